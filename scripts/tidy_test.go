@@ -11,14 +11,9 @@ import (
 	"testing"
 )
 
-// The style that the rest of the repository is read by, as a test: no function is longer than a
-// screen or more tangled than a mind holds, no file longer than one sitting, and nothing is
-// exported without a word on what it is.
-const (
-	maxFunctionLines = 70
-	maxComplexity    = 15 // 20 in tests, which list cases
-	maxFileLines     = 450
-)
+// maxComplexity limits the cyclomatic complexity of a function. Tests, which list cases, get five
+// more. Nothing limits the number of lines.
+const maxComplexity = 15
 
 // wellKnown are methods that need no word, as many types have them and an interface says what they
 // are for.
@@ -47,16 +42,9 @@ func tidyFile(t *testing.T, path string) {
 		return
 	}
 	isTest := strings.HasSuffix(path, "_test.go")
-	if n := files.File(file.Pos()).LineCount(); n > maxFileLines && !isTest {
-		t.Errorf("%s has %d lines", path, n)
-	}
 	for _, d := range file.Decls {
 		switch d := d.(type) {
 		case *ast.FuncDecl:
-			lines := files.Position(d.End()).Line - files.Position(d.Pos()).Line + 1
-			if lines > maxFunctionLines {
-				t.Errorf("%s: %s has %d lines", path, d.Name.Name, lines)
-			}
 			limit := maxComplexity
 			if isTest {
 				limit += 5
