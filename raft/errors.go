@@ -6,6 +6,7 @@ import "errors"
 var (
 	ErrUnavailable = errors.New("raft: not executed: nobody served the request in time")
 	ErrOverloaded  = errors.New("raft: not executed: too many requests are waiting")
+	ErrTooLarge    = errors.New("raft: not executed: the request exceeds a size limit")
 	ErrNotServing  = errors.New("raft: not executed: this node does not serve")
 	ErrUnknown     = errors.New("raft: it is not known whether the request was executed")
 )

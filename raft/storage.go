@@ -11,6 +11,14 @@ type Saved struct {
 	Snapshot Snapshot
 	Entries  []Entry // from the index after the snapshot on
 	Lives    uint64  // how often the node has started from it, or run out of numbers (ticketsPerLife)
+
+	// Members are the initial voters, as the node was first given them. They take precedence over
+	// Settings.Members. They are nil if the storage is new, or has not recorded them.
+	Members []NodeID
+	// LeaseFree says that the node has made no lease promise that could outlast a restart. False is
+	// the safe value for a storage that does not record it: the restarted node then withholds its
+	// vote for a second (lease.go).
+	LeaseFree bool
 }
 
 // Snapshot is the state after an entry of the log.
@@ -27,11 +35,17 @@ type Update struct {
 	Snapshot  *Snapshot  // nil if there is no new one; it comes before the entries
 	Entries   []Entry
 	Lives     uint64 // zero but in the first batch of a life
+
+	Members   []NodeID // the initial voters; nil if the storage has them already
+	LeaseFree *bool    // the new value of Saved.LeaseFree; nil if it has not changed
 }
 
 // Empty reports whether there is nothing to write.
 func (u *Update) Empty() bool {
-	return u.HardState == nil && u.Snapshot == nil && len(u.Entries) == 0 && u.Lives == 0
+	if u.HardState != nil || u.Snapshot != nil || len(u.Entries) > 0 {
+		return false
+	}
+	return u.Lives == 0 && u.Members == nil && u.LeaseFree == nil
 }
 
 // With returns what is there after an update has been written.
@@ -40,6 +54,12 @@ func (s Saved) With(c Update) Saved {
 		s.HardState = *c.HardState
 	}
 	s.Lives = max(s.Lives, c.Lives)
+	if c.Members != nil {
+		s.Members = c.Members
+	}
+	if c.LeaseFree != nil {
+		s.LeaseFree = *c.LeaseFree
+	}
 	if c.Snapshot != nil {
 		at := int(c.Snapshot.Index - s.Snapshot.Index)
 		if at < 1 || at > len(s.Entries) || s.Entries[at-1].Term != c.Snapshot.Term {
