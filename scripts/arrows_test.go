@@ -31,6 +31,7 @@ var arrows = map[string][]string{
 	"maelraft/scripts/figures":      {},
 	"maelraft/scripts/campaign":     {},
 	"maelraft/scripts/gallery":      {},
+	"maelraft/scripts/compat":       {},
 	"maelraft/scripts/short":        {},
 	"maelraft/scripts/messages":     {"maelraft/raft", "maelraft/raft/core", "maelraft/raft/driver", "maelraft/raft/session", "maelraft/raft/sim", "maelraft/kv"},
 }

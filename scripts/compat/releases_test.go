@@ -1,0 +1,41 @@
+package compat
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// A release is never taken off the list.
+func TestReleasesBeginWithTheFirstTwo(t *testing.T) {
+	releases, err := Releases()
+	want := []Release{{"d6e2edc", 2}, {"87d5c25", 7}}
+	if err != nil || len(releases) < len(want) || !slices.Equal(releases[:len(want)], want) {
+		t.Errorf("got %v, %v; want %v first", releases, err, want)
+	}
+}
+
+func TestParseReleasesRejectsBadLines(t *testing.T) {
+	for _, line := range []string{"abcdef1", "abcdef1 x", "abcdef1 2 3", "../up 2", "1234567 3"} {
+		_, err := parseReleases("1234567 2 # comment\n" + line)
+		if err == nil || !strings.HasPrefix(err.Error(), "releases.txt:2: ") {
+			t.Errorf("%q: got %v, want an error for line 2", line, err)
+		}
+	}
+}
+
+func FuzzParseReleases(f *testing.F) {
+	f.Add(releasesText)
+	f.Fuzz(func(t *testing.T, text string) {
+		releases, _ := parseReleases(text)
+		var written strings.Builder
+		for _, r := range releases {
+			fmt.Fprintln(&written, r.Commit, r.Format)
+		}
+		again, err := parseReleases(written.String())
+		if err != nil || !slices.Equal(again, releases) {
+			t.Errorf("%v was read back as %v, %v", releases, again, err)
+		}
+	})
+}
