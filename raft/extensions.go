@@ -7,13 +7,8 @@ import (
 	"maelraft/raft/core"
 )
 
-//lint:file-ignore S1008 What mentions an extension can be taken out as a whole.
-
-// This file connects the extensions to the Raft of package core. Some rest on changes.go, check.go
-// and lag.go. Apart from these no extension mentions another: what it has to know, it asks here.
-//
-// To remove an extension, delete its file, and the statements here that mention it. Where it is one
-// part of a condition, put false in its place.
+// This file connects the extensions to the Raft of package core, and fixes the order in which they
+// act. When one extension depends on the state of another, it calls a function of this file.
 
 // replica is the Raft of the paper with all extensions. Nothing in it takes a lock.
 type replica struct {
@@ -229,10 +224,7 @@ func (r *replica) decidesWith(id NodeID) bool {
 }
 
 // toldOthers returns up to where others may have committed what the leader has not.
-func (r *replica) toldOthers() (i Index) {
-	i = r.earlyCommit.told // a statement of its own, to be taken out
-	return i
-}
+func (r *replica) toldOthers() Index { return r.earlyCommit.told }
 
 // noteEnd notes that a node has the leader's log up to an index.
 func (r *replica) noteEnd(id NodeID, i Index) { r.noteMatch(id, i) }

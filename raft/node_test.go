@@ -7,9 +7,8 @@ import (
 	"maelraft/raft/core"
 )
 
-// What is left when extensions have been removed (TestRemoval) is still a Raft: its nodes elect a
-// leader, have what it appends committed, and go on without it.
-func TestRest(t *testing.T) {
+// Nodes with default settings elect a leader, commit its entries, and replace it when it is lost.
+func TestElectionCommitAndFailover(t *testing.T) {
 	ids := []NodeID{"n1", "n2", "n3"}
 	nodes := map[NodeID]*Node{}
 	for i, id := range ids {
