@@ -63,10 +63,25 @@ func (ch Change) first() NodeID { return append(slices.Clip(ch.Nodes), "")[0] }
 
 // Validate says what is wrong with a change, whatever the configuration is, or nil.
 func (ch Change) Validate() error {
-	kinds, n := []ChangeKind{Lead, Replace, AddLearner, AddVoter, AddWitness, Promote, Remove}, len(ch.Nodes)
-	fits := n == 1 || n == 0 && ch.Kind == Lead || n > 1 && ch.Kind == Replace
-	if !fits || !slices.Contains(kinds, ch.Kind) || !areDistinct(ch.Nodes) {
-		return fmt.Errorf("raft: %q of %q is no change: it has another kind, or is about other nodes", ch.Kind, ch.Nodes)
+	n := len(ch.Nodes)
+	switch ch.Kind {
+	case Lead:
+		if n > 1 { // without a target, the leader picks its successor
+			return fmt.Errorf("raft: change %q takes at most one node, got %d", ch.Kind, n)
+		}
+	case Replace:
+		if n == 0 {
+			return fmt.Errorf("raft: change %q takes at least one node, got 0", ch.Kind)
+		}
+	case AddLearner, AddVoter, AddWitness, Promote, Remove:
+		if n != 1 {
+			return fmt.Errorf("raft: change %q takes exactly one node, got %d", ch.Kind, n)
+		}
+	default:
+		return fmt.Errorf("raft: unknown change kind %q", ch.Kind)
+	}
+	if err := checkNodes(ch.Nodes); err != nil {
+		return fmt.Errorf("raft: Change.Nodes %w", err)
 	}
 	return nil
 }

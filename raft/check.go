@@ -99,6 +99,9 @@ func checkEntries(after Index, term Term, entries []Entry, now Term) error {
 
 // check says what is wrong with what a storage has returned, or nil.
 func (s *Saved) check() error {
+	if err := checkNodes(s.Members); err != nil {
+		return fmt.Errorf("raft: the saved list of initial voters %w", err)
+	}
 	if err := validate(&s.Snapshot.Config); err != nil && s.Snapshot.Index > 0 {
 		return fmt.Errorf("raft: the saved snapshot is damaged: %w", err)
 	}
@@ -111,21 +114,36 @@ func (s *Saved) check() error {
 // validate says what is wrong with a configuration from a disk or a peer, or nil.
 func validate(g *Configuration) error {
 	for _, list := range [][]NodeID{g.Voters, g.Outgoing, g.Learners, g.Witnesses} {
-		if !areDistinct(list) {
-			return fmt.Errorf("a configuration names %d nodes, too many or not all distinct", len(list))
+		if err := checkNodes(list); err != nil {
+			return fmt.Errorf("a configuration %w", err)
 		}
 	}
 	switch {
+	case len(g.Voters) == 0:
+		return errors.New("a configuration has no voters")
 	case slices.ContainsFunc(g.Learners, g.Votes):
-		return errors.New("a configuration in which a learner votes")
-	case len(g.Voters) == 0 || !g.Quorum(func(id NodeID) bool { return !g.Witness(id) }):
-		return errors.New("a configuration in which those that have the state are no quorum")
+		return errors.New("a configuration has a learner that votes")
+	case !g.Quorum(func(id NodeID) bool { return !g.Witness(id) }):
+		return errors.New("a configuration has no quorum of voters that store the state")
 	}
 	return nil
 }
 
-// areDistinct reports whether a list names nodes, each once, and not too many.
-func areDistinct(ids []NodeID) bool {
-	sorted := slices.Sorted(slices.Values(ids))
-	return len(slices.Compact(sorted)) == len(ids) && len(ids) <= maxMembers && !slices.Contains(ids, "")
+// errTooManyNodes is the error of checkNodes for a list that exceeds maxMembers.
+var errTooManyNodes = fmt.Errorf("must not have more than %d nodes", maxMembers)
+
+// checkNodes says what is wrong with a list of nodes, or nil. The caller prefixes the list's name.
+func checkNodes(ids []NodeID) error {
+	if len(ids) > maxMembers {
+		return fmt.Errorf("%w, got %d", errTooManyNodes, len(ids))
+	}
+	for i, id := range ids {
+		if id == "" {
+			return errors.New("must not contain an empty node ID")
+		}
+		if slices.Contains(ids[:i], id) {
+			return fmt.Errorf("must not contain %q twice", id)
+		}
+	}
+	return nil
 }

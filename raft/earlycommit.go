@@ -76,8 +76,13 @@ func (r *replica) needNotWait(b *Batch) bool {
 		request, ok := m.Body.(core.AppendRequest)
 		return !ok || len(request.Entries) > 0 && r.Config.Witness(m.To)
 	}
-	return r.Leading() != nil && !r.earlyCommit.isOn && b.HardState == nil && b.Lives == 0 && len(b.Messages) > 0 &&
-		!slices.ContainsFunc(b.Entries, configures) && !slices.ContainsFunc(b.Messages, promises)
+	if r.Leading() == nil || r.earlyCommit.isOn || len(b.Messages) == 0 {
+		return false
+	}
+	if b.HardState != nil || b.Lives != 0 || b.LeaseFree != nil {
+		return false // the messages may depend on these
+	}
+	return !slices.ContainsFunc(b.Entries, configures) && !slices.ContainsFunc(b.Messages, promises)
 }
 
 // acknowledgeToProposers acknowledges new entries to the nodes that have proposed them, too.

@@ -2,22 +2,26 @@ package raft
 
 import "errors"
 
-// How a request can end without having been done. Only ErrUnknown leaves that open.
+// The errors of a request. Only after ErrUnknown may the request have been executed.
 var (
-	ErrUnavailable = errors.New("raft: not executed: nobody served the request in time")
-	ErrOverloaded  = errors.New("raft: not executed: too many requests are waiting")
-	ErrTooLarge    = errors.New("raft: not executed: the request exceeds a size limit")
-	ErrNotServing  = errors.New("raft: not executed: this node does not serve")
-	ErrUnknown     = errors.New("raft: it is not known whether the request was executed")
+	// ErrUnavailable means that the request reached its deadline, or that the node was closed or
+	// replaced its log by a snapshot first. A retry may succeed.
+	ErrUnavailable = errors.New("raft: not executed: the service is unavailable")
+	// ErrOverloaded means that pending requests have used up Settings.MaxRequestBytes, or that the
+	// log is full until a snapshot is written. A retry may succeed.
+	ErrOverloaded = errors.New("raft: not executed: the node is overloaded")
+	// ErrTooLarge means that the request would not fit even on an idle node. No retry can succeed.
+	ErrTooLarge = errors.New("raft: not executed: the request exceeds a size limit")
+	// ErrNotServing means that the node is a non-member or a witness. Another node may succeed.
+	ErrNotServing = errors.New("raft: not executed: this node does not serve")
+	// ErrUnknown means that the request may have been executed, or may be executed later.
+	ErrUnknown = errors.New("raft: it is not known whether the request was executed")
 )
 
-// Refusal is why a change is not made. The same nodes vote then as before.
+// Refusal is the reason why a Change was rejected. The voters are the same as before.
 type Refusal string
 
-// Error implements error.
-func (r Refusal) Error() string { return "raft: not changed: " + string(r) }
-
-// The refusals.
+// The refusals. Their values are stored in the log and must never change. Error explains them.
 const (
 	ErrNoVoter      Refusal = "the target is no voter that could lead"
 	ErrUnreachable  Refusal = "no such node answers and has the log"
@@ -27,4 +31,39 @@ const (
 	ErrBehind       Refusal = "a new voter is silent or behind, or too few of all would keep up; new nodes stay as learners"
 	ErrChanging     Refusal = "another change is under way"
 	ErrTooFewVoters Refusal = "too few voters would have the state (of three or more, one may be a witness), or there would be too many members"
+	// ErrTooManyMembers also matches ErrTooFewVoters in errors.Is, which is the refusal that
+	// earlier releases return for this cause.
+	ErrTooManyMembers Refusal = "too many members"
 )
+
+// Error implements error.
+func (r Refusal) Error() string {
+	const (
+		transfer   = "raft: leadership transfer rejected: "
+		membership = "raft: membership change rejected: "
+	)
+	switch r {
+	case ErrNoVoter:
+		return transfer + "target is not a voter that stores the state"
+	case ErrUnreachable:
+		return transfer + "target is unreachable or not caught up"
+	case ErrMember:
+		return membership + "node is already a member in another role"
+	case ErrNoMember:
+		return membership + "node is not a member"
+	case ErrWitness:
+		return membership + "a former witness can rejoin only as a witness"
+	case ErrBehind:
+		return membership + "the voters of the new configuration did not catch up in time"
+	case ErrTooFewVoters:
+		return membership + "too few voters would store the state"
+	case ErrTooManyMembers:
+		return membership + "the configuration would have too many members"
+	case ErrChanging:
+		return "raft: change rejected: another change is in progress"
+	}
+	return "raft: change rejected: " + string(r)
+}
+
+// Is lets errors.Is match ErrTooManyMembers with ErrTooFewVoters.
+func (r Refusal) Is(target error) bool { return r == ErrTooManyMembers && target == ErrTooFewVoters }

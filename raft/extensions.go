@@ -2,6 +2,7 @@ package raft
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"maelraft/raft/core"
@@ -14,7 +15,9 @@ import (
 type replica struct {
 	*core.Core
 	settings   Settings
-	lives      uint64 // for the next batch; zero if it has not changed
+	lives      uint64    // for the next batch; zero if it has not changed
+	members    []NodeID  // the initial voters, for the next batch; nil if the storage has them
+	logLines   []logLine // for the log handler, after the mutex is released
 	lastTicket Ticket
 	requests   int           // that wait here
 	bytes      int           // that they take
@@ -45,14 +48,15 @@ type Message struct {
 }
 
 func newReplica(settings Settings, saved Saved, now time.Duration) *replica {
-	c := core.New(settings.ID, Configuration{Voters: settings.Members}, saved.HardState, settings.Seed)
-	c.Now = now
-	r := &replica{Core: c, settings: settings, lives: saved.Lives + 1}
+	r := &replica{settings: settings, lives: saved.Lives + 1}
+	initial := Configuration{Voters: r.initialVoters(saved)}
+	r.Core = core.New(settings.ID, initial, saved.HardState, settings.Seed)
+	r.Now = now
 	r.lastTicket = Ticket(r.lives * ticketsPerLife)
-	c.Extension = r
+	r.Extension = r
 	r.timing.Mean, r.timing.newest = unmeasured, map[NodeID]arrival{}
 	r.reads.last = uint64(r.lastTicket) // late answers to an earlier life count for nothing
-	r.lease.begin(r)
+	r.lease.restore(saved, now)
 	if s := saved.Snapshot; s.Index > 0 {
 		r.snapshots.newest = s
 		r.skipTo(s)
@@ -63,6 +67,19 @@ func newReplica(settings Settings, saved Saved, now time.Duration) *replica {
 	r.beginElections()
 	r.RoleChanged()
 	return r
+}
+
+// initialVoters returns the voters that precede the log. The stored ones take precedence: a node
+// that restarted with other voters could form a second cluster with the same log. If the storage
+// has none, the first batch records Settings.Members.
+func (r *replica) initialVoters(saved Saved) []NodeID {
+	if len(saved.Members) == 0 {
+		r.members = r.settings.Members
+		return r.settings.Members
+	}
+	stored := slices.Clone(saved.Members)
+	r.logIgnoredMembers(r.settings.Members, stored)
+	return stored
 }
 
 // step handles a message. If the node ignores a candidate, it ignores even its term. Otherwise the
@@ -126,10 +143,13 @@ func (r *replica) take() Batch {
 	r.repeatUnacknowledged(b.Messages)
 	r.stripForWitnesses(b.Messages)
 	batch := Batch{
-		Update:   Update{HardState: b.HardState, Entries: b.Entries, Lives: r.lives},
+		Update: Update{
+			HardState: b.HardState, Entries: b.Entries,
+			Lives: r.lives, Members: r.members, LeaseFree: r.takeLeaseMarker(),
+		},
 		Messages: r.envelopes(b.Messages), Committed: committed,
 	}
-	r.lives, r.Outbox = 0, b.Messages[:0] // they have been copied
+	r.lives, r.members, r.Outbox = 0, nil, b.Messages[:0] // they have been copied
 	batch.SendFirst = r.needNotWait(&batch)
 	r.takeSnapshots(&batch)
 	r.logBatch(&batch)
@@ -272,13 +292,18 @@ func (r *replica) reveal(v *View) {
 	}
 }
 
-// refusal says why the node takes no further request, or nothing.
+// refusal returns why the node rejects a request of the given size, or nil. The causes that no
+// retry at this node can overcome come first.
 func (r *replica) refusal(size int) error {
-	if r.bytes+size+(r.requests+1)*perRequest > r.settings.MaxRequestBytes || r.logIsFull() {
-		return ErrOverloaded
+	if size > min(r.settings.MaxRequestBytes-perRequest, maxCommandBytes) {
+		return ErrTooLarge
 	}
 	if !r.serves() {
 		return ErrNotServing
+	}
+	pending := r.bytes + r.requests*perRequest
+	if pending+size+perRequest > r.settings.MaxRequestBytes || r.logIsFull() {
+		return ErrOverloaded
 	}
 	return nil
 }

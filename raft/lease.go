@@ -33,13 +33,37 @@ type lease struct {
 	boundUntil time.Duration            // by the node's own promises
 	given      Promise                  // the last one in this term
 	until      map[NodeID]time.Duration // as the leader: how long the others are certainly bound
+
+	// marked says that the node may have made a promise that outlasts a restart. It is the inverse
+	// of Saved.LeaseFree; storedMark is its value in the storage, or in a batch on the way there.
+	marked, storedMark bool
 }
 
-// begin binds a restarted node.
-func (l *lease) begin(r *replica) {
-	if r.settings.Leases && r.Term > 0 {
-		l.boundUntil = r.Now + maxPromise
+// restore binds a restarted node for as long as a promise of its last incarnation can last. The
+// settings do not matter: a follower promises whenever its leader asks. A node in term 0 has never
+// followed a leader.
+func (l *lease) restore(saved Saved, now time.Duration) {
+	l.storedMark = !saved.LeaseFree
+	l.marked = l.storedMark && saved.Term > 0
+	if l.marked {
+		l.boundUntil = now + maxPromise
 	}
+}
+
+// takeLeaseMarker returns Update.LeaseFree for the next batch. The mark is set in the batch that
+// sends the first promise, so it is durable before that promise leaves. It is cleared when all
+// promises have expired, unless the node is configured for leases and so expects to promise again.
+func (r *replica) takeLeaseMarker() *bool {
+	l := &r.lease
+	if l.marked && !r.settings.Leases && !l.binds(r.Now) {
+		l.marked, l.given = false, Promise{}
+	}
+	if l.marked == l.storedMark {
+		return nil
+	}
+	l.storedMark = l.marked
+	free := !l.marked
+	return &free
 }
 
 // binds reports whether the node must not vote.
@@ -68,9 +92,10 @@ func (r *replica) notePromise(m Message) {
 		until := p.SentAt + time.Duration(float64(p.For)/MaxDrift)
 		l.until[m.From] = max(l.until[m.From], until)
 	case f != nil && f.Leader == m.From:
+		p.For = min(p.For, maxPromise) // a longer promise would not survive a restart
 		l.boundUntil = max(l.boundUntil, r.Now+p.For)
 		r.ElectionAt = max(r.ElectionAt, l.boundUntil) // it may not vote for itself either
-		l.given = p
+		l.given, l.marked = p, true
 	}
 }
 

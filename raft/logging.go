@@ -1,22 +1,71 @@
 package raft
 
-// What a node logs of itself: its role, term and leader when one of them changes, members when they
-// are committed, and a state from a leader. The lines of all nodes tell the story of an election.
+import (
+	"log/slog"
+	"slices"
+)
 
-// logRole logs what the node is from now on.
-func (r *replica) logRole() {
-	role, leader := r.role()
-	r.settings.Log.Info(string(role), "term", r.Term, "leader", leader, "last", r.Log.Last(), "commit", r.Commit)
+// A node logs changes of its role, term and leader, committed configurations, and snapshots that it
+// installs. The log handler is user code: it may block, or call the node. Lines are therefore
+// queued while the mutex is held, and Node.unlock passes them to the handler.
+
+// logLine is a line that has not been passed to the handler yet.
+type logLine struct {
+	level   slog.Level // LevelInfo or LevelWarn
+	message string
+	args    []any
 }
 
-// logBatch logs what is new in a batch.
+// log queues a line. The node must not modify the arguments afterwards.
+func (r *replica) log(level slog.Level, message string, args ...any) {
+	r.logLines = append(r.logLines, logLine{level, message, args})
+}
+
+// unlock releases the mutex, and then passes the queued lines to the log handler.
+func (n *Node) unlock() {
+	lines := n.r.logLines
+	if lines == nil {
+		n.mu.Unlock()
+		return
+	}
+	n.r.logLines = nil
+	logger := n.r.settings.Log
+	n.mu.Unlock()
+	for _, line := range lines {
+		if line.level == slog.LevelWarn {
+			logger.Warn(line.message, line.args...)
+		} else {
+			logger.Info(line.message, line.args...)
+		}
+	}
+}
+
+// logRole logs the node's new role.
+func (r *replica) logRole() {
+	role, leader := r.role()
+	r.log(slog.LevelInfo, string(role),
+		"term", r.Term, "leader", leader, "last", r.Log.Last(), "commit", r.Commit)
+}
+
+// logIgnoredMembers warns if Settings.Members differs from the stored initial voters.
+func (r *replica) logIgnoredMembers(configured, stored []NodeID) {
+	sorted := func(ids []NodeID) []NodeID { return slices.Sorted(slices.Values(ids)) }
+	if !slices.Equal(sorted(configured), sorted(stored)) {
+		r.log(slog.LevelWarn, "ignoring Settings.Members: the storage has other initial voters",
+			"configured", configured, "stored", stored)
+	}
+}
+
+// logBatch logs the snapshot that a batch installs and the membership changes that it commits.
 func (r *replica) logBatch(b *Batch) {
 	if s := b.Restore; s != nil {
-		r.settings.Log.Info("snapshot installed", "term", s.Term, "index", s.Index, "bytes", len(s.State), "voters", s.Config.Voters)
+		r.log(slog.LevelInfo, "snapshot installed",
+			"term", s.Term, "index", s.Index, "bytes", len(s.State), "voters", s.Config.Voters)
 	}
 	for _, e := range b.Committed {
 		if g := e.Config; g != nil && g.String() != r.ConfigAt(e.Index-1).String() {
-			r.settings.Log.Info("members", "term", e.Term, "index", e.Index, "voters", g.Voters, "outgoing", g.Outgoing, "learners", g.Learners)
+			r.log(slog.LevelInfo, "members", "term", e.Term, "index", e.Index,
+				"voters", g.Voters, "outgoing", g.Outgoing, "learners", g.Learners)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"errors"
 	"slices"
 
 	"maelraft/raft/core"
@@ -142,6 +143,8 @@ func whyNot(g, h *Configuration, ch Change) Refusal {
 		return ErrNoMember
 	case slices.Contains([]ChangeKind{AddLearner, AddVoter, Replace}, ch.Kind) && slices.ContainsFunc(ch.Nodes, hasNoState):
 		return ErrWitness
+	case errors.Is(validate(h), errTooManyNodes):
+		return ErrTooManyMembers
 	case validate(h) != nil || witnesses > 1:
 		return ErrTooFewVoters
 	}

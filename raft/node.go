@@ -22,8 +22,8 @@ import (
 //	    note the state for b.Capture, and give it to Captured when it is written
 //	    answer b.Outcomes
 //
-// All methods may be called by any goroutine. Each takes the one mutex, changes memory, and lets
-// go. now is the time since some fixed moment of this process.
+// All methods may be called by any goroutine. Each takes the one mutex, changes memory, and releases
+// it. No user code runs under the mutex. now is the time since some fixed moment of this process.
 type Node struct {
 	mu     sync.Mutex
 	r      *replica
@@ -57,13 +57,16 @@ func New(settings Settings, saved Saved, now time.Duration) (*Node, error) {
 	if err := cmp.Or(settings.Validate(), saved.check()); err != nil {
 		return nil, err
 	}
-	return &Node{r: newReplica(settings.withDefaults(), saved, now)}, nil
+	n := &Node{r: newReplica(settings.withDefaults(), saved, now)}
+	n.mu.Lock()
+	defer n.unlock() // logs the initial role
+	return n, nil
 }
 
 // Step takes in a message. One that no correct node can have sent is refused, and changes nothing.
 func (n *Node) Step(now time.Duration, m Message) error {
 	n.lockAt(now)
-	defer n.mu.Unlock()
+	defer n.unlock()
 	if n.failed != nil {
 		return nil
 	}
@@ -80,7 +83,7 @@ func (n *Node) Step(now time.Duration, m Message) error {
 // Tick does what is due, and returns when it wants to be called again if nothing else happens.
 func (n *Node) Tick(now time.Duration) time.Duration {
 	n.lockAt(now)
-	defer n.mu.Unlock()
+	defer n.unlock()
 	if n.failed != nil {
 		return math.MaxInt64 // never
 	}
@@ -91,7 +94,7 @@ func (n *Node) Tick(now time.Duration) time.Duration {
 // Take returns what is to be done since the last call.
 func (n *Node) Take(now time.Duration) Batch {
 	n.mu.Lock()
-	defer n.mu.Unlock()
+	defer n.unlock()
 	var b Batch
 	if n.failed == nil && !n.idle {
 		n.r.Now, n.idle = max(n.r.Now, now), true
@@ -104,14 +107,15 @@ func (n *Node) Take(now time.Duration) Batch {
 // Saved notes that the update of a batch is durable. Now the node counts among those that have it.
 func (n *Node) Saved(b Batch) {
 	n.mu.Lock()
-	defer n.mu.Unlock()
+	defer n.unlock()
 	commit, told := n.r.Commit, n.r.toldOthers()
 	n.r.saved(b.Update)
 	n.idle = n.idle && n.r.Commit == commit && n.r.toldOthers() == told && b.Update.Snapshot == nil
 }
 
 // Fail takes the node out of the cluster, because a batch could not be carried out: it might not
-// keep its promises any more. It goes silent, and whoever waits or comes hears ErrUnknown.
+// keep its promises any more. The node stops sending messages. Pending and future requests fail
+// with ErrUnknown.
 func (n *Node) Fail() { n.end(ErrUnknown) }
 
 // Close ends all requests, and refuses new ones.
@@ -119,7 +123,7 @@ func (n *Node) Close() { n.end(ErrUnavailable) }
 
 func (n *Node) end(err error) {
 	n.mu.Lock()
-	defer n.mu.Unlock()
+	defer n.unlock()
 	n.failed = err
 	n.r.endAll(err)
 }
@@ -133,7 +137,7 @@ func (n *Node) lockAt(now time.Duration) {
 // ask gives a request a ticket, and takes it in, or ends it at once if it cannot be served.
 func (n *Node) ask(now time.Duration, size int, wrong error, take func(Ticket)) Ticket {
 	n.lockAt(now)
-	defer n.mu.Unlock()
+	defer n.unlock()
 	r := n.r
 	r.lastTicket++
 	if r.lastTicket%ticketsPerLife == 0 { // then a life is written down before anybody hears of the number

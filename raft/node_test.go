@@ -1,6 +1,12 @@
 package raft
 
 import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -64,5 +70,110 @@ func TestElectionCommitAndFailover(t *testing.T) {
 		})
 		delete(nodes, leader.r.ID)
 		leader = nil
+	}
+}
+
+// statusWriter calls Status for each log line.
+type statusWriter struct {
+	t     *testing.T
+	node  *Node
+	roles []Role
+}
+
+func (w *statusWriter) Write(line []byte) (int, error) {
+	if w.node == nil {
+		return len(line), nil
+	}
+	if !w.node.mu.TryLock() {
+		w.t.Fatalf("the mutex is held while the node logs %s", line)
+	}
+	w.node.mu.Unlock()
+	w.roles = append(w.roles, w.node.Status().Role)
+	return len(line), nil
+}
+
+func TestLogHandlerMayCallStatus(t *testing.T) {
+	w := &statusWriter{t: t}
+	settings := Settings{ID: "a", Members: []NodeID{"a"}, Log: slog.New(slog.NewTextHandler(w, nil))}
+	node, err := New(settings, Saved{}, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.node = node
+	node.Tick(time.Second)
+	if len(w.roles) != 2 || w.roles[1] != Leader {
+		t.Errorf("the handler saw the roles %v, want two lines that end with the leader", w.roles)
+	}
+}
+
+// A node that restarts with other Settings.Members keeps the stored voters, and says so.
+func TestStoredMembersTakePrecedence(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	var log strings.Builder
+	c.config.Members, c.config.Log = []NodeID{"n3"}, slog.New(slog.NewTextHandler(&log, nil))
+	c.part("n3")
+	c.network = nil
+	c.start("n3")
+	c.want("a write at the isolated node", ErrUnavailable, c.propose("n3", "x", 3*time.Second))
+	if voters := c.nodes["n3"].Status().Configuration.Voters; !slices.Equal(voters, c.ids) {
+		t.Errorf("voters = %v, want %v", voters, c.ids)
+	}
+	if !strings.Contains(log.String(), "ignoring Settings.Members") {
+		t.Errorf("no warning in:\n%s", &log)
+	}
+	if _, err := New(Settings{ID: "a", Members: c.ids}, Saved{Members: []NodeID{"a", "a"}}, 0); err == nil {
+		t.Error("New accepts damaged stored voters")
+	}
+}
+
+func TestRequestSizeLimit(t *testing.T) {
+	const largest = 9 * perRequest
+	c := newCluster(t, 3, 3, Settings{MaxRequestBytes: largest + perRequest})
+	c.want("too large", ErrTooLarge, c.propose("n2", strings.Repeat("x", largest+1), time.Second))
+	first := c.propose("n2", strings.Repeat("x", largest), time.Second)
+	c.want("beside the largest", ErrOverloaded, c.propose("n2", "x", time.Second))
+	c.want("the largest", nil, first)
+
+	c = newCluster(t, 1, 1, Settings{MaxRequestBytes: math.MaxInt})
+	read := func(n *Node) Ticket { return n.Read(c.now, maxCommandBytes+1, c.now+time.Second) }
+	c.want("beyond the fixed limit", ErrTooLarge, c.ask("n1", read))
+}
+
+func TestValidationErrorsNameOneCause(t *testing.T) {
+	settings := func(s Settings) error {
+		s.ID, s.Members = "a", append(s.Members, "a")
+		return s.Validate()
+	}
+	change := func(kind ChangeKind, ids ...NodeID) error { return Change{Kind: kind, Nodes: ids}.Validate() }
+	for want, err := range map[string]error{
+		"ID must not be empty":                    Settings{Members: []NodeID{"a"}}.Validate(),
+		"Members must not be empty":               Settings{ID: "a"}.Validate(),
+		`Members must not contain "a" twice`:      settings(Settings{Members: []NodeID{"a"}}),
+		"Heartbeat must not be negative, got -1s": settings(Settings{Heartbeat: -time.Second}),
+		"ChunkBytes must not be negative, got -1": settings(Settings{ChunkBytes: -1}),
+		"MinElectionTimeout must be at least 1ms": settings(Settings{MinElectionTimeout: 1}),
+		"MaxElectionTimeout must be at least Min": settings(Settings{MaxElectionTimeout: 1}),
+		"Heartbeat must be at most half":          settings(Settings{Heartbeat: time.Second}),
+		`unknown change kind "evict"`:             change("evict", "a"),
+		"at most one node, got 2":                 change(Lead, "a", "b"),
+		"at least one node":                       change(Replace),
+		"exactly one node, got 0":                 change(Remove),
+		"must not contain an empty node ID":       change(Remove, ""),
+		"more than 128 nodes, got 129":            change(Replace, make([]NodeID, 129)...),
+	} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("error = %v, want one with %q", err, want)
+		}
+	}
+}
+
+func TestTooManyMembers(t *testing.T) {
+	var full Configuration
+	for i := range maxMembers {
+		full.Voters = append(full.Voters, NodeID(fmt.Sprint("n", i)))
+	}
+	_, refused := after(&full, Change{Kind: AddVoter, Nodes: []NodeID{"extra"}})
+	if refused != ErrTooManyMembers || !errors.Is(refused, ErrTooFewVoters) {
+		t.Errorf("refusal = %v, want ErrTooManyMembers that also matches ErrTooFewVoters", refused)
 	}
 }

@@ -48,7 +48,7 @@ func (r *replica) isVeryFirst() bool { return r.Term == 0 && r.Config.Voters[0] 
 // wait for the time-out before it asks whether it may stand. Who still hears that leader says no.
 func (n *Node) Lost(now time.Duration, id NodeID) {
 	n.lockAt(now)
-	defer n.mu.Unlock()
+	defer n.unlock()
 	n.r.noteSilence(id)
 	if f := n.r.Following(); f != nil && n.r.LeaderID() == id {
 		usual := n.r.ElectionAt
@@ -61,7 +61,7 @@ func (n *Node) Lost(now time.Duration, id NodeID) {
 // missed yet: a long message may take a while. But where all do, others may do better.
 func (n *Node) Hears(now time.Duration, id NodeID) {
 	n.lockAt(now)
-	defer n.mu.Unlock()
+	defer n.unlock()
 	if n.r.LeaderID() == id && n.r.Now-n.r.heardAt(id) < 4*n.r.ElectionTimeout {
 		n.r.HearLeader(id)
 	}

@@ -126,7 +126,7 @@ func TestBoundsOnRequests(t *testing.T) {
 	}
 	c.want("an eleventh request", ErrOverloaded, ends[10])
 	c.run(2 * time.Second)
-	c.want("more bytes than there is room for", ErrOverloaded, c.propose("n2", string(make([]byte, 9*perRequest+1)), time.Second))
+	c.want("more bytes than there is room for", ErrTooLarge, c.propose("n2", string(make([]byte, 9*perRequest+1)), time.Second))
 	c.part()
 	c.run(time.Second)
 	leader := c.leader()

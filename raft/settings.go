@@ -13,12 +13,14 @@ import (
 type Settings struct {
 	ID NodeID
 	// Members are the voters with which the cluster began: the same list at all nodes, also at
-	// those that join later. Once the log says who belongs to the cluster, it means nothing.
+	// those that join later. The node stores them at its first start. From then on the stored list
+	// (Saved.Members) and the configurations in the log take precedence.
 	Members []NodeID
 	// Seed is the only source of randomness. It should differ from node to node.
 	Seed uint64
 
-	// Leases lets the leader answer reads alone, without early commit (lease.go). All must agree.
+	// Leases lets the leader answer reads alone, without early commit (lease.go). The
+	// leader's setting decides, so a rolling restart can turn leases on or off.
 	Leases bool
 	// NoEarlyCommit lets followers commit no more than the leader has told them (earlycommit.go).
 	NoEarlyCommit bool
@@ -47,9 +49,12 @@ type Settings struct {
 
 	// MaxRequestBytes, by default 64 MiB, bounds what waits on the node, each request with its size
 	// and 4 KiB. It also bounds what a leader has in its log and does not know to be committed.
+	// A request that exceeds it alone, or exceeds 1 GiB, fails with ErrTooLarge.
 	MaxRequestBytes int
 
 	// Log, if set, receives each change of role, term, leader and members in a line (logging.go).
+	// The handler runs in the goroutine that called the node, after the node has released its mutex,
+	// so it may call Status. Lines of concurrent calls may arrive in any order.
 	Log *slog.Logger
 }
 
@@ -74,19 +79,49 @@ func (s Settings) withDefaults() Settings {
 
 // Validate says what is wrong with settings, or nil.
 func (s Settings) Validate() error {
-	if err := validate(&Configuration{Voters: s.Members}); err != nil || s.ID == "" {
-		return errors.Join(errors.New("raft: ID and Members must name nodes"), err)
+	if s.ID == "" {
+		return errors.New("raft: ID must not be empty")
 	}
-	times := min(s.MinElectionTimeout, s.MaxElectionTimeout, s.Heartbeat, s.FirstElection, s.CatchUp)
-	sizes := min(s.SnapshotEntries, s.SnapshotBytes, s.TrailingBytes, s.ChunkBytes, s.MaxRequestBytes)
-	least, most := s.withDefaults().MinElectionTimeout, s.withDefaults().MaxElectionTimeout
+	if len(s.Members) == 0 {
+		return errors.New("raft: Members must not be empty")
+	}
+	if err := checkNodes(s.Members); err != nil {
+		return fmt.Errorf("raft: Members %w", err)
+	}
+	return cmp.Or(
+		notNegative("MinElectionTimeout", s.MinElectionTimeout),
+		notNegative("MaxElectionTimeout", s.MaxElectionTimeout),
+		notNegative("Heartbeat", s.Heartbeat),
+		notNegative("FirstElection", s.FirstElection),
+		notNegative("CatchUp", s.CatchUp),
+		notNegative("SnapshotEntries", s.SnapshotEntries),
+		notNegative("SnapshotBytes", s.SnapshotBytes),
+		notNegative("TrailingBytes", s.TrailingBytes),
+		notNegative("ChunkBytes", s.ChunkBytes),
+		notNegative("MaxRequestBytes", s.MaxRequestBytes),
+		s.withDefaults().validateTimeouts(),
+	)
+}
+
+func notNegative[T int | time.Duration](field string, value T) error {
+	if value < 0 {
+		return fmt.Errorf("raft: %s must not be negative, got %v", field, value)
+	}
+	return nil
+}
+
+// validateTimeouts checks the timeouts against each other. The defaults must have been filled in.
+func (s Settings) validateTimeouts() error {
+	least := s.MinElectionTimeout
 	switch {
-	case times < 0 || sizes < 0:
-		return fmt.Errorf("raft: Settings have a time of %v, or a size of %d: neither may be negative", times, sizes)
-	case least < time.Millisecond || most < least:
-		return fmt.Errorf("raft: election time-outs from %v to %v: the first must be a millisecond at least, and the second no less", least, most)
+	case least < time.Millisecond:
+		return fmt.Errorf("raft: MinElectionTimeout must be at least 1ms, got %v", least)
+	case s.MaxElectionTimeout < least:
+		return fmt.Errorf("raft: MaxElectionTimeout must be at least MinElectionTimeout (%v), got %v",
+			least, s.MaxElectionTimeout)
 	case s.Heartbeat > least/2:
-		return fmt.Errorf("raft: Heartbeat %v is more than half of the election time-out %v", s.Heartbeat, least)
+		return fmt.Errorf("raft: Heartbeat must be at most half of MinElectionTimeout (%v), got %v",
+			least, s.Heartbeat)
 	}
 	return nil
 }

@@ -89,7 +89,7 @@ func (r *replica) snapshotBytes() int {
 // Captured takes in the snapshot that a batch has asked for.
 func (n *Node) Captured(now time.Duration, s Snapshot) {
 	n.lockAt(now)
-	defer n.mu.Unlock()
+	defer n.unlock()
 	own := &n.r.snapshots
 	own.writing = false
 	if s.Index > n.r.Log.Base && s.Index > own.newest.Index {

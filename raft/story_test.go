@@ -224,7 +224,7 @@ func (s *stage) set(option string) error {
 // remember starts a node anew with a log of the given terms, and perhaps in a later term than the
 // last. An entry with a star fills a message.
 func (s *stage) remember(p *player, args []string) error {
-	var saved Saved
+	saved := Saved{LeaseFree: true}
 	for _, word := range args {
 		isTerm := strings.HasPrefix(word, "term=")
 		large := strings.HasSuffix(word, "*")

@@ -35,6 +35,10 @@ type Outcome struct {
 
 const perRequest = 4 << 10 // bytes for which a request counts besides its own
 
+// maxCommandBytes limits a request whatever Settings.MaxRequestBytes allows, so that an entry
+// fits a storage record with a 32-bit length.
+const maxCommandBytes = 1 << 30
+
 const maxRepeated = 2 << 10 // bytes in a message; where more come, the next is not far
 
 // AppliedTerm returns the term of the last entry that has been applied. If it is the current term,
