@@ -13,7 +13,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"reflect"
 	"runtime/debug"
 	"slices"
@@ -60,9 +59,7 @@ func (t test) Run(command *kong.Context) error {
 			return err
 		}
 		t.Bin = self
-		if t.Kills() && t.DataFlag == "" { // our own node remembers, if it is given a place
-			t.DataFlag, t.RunFlag = "--data-dir", "--cluster-name"
-		}
+		t.keepDataAcrossKills()
 	}
 	if err := refuseStray(t.NodeArgs); err != nil {
 		return err
@@ -82,6 +79,20 @@ func (t test) Run(command *kong.Context) error {
 		t.Seed = result.Options.Seed + 1
 	}
 	return nil
+}
+
+// keepDataAcrossKills has the bench give our own node a data directory if nodes will be killed,
+// unless the node's arguments already give each node one. The cluster is named after the run in
+// both cases, so that a node refuses the data of an earlier run.
+func (t *test) keepDataAcrossKills() {
+	if !t.Kills() || t.DataFlag != "" {
+		return
+	}
+	t.RunFlag = "--cluster-name"
+	perNode := func(arg string) bool { return strings.Contains(arg, "{node}") }
+	if !slices.ContainsFunc(t.NodeArgs, perNode) {
+		t.DataFlag = "--data-dir"
+	}
 }
 
 // nameWorkload tells those who forgot to name a workload which one it is.
@@ -182,7 +193,8 @@ func (s serve) Run() error {
 	}
 	founders := maelstrom.Founders(own.DataDir)
 	for i := 1; i <= s.Local && len(founders) == 0; i++ { // of a cluster on this machine, any node knows
-		founders = maelstrom.Founders(filepath.Join(s.DataDir, fmt.Sprintf("n%d", i)))
+		peer := transport.Options{DataDir: s.DataDir, ID: fmt.Sprintf("n%d", i)}
+		founders = maelstrom.Founders(peer.NodeDir())
 	}
 	if s.Local > 0 && s.Bin == "" && own.InitialVoters == 0 {
 		// Where there were three nodes and are to be five now, the others must not vote unasked.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maelraft/maelstrom/internal/datadir"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
@@ -38,7 +39,7 @@ func (s *server) openStorage(id raft.NodeID, voters []raft.NodeID) (storage, []r
 	case s.opts.DataDir == "":
 		return &memory{}, voters, nil
 	default:
-		dir, err = wal.Dir(s.opts.DataDir)
+		dir, err = nodeDir(s.opts.DataDir, id)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -50,6 +51,23 @@ func (s *server) openStorage(id raft.NodeID, voters []raft.NodeID) (storage, []r
 		return nil, nil, err
 	}
 	return newTimedDisk(disk), disk.Identity.Voters, nil
+}
+
+// nodeDir returns the data directory of the node with this id.
+func nodeDir(dataDir string, id raft.NodeID) (wal.FS, error) {
+	path, err := datadir.Expand(dataDir, string(id))
+	if err != nil {
+		return nil, err
+	}
+	return wal.Dir(path)
+}
+
+// warnIfInMemory logs that a node without a data directory must not be restarted.
+func (s *server) warnIfInMemory() {
+	if s.opts.DataDir == "" && s.opts.fs == nil {
+		s.log.Warn("state is kept in memory and will not survive a restart; " +
+			"to keep it, pass --data-dir DIR/" + datadir.Placeholder)
+	}
 }
 
 // timedDisk notes how long the disk takes, and how much is there.

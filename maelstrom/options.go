@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maelraft/maelstrom/internal/datadir"
 	"maelraft/raft"
 	"maelraft/raft/wal"
 )
@@ -40,8 +41,8 @@ type Options struct {
 	// all.
 	InitialVoters int `help:"How many nodes, the first ones of those that init names, belong to the cluster when it begins; the others are no members until they are added. The same for all nodes; a data directory remembers it. 0 is all, and so is more than there are." default:"0" placeholder:"N"`
 	// DataDir is the directory of this node's own in which term, vote, log and snapshot survive the
-	// process; empty keeps them in memory.
-	DataDir string `help:"Directory of this node's own for term, vote, log and snapshot, which then survive a crash; without it nothing does." placeholder:"DIR"`
+	// process; empty keeps them in memory. {node} in the path stands for the node's id.
+	DataDir string `help:"Directory of this node's own for term, vote, log and snapshot, which then survive a crash; without it nothing does. {node} in the path stands for the node's id, so that all nodes can be given the same argument." placeholder:"DIR"`
 	// ClusterName is the name of the cluster to which the directory belongs.
 	ClusterName string `help:"Name of the cluster, the same for all nodes. A data directory of another one is refused." default:"maelraft" placeholder:"NAME"`
 	// ClientTimeout in milliseconds is how long clients wait.
@@ -111,7 +112,7 @@ func (o Options) Validate() error {
 	if _, err := o.metricsAddress(0); err != nil {
 		return err
 	}
-	if err := errors.Join(o.checkReads(), o.Gone.check()); err != nil {
+	if err := cmp.Or(o.checkReads(), o.Gone.check(), datadir.Check(o.DataDir)); err != nil {
 		return err
 	}
 	return o.raftSettings("n1", []raft.NodeID{"n1"}).Validate()

@@ -60,6 +60,7 @@ func ServeUntil(ctx context.Context, in io.Reader, out, stderr io.Writer, o Opti
 	defer lines.Close()
 	log := lines.Logger(o.LogLevel)
 	s := &server{opts: o, log: log, drops: newDrops(log)}
+	s.warnIfInMemory()
 	s.start(out)
 
 	ended := make(chan error, 1)

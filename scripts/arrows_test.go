@@ -12,11 +12,14 @@ const workbench = "maelraft/maelstrom/workbench/"
 // The arrows between the packages: what each may import of ours. They point one way, so that each
 // can be read without what is above.
 var arrows = map[string][]string{
-	"maelraft":                      {"maelraft/maelstrom", "maelraft/maelstrom/transport", "maelraft/maelstrom/workbench"},
-	"maelraft/maelstrom":            {"maelraft/maelstrom/fair", "maelraft/maelstrom/logs", "maelraft/raft", "maelraft/raft/core", "maelraft/raft/driver", "maelraft/raft/session", "maelraft/raft/wal", "maelraft/raft/wal/simfs", "maelraft/raft/internal/oracle", "maelraft/kv"},
-	"maelraft/maelstrom/fair":       {},
-	"maelraft/maelstrom/logs":       {},
-	"maelraft/maelstrom/transport":  {"maelraft/maelstrom/fair", "maelraft/maelstrom/logs", "maelraft/maelstrom/workbench/process", "maelraft/maelstrom/workbench/protocol"},
+	"maelraft":                     {"maelraft/maelstrom", "maelraft/maelstrom/transport", "maelraft/maelstrom/workbench"},
+	"maelraft/maelstrom":           {"maelraft/maelstrom/internal/datadir", "maelraft/maelstrom/fair", "maelraft/maelstrom/logs", "maelraft/raft", "maelraft/raft/core", "maelraft/raft/driver", "maelraft/raft/session", "maelraft/raft/wal", "maelraft/raft/wal/simfs", "maelraft/raft/internal/oracle", "maelraft/kv"},
+	"maelraft/maelstrom/fair":      {},
+	"maelraft/maelstrom/logs":      {},
+	"maelraft/maelstrom/transport": {"maelraft/maelstrom/internal/datadir", "maelraft/maelstrom/fair", "maelraft/maelstrom/logs", "maelraft/maelstrom/workbench/process", "maelraft/maelstrom/workbench/protocol"},
+
+	"maelraft/maelstrom/internal/datadir": {},
+
 	"maelraft/raft/core":            {},
 	"maelraft/raft":                 {"maelraft/raft/core"},
 	"maelraft/raft/driver":          {"maelraft/raft"},

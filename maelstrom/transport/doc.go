@@ -144,7 +144,7 @@
 //	$ curl -d '{"type":"read","key":["seq-kv","sum"]}' 127.0.0.11:4000/services
 //	$ curl -d '{"type":"remove","node":"n3"}' 127.0.0.11:4000/services
 //
-// The data are in services/ of --data-dir.
+// The data are in services/, beside the node's directory.
 //
 // # Faults
 //

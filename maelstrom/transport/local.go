@@ -77,10 +77,10 @@ func (o Options) peersOn(manyAddresses bool) (peers []string) {
 // keepRunning runs the process of a node, and runs it again when it has ended. One that does not
 // get as far as taking requests will not do better the next time.
 func (o Options) keepRunning(ctx context.Context, peers string, out *firstLine) error {
-	if err := makeDir(o.DataDir); err != nil {
+	if err := makeDir(o.parentDir()); err != nil {
 		return err
 	}
-	log := &logFile{path: filepath.Join(o.DataDir, o.ID+".log")}
+	log := &logFile{path: filepath.Join(o.parentDir(), o.ID+".log")}
 	for {
 		err := o.runChild(ctx, peers, out, log)
 		switch {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"maelraft/maelstrom/internal/datadir"
 	"maelraft/maelstrom/workbench/process"
 )
 
@@ -29,8 +30,8 @@ type Options struct {
 	ClusterName string `help:"Name of the cluster, the same everywhere. Nodes of others are refused." default:"maelraft" placeholder:"NAME"`
 	// Bin is the node program; empty stands for our own node.
 	Bin string `help:"Serve this program, any node of Maelstrom. Default: our own node." placeholder:"PATH"`
-	// DataDir has a directory for each node.
-	DataDir string `help:"Directory with the nodes' data, each in one of its own, such as maelraft-data/n1. With --local, what nodes print on stderr is there too, in maelraft-data/n1.log and so on." default:"maelraft-data" placeholder:"DIR"`
+	// DataDir has a directory for each node. With {node} in it, it is the node's directory itself.
+	DataDir string `help:"Directory with the nodes' data, each in one of its own, such as maelraft-data/n1. A path with {node}, which stands for the node's name, is that node's directory itself. With --local, what a node prints on stderr is beside its directory, in maelraft-data/n1.log and so on." default:"maelraft-data" placeholder:"DIR"`
 	// DataFlag is how a program is told its directory.
 	DataFlag string `help:"Flag by which the program of --bin is given its data directory, as in --data-flag=--data-dir." placeholder:"FLAG"`
 	// Restart starts nodes that have ended again.
@@ -74,6 +75,9 @@ func (o *Options) Validate() error {
 		return errors.New("--insecure is for nodes without --tls: leave one of them out")
 	case o.DataFlag != "" && o.Bin == "":
 		return errors.New("--data-flag is for programs of --bin: our own node knows where its data is")
+	}
+	if err := datadir.Check(o.DataDir); err != nil {
+		return err
 	}
 	if o.Bin != "" {
 		if err := process.CheckBin(o.Bin); err != nil {
@@ -146,7 +150,16 @@ func isName(name string) bool {
 }
 
 // NodeDir is the directory of the node that is served.
-func (o Options) NodeDir() string { return filepath.Join(o.DataDir, o.ID) }
+func (o Options) NodeDir() string {
+	if !datadir.IsTemplate(o.DataDir) {
+		return filepath.Join(o.DataDir, o.ID)
+	}
+	dir, _ := datadir.Expand(o.DataDir, o.ID) // Validate admits only ids that are file names
+	return filepath.Clean(dir)
+}
+
+// parentDir contains the node's directory, its log, and the data of its services.
+func (o Options) parentDir() string { return filepath.Dir(o.NodeDir()) }
 
 // OwnDir is the directory of our own node: the one that is served, or else the one beside a program
 // that answers what that asks Maelstrom's services.
@@ -154,7 +167,7 @@ func (o Options) OwnDir() string {
 	if o.Bin == "" {
 		return o.NodeDir()
 	}
-	return filepath.Join(o.DataDir, "services", o.ID)
+	return filepath.Join(o.parentDir(), "services", o.ID)
 }
 
 func (o Options) timeout() time.Duration {

@@ -1,0 +1,30 @@
+package transport
+
+import (
+	"path/filepath"
+	"testing"
+)
+
+func TestDataDirLayout(t *testing.T) {
+	for _, c := range []struct{ dataDir, node, services string }{
+		{"data", "data/n2", "data/services/n2"},
+		{"data/{node}/", "data/n2", "data/services/n2"},
+		{"disk-{node}/raft", "disk-n2/raft", "disk-n2/services/n2"},
+	} {
+		o := Options{DataDir: c.dataDir, ID: "n2", Bin: "program"}
+		node, services := filepath.ToSlash(o.NodeDir()), filepath.ToSlash(o.OwnDir())
+		if node != c.node || services != c.services {
+			t.Errorf("%s: got %s and %s, want %s and %s", c.dataDir, node, services, c.node, c.services)
+		}
+	}
+}
+
+func TestDataDirRejectsUnknownPlaceholder(t *testing.T) {
+	o := Options{Local: 1, Port: 4000, ClientTimeout: 1000, ClusterName: "a", DataDir: "d/{node}"}
+	if err := o.Validate(); err != nil {
+		t.Fatal(err)
+	}
+	if o.DataDir = "d/{id}"; o.Validate() == nil {
+		t.Error("{id} was accepted")
+	}
+}
