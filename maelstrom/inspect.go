@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
 
 	"maelraft/kv"
@@ -51,16 +50,11 @@ func writeState(dir wal.FS, out io.Writer) error {
 	if whose.Node == "" {
 		return fmt.Errorf("%s is not the data directory of a node", dir.Path(""))
 	}
-	disk, err := wal.Open(wal.Options{FS: frozen{dir}, Identity: whose, Slack: math.MaxInt64})
+	saved, err := wal.Read(wal.Options{FS: dir, Identity: whose})
 	if errors.Is(err, wal.ErrLocked) {
 		return fmt.Errorf("%s is in use: end the node first, and start it again afterwards",
 			dir.Path(""))
 	}
-	if err != nil {
-		return err
-	}
-	defer disk.Close()
-	saved, err := disk.Load()
 	if err != nil {
 		return err
 	}
@@ -98,29 +92,4 @@ func writeRequests(snapshot []byte, out io.Writer) error {
 		}
 	}
 	return errors.Join(err, lines.Flush())
-}
-
-// frozen is a directory that stays as it is, whatever is done to it: opening a log cuts off its
-// torn end, and the disk may be one that can only be read.
-type frozen struct{ wal.FS }
-
-func (d frozen) Open(name string) (wal.File, error) {
-	view, err := d.View(name)
-	return frozenFile{view}, err
-}
-func (frozen) Create(string) (wal.File, error) { return frozenFile{}, nil }
-func (frozen) Remove(string) error             { return nil }
-func (frozen) SyncDir() error                  { return nil }
-
-type frozenFile struct{ wal.View }
-
-func (frozenFile) Write(b []byte) (int, error) { return len(b), nil }
-func (frozenFile) Truncate(int64) error        { return nil }
-func (frozenFile) Sync() error                 { return nil }
-
-func (f frozenFile) Close() error {
-	if f.View == nil { // it was created
-		return nil
-	}
-	return f.View.Close()
 }

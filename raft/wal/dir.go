@@ -32,6 +32,9 @@ func Dir(path string) (FS, error) {
 // makeDir makes a directory durably: its name stands in the one above.
 func makeDir(path string) error {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		// An earlier process may have died between Mkdir and the sync. The parent of a directory
+		// that the operator made need not be readable, so an error means nothing here.
+		_ = syncDir(filepath.Dir(path))
 		return nil
 	}
 	above := filepath.Dir(path)
@@ -76,8 +79,12 @@ func (d *dir) Lock() (io.Closer, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", d.path, err), f.Close())
 	}
+	old, err := d.lockFormat2(exclusive)
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", d.path, err), f.Close())
+	}
 	d.held = f
-	return f, nil
+	return append(old, f), nil
 }
 
 func (d *dir) Locked() (bool, error) {
@@ -91,8 +98,22 @@ func (d *dir) Locked() (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	err = lock(f, shared)
-	return errors.Is(err, ErrLocked), errors.Join(ignore(err, ErrLocked), f.Close())
+	var old locks
+	if err = lock(f, shared); err == nil {
+		old, err = d.lockFormat2(shared)
+	}
+	return errors.Is(err, ErrLocked), errors.Join(ignore(err, ErrLocked), append(old, f).Close())
+}
+
+// locks are open files that each hold a lock.
+type locks []*os.File
+
+// Close releases all locks.
+func (l locks) Close() (err error) {
+	for _, f := range l {
+		err = errors.Join(err, f.Close())
+	}
+	return err
 }
 
 // ignore returns an error unless it is one that is expected.

@@ -42,7 +42,9 @@
 //	record.go     the frame around everything that is written, and how to look for one behind a bad place
 //	encode.go     what stands in the frames
 //	read.go       a file becomes contents: replay, torn ends, damage
-//	storage.go    Open, Load, Write, Sync: the driver.Storage
+//	open.go       Open: which generation counts, and whose it is
+//	settle.go     what was read is made durable
+//	storage.go    Load, Write, Sync: the driver.Storage
 //	generation.go the next generation
 //	stage.go      its beginning, written while the present one is still at work
 //	rewrite.go    when a file has more in it than counts
@@ -50,8 +52,9 @@
 //	fs.go         the file system, as little of it as is needed
 //	dir.go        the real one; lock_*.go and sync_*.go have what differs between systems
 //	inspect.go    a look at a directory, without changing it
+//	migrate.go    directories of earlier releases; format2.go has what only the oldest needs
 //
 // Package wal/simfs is the file system of the tests; raft/sim has whole clusters on it.
 //
-// It imports packages raft and core, and the standard library.
+// It imports packages raft, core and internal/legacy, and the standard library.
 package wal

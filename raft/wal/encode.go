@@ -16,7 +16,8 @@ type Identity struct {
 	// Node and Cluster are names.
 	Node, Cluster string
 	// Voters are those with which the cluster began, as far as the node knew when the directory was
-	// made. After Open they are what stands there, whatever the caller has said.
+	// made. After Open they are what stands there, whatever the caller has said. A directory
+	// without voters records those of the first Update that has Members.
 	Voters []raft.NodeID
 }
 
@@ -28,7 +29,7 @@ const (
 	kindStart kind = 1
 	// kindSnapshot is a piece of the snapshot, all of it or the next piece.
 	kindSnapshot kind = 2
-	// kindBatch is a batch: term, vote and lives, and entries that follow each other.
+	// kindBatch is a batch: the state, and entries that follow each other.
 	kindBatch kind = 3
 	// kindComplete ends what was written before the file got its name.
 	kindComplete kind = 4
@@ -37,18 +38,27 @@ const (
 // state is what stands in every batch.
 type state struct {
 	raft.HardState
-	lives uint64
+	lives     uint64
+	leaseFree bool
 }
 
-// with returns the state after a change.
-func (s state) with(h *raft.HardState, lives uint64) state {
-	if h != nil {
-		s.HardState = *h
+// with returns the state after an update.
+func (s state) with(u raft.Update) state {
+	if u.HardState != nil {
+		s.HardState = *u.HardState
 	}
-	if lives > 0 {
-		s.lives = lives
+	if u.Lives > 0 {
+		s.lives = u.Lives
+	}
+	if u.LeaseFree != nil {
+		s.leaseFree = *u.LeaseFree
 	}
 	return s
+}
+
+// update returns the update that leads to this state.
+func (s state) update() raft.Update {
+	return raft.Update{HardState: &s.HardState, Lives: s.lives, LeaseFree: &s.leaseFree}
 }
 
 // join returns what holds if both states were promised.
@@ -57,6 +67,7 @@ func (s state) join(t state) state {
 		s.HardState = t.HardState
 	}
 	s.lives = max(s.lives, t.lives)
+	s.leaseFree = s.leaseFree && t.leaseFree
 	return s
 }
 
@@ -102,6 +113,7 @@ func (c *composer) batch(s state, first raft.Index, n int, entry func(to []byte,
 	c.buffer = binary.AppendUvarint(c.buffer, uint64(s.Term))
 	c.buffer = appendText(c.buffer, string(s.VotedFor))
 	c.buffer = binary.AppendUvarint(c.buffer, s.lives)
+	c.buffer = appendFlag(c.buffer, s.leaseFree)
 	c.buffer = binary.AppendUvarint(c.buffer, uint64(first))
 	var places []place
 	for i := 0; i < n && len(c.buffer)-at < chunk; i++ {
@@ -165,6 +177,13 @@ func appendNodes(to []byte, ids []raft.NodeID) []byte {
 	return to
 }
 
+func appendFlag(to []byte, set bool) []byte {
+	if set {
+		return append(to, 1)
+	}
+	return append(to, 0)
+}
+
 func appendText(to []byte, s string) []byte {
 	return append(binary.AppendUvarint(to, uint64(len(s))), s...)
 }
@@ -214,8 +233,15 @@ func (p *parser) kind() kind {
 	return k
 }
 
-func (p *parser) state() state {
-	return state{raft.HardState{Term: raft.Term(p.uvarint()), VotedFor: raft.NodeID(p.text())}, p.uvarint()}
+// state returns the state at the start of a batch. Earlier formats have no lease marker, and for
+// them false is the safe value.
+func (p *parser) state(version byte) state {
+	var s state
+	s.Term, s.VotedFor, s.lives = raft.Term(p.uvarint()), raft.NodeID(p.text()), p.uvarint()
+	if version == formatVersion {
+		s.leaseFree = p.uvarint() == 1
+	}
+	return s
 }
 
 // configuration returns a configuration that was made at an index.

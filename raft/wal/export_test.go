@@ -5,7 +5,7 @@ import (
 	"hash/crc32"
 )
 
-// FormatVersion is the one version that is read.
+// FormatVersion is the version that is written.
 const FormatVersion = formatVersion
 
 // NameOf is the name of a generation's file.

@@ -42,6 +42,9 @@ const maxRoom = 1 << 20
 // File is an open file. Write appends to what was written, or to where Truncate has cut the file,
 // and may leave up to maxRoom zeros behind that. An error of Write or Create is raft.ErrFull if
 // there is no room, and then part of the bytes may have been written.
+//
+// A File should also be an io.WriterAt. Open uses that to write the end of the log again, and
+// otherwise copies the whole log.
 type File interface {
 	View
 	io.Writer

@@ -73,6 +73,7 @@ func (f files) outdated() []string {
 
 // beginning is what the next generation begins with.
 type beginning struct {
+	identity Identity
 	snapshot raft.Snapshot
 	state    state
 	kept     []place // in the present file
@@ -81,11 +82,20 @@ type beginning struct {
 
 // compact puts a snapshot in the place of what it stands for, together with the rest of the batch.
 func (s *Storage) compact(c raft.Update) error {
-	b := beginning{*c.Snapshot, s.state.with(c.HardState, c.Lives), s.behind(*c.Snapshot), c.Entries}
+	b := beginning{s.Identity, *c.Snapshot, s.state.with(c), s.behind(*c.Snapshot), c.Entries}
+	if s.recordsVoters(c) {
+		b.identity.Voters = c.Members
+	}
 	if len(c.Entries) > 0 {
 		b.kept = b.kept[:c.Entries[0].Index-c.Snapshot.Index-1]
 	}
 	return s.next(b)
+}
+
+// recordsVoters reports whether an update brings the initial voters to a directory that has none.
+// They are part of the first record, so such an update starts a new generation.
+func (s *Storage) recordsVoters(c raft.Update) bool {
+	return len(s.Identity.Voters) == 0 && len(c.Members) > 0
 }
 
 // behind returns the places of the entries that stay when a snapshot comes.
@@ -103,10 +113,10 @@ func (s *Storage) behind(snapshot raft.Snapshot) []place {
 // next makes the next generation and changes over to it. The old file is removed last: at every
 // moment there is one that is whole.
 func (s *Storage) next(b beginning) error {
-	d := s.takeStaged(b.snapshot)
+	d := s.takeStaged(b)
 	var err error
 	if d == nil {
-		d, err = s.newDraft(nameOf(s.generation+1)+suffix, s.generation+1, b.snapshot)
+		d, err = s.newDraft(nameOf(s.generation+1)+suffix, s.generation+1, b.identity, b.snapshot)
 	}
 	var places []place
 	if err == nil {
@@ -129,9 +139,9 @@ func (s *Storage) next(b beginning) error {
 		return s.fail(err)
 	}
 	s.size, s.synced, s.noRewriteBefore = d.to.base, d.to.base, 0
-	s.state = b.state
+	s.Identity, s.state = b.identity, b.state
 	s.begin(b.snapshot, places)
-	s.discard(s.stage.follow(s.generation, b.snapshot.Index))
+	s.discard(s.stage.follow(s.generation, b.identity, b.snapshot.Index))
 	if old != nil {
 		if err := errors.Join(old.Close(), s.FS.Remove(oldName)); err != nil {
 			s.Log.Warn("a file that is not needed any more stays until the next start", "error", err)
@@ -147,6 +157,7 @@ type draft struct {
 	file     File
 	to       composer // base is the length of the file
 	synced   int64
+	voters   []raft.NodeID
 	snapshot raft.Snapshot
 }
 
@@ -162,13 +173,13 @@ func (d *draft) flush() error {
 
 // newDraft begins a file. It uses nothing that Write changes. If it fails there may be a file all
 // the same, to be discarded.
-func (s *Storage) newDraft(name string, generation uint64, snapshot raft.Snapshot) (*draft, error) {
+func (s *Storage) newDraft(name string, generation uint64, id Identity, snapshot raft.Snapshot) (*draft, error) {
 	f, err := s.FS.Create(name)
 	if err != nil {
 		return nil, err
 	}
-	d := &draft{name: name, file: f, to: composer{generation: generation}, snapshot: snapshot}
-	d.to.start(s.Identity)
+	d := &draft{name: name, file: f, to: composer{generation: generation}, voters: id.Voters, snapshot: snapshot}
+	d.to.start(id)
 	for piece := range slices.Chunk(snapshot.State, chunk) {
 		d.to.snapshot(snapshot, piece)
 		if err := d.flush(); err != nil {

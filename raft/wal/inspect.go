@@ -74,12 +74,38 @@ func Whose(dir FS) (Identity, error) {
 	if err != nil {
 		return Identity{}, err
 	}
-	_, body, err := readRecord(&ahead{file: f, size: size}, size, files.newest(), 0, nil)
-	c := &contents{}
+	c := &contents{layout: layoutOf(f, files.newest())}
+	h, body, err := readRecord(&ahead{file: f, size: size}, size, c.layout, 0, nil)
 	if err == nil {
-		err = c.take(body, headerSize)
+		err = c.accept(h, body)
 	}
 	return c.identity, err
+}
+
+// Read returns what Open and Load would return, but changes nothing and needs only the permission
+// to read. It returns ErrLocked if a node uses the directory.
+func Read(o Options) (raft.Saved, error) {
+	o = o.withDefaults()
+	inUse, err := o.FS.Locked()
+	if inUse {
+		err = ErrLocked
+	}
+	if err != nil {
+		return raft.Saved{}, fmt.Errorf("wal: %s: %w", o.FS.Path(""), err)
+	}
+	files, f, err := viewNewest(o.FS)
+	if err == nil && f == nil && files.used {
+		err = fmt.Errorf("wal: %s: %w", o.FS.Path(""), ErrDeleted)
+	}
+	if err != nil || f == nil {
+		return raft.Saved{}, err
+	}
+	defer f.Close()
+	c, err := o.read(f, files.newest())
+	if err != nil {
+		return raft.Saved{}, err
+	}
+	return c.result(), nil
 }
 
 // viewNewest opens the newest generation, or nothing if there is none.
@@ -125,9 +151,15 @@ func (c *contents) judge(out io.Writer, err error, inUse bool) {
 
 // describe writes what there is, up to where it could be read.
 func (c *contents) describe(out io.Writer, name string) {
-	fmt.Fprintf(out, "node        %s of cluster %s, which began with %s\n", c.identity.Node, c.identity.Cluster,
-		&raft.Configuration{Voters: c.identity.Voters})
-	fmt.Fprintf(out, "file        %s, %d bytes in %d records, format %d\n", name, c.end, c.records, formatVersion)
+	fmt.Fprintf(out, "node        %s of cluster %s", c.identity.Node, c.identity.Cluster)
+	if len(c.identity.Voters) > 0 {
+		fmt.Fprintf(out, ", which began with %s", &raft.Configuration{Voters: c.identity.Voters})
+	}
+	fmt.Fprintf(out, "\nfile        %s, %d bytes in %d records, format %d\n",
+		name, c.end, c.records, c.version)
+	if c.version != formatVersion {
+		fmt.Fprintf(out, "            the next start migrates it to format %d\n", formatVersion)
+	}
 	vote := string(c.saved.VotedFor)
 	if vote == "" {
 		vote = "nobody"

@@ -18,6 +18,7 @@ import (
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
 	"maelraft/raft/wal/simfs"
+	"maelraft/scripts/short"
 )
 
 // TestLikeMemory: a storage that is closed and opened at any time, or loses its power right behind
@@ -89,6 +90,9 @@ func drawUpdate(t *rapid.T, saved raft.Saved) update {
 	}
 	if rapid.IntRange(0, 9).Draw(t, "life") == 0 {
 		c.Lives = saved.Lives + 1
+	}
+	if rapid.IntRange(0, 4).Draw(t, "marker") == 0 {
+		c.LeaseFree = marker(rapid.Bool().Draw(t, "lease free"))
 	}
 	if rapid.IntRange(0, 5).Draw(t, "snapshot") == 0 {
 		index := base + raft.Index(rapid.IntRange(1, 12).Draw(t, "index"))
@@ -182,13 +186,10 @@ func TestNonsenseIsNotWritten(t *testing.T) {
 	}
 }
 
-// TestOtherVersions: a file of an earlier or later format is refused, which is told from damage,
+// TestOtherVersions: a file of an unreleased or later format is refused, which is told from damage,
 // and stays as it is.
 func TestOtherVersions(t *testing.T) {
-	for version := range byte(4) {
-		if version == wal.FormatVersion {
-			continue
-		}
+	for _, version := range []byte{0, 1, 3, 4, 5, 6, wal.FormatVersion + 1} {
 		content := slices.Clone(whole(t)[wal.NameOf(4)])
 		content[3] = version // whose headers may have been longer or shorter
 		fs := simfs.New(map[string][]byte{wal.NameOf(4): content})
@@ -213,7 +214,7 @@ func TestVoteBehindATornPlace(t *testing.T) {
 	last := states[len(states)-1]
 	name := wal.NameOf(4)
 	found := 0
-	for bit := range 8 * len(image[name]) {
+	for bit := 0; bit < 8*len(image[name]); bit += short.Step {
 		damaged := map[string][]byte{name: slices.Clone(image[name])}
 		damaged[name][bit/8] ^= 1 << (bit % 8)
 		_, saved, err := open(simfs.New(damaged), io.Discard)
@@ -225,7 +226,7 @@ func TestVoteBehindATornPlace(t *testing.T) {
 			t.Fatalf("bit %d flipped: term and vote are %+v, want %+v", bit, saved.HardState, last.HardState)
 		}
 	}
-	if found < 100 {
+	if found < short.Runs(100) {
 		t.Errorf("only %d flips did not lead to a refusal", found)
 	}
 }
@@ -233,7 +234,7 @@ func TestVoteBehindATornPlace(t *testing.T) {
 // TestRealFiles: the same on the file system of this machine, with every outcome of some crashes.
 func TestRealFiles(t *testing.T) {
 	states := model()
-	for at := 1; ; at += 7 { // a sample: real syncs take their time
+	for at := 1; ; at += 7 * min(short.Step, 2) { // a sample: real syncs take their time
 		fs := simfs.New(nil)
 		fs.CrashAt(at)
 		s, _, err := open(fs, io.Discard)

@@ -20,7 +20,9 @@ const (
 
 // contents is what is in a file.
 type contents struct {
+	layout
 	identity Identity
+	run      string // the name of the run, in format 2
 	saved    raft.Saved
 	pieces   [][]byte // of the snapshot's state, until they are joined
 	places   []place  // of saved.Entries
@@ -30,16 +32,23 @@ type contents struct {
 	// not room for more.
 	end, size int64
 	torn      string
-	// rescued is term, vote and lives together with what is behind a torn place.
+	// head is where the beginning ends. proven is how much of the file is known to be durable: the
+	// beginning, and what a later record calls so.
+	head, proven int64
+	// rescued is the state together with what is behind a torn place.
 	rescued state
 }
 
-func (c *contents) state() state { return state{c.saved.HardState, c.saved.Lives} }
+func (c *contents) state() state { return state{c.saved.HardState, c.saved.Lives, c.saved.LeaseFree} }
+
+func (c *contents) setState(s state) {
+	c.saved.HardState, c.saved.Lives, c.saved.LeaseFree = s.HardState, s.lives, s.leaseFree
+}
 
 // replay reads a file. It returns a *DamageError, together with what was read up to there, if the
 // file is damaged.
 func replay(f View, path string, generation uint64, log *slog.Logger) (*contents, error) {
-	c := &contents{}
+	c := &contents{layout: layoutOf(f, generation)}
 	defer c.join()
 	var err error
 	if c.size, err = f.Size(); err != nil {
@@ -49,14 +58,12 @@ func replay(f View, path string, generation uint64, log *slog.Logger) (*contents
 	source := &ahead{file: f, size: c.size}
 	for last := time.Now(); ; {
 		var h header
-		h, body, err = readRecord(source, c.size, generation, c.end, body)
+		h, body, err = readRecord(source, c.size, c.layout, c.end, body)
 		if err == nil {
-			if why := c.take(body, c.end+headerSize); why != nil {
+			if why := c.accept(h, body); why != nil {
 				return c, &DamageError{path, c.end, "the record is whole, but " + why.Error()}
 			}
-			c.end += headerSize + h.length
-			c.records++
-		} else if err = c.stop(f, path, generation, err); err != nil || c.torn != "" {
+		} else if err = c.stop(f, path, err); err != nil || c.torn != "" {
 			return c, err
 		} else {
 			c.rescued = c.state()
@@ -69,8 +76,23 @@ func replay(f View, path string, generation uint64, log *slog.Logger) (*contents
 	}
 }
 
+// accept replays the record that follows those read so far.
+func (c *contents) accept(h header, body []byte) error {
+	inHead := !c.complete
+	if err := c.take(body, c.end+c.headerSize()); err != nil {
+		return err
+	}
+	c.proven = max(c.proven, min(h.synced, c.end))
+	c.end += c.headerSize() + h.length
+	c.records++
+	if inHead {
+		c.head, c.proven = c.end, c.end
+	}
+	return nil
+}
+
 // stop decides what it means that no record begins where the last one ends.
-func (c *contents) stop(f View, path string, generation uint64, why error) error {
+func (c *contents) stop(f View, path string, why error) error {
 	moved := movedError{}
 	switch {
 	case errors.As(why, &readFailure{}):
@@ -96,13 +118,13 @@ func (c *contents) stop(f View, path string, generation uint64, why error) error
 	// that has moved.
 	c.torn, c.rescued = why.Error(), c.state()
 	proof := int64(-1)
-	err := search(f, c.size, generation, c.end+1, func(offset int64, h header, body []byte) bool {
+	err := search(f, c.size, c.layout, c.end+1, func(offset int64, h header, body []byte) bool {
 		if h.synced > c.end {
 			proof = offset
 			return false
 		}
 		if p := newParser(body); p.kind() == kindBatch {
-			if s := p.state(); !p.bad {
+			if s := p.state(c.version); !p.bad {
 				c.rescued = c.rescued.join(s)
 			}
 		}
@@ -147,7 +169,12 @@ func (c *contents) take(body []byte, offset int64) error {
 	switch k {
 	case kindStart:
 		p.uvarint() // the generation, which the checksum of the header knows too
-		c.identity = Identity{p.text(), p.text(), p.nodes()}
+		c.identity = Identity{Node: p.text(), Cluster: p.text()}
+		if c.version == format2 {
+			c.run = p.text()
+		} else {
+			c.identity.Voters = p.nodes()
+		}
 	case kindSnapshot:
 		s := &c.saved.Snapshot
 		s.Index, s.Term = raft.Index(p.uvarint()), raft.Term(p.uvarint())
@@ -174,12 +201,12 @@ func (c *contents) join() {
 // takeBatch replays a batch. What was stored at the index of its first entry or behind it is
 // replaced.
 func (c *contents) takeBatch(p *parser, offset int64) error {
-	s := p.state()
+	s := p.state(c.version)
 	first := raft.Index(p.uvarint())
 	if p.bad {
 		return errors.New("it says too little")
 	}
-	c.saved.HardState, c.saved.Lives = s.HardState, s.lives
+	c.setState(s)
 	if len(p.rest) == 0 {
 		return nil
 	}

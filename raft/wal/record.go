@@ -10,11 +10,9 @@ import (
 )
 
 const (
-	// formatVersion stands in every record. A file of another version is refused: the first one had
-	// no configurations, the second did not say where a record belongs, the third had commands in
-	// another form, the fourth did not say which voters the cluster began with, and the fifth and
-	// sixth had commands to be executed by other rules.
-	formatVersion = 7
+	// formatVersion stands in every record that is written. Open migrates the formats of earlier
+	// releases (migrate.go) and refuses all others.
+	formatVersion = 8
 	// headerSize is the length in bytes of what stands before the body of a record: mark, version,
 	// length of the body, how much of the file was durable, where the record begins, checksum of
 	// the body, checksum of the header.
@@ -74,7 +72,22 @@ type header struct {
 }
 
 // errVersion says that a record is sound and not for us.
-var errVersion = fmt.Errorf("this program reads version %d alone; use the one that wrote it", formatVersion)
+var errVersion = fmt.Errorf("this program reads versions %d, %d and %d; use the one that wrote it",
+	format2, format7, formatVersion)
+
+// layout says how the records of one file are read.
+type layout struct {
+	version    byte
+	generation uint64
+}
+
+// headerSize returns the length of a header in bytes.
+func (l layout) headerSize() int64 {
+	if l.version == format2 {
+		return headerSize2
+	}
+	return headerSize
+}
 
 // movedError says that a record does not stand where it was written. No crash does that: something
 // has been cut out of the file, or put into it.
@@ -85,15 +98,17 @@ func (e movedError) Error() string {
 }
 
 // parseHeader reads a header. The error says what is wrong with it.
-func parseHeader(h []byte, generation uint64, offset int64) (header, error) {
+func parseHeader(h []byte, l layout, offset int64) (header, error) {
 	switch {
 	case !bytes.Equal(h[:3], mark[:]):
 		return header{}, errors.New("no record begins here")
-	case h[3] != formatVersion && offset == 0: // whatever else stands where in it
+	case l.version == format2:
+		return parseHeader2(h, l.generation, offset)
+	case h[3] != l.version && offset == 0: // whatever else stands where in it
 		return header{}, fmt.Errorf("format version %d: %w", h[3], errVersion)
-	case binary.LittleEndian.Uint32(h[28:]) != headerSum(h, generation):
+	case binary.LittleEndian.Uint32(h[28:]) != headerSum(h, l.generation):
 		return header{}, errors.New("the checksum of a header is wrong")
-	case h[3] != formatVersion:
+	case h[3] != l.version:
 		return header{}, fmt.Errorf("format version %d: %w", h[3], errVersion)
 	}
 	if from := int64(binary.LittleEndian.Uint64(h[16:])); from != offset {
@@ -107,29 +122,29 @@ func parseHeader(h []byte, generation uint64, offset int64) (header, error) {
 // readRecord reads the record at an offset of a file, into buffer if it fits. io.EOF says that the
 // file ends there; any other error says why there is no record, or comes from the file
 // (readFailure).
-func readRecord(f io.ReaderAt, size int64, generation uint64, offset int64, buffer []byte) (header, []byte, error) {
+func readRecord(f io.ReaderAt, size int64, l layout, offset int64, buffer []byte) (header, []byte, error) {
 	if offset == size {
 		return header{}, buffer, io.EOF
 	}
-	if size-offset < headerSize {
+	if size-offset < l.headerSize() {
 		return header{}, buffer, errors.New("the file ends within a header")
 	}
-	var raw [headerSize]byte
-	if _, err := f.ReadAt(raw[:], offset); err != nil {
+	raw := make([]byte, l.headerSize())
+	if _, err := f.ReadAt(raw, offset); err != nil {
 		return header{}, buffer, readFailure{err}
 	}
-	h, err := parseHeader(raw[:], generation, offset)
+	h, err := parseHeader(raw, l, offset)
 	if err != nil {
 		return h, buffer, err
 	}
-	if h.length > maxBody || h.length > size-offset-headerSize {
+	if h.length > maxBody || h.length > size-offset-l.headerSize() {
 		return h, buffer, errors.New("the file ends within a record")
 	}
 	if int64(cap(buffer)) < h.length {
 		buffer = make([]byte, h.length)
 	}
 	buffer = buffer[:h.length]
-	if _, err := f.ReadAt(buffer, offset+headerSize); err != nil {
+	if _, err := f.ReadAt(buffer, offset+l.headerSize()); err != nil {
 		return h, buffer, readFailure{err}
 	}
 	if crc32.Checksum(buffer, castagnoli) != h.sum {
@@ -148,7 +163,7 @@ const window = 1 << 16
 
 // search calls found for every sound record behind a bad place, wherever it begins, until found
 // returns false. The error is a movedError if a record does not stand where it belongs.
-func search(f io.ReaderAt, size int64, generation uint64, from int64, found func(offset int64, h header, body []byte) bool) error {
+func search(f io.ReaderAt, size int64, l layout, from int64, found func(offset int64, h header, body []byte) bool) error {
 	raw := make([]byte, window)
 	for from < size {
 		part := raw[:min(window, size-from)]
@@ -161,7 +176,7 @@ func search(f io.ReaderAt, size int64, generation uint64, from int64, found func
 				break
 			}
 			i += next
-			h, body, err := readRecord(f, size, generation, from+int64(i), nil)
+			h, body, err := readRecord(f, size, l, from+int64(i), nil)
 			if err == nil && !found(from+int64(i), h, body) {
 				return nil
 			}

@@ -42,12 +42,7 @@ func (s *Storage) rewrite(c raft.Update) (done bool, err error) {
 	if s.size-s.live <= max(s.Slack, deadShare*s.live) || s.size < s.noRewriteBefore {
 		return false, nil
 	}
-	snapshot, err := readSnapshot(s.file, s.size, s.generation)
-	if err != nil {
-		return false, s.fail(err)
-	}
-	c.Snapshot = &snapshot
-	err = s.compact(c)
+	err = s.renew(c)
 	if errors.Is(err, raft.ErrFull) { // there may be room for the batch all the same
 		s.noRewriteBefore = s.size + s.Slack
 		return false, nil
@@ -55,11 +50,21 @@ func (s *Storage) rewrite(c raft.Update) (done bool, err error) {
 	return err == nil, err
 }
 
+// renew puts a batch without a snapshot into a new generation, which keeps the present snapshot.
+func (s *Storage) renew(c raft.Update) error {
+	snapshot, err := readSnapshot(s.file, s.size, s.generation)
+	if err != nil {
+		return s.fail(err)
+	}
+	c.Snapshot = &snapshot
+	return s.compact(c)
+}
+
 // readSnapshot reads the snapshot that stands at the beginning of a file.
 func readSnapshot(f View, size int64, generation uint64) (raft.Snapshot, error) {
-	c := &contents{}
+	c := &contents{layout: layout{formatVersion, generation}}
 	for {
-		h, body, err := readRecord(f, size, generation, c.end, nil)
+		h, body, err := readRecord(f, size, c.layout, c.end, nil)
 		if err != nil {
 			return raft.Snapshot{}, fmt.Errorf("at byte %d: %w", c.end, err)
 		}
@@ -67,10 +72,8 @@ func readSnapshot(f View, size int64, generation uint64) (raft.Snapshot, error) 
 			c.join()
 			return c.saved.Snapshot, nil
 		}
-		if err := c.take(body, c.end+headerSize); err != nil {
+		if err := c.accept(h, body); err != nil {
 			return raft.Snapshot{}, fmt.Errorf("at byte %d: %w", c.end, err)
 		}
-		c.end += headerSize + h.length
-		c.records++
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
 	"maelraft/raft/wal/simfs"
+	"maelraft/scripts/short"
 )
 
 // bytesIn is the size of all files.
@@ -24,10 +25,8 @@ func bytesIn(fs *simfs.FS) (sum int64) {
 // TestBoundedWithoutSnapshots: a node that for ever stands for election, or has its last entries
 // replaced by every new leader, does not fill the disk.
 func TestBoundedWithoutSnapshots(t *testing.T) {
-	const (
-		slack  = 64 << 10 // a default that is smaller does the same in less time
-		rounds = 20_000
-	)
+	const slack = 64 << 10                  // a default that is smaller does the same in less time
+	rounds := max(short.Runs(20_000), 5000) // enough to exceed the bound without rewriting
 	kept := entries(1, 1, 1000)
 	for name, change := range map[string]func(term raft.Term) update{
 		"terms and votes": func(term raft.Term) update { return update{HardState: hard(term, "n1")} },
@@ -48,7 +47,7 @@ func TestBoundedWithoutSnapshots(t *testing.T) {
 			_ = m.Write(update{Snapshot: snapshot(1, 1), Entries: kept[1:]})
 			live := bytesIn(fs)
 			largest, written := live, 0
-			for term := raft.Term(2); term < rounds; term++ {
+			for term := raft.Term(2); term < raft.Term(rounds); term++ {
 				c := change(term)
 				_ = m.Write(c)
 				before := fs.Steps

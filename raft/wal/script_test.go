@@ -19,6 +19,8 @@ func hard(term raft.Term, vote raft.NodeID) *raft.HardState {
 	return &raft.HardState{Term: term, VotedFor: vote}
 }
 
+func marker(leaseFree bool) *bool { return &leaseFree }
+
 // members returns a configuration that no other index or term has, with something in every list.
 func members(index raft.Index, term raft.Term) *raft.Configuration {
 	return &raft.Configuration{
@@ -49,16 +51,16 @@ func snapshot(index raft.Index, term raft.Term) *raft.Snapshot {
 
 // script is a workload with everything in it: batches, each ended by one sync.
 var script = [][]update{
-	{{Lives: 1}},
+	{{Lives: 1, LeaseFree: marker(true)}},
 	{{HardState: hard(1, "n1")}},
 	{{Entries: entries(1, 1, 3)}},
 	{{Entries: entries(1, 4, 4)}, {Entries: entries(1, 5, 6)}},
 	{{HardState: hard(2, "n2"), Entries: entries(2, 4, 5)}},                              // replaces 4 to 6
 	{{Snapshot: snapshot(3, 1)}},                                                         // keeps 4 and 5
 	{{Entries: entries(2, 6, 9)}, {HardState: hard(3, ""), Snapshot: snapshot(8, 2)}},    // keeps 9
-	{{Entries: entries(3, 10, 11)}},                                                      //
+	{{Entries: entries(3, 10, 11), LeaseFree: marker(false)}},                            //
 	{{HardState: hard(4, "n3"), Snapshot: snapshot(20, 3), Entries: entries(4, 21, 22)}}, // keeps nothing of old
-	{{Entries: entries(4, 22, 25), Lives: 2}},
+	{{Entries: entries(4, 22, 25), Lives: 2, LeaseFree: marker(true)}},
 	{{HardState: hard(5, "n1")}},
 }
 
@@ -145,7 +147,8 @@ func carryOutAll(s *wal.Storage, script [][]update, ahead int) (begun, acknowled
 }
 
 func same(a, b raft.Saved) bool {
-	return a.HardState == b.HardState && a.Lives == b.Lives && simfs.SameLog(a, b)
+	return a.HardState == b.HardState && a.Lives == b.Lives && a.LeaseFree == b.LeaseFree &&
+		simfs.SameLog(a, b)
 }
 
 // legal says whether a state holds everything from one place of the model, and nothing from behind
@@ -153,6 +156,9 @@ func same(a, b raft.Saved) bool {
 func legal(states []raft.Saved, from, to int, got raft.Saved) bool {
 	for i := from; i <= to; i++ {
 		if !simfs.SameLog(states[i], got) {
+			continue
+		}
+		if got.LeaseFree && !states[i].LeaseFree { // false is always safe
 			continue
 		}
 		for j := i; j <= to; j++ {

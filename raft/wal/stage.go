@@ -3,6 +3,7 @@ package wal
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"maelraft/raft"
@@ -18,6 +19,7 @@ var ErrClosed = errors.New("wal: closed")
 type stage struct {
 	mu       sync.Mutex // held for memory alone
 	next     uint64     // the generation that comes next
+	identity Identity   // of the present one
 	snapshot raft.Index // of the present one
 	ready    *draft     // of the next one, or nil
 	drafts   int        // so far: no two have one name
@@ -35,7 +37,7 @@ func (s *Storage) Stage(snapshot raft.Snapshot) error {
 		return err
 	}
 	defer s.stage.running.Done()
-	d, err := s.newDraft(fmt.Sprintf("%s.%d%s", nameOf(generation), number, asideSuffix), generation, snapshot)
+	d, err := s.newDraft(fmt.Sprintf("%s.%d%s", nameOf(generation), number, asideSuffix), generation, s.stage.owner(), snapshot)
 	if err == nil {
 		err = d.flush()
 	}
@@ -66,6 +68,13 @@ func (g *stage) begin(snapshot raft.Index) (generation uint64, number int, err e
 	return g.next, g.drafts, nil
 }
 
+// owner returns the identity in the present generation.
+func (g *stage) owner() Identity {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.identity
+}
+
 // put makes a draft the one that is ready, and returns the one that is of no use: another, or this
 // one if it has been overtaken.
 func (g *stage) put(d *draft) (useless *draft) {
@@ -88,10 +97,10 @@ func (g *stage) take() *draft {
 }
 
 // follow notes that a generation is there, and returns a draft that is of no use any more.
-func (g *stage) follow(generation uint64, snapshot raft.Index) (useless *draft) {
+func (g *stage) follow(generation uint64, id Identity, snapshot raft.Index) (useless *draft) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.next, g.snapshot = generation+1, snapshot
+	g.next, g.identity, g.snapshot = generation+1, id, snapshot
 	useless, g.ready = g.ready, nil
 	return useless
 }
@@ -105,11 +114,11 @@ func (g *stage) close() (useless *draft) {
 	return g.take()
 }
 
-// takeStaged returns the draft with a snapshot in it, or nil. Any other is discarded: another
+// takeStaged returns the draft that fits a beginning, or nil. Any other is discarded: another
 // generation is about to come.
-func (s *Storage) takeStaged(snapshot raft.Snapshot) *draft {
+func (s *Storage) takeStaged(b beginning) *draft {
 	d := s.stage.take()
-	if d == nil || sameSnapshot(d.snapshot, snapshot) {
+	if d == nil || sameSnapshot(d.snapshot, b.snapshot) && slices.Equal(d.voters, b.identity.Voters) {
 		return d
 	}
 	s.discard(d)

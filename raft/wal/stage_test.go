@@ -16,6 +16,7 @@ import (
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
 	"maelraft/raft/wal/simfs"
+	"maelraft/scripts/short"
 )
 
 // counting is a directory that counts what is written to its files, and may hold it up.
@@ -59,7 +60,8 @@ func TestLargeStateIsSyncedInParts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	large := raft.Snapshot{Index: 2, Term: 1, Config: *members(1, 1), State: make([]byte, 30<<20)}
+	size := max(short.Runs(30), 11) << 20 // more than may be written between two syncs
+	large := raft.Snapshot{Index: 2, Term: 1, Config: *members(1, 1), State: make([]byte, size)}
 	err = s.Write(update{HardState: hard(1, "n1"), Snapshot: &large})
 	if err := errors.Join(err, s.Close()); err != nil {
 		t.Fatal(err)
@@ -157,7 +159,7 @@ func TestStagedBesideItsWrite(t *testing.T) {
 		}
 		for _, image := range fs.Left() {
 			_, got, err := open(simfs.New(image), io.Discard)
-			if want := (raft.Saved{HardState: want.HardState, Lives: want.Lives, Snapshot: *first, Entries: want.Entries[2:]}); err != nil || !same(got, want) {
+			if want := want.With(update{Snapshot: first}); err != nil || !same(got, want) {
 				t.Fatalf("staged at the %s: wrote %+v\nread  %+v, %v", at, want, got, err)
 			}
 		}

@@ -24,6 +24,11 @@ type Options struct {
 	Slack int64
 	// Log receives what an operator must know; nil is slog.Default.
 	Log *slog.Logger
+	// Convert adapts the contents of a directory of format 2 (release d6e2edc) before they are
+	// checked against Identity and written in the present format. It must treat an entry the same
+	// way on every node. If it fails, the directory stays as it is. Most programs leave it nil; see
+	// Format2.
+	Convert func(*Format2) error
 }
 
 // Storage is a driver.Storage in a directory. It is used by one goroutine at a time, but for Stage.
@@ -52,140 +57,6 @@ type Storage struct {
 	failed error
 }
 
-// Open locks a directory and reads what is there; an empty one becomes its caller's. It returns
-// ErrLocked, an *IdentityError or a *DamageError if the directory is not to be used, and then it
-// has changed nothing. A torn end is cut off and logged.
-func Open(o Options) (*Storage, error) {
-	if o.Log == nil {
-		o.Log = slog.Default()
-	}
-	if o.Slack == 0 {
-		o.Slack = defaultSlack
-	}
-	s := &Storage{Options: o}
-	var err error
-	if s.lock, err = s.FS.Lock(); err != nil {
-		return nil, fmt.Errorf("wal: %w", err)
-	}
-	if err := s.recover(); err != nil {
-		return nil, errors.Join(err, s.Close())
-	}
-	return s, nil
-}
-
-// recover makes the storage what the newest generation says.
-func (s *Storage) recover() error {
-	files, err := list(s.FS)
-	if err != nil {
-		return err
-	}
-	s.loaded = &raft.Saved{}
-	switch {
-	case len(files.generations) > 0:
-		err = s.open(files.newest())
-	case files.used:
-		err = fmt.Errorf("wal: %s: %w", s.FS.Path(""), ErrDeleted)
-	default:
-		err = s.next(beginning{})
-	}
-	if err == nil && !files.used {
-		err = s.markUsed()
-	}
-	if err != nil {
-		return err
-	}
-	if files, err = list(s.FS); err != nil { // an unfinished first generation has been written over
-		return err
-	}
-	for _, name := range files.outdated() {
-		s.Log.Info("removing a file that a newer one has replaced", "file", s.FS.Path(name))
-		if err := s.FS.Remove(name); err != nil {
-			return fmt.Errorf("wal: %w", err)
-		}
-	}
-	return nil
-}
-
-// markUsed leaves a note that there has been a log, when there is one: a node that finds the note
-// alone has been robbed of its memory.
-func (s *Storage) markUsed() error {
-	f, err := s.FS.Create(note)
-	if err == nil {
-		_, err = f.Write([]byte(noteText))
-		cut := f.Truncate(int64(len(noteText))) // people read it, without the zeros behind it
-		err = errors.Join(err, cut, f.Close(), s.FS.SyncDir())
-	}
-	if err != nil {
-		return fmt.Errorf("wal: %w", err)
-	}
-	return nil
-}
-
-// open continues a generation.
-func (s *Storage) open(generation uint64) error {
-	name := nameOf(generation)
-	path := s.FS.Path(name)
-	f, err := s.FS.Open(name)
-	if err != nil {
-		return fmt.Errorf("wal: %w", err)
-	}
-	s.generation, s.file = generation, f
-	c, err := replay(f, path, generation, s.Log)
-	if c.records > 0 { // somebody else's damage is not ours to report
-		if whose := s.Identity.check(c.identity, s.FS.Path("")); whose != nil {
-			return whose
-		}
-	}
-	if err != nil {
-		return err
-	}
-	s.Identity = c.identity
-	s.size, s.synced = c.end, c.end
-	s.state = c.state()
-	s.begin(c.saved.Snapshot, c.places)
-	s.stage.follow(generation, c.saved.Snapshot.Index)
-	if err := s.settle(c, path); err != nil {
-		return err
-	}
-	c.saved.HardState, c.saved.Lives = s.state.HardState, s.state.lives
-	s.loaded = &c.saved
-	return nil
-}
-
-// settle makes durable what was read. It may never have been synced, and still be there because
-// only the process has died; from now on others rely on it.
-func (s *Storage) settle(c *contents, path string) error {
-	if c.torn != "" {
-		s.Log.Warn("CUT OFF A TORN END: the last write before the crash was not complete, and nobody was promised what it said",
-			"file", path, "from byte", c.end, "bytes dropped", c.size-c.end, "because", c.torn, "last entry kept", c.last(),
-			"term", c.rescued.Term, "vote", c.rescued.VotedFor)
-	}
-	if c.end < c.size {
-		if err := s.file.Truncate(c.end); err != nil {
-			return fmt.Errorf("wal: %w", err)
-		}
-	}
-	if err := errors.Join(s.file.Sync(), s.FS.SyncDir()); err != nil {
-		return fmt.Errorf("wal: %w", err)
-	}
-	if c.rescued == s.state {
-		return nil
-	}
-	h := c.rescued.HardState
-	return errors.Join(s.Write(raft.Update{HardState: &h, Lives: c.rescued.lives}), s.Sync())
-}
-
-// check says whether a directory is ours.
-func (id Identity) check(found Identity, dir string) error {
-	switch {
-	case found.Node != id.Node:
-		return &IdentityError{dir, "node", found.Node, id.Node}
-	case found.Cluster != id.Cluster:
-		return &IdentityError{dir, "cluster", found.Cluster, id.Cluster}
-	}
-	return nil
-}
-
 // Load implements driver.Storage. It returns what Open has found, once.
 func (s *Storage) Load() (raft.Saved, error) {
 	if s.loaded == nil {
@@ -207,16 +78,19 @@ func (s *Storage) Write(c raft.Update) error {
 	if c.Snapshot != nil {
 		return s.compact(c)
 	}
+	if s.recordsVoters(c) {
+		return s.renew(c)
+	}
 	if done, err := s.rewrite(c); done || err != nil {
 		return err
 	}
-	next := s.state.with(c.HardState, c.Lives)
+	next := s.state.with(c)
 	to := &composer{generation: s.generation, base: s.size, synced: s.synced, buffer: s.buffer[:0]}
 	places, err := s.compose(to, next, c.Entries)
 	if err != nil {
 		return err
 	}
-	if c.HardState != nil || c.Lives > 0 { // term and vote a second time
+	if c.HardState != nil || c.Lives > 0 || c.LeaseFree != nil { // the state a second time
 		if _, err := to.batch(next, 0, 0, nil); err != nil {
 			return err
 		}

@@ -295,7 +295,7 @@ func staysFailed(t *testing.T, s *wal.Storage, err error) error {
 // shorter if the file was cut), and then the log says so, unless the file was cut between two
 // records.
 func TestDamage(t *testing.T) {
-	const tries = 10_000
+	tries := short.Runs(10_000)
 	image := whole(t)
 	states := model()
 	last := len(states) - 1
@@ -334,7 +334,7 @@ func TestDamage(t *testing.T) {
 		}
 	}
 	t.Logf("%v", outcomes)
-	if outcomes["refused"] < 1000 || outcomes["cut"] < 100 || outcomes["equal"] == 0 {
+	if outcomes["refused"] < tries/10 || outcomes["cut"] < tries/100 || outcomes["equal"] == 0 {
 		t.Errorf("outcomes: %v", outcomes)
 	}
 }

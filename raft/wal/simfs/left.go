@@ -11,6 +11,26 @@ type file struct {
 	now, durable []byte
 	room         int // zeros behind them
 	pending      []edit
+	dropped      bool // a sync has failed, so now may hold bytes that will never be durable
+}
+
+// dropWrites forgets that the pending writes are not durable, as Linux does when a sync fails.
+func (f *file) dropWrites() {
+	f.pending = slices.DeleteFunc(f.pending, func(e edit) bool { return e.bytes != nil })
+	f.dropped = true
+}
+
+// persist makes the pending edits durable.
+func (f *file) persist() {
+	if f.dropped {
+		f.durable = slices.Clip(f.durable)
+		for _, e := range f.pending {
+			f.durable = e.apply(f.durable)
+		}
+	} else {
+		f.durable = slices.Clip(f.now) // the same result without a copy
+	}
+	f.pending = nil
 }
 
 // edit is a write at an offset, or a truncation if there are no bytes.

@@ -6,6 +6,9 @@
 // happens any more. Left returns the directories that may be found afterwards: of what was not
 // synced nothing, all, a torn part, or the later part without the earlier.
 //
+// A sync that fails behaves as on Linux: what it was to write can still be read, but no later sync
+// makes it durable unless it is written again. The same holds for names and SyncDir.
+//
 // Reading order: simfs.go, the directory and its files; left.go, what is left of them; same.go,
 // whether a storage has found what it had.
 package simfs
@@ -182,9 +185,15 @@ func (d *FS) SyncDir() error {
 		return ErrCrash
 	}
 	if _, err := d.took(SyncDir); err != nil {
+		if !d.down {
+			d.pending = nil
+		}
 		return err
 	}
-	d.durable, d.pending = maps.Clone(d.now), nil
+	for _, change := range d.pending {
+		change(d.durable)
+	}
+	d.pending = nil
 	return nil
 }
 
@@ -214,6 +223,21 @@ func (h *handle) Write(b []byte) (int, error) {
 	if n > 0 {
 		h.edit(edit{len(h.now), slices.Clone(b[:n])})
 		h.room = room
+	}
+	return n, err
+}
+
+// WriteAt implements io.WriterAt, for bytes that the file already has.
+func (h *handle) WriteAt(b []byte, at int64) (int, error) {
+	if h.d.down {
+		return 0, ErrCrash
+	}
+	n, err := h.d.took(Write)
+	if n = min(n, len(b)); err == nil || h.d.down {
+		n = len(b)
+	}
+	if n > 0 {
+		h.edit(edit{int(at), slices.Clone(b[:n])})
 	}
 	return n, err
 }
@@ -252,9 +276,12 @@ func (h *handle) Sync() error {
 		return ErrCrash
 	}
 	if _, err := h.d.took(Sync); err != nil {
+		if !h.d.down {
+			h.dropWrites()
+		}
 		return err
 	}
-	h.durable, h.pending = slices.Clip(h.now), nil
+	h.persist()
 	return nil
 }
 

@@ -1,0 +1,97 @@
+package wal
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+
+	"maelraft/raft"
+	"maelraft/raft/internal/legacy"
+)
+
+// Format 2, of release d6e2edc, has shorter headers, names a run instead of the initial voters, and
+// is locked through a file of its own. The other records are those of format 7.
+
+const (
+	headerSize2 = 24
+	lockFile2   = "lock"
+	// oldProposal replaces the number of every proposal, because that release numbered them
+	// differently. It is below every raft.Ticket, so no node takes an old entry for the outcome of
+	// a new proposal.
+	oldProposal = 1
+)
+
+// Format2 is the contents of a directory of format 2, for Options.Convert to change.
+//
+// Without Convert, the snapshot and the commands keep their bytes, so the state machine and the
+// codec must still read what they wrote. The one exception is a session.Command in its own JSON
+// form: it is marked as session.Command.Format2 does. A program that encodes session commands in
+// another way must mark them in Convert.
+type Format2 struct {
+	// Node, Cluster and Run are the identity that the directory was created with. Node and Cluster
+	// must match Options.Identity after the conversion; Run is dropped.
+	Node, Cluster, Run string
+	// Snapshot and Entries are the log. Convert may replace Snapshot.State and each Command.
+	Snapshot raft.Snapshot
+	Entries  []raft.Entry
+}
+
+// convert brings contents of format 2 into today's terms.
+func (o Options) convert(c *contents) error {
+	old := Format2{c.identity.Node, c.identity.Cluster, c.run, c.saved.Snapshot, c.saved.Entries}
+	for i := range old.Entries {
+		e := &old.Entries[i]
+		e.Command = legacy.MarkJSON(e.Command)
+		if e.Request.Node != "" {
+			e.Request.Seq = oldProposal
+		}
+	}
+	if o.Convert != nil {
+		if err := o.Convert(&old); err != nil {
+			return fmt.Errorf("wal: %s stays in format %d: %w", o.FS.Path(""), format2, err)
+		}
+	}
+	c.saved.Snapshot, c.saved.Entries = old.Snapshot, old.Entries
+	// That release took the initial voters from its caller at every start. A snapshot from before
+	// the first membership change is better evidence.
+	c.identity = Identity{old.Node, old.Cluster, o.Identity.Voters}
+	if old.Snapshot.Index > 0 && old.Snapshot.Config.Index == 0 {
+		c.identity.Voters = old.Snapshot.Config.Voters
+	}
+	return nil
+}
+
+// parseHeader2 reads a header of format 2, which covers its offset by the checksum only.
+func parseHeader2(h []byte, generation uint64, offset int64) (header, error) {
+	var salt [16]byte
+	binary.LittleEndian.PutUint64(salt[:], generation)
+	binary.LittleEndian.PutUint64(salt[8:], uint64(offset))
+	sum := crc32.Update(crc32.Checksum(h[:20], castagnoli), castagnoli, salt[:])
+	if binary.LittleEndian.Uint32(h[20:]) != sum {
+		return header{}, errors.New("the checksum of a header is wrong")
+	}
+	return header{
+		length: int64(binary.LittleEndian.Uint32(h[4:])),
+		synced: int64(binary.LittleEndian.Uint64(h[8:])),
+		sum:    binary.LittleEndian.Uint32(h[16:]),
+	}, nil
+}
+
+// lockFormat2 takes the lock that release d6e2edc uses, if the directory has its lock file. A node
+// of that release holds no other lock, and its log must not be migrated while it runs.
+func (d *dir) lockFormat2(kind int) (locks, error) {
+	f, err := os.Open(d.Path(lockFile2))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := lock(f, kind); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return locks{f}, nil
+}

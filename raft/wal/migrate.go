@@ -1,0 +1,32 @@
+package wal
+
+import "fmt"
+
+// The formats of earlier releases. The other numbers below formatVersion were never released.
+const (
+	format2 = 2 // release d6e2edc; see format2.go
+	format7 = 7 // release 87d5c25; it lacks only the lease marker
+)
+
+// layoutOf returns the layout that the first header of a file announces. If that is not one of an
+// earlier release it returns the present one, and reading the first record reports what is wrong.
+func layoutOf(f View, generation uint64) layout {
+	var start [len(mark) + 1]byte
+	n, _ := f.ReadAt(start[:], 0)
+	if version := start[len(mark)]; n == len(start) && (version == format2 || version == format7) {
+		return layout{version, generation}
+	}
+	return layout{formatVersion, generation}
+}
+
+// migrate writes the contents of an earlier format as the next generation. The rename of that file
+// is the one step that changes the format: a crash before it leaves the old generation as it was,
+// and a crash after it leaves a complete new one.
+func (s *Storage) migrate(c *contents, found files) error {
+	if err := s.copyToNext(c, found); err != nil {
+		return fmt.Errorf("%w (while migrating from format %d; no data is lost)", err, c.version)
+	}
+	s.Log.Warn("migrated the data directory; earlier releases cannot open it any more",
+		"directory", s.FS.Path(""), "from", c.version, "to", formatVersion)
+	return nil
+}

@@ -1,0 +1,145 @@
+package wal
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"maelraft/raft"
+)
+
+// Open locks a directory and reads what is there; an empty one becomes its caller's. It returns
+// ErrLocked, an *IdentityError or a *DamageError if the directory is not to be used, and then it
+// has changed nothing. A torn end is cut off and logged. A directory of an earlier release is
+// migrated, which needs room for a second copy of its contents; without that room the error is
+// raft.ErrFull and the directory keeps its format.
+func Open(o Options) (*Storage, error) {
+	s := &Storage{Options: o.withDefaults()}
+	var err error
+	if s.lock, err = s.FS.Lock(); err != nil {
+		return nil, fmt.Errorf("wal: %w", err)
+	}
+	if err := s.recover(); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+func (o Options) withDefaults() Options {
+	if o.Log == nil {
+		o.Log = slog.Default()
+	}
+	if o.Slack == 0 {
+		o.Slack = defaultSlack
+	}
+	return o
+}
+
+// recover makes the storage what the newest generation says.
+func (s *Storage) recover() error {
+	files, err := list(s.FS)
+	if err != nil {
+		return err
+	}
+	s.loaded = &raft.Saved{Members: s.Identity.Voters}
+	switch {
+	case len(files.generations) > 0:
+		err = s.open(files)
+	case files.used:
+		err = fmt.Errorf("wal: %s: %w", s.FS.Path(""), ErrDeleted)
+	default:
+		err = s.next(beginning{identity: s.Identity})
+	}
+	if err == nil && !files.used {
+		err = s.markUsed()
+	}
+	if err != nil {
+		return err
+	}
+	if files, err = list(s.FS); err != nil { // an unfinished first generation has been written over
+		return err
+	}
+	return s.remove(files.outdated())
+}
+
+// remove removes files that are no longer needed.
+func (s *Storage) remove(names []string) error {
+	for _, name := range names {
+		s.Log.Info("removing a file that a newer one has replaced", "file", s.FS.Path(name))
+		if err := s.FS.Remove(name); err != nil {
+			return fmt.Errorf("wal: %w", err)
+		}
+	}
+	return nil
+}
+
+// markUsed leaves a note that there has been a log, when there is one: a node that finds the note
+// alone has been robbed of its memory.
+func (s *Storage) markUsed() error {
+	f, err := s.FS.Create(note)
+	if err == nil {
+		_, err = f.Write([]byte(noteText))
+		cut := f.Truncate(int64(len(noteText))) // people read it, without the zeros behind it
+		err = errors.Join(err, cut, f.Close(), s.FS.SyncDir())
+	}
+	if err != nil {
+		return fmt.Errorf("wal: %w", err)
+	}
+	return nil
+}
+
+// open continues the newest generation.
+func (s *Storage) open(found files) error {
+	f, err := s.FS.Open(nameOf(found.newest()))
+	if err != nil {
+		return fmt.Errorf("wal: %w", err)
+	}
+	s.generation, s.file = found.newest(), f
+	c, err := s.read(f, s.generation)
+	if err != nil {
+		return err
+	}
+	if err := s.settle(c, found); err != nil {
+		return err
+	}
+	saved := c.result()
+	s.loaded = &saved
+	return nil
+}
+
+// read returns the contents of a generation, in today's terms, if it belongs to the caller.
+func (o Options) read(f View, generation uint64) (*contents, error) {
+	c, err := replay(f, o.FS.Path(nameOf(generation)), generation, o.Log)
+	if c.version == format2 {
+		if err == nil {
+			err = o.convert(c)
+		}
+		if err != nil { // only a converted identity can be compared
+			return nil, err
+		}
+	}
+	if c.records > 0 { // damage in another node's directory is not ours to report
+		if whose := o.Identity.check(c.identity, o.FS.Path("")); whose != nil {
+			return nil, whose
+		}
+	}
+	return c, err
+}
+
+// result returns what Load returns for these contents.
+func (c *contents) result() raft.Saved {
+	saved := c.saved.With(c.rescued.update())
+	saved.Members = c.identity.Voters
+	return saved
+}
+
+// check says whether a directory is ours.
+func (id Identity) check(found Identity, dir string) error {
+	switch {
+	case found.Node != id.Node:
+		return &IdentityError{dir, "node", found.Node, id.Node}
+	case found.Cluster != id.Cluster:
+		return &IdentityError{dir, "cluster", found.Cluster, id.Cluster}
+	}
+	return nil
+}
