@@ -38,7 +38,8 @@ type Cluster[C, R any] struct {
 	rng      *rand.Rand // of the network
 	writing  *rand.Rand // of how long it takes to write a snapshot
 	busy     *rand.Rand // of how long it takes to do anything else; nil: no time
-	mixed    *rand.Rand // of the settings of each life; nil: all have the same
+	mixed    *mixer     // nil: all nodes have the same settings
+	overlap  overlap
 	now      time.Duration
 	events   events
 	nodes    map[raft.NodeID]*member[C, R]
@@ -68,6 +69,7 @@ type member[C, R any] struct {
 	work    *work         // nil: everything has been carried out
 	sends   int           // batches with messages, since the last input
 	seen    seen
+	recent  []raft.Message // the last that were sent to it, for redeliver
 }
 
 // mostSends is how many batches with messages may follow from one input.
@@ -277,7 +279,7 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 	settings := c.settings
 	settings.ID, settings.Seed = id, m.seed
 	if c.mixed != nil {
-		mix(&settings, c.mixed)
+		c.mix(m, &settings)
 	}
 	replica, err := driver.NewReplica(settings, busyDisk[C, R]{m.disk, m}, c.machine(), c.codec, m.clock.shows(c.now))
 	if err != nil {
@@ -305,6 +307,7 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 	c.note("%s starts with term %d, %d entries", id, s.Term, s.Last)
 	m.node, m.replica, m.wake, m.seen = replica.Node, replica, forever, seen{}
 	c.input(m, func(time.Duration) {})
+	c.redeliver(m)
 }
 
 // Pause stops a node as SIGSTOP does: nothing is lost, but nothing happens either.

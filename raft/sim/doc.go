@@ -16,7 +16,8 @@
 //
 // Reading order: cluster.go (what a test does with it), events.go, network.go, cuts.go, disk.go,
 // clock.go, busy.go; invariants.go (what a node may be) and rules.go (what it may do and say);
-// members.go (who belongs to the cluster); swarm.go, weather.go; trace.go. In the tests,
+// members.go (who belongs to the cluster); swarm.go, weather.go, overlaps.go (admin requests during
+// other ones), mixed.go (settings that differ); trace.go. In the tests,
 // workload_test.go is the clients and what they may expect, swarm_test.go runs many seeds and
 // explains those that fail, and files_test.go does the same over the real storage, package wal, on
 // a simulated file system, and crashes a scripted cluster at every single step.

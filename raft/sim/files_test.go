@@ -154,6 +154,7 @@ func (d *files) found(saved raft.Saved) error {
 	}
 	d.sure, d.written = driver.MemoryStorage{}, nil
 	all := raft.Update{HardState: &saved.HardState, Lives: saved.Lives, Entries: saved.Entries}
+	all.Members, all.LeaseFree = saved.Members, &saved.LeaseFree
 	if saved.Snapshot.Index > 0 {
 		all.Snapshot = &saved.Snapshot
 	}

@@ -112,6 +112,7 @@ func (c *Cluster[C, R]) checkNode(m *member[C, R]) {
 	c.committedOnAQuorum(m, v)
 	c.electionSafety(m, v)
 	c.exclusiveLease(m, v)
+	c.watchConfiguration(m, v)
 	m.seen.View, m.seen.observed = v, true
 }
 

@@ -54,6 +54,7 @@ func (c *Cluster[C, R]) send(messages []raft.Message) {
 			c.OnSend(m)
 		}
 		c.tell("send", m)
+		c.remember(m)
 		copies := 1
 		if c.rng.Float64() < c.Network.Duplicate {
 			copies = 2
@@ -82,6 +83,35 @@ func (c *Cluster[C, R]) replays(m raft.Message) float64 {
 		return 0.2
 	}
 	return c.Network.Replays
+}
+
+// maxRedelivered is how many old messages a node may receive when it restarts.
+const maxRedelivered = 32
+
+// remember keeps the last messages to each node, if the network replays messages.
+func (c *Cluster[C, R]) remember(m raft.Message) {
+	if c.Network.Replays == 0 {
+		return
+	}
+	to := c.nodes[m.To]
+	if to == nil {
+		return
+	}
+	if len(to.recent) == maxRedelivered {
+		to.recent = to.recent[1:]
+	}
+	to.recent = append(to.recent, m)
+}
+
+// redeliver gives a restarted node, every other time, the last messages that were sent to its
+// earlier incarnations, in their order. Maelstrom does so with those that were still queued.
+func (c *Cluster[C, R]) redeliver(to *member[C, R]) {
+	if c.Network.Replays == 0 || c.rng.IntN(2) == 0 {
+		return
+	}
+	for _, m := range to.recent {
+		c.later(0, func() { c.deliver(m) })
+	}
 }
 
 func (c *Cluster[C, R]) deliver(m raft.Message) {

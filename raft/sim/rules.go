@@ -75,6 +75,9 @@ func lastOnDisk(saved raft.Saved) position {
 }
 
 func (c *Cluster[C, R]) checkPromise(m *member[C, R], saved raft.Saved, message raft.Message) {
+	if message.Promise.For > 0 && saved.LeaseFree && m.view().Role != raft.Leader {
+		c.Violate("durable before it speaks", "node %s promises not to vote, and its disk says LeaseFree", m.id)
+	}
 	switch b := message.Body.(type) {
 	case core.VoteReply:
 		cast := vote{m.id, message.Term}

@@ -44,11 +44,21 @@ const (
 // campaign runs many seeds on all processors, and says what came of it.
 func campaign(t *testing.T, seeds uint64, span time.Duration, build func(sim.Swarm) *workload, run func(*workload) error) {
 	t.Helper()
+	campaignOf(t, 0, 0, seeds, span, build, run)
+}
+
+// campaignOf is a campaign in which every mix has some faults and lacks others.
+func campaignOf(
+	t *testing.T, always, never sim.Faults, seeds uint64, span time.Duration,
+	build func(sim.Swarm) *workload, run func(*workload) error,
+) {
+	t.Helper()
 	on, errOn := sim.ParseFaults(*with)
 	off, errOff := sim.ParseFaults(*without)
 	if err := errors.Join(errOn, errOff); err != nil {
 		t.Fatal(err)
 	}
+	on, off = on|always, off|never
 	var (
 		next     atomic.Uint64
 		mu       sync.Mutex

@@ -23,7 +23,7 @@ func (c *Cluster[C, R]) Weather(s Swarm) {
 		c.busy = rand.New(rand.NewPCG(s.Seed, streamBusy))
 	}
 	if s.Faults.has(Mixed) {
-		c.mixed = rand.New(rand.NewPCG(s.Seed, streamMixed))
+		c.mixed = newMixer(s)
 		for _, id := range c.IDs {
 			c.Crash(id)
 			c.Restart(id)
@@ -57,10 +57,12 @@ func (c *Cluster[C, R]) Weather(s Swarm) {
 			c.later(upTo(s.Every, rng), func() { c.Drift(id, 1) })
 		}},
 		{Transfers, func(rng *rand.Rand) {
-			c.Transfer(c.victim(rng), append(c.IDs, "")[rng.IntN(len(c.IDs)+1)], upTo(s.Every, rng), func(Outcome[R]) {})
+			c.Transfer(c.victim(rng), c.drawTarget(rng), upTo(s.Every, rng), func(Outcome[R]) {})
+			c.allowOverlaps(s, rng)
 		}},
 		{Members, func(rng *rand.Rand) {
 			c.Change(c.victim(rng), c.drawChange(rng), upTo(2*s.Every, rng), func(Outcome[R]) {})
+			c.allowOverlaps(s, rng)
 		}},
 		{Strandings, func(rng *rand.Rand) { c.strand(s, rng) }},
 		{Rumours, func(rng *rand.Rand) {
@@ -75,6 +77,7 @@ func (c *Cluster[C, R]) Weather(s Swarm) {
 				}
 			}
 		}},
+		{Mixed, func(rng *rand.Rand) { c.restartSome(s, rng) }},
 	} {
 		if s.Faults.has(kind.fault) {
 			c.again(kind.do, s.Every, rand.New(rand.NewPCG(s.Seed, streamWeather+uint64(i))))
@@ -124,14 +127,6 @@ func (c *Cluster[C, R]) later(d time.Duration, f func()) {
 			f()
 		}
 	})
-}
-
-// mix draws what nodes may differ in.
-func mix(settings *raft.Settings, rng *rand.Rand) {
-	settings.NoEarlyCommit, settings.NoThrift = rng.IntN(2) == 0, rng.IntN(2) == 0
-	if rng.IntN(2) == 0 {
-		settings.SnapshotEntries, settings.TrailingBytes = 5+rng.IntN(30), 1+rng.IntN(200)
-	}
 }
 
 func upTo(d time.Duration, rng *rand.Rand) time.Duration { return time.Duration(rng.Int64N(int64(d))) }

@@ -1,0 +1,31 @@
+package sim_test
+
+import (
+	"testing"
+	"time"
+
+	"maelraft/raft"
+	"maelraft/raft/sim"
+)
+
+// Admin requests arrive during every step of other ones, while the new configuration is withheld
+// from some nodes. The cluster must elect a leader and serve afterwards.
+func TestOverlappingAdminRequests(t *testing.T) {
+	const faults = sim.Members | sim.Transfers | sim.OneWay
+	build := func(s sim.Swarm) *workload {
+		s.Every = min(s.Every, time.Second)
+		return newWorkload(s)
+	}
+	campaignOf(t, faults, sim.AllFaults&^faults, (*seeds+1)/2, min(*span, 10*time.Second), build, (*workload).run)
+}
+
+// Nodes restart with other settings, leases among them, while leaders are cut off. No lease may
+// overlap with a later leader, and no read may be stale.
+func TestSettingsDiffer(t *testing.T) {
+	const faults = sim.Mixed | sim.Minority | sim.Replays
+	build := func(s sim.Swarm) *workload {
+		s.Every = min(s.Every, time.Second)
+		return newWorkload(s.Disciplined(raft.MaxDrift - 1))
+	}
+	campaignOf(t, faults, sim.AllFaults&^faults, (*seeds+1)/2, min(*span, 10*time.Second), build, (*workload).run)
+}

@@ -1,0 +1,88 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"maelraft/raft"
+)
+
+// Overlapping admin requests. A step of a membership change lasts one round trip, so requests at
+// random times almost never meet one. The simulator therefore watches the leader's log, and sends
+// further requests at the moment when a configuration is appended.
+
+// overlap is the state of that fault.
+type overlap struct {
+	swarm  Swarm
+	rng    *rand.Rand
+	bursts int // how many may still follow; each request appends configurations of its own
+}
+
+// allowOverlaps is called with each scheduled admin request. It sends a burst of others at once or
+// lets bursts follow the next configurations, or does neither.
+func (c *Cluster[C, R]) allowOverlaps(s Swarm, rng *rand.Rand) {
+	c.overlap = overlap{swarm: s, rng: rng, bursts: rng.IntN(3)}
+	if leader := c.Leader(); leader != "" && rng.IntN(4) == 0 {
+		c.later(upTo(4*s.Network.Latency+time.Millisecond, rng), func() { c.sendBurst(leader) })
+	}
+}
+
+// watchConfiguration starts a burst, every other time, when a leader has appended a configuration.
+func (c *Cluster[C, R]) watchConfiguration(m *member[C, R], v raft.View) {
+	o := &c.overlap
+	appended := v.Role == raft.Leader && v.Configuration.Index > m.seen.Configuration.Index
+	if !appended || o.bursts == 0 || o.rng.IntN(2) == 0 {
+		return
+	}
+	o.bursts--
+	c.later(0, func() {
+		c.sendBurst(m.id)
+		if o.swarm.Faults.has(OneWay|Strandings) && o.rng.IntN(2) == 0 {
+			c.withhold(v.Configuration)
+		}
+	})
+}
+
+// sendBurst sends up to three admin requests of any kind to any nodes. Half of the transfers name
+// the leader, and so have nothing to do.
+func (c *Cluster[C, R]) sendBurst(leader raft.NodeID) {
+	s, rng := c.overlap.swarm, c.overlap.rng
+	for _, at := range shuffled(c.IDs, rng)[:min(len(c.IDs), 1+rng.IntN(3))] {
+		limit := upTo(2*s.Every, rng)
+		switch {
+		case s.Faults.has(Members) && rng.IntN(2) == 0:
+			c.Change(at, c.drawChange(rng), limit, func(Outcome[R]) {})
+		case rng.IntN(2) == 0:
+			c.Transfer(at, leader, limit, func(Outcome[R]) {})
+		default:
+			c.Transfer(at, c.drawTarget(rng), limit, func(Outcome[R]) {})
+		}
+	}
+}
+
+// withhold keeps a new configuration from its voters, or from random nodes, for a while. Their own
+// messages still get through, so the leader receives the requests that they forward.
+func (c *Cluster[C, R]) withhold(config raft.Configuration) {
+	s, rng := c.overlap.swarm, c.overlap.rng
+	deaf := config.Voters
+	if rng.IntN(2) == 0 {
+		deaf = shuffled(c.IDs, rng)[:1+rng.IntN(len(c.IDs))]
+	}
+	for _, from := range c.IDs {
+		for _, to := range deaf {
+			if !slices.Contains(deaf, from) {
+				c.Cut(from, to)
+			}
+		}
+	}
+	c.later(upTo(s.Every, rng), c.Heal)
+}
+
+// drawTarget draws the target of a transfer: any node, or none.
+func (c *Cluster[C, R]) drawTarget(rng *rand.Rand) raft.NodeID {
+	if i := rng.IntN(len(c.IDs) + 1); i < len(c.IDs) {
+		return c.IDs[i]
+	}
+	return ""
+}
