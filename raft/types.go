@@ -48,11 +48,24 @@ func (r *replica) AppliedTerm() Term { term, _ := r.Log.Term(r.Applied); return 
 // ConfigAt returns the configuration in force at an index of the log.
 func (r *replica) ConfigAt(i Index) *Configuration { return core.InForce(r.Configs, i) }
 
-// electable reports whether the node may become the leader. A voter that is being removed may until
-// it knows that this is committed: perhaps no other node has all committed entries (thesis §4.2.2).
+// electable reports whether the node may become the leader: it stores the state, and it votes in
+// a configuration that may still be the last committed one.
+//
+// So a voter that is being removed may campaign until it knows that its removal is committed. It
+// may be the only node whose log is long enough to win (thesis §4.2.2). Any number of uncommitted
+// configurations may follow the one in which it votes, because a change that has nothing to do
+// appends a copy. Votes are always counted in the latest configuration.
 func (r *replica) electable() bool {
-	votes := r.Config.Votes(r.ID) || r.Commit < r.Config.Index && r.ConfigAt(r.Config.Index-1).Votes(r.ID)
-	return votes && !r.Config.Witness(r.ID)
+	if r.Config.Witness(r.ID) {
+		return false
+	}
+	committed := r.ConfigAt(r.Commit).Index
+	for _, config := range r.Configs {
+		if config.Index >= committed && config.Votes(r.ID) {
+			return true
+		}
+	}
+	return false
 }
 
 // resendAfter returns how long to wait for what follows from a message before it is sent again.
