@@ -2,64 +2,88 @@ package raft
 
 import (
 	"fmt"
-	"slices"
-	"time"
 
 	"maelraft/raft/core"
 )
 
-// Changes that operators ask for: who belongs to the cluster, and who leads it. A change travels
-// and is numbered as a command is (proposals.go), so any node takes it, and it is made once. But it
-// goes into the log only when it is decided, as the configuration to which it leads. If there is
-// nothing to do, or it is refused, that is the present one once more.
+// Admin requests change the membership or the leader. A change is forwarded and numbered like a
+// command (proposals.go), so any node accepts it and it is executed once. Unlike a command, it
+// enters the log only when the leader has decided it, as the resulting configuration. If it is
+// rejected or has nothing to do, that entry is a copy of the current configuration.
 
 // Change is a change of the cluster.
 type Change struct {
 	Kind  ChangeKind
-	Nodes []NodeID // whom it is about
-	// Instead is for Lead without Nodes: who must not lead. By default the first leader asked.
+	Nodes []NodeID // the nodes that the change is about
+	// Instead applies to Lead without Nodes: the node that must not be the leader afterwards. The
+	// default is the leader that first receives the request.
 	Instead NodeID
 }
 
 // ChangeKind is a kind of change.
 type ChangeKind string
 
-// The kinds of changes. What is so already is done at once.
+// The kinds of changes. A change that is already fulfilled succeeds at once.
 const (
-	AddLearner ChangeKind = "add_learner" // gets the log and the state, without a vote
-	AddVoter   ChangeKind = "add_voter"   // gets a vote when it keeps up
-	AddWitness ChangeKind = "add_witness" // gets a vote, and stores neither commands nor state
-	Promote    ChangeKind = "promote"     // a learner gets a vote, if it keeps up
-	Remove     ChangeKind = "remove"      // goes, whatever it is
-	Replace    ChangeKind = "replace"     // these vote instead of all others
-	Lead       ChangeKind = "lead"        // leads; if none is named, any other node than now
+	AddLearner ChangeKind = "add_learner" // the node gets the log and the state, but no vote
+	AddVoter   ChangeKind = "add_voter"   // the node gets a vote when it has caught up
+	AddWitness ChangeKind = "add_witness" // the node votes, but stores neither commands nor state
+	Promote    ChangeKind = "promote"     // a learner gets a vote when it has caught up
+	Remove     ChangeKind = "remove"      // the node leaves, whatever its role
+	Replace    ChangeKind = "replace"     // the nodes replace all voters
+	Lead       ChangeKind = "lead"        // the node becomes the leader; without one, any other does
 )
 
-// takenChange is one that the leader has taken. It holds up no commands until it can begin.
-type takenChange struct {
+// acceptedChange is a change that the leader has accepted. Commands go on while it waits to start.
+type acceptedChange struct {
 	Change
-	id    core.RequestID
-	until time.Duration // when it has begun: to then, new voters have time to catch up
-	heard bool          // since then, from the node that it is about
-	asked time.Duration // when that was greeted: greetWitness
+	id core.RequestID
 }
 
-// beginChange begins with the next change if that is possible.
-func (r *replica) beginChange() {
-	if w := r.changes; len(w) > 0 && r.mayBegin(w[0].Change) {
-		r.changes = w[1:]
-		r.change(w[0])
+// startNextChange starts the oldest accepted change, if its time has come.
+func (r *replica) startNextChange() {
+	if len(r.changes) == 0 || !r.mayStartChange(r.changes[0].Change) {
+		return
+	}
+	next := r.changes[0]
+	r.changes = r.changes[1:]
+	if next.Kind == Lead {
+		r.startLeaderChange(next)
+	} else {
+		r.startMembershipChange(next)
 	}
 }
 
-// decide appends a configuration, with the request that it answers, and why that is refused if so.
-func (r *replica) decide(config Configuration, id core.RequestID, refused Refusal) {
+// mayStartChange reports whether the leader can start a change now.
+func (r *replica) mayStartChange(ch Change) bool {
+	if r.transferIsNoOp(ch) {
+		return true // the result of a finished transfer must not wait for a membership change
+	}
+	if !r.hasCommittedConfig() || len(r.Config.Outgoing) > 0 {
+		return false // one change at a time, or two quorums might not overlap (§6)
+	}
+	if r.isNewLeader() {
+		return false // it does not know yet which nodes are caught up
+	}
+	return r.mayAppend()
+}
+
+// appendStep appends a configuration that answers no request.
+func (r *replica) appendStep(config Configuration) { r.appendResult(config, core.RequestID{}, "") }
+
+// appendResult appends the configuration that answers a request, with the refusal if there is one.
+func (r *replica) appendResult(config Configuration, id core.RequestID, refused Refusal) {
 	config.Index = r.Log.Last() + 1
 	r.Append(Entry{Config: &config, Request: id, Command: []byte(refused)})
 }
 
-// first returns whom a change is about, or the first of them.
-func (ch Change) first() NodeID { return append(slices.Clip(ch.Nodes), "")[0] }
+// first returns the first node that a change names, or the empty ID.
+func (ch Change) first() NodeID {
+	if len(ch.Nodes) == 0 {
+		return ""
+	}
+	return ch.Nodes[0]
+}
 
 // Validate says what is wrong with a change, whatever the configuration is, or nil.
 func (ch Change) Validate() error {

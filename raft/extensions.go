@@ -15,14 +15,17 @@ import (
 type replica struct {
 	*core.Core
 	settings   Settings
-	lives      uint64    // for the next batch; zero if it has not changed
-	members    []NodeID  // the initial voters, for the next batch; nil if the storage has them
-	logLines   []logLine // for the log handler, after the mutex is released
 	lastTicket Ticket
-	requests   int           // that wait here
-	bytes      int           // that they take
-	outcomes   []Outcome     // for the next batch
-	changes    []takenChange // that have not begun
+	requests   int              // how many are pending at this node
+	bytes      int              // their total size
+	changes    []acceptedChange // at the leader: accepted and not started
+
+	// For the next batch:
+	lives    uint64   // zero if it has not changed
+	members  []NodeID // the initial voters; nil if the storage has them
+	outcomes []Outcome
+
+	logLines []logLine // for the log handler, after the mutex is released
 
 	proposals   proposals
 	reads       reads
@@ -55,17 +58,22 @@ func newReplica(settings Settings, saved Saved, now time.Duration) *replica {
 	r.lastTicket = Ticket(r.lives * ticketsPerLife)
 	r.Extension = r
 	r.timing.Mean, r.timing.newest = unmeasured, map[NodeID]arrival{}
-	r.reads.last = uint64(r.lastTicket) // late answers to an earlier life count for nothing
+	r.reads.last = uint64(r.lastTicket) // late replies to an earlier incarnation match no round
 	r.lease.restore(saved, now)
+
+	// The snapshot comes first, because the entries continue from it.
 	if s := saved.Snapshot; s.Index > 0 {
 		r.snapshots.newest = s
 		r.skipTo(s)
 	}
 	r.Load(saved.Entries)
+
+	// The timer is drawn from the timeouts, and beginElections adjusts it in a new cluster.
 	r.setTimeouts()
 	r.ResetElectionTimer()
 	r.beginElections()
-	r.RoleChanged()
+
+	r.RoleChanged() // initializes the state of the first role, which needs the log
 	return r
 }
 
@@ -82,66 +90,105 @@ func (r *replica) initialVoters(saved Saved) []NodeID {
 	return stored
 }
 
-// step handles a message. If the node ignores a candidate, it ignores even its term. Otherwise the
-// candidate could not win, and yet it would depose the leader.
+// step handles a message.
 func (r *replica) step(m Message) {
+	// These act on messages of any term, even ignored ones: each measures a round trip, and a
+	// removed node sends nothing but vote requests, possibly of an old term.
 	r.measure(m)
-	r.meetStranger(m.Message)
+	r.recordResponse(m.From)
+	r.handleNotMember(m.Message)
+	r.notifyNonMember(m.Message)
+
+	// This precedes the core, which would adopt the candidate's term. A candidate that cannot win
+	// would then still depose the leader (thesis §4.2.3).
 	if _, ok := m.Body.(core.VoteRequest); ok && r.ignoresCandidates() && !m.Wanted {
 		return
 	}
+
+	// The core settles the term, so the extensions handle only messages of the current one.
 	r.Core.Step(m.Message)
 	if m.Term == r.Term {
 		r.handle(m.Message)
 	}
+
+	// keepQuiet withdraws the last message in the outbox, so nothing else may be sent before it.
 	r.keepQuiet(m)
 	if !m.Quiet {
 		r.acknowledgeToProposers(m.Message)
 	}
+
+	// These need the log and the leader as the message has left them. A change of role would also
+	// reset what they record.
 	r.noteAcknowledgement(m)
-	r.notePromise(m)
+	r.handlePromise(m)
 }
 
 // tick does what is due at some time, whatever else happens.
 func (r *replica) tick() {
-	if r.ElectionIsDue() && !r.mayStand() && (r.lease.binds(r.Now) || !r.Config.Member(r.ID)) {
-		r.ResetElectionTimer()
-	}
+	// This precedes the core and resets the timer, so the core never starts an election itself.
 	if r.ElectionIsDue() {
-		r.startPreVote() // in place of the election; a learner may hear that it is no member
+		r.handleElectionTimeout()
 	}
 	r.Tick()
-	r.checkQuorum()
-	r.markLog()
-	r.forgetDeparted()
-	r.greetWitness()
+	r.checkQuorum() // before the leader's duties, which a leader that steps down no longer has
+
+	r.sampleLogEnd() // before dropRemovedPeers, which reads the sample
+	r.dropRemovedPeers()
+	r.probeWitness()
+
+	// Deadlines depend on nothing above.
 	r.endProposals(ErrUnavailable, func(q proposal) bool { return r.Now >= q.deadline })
 	r.endReads(ErrUnavailable, func(_ *readRound, q read) bool { return r.Now >= q.deadline })
 }
 
+// handleElectionTimeout starts a pre-vote in place of the election, or waits for another timeout.
+func (r *replica) handleElectionTimeout() {
+	switch {
+	case r.lease.binds(r.Now):
+		r.ResetElectionTimer() // it has promised not to vote, even for itself
+	case !r.Config.Member(r.ID) && !r.electable():
+		r.ResetElectionTimer() // it has been removed, or has not been added yet
+	default:
+		// A learner or witness cannot win, but the replies tell it if it has been removed.
+		r.startPreVote()
+	}
+}
+
 // take lets each extension do what follows from the latest inputs, and returns what is to be done.
 func (r *replica) take() Batch {
-	committed := r.TakeCommitted() // which ends some requests
+	// Applied advances first, because most rules below depend on it. Requests that have succeeded
+	// finish before a removed node fails the rest.
+	committed := r.TakeCommitted()
 	r.finishProposals(committed)
 	r.dismiss()
 
-	// What there is to do next:
-	r.forgetSentSnapshots()
-	r.askForReads()
+	r.forgetSentSnapshots() // before sendSnapshots, which may start over with a newer one
+
+	// A round starts before it is checked, so a leader with a lease serves a read in this batch.
+	// Both precede new entries, for which the reads would otherwise wait.
+	r.sendReadRequests()
 	r.endReads(nil, func(round *readRound, _ read) bool { return r.readable(round) })
+
+	// Each of these may give the next one work: the leader accepts its own change, starts it, takes
+	// a step, and transfers its leadership if it has been removed.
 	r.sendProposals()
-	r.beginChange()
-	r.continueChange()
+	r.startNextChange()
+	r.continueMembershipChange()
 	r.continueTransfer()
+
+	// The log and the peers are final now. These tell the core what to send to whom.
 	r.holdWitnessesBack()
 	r.holdEntriesBack()
 	r.sendSnapshots()
 
-	// What the node wants done, with some changes to its messages. Nothing has been committed since
-	// TakeCommitted, for only messages and disks bring that about.
+	// The core builds its AppendRequests. Nothing has been committed since TakeCommitted, because
+	// only messages and disk writes commit. Stripping comes last, so that no repeated entry brings
+	// a command to a witness.
 	b := r.Core.TakeBatch()
 	r.repeatUnacknowledged(b.Messages)
 	r.stripForWitnesses(b.Messages)
+
+	// The lease marker shares a batch with the promises that it covers.
 	batch := Batch{
 		Update: Update{
 			HardState: b.HardState, Entries: b.Entries,
@@ -150,9 +197,10 @@ func (r *replica) take() Batch {
 		Messages: r.envelopes(b.Messages), Committed: committed,
 	}
 	r.lives, r.members, r.Outbox = 0, nil, b.Messages[:0] // they have been copied
-	batch.SendFirst = r.needNotWait(&batch)
+
+	batch.SendFirst = r.needNotWait(&batch) // needs the final messages and update
 	r.takeSnapshots(&batch)
-	r.logBatch(&batch)
+	r.logBatch(&batch) // after takeSnapshots, which sets Restore
 	return batch
 }
 
@@ -172,11 +220,11 @@ func (r *replica) envelopes(messages []core.Message) []Message {
 
 // saved notes that an update is durable.
 func (r *replica) saved(u Update) {
-	r.EntriesSaved(u.Entries)
+	r.EntriesSaved(u.Entries) // first: the next two count the node's own copy as durable
 	r.commitEarly()
 	r.tellProposers(u.Entries)
 	if u.Snapshot != nil {
-		r.compact(*u.Snapshot)
+		r.compact(*u.Snapshot) // only now may the entries that it replaces go (§7)
 	}
 }
 
@@ -194,21 +242,23 @@ func (r *replica) next() time.Duration {
 	return r.ElectionAt
 }
 
-// RoleChanged implements core.Extension.
+// RoleChanged implements core.Extension. It resets all that is valid in one role only, in any
+// order. The node's own promises stay: they bind it in every role and term.
 func (r *replica) RoleChanged() {
 	r.changes = nil
 	r.proposals.sent, r.proposals.underWay, r.proposals.taken = 0, 0, map[NodeID]uint64{}
 	r.membership.change = nil
 	r.snapshots.incoming, r.snapshots.outgoing = nil, map[NodeID]*outgoing{}
 	r.preVote.granted = nil
-	r.startMarks()
+	r.resetLag()
 	r.transfer = transfer{}
 	r.lease.given, r.lease.until = Promise{}, map[NodeID]time.Duration{}
 	r.startEarlyCommit()
 	r.logRole()
 }
 
-// handle takes in a message of the present term that is an extension's.
+// handle passes a message of the current term to the extensions. Each has message types of its own.
+// handlePreVote follows handleSnapshot, because it ends a pre-vote if the node has found a leader.
 func (r *replica) handle(m core.Message) {
 	r.handleProposal(m)
 	r.handleRead(m)
@@ -219,18 +269,24 @@ func (r *replica) handle(m core.Message) {
 
 // What one extension needs to know from the others:
 
-// mayStand reports whether the node may start an election that the leader has not asked for.
-func (r *replica) mayStand() bool { return r.electable() && !r.lease.binds(r.Now) }
+// mayCampaign reports whether the node may start an election that the leader has not asked for.
+func (r *replica) mayCampaign() bool { return r.electable() && !r.lease.binds(r.Now) }
 
-// ignoresCandidates reports whether the node will not vote for anybody at present.
+// ignoresCandidates reports whether the node refuses to vote for any candidate at present.
 func (r *replica) ignoresCandidates() bool { return r.LeaderID() != "" || r.lease.binds(r.Now) }
 
 // mayAppend reports whether the leader may append commands and changes: not during a transfer.
-func (r *replica) mayAppend() bool { return !r.transfer.underWay() }
+func (r *replica) mayAppend() bool { return !r.transfer.inProgress() }
 
-// leadsForSure reports whether the node knows, without asking, that it is the only leader.
-func (r *replica) leadsForSure() bool {
-	return r.Leading() != nil && r.settings.Leases && r.Now < r.leasedUntil() && !r.transfer.underWay()
+// holdsLease reports whether the node knows, without asking, that it is the only leader.
+func (r *replica) holdsLease() bool {
+	if r.Leading() == nil || !r.settings.Leases {
+		return false
+	}
+	if r.transfer.inProgress() {
+		return false // nodes vote for the target in spite of their promises
+	}
+	return r.Now < r.leasedUntil()
 }
 
 // followersCommit reports whether followers commit entries too, and perhaps before the leader does.
@@ -238,9 +294,16 @@ func (r *replica) followersCommit() bool { return r.earlyCommit.isOn }
 
 // decidesWith reports whether the leader commits with one other node, and tells it so.
 func (r *replica) decidesWith(id NodeID) bool {
-	pair := func(voter NodeID) bool { return voter == id || voter == r.ID }
-	return !r.earlyCommit.isOn && !r.settings.Leases && r.hasCommittedConfig() &&
-		id != r.ID && r.Config.Votes(id) && r.Config.Quorum(pair)
+	if r.earlyCommit.isOn {
+		return false // followers commit without being told
+	}
+	if r.settings.Leases {
+		return false // reads under the lease would have to wait for what the other node commits
+	}
+	if !r.hasCommittedConfig() || id == r.ID || !r.Config.Votes(id) {
+		return false
+	}
+	return r.Config.Quorum(func(voter NodeID) bool { return voter == id || voter == r.ID })
 }
 
 // toldOthers returns up to where others may have committed what the leader has not.
@@ -266,9 +329,12 @@ func (r *replica) delaysAreSteady() bool {
 	return r.timing.Deviation <= max(r.timing.Mean/8, time.Millisecond)
 }
 
-// stepAside has a leader that has been removed hand over, or step down if nobody is ready.
-func (r *replica) stepAside() {
-	if !r.isNewInOffice() && r.handOver("") != "" {
+// resignLeadership has a removed leader transfer its leadership, or step down if no node is ready.
+func (r *replica) resignLeadership() {
+	if r.isNewLeader() {
+		return // it does not know yet which nodes are caught up
+	}
+	if refused := r.startTransfer(""); refused != "" {
 		r.StepDown()
 	}
 }
@@ -287,7 +353,7 @@ func (r *replica) describe(s *Status) {
 // reveal does the same for tests.
 func (r *replica) reveal(v *View) {
 	v.Newest = r.snapshots.newest
-	if r.leadsForSure() {
+	if r.holdsLease() {
 		v.LeasedUntil = r.leasedUntil()
 	}
 }
@@ -323,24 +389,11 @@ func (r *replica) dismiss() {
 	}
 }
 
-// mayBegin reports whether the leader can begin with a change: it has led long enough to know who
-// keeps up, and the configuration in force is committed and not joint; or there is nothing to do.
-func (r *replica) mayBegin(ch Change) bool {
-	return r.hasCommittedConfig() && !r.isNewInOffice() && len(r.Config.Outgoing) == 0 && r.mayAppend() || r.isLed(ch)
-}
-
 // hasCommittedConfig reports whether the node leads, and knows its configuration to be committed.
+// It must have committed an entry of its own term: until then, an uncommitted configuration of an
+// earlier leader could still win.
 func (r *replica) hasCommittedConfig() bool {
 	return r.Leading() != nil && r.AppliedTerm() == r.Term && r.Applied >= r.Config.Index
-}
-
-// change begins with what an operator wants, or refuses it.
-func (r *replica) change(ch takenChange) {
-	if ch.Kind == Lead {
-		r.lead(ch.id, ch.Change)
-		return
-	}
-	r.changeMembers(ch)
 }
 
 // insteadOfLog returns a message that stands for everything committed, and has no state.

@@ -2,33 +2,57 @@ package raft
 
 import "time"
 
-// A node that answers is alive, but may still lack the log: it may have been away, or be getting a
-// snapshot. Whoever counts on a node to commit something with it asks here whether it keeps up,
-// which means that it has acknowledged all that was in the log a while ago. That is long enough for
-// an answer, and a heartbeat longer, for not everybody is asked to answer at once.
+// A node that responds is alive, but may still lack the log: it may have been away, or may be
+// receiving a snapshot. Before the leader relies on a node to commit entries, it checks that the
+// node is caught up: it has acknowledged everything that was in the log one lag window ago.
+
+// lagSamples is how often per window the end of the log is sampled. A lagging node must be noticed
+// soon, because a witness does not replace it until then.
+const lagSamples = 8
 
 type lag struct {
-	began  time.Duration // the role
-	at     time.Duration // when the end of the log was last noted
-	recent []Index       // where that was, the oldest first
-	old    Index         // where it was a while ago
+	roleSince time.Duration // when the node assumed its role
+	sampledAt time.Duration
+	samples   []Index // the end of the log during the last window, oldest first
+	required  Index   // the end of the log one window ago
 }
 
-// startMarks begins with a new role. What a new leader has in its log is old.
-func (r *replica) startMarks() { r.lag = lag{r.Now, r.Now, make([]Index, 8), r.Log.Last()} }
-
-// markLog notes how far the log reaches, often: until a node lags, no witness stands in for it.
-func (r *replica) markLog() {
-	if g := &r.lag; r.Now-g.at >= (max(r.ElectionTimeout, r.replyTimeout())+r.Heartbeat)/8 {
-		g.at, g.old, g.recent = r.Now, max(g.old, g.recent[0]), append(g.recent[1:], r.Log.Last())
+// resetLag starts over in a new role. A new leader requires all that its log already has.
+func (r *replica) resetLag() {
+	r.lag = lag{
+		roleSince: r.Now, sampledAt: r.Now,
+		samples: make([]Index, lagSamples), required: r.Log.Last(),
 	}
 }
 
-// isNewInOffice reports whether the leader cannot have heard from everybody yet.
-func (r *replica) isNewInOffice() bool { return r.Now-r.lag.began < r.replyTimeout() }
+// lagWindow returns how long a node may take to acknowledge an entry: the time for a reply, plus a
+// heartbeat, because not every node is asked to reply at once (thrifty.go).
+func (r *replica) lagWindow() time.Duration {
+	return max(r.ElectionTimeout, r.replyTimeout()) + r.Heartbeat
+}
 
-// keepsUp reports whether a node answers the leader, and has what it should have by now.
-func (r *replica) keepsUp(id NodeID) bool {
+// sampleLogEnd moves the window on when the next sample is due.
+func (r *replica) sampleLogEnd() {
+	l := &r.lag
+	if r.Now-l.sampledAt < r.lagWindow()/lagSamples {
+		return
+	}
+	l.sampledAt = r.Now
+	l.required = max(l.required, l.samples[0])
+	l.samples = append(l.samples[1:], r.Log.Last())
+}
+
+// isNewLeader reports whether the leader was elected too recently to have a reply from every node.
+func (r *replica) isNewLeader() bool { return r.Now-r.lag.roleSince < r.replyTimeout() }
+
+// isCaughtUp reports whether a node responds to the leader, and has what it should have by now.
+func (r *replica) isCaughtUp(id NodeID) bool {
+	if id == r.ID {
+		return true
+	}
 	p := r.Progress(id)
-	return id == r.ID || p != nil && p.Match > 0 && p.Match >= r.lag.old && !r.IsSilent(p)
+	if p == nil || r.IsSilent(p) {
+		return false // not tracked, or unresponsive
+	}
+	return p.Match > 0 && p.Match >= r.lag.required
 }

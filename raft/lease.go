@@ -8,18 +8,20 @@ import (
 )
 
 // Leases: thesis §6.4.1. With each message the leader asks its followers not to vote for some time,
-// and they promise it with each message of theirs. As long as a majority is bound by such promises,
-// nobody else can be elected unless the leader hands over, and it answers reads without asking.
+// and they promise that in their replies. While a quorum is bound by such promises, no other node
+// can be elected except by a transfer, and the leader serves reads without a round trip.
 //
-// The follower counts the time from when the question came, and the leader from when it was sent,
-// which was earlier. So the lease ends before the promise does, provided that no clock is much
-// faster than another. A leader whose clock stops while its machine sleeps breaks that.
+// The follower counts the time from when it received the request, and the leader from when it sent
+// it, which was earlier. So the lease ends before the promise does, provided that no clock is much
+// faster than another. A leader whose clock stops while its machine sleeps breaks that assumption.
+//
+// Promises are not stored. The storage only has a marker that says whether there may be any.
 
 const (
 	// MaxDrift is how much faster one clock may run than another. Linux slews no clock by more
 	// than a tenth in either direction, and 1.1 / 0.9 is less than 1.25.
 	MaxDrift = 1.25
-	// maxPromise is the longest promise. A restarted node may have forgotten one, and keeps it.
+	// maxPromise is the longest promise, and so how long a restarted node withholds its vote.
 	maxPromise = time.Second
 )
 
@@ -30,9 +32,9 @@ type Promise struct {
 }
 
 type lease struct {
-	boundUntil time.Duration            // by the node's own promises
+	boundUntil time.Duration            // when the node's own promises expire
 	given      Promise                  // the last one in this term
-	until      map[NodeID]time.Duration // as the leader: how long the others are certainly bound
+	until      map[NodeID]time.Duration // at the leader: how long each peer is certainly bound
 
 	// marked says that the node may have made a promise that outlasts a restart. It is the inverse
 	// of Saved.LeaseFree; storedMark is its value in the storage, or in a batch on the way there.
@@ -69,34 +71,49 @@ func (r *replica) takeLeaseMarker() *bool {
 // binds reports whether the node must not vote.
 func (l *lease) binds(now time.Duration) bool { return now < l.boundUntil }
 
-// promise returns what goes with a message. The leader asks for enough time that the next answers
-// come before the last promises are over. One up to the time-out holds up no election.
+// promise returns the Promise of an outgoing message: a leader's request, or a follower's reply.
 func (r *replica) promise(m core.Message) Promise {
-	switch f := r.Following(); {
-	case r.Leading() != nil && r.settings.Leases:
-		needed := float64(r.replyTimeout()+r.Heartbeat) * MaxDrift
-		return Promise{r.Now, min(max(r.ElectionTimeout, time.Duration(needed)), maxPromise)}
-	case f != nil && f.Leader == m.To:
+	if r.Leading() != nil && r.settings.Leases {
+		return Promise{SentAt: r.Now, For: r.promiseDuration()}
+	}
+	if r.follows(m.To) {
 		return r.lease.given
 	}
 	return Promise{}
 }
 
-// notePromise takes in what came with a message of the present term.
-func (r *replica) notePromise(m Message) {
-	l, p := &r.lease, m.Promise
-	f := r.Following()
-	switch {
-	case p.For == 0 || m.Term != r.Term:
-	case r.Leading() != nil:
-		until := p.SentAt + time.Duration(float64(p.For)/MaxDrift)
-		l.until[m.From] = max(l.until[m.From], until)
-	case f != nil && f.Leader == m.From:
-		p.For = min(p.For, maxPromise) // a longer promise would not survive a restart
-		l.boundUntil = max(l.boundUntil, r.Now+p.For)
-		r.ElectionAt = max(r.ElectionAt, l.boundUntil) // it may not vote for itself either
-		l.given, l.marked = p, true
+// promiseDuration returns how long a promise the leader asks for. The next replies should arrive
+// before the lease ends. A promise of up to an election timeout delays no election, so it is free.
+func (r *replica) promiseDuration() time.Duration {
+	untilRenewal := time.Duration(float64(r.replyTimeout()+r.Heartbeat) * MaxDrift)
+	return min(max(r.ElectionTimeout, untilRenewal), maxPromise)
+}
+
+// handlePromise handles the Promise of an incoming message.
+func (r *replica) handlePromise(m Message) {
+	if m.Promise.For == 0 || m.Term != r.Term {
+		return
 	}
+	if r.Leading() != nil {
+		r.extendLease(m.From, m.Promise)
+	} else if r.follows(m.From) {
+		r.makePromise(m.Promise)
+	}
+}
+
+// extendLease records a follower's promise, shortened by as much as its clock may be faster.
+func (r *replica) extendLease(from NodeID, p Promise) {
+	until := p.SentAt + time.Duration(float64(p.For)/MaxDrift)
+	r.lease.until[from] = max(r.lease.until[from], until)
+}
+
+// makePromise binds the follower as its leader asks, whatever its own Settings.Leases says.
+func (r *replica) makePromise(p Promise) {
+	l := &r.lease
+	p.For = min(p.For, maxPromise) // a longer promise would not survive a restart
+	l.boundUntil = max(l.boundUntil, r.Now+p.For)
+	r.ElectionAt = max(r.ElectionAt, l.boundUntil) // it may not vote for itself either
+	l.given, l.marked = p, true
 }
 
 // leasedUntil returns how long a majority is bound, if the node leads. The leader itself need not

@@ -3,156 +3,263 @@ package raft
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"maelraft/raft/core"
 )
 
-// Changes of membership: §6. The voters C are replaced by C' in three steps:
+// Membership changes: §6. The voters C are replaced by C' in three steps:
 //
 //	C  →  C, with the new nodes as learners  →  C and C' together  →  C'
 //
-// Each step is an entry of the log, and in force as soon as it is there. The next one follows when
-// it is committed, and the second one also waits until the learners keep up. Before that, the new
-// nodes could not help to commit anything.
+// Each step is a log entry, and takes effect as soon as it is appended. The next step follows when
+// the entry is committed. The second step also waits until the learners have caught up, because
+// until then they could not help to commit anything.
 
 type membership struct {
-	change  *takenChange // as the leader: what is under way
-	outside bool         // others have said that the node is no member
+	change *membershipChange // at the leader: the change in progress
+	// outside says that a peer has reported this node as a non-member (NotMember).
+	outside bool
 }
 
-// changeMembers begins with a change, unless another one is under way.
-func (r *replica) changeMembers(ch takenChange) {
+// membershipChange is a change that has started, and has not reached its joint configuration.
+type membershipChange struct {
+	acceptedChange
+	deadline  time.Duration // for the new voters to catch up
+	responded bool          // the node that it names has sent a message since the start
+	probedAt  time.Duration // when probeWitness last sent to that node
+}
+
+// startMembershipChange starts a change, or rejects it if another one is in progress.
+func (r *replica) startMembershipChange(ch acceptedChange) {
 	if r.membership.change != nil {
-		r.decide(*r.Config, ch.id, ErrChanging)
+		r.appendResult(*r.Config, ch.id, ErrChanging)
 		return
 	}
-	ch.until = r.Now + r.settings.CatchUp
-	r.membership.change = &ch
+	r.membership.change = &membershipChange{acceptedChange: ch, deadline: r.Now + r.settings.CatchUp}
 }
 
-// continueChange takes the next step if the last one is committed.
-func (r *replica) continueChange() {
-	config := r.Config
-	if !r.hasCommittedConfig() {
+// continueMembershipChange takes the next step when the last one is committed. The first two cases
+// depend on the log alone, so a new leader completes what its predecessor has started.
+func (r *replica) continueMembershipChange() {
+	if !r.hasCommittedConfig() || !r.mayAppend() {
 		return
 	}
 	switch {
-	case !r.mayAppend():
-	case len(config.Outgoing) > 0:
-		next := *config
-		next.Outgoing = nil
-		r.decide(next, core.RequestID{}, "")
-	case !config.Votes(r.ID):
-		r.stepAside()
+	case len(r.Config.Outgoing) > 0:
+		r.leaveJointConfig()
+	case !r.Config.Votes(r.ID):
+		r.resignLeadership()
 	case r.membership.change != nil:
-		r.advanceChange(r.membership.change)
+		r.advanceMembershipChange(r.membership.change)
 	}
 }
 
-// advanceChange brings the configuration, which is committed and not joint, a step nearer to what
-// was asked for. When the new voters keep up, that is decided.
-func (r *replica) advanceChange(ch *takenChange) {
-	config := r.Config
-	target, refused := after(config, ch.Change)
-	newVoters := except(target.Voters, config.Voters)
-	strangers := except(newVoters, config.Learners)
-	isBehind := func(id NodeID) bool { return !r.keepsUp(id) }
-	changesVoters := len(newVoters) > 0 || len(target.Voters) < len(config.Voters)
-	isUnheard := ch.Kind == AddWitness && len(strangers) > 0 && !ch.heard
-	switch {
-	case refused != "":
-		target = *config
-	case len(strangers) > 0 && !isUnheard:
-		next := *config
-		next.Learners, next.Witnesses = slices.Concat(config.Learners, strangers), target.Witnesses
-		r.decide(next, core.RequestID{}, "")
+// leaveJointConfig appends C', which follows the committed joint configuration.
+func (r *replica) leaveJointConfig() {
+	next := *r.Config
+	next.Outgoing = nil
+	r.appendStep(next)
+}
+
+// advanceMembershipChange takes a step from the current configuration, which is committed and not
+// joint, towards the requested one.
+func (r *replica) advanceMembershipChange(ch *membershipChange) {
+	current := r.Config
+	target, refused := applyChange(current, ch.Change)
+	if refused != "" {
+		r.finishMembershipChange(*current, refused)
 		return
-	case isUnheard || changesVoters && (slices.ContainsFunc(newVoters, isBehind) || !target.Quorum(r.keepsUp)):
-		if r.Now < ch.until {
-			return
-		}
-		target, refused = *config, ErrBehind
-	case changesVoters:
-		target.Outgoing = config.Voters
 	}
-	r.membership.change = nil
-	r.decide(target, ch.id, refused)
+	newVoters := except(target.Voters, current.Voters)
+	if len(newVoters) == 0 && len(target.Voters) == len(current.Voters) {
+		r.finishMembershipChange(target, "") // the quorums stay the same: one step is enough
+		return
+	}
+	nonMembers := except(newVoters, current.Learners)
+	switch {
+	case len(nonMembers) > 0 && ch.awaitsWitness():
+		r.waitForCatchUp(ch)
+	case len(nonMembers) > 0:
+		r.addAsLearners(nonMembers, target.Witnesses)
+	case !r.isReadyFor(&target, newVoters):
+		r.waitForCatchUp(ch)
+	default:
+		target.Outgoing = current.Voters
+		r.finishMembershipChange(target, "")
+	}
 }
 
-// greetWitness lets a node answer before it is named as a witness, because that is never forgotten.
-func (r *replica) greetWitness() {
+// addAsLearners appends the first step. A future witness is recorded as one already, because it
+// receives a log without commands from now on.
+func (r *replica) addAsLearners(ids, witnesses []NodeID) {
+	next := *r.Config
+	next.Learners, next.Witnesses = slices.Concat(next.Learners, ids), witnesses
+	r.appendStep(next)
+}
+
+// isReadyFor reports whether the cluster would go on committing under the target configuration.
+func (r *replica) isReadyFor(target *Configuration, newVoters []NodeID) bool {
+	for _, id := range newVoters {
+		if !r.isCaughtUp(id) {
+			return false
+		}
+	}
+	return target.Quorum(r.isCaughtUp) // a removal must not leave too few healthy voters
+}
+
+// waitForCatchUp rejects the change once its deadline has passed. New learners stay learners.
+func (r *replica) waitForCatchUp(ch *membershipChange) {
+	if r.Now >= ch.deadline {
+		r.finishMembershipChange(*r.Config, ErrBehind)
+	}
+}
+
+// finishMembershipChange appends the configuration that answers the change in progress.
+func (r *replica) finishMembershipChange(config Configuration, refused Refusal) {
+	id := r.membership.change.id
+	r.membership.change = nil
+	r.appendResult(config, id, refused)
+}
+
+// awaitsWitness reports whether the change adds a witness that has not responded yet. The
+// configuration remembers a witness for ever, so a mistyped name must not get there.
+func (ch *membershipChange) awaitsWitness() bool { return ch.Kind == AddWitness && !ch.responded }
+
+// probeWitness sends heartbeats to a future witness until it responds.
+func (r *replica) probeWitness() {
 	ch := r.membership.change
-	if ch != nil && ch.Kind == AddWitness && !ch.heard && ch.first() != r.ID && r.Now-ch.asked >= r.Heartbeat {
-		ch.asked = r.Now
+	if ch == nil || !ch.awaitsWitness() || ch.first() == r.ID {
+		return
+	}
+	if r.Now-ch.probedAt >= r.Heartbeat {
+		ch.probedAt = r.Now
 		r.Send(ch.first(), core.AppendRequest{})
 	}
 }
 
-// forgetDeparted ends the replication to former members, when they have had the time to hear it.
-func (r *replica) forgetDeparted() {
-	if l := r.Leading(); l != nil && min(r.Commit, r.lag.old) >= r.Config.Index {
-		l.Peers = slices.DeleteFunc(l.Peers, func(p *core.Progress) bool { return !r.Config.Member(p.ID) })
+// recordResponse records a message from the node that the change in progress names.
+func (r *replica) recordResponse(from NodeID) {
+	if ch := r.membership.change; ch != nil && from == ch.first() {
+		ch.responded = true
 	}
+}
+
+// dropRemovedPeers stops the replication to former members, once their removal is committed and
+// they have had the time to receive it.
+func (r *replica) dropRemovedPeers() {
+	leader := r.Leading()
+	if leader == nil || min(r.Commit, r.lag.required) < r.Config.Index {
+		return
+	}
+	isRemoved := func(p *core.Progress) bool { return !r.Config.Member(p.ID) }
+	leader.Peers = slices.DeleteFunc(leader.Peers, isRemoved)
 }
 
 // NotMember tells a node that it has been removed. It may have been away when that happened.
 type NotMember struct{}
 
-// meetStranger tells a node that is not in the committed configuration that it is no member, unless
-// it leads. A node believes what it is told as long as it hears no leader.
-func (r *replica) meetStranger(m core.Message) {
-	if ch := r.membership.change; ch != nil {
-		ch.heard = ch.heard || m.From == ch.first()
-	}
-	leader, known := r.LeaderID(), r.Commit >= r.Config.Index
-	_, told := m.Body.(NotMember)
-	r.membership.outside = leader == "" && (told || r.membership.outside)
-	if leader != "" && m.From != leader && known && !r.Config.Member(m.From) && !told {
-		r.Send(m.From, NotMember{})
+// handleNotMember records a NotMember message. The sender may be out of date, so the node believes
+// it only as long as it has no leader.
+func (r *replica) handleNotMember(m core.Message) {
+	if r.LeaderID() != "" {
+		r.membership.outside = false
+	} else if _, ok := m.Body.(NotMember); ok {
+		r.membership.outside = true
 	}
 }
 
-// after returns what a change makes of a configuration that is not joint, or why there is none.
-func after(g *Configuration, ch Change) (h Configuration, refused Refusal) {
-	h = Configuration{Voters: g.Voters, Learners: g.Learners, Witnesses: g.Witnesses}
+// notifyNonMember replies with NotMember if the sender is not in the committed configuration.
+func (r *replica) notifyNonMember(m core.Message) {
+	if r.Config.Member(m.From) {
+		return
+	}
+	leader := r.LeaderID()
+	if leader == "" || r.Commit < r.Config.Index {
+		return // this node's configuration may be out of date, or may still be overwritten
+	}
+	if m.From == leader {
+		return // a removed leader leads until it has transferred its leadership
+	}
+	if _, ok := m.Body.(NotMember); ok {
+		return // two nodes would notify each other for ever
+	}
+	r.Send(m.From, NotMember{})
+}
+
+// applyChange returns the configuration to which a change leads from one that is not joint, and the
+// reason to reject the change if there is one.
+func applyChange(current *Configuration, ch Change) (Configuration, Refusal) {
+	next := Configuration{Voters: current.Voters, Learners: current.Learners, Witnesses: current.Witnesses}
 	switch ch.Kind {
 	case AddLearner:
-		h.Learners = with(h.Learners, ch.Nodes)
+		next.Learners = with(next.Learners, ch.Nodes)
 	case AddVoter, Promote:
-		h.Voters = with(h.Voters, ch.Nodes)
+		next.Voters = with(next.Voters, ch.Nodes)
 	case AddWitness:
-		h.Voters, h.Witnesses = with(h.Voters, ch.Nodes), with(h.Witnesses, ch.Nodes)
+		next.Voters, next.Witnesses = with(next.Voters, ch.Nodes), with(next.Witnesses, ch.Nodes)
 	case Remove:
-		h.Voters, h.Learners = except(h.Voters, ch.Nodes), except(h.Learners, ch.Nodes)
+		next.Voters, next.Learners = except(next.Voters, ch.Nodes), except(next.Learners, ch.Nodes)
 	case Replace:
-		h.Voters = ch.Nodes
+		next.Voters = ch.Nodes
 	}
-	h.Learners = except(h.Learners, h.Voters)
-	return h, whyNot(g, &h, ch)
+	next.Learners = except(next.Learners, next.Voters)
+	if refused := checkRoles(current, ch); refused != "" {
+		return next, refused
+	}
+	return next, checkTarget(&next)
 }
 
-// whyNot says why a change must not lead from one configuration to another, or nothing.
-func whyNot(g, h *Configuration, ch Change) Refusal {
+// checkRoles rejects a change that does not fit the current roles of the nodes that it names.
+func checkRoles(current *Configuration, ch Change) Refusal {
 	id := ch.first()
-	witnesses := len(h.Voters) - len(except(h.Voters, h.Witnesses))
-	hasNoState := func(id NodeID) bool { return g.Witness(id) && !g.Votes(id) }
-	switch {
-	case ch.Kind == AddLearner && g.Votes(id), ch.Kind == AddWitness && g.Member(id) && !g.Witness(id):
-		return ErrMember
-	case ch.Kind == Promote && !g.Member(id):
-		return ErrNoMember
-	case slices.Contains([]ChangeKind{AddLearner, AddVoter, Replace}, ch.Kind) && slices.ContainsFunc(ch.Nodes, hasNoState):
+	switch ch.Kind {
+	case AddLearner:
+		if current.Votes(id) {
+			return ErrMember // a voter is not demoted
+		}
+	case AddWitness:
+		if current.Member(id) && !current.Witness(id) {
+			return ErrMember // a member does not give up its state
+		}
+		return ""
+	case Promote:
+		if !current.Member(id) {
+			return ErrNoMember
+		}
+		return ""
+	case Remove:
+		return ""
+	}
+	// The change asks for nodes that store the state. The log of a former witness has no commands.
+	isFormerWitness := func(id NodeID) bool { return current.Witness(id) && !current.Votes(id) }
+	if slices.ContainsFunc(ch.Nodes, isFormerWitness) {
 		return ErrWitness
-	case errors.Is(validate(h), errTooManyNodes):
-		return ErrTooManyMembers
-	case validate(h) != nil || witnesses > 1:
-		return ErrTooFewVoters
 	}
 	return ""
 }
 
+// checkTarget rejects a configuration under which the cluster could not work.
+func checkTarget(target *Configuration) Refusal {
+	err := validate(target)
+	if errors.Is(err, errTooManyNodes) {
+		return ErrTooManyMembers
+	}
+	if err != nil {
+		return ErrTooFewVoters
+	}
+	witnesses := len(target.Voters) - len(except(target.Voters, target.Witnesses))
+	if witnesses > 1 {
+		return ErrTooFewVoters // the leader could commit the only copy of a command (witness.go)
+	}
+	return ""
+}
+
+// with returns the union of two lists.
 func with(ids, others []NodeID) []NodeID { return slices.Concat(ids, except(others, ids)) }
 
+// except returns the nodes of the first list that are not in the second.
 func except(ids, others []NodeID) []NodeID {
-	return slices.DeleteFunc(slices.Clone(ids), func(id NodeID) bool { return slices.Contains(others, id) })
+	isOther := func(id NodeID) bool { return slices.Contains(others, id) }
+	return slices.DeleteFunc(slices.Clone(ids), isOther)
 }

@@ -172,7 +172,7 @@ func TestTooManyMembers(t *testing.T) {
 	for i := range maxMembers {
 		full.Voters = append(full.Voters, NodeID(fmt.Sprint("n", i)))
 	}
-	_, refused := after(&full, Change{Kind: AddVoter, Nodes: []NodeID{"extra"}})
+	_, refused := applyChange(&full, Change{Kind: AddVoter, Nodes: []NodeID{"extra"}})
 	if refused != ErrTooManyMembers || !errors.Is(refused, ErrTooFewVoters) {
 		t.Errorf("refusal = %v, want ErrTooManyMembers that also matches ErrTooFewVoters", refused)
 	}

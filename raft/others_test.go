@@ -43,7 +43,7 @@ func TestTransferHoldsCommandsBack(t *testing.T) {
 	c.cut[[2]NodeID{"n1", "n2"}] = true
 	c.propose("n1", "a", time.Second)
 	c.change("n1", 5*time.Second, Lead, "n2")
-	c.until("n1 hands over", func() bool { return c.nodes["n1"].r.transfer.to == "n2" })
+	c.until("n1 hands over", func() bool { return c.nodes["n1"].r.transfer.target == "n2" })
 	last := c.nodes["n1"].Status().Last
 	end := c.propose("n3", "b", 10*time.Second)
 	c.run(3 * delay)
@@ -110,12 +110,12 @@ func TestNoLeaseInATransfer(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{Leases: true})
 	c.part("n2")
 	c.do("n1", func(n *Node) {
-		if !n.r.leadsForSure() {
+		if !n.r.holdsLease() {
 			t.Fatal("there is no lease")
 		}
 		n.Change(c.now, Change{Kind: Lead, Nodes: []NodeID{"n2"}}, c.now+time.Second)
 		n.Take(c.now)
-		if n.r.leadsForSure() {
+		if n.r.holdsLease() {
 			t.Error("there still is a lease")
 		}
 	})
@@ -131,8 +131,8 @@ func TestKeepsUp(t *testing.T) {
 	}
 	n1 := c.nodes["n1"].r
 	n1.Progress("n3").HeardAt = n1.Now
-	if !n1.keepsUp("n2") || n1.keepsUp("n3") {
-		t.Errorf("n2 keeps up: %v; n3, which has nothing: %v", n1.keepsUp("n2"), n1.keepsUp("n3"))
+	if !n1.isCaughtUp("n2") || n1.isCaughtUp("n3") {
+		t.Errorf("n2 keeps up: %v; n3, which has nothing: %v", n1.isCaughtUp("n2"), n1.isCaughtUp("n3"))
 	}
 }
 
@@ -145,7 +145,7 @@ func TestLagIsNoticedInTime(t *testing.T) {
 		c.part("n3")
 		c.want("a command", nil, c.propose("n1", "a", time.Second))
 		n1, began := c.nodes["n1"].r, c.now
-		for n1.keepsUp("n3") && c.now-began < time.Second {
+		for n1.isCaughtUp("n3") && c.now-began < time.Second {
 			c.run(time.Millisecond)
 			n1.Progress("n3").HeardAt = n1.Now
 		}

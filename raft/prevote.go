@@ -93,7 +93,7 @@ func (r *replica) handlePreVote(m core.Message) {
 		switch {
 		case granted:
 			r.giveWay(m.From)
-		case upToDate || r.LeaderID() != "" || !r.mayStand():
+		case upToDate || r.LeaderID() != "" || !r.mayCampaign():
 		case r.preVote.granted != nil:
 			r.Send(m.From, r.preVote.request) // once more: perhaps it still heard the leader before
 		default:
@@ -118,7 +118,7 @@ func (r *replica) giveWay(to NodeID) {
 
 func (r *replica) countPreVote(from NodeID) {
 	r.preVote.granted[from] = true
-	if r.mayStand() && r.Config.Quorum(func(id NodeID) bool { return r.preVote.granted[id] }) {
+	if r.mayCampaign() && r.Config.Quorum(func(id NodeID) bool { return r.preVote.granted[id] }) {
 		r.StartElection()
 	}
 }

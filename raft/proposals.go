@@ -186,7 +186,7 @@ func (r *replica) appendProposals(from NodeID, m ProposeRequest) {
 		case r.Log.Bytes(r.Commit, r.Log.Last()) >= r.settings.MaxRequestBytes || !r.mayAppend():
 			return
 		case c.Change != nil:
-			r.changes = append(r.changes, takenChange{Change: *c.Change, id: id})
+			r.changes = append(r.changes, acceptedChange{Change: *c.Change, id: id})
 		default:
 			r.Append(Entry{Command: c.Command, Request: id})
 		}

@@ -9,14 +9,14 @@ import (
 
 // Linearizable reads without the log: thesis §6.4.
 //
-// A read has to see everything that any client knew when it began. So the node, once it has applied
-// an entry of its term (§8), asks a majority two things: whether they are still in that term, and
-// where their logs end. If they are, no later leader had been elected when the read began, and
-// whatever was committed is in the log of one of them. Once the node has applied that much, its
-// state has the answer. That is one round trip, at followers too, and for all reads that wait.
+// A read must see every write that was acknowledged before it started. Once the node has applied an
+// entry of its term (§8), it asks a quorum whether they are still in that term, and where their logs
+// end. If they are, no later leader had been elected when the read started, and every committed
+// entry is in the log of one of them. When the node has applied that much, its state can serve the
+// read. That takes one round trip, at followers too, and all waiting reads share it.
 //
-// Where only the leader commits anything, it has to be asked, and it is enough to have applied what
-// that one knows to be committed, or has told others to be on its disk.
+// If only the leader commits (earlycommit.go), the leader must be among those that reply, and its
+// index alone counts: what it knows to be committed, or has reported to others as durable.
 
 type reads struct {
 	rounds []*readRound // in the order of their numbers
@@ -29,17 +29,17 @@ type read struct {
 	deadline time.Duration
 }
 
+// readRound is the reads that share one round of requests.
 type readRound struct {
 	number uint64
 	reads  []read
 
-	// What the node has learned since the reads began. It is worth something in one term only, and
-	// that is zero as long as nobody has been asked.
-	term Term
-	ends map[NodeID]Index // see ReadReply; of the nodes that have been in the term
+	// The replies are valid only in the term in which they were requested.
+	term    Term             // zero until the requests are sent
+	indexes map[NodeID]Index // ReadReply.Index of each node that has confirmed the term
 
-	askAt time.Duration // when those that have not answered are asked again
-	pause time.Duration // from then to the next time
+	retryAt time.Duration // when the nodes that have not replied are asked again
+	backoff time.Duration // from then to the next retry
 }
 
 // ReadRequest asks whether the receiver is in the sender's term, and where its log ends.
@@ -48,7 +48,7 @@ type ReadRequest struct{ Round uint64 }
 // ReadReply confirms that its sender is in the term.
 type ReadReply struct {
 	Round  uint64
-	Index  Index // whoever has applied this has all that was committed, as far as the sender knows
+	Index  Index // no entry after it is committed, as far as the sender knows
 	Commit Index // what the leader knows to be committed; zero if the sender does not lead
 }
 
@@ -56,45 +56,54 @@ type ReadReply struct {
 // is what it takes in memory. If the Outcome has no Err, the state as it then is has the answer.
 func (n *Node) Read(now time.Duration, size int, deadline time.Duration) Ticket {
 	return n.ask(now, size, nil, func(t Ticket) {
-		q := &n.r.reads
-		if last := len(q.rounds) - 1; last < 0 || q.rounds[last].term > 0 { // the others have to be asked anew
-			q.last++
-			q.rounds = append(q.rounds, &readRound{number: q.last})
-		}
-		round := q.rounds[len(q.rounds)-1]
+		round := n.r.reads.openRound()
 		round.reads = append(round.reads, read{t, size, deadline})
 	})
 }
 
-// askForReads asks for what reads need: a few nodes at first, and all others if they take too long.
-func (r *replica) askForReads() {
+// openRound returns a round whose requests have not been sent. Replies to earlier requests say
+// nothing about a read that starts now.
+func (q *reads) openRound() *readRound {
+	if n := len(q.rounds); n > 0 && q.rounds[n-1].term == 0 {
+		return q.rounds[n-1]
+	}
+	q.last++
+	round := &readRound{number: q.last}
+	q.rounds = append(q.rounds, round)
+	return round
+}
+
+// sendReadRequests starts the rounds that are new in this term, and retries those that are overdue.
+func (r *replica) sendReadRequests() {
 	if r.Applied == 0 || r.AppliedTerm() != r.Term {
 		return // it is not known yet what was committed in earlier terms (§8)
 	}
 	for _, round := range r.reads.rounds {
-		if round.term != r.Term || r.Now >= round.askAt {
-			r.askForRound(round)
+		if round.term != r.Term || r.Now >= round.retryAt {
+			r.sendReadRound(round)
 		}
 	}
 }
 
-func (r *replica) askForRound(q *readRound) {
-	isNew := q.term != r.Term
-	if isNew {
-		q.term, q.pause = r.Term, r.replyTimeout()
-		q.ends = map[NodeID]Index{r.ID: r.answerRead(q.number).Index}
+// sendReadRound asks the preferred voters at first, and on a retry all that have not replied.
+func (r *replica) sendReadRound(q *readRound) {
+	isRetry := q.term == r.Term
+	if !isRetry {
+		q.term, q.backoff = r.Term, r.replyTimeout()
+		q.indexes = map[NodeID]Index{r.ID: r.readReply(q.number).Index}
 	}
-	q.askAt, q.pause = r.Now+q.pause, 2*q.pause
-	if r.leadsForSure() {
+	q.retryAt, q.backoff = r.Now+q.backoff, 2*q.backoff
+	if r.holdsLease() {
 		return
 	}
 	for _, id := range r.Config.Members() {
-		_, hasAnswered := q.ends[id]
-		if hasAnswered || !r.Config.Votes(id) || isNew && !r.isAskedFirst(id) {
+		if _, replied := q.indexes[id]; replied || !r.Config.Votes(id) {
 			continue
 		}
-		if !isNew {
+		if isRetry {
 			r.noteSilence(id)
+		} else if !r.isAskedFirst(id) {
+			continue
 		}
 		r.Send(id, ReadRequest{q.number})
 	}
@@ -103,59 +112,98 @@ func (r *replica) askForRound(q *readRound) {
 func (r *replica) handleRead(m core.Message) {
 	switch body := m.Body.(type) {
 	case ReadRequest:
-		r.Send(m.From, r.answerRead(body.Round))
+		r.Send(m.From, r.readReply(body.Round))
 	case ReadReply:
-		if r.HasLeadersLog() {
-			r.Commit = max(r.Commit, min(body.Commit, r.Log.Last()))
+		r.handleReadReply(m.From, body)
+	}
+}
+
+// handleReadReply records a reply for its round and for all earlier ones, whose reads had started
+// by then too.
+func (r *replica) handleReadReply(from NodeID, m ReadReply) {
+	if r.HasLeadersLog() {
+		r.Commit = max(r.Commit, min(m.Commit, r.Log.Last())) // saves waiting for a heartbeat
+	}
+	r.noteEnd(from, m.Index)
+	for _, round := range r.reads.rounds {
+		if round.term != r.Term || round.number > m.Round {
+			continue
 		}
-		r.noteEnd(m.From, body.Index)
-		for _, round := range r.reads.rounds { // it says as much to whoever has asked before
-			if _, has := round.ends[m.From]; !has && round.term == r.Term && round.number <= body.Round {
-				round.ends[m.From] = body.Index
-			}
+		if _, replied := round.indexes[from]; !replied { // a later index could only delay the reads
+			round.indexes[from] = m.Index
 		}
 	}
 }
 
-// answerRead names the end of the log, because all of that may be committed by now. A leader that
-// alone commits knows better, once it has committed an entry of its own (§8).
-func (r *replica) answerRead(round uint64) ReadReply {
+// readReply names the end of the log, because all of it may be committed by now. A leader that
+// commits alone knows better, once it has committed an entry of its own term (§8).
+func (r *replica) readReply(round uint64) ReadReply {
 	reply := ReadReply{Round: round}
 	if r.Log.LastTerm() == r.Term {
 		reply.Index = r.Log.Last()
 	}
-	if r.Leading() != nil && r.AppliedTerm() == r.Term {
+	if r.Leading() == nil {
+		return reply
+	}
+	if r.AppliedTerm() == r.Term {
 		reply.Commit = r.Commit
 	}
-	if r.Leading() != nil && !r.followersCommit() {
+	if !r.followersCommit() {
 		reply.Index = max(reply.Commit, r.toldOthers())
 	}
 	return reply
 }
 
-// readable reports whether the state has the answer to some reads. The majority is counted by the
-// configuration that is in force by then, and has been applied. So it overlaps with any that can
-// have elected a later leader, or committed anything, before the reads began.
+// readable reports whether the state can serve the reads of a round.
 func (r *replica) readable(q *readRound) bool {
-	if q.term != r.Term || !r.votersAreApplied() {
+	if q.term != r.Term {
+		return false // the round has not been sent in this term
+	}
+	// The quorum is counted in a configuration that has been applied. So it overlaps with every
+	// quorum that can have elected a later leader, or committed an entry, before the reads started.
+	if !r.votersAreApplied() {
 		return false
 	}
-	alone, end := !r.followersCommit(), q.ends[r.LeaderID()]
-	if alone && (end == 0 || end > r.Applied) {
+	if !r.followersCommit() && !r.hasAppliedLeadersIndex(q) {
 		return false
 	}
-	return r.leadsForSure() || r.Config.Quorum(func(id NodeID) bool {
-		end, inTerm := q.ends[id]
-		return inTerm && (alone || end <= r.Applied)
-	})
+	if r.holdsLease() {
+		return true
+	}
+	return r.Config.Quorum(func(id NodeID) bool { return r.confirms(q, id) })
+}
+
+// hasAppliedLeadersIndex reports whether the leader has named a read index, and that is applied.
+func (r *replica) hasAppliedLeadersIndex(q *readRound) bool {
+	index := q.indexes[r.LeaderID()]
+	return index > 0 && index <= r.Applied
+}
+
+// confirms reports whether a node counts towards the quorum of a round.
+func (r *replica) confirms(q *readRound, id NodeID) bool {
+	index, replied := q.indexes[id]
+	if !replied {
+		return false
+	}
+	if !r.followersCommit() {
+		return true // it has confirmed the term, and the leader's index covers all that is committed
+	}
+	return index <= r.Applied
 }
 
 // votersAreApplied reports whether the voters are the same from Applied to the end of the log.
 func (r *replica) votersAreApplied() bool {
-	now := r.ConfigAt(r.Applied)
-	return !slices.ContainsFunc(r.Configs, func(g *Configuration) bool {
-		return g.Index > r.Applied && !(slices.Equal(g.Voters, now.Voters) && slices.Equal(g.Outgoing, now.Outgoing))
-	})
+	applied := r.ConfigAt(r.Applied)
+	for _, config := range r.Configs {
+		if config.Index > r.Applied && !haveSameVoters(config, applied) {
+			return false
+		}
+	}
+	return true
+}
+
+func haveSameVoters(a, b *Configuration) bool {
+	return slices.Equal(a.Voters, b.Voters) && slices.Equal(a.Outgoing, b.Outgoing)
 }
 
 // endReads ends some reads: with an error, or with nil if the state has the answer.

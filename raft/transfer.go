@@ -7,80 +7,105 @@ import (
 	"maelraft/raft/core"
 )
 
-// Leadership transfer: thesis §3.10. The leader stops appending entries, waits until its successor
-// has the whole log, and tells it to start an election at once.
+// Leadership transfer: thesis §3.10. The leader stops appending entries, waits until the target has
+// the whole log, and tells it to start an election at once.
 
 type transfer struct {
-	to       NodeID // empty if no transfer is under way
+	target   NodeID // empty if no transfer is in progress
 	deadline time.Duration
-	told     bool // the successor has been told to start an election
-	wanted   bool // as the successor: the leader wants this election
+	sent     bool // TimeoutNow has been sent to the target
+	wanted   bool // at the target: the leader has asked for this election
 }
 
-// TimeoutNow tells the receiver to start an election as if its election timer had run out. It says
-// in its messages who wants that. So nodes listen that hear the leader, or are bound to it.
+// TimeoutNow tells the receiver to start an election as if its election timer had run out. Its vote
+// requests carry Message.Wanted, so nodes vote even if they have a leader or a promise to keep.
 type TimeoutNow struct{}
 
-// lead begins with a change of the leader. The next leader gets it, too, and says that it is done.
-func (r *replica) lead(id core.RequestID, ch Change) {
+func (t *transfer) inProgress() bool { return t.target != "" }
+
+// startLeaderChange starts the transfer that a Lead request asks for, or answers the request. If a
+// transfer starts, the request stays unanswered in this term. Its node sends it to the next leader,
+// for which it is a no-op if the transfer has succeeded.
+func (r *replica) startLeaderChange(ch acceptedChange) {
 	var refused Refusal
-	if !r.isLed(ch) {
-		refused = r.handOver(ch.first())
+	if !r.transferIsNoOp(ch.Change) {
+		refused = r.startTransfer(ch.first())
 	}
-	if !r.transfer.underWay() {
-		r.decide(*r.Config, id, refused)
+	if !r.transfer.inProgress() {
+		r.appendResult(*r.Config, ch.id, refused)
 	}
 }
 
-// isLed reports whether the leader is the one that is wanted.
-func (r *replica) isLed(ch Change) bool {
-	to := ch.first()
-	return ch.Kind == Lead && (to == r.ID || to == "" && ch.Instead != r.ID)
+// transferIsNoOp reports whether a change asks for a leader that this one already is.
+func (r *replica) transferIsNoOp(ch Change) bool {
+	if ch.Kind != Lead {
+		return false
+	}
+	if target := ch.first(); target != "" {
+		return target == r.ID
+	}
+	return ch.Instead != r.ID
 }
 
-// handOver begins a transfer to a voter, whichever is ready if none is named.
-func (r *replica) handOver(to NodeID) Refusal {
-	isReady := func(id NodeID) bool { return id != r.ID && r.maySucceed(id) && r.keepsUp(id) }
-	if at := slices.IndexFunc(r.Config.Voters, isReady); to == "" && at >= 0 {
-		to = r.Config.Voters[at]
+// startTransfer starts a transfer to a voter, or to any suitable one if the target is empty.
+func (r *replica) startTransfer(target NodeID) Refusal {
+	if target == "" {
+		target = r.pickTarget()
 	}
-	switch {
-	case to != "" && !r.maySucceed(to):
-		return ErrNoVoter
-	case to == "" || !r.keepsUp(to):
+	if target == "" {
 		return ErrUnreachable
 	}
-	r.transfer = transfer{to: to, deadline: r.Now + 2*r.ElectionTimeout}
+	if !r.isEligibleTarget(target) {
+		return ErrNoVoter
+	}
+	if !r.isCaughtUp(target) {
+		return ErrUnreachable // the cluster would accept no commands while the leader waits for it
+	}
+	r.transfer = transfer{target: target, deadline: r.Now + 2*r.ElectionTimeout}
 	return ""
 }
 
-// maySucceed reports whether a node can be told to lead: it will still vote after a joint phase.
-func (r *replica) maySucceed(id NodeID) bool {
+// pickTarget returns the first other voter that could take over now, or the empty ID.
+func (r *replica) pickTarget() NodeID {
+	for _, id := range r.Config.Voters {
+		if id != r.ID && r.isEligibleTarget(id) && r.isCaughtUp(id) {
+			return id
+		}
+	}
+	return ""
+}
+
+// isEligibleTarget reports whether a node stores the state, and still votes after a joint phase.
+func (r *replica) isEligibleTarget(id NodeID) bool {
 	return slices.Contains(r.Config.Voters, id) && !r.Config.Witness(id)
 }
 
-func (t *transfer) underWay() bool { return t.to != "" }
-
-// continueTransfer takes the next step of a transfer. If nothing comes of it, the leader steps
-// down: it may have told its successor, and others may have voted already.
+// continueTransfer sends TimeoutNow when the target has the whole log. If the transfer fails, the
+// leader steps down instead of resuming: a delayed TimeoutNow could still start an election that
+// ignores the promises on which its lease rests.
 func (r *replica) continueTransfer() {
 	t := &r.transfer
-	if !t.underWay() {
+	if !t.inProgress() {
 		return
 	}
-	switch p := r.Progress(t.to); {
-	case p == nil || r.Now >= t.deadline:
+	p := r.Progress(t.target)
+	if p == nil || r.Now >= t.deadline {
 		r.StepDown()
-	case !t.told && p.Match == r.Log.Last():
-		t.told = true
-		r.Send(t.to, TimeoutNow{})
+		return
+	}
+	if !t.sent && p.Match == r.Log.Last() {
+		t.sent = true
+		r.Send(t.target, TimeoutNow{})
 	}
 }
 
+// handleTransfer starts the election that the node's leader asks for.
 func (r *replica) handleTransfer(m core.Message) {
-	f := r.Following()
-	if _, ok := m.Body.(TimeoutNow); ok && f != nil && f.Leader == m.From && r.maySucceed(r.ID) {
+	if _, ok := m.Body.(TimeoutNow); !ok {
+		return
+	}
+	if r.follows(m.From) && r.isEligibleTarget(r.ID) {
 		r.StartElection()
-		r.transfer.wanted = true
+		r.transfer.wanted = true // after StartElection, whose change of role resets the transfer
 	}
 }

@@ -48,6 +48,12 @@ func (r *replica) AppliedTerm() Term { term, _ := r.Log.Term(r.Applied); return 
 // ConfigAt returns the configuration in force at an index of the log.
 func (r *replica) ConfigAt(i Index) *Configuration { return core.InForce(r.Configs, i) }
 
+// follows reports whether the node is a follower of the given leader in the current term.
+func (r *replica) follows(leader NodeID) bool {
+	f := r.Following()
+	return f != nil && f.Leader == leader
+}
+
 // electable reports whether the node may become the leader: it stores the state, and it votes in
 // a configuration that may still be the last committed one.
 //

@@ -20,7 +20,7 @@ import "maelraft/raft/core"
 
 // forWitnesses returns up to where witnesses may have the leader's log.
 func (r *replica) forWitnesses() Index {
-	if r.isNewInOffice() {
+	if r.isNewLeader() {
 		return r.Commit
 	}
 	shared := r.Log.Last()
@@ -29,7 +29,7 @@ func (r *replica) forWitnesses() Index {
 		if id != r.ID && !r.Config.Witness(id) {
 			match = r.Progress(id).Match
 		}
-		if r.keepsUp(id) {
+		if r.isCaughtUp(id) {
 			shared = min(shared, match)
 		}
 		return match
