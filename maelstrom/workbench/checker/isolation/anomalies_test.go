@@ -366,6 +366,57 @@ func TestLikeElle(t *testing.T) {
 			}, "cursor-stability", checker.Invalid,
 		},
 		{
+			"lost update of an earlier value",
+			transactions{txn(0, 1, r(1, 50), w(1, 1)), txn(2, 3, r(1, 50), w(1, 2))},
+			"cursor-stability", checker.Invalid,
+		},
+		{
+			"read skew with an earlier value",
+			transactions{txn(0, 1, r(1, 50), w(1, 1), w(2, 1)), txn(2, 3, r(1, 50), r(2, 1))},
+			isolation.Serializable, checker.Invalid,
+		},
+		{
+			"two different earlier values",
+			transactions{txn(0, 1, r(1, 50), w(1, 1)), txn(2, 3, r(1, 60), w(1, 2))},
+			isolation.StrictSerializable, checker.Valid,
+		},
+		{
+			"registers that are only read",
+			transactions{txn(0, 1, single(1, 50)), txn(2, 3, single(1, 50))},
+			isolation.StrictSerializable, checker.Valid,
+		},
+		{
+			"future read of a register",
+			transactions{txn(0, 1, r(1, 1), w(1, 1)), txn(2, 3, w(2, 1))},
+			isolation.StrictSerializable, checker.Valid,
+		},
+		{
+			"future read in a write cycle", transactions{
+				txn(0, 9, r(1, 1, 2), app(1, 1), app(2, 1)), txn(1, 8, app(1, 2), app(2, 2)),
+				txn(2, 7, r(2, 2, 1)),
+			}, isolation.ReadUncommitted, checker.Invalid,
+		},
+		{
+			"phantom in a shorter list",
+			transactions{txn(0, 1, app(1, 1), app(1, 2)), txn(2, 3, r(1, 5)), txn(4, 5, r(1, 1, 2))},
+			isolation.ReadCommitted, checker.Invalid,
+		},
+		{
+			"null remembered after an append",
+			transactions{txn(0, 3, app(1, 1)), txn(1, 2, null(1), app(1, 2), r(1, 1, 2))},
+			"read-atomic", checker.Invalid,
+		},
+		{
+			"empty list becomes null",
+			transactions{txn(0, 1, empty(1), null(1)), txn(2, 3, app(2, 1))},
+			isolation.StrictSerializable, checker.Invalid,
+		},
+		{
+			"empty list and null are two versions",
+			transactions{txn(0, 3, empty(1), app(1, 1)), txn(1, 2, null(1), app(1, 2))},
+			"cursor-stability", checker.Valid,
+		},
+		{
 			"null forgotten",
 			transactions{txn(0, 3, w(1, 1)), txn(1, 2, null(1), r(1, 1))},
 			isolation.Serializable, checker.Valid,
@@ -376,6 +427,16 @@ func TestLikeElle(t *testing.T) {
 			t.Errorf("%s: %+v", test.name, got)
 		}
 	}
+}
+
+// single read a register, in the form that a node answers with.
+func single(key, value int) isolation.MicroOp {
+	return isolation.MicroOp{F: isolation.Read, Key: key, Value: value}
+}
+
+// empty read an empty list.
+func empty(key int) isolation.MicroOp {
+	return isolation.MicroOp{F: isolation.Read, Key: key, Value: []int{}}
 }
 
 // null read null, which is not the same as an empty list.

@@ -41,6 +41,7 @@ func (c Checker) Check(transactions []Transaction) checker.Reading {
 	}
 	a.found.Verdict = checker.Valid
 	a.collectReads()
+	a.judgePhantomsLikeElle()
 	a.findLostUpdates()
 	a.graph.vertices = int32(len(transactions))
 	if a.registers {
@@ -77,7 +78,7 @@ type keyValue struct{ key, value int }
 // write is an append to a list or a write to a register.
 type write struct {
 	keyValue
-	by, at int32 // transaction, and place in it
+	by, at int32 // transaction (none for a value from before the history), and place in it
 	last   bool  // the transaction wrote no more to the key
 	shown  int32 // the last read that returned it
 	place  int32 // in the list, from 1 on; 0 if it is not known
@@ -92,6 +93,9 @@ type key struct {
 	writes  []int32
 	reads   []read
 	updates []update
+	// The lengths of the longest list that was read, and of the longest with a phantom element.
+	longestRead, longestPhantom int
+	phantomReader               int32 // the transaction that read the latter
 }
 
 // read is what a transaction saw of a key: a list of writes, or the only one that a register shows.
@@ -109,7 +113,10 @@ func (r read) last() int32 {
 }
 
 // update says that a transaction read a key and then wrote it.
-type update struct{ saw, wrote int32 }
+type update struct {
+	saw, wrote int32
+	sawEmpty   bool // it read [] rather than null, which only Elle takes for another version
+}
 
 // mayCount says whether a transaction may have happened.
 func (a *analysis) mayCount(n int32) bool { return a.transactions[n].Outcome != history.Fail }
@@ -117,11 +124,13 @@ func (a *analysis) mayCount(n int32) bool { return a.transactions[n].Outcome != 
 // collectWrites notes who wrote what. It returns false if that is ambiguous.
 func (a *analysis) collectWrites() bool {
 	a.byValue, a.byKey = map[keyValue]int32{}, map[int]*key{}
-	appends := false
+	appends, readsRegister := false, false
 	for n, t := range a.transactions {
 		latest := map[int]int32{}
 		for i, m := range t.MicroOps {
 			if m.F == Read {
+				_, single := m.Value.(int)
+				readsRegister = readsRegister || single
 				continue
 			}
 			w := keyValue{m.Key, m.written()}
@@ -139,6 +148,9 @@ func (a *analysis) collectWrites() bool {
 		for _, id := range latest {
 			a.writes[id].last = true
 		}
+	}
+	if len(a.writes) == 0 {
+		a.registers = readsRegister
 	}
 	return !a.registers || !appends
 }

@@ -47,12 +47,16 @@ func (a *analysis) followWrite(m MicroOp, e expectation) expectation {
 	value := m.written()
 	if e.read && !e.wrote {
 		k := a.byKey[m.Key]
-		k.updates = append(k.updates, update{e.version, a.byValue[keyValue{m.Key, value}]})
+		k.updates = append(k.updates, update{
+			saw: e.version, wrote: a.byValue[keyValue{m.Key, value}],
+			sawEmpty: a.LikeElle && e.values != nil && len(e.values) == 0,
+		})
 	}
 	if e.wrote = true; a.registers {
 		e.values, e.whole = []int{value}, true
 	} else {
-		e.values = append(slices.Clip(e.values), value)
+		// After an append, Elle too knows that a list that was read as null was empty.
+		e.values, e.whole = append(slices.Clip(e.values), value), e.whole || e.read
 	}
 	return e
 }
@@ -61,7 +65,8 @@ func (a *analysis) followWrite(m MicroOp, e expectation) expectation {
 func (a *analysis) collectRead(by, at int32, e expectation) expectation {
 	m := a.transactions[by].MicroOps[at]
 	values := m.values()
-	if !e.allows(values) {
+	emptyBecameNull := a.LikeElle && e.values != nil && values == nil
+	if !e.allows(values) || emptyBecameNull {
 		// Only Elle finds it normal, under weak models, that a transaction misses its own writes.
 		report := a.report
 		if e.wrote && !a.LikeElle {
@@ -84,30 +89,44 @@ func (a *analysis) collectRead(by, at int32, e expectation) expectation {
 	return e
 }
 
-// recognize returns the writes behind values that a transaction read. It leaves out those that
-// should not be there, and reports them.
+// recognize returns the writes behind values that a transaction read. It reports those that
+// should not be there. The strict reading leaves them out, whereas Elle orders them like any other.
 func (a *analysis) recognize(by, at int32, key int, values []int) (seen []int32) {
 	a.readings++
 	seen = make([]int32, 0, len(values))
 	refused := int32(none)
+	k := a.key(key)
+	k.longestRead = max(k.longestRead, len(values))
 	for _, value := range values {
 		id, known := a.byValue[keyValue{key, value}]
+		if !known && a.LikeElle && a.registers {
+			id, known = a.addEarlierValue(keyValue{key, value}), true
+		}
 		if !known {
-			a.phantom(by, key, value)
+			a.phantom(by, k, value, len(values))
 			continue
 		}
 		w := &a.writes[id]
+		if w.by == none {
+			seen = append(seen, id)
+			continue
+		}
 		switch writer := a.transactions[w.by]; {
 		case w.shown == a.readings:
 			a.report(Duplicate, []int32{by}, "T1 read %d twice in key %d", value, key)
 			continue
 		case w.by == by && w.at > at:
+			if a.LikeElle && a.registers {
+				break // Elle looks for future reads only in lists
+			}
 			a.report(FutureRead, []int32{by}, "T1 read %d in key %d before it wrote it", value, key)
-			continue
+			if !a.LikeElle {
+				continue
+			}
 		case writer.Outcome == history.Fail:
 			a.report(AbortedRead, []int32{by, w.by},
 				"T1 read %d in key %d, which T2 wrote, but T2 was refused", value, key)
-			if refused = id; !a.LikeElle || a.registers {
+			if refused = id; !a.LikeElle {
 				continue
 			}
 		case refused != none && writer.Outcome == history.OK:
@@ -126,29 +145,55 @@ func (a *analysis) recognize(by, at int32, key int, values []int) (seen []int32)
 	return seen
 }
 
-// phantom reports a value that nobody wrote. Elle ignores it in a register, and gives up on a list.
-func (a *analysis) phantom(by int32, key, value int) {
-	if a.LikeElle {
-		a.gaveUp = a.gaveUp || !a.registers
-		return
+// addEarlierValue records a value of a register that no transaction wrote. Elle takes it for a
+// version that was written before the history began.
+func (a *analysis) addEarlierValue(value keyValue) int32 {
+	id := int32(len(a.writes))
+	a.writes = append(a.writes, write{keyValue: value, by: none, last: true})
+	a.byValue[value] = id
+	return id
+}
+
+// phantom handles a value that no transaction wrote, in a read of the given length.
+func (a *analysis) phantom(by int32, k *key, value, length int) {
+	if !a.LikeElle {
+		a.report(Phantom, []int32{by}, "T1 read %d in key %d, which nobody wrote", value, k.name)
+	} else if length > k.longestPhantom {
+		k.longestPhantom, k.phantomReader = length, by
 	}
-	a.report(Phantom, []int32{by}, "T1 read %d in key %d, which nobody wrote", value, key)
+}
+
+// judgePhantomsLikeElle gives up, as Elle does, if the longest read of a list has an element that
+// no transaction appended. A shorter read with such an element is no prefix of the longest.
+func (a *analysis) judgePhantomsLikeElle() {
+	for _, k := range a.keys {
+		if k.longestPhantom == 0 {
+			continue
+		}
+		if k.longestPhantom == k.longestRead {
+			a.gaveUp = true
+			return
+		}
+		a.report(IncompatibleOrder, []int32{k.phantomReader},
+			"T1 read an element in key %d that a longer read does not have", k.name)
+	}
 }
 
 // findLostUpdates looks for transactions that read the same version of a key and then both wrote.
 func (a *analysis) findLostUpdates() {
 	for _, k := range a.keys {
-		first := map[int32]int32{} // update by version; none once it was reported
+		first := map[update]int32{} // the write by what was read; none once it was reported
 		for _, u := range k.updates {
-			other, twice := first[u.saw]
+			saw := update{saw: u.saw, sawEmpty: u.sawEmpty}
+			other, twice := first[saw]
 			if !twice {
-				first[u.saw] = u.wrote
+				first[saw] = u.wrote
 				continue
 			}
 			if other == none {
 				continue
 			}
-			first[u.saw] = none
+			first[saw] = none
 			one, two := a.writes[other], a.writes[u.wrote]
 			a.report(LostUpdate, []int32{one.by, two.by},
 				"both read the same in key %d; then T1 wrote %d, and T2 wrote %d without knowing of it",

@@ -1,6 +1,7 @@
 package isolation
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"sort"
@@ -14,6 +15,8 @@ type version struct {
 	exists  bool  // as far as anybody knows
 	readers []int32
 	updates []int32 // writes by transactions that had read this version
+	// unwritten says that the value predates the history, or that its writer failed.
+	unwritten bool
 }
 
 // orderRegisters finds out which versions of a register came before which. Registers do not say it,
@@ -24,6 +27,11 @@ func (a *analysis) orderRegisters() {
 		versions, writes := a.versions(k)
 		for _, by := range versions[none].readers {
 			writes.precede(by, rw, 0)
+		}
+		for _, w := range slices.Sorted(maps.Keys(versions)) {
+			if v := versions[w]; v.unwritten {
+				v.precede(a.newRow(v.updates), 0, 0)
+			}
 		}
 		last, known := a.last(k)
 		for _, w := range k.writes {
@@ -71,6 +79,10 @@ func (a *analysis) versions(k *key) (map[int32]*version, *row) {
 	slices.SortFunc(writes, func(x, y int32) int { return a.began(x) - a.began(y) })
 	for _, r := range k.reads {
 		v := all[r.last()]
+		if v == nil {
+			v = &version{writer: none, unwritten: true}
+			all[r.last()] = v
+		}
 		v.exists, v.readers = true, append(v.readers, r.by)
 	}
 	for _, u := range k.updates {

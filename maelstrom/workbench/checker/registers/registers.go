@@ -250,6 +250,9 @@ func (p *problem) check(limit time.Duration) checker.Verdict {
 	if p.tooMany {
 		return checker.Unknown
 	}
+	if limit <= 0 {
+		return checker.Unknown // porcupine would search without a limit
+	}
 	result := porcupine.CheckOperationsTimeout(p.register.model(), p.known, limit)
 	switch {
 	case result == porcupine.Ok:

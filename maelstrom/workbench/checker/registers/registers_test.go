@@ -312,6 +312,16 @@ func TestTooManyUnknownsIsUnknown(t *testing.T) {
 	}
 }
 
+// Porcupine takes a timeout of zero or less for no timeout.
+func TestExpiredDeadlineEndsTheCheck(t *testing.T) {
+	t.Parallel()
+	for _, left := range []time.Duration{0, -time.Second} {
+		if got := whole(script(t, "A write 1;A ok"), strict).check(left); got != checker.Unknown {
+			t.Errorf("with %v left, the verdict is %s", left, got)
+		}
+	}
+}
+
 func TestExplanationIsShort(t *testing.T) {
 	t.Parallel()
 	text := "A write 0;A ok"
