@@ -21,7 +21,7 @@ import (
 // command.
 type CheckOptions struct {
 	// Files are the paths of the histories.
-	Files []string `help:"Histories: history.edn of Maelstrom or history.jsonl of this bench, as they are or compressed with gzip, or directories with one of them, such as store/latest." arg:"" name:"file"`
+	Files []string `help:"Histories: history.edn of Maelstrom or history.jsonl of this bench, as they are or compressed with gzip, or directories with one of them, such as store/latest. The results.json of a run counts, too." arg:"" name:"file"`
 	// Workload and ConsistencyModels are for Maelstrom's files, which say neither; mostly the first
 	// can be seen.
 	Workload          string `help:"What clients did, if the file leaves that open." short:"w" placeholder:"NAME"`
@@ -35,8 +35,8 @@ type CheckOptions struct {
 // CheckResult is the outcome of a check. Its verdicts are the worst of those
 // of its histories: invalid is worse than unknown, unknown worse than valid.
 type CheckResult struct {
-	// Verdict is the one that counts: the official one with quirks, else the
-	// strict one.
+	// Verdict is the one that counts: the official one with quirks, whether of the check or of a
+	// stored run, else the strict one.
 	Verdict checker.Verdict
 	// Official is what Maelstrom would say; Strict is the strict verdict.
 	Official, Strict checker.Verdict
@@ -54,6 +54,8 @@ type CheckedHistory struct {
 	// Official and Strict are the verdicts. Beside right answers they ask
 	// that every function succeeded at least once, as Maelstrom does.
 	Official, Strict checker.Verdict
+	// Quirks says that the official verdict counts.
+	Quirks bool
 	// Reasons says in words what is not valid.
 	Reasons []string
 	// Notes says what a reader of the file should know.
@@ -63,6 +65,14 @@ type CheckedHistory struct {
 	ByFunction map[string]figures.Counts
 	// Checked is the checker's part.
 	Checked checker.Result
+}
+
+// verdict returns the verdict that counts.
+func (h CheckedHistory) verdict(quirks bool) checker.Verdict {
+	if quirks {
+		return h.Official
+	}
+	return h.Strict
 }
 
 // FileError is a file that cannot be read as a history.
@@ -75,62 +85,86 @@ func Check(ctx context.Context, opts CheckOptions, stdout io.Writer) (CheckResul
 	if len(opts.Files) == 0 {
 		return CheckResult{}, errors.New("no history was given")
 	}
-	files := make([]string, len(opts.Files))
+	sources := make([]source, len(opts.Files))
 	for i, file := range opts.Files { // before the first is checked, which may take long
 		var err error
-		if files[i], err = findHistory(file); err != nil {
+		if sources[i], err = findSource(file); err != nil {
 			return CheckResult{}, err
 		}
 	}
 	out := report.NewPrinter(stdout, opts.Quiet)
-	r := CheckResult{Official: checker.Valid, Strict: checker.Valid}
-	for _, file := range files {
-		h, err := checkHistory(ctx, file, opts)
+	r := CheckResult{Verdict: checker.Valid, Official: checker.Valid, Strict: checker.Valid}
+	for _, from := range sources {
+		h, err := checkHistory(ctx, from, opts)
 		if err != nil {
 			return CheckResult{}, err
 		}
 		r.Histories = append(r.Histories, h)
 		r.Official, r.Strict = checker.Worse(r.Official, h.Official), checker.Worse(r.Strict, h.Strict)
-		out.Say("%s", h.Text(opts.MaelstromQuirks))
-	}
-	r.Verdict = r.Strict
-	if opts.MaelstromQuirks {
-		r.Verdict = r.Official
+		r.Verdict = checker.Worse(r.Verdict, h.verdict(h.Quirks))
+		out.Say("%s", h.Text(h.Quirks))
 	}
 	out.Verdict(r.Verdict)
 	return r, nil
 }
 
-// findHistory returns the file to read: of a directory, such as store/latest, the history in it.
-func findHistory(path string) (string, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return "", &FileError{File: path, Err: errors.Unwrap(err)}
-	}
-	if !info.IsDir() {
-		return path, nil
-	}
-	for _, name := range []string{historyFile, "history.edn"} {
-		file := filepath.Join(path, name)
-		if _, err := os.Stat(file); err == nil {
-			return file, nil
-		}
-	}
-	return "", &FileError{File: path, Err: fmt.Errorf("there is no %s in this directory", historyFile)}
+// source is a history to check.
+type source struct {
+	file string
+	run  *storedRun // nil unless the directory of a run was given
 }
 
-func checkHistory(ctx context.Context, file string, opts CheckOptions) (CheckedHistory, error) {
-	h, w, err := readHistory(file, opts)
+// findSource resolves a path, which is a history or a directory such as store/latest.
+func findSource(path string) (source, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return source{}, &FileError{File: path, Err: errors.Unwrap(err)}
+	}
+	if !info.IsDir() {
+		return source{file: path}, nil
+	}
+	for _, name := range []string{historyFile, historyFile + ".gz", "history.edn", "history.edn.gz"} {
+		file := filepath.Join(path, name)
+		if _, err := os.Stat(file); err != nil {
+			continue
+		}
+		if !strings.HasPrefix(name, historyFile) {
+			return source{file: file}, nil // Maelstrom's directory
+		}
+		run, err := readStoredRun(path)
+		return source{file, run}, err
+	}
+	err = fmt.Errorf("there is no %s in this directory", historyFile)
+	return source{}, &FileError{File: path, Err: err}
+}
+
+func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedHistory, error) {
+	h, w, err := readHistory(from.file, opts)
 	if err != nil {
 		return CheckedHistory{}, err
 	}
-	j, err := judge(ctx, w, h, opts.MaelstromQuirks)
+	quirks := opts.MaelstromQuirks
+	if from.run != nil && from.run.quirks() {
+		quirks = true
+		h.Remarks = append(h.Remarks, "the test ran with --maelstrom-quirks: the official verdict counts")
+	}
+	j, err := judge(ctx, w, h, quirks)
 	if err != nil {
 		return CheckedHistory{}, err
 	}
-	j.add(checkStats(h.Ops))
+	if from.run != nil {
+		otherModels := opts.ConsistencyModels != "" && len(h.Models) > 0 &&
+			opts.ConsistencyModels != strings.Join(h.Models, ",")
+		j.addStoredRun(from.run, h, otherModels)
+	} else {
+		j.addHistoryRules(h)
+	}
+	if h.Incomplete != "" {
+		j.add(checker.Unknown, "the history is incomplete: "+h.Incomplete)
+	}
 	out := CheckedHistory{
-		File: file, Official: j.official, Strict: j.strict, Reasons: j.reasons, Notes: h.Remarks, Checked: j.checked,
+		File: from.file, Official: j.official, Strict: j.strict, Quirks: quirks,
+		Reasons: j.reasons, Notes: h.Remarks, Checked: j.checked,
 	}
 	out.Operations, out.ByFunction = figures.Count(h.Ops)
 	return out, nil
@@ -153,6 +187,7 @@ func readHistory(file string, opts CheckOptions) (*history.History, workload.Wor
 	if w == nil {
 		return nil, nil, &FileError{File: file, Err: fmt.Errorf("what clients did is none of %s; see --workload", strings.Join(workloadNames, ", "))}
 	}
+	r.Workload = o.Workload
 	h, err := r.Read(w.Empty)
 	if err == nil && strings.HasPrefix(o.Workload, "txn-") && len(r.Models) == 0 && opts.ConsistencyModels == "" {
 		h.Remarks = append(h.Remarks, "transactions are held to "+o.ConsistencyModels+
@@ -172,11 +207,7 @@ func (h CheckedHistory) Text(quirks bool) string {
 		fmt.Fprintf(&b, "Note: %s\n", note)
 	}
 	report.WriteChecked(&b, h.Checked, quirks)
-	verdict := h.Strict
-	if quirks {
-		verdict = h.Official
-	}
-	report.WriteReasons(&b, h.Reasons, verdict, quirks)
+	report.WriteReasons(&b, h.Reasons, h.verdict(quirks), quirks)
 	fmt.Fprintf(&b, "Verdict: %s\n", report.Verdicts(h.Official, h.Strict, "as Maelstrom judges", "as judged strictly"))
 	return b.String()
 }

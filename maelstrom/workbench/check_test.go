@@ -163,6 +163,30 @@ func TestCheckReports(t *testing.T) {
 	}
 }
 
+// Elle judges every transaction of an EDN history, also after a pause or with a final mark.
+func TestLateTransactionsAreJudged(t *testing.T) {
+	t.Parallel()
+	txn := func(second int, value, more string) string {
+		const line = "{:time %d000000000 :type :%s :process 0 :f :txn :value [%s] %s}\n"
+		return fmt.Sprintf(line, second, "invoke", value, more) +
+			fmt.Sprintf(line, second, "ok", value, more)
+	}
+	load := txn(1, "[:append 4 1]", "") + txn(2, "[:r 4 [1]]", "") + txn(13, "[:append 4 2]", "")
+	for read, want := range map[string]checker.Verdict{
+		"[:r 4 [1 2]]": checker.Valid, "[:r 4 [1]]": checker.Invalid,
+	} {
+		for _, mark := range []string{"", ":final? true"} {
+			file := filepath.Join(t.TempDir(), "history.edn")
+			if err := os.WriteFile(file, []byte(load+txn(24, read, mark)), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if r := checkPath(t, file); r.Official != want || r.Strict != want {
+				t.Errorf("%s %s: %s, %s; want %s", read, mark, r.Official, r.Strict, want)
+			}
+		}
+	}
+}
+
 func TestStatsVerdict(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]checker.Verdict{

@@ -38,11 +38,14 @@ func judge(ctx context.Context, w workload.Workload, h *history.History, quirks 
 		j := judgement{checked: r, official: r.Official.Verdict, strict: r.Strict.Verdict}
 		counted := report.Counted(r, quirks)
 		for _, name := range counted.Kinds() {
-			j.reasons = append(j.reasons, fmt.Sprintf("%s (%d)", name, counted.Counts[name]))
+			j.reasons = append(j.reasons, anomalyReason(name, counted.Counts[name]))
 		}
 		return j, nil
 	}
 }
+
+// anomalyReason is the reason that is given for the anomalies of one name.
+func anomalyReason(name string, count int) string { return fmt.Sprintf("%s (%d)", name, count) }
 
 // add merges what another rule says.
 func (j *judgement) add(v checker.Verdict, why string) {
@@ -56,6 +59,19 @@ func (j *judgement) add(v checker.Verdict, why string) {
 func (j *judgement) accuse(why string) {
 	j.strict = checker.Invalid
 	j.reasons = append(j.reasons, why)
+}
+
+// addHistoryRules applies those rules of a test that need nothing but its history.
+func (j *judgement) addHistoryRules(h *history.History) {
+	if h.Incomplete == "" { // otherwise the successes may be in the missing part
+		j.add(checkStats(h.Ops))
+	}
+	for _, o := range h.Ops {
+		if o.Code == history.Malformed {
+			j.accuse(fmt.Sprintf("node %s broke the protocol: %s", o.Node, o.Text))
+			return
+		}
+	}
 }
 
 // checkStats is Maelstrom's rule that every function that was tried must have succeeded at least

@@ -141,7 +141,30 @@ func (x examiner) try(ctx context.Context, c challenge, stdout io.Writer) score 
 			break
 		}
 	}
+	if s.err == nil {
+		s.err = s.storeMissed()
+	}
 	return s
+}
+
+// storeMissed records the missed targets in the directories of the challenge's tests, so that Check
+// agrees with the verdict of the challenge.
+func (s score) storeMissed() error {
+	var missed []string
+	for _, r := range s.rows() {
+		if r.missed {
+			missed = append(missed, fmt.Sprintf("--challenge %s: %s: %s", s.name, r.what, r.found))
+		}
+	}
+	for _, r := range s.results {
+		if len(missed) == 0 || r.Store == "" {
+			continue
+		}
+		if err := writeMissed(r.Store, missed); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // accepted says whether answers are right as far as Maelstrom can tell. Its analysis gives up on

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"maelraft/maelstrom/workbench/history"
@@ -16,6 +17,7 @@ import (
 // Names inside the store.
 const (
 	resultsFile = "results.json"
+	missedFile  = "missed-targets.txt"
 	historyFile = "history.jsonl"
 	logsDir     = "node-logs"
 	dataDir     = "node-data"
@@ -67,11 +69,16 @@ func createHistory(dir string, h history.Header) (*historyWriter, error) {
 	if err != nil {
 		return nil, err
 	}
+	h.Sealed = true
 	buffer := bufio.NewWriterSize(f, 64<<10)
 	return &historyWriter{history.NewWriter(buffer, h), buffer, f}, nil
 }
 
-func (w *historyWriter) close() error { return errors.Join(w.Err(), w.buffer.Flush(), w.file.Close()) }
+// close seals the history. No event may be written afterwards.
+func (w *historyWriter) close() error {
+	w.Seal()
+	return errors.Join(w.Err(), w.buffer.Flush(), w.file.Close())
+}
 
 // writeResults writes everything that is known about the test.
 func writeResults(dir string, r Result) error {
@@ -80,4 +87,9 @@ func writeResults(dir string, r Result) error {
 		return err
 	}
 	return os.WriteFile(filepath.Join(dir, resultsFile), append(text, '\n'), 0o644)
+}
+
+// writeMissed writes the targets of a challenge that were missed, one per line.
+func writeMissed(dir string, missed []string) error {
+	return os.WriteFile(filepath.Join(dir, missedFile), []byte(strings.Join(missed, "\n")+"\n"), 0o644)
 }

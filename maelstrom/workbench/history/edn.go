@@ -23,13 +23,9 @@ type ednReader struct {
 	// around are the brackets that stand around all forms, as what closes them.
 	around []int
 	json   []byte // the current form
+	// keys is how many map keys the next byte is inside of.
+	keys int
 }
-
-// ednMaxNesting is how many forms may stand inside one another.
-const ednMaxNesting = 100
-
-// formLimit is the length in bytes of the longest form, or line of JSON, that a history may have.
-const formLimit = 16 << 20
 
 // neverClosed is no byte, and says that a form must come.
 const neverClosed = -1
@@ -37,7 +33,9 @@ const neverClosed = -1
 // closers close what is opened.
 var closers = map[byte]int{'[': ']', '(': ')', '{': '}'}
 
-func newEDNReader(r *bufio.Reader) *ednReader { return &ednReader{r: r, line: 1, limit: formLimit} }
+func newEDNReader(r *bufio.Reader) *ednReader {
+	return &ednReader{r: r, line: 1, limit: MaxEventBytes}
+}
 
 // next returns the next form and the line on which it begins. The text is good until the next call.
 // Brackets around all forms are passed over.
@@ -52,15 +50,19 @@ func (d *ednReader) next() (text []byte, line int, err error) {
 		case err != nil:
 			return nil, d.start, err
 		case c == '[' || c == '(':
-			if len(d.around) == ednMaxNesting {
+			if len(d.around) == MaxEDNNesting {
 				return nil, d.start, errTooDeep
 			}
 			d.around = append(d.around, closers[c])
 		case last >= 0 && int(c) == d.around[last]:
 			d.around = d.around[:last]
 		default:
-			if err := d.form(c, 0); err != nil {
-				return nil, d.line, truncated(err)
+			err := d.form(c, 0)
+			if err == io.EOF || err == io.ErrUnexpectedEOF {
+				return nil, d.start, io.ErrUnexpectedEOF
+			}
+			if err != nil {
+				return nil, d.line, err
 			}
 			if len(d.json) > 0 {
 				return d.json, d.start, nil
@@ -68,16 +70,6 @@ func (d *ednReader) next() (text []byte, line int, err error) {
 		}
 	}
 }
-
-// truncated tells an end in the middle of a form from the end of everything.
-func truncated(err error) error {
-	if err == io.EOF {
-		return io.ErrUnexpectedEOF
-	}
-	return err
-}
-
-var errTooDeep = fmt.Errorf("forms are nested more than %d deep", ednMaxNesting)
 
 func (d *ednReader) byte() (byte, error) {
 	c, err := d.r.ReadByte()
@@ -121,7 +113,7 @@ func (d *ednReader) skip() (byte, error) {
 
 // form translates the form that starts with c. A dropped one leaves nothing behind.
 func (d *ednReader) form(c byte, depth int) error {
-	if depth > ednMaxNesting {
+	if depth > MaxEDNNesting {
 		return errTooDeep
 	}
 	switch c {
@@ -217,13 +209,19 @@ func (d *ednReader) pairs(depth int) error {
 			d.json = append(d.json, ',')
 		}
 		key := len(d.json)
+		d.keys++
 		end, err := d.item('}', depth)
+		d.keys--
 		if err != nil {
 			return err
 		}
 		if end {
 			d.json = append(d.json[:from], '}')
 			return nil
+		}
+		if isCollection := d.json[key] == '[' || d.json[key] == '{'; isCollection &&
+			d.keys >= MaxEDNKeyNesting {
+			return errKeyTooDeep
 		}
 		if d.json[key] != '"' {
 			name := string(d.json[key:])

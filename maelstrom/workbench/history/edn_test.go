@@ -48,8 +48,8 @@ func TestEDNBecomesJSON(t *testing.T) {
 		{`#{3 1 2} #{"b" :a}`, `[3,1,2] ["b","a"]`},
 		{`{:b 1, "a" 2 3 [4] nil 5}`, `{"b":1,"a":2,"3":[4],"null":5}`},
 		{
-			strings.Repeat("{1 ", ednMaxNesting) + "1" + strings.Repeat("}", ednMaxNesting),
-			strings.Repeat(`{"1":`, ednMaxNesting) + "1" + strings.Repeat("}", ednMaxNesting),
+			strings.Repeat("{1 ", MaxEDNNesting) + "1" + strings.Repeat("}", MaxEDNNesting),
+			strings.Repeat(`{"1":`, MaxEDNNesting) + "1" + strings.Repeat("}", MaxEDNNesting),
 		},
 		{`#inst "2020" #my/tag {1 2} ##Inf`, `"2020" {"1":2} "##Inf"`},
 		{`1,,2 , 3`, `1 2 3`},
@@ -97,8 +97,8 @@ func TestEDNErrors(t *testing.T) {
 		{"#[1]", "cannot follow #", 1},
 		{"# a", "cannot follow #", 1},
 		{"#{#_}", "closes nothing", 1},
-		{strings.Repeat("[", ednMaxNesting+1), "nested", 1},
-		{strings.Repeat("{", ednMaxNesting+2), "nested", 1},
+		{strings.Repeat("[", MaxEDNNesting+1), "nested", 1},
+		{strings.Repeat("{", MaxEDNNesting+2), "nested", 1},
 		{strings.Repeat("#_", 1_000_000), "nested", 1},
 		{strings.Repeat("#a ", 1_000_000), "nested", 1},
 		{`"` + strings.Repeat("x", 10_000), "longer than", 1},
@@ -199,10 +199,15 @@ func sameJSON(a, b string) bool {
 	return parse(a) == parse(b)
 }
 
+// maxExpansion bounds how many bytes of JSON one byte of EDN becomes: six as an escape, and a few
+// more for the quoting of a map key.
+const maxExpansion = 12
+
 func FuzzEDN(f *testing.F) {
 	for _, text := range []string{
 		`{:index 0, :time 35545796, :type :invoke, :process 6, :f :write, :value [1 3]}`,
 		`#{"a" \b nil} #_ #inst "x" ##Inf (1 2.5M) ; c`, `"\ud83d\ude00"`, "[[[",
+		"{{{{{{{{{{:k 1} 1} 1} 1} 1} 1} 1} 1} 1} 1}",
 	} {
 		f.Add(text)
 	}
@@ -210,6 +215,9 @@ func FuzzEDN(f *testing.F) {
 		d := newEDNReader(bufio.NewReader(strings.NewReader(text)))
 		for {
 			form, line, err := d.next()
+			if len(form) > maxExpansion*len(text) {
+				t.Fatalf("%d bytes became %d", len(text), len(form))
+			}
 			if line < 1 || line > 1+strings.Count(text, "\n") {
 				t.Fatalf("line %d is not in the text", line)
 			}

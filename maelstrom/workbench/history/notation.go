@@ -3,6 +3,7 @@ package history
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
@@ -18,14 +19,14 @@ type notation interface {
 }
 
 // notationOf says how a history is written. What is inside decides, and not the name of a file.
-func notationOf(r io.Reader) (notation, error) {
-	in := bufio.NewReader(r)
+func notationOf(r io.Reader, maxBytes int64) (notation, error) {
+	in := bufio.NewReader(&boundedReader{r, maxBytes})
 	if magic, _ := in.Peek(2); string(magic) == "\x1f\x8b" {
 		z, err := gzip.NewReader(in)
 		if err != nil {
 			return nil, err
 		}
-		in = bufio.NewReader(z)
+		in = bufio.NewReader(&boundedReader{z, maxBytes})
 	}
 	head, err := in.Peek(in.Size())
 	if len(head) == 0 && err != io.EOF {
@@ -46,7 +47,7 @@ type jsonLines struct {
 
 func newJSONLines(r io.Reader) *jsonLines {
 	lines := bufio.NewScanner(r)
-	lines.Buffer(nil, formLimit)
+	lines.Buffer(nil, MaxEventBytes)
 	lines.Split(wholeLines)
 	return &jsonLines{Scanner: lines}
 }
@@ -64,14 +65,17 @@ func wholeLines(data []byte, atEOF bool) (advance int, token []byte, err error) 
 }
 
 func (l *jsonLines) next() ([]byte, int, error) {
-	for l.Scan() {
+	for size := 0; l.Scan(); {
 		l.line++
 		text := l.Bytes()
+		if size += len(text); size > MaxEventBytes {
+			return nil, l.line, errLineTooLong
+		}
 		if len(bytes.TrimSpace(text)) == 0 {
 			continue
 		}
 		if text[len(text)-1] != '\n' && !json.Valid(text) {
-			return nil, l.line, io.ErrUnexpectedEOF
+			return nil, l.line, cmp.Or(l.Err(), io.ErrUnexpectedEOF)
 		}
 		return text, l.line, nil
 	}
@@ -79,7 +83,7 @@ func (l *jsonLines) next() ([]byte, int, error) {
 	case err == nil:
 		return nil, l.line, io.EOF
 	case errors.Is(err, bufio.ErrTooLong):
-		return nil, l.line + 1, fmt.Errorf("it is longer than %d bytes", formLimit)
+		return nil, l.line + 1, errLineTooLong
 	default:
 		return nil, l.line + 1, err
 	}
@@ -91,16 +95,25 @@ type events struct {
 	line int    // the last one that was read
 	last Moment // of the last event
 	cut  bool   // whether the file ends in the middle
+	// checksum covers the lines so far, and sealed says that a seal has confirmed it.
+	checksum uint32
+	sealed   bool
 }
 
 // placed is an event and the line where it begins.
 type placed struct {
 	Event
-	line int
+	line     int
+	hasValue bool // whether the field is there, even if it is null
 }
 
 // next returns the next event, or io.EOF.
-func (s *events) next() (placed, error) { return s.read(s.from.next()) }
+func (s *events) next() (placed, error) {
+	if s.cut {
+		return placed{line: s.line}, io.EOF
+	}
+	return s.read(s.from.next())
+}
 
 func (s *events) read(text []byte, line int, err error) (placed, error) {
 	s.line = line
@@ -108,15 +121,29 @@ func (s *events) read(text []byte, line int, err error) (placed, error) {
 		s.cut, err = true, io.EOF
 	}
 	e := placed{line: line}
-	if err == nil {
-		err = s.parse(text, &e.Event)
+	if err != nil {
+		return e, err
 	}
-	return e, err
+	if s.sealed {
+		return e, errors.New("it follows the end of the history")
+	}
+	if err := s.parse(text, &e); err != nil {
+		return e, err
+	}
+	if e.Process == Nemesis && e.F == sealNote {
+		if err := checkSeal(e.Value, s.checksum); err != nil {
+			return e, err
+		}
+		s.sealed = true
+		return s.next()
+	}
+	s.checksum = addLine(s.checksum, text)
+	return e, nil
 }
 
 // parse reads one event. It understands more than we write today: Maelstrom marks final operations
 // and puts words behind the name of an error, and lin-kv's lines once had the key beside the value.
-func (s *events) parse(text []byte, e *Event) error {
+func (s *events) parse(text []byte, e *placed) error {
 	var given struct {
 		*Event
 		Index   *int            `json:"index"`
@@ -125,9 +152,12 @@ func (s *events) parse(text []byte, e *Event) error {
 		Error   cause           `json:"error"`
 		Final   bool            `json:"final?"`
 	}
-	given.Event, e.Value = e, json.RawMessage("null")
+	given.Event = &e.Event
 	if err := json.Unmarshal(text, &given); err != nil {
 		return notAnEvent(err)
+	}
+	if e.hasValue = e.Value != nil; !e.hasValue {
+		e.Value = json.RawMessage("null")
 	}
 	if given.Process == nil || *given.Process < Nemesis {
 		return errors.New("it is not an event: it has no process")
@@ -136,9 +166,8 @@ func (s *events) parse(text []byte, e *Event) error {
 	if given.Index != nil {
 		e.Index = *given.Index
 	}
-	if e.Index <= s.last.Index {
-		return fmt.Errorf("event %d follows event %d: the history is not in order",
-			e.Index, s.last.Index)
+	if err := checkIndex(e.Index, s.last.Index); err != nil {
+		return err
 	}
 	s.last = Moment{e.Index, e.Time}
 	if given.Key != nil {

@@ -26,7 +26,8 @@ type Reader struct {
 // opened is an operation that has not ended yet.
 type opened struct {
 	*Op
-	line int
+	line     int
+	hasValue bool
 }
 
 // FileError is something in a file that keeps it from being read as a history.
@@ -70,6 +71,10 @@ func Open(path string) (*Reader, error) {
 	if err != nil {
 		return nil, r.fail(0, err)
 	}
+	if info, err := file.Stat(); err == nil && info.Size() > MaxBytes {
+		_ = r.Close()
+		return nil, r.fail(0, errTooLarge)
+	}
 	if err := r.begin(file); err != nil {
 		_ = r.Close()
 		return nil, err
@@ -91,13 +96,14 @@ func NewReader(from io.Reader) (*Reader, error) {
 
 func (r *Reader) begin(from io.Reader) error {
 	r.open = map[Process]opened{}
-	notation, err := notationOf(from)
+	notation, err := notationOf(from, MaxBytes)
 	if err != nil {
 		return r.fail(0, err)
 	}
 	r.events = events{from: notation, last: Moment{Index: -1}}
 	text, line, err := notation.next()
 	if err == nil && json.Unmarshal(text, &r.Header) == nil && r.Nodes != nil {
+		r.events.checksum = addLine(0, text)
 		return nil
 	}
 	// There is no header. The first event may tell, or the second, ...
@@ -118,7 +124,8 @@ func (r *Reader) begin(from io.Reader) error {
 }
 
 // Read returns the whole history. Empty returns an operation of a function, to be filled in, or nil
-// if the workload has none of that name. What never ended has the outcome Info.
+// if the workload has none of that name. What never ended has the outcome Info. A history whose end
+// is missing is returned with Incomplete set; any other damage is an error.
 func (r *Reader) Read(empty func(f string) Operation) (*History, error) {
 	for {
 		e, err := r.next()
@@ -154,11 +161,13 @@ func (r *Reader) add(e placed, empty func(f string) Operation) error {
 	}
 	o, busy := r.open[e.Process]
 	switch {
+	case r.Nodes == nil && e.Client != "" && e.Phase != "":
+		return errors.New("it is an event of the bench, but the file's header line is missing")
 	case e.Type == Invocation && busy:
 		return fmt.Errorf("process %d starts an operation, but the one that it started on line %d "+
 			"has not ended", e.Process, o.line)
 	case e.Type == Invocation:
-		o = opened{&Op{Operation: empty(e.F)}, e.line}
+		o = opened{&Op{Operation: empty(e.F)}, e.line, e.hasValue}
 		if o.Operation == nil {
 			return fmt.Errorf("its f is %q: that is no function of %s", e.F, r.Workload)
 		}
@@ -172,6 +181,8 @@ func (r *Reader) add(e placed, empty func(f string) Operation) error {
 	case o.Operation.Entry().F != e.F:
 		return fmt.Errorf("process %d ends %q, but started %q on line %d",
 			e.Process, e.F, o.Operation.Entry().F, o.line)
+	case Outcome(e.Type) == OK && o.hasValue && !e.hasValue:
+		return fmt.Errorf("it has no value, unlike its invocation on line %d", o.line)
 	default:
 		o.Outcome, o.Code, o.Text, o.Returned = Outcome(e.Type), e.Code, e.Text, at
 		delete(r.open, e.Process)
@@ -185,7 +196,7 @@ func (r *Reader) add(e placed, empty func(f string) Operation) error {
 // finish closes what is open, which may have happened at any time, and adds what the file did not
 // say in so many words.
 func (r *Reader) finish() *History {
-	h := &History{Header: r.Header, Ops: r.ops, Notes: r.notes}
+	h := &History{Header: r.Header, Ops: r.ops, Notes: r.notes, Incomplete: r.missingEnd()}
 	if r.events.cut {
 		h.Remarks = append(h.Remarks, fmt.Sprintf(
 			"the file is cut off in line %d: the history is read up to there", r.events.line))

@@ -74,6 +74,7 @@ func drawRun(t *rapid.T, file io.Writer) *History {
 		op.Outcome, op.Returned = Info, end
 	}
 	if len(busy) > 0 {
+		h.Incomplete = fmt.Sprintf("%d operations never ended", len(busy))
 		h.Remarks = append(h.Remarks, fmt.Sprintf("%d operations never ended; whether they happened is taken to be unknown", len(busy)))
 	}
 	return h
@@ -186,11 +187,15 @@ func TestDamagedFiles(t *testing.T) {
 		{oldInvoke + `{"type":"ok"}` + "\n", "no process", 2},
 		{oldInvoke + `{"process":-2,"type":"ok"}` + "\n", "no process", 2},
 		{oldInvoke + oldInvoke, "not in order", 2},
-		{oldOK, "has not started", 1},
+		{ednOK, "has not started", 1},
+		{oldOK, "events are missing", 1},
+		{ednInvoke + "{:type :ok :process 0 :f :write}", "no value", 2},
+		{`{"process":0,"type":"invoke","f":"write","phase":"load","client":"c1"}`, "header", 1},
+		{oldInvoke + strings.Repeat(strings.Repeat(" ", 1<<20)+"\n", 17), "longer than", 17},
 		{header + newInvoke + strings.Replace(newOK, "write", "cas", 1), `started "write" on line 2`, 3},
 		{header + strings.Replace(newInvoke, "write", "unheard-of", 1), "no function of lin-kv", 2},
 		{header + strings.Replace(newInvoke, `"time":5`, `"time":"noon"`, 1), "not an event: its time has the type string", 2},
-		{oldInvoke + strings.Repeat("x", formLimit+1), "longer than", 2},
+		{oldInvoke + strings.Repeat("x", MaxEventBytes+1), "longer than", 2},
 		{ednInvoke + ednInvoke, "line 1 has not ended", 2},
 		{ednInvoke + strings.Replace(ednOK, ":ok", ":okay", 1), `"okay"`, 2},
 		{ednInvoke + "3 ", "not an event", 2},
@@ -295,7 +300,8 @@ func TestOpen(t *testing.T) {
 func FuzzReader(f *testing.F) {
 	for _, text := range []string{
 		header + newInvoke + newOK, oldInvoke + oldOK, ednInvoke + ednOK, "[" + ednInvoke + "]", oldInvoke[:50], ednInvoke + ednOK[:20],
-		`{:type :ok :process 3 :f :read :value -}`,
+		`{:type :ok :process 3 :f :read :value -}`, sealedHistory(2), zip(ednInvoke + ednOK),
+		"{{{{:k 1} 1} 1} 1}",
 	} {
 		f.Add([]byte(text))
 	}

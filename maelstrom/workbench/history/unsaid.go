@@ -7,11 +7,9 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"time"
 )
 
-// What Maelstrom's histories leave unsaid: the workload, the nodes, and with some workloads when
-// the last phase began.
+// What Maelstrom's histories leave unsaid: the workload and the nodes.
 
 // clues tell whose operations events are.
 type clues struct{ adds, lists, numbers bool }
@@ -71,8 +69,9 @@ func (h *History) complete() {
 		return
 	}
 	h.findNodes()
-	if !slices.ContainsFunc(h.Ops, func(o *Op) bool { return o.Phase == Final }) {
-		h.findFinal()
+	marked := slices.ContainsFunc(h.Ops, func(o *Op) bool { return o.Phase == Final })
+	if h.Workload == "g-set" && !marked {
+		h.markSettledReads()
 	}
 }
 
@@ -142,22 +141,4 @@ func sortNodes(names iter.Seq[string]) []string {
 	return slices.SortedFunc(names, func(a, b string) int {
 		return cmp.Or(len(a)-len(b), cmp.Compare(a, b))
 	})
-}
-
-// quiet is how long Maelstrom lets a cluster settle before the final operations, less a little for
-// its timers.
-const quiet = 9900 * time.Millisecond
-
-// findFinal uses that clients ask nothing between the load and the final operations.
-func (h *History) findFinal() {
-	begin, last := len(h.Ops), time.Duration(0)
-	for i, o := range h.Ops {
-		if i > 0 && o.Invoked.Time-last >= quiet {
-			begin = i
-		}
-		last = max(last, o.Returned.Time)
-	}
-	for _, o := range h.Ops[begin:] {
-		o.Phase = Final
-	}
 }

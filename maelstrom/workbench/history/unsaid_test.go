@@ -99,19 +99,38 @@ func TestThreadsAreCounted(t *testing.T) {
 	}
 }
 
-// Maelstrom marks the final operations of some workloads only. Those of others come after a pause.
-func TestFinalPhaseIsFound(t *testing.T) {
+// A read of g-set is final if all adds and faults had ended long enough before it. No other
+// operation is final unless the file says so.
+func TestFinalPhaseIsNotGuessed(t *testing.T) {
 	t.Parallel()
-	load, final := edn(`0 add 1 1`, `0 read nil [1]`), edn(`0 read nil [1]`)
-	late := strings.ReplaceAll(final, ":time 0", ":time 11000000000")
+	at := func(second int, step string) string {
+		return strings.ReplaceAll(edn(step), ":time 0", fmt.Sprintf(":time %d000000000", second))
+	}
+	note := func(second int, f string) string {
+		return fmt.Sprintf("{:process :nemesis :type :info :f :%s :time %d000000000}\n", f, second)
+	}
+	add, read := `0 add 1 1`, `0 read nil [1]`
+	load := edn(add, read)
 	for _, test := range []struct {
 		name, text string
 		want       int
 	}{
-		{"no final phase", load + strings.ReplaceAll(final, ":time 0", ":time 2000000000"), 0},
-		{"after a pause", load + late, 1},
-		{"a late beginning", late + strings.ReplaceAll(late, ":time 11", ":time 12"), 0},
-		{"marked", load + late + strings.ReplaceAll(late, "}", " :final? true}"), 1},
+		{"too early", load + at(2, read), 0},
+		{"settled", load + at(11, read), 1},
+		{"settled, without a pause", load + at(6, read) + at(11, read), 1},
+		{"a pause in the load", load + at(12, read) + at(13, add) + at(14, read), 0},
+		{"in a partition", load + note(2, "start-partition") + at(20, read), 0},
+		{"just healed", load + note(2, "start-partition") + note(19, "stop-partition") + at(20, read), 0},
+		{"healed", load + note(2, "start-partition") + note(3, "stop-partition") + at(20, read), 1},
+		{"killed", load + note(2, "kill") + at(20, read), 0},
+		{"restarted", load + note(2, "kill") + note(3, "start") + at(20, read), 1},
+		{"resumed", load + note(2, "pause") + note(3, "resume") + at(20, read), 1},
+		{"marked", load + at(11, read) + strings.ReplaceAll(at(11, read), "}", " :final? true}"), 1},
+		{"g-counter", edn(add) + at(20, `0 read nil 1`), 0},
+		{"broadcast", edn(`0 broadcast 1 1`) + at(20, read), 0},
+		{"lin-kv", edn(`0 write [0,1] [0,1]`) + at(20, `0 read [0,nil] [0,1]`), 0},
+		{"kafka", edn(`0 assign [] []`) + at(20, `0 poll [[:poll]] [[:poll,{}]]`), 0},
+		{"txn", edn(`0 txn [[:w,1,2]] [[:w,1,2]]`) + at(20, `0 txn [[:r,1,nil]] [[:r,1,2]]`), 0},
 	} {
 		h, err := readText(test.text)
 		if err != nil {
@@ -124,7 +143,7 @@ func TestFinalPhaseIsFound(t *testing.T) {
 			}
 		}
 		if finals != test.want || (finals > 0) != (h.Ops[len(h.Ops)-1].Phase == Final) {
-			t.Errorf("%s: %d final operations", test.name, finals)
+			t.Errorf("%s: %d final operations, want %d", test.name, finals, test.want)
 		}
 	}
 }

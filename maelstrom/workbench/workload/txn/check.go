@@ -28,7 +28,14 @@ func (w *Workload) Check(h *history.History) checker.Result {
 			load = append(load, t)
 		}
 	}
-	r := checker.Result{Official: isolation.Checker{Models: w.Models, LikeElle: true}.Check(load)}
+	// Only the bench names the load phase. Its final reads are an addition that Maelstrom would not
+	// have made, whereas Elle sees every transaction of a history from elsewhere.
+	official := all
+	if slices.ContainsFunc(h.Ops, func(op *history.Op) bool { return op.Phase == history.Load }) {
+		official = load
+	}
+	elle := isolation.Checker{Models: w.Models, LikeElle: true}
+	r := checker.Result{Official: elle.Check(official)}
 	if r.Official.Verdict == checker.Unknown && w.write == isolation.Write {
 		r.Official.Verdict = checker.Invalid // so Maelstrom takes it for registers
 	}
