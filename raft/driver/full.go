@@ -7,30 +7,33 @@ import (
 	"maelraft/raft"
 )
 
-// retryEvery is the time between two attempts to write to a storage that has no room.
+// retryEvery is the time between two attempts to write to a full storage.
 const retryEvery = 100 * time.Millisecond
 
-// Full says whether the node stands still because its storage has no room.
+// Full reports whether the node is suspended because its storage is full.
 func (d *Driver[C, R]) Full() bool { return d.full.Load() }
 
-// waitForRoom tries to write until there is room. Until then the node stands still. Whoever waits
-// for it learns that the outcome is unknown, whoever comes is told that nothing was done, and peers
-// hear nothing, as if the network had lost it all.
+// waitForRoom retries a write until it fits, and suspends the node meanwhile. Pending requests fail
+// with an unknown outcome, new ones are refused, and messages from peers are dropped.
 func (d *Driver[C, R]) waitForRoom(err error, write func() error) error {
-	d.Log.Error("STORAGE FULL: this node takes no part in the cluster until there is room", "error", err)
 	d.full.Store(true)
 	defer d.full.Store(false)
+	d.Log.Error("STORAGE FULL: this node takes no part in the cluster until there is room",
+		"error", err)
+	d.replica.endAll(unknownOutcome(err))
 	retry := time.NewTicker(retryEvery)
 	defer retry.Stop()
-	d.replica.endAll(raft.ErrUnknown)
 	for errors.Is(err, raft.ErrFull) {
 		select {
-		case <-d.ctx.Done():
-			return err
+		case <-d.stopping:
+			return ErrStopped
 		case <-retry.C:
 			err = write()
-		case input := <-d.inbox:
-			input(d.Now())
+		case in := <-d.inbox:
+			in(d.Now())
+		}
+		if d.replica.ended != nil {
+			return d.replica.ended // the snapshot writer has panicked, so the batch must not continue
 		}
 	}
 	if err == nil {

@@ -1,60 +1,36 @@
 package driver
 
-import (
-	"encoding/json"
+import "maelraft/raft"
 
-	"maelraft/raft"
-)
-
-// StateMachine is what a cluster replicates: it turns commands C into results R. It is called one
-// call at a time.
+// StateMachine is what a cluster replicates: it turns commands C into results R. The driver calls
+// its methods one at a time.
 //
-// It must be deterministic: equal commands in equal order give equal results and equal states on
-// every node. What cannot be executed is answered with a result that says so.
+// It must be deterministic: the same commands in the same order give the same results and the same
+// state on every node. A command that cannot be executed gets a result that says so.
 type StateMachine[C, R any] interface {
 	// Apply executes the command at an index of the log. Indices grow from call to call, with gaps.
 	Apply(index raft.Index, command C) R
-	// Query answers without changing the state.
+	// Query answers a query without changing the state.
 	Query(query C) R
-	// Snapshot returns the whole state, in one byte at least: a witness is sent none. Equal states
-	// give equal bytes, and never more than raft.MaxStateBytes: no other node would take them.
+	// Snapshot returns the whole state. Equal states give equal bytes: at least one, because an
+	// empty snapshot is what a witness gets, and at most raft.MaxStateBytes, which peers enforce.
 	Snapshot() []byte
-	// Restore replaces the whole state by one that Snapshot has returned, here or on another node.
-	// If it refuses, the state stays as it was.
+	// Restore replaces the whole state with one that Snapshot returned, on this node or another.
+	// If it returns an error, the state must be unchanged.
 	Restore(state []byte) error
 }
 
-// Capturer is a StateMachine that can note its state in a moment, and write it later. Any other
-// makes its node stand still for as long as Snapshot takes.
+// Capturer is a StateMachine that can capture its state quickly and serialize it later. Any other
+// state machine blocks its node for as long as Snapshot takes.
 type Capturer interface {
-	// Capture returns a function that appends what Snapshot would have returned now. It is called
-	// by another goroutine, while the machine goes on.
+	// Capture returns a function that appends what Snapshot would have returned now. Another
+	// goroutine calls that function while the state machine continues.
 	Capture() func(to []byte) []byte
 }
 
-// Rememberer is a StateMachine that remembers answers. A copy of a command that it has executed
-// gets the answer at once, and takes up neither the log nor the network again.
+// Rememberer is a StateMachine that remembers results. A retry of a command that it has executed is
+// answered at once, without using the log or the network.
 type Rememberer[C, R any] interface {
-	// Known returns what Apply would answer to a command that was executed before, if it is known.
+	// Known returns what Apply would return for a command that was executed before, if it knows.
 	Known(command C) (result R, is bool)
-}
-
-// Codec turns commands into bytes, once where they enter the cluster, and back where they are
-// executed. The zero Codec is JSON.
-type Codec[C any] struct {
-	Encode func(C) ([]byte, error)
-	Decode func([]byte) (C, error)
-}
-
-func (c Codec[C]) withDefaults() Codec[C] {
-	if c.Encode == nil {
-		c.Encode = func(command C) ([]byte, error) { return json.Marshal(command) }
-	}
-	if c.Decode == nil {
-		c.Decode = func(text []byte) (command C, err error) {
-			err = json.Unmarshal(text, &command)
-			return command, err
-		}
-	}
-	return c
 }

@@ -4,59 +4,65 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 
 	"maelraft/raft"
 )
 
-// Replica is a node with its storage and its state machine, and whoever waits for an answer. It
-// turns the node's bytes into commands and results. Like the node it has no clock and no goroutine,
-// and it is used by one goroutine at a time: that of a Driver, or of a simulator.
+// Replica is a node with its storage, its state machine and its pending requests. It turns the
+// node's bytes into commands and results. Like the node it has no clock and no goroutine. One
+// goroutine uses it at a time: that of a Driver, or of a simulator.
 type Replica[C, R any] struct {
 	Node    *raft.Node
 	Storage Storage
 	Machine StateMachine[C, R]
 	Codec   Codec[C]
-	// Send hands messages to the network, which may lose them. It must not call back.
+	// Send hands messages to the network, which may lose them. It must not call the replica.
 	Send func([]raft.Message)
-	// Capture sees to it that a state is written and handed to Node.Captured. Nil does it at once.
+	// Capture arranges for write to be called and its result to reach Node.Captured. If it is nil,
+	// the replica does both at once.
 	Capture func(at raft.Snapshot, write func() []byte)
-	// WaitForRoom is called with the error if the storage has no room, and calls write until it has.
-	// Nil gives up.
+	// WaitForRoom is called with the error when the storage is full, and retries write until it
+	// succeeds. If it is nil, a full storage fails the node.
 	WaitForRoom func(err error, write func() error) error
 
-	waiting map[raft.Ticket]request[C, R]
-	results []executed[R] // of the present batch
+	plain   bool // assigning a C copies all of it: see isPlain
+	waiting map[raft.Ticket]waiter[C, R]
+	results []executed[R] // of the current batch
+	ended   error         // why the node has failed or was closed; nil while it runs
 }
 
-// executed is what has become of a command.
+// executed is the result of a command or a query.
 type executed[R any] struct {
 	result R
 	err    error
 }
 
-// ErrUnreadable is the outcome of a command that Codec.Encode has written and Codec.Decode cannot
-// read. It is not executed.
-var ErrUnreadable = errors.New("driver: not executed: the command cannot be read")
-
-// request is somebody who waits.
-type request[C, R any] struct {
-	query *C // nil unless it is a read
+// waiter is a request that the node has not ended yet.
+type waiter[C, R any] struct {
+	query *encoded[C] // nil unless the request is a read
 	done  func(R, error)
 }
 
-// NewReplica starts a node from its storage, and its state machine, which must be new.
+// NewReplica starts a node from its storage. The state machine must be in its initial state.
 func NewReplica[C, R any](
 	settings raft.Settings, s Storage, m StateMachine[C, R], c Codec[C], now time.Duration,
 ) (*Replica[C, R], error) {
+	if m == nil {
+		return nil, errors.New("driver: Machine must not be nil")
+	}
+	if s == nil {
+		return nil, errors.New("driver: Storage must not be nil")
+	}
 	saved, err := s.Load()
 	if err != nil {
 		return nil, err
 	}
 	if len(saved.Snapshot.State) > 0 {
 		if err := m.Restore(saved.Snapshot.State); err != nil {
-			return nil, fmt.Errorf("driver: the saved snapshot: %w", err)
+			return nil, fmt.Errorf("%w from the storage: %w", ErrRestore, err)
 		}
 	}
 	node, err := raft.New(settings, saved, now)
@@ -64,46 +70,81 @@ func NewReplica[C, R any](
 		return nil, err
 	}
 	return &Replica[C, R]{
-		Node: node, Storage: s, Machine: m, Codec: c.withDefaults(), waiting: map[raft.Ticket]request[C, R]{},
+		Node: node, Storage: s, Machine: m, Codec: c.withDefaults(),
+		plain: isPlain(reflect.TypeFor[C]()), waiting: map[raft.Ticket]waiter[C, R]{},
 	}, nil
 }
 
-// Propose asks for a command to be executed. done is called once, with the result or one of the
-// errors of package raft. It must not call back.
-func (r *Replica[C, R]) Propose(now time.Duration, command C, deadline time.Duration, done func(R, error)) {
-	if m, ok := r.Machine.(Rememberer[C, R]); ok {
-		if result, is := m.Known(command); is {
-			done(result, nil)
-			return
-		}
-	}
-	text, err := r.Codec.Encode(command)
+// Propose submits a command. done is called once, with the result or an error, and must not call
+// the replica.
+func (r *Replica[C, R]) Propose(
+	now time.Duration, command C, deadline time.Duration, done func(R, error),
+) {
+	c, err := r.encode(command)
 	if err != nil {
 		done(*new(R), err)
 		return
 	}
-	r.waiting[r.Node.Propose(now, text, deadline)] = request[C, R]{done: done}
+	r.propose(now, c, deadline, done)
 }
 
-// Read asks for an answer from a state that has everything that was answered anywhere before.
-func (r *Replica[C, R]) Read(now time.Duration, query C, deadline time.Duration, done func(R, error)) {
-	text, err := r.Codec.Encode(query)
+func (r *Replica[C, R]) propose(
+	now time.Duration, c encoded[C], deadline time.Duration, done func(R, error),
+) {
+	if result, is := r.known(c); is {
+		done(result, nil)
+		return
+	}
+	r.waiting[r.Node.Propose(now, c.text, deadline)] = waiter[C, R]{done: done}
+}
+
+// known returns the result of a command that the state machine remembers having executed.
+func (r *Replica[C, R]) known(c encoded[C]) (result R, is bool) {
+	m, ok := r.Machine.(Rememberer[C, R])
+	if !ok {
+		return result, false
+	}
+	if r.ended != nil {
+		return result, false // a panic may have left the state machine inconsistent
+	}
+	command, err := r.decode(c)
+	if err != nil {
+		return result, false // execute reports the error
+	}
+	return m.Known(command)
+}
+
+// Read submits a query, to be answered from a state that includes every command acknowledged so
+// far. See Propose for done.
+func (r *Replica[C, R]) Read(
+	now time.Duration, query C, deadline time.Duration, done func(R, error),
+) {
+	q, err := r.encode(query)
 	if err != nil {
 		done(*new(R), err)
 		return
 	}
-	r.waiting[r.Node.Read(now, len(text), deadline)] = request[C, R]{&query, done}
+	r.read(now, q, deadline, done)
 }
 
-// Change asks for another membership, or another leader.
-func (r *Replica[C, R]) Change(now time.Duration, what raft.Change, deadline time.Duration, done func(error)) {
-	r.waiting[r.Node.Change(now, what, deadline)] = request[C, R]{done: func(_ R, err error) { done(err) }}
+func (r *Replica[C, R]) read(
+	now time.Duration, q encoded[C], deadline time.Duration, done func(R, error),
+) {
+	r.waiting[r.Node.Read(now, len(q.text), deadline)] = waiter[C, R]{&q, done}
+}
+
+// Change requests another membership or another leader. See Propose for done.
+func (r *Replica[C, R]) Change(
+	now time.Duration, what raft.Change, deadline time.Duration, done func(error),
+) {
+	ticket := r.Node.Change(now, what, deadline)
+	r.waiting[ticket] = waiter[C, R]{done: func(_ R, err error) { done(err) }}
 }
 
 // Drain carries out the node's batches until nothing is left to do, each in the order that Raft's
-// safety rests on: what a message or an answer promises is durable before it leaves (Figure 2:
-// "updated on stable storage before responding to RPCs"). If the storage fails, the node is taken
-// out of the cluster, everybody who waits is answered, and the error is returned.
+// safety requires: what a message or a reply promises is durable before it leaves (Figure 2:
+// "updated on stable storage before responding to RPCs"). If the storage fails, Drain takes the
+// node out of the cluster, ends all pending requests, and returns the error.
 func (r *Replica[C, R]) Drain(now func() time.Duration) error {
 	for {
 		b := r.Node.Take(now())
@@ -118,7 +159,7 @@ func (r *Replica[C, R]) Drain(now func() time.Duration) error {
 			err = r.persist(b)
 		}
 		if err != nil {
-			r.Fail()
+			r.fail(err)
 			return err
 		}
 		r.Node.Saved(b)
@@ -142,16 +183,17 @@ func (r *Replica[C, R]) persist(b raft.Batch) error {
 		err = r.writeWithoutRoom(b, err)
 	}
 	if err != nil {
-		return fmt.Errorf("driver: write: %w", err)
+		return fmt.Errorf("%w: write: %w", ErrStorage, err)
 	}
 	if err := r.Storage.Sync(); err != nil {
-		return fmt.Errorf("driver: sync: %w", err)
+		return fmt.Errorf("%w: sync: %w", ErrStorage, err)
 	}
 	return nil
 }
 
-// writeWithoutRoom does without the node's own snapshot at first. That saves room, and the log has
-// all that it stands for: without room for both at once, the log stays.
+// writeWithoutRoom retries a write that found the storage full. It first drops the node's own
+// snapshot from the update: the log still has every entry that the snapshot covers, and there may
+// be room for the log but not for both.
 func (r *Replica[C, R]) writeWithoutRoom(b raft.Batch, err error) error {
 	update := b.Update
 	write := func() error { return r.Storage.Write(update) }
@@ -171,39 +213,39 @@ func (r *Replica[C, R]) restore(s *raft.Snapshot) error {
 		return nil
 	}
 	if err := r.Machine.Restore(s.State); err != nil {
-		return fmt.Errorf("driver: the leader's snapshot at %d: %w", s.Index, err)
+		return fmt.Errorf("%w from the leader, at index %d: %w", ErrRestore, s.Index, err)
 	}
 	return nil
 }
 
-// apply brings the state machine up to date, and answers the requests that have ended.
+// apply brings the state machine up to date, and replies to the requests that have ended.
 func (r *Replica[C, R]) apply(b raft.Batch) {
 	results := r.results[:0]
 	for _, e := range b.Committed {
 		results = append(results, r.execute(e))
 	}
 	for _, o := range b.Outcomes {
-		q := r.waiting[o.Ticket]
-		delete(r.waiting, o.Ticket)
+		w := r.waiting[o.Ticket]
 		var is executed[R]
 		switch {
 		case o.Err != nil:
-			is.err = o.Err
+			is.err = withCause(o.Err, r.ended)
 		case o.Index > 0:
 			is = results[o.Index-b.Committed[0].Index]
-		case q.query != nil:
-			is.result = r.Machine.Query(*q.query)
+		case w.query != nil:
+			is = r.query(*w.query)
 		}
-		if q.done != nil {
-			q.done(is.result, is.err)
+		delete(r.waiting, o.Ticket) // only now, so that Fail finds the request if Query panics
+		if w.done != nil {
+			w.done(is.result, is.err)
 		}
 	}
 	clear(results)
 	r.results = results
 }
 
-// execute executes the command of an entry. One that cannot be read is nothing to any node: they
-// all have the same bytes, and all go on after it.
+// execute applies the command of an entry. It skips a command that cannot be decoded: all nodes
+// have the same bytes, so they all skip it and stay consistent.
 func (r *Replica[C, R]) execute(e raft.Entry) (is executed[R]) {
 	if e.Request.Node == "" || e.Config != nil { // a no-op, or a configuration
 		return is
@@ -216,7 +258,16 @@ func (r *Replica[C, R]) execute(e raft.Entry) (is executed[R]) {
 	return is
 }
 
-// capture has the state written as it is now.
+// query answers a query from the current state.
+func (r *Replica[C, R]) query(q encoded[C]) executed[R] {
+	query, err := r.decode(q)
+	if err != nil {
+		return executed[R]{err: fmt.Errorf("%w: %w", ErrUnreadable, err)}
+	}
+	return executed[R]{result: r.Machine.Query(query)}
+}
+
+// capture takes a snapshot of the current state.
 func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
 	var write func() []byte
 	if m, ok := r.Machine.(Capturer); ok {
@@ -234,17 +285,29 @@ func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
 	r.Node.Captured(now(), at)
 }
 
-// Fail takes the node out of the cluster, because what it promises from now on it might not keep.
-// Who waits, or comes later, learns that the outcome is unknown.
-func (r *Replica[C, R]) Fail() {
+// Fail takes the node out of the cluster, because it might not keep its promises any more. Pending
+// and future requests fail with raft.ErrUnknown.
+func (r *Replica[C, R]) Fail() { r.fail(nil) }
+
+// fail is Fail with a cause, which the errors of requests then name. The first cause stays.
+func (r *Replica[C, R]) fail(cause error) {
+	if r.ended == nil {
+		r.ended = cause
+	}
 	r.Node.Fail()
-	r.endAll(raft.ErrUnknown)
+	r.endAll(withCause(raft.ErrUnknown, r.ended))
 }
 
-// endAll answers everybody who waits.
+// close ends the node's requests with ErrStopped as their cause. The next Drain replies to them.
+func (r *Replica[C, R]) close() {
+	r.ended = ErrStopped
+	r.Node.Close()
+}
+
+// endAll replies to all pending requests with an error, oldest first.
 func (r *Replica[C, R]) endAll(err error) {
 	waiting := r.waiting
-	r.waiting = map[raft.Ticket]request[C, R]{}
+	r.waiting = map[raft.Ticket]waiter[C, R]{}
 	for _, ticket := range slices.Sorted(maps.Keys(waiting)) {
 		waiting[ticket].done(*new(R), err)
 	}

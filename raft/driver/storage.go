@@ -2,24 +2,24 @@ package driver
 
 import "maelraft/raft"
 
-// Storage keeps what must survive a crash: Figure 2's persistent state, and the snapshot. It is
-// called by the owner of a node, one call at a time.
+// Storage keeps what must survive a crash: Figure 2's persistent state, and the snapshot. The
+// driver calls its methods one at a time.
 type Storage interface {
-	// Load returns what was durable when the process ended; the zero Saved if it is new.
+	// Load returns what was durable when the process ended, or the zero Saved for a new storage.
 	Load() (raft.Saved, error)
-	// Write takes over what has changed. A snapshot takes the place of all entries up to its
-	// index; those after it stay only if the log had its last entry. Entries take the place of
-	// everything from the index of the first one on. Nobody changes the slices afterwards.
+	// Write records an update, as raft.Saved.With does. A snapshot replaces all entries up to its
+	// index; later entries stay only if the log contained its last entry. Entries replace the log
+	// from the index of the first one on. The caller does not modify the slices afterwards.
 	Write(raft.Update) error
-	// Sync makes durable what has been written.
+	// Sync makes all earlier writes durable.
 	Sync() error
 }
 
-// Stager is a Storage that can write a large snapshot beside its other work.
+// Stager is a Storage that can write a large snapshot in the background.
 type Stager interface {
-	// Stage writes a snapshot to where Write will need it, perhaps at the same time as other
-	// methods are called. It counts for nothing before Write is given the same snapshot. An error
-	// means only that Write has to do it all.
+	// Stage writes a snapshot to where Write will need it, and may run concurrently with the other
+	// methods. It has no effect until Write is given the same snapshot. After an error, Write has
+	// to do all the work itself.
 	Stage(raft.Snapshot) error
 }
 

@@ -1,0 +1,67 @@
+package driver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"maelraft/raft"
+)
+
+// These errors say why a request failed. They do not say whether a command was executed: it may
+// have been if the error also matches raft.ErrUnknown, and otherwise it never will be.
+var (
+	// ErrStopped means that the driver was stopped.
+	ErrStopped = errors.New("driver: stopped")
+	// ErrStorage means that a write or a sync failed, which took the node out of the cluster. The
+	// error also wraps the storage's own.
+	ErrStorage = errors.New("driver: storage failed")
+	// ErrRestore means that the state machine rejected a snapshot. The error also wraps its reason.
+	ErrRestore = errors.New("driver: the state machine rejected a snapshot")
+	// ErrPanic means that user code panicked, or that the node found an invariant broken.
+	ErrPanic = errors.New("driver: panic")
+	// ErrEncoding means that Codec.Encode failed. The error also wraps the codec's own.
+	ErrEncoding = errors.New("driver: not executed: encoding failed")
+	// ErrUnreadable means that Codec.Decode cannot read what Codec.Encode wrote.
+	ErrUnreadable = errors.New("driver: not executed: the command cannot be read")
+)
+
+// errBlocked is the cause when the loop does not get to a request by its deadline.
+var errBlocked = fmt.Errorf("%w: the node is not running, or is blocked in its storage or user code",
+	context.DeadlineExceeded)
+
+// requestError adds a cause to the outcome of a request. errors.Is matches both.
+type requestError struct {
+	outcome error // raft.ErrUnavailable or raft.ErrUnknown
+	cause   error
+}
+
+// notExecuted returns the error for a request that has had no effect and never will.
+func notExecuted(cause error) error { return &requestError{raft.ErrUnavailable, cause} }
+
+// unknownOutcome returns the error for a request that may have taken effect, or may do so later.
+func unknownOutcome(cause error) error { return &requestError{raft.ErrUnknown, cause} }
+
+// withCause adds a cause to the two errors of package raft that have none of their own.
+func withCause(err, cause error) error {
+	if cause == nil {
+		return err
+	}
+	if err == raft.ErrUnavailable || err == raft.ErrUnknown {
+		return &requestError{err, cause}
+	}
+	return err
+}
+
+// Error leaves out the outcome's own text, which would blame a timeout.
+func (e *requestError) Error() string {
+	if e.outcome == raft.ErrUnknown {
+		return e.cause.Error() + " (the request may have been executed)"
+	}
+	return e.cause.Error() + " (the request was not executed)"
+}
+
+func (e *requestError) Unwrap() []error { return []error{e.outcome, e.cause} }
+
+// panicError turns a recovered value into an error.
+func panicError(value any) error { return fmt.Errorf("%w: %v", ErrPanic, value) }

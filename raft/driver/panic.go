@@ -1,0 +1,80 @@
+package driver
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"runtime/debug"
+)
+
+// A panic never ends the process. Its effect depends on what it can have damaged.
+
+// guard runs a step of the loop. A panic there may have left the node or the state machine
+// inconsistent, so the node leaves the cluster, which its peers tolerate like a crash.
+func (d *Driver[C, R]) guard(step func()) {
+	defer func() {
+		if p := recover(); p != nil {
+			d.failNode(panicError(p))
+			d.logPanic(p)
+		}
+	}()
+	step()
+}
+
+// failNode takes the node out of the cluster. It runs in the loop.
+func (d *Driver[C, R]) failNode(cause error) {
+	d.replica.fail(cause)
+	d.failAll(unknownOutcome(cause)) // includes a request that was on its way into the replica
+}
+
+// logPanic logs a panic that fails the node. It must be called by the function that recovers, while
+// the stack still shows the origin.
+func (d *Driver[C, R]) logPanic(p any) {
+	d.Log.Error("INVARIANT BROKEN: this node takes no further part in the cluster",
+		"panic", fmt.Sprint(p), "stack", string(debug.Stack()))
+}
+
+// encode encodes a command or a query. A panic fails only that request.
+func (d *Driver[C, R]) encode(value C) (e encoded[C], err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("%w: %w", ErrEncoding, panicError(p))
+		}
+	}()
+	return d.replica.encode(value)
+}
+
+// callBack calls the callback of a request. A panic there cannot have damaged the node, and is only
+// logged.
+func (d *Driver[C, R]) callBack(done func(R, error), result R, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			d.Log.Error("a callback panicked", "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
+		}
+	}()
+	if done != nil {
+		done(result, err)
+	}
+}
+
+// recoveringHandler drops a log record if the user's handler panics. There is nowhere else to
+// report that panic.
+type recoveringHandler struct{ inner slog.Handler }
+
+func (h recoveringHandler) Enabled(ctx context.Context, level slog.Level) bool {
+	defer func() { _ = recover() }()
+	return h.inner.Enabled(ctx, level)
+}
+
+func (h recoveringHandler) Handle(ctx context.Context, r slog.Record) error {
+	defer func() { _ = recover() }()
+	return h.inner.Handle(ctx, r)
+}
+
+func (h recoveringHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return recoveringHandler{h.inner.WithAttrs(attrs)}
+}
+
+func (h recoveringHandler) WithGroup(name string) slog.Handler {
+	return recoveringHandler{h.inner.WithGroup(name)}
+}
