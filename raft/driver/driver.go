@@ -55,7 +55,8 @@ func Start[C, R any](o Options[C, R]) (*Driver[C, R], error) {
 	return d, nil
 }
 
-// New loads a node from its storage. The node does nothing until Run is called.
+// New loads a node from its storage, in the caller's goroutine. The node does nothing until Run is
+// called.
 func New[C, R any](o Options[C, R]) (*Driver[C, R], error) {
 	o = o.withDefaults()
 	d := &Driver[C, R]{

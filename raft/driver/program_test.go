@@ -36,6 +36,9 @@ type program struct {
 
 // at is called by every piece of user code.
 func (p *program) at(point string) {
+	if p.Driver == nil {
+		return // New logs in its caller's goroutine
+	}
 	if point == p.point && p.reached.CompareAndSwap(false, true) {
 		p.act(p)
 	}
@@ -100,7 +103,7 @@ func (p *program) stop() {
 	time.Sleep(time.Hour)
 }
 
-func fromPeer(body core.Body) raft.Message {
+func fromPeer(body any) raft.Message {
 	return raft.Message{Message: core.Message{From: "b", To: "a", Term: 1, Body: body}}
 }
 
