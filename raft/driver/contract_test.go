@@ -335,7 +335,8 @@ func TestPanicInUserCode(t *testing.T) {
 
 // The request that causes a panic ends at once, although it has no deadline.
 func TestPanicEndsItsRequest(t *testing.T) {
-	inBubbles(t, []string{"Encode", "Known", "Decode", "Apply", "Query"}, func(t *testing.T, point string) {
+	points := []string{"Encode", "Known", "Decode", "Apply", "Query"}
+	inBubbles(t, points, func(t *testing.T, point string) {
 		p := newProgram(t, point, func(*program) { panic("a bug") })
 		go p.Run(t.Context())
 		call, outcome := p.Apply, raft.ErrUnknown

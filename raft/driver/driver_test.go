@@ -274,7 +274,7 @@ func (c cluster) leader() raft.NodeID {
 	return ""
 }
 
-// inTime gives a request a second, and fails if it takes longer.
+// inTime gives a request two seconds, and fails if it takes longer.
 func inTime(t *testing.T, ask func(context.Context, int) (int, error), n int) (int, error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
@@ -313,8 +313,7 @@ func TestClusterServesAndFailsOver(t *testing.T) {
 	})
 }
 
-// Who has been removed says so to whoever asks next, and the others go on, also without their
-// leader.
+// A removed node refuses requests, and the others continue even if it was their leader.
 func TestChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, nil, "a", "b", "c")
@@ -345,8 +344,7 @@ func TestChange(t *testing.T) {
 	})
 }
 
-// Stopping a driver answers whoever waits, also those whose requests it had not looked at yet, and
-// whoever comes later.
+// Stop ends the pending requests, including those in the inbox, and later ones are refused.
 func TestStopAnswersEverybody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, nil, "a", "b", "c")
@@ -392,7 +390,7 @@ func TestPanicIsContained(t *testing.T) {
 	})
 }
 
-// Nobody waits for a disk that hangs.
+// Requests end on time while the disk hangs.
 func TestDiskHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, &disk{delay: time.Hour}, "a")

@@ -49,7 +49,7 @@ func Example() {
 	// 70 <nil>
 }
 
-// Three nodes in one process. Whatever one of them answers, all know.
+// Three nodes in one process. A read at any node sees what another has acknowledged.
 func Example_cluster() {
 	ids := []raft.NodeID{"a", "b", "c"}
 	nodes := map[raft.NodeID]*driver.Driver[int, int]{}

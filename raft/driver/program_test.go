@@ -131,7 +131,11 @@ type hookedStorage struct {
 	p *program
 }
 
-func (s *hookedStorage) Write(u raft.Update) error { s.p.at("Write"); return s.MemoryStorage.Write(u) }
+func (s *hookedStorage) Write(u raft.Update) error {
+	s.p.at("Write")
+	return s.MemoryStorage.Write(u)
+}
+
 func (s *hookedStorage) Sync() error               { s.p.at("Sync"); return nil }
 func (s *hookedStorage) Stage(raft.Snapshot) error { s.p.at("Stage"); return nil }
 
