@@ -95,10 +95,11 @@ func FuzzErrand(f *testing.F) {
 		e := &errand{call: c, open: map[uint64]bool{}, tried: map[string]bool{}, timer: time.NewTimer(time.Hour)}
 		s.errands.waiting[e] = true
 		s.member.peers["n1"].heard.Store(true)
+		first := 1<<livesShift + s.errands.number + 1
 		s.askAnother(e, true)
 		s.errands.mu.Unlock()
 		for number := range uint64(3) {
-			s.take(fmt.Appendf(nil, `{"src":"n1","dest":"n2","body":{"type":"proxy_ok","number":%d,"life":%d,"applied":1,"body":%s}}`, 1<<livesShift+number+1, life>>1, reply))
+			s.take(fmt.Appendf(nil, `{"src":"n1","dest":"n2","body":{"type":"proxy_ok","number":%d,"life":%d,"applied":1,"body":%s}}`, first+number, life>>1, reply))
 		}
 		s.stop()
 		s.tasks.Wait()

@@ -75,6 +75,10 @@ func (n *network) route(from string, line []byte) {
 		n.t.Errorf("node %s printed a bad line (%v): %s", from, err, line)
 		return
 	}
+	code := string(m.Body["code"])
+	if string(m.Body["type"]) == `"error"` && (code == "" || code == "0") {
+		n.t.Errorf("node %s sent an error that the Go client takes for success: %s", from, line)
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	stdin, isNode := n.stdin[m.Dest]

@@ -64,6 +64,17 @@ type errands struct {
 	over    bool
 }
 
+// firstCopyNumber returns the number after which a process starts counting its copies. The life in
+// a number's upper bits separates the processes of a node with a data directory, but a node in
+// memory is always in its first life. If it reused numbers, a reply to the old process could answer
+// a new request, and members would drop new copies as duplicates.
+//
+// The start therefore follows the wall clock, by 10,000 per second. It stays in the lower half of a
+// life's range, and wraps around after 636 days.
+func firstCopyNumber(now time.Time) uint64 {
+	return uint64(now.UnixMicro()/100) % (1 << (livesShift - 1))
+}
+
 // count returns how many requests wait.
 func (d *errands) count() int {
 	d.mu.Lock()

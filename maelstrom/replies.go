@@ -60,12 +60,18 @@ func (s *server) replyError(to asker, code int, text string) {
 func answer(who asker, op kv.Command, r result, err error) any {
 	code, text := 0, ""
 	switch {
+	case errors.Is(err, raft.ErrUnavailable) && errors.Is(err, driver.ErrStopped):
+		code, text = official.TemporarilyUnavailable, "not executed: this node is shutting down"
+	case errors.Is(err, raft.ErrUnavailable) && errors.Is(err, raft.ErrFull):
+		code, text = official.TemporarilyUnavailable, "not executed: this node's disk is full"
 	case errors.Is(err, raft.ErrUnavailable):
 		code, text = official.TemporarilyUnavailable, "not executed: nobody served the request in time"
 	case errors.Is(err, raft.ErrOverloaded):
 		code, text = official.TemporarilyUnavailable, "not executed: too many requests are waiting at this node"
 	case errors.Is(err, raft.ErrNotServing):
 		code, text = official.TemporarilyUnavailable, "not executed: this node does not serve"
+	case errors.Is(err, raft.ErrTooLarge):
+		code, text = official.MalformedRequest, "not executed: the request is too large"
 	case errors.Is(err, driver.ErrUnreadable):
 		code, text = official.MalformedRequest, "not executed: the command cannot be read"
 	case err != nil:

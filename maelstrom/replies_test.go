@@ -2,11 +2,13 @@ package maelstrom
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"testing"
 
 	"maelraft/kv"
 	"maelraft/raft"
+	"maelraft/raft/driver"
 	"maelraft/raft/session"
 )
 
@@ -48,6 +50,12 @@ func TestAnswers(t *testing.T) {
 		{"cas, too many", kv.CAS, outcome{Err: raft.ErrOverloaded}, failed(11)},
 		{"write, unknown", kv.Write, outcome{Err: raft.ErrUnknown}, failed(13)},
 		{"write, some other error", kv.Write, outcome{Err: fmt.Errorf("new: %w", raft.ErrUnknown)}, failed(13)},
+		{"too large", kv.Write, outcome{Err: raft.ErrTooLarge}, failed(12)},
+		{"refused at a full disk", kv.Write, outcome{Err: errors.Join(raft.ErrUnavailable, raft.ErrFull)}, failed(11)},
+		{"in flight at a full disk", kv.Write, outcome{Err: errors.Join(raft.ErrUnknown, raft.ErrFull)}, failed(13)},
+		{"refused at a stop", kv.Write, outcome{Err: errors.Join(raft.ErrUnavailable, driver.ErrStopped)}, failed(11)},
+		{"in flight at a stop", kv.Write, outcome{Err: errors.Join(raft.ErrUnknown, driver.ErrStopped)}, failed(13)},
+		{"an error that the node does not know", kv.Write, outcome{Err: errors.New("new")}, failed(13)},
 		{"no room", kv.Write, ok(kv.Full, ""), failed(12)},
 		{"forgotten", kv.Write, outcome{Result: result{Status: session.Forgotten}}, failed(13)},
 		{"reused", kv.Write, outcome{Result: result{Status: session.Reused}}, failed(12)},

@@ -84,6 +84,7 @@ func (s *server) start(out io.Writer) {
 	s.out = newOutput(out, s.drops)
 	s.node = newNode(s.out)
 	s.errands.waiting, s.errands.copies, s.errands.lives = map[*errand]bool{}, map[uint64]entrusted{}, map[string]uint64{}
+	s.errands.number = firstCopyNumber(time.Now())
 	s.large, s.distant = newLargeAnswers(), newLargeAnswers()
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	go s.out.run()
