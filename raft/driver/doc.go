@@ -54,7 +54,7 @@
 //     be executed later. Any other error means that it never will be. (TestErrorsNameTheirCause)
 //   - An error also matches its cause, if there is one: the context's error, [ErrStopped],
 //     [ErrStorage], raft.ErrFull, raft.ErrTooLarge, [ErrEncoding], [ErrUnreadable], [ErrRestore] or
-//     [ErrPanic]. Test errors with errors.Is. (TestErrorsNameTheirCause)
+//     [ErrPanic]. Use errors.Is, not ==. (TestErrorsNameTheirCause)
 //   - The node waits for a storage that is full. Any other storage error takes it out of the
 //     cluster until it is restarted. (TestFullDisk, TestStorageFailure)
 //

@@ -153,7 +153,7 @@ func TestStorageFailure(t *testing.T) {
 		var got error
 		r.Propose(0, 5, time.Minute, func(_ int, err error) { got = err })
 		r.Node.Tick(second())
-		if err := r.Drain(second); !errors.Is(err, errDisk) || !errors.Is(got, raft.ErrUnknown) {
+		if err := r.Drain(second); !errors.Is(err, errDisk) || got != raft.ErrUnknown {
 			t.Errorf("error %v, answered %v", err, got)
 		}
 		if !r.Node.Status().Failed {

@@ -14,6 +14,9 @@ import (
 // Replica is a node with its storage, its state machine and its pending requests. It turns the
 // node's bytes into commands and results. Like the node it has no clock and no goroutine. One
 // goroutine uses it at a time: that of a Driver, or of a simulator.
+//
+// Requests end with the errors of package raft unwrapped, so callers may compare them with ==. The
+// cause of a failure is the error that Drain returns.
 type Replica[C, R any] struct {
 	Node    *raft.Node
 	Storage Storage
@@ -229,7 +232,7 @@ func (r *Replica[C, R]) apply(b raft.Batch) {
 		var is executed[R]
 		switch {
 		case o.Err != nil:
-			is.err = withCause(o.Err, r.ended)
+			is.err = o.Err
 		case o.Index > 0:
 			is = results[o.Index-b.Committed[0].Index]
 		case w.query != nil:
@@ -289,13 +292,13 @@ func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
 // and future requests fail with raft.ErrUnknown.
 func (r *Replica[C, R]) Fail() { r.fail(nil) }
 
-// fail is Fail with a cause, which the errors of requests then name. The first cause stays.
+// fail is Fail with a cause, which a Driver adds to the errors of requests. The first cause stays.
 func (r *Replica[C, R]) fail(cause error) {
 	if r.ended == nil {
 		r.ended = cause
 	}
 	r.Node.Fail()
-	r.endAll(withCause(raft.ErrUnknown, r.ended))
+	r.endAll(raft.ErrUnknown)
 }
 
 // close ends the node's requests with ErrStopped as their cause. The next Drain replies to them.

@@ -147,7 +147,9 @@ func (d *Driver[C, R]) begin(q *request[R], op operation[R], now, deadline time.
 		d.fail(q, notExecuted(raft.ErrFull))
 		return
 	}
-	op(now, deadline, func(result R, err error) { d.end(q, result, err) })
+	op(now, deadline, func(result R, err error) {
+		d.end(q, result, withCause(err, d.replica.ended))
+	})
 }
 
 // expire ends a request that the loop has not ended in time. It runs in a goroutine of its own, so
