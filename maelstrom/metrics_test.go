@@ -46,7 +46,7 @@ func TestMetricsWithoutAPort(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	answers, logs, err := converse(t, Options{Seed: 1, LogLevel: slog.LevelWarn, MetricsAddr: l.Addr().String()}, "n1", initOne, `{"type":"write","key":1,"value":2,"msg_id":2}`)
+	answers, logs, err := converse(t, Options{Seed: 1, LogLevel: slog.LevelWarn, DataDir: t.TempDir(), MetricsAddr: l.Addr().String()}, "n1", initOne, `{"type":"write","key":1,"value":2,"msg_id":2}`)
 	if err != nil || len(answers) != 2 || !strings.Contains(answers[1], "write_ok") {
 		t.Errorf("%q, %v", answers, err)
 	}
