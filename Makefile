@@ -6,7 +6,7 @@ TOOLS  := .tools/bin
 # The race detector needs a C compiler.
 RACE   := $(shell command -v $${CC:-cc} >/dev/null 2>&1 && echo -race)
 
-.PHONY: help demo test long build check lint tools short fuzz sim kills explore gallery bug maelstrom cluster etcd report-browser bench-check docs clean
+.PHONY: help demo test long build check lint compat compat-record apidiff tools short fuzz sim kills explore gallery bug maelstrom cluster etcd report-browser bench-check docs clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 18
@@ -32,7 +32,7 @@ long: ## what takes longer: all tests without the race detector, and so in full 
 build: ## the binary, in bin/
 	$(GO) build -o $(BIN) .
 
-check: lint test long ## all three; CI does a shorter long, and cluster
+check: lint test compat long ## all four; CI does a shorter long, and cluster
 
 tools:
 	@mkdir -p $(TOOLS)
@@ -46,6 +46,18 @@ lint: tools ## format, vet, staticcheck
 	$(TOOLS)/staticcheck ./...
 	$(GO) vet -C scripts/peers .
 	$(GO) vet -C scripts/etcd .
+	$(GO) vet -C scripts/tools/apidiff .
+
+APIDIFF := $(abspath $(TOOLS))/apidiff
+apidiff:
+	@$(GO) build -C scripts/tools/apidiff -o $(APIDIFF) .
+
+compat: apidiff ## the data, flags and Go API of every release in scripts/compat/releases.txt still work
+	$(GO) test -count 1 -run TestFlagsOfReleases .
+	$(GO) test -count 1 ./scripts/compat -apidiff $(APIDIFF)
+
+compat-record: apidiff ## COMMIT=hash: record the flags and Go API of a release that was added to that list
+	$(GO) run ./scripts/compat/record -apidiff $(APIDIFF) $(COMMIT)
 
 short: build ## short runs of the workbench under partitions and other faults
 	$(BIN) test --node-count 3 --time-limit 12 --rate 100 --latency 10 --nemesis partition --nemesis-interval 2

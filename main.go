@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/signal"
 	"reflect"
+	"regexp"
 	"runtime/debug"
 	"slices"
 	"strconv"
@@ -268,10 +269,9 @@ func findRemotes(addresses []string, tlsDir string) ([]*transport.Remote, error)
 
 // nodeOptions reads the arguments of our own node.
 func nodeOptions(args []string) (o maelstrom.Options, err error) {
-	parser, err := kong.New(&o, kong.Name("maelraft node"))
-	if err == nil {
-		_, err = parser.Parse(args)
-	}
+	parser := newParser(&o)
+	parser.Model.Name, parser.Model.Help = "maelraft node", ""
+	_, err = parser.Parse(args)
 	return o, err
 }
 
@@ -318,10 +318,27 @@ func judged(code int, err error) error {
 	return err
 }
 
+const description = "Test distributed systems in any language with the workloads of Jepsen's " +
+	"Maelstrom, and run them as real clusters. The program is such a system itself: a key-value " +
+	"store on Raft."
+
+// newParser returns a parser that fills in the struct to which target points. Every parser is made
+// here, so that all flags read numbers in the same way.
+func newParser(target any) *kong.Kong {
+	options := []kong.Option{
+		kong.Name("maelraft"), kong.Description(description),
+		kong.Vars{"version": version()},
+		kong.KindMapper(reflect.Float64, kong.MapperFunc(number)),
+	}
+	for kind := reflect.Int; kind <= reflect.Uint64; kind++ { // all signed and unsigned sizes
+		options = append(options, kong.KindMapper(kind, kong.MapperFunc(number)))
+	}
+	return kong.Must(target, options...)
+}
+
 func main() {
 	var c commands
-	parser := kong.Must(&c, kong.Name("maelraft"), kong.Description("Test distributed systems in any language with the workloads of Jepsen's Maelstrom, and run them as real clusters. The program is such a system itself: a key-value store on Raft."),
-		kong.Vars{"version": version()}, kong.KindMapper(reflect.Int, kong.MapperFunc(number)), kong.KindMapper(reflect.Float64, kong.MapperFunc(number)))
+	parser := newParser(&c)
 	args := os.Args[1:]
 	if len(args) == 2 && args[0] == "help" && isCommand(parser.Model, args[1]) {
 		args = []string{args[1], "--help"}
@@ -383,27 +400,38 @@ func forTest(app *kong.Application, args []string, err error) error {
 	return err
 }
 
-// number reads a number of the command line, of which kong would say in its own terms what is
-// wrong.
+// leadingZeros matches the zeros that would make strconv read an integer as octal.
+var leadingZeros = regexp.MustCompile(`^([+-]?)0[0_]*([0-9])`)
+
+// number reads the value of a numeric flag. Unlike kong's own mappers, it reads 010 as ten, and
+// its errors say what to type. An explicit base, as in 0x10, is accepted.
 func number(ctx *kong.DecodeContext, target reflect.Value) error {
 	token := ctx.Scan.Pop()
 	if token.IsEOL() {
 		return errors.New("it needs a number")
 	}
 	text := token.String()
-	if target.Kind() == reflect.Int {
-		n, err := strconv.ParseInt(text, 10, strconv.IntSize)
+	integer, bits := leadingZeros.ReplaceAllString(text, "$1$2"), target.Type().Bits()
+	switch {
+	case target.CanInt():
+		n, err := strconv.ParseInt(integer, 0, bits)
 		if err != nil {
 			return fmt.Errorf("it must be a whole number without a unit, not %q", text)
 		}
 		target.SetInt(n)
-		return nil
+	case target.CanUint():
+		n, err := strconv.ParseUint(integer, 0, bits)
+		if err != nil {
+			return fmt.Errorf("it must be a whole number from 0 to 2^%d-1, not %q", bits, text)
+		}
+		target.SetUint(n)
+	default:
+		x, err := strconv.ParseFloat(text, bits)
+		if err != nil {
+			return fmt.Errorf("it must be a number without a unit, such as 20 or 0.5, not %q", text)
+		}
+		target.SetFloat(x)
 	}
-	x, err := strconv.ParseFloat(text, 64)
-	if err != nil {
-		return fmt.Errorf("it must be a number without a unit, such as 20 or 0.5, not %q", text)
-	}
-	target.SetFloat(x)
 	return nil
 }
 

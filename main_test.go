@@ -13,12 +13,17 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/alecthomas/kong"
 	official "github.com/jepsen-io/maelstrom/demo/go"
+
+	"maelraft/scripts/compat"
 )
 
 // beMain makes this test program behave as the command.
@@ -101,12 +106,29 @@ func TestExitCodes(t *testing.T) {
 		{[]string{"status", "--tls", absent, "127.0.0.1:1"}, 254, "maelraft: 127.0.0.1:1: no certificate: open " + absent},
 		{[]string{"certs", dir, "n1"}, 254, "maelraft: certs: \"n1\" is not like n1=10.0.0.1"},
 		{[]string{"--version"}, 0, ""},
-		{nil, 0, "maelraft: a node of Maelstrom, which waits for messages on stdin"}, // which is no pipe here
 	} {
 		code, stderr := run(self, c.args)
 		if code != c.code || !strings.HasPrefix(stderr, c.stderr) || strings.Count(stderr, "\n") > 1 || (stderr != "") != (c.stderr != "") {
 			t.Errorf("maelraft %q: exit code %d, want %d; stderr: %s", c.args, code, c.code, stderr)
 		}
+	}
+}
+
+// Started by hand, with a stdin that is not a pipe, the program says what it is.
+func TestNodeWithoutArguments(t *testing.T) {
+	t.Parallel()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	code, stderr := run(self, nil)
+	lines := strings.Split(strings.TrimSpace(stderr), "\n")
+	if code != 0 || len(lines) != 2 {
+		t.Fatalf("exit code %d; stderr: %s", code, stderr)
+	}
+	if !strings.HasPrefix(lines[0], "maelraft: a node of Maelstrom, which waits for messages on stdin") ||
+		!strings.Contains(lines[1], "will not survive a restart") {
+		t.Errorf("stderr: %s", stderr)
 	}
 }
 
@@ -586,4 +608,124 @@ func attachTo(t *testing.T, addresses string) {
 	if err := cmd.Wait(); err != nil {
 		t.Error(err)
 	}
+}
+
+// The dashboard also shows metrics that every Go program has, so "All" must stand for the jobs
+// that have nodes. Grafana takes those from the variable's query, unless allValue replaces them.
+func TestDashboardSelectsOnlyJobsWithNodes(t *testing.T) {
+	text, err := os.ReadFile("scripts/grafana.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	type variable struct{ Name, Query, AllValue string }
+	var dashboard struct{ Templating struct{ List []variable } }
+	if err := json.Unmarshal(text, &dashboard); err != nil {
+		t.Fatal(err)
+	}
+	want := variable{Name: "job", Query: "label_values(maelraft_node_up, job)"}
+	if !slices.Contains(dashboard.Templating.List, want) {
+		t.Errorf("got the variables %+v, want %+v", dashboard.Templating.List, want)
+	}
+}
+
+func TestEveryIntegerFlagReadsLeadingZerosAsDecimal(t *testing.T) {
+	for _, command := range newParser(&commands{}).Model.Children {
+		for _, f := range command.Flags {
+			kind := f.Target.Type()
+			isInteger := f.Target.CanInt() || f.Target.CanUint()
+			if !isInteger || kind.PkgPath() != "" { // a named type, such as a level, is not a number
+				continue
+			}
+			for text, want := range map[string]string{"010": "10", "09": "9", "0": "0", "0x10": "16"} {
+				got := reflect.New(kind).Elem()
+				if err := f.Parse(kong.Scan(text), got); err != nil || fmt.Sprint(got) != want {
+					t.Errorf("%s --%s %s: got %v, %v", command.Name, f.Name, text, got, err)
+				}
+			}
+		}
+	}
+	if o, err := nodeOptions([]string{"--seed", "010", "--heartbeat", "010"}); o.Seed != 10 || o.Heartbeat != 10 {
+		t.Errorf("node arguments of serve: got %d and %d, %v", o.Seed, o.Heartbeat, err)
+	}
+	if _, err := nodeOptions([]string{"--seed=-1"}); err == nil {
+		t.Error("a negative seed was accepted")
+	}
+}
+
+func TestBenchKeepsTheDataDirectoriesThatWereGiven(t *testing.T) {
+	for dir, want := range map[string]string{"/data/{node}": "", "/shared": "--data-dir"} {
+		var c commands
+		args := []string{"test", "--nemesis", "kill", "--", "--data-dir", dir}
+		if _, err := newParser(&c).Parse(args); err != nil {
+			t.Fatal(err)
+		}
+		if c.Test.keepDataAcrossKills(); c.Test.DataFlag != want {
+			t.Errorf("%s: the bench adds %q, want %q", dir, c.Test.DataFlag, want)
+		}
+	}
+}
+
+func TestFlagsOfReleases(t *testing.T) {
+	releases, err := compat.Releases()
+	if err != nil {
+		t.Fatal(err)
+	}
+	parser := newParser(&commands{})
+	for _, release := range releases {
+		flags, err := release.Flags("scripts/compat")
+		if err != nil || len(flags) == 0 {
+			t.Fatalf("%s has no recorded flags (%v): run make compat-record", release.Commit, err)
+		}
+		for _, old := range flags {
+			if err := checkReleasedFlag(parser, release, old); err != nil {
+				t.Errorf("%s --%s of %s: %v", old.Command, old.Name, release.Commit, err)
+			}
+		}
+	}
+}
+
+// checkReleasedFlag returns how the flag of a release has stopped working, or nil.
+func checkReleasedFlag(parser *kong.Kong, release compat.Release, old compat.Flag) error {
+	f := findFlag(parser.Model, old.Command, old.Name)
+	switch {
+	case f == nil:
+		return errors.New("the flag was removed")
+	case old.Short != "" && old.Short != string(f.Short):
+		return fmt.Errorf("-%s was removed", old.Short)
+	case old.Negatable && f.Tag.Negatable == "":
+		return errors.New("the --no- form was removed")
+	case old.Switch != f.IsBool():
+		return errors.New("whether it takes a value has changed")
+	case old.Default != f.Default && !release.Conflicts(old.Command+" --"+old.Name):
+		return fmt.Errorf("the default changed from %q to %q", old.Default, f.Default)
+	}
+	values := old.Values
+	if old.Default != "" {
+		values = append(values, old.Default)
+	}
+	for _, value := range values {
+		args := slices.Concat([]string{old.Command}, requiredArguments[old.Command])
+		if _, err := parser.Parse(append(args, "--"+old.Name+"="+value)); err != nil {
+			return fmt.Errorf("%s refuses the value %q: %w", old.Command, value, err)
+		}
+	}
+	return nil
+}
+
+// requiredArguments make a command line valid. It is only parsed, never run.
+var requiredArguments = map[string][]string{
+	"check": {"file"},
+	"certs": {"dir", "n1=127.0.0.1"},
+	"serve": {"--id", "n1", "--peers", "n1=127.0.0.1:4000"},
+}
+
+func findFlag(app *kong.Application, commandName, name string) *kong.Flag {
+	for _, command := range app.Children {
+		for _, f := range slices.Concat(app.Flags, command.Flags) {
+			if command.Name == commandName && (f.Name == name || slices.Contains(f.Aliases, name)) {
+				return f
+			}
+		}
+	}
+	return nil
 }

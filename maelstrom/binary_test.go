@@ -360,7 +360,6 @@ func TestBadFlagsExitWith254(t *testing.T) {
 		{"--log-level loud", "--log-level"},
 		{"--heartbeat x", "--heartbeat"},
 		{"--reads quorum", "--reads is readindex or lease"},
-		{"--reads log", "--reads log is gone: leave it out"},
 		{"--election-timeout -5", "--election-timeout"},
 		{"--snapshot-entries=-5", "--snapshot-entries is negative"},
 		{"--initial-voters=-1", "--initial-voters is negative"},

@@ -61,24 +61,13 @@ type Options struct {
 	// Seed makes the node's random choices repeatable. Nodes of one cluster may have the same.
 	Seed uint64 `help:"Seed of random time-outs; 0 draws one." default:"0"`
 
-	// Gone answers flags that there were.
+	// RunID replaces ClusterName if it is set.
+	//
+	// Deprecated: Use ClusterName.
+	RunID string `name:"run-id" hidden:""`
+
+	// Gone holds the flags that no longer have an effect.
 	Gone `embed:""`
-}
-
-// Gone are flags that have been taken out. Whoever still gives one is told what to do instead.
-type Gone struct {
-	CASReads      *bool `name:"cas-reads" hidden:"" negatable:""`
-	FollowTheLoad *bool `hidden:"" negatable:""`
-}
-
-func (g Gone) check() error {
-	switch {
-	case g.CASReads != nil:
-		return errors.New("--cas-reads and --no-cas-reads are gone: leave them out, every cas has its place in the log now")
-	case g.FollowTheLoad != nil:
-		return errors.New("--follow-the-load is gone: leave it out, and ask for a transfer where another node should lead")
-	}
-	return nil
 }
 
 // Validate says what is wrong with the options, or nil. kong calls it.
@@ -112,7 +101,7 @@ func (o Options) Validate() error {
 	if _, err := o.metricsAddress(0); err != nil {
 		return err
 	}
-	if err := cmp.Or(o.checkReads(), o.Gone.check(), datadir.Check(o.DataDir)); err != nil {
+	if err := cmp.Or(o.checkReads(), datadir.Check(o.DataDir)); err != nil {
 		return err
 	}
 	return o.raftSettings("n1", []raft.NodeID{"n1"}).Validate()
@@ -127,15 +116,8 @@ const (
 // checkReads says what is wrong with the way to read, or nil.
 func (o Options) checkReads() error {
 	switch o.Reads {
-	case "", readsByIndex:
+	case "", readsByIndex, readsByLease, readsByLog:
 		return nil
-	case readsByLease:
-		if o.EarlyCommit != nil && *o.EarlyCommit {
-			return errors.New("--early-commit and --reads lease do not go together: a read would wait for the writes under way")
-		}
-		return nil
-	case "log":
-		return errors.New("--reads log is gone: leave it out, and reads are as fresh with fewer messages, or take --reads lease")
 	}
 	return fmt.Errorf("--reads is readindex or lease, not %q", o.Reads)
 }

@@ -59,8 +59,9 @@ func ServeUntil(ctx context.Context, in io.Reader, out, stderr io.Writer, o Opti
 	lines := logs.NewWriter(stderr)
 	defer lines.Close()
 	log := lines.Logger(o.LogLevel)
-	s := &server{opts: o, log: log, drops: newDrops(log)}
+	s := &server{opts: o.withAliases(), log: log, drops: newDrops(log)}
 	s.warnIfInMemory()
+	o.warnOfRetiredFlags(log)
 	s.start(out)
 
 	ended := make(chan error, 1)

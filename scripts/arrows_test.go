@@ -19,6 +19,7 @@ var arrows = map[string][]string{
 	"maelraft/maelstrom/transport": {"maelraft/maelstrom/internal/datadir", "maelraft/maelstrom/fair", "maelraft/maelstrom/logs", "maelraft/maelstrom/workbench/process", "maelraft/maelstrom/workbench/protocol"},
 
 	"maelraft/maelstrom/internal/datadir": {},
+	"maelraft/scripts/compat/record":      {"maelraft/scripts/compat"},
 
 	"maelraft/raft/core":            {},
 	"maelraft/raft":                 {"maelraft/raft/core"},

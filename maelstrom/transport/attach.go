@@ -71,7 +71,7 @@ func (a *attached) take(ctx context.Context, line []byte) {
 		a.setTest(text(find(m.body, "name")))
 	case id != nil:
 		a.requests.Go(func() {
-			a.send(m.src, set(a.ask(ctx, kind, m.body), "in_reply_to", id))
+			a.send(m.src, set(withoutCodeZero(a.ask(ctx, kind, m.body)), "in_reply_to", id))
 		})
 	}
 }

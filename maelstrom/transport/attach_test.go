@@ -34,9 +34,10 @@ func (c *testCluster) remotes() []*Remote {
 }
 
 // attach starts a node for each node of a cluster.
-func (c *testCluster) attach() *attachedNodes {
+func (c *testCluster) attach() *attachedNodes { return c.attachTo(c.remotes()) }
+
+func (c *testCluster) attachTo(remotes []*Remote) *attachedNodes {
 	nodes := &attachedNodes{stdin: map[string]*queue{}, replies: make(chan []byte, 1)}
-	remotes := c.remotes()
 	for _, name := range []string{"a", "b", "c"} {
 		stdin := newQueue()
 		nodes.stdin[name] = stdin
@@ -196,4 +197,15 @@ func wantTable(t *testing.T, remotes []*Remote, well bool, want string) {
 	if got := strings.Join(strings.Fields(table.String()), " "); got != strings.Join(strings.Fields(want), " ") {
 		t.Errorf("%s\nnot%s", table.String(), want)
 	}
+}
+
+func TestAttachedTimeoutHasCode13(t *testing.T) {
+	inCluster(t, 3, nil, func(c *testCluster) {
+		remotes := c.remotes()
+		remotes[0].Status.Timeout = 60_000 // the remote node times out first, with code 0
+		got := c.attachTo(remotes).ask("a", `{"type":"silence","msg_id":2}`)
+		if !strings.Contains(got, `"code":13,"text":"there is no reply`) {
+			t.Errorf("got %s", got)
+		}
+	})
 }

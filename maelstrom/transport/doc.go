@@ -22,6 +22,7 @@
 //	link.go         the sending end of a connection between two nodes
 //	receive.go      the receiving end
 //	web.go          HTTP, for clients and for peers
+//	pages.go        refuses requests of foreign web pages
 //	clients.go      how a request becomes one of a Maelstrom client
 //	turns.go        large requests wait for each other, and small ones for none of them
 //	stream.go       many requests on one connection: the node's end
@@ -136,7 +137,7 @@
 // there survives its own end, and that of any minority of the machines. All four are linearizable,
 // which is more than Maelstrom's seq-kv and lww-kv are, so a program that needs no more than those
 // promise is right here, too. What waits for a majority longer than a client would is answered with
-// 11 or 13.
+// 11 or 13, and never with 0, which Maelstrom's Go client takes for success.
 //
 // They have keys of their own in one store, which POST /services shows to people. It takes what our
 // own node takes, and so a machine that is gone for good can be removed there:
@@ -265,5 +266,7 @@
 // whoever has the key of one can change everything.
 //
 // With or without certificates, web pages cannot write: requests that a browser sends for a page of
-// another origin are refused.
+// another origin are refused. Nor can they read by pointing their own host name at a node: a
+// request with a browser's headers must use an IP address, localhost or a name in --peers, except
+// for /livez and /readyz. Other clients, such as curl and Prometheus, may use any name.
 package transport

@@ -44,6 +44,16 @@ func formatMessage(m message) []byte {
 	return append(append(append(line, `,"body":`...), m.body...), '}')
 }
 
+// withoutCodeZero prepares a reply for a Maelstrom node or client. It replaces the error code 0
+// (timeout) by 13, which also leaves the outcome open: Maelstrom's Go client takes 0 for success.
+// Clients that use HTTP get 0, with the status 504.
+func withoutCodeZero(reply []byte) []byte {
+	if codeOf(reply) != "0" {
+		return reply
+	}
+	return set(reply, "code", []byte("13"))
+}
+
 // formatError returns the body of a reply that says what went wrong, with one of Maelstrom's codes.
 func formatError(code int, why string) []byte {
 	return []byte(`{"type":"error","code":` + strconv.Itoa(code) + `,"text":` + quote(why) + `}`)

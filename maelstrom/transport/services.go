@@ -67,7 +67,7 @@ func (s *services) take(ctx context.Context, m message, program *queue) {
 	size := int64(len(m.body)) + maxBodies/maxAsked // so the number of requests is bounded, too
 	m.body = bytes.Clone(m.body)
 	answer := func(body []byte) {
-		body = set(body, "in_reply_to", find(m.body, "msg_id"))
+		body = set(withoutCodeZero(body), "in_reply_to", find(m.body, "msg_id"))
 		program.add(formatMessage(message{m.dest, s.name, body}), maxQueue)
 	}
 	if s.bodies.Add(size) > maxBodies {

@@ -110,3 +110,19 @@ func TestServicesHaveLimits(t *testing.T) {
 		}
 	})
 }
+
+func TestServiceTimeoutHasCode13(t *testing.T) {
+	t.Parallel()
+	for service, kind := range map[string]string{"lin-kv": "write", "seq-kv": "cas", "lin-tso": "ts"} {
+		synctest.Test(t, func(t *testing.T) {
+			s, answers := beginning(t, 0)
+			synctest.Wait()
+			s.host.stdin.Store(newQueue()) // the node gets no more requests, so it never replies
+			body := []byte(`{"type":"` + kind + `","msg_id":7}`)
+			s.take(t.Context(), message{"n1", service, body}, answers)
+			if got := readLine(answers); !strings.Contains(got, `"code":13,`) {
+				t.Errorf("%s: got %s", service, got)
+			}
+		})
+	}
+}

@@ -14,7 +14,6 @@ import (
 	"os"
 	"runtime"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 	"unicode/utf8"
@@ -107,34 +106,6 @@ func (c *carrier) makeRoom(next http.Handler) http.Handler {
 		}
 		next.ServeHTTP(w, r)
 	})
-}
-
-// refusePages refuses requests of pages in a browser that are not our own. Else any of them could
-// write to a node on the same machine. A page can also come from a name that leads to our address,
-// so names count only if they are those of --peers.
-func (c *carrier) refusePages(next http.Handler) http.Handler {
-	known := map[string]bool{"localhost": true}
-	for _, address := range c.peers {
-		known[hostOf(address)] = true
-	}
-	own := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		host := hostOf(r.Host)
-		if r.Header.Get("Origin") != "" && !known[host] && net.ParseIP(host) == nil {
-			http.Error(w, "no page of "+host+" may ask here", http.StatusForbidden)
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
-	return http.NewCrossOriginProtection().Handler(own)
-}
-
-// hostOf returns an address without its port.
-func hostOf(address string) string {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		host = address
-	}
-	return strings.Trim(host, "[]")
 }
 
 // handleGuest tells people who look at a node in a browser how to ask it something.

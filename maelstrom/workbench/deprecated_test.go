@@ -1,0 +1,34 @@
+package workbench
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// The deprecated names are the types of the fields of a result.
+var _ = func(r *Result) {
+	r.Violations = []*Violation{}
+	r.Figures = Figures{
+		Latency: map[string]Quantiles{}, Outages: Outages{}, Membership: &Membership{},
+		Kills: map[string]Kills{}, Messages: NetStats{All: Traffic{}}, Operations: Counts{},
+	}
+}
+
+func TestDeprecatedVerdictsMatchThoseOfCheck(t *testing.T) {
+	const write = "{:type :invoke :process 0 :f :write :value [0 1]}\n" +
+		"{:type :ok :process 0 :f :write :value [0 1]}\n"
+	const wrongRead = "{:type :invoke :process 0 :f :read :value [0 nil]}\n" +
+		"{:type :ok :process 0 :f :read :value [0 2]}\n"
+	for want, text := range map[Verdict]string{Valid: write, Invalid: write + wrongRead, Unknown: ""} {
+		file := filepath.Join(t.TempDir(), "history.edn")
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		result, err := Check(t.Context(), CheckOptions{Files: []string{file}}, io.Discard)
+		if err != nil || result.Verdict != want {
+			t.Errorf("got %s, %v; want %s", result.Verdict, err, want)
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package compat
+
+import (
+	"flag"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+var apidiff = flag.String("apidiff", "", "the program built from scripts/tools/apidiff")
+
+func TestGoAPIOfReleases(t *testing.T) {
+	if *apidiff == "" {
+		t.Skip("make compat runs this test")
+	}
+	releases, err := Releases()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range releases {
+		cmd := exec.Command(*apidiff, "diff", filepath.Join("..", ".."), filepath.Join(r.Dir(), APIFile))
+		cmd.Stderr = t.Output()
+		changes, err := cmd.Output()
+		if err != nil {
+			t.Fatalf("%s: %v", cmd, err)
+		}
+		for line := range strings.Lines(string(changes)) {
+			change, isChange := strings.CutPrefix(line, "- ")
+			if !isChange {
+				continue // the library prints diagnostics of its own
+			}
+			if name, _, _ := strings.Cut(change, ": "); !r.Conflicts(name) {
+				t.Errorf("incompatible with %s: %s", r.Commit, strings.TrimSpace(change))
+			}
+		}
+	}
+}
+
+func TestOnlyListedNamesOfTheFirstReleaseConflict(t *testing.T) {
+	first, second := Release{Commit: "d6e2edc"}, Release{Commit: "87d5c25"}
+	if !first.Conflicts("./raft.New") || first.Conflicts("./raft.Ne") || second.Conflicts("./raft.New") {
+		t.Error("./raft.New must conflict, by its whole name, and only for d6e2edc")
+	}
+}

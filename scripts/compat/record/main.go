@@ -1,0 +1,80 @@
+// Command record writes the flags and the Go API of a release to scripts/compat/testdata/COMMIT/.
+// It is run by `make compat-record COMMIT=...`, in a clone that has the commit.
+package main
+
+import (
+	_ "embed"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+
+	"maelraft/scripts/compat"
+)
+
+// flagLister is a test that is added to the release's main package, where it can see the flags.
+//
+//go:embed testdata/list_flags_test.go
+var flagLister []byte
+
+func main() {
+	apidiff := flag.String("apidiff", "", "the program built from scripts/tools/apidiff")
+	flag.Parse()
+	if err := record(flag.Arg(0), *apidiff); err != nil {
+		fmt.Fprintln(os.Stderr, "record:", err)
+		os.Exit(1)
+	}
+}
+
+func record(commit, apidiff string) error {
+	releases, err := compat.Releases()
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(releases, func(r compat.Release) bool { return r.Commit == commit })
+	if i < 0 {
+		return fmt.Errorf("commit %q is not in scripts/compat/releases.txt", commit)
+	}
+	fixtures, err := filepath.Abs(filepath.Join("scripts", "compat", releases[i].Dir()))
+	if err != nil {
+		return err
+	}
+	source, err := os.MkdirTemp("", "maelraft-release")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(source)
+	if err := errors.Join(unpack(commit, source), os.MkdirAll(fixtures, 0o755)); err != nil {
+		return err
+	}
+	return errors.Join(
+		run(".", apidiff, "write", source, filepath.Join(fixtures, compat.APIFile)),
+		recordFlags(source, filepath.Join(fixtures, compat.FlagsFile)),
+	)
+}
+
+func unpack(commit, dir string) error {
+	if err := run(".", "git", "archive", "-o", filepath.Join(dir, "source.tar"), commit); err != nil {
+		return err
+	}
+	return run(dir, "tar", "-xf", "source.tar")
+}
+
+func recordFlags(source, file string) error {
+	if err := os.WriteFile(filepath.Join(source, "list_flags_test.go"), flagLister, 0o644); err != nil {
+		return err
+	}
+	return run(source, "go", "test", "-vet=off", "-run", "^TestListFlags$", ".", "-list-flags", file)
+}
+
+func run(dir, program string, args ...string) error {
+	cmd := exec.Command(program, args...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, os.Stdout, os.Stderr
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("%s: %w", cmd, err)
+	}
+	return nil
+}
