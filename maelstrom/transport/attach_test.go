@@ -204,7 +204,7 @@ func TestAttachedTimeoutHasCode13(t *testing.T) {
 		remotes := c.remotes()
 		remotes[0].Status.Timeout = 60_000 // the remote node times out first, with code 0
 		got := c.attachTo(remotes).ask("a", `{"type":"silence","msg_id":2}`)
-		if !strings.Contains(got, `"code":13,"text":"there is no reply`) {
+		if !strings.Contains(got, `it may have been done or not","code":13,`) {
 			t.Errorf("got %s", got)
 		}
 	})
