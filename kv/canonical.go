@@ -23,8 +23,13 @@ import (
 // like one, so 1 and 1.0 differ. The exponent stays a number of its own: 1e999999999 takes no more
 // room than it did.
 func canonical(compact []byte) []byte {
-	w := writer{text: compact, objects: map[int]object{}, out: make([]byte, 0, len(compact)+len(compact)/2)}
-	if bytes.IndexByte(compact, '{') >= 0 {
+	return (&writer{text: compact}).all()
+}
+
+// all returns the canonical form of the whole text.
+func (w *writer) all() []byte {
+	w.objects, w.out = map[int]object{}, make([]byte, 0, len(w.text)+len(w.text)/2)
+	if bytes.IndexByte(w.text, '{') >= 0 {
 		w.note(0)
 	}
 	w.write(0)
@@ -38,6 +43,15 @@ type writer struct {
 	text    []byte
 	objects map[int]object // by the place of the brace
 	out     []byte
+	format2 bool // write the canonical form of release d6e2edc
+}
+
+// appendString appends the canonical form of a string literal.
+func (w *writer) appendString(out, literal []byte) []byte {
+	if w.format2 {
+		return appendStringFormat2(out, literal)
+	}
+	return appendString(out, literal)
 }
 
 // object is an object in the text: its members in their canonical order, and where it ends.
@@ -66,7 +80,7 @@ func (w *writer) note(at int) (end int) {
 		for at++; w.text[at] != '}'; {
 			at = w.pastComma(at)
 			colon := scalarEnd(w.text, at)
-			o.members = append(o.members, member{appendString(nil, w.text[at:colon]), colon + 1})
+			o.members = append(o.members, member{w.appendString(nil, w.text[at:colon]), colon + 1})
 			at = w.note(colon + 1)
 		}
 		o.members, o.end = sortMembers(o.members), at+1
@@ -105,7 +119,7 @@ func (w *writer) write(at int) (end int) {
 	end = scalarEnd(w.text, at)
 	switch scalar := w.text[at:end]; scalar[0] {
 	case '"':
-		w.out = appendString(w.out, scalar)
+		w.out = w.appendString(w.out, scalar)
 	case 't', 'f', 'n':
 		w.out = append(w.out, scalar...)
 	default:

@@ -277,7 +277,12 @@ func FuzzRestore(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, snapshot []byte) {
 		s := New()
-		if err := s.Restore(snapshot); err == nil && string(s.Snapshot()) != string(snapshot) {
+		err := s.Restore(snapshot)
+		// A snapshot of format 2 differs only by longer spellings, which the store shortens.
+		if again := s.Snapshot(); err == nil && string(again) != string(snapshot) {
+			if len(again) < len(snapshot) && New().restore(snapshot, parsePairFormat2) == nil {
+				return
+			}
 			t.Fatalf("%q accepted as %q", snapshot, s.Snapshot())
 		} else if err != nil && s.Len() != 0 {
 			t.Fatalf("%q refused, but the state changed", snapshot)

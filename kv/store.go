@@ -173,9 +173,32 @@ func written(key string, v Value) int { return len("[,],") + len(key) + len(v.ra
 // errForm says that a snapshot is none of ours.
 var errForm = errors.New("kv: snapshot: not in the form that Snapshot writes")
 
-// Restore replaces the whole state by the one that Snapshot wrote. Anything but exactly such a text
-// is refused, and the state then stays as it was. The text is not kept.
+// Restore replaces the whole state by the one that Snapshot wrote, in this release or an earlier
+// one. Anything else is refused, and the state then stays as it was. The text is not kept.
 func (s *Store) Restore(snapshot []byte) error {
+	err := s.restore(snapshot, parsePair)
+	if err != nil && s.restore(snapshot, parsePairFormat2) == nil {
+		return nil
+	}
+	return err
+}
+
+// parsePair reads a key and its value as Snapshot writes them.
+func parsePair(keyText, valueText []byte) (key, value Value, err error) {
+	key, keyErr := ParseValue(keyText)
+	value, valueErr := ParseValue(valueText)
+	if err := errors.Join(keyErr, valueErr); err != nil {
+		return key, value, err
+	}
+	if key.canon != string(keyText) || value.raw != string(valueText) {
+		return key, value, errSpelling
+	}
+	return key, value, nil
+}
+
+var errSpelling = errors.New("not spelled as Snapshot writes it")
+
+func (s *Store) restore(snapshot []byte, parse func(key, value []byte) (Value, Value, error)) error {
 	text := json.NewDecoder(bytes.NewReader(snapshot))
 	if begin, err := text.Token(); err != nil || begin != json.Delim('[') {
 		return errForm
@@ -185,16 +208,16 @@ func (s *Store) Restore(snapshot []byte) error {
 		if err := text.Decode(&pair); err != nil {
 			return fmt.Errorf("kv: snapshot: %w", err)
 		}
-		key, keyErr := ParseValue(pair[0])
-		value, valueErr := ParseValue(pair[1])
-		if err := errors.Join(keyErr, valueErr); err != nil {
+		key, value, err := parse(pair[0], pair[1])
+		if err != nil {
 			return fmt.Errorf("kv: snapshot: entry %d: %w", restored.Len(), err)
 		}
-		if key.canon <= last || key.canon != string(pair[0]) || value.raw != string(pair[1]) {
+		before := restored.Len()
+		restored.set(key.canon, value)
+		if string(pair[0]) <= last || restored.Len() == before { // out of order, or a key twice
 			return errForm
 		}
-		restored.set(key.canon, value)
-		last, size = key.canon, size+written(key.canon, value)
+		last, size = string(pair[0]), size+len("[,],")+len(pair[0])+len(pair[1])
 	}
 	if restored.Len() > 0 {
 		size -= len(",")

@@ -27,16 +27,22 @@ type (
 var codec = driver.Codec[command]{
 	Encode: func(c command) ([]byte, error) { return appendCommand(nil, c), nil },
 	Decode: func(text []byte) (command, error) {
-		if tooDeep(text) || !utf8.Valid(text) || !json.Valid(text) {
-			return command{}, errNotJSON
-		}
-		f := &fields{}
-		if f.object, f.err = parseObject(text); f.err != nil {
-			return command{}, f.err
+		f, err := commandFields(text)
+		if err != nil {
+			return command{}, err
 		}
 		c := f.command()
 		return c, f.err
 	},
+}
+
+// commandFields splits an encoded command into its fields.
+func commandFields(text []byte) (*fields, error) {
+	if tooDeep(text) || !utf8.Valid(text) || !json.Valid(text) {
+		return nil, errNotJSON
+	}
+	o, err := parseObject(text)
+	return &fields{object: o}, err
 }
 
 // appendCommand appends a command as it stands in every log and message:
@@ -74,9 +80,20 @@ func appendName(to []byte, name string) []byte {
 }
 
 // command reads a command that stands flat among the fields.
-func (f *fields) command() command {
-	c := command{Client: f.id("client"), ID: f.number("id"), Seen: raft.Index(f.number("seen"))}
-	op, err := parseCommand(f.id("op"), f.object)
+func (f *fields) command() command { return f.operation(f.request()) }
+
+// request reads the fields that name a command's request.
+func (f *fields) request() command {
+	return command{Client: f.id("client"), ID: f.number("id"), Seen: raft.Index(f.number("seen"))}
+}
+
+// operation completes a command with its operation.
+func (f *fields) operation(c command) command {
+	parse := kv.ParseValid
+	if c.IsFormat2() {
+		parse = kv.ParseFormat2
+	}
+	op, err := parseOperation(f.id("op"), f.object, parse)
 	if err != nil && f.err == nil {
 		f.err = err
 	}
@@ -87,18 +104,25 @@ func (f *fields) command() command {
 // parseCommand reads the fields that an operation needs, in a client's request as well as
 // in a peer's message. Other fields are passed over.
 func parseCommand(op string, o object) (kv.Command, error) {
+	return parseOperation(op, o, kv.ParseValid)
+}
+
+// valueParser reads a key or a value from valid JSON.
+type valueParser func(text []byte) (kv.Value, error)
+
+func parseOperation(op string, o object, parse valueParser) (kv.Command, error) {
 	c := kv.Command{Op: kv.Op(op)}
 	var errs [4]error
 	switch c.Op {
 	case kv.Read, kv.Delete:
-		c.Key, errs[0] = parseValue(o, "key")
+		c.Key, errs[0] = parse.field(o, "key")
 	case kv.Write:
-		c.Key, errs[0] = parseValue(o, "key")
-		c.Value, errs[1] = parseValue(o, "value")
+		c.Key, errs[0] = parse.field(o, "key")
+		c.Value, errs[1] = parse.field(o, "value")
 	case kv.CAS:
-		c.Key, errs[0] = parseValue(o, "key")
-		c.From, errs[1] = parseValue(o, "from")
-		c.To, errs[2] = parseValue(o, "to")
+		c.Key, errs[0] = parse.field(o, "key")
+		c.From, errs[1] = parse.field(o, "from")
+		c.To, errs[2] = parse.field(o, "to")
 		c.CreateIfNotExists, errs[3] = parseFlag(o, "create_if_not_exists")
 	default:
 		return kv.Command{}, fmt.Errorf("%q is no operation", op)
@@ -109,12 +133,12 @@ func parseCommand(op string, o object) (kv.Command, error) {
 	return c, nil
 }
 
-func parseValue(o object, name string) (kv.Value, error) {
+func (parse valueParser) field(o object, name string) (kv.Value, error) {
 	text := o.find(name)
 	if text == nil {
 		return kv.Value{}, fmt.Errorf("field %q is missing", name)
 	}
-	v, err := kv.ParseValid(text)
+	v, err := parse(text)
 	if err != nil {
 		return kv.Value{}, fmt.Errorf("field %q: %w", name, err)
 	}

@@ -46,6 +46,12 @@ func (s *server) openStorage(id raft.NodeID, voters []raft.NodeID) (storage, []r
 	}
 	disk, err := wal.Open(wal.Options{
 		FS: dir, Log: s.log, Identity: wal.Identity{Node: string(id), Cluster: s.opts.ClusterName, Voters: voters},
+		Convert: func(old *wal.Format2) error {
+			if err := adoptFormat2(old, s.opts, voters); err != nil {
+				return err
+			}
+			return convertRegisters(old, s.log)
+		},
 	})
 	if err != nil {
 		return nil, nil, err

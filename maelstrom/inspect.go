@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 
 	"maelraft/kv"
@@ -50,7 +51,9 @@ func writeState(dir wal.FS, out io.Writer) error {
 	if whose.Node == "" {
 		return fmt.Errorf("%s is not the data directory of a node", dir.Path(""))
 	}
-	saved, err := wal.Read(wal.Options{FS: dir, Identity: whose})
+	saved, err := wal.Read(wal.Options{FS: dir, Identity: whose, Convert: func(old *wal.Format2) error {
+		return convertRegisters(old, slog.New(slog.DiscardHandler))
+	}})
 	if errors.Is(err, wal.ErrLocked) {
 		return fmt.Errorf("%s is in use: end the node first, and start it again afterwards",
 			dir.Path(""))

@@ -12,10 +12,10 @@ import (
 )
 
 // Nodes that execute one log by different rules come to hold different states, and nobody notices.
-// So whoever changes a rule gives the format of the log another version, in raft/wal/record.go, and
+// So a change of a rule must give the format of the log another version, in raft/wal/record.go, and
 // that of links, in transport/link.go. Then nodes of both kinds refuse each other, and each other's
 // directories. What this test hashes is the state after a long log in which much is forgotten and
-// refused.
+// refused. Formats 7 and 8 have the same rules.
 func TestRulesBelongToVersions(t *testing.T) {
 	const hashOfVersion7 = 7416347636740644124
 	machine, err := session.New(kv.New(), kv.Digest, session.Limits{})

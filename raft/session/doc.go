@@ -3,7 +3,8 @@
 // exactly-once semantics).
 //
 // Read session.go: Command and Result are what a machine with sessions takes and gives,
-// Machine.Apply is the rule; and snapshot.go, how it travels.
+// Machine.Apply is the rule; and snapshot.go, how it travels. format2.go is needed only for the
+// data of release d6e2edc.
 //
 // # The rule
 //

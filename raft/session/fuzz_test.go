@@ -22,11 +22,20 @@ func FuzzRestore(f *testing.F) {
 	for n := range 12 {
 		f.Add(lived(f, n).Snapshot())
 	}
+	old, _ := newMachine(f, limits)
+	old.Apply(1, command("c1", 1, 0, "op").Format2())
+	f.Add(old.Snapshot())
+	f.Add(snapshotFormat2(old))
 	f.Fuzz(func(t *testing.T, state []byte) {
 		m := lived(t, 5)
 		want := state
 		if before := m.Snapshot(); m.Restore(state) != nil {
 			want = before
+		} else if state[0] == versionFormat2 { // it comes out in the form of today
+			want = m.Snapshot()
+			if err := m.Restore(want); err != nil {
+				t.Fatal(err)
+			}
 		}
 		if got := m.Snapshot(); !bytes.Equal(got, want) {
 			t.Fatalf("given %s\nit has %s", state, got)

@@ -75,6 +75,10 @@ type Limits struct {
 	// NameBytes is how many bytes the clients' names may have in all of them together; 0 stands for
 	// DefaultNameBytes.
 	NameBytes int
+
+	// Clients and AnswersPerClient are the limits with which release d6e2edc ran; 0 stands for its
+	// defaults, 4096 and 64. They matter only for the data of that release (format2.go).
+	Clients, AnswersPerClient int
 }
 
 // Machine wraps a state machine with sessions. It implements driver.StateMachine and is, like it,
@@ -84,6 +88,7 @@ type Machine[C any, R comparable] struct {
 	digest func(C) uint64
 	limits Limits
 	memory[R]
+	old *oldTable[R] // nil unless the log began in format 2
 }
 
 // memory is what a machine remembers. Answers are never changed: a snapshot may still be written of
@@ -133,7 +138,7 @@ var (
 func New[C any, R comparable](inner Inner[C, R], digest func(C) uint64, limits Limits) (*Machine[C, R], error) {
 	limits.Answers = cmp.Or(limits.Answers, DefaultAnswers)
 	limits.NameBytes = cmp.Or(limits.NameBytes, DefaultNameBytes)
-	if limits.Answers < 0 || limits.NameBytes < 0 {
+	if limits.Answers < 0 || limits.NameBytes < 0 || limits.Clients < 0 || limits.AnswersPerClient < 0 {
 		return nil, fmt.Errorf("session: negative limit in %+v", limits)
 	}
 	if digest == nil {
@@ -145,11 +150,18 @@ func New[C any, R comparable](inner Inner[C, R], digest func(C) uint64, limits L
 // Apply implements driver.StateMachine: it executes the command, unless it was executed before or
 // may have been. The package comment explains the rule.
 func (m *Machine[C, R]) Apply(index raft.Index, c Command[C]) Result[R] {
+	if c.IsFormat2() {
+		return m.applyFormat2(index, c)
+	}
 	if past, is := m.past(c); is {
 		return past
 	}
 	result := m.inner.Apply(c.Op)
+	hadForgotten := m.forgotten > 0
 	m.remember(&answer[R]{request{c.Client, c.ID}, index, m.digest(c.Op), result}, m.limits)
+	if m.old != nil && !hadForgotten && m.forgotten > 0 {
+		m.old.trim()
+	}
 	return Result[R]{Status: Executed, Result: result}
 }
 
@@ -162,6 +174,9 @@ func (m *Machine[C, R]) Known(c Command[C]) (result Result[R], is bool) {
 // past returns the answer to a command that is not executed any more, because it was executed
 // before or may have been.
 func (m *Machine[C, R]) past(c Command[C]) (result Result[R], is bool) {
+	if result, is := m.pastFormat2(c); is {
+		return result, true
+	}
 	answer, known := m.places[request{c.Client, c.ID}]
 	switch {
 	case known && answer.digest != m.digest(c.Op):
@@ -246,5 +261,6 @@ func (m *Machine[C, R]) Query(c Command[C]) Result[R] {
 	return Result[R]{Status: Executed, Result: m.inner.Query(c.Op)}
 }
 
-// Len is the number of answers remembered, never more than twice Limits.Answers.
+// Len is the number of answers remembered, never more than twice Limits.Answers. Answers from a
+// log of format 2 are not counted.
 func (m *Machine[C, R]) Len() int { return len(m.places) }

@@ -24,8 +24,7 @@ import (
 // Numbers are varints. Most commands come from a few clients and have one of a few results: JSON
 // would take thirty times as long.
 
-// version is the first byte of a snapshot. The first version was JSON, and began with a brace, the
-// second kept answers by client, and the third could keep several of one.
+// version is the first byte of a snapshot. format2.go has the two other forms that Restore reads.
 const version = 4
 
 // digestBytes is the length of a digest.
@@ -41,7 +40,9 @@ func (m *Machine[C, R]) Snapshot() []byte { return m.Capture()(nil) }
 // at once.
 func (m *Machine[C, R]) Capture() func(to []byte) []byte {
 	inner, forgotten, answers := m.captureInner(), m.forgotten, m.answers()
+	old := m.old.prefix()
 	return func(to []byte) []byte {
+		to = append(to, old...)
 		return appendBehind(append(to, encode(forgotten, answers)...), inner)
 	}
 }
@@ -66,8 +67,16 @@ func appendBehind(head []byte, state func(to []byte) []byte) []byte {
 }
 
 // Restore implements driver.StateMachine. Anything but what Snapshot returned, on a machine with
-// the same limits, is refused.
+// the same limits, is refused. Snapshots of earlier releases are accepted.
 func (m *Machine[C, R]) Restore(state []byte) error {
+	if len(state) > 0 && (state[0] == versionFormat2 || state[0] == versionMixed) {
+		return m.restoreFormat2(state)
+	}
+	return m.restore(state)
+}
+
+// restore restores a snapshot that has no sessions of format 2.
+func (m *Machine[C, R]) restore(state []byte) error {
 	if len(state) == 0 || state[0] != version {
 		return fmt.Errorf("session: snapshot: not of version %d", version)
 	}
@@ -101,7 +110,7 @@ func (m *Machine[C, R]) Restore(state []byte) error {
 	if err := m.inner.Restore(inner); err != nil {
 		return fmt.Errorf("session: the wrapped machine: %w", err)
 	}
-	m.memory = restored
+	m.memory, m.old = restored, nil
 	return nil
 }
 

@@ -3,6 +3,7 @@ package wal
 import (
 	"encoding/binary"
 	"hash/crc32"
+	"slices"
 )
 
 // FormatVersion is the version that is written.
@@ -15,6 +16,9 @@ var NameOf = nameOf
 // gets behind them.
 func Reseal(content []byte, generation uint64) []byte {
 	content = append([]byte(nil), content...)
+	if len(content) > 3 && content[3] == format2 { // its bodies are parsed by the same code
+		return content
+	}
 	for at := 0; len(content)-at >= headerSize; {
 		h := content[at : at+headerSize]
 		length := int64(binary.LittleEndian.Uint32(h[4:]))
@@ -35,4 +39,41 @@ func Records(content []byte) (starts []int) {
 		starts = append(starts, at)
 	}
 	return starts
+}
+
+// Downgrade returns a sound file in the format of an earlier release. scripts/compat has files that
+// the releases themselves wrote.
+func Downgrade(content []byte, generation uint64, version byte) (out []byte) {
+	moved := map[uint64]uint64{} // old offsets of the records, by new ones
+	for _, at := range Records(content) {
+		moved[uint64(at)] = uint64(len(out))
+		h := content[at : at+headerSize]
+		body := downgradeBody(content[at+headerSize:][:binary.LittleEndian.Uint32(h[4:])], version)
+		old := binary.LittleEndian.AppendUint32([]byte{'M', 'R', 'L', version}, uint32(len(body)))
+		old = binary.LittleEndian.AppendUint64(old, moved[binary.LittleEndian.Uint64(h[8:])])
+		salt := binary.LittleEndian.AppendUint64(nil, generation)
+		if version == format2 {
+			salt = binary.LittleEndian.AppendUint64(salt, uint64(len(out)))
+		} else {
+			old = binary.LittleEndian.AppendUint64(old, uint64(len(out)))
+		}
+		old = binary.LittleEndian.AppendUint32(old, crc32.Checksum(body, castagnoli))
+		old = binary.LittleEndian.AppendUint32(old, crc32.Checksum(slices.Concat(old, salt), castagnoli))
+		out = slices.Concat(out, old, body)
+	}
+	return out
+}
+
+func downgradeBody(body []byte, version byte) []byte {
+	switch p := newParser(body); p.kind() {
+	case kindStart:
+		if version == format2 { // a run instead of the voters
+			_, _, _ = p.uvarint(), p.text(), p.text()
+			return appendText(slices.Clone(body[:p.at()]), "run")
+		}
+	case kindBatch: // without the lease marker
+		p.state(version)
+		return slices.Concat(body[:p.at()], p.rest[1:])
+	}
+	return body
 }

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"syscall"
 	"testing"
 
 	"maelraft/raft"
+	"maelraft/raft/wal"
 )
 
 // A process that may open no further file cannot begin a generation. That ends when others have
@@ -56,4 +58,29 @@ func TestTooManyOpenFiles(t *testing.T) {
 	if _, saved, err := open(dir, io.Discard); err != nil || saved.Snapshot.Index != 4 {
 		t.Errorf("read %+v, %v", saved, err)
 	}
+}
+
+// A node of release d6e2edc locks only the file "lock". Its directory is in use all the same.
+func TestLockOfFormat2(t *testing.T) {
+	path := t.TempDir()
+	held, err := os.Create(filepath.Join(path, "lock"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, err := wal.Dir(path)
+	if err := errors.Join(err, syscall.Flock(int(held.Fd()), syscall.LOCK_EX)); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := open(dir, io.Discard); !errors.Is(err, wal.ErrLocked) {
+		t.Errorf("Open: %v", err)
+	}
+	if _, err := wal.Read(wal.Options{FS: dir}); !errors.Is(err, wal.ErrLocked) {
+		t.Errorf("Read: %v", err)
+	}
+	_ = held.Close()
+	s, _, err := open(dir, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = s.Close()
 }

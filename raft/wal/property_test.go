@@ -317,6 +317,8 @@ func FuzzLoad(f *testing.F) {
 	f.Add(image)
 	f.Add(image[:len(image)-3])
 	f.Add([]byte{})
+	f.Add(wal.Downgrade(image, 4, 2))
+	f.Add(wal.Downgrade(image, 4, 7))
 	f.Fuzz(func(t *testing.T, content []byte) {
 		fs := simfs.New(map[string][]byte{wal.NameOf(4): wal.Reseal(content, 4)})
 		_, saved, err := open(fs, io.Discard)

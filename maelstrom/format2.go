@@ -1,0 +1,44 @@
+package maelstrom
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"maelraft/raft"
+	"maelraft/raft/wal"
+)
+
+// defaultClusterName is the default of --cluster-name.
+const defaultClusterName = "maelraft"
+
+// adoptFormat2 checks that a data directory of release d6e2edc belongs to this cluster, and gives
+// it the cluster's name. That release identified a cluster by the sorted list of its nodes.
+//
+// It did not store the initial voters, so the migration records those of this start. They must
+// come from the old list: with a longer list, a node would count votes of nodes that never joined.
+func adoptFormat2(old *wal.Format2, o Options, voters []raft.NodeID) error {
+	var names []string
+	for _, id := range slices.Sorted(slices.Values(voters)) {
+		names = append(names, string(id))
+	}
+	matches := strings.Join(names, ",") == old.Cluster
+	if len(voters) == o.InitialVoters { // the voters are only the first of the nodes
+		matches = !slices.ContainsFunc(names, func(name string) bool {
+			return !strings.Contains(","+old.Cluster+",", ","+name+",")
+		})
+	}
+	if !matches {
+		return fmt.Errorf("it belongs to the cluster of nodes %s, not %s: start it once with the "+
+			"nodes and --initial-voters that it had before the upgrade",
+			old.Cluster, strings.Join(names, ","))
+	}
+	// --run-id now sets the cluster's name. As before, a node that names no run accepts any.
+	if named := o.ClusterName != "" && o.ClusterName != defaultClusterName; named {
+		if old.Run != "" && old.Run != o.ClusterName {
+			return fmt.Errorf("it belongs to run %q, not %q", old.Run, o.ClusterName)
+		}
+	}
+	old.Cluster = o.ClusterName
+	return nil
+}
