@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -27,7 +28,7 @@ func guard(pid int) (release func()) {
 	if err != nil {
 		return func() {}
 	}
-	cmd := exec.Command("sh", "-c", "read called_off || kill -9 -- -"+strconv.Itoa(pid))
+	cmd := guardCommand(pid)
 	cmd.Stdin = theirs
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	err = cmd.Start()
@@ -39,6 +40,12 @@ func guard(pid int) (release func()) {
 		}
 		_ = ours.Close()
 	}
+}
+
+// guardCommand kills the process group pid unless it reads a line from stdin. The kill command has
+// no "--" before the negative number, because dash rejects that after a signal option.
+func guardCommand(pid int) *exec.Cmd {
+	return exec.Command("sh", "-c", "read called_off || kill -9 -"+strconv.Itoa(pid))
 }
 
 // killAll kills a node, its group, and whatever else it has started, which bears its mark in the
@@ -78,9 +85,20 @@ func marked(mark string) (all []int) {
 func kin(pid int) []int {
 	all := []int{pid}
 	for i := 0; i < len(all); i++ {
-		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/children", all[i], all[i]))
+		all = append(all, children(all[i])...)
+	}
+	return all
+}
+
+// children lists the direct children of a process. The kernel lists each child under the thread
+// that started it.
+func children(pid int) (all []int) {
+	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
+	for _, file := range files {
+		text, _ := os.ReadFile(file)
 		for _, word := range strings.Fields(string(text)) {
-			if id, err := strconv.Atoi(word); err == nil {
+			// A child moves to another thread when its own ends, so it may be listed twice.
+			if id, err := strconv.Atoi(word); err == nil && !slices.Contains(all, id) {
 				all = append(all, id)
 			}
 		}
