@@ -107,7 +107,10 @@ func conditions(o Options, threads int) []string {
 		lines = append(lines, "state    the cluster must be new: what nodes know from an earlier test will look wrong")
 	}
 	if o.Kills() && o.DataFlag == "" && len(o.Cluster) == 0 {
-		lines = append(lines, "state    a killed node comes back without its data, unless --data-flag says how it is told where that is")
+		lines = append(lines, "state    a killed node comes back without its data, unless its arguments or --data-flag give it a directory")
+	}
+	if o.Redeliver {
+		lines = append(lines, "restart  a restarted node receives the oldest ten messages that it missed")
 	}
 	return append(lines,
 		fmt.Sprintf("load     %d client threads, %g operations/s for %g s, each waiting up to %v", threads, o.Rate, o.TimeLimit, newWorkload(o, threads).patience),

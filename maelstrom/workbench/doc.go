@@ -40,6 +40,13 @@
 // seq-kv may go back in time; eleven nodes cannot run lin-kv; a delay is cut to
 // whole milliseconds once more when its message is taken.
 //
+// --nemesis kill sends SIGKILL and later starts the program again with the same arguments; a new
+// client sends it init. By default all messages to a node that is down are lost. With --redeliver
+// the bench behaves as upstream Maelstrom: it keeps the oldest ten and delivers them to the new
+// process, which may therefore read requests, and replies to its predecessor, before init. A node
+// finds its data again through --data-flag, or through an argument that it expands itself, as in
+// -- --data-dir "$(mktemp -d)/{node}". Such a directory must be empty when a test starts.
+//
 // --nemesis membership asks nodes for changes of the membership, in the admin
 // protocol of the package members. A program that does not answer such requests
 // is refused at the start.

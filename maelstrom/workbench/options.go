@@ -86,6 +86,8 @@ type Options struct {
 	Nemesis string `help:"Faults, in any mix, as in kill,partition: partition (Maelstrom's four kinds), one-way (a node is deaf or mute), bridge (two halves share a node), leader-cut (the node that says it leads is isolated), kill (and restart), pause, loss, duplicate, reorder, slow, membership (nodes join and leave the cluster; the node must speak the admin protocol); none is the default." default:"none" placeholder:"LIST"`
 	// NemesisInterval is the mean time between fault events, in seconds.
 	NemesisInterval float64 `help:"Mean seconds between the start and the stop of faults; decimals allowed." default:"10"`
+	// Redeliver restarts killed nodes as upstream Maelstrom does.
+	Redeliver bool `help:"With --nemesis kill: restart nodes as upstream Maelstrom does. The oldest ten messages to a killed node are kept and reach its new process, usually before init, replies to the old process included. Default: they are lost."`
 	// FinalReads says that every key is read at every node at the end.
 	FinalReads bool `help:"At the end, end all faults, start nodes that are down, and read every key at every node; the values are checked with the rest, and every read must be answered."`
 	// Availability is the least ok-fraction of a valid test; total is 1.
@@ -169,6 +171,9 @@ func (o Options) validateChoices() error {
 	}
 	if o.FinalReads && o.Workload != linKV {
 		return errors.New("--final-reads needs the workload lin-kv: others have nothing to be read")
+	}
+	if o.Redeliver && !o.Kills() {
+		return errors.New("--redeliver needs --nemesis kill: no other fault restarts nodes")
 	}
 	return o.validateNemesis()
 }

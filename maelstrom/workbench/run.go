@@ -246,6 +246,7 @@ func (b *bench) clusterConfig() process.Config {
 		Network: network.Config{
 			Clock: b.clock, Sleep: b.sleep, Seed: b.opts.Seed, Delay: network.Delay{Mean: b.opts.meanLatency(), Dist: b.opts.LatencyDist},
 			Quirks: b.opts.MaelstromQuirks, ShowSent: b.opts.LogNetSend, ShowReceived: b.opts.LogNetRecv, Journal: b.journal,
+			Redeliver: b.opts.Redeliver,
 		},
 		LogDir: filepath.Join(b.dir, logsDir), LogLimit: int64(b.opts.LogLimit) << 20, DataFlag: b.opts.DataFlag, DataDir: filepath.Join(b.dir, dataDir),
 		RunFlag: b.opts.RunFlag, Run: filepath.Base(b.dir), MaxRSS: int64(b.opts.MaxRSS) << 20,

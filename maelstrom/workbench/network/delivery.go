@@ -10,9 +10,6 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// never is a moment that does not come.
-const never = time.Duration(1<<63 - 1)
-
 // feedBatch is how many bytes of due messages one write to a node may carry.
 const feedBatch = 64 << 10
 
@@ -97,15 +94,15 @@ func (rt *Network) Abandon() {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
 	for _, ib := range rt.nodes {
-		rt.lose(ib)
+		rt.lose(ib, 0)
 	}
 }
 
-// lose throws away what is under way to a node, takes it down and returns how
-// much it was. The caller holds mu.
-func (rt *Network) lose(ib *inbox) (lost int) {
+// lose discards all but the oldest keep messages to a node, records them in the journal and returns
+// their number. The caller holds mu.
+func (rt *Network) lose(ib *inbox, keep int) (lost int) {
 	now := rt.Clock.Now()
-	for p := ib.pollDue(never); p != nil; p = ib.pollDue(never) {
+	for _, p := range ib.trim(keep) {
 		rt.Journal.add(p.entry(now, FateLost))
 		lost++
 	}

@@ -1,8 +1,10 @@
 package network
 
 import (
+	"cmp"
 	"container/heap"
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -84,6 +86,29 @@ func (ib *inbox) pollDue(now time.Duration) *parcel {
 		return nil
 	}
 	return ib.pop()
+}
+
+// size returns how many messages wait.
+func (ib *inbox) size() int {
+	ib.mu.Lock()
+	defer ib.mu.Unlock()
+	return len(ib.queue)
+}
+
+// trim keeps the messages that were sent first, up to a number, and returns the others.
+func (ib *inbox) trim(keep int) (removed []*parcel) {
+	ib.mu.Lock()
+	defer ib.mu.Unlock()
+	if len(ib.queue) <= keep {
+		return nil
+	}
+	slices.SortFunc(ib.queue, func(a, b *parcel) int { return cmp.Compare(a.id, b.id) })
+	ib.queue, removed = slices.Clone(ib.queue[:keep]), ib.queue[keep:]
+	heap.Init(&ib.queue)
+	for _, p := range removed {
+		ib.waiting.Add(-p.cost())
+	}
+	return removed
 }
 
 // pop takes the head. The caller holds mu.

@@ -85,6 +85,9 @@ type Config struct {
 	Delay Delay // between nodes
 	// Quirks makes delays as short as Maelstrom's are.
 	Quirks bool
+	// Redeliver keeps the oldest messages to a node that is down for its next process. Otherwise
+	// all of them are lost.
+	Redeliver bool
 	// ShowSent and showReceived show messages to a person, on stderr.
 	ShowSent, ShowReceived bool
 	Journal                *Journal // takes down every message, or nil
@@ -183,8 +186,19 @@ func (rt *Network) SetWeather(w Weather) {
 	defer rt.mu.Unlock()
 	rt.weather = w
 	for id := range w.Down {
-		rt.stats.Lost += rt.lose(rt.nodes[id])
+		rt.stats.Lost += rt.lose(rt.nodes[id], rt.keptWhileDown())
 	}
+}
+
+// maxRedelivered is how many messages upstream Maelstrom keeps for a node that it has killed.
+const maxRedelivered = 10
+
+// keptWhileDown returns how many messages may wait for a node that is down.
+func (rt *Network) keptWhileDown() int {
+	if rt.Redeliver {
+		return maxRedelivered
+	}
+	return 0
 }
 
 // Snapshot copies the counters.
@@ -331,7 +345,11 @@ func (rt *Network) post(m protocol.Message) {
 		}
 	}
 	now := rt.Clock.Now()
-	if len(late) == 0 || rt.weather.Down[m.Dest] {
+	if rt.weather.Down[m.Dest] {
+		room := max(rt.keptWhileDown()-ib.size(), 0)
+		late = late[:min(len(late), room)]
+	}
+	if len(late) == 0 {
 		rt.stats.Lost++
 		rt.Journal.add(journalEntry{id: id, message: m, sent: now, at: now, fate: FateLost})
 		return

@@ -26,7 +26,7 @@ const (
 // not changed once it is in force; the zero value is a clear day.
 type Weather struct {
 	Grudge                   Grudge
-	Down                     map[string]bool // nodes that are not running: what is sent to them is lost
+	Down                     map[string]bool // nodes that are not running; see Config.Redeliver
 	Slow                     map[string]bool
 	Paused                   map[string]bool // nodes that are stopped, and take nothing
 	Loss, Duplicate, Reorder bool
