@@ -476,6 +476,6 @@ func refuseEmpty(command *kong.Context) error {
 }
 
 func exit(code int, err error) {
-	fmt.Fprintln(os.Stderr, "maelraft:", err)
+	fmt.Fprintln(os.Stderr, "maelraft:", workbench.ErrorText(err))
 	os.Exit(code)
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 
 	"maelraft/kv"
+	"maelraft/maelstrom/internal/plain"
 	"maelraft/raft"
 	"maelraft/raft/session"
 	"maelraft/raft/wal"
@@ -34,7 +35,7 @@ func (i Inspection) write(out io.Writer) error {
 	case i.State:
 		return writeState(dir, out)
 	}
-	return wal.Inspect(dir, out, i.Entries)
+	return wal.Inspect(dir, plain.NewWriter(out), i.Entries)
 }
 
 // writeState writes what a node has as requests, which make another cluster have the same:

@@ -31,8 +31,8 @@ type wire struct {
 
 func newWire(t *testing.T) *wire { return &wire{t, newLink("n1", "n2"), time.Second} }
 
-// plain is how a message goes where nothing is cut.
-var plain = route{direct: true, heard: "n2"}
+// directRoute is how a message goes where nothing is cut.
+var directRoute = route{direct: true, heard: "n2"}
 
 func (w *wire) sends(want route) {
 	w.Helper()
@@ -61,28 +61,28 @@ func (w *wire) silence(d time.Duration) (floods []time.Duration) {
 func TestOrdinaryLinkIsPlain(t *testing.T) {
 	w := newWire(t)
 	for range 100 { // a leader and its follower
-		w.sends(plain)
+		w.sends(directRoute)
 		w.now += 20 * time.Millisecond
 		w.hears("", "n1")
 		w.now += pulse
 	}
 	for range 10 { // pre-votes after minutes of silence
 		w.now += 3 * time.Minute
-		w.sends(plain)
+		w.sends(directRoute)
 		w.now += 20 * time.Millisecond
 		w.hears("", "n1")
-		w.sends(plain)
+		w.sends(directRoute)
 	}
 	for range 10 { // messages that nobody answers, with pauses
 		w.now += longPause*wait + 1
-		w.sends(plain)
+		w.sends(directRoute)
 	}
 	w.now += time.Hour
 	for range 3 { // a burst of them
-		w.sends(plain)
+		w.sends(directRoute)
 		w.now += wait / 3
 	}
-	w.sends(plain)
+	w.sends(directRoute)
 }
 
 func TestSilentPeerIsFloodedEverLess(t *testing.T) {
@@ -106,7 +106,7 @@ func TestSilentPeerIsFloodedEverLess(t *testing.T) {
 		t.Errorf("claims to hear it through %q", r.heard)
 	}
 	w.hears("", "n1") // it is back
-	w.sends(plain)
+	w.sends(directRoute)
 }
 
 func TestDetour(t *testing.T) {
@@ -139,9 +139,9 @@ func TestDetour(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	w.hears("", "n1")
-	w.sends(plain)
+	w.sends(directRoute)
 	w.now += time.Hour
-	w.sends(plain)
+	w.sends(directRoute)
 }
 
 // The relay may fail too. Then it is as if nobody had ever known a way.
@@ -176,7 +176,7 @@ func TestOneWayLink(t *testing.T) {
 	w.sends(route{direct: true, heard: "n3"})
 	w.hears("n3", "n1")
 	w.now += wait + 1
-	w.sends(plain) // not known for long: say nothing rather than something old
+	w.sends(directRoute) // not known for long: say nothing rather than something old
 }
 
 // fleet returns n names.

@@ -79,10 +79,17 @@ var benchArrows = []struct{ pkg, imports string }{
 	{"report", "clock protocol history checker network members faults figures load"},
 }
 
+// plain escapes text for terminals. Every package under maelstrom/ that prints may use it.
+const plain = "maelraft/maelstrom/internal/plain"
+
 func init() {
-	root := []string{"maelraft/maelstrom/transport"}
+	arrows[plain] = nil
+	for _, pkg := range []string{"maelraft/maelstrom", "maelraft/maelstrom/transport"} {
+		arrows[pkg] = append(arrows[pkg], plain)
+	}
+	root := []string{"maelraft/maelstrom/transport", plain}
 	for _, a := range benchArrows {
-		allowed := []string{}
+		allowed := []string{plain}
 		for _, i := range strings.Fields(a.imports) {
 			allowed = append(allowed, workbench+i)
 		}

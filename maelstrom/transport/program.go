@@ -7,11 +7,13 @@ import (
 	"path/filepath"
 	"sync"
 
+	"maelraft/maelstrom/internal/plain"
 	"maelraft/maelstrom/workbench/process"
 )
 
 // Program returns a node that is a program. It runs where we do, and with it ends whatever it has
-// started, whether it ends by itself or we do, by whatever means.
+// started, whether it ends by itself or we do, by whatever means. Control characters on its stderr
+// are escaped, because the log may go to a terminal.
 func Program(bin string, args []string) Node {
 	return func(ctx context.Context, in io.Reader, out, logs io.Writer) error {
 		path, err := filepath.Abs(bin) // a plain name would be looked for elsewhere
@@ -30,7 +32,7 @@ func Program(bin string, args []string) Node {
 		}()
 		var streams sync.WaitGroup
 		streams.Go(func() { _, _ = io.Copy(out, p.Stdout) })
-		streams.Go(func() { _, _ = io.Copy(logs, p.Stderr) })
+		streams.Go(func() { _, _ = io.Copy(plain.NewWriter(logs), p.Stderr) })
 		status := p.Wait()
 		p.Kill() // what it has started, which may keep the streams open
 		streams.Wait()

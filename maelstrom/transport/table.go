@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+
+	"maelraft/maelstrom/internal/plain"
 )
 
 // WriteTable writes for a person what nodes have said of themselves, each in a line, with the
@@ -22,7 +24,8 @@ func WriteTable(out io.Writer, remotes []*Remote) (well bool, err error) {
 	for _, r := range remotes {
 		troubles := r.troubles()
 		well = well && len(troubles) == 0
-		fmt.Fprintf(table, "%s\t%s\t%s\n", r.Address, r.Status.columns(), strings.Join(troubles, "; "))
+		fmt.Fprintln(table, plain.Sprintf("%s\t%s\t%s",
+			r.Address, r.Status.columns(), strings.Join(troubles, "; ")))
 	}
 	return well, table.Flush()
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"maelraft/maelstrom/internal/plain"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/history"
@@ -102,7 +103,7 @@ func Check(ctx context.Context, opts CheckOptions, stdout io.Writer) (CheckResul
 		r.Histories = append(r.Histories, h)
 		r.Official, r.Strict = checker.Worse(r.Official, h.Official), checker.Worse(r.Strict, h.Strict)
 		r.Verdict = checker.Worse(r.Verdict, h.verdict(h.Quirks))
-		out.Say("%s", h.Text(h.Quirks))
+		out.Say("%s", plain.Layout(h.Text(h.Quirks)))
 	}
 	out.Verdict(r.Verdict)
 	return r, nil
@@ -199,15 +200,15 @@ func readHistory(file string, opts CheckOptions) (*history.History, workload.Wor
 // Text tells a person about a history.
 func (h CheckedHistory) Text(quirks bool) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %d operations\n", h.File, h.Operations.Total)
+	plain.Fprintf(&b, "%s: %d operations\n", h.File, h.Operations.Total)
 	if h.Operations.Total > 0 {
 		report.WriteCounts(&b, h.Operations, h.ByFunction)
 	}
 	for _, note := range h.Notes {
-		fmt.Fprintf(&b, "Note: %s\n", note)
+		plain.Fprintf(&b, "Note: %s\n", note)
 	}
 	report.WriteChecked(&b, h.Checked, quirks)
 	report.WriteReasons(&b, h.Reasons, h.verdict(quirks), quirks)
-	fmt.Fprintf(&b, "Verdict: %s\n", report.Verdicts(h.Official, h.Strict, "as Maelstrom judges", "as judged strictly"))
+	plain.Fprintf(&b, "Verdict: %s\n", report.Verdicts(h.Official, h.Strict, "as Maelstrom judges", "as judged strictly"))
 	return b.String()
 }

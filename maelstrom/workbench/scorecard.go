@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"maelraft/maelstrom/internal/plain"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/report"
@@ -82,7 +83,7 @@ func (x examiner) all(ctx context.Context, chosen []challenge, stdout io.Writer)
 			return 0, err
 		}
 		s := x.try(ctx, c, io.Discard)
-		if _, err := fmt.Fprintln(stdout, s.summary()); ctx.Err() != nil || err != nil {
+		if _, err := fmt.Fprintln(stdout, plain.Line(s.summary())); ctx.Err() != nil || err != nil {
 			return 0, errors.Join(context.Cause(ctx), err)
 		}
 		if s.passed() {
@@ -324,23 +325,23 @@ func (s score) headline() string {
 // adds.
 func (s score) card() string {
 	b := &strings.Builder{}
-	fmt.Fprintf(b, "\n%s", s.headline())
+	b.WriteString("\n" + s.headline())
 	for _, r := range s.rows() {
 		state := "ok"
 		if r.missed {
 			state = "MISSED"
 		}
-		fmt.Fprintf(b, "  %-6s  %s: %s\n", state, r.what, r.found)
+		plain.Fprintf(b, "  %-6s  %s: %s\n", state, r.what, r.found)
 	}
 	if stood := s.results[0].Figures.StoodStillMS; stood > 0 && len(s.targets) > 0 {
-		fmt.Fprintf(b, "  note    the machine was too busy: the bench stood still for %.0f ms, "+
+		plain.Fprintf(b, "  note    the machine was too busy: the bench stood still for %.0f ms, "+
 			"which makes latencies longer\n", stood)
 	}
 	if r, found := s.strictly(); found {
-		fmt.Fprintf(b, "  but     judged strictly: %s: %s\n", r.Strict, why(r))
+		plain.Fprintf(b, "  but     judged strictly: %s: %s\n", r.Strict, why(r))
 	}
 	for _, r := range s.results {
-		fmt.Fprintf(b, "  report  %s\n", filepath.Join(r.Store, report.PageFile))
+		plain.Fprintf(b, "  report  %s\n", filepath.Join(r.Store, report.PageFile))
 	}
 	return b.String()
 }

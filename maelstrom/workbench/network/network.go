@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"maelraft/maelstrom/internal/plain"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/protocol"
 )
@@ -143,7 +144,7 @@ func messageLog(wanted bool, what string) func(protocol.Message) {
 		return func(protocol.Message) {}
 	}
 	return func(m protocol.Message) {
-		_, _ = fmt.Fprintf(os.Stderr, "%s %s -> %s %s\n", what, m.Src, m.Dest, m.Body)
+		_, _ = os.Stderr.WriteString(plain.Sprintf("%s %s -> %s %s\n", what, m.Src, m.Dest, m.Body))
 	}
 }
 

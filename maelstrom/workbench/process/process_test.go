@@ -154,3 +154,17 @@ type discard struct{}
 func (discard) Write(b []byte) (int, error) { return len(b), nil }
 
 func (discard) Close() error { return nil }
+
+// --log-stderr copies a node's stderr to the terminal, with control characters escaped.
+func TestCopiedStderrIsEscaped(t *testing.T) {
+	t.Parallel()
+	var terminal strings.Builder
+	l, err := openLog("n0", filepath.Join(t.TempDir(), "n0.log"), 1000, &terminal)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.read(strings.NewReader("a\x1b[8m\rb\r\n"))
+	if got, want := terminal.String(), `n0: a\x1b[8m\rb`+"\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"maelraft/maelstrom/internal/plain"
 	"maelraft/maelstrom/workbench/protocol"
 )
 
@@ -137,7 +138,7 @@ func (l *errorLog) add(line []byte) {
 		_, _ = l.file.Write(append(line[:len(line):len(line)], '\n'))
 	}
 	if l.echo != nil {
-		_, _ = fmt.Fprintf(l.echo, "%s: %s\n", l.node, line)
+		_, _ = fmt.Fprintf(l.echo, "%s: %s\n", l.node, plain.Line(string(line)))
 	}
 	if len(l.last) == tailLines {
 		l.last = append(l.last[:0], l.last[1:]...)

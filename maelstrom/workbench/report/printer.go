@@ -9,13 +9,15 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/maelstrom/internal/plain"
 	"maelraft/maelstrom/workbench/clock"
 )
 
 // progressPeriod is the time between two progress lines.
 const progressPeriod = 5 * time.Second
 
-// Printer writes for a person. Safe for concurrent use.
+// Printer writes for a person. It escapes control characters, because much of what it prints comes
+// from nodes and files. Safe for concurrent use.
 type Printer struct {
 	mu       sync.Mutex
 	w        io.Writer
@@ -34,10 +36,10 @@ func NewPrinter(w io.Writer, quiet bool) *Printer {
 	return p
 }
 
-// Say prints a line unless the printer is quiet.
+// Say prints a line unless the printer is quiet. Newlines in args are escaped.
 func (p *Printer) Say(format string, args ...any) {
 	if !p.quiet {
-		p.line(fmt.Sprintf(format, args...))
+		p.line(plain.Sprintf(format, args...))
 	}
 }
 
@@ -52,7 +54,7 @@ func (p *Printer) line(text string) {
 		_, _ = fmt.Fprintf(p.w, "\r%s\r", strings.Repeat(" ", p.width))
 		p.width = 0
 	}
-	_, _ = fmt.Fprintln(p.w, text)
+	_, _ = fmt.Fprintln(p.w, plain.Lines(text))
 }
 
 // status shows how far a test is: on a terminal by rewriting one line.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"maelraft/maelstrom/internal/plain"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/load"
@@ -113,14 +114,14 @@ func findings(r checker.Reading) (all []finding) {
 // text tells it on a terminal.
 func (f finding) text() string {
 	b := &strings.Builder{}
-	fmt.Fprintf(b, "    %s, %s: %s\n", f.Name, f.Times, f.Meaning)
+	plain.Fprintf(b, "    %s, %s: %s\n", f.Name, f.Times, f.Meaning)
 	for _, step := range f.Story {
-		fmt.Fprintf(b, "      %s\n", step)
+		plain.Fprintf(b, "      %s\n", step)
 	}
 	if f.Table == nil {
 		return b.String()
 	}
-	fmt.Fprintf(b, "      %s\n", f.Table.Caption)
+	plain.Fprintf(b, "      %s\n", f.Table.Caption)
 	rows := &strings.Builder{}
 	table(rows, func(row func(string, ...any)) {
 		row("%s", strings.Join(f.Table.Head, "\t"))
@@ -136,7 +137,7 @@ func (f finding) text() string {
 		}
 	})
 	for line := range strings.Lines(rows.String()) {
-		fmt.Fprintf(b, "      %s\n", strings.TrimRight(line, " \n"))
+		plain.Fprintf(b, "      %s\n", strings.TrimRight(line, " \n"))
 	}
 	return b.String()
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"maelraft/maelstrom/internal/plain"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/figures"
@@ -28,7 +29,8 @@ const (
 // maxMessageTypes is how many types of message the report lists.
 const maxMessageTypes = 8
 
-// Report prints the final block; the verdict is its last line.
+// Report prints the final block; the verdict is its last line. The block is built with
+// plain.Fprintf, so that no text from a node starts a line.
 func (p *Printer) Report(r Result) {
 	if !p.quiet {
 		var b strings.Builder
@@ -61,25 +63,25 @@ func (p *Printer) Verdict(v checker.Verdict) {
 // table writes aligned rows; cells are separated by tabs.
 func table(b *strings.Builder, rows func(row func(format string, args ...any))) {
 	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
-	rows(func(format string, args ...any) { _, _ = fmt.Fprintf(w, "  "+format+"\n", args...) })
+	rows(func(format string, args ...any) { _, _ = fmt.Fprintf(w, "  %s\n", plain.Sprintf(format, args...)) })
 	_ = w.Flush() // a strings.Builder takes everything
 }
 
 func reportOperations(b *strings.Builder, r Result) {
 	f := r.Figures
-	fmt.Fprintf(b, "\nOperations: %d in %.1f s (%.1f per second)\n", f.Operations.Total, f.Seconds, perSecond(f))
+	plain.Fprintf(b, "\nOperations: %d in %.1f s (%.1f per second)\n", f.Operations.Total, f.Seconds, perSecond(f))
 	WriteCounts(b, f.Operations, f.ByFunction)
 	if r.led() {
-		fmt.Fprintf(b, "Served (ok, or rightly refused with 20 or 22): %s of all; %s of the %d that could be served\n",
+		plain.Fprintf(b, "Served (ok, or rightly refused with 20 or 22): %s of all; %s of the %d that could be served\n",
 			percent(f.ServedShare), percent(f.ServableShare), f.Servable)
 	} else {
-		fmt.Fprintf(b, "Served: %s of all\n", percent(f.ServedShare))
+		plain.Fprintf(b, "Served: %s of all\n", percent(f.ServedShare))
 	}
 	halted := ""
 	if f.UnansweredHalted > 0 {
 		halted = fmt.Sprintf(" (%d at nodes that were stopped or killed)", f.UnansweredHalted)
 	}
-	fmt.Fprintf(b, "  unanswered within %v: %d%s; code 11: %d; code 13: %d; ok-fraction as Maelstrom counts: %.3f\n",
+	plain.Fprintf(b, "  unanswered within %v: %d%s; code 11: %d; code 13: %d; ok-fraction as Maelstrom counts: %.3f\n",
 		r.Patience, f.Unanswered, halted, f.Code11, f.Code13, f.OKShare)
 	switch {
 	case f.Unanswered == 0 || f.Outages.Cuts > 0:
@@ -122,12 +124,12 @@ func percent(x float64) string { return fmt.Sprintf("%.2f %%", 100*x) }
 func reportFaults(b *strings.Builder, r Result) {
 	f := r.Figures
 	o := f.Outages
-	fmt.Fprintf(b, "\nLongest time without a served operation other than a read: %.0f ms\n", f.LongestGapMS)
+	plain.Fprintf(b, "\nLongest time without a served operation other than a read: %.0f ms\n", f.LongestGapMS)
 	reportMembership(b, f.Membership)
 	if o.Cuts == 0 {
 		return
 	}
-	fmt.Fprintf(b, "Faults: %d", o.Cuts)
+	plain.Fprintf(b, "Faults: %d", o.Cuts)
 	if o.Cuts == 1 {
 		fmt.Fprint(b, " (a shorter --nemesis-interval brings more)")
 	}
@@ -137,14 +139,14 @@ func reportFaults(b *strings.Builder, r Result) {
 	case o.LeaderKnown == 0:
 		fmt.Fprint(b, "; which node led is not known, so outages are not measured\n")
 	case o.LeaderLost == 0:
-		fmt.Fprintf(b, "; none of the %d with a known leader took it from the majority\n", o.LeaderKnown)
+		plain.Fprintf(b, "; none of the %d with a known leader took it from the majority\n", o.LeaderKnown)
 	default:
-		fmt.Fprintf(b, "; %d took the leader from the majority: writing stopped for %.0f ms (median), %.0f ms (longest), %d did not recover\n",
+		plain.Fprintf(b, "; %d took the leader from the majority: writing stopped for %.0f ms (median), %.0f ms (longest), %d did not recover\n",
 			o.LeaderLost, o.MedianMS, o.LongestMS, o.Unended)
 	}
-	fmt.Fprintf(b, "  operations with unknown outcome, without reads: %d", f.UnknownOutcomes)
+	plain.Fprintf(b, "  operations with unknown outcome, without reads: %d", f.UnknownOutcomes)
 	if o.NodesCutFromLeader > 0 {
-		fmt.Fprintf(b, ", %.2f for each of the %d times a node was cut from its leader", f.UnknownPerNodeCut, o.NodesCutFromLeader)
+		plain.Fprintf(b, ", %.2f for each of the %d times a node was cut from its leader", f.UnknownPerNodeCut, o.NodesCutFromLeader)
 	}
 	fmt.Fprintln(b)
 	reportKills(b, f.Kills)
@@ -155,14 +157,14 @@ func reportMembership(b *strings.Builder, m *figures.Membership) {
 	if m == nil {
 		return
 	}
-	fmt.Fprintf(b, "Membership: %d changes asked for: %d done, %d refused, %d unknown", m.Asked, m.Done, m.Refused, m.Unknown)
+	plain.Fprintf(b, "Membership: %d changes asked for: %d done, %d refused, %d unknown", m.Asked, m.Done, m.Refused, m.Unknown)
 	if len(m.Errors) > 0 {
-		fmt.Fprintf(b, " (%s)", errorList(m.Errors))
+		plain.Fprintf(b, " (%s)", errorList(m.Errors))
 	}
 	if len(m.Moves) > 0 {
-		fmt.Fprintf(b, "\n  moves: %s", errorList(m.Moves))
+		plain.Fprintf(b, "\n  moves: %s", errorList(m.Moves))
 	}
-	fmt.Fprintf(b, "\n  voters at a time: %s; at last: %s\n", strings.Trim(fmt.Sprint(m.Sizes), "[]"), strings.Join(m.Last, " "))
+	plain.Fprintf(b, "\n  voters at a time: %s; at last: %s\n", strings.Trim(fmt.Sprint(m.Sizes), "[]"), strings.Join(m.Last, " "))
 }
 
 func reportLatency(b *strings.Builder, r Result) {
@@ -179,14 +181,14 @@ func reportLatency(b *strings.Builder, r Result) {
 func reportMessages(b *strings.Builder, r Result) {
 	f := r.Figures
 	if f.Messages.Uncounted {
-		fmt.Fprintf(b, "\nMessages between nodes: not known, as not all nodes say what they send\n")
+		plain.Fprintf(b, "\nMessages between nodes: not known, as not all nodes say what they send\n")
 		return
 	}
 	lost := ""
 	if f.Messages.Dropped > 0 {
 		lost = fmt.Sprintf(" (%d lost to partitions)", f.Messages.Dropped)
 	}
-	fmt.Fprintf(b, "\nMessages between nodes: %d%s; per operation: %.2f invoked, %.2f ok, %.2f served\n",
+	plain.Fprintf(b, "\nMessages between nodes: %d%s; per operation: %.2f invoked, %.2f ok, %.2f served\n",
 		f.Messages.Servers.Sent, lost, f.ServersPerInvocation, f.ServersPerOK, f.ServersPerServed)
 	kinds := byCount(f.Messages.ServersByType)
 	var parts []string
@@ -194,28 +196,28 @@ func reportMessages(b *strings.Builder, r Result) {
 		parts = append(parts, fmt.Sprintf("%.60s %.2f", kind, f.PerServedByType[kind]))
 	}
 	if len(parts) > 0 {
-		fmt.Fprintf(b, "  per served operation: %s\n", strings.Join(parts, ", "))
+		plain.Fprintf(b, "  per served operation: %s\n", strings.Join(parts, ", "))
 	}
 	if n := f.Messages.ForeignReplies; n > 0 {
-		fmt.Fprintf(b, "  note: %d replies came from a node that was not asked, over the clients' free links: latencies flatter\n", n)
+		plain.Fprintf(b, "  note: %d replies came from a node that was not asked, over the clients' free links: latencies flatter\n", n)
 	}
 	if n := f.Messages.SpoofedSources; n > 0 {
-		fmt.Fprintf(b, "  note: %d messages carried somebody else's src: latencies and message counts flatter\n", n)
+		plain.Fprintf(b, "  note: %d messages carried somebody else's src: latencies and message counts flatter\n", n)
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.Messages.Services)) {
 		if u := f.Messages.Services[name]; u.Requests > 0 {
-			fmt.Fprintf(b, "  service %s: %d requests; %d answers lacked the latest writes, up to %d of them\n", name, u.Requests, u.Stale, u.Oldest)
+			plain.Fprintf(b, "  service %s: %d requests; %d answers lacked the latest writes, up to %d of them\n", name, u.Requests, u.Stale, u.Oldest)
 		}
 	}
 	if f.RouterLateWorstMS > 0 {
-		fmt.Fprintf(b, "  the bench delivered delayed messages late by %.2f ms on average, by less than %.1f ms in 99 of 100 cases, by %.1f ms at worst\n",
+		plain.Fprintf(b, "  the bench delivered delayed messages late by %.2f ms on average, by less than %.1f ms in 99 of 100 cases, by %.1f ms at worst\n",
 			f.RouterLateMeanMS, f.RouterLateP99MS, f.RouterLateWorstMS)
 	}
 	if f.StoodStillMS > 0 {
-		fmt.Fprintf(b, "  the bench itself stood still for %.0f ms, which is held against nobody\n", f.StoodStillMS)
+		plain.Fprintf(b, "  the bench itself stood still for %.0f ms, which is held against nobody\n", f.StoodStillMS)
 	}
 	if f.ProcessorSum > 0 {
-		fmt.Fprintf(b, "Processor time per operation: %.2f ms; at %s\n", f.ProcessorSum, processorShares(f.Processor))
+		plain.Fprintf(b, "Processor time per operation: %.2f ms; at %s\n", f.ProcessorSum, processorShares(f.Processor))
 	}
 }
 
@@ -239,17 +241,17 @@ func processorShares(by map[string]float64) string {
 }
 
 func reportVerdict(b *strings.Builder, r Result) {
-	fmt.Fprintf(b, "\nProtocol: %d violations", r.ViolationCount)
+	plain.Fprintf(b, "\nProtocol: %d violations", r.ViolationCount)
 	if n := r.Figures.Messages.SilencedLines; n > 0 {
-		fmt.Fprintf(b, "; %d lines of silenced nodes were ignored", n)
+		plain.Fprintf(b, "; %d lines of silenced nodes were ignored", n)
 	}
 	fmt.Fprintln(b)
 	WriteChecked(b, r.Checked, r.Quirks)
 	WriteReasons(b, r.Reasons, r.Verdict, r.Quirks)
 	reportStderr(b, r.Stderr)
-	fmt.Fprintf(b, "Verdict: %s; seed %d\n", Verdicts(r.Official, r.Strict, "as Maelstrom judges", "as judged strictly"), r.Seed)
-	fmt.Fprintf(b, "Files: %s\n", r.Store)
-	fmt.Fprintf(b, "All of it as a page: %s\n", filepath.Join(r.Store, PageFile))
+	plain.Fprintf(b, "Verdict: %s; seed %d\n", Verdicts(r.Official, r.Strict, "as Maelstrom judges", "as judged strictly"), r.Seed)
+	plain.Fprintf(b, "Files: %s\n", r.Store)
+	plain.Fprintf(b, "All of it as a page: %s\n", filepath.Join(r.Store, PageFile))
 }
 
 // Verdicts names the official verdict and the strict one, and whose they are if they differ.
@@ -267,24 +269,24 @@ const maxStderr = 3
 func reportStderr(b *strings.Builder, by map[string][]string) {
 	nodes := slices.Sorted(maps.Keys(by))
 	for _, id := range nodes[:min(len(nodes), maxStderr)] {
-		fmt.Fprintf(b, "%s wrote to stderr, at last: %s\n", id, by[id][len(by[id])-1])
+		plain.Fprintf(b, "%s wrote to stderr, at last: %s\n", id, by[id][len(by[id])-1])
 	}
 	if more := len(nodes) - maxStderr; more > 0 {
-		fmt.Fprintf(b, "and so did %d more; all of it is in node-logs\n", more)
+		plain.Fprintf(b, "and so did %d more; all of it is in node-logs\n", more)
 	}
 }
 
 // WriteChecked says what the checker found, and tells the first anomaly of each kind.
 func WriteChecked(b *strings.Builder, r checker.Result, quirks bool) {
-	fmt.Fprintf(b, "Answers: %s\n", Verdicts(r.Official.Verdict, r.Strict.Verdict, "as Maelstrom reads them", "as read strictly"))
+	plain.Fprintf(b, "Answers: %s\n", Verdicts(r.Official.Verdict, r.Strict.Verdict, "as Maelstrom reads them", "as read strictly"))
 	if r.Summary != "" {
-		fmt.Fprintf(b, "    %s\n", r.Summary)
+		plain.Fprintf(b, "    %s\n", r.Summary)
 	}
 	for _, line := range figureLines(r.Figures) {
-		fmt.Fprintf(b, "    %s\n", line)
+		plain.Fprintf(b, "    %s\n", line)
 	}
 	if text := advice(r, quirks); text != "" {
-		fmt.Fprintf(b, "    %s\n", text)
+		plain.Fprintf(b, "    %s\n", text)
 	}
 	for _, f := range findings(Counted(r, quirks)) {
 		b.WriteString(f.text())
@@ -322,14 +324,14 @@ func WriteReasons(b *strings.Builder, reasons []string, verdict checker.Verdict,
 		label = "Not valid as Maelstrom judges"
 	}
 	for _, reason := range reasons {
-		fmt.Fprintf(b, "%s: %s\n", label, reason)
+		plain.Fprintf(b, "%s: %s\n", label, reason)
 	}
 }
 
 // reportFinals says how the final operations went, if there were any.
 func reportFinals(b *strings.Builder, f *load.Finals) {
 	if f != nil {
-		fmt.Fprintf(b, "Final operations: %d of %d answered within %.1f s after the last fault; they are checked with the rest\n",
+		plain.Fprintf(b, "Final operations: %d of %d answered within %.1f s after the last fault; they are checked with the rest\n",
 			f.Served, f.Asked, f.Seconds)
 	}
 }
@@ -344,6 +346,6 @@ func reportKills(b *strings.Builder, kills map[string]figures.Kills) {
 		}
 	}
 	if sum.Times > 0 {
-		fmt.Fprintf(b, "Kills: %d processes at %d times; by target, processes (times): %s\n", sum.Nodes, sum.Times, strings.Join(parts, ", "))
+		plain.Fprintf(b, "Kills: %d processes at %d times; by target, processes (times): %s\n", sum.Nodes, sum.Times, strings.Join(parts, ", "))
 	}
 }

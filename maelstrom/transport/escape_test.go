@@ -1,0 +1,34 @@
+package transport
+
+import (
+	"io"
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+func TestTableEscapesNodeText(t *testing.T) {
+	t.Parallel()
+	var out strings.Builder
+	remote := &Remote{Status: Status{Node: "n1\x1b[8m\nn2"}}
+	if _, err := WriteTable(&out, []*Remote{remote}); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(out.String(), `n1\x1b[8m\nn2`) {
+		t.Errorf("%q", out.String())
+	}
+}
+
+func TestProgramLogIsEscaped(t *testing.T) {
+	t.Parallel()
+	shell, err := exec.LookPath("sh")
+	if err != nil {
+		t.Skip(err)
+	}
+	var log strings.Builder
+	node := Program(shell, []string{"-c", `printf 'a\033[8m\n' >&2`})
+	_ = node(t.Context(), strings.NewReader(""), io.Discard, &log) // the error is the exit status
+	if want := `a\x1b[8m` + "\n"; log.String() != want {
+		t.Errorf("got %q, want %q", log.String(), want)
+	}
+}
