@@ -87,10 +87,9 @@ gallery: ## plant every bug of scripts/gallery, and see a test catch each; PART=
 	$(GO) run ./scripts/gallery -part $(PART)
 
 BUG ?=
-bug: build ## BUG=name: build the program with a bug of scripts/gallery into bin/, and let the workbench look for it
+bug: build ## BUG=name: build the program with a bug of scripts/gallery into bin/, and let the workbench look for it; if that misses the bug, run the test that catches it
 	@test -n "$(BUG)" || { echo "say which: make bug BUG=name"; $(GO) run ./scripts/gallery -list; exit 1; }
-	@options="$(BUG_BENCH)"; found=$$($(GO) run ./scripts/gallery -only $(BUG) -build $(BIN)-$(BUG)) && set -x && \
-		$(BIN) test --bin $(BIN)-$(BUG) $${options:-$$found} || true
+	$(GO) run ./scripts/gallery -only $(BUG) -build $(BIN)-$(BUG) -bench $(BIN) -options "$(BUG_BENCH)"
 
 bench-check: ## every planted defect of the bench's own toy nodes, twenty seeds each, and the right ones with a hundred
 	$(GO) test ./maelstrom/workbench -run 'TestToys|TestFaultsOnToys|TestEcho|TestScript' -toy-seeds 20 -timeout 30m

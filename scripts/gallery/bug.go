@@ -29,6 +29,15 @@ type bug struct {
 	edits                     []edit
 }
 
+// testNames lists the tests that catch the bug.
+func (b bug) testNames() string {
+	var names []string
+	for _, c := range b.tests {
+		names = append(names, c.String())
+	}
+	return strings.Join(names, ", ")
+}
+
 // catcher is a test that catches a bug.
 type catcher struct{ pkg, test string }
 

@@ -8,6 +8,8 @@
 //	go run ./scripts/gallery -list               their names and rules
 //	go run ./scripts/gallery -build bin/maelraft-NAME -only NAME
 //	                                             the program with the bug, for the bench; prints the options to find it with
+//	go run ./scripts/gallery -build bin/maelraft-NAME -only NAME -bench bin/maelraft
+//	                                             make bug: runs the bench on it, and the bug's tests if the bench misses it
 //
 // The tree is copied to a temporary folder and left alone.
 package main
@@ -20,7 +22,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"strings"
 	"sync"
 	"text/tabwriter"
 	"time"
@@ -33,10 +34,10 @@ var (
 	limit = flag.Duration("limit", time.Minute, "how long a test may run before it counts as failed")
 	list  = flag.Bool("list", false, "print the names and rules")
 	build = flag.String("build", "", "build the program with the bug -only into this file instead of testing")
-)
+	bench = flag.String("bench", "", "with -build: the maelraft program whose bench looks for the bug")
 
-// benchOptions find most bugs.
-const benchOptions = "--node-count 5 --time-limit 30 --rate 200 --latency 10 --nemesis partition --nemesis-interval 1"
+	options = flag.String("options", "", "with -bench: options of maelraft test, instead of the bug's own")
+)
 
 func main() {
 	flag.Parse()
@@ -73,7 +74,7 @@ func run(ctx context.Context) (bool, error) {
 		return true, nil
 	}
 	if *build != "" {
-		return true, buildOne(ctx, root, bugs)
+		return buildOne(ctx, root, bugs)
 	}
 	verdicts, err := tryAll(ctx, root, bugs)
 	if err != nil {
@@ -139,11 +140,7 @@ func report(verdicts []verdict) bool {
 	fmt.Fprintln(out, "BUG\tTEST\tSECONDS\t")
 	caught := 0
 	for _, v := range verdicts {
-		var tests []string
-		for _, c := range v.bug.tests {
-			tests = append(tests, c.String())
-		}
-		fmt.Fprintf(out, "%s\t%s\t%.2f\t%s\n", v.bug.name, strings.Join(tests, ", "), v.took.Seconds(), v.word)
+		fmt.Fprintf(out, "%s\t%s\t%.2f\t%s\n", v.bug.name, v.bug.testNames(), v.took.Seconds(), v.word)
 		if v.word == caughtWord {
 			caught++
 		}
@@ -158,28 +155,40 @@ func report(verdicts []verdict) bool {
 	return caught == len(verdicts)
 }
 
-// buildOne builds the program with a bug in it.
-func buildOne(ctx context.Context, root string, bugs []bug) error {
+// buildOne builds the program with a bug in it. With -bench it also looks for the bug, and returns
+// whether it was caught.
+func buildOne(ctx context.Context, root string, bugs []bug) (bool, error) {
 	if len(bugs) != 1 {
-		return fmt.Errorf("-build wants one bug: say which with -only")
+		return false, fmt.Errorf("-build wants one bug: say which with -only")
 	}
 	target, err := filepath.Abs(*build)
 	if err != nil {
-		return err
+		return false, err
 	}
 	t, err := newTree(root)
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer t.remove()
 	b := bugs[0]
 	if err := t.plant(b); err != nil {
-		return fmt.Errorf("%s has no place: %w", b.name, err)
+		return false, fmt.Errorf("%s has no place: %w", b.name, err)
 	}
 	if out, err := t.run(ctx, "go", "build", "-trimpath", "-o", target, "."); err != nil {
-		return fmt.Errorf("%s does not compile: %s", b.name, out)
+		return false, fmt.Errorf("%s does not compile: %s", b.name, out)
 	}
 	fmt.Fprintf(os.Stderr, "%s\nRule: %s\nBug: %s\n", b.name, b.rule, b.effect)
-	fmt.Println(cmp.Or(b.bench, benchOptions))
-	return nil
+	if *bench == "" {
+		fmt.Println(cmp.Or(b.bench, benchOptions))
+		return true, nil
+	}
+	if err := t.heal(); err != nil { // the tests run without the bug first
+		return false, err
+	}
+	return demo{
+		bug:   b,
+		out:   os.Stdout,
+		bench: func() (int, error) { return runBench(ctx, *bench, *build, b, os.Stdout) },
+		tests: func() verdict { return t.try(ctx, b) },
+	}.run()
 }

@@ -24,7 +24,7 @@ type tree struct {
 type verdict struct {
 	bug    bug
 	word   string
-	detail string
+	detail string        // what the tests or the compiler printed
 	took   time.Duration // of the tests alone
 }
 
@@ -140,6 +140,8 @@ func (t *tree) try(ctx context.Context, b bug) (v verdict) {
 		v.took += time.Since(start)
 		if err == nil {
 			v.word, v.detail = "SURVIVED", fmt.Sprintf("%s%v passes\n%s", v.detail, c, out)
+		} else {
+			v.detail += out
 		}
 	}
 	return v

@@ -1,0 +1,42 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+// The last line of make bug says what caught the bug, and is never the bench's "looks good".
+func TestDemoLastLine(t *testing.T) {
+	for _, c := range []struct {
+		benchCode int
+		testsWord string // "" if the tests must not run
+		caught    bool
+		last      string
+	}{
+		{exitInvalid, "", true, "The bench judged the program with the bug b invalid."},
+		{exitValid, caughtWord, true, "The bug b was caught by raft TestB, not by the bench."},
+		{exitUnknown, caughtWord, true, "The bug b was caught by raft TestB, not by the bench."},
+		{exitCrashed, caughtWord, true, "The bug b was caught by raft TestB, not by the bench."},
+		{exitValid, "SURVIVED", false, "The bug b was NOT caught: SURVIVED."},
+	} {
+		var out strings.Builder
+		caught, err := demo{
+			bug:   bug{name: "b", tests: []catcher{{"raft", "TestB"}}},
+			out:   &out,
+			bench: func() (int, error) { return c.benchCode, nil },
+			tests: func() verdict { return verdict{word: c.testsWord} },
+		}.run()
+		if err != nil || caught != c.caught || !strings.HasSuffix(out.String(), "\n"+c.last+"\n") {
+			t.Errorf("%+v: %t, %v\n%s", c, caught, err, &out)
+		}
+		if missed := strings.Contains(out.String(), "MISSED"); missed != (c.benchCode == exitValid) {
+			t.Errorf("%+v:\n%s", c, &out)
+		}
+	}
+}
+
+func TestDemoReportsBadBenchOptions(t *testing.T) {
+	if caught, err := (demo{bench: func() (int, error) { return 254, nil }}).run(); caught || err == nil {
+		t.Error(caught, err)
+	}
+}
