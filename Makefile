@@ -6,7 +6,7 @@ TOOLS  := .tools/bin
 # The race detector needs a C compiler.
 RACE   := $(shell command -v $${CC:-cc} >/dev/null 2>&1 && echo -race)
 
-.PHONY: help demo test long build check lint compat compat-record apidiff tools short fuzz sim kills explore gallery bug maelstrom cluster etcd report-browser bench-check docs clean
+.PHONY: help demo test test-plain test-raced race long build check lint compat compat-record apidiff tools short fuzz sim kills explore gallery bug maelstrom cluster etcd report-browser bench-check docs clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 18
@@ -14,20 +14,36 @@ help: ## list the targets
 demo: ## five nodes under partitions for 20 s, and a verdict
 	$(GO) run . test --node-count 5 --time-limit 20 --rate 100 --latency 10 --nemesis partition --nemesis-interval 4
 
-# Packages that start no goroutine. Their tests take ten times as long with the race detector, which has more to see elsewhere; make long gives it these, too.
-ALONE := ./kv ./raft ./raft/core ./raft/explore ./raft/session ./raft/sim ./scripts/... \
+# The race detector makes tests five to ten times slower, so make test leaves it out for two groups
+# of packages. Make race, a part of make long, runs every package with it.
+#
+# Packages that start no goroutine; scripts/alone_test.go checks that.
+ALONE := ./kv ./raft ./raft/core ./raft/explore ./raft/session ./raft/sim ./scripts/... ./maelstrom/internal/plain \
 	$(addprefix ./maelstrom/workbench/,checker/counters checker/isolation checker/logs checker/sets figures history network/services protocol report workload/...)
 
-# On one processor a package takes a fifth less of its time; several run at once. Make lint vets.
-test: ## all tests, the simulations and searches in their short forms; with the race detector wherever goroutines are started
-	@test -n "$(RACE)" || echo "no C compiler found: testing without the race detector"
-	$(GO) test -vet=off -tags short $(ALONE)
-	GORACE=atexit_sleep_ms=20 $(GO) test -vet=off -cpu 1 $(or $(RACE),-tags short) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(ALONE))")
+# Packages whose tests run whole clusters.
+CLUSTERS := . ./maelstrom ./maelstrom/transport ./maelstrom/workbench
 
-long: ## what takes longer: all tests without the race detector, and so in full measure, with it those that make test runs without, then short, explore, bench-check, sim and gallery; PART=2/10 as in gallery
+# The two halves run side by side, because many tests mostly wait. With -cpu 1 a package needs a
+# fifth less processor time. Make lint vets.
+QUICK := -vet=off -cpu 1 -tags short
+test: ## all tests in their short forms, in under a minute; the small concurrent packages with the race detector
+	@$(MAKE) --no-print-directory -j2 test-plain test-raced
+
+test-plain:
+	$(GO) test $(QUICK) $(CLUSTERS) $(ALONE)
+
+test-raced:
+	@test -n "$(RACE)" || echo "no C compiler found: testing without the race detector"
+	GORACE=atexit_sleep_ms=20 $(GO) test $(QUICK) $(RACE) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(CLUSTERS) $(ALONE))")
+
+race: ## all tests in their short forms, every package with the race detector
+	@test -n "$(RACE)" || echo "no C compiler found: testing without the race detector"
+	GORACE=atexit_sleep_ms=20 $(GO) test -timeout 20m $(QUICK) $(RACE) ./...
+
+long: ## what takes longer: all tests in full, then race, short, explore, bench-check, sim and gallery; PART=2/10 as in gallery
 	$(GO) test -timeout 20m ./...
-	$(GO) test -timeout 20m $(RACE) $(ALONE)
-	$(MAKE) short explore bench-check sim gallery
+	$(MAKE) race short explore bench-check sim gallery
 
 build: ## the binary, in bin/
 	$(GO) build -o $(BIN) .

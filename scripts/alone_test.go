@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// Make test leaves out the race detector for some packages, because they start no goroutine. So
-// nothing there may.
+// Make test leaves out the race detector for the packages in ALONE, because they start no
+// goroutine. So nothing there may.
 func TestAlone(t *testing.T) {
 	text, err := os.ReadFile("../Makefile")
 	if err != nil {

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maelraft/scripts/short"
 )
 
 // testStream is a client's end, with lines as a person would type them.
@@ -129,7 +131,10 @@ func TestStreamsWithNames(t *testing.T) {
 // connection: the sooner the fewer it has read so far.
 func TestUnreadStreams(t *testing.T) {
 	inCluster(t, 1, nil, func(c *testCluster) {
-		open := map[int]int{0: firstOpen, 800: firstOpen + 100, 8 * maxOpen: maxOpen}
+		open := map[int]int{0: firstOpen, 800: firstOpen + 100}
+		if short.Step == 1 { // reaching the upper limit takes many thousands of requests
+			open[8*maxOpen] = maxOpen
+		}
 		for read, most := range open {
 			s := c.stream("/stream")
 			line := []byte(`{"type":"echo","x":"` + strings.Repeat("x", 200) + `"}` + "\n")

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"go/ast"
@@ -50,12 +51,20 @@ func (e edit) find(root string) (file string, first, last int, err error) {
 	if err != nil {
 		return "", 0, 0, err
 	}
+	bareName := e.function[strings.LastIndex(e.function, ".")+1:]
 	for _, name := range files {
 		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
+		text, err := os.ReadFile(name)
+		if err != nil {
+			return "", 0, 0, err
+		}
+		if !bytes.Contains(text, []byte(bareName)) {
+			continue // parsing every file for every bug is slow
+		}
 		fset := token.NewFileSet()
-		parsed, err := parser.ParseFile(fset, name, nil, parser.SkipObjectResolution)
+		parsed, err := parser.ParseFile(fset, name, text, parser.SkipObjectResolution)
 		if err != nil {
 			return "", 0, 0, err
 		}

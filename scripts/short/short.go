@@ -1,7 +1,6 @@
-// Package short says how much of a long test is done. In make test, with the race detector or the
-// build tag short, it is one in so many: the detector makes a test take up to ten times as long,
-// and what a few runs do not show to it, many of the same kind do not show either. Without them, as
-// in make long, a test does all.
+// Package short says how much of a long test is done. With the build tag short, as in make test,
+// or with the race detector, which makes a test up to ten times slower, a test does one in Step of
+// its runs. Without either, as in make long, it does all of them.
 package short
 
 // Runs returns how many of so many runs a test does.
