@@ -21,8 +21,8 @@ demo: ## five nodes under partitions for 20 s, and a verdict
 ALONE := ./kv ./raft ./raft/core ./raft/explore ./raft/session ./raft/sim ./scripts/... ./maelstrom/internal/plain \
 	$(addprefix ./maelstrom/workbench/,checker/counters checker/isolation checker/logs checker/sets figures history network/services protocol report workload/...)
 
-# Packages whose tests run whole clusters.
-CLUSTERS := . ./maelstrom ./maelstrom/transport ./maelstrom/workbench
+# Packages whose tests run whole clusters, or go through megabytes of data.
+HEAVY := . ./maelstrom ./maelstrom/transport ./maelstrom/workbench ./raft/wal ./maelstrom/workbench/checker/registers
 
 # The two halves run side by side, because many tests mostly wait. With -cpu 1 a package needs a
 # fifth less processor time. Make lint vets.
@@ -31,11 +31,11 @@ test: ## all tests in their short forms, in under a minute; the small concurrent
 	@$(MAKE) --no-print-directory -j2 test-plain test-raced
 
 test-plain:
-	$(GO) test $(QUICK) $(CLUSTERS) $(ALONE)
+	$(GO) test $(QUICK) $(HEAVY) $(ALONE)
 
 test-raced:
 	@test -n "$(RACE)" || echo "no C compiler found: testing without the race detector"
-	GORACE=atexit_sleep_ms=20 $(GO) test $(QUICK) $(RACE) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(CLUSTERS) $(ALONE))")
+	GORACE=atexit_sleep_ms=20 $(GO) test $(QUICK) $(RACE) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(HEAVY) $(ALONE))")
 
 race: ## all tests in their short forms, every package with the race detector
 	@test -n "$(RACE)" || echo "no C compiler found: testing without the race detector"

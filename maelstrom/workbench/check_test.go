@@ -17,6 +17,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/maelstrom/workbench/workload/kafka"
+	"maelraft/scripts/short"
 )
 
 // sharedHistories holds histories that the official Maelstrom wrote, with its
@@ -30,7 +31,7 @@ func TestOfficialHistories(t *testing.T) {
 	if _, err := os.Stat(sharedHistories); err != nil {
 		t.Skip("the shared histories are not here")
 	}
-	for _, c := range []struct {
+	for _, c := range short.Some([]struct {
 		name             string
 		official, strict checker.Verdict
 	}{
@@ -45,7 +46,7 @@ func TestOfficialHistories(t *testing.T) {
 		{"etcd-readindex-partition", checker.Valid, checker.Valid},
 		{"etcd-lease-partition-1s", checker.Invalid, checker.Invalid},
 		{"python-demo-partition-exponential", checker.Valid, checker.Valid},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			file := filepath.Join(sharedHistories, c.name+".edn.gz")

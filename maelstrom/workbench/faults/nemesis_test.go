@@ -14,6 +14,7 @@ import (
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/protocol"
+	"maelraft/scripts/short"
 )
 
 // stage stands in for a cluster: it notes what the nemesis does to it.
@@ -88,7 +89,7 @@ func TestFaultsOverlap(t *testing.T) {
 	t.Parallel()
 	nodes := protocol.Names(5)
 	names := slices.DeleteFunc(slices.Clone(Names), func(s string) bool { return s == LeaderCut })
-	for seed := range uint64(3) {
+	for seed := range short.Runs[uint64](3) {
 		synctest.Test(t, func(t *testing.T) {
 			s := &stage{running: set(nodes), paused: map[string]bool{}}
 			h := history.NewRecorder()

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"maelraft/scripts/short"
 )
 
 func TestLinesEndAsInJava(t *testing.T) {
@@ -38,7 +40,8 @@ func TestEndlessLinesShareABudget(t *testing.T) {
 // A node that floods stderr, with line ends or without, fills neither memory nor disk.
 func TestErrorLogIsBounded(t *testing.T) {
 	t.Parallel()
-	for _, text := range []string{strings.Repeat("y\n", 1<<20), strings.Repeat("y", 2<<20)} {
+	lines := max(short.Runs(1<<20), 60_000) // enough to exceed the log's limit
+	for _, text := range []string{strings.Repeat("y\n", lines), strings.Repeat("y", 2*lines)} {
 		path := filepath.Join(t.TempDir(), "n0.log")
 		l, err := openLog("n0", path, 100_000, nil)
 		if err != nil {
