@@ -59,7 +59,10 @@ func TestElectionAfterNoOpTransfer(t *testing.T) {
 				}
 			}
 
-			c.run(20 * time.Second)
+			elected := func() bool { return slices.Contains(tc.newVoters, c.leader()) }
+			for end := c.now + 20*time.Second; c.now < end && !elected(); {
+				c.run(500 * time.Millisecond)
+			}
 			if leader := c.leader(); !slices.Contains(tc.newVoters, leader) {
 				for _, id := range c.ids {
 					s := c.nodes[id].Status()

@@ -203,6 +203,17 @@ func TestReadsSeeWhatOthersHaveCommitted(t *testing.T) {
 		if index := c.nodes["n2"].Status().Commit; c.nodes["n1"].Status().Commit >= index {
 			t.Fatal("the leader knows it, too")
 		}
+		// n3 confirms the term, but its acknowledgements are lost: the leader still cannot commit.
+		c.network = nil
+		c.watch = func(m Message) {
+			_, acknowledges := m.Body.(core.AppendReply)
+			c.cut[[2]NodeID{"n3", "n1"}] = acknowledges
+		}
+		_, err := c.result(c.read(at, 80*time.Millisecond))
+		if err == nil && !slices.Contains(c.machine[at], "a") {
+			t.Errorf("a read at %s misses a write that the leader has not committed", at)
+		}
+		c.watch, c.cut[[2]NodeID{"n3", "n1"}] = nil, false
 		c.want("a read at "+string(at), nil, c.read(at, time.Second))
 		if !slices.Contains(c.machine[at], "a") {
 			t.Errorf("a read at %s does not see it", at)
@@ -516,6 +527,11 @@ func TestWhoStandsInDoubt(t *testing.T) {
 			if _, stands := m.Body.(core.VoteRequest); stands && m.From == "n3" {
 				t.Fatalf("n3 stands after %s", kind)
 			}
+			// Both voters grant every pre-vote, so only n3 itself can keep it from campaigning.
+			if request, ok := m.Body.(PreVoteRequest); ok && m.From == "n3" {
+				reply := core.Message{From: m.To, To: "n3", Term: m.Term, Body: PreVoteReply{request.BegunAt, true}}
+				c.network = append(c.network, delivery{c.now + delay, Message{Message: reply}})
+			}
 		}
 		c.run(time.Second)
 	}
@@ -554,9 +570,9 @@ func TestTwoWitnessesOfOld(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	old := Configuration{Index: 1, Voters: c.ids, Witnesses: c.ids[3:]}
 	for i, id := range c.ids {
-		saved := Saved{HardState: HardState{Term: 1}, Lives: 1, Snapshot: Snapshot{Index: 1, Term: 1, Config: old}}
+		saved := Saved{HardState: HardState{Term: 1}, Lives: 1, LeaseFree: true, Snapshot: Snapshot{Index: 1, Term: 1, Config: old}}
 		if i%2 == 0 {
-			saved = Saved{HardState: HardState{Term: 1}, Lives: 1, Entries: []Entry{{Index: 1, Term: 1, Config: &old}}}
+			saved = Saved{HardState: HardState{Term: 1}, Lives: 1, LeaseFree: true, Entries: []Entry{{Index: 1, Term: 1, Config: &old}}}
 		}
 		c.disks[id] = &disk{saved}
 		c.start(id)

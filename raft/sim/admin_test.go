@@ -13,7 +13,8 @@ import (
 func TestOverlappingAdminRequests(t *testing.T) {
 	const faults = sim.Members | sim.Transfers | sim.OneWay
 	build := func(s sim.Swarm) *workload {
-		s.Every = min(s.Every, time.Second)
+		s.Every = 500*time.Millisecond + s.Every/10
+		s.Nodes, s.Spare = 2+s.Nodes%2, max(s.Spare, 1) // small, so that changes often remove a quorum
 		return newWorkload(s)
 	}
 	campaignOf(t, faults, sim.AllFaults&^faults, (*seeds+1)/2, min(*span, 10*time.Second), build, (*workload).run)
@@ -22,9 +23,10 @@ func TestOverlappingAdminRequests(t *testing.T) {
 // Nodes restart with other settings, leases among them, while leaders are cut off. No lease may
 // overlap with a later leader, and no read may be stale.
 func TestSettingsDiffer(t *testing.T) {
-	const faults = sim.Mixed | sim.Minority | sim.Replays
+	const faults = sim.Mixed | sim.Minority
 	build := func(s sim.Swarm) *workload {
-		s.Every = min(s.Every, time.Second)
+		s.Every = 300*time.Millisecond + s.Every/10
+		s.Nodes, s.Network.Latency = 3, s.Network.Latency/8 // an election ends before a lease does
 		return newWorkload(s.Disciplined(raft.MaxDrift - 1))
 	}
 	campaignOf(t, faults, sim.AllFaults&^faults, (*seeds+1)/2, min(*span, 10*time.Second), build, (*workload).run)

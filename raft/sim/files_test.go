@@ -161,7 +161,8 @@ func (d *files) found(saved raft.Saved) error {
 	_ = d.sure.Write(all)
 	for i, log := range states {
 		for _, hard := range states[i:] { // term and vote may have survived where the entries are torn
-			if simfs.SameLog(log, saved) && hard.HardState == saved.HardState && hard.Lives == saved.Lives {
+			sameState := hard.HardState == saved.HardState && hard.Lives == saved.Lives
+			if simfs.SameLog(log, saved) && sameState && hard.LeaseFree == saved.LeaseFree {
 				return nil
 			}
 		}

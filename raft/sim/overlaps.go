@@ -19,37 +19,43 @@ type overlap struct {
 	bursts int // how many may still follow; each request appends configurations of its own
 }
 
-// allowOverlaps is called with each scheduled admin request. It sends a burst of others at once or
-// lets bursts follow the next configurations, or does neither.
+// allowOverlaps is called with each scheduled admin request. It lets bursts of other requests
+// follow the next configurations, and sometimes sends one while the request is being forwarded.
 func (c *Cluster[C, R]) allowOverlaps(s Swarm, rng *rand.Rand) {
 	c.overlap = overlap{swarm: s, rng: rng, bursts: rng.IntN(3)}
 	if leader := c.Leader(); leader != "" && rng.IntN(4) == 0 {
-		c.later(upTo(4*s.Network.Latency+time.Millisecond, rng), func() { c.sendBurst(leader) })
+		c.later(upTo(4*s.Network.Latency+time.Millisecond, rng), func() { c.sendBurst(leader, c.IDs) })
 	}
 }
 
-// watchConfiguration starts a burst, every other time, when a leader has appended a configuration.
+// watchConfiguration may start a burst when a leader has appended a configuration. It always does
+// if the leader has just lost its vote: that step is rare, and the most delicate one.
 func (c *Cluster[C, R]) watchConfiguration(m *member[C, R], v raft.View) {
-	o := &c.overlap
-	appended := v.Role == raft.Leader && v.Configuration.Index > m.seen.Configuration.Index
-	if !appended || o.bursts == 0 || o.rng.IntN(2) == 0 {
+	o, before := &c.overlap, &m.seen.Configuration
+	if o.rng == nil || v.Role != raft.Leader || v.Configuration.Index <= before.Index {
 		return
 	}
-	o.bursts--
+	if lostVote := before.Votes(m.id) && !v.Configuration.Votes(m.id); !lostVote {
+		if o.bursts == 0 || o.rng.IntN(2) == 0 {
+			return
+		}
+		o.bursts--
+	}
+	config := v.Configuration
 	c.later(0, func() {
-		c.sendBurst(m.id)
+		c.sendBurst(m.id, config.Members())
 		if o.swarm.Faults.has(OneWay|Strandings) && o.rng.IntN(2) == 0 {
-			c.withhold(v.Configuration)
+			c.withhold(config)
 		}
 	})
 }
 
-// sendBurst sends up to three admin requests of any kind to any nodes. Half of the transfers name
-// the leader, and so have nothing to do.
-func (c *Cluster[C, R]) sendBurst(leader raft.NodeID) {
+// sendBurst sends up to three admin requests of any kind to some of the nodes. Half of the
+// transfers name the leader, and so have nothing to do.
+func (c *Cluster[C, R]) sendBurst(leader raft.NodeID, ids []raft.NodeID) {
 	s, rng := c.overlap.swarm, c.overlap.rng
-	for _, at := range shuffled(c.IDs, rng)[:min(len(c.IDs), 1+rng.IntN(3))] {
-		limit := upTo(2*s.Every, rng)
+	for range 1 + rng.IntN(3) {
+		at, limit := ids[rng.IntN(len(ids))], upTo(2*s.Every, rng)
 		switch {
 		case s.Faults.has(Members) && rng.IntN(2) == 0:
 			c.Change(at, c.drawChange(rng), limit, func(Outcome[R]) {})
