@@ -124,7 +124,8 @@ func findSource(path string) (source, error) {
 	if !info.IsDir() {
 		return source{file: path}, nil
 	}
-	for _, name := range []string{historyFile, historyFile + ".gz", "history.edn", "history.edn.gz"} {
+	names := []string{historyFile, historyFile + ".gz", "history.edn", "history.edn.gz"}
+	for _, name := range names {
 		file := filepath.Join(path, name)
 		if _, err := os.Stat(file); err != nil {
 			continue
@@ -147,7 +148,8 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 	quirks := opts.MaelstromQuirks
 	if from.run != nil && from.run.quirks() {
 		quirks = true
-		h.Remarks = append(h.Remarks, "the test ran with --maelstrom-quirks: the official verdict counts")
+		h.Remarks = append(h.Remarks,
+			"the test ran with --maelstrom-quirks: the official verdict counts")
 	}
 	j, err := judge(ctx, w, h, quirks)
 	if err != nil {

@@ -91,5 +91,6 @@ func writeResults(dir string, r Result) error {
 
 // writeMissed writes the targets of a challenge that were missed, one per line.
 func writeMissed(dir string, missed []string) error {
-	return os.WriteFile(filepath.Join(dir, missedFile), []byte(strings.Join(missed, "\n")+"\n"), 0o644)
+	text := strings.Join(missed, "\n") + "\n"
+	return os.WriteFile(filepath.Join(dir, missedFile), []byte(text), 0o644)
 }

@@ -56,7 +56,8 @@ func readStoredRun(dir string) (*storedRun, error) {
 	}
 	var run storedRun
 	if err := json.Unmarshal(text, &run); err != nil {
-		return nil, &FileError{File: file, Err: fmt.Errorf("it is not the result of a test: %w", err)}
+		err = fmt.Errorf("it is not the result of a test: %w", err)
+		return nil, &FileError{File: file, Err: err}
 	}
 	verdicts := []checker.Verdict{checker.Valid, checker.Invalid, checker.Unknown}
 	if !slices.Contains(verdicts, run.Official) || !slices.Contains(verdicts, run.Strict) {

@@ -26,7 +26,8 @@ func checkPath(t *testing.T, path string) CheckResult {
 func copyRun(t *testing.T, release, name string) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS(filepath.Join("testdata", "runs", release, name))); err != nil {
+	stored := os.DirFS(filepath.Join("testdata", "runs", release, name))
+	if err := os.CopyFS(dir, stored); err != nil {
 		t.Fatal(err)
 	}
 	return dir
@@ -68,7 +69,8 @@ func TestCheckAgreesWithTest(t *testing.T) {
 		if tested.Verdict != c.want || got.Verdict != c.want ||
 			got.Official != tested.Official || got.Strict != tested.Strict {
 			t.Errorf("%+v: test says %s (%s, %s), check says %s (%s, %s)", c,
-				tested.Verdict, tested.Official, tested.Strict, got.Verdict, got.Official, got.Strict)
+				tested.Verdict, tested.Official, tested.Strict,
+				got.Verdict, got.Official, got.Strict)
 		}
 	}
 }
@@ -77,7 +79,8 @@ func TestRunsOfReleases(t *testing.T) {
 	t.Parallel()
 	for release, operations := range map[string]int{"d6e2edc": 28, "87d5c25": 41} {
 		dir := copyRun(t, release, "valid")
-		if r := checkPath(t, dir); r.Verdict != checker.Valid || r.Histories[0].Operations.Total != operations {
+		r := checkPath(t, dir)
+		if r.Verdict != checker.Valid || r.Histories[0].Operations.Total != operations {
 			t.Errorf("%s: %+v", release, r)
 		}
 		rewrite(t, filepath.Join(dir, historyFile), func(text string) string {

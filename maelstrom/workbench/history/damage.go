@@ -45,3 +45,8 @@ func (r *Reader) missingEnd() string {
 	}
 	return ""
 }
+
+// lacksHeader reports whether the bench wrote an event, but the header that it wrote first is gone.
+func (r *Reader) lacksHeader(e Event) bool {
+	return r.Nodes == nil && e.Client != "" && e.Phase != ""
+}

@@ -119,7 +119,8 @@ func TestStructuralDamageIsDetected(t *testing.T) {
 
 func TestChecksumsDetectChangedBytes(t *testing.T) {
 	for name, whole := range map[string]string{
-		"sealed": sealedHistory(3), "gzip edn": zip(ednHistory(3)), "gzip json": zip(jsonHistory(3, false)),
+		"sealed": sealedHistory(3), "gzip edn": zip(ednHistory(3)),
+		"gzip json": zip(jsonHistory(3, false)),
 	} {
 		t.Run(name, rapid.MakeCheck(func(t *rapid.T) {
 			requireDetected(t, whole, drawByteDamage(t, whole))

@@ -20,8 +20,12 @@ func TestNestingLimits(t *testing.T) {
 		text  func(depth int) string
 	}{
 		{"edn", MaxEDNNesting, func(n int) string { return edn(nest("[", "1", "]", n-1)) }},
-		{"map keys", MaxEDNKeyNesting, func(n int) string { return edn(nest("{", ":k", " 1}", n+1)) }},
-		{"vector keys", MaxEDNKeyNesting, func(n int) string { return edn(nest("{[", ":k", "] 1}", n)) }},
+		{"map keys", MaxEDNKeyNesting, func(n int) string {
+			return edn(nest("{", ":k", " 1}", n+1))
+		}},
+		{"vector keys", MaxEDNKeyNesting, func(n int) string {
+			return edn(nest("{[", ":k", "] 1}", n))
+		}},
 		{"json", MaxJSONNesting, func(n int) string {
 			return `{"process":"nemesis","value":` + nest("[", "1", "]", n-1) + "}\n"
 		}},
@@ -60,12 +64,14 @@ func TestMemoryIsLinear(t *testing.T) {
 		"nesting": strings.Repeat("{1 ", MaxEDNNesting-2) + "1" + strings.Repeat("}", MaxEDNNesting-2),
 		"escapes": "\"\x01\x01\x01\"",
 	} {
-		text := fmt.Sprintf("{:process :nemesis :value [%s]}", strings.Repeat(item, 50_000/len(item)))
+		items := strings.Repeat(item, 50_000/len(item))
+		text := fmt.Sprintf("{:process :nemesis :value [%s]}", items)
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		_, err := readText(text)
 		runtime.ReadMemStats(&after)
-		if used := after.TotalAlloc - before.TotalAlloc; err != nil || used > bytesPerByte*uint64(len(text)) {
+		used := after.TotalAlloc - before.TotalAlloc
+		if err != nil || used > bytesPerByte*uint64(len(text)) {
 			t.Errorf("%s: %d bytes for %d of input, %v", name, used, len(text), err)
 		}
 	}

@@ -161,7 +161,7 @@ func (r *Reader) add(e placed, empty func(f string) Operation) error {
 	}
 	o, busy := r.open[e.Process]
 	switch {
-	case r.Nodes == nil && e.Client != "" && e.Phase != "":
+	case r.lacksHeader(e.Event):
 		return errors.New("it is an event of the bench, but the file's header line is missing")
 	case e.Type == Invocation && busy:
 		return fmt.Errorf("process %d starts an operation, but the one that it started on line %d "+

@@ -417,6 +417,11 @@ func TestLikeElle(t *testing.T) {
 			"cursor-stability", checker.Valid,
 		},
 		{
+			"only a failed writer to depend on",
+			transactions{ended(history.Fail, txn(0, 1, app(1, 1))), txn(2, 3, r(1, 1))},
+			isolation.ReadUncommitted, checker.Unknown,
+		},
+		{
 			"null forgotten",
 			transactions{txn(0, 3, w(1, 1)), txn(1, 2, null(1), r(1, 1))},
 			isolation.Serializable, checker.Valid,

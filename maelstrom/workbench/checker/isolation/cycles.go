@@ -53,7 +53,7 @@ func (a *analysis) findCycles() {
 		s.gone[n] = t.Outcome == history.Fail || doubtful
 	}
 	forbidden, all := a.forbiddenClasses()
-	known := func(e edge) bool { return e.reason != 0 && e.reason&^(all.along|ww|wr|rw) == 0 }
+	known := func(e edge) bool { return a.inElleGraph(e, all.along|ww|wr|rw) }
 	if a.LikeElle && a.found.Verdict == checker.Valid && !slices.ContainsFunc(a.graph.edges, known) {
 		a.found.Verdict = checker.Unknown // Elle wants to know who came before whom
 	}
@@ -68,6 +68,16 @@ func (a *analysis) findCycles() {
 			}
 		}
 	}
+}
+
+// inElleGraph says whether Elle has an edge when it orders transactions for the given reasons. Its
+// graph has no failed transactions.
+func (a *analysis) inElleGraph(e edge, reasons reason) bool {
+	failed := func(v int32) bool { return int(v) < len(a.transactions) && !a.mayCount(v) }
+	if failed(e.from) || failed(e.to) {
+		return false
+	}
+	return e.reason != 0 && e.reason&^reasons == 0
 }
 
 // forbiddenClasses returns those of which a model forbids something, and one that allows them all.

@@ -22,6 +22,14 @@ func (e expectation) allows(values []int) bool {
 	return (before == 0 || before > 0 && !e.whole) && slices.Equal(values[before:], e.values)
 }
 
+// contradicts says whether a read differs from what its own transaction read or wrote before.
+func (a *analysis) contradicts(e expectation, values []int) bool {
+	if a.LikeElle && e.values != nil && values == nil {
+		return true // to Elle, null differs even from an empty list
+	}
+	return !e.allows(values)
+}
+
 // collectReads notes what transactions saw, and reports what a read shows all by itself.
 func (a *analysis) collectReads() {
 	expected := map[int]expectation{} // by key
@@ -65,8 +73,7 @@ func (a *analysis) followWrite(m MicroOp, e expectation) expectation {
 func (a *analysis) collectRead(by, at int32, e expectation) expectation {
 	m := a.transactions[by].MicroOps[at]
 	values := m.values()
-	emptyBecameNull := a.LikeElle && e.values != nil && values == nil
-	if !e.allows(values) || emptyBecameNull {
+	if a.contradicts(e, values) {
 		// Only Elle finds it normal, under weak models, that a transaction misses its own writes.
 		report := a.report
 		if e.wrote && !a.LikeElle {
@@ -98,10 +105,7 @@ func (a *analysis) recognize(by, at int32, key int, values []int) (seen []int32)
 	k := a.key(key)
 	k.longestRead = max(k.longestRead, len(values))
 	for _, value := range values {
-		id, known := a.byValue[keyValue{key, value}]
-		if !known && a.LikeElle && a.registers {
-			id, known = a.addEarlierValue(keyValue{key, value}), true
-		}
+		id, known := a.findWrite(keyValue{key, value})
 		if !known {
 			a.phantom(by, k, value, len(values))
 			continue
@@ -116,10 +120,7 @@ func (a *analysis) recognize(by, at int32, key int, values []int) (seen []int32)
 			a.report(Duplicate, []int32{by}, "T1 read %d twice in key %d", value, key)
 			continue
 		case w.by == by && w.at > at:
-			if a.LikeElle && a.registers {
-				break // Elle looks for future reads only in lists
-			}
-			a.report(FutureRead, []int32{by}, "T1 read %d in key %d before it wrote it", value, key)
+			a.reportFutureRead(by, w.keyValue)
 			if !a.LikeElle {
 				continue
 			}
@@ -138,20 +139,39 @@ func (a *analysis) recognize(by, at int32, key int, values []int) (seen []int32)
 		w.shown = a.readings
 		seen = append(seen, id)
 	}
-	if id := (read{by, seen}).last(); id != none && a.writes[id].by != by && !a.writes[id].last {
-		a.report(IntermediateRead, []int32{by, a.writes[id].by},
-			"T1 read %d in key %d, after which T2 wrote more to it", a.writes[id].value, key)
-	}
+	a.checkIntermediate(read{by, seen})
 	return seen
 }
 
-// addEarlierValue records a value of a register that no transaction wrote. Elle takes it for a
-// version that was written before the history began.
-func (a *analysis) addEarlierValue(value keyValue) int32 {
-	id := int32(len(a.writes))
+// reportFutureRead reports a read of a value that the same transaction writes later.
+func (a *analysis) reportFutureRead(by int32, w keyValue) {
+	if a.LikeElle && a.registers {
+		return // Elle looks for future reads only in lists
+	}
+	a.report(FutureRead, []int32{by}, "T1 read %d in key %d before it wrote it", w.value, w.key)
+}
+
+// checkIntermediate reports a read that ends with a write which was not its transaction's last.
+func (a *analysis) checkIntermediate(r read) {
+	if r.last() == none {
+		return
+	}
+	if w := a.writes[r.last()]; w.by != r.by && !w.last {
+		a.report(IntermediateRead, []int32{r.by, w.by},
+			"T1 read %d in key %d, after which T2 wrote more to it", w.value, w.key)
+	}
+}
+
+// findWrite returns the write of a value. Elle takes a register's value that no transaction wrote
+// for a version from before the history, so findWrite adds a write without a transaction for it.
+func (a *analysis) findWrite(value keyValue) (id int32, known bool) {
+	if id, known = a.byValue[value]; known || !a.LikeElle || !a.registers {
+		return id, known
+	}
+	id = int32(len(a.writes))
 	a.writes = append(a.writes, write{keyValue: value, by: none, last: true})
 	a.byValue[value] = id
-	return id
+	return id, true
 }
 
 // phantom handles a value that no transaction wrote, in a read of the given length.
