@@ -84,7 +84,9 @@ func (o Options[C, R]) withDefaults() Options[C, R] {
 	o.Log = slog.New(recoveringHandler{o.Log.Handler()}).With("node", o.Settings.ID)
 	o.Settings.Log = o.Log
 	if o.Refused == nil {
-		o.Refused = func(_ raft.Message, err error) { o.Log.Warn("refused a message", "error", err) }
+		o.Refused = func(_ raft.Message, err error) {
+			o.Log.Warn("refused a message", "error", err)
+		}
 	}
 	if o.Send == nil {
 		o.Send = func([]raft.Message) {}

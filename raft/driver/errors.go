@@ -27,7 +27,7 @@ var (
 )
 
 // errBlocked is the cause when the loop does not get to a request by its deadline.
-var errBlocked = fmt.Errorf("%w: the node is not running, or is blocked in its storage or user code",
+var errBlocked = fmt.Errorf("%w: the node is not running, or is blocked in user code or I/O",
 	context.DeadlineExceeded)
 
 // requestError adds a cause to the outcome of a request. errors.Is matches both.

@@ -33,7 +33,7 @@ func (d *Driver[C, R]) waitForRoom(err error, write func() error) error {
 			in(d.Now())
 		}
 		if d.replica.ended != nil {
-			return d.replica.ended // the snapshot writer has panicked, so the batch must not continue
+			return d.replica.ended // the snapshot writer has panicked: abandon the batch
 		}
 	}
 	if err == nil {

@@ -49,7 +49,8 @@ func (d *Driver[C, R]) encode(value C) (e encoded[C], err error) {
 func (d *Driver[C, R]) callBack(done func(R, error), result R, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			d.Log.Error("a callback panicked", "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
+			d.Log.Error("a callback panicked",
+				"panic", fmt.Sprint(p), "stack", string(debug.Stack()))
 		}
 	}()
 	if done != nil {
