@@ -72,8 +72,9 @@ compat: apidiff ## the data, flags and Go API of every release in scripts/compat
 	$(GO) test -count 1 -run TestFlagsOfReleases .
 	$(GO) test -count 1 ./scripts/compat -apidiff $(APIDIFF)
 
-compat-record: apidiff ## COMMIT=hash: record the flags and Go API of a release that was added to that list
+compat-record: apidiff ## COMMIT=hash: record the data, flags and Go API of a release that was added to that list
 	$(GO) run ./scripts/compat/record -apidiff $(APIDIFF) $(COMMIT)
+	$(GO) test -count 1 ./scripts/compat -run TestRecordData -record-data $(COMMIT)
 
 short: build ## short runs of the workbench under partitions and other faults
 	$(BIN) test --node-count 3 --time-limit 12 --rate 100 --latency 10 --nemesis partition --nemesis-interval 2

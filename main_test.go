@@ -629,14 +629,15 @@ func TestDashboardSelectsOnlyJobsWithNodes(t *testing.T) {
 }
 
 func TestEveryIntegerFlagReadsLeadingZerosAsDecimal(t *testing.T) {
+	numbers := map[string]string{"010": "10", "09": "9", "0": "0", "0x10": "16"}
 	for _, command := range newParser(&commands{}).Model.Children {
 		for _, f := range command.Flags {
 			kind := f.Target.Type()
 			isInteger := f.Target.CanInt() || f.Target.CanUint()
-			if !isInteger || kind.PkgPath() != "" { // a named type, such as a level, is not a number
-				continue
+			if !isInteger || kind.PkgPath() != "" {
+				continue // a named type, such as a log level, has its own syntax
 			}
-			for text, want := range map[string]string{"010": "10", "09": "9", "0": "0", "0x10": "16"} {
+			for text, want := range numbers {
 				got := reflect.New(kind).Elem()
 				if err := f.Parse(kong.Scan(text), got); err != nil || fmt.Sprint(got) != want {
 					t.Errorf("%s --%s %s: got %v, %v", command.Name, f.Name, text, got, err)
@@ -644,7 +645,8 @@ func TestEveryIntegerFlagReadsLeadingZerosAsDecimal(t *testing.T) {
 			}
 		}
 	}
-	if o, err := nodeOptions([]string{"--seed", "010", "--heartbeat", "010"}); o.Seed != 10 || o.Heartbeat != 10 {
+	o, err := nodeOptions([]string{"--seed", "010", "--heartbeat", "010"})
+	if o.Seed != 10 || o.Heartbeat != 10 {
 		t.Errorf("node arguments of serve: got %d and %d, %v", o.Seed, o.Heartbeat, err)
 	}
 	if _, err := nodeOptions([]string{"--seed=-1"}); err == nil {

@@ -29,7 +29,8 @@ func TestRetiredFlagsWarnOnceAndTheNodeServes(t *testing.T) {
 func TestRunIDRefusesTheDirectoryOfAnotherRun(t *testing.T) {
 	dir := t.TempDir()
 	for range 2 {
-		if _, _, err := converse(t, Options{DataDir: dir, RunID: "first"}, "n1", initOne); err != nil {
+		_, _, err := converse(t, Options{DataDir: dir, RunID: "first"}, "n1", initOne)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

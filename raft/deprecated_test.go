@@ -31,7 +31,8 @@ func (s *oldSum) Restore(state []byte) (err error) {
 func TestDeprecatedNamesRunANodeAcrossARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := raft.Config[int]{
-			ID: "n1", Members: []raft.NodeID{"n1"}, MaxElectionTimeout: raft.DefaultMaxElectionTimeout,
+			ID: "n1", Members: []raft.NodeID{"n1"},
+			MaxElectionTimeout: raft.DefaultMaxElectionTimeout,
 		}
 		var storage raft.Storage[int] = &raft.MemoryStorage[int]{}
 		for _, want := range []int{5, 10} {

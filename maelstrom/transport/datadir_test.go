@@ -14,7 +14,7 @@ func TestDataDirLayout(t *testing.T) {
 		o := Options{DataDir: c.dataDir, ID: "n2", Bin: "program"}
 		node, services := filepath.ToSlash(o.NodeDir()), filepath.ToSlash(o.OwnDir())
 		if node != c.node || services != c.services {
-			t.Errorf("%s: got %s and %s, want %s and %s", c.dataDir, node, services, c.node, c.services)
+			t.Errorf("%+v: got %s and %s", c, node, services)
 		}
 	}
 }

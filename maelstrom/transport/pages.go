@@ -20,8 +20,8 @@ func (c *carrier) refusePages(next http.Handler) http.Handler {
 	own := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host := hostOf(r.Host)
 		if mayBePage(r) && !known[host] && net.ParseIP(host) == nil {
-			http.Error(w, "a browser must use an IP address, localhost or a name in --peers, not "+host,
-				http.StatusForbidden)
+			why := "a browser must use an IP address, localhost or a name in --peers, not " + host
+			http.Error(w, why, http.StatusForbidden)
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -21,7 +21,8 @@ func TestDeprecatedVerdictsMatchThoseOfCheck(t *testing.T) {
 		"{:type :ok :process 0 :f :write :value [0 1]}\n"
 	const wrongRead = "{:type :invoke :process 0 :f :read :value [0 nil]}\n" +
 		"{:type :ok :process 0 :f :read :value [0 2]}\n"
-	for want, text := range map[Verdict]string{Valid: write, Invalid: write + wrongRead, Unknown: ""} {
+	histories := map[Verdict]string{Valid: write, Invalid: write + wrongRead, Unknown: ""}
+	for want, text := range histories {
 		file := filepath.Join(t.TempDir(), "history.edn")
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

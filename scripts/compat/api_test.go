@@ -19,7 +19,7 @@ func TestGoAPIOfReleases(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, r := range releases {
-		cmd := exec.Command(*apidiff, "diff", filepath.Join("..", ".."), filepath.Join(r.Dir(), APIFile))
+		cmd := exec.Command(*apidiff, "diff", "../..", filepath.Join(r.Dir(), APIFile))
 		cmd.Stderr = t.Output()
 		changes, err := cmd.Output()
 		if err != nil {
@@ -39,7 +39,8 @@ func TestGoAPIOfReleases(t *testing.T) {
 
 func TestOnlyListedNamesOfTheFirstReleaseConflict(t *testing.T) {
 	first, second := Release{Commit: "d6e2edc"}, Release{Commit: "87d5c25"}
-	if !first.Conflicts("./raft.New") || first.Conflicts("./raft.Ne") || second.Conflicts("./raft.New") {
+	const name = "./raft.New"
+	if !first.Conflicts(name) || first.Conflicts("./raft.Ne") || second.Conflicts(name) {
 		t.Error("./raft.New must conflict, by its whole name, and only for d6e2edc")
 	}
 }

@@ -57,7 +57,8 @@ func FuzzExpandStaysInside(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if dir, name := filepath.Split(filepath.Clean(got)); filepath.Clean(dir) != "data" || name != id {
+		dir, name := filepath.Split(filepath.Clean(got))
+		if filepath.Clean(dir) != "data" || name != id {
 			t.Errorf("id %q leads to %q", id, got)
 		}
 	})

@@ -57,17 +57,19 @@ func record(commit, apidiff string) error {
 }
 
 func unpack(commit, dir string) error {
-	if err := run(".", "git", "archive", "-o", filepath.Join(dir, "source.tar"), commit); err != nil {
+	archive := filepath.Join(dir, "source.tar")
+	if err := run(".", "git", "archive", "-o", archive, commit); err != nil {
 		return err
 	}
-	return run(dir, "tar", "-xf", "source.tar")
+	return run(dir, "tar", "-xf", archive)
 }
 
 func recordFlags(source, file string) error {
-	if err := os.WriteFile(filepath.Join(source, "list_flags_test.go"), flagLister, 0o644); err != nil {
+	test := filepath.Join(source, "list_flags_test.go")
+	if err := os.WriteFile(test, flagLister, 0o644); err != nil {
 		return err
 	}
-	return run(source, "go", "test", "-vet=off", "-run", "^TestListFlags$", ".", "-list-flags", file)
+	return run(source, "go", "test", "-run", "^TestListFlags$", ".", "-list-flags", file)
 }
 
 func run(dir, program string, args ...string) error {

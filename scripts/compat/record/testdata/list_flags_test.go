@@ -34,7 +34,8 @@ func TestListFlags(t *testing.T) {
 			}
 			listed := listedFlag{
 				Command: command.Name, Name: f.Name, Default: f.Default,
-				Switch: f.IsBool(), Negatable: f.Tag.Negatable != "", Values: listedValues(command, f),
+				Switch: f.IsBool(), Negatable: f.Tag.Negatable != "",
+				Values: listedValues(command, f),
 			}
 			if f.Short != 0 {
 				listed.Short = string(f.Short)
@@ -65,7 +66,9 @@ func listedValues(command *kong.Node, f *kong.Flag) []string {
 	if f.IsBool() || accepts("no-such-word") {
 		return nil
 	}
-	words := regexp.MustCompile(`\b[a-z][a-z0-9-]+`).FindAllString(f.Enum+" "+f.Default+" "+f.Help, -1)
+	text := f.Enum + " " + f.Default + " " + f.Help
+	words := regexp.MustCompile(`\b[a-z][a-z0-9-]+`).FindAllString(text, -1)
 	slices.Sort(words)
-	return slices.DeleteFunc(slices.Compact(words), func(word string) bool { return !accepts(word) })
+	words = slices.Compact(words)
+	return slices.DeleteFunc(words, func(word string) bool { return !accepts(word) })
 }
