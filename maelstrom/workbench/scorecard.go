@@ -161,7 +161,8 @@ func (s score) storeMissed() error {
 		if len(missed) == 0 || r.Store == "" {
 			continue
 		}
-		if err := writeMissed(r.Store, missed); err != nil {
+		// A directory that no longer exists cannot be checked, so it needs no record.
+		if err := writeMissed(r.Store, missed); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
 	}
