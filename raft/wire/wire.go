@@ -1,0 +1,125 @@
+// Package wire encodes Raft messages as JSON, for programs that carry them over their own network.
+//
+// [Marshal] and [Unmarshal] are all that such a program needs. A message is one line in the form of
+// Maelstrom's protocol:
+//
+//	{"src":"n1","dest":"n2","body":{"type":"append_entries","term":2,
+//	 "message":{"PrevIndex":7,"PrevTerm":2,"Entries":[],"Commit":7}}}
+//
+// The format is stable: nodes of different releases exchange it during a rolling upgrade. Decoding
+// checks the syntax and the types; raft.Node.Step checks the meaning.
+package wire
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"unsafe"
+
+	"github.com/tidwall/gjson"
+
+	"maelraft/raft"
+)
+
+// Commands says how commands appear in a message. Decoding accepts both forms.
+type Commands int
+
+const (
+	// Base64Commands suits any command.
+	Base64Commands Commands = iota
+	// JSONCommands embeds commands as they are, which is shorter and readable. The caller
+	// guarantees that each command is a JSON object on one line.
+	JSONCommands
+)
+
+// Marshal returns the JSON of a message, on one line.
+func Marshal(m raft.Message) ([]byte, error) {
+	c := &coder{}
+	c.encodeObject(func() { envelope(c, &m) })
+	return c.out, c.err
+}
+
+// Unmarshal is the inverse of Marshal. The message shares no memory with data.
+func Unmarshal(data []byte) (raft.Message, error) {
+	if !json.Valid(data) {
+		return raft.Message{}, errors.New("wire: the message is not JSON")
+	}
+	return decode(data, envelope)
+}
+
+// AppendBody appends the body of a message, for a network that has its own envelope.
+func AppendBody(to []byte, m raft.Message, commands Commands) ([]byte, error) {
+	c := &coder{out: to, commands: commands}
+	c.encodeObject(func() { body(c, &m) })
+	return c.out, c.err
+}
+
+// ParseBody is the inverse of AppendBody; the caller sets From and To. It does not validate the
+// JSON again, since the caller has parsed the envelope. The message shares no memory with data.
+func ParseBody(data []byte) (raft.Message, error) { return decode(data, body) }
+
+// Types returns the types that a body can have, sorted.
+func Types() []string { return slices.Sorted(maps.Keys(formsByName)) }
+
+// IsType reports whether a body of that type is a Raft message.
+func IsType(name string) bool { return formsByName[name] != nil }
+
+func decode(data []byte, fields func(*coder, *raft.Message)) (raft.Message, error) {
+	var m raft.Message
+	c := &coder{decoding: true}
+	text := unsafe.String(unsafe.SliceData(data), len(data)) // gjson.ParseBytes would copy it
+	c.decodeObject("the message", gjson.Parse(text), func() { fields(c, &m) })
+	if c.err != nil {
+		return raft.Message{}, c.err
+	}
+	return m, nil
+}
+
+func envelope(c *coder, m *raft.Message) {
+	text(c, "src", &m.From)
+	text(c, "dest", &m.To)
+	object(c, "body", func() { body(c, m) })
+}
+
+func body(c *coder, m *raft.Message) {
+	var name string
+	if f := formsByType[reflect.TypeOf(m.Body)]; f != nil {
+		name = f.name
+	}
+	text(c, "type", &name)
+	form := formsByName[name]
+	if form == nil {
+		c.fail(fmt.Errorf("wire: unknown message type %.40q (%T)", name, m.Body))
+		return
+	}
+	integer(c, "term", &m.Term)
+	object(c, "message", func() { form.fields(c, &m.Body) })
+
+	if optional(c, "stamp", m.Stamp != raft.Stamp{}) {
+		object(c, "stamp", func() { stamp(c, &m.Stamp) })
+	}
+	if optional(c, "promise", m.Promise.For > 0) {
+		object(c, "promise", func() {
+			integer(c, "SentAt", &m.Promise.SentAt)
+			integer(c, "For", &m.Promise.For)
+		})
+	}
+	flag(c, "early_commit", &m.EarlyCommit)
+	if optional(c, "told", m.Told != 0) {
+		integer(c, "told", &m.Told)
+	}
+	flag(c, "quiet", &m.Quiet)
+	flag(c, "wanted", &m.Wanted)
+}
+
+func stamp(c *coder, s *raft.Stamp) {
+	integer(c, "SentAt", &s.SentAt)
+	integer(c, "Echo", &s.Echo)
+	object(c, "RoundTrip", func() {
+		integer(c, "Mean", &s.RoundTrip.Mean)
+		integer(c, "Deviation", &s.RoundTrip.Deviation)
+	})
+}
