@@ -75,11 +75,18 @@ type Limits struct {
 	// NameBytes is how many bytes the clients' names may have in all of them together; 0 stands for
 	// DefaultNameBytes.
 	NameBytes int
+	// ResultBytes is how many bytes the remembered results may have together, if they implement
+	// Sizer; 0 is no limit.
+	ResultBytes int
 
 	// Clients and AnswersPerClient are the limits with which release d6e2edc ran; 0 stands for its
 	// defaults, 4096 and 64. They matter only for the data of that release (format2.go).
 	Clients, AnswersPerClient int
 }
+
+// Sizer is a result that counts towards Limits.ResultBytes. Its size must be the same on every node,
+// also after a round trip through JSON.
+type Sizer interface{ Size() int }
 
 // Machine wraps a state machine with sessions. It implements driver.StateMachine and is, like it,
 // called one call at a time. Apply takes constant time on top of the wrapped machine's.
@@ -104,6 +111,8 @@ type memory[R any] struct {
 	keptOf    map[string]*list.Element // the one of kept that is a client's
 	places    map[request]*answer[R]
 	nameBytes int
+	// resultBytes is the size of all remembered results.
+	resultBytes int
 }
 
 func newMemory[R any]() memory[R] {
@@ -138,7 +147,8 @@ var (
 func New[C any, R comparable](inner Inner[C, R], digest func(C) uint64, limits Limits) (*Machine[C, R], error) {
 	limits.Answers = cmp.Or(limits.Answers, DefaultAnswers)
 	limits.NameBytes = cmp.Or(limits.NameBytes, DefaultNameBytes)
-	if limits.Answers < 0 || limits.NameBytes < 0 || limits.Clients < 0 || limits.AnswersPerClient < 0 {
+	if min(limits.Answers, limits.NameBytes, limits.ResultBytes, limits.Clients,
+		limits.AnswersPerClient) < 0 {
 		return nil, fmt.Errorf("session: negative limit in %+v", limits)
 	}
 	if digest == nil {
@@ -202,12 +212,26 @@ func (m *memory[R]) remember(a *answer[R], limits Limits) {
 			m.keep(oldest)
 		}
 	}
-	for m.kept.Len() > limits.Answers || m.kept.Len() > 0 && m.nameBytes > limits.NameBytes {
+	for m.kept.Len() > limits.Answers || m.kept.Len() > 0 && m.exceedsBytes(limits) {
 		m.drop(m.kept.Front())
 	}
-	for m.nameBytes > limits.NameBytes {
+	for m.exceedsBytes(limits) {
 		m.forget(m.takeOldest())
 	}
+}
+
+func (m *memory[R]) exceedsBytes(limits Limits) bool {
+	if limits.ResultBytes > 0 && m.resultBytes > limits.ResultBytes {
+		return true
+	}
+	return m.nameBytes > limits.NameBytes
+}
+
+func (a *answer[R]) resultSize() int {
+	if s, ok := any(&a.result).(Sizer); ok {
+		return s.Size()
+	}
+	return 0
 }
 
 // keep keeps an answer in the place of an older one to the same client. Else a few clients that ask
@@ -237,6 +261,7 @@ func (m *memory[R]) answers() []*answer[R] {
 func (m *memory[R]) note(a *answer[R]) {
 	m.places[a.request] = a
 	m.nameBytes += len(a.client)
+	m.resultBytes += a.resultSize()
 }
 
 // takeOldest removes the first of the recent answers.
@@ -251,6 +276,7 @@ func (m *memory[R]) takeOldest() *answer[R] {
 
 func (m *memory[R]) forget(a *answer[R]) {
 	m.nameBytes -= len(a.client)
+	m.resultBytes -= a.resultSize()
 	m.forgotten = max(m.forgotten, a.index)
 	delete(m.places, a.request)
 }
