@@ -1,0 +1,92 @@
+// Package backend is the seam between a node and the front end that connects it with the world:
+// package stdio under Maelstrom, package transport under serve. A front end parses, limits and
+// delivers messages, and knows nothing of Raft. A Backend does no network I/O.
+package backend
+
+import (
+	"time"
+
+	"maelraft/maelstrom/internal/jsonl"
+)
+
+// Limits that every front end enforces, in bytes.
+const (
+	// MaxRequest is the size of the largest request from a client.
+	MaxRequest = 1 << 20
+	// MaxName is the length of the longest name of a client or a node.
+	MaxName = 256
+)
+
+// Start starts a Backend once the front end knows its cluster.
+type Start func(Cluster) (Backend, error)
+
+// Cluster tells a Backend who it is, and how to reach its peers.
+type Cluster struct {
+	ID    string
+	Nodes []string // all nodes, this one included, with the initial voters first
+	// Voters is the number of initial voters, or 0 if the front end does not know it.
+	Voters int
+	// Send hands a message body, JSON on one line, to the network. It does not block, and does not
+	// keep body. The result false means that the message has certainly not left this node.
+	Send func(to string, body []byte) bool
+}
+
+// Backend is a running node. Its methods are safe for concurrent use.
+type Backend interface {
+	// Submit handles a client's request, and calls done exactly once, possibly before it returns.
+	// Neither Submit nor done may block.
+	Submit(r Request, done func(Reply))
+	// Receive handles a message from a peer. It does not keep body. It may block while the node is
+	// busy, which slows down the peer.
+	Receive(from string, body jsonl.Object)
+	// PeerChanged passes on what the front end has observed of a peer.
+	PeerChanged(id string, event PeerEvent)
+	// Drain prepares a graceful shutdown. The node rejects new requests, transfers its leadership
+	// and waits a few seconds at most for pending requests. It still needs its peers meanwhile.
+	Drain()
+	// Close stops the node, and answers every request that is still pending.
+	Close()
+}
+
+// Request is a client's request.
+type Request struct {
+	// Client and ID identify the request. A retry with the same pair is executed only once.
+	Client string
+	ID     int64
+	// Body belongs to the Backend until it has replied. A msg_id in it is ignored.
+	Body jsonl.Object
+	// Timeout is how long the Backend may take for an operation; 0 selects its default.
+	Timeout time.Duration
+}
+
+// PeerEvent is an observation about a peer. Its value is the type of the message that carries it to
+// a node that runs on stdin and stdout.
+type PeerEvent string
+
+// The events.
+const (
+	// PeerEnded: the peer's process seems to have ended, because its machine refuses connections.
+	PeerEnded PeerEvent = "ended"
+	// PeerLinked: messages reach the peer directly and come back, although perhaps slowly.
+	PeerLinked PeerEvent = "linked"
+	// PeerSending: a long message from the peer is arriving.
+	PeerSending PeerEvent = "talks"
+)
+
+// Request types that every node of ours serves, and that front ends use for their probes.
+const (
+	// TypeStatus is answered at once, from what the node knows.
+	TypeStatus = "status"
+	// TypeBarrier is a linearizable read of nothing: it succeeds if the node can serve reads.
+	TypeBarrier = "barrier"
+)
+
+// Types of messages between nodes that wrap another message.
+const (
+	TypeRelay  = "relay"  // see package overlay
+	TypePacked = "packed" // see package stdio
+)
+
+// ChangeTimeoutFactor is how many times longer than an operation a membership change may take,
+// since new voters have to catch up first.
+const ChangeTimeoutFactor = 5

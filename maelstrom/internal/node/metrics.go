@@ -1,0 +1,85 @@
+package node
+
+import (
+	"strconv"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"maelraft/raft"
+)
+
+func desc(name, help string, labels ...string) *prometheus.Desc {
+	return prometheus.NewDesc("maelraft_"+name, help, labels, nil)
+}
+
+var (
+	termDesc     = desc("raft_term", "Current term. Each election begins a new one.")
+	lastDesc     = desc("raft_last_index", "Index of the last entry in the log.")
+	commitDesc   = desc("raft_commit_index", "Last entry that the node knows to be committed.")
+	appliedDesc  = desc("raft_applied_index", "Last entry that the state machine has applied.")
+	snapshotDesc = desc("raft_snapshot_index", "Last entry in the newest snapshot.")
+	entriesDesc  = desc("raft_log_entries", "Entries in the log. Earlier ones are in a snapshot.")
+	inFlightDesc = desc("raft_requests_in_flight", "Requests waiting for a commit or a quorum.")
+	roleDesc     = desc("raft_role",
+		"1 for the node's role, else 0. All are 0 while its disk is full or has failed.", "role")
+	hasLeaderDesc = desc("raft_has_leader",
+		"1 if the node leads, or has heard the leader within an election timeout, else 0.")
+	voteDesc = desc("raft_voted_for",
+		"1 for the candidate that this node voted for in the current term.", "peer")
+	proxiedDesc = desc("proxied_requests_in_flight",
+		"Requests forwarded to a member, because this node is a witness or not a member.")
+	dataDesc     = desc("data_bytes", "Size of the log and the snapshot on disk. 0 in memory.")
+	droppedDesc  = desc("dropped_lines_total", "Messages dropped. The status has the reasons.")
+	rejectedDesc = desc("rejected_requests_total",
+		"Malformed, oversized or excess requests that the node rejected, by error code.", "code")
+)
+
+// Describe implements prometheus.Collector. The set of metrics depends on the node's state.
+func (n *Node) Describe(chan<- *prometheus.Desc) {}
+
+// Collect implements prometheus.Collector.
+func (n *Node) Collect(metrics chan<- prometheus.Metric) {
+	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
+		metrics <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
+	}
+	counter := func(d *prometheus.Desc, value uint64, labels ...string) {
+		metrics <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(value), labels...)
+	}
+	raftStatus := n.Status()
+	s := n.describe(raftStatus)
+	gauge(termDesc, float64(s.Term))
+	gauge(lastDesc, float64(s.Last))
+	gauge(commitDesc, float64(s.Commit))
+	gauge(appliedDesc, float64(s.Applied))
+	gauge(snapshotDesc, float64(s.Snapshot))
+	gauge(entriesDesc, float64(s.Last-raftStatus.Base))
+	gauge(inFlightDesc, float64(raftStatus.Requests))
+	for _, role := range []raft.Role{raft.Follower, raft.Candidate, raft.Leader} {
+		gauge(roleDesc, oneIf(s.Role == string(role)), string(role))
+	}
+	gauge(hasLeaderDesc, oneIf(s.HasLeader))
+	if s.VotedFor != "" {
+		gauge(voteDesc, 1, string(s.VotedFor))
+	}
+	gauge(dataDesc, float64(s.DataBytes))
+	gauge(proxiedDesc, float64(n.proxy.inFlight()))
+
+	var dropped uint64
+	for _, count := range s.Dropped {
+		dropped += count
+	}
+	counter(droppedDesc, dropped)
+	for code, count := range n.cfg.Drops.Rejected() {
+		counter(rejectedDesc, count, strconv.Itoa(code))
+	}
+	if storage, ok := n.cfg.Storage.(prometheus.Collector); ok {
+		storage.Collect(metrics)
+	}
+}
+
+func oneIf(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,134 @@
+// Package node is the Maelstrom node without its I/O: it serves any service.Service on Raft.
+//
+// A front end calls Submit with clients' requests (requests.go) and Receive with peers' messages
+// (peers.go), and the node sends through Config.Send. replica.go and machine.go connect
+// the service with the Raft driver. admin.go serves operators, and proxy.go forwards the requests
+// that reach a node which is not a member.
+package node
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/drops"
+	"maelraft/raft"
+	"maelraft/raft/driver"
+)
+
+// drainTimeout limits a graceful shutdown. Process managers usually wait ten seconds.
+const drainTimeout = 5 * time.Second
+
+// Config is what a Node is made of.
+type Config struct {
+	backend.Cluster
+	Service  Service
+	Settings raft.Settings
+	// Storage belongs to the node, which closes it.
+	Storage Storage
+	// SendRaft, if set, takes the Raft messages in place of Send. It must not block.
+	SendRaft func([]raft.Message)
+	Drops    *drops.Counter
+	Log      *slog.Logger
+}
+
+// Node is a backend.Backend.
+type Node struct {
+	cfg     Config
+	peers   map[string]*peer
+	replica replica
+	life    uint64 // this incarnation; greater than all earlier ones
+	proxy   proxy
+
+	mu       sync.Mutex
+	draining bool
+	pending  sync.WaitGroup // requests that have been accepted and not answered
+}
+
+var (
+	_ backend.Backend      = (*Node)(nil)
+	_ prometheus.Collector = (*Node)(nil)
+)
+
+// New restores a node from its storage. The node sends nothing before Start.
+func New(cfg Config) (*Node, error) {
+	n := &Node{cfg: cfg, peers: map[string]*peer{}}
+	for _, id := range cfg.Nodes {
+		if id != cfg.ID {
+			n.peers[id] = &peer{}
+		}
+	}
+	var err error
+	if n.replica, err = cfg.Service.newReplica(n); err != nil {
+		return nil, err
+	}
+	n.life = n.Status().Life
+	n.proxy.init(n)
+	return n, nil
+}
+
+// Start runs the Raft driver until Close.
+func (n *Node) Start() { go n.replica.Run(context.Background()) }
+
+// Status returns the state of the Raft node.
+func (n *Node) Status() raft.Status { return n.replica.Status() }
+
+// Now returns the time on the Raft node's clock.
+func (n *Node) Now() time.Duration { return n.replica.Now() }
+
+// accept registers a request as pending, unless the node is shutting down.
+func (n *Node) accept() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if !n.draining {
+		n.pending.Add(1)
+	}
+	return !n.draining
+}
+
+func (n *Node) stopAccepting() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.draining = true
+}
+
+// Drain implements backend.Backend.
+func (n *Node) Drain() {
+	n.stopAccepting()
+	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
+	defer cancel()
+	if status := n.Status(); status.Role == raft.Leader && len(n.peers) > 0 {
+		transfer, cancel := context.WithTimeout(ctx, 2*status.ElectionTimeout)
+		defer cancel()
+		err := n.replica.Change(transfer, raft.Change{Kind: raft.Lead})
+		n.cfg.Log.Info("leadership transfer before shutdown", "error", err)
+	}
+	go func() {
+		n.pending.Wait()
+		cancel()
+	}()
+	<-ctx.Done()
+}
+
+// Close implements backend.Backend.
+func (n *Node) Close() {
+	n.stopAccepting()
+	n.replica.Stop()
+	n.proxy.close()
+	if err := n.cfg.Storage.Close(); err != nil {
+		n.cfg.Log.Error("the data directory could not be closed", "error", err)
+	}
+}
+
+// Storage is the storage of a node.
+type Storage interface {
+	driver.Storage
+	io.Closer
+	// DataBytes returns the size of the data on disk. It may be called at any time.
+	DataBytes() int64
+}

@@ -1,0 +1,106 @@
+package node
+
+import (
+	"slices"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/drops"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/raft"
+	"maelraft/raft/core"
+	"maelraft/raft/wire"
+)
+
+// PeerTypes returns the types of the messages that Receive takes.
+func PeerTypes() []string { return append(wire.Types(), typeProxy, typeProxyOK) }
+
+// Receive implements backend.Backend.
+func (n *Node) Receive(from string, body jsonl.Object) {
+	if n.peers[from] == nil {
+		n.cfg.Drops.Add(drops.NotFromPeer, "src", from)
+		return
+	}
+	var err error
+	switch body.Type() {
+	case typeProxy:
+		err = n.serveProxied(from, body)
+	case typeProxyOK:
+		err = n.proxy.receive(from, body)
+	default:
+		var m raft.Message
+		if m, err = wire.ParseBody(body.Text()); err == nil {
+			n.Step(from, m)
+		}
+	}
+	if err != nil {
+		n.cfg.Drops.Add(drops.BadPeerMessage, "src", from, "type", body.Type(), "error", err)
+	}
+}
+
+// Step hands a decoded message from a peer to Raft.
+func (n *Node) Step(from string, m raft.Message) {
+	if _, fromLeader := m.Body.(core.AppendRequest); fromLeader {
+		n.proxy.prefer(from)
+	}
+	m.From, m.To = raft.NodeID(from), raft.NodeID(n.cfg.ID)
+	n.replica.Receive(m)
+}
+
+// PeerChanged implements backend.Backend.
+func (n *Node) PeerChanged(id string, event backend.PeerEvent) {
+	switch event {
+	case backend.PeerEnded:
+		n.replica.Lost(raft.NodeID(id))
+	case backend.PeerSending:
+		n.replica.Hears(raft.NodeID(id))
+	}
+}
+
+// sendRaft takes the messages of a batch from the driver.
+func (n *Node) sendRaft(messages []raft.Message) {
+	messages = n.withPreVotesForNonMembers(messages)
+	if n.cfg.SendRaft != nil {
+		n.cfg.SendRaft(messages)
+		return
+	}
+	var body []byte
+	for _, m := range messages {
+		if body = n.Encode(body[:0], m); body != nil {
+			n.cfg.Send(string(m.To), body)
+		}
+	}
+}
+
+// Encode appends the body of a Raft message to a buffer. It returns nil for a message that has no
+// encoding, which is a bug and is logged.
+func (n *Node) Encode(buffer []byte, m raft.Message) []byte {
+	body, err := wire.AppendBody(buffer, m, wire.JSONCommands)
+	if err != nil {
+		n.cfg.Drops.Add(drops.BadOutput, "dest", string(m.To), "error", err)
+		return nil
+	}
+	return body
+}
+
+// withPreVotesForNonMembers extends a pre-vote to the nodes outside this node's configuration. If
+// all members were replaced while this node was away, only those nodes can tell it so.
+func (n *Node) withPreVotesForNonMembers(messages []raft.Message) []raft.Message {
+	i := slices.IndexFunc(messages, func(m raft.Message) bool {
+		_, isPreVote := m.Body.(raft.PreVoteRequest)
+		return isPreVote
+	})
+	if i < 0 {
+		return messages
+	}
+	members := n.Status().Configuration
+	preVote := messages[i]
+	preVote.Stamp.Echo = 0 // it is a reading of the original receiver's clock
+	messages = slices.Clip(messages)
+	for _, id := range n.cfg.Nodes {
+		if id != n.cfg.ID && !members.Member(raft.NodeID(id)) {
+			preVote.To = raft.NodeID(id)
+			messages = append(messages, preVote)
+		}
+	}
+	return messages
+}

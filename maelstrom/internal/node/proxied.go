@@ -1,0 +1,129 @@
+package node
+
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"sync"
+	"time"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/drops"
+	"maelraft/maelstrom/internal/flow"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/raft"
+)
+
+// This file has the messages of the proxy protocol (proxy.go), and the member's side of it.
+
+const (
+	typeProxy   = "proxy"
+	typeProxyOK = "proxy_ok"
+
+	// maxProxiedTimeout limits the timeout that a proxy can ask for.
+	maxProxiedTimeout = time.Minute
+)
+
+// proxyMessage is one attempt to have a member serve a client's request.
+type proxyMessage struct {
+	Type string `json:"type"`
+	// Number identifies the attempt. It is greater than all earlier ones of the sender.
+	Number uint64 `json:"number"`
+	// Life is the incarnation of the receiver that may serve the attempt, or 0 if the sender does
+	// not know it yet. A restarted member has forgotten which attempts it has served.
+	Life    uint64 `json:"life"`
+	Timeout int64  `json:"patience_us"`
+	// Small asks for only the size of the reply if the reply is large.
+	Small  bool            `json:"small,omitempty"`
+	Seen   raft.Index      `json:"seen"` // see session.Command; the same in all attempts
+	Client string          `json:"client"`
+	Body   json.RawMessage `json:"body"`
+}
+
+// proxyReply answers a proxyMessage. It has no Body if the attempt was meant for another Life, if
+// the receiver does not serve either, or if Large is set.
+type proxyReply struct {
+	Type      string          `json:"type"`
+	Number    uint64          `json:"number"`
+	Life      uint64          `json:"life"`
+	Applied   raft.Index      `json:"applied"`
+	Large     int             `json:"large,omitempty"`     // the size of the withheld reply
+	Forgotten bool            `json:"forgotten,omitempty"` // see session.Forgotten
+	Body      json.RawMessage `json:"body,omitempty"`
+}
+
+// peer remembers which attempts of another node have been served.
+type peer struct {
+	mu     sync.Mutex
+	served [1024]uint64 // the highest number seen, by its remainder
+}
+
+// isFirstDelivery reports whether an attempt is new. The network may duplicate a message, but an
+// attempt must have one outcome. An attempt that many others have overtaken counts as lost.
+func (p *peer) isFirstDelivery(number uint64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	highest := &p.served[number%uint64(len(p.served))]
+	if number <= *highest {
+		return false
+	}
+	*highest = number
+	return true
+}
+
+// serveProxied serves a request that another node has forwarded. It is never forwarded again.
+func (n *Node) serveProxied(from string, message jsonl.Object) error {
+	f := jsonl.Fields{Object: message}
+	number, life := f.Uint("number"), f.Uint("life")
+	timeout := min(f.Uint("patience_us"), uint64(maxProxiedTimeout.Microseconds()))
+	r := n.newRequest(backend.Request{Client: f.Name("client"), Body: f.Nested("body").Clone()})
+	r.seen = raft.Index(f.Uint("seen"))
+	r.deadline = time.Now().Add(time.Duration(timeout) * time.Microsecond)
+	if f.Err != nil {
+		return f.Err
+	}
+	var hasID bool
+	if r.ID, hasID = r.Body.Int("msg_id"); !hasID {
+		return fmt.Errorf("the forwarded %q has no msg_id", jsonl.Excerpt([]byte(r.typ)))
+	}
+
+	withholdLarge := message.IsTrue("small") && r.isReadOnly()
+	answer := func(o outcome) {
+		reply := proxyReply{
+			Type: typeProxyOK, Number: number, Life: n.life,
+			Applied: n.Status().Applied, Forgotten: o.forgotten,
+		}
+		switch {
+		case o.notServing:
+		case withholdLarge && o.reply.Size() > flow.Small:
+			reply.Large = o.reply.Size()
+		default:
+			reply.Body = o.reply.Append(nil, strconv.AppendInt(nil, r.ID, 10))
+		}
+		n.sendJSON(from, reply)
+	}
+	switch {
+	case life != n.life:
+		answer(outcome{notServing: true})
+	case !n.peers[from].isFirstDelivery(number):
+		n.cfg.Drops.Add(drops.DuplicateProxy, "src", from, "number", number)
+	case !n.accept():
+		answer(outcome{reply: shuttingDown})
+	default:
+		n.serve(r, func(o outcome) {
+			answer(o)
+			n.pending.Done()
+		})
+	}
+	return nil
+}
+
+// sendJSON sends a message to a peer. False means that it has certainly not been sent.
+func (n *Node) sendJSON(to string, message any) bool {
+	body, err := jsonl.Marshal(message)
+	if err != nil {
+		n.cfg.Drops.Add(drops.BadOutput, "dest", to, "error", err)
+		return false
+	}
+	return n.cfg.Send(to, body)
+}

@@ -1,0 +1,364 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+	"time"
+
+	official "github.com/jepsen-io/maelstrom/demo/go"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/drops"
+	"maelraft/maelstrom/internal/flow"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/raft"
+)
+
+// A witness, or a node that is not a member, has no state to serve from. It forwards a client's
+// request to a member and relays the reply. proxied.go has the member's side.
+//
+// A member that does not answer may be partitioned away, so the proxy hedges: it sends a further
+// attempt to another member. That is safe for the service's requests, since a read changes nothing
+// and sessions execute a write once. An operator's change has no session, and a second execution
+// could undo a later change, so at most one attempt of it may be in doubt at any time.
+//
+// The proxy relays a definite error only if no attempt is in doubt: each has ended, and none with
+// an unknown outcome.
+
+const (
+	// lifeShift puts the node's incarnation into the numbers of its attempts, so that they exceed
+	// those of all earlier incarnations.
+	lifeShift = 40
+	// A further attempt follows after hedgeRoundTrips round trips, but no sooner than 1/hedgeParts
+	// of the timeout. Large attempts slow each other down, so they get only hedgePartsLarge.
+	hedgeRoundTrips, hedgeParts, hedgePartsLarge = 3, 8, 2
+	// tinyRequest is the size in bytes up to which hedging costs too little to depend on the load.
+	tinyRequest = 512
+	// maxFetches is how many large replies the proxy fetches at a time.
+	maxFetches = 4
+)
+
+type proxy struct {
+	node    *Node
+	fetches *flow.Budget
+
+	mu        sync.Mutex
+	requests  map[*proxiedRequest]bool
+	attempts  map[uint64]attempt // those without a reply, by number
+	sent      uint64             // numbers the attempts of this incarnation
+	lives     map[string]uint64  // the incarnations of members, as they have reported them
+	preferred string             // the node that last acted as the leader, or last answered
+	latency   time.Duration      // how long members usually take to answer
+	seen      raft.Index         // the highest index that a member is known to have applied
+	closed    bool
+}
+
+// proxiedRequest is a request that waits for a member's reply.
+type proxiedRequest struct {
+	*request
+	done    func(backend.Reply)
+	timer   *time.Timer
+	tried   map[string]bool // the members asked in this round
+	open    map[uint64]bool // attempts without a reply; true if a member may serve it
+	unknown bool            // an attempt has ended with an unknown outcome
+	refusal *backend.Reply  // the last definite error
+
+	// If the reply is large, the request waits for room in proxy.fetches.
+	cancelFetch context.CancelFunc // nil unless a member has reported a large reply
+	fetching    bool
+}
+
+type attempt struct {
+	*proxiedRequest
+	member string
+	life   uint64
+	sentAt time.Time
+}
+
+// inDoubt reports whether a member may have executed the request, or may still do so.
+func (r *proxiedRequest) inDoubt() bool {
+	for _, mayBeServed := range r.open {
+		if mayBeServed {
+			return true
+		}
+	}
+	return r.unknown
+}
+
+// isIdempotent reports whether further attempts do no harm.
+func (r *request) isIdempotent() bool { return r.kind != 0 || r.isReadOnly() }
+
+func (p *proxy) init(n *Node) {
+	p.node, p.fetches = n, flow.NewBudget(maxFetches*backend.MaxRequest)
+	p.requests, p.attempts = map[*proxiedRequest]bool{}, map[uint64]attempt{}
+	p.lives, p.sent = map[string]uint64{}, firstAttemptNumber(time.Now())
+}
+
+// firstAttemptNumber returns the number after which a process starts counting its attempts. A node
+// without a data directory is always in its first incarnation. If it reused numbers after a restart,
+// a reply to the old process could answer a new request, and members would drop new attempts as
+// duplicates. The start therefore follows the wall clock, by 10,000 per second. It stays in the
+// lower half of an incarnation's range, and wraps around after 636 days.
+func firstAttemptNumber(now time.Time) uint64 {
+	return uint64(now.UnixMicro()/100) % (1 << (lifeShift - 1))
+}
+
+func (p *proxy) inFlight() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.requests)
+}
+
+func (p *proxy) prefer(member string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.preferred = member
+}
+
+// latestSeen returns the highest index known to be applied, here or at a member. A request that
+// arrives now can only get a higher one.
+func (p *proxy) latestSeen(appliedHere raft.Index) raft.Index {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return max(p.seen, appliedHere)
+}
+
+// forward has a member serve a request. It does not block.
+func (p *proxy) forward(from *request, done func(backend.Reply)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.closed {
+		done(shuttingDown)
+		return
+	}
+	r := &proxiedRequest{
+		request: from, done: done, tried: map[string]bool{}, open: map[uint64]bool{},
+	}
+	p.requests[r] = true
+	r.timer = time.AfterFunc(0, func() { p.ifPending(r, func() { p.tryNext(r, true) }) })
+}
+
+func (p *proxy) ifPending(r *proxiedRequest, do func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.requests[r] {
+		do()
+	}
+}
+
+// tryNext sends an attempt to a member that has not been tried, and sets the timer for the next
+// one. When all have been tried, it begins a new round only if newRound allows it.
+func (p *proxy) tryNext(r *proxiedRequest, newRound bool) {
+	left := r.timeLeft()
+	if left <= 0 {
+		p.expire(r)
+		return
+	}
+	if r.cancelFetch != nil && !r.fetching {
+		r.timer.Reset(left)
+		return
+	}
+	status := p.node.Status()
+	if !p.tryAnyMember(r, status) && newRound {
+		clear(r.tried)
+		p.tryAnyMember(r, status)
+	}
+	r.timer.Reset(min(left, p.hedgeDelay(r, status)))
+}
+
+// tryAnyMember tries the probable leader first, then the members of the last known configuration,
+// which may be outdated, then all other nodes. It reports whether it has sent an attempt.
+func (p *proxy) tryAnyMember(r *proxiedRequest, status raft.Status) bool {
+	candidates, others := []string{p.preferred}, []string(nil)
+	for _, id := range p.node.cfg.Nodes {
+		config := &status.Configuration
+		if config.Member(raft.NodeID(id)) && !config.Witness(raft.NodeID(id)) {
+			candidates = append(candidates, id)
+		} else {
+			others = append(others, id)
+		}
+	}
+	for _, id := range append(candidates, others...) {
+		if p.node.peers[id] != nil && !r.tried[id] && p.send(r, id, status) {
+			return true
+		}
+	}
+	return false
+}
+
+func (p *proxy) hedgeDelay(r *proxiedRequest, status raft.Status) time.Duration {
+	size := len(r.Body.Text())
+	delay := r.Timeout / hedgeParts
+	switch {
+	case r.fetching || size > flow.Small:
+		delay = r.Timeout / hedgePartsLarge
+	case size > tinyRequest: // when all replies are slow, more attempts would only add load
+		delay = max(delay, min(2*p.latency, r.Timeout/hedgePartsLarge))
+	}
+	return max(delay, hedgeRoundTrips*status.RoundTrip.Mean)
+}
+
+// send sends an attempt, unless there is no time for a reply or a further attempt is not safe.
+func (p *proxy) send(r *proxiedRequest, member string, status raft.Status) bool {
+	timeout := r.timeLeft() - status.RoundTrip.Mean
+	if timeout <= 0 || !r.isIdempotent() && r.inDoubt() {
+		return false
+	}
+	p.sent++
+	number, life := p.node.life<<lifeShift+p.sent, p.lives[member]
+	sent := p.node.sendJSON(member, proxyMessage{
+		Type: typeProxy, Number: number, Life: life, Timeout: timeout.Microseconds(),
+		Small: !r.fetching, Seen: r.seen, Client: r.Client,
+		Body: r.Body.With("msg_id", strconv.AppendInt(nil, r.ID, 10)),
+	})
+	if sent {
+		r.tried[member], r.open[number] = true, life != 0
+		p.attempts[number] = attempt{r, member, life, time.Now()}
+	}
+	return sent
+}
+
+// receive handles a member's reply to an attempt.
+func (p *proxy) receive(from string, message jsonl.Object) error {
+	f := jsonl.Fields{Object: message}
+	number, life, applied := f.Uint("number"), f.Uint("life"), raft.Index(f.Uint("applied"))
+	if f.Err != nil {
+		return f.Err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	a, isOpen := p.attempts[number]
+	if !isOpen || a.member != from {
+		p.node.cfg.Drops.Add(drops.UnexpectedReply, "src", from, "type", typeProxyOK)
+		return nil
+	}
+	r := a.proxiedRequest
+	delete(p.attempts, number)
+	delete(r.open, number)
+	p.lives[from], p.seen = max(p.lives[from], life), max(p.seen, applied)
+
+	size, isLarge := message.Int("large")
+	switch {
+	case life != a.life:
+		// This incarnation has not served the attempt, but the one it was meant for may have.
+		r.unknown = r.unknown || a.life != 0
+		p.resend(r, from)
+	case message.IsTrue("forgotten") && !r.inDoubt():
+		// This was the only attempt, and it was not executed: only its Seen was too old.
+		p.resend(r, from)
+	case isLarge:
+		p.preferred = from
+		p.fetchWhenAdmitted(r, int(size))
+	case message.Get("body") == nil: // that node does not serve either
+		p.tryNext(r, false)
+	default:
+		p.latency += (time.Since(a.sentAt) - p.latency) / 8
+		return p.handleReply(r, from, f.Nested("body"))
+	}
+	return nil
+}
+
+// resend repeats an attempt. Seen may advance only while no attempt with the old value is in doubt.
+func (p *proxy) resend(r *proxiedRequest, member string) {
+	if !r.inDoubt() {
+		r.seen = max(r.seen, p.seen)
+	}
+	p.send(r, member, p.node.Status())
+}
+
+func (p *proxy) handleReply(r *proxiedRequest, member string, body jsonl.Object) error {
+	if err := checkReply(r.request, body); err != nil {
+		r.unknown = true
+		return err
+	}
+	reply := backend.ParseReply(body)
+	switch {
+	case reply.Code == official.Crash:
+		r.unknown = true
+	case reply.Code == official.TemporarilyUnavailable:
+		r.refusal = &reply
+		p.tryNext(r, false)
+	case !reply.IsError() || r.kind != 0: // the service gives every attempt the same result
+		p.preferred = member
+		p.finish(r, reply)
+	default: // a rejected change
+		r.refusal = &reply
+		if !r.inDoubt() {
+			p.finish(r, reply)
+		}
+	}
+	return nil
+}
+
+func checkReply(r *request, reply jsonl.Object) error {
+	if id, ok := reply.Int("in_reply_to"); !ok || id != r.ID {
+		return errors.New("the reply is for another request")
+	}
+	if typ := reply.Type(); typ != "error" && typ != r.typ+"_ok" {
+		return fmt.Errorf("the reply to %q has the type %q", r.typ, jsonl.Excerpt([]byte(typ)))
+	}
+	return nil
+}
+
+// fetchWhenAdmitted asks again for a large reply once there is room for it. Otherwise a client
+// could fill the link from a member with a few small requests.
+func (p *proxy) fetchWhenAdmitted(r *proxiedRequest, size int) {
+	if r.cancelFetch != nil { // several members may report the size
+		return
+	}
+	var ctx context.Context
+	ctx, r.cancelFetch = context.WithCancel(context.Background())
+	size = min(max(size, 0), backend.MaxRequest)
+	go func() {
+		if !p.fetches.Acquire(ctx, size) {
+			return
+		}
+		defer p.fetches.Release(size)
+		p.ifPending(r, func() {
+			r.fetching = true
+			clear(r.tried)
+			p.tryNext(r, true)
+		})
+		<-ctx.Done()
+	}()
+}
+
+// expire answers a request whose time is up.
+func (p *proxy) expire(r *proxiedRequest) {
+	reply := backend.Error(official.TemporarilyUnavailable,
+		"not executed: no member served the request in time")
+	switch {
+	case r.isReadOnly():
+	case r.inDoubt():
+		reply = backend.Error(official.Crash,
+			"the outcome is unknown: a member may have executed the request, or may still")
+	case r.refusal != nil:
+		reply = *r.refusal
+	}
+	p.finish(r, reply)
+}
+
+func (p *proxy) finish(r *proxiedRequest, reply backend.Reply) {
+	r.timer.Stop()
+	if r.cancelFetch != nil {
+		r.cancelFetch()
+	}
+	delete(p.requests, r)
+	for number := range r.open {
+		delete(p.attempts, number)
+	}
+	r.done(reply)
+}
+
+// close answers all pending requests, and rejects later ones.
+func (p *proxy) close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.closed = true
+	for r := range p.requests {
+		p.expire(r)
+	}
+}

@@ -1,0 +1,151 @@
+package node
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	official "github.com/jepsen-io/maelstrom/demo/go"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/maelstrom/service"
+	"maelraft/raft"
+	"maelraft/raft/driver"
+)
+
+// defaultTimeout answers a request before a Maelstrom client, which waits a second, times out.
+const defaultTimeout = 850 * time.Millisecond
+
+// maxAdminRequest limits the size of requests that are not the service's. A membership change can
+// take seconds, and should not hold much of a front end's budget meanwhile.
+const maxAdminRequest = 32 << 10
+
+// request is a client's request, received directly or from a proxy.
+type request struct {
+	backend.Request
+	typ      string
+	kind     service.Kind // zero unless the type is one of the service's
+	seen     raft.Index   // see session.Command
+	deadline time.Time
+}
+
+func (r *request) timeLeft() time.Duration { return time.Until(r.deadline) }
+
+// isReadOnly reports whether it does not matter if the request is executed.
+func (r *request) isReadOnly() bool {
+	return r.kind == service.Read || r.typ == typeConfiguration || r.typ == backend.TypeBarrier
+}
+
+// outcome is how a request has ended at this node.
+type outcome struct {
+	reply backend.Reply
+	// notServing: this node is not a member, or is a witness, and has not executed the request.
+	notServing bool
+	// forgotten: the request is older than the oldest session; see session.Forgotten.
+	forgotten bool
+}
+
+func rejected(code int, text string) outcome { return outcome{reply: backend.Error(code, text)} }
+
+// Submit implements backend.Backend.
+func (n *Node) Submit(from backend.Request, done func(backend.Reply)) {
+	r := n.newRequest(from)
+	r.Timeout = cmp.Or(r.Timeout, defaultTimeout)
+	if isMembershipChange(r.typ) {
+		r.Timeout *= backend.ChangeTimeoutFactor
+	}
+	r.deadline = time.Now().Add(r.Timeout)
+	r.seen = n.proxy.latestSeen(n.Status().Applied)
+
+	reply := func(reply backend.Reply) {
+		reply.ReadOnly, reply.Deadline = r.isReadOnly(), r.deadline
+		done(reply)
+	}
+	switch {
+	case r.kind == 0 && len(r.Body.Text()) > maxAdminRequest:
+		n.cfg.Drops.Reject(official.MalformedRequest)
+		reply(backend.Error(official.MalformedRequest,
+			fmt.Sprintf("only operations may be longer than %d bytes", maxAdminRequest)))
+	case r.typ == backend.TypeStatus:
+		reply(n.statusReply())
+	case !n.accept():
+		reply(shuttingDown)
+	default:
+		finish := func(r backend.Reply) {
+			reply(r)
+			n.pending.Done()
+		}
+		n.serve(r, func(o outcome) {
+			if o.notServing {
+				n.proxy.forward(r, finish)
+				return
+			}
+			finish(o.reply)
+		})
+	}
+}
+
+var shuttingDown = backend.Error(official.TemporarilyUnavailable,
+	"not executed: this node is shutting down")
+
+func (n *Node) newRequest(r backend.Request) *request {
+	typ := r.Body.Type()
+	return &request{Request: r, typ: typ, kind: n.cfg.Service.ops[typ]}
+}
+
+// serve executes a request on this node, and calls done exactly once.
+func (n *Node) serve(r *request, done func(outcome)) {
+	switch {
+	case r.kind == service.Local:
+		done(outcome{reply: n.replica.local(r)})
+	case r.kind != 0 && r.ID < 0:
+		done(rejected(official.MalformedRequest, "msg_id is negative"))
+	case r.kind != 0:
+		n.replica.execute(r, done)
+	case r.typ == backend.TypeBarrier:
+		n.replica.barrier(r, done)
+	case r.typ == typeConfiguration:
+		done(n.configuration())
+	case r.typ == typeTransfer:
+		n.transfer(r, done)
+	case isMembershipChange(r.typ):
+		n.changeMembers(r, done)
+	case r.typ == "":
+		done(rejected(official.MalformedRequest, "the body has no type that is a string"))
+	default:
+		served := strings.Join(slices.Sorted(maps.Keys(n.cfg.Service.ops)), ", ")
+		done(rejected(official.NotSupported, fmt.Sprintf("unknown type %q: the service %s has %s",
+			jsonl.Excerpt([]byte(r.typ)), n.cfg.Service.Name, served)))
+	}
+}
+
+// failed returns the outcome for an error of the driver. A client takes the codes 11 and 12 as
+// proof that nothing has changed, so any error that is not known to mean that gets code 13.
+func failed(err error) outcome {
+	const unavailable = official.TemporarilyUnavailable
+	switch {
+	case errors.Is(err, raft.ErrUnknown):
+	case errors.Is(err, raft.ErrNotServing):
+		o := rejected(unavailable, "not executed: this node does not serve requests")
+		o.notServing = true
+		return o
+	case errors.Is(err, raft.ErrUnavailable) && errors.Is(err, driver.ErrStopped):
+		return outcome{reply: shuttingDown}
+	case errors.Is(err, raft.ErrUnavailable) && errors.Is(err, raft.ErrFull):
+		return rejected(unavailable, "not executed: this node's disk is full")
+	case errors.Is(err, raft.ErrUnavailable):
+		return rejected(unavailable, "not executed: no leader served the request in time")
+	case errors.Is(err, raft.ErrOverloaded):
+		return rejected(unavailable, "not executed: too many requests are waiting at this node")
+	case errors.Is(err, raft.ErrTooLarge):
+		return rejected(official.MalformedRequest, "not executed: the command is too large")
+	case errors.Is(err, driver.ErrEncoding), errors.Is(err, driver.ErrUnreadable):
+		return rejected(official.MalformedRequest, err.Error())
+	}
+	return rejected(official.Crash, "the outcome is unknown: the request may still take effect")
+}

@@ -1,0 +1,162 @@
+package node
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/maelstrom/service"
+	"maelraft/raft"
+	"maelraft/raft/driver"
+	"maelraft/raft/session"
+)
+
+// Limits of an encoded command. They are checked once, where the command enters the cluster, so
+// that every message that will ever carry it is one that the peers accept.
+const (
+	maxCommandBytes = backend.MaxRequest + 32<<10
+	maxCommandDepth = jsonl.MaxDepth - 6 // envelope, relay, body, message, entries, entry
+)
+
+var serviceName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+
+// Service is a valid service.Service without its type parameters.
+type Service struct {
+	Name       string
+	ops        map[string]service.Kind
+	newReplica func(*Node) (replica, error)
+}
+
+// NewService validates a service and fills in its defaults.
+func NewService[C, R any](s service.Service[C, R]) (Service, error) {
+	if err := validate(s); err != nil {
+		return Service{}, fmt.Errorf("service %q: %w", s.Name, err)
+	}
+	s = withDefaults(s)
+	return Service{
+		Name: s.Name, ops: maps.Clone(s.Ops),
+		newReplica: func(n *Node) (replica, error) { return newReplica(s, n) },
+	}, nil
+}
+
+// RequestTypes returns the types of all requests that a node of the service answers.
+func (s Service) RequestTypes() []string {
+	return slices.Concat(slices.Sorted(maps.Keys(s.ops)), adminTypes)
+}
+
+func validate[C, R any](s service.Service[C, R]) error {
+	if !serviceName.MatchString(s.Name) {
+		return errors.New("field Name must have 1 to 64 letters, digits, '.', '_' or '-'")
+	}
+	if len(s.Ops) == 0 {
+		return errors.New("field Ops is empty")
+	}
+	for _, typ := range slices.Sorted(maps.Keys(s.Ops)) {
+		switch kind := s.Ops[typ]; {
+		case isReserved(typ):
+			return fmt.Errorf("the request type %q is reserved for the node; rename it in Ops", typ)
+		case kind == service.Local && s.Local == nil:
+			return fmt.Errorf("field Local is nil, but the request type %q needs it", typ)
+		case kind == service.Local:
+		case kind != service.Write && kind != service.Read:
+			return fmt.Errorf("the request type %q must be Write, Read or Local in Ops", typ)
+		case s.New == nil:
+			return fmt.Errorf("field New is nil, but the request type %q needs it", typ)
+		}
+	}
+	return nil
+}
+
+func isReserved(typ string) bool {
+	protocol := []string{
+		"", "init", "error", backend.TypeRelay, backend.TypePacked,
+		string(backend.PeerEnded), string(backend.PeerLinked), string(backend.PeerSending),
+	}
+	return slices.Contains(slices.Concat(protocol, adminTypes, PeerTypes()), typ) ||
+		strings.HasSuffix(typ, "_ok")
+}
+
+func withDefaults[C, R any](s service.Service[C, R]) service.Service[C, R] {
+	if s.New == nil {
+		s.New = func() service.Machine[C, R] { return stateless[C, R]{} }
+	}
+	if s.Decode == nil {
+		s.Decode = func(r service.Request) (c C, err error) {
+			err = json.Unmarshal(r.Body, &c)
+			return c, err
+		}
+	}
+	if s.Reply == nil {
+		s.Reply = func(_ C, result R) (any, error) { return result, nil }
+	}
+	if s.Digest == nil {
+		s.Digest = func(c C) uint64 {
+			h := fnv.New64a()
+			_ = json.NewEncoder(h).Encode(c) // a command without JSON has not reached the log
+			return h.Sum64()
+		}
+	}
+	s.Codec = checkedCodec(s.Codec)
+	return s
+}
+
+// checkedCodec completes a service's codec, and enforces the limits of commands. A command without
+// a client is a barrier, which has no encoding.
+func checkedCodec[C any](codec driver.Codec[session.Command[C]]) driver.Codec[session.Command[C]] {
+	type command = session.Command[C]
+	encode, decode := codec.Encode, codec.Decode
+	if encode == nil {
+		encode = func(c command) ([]byte, error) { return jsonl.Marshal(c) }
+	}
+	if decode == nil {
+		decode = func(text []byte) (c command, err error) {
+			err = json.Unmarshal(text, &c)
+			return c, err
+		}
+	}
+	codec.Encode = func(c command) ([]byte, error) {
+		if c.Client == "" {
+			return nil, nil
+		}
+		text, err := encode(c)
+		if err == nil {
+			err = checkCommand(text)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return jsonl.OneLine(text), nil
+	}
+	codec.Decode = func(text []byte) (command, error) {
+		if len(text) == 0 {
+			return command{}, nil
+		}
+		return decode(text)
+	}
+	return codec
+}
+
+func checkCommand(text []byte) error {
+	if len(text) > maxCommandBytes {
+		return raft.ErrTooLarge
+	}
+	if len(text) == 0 || text[0] != '{' {
+		return jsonl.ErrNotObject
+	}
+	return jsonl.Validate(text, maxCommandDepth)
+}
+
+// stateless is the state machine of a service that has only Local requests.
+type stateless[C, R any] struct{}
+
+func (stateless[C, R]) Apply(C) (zero R)     { return zero }
+func (stateless[C, R]) Query(C) (zero R)     { return zero }
+func (stateless[C, R]) Snapshot() []byte     { return nil }
+func (stateless[C, R]) Restore([]byte) error { return nil }

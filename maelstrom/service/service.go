@@ -1,0 +1,104 @@
+// Package service describes a replicated service: a deterministic state machine, and the requests
+// that it answers. maelstrom.Main runs a Service as a Maelstrom node or as a durable cluster.
+// docs/services.md has a complete program.
+package service
+
+import (
+	"encoding/json"
+
+	official "github.com/jepsen-io/maelstrom/demo/go"
+
+	"maelraft/raft/driver"
+	"maelraft/raft/session"
+)
+
+// Machine is a state machine that turns commands C into results R, with the methods
+//
+//	Apply(command C) R          executes a Write
+//	Query(command C) R          answers a Read without changing the state
+//	Snapshot() []byte           returns the whole state
+//	Restore(state []byte) error replaces the whole state
+//
+// It must be deterministic: every node applies the same commands in the same order, and must arrive
+// at the same state. The node calls one method at a time.
+type Machine[C, R any] = session.Inner[C, R]
+
+// Kind says how a node serves a type of request.
+type Kind int
+
+// The kinds of requests.
+const (
+	// Write goes through the Raft log to Apply, exactly once even if the client retries it.
+	Write Kind = iota + 1
+	// Read goes to Query, on a state that includes every write acknowledged before it began.
+	Read
+	// Local goes to Service.Local on the node that was asked. It needs no quorum.
+	Local
+)
+
+// Service is a state machine and its protocol. Name and Ops are required, and so is New unless all
+// requests are Local.
+//
+// Commands are stored in the log as JSON, and so are the results of writes, for retries. C and R
+// must therefore survive a round trip through encoding/json: their fields must be exported.
+type Service[C, R any] struct {
+	// Name identifies the service: letters, digits, '.', '_' and '-'. A node rejects the data
+	// directory and the peers of another service.
+	Name string
+	// New returns an empty state machine.
+	New func() Machine[C, R]
+	// Ops lists the request types. Any other type gets error 10.
+	Ops map[string]Kind
+
+	// Decode turns a Write or Read request into a command, once, at the node that was asked. The
+	// default unmarshals the body into C. An error is sent as code 12, unless it is an *Error.
+	Decode func(Request) (C, error)
+	// Reply returns the fields of the reply "<type>_ok": a value whose JSON is an object, a
+	// RawField, or nil for none. The default returns the result. An *Error is sent with its code,
+	// and any other error as code 13.
+	Reply func(command C, result R) (any, error)
+	// Local answers Local requests, with the same results as Reply. It must not block, and may be
+	// called concurrently.
+	Local func(Request) (any, error)
+
+	// Codec overrides the format of commands in the log, which must be a JSON object on one line.
+	Codec driver.Codec[session.Command[C]]
+	// Digest detects a client that reuses a msg_id for another command. It must be the same on all
+	// nodes. The default is a hash of the command's JSON.
+	Digest func(C) uint64
+}
+
+// Request is a client's request.
+type Request struct {
+	Node   string // the node that was asked
+	Client string
+	Type   string
+	ID     int64 // the msg_id
+	Body   json.RawMessage
+	// Field returns a member of Body by its exact name, or nil, without parsing Body again.
+	Field func(name string) json.RawMessage
+}
+
+// RawField is a reply with one field whose value is JSON text already, on one line. The node does
+// not copy the text until it has room to send it, which suits large stored values.
+type RawField struct {
+	Name string
+	JSON string
+}
+
+// Error is an error with one of Maelstrom's codes. It is the RPCError of the official Go client.
+type Error = official.RPCError
+
+// Error codes for a request that the state machine has rejected. Clients take each of them as proof
+// that the request changed nothing.
+const (
+	MalformedRequest   = official.MalformedRequest   // 12
+	Abort              = official.Abort              // 14
+	KeyDoesNotExist    = official.KeyDoesNotExist    // 20
+	KeyAlreadyExists   = official.KeyAlreadyExists   // 21
+	PreconditionFailed = official.PreconditionFailed // 22
+	TxnConflict        = official.TxnConflict        // 30
+)
+
+// NewError returns an *Error.
+func NewError(code int, text string) error { return official.NewRPCError(code, text) }
