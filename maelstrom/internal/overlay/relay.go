@@ -1,0 +1,80 @@
+package overlay
+
+import (
+	"errors"
+	"fmt"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/drops"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/raft/wire"
+)
+
+// relay wraps a Raft message that takes a detour, or whose sender does not hear the receiver
+// directly:
+//
+//	{"type":"relay","from":"n1","to":"n3","heard":"n2","body":{"type":"append_entries",...}}
+type relay struct {
+	from, to string
+	// heardVia is the node through which from hears to: to itself if directly, "" if not at all.
+	heardVia string
+	body     jsonl.Object
+}
+
+func encodeRelay(from, to, heardVia string, body []byte) []byte {
+	text := make([]byte, 0, len(body)+128)
+	text = jsonl.AppendString(append(text, `{"type":"`+backend.TypeRelay+`","from":`...), from)
+	text = jsonl.AppendString(append(text, `,"to":`...), to)
+	text = jsonl.AppendString(append(text, `,"heard":`...), heardVia)
+	return append(append(append(text, `,"body":`...), body...), '}')
+}
+
+func (o *Node) parseRelay(message jsonl.Object) (relay, error) {
+	f := jsonl.Fields{Object: message}
+	r := relay{from: f.Name("from"), to: f.Name("to"), body: f.Nested("body")}
+	heardVia, hasHeard := message.String("heard")
+	r.heardVia = heardVia
+	isNode := func(id string) bool { return id == o.cluster.ID || o.links[id] != nil }
+	switch {
+	case f.Err != nil:
+		return r, f.Err
+	case o.links[r.from] == nil || !isNode(r.to) || r.from == r.to:
+		return r, errors.New("from and to must be a peer and another node")
+	case !hasHeard || heardVia == r.from || heardVia != "" && !isNode(heardVia):
+		return r, errors.New("heard must be empty, or a node other than from")
+	case !wire.IsType(r.body.Type()):
+		return r, fmt.Errorf("a %.40q cannot be relayed", r.body.Type())
+	}
+	return r, nil
+}
+
+// passOn forwards a relay for another node. A message takes one detour at most.
+func (o *Node) passOn(lastHop string, r relay) {
+	if lastHop != r.from {
+		o.drops.Add(drops.WrongNode, "src", lastHop, "dest", r.to)
+		return
+	}
+	o.cluster.Send(r.to, encodeRelay(r.from, r.to, r.heardVia, r.body.Text()))
+}
+
+// sendOn sends a body on every path of a route.
+func (o *Node) sendOn(r route, to string, body []byte) {
+	hearsDirectly := r.heardVia == to
+	if hearsDirectly && r.direct {
+		for range 1 + r.copies {
+			o.cluster.Send(to, body)
+		}
+	}
+	if hearsDirectly && r.through == "" && !r.flood {
+		return
+	}
+	wrapped := encodeRelay(o.cluster.ID, to, r.heardVia, body)
+	for _, other := range o.cluster.Nodes {
+		if other != to && other != o.cluster.ID && (r.flood || other == r.through) {
+			o.cluster.Send(other, wrapped)
+		}
+	}
+	if !hearsDirectly && r.direct {
+		o.cluster.Send(to, wrapped)
+	}
+}

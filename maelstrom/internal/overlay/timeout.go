@@ -1,0 +1,155 @@
+package overlay
+
+import (
+	"sync"
+	"time"
+
+	"maelraft/raft"
+)
+
+// A node should answer before its client times out, since an error with a code says more than
+// silence. Maelstrom tells it neither the client's timeout nor when a request was sent, so the node
+// estimates both.
+
+const (
+	// MinClientTimeout and timeoutLatencies are Maelstrom's: a lin-kv client times out after one
+	// second, or ten times the mean one-way latency if that is longer.
+	MinClientTimeout = time.Second
+	timeoutLatencies = 10
+
+	// A request may take maxShare of its client's timeout. It must be answered when latestShare has
+	// passed since it was sent, but gets minShare however long it has been queued.
+	maxShare, latestShare, minShare = 0.85, 0.92, 0.05
+
+	// latencyDiscount scales down the latency estimate, since round trips include time in queues.
+	// An estimate that is too small answers early; one that is too large answers too late.
+	latencyDiscount = 0.8
+	// averageOver is the time over which round trips are averaged. The average starts as if they
+	// had been zero for averageLag.
+	averageOver, averageLag = 2 * time.Minute, 5 * time.Second
+
+	// burstGap is the idle time after which a message no longer belongs to the same burst.
+	burstGap = 20 * time.Millisecond
+	// The watchdog ticks every watchdogTick. A gap of minPause is a pause of the process.
+	watchdogTick, minPause = 25 * time.Millisecond, 60 * time.Millisecond
+)
+
+// requestTimeout returns how long a request may take that has been queued for waited.
+func requestTimeout(clientTimeout, waited time.Duration) time.Duration {
+	left := min(share(maxShare, clientTimeout), share(latestShare, clientTimeout)-waited)
+	return max(left, share(minShare, clientTimeout))
+}
+
+func share(part float64, of time.Duration) time.Duration { return time.Duration(part * float64(of)) }
+
+// clientTimeout estimates the clients' timeout from Raft's round trips. Where they vary a lot, the
+// current value is too large half of the time, so the estimate uses a long average.
+type clientTimeout struct {
+	mu         sync.Mutex
+	average    time.Duration // of round trips
+	span       time.Duration // that the average covers
+	sampledAt  time.Duration // zero before the first sample
+	measuredAt time.Duration // of the last sample
+}
+
+func (c *clientTimeout) estimate(now time.Duration, s raft.Status) time.Duration {
+	if s.MeasuredAt == 0 {
+		return MinClientTimeout
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	// A stale measurement adds nothing, however long it stands: it may be the last one from a paused
+	// leader, at a node that has been removed since.
+	if c.sampledAt > 0 && s.MeasuredAt > c.measuredAt {
+		weight := min(now-c.sampledAt, averageLag)
+		c.span = min(c.span+weight, averageOver)
+		c.average += share(float64(weight)/float64(c.span+averageLag), s.RoundTrip.Mean-c.average)
+	}
+	c.sampledAt, c.measuredAt = now, s.MeasuredAt
+	// Where round trips hardly vary, the current value is enough.
+	trip := s.RoundTrip
+	roundTrip := max(min(c.average, trip.Mean+2*trip.Deviation), trip.Mean-2*trip.Deviation)
+	return max(MinClientTimeout, share(latencyDiscount*timeoutLatencies, roundTrip/2))
+}
+
+// queueDelay bounds the time that a request has spent in Maelstrom's queue for this node.
+//
+// Maelstrom delivers one message at a time. It takes the one that is due first and sleeps until it
+// is due, and everything that arrives meanwhile waits, including clients' requests. So a request
+// right behind a peer's message has waited at most as long as the silence before that message, and
+// a request that arrives alone has not waited. Requests also queue while the process is paused.
+type queueDelay struct {
+	mu          sync.Mutex
+	lastArrival time.Time
+	lastRun     time.Time // when the process was last seen running
+	watchdog    *time.Timer
+
+	stall    time.Duration // the longest recent blockage of the queue
+	stallEnd time.Time
+	idle     time.Duration // the time without input since stallEnd
+}
+
+func startQueueDelay() *queueDelay {
+	q := &queueDelay{lastArrival: time.Now(), lastRun: time.Now()}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.watchdog = time.AfterFunc(watchdogTick, func() {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		if q.watchdog != nil {
+			q.running(time.Now())
+			q.watchdog.Reset(watchdogTick)
+		}
+	})
+	return q
+}
+
+func (q *queueDelay) stop() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.watchdog != nil {
+		q.watchdog.Stop()
+		q.watchdog = nil
+	}
+}
+
+// peerMessageArrived records a message that may have blocked the queue while it was delayed.
+func (q *queueDelay) peerMessageArrived(now time.Time) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.stalled(now, q.arrived(now))
+}
+
+// requestArrived records a request, and returns the longest that it can have waited.
+func (q *queueDelay) requestArrived(now time.Time) time.Duration {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.arrived(now)
+	if q.stall == 0 || q.idle > burstGap {
+		return 0
+	}
+	return q.stall + now.Sub(q.stallEnd)
+}
+
+// arrived records any message, and returns the silence before it.
+func (q *queueDelay) arrived(now time.Time) (silence time.Duration) {
+	silence = now.Sub(q.lastArrival)
+	q.idle += min(silence, now.Sub(q.stallEnd))
+	q.lastArrival = now
+	q.running(now)
+	return silence
+}
+
+// running records that the process runs, and detects a pause before now.
+func (q *queueDelay) running(now time.Time) {
+	if gap := now.Sub(q.lastRun); gap > minPause {
+		q.stalled(now, gap)
+	}
+	q.lastRun = now
+}
+
+func (q *queueDelay) stalled(end time.Time, length time.Duration) {
+	if length >= q.stall || q.idle > burstGap {
+		q.stall, q.stallEnd, q.idle = length, end, 0
+	}
+}
