@@ -1,0 +1,216 @@
+// Package stdio runs a node on stdin and stdout, with Maelstrom's official Go client.
+//
+// This file is the node as a user of that client would write it: Handle and Run receive clients'
+// requests and Raft RPCs, and Send and Reply send them. The other files make the client fit for a
+// long-lived node that must survive any input:
+//
+//	gate.go       feeds Run one checked line at a time, which keeps the handlers in order
+//	init.go       starts the node exactly once
+//	output.go     queues the output, so that Send never blocks
+//	packed.go     protects messages between nodes from Send's escaping
+//	clientlog.go  drops the client's log of every message
+package stdio
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	maelstrom "github.com/jepsen-io/maelstrom/demo/go"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/drops"
+	"maelraft/maelstrom/internal/flow"
+	"maelraft/maelstrom/internal/jsonl"
+)
+
+const (
+	// requestBudget limits the bytes of requests that wait for a reply. Each counts for its size
+	// plus requestOverhead, so at most 2,048 wait, and they cannot fill the Raft driver's inbox.
+	requestBudget, requestOverhead = 64 << 20, 32 << 10
+
+	// StartupSilence is how long after init a node sends nothing to a peer that it has not heard.
+	// Maelstrom starts nodes in parallel, and permanently silences a node that writes to one which
+	// does not exist yet.
+	StartupSilence = 150 * time.Millisecond
+)
+
+// Config says what to run.
+type Config struct {
+	// Start starts the node at the first valid init. An error that wraps ErrInvalidCluster drops
+	// that init; any other error ends Run.
+	Start backend.Start
+	// RequestTypes and PeerTypes are the types of the messages for Submit and for Receive.
+	RequestTypes, PeerTypes []string
+	Drops                   *drops.Counter
+	Log                     *slog.Logger
+}
+
+type server struct {
+	Config
+	client *maelstrom.Node
+	gate   *gate
+	output *output
+	budget *flow.Budget
+
+	// These are set by init, which the gate orders before all other handlers.
+	peers  map[string]*atomic.Bool // true once the peer has been heard
+	initAt time.Time
+
+	mu       sync.Mutex // held to start and to stop the backend
+	backend  backend.Backend
+	stopping bool
+}
+
+// Run runs a node until the end of in, or until the context ends and the node has shut down
+// gracefully. It answers every pending request before it returns. It does not wait for a goroutine
+// that is blocked in reading in, nor longer than a second for one that is blocked in writing out.
+func Run(ctx context.Context, in io.Reader, out io.Writer, cfg Config) error {
+	s := &server{Config: cfg, client: maelstrom.NewNode(), budget: flow.NewBudget(requestBudget)}
+	s.gate, s.output = newGate(s, in), newOutput(out, cfg.Drops)
+	s.client.Stdin, s.client.Stdout = s.gate, s.output
+	dropClientLog()
+
+	s.client.Handle("init", s.gate.initHandler(s.handleInit))
+	for _, typ := range cfg.RequestTypes {
+		s.client.Handle(typ, s.gate.handler(typ, s.handleRequest))
+	}
+	for _, typ := range append(frontEndTypes(), cfg.PeerTypes...) {
+		s.client.Handle(typ, s.gate.handler(typ, s.handlePeer))
+	}
+
+	ended := make(chan error, 1)
+	go func() { ended <- s.client.Run() }()
+	defer s.output.close()
+	select {
+	case err := <-ended:
+		s.stop(false) // without stdin, the peers' replies to a graceful shutdown would not arrive
+		return err
+	case <-ctx.Done():
+		s.stop(true)
+		return nil
+	}
+}
+
+// handleRequest passes a client's request to the node.
+func (s *server) handleRequest(src string, body jsonl.Object) {
+	id, hasID := body.Int("msg_id")
+	charge := len(body.Text()) + requestOverhead
+	switch {
+	case !hasID:
+		s.Drops.Add(drops.NoMsgID, "src", src, "type", body.Type())
+	case s.output.isCongested(): // no reply would arrive in time
+		s.Drops.Add(drops.OutputFull, "src", src, "type", body.Type())
+	case len(body.Text()) > backend.MaxRequest:
+		s.reject(src, id, maelstrom.MalformedRequest,
+			fmt.Sprintf("the request is longer than %d bytes", backend.MaxRequest))
+	case len(src) > backend.MaxName:
+		s.reject(src, id, maelstrom.MalformedRequest,
+			fmt.Sprintf("src is longer than %d bytes", backend.MaxName))
+	case !s.budget.TryAcquire(charge): // waiting would also hold up the peers' messages
+		s.reject(src, id, maelstrom.TemporarilyUnavailable,
+			"not executed: too many requests are waiting at this node")
+	default:
+		s.backend.Submit(backend.Request{Client: src, ID: id, Body: body}, func(r backend.Reply) {
+			s.output.whenRoomFor(r, func(r backend.Reply) {
+				s.reply(src, id, r)
+				s.budget.Release(charge)
+			})
+		})
+	}
+}
+
+// handlePeer passes a Raft RPC, or another message between nodes, to the node.
+func (s *server) handlePeer(src string, body jsonl.Object) {
+	heard := s.peers[src]
+	if heard == nil && body.Get("msg_id") != nil {
+		s.handleRequest(src, body) // which tells the client that there is no such request
+		return
+	}
+	if heard == nil {
+		s.Drops.Add(drops.NotFromPeer, "src", src, "type", body.Type())
+		return
+	}
+	switch event := backend.PeerEvent(body.Type()); event {
+	case backend.PeerEnded, backend.PeerLinked, backend.PeerSending:
+		s.backend.PeerChanged(src, event)
+		return
+	}
+	heard.Store(true)
+	body, err := unpack(body)
+	if err != nil {
+		s.Drops.Add(drops.BadPeerMessage, "src", src, "error", err)
+		return
+	}
+	s.backend.Receive(src, body)
+}
+
+// frontEndTypes are the types of peers' messages that handlePeer translates for the node.
+func frontEndTypes() []string {
+	return []string{
+		backend.TypePacked,
+		string(backend.PeerEnded), string(backend.PeerLinked), string(backend.PeerSending),
+	}
+}
+
+// sendToPeer sends a Raft RPC, or another message between nodes. Raft's messages are one-way: terms
+// and indices match replies to requests, so the client's RPC and SyncRPC are not needed.
+func (s *server) sendToPeer(to string, body []byte) bool {
+	switch heard := s.peers[to]; {
+	case heard == nil:
+		s.Drops.Add(drops.WrongNode, "dest", to)
+	case !s.output.isOpen(), !heard.Load() && time.Since(s.initAt) < StartupSilence:
+		s.Drops.Add(drops.StartupSilence, "dest", to)
+	case s.output.isCongested():
+		s.Drops.Add(drops.OutputFull, "dest", to)
+	default:
+		return s.sent(to, s.client.Send(to, json.RawMessage(pack(body))))
+	}
+	return false
+}
+
+// reply answers a client's request. Reply would round numbers to float64, so a reply that carries
+// values goes through Send.
+func (s *server) reply(to string, id int64, r backend.Reply) {
+	msgID := strconv.AppendInt(nil, id, 10)
+	if r.HasFields() || int64(int(id)) != id {
+		s.sent(to, s.client.Send(to, json.RawMessage(r.Append(nil, msgID))))
+		return
+	}
+	// The request is rebuilt because Reply would take a member "MSG_ID" of the original for its ID.
+	request := maelstrom.Message{Src: to, Body: fmt.Appendf(nil, `{"msg_id":%s}`, msgID)}
+	body := maelstrom.MessageBody{Type: r.Type, Code: r.Code, Text: r.Text}
+	s.sent(to, s.client.Reply(request, body))
+}
+
+// reject answers a request that does not reach the node, and counts it.
+func (s *server) reject(to string, id int64, code int, text string) {
+	s.Drops.Reject(code)
+	s.reply(to, id, backend.Error(code, text))
+}
+
+func (s *server) sent(to string, err error) bool {
+	if err != nil {
+		s.Drops.Add(drops.BadOutput, "dest", to, "error", err)
+	}
+	return err == nil
+}
+
+func (s *server) stop(gracefully bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stopping = true
+	if s.backend == nil {
+		return
+	}
+	if gracefully {
+		s.backend.Drain()
+	}
+	s.backend.Close()
+}
