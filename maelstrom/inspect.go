@@ -9,8 +9,10 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"strings"
 
 	"maelraft/kv"
+	"maelraft/maelstrom/internal/builtin"
 	"maelraft/maelstrom/internal/plain"
 	"maelraft/raft"
 	"maelraft/raft/session"
@@ -52,8 +54,12 @@ func writeState(dir wal.FS, out io.Writer) error {
 	if whose.Node == "" {
 		return fmt.Errorf("%s is not the data directory of a node", dir.Path(""))
 	}
+	if _, name, isOther := strings.Cut(whose.Cluster, serviceSeparator); isOther {
+		return fmt.Errorf("%s belongs to the service %s: --state can only write the keys of lin-kv",
+			dir.Path(""), name)
+	}
 	saved, err := wal.Read(wal.Options{FS: dir, Identity: whose, Convert: func(old *wal.Format2) error {
-		return convertRegisters(old, slog.New(slog.DiscardHandler))
+		return builtin.ConvertFormat2(old, slog.New(slog.DiscardHandler))
 	}})
 	if errors.Is(err, wal.ErrLocked) {
 		return fmt.Errorf("%s is in use: end the node first, and start it again afterwards",
@@ -74,7 +80,7 @@ func writeState(dir wal.FS, out io.Writer) error {
 	for _, e := range saved.Entries {
 		if e.Config != nil {
 			members = e.Config
-		} else if c, err := codec.Decode(e.Command); err == nil { // else it is executed nowhere
+		} else if c, err := builtin.LinKV().Codec.Decode(e.Command); err == nil { // else it is executed nowhere
 			machine.Apply(e.Index, c)
 		}
 	}

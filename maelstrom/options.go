@@ -9,7 +9,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maelraft/maelstrom/internal/builtin"
 	"maelraft/maelstrom/internal/datadir"
+	"maelraft/maelstrom/internal/overlay"
+	"maelraft/maelstrom/internal/stdio"
 	"maelraft/raft"
 	"maelraft/raft/wal"
 )
@@ -17,6 +20,8 @@ import (
 // Options are what a user may set for a node. The tags make it a kong command. Zero is the default
 // of every number and means that the node finds out for itself; the zero LogLevel is info.
 type Options struct {
+	// Workload selects the built-in service; empty is lin-kv. It is ignored beside a user's service.
+	Workload string `help:"Maelstrom workload to serve: lin-kv, echo, unique-ids, broadcast, g-set, g-counter, pn-counter, kafka, txn-list-append or txn-rw-register." default:"lin-kv" placeholder:"NAME"`
 	// LogLevel is the least level that goes to stderr.
 	LogLevel slog.Level `help:"Least level to log on stderr: debug, info, warn or error." default:"info" placeholder:"LEVEL"`
 	// ElectionTimeout in milliseconds; time-outs are drawn between it and twice it.
@@ -98,6 +103,9 @@ func (o Options) Validate() error {
 	if 2*o.Heartbeat > least {
 		return fmt.Errorf("--heartbeat %d is too large: the most is half of the least election time-out, %d", o.Heartbeat, least/2)
 	}
+	if _, err := builtin.Find(cmp.Or(o.Workload, builtin.Default)); err != nil {
+		return fmt.Errorf("--workload: %w", err)
+	}
 	if _, err := o.metricsAddress(0); err != nil {
 		return err
 	}
@@ -122,6 +130,14 @@ func (o Options) checkReads() error {
 	return fmt.Errorf("--reads is readindex or lease, not %q", o.Reads)
 }
 
+const (
+	// afterSilence delays the first election beyond the startup silence, so that its messages leave.
+	afterSilence = 5 * time.Millisecond
+	// New voters have catchUp to get the log, or catchUpTimeouts client timeouts if that is less. Both
+	// end before the request times out, so the operator learns the outcome.
+	catchUp, catchUpTimeouts = 3 * time.Second, 3
+)
+
 // raftSettings returns the settings of a Raft node, but for its seed: with all nodes as members.
 func (o Options) raftSettings(id raft.NodeID, nodes []raft.NodeID) raft.Settings {
 	c := raft.Settings{
@@ -134,10 +150,10 @@ func (o Options) raftSettings(id raft.NodeID, nodes []raft.NodeID) raft.Settings
 		MaxElectionTimeout: milliseconds(cmp.Or(o.ElectionTimeout, o.MaxElectionTimeout)),
 		Heartbeat:          milliseconds(o.Heartbeat),
 		SnapshotEntries:    o.SnapshotEntries,
-		CatchUp:            min(catchUp, catchUpTimeouts*cmp.Or(milliseconds(o.ClientTimeout), minClientLimit)),
+		CatchUp:            min(catchUp, catchUpTimeouts*cmp.Or(milliseconds(o.ClientTimeout), overlay.MinClientTimeout)),
 	}
 	if len(nodes) > 1 {
-		c.FirstElection = silence + afterSilence
+		c.FirstElection = stdio.StartupSilence + afterSilence
 	}
 	return c
 }

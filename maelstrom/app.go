@@ -1,0 +1,117 @@
+package maelstrom
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/builtin"
+	"maelraft/maelstrom/internal/drops"
+	"maelraft/maelstrom/internal/node"
+	"maelraft/maelstrom/internal/overlay"
+	"maelraft/maelstrom/internal/stdio"
+	"maelraft/maelstrom/service"
+	"maelraft/raft"
+)
+
+// serviceSeparator stands between the name of a cluster and that of its service.
+const serviceSeparator = " of service "
+
+// app is a service with valid options. Both front ends start their node from it.
+type app struct {
+	Options
+	service node.Service
+	isLinKV bool // the built-in one
+}
+
+// builtinApp returns the app for Options.Workload.
+func builtinApp(o Options) (app, error) {
+	if err := o.Validate(); err != nil {
+		return app{}, err
+	}
+	s, err := builtin.Find(cmp.Or(o.Workload, builtin.Default))
+	return app{Options: o.withAliases(), service: s, isLinKV: s.Name == builtin.Default}, err
+}
+
+// userApp returns the app for a user's service.
+func userApp[C, R any](s service.Service[C, R], o Options) (app, error) {
+	valid, err := node.NewService(s)
+	return app{Options: o.withAliases(), service: valid}, cmp.Or(err, o.Validate())
+}
+
+// clusterName qualifies the name of a cluster with its service, so that the checks of that name
+// reject the data directory and the peers of another service. lin-kv keeps the name that released
+// versions use.
+func (a app) clusterName(name string) string {
+	if a.isLinKV {
+		return name
+	}
+	return name + serviceSeparator + a.service.Name
+}
+
+// start opens the storage, and starts the node with the overlay around it.
+func (a app) start(c backend.Cluster, counter *drops.Counter, log *slog.Logger) (backend.Backend, error) {
+	place := slices.Index(c.Nodes, c.ID)
+	settings, err := a.settingsFor(c, place)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", stdio.ErrInvalidCluster, err)
+	}
+	storage, err := a.openStorage(settings, log)
+	if err != nil {
+		return nil, err
+	}
+	n, err := overlay.New(node.Config{
+		Cluster: c, Service: a.service, Settings: settings, Storage: storage, Drops: counter, Log: log,
+	}, overlay.Options{
+		Copies: a.Copies, ClientTimeout: milliseconds(a.ClientTimeout), QueuedRequests: !a.Prompt,
+	})
+	if err != nil {
+		return nil, errors.Join(err, storage.Close())
+	}
+	log.Info("node initialised", "node", c.ID, "nodes", c.Nodes, "service", a.service.Name,
+		"voters", n.Status().Configuration.Voters)
+	n.Start()
+	if a.Metrics != nil {
+		a.Metrics.MustRegister(n)
+	}
+	return runningNode{n, a.serveMetrics(n, place, log)}, nil
+}
+
+// settingsFor returns the Raft settings of the node at a place in the list of nodes.
+func (a app) settingsFor(c backend.Cluster, place int) (raft.Settings, error) {
+	nodes := make([]raft.NodeID, len(c.Nodes))
+	for i, id := range c.Nodes {
+		nodes[i] = raft.NodeID(id)
+	}
+	settings := a.raftSettings(raft.NodeID(c.ID), nodes)
+	if err := settings.Validate(); err != nil {
+		return settings, err
+	}
+	if place < 0 {
+		return settings, fmt.Errorf("this node, %q, is not among them", c.ID)
+	}
+	if voters := cmp.Or(a.InitialVoters, c.Voters); voters > 0 {
+		settings.Members = nodes[:min(voters, len(nodes))]
+	}
+	settings.Seed = a.Seed + uint64(place)
+	if a.Seed == 0 {
+		settings.Seed = rand.Uint64()
+	}
+	return settings, nil
+}
+
+// runningNode is a node and the server for its metrics.
+type runningNode struct {
+	backend.Backend
+	stopMetrics func()
+}
+
+// Close implements backend.Backend.
+func (n runningNode) Close() {
+	n.Backend.Close()
+	n.stopMetrics()
+}

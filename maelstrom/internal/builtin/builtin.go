@@ -1,0 +1,46 @@
+// Package builtin has a service for each of Maelstrom's workloads, one file each. They use the same
+// interface as a user's service. Their state machines are in kv and its subpackages.
+package builtin
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/internal/node"
+	"maelraft/maelstrom/service"
+)
+
+// Default is the workload that a node serves unless it is told another.
+const Default = "lin-kv"
+
+var workloads = index(
+	checked(LinKV()),
+)
+
+// Find returns the service for a workload.
+func Find(name string) (node.Service, error) {
+	s, ok := workloads[name]
+	if !ok {
+		return s, fmt.Errorf("unknown workload %q: the workloads are %s", name,
+			strings.Join(slices.Sorted(maps.Keys(workloads)), ", "))
+	}
+	return s, nil
+}
+
+func checked[C, R any](s service.Service[C, R]) node.Service {
+	valid, err := node.NewService(s)
+	if err != nil {
+		panic(err) // any test of this package would show it
+	}
+	return valid
+}
+
+func index(services ...node.Service) map[string]node.Service {
+	byName := map[string]node.Service{}
+	for _, s := range services {
+		byName[s.Name] = s
+	}
+	return byName
+}

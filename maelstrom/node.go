@@ -1,0 +1,108 @@
+package maelstrom
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/drops"
+	"maelraft/maelstrom/internal/overlay"
+	"maelraft/maelstrom/internal/stdio"
+	"maelraft/maelstrom/logs"
+	"maelraft/maelstrom/service"
+)
+
+// RunNode runs a service as a Maelstrom node: it reads protocol lines from in, writes them to out,
+// and logs to stderr. Several nodes may run in one process.
+//
+// It returns nil at the end of in, or soon after the context ends, when it has transferred its
+// leadership. Either way it first answers every pending request. The error is about the service,
+// the options, the data directory or reading in. A goroutine that is blocked in reading in, or for
+// more than a second in writing out, is left behind.
+//
+// RunNode filters the standard logger of package log, to which the official Go client writes every
+// message. Other lines pass.
+func RunNode[C, R any](
+	ctx context.Context, s service.Service[C, R], in io.Reader, out, stderr io.Writer, o Options,
+) error {
+	a, err := userApp(s, o)
+	if err != nil {
+		return err
+	}
+	return a.runNode(ctx, in, out, stderr)
+}
+
+// ServeUntil is [RunNode] for the built-in service that o.Workload selects.
+func ServeUntil(ctx context.Context, in io.Reader, out, stderr io.Writer, o Options) error {
+	a, err := builtinApp(o)
+	if err != nil {
+		return err
+	}
+	return a.runNode(ctx, in, out, stderr)
+}
+
+// Serve is [ServeUntil] without a context.
+func Serve(in io.Reader, out, stderr io.Writer, o Options) error {
+	return ServeUntil(context.Background(), in, out, stderr, o)
+}
+
+// Run makes this process a Maelstrom node for the built-in service that o.Workload selects, until
+// the end of stdin, SIGTERM or SIGINT. Anything else that the process prints on stdout goes to
+// stderr. The error is about the options or the data directory. kong calls it.
+func (o Options) Run() error {
+	a, err := builtinApp(o)
+	if err != nil {
+		return err
+	}
+	return a.runProcess()
+}
+
+func (a app) runNode(ctx context.Context, in io.Reader, out, stderr io.Writer) error {
+	lines := logs.NewWriter(stderr)
+	defer lines.Close()
+	log := lines.Logger(a.LogLevel)
+	a.warnIfInMemory(log)
+	a.warnOfRetiredFlags(log)
+	counter := drops.New(log)
+	return stdio.Run(ctx, in, out, stdio.Config{
+		Start:        func(c backend.Cluster) (backend.Backend, error) { return a.start(c, counter, log) },
+		RequestTypes: a.service.RequestTypes(),
+		PeerTypes:    overlay.PeerTypes(),
+		Drops:        counter,
+		Log:          log,
+	})
+}
+
+// runProcess runs the node on the process's own streams. Maelstrom aborts a test without a verdict
+// if a node fails, so neither a closed stdout nor a broken stdin is an error.
+func (a app) runProcess() error {
+	greet(os.Stdin, os.Stderr)
+	signal.Ignore(syscall.SIGPIPE)
+	stdout := os.Stdout
+	os.Stdout = os.Stderr
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(ctx, stop) // a second signal ends the process at once
+	err := a.runNode(ctx, os.Stdin, stdout, os.Stderr)
+	if errors.Is(err, stdio.ErrInput) {
+		fmt.Fprintln(os.Stderr, err)
+		return nil
+	}
+	return err
+}
+
+// greet tells a user at a terminal what the node is waiting for.
+func greet(in *os.File, out io.Writer) {
+	info, err := in.Stat()
+	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
+		return
+	}
+	if null, err := os.Stat(os.DevNull); err == nil && !os.SameFile(info, null) {
+		fmt.Fprintln(out, "This is a Maelstrom node. It reads JSON messages from stdin, one per line, "+
+			"beginning with init. Ctrl-D ends it; --help lists the commands.")
+	}
+}

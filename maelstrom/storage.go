@@ -1,0 +1,117 @@
+package maelstrom
+
+import (
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"maelraft/maelstrom/internal/builtin"
+	"maelraft/maelstrom/internal/datadir"
+	"maelraft/maelstrom/internal/node"
+	"maelraft/raft"
+	"maelraft/raft/driver"
+	"maelraft/raft/wal"
+)
+
+// openStorage opens the node's data directory, or a storage in memory if it has none.
+func (a app) openStorage(settings raft.Settings, log *slog.Logger) (node.Storage, error) {
+	dir := a.fs
+	if dir == nil && a.DataDir == "" {
+		return &memoryStorage{}, nil
+	}
+	if dir == nil {
+		path, err := datadir.Expand(a.DataDir, string(settings.ID))
+		if err != nil {
+			return nil, err
+		}
+		if dir, err = wal.Dir(path); err != nil {
+			return nil, err
+		}
+	}
+	disk, err := wal.Open(wal.Options{
+		FS: dir, Log: log,
+		Identity: wal.Identity{
+			Node: string(settings.ID), Cluster: a.clusterName(a.ClusterName), Voters: settings.Members,
+		},
+		Convert: func(old *wal.Format2) error {
+			if !a.isLinKV {
+				return errors.New("it belongs to the service lin-kv")
+			}
+			if err := adoptFormat2(old, a.Options, settings.Members); err != nil {
+				return err
+			}
+			return builtin.ConvertFormat2(old, log)
+		},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return newMeteredDisk(disk), nil
+}
+
+// warnIfInMemory logs that a node without a data directory must not be restarted.
+func (o Options) warnIfInMemory(log *slog.Logger) {
+	if o.DataDir == "" && o.fs == nil {
+		log.Warn("state is kept in memory and will not survive a restart; " +
+			"to keep it, pass --data-dir DIR/" + datadir.Placeholder)
+	}
+}
+
+type memoryStorage struct{ driver.MemoryStorage }
+
+func (*memoryStorage) Close() error     { return nil }
+func (*memoryStorage) DataBytes() int64 { return 0 }
+
+// meteredDisk records the duration of each sync, and the size of the data.
+type meteredDisk struct {
+	*wal.Storage
+	syncs prometheus.Histogram
+	size  atomic.Int64
+}
+
+func newMeteredDisk(disk *wal.Storage) *meteredDisk {
+	d := &meteredDisk{Storage: disk, syncs: prometheus.NewHistogram(prometheus.HistogramOpts{
+		Name:    "maelraft_disk_sync_duration_seconds",
+		Help:    "Time to make a batch of changes durable.",
+		Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16), // 0.1 ms to 3.3 s
+	})}
+	d.size.Store(disk.Size())
+	return d
+}
+
+// Describe implements prometheus.Collector.
+func (d *meteredDisk) Describe(descs chan<- *prometheus.Desc) { d.syncs.Describe(descs) }
+
+// Collect implements prometheus.Collector.
+func (d *meteredDisk) Collect(metrics chan<- prometheus.Metric) { d.syncs.Collect(metrics) }
+
+// Sync implements driver.Storage.
+func (d *meteredDisk) Sync() error {
+	start := time.Now()
+	err := d.Storage.Sync()
+	d.syncs.Observe(time.Since(start).Seconds())
+	d.size.Store(d.Size())
+	return err
+}
+
+func (d *meteredDisk) DataBytes() int64 { return d.size.Load() }
+
+// Founders returns the initial voters of the cluster to which a data directory belongs, or nil if
+// the directory does not say.
+func Founders(path string) (names []string) {
+	dir, err := wal.Dir(path)
+	if err != nil {
+		return nil
+	}
+	identity, err := wal.Whose(dir)
+	if err != nil {
+		return nil
+	}
+	for _, voter := range identity.Voters {
+		names = append(names, string(voter))
+	}
+	return names
+}
