@@ -10,7 +10,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"reflect"
@@ -23,7 +22,6 @@ import (
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/alecthomas/kong"
-	"github.com/prometheus/client_golang/prometheus"
 
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/transport"
@@ -168,9 +166,6 @@ What is wrong with the links of n1, with --faults:
   curl -d '{}' 127.0.0.11:4000/faults                # nothing`
 }
 
-// servedElection is the least election time-out in ms of our node on a real network.
-const servedElection = 500
-
 // Run serves nodes until a signal comes. kong calls it.
 func (s serve) Run() error {
 	args := s.NodeArgs
@@ -184,38 +179,12 @@ func (s serve) Run() error {
 	if s.ID != "" && !s.Child && own.InitialVoters > 0 { // one that is told another number would be a cluster of its own
 		return &workbench.OptionError{Option: "--initial-voters", Why: "leave it out: nodes that are served find out by themselves who founds their cluster"}
 	}
-	own.DataDir, own.ClusterName, own.ClientTimeout = s.OwnDir(), s.ClusterName, s.ClientTimeout
-	own.Prompt = true
-	if own.ElectionTimeout == 0 && own.MinElectionTimeout == 0 {
-		own.MinElectionTimeout = servedElection
-	}
-	if own.EarlyCommit == nil { // between machines that are near, messages take less than syncs
-		own.EarlyCommit = new(bool)
-	}
-	founders := maelstrom.Founders(own.DataDir)
-	for i := 1; i <= s.Local && len(founders) == 0; i++ { // of a cluster on this machine, any node knows
-		peer := transport.Options{DataDir: s.DataDir, ID: fmt.Sprintf("n%d", i)}
-		founders = maelstrom.Founders(peer.NodeDir())
-	}
-	if s.Local > 0 && s.Bin == "" && own.InitialVoters == 0 {
-		// Where there were three nodes and are to be five now, the others must not vote unasked.
-		s.NodeArgs = append(s.NodeArgs, "--initial-voters", strconv.Itoa(len(founders)))
-	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // who is in a hurry interrupts twice
 	// Whoever reads what we print may end before us. Programs that we start get the signal as ever.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	metrics := prometheus.NewRegistry()
-	own.Metrics = metrics
-	node := func(founders int) transport.Node {
-		own := own
-		own.InitialVoters = cmp.Or(own.InitialVoters, founders)
-		return func(ctx context.Context, in io.Reader, out, logs io.Writer) error {
-			return maelstrom.ServeUntil(ctx, in, out, logs, own)
-		}
-	}
-	return transport.Serve(ctx, s.Options, transport.Own{Founders: founders, Node: node, Metrics: metrics}, os.Stdout)
+	return maelstrom.RunBuiltinServer(ctx, s.Options, os.Stdout, own)
 }
 
 type certs struct {

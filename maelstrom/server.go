@@ -1,0 +1,108 @@
+package maelstrom
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"maelraft/maelstrom/internal/builtin"
+	"maelraft/maelstrom/service"
+	"maelraft/maelstrom/transport"
+)
+
+// servedElectionTimeout is the default of --min-election-timeout on a real network, in ms.
+const servedElectionTimeout = 500
+
+// errInitialVoters rejects a flag with which a single node could start a cluster of its own.
+var errInitialVoters = errors.New("--initial-voters: leave it out: " +
+	"under serve, nodes learn the initial voters from their peers")
+
+// RunServer runs a service as one node of a durable cluster, or with t.Local as a whole cluster on
+// this machine, until the context ends. It prints each node's address to out once the node takes
+// requests, and logs to stderr. The data directory, the cluster name and the client timeout come
+// from t, and replace those in o.
+//
+// With t.Local it starts the running program once for each node, with the command line of [Main]:
+// serve, its flags, "--" and t.NodeArgs. The program must then call RunServer with those options.
+func RunServer[C, R any](
+	ctx context.Context, s service.Service[C, R], t transport.Options, out io.Writer, o Options,
+) error {
+	a, err := userApp(s, o)
+	if err != nil {
+		return err
+	}
+	return a.runServer(ctx, t, out)
+}
+
+// RunBuiltinServer is [RunServer] for the built-in service that o.Workload selects.
+func RunBuiltinServer(ctx context.Context, t transport.Options, out io.Writer, o Options) error {
+	a, err := builtinApp(o)
+	if err != nil {
+		return err
+	}
+	return a.runServer(ctx, t, out)
+}
+
+func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) error {
+	if err := t.Validate(); err != nil {
+		return err
+	}
+	if t.ID != "" && !t.Child && a.InitialVoters > 0 {
+		return errInitialVoters
+	}
+	if t.Bin != "" { // our node only provides Maelstrom's services to that program
+		a.Workload = builtin.Default
+		var err error
+		if a, err = builtinApp(a.Options); err != nil {
+			return err
+		}
+	}
+	a.Options = a.Options.forServer(t)
+	voters := initialVoters(t)
+	if t.Local > 0 && t.Bin == "" && a.InitialVoters == 0 {
+		// If a cluster of three is restarted with five nodes, the new ones must not vote until added.
+		t.NodeArgs = append(slices.Clip(t.NodeArgs), "--initial-voters", strconv.Itoa(len(voters)))
+	}
+	registry := prometheus.NewRegistry()
+	a.Metrics = registry
+	node := func(voters int) transport.Node {
+		a.InitialVoters = cmp.Or(a.InitialVoters, voters)
+		return a.runNode
+	}
+	return transport.Serve(ctx, t, transport.Own{Founders: voters, Node: node, Metrics: registry}, out)
+}
+
+// forServer returns the options of a node on a real network.
+func (o Options) forServer(t transport.Options) Options {
+	o.DataDir, o.ClusterName, o.ClientTimeout = t.OwnDir(), t.ClusterName, t.ClientTimeout
+	o.Prompt = true  // no simulated network queues the requests
+	o.Copies = false // on a TCP connection, a copy cannot overtake its original
+	if o.ElectionTimeout == 0 && o.MinElectionTimeout == 0 {
+		o.MinElectionTimeout = servedElectionTimeout
+	}
+	if o.EarlyCommit == nil { // between nearby machines, a message takes less time than a sync
+		o.EarlyCommit = new(bool)
+	}
+	return o.withAliases()
+}
+
+// initialVoters returns the initial voters that the node's data directory records, or nil for a new
+// node. In a cluster on this machine, the directory of any node will do.
+func initialVoters(t transport.Options) []string {
+	if t.Local == 0 {
+		return Founders(t.OwnDir())
+	}
+	for i := 1; i <= t.Local; i++ {
+		t.ID = fmt.Sprintf("n%d", i)
+		if voters := Founders(t.OwnDir()); len(voters) > 0 {
+			return voters
+		}
+	}
+	return nil
+}
