@@ -66,4 +66,6 @@ func (r Refusal) Error() string {
 }
 
 // Is lets errors.Is match ErrTooManyMembers with ErrTooFewVoters.
-func (r Refusal) Is(target error) bool { return r == ErrTooManyMembers && target == ErrTooFewVoters }
+func (r Refusal) Is(target error) bool {
+	return r == ErrTooManyMembers && target == ErrTooFewVoters
+}

@@ -190,7 +190,9 @@ func (r *replica) notifyNonMember(m core.Message) {
 // applyChange returns the configuration to which a change leads from one that is not joint, and the
 // reason to reject the change if there is one.
 func applyChange(current *Configuration, ch Change) (Configuration, Refusal) {
-	next := Configuration{Voters: current.Voters, Learners: current.Learners, Witnesses: current.Witnesses}
+	next := Configuration{
+		Voters: current.Voters, Learners: current.Learners, Witnesses: current.Witnesses,
+	}
 	switch ch.Kind {
 	case AddLearner:
 		next.Learners = with(next.Learners, ch.Nodes)

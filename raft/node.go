@@ -22,8 +22,8 @@ import (
 //	    note the state for b.Capture, and give it to Captured when it is written
 //	    answer b.Outcomes
 //
-// All methods may be called by any goroutine. Each takes the one mutex, changes memory, and releases
-// it. No user code runs under the mutex. now is the time since some fixed moment of this process.
+// All methods may be called by any goroutine. Each takes the one mutex, changes memory, and
+// releases it. No user code runs under the mutex. now is the time since some fixed moment of this process.
 type Node struct {
 	mu     sync.Mutex
 	r      *replica

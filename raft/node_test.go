@@ -121,7 +121,8 @@ func TestStoredMembersTakePrecedence(t *testing.T) {
 	if !strings.Contains(log.String(), "ignoring Settings.Members") {
 		t.Errorf("no warning in:\n%s", &log)
 	}
-	if _, err := New(Settings{ID: "a", Members: c.ids}, Saved{Members: []NodeID{"a", "a"}}, 0); err == nil {
+	damaged := Saved{Members: []NodeID{"a", "a"}}
+	if _, err := New(Settings{ID: "a", Members: c.ids}, damaged, 0); err == nil {
 		t.Error("New accepts damaged stored voters")
 	}
 }
@@ -144,7 +145,9 @@ func TestValidationErrorsNameOneCause(t *testing.T) {
 		s.ID, s.Members = "a", append(s.Members, "a")
 		return s.Validate()
 	}
-	change := func(kind ChangeKind, ids ...NodeID) error { return Change{Kind: kind, Nodes: ids}.Validate() }
+	change := func(kind ChangeKind, ids ...NodeID) error {
+		return Change{Kind: kind, Nodes: ids}.Validate()
+	}
 	for want, err := range map[string]error{
 		"ID must not be empty":                    Settings{Members: []NodeID{"a"}}.Validate(),
 		"Members must not be empty":               Settings{ID: "a"}.Validate(),

@@ -529,7 +529,8 @@ func TestWhoStandsInDoubt(t *testing.T) {
 			}
 			// Both voters grant every pre-vote, so only n3 itself can keep it from campaigning.
 			if request, ok := m.Body.(PreVoteRequest); ok && m.From == "n3" {
-				reply := core.Message{From: m.To, To: "n3", Term: m.Term, Body: PreVoteReply{request.BegunAt, true}}
+				granted := PreVoteReply{request.BegunAt, true}
+				reply := core.Message{From: m.To, To: "n3", Term: m.Term, Body: granted}
 				c.network = append(c.network, delivery{c.now + delay, Message{Message: reply}})
 			}
 		}

@@ -10,10 +10,10 @@ import (
 // Linearizable reads without the log: thesis §6.4.
 //
 // A read must see every write that was acknowledged before it started. Once the node has applied an
-// entry of its term (§8), it asks a quorum whether they are still in that term, and where their logs
-// end. If they are, no later leader had been elected when the read started, and every committed
-// entry is in the log of one of them. When the node has applied that much, its state can serve the
-// read. That takes one round trip, at followers too, and all waiting reads share it.
+// entry of its term (§8), it asks a quorum whether they are still in that term, and where their
+// logs end. If they are, no later leader had been elected when the read started, and every
+// committed entry is in the log of one of them. When the node has applied that much, its state can
+// serve the read. That takes one round trip, at followers too, and all waiting reads share it.
 //
 // If only the leader commits (earlycommit.go), the leader must be among those that reply, and its
 // index alone counts: what it knows to be committed, or has reported to others as durable.

@@ -117,7 +117,8 @@ func (s Settings) validateTimeouts() error {
 	case least < time.Millisecond:
 		return fmt.Errorf("raft: MinElectionTimeout must be at least 1ms, got %v", least)
 	case s.MaxElectionTimeout < least:
-		return fmt.Errorf("raft: MaxElectionTimeout must be at least MinElectionTimeout (%v), got %v",
+		return fmt.Errorf(
+			"raft: MaxElectionTimeout must be at least MinElectionTimeout (%v), got %v",
 			least, s.MaxElectionTimeout)
 	case s.Heartbeat > least/2:
 		return fmt.Errorf("raft: Heartbeat must be at most half of MinElectionTimeout (%v), got %v",

@@ -7,8 +7,8 @@ import (
 	"maelraft/raft/core"
 )
 
-// Leadership transfer: thesis §3.10. The leader stops appending entries, waits until the target has
-// the whole log, and tells it to start an election at once.
+// Leadership transfer: thesis §3.10. The leader stops appending entries, waits until the target
+// has the whole log, and tells it to start an election at once.
 
 type transfer struct {
 	target   NodeID // empty if no transfer is in progress

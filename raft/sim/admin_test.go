@@ -14,10 +14,12 @@ func TestOverlappingAdminRequests(t *testing.T) {
 	const faults = sim.Members | sim.Transfers | sim.OneWay
 	build := func(s sim.Swarm) *workload {
 		s.Every = 500*time.Millisecond + s.Every/10
-		s.Nodes, s.Spare = 2+s.Nodes%2, max(s.Spare, 1) // small, so that changes often remove a quorum
+		// In a small cluster, changes often remove a quorum of the voters.
+		s.Nodes, s.Spare = 2+s.Nodes%2, max(s.Spare, 1)
 		return newWorkload(s)
 	}
-	campaignOf(t, faults, sim.AllFaults&^faults, (*seeds+1)/2, min(*span, 10*time.Second), build, (*workload).run)
+	campaignOf(t, faults, sim.AllFaults&^faults, (*seeds+1)/2, min(*span, 10*time.Second),
+		build, (*workload).run)
 }
 
 // Nodes restart with other settings, leases among them, while leaders are cut off. No lease may
@@ -29,5 +31,6 @@ func TestSettingsDiffer(t *testing.T) {
 		s.Nodes, s.Network.Latency = 3, s.Network.Latency/8 // an election ends before a lease does
 		return newWorkload(s.Disciplined(raft.MaxDrift - 1))
 	}
-	campaignOf(t, faults, sim.AllFaults&^faults, (*seeds+1)/2, min(*span, 10*time.Second), build, (*workload).run)
+	campaignOf(t, faults, sim.AllFaults&^faults, (*seeds+1)/2, min(*span, 10*time.Second),
+		build, (*workload).run)
 }

@@ -51,7 +51,8 @@ func mixTimeouts(settings *raft.Settings, rng *rand.Rand) {
 	scale := func(d time.Duration) time.Duration {
 		return max(time.Duration(float64(d)*factor), time.Millisecond)
 	}
-	settings.MinElectionTimeout = scale(cmp.Or(settings.MinElectionTimeout, raft.DefaultMinElectionTimeout))
+	least := cmp.Or(settings.MinElectionTimeout, raft.DefaultMinElectionTimeout)
+	settings.MinElectionTimeout = scale(least)
 	if settings.MaxElectionTimeout != 0 {
 		settings.MaxElectionTimeout = scale(settings.MaxElectionTimeout)
 	}

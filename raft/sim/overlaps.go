@@ -24,7 +24,8 @@ type overlap struct {
 func (c *Cluster[C, R]) allowOverlaps(s Swarm, rng *rand.Rand) {
 	c.overlap = overlap{swarm: s, rng: rng, bursts: rng.IntN(3)}
 	if leader := c.Leader(); leader != "" && rng.IntN(4) == 0 {
-		c.later(upTo(4*s.Network.Latency+time.Millisecond, rng), func() { c.sendBurst(leader, c.IDs) })
+		delay := upTo(4*s.Network.Latency+time.Millisecond, rng)
+		c.later(delay, func() { c.sendBurst(leader, c.IDs) })
 	}
 }
 

@@ -65,6 +65,14 @@ func (c *Cluster[C, R]) checkPromises(m *member[C, R], messages []raft.Message) 
 	}
 	for _, message := range messages {
 		c.checkPromise(m, saved, message)
+		c.checkLeaseMarker(v, saved, message)
+	}
+}
+
+// checkLeaseMarker: a follower's disk records that it may have promised before a promise leaves.
+func (c *Cluster[C, R]) checkLeaseMarker(v raft.View, saved raft.Saved, message raft.Message) {
+	if message.Promise.For > 0 && saved.LeaseFree && v.Role != raft.Leader {
+		c.Violate("durable before it speaks", "node %s promises without a lease marker", v.ID)
 	}
 }
 
@@ -75,9 +83,6 @@ func lastOnDisk(saved raft.Saved) position {
 }
 
 func (c *Cluster[C, R]) checkPromise(m *member[C, R], saved raft.Saved, message raft.Message) {
-	if message.Promise.For > 0 && saved.LeaseFree && m.view().Role != raft.Leader {
-		c.Violate("durable before it speaks", "node %s promises not to vote, and its disk says LeaseFree", m.id)
-	}
 	switch b := message.Body.(type) {
 	case core.VoteReply:
 		cast := vote{m.id, message.Term}

@@ -33,9 +33,9 @@ const (
 	Drift                         // clocks run at different rates
 	Stops                         // clocks stand still
 	Wreckage                      // what is not in the quorum of phase two stays broken
-	Transfers                     // nodes are asked to have another one lead, also during other requests
-	Members                       // nodes are asked for another membership, also during other requests
-	Replays                       // messages come once more, up to half a minute later or after a restart
+	Transfers                     // leadership transfers, also during other admin requests
+	Members                       // membership changes, also during other admin requests
+	Replays                       // messages come again, up to 30 s later or after a restart
 	Busy                          // disks and state machines take time, and nodes hear others meanwhile
 	Mixed                         // nodes restart, each time with other settings
 	Strandings                    // the leader is left alone with the node that a change is about
