@@ -173,12 +173,17 @@ func (d *draft) flush() error {
 
 // newDraft begins a file. It uses nothing that Write changes. If it fails there may be a file all
 // the same, to be discarded.
-func (s *Storage) newDraft(name string, generation uint64, id Identity, snapshot raft.Snapshot) (*draft, error) {
+func (s *Storage) newDraft(
+	name string, generation uint64, id Identity, snapshot raft.Snapshot,
+) (*draft, error) {
 	f, err := s.FS.Create(name)
 	if err != nil {
 		return nil, err
 	}
-	d := &draft{name: name, file: f, to: composer{generation: generation}, voters: id.Voters, snapshot: snapshot}
+	d := &draft{
+		name: name, file: f, to: composer{generation: generation},
+		voters: id.Voters, snapshot: snapshot,
+	}
 	d.to.start(id)
 	for piece := range slices.Chunk(snapshot.State, chunk) {
 		d.to.snapshot(snapshot, piece)

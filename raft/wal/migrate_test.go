@@ -61,7 +61,7 @@ func TestMigration(t *testing.T) {
 }
 
 // TestMigrationSurvivesCrashes cuts the power at every step, and again at every step of the next
-// start. The short form omits the second crash, which TestMigrationSurvivesFaults also has.
+// start. The short form omits the second crash.
 func TestMigrationSurvivesCrashes(t *testing.T) {
 	forEachOldFormat(t, func(t *testing.T, image map[string][]byte, want raft.Saved) {
 		crashWhileOpening(t, image, want, short.Runs(2))
