@@ -106,7 +106,8 @@ func conditions(o Options, threads int) []string {
 	if len(o.Cluster) > 0 && slices.Contains(keyless, o.Workload) {
 		lines = append(lines, "state    the cluster must be new: what nodes know from an earlier test will look wrong")
 	}
-	if o.Kills() && o.DataFlag == "" && len(o.Cluster) == 0 {
+	hasDirectories := o.DataFlag != "" || strings.Contains(strings.Join(o.NodeArgs, " "), "{node}")
+	if o.Kills() && !hasDirectories && len(o.Cluster) == 0 {
 		lines = append(lines, "state    a killed node comes back without its data, unless its arguments or --data-flag give it a directory")
 	}
 	if o.Redeliver {
