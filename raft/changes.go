@@ -23,7 +23,8 @@ type Change struct {
 // ChangeKind is a kind of change.
 type ChangeKind string
 
-// The kinds of changes. A change that is already fulfilled succeeds at once.
+// The kinds of changes. A change that is already fulfilled succeeds without an effect, but like
+// any other it fails with ErrChanging while a membership change is in progress.
 const (
 	AddLearner ChangeKind = "add_learner" // the node gets the log and the state, but no vote
 	AddVoter   ChangeKind = "add_voter"   // the node gets a vote when it has caught up
@@ -57,7 +58,7 @@ func (r *replica) startNextChange() {
 // mayStartChange reports whether the leader can start a change now.
 func (r *replica) mayStartChange(ch Change) bool {
 	if r.transferIsNoOp(ch) {
-		return true // the result of a finished transfer must not wait for a membership change
+		return true // it changes nothing, so it need not wait for the membership change in progress
 	}
 	if !r.hasCommittedConfig() || len(r.Config.Outgoing) > 0 {
 		return false // one change at a time, or two quorums might not overlap (§6)

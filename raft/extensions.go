@@ -45,7 +45,7 @@ type Message struct {
 	Stamp       Stamp
 	Promise     Promise
 	EarlyCommit bool  // the leader wants it: earlycommit.go
-	Told        Index // up to where the leader has on disk what it sent first
+	Told        Index // how far the leader has synced the entries that it sent early
 	Wanted      bool  // the leader wants this election: transfer.go
 	Quiet       bool  // if it succeeds, it need not be answered: thrifty.go
 }
@@ -147,7 +147,7 @@ func (r *replica) handleElectionTimeout() {
 	case r.lease.binds(r.Now):
 		r.ResetElectionTimer() // it has promised not to vote, even for itself
 	case !r.Config.Member(r.ID) && !r.electable():
-		r.ResetElectionTimer() // it has been removed, or has not been added yet
+		r.ResetElectionTimer() // it has not been added yet, or its removal is committed
 	default:
 		// A learner or witness cannot win, but the replies tell it if it has been removed.
 		r.startPreVote()
@@ -192,7 +192,7 @@ func (r *replica) take() Batch {
 	batch := Batch{
 		Update: Update{
 			HardState: b.HardState, Entries: b.Entries,
-			Lives: r.lives, Members: r.members, LeaseFree: r.takeLeaseMarker(),
+			Lives: r.lives, Members: r.members, LeaseFree: r.takeLeaseFree(),
 		},
 		Messages: r.envelopes(b.Messages), Committed: committed,
 	}

@@ -52,10 +52,10 @@ func (l *lease) restore(saved Saved, now time.Duration) {
 	}
 }
 
-// takeLeaseMarker returns Update.LeaseFree for the next batch. The mark is set in the batch that
+// takeLeaseFree returns Update.LeaseFree for the next batch. The mark is set in the batch that
 // sends the first promise, so it is durable before that promise leaves. It is cleared when all
 // promises have expired, unless the node is configured for leases and so expects to promise again.
-func (r *replica) takeLeaseMarker() *bool {
+func (r *replica) takeLeaseFree() *bool {
 	l := &r.lease
 	if l.marked && !r.settings.Leases && !l.binds(r.Now) {
 		l.marked, l.given = false, Promise{}

@@ -115,7 +115,8 @@ func (r *replica) waitForCatchUp(ch *membershipChange) {
 	}
 }
 
-// finishMembershipChange appends the configuration that answers the change in progress.
+// finishMembershipChange appends the configuration that answers the change in progress. If that one
+// is joint, the proposer withholds the outcome until C' is committed too (proposals.go).
 func (r *replica) finishMembershipChange(config Configuration, refused Refusal) {
 	id := r.membership.change.id
 	r.membership.change = nil
@@ -264,4 +265,25 @@ func with(ids, others []NodeID) []NodeID { return slices.Concat(ids, except(othe
 func except(ids, others []NodeID) []NodeID {
 	isOther := func(id NodeID) bool { return slices.Contains(others, id) }
 	return slices.DeleteFunc(slices.Clone(ids), isOther)
+}
+
+// electable reports whether the node may become the leader: it stores the state, and it votes in
+// a configuration that may still be the last committed one.
+//
+// So a voter that is being removed may campaign until it knows that its removal is committed. It
+// may be the only node whose log is long enough to win (thesis §4.2.2). Any number of uncommitted
+// configurations may follow the one in which it votes, because a change that has nothing to do
+// appends a copy. A restart resets Commit, so a removed voter may campaign again. That is safe,
+// because votes are always counted in the latest configuration.
+func (r *replica) electable() bool {
+	if r.Config.Witness(r.ID) {
+		return false
+	}
+	committed := r.ConfigAt(r.Commit).Index
+	for _, config := range r.Configs {
+		if config.Index >= committed && config.Votes(r.ID) {
+			return true
+		}
+	}
+	return false
 }

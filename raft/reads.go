@@ -48,12 +48,12 @@ type ReadRequest struct{ Round uint64 }
 // ReadReply confirms that its sender is in the term.
 type ReadReply struct {
 	Round  uint64
-	Index  Index // no entry after it is committed, as far as the sender knows
+	Index  Index // the sender has no committed entry of this term after it
 	Commit Index // what the leader knows to be committed; zero if the sender does not lead
 }
 
-// Read asks for a state that is new enough to answer a client. The query stays with the owner; size
-// is what it takes in memory. If the Outcome has no Err, the state as it then is has the answer.
+// Read starts a linearizable read. The caller keeps the query; size is its size in memory. If the
+// Outcome has no Err, the caller runs the query on the state machine as it is then.
 func (n *Node) Read(now time.Duration, size int, deadline time.Duration) Ticket {
 	return n.ask(now, size, nil, func(t Ticket) {
 		round := n.r.reads.openRound()
@@ -137,6 +137,9 @@ func (r *replica) handleReadReply(from NodeID, m ReadReply) {
 
 // readReply names the end of the log, because all of it may be committed by now. A leader that
 // commits alone knows better, once it has committed an entry of its own term (§8).
+//
+// A log that ends in an earlier term counts as index 0. The reader has applied an entry of this
+// term, so it already has every entry of that log that is committed.
 func (r *replica) readReply(round uint64) ReadReply {
 	reply := ReadReply{Round: round}
 	if r.Log.LastTerm() == r.Term {

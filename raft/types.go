@@ -54,26 +54,6 @@ func (r *replica) follows(leader NodeID) bool {
 	return f != nil && f.Leader == leader
 }
 
-// electable reports whether the node may become the leader: it stores the state, and it votes in
-// a configuration that may still be the last committed one.
-//
-// So a voter that is being removed may campaign until it knows that its removal is committed. It
-// may be the only node whose log is long enough to win (thesis §4.2.2). Any number of uncommitted
-// configurations may follow the one in which it votes, because a change that has nothing to do
-// appends a copy. Votes are always counted in the latest configuration.
-func (r *replica) electable() bool {
-	if r.Config.Witness(r.ID) {
-		return false
-	}
-	committed := r.ConfigAt(r.Commit).Index
-	for _, config := range r.Configs {
-		if config.Index >= committed && config.Votes(r.ID) {
-			return true
-		}
-	}
-	return false
-}
-
 // resendAfter returns how long to wait for what follows from a message before it is sent again.
 func (r *replica) resendAfter() time.Duration { return max(3*r.replyTime(), r.ElectionTimeout) }
 

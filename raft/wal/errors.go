@@ -38,5 +38,6 @@ type IdentityError struct {
 
 // Error says in one line whose the directory is.
 func (e *IdentityError) Error() string {
-	return fmt.Sprintf("wal: data directory %s belongs to %s %q, not to %q: nothing was changed, give another directory", e.Dir, e.What, e.Found, e.Want)
+	return fmt.Sprintf("wal: data directory %s belongs to %s %q, not to %q: nothing was changed; "+
+		"correct the name of the %[2]s, or give another directory", e.Dir, e.What, e.Found, e.Want)
 }
