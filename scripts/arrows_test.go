@@ -41,6 +41,17 @@ var arrows = map[string][]string{
 	"maelraft/scripts/messages":     {"maelraft/raft", "maelraft/raft/core", "maelraft/raft/driver", "maelraft/raft/session", "maelraft/raft/sim", "maelraft/kv"},
 }
 
+// The state machines under kv know neither Raft nor Maelstrom.
+func init() {
+	const kv, state = "maelraft/kv", "maelraft/kv/internal/state"
+	arrows[state] = []string{kv}
+	standardOnly = append(standardOnly, state)
+	for _, name := range []string{"counter", "logs", "set", "txn", "internal/machinetest"} {
+		arrows[kv+"/"+name] = []string{kv, state}
+		standardOnly = append(standardOnly, kv+"/"+name)
+	}
+}
+
 // standardOnly are the packages that import nothing but the standard library and what the arrows
 // allow.
 var standardOnly = []string{"maelraft/raft/core", "maelraft/raft", "maelraft/raft/driver", "maelraft/raft/explore", "maelraft/raft/session", "maelraft/raft/sim", "maelraft/raft/wal", "maelraft/raft/wal/simfs", "maelraft/raft/internal/oracle", "maelraft/kv"}

@@ -17,6 +17,15 @@ const Default = "lin-kv"
 
 var workloads = index(
 	checked(LinKV()),
+	checked(Echo()),
+	checked(UniqueIDs()),
+	checked(Broadcast()),
+	checked(GSet()),
+	checked(GCounter()),
+	checked(PNCounter()),
+	checked(Kafka()),
+	checked(TxnListAppend()),
+	checked(TxnRWRegister()),
 )
 
 // Find returns the service for a workload.

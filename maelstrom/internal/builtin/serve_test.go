@@ -1,0 +1,222 @@
+package builtin_test
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"maelraft/maelstrom"
+)
+
+// client talks to a node on stdin and stdout.
+type client struct {
+	t       *testing.T
+	stdin   io.Writer
+	replies *bufio.Scanner
+	id      int
+}
+
+// withNode runs a test beside node n1 of a cluster. The other nodes do not exist.
+func withNode(t *testing.T, workload, nodes string, test func(*client)) {
+	synctest.Test(t, func(t *testing.T) {
+		stdin, toNode := io.Pipe()
+		fromNode, stdout := io.Pipe()
+		ended := make(chan error)
+		go func() {
+			err := maelstrom.Serve(stdin, stdout, io.Discard, maelstrom.Options{Workload: workload})
+			stdin.Close()
+			stdout.Close()
+			ended <- err
+		}()
+		defer func() {
+			toNode.Close()
+			_, _ = io.Copy(io.Discard, fromNode)
+			if err := <-ended; err != nil {
+				t.Error(err)
+			}
+		}()
+		c := &client{t: t, stdin: toNode, replies: bufio.NewScanner(fromNode)}
+		c.call(`init "node_id":"n1","node_ids":` + nodes)
+		test(c)
+	})
+}
+
+// call sends a request with a new msg_id. A request is written as its type, a space and its fields.
+func (c *client) call(request string) string {
+	c.id++
+	return c.send(request)
+}
+
+// send sends a request with the latest msg_id. It returns the fields of the reply, or "error CODE".
+func (c *client) send(request string) string {
+	typ, fields, _ := strings.Cut(request, " ")
+	if fields != "" {
+		fields = "," + fields
+	}
+	fmt.Fprintf(c.stdin, `{"src":"c1","dest":"n1","body":{"type":%q,"msg_id":%d%s}}`+"\n",
+		typ, c.id, fields)
+	for c.replies.Scan() {
+		var m struct {
+			Dest string
+			Body map[string]json.RawMessage
+		}
+		if err := json.Unmarshal(c.replies.Bytes(), &m); err != nil {
+			c.t.Fatal(err)
+		}
+		if m.Dest != "c1" {
+			continue
+		}
+		if string(m.Body["type"]) != `"`+typ+`_ok"` {
+			return "error " + string(m.Body["code"])
+		}
+		delete(m.Body, "type")
+		delete(m.Body, "in_reply_to")
+		text, _ := json.Marshal(m.Body)
+		return string(text[1 : len(text)-1])
+	}
+	c.t.Fatalf("no reply to %s", request)
+	return ""
+}
+
+const malformed = "error 12"
+
+// exact is a value that would change on its way through float64 or a Go map.
+const exact = `{"b":9007199254740993,"a":1.50}`
+
+// dialogues has requests and their replies, by workload.
+var dialogues = map[string][][2]string{
+	"echo": {
+		{`echo "echo":` + exact, `"echo":` + exact},
+		{`echo "echo":null`, `"echo":null`},
+		{`echo`, malformed},
+		{`read`, "error 10"},
+	},
+	"broadcast": {
+		{`topology "topology":{"n1":[]}`, ``},
+		{`topology`, malformed},
+		{`read`, `"messages":[]`},
+		{`broadcast "message":` + exact, ``},
+		{`broadcast "message":null`, ``},
+		{`broadcast "Message":2`, malformed},
+		{`read`, `"messages":[` + exact + `,null]`},
+	},
+	"g-set": {
+		{`read`, `"value":[]`},
+		{`add "element":` + exact, ``},
+		{`add "element":{"a":1.5,"b":9007199254740993}`, ``},
+		{`add "element":` + strings.Repeat("9", 501), malformed},
+		{`add`, malformed},
+		{`read`, `"value":[` + exact + `]`},
+	},
+	"g-counter": {
+		{`read`, `"value":0`},
+		{`add "delta":0`, ``},
+		{`add "delta":9007199254740993`, ``},
+		{`add "delta":-1`, malformed},
+		{`add`, malformed},
+		{`read`, `"value":9007199254740993`},
+	},
+	"pn-counter": {
+		{`add "delta":2`, ``},
+		{`add "delta":-5`, ``},
+		{`add "delta":-9223372036854775808`, malformed},
+		{`add "delta":9223372036854775808`, malformed},
+		{`add "delta":1.5`, malformed},
+		{`add "delta":"1"`, malformed},
+		{`add "delta":null`, malformed},
+		{`read`, `"value":-3`},
+	},
+	"kafka": {
+		{`poll "offsets":{}`, `"msgs":{}`},
+		{`list_committed_offsets "keys":["k"]`, `"offsets":{}`},
+		{`send "key":"k","msg":` + exact, `"offset":0`},
+		{`send "key":"k"`, malformed},
+		{`send "key":1,"msg":1`, malformed},
+		{`send "key":null,"msg":1`, malformed},
+		{`send "key":"k","msg":null`, `"offset":1`},
+		{`poll "offsets":{"k":0,"unknown":0}`, `"msgs":{"k":[[0,` + exact + `],[1,null]]}`},
+		{`poll "offsets":{"k":2}`, `"msgs":{}`},
+		{`poll "offsets":{"k":-1}`, malformed},
+		{`poll`, malformed},
+		{`commit_offsets "offsets":{"k":0}`, ``},
+		{`commit_offsets "offsets":{"k":1,"j":-1}`, malformed},
+		{`commit_offsets "offsets":{"k":1,"j":null}`, malformed},
+		{`list_committed_offsets "keys":[null]`, malformed},
+		{`list_committed_offsets "keys":["k","j"]`, `"offsets":{"k":0}`},
+	},
+	"txn-list-append": {
+		{`txn "txn":[]`, `"txn":[]`},
+		{
+			`txn "txn":[["r",1,null],["append",1,` + exact + `],["r",1,null]]`,
+			`"txn":[["r",1,null],["append",1,` + exact + `],["r",1,[` + exact + `]]]`,
+		},
+		{`txn "txn":[["append",1,2],["w",1,2]]`, malformed},
+		{`txn "txn":[["append",1,2],["r",1]]`, malformed},
+		{`txn "txn":[["append",1,2],["r",1,[2]]]`, malformed},
+		{`txn "txn":[["append",1,2],null]`, malformed},
+		{`txn`, malformed},
+		{
+			`txn "txn":[["append",1,null],["r",1,null]]`,
+			`"txn":[["append",1,null],["r",1,[` + exact + `,null]]]`,
+		},
+	},
+	"txn-rw-register": {
+		{
+			`txn "txn":[["r",1,null],["w",1,[2]],["r",1,null],["w",1,3]]`,
+			`"txn":[["r",1,null],["w",1,[2]],["r",1,[2]],["w",1,3]]`,
+		},
+		{`txn "txn":[["w",1,4],["append",1,5]]`, malformed},
+		{`txn "txn":[["r",1,null],["r","1",null]]`, `"txn":[["r",1,3],["r","1",null]]`},
+	},
+}
+
+// Each request is sent twice with one msg_id. The retry gets the same reply, and the later reads
+// show that it was not executed again.
+func TestServices(t *testing.T) {
+	for workload, dialogue := range dialogues {
+		t.Run(workload, func(t *testing.T) {
+			withNode(t, workload, `["n1"]`, func(c *client) {
+				for _, step := range dialogue {
+					request, want := step[0], step[1]
+					got, retry := c.call(request), c.send(request)
+					if got != want || retry != want {
+						c.t.Errorf("%s: got %s, then %s; want %s", request, got, retry, want)
+					}
+				}
+			})
+		})
+	}
+}
+
+const noQuorum = `["n1","n2","n3"]`
+
+func TestLocalRequestsNeedNoQuorum(t *testing.T) {
+	for _, workload := range []string{"echo", "broadcast"} {
+		withNode(t, workload, noQuorum, func(c *client) {
+			request, want := dialogues[workload][0][0], dialogues[workload][0][1]
+			if got := c.call(request); got != want {
+				c.t.Errorf("%s: got %s, want %s", request, got, want)
+			}
+		})
+	}
+}
+
+// Both incarnations have the same name, no data, the same virtual clock and the same requests.
+func TestIDsAreUniqueAcrossRestartsWithoutQuorum(t *testing.T) {
+	seen := map[string]bool{}
+	for range 2 {
+		withNode(t, "unique-ids", noQuorum, func(c *client) {
+			for range 10 {
+				reply := c.call("generate")
+				if seen[reply] || !strings.HasPrefix(reply, `"id":"`) {
+					c.t.Errorf("reply %s; seen before: %t", reply, seen[reply])
+				}
+				seen[reply] = true
+			}
+		})
+	}
+}
