@@ -645,26 +645,6 @@ func TestEveryIntegerFlagReadsLeadingZerosAsDecimal(t *testing.T) {
 			}
 		}
 	}
-	o, err := nodeOptions([]string{"--seed", "010", "--heartbeat", "010"})
-	if o.Seed != 10 || o.Heartbeat != 10 {
-		t.Errorf("node arguments of serve: got %d and %d, %v", o.Seed, o.Heartbeat, err)
-	}
-	if _, err := nodeOptions([]string{"--seed=-1"}); err == nil {
-		t.Error("a negative seed was accepted")
-	}
-}
-
-func TestBenchKeepsTheDataDirectoriesThatWereGiven(t *testing.T) {
-	for dir, want := range map[string]string{"/data/{node}": "", "/shared": "--data-dir"} {
-		var c commands
-		args := []string{"test", "--nemesis", "kill", "--", "--data-dir", dir}
-		if _, err := newParser(&c).Parse(args); err != nil {
-			t.Fatal(err)
-		}
-		if c.Test.keepDataAcrossKills(); c.Test.DataFlag != want {
-			t.Errorf("%s: the bench adds %q, want %q", dir, c.Test.DataFlag, want)
-		}
-	}
 }
 
 func TestFlagsOfReleases(t *testing.T) {

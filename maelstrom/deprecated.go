@@ -23,6 +23,9 @@ func (o Options) warnOfRetiredFlags(log *slog.Logger) {
 	if o.FollowTheLoad != nil {
 		log.Warn("--follow-the-load has no effect: request a transfer to move the leader")
 	}
+	if o.RunID != "" {
+		log.Warn("--run-id is deprecated: it replaces --cluster-name", "cluster", o.RunID)
+	}
 	if o.Reads == readsByLog {
 		log.Warn("--reads log has no effect: reads use readindex, which is also linearizable")
 	}

@@ -9,6 +9,7 @@ import (
 	"os/signal"
 	"syscall"
 
+	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/drops"
 	"maelraft/maelstrom/internal/overlay"
@@ -85,8 +86,9 @@ func (a app) runProcess() error {
 	signal.Ignore(syscall.SIGPIPE)
 	stdout := os.Stdout
 	os.Stdout = os.Stderr
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second signal ends the process at once
+	limitMemory()
+	ctx, stop := cli.SignalContext()
+	defer stop()
 	err := a.runNode(ctx, os.Stdin, stdout, os.Stderr)
 	if errors.Is(err, stdio.ErrInput) {
 		fmt.Fprintln(os.Stderr, err)

@@ -2,7 +2,9 @@ package maelstrom
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 
@@ -26,6 +28,10 @@ func (a app) openStorage(settings raft.Settings, log *slog.Logger) (node.Storage
 		path, err := datadir.Expand(a.DataDir, string(settings.ID))
 		if err != nil {
 			return nil, err
+		}
+		if nested := filepath.Join(path, string(settings.ID)); Founders(path) == nil && Founders(nested) != nil {
+			return nil, fmt.Errorf("the data of %s is in %s, not in %s: did you leave out /%s?",
+				settings.ID, nested, path, datadir.Placeholder)
 		}
 		if dir, err = wal.Dir(path); err != nil {
 			return nil, err

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/maelstrom/cli"
+
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -60,5 +62,5 @@ func TestNodeTextIsEscaped(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkEscaped(t, "the output of check", out.String())
-	checkEscaped(t, "an error", ErrorText(errors.New(forgery)))
+	checkEscaped(t, "an error", cli.ErrorText(errors.New(forgery)))
 }

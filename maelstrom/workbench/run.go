@@ -12,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"maelraft/maelstrom/internal/plain"
 	"maelraft/maelstrom/transport"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/clock"
@@ -47,12 +46,6 @@ type (
 	// CrashError says that a node ended before the test did.
 	CrashError = process.CrashError
 )
-
-// ErrorText returns the message of err for a terminal. The message may quote a node or a file, so
-// control characters are escaped and all lines but the first are indented.
-func ErrorText(err error) string {
-	return strings.ReplaceAll(plain.Lines(err.Error()), "\n", "\n  ")
-}
 
 // Result is the outcome of one test.
 type Result struct {

@@ -50,9 +50,9 @@ var refusals = map[raft.Refusal]struct {
 		official.PreconditionFailed, "the node has been a witness, and can only return as one",
 	},
 	raft.ErrTooFewVoters: {
-		official.PreconditionFailed,
-		"the voters that have the state would not be a majority, or there would be too many members",
+		official.PreconditionFailed, "the voters that have the state would not be a majority",
 	},
+	raft.ErrTooManyMembers: {official.PreconditionFailed, "there would be too many members"},
 	raft.ErrChanging: {official.TxnConflict, "another change is in progress"},
 }
 

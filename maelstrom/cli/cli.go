@@ -1,0 +1,148 @@
+// Package cli is the command-line plumbing that maelraft shares with the programs built on
+// maelstrom.Main: parsing with kong, errors, exit codes and signals.
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"reflect"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/alecthomas/kong"
+
+	"maelraft/maelstrom/internal/plain"
+)
+
+// The exit codes for errors are those of Maelstrom.
+const (
+	exitBadArguments = 254
+	exitFailed       = 255
+)
+
+// ExitError is an error with an exit code. Without Err, the process exits silently.
+type ExitError struct {
+	Code int
+	Err  error
+}
+
+func (e *ExitError) Error() string { return fmt.Sprintf("exit code %d: %v", e.Code, e.Err) }
+func (e *ExitError) Unwrap() error { return e.Err }
+
+// BadArguments gives an error the exit code for a wrong command line.
+func BadArguments(err error) error { return &ExitError{exitBadArguments, err} }
+
+// NewParser returns a parser that fills in the struct to which commands points.
+func NewParser(name string, commands any, options ...kong.Option) *kong.Kong {
+	options = append(options, kong.Name(name), kong.Vars{"version": version(name)},
+		kong.KindMapper(reflect.Float64, kong.MapperFunc(number)))
+	for kind := reflect.Int; kind <= reflect.Uint64; kind++ { // all signed and unsigned sizes
+		options = append(options, kong.KindMapper(kind, kong.MapperFunc(number)))
+	}
+	return kong.Must(commands, options...)
+}
+
+// Run parses the process's arguments and runs the command. After an error it exits the process.
+func Run(parser *kong.Kong) {
+	args := os.Args[1:]
+	if len(args) == 2 && args[0] == "help" && isCommand(parser.Model, args[1]) {
+		args = []string{args[1], "--help"}
+	}
+	command, err := parser.Parse(args)
+	if err == nil {
+		err = refuseEmpty(command)
+	}
+	if err != nil {
+		Exit(parser.Model.Name, BadArguments(explain(parser.Model, args, err)))
+	}
+	if err := command.Run(); err != nil {
+		Exit(parser.Model.Name, err)
+	}
+}
+
+// Exit prints an error on stderr and exits the process, with code 255 unless it is an *ExitError.
+func Exit(name string, err error) {
+	exit := &ExitError{exitFailed, err}
+	errors.As(err, &exit)
+	if exit.Err != nil {
+		fmt.Fprintf(os.Stderr, "%s: %s\n", name, ErrorText(exit.Err))
+	}
+	os.Exit(exit.Code)
+}
+
+// ErrorText returns the message of an error for a terminal. The message may quote a node or a file,
+// so control characters are escaped, and further lines are indented so that none passes for a verdict.
+func ErrorText(err error) string {
+	return strings.ReplaceAll(plain.Lines(err.Error()), "\n", "\n  ")
+}
+
+// SignalContext returns a context that ends at SIGINT or SIGTERM. A second signal ends the process.
+func SignalContext() (context.Context, context.CancelFunc) {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(ctx, stop)
+	return ctx, stop
+}
+
+// explain improves the error for a command line that begins with no command, which kong has parsed
+// as arguments of the default command.
+func explain(app *kong.Application, args []string, err error) error {
+	if len(args) == 0 || isCommand(app, args[0]) {
+		return err
+	}
+	if !strings.HasPrefix(args[0], "-") {
+		return fmt.Errorf("%s is no command: %s --help lists them", args[0], app.Name)
+	}
+	name, _, _ := strings.Cut(strings.TrimLeft(args[0], "-"), "=")
+	isNamed := func(f *kong.Flag) bool { return f.Name == name || string(f.Short) == name }
+	for _, c := range app.Children {
+		if c != app.DefaultCmd && slices.ContainsFunc(c.Flags, isNamed) {
+			return fmt.Errorf("%w: it is an option of %s %s", err, app.Name, c.Name)
+		}
+	}
+	return err
+}
+
+func isCommand(app *kong.Application, name string) bool {
+	return slices.ContainsFunc(app.Children, func(c *kong.Node) bool { return c.Name == name })
+}
+
+// version returns what the program was built from, as far as the toolchain has recorded it.
+func version(name string) string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return name + ", of unknown version"
+	}
+	text := name + " " + info.Main.Version
+	for _, s := range info.Settings {
+		if s.Key == "vcs.revision" {
+			text += ", revision " + s.Value
+		}
+	}
+	return text + ", " + info.GoVersion
+}
+
+// refuseEmpty rejects empty values. An unset "$DIR" in a script must not count as a flag that was
+// left out: a node would keep its state in memory, and the bench would test another program.
+func refuseEmpty(command *kong.Context) error {
+	for _, p := range command.Path {
+		var value *kong.Value
+		switch {
+		case p.Flag != nil:
+			value = p.Flag.Value
+		case p.Positional != nil:
+			value = p.Positional
+		default:
+			continue
+		}
+		if value.Target.Kind() == reflect.String && value.Target.String() == "" {
+			return fmt.Errorf("%s is empty: leave it out, or give it a value", value.ShortSummary())
+		}
+	}
+	return nil
+}
+

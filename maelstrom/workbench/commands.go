@@ -1,0 +1,156 @@
+package workbench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"maelraft/maelstrom/cli"
+)
+
+// TestCommand is the command line of maelraft test.
+type TestCommand struct {
+	Challenge string `help:"Run a Gossip Glomers challenge, 1 to 6c, or all of them: with its options unless others are given, and with a line for each of its targets." placeholder:"NAME"`
+	Options   `embed:""`
+}
+
+// Run runs the tests until one is not valid. kong calls it.
+func (t TestCommand) Run(command *kong.Context) error {
+	if t.Challenge != "" && t.Bin == "" {
+		return withExitCode(&OptionError{
+			Option: "--challenge " + t.Challenge, Why: "--bin must say which program is to be tested",
+		})
+	}
+	if err := refuseStray(t.NodeArgs); err != nil {
+		return withExitCode(err)
+	}
+	if t.Bin == "" && len(t.Cluster) == 0 {
+		if err := t.useOwnNode(); err != nil {
+			return err
+		}
+	}
+	ctx, stop := cli.SignalContext()
+	defer stop()
+	if t.Challenge != "" {
+		return verdictError(RunChallenge(ctx, t.Challenge, t.Options, given(command), os.Stdout))
+	}
+	t.nameWorkload(given(command))
+	for range t.TestCount {
+		result, err := Run(ctx, t.Options, os.Stdout)
+		if err := verdictError(result.ExitCode(), err); err != nil {
+			return err
+		}
+		t.Seed = result.Options.Seed + 1
+	}
+	return nil
+}
+
+// useOwnNode makes this program the node under test, with the service for the workload.
+func (t *TestCommand) useOwnNode() (err error) {
+	if t.Workload != linKV && !t.hasNodeArg("--workload") {
+		t.NodeArgs = append([]string{"--workload", t.Workload}, t.NodeArgs...)
+	}
+	// A node that is killed needs a data directory. The cluster is named after the run, so that a
+	// node refuses the data of an earlier run.
+	if t.Kills() && t.DataFlag == "" {
+		t.RunFlag = "--cluster-name"
+		if !t.hasNodeArg("{node}") {
+			t.DataFlag = "--data-dir"
+		}
+	}
+	t.Bin, err = os.Executable()
+	return err
+}
+
+func (o Options) hasNodeArg(part string) bool {
+	return slices.ContainsFunc(o.NodeArgs, func(arg string) bool { return strings.Contains(arg, part) })
+}
+
+// nameWorkload tells a user who has named no workload which one runs.
+func (t TestCommand) nameWorkload(given []string) {
+	if slices.Contains(given, "--bin") && !slices.Contains(given, "--workload") && !t.Quiet {
+		fmt.Printf("No -w given: testing %s. maelraft help lists the other workloads.\n", t.Workload)
+	}
+}
+
+// refuseStray refuses arguments that only look as if they were for the nodes.
+func refuseStray(args []string) error {
+	if len(args) == 0 || slices.Contains(os.Args, "--") {
+		return nil
+	}
+	why := "it is no option; arguments for the nodes come after --"
+	if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
+		why += ", and the program to test after --bin"
+	}
+	if strings.HasPrefix(args[0], "–") || strings.HasPrefix(args[0], "—") {
+		why = "it begins with a typographic dash, as texts on web pages do; type --" + strings.TrimLeft(args[0], "–—-")
+	}
+	return &OptionError{Option: args[0], Why: why}
+}
+
+// given returns the options that were typed, such as --rate.
+func given(command *kong.Context) (names []string) {
+	for _, p := range command.Path {
+		if p.Flag != nil {
+			names = append(names, "--"+p.Flag.Name)
+		}
+	}
+	return names
+}
+
+// CheckCommand is the command line of maelraft check.
+type CheckCommand struct {
+	CheckOptions `embed:""`
+}
+
+// Run checks histories. kong calls it.
+func (c CheckCommand) Run() error {
+	result, err := Check(context.Background(), c.CheckOptions, os.Stdout)
+	return verdictError(result.ExitCode(), err)
+}
+
+// HelpCommand is the command line of maelraft help.
+type HelpCommand struct {
+	Topic string `arg:"" optional:"" help:"A workload, a challenge such as 3b, services, or a command."`
+}
+
+// Run tells what there is to know about a topic, or lists the topics. kong calls it.
+func (h HelpCommand) Run(command *kong.Context) error {
+	if h.Topic != "" {
+		return withExitCode(WriteHelp(os.Stdout, h.Topic))
+	}
+	fmt.Println("maelraft help TOPIC tells what a node has to understand, with examples. Topics:")
+	if err := WriteTopics(os.Stdout); err != nil {
+		return err
+	}
+	fmt.Println("maelraft help COMMAND lists the options of a command:")
+	for _, c := range command.Model.Children {
+		fmt.Printf("  %-16s  %s\n", c.Name, strings.SplitAfter(c.Help, ".")[0])
+	}
+	return nil
+}
+
+// verdictError returns what ends the process: an error, or the exit code of a verdict that is not
+// valid and has already been printed.
+func verdictError(code int, err error) error {
+	if err == nil && code != ExitValid {
+		return &cli.ExitError{Code: code}
+	}
+	return withExitCode(err)
+}
+
+// withExitCode gives an error about an option or a file the exit code for bad arguments.
+func withExitCode(err error) error {
+	if file := (*FileError)(nil); errors.As(err, &file) {
+		return cli.BadArguments(file)
+	}
+	if option := (*OptionError)(nil); errors.As(err, &option) {
+		return cli.BadArguments(option)
+	}
+	return err
+}
