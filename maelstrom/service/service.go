@@ -20,7 +20,8 @@ import (
 //	Restore(state []byte) error replaces the whole state
 //
 // It must be deterministic: every node applies the same commands in the same order, and must arrive
-// at the same state. The node calls one method at a time.
+// at the same state. The node calls one method at a time. Apply must not modify the slices or maps
+// in its command, which identifies the request when the client retries it.
 type Machine[C, R any] = session.Inner[C, R]
 
 // Kind says how a node serves a type of request.
@@ -61,7 +62,8 @@ type Service[C, R any] struct {
 	// called concurrently.
 	Local func(Request) (any, error)
 
-	// Codec overrides the format of commands in the log, which must be a JSON object on one line.
+	// Codec overrides the format of commands in the log, which must be a compact JSON object: on
+	// stdout, the official client removes white space from the commands that it sends to peers.
 	Codec driver.Codec[session.Command[C]]
 	// Digest detects a client that reuses a msg_id for another command. It must be the same on all
 	// nodes. The default is a hash of the command's JSON.

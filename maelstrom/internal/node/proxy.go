@@ -39,11 +39,14 @@ const (
 	tinyRequest = 512
 	// maxFetches is how many large replies the proxy fetches at a time.
 	maxFetches = 4
+	// maxForwardedDepth leaves room for an envelope and a proxyMessage around a request.
+	maxForwardedDepth = jsonl.MaxDepth - 2
 )
 
 type proxy struct {
-	node    *Node
-	fetches *flow.Budget
+	node      *Node
+	nextFetch *flow.Budget  // admits one request at a time, fairly by size, to wait for fetches
+	fetches   chan struct{} // holds a token for each large reply that is being fetched
 
 	mu        sync.Mutex
 	requests  map[*proxiedRequest]bool
@@ -92,7 +95,7 @@ func (r *proxiedRequest) inDoubt() bool {
 func (r *request) isIdempotent() bool { return r.kind != 0 || r.isReadOnly() }
 
 func (p *proxy) init(n *Node) {
-	p.node, p.fetches = n, flow.NewBudget(maxFetches*backend.MaxRequest)
+	p.node, p.nextFetch, p.fetches = n, flow.NewBudget(flow.Small), make(chan struct{}, maxFetches)
 	p.requests, p.attempts = map[*proxiedRequest]bool{}, map[uint64]attempt{}
 	p.lives, p.sent = map[string]uint64{}, firstAttemptNumber(time.Now())
 }
@@ -128,6 +131,10 @@ func (p *proxy) latestSeen(appliedHere raft.Index) raft.Index {
 
 // forward has a member serve a request. It does not block.
 func (p *proxy) forward(from *request, done func(backend.Reply)) {
+	if err := jsonl.Validate(from.Body.Text(), maxForwardedDepth); err != nil {
+		done(backend.Error(official.MalformedRequest, "not executed: "+err.Error()))
+		return
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
@@ -278,7 +285,8 @@ func (p *proxy) handleReply(r *proxiedRequest, member string, body jsonl.Object)
 	switch {
 	case reply.Code == official.Crash:
 		r.unknown = true
-	case reply.Code == official.TemporarilyUnavailable:
+	case reply.Code == official.TemporarilyUnavailable, reply.Code == official.NotSupported:
+		// These concern only that member, which may run an older version of the service.
 		r.refusal = &reply
 		p.tryNext(r, false)
 	case !reply.IsError() || r.kind != 0: // the service gives every attempt the same result
@@ -311,12 +319,11 @@ func (p *proxy) fetchWhenAdmitted(r *proxiedRequest, size int) {
 	}
 	var ctx context.Context
 	ctx, r.cancelFetch = context.WithCancel(context.Background())
-	size = min(max(size, 0), backend.MaxRequest)
 	go func() {
-		if !p.fetches.Acquire(ctx, size) {
+		if !p.admitFetch(ctx, min(max(size, flow.Small), backend.MaxRequest)) {
 			return
 		}
-		defer p.fetches.Release(size)
+		defer func() { <-p.fetches }()
 		p.ifPending(r, func() {
 			r.fetching = true
 			clear(r.tried)
@@ -324,6 +331,20 @@ func (p *proxy) fetchWhenAdmitted(r *proxiedRequest, size int) {
 		})
 		<-ctx.Done()
 	}()
+}
+
+// admitFetch adds a token to p.fetches, and reports whether that happened before the context ended.
+func (p *proxy) admitFetch(ctx context.Context, size int) bool {
+	if !p.nextFetch.Acquire(ctx, size) {
+		return false
+	}
+	defer p.nextFetch.Release(size)
+	select {
+	case p.fetches <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }
 
 // expire answers a request whose time is up.

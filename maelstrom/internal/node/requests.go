@@ -48,6 +48,8 @@ type outcome struct {
 	notServing bool
 	// forgotten: the request is older than the oldest session; see session.Forgotten.
 	forgotten bool
+	// overloaded: Raft has refused the request because too many others are pending.
+	overloaded bool
 }
 
 func rejected(code int, text string) outcome { return outcome{reply: backend.Error(code, text)} }
@@ -63,12 +65,14 @@ func (n *Node) Submit(from backend.Request, done func(backend.Reply)) {
 	r.seen = n.proxy.latestSeen(n.Status().Applied)
 
 	reply := func(reply backend.Reply) {
+		if reply.Code == official.MalformedRequest || reply.Code == official.NotSupported {
+			n.cfg.Drops.Reject(reply.Code)
+		}
 		reply.ReadOnly, reply.Deadline = r.isReadOnly(), r.deadline
 		done(reply)
 	}
 	switch {
 	case r.kind == 0 && len(r.Body.Text()) > maxAdminRequest:
-		n.cfg.Drops.Reject(official.MalformedRequest)
 		reply(backend.Error(official.MalformedRequest,
 			fmt.Sprintf("only operations may be longer than %d bytes", maxAdminRequest)))
 	case r.typ == backend.TypeStatus:
@@ -84,6 +88,9 @@ func (n *Node) Submit(from backend.Request, done func(backend.Reply)) {
 			if o.notServing {
 				n.proxy.forward(r, finish)
 				return
+			}
+			if o.overloaded {
+				n.cfg.Drops.Reject(o.reply.Code)
 			}
 			finish(o.reply)
 		})
@@ -105,6 +112,8 @@ func (n *Node) serve(r *request, done func(outcome)) {
 		done(outcome{reply: n.replica.local(r)})
 	case r.kind != 0 && r.ID < 0:
 		done(rejected(official.MalformedRequest, "msg_id is negative"))
+	case r.kind != 0 && r.Client == "": // the command would pass for a barrier
+		done(rejected(official.MalformedRequest, "the client has no name"))
 	case r.kind != 0:
 		n.replica.execute(r, done)
 	case r.typ == backend.TypeBarrier:
@@ -141,7 +150,9 @@ func failed(err error) outcome {
 	case errors.Is(err, raft.ErrUnavailable):
 		return rejected(unavailable, "not executed: no leader served the request in time")
 	case errors.Is(err, raft.ErrOverloaded):
-		return rejected(unavailable, "not executed: too many requests are waiting at this node")
+		o := rejected(unavailable, "not executed: too many requests are waiting at this node")
+		o.overloaded = true
+		return o
 	case errors.Is(err, raft.ErrTooLarge):
 		return rejected(official.MalformedRequest, "not executed: the command is too large")
 	case errors.Is(err, driver.ErrEncoding), errors.Is(err, driver.ErrUnreadable):

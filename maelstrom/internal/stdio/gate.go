@@ -172,8 +172,11 @@ func (g *gate) reject(from jsonl.Origin, reason error) {
 var (
 	envelopeFields = []knownField{{"src", isString}, {"dest", isString}, {"body", isAny}}
 	bodyFields     = []knownField{
-		{"type", isString}, {"text", isString},
-		{"msg_id", isInt}, {"in_reply_to", isInt}, {"code", isInt},
+		{"type", isString},
+		{"text", isString},
+		{"msg_id", isInt},
+		{"in_reply_to", isInt},
+		{"code", isInt},
 	}
 )
 

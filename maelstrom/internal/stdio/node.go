@@ -32,7 +32,7 @@ import (
 
 const (
 	// requestBudget limits the bytes of requests that wait for a reply. Each counts for its size
-	// plus requestOverhead, so at most 2,048 wait, and they cannot fill the Raft driver's inbox.
+	// plus requestOverhead, so at most 2,048 wait: half of what the Raft driver's inbox holds.
 	requestBudget, requestOverhead = 64 << 20, 32 << 10
 
 	// StartupSilence is how long after init a node sends nothing to a peer that it has not heard.
@@ -102,6 +102,9 @@ func Run(ctx context.Context, in io.Reader, out io.Writer, cfg Config) error {
 func (s *server) handleRequest(src string, body jsonl.Object) {
 	id, hasID := body.Int("msg_id")
 	charge := len(body.Text()) + requestOverhead
+	if body.Type() == backend.TypeStatus {
+		charge = 0 // it does not wait, and an operator needs it most under overload
+	}
 	switch {
 	case !hasID:
 		s.Drops.Add(drops.NoMsgID, "src", src, "type", body.Type())
@@ -180,7 +183,10 @@ func (s *server) sendToPeer(to string, body []byte) bool {
 func (s *server) reply(to string, id int64, r backend.Reply) {
 	msgID := strconv.AppendInt(nil, id, 10)
 	if r.HasFields() || int64(int(id)) != id {
-		s.sent(to, s.client.Send(to, json.RawMessage(r.Append(nil, msgID))))
+		err := s.client.Send(to, json.RawMessage(r.Append(nil, msgID)))
+		if !s.sent(to, err) && r.HasFields() { // a service.RawField may be anything
+			s.reply(to, id, r.Undelivered("the service's reply is not JSON"))
+		}
 		return
 	}
 	// The request is rebuilt because Reply would take a member "MSG_ID" of the original for its ID.

@@ -109,8 +109,12 @@ func (o *output) whenRoomFor(r backend.Reply, send func(backend.Reply)) {
 		return
 	}
 	o.waiting.Go(func() {
-		ctx, cancel := context.WithDeadline(o.ctx, r.Deadline)
-		defer cancel()
+		ctx := o.ctx
+		if !r.Deadline.IsZero() {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithDeadline(ctx, r.Deadline)
+			defer cancel()
+		}
 		if o.largeReplies.Acquire(ctx, r.Size()) {
 			defer o.largeReplies.Release(r.Size())
 			o.queue.WaitBelow(ctx, flow.Small)
