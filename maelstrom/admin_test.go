@@ -2,17 +2,17 @@ package maelstrom
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/raft"
 )
 
-// members asks, and returns the configuration of the answer in short, or its code.
+// members sends a request, and returns the configuration in its reply as text, or its error code.
 func (n *network) members(node, kind, what string) string {
 	n.t.Helper()
 	body := <-n.start(node, kind, what)
@@ -39,7 +39,7 @@ func (n *network) wantMembers(want, node, kind, what string) {
 	}
 }
 
-// Every request of an operator, asked of nodes of every kind.
+// Every membership request works at voters, learners, witnesses and non-members.
 func TestMembershipRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 3}, 10*time.Millisecond, five...)
@@ -50,7 +50,7 @@ func TestMembershipRequests(t *testing.T) {
 		}
 		for i, step := range []struct{ want, kind, what string }{
 			{"n1 n2 n3 learners n4", "add_learner", `"node":"n4"`},
-			{"n1 n2 n3 learners n4", "add_learner", `"node":"n4"`}, // which is so
+			{"n1 n2 n3 learners n4", "add_learner", `"node":"n4"`}, // no change
 			{"21", "add_learner", `"node":"n1"`},
 			{"21", "add_witness", `"node":"n4"`},
 			{"20", "promote", `"node":"n5"`},
@@ -72,7 +72,7 @@ func TestMembershipRequests(t *testing.T) {
 		} {
 			at := five[(2*i)%5]
 			c.wantMembers(step.want, at, step.kind, step.what)
-			time.Sleep(500 * time.Millisecond) // so that everybody has heard of it
+			time.Sleep(500 * time.Millisecond) // until all nodes know the change
 			c.want(fmt.Sprint("read_ok ", i), at, "read", `"key":1`)
 			c.want("cas_ok", five[(3*i)%5], "cas", fmt.Sprintf(`"key":1,"from":%d,"to":%d`, i, i+1))
 		}
@@ -82,7 +82,7 @@ func TestMembershipRequests(t *testing.T) {
 	})
 }
 
-func TestBadRequestsOfOperators(t *testing.T) {
+func TestMalformedMembershipRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 2}, 0, three...)
 		defer c.close()
@@ -96,7 +96,7 @@ func TestBadRequestsOfOperators(t *testing.T) {
 			for _, what := range []string{``, `"voters":[]`, `"voters":null`, `"voters":"n1"`, `"voters":["n1","n1"]`, `"voters":["n1",2]`, `"voters":["n9"]`, `"node":"n1"`} {
 				c.want("12", at, "replace", what)
 			}
-			if answer := <-c.start(at, "replace", `"voters":["n1","n1"]`); !strings.Contains(string(answer["text"]), "voters must name nodes") {
+			if answer := <-c.start(at, "replace", `"voters":["n1","n1"]`); !strings.Contains(string(answer["text"]), "each node once") {
 				t.Errorf("a node twice: %s", answer["text"])
 			}
 			c.wantMembers("n1 n2", at, "configuration", "")
@@ -104,18 +104,17 @@ func TestBadRequestsOfOperators(t *testing.T) {
 	})
 }
 
-// A change that cannot be is answered in time, and one of which nothing is heard too.
-func TestChangesThatFail(t *testing.T) {
+func TestFailedChangesAreAnsweredInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 3}, 10*time.Millisecond, five...)
 		defer c.close()
 		leader := c.leaderOf("n1")
-		const patience = changePatience * minClientLimit
+		const timeout = backend.ChangeTimeoutFactor * clientTimeout
 		c.isolate("n5", true)
 		slow := c.start(leader, "add_voter", `"node":"n5"`)
 		time.Sleep(500 * time.Millisecond)
 		c.want("30", others(three, leader)[0], "remove", `"node":"n2"`)
-		if got := c.await(slow, patience); got != "14" {
+		if got := c.await(slow, timeout); got != "14" {
 			t.Errorf("a voter that does not catch up: %s", got)
 		}
 		c.wantMembers("n1 n2 n3 learners n5", leader, "configuration", "")
@@ -130,36 +129,9 @@ func TestChangesThatFail(t *testing.T) {
 		c.want("30", leader, "remove", `"node":"n5"`)
 		never := c.start(leader, "promote", `"node":"n5"`) // its leader has stepped down
 		for i, box := range []chan map[string]json.RawMessage{begun, never} {
-			if got, want := c.await(box, patience), []string{"13", "11"}[i]; got != want {
+			if got, want := c.await(box, timeout), []string{"13", "11"}[i]; got != want {
 				t.Errorf("without a majority: %s, want %s", got, want)
 			}
 		}
 	})
-}
-
-func TestChangeErrorCodes(t *testing.T) {
-	for err, code := range map[error]int{
-		nil: 0, raft.ErrUnavailable: 11, raft.ErrOverloaded: 11, raft.ErrNotServing: 11, raft.ErrUnknown: 13, raft.ErrNoMember: 20,
-		raft.ErrMember: 21, raft.ErrBehind: 14, raft.ErrWitness: 22, raft.ErrTooFewVoters: 22, raft.ErrChanging: 30,
-		errors.New("other"): 13,
-	} {
-		if got, text := changeError(err); got != code || (text == "") != (err == nil) {
-			t.Errorf("%v: code %d, want %d", err, got, code)
-		}
-	}
-}
-
-// Former witnesses are remembered, and nobody else's business.
-func TestMembersShown(t *testing.T) {
-	ids := func(text string) (ids []raft.NodeID) {
-		for _, id := range strings.Fields(text) {
-			ids = append(ids, raft.NodeID(id))
-		}
-		return ids
-	}
-	b := membersOf(raft.Configuration{Index: 7, Voters: ids("n1 n2"), Outgoing: ids("n1 n3"), Learners: ids("n5"), Witnesses: ids("n2 n3 n4")})
-	text, _ := json.Marshal(b)
-	if want := `{"index":7,"voters":["n1","n2"],"outgoing":["n1","n3"],"learners":["n5"],"witnesses":["n2","n3"]}`; string(text) != want {
-		t.Errorf("%s, want %s", text, want)
-	}
 }

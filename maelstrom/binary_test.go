@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -33,8 +34,8 @@ func buildAndRun(m *testing.M) int {
 	defer os.RemoveAll(dir)
 	program = filepath.Join(dir, "maelraft")
 	args := []string{"build", "-ldflags=-s -w", "-o", program}
-	// With the race detector if the tests have it: so it looks at real processes, too, and nothing is
-	// compiled twice.
+	// If the tests use the race detector, so does the program. That checks the real processes too, and
+	// nothing is compiled twice.
 	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		args = append(args, "-race")
 	}
@@ -49,8 +50,8 @@ func buildAndRun(m *testing.M) int {
 	return code
 }
 
-// patient is how long a test waits for what must come, however busy the machine is.
-const patient = 2 * time.Minute
+// longWait is how long a test waits for an event that must happen, however busy the machine is.
+const longWait = 2 * time.Minute
 
 // process is one node as a real process.
 type process struct {
@@ -63,13 +64,13 @@ type process struct {
 type processes struct {
 	*network
 	nodes []*process
-	// complain is in every line that may be on stderr at the end.
-	complain string
+	// allowedLog, if set, allows the lines on stderr that contain it.
+	allowedLog string
 }
 
 func startProcesses(t *testing.T, ids ...string) *processes {
 	p := &processes{network: newNetwork(t, 0, ids...)}
-	p.busy = patient
+	p.busy = longWait
 	for _, id := range ids {
 		node := &process{Cmd: exec.Command(program, "--log-level", "error")}
 		node.Stdout, node.Stderr = p.stdout(id), &node.log
@@ -94,17 +95,17 @@ func (p *processes) end() {
 	p.wait()
 }
 
-// wait wants every process to end with 0, without having complained.
+// wait checks that every process exits with 0, and has logged no unexpected error.
 func (p *processes) wait() {
 	for i, node := range p.nodes {
-		killer := time.AfterFunc(patient, func() { _ = node.Process.Kill() })
+		killer := time.AfterFunc(longWait, func() { _ = node.Process.Kill() })
 		if err := node.Wait(); err != nil {
 			p.t.Errorf("node %s ended with %v", p.ids[i], err)
 		}
 		killer.Stop()
 		for line := range strings.Lines(node.log.String()) {
-			if p.complain == "" || !strings.Contains(line, p.complain) {
-				p.t.Errorf("node %s complained: %s", p.ids[i], line)
+			if p.allowedLog == "" || !strings.Contains(line, p.allowedLog) {
+				p.t.Errorf("node %s logged: %s", p.ids[i], line)
 			}
 		}
 	}
@@ -130,7 +131,7 @@ func TestGarbageBeforeInit(t *testing.T) {
 	}
 	p.init()
 	p.serves("n1")
-	p.complain = "bad_init"
+	p.allowedLog = "bad_init"
 	p.end()
 }
 
@@ -164,7 +165,7 @@ func TestLargeValues(t *testing.T) {
 	p.init()
 	for i, size := range []int{60 << 10, 64 << 10, (maxRequest - 1<<10) / short.Step} {
 		value := `"` + strings.Repeat("x", size) + `"`
-		end := time.Now().Add(patient)
+		end := time.Now().Add(longWait)
 		p.until(end, "write_ok", three[i%3], "write", `"key":1,"value":`+value)
 		for _, id := range three {
 			p.until(end, "read_ok "+value, id, "read", `"key":1`)
@@ -175,22 +176,22 @@ func TestLargeValues(t *testing.T) {
 }
 
 func TestNonsenseFromPeers(t *testing.T) {
-	uncomplaining(t, three, func(c *cluster) {
+	withoutErrorLogs(t, three, func(c *cluster) {
 		c.serves("n1")
 		const every = 20
 		for kind, body := range sampleBodies() {
 			c.inject("n1", nonsense(kind, body), every)
 		}
-		c.inject("n1", nonsense(kindRelay, sampleRelay()), every)
-		c.inject("n1", nonsense(kindProxy, sampleProxy()), every)
-		c.inject("n1", nonsense(kindProxyOK, sampleProxyOK()), every)
+		c.inject("n1", nonsense("relay", sampleRelay()), every)
+		c.inject("n1", nonsense("proxy", sampleProxy()), every)
+		c.inject("n1", nonsense("proxy_ok", sampleProxyOK()), every)
 		c.inject("n1", badRelays(), 1)
 		c.serves("n3")
 	})
 }
 
-// nonsense returns lines from n2 with a field that is missing, of the wrong type, or out of all
-// proportion.
+// nonsense returns lines from n2 in which a field is missing, has the wrong type or is out of
+// range.
 func nonsense(kind string, sample map[string]any) []garbage {
 	var all []garbage
 	line := func(name string, body map[string]any) {
@@ -213,11 +214,11 @@ func nonsense(kind string, sample map[string]any) []garbage {
 			if field == "term" && value == json.Number("9223372036854775807") {
 				continue // a lie, and not nonsense: see TestPlausibleLies
 			}
-			body := clone(sample)
+			body := maps.Clone(sample)
 			body[field] = value
 			line(fmt.Sprintf("%s %v", field, value), body)
 		}
-		body := clone(sample)
+		body := maps.Clone(sample)
 		delete(body, field)
 		line("no "+field, body)
 		body[strings.ToUpper(field)] = sample[field]
@@ -227,25 +228,25 @@ func nonsense(kind string, sample map[string]any) []garbage {
 	return all
 }
 
-// sampleRelay returns a relay to n1 by its own sender.
+// sampleRelay returns a relay from n2 to n1, without a detour.
 func sampleRelay() map[string]any {
-	return map[string]any{"type": kindRelay, "from": "n2", "to": "n1", "heard": "n1", "body": sampleBodies()["pre_vote"]}
+	return map[string]any{"type": "relay", "from": "n2", "to": "n1", "heard": "n1", "body": sampleBodies()["pre_vote"]}
 }
 
-// sampleProxy returns a request that n2 passes on, and sampleProxyOK an answer to one that n1 never
-// passed on.
+// sampleProxy returns a request that n2 forwards. sampleProxyOK returns a reply to an attempt that
+// n1 has never sent.
 func sampleProxy() map[string]any {
 	return map[string]any{
-		"type": kindProxy, "number": 1 << 32, "life": 1, "patience_us": 1000, "seen": 0, "client": "c5", "body": map[string]any{"type": "read", "key": 1, "msg_id": 9},
+		"type": "proxy", "number": 1 << 32, "life": 1, "patience_us": 1000, "seen": 0, "client": "c5", "body": map[string]any{"type": "read", "key": 1, "msg_id": 9},
 	}
 }
 
 func sampleProxyOK() map[string]any {
-	return map[string]any{"type": kindProxyOK, "number": 1 << 32, "life": 1, "applied": 3, "body": map[string]any{"type": "write_ok", "in_reply_to": 9}}
+	return map[string]any{"type": "proxy_ok", "number": 1 << 32, "life": 1, "applied": 3, "body": map[string]any{"type": "write_ok", "in_reply_to": 9}}
 }
 
-// badRelays are relays of which no part is of a wrong type. What n1 passes on of them must not hurt
-// the others either.
+// badRelays returns invalid relays whose fields have the right types. Those that n1 forwards must
+// not harm the other nodes either.
 func badRelays() []garbage {
 	const vote = `{"type":"pre_vote","term":1,"last_index":1,"last_term":1,"at_us":1}`
 	relay := func(from, to, heard, body string) string {
@@ -263,8 +264,8 @@ func badRelays() []garbage {
 	add("of nothing", "n2", relay("n2", "n1", "n1", `{}`))
 	add("body an array", "n2", relay("n2", "n1", "n1", `[`+vote+`]`))
 	add("body a string", "n2", relay("n2", "n1", "n1", `"{}"`))
-	add("from a stranger", "n2", relay("n9", "n1", "n1", vote))
-	add("to a stranger", "n2", relay("n2", "n9", "n9", vote))
+	add("from an unknown node", "n2", relay("n9", "n1", "n1", vote))
+	add("to an unknown node", "n2", relay("n2", "n9", "n9", vote))
 	add("to a client", "n2", relay("n2", "c1", "c1", vote))
 	add("from a client", "n2", relay("c1", "n1", "n1", vote))
 	add("from itself to itself", "n2", relay("n2", "n2", "n2", vote))
@@ -272,9 +273,9 @@ func badRelays() []garbage {
 	add("from us", "n2", relay("n1", "n3", "n3", vote))
 	add("from a third node that never sent it", "n2", relay("n3", "n1", "", vote))
 	add("of a third node, to a third node", "n3", relay("n2", "n3", "n3", vote))
-	add("heard through a stranger", "n2", relay("n2", "n1", "n9", vote))
+	add("heard through an unknown node", "n2", relay("n2", "n1", "n9", vote))
 	add("heard through its sender", "n2", relay("n2", "n1", "n2", vote))
-	add("heard through nobody", "n2", relay("n2", "n1", "", vote))
+	add("not heard", "n2", relay("n2", "n1", "", vote))
 	add("nonsense to be passed on", "n2", relay("n2", "n3", "n3", `{"type":"append_entries","term":"x","entries":{}}`))
 	add("half a surrogate to be passed on", "n2", relay("n2", "n3", "n3", `{"type":"pre_vote","term":"\ud800<\u0000"}`))
 	add("400 deep, to be passed on", "n2", relay("n2", "n3", "n3", `{"type":"pre_vote","term":`+deep(400)+`}`))
@@ -282,34 +283,13 @@ func badRelays() []garbage {
 	add("a reply", "n2", `{"in_reply_to":5,`+relay("n2", "n3", "n3", vote)[1:])
 	add("two bodies", "n2", relay("n2", "n3", "n3", "5")[:1]+`"body":7,`+relay("n2", "n3", "n3", vote)[1:])
 	add("large, to be passed on", "n2", relay("n2", "n3", "n3", `{"type":"pre_vote","x":"`+strings.Repeat("x", 1<<20)+`"}`))
-	add("by a stranger", "n9", relay("n9", "n1", "n1", vote))
+	add("by an unknown node", "n9", relay("n9", "n1", "n1", vote))
 	add("by a client", "@", relay("n2", "n1", "n1", vote))
 	all = append(all, garbage{"relay asked for by a client", request(`{"msg_id":5,` + relay("n2", "n1", "n1", vote)[1:]), "10"})
 	return all
 }
 
-func clone(m map[string]any) map[string]any {
-	c := map[string]any{}
-	for k, v := range m {
-		c[k] = v
-	}
-	return c
-}
-
-// sampleBodies returns a body of every type, of a term that is over.
-func sampleBodies() map[string]map[string]any {
-	all := map[string]map[string]any{}
-	for _, m := range sampleMessages() {
-		text, _ := encodeMessage(m)
-		var body map[string]any
-		_ = json.Unmarshal(text, &body)
-		kind := body["type"].(string)
-		all[kind] = body
-	}
-	return all
-}
-
-// A peer that lies within the bounds of reason can disturb a cluster, but not for long.
+// False but plausible messages from a peer disturb a cluster only briefly.
 func TestPlausibleLies(t *testing.T) {
 	var lies []garbage
 	for _, body := range []string{
@@ -319,12 +299,12 @@ func TestPlausibleLies(t *testing.T) {
 		`{"type":"pre_vote_ok","term":902,"granted":false,"at_us":1}`,
 		`{"type":"append_entries_ok","term":903,"success":true,"match":0,"prev_index":0,"hint_index":0,"hint_term":0,"round":0,"at_us":1}`,
 		`{"type":"commit_notice","term":904,"commit":5000}`,
-		`{"type":"pre_vote_ok","term":9223372036854775807,"message":{"Granted":false}}`,
+		`{"type":"pre_vote_ok","term":9223372036854775807,"message":{"BegunAt":0,"Granted":false}}`,
 		`{"type":"read_index_ok","term":905,"read_id":1,"index":5000,"commit":5000}`,
 	} {
 		lies = append(lies, garbage{"a lie", `{"src":"n2","dest":"n1","body":` + body + `}`, ""})
 	}
-	uncomplaining(t, three, func(c *cluster) {
+	withoutErrorLogs(t, three, func(c *cluster) {
 		c.serves("n1")
 		c.inject("n1", lies, 1)
 		if term := c.status("n1").Term; term < 1000 {
@@ -352,8 +332,7 @@ func TestStdoutGone(t *testing.T) {
 	}
 }
 
-// Bad flags are refused in one line, which says what is wrong with which of them, or what to do
-// instead.
+// An invalid flag gets an error of one line, which names the flag or the alternative.
 func TestBadFlagsExitWith254(t *testing.T) {
 	for _, c := range []struct{ args, says string }{
 		{"--no-such-flag", "--no-such-flag"},

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/maelstrom/internal/jsonl"
 	"maelraft/scripts/short"
 )
 
@@ -41,9 +42,9 @@ func TestServesLinKVAtEveryNode(t *testing.T) {
 	}
 }
 
-// What leases save, a leader's read has beside a write that is under way, too; with early commit it
-// waits, so with leases that is not the default.
-func TestReadBesideAWrite(t *testing.T) {
+// With leases, a read at the leader does not wait for a write in flight. Early commit would make it
+// wait, so leases turn that off.
+func TestReadLatencyDuringAWrite(t *testing.T) {
 	const delay = 50 * time.Millisecond
 	for _, c := range []struct {
 		reads string
@@ -72,9 +73,9 @@ func TestReadBesideAWrite(t *testing.T) {
 	}
 }
 
-// Each way to read takes as many network delays as the protocol needs, at the leader and at a
+// Each read mode takes the number of network delays that its protocol needs, at the leader and at a
 // follower.
-func TestWaysToRead(t *testing.T) {
+func TestReadLatencyByMode(t *testing.T) {
 	const delay = 50 * time.Millisecond
 	for _, c := range short.Some([]struct {
 		reads            string
@@ -152,7 +153,7 @@ func TestHeldRequestsAreAnsweredAtTheDeadline(t *testing.T) {
 			}
 		}
 		if waited := time.Since(began); waited < 800*time.Millisecond || waited > 900*time.Millisecond {
-			t.Errorf("waited %v, which is not shortly before the client gives up", waited)
+			t.Errorf("waited %v, which is not shortly before the client times out", waited)
 		}
 	})
 }
@@ -200,7 +201,7 @@ func TestManyClientsUnderFlappingLeaders(t *testing.T) {
 	})
 }
 
-// A node that is told at once of its peers must not write to those that may not exist yet.
+// Right after init, a node must not write to peers that may not exist yet.
 func TestSilenceAfterInit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(t, 0, three...)
@@ -208,7 +209,7 @@ func TestSilenceAfterInit(t *testing.T) {
 		var first time.Duration
 		began := time.Now()
 		stdout := &lineWriter{take: func(line []byte) {
-			if m, err := parseMessage(line); err == nil && m.Dest != "c9" && first == 0 {
+			if m, err := jsonl.Parse(line); err == nil && m.Dest != "c9" && first == 0 {
 				first = time.Since(began)
 			}
 		}}

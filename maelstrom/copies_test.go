@@ -7,43 +7,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/raft"
 	"maelraft/scripts/short"
 )
 
-// Copies are worth sending where messages overtake one another. Where they come in order, as over
-// TCP, copies that come right behind their originals do not change that.
-func TestWhereCopiesAreWorthIt(t *testing.T) {
-	c := newDuplicates()
-	at, random := time.Duration(0), rand.New(rand.NewPCG(1, 1))
-	come := func(spread int64) {
-		for range 1000 {
-			at += 10 * time.Millisecond
-			sentAt := at - time.Duration(random.Int64N(spread+1))*time.Millisecond
-			c.note("n2", raft.Stamp{SentAt: sentAt})
-			c.note("n2", raft.Stamp{SentAt: sentAt})
-		}
-	}
-	for _, s := range []struct {
-		spread int64
-		want   bool
-	}{{0, false}, {50, true}, {0, false}} {
-		if come(s.spread); c.overtaken.Load() != s.want {
-			t.Errorf("messages that take up to %d ms longer than others, every 10 ms: %v", s.spread, !s.want)
-		}
-	}
-	at += time.Hour
-	come(0)
-	at = 0
-	if come(0); c.overtaken.Load() {
-		t.Error("a node that has been started again passes for one whose messages are overtaken")
-	}
-}
-
-// With copies clients wait less where delays vary. Where they do not, nothing is sent twice.
+// Copies reduce the latency where delays vary. With constant delays, nothing is sent twice.
 func TestCopies(t *testing.T) {
 	if short.Step > 1 {
-		t.Skip("a few requests say nothing of the time that they take")
+		t.Skip("a short run has too few requests to compare latencies")
 	}
 	sentTwice := 0 // in the last run
 	run := func(ids []string, copies bool, delay func() time.Duration, kinds ...string) (took time.Duration, messages int) {
@@ -52,7 +22,7 @@ func TestCopies(t *testing.T) {
 			c.launch(Options{Seed: 1, Thrifty: true, Copies: copies})
 			defer c.close()
 			c.serves("n1")
-			time.Sleep(time.Minute) // until the nodes know what the delays are like
+			time.Sleep(time.Minute) // until the nodes have measured the delays
 			c.network.mu.Lock()
 			c.between, sentTwice = 0, 0
 			sent := map[string]bool{}

@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -15,37 +14,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"pgregory.net/rapid"
-
 	"maelraft/raft"
 	"maelraft/raft/wal"
 	"maelraft/raft/wal/simfs"
 )
 
-func TestCommandsOnDisk(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		c := drawCommand(t)
-		text := encoded(c)
-		got, err := codec.Decode(text)
-		if err != nil || string(encoded(got)) != string(text) || !got.Op.Key.Equal(c.Op.Key) {
-			t.Fatalf("wrote %+v\nread  %+v, %v", c, got, err)
-		}
-	})
-}
-
-func TestBadCommandsOnDisk(t *testing.T) {
-	for _, text := range []string{
-		``, `{}`, `[]`, `null`, `{"client":"c1","id":1,"seen":0,"op":"write","key":1}`, `{"client":"c1","id":1,"seen":0,"op":"write","key":1,"value":1`,
-		strings.Repeat("[", maxDepth+1),
-	} {
-		if c, err := codec.Decode([]byte(text)); err == nil {
-			t.Errorf("%q was read as %+v", text, c)
-		}
-	}
-}
-
-// converse runs a node over pipes, as long as it takes to answer these bodies, and returns the
-// answers' bodies and how it ended.
+// converse runs a node over pipes until it has answered each of the bodies. It returns the replies,
+// the log and the result of Serve.
 func converse(t *testing.T, o Options, node string, bodies ...string) (answers []string, logs string, err error) {
 	t.Helper()
 	stdin, toNode := io.Pipe()
@@ -73,8 +48,7 @@ func converse(t *testing.T, o Options, node string, bodies ...string) (answers [
 
 const initOne = `{"type":"init","node_id":"n1","node_ids":["n1"],"msg_id":1}`
 
-// What was answered is there in the node's next life.
-func TestLivesOfANode(t *testing.T) {
+func TestWritesSurviveARestart(t *testing.T) {
 	o := Options{DataDir: filepath.Join(t.TempDir(), "made", "on the way"), ClusterName: "a"}
 	if _, _, err := converse(t, o, "n1", initOne, `{"type":"write","key":"x","value":[1],"msg_id":2}`); err != nil {
 		t.Fatal(err)
@@ -89,7 +63,7 @@ func TestLivesOfANode(t *testing.T) {
 	}
 }
 
-// A directory of somebody else's ends the node, with a line that says whose it is.
+// A node refuses the directory of another node or cluster, with an error of one line.
 func TestDirectoriesOfOthers(t *testing.T) {
 	dir := t.TempDir()
 	o := Options{DataDir: dir, ClusterName: "a"}
@@ -122,8 +96,8 @@ func TestDirectoriesOfOthers(t *testing.T) {
 	}
 }
 
-// A running cluster gets a new machine: all others are started again, one by one, with a longer
-// list of nodes, and it is given a vote.
+// A running cluster gains a machine: the other nodes restart one by one with a longer list of
+// nodes, and the new one becomes a voter.
 func TestNewMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		four := append(slices.Clone(three), "n4")
@@ -140,7 +114,7 @@ func TestNewMachine(t *testing.T) {
 		c.want("write_ok", "n1", "write", `"key":1,"value":1`)
 		start("n4", four)
 		for _, id := range three {
-			_ = c.stdin[id].(io.Closer).Close() // it ends without handing over, which its log would name the voters for
+			_ = c.stdin[id].(io.Closer).Close() // no transfer, which would log the voters
 			synctest.Wait()
 			start(id, four)
 			c.serves(id)
@@ -157,9 +131,9 @@ func TestNewMachine(t *testing.T) {
 		c.want("read_ok 1", "n4", "read", `"key":1`)
 
 		c.isolate("n1", false) // and back, with the old list again
-		c.leave["n4"]()
+		c.shutdown["n4"]()
 		for _, id := range three {
-			c.leave[id]()
+			c.shutdown[id]()
 			start(id, three)
 			c.serves(id)
 		}
@@ -169,15 +143,14 @@ func TestNewMachine(t *testing.T) {
 }
 
 func TestMemoryByDefault(t *testing.T) {
-	s := &server{}
-	if got, _, err := s.openStorage("n1", []raft.NodeID{"n1"}); err != nil || reflect.TypeOf(got) != reflect.TypeFor[*memory]() {
-		t.Errorf("%T, %v", got, err)
+	storage, err := app{}.openStorage(&raft.Settings{ID: "n1"}, nil)
+	if _, inMemory := storage.(*memoryStorage); err != nil || !inMemory {
+		t.Errorf("%T, %v", storage, err)
 	}
 }
 
-// A leader whose directory is taken away says that it leads no more: others do, and whoever looks
-// for the leader must not take it for one.
-func TestStatusOfWhoTakesNoPart(t *testing.T) {
+// A leader whose directory is removed no longer reports itself as the leader.
+func TestStatusOfAFailedNode(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	n := newNetwork(t, 0, "n1")
 	f := newFeed()
@@ -202,8 +175,8 @@ func TestStatusOfWhoTakesNoPart(t *testing.T) {
 	}
 }
 
-// A leader whose disk is full says that it leads no more, as others will. When there is room it
-// takes part again.
+// A leader whose disk is full no longer reports itself as the leader. It recovers when there is
+// room.
 func TestStatusOfAFullDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var full atomic.Bool
@@ -226,7 +199,7 @@ func TestStatusOfAFullDisk(t *testing.T) {
 		}
 		c.want("11", "n1", "write", `"key":1,"value":3`)
 		full.Store(false)
-		time.Sleep(time.Second) // until it has looked
+		time.Sleep(time.Second) // until the node retries
 		c.want("write_ok", "n1", "write", `"key":1,"value":4`)
 		if s := c.status("n1"); s.Role != "leader" || s.Full {
 			t.Errorf("with room again: %+v", s)

@@ -2,9 +2,9 @@ package maelstrom
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
 	"runtime"
 	"strings"
 	"testing"
@@ -12,71 +12,16 @@ import (
 	"time"
 
 	"maelraft/kv"
+	"maelraft/maelstrom/internal/drops"
+	"maelraft/maelstrom/service"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/session"
 	"maelraft/scripts/short"
 )
 
-// longNames returns as many names as there can be nodes, each as long as can be, also in JSON.
-func longNames(t *testing.T) (names []raft.NodeID) {
-	for i := range 1000 {
-		name := raft.NodeID(fmt.Sprintf("%0*d", maxName-5, i))
-		names = append(names, raft.NodeID(strings.ReplaceAll(string(name), "0", "\x01")))
-		if (raft.Settings{ID: names[0], Members: names}).Validate() != nil {
-			return names[:i]
-		}
-	}
-	t.Fatal("there is no end to the nodes")
-	return nil
-}
-
-// Whatever a client may send fits into every line that will ever carry it, to whomever, and by
-// whatever way: it grows by no more than peers may send above what clients may, and that does not
-// depend on its length.
-func TestWhatIsTakenFitsEverywhere(t *testing.T) {
-	nodes := longNames(t)
-	a, b := string(nodes[0]), string(nodes[1])
-	client := strings.Repeat("\x01", maxName)
-	request := `{"type":"write","key":1,"value":"` + strings.Repeat("<", 1<<20) + `","msg_id":1}`
-	o, _ := parseObject([]byte(request))
-	op, err := parseCommand("write", o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := command{Client: client, ID: 1<<63 - 1, Seen: 1<<63 - 1, Op: op}
-	const most = 1<<63 - 1
-	text, err := codec.Encode(c)
-	if back, decodeErr := codec.Decode(text); err != nil || decodeErr != nil || back != c || len(text) > len(request)+maxLine-maxRequest {
-		t.Errorf("%d bytes on disk: %v, %v", len(text), err, decodeErr)
-	}
-	message := func(body any) jsonText {
-		text, _ := encodeMessage(raft.Message{
-			Message: core.Message{Term: most, Body: body}, Promise: raft.Promise{SentAt: most, For: most},
-			Stamp: raft.Stamp{SentAt: most, Echo: most, RoundTrip: raft.RoundTrip{Mean: most, Deviation: most}},
-		})
-		return text
-	}
-	entry := raft.Entry{Index: most, Term: most, Request: core.RequestID{Node: nodes[2], Seq: most}, Command: text}
-	for _, body := range []any{
-		message(core.AppendRequest{PrevIndex: most, PrevTerm: most, Commit: most, Entries: []raft.Entry{entry}}),
-		message(raft.ProposeRequest{After: most, Config: most, Commands: []raft.Command{{Seq: most, Command: text}}}),
-		proxyBody{kindProxy, most, most, most, true, most, client, []byte(request)},
-		proxyOKBody{kindProxyOK, most, most, most, most, true, readOK{"read_ok", op.Value, -most}},
-	} {
-		raw, err := encodeJSON(body)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if line := envelope(a, b, encodeRelay(a, b, string(nodes[2]), raw)); len(line) > len(request)+maxLine-maxRequest {
-			t.Errorf("%T: a line of %d bytes", body, len(line))
-		}
-	}
-}
-
-// A write full of what other encoders write as six bytes, so that no peer would read it, reaches
-// all nodes, those that do not belong to the cluster too; and one that is too long, or comes from a
-// client with too long a name, is refused as malformed.
+// A write full of characters that the official client escapes reaches all nodes, through a
+// non-member too. A request or a client name that is too long gets error 12.
 func TestLargeRequests(t *testing.T) {
 	if short.Step > 1 {
 		t.Skip("megabytes of one letter, and no race")
@@ -86,11 +31,12 @@ func TestLargeRequests(t *testing.T) {
 		defer c.close()
 		large := strings.Repeat("<", maxLine/6+1)
 		c.want("write_ok", "n3", "write", `"key":1,"value":"`+large+`"`)
-		c.want(`read_ok "`+large+`"`, "n3", "read", `"key":1`)
+		escaped, _ := json.Marshal(large) // as the official client sends it
+		c.want("read_ok "+string(escaped), "n3", "read", `"key":1`)
 		c.want("12", "n1", "write", `"key":1,"value":"`+strings.Repeat("x", maxRequest)+`"`)
 		c.want("write_ok", "n2", "write", `"key":1,"value":2`)
 		for _, id := range three {
-			if n := c.status(id).Dropped[dropUnreadable]; n > 0 {
+			if n := c.status(id).Dropped[drops.Unreadable]; n > 0 {
 				t.Errorf("%s could not read %d lines", id, n)
 			}
 		}
@@ -103,8 +49,7 @@ func TestLargeRequests(t *testing.T) {
 	})
 }
 
-// The largest state that there can be is one that a node takes from another.
-func TestLargestStateIsTaken(t *testing.T) {
+func TestLargestSnapshotIsAccepted(t *testing.T) {
 	const remembered = session.DefaultNameBytes + 50*session.DefaultAnswers
 	for size, ok := range map[int64]bool{kv.MaxBytes + remembered: true, 1 << 40: false} {
 		n, err := raft.New(Options{}.raftSettings("n1", []raft.NodeID{"n1", "n2"}), raft.Saved{}, 0)
@@ -120,41 +65,42 @@ func TestLargestStateIsTaken(t *testing.T) {
 	}
 }
 
-// Whatever a request consists of, all that is allocated for it from the first byte to the answer is
-// less than 32 MB, garbage included.
+// allocated returns the bytes that f allocates, garbage included.
+func allocated(f func()) uint64 {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	f()
+	runtime.ReadMemStats(&after)
+	return after.TotalAlloc - before.TotalAlloc
+}
+
+// A request of the maximum size allocates less than 32 MB, whatever it consists of.
 func TestLargeRequestsAreCheap(t *testing.T) {
-	for _, element := range short.Some([]string{`{}`, `0`, `1.5`, `[]`, `{"a":0}`, `"\\\n\u0041"`, " 0 "}) {
-		s := &server{opts: Options{Seed: 1, ClientTimeout: 60_000}, log: slog.New(slog.DiscardHandler), drops: quietDrops()}
-		var out bytes.Buffer
-		s.start(&out)
+	elements := []string{`{}`, `0`, `1.5`, `[]`, `{"a":0}`, `"\\\n\u0041"`, " 0 "}
+	for _, element := range short.Some(elements) {
 		times := maxRequest/(len(element)+1) - 100
 		if members := strings.Count(element, "{") + strings.Count(element, ":"); members > 0 {
 			times = kv.MaxMembers / members
 		}
-		lines := `{"src":"c0","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}` + "\n" +
-			`{"src":"c0","dest":"n1","body":{"type":"write","msg_id":2,"value":1,"key":[` + strings.Repeat(element+",", times-1) + element + "]}}\n"
-		var before, after runtime.MemStats
-		runtime.ReadMemStats(&before)
-		if err := s.read(strings.NewReader(lines)); err != nil {
-			t.Fatal(err)
+		key := "[" + strings.Repeat(element+",", times-1) + element + "]"
+		write := `{"type":"write","msg_id":2,"value":1,"key":` + key + "}"
+		var replies []string
+		var err error
+		took := allocated(func() {
+			replies, _, err = converse(t, Options{Seed: 1, ClientTimeout: 60_000}, "n1", initOne, write)
+		})
+		if took > 32<<20 {
+			t.Errorf("%s: %d bytes allocated for a request of %d", element, took, len(write))
 		}
-		s.pending.Wait()
-		runtime.ReadMemStats(&after)
-		if took := after.TotalAlloc - before.TotalAlloc; took > 32<<20 {
-			t.Errorf("%s: %d bytes for %d", element, took, len(lines))
-		}
-		s.stop()
-		s.tasks.Wait()
-		s.out.close()
-		if !bytes.Contains(out.Bytes(), []byte("write_ok")) {
-			t.Errorf("%s: %s", element, out.Bytes())
+		if err != nil || len(replies) != 2 || !strings.Contains(replies[1], "write_ok") {
+			t.Errorf("%s: got %q, %v", element, replies, err)
 		}
 	}
 }
 
-// What waits at a node is bounded in bytes, also at one that does not serve and reaches nobody who
-// does: the rest is refused at once.
-func TestRequestsThatWaitAreBoundedInBytes(t *testing.T) {
+// The bytes of pending requests are bounded, also at a non-member that reaches no member. Further
+// requests are refused at once.
+func TestPendingRequestsAreBoundedInBytes(t *testing.T) {
 	if short.Step > 1 {
 		t.Skip("a hundred megabytes of one letter, and no race")
 	}
@@ -166,38 +112,111 @@ func TestRequestsThatWaitAreBoundedInBytes(t *testing.T) {
 		const size = maxRequest / 2
 		value := strings.Repeat("x", size)
 		began, refused := time.Now(), 0
-		for i := range 2 * maxPending / size {
+		for i := range 2 * maxPendingBytes / size {
 			box := c.start("n2", "write", fmt.Sprintf(`"key":%d,"value":"%s"`, i, value))
 			synctest.Wait()
 			if len(box) > 0 {
 				refused++
 			}
 		}
-		if refused < maxPending/size-1 || time.Since(began) > 100*time.Millisecond {
+		if refused < maxPendingBytes/size-1 || time.Since(began) > 100*time.Millisecond {
 			t.Errorf("%d refused after %v", refused, time.Since(began))
 		}
 	})
 }
 
-// Nodes that there cannot be cost nothing but their names.
+// An init with too many nodes, or too long a name, is dropped without using much memory.
 func TestInitWithTooManyNodes(t *testing.T) {
-	s := &server{opts: Options{Seed: 1}, log: slog.New(slog.DiscardHandler), drops: quietDrops()}
-	s.start(io.Discard)
-	defer s.out.close()
-	names := []string{`"n1"`}
-	for i := range 200_000 / short.Step {
-		names = append(names, fmt.Sprintf(`"x%d"`, i))
+	numbered := func(count int) (names string) {
+		var list strings.Builder
+		for i := range count {
+			fmt.Fprintf(&list, `,"x%d"`, i)
+		}
+		return list.String()
 	}
-	line := `{"src":"c0","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":[` + strings.Join(names, ",") + `]}}`
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	s.take([]byte(line))
-	runtime.ReadMemStats(&after)
-	if mb := (after.TotalAlloc - before.TotalAlloc) >> 20; mb > 100 || s.member != nil {
-		t.Errorf("refused after %d MB", mb)
+	tooLong := "," + quote(strings.Repeat("x", maxName+1))
+	for _, names := range []string{numbered(200_000 / short.Step), numbered(2000), tooLong} {
+		line := `{"src":"c0","dest":"n1","body":` +
+			`{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"` + names + `]}}`
+		var out bytes.Buffer
+		var err error
+		took := allocated(func() { err = Serve(strings.NewReader(line), &out, io.Discard, Options{}) })
+		if err != nil || took > 100<<20 || out.Len() > 0 {
+			t.Errorf("%.20s: %d bytes allocated, output %.100q, %v", names, took, out.String(), err)
+		}
 	}
-	s.take([]byte(`{"src":"c0","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1","` + strings.Repeat("x", maxName) + `"]}}`))
-	if s.member != nil {
-		t.Error("a node whose name is too long was taken")
+}
+
+// An accepted request must fit into every line that carries it: to a member from a proxy, to the
+// leader, through a relay to a follower, and back. Otherwise it would block replication for good.
+func TestAcceptedRequestsFitEverywhere(t *testing.T) {
+	nested := func(depth int) string { return strings.Repeat("[", depth) + strings.Repeat("]", depth) }
+	type request struct{ name, value, want string }
+	requests := []request{
+		{"the deepest", nested(kv.MaxDepth), "ok"},
+		{"too deep", nested(kv.MaxDepth + 1), "12"},
+		{"the longest", `"` + strings.Repeat("<", (maxRequest-100)/short.Step) + `"`, "ok"},
 	}
+	// The default codec writes U+2028 as six bytes, but only from a string that it has decoded.
+	type text struct{ Value any }
+	store := service.Service[text, text]{
+		Name: "store", Ops: map[string]service.Kind{"write": service.Write, "read": service.Read},
+		New:   func() service.Machine[text, text] { return &register[text]{} },
+		Reply: func(_, r text) (any, error) { return map[string]any{"value": r.Value}, nil },
+	}
+	growing := request{"too long encoded", `"` + strings.Repeat("\u2028", maxRequest/5) + `"`, "12"}
+
+	var ids []string
+	for i := range 4 {
+		ids = append(ids, fmt.Sprintf("n%0*d", maxName-1, i))
+	}
+	for name, c := range map[string]struct {
+		run      nodeFunc
+		requests []request
+	}{"lin-kv": {ServeUntil, requests}, "default codec": {runner(store), append(requests, growing)}} {
+		synctest.Test(t, func(t *testing.T) {
+			n := &cluster{network: newNetwork(t, time.Millisecond, ids...), run: c.run}
+			n.launch(Options{Seed: 1, InitialVoters: 3})
+			defer n.close()
+			leader, cutOff, proxy := ids[0], ids[1], ids[3]
+			end := time.Now().Add(5 * time.Second)
+			n.until(end, "transfer_ok", leader, "transfer", `"node":`+quote(leader))
+			n.cutLink(leader, cutOff, true)
+			n.cutLink(cutOff, leader, true)
+			n.cutLink(proxy, leader, true)
+			n.cutLink(proxy, ids[2], true)
+			time.Sleep(2 * time.Second)
+			n.ask(proxy, "read", `"key":1`) // finds the member that it can reach
+			for _, r := range c.requests {
+				got := n.ask(proxy, "write", `"key":1,"value":`+r.value)
+				if !strings.Contains(got[:min(len(got), 8)], r.want) {
+					t.Errorf("%s, %s: got %.50s, want %s", name, r.name, got, r.want)
+				}
+				if r.want == "ok" {
+					n.want("read_ok "+strings.ReplaceAll(r.value, "<", `\u003c`), proxy, "read", `"key":1`)
+				}
+			}
+			if _, detours := n.relayed(); detours == 0 {
+				t.Errorf("%s: no message was relayed", name)
+			}
+			for i, id := range ids {
+				dropped := n.status(id).Dropped
+				if dropped[drops.Unreadable]+dropped[drops.BadPeerMessage]+dropped[drops.BadOutput] > 0 {
+					t.Errorf("%s: node %d dropped %v", name, i, dropped)
+				}
+			}
+		})
+	}
+}
+
+// register is a state machine that stores its last command.
+type register[T any] struct{ last T }
+
+func (r *register[T]) Apply(c T) (none T)         { r.last = c; return none }
+func (r *register[T]) Query(T) T                  { return r.last }
+func (r *register[T]) Restore(state []byte) error { return json.Unmarshal(state, &r.last) }
+
+func (r *register[T]) Snapshot() []byte {
+	state, _ := json.Marshal(r.last)
+	return state
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"maelraft/kv"
+	"maelraft/maelstrom/internal/builtin"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/wal"
@@ -48,7 +49,7 @@ func TestFormat2Commands(t *testing.T) {
 		{Index: 1}, {Index: 2, Request: core.RequestID{Node: "n1", Seq: 1}, Command: []byte(text)},
 	}}
 	quiet := slog.New(slog.DiscardHandler)
-	if err := convertRegisters(&old, quiet); err != nil {
+	if err := builtin.ConvertFormat2(&old, quiet); err != nil {
 		t.Fatal(err)
 	}
 	c, err := codec.Decode(old.Entries[1].Command)
@@ -57,10 +58,10 @@ func TestFormat2Commands(t *testing.T) {
 	}
 
 	old.Entries[1].Command = []byte(`{}`)
-	if convertRegisters(&old, quiet) == nil {
+	if builtin.ConvertFormat2(&old, quiet) == nil {
 		t.Error("an unreadable command is migrated")
 	}
-	if convertRegisters(&wal.Format2{Snapshot: raft.Snapshot{State: []byte{2}}}, quiet) == nil {
+	if builtin.ConvertFormat2(&wal.Format2{Snapshot: raft.Snapshot{State: []byte{2}}}, quiet) == nil {
 		t.Error("an unreadable snapshot is migrated")
 	}
 }

@@ -4,8 +4,8 @@ import (
 	"strings"
 )
 
-// garbage is a line, in which @ stands for a client's name, and what is to come of it: the reply to
-// msg_id 5 in short, or nothing.
+// garbage is a line in which @ stands for a client's name, and the expected reply to msg_id 5 in
+// short form, or "" for none.
 type garbage struct{ name, line, want string }
 
 // request is a line with a body, to n1.
@@ -58,7 +58,7 @@ func badLines() []garbage {
 		{"10,000 deep objects", request(`{"type":"write","key":1,"value":` + strings.Repeat(`{"a":`, 10_000) + `1` + strings.Repeat(`}`, 10_000) + `,"msg_id":5}`), "12"},
 		{"300 fields", request(`{` + strings.Repeat(`"x":1,`, 300) + `"type":"read","key":1,"msg_id":5}`), "12"},
 		{"too long", request(`{"type":"write","key":1,"value":"` + strings.Repeat("x", maxLine) + `","msg_id":5}`), "12"},
-		{"long, and no operation", request(`{"type":"status","pad":"` + strings.Repeat("x", maxPlain) + `","msg_id":5}`), "12"},
+		{"long, and no operation", request(`{"type":"status","pad":"` + strings.Repeat("x", maxAdminRequest) + `","msg_id":5}`), "12"},
 		{"too long, of nothing", strings.Repeat(" ", maxLine+1), ""},
 		{"too long, of brackets", strings.Repeat("[", maxLine+1), ""},
 		{"MiB of a name", `{"src":"` + strings.Repeat("c", 1<<20) + `","dest":"n1","body":{"type":"read","key":1}}`, ""},
@@ -68,11 +68,11 @@ func badLines() []garbage {
 		{"in_reply_to 0", request(`{"type":"read","key":1,"msg_id":5,"in_reply_to":0}`), "20"},
 		{"error to nothing", request(`{"type":"error","code":13,"text":1,"in_reply_to":77}`), ""},
 		{"second init", request(`{"type":"init","node_id":"n1","node_ids":["n1"],"msg_id":5}`), "init_ok"},
-		{"third init, as somebody else", request(`{"type":"init","node_id":"n2","node_ids":["n1","n2"],"msg_id":5}`), "12"},
+		{"third init, as another node", request(`{"type":"init","node_id":"n2","node_ids":["n1","n2"],"msg_id":5}`), "12"},
 		{"init with other nodes", request(`{"type":"init","node_id":"n1","node_ids":["n1","n2"],"msg_id":5}`), "12"},
 		{"init without anything", request(`{"type":"init","msg_id":5}`), "12"},
-		{"a stranger's Raft message", request(`{"type":"request_vote","term":9,"last_index":9,"last_term":9,"at_us":0}`), ""},
-		{"a stranger's Raft request", request(`{"type":"append_entries","term":9,"msg_id":5}`), "10"},
+		{"a non-member's Raft message", request(`{"type":"request_vote","term":9,"last_index":9,"last_term":9,"at_us":0}`), ""},
+		{"a non-member's Raft request", request(`{"type":"append_entries","term":9,"msg_id":5}`), "10"},
 	}
 }
 

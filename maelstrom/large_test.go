@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// slow is a writer for which a large line is work: a millisecond for each kilobyte.
+// slow is a writer that takes a millisecond for each kilobyte.
 type slow struct{ io.Writer }
 
 func (s slow) Write(p []byte) (int, error) {
@@ -18,7 +18,7 @@ func (s slow) Write(p []byte) (int, error) {
 	return s.Writer.Write(p)
 }
 
-// inSlowNode runs a test with a node for which a large line is work.
+// inSlowNode runs a test with a node whose stdout is slow.
 func inSlowNode(t *testing.T, test func(t *testing.T, n *network)) {
 	synctest.Test(t, func(t *testing.T) {
 		n, f := newNetwork(t, 0, "n1"), newFeed()
@@ -34,9 +34,9 @@ func inSlowNode(t *testing.T, test func(t *testing.T, n *network)) {
 	})
 }
 
-// Whoever asks for many large values waits for a turn. Small answers do not wait for those, and
-// nobody gets a large one when it is too late.
-func TestLargeAnswersTakeTurns(t *testing.T) {
+// Large replies wait for room, and small replies do not wait for them. A large reply that would be
+// too late becomes an error.
+func TestLargeRepliesDoNotDelaySmallOnes(t *testing.T) {
 	inSlowNode(t, func(t *testing.T, n *network) {
 		n.want("write_ok", "n1", "write", `"key":1,"value":"`+strings.Repeat("x", 100_000)+`"`)
 		began := time.Now()
@@ -60,8 +60,8 @@ func TestLargeAnswersTakeTurns(t *testing.T) {
 	})
 }
 
-// Who reads documents is not late behind many who read larger ones, or smaller ones.
-func TestLargeAnswersOfOtherSizes(t *testing.T) {
+// Replies of one size are not delayed by many larger or smaller ones.
+func TestLargeRepliesAreFairBySize(t *testing.T) {
 	for _, size := range []struct{ documents, others int }{{10_000, 100_000}, {100_000, 10_000}} {
 		t.Run(fmt.Sprint(size.documents), func(t *testing.T) {
 			inSlowNode(t, func(t *testing.T, n *network) {
@@ -86,54 +86,21 @@ func TestLargeAnswersOfOtherSizes(t *testing.T) {
 	}
 }
 
-// Lines of large answers write as many bytes as each other. One that was empty has not saved its
-// turns, and answers that are too late take none.
-func TestNextLargeAnswer(t *testing.T) {
-	l := newLargeAnswers()
-	add := func(count, size int, left time.Duration) {
-		for range count {
-			l.add(largeAnswer{call: call{size: size, until: time.Now().Add(left)}}, size)
-		}
-	}
-	next := func(count int) (bytes map[int]int) {
-		bytes = map[int]int{}
-		for range count {
-			a, _ := l.next()
-			bytes[a.size] += a.size
-		}
-		return bytes
-	}
-	const small, large = 10 << 10, 160 << 10
-	add(200, small, time.Hour)
-	next(100)
-	add(10, large, time.Hour)
-	if got := next(4*16 + 4); got[small] != got[large] {
-		t.Errorf("the lines have written %v", got)
-	}
-	add(10, 2*large, 0)
-	if got := next(10); got[2*large] != 10*2*large {
-		t.Errorf("before those that are too late come %v", got)
-	}
-	if got := next(16 + 1); got[small] != got[large] {
-		t.Errorf("then the lines have written %v", got)
-	}
-}
-
-// A node that has members answer gets a few of their large answers at a time.
-func TestLargeAnswersComeInTurn(t *testing.T) {
+// A proxy fetches only a few large replies at a time.
+func TestProxyFetchesFewLargeReplies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const latency = 10 * time.Millisecond
+		const latency, maxFetches = 10 * time.Millisecond, 4
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 2}, latency, three...)
 		defer c.close()
-		value := `"` + strings.Repeat("x", 2*maxSmallAnswer) + `"`
+		value := `"` + strings.Repeat("x", 2*maxSmallReply) + `"`
 		c.want("write_ok", "n3", "write", `"key":1,"value":`+value)
 		var came []time.Time
 		c.seen = func(_ string, line []byte) {
-			if len(line) < maxSmallAnswer {
+			if len(line) < maxSmallReply {
 				return
 			}
-			if n := len(came) - maxFetched; n >= 0 && time.Since(came[n]) < latency {
-				t.Errorf("more than %d large answers come at a time", maxFetched)
+			if n := len(came) - maxFetches; n >= 0 && time.Since(came[n]) < latency {
+				t.Errorf("more than %d large answers come at a time", maxFetches)
 			}
 			came = append(came, time.Now())
 		}

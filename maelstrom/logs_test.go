@@ -12,11 +12,11 @@ import (
 	"maelraft/maelstrom/logs"
 )
 
-// A log that nobody reads does not keep a node from serving, nor from ending; who begins to read it
-// is told what was lost. And no line is as long as what a client sends.
-func TestLogThatNobodyReads(t *testing.T) {
+// A blocked stderr keeps a node neither from serving nor from exiting. Once it is read again, the
+// log reports the lost lines. Long values are truncated.
+func TestBlockedStderr(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		stderr := &gate{open: make(chan struct{})}
+		stderr := &blockedWriter{open: make(chan struct{})}
 		n := newNetwork(t, 0, "n1")
 		f := newFeed()
 		n.attach("n1", f)
@@ -39,7 +39,7 @@ func TestLogThatNobodyReads(t *testing.T) {
 		}
 		all := strings.Join(stderr.writes, "")
 		if !strings.Contains(all, "log lines were lost") || len(stderr.writes) > 2*logs.MaxLines {
-			t.Errorf("%d lines, and not a word of the others", len(stderr.writes))
+			t.Errorf("%d lines, and no report of lost ones", len(stderr.writes))
 		}
 		for _, line := range stderr.writes {
 			if len(line) > 3*logs.MaxValue || strings.Count(line, "\n") > 2 {
@@ -48,7 +48,7 @@ func TestLogThatNobodyReads(t *testing.T) {
 		}
 	})
 	synctest.Test(t, func(t *testing.T) {
-		stderr := &gate{open: make(chan struct{})}
+		stderr := &blockedWriter{open: make(chan struct{})}
 		defer close(stderr.open)
 		lines := strings.Repeat("garbage\n", 10*logs.MaxLines)
 		began := time.Now()

@@ -3,9 +3,11 @@ package maelstrom
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"regexp"
@@ -13,10 +15,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 )
 
-// Maelstrom gives all nodes the same flags. So each has a port of its own.
+// Maelstrom gives all nodes the same flags, so each node derives its own port.
 func TestMetricsAddresses(t *testing.T) {
 	for _, c := range []struct {
 		flag  string
@@ -39,7 +42,7 @@ func TestMetricsAddresses(t *testing.T) {
 	}
 }
 
-// A port that somebody else has costs the numbers, and nothing more.
+// If the port is in use, the node runs without metrics.
 func TestMetricsWithoutAPort(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -55,7 +58,7 @@ func TestMetricsWithoutAPort(t *testing.T) {
 	}
 }
 
-// nodeWithMetrics starts a node that has served a write, and returns where its numbers are.
+// nodeWithMetrics starts a node, has it serve a write, and returns the address of its metrics.
 func nodeWithMetrics(t *testing.T) (address string) {
 	stdin, toNode := io.Pipe()
 	fromNode, stdout := io.Pipe()
@@ -87,12 +90,12 @@ func nodeWithMetrics(t *testing.T) (address string) {
 	return address
 }
 
-// A node without a carrier serves its numbers itself, to as many as it can bear at a time.
+// A node on stdin and stdout serves its own metrics, to a limited number of connections.
 func TestMetricsOfANode(t *testing.T) {
 	t.Parallel()
 	address := nodeWithMetrics(t)
 	began := time.Now()
-	for range maxScrapers { // who connects and says nothing is in the way for a while only
+	for range maxScrapers { // idle connections hold their slots until they time out
 		conn, err := net.Dial("tcp", address)
 		if err != nil {
 			t.Fatal(err)
@@ -105,7 +108,7 @@ func TestMetricsOfANode(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer response.Body.Close()
-	if took := time.Since(began); took < askLimit {
+	if took := time.Since(began); took < scrapeReadTimeout {
 		t.Errorf("there is room for more than %d connections: it took %v", maxScrapers, took)
 	}
 	page, err := io.ReadAll(response.Body)
@@ -133,5 +136,41 @@ func TestMetricsOfANode(t *testing.T) {
 	problems, err := promlint.New(bytes.NewReader(page)).Lint()
 	if err != nil || len(problems) > 0 {
 		t.Errorf("%v, %v", problems, err)
+	}
+}
+
+func TestRefusalsAreCountedInMetrics(t *testing.T) {
+	registry := prometheus.NewRegistry()
+	_, _, err := converse(t, Options{Metrics: registry}, "n1", initOne,
+		`{"type":"read","key":1,"msg_id":2,}`,
+		`{"type":"read","msg_id":3}`,
+		`{"type":"read","msg_id":4,"key":"`+strings.Repeat("x", maxRequest)+`"}`,
+		`{"type":"other","msg_id":5}`,
+		`{"type":"read","key":1}}`+"\n"+ // a line without a msg_id, which gets no reply
+			`{"src":"c1","dest":"n1","body":{"type":"read","key":1,"msg_id":6}`,
+	)
+	families, gatherErr := registry.Gather()
+	if err = errors.Join(err, gatherErr); err != nil {
+		t.Fatal(err)
+	}
+	got := map[string]float64{}
+	for _, family := range families {
+		for _, m := range family.GetMetric() {
+			name := family.GetName()
+			for _, label := range m.GetLabel() {
+				name += " " + label.GetValue()
+			}
+			if m.GetCounter() != nil {
+				got[name] = m.GetCounter().GetValue()
+			}
+		}
+	}
+	want := map[string]float64{
+		"maelraft_rejected_requests_total 10": 1,
+		"maelraft_rejected_requests_total 12": 3,
+		"maelraft_dropped_lines_total":        1,
+	}
+	if !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

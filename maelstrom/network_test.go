@@ -15,9 +15,9 @@ import (
 	"time"
 )
 
-// network carries lines between nodes and clients, as Maelstrom does, and holds every line against
-// the protocol. It serves nodes in this process, with a latency and in virtual time, as well as
-// real processes.
+// network carries lines between nodes and clients as Maelstrom does, and checks every line against
+// the protocol. It serves nodes in this process, with a latency in virtual time, as well as real
+// processes.
 type network struct {
 	t       testing.TB
 	latency time.Duration
@@ -35,13 +35,13 @@ type network struct {
 	nextID  int
 	asked   int // by serves
 	inits   int
-	// busy is how much longer than it should an answer may take: nothing on virtual time, and much
-	// where real processes share a machine with others.
+	// busy is extra time for each reply: none in virtual time, and much for real processes on a
+	// shared machine.
 	busy time.Duration
 	seen func(from string, line []byte) // is shown all messages between nodes, if it is not nil
-	// underWay brings the lines that arrive, in the order in which they left: none overtakes another
-	// where each takes as long.
-	underWay []func()
+	// inFlight holds the deliveries in the order of sending, so that a constant latency reorders
+	// nothing.
+	inFlight []func()
 	arriving sync.Mutex
 }
 
@@ -58,7 +58,7 @@ func (n *network) attach(id string, stdin io.Writer) {
 	n.stdin[id] = stdin
 }
 
-// stdout returns what a node prints on.
+// stdout returns the writer for a node's output.
 func (n *network) stdout(id string) io.Writer {
 	return &lineWriter{take: func(l []byte) { n.route(id, l) }}
 }
@@ -120,13 +120,13 @@ func (n *network) deliver(stdin io.Writer, line []byte) {
 		_, _ = stdin.Write(text)
 		return
 	}
-	n.underWay = append(n.underWay, func() { _, _ = stdin.Write(text) })
+	n.inFlight = append(n.inFlight, func() { _, _ = stdin.Write(text) })
 	time.AfterFunc(n.latency, func() {
 		n.arriving.Lock()
 		defer n.arriving.Unlock()
 		n.mu.Lock()
-		arrive := n.underWay[0]
-		n.underWay = n.underWay[1:]
+		arrive := n.inFlight[0]
+		n.inFlight = n.inFlight[1:]
 		n.mu.Unlock()
 		arrive()
 	})
@@ -148,7 +148,7 @@ func (n *network) cutLink(from, to string, cut bool) {
 	n.cut[[2]string{from, to}] = cut
 }
 
-// cutAll cuts every direction of which cut says so, and heals all others.
+// cutAll cuts every direction for which cut is true, and heals all others.
 func (n *network) cutAll(cut func(from, to int) bool) {
 	for i, from := range n.ids {
 		for j, to := range n.ids {
@@ -159,8 +159,8 @@ func (n *network) cutAll(cut func(from, to int) bool) {
 
 func quote(name string) string { return fmt.Sprintf("%q", name) }
 
-// relayed returns how many relays have been sent since it was called last, and how many of them on
-// a detour.
+// relayed returns how many relays have been sent since its last call, and how many of them took a
+// detour.
 func (n *network) relayed() (relays, detours int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -177,7 +177,7 @@ func (n *network) line(id, line string) {
 	_, _ = io.WriteString(stdin, line+"\n")
 }
 
-// expect opens a box for the reply to a client's request.
+// expect returns a channel for the reply to a client's request.
 func (n *network) expect(client, msgID string) chan map[string]json.RawMessage {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -187,7 +187,7 @@ func (n *network) expect(client, msgID string) chan map[string]json.RawMessage {
 	return c
 }
 
-// start sends a request, whose body lacks type and msg_id, and returns the box for the reply.
+// start sends a request with a new msg_id, and returns the channel for its reply.
 func (n *network) start(node, kind, members string) chan map[string]json.RawMessage {
 	n.mu.Lock()
 	n.nextID++
@@ -228,7 +228,7 @@ func (n *network) ask(node, kind, members string) string {
 	return n.await(n.start(node, kind, members), 5*time.Second)
 }
 
-// want asks, and compares.
+// want sends a request and checks its reply.
 func (n *network) want(want, node, kind, members string) {
 	n.t.Helper()
 	if got := n.ask(node, kind, members); got != want {
@@ -236,8 +236,7 @@ func (n *network) want(want, node, kind, members string) {
 	}
 }
 
-// serves wants a write and a read to be served within two seconds. What is answered as unavailable
-// or unknown may be tried again.
+// serves checks that a write and a read succeed within two seconds, with retries.
 func (n *network) serves(node string) {
 	n.t.Helper()
 	end := time.Now().Add(2*time.Second + n.busy)
@@ -246,7 +245,7 @@ func (n *network) serves(node string) {
 	n.until(end, fmt.Sprintf("read_ok %d", n.asked), node, "read", `"key":"ok?"`)
 }
 
-// until asks until the answer is the one that is wanted, or the time is over.
+// until repeats a request until it gets the expected reply, and fails the test at the deadline.
 func (n *network) until(end time.Time, want, node, kind, members string) {
 	n.t.Helper()
 	got := ""
@@ -258,15 +257,15 @@ func (n *network) until(end time.Time, want, node, kind, members string) {
 	}
 }
 
-// inject sends each line, and looks whether it is answered as it should be, and after every few
-// whether the node still serves.
+// inject sends each line and checks its reply. After every few lines it checks that the node still
+// serves.
 func (n *network) inject(node string, lines []garbage, every int) {
 	for i, g := range lines {
 		client := fmt.Sprintf("c%d-%d", len(lines), i)
 		var box chan map[string]json.RawMessage
 		if g.want != "" {
 			box = n.expect(client, "5")
-		} // else nobody has that name, and a reply is a bad line
+		} // otherwise the client is unknown, and any reply fails the test
 		n.line(node, strings.ReplaceAll(g.line, "@", client))
 		if g.want != "" {
 			if got := n.await(box, 2*time.Second); got != g.want {
@@ -377,12 +376,15 @@ func (f *feed) Close() error {
 // cluster is a network of nodes in this process. Close it before the end of the bubble.
 type cluster struct {
 	*network
-	queued func() time.Duration // the delay of the next message, if they are delivered one at a time (queue); nil: the network's latency
-	logs   io.Writer            // nil: nobody reads them
-	ends   []io.Closer
-	leave  map[string]func() // ends a node as a signal does, and returns when it has ended
-	done   sync.WaitGroup
+	queued   func() time.Duration // if set, draws the delays of a queue instead of the latency
+	logs     io.Writer            // nil discards them
+	run      nodeFunc             // nil: ServeUntil
+	ends     []io.Closer
+	shutdown map[string]func() // shuts a node down as a signal does, and waits
+	done     sync.WaitGroup
 }
+
+type nodeFunc func(ctx context.Context, in io.Reader, out, stderr io.Writer, o Options) error
 
 func startCluster(t testing.TB, latency time.Duration, ids ...string) *cluster {
 	return startClusterWith(t, Options{Seed: 1}, latency, ids...)
@@ -412,40 +414,44 @@ func (c *cluster) launchNode(id string, o Options) {
 		c.done.Go(q.run)
 	}
 	ctx, end := context.WithCancel(context.Background())
-	ended := make(chan struct{})
-	if c.leave == nil {
-		c.leave = map[string]func(){}
+	run := c.run
+	if run == nil {
+		run = ServeUntil
 	}
-	c.leave[id] = func() { end(); <-ended }
+	ended := make(chan struct{})
+	if c.shutdown == nil {
+		c.shutdown = map[string]func(){}
+	}
+	c.shutdown[id] = func() { end(); <-ended }
 	c.done.Go(func() {
 		defer close(ended)
 		defer end()
-		if err := ServeUntil(ctx, f, c.stdout(id), cmp.Or(c.logs, io.Discard), o); err != nil {
+		if err := run(ctx, f, c.stdout(id), cmp.Or(c.logs, io.Discard), o); err != nil {
 			c.t.Errorf("node %s: %v", id, err)
 		}
 	})
 }
 
-// uncomplaining runs a test with nodes in this process, on virtual time, which must not log an
+// withoutErrorLogs runs a test with nodes in this process, in virtual time. They must not log an
 // error.
-func uncomplaining(t *testing.T, ids []string, test func(c *cluster)) {
+func withoutErrorLogs(t *testing.T, ids []string, test func(c *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{network: newNetwork(t, 0, ids...), logs: complaints{t}}
+		c := &cluster{network: newNetwork(t, 0, ids...), logs: failOnLog{t}}
 		c.launch(Options{Seed: 1, LogLevel: slog.LevelError})
 		defer c.close()
 		test(c)
 	})
 }
 
-// complaints fails a test with whatever is logged.
-type complaints struct{ t *testing.T }
+// failOnLog is a writer that fails the test.
+type failOnLog struct{ t *testing.T }
 
-func (c complaints) Write(line []byte) (int, error) {
-	c.t.Errorf("a node complained: %s", line)
+func (c failOnLog) Write(line []byte) (int, error) {
+	c.t.Errorf("a node logged: %s", line)
 	return len(line), nil
 }
 
-// close ends all nodes, which must answer everything first.
+// close stops all nodes, which first answer their pending requests.
 func (c *cluster) close() {
 	for _, end := range c.ends {
 		_ = end.Close()

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -12,172 +11,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/raft"
-	"maelraft/raft/core"
+	"maelraft/maelstrom/internal/jsonl"
 	"maelraft/scripts/short"
 )
-
-const (
-	wait  = 120 * time.Millisecond // the patience of the links under test: heartbeats of 33 ms, a round trip of 20 ms
-	pulse = 33 * time.Millisecond
-)
-
-// wire is a link of n1 with n2, and a clock.
-type wire struct {
-	*testing.T
-	*link
-	now time.Duration
-}
-
-func newWire(t *testing.T) *wire { return &wire{t, newLink("n1", "n2"), time.Second} }
-
-// directRoute is how a message goes where nothing is cut.
-var directRoute = route{direct: true, heard: "n2"}
-
-func (w *wire) sends(want route) {
-	w.Helper()
-	if got := w.route(w.now, wait); got != want {
-		w.Errorf("at %v: %+v, want %+v", w.now, got, want)
-	}
-}
-
-func (w *wire) hears(by, heard string) { w.hear(w.now, by, heard) }
-
-// silence sends every pulse, hears nothing, and returns when it flooded.
-func (w *wire) silence(d time.Duration) (floods []time.Duration) {
-	w.Helper()
-	for end := w.now + d; w.now < end; w.now += pulse {
-		r := w.route(w.now, wait)
-		if r.flood {
-			floods = append(floods, w.now)
-		}
-		if !r.direct || r.through != "" {
-			w.Errorf("at %v: %+v to a peer that is silent", w.now, r)
-		}
-	}
-	return floods
-}
-
-func TestOrdinaryLinkIsPlain(t *testing.T) {
-	w := newWire(t)
-	for range 100 { // a leader and its follower
-		w.sends(directRoute)
-		w.now += 20 * time.Millisecond
-		w.hears("", "n1")
-		w.now += pulse
-	}
-	for range 10 { // pre-votes after minutes of silence
-		w.now += 3 * time.Minute
-		w.sends(directRoute)
-		w.now += 20 * time.Millisecond
-		w.hears("", "n1")
-		w.sends(directRoute)
-	}
-	for range 10 { // messages that nobody answers, with pauses
-		w.now += longPause*wait + 1
-		w.sends(directRoute)
-	}
-	w.now += time.Hour
-	for range 3 { // a burst of them
-		w.sends(directRoute)
-		w.now += wait / 3
-	}
-	w.sends(directRoute)
-}
-
-func TestSilentPeerIsFloodedEverLess(t *testing.T) {
-	w := newWire(t)
-	began := w.now
-	floods := w.silence(time.Minute)
-	if first := floods[0] - began; first <= wait || first > wait+2*pulse {
-		t.Errorf("first flood after %v", first)
-	}
-	gap := wait
-	for i := range floods[1:] {
-		if got := floods[i+1] - floods[i]; got < gap || got > gap+pulse {
-			t.Errorf("pause %d is %v, want %v", i, got, gap)
-		}
-		gap = min(2*gap, maxFloodGap*wait)
-	}
-	if most := int(time.Minute/(maxFloodGap*wait)) + 5; len(floods) > most {
-		t.Errorf("%d floods in a minute", len(floods))
-	}
-	if r := w.route(w.now, wait); r.heard != "" {
-		t.Errorf("claims to hear it through %q", r.heard)
-	}
-	w.hears("", "n1") // it is back
-	w.sends(directRoute)
-}
-
-func TestDetour(t *testing.T) {
-	w := newWire(t)
-	w.silence(3 * wait)
-	w.hears("n3", "") // it does not hear us either, but n3 hears it
-	w.sends(route{direct: true, through: "n3", heard: "n3"})
-	w.hears("n3", "n3")
-	probes := 0
-	for range 60 {
-		r := w.route(w.now, wait)
-		if r.direct {
-			probes++
-		}
-		if r.direct = false; r != (route{through: "n3", heard: "n3"}) {
-			t.Errorf("%+v", r)
-		}
-		w.now += pulse
-		w.hears("n3", "n3")
-	}
-	if want := int(60 * pulse / wait); probes < want-2*want/10-1 || probes > want+1 {
-		t.Errorf("%d probes in %v", probes, 60*pulse)
-	}
-	w.hears("n4", "n5") // it changes its mind, and its messages their way
-	if r := w.route(w.now, wait); r.through != "n5" || r.heard != "n4" {
-		t.Errorf("%+v", r)
-	}
-	w.hears("", "n5") // our direction is healed first
-	if r := w.route(w.now, wait); r.through != "n5" || r.heard != "n2" {
-		t.Errorf("%+v", r)
-	}
-	w.hears("", "n1")
-	w.sends(directRoute)
-	w.now += time.Hour
-	w.sends(directRoute)
-}
-
-// The relay may fail too. Then it is as if nobody had ever known a way.
-func TestDetourThatFails(t *testing.T) {
-	w := newWire(t)
-	w.hears("n3", "n3")
-	began := w.now
-	flooded := time.Duration(0)
-	for ; w.now < began+time.Second && flooded == 0; w.now += pulse {
-		if r := w.route(w.now, wait); r.flood {
-			flooded = w.now - began
-		}
-	}
-	if flooded <= wait || flooded > wait+2*pulse {
-		t.Errorf("a relay failed, and that was noticed after %v", flooded)
-	}
-}
-
-// We hear it directly, and it says that it does not hear us.
-func TestOneWayLink(t *testing.T) {
-	w := newWire(t)
-	w.hears("", "")
-	w.sends(route{direct: true, flood: true, heard: "n2"})
-	w.sends(route{direct: true, heard: "n2"}) // not so soon again
-	w.now += pulse
-	w.hears("", "n3") // by now one of the copies has reached it
-	w.sends(route{direct: true, through: "n3", heard: "n2"})
-	w.sends(route{through: "n3", heard: "n2"})
-
-	w = newWire(t) // the other end: what it says comes through n3 only
-	w.hears("n3", "n1")
-	w.sends(route{direct: true, heard: "n3"})
-	w.hears("n3", "n1")
-	w.now += wait + 1
-	w.sends(directRoute) // not known for long: say nothing rather than something old
-}
 
 // fleet returns n names.
 func fleet(n int) (ids []string) {
@@ -195,21 +31,22 @@ func bubble(t *testing.T, latency time.Duration, n int, test func(*testing.T, *c
 	})
 }
 
-// asked is a request under way.
-type asked struct {
+// pendingRequest is a request in flight.
+type pendingRequest struct {
 	node, want string
 	box        chan map[string]json.RawMessage
 }
 
-// load asks at every one of some nodes, five times a second, and wants every request to be served.
+// load sends a write and a read to each of the nodes five times a second, and checks that all
+// succeed.
 func (c *cluster) load(d time.Duration, nodes ...string) {
 	c.t.Helper()
-	var all []asked
+	var all []pendingRequest
 	for i := range int(d / (200 * time.Millisecond)) {
 		for _, id := range nodes {
 			all = append(all,
-				asked{id, "write_ok", c.start(id, "write", fmt.Sprintf(`"key":%q,"value":%d`, id, i))},
-				asked{id, "read_ok 1", c.start(id, "read", `"key":"fixed"`)})
+				pendingRequest{id, "write_ok", c.start(id, "write", fmt.Sprintf(`"key":%q,"value":%d`, id, i))},
+				pendingRequest{id, "read_ok 1", c.start(id, "read", `"key":"fixed"`)})
 		}
 		time.Sleep(200 * time.Millisecond)
 	}
@@ -221,7 +58,7 @@ func (c *cluster) load(d time.Duration, nodes ...string) {
 	}
 }
 
-// ready writes what load reads, as soon as it can.
+// ready writes the key that load reads, and returns the leader.
 func (c *cluster) ready() (leader string) {
 	c.want("write_ok", c.ids[0], "write", `"key":"fixed","value":1`)
 	return string(c.status(c.ids[0]).Leader)
@@ -231,7 +68,7 @@ func (c *cluster) others(id string) []string {
 	return slices.DeleteFunc(slices.Clone(c.ids), func(other string) bool { return other == id })
 }
 
-// serveUntil wants every node to serve within a time.
+// serveUntil checks that every node serves within a limit.
 func (c *cluster) serveUntil(limit time.Duration) {
 	c.t.Helper()
 	end := time.Now().Add(limit)
@@ -258,8 +95,7 @@ func neighbours(n int) func(from, to int) bool {
 
 func none(int, int) bool { return false }
 
-// healed heals everything, and wants relays to stop within a second, and everything to be as
-// before.
+// healed heals all links, and checks that relays stop within a second and that the leader stays.
 func (c *cluster) healed() {
 	c.t.Helper()
 	c.cutAll(none)
@@ -309,8 +145,8 @@ func TestRingsServeAtEveryNode(t *testing.T) {
 	}
 }
 
-// Where the links are cut from the start, so that nobody can be elected without detours, they are
-// tried long before the first clients give up.
+// If links are cut from the start, so that an election needs detours, the nodes find them long
+// before the first clients time out.
 func TestStartInARing(t *testing.T) {
 	t.Parallel()
 	for step := 1; step <= 2; step++ {
@@ -331,7 +167,7 @@ func TestStartInARing(t *testing.T) {
 	}
 }
 
-// Whatever the time-outs are set to, a pause between two elections is not taken for a rest.
+// With any timeouts, the pause between two elections does not count as an idle link.
 func TestRingWithQuickHeartbeats(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -368,13 +204,12 @@ func TestFollowerCutFromItsLeader(t *testing.T) {
 	}
 }
 
-// What an isolated node costs: nobody can reach it, and nobody tries too often. Nor does it disturb
-// anybody when it is back.
+// An isolated node causes few floods, and does not disturb the cluster when it returns.
 func TestIsolatedNode(t *testing.T) {
 	t.Parallel()
-	// Detours a second, as measured (55 with nine nodes). Once in eight times its patience the
-	// leader floods through n-2 nodes, who pass it on, and the isolated node through n-2 nodes to
-	// each of n-1. What else is sent between the two is wrapped, but not more than before.
+	// Detours per second, as measured (55 with nine nodes). Once in eight link timeouts, the leader
+	// floods through n-2 nodes, and the isolated node through n-2 nodes to each of n-1. Their other
+	// messages are wrapped, but are not more numerous than before.
 	for _, c := range short.Some([]struct{ n, measured int }{{3, 4}, {5, 17}}) {
 		n, measured := c.n, c.measured
 		bubble(t, 10*time.Millisecond, n, func(t *testing.T, c *cluster) {
@@ -405,8 +240,7 @@ func TestIsolatedNode(t *testing.T) {
 	}
 }
 
-// Where nothing is cut, nothing is relayed, from the first message on, whatever the latency, and
-// even if it was not expected.
+// If no link is cut, nothing is relayed, from the first message on and at any latency.
 func TestNothingIsRelayedWithoutNeed(t *testing.T) {
 	t.Parallel()
 	for _, latency := range short.Some([]time.Duration{0, 200 * time.Millisecond}) {
@@ -421,9 +255,8 @@ func TestNothingIsRelayedWithoutNeed(t *testing.T) {
 	}
 }
 
-// Answers that are late, as long lines take their time on a slow network, are no reason for detours
-// if whoever carries the messages knows that they get there. What takes a detour would only
-// overtake others, be refused, and be sent again.
+// Late replies cause no detours while the transport reports that the link works. A relayed message
+// would overtake others, be rejected and be sent again.
 func TestSlowLinkIsNoCut(t *testing.T) {
 	t.Parallel()
 	bubble(t, 10*time.Millisecond, 3, func(t *testing.T, c *cluster) {
@@ -445,14 +278,14 @@ func TestSlowLinkIsNoCut(t *testing.T) {
 	})
 }
 
-// Nor is a leader missed while a long line of it is coming in.
+// A follower does not start an election while a long message from the leader is arriving.
 func TestLongLineIsNoSilence(t *testing.T) {
 	t.Parallel()
 	bubble(t, 10*time.Millisecond, 3, func(t *testing.T, c *cluster) {
 		leader := c.ready()
 		others := c.others(leader)
 		c.isolate(leader, true)
-		for range 8 { // twice as long as anybody waits otherwise
+		for range 8 { // twice the election timeout
 			for _, id := range others {
 				c.line(id, fmt.Sprintf(`{"src":%q,"dest":%q,"body":{"type":"talks"}}`, leader, id))
 			}
@@ -498,7 +331,7 @@ func (c *cluster) lightLoad(seconds int) {
 	}
 }
 
-// serveAfterFailover wants another leader, and two seconds to pass.
+// serveAfterFailover checks that there is a new leader, and lets two seconds pass.
 func (c *cluster) serveAfterFailover(old string) {
 	c.t.Helper()
 	began := time.Now()
@@ -511,7 +344,7 @@ func (c *cluster) serveAfterFailover(old string) {
 	}
 }
 
-// Relayed round trips are longer. Soon after healing that must not delay a failover any more.
+// Relayed round trips are longer. Soon after healing, they must no longer delay a failover.
 func TestDetoursDoNotSlowLaterFailovers(t *testing.T) {
 	t.Parallel()
 	bubble(t, 50*time.Millisecond, 5, func(t *testing.T, c *cluster) {
@@ -535,8 +368,8 @@ func TestDetoursDoNotSlowLaterFailovers(t *testing.T) {
 	})
 }
 
-// Floods are not answered by floods without end: among many nodes with half of all links cut at
-// random, relays stay within what the heartbeats call for, and they end.
+// With half of all links cut at random, floods do not cause further floods, and relays stop after
+// healing.
 func TestNoRelayStorm(t *testing.T) {
 	t.Parallel()
 	for _, c := range short.Some([]struct{ nodes, measured int }{{7, 580}, {9, 1000}}) { // relays a second
@@ -564,20 +397,20 @@ func TestNoRelayStorm(t *testing.T) {
 	}
 }
 
-// lone is n1 of three nodes, whose peers are played by the test, and all it prints to them.
+// lone is n1 of three nodes, and the messages that it has sent to its peers, which the test plays.
 type lone struct {
 	*network
-	printed []message
+	printed []jsonl.Message
 }
 
-// alone runs n1, before init if so wanted, until the end of the test.
+// alone runs a test with n1, which has received its init if joined is true.
 func alone(t *testing.T, joined bool, test func(*lone)) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &lone{network: newNetwork(t, 0, "n1", "n2", "n3")}
 		f := newFeed()
 		l.attach("n1", f)
 		out := &lineWriter{take: func(line []byte) {
-			m, err := parseMessage(slices.Clone(line))
+			m, err := jsonl.Parse(slices.Clone(line))
 			if err == nil && strings.HasPrefix(m.Dest, "c") {
 				l.network.route("n1", line)
 				return
@@ -598,21 +431,22 @@ func alone(t *testing.T, joined bool, test func(*lone)) {
 	})
 }
 
-const preVote = `{"type":"pre_vote","term":1,"message":{}}`
+const preVote = `{"type":"pre_vote","term":1,` +
+	`"message":{"BegunAt":0,"Vote":{"LastIndex":0,"LastTerm":0}}}`
 
-// relays sends a relay, and returns where to n1 sent relays thereupon, and of which way.
+// relays sends a relay to n1, and describes the relays that n1 sends in response.
 func (l *lone) relays(src, from, to, heard string) (sent []string) {
 	synctest.Wait() // until n1 prints nothing any more
 	l.printed = nil
 	l.line("n1", fmt.Sprintf(`{"src":%q,"dest":"n1","body":{"type":"relay","from":%q,"to":%q,"heard":%q,"body":%s}}`, src, from, to, heard, preVote))
 	synctest.Wait()
 	for _, m := range l.printed {
-		if m.kind() == kindRelay {
-			w, err := unwrap(m.body)
-			if err != nil {
-				l.t.Errorf("%s: %v", m.Body, err)
+		if m.Body.Type() == "relay" {
+			f := jsonl.Fields{Object: m.Body}
+			sent = append(sent, fmt.Sprintf("%s to %s at %s", f.Name("from"), f.Name("to"), m.Dest))
+			if f.Nested("body").Type() == "" {
+				l.t.Errorf("%s: %v", m.Body.Text(), f.Err)
 			}
-			sent = append(sent, fmt.Sprintf("%s to %s at %s", w.from, w.to, m.Dest))
 		}
 	}
 	return sent
@@ -637,7 +471,7 @@ func TestWhatIsRelayed(t *testing.T) {
 		l.wantRelays("n2", "n2", "n1", "")
 		for _, m := range l.printed {
 			if m.Dest == "n3" {
-				t.Errorf("wrote to n3, which may not exist yet: %s", m.Body)
+				t.Errorf("wrote to n3, which may not exist yet: %s", m.Body.Text())
 			}
 		}
 		l.wantRelays("n3", "n3", "n2", "", "n3 to n2 at n2") // n2 has been heard
@@ -666,65 +500,4 @@ func TestWhatIsRelayed(t *testing.T) {
 			t.Errorf("role %s", got)
 		}
 	})
-}
-
-func TestRelayedTwiceIsNotRelayed(t *testing.T) {
-	ids := []string{"n1", "n2", "n3", "n4"}
-	out := newOutput(io.Discard, newDrops(slog.New(slog.DiscardHandler)))
-	s := &server{log: slog.New(slog.DiscardHandler), drops: out.drops, out: out, node: newNode(out)}
-	out.name("n1", ids)
-	s.node.Init("n1", ids)
-	s.member = &member{id: "n1", ids: ids, peers: map[string]*peer{}, now: func() time.Duration { return time.Hour }}
-	for _, id := range ids[1:] {
-		s.member.peers[id] = &peer{link: newLink("n1", id)}
-	}
-	receive := func(src, from, to string) (sent string) {
-		out.queue = nil
-		m, err := parseMessage(fmt.Appendf(nil,
-			`{"src":%q,"dest":"n1","body":{"type":"relay","from":%q,"to":%q,"heard":"","body":%s}}`, src, from, to, preVote))
-		if err != nil {
-			t.Fatal(err)
-		}
-		s.receive(m, kindRelay)
-		return string(out.queue)
-	}
-	if got := receive("n2", "n2", "n4"); !strings.HasPrefix(got, `{"src":"n1","dest":"n4"`) {
-		t.Errorf("sent %q", got)
-	}
-	if got := receive("n3", "n2", "n4"); got != "" {
-		t.Errorf("two hops: sent %s", got)
-	}
-	out.writing = maxQueuedForPeers + 1
-	if got := receive("n2", "n2", "n4"); got != "" || out.drops.snapshot()[dropFull] != 1 {
-		t.Errorf("crowded, and sent %q", got)
-	}
-	s.member.now = func() time.Duration { return 0 } // the silence: n3 has been heard, n4 has not
-	s.member.peers["n3"].heard.Store(true)
-	out.writing, out.queue = 0, nil
-	s.dispatch("n3", raft.Message{Message: core.Message{Body: raft.ReadRequest{}}}, route{direct: true, flood: true}, 0)
-	if got := string(out.queue); strings.Contains(got, `"dest":"n4"`) || strings.Contains(got, `"dest":"n2"`) {
-		t.Errorf("flooded through nodes that may not exist yet: %s", got)
-	}
-}
-
-func TestLinkPatience(t *testing.T) {
-	const ms = time.Millisecond
-	rtt := raft.RoundTrip{Mean: 20 * ms}
-	for _, c := range []struct {
-		s       raft.Status
-		guessed time.Duration
-		want    time.Duration
-	}{
-		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt, MeasuredAt: 1}, 100 * ms, 140 * ms},
-		{raft.Status{Heartbeat: 10 * ms, ElectionTimeout: 2000 * ms, RoundTrip: rtt, MeasuredAt: 1}, 0, 1020 * ms},
-		{raft.Status{Heartbeat: 100 * ms, ElectionTimeout: 300 * ms, RoundTrip: rtt, MeasuredAt: 1}, 0, 320 * ms},
-		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 0, 500 * ms},
-		{raft.Status{Heartbeat: 400 * ms, ElectionTimeout: 2400 * ms, RoundTrip: rtt}, 0, 1220 * ms},
-		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 10 * ms, 160 * ms},
-		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 200 * ms, 500 * ms},
-	} {
-		if got := linkPatience(c.s, c.guessed); got != c.want {
-			t.Errorf("%+v, guessed %v: %v, want %v", c.s, c.guessed, got, c.want)
-		}
-	}
 }

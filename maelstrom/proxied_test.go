@@ -9,20 +9,20 @@ import (
 	"time"
 )
 
-// insider is a real node n1, the only member. The test plays n2, which passes requests on.
-type insider struct {
+// testMember is a real node n1, the only member. The test plays n2, which forwards requests.
+type testMember struct {
 	*cluster
 	replies chan proxyOKBody
 }
 
-func startInsider(t *testing.T) *insider {
-	o := &insider{cluster: &cluster{network: newNetwork(t, 0, "n1", "n2")}, replies: make(chan proxyOKBody, 100)}
+func startMember(t *testing.T) *testMember {
+	o := &testMember{cluster: &cluster{network: newNetwork(t, 0, "n1", "n2")}, replies: make(chan proxyOKBody, 100)}
 	f := newFeed()
 	o.ends = append(o.ends, f)
 	o.attach("n1", f)
 	o.attach("n2", &lineWriter{take: func(line []byte) {
 		var m struct{ Body proxyOKBody }
-		if err := json.Unmarshal(line, &m); err == nil && m.Body.Type == kindProxyOK {
+		if err := json.Unmarshal(line, &m); err == nil && m.Body.Type == "proxy_ok" {
 			o.replies <- m.Body
 		}
 	}})
@@ -40,9 +40,9 @@ func startInsider(t *testing.T) *insider {
 	return o
 }
 
-// pass sends a copy, and returns the answer in short: the type of the reply or its code, "-"
-// without one, or "" if nothing comes.
-func (o *insider) pass(number, life uint64, body string) string {
+// pass sends an attempt, and returns the type or the code of its reply, "-" for a reply without a
+// body, or "" for no reply.
+func (o *testMember) pass(number, life uint64, body string) string {
 	o.line("n1", fmt.Sprintf(`{"src":"n2","dest":"n1","body":{"type":"proxy","number":%d,"life":%d,"patience_us":500000,"seen":0,"client":"c5","body":%s}}`, number, life, body))
 	select {
 	case r := <-o.replies:
@@ -61,32 +61,32 @@ func (o *insider) pass(number, life uint64, body string) string {
 	}
 }
 
-func TestEachCopyIsTakenOnce(t *testing.T) {
+func TestEachAttemptIsServedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := startInsider(t)
+		o := startMember(t)
 		defer o.close()
 		write := func(id int) string { return fmt.Sprintf(`{"type":"write","key":1,"value":%d,"msg_id":%d}`, id, id) }
 		for i, c := range []struct {
 			number, life uint64
 			body, want   string
 		}{
-			{1, 0, write(1), "-"}, // meant for nobody
-			{1, 7, write(1), "-"}, // meant for another life
+			{1, 0, write(1), "-"}, // for no incarnation
+			{1, 7, write(1), "-"}, // for another incarnation
 			{1, 1, write(1), "write_ok"},
 			{1, 1, write(1), ""},
 			{1, 1, write(2), ""},
 			{3, 1, write(3), "write_ok"},
 			{2, 1, write(2), "write_ok"}, // overtaken
 			{2, 1, write(2), ""},
-			{4, 1, write(1), "write_ok"}, // another copy of the first request, which is not executed again
+			{4, 1, write(1), "write_ok"}, // a retry of the first request
 			{5, 1, `{"type":"read","key":1,"msg_id":4}`, "read_ok"},
 			{6, 1, `{"type":"write","key":1,"msg_id":4}`, "12"},
 			{7, 1, `{"type":"write","key":1,"value":9,"msg_id":-4}`, "12"},
 			{8, 1, `{"type":"remove","node":"n1","msg_id":4}`, "22"},
 			{9, 1, `{"type":"configuration","msg_id":4}`, "configuration_ok"},
 			{10, 1, `{"type":"transfer","node":"n1","msg_id":4}`, "transfer_ok"},
-			{11, 1, `{"type":"status","msg_id":4}`, ""}, // is not passed on
-			{12, 1, `{"type":"init","node_id":"n1","node_ids":["n1"],"msg_id":4}`, ""},
+			{11, 1, `{"type":"status","msg_id":4}`, "10"}, // a proxy never forwards these two
+			{12, 1, `{"type":"init","node_id":"n1","node_ids":["n1"],"msg_id":4}`, "10"},
 			{13, 1, `{"type":"write","key":1,"value":9}`, ""},
 			{14, 1, `[]`, ""},
 		} {
@@ -105,11 +105,11 @@ func TestEachCopyIsTakenOnce(t *testing.T) {
 	})
 }
 
-// A cas that is passed on may have copies, so it is not enough to see that it changes nothing: that
-// has to be remembered.
-func TestCopiesOfACASThatDoesNotMatch(t *testing.T) {
+// A forwarded cas may have further attempts, so its result is remembered even if it changes
+// nothing.
+func TestFailedCASIsRememberedForRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := startInsider(t)
+		o := startMember(t)
 		defer o.close()
 		o.want("write_ok", "n1", "write", `"key":1,"value":0`)
 		const cas = `{"type":"cas","key":1,"from":1,"to":2,"msg_id":1}`
@@ -123,16 +123,15 @@ func TestCopiesOfACASThatDoesNotMatch(t *testing.T) {
 	})
 }
 
-// A node that does not serve passes nothing on that has been passed on to it.
-func TestNoFurther(t *testing.T) {
+func TestForwardedRequestIsNotForwardedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := startInsider(t)
+		o := startMember(t)
 		defer o.close()
 		o.wantMembers("n1 learners n2", "n1", "add_learner", `"node":"n2"`)
 		o.ends[0].Close()
 		o.done.Wait()
 
-		out := startOutsider(t)
+		out := startProxy(t)
 		defer out.close()
 		body := `{"type":"write","key":1,"value":1,"msg_id":1}`
 		out.line("n3", `{"src":"n1","dest":"n3","body":{"type":"proxy","number":1,"life":1,"patience_us":500000,"seen":0,"client":"c5","body":`+body+`}}`)
@@ -140,25 +139,4 @@ func TestNoFurther(t *testing.T) {
 			t.Errorf("passed on: %+v", p)
 		}
 	})
-}
-
-func TestNumbersAreTakenOnce(t *testing.T) {
-	var n numbers
-	taken := map[uint64]bool{}
-	window := uint64(len(n))
-	for i := range 10 * window {
-		number := i + 1
-		if i%3 == 0 {
-			number += 100 // overtakes others
-		}
-		if n.take(number) == taken[number] {
-			t.Fatalf("%d was taken before: %v", number, taken[number])
-		}
-		taken[number] = true
-	}
-	for number := range 11 * window {
-		if taken[number] && n.take(number) {
-			t.Fatalf("%d is taken again", number)
-		}
-	}
 }

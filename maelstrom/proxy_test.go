@@ -13,7 +13,7 @@ import (
 	"maelraft/scripts/short"
 )
 
-// A node that is no member serves as long as it is linked to one that does, in time, whoever leads.
+// A non-member serves in time as long as it reaches any member.
 func TestNonMemberFindsAMember(t *testing.T) {
 	for _, latency := range short.Some([]time.Duration{5 * time.Millisecond, 50 * time.Millisecond}) {
 		synctest.Test(t, func(t *testing.T) {
@@ -40,7 +40,7 @@ func TestNonMemberFindsAMember(t *testing.T) {
 			if a, b := c.await(write, 2*time.Second), c.await(read, 2*time.Second); a != "13" || b != "11" {
 				t.Errorf("without a link: write %s, read %s", a, b)
 			}
-			if took := time.Since(began); took > minClientLimit {
+			if took := time.Since(began); took > clientTimeout {
 				t.Errorf("the answers took %v", took)
 			}
 			c.want("read_ok 3", "n4", "read", `"key":1`)
@@ -48,8 +48,8 @@ func TestNonMemberFindsAMember(t *testing.T) {
 	}
 }
 
-// A node that was cut off when it was removed serves again soon after it is back: it finds out that
-// it is no member, and asks those that are.
+// A node that was removed while it was cut off learns that soon after its return, and forwards
+// requests.
 func TestRemovedWhileCutOff(t *testing.T) {
 	for _, latency := range short.Some([]time.Duration{5 * time.Millisecond, 50 * time.Millisecond}) {
 		synctest.Test(t, func(t *testing.T) {
@@ -74,7 +74,8 @@ func TestRemovedWhileCutOff(t *testing.T) {
 	}
 }
 
-// So does one that was away while all other members were replaced, and knows nobody who is one.
+// A node that was cut off while all other members were replaced serves too, although it knows no
+// current member.
 func TestAllReplacedWhileCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 3}, 5*time.Millisecond, five...)
@@ -95,31 +96,31 @@ func TestAllReplacedWhileCutOff(t *testing.T) {
 	})
 }
 
-// passed is a copy of a request, as it arrives at a member.
-type passed struct {
+// sentAttempt is an attempt as it arrives at a member.
+type sentAttempt struct {
 	proxyBody
 	to string
 }
 
-// outsider is a real node n3, which is no member. The test plays the members, n1 and n2, and
-// nothing takes time.
-type outsider struct {
+// testProxy is a real node n3, which is not a member. The test plays the members n1 and n2, without
+// latency.
+type testProxy struct {
 	*cluster
-	copies  chan passed
-	life    uint64     // of the members
-	applied raft.Index // by them
+	attempts chan sentAttempt
+	life     uint64     // of the members
+	applied  raft.Index // by them
 }
 
-func startOutsider(t *testing.T) *outsider {
-	o := &outsider{cluster: &cluster{network: newNetwork(t, 0, three...)}, copies: make(chan passed, 1<<17), life: 1, applied: 5}
+func startProxy(t *testing.T) *testProxy {
+	o := &testProxy{cluster: &cluster{network: newNetwork(t, 0, three...)}, attempts: make(chan sentAttempt, 1<<17), life: 1, applied: 5}
 	f := newFeed()
 	o.ends = append(o.ends, f)
 	o.attach("n3", f)
 	for _, id := range three[:2] {
 		o.attach(id, &lineWriter{take: func(line []byte) {
 			var m struct{ Body proxyBody }
-			if err := json.Unmarshal(line, &m); err == nil && m.Body.Type == kindProxy {
-				o.copies <- passed{m.Body, id}
+			if err := json.Unmarshal(line, &m); err == nil && m.Body.Type == "proxy" {
+				o.attempts <- sentAttempt{m.Body, id}
 			}
 		}})
 	}
@@ -137,9 +138,9 @@ func startOutsider(t *testing.T) *outsider {
 	return o
 }
 
-// reply answers a copy: with nothing if the body is empty. In the body # stands for what it is a
-// reply to.
-func (o *outsider) reply(p passed, body string) {
+// reply answers an attempt, without a body if body is empty. In body, # stands for the request's
+// msg_id.
+func (o *testProxy) reply(p sentAttempt, body string) {
 	if body != "" {
 		var asked struct {
 			MsgID int64 `json:"msg_id"`
@@ -150,41 +151,40 @@ func (o *outsider) reply(p passed, body string) {
 	o.line("n3", fmt.Sprintf(`{"src":%q,"dest":"n3","body":{"type":"proxy_ok","number":%d,"life":%d,"applied":%d%s}}`, p.to, p.Number, o.life, o.applied, body))
 }
 
-// next returns the next copy that a member takes.
-func (o *outsider) next() (passed, bool) {
+// next returns the next attempt that is meant for the members' current incarnation.
+func (o *testProxy) next() (sentAttempt, bool) {
 	for {
 		select {
-		case p := <-o.copies:
+		case p := <-o.attempts:
 			if p.Life == o.life {
 				return p, true
 			}
 			o.reply(p, "")
 		case <-time.After(10 * time.Second):
-			return passed{}, false
+			return sentAttempt{}, false
 		}
 	}
 }
 
-// errandCase is a request to a node that does not serve, what members say to the copies of it in
-// turn, and what the client is told.
-type errandCase struct {
+// proxyCase is a request to a proxy, the members' replies to its attempts, and the client's reply.
+type proxyCase struct {
 	kind, what string
 	answers    []string
 	want       string
 }
 
-// Members that say nothing, and that they do not serve.
+// Replies of a member that does not answer, and of one that does not serve.
 const silent, notServing = "silent", ""
 
 func okOf(kind string) string { return fmt.Sprintf(`{"type":"%s_ok","in_reply_to":#}`, kind) }
 
-func errandCases() []errandCase {
+func proxyCases() []proxyCase {
 	failed := func(code int) string {
 		return fmt.Sprintf(`{"type":"error","code":%d,"text":"x","in_reply_to":#}`, code)
 	}
 	const node, cas = `"node":"n1"`, `"key":1,"from":1,"to":2`
 	ok := okOf
-	return []errandCase{
+	return []proxyCase{
 		{"write", `"key":1,"value":1`, []string{ok("write")}, "write_ok"},
 		{"write", `"key":1,"value":1`, []string{silent, ok("write")}, "write_ok"},
 		{"write", `"key":1,"value":1`, []string{silent, silent, silent, ok("write")}, "write_ok"},
@@ -194,18 +194,20 @@ func errandCases() []errandCase {
 		{"write", `"key":1,"value":1`, []string{notServing}, "11"},
 		{"write", `"key":1,"value":1`, []string{failed(11)}, "11"},
 		{"write", `"key":1,"value":1`, []string{silent}, "13"},
-		{"write", `"key":1,"value":1`, []string{silent, failed(11)}, "13"}, // the first copy may be executed yet
+		{"write", `"key":1,"value":1`, []string{silent, failed(11)}, "13"}, // the first attempt may be executed yet
 		{"write", `"key":1,"value":1`, []string{silent, notServing}, "13"},
 		{"write", `"key":1,"value":1`, []string{failed(13), failed(11)}, "13"},
 		{"write", `"key":1,"value":1`, []string{failed(0), failed(11)}, "13"},
-		{"write", `"key":1,"value":1`, []string{failed(1000), failed(11)}, "13"},
+		{"write", `"key":1,"value":1`, []string{failed(1000), failed(11)}, "1000"}, // a service's own code
+		{"write", `"key":1,"value":1`, []string{silent, failed(10)}, "13"},
+		{"write", `"key":1,"value":1`, []string{failed(10)}, "10"},
 		{"write", `"key":1,"value":1`, []string{ok("read"), failed(11)}, "13"},
 		{"write", `"key":1,"value":1`, []string{`{"type":"write_ok"}`, failed(11)}, "13"},
 		{"write", `"key":1,"value":1`, []string{`{"type":"write_ok","in_reply_to":77}`, failed(11)}, "13"},
 		{"write", `"key":1,"value":1`, []string{`{"type":"error","in_reply_to":#}`, failed(11)}, "13"},
 		{"write", `"key":1,"value":1`, []string{`[1]`, failed(11)}, "13"},
 		{"cas", cas, []string{failed(22)}, "22"},
-		{"cas", cas, []string{silent, failed(22)}, "22"}, // as the first copy will be answered too
+		{"cas", cas, []string{silent, failed(22)}, "22"}, // as the first attempt will be answered too
 		{"cas", cas, []string{silent, failed(20)}, "20"},
 		{"read", `"key":1`, []string{`{"type":"read_ok","value":[7],"in_reply_to":#}`}, "read_ok [7]"},
 		{"read", `"key":1`, []string{silent, failed(20)}, "20"},
@@ -225,12 +227,12 @@ func errandCases() []errandCase {
 	}
 }
 
-// What a node makes of the answers of those that it has asked. The last one is what all further
-// copies get.
-func TestErrands(t *testing.T) {
-	for _, c := range errandCases() {
+// The client's reply follows from the members' replies. The last of those repeats for all further
+// attempts.
+func TestProxyOutcomes(t *testing.T) {
+	for _, c := range proxyCases() {
 		synctest.Test(t, func(t *testing.T) {
-			o := startOutsider(t)
+			o := startProxy(t)
 			defer o.close()
 			box := o.start("n3", c.kind, c.what)
 			for i := 0; ; i++ {
@@ -241,7 +243,7 @@ func TestErrands(t *testing.T) {
 				}
 				if answer != silent {
 					o.reply(p, answer)
-					o.reply(p, okOf(c.kind)) // a member has one answer; another one is none
+					o.reply(p, okOf(c.kind)) // a second reply to an attempt is ignored
 				}
 			}
 			if got := o.await(box, time.Millisecond); got != c.want {
@@ -251,14 +253,14 @@ func TestErrands(t *testing.T) {
 	}
 }
 
-// A copy that was meant for an earlier life of a member may have been executed in that one.
+// An attempt for an earlier incarnation of a member may have been executed by that incarnation.
 func TestMemberRestarts(t *testing.T) {
 	for _, c := range []struct{ answer, want string }{
 		{`{"type":"write_ok","in_reply_to":#}`, "write_ok"},
 		{`{"type":"error","code":11,"text":"x","in_reply_to":#}`, "13"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			o := startOutsider(t)
+			o := startProxy(t)
 			defer o.close()
 			box := o.start("n3", "write", `"key":1,"value":1`)
 			if _, ok := o.next(); !ok { // is lost, or executed
@@ -284,11 +286,11 @@ func TestMemberRestarts(t *testing.T) {
 	}
 }
 
-// All copies of a request say the same of its age: what the members had told before one of them
-// took the first. If they said nothing, a member might take a new request for an old one.
-func TestCopiesAreAlike(t *testing.T) {
+// All attempts of a request carry the index that the members had reported before the first one.
+// Without it, a member might take a new request for a forgotten one.
+func TestAttemptsCarryTheSameSeenIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := startOutsider(t)
+		o := startProxy(t)
 		defer o.close()
 		for range 2 {
 			o.start("n3", "write", `"key":1,"value":1`)
@@ -299,7 +301,7 @@ func TestCopiesAreAlike(t *testing.T) {
 				if !more {
 					break
 				}
-				if string(p.Body) != string(first.Body) || p.Client != "c1" || p.Seen != 5 || numbers[p.Number] || p.Patience > first.Patience {
+				if string(p.Body) != string(first.Body) || p.Client != "c1" || p.Seen != 5 || numbers[p.Number] || p.Timeout > first.Timeout {
 					t.Errorf("%+v is a copy of %+v", p, first)
 				}
 				numbers[p.Number] = true
@@ -311,11 +313,11 @@ func TestCopiesAreAlike(t *testing.T) {
 	})
 }
 
-// However much others have written since a node that is no member was asked last, the next write
-// there is executed: once more with what is applied by now, if the member takes it for an old one.
+// After a long pause a proxy's index is old, so a member may take a new write for a forgotten one.
+// The proxy then repeats it with the current index.
 func TestNewRequestAfterAPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := startOutsider(t)
+		o := startProxy(t)
 		defer o.close()
 		for i := range 2 {
 			box := o.start("n3", "write", `"key":1,"value":1`)
@@ -335,8 +337,8 @@ func TestNewRequestAfterAPause(t *testing.T) {
 	})
 }
 
-// That takes no more time than a request takes to a member and back, for there may be none.
-func TestPausesFarAway(t *testing.T) {
+// At a high latency there is time for only one round trip to a member.
+func TestProxyNeedsOneRoundTripAfterAPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 3}, 160*time.Millisecond, five...)
 		defer c.close()
@@ -351,19 +353,19 @@ func TestPausesFarAway(t *testing.T) {
 	})
 }
 
-// A change of the members is made though the first member that is asked has gone, and once though
-// that one comes back meanwhile.
+// A membership change succeeds although the first member asked is gone, and gets no second attempt
+// when that member returns.
 func TestChangeFindsOneMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := startOutsider(t)
+		o := startProxy(t)
 		defer o.close()
 		box := o.start("n3", "remove", `"node":"n1"`)
-		gone := <-o.copies
+		gone := <-o.attempts
 		p, _ := o.next()
 		o.reply(gone, "")
 		time.Sleep(time.Second)
-		if len(o.copies) > 0 {
-			t.Errorf("%+v is a second copy of %+v", <-o.copies, p)
+		if len(o.attempts) > 0 {
+			t.Errorf("%+v is a second copy of %+v", <-o.attempts, p)
 		}
 		o.reply(p, okOf("remove"))
 		if got := o.await(box, time.Second); got != "remove_ok" {
@@ -372,12 +374,12 @@ func TestChangeFindsOneMember(t *testing.T) {
 	})
 }
 
-// Copies of a large request would hold up what they are copies of.
-func TestLargeRequestsHaveFewCopies(t *testing.T) {
+// Attempts of a large request slow each other down.
+func TestLargeRequestsHaveFewAttempts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := startOutsider(t)
+		o := startProxy(t)
 		defer o.close()
-		o.start("n3", "write", `"key":1,"value":"`+strings.Repeat("x", maxSmallAnswer)+`"`)
+		o.start("n3", "write", `"key":1,"value":"`+strings.Repeat("x", maxSmallReply)+`"`)
 		copies := 0
 		for _, more := o.next(); more; _, more = o.next() {
 			copies++
@@ -388,45 +390,49 @@ func TestLargeRequestsHaveFewCopies(t *testing.T) {
 	})
 }
 
-// Where members take long to answer, there is no second copy before that.
-func TestNoCopiesUnderLoad(t *testing.T) {
+// If members are usually slow, the proxy waits longer before a second attempt.
+func TestNoHedgingUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := startOutsider(t)
+		o := startProxy(t)
 		defer o.close()
 		for i := range 20 {
-			value := strings.Repeat("x", maxQuickCopy)
+			value := strings.Repeat("x", 512)
 			asked := o.start("n3", "write", `"key":1,"value":"`+value+`"`)
 			first, _ := o.next()
-			time.Sleep(minClientLimit / 4)
-			if i > 10 && len(o.copies) > 0 {
+			time.Sleep(clientTimeout / 4)
+			if i > 10 && len(o.attempts) > 0 {
 				t.Errorf("request %d has another copy", i)
 			}
 			o.reply(first, okOf("write"))
 			if got := o.await(asked, time.Second); got != "write_ok" {
 				t.Error(got)
 			}
-			for len(o.copies) > 0 {
-				<-o.copies
+			for len(o.attempts) > 0 {
+				<-o.attempts
 			}
 		}
 	})
 }
 
-// At its end a node answers those for whom it has asked others, and it does not ask for any number
-// of them.
-func TestErrandsEnd(t *testing.T) {
+func TestProxiedRequestsAreBoundedAndAnsweredAtExit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := startOutsider(t)
-		first := o.start("n3", "read", `"key":1`) // so that members may take what follows
+		o := startProxy(t)
+		first := o.start("n3", "read", `"key":1`) // the proxy learns the incarnations
 		p, _ := o.next()
 		o.reply(p, `{"type":"read_ok","value":1,"in_reply_to":#}`)
 		o.await(first, time.Millisecond)
 		var boxes []chan map[string]json.RawMessage
-		for i := range maxErrands {
+		const fitting = maxPendingBytes / (32<<10 + 64) // each counts for 32 KiB and its length
+		for i := range fitting {
 			boxes = append(boxes, o.start("n3", []string{"write", "read"}[i%2], `"key":1,"value":1`))
 		}
+		for range 4 {
+			o.start("n3", "read", `"key":1`)
+		}
 		synctest.Wait()
-		o.want("11", "n3", "write", `"key":1,"value":1`)
+		if got := o.await(o.start("n3", "write", `"key":1,"value":1`), time.Millisecond); got != "11" {
+			t.Errorf("a request above the limit: %s", got)
+		}
 		o.close()
 		for i, box := range boxes {
 			if got, want := o.await(box, time.Millisecond), []string{"13", "11"}[i%2]; got != want {

@@ -85,7 +85,7 @@ func testOldPeerMessages(t *testing.T, role, victim string) {
 	c.until(time.Now().Add(5*time.Second), "read_ok 1", victim, "read", `"key":1`)
 	c.until(time.Now().Add(5*time.Second), "transfer_ok", victim, "transfer", `"node":`+quote(victim))
 	redeliver()
-	if after := c.status(victim); after.Role != "leader" || after.ElectionT > 2*before.ElectionT {
+	if after := c.status(victim); after.Role != "leader" || after.ElectionTimeout > 2*before.ElectionTimeout {
 		t.Errorf("old messages disturbed the new leader: %+v", after)
 	}
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maelraft/kv"
+	"maelraft/maelstrom/internal/node"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/session"
@@ -20,8 +21,8 @@ func BenchmarkRestart(b *testing.B) {
 	const total, batch, keys = 1_000_000, 64, 1000
 	for name, every := range map[string]int{"snapshots=default": 0, "snapshots=none": -1} {
 		b.Run(name, func(b *testing.B) {
-			s := &server{opts: Options{DataDir: b.TempDir()}, log: slog.New(slog.DiscardHandler)}
-			l := s.live(b, every, false)
+			a := app{Options: Options{DataDir: b.TempDir()}, isLinKV: true}
+			l := a.live(b, every, false)
 			for i := 0; i < total; i += batch {
 				for id := i + 1; id <= i+batch; id++ {
 					key, _ := kv.ParseValue(fmt.Append(nil, id%keys))
@@ -32,7 +33,7 @@ func BenchmarkRestart(b *testing.B) {
 			last := l.core.Node.Status().Applied
 			l.close(b)
 			for b.Loop() {
-				l := s.live(b, every, true)
+				l := a.live(b, every, true)
 				if applied := l.core.Node.Status().Applied; applied <= last {
 					b.Fatalf("applied %d of %d", applied, last)
 				}
@@ -42,30 +43,30 @@ func BenchmarkRestart(b *testing.B) {
 	}
 }
 
-// life is one life of a node that is alone, on a clock of its own.
-type life struct {
+// incarnation is a running single-node cluster, with its own clock.
+type incarnation struct {
 	core *driver.Replica[command, result]
-	disk storage
+	disk node.Storage
 	now  time.Duration
 }
 
-// lazily is a storage whose syncs wait for nothing.
-type lazily struct{ driver.Storage }
+// unsynced is a storage that skips its syncs.
+type unsynced struct{ driver.Storage }
 
-func (lazily) Sync() error { return nil }
+func (unsynced) Sync() error { return nil }
 
 // live starts a node and lets it be elected, so that it has applied everything.
-func (s *server) live(b *testing.B, every int, sync bool) *life {
+func (a app) live(b *testing.B, every int, sync bool) *incarnation {
 	b.Helper()
 	machine, err := session.New(kv.New(), kv.Digest, session.Limits{})
 	if err != nil {
 		b.Fatal(err)
 	}
-	l := &life{}
-	if l.disk, _, err = s.openStorage("n1", []raft.NodeID{"n1"}); err != nil {
+	l := &incarnation{}
+	settings := a.raftSettings("n1", []raft.NodeID{"n1"})
+	if l.disk, err = a.openStorage(&settings, slog.New(slog.DiscardHandler)); err != nil {
 		b.Fatal(err)
 	}
-	settings := s.opts.raftSettings("n1", []raft.NodeID{"n1"})
 	if settings.SnapshotEntries = every; every < 0 {
 		settings.SnapshotEntries, settings.SnapshotBytes = math.MaxInt, math.MaxInt
 	}
@@ -74,7 +75,7 @@ func (s *server) live(b *testing.B, every int, sync bool) *life {
 	}
 	l.core.Send = func([]raft.Message) {}
 	if !sync {
-		l.core.Storage = lazily{l.disk}
+		l.core.Storage = unsynced{l.disk}
 	}
 	for l.core.Node.Status().Role != raft.Leader {
 		l.now = max(l.core.Node.Tick(l.now), l.now+1)
@@ -83,7 +84,7 @@ func (s *server) live(b *testing.B, every int, sync bool) *life {
 	return l
 }
 
-func (l *life) drain(b *testing.B) {
+func (l *incarnation) drain(b *testing.B) {
 	b.Helper()
 	l.core.Node.Tick(l.now)
 	if err := l.core.Drain(func() time.Duration { return l.now }); err != nil {
@@ -91,7 +92,7 @@ func (l *life) drain(b *testing.B) {
 	}
 }
 
-func (l *life) close(b *testing.B) {
+func (l *incarnation) close(b *testing.B) {
 	b.Helper()
 	if err := l.disk.Close(); err != nil {
 		b.Fatal(err)

@@ -13,30 +13,30 @@ import (
 	"maelraft/scripts/short"
 )
 
-// notes is a writer for several nodes.
-type notes struct {
+// syncBuffer is a writer that is safe for concurrent use.
+type syncBuffer struct {
 	mu   sync.Mutex
 	text bytes.Buffer
 }
 
-func (n *notes) Write(p []byte) (int, error) {
+func (n *syncBuffer) Write(p []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.text.Write(p)
 }
 
 var (
-	// leads is the line by which a reader of the logs knows who leads a term.
+	// leads matches the log line that names the leader of a term.
 	leads = regexp.MustCompile(`msg=leader node=(\S+) term=(\d+) `)
-	// appends is in each message by which a leader writes to others.
+	// appends matches AppendEntries.
 	appends = regexp.MustCompile(`"type":"append_entries(?:_quietly)?","term":(\d+)`)
 )
 
-// From the logs alone a reader names the leader of every term of a minute with partitions, and that
-// is who has written to the others in that term.
-func TestLogsTellWhoLed(t *testing.T) {
+// Under partitions, the leader that the logs name for each term is the node that sent its
+// AppendEntries.
+func TestLogsNameTheLeaderOfEachTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		log, truth := &notes{}, map[string]string{}
+		log, truth := &syncBuffer{}, map[string]string{}
 		c := &cluster{network: newNetwork(t, 5*time.Millisecond, five...), logs: log}
 		c.seen = func(from string, line []byte) {
 			if m := appends.FindSubmatch(line); m != nil && !bytes.Contains(line, []byte(`"type":"relay"`)) {

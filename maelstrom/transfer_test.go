@@ -3,7 +3,6 @@ package maelstrom
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/raft"
 	"maelraft/scripts/short"
 )
 
@@ -21,8 +19,7 @@ func others(ids []string, id string) []string {
 	return slices.DeleteFunc(slices.Clone(ids), func(other string) bool { return other == id })
 }
 
-// leaderOf returns who leads, by what a node knows. It asks for a write first, so that there is
-// one.
+// leaderOf returns the leader that a node knows, after a write has made sure that there is one.
 func (n *network) leaderOf(node string) string {
 	n.t.Helper()
 	n.want("write_ok", node, "write", `"key":"leader?","value":0`)
@@ -47,7 +44,7 @@ func TestTransferRequest(t *testing.T) {
 		}
 		body := <-c.start(leader, "transfer", "")
 		if got := string(body["leader"]); got == quote(leader) || got == "" {
-			t.Errorf("transfer from %s to anybody else: %s", leader, body)
+			t.Errorf("transfer from %s to any other node: %s", leader, body)
 		}
 	})
 }
@@ -64,7 +61,7 @@ func TestTransferErrors(t *testing.T) {
 			c.want("12", at, "transfer", `"node":3`)
 		}
 		c.isolate(rest[0], true)
-		c.want("14", leader, "transfer", fmt.Sprintf(`"node":%q`, rest[0])) // is told to stand, and does not
+		c.want("14", leader, "transfer", fmt.Sprintf(`"node":%q`, rest[0])) // it never campaigns
 		c.want("write_ok", rest[1], "write", `"key":1,"value":1`)
 		time.Sleep(time.Second)
 		c.want("14", rest[1], "transfer", fmt.Sprintf(`"node":%q`, rest[0])) // is not even tried
@@ -72,19 +69,7 @@ func TestTransferErrors(t *testing.T) {
 	})
 }
 
-func TestTransferErrorCodes(t *testing.T) {
-	for err, code := range map[error]int{
-		nil: 0, raft.ErrUnavailable: 11, raft.ErrOverloaded: 11, raft.ErrNoVoter: 12, raft.ErrUnknown: 13,
-		raft.ErrUnreachable: 14, raft.ErrChanging: 30, errors.New("other"): 13,
-	} {
-		if got, _ := transferError(err); got != code {
-			t.Errorf("%v: code %d, want %d", err, got, code)
-		}
-	}
-}
-
-// load has one client at each node write all the time, and returns what the writes were answered,
-// and the longest time between two that were served.
+// load records the replies to continuous writes, and the longest gap between two successful ones.
 type load struct {
 	*network
 	answers map[string]int
@@ -110,8 +95,8 @@ func (l *load) serve(node string, every time.Duration, until time.Time) (done ch
 	return done
 }
 
-// Under load no request fails because leadership moves, and the longest time without a served write
-// stays at a few network delays.
+// Under load, a leadership transfer fails no request, and pauses writes for only a few network
+// delays.
 func TestTransferUnderLoad(t *testing.T) {
 	cases := []struct {
 		ids     []string
@@ -165,10 +150,10 @@ func TestTransferUnderLoad(t *testing.T) {
 	}
 }
 
-// A node that is told to end hands over first, serves what it has, refuses what comes, and ends.
+// At a graceful shutdown, a leader transfers its leadership and answers its pending requests.
 func TestTermination(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := startClusterWith(t, Options{Seed: 1, ElectionTimeout: 1000}, 5*time.Millisecond, three...) // without a transfer there is no leader for a second
+		c := startClusterWith(t, Options{Seed: 1, ElectionTimeout: 1000}, 5*time.Millisecond, three...) // without a transfer there is no leader for 1 s
 		defer c.close()
 		c.want("write_ok", "n1", "write", `"key":1,"value":1`)
 		leader := string(c.status("n1").Leader)
@@ -176,7 +161,7 @@ func TestTermination(t *testing.T) {
 		for k := range 50 {
 			boxes = append(boxes, c.start(leader, "write", fmt.Sprintf(`"key":%d,"value":1`, k)))
 		}
-		c.leave[leader]()
+		c.shutdown[leader]()
 		for _, b := range boxes {
 			if got := c.await(b, time.Second); got != "write_ok" && got != "11" {
 				t.Errorf("a request was answered %s", got)
@@ -190,7 +175,7 @@ func TestTermination(t *testing.T) {
 	})
 }
 
-// A leader that has nobody to hand over to ends all the same, and in time.
+// A leader that reaches no other node still exits in time.
 func TestTerminationAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 5*time.Millisecond, three...)
@@ -200,8 +185,8 @@ func TestTerminationAlone(t *testing.T) {
 		c.isolate(leader, true)
 		box := c.start(leader, "write", `"key":1,"value":1`)
 		began := time.Now()
-		c.leave[leader]()
-		if took := time.Since(began); took > leaveLimit {
+		c.shutdown[leader]()
+		if took := time.Since(began); took > drainTimeout {
 			t.Errorf("ended after %v", took)
 		}
 		if got := c.await(box, time.Second); got != "11" && got != "13" {
@@ -210,7 +195,7 @@ func TestTerminationAlone(t *testing.T) {
 	})
 }
 
-// A signal is how a process is told to end: it ends with 0.
+// SIGTERM and SIGINT end the process with exit code 0.
 func TestSignals(t *testing.T) {
 	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		p := startProcesses(t, "n1")
@@ -223,7 +208,7 @@ func TestSignals(t *testing.T) {
 	}
 }
 
-// So does a node that was never told who it is, and one that has no peers.
+// A node shuts down before its init, and without peers.
 func TestTerminationBeforeInit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, ids := range [][]string{nil, {"n1"}} {
@@ -241,9 +226,8 @@ func TestTerminationBeforeInit(t *testing.T) {
 	})
 }
 
-// A request that comes while the node takes leave is refused, and one that waits is answered when
-// the core's loop ends.
-func TestRequestsWhileLeaving(t *testing.T) {
+// During a graceful shutdown, new requests are refused and pending ones are still answered.
+func TestRequestsDuringShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, end := context.WithCancel(t.Context())
 		n, f, done := newNetwork(t, 10*time.Millisecond, three...), newFeed(), make(chan error)
@@ -262,10 +246,10 @@ func TestRequestsWhileLeaving(t *testing.T) {
 		synctest.Wait()
 		for _, kind := range []string{"write", "transfer"} {
 			if got := n.await(n.start("n1", kind, `"key":1,"value":1`), 100*time.Millisecond); got != "11" {
-				t.Errorf("a %s while the node takes leave: %s", kind, got)
+				t.Errorf("a %s during the shutdown: %s", kind, got)
 			}
 		}
-		if got := n.await(waits, leaveLimit); got != "11" {
+		if got := n.await(waits, drainTimeout); got != "11" {
 			t.Errorf("the request that waited: %s", got)
 		}
 		if err := <-done; err != nil {

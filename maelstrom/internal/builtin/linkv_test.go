@@ -1,0 +1,82 @@
+package builtin
+
+import (
+	"math"
+	"strings"
+	"testing"
+
+	official "github.com/jepsen-io/maelstrom/demo/go"
+	"pgregory.net/rapid"
+
+	"maelraft/kv"
+	"maelraft/maelstrom/service"
+	"maelraft/raft"
+)
+
+func linKVValue(text string) kv.Value {
+	v, err := kv.ParseValue([]byte(text))
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func TestLinKVReplies(t *testing.T) {
+	for _, text := range []string{"0", "false", "null", "1152921504606846977"} {
+		got, err := replyKV(kv.Command{Op: kv.Read}, kv.Result{Status: kv.OK, Value: linKVValue(text)})
+		if err != nil || got != (service.RawField{Name: "value", JSON: text}) {
+			t.Errorf("a read of %s: %v, %v", text, got, err)
+		}
+	}
+	for _, op := range []kv.Op{kv.Write, kv.CAS, kv.Delete} { // Maelstrom rejects any further field
+		if got, err := replyKV(kv.Command{Op: op}, kv.Result{Status: kv.OK}); got != nil || err != nil {
+			t.Errorf("%s: %v, %v", op, got, err)
+		}
+	}
+	codes := map[kv.Status]int{kv.KeyMissing: 20, kv.Mismatch: 22, kv.Invalid: 12, kv.Full: 12}
+	for status, want := range codes {
+		_, err := replyKV(kv.Command{Op: kv.CAS}, kv.Result{Status: status})
+		if got := official.ErrorCode(err); got != want {
+			t.Errorf("%v: code %d, want %d", status, got, want)
+		}
+	}
+}
+
+func TestLinKVCommandsSurviveARoundTrip(t *testing.T) {
+	values := rapid.Map(rapid.SampledFrom([]string{
+		"0", "-1.50", `"a\u0000<\u00e9"`, "null", `{"a":[1,{}]}`, "1152921504606846977",
+	}), linKVValue)
+	numbers := rapid.Uint64Range(0, math.MaxInt64)
+	rapid.Check(t, func(t *rapid.T) {
+		op := kv.Command{
+			Op:  rapid.SampledFrom([]kv.Op{kv.Write, kv.CAS, kv.Delete}).Draw(t, "op"),
+			Key: values.Draw(t, "key"),
+		}
+		switch op.Op {
+		case kv.Write:
+			op.Value = values.Draw(t, "value")
+		case kv.CAS:
+			op.From, op.To = values.Draw(t, "from"), values.Draw(t, "to")
+			op.CreateIfNotExists = rapid.Bool().Draw(t, "create")
+		}
+		c := kvCommand{
+			Client: rapid.StringN(1, 8, -1).Draw(t, "client"), ID: numbers.Draw(t, "id"),
+			Seen: raft.Index(numbers.Draw(t, "seen")), Op: op,
+		}
+		text, _ := encodeCommand(c)
+		if got, err := decodeCommand(text); err != nil || got != c {
+			t.Fatalf("wrote %+v\nread  %+v, %v", c, got, err)
+		}
+	})
+}
+
+func TestLinKVRejectsInvalidCommands(t *testing.T) {
+	const start = `{"client":"c1","id":1,"seen":0,"op":"write","key":1`
+	for _, text := range []string{
+		``, `{}`, `[]`, `null`, start + `}`, start + `,"value":1`, strings.Repeat("[", 1000),
+	} {
+		if c, err := decodeCommand([]byte(text)); err == nil {
+			t.Errorf("%.80q was read as %+v", text, c)
+		}
+	}
+}

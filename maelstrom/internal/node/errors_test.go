@@ -1,0 +1,73 @@
+package node
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"testing"
+
+	"maelraft/raft"
+	"maelraft/raft/driver"
+	"maelraft/raft/session"
+)
+
+// Codes other than 13 promise that nothing has changed.
+func TestErrorCodes(t *testing.T) {
+	for err, want := range map[error]int{
+		raft.ErrUnavailable:                    11,
+		raft.ErrOverloaded:                     11,
+		raft.ErrNotServing:                     11,
+		raft.ErrTooLarge:                       12,
+		driver.ErrEncoding:                     12,
+		driver.ErrUnreadable:                   12,
+		raft.ErrUnknown:                        13,
+		fmt.Errorf("new: %w", raft.ErrUnknown): 13,
+		errors.New("new"):                      13,
+
+		errors.Join(raft.ErrUnavailable, raft.ErrFull):      11,
+		errors.Join(raft.ErrUnknown, raft.ErrFull):          13,
+		errors.Join(raft.ErrUnavailable, driver.ErrStopped): 11,
+		errors.Join(raft.ErrUnknown, driver.ErrStopped):     13,
+		errors.Join(raft.ErrUnknown, raft.ErrUnavailable):   13,
+	} {
+		for _, o := range []outcome{failed(err), changeFailed(raft.Remove, err)} {
+			if o.reply.Code != want || o.reply.Text == "" || o.notServing != (err == raft.ErrNotServing) {
+				t.Errorf("%v: got %+v, want code %d", err, o, want)
+			}
+		}
+	}
+}
+
+func TestSessionErrorCodes(t *testing.T) {
+	for status, want := range map[session.Status]int{session.Forgotten: 13, session.Reused: 12} {
+		o := new(serviceReplica[int, int]).written(nil, 0, session.Result[storedResult]{Status: status})
+		if o.reply.Code != want || o.forgotten != (status == session.Forgotten) {
+			t.Errorf("%s: got %+v, want code %d", status, o, want)
+		}
+	}
+}
+
+func TestChangeErrorCodes(t *testing.T) {
+	for err, want := range map[error]int{
+		raft.ErrNoVoter: 12, raft.ErrUnreachable: 14, raft.ErrBehind: 14, raft.ErrNoMember: 20,
+		raft.ErrMember: 21, raft.ErrWitness: 22, raft.ErrTooFewVoters: 22, raft.ErrChanging: 30,
+	} {
+		if got := changeFailed(raft.AddVoter, err).reply; got.Code != want {
+			t.Errorf("%v: got %+v, want code %d", err, got, want)
+		}
+	}
+}
+
+// A configuration remembers former witnesses, but replies do not show them.
+func TestMembersOmitFormerWitnesses(t *testing.T) {
+	type ids = []raft.NodeID
+	got, _ := json.Marshal(membersOf(raft.Configuration{
+		Index: 7, Voters: ids{"n1", "n2"}, Outgoing: ids{"n1", "n3"},
+		Learners: ids{"n5"}, Witnesses: ids{"n2", "n3", "n4"},
+	}))
+	const want = `{"index":7,"voters":["n1","n2"],"outgoing":["n1","n3"],"learners":["n5"],` +
+		`"witnesses":["n2","n3"]}`
+	if string(got) != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

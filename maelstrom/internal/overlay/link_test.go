@@ -1,0 +1,192 @@
+package overlay
+
+import (
+	"testing"
+	"time"
+
+	"maelraft/raft"
+)
+
+const (
+	timeout   = 120 * time.Millisecond // three heartbeats and a round trip of 20 ms
+	heartbeat = 33 * time.Millisecond
+)
+
+// testLink is the link from n1 to n2, and a clock.
+type testLink struct {
+	*testing.T
+	*link
+	now time.Duration
+}
+
+func newTestLink(t *testing.T) *testLink { return &testLink{t, newLink("n1", "n2"), time.Second} }
+
+// directRoute is the route of a message when no link is cut.
+var directRoute = route{direct: true, heardVia: "n2"}
+
+func (w *testLink) sends(want route) {
+	w.Helper()
+	if got := w.route(w.now, timeout); got != want {
+		w.Errorf("at %v: %+v, want %+v", w.now, got, want)
+	}
+}
+
+func (w *testLink) hears(by, heard string) { w.heard(w.now, by, heard) }
+
+// silence sends a message every heartbeat without a reply, and returns the times of the floods.
+func (w *testLink) silence(d time.Duration) (floods []time.Duration) {
+	w.Helper()
+	for end := w.now + d; w.now < end; w.now += heartbeat {
+		r := w.route(w.now, timeout)
+		if r.flood {
+			floods = append(floods, w.now)
+		}
+		if !r.direct || r.through != "" {
+			w.Errorf("at %v: %+v to a peer that is silent", w.now, r)
+		}
+	}
+	return floods
+}
+
+func TestHealthyLinkIsDirect(t *testing.T) {
+	w := newTestLink(t)
+	for range 100 { // a leader and its follower
+		w.sends(directRoute)
+		w.now += 20 * time.Millisecond
+		w.hears("", "n1")
+		w.now += heartbeat
+	}
+	for range 10 { // pre-votes after minutes of silence
+		w.now += 3 * time.Minute
+		w.sends(directRoute)
+		w.now += 20 * time.Millisecond
+		w.hears("", "n1")
+		w.sends(directRoute)
+	}
+	for range 10 { // unanswered messages, with long pauses
+		w.now += idleTimeouts*timeout + 1
+		w.sends(directRoute)
+	}
+	w.now += time.Hour
+	for range 3 { // a burst of them
+		w.sends(directRoute)
+		w.now += timeout / 3
+	}
+	w.sends(directRoute)
+}
+
+func TestFloodsBackOff(t *testing.T) {
+	w := newTestLink(t)
+	began := w.now
+	floods := w.silence(time.Minute)
+	if first := floods[0] - began; first <= timeout || first > timeout+2*heartbeat {
+		t.Errorf("first flood after %v", first)
+	}
+	gap := timeout
+	for i := range floods[1:] {
+		if got := floods[i+1] - floods[i]; got < gap || got > gap+heartbeat {
+			t.Errorf("pause %d is %v, want %v", i, got, gap)
+		}
+		gap = min(2*gap, maxFloodBackoff*timeout)
+	}
+	if most := int(time.Minute/(maxFloodBackoff*timeout)) + 5; len(floods) > most {
+		t.Errorf("%d floods in a minute", len(floods))
+	}
+	if r := w.route(w.now, timeout); r.heardVia != "" {
+		t.Errorf("claims to hear it through %q", r.heardVia)
+	}
+	w.hears("", "n1") // it is back
+	w.sends(directRoute)
+}
+
+func TestDetour(t *testing.T) {
+	w := newTestLink(t)
+	w.silence(3 * timeout)
+	w.hears("n3", "") // it does not hear us either, but n3 hears it
+	w.sends(route{direct: true, through: "n3", heardVia: "n3"})
+	w.hears("n3", "n3")
+	probes := 0
+	for range 60 {
+		r := w.route(w.now, timeout)
+		if r.direct {
+			probes++
+		}
+		if r.direct = false; r != (route{through: "n3", heardVia: "n3"}) {
+			t.Errorf("%+v", r)
+		}
+		w.now += heartbeat
+		w.hears("n3", "n3")
+	}
+	if want := int(60 * heartbeat / timeout); probes < want-2*want/10-1 || probes > want+1 {
+		t.Errorf("%d probes in %v", probes, 60*heartbeat)
+	}
+	w.hears("n4", "n5") // both directions change their relay
+	if r := w.route(w.now, timeout); r.through != "n5" || r.heardVia != "n4" {
+		t.Errorf("%+v", r)
+	}
+	w.hears("", "n5") // our direction is healed first
+	if r := w.route(w.now, timeout); r.through != "n5" || r.heardVia != "n2" {
+		t.Errorf("%+v", r)
+	}
+	w.hears("", "n1")
+	w.sends(directRoute)
+	w.now += time.Hour
+	w.sends(directRoute)
+}
+
+// If the relaying node fails too, the link floods again.
+func TestDetourThatFails(t *testing.T) {
+	w := newTestLink(t)
+	w.hears("n3", "n3")
+	began := w.now
+	flooded := time.Duration(0)
+	for ; w.now < began+time.Second && flooded == 0; w.now += heartbeat {
+		if r := w.route(w.now, timeout); r.flood {
+			flooded = w.now - began
+		}
+	}
+	if flooded <= timeout || flooded > timeout+2*heartbeat {
+		t.Errorf("a relay failed, and that was noticed after %v", flooded)
+	}
+}
+
+// This node hears the peer directly, but the peer does not hear this node.
+func TestOneWayLink(t *testing.T) {
+	w := newTestLink(t)
+	w.hears("", "")
+	w.sends(route{direct: true, flood: true, heardVia: "n2"})
+	w.sends(route{direct: true, heardVia: "n2"}) // not so soon again
+	w.now += heartbeat
+	w.hears("", "n3") // by now one of the copies has reached it
+	w.sends(route{direct: true, through: "n3", heardVia: "n2"})
+	w.sends(route{through: "n3", heardVia: "n2"})
+
+	w = newTestLink(t) // the other end, which hears the peer only through n3
+	w.hears("n3", "n1")
+	w.sends(route{direct: true, heardVia: "n3"})
+	w.hears("n3", "n1")
+	w.now += timeout + 1
+	w.sends(directRoute) // the information has expired
+}
+
+func TestLinkTimeout(t *testing.T) {
+	const ms = time.Millisecond
+	rtt := raft.RoundTrip{Mean: 20 * ms}
+	for _, c := range []struct {
+		s       raft.Status
+		guessed time.Duration
+		want    time.Duration
+	}{
+		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt, MeasuredAt: 1}, 100 * ms, 140 * ms},
+		{raft.Status{Heartbeat: 10 * ms, ElectionTimeout: 2000 * ms, RoundTrip: rtt, MeasuredAt: 1}, 0, 1020 * ms},
+		{raft.Status{Heartbeat: 100 * ms, ElectionTimeout: 300 * ms, RoundTrip: rtt, MeasuredAt: 1}, 0, 320 * ms},
+		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 0, 500 * ms},
+		{raft.Status{Heartbeat: 400 * ms, ElectionTimeout: 2400 * ms, RoundTrip: rtt}, 0, 1220 * ms},
+		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 10 * ms, 160 * ms},
+		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 200 * ms, 500 * ms},
+	} {
+		if got := linkTimeout(c.s, c.guessed); got != c.want {
+			t.Errorf("%+v, guessed %v: %v, want %v", c.s, c.guessed, got, c.want)
+		}
+	}
+}
