@@ -18,7 +18,9 @@ demo: ## five nodes under partitions for 20 s, and a verdict
 # of packages. Make race, a part of make long, runs every package with it.
 #
 # Packages that start no goroutine; scripts/alone_test.go checks that.
-ALONE := ./kv ./kv/counter ./kv/logs ./kv/set ./kv/txn ./raft ./raft/core ./raft/explore ./raft/session ./raft/sim ./scripts/... ./maelstrom/internal/plain \
+ALONE := ./kv ./kv/counter ./kv/logs ./kv/set ./kv/txn ./scripts/... \
+	./raft ./raft/core ./raft/explore ./raft/session ./raft/sim ./raft/wire \
+	./maelstrom/internal/jsonl ./maelstrom/internal/plain \
 	$(addprefix ./maelstrom/workbench/,checker/counters checker/isolation checker/logs checker/sets figures history network/services protocol report workload/...)
 
 # Packages whose tests run whole clusters, or go through megabytes of data.

@@ -13,7 +13,7 @@ const workbench = "maelraft/maelstrom/workbench/"
 // can be read without what is above.
 var arrows = map[string][]string{
 	"maelraft":                     {"maelraft/maelstrom", "maelraft/maelstrom/transport", "maelraft/maelstrom/workbench"},
-	"maelraft/maelstrom":           {"maelraft/maelstrom/internal/datadir", "maelraft/maelstrom/fair", "maelraft/maelstrom/logs", "maelraft/raft", "maelraft/raft/core", "maelraft/raft/driver", "maelraft/raft/session", "maelraft/raft/wal", "maelraft/raft/wal/simfs", "maelraft/raft/internal/oracle", "maelraft/kv"},
+	"maelraft/maelstrom":           {"maelraft/maelstrom/internal/datadir", "maelraft/maelstrom/transport", "maelraft/maelstrom/logs", "maelraft/raft", "maelraft/raft/core", "maelraft/raft/driver", "maelraft/raft/session", "maelraft/raft/wal", "maelraft/raft/wal/simfs", "maelraft/raft/internal/oracle", "maelraft/kv"},
 	"maelraft/maelstrom/fair":      {},
 	"maelraft/maelstrom/logs":      {},
 	"maelraft/maelstrom/transport": {"maelraft/maelstrom/internal/datadir", "maelraft/maelstrom/fair", "maelraft/maelstrom/logs", "maelraft/maelstrom/workbench/process", "maelraft/maelstrom/workbench/protocol"},
@@ -49,6 +49,39 @@ func init() {
 	for _, name := range []string{"counter", "logs", "set", "txn", "internal/machinetest"} {
 		arrows[kv+"/"+name] = []string{kv, state}
 		standardOnly = append(standardOnly, kv+"/"+name)
+	}
+}
+
+// nodeArrows are those of the node's packages. The generic node never imports kv, and the front end
+// knows nothing of Raft.
+var nodeArrows = map[string]string{
+	"raft/wire":         "raft raft/core",
+	"maelstrom/service": "raft/driver raft/session",
+
+	"internal/jsonl":   "",
+	"internal/drops":   "",
+	"internal/flow":    "maelstrom/fair",
+	"internal/backend": "internal/jsonl",
+	"internal/stdio":   "internal/backend internal/drops internal/flow internal/jsonl",
+	"internal/node": "internal/backend internal/drops internal/flow internal/jsonl " +
+		"maelstrom/service raft raft/core raft/driver raft/session raft/wire",
+	"internal/overlay": "internal/backend internal/drops internal/jsonl internal/node " +
+		"raft raft/core raft/wire",
+	"internal/builtin": "internal/backend internal/jsonl internal/node maelstrom/service " +
+		"kv kv/counter kv/logs kv/set kv/txn raft raft/driver raft/session raft/wal",
+}
+
+func init() {
+	path := func(name string) string {
+		return "maelraft/" + strings.Replace(name, "internal/", "maelstrom/internal/", 1)
+	}
+	for name, imports := range nodeArrows {
+		var allowed []string
+		for _, i := range strings.Fields(imports) {
+			allowed = append(allowed, path(i))
+		}
+		arrows[path(name)] = allowed
+		arrows["maelraft/maelstrom"] = append(arrows["maelraft/maelstrom"], path(name))
 	}
 }
 
