@@ -156,7 +156,14 @@ func checkCommand(text []byte) error {
 // stateless is the state machine of a service that has only Local requests.
 type stateless[C, R any] struct{}
 
-func (stateless[C, R]) Apply(C) (zero R)     { return zero }
-func (stateless[C, R]) Query(C) (zero R)     { return zero }
-func (stateless[C, R]) Snapshot() []byte     { return nil }
+// Apply implements service.Machine.
+func (stateless[C, R]) Apply(C) (zero R) { return zero }
+
+// Query implements service.Machine.
+func (stateless[C, R]) Query(C) (zero R) { return zero }
+
+// Snapshot implements service.Machine.
+func (stateless[C, R]) Snapshot() []byte { return nil }
+
+// Restore implements service.Machine.
 func (stateless[C, R]) Restore([]byte) error { return nil }
