@@ -21,8 +21,8 @@ import (
 	"maelraft/scripts/short"
 )
 
-// program is the path of the program, built by TestMain.
-var program string
+// programPath is the path of the program, built by TestMain.
+var programPath string
 
 func TestMain(m *testing.M) { os.Exit(buildAndRun(m)) }
 
@@ -32,8 +32,8 @@ func buildAndRun(m *testing.M) int {
 		panic(err)
 	}
 	defer os.RemoveAll(dir)
-	program = filepath.Join(dir, "maelraft")
-	args := []string{"build", "-ldflags=-s -w", "-o", program}
+	programPath = filepath.Join(dir, "maelraft")
+	args := []string{"build", "-ldflags=-s -w", "-o", programPath}
 	// If the tests use the race detector, so does the program. That checks the real processes too, and
 	// nothing is compiled twice.
 	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
@@ -72,7 +72,7 @@ func startProcesses(t *testing.T, ids ...string) *processes {
 	p := &processes{network: newNetwork(t, 0, ids...)}
 	p.busy = longWait
 	for _, id := range ids {
-		node := &process{Cmd: exec.Command(program, "--log-level", "error")}
+		node := &process{Cmd: exec.Command(programPath, "--log-level", "error")}
 		node.Stdout, node.Stderr = p.stdout(id), &node.log
 		var err error
 		if node.in, err = node.StdinPipe(); err != nil {
@@ -314,7 +314,7 @@ func TestPlausibleLies(t *testing.T) {
 }
 
 func TestStdoutGone(t *testing.T) {
-	cmd := exec.Command(program)
+	cmd := exec.Command(programPath)
 	in, _ := cmd.StdinPipe()
 	out, _ := cmd.StdoutPipe()
 	if err := cmd.Start(); err != nil {
@@ -343,14 +343,14 @@ func TestBadFlagsExitWith254(t *testing.T) {
 		{"--snapshot-entries=-5", "--snapshot-entries must not be negative, got -5"},
 		{"--initial-voters=-1", "--initial-voters must not be negative, got -1"},
 		{"--heartbeat 900 --election-timeout 1000", "election timeout (500), got 900"},
-		{"--election-timeout 5 --max-election-timeout 10", "give one or the others"},
+		{"--election-timeout 5 --max-election-timeout 10", "--election-timeout cannot be combined with"},
 		{"--min-election-timeout 50 --max-election-timeout 10", "--min-election-timeout (50), got 10"},
 		{"--max-election-timeout 50", "--min-election-timeout (100), got 50"},
 		{"--metrics-addr 9100", "--metrics-addr \"9100\" is not like :9100"},
 		{"--data-dir=", "--data-dir is empty"},
 		{"test --bin=", "--bin is empty"},
 	} {
-		out, err := exec.Command(program, strings.Fields(c.args)...).CombinedOutput()
+		out, err := exec.Command(programPath, strings.Fields(c.args)...).CombinedOutput()
 		exit, ok := err.(*exec.ExitError)
 		if !ok || exit.ExitCode() != 254 || !strings.Contains(string(out), c.says) || strings.Count(string(out), "\n") != 1 {
 			t.Errorf("%s: %v, %s", c.args, err, out)
