@@ -1,17 +1,20 @@
 package maelstrom
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strconv"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/builtin"
+	"maelraft/maelstrom/internal/drops"
+	"maelraft/maelstrom/logs"
 	"maelraft/maelstrom/service"
 	"maelraft/maelstrom/transport"
 )
@@ -71,11 +74,16 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 	}
 	registry := prometheus.NewRegistry()
 	a.Metrics = registry
-	node := func(voters int) transport.Node {
-		a.InitialVoters = cmp.Or(a.InitialVoters, voters)
-		return a.runNode
+	stderr := logs.NewWriter(os.Stderr)
+	defer stderr.Close()
+	log := stderr.Logger(a.LogLevel)
+	start := func(c backend.Cluster) (backend.Backend, error) {
+		a.warnOfRetiredFlags(log)
+		return a.start(c, drops.New(log), log)
 	}
-	return transport.Serve(ctx, t, transport.Own{Founders: voters, Node: node, Metrics: registry}, out)
+	return transport.Serve(ctx, t, transport.Own{
+		Start: start, LinkName: a.clusterName(t.ClusterName), Founders: voters, Metrics: registry,
+	}, out)
 }
 
 // forServer returns the options of a node on a real network.

@@ -12,11 +12,17 @@ const workbench = "maelraft/maelstrom/workbench/"
 // The arrows between the packages: what each may import of ours. They point one way, so that each
 // can be read without what is above.
 var arrows = map[string][]string{
-	"maelraft":                     {"maelraft/maelstrom", "maelraft/maelstrom/transport", "maelraft/maelstrom/workbench"},
-	"maelraft/maelstrom":           {"maelraft/maelstrom/internal/datadir", "maelraft/maelstrom/transport", "maelraft/maelstrom/logs", "maelraft/raft", "maelraft/raft/core", "maelraft/raft/driver", "maelraft/raft/session", "maelraft/raft/wal", "maelraft/raft/wal/simfs", "maelraft/raft/internal/oracle", "maelraft/kv"},
-	"maelraft/maelstrom/fair":      {},
-	"maelraft/maelstrom/logs":      {},
-	"maelraft/maelstrom/transport": {"maelraft/maelstrom/internal/datadir", "maelraft/maelstrom/fair", "maelraft/maelstrom/logs", "maelraft/maelstrom/workbench/process", "maelraft/maelstrom/workbench/protocol"},
+	"maelraft":                {"maelraft/maelstrom", "maelraft/maelstrom/transport", "maelraft/maelstrom/workbench"},
+	"maelraft/maelstrom":      {"maelraft/maelstrom/internal/datadir", "maelraft/maelstrom/transport", "maelraft/maelstrom/logs", "maelraft/raft", "maelraft/raft/core", "maelraft/raft/driver", "maelraft/raft/session", "maelraft/raft/wal", "maelraft/raft/wal/simfs", "maelraft/raft/internal/oracle", "maelraft/kv"},
+	"maelraft/maelstrom/fair": {},
+	"maelraft/maelstrom/logs": {},
+
+	"maelraft/maelstrom/transport":        {"maelraft/maelstrom/internal/backend", "maelraft/maelstrom/internal/datadir", "maelraft/maelstrom/internal/flow", "maelraft/maelstrom/internal/httpapi", "maelraft/maelstrom/internal/jsonl", "maelraft/maelstrom/internal/mesh", "maelraft/maelstrom/internal/names", "maelraft/maelstrom/internal/proc", "maelraft/maelstrom/internal/sockets", "maelraft/maelstrom/logs"},
+	"maelraft/maelstrom/internal/httpapi": {"maelraft/maelstrom/internal/backend", "maelraft/maelstrom/internal/flow", "maelraft/maelstrom/internal/jsonl", "maelraft/maelstrom/internal/names", "maelraft/maelstrom/internal/sockets"},
+	"maelraft/maelstrom/internal/mesh":    {"maelraft/maelstrom/internal/backend", "maelraft/maelstrom/internal/flow", "maelraft/maelstrom/internal/jsonl", "maelraft/maelstrom/internal/names", "maelraft/maelstrom/internal/sockets"},
+	"maelraft/maelstrom/internal/names":   {},
+	"maelraft/maelstrom/internal/proc":    {},
+	"maelraft/maelstrom/internal/sockets": {},
 
 	"maelraft/maelstrom/internal/datadir": {},
 	"maelraft/scripts/compat/record":      {"maelraft/scripts/compat"},
@@ -141,6 +147,7 @@ func init() {
 		root = append(root, workbench+a.pkg)
 	}
 	arrows[strings.TrimSuffix(workbench, "/")] = root
+	arrows[workbench+"process"] = append(arrows[workbench+"process"], "maelraft/maelstrom/internal/proc")
 	arrows[workbench+"benchtest"] = append(arrows[workbench+"benchtest"], "maelraft/scripts/short")
 }
 

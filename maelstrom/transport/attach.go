@@ -1,47 +1,60 @@
 package transport
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"sync"
 	"time"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/maelstrom/internal/mesh"
 )
 
-// Attach returns a node that does nothing itself: nodes of a running cluster answer its requests.
-// So whoever starts nodes to test them can test machines that run already. Of several such nodes,
-// the first one asks the first remote one, and so on.
+// nameRetry is how long an attached node waits for the name of the test before it asks again.
+const nameRetry = 100 * time.Millisecond
+
+// Attach returns a Node that forwards its requests to a running cluster. A test bench that starts
+// its own nodes can thus test machines that already run. The first such node uses the first remote,
+// the second one the second, and so on.
 //
-// Their keys are those of one test, as NewTest names it, so that the next one finds none. Without a
-// name the nodes agree on one.
+// The keys are renamed for the test, whose name comes from [NewTest], so that the next test finds
+// none of them. If test is empty, the nodes agree on a name.
 func Attach(remotes []*Remote, test string) Node {
 	return func(ctx context.Context, in io.Reader, out, logs io.Writer) error {
-		ctx, stop := context.WithCancel(ctx)
+		ctx, cancel := context.WithCancel(ctx)
 		a := &attached{remotes: remotes, out: out, named: make(chan struct{})}
 		if test != "" {
 			a.setTest(test)
 		}
 		defer func() {
-			stop()
+			cancel()
 			a.requests.Wait()
 			if a.remote != nil {
 				_ = a.remote.Close()
 			}
 		}()
-		_, err := io.Copy(&lines{
-			take: func(line []byte) { a.take(ctx, bytes.Clone(line)) },
-			tooLong: func() {
-				fmt.Fprintf(logs, "a line is lost: it is longer than %d bytes\n", maxLine)
-			},
-		}, in)
-		return err
+		for lines := jsonl.NewReader(in, mesh.MaxLine); ; {
+			switch line, err := lines.Next(); {
+			case jsonl.IsTooLong(err):
+				fmt.Fprintln(logs, "dropped a line:", err)
+			case errors.Is(err, io.EOF):
+				return nil
+			case err != nil:
+				return err
+			default:
+				if m, err := jsonl.Parse(slices.Clone(line)); err == nil {
+					a.handle(ctx, m)
+				}
+			}
+		}
 	}
 }
 
-// attached is a node that asks a remote one.
+// attached is the node that Attach returns.
 type attached struct {
 	remotes  []*Remote
 	sending  sync.Mutex
@@ -50,70 +63,68 @@ type attached struct {
 
 	// These are set by init, which comes first.
 	name   string
-	first  string // of all nodes, if it is another one
+	first  string // the first node, unless it is this one
 	remote *Remote
 
-	test  string // its name, once named is closed
+	test  string // the name of the test, once named is closed
 	named chan struct{}
 }
 
-func (a *attached) take(ctx context.Context, line []byte) {
-	m, err := parseMessage(line)
-	id := find(m.body, "msg_id")
-	switch kind := text(find(m.body, "type")); {
-	case err != nil:
-	case kind == "init":
+func (a *attached) handle(ctx context.Context, m jsonl.Message) {
+	id := m.Body.Get("msg_id")
+	switch typ := m.Body.Type(); {
+	case typ == "init":
 		a.init(m)
-		a.send(m.src, set([]byte(`{"type":"init_ok"}`), "in_reply_to", id))
-	case kind == "name" && a.test != "":
-		a.send(m.src, set([]byte(`{"type":"name_ok"}`), "name", []byte(quote(a.test))))
-	case kind == "name_ok":
-		a.setTest(text(find(m.body, "name")))
-	case id != nil:
+		a.send(m.Src, backend.OK("init", nil).Append(nil, id))
+	case typ == "name" && a.test != "":
+		a.send(m.Src, fmt.Appendf(nil, `{"type":"name_ok","name":%s}`, jsonl.AppendString(nil, a.test)))
+	case typ == "name_ok":
+		name, _ := m.Body.String("name")
+		a.setTest(name)
+	case id != nil && a.remote != nil:
 		a.requests.Go(func() {
-			a.send(m.src, set(withoutCodeZero(a.ask(ctx, kind, m.body)), "in_reply_to", id))
+			reply := withoutCodeZero(backend.Verbatim(a.forward(ctx, m.Body)))
+			a.send(m.Src, reply.Append(nil, id))
 		})
 	}
 }
 
-func (a *attached) init(m message) {
-	var ids []string
-	_ = json.Unmarshal(find(m.body, "node_ids"), &ids)
-	place := max(0, slices.Index(ids, m.dest))
-	a.name, a.remote = m.dest, a.remotes[place%len(a.remotes)]
+func (a *attached) init(m jsonl.Message) {
+	nodes := (&jsonl.Fields{Object: m.Body}).Names("node_ids")
+	place := max(0, slices.Index(nodes, m.Dest))
+	a.name, a.remote = m.Dest, a.remotes[place%len(a.remotes)]
 	if place > 0 {
-		a.first = ids[0]
+		a.first = nodes[0]
 	} else {
 		a.setTest(NewTest())
 	}
 }
 
 func (a *attached) setTest(name string) {
-	if a.test == "" {
+	if a.test == "" && name != "" {
 		a.test = name
 		close(a.named)
 	}
 }
 
-// send writes a line.
 func (a *attached) send(to string, body []byte) {
 	a.sending.Lock()
 	defer a.sending.Unlock()
-	_, _ = a.out.Write(append(formatMessage(message{a.name, to, body}), '\n'))
+	_, _ = a.out.Write(append(jsonl.AppendMessage(nil, a.name, to, body), '\n'))
 }
 
-// ask has the remote node answer a request, with keys of the test's own.
-func (a *attached) ask(ctx context.Context, kind string, body []byte) []byte {
-	if !slices.Contains(keyedTypes, kind) {
-		return a.remote.Ask(ctx, body)
+// forward sends a request to the remote node, with the test's own keys, and returns the reply.
+func (a *attached) forward(ctx context.Context, request jsonl.Object) jsonl.Object {
+	if !slices.Contains(keyedTypes, request.Type()) {
+		return split(a.remote.Ask(ctx, request.Text()))
 	}
 	test := a.testName(ctx)
-	return renameKeys(a.remote.Ask(ctx, renameKeys(body, toCluster(test))), fromCluster(test))
+	reply := a.remote.Ask(ctx, renameKeys(request, toCluster(test)).Text())
+	return renameKeys(split(reply), fromCluster(test))
 }
 
-// testName returns the name that the first node has given to the test. The others ask for it when
-// they need it, as they must not write to a node that may not run yet, and again if a message is
-// lost.
+// testName returns the name that the first node has given to the test. The others ask for it only
+// when they need it, because they must not write to a node that may not be running yet.
 func (a *attached) testName(ctx context.Context) string {
 	for {
 		select {
@@ -124,7 +135,7 @@ func (a *attached) testName(ctx context.Context) string {
 		}
 		select {
 		case <-a.named:
-		case <-time.After(pingEvery):
+		case <-time.After(nameRetry):
 		case <-ctx.Done():
 			return ""
 		}

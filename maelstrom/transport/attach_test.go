@@ -10,11 +10,16 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"maelraft/maelstrom/internal/flow"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/maelstrom/internal/mesh"
+	"maelraft/maelstrom/internal/sockets"
 )
 
-// attachedNodes are nodes a and so on, with a network between them that loses the first message.
+// attachedNodes are the nodes a, b and c, with a network that loses the first message between them.
 type attachedNodes struct {
-	stdin   map[string]*queue
+	stdin   map[string]*flow.Queue
 	lost    bool
 	replies chan []byte
 }
@@ -37,14 +42,14 @@ func (c *testCluster) remotes() []*Remote {
 func (c *testCluster) attach() *attachedNodes { return c.attachTo(c.remotes()) }
 
 func (c *testCluster) attachTo(remotes []*Remote) *attachedNodes {
-	nodes := &attachedNodes{stdin: map[string]*queue{}, replies: make(chan []byte, 1)}
+	nodes := &attachedNodes{stdin: map[string]*flow.Queue{}, replies: make(chan []byte, 1)}
 	for _, name := range []string{"a", "b", "c"} {
-		stdin := newQueue()
+		stdin := flow.NewQueue()
 		nodes.stdin[name] = stdin
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
-			_ = Attach(remotes, "")(c.Context(), stdin, &lines{take: nodes.route}, io.Discard)
+			_ = Attach(remotes, "")(c.Context(), stdin, lineWriter(nodes.route), io.Discard)
 		}()
 		c.Cleanup(func() {
 			stdin.Close()
@@ -56,27 +61,27 @@ func (c *testCluster) attachTo(remotes []*Remote) *attachedNodes {
 }
 
 func (n *attachedNodes) route(line []byte) {
-	m, _ := parseMessage(line)
-	switch stdin := n.stdin[m.dest]; {
+	m, _ := jsonl.Parse(line)
+	switch stdin := n.stdin[m.Dest]; {
 	case stdin == nil:
-		n.replies <- append([]byte(nil), m.body...)
+		n.replies <- append([]byte(nil), m.Body.Text()...)
 	case !n.lost:
 		n.lost = true
 	default:
-		stdin.add(line, maxQueue)
+		stdin.Add(line, mesh.MaxQueue)
 	}
 }
 
 // ask returns the answer to a request.
 func (n *attachedNodes) ask(node, body string) string {
-	n.stdin[node].add(formatMessage(message{"c1", node, []byte(body)}), maxQueue)
+	n.stdin[node].Add(jsonl.AppendMessage(nil, "c1", node, []byte(body)), mesh.MaxQueue)
 	return string(<-n.replies)
 }
 
-// The toys answer with what they were asked, and say what the key is in the cluster.
+// The toys echo each request, and report the key that it has in the cluster.
 func TestAttach(t *testing.T) {
 	inCluster(t, 3, nil, func(c *testCluster) {
-		stored := func(reply string) string { return text(find([]byte(reply), "stored_as")) }
+		stored := func(reply string) string { return string(split([]byte(reply)).Get("stored_as")) }
 		first, second := c.attach(), c.attach()
 		answer := first.ask("b", `{"type":"write","key":1,"value":2,"msg_id":7}`)
 		for _, part := range []string{`"key":1,`, `"value":2`, `"by":"n2"`, `"in_reply_to":7`} {
@@ -85,7 +90,7 @@ func TestAttach(t *testing.T) {
 			}
 		}
 		read := `{"type":"read","key":1,"msg_id":7}`
-		if other := first.ask("a", read); stored(other) != stored(answer) || len(stored(other)) < 2 {
+		if other := first.ask("a", read); stored(other) != stored(answer) || len(stored(other)) < 4 {
 			t.Errorf("keys of one test: %s, %s", answer, other)
 		}
 		if other := second.ask("a", read); stored(other) == stored(answer) {
@@ -94,7 +99,7 @@ func TestAttach(t *testing.T) {
 	})
 }
 
-// Only what was not sent has surely not been done.
+// Only a request that was not sent gets a definite error.
 func TestAttachInTrouble(t *testing.T) {
 	inCluster(t, 3, func(c *config) { c.restart = true }, func(c *testCluster) {
 		nodes := c.attach()
@@ -113,18 +118,18 @@ func TestAttachInTrouble(t *testing.T) {
 	})
 }
 
-// Nodes are found however far they are, and also if it takes long to find out where.
+// FindRemotes reaches distant nodes, even if the DNS lookup is slow.
 func TestDistantRemotes(t *testing.T) {
 	const trip = 700 * time.Millisecond
 	inCluster(t, 1, func(c *config) { c.timeout = 5 * time.Second }, func(c *testCluster) {
-		began := time.Now()
+		start := time.Now()
 		dial := distant(c.dial, trip)
 		far := func(ctx context.Context, address string) (net.Conn, error) {
-			if time.Since(began) < 5*time.Second {
-				time.Sleep(lookupPatience)
-				return nil, errNoName
+			if time.Since(start) < 5*time.Second {
+				time.Sleep(mesh.MaxSilence / 4)
+				return nil, sockets.ErrLookupPending
 			}
-			sleep(ctx, trip) // as TLS does
+			sockets.Sleep(ctx, trip) // as TLS does
 			return dial(ctx, address)
 		}
 		remotes, err := findRemotes(c.Context(), []string{"n1:80"}, nil, far)
@@ -140,12 +145,12 @@ func TestDistantRemotes(t *testing.T) {
 	})
 }
 
-// The table says in the words of etcdctl how nodes are, and what is wrong with each.
+// The table shows the nodes in the columns of etcdctl, and the problems of each.
 func TestTable(t *testing.T) {
 	const fine = `{"type":"status_ok","role":"follower","has_leader":true,"term":3,"last":12,"applied":11,` +
 		`"data_bytes":1234567,"configuration":{"learners":["n2"]}}`
 	const head = "ENDPOINT ID VERSION DB SIZE IS LEADER IS LEARNER RAFT TERM RAFT INDEX RAFT APPLIED INDEX ERRORS\n"
-	inCluster(t, 3, func(c *config) { c.node = reticent(fine, "") }, func(c *testCluster) {
+	inCluster(t, 3, func(c *config) { c.node = scripted(fine, "") }, func(c *testCluster) {
 		remotes := c.remotes()
 		remotes[0].Status.Version = "v0.0.0-20261223123328-e331a95a1b2c+dirty"
 		remotes[1].Status.Version = "v1.2.3"
@@ -165,22 +170,22 @@ func TestTable(t *testing.T) {
 	})
 }
 
-// What a node says of itself becomes words that a person understands.
-func TestTroubles(t *testing.T) {
+// A node's status is turned into readable problems.
+func TestProblems(t *testing.T) {
 	refused := &net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("connect", errors.New("connection refused"))}
 	for _, test := range []struct {
 		remote *Remote
 		want   string
 	}{
-		{&Remote{Err: &url.Error{Op: "Get", URL: "http://n1:80/status", Err: notSent{refused}}}, "connection refused"},
-		{&Remote{Status: Status{}}, "does not run yet"},
+		{&Remote{Err: &url.Error{Op: "Get", URL: "http://n1:80/status", Err: notSentError{refused}}}, "connection refused"},
+		{&Remote{Status: Status{}}, "is not running yet"},
 		{&Remote{Status: Status{Up: true}}, "does not answer"},
 		{&Remote{Status: Status{Up: true, Program: "toy"}}, ""},
-		{&Remote{Status: Status{Up: true, Own: []byte(`{"failed":true,"has_leader":false}`)}}, "takes no part until it is started again"},
-		{&Remote{Status: Status{Up: true, Own: []byte(`{"full":true}`)}}, "no room on its disk"},
+		{&Remote{Status: Status{Up: true, Own: []byte(`{"failed":true,"has_leader":false}`)}}, "has failed and needs a restart"},
+		{&Remote{Status: Status{Up: true, Own: []byte(`{"full":true}`)}}, "its disk is full"},
 		{&Remote{Status: Status{Up: true, Own: []byte(`{"has_leader":false}`), Links: map[string]linkStatus{"n3": {}, "n2": {}}}}, "no leader; does not hear n2; does not hear n3"},
 	} {
-		if got := strings.Join(test.remote.troubles(), "; "); got != test.want {
+		if got := strings.Join(test.remote.problems(), "; "); got != test.want {
 			t.Errorf("%q, not %q", got, test.want)
 		}
 	}
@@ -204,7 +209,7 @@ func TestAttachedTimeoutHasCode13(t *testing.T) {
 		remotes := c.remotes()
 		remotes[0].Status.Timeout = 60_000 // the remote node times out first, with code 0
 		got := c.attachTo(remotes).ask("a", `{"type":"silence","msg_id":2}`)
-		if !strings.Contains(got, `it may have been done or not","code":13,`) {
+		if !strings.Contains(got, `"code":13,"text":"there is no reply; it may have been done or not"`) {
 			t.Errorf("got %s", got)
 		}
 	})

@@ -18,37 +18,35 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"maelraft/maelstrom/internal/names"
+	"maelraft/maelstrom/internal/sockets"
 )
 
-// The files for --tls. A node needs the first three, a client the first and the last, which has its
-// key in it, because curl takes both at once. The key of the authority stays where it was made.
-const (
-	authorityFile, nodeFile, nodeKey = "ca.pem", "node.pem", "node.key"
-	clientFile                       = "client.pem"
-	authorityKey                     = "ca.key"
-)
+// authorityKeyFile has the key of the authority, which stays on the machine where it was made.
+const authorityKeyFile = "ca.key"
 
 const (
-	year                           = 365 * 24 * time.Hour
-	authorityLife, certificateLife = 10 * year, 5 * year
-	clockSkew                      = time.Hour // between machines
+	year                                   = 365 * 24 * time.Hour
+	authorityValidity, certificateValidity = 10 * year, 5 * year
+	clockSkew                              = time.Hour // between machines
 )
 
-// What a certificate is good for tells nodes from clients.
+// The key usage distinguishes nodes from clients.
 var (
 	forNodes   = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 	forClients = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 )
 
-// Certificates say which certificates to make, and where. The tags make it a kong command.
+// Certificates says which certificates to make, and where. The tags make it a kong command.
 type Certificates struct {
-	// Dir gets all that --tls needs. The authority is the one that it has already, if there is one.
-	Dir string `arg:"" help:"Directory for them. If it has an authority already, that signs them."`
-	// Nodes are names and hosts. Those that have certificates already get new ones.
-	Nodes []string `arg:"" help:"Names and hosts of nodes, as in n1=10.0.0.1 n2=db2.example.org. One with several hosts is named several times."`
+	// Dir receives all files for --tls. If it already has an authority, that one is used.
+	Dir string `arg:"" help:"Directory for the certificates. If it already has an authority, that one signs them."`
+	// Nodes are like n1=10.0.0.1. A node that already has a certificate gets a new one.
+	Nodes []string `arg:"" help:"Names and hosts of nodes, as in n1=10.0.0.1 n2=db2.example.org. Repeat a name to give it several hosts."`
 }
 
-// Validate says what is wrong with the words, or nil. kong calls it.
+// Validate checks the arguments. kong calls it.
 func (c Certificates) Validate() error {
 	if strings.Contains(c.Dir, "=") {
 		return fmt.Errorf("the directory comes first, as in: maelraft certs ./certs %s", c.Dir)
@@ -57,9 +55,9 @@ func (c Certificates) Validate() error {
 	return err
 }
 
-// Make makes the certificates, and tells out what is where.
+// Make makes the certificates, and prints their paths to out.
 func (c Certificates) Make(out io.Writer) error {
-	names, hosts, err := parseHosts(c.Nodes)
+	ordered, hosts, err := parseHosts(c.Nodes)
 	if err != nil {
 		return err
 	}
@@ -69,15 +67,16 @@ func (c Certificates) Make(out io.Writer) error {
 	}
 	certificate, key, err := ca.issue("client", nil, forClients)
 	if err == nil {
-		err = write(c.Dir, file{clientFile, append(certificate, key...)})
+		err = writePrivate(c.Dir, file{sockets.ClientFile, append(certificate, key...)})
 	}
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "clients  %s and %s\n", filepath.Join(c.Dir, clientFile), filepath.Join(c.Dir, authorityFile))
-	for _, name := range names {
+	fmt.Fprintf(out, "clients  %s and %s\n",
+		filepath.Join(c.Dir, sockets.ClientFile), filepath.Join(c.Dir, sockets.AuthorityFile))
+	for _, name := range ordered {
 		dir := filepath.Join(c.Dir, name)
-		if err := ca.equip(dir, name, hosts[name]); err != nil {
+		if err := ca.writeNodeDir(dir, name, hosts[name]); err != nil {
 			return err
 		}
 		fmt.Fprintf(out, "%-7s  %s, for %s\n", name, dir, strings.Join(hosts[name], " and "))
@@ -85,66 +84,69 @@ func (c Certificates) Make(out io.Writer) error {
 	return nil
 }
 
-// parseHosts reads a list like n1=10.0.0.1. That of --peers will do as well.
-func parseHosts(nodes []string) (names []string, hosts map[string][]string, err error) {
+// parseHosts reads a list like n1=10.0.0.1, or the list of --peers.
+func parseHosts(nodes []string) (ordered []string, hosts map[string][]string, err error) {
 	hosts = map[string][]string{}
 	for node := range strings.SplitSeq(strings.Join(nodes, ","), ",") {
 		name, address, _ := strings.Cut(node, "=")
-		host := hostOf(address)
+		host := sockets.Host(address)
 		if node == "" {
-			return nil, nil, errors.New("no node is named: say for which, as in n1=10.0.0.1")
+			return nil, nil, errors.New("name at least one node, as in n1=10.0.0.1")
 		}
-		if !isName(name) || name[0] == 'c' || host == "" {
+		if !names.Valid(name) || name[0] == 'c' || host == "" {
 			return nil, nil, fmt.Errorf("%q is not like n1=10.0.0.1", node)
 		}
 		if hosts[name] == nil {
-			names = append(names, name)
+			ordered = append(ordered, name)
 		}
 		hosts[name] = append(hosts[name], host)
 	}
-	return names, hosts, nil
+	return ordered, hosts, nil
 }
 
 // authority signs certificates.
 type authority struct {
 	certificate *x509.Certificate
-	key         crypto.PrivateKey // nil for one that signs its own certificate
+	key         crypto.PrivateKey // nil while it signs its own certificate
 }
 
-// openAuthority returns the authority of a directory, which gets one if it has none.
+// openAuthority returns the authority in a directory. It creates one if there is none.
 func openAuthority(dir string) (authority, error) {
-	path := filepath.Join(dir, authorityFile)
+	path := filepath.Join(dir, sockets.AuthorityFile)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		own := newTemplate("maelraft", authorityLife)
+		own := newTemplate("maelraft", authorityValidity)
 		own.IsCA, own.BasicConstraintsValid, own.KeyUsage = true, true, x509.KeyUsageCertSign
 		certificate, key, err := authority{certificate: own}.sign(own)
 		if err == nil {
-			err = write(dir, file{authorityKey, key}, file{authorityFile, certificate})
+			err = writePrivate(dir, file{authorityKeyFile, key}, file{sockets.AuthorityFile, certificate})
 		}
 		if err != nil {
 			return authority{}, err
 		}
 	}
-	pair, err := tls.LoadX509KeyPair(path, filepath.Join(dir, authorityKey))
+	pair, err := tls.LoadX509KeyPair(path, filepath.Join(dir, authorityKeyFile))
 	if err != nil {
-		return authority{}, fmt.Errorf("certificates are made where the key of their authority is: %w", err)
+		return authority{}, fmt.Errorf("making certificates needs the key of the authority: %w", err)
 	}
 	return authority{pair.Leaf, pair.PrivateKey}, nil
 }
 
-// equip makes the directory of a node.
-func (a authority) equip(dir, name string, hosts []string) error {
+// writeNodeDir writes the files that one node needs.
+func (a authority) writeNodeDir(dir, name string, hosts []string) error {
 	certificate, key, err := a.issue(name, hosts, forNodes)
 	if err != nil {
 		return err
 	}
-	return write(dir, file{nodeKey, key}, file{nodeFile, certificate},
-		file{authorityFile, encode("CERTIFICATE", a.certificate.Raw)})
+	return writePrivate(dir,
+		file{sockets.NodeKeyFile, key}, file{sockets.NodeFile, certificate},
+		file{sockets.AuthorityFile, encode("CERTIFICATE", a.certificate.Raw)})
 }
 
 // issue returns a certificate and its key.
-func (a authority) issue(name string, hosts []string, usage []x509.ExtKeyUsage) (certificate, key []byte, err error) {
-	template := newTemplate(name, certificateLife)
+func (a authority) issue(
+	name string, hosts []string, usage []x509.ExtKeyUsage,
+) (certificate, key []byte, err error) {
+	template := newTemplate(name, certificateValidity)
 	template.ExtKeyUsage = usage
 	for _, host := range hosts {
 		if ip := net.ParseIP(host); ip != nil {
@@ -156,10 +158,10 @@ func (a authority) issue(name string, hosts []string, usage []x509.ExtKeyUsage) 
 	return a.sign(template)
 }
 
-func newTemplate(name string, life time.Duration) *x509.Certificate {
+func newTemplate(name string, validity time.Duration) *x509.Certificate {
 	now := time.Now()
 	return &x509.Certificate{
-		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(life),
+		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(validity),
 	}
 }
 
@@ -189,8 +191,8 @@ type file struct {
 	content []byte
 }
 
-// write writes files that only their owner can read.
-func write(dir string, files ...file) error {
+// writePrivate writes files that only their owner can read.
+func writePrivate(dir string, files ...file) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}

@@ -1,10 +1,12 @@
 package transport
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"log/slog"
 	"net"
 	"net/http"
@@ -12,26 +14,32 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maelraft/maelstrom/internal/flow"
+	"maelraft/maelstrom/internal/httpapi"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/maelstrom/internal/mesh"
+	"maelraft/maelstrom/internal/sockets"
 )
 
-// testCluster are carriers in one process, in virtual time.
+// testCluster is a set of members in one process, in virtual time.
 type testCluster struct {
 	*testing.T
-	network  *fakeNetwork
-	carriers map[string]*carrier
-	client   *http.Client
-	dial     dialer             // of the client
-	stop     context.CancelFunc // tells all carriers to end
+	network *fakeNetwork
+	members map[string]*member
+	client  *http.Client
+	dial    sockets.Dialer     // of the client
+	stop    context.CancelFunc // tells all members to end
 }
 
-// inCluster runs a test with nodes n1 and so on, whose links are up. Change may change what they
-// are.
+// inCluster runs a test with the nodes n1 and so on, once their links are up. The function change
+// may edit the configuration of each.
 func inCluster(t *testing.T, nodes int, change func(*config), test func(c *testCluster)) {
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Second) // for connections that have just been closed
-		c := &testCluster{T: t, network: newFakeNetwork(), carriers: map[string]*carrier{}}
+		c := &testCluster{T: t, network: newFakeNetwork(), members: map[string]*member{}}
 		c.dial = func(ctx context.Context, address string) (net.Conn, error) {
 			return c.network.dialFrom("client")(ctx, strings.TrimSuffix(address, ":80"))
 		}
@@ -49,18 +57,19 @@ func inCluster(t *testing.T, nodes int, change func(*config), test func(c *testC
 		ctx, stop := context.WithCancel(t.Context())
 		for _, name := range names {
 			cfg := config{
-				cluster: "test", name: name, names: names, peers: peers, node: toy, timeout: time.Second,
+				cluster: "test", linkName: "test", name: name, nodes: names, addresses: peers,
+				node: toy, timeout: time.Second,
 				allowFaults: true, dial: c.network.dialFrom(name), log: slog.New(slog.DiscardHandler),
 			}
 			if change != nil {
 				change(&cfg)
 			}
-			carrier := newCarrier(cfg)
-			c.carriers[name] = carrier
+			member := newMember(cfg)
+			c.members[name] = member
 			ended := make(chan struct{})
 			go func() {
 				defer close(ended)
-				if err := carrier.run(ctx, c.network.listen(name), func() {}); err != nil {
+				if err := member.serve(ctx, c.network.listen(name), func() {}); err != nil {
 					t.Errorf("%s has ended: %v", name, err)
 				}
 			}()
@@ -73,7 +82,7 @@ func inCluster(t *testing.T, nodes int, change func(*config), test func(c *testC
 	})
 }
 
-// ask posts a request, and checks status and answer.
+// ask posts a request, and checks the status and a part of the reply.
 func (c *testCluster) ask(url, body string, status int, answer string) {
 	c.Helper()
 	response, err := c.client.Post("http://"+url, "", strings.NewReader(body))
@@ -88,62 +97,16 @@ func (c *testCluster) ask(url, body string, status int, answer string) {
 	}
 }
 
-// up says whether a node has a link to another one, and from it.
+// up reports whether a node has a connection to a peer, and one from it.
 func (c *testCluster) up(from, to string) (sends, receives bool) {
-	s := c.carriers[from].links[to].status()
+	s := c.members[from].mesh.Status()[to]
 	return s.Sends, s.Receives
-}
-
-// toy is a node that answers everything with what it was asked, "later" a second later. With "via"
-// it has another node answer, or whoever that is, in which case it passes the answer on.
-func toy(ctx context.Context, in io.Reader, out, _ io.Writer) error {
-	context.AfterFunc(ctx, func() { in.(io.Closer).Close() })
-	name, asker := "", ""
-	ended := errors.New("")
-	requests := &lines{tooLong: func() {}, take: func(line []byte) {
-		m, _ := parseMessage(line)
-		kind, via := text(find(m.body, "type")), text(find(m.body, "via"))
-		if kind == "init" {
-			name = text(find(m.body, "node_id"))
-		}
-		switch {
-		case kind == "crash":
-			ended = errors.New("last words")
-		case kind == "silence" || kind == linked || kind == talks:
-		case find(m.body, "in_reply_to") != nil:
-			fmt.Fprintf(out, "%s\n", formatMessage(message{name, asker, m.body}))
-		case via != "":
-			asker = m.src
-			fmt.Fprintf(out, "%s\n", formatMessage(message{m.src, via, set(m.body, "via", nil)}))
-		default:
-			if kind == "later" {
-				time.Sleep(time.Second)
-			}
-			body := set(set(m.body, "msg_id", nil), "in_reply_to", find(m.body, "msg_id"))
-			body = set(set(body, "type", []byte(quote(kind+"_ok"))), "by", []byte(quote(name)))
-			if kind == "status" {
-				body = set(body, "has_leader", []byte("true"))
-			}
-			if key := find(body, "key"); key != nil {
-				body = set(body, "stored_as", []byte(quote(string(key))))
-			}
-			fmt.Fprintf(out, "%s\n", formatMessage(message{name, m.src, body}))
-		}
-	}}
-	buffer := make([]byte, 64<<10)
-	for {
-		n, err := in.Read(buffer)
-		_, _ = requests.Write(buffer[:n])
-		if err != nil || ended.Error() != "" {
-			return ended
-		}
-	}
 }
 
 func TestCluster(t *testing.T) {
 	inCluster(t, 3, nil, func(c *testCluster) {
 		for _, n := range []string{"n1", "n2", "n3"} {
-			// As it came, but for space between values.
+			// The request arrives unchanged, except for white space.
 			c.ask(n, "{\"z\":\"<ü>\",\n \"a\":1.0,\"type\":\"echo\"}", 200, `{"z":"<ü>","a":1.0,"type":"echo_ok","by":"`+n+`"}`)
 			// The node that answers a client need not be the one that was asked.
 			c.ask(n, `{"type":"echo","via":"n3"}`, 200, `{"type":"echo_ok","by":"n3"}`)
@@ -153,3 +116,81 @@ func TestCluster(t *testing.T) {
 		}
 	})
 }
+
+// toy is a node that answers each request with the request itself, and "later" after a second. With
+// "via" it forwards the request, and passes on a reply that comes back to it.
+func toy(ctx context.Context, in io.Reader, out, _ io.Writer) error {
+	context.AfterFunc(ctx, func() { in.(io.Closer).Close() })
+	name, client := "", ""
+	for m := range messages(in) {
+		typ := m.Body.Type()
+		via, _ := m.Body.String("via")
+		if typ == "init" {
+			name, _ = m.Body.String("node_id")
+		}
+		switch {
+		case typ == "crash":
+			return errors.New("crashed")
+		case typ == "silence" || typ == "linked" || typ == "talks":
+		case m.Body.Get("in_reply_to") != nil:
+			send(out, name, client, m.Body.Text())
+		case via != "":
+			client = m.Src
+			send(out, m.Src, via, m.Body.With("via", nil))
+		default:
+			if typ == "later" {
+				time.Sleep(time.Second)
+			}
+			body := set(set(m.Body, "msg_id", nil), "in_reply_to", m.Body.Get("msg_id"))
+			body = set(set(body, "type", quote(typ+"_ok")), "by", quote(name))
+			if typ == "status" {
+				body = set(body, "has_leader", []byte("true"))
+			}
+			if key := body.Get("key"); key != nil {
+				body = set(body, "stored_as", quote(string(key)))
+			}
+			send(out, name, m.Src, body.Text())
+		}
+	}
+	return errors.New("closed")
+}
+
+// messages iterates over the valid messages in a stream.
+func messages(in io.Reader) iter.Seq[jsonl.Message] {
+	return func(yield func(jsonl.Message) bool) {
+		lines := jsonl.NewReader(in, mesh.MaxLine)
+		for line, err := lines.Next(); err == nil; line, err = lines.Next() {
+			if m, err := jsonl.Parse(line); err == nil && !yield(m) {
+				return
+			}
+		}
+	}
+}
+
+func send(out io.Writer, src, dest string, body []byte) {
+	fmt.Fprintf(out, "%s\n", jsonl.AppendMessage(nil, src, dest, body))
+}
+
+func set(body jsonl.Object, name string, value []byte) jsonl.Object {
+	return split(body.With(name, value))
+}
+
+func quote(s string) []byte { return jsonl.AppendString(nil, s) }
+
+// lineWriter takes whole lines.
+type lineWriter func(line []byte)
+
+func (f lineWriter) Write(p []byte) (int, error) {
+	f(bytes.TrimSuffix(p, []byte("\n")))
+	return len(p), nil
+}
+
+// holdMemory charges the budget of n1 for other clients, until release is called.
+func (c *testCluster) holdMemory(size int) (release func()) {
+	others := c.members["n1"].endpoint.Budget.NewClient()
+	others.ForceHold(flow.Small + size)
+	return others.FreeAll
+}
+
+// maxTiny is how many tiny requests fit into a lane of the budget.
+const maxTiny = httpapi.WorkLimit / flow.MinCharge

@@ -5,46 +5,49 @@ import (
 	"encoding/json"
 	"math/rand/v2"
 	"strconv"
+
+	"maelraft/maelstrom/internal/jsonl"
 )
 
-// Tests number their keys from 0. So that a test finds none of those of the test before it, and
-// touches nobody else's, its keys are other ones in the cluster: those with its own number in
-// front, be they numbers or strings.
+// Every test numbers its keys from 0. In the cluster, its keys get the number of the test as a
+// prefix, so that it neither finds those of an earlier test nor touches those of other users.
 
-// NewTest returns the number of a test. Its keys are numbers that programs in any language can
-// hold.
+// NewTest returns a random name for a test. It is a number, small enough that the prefixed keys
+// remain exact in every language.
 func NewTest() string { return strconv.Itoa(100_000_000 + rand.IntN(800_000_000)) }
 
-// keyedTypes are the requests with keys, in all workloads that have any.
+// keyedTypes are the requests that have keys, in all workloads.
 var keyedTypes = []string{
-	"read", "write", "cas", "delete", "txn", "send", "poll", "commit_offsets", "list_committed_offsets",
+	"read", "write", "cas", "delete", "txn",
+	"send", "poll", "commit_offsets", "list_committed_offsets",
 }
 
-// renameKeys gives all keys of a request or a reply the name that rename returns.
-func renameKeys(body []byte, rename func(key []byte) []byte) []byte {
-	if key := find(body, "key"); key != nil {
-		body = set(body, "key", rename(key))
+// renameKeys replaces each key of a request or a reply by the result of rename.
+func renameKeys(body jsonl.Object, rename func(key []byte) []byte) jsonl.Object {
+	if key := body.Get("key"); key != nil {
+		body = split(body.With("key", rename(key)))
 	}
 	for _, name := range []string{"offsets", "msgs"} {
 		var byKey map[string]json.RawMessage
-		if json.Unmarshal(find(body, name), &byKey) != nil || byKey == nil {
+		if json.Unmarshal(body.Get(name), &byKey) != nil || byKey == nil {
 			continue
 		}
 		renamed := map[string]json.RawMessage{}
 		for key, value := range byKey {
-			renamed[text(rename([]byte(quote(key))))] = value
+			key, _ = jsonl.Unquote(rename(jsonl.AppendString(nil, key)))
+			renamed[key] = value
 		}
 		body = setJSON(body, name, renamed)
 	}
 	var keys []json.RawMessage
-	if json.Unmarshal(find(body, "keys"), &keys) == nil && keys != nil {
+	if json.Unmarshal(body.Get("keys"), &keys) == nil && keys != nil {
 		for i := range keys {
 			keys[i] = rename(keys[i])
 		}
 		body = setJSON(body, "keys", keys)
 	}
 	var txn [][]json.RawMessage // ["append", key, value], ...
-	if json.Unmarshal(find(body, "txn"), &txn) == nil && txn != nil {
+	if json.Unmarshal(body.Get("txn"), &txn) == nil && txn != nil {
 		for _, operation := range txn {
 			if len(operation) > 1 {
 				operation[1] = rename(operation[1])
@@ -55,12 +58,18 @@ func renameKeys(body []byte, rename func(key []byte) []byte) []byte {
 	return body
 }
 
-func setJSON(body []byte, name string, value any) []byte {
-	text, _ := json.Marshal(value) // it has just been read from JSON
-	return set(body, name, text)
+func setJSON(body jsonl.Object, name string, value any) jsonl.Object {
+	text, _ := jsonl.Marshal(value) // it has just been read from JSON
+	return split(body.With(name, text))
 }
 
-// toCluster returns what a key of a test is in the cluster, and fromCluster the reverse.
+// split splits a text that is known to be a JSON object.
+func split(valid []byte) jsonl.Object {
+	object, _ := jsonl.Split(valid)
+	return object
+}
+
+// toCluster returns the function that adds a test's prefix to a key. fromCluster removes it.
 func toCluster(test string) func(key []byte) []byte {
 	return func(key []byte) []byte {
 		return editKey(key, func(k []byte) []byte { return append([]byte(test), k...) })
@@ -73,12 +82,12 @@ func fromCluster(test string) func(key []byte) []byte {
 	}
 }
 
-// editKey edits a number, or what is inside the quotes of a string. Other keys stay as they are.
+// editKey edits a non-negative integer, or the content of a string. Other keys stay unchanged.
 func editKey(key []byte, edit func([]byte) []byte) []byte {
 	if inside, isString := bytes.CutPrefix(key, []byte{'"'}); isString {
 		return append([]byte{'"'}, edit(inside)...)
 	}
-	if _, isNumber := integer(key); isNumber && key[0] != '-' {
+	if _, err := strconv.ParseUint(string(key), 10, 63); err == nil {
 		return edit(key)
 	}
 	return key

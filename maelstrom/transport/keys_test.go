@@ -4,10 +4,12 @@ import (
 	"encoding/json"
 	"reflect"
 	"testing"
+
+	"maelraft/maelstrom/internal/jsonl"
 )
 
-// Each workload has its keys somewhere else. They go to the cluster with the number of the test,
-// and come back without.
+// Each workload has its keys in another place. They reach the cluster with the test's prefix, and
+// come back without it.
 func TestKeysOfATest(t *testing.T) {
 	t.Parallel()
 	for here, there := range map[string]string{
@@ -22,14 +24,14 @@ func TestKeysOfATest(t *testing.T) {
 		`{"type":"poll_ok","msgs":{"1":[[0,1]]}}`:            `{"type":"poll_ok","msgs":{"991":[[0,1]]}}`,
 		`{"type":"list_committed_offsets","keys":["1","2"]}`: `{"type":"list_committed_offsets","keys":["991","992"]}`,
 	} {
-		sent := renameKeys([]byte(here), toCluster("99"))
+		sent := renameKeys(split([]byte(here)), toCluster("99"))
 		if !sameJSON(sent, there) || !sameJSON(renameKeys(sent, fromCluster("99")), here) {
-			t.Errorf("%s becomes %s, and then %s", here, sent, renameKeys(sent, fromCluster("99")))
+			t.Errorf("%s becomes %s, and then %s", here, sent.Text(), renameKeys(sent, fromCluster("99")).Text())
 		}
 	}
 }
 
-func sameJSON(a []byte, b string) bool {
+func sameJSON(a jsonl.Object, b string) bool {
 	var x, y any
-	return json.Unmarshal(a, &x) == nil && json.Unmarshal([]byte(b), &y) == nil && reflect.DeepEqual(x, y)
+	return json.Unmarshal(a.Text(), &x) == nil && json.Unmarshal([]byte(b), &y) == nil && reflect.DeepEqual(x, y)
 }

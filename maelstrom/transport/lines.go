@@ -1,48 +1,275 @@
 package transport
 
-import "bytes"
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
 
-// Limits in bytes. A client's request has at most maxBody. Nodes may tell each other more, in lines
-// of at most maxLine. A queue takes the longest line and others.
-const (
-	maxBody  = 1 << 20
-	maxLine  = 16 << 20
-	maxQueue = 2 * maxLine
+	official "github.com/jepsen-io/maelstrom/demo/go"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/flow"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/maelstrom/internal/mesh"
+	"maelraft/maelstrom/internal/sockets"
 )
 
-// lines cuts what is written to it into lines, and hands them on one at a time. It keeps no more of
-// a line than maxLine. One that is longer is left out.
-type lines struct {
-	take    func(line []byte) // valid until it returns
-	tooLong func()
+// Node runs a Maelstrom node, which reads lines from in and writes lines to out, until the context
+// ends. It may be a Go function, or a program in any language ([Program]).
+type Node func(ctx context.Context, in io.Reader, out, logs io.Writer) error
 
-	part []byte // the beginning of a line
-	skip bool   // the rest of it is of no interest
+const (
+	// initTimeout is how long a program may take to answer init, as in Maelstrom.
+	initTimeout = 10 * time.Second
+	// restartDelay is the time between the exit of a node and its restart.
+	restartDelay = time.Second
+	// initClient is the client that sends init.
+	initClient = "c0"
+	// maxUnread is how many bytes a program may have left unread when it gets another request. Behind
+	// more, the request would be answered after its client has timed out.
+	maxUnread = 64 << 10
+)
+
+// lineNode adapts a Node to backend.Backend, and routes the lines that the Node writes.
+type lineNode struct {
+	member *member
+	stdin  atomic.Pointer[flow.Queue] // of the current incarnation, once it has answered init
+
+	mu      sync.Mutex
+	pending map[requestKey]pendingRequest
 }
 
-// NeverWaits tells our own node that Write waits for nobody, if take does not.
-func (l *lines) NeverWaits() {}
+// requestKey is how a reply names its request.
+type requestKey struct {
+	client string
+	id     int64
+}
 
-// Write never fails, and waits for nobody but take.
-func (l *lines) Write(p []byte) (int, error) {
-	for rest := p; len(rest) > 0; {
-		line, after, ended := bytes.Cut(rest, []byte{'\n'})
-		rest = after
-		if l.skip = l.skip || len(l.part)+len(line) > maxLine; l.skip {
-			l.part = nil
-		} else if !ended || len(l.part) > 0 {
-			l.part = append(l.part, line...)
-			line = l.part
+type pendingRequest struct {
+	done    func(backend.Reply)
+	timeout *time.Timer
+}
+
+func newLineNode(m *member) *lineNode {
+	return &lineNode{member: m, pending: map[requestKey]pendingRequest{}}
+}
+
+// run runs a Node, and restarts it if the member is configured to. It calls up once. A node that
+// fails before its first init_ok is not restarted, since it would fail again.
+func (n *lineNode) run(ctx context.Context, node Node, nodes []string, up func()) error {
+	defer n.Close()
+	for started := false; ; {
+		err := n.runOnce(ctx, node, nodes, func() {
+			if !started {
+				started = true
+				up()
+			}
+		})
+		if ctx.Err() != nil || !started || !n.member.restart {
+			return fmt.Errorf("the node has ended: %w", err)
 		}
-		if !ended {
-			break
-		}
-		if l.skip {
-			l.tooLong()
-		} else {
-			l.take(line)
-		}
-		l.part, l.skip = nil, false
+		n.member.log.Warn("the node has ended, and is restarted", "error", err)
+		sockets.Sleep(ctx, restartDelay)
 	}
-	return len(p), nil
+}
+
+// runOnce runs one incarnation of a Node, from its init to its exit.
+func (n *lineNode) runOnce(ctx context.Context, node Node, nodes []string, up func()) error {
+	m := n.member
+	m.starts.Add(1)
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	stdin := flow.NewQueue()
+	defer stdin.Close()
+	init, _ := json.Marshal(map[string]any{
+		"type": "init", "msg_id": 1, "node_id": m.name, "node_ids": nodes,
+	})
+	stdin.Add(jsonl.AppendMessage(nil, initClient, m.name, init), mesh.MaxQueue)
+	if m.initTimeout > 0 {
+		defer time.AfterFunc(m.initTimeout, func() {
+			if n.stdin.Load() == nil {
+				fail(fmt.Errorf("it has not answered init within %v; "+
+					"does it flush stdout after each line?", m.initTimeout))
+			}
+		}).Stop()
+	}
+
+	output, stdout := io.Pipe()
+	var reader sync.WaitGroup
+	reader.Go(func() {
+		n.readOutput(output, func(line []byte, message jsonl.Message) {
+			switch {
+			case m.services.has(message.Dest):
+				m.services.handle(ctx, message, stdin)
+			case message.Dest != initClient || n.stdin.Load() != nil: // a client may have that name
+				n.fromNode(line, message)
+			case message.Body.Type() != "init_ok":
+				fail(fmt.Errorf("it answers init with %.300s", message.Body.Text()))
+			default: // only now, because many nodes handle their messages concurrently
+				n.setStdin(stdin)
+				up()
+			}
+		})
+	})
+	err := node(ctx, queueReader{stdin}, stdout, os.Stderr)
+	stdout.CloseWithError(io.ErrUnexpectedEOF) // which drops an unfinished line
+	reader.Wait()
+	n.setStdin(nil)
+	return cmp.Or(context.Cause(ctx), err, errors.New("it returned without an error"))
+}
+
+// setStdin makes the node available with the input of an incarnation, or unavailable with nil.
+func (n *lineNode) setStdin(stdin *flow.Queue) {
+	n.stdin.Store(stdin)
+	if stdin == nil {
+		n.member.running.Store(nil)
+		return
+	}
+	var node backend.Backend = n
+	n.member.running.Store(&node)
+}
+
+// queueReader is the input of a Node. The Node may close it to interrupt a Read.
+type queueReader struct{ queue *flow.Queue }
+
+func (r queueReader) Read(p []byte) (int, error) { return r.queue.Read(p) }
+
+func (r queueReader) Close() error {
+	r.queue.Close()
+	return nil
+}
+
+// readOutput calls handle with each message that the node writes, and logs its other lines.
+func (n *lineNode) readOutput(output io.Reader, handle func(line []byte, m jsonl.Message)) {
+	for lines := jsonl.NewReader(output, mesh.MaxLine); ; {
+		line, err := lines.Next()
+		if err != nil && !jsonl.IsTooLong(err) {
+			return
+		}
+		var message jsonl.Message
+		if err == nil {
+			message, err = jsonl.Parse(line)
+		}
+		if err != nil {
+			n.member.log.Warn("dropped a line from the node's stdout, which is only for messages",
+				"error", err, "line", jsonl.Excerpt(line))
+			continue
+		}
+		handle(line, message)
+	}
+}
+
+// fromNode routes a message that the node has written.
+func (n *lineNode) fromNode(line []byte, message jsonl.Message) {
+	m, dest := n.member, message.Dest
+	switch {
+	case dest == m.name:
+		n.write(line, mesh.MaxQueue)
+	case m.mesh.IsPeer(dest):
+		m.mesh.SendLine(dest, message.Body.Type(), line)
+	case n.deliver(message), m.endpoint.IsAnonymous(dest): // in the second case it has timed out
+	case message.Body.Get("in_reply_to") != nil:
+		// Some programs answer a client that has asked another node, which will recognise it.
+		m.mesh.Broadcast(line)
+	case message.Body.Get("msg_id") != nil:
+		reply := backend.Error(official.NotSupported, "there is no "+dest+" in this cluster")
+		n.writeMessage(dest, reply.Append(nil, message.Body.Get("msg_id")))
+	}
+}
+
+// fromPeer routes a message from another node, as it was written there. A named client may have
+// sent its request to several nodes, and the fate of one copy says nothing about another. So only
+// anonymous clients accept a reply from a node that they have not asked.
+func (n *lineNode) fromPeer(line []byte, message jsonl.Message) {
+	switch {
+	case message.Dest == n.member.name:
+		n.write(line, mesh.MaxQueue)
+	case n.member.endpoint.IsAnonymous(message.Dest):
+		n.deliver(message)
+	}
+}
+
+// write queues a line for the node, unless it is down or would have more than limit bytes unread.
+func (n *lineNode) write(line []byte, limit int) bool {
+	stdin := n.stdin.Load()
+	return stdin != nil && stdin.Add(line, limit)
+}
+
+func (n *lineNode) writeMessage(from string, body []byte) {
+	n.write(jsonl.AppendMessage(nil, from, n.member.name, body), mesh.MaxQueue)
+}
+
+// Submit implements backend.Backend.
+func (n *lineNode) Submit(r backend.Request, done func(backend.Reply)) {
+	body := r.Body
+	if body.Get("in_reply_to") != nil { // the node would take it for a reply, and stay silent
+		body, _ = jsonl.Split(body.With("in_reply_to", nil))
+	}
+	line := jsonl.AppendMessage(nil, r.Client, n.member.name,
+		body.With("msg_id", strconv.AppendInt(nil, r.ID, 10)))
+
+	// Requests leave half of the queue to the peers, so that load does not cut the node off. An Own
+	// answers within the clients' timeout by itself, except for a membership change.
+	limit, timeout := mesh.MaxQueue/2, backend.ChangeTimeoutFactor*n.member.timeout
+	if n.member.program != "" {
+		limit, timeout = len(line)+maxUnread, n.member.timeout
+	}
+	key := requestKey{r.Client, r.ID}
+	n.mu.Lock()
+	n.pending[key] = pendingRequest{done, time.AfterFunc(timeout, func() { n.finish(key, backend.NoReply) })}
+	n.mu.Unlock()
+	if !n.write(line, limit) {
+		n.finish(key, backend.NotSent)
+	}
+}
+
+// deliver completes the request that a message answers, and reports whether that was pending.
+func (n *lineNode) deliver(message jsonl.Message) bool {
+	id, ok := message.Body.Int("in_reply_to")
+	return ok && n.finish(requestKey{message.Dest, id}, backend.Verbatim(message.Body))
+}
+
+func (n *lineNode) finish(key requestKey, reply backend.Reply) bool {
+	n.mu.Lock()
+	request, ok := n.pending[key]
+	delete(n.pending, key)
+	n.mu.Unlock()
+	if ok {
+		request.timeout.Stop()
+		request.done(reply)
+	}
+	return ok
+}
+
+// Receive implements backend.Backend.
+func (n *lineNode) Receive(from string, body jsonl.Object) { n.writeMessage(from, body.Text()) }
+
+// PeerChanged implements backend.Backend. A program would not understand the event.
+func (n *lineNode) PeerChanged(peer string, event backend.PeerEvent) {
+	if n.member.program == "" {
+		n.writeMessage(peer, []byte(`{"type":"`+event+`"}`))
+	}
+}
+
+// Drain implements backend.Backend. A Node shuts down by itself when its context ends.
+func (n *lineNode) Drain() {}
+
+// Close implements backend.Backend.
+func (n *lineNode) Close() {
+	n.mu.Lock()
+	pending := n.pending
+	n.pending = map[requestKey]pendingRequest{}
+	n.mu.Unlock()
+	for _, request := range pending {
+		request.timeout.Stop()
+		request.done(backend.NoReply)
+	}
 }

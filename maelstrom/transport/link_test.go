@@ -10,28 +10,30 @@ import (
 	"maps"
 	"net"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/mesh"
+	"maelraft/maelstrom/internal/sockets"
 )
 
 const viaN2 = `{"type":"echo","via":"n2"}`
 
-// A cut of which nobody is told is noticed within half a second, at both ends, and a second after
-// it is over everything is as before, however long it was.
+// Both ends notice a silent partition within half a second, and recover within a second after it
+// heals, however long it lasted.
 func TestSilentCut(t *testing.T) {
 	inCluster(t, 2, nil, func(c *testCluster) {
 		for _, cut := range []time.Duration{600 * time.Millisecond, 20 * time.Second} {
 			c.network.cut("n1", "n2", true)
-			time.Sleep(maxSilence + time.Millisecond)
+			time.Sleep(mesh.MaxSilence + time.Millisecond)
 			if sends, receives := c.up("n1", "n2"); sends || receives {
-				t.Errorf("after %v of a cut: sends %v, receives %v", maxSilence, sends, receives)
+				t.Errorf("after %v of a cut: sends %v, receives %v", mesh.MaxSilence, sends, receives)
 			}
-			time.Sleep(cut - maxSilence - time.Millisecond)
+			time.Sleep(cut - mesh.MaxSilence - time.Millisecond)
 			c.network.cut("n1", "n2", false)
 			time.Sleep(time.Second)
 			c.ask("n1", viaN2, 200, `"by":"n2"`)
@@ -40,8 +42,8 @@ func TestSilentCut(t *testing.T) {
 	})
 }
 
-// It takes longer to make a link between distant nodes than links may be silent. They get one all
-// the same, keep it, and have another one soon after a cut.
+// Connecting distant nodes takes longer than a link may be silent. They still get a link, keep it,
+// and get another soon after a partition.
 func TestDistantNodes(t *testing.T) {
 	for trip, dir := range map[time.Duration]string{
 		700 * time.Millisecond: t.TempDir(), 1400 * time.Millisecond: "",
@@ -51,16 +53,16 @@ func TestDistantNodes(t *testing.T) {
 				if c.name == "n1" && dir != "" {
 					certify(t, dir, "n1=n1", "n2=n2")
 				}
-				c.credentials, c.dial = nodeCredentials(dir, c.name), distant(c.dial, trip)
+				c.credentials, c.dial = sockets.NodeCredentials(dir, c.name), distant(c.dial, trip)
 			}
 			inCluster(t, 2, change, func(c *testCluster) {
 				for range 2 {
-					time.Sleep(3 * openLimit)
+					time.Sleep(3 * sockets.DialTimeout)
 					for range 100 {
 						if sends, receives := c.up("n1", "n2"); !sends || !receives {
 							c.Fatalf("sends %v, receives %v", sends, receives)
 						}
-						time.Sleep(pingEvery)
+						time.Sleep(mesh.PingInterval)
 					}
 					c.network.cut("n1", "n2", true)
 					time.Sleep(20 * time.Second)
@@ -71,27 +73,27 @@ func TestDistantNodes(t *testing.T) {
 	}
 }
 
-// While a link is down, what is meant for it is lost, and nothing waits.
+// Messages for a link that is down are dropped, and block nothing.
 func TestLostWhileDown(t *testing.T) {
 	inCluster(t, 2, nil, func(c *testCluster) {
 		c.network.cut("n1", "n2", true)
 		time.Sleep(time.Second)
-		began := time.Now()
+		start := time.Now()
 		c.ask("n1", viaN2, 504, `{"type":"error","code":0,`)
-		if took := time.Since(began); took != changePatience*time.Second {
+		if took := time.Since(start); took != backend.ChangeTimeoutFactor*time.Second {
 			t.Errorf("the answer took %v", took)
 		}
 		c.ask("n1", `{"type":"echo"}`, 200, `"by":"n1"`)
-		if dropped := c.carriers["n1"].links["n2"].dropped.Load(); dropped != 1 {
+		if dropped := c.members["n1"].mesh.Status()["n2"].Dropped; dropped != 1 {
 			t.Errorf("%d messages were dropped", dropped)
 		}
 	})
 }
 
-// A node that is leaving keeps its links, and makes no new ones.
+// A node that is shutting down keeps its links, and makes no new ones.
 func TestLeavingNodeMakesNoLinks(t *testing.T) {
 	inCluster(t, 3, nil, func(c *testCluster) {
-		c.carriers["n1"].leave()
+		c.members["n1"].mesh.Leave()
 		c.network.cut("n1", "n2", true)
 		time.Sleep(time.Second)
 		c.network.cut("n1", "n2", false)
@@ -103,7 +105,7 @@ func TestLeavingNodeMakesNoLinks(t *testing.T) {
 	})
 }
 
-// A line that takes longer than any silence that is allowed does not break the link.
+// A line that takes longer than the silence limit does not break the link.
 func TestSlowLine(t *testing.T) {
 	inCluster(t, 2, nil, func(c *testCluster) {
 		c.network.slow.Store(true)
@@ -112,7 +114,7 @@ func TestSlowLine(t *testing.T) {
 	})
 }
 
-// A peer that lets us connect and never reads is given up, and holds nobody up meanwhile.
+// The link to a peer that accepts connections and never reads is closed, and blocks no sender.
 func TestPeerNeverReads(t *testing.T) {
 	inCluster(t, 2, nil, func(c *testCluster) {
 		c.network.cut("n1", "n2", true)
@@ -132,31 +134,31 @@ func TestPeerNeverReads(t *testing.T) {
 		time.Sleep(time.Second)
 		c.network.cut("n1", "n2", false)
 		<-conns
-		line := make([]byte, maxLine)
+		line := make([]byte, mesh.MaxLine)
 		for range 10 {
-			c.carriers["n1"].links["n2"].send(line)
+			c.members["n1"].mesh.SendLine("n2", "", line)
 		}
-		if dropped := c.carriers["n1"].links["n2"].dropped.Load(); dropped < 7 {
+		if dropped := c.members["n1"].mesh.Status()["n2"].Dropped; dropped < 7 {
 			t.Errorf("%d long lines were dropped", dropped)
 		}
-		began := time.Now()
+		start := time.Now()
 		<-conns // the next attempt
-		if took := time.Since(began); took > time.Second {
+		if took := time.Since(start); took > time.Second {
 			t.Errorf("it was given up after %v", took)
 		}
 		l.Close()
 	})
 }
 
-// upgrade sends what a link begins with, and returns the status of the answer.
+// upgrade sends the handshake of a link, and returns the response.
 func (c *testCluster) upgrade(header map[string]string) (conn net.Conn, status int, text string) {
 	c.Helper()
-	conn, err := c.network.dialFrom("stranger")(c.Context(), "n1")
+	conn, err := c.network.dialFrom("outsider")(c.Context(), "n1")
 	if err != nil {
 		c.Fatal(err)
 	}
 	all := map[string]string{
-		"Connection": "Upgrade", "Upgrade": linkProtocol, "Link-Cluster": "test",
+		"Connection": "Upgrade", "Upgrade": mesh.Protocol, "Link-Cluster": "test",
 		"Link-From": "n2", "Link-To": "n1", "Link-Life": "a",
 	}
 	maps.Copy(all, header)
@@ -176,11 +178,11 @@ func (c *testCluster) upgrade(header map[string]string) (conn net.Conn, status i
 	return conn, response.StatusCode, text
 }
 
-// Whoever is not the peer that a node expects is told so.
+// A handshake that is not from the expected peer is refused with the reason.
 func TestRefusedLinks(t *testing.T) {
 	alone := func(c *config) {
-		c.names = []string{"n1", "n2"}
-		c.peers = map[string]string{"n1": "n1", "n2": "nowhere"}
+		c.nodes = []string{"n1", "n2"}
+		c.addresses = map[string]string{"n1": "n1", "n2": "nowhere"}
 	}
 	inCluster(t, 1, alone, func(c *testCluster) {
 		first, status, _ := c.upgrade(nil)
@@ -204,18 +206,18 @@ func TestRefusedLinks(t *testing.T) {
 				t.Errorf("%s %s: %d %s", test.name, test.value, status, text)
 			}
 		}
-		second, status, _ := c.upgrade(nil) // by the same process, which has given up the first
+		second, status, _ := c.upgrade(nil) // the same process replaces its first connection
 		if status != http.StatusSwitchingProtocols {
 			t.Error(status)
 		}
-		fmt.Fprintf(second, "%s0\n", pingPrefix)
-		began := time.Now()
+		fmt.Fprint(second, "ping 0\n")
+		start := time.Now()
 		_, _ = io.Copy(io.Discard, first)
-		if took := time.Since(began); took != 0 {
+		if took := time.Since(start); took != 0 {
 			t.Errorf("the first connection lived on for %v", took)
 		}
 		_, _ = io.Copy(io.Discard, second)
-		if took := time.Since(began); took != maxSilence {
+		if took := time.Since(start); took != mesh.MaxSilence {
 			t.Errorf("the second connection was silent for %v", took)
 		}
 		_, status, _ = c.upgrade(map[string]string{"Link-Life": "b"}) // now it is the only one
@@ -225,33 +227,8 @@ func TestRefusedLinks(t *testing.T) {
 	})
 }
 
-// stalled is a connection on which something has come while this process stood still: the time is
-// over, and the bytes are there.
-type stalled struct {
-	net.Conn
-	reads int
-}
-
-func (c *stalled) SetDeadline(time.Time) error { return nil }
-
-func (c *stalled) Read([]byte) (int, error) {
-	if c.reads++; c.reads == 1 {
-		return 0, os.ErrDeadlineExceeded
-	}
-	return 1, nil
-}
-
-// Who has stood still does not take others for dead.
-func TestOwnStandstillIsNoSilence(t *testing.T) {
-	t.Parallel()
-	conn := &impatient{Conn: &stalled{}, limit: maxSilence}
-	if n, err := conn.Read(make([]byte, 1)); n != 1 || err != nil {
-		t.Errorf("%d bytes, %v", n, err)
-	}
-}
-
-// A link that goes down and comes up is a line each, and one more for each other reason why it
-// stays down, however often it is tried.
+// The log has one line when a link goes down or comes up, and one for each new reason why it stays
+// down, however many attempts there are.
 func TestLinksAreLogged(t *testing.T) {
 	log := &logText{}
 	change := func(c *config) {
@@ -273,8 +250,8 @@ func TestLinksAreLogged(t *testing.T) {
 		}
 		want := []string{
 			`"link up" to=n2`,
-			`"link down" to=n2 why="silent for 500ms"`,
-			`"link down" to=n2 why="no answer within 1.5s"`,
+			`"link down" to=n2 reason="silent for 500ms"`,
+			`"link down" to=n2 reason="no answer within 1.5s"`,
 			`"link up" to=n2`,
 		}
 		if !slices.Equal(told, want) {
@@ -283,42 +260,8 @@ func TestLinksAreLogged(t *testing.T) {
 	})
 }
 
-// A peer that breaks off each connection is told of once.
-func TestOneLineForEachMistake(t *testing.T) {
-	t.Parallel()
-	broken := func(port int) string {
-		return withoutOwnPort(&net.OpError{Op: "read", Net: "tcp", Source: &net.TCPAddr{Port: port}, Err: errors.New("reset")}).Error()
-	}
-	if broken(1) != broken(2) {
-		t.Errorf("%s, and then %s", broken(1), broken(2))
-	}
-}
-
-// Our own node hears at once that a peer's process has ended. A program would not understand it.
-func TestEndOfAPeer(t *testing.T) {
-	t.Parallel()
-	refused := &net.OpError{Op: "dial", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)}
-	for program, want := range map[string]string{
-		"":        `{"src":"n2","dest":"n1","body":{"type":"ended"}}` + "\n",
-		"node.py": "",
-	} {
-		c := newCarrier(config{
-			name: "n1", names: []string{"n1", "n2"}, program: program, log: slog.New(slog.DiscardHandler),
-		})
-		stdin := newQueue()
-		c.host.stdin.Store(stdin)
-		for _, err := range []error{nil, errors.New("silent for 500ms"), refused, refused} {
-			c.links["n2"].note(err)
-		}
-		stdin.Close()
-		if told, _ := io.ReadAll(stdin); string(told) != want {
-			t.Errorf("%q is told %q", program, told)
-		}
-	}
-}
-
-// Our own node hears that messages get to a peer and back, also while a long one is under way, as
-// long as that is so. And it hears of a long one that comes in.
+// An Own node is told while messages reach a peer and come back, even during a long one. It is also
+// told while a long one arrives.
 func TestLinkedPeers(t *testing.T) {
 	const fromN2 = `{"src":"n2","dest":"n1","body":`
 	var told, talks atomic.Int64
@@ -346,7 +289,7 @@ func TestLinkedPeers(t *testing.T) {
 	inCluster(t, 2, change, func(c *testCluster) {
 		second := func(when string, least, most int64) {
 			t.Helper()
-			time.Sleep(maxSilence + pingEvery)
+			time.Sleep(mesh.MaxSilence + mesh.PingInterval)
 			told.Store(0)
 			talks.Store(0)
 			time.Sleep(time.Second)
@@ -358,8 +301,8 @@ func TestLinkedPeers(t *testing.T) {
 		long := []byte(strings.Repeat("x", 200_000))
 		for from, to := range map[string]string{"n1": "n2", "n2": "n1"} {
 			c.network.slow.Store(true)
-			c.carriers[from].links[to].send(long)
-			second("while "+from+" sends a long line", 6, 11) // each word takes 50 ms, too
+			c.members[from].mesh.SendLine(to, "", long)
+			second("while "+from+" sends a long line", 6, 11) // each write takes 50 ms, too
 			if n := talks.Load(); (n > 5) != (from == "n2") {
 				t.Errorf("%s sends a long line: told %d times that n2 talks", from, n)
 			}

@@ -12,11 +12,24 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"maelraft/maelstrom/internal/mesh"
+	"maelraft/maelstrom/internal/sockets"
 )
 
-// serveLocal runs a whole cluster on this machine. Each node has a process and an address of its
-// own, so that kill and firewall rules do to it what they do to machines.
+// childVariable is set in the environment of the nodes of a local cluster. A program that ignores
+// their command line, and always asks for a local cluster, would otherwise start itself for ever.
+const childVariable = "MAELRAFT_LOCAL_NODE"
+
+var errIgnoredArguments = errors.New("this program was started as one node of a local cluster, " +
+	"and asks for another cluster: it must take the options of serve from its command line")
+
+// serveLocal runs a whole cluster on this machine. Each node has its own process and address, so
+// kill and firewall rules affect it as they would a machine.
 func (o Options) serveLocal(ctx context.Context, out io.Writer) error {
+	if os.Getenv(childVariable) != "" {
+		return errIgnoredArguments
+	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var nodes sync.WaitGroup
@@ -26,8 +39,8 @@ func (o Options) serveLocal(ctx context.Context, out io.Writer) error {
 		o := o
 		o.ID, _, _ = strings.Cut(peer, "=")
 		up := make(chan struct{})
-		if peer := o.mistakenBy(); peer != "" {
-			fmt.Fprintln(out, lostData(o.ID, peer))
+		if peer := o.lostDataWitness(); peer != "" {
+			fmt.Fprintln(out, mesh.LostDataError(o.ID, peer))
 			continue
 		}
 		nodes.Go(func() {
@@ -36,7 +49,7 @@ func (o Options) serveLocal(ctx context.Context, out io.Writer) error {
 				fail(err)
 			}
 		})
-		select { // so that they are told in their order
+		select { // so that the addresses are printed in order
 		case <-up:
 		case <-ctx.Done():
 		}
@@ -53,8 +66,8 @@ func (o Options) serveLocal(ctx context.Context, out io.Writer) error {
 	return nil
 }
 
-// localPeers returns the list of nodes. Linux has a whole network of loopback addresses, other
-// systems only one of them, as a rule.
+// localPeers returns the list for --peers. Linux has a whole network of loopback addresses, and
+// most other systems have only one.
 func (o Options) localPeers() []string {
 	l, err := net.Listen("tcp", "127.0.0.11:0")
 	if err == nil {
@@ -74,10 +87,10 @@ func (o Options) peersOn(manyAddresses bool) (peers []string) {
 	return peers
 }
 
-// keepRunning runs the process of a node, and runs it again when it has ended. One that does not
-// get as far as taking requests will not do better the next time.
+// keepRunning runs the process of a node, and restarts it when it exits. A node that has never
+// taken requests is not restarted, since it would fail again.
 func (o Options) keepRunning(ctx context.Context, peers string, out *firstLine) error {
-	if err := makeDir(o.parentDir()); err != nil {
+	if err := mesh.MakeDir(o.parentDir()); err != nil {
 		return err
 	}
 	log := &logFile{path: filepath.Join(o.parentDir(), o.ID+".log")}
@@ -87,49 +100,58 @@ func (o Options) keepRunning(ctx context.Context, peers string, out *firstLine) 
 		case ctx.Err() != nil:
 			return nil
 		case !out.seen:
-			return fmt.Errorf("%s has ended (%w). Its last words, from %s:\n%s",
-				o.ID, err, log.path, bytes.TrimSpace(log.last))
+			return fmt.Errorf("%s has ended (%w). The end of %s:\n%s",
+				o.ID, err, log.path, bytes.TrimSpace(log.tail))
 		case !o.Restart:
 			fmt.Fprintf(out, "%s has ended (%v), and stays down\n", o.ID, err)
 			return nil
 		}
-		if peer := o.mistakenBy(); peer != "" {
-			fmt.Fprintln(out, lostData(o.ID, peer))
+		if peer := o.lostDataWitness(); peer != "" {
+			fmt.Fprintln(out, mesh.LostDataError(o.ID, peer))
 			return nil
 		}
-		fmt.Fprintf(out, "%s has ended (%v), and is started again\n", o.ID, err)
-		sleep(ctx, restartPause)
+		fmt.Fprintf(out, "%s has ended (%v), and is restarted\n", o.ID, err)
+		sockets.Sleep(ctx, restartDelay)
 	}
 }
 
-// mistakenBy returns a node of this cluster that knows another one of our name, if ours has no
-// data.
-func (o Options) mistakenBy() string {
-	own, err := readIdentity(o.NodeDir())
+// lostDataWitness returns a peer that remembers this node although the node has no data, or "".
+func (o Options) lostDataWitness() string {
+	own, err := mesh.ReadIdentity(o.NodeDir())
 	if o.Bin != "" || err != nil || own.ID != "" { // a program may keep nothing
 		return ""
 	}
 	for n := range o.Local {
 		peer := Options{DataDir: o.DataDir, ID: fmt.Sprintf("n%d", n+1)}
-		if i, err := readIdentity(peer.NodeDir()); err == nil && i.known(o.ID) != "" {
+		if i, err := mesh.ReadIdentity(peer.NodeDir()); err == nil && i.PeerID(o.ID) != "" {
 			return peer.ID
 		}
 	}
 	return ""
 }
 
-// runChild runs the process of a node. It ends with its stdin, and so with us.
+// runChild runs this program as one node. Its stdin stays open until this process exits.
 func (o Options) runChild(ctx context.Context, peers string, out, log io.Writer) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	stdin := newQueue()
-	defer stdin.Close()
-	return Program(self, o.childArgs(peers))(ctx, stdin, out, log)
+	stdin, keepOpen := io.Pipe()
+	defer keepOpen.Close()
+	return programWithEnv(self, o.childArgs(peers), []string{childVariable + "=1"})(ctx, stdin, out, log)
 }
 
-// childArgs are the options for one node of a local cluster.
+// runAsChild makes this process exit at the end of its stdin, which means that the parent has
+// exited. Nothing has to be saved first: what must survive is already on disk.
+func runAsChild() {
+	_ = os.Unsetenv(childVariable) // a program of --bin may start a cluster of its own
+	go func() {
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		os.Exit(0)
+	}()
+}
+
+// childArgs returns the command line of one node of a local cluster.
 func (o Options) childArgs(peers string) []string {
 	args := []string{
 		"serve", "--child", "--id", o.ID, "--peers", peers,
@@ -154,7 +176,7 @@ func (o Options) childArgs(peers string) []string {
 	return append(append(args, "--"), o.NodeArgs...)
 }
 
-// firstLine tells when something has been written.
+// firstLine closes up at the first write.
 type firstLine struct {
 	io.Writer
 	up   chan struct{}
@@ -168,40 +190,4 @@ func (f *firstLine) Write(p []byte) (int, error) {
 		close(f.up)
 	}
 	return n, err
-}
-
-// logFile is a log that does not fill the disk: when it is full, it takes the place of the one
-// before.
-type logFile struct {
-	path string
-	file *os.File
-	size int
-	last []byte // the end of what was written by this process: it says why a node has ended
-}
-
-const maxLog, maxLast = 16 << 20, 1000
-
-func (l *logFile) Write(p []byte) (int, error) {
-	l.last = append(l.last, p[max(0, len(p)-maxLast):]...)
-	l.last = l.last[max(0, len(l.last)-maxLast):]
-	if l.file == nil {
-		l.open()
-	}
-	if l.size+len(p) > maxLog {
-		_ = l.file.Close()
-		_ = os.Rename(l.path, l.path+".old")
-		l.open()
-	}
-	l.size += len(p)
-	_, _ = l.file.Write(p)
-	return len(p), nil
-}
-
-// open goes on with the file that is there. Without one the log is lost: a node needs none.
-func (l *logFile) open() {
-	l.file, _ = os.OpenFile(l.path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	l.size = 0
-	if info, err := l.file.Stat(); err == nil {
-		l.size = int(info.Size())
-	}
 }

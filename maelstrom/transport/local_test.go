@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// TestMain lets this program be a node of a local cluster, which only says that it is there.
+// TestMain lets the test binary be a node of a local cluster, which only prints its name and pid.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 4 && os.Args[1] == "serve" {
 		fmt.Println(os.Args[4], os.Getpid())
@@ -21,8 +21,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// When a node has ended that must not be started again, the others go on.
-func TestOthersGoOn(t *testing.T) {
+// With --no-restart, the other nodes go on when one has exited.
+func TestLocalClusterOutlivesOneNode(t *testing.T) {
 	t.Parallel()
 	out, in := io.Pipe()
 	ended := make(chan error, 1)
@@ -63,7 +63,7 @@ func TestLocalPeers(t *testing.T) {
 	}
 }
 
-// A node that writes much to its log does not fill the disk, and the end of the log is there.
+// A node that logs a lot does not fill the disk, and the end of its log is kept.
 func TestLogIsBounded(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "n1.log")

@@ -4,17 +4,13 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"io"
-	"log"
 	"net"
-	"net/http"
 	"os"
 	"sync"
 	"sync/atomic"
-	"syscall"
-	"testing"
-	"testing/synctest"
 	"time"
+
+	"maelraft/maelstrom/internal/sockets"
 )
 
 // fakeNetwork connects machines in memory, so that time can be virtual.
@@ -60,7 +56,7 @@ func (n *fakeNetwork) listen(address string) *fakeListener {
 	return l
 }
 
-// cut cuts the link between two machines, or heals it. Nobody is told.
+// cut silently cuts or heals the link between two machines.
 func (n *fakeNetwork) cut(a, b string, cut bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -73,13 +69,12 @@ func (n *fakeNetwork) isCut(a, b string) bool {
 	return n.cuts[[2]string{a, b}]
 }
 
-// dialFrom returns how a machine connects to others. As in TCP, nothing comes back from behind a
-// cut.
+// dialFrom returns the Dialer of a machine. As in TCP, a dial across a cut times out.
 func (n *fakeNetwork) dialFrom(from string) func(context.Context, string) (net.Conn, error) {
 	return func(ctx context.Context, to string) (net.Conn, error) {
 		if n.isCut(from, to) {
 			end, _ := ctx.Deadline()
-			sleep(ctx, time.Until(end)-1) // as the kernel tells the real one first
+			sockets.Sleep(ctx, time.Until(end)-1) // a real dial reports the timeout before the context
 			return nil, &net.OpError{Op: "dial", Err: os.ErrDeadlineExceeded}
 		}
 		n.mu.Lock()
@@ -89,7 +84,7 @@ func (n *fakeNetwork) dialFrom(from string) func(context.Context, string) (net.C
 			return nil, errors.New("connection refused")
 		}
 		ours, theirs := net.Pipe()
-		way := &fakeWay{network: n, a: from, b: to}
+		way := &fakePath{network: n, a: from, b: to}
 		select {
 		case l.conns <- &fakeConn{Conn: theirs, way: way}:
 			return &fakeConn{Conn: ours, way: way}, nil
@@ -101,10 +96,10 @@ func (n *fakeNetwork) dialFrom(from string) func(context.Context, string) (net.C
 	}
 }
 
-// distant dials machines to which and back a message takes so long.
-func distant(dial dialer, trip time.Duration) dialer {
+// distant adds a round-trip time to the connections of a Dialer.
+func distant(dial sockets.Dialer, trip time.Duration) sockets.Dialer {
 	return func(ctx context.Context, address string) (net.Conn, error) {
-		sleep(ctx, trip)
+		sockets.Sleep(ctx, trip)
 		there, err := dial(ctx, address)
 		if err != nil {
 			return nil, err
@@ -112,16 +107,11 @@ func distant(dial dialer, trip time.Duration) dialer {
 		here, end := net.Pipe()
 		go carry(end, there, trip/2)
 		go carry(there, end, trip/2)
-		return patientWriter{here}, nil
+		return here, nil
 	}
 }
 
-// patientWriter has no time limit for writing, which takes no time here.
-type patientWriter struct{ net.Conn }
-
-func (w patientWriter) SetDeadline(t time.Time) error { return w.SetReadDeadline(t) }
-
-// carry writes to one connection what comes from another one, some time later.
+// carry copies from one connection to another, with a delay.
 func carry(from, to net.Conn, late time.Duration) {
 	type text struct {
 		due   time.Time
@@ -145,9 +135,9 @@ func carry(from, to net.Conn, late time.Duration) {
 	}
 }
 
-// fakeWay is what the two ends of a connection have in common. One that has lost something to a cut
-// is dead for longer than any test, as the kernel tries ever more seldom to send it again.
-type fakeWay struct {
+// fakePath is shared by both ends of a connection. Once it has lost data to a cut, it stays dead,
+// as the kernel's retransmissions back off for longer than any test.
+type fakePath struct {
 	network *fakeNetwork
 	a, b    string
 	mu      sync.Mutex
@@ -156,7 +146,7 @@ type fakeWay struct {
 
 type fakeConn struct {
 	net.Conn
-	way    *fakeWay
+	way    *fakePath
 	closed atomic.Bool
 }
 
@@ -195,75 +185,16 @@ func (c *fakeConn) Close() error {
 	return c.Conn.SetDeadline(time.Now())
 }
 
+func (c *fakeConn) SetReadDeadline(t time.Time) error {
+	if c.closed.Load() {
+		return net.ErrClosed
+	}
+	return c.Conn.SetReadDeadline(t)
+}
+
 func (c *fakeConn) SetDeadline(t time.Time) error {
 	if c.closed.Load() {
 		return net.ErrClosed
 	}
 	return c.Conn.SetDeadline(t)
-}
-
-// failing is a listener of which some attempts to accept a connection fail.
-type failing struct {
-	*fakeListener
-	errors chan error
-}
-
-func (l failing) Accept() (net.Conn, error) {
-	select {
-	case err := <-l.errors:
-		return nil, err
-	default:
-		return l.fakeListener.Accept()
-	}
-}
-
-// A node serves on when the system cannot accept a connection, for whatever reason.
-func TestFailedConnections(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		l := failing{newFakeNetwork().listen("n1"), make(chan error, 2)}
-		l.errors <- &net.OpError{Op: "accept", Err: os.NewSyscallError("accept4", syscall.ENOMEM)}
-		l.errors <- errors.New("whatever")
-		time.AfterFunc(time.Minute, func() { l.Close() })
-		began := time.Now()
-		server := &http.Server{ErrorLog: log.New(io.Discard, "", 0)}
-		err := server.Serve(persistent{l})
-		if !errors.Is(err, net.ErrClosed) || time.Since(began) < time.Minute {
-			t.Errorf("it ends after %v: %v", time.Since(began), err)
-		}
-	})
-}
-
-// An attempt to connect that takes its time holds up no other one. Of those that get through only
-// the first one lives, and there are only a few at a time.
-func TestInsistentDialer(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		ends := make(chan net.Conn, 2)
-		var attempts atomic.Int64
-		began := time.Now()
-		conn, err := insistent(func(context.Context, string) (net.Conn, error) {
-			time.Sleep(time.Second / time.Duration(attempts.Add(1)*attempts.Load()))
-			end, conn := net.Pipe()
-			ends <- end
-			return conn, nil
-		})(t.Context(), "")
-		if took := time.Since(began); err != nil || took != maxSilence+time.Second/4 {
-			t.Fatalf("%v after %v", err, took)
-		}
-		defer conn.Close()
-		<-ends
-		if _, err := (<-ends).Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-			t.Errorf("the slow one: %v", err)
-		}
-		attempts.Store(0)
-		_, err = insistent(func(ctx context.Context, _ string) (net.Conn, error) {
-			attempts.Add(1)
-			<-ctx.Done()
-			return nil, ctx.Err()
-		})(t.Context(), "")
-		if n := attempts.Load(); !errors.Is(err, context.DeadlineExceeded) || n > filesOfPeer/2 {
-			t.Errorf("%d attempts, %v", n, err)
-		}
-	})
 }

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,55 +12,56 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/datadir"
-	"maelraft/maelstrom/workbench/process"
+	"maelraft/maelstrom/internal/names"
+	"maelraft/maelstrom/internal/proc"
+	"maelraft/maelstrom/internal/sockets"
 )
 
 // Options say which nodes to serve, and how. The tags make it a kong command.
 type Options struct {
 	// Local is the number of nodes on this machine.
-	Local int `help:"Run a cluster of N nodes, n1 and so on, on this machine, each a process with an address of its own." placeholder:"N"`
-	// Port is the one that they listen on.
-	Port int `help:"Port of the nodes with --local; where the system has only one loopback address, that of the first one." default:"4000"`
-	// ID is the name of the one node to serve, if it is not Local.
-	ID string `name:"id" help:"Serve one node of a cluster on several machines: its name." placeholder:"NAME"`
+	Local int `help:"Run a cluster of N nodes on this machine. Each, n1 and so on, has its own process and address." placeholder:"N"`
+	// Port is the port of those nodes.
+	Port int `help:"Port of the nodes with --local. If the system has only one loopback address, they use consecutive ports from this one." default:"4000"`
+	// ID is the name of the one node to serve, if Local is 0.
+	ID string `name:"id" help:"Name of the one node to serve, in a cluster on several machines." placeholder:"NAME"`
 	// Peers are the names and addresses of all nodes.
 	Peers []string `help:"Names and addresses of all nodes, the same list everywhere, as in n1=10.0.0.1:4000,n2=10.0.0.2:4000." placeholder:"LIST"`
 	// Listen is the address to listen on.
 	Listen string `help:"Address to listen on, if it is not the one that --peers gives to this node." placeholder:"ADDRESS"`
 	// ClusterName is the name of the cluster.
-	ClusterName string `help:"Name of the cluster, the same everywhere. Nodes of others are refused." default:"maelraft" placeholder:"NAME"`
-	// Bin is the node program; empty stands for our own node.
-	Bin string `help:"Serve this program, any node of Maelstrom. Default: our own node." placeholder:"PATH"`
+	ClusterName string `help:"Name of the cluster, the same everywhere. Nodes of other clusters are refused." default:"maelraft" placeholder:"NAME"`
+	// Bin is the node program; empty selects the built-in service.
+	Bin string `help:"Serve this program, which may be any Maelstrom node. Default: this program's own service." placeholder:"PATH"`
 	// DataDir has a directory for each node. With {node} in it, it is the node's directory itself.
-	DataDir string `help:"Directory with the nodes' data, each in one of its own, such as maelraft-data/n1. A path with {node}, which stands for the node's name, is that node's directory itself. With --local, what a node prints on stderr is beside its directory, in maelraft-data/n1.log and so on." default:"maelraft-data" placeholder:"DIR"`
+	DataDir string `help:"Directory with a subdirectory for each node's data, such as maelraft-data/n1. A path with {node}, which stands for the node's name, is that node's directory itself. With --local, each node's log is beside its directory, as in maelraft-data/n1.log." default:"maelraft-data" placeholder:"DIR"`
 	// DataFlag is how a program is told its directory.
 	DataFlag string `help:"Flag by which the program of --bin is given its data directory, as in --data-flag=--data-dir." placeholder:"FLAG"`
-	// Restart starts nodes that have ended again.
-	Restart bool `help:"Start nodes again that have ended. Say --no-restart for a program that keeps in memory what it has promised to others, as Maelstrom's demos of Raft do." default:"true" negatable:""`
+	// Restart restarts a node that has exited.
+	Restart bool `help:"Restart a node that has exited. Use --no-restart for a program that keeps its votes and log in memory, as Maelstrom's Raft demos do." default:"true" negatable:""`
 	// ClientTimeout is how long clients wait, in milliseconds.
-	ClientTimeout int `help:"How long clients wait for an answer, in ms. Our own node gives one before that is over, but for changes of the members, which may take five times as long. 1000 is what Maelstrom's clients wait." default:"1000" placeholder:"MS"`
+	ClientTimeout int `help:"How long clients wait for a reply, in ms. The node replies before that, except to a membership change, which may take five times as long. The default is Maelstrom's." default:"1000" placeholder:"MS"`
 	// Faults lets clients cause faults.
-	Faults bool `help:"Let whoever can reach a node cut, delay and lose messages, by POST /faults."`
+	Faults bool `help:"Allow any client to cut links and to delay and drop messages, with POST /faults."`
 	// TLS is the directory of the certificates.
-	TLS string `name:"tls" help:"Let only nodes and clients in that show a certificate: directory that 'maelraft certs' has made, or what it has made for this node." placeholder:"DIR"`
-	// Insecure lets other machines in.
-	Insecure bool `help:"Listen where other machines can reach the node, without --tls. Whoever can do that may read and change everything."`
-	// Child says that another process has started this one, which holds its stdin.
+	TLS string `name:"tls" help:"Require a certificate of all nodes and clients. The directory is the one that the command certs has made, or this node's subdirectory of it." placeholder:"DIR"`
+	// Insecure allows connections from other machines without TLS.
+	Insecure bool `help:"Listen where other machines can reach the node, without --tls. Any client may then read and change everything."`
+	// Child marks a node of a local cluster. It exits when the parent closes its stdin.
 	Child bool `hidden:""`
 	// NodeArgs are for the nodes.
 	NodeArgs []string `help:"Arguments for the nodes, after --." arg:"" optional:"" name:"node-args"`
 
-	listenAt *net.TCPAddr // once it is known
+	listenAt *net.TCPAddr // once it has been resolved
 }
 
 // Limits of the options.
 const (
 	maxLocal     = 99
 	maxTimeoutMS = 600_000
-	maxName      = 128 // bytes
 )
 
-// Validate says what is wrong with the options, or nil. kong calls it.
+// Validate checks the options. kong calls it.
 func (o *Options) Validate() error {
 	switch {
 	case (o.Local == 0) == (o.ID == ""):
@@ -68,19 +70,19 @@ func (o *Options) Validate() error {
 	case o.ClientTimeout < 1 || o.ClientTimeout > maxTimeoutMS:
 		return fmt.Errorf("--client-timeout must be between 1 and %d ms, not %d",
 			maxTimeoutMS, o.ClientTimeout)
-	case !isName(o.ClusterName):
-		return fmt.Errorf("--cluster-name: a name has letters, digits, and . _ - between them, "+
-			"unlike %q", o.ClusterName)
+	case !names.Valid(o.ClusterName):
+		return fmt.Errorf("--cluster-name: a name has letters, digits, and . _ - between them; "+
+			"got %q", o.ClusterName)
 	case o.TLS != "" && o.Insecure:
 		return errors.New("--insecure is for nodes without --tls: leave one of them out")
 	case o.DataFlag != "" && o.Bin == "":
-		return errors.New("--data-flag is for programs of --bin: our own node knows where its data is")
+		return errors.New("--data-flag needs --bin")
 	}
 	if err := datadir.Check(o.DataDir); err != nil {
 		return err
 	}
 	if o.Bin != "" {
-		if err := process.CheckBin(o.Bin); err != nil {
+		if err := proc.CheckBin(o.Bin); err != nil {
 			return err
 		}
 	}
@@ -94,7 +96,7 @@ func (o *Options) Validate() error {
 	if _, err = o.listenAddress(peers); err != nil {
 		return err
 	}
-	return nodeCredentials(o.TLS, o.ID).check(o.ID, peers[o.ID])
+	return sockets.NodeCredentials(o.TLS, o.ID).Check(o.ID, peers[o.ID])
 }
 
 func (o Options) validateLocal() error {
@@ -102,13 +104,13 @@ func (o Options) validateLocal() error {
 	case o.Local < 0 || o.Local > maxLocal:
 		return fmt.Errorf("--local must be between 1 and %d, not %d", maxLocal, o.Local)
 	case o.Port < 1 || o.Port+o.Local > 1<<16:
-		return fmt.Errorf("--port %d is no port", o.Port)
+		return fmt.Errorf("--port %d is out of range", o.Port)
 	case len(o.Peers) > 0 || o.Listen != "":
 		return errors.New("--local makes its own list of nodes: leave out --peers and --listen")
 	}
 	for _, peer := range o.localPeers() {
 		name, address, _ := strings.Cut(peer, "=")
-		if err := nodeCredentials(o.TLS, name).check(name, address); err != nil {
+		if err := sockets.NodeCredentials(o.TLS, name).Check(name, address); err != nil {
 			return err
 		}
 	}
@@ -116,13 +118,13 @@ func (o Options) validateLocal() error {
 }
 
 // parsePeers returns the names of all nodes, in their order, and their addresses.
-func (o Options) parsePeers() (names []string, peers map[string]string, err error) {
+func (o Options) parsePeers() (nodes []string, peers map[string]string, err error) {
 	peers = map[string]string{}
 	for _, peer := range o.Peers {
 		name, address, _ := strings.Cut(strings.TrimSpace(peer), "=")
 		_, _, err := net.SplitHostPort(address)
 		switch {
-		case !isName(name) || err != nil:
+		case !names.Valid(name) || err != nil:
 			return nil, nil, fmt.Errorf("--peers: %q is not like n1=10.0.0.1:4000", peer)
 		case peers[name] != "":
 			return nil, nil, fmt.Errorf("--peers names %s twice", name)
@@ -130,26 +132,37 @@ func (o Options) parsePeers() (names []string, peers map[string]string, err erro
 			return nil, nil, fmt.Errorf("--peers gives %s to two nodes", address)
 		case name[0] == 'c':
 			return nil, nil, fmt.Errorf("--peers: %s would be taken for a client, "+
-				"because of its first letter", name)
+				"because it starts with c", name)
 		}
-		names, peers[name] = append(names, name), address
+		nodes, peers[name] = append(nodes, name), address
 	}
 	if peers[o.ID] == "" {
 		return nil, nil, fmt.Errorf("--peers must name all nodes, this one too, and %s is not there",
 			o.ID)
 	}
-	return names, peers, nil
+	return nodes, peers, nil
 }
 
-// isName says whether a name of a node, a cluster or a client can stand anywhere: in a header, an
-// address, or a path.
-func isName(name string) bool {
-	const others = "0123456789-_."
-	return name != "" && len(name) <= maxName && name[0] != '.' && name[0] != '-' &&
-		strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz"+others) == ""
+// listenAddress returns the address to listen on. One that other machines can reach needs --tls or
+// --insecure. The result is cached, because a lookup takes seconds if a DNS server is down.
+func (o *Options) listenAddress(peers map[string]string) (*net.TCPAddr, error) {
+	if o.listenAt != nil {
+		return o.listenAt, nil
+	}
+	address := cmp.Or(o.Listen, peers[o.ID])
+	resolved, err := net.ResolveTCPAddr("tcp", address)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("cannot listen on %s: %w", address, err)
+	case !resolved.IP.IsLoopback() && o.TLS == "" && !o.Insecure:
+		return nil, fmt.Errorf("other machines can reach %s: say --tls DIR, or --insecure "+
+			"if all of them may read and change everything", address)
+	}
+	o.listenAt = resolved
+	return resolved, nil
 }
 
-// NodeDir is the directory of the node that is served.
+// NodeDir returns the data directory of the node that is served.
 func (o Options) NodeDir() string {
 	if !datadir.IsTemplate(o.DataDir) {
 		return filepath.Join(o.DataDir, o.ID)
@@ -161,8 +174,8 @@ func (o Options) NodeDir() string {
 // parentDir contains the node's directory, its log, and the data of its services.
 func (o Options) parentDir() string { return filepath.Dir(o.NodeDir()) }
 
-// OwnDir is the directory of our own node: the one that is served, or else the one beside a program
-// that answers what that asks Maelstrom's services.
+// OwnDir returns the data directory of the [Own] node: the node that is served, or with Bin the one
+// that provides Maelstrom's services.
 func (o Options) OwnDir() string {
 	if o.Bin == "" {
 		return o.NodeDir()

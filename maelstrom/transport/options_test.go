@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// What makes no sense on the command line is refused in words that say what would.
+// Invalid options get an error that says how to correct them.
 func TestValidate(t *testing.T) {
 	t.Parallel()
 	one := func(change func(*Options)) Options {
@@ -25,7 +25,7 @@ func TestValidate(t *testing.T) {
 		{one(func(o *Options) { o.ID, o.Local = "", 3 }), "leave out --peers"},
 		{one(func(o *Options) { o.ID, o.Local, o.Peers = "", 3, nil }), ""},
 		{one(func(o *Options) { o.ID, o.Local, o.Peers = "", 100, nil }), "--local must be"},
-		{one(func(o *Options) { o.ID, o.Local, o.Peers, o.Port = "", 3, nil, 65535 }), "no port"},
+		{one(func(o *Options) { o.ID, o.Local, o.Peers, o.Port = "", 3, nil, 65535 }), "out of range"},
 		{one(func(o *Options) { o.ClientTimeout = 0 }), "--client-timeout"},
 		{one(func(o *Options) { o.ClusterName = "../x" }), "--cluster-name"},
 		{one(func(o *Options) { o.DataFlag = "--dir" }), "--data-flag"},
@@ -54,7 +54,8 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-// A node looks up its own address once: a name server that is silent takes five seconds each time.
+// A node looks up its own address once, because a DNS server that is down costs five seconds each
+// time.
 func TestOwnAddressIsLookedUpOnce(t *testing.T) {
 	t.Parallel()
 	o := Options{
@@ -63,7 +64,7 @@ func TestOwnAddressIsLookedUpOnce(t *testing.T) {
 	if err := o.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	if a, err := o.listenAddress(nil); err != nil || a.Port != 4000 { // for it knows
+	if a, err := o.listenAddress(nil); err != nil || a.Port != 4000 { // from the cache
 		t.Error(a, err)
 	}
 }

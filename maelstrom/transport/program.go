@@ -8,24 +8,25 @@ import (
 	"sync"
 
 	"maelraft/maelstrom/internal/plain"
-	"maelraft/maelstrom/workbench/process"
+	"maelraft/maelstrom/internal/proc"
 )
 
-// Program returns a node that is a program. It runs where we do, and with it ends whatever it has
-// started, whether it ends by itself or we do, by whatever means. Control characters on its stderr
-// are escaped, because the log may go to a terminal.
-func Program(bin string, args []string) Node {
+// Program returns a Node that runs a program in the current directory. When the program or this
+// process ends, by any means, so does every process that the program has started. Control
+// characters on its stderr are escaped, because the log may go to a terminal.
+func Program(bin string, args []string) Node { return programWithEnv(bin, args, nil) }
+
+func programWithEnv(bin string, args, env []string) Node {
 	return func(ctx context.Context, in io.Reader, out, logs io.Writer) error {
-		path, err := filepath.Abs(bin) // a plain name would be looked for elsewhere
+		path, err := filepath.Abs(bin) // a plain name would be looked up in PATH
 		if err != nil {
 			return err
 		}
-		p, err := process.ProgramIn("", path)("", args)
+		p, err := proc.Start("", path, args, env)
 		if err != nil {
 			return err
 		}
-		stop := context.AfterFunc(ctx, p.Kill)
-		defer stop()
+		defer context.AfterFunc(ctx, p.Kill)()
 		go func() { // ends with the program or with in
 			_, _ = io.Copy(p.Stdin, in)
 			_ = p.Stdin.Close()
@@ -34,7 +35,7 @@ func Program(bin string, args []string) Node {
 		streams.Go(func() { _, _ = io.Copy(out, p.Stdout) })
 		streams.Go(func() { _, _ = io.Copy(plain.NewWriter(logs), p.Stderr) })
 		status := p.Wait()
-		p.Kill() // what it has started, which may keep the streams open
+		p.Kill() // its descendants, which may keep the streams open
 		streams.Wait()
 		for _, stream := range []io.Closer{p.Stdin, p.Stdout, p.Stderr} {
 			_ = stream.Close()

@@ -13,45 +13,54 @@ import (
 	"sync"
 	"time"
 
+	official "github.com/jepsen-io/maelstrom/demo/go"
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/httpapi"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/maelstrom/internal/mesh"
+	"maelraft/maelstrom/internal/sockets"
 )
 
-// tellLimit is how long a node may take to tell something of itself, the connection included.
-const tellLimit = 2 * openLimit
+// requestTimeout limits a request for the status, the metrics or the faults, including the dial.
+const requestTimeout = 2 * sockets.DialTimeout
 
 // Remote is a node of a running cluster, as a client sees it.
 type Remote struct {
 	Address string
-	Status  Status // when it was found
-	Err     error  // why it was not
+	Status  Status // at the time of FindRemotes
+	Err     error  // why there is no Status
 	url     string
 	http    *http.Client
 
 	mu     sync.Mutex
-	stream *asking // the present one, or nil
+	stream *remoteStream // the current one, or nil
 }
 
-// FindRemotes asks the nodes at some addresses for their status. An address is one like
-// 10.0.0.1:4000, or as serve prints it. If the nodes have TLS, it takes the directory of a client's
-// certificate. The error says that one of these is wrong, and then there are no nodes, or that none
-// of them answers.
+// FindRemotes fetches the status of the nodes at some addresses, written like 10.0.0.1:4000 or as
+// serve prints them. For nodes with TLS, tlsDir is the directory of a client's certificate. If an
+// argument is invalid, it returns an error and no nodes. If no node answers, it returns both.
 func FindRemotes(ctx context.Context, addresses []string, tlsDir string) ([]*Remote, error) {
-	return findRemotes(ctx, addresses, clientCredentials(tlsDir), dialFrom(&net.TCPAddr{}))
+	dial := sockets.DialFrom(&net.TCPAddr{})
+	return findRemotes(ctx, addresses, sockets.ClientCredentials(tlsDir), dial)
 }
 
-func findRemotes(ctx context.Context, addresses []string, own *credentials, dial dialer) ([]*Remote, error) {
+func findRemotes(
+	ctx context.Context, addresses []string, own *sockets.Credentials, dial sockets.Dialer,
+) ([]*Remote, error) {
 	if own != nil {
-		if _, err := own.config(); err != nil {
+		if _, err := own.Config(); err != nil {
 			return nil, err
 		}
 	}
-	dial = insistent(own.dial(dial))
+	dial = sockets.Hedged(own.Dial(dial))
 	connect := func(ctx context.Context, _, address string) (net.Conn, error) {
 		return dial(ctx, address)
 	}
 	client := &http.Client{Transport: &http.Transport{
-		MaxIdleConnsPerHost: maxConnections / 2, // with few, most requests would need new ones
+		MaxIdleConnsPerHost: httpapi.MaxConnections / 2, // or most requests would reconnect
 		DialContext:         connect,
 		DialTLSContext:      connect,
 	}}
@@ -64,9 +73,9 @@ func findRemotes(ctx context.Context, addresses []string, own *credentials, dial
 		if host, port, err := net.SplitHostPort(plain); err != nil || host == "" || port == "" {
 			return nil, fmt.Errorf("%q is not an address like 127.0.0.11:4000", address)
 		}
-		r := &Remote{Address: plain, url: own.scheme() + plain, http: client}
+		r := &Remote{Address: plain, url: own.Scheme() + plain, http: client}
 		remotes[i] = r
-		all.Go(func() { r.Err = r.look(ctx) })
+		all.Go(func() { r.Err = r.fetchStatus(ctx) })
 	}
 	all.Wait()
 	for _, r := range remotes {
@@ -77,17 +86,11 @@ func findRemotes(ctx context.Context, addresses []string, own *credentials, dial
 	return remotes, fmt.Errorf("no node answers: %w", remotes[0].Err)
 }
 
-// notSent is why a request has not been sent.
-type notSent struct{ error }
-
-func (e notSent) Is(target error) bool { return target == errNotSent }
-
-func (e notSent) Unwrap() error { return e.error }
-
-// look asks the node what it knows of itself.
-func (r *Remote) look(ctx context.Context) error {
+// fetchStatus sets r.Status.
+func (r *Remote) fetchStatus(ctx context.Context) error {
 	answer, err := r.do(ctx, http.MethodGet, "/status", nil)
-	for began := time.Now(); errors.Is(err, errNoName) && time.Since(began) < lookupLimit; {
+	deadline := time.Now().Add(sockets.LookupTimeout)
+	for errors.Is(err, sockets.ErrLookupPending) && time.Now().Before(deadline) {
 		answer, err = r.do(ctx, http.MethodGet, "/status", nil)
 	}
 	if err != nil {
@@ -99,68 +102,72 @@ func (r *Remote) look(ctx context.Context) error {
 	return nil
 }
 
-// Timeout is how long clients of the node wait.
+// Timeout returns how long the node's clients wait for a reply.
 func (r *Remote) Timeout() time.Duration {
 	return max(time.Duration(r.Status.Timeout)*time.Millisecond, time.Second)
 }
 
-// Ask has the node answer a request: a JSON object like {"type":"read","key":"x"}. If there is no
-// answer it returns an error of Maelstrom's: 11 if the request has not been sent, and 13 if nobody
-// knows what has become of it. It does not wait for longer than twice the time-out of clients.
+// Ask sends a request, a JSON object like {"type":"read","key":"x"}, and returns the reply. If there
+// is none within twice the clients' timeout, it returns a Maelstrom error: 11 if the request has not
+// been sent, and 13 if its outcome is unknown.
 //
-// Any number may ask at a time. What they ask goes by one connection. When that has broken the next
-// request makes another one.
+// Ask is safe for concurrent use. All requests share one connection, which the next request
+// reopens if it has broken.
 func (r *Remote) Ask(ctx context.Context, body []byte) (answer []byte) {
-	body, err := compact(body)
+	request, err := httpapi.ParseRequest(body)
 	if err != nil {
-		_, why := refusal(err)
-		return why
+		return errorBody(official.MalformedRequest, err.Error())
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*r.Timeout())
 	defer cancel()
-	answer, err = r.openStream().ask(ctx, body)
+	answer, err = r.currentStream().call(ctx, request)
 	switch {
-	case errors.Is(err, errNotSent):
-		return formatError(11, fmt.Sprintf("not done: %v", err))
+	case errors.As(err, new(notSentError)):
+		return errorBody(official.TemporarilyUnavailable, fmt.Sprintf("not done: %v", err))
 	case err != nil:
-		return formatError(13, fmt.Sprintf("it may have been done or not: %v", err))
+		return errorBody(official.Crash, fmt.Sprintf("it may have been done or not: %v", err))
 	}
 	return answer
 }
 
-// Close ends the connections. Whoever asks later makes new ones.
+func errorBody(code int, text string) []byte { return backend.Error(code, text).Append(nil, nil) }
+
+// Close closes the connections. A later request opens new ones.
 func (r *Remote) Close() error {
-	a := r.openStream()
-	a.opening.Do(func() {}) // unless it is there, or others are at it
-	a.end(net.ErrClosed)
+	s := r.currentStream()
+	s.opening.Do(func() {}) // prevents it from opening, or waits until it has
+	s.close(net.ErrClosed)
 	r.http.CloseIdleConnections()
 	return nil
 }
 
-// openStream returns the present stream, or a new one if that has ended.
-func (r *Remote) openStream() *asking {
+// currentStream returns the stream, or a new one if that has been closed.
+func (r *Remote) currentStream() *remoteStream {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.stream == nil || r.stream.hasEnded() {
-		r.stream = newAsking(r)
+	if r.stream == nil || r.stream.isClosed() {
+		r.stream = newRemoteStream(r)
 	}
 	return r.stream
 }
 
-// Cause puts faults of the node's links in force, in the place of those before.
+// Cause replaces the faults of the node's links.
 func (r *Remote) Cause(ctx context.Context, f Faults) error {
 	body, err := json.Marshal(f)
 	if err != nil {
 		return err
 	}
 	answer, err := r.do(ctx, http.MethodPost, "/faults", body)
-	if why := text(find(answer, "text")); err == nil && why != "" {
-		err = errors.New(why)
+	if err != nil {
+		return err
 	}
-	return err
+	if text, isError := split(answer).String("text"); isError {
+		return errors.New(text)
+	}
+	return nil
 }
 
-// Faults returns those in force.
+// Faults returns the active faults of the node's links.
 func (r *Remote) Faults(ctx context.Context) (f Faults, err error) {
 	answer, err := r.do(ctx, http.MethodGet, "/faults", nil)
 	if err != nil {
@@ -169,7 +176,7 @@ func (r *Remote) Faults(ctx context.Context) (f Faults, err error) {
 	return f, json.Unmarshal(answer, &f)
 }
 
-// Messages returns how many messages the node has sent to others since it was started, by type.
+// Messages returns how many messages the node has sent to its peers since it started, by type.
 func (r *Remote) Messages(ctx context.Context) (map[string]int, error) {
 	answer, _, err := r.request(ctx, http.MethodGet, "/metrics", nil)
 	if err != nil {
@@ -181,7 +188,7 @@ func (r *Remote) Messages(ctx context.Context) (map[string]int, error) {
 		return nil, err
 	}
 	sent := map[string]int{}
-	for _, m := range families[messagesSent].GetMetric() {
+	for _, m := range families[mesh.MessagesMetric].GetMetric() {
 		for _, label := range m.GetLabel() {
 			sent[label.GetValue()] = int(m.GetCounter().GetValue())
 		}
@@ -189,17 +196,22 @@ func (r *Remote) Messages(ctx context.Context) (map[string]int, error) {
 	return sent, nil
 }
 
-// do returns the JSON object with which the node answers.
+// do returns the JSON object with which the node responds.
 func (r *Remote) do(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	answer, status, err := r.request(ctx, method, path, body)
-	if err == nil && (!json.Valid(answer) || !isObject(answer)) {
-		err = fmt.Errorf("%s answers %s, and not as a node does", r.url+path, status)
+	if err != nil {
+		return nil, err
 	}
-	return answer, err
+	if _, err := jsonl.ParseObject(answer); err != nil {
+		return nil, fmt.Errorf("%s is not a node: it responds with %s", r.url+path, status)
+	}
+	return answer, nil
 }
 
-func (r *Remote) request(ctx context.Context, method, path string, body []byte) (answer []byte, status string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, tellLimit)
+func (r *Remote) request(
+	ctx context.Context, method, path string, body []byte,
+) (answer []byte, status string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, method, r.url+path, bytes.NewReader(body))
 	if err != nil {
@@ -210,17 +222,17 @@ func (r *Remote) request(ctx context.Context, method, path string, body []byte) 
 		return nil, "", err
 	}
 	defer response.Body.Close()
-	answer, err = io.ReadAll(io.LimitReader(response.Body, maxLine))
-	if answer = bytes.TrimSpace(answer); err == nil && wantsTLS(answer) {
-		err = errWantsTLS
+	answer, err = io.ReadAll(io.LimitReader(response.Body, mesh.MaxLine))
+	if answer = bytes.TrimSpace(answer); err == nil && sockets.WantsTLS(answer) {
+		err = sockets.ErrWantsTLS
 	}
 	return answer, response.Status, err
 }
 
 func (r *Remote) send(request *http.Request) (*http.Response, error) {
 	response, err := r.http.Do(request)
-	if why := refused(""); errors.As(err, &why) {
-		return nil, why
+	if rejection := sockets.CertificateError(""); errors.As(err, &rejection) {
+		return nil, rejection
 	}
 	if err != nil {
 		err = errors.Unwrap(err) // from a *url.Error, which begins with the address

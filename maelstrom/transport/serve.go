@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -9,82 +10,99 @@ import (
 	"path/filepath"
 	"runtime"
 
+	"github.com/prometheus/client_golang/prometheus"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/httpapi"
+	"maelraft/maelstrom/internal/mesh"
+	"maelraft/maelstrom/internal/sockets"
 	"maelraft/maelstrom/logs"
 )
 
-// ballast is how many bytes are taken and never used. So they cost no memory, but the garbage
-// collector counts them, and waits until there is as much garbage. With a few megabytes of data a
-// node would else spend a fifth of its work on collecting.
+// ballast is the size of an allocation that is never touched. It costs no memory, but the garbage
+// collector counts it. Without it, a node with little data spends a fifth of its time collecting.
 const ballast = 16 << 20
 
-// Serve serves a node, or a whole cluster on this machine, until the context ends. It tells out
-// where nodes are as soon as they take requests. Our own node is served if there is no program.
+// Own is a Raft node of package maelstrom, whose RunServer fills it in. Unlike a program of --bin,
+// such a node can change its membership, and so must be told the initial voters of its cluster.
+type Own struct {
+	// Founders are the initial voters that the node's data records, or nil if it has no data yet.
+	Founders []string
+	// Node returns a node that reads and writes lines. The initial voters are the first founders
+	// nodes that init names, or all of them if founders is 0.
+	Node func(founders int) Node
+	// Metrics has the node's metrics. The transport adds its own, and serves them all.
+	Metrics *prometheus.Registry
+
+	// Start replaces Node with a node that the transport calls directly. Only RunServer can set it.
+	Start backend.Start
+	// LinkName replaces the name of the cluster in the handshake between nodes, if it is set. Nodes
+	// with different ones refuse each other.
+	LinkName string
+}
+
+// Serve serves one node, or a whole cluster on this machine, until the context ends. It prints the
+// address of each node to out as soon as that takes requests. It serves own unless o names a
+// program; then own provides Maelstrom's services to that program.
 func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
-	stdout := logs.NewWriter(out) // perhaps nobody reads it
+	stdout := logs.NewWriter(out) // which never blocks
 	defer stdout.Close()
 	if o.Local > 0 {
 		return o.serveLocal(ctx, stdout)
 	}
 	if o.Child {
-		go endWith(os.Stdin)
+		runAsChild()
 	}
-	names, peers, err := o.parsePeers()
+	nodes, addresses, err := o.parsePeers()
 	if err != nil {
 		return err
 	}
-	address, err := o.listenAddress(peers)
+	address, err := o.listenAddress(addresses)
 	if err != nil {
 		return err
 	}
-	connected, err := connectionsFor(openFiles(), len(names))
+	maxConnections, err := httpapi.ConnectionLimit(sockets.MaxOpenFiles(), len(nodes))
 	if err != nil {
 		return err
 	}
-	l, err := listen(address)
+	l, err := sockets.Listen(address)
 	if err != nil {
 		return fmt.Errorf("%s: %w", o.ID, err)
+	}
+	defer l.Close()
+	identity, err := mesh.OpenIdentity(o.OwnDir())
+	if err != nil {
+		return err
 	}
 	stderr := logs.NewWriter(os.Stderr)
 	defer stderr.Close()
 	defer runtime.KeepAlive(make([]byte, ballast))
-	c := config{
-		cluster: o.ClusterName, name: o.ID, names: names, peers: peers, timeout: o.timeout(), connected: connected,
-		allowFaults: o.Faults, credentials: nodeCredentials(o.TLS, o.ID), dial: dialFrom(address),
-		log: stderr.Logger(slog.LevelInfo).With("node", o.ID), registry: own.Metrics,
+
+	cfg := config{
+		cluster: o.ClusterName, linkName: cmp.Or(own.LinkName, o.ClusterName),
+		name: o.ID, nodes: nodes, addresses: addresses,
+		own: &own, identity: identity, registry: own.Metrics,
+		// The parent of a local cluster has found the initial voters, and passes them as a flag.
+		bootstrap: !o.Child || o.Bin != "",
+		timeout:   o.timeout(), maxConnections: maxConnections, allowFaults: o.Faults,
+		credentials: sockets.NodeCredentials(o.TLS, o.ID), dial: sockets.DialFrom(address),
+		log: stderr.Logger(slog.LevelInfo).With("node", o.ID),
 	}
-	switch {
-	case o.Bin == "":
-		if c.identity, err = openIdentity(o.NodeDir()); err != nil {
-			return err
-		}
-		c.own = &own
-		if o.Child { // the one who has started us knows who founds the cluster
-			c.own, c.node = nil, own.Node(0)
-		}
-	default:
-		if c.services, err = o.newServices(c, own); err != nil {
-			return err
-		}
-		c.program, c.node = filepath.Base(o.Bin), Program(o.Bin, o.programArgs())
-		c.restart, c.initLimit = o.Restart, initLimit
+	if o.Bin != "" {
+		cfg.services = newServices(cfg)
+		cfg.own, cfg.identity, cfg.bootstrap = nil, nil, false
+		cfg.program, cfg.node = filepath.Base(o.Bin), Program(o.Bin, o.programArgs())
+		cfg.restart, cfg.initTimeout = o.Restart, initTimeout
 	}
-	return newCarrier(c).run(ctx, l, func() {
-		url := c.credentials.scheme() + peers[o.ID]
-		fmt.Fprintf(stdout, "%s  %s  pid %d\n", o.ID, url, os.Getpid())
+	return newMember(cfg).serve(ctx, l, func() {
+		fmt.Fprintf(stdout, "%s  %s%s  pid %d\n", o.ID, cfg.credentials.Scheme(), addresses[o.ID], os.Getpid())
 	})
 }
 
-// programArgs are the arguments of the program of --bin.
+// programArgs returns the arguments of the program of --bin.
 func (o Options) programArgs() []string {
 	if o.DataFlag == "" {
 		return o.NodeArgs
 	}
 	return append([]string{o.DataFlag, o.NodeDir()}, o.NodeArgs...)
-}
-
-// endWith ends this process when nothing more can come from in: whoever has started it has gone.
-// What must not be lost is on disk.
-func endWith(in io.Reader) {
-	_, _ = io.Copy(io.Discard, in)
-	os.Exit(0)
 }

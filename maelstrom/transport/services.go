@@ -1,135 +1,144 @@
 package transport
 
 import (
-	"bytes"
 	"context"
+	"fmt"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
+
+	official "github.com/jepsen-io/maelstrom/demo/go"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/flow"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/maelstrom/internal/mesh"
 )
 
-// services are those of Maelstrom that a program may ask: lin-kv, seq-kv, lww-kv and lin-tso. Here
-// our own node is all of them, on every machine beside the program. So each is linearizable, which
-// is more than seq-kv and lww-kv promise.
+const (
+	// serviceBudget limits the bytes of a program's requests that wait for a service. Each counts for
+	// its size plus serviceOverhead, so at most 1,024 wait.
+	serviceBudget, serviceOverhead = 64 << 20, 64 << 10
+	// timestampService is the service without keys.
+	timestampService = "lin-tso"
+)
+
+var serviceNames = []string{"lin-kv", "seq-kv", "lww-kv", timestampService}
+
+// services provides Maelstrom's services to a program. One lin-kv node beside the program on each
+// machine implements them all, so each is linearizable, which is more than seq-kv and lww-kv promise.
 //
-// That node has a carrier of its own, whose links come in by the program's port. Faults of POST
-// /faults do not touch them, as Maelstrom's partitions do not touch its services.
+// That node is a member of a second cluster, whose links share the program's port. POST /faults
+// does not affect them, just as Maelstrom's partitions do not affect its services.
 type services struct {
-	*carrier
-	settled chan struct{} // closed when our own node runs, or will not
+	*member
+	budget  *flow.Budget
+	started chan struct{} // closed when the node runs, or has failed to start
 
-	stamping sync.Mutex
-	last     int64 // timestamp that we know of
+	timestampLock chan struct{}
+	timestamp     int64 // the last one that this node knows
 }
 
-// timestamps is the service that has no keys.
-const timestamps = "lin-tso"
-
-var serviceNames = []string{"lin-kv", "seq-kv", "lww-kv", timestamps}
-
-// newServices returns the services beside a program with such a configuration.
-func (o Options) newServices(c config, own Own) (_ *services, err error) {
-	if c.identity, err = openIdentity(o.OwnDir()); err != nil {
-		return nil, err
+// newServices returns the services for the configuration of their node.
+func newServices(cfg config) *services {
+	cfg.linkName += " services" // which --cluster-name cannot contain
+	cfg.registry, cfg.log = nil, cfg.log.With("of", "services")
+	return &services{
+		member: newMember(cfg), budget: flow.NewBudget(serviceBudget), started: make(chan struct{}),
+		timestampLock: make(chan struct{}, 1), timestamp: -1,
 	}
-	c.own, c.registry, c.log = &own, nil, c.log.With("of", "services")
-	return newServices(c), nil
 }
 
-func newServices(c config) *services {
-	c.cluster += " services" // no cluster of --cluster-name can have that name
-	return &services{carrier: newCarrier(c), settled: make(chan struct{}), last: -1}
-}
+// has reports whether a name is that of a service. The receiver may be nil.
+func (s *services) has(name string) bool { return s != nil && slices.Contains(serviceNames, name) }
 
-// have reports whether a message is for a service.
-func (s *services) have(name string) bool { return s != nil && slices.Contains(serviceNames, name) }
-
-// run runs our own node until the context ends. That it cannot is no reason for the program to end.
+// run runs the node until the context ends. If it fails, the program goes on without services.
 func (s *services) run(ctx context.Context) {
-	linked, cut := context.WithCancel(context.WithoutCancel(ctx))
-	var links sync.WaitGroup
-	defer links.Wait()
-	defer cut()
-	for _, link := range s.links {
-		links.Go(func() { link.run(linked, s.leaving) })
-	}
-	settle := sync.OnceFunc(func() { close(s.settled) })
-	defer settle()
-	if err := s.joinAndRun(ctx, settle); ctx.Err() == nil {
-		s.log.Error("there are no services any more", "why", err)
+	started := sync.OnceFunc(func() { close(s.started) })
+	defer started()
+	if err := s.runNode(ctx, started); ctx.Err() == nil {
+		s.log.Error("the services are unavailable", "error", err)
 	}
 }
 
-// take takes in a request of the program, and answers the life of it that has asked: the next one
-// numbers its requests anew.
-func (s *services) take(ctx context.Context, m message, program *queue) {
-	size := int64(len(m.body)) + maxBodies/maxAsked // so the number of requests is bounded, too
-	m.body = bytes.Clone(m.body)
-	answer := func(body []byte) {
-		body = set(withoutCodeZero(body), "in_reply_to", find(m.body, "msg_id"))
-		program.add(formatMessage(message{m.dest, s.name, body}), maxQueue)
+// handle serves a request of the program. The reply goes to the stdin of the incarnation that has
+// sent the request, because the next one reuses the msg_ids.
+func (s *services) handle(ctx context.Context, m jsonl.Message, stdin *flow.Queue) {
+	body := m.Body.Clone()
+	send := func(reply backend.Reply) {
+		text := withoutCodeZero(reply).Append(nil, body.Get("msg_id"))
+		stdin.Add(jsonl.AppendMessage(nil, m.Dest, s.name, text), mesh.MaxQueue)
 	}
-	if s.bodies.Add(size) > maxBodies {
-		s.bodies.Add(-size)
-		_, why := refusal(errBusy)
-		answer(why)
+	charge := len(body.Text()) + serviceOverhead
+	if !s.budget.TryAcquire(charge) {
+		send(backend.Busy)
 		return
 	}
 	go func() {
-		defer s.bodies.Add(-size)
+		defer s.budget.Release(charge)
 		ctx, cancel := context.WithTimeout(ctx, s.timeout)
 		defer cancel()
-		select { // a program may ask as soon as it begins
-		case <-s.settled:
+		select { // the program may send requests before the services have started
+		case <-s.started:
 		case <-time.After(s.timeout / 2): // so that it can still answer its own client
 		}
-		answer(s.serve(ctx, m.dest, m.body))
+		send(s.execute(ctx, m.Dest, body))
 	}()
 }
 
-// serve has our own node answer a request.
-func (s *services) serve(ctx context.Context, service string, body []byte) []byte {
-	kind := text(find(body, "type"))
-	switch {
-	case service == timestamps && kind == "ts":
-		return s.stamp(ctx)
-	case service != timestamps && slices.Contains([]string{"read", "write", "cas"}, kind):
-		if key := find(body, "key"); key != nil {
-			body = set(body, "key", keyOf(service, key))
-		}
-		return s.answer(ctx, "", body)
+// withoutCodeZero prepares a reply for a Maelstrom node or client. It replaces the error code 0
+// (timeout) by 13, which also leaves the outcome open: Maelstrom's Go client takes 0 for success.
+func withoutCodeZero(reply backend.Reply) backend.Reply {
+	if reply.IsTimeout() {
+		return backend.Error(official.Crash, reply.Text)
 	}
-	return formatError(10, service+" does not know the type "+quote(kind))
+	return reply
 }
 
-// keyOf returns what a key of a service is in the store that all of them share.
-func keyOf(service string, key []byte) []byte {
+func (s *services) execute(ctx context.Context, service string, body jsonl.Object) backend.Reply {
+	switch typ := body.Type(); {
+	case service == timestampService && typ == "ts":
+		return s.nextTimestamp(ctx)
+	case service != timestampService && slices.Contains([]string{"read", "write", "cas"}, typ):
+		return s.endpoint.Call(ctx, body.With("key", storeKey(service, body.Get("key"))))
+	default:
+		return backend.Error(official.NotSupported, fmt.Sprintf("%s does not know the type %q", service, typ))
+	}
+}
+
+// storeKey returns a service's key in the store that all services share, or nil for a missing key.
+func storeKey(service string, key []byte) []byte {
+	if key == nil {
+		return nil
+	}
 	return slices.Concat([]byte(`["`+service+`",`), key, []byte(`]`))
 }
 
-// stamp returns a timestamp greater than all that there were when it was asked for. The last one is
-// in the store. One that nobody gets, as its answer is lost, is left out.
-func (s *services) stamp(ctx context.Context) []byte {
-	s.stamping.Lock()
-	defer s.stamping.Unlock()
-	ask := func(body string) (answer []byte, code string) {
-		answer = s.answer(ctx, "", set([]byte(body), "key", keyOf(timestamps, []byte("0"))))
-		return answer, codeOf(answer)
+// nextTimestamp returns a timestamp greater than all that were issued before the request. The store
+// has the last one. If a reply is lost, its timestamp is skipped.
+func (s *services) nextTimestamp(ctx context.Context) backend.Reply {
+	select {
+	case s.timestampLock <- struct{}{}:
+		defer func() { <-s.timestampLock }()
+	case <-ctx.Done():
+		return backend.Busy
 	}
+	key := storeKey(timestampService, []byte("0"))
 	for {
-		last, next := strconv.FormatInt(s.last, 10), strconv.FormatInt(s.last+1, 10)
-		answer, code := ask(`{"type":"cas","from":` + last + `,"to":` + next + `,"create_if_not_exists":true}`)
-		if code == "ok" {
-			s.last++
-			return []byte(`{"type":"ts_ok","ts":` + next + `}`)
+		reply := s.endpoint.Call(ctx, fmt.Appendf(nil,
+			`{"type":"cas","key":%s,"from":%d,"to":%d,"create_if_not_exists":true}`,
+			key, s.timestamp, s.timestamp+1))
+		if !reply.IsError() {
+			s.timestamp++
+			return backend.OK("ts", fmt.Appendf(nil, `{"ts":%d}`, s.timestamp))
 		}
-		if code == "22" { // another node has counted on
-			answer, code = ask(`{"type":"read"}`)
-			s.last, _ = integer(find(answer, "value"))
+		if reply.Code == official.PreconditionFailed { // another node has issued timestamps
+			reply = s.endpoint.Call(ctx, fmt.Appendf(nil, `{"type":"read","key":%s}`, key))
 		}
-		if code != "ok" {
-			return answer
+		if reply.IsError() {
+			return reply
 		}
+		read, _ := jsonl.Split(reply.Append(nil, nil))
+		s.timestamp, _ = read.Int("value")
 	}
 }

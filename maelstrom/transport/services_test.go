@@ -8,19 +8,23 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maelraft/maelstrom/internal/flow"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/maelstrom/internal/sockets"
 )
 
-// withServices gives a program services that are one toy at each node.
+// withServices gives a program services, with a toy as their node.
 func withServices(c *config) {
 	own := *c
-	own.node = nil
+	own.node, own.bootstrap = nil, true
 	own.own = &Own{Node: func(int) Node { return toy }}
 	c.program, c.services = "toy", newServices(own)
 }
 
 func TestServices(t *testing.T) {
 	inCluster(t, 3, withServices, func(c *testCluster) {
-		// What one service has under a key is not what another one has.
+		// Each service has its own keys.
 		c.ask("n1", `{"type":"read","key":"x","via":"seq-kv"}`, 200, `"by":"n1","stored_as":"[\"seq-kv\",\"x\"]"`)
 		c.ask("n2", `{"type":"read","key":"x","via":"lin-kv"}`, 200, `"by":"n2","stored_as":"[\"lin-kv\",\"x\"]"`)
 		c.ask("n3", `{"type":"read","key":{"a":1},"via":"lww-kv"}`, 200, `"stored_as":"[\"lww-kv\",{\"a\":1}]"`)
@@ -34,14 +38,14 @@ func TestServices(t *testing.T) {
 	})
 }
 
-// beginning returns services whose node takes some time to begin, and a queue for their answers.
-func beginning(t *testing.T, late time.Duration) (*services, *queue) {
+// slowServices returns services whose node takes some time to start, and a queue for their replies.
+func slowServices(t *testing.T, late time.Duration) (*services, *flow.Queue) {
 	ctx, stop := context.WithCancel(t.Context())
 	s := newServices(config{
-		name: "n1", names: []string{"n1"}, timeout: time.Second, log: slog.New(slog.DiscardHandler),
+		name: "n1", nodes: []string{"n1"}, bootstrap: true, timeout: time.Second, log: slog.New(slog.DiscardHandler),
 		own: &Own{Node: func(int) Node {
 			return func(ctx context.Context, in io.Reader, out, logs io.Writer) error {
-				sleep(ctx, late)
+				sockets.Sleep(ctx, late)
 				return toy(ctx, in, out, logs)
 			}
 		}},
@@ -55,58 +59,61 @@ func beginning(t *testing.T, late time.Duration) (*services, *queue) {
 		stop()
 		<-ended
 	})
-	return s, newQueue()
+	return s, flow.NewQueue()
 }
 
-// A program may ask before there are services: those of a new cluster begin when all nodes are
-// there. Who asks earlier waits for that, but not so long that its own clients give up.
-func TestServicesBeginLate(t *testing.T) {
+// The services of a new cluster start when all nodes are up. An earlier request waits for that, but
+// not until the program's own client times out.
+func TestServicesStartLate(t *testing.T) {
 	t.Parallel()
 	for late, want := range map[time.Duration]string{
 		time.Second / 4: `{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","by":"n1","in_reply_to":7}}`,
 		2 * time.Second: `{"src":"lin-kv","dest":"n1","body":{"type":"error","code":11,"text":"not done: the node is down or overloaded","in_reply_to":7}}`,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s, answers := beginning(t, late)
-			began := time.Now()
-			s.take(t.Context(), message{"n1", "lin-kv", []byte(`{"type":"read","msg_id":7}`)}, answers)
+			s, answers := slowServices(t, late)
+			start := time.Now()
+			s.handle(t.Context(), toService("lin-kv", `{"type":"read","msg_id":7}`), answers)
 			if got := readLine(answers); got != want {
 				t.Errorf("got  %s\nwant %s", got, want)
 			}
-			if took := time.Since(began); took > 500*time.Millisecond {
+			if took := time.Since(start); took > 500*time.Millisecond {
 				t.Errorf("the answer took %v", took)
 			}
 		})
 	}
 }
 
-func readLine(q *queue) string {
+func toService(name, body string) jsonl.Message {
+	return jsonl.Message{Src: "n1", Dest: name, Body: split([]byte(body))}
+}
+
+func readLine(q *flow.Queue) string {
 	line := make([]byte, 1000)
 	n, _ := q.Read(line)
 	return strings.TrimSuffix(string(line[:n]), "\n")
 }
 
-// However many requests a program sends, and however long ones, no more wait than there is room
-// for.
+// The requests that wait for a service are limited by their number and their size.
 func TestServicesHaveLimits(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, answers := beginning(t, 2*time.Second)
-		const each = maxBodies / maxAsked
-		const others = maxBodies - 10*each
-		s.bodies.Store(others)
+		s, answers := slowServices(t, 2*time.Second)
+		const others = serviceBudget - 10*serviceOverhead
+		s.budget.TryAcquire(others)
+		request := `{"x":"` + strings.Repeat("x", serviceOverhead-8) + `"}`
 		for i := range 6 { // each of which counts as two
-			if answers.text.Len() > 0 {
+			if answers.Len() > 0 {
 				t.Errorf("request %d was refused: %s", i, readLine(answers))
 			}
-			s.take(t.Context(), message{"n1", "lin-kv", make([]byte, each)}, answers)
+			s.handle(t.Context(), toService("lin-kv", request), answers)
 		}
 		if got := readLine(answers); !strings.Contains(got, `"code":11,"text":"too many requests are waiting"`) {
 			t.Errorf("the last one got %s", got)
 		}
 		time.Sleep(3 * time.Second)
-		if left := s.bodies.Load(); left != others {
-			t.Errorf("%d bytes are left when nobody asks any more", left-others)
+		if !s.budget.TryAcquire(serviceBudget - others) {
+			t.Error("finished requests are still charged")
 		}
 	})
 }
@@ -115,11 +122,10 @@ func TestServiceTimeoutHasCode13(t *testing.T) {
 	t.Parallel()
 	for service, kind := range map[string]string{"lin-kv": "write", "seq-kv": "cas", "lin-tso": "ts"} {
 		synctest.Test(t, func(t *testing.T) {
-			s, answers := beginning(t, 0)
+			s, answers := slowServices(t, 0)
 			synctest.Wait()
-			s.host.stdin.Store(newQueue()) // the node gets no more requests, so it never replies
-			body := []byte(`{"type":"` + kind + `","msg_id":7}`)
-			s.take(t.Context(), message{"n1", service, body}, answers)
+			s.lines.setStdin(flow.NewQueue()) // the node gets no more requests, so it never replies
+			s.handle(t.Context(), toService(service, `{"type":"`+kind+`","msg_id":7}`), answers)
 			if got := readLine(answers); !strings.Contains(got, `"code":13,`) {
 				t.Errorf("%s: got %s", service, got)
 			}

@@ -5,15 +5,16 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/flow"
+	"maelraft/maelstrom/internal/httpapi"
 	"maelraft/scripts/short"
 )
 
@@ -44,16 +45,16 @@ func (c *testCluster) streamWith(url, header string) *testStream {
 	return s
 }
 
-// holdsNothing makes sure that what was asked takes up no room any more.
+// holdsNothing checks that no request or reply holds memory any more.
 func (c *testCluster) holdsNothing() {
 	c.Helper()
 	synctest.Wait()
-	if held := c.carriers["n1"].bodies.Load(); held != 0 {
+	if held := c.members["n1"].endpoint.Budget.Buffered(); held != 0 {
 		c.Errorf("%d bytes are still held", held)
 	}
 }
 
-// wants reads a line, which has all these.
+// wants reads a line, which must contain all parts.
 func (s *testStream) wants(parts ...string) {
 	s.Helper()
 	line, err := s.in.ReadString('\n')
@@ -64,8 +65,8 @@ func (s *testStream) wants(parts ...string) {
 	}
 }
 
-// A stream carries any number of requests, and each answer as soon as it is there. What is no
-// request is answered, too, and ends nothing.
+// A stream carries any number of requests, and each reply as soon as it is ready. A malformed line
+// gets an error, and does not end the stream.
 func TestStream(t *testing.T) {
 	inCluster(t, 2, nil, func(c *testCluster) {
 		s := c.stream("/stream")
@@ -82,21 +83,20 @@ func TestStream(t *testing.T) {
 				s.wants(`"code":12,"text":"the body is not like`)
 			}
 		}
-		fmt.Fprintln(s, `{"x":"`+strings.Repeat("x", maxBody)+`"}`)
+		fmt.Fprintln(s, `{"x":"`+strings.Repeat("x", backend.MaxRequest)+`"}`)
 		s.wants(`"code":12,"text":"the body is longer than 1048576 bytes"`)
-		bodies := &c.carriers["n1"].bodies
-		bodies.Store(maxBodies) // by others
-		fmt.Fprintln(s, `{"type":"echo","msg_id":3,"x":"`+strings.Repeat("x", 2*freeBody)+`"}`)
+		release := c.holdMemory(flow.MaxBuffered)
+		fmt.Fprintln(s, `{"type":"echo","msg_id":3,"x":"`+strings.Repeat("x", 2*flow.Small)+`"}`)
 		s.wants(`"code":11,"text":"too many requests are waiting"`)
-		bodies.Add(-maxBodies)
-		fmt.Fprintln(s, `{"type":"echo","x":"`+strings.Repeat("x", 2*freeBody)+`"}`)
+		release()
+		fmt.Fprintln(s, `{"type":"echo","x":"`+strings.Repeat("x", 2*flow.Small)+`"}`)
 		s.wants("xxx")
 		s.Close()
 		c.holdsNothing()
 	})
 }
 
-// A stream that is a file, as curl sends it, ends with that, though the client goes on listening.
+// A stream with a Content-Length, as curl sends a file, ends with its last reply.
 func TestFilesAsStreams(t *testing.T) {
 	inCluster(t, 1, nil, func(c *testCluster) {
 		file := strings.Repeat(`{"type":"echo"}`+"\n", 3)
@@ -111,29 +111,29 @@ func TestFilesAsStreams(t *testing.T) {
 	})
 }
 
-// A client that names itself can repeat its requests, and each copy is answered.
+// A named client can retry its requests, and each retry is answered.
 func TestStreamsWithNames(t *testing.T) {
 	inCluster(t, 1, nil, func(c *testCluster) {
 		s := c.stream("/stream?client=alice")
 		defer s.Close()
 		fmt.Fprint(s, strings.Repeat(`{"type":"later","msg_id":7}`+"\n", 2)+`{"type":"echo"}`+"\n")
 		s.wants("msg_id is missing")
-		began := time.Now()
+		start := time.Now()
 		s.wants(`"in_reply_to":7`)
 		s.wants(`"in_reply_to":7`)
-		if took := time.Since(began); took != time.Second {
+		if took := time.Since(start); took != time.Second {
 			t.Errorf("both took %v, and not as long as one", took)
 		}
 	})
 }
 
-// Who asks and does not read the answers is soon not listened to any more, and loses the
-// connection: the sooner the fewer it has read so far.
+// The node soon stops reading from a client that does not read its replies, and later closes the
+// connection. The window depends on how many requests the client has completed.
 func TestUnreadStreams(t *testing.T) {
 	inCluster(t, 1, nil, func(c *testCluster) {
-		open := map[int]int{0: firstOpen, 800: firstOpen + 100}
+		open := map[int]int{0: flow.InitialWindow, 800: flow.InitialWindow + 100}
 		if short.Step == 1 { // reaching the upper limit takes many thousands of requests
-			open[8*maxOpen] = maxOpen
+			open[8*flow.MaxWindow] = flow.MaxWindow
 		}
 		for read, most := range open {
 			s := c.stream("/stream")
@@ -144,14 +144,14 @@ func TestUnreadStreams(t *testing.T) {
 				fmt.Fprintln(s, "x")
 				s.wants(`"code":12`)
 			}
-			began, sent := time.Now(), 0
+			start, sent := time.Now(), 0
 			for {
 				if _, err := s.Write(line); err != nil {
 					break
 				}
 				sent++
 			}
-			if took := time.Since(began); sent < most || sent > most+100 || took != bodyLimit {
+			if took := time.Since(start); sent < most || sent > most+100 || took != httpapi.BodyTimeout {
 				t.Errorf("%d requests were read, and %v later it ended", sent, took)
 			}
 			c.holdsNothing()
@@ -159,55 +159,55 @@ func TestUnreadStreams(t *testing.T) {
 	})
 }
 
-// A node never has more requests of all streams than it can answer in time. The others wait, and no
-// stream keeps another out. Who has one request at a time, by a stream or without, waits for none.
-func TestStreamsTakeTurns(t *testing.T) {
+// The requests of all streams together are limited. The others wait, and no stream starves another.
+// A client with one request at a time does not wait for those that pipeline.
+func TestStreamsShareTheBudget(t *testing.T) {
 	inCluster(t, 1, nil, func(c *testCluster) {
 		other := c.stream("/stream")
 		defer other.Close()
-		const many = maxAsked/firstOpen + 10
+		const many = maxTiny/flow.InitialWindow + 10
 		for range many {
 			greedy := c.stream("/stream")
 			defer greedy.Close()
-			go fmt.Fprint(greedy, strings.Repeat(`{"type":"silence"}`+"\n", maxAsked))
+			go fmt.Fprint(greedy, strings.Repeat(`{"type":"silence"}`+"\n", maxTiny))
 		}
 		synctest.Wait()
-		began := time.Now()
+		start := time.Now()
 		fmt.Fprintln(other, `{"type":"echo"}`)
 		other.wants("echo_ok")
-		if waiting := c.carriers["n1"].clients.countWaiting(); waiting != maxAsked+many {
+		if waiting := c.members["n1"].endpoint.InFlight(); waiting != maxTiny+many {
 			t.Errorf("the node has %d requests", waiting)
 		}
 		c.ask("n1", `{"type":"echo"}`, 200, "echo_ok")
-		if took := time.Since(began); took > 0 {
-			t.Errorf("who has nothing else open waited for %v", took)
+		if took := time.Since(start); took > 0 {
+			t.Errorf("a client with one request waited for %v", took)
 		}
 		fmt.Fprint(other, `{"type":"later"}`+"\n"+`{"type":"echo"}`+"\n")
 		other.wants("later_ok")
 		other.wants("echo_ok")
-		if took := time.Since(began); took > c.carriers["n1"].timeout*changePatience {
+		if took := time.Since(start); took > c.members["n1"].timeout*backend.ChangeTimeoutFactor {
 			t.Errorf("it took %v", took)
 		}
 	})
 }
 
-// Who begins a long line and does not end it takes up room that others need, but not for ever.
-func TestHalfLines(t *testing.T) {
+// A long line that is never finished does not hold its memory for ever.
+func TestUnfinishedLine(t *testing.T) {
 	inCluster(t, 1, nil, func(c *testCluster) {
-		s, began := c.stream("/stream"), time.Now()
-		fmt.Fprint(s, strings.Repeat("x", maxBody/2))
+		s, start := c.stream("/stream"), time.Now()
+		fmt.Fprint(s, strings.Repeat("x", backend.MaxRequest/2))
 		_, err := s.in.ReadByte()
-		if took := time.Since(began); err == nil || took != bodyLimit {
+		if took := time.Since(start); err == nil || took != httpapi.BodyTimeout {
 			t.Errorf("%v after %v", err, took)
 		}
 		c.holdsNothing()
 	})
 }
 
-// Streams count as connections, of which the ones that nothing happens on make room.
+// Streams count as connections, and idle ones are closed first.
 func TestIdleStreams(t *testing.T) {
 	const most = 100
-	few := func(c *config) { c.connected = most }
+	few := func(c *config) { c.maxConnections = most }
 	inCluster(t, 1, few, func(c *testCluster) {
 		first, busy := c.stream("/stream"), c.stream("/stream")
 		for range most {
@@ -222,43 +222,8 @@ func TestIdleStreams(t *testing.T) {
 	})
 }
 
-// Who has no more questions still gets the answers, as with printf | nc -N. So does who goes on to
-// ask while the node ends, and no error in their place.
-func TestLastAnswers(t *testing.T) {
-	t.Parallel()
-	for _, nodeEnds := range []bool{false, true} {
-		c := newCarrier(config{name: "n1", log: slog.New(slog.DiscardHandler), timeout: time.Minute})
-		stdin := newQueue()
-		c.host.stdin.Store(stdin)
-		server := httptest.NewServer(http.HandlerFunc(c.handleStream))
-		defer server.Close()
-		conn, err := net.Dial("tcp", server.Listener.Addr().String())
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer conn.Close()
-		fmt.Fprint(conn, "GET /stream HTTP/1.1\r\nHost: n1\r\nConnection: Upgrade\r\nUpgrade: maelstrom\r\n\r\n"+`{"type":"echo"}`)
-		if nodeEnds {
-			fmt.Fprintln(conn)
-		} else {
-			_ = conn.(*net.TCPConn).CloseWrite()
-		}
-		line, err := bufio.NewReader(stdin).ReadBytes('\n')
-		if nodeEnds {
-			c.leave()
-			fmt.Fprint(conn, strings.Repeat(" ", 1<<18)) // more than is read at a time
-		}
-		request, _ := parseMessage(line)
-		c.clients.deliver(message{"n1", request.src, set([]byte(`{"type":"echo_ok"}`), "in_reply_to", find(request.body, "msg_id"))})
-		answers, why := io.ReadAll(conn)
-		if err != nil || why != nil || !strings.HasSuffix(string(answers), "\r\n\r\n"+`{"type":"echo_ok"}`+"\n") {
-			t.Errorf("the node ends: %v; %q, %v, %v", nodeEnds, answers, err, why)
-		}
-	}
-}
-
-// At the end of a node what was asked is answered.
-func TestStreamsEndWithAnswers(t *testing.T) {
+// A shutdown answers the pending requests of a stream before it closes that.
+func TestShutdownAnswersStreams(t *testing.T) {
 	inCluster(t, 1, func(c *config) { c.timeout = 2 * time.Second }, func(c *testCluster) {
 		s := c.stream("/stream")
 		fmt.Fprintln(s, `{"type":"later","msg_id":1}`)
@@ -271,7 +236,7 @@ func TestStreamsEndWithAnswers(t *testing.T) {
 	})
 }
 
-// No page in a browser gets in: it cannot ask for this upgrade, whatever its origin.
+// A web page cannot open a stream: it cannot request this upgrade, whatever its origin.
 func TestPagesHaveNoStreams(t *testing.T) {
 	inCluster(t, 1, nil, func(c *testCluster) {
 		for _, protocol := range []string{"", "websocket"} {
@@ -292,7 +257,7 @@ func TestPagesHaveNoStreams(t *testing.T) {
 	})
 }
 
-// Remote.Ask takes any JSON object, from many at a time, and says what may have happened.
+// Remote.Ask takes any JSON object, from many goroutines, and says when the outcome is unknown.
 func TestAsk(t *testing.T) {
 	inCluster(t, 1, func(c *config) { c.restart = true }, func(c *testCluster) {
 		remote := c.remotes()[0]
@@ -304,7 +269,7 @@ func TestAsk(t *testing.T) {
 		}
 		ask("{\n\"type\":\"echo\",\n\"x\":[1,\n2],\"msg_id\":\"mine\"}", `{"x":[1,2],"type":"echo_ok","by":"n1","in_reply_to":"mine"}`)
 		ask(`{"type":`, `"code":12`)
-		ask(`{"x":"`+strings.Repeat("x", maxBody)+`"}`, `"code":12`)
+		ask(`{"x":"`+strings.Repeat("x", backend.MaxRequest)+`"}`, `"code":12`)
 		answers := make(chan string)
 		for i := range 100 {
 			go func() { answers <- string(remote.Ask(c.Context(), fmt.Appendf(nil, `{"type":"echo","x":%d}`, i))) }()

@@ -12,25 +12,26 @@ import (
 	"text/tabwriter"
 
 	"maelraft/maelstrom/internal/plain"
+	"maelraft/maelstrom/internal/sockets"
 )
 
-// WriteTable writes for a person what nodes have said of themselves, each in a line, with the
-// columns of "etcdctl endpoint status". It reports whether all is well.
+// WriteTable writes the status of each node as a row, with the columns of "etcdctl endpoint
+// status". It reports whether all nodes are healthy.
 func WriteTable(out io.Writer, remotes []*Remote) (well bool, err error) {
 	well = true
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "ENDPOINT\tID\tVERSION\tDB SIZE\tIS LEADER\tIS LEARNER\t"+
 		"RAFT TERM\tRAFT INDEX\tRAFT APPLIED INDEX\tERRORS")
 	for _, r := range remotes {
-		troubles := r.troubles()
-		well = well && len(troubles) == 0
+		problems := r.problems()
+		well = well && len(problems) == 0
 		fmt.Fprintln(table, plain.Sprintf("%s\t%s\t%s",
-			r.Address, r.Status.columns(), strings.Join(troubles, "; ")))
+			r.Address, r.Status.columns(), strings.Join(problems, "; ")))
 	}
 	return well, table.Flush()
 }
 
-// ownStatus is what our own node says of itself, as far as the table shows it.
+// ownStatus has the fields of status_ok that the table shows.
 type ownStatus struct {
 	Role          string
 	HasLeader     bool `json:"has_leader"`
@@ -43,7 +44,7 @@ type ownStatus struct {
 	Configuration struct{ Learners []string }
 }
 
-// columns returns the table's columns between a node's address and its troubles.
+// columns returns the table's columns between a node's address and its problems.
 func (s Status) columns() string {
 	var own ownStatus
 	switch {
@@ -52,26 +53,27 @@ func (s Status) columns() string {
 	case json.Unmarshal(s.Own, &own) != nil:
 		return s.Node + "\t" + shortVersion(s.Version) + strings.Repeat("\t-", 6)
 	}
-	return fmt.Sprintf("%s\t%s\t%s\t%t\t%t\t%d\t%d\t%d", s.Node, shortVersion(s.Version), size(own.DataBytes),
-		own.Role == "leader", slices.Contains(own.Configuration.Learners, s.Node), own.Term, own.Last, own.Applied)
+	isLearner := slices.Contains(own.Configuration.Learners, s.Node)
+	return fmt.Sprintf("%s\t%s\t%s\t%t\t%t\t%d\t%d\t%d", s.Node, shortVersion(s.Version),
+		formatBytes(own.DataBytes), own.Role == "leader", isLearner, own.Term, own.Last, own.Applied)
 }
 
-// troubles says what is wrong with a node, as far as it can be seen from here.
-func (r *Remote) troubles() (all []string) {
+// problems lists what is wrong with a node, as far as its status shows.
+func (r *Remote) problems() (all []string) {
 	if r.Err != nil {
-		return []string{innermost(r.Err)}
+		return []string{rootCause(r.Err)}
 	}
 	var own ownStatus
 	switch err := json.Unmarshal(r.Status.Own, &own); {
 	case !r.Status.Up:
-		all = append(all, "does not run yet")
-	case r.Status.Program != "": // it says nothing of itself
+		all = append(all, "is not running yet")
+	case r.Status.Program != "": // it has no status of its own
 	case err != nil:
 		all = append(all, "does not answer")
 	case own.Failed:
-		all = append(all, "takes no part until it is started again")
+		all = append(all, "has failed and needs a restart")
 	case own.Full:
-		all = append(all, "no room on its disk")
+		all = append(all, "its disk is full")
 	case !own.HasLeader:
 		all = append(all, "no leader")
 	}
@@ -83,9 +85,9 @@ func (r *Remote) troubles() (all []string) {
 	return all
 }
 
-// innermost returns what an error comes down to, without the address, which stands beside it.
-func innermost(err error) string {
-	if isLate(err) {
+// rootCause returns the innermost error, without the address, which has its own column.
+func rootCause(err error) string {
+	if sockets.IsTimeout(err) {
 		return "no answer"
 	}
 	for errors.Unwrap(err) != nil {
@@ -94,10 +96,10 @@ func innermost(err error) string {
 	return err.Error()
 }
 
-// pseudoVersion is what the toolchain calls a version that has no name.
+// pseudoVersion matches the version that the Go toolchain gives to an untagged revision.
 var pseudoVersion = regexp.MustCompile(`^v.*[-.]\d{14}-([0-9a-f]{7})`)
 
-// shortVersion returns a version, or the beginning of its revision.
+// shortVersion shortens a pseudo-version to the beginning of its revision.
 func shortVersion(version string) string {
 	if m := pseudoVersion.FindStringSubmatch(version); m != nil {
 		return m[1]
@@ -105,8 +107,8 @@ func shortVersion(version string) string {
 	return version
 }
 
-// size returns a number of bytes for people, as in 1.5 MB.
-func size(n int64) string {
+// formatBytes formats a size like 1.5 MB.
+func formatBytes(n int64) string {
 	x, unit := float64(n), "B"
 	for _, next := range []string{"kB", "MB", "GB", "TB"} {
 		if x < 1000 {

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maelraft/maelstrom/internal/sockets"
 )
 
 // certify makes certificates in a directory. In these tests a node's name is its address, too.
@@ -25,19 +27,19 @@ func certify(t *testing.T, dir string, nodes ...string) {
 	}
 }
 
-// With certificates a cluster does what it does without, also after a cut, and lets only those in
-// who have one. Those that are replaced count from the next connection on.
+// With TLS, a cluster works as without, also after a partition, and refuses clients without a
+// certificate. Renewed certificates apply from the next connection on.
 func TestTLS(t *testing.T) {
 	dir := t.TempDir()
 	secure := func(c *config) {
 		if c.name == "n1" { // the first one
 			certify(t, dir, "n1=n1", "n2=n2,n3=n3:80")
 		}
-		c.credentials = nodeCredentials(dir, c.name)
+		c.credentials = sockets.NodeCredentials(dir, c.name)
 	}
 	inCluster(t, 3, secure, func(c *testCluster) {
 		c.ask("n1", `{"type":"echo"}`, 400, "HTTPS")
-		remotes, err := findRemotes(c.Context(), []string{"n1:80"}, clientCredentials(dir), c.dial)
+		remotes, err := findRemotes(c.Context(), []string{"n1:80"}, sockets.ClientCredentials(dir), c.dial)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -45,7 +47,7 @@ func TestTLS(t *testing.T) {
 		if answer := string(remotes[0].Ask(c.Context(), []byte(viaN2))); !strings.Contains(answer, `"by":"n2"`) {
 			t.Error(answer)
 		}
-		c.dial = clientCredentials(dir).dial(c.dial)
+		c.dial = sockets.ClientCredentials(dir).Dial(c.dial)
 		for range 2 {
 			c.client.CloseIdleConnections()
 			c.ask("n1", viaN2, 200, `"by":"n2"`)
@@ -77,8 +79,8 @@ func (l *logText) String() string {
 	return l.bytes.String()
 }
 
-// buffered is a connection in memory that takes what is written before anybody reads it. In a TLS
-// handshake both ends may write at once.
+// buffered is a connection in memory whose writes do not wait for the reader. In a TLS handshake,
+// both ends may write at once.
 type buffered struct {
 	net.Conn
 	sent   chan []byte
@@ -86,7 +88,7 @@ type buffered struct {
 	once   *sync.Once
 }
 
-func buffer(dial dialer) dialer {
+func buffer(dial sockets.Dialer) sockets.Dialer {
 	return func(ctx context.Context, address string) (net.Conn, error) {
 		conn, err := dial(ctx, address)
 		if err != nil {
@@ -121,59 +123,59 @@ func (b buffered) Close() error {
 	return nil
 }
 
-// A node with a wrong certificate is no member. Both ends say why, once each for the connection
-// that they want and, at most, for the one that they refuse.
+// A node with a wrong certificate gets no link. Both ends log the reason once for their own
+// connection, and at most once for the one that they refuse.
 func TestWrongCertificates(t *testing.T) {
 	for name, test := range map[string]struct {
-		n2       func(dir string) *credentials
+		n2       func(dir string) *sockets.Credentials
 		at1, at2 string
 	}{
 		"expired": {
-			func(dir string) *credentials {
-				time.Sleep(certificateLife + time.Second)
+			func(dir string) *sockets.Credentials {
+				time.Sleep(certificateValidity + time.Second)
 				certify(t, dir, "n1=n1")
-				return nodeCredentials(dir, "n2")
+				return sockets.NodeCredentials(dir, "n2")
 			},
-			"the certificate of n2 is good from 1999-12-31 23:00:00 to 2004-12-30 00:00:00 only; 'maelraft certs'",
-			"the other end refuses our certificate: tls: expired certificate; 'maelraft certs'",
+			"the certificate of n2 is valid only from 1999-12-31 23:00:00 to 2004-12-30 00:00:00; 'maelraft certs'",
+			"the other end rejects our certificate: tls: expired certificate; 'maelraft certs'",
 		},
 		"of another authority": {
-			func(dir string) *credentials {
+			func(dir string) *sockets.Credentials {
 				certify(t, dir+"/foreign", "n2=n2")
-				return nodeCredentials(dir+"/foreign", "n2")
+				return sockets.NodeCredentials(dir+"/foreign", "n2")
 			},
-			"the certificate is not of the authority in our ca.pem",
-			"the certificate is not of the authority in our ca.pem",
+			"the certificate is not signed by the authority in our ca.pem",
+			"the certificate is not signed by the authority in our ca.pem",
 		},
 		"of another member": {
-			func(dir string) *credentials {
+			func(dir string) *sockets.Credentials {
 				certify(t, dir, "n3=n2")
-				return nodeCredentials(dir, "n3")
+				return sockets.NodeCredentials(dir, "n3")
 			},
-			"the certificate is that of n3, and not of n2",
-			"n1 refuses: the certificate is that of n3, and not of n2",
+			"the certificate belongs to n3, not to n2",
+			"n1 refuses: the certificate belongs to n3, not to n2",
 		},
 		"of a client": {
-			clientCredentials,
+			sockets.ClientCredentials,
 			"certificate is not valid for any names, but wanted to match n2",
-			"n1 refuses: the certificate is that of a client, and not of n2",
+			"n1 refuses: the certificate belongs to a client, not to n2",
 		},
 		"missing": {
-			func(string) *credentials { return nil },
-			"the other end has no TLS: start it with --tls, too",
-			"the other end takes only who has a certificate: say --tls DIR",
+			func(string) *sockets.Credentials { return nil },
+			"the other end does not use TLS: start it with --tls too",
+			"the other end requires a certificate: say --tls DIR",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, logs := t.TempDir(), map[string]*logText{"n1": {}, "n2": {}}
-			var second *credentials
+			var second *sockets.Credentials
 			change := func(c *config) {
 				c.dial = buffer(c.dial)
 				c.log = slog.New(slog.NewTextHandler(logs[c.name], nil))
 				if c.name == "n1" {
 					certify(t, dir, "n1=n1", "n2=n2")
 					second = test.n2(dir)
-					c.credentials = nodeCredentials(dir, "n1")
+					c.credentials = sockets.NodeCredentials(dir, "n1")
 				} else {
 					c.credentials = second
 				}
@@ -198,40 +200,39 @@ func wantWords(t *testing.T, log *logText, want string) {
 	}
 }
 
-// Clients get in with a certificate of theirs. Who shows a wrong one, or none, is told why, and so
-// is who reads the node's log.
+// A client needs a valid certificate. Otherwise both the client and the node's log get the reason.
 func TestClientCertificates(t *testing.T) {
 	dir, log := t.TempDir(), &logText{}
 	expired := filepath.Join(dir, "expired.pem")
 	secure := func(c *config) {
 		certify(t, dir, "n1=n1")
-		if err := os.Rename(filepath.Join(dir, clientFile), expired); err != nil {
+		if err := os.Rename(filepath.Join(dir, sockets.ClientFile), expired); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(certificateLife + time.Second)
+		time.Sleep(certificateValidity + time.Second)
 		certify(t, dir, "n1=n1")
 		certify(t, dir+"/foreign", "n1=n1")
-		c.credentials, c.log = nodeCredentials(dir, "n1"), slog.New(slog.NewTextHandler(log, nil))
+		c.credentials, c.log = sockets.NodeCredentials(dir, "n1"), slog.New(slog.NewTextHandler(log, nil))
 	}
 	inCluster(t, 1, secure, func(c *testCluster) {
-		authority, foreign := filepath.Join(dir, authorityFile), filepath.Join(dir, "foreign", clientFile)
+		authority, foreign := filepath.Join(dir, sockets.AuthorityFile), filepath.Join(dir, "foreign", sockets.ClientFile)
 		for _, test := range []struct {
-			own         *credentials
+			own         *sockets.Credentials
 			told, noted string
 		}{
-			{clientCredentials(dir), "", ""},
-			{clientCredentials(dir + "/n1"), "", ""},
-			{nil, "the other end takes only who has a certificate: say --tls DIR", ""},
+			{sockets.ClientCredentials(dir), "", ""},
+			{sockets.ClientCredentials(dir + "/n1"), "", ""},
+			{nil, "the other end requires a certificate: say --tls DIR", ""},
 			{
-				newCredentials(authority, expired, expired),
-				"refuses our certificate: tls: expired certificate", "certificate has expired",
+				sockets.NewCredentials(authority, expired, expired),
+				"rejects our certificate: tls: expired certificate", "certificate has expired",
 			},
 			{
-				newCredentials(authority, foreign, foreign),
-				"refuses our certificate: tls: unknown certificate authority",
+				sockets.NewCredentials(authority, foreign, foreign),
+				"rejects our certificate: tls: unknown certificate authority",
 				"signed by unknown authority",
 			},
-			{clientCredentials(dir + "/foreign"), "not of the authority in our ca.pem", ""},
+			{sockets.ClientCredentials(dir + "/foreign"), "not signed by the authority in our ca.pem", ""},
 		} {
 			for range 3 {
 				_, err := findRemotes(c.Context(), []string{"n1:80"}, test.own, buffer(c.dial))
@@ -247,62 +248,62 @@ func TestClientCertificates(t *testing.T) {
 	})
 }
 
-// Who has made what is wrong with the files of a node is told so before it begins.
+// Mistakes in a node's files are reported before it starts.
 func TestCheckCredentials(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	certify(t, dir, "n1=10.0.0.1", "n1=db1.example.org", "n2=10.0.0.2")
 	broken := filepath.Join(dir, "n3")
 	certify(t, dir, "n3=10.0.0.3")
-	if err := os.Remove(filepath.Join(broken, authorityFile)); err != nil {
+	if err := os.Remove(filepath.Join(broken, sockets.AuthorityFile)); err != nil {
 		t.Fatal(err)
 	}
 	for _, test := range []struct{ dir, name, address, why string }{
 		{dir, "n1", "10.0.0.1:4000", ""},
 		{dir + "/n1", "n1", "db1.example.org:4000", ""},
 		{dir, "n1", "10.0.0.2:4000", "valid for 10.0.0.1, not 10.0.0.2"},
-		{dir + "/n1", "n2", "10.0.0.1:4000", "the certificate is that of n1, and not of n2"},
+		{dir + "/n1", "n2", "10.0.0.1:4000", "the certificate belongs to n1, not to n2"},
 		{dir, "n3", "10.0.0.3:4000", "no certificate of an authority in"},
 		{dir, "n4", "10.0.0.4:4000", "no certificate: open " + filepath.Join(dir, "n4")},
 	} {
-		err := nodeCredentials(test.dir, test.name).check(test.name, test.address)
+		err := sockets.NodeCredentials(test.dir, test.name).Check(test.name, test.address)
 		if (err == nil) != (test.why == "") || err != nil && !strings.Contains(err.Error(), test.why) {
 			t.Errorf("%+v: %v", test, err)
 		}
 	}
 }
 
-// The files are read once a second, however many connect: that takes longer than all the rest.
-func TestFilesAreReadSeldom(t *testing.T) {
+// The files are read at most once a second, because that costs more than the handshake.
+func TestCredentialsAreCached(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	certify(t, dir, "n1=10.0.0.1")
 	synctest.Test(t, func(t *testing.T) {
-		c := nodeCredentials(dir, "n1")
-		if _, err := c.config(); err != nil {
+		c := sockets.NodeCredentials(dir, "n1")
+		if _, err := c.Config(); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.RemoveAll(filepath.Join(dir, "n1")); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := c.config(); err != nil {
+		if _, err := c.Config(); err != nil {
 			t.Errorf("they are read again at once: %v", err)
 		}
 		time.Sleep(2 * time.Second)
-		if _, err := c.config(); err == nil {
-			t.Error("nobody notices that they have changed")
+		if _, err := c.Config(); err == nil {
+			t.Error("the change is not noticed")
 		}
 	})
 }
 
-// What was made once stays good when more is made, and is for nobody else to read.
+// Making more certificates keeps the authority, and only the owner can read the files.
 func TestMoreCertificates(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	certify(t, dir, "n1=10.0.0.1")
-	authority := read(t, dir, authorityFile)
+	authority := read(t, dir, sockets.AuthorityFile)
 	certify(t, dir, "n2=10.0.0.2")
-	if read(t, dir, authorityFile) != authority || read(t, dir, "n2/"+authorityFile) != authority {
+	if read(t, dir, sockets.AuthorityFile) != authority || read(t, dir, "n2/"+sockets.AuthorityFile) != authority {
 		t.Error("there is another authority")
 	}
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
@@ -335,22 +336,4 @@ func read(t *testing.T, dir, name string) string {
 		t.Fatal(err)
 	}
 	return string(text)
-}
-
-// Whoever is refused again and again, each time for another reason, does not fill the log.
-func TestRefusalsAreBounded(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		log := &logText{}
-		r := refusals{log: slog.New(slog.NewTextHandler(log, nil))}
-		for hour := 1; hour <= 2; hour++ {
-			for i := range 10 * maxRefusals {
-				r.tell("10.0.0.9:1", strings.Repeat("x", i))
-			}
-			if n := strings.Count(log.String(), "\n"); n != hour*maxRefusals {
-				t.Errorf("%d lines in %d hours", n, hour)
-			}
-			time.Sleep(refusalsEvery + 1)
-		}
-	})
 }

@@ -25,6 +25,8 @@ type Reply struct {
 
 	fields []byte // the members after the type, each preceded by a comma
 	value  string // the value of the last member, if fields ends with its name
+	// verbatim says that fields has all members, including the type, the code and the text.
+	verbatim bool
 }
 
 // OK returns a successful reply with the members of fields, a JSON object on one line or nil.
@@ -59,13 +61,31 @@ func ParseReply(body jsonl.Object) Reply {
 		r.Text, _ = body.String("text")
 		return r
 	}
+	r.copyFields(body, "type", "in_reply_to")
+	return r
+}
+
+// Verbatim returns a copy of a reply that a program has written. Append writes its members
+// unchanged and in their order, also those of an error. An error without a usable code has Code 0.
+func Verbatim(body jsonl.Object) Reply {
+	r := Reply{Type: body.Type(), verbatim: true}
+	if r.IsError() {
+		code, _ := body.Int("code")
+		r.Code = int(code)
+		r.Text, _ = body.String("text")
+	}
+	r.fields = make([]byte, 0, len(body.Text()))
+	r.copyFields(body, "in_reply_to")
+	return r
+}
+
+func (r *Reply) copyFields(body jsonl.Object, except ...string) {
 	for name, value := range body.All {
-		if name != "type" && name != "in_reply_to" {
+		if !slices.Contains(except, name) {
 			r.fields = append(jsonl.AppendString(append(r.fields, ','), name), ':')
 			r.fields = append(r.fields, value...)
 		}
 	}
-	return r
 }
 
 // IsError reports whether the reply is an error.
@@ -82,8 +102,12 @@ func (r Reply) Size() int {
 
 // Append appends the reply's JSON, with the raw value inReplyTo unless that is nil.
 func (r Reply) Append(to, inReplyTo []byte) []byte {
-	to = jsonl.AppendString(append(slices.Grow(to, r.Size()), `{"type":`...), r.Type)
-	if r.IsError() {
+	start := len(to)
+	to = slices.Grow(to, r.Size())
+	if !r.verbatim {
+		to = jsonl.AppendString(append(to, `,"type":`...), r.Type)
+	}
+	if !r.verbatim && r.IsError() {
 		to = strconv.AppendInt(append(to, `,"code":`...), int64(r.Code), 10)
 		to = jsonl.AppendString(append(to, `,"text":`...), r.Text)
 	}
@@ -91,6 +115,10 @@ func (r Reply) Append(to, inReplyTo []byte) []byte {
 	if inReplyTo != nil {
 		to = append(append(to, `,"in_reply_to":`...), inReplyTo...)
 	}
+	if len(to) == start {
+		return append(to, "{}"...)
+	}
+	to[start] = '{' // in place of the first member's comma
 	return append(to, '}')
 }
 
@@ -102,3 +130,16 @@ func (r Reply) Undelivered(reason string) Reply {
 	}
 	return Error(official.Crash, reason+"; the request may have been executed")
 }
+
+// Errors of a front end, in the place of a node's reply.
+var (
+	// NotSent says that the node has certainly not received the request.
+	NotSent = Error(official.TemporarilyUnavailable, "not done: the node is down or overloaded")
+	// Busy says that the front end's budget has not admitted the request.
+	Busy = Error(official.TemporarilyUnavailable, "too many requests are waiting")
+	// NoReply says that the node has not replied in time, and may still execute the request.
+	NoReply = Error(official.Timeout, "there is no reply; it may have been done or not")
+)
+
+// IsTimeout reports whether the reply is an error with code 0, such as NoReply.
+func (r Reply) IsTimeout() bool { return r.IsError() && r.Code == official.Timeout }

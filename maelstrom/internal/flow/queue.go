@@ -32,7 +32,7 @@ type Queue struct {
 	closed   bool
 }
 
-// NewQueue returns an empty Queue. One goroutine must call WriteTo.
+// NewQueue returns an empty Queue. One goroutine must call either WriteTo or Read.
 func NewQueue() *Queue { return &Queue{wake: make(chan struct{}, 1)} }
 
 // Add queues a copy of line, and a newline. It reports false if the queue is closed, or would then
@@ -107,6 +107,27 @@ func (q *Queue) WriteTo(w io.Writer) (total int64, err error) {
 		q.finishWrite(err)
 	}
 	return total, err
+}
+
+// Read implements io.Reader, for a consumer that pulls the lines. It waits until there is
+// something to read, and returns io.EOF once the queue is closed and empty.
+func (q *Queue) Read(p []byte) (int, error) {
+	for {
+		q.mu.Lock()
+		n, closed := copy(p, q.pending), q.closed
+		if q.pending = q.pending[n:]; len(q.pending) == 0 {
+			q.pending = nil
+		}
+		q.mu.Unlock()
+		switch {
+		case n > 0 || len(p) == 0:
+			q.finishWrite(nil)
+			return n, nil
+		case closed:
+			return 0, io.EOF
+		}
+		<-q.wake
+	}
 }
 
 func (q *Queue) finishWrite(err error) {

@@ -87,6 +87,16 @@ func Split(valid []byte) (Object, error) {
 	return o, nil
 }
 
+// Peek returns the raw value of the first member with a plain name, or nil, without validating or
+// splitting the text. It is for labels and refusals, where a full parse would cost too much.
+func Peek(text []byte, name string) []byte {
+	value := gjson.Get(view(text), name)
+	if value.Index == 0 || value.Raw == "" {
+		return nil
+	}
+	return text[value.Index:][:len(value.Raw)]
+}
+
 // view returns text as a string without copying it. gjson's functions for bytes copy their input.
 func view(text []byte) string { return unsafe.String(unsafe.SliceData(text), len(text)) }
 

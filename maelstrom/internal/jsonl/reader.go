@@ -26,8 +26,15 @@ func (e *TooLongError) Error() string {
 	return fmt.Sprintf("the line is longer than %d bytes", e.Limit)
 }
 
+// ErrRefused says that a Reader has skipped a line because Reserve returned false.
+var ErrRefused = errors.New("there is no memory for the line")
+
 // Reader reads lines, and never holds more of one than its limit.
 type Reader struct {
+	// Reserve is optional. It is asked for each piece of a line that is longer than the read buffer,
+	// before the Reader stores the piece. The Reader then keeps no such memory between lines.
+	Reserve func(size int) bool
+
 	in    *bufio.Reader
 	limit int
 	long  []byte // the current line, if it is longer than the buffer of in
@@ -41,21 +48,25 @@ func NewReader(in io.Reader, limit int) *Reader {
 
 // Next returns the next line without its newline. The line is valid until the next call. The last
 // line before io.EOF needs no newline, but a line that another error interrupts is dropped. After a
-// *TooLongError the caller can go on reading; any other error is final.
+// *TooLongError or ErrRefused the caller can go on reading; any other error is final.
 func (r *Reader) Next() ([]byte, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	if cap(r.long) > keepBuffer {
+	if cap(r.long) > keepBuffer || r.Reserve != nil {
 		r.long = nil
 	}
 	line, more := r.nextPart()
 	if more {
-		line = append(r.long[:0], line...)
-		for more && len(line) <= r.limit {
-			var part []byte
-			part, more = r.nextPart()
-			line = append(grow(line, len(part)), part...)
+		part := line
+		for line = r.long[:0]; ; part, more = r.nextPart() {
+			if r.Reserve != nil && !r.Reserve(len(part)) {
+				_ = r.skip(nil, more)
+				return nil, ErrRefused
+			}
+			if line = append(grow(line, len(part)), part...); !more || len(line) > r.limit {
+				break
+			}
 		}
 		r.long = line
 	}
@@ -97,4 +108,10 @@ func (r *Reader) skip(start []byte, more bool) error {
 		s.scan(part)
 	}
 	return &TooLongError{Limit: r.limit, Origin: s.Origin}
+}
+
+// IsTooLong reports whether an error of Next is a *TooLongError.
+func IsTooLong(err error) bool {
+	_, is := err.(*TooLongError)
+	return is
 }

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/maelstrom/internal/proc"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/network/services"
@@ -309,7 +310,7 @@ func (e *BufferError) Error() string {
 // buffers says whether a node answers as soon as nothing more can come: most programs then end, and
 // what they have printed comes out. One that has not even read the request only starts slowly.
 func (c *Cluster) buffers(p *process, client *network.Client) bool {
-	if pipe, ok := p.Stdin.(*os.File); ok && unread(pipe) > 0 {
+	if pipe, ok := p.Stdin.(*os.File); ok && proc.Unread(pipe) > 0 {
 		return false
 	}
 	p.cancel() // if it ends now, that is our doing

@@ -112,35 +112,6 @@ func await(t *testing.T, want int, mark string) {
 	t.Errorf("%d processes, not %d", n, want)
 }
 
-// What is wrong with a script is said in words that help.
-func TestCheckScripts(t *testing.T) {
-	t.Parallel()
-	for head, says := range map[string]string{
-		"#!/usr/bin/python9\n": "names an interpreter that is not there: /usr/bin/python9", "#!/bin/sh\r\n": "Unix line ends", "#!/bin/sh\n": "", "\x7fELF\x02\x01\x01\x00": "",
-		"import sys\n": "as in #!/usr/bin/env python3",
-	} {
-		path := filepath.Join(t.TempDir(), "node")
-		if err := os.WriteFile(path, []byte(head+"true\n"), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := check(path); (err == nil) != (says == "") || err != nil && !strings.Contains(err.Error(), says) {
-			t.Errorf("%q: %v", head, err)
-		}
-	}
-}
-
-// Who names the source code of a program is not told to make it executable.
-func TestSourceCodeIsNoProgram(t *testing.T) {
-	t.Parallel()
-	path := filepath.Join(t.TempDir(), "main.go")
-	if err := os.WriteFile(path, []byte("package main"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := CheckBin(path); err == nil || !strings.Contains(err.Error(), "compile it") {
-		t.Error(err)
-	}
-}
-
 // What a node was sent last is kept, but not more of it than a person would read.
 func TestLastMessage(t *testing.T) {
 	t.Parallel()

@@ -1,0 +1,203 @@
+package mesh
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/internal/names"
+	"maelraft/maelstrom/internal/sockets"
+)
+
+// A Raft node without data must learn with which voters its cluster began. It cannot assume that
+// they are its --peers: two new nodes of three are a majority, and would start a second cluster
+// beside that of the old node.
+
+// maxGreeting is the length of the longest greeting, in bytes.
+const maxGreeting = 1 << 20
+
+// greeting is what a node tells a peer about itself and its cluster. It is sent when a connection
+// opens, and whenever it changes.
+type greeting struct {
+	Nodes         []string `json:"nodes"`    // the sender's --peers
+	InitialVoters []string `json:"founders"` // nil until the sender has joined a cluster
+	HasLeader     bool     `json:"led"`      // the sender hears the leader; told only to new nodes
+	// IDs are those of all nodes that the sender knows, itself included. They spread, so that nodes
+	// which were added later, or were away, also recognise a node that has lost its data.
+	IDs map[string]string `json:"ids"`
+
+	knowsUs bool // IDs has this node's ID
+}
+
+// greeting returns the current greeting for the peer, as a line.
+func (l *link) greeting() []byte {
+	m := l.mesh
+	g := greeting{Nodes: m.cfg.Nodes}
+	if voters := m.initialVoters.Load(); voters != nil {
+		g.InitialVoters = *voters
+		peer := l.peerGreeting()
+		g.HasLeader = peer != nil && peer.InitialVoters == nil && m.cfg.HasLeader()
+	}
+	g.IDs = m.cfg.Identity.all(m.cfg.Name) // last, so that news of a cluster comes with its IDs
+	text, _ := json.Marshal(g)
+	return append([]byte(greetingPrefix), text...)
+}
+
+// peerGreeting returns the greeting on the peer's current connection, or nil.
+func (l *link) peerGreeting() *greeting {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.receiver == nil {
+		return nil
+	}
+	return l.receiver.greeting
+}
+
+// handleGreeting records a peer's greeting. Its IDs are stored only if both nodes have joined the
+// cluster: until then, either may turn out to have lost its data.
+func (l *link) handleGreeting(r *receiver, text []byte) {
+	m, g := l.mesh, &greeting{}
+	if len(text) > maxGreeting || json.Unmarshal(text, g) != nil {
+		return
+	}
+	m.joining.Lock()
+	defer m.joining.Unlock()
+	if m.checkIdentity(l.peer, g.IDs[l.peer], g.IDs[m.cfg.Name]) != nil {
+		r.close() // the peer connects again, and learns the reason from the handshake
+		return
+	}
+	g.knowsUs = g.IDs[m.cfg.Name] == m.cfg.Identity.ID
+	maps.DeleteFunc(g.IDs, func(name, id string) bool { return !m.IsPeer(name) || !names.Valid(id) })
+	l.mu.Lock()
+	r.greeting = g
+	l.mu.Unlock()
+	bothJoined := m.initialVoters.Load() != nil && len(g.InitialVoters) > 0
+	if bothJoined || !m.cfg.Bootstrap {
+		if err := m.cfg.Identity.AddPeers(g.IDs); err != nil {
+			m.cfg.Log.Warn("the IDs of the peers could not be saved", "error", err)
+		}
+	}
+}
+
+// Join waits until the node knows its cluster. It returns all nodes and the number of initial
+// voters, which for a node without data come first.
+//
+// New nodes start a cluster when all of them are connected and none knows an existing one.
+// Otherwise the node joins the cluster of the peers that have data. It is no member of that until
+// it is added, unless it is an initial voter.
+func (m *Mesh) Join(ctx context.Context) (nodes []string, voters int, err error) {
+	for logged := ""; m.initialVoters.Load() == nil; sockets.Sleep(ctx, PingInterval) {
+		waiting, err := m.tryToJoin()
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return nil, 0, err
+		}
+		if waiting != logged && waiting != "" {
+			m.cfg.Log.Info("a new cluster starts when all of its nodes are up, "+
+				"and a new node joins one that has a leader", "waiting", waiting)
+			logged = waiting
+		}
+	}
+	initial := *m.initialVoters.Load()
+	if len(m.cfg.InitialVoters) > 0 {
+		return m.cfg.Nodes, len(initial), nil
+	}
+	isInitial := func(name string) bool { return slices.Contains(initial, name) }
+	others := slices.DeleteFunc(slices.Clone(m.cfg.Nodes), isInitial)
+	return slices.Concat(initial, others), len(initial), nil
+}
+
+// tryToJoin joins or starts the cluster, or says what the node is waiting for.
+func (m *Mesh) tryToJoin() (waiting string, err error) {
+	m.joining.Lock()
+	defer m.joining.Unlock()
+	if peer := m.rejectedBy.Load(); peer != nil {
+		return "", LostDataError(m.cfg.Name, *peer)
+	}
+	voters, members, waiting := m.findCluster()
+	if waiting != "" {
+		return waiting, nil
+	}
+	for _, g := range members {
+		if err := m.cfg.Identity.AddPeers(g.IDs); err != nil {
+			return "", err
+		}
+	}
+	m.initialVoters.Store(&voters)
+	return "", nil
+}
+
+// findCluster returns the initial voters and the greetings of the nodes in their cluster, or what
+// the node is waiting for.
+//
+// A node joins an existing cluster only through a peer that knows it, or that hears the leader.
+// This node may have lost its data, and a peer that has been away cannot know that. A leader has a
+// majority without this node, so it has everything that this node once acknowledged, and a peer
+// that hears the leader has learned the IDs of the members.
+func (m *Mesh) findCluster() (voters []string, members []*greeting, waiting string) {
+	var newPeers []*greeting
+	mayJoin := false
+	for _, name := range m.cfg.Nodes {
+		if !m.IsPeer(name) {
+			continue
+		}
+		switch g := m.links[name].peerGreeting(); {
+		case g == nil:
+			waiting = "for " + name
+		case len(g.InitialVoters) > 0:
+			voters, members = g.InitialVoters, append(members, g)
+			mayJoin = mayJoin || g.HasLeader || g.knowsUs
+		case !slices.Equal(g.Nodes, m.cfg.Nodes):
+			waiting = name + " has another list of --peers, " + strings.Join(g.Nodes, ",")
+		default:
+			newPeers = append(newPeers, g)
+		}
+	}
+	switch {
+	case mayJoin:
+		return voters, members, ""
+	case voters != nil:
+		return nil, nil, "for the leader"
+	case waiting != "":
+		return nil, nil, waiting
+	}
+	return m.cfg.Nodes, newPeers, ""
+}
+
+// CheckNewMembers returns an error if a running peer would refuse the links of one of the nodes,
+// because its --peers lacks that node. The cluster would depend on those links when others fail.
+func (m *Mesh) CheckNewMembers(nodes []string) error {
+	for peer, l := range m.links {
+		if err := l.refusal(); err != nil && slices.Contains(nodes, m.cfg.Name) {
+			return err
+		}
+		g := l.peerGreeting()
+		for _, node := range nodes {
+			if g != nil && m.IsPeer(node) && !slices.Contains(g.Nodes, node) {
+				return fmt.Errorf("%s has no %q among its --peers: "+
+					"restart it with the longer list, or stop it if it is not a member", peer, node)
+			}
+		}
+	}
+	return nil
+}
+
+// refusal returns the reason that the peer gives for refusing our link, or nil.
+func (l *link) refusal() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if errors.As(l.err, new(refusedError)) {
+		return l.err
+	}
+	return nil
+}
+
+// LostDataError is the error for a node without data whose name a peer already knows.
+func LostDataError(name, peer string) error {
+	return fmt.Errorf("%s has lost its data, including its votes and acknowledged entries: "+
+		"remove it, and add a node with a new name (%s knows another %s)", name, peer, name)
+}

@@ -1,0 +1,155 @@
+// Package mesh connects the nodes of a cluster over TCP, and carries lines between them.
+//
+// Each node dials every other one, so there are two connections between two nodes, one for each
+// direction. A line is lost if its connection is down or its queue is full; a sender never waits.
+//
+//	n1 → n2   GET /link, Upgrade: maelstrom/8   a greeting, messages, and a ping every 100 ms
+//	n1 ← n2   101 Switching Protocols           the same pings, and "linked" while bytes arrive
+//
+// send.go and receive.go have the two ends of a link. bootstrap.go finds the initial voters from
+// the greetings, identity.go recognises a node that has lost its data, and faults.go drops and
+// delays lines on request.
+package mesh
+
+import (
+	"context"
+	"crypto/rand"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/maelstrom/internal/names"
+	"maelraft/maelstrom/internal/sockets"
+)
+
+const (
+	// Protocol is what nodes speak. Its number rises whenever messages change their form, or commands
+	// their meaning, because nodes of two such versions would diverge.
+	Protocol     = protocolName + "/8"
+	protocolName = "maelstrom"
+
+	// MaxLine is the length in bytes of the longest line. MaxQueue bytes may wait for one peer.
+	MaxLine, MaxQueue = 16 << 20, 2 * MaxLine
+
+	// After a partition heals, the kernel may take many seconds to retry an old connection. So each
+	// end closes one that is silent for MaxSilence, and the sender dials until it has a new one.
+	PingInterval, MaxSilence = 100 * time.Millisecond, 500 * time.Millisecond
+)
+
+// The lines on a link that are not messages.
+const (
+	pingPrefix     = "ping "
+	greetingPrefix = "greeting "
+	linkedLine     = "linked"
+)
+
+// Config describes a node and its peers.
+type Config struct {
+	Cluster   string            // links from another cluster are refused
+	Name      string            // of this node
+	Nodes     []string          // all nodes, in the same order everywhere
+	Addresses map[string]string // of all nodes
+	Dial      sockets.Dialer
+	Log       *slog.Logger
+	Refusals  *sockets.RefusalLog
+
+	// Identity is nil for a program, which may keep no data.
+	Identity *Identity
+	// Bootstrap says that the node calls Join, because it must know the initial voters.
+	Bootstrap bool
+	// InitialVoters are those that the node's data records, or nil if it has no data yet.
+	InitialVoters []string
+
+	// Receive takes a line from a peer, and must not keep it. While it blocks, TCP slows the peer.
+	Receive func(from string, line []byte)
+	// PeerChanged takes an observation about a peer.
+	PeerChanged func(peer string, event backend.PeerEvent)
+	// HasLeader reports whether the node leads, or hears the leader.
+	HasLeader func() bool
+}
+
+// Mesh is the set of links of one node. It is safe for concurrent use.
+type Mesh struct {
+	cfg         Config
+	incarnation string // distinguishes this process from others that use the node's name
+	links       map[string]*link
+	leaving     atomic.Bool
+
+	joining       sync.Mutex               // held while the node joins, or handles a greeting
+	initialVoters atomic.Pointer[[]string] // nil until the node has joined its cluster
+	rejectedBy    atomic.Pointer[string]   // a peer that knows another node of our name
+
+	messages     *prometheus.CounterVec
+	messageTypes names.Labels[prometheus.Counter]
+}
+
+// New returns a Mesh. It accepts links as an http.Handler, and dials once Run is called.
+func New(cfg Config) *Mesh {
+	if cfg.Identity == nil {
+		cfg.Identity = &Identity{}
+	}
+	m := &Mesh{
+		cfg: cfg, incarnation: strings.ToLower(rand.Text()[:12]), links: map[string]*link{},
+		messages: newMessageCounter(),
+	}
+	m.messageTypes.New = func(typ string) prometheus.Counter { return m.messages.WithLabelValues(typ) }
+	if len(cfg.InitialVoters) > 0 { // before any peer can take us for a new node
+		m.initialVoters.Store(&cfg.InitialVoters)
+	}
+	for _, peer := range cfg.Nodes {
+		if peer != cfg.Name {
+			m.links[peer] = newLink(m, peer)
+		}
+	}
+	return m
+}
+
+// Run keeps the outgoing connections up until the context ends.
+func (m *Mesh) Run(ctx context.Context) {
+	var links sync.WaitGroup
+	for _, l := range m.links {
+		links.Go(func() { l.run(ctx) })
+	}
+	links.Wait()
+}
+
+// Leave prepares a shutdown: the node keeps its connections, and makes no new ones. A peer's address
+// may soon belong to a node of a new cluster, which must not be told that it has lost its data.
+func (m *Mesh) Leave() { m.leaving.Store(true) }
+
+// IsPeer reports whether a name is that of another node.
+func (m *Mesh) IsPeer(name string) bool { return m.links[name] != nil }
+
+// Send sends a message from this node. It implements backend.Cluster.Send.
+func (m *Mesh) Send(to string, body []byte) bool {
+	buffer := lineBuffers.Get().(*[]byte)
+	defer lineBuffers.Put(buffer)
+	*buffer = jsonl.AppendMessage((*buffer)[:0], m.cfg.Name, to, body)
+	typ, _ := jsonl.Unquote(jsonl.Peek(body, "type"))
+	return m.SendLine(to, typ, *buffer)
+}
+
+var lineBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// SendLine is Send for a whole line, whose body has the type typ.
+func (m *Mesh) SendLine(to, typ string, line []byte) bool {
+	l := m.links[to]
+	if l == nil {
+		return false
+	}
+	m.messageTypes.Get(typ, true).Inc()
+	return l.out.pass(line)
+}
+
+// Broadcast sends a line to every peer. It does not count as a message between nodes.
+func (m *Mesh) Broadcast(line []byte) {
+	for _, l := range m.links {
+		l.out.pass(line)
+	}
+}

@@ -1,0 +1,147 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"maelraft/maelstrom/internal/mesh"
+)
+
+// bootstraps records with how many initial voters each node has started.
+type bootstraps struct {
+	mu     sync.Mutex
+	counts map[string]int // of founders
+	inputs sync.Map       // of *logText, by node
+	late   atomic.Bool    // n3 cannot dial
+}
+
+// own configures an Own node, whose data records some initial voters.
+func (b *bootstraps) own(c *config, founders []string) {
+	name, dial := c.name, c.dial
+	c.identity = &mesh.Identity{ID: "id-of-" + name, Peers: map[string]string{}}
+	c.node, c.bootstrap, c.own = nil, true, &Own{Founders: founders, Node: func(n int) Node {
+		return func(ctx context.Context, in io.Reader, out, logs io.Writer) error {
+			b.mu.Lock()
+			b.counts[name] = n
+			b.mu.Unlock()
+			input := &logText{}
+			b.inputs.Store(name, input)
+			return toy(ctx, struct {
+				io.Reader
+				io.Closer
+			}{io.TeeReader(in, input), in.(io.Closer)}, out, logs)
+		}
+	}}
+	c.dial = func(ctx context.Context, address string) (net.Conn, error) {
+		if name == "n3" && b.late.Load() {
+			return nil, errors.New("not yet")
+		}
+		return dial(ctx, address)
+	}
+}
+
+func (b *bootstraps) expect(t *testing.T, counts ...int) {
+	t.Helper()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	got := []int{b.counts["n1"], b.counts["n2"], b.counts["n3"]}
+	if !slices.Equal(got, counts) {
+		t.Errorf("nodes have begun with %v founders, not %v", got, counts)
+	}
+}
+
+// A cluster starts when all of its nodes are up. Two of three would be a majority, but could be new
+// nodes of a cluster that they have not heard of yet.
+func TestNewClusterWaitsForAll(t *testing.T) {
+	b := &bootstraps{counts: map[string]int{}}
+	b.late.Store(true)
+	inCluster(t, 3, func(c *config) { b.own(c, nil) }, func(c *testCluster) {
+		time.Sleep(5 * time.Second)
+		b.expect(t, 0, 0, 3) // no peer hears n3, which hears both of them
+		b.late.Store(false)
+		time.Sleep(time.Second)
+		b.expect(t, 3, 3, 3)
+	})
+}
+
+// Nodes pass on what they learn. A node that does not hear all peers still learns that they have
+// started, and their IDs.
+func TestGreetingsSpread(t *testing.T) {
+	b := &bootstraps{counts: map[string]int{}}
+	inCluster(t, 3, func(c *config) {
+		b.own(c, nil)
+		if dial := c.dial; c.name == "n2" {
+			c.dial = func(ctx context.Context, address string) (net.Conn, error) {
+				if address == "n3" {
+					return nil, errors.New("no way")
+				}
+				return dial(ctx, address)
+			}
+		}
+	}, func(c *testCluster) {
+		b.expect(t, 3, 3, 3)
+		if id := c.members["n3"].identity.PeerID("n2"); id != "id-of-n2" {
+			t.Errorf("n3 takes n2 for %q", id)
+		}
+	})
+}
+
+// Nodes that are added to a running cluster are not initial voters, however many they are.
+func TestNewNodesFoundNothing(t *testing.T) {
+	b := &bootstraps{counts: map[string]int{}}
+	inCluster(t, 3, func(c *config) {
+		b.own(c, map[string][]string{"n2": {"n2"}}[c.name])
+	}, func(c *testCluster) {
+		b.expect(t, 1, 1, 1)
+		c.ask("n1", `{"type":"echo"}`, 200, "")
+		// The initial voter comes first, except for the node that has data.
+		for name, want := range map[string]string{"n3": `["n2","n1","n3"]`, "n2": `["n1","n2","n3"]`} {
+			if input, _ := b.inputs.Load(name); !strings.Contains(fmt.Sprint(input), `"node_ids":`+want) {
+				t.Errorf("%s got %.200s", name, input)
+			}
+		}
+	})
+}
+
+// Nodes with different lists of peers do not start a cluster.
+func TestDifferentLists(t *testing.T) {
+	b := &bootstraps{counts: map[string]int{}}
+	inCluster(t, 3, func(c *config) {
+		b.own(c, nil)
+		if c.name == "n3" {
+			c.nodes = []string{"n1", "n2", "n3", "n4"}
+		}
+	}, func(*testCluster) {
+		time.Sleep(5 * time.Second)
+		b.expect(t, 0, 0, 0)
+	})
+}
+
+// A node cannot become a member while a running peer lacks it in --peers.
+func TestNewMemberIsKnownToAll(t *testing.T) {
+	b := &bootstraps{counts: map[string]int{}}
+	inCluster(t, 3, func(c *config) {
+		b.own(c, []string{"n1", "n2"})
+		if c.name == "n2" {
+			c.nodes = []string{"n1", "n2"}
+		}
+	}, func(c *testCluster) {
+		c.ask("n3", `{"type":"add_voter","node":"n2"}`, 200, "")
+		c.ask("n3", `{"type":"add_voter","node":"n3"}`, 400, `n2 refuses: n2 has no \"n3\" among its --peers`)
+		const why = `n2 has no \"n3\" among its --peers: restart it`
+		c.ask("n1", `{"type":"add_voter","node":"n3"}`, 400, why)
+		c.ask("n1", `{"type":"replace","voters":["n1","n3"]}`, 400, why)
+		c.ask("n1", `{"type":"add_voter","node":"n2"}`, 200, "")
+		c.ask("n1", `{"type":"remove","node":"n3"}`, 200, "")
+		c.ask("n1", `{"type":"add_voter","node":"n9"}`, 200, "") // the node itself rejects this one
+	})
+}

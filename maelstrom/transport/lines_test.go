@@ -1,0 +1,126 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/mesh"
+)
+
+// A node that has exited is restarted. Requests in between get a definite error.
+func TestNodeRestarts(t *testing.T) {
+	inCluster(t, 1, func(c *config) { c.restart = true }, func(c *testCluster) {
+		c.ask("n1", `{"type":"crash"}`, 504, `"code":0`)
+		c.ask("n1", `{"type":"echo"}`, 200, `"by":"n1"`) // long after
+		go c.ask("n1", `{"type":"crash"}`, 504, `"code":0`)
+		synctest.Wait()
+		c.ask("n1", `{"type":"echo"}`, 503, `"code":11`)
+		time.Sleep(restartDelay + time.Millisecond)
+		c.ask("n1", `{"type":"echo"}`, 200, `"by":"n1"`)
+		time.Sleep(backend.ChangeTimeoutFactor * time.Second)
+	})
+}
+
+// deaf is a node that answers init and reads nothing more.
+func deaf(ctx context.Context, in io.Reader, out, _ io.Writer) error {
+	_, _ = in.Read(make([]byte, 1000))
+	_, _ = io.WriteString(out, `{"src":"n1","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}`+"\n")
+	<-ctx.Done()
+	return nil
+}
+
+// Requests that pile up are rejected while there is still capacity for the peers' messages.
+func TestLoadLeavesRoom(t *testing.T) {
+	inCluster(t, 1, func(c *config) { c.node = deaf }, func(c *testCluster) {
+		line := make([]byte, mesh.MaxLine-50)
+		peers := func() bool { return c.members["n1"].lines.write(line, mesh.MaxQueue) }
+		if !peers() {
+			t.Error("there is no room for a peer at first")
+		}
+		c.ask("n1", `{"type":"echo"}`, 503, `{"type":"error","code":11,"text":"not done: the node is down or overloaded"}`)
+		if !peers() || peers() {
+			t.Error("the room for peers is not what it should be")
+		}
+	})
+}
+
+// runAlone runs a node and returns why it has ended.
+func runAlone(t *testing.T, node Node) error {
+	t.Helper()
+	network := newFakeNetwork()
+	return newMember(config{
+		name: "n1", nodes: []string{"n1"}, addresses: map[string]string{"n1": "n1"}, node: node, restart: true,
+		initTimeout: initTimeout, timeout: time.Second, dial: network.dialFrom("n1"), log: slog.New(slog.DiscardHandler),
+	}).serve(t.Context(), network.listen("n1"), func() { t.Error("it is up") })
+}
+
+// A node that fails before init_ok is not restarted, and the error says why.
+func TestNodeThatFailsInit(t *testing.T) {
+	t.Parallel()
+	for want, node := range map[string]Node{
+		"no module named x": func(context.Context, io.Reader, io.Writer, io.Writer) error {
+			return errors.New("no module named x")
+		},
+		"it has not answered init within 10s": func(ctx context.Context, _ io.Reader, _, _ io.Writer) error {
+			<-ctx.Done()
+			return nil
+		},
+		`it answers init with {"type":"error"}`: func(ctx context.Context, _ io.Reader, out, _ io.Writer) error {
+			_, _ = io.WriteString(out, "hello\n"+`{"src":"n1","dest":"c0","body":{"type":"error"}}`+"\n")
+			<-ctx.Done()
+			return nil
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			if err := runAlone(t, node); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%v, not %s", err, want)
+			}
+		})
+	}
+}
+
+// A program's children end with it, whether it exits or is killed.
+func TestProgramsChildren(t *testing.T) {
+	t.Parallel()
+	for _, script := range []string{"sleep 60 & echo ready", "sleep 60 & echo ready; wait"} {
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		ready := lineWriter(func([]byte) { stop() })
+		// The child has our stdout, and would keep it open for a minute.
+		err := Program("/bin/sh", []string{"-c", script})(ctx, strings.NewReader(""), ready, io.Discard)
+		if err == nil || ctx.Err() == nil {
+			t.Errorf("%s: %v", script, err)
+		}
+	}
+}
+
+// A client that is waiting when the shutdown begins still gets its reply.
+func TestShutdownAnswersPendingRequests(t *testing.T) {
+	inCluster(t, 1, func(c *config) { c.timeout = 2 * time.Second }, func(c *testCluster) {
+		start := time.Now()
+		time.AfterFunc(time.Second/2, c.stop)
+		c.ask("n1", `{"type":"later"}`, 200, `"by":"n1"`)
+		if took := time.Since(start); took != time.Second {
+			t.Errorf("the answer took %v", took)
+		}
+	})
+}
+
+// A program has the clients' timeout to reply, and no more.
+func TestProgramsAnswerInTime(t *testing.T) {
+	inCluster(t, 1, func(c *config) { c.program = "toy" }, func(c *testCluster) {
+		start := time.Now()
+		c.ask("n1", `{"type":"echo","via":"nobody"}`, 501, "")
+		c.ask("n1", `{"type":"silence"}`, 504, `"code":0`)
+		if took := time.Since(start); took != time.Second {
+			t.Errorf("the answers took %v", took)
+		}
+	})
+}

@@ -1,0 +1,214 @@
+package transport
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/httpapi"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/maelstrom/internal/mesh"
+	"maelraft/maelstrom/internal/sockets"
+)
+
+// config describes a member.
+type config struct {
+	cluster   string
+	linkName  string            // see Own.LinkName
+	name      string            // of this node
+	nodes     []string          // all nodes, in the same order everywhere
+	addresses map[string]string // of all nodes
+
+	// The node is either own,
+	own       *Own
+	identity  *mesh.Identity
+	bootstrap bool // own learns the initial voters from its peers
+	// or one that reads and writes lines.
+	node        Node
+	program     string        // the name of the program of --bin
+	restart     bool          // restart the node when it exits
+	initTimeout time.Duration // for its reply to init; 0 is unlimited
+	services    *services
+
+	timeout        time.Duration // of clients
+	maxConnections int           // 0 is httpapi.MaxConnections
+	allowFaults    bool
+	credentials    *sockets.Credentials // nil without TLS
+	dial           sockets.Dialer
+	log            *slog.Logger
+	registry       *prometheus.Registry // nil for a new one
+}
+
+// member is one node of a cluster, with its links to the peers and its endpoint for clients.
+type member struct {
+	config
+	mesh     *mesh.Mesh
+	endpoint *httpapi.Endpoint
+	lines    *lineNode // nil if the node runs in-process
+	refusals *sockets.RefusalLog
+	faults   activeFaults
+
+	running atomic.Pointer[backend.Backend] // nil while the node is down
+	starts  atomic.Int64
+}
+
+func newMember(cfg config) *member {
+	cfg.registry = cmp.Or(cfg.registry, prometheus.NewRegistry())
+	m := &member{config: cfg, refusals: &sockets.RefusalLog{Log: cfg.log}}
+	links := mesh.Config{
+		Cluster: cfg.linkName, Name: cfg.name, Nodes: cfg.nodes, Addresses: cfg.addresses,
+		Dial: sockets.Hedged(cfg.credentials.Dial(cfg.dial)), Log: cfg.log, Refusals: m.refusals,
+		Identity: cfg.identity, Bootstrap: cfg.bootstrap,
+		Receive: m.receive, PeerChanged: m.peerChanged, HasLeader: m.hasLeader,
+	}
+	if cfg.bootstrap {
+		links.InitialVoters = cfg.own.Founders
+	}
+	m.mesh = mesh.New(links)
+	m.endpoint = httpapi.NewEndpoint(httpapi.EndpointConfig{
+		Node: m.backend, Timeout: cfg.timeout, Check: m.checkNewMembers, IsReserved: m.isReserved,
+	})
+	if cfg.own == nil || cfg.own.Start == nil {
+		m.lines = newLineNode(m)
+	}
+	return m
+}
+
+// serve serves until the context ends, or the node has stopped for good. It calls up when the node
+// first takes requests. It stops the parts in order, so that each still has the ones it needs.
+func (m *member) serve(ctx context.Context, l net.Listener, up func()) error {
+	alive, fail := context.WithCancelCause(context.WithoutCancel(ctx))
+	server := m.newServer(alive)
+	var parts sync.WaitGroup
+	parts.Go(func() { m.mesh.Run(alive) })
+	parts.Go(func() {
+		if err := server.Serve(m.credentials.Listen(l)); err != nil {
+			fail(err)
+		}
+	})
+	stopServices := func() {}
+	if m.services != nil {
+		parts.Go(func() { m.services.mesh.Run(alive) })
+		stopServices = start(alive, m.services.run)
+	}
+	stopNode := start(alive, func(ctx context.Context) {
+		if err := m.runNode(ctx, up); ctx.Err() == nil {
+			fail(err)
+		}
+	})
+
+	var err error
+	select {
+	case <-ctx.Done():
+		m.mesh.Leave()
+		pending, cancel := context.WithTimeout(alive, m.timeout)
+		server.Shutdown(pending)
+		cancel()
+	case <-alive.Done():
+		err = context.Cause(alive)
+	}
+	stopNode()
+	stopServices() // which the program may have used until now
+	fail(nil)
+	server.Close()
+	parts.Wait()
+	return err
+}
+
+// start runs f in a goroutine. The result ends f's context, and waits for f to return.
+func start(ctx context.Context, f func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { f(ctx) })
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// runNode finds the node's cluster, and runs the node until the context ends or it fails.
+func (m *member) runNode(ctx context.Context, up func()) error {
+	cluster := backend.Cluster{ID: m.name, Nodes: m.nodes, Send: m.mesh.Send}
+	if m.bootstrap {
+		var err error
+		if cluster.Nodes, cluster.Voters, err = m.mesh.Join(ctx); err != nil {
+			return err
+		}
+	}
+	if m.lines != nil {
+		node := m.node
+		if m.own != nil {
+			node = m.own.Node(cluster.Voters)
+		}
+		return m.lines.run(ctx, node, cluster.Nodes, up)
+	}
+
+	m.starts.Add(1)
+	node, err := m.own.Start(cluster)
+	if err != nil {
+		return fmt.Errorf("the node cannot start: %w", err)
+	}
+	m.running.Store(&node)
+	up()
+	<-ctx.Done()
+	node.Drain()
+	m.running.Store(nil)
+	node.Close()
+	return nil
+}
+
+// backend returns the node, or nil while it is down.
+func (m *member) backend() backend.Backend {
+	if node := m.running.Load(); node != nil {
+		return *node
+	}
+	return nil
+}
+
+// receive handles a line from a peer.
+func (m *member) receive(peer string, line []byte) {
+	message, err := jsonl.Parse(line)
+	switch node := m.backend(); {
+	case err != nil:
+		m.log.Warn("dropped a line from a peer", "peer", peer, "error", err, "line", jsonl.Excerpt(line))
+	case m.lines != nil:
+		m.lines.fromPeer(line, message)
+	case node != nil && message.Dest == m.name:
+		node.Receive(peer, message.Body)
+	}
+}
+
+func (m *member) peerChanged(peer string, event backend.PeerEvent) {
+	if node := m.backend(); node != nil {
+		node.PeerChanged(peer, event)
+	}
+}
+
+// isReserved reports whether a name is that of a node or of a service.
+func (m *member) isReserved(name string) bool {
+	return m.addresses[name] != "" || slices.Contains(serviceNames, name)
+}
+
+// checkNewMembers rejects a membership change that adds a node which some peer does not know.
+func (m *member) checkNewMembers(request jsonl.Object) error {
+	if !m.bootstrap {
+		return nil
+	}
+	fields := jsonl.Fields{Object: request} // the node reports those that are malformed
+	switch request.Type() {
+	case "add_learner", "add_voter", "add_witness", "promote":
+		return m.mesh.CheckNewMembers([]string{fields.Name("node")})
+	case "replace":
+		return m.mesh.CheckNewMembers(fields.Names("voters"))
+	}
+	return nil
+}

@@ -1,0 +1,180 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"maelraft/maelstrom/internal/flow"
+	"maelraft/maelstrom/internal/httpapi"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/maelstrom/internal/mesh"
+)
+
+// notSentError is why a request has certainly not been sent.
+type notSentError struct{ error }
+
+func (e notSentError) Unwrap() error { return e.error }
+
+// remoteStream is the client's end of a stream. It numbers the requests, because their replies come
+// in any order.
+type remoteStream struct {
+	remote   *Remote
+	opening  sync.Once
+	requests *flow.Queue
+
+	mu       sync.Mutex
+	conn     io.Closer
+	lastID   int64
+	pending  map[int64]pendingCall // until the reply comes, even if the caller has given up
+	progress time.Time             // of the last reply, or of the first request since then
+	err      error                 // why the stream has ended
+}
+
+type pendingCall struct {
+	msgID []byte // the caller's own
+	reply chan []byte
+}
+
+func newRemoteStream(r *Remote) *remoteStream {
+	return &remoteStream{remote: r, requests: flow.NewQueue(), pending: map[int64]pendingCall{}}
+}
+
+// call sends a request, and returns the reply.
+func (s *remoteStream) call(ctx context.Context, body jsonl.Object) ([]byte, error) {
+	s.opening.Do(s.open) // concurrent callers wait for it
+	// The ID is copied, because the caller may reuse the body's memory before a late reply arrives.
+	call := pendingCall{msgID: slices.Clone(body.Get("msg_id")), reply: make(chan []byte, 1)}
+	id, err := s.register(call)
+	if err != nil {
+		return nil, notSentError{err}
+	}
+	s.requests.Add(body.With("msg_id", strconv.AppendInt(nil, id, 10)), math.MaxInt)
+	select {
+	case reply, ok := <-call.reply:
+		if !ok {
+			return nil, s.err
+		}
+		return reply, nil
+	case <-ctx.Done():
+		s.closeIfDead()
+		return nil, ctx.Err()
+	}
+}
+
+// open connects, or gives up early enough for the callers to learn that nothing was sent.
+func (s *remoteStream) open() {
+	ctx, cancel := context.WithTimeout(context.Background(), s.remote.Timeout()/2)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.remote.url+"/stream", nil)
+	if err != nil {
+		s.close(err)
+		return
+	}
+	request.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {httpapi.StreamProtocol}}
+	response, err := s.remote.send(request)
+	if err != nil {
+		s.close(err)
+		return
+	}
+	conn, isStream := response.Body.(io.ReadWriteCloser)
+	if !isStream {
+		response.Body.Close()
+		s.close(fmt.Errorf("%s is not a node: it responds with %s", request.URL, response.Status))
+		return
+	}
+	s.mu.Lock()
+	s.conn = conn
+	s.mu.Unlock()
+	go func() {
+		if _, err := s.requests.WriteTo(conn); err != nil {
+			s.close(err)
+		}
+	}()
+	go func() { s.close(s.readReplies(conn)) }()
+}
+
+// register returns the msg_id for a request.
+func (s *remoteStream) register(call pendingCall) (id int64, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.err != nil {
+		return 0, s.err
+	}
+	if len(s.pending) == 0 {
+		s.progress = time.Now()
+	}
+	s.lastID++
+	s.pending[s.lastID] = call
+	return s.lastID, nil
+}
+
+// readReplies delivers replies until the connection breaks.
+func (s *remoteStream) readReplies(conn io.Reader) error {
+	for lines := jsonl.NewReader(conn, mesh.MaxLine); ; {
+		line, err := lines.Next()
+		switch {
+		case jsonl.IsTooLong(err):
+		case errors.Is(err, io.EOF):
+			return errors.New("closed by the other end")
+		case err != nil:
+			return err
+		default:
+			if reply, err := jsonl.ParseObject(line); err == nil {
+				s.deliver(reply)
+			}
+		}
+	}
+}
+
+func (s *remoteStream) deliver(reply jsonl.Object) {
+	id, _ := reply.Int("in_reply_to")
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if call, ok := s.pending[id]; ok {
+		call.reply <- reply.With("in_reply_to", call.msgID)
+		delete(s.pending, id)
+		s.progress = time.Now()
+	}
+}
+
+// closeIfDead closes the stream if no reply has come for so long that its connection must be dead.
+func (s *remoteStream) closeIfDead() {
+	s.mu.Lock()
+	isDead := time.Since(s.progress) >= s.remote.Timeout()
+	s.mu.Unlock()
+	if isDead {
+		s.close(errors.New("no answer"))
+	}
+}
+
+// close fails all pending and future calls. The first reason counts.
+func (s *remoteStream) close(reason error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.err != nil {
+		return
+	}
+	s.err = reason
+	for _, call := range s.pending {
+		close(call.reply)
+	}
+	s.pending = nil
+	s.requests.Close()
+	if s.conn != nil {
+		s.conn.Close()
+	}
+}
+
+func (s *remoteStream) isClosed() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.err != nil
+}
