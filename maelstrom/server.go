@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/builtin"
 	"maelraft/maelstrom/internal/drops"
@@ -54,10 +55,10 @@ func RunBuiltinServer(ctx context.Context, t transport.Options, out io.Writer, o
 
 func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) error {
 	if err := t.Validate(); err != nil {
-		return err
+		return cli.BadArguments(err)
 	}
 	if t.ID != "" && !t.Child && a.InitialVoters > 0 {
-		return errInitialVoters
+		return cli.BadArguments(errInitialVoters)
 	}
 	if t.Bin != "" { // our node only provides Maelstrom's services to that program
 		a.Workload = builtin.Default
