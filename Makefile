@@ -6,6 +6,11 @@ TOOLS  := .tools/bin
 # The race detector needs a C compiler.
 RACE   := $(shell command -v $${CC:-cc} >/dev/null 2>&1 && echo -race)
 
+# The version is the latest tag and the distance from it, or the commit if there is no tag.
+VERSION ?= $(shell test -e .git && git describe --tags --always --dirty)
+STAMP   = -ldflags "-X maelraft/maelstrom/internal/version.stamp=$(VERSION)"
+
+.PHONY: install release
 .PHONY: help demo test test-plain test-raced race long build check lint compat compat-record apidiff tools short fuzz sim kills explore gallery bug maelstrom cluster etcd report-browser bench-check docs clean
 
 help: ## list the targets
@@ -48,7 +53,16 @@ long: ## what takes longer: all tests in full, then race, short, explore, bench-
 	$(MAKE) race short explore bench-check sim gallery
 
 build: ## the binary, in bin/
-	$(GO) build -o $(BIN) .
+	$(GO) build $(STAMP) -o $(BIN) .
+
+install: ## the binary, in GOBIN (default ~/go/bin)
+	$(GO) install $(STAMP) .
+	@echo "installed $$($(GO) list -f '{{.Target}}' .)"
+
+GORELEASER ?= $(or $(shell command -v goreleaser),$(GO) run github.com/goreleaser/goreleaser/v2@v2.11.2)
+release: ## archives for Linux and macOS with checksums, in dist/; builds GoReleaser first if it is not installed
+	@test -n "$(VERSION)" || { echo "make release needs a git clone, to name the version"; exit 1; }
+	VERSION=$(VERSION) $(GORELEASER) release --snapshot --clean --config scripts/goreleaser.yaml
 
 check: lint test compat long ## all four; CI does a shorter long, and cluster
 
@@ -59,6 +73,7 @@ tools:
 lint: tools ## format, vet, staticcheck
 	@unformatted=$$($(TOOLS)/gofumpt -l $$(git ls-files '*.go')); test -z "$$unformatted" || { echo "not gofumpt: $$unformatted"; exit 1; }
 	$(GO) vet ./...
+	GOOS=darwin $(GO) vet ./...
 	GOOS=windows $(GO) vet ./...
 	GOARCH=386 $(GO) build ./...
 	$(TOOLS)/staticcheck ./...
@@ -134,4 +149,4 @@ docs: ## the API documentation as text, in build/docs/
 	@echo "in a browser: $(GO) doc -http"
 
 clean: ## remove everything that was built
-	rm -rf bin build .tools
+	rm -rf bin build dist .tools

@@ -151,6 +151,15 @@ func init() {
 	arrows[workbench+"benchtest"] = append(arrows[workbench+"benchtest"], "maelraft/scripts/short")
 }
 
+// Every program that prints its version takes it from one package.
+func init() {
+	const version = "maelraft/maelstrom/internal/version"
+	arrows[version] = nil
+	for _, pkg := range []string{"maelraft/maelstrom/cli", "maelraft/maelstrom/transport"} {
+		arrows[pkg] = append(arrows[pkg], version)
+	}
+}
+
 func TestArrows(t *testing.T) {
 	out, err := exec.Command("go", "list", "-f", "{{.ImportPath}} {{join .Imports \" \"}}", "maelraft/...").Output()
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"reflect"
-	"runtime/debug"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -17,6 +17,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"maelraft/maelstrom/internal/plain"
+	"maelraft/maelstrom/internal/version"
 )
 
 // The exit codes for errors are those of Maelstrom.
@@ -39,7 +40,7 @@ func BadArguments(err error) error { return &ExitError{exitBadArguments, err} }
 
 // NewParser returns a parser that fills in the struct to which commands points.
 func NewParser(name string, commands any, options ...kong.Option) *kong.Kong {
-	options = append(options, kong.Name(name), kong.Vars{"version": version(name)},
+	options = append(options, kong.Name(name), kong.Vars{"version": versionLine(name)},
 		kong.KindMapper(reflect.Float64, kong.MapperFunc(number)))
 	for kind := reflect.Int; kind <= reflect.Uint64; kind++ { // all signed and unsigned sizes
 		options = append(options, kong.KindMapper(kind, kong.MapperFunc(number)))
@@ -111,19 +112,9 @@ func isCommand(app *kong.Application, name string) bool {
 	return slices.ContainsFunc(app.Children, func(c *kong.Node) bool { return c.Name == name })
 }
 
-// version returns what the program was built from, as far as the toolchain has recorded it.
-func version(name string) string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return name + ", of unknown version"
-	}
-	text := name + " " + info.Main.Version
-	for _, s := range info.Settings {
-		if s.Key == "vcs.revision" {
-			text += ", revision " + s.Value
-		}
-	}
-	return text + ", " + info.GoVersion
+// versionLine returns the output of --version.
+func versionLine(name string) string {
+	return fmt.Sprintf("%s %s, %s", name, version.String(), runtime.Version())
 }
 
 // refuseEmpty rejects empty values. An unset "$DIR" in a script must not count as a flag that was
