@@ -19,7 +19,7 @@ func BenchmarkSingleNode(b *testing.B) {
 }
 
 func roundTrips(b *testing.B, kind string, window int) {
-	cmd := exec.Command(programPath)
+	cmd := exec.Command(programPath())
 	in, _ := cmd.StdinPipe()
 	stdout, _ := cmd.StdoutPipe()
 	if err := cmd.Start(); err != nil {

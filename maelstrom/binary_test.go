@@ -12,6 +12,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -21,27 +22,17 @@ import (
 	"maelraft/scripts/short"
 )
 
-// programPath is the path of the program, built by TestMain.
-var programPath string
+// programDir is a temporary directory for the program.
+var programDir string
 
-func TestMain(m *testing.M) { os.Exit(buildAndRun(m)) }
+func TestMain(m *testing.M) { os.Exit(runTests(m)) }
 
-func buildAndRun(m *testing.M) int {
-	dir, err := os.MkdirTemp("", "maelraft")
-	if err != nil {
+func runTests(m *testing.M) int {
+	var err error
+	if programDir, err = os.MkdirTemp("", "maelraft"); err != nil {
 		panic(err)
 	}
-	defer os.RemoveAll(dir)
-	programPath = filepath.Join(dir, "maelraft")
-	args := []string{"build", "-ldflags=-s -w", "-o", programPath}
-	// If the tests use the race detector, so does the program. That checks the real processes too, and
-	// nothing is compiled twice.
-	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		args = append(args, "-race")
-	}
-	if out, err := exec.Command("go", append(args, "maelraft")...).CombinedOutput(); err != nil {
-		panic(fmt.Sprintf("go build: %v\n%s", err, out))
-	}
+	defer os.RemoveAll(programDir)
 	code := m.Run()
 	if err := goleak.Find(); err != nil && code == 0 {
 		fmt.Fprintln(os.Stderr, err)
@@ -49,6 +40,22 @@ func buildAndRun(m *testing.M) int {
 	}
 	return code
 }
+
+// programPath builds the program when the first test needs it.
+var programPath = sync.OnceValue(func() string {
+	path := filepath.Join(programDir, "maelraft")
+	args := []string{"build", "-ldflags=-s -w", "-o", path}
+	// If the tests use the race detector, so does the program. That checks the real processes too, and
+	// nothing is compiled twice.
+	race := debug.BuildSetting{Key: "-race", Value: "true"}
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, race) {
+		args = append(args, "-race")
+	}
+	if out, err := exec.Command("go", append(args, "maelraft")...).CombinedOutput(); err != nil {
+		panic(fmt.Sprintf("go build: %v\n%s", err, out))
+	}
+	return path
+})
 
 // longWait is how long a test waits for an event that must happen, however busy the machine is.
 const longWait = 2 * time.Minute
@@ -72,7 +79,7 @@ func startProcesses(t *testing.T, ids ...string) *processes {
 	p := &processes{network: newNetwork(t, 0, ids...)}
 	p.busy = longWait
 	for _, id := range ids {
-		node := &process{Cmd: exec.Command(programPath, "--log-level", "error")}
+		node := &process{Cmd: exec.Command(programPath(), "--log-level", "error")}
 		node.Stdout, node.Stderr = p.stdout(id), &node.log
 		var err error
 		if node.in, err = node.StdinPipe(); err != nil {
@@ -314,7 +321,7 @@ func TestPlausibleLies(t *testing.T) {
 }
 
 func TestStdoutGone(t *testing.T) {
-	cmd := exec.Command(programPath)
+	cmd := exec.Command(programPath())
 	in, _ := cmd.StdinPipe()
 	out, _ := cmd.StdoutPipe()
 	if err := cmd.Start(); err != nil {
@@ -350,7 +357,7 @@ func TestBadFlagsExitWith254(t *testing.T) {
 		{"--data-dir=", "--data-dir is empty"},
 		{"test --bin=", "--bin is empty"},
 	} {
-		out, err := exec.Command(programPath, strings.Fields(c.args)...).CombinedOutput()
+		out, err := exec.Command(programPath(), strings.Fields(c.args)...).CombinedOutput()
 		exit, ok := err.(*exec.ExitError)
 		if !ok || exit.ExitCode() != 254 || !strings.Contains(string(out), c.says) || strings.Count(string(out), "\n") != 1 {
 			t.Errorf("%s: %v, %s", c.args, err, out)

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maelraft/maelstrom/internal/jsonl"
 )
 
 // network carries lines between nodes and clients as Maelstrom does, and checks every line against
@@ -65,18 +67,17 @@ func (n *network) stdout(id string) io.Writer {
 
 // route takes one line that a node has printed.
 func (n *network) route(from string, line []byte) {
-	var m struct {
-		Src, Dest string
-		Body      map[string]json.RawMessage
+	m, err := jsonl.Parse(line) // faster than encoding/json, with which its own tests compare it
+	members := 0
+	for range m.Envelope.All {
+		members++
 	}
-	d := json.NewDecoder(bytes.NewReader(line))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&m); err != nil || d.More() || m.Src != from || m.Body == nil {
+	if err != nil || members != 3 || m.Src != from {
 		n.t.Errorf("node %s printed a bad line (%v): %s", from, err, line)
 		return
 	}
-	code := string(m.Body["code"])
-	if string(m.Body["type"]) == `"error"` && (code == "" || code == "0") {
+	code := string(m.Body.Get("code"))
+	if string(m.Body.Get("type")) == `"error"` && (code == "" || code == "0") {
 		n.t.Errorf("node %s sent an error that the Go client takes for success: %s", from, line)
 	}
 	n.mu.Lock()
@@ -88,9 +89,9 @@ func (n *network) route(from string, line []byte) {
 		if n.seen != nil {
 			n.seen(from, line)
 		}
-		if string(m.Body["type"]) == `"relay"` {
+		if string(m.Body.Get("type")) == `"relay"` {
 			n.relays++
-			if string(m.Body["from"]) != quote(from) || string(m.Body["to"]) != quote(m.Dest) {
+			if string(m.Body.Get("from")) != quote(from) || string(m.Body.Get("to")) != quote(m.Dest) {
 				n.detours++
 			}
 		}
@@ -98,12 +99,16 @@ func (n *network) route(from string, line []byte) {
 			n.deliver(stdin, line)
 		}
 	case n.clients[m.Dest]:
-		key := m.Dest + " " + string(m.Body["in_reply_to"])
+		key := m.Dest + " " + string(m.Body.Get("in_reply_to"))
 		if n.replies[key]++; n.replies[key] > 1 {
 			n.t.Errorf("node %s replied twice to %s: %s", from, key, line)
 		}
 		if c := n.waiting[key]; c != nil {
-			c <- m.Body
+			var body map[string]json.RawMessage
+			if err := json.Unmarshal(m.Body.Text(), &body); err != nil {
+				n.t.Errorf("node %s printed a bad reply (%v): %s", from, err, line)
+			}
+			c <- body
 		}
 	default:
 		n.t.Errorf("node %s wrote to %q, which does not exist: %s", from, m.Dest, line)

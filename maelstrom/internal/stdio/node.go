@@ -72,6 +72,10 @@ type server struct {
 // gracefully. It answers every pending request before it returns. It does not wait for a goroutine
 // that is blocked in reading in, nor longer than a second for one that is blocked in writing out.
 func Run(ctx context.Context, in io.Reader, out io.Writer, cfg Config) error {
+	return newServer(in, out, cfg).run(ctx)
+}
+
+func newServer(in io.Reader, out io.Writer, cfg Config) *server {
 	s := &server{Config: cfg, client: maelstrom.NewNode(), budget: flow.NewBudget(requestBudget)}
 	s.gate, s.output = newGate(s, in), newOutput(out, cfg.Drops)
 	s.client.Stdin, s.client.Stdout = s.gate, s.output
@@ -84,7 +88,10 @@ func Run(ctx context.Context, in io.Reader, out io.Writer, cfg Config) error {
 	for _, typ := range append(frontEndTypes(), cfg.PeerTypes...) {
 		s.client.Handle(typ, s.gate.handler(typ, s.handlePeer))
 	}
+	return s
+}
 
+func (s *server) run(ctx context.Context) error {
 	ended := make(chan error, 1)
 	go func() { ended <- s.client.Run() }()
 	defer s.output.close()

@@ -62,6 +62,7 @@ func calledBy(function string) bool {
 type harness struct {
 	*fakeNode
 	t       *testing.T
+	server  *server
 	stdin   *io.PipeWriter
 	drops   *drops.Counter
 	blocked chan struct{} // if not nil, a write to stdout waits until it is closed
@@ -76,18 +77,17 @@ func withNode(t *testing.T, test func(t *testing.T, h *harness)) {
 		in, stdin := io.Pipe()
 		h := &harness{fakeNode: &fakeNode{}, t: t, stdin: stdin, drops: drops.New(log)}
 		ended := make(chan error)
-		go func() {
-			ended <- Run(context.Background(), in, h, Config{
-				Start: func(c backend.Cluster) (backend.Backend, error) {
-					if h.cluster = c; c.Send("n2", []byte(`{}`)) {
-						t.Error("a message was sent before init_ok")
-					}
-					return h.fakeNode, nil
-				},
-				RequestTypes: []string{"read", backend.TypeStatus}, PeerTypes: []string{"vote"},
-				Drops: h.drops, Log: log,
-			})
-		}()
+		h.server = newServer(in, h, Config{
+			Start: func(c backend.Cluster) (backend.Backend, error) {
+				if h.cluster = c; c.Send("n2", []byte(`{}`)) {
+					t.Error("a message was sent before init_ok")
+				}
+				return h.fakeNode, nil
+			},
+			RequestTypes: []string{"read", backend.TypeStatus}, PeerTypes: []string{"vote"},
+			Drops: h.drops, Log: log,
+		})
+		go func() { ended <- h.server.run(context.Background()) }()
 		h.send("c0", initBody)
 		h.wantOutput(`"init_ok"`)
 		test(t, h)
@@ -211,10 +211,10 @@ func TestCongestedOutputDoesNotBlockTheReader(t *testing.T) {
 		began := time.Now()
 		h.send("c1", `{"type":"read","msg_id":1}`)
 		h.blocked = make(chan struct{})
-		body := []byte(`{"x":"` + strings.Repeat("x", congested/16) + `"}`)
-		for i := range 17 {
-			if sent := h.cluster.Send("n2", body); sent != (i < 16) {
-				t.Fatalf("message %d, sent: %v", i, sent)
+		h.server.output.queue.Add(make([]byte, congested-1), maxQueued)
+		for i := range 2 {
+			if sent := h.cluster.Send("n2", []byte(`{}`)); sent != (i == 0) {
+				t.Errorf("message %d, sent: %v", i, sent)
 			}
 		}
 		h.send("c1", `{"type":"read","msg_id":2}`)
