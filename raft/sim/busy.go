@@ -8,27 +8,27 @@ import (
 	"maelraft/raft"
 )
 
-// A busy node takes its time: while its disk writes, or before it applies what it has written, more
-// messages, requests and ticks come in. Its batches are carried out by package driver all the same,
-// in a coroutine that stands still at each of these places.
+// With the Busy fault, disk writes and the state machine take virtual time, during which more
+// messages, requests and ticks reach the node. Package driver still processes the node's batches,
+// but in a coroutine that is suspended before each write, sync and apply.
 
-// longestWork bounds how long a busy node stands still at one place.
-const longestWork = 15 * time.Millisecond
+// maxWorkTime is the longest that a busy node is suspended at a time.
+const maxWorkTime = 15 * time.Millisecond
 
-// errBusy says that a node has not carried out everything yet.
+// errBusy reports that a node has not finished processing its batches.
 var errBusy = errors.New("sim: busy")
 
-// work is what a busy node is just doing.
+// work is the coroutine in which a busy node runs Replica.Drain.
 type work struct {
-	next  func() (struct{}, bool) // goes on, and says whether it stands still once more
-	stop  func()
-	still func() error // called where it takes time; fails when the node has crashed meanwhile
-	err   error        // how it has ended
-	due   bool         // it is time to go on
-	batch *raft.View   // what the node was when it took the batch that it is busy with; nil: it is about to take one
+	next    func() (struct{}, bool) // resumes the coroutine; true if it is suspended again
+	stop    func()
+	suspend func() error // suspends the coroutine; fails if the node crashed meanwhile
+	err     error        // the result of Drain
+	due     bool         // the coroutine should be resumed
+	batch   *raft.View   // the node's view when it took the current batch; nil between batches
 }
 
-// busyDisk is a Storage that stands still before it does anything, if its node is busy.
+// busyDisk is a Storage that suspends a busy node before each write and sync.
 type busyDisk[C, R any] struct {
 	Disk
 	m *member[C, R]
@@ -36,8 +36,8 @@ type busyDisk[C, R any] struct {
 
 // Write implements driver.Storage.
 func (d busyDisk[C, R]) Write(c raft.Update) error {
-	d.m.took()
-	if err := d.m.stand(); err != nil {
+	d.m.recordBatchView()
+	if err := d.m.suspend(); err != nil {
 		return err
 	}
 	return d.Disk.Write(c)
@@ -45,30 +45,30 @@ func (d busyDisk[C, R]) Write(c raft.Update) error {
 
 // Sync implements driver.Storage.
 func (d busyDisk[C, R]) Sync() error {
-	if err := d.m.stand(); err != nil {
+	if err := d.m.suspend(); err != nil {
 		return err
 	}
 	return d.Disk.Sync()
 }
 
-// took notes what the node is, now that it has taken a batch, unless that is known.
-func (m *member[C, R]) took() {
+// recordBatchView saves a busy node's view, once for each batch.
+func (m *member[C, R]) recordBatchView() {
 	if m.work != nil && m.work.batch == nil {
 		v := m.node.View()
 		m.work.batch = &v
 	}
 }
 
-// stand stands still, if the node is busy.
-func (m *member[C, R]) stand() error {
+// suspend suspends the node if it is busy.
+func (m *member[C, R]) suspend() error {
 	if m.work == nil {
 		return nil
 	}
-	return m.work.still()
+	return m.work.suspend()
 }
 
-// drain carries out what a node has to do, or as much of it as there is time for. The error is
-// errBusy as long as it is not done.
+// drain processes a node's batches. A busy node runs only up to its next suspension, and drain
+// returns errBusy until it has finished.
 func (c *Cluster[C, R]) drain(m *member[C, R], now func() time.Duration) error {
 	switch {
 	case m.work == nil && (c.busy == nil || c.calm):
@@ -77,7 +77,7 @@ func (c *Cluster[C, R]) drain(m *member[C, R], now func() time.Duration) error {
 		w := &work{}
 		m.work = w
 		w.next, w.stop = iter.Pull(func(yield func(struct{}) bool) {
-			w.still = func() error {
+			w.suspend = func() error {
 				if !yield(struct{}{}) {
 					return ErrCrash
 				}
@@ -93,7 +93,7 @@ func (c *Cluster[C, R]) drain(m *member[C, R], now func() time.Duration) error {
 	}
 	w := m.work
 	w.due = false
-	if _, still := w.next(); still {
+	if _, suspended := w.next(); suspended {
 		c.inputLater(m, c.workTime(), func(time.Duration) { w.due = true })
 		return errBusy
 	}
@@ -103,22 +103,22 @@ func (c *Cluster[C, R]) drain(m *member[C, R], now func() time.Duration) error {
 
 func (c *Cluster[C, R]) workTime() time.Duration {
 	if c.calm {
-		return 0 // it is to come to an end
+		return 0 // in phase two, pending work finishes at once
 	}
-	return upTo(longestWork, c.busy)
+	return upTo(maxWorkTime, c.busy)
 }
 
-// drop ends the work of a node that has crashed: nothing reaches its disk any more.
-func (m *member[C, R]) drop() {
+// abortWork stops the coroutine of a crashed node, so that nothing more reaches its disk.
+func (m *member[C, R]) abortWork() {
 	if m.work != nil {
-		m.crashed = true // nobody hears what it still says
+		m.crashed = true // discard its remaining messages and replies
 		m.work.stop()
 		m.work = nil
 	}
 }
 
-// view is what a node is, as far as its disk knows: what a busy node has learned since it took its
-// last batch is not there yet, and it has told nobody.
+// view returns the node's state as of the batch that it is processing. Input that a busy node has
+// received since is left out, because it has been neither written nor sent.
 func (m *member[C, R]) view() raft.View {
 	v := m.node.View()
 	if m.work != nil && m.work.batch != nil {

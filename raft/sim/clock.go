@@ -7,20 +7,19 @@ import (
 	"maelraft/raft"
 )
 
-// clock is a node's own clock. It shows base at the moment since, and runs at its rate from there
-// on; it never goes back.
+// clock is a node's local clock. It reads base at the virtual time since, and advances at rate from
+// then on. It never goes backwards.
 type clock struct {
 	base, since time.Duration
 	rate        float64
 }
 
-// shows returns what the clock shows at a moment.
-func (k clock) shows(at time.Duration) time.Duration {
+// localTime returns the clock's reading at a virtual time.
+func (k clock) localTime(at time.Duration) time.Duration {
 	return k.base + time.Duration(float64(at-k.since)*k.rate)
 }
 
-// when returns the moment at which the clock shows a time, which for a clock that stands still may
-// be never.
+// when returns the virtual time at which the clock reads shown, or forever if it never will.
 func (k clock) when(shown time.Duration) time.Duration {
 	switch {
 	case shown <= k.base:
@@ -35,12 +34,11 @@ func (k clock) when(shown time.Duration) time.Duration {
 	return k.since + time.Duration(d)
 }
 
-// Drift lets a node's clock run at another rate from now on: at 0.5 it takes two seconds for one,
-// at 0 it stands still.
+// Drift sets the rate of a node's clock. At 0.5 the clock runs at half speed, and at 0 it stops.
 func (c *Cluster[C, R]) Drift(id raft.NodeID, rate float64) {
 	m := c.nodes[id]
-	c.note("the clock of %s runs at %.3f", id, rate)
+	c.note("%s: clock rate set to %.3f", id, rate)
 	m.resumed = c.now
-	m.clock = clock{base: m.clock.shows(c.now), since: c.now, rate: rate}
-	c.input(m, func(time.Duration) {}) // its next wake-up may have come nearer
+	m.clock = clock{base: m.clock.localTime(c.now), since: c.now, rate: rate}
+	c.input(m, func(time.Duration) {}) // reschedule the wake-up, which may now be earlier
 }

@@ -11,86 +11,86 @@ import (
 	"maelraft/raft/driver"
 )
 
-// Cluster is a simulated cluster. It is used by one goroutine.
+// Cluster is a simulated cluster. It is not safe for concurrent use.
 type Cluster[C, R any] struct {
 	IDs     []raft.NodeID
 	Network Network
-	// Sent counts the messages between nodes. OnSend, if set, is shown each.
+	// Sent counts the messages between nodes. OnSend, if set, is called with each of them.
 	Sent   int
 	OnSend func(raft.Message)
-	// Loses, if set, says which messages get lost, besides those that Network loses.
+	// Loses, if set, selects messages to drop in addition to those that Network loses.
 	Loses func(raft.Message) bool
-	// Trace, if set, is told in a line what happens: messages, faults, and what the nodes become.
+	// Trace, if set, receives one line per message, fault and change of a node's state.
 	Trace func(line string)
-	// Crashes is the probability that a node crashes at a step of its disk, SyncErrors the one that
-	// a sync fails, which takes the node out of the cluster (raft.Node.Fail). Either way it is
-	// started anew after RestartAfter.
+	// Crashes is the probability that a node crashes during a disk operation. SyncErrors is the
+	// probability that a sync fails, which stops the node (raft.Node.Fail). In both cases the node
+	// is restarted after RestartAfter.
 	Crashes      float64
 	SyncErrors   float64
 	RestartAfter time.Duration
-	// Digest, if set, is equal for equal states of the state machine: nodes that have applied as
-	// much must agree in it.
+	// Digest, if set, hashes a state machine. Nodes with the same applied index must have the same
+	// digest.
 	Digest func(driver.StateMachine[C, R]) uint64
 
-	settings raft.Settings
-	codec    driver.Codec[C]
-	machine  func() driver.StateMachine[C, R]
-	rng      *rand.Rand // of the network
-	writing  *rand.Rand // of how long it takes to write a snapshot
-	busy     *rand.Rand // of how long it takes to do anything else; nil: no time
-	mixed    *mixer     // nil: all nodes have the same settings
-	overlap  overlap
-	now      time.Duration
-	events   events
-	nodes    map[raft.NodeID]*member[C, R]
-	cuts     map[link]bool
-	// stranded is the last node that was left alone with the leader.
-	stranded raft.NodeID
-	calm     bool // the weather is over
-	atOnce   int  // events of this moment
-	known    knowledge
-	broken   *Violation
+	settings    raft.Settings
+	codec       driver.Codec[C]
+	machine     func() driver.StateMachine[C, R]
+	rng         *rand.Rand // draws network faults and delays
+	snapshotRNG *rand.Rand // draws how long a snapshot takes to write
+	busy        *rand.Rand // draws the delays of the Busy fault; nil if it is off
+	mixed       *mixer     // nil if all nodes have the same settings
+	overlap     overlap
+	now         time.Duration
+	events      events
+	nodes       map[raft.NodeID]*member[C, R]
+	cuts        map[link]bool
+	// stranded is the node that the Strandings fault has partitioned off with the leader, if any.
+	stranded  raft.NodeID
+	calm      bool // fault injection has stopped
+	eventsNow int  // events run at the current virtual time
+	known     observations
+	violation *Violation
 }
 
-// member is one place in the cluster: a disk that stays, and a node that comes and goes.
+// member is a simulated machine. Its disk and clock outlive each incarnation of its node.
 type member[C, R any] struct {
-	id      raft.NodeID
-	seed    uint64 // the same in every life: no guarantee may rest on another one
-	disk    Disk
-	full    bool // its disk has no room
-	clock   clock
-	node    *raft.Node // nil while crashed
-	replica *driver.Replica[C, R]
-	life    int           // counts restarts
-	wake    time.Duration // the earliest pending wake-up
-	crashed bool          // in the middle of a batch
-	paused  []func()      // inputs that wait, if not nil
-	resumed time.Duration // when it last went on, or its clock did
-	work    *work         // nil: everything has been carried out
-	sends   int           // batches with messages, since the last input
-	seen    seen
-	recent  []raft.Message // the last that were sent to it, for redeliver
+	id          raft.NodeID
+	seed        uint64 // the same in every incarnation: safety must not rely on a fresh seed
+	disk        Disk
+	full        bool // the disk is full
+	clock       clock
+	node        *raft.Node // nil while crashed
+	replica     *driver.Replica[C, R]
+	incarnation int           // incremented by each crash
+	wake        time.Duration // the earliest pending wake-up
+	crashed     bool          // crashed in the middle of a batch
+	paused      []func()      // queued inputs; non-nil while paused
+	resumed     time.Duration // when the node was last resumed, or its clock rate changed
+	work        *work         // nil unless the node is suspended in a batch
+	sends       int           // batches with messages since the last input
+	seen        seen
+	recent      []raft.Message // the latest messages sent to the node, for redeliver
 }
 
-// mostSends is how many batches with messages may follow from one input.
-const mostSends = 10_000
+// maxSendsPerInput limits the batches with messages that one input may cause, to detect livelock.
+const maxSendsPerInput = 10_000
 
-// Outcome is how a request has ended.
+// Outcome is the result or error of a request.
 type Outcome[R any] struct {
 	Result R
 	Err    error
 }
 
-// New returns a cluster of nodes n1, n2, ... that share a configuration (ID and Seed are filled in,
-// and Members if there are none: all nodes) and have state machines of their own. Without a codec
-// commands travel as JSON.
+// New returns a cluster of nodes n1, n2, ..., each with its own state machine. The nodes share the
+// settings, except that New fills in ID and Seed. If Members is empty, all nodes are voters.
+// Without a codec, commands are encoded as JSON.
 func New[C, R any](
 	seed uint64, nodes int, settings raft.Settings, machine func() driver.StateMachine[C, R], codec ...driver.Codec[C],
 ) *Cluster[C, R] {
 	return NewOn(seed, nodes, settings, machine, func(_ raft.NodeID, h Hazards) Disk { return &disk{Hazards: h} }, codec...)
 }
 
-// NewOn is New with disks of the caller's.
+// NewOn is like New, but uses the caller's Disk implementation.
 func NewOn[C, R any](
 	seed uint64, nodes int, settings raft.Settings, machine func() driver.StateMachine[C, R], disks func(raft.NodeID, Hazards) Disk,
 	codec ...driver.Codec[C],
@@ -100,10 +100,10 @@ func NewOn[C, R any](
 		settings:     settings,
 		machine:      machine,
 		rng:          rand.New(rand.NewPCG(seed, streamNetwork)),
-		writing:      rand.New(rand.NewPCG(seed, streamCaptures)),
+		snapshotRNG:  rand.New(rand.NewPCG(seed, streamCaptures)),
 		nodes:        map[raft.NodeID]*member[C, R]{},
 		cuts:         map[link]bool{},
-		known:        newKnowledge(),
+		known:        newObservations(),
 	}
 	for i := range nodes {
 		c.IDs = append(c.IDs, raft.NodeID(fmt.Sprintf("n%d", i+1)))
@@ -138,12 +138,12 @@ func (c *Cluster[C, R]) Now() time.Duration { return c.now }
 // Node returns a node, or nil while it is crashed.
 func (c *Cluster[C, R]) Node(id raft.NodeID) *raft.Node { return c.nodes[id].node }
 
-// Machine returns the state machine of a node's present life.
+// Machine returns the state machine of a node's current incarnation.
 func (c *Cluster[C, R]) Machine(id raft.NodeID) driver.StateMachine[C, R] {
 	return c.nodes[id].replica.Machine
 }
 
-// Leader returns the leader of the highest term that has not failed, or the empty id.
+// Leader returns the leader with the highest term, ignoring failed nodes, or "" if there is none.
 func (c *Cluster[C, R]) Leader() (leader raft.NodeID) {
 	var term raft.Term
 	for _, id := range c.IDs {
@@ -156,23 +156,24 @@ func (c *Cluster[C, R]) Leader() (leader raft.NodeID) {
 	return leader
 }
 
-// Propose hands a command to a node. done gets the outcome, unless the node crashes first.
+// Propose submits a command to a node, with limit as its timeout. It calls done with the outcome,
+// unless the node crashes first.
 func (c *Cluster[C, R]) Propose(id raft.NodeID, command C, limit time.Duration, done func(Outcome[R])) {
 	c.request(id, limit, done, func(r *driver.Replica[C, R], now, deadline time.Duration, done func(R, error)) {
 		r.Propose(now, command, deadline, done)
 	})
 }
 
-// Read hands a query to a node, like Propose.
+// Read submits a query to a node, like Propose.
 func (c *Cluster[C, R]) Read(id raft.NodeID, query C, limit time.Duration, done func(Outcome[R])) {
-	ask := func(r *driver.Replica[C, R], now, deadline time.Duration, done func(R, error)) {
+	submit := func(r *driver.Replica[C, R], now, deadline time.Duration, done func(R, error)) {
 		r.Read(now, query, deadline, done)
 	}
-	c.request(id, limit, c.fresh(id, done), ask)
+	c.request(id, limit, c.withFreshnessCheck(id, done), submit)
 }
 
-// fresh checks besides that the state which answers a request is new enough.
-func (c *Cluster[C, R]) fresh(id raft.NodeID, done func(Outcome[R])) func(Outcome[R]) {
+// withFreshnessCheck wraps done with a check that the read was served from a recent enough state.
+func (c *Cluster[C, R]) withFreshnessCheck(id raft.NodeID, done func(Outcome[R])) func(Outcome[R]) {
 	applied := c.known.applied
 	return func(o Outcome[R]) {
 		c.readFreshness(id, applied, o)
@@ -180,94 +181,94 @@ func (c *Cluster[C, R]) fresh(id raft.NodeID, done func(Outcome[R])) func(Outcom
 	}
 }
 
-// Transfer asks a node for another one to lead; for any if none is named.
+// Transfer asks node id to transfer leadership to node to. If to is empty, the leader chooses.
 func (c *Cluster[C, R]) Transfer(id, to raft.NodeID, limit time.Duration, done func(Outcome[R])) {
-	what := raft.Change{Kind: raft.Lead}
+	change := raft.Change{Kind: raft.Lead}
 	if to != "" {
-		what.Nodes = []raft.NodeID{to}
+		change.Nodes = []raft.NodeID{to}
 	}
-	c.Change(id, what, limit, done)
+	c.Change(id, change, limit, done)
 }
 
-// Lost tells a node that the process of another one has ended.
+// Lost notifies node id that the process of node other has exited (raft.Node.Lost).
 func (c *Cluster[C, R]) Lost(id, other raft.NodeID) {
-	c.note("%s hears that %s has ended", id, other)
+	c.note("%s is notified that %s has exited", id, other)
 	m := c.nodes[id]
 	c.input(m, func(now time.Duration) { m.node.Lost(now, other) })
 }
 
-// Hears tells a node that a message of another one is on its way.
+// Hears notifies node id that a message from node other is being received (raft.Node.Hears).
 func (c *Cluster[C, R]) Hears(id, other raft.NodeID) {
 	m := c.nodes[id]
 	c.input(m, func(now time.Duration) { m.node.Hears(now, other) })
 }
 
-// Change asks a node for another membership, or another leader.
-func (c *Cluster[C, R]) Change(id raft.NodeID, what raft.Change, limit time.Duration, done func(Outcome[R])) {
-	c.note("%s is asked to %s %v", id, what.Kind, what.Nodes)
-	c.request(id, limit, c.cameTrue(id, what, done), func(r *driver.Replica[C, R], now, deadline time.Duration, done func(R, error)) {
-		r.Change(now, what, deadline, func(err error) { done(*new(R), err) })
+// Change submits a membership change or leadership transfer to a node.
+func (c *Cluster[C, R]) Change(id raft.NodeID, change raft.Change, limit time.Duration, done func(Outcome[R])) {
+	c.note("%s receives admin request %s %v", id, change.Kind, change.Nodes)
+	c.request(id, limit, c.withChangeCheck(id, change, done), func(r *driver.Replica[C, R], now, deadline time.Duration, done func(R, error)) {
+		r.Change(now, change, deadline, func(err error) { done(*new(R), err) })
 	})
 }
 
 func (c *Cluster[C, R]) request(
 	id raft.NodeID, limit time.Duration, done func(Outcome[R]),
-	ask func(r *driver.Replica[C, R], now, deadline time.Duration, done func(R, error)),
+	submit func(r *driver.Replica[C, R], now, deadline time.Duration, done func(R, error)),
 ) {
 	m := c.nodes[id]
 	if m.node == nil {
 		done(Outcome[R]{Err: raft.ErrUnavailable})
 		return
 	}
-	deadline := m.clock.shows(c.now) + limit
+	deadline := m.clock.localTime(c.now) + limit
 	answered := false
 	c.expectAnswer(m, &answered, deadline, limit)
 	once := func(result R, err error) {
 		switch {
 		case m.crashed:
 		case answered:
-			c.Violate("one outcome", "node %s answers twice", id)
+			c.Violate("one outcome", "node %s replied twice", id)
 		default:
 			answered = true
 			done(Outcome[R]{result, err})
 		}
 	}
-	c.input(m, func(now time.Duration) { ask(m.replica, now, deadline, once) })
+	c.input(m, func(now time.Duration) { submit(m.replica, now, deadline, once) })
 }
 
-// patience is how much longer than until its deadline a request may wait: a busy node answers a
-// little later.
-const patience = 20 * longestWork
+// deadlineGrace is how long after its deadline a request may complete. Busy nodes reply late.
+const deadlineGrace = 20 * maxWorkTime
 
-// expectAnswer checks that a request has its outcome by its deadline, if its node lives and runs.
+// expectAnswer checks that a request completes by its deadline, unless its node crashes. The check
+// is postponed while the node is paused or its clock has not reached the deadline.
 func (c *Cluster[C, R]) expectAnswer(m *member[C, R], answered *bool, deadline, after time.Duration) {
-	life := m.life
-	c.After(after+patience, func() {
+	incarnation := m.incarnation
+	c.After(after+deadlineGrace, func() {
 		switch {
-		case m.life != life || *answered:
-		case m.paused != nil || c.now < m.resumed+patience || m.clock.shows(c.now) < deadline+patience:
-			c.expectAnswer(m, answered, deadline, patience)
+		case m.incarnation != incarnation || *answered:
+		case m.paused != nil || c.now < m.resumed+deadlineGrace || m.clock.localTime(c.now) < deadline+deadlineGrace:
+			c.expectAnswer(m, answered, deadline, deadlineGrace)
 		default:
-			c.Violate("an answer by every deadline", "node %s has none", m.id)
+			c.Violate("an answer by every deadline", "node %s has not replied", m.id)
 		}
 	})
 }
 
-// Crash stops a node at once. What it had not synced may be lost, and the last of what is not may
-// be torn.
+// Crash stops a node immediately. Unsynced writes may be lost, and the last surviving one may be
+// torn.
 func (c *Cluster[C, R]) Crash(id raft.NodeID) {
 	m := c.nodes[id]
 	if m.node == nil {
 		return
 	}
-	m.drop()
+	m.abortWork()
 	if err := m.disk.Lose(); err != nil {
 		c.Violate("what is synced survives", "%s: %v", id, err)
 	}
 	c.note("%s is down", id)
 	m.node, m.replica, m.crashed, m.paused = nil, nil, false, nil
-	m.life++
-	c.quorumKeeps()
+	m.incarnation++
+	c.checkQuorumDurability()
 }
 
 // Restart starts a crashed node from its disk.
@@ -281,7 +282,7 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 	if c.mixed != nil {
 		c.mix(m, &settings)
 	}
-	replica, err := driver.NewReplica(settings, busyDisk[C, R]{m.disk, m}, c.machine(), c.codec, m.clock.shows(c.now))
+	replica, err := driver.NewReplica(settings, busyDisk[C, R]{m.disk, m}, c.machine(), c.codec, m.clock.localTime(c.now))
 	if err != nil {
 		c.Violate("a disk is always good enough to start from", "%s: %v", id, err)
 		return
@@ -290,17 +291,17 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 		if m.crashed {
 			return
 		}
-		if m.sends++; m.sends > mostSends {
-			panic("the node sends without end")
+		if m.sends++; m.sends > maxSendsPerInput {
+			panic("livelock: the node keeps sending without new input")
 		}
-		m.took()
+		m.recordBatchView()
 		c.checkNode(m)
 		c.checkPromises(m, messages)
 		c.send(messages)
-		_ = m.stand() // before it applies anything
+		_ = m.suspend() // delay before committed entries are applied
 	}
 	replica.Capture = func(at raft.Snapshot, write func() []byte) {
-		c.checkNode(m) // busy and alone, it may drop what it has committed before it sends anything
+		c.checkNode(m) // a busy single node may compact committed entries before it sends anything
 		c.capture(m, at, write)
 	}
 	s := replica.Node.Status()
@@ -310,7 +311,7 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 	c.redeliver(m)
 }
 
-// Pause stops a node as SIGSTOP does: nothing is lost, but nothing happens either.
+// Pause stops a node as SIGSTOP does. Its inputs are queued until Resume.
 func (c *Cluster[C, R]) Pause(id raft.NodeID) {
 	if m := c.nodes[id]; m.paused == nil {
 		m.paused = []func(){}
@@ -318,13 +319,13 @@ func (c *Cluster[C, R]) Pause(id raft.NodeID) {
 	}
 }
 
-// Resume lets a paused node go on, with everything that has arrived meanwhile.
+// Resume continues a paused node and delivers its queued inputs.
 func (c *Cluster[C, R]) Resume(id raft.NodeID) {
 	m := c.nodes[id]
 	inputs := m.paused
 	m.paused, m.resumed = nil, c.now
 	if inputs != nil {
-		c.note("%s goes on", id)
+		c.note("%s is resumed", id)
 	}
 	for _, input := range inputs {
 		input()
@@ -333,20 +334,21 @@ func (c *Cluster[C, R]) Resume(id raft.NodeID) {
 
 // Err returns the first violation of a rule, a *Violation, or nil.
 func (c *Cluster[C, R]) Err() error {
-	if c.broken == nil {
+	if c.violation == nil {
 		return nil
 	}
-	return c.broken
+	return c.violation
 }
 
-// input gives a node something to do and carries out what follows from it, as package driver would.
+// input calls do on a node and then processes the resulting batches, as package driver would. A
+// paused node queues the input.
 func (c *Cluster[C, R]) input(m *member[C, R], do func(now time.Duration)) {
-	life := m.life
+	incarnation := m.incarnation
 	run := func() {
-		if m.life == life && m.node != nil {
+		if m.incarnation == incarnation && m.node != nil {
 			c.guard(func() {
-				do(m.clock.shows(c.now))
-				c.turn(m)
+				do(m.clock.localTime(c.now))
+				c.process(m)
 			})
 		}
 	}
@@ -357,28 +359,29 @@ func (c *Cluster[C, R]) input(m *member[C, R], do func(now time.Duration)) {
 	run()
 }
 
-func (c *Cluster[C, R]) turn(m *member[C, R]) {
-	now := func() time.Duration { return m.clock.shows(c.now) }
+// process ticks a node, drains its batches, checks the invariants and schedules the next wake-up.
+func (c *Cluster[C, R]) process(m *member[C, R]) {
+	now := func() time.Duration { return m.clock.localTime(c.now) }
 	var err error
-	if !m.crashed { // as it may have while a snapshot was staged
+	if !m.crashed { // it may have crashed while staging a snapshot
 		m.node.Tick(now())
 		m.sends = 0
 		err = c.drain(m, now)
 	}
 	switch {
 	case errors.Is(err, errBusy):
-		return // it will come back here
+		return // drain has scheduled the continuation
 	case m.crashed:
 		c.Crash(m.id)
-		life := m.life
+		incarnation := m.incarnation
 		c.After(c.RestartAfter, func() {
-			if m.life == life {
+			if m.incarnation == incarnation {
 				c.Restart(m.id)
 			}
 		})
 		return
 	case err != nil:
-		c.failed(m, err)
+		c.scheduleRestart(m, err)
 	default:
 		c.checkNode(m)
 		c.checkMachine(m)
@@ -386,53 +389,54 @@ func (c *Cluster[C, R]) turn(m *member[C, R]) {
 	c.wakeAt(m, m.clock.when(m.node.Tick(now())))
 }
 
-// longestWriting bounds how long it takes to write a snapshot, while its node goes on.
-const longestWriting = 300 * time.Millisecond
+// maxSnapshotWriteTime is the longest that writing a snapshot takes. The node runs meanwhile.
+const maxSnapshotWriteTime = 300 * time.Millisecond
 
-// capture lets a captured state be written after a while, if the node still lives then. A disk that
-// can take it beforehand has it half-way there.
+// capture completes a snapshot after a random delay, unless the node crashes first. A disk that
+// implements driver.Stager stages the snapshot after half of the delay.
 func (c *Cluster[C, R]) capture(m *member[C, R], at raft.Snapshot, write func() []byte) {
-	delay := time.Duration(c.writing.Int64N(int64(longestWriting)))
+	delay := time.Duration(c.snapshotRNG.Int64N(int64(maxSnapshotWriteTime)))
 	written := sync.OnceValue(func() raft.Snapshot { at.State = write(); return at })
 	if stager, ok := m.disk.(driver.Stager); ok {
-		c.inputLater(m, delay/2, func(time.Duration) { _ = stager.Stage(written()) }) // if it fails, Write does it all
+		// If staging fails, Write stores the whole snapshot later.
+		c.inputLater(m, delay/2, func(time.Duration) { _ = stager.Stage(written()) })
 	}
 	c.inputLater(m, delay, func(now time.Duration) { m.node.Captured(now, written()) })
 }
 
-// inputLater gives a node something to do after a while, if it still lives then.
+// inputLater calls input after a delay, unless the node crashes first.
 func (c *Cluster[C, R]) inputLater(m *member[C, R], delay time.Duration, do func(now time.Duration)) {
-	life := m.life
+	incarnation := m.incarnation
 	c.After(delay, func() {
-		if m.life == life && m.node != nil {
+		if m.incarnation == incarnation && m.node != nil {
 			c.input(m, do)
 		}
 	})
 }
 
-// failed is what an operator does with a node whose disk has failed: it still runs, and is started
-// anew after a while.
-func (c *Cluster[C, R]) failed(m *member[C, R], err error) {
-	c.note("%s takes no further part: %v", m.id, err)
-	life := m.life
+// scheduleRestart acts as the operator of a node whose disk has failed: it leaves the node running
+// for RestartAfter and then restarts it.
+func (c *Cluster[C, R]) scheduleRestart(m *member[C, R], err error) {
+	c.note("%s has failed: %v", m.id, err)
+	incarnation := m.incarnation
 	c.After(c.RestartAfter, func() {
-		if m.life == life {
+		if m.incarnation == incarnation {
 			c.Crash(m.id)
 			c.Restart(m.id)
 		}
 	})
 }
 
-// wakeAt makes sure that a node is called when it wants to be.
+// wakeAt schedules a tick at the given time, unless an earlier one is pending.
 func (c *Cluster[C, R]) wakeAt(m *member[C, R], at time.Duration) {
 	if at >= m.wake && m.wake > c.now {
 		return
 	}
-	at = max(at, c.now+1) // a node that wants to be called at once would stop time
+	at = max(at, c.now+1) // otherwise a node that always wants an immediate tick would stop time
 	m.wake = at
-	life := m.life
+	incarnation := m.incarnation
 	c.at(at, func() {
-		if m.life == life && m.wake == at {
+		if m.incarnation == incarnation && m.wake == at {
 			m.wake = forever
 			c.input(m, func(time.Duration) {})
 		}

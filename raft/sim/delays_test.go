@@ -11,11 +11,11 @@ import (
 	"maelraft/scripts/short"
 )
 
-// delay is one way between any two nodes in TestDelays.
+// delay is the one-way latency in TestDelays.
 const delay = 50 * time.Millisecond
 
-// load asks any node for reads and writes, about a hundred a second, and keeps how long each took,
-// by kind and by whether the node leads.
+// load sends about 100 reads and writes per second to random nodes. It records their latencies by
+// kind, and by whether the node was the leader.
 type load struct {
 	*sim.Cluster[op, result]
 	rng  *rand.Rand
@@ -25,15 +25,15 @@ type load struct {
 
 func (l *load) next() {
 	l.ops++
-	id, o, began := l.IDs[l.rng.IntN(len(l.IDs))], op{id: l.ops, kind: []string{"read", "write"}[l.rng.IntN(2)]}, l.Now()
-	ask, kind := l.Propose, o.kind
+	id, o, started := l.IDs[l.rng.IntN(len(l.IDs))], op{id: l.ops, kind: []string{"read", "write"}[l.rng.IntN(2)]}, l.Now()
+	submit, kind := l.Propose, o.kind
 	if o.kind == "read" {
-		ask = l.Read
+		submit = l.Read
 	}
 	if id == l.Leader() {
 		kind += " at the leader"
 	}
-	ask(id, o, 5*time.Second, func(sim.Outcome[result]) { l.took[kind] = append(l.took[kind], l.Now()-began) })
+	submit(id, o, 5*time.Second, func(sim.Outcome[result]) { l.took[kind] = append(l.took[kind], l.Now()-started) })
 	l.After(time.Duration(l.rng.ExpFloat64()*float64(10*time.Millisecond)), l.next)
 }
 
@@ -42,14 +42,14 @@ func (l *load) median(kind string) time.Duration {
 	return l.took[kind][len(l.took[kind])/2]
 }
 
-// TestDelays holds the medians under load against what the ways to read and to commit promise, in
-// network delays, and shows the messages between nodes that a request costs.
+// TestDelays checks the median read latency under load, in network delays, for each read and commit
+// mode. It also bounds the number of messages between nodes per request.
 func TestDelays(t *testing.T) {
 	cases := []struct {
 		nodes                int
 		leases, early        bool
-		atLeader, atFollower float64 // of reads
-		messages             float64 // at most, for each request
+		atLeader, atFollower float64 // read latency limits
+		messages             float64 // limit per request
 	}{
 		{3, false, true, 2, 2, 4.2},
 		{3, false, false, 2, 2, 4.6},

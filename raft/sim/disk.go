@@ -8,37 +8,37 @@ import (
 	"maelraft/raft/driver"
 )
 
-// What a disk returns when its node has crashed in the middle of a call, when there is no room, and
-// when a sync fails.
+// The errors of a simulated disk: the node crashed during the call, the disk is full, or the sync
+// failed.
 var (
 	ErrCrash = errors.New("sim: crash")
 	ErrFull  = errors.New("sim: no space left")
 	ErrSync  = errors.New("sim: sync failed")
 )
 
-// Disk is where a simulated node keeps what must survive. It outlives the node. Load returns, at
-// any moment, what is sure to survive a crash.
+// Disk is the stable storage of a simulated node, and outlives the node. Load may be called at any
+// time, and returns the data that is guaranteed to survive a crash.
 type Disk interface {
 	driver.Storage
-	// Lose is what a crash does to what was not synced. The error says that something else was
-	// lost, too.
+	// Lose simulates the effect of a crash on unsynced data. It returns an error if synced data was
+	// lost too.
 	Lose() error
-	// Fill takes the room away, or gives it back.
+	// Fill sets whether the disk is full.
 	Fill(full bool)
 }
 
-// Hazards is what a Disk asks whether something goes wrong.
+// Hazards is the fault injector that a Disk consults at each operation.
 type Hazards struct {
-	// Rand is where all of its chances come from.
+	// Rand must be the disk's only source of randomness.
 	Rand *rand.Rand
-	// Crash says whether the node crashes at this step of the disk; what the disk returns then is
-	// seen by nobody. SyncFails says whether a sync fails.
+	// Crash reports whether the node crashes during this operation, in which case the disk's result
+	// is ignored. SyncFails reports whether this sync fails.
 	Crash, SyncFails func() bool
-	// Kill makes the node crash at this step by the disk's own decision.
+	// Kill lets the disk itself crash the node during this operation.
 	Kill func()
 }
 
-// disk is a Disk that forgets at a crash what was not synced.
+// disk is an in-memory Disk that may lose unsynced writes in a crash.
 type disk struct {
 	Hazards
 	durable driver.MemoryStorage
@@ -49,7 +49,7 @@ type disk struct {
 // Load implements driver.Storage.
 func (d *disk) Load() (raft.Saved, error) { return d.durable.Load() }
 
-// Write implements driver.Storage. A full disk takes a part.
+// Write implements driver.Storage. A full disk stores only a prefix of the update.
 func (d *disk) Write(c raft.Update) error {
 	switch {
 	case d.Crash():
@@ -62,9 +62,9 @@ func (d *disk) Write(c raft.Update) error {
 	return nil
 }
 
-// Sync implements driver.Storage. A crash may come before it has done anything, or after it has
-// done all. When it fails, what was written is lost as in a crash, and another sync would not find
-// it any more: that is how operating systems do it.
+// Sync implements driver.Storage. The node may crash before or after the data becomes durable. A
+// failed sync loses unsynced writes as a crash does, and a later sync does not recover them.
+// Operating systems behave the same way.
 func (d *disk) Sync() error {
 	switch {
 	case d.Crash():
@@ -88,8 +88,8 @@ func (d *disk) keep(n int) {
 	d.written = nil
 }
 
-// Lose implements Disk. How many of the written records reached the platter is up to chance; they
-// get there in order, and the last may have got there in part.
+// Lose implements Disk. A random prefix of the unsynced records survives, and its last record may
+// be torn.
 func (d *disk) Lose() error {
 	n := d.Rand.IntN(len(d.written) + 1)
 	if n > 0 && d.Rand.IntN(2) == 0 {
@@ -102,13 +102,13 @@ func (d *disk) Lose() error {
 // Fill implements Disk.
 func (d *disk) Fill(full bool) { d.full = full }
 
-// tear returns what is left of a record of which only the beginning was written.
+// tear truncates a record's entries to a random prefix.
 func (d *disk) tear(c raft.Update) raft.Update {
 	c.Entries = c.Entries[:d.Rand.IntN(len(c.Entries)+1)]
 	return c
 }
 
-// has says whether an entry is among what was saved.
+// has reports whether the saved log contains the entry, or the snapshot covers its index.
 func has(saved raft.Saved, i raft.Index, t raft.Term) bool {
 	if i <= saved.Snapshot.Index {
 		return true

@@ -1,27 +1,27 @@
-// Package sim runs a whole cluster of real nodes in one goroutine, on virtual time, under faults
-// drawn from a seed.
+// Package sim is a deterministic simulator. It runs a cluster of real nodes in one goroutine, in
+// virtual time, and injects faults drawn from a seed.
 //
-// A Cluster owns the nodes, their disks and clocks, and the network between them. Time jumps from
-// event to event, so a minute of cluster time takes milliseconds, and the same seed gives the same
-// run, byte for byte. After every event rules are checked, on the node that moved and across nodes,
-// each named after its theorem: election safety, leader append-only, log matching, leader
-// completeness, state machine safety, committed on a quorum, read freshness and others. The first
-// that is broken is a Violation, and ends the run.
+// A [Cluster] owns the nodes, their disks and clocks, and the network. Time jumps from event to
+// event, so a minute of cluster time takes milliseconds, and a seed always produces the same run.
+// After every event the simulator checks the safety properties of the paper's Figure 3, and others
+// such as durability on a quorum and read freshness. The first [Violation] ends the run.
 //
-// A Swarm is the mix of faults that a seed stands for. In phase one (Weather) it rages, and nothing
-// need be served, but nothing may be served wrongly. In phase two (Calm) a random quorum is healed
-// and the rest stays broken for good; now everything must be served, and everything that was ever
-// acknowledged must be there. Shrink makes a failing mix small, and Cluster.Trace tells what
-// happened.
+// A [Swarm] is the fault configuration that a seed selects. A run has two phases. In phase one
+// ([Cluster.Weather]) faults are injected and only safety is required. In phase two
+// ([Cluster.Calm]) a random quorum is healed, while the other nodes may stay broken. The quorum
+// must then serve every request and hold every acknowledged write. [Shrink] minimizes a failing
+// configuration, and Cluster.Trace logs the events. docs/contributing.md explains how to replay a
+// seed.
 //
-// Reading order: cluster.go (what a test does with it), events.go, network.go, cuts.go, disk.go,
-// clock.go, busy.go; invariants.go (what a node may be) and rules.go (what it may do and say);
-// members.go (who belongs to the cluster); swarm.go, weather.go, overlaps.go (admin requests during
-// other ones), mixed.go (settings that differ); trace.go. In the tests,
-// workload_test.go is the clients and what they may expect, swarm_test.go runs many seeds and
-// explains those that fail, and files_test.go does the same over the real storage, package wal, on
-// a simulated file system, and crashes a scripted cluster at every single step.
+// Suggested reading order:
 //
-// It imports packages raft, core, driver and, for its rules, oracle, and takes the state machine as
-// a parameter.
+//   - cluster.go: the API for tests
+//   - events.go, network.go, partitions.go, disk.go, clock.go, busy.go: the environment
+//   - invariants.go, rules.go, members.go: checks of state, messages and membership
+//   - swarm.go, nemesis.go, overlaps.go, mixed.go: fault injection
+//   - trace.go: violations and the event log
+//   - workload_test.go, swarm_test.go: the clients, and the runner for many seeds
+//   - files_test.go: the same over package wal on a simulated file system
+//
+// The package imports raft, core, driver and oracle. The state machine is a parameter.
 package sim

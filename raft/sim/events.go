@@ -8,12 +8,12 @@ import (
 
 const forever = time.Duration(1<<63 - 1)
 
-// mostAtOnce bounds what happens in one moment: a node that always has something to do would need
-// all memory.
-const mostAtOnce = 100_000
+// maxEventsPerInstant limits the events at one virtual time. A node in a livelock would otherwise
+// exhaust memory.
+const maxEventsPerInstant = 100_000
 
-// event is something that happens at a moment. Events of one moment happen in the order in which
-// they were planned.
+// event is a function scheduled for a virtual time. Events with equal times run in the order in
+// which they were scheduled.
 type event struct {
 	at  time.Duration
 	seq int
@@ -35,23 +35,23 @@ func (e *events) Pop() any {
 }
 
 func (c *Cluster[C, R]) at(t time.Duration, do func()) {
-	c.known.planned++
-	heap.Push(&c.events, event{t, c.known.planned, do})
+	c.known.scheduled++
+	heap.Push(&c.events, event{t, c.known.scheduled, do})
 }
 
-// After calls f after a delay, as one event of its own.
+// After schedules f to run as a separate event after the delay d.
 func (c *Cluster[C, R]) After(d time.Duration, f func()) { c.at(c.now+d, f) }
 
-// Run lets time pass. It returns the first violation of a rule.
+// Run advances virtual time by d. It returns the first violation, if any.
 func (c *Cluster[C, R]) Run(d time.Duration) error {
 	end := c.now + d
-	for c.broken == nil && len(c.events) > 0 && c.events[0].at <= end {
+	for c.violation == nil && len(c.events) > 0 && c.events[0].at <= end {
 		e := heap.Pop(&c.events).(event)
-		if c.atOnce++; e.at > c.now {
-			c.atOnce = 0
+		if c.eventsNow++; e.at > c.now {
+			c.eventsNow = 0
 		}
-		if c.now = e.at; c.atOnce > mostAtOnce {
-			c.Violate("nodes come to rest", "%d events in one moment", c.atOnce)
+		if c.now = e.at; c.eventsNow > maxEventsPerInstant {
+			c.Violate("nodes come to rest", "%d events without virtual time advancing", c.eventsNow)
 		}
 		c.guard(e.do)
 	}
@@ -59,7 +59,7 @@ func (c *Cluster[C, R]) Run(d time.Duration) error {
 	return c.Err()
 }
 
-// guard makes a violation of a panic, so that it has a seed and can be shrunk like any other.
+// guard turns a panic into a violation, which can be replayed and shrunk like any other.
 func (c *Cluster[C, R]) guard(do func()) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -69,11 +69,11 @@ func (c *Cluster[C, R]) guard(do func()) {
 	do()
 }
 
-// RunUntil lets time pass until a condition holds, for at most limit, and says whether it came to
-// hold.
+// RunUntil advances virtual time until the condition holds, but at most by limit. It reports
+// whether the condition was met.
 func (c *Cluster[C, R]) RunUntil(limit time.Duration, condition func() bool) bool {
 	for end := c.now + limit; !condition(); {
-		if c.broken != nil || len(c.events) == 0 || c.events[0].at > end {
+		if c.violation != nil || len(c.events) == 0 || c.events[0].at > end {
 			return false
 		}
 		if err := c.Run(c.events[0].at - c.now); err != nil {

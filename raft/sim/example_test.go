@@ -8,8 +8,8 @@ import (
 	"maelraft/raft/sim"
 )
 
-// A cluster that loses its leader, on virtual time: the others elect a new one, and the old one
-// comes back as a follower.
+// This example crashes the leader. The other nodes elect a new one, and the old leader restarts as
+// a follower.
 func Example() {
 	c := sim.New(42, 3, raft.Settings{}, newRegisters)
 	c.Network = sim.Network{Latency: 10 * time.Millisecond}

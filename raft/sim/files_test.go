@@ -15,26 +15,25 @@ import (
 	"maelraft/scripts/short"
 )
 
-// files is a sim.Disk that is the real storage, raft/wal, on a simulated file system. It crashes
-// not only between Write and Sync, but at every step that these take, and after a crash finds
-// whatever the file system may have left: nothing, all, a torn part, or the later without the
-// earlier.
+// files is a sim.Disk that runs the real storage, raft/wal, on a simulated file system. It can
+// crash at every file system operation inside Write and Sync. Of the unsynced data, a crash may
+// leave nothing, everything, a torn part, or later writes without earlier ones.
 type files struct {
 	sim.Hazards
 	id   raft.NodeID
 	fs   *simfs.FS
 	log  *wal.Storage
 	full bool
-	// sure is what was synced, and what Load returns. written is what came since.
-	sure    driver.MemoryStorage
+	// synced is the durable state, which Load returns. written holds the updates since.
+	synced  driver.MemoryStorage
 	written []raft.Update
-	// kill, if set, decides over the crashes in the place of chance, and pick over what is left.
+	// kill, if set, replaces random crashes. pick chooses among the possible results of a crash.
 	kill func(simfs.Op) bool
 	pick func(n int) int
 }
 
-// slackOfFiles makes logs be written anew all the time.
-const slackOfFiles = 200
+// walSlack is small, so that the log file is rewritten often.
+const walSlack = 200
 
 func newFiles(id raft.NodeID, h sim.Hazards) *files {
 	d := &files{Hazards: h, id: id, fs: simfs.New(nil)}
@@ -48,7 +47,7 @@ func newFiles(id raft.NodeID, h sim.Hazards) *files {
 
 func (d *files) open() (saved raft.Saved, err error) {
 	d.log, err = wal.Open(wal.Options{
-		FS: d.fs, Identity: wal.Identity{Node: string(d.id)}, Slack: slackOfFiles, Log: slog.New(slog.DiscardHandler),
+		FS: d.fs, Identity: wal.Identity{Node: string(d.id)}, Slack: walSlack, Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		return saved, err
@@ -56,7 +55,7 @@ func (d *files) open() (saved raft.Saved, err error) {
 	return d.log.Load()
 }
 
-// fault says what goes wrong at a step of the file system.
+// fault injects faults into a file system operation.
 func (d *files) fault(op simfs.Op) (written int, err error) {
 	switch {
 	case d.kill != nil && d.kill(op):
@@ -73,7 +72,7 @@ func (d *files) fault(op simfs.Op) (written int, err error) {
 }
 
 // Load implements sim.Disk.
-func (d *files) Load() (raft.Saved, error) { return d.sure.Load() }
+func (d *files) Load() (raft.Saved, error) { return d.synced.Load() }
 
 // Write implements sim.Disk.
 func (d *files) Write(c raft.Update) error {
@@ -90,7 +89,7 @@ func (d *files) Sync() error {
 		return err
 	}
 	for _, c := range d.written {
-		_ = d.sure.Write(c)
+		_ = d.synced.Write(c)
 	}
 	d.written = nil
 	return nil
@@ -99,23 +98,23 @@ func (d *files) Sync() error {
 // Fill implements sim.Disk.
 func (d *files) Fill(full bool) { d.full = full }
 
-// Lose implements sim.Disk: the power is cut, or only the process dies; then the next life reads
-// what is there, and may crash while it does, at any step. It must find what was synced, and behind
-// that nothing but what was written.
+// Lose implements sim.Disk. It simulates a power failure or a process crash, and then runs
+// recovery, which may itself crash at any operation. Recovery must find all synced data, followed
+// only by data that was written.
 func (d *files) Lose() error {
 	const (
-		deaths  = 4  // one in so many is of the process alone
-		crashes = 10 // one in so many steps of a start is a crash
+		processCrashOdds  = 4  // one in this many crashes kills only the process
+		recoveryCrashOdds = 10 // one in this many operations of recovery crashes
 	)
-	if d.kill == nil && d.pick(deaths) == 0 {
+	if d.kill == nil && d.pick(processCrashOdds) == 0 {
 		d.fs.Reopen()
 	} else {
-		d.cut()
+		d.cutPower()
 	}
 	for {
 		if d.kill == nil {
 			d.fs.Fault = func(simfs.Op) (int, error) {
-				if d.pick(crashes) == 0 {
+				if d.pick(recoveryCrashOdds) == 0 {
 					return 0, simfs.ErrCrash
 				}
 				return 0, nil
@@ -123,26 +122,26 @@ func (d *files) Lose() error {
 		}
 		saved, err := d.open()
 		if d.fs.Down() {
-			d.cut()
+			d.cutPower()
 			continue
 		}
 		d.fs.Fault = d.fault
 		if err != nil {
 			return err
 		}
-		return d.found(saved)
+		return d.checkRecovered(saved)
 	}
 }
 
-// cut cuts the power.
-func (d *files) cut() {
+// cutPower replaces the file system by one of the states that a power failure may leave.
+func (d *files) cutPower() {
 	left := d.fs.Left()
 	d.fs = simfs.New(left[d.pick(len(left))])
 }
 
-// found judges what was found, which from now on is sure.
-func (d *files) found(saved raft.Saved) error {
-	legal := d.sure
+// checkRecovered checks the recovered state and makes it the new synced state.
+func (d *files) checkRecovered(saved raft.Saved) error {
+	legal := d.synced
 	was, _ := legal.Load()
 	was.Entries = slices.Clone(was.Entries)
 	states := []raft.Saved{was}
@@ -152,13 +151,13 @@ func (d *files) found(saved raft.Saved) error {
 		is.Entries = slices.Clone(is.Entries)
 		states = append(states, is)
 	}
-	d.sure, d.written = driver.MemoryStorage{}, nil
+	d.synced, d.written = driver.MemoryStorage{}, nil
 	all := raft.Update{HardState: &saved.HardState, Lives: saved.Lives, Entries: saved.Entries}
 	all.Members, all.LeaseFree = saved.Members, &saved.LeaseFree
 	if saved.Snapshot.Index > 0 {
 		all.Snapshot = &saved.Snapshot
 	}
-	_ = d.sure.Write(all)
+	_ = d.synced.Write(all)
 	for i, log := range states {
 		for _, hard := range states[i:] { // term and vote may have survived where the entries are torn
 			sameState := hard.HardState == saved.HardState && hard.Lives == saved.Lives
@@ -167,11 +166,10 @@ func (d *files) found(saved raft.Saved) error {
 			}
 		}
 	}
-	return fmt.Errorf("found %+v, and synced was %+v, written behind that %d changes", saved, was, len(states)-1)
+	return fmt.Errorf("recovered %+v; synced %+v, followed by %d unsynced updates", saved, was, len(states)-1)
 }
 
-// TestSwarmOnFiles is TestSwarm over the real storage: clusters whose nodes crash at any step of
-// their file systems.
+// TestSwarmOnFiles is TestSwarm over the real storage, with crashes at any file system operation.
 func TestSwarmOnFiles(t *testing.T) {
 	n := *seeds
 	if n == defaultSeeds {
@@ -182,27 +180,27 @@ func TestSwarmOnFiles(t *testing.T) {
 	}, (*workload).run)
 }
 
-// story is a scripted run of three nodes on files: so many writes, one after the other, at each
-// node in turn, with logs that are cut all the time. One node crashes at one step of its file
-// system, and finds one of the things that may be left then; afterwards everything must go on, and
-// everything that was acknowledged must be on every node.
-type story struct {
+// crashScenario is a scripted run of three nodes on files: sequential writes at each node in turn,
+// with frequent log compaction. One node crashes at a chosen file system operation and recovers
+// from a chosen crash image. The cluster must then continue, and every node must have every
+// acknowledged write.
+type crashScenario struct {
 	*workload
 	disks map[raft.NodeID]*files
-	// steps is how many steps each node has taken, left how many things may have been left by the
-	// crash.
+	// steps counts each node's file system operations. left is the number of possible crash images.
 	steps map[raft.NodeID]int
 	left  int
 }
 
 const (
-	storyWrites = 12
-	storyLimit  = time.Minute // of virtual time, until everything is served
+	scenarioWrites = 12
+	scenarioLimit  = time.Minute // virtual time allowed for each write
 )
 
-// tell runs the story with a crash of a node at a step, and the outcome of that number.
-func tell(victim raft.NodeID, step, outcome int) (*story, error) {
-	y := &story{disks: map[raft.NodeID]*files{}, steps: map[raft.NodeID]int{}}
+// runCrashScenario crashes victim at the given operation, and recovers from the image with index
+// outcome.
+func runCrashScenario(victim raft.NodeID, step, outcome int) (*crashScenario, error) {
+	y := &crashScenario{disks: map[raft.NodeID]*files{}, steps: map[raft.NodeID]int{}}
 	settings := raft.Settings{SnapshotEntries: 4, TrailingBytes: 300, ChunkBytes: 60}
 	s := sim.Swarm{Nodes: 3, Network: sim.Network{Latency: time.Millisecond}}
 	y.workload = assembleOn(s, settings, nil, func(id raft.NodeID, h sim.Hazards) sim.Disk {
@@ -219,19 +217,19 @@ func tell(victim raft.NodeID, step, outcome int) (*story, error) {
 		return d
 	})
 	y.Network, y.RestartAfter = s.Network, 30*time.Millisecond
-	for i := range storyWrites {
+	for i := range scenarioWrites {
 		y.write(y.IDs[i%3])
 	}
 	for _, id := range y.IDs {
 		y.write(id)
 	}
-	_ = y.Run(200 * time.Millisecond) // every node hears of it
+	_ = y.Run(200 * time.Millisecond) // let every node apply the writes
 	y.checkDurable(y.IDs, y.acked)
 	return y, y.Err()
 }
 
-// write asks a node to write, and again as long as it fails, or has crashed and says nothing.
-func (y *story) write(id raft.NodeID) {
+// write submits a write to a node, and retries after an error or timeout until it succeeds.
+func (y *crashScenario) write(id raft.NodeID) {
 	served := false
 	var try func()
 	try = func() {
@@ -248,29 +246,29 @@ func (y *story) write(id raft.NodeID) {
 			}
 			y.After(10*time.Millisecond, try)
 		}
-		y.Propose(id, o, patience, end)
-		y.After(2*patience, func() { end(sim.Outcome[result]{Err: raft.ErrUnknown}) })
+		y.Propose(id, o, requestTimeout, end)
+		y.After(2*requestTimeout, func() { end(sim.Outcome[result]{Err: raft.ErrUnknown}) })
 	}
 	try()
-	if !y.RunUntil(storyLimit, func() bool { return served }) {
-		y.Violate("everything is served", "%s does not within %v", id, storyLimit)
+	if !y.RunUntil(scenarioLimit, func() bool { return served }) {
+		y.Violate("everything is served", "%s served no write within %v", id, scenarioLimit)
 	}
 }
 
-// TestEveryCrashOfAStory crashes each node at each step of its file system, in the middle of a run,
-// with everything that may be left.
-func TestEveryCrashOfAStory(t *testing.T) {
-	quiet, err := tell("", 0, 0)
+// TestEveryCrashPoint crashes each node at each file system operation of a run, and recovers from
+// every possible crash image.
+func TestEveryCrashPoint(t *testing.T) {
+	baseline, err := runCrashScenario("", 0, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, id := range short.Some(quiet.IDs) {
+	for _, id := range short.Some(baseline.IDs) {
 		t.Run(string(id), func(t *testing.T) {
 			t.Parallel()
 			points := 0
-			for step := 1; step <= quiet.steps[id]; step += short.Step {
+			for step := 1; step <= baseline.steps[id]; step += short.Step {
 				for outcome, left := 0, 1; outcome < left; outcome++ {
-					y, err := tell(id, step, outcome)
+					y, err := runCrashScenario(id, step, outcome)
 					if err != nil {
 						t.Fatalf("step %d, outcome %d: %v", step, outcome, err)
 					}
@@ -278,7 +276,7 @@ func TestEveryCrashOfAStory(t *testing.T) {
 					points++
 				}
 			}
-			t.Logf("%d steps, %d crash points", quiet.steps[id], points)
+			t.Logf("%d steps, %d crash points", baseline.steps[id], points)
 			if points < 300/short.Step {
 				t.Errorf("only %d crash points", points)
 			}

@@ -9,22 +9,21 @@ import (
 	"maelraft/raft/internal/oracle"
 )
 
-// knowledge is what an observer of the whole cluster has seen, to hold new events against.
-type knowledge struct {
-	planned   int // events so far, to order those of one moment
+// observations records the history of the whole cluster. New events are checked against it.
+type observations struct {
+	scheduled int // events scheduled so far, to order those with equal times
 	leaders   map[raft.Term]raft.NodeID
 	votes     map[vote]raft.NodeID
 	committed []raft.Entry
 	commitIn  []raft.Term           // the term of the node that was first to commit the entry
-	commitBy  []*raft.Configuration // the last entry was committed in one of these
+	commitBy  []*raft.Configuration // the last entry was committed under one of these
 	entries   map[position]identity
-	applied   raft.Index            // the most that any node has ever applied
-	states    map[raft.Index]uint64 // Cluster.Digest of the first node that had applied so much
-	snapshots map[raft.Index]state  // the first that any node had at an index
+	applied   raft.Index            // the highest index that any node has applied
+	states    map[raft.Index]uint64 // Cluster.Digest by applied index
+	snapshots map[raft.Index]state  // the first snapshot seen at each index
 }
 
-// state is what is equal in all snapshots at one index: two nodes that have applied the same log
-// are in the same state.
+// state identifies the contents of a snapshot. All snapshots at one index must be equal.
 type state struct {
 	term raft.Term
 	hash [sha256.Size]byte
@@ -40,25 +39,25 @@ type position struct {
 	term  raft.Term
 }
 
-// identity is what the log matching property says is equal wherever index and term are: the command
-// (by its id), and what precedes it.
+// identity is what entries with equal index and term must share under the Log Matching Property:
+// the request ID of the command, and the term of the previous entry.
 type identity struct {
 	id       core.RequestID
 	prevTerm raft.Term
 }
 
-// seen is what a node looked like after its last event.
+// seen is a node's state at its previous check.
 type seen struct {
 	raft.View
-	matched  raft.Index // up to here checked for log matching
+	matched  raft.Index // log matching has been checked up to this index
 	deposed  raft.Term
-	digested raft.Index // up to there the state was compared
-	snapshot raft.Index // the last that was compared
-	observed bool       // false at the beginning of a life
+	digested raft.Index // the applied index at the last digest comparison
+	snapshot raft.Index // the index of the last snapshot that was compared
+	observed bool       // false until the first check of an incarnation
 }
 
-func newKnowledge() knowledge {
-	return knowledge{
+func newObservations() observations {
+	return observations{
 		leaders: map[raft.Term]raft.NodeID{},
 		votes:   map[vote]raft.NodeID{},
 		entries: map[position]identity{},
@@ -68,15 +67,15 @@ func newKnowledge() knowledge {
 	}
 }
 
-// at returns the entry at an index of a node's log, which must not have dropped it.
+// at returns the entry at an index of a node's log. The entry must not have been compacted.
 func at(v raft.View, i raft.Index) raft.Entry { return v.Log[i-v.Base-1] }
 
-// logEnd returns index and term of the last entry of a node's log, or of what it has dropped.
+// logEnd returns the position of a node's last entry, or of its log's base if the log is empty.
 func logEnd(v raft.View) position {
 	return lastOf(v.Log, position{v.Base, v.BaseTerm})
 }
 
-// entryAt returns the entry with an index from entries that follow each other.
+// entryAt returns the entry with index i from a slice of consecutive entries.
 func entryAt(entries []raft.Entry, i raft.Index) (e raft.Entry, ok bool) {
 	if len(entries) == 0 || i < entries[0].Index || i > entries[len(entries)-1].Index {
 		return e, false
@@ -84,8 +83,7 @@ func entryAt(entries []raft.Entry, i raft.Index) (e raft.Entry, ok bool) {
 	return entries[i-entries[0].Index], true
 }
 
-// lastOf returns where a log ends: at its last entry, or, if it has none, at the place before its
-// first.
+// lastOf returns the position of the last entry, or base if there are no entries.
 func lastOf(entries []raft.Entry, base position) position {
 	if n := len(entries); n > 0 {
 		return position{entries[n-1].Index, entries[n-1].Term}
@@ -93,8 +91,8 @@ func lastOf(entries []raft.Entry, base position) position {
 	return base
 }
 
-// checkNode checks everything that a node can have broken with what it has just done. All of that
-// is durable: what a node had in mind when its disk failed is nobody's business.
+// checkNode checks all invariants that the node's last step could have violated. It skips a node
+// whose disk has failed, because its in-memory state is not durable and is never sent.
 func (c *Cluster[C, R]) checkNode(m *member[C, R]) {
 	if m.node.Status().Failed {
 		return
@@ -103,7 +101,7 @@ func (c *Cluster[C, R]) checkNode(m *member[C, R]) {
 	if now := m.node.View(); oracle.Invariants(&now) != nil {
 		c.Violate("purged <= snapshot <= applied <= committed <= last", "node %s: %v", m.id, oracle.Invariants(&now))
 	}
-	c.tellChanges(m, v)
+	c.traceChanges(m, v)
 	c.monotonic(m, v)
 	c.oneRolePerTerm(m, v)
 	c.leaderAppendOnly(m, v)
@@ -127,7 +125,8 @@ func (c *Cluster[C, R]) monotonic(m *member[C, R], v raft.View) {
 	}
 }
 
-// oneVotePerTerm also holds across crashes (§5.2), and a vote is not taken back.
+// oneVotePerTerm checks that a node never changes or withdraws its vote in a term, even across
+// crashes (§5.2).
 func (c *Cluster[C, R]) oneVotePerTerm(m *member[C, R], v raft.View) {
 	key := vote{m.id, v.Term}
 	old, ok := c.known.votes[key]
@@ -139,9 +138,9 @@ func (c *Cluster[C, R]) oneVotePerTerm(m *member[C, R], v raft.View) {
 	}
 }
 
-// electionSafety: at most one leader per term, elected by a majority; and leader completeness: its
-// log has everything that was committed in earlier terms (Figure 3). A leader that learns late of
-// its victory may lack what was committed in later ones.
+// electionSafety checks that each term has at most one leader, elected by a majority, and that the
+// leader has every entry committed in earlier terms (Leader Completeness, Figure 3). A leader whose
+// votes arrive late may lack entries committed in later terms.
 func (c *Cluster[C, R]) electionSafety(m *member[C, R], v raft.View) {
 	if v.Role != raft.Leader {
 		return
@@ -159,7 +158,7 @@ func (c *Cluster[C, R]) electionSafety(m *member[C, R], v raft.View) {
 		first--
 	}
 	if g := core.InForce(v.Configurations, first-1); !oracle.IsQuorum(g, func(id raft.NodeID) bool { return c.known.votes[vote{id, v.Term}] == m.id }) {
-		c.Violate("elected by a majority", "%s leads term %d, and has not the votes of %v", m.id, v.Term, g)
+		c.Violate("elected by a majority", "%s leads term %d without a quorum of votes from %v", m.id, v.Term, g)
 	}
 	n, _ := slices.BinarySearch(c.known.commitIn, v.Term)
 	if n == 0 {
@@ -171,8 +170,8 @@ func (c *Cluster[C, R]) electionSafety(m *member[C, R], v raft.View) {
 	}
 }
 
-// logMatching: entries of equal index and term are equal, and so is everything before them (Figure
-// 3). What is replaced was not committed.
+// logMatching checks that entries with equal index and term are equal, as are all entries before
+// them (Figure 3). It also checks that no committed entry is replaced.
 func (c *Cluster[C, R]) logMatching(m *member[C, R], v raft.View) {
 	last := logEnd(v).index
 	start := min(m.seen.matched, last)
@@ -180,7 +179,7 @@ func (c *Cluster[C, R]) logMatching(m *member[C, R], v raft.View) {
 		start--
 	}
 	if start < min(m.seen.matched, m.seen.Commit) {
-		c.Violate("committed never changes", "node %s replaced entry %d, and had committed %d", m.id, start+1, m.seen.Commit)
+		c.Violate("committed never changes", "node %s replaced entry %d with commit index %d", m.id, start+1, m.seen.Commit)
 	}
 	prevTerm := v.BaseTerm
 	if start = max(start, v.Base); start > v.Base {
@@ -193,7 +192,7 @@ func (c *Cluster[C, R]) logMatching(m *member[C, R], v raft.View) {
 		key := position{e.Index, e.Term}
 		was, ok := c.known.entries[key]
 		if ok && e.Request.Node == "" && c.isWitness(m.id) {
-			is.id = was.id // it stands for whatever the others have
+			is.id = was.id // a witness stores entries without their commands
 		}
 		if ok && was != is {
 			c.Violate("log matching", "node %s has %+v at index %d of term %d, another had %+v", m.id, is, e.Index, e.Term, was)
@@ -203,11 +202,11 @@ func (c *Cluster[C, R]) logMatching(m *member[C, R], v raft.View) {
 	m.seen.matched = last
 }
 
-// committedOnAQuorum: what one node has committed, no other commits differently; and what is
-// committed is durable on a quorum.
+// committedOnAQuorum checks that no two nodes commit different entries at one index, and that
+// committed entries are durable on a quorum.
 func (c *Cluster[C, R]) committedOnAQuorum(m *member[C, R], v raft.View) {
 	if int(v.Base) > len(c.known.committed) || v.Base > 0 && c.known.committed[v.Base-1].Term != v.BaseTerm {
-		c.Violate("only what is committed is dropped", "node %s has dropped everything up to %d of term %d", m.id, v.Base, v.BaseTerm)
+		c.Violate("only what is committed is dropped", "node %s has compacted its log up to entry %d of term %d", m.id, v.Base, v.BaseTerm)
 		return
 	}
 	for i := m.seen.Commit + 1; i <= v.Commit; i++ {
@@ -215,7 +214,7 @@ func (c *Cluster[C, R]) committedOnAQuorum(m *member[C, R], v raft.View) {
 		switch {
 		case !ok:
 		case int(i) <= len(c.known.committed) && c.known.committed[i-1].Request.Node == "" && c.known.committed[i-1].Term == e.Term:
-			c.known.committed[i-1] = e // the first to know was a witness, perhaps
+			c.known.committed[i-1] = e // the entry may have been recorded from a witness
 		case int(i) <= len(c.known.committed):
 			if was := c.known.committed[i-1]; was.Term != e.Term || was.Request != e.Request && !c.isWitness(m.id) {
 				c.Violate("state machine safety", "node %s committed term %d at index %d, another term %d", m.id, e.Term, i, was.Term)
@@ -223,17 +222,17 @@ func (c *Cluster[C, R]) committedOnAQuorum(m *member[C, R], v raft.View) {
 		default:
 			c.known.committed = append(c.known.committed, e)
 			c.known.commitIn = append(c.known.commitIn, v.Term)
-			c.known.commitBy = during(m.seen.View, v)
+			c.known.commitBy = configurationsSince(m.seen.View, v)
 		}
 	}
 	if m.seen.Commit < v.Commit {
-		c.quorumKeeps()
+		c.checkQuorumDurability()
 	}
 }
 
-// quorumKeeps: whatever was ever committed is on the disks of a quorum, also after crashes. By log
-// matching the last entry stands for all.
-func (c *Cluster[C, R]) quorumKeeps() {
+// checkQuorumDurability checks that all committed entries are on the disks of a quorum, even after
+// crashes. By log matching, it is enough to check the last one.
+func (c *Cluster[C, R]) checkQuorumDurability() {
 	if len(c.known.committed) == 0 {
 		return
 	}
@@ -246,12 +245,12 @@ func (c *Cluster[C, R]) quorumKeeps() {
 	}
 	in := func(id raft.NodeID) bool { return slices.Contains(durable, id) }
 	if !slices.ContainsFunc(c.known.commitBy, func(g *raft.Configuration) bool { return oracle.IsQuorum(g, in) }) {
-		c.Violate("committed on a quorum", "entry %d of term %d is durable on %v, no quorum of %v", last.Index, last.Term, durable, c.known.commitBy)
+		c.Violate("committed on a quorum", "entry %d of term %d is durable on %v, which is not a quorum of %v", last.Index, last.Term, durable, c.known.commitBy)
 	}
 }
 
-// stateMachineSafety: nodes that have applied as much are in equal states, down to the table of
-// sessions.
+// stateMachineSafety checks that nodes with equal applied indices have equal states, including
+// their session tables.
 func (c *Cluster[C, R]) stateMachineSafety(m *member[C, R], v raft.View) {
 	c.known.applied = max(c.known.applied, v.Applied)
 	if c.Digest == nil || v.Applied == m.seen.digested || c.isWitness(m.id) {
@@ -265,7 +264,7 @@ func (c *Cluster[C, R]) stateMachineSafety(m *member[C, R], v raft.View) {
 	c.known.states[v.Applied] = digest
 }
 
-// checkMachine checks what holds when a batch has been carried out, and not in its middle.
+// checkMachine checks the invariants that hold only between batches.
 func (c *Cluster[C, R]) checkMachine(m *member[C, R]) {
 	if m.node.Status().Failed {
 		return
@@ -274,9 +273,9 @@ func (c *Cluster[C, R]) checkMachine(m *member[C, R]) {
 	c.checkSnapshot(m)
 }
 
-// checkSnapshot: what was dropped, a durable snapshot stands for, and that was applied; and the
-// state at an index is the same on every node. It holds when a batch has been carried out, not in
-// the middle: a leader's snapshot becomes durable before it is applied.
+// checkSnapshot checks that a durable snapshot covers all compacted entries, that the snapshot has
+// been applied, and that all snapshots at one index are equal. This holds only between batches,
+// because a snapshot from the leader becomes durable before it is applied.
 func (c *Cluster[C, R]) checkSnapshot(m *member[C, R]) {
 	v := m.node.View()
 	if m.node.Status().Failed {
@@ -284,7 +283,7 @@ func (c *Cluster[C, R]) checkSnapshot(m *member[C, R]) {
 	}
 	saved, _ := m.disk.Load()
 	if v.Base > saved.Snapshot.Index || v.Newest.Index != saved.Snapshot.Index || v.Newest.Index > v.Applied {
-		c.Violate("purged <= snapshot <= applied <= committed <= last", "node %s: dropped up to %d, snapshot at %d, durable at %d, applied up to %d", m.id,
+		c.Violate("purged <= snapshot <= applied <= committed <= last", "node %s: compacted up to %d, snapshot at %d, durable at %d, applied up to %d", m.id,
 			v.Base, v.Newest.Index, saved.Snapshot.Index, v.Applied)
 	}
 	s := v.Newest
@@ -297,7 +296,7 @@ func (c *Cluster[C, R]) checkSnapshot(m *member[C, R]) {
 	}
 	is := state{s.Term, sha256.Sum256(s.State)}
 	if was, ok := c.known.snapshots[s.Index]; ok && was != is {
-		c.Violate("equal states at equal index", "node %s has another state at %d than an earlier snapshot there", m.id, s.Index)
+		c.Violate("equal states at equal index", "node %s has a snapshot at index %d that differs from an earlier one", m.id, s.Index)
 	}
 	c.known.snapshots[s.Index] = is
 }

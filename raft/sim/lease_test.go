@@ -13,12 +13,12 @@ import (
 	"maelraft/scripts/short"
 )
 
-// leaseDrift is the bound on clocks in these tests.
+// leaseDrift is the bound on clock drift in these tests.
 const leaseDrift = raft.MaxDrift - 1
 
-// newLeased returns a cluster that lives by leases where leases are in danger: leaders are cut off
-// and paused again and again, as soon as they are elected, while their clocks are as slow as they
-// may be, and those of the others as fast.
+// newLeased returns a cluster that uses leases under their worst conditions. Leaders are repeatedly
+// isolated or paused, while their clocks run at the slowest permitted rate and all other clocks at
+// the fastest.
 func newLeased(s sim.Swarm) *workload {
 	const ms = time.Millisecond
 	rng := rand.New(rand.NewPCG(s.Seed, 8))
@@ -27,7 +27,7 @@ func newLeased(s sim.Swarm) *workload {
 		settings.MinElectionTimeout = time.Duration(20+rng.IntN(200)) * ms
 		settings.MaxElectionTimeout = settings.MinElectionTimeout
 	}
-	compact(&settings, s.Seed)
+	drawCompaction(&settings, s.Seed)
 	s = s.Only(sim.Loss | sim.Duplicates | sim.Reorder | sim.Spikes | sim.Pauses | sim.Kills |
 		sim.OneWay | sim.Leak | sim.Mixed).Disciplined(leaseDrift)
 	s.Nodes, s.Every = []int{3, 3, 5}[rng.IntN(3)], time.Duration(200+rng.IntN(2000))*ms
@@ -35,13 +35,13 @@ func newLeased(s sim.Swarm) *workload {
 	w := assemble(s, settings, rng)
 	w.RestartAfter = 20 * ms
 	w.clients, w.readers, w.pause = 3*s.Nodes, s.Nodes, time.Duration(10+rng.IntN(40))*ms
-	w.huntLeaders(s.Every, leaseDrift)
+	w.disruptLeaders(s.Every, leaseDrift)
 	return w
 }
 
-// huntLeaders sets the clocks, the leader's against all others, and then takes the leader from the
-// others or stops it for a while. Drift beyond what the nodes are told makes leases fail.
-func (w *workload) huntLeaders(every time.Duration, drift float64) {
+// disruptLeaders repeatedly slows the leader's clock, speeds up the others, and then isolates or
+// pauses the leader. A drift above raft.MaxDrift makes leases unsafe.
+func (w *workload) disruptLeaders(every time.Duration, drift float64) {
 	if w.stopped {
 		return
 	}
@@ -61,22 +61,21 @@ func (w *workload) huntLeaders(every time.Duration, drift float64) {
 			w.After(every/2, w.Heal)
 		}
 	}
-	w.After(every/2+time.Duration(w.rng.Int64N(int64(every))), func() { w.huntLeaders(every, drift) })
+	w.After(every/2+time.Duration(w.rng.Int64N(int64(every))), func() { w.disruptLeaders(every, drift) })
 }
 
-// TestLeases: within the drift bound no lease is ever held beside a later leader, and no read is
-// stale.
+// Within the drift bound, no lease overlaps with a later leader, and no read is stale.
 func TestLeases(t *testing.T) {
-	campaign(t, (*seeds+2)/3, min(*span, 5*time.Second), newLeased, (*workload).runImpatient)
+	campaign(t, (*seeds+2)/3, min(*span, 5*time.Second), newLeased, (*workload).runSafetyOnly)
 }
 
-// TestLeasesBeyondTheBound: clocks that drift more than the nodes are told are found out. The
-// leader's clock takes three seconds for one of the others'.
+// The simulator detects the lease violation when drift exceeds the bound. The leader's clock runs
+// at a third of the others' rate.
 func TestLeasesBeyondTheBound(t *testing.T) {
 	found := 0
 	for seed := range uint64(10) {
 		w := newLeased(sim.Draw(seed, 5*time.Second, 0, 0))
-		w.stopped = true // no clients, and nobody else who hunts leaders
+		w.stopped = true // no clients, and no further disruption
 		w.Network = sim.Network{Latency: time.Millisecond}
 		w.RunUntil(5*time.Second, func() bool { return w.Leader() != "" })
 		_ = w.Run(time.Second)
@@ -94,21 +93,21 @@ func TestLeasesBeyondTheBound(t *testing.T) {
 		}
 	}
 	if found < 8 {
-		t.Errorf("found in %d of 10 runs", found)
+		t.Errorf("violation detected in %d of 10 runs, want at least 8", found)
 	}
 }
 
-// TestRestartedVoterKeepsTheLease: one node wants another leader all the time, for it does not hear
-// this one. The other has promised not to vote for it, and is started anew at any moment.
+// One follower does not receive from the leader, so it keeps campaigning. The other follower has
+// promised not to vote, and must keep that promise across a restart at any time.
 func TestRestartedVoterKeepsTheLease(t *testing.T) {
 	for seed := range short.Runs[uint64](40) {
 		settings := raft.Settings{FirstElection: 50 * time.Millisecond, Leases: true}
 		c := sim.New(seed, 3, settings, newRegisters)
 		c.Network = sim.Network{Latency: time.Millisecond}
 		c.RunUntil(time.Second, func() bool { return c.Leader() != "" })
-		leader, voter, deaf := c.Leader(), c.IDs[1], c.IDs[2]
+		leader, voter, cutOff := c.Leader(), c.IDs[1], c.IDs[2]
 		_ = c.Run(time.Second)
-		c.Cut(leader, deaf)
+		c.Cut(leader, cutOff)
 		_ = c.Run(500*time.Millisecond + time.Duration(seed)*17*time.Millisecond)
 		c.Crash(voter)
 		c.Restart(voter)
@@ -122,7 +121,7 @@ func TestRestartedVoterKeepsTheLease(t *testing.T) {
 	}
 }
 
-// outage measures how long nothing can be written after a cut of the leader.
+// outage measures how long writes are unavailable after the leader is isolated.
 func outage(t *testing.T, seed uint64, nodes int, latency time.Duration, leases bool) time.Duration {
 	t.Helper()
 	c := sim.New(seed, nodes, raft.Settings{FirstElection: 50 * time.Millisecond, Leases: leases, NoEarlyCommit: true}, newRegisters)
@@ -135,13 +134,13 @@ func outage(t *testing.T, seed uint64, nodes int, latency time.Duration, leases 
 	return untilWritten(t, c, slices.DeleteFunc(slices.Clone(c.IDs), func(id raft.NodeID) bool { return id == leader })[0])
 }
 
-// TestLeaseAndOutage: a promise that is no longer than the least election time-out costs no time
-// when the leader is lost. Where round trips are long, it is longer, and costs some.
+// A lease promise no longer than the minimum election timeout does not delay failover. With long
+// round trips the promise is longer, and delays it slightly.
 func TestLeaseAndOutage(t *testing.T) {
 	const each = max(24/short.Step, 2) + 1
 	cases := []struct {
 		latency time.Duration
-		most    float64 // times the outage without leases
+		most    float64 // limit, as a multiple of the outage without leases
 	}{
 		{time.Millisecond, 1.1},
 		{10 * time.Millisecond, 1.1},

@@ -8,23 +8,23 @@ import (
 	"maelraft/raft/internal/oracle"
 )
 
-// Who belongs to the cluster, and what follows from it for the rules.
+// This file generates membership changes and tracks configurations for the invariant checks.
 
-// drawChange draws a change of which nobody knows whether it makes sense.
+// drawChange returns a random membership change, which may be invalid.
 func (c *Cluster[C, R]) drawChange(rng *rand.Rand) raft.Change {
 	kinds := []raft.ChangeKind{
 		raft.AddLearner, raft.AddVoter, raft.AddVoter, raft.AddVoter, raft.Promote, raft.Remove, raft.Remove, raft.Replace, raft.Replace,
 		raft.AddWitness,
 	}
-	what := raft.Change{Kind: kinds[rng.IntN(len(kinds))], Nodes: shuffled(c.IDs, rng)[:1]}
-	if what.Kind == raft.Replace {
-		what.Nodes = shuffled(c.IDs, rng)[:1+rng.IntN(len(c.IDs))]
+	change := raft.Change{Kind: kinds[rng.IntN(len(kinds))], Nodes: shuffled(c.IDs, rng)[:1]}
+	if change.Kind == raft.Replace {
+		change.Nodes = shuffled(c.IDs, rng)[:1+rng.IntN(len(c.IDs))]
 	}
-	return what
+	return change
 }
 
-// Serves says whether a node is to answer requests: it is a member, by the configuration in force
-// at the leader, or the last one committed.
+// Serves reports whether a node is expected to serve requests: it is a member and not a witness. It
+// uses the leader's configuration, or the last committed one if there is no leader.
 func (c *Cluster[C, R]) Serves(id raft.NodeID) bool {
 	if leader := c.Leader(); leader != "" {
 		g := c.Node(leader).Status().Configuration
@@ -35,7 +35,7 @@ func (c *Cluster[C, R]) Serves(id raft.NodeID) bool {
 
 func serves(g *raft.Configuration, id raft.NodeID) bool { return g.Member(id) && !g.Witness(id) }
 
-// lastCommitted is the last configuration that has been committed.
+// lastCommitted returns the last committed configuration.
 func (c *Cluster[C, R]) lastCommitted() *raft.Configuration {
 	for _, e := range slices.Backward(c.known.committed) {
 		if e.Config != nil {
@@ -45,43 +45,44 @@ func (c *Cluster[C, R]) lastCommitted() *raft.Configuration {
 	return &raft.Configuration{Voters: c.settings.Members}
 }
 
-// cameTrue passes an outcome on, and checks that a change which a node says is done has been so,
-// for good, at some moment since it was asked for. The node may know more than has been noted: it
-// is in the middle of its work.
-func (c *Cluster[C, R]) cameTrue(id raft.NodeID, what raft.Change, done func(Outcome[R])) func(Outcome[R]) {
+// withChangeCheck wraps done with a check of successful membership changes: a committed
+// configuration must have satisfied the change at some time since the request. The node's own
+// configurations count too, because it replies in the middle of a batch, possibly before the
+// simulator has recorded the commit.
+func (c *Cluster[C, R]) withChangeCheck(id raft.NodeID, change raft.Change, done func(Outcome[R])) func(Outcome[R]) {
 	since := c.lastCommitted()
-	isSo := func(g *raft.Configuration) bool { return g != nil && g.Index > since.Index && fulfils(g, what) }
+	satisfiedBy := func(g *raft.Configuration) bool { return g != nil && g.Index > since.Index && satisfies(g, change) }
 	return func(o Outcome[R]) {
 		done(o)
-		if o.Err != nil || what.Kind == raft.Lead || fulfils(since, what) {
+		if o.Err != nil || change.Kind == raft.Lead || satisfies(since, change) {
 			return
 		}
 		v := c.Node(id).View()
-		ofNode := func(g *raft.Configuration) bool { return g.Index <= v.Commit && isSo(g) }
-		noted := func(e raft.Entry) bool { return isSo(e.Config) }
+		ofNode := func(g *raft.Configuration) bool { return g.Index <= v.Commit && satisfiedBy(g) }
+		noted := func(e raft.Entry) bool { return satisfiedBy(e.Config) }
 		if !slices.ContainsFunc(v.Configurations, ofNode) && !slices.ContainsFunc(c.known.committed, noted) {
-			c.Violate("a change that is done", "%s %v never was since it was asked for: %v", what.Kind, what.Nodes, c.lastCommitted())
+			c.Violate("a change that is done", "%s %v succeeded, but no committed configuration satisfies it; the last is %v", change.Kind, change.Nodes, c.lastCommitted())
 		}
 	}
 }
 
-// fulfils says whether a configuration is as a change wants it.
-func fulfils(g *raft.Configuration, what raft.Change) bool {
-	id := what.Nodes[0]
+// satisfies reports whether a configuration has the membership that a change requests.
+func satisfies(g *raft.Configuration, change raft.Change) bool {
+	id := change.Nodes[0]
 	switch {
 	case len(g.Outgoing) > 0:
 		return false
-	case what.Kind == raft.AddLearner:
+	case change.Kind == raft.AddLearner:
 		return slices.Contains(g.Learners, id)
-	case what.Kind == raft.Remove:
+	case change.Kind == raft.Remove:
 		return !g.Member(id)
-	case what.Kind == raft.Replace:
-		return len(g.Voters) == len(what.Nodes) && all(what.Nodes, g.Votes)
+	case change.Kind == raft.Replace:
+		return len(g.Voters) == len(change.Nodes) && all(change.Nodes, g.Votes)
 	}
 	return g.Votes(id)
 }
 
-// Configurations returns how many configurations have been committed since the beginning.
+// Configurations returns the number of configuration entries committed so far.
 func (c *Cluster[C, R]) Configurations() (n int) {
 	for _, e := range c.known.committed {
 		if e.Config != nil {
@@ -91,9 +92,9 @@ func (c *Cluster[C, R]) Configurations() (n int) {
 	return n
 }
 
-// possible are the configurations of which any may be in force at the next leader: the last that
-// was committed, and what came behind it to any disk.
-func (c *Cluster[C, R]) possible() []*raft.Configuration {
+// possibleConfigurations returns the configurations that the next leader may use: the last
+// committed one, and any later one on any disk.
+func (c *Cluster[C, R]) possibleConfigurations() []*raft.Configuration {
 	all := []*raft.Configuration{c.lastCommitted()}
 	for _, id := range c.IDs {
 		saved, _ := c.nodes[id].disk.Load()
@@ -106,12 +107,13 @@ func (c *Cluster[C, R]) possible() []*raft.Configuration {
 	return all
 }
 
-// suffices says whether some nodes are enough for the cluster to work, whichever of the possible
-// configurations is in force. With a witness and two nodes that have the state it takes both: what
-// was committed while one of them was away, only the other one has. Of more, one may be missing.
+// suffices reports whether the given nodes can make progress under every possible configuration.
+// With a witness and two data nodes, both data nodes are needed: entries committed while one was
+// down exist only on the other. With a witness and more data nodes, one may be missing, unless the
+// configuration is joint.
 func (c *Cluster[C, R]) suffices(ids []raft.NodeID) bool {
 	in := func(id raft.NodeID) bool { return slices.Contains(ids, id) }
-	for _, g := range c.possible() {
+	for _, g := range c.possibleConfigurations() {
 		voters := slices.Concat(g.Voters, g.Outgoing)
 		data := slices.DeleteFunc(slices.Clone(voters), g.Witness)
 		missing := slices.DeleteFunc(slices.Clone(data), in)
@@ -129,8 +131,8 @@ func all(ids []raft.NodeID, in func(raft.NodeID) bool) bool {
 	return !slices.ContainsFunc(ids, func(id raft.NodeID) bool { return !in(id) })
 }
 
-// during returns the configurations that have been in force at a node since it was last looked at.
-func during(old, v raft.View) (all []*raft.Configuration) {
+// configurationsSince returns the configurations that a node has used between two views.
+func configurationsSince(old, v raft.View) (all []*raft.Configuration) {
 	for _, g := range v.Configurations {
 		if len(old.Configurations) == 0 || g.Index >= old.Configuration.Index {
 			all = append(all, g)
@@ -139,7 +141,7 @@ func during(old, v raft.View) (all []*raft.Configuration) {
 	return append(all, &v.Configuration)
 }
 
-// isWitness says whether a node stores no commands, as far as any other knows.
+// isWitness reports whether any running node, or any possible configuration, has id as a witness.
 func (c *Cluster[C, R]) isWitness(id raft.NodeID) bool {
 	return slices.ContainsFunc(c.IDs, func(other raft.NodeID) bool {
 		n := c.Node(other)
@@ -148,5 +150,5 @@ func (c *Cluster[C, R]) isWitness(id raft.NodeID) bool {
 		}
 		g := n.Status().Configuration
 		return g.Witness(id)
-	}) || slices.ContainsFunc(c.possible(), func(g *raft.Configuration) bool { return g.Witness(id) })
+	}) || slices.ContainsFunc(c.possibleConfigurations(), func(g *raft.Configuration) bool { return g.Witness(id) })
 }

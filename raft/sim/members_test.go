@@ -10,9 +10,9 @@ import (
 	"maelraft/scripts/short"
 )
 
-// fleet returns a cluster of some nodes, and as many others that are to take their places, which
-// has elected a leader and written a little.
-func fleet(t *testing.T, seed uint64, nodes int, change func(*raft.Settings)) *sim.Cluster[op, result] {
+// clusterWithSpares returns a cluster with the given number of voters and as many spare nodes. It
+// has elected a leader and committed some writes.
+func clusterWithSpares(t *testing.T, seed uint64, nodes int, change func(*raft.Settings)) *sim.Cluster[op, result] {
 	t.Helper()
 	settings := raft.Settings{NoEarlyCommit: seed%2 == 0, NoThrift: seed%4 < 2}
 	for i := range nodes {
@@ -29,7 +29,7 @@ func fleet(t *testing.T, seed uint64, nodes int, change func(*raft.Settings)) *s
 	return c
 }
 
-// change asks a node for another membership, and waits for the outcome.
+// change submits a membership change to a node and waits for the outcome.
 func change(t *testing.T, c *sim.Cluster[op, result], at raft.NodeID, kind raft.ChangeKind, nodes ...raft.NodeID) error {
 	t.Helper()
 	ended, err := false, error(nil)
@@ -40,17 +40,16 @@ func change(t *testing.T, c *sim.Cluster[op, result], at raft.NodeID, kind raft.
 	return err
 }
 
-// All five nodes are replaced one after the other while clients write and read at every member:
-// every request is served, and there is never a longer pause between two writes than two election
-// time-outs. Who leads is replaced, too.
+// All five nodes, including the leader, are replaced one at a time while clients write and read at
+// every member. Every request is served, and no gap between writes exceeds two election timeouts.
 func TestRollingReplacement(t *testing.T) {
 	for seed := range short.Runs[uint64](24) {
-		c := fleet(t, seed, 5, func(settings *raft.Settings) { settings.SnapshotEntries = 200 })
+		c := clusterWithSpares(t, seed, 5, func(settings *raft.Settings) { settings.SnapshotEntries = 200 })
 		ops, over, last, longest := 1<<20, false, c.Now(), time.Duration(0)
 		var client func(n int)
 		client = func(n int) {
 			id := c.IDs[n%len(c.IDs)]
-			if over || !c.Serves(id) { // its own client would be passed on to another node
+			if over || !c.Serves(id) { // a real client would be directed to another node
 				if !over {
 					c.After(10*time.Millisecond, func() { client(n) })
 				}
@@ -83,7 +82,7 @@ func TestRollingReplacement(t *testing.T) {
 			for j := range 5 {
 				at := j
 				if j <= i {
-					at += 5 // n1 to n5 go, n6 to n10 come
+					at += 5 // n6 to n10 replace n1 to n5
 				}
 				voters = append(voters, c.IDs[at])
 			}
@@ -91,7 +90,7 @@ func TestRollingReplacement(t *testing.T) {
 				led++
 			}
 			if err := change(t, c, c.IDs[4], raft.Replace, voters...); err != nil {
-				t.Fatalf("seed %d: %v in the place of %s: %v", seed, voters, c.IDs[i], err)
+				t.Fatalf("seed %d: change to %v, removing %s: %v", seed, voters, c.IDs[i], err)
 			}
 			_ = c.Run(300 * time.Millisecond)
 		}
@@ -105,11 +104,11 @@ func TestRollingReplacement(t *testing.T) {
 	}
 }
 
-// Two nodes with the state and a witness survive the loss of either of the two, without losing what
-// was acknowledged; and while both are there, the witness' copy is worth nothing.
-func TestWitnessKeepsTwoNodesGoing(t *testing.T) {
+// Two data nodes and a witness survive the loss of either data node without losing acknowledged
+// writes. This requires that the witness does not count toward commits while both are up.
+func TestWitnessToleratesLossOfDataNode(t *testing.T) {
 	for seed := range short.Runs[uint64](20) {
-		c := fleet(t, seed, 2, nil)
+		c := clusterWithSpares(t, seed, 2, nil)
 		if err := change(t, c, "n2", raft.AddWitness, "n3"); err != nil {
 			t.Fatal(err)
 		}
@@ -142,22 +141,22 @@ func TestWitnessKeepsTwoNodesGoing(t *testing.T) {
 	}
 }
 
-// A change that would leave the cluster without a quorum that answers is refused, and so is one to
-// a node that cannot catch up, which stays a learner; the old voters go on.
-func TestChangesThatCannotGoOn(t *testing.T) {
-	c := fleet(t, 1, 3, func(settings *raft.Settings) { settings.CatchUp = time.Second })
+// A change is rejected if the new configuration has no responsive quorum, or if a new voter cannot
+// catch up, in which case it stays a learner. The old voters continue to serve.
+func TestUnsafeChangesAreRejected(t *testing.T) {
+	c := clusterWithSpares(t, 1, 3, func(settings *raft.Settings) { settings.CatchUp = time.Second })
 	c.Crash("n4")
 	if err := change(t, c, "n2", raft.AddVoter, "n4"); err != raft.ErrBehind {
-		t.Errorf("a dead node is to vote: %v", err)
+		t.Errorf("adding a crashed voter: got %v, want ErrBehind", err)
 	}
 	c.Isolate("n3")
 	_ = c.Run(2 * time.Second)
 	at := c.Leader()
 	if err := change(t, c, at, raft.Replace, at, "n3"); err != raft.ErrBehind {
-		t.Errorf("one of two voters cannot be reached: %v", err)
+		t.Errorf("change to an unreachable quorum: got %v, want ErrBehind", err)
 	}
 	g := c.Node(at).Status().Configuration
 	if untilWritten(t, c, at); g.String() != "n1 n2 n3, learners n4" || c.Err() != nil {
-		t.Errorf("in force is %v, %v", &g, c.Err())
+		t.Errorf("configuration %v, violation %v", &g, c.Err())
 	}
 }

@@ -9,13 +9,13 @@ import (
 	"maelraft/raft"
 )
 
-// The fault Mixed: every incarnation of every node has settings of its own, as in a cluster whose
-// operators change the configuration by rolling restarts.
+// The Mixed fault gives every incarnation of every node its own settings, as in a cluster whose
+// operators change settings by rolling restarts.
 
 // mixer draws those settings.
 type mixer struct {
 	rng    *rand.Rand
-	leases bool // the clocks keep to raft.MaxDrift, so nodes may use leases
+	leases bool // clock drift is within raft.MaxDrift, so nodes may use leases
 }
 
 func newMixer(s Swarm) *mixer {
@@ -62,10 +62,10 @@ func mixTimeouts(settings *raft.Settings, rng *rand.Rand) {
 	}
 }
 
-// restartSome restarts each node with probability 1/2, without any downtime: its earlier promises
-// are still valid when it is back. If the mix has partitions, the leader may be cut off meanwhile.
+// restartSome restarts each node with probability 1/2 and no downtime, so that its earlier lease
+// promises are still valid. If partitions are enabled, it may also isolate the leader.
 func (c *Cluster[C, R]) restartSome(s Swarm, rng *rand.Rand) {
-	if leader := c.Leader(); leader != "" && s.Faults.has(cutShapes) && rng.IntN(2) == 0 {
+	if leader := c.Leader(); leader != "" && s.Faults.has(partitionShapes) && rng.IntN(2) == 0 {
 		c.Isolate(leader)
 		c.later(upTo(s.Every, rng), c.Heal)
 	}

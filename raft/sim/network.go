@@ -8,7 +8,7 @@ import (
 	"maelraft/raft"
 )
 
-// Distribution is how one-way delays are spread around their mean, as in Maelstrom.
+// Distribution is the probability distribution of one-way delays, as in Maelstrom.
 type Distribution int
 
 // The distributions of Maelstrom's --latency-dist.
@@ -18,19 +18,19 @@ const (
 	Exponential              // many short, few very long
 )
 
-// Network says how messages travel. The zero value delivers everything at once.
+// Network describes message delays and faults. The zero value delivers every message instantly.
 type Network struct {
 	Latency      time.Duration // mean, one way
 	Distribution Distribution
 	Loss         float64       // probability that a message is lost
 	Duplicate    float64       // probability that a message arrives twice
-	Spikes       float64       // probability that a message takes longer than others
-	Spike        time.Duration // by how much at most
-	Replays      float64       // probability that a message comes once more, long after
+	Spikes       float64       // probability of a latency spike
+	Spike        time.Duration // maximum extra latency of a spike
+	Replays      float64       // probability that a message is delivered again much later
 }
 
-// oldest is how old a message can be that comes once more.
-const oldest = 30 * time.Second
+// maxReplayDelay is the longest delay of a replayed message.
+const maxReplayDelay = 30 * time.Second
 
 func (n Network) delay(rng *rand.Rand) time.Duration {
 	if chance, size := rng.Float64(), rng.Float64(); chance < n.Spikes {
@@ -45,23 +45,23 @@ func (n Network) delay(rng *rand.Rand) time.Duration {
 	return n.Latency
 }
 
-// send puts messages on their way. As in Maelstrom, whether a link is cut is seen when a message
-// would arrive.
+// send schedules the delivery of messages. As in Maelstrom, partitions take effect at delivery
+// time.
 func (c *Cluster[C, R]) send(messages []raft.Message) {
 	for _, m := range messages {
 		c.Sent++
 		if c.OnSend != nil {
 			c.OnSend(m)
 		}
-		c.tell("send", m)
+		c.traceMessage("send", m)
 		c.remember(m)
 		copies := 1
 		if c.rng.Float64() < c.Network.Duplicate {
 			copies = 2
 		}
 		if p := c.replays(m); p > 0 && c.rng.Float64() < p {
-			c.at(c.now+upTo(oldest, c.rng), func() {
-				if !c.calm { // or a leader that is long dead could seem to be alive
+			c.at(c.now+upTo(maxReplayDelay, c.rng), func() {
+				if !c.calm { // in phase two, a replay could make a dead leader appear alive
 					c.deliver(m)
 				}
 			})
@@ -69,7 +69,7 @@ func (c *Cluster[C, R]) send(messages []raft.Message) {
 		for range copies {
 			delay := c.Network.delay(c.rng)
 			if c.rng.Float64() < c.Network.Loss || c.Loses != nil && c.Loses(m) {
-				c.tell("lost", m)
+				c.traceMessage("lost", m)
 				continue
 			}
 			c.at(c.now+delay, func() { c.deliver(m) })
@@ -77,7 +77,7 @@ func (c *Cluster[C, R]) send(messages []raft.Message) {
 	}
 }
 
-// replays is the probability that a message comes once more, long after.
+// replays returns the probability that a message is delivered again much later.
 func (c *Cluster[C, R]) replays(m raft.Message) float64 {
 	if m.From == c.stranded || m.To == c.stranded {
 		return 0.2
@@ -103,8 +103,8 @@ func (c *Cluster[C, R]) remember(m raft.Message) {
 	to.recent = append(to.recent, m)
 }
 
-// redeliver gives a restarted node, every other time, the last messages that were sent to its
-// earlier incarnations, in their order. Maelstrom does so with those that were still queued.
+// redeliver, with probability 1/2, gives a restarted node the last messages sent to its earlier
+// incarnations, in order. Maelstrom does the same with messages that were still queued.
 func (c *Cluster[C, R]) redeliver(to *member[C, R]) {
 	if c.Network.Replays == 0 || c.rng.IntN(2) == 0 {
 		return
@@ -117,20 +117,20 @@ func (c *Cluster[C, R]) redeliver(to *member[C, R]) {
 func (c *Cluster[C, R]) deliver(m raft.Message) {
 	n := c.nodes[m.To]
 	if c.cuts[link{m.From, m.To}] || n.node == nil {
-		c.tell("lost", m)
+		c.traceMessage("lost", m)
 		return
 	}
 	c.input(n, func(now time.Duration) {
-		c.tell("gets", m)
+		c.traceMessage("recv", m)
 		if err := n.node.Step(now, m); err != nil {
 			c.Violate("nothing that a correct node says is refused", "node %s: %v", m.To, err)
 		}
 	})
 }
 
-// tell notes the fate of a message; to be quick where nobody listens, it looks before it formats.
-func (c *Cluster[C, R]) tell(fate string, m raft.Message) {
+// traceMessage logs a message event. It skips the costly formatting if tracing is off.
+func (c *Cluster[C, R]) traceMessage(action string, m raft.Message) {
 	if c.Trace != nil {
-		c.note("%s %s", fate, describe(m))
+		c.note("%s %s", action, describe(m))
 	}
 }

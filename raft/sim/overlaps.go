@@ -16,7 +16,7 @@ import (
 type overlap struct {
 	swarm  Swarm
 	rng    *rand.Rand
-	bursts int // how many may still follow; each request appends configurations of its own
+	bursts int // bursts still allowed; limited because each may append more configurations
 }
 
 // allowOverlaps is called with each scheduled admin request. It lets bursts of other requests
@@ -52,7 +52,7 @@ func (c *Cluster[C, R]) watchConfiguration(m *member[C, R], v raft.View) {
 }
 
 // sendBurst sends up to three admin requests of any kind to some of the nodes. Half of the
-// transfers name the leader, and so have nothing to do.
+// transfers name the current leader, and so are no-ops.
 func (c *Cluster[C, R]) sendBurst(leader raft.NodeID, ids []raft.NodeID) {
 	s, rng := c.overlap.swarm, c.overlap.rng
 	for range 1 + rng.IntN(3) {
@@ -72,13 +72,13 @@ func (c *Cluster[C, R]) sendBurst(leader raft.NodeID, ids []raft.NodeID) {
 // messages still get through, so the leader receives the requests that they forward.
 func (c *Cluster[C, R]) withhold(config raft.Configuration) {
 	s, rng := c.overlap.swarm, c.overlap.rng
-	deaf := config.Voters
+	cutOff := config.Voters
 	if rng.IntN(2) == 0 {
-		deaf = shuffled(c.IDs, rng)[:1+rng.IntN(len(c.IDs))]
+		cutOff = shuffled(c.IDs, rng)[:1+rng.IntN(len(c.IDs))]
 	}
 	for _, from := range c.IDs {
-		for _, to := range deaf {
-			if !slices.Contains(deaf, from) {
+		for _, to := range cutOff {
+			if !slices.Contains(cutOff, from) {
 				c.Cut(from, to)
 			}
 		}

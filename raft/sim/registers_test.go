@@ -14,8 +14,8 @@ import (
 	"maelraft/raft/driver"
 )
 
-// op is a command on one of many registers. The id makes it idempotent, which is what package
-// session does for others.
+// op is a command on one of many registers. Its id makes it idempotent, in place of package
+// session.
 type op struct {
 	id       int
 	key      int
@@ -23,13 +23,13 @@ type op struct {
 	from, to int
 }
 
-// MarshalJSON writes an op as its command travels.
+// MarshalJSON encodes an op as an array of numbers.
 func (o op) MarshalJSON() ([]byte, error) {
 	kind := slices.Index(kinds, o.kind)
 	return fmt.Appendf(nil, "[%d,%d,%d,%d,%d]", o.id, o.key, kind, o.from, o.to), nil
 }
 
-// UnmarshalJSON reads what MarshalJSON has written.
+// UnmarshalJSON decodes the format of MarshalJSON.
 func (o *op) UnmarshalJSON(text []byte) error {
 	var n [5]int
 	if err := json.Unmarshal(text, &n); err != nil {
@@ -51,7 +51,7 @@ type result struct {
 type registers struct {
 	values map[int]int
 	done   map[int]result
-	twice  int // commands that came a second time
+	twice  int // commands that were applied a second time
 	digest uint64
 }
 
@@ -74,7 +74,7 @@ func (r *registers) Apply(_ raft.Index, o op) result {
 	return res
 }
 
-// Snapshot writes both maps in order, as numbers.
+// Snapshot encodes both maps as varints, sorted by key.
 func (r *registers) Snapshot() []byte {
 	out := binary.AppendVarint(nil, int64(r.twice))
 	out = binary.AppendVarint(out, int64(r.digest))
@@ -114,13 +114,13 @@ func (r *registers) Restore(state []byte) error {
 	return nil
 }
 
-// digest tells states apart.
+// digest implements Cluster.Digest.
 func digest(m driver.StateMachine[op, result]) uint64 { return m.(*registers).digest }
 
 func (r *registers) Query(o op) result { return result{value: r.values[o.key]} }
 
-// model is the register as porcupine sees it. An operation whose outcome is unknown may have
-// happened at any time later, or never.
+// model is the register specification for Porcupine. An operation with an unknown outcome may take
+// effect at any later time, or never.
 var model = porcupine.Model{
 	Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
 		keys := map[int][]porcupine.Operation{}

@@ -7,12 +7,11 @@ import (
 	"maelraft/raft/core"
 )
 
-// Rules about what a node does, where invariants.go is about what it is: what may follow on what
-// within a term, what it may say, and which state may answer a read.
+// This file checks what a node does: its transitions within a term, the messages that it sends and
+// the reads that it serves. invariants.go checks its state.
 
-// oneRolePerTerm: within a term a node's role only ever changes in these ways. A candidacy begins
-// with a new term, a leadership only follows a candidacy, and whoever has led a term does not lead
-// it, nor stand in it, a second time (§5.2).
+// oneRolePerTerm checks role changes within a term (§5.2). A node becomes a candidate only in a new
+// term, becomes leader only as a candidate, and never leads the same term twice.
 func (c *Cluster[C, R]) oneRolePerTerm(m *member[C, R], v raft.View) {
 	old := m.seen
 	if !old.observed || old.Term != v.Term || old.Role == v.Role {
@@ -33,8 +32,8 @@ func (c *Cluster[C, R]) oneRolePerTerm(m *member[C, R], v raft.View) {
 	}
 }
 
-// leaderAppendOnly: a leader keeps its log and adds to it (Figure 3). By log matching the last
-// entry stands for all.
+// leaderAppendOnly checks that a leader never removes or overwrites entries (Figure 3). By log
+// matching, it is enough to check its previous last entry.
 func (c *Cluster[C, R]) leaderAppendOnly(m *member[C, R], v raft.View) {
 	old := m.seen
 	if old.Role != raft.Leader || v.Role != raft.Leader || old.Term != v.Term {
@@ -46,9 +45,10 @@ func (c *Cluster[C, R]) leaderAppendOnly(m *member[C, R], v raft.View) {
 	}
 }
 
-// checkPromises: whoever speaks has on disk what Figure 2 calls persistent, all of it, but for
-// entries that a leader only brings and nobody else counts; what a message says of it is no more
-// than that; and a node that has failed is silent.
+// checkPromises checks that a node has synced its persistent state (Figure 2) before it sends
+// messages, and that no message claims more than is on disk. The exception is a leader's
+// AppendRequest without early commit: no receiver counts the leader's copy of those entries. It
+// also checks that a failed node sends nothing.
 func (c *Cluster[C, R]) checkPromises(m *member[C, R], messages []raft.Message) {
 	if len(messages) == 0 {
 		return
@@ -69,15 +69,14 @@ func (c *Cluster[C, R]) checkPromises(m *member[C, R], messages []raft.Message) 
 	}
 }
 
-// checkLeaseMarker: a follower's disk records that it may have promised before a promise leaves.
+// checkLeaseMarker checks that a follower has stored its lease marker before it sends a promise.
 func (c *Cluster[C, R]) checkLeaseMarker(v raft.View, saved raft.Saved, message raft.Message) {
 	if message.Promise.For > 0 && saved.LeaseFree && v.Role != raft.Leader {
 		c.Violate("durable before it speaks", "node %s promises without a lease marker", v.ID)
 	}
 }
 
-// lastOnDisk returns index and term of the last entry that is on a disk, or that the snapshot there
-// stands for.
+// lastOnDisk returns the position of the last saved entry, or of the snapshot if there is none.
 func lastOnDisk(saved raft.Saved) position {
 	return lastOf(saved.Entries, position{saved.Snapshot.Index, saved.Snapshot.Term})
 }
@@ -87,47 +86,49 @@ func (c *Cluster[C, R]) checkPromise(m *member[C, R], saved raft.Saved, message 
 	case core.VoteReply:
 		cast := vote{m.id, message.Term}
 		if b.Granted && message.Term < saved.Term && c.known.votes[cast] == "" {
-			c.known.votes[cast] = message.To // it has moved on in the same batch, and cannot vote in that term again
+			// The node advanced to a later term in the same batch, so checkNode never saw this
+			// vote.
+			c.known.votes[cast] = message.To
 		}
 		if voted, ok := c.known.votes[cast]; b.Granted && (!ok || voted != message.To) {
 			c.Violate("one vote per term", "node %s grants %s a vote in term %d, and voted for %q", m.id, message.To, message.Term, voted)
 		}
 	case core.AppendReply:
-		// Of an earlier term it may be gone again: what took its place came in the same batch.
+		// An entry acknowledged in an earlier term may have been overwritten in the same batch.
 		if b.Success && message.Term == saved.Term && b.Match > lastOnDisk(saved).index {
-			c.Violate("durable before it speaks", "node %s confirms entry %d", m.id, b.Match)
+			c.Violate("durable before it speaks", "node %s acknowledged entry %d before storing it", m.id, b.Match)
 		}
 	case core.AppendRequest:
-		c.appends(m, message.Term, b)
+		c.checkAppend(m, message.Term, b)
 	}
 }
 
-func (c *Cluster[C, R]) appends(m *member[C, R], term raft.Term, b core.AppendRequest) {
+func (c *Cluster[C, R]) checkAppend(m *member[C, R], term raft.Term, b core.AppendRequest) {
 	if leader, known := c.known.leaders[term]; known && leader != m.id {
 		c.Violate("election safety", "node %s appends in term %d, which %q leads", m.id, term, leader)
 	}
-	c.announced(m, b.Commit)
+	c.checkAnnouncedCommit(m, b.Commit)
 }
 
-// announced: what a leader names as committed has been committed.
-func (c *Cluster[C, R]) announced(m *member[C, R], commit raft.Index) {
+// checkAnnouncedCommit checks that the commit index which a leader sends is really committed.
+func (c *Cluster[C, R]) checkAnnouncedCommit(m *member[C, R], commit raft.Index) {
 	if int(commit) > len(c.known.committed) {
-		c.Violate("only what is committed is announced", "node %s says %d, committed are %d", m.id, commit, len(c.known.committed))
+		c.Violate("only what is committed is announced", "node %s sent commit index %d, but only %d entries are committed", m.id, commit, len(c.known.committed))
 	}
 }
 
-// readFreshness: the state that answers a read has applied whatever any node had applied when the
-// read began. That is more than linearizability asks, and true of this core: what a node has
-// applied, the leader of its term knew or had appended, and every later leader commits before it
-// serves.
+// readFreshness checks that a read is served from a state that includes every entry that any node
+// had applied when the read started. This is stricter than linearizability, but holds for this
+// implementation: the leader of an applied entry's term knew or had appended that entry, and every
+// later leader commits an entry before it serves reads.
 func (c *Cluster[C, R]) readFreshness(id raft.NodeID, least raft.Index, o Outcome[R]) {
 	if n := c.Node(id); o.Err == nil && n != nil && n.Status().Applied < least {
-		c.Violate("read freshness", "node %s answers from entry %d, and entry %d had been applied before the read", id, n.Status().Applied, least)
+		c.Violate("read freshness", "node %s served a read at index %d, but entry %d had been applied before the read", id, n.Status().Applied, least)
 	}
 }
 
-// exclusiveLease: as long as a leader has a lease by its own clock, nobody else leads a later term.
-// If it holds, no read by a lease is stale, whether or not anybody reads at that moment.
+// exclusiveLease checks that no node leads a later term while a leader's lease is valid by its own
+// clock. This rules out stale lease reads, whether or not a client reads at that moment.
 func (c *Cluster[C, R]) exclusiveLease(m *member[C, R], v raft.View) {
 	if v.Role != raft.Leader {
 		return
@@ -137,13 +138,13 @@ func (c *Cluster[C, R]) exclusiveLease(m *member[C, R], v raft.View) {
 		if o == m || o.node == nil || !o.seen.observed || o.seen.Role != raft.Leader || o.node.Status().Failed {
 			continue
 		}
-		old, young, now := o, v, o.clock.shows(c.now)
+		old, newer, now := o, v, o.clock.localTime(c.now)
 		leased := o.seen.LeasedUntil
 		if o.seen.Term > v.Term {
-			old, young, now, leased = m, o.seen.View, m.clock.shows(c.now), v.LeasedUntil
+			old, newer, now, leased = m, o.seen.View, m.clock.localTime(c.now), v.LeasedUntil
 		}
 		if now < leased {
-			c.Violate("a lease excludes other leaders", "node %s has a lease for %v more, and another leads term %d", old.id, leased-now, young.Term)
+			c.Violate("a lease excludes other leaders", "node %s has a lease for %v more, and another leads term %d", old.id, leased-now, newer.Term)
 		}
 	}
 }

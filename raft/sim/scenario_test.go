@@ -12,8 +12,8 @@ import (
 	"maelraft/scripts/short"
 )
 
-// quiet returns a cluster without faults that has elected a leader.
-func quiet(t *testing.T, seed uint64, nodes int, network sim.Network) *sim.Cluster[op, result] {
+// stableCluster returns a cluster without faults that has elected a leader.
+func stableCluster(t *testing.T, seed uint64, nodes int, network sim.Network) *sim.Cluster[op, result] {
 	t.Helper()
 	settings := raft.Settings{}
 	c := sim.New(seed, nodes, settings, newRegisters)
@@ -27,8 +27,7 @@ func quiet(t *testing.T, seed uint64, nodes int, network sim.Network) *sim.Clust
 	return c
 }
 
-// untilWritten returns how long it takes until a write at a node succeeds that is tried all the
-// time.
+// untilWritten submits a write to a node and returns how long it took to succeed.
 func untilWritten(t *testing.T, c *sim.Cluster[op, result], at raft.NodeID) time.Duration {
 	t.Helper()
 	start, written := c.Now(), false
@@ -39,8 +38,8 @@ func untilWritten(t *testing.T, c *sim.Cluster[op, result], at raft.NodeID) time
 	return c.Now() - start
 }
 
-// The defaults work from no latency to half a second, without a flag: the first leader comes soon,
-// a cut leader is replaced soon, and without faults the leadership never changes.
+// The default settings work at latencies from zero to 500 ms: the first election and failover are
+// fast, and without faults the leader rarely or never changes.
 func TestTimingFitsTheNetwork(t *testing.T) {
 	const (
 		ms   = time.Millisecond
@@ -49,8 +48,8 @@ func TestTimingFitsTheNetwork(t *testing.T) {
 	cases := []struct {
 		network    sim.Network
 		start      time.Duration // until the first leader is known
-		outage     time.Duration // median, until a write succeeds after a cut of the leader
-		unexpected int           // changes of leader in quiet minutes
+		outage     time.Duration // median time from isolating the leader to a successful write
+		unexpected int           // leader changes allowed without faults
 	}{
 		{sim.Network{}, 155 * ms, 250 * ms, 0},
 		{sim.Network{Latency: 10 * ms}, 190 * ms, 300 * ms, 0},
@@ -74,7 +73,7 @@ func TestTimingFitsTheNetwork(t *testing.T) {
 				}
 				slices.Sort(starts)
 				slices.Sort(outages)
-				t.Logf("first leader %v, at most %v; outage %v, at most %v; %d changes in quiet minutes",
+				t.Logf("first leader %v, at most %v; outage %v, at most %v; %d leader changes without faults",
 					starts[each/2], starts[each-1], outages[each/2], outages[each-1], changes)
 				if starts[each/2] > c.start || outages[each/2] > c.outage || changes > c.unexpected {
 					t.Errorf("want %v, %v, %d", c.start, c.outage, c.unexpected)
@@ -84,8 +83,8 @@ func TestTimingFitsTheNetwork(t *testing.T) {
 	}
 }
 
-// failover measures the time to the first leader, the outage after a cut of the leader, and the
-// changes of leader in a quiet minute.
+// failover measures the time to the first leader, the outage after the leader is isolated, and the
+// number of leader changes in a minute without faults.
 func failover(t *testing.T, seed uint64, nodes int, network sim.Network) (first, outage time.Duration, changes int) {
 	t.Helper()
 	c := sim.New(seed, nodes, raft.Settings{}, newRegisters)
@@ -111,25 +110,25 @@ func failover(t *testing.T, seed uint64, nodes int, network sim.Network) (first,
 	return first, untilWritten(t, c, other), changes
 }
 
-// A node that was cut off for long has not raised its term, and its return changes no leader.
-func TestReturningNodeDisturbsNobody(t *testing.T) {
+// An isolated node does not increase its term, and does not depose the leader when it rejoins.
+func TestRejoiningNodeKeepsLeader(t *testing.T) {
 	for seed := range short.Runs[uint64](20) {
-		c := quiet(t, seed, 5, sim.Network{Latency: 10 * time.Millisecond, Distribution: sim.Distribution(seed % 3)})
+		c := stableCluster(t, seed, 5, sim.Network{Latency: 10 * time.Millisecond, Distribution: sim.Distribution(seed % 3)})
 		leader := c.Leader()
 		term := c.Node(leader).Status().Term
-		away := c.IDs[4]
-		if away == leader {
-			away = c.IDs[3]
+		isolated := c.IDs[4]
+		if isolated == leader {
+			isolated = c.IDs[3]
 		}
-		c.Isolate(away)
+		c.Isolate(isolated)
 		_ = c.Run(10 * time.Second)
-		if got := c.Node(away).Status().Term; got != term {
-			t.Errorf("seed %d: cut off, %s went from term %d to %d", seed, away, term, got)
+		if got := c.Node(isolated).Status().Term; got != term {
+			t.Errorf("seed %d: cut off, %s went from term %d to %d", seed, isolated, term, got)
 		}
 		c.Heal()
 		_ = c.Run(5 * time.Second)
-		if s := c.Node(away).Status(); s.Leader != leader || s.Term != term || c.Leader() != leader {
-			t.Errorf("seed %d: after the return of %s the leader is %s in term %d, was %s in %d", seed, away, s.Leader, s.Term, leader, term)
+		if s := c.Node(isolated).Status(); s.Leader != leader || s.Term != term || c.Leader() != leader {
+			t.Errorf("seed %d: after the return of %s the leader is %s in term %d, was %s in %d", seed, isolated, s.Leader, s.Term, leader, term)
 		}
 		if c.Err() != nil {
 			t.Error(c.Err())
@@ -137,9 +136,9 @@ func TestReturningNodeDisturbsNobody(t *testing.T) {
 	}
 }
 
-// A deposed leader that is cut off answers no read, whatever its clients ask.
+// An isolated leader serves no reads.
 func TestCutOffLeaderServesNoRead(t *testing.T) {
-	c := quiet(t, 1, 5, sim.Network{Latency: 10 * time.Millisecond})
+	c := stableCluster(t, 1, 5, sim.Network{Latency: 10 * time.Millisecond})
 	old := c.Leader()
 	c.Isolate(old)
 	for range 100 {
@@ -151,11 +150,11 @@ func TestCutOffLeaderServesNoRead(t *testing.T) {
 		_ = c.Run(20 * time.Millisecond)
 	}
 	if c.Leader() == old {
-		t.Error("nobody else was elected")
+		t.Error("no new leader was elected")
 	}
 }
 
-// The same seed gives the same run, byte for byte, whatever goes wrong in it.
+// The same seed produces the same trace, byte for byte, with any faults.
 func TestSameSeedSameTrace(t *testing.T) {
 	trace := func(seed uint64) []byte {
 		var out bytes.Buffer
@@ -179,10 +178,10 @@ func TestSameSeedSameTrace(t *testing.T) {
 	}
 }
 
-// A follower whose answers were lost for a while is served again, however much its clients write.
-func TestBusyFollowerIsHeardAgain(t *testing.T) {
+// A follower whose messages were lost for a while serves again, even under constant write load.
+func TestLoadedFollowerRecoversFromMessageLoss(t *testing.T) {
 	for phase := range short.Runs(time.Duration(5)) {
-		c := quiet(t, uint64(phase), 3, sim.Network{Latency: time.Millisecond})
+		c := stableCluster(t, uint64(phase), 3, sim.Network{Latency: time.Millisecond})
 		leader, at := c.Leader(), c.IDs[2]
 		id, failed := 1000000, 0
 		var write func()
@@ -196,7 +195,7 @@ func TestBusyFollowerIsHeardAgain(t *testing.T) {
 			c.After(10*time.Millisecond, write)
 		}
 		write()
-		c.Cut(at, leader) // its messages to the leader are lost; it hears the leader all the time
+		c.Cut(at, leader) // one direction only: the follower still receives from the leader
 		_ = c.Run(time.Second + phase*3*time.Millisecond)
 		c.Heal()
 		_ = c.Run(2 * time.Second)

@@ -11,9 +11,8 @@ import (
 	"maelraft/scripts/short"
 )
 
-// A follower that was cut off until the leader had dropped what it lacks catches up by a snapshot,
-// also if it crashes in the middle of it. The leader commits meanwhile as if nothing were the
-// matter.
+// A follower that needs entries which the leader has compacted catches up from a snapshot, even if
+// it crashes during the transfer. The leader keeps committing meanwhile.
 func TestCatchUpBySnapshot(t *testing.T) {
 	for seed := range short.Runs[uint64](20) {
 		settings := raft.Settings{
@@ -22,11 +21,11 @@ func TestCatchUpBySnapshot(t *testing.T) {
 		c := sim.New(seed, 3, settings, newRegisters)
 		c.Network = sim.Network{Latency: 5 * time.Millisecond, Distribution: sim.Distribution(seed % 3)}
 		_ = c.Run(5 * time.Second)
-		leader, away := c.Leader(), c.IDs[2]
-		c.Isolate(away)
+		leader, isolated := c.Leader(), c.IDs[2]
+		c.Isolate(isolated)
 		slowest := writeAll(t, c, leader, 200)
-		if base := c.Node(leader).View().Base; base <= c.Node(away).View().Commit {
-			t.Fatalf("seed %d: the leader has dropped up to %d only", seed, base)
+		if base := c.Node(leader).View().Base; base <= c.Node(isolated).View().Commit {
+			t.Fatalf("seed %d: the leader has compacted only up to %d", seed, base)
 		}
 		c.Heal()
 		chunks := 0
@@ -38,25 +37,25 @@ func TestCatchUpBySnapshot(t *testing.T) {
 		if !c.RunUntil(time.Minute, func() bool { return chunks > 3 }) {
 			t.Fatalf("seed %d: no chunks", seed)
 		}
-		c.Crash(away)
-		c.After(100*time.Millisecond, func() { c.Restart(away) })
+		c.Crash(isolated)
+		c.After(100*time.Millisecond, func() { c.Restart(isolated) })
 		if during := writeAll(t, c, leader, 20); during > 10*slowest {
-			t.Errorf("seed %d: a write took %v, and %v while a snapshot was on its way", seed, slowest, during)
+			t.Errorf("seed %d: a write took %v, and %v during the snapshot transfer", seed, slowest, during)
 		}
 		caughtUp := func() bool {
-			return c.Node(away) != nil && c.Node(away).Status().Applied == c.Node(leader).Status().Applied
+			return c.Node(isolated) != nil && c.Node(isolated).Status().Applied == c.Node(leader).Status().Applied
 		}
 		c.RunUntil(time.Minute, caughtUp)
-		if l, a := c.Node(leader).View(), c.Node(away).View(); c.Leader() != leader || a.Applied != l.Applied || c.Err() != nil {
+		if l, a := c.Node(leader).View(), c.Node(isolated).View(); c.Leader() != leader || a.Applied != l.Applied || c.Err() != nil {
 			t.Fatalf("seed %d: applied %d, the leader %s of term %d %d: %v", seed, a.Applied, c.Leader(), l.Term, l.Applied, c.Err())
 		}
-		if !bytes.Equal(c.Machine(leader).Snapshot(), c.Machine(away).Snapshot()) {
+		if !bytes.Equal(c.Machine(leader).Snapshot(), c.Machine(isolated).Snapshot()) {
 			t.Errorf("seed %d: the states differ", seed)
 		}
 	}
 }
 
-// writeAll writes one by one, and returns how long the slowest took.
+// writeAll performs n sequential writes and returns the highest latency.
 func writeAll(t *testing.T, c *sim.Cluster[op, result], at raft.NodeID, n int) (slowest time.Duration) {
 	t.Helper()
 	for i := range n {
@@ -66,8 +65,8 @@ func writeAll(t *testing.T, c *sim.Cluster[op, result], at raft.NodeID, n int) (
 	return slowest
 }
 
-// A snapshot of the test's own machine brings everything back.
-func TestRegistersTravel(t *testing.T) {
+// The test state machine survives a snapshot and restore.
+func TestRegistersSnapshotRoundTrip(t *testing.T) {
 	a, b := newRegisters(), newRegisters()
 	for i := range 100 {
 		a.Apply(raft.Index(i), op{id: i * 7 % 90, key: i % 5, kind: []string{"write", "cas"}[i%2], from: i % 3, to: -i})
@@ -76,6 +75,6 @@ func TestRegistersTravel(t *testing.T) {
 		t.Errorf("restored %x, want %x: %v", b.Snapshot(), a.Snapshot(), err)
 	}
 	if a.Query(op{key: 3}) != b.Query(op{key: 3}) || b.Restore([]byte{0x80}) == nil {
-		t.Error("restored another state, or nonsense")
+		t.Error("Restore produced a different state or accepted an invalid snapshot")
 	}
 }

@@ -9,47 +9,47 @@ import (
 	"time"
 )
 
-// Faults is a set of things that can go wrong.
+// Faults is a set of fault kinds.
 type Faults uint
 
-// All of them.
+// The fault kinds.
 const (
 	Loss       Faults = 1 << iota // messages are lost
 	Duplicates                    // messages arrive twice
 	Reorder                       // delays vary, so messages overtake each other
 	Spikes                        // a few messages take seconds
 	OneWay                        // some links are cut in one direction
-	Bridge                        // two halves that only one node connects
-	Ring                          // everybody hears a majority, and no two the same
-	Minority                      // the leader is left with less than half
-	Majority                      // less than half is cut off from the leader
-	Leak                          // like Minority, but for one link that is left
-	Pauses                        // nodes stop as by SIGSTOP, and go on
-	Torn                          // nodes crash between the steps of their disks
+	Bridge                        // only one node connects the two halves of a partition
+	Ring                          // each node receives from a different majority
+	Minority                      // the leader is partitioned into a minority
+	Majority                      // a minority is partitioned from the leader
+	Leak                          // like Minority, but one link across the partition remains
+	Pauses                        // nodes are paused and resumed, as by SIGSTOP
+	Torn                          // nodes crash during disk operations
 	Kills                         // nodes crash at any moment
 	KillAll                       // all nodes crash at once
 	DiskFull                      // writes fail for a while
 	SyncErrors                    // syncs fail
 	Drift                         // clocks run at different rates
-	Stops                         // clocks stand still
-	Wreckage                      // what is not in the quorum of phase two stays broken
+	Stops                         // clocks stop for a while
+	Wreckage                      // nodes outside the healed quorum stay broken in phase two
 	Transfers                     // leadership transfers, also during other admin requests
 	Members                       // membership changes, also during other admin requests
-	Replays                       // messages come again, up to 30 s later or after a restart
-	Busy                          // disks and state machines take time, and nodes hear others meanwhile
-	Mixed                         // nodes restart, each time with other settings
-	Strandings                    // the leader is left alone with the node that a change is about
-	Rumours                       // nodes hear that another one has ended, or talks, true or not
+	Replays                       // messages are redelivered up to 30 s later or after a restart
+	Busy                          // disks and state machines are slow, and input arrives meanwhile
+	Mixed                         // nodes restart with different settings
+	Strandings                    // the leader is partitioned off with the target of a change
+	Rumours                       // nodes get true or false Lost and Hears notifications
 	end
 )
 
 var faultNames = strings.Fields(`loss duplicates reorder spikes oneway bridge ring minority majority leak pauses torn kills killall
 	diskfull syncerrors drift stops wreckage transfers members replays busy mixed strandings rumours`)
 
-// AllFaults is every fault there is.
+// AllFaults is the set of all fault kinds.
 const AllFaults = end - 1
 
-// String lists the names, with commas between them. ParseFaults reads it.
+// String returns the names of the faults, separated by commas.
 func (f Faults) String() string {
 	var names []string
 	for _, one := range f.each() {
@@ -58,7 +58,7 @@ func (f Faults) String() string {
 	return strings.Join(names, ",")
 }
 
-// ParseFaults reads what String writes.
+// ParseFaults parses the format of Faults.String.
 func ParseFaults(text string) (f Faults, err error) {
 	for _, name := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' }) {
 		one := Faults(1)
@@ -69,7 +69,7 @@ func ParseFaults(text string) (f Faults, err error) {
 			one <<= 1
 		}
 		if one == end {
-			return 0, fmt.Errorf("sim: no fault is called %q", name)
+			return 0, fmt.Errorf("sim: unknown fault %q", name)
 		}
 		f |= one
 	}
@@ -88,36 +88,36 @@ func (f Faults) each() (ones []Faults) {
 	return ones
 }
 
-// Swarm is the mix of faults of one run. Every seed has its own: bugs hide from a mix of
-// everything, in which nothing ever gets far.
+// Swarm is the fault configuration of one run. Each seed enables a different subset of faults
+// (swarm testing), because with all faults enabled the cluster makes too little progress to expose
+// some bugs.
 type Swarm struct {
 	Seed   uint64
-	Span   time.Duration // of phase one
-	Nodes  int           // that are members from the start
-	Spare  int           // and others
+	Span   time.Duration // duration of phase one
+	Nodes  int           // number of initial voters
+	Spare  int           // number of additional nodes that start as non-members
 	Faults Faults
-	// Every is the mean pause between two faults of one kind.
+	// Every is the mean interval between two faults of one kind.
 	Every time.Duration
-	// MaxDrift, if set, is a bound that all clocks keep to (Disciplined).
+	// MaxDrift, if set, bounds the relative drift of any two clocks. See Disciplined.
 	MaxDrift float64
-	// How much of it: the zero value where a fault is not among Faults.
+	// The fault rates. A rate is zero if its fault is not in Faults.
 	Network    Network
 	Crashes    float64
 	SyncErrors float64
 }
 
-// spike is a delay that is longer than any election time-out: what arrives after it is from another
-// age.
+// spike is a delay longer than the election timeout, so that a message can arrive terms later.
 const spike = 4 * time.Second
 
-// The streams of random numbers of a run. Each purpose has its own, so that a fault that is
-// switched off leaves the others as they were.
+// The random number streams of a run. Each purpose has its own, so that disabling one fault does
+// not change the others.
 const (
 	streamNetwork = iota << 20
 	streamDisks
 	streamDraw
 	streamCalm
-	streamWeather // and those behind it: one for each fault
+	streamFaults // the base of one stream per fault kind
 	streamCaptures
 	streamSpare
 	streamReplays
@@ -125,7 +125,8 @@ const (
 	streamMixed
 )
 
-// Draw returns the mix that a seed stands for, with some faults in any case, and without others.
+// Draw returns the fault configuration of a seed. The faults in with are always enabled, and those
+// in without never are.
 func Draw(seed uint64, span time.Duration, with, without Faults) Swarm {
 	rng := rand.New(rand.NewPCG(seed, streamDraw))
 	faults := Faults(rng.Uint64()) & AllFaults
@@ -149,7 +150,7 @@ func Draw(seed uint64, span time.Duration, with, without Faults) Swarm {
 	return s.Only(s.Faults)
 }
 
-// Only returns the mix with no other faults than those.
+// Only returns a copy of s with all faults outside the given set disabled.
 func (s Swarm) Only(faults Faults) Swarm {
 	s.Faults &= faults
 	if !s.Faults.has(Reorder) {
@@ -160,7 +161,7 @@ func (s Swarm) Only(faults Faults) Swarm {
 	}
 	for _, of := range []struct {
 		fault Faults
-		much  *float64
+		rate  *float64
 	}{
 		{Loss, &s.Network.Loss},
 		{Duplicates, &s.Network.Duplicate},
@@ -170,21 +171,21 @@ func (s Swarm) Only(faults Faults) Swarm {
 		{SyncErrors, &s.SyncErrors},
 	} {
 		if !s.Faults.has(of.fault) {
-			*of.much = 0
+			*of.rate = 0
 		}
 	}
 	return s
 }
 
-// Disciplined returns the mix with clocks of which none is ever faster than any other by more than
-// a share: what a lease rests on. Half of the rates are drawn at the bound.
+// Disciplined returns a copy of s with bounded clock drift, which leases require: no clock runs
+// more than 1+maxDrift times as fast as another. Half of the rates are drawn at the bounds.
 func (s Swarm) Disciplined(maxDrift float64) Swarm {
 	s = s.Only(AllFaults &^ Stops)
 	s.MaxDrift = maxDrift
 	return s
 }
 
-// rate draws how fast a clock runs.
+// rate draws a clock rate.
 func (s Swarm) rate(rng *rand.Rand) float64 {
 	x := 2*rng.Float64() - 1
 	if s.MaxDrift == 0 {
@@ -193,7 +194,7 @@ func (s Swarm) rate(rng *rand.Rand) float64 {
 	return math.Pow(1+s.MaxDrift, max(-1, min(2*x, 1))/2)
 }
 
-// slowest is the rate of the slowest clock that there may be.
+// slowest returns the lowest permitted clock rate.
 func (s Swarm) slowest() float64 {
 	if s.MaxDrift == 0 {
 		return 0
@@ -201,8 +202,8 @@ func (s Swarm) slowest() float64 {
 	return math.Pow(1+s.MaxDrift, -0.5)
 }
 
-// Shrink looks for a smaller run that fails alike: shorter, and with less that goes wrong. fails
-// says whether a run breaks the same rule, and when.
+// Shrink searches for a shorter run with fewer faults that fails in the same way. The function
+// fails reports when a run violates a rule, and whether that is the original rule.
 func Shrink(s Swarm, fails func(Swarm) (at time.Duration, same bool)) Swarm {
 	try := func(smaller Swarm) bool {
 		at, same := fails(smaller)

@@ -21,33 +21,33 @@ import (
 var defaultSeeds = short.Runs[uint64](150)
 
 var (
-	seeds   = flag.Uint64("seeds", defaultSeeds, "how many seeds TestSwarm runs")
-	first   = flag.Uint64("first", 0, "the first of them")
-	span    = flag.Duration("span", 20*time.Second, "how long phase one takes, in virtual time")
-	with    = flag.String("with", "", "faults that every mix has, with commas between them")
-	without = flag.String("without", "", "faults that are switched off, with commas between them")
-	trace   = flag.String("events", "", "the file that gets the whole trace of the first seed")
+	seeds   = flag.Uint64("seeds", defaultSeeds, "number of seeds to run")
+	first   = flag.Uint64("first", 0, "first seed")
+	span    = flag.Duration("span", 20*time.Second, "duration of the fault phase, in virtual time")
+	with    = flag.String("with", "", "comma-separated faults to enable in every run")
+	without = flag.String("without", "", "comma-separated faults to disable")
+	trace   = flag.String("events", "", "file to write the first seed's full trace to")
 )
 
-// TestSwarm runs many mixes of faults.
+// TestSwarm runs many seeds, each with its own set of faults.
 func TestSwarm(t *testing.T) {
 	campaign(t, *seeds, *span, newWorkload, (*workload).run)
 }
 
-// A campaign shrinks and explains this many failing seeds; the others it names. A trace shows the
-// last lines.
+// A campaign shrinks and explains the first maxExplained failing seeds, and only lists the others.
+// An explanation shows the last traceLines events.
 const (
-	explained  = 2
-	traceLines = 60
+	maxExplained = 2
+	traceLines   = 60
 )
 
-// campaign runs many seeds on all processors, and says what came of it.
+// campaign runs many seeds in parallel and logs a summary.
 func campaign(t *testing.T, seeds uint64, span time.Duration, build func(sim.Swarm) *workload, run func(*workload) error) {
 	t.Helper()
 	campaignOf(t, 0, 0, seeds, span, build, run)
 }
 
-// campaignOf is a campaign in which every mix has some faults and lacks others.
+// campaignOf is like campaign, with some faults always enabled and others always disabled.
 func campaignOf(
 	t *testing.T, always, never sim.Faults, seeds uint64, span time.Duration,
 	build func(sim.Swarm) *workload, run func(*workload) error,
@@ -93,17 +93,17 @@ func campaignOf(
 		total.virtual.Seconds()/real.Seconds(), total.ok+total.unknown+total.failed,
 		float64(total.ok+total.unknown+total.failed)/total.virtual.Seconds(), total.ok, total.unknown, total.failed,
 		total.recovery, total.undecided, total.changing, total.configs)
-	for _, s := range failures[:min(len(failures), explained)] {
+	for _, s := range failures[:min(len(failures), maxExplained)] {
 		explain(t, s, build, run)
 	}
 }
 
-// explain shrinks a failing run, and prints how to replay it and how it ended.
+// explain shrinks a failing run, and prints its replay command and last events.
 func explain(t *testing.T, s sim.Swarm, build func(sim.Swarm) *workload, run func(*workload) error) {
 	t.Helper()
 	var found *sim.Violation
 	if !errors.As(run(build(s)), &found) {
-		t.Errorf("seed %d failed, and does not fail again", s.Seed)
+		t.Errorf("seed %d failed, but the failure is not reproducible", s.Seed)
 		return
 	}
 	small := sim.Shrink(s, func(s sim.Swarm) (time.Duration, bool) {
@@ -118,12 +118,12 @@ func explain(t *testing.T, s sim.Swarm, build func(sim.Swarm) *workload, run fun
 	w := build(small)
 	w.Trace = func(line string) { lines = append(lines, line) }
 	err := run(w)
-	t.Logf("%v\nto replay: go test ./raft/sim -run '^%s$' -first %d -seeds 1 -span %v -with \"%v\" -without %v\nwhat goes wrong there: %v\n"+
+	t.Logf("%v\nto replay: go test ./raft/sim -run '^%s$' -first %d -seeds 1 -span %v -with \"%v\" -without %v\nenabled faults: %v\n"+
 		"the last of %d events (all of them with -events FILE):\n%s", err, t.Name(), small.Seed, small.Span,
 		small.Faults, (sim.AllFaults &^ small.Faults), small.Faults, len(lines), strings.Join(lines[max(0, len(lines)-traceLines):], "\n"))
 }
 
-// writeTrace writes everything that happens in a run into the file of -trace.
+// writeTrace writes the full trace of a run to the file named by -events.
 func writeTrace(t *testing.T, w *workload, run func(*workload) error) {
 	t.Helper()
 	var out bytes.Buffer

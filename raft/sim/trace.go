@@ -9,26 +9,26 @@ import (
 	"maelraft/raft/core"
 )
 
-// Violation is the first broken rule of a run.
+// Violation is the first rule that a run violated.
 type Violation struct {
 	At     time.Duration
-	Rule   string // its theorem
+	Rule   string // the name of the property, such as "election safety"
 	Detail string
 }
 
-// Error says it in a line.
+// Error returns the rule, the virtual time and the details.
 func (v *Violation) Error() string { return fmt.Sprintf("%s at %v: %s", v.Rule, v.At, v.Detail) }
 
-// Violate notes that a rule is broken, and ends the run. Tests bring rules of their own; only the
-// first violation counts.
+// Violate records a violation and ends the run. Tests may call it for their own rules. Only the
+// first violation is kept.
 func (c *Cluster[C, R]) Violate(rule, format string, args ...any) {
-	if c.broken == nil {
-		c.broken = &Violation{At: c.now, Rule: rule, Detail: fmt.Sprintf(format, args...)}
-		c.note("BROKEN: %v", c.broken)
+	if c.violation == nil {
+		c.violation = &Violation{At: c.now, Rule: rule, Detail: fmt.Sprintf(format, args...)}
+		c.note("BROKEN: %v", c.violation)
 	}
 }
 
-// Note puts a line into the trace.
+// Note adds a line to the trace.
 func (c *Cluster[C, R]) Note(format string, args ...any) { c.note(format, args...) }
 
 func (c *Cluster[C, R]) note(format string, args ...any) {
@@ -37,8 +37,8 @@ func (c *Cluster[C, R]) note(format string, args ...any) {
 	}
 }
 
-// tellChanges notes what a node has become.
-func (c *Cluster[C, R]) tellChanges(m *member[C, R], v raft.View) {
+// traceChanges logs changes of a node's role, term, configuration and commit index.
+func (c *Cluster[C, R]) traceChanges(m *member[C, R], v raft.View) {
 	if c.Trace == nil {
 		return
 	}
@@ -47,14 +47,14 @@ func (c *Cluster[C, R]) tellChanges(m *member[C, R], v raft.View) {
 		c.note("%s is %s in term %d", m.id, v.Role, v.Term)
 	}
 	if len(old.Configurations) > 0 && v.Configuration.Index != old.Configuration.Index {
-		c.note("%s is in the configuration of %d: %v", m.id, v.Configuration.Index, &v.Configuration)
+		c.note("%s uses the configuration at index %d: %v", m.id, v.Configuration.Index, &v.Configuration)
 	}
 	if v.Commit != old.Commit {
-		c.note("%s knows %d entries to be committed", m.id, v.Commit)
+		c.note("%s has commit index %d", m.id, v.Commit)
 	}
 }
 
-// describe says what is in a message, as short as a line allows.
+// describe summarizes a message in one line.
 func describe(m raft.Message) string {
 	text := fmt.Sprintf("%+v", m.Body)
 	if b, ok := m.Body.(core.AppendRequest); ok {

@@ -9,7 +9,7 @@ import (
 	"maelraft/scripts/short"
 )
 
-// Leadership moves again and again under load, and every request is served all the same.
+// Every request succeeds while leadership is transferred repeatedly under load.
 func TestTransfersLoseNothing(t *testing.T) {
 	for seed := range short.Runs[uint64](24) {
 		c := sim.New(seed, 3, raft.Settings{NoEarlyCommit: seed%2 == 0, NoThrift: seed%4 > 1}, newRegisters)
@@ -20,10 +20,10 @@ func TestTransfersLoseNothing(t *testing.T) {
 			var client func()
 			client = func() {
 				ops++
-				o, began := op{id: ops, kind: "write"}, c.Now()
+				o, started := op{id: ops, kind: "write"}, c.Now()
 				c.Propose(id, o, 17*c.Network.Latency, func(out sim.Outcome[result]) {
 					if out.Err != nil {
-						t.Errorf("seed %d: %v at %s, begun at %v: %v", seed, c.Now(), id, began, out.Err)
+						t.Errorf("seed %d: %v at %s, begun at %v: %v", seed, c.Now(), id, started, out.Err)
 					}
 					c.After(3*time.Millisecond, client)
 				})

@@ -13,38 +13,40 @@ import (
 	"maelraft/raft/sim"
 )
 
-// A key is left after some operations, and earlier if the outcome of a few is unknown: checking for
-// linearizability takes time that is exponential in those.
+// Clients move to a new key after opsPerKey operations, or earlier if some outcomes are unknown.
+// The time to check linearizability is exponential in the number of unknown outcomes.
 const (
 	opsPerKey     = 60
 	unknownPerKey = 4
 )
 
-// workload makes clients call a cluster until it is stopped, and keeps the history.
+// workload runs clients against a cluster until it is stopped, and records their history.
 type workload struct {
 	*sim.Cluster[op, result]
 	swarm   sim.Swarm
 	rng     *rand.Rand
 	history []porcupine.Operation
 	stopped bool
-	never   map[int]bool   // operations that were said never to be executed
-	acked   map[int]result // writes and cas that clients have the outcome of
-	readers int            // clients from this number on only read, if not zero: one that writes waits where nothing can be committed
+	never   map[int]bool   // operations that failed definitely, and must never execute
+	acked   map[int]result // acknowledged writes and cas operations
+	// If readers is not zero, clients from this number on only read. They keep running when writers
+	// are blocked because nothing commits.
+	readers int
 	clients int
-	pause   time.Duration // of a client between two operations
+	pause   time.Duration // between two operations of a client
 	ops     int
 	key     int
-	onKey   int // operations, the unknown ones weighted
+	onKey   int // operations on the current key; unknown outcomes weigh more
 	tally
 }
 
-// tally is what a campaign counts.
+// tally holds the statistics of a run or campaign.
 type tally struct {
 	ok, unknown int
 	failed      int // definitely not executed
-	undecided   int // histories for which no linearization was found in time, nor excluded
+	undecided   int // histories whose linearizability check timed out
 	virtual     time.Duration
-	recovery    time.Duration // the longest until a quorum served everybody again
+	recovery    time.Duration // the longest time until a healed quorum served again
 	changing    int           // runs in which the membership changed
 	configs     int           // configurations committed
 }
@@ -55,16 +57,15 @@ func (t *tally) add(u tally) {
 	t.virtual, t.recovery = t.virtual+u.virtual, max(t.recovery, u.recovery)
 }
 
-// newWorkload draws the configuration and the clients of a run; about ten operations per second, in
-// some runs less and in some more.
+// newWorkload draws the settings and clients of a run, at 3 to 50 operations per second.
 func newWorkload(s sim.Swarm) *workload { return newWorkloadOn(s, nil) }
 
-// newWorkloadOn is newWorkload with disks of the caller's, or the simulator's own.
+// newWorkloadOn is like newWorkload, but uses the given disks unless they are nil.
 func newWorkloadOn(s sim.Swarm, disks newDisk) *workload {
 	rng := rand.New(rand.NewPCG(s.Seed, 1))
 	settings := raft.Settings{NoEarlyCommit: s.Seed%4 == 0, NoThrift: rng.IntN(2) == 0}
-	compact(&settings, s.Seed)
-	s = readBy(&settings, s)
+	drawCompaction(&settings, s.Seed)
+	s = drawReadMode(&settings, s)
 	w := assembleOn(s, settings, rng, disks)
 	w.clients = 2 * len(w.IDs)
 	perSecond := []int{3, 8, 12, 12, 50}[rng.IntN(5)]
@@ -72,9 +73,9 @@ func newWorkloadOn(s sim.Swarm, disks newDisk) *workload {
 	return w
 }
 
-// compact draws thresholds so low that logs are cut, and followers get snapshots in tiny chunks,
-// all the time. Other draws stay as they were.
-func compact(settings *raft.Settings, seed uint64) {
+// drawCompaction, for half of the seeds, sets thresholds so low that logs are compacted and
+// snapshots are sent constantly. It uses its own random stream.
+func drawCompaction(settings *raft.Settings, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 2))
 	if rng.IntN(2) == 0 {
 		return
@@ -83,9 +84,8 @@ func compact(settings *raft.Settings, seed uint64) {
 	settings.TrailingBytes = 1 + rng.IntN(200)
 }
 
-// readBy draws how reads are made sure of: in a quarter of the seeds by leases. Other draws stay as
-// they were.
-func readBy(settings *raft.Settings, s sim.Swarm) sim.Swarm {
+// drawReadMode enables lease reads for a quarter of the seeds. It uses its own random stream.
+func drawReadMode(settings *raft.Settings, s sim.Swarm) sim.Swarm {
 	if rng := rand.New(rand.NewPCG(s.Seed, 3)); rng.IntN(4) == 0 {
 		settings.Leases = true
 		return s.Disciplined(raft.MaxDrift - 1)
@@ -93,7 +93,7 @@ func readBy(settings *raft.Settings, s sim.Swarm) sim.Swarm {
 	return s
 }
 
-// newDisk makes a disk of the caller's for a node.
+// newDisk creates a node's disk.
 type newDisk func(raft.NodeID, sim.Hazards) sim.Disk
 
 func assemble(s sim.Swarm, settings raft.Settings, rng *rand.Rand) *workload {
@@ -133,7 +133,7 @@ func (w *workload) client(n int) {
 	id := w.IDs[n%len(w.IDs)]
 	call := w.Now()
 	ended := false
-	const limit = patience
+	const limit = requestTimeout
 	done := func(out sim.Outcome[result]) {
 		if ended {
 			return
@@ -148,7 +148,7 @@ func (w *workload) client(n int) {
 	default:
 		w.Propose(id, o, limit, done)
 	}
-	w.After(2*limit, func() { done(sim.Outcome[result]{Err: raft.ErrUnknown}) }) // the node has crashed
+	w.After(2*limit, func() { done(sim.Outcome[result]{Err: raft.ErrUnknown}) }) // a crashed node never replies
 }
 
 func (w *workload) record(client int, o op, call int64, out sim.Outcome[result]) {
@@ -173,21 +173,21 @@ func (w *workload) record(client int, o op, call int64, out sim.Outcome[result])
 	w.history = append(w.history, event)
 }
 
-// Phase two: how long a healed quorum may take until it has served everybody; and phase three:
-// until every node has caught up, which takes long with the smallest windows.
+// recoveryLimit is how long a healed quorum may take to serve again in phase two. catchUpLimit is
+// how long all nodes may take to catch up in phase three.
 const (
 	recoveryLimit = 30 * time.Second
 	catchUpLimit  = time.Minute
-	// patience is how long a request waits before its client asks anew.
-	patience = time.Second
+	// requestTimeout is the timeout of each client request.
+	requestTimeout = time.Second
 )
 
-// checkLimit bounds the search for a linearization. Where hardly anything has an outcome it can
-// take for ever; no verdict is no failure.
+// checkLimit bounds the linearizability check, which can be very slow if most outcomes are unknown.
+// A timeout does not fail the test.
 const checkLimit = 10 * time.Second
 
-// run goes through the phases: anything may fail; a quorum is healed and must serve; all are healed
-// and must agree.
+// run executes three phases. In the first, faults are injected. In the second, a quorum is healed
+// and must serve. In the third, all nodes are healed and must agree.
 func (w *workload) run() error {
 	w.start()
 	_ = w.Run(w.swarm.Span)
@@ -195,31 +195,31 @@ func (w *workload) run() error {
 	healthy := w.Calm(w.swarm)
 	calm := w.Now()
 	acked := maps.Clone(w.acked)
-	served := w.insist("phase two: a healed quorum serves", healthy, recoveryLimit)
+	served := w.requireWrites("phase two: a healed quorum serves", healthy, recoveryLimit)
 	w.readAll(served)
 	w.recovery = w.Now() - calm
 	w.checkDurable(served, acked)
 
 	w.Calm(w.swarm.Only(sim.AllFaults &^ sim.Wreckage))
 	acked = maps.Clone(w.acked)
-	served = w.insist("phase three: every healed node serves", w.IDs, catchUpLimit)
+	served = w.requireWrites("phase three: every healed node serves", w.IDs, catchUpLimit)
 	w.checkDurable(served, acked)
-	_ = w.Run(3 * time.Second) // whatever a client waits for has an outcome
+	_ = w.Run(3 * time.Second) // let all pending requests complete
 	w.checkMachines()
 	w.checkHistory()
-	w.sumUp()
+	w.finishTally()
 	return w.Err()
 }
 
-// sumUp notes what the tally is to say of the run.
-func (w *workload) sumUp() {
+// finishTally records the run's duration and configuration count.
+func (w *workload) finishTally() {
 	w.virtual, w.configs = w.Now(), w.Configurations()
 	if w.configs > 0 {
 		w.changing = 1
 	}
 }
 
-// start lets the clients and the weather begin.
+// start starts the clients and the fault injection.
 func (w *workload) start() {
 	for n := range w.clients {
 		w.client(n)
@@ -227,27 +227,27 @@ func (w *workload) start() {
 	w.Weather(w.swarm)
 }
 
-// insist sends a write to each of the nodes until it succeeds, and returns those where it did: all
-// of them that are members.
-func (w *workload) insist(rule string, ids []raft.NodeID, limit time.Duration) (served []raft.NodeID) {
+// requireWrites retries a write at each node until it succeeds, and returns the nodes where it did.
+// It reports a violation of rule unless all members among them succeed within limit.
+func (w *workload) requireWrites(rule string, ids []raft.NodeID, limit time.Duration) (served []raft.NodeID) {
 	over := false
 	for _, id := range ids {
-		w.tryUntil(func(done func(sim.Outcome[result])) {
+		w.retry(func(done func(sim.Outcome[result])) {
 			if !over {
 				w.ops++
-				w.Propose(id, op{id: w.ops, key: -1, kind: "write"}, patience, done)
+				w.Propose(id, op{id: w.ops, key: -1, kind: "write"}, requestTimeout, done)
 			}
 		}, func(sim.Outcome[result]) { served = append(served, id) })
 	}
 	missing := func(id raft.NodeID) bool { return !slices.Contains(served, id) && w.Serves(id) }
 	if !w.RunUntil(limit, func() bool { return len(served) > 0 && !slices.ContainsFunc(ids, missing) }) {
-		w.Violate(rule, "%v of %v do, and the others do not within %v", served, ids, limit)
+		w.Violate(rule, "only %v of %v served a write within %v", served, ids, limit)
 	}
 	over = true
 	return served
 }
 
-// readAll reads every key at some of the nodes; the values go into the history.
+// readAll reads every key at a random one of the nodes, and adds the reads to the history.
 func (w *workload) readAll(ids []raft.NodeID) {
 	if w.Err() != nil {
 		return
@@ -255,35 +255,35 @@ func (w *workload) readAll(ids []raft.NodeID) {
 	open := w.key + 1
 	for key := range open {
 		call, o := w.Now(), op{key: key, kind: "read"}
-		w.tryUntil(func(done func(sim.Outcome[result])) {
+		w.retry(func(done func(sim.Outcome[result])) {
 			id := ids[w.rng.IntN(len(ids))]
-			if leader := w.Leader(); leader != "" && !w.Serves(id) { // it has been removed meanwhile
+			if leader := w.Leader(); leader != "" && !w.Serves(id) { // the node has been removed meanwhile
 				id = leader
 			}
-			w.Read(id, o, patience, done)
+			w.Read(id, o, requestTimeout, done)
 		}, func(out sim.Outcome[result]) {
 			w.record(w.clients, o, int64(call), out)
 			open--
 		})
 	}
 	if !w.RunUntil(recoveryLimit, func() bool { return open == 0 }) {
-		w.Violate("phase two: everything is readable", "%d keys are not within %v", open, recoveryLimit)
+		w.Violate("phase two: everything is readable", "%d keys could not be read within %v", open, recoveryLimit)
 	}
 }
 
-// tryUntil asks until there is a result.
-func (w *workload) tryUntil(ask func(done func(sim.Outcome[result])), then func(sim.Outcome[result])) {
-	ask(func(out sim.Outcome[result]) {
+// retry repeats a request until it succeeds.
+func (w *workload) retry(submit func(done func(sim.Outcome[result])), then func(sim.Outcome[result])) {
+	submit(func(out sim.Outcome[result]) {
 		if out.Err == nil {
 			then(out)
 			return
 		}
-		w.After(100*time.Millisecond, func() { w.tryUntil(ask, then) })
+		w.After(100*time.Millisecond, func() { w.retry(submit, then) })
 	})
 }
 
-// checkDurable looks for what is missing on nodes that have served something since it was
-// acknowledged.
+// checkDurable checks that the nodes have applied all acknowledged operations. Each node must have
+// served a request since those were acknowledged.
 func (w *workload) checkDurable(ids []raft.NodeID, acked map[int]result) {
 	if w.Err() != nil {
 		return
@@ -292,14 +292,14 @@ func (w *workload) checkDurable(ids []raft.NodeID, acked map[int]result) {
 		m := w.Machine(id).(*registers)
 		for _, o := range slices.Sorted(maps.Keys(acked)) {
 			if got, ok := m.done[o]; !ok || got != acked[o] {
-				w.Violate("what is acknowledged is durable", "node %s has %v of operation %d, the client %v", id, got, o, acked[o])
+				w.Violate("what is acknowledged is durable", "node %s has result %v for operation %d, but the client got %v", id, got, o, acked[o])
 			}
 		}
 	}
 }
 
-// checkMachines looks for what clients were told would never happen, for what nobody asked for, and
-// for what happened twice. Every node is up.
+// checkMachines checks that no node executed an operation that failed definitely, was never
+// submitted, or had already been executed. All nodes must be running.
 func (w *workload) checkMachines() {
 	if w.Err() != nil {
 		return
@@ -308,7 +308,7 @@ func (w *workload) checkMachines() {
 		m := w.Machine(id).(*registers)
 		for _, o := range slices.Sorted(maps.Keys(m.done)) {
 			if w.never[o] || o > w.ops {
-				w.Violate("nothing phantom", "node %s executed operation %d, which was never to be", id, o)
+				w.Violate("no phantom operations", "node %s executed operation %d, which failed definitely or was never submitted", id, o)
 			}
 		}
 		if m.twice > 0 {
@@ -323,7 +323,7 @@ func (w *workload) checkHistory() {
 	}
 	switch porcupine.CheckOperationsTimeout(model, w.history, checkLimit) {
 	case porcupine.Illegal:
-		w.Violate("linearizable", "the history of %d operations is not", len(w.history))
+		w.Violate("linearizable", "the history of %d operations has no linearization", len(w.history))
 	case porcupine.Unknown:
 		w.undecided++
 	}

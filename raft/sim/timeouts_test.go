@@ -10,21 +10,19 @@ import (
 	"maelraft/raft/sim"
 )
 
-// clockSpread is how far clocks drift, as a power of two: the slowest takes 8 seconds for one, the
-// fastest an eighth.
+// clockSpread is the base-2 logarithm of the maximum drift: clock rates range from 1/8 to 8.
 const clockSpread = 3
 
-// newImpatient returns a cluster whose time-outs are as short as its delays, so that leaders change
-// all the time, messages of several terms are under way together, and windows are tiny; and whose
-// clocks disagree about how long a second is. Nothing need ever be served; but nothing may be
-// served wrongly.
-func newImpatient(s sim.Swarm) *workload {
+// newShortTimeouts returns a cluster whose election timeouts are about as short as its network
+// delays, and whose clocks drift. Leaders change constantly, and messages of several terms are in
+// flight together. Only safety is required of it, not liveness.
+func newShortTimeouts(s sim.Swarm) *workload {
 	const ms = time.Millisecond
 	rng := rand.New(rand.NewPCG(s.Seed, 7))
 	nodes := []int{2, 3, 3, 4, 5, 5}[rng.IntN(6)]
 	timeout := time.Duration(5+rng.IntN(120)) * ms
 	settings := raft.Settings{FirstElection: 50 * ms, MinElectionTimeout: timeout, MaxElectionTimeout: timeout, NoEarlyCommit: s.Seed%4 == 0}
-	compact(&settings, s.Seed)
+	drawCompaction(&settings, s.Seed)
 	s.Nodes, s.Every, s.Crashes = nodes, time.Duration(20+rng.IntN(300))*ms, 0.01
 	s.Network.Latency, s.Network.Distribution = time.Duration(rng.Int64N(int64(timeout)))/2, sim.Exponential
 	s.Network.Spikes, s.Network.Spike = rng.Float64()*0.1, 4*timeout
@@ -39,8 +37,8 @@ func newImpatient(s sim.Swarm) *workload {
 	return w
 }
 
-// drift changes the clocks now and then. Half the time it is the leader's that goes slow while
-// nobody can reach it: the others have elected another one before it suspects anything.
+// drift changes the clock rates at random intervals. Half of the time it also isolates the leader
+// and slows its clock, so that a new leader is elected before the old one steps down.
 func (w *workload) drift(every time.Duration) {
 	if w.stopped {
 		return
@@ -56,8 +54,9 @@ func (w *workload) drift(every time.Duration) {
 	w.After(time.Duration(w.rng.Int64N(int64(2*every))), func() { w.drift(every) })
 }
 
-// runImpatient ends with every node up, to be looked at.
-func (w *workload) runImpatient() error {
+// runSafetyOnly runs the workload without liveness checks. It restarts all nodes at the end to
+// inspect their state machines.
+func (w *workload) runSafetyOnly() error {
 	w.start()
 	_ = w.Run(w.swarm.Span)
 	w.stopped = true
@@ -65,10 +64,10 @@ func (w *workload) runImpatient() error {
 	_ = w.Run(2 * time.Second)
 	w.checkMachines()
 	w.checkHistory()
-	w.sumUp()
+	w.finishTally()
 	return w.Err()
 }
 
-func TestImpatientClusters(t *testing.T) {
-	campaign(t, (*seeds+2)/3, min(*span, 4*time.Second), newImpatient, (*workload).runImpatient)
+func TestShortTimeouts(t *testing.T) {
+	campaign(t, (*seeds+2)/3, min(*span, 4*time.Second), newShortTimeouts, (*workload).runSafetyOnly)
 }

@@ -9,26 +9,26 @@ import (
 	"maelraft/raft/driver"
 )
 
-// nothing is a state machine for tests that look at the simulator itself.
-type nothing struct{}
+// noopMachine is a state machine for tests of the simulator itself.
+type noopMachine struct{}
 
-func (nothing) Apply(raft.Index, int) int { return 0 }
-func (nothing) Query(int) int             { return 0 }
-func (nothing) Snapshot() []byte          { return nil }
-func (nothing) Restore([]byte) error      { return nil }
+func (noopMachine) Apply(raft.Index, int) int { return 0 }
+func (noopMachine) Query(int) int             { return 0 }
+func (noopMachine) Snapshot() []byte          { return nil }
+func (noopMachine) Restore([]byte) error      { return nil }
 
 func newCluster(nodes int) *Cluster[int, int] {
-	return New(1, nodes, raft.Settings{}, func() driver.StateMachine[int, int] { return nothing{} })
+	return New(1, nodes, raft.Settings{}, func() driver.StateMachine[int, int] { return noopMachine{} })
 }
 
-// Each shape of a cut leaves each node to hear as many as its name says.
-func TestShapesOfCuts(t *testing.T) {
+// In each partition shape, every node receives from the expected number of nodes.
+func TestPartitionShapes(t *testing.T) {
 	for _, nodes := range []int{2, 3, 4, 5, 7} {
 		for seed := range uint64(20) {
-			for _, shape := range cutShapes.each() {
+			for _, shape := range partitionShapes.each() {
 				c := newCluster(nodes)
-				c.cutSome(shape, rand.New(rand.NewPCG(seed, 0)))
-				heard := map[int]int{} // how many nodes hear so many, themselves included
+				c.partition(shape, rand.New(rand.NewPCG(seed, 0)))
+				heard := map[int]int{} // the number of nodes by in-degree, counting self-links
 				for _, to := range c.IDs {
 					n := 0
 					for _, from := range c.IDs {
@@ -38,7 +38,7 @@ func TestShapesOfCuts(t *testing.T) {
 					}
 					heard[n]++
 				}
-				if !shapely(shape, nodes, heard) {
+				if !matchesShape(shape, nodes, heard) {
 					t.Errorf("%v of %d nodes, seed %d: %v", shape, nodes, seed, heard)
 				}
 			}
@@ -46,15 +46,15 @@ func TestShapesOfCuts(t *testing.T) {
 	}
 }
 
-// shapely says whether so many nodes may hear so many in a shape.
-func shapely(shape Faults, nodes int, heard map[int]int) bool {
+// matchesShape reports whether the in-degrees in heard are possible in a shape.
+func matchesShape(shape Faults, nodes int, heard map[int]int) bool {
 	quorum, half := nodes/2+1, nodes/2
 	switch shape {
 	case Ring:
 		return heard[quorum] == nodes
 	case Bridge:
 		return heard[nodes] >= 1 && (nodes == 2 || heard[half+1]+heard[nodes-half] >= nodes-1)
-	case Leak: // of seven, three hear three or four, and four hear four or five
+	case Leak: // with seven nodes, three have in-degree 3 or 4, and four have 4 or 5
 		less := max((nodes-1)/2, 1)
 		return heard[less]+heard[nodes-less] >= nodes-2
 	case Minority, Majority:
@@ -66,25 +66,24 @@ func shapely(shape Faults, nodes int, heard map[int]int) bool {
 		}
 		return cutOff < quorum || nodes == 2 || nodes%2 == 0
 	}
-	return heard[0] == 0 // every node hears itself
+	return heard[0] == 0 // every node receives from itself
 }
 
-// A clock that stands still wakes nobody, and goes on from where it stood.
+// A stopped clock keeps its reading and never reaches a later one.
 func TestClockThatStops(t *testing.T) {
 	k := clock{base: 10 * time.Second, since: time.Minute}
-	if at := k.shows(time.Hour); at != 10*time.Second {
-		t.Errorf("shows %v", at)
+	if at := k.localTime(time.Hour); at != 10*time.Second {
+		t.Errorf("clock reads %v, want 10s", at)
 	}
 	if when := k.when(10*time.Second + 1); when != forever {
-		t.Errorf("shows more at %v", when)
+		t.Errorf("clock advances at %v, want never", when)
 	}
 	if when := k.when(10 * time.Second); when != time.Minute {
-		t.Errorf("shows it from %v on", when)
+		t.Errorf("clock reaches its base at %v, want 1m", when)
 	}
 }
 
-// What a disk keeps of what was not synced is a beginning of it, now and then with a torn end; and
-// what was synced stays.
+// A crash keeps all synced writes and a prefix of the unsynced ones, sometimes with a torn end.
 func TestDiskTears(t *testing.T) {
 	kept := map[int]bool{}
 	for seed := range uint64(100) {
@@ -109,7 +108,7 @@ func TestDiskTears(t *testing.T) {
 	}
 }
 
-// A disk that fails takes its node out, which stays up and silent until it is started anew.
+// After a disk error the node keeps running in the failed state until it is restarted.
 func TestDiskFailure(t *testing.T) {
 	c := newCluster(3)
 	if !c.RunUntil(time.Minute, func() bool { return c.Leader() != "" }) {
@@ -124,17 +123,17 @@ func TestDiskFailure(t *testing.T) {
 	}
 	c.Fill(old, false)
 	if !c.RunUntil(time.Minute, func() bool { return !c.Node(old).Status().Failed && c.Leader() != "" }) || c.Err() != nil {
-		t.Errorf("not back: %v", c.Err())
+		t.Errorf("the node did not recover: %v", c.Err())
 	}
 }
 
-// Faults have names, and the mix of a seed does not change with what is switched off.
+// Fault names round-trip, and disabling faults leaves the rest of a seed's configuration unchanged.
 func TestDraw(t *testing.T) {
 	if f, err := ParseFaults(AllFaults.String()); err != nil || f != AllFaults {
 		t.Errorf("%v is read as %v, %v", AllFaults, f, err)
 	}
 	if _, err := ParseFaults("loss,flood"); err == nil {
-		t.Error("a flood is read")
+		t.Error("ParseFaults accepted an unknown fault")
 	}
 	drawn := Faults(0)
 	for seed := range uint64(100) {
@@ -145,14 +144,14 @@ func TestDraw(t *testing.T) {
 		}
 	}
 	if s := Draw(1, time.Second, Members, AllFaults&^Members); s.Faults != Members {
-		t.Errorf("drawn %v, and members were wanted", s.Faults)
+		t.Errorf("drew %v, want members", s.Faults)
 	}
 	if drawn != AllFaults {
 		t.Errorf("only %v are ever drawn", drawn)
 	}
 }
 
-// Shrinking keeps what a failure needs, and no more.
+// Shrink keeps exactly the faults and the time that a failure needs.
 func TestShrink(t *testing.T) {
 	s := Swarm{Span: time.Minute, Faults: AllFaults}
 	small := Shrink(s, func(s Swarm) (time.Duration, bool) {
@@ -163,25 +162,25 @@ func TestShrink(t *testing.T) {
 	}
 }
 
-// drifting is a state machine that breaks its word: its state depends on the node.
-type drifting struct {
-	nothing
+// divergingMachine is a faulty state machine whose state differs between nodes.
+type divergingMachine struct {
+	noopMachine
 	salt uint64
 	sum  uint64
 }
 
-func (d *drifting) Apply(_ raft.Index, n int) int {
+func (d *divergingMachine) Apply(_ raft.Index, n int) int {
 	d.sum += uint64(n) * d.salt
 	return 0
 }
 
-// Rules about states and reads notice what they are there for. (Those about logs and terms are
-// tried in scripts/gallery.)
-func TestRulesCanBreak(t *testing.T) {
+// The checks of states and reads detect violations. The mutants in scripts/gallery exercise the
+// checks of logs and terms.
+func TestChecksDetectViolations(t *testing.T) {
 	for _, c := range []struct {
-		rule   string
-		differ uint64
-		harm   func(*Cluster[int, int])
+		rule    string
+		differ  uint64
+		corrupt func(*Cluster[int, int])
 	}{
 		{"equal states at equal index", 1, func(*Cluster[int, int]) {}},
 		{"read freshness", 0, func(c *Cluster[int, int]) { c.readFreshness("n1", c.known.applied+1, Outcome[int]{}) }},
@@ -191,18 +190,18 @@ func TestRulesCanBreak(t *testing.T) {
 			}
 			c.Crash("n1")
 		}},
-		{"only what is committed is announced", 0, func(c *Cluster[int, int]) { c.announced(c.nodes["n1"], 1000) }},
+		{"only what is committed is announced", 0, func(c *Cluster[int, int]) { c.checkAnnouncedCommit(c.nodes["n1"], 1000) }},
 	} {
 		salt := uint64(1)
 		sim := New(1, 3, raft.Settings{}, func() driver.StateMachine[int, int] {
 			salt += c.differ
-			return &drifting{salt: salt}
+			return &divergingMachine{salt: salt}
 		})
-		sim.Digest = func(m driver.StateMachine[int, int]) uint64 { return m.(*drifting).sum }
+		sim.Digest = func(m driver.StateMachine[int, int]) uint64 { return m.(*divergingMachine).sum }
 		sim.Propose("n1", 5, time.Minute, func(Outcome[int]) {})
 		_ = sim.Run(10 * time.Second)
-		c.harm(sim)
-		if sim.broken == nil || sim.broken.Rule != c.rule {
+		c.corrupt(sim)
+		if sim.violation == nil || sim.violation.Rule != c.rule {
 			t.Errorf("%s: %v", c.rule, sim.Err())
 		}
 	}

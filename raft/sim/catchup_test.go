@@ -11,14 +11,14 @@ import (
 	"maelraft/scripts/short"
 )
 
-// A node that answers is not a node that has the log. These runs let one come back that lacks much,
-// and gets it slowly: tiny chunks stand for a large state. Clients must not wait for it, whatever
-// else is asked of the cluster meanwhile.
+// A responsive node is not necessarily caught up. In these tests a node rejoins far behind and
+// catches up slowly: tiny snapshot chunks simulate a large state. Clients must not have to wait for
+// that node, whatever admin requests arrive meanwhile.
 
-// slowlyCaughtUp returns a cluster in which to catch up takes seconds, and four clients that write
-// at the leader; and a function that returns the longest pause between two served writes since it
-// was last asked.
-func slowlyCaughtUp(t *testing.T, seed uint64, members, nodes, chunk int) (c *sim.Cluster[op, result], pause func() time.Duration) {
+// slowCatchUpCluster returns a cluster in which catching up takes seconds, with four clients that
+// write at the leader. The function pause returns the longest gap between two successful writes
+// since its previous call.
+func slowCatchUpCluster(t *testing.T, seed uint64, members, nodes, chunk int) (c *sim.Cluster[op, result], pause func() time.Duration) {
 	t.Helper()
 	settings := raft.Settings{
 		SnapshotEntries: 100, TrailingBytes: 300, ChunkBytes: max(chunk/30, 1),
@@ -50,22 +50,21 @@ func slowlyCaughtUp(t *testing.T, seed uint64, members, nodes, chunk int) (c *si
 	}
 }
 
-// wantNoPause checks that clients have not waited for longer than the longest election time-out,
-// and a message and its reply.
+// wantNoPause checks that a gap between writes is at most an election timeout plus two round trips.
 func wantNoPause(t *testing.T, c *sim.Cluster[op, result], pause time.Duration, when string) {
 	t.Helper()
 	if s := c.Node(c.Leader()).Status(); pause > s.ElectionTimeout+2*s.RoundTrip.Mean || c.Err() != nil {
-		t.Errorf("no write for %v %s (election time-out %v): %v", pause, when, s.ElectionTimeout, c.Err())
+		t.Errorf("no write for %v %s (election timeout %v): %v", pause, when, s.ElectionTimeout, c.Err())
 	}
 }
 
-// away lets a node be cut off for a while, and come back.
-func away(t *testing.T, c *sim.Cluster[op, result], id raft.NodeID, pause func() time.Duration) {
+// isolateAndHeal isolates a node for five seconds, during which writes must continue.
+func isolateAndHeal(t *testing.T, c *sim.Cluster[op, result], id raft.NodeID, pause func() time.Duration) {
 	t.Helper()
 	_ = c.Run(time.Second)
 	c.Isolate(id)
 	_ = c.Run(5 * time.Second)
-	wantNoPause(t, c, pause(), "while "+string(id)+" was away")
+	wantNoPause(t, c, pause(), "while "+string(id)+" was isolated")
 	c.Heal()
 }
 
@@ -77,90 +76,90 @@ func follower(c *sim.Cluster[op, result]) raft.NodeID {
 	return c.IDs[0]
 }
 
-// With two nodes that have the state and a witness, clients do not wait for the one that comes
-// back: the witness counts until it has everything.
-func TestReturningNodeStopsNobody(t *testing.T) {
+// With two data nodes and a witness, clients do not wait for a data node that rejoins: the witness
+// counts toward the quorum until that node has caught up.
+func TestRejoiningNodeDoesNotBlockWrites(t *testing.T) {
 	for seed := range short.Runs[uint64](6) {
-		c, pause := slowlyCaughtUp(t, seed, 2, 3, 200)
+		c, pause := slowCatchUpCluster(t, seed, 2, 3, 200)
 		if err := change(t, c, "n1", raft.AddWitness, "n3"); err != nil {
 			t.Fatal(err)
 		}
-		back := follower(c)
-		away(t, c, back, pause)
+		lagging := follower(c)
+		isolateAndHeal(t, c, lagging, pause)
 		_ = c.Run(300 * time.Millisecond)
-		if c.Node(back).View().Applied+50 > c.Node(c.Leader()).View().Commit {
-			t.Fatal("it has caught up at once, and the run shows nothing")
+		if c.Node(lagging).View().Applied+50 > c.Node(c.Leader()).View().Commit {
+			t.Fatal("the node caught up too quickly for this test")
 		}
 		_ = c.Run(10 * time.Second)
-		wantNoPause(t, c, pause(), "since it is back")
+		wantNoPause(t, c, pause(), "after the node rejoined")
 	}
 }
 
-// The same where it never gets everything: its link loses large messages. Witnesses exist for the
-// loss of a node, and that is what it comes to.
+// The witness also counts if a data node receives heartbeats but never catches up, because its link
+// drops large messages. That is equivalent to losing the node, which a witness exists to tolerate.
 func TestWitnessCountsWhereHeartbeatsAloneGetThrough(t *testing.T) {
-	c, pause := slowlyCaughtUp(t, 1, 2, 3, 200)
+	c, pause := slowCatchUpCluster(t, 1, 2, 3, 200)
 	if err := change(t, c, "n1", raft.AddWitness, "n3"); err != nil {
 		t.Fatal(err)
 	}
-	deaf := follower(c)
+	cutOff := follower(c)
 	c.Loses = func(m raft.Message) bool {
 		append, ok := m.Body.(core.AppendRequest)
 		_, chunk := m.Body.(raft.InstallSnapshot)
-		return m.To == deaf && (chunk || ok && len(append.Entries) > 0)
+		return m.To == cutOff && (chunk || ok && len(append.Entries) > 0)
 	}
 	_ = c.Run(10 * time.Second)
-	wantNoPause(t, c, pause(), "while heartbeats alone got through to "+string(deaf))
+	wantNoPause(t, c, pause(), "while heartbeats alone got through to "+string(cutOff))
 }
 
-// A learner that had kept up, was away and is back gets no vote before it has caught up: until then
-// all writes would wait for it.
+// A learner that was caught up, but fell behind during a partition, is not promoted until it has
+// caught up again. Otherwise all writes would wait for it.
 func TestStaleLearnerGetsNoVote(t *testing.T) {
 	for seed := range short.Runs[uint64](6) {
-		c, pause := slowlyCaughtUp(t, seed, 1, 2, 2000)
+		c, pause := slowCatchUpCluster(t, seed, 1, 2, 2000)
 		if err := change(t, c, "n1", raft.AddLearner, "n2"); err != nil {
 			t.Fatal(err)
 		}
 		_ = c.Run(time.Second)
-		away(t, c, "n2", pause)
+		isolateAndHeal(t, c, "n2", pause)
 		if err := change(t, c, "n1", raft.Promote, "n2"); err != nil {
-			t.Errorf("seed %d: it has not caught up: %v", seed, err)
+			t.Errorf("seed %d: promotion failed: %v", seed, err)
 		}
 		_ = c.Run(time.Second)
 		wantNoPause(t, c, pause(), "while it became a voter")
 	}
 }
 
-// A healthy node is not removed, nor does leadership go anywhere, while the cluster would have to
-// wait for one that is catching up.
-func TestNobodyCountsOnWhoIsCatchingUp(t *testing.T) {
+// The cluster neither removes a healthy node nor transfers leadership if it would then have to wait
+// for a node that is catching up.
+func TestAdminRequestsWaitForCatchUp(t *testing.T) {
 	for seed := range short.Runs[uint64](6) {
-		c, pause := slowlyCaughtUp(t, seed, 3, 3, 200)
-		back, healthy := follower(c), c.IDs[2]
+		c, pause := slowCatchUpCluster(t, seed, 3, 3, 200)
+		lagging, healthy := follower(c), c.IDs[2]
 		if healthy == c.Leader() {
 			healthy = c.IDs[1]
 		}
-		away(t, c, back, pause)
+		isolateAndHeal(t, c, lagging, pause)
 		_ = c.Run(200 * time.Millisecond)
-		c.Transfer(c.Leader(), back, time.Second, func(o sim.Outcome[result]) {
+		c.Transfer(c.Leader(), lagging, time.Second, func(o sim.Outcome[result]) {
 			if o.Err != raft.ErrUnreachable {
 				t.Errorf("seed %d: transfer to a node that lacks the state: %v", seed, o.Err)
 			}
 		})
 		if err := change(t, c, "n1", raft.Remove, healthy); err != nil {
-			t.Errorf("seed %d: %s is not removed when the other one has caught up: %v", seed, healthy, err)
+			t.Errorf("seed %d: removing %s failed: %v", seed, healthy, err)
 		}
-		wantNoPause(t, c, pause(), "since it is back")
+		wantNoPause(t, c, pause(), "after the node rejoined")
 	}
 }
 
-// An empty node that is to vote catches up however long and however steady the delays are, idle or
-// under load.
+// A new voter with an empty log catches up at any network latency, even an almost constant one,
+// both when idle and under load.
 func TestNewVotersCatchUpAtAnyDelay(t *testing.T) {
 	latencies := []time.Duration{60, 100, 200, 300, 500}
 	for seed := range short.Runs[uint64](50) {
 		latency := latencies[seed%5]
-		c := fleet(t, seed, 3, nil)
+		c := clusterWithSpares(t, seed, 3, nil)
 		c.Network = sim.Network{Latency: latency * time.Millisecond, Spikes: 1, Spike: 2 * time.Millisecond}
 		ops := 1 << 20
 		var client func()

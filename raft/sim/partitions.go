@@ -7,7 +7,7 @@ import (
 	"maelraft/raft"
 )
 
-// link is a direction between two nodes.
+// link is one direction of the connection between two nodes.
 type link struct{ from, to raft.NodeID }
 
 // Cut drops all messages from one node to another, in this direction only, until Heal.
@@ -16,7 +16,7 @@ func (c *Cluster[C, R]) Cut(from, to raft.NodeID) {
 	c.cuts[link{from, to}] = true
 }
 
-// Isolate cuts a node off from all others, both ways.
+// Isolate cuts all links to and from a node.
 func (c *Cluster[C, R]) Isolate(id raft.NodeID) { c.Split(id) }
 
 // Split cuts all links between the given nodes and the others.
@@ -33,15 +33,15 @@ func (c *Cluster[C, R]) Split(side ...raft.NodeID) {
 // Heal restores all links.
 func (c *Cluster[C, R]) Heal() {
 	if len(c.cuts) > 0 {
-		c.note("all links are whole")
+		c.note("all links are healed")
 	}
 	clear(c.cuts)
 }
 
-// cutSome cuts links in one of the given shapes.
-func (c *Cluster[C, R]) cutSome(shape Faults, rng *rand.Rand) {
+// partition cuts links at random, in the given shape.
+func (c *Cluster[C, R]) partition(shape Faults, rng *rand.Rand) {
 	ids := shuffled(c.IDs, rng)
-	n, less := len(ids), (len(ids)-1)/2
+	n, minority := len(ids), (len(ids)-1)/2
 	switch shape {
 	case OneWay:
 		for range 1 + rng.IntN(n) {
@@ -49,31 +49,31 @@ func (c *Cluster[C, R]) cutSome(shape Faults, rng *rand.Rand) {
 				c.Cut(ids[a], ids[b])
 			}
 		}
-	case Bridge: // the first one is it
+	case Bridge: // ids[0] is the bridge
 		for _, a := range ids[1 : 1+n/2] {
 			for _, b := range ids[1+n/2:] {
 				c.Cut(a, b)
 				c.Cut(b, a)
 			}
 		}
-	case Ring: // everybody hears those that follow it
+	case Ring: // each node receives only from the n/2 nodes that follow it
 		for i := range ids {
 			for j := n/2 + 1; j < n; j++ {
 				c.Cut(ids[(i+j)%n], ids[i])
 			}
 		}
 	case Minority:
-		c.Split(c.leaderFirst(ids)[:min(n, 1+rng.IntN(max(less, 1)))]...)
+		c.Split(c.leaderFirst(ids)[:min(n, 1+rng.IntN(max(minority, 1)))]...)
 	case Leak:
-		side := c.leaderFirst(ids)[:max(less, 1)]
+		side := c.leaderFirst(ids)[:max(minority, 1)]
 		c.Split(side...)
 		if a, b := side[len(side)-1], ids[n-1]; a != b {
-			c.note("leave %s<>%s", a, b)
+			c.note("restore %s<>%s", a, b)
 			delete(c.cuts, link{a, b})
 			delete(c.cuts, link{b, a})
 		}
 	case Majority:
-		c.Split(c.leaderFirst(ids)[n-rng.IntN(less+1):]...)
+		c.Split(c.leaderFirst(ids)[n-rng.IntN(minority+1):]...)
 	}
 }
 

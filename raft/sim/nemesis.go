@@ -7,16 +7,14 @@ import (
 	"maelraft/raft"
 )
 
-// clockSpread is how far clocks drift, as a power of two: the slowest takes four seconds for one,
-// the fastest a quarter.
+// clockSpread is the base-2 logarithm of the maximum drift: clock rates range from 1/4 to 4.
 const clockSpread = 2
 
-// cutShapes are the faults that cut links. They take turns: a cut replaces the one before, or comes
-// on top of it.
-const cutShapes = OneWay | Bridge | Ring | Minority | Majority | Leak
+// partitionShapes are the faults that cut links. They share one schedule: each partition replaces
+// the previous one or adds to it.
+const partitionShapes = OneWay | Bridge | Ring | Minority | Majority | Leak
 
-// Weather begins phase one: from now on, what the mix contains goes wrong again and again, until
-// Calm.
+// Weather starts phase one: it injects the faults of s repeatedly until Calm is called.
 func (c *Cluster[C, R]) Weather(s Swarm) {
 	c.Network, c.Crashes, c.SyncErrors, c.calm = s.Network, s.Crashes, s.SyncErrors, false
 	if s.Faults.has(Busy) {
@@ -33,7 +31,7 @@ func (c *Cluster[C, R]) Weather(s Swarm) {
 		fault Faults
 		do    func(*rand.Rand)
 	}{
-		{cutShapes, func(rng *rand.Rand) { c.changeCuts(s.Faults, rng) }},
+		{partitionShapes, func(rng *rand.Rand) { c.changePartition(s.Faults, rng) }},
 		{Pauses, func(rng *rand.Rand) {
 			id := c.victim(rng)
 			c.Pause(id)
@@ -68,11 +66,11 @@ func (c *Cluster[C, R]) Weather(s Swarm) {
 		{Rumours, func(rng *rand.Rand) {
 			of := c.victim(rng)
 			for _, id := range c.IDs {
-				switch told := rng.IntN(3); {
+				switch notice := rng.IntN(3); {
 				case id == of:
-				case told == 0:
+				case notice == 0:
 					c.Lost(id, of)
-				case told == 1:
+				case notice == 1:
 					c.Hears(id, of)
 				}
 			}
@@ -80,14 +78,15 @@ func (c *Cluster[C, R]) Weather(s Swarm) {
 		{Mixed, func(rng *rand.Rand) { c.restartSome(s, rng) }},
 	} {
 		if s.Faults.has(kind.fault) {
-			c.again(kind.do, s.Every, rand.New(rand.NewPCG(s.Seed, streamWeather+uint64(i))))
+			c.repeat(kind.do, s.Every, rand.New(rand.NewPCG(s.Seed, streamFaults+uint64(i))))
 		}
 	}
 }
 
-// strand asks the leader to change a node's place, and leaves it alone with that node. The others
-// go on without knowing of it, and then want something else of the same node. Meanwhile it may
-// start anew, and some of what it says or hears comes once more, long after.
+// strand requests an admin change of one node, and then partitions that node and the leader from
+// the rest. The other nodes continue without learning of the change. When the partition heals,
+// another change of the same node is requested. Meanwhile the node may restart, and some of its
+// messages are replayed much later.
 func (c *Cluster[C, R]) strand(s Swarm, rng *rand.Rand) {
 	const soon = 200 * time.Millisecond
 	kinds := []raft.ChangeKind{raft.Lead}
@@ -96,12 +95,13 @@ func (c *Cluster[C, R]) strand(s Swarm, rng *rand.Rand) {
 	}
 	leader, id := c.victim(rng), c.IDs[rng.IntN(len(c.IDs))]
 	change := func(at raft.NodeID) {
-		what := raft.Change{Kind: kinds[rng.IntN(len(kinds))], Nodes: []raft.NodeID{id}}
-		c.Change(at, what, upTo(2*s.Every, rng), func(Outcome[R]) {})
+		request := raft.Change{Kind: kinds[rng.IntN(len(kinds))], Nodes: []raft.NodeID{id}}
+		c.Change(at, request, upTo(2*s.Every, rng), func(Outcome[R]) {})
 	}
 	c.stranded = id
 	change(leader)
-	c.later(upTo(4*s.Network.Latency+time.Millisecond, rng), func() { c.Split(leader, id) }) // until it is committed
+	// The delay is at most about the time needed to commit the change.
+	c.later(upTo(4*s.Network.Latency+time.Millisecond, rng), func() { c.Split(leader, id) })
 	if rng.IntN(2) == 0 {
 		c.later(upTo(s.Every, rng), func() { c.kill(id, upTo(soon, rng)) })
 	}
@@ -112,15 +112,15 @@ func (c *Cluster[C, R]) strand(s Swarm, rng *rand.Rand) {
 	})
 }
 
-// again does something at random intervals until the weather is over.
-func (c *Cluster[C, R]) again(do func(*rand.Rand), every time.Duration, rng *rand.Rand) {
+// repeat calls do at random intervals until phase one ends.
+func (c *Cluster[C, R]) repeat(do func(*rand.Rand), every time.Duration, rng *rand.Rand) {
 	c.later(upTo(2*every, rng), func() {
 		do(rng)
-		c.again(do, every, rng)
+		c.repeat(do, every, rng)
 	})
 }
 
-// later is After for the weather: what is still to come when it ends does not come.
+// later is like After, but f is skipped if phase one has ended by then.
 func (c *Cluster[C, R]) later(d time.Duration, f func()) {
 	c.After(d, func() {
 		if !c.calm {
@@ -131,7 +131,8 @@ func (c *Cluster[C, R]) later(d time.Duration, f func()) {
 
 func upTo(d time.Duration, rng *rand.Rand) time.Duration { return time.Duration(rng.Int64N(int64(d))) }
 
-// victim returns any node, and every other time the leader: more depends on it.
+// victim returns the leader with probability 1/2, because its faults matter most, and otherwise a
+// random node.
 func (c *Cluster[C, R]) victim(rng *rand.Rand) raft.NodeID {
 	id := c.IDs[rng.IntN(len(c.IDs))]
 	if leader := c.Leader(); rng.IntN(2) == 0 && leader != "" {
@@ -145,25 +146,26 @@ func (c *Cluster[C, R]) kill(id raft.NodeID, down time.Duration) {
 	c.later(down, func() { c.Restart(id) })
 }
 
-func (c *Cluster[C, R]) changeCuts(shapes Faults, rng *rand.Rand) {
+func (c *Cluster[C, R]) changePartition(shapes Faults, rng *rand.Rand) {
 	if rng.IntN(3) > 0 {
 		c.Heal()
 	}
-	if of := (shapes & cutShapes).each(); rng.IntN(3) > 0 {
-		c.cutSome(of[rng.IntN(len(of))], rng)
+	if of := (shapes & partitionShapes).each(); rng.IntN(3) > 0 {
+		c.partition(of[rng.IntN(len(of))], rng)
 	}
 }
 
-// Fill makes a node's disk full, or empties it. A node that meets a full disk has failed.
+// Fill sets whether a node's disk is full. A node that writes to a full disk fails.
 func (c *Cluster[C, R]) Fill(id raft.NodeID, full bool) {
-	c.note("the disk of %s is full: %v", id, full)
+	c.note("%s: disk full: %v", id, full)
 	c.nodes[id].full = full
 	c.nodes[id].disk.Fill(full)
 }
 
-// Calm begins phase two: a random quorum is healed, and returned. The others stay broken for good,
-// each in its own way, if the mix says so. What they still say, and what is still under way, must
-// keep nobody from being served.
+// Calm starts phase two: it stops injecting faults, heals the cluster and returns the healthy
+// nodes. With the Wreckage fault only a random quorum is healthy, and each other node gets a
+// permanent fault. Messages from those nodes, and messages still in flight, must not prevent the
+// quorum from serving.
 func (c *Cluster[C, R]) Calm(s Swarm) (healthy []raft.NodeID) {
 	rng := rand.New(rand.NewPCG(s.Seed, streamCalm))
 	c.calm, c.Crashes, c.SyncErrors = true, 0, 0
@@ -172,7 +174,8 @@ func (c *Cluster[C, R]) Calm(s Swarm) (healthy []raft.NodeID) {
 	c.Heal()
 	for _, id := range c.IDs {
 		if s.Faults.has(Members) && s.Faults.has(Wreckage) {
-			c.Crash(id) // nobody wishes for another membership any more: who is healed is a quorum now, and is to stay one
+			// Discard pending membership changes, so that the healed nodes remain a quorum.
+			c.Crash(id)
 		}
 		c.guard(func() { c.Repair(id) })
 	}
@@ -185,13 +188,13 @@ func (c *Cluster[C, R]) Calm(s Swarm) (healthy []raft.NodeID) {
 		n++
 	}
 	for _, id := range ids[n:] {
-		c.wreck(id, s.slowest(), rng)
+		c.breakPermanently(id, s.slowest(), rng)
 	}
 	c.note("phase two: %v are healed", ids[:n])
 	return ids[:n]
 }
 
-// Repair makes a node a healthy one: up, with a disk and a clock that work.
+// Repair clears a node's disk and clock faults, and resumes or restarts it.
 func (c *Cluster[C, R]) Repair(id raft.NodeID) {
 	if c.nodes[id].full {
 		c.Fill(id, false)
@@ -206,9 +209,10 @@ func (c *Cluster[C, R]) Repair(id raft.NodeID) {
 	c.Restart(id)
 }
 
-// wreck breaks a node for good. A clock that may not stand still runs as slowly as it may.
-func (c *Cluster[C, R]) wreck(id raft.NodeID, slowest float64, rng *rand.Rand) {
-	hears, speaks := true, true
+// breakPermanently gives a node a random permanent fault. A clock fault sets the rate to slowest,
+// which is zero unless drift is bounded.
+func (c *Cluster[C, R]) breakPermanently(id raft.NodeID, slowest float64, rng *rand.Rand) {
+	receives, sends := true, true
 	switch rng.IntN(7) {
 	case 0:
 		c.Crash(id)
@@ -219,17 +223,17 @@ func (c *Cluster[C, R]) wreck(id raft.NodeID, slowest float64, rng *rand.Rand) {
 	case 3:
 		c.Drift(id, slowest)
 	case 4:
-		hears = false
+		receives = false
 	case 5:
-		speaks = false
+		sends = false
 	case 6:
-		hears, speaks = false, false
+		receives, sends = false, false
 	}
 	for _, other := range c.IDs {
-		if other != id && !hears {
+		if other != id && !receives {
 			c.Cut(other, id)
 		}
-		if other != id && !speaks {
+		if other != id && !sends {
 			c.Cut(id, other)
 		}
 	}
