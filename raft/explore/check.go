@@ -9,23 +9,25 @@ import (
 	"maelraft/raft/internal/oracle"
 )
 
-// history is what an observer remembers of how a state came about. It is part of the state.
+// history records the past events that the safety checks need. It is part of the search state.
 type history struct {
 	leaders   map[raft.Term]raft.NodeID
 	committed []raft.Entry
 	commitIn  []raft.Term // the term of the node that was first to commit the entry
-	// known are the writes that clients know to be done, by an answer or from a read.
+	// known is the set of writes that clients have observed, by an acknowledgement or a read.
 	known set
 }
 
-// same reports whether two entries are one. Nothing here copies what they point to.
+// same reports whether two entries are equal. Configurations are compared by pointer, because the
+// search never copies them.
 func same(a, b raft.Entry) bool {
 	return a.Index == b.Index && a.Term == b.Term && a.Request == b.Request &&
 		a.Config == b.Config && bytes.Equal(a.Command, b.Command)
 }
 
-// answered takes note of what a client is told. A read must hold what was known when it began.
-func (w *world) answered(m *member, o raft.Outcome) error {
+// recordOutcome records a reply to a client. A read must include every write that clients had
+// observed when it started.
+func (w *world) recordOutcome(m *member, o raft.Outcome) error {
 	at := slices.IndexFunc(m.waiting, func(q request) bool { return q.ticket == o.Ticket })
 	if at < 0 {
 		return nil
@@ -37,7 +39,7 @@ func (w *world) answered(m *member, o raft.Outcome) error {
 	case q.write > 0:
 		w.history.known |= 1 << q.write
 	case m.state&q.must != q.must:
-		return fmt.Errorf("stale read: it holds writes %b, and %b were known to be done when it began",
+		return fmt.Errorf("stale read: returned writes %b, but clients had already observed %b",
 			m.state, q.must)
 	default:
 		w.history.known |= m.state
@@ -45,7 +47,8 @@ func (w *world) answered(m *member, o raft.Outcome) error {
 	return nil
 }
 
-// check holds a member that has just moved against its past, the others and the history.
+// check compares a member that has just taken a step with its previous view, the other members and
+// the history.
 func (w *world) check(i int, before raft.View) error {
 	v, id := &w.members[i].view, name(i)
 	changedVote := v.Term == before.Term && before.VotedFor != "" && v.VotedFor != before.VotedFor
@@ -54,7 +57,7 @@ func (w *world) check(i int, before raft.View) error {
 	}
 	since := min(before.Configuration.Index, v.Configuration.Index)
 	for _, err := range []error{
-		w.commits(id, v, since), w.electionSafety(id, v), w.exclusiveLease(id, v), w.logMatching(id, v),
+		w.checkCommits(id, v, since), w.electionSafety(id, v), w.exclusiveLease(id, v), w.logMatching(id, v),
 	} {
 		if err != nil {
 			return err
@@ -68,15 +71,16 @@ func (w *world) check(i int, before raft.View) error {
 	return nil
 }
 
-// commits: what one node has committed no other commits differently, and a quorum has it on disk
-// (state machine safety, Figure 3): a quorum of a configuration that has been in force since the
-// node was last looked at, when it was in the one of an index.
-func (w *world) commits(id raft.NodeID, v *raft.View, config raft.Index) error {
+// checkCommits checks that no two nodes commit different entries at one index (State Machine
+// Safety, Figure 3), and that a newly committed entry is on the disks of a quorum. The quorum may
+// be that of any configuration that the node has used during the step: config is the index of the
+// oldest.
+func (w *world) checkCommits(id raft.NodeID, v *raft.View, config raft.Index) error {
 	h := w.history
 	for n, e := range v.Log[:v.Commit] {
 		if n < len(h.committed) {
 			if !same(h.committed[n], e) {
-				return fmt.Errorf("state machine safety: %s has committed %s, and before that %s was",
+				return fmt.Errorf("state machine safety: %s committed %s, but %s was committed earlier",
 					id, entryText(e), entryText(h.committed[n]))
 			}
 			continue
@@ -90,13 +94,13 @@ func (w *world) commits(id raft.NodeID, v *raft.View, config raft.Index) error {
 			return g.Index >= config && oracle.IsQuorum(g, durable)
 		}
 		if !slices.ContainsFunc(v.Configurations, isEnough) {
-			return fmt.Errorf("committed on a quorum: %s is not, by %s", entryText(e), id)
+			return fmt.Errorf("committed on a quorum: %s was committed by %s without one", entryText(e), id)
 		}
 	}
 	return nil
 }
 
-// electionSafety: at most one leader per term (Figure 3).
+// electionSafety checks that each term has at most one leader (Figure 3).
 func (w *world) electionSafety(id raft.NodeID, v *raft.View) error {
 	if v.Role != raft.Leader {
 		return nil
@@ -108,7 +112,8 @@ func (w *world) electionSafety(id raft.NodeID, v *raft.View) error {
 	return nil
 }
 
-// exclusiveLease: as long as a leader has a lease by its own clock, nobody else leads a later term.
+// exclusiveLease checks that no node leads a later term while a leader's lease is valid by its own
+// clock.
 func (w *world) exclusiveLease(id raft.NodeID, v *raft.View) error {
 	for i, m := range w.members {
 		other := &m.view
@@ -121,8 +126,8 @@ func (w *world) exclusiveLease(id raft.NodeID, v *raft.View) error {
 	return nil
 }
 
-// logMatching: where two logs have an entry of the same index and term, they are the same up to
-// there (Figure 3).
+// logMatching checks that two logs with an entry of equal index and term are equal up to that entry
+// (Figure 3).
 func (w *world) logMatching(id raft.NodeID, v *raft.View) error {
 	for j, m := range w.members {
 		n := min(len(v.Log), len(m.view.Log))
@@ -137,7 +142,7 @@ func (w *world) logMatching(id raft.NodeID, v *raft.View) error {
 	return nil
 }
 
-// leaderCompleteness: a leader has everything that was committed in earlier terms (Figure 3).
+// leaderCompleteness checks that a leader has every entry committed in earlier terms (Figure 3).
 func (w *world) leaderCompleteness(id raft.NodeID, v *raft.View) error {
 	if v.Role != raft.Leader {
 		return nil

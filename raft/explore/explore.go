@@ -9,30 +9,31 @@ import (
 	"maelraft/raft/core"
 )
 
-// Bounds say how far to go.
+// Bounds configures and limits a search.
 type Bounds struct {
 	Nodes       int
 	EarlyCommit bool
 	Leases      bool
-	LongWrites  bool // each fills a message
+	LongWrites  bool // each write fills a whole append message
 
-	Terms      raft.Term // no node stands for election beyond
+	Terms      raft.Term // the highest term in which a node campaigns
 	Writes     int
 	Reads      int
 	Crashes    int
 	Heartbeats int
 	Transfers  int
-	// Changes are what leaders may be asked to do with the membership, one after the other. All
-	// nodes are members at first.
+	// Changes are the membership changes that leaders may receive, in order. All nodes are initial
+	// voters.
 	Changes []raft.Change
-	// Ticks is how often time may pass. The clock of n1 is as slow as it may be, all others are as
-	// fast.
+	// Ticks is how many times the clocks may advance. The clock of n1 runs at the slowest permitted
+	// rate, and all others at the fastest.
 	Ticks int
 
-	InFlight int // messages under way
+	InFlight int // messages in flight
 	Depth    int // steps after the prefix
-	States   int // the search ends after so many
-	// Prefix is the first steps, divided by semicolons, each as the beginning of its text.
+	States   int // the search stops after this many states
+	// Prefix lists the steps to take before the search, separated by semicolons. Each is a prefix
+	// of the step's description, as in Result.Path.
 	Prefix string
 }
 
@@ -45,17 +46,17 @@ func (b *Bounds) command(write int) []byte {
 	return command
 }
 
-// Result is what a search has seen.
+// Result is the outcome of a search.
 type Result struct {
 	States int
-	Depth  int  // the longest of the shortest ways
-	Whole  bool // States did not end the search
-	// Err is the first violation found, or nil, and Path the shortest way to it.
+	Depth  int  // the number of levels searched
+	Whole  bool // the search was not cut short by Bounds.States
+	// Err is the first violation found, or nil. Path is a shortest sequence of steps to it.
 	Err  error
 	Path []string
 }
 
-// String tells the result as a story.
+// String returns the search statistics, preceded by the violation and its path if there is one.
 func (r Result) String() string {
 	text := fmt.Sprintf("%d states, depth %d, whole %t", r.States, r.Depth, r.Whole)
 	if r.Err == nil {
@@ -64,19 +65,19 @@ func (r Result) String() string {
 	return fmt.Sprintf("%v\nafter\n  %s\n%s", r.Err, strings.Join(r.Path, "\n  "), text)
 }
 
-// place is a state whose successors have not been looked at, and how it was first reached.
-type place struct {
+// searchNode is a state to expand, with the steps by which it was first reached.
+type searchNode struct {
 	world *world
-	way   *way
+	trail *trail
 }
 
-// way is a sequence of steps, the last one first.
-type way struct {
+// trail is a linked list of steps, the last one first.
+type trail struct {
 	last   step
-	before *way
+	before *trail
 }
 
-func (w *way) path() (texts []string) {
+func (w *trail) path() (texts []string) {
 	for ; w != nil; w = w.before {
 		texts = append(texts, w.last.String())
 	}
@@ -84,37 +85,37 @@ func (w *way) path() (texts []string) {
 	return texts
 }
 
-// Run goes through all states within the bounds, nearest first, until one is wrong. The error says
-// that the prefix cannot be followed.
+// Run visits all states within the bounds, breadth first, until it finds a violation. It returns an
+// error if the cluster cannot be created or a step of the prefix is not possible.
 func Run(b Bounds) (Result, error) {
 	w, err := newWorld(&b)
 	if err != nil {
 		return Result{}, err
 	}
-	start := place{world: w}
+	start := searchNode{world: w}
 	for _, text := range strings.FieldsFunc(b.Prefix, func(r rune) bool { return r == ';' }) {
 		next, err := start.find(strings.TrimSpace(text))
 		if err != nil {
 			return Result{}, err
 		}
 		if start, err = start.after(next); err != nil {
-			return Result{Err: err, Path: start.way.path()}, nil
+			return Result{Err: err, Path: start.trail.path()}, nil
 		}
 	}
 	return search(b, start), nil
 }
 
-func search(b Bounds, start place) Result {
+func search(b Bounds, start searchNode) Result {
 	r := Result{Whole: true}
 	seen := map[uint64]bool{start.world.digest(): true}
-	for frontier := []place{start}; len(frontier) > 0 && r.Depth < b.Depth; r.Depth++ {
-		var next []place
+	for frontier := []searchNode{start}; len(frontier) > 0 && r.Depth < b.Depth; r.Depth++ {
+		var next []searchNode
 		for _, p := range frontier {
 			for _, s := range p.world.steps() {
 				q, err := p.after(s)
 				r.States = len(seen)
 				if err != nil {
-					r.Err, r.Path = err, q.way.path()
+					r.Err, r.Path = err, q.trail.path()
 					return r
 				}
 				if r.States > b.States {
@@ -132,13 +133,13 @@ func search(b Bounds, start place) Result {
 	return r
 }
 
-func (p place) after(s step) (place, error) {
+func (p searchNode) after(s step) (searchNode, error) {
 	w, err := p.world.after(s)
-	return place{w, &way{s, p.way}}, err
+	return searchNode{w, &trail{s, p.trail}}, err
 }
 
-// find returns the step whose text begins so.
-func (p place) find(text string) (step, error) {
+// find returns the first possible step whose description starts with text.
+func (p searchNode) find(text string) (step, error) {
 	var others []string
 	for _, s := range p.world.steps() {
 		if strings.HasPrefix(s.String(), text) {
@@ -146,6 +147,6 @@ func (p place) find(text string) (step, error) {
 		}
 		others = append(others, s.String())
 	}
-	return step{}, fmt.Errorf("explore: no step begins with %q; there are\n%s",
+	return step{}, fmt.Errorf("explore: no step starts with %q; the possible steps are:\n%s",
 		text, strings.Join(others, "\n"))
 }

@@ -12,40 +12,40 @@ import (
 	"maelraft/scripts/short"
 )
 
-// shortStates is how many states a search may see where the flag does not say it.
+// shortStates limits the states of a search without the -deep flag.
 const shortStates = 4_000
 
-var deep = flag.Int("deep", 0, "go deeper, up to so many states in each search: make explore")
+var deep = flag.Int("deep", 0, "search deeper, with this limit on states per search (make explore)")
 
-// Where searches begin. Which node is first does not matter: but for their names they are alike.
+// Prefixes from which searches start. The nodes are symmetric, so n1 can always go first.
 const (
-	// n1 leads term 1, and its no-op is on its way to the others.
+	// n1 leads term 1, and its no-op is in flight.
 	leads = "n1 times out; n1 -> n2: VoteRequest; n2 -> n1: VoteReply"
 
 	// The no-op has been committed.
 	started = leads + "; n1 -> n2: AppendRequest; n2 -> n1: AppendReply"
 
-	// n1 knows that everybody has the log.
+	// n1 knows that all followers are caught up.
 	settled = started + "; n1 -> n3: AppendRequest; n3 -> n1: AppendReply; time passes"
 
-	// A write on n1 has been answered, of which n3 knows nothing.
+	// n1 has acknowledged a write that n3 does not have.
 	answered = started + "; n1 is asked to write; n1 -> n2: AppendRequest; n2 -> n1: AppendReply"
 
-	// The leader has a write of n2.
+	// n2 has forwarded a write to the leader.
 	proposed = started + "; n2 is asked to write; n2 -> n1: ProposeRequest"
 
-	// n2 leads term 2, which n1 does not know.
+	// n2 leads term 2, and n1 has not learned of it.
 	elected = "; n2 times out; n2 -> n3: VoteRequest; n3 -> n2: VoteReply"
 )
 
-// explore searches to one depth, or to another with the flag.
+// explore searches to depth, or to long with the -deep flag.
 func explore(t *testing.T, b Bounds, depth, long int) {
 	t.Helper()
 	b.Nodes, b.Depth, b.States = cmp.Or(b.Nodes, 3), depth, shortStates/short.Step
 	if *deep > 0 {
 		b.Depth, b.States = long, *deep
 	}
-	began := time.Now()
+	start := time.Now()
 	r, err := Run(b)
 	if err != nil {
 		t.Fatal(err)
@@ -53,21 +53,21 @@ func explore(t *testing.T, b Bounds, depth, long int) {
 	if r.Err != nil {
 		t.Fatal(r)
 	}
-	t.Logf("%v, %.1f s", r, time.Since(began).Seconds())
+	t.Logf("%v, %.1f s", r, time.Since(start).Seconds())
 }
 
 func TestElections(t *testing.T) {
 	explore(t, Bounds{Terms: 2, Crashes: 1, InFlight: 6}, 6, 12)
 }
 
-// A leader's log replaces what others have, also on their disks.
+// A new leader overwrites conflicting entries, on disk too.
 func TestConflicts(t *testing.T) {
 	explore(t, Bounds{Terms: 3, Crashes: 1, InFlight: 6, Prefix: leads + elected}, 6, 12)
 }
 
-// The paper's Figure 8 from (c) on, with three nodes: n1 led term 1 and kept a write to itself, n2
-// led term 2 with an entry of its own, and n1 leads term 3 and is about to bring its old write to
-// n3.
+// The paper's Figure 8 from (c) on, with three nodes. n1 led term 1 and did not replicate a write.
+// n2 led term 2 and appended its own entry. n1 now leads term 3, and is about to replicate its old
+// write to n3.
 func TestFigure8(t *testing.T) {
 	b := Bounds{Terms: 4, Writes: 1, LongWrites: true, InFlight: 8}
 	b.Prefix = started + "; n1 is asked to write" + elected + "; n1 times out; n1 times out" +
@@ -77,15 +77,15 @@ func TestFigure8(t *testing.T) {
 	explore(t, b, 7, 12)
 }
 
-// A write of a follower must not be executed twice, although it may have to be sent again.
+// A write that a follower forwards is executed once, even if it is forwarded again.
 func TestWritesAreExecutedOnce(t *testing.T) {
 	b := Bounds{Terms: 2, Writes: 1, EarlyCommit: true, InFlight: 8}
 	b.Prefix = proposed + "; n1 -> n3: AppendRequest; n1 -> n3: AppendRequest"
 	explore(t, b, 8, 16)
 }
 
-// A follower of five counts what others acknowledge to it. Here n3 has acknowledged a write to n2,
-// which does not have it yet, and n4 leads term 2 without it.
+// With five nodes, a follower commits early by counting acknowledgements from other followers. Here
+// n3 has acknowledged a write to n2, which does not have it yet, and n4 leads term 2 without it.
 func TestEarlyCommitOfFive(t *testing.T) {
 	b := Bounds{Nodes: 5, Terms: 3, Writes: 1, EarlyCommit: true, InFlight: 15}
 	b.Prefix = "n1 times out; n1 -> n2: VoteRequest; n1 -> n3: VoteRequest" +
@@ -98,8 +98,8 @@ func TestEarlyCommitOfFive(t *testing.T) {
 	explore(t, b, 3, 8)
 }
 
-// Reads must hold what was answered under an earlier leader, and what follower or leader answers
-// under the same one.
+// Reads include the writes acknowledged under an earlier leader, and those acknowledged by any node
+// under the current one.
 func TestReads(t *testing.T) {
 	for _, early := range []bool{false, true} {
 		b := Bounds{Writes: 1, Reads: 1, Heartbeats: 1, EarlyCommit: early, InFlight: 6}
@@ -114,8 +114,8 @@ func TestReads(t *testing.T) {
 	}
 }
 
-// Time passes, by clocks as different as they may be: while n1 has a lease, nobody else is elected,
-// and its reads are not stale.
+// With maximum clock drift, no other node is elected while n1 has a lease, and its reads are not
+// stale.
 func TestLease(t *testing.T) {
 	try := func(name, prefix string, b Bounds) {
 		t.Run(name, func(t *testing.T) {
@@ -126,19 +126,19 @@ func TestLease(t *testing.T) {
 	try("after a crash", started, Bounds{Crashes: 1, Ticks: 3, InFlight: 4})
 	try("with late answers", leads+"; n1 -> n2: AppendRequest; time passes",
 		Bounds{Ticks: 3, InFlight: 6})
-	try("which is over", answered+"; time passes; time passes"+elected,
+	try("after expiry", answered+"; time passes; time passes"+elected,
 		Bounds{Writes: 2, Reads: 1, Ticks: 3, InFlight: 7})
-	try("given up for n2", settled+"; n1 is asked to have n2 lead; n1 -> n2: TimeoutNow"+
+	try("transfer succeeds", settled+"; n1 is asked to have n2 lead; n1 -> n2: TimeoutNow"+
 		"; n2 -> n3: VoteRequest; n3 -> n2: VoteReply"+
 		"; n2 -> n3: AppendRequest; n3 -> n2: AppendReply",
 		Bounds{Writes: 1, Reads: 1, Transfers: 1, Ticks: 1, InFlight: 6})
-	try("given up for nothing", settled+"; n1 is asked to have n2 lead"+
+	try("transfer times out", settled+"; n1 is asked to have n2 lead"+
 		"; time passes; time passes; time passes; n1 sends heartbeats"+
 		"; n1 -> n3: AppendRequest; n3 -> n1: AppendReply; time passes; time passes",
 		Bounds{Heartbeats: 2, Transfers: 1, Ticks: 6, InFlight: 8})
 }
 
-// A transfer with a write and a read beside it.
+// A leadership transfer runs concurrently with a write and a read.
 func TestTransfers(t *testing.T) {
 	b := Bounds{Terms: 2, Writes: 1, Reads: 1, Transfers: 1, Ticks: 1, EarlyCommit: true, InFlight: 5}
 	b.Prefix = settled
@@ -147,12 +147,12 @@ func TestTransfers(t *testing.T) {
 
 func replace(ids ...raft.NodeID) raft.Change { return raft.Change{Kind: raft.Replace, Nodes: ids} }
 
-// changing has n1 go over to another membership.
+// In changing, n1 has received the first membership change.
 const changing = settled + "; n1 is asked for another membership"
 
-// Changes of the membership with a write and a read beside them: to a leader alone, so that the
-// others are a majority of what was before; to somebody else alone, who may be elected without
-// those who do not know of it yet; and two changes one after the other.
+// Membership changes run concurrently with a write and a read. If only the leader remains, the
+// removed nodes are a majority of the old configuration. If only a follower remains, it can be
+// elected without the nodes that have not seen the change. Other cases make two changes in a row.
 func TestMembership(t *testing.T) {
 	for name, changes := range map[string][]raft.Change{
 		"to the leader alone": {replace("n1")},
@@ -169,8 +169,8 @@ func TestMembership(t *testing.T) {
 	}
 }
 
-// leaving is changing to n3 alone. With n3, n1 has committed the joint configuration, and appended
-// the new one. n2 knows of nothing.
+// In leaving, the change is to n3 alone. n1 and n3 have committed the joint configuration, and n1
+// has appended the final one. n2 has received neither.
 const leaving = changing +
 	"; n1 -> n3: AppendRequest in term 1, commit 1, after 1 of term 1: (2; n3 -> n1: AppendReply"
 
@@ -182,8 +182,9 @@ func TestEarlyCommitAcrossConfigurations(t *testing.T) {
 	explore(t, b, 6, 12)
 }
 
-// n3 leads alone, and has answered a write. n2, which knows nothing of the change, reads. It may
-// ask n1, which does not know either that n3 leads: the two were a majority before.
+// n3 is the only voter and has acknowledged a write. n2, which has not seen the change, serves a
+// read. It may consult n1, which does not know that n3 leads: the two were a majority of the old
+// configuration.
 func TestReadsAcrossConfigurations(t *testing.T) {
 	for _, early := range []bool{false, true} {
 		t.Run(fmt.Sprintf("early commit %t", early), func(t *testing.T) {
@@ -197,8 +198,8 @@ func TestReadsAcrossConfigurations(t *testing.T) {
 	}
 }
 
-// A step from a state must not change the state, and must lead to the same place again.
-func TestStepsLeaveTheStateAlone(t *testing.T) {
+// A step is deterministic and does not modify the state from which it is taken.
+func TestStepsDoNotModifyState(t *testing.T) {
 	b := Bounds{
 		Nodes: 3, Terms: 3, Writes: 2, Reads: 2, Crashes: 1, Transfers: 1, Ticks: 2, Heartbeats: 1,
 		EarlyCommit: true, Changes: []raft.Change{replace("n1", "n2")},
@@ -214,7 +215,7 @@ func TestStepsLeaveTheStateAlone(t *testing.T) {
 		}
 		var prints [][]byte
 		for _, m := range w.members {
-			prints = append(prints, fingerprintOf(m.life, 0))
+			prints = append(prints, fingerprintOf(m.incarnation, 0))
 		}
 		next := make([]*world, len(steps))
 		for i, s := range steps {
@@ -224,10 +225,10 @@ func TestStepsLeaveTheStateAlone(t *testing.T) {
 				t.Fatal(s, err, errAgain)
 			}
 			if first.digest() != again.digest() {
-				t.Fatalf("%v leads to two places", s)
+				t.Fatalf("%v is not deterministic", s)
 			}
 			for j, m := range w.members {
-				if !bytes.Equal(prints[j], fingerprintOf(m.life, 0)) {
+				if !bytes.Equal(prints[j], fingerprintOf(m.incarnation, 0)) {
 					t.Fatalf("%v has changed the state from which it was taken, at %s", s, name(j))
 				}
 			}
@@ -237,7 +238,8 @@ func TestStepsLeaveTheStateAlone(t *testing.T) {
 	}
 }
 
-// A log that does not match, a second leader and a write that a read does not show are seen.
+// The checks detect mismatched logs, a second leader, a commit without a quorum, a stale read and a
+// repeated write.
 func TestChecksCanFail(t *testing.T) {
 	w, err := newWorld(&Bounds{Nodes: 3})
 	if err != nil {
@@ -257,12 +259,12 @@ func TestChecksCanFail(t *testing.T) {
 	}
 	bad.Commit = 1
 	bad.Configurations = []*raft.Configuration{{Voters: []raft.NodeID{"n1", "n2", "n3"}}}
-	if w.commits("n1", bad, 0) == nil {
+	if w.checkCommits("n1", bad, 0) == nil {
 		t.Error("committed on a quorum")
 	}
 	m := w.members[0]
 	m.state, m.waiting = 5, []request{{ticket: 1, must: 2}}
-	if w.answered(m, raft.Outcome{Ticket: 1}) == nil {
+	if w.recordOutcome(m, raft.Outcome{Ticket: 1}) == nil {
 		t.Error("stale read")
 	}
 	if m.apply(append(entry(3), entry(3)...)) == nil {

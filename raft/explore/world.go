@@ -15,62 +15,61 @@ import (
 )
 
 const (
-	// begin is what all clocks show at first. Zero would mean to a node that it has never done
-	// something.
-	begin = time.Hour
-	// noDeadline is later than any clock here will be.
+	// startTime is the initial reading of all clocks. It is not zero, because a node takes a zero
+	// timestamp to mean "never".
+	startTime = time.Hour
+	// noDeadline is later than any clock reading in a search.
 	noDeadline = 1000 * time.Hour
-	// timeout is the election time-out. Promises are as long.
+	// timeout is the election timeout, and the duration of a lease promise.
 	timeout = 100 * time.Millisecond
-	// late is after what time a node does not wait any more for messages that others have
-	// overtaken.
-	late = 2 * time.Millisecond
-	// passing is how much time passes at once, by the fastest clock: a little more than a
-	// heartbeat.
-	passing = timeout/2 + 2*late
+	// reorderWait is the time after which a node stops waiting for a reordered message.
+	reorderWait = 2 * time.Millisecond
+	// tickLength is how far the fastest clock advances in a tick: slightly more than a heartbeat
+	// interval.
+	tickLength = timeout/2 + 2*reorderWait
 )
 
-// set is a set of writes, by number: what the state machine holds, and what a read returns.
+// set is a bit set of write numbers. It is the state machine's state and the result of a read.
 type set uint64
 
-// life is what a step changes of a member.
-type life struct {
+// incarnation is the part of a member that a step modifies.
+type incarnation struct {
 	node    *raft.Node
 	disk    raft.Saved
 	state   set
 	waiting []request
 }
 
-// request is a write or a read that waits for its outcome.
+// request is a pending write or read.
 type request struct {
 	ticket raft.Ticket
 	write  int // zero for a read
-	must   set // what a read must hold
+	must   set // the writes that a read must include
 }
 
-// member is one node in one state. States share the members in which they do not differ.
+// member is one node in one state. States share their unchanged members.
 type member struct {
-	*life
+	*incarnation
 	view raft.View
 	hash uint64
 }
 
-// parcel is a message under way, and its fingerprint.
-type parcel struct {
+// envelope is a message in flight, with its fingerprint.
+type envelope struct {
 	raft.Message
 	print string
 }
 
-// world is a state of the whole. Nothing in it is changed once it has been visited.
+// world is a state of the whole cluster. It is immutable once it has been visited.
 type world struct {
 	bounds  *Bounds
 	members []*member
-	network []parcel // in the order of their fingerprints
+	network []envelope // sorted by fingerprint
 	history *history
 	used    used
 }
 
-// used is how much has been begun of what is bounded.
+// used counts the bounded steps taken so far.
 type used struct{ writes, reads, crashes, heartbeats, ticks, transfers, changes int }
 
 // kind is what a step does.
@@ -88,12 +87,12 @@ const (
 	change
 )
 
-// step is one thing that can happen next.
+// step is a transition from one state to the next.
 type step struct {
 	kind    kind
 	node    int
 	to      int // of a transfer
-	message parcel
+	message envelope
 }
 
 func (s step) String() string {
@@ -141,7 +140,7 @@ func name(i int) raft.NodeID { return raft.NodeID(fmt.Sprintf("n%d", i+1)) }
 
 func number(id raft.NodeID) int { return int(id[1] - '1') }
 
-// newWorld returns a new cluster in which nothing has happened.
+// newWorld returns the initial state of a cluster.
 func newWorld(b *Bounds) (*world, error) {
 	w := &world{bounds: b, history: &history{leaders: map[raft.Term]raft.NodeID{}}}
 	for i := range b.Nodes {
@@ -149,7 +148,7 @@ func newWorld(b *Bounds) (*world, error) {
 		if err := w.start(i, raft.Saved{}); err != nil {
 			return nil, err
 		}
-		w.members[i].look(begin, 0)
+		w.members[i].refresh(startTime, 0)
 	}
 	for i := range w.members {
 		if err := w.settle(i); err != nil {
@@ -159,7 +158,7 @@ func newWorld(b *Bounds) (*world, error) {
 	return w, nil
 }
 
-// start begins a life of a member.
+// start starts a new incarnation of a member.
 func (w *world) start(i int, saved raft.Saved) error {
 	b := w.bounds
 	settings := raft.Settings{
@@ -173,24 +172,24 @@ func (w *world) start(i int, saved raft.Saved) error {
 	if err != nil {
 		return err
 	}
-	w.members[i].life = &life{node: n, disk: saved}
+	w.members[i].incarnation = &incarnation{node: n, disk: saved}
 	return nil
 }
 
-// look renews what is known of a node after it has changed. Its election timer runs out only when
-// the search chooses so.
-func (m *member) look(now, past time.Duration) {
-	c := insides(m.node)
+// refresh updates a member's view and hash after a step. It clears the election deadline, because
+// that timer fires only when the search chooses.
+func (m *member) refresh(now, past time.Duration) {
+	c := coreOf(m.node)
 	c.Now, c.ElectionAt = now, 0
 	m.view = m.node.View()
-	m.hash = maphash.Bytes(seed, fingerprintOf(m.life, past))
+	m.hash = maphash.Bytes(seed, fingerprintOf(m.incarnation, past))
 }
 
-// after returns the state to which a step leads, and what is wrong with it.
-func (w *world) after(s step) (_ *world, wrong error) {
+// after returns the state that a step leads to, and any violation in it.
+func (w *world) after(s step) (_ *world, violation error) {
 	defer func() {
 		if p := recover(); p != nil {
-			wrong = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
+			violation = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
 		}
 	}()
 	next := *w
@@ -201,7 +200,7 @@ func (w *world) after(s step) (_ *world, wrong error) {
 	next.members, next.network = slices.Clone(w.members), slices.Clone(w.network)
 	next.history = clone(w.history)
 	m := *w.members[s.node]
-	m.life = clone(m.life)
+	m.incarnation = clone(m.incarnation)
 	next.members[s.node] = &m
 	if err := next.take(&m, s); err != nil {
 		return &next, err
@@ -209,13 +208,13 @@ func (w *world) after(s step) (_ *world, wrong error) {
 	return &next, next.settle(s.node)
 }
 
-// take lets a member take a step.
+// take performs a step on a member.
 func (w *world) take(m *member, s step) error {
 	now, used := w.clock(s.node), &w.used
 	switch s.kind {
 	case deliver:
-		isIt := func(p parcel) bool { return p.print == s.message.print }
-		w.network = slices.DeleteFunc(w.network, isIt)
+		isDelivered := func(p envelope) bool { return p.print == s.message.print }
+		w.network = slices.DeleteFunc(w.network, isDelivered)
 		if _, ok := s.message.Body.(core.VoteRequest); ok && s.message.Term > m.view.Term {
 			forgetLeader(m.node, now)
 		}
@@ -225,10 +224,10 @@ func (w *world) take(m *member, s step) error {
 			return fmt.Errorf("a correct message was refused: %w", err)
 		}
 	case timeOut:
-		standForElection(m.node, now)
+		campaign(m.node, now)
 	case heartbeat:
 		used.heartbeats++
-		c := insides(m.node)
+		c := coreOf(m.node)
 		for _, p := range c.Leading().Peers {
 			c.SendSoon(p)
 		}
@@ -242,10 +241,10 @@ func (w *world) take(m *member, s step) error {
 		m.waiting = append(m.waiting, request{ticket: ticket, must: w.history.known})
 	case transfer:
 		used.transfers++
-		return w.wish(s.node, raft.Change{Kind: raft.Lead, Nodes: []raft.NodeID{name(s.to)}})
+		return w.submitChange(s.node, raft.Change{Kind: raft.Lead, Nodes: []raft.NodeID{name(s.to)}})
 	case change:
 		used.changes++
-		return w.wish(s.node, w.bounds.Changes[used.changes-1])
+		return w.submitChange(s.node, w.bounds.Changes[used.changes-1])
 	case crash:
 		used.crashes++
 		return w.start(s.node, m.disk)
@@ -253,9 +252,9 @@ func (w *world) take(m *member, s step) error {
 	return nil
 }
 
-// wish asks a leader for a change, as another node would for its operator. Its number is none of
-// those that the other node gives.
-func (w *world) wish(leader int, what raft.Change) error {
+// submitChange sends an admin request to a leader as if another node had forwarded it. The sequence
+// number is too large to collide with that node's own.
+func (w *world) submitChange(leader int, what raft.Change) error {
 	m, from := w.members[leader], name((leader+1)%len(w.members))
 	number := 1<<60 + uint64(w.used.transfers+w.used.changes)
 	return m.node.Step(w.clock(leader), raft.Message{Message: core.Message{
@@ -264,10 +263,10 @@ func (w *world) wish(leader int, what raft.Change) error {
 	}})
 }
 
-// forgetLeader has a node miss its leader for so long that it will vote for another. A leader
-// misses its followers.
+// forgetLeader makes a node willing to vote, as if it had not heard from its leader for an election
+// timeout. A leader steps down, as if it had lost contact with its followers.
 func forgetLeader(n *raft.Node, now time.Duration) {
-	c := insides(n)
+	c := coreOf(n)
 	if c.Leading() != nil {
 		c.StepDown()
 	}
@@ -276,42 +275,42 @@ func forgetLeader(n *raft.Node, now time.Duration) {
 	}
 }
 
-// standForElection lets a node's election timer run out. If it first asks whether the others would
-// vote for it, as many say so as it takes.
-func standForElection(n *raft.Node, now time.Duration) {
+// campaign fires a node's election timer, and grants its pre-vote requests until it starts the
+// election.
+func campaign(n *raft.Node, now time.Duration) {
 	forgetLeader(n, now)
-	c := insides(n)
+	c := coreOf(n)
 	c.ElectionAt = 1
 	n.Tick(now)
 	sent := c.Outbox
 	c.Outbox = nil
 	for _, m := range sent {
-		ask, ok := m.Body.(raft.PreVoteRequest)
+		preVote, ok := m.Body.(raft.PreVoteRequest)
 		switch {
 		case !ok:
 			c.Outbox = append(c.Outbox, m)
 		case m.Term == c.Term:
 			m.From, m.To = m.To, m.From
-			m.Body = raft.PreVoteReply{BegunAt: ask.BegunAt, Granted: true}
+			m.Body = raft.PreVoteReply{BegunAt: preVote.BegunAt, Granted: true}
 			_ = n.Step(now, raft.Message{Message: m})
 		}
 	}
 }
 
-// settle carries out what a node has left behind, and checks what it has become. When there is
-// nothing left to do, it looks once more a little later. Then the clock goes back.
+// settle processes a node's batches and checks the resulting state. When the node is idle, it is
+// ticked once more reorderWait later. Its clock is then set back.
 func (w *world) settle(i int) error {
 	m := w.members[i]
 	before, now := m.view, w.clock(i)
 	for empty := 0; empty < 2; empty++ {
-		later := now + time.Duration(empty)*late
-		insides(m.node).ElectionAt = later + timeout
+		later := now + time.Duration(empty)*reorderWait
+		coreOf(m.node).ElectionAt = later + timeout
 		m.node.Tick(later)
 		batch := m.node.Take(later)
 		if !batch.Empty() {
 			empty = -1
 		}
-		m.disk.Entries = slices.Clone(m.disk.Entries) // other states have the same
+		m.disk.Entries = slices.Clone(m.disk.Entries) // other states share the slice
 		m.disk = m.disk.With(batch.Update)
 		m.node.Saved(batch)
 		for _, message := range batch.Messages {
@@ -321,13 +320,13 @@ func (w *world) settle(i int) error {
 			return err
 		}
 		for _, o := range batch.Outcomes {
-			if err := w.answered(m, o); err != nil {
+			if err := w.recordOutcome(m, o); err != nil {
 				return err
 			}
 		}
 	}
-	m.look(now, w.past(i))
-	w.network = slices.DeleteFunc(w.network, func(p parcel) bool { return w.lost(p) })
+	m.refresh(now, w.past(i))
+	w.network = slices.DeleteFunc(w.network, func(p envelope) bool { return w.lost(p) })
 	if err := oracle.Invariants(&m.view); err != nil {
 		return err
 	}
@@ -349,19 +348,19 @@ func (m *member) apply(committed []raft.Entry) error {
 	return nil
 }
 
-// post puts a message on its way, without what it says about time.
+// post adds a message to the network, without its timestamps.
 func (w *world) post(m raft.Message) {
 	m.Stamp = raft.Stamp{}
-	p := parcel{m, string(fingerprintOf(&m, 0))}
-	order := func(a, b parcel) int { return cmp.Compare(a.print, b.print) }
+	p := envelope{m, string(fingerprintOf(&m, 0))}
+	order := func(a, b envelope) int { return cmp.Compare(a.print, b.print) }
 	at, found := slices.BinarySearchFunc(w.network, p, order)
 	if !found {
 		w.network = slices.Insert(w.network, at, p)
 	}
 }
 
-// lost says whether nothing can come of a message any more, see package doc.
-func (w *world) lost(p parcel) bool {
+// lost reports whether a message can no longer have an effect. See the package comment.
+func (w *world) lost(p envelope) bool {
 	v := &w.members[number(p.To)].view
 	switch body := p.Body.(type) {
 	case core.VoteReply:
@@ -374,24 +373,24 @@ func (w *world) lost(p parcel) bool {
 	return p.Term < v.Term
 }
 
-// clock returns what a node's own clock shows. That of n1 is as slow as it may be.
+// clock returns a node's local time. The clock of n1 runs at the slowest permitted rate.
 func (w *world) clock(node int) time.Duration {
-	passed := time.Duration(w.used.ticks) * passing
+	passed := time.Duration(w.used.ticks) * tickLength
 	if node == 0 {
 		passed = time.Duration(float64(passed) / raft.MaxDrift)
 	}
-	return begin + passed
+	return startTime + passed
 }
 
-// past is up to when the moments of a node are all alike. With leases, none are.
+// past returns the time up to which a node's timestamps are equivalent. With leases, none are.
 func (w *world) past(node int) time.Duration {
 	if w.bounds.Leases {
 		return 0
 	}
-	return w.clock(node) + late
+	return w.clock(node) + reorderWait
 }
 
-// steps lists what can happen next within the bounds.
+// steps returns the steps that are possible within the bounds.
 func (w *world) steps() []step {
 	b, used := w.bounds, &w.used
 	var steps []step
@@ -425,7 +424,7 @@ func (w *world) steps() []step {
 
 var seed = maphash.MakeSeed()
 
-// digest is a fingerprint of the whole. Two worlds with the same are taken for the same.
+// digest returns a hash of the state. States with equal digests are treated as equal.
 func (w *world) digest() uint64 {
 	var hash maphash.Hash
 	hash.SetSeed(seed)

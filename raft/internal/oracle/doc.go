@@ -1,5 +1,5 @@
-// Package oracle is what the rules of packages sim and explore hold nodes against where these count
-// for themselves: written anew, so that a mistake of a node is not one of those who judge it.
+// Package oracle holds the checks that packages sim and explore share. It reimplements logic such
+// as quorum counting, so that a bug in the nodes is not repeated in their checkers.
 //
-// It imports package raft only.
+// It imports only package raft.
 package oracle

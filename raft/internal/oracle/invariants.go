@@ -6,11 +6,11 @@ import (
 	"maelraft/raft"
 )
 
-// Invariants returns what cannot be so in any node, whatever the others are like, or nil.
+// Invariants checks the invariants of a single node, and returns the first violation or nil.
 func Invariants(v *raft.View) error {
 	last := v.Base + raft.Index(len(v.Log))
 	if v.Base > v.Applied || v.Applied > v.Commit || v.Commit > last {
-		return fmt.Errorf("the log begins behind %d, is applied up to %d, committed up to %d, and ends at %d",
+		return fmt.Errorf("indices out of order: base %d, applied %d, commit %d, last %d",
 			v.Base, v.Applied, v.Commit, last)
 	}
 	if v.Role == raft.Leader && v.VotedFor != v.Leader {

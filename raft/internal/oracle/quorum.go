@@ -2,8 +2,8 @@ package oracle
 
 import "maelraft/raft"
 
-// IsQuorum says whether a set of nodes is more than half of the voters, of either half if the
-// configuration is joint (§6).
+// IsQuorum reports whether a set of nodes is a majority of the voters. A joint configuration
+// requires a majority of both the old and the new voters (§6).
 func IsQuorum(g *raft.Configuration, in func(raft.NodeID) bool) bool {
 	return moreThanHalf(g.Voters, in) && (len(g.Outgoing) == 0 || moreThanHalf(g.Outgoing, in))
 }

@@ -15,44 +15,42 @@ import (
 	"maelraft/raft/core"
 )
 
-// A search has to copy nodes and to recognise them. This file does both for any value, whatever
-// its type keeps to itself, so that package raft need not know of it. It looks at each type only
-// once. What it remembers of types is not for several goroutines.
+// The search must copy nodes and detect equal ones. This file does both by reflection, including
+// unexported fields, so that package raft needs no support for it. Each type is analyzed once. The
+// cache of types is not safe for concurrent use.
 
-// immutable are the types whose values nobody changes. Copies share them.
+// immutable lists the types whose values are never modified. Copies share them.
 var immutable = []reflect.Type{
 	reflect.TypeFor[*raft.Configuration](), reflect.TypeFor[error](),
 	reflect.TypeFor[[]byte](), reflect.TypeFor[[]raft.Entry](), reflect.TypeFor[[]raft.NodeID](),
 }
 
-// meaningless are the types that say nothing new about a node: its configuration never changes, and
-// the disk has what the memory has. Randomness chooses election time-outs, for which a search does
-// not wait.
-var meaningless = []reflect.Type{
+// ignored lists the types that fingerprints leave out. A node's settings never change, and its disk
+// mirrors its memory. Its random source only draws election timeouts, which the search does not
+// wait for.
+var ignored = []reflect.Type{
 	reflect.TypeFor[core.Extension](), reflect.TypeFor[raft.Settings](), reflect.TypeFor[raft.Saved](),
 	reflect.TypeFor[rand.PCG](), reflect.TypeFor[sync.Mutex](),
 }
 
-// insides returns the Raft of the paper that is in a node.
-func insides(n *raft.Node) *core.Core {
+// coreOf returns the core.Core inside a node.
+func coreOf(n *raft.Node) *core.Core {
 	replica := reflect.ValueOf(n).Elem().FieldByName("r").Elem()
 	return (*core.Core)(replica.FieldByName("Core").UnsafePointer())
 }
 
-// layout says how to copy and to recognise the values of a type.
+// layout holds the functions that copy and fingerprint the values of a type.
 type layout struct {
-	// part makes a copy that has been made by assignment independent of the original. It is nil if
-	// that is so already.
-	part func(c *copies, at unsafe.Pointer)
-	// print adds what tells a value from others.
+	// deepen turns a shallow copy into a deep one. It is nil if a shallow copy is enough.
+	deepen func(c *copies, at unsafe.Pointer)
+	// print appends the value to a fingerprint.
 	print func(f *fingerprint, at unsafe.Pointer)
 }
 
-// copies are the pointers that have been copied, and what has become of them. A node contains
-// itself.
+// copies maps each copied pointer to its copy, because a node contains pointer cycles.
 type copies struct{ from, to []unsafe.Pointer }
 
-// clone returns a copy of a value that has nothing in common with it but what nobody changes.
+// clone returns a deep copy that shares only immutable values with the original.
 func clone[T any](value *T) *T {
 	c := copies{make([]unsafe.Pointer, 0, 32), make([]unsafe.Pointer, 0, 32)}
 	t := reflect.TypeFor[T]()
@@ -67,16 +65,16 @@ func (c *copies) pointer(t reflect.Type, l *layout, from unsafe.Pointer) unsafe.
 	value.Elem().Set(reflect.NewAt(t, from).Elem())
 	to := value.UnsafePointer()
 	c.from, c.to = append(c.from, from), append(c.to, to)
-	if l.part != nil {
-		l.part(c, to)
+	if l.deepen != nil {
+		l.deepen(c, to)
 	}
 	return to
 }
 
-// fingerprint is the same for equal values, and differs for others.
+// fingerprint is an encoding that is equal exactly for equivalent values.
 type fingerprint struct {
 	text []byte
-	past time.Duration // up to here, a moment is as good as any other
+	past time.Duration // timestamps up to this one are equivalent
 }
 
 func fingerprintOf[T any](value *T, past time.Duration) []byte {
@@ -87,12 +85,12 @@ func fingerprintOf[T any](value *T, past time.Duration) []byte {
 
 func (f *fingerprint) number(n int) { f.text = binary.AppendUvarint(f.text, uint64(n)) }
 
-// duration knows moments from spans by their size, since the clocks begin late.
+// duration tells timestamps from intervals by their size, because the clocks start at startTime.
 func (f *fingerprint) duration(d time.Duration) {
-	if d > begin/2 && d <= f.past {
+	if d > startTime/2 && d <= f.past {
 		d = 0
 	}
-	f.number(int(d / (5 * late))) // a little later makes no difference
+	f.number(int(d / (5 * reorderWait))) // ignore small differences
 }
 
 var layouts = map[reflect.Type]*layout{}
@@ -103,24 +101,24 @@ func layoutOf(t reflect.Type) *layout {
 		return l
 	}
 	l = &layout{}
-	layouts[t] = l // before it is complete, since a type may contain itself
-	l.study(t)
+	layouts[t] = l // register it first, because the type may be recursive
+	l.build(t)
 	if slices.Contains(immutable, t) {
-		l.part = nil
-		if t.Kind() == reflect.Slice { // what is appended must go elsewhere
-			l.part = func(_ *copies, at unsafe.Pointer) {
+		l.deepen = nil
+		if t.Kind() == reflect.Slice { // clip the capacity, so that append copies
+			l.deepen = func(_ *copies, at unsafe.Pointer) {
 				value := reflect.NewAt(t, at).Elem()
 				value.SetCap(value.Len())
 			}
 		}
 	}
-	if slices.Contains(meaningless, t) {
+	if slices.Contains(ignored, t) {
 		l.print = func(*fingerprint, unsafe.Pointer) {}
 	}
 	return l
 }
 
-func (l *layout) study(t reflect.Type) {
+func (l *layout) build(t reflect.Type) {
 	switch t.Kind() {
 	case reflect.Struct:
 		l.ofStruct(t)
@@ -164,14 +162,14 @@ func (l *layout) ofStruct(t reflect.Type) {
 	for i := range t.NumField() {
 		f := field{layoutOf(t.Field(i).Type), t.Field(i).Offset}
 		all = append(all, f)
-		if f.part != nil {
+		if f.deepen != nil {
 			shared = append(shared, f)
 		}
 	}
 	if len(shared) > 0 {
-		l.part = func(c *copies, at unsafe.Pointer) {
+		l.deepen = func(c *copies, at unsafe.Pointer) {
 			for _, s := range shared {
-				s.part(c, unsafe.Add(at, s.offset))
+				s.deepen(c, unsafe.Add(at, s.offset))
 			}
 		}
 	}
@@ -184,7 +182,7 @@ func (l *layout) ofStruct(t reflect.Type) {
 
 func (l *layout) ofPointer(t reflect.Type) {
 	elem := layoutOf(t.Elem())
-	l.part = func(c *copies, at unsafe.Pointer) {
+	l.deepen = func(c *copies, at unsafe.Pointer) {
 		if p := (*unsafe.Pointer)(at); *p != nil {
 			*p = c.pointer(t.Elem(), elem, *p)
 		}
@@ -199,9 +197,9 @@ func (l *layout) ofPointer(t reflect.Type) {
 	}
 }
 
-// ofInterface copies what a pointer points to. Other values in interfaces cannot be changed.
+// ofInterface deep-copies pointers in interfaces. Other values in interfaces are immutable.
 func (l *layout) ofInterface(t reflect.Type) {
-	l.part = func(c *copies, at unsafe.Pointer) {
+	l.deepen = func(c *copies, at unsafe.Pointer) {
 		value := reflect.NewAt(t, at).Elem()
 		if p := value.Elem(); p.Kind() == reflect.Pointer {
 			elem := p.Type().Elem()
@@ -223,7 +221,7 @@ func (l *layout) ofInterface(t reflect.Type) {
 
 func (l *layout) ofSlice(t reflect.Type) {
 	elem, size := layoutOf(t.Elem()), t.Elem().Size()
-	l.part = func(c *copies, at unsafe.Pointer) {
+	l.deepen = func(c *copies, at unsafe.Pointer) {
 		value := reflect.NewAt(t, at).Elem()
 		if value.Cap() == 0 {
 			return
@@ -231,15 +229,15 @@ func (l *layout) ofSlice(t reflect.Type) {
 		own := reflect.MakeSlice(t, value.Len(), value.Len())
 		reflect.Copy(own, value)
 		value.Set(own)
-		for i := 0; elem.part != nil && i < own.Len(); i++ {
-			elem.part(c, unsafe.Add(own.UnsafePointer(), uintptr(i)*size))
+		for i := 0; elem.deepen != nil && i < own.Len(); i++ {
+			elem.deepen(c, unsafe.Add(own.UnsafePointer(), uintptr(i)*size))
 		}
 	}
 	l.print = func(f *fingerprint, at unsafe.Pointer) {
 		value := reflect.NewAt(t, at).Elem()
 		n := value.Len()
 		f.number(n)
-		if t.Elem().Kind() == reflect.Uint8 { // a command: its first byte is its name
+		if t.Elem().Kind() == reflect.Uint8 { // a command: its first byte identifies it
 			n = min(n, 1)
 		}
 		for i := range n {
@@ -250,7 +248,7 @@ func (l *layout) ofSlice(t reflect.Type) {
 
 func (l *layout) ofMap(t reflect.Type) {
 	key, elem := layoutOf(t.Key()), layoutOf(t.Elem())
-	l.part = func(c *copies, at unsafe.Pointer) {
+	l.deepen = func(c *copies, at unsafe.Pointer) {
 		value := reflect.NewAt(t, at).Elem()
 		if value.IsNil() {
 			return
@@ -258,8 +256,8 @@ func (l *layout) ofMap(t reflect.Type) {
 		own, to := reflect.MakeMapWithSize(t, value.Len()), reflect.New(t.Elem())
 		for i := value.MapRange(); i.Next(); {
 			to.Elem().Set(i.Value())
-			if elem.part != nil {
-				elem.part(c, to.UnsafePointer())
+			if elem.deepen != nil {
+				elem.deepen(c, to.UnsafePointer())
 			}
 			own.SetMapIndex(i.Key(), to.Elem())
 		}
@@ -281,7 +279,7 @@ func (l *layout) ofMap(t reflect.Type) {
 		for i := value.MapRange(); i.Next(); {
 			k.Elem().Set(i.Key())
 			v.Elem().Set(i.Value())
-			// Who looks up a key cannot tell a zero value from none.
+			// A lookup cannot tell a zero value from a missing key, so zero values are skipped.
 			if e := print(elem, v.UnsafePointer()); !bytes.Equal(e, nothing) {
 				pairs = append(pairs, append(print(key, k.UnsafePointer()), e...))
 			}
