@@ -19,14 +19,15 @@ import (
 	"maelraft/raft/wal"
 )
 
-// Inspection is a look at a node's data directory, as the command line has it. It changes nothing.
+// Inspection holds the options of the inspect command, which prints a node's data directory without
+// modifying it.
 type Inspection struct {
 	Dir     string `arg:"" help:"Data directory of a node."`
 	Entries bool   `xor:"what" help:"Show every entry of the log, not only those that change the membership."`
-	State   bool   `xor:"what" help:"Write a backup instead: for each key the request that writes it, one a line. The node must have ended."`
+	State   bool   `xor:"what" help:"Print a backup instead, with one write request per key and line. The node must be stopped."`
 }
 
-// Run shows what is there. kong calls it.
+// Run writes the inspection to stdout. The command-line parser, kong, calls it.
 func (i Inspection) Run() error { return i.write(os.Stdout) }
 
 func (i Inspection) write(out io.Writer) error {
@@ -40,29 +41,29 @@ func (i Inspection) write(out io.Writer) error {
 	return wal.Inspect(dir, plain.NewWriter(out), i.Entries)
 }
 
-// writeState writes what a node has as requests, which make another cluster have the same:
+// writeState writes a node's keys and values as requests that recreate them in another cluster:
 //
 //	{"type":"write","key":"x","value":7}
 //
-// All of the log counts, as a directory does not say what of it is committed. So there may be
-// writes that nobody was promised.
+// It applies the whole log, because the directory does not record the commit index. The output may
+// therefore include writes that were never acknowledged.
 func writeState(dir wal.FS, out io.Writer) error {
-	whose, err := wal.Whose(dir)
+	identity, err := wal.Whose(dir)
 	if err != nil {
 		return err
 	}
-	if whose.Node == "" {
+	if identity.Node == "" {
 		return fmt.Errorf("%s is not the data directory of a node", dir.Path(""))
 	}
-	if _, name, isOther := strings.Cut(whose.Cluster, serviceSeparator); isOther {
+	if _, name, isOther := strings.Cut(identity.Cluster, serviceSeparator); isOther {
 		return fmt.Errorf("%s belongs to the service %s: --state can only write the keys of lin-kv",
 			dir.Path(""), name)
 	}
-	saved, err := wal.Read(wal.Options{FS: dir, Identity: whose, Convert: func(old *wal.Format2) error {
+	saved, err := wal.Read(wal.Options{FS: dir, Identity: identity, Convert: func(old *wal.Format2) error {
 		return builtin.ConvertFormat2(old, slog.New(slog.DiscardHandler))
 	}})
 	if errors.Is(err, wal.ErrLocked) {
-		return fmt.Errorf("%s is in use: end the node first, and start it again afterwards",
+		return fmt.Errorf("%s is in use: stop the node first, and restart it afterwards",
 			dir.Path(""))
 	}
 	if err != nil {
@@ -78,20 +79,21 @@ func writeState(dir wal.FS, out io.Writer) error {
 		return err
 	}
 	for _, e := range saved.Entries {
+		// A command that does not decode is skipped, as it is on every replica.
 		if e.Config != nil {
 			members = e.Config
-		} else if c, err := builtin.LinKV().Codec.Decode(e.Command); err == nil { // else it is executed nowhere
+		} else if c, err := builtin.LinKV().Codec.Decode(e.Command); err == nil {
 			machine.Apply(e.Index, c)
 		}
 	}
-	if members.Witness(raft.NodeID(whose.Node)) {
-		return fmt.Errorf("%s is of a witness, which has no keys and values: "+
-			"take that of another node", dir.Path(""))
+	if members.Witness(raft.NodeID(identity.Node)) {
+		return fmt.Errorf("%s belongs to a witness, which stores no keys or values: "+
+			"use the directory of another node", dir.Path(""))
 	}
 	return writeRequests(store.Snapshot(), out)
 }
 
-// writeRequests writes a request for each pair of a store's snapshot.
+// writeRequests writes one request for each key in a store's snapshot.
 func writeRequests(snapshot []byte, out io.Writer) error {
 	const request = `{"type":"write","key":%s,"value":%s}` + "\n"
 	pairs, lines := json.NewDecoder(bytes.NewReader(snapshot)), bufio.NewWriter(out)

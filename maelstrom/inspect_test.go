@@ -103,11 +103,11 @@ func TestNoBackup(t *testing.T) {
 	if err := disk.Write(raft.Update{Entries: []raft.Entry{{Index: 1, Term: 1, Config: witnesses}}}); err != nil {
 		t.Fatal(err)
 	}
-	wants("end the node first")
+	wants("stop the node first")
 	if err := disk.Close(); err != nil {
 		t.Fatal(err)
 	}
-	wants("is of a witness")
+	wants("belongs to a witness")
 	dir = filepath.Join(dir, "nowhere")
 	wants("no such file or directory")
 }

@@ -1,4 +1,4 @@
-// Package fair lets what is large and what is small take turns.
+// Package fair provides a queue that shares throughput fairly between small and large items.
 package fair
 
 import (
@@ -6,68 +6,69 @@ import (
 	"slices"
 )
 
-// Queue holds what waits in lines by its size, each for what is up to twice as large as in the one
-// before. Every line gets as many bytes as any other. So nothing waits long for what is much
-// larger, nor for much that is smaller.
+// Queue is a fair queue with one FIFO per size class. Each class holds items up to twice as large
+// as the previous one, and all classes get an equal share of bytes. So neither a few large items
+// nor many small ones delay the others for long.
 type Queue[T any] struct {
-	Smallest int // sizes below it share the first line
-	lines    [8]line[T]
-	least    int // what the line that had the last turn had got before it
+	Smallest int // items below this size share the first class
+	classes  [8]sizeClass[T]
+	least    int // the served count of the class that was taken from last, before that Take
 }
 
-// line holds what has about the same size, in the order in which it came.
-type line[T any] struct {
+// sizeClass is a FIFO of items of similar size.
+type sizeClass[T any] struct {
 	waiting []item[T]
-	got     int // bytes; while the line is empty it gets as many as others
+	served  int // bytes taken; an idle class is raised to Queue.least, so it saves no credit
 }
 
 type item[T any] struct {
-	what T
-	size int
+	value T
+	size  int
 }
 
-// Add puts something at the end of its line, unless so many are there.
-func (q *Queue[T]) Add(what T, size, most int) bool {
-	l := &q.lines[min(bits.Len(uint(size/q.Smallest)), len(q.lines)-1)]
-	if len(l.waiting) >= most {
+// Add appends an item to its size class. It returns false if the class already has limit items.
+func (q *Queue[T]) Add(value T, size, limit int) bool {
+	l := &q.classes[min(bits.Len(uint(size/q.Smallest)), len(q.classes)-1)]
+	if len(l.waiting) >= limit {
 		return false
 	}
 	if len(l.waiting) == 0 {
-		l.got = max(l.got, q.least)
+		l.served = max(l.served, q.least)
 	}
-	l.waiting = append(l.waiting, item[T]{what, size})
+	l.waiting = append(l.waiting, item[T]{value, size})
 	return true
 }
 
-// Take removes what is next, if there is something and it fits: the first of the line that has got
-// least.
-func (q *Queue[T]) Take(fits func(size int) bool) (what T, ok bool) {
-	var next *line[T]
-	for i := range q.lines {
-		if l := &q.lines[i]; len(l.waiting) > 0 && (next == nil || l.got < next.got) {
+// Take removes the first item of the class that has been served the fewest bytes. It returns false
+// if the queue is empty or fits rejects that item's size.
+func (q *Queue[T]) Take(fits func(size int) bool) (value T, ok bool) {
+	var next *sizeClass[T]
+	for i := range q.classes {
+		if l := &q.classes[i]; len(l.waiting) > 0 && (next == nil || l.served < next.served) {
 			next = l
 		}
 	}
 	if next == nil || !fits(next.waiting[0].size) {
-		return what, false
+		return value, false
 	}
-	q.least = next.got
-	next.got += next.waiting[0].size
-	return next.leave(), true
+	q.least = next.served
+	next.served += next.waiting[0].size
+	return next.pop(), true
 }
 
-// TakeLate removes the first of any line for which it is too late. That is nobody's turn.
-func (q *Queue[T]) TakeLate(isLate func(T) bool) (what T, ok bool) {
-	for i := range q.lines {
-		if l := &q.lines[i]; len(l.waiting) > 0 && isLate(l.waiting[0].what) {
-			return l.leave(), true
+// TakeLate removes an expired item from the front of any class. The item does not count toward the
+// class's share.
+func (q *Queue[T]) TakeLate(isLate func(T) bool) (value T, ok bool) {
+	for i := range q.classes {
+		if l := &q.classes[i]; len(l.waiting) > 0 && isLate(l.waiting[0].value) {
+			return l.pop(), true
 		}
 	}
-	return what, false
+	return value, false
 }
 
-func (l *line[T]) leave() T {
-	first := l.waiting[0].what
+func (l *sizeClass[T]) pop() T {
+	first := l.waiting[0].value
 	l.waiting = slices.Delete(l.waiting, 0, 1)
 	return first
 }

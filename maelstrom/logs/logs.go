@@ -1,6 +1,6 @@
-// Package logs makes the log of a node, the same under Maelstrom and on real machines. It tells an
-// operator what goes wrong, and must not be what goes wrong: lines are short whatever a client has
-// sent, the same text does not come again and again, and nobody waits for whoever reads them.
+// Package logs provides a node's logger, both under Maelstrom and in a real cluster. Logging must
+// not harm the node: values are truncated whatever a client sends, repeated messages are
+// rate-limited, and a slow reader of the log never blocks the caller.
 package logs
 
 import (
@@ -15,27 +15,27 @@ import (
 )
 
 const (
-	// MaxLines is how many lines may wait for whoever reads the log before more are lost, and
-	// MaxValue how many bytes of each value are shown: a stack fits.
+	// MaxLines is the number of buffered lines beyond which lines are dropped. MaxValue is the
+	// length in bytes at which a value is truncated. It is enough for a stack trace.
 	MaxLines, MaxValue = 256, 4 << 10
-	// FlushLimit is how long Close waits for whoever reads the log.
+	// FlushLimit is how long Close waits for buffered lines to be written.
 	FlushLimit = time.Second
 
-	// Of lines with the same text, so many come in a second: below a warning, and from there on.
-	maxNews, maxWarnings = 50, 1
+	// The lines allowed per second with the same message: at level info, and at warn or above.
+	maxInfos, maxWarnings = 50, 1
 )
 
-// Writer is an io.Writer for log lines that never waits. A line for which there is no room is lost,
-// and the next one that is written comes behind a word on how many were. Safe for concurrent use.
+// Writer is a non-blocking io.Writer for log lines. It drops lines when its buffer is full, and
+// reports their number before the next line that it writes. It is safe for concurrent use.
 type Writer struct {
-	lines       chan []byte
-	lost        atomic.Int64
-	over, ended chan struct{}
+	lines         chan []byte
+	lost          atomic.Int64
+	closing, done chan struct{}
 }
 
-// NewWriter returns a writer of lines to w. It is to be closed.
+// NewWriter returns a Writer that writes to w. The caller must close it.
 func NewWriter(w io.Writer) *Writer {
-	l := &Writer{lines: make(chan []byte, MaxLines), over: make(chan struct{}), ended: make(chan struct{})}
+	l := &Writer{lines: make(chan []byte, MaxLines), closing: make(chan struct{}), done: make(chan struct{})}
 	go l.run(w)
 	return l
 }
@@ -45,7 +45,7 @@ func (l *Writer) Logger(level slog.Level) *slog.Logger {
 	return slog.New(newLimiter(slog.NewTextHandler(l, &slog.HandlerOptions{Level: level, ReplaceAttr: shorten})))
 }
 
-// shorten cuts what a client may have made long.
+// shorten truncates long values, which may come from a client.
 func shorten(_ []string, a slog.Attr) slog.Attr {
 	if kind := a.Value.Kind(); kind == slog.KindString || kind == slog.KindAny && a.Key != slog.LevelKey {
 		if text := a.Value.String(); len(text) > MaxValue {
@@ -55,7 +55,7 @@ func shorten(_ []string, a slog.Attr) slog.Attr {
 	return a
 }
 
-// Write takes a line, and never waits.
+// Write queues a line. It never blocks.
 func (l *Writer) Write(line []byte) (int, error) {
 	select {
 	case l.lines <- bytes.Clone(line):
@@ -65,14 +65,14 @@ func (l *Writer) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// run writes lines until it is to end and there are none.
+// run writes lines until Close has been called and the buffer is empty.
 func (l *Writer) run(w io.Writer) {
-	defer close(l.ended)
+	defer close(l.done)
 	for {
 		select {
 		case line := <-l.lines:
 			l.put(w, line)
-		case <-l.over:
+		case <-l.closing:
 			for len(l.lines) > 0 {
 				l.put(w, <-l.lines)
 			}
@@ -84,26 +84,26 @@ func (l *Writer) run(w io.Writer) {
 
 func (l *Writer) put(w io.Writer, line []byte) {
 	if lost := l.lost.Swap(0); lost > 0 {
-		line = append(fmt.Appendf(nil, "level=WARN msg=\"log lines were lost: nobody read them in time\" lines=%d\n", lost), line...)
+		line = append(fmt.Appendf(nil, "level=WARN msg=\"log lines were lost: the reader is too slow\" lines=%d\n", lost), line...)
 	}
 	if len(line) > 0 {
 		_, _ = w.Write(line)
 	}
 }
 
-// Close gives what is left some time to be written. What comes later is lost.
+// Close waits up to FlushLimit for buffered lines to be written. Later lines are dropped.
 func (l *Writer) Close() {
-	close(l.over)
+	close(l.closing)
 	select {
-	case <-l.ended:
+	case <-l.done:
 	case <-time.After(FlushLimit):
 	}
 }
 
-// limiter is a slog.Handler that lets a text pass only so often in a second: a peer gone mad must
-// not fill the disk, or block us on a stderr that nobody reads fast enough. Texts are constants, so
-// there are not many to be remembered. The next line with the same text says how many were left
-// out. What is below info has been asked for, and all of it comes.
+// limiter is a slog.Handler that limits how often each message is logged per second, so that a
+// misbehaving peer cannot fill the disk or flood stderr. Messages are constants, so the table stays
+// small. The next line with the same message reports the number suppressed, as left_out. Debug
+// lines are never suppressed, because the operator has enabled them explicitly.
 type limiter struct {
 	slog.Handler
 	*limiterState
@@ -111,17 +111,17 @@ type limiter struct {
 
 type limiterState struct {
 	mu     sync.Mutex
-	recent map[string]logged
+	recent map[string]window
 }
 
-// logged is what has become of a text in the present second.
-type logged struct {
+// window counts the lines with one message in the current second.
+type window struct {
 	since           time.Time
 	passed, leftOut int
 }
 
 func newLimiter(h slog.Handler) slog.Handler {
-	return limiter{h, &limiterState{recent: map[string]logged{}}}
+	return limiter{h, &limiterState{recent: map[string]window{}}}
 }
 
 // Handle implements slog.Handler.
@@ -137,20 +137,20 @@ func (l limiter) Handle(ctx context.Context, r slog.Record) error {
 }
 
 func (l limiter) pass(r slog.Record) (leftOut int, pass bool) {
-	most := maxNews
+	limit := maxInfos
 	switch {
 	case r.Level < slog.LevelInfo:
 		return 0, true
 	case r.Level >= slog.LevelWarn:
-		most = maxWarnings
+		limit = maxWarnings
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	text := l.recent[r.Message]
 	if r.Time.Sub(text.since) >= time.Second {
-		leftOut, text = text.leftOut, logged{since: r.Time}
+		leftOut, text = text.leftOut, window{since: r.Time}
 	}
-	pass = text.passed < most
+	pass = text.passed < limit
 	if pass {
 		text.passed++
 	} else {

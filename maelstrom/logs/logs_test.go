@@ -11,21 +11,21 @@ import (
 	"time"
 )
 
-// A log that nobody reads loses lines, says so later, and holds nobody up.
-func TestLogThatNobodyReads(t *testing.T) {
+// A blocked reader does not block logging. Lines are dropped, and the loss is reported later.
+func TestBlockedReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, w := io.Pipe()
 		log := NewWriter(w)
-		began := time.Now()
+		start := time.Now()
 		for range 2 * MaxLines {
 			fmt.Fprintln(log, "line")
 		}
 		log.Close()
-		if took := time.Since(began); took != FlushLimit {
-			t.Errorf("it took %v", took)
+		if took := time.Since(start); took != FlushLimit {
+			t.Errorf("Close took %v, want FlushLimit", took)
 		}
 		go func() {
-			<-log.ended
+			<-log.done
 			w.Close()
 		}()
 		text, err := io.ReadAll(r)
@@ -35,9 +35,8 @@ func TestLogThatNobodyReads(t *testing.T) {
 	})
 }
 
-// However often something is said, the log does not grow faster than it should, and tells what was
-// left out.
-func TestLogIsLimitedPerText(t *testing.T) {
+// Repeated messages are rate-limited, and the number of suppressed lines is reported.
+func TestRateLimitPerMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b bytes.Buffer
 		handler := slog.NewTextHandler(&b, &slog.HandlerOptions{Level: slog.LevelDebug})
@@ -49,7 +48,7 @@ func TestLogIsLimitedPerText(t *testing.T) {
 			time.Sleep(2 * time.Millisecond)
 		}
 		log.Error("once")
-		for text, want := range map[string]int{"a warning": 2, "news": 2 * maxNews, "asked for": 1000, "once": 1, "g.left_out=": 2} {
+		for text, want := range map[string]int{"a warning": 2, "news": 2 * maxInfos, "asked for": 1000, "once": 1, "g.left_out=": 2} {
 			if got := strings.Count(b.String(), text); got != want {
 				t.Errorf("%d lines with %q, not %d", got, text, want)
 			}

@@ -7,8 +7,8 @@ import (
 	"maelraft/raft"
 )
 
-// SameLog says whether two storages have the same snapshot and the same entries, configurations
-// included, whatever term and vote are.
+// SameLog reports whether two saved states have equal snapshots and entries, including their
+// configurations. It ignores term and vote.
 func SameLog(a, b raft.Saved) bool {
 	return a.Snapshot.Index == b.Snapshot.Index && a.Snapshot.Term == b.Snapshot.Term && bytes.Equal(a.Snapshot.State, b.Snapshot.State) &&
 		sameConfig(&a.Snapshot.Config, &b.Snapshot.Config) && slices.EqualFunc(a.Entries, b.Entries, sameEntry)

@@ -1,16 +1,16 @@
-// Package simfs is a directory in memory for tests of package wal: it can fail at any call, and it
-// knows everything that a power cut may leave of it.
+// Package simfs is an in-memory directory for testing package wal. It can fail at any call, and
+// enumerates the states that a power failure may leave.
 //
-// A call that changes something is a step. A step may fail, with an error of the test's choice, or
-// be the one at which the power goes: then what it was to do may have happened or not, and nothing
-// happens any more. Left returns the directories that may be found afterwards: of what was not
-// synced nothing, all, a torn part, or the later part without the earlier.
+// Each call that modifies the directory is a step. A test can make a step fail with any error, or
+// cut the power during it. In that case the step may or may not have taken effect, and later steps
+// fail. [FS.Left] then returns the possible directory images. Of the unsynced data, an image holds
+// nothing, everything, a torn part, or later writes without earlier ones.
 //
-// A sync that fails behaves as on Linux: what it was to write can still be read, but no later sync
-// makes it durable unless it is written again. The same holds for names and SyncDir.
+// A failed sync behaves as on Linux: the data can still be read, but no later sync makes it durable
+// unless it is written again. The same holds for names and SyncDir.
 //
-// Reading order: simfs.go, the directory and its files; left.go, what is left of them; same.go,
-// whether a storage has found what it had.
+// simfs.go implements the directory and its files, images.go enumerates the images, and same.go
+// compares recovered logs.
 package simfs
 
 import (
@@ -24,13 +24,13 @@ import (
 	"maelraft/raft/wal"
 )
 
-// ErrCrash is what calls return from the power cut on.
+// ErrCrash is returned by every step once the power has been cut.
 var ErrCrash = errors.New("simfs: the power is off")
 
-// Op names what a step does.
+// Op is the kind of a step.
 type Op string
 
-// The steps.
+// The kinds of steps.
 const (
 	Create   Op = "create"
 	Write    Op = "write"
@@ -41,22 +41,22 @@ const (
 	SyncDir  Op = "sync of the directory"
 )
 
-// FS is a wal.FS. It is used by one goroutine.
+// FS is a wal.FS. It is not safe for concurrent use.
 type FS struct {
-	// Steps counts the steps so far, the one that is being taken included.
+	// Steps counts the steps so far, including the current one.
 	Steps int
-	// Fault, if set, makes a step fail if it returns an error: ErrCrash for good, because the power
-	// is cut; any other error once, a write after so many bytes.
+	// Fault, if set, is called at each step. If it returns ErrCrash, the power is cut. Any other
+	// error fails only this step, and a write then stores its first written bytes.
 	Fault func(op Op) (written int, err error)
 
 	now, durable map[string]*file
-	pending      []func(map[string]*file) // what was done to names since they were synced
+	pending      []func(map[string]*file) // name changes since the last SyncDir
 	down, locked bool
 }
 
 var _ wal.FS = (*FS)(nil)
 
-// New returns a directory with files in it, all of them durable.
+// New returns a directory that contains the given files, all durable.
 func New(files map[string][]byte) *FS {
 	d := &FS{now: map[string]*file{}}
 	for name, text := range files {
@@ -66,7 +66,7 @@ func New(files map[string][]byte) *FS {
 	return d
 }
 
-// CrashAt cuts the power at a step, counted from the first on.
+// CrashAt cuts the power at the given step. The first step is 1.
 func (d *FS) CrashAt(step int) {
 	d.Fault = func(Op) (int, error) {
 		if d.Steps == step {
@@ -76,14 +76,14 @@ func (d *FS) CrashAt(step int) {
 	}
 }
 
-// Reopen is what the next process finds if only the process has died: what the system has in memory
-// is still there, synced or not.
+// Reopen simulates a process restart without a power failure: unsynced data is still readable, and
+// the lock is released.
 func (d *FS) Reopen() { d.Fault, d.down, d.locked = nil, false, false }
 
-// Down says that the power is off.
+// Down reports whether the power has been cut.
 func (d *FS) Down() bool { return d.down }
 
-// Flip changes a bit of a file behind the back of everybody, as a bad disk does.
+// Flip inverts one bit of a file, to simulate silent disk corruption.
 func (d *FS) Flip(name string, bit int) {
 	f := d.now[name]
 	for _, text := range []*[]byte{&f.now, &f.durable} {
@@ -94,7 +94,7 @@ func (d *FS) Flip(name string, bit int) {
 	}
 }
 
-// Size returns how many bytes were written to a file, and 0 if there is none.
+// Size returns the number of bytes written to a file, or 0 if it does not exist.
 func (d *FS) Size(name string) int {
 	if f := d.now[name]; f != nil {
 		return len(f.now)
@@ -102,8 +102,8 @@ func (d *FS) Size(name string) int {
 	return 0
 }
 
-// took counts a step, and says what becomes of it.
-func (d *FS) took(op Op) (written int, err error) {
+// step counts a step and returns its injected fault, if any.
+func (d *FS) step(op Op) (written int, err error) {
 	d.Steps++
 	if d.Fault == nil {
 		return 0, nil
@@ -113,12 +113,12 @@ func (d *FS) took(op Op) (written int, err error) {
 	return written, err
 }
 
-// names changes names, durable with the next SyncDir.
-func (d *FS) names(op Op, change func(map[string]*file)) error {
+// changeNames applies a name change, which becomes durable at the next SyncDir.
+func (d *FS) changeNames(op Op, change func(map[string]*file)) error {
 	if d.down {
 		return ErrCrash
 	}
-	_, err := d.took(op)
+	_, err := d.step(op)
 	if err == nil || d.down {
 		change(d.now)
 		d.pending = append(d.pending, change)
@@ -162,13 +162,13 @@ func (d *FS) View(name string) (wal.View, error) { return d.Open(name) }
 // Create implements wal.FS.
 func (d *FS) Create(name string) (wal.File, error) {
 	f := &file{}
-	return &handle{d, f}, d.names(Create, func(m map[string]*file) { m[name] = f })
+	return &handle{d, f}, d.changeNames(Create, func(m map[string]*file) { m[name] = f })
 }
 
 // Rename implements wal.FS.
 func (d *FS) Rename(from, to string) error {
 	f := d.now[from]
-	return d.names(Rename, func(m map[string]*file) { delete(m, from); m[to] = f })
+	return d.changeNames(Rename, func(m map[string]*file) { delete(m, from); m[to] = f })
 }
 
 // Remove implements wal.FS.
@@ -176,7 +176,7 @@ func (d *FS) Remove(name string) error {
 	if d.now[name] == nil {
 		return fmt.Errorf("%s: %w", name, fs.ErrNotExist)
 	}
-	return d.names(Remove, func(m map[string]*file) { delete(m, name) })
+	return d.changeNames(Remove, func(m map[string]*file) { delete(m, name) })
 }
 
 // SyncDir implements wal.FS.
@@ -184,7 +184,7 @@ func (d *FS) SyncDir() error {
 	if d.down {
 		return ErrCrash
 	}
-	if _, err := d.took(SyncDir); err != nil {
+	if _, err := d.step(SyncDir); err != nil {
 		if !d.down {
 			d.pending = nil
 		}
@@ -208,21 +208,21 @@ func (h *handle) edit(e edit) {
 	h.pending = append(h.pending, e)
 }
 
-// room is how many zeros a write leaves behind it.
-const room = 100
+// preallocated is the number of zero bytes that follow the data after a write.
+const preallocated = 100
 
 // Write implements wal.File.
 func (h *handle) Write(b []byte) (int, error) {
 	if h.d.down {
 		return 0, ErrCrash
 	}
-	n, err := h.d.took(Write)
+	n, err := h.d.step(Write)
 	if n = min(n, len(b)); err == nil || h.d.down {
 		n = len(b)
 	}
 	if n > 0 {
 		h.edit(edit{len(h.now), slices.Clone(b[:n])})
-		h.room = room
+		h.preallocated = preallocated
 	}
 	return n, err
 }
@@ -232,7 +232,7 @@ func (h *handle) WriteAt(b []byte, at int64) (int, error) {
 	if h.d.down {
 		return 0, ErrCrash
 	}
-	n, err := h.d.took(Write)
+	n, err := h.d.step(Write)
 	if n = min(n, len(b)); err == nil || h.d.down {
 		n = len(b)
 	}
@@ -244,7 +244,7 @@ func (h *handle) WriteAt(b []byte, at int64) (int, error) {
 
 // ReadAt implements wal.File.
 func (h *handle) ReadAt(b []byte, at int64) (int, error) {
-	length := int64(len(h.now) + h.room)
+	length := int64(len(h.now) + h.preallocated)
 	if at > length {
 		return 0, io.EOF
 	}
@@ -262,10 +262,10 @@ func (h *handle) Truncate(size int64) error {
 	if h.d.down {
 		return ErrCrash
 	}
-	_, err := h.d.took(Truncate)
+	_, err := h.d.step(Truncate)
 	if err == nil || h.d.down {
 		h.edit(edit{at: int(size)})
-		h.room = 0
+		h.preallocated = 0
 	}
 	return err
 }
@@ -275,7 +275,7 @@ func (h *handle) Sync() error {
 	if h.d.down {
 		return ErrCrash
 	}
-	if _, err := h.d.took(Sync); err != nil {
+	if _, err := h.d.step(Sync); err != nil {
 		if !h.d.down {
 			h.dropWrites()
 		}
@@ -286,7 +286,7 @@ func (h *handle) Sync() error {
 }
 
 // Size implements wal.File.
-func (h *handle) Size() (int64, error) { return int64(len(h.now) + h.room), nil }
+func (h *handle) Size() (int64, error) { return int64(len(h.now) + h.preallocated), nil }
 
 // Close implements wal.File.
 func (h *handle) Close() error { return nil }

@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// file is a file: what is durable, and what was done to it since.
+// file holds a file's durable contents and its unsynced edits.
 type file struct {
 	now, durable []byte
-	room         int // zeros behind them
+	preallocated int // the number of preallocated zero bytes after the contents
 	pending      []edit
 	dropped      bool // a sync has failed, so now may hold bytes that will never be durable
 }
@@ -39,8 +39,8 @@ type edit struct {
 	bytes []byte
 }
 
-// apply returns the text after an edit. What stood there before stays what it was: whoever holds
-// less of the text than all of it holds it clipped.
+// apply returns the contents after an edit, and never overwrites existing bytes. Appending in place
+// is safe, because every other slice of the same array has its capacity clipped.
 func (e edit) apply(to []byte) []byte {
 	switch {
 	case e.bytes == nil:
@@ -48,14 +48,14 @@ func (e edit) apply(to []byte) []byte {
 	case e.at == len(to):
 		return append(to, e.bytes...)
 	}
-	out := make([]byte, max(len(to), e.at+len(e.bytes))) // what was not written is zero
+	out := make([]byte, max(len(to), e.at+len(e.bytes))) // a gap reads as zeros
 	copy(out, to)
 	copy(out[e.at:], e.bytes)
 	return out
 }
 
-// Left returns what a power cut may leave: every outcome for the names with every outcome for the
-// contents.
+// Left returns the directory images that a power failure may leave: each possible set of names,
+// combined with each variant of the file contents.
 func (d *FS) Left() []map[string][]byte {
 	var all []map[string][]byte
 	for _, names := range d.namesLeft() {
@@ -72,21 +72,21 @@ func (d *FS) Left() []map[string][]byte {
 	return all
 }
 
-// same compares texts, which often are the same one.
+// same is bytes.Equal with a fast path for identical slices.
 func same(a, b []byte) bool {
 	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0] || bytes.Equal(a, b))
 }
 
-// maxOpen is of how many of the last changes to names, if they are not synced, all combinations are
-// tried. What came before them has happened.
-const maxOpen = 8
+// maxReorderedNames is the number of most recent unsynced name changes of which all subsets are
+// tried. Earlier changes are treated as durable.
+const maxReorderedNames = 8
 
-// namesLeft: of what was done to names any part may have become durable, in any order that keeps
-// each name's own.
+// namesLeft returns the possible sets of names after a power failure. Any subset of the unsynced
+// name changes may be durable, applied in their original order.
 func (d *FS) namesLeft() []map[string]*file {
 	var all []map[string]*file
 	settled := maps.Clone(d.durable)
-	before := max(len(d.pending)-maxOpen, 0)
+	before := max(len(d.pending)-maxReorderedNames, 0)
 	for _, change := range d.pending[:before] {
 		change(settled)
 	}
@@ -103,11 +103,12 @@ func (d *FS) namesLeft() []map[string]*file {
 	return all
 }
 
-// What may be left of a file. A write is torn at several places, or the beginning of it is missing.
+// The variants of a file after a power failure. From oneByte to allButTheFirst, only the given part
+// of the last write survives, with all earlier writes.
 const (
-	nothing = iota // of what was not synced
-	oneByte        // of the last write, and all before it
-	header         // within the header of a record
+	nothing = iota // no unsynced edit survives
+	oneByte
+	header // torn within the header of a record
 	half
 	allButOne
 	secondHalf
@@ -119,11 +120,11 @@ const (
 	variants
 )
 
-// left returns one of the things that may be left of a file.
+// left returns the file's contents in one variant.
 func (f *file) left(variant int) []byte {
 	last := len(f.pending) - 1
 	if variant == nothing || last < 0 {
-		return f.withRoom(f.durable)
+		return f.withPreallocation(f.durable)
 	}
 	edits := slices.Clone(f.pending)
 	e := &edits[last]
@@ -157,9 +158,9 @@ func (f *file) left(variant int) []byte {
 	for _, e := range edits {
 		text = e.apply(text)
 	}
-	return f.withRoom(text)
+	return f.withPreallocation(text)
 }
 
-func (f *file) withRoom(text []byte) []byte {
-	return append(slices.Clip(text), make([]byte, f.room)...)
+func (f *file) withPreallocation(text []byte) []byte {
+	return append(slices.Clip(text), make([]byte, f.preallocated)...)
 }
