@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// Make test leaves out the race detector for the packages in ALONE, because they start no
-// goroutine. So nothing there may.
+// `make test` runs the packages in the Makefile's ALONE list without the race detector. That is
+// safe only as long as they start no goroutines.
 func TestAlone(t *testing.T) {
 	text, err := os.ReadFile("../Makefile")
 	if err != nil {

@@ -1,6 +1,14 @@
-// Package scripts holds no code, only tests that look at the repository as a whole: the arrows
-// between its packages and the shape of its functions. Beside them, maelstrom.sh runs the official
-// Maelstrom, cluster.sh a cluster as on three machines, and report_browser.sh looks at reports.
-// gallery plants bugs and sees a test catch each, campaign runs the bench with many seeds, tools
-// pins the linters, and the other commands measure for results/.
+// Package scripts contains only tests of the repository as a whole, such as import rules and
+// function complexity. Its directory also holds the development tools:
+//
+//   - maelstrom.sh runs the official Maelstrom.
+//   - cluster.sh runs a cluster as if on three machines.
+//   - report_browser.sh opens reports in a browser.
+//   - gallery checks that the tests catch a list of mutants.
+//   - campaign runs the test bench with many seeds.
+//   - compat checks compatibility with earlier releases.
+//   - tools pins the versions of the linters.
+//   - etcd, figures, messages and peers take measurements for results/.
+//
+// See docs/contributing.md.
 package scripts

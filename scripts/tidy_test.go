@@ -15,8 +15,7 @@ import (
 // more. Nothing limits the number of lines.
 const maxComplexity = 15
 
-// wellKnown are methods that need no word, as many types have them and an interface says what they
-// are for.
+// wellKnown lists methods that need no doc comment, because an interface documents them.
 var wellKnown = []string{"Error", "Unwrap", "MarshalJSON", "UnmarshalJSON", "Entry", "Invoke"}
 
 func TestTidy(t *testing.T) {
@@ -62,8 +61,7 @@ func tidyFile(t *testing.T, path string) {
 	}
 }
 
-// tidyDecl wants a comment on exported types, constants and variables, or on the group that they
-// stand in.
+// tidyDecl requires a comment on each exported type, constant and variable, or on its group.
 func tidyDecl(t *testing.T, path string, d *ast.GenDecl, isTest bool) {
 	for _, s := range d.Specs {
 		switch s := s.(type) {
@@ -81,8 +79,7 @@ func tidyDecl(t *testing.T, path string, d *ast.GenDecl, isTest bool) {
 	}
 }
 
-// exportedReceiver says whether a function, or the type whose method it is, can be seen from
-// outside.
+// exportedReceiver reports whether d is a plain function or a method of an exported type.
 func exportedReceiver(d *ast.FuncDecl) bool {
 	if d.Recv == nil {
 		return true
@@ -98,7 +95,7 @@ func exportedReceiver(d *ast.FuncDecl) bool {
 	return exported
 }
 
-// complexity counts the ways through a function: one, and one more for each decision.
+// complexity returns a function's cyclomatic complexity: one plus the number of decisions.
 func complexity(d *ast.FuncDecl) int {
 	n := 1
 	ast.Inspect(d, func(node ast.Node) bool {

@@ -1,7 +1,7 @@
-// Command campaign runs maelraft test over a matrix of cluster sizes, networks and faults, several
-// seeds each, and prints a table of what it saw, with the command that made it.
+// Command campaign runs maelraft test over a matrix of cluster sizes, latencies and fault
+// intervals, with several seeds each. It prints its own command line and a table of the results.
 //
-//	go run ./scripts/campaign -bin bin/maelraft -nodes 3,5 -latency 0,10,100,10e,50e -every 1,4,10 -seeds 10
+//	go run ./scripts/campaign -nodes 3,5 -latency 0,10,100,10e,50e -every 1,4,10 -seeds 10
 package main
 
 import (
@@ -19,29 +19,29 @@ import (
 )
 
 var (
-	bin      = flag.String("bin", "bin/maelraft", "the bench, and the node that it tests")
+	bin      = flag.String("bin", "bin/maelraft", "maelraft binary, used as both test bench and node")
 	nodes    = flag.String("nodes", "5", "cluster sizes")
 	latency  = flag.String("latency", "10", "mean one-way delays in ms; 10e is exponential, 10u uniform")
 	every    = flag.String("every", "0", "seconds between faults; 0 is none")
-	nemesis  = flag.String("nemesis", "partition", "the faults, as maelraft test takes them")
+	nemesis  = flag.String("nemesis", "partition", "value of --nemesis for maelraft test")
 	first    = flag.Int("first", 1, "the first seed")
-	seeds    = flag.Int("seeds", 1, "runs of each cell, with seeds that follow each other")
+	seeds    = flag.Int("seeds", 1, "runs per table row, with consecutive seeds")
 	rate     = flag.Int("rate", 100, "operations per second")
-	duration = flag.Int("time", 0, "seconds for a run; 0: 20, or seven intervals between faults if that is longer")
-	parallel = flag.Int("parallel", 1, "runs at the same time")
+	duration = flag.Int("time", 0, "seconds per run; 0 means 20 or seven fault intervals, whichever is longer")
+	parallel = flag.Int("parallel", 1, "number of concurrent runs")
 	extra    = flag.String("extra", "", "further arguments for maelraft test")
 )
 
-// cell is one place of the matrix.
+// cell is one combination of parameters, with its runs.
 type cell struct {
 	nodes, latency, every string
 
 	runs    []figures
 	wg      sync.WaitGroup
-	started chan struct{} // closed when all runs have begun
+	started chan struct{} // closed when all runs have started
 }
 
-// figures is what we read of a results.json.
+// figures is the part of results.json that the table uses.
 type figures struct {
 	Verdict        string `json:"verdict"`
 	ViolationCount int    `json:"violation_count"`
@@ -103,7 +103,7 @@ func main() {
 	}
 }
 
-// start runs all seeds of all cells, so many at a time.
+// start runs all seeds of all cells, at most -parallel at a time.
 func start(cells []*cell) {
 	slots := make(chan struct{}, *parallel)
 	for _, c := range cells {
@@ -160,7 +160,7 @@ func arguments(c *cell, seed int, store string) []string {
 	return append(args, strings.Fields(*extra)...)
 }
 
-// print prints the row of a cell, and says whether every run was valid.
+// print prints a cell's row and reports whether every run was valid.
 func (c *cell) print() bool {
 	runs := c.runs
 	valid, violations, unanswered, halted, unknown, cutOff := 0, 0, 0, 0, 0, 0
@@ -192,8 +192,8 @@ func (c *cell) print() bool {
 	return valid == len(runs)
 }
 
-// latencies returns the medians over the runs of the median latency at the leader, at followers,
-// and of all.
+// latencies formats the median, across runs, of the median latency at the leader, at followers and
+// overall.
 func latencies(runs []figures, f string) string {
 	var leader, follower, all []float64
 	for _, r := range runs {

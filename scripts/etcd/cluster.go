@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	size      = 3                 // nodes of a cluster
-	clockTick = time.Second / 100 // in which Linux counts the time of processes
-	startTime = 20 * time.Second
-	election  = 1000 // time-out in ms, etcd's default; heartbeats are sent ten times as often
+	size         = 3                 // nodes per cluster
+	clockTick    = time.Second / 100 // the unit of CPU time in /proc
+	startTimeout = 20 * time.Second
+	election     = 1000 // timeout in ms, etcd's default and ten heartbeat intervals
 )
 
 // build builds both servers from source.
@@ -36,11 +36,11 @@ func build(dir string) error {
 	return nil
 }
 
-// system is how to start one of the two.
+// system describes how to run maelraft or etcd.
 type system struct {
 	name string
 	args func(dir, name string, clients, peers []string, i int) []string
-	// isLeader asks a node.
+	// isLeader queries a node's status.
 	isLeader func(address string) bool
 }
 
@@ -49,7 +49,7 @@ var maelraft = system{
 	args: func(dir, name string, clients, _ []string, _ int) []string {
 		return []string{
 			"serve", "--id", name, "--data-dir", dir, "--peers", list(clients, ""),
-			"--client-timeout", fmt.Sprint(patience.Milliseconds()), "--",
+			"--client-timeout", fmt.Sprint(requestTimeout.Milliseconds()), "--",
 			"--election-timeout", fmt.Sprint(election), "--heartbeat", fmt.Sprint(election / 10),
 		}
 	},
@@ -84,7 +84,7 @@ var etcd = system{
 	},
 }
 
-// list returns addresses as both systems want them.
+// list formats addresses as the peer list of both systems.
 func list(addresses []string, prefix string) string {
 	var all []string
 	for i, a := range addresses {
@@ -93,7 +93,7 @@ func list(addresses []string, prefix string) string {
 	return strings.Join(all, ",")
 }
 
-// cluster is three processes.
+// cluster is the running processes of one system.
 type cluster struct {
 	system
 	dir            string
@@ -123,20 +123,20 @@ func (s system) start(dir string) (*cluster, error) {
 	return c, nil
 }
 
-// freeAddresses returns addresses that nobody listens on.
+// freeAddresses returns n unused loopback addresses.
 func freeAddresses(n int) (all []string, err error) {
 	for range n {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			return nil, err
 		}
-		defer l.Close() // not before all are found
+		defer l.Close() // hold each port until all are chosen, so that they differ
 		all = append(all, l.Addr().String())
 	}
 	return all, nil
 }
 
-// run starts a node, for the first time or again.
+// run starts or restarts a node.
 func (c *cluster) run(i int) error {
 	name := fmt.Sprintf("n%d", i+1)
 	log, err := os.OpenFile(filepath.Join(c.dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
@@ -158,15 +158,15 @@ func (c *cluster) stop() {
 	}
 }
 
-// kill is kill -9.
+// kill sends SIGKILL to a node and waits for it to exit.
 func (c *cluster) kill(i int) {
 	_ = c.processes[i].Process.Kill()
 	_ = c.processes[i].Wait()
 }
 
-// leader waits until there is one that all know, and returns it.
+// leader waits until a node reports that it is the leader, and returns its index.
 func (c *cluster) leader() (int, error) {
-	for began := time.Now(); time.Since(began) < startTime; time.Sleep(20 * time.Millisecond) {
+	for start := time.Now(); time.Since(start) < startTimeout; time.Sleep(20 * time.Millisecond) {
 		for i := range size {
 			if c.isLeader(c.clients[i]) {
 				return i, nil
@@ -176,8 +176,8 @@ func (c *cluster) leader() (int, error) {
 	return 0, errors.New(c.name + " has no leader")
 }
 
-// processorTime is what all nodes have had since they began.
-func (c *cluster) processorTime() (all time.Duration, err error) {
+// cpuTime returns the total CPU time of all nodes since they started.
+func (c *cluster) cpuTime() (all time.Duration, err error) {
 	for _, p := range c.processes {
 		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.Process.Pid))
 		if err != nil {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// The tables, in their order.
+// The titles of the tables, in order.
 const (
 	perSecond     = "Requests per second"
 	medianLatency = "Latency, median in ms"
@@ -18,33 +18,33 @@ const (
 
 var tables = []string{perSecond, medianLatency, worstLatency, serversTime, outages}
 
-// figures are those of all rounds.
+// figures collects the measurements of all rounds.
 type figures struct {
-	rows map[string][]string // by table, in their order
-	all  map[place][]float64
+	rows map[string][]string // row names by table, in order
+	all  map[cell][]float64
 }
 
-type place struct{ table, row, door string }
+type cell struct{ table, row, api string }
 
-func (f *figures) add(table, row string, d door, x float64) {
+func (f *figures) add(table, row string, d api, x float64) {
 	if !slices.Contains(f.rows[table], row) {
 		f.rows[table] = append(f.rows[table], row)
 	}
-	at := place{table, row, d.name}
+	at := cell{table, row, d.name}
 	f.all[at] = append(f.all[at], x)
 }
 
-// print writes tables of medians, and of the ratios of these.
+// print prints the tables of medians and their ratios.
 func (f *figures) print() {
 	fmt.Printf("Medians of %d rounds, %v for each load; %s, %d processors.\n", *rounds, *duration, runtime.Version(), runtime.NumCPU())
 	for _, table := range tables {
 		fmt.Printf("\n| %s | %s | maelraft / grpc | HTTP / gateway |\n|---%s|\n",
-			table, strings.Join(names(), " | "), strings.Repeat("|---", len(doors)+2))
+			table, strings.Join(names(), " | "), strings.Repeat("|---", len(apis)+2))
 		for _, row := range f.rows[table] {
 			fmt.Printf("| %s |", row)
 			var m []float64
-			for _, d := range doors {
-				m = append(m, median(f.all[place{table, row, d.name}]))
+			for _, d := range apis {
+				m = append(m, median(f.all[cell{table, row, d.name}]))
 				fmt.Printf(" %s |", number(m[len(m)-1]))
 			}
 			fmt.Printf(" %.2f | %.2f |\n", m[0]/m[1], m[2]/m[3])
@@ -53,7 +53,7 @@ func (f *figures) print() {
 }
 
 func names() (all []string) {
-	for _, d := range doors {
+	for _, d := range apis {
 		all = append(all, d.name)
 	}
 	return all

@@ -15,12 +15,12 @@ const keys = 1000
 
 var value = strings.Repeat("v", 64)
 
-// load is what many ask at a time, each one request after the other.
+// load is a closed-loop workload: each client sends one request at a time.
 type load struct {
-	name  string
-	many  int
-	reads bool
-	// node is whom one of them asks, counted from the leader.
+	name        string
+	concurrency int
+	reads       bool
+	// node returns the node that client i uses, as an offset from the leader.
 	node func(i int) int
 }
 
@@ -32,8 +32,8 @@ var loads = []load{
 	{"read, 64 clients at a follower", 64, true, func(int) int { return 1 }},
 }
 
-// fill writes every key once, so that reads find something.
-func fill(d door, c *cluster) error {
+// fill writes every key once, so that reads find a value.
+func fill(d api, c *cluster) error {
 	client, err := d.open(c.clients[0])
 	if err != nil {
 		return err
@@ -49,8 +49,8 @@ func fill(d door, c *cluster) error {
 
 func keyName(n int) string { return fmt.Sprintf("key%05d", n) }
 
-// measure puts a load on a cluster.
-func (f *figures) measure(l load, d door, c *cluster) error {
+// measure runs a load against a cluster and records the results.
+func (f *figures) measure(l load, d api, c *cluster) error {
 	leader, err := c.leader()
 	if err != nil {
 		return err
@@ -60,20 +60,20 @@ func (f *figures) measure(l load, d door, c *cluster) error {
 	if err != nil {
 		return err
 	}
-	if _, err := l.run(clients, leader, *duration/10); err != nil { // connections, and what grows once
+	if _, err := l.run(clients, leader, *duration/10); err != nil { // warm up
 		return err
 	}
-	before, err := c.processorTime()
+	before, err := c.cpuTime()
 	if err != nil {
 		return err
 	}
-	began := time.Now()
+	start := time.Now()
 	latencies, err := l.run(clients, leader, *duration)
 	if err != nil {
 		return err
 	}
-	took := time.Since(began)
-	after, err := c.processorTime()
+	took := time.Since(start)
+	after, err := c.cpuTime()
 	if err != nil {
 		return err
 	}
@@ -88,27 +88,27 @@ func (f *figures) measure(l load, d door, c *cluster) error {
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
-// run returns how long each request took.
+// run runs the load for the duration d, and returns the latency of each request.
 func (l load) run(clients clients, leader int, d time.Duration) (all []time.Duration, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), d+patience)
+	ctx, cancel := context.WithTimeout(context.Background(), d+requestTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	var group sync.WaitGroup
-	began := time.Now()
-	for i := range l.many {
+	start := time.Now()
+	for i := range l.concurrency {
 		c := clients[(leader+l.node(i))%size]
 		group.Go(func() {
 			var own []time.Duration
 			var failure error
-			for failure == nil && time.Since(began) < d {
+			for failure == nil && time.Since(start) < d {
 				key := keyName(rand.IntN(keys))
-				asked := time.Now()
+				sent := time.Now()
 				if l.reads {
 					failure = c.read(ctx, key)
 				} else {
 					failure = c.write(ctx, key, value)
 				}
-				own = append(own, time.Since(asked))
+				own = append(own, time.Since(sent))
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -119,9 +119,9 @@ func (l load) run(clients clients, leader int, d time.Duration) (all []time.Dura
 	return all, err
 }
 
-// measureOutage kills the leader while writes begin at every node, one each pause, and starts it
-// again. An outage ends with the first write that began after the kill and was served.
-func (f *figures) measureOutage(d door, c *cluster) error {
+// measureOutage kills the leader while writes arrive at all nodes at a fixed rate, and then
+// restarts it. The outage ends when the first write sent after the kill succeeds.
+func (f *figures) measureOutage(d api, c *cluster) error {
 	leader, err := c.leader()
 	if err != nil {
 		return err
@@ -132,14 +132,14 @@ func (f *figures) measureOutage(d door, c *cluster) error {
 		return err
 	}
 	w := &writers{clients: clients}
-	began := time.Now()
-	w.until(began.Add(*duration / 4))
+	start := time.Now()
+	w.until(start.Add(*duration / 4))
 	c.kill(leader)
 	w.killed = time.Now()
-	w.until(w.killed.Add(startTime))
+	w.until(w.killed.Add(startTimeout))
 	w.all.Wait()
 	if w.served == 0 {
-		return errors.New("no write is served any more")
+		return errors.New("no write succeeded after the leader was killed")
 	}
 	f.add(outages, "time to the next served write, ms", d, milliseconds(w.served))
 	f.add(outages, "writes with unknown outcome", d, float64(w.unknown))
@@ -149,26 +149,26 @@ func (f *figures) measureOutage(d door, c *cluster) error {
 	return awaitNode(d, c.clients[leader])
 }
 
-// writers begin writes at a steady pace, however long the others take.
+// writers is an open-loop workload: it starts writes at a fixed rate, whatever their latency.
 type writers struct {
 	clients clients
-	begun   int
+	started int
 	killed  time.Time
 	all     sync.WaitGroup
 
 	mu      sync.Mutex
-	served  time.Duration // after the kill, the first write that began later
+	served  time.Duration // from the kill to the first success of a write sent after it
 	unknown int
 }
 
-// pause is the time between the beginnings of two writes.
-const pause = 5 * time.Millisecond
+// writeInterval is the time between the starts of two writes.
+const writeInterval = 5 * time.Millisecond
 
-// until begins writes until then, or until one that began after the kill was served.
+// until starts writes until the given time, or until a write sent after the kill has succeeded.
 func (w *writers) until(then time.Time) {
-	for ; time.Now().Before(then) && !w.isOver(); time.Sleep(pause) {
-		c, killed := w.clients[w.begun%size], w.killed
-		w.begun++
+	for ; time.Now().Before(then) && !w.isOver(); time.Sleep(writeInterval) {
+		c, killed := w.clients[w.started%size], w.killed
+		w.started++
 		w.all.Go(func() { w.write(c, killed) })
 	}
 }
@@ -180,7 +180,7 @@ func (w *writers) isOver() bool {
 }
 
 func (w *writers) write(c client, killed time.Time) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	err := c.write(ctx, keyName(rand.IntN(keys)), value)
 	w.mu.Lock()
@@ -193,9 +193,9 @@ func (w *writers) write(c client, killed time.Time) {
 	}
 }
 
-// awaitNode waits until a node that was started again serves.
-func awaitNode(d door, address string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), startTime)
+// awaitNode waits until a restarted node serves a write.
+func awaitNode(d api, address string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	client, err := d.open(address)
 	if err != nil {

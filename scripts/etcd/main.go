@@ -1,13 +1,12 @@
-// Command etcd measures maelraft serve beside etcd, built from its module: three nodes of each on
-// this machine, with the same time-outs, syncing to the same disk, asked in turns by the same
-// clients.
+// Command etcd benchmarks maelraft serve against etcd, which it builds from source. It runs three
+// nodes of each on this machine, with the same timeouts and disk, and alternates between them.
 //
 //	go run -C scripts/etcd .
 //
-// Each client has one request open at a time. Those of one node share what is made for that: one
-// connection of gRPC or of Remote.Ask, or as many of HTTP as there are requests. All write keys of
-// 8 bytes and values of 64, and read linearizably. They share the processors with the servers, so
-// the tables also say how much processor time the servers took per request.
+// Each client has one request in flight. The clients of a node share one gRPC or Remote.Ask
+// connection, or use one HTTP connection per request in flight. Keys have 8 bytes, values have 64,
+// and reads are linearizable. The clients share the CPUs with the servers, so the tables also show
+// the servers' CPU time per request.
 package main
 
 import (
@@ -20,7 +19,7 @@ import (
 )
 
 var (
-	rounds   = flag.Int("rounds", 5, "rounds; the table has their medians")
+	rounds   = flag.Int("rounds", 5, "number of rounds; the tables show medians")
 	duration = flag.Duration("duration", 2*time.Second, "time for each load in a round")
 )
 
@@ -41,7 +40,7 @@ func run() error {
 	if err := build(dir); err != nil {
 		return err
 	}
-	all := &figures{map[string][]string{}, map[place][]float64{}}
+	all := &figures{map[string][]string{}, map[cell][]float64{}}
 	for round := range *rounds {
 		fmt.Fprintf(os.Stderr, "round %d of %d\n", round+1, *rounds)
 		if err := all.round(filepath.Join(dir, fmt.Sprint(round))); err != nil {
@@ -63,20 +62,20 @@ func (f *figures) round(dir string) error {
 		defer c.stop()
 		clusters[s.name] = c
 	}
-	for _, d := range doors {
+	for _, d := range apis {
 		if err := fill(d, clusters[d.system]); err != nil {
 			return fmt.Errorf("%s, first writes: %w", d.name, err)
 		}
 	}
 	for _, l := range loads {
-		for _, i := range rand.Perm(len(doors)) { // or each would always come after the same one
-			d := doors[i]
+		for _, i := range rand.Perm(len(apis)) { // random order avoids a systematic bias
+			d := apis[i]
 			if err := f.measure(l, d, clusters[d.system]); err != nil {
 				return fmt.Errorf("%s, %s: %w", d.name, l.name, err)
 			}
 		}
 	}
-	for _, d := range doors {
+	for _, d := range apis {
 		if err := f.measureOutage(d, clusters[d.system]); err != nil {
 			return fmt.Errorf("%s, outage: %w", d.name, err)
 		}

@@ -8,21 +8,21 @@ import (
 	"strings"
 )
 
-// bug is one rule that is taken out of the code. In a file it is a block of lines, with an empty
-// one behind it:
+// bug is a mutant: a change that removes one rule from the code. The .txt files list bugs as blocks
+// of lines, separated by blank lines:
 //
 //	figure-8
-//	Rule: Only entries of the present term are committed by counting (§5.4.2, Figure 8).
-//	Bug: Whatever a majority has is committed, and may be overwritten.
+//	Rule: Only entries of the current term are committed by counting (§5.4.2, Figure 8).
+//	Bug: Any entry on a majority is committed, although it can still be overwritten.
 //	Test: raft/core TestFigure8
 //	In: raft/core Core.CommitTo
 //	- if n > c.Commit && c.Log.Has(n, c.Term) {
 //	+ if n > c.Commit {
 //
-// In names a package and a function. There the lines with a minus must be found exactly once,
-// whatever their indentation, and those with a plus take their place; without a minus they come
-// first in the function. So a bug survives when code moves. Bench, if it is there, has options of
-// maelraft test with which make bug finds it.
+// "In:" names a package and a function, so a bug stays valid when code moves between files. The "-"
+// lines must occur exactly once in the function, ignoring indentation, and the "+" lines replace
+// them. Without "-" lines, the "+" lines are inserted at the start of the function. An optional
+// "Bench:" line gives the options of maelraft test with which `make bug` finds the bug.
 type bug struct {
 	name, rule, effect, bench string
 	tests                     []catcher
@@ -49,9 +49,9 @@ type edit struct {
 	old, new      []string
 }
 
-// load reads all bugs of a folder.
-func load(folder string) (bugs []bug, err error) {
-	files, err := filepath.Glob(filepath.Join(folder, "*.txt"))
+// load reads the bugs from all .txt files in a directory.
+func load(dir string) (bugs []bug, err error) {
+	files, err := filepath.Glob(filepath.Join(dir, "*.txt"))
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func load(folder string) (bugs []bug, err error) {
 				continue // a heading
 			}
 			if known[b.name] {
-				return nil, fmt.Errorf("there are two of %s", b.name)
+				return nil, fmt.Errorf("duplicate bug %s", b.name)
 			}
 			known[b.name] = true
 			bugs = append(bugs, b)
@@ -87,18 +87,18 @@ func parse(block string) (b bug, err error) {
 		case line == "" || key == "#":
 		case b.name == "":
 			b.name = line
-		case !b.take(key, rest):
-			return b, fmt.Errorf("%s: %q means nothing here", b.name, line)
+		case !b.parseField(key, rest):
+			return b, fmt.Errorf("%s: unexpected line %q", b.name, line)
 		}
 	}
 	if b.name != "" && (b.rule == "" || b.effect == "" || len(b.tests) == 0 || len(b.edits) == 0) {
-		return b, fmt.Errorf("%s: a bug has lines for Rule:, Bug:, Test: and In: each", b.name)
+		return b, fmt.Errorf("%s: a bug needs Rule:, Bug:, Test: and In: lines", b.name)
 	}
 	return b, nil
 }
 
-// take takes in a line behind the name, and returns whether it has a place.
-func (b *bug) take(key, rest string) bool {
+// parseField parses a line after the bug's name, and reports whether it is valid.
+func (b *bug) parseField(key, rest string) bool {
 	one, two, _ := strings.Cut(rest, " ")
 	switch key {
 	case "Rule:":
@@ -119,7 +119,7 @@ func (b *bug) take(key, rest string) bool {
 	return true
 }
 
-// change takes in a line of code.
+// change adds a "-" or "+" line to the current edit.
 func (b *bug) change(sign, line string) bool {
 	if len(b.edits) == 0 {
 		return false
@@ -128,7 +128,7 @@ func (b *bug) change(sign, line string) bool {
 	switch {
 	case sign == "+":
 		e.new = append(e.new, line)
-	case len(e.new) > 0: // the next place in the same function
+	case len(e.new) > 0: // a "-" after a "+" starts another edit in the same function
 		b.edits = append(b.edits, edit{pkg: e.pkg, function: e.function, old: []string{line}})
 	default:
 		e.old = append(e.old, line)

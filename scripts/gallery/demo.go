@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// benchOptions find most bugs.
+// benchOptions are the default options of maelraft test, which find most bugs.
 const benchOptions = "--node-count 5 --time-limit 30 --rate 200 --latency 10 --nemesis partition --nemesis-interval 1"
 
 // Exit codes of maelraft test.
@@ -30,7 +30,7 @@ type demo struct {
 	tests func() verdict                   // runs the bug's tests
 }
 
-// run returns whether the bug was caught. Its last line says so, too.
+// run reports whether the bug was caught, and prints that as its last line.
 func (d demo) run() (bool, error) {
 	code, err := d.bench()
 	if err != nil {
@@ -45,7 +45,7 @@ func (d demo) run() (bool, error) {
 	case exitUnknown, exitCrashed:
 		fmt.Fprintf(d.out, "\nThe bench reached no verdict on the bug %s.\n", d.bug.name)
 	default:
-		return false, fmt.Errorf("the bench ended with exit code %d", code)
+		return false, fmt.Errorf("the bench exited with code %d", code)
 	}
 	fmt.Fprintf(d.out, "Running %s with the bug ...\n\n", d.bug.testNames())
 	v := d.tests()
@@ -63,7 +63,7 @@ func runBench(ctx context.Context, bench, program string, b bug, out io.Writer) 
 	args := []string{"test", "--bin", program}
 	args = append(args, strings.Fields(cmp.Or(*options, b.bench, benchOptions))...)
 	fmt.Fprintln(out, "+", bench, strings.Join(args, " "))
-	cmd := exec.Command(bench, args...) // Ctrl-C reaches the bench, which then reports and ends
+	cmd := exec.Command(bench, args...) // no context: the bench handles Ctrl-C itself
 	cmd.Stdout, cmd.Stderr = out, out
 	err := cmd.Run()
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {

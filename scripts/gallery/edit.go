@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// apply makes an edit in a tree, and returns the file that it has changed.
+// apply makes the edit in the tree at root, and returns the changed file.
 func (e edit) apply(root string) (file string, err error) {
 	file, first, last, err := e.find(root)
 	if err != nil {
@@ -34,18 +34,18 @@ func (e edit) apply(root string) (file string, err error) {
 			break
 		}
 		if at >= 0 {
-			return "", fmt.Errorf("%s has %q twice", e.function, e.old)
+			return "", fmt.Errorf("%s contains %q more than once", e.function, e.old)
 		}
 		at = i
 	}
 	if at < 0 {
-		return "", fmt.Errorf("%s has no %q", e.function, e.old)
+		return "", fmt.Errorf("%s does not contain %q", e.function, e.old)
 	}
 	lines = slices.Replace(lines, at, at+len(e.old), e.new...)
 	return file, os.WriteFile(file, []byte(strings.Join(lines, "\n")), 0o644)
 }
 
-// find returns where the function is: its file, and the lines of its body, counted from zero.
+// find returns the function's file and the zero-based line range of its body.
 func (e edit) find(root string) (file string, first, last int, err error) {
 	files, err := filepath.Glob(filepath.Join(root, e.pkg, "*.go"))
 	if err != nil {
@@ -72,16 +72,16 @@ func (e edit) find(root string) (file string, first, last int, err error) {
 			if f, ok := d.(*ast.FuncDecl); ok && nameOf(f) == e.function {
 				first, last = fset.Position(f.Body.Lbrace).Line, fset.Position(f.Body.Rbrace).Line
 				if first == last {
-					first-- // all in one line
+					first-- // a one-line function
 				}
 				return name, first, last, nil
 			}
 		}
 	}
-	return "", 0, 0, errors.New("there is no " + e.pkg + " " + e.function)
+	return "", 0, 0, errors.New("function not found: " + e.pkg + " " + e.function)
 }
 
-// nameOf returns the name of a function, or of a method as in Core.Step.
+// nameOf returns the name of a function, or Type.Method for a method.
 func nameOf(f *ast.FuncDecl) string {
 	if f.Recv == nil {
 		return f.Name.Name

@@ -1,17 +1,17 @@
-// Command gallery plants the bugs of this folder, one at a time, and proves that the tests it names
-// catch each. A bug takes one rule out of the code; the files say in plain English which rule,
-// where the paper has it, and what follows (see bug.go for their form).
+// Command gallery is a mutation tester. It applies the bugs listed in this directory, one at a
+// time, and checks that the named tests catch each. A bug removes one rule from the code. Its entry
+// states the rule, its source in the paper and the consequence. bug.go describes the format.
 //
-//	go run ./scripts/gallery                     all bugs, as a table; exit code 1 if one survives
-//	go run ./scripts/gallery -only NAME          one of them
-//	go run ./scripts/gallery -part 2/4           every fourth, from the second on
-//	go run ./scripts/gallery -list               their names and rules
-//	go run ./scripts/gallery -build bin/maelraft-NAME -only NAME
-//	                                             the program with the bug, for the bench; prints the options to find it with
-//	go run ./scripts/gallery -build bin/maelraft-NAME -only NAME -bench bin/maelraft
-//	                                             make bug: runs the bench on it, and the bug's tests if the bench misses it
+//	go run ./scripts/gallery              test all bugs; exit code 1 if any survives
+//	go run ./scripts/gallery -only NAME   test one bug
+//	go run ./scripts/gallery -part 2/4    test every fourth bug, starting with the second
+//	go run ./scripts/gallery -list        list the names and rules
 //
-// The tree is copied to a temporary folder and left alone.
+// With -only NAME -build FILE, it builds maelraft with the bug, and prints the options of maelraft
+// test that find it. With -bench PROGRAM in addition, as in `make bug`, it runs the test bench on
+// that build, and then the bug's tests if the bench misses it.
+//
+// It works on a temporary copy and never modifies the source tree.
 package main
 
 import (
@@ -30,7 +30,7 @@ import (
 var (
 	only  = flag.String("only", "", "the name of one bug")
 	part  = flag.String("part", "1/1", "K/N: every Nth bug from the Kth on")
-	jobs  = flag.Int("j", 1, "bugs at the same time")
+	jobs  = flag.Int("j", 1, "number of bugs to test concurrently")
 	limit = flag.Duration("limit", time.Minute, "how long a test may run before it counts as failed")
 	list  = flag.Bool("list", false, "print the names and rules")
 	build = flag.String("build", "", "build the program with the bug -only into this file instead of testing")
@@ -53,7 +53,7 @@ func main() {
 	}
 }
 
-// run does what the flags say, and returns whether every bug was caught.
+// run executes the command and reports whether every bug was caught.
 func run(ctx context.Context) (bool, error) {
 	root, err := moduleRoot(ctx)
 	if err != nil {
@@ -83,7 +83,7 @@ func run(ctx context.Context) (bool, error) {
 	return report(verdicts), nil
 }
 
-// choose keeps the bugs that -only and -part name.
+// choose returns the bugs that -only and -part select.
 func choose(bugs []bug) ([]bug, error) {
 	var k, n int
 	if _, err := fmt.Sscanf(*part, "%d/%d", &k, &n); err != nil || k < 1 || k > n {
@@ -96,12 +96,12 @@ func choose(bugs []bug) ([]bug, error) {
 		}
 	}
 	if len(chosen) == 0 && *only != "" {
-		return nil, fmt.Errorf("there is no bug %q; -list has the names", *only)
+		return nil, fmt.Errorf("unknown bug %q; -list prints the names", *only)
 	}
 	return chosen, nil
 }
 
-// tryAll plants each bug in a copy of the tree, -j of them at a time.
+// tryAll tests each bug in a copy of the tree, -j at a time.
 func tryAll(ctx context.Context, root string, bugs []bug) ([]verdict, error) {
 	verdicts := make([]verdict, len(bugs))
 	next := make(chan int, len(bugs))
@@ -121,7 +121,7 @@ func tryAll(ctx context.Context, root string, bugs []bug) ([]verdict, error) {
 			defer t.remove()
 			for i := range next {
 				verdicts[i] = t.try(ctx, bugs[i])
-				fmt.Fprintln(os.Stderr, verdicts[i].word, bugs[i].name) // a sign of life; the table comes at the end
+				fmt.Fprintln(os.Stderr, verdicts[i].word, bugs[i].name) // progress; the table follows at the end
 			}
 		})
 	}
@@ -159,7 +159,7 @@ func report(verdicts []verdict) bool {
 // whether it was caught.
 func buildOne(ctx context.Context, root string, bugs []bug) (bool, error) {
 	if len(bugs) != 1 {
-		return false, fmt.Errorf("-build wants one bug: say which with -only")
+		return false, fmt.Errorf("-build needs one bug: select it with -only")
 	}
 	target, err := filepath.Abs(*build)
 	if err != nil {
@@ -171,8 +171,8 @@ func buildOne(ctx context.Context, root string, bugs []bug) (bool, error) {
 	}
 	defer t.remove()
 	b := bugs[0]
-	if err := t.plant(b); err != nil {
-		return false, fmt.Errorf("%s has no place: %w", b.name, err)
+	if err := t.mutate(b); err != nil {
+		return false, fmt.Errorf("%s does not apply: %w", b.name, err)
 	}
 	if out, err := t.run(ctx, "go", "build", "-trimpath", "-o", target, "."); err != nil {
 		return false, fmt.Errorf("%s does not compile: %s", b.name, out)
@@ -182,7 +182,7 @@ func buildOne(ctx context.Context, root string, bugs []bug) (bool, error) {
 		fmt.Println(cmp.Or(b.bench, benchOptions))
 		return true, nil
 	}
-	if err := t.heal(); err != nil { // the tests run without the bug first
+	if err := t.revert(); err != nil { // the tests run without the bug first
 		return false, err
 	}
 	return demo{

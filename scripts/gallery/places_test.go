@@ -2,8 +2,8 @@ package main
 
 import "testing"
 
-// Every bug has a place in the code as it is. Whether its test catches it is seen by planting it.
-func TestPlaces(t *testing.T) {
+// Every bug applies to the current code. `make gallery` checks that its tests catch it.
+func TestBugsApply(t *testing.T) {
 	root, err := moduleRoot(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -18,10 +18,10 @@ func TestPlaces(t *testing.T) {
 	}
 	defer tree.remove()
 	for _, b := range bugs {
-		if err := tree.plant(b); err != nil {
-			t.Errorf("%s has no place: %v", b.name, err)
+		if err := tree.mutate(b); err != nil {
+			t.Errorf("%s does not apply: %v", b.name, err)
 		}
-		if err := tree.heal(); err != nil {
+		if err := tree.revert(); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -11,26 +11,26 @@ import (
 	"time"
 )
 
-// tree is a copy of the module in which bugs are planted.
+// tree is a copy of the module to which bugs are applied.
 type tree struct {
 	root    string // the original
 	dir     string // the copy
-	tests   string // the folder for test programs
+	tests   string // the directory for test binaries
 	passes  map[catcher]error
-	touched []string // by the bug that is planted
+	touched []string // files changed by the current bug
 }
 
-// verdict is what became of a bug.
+// verdict is the result of testing a bug.
 type verdict struct {
 	bug    bug
 	word   string
 	detail string        // what the tests or the compiler printed
-	took   time.Duration // of the tests alone
+	took   time.Duration // test time, without compilation
 }
 
 const caughtWord = "caught"
 
-// parts are what a copy needs: the module and its packages, without results and what was built.
+// parts lists the files and directories that are needed to build and test the copy.
 var parts = []string{"go.mod", "go.sum", "main.go", "raft", "kv", "maelstrom", "scripts/short"}
 
 func moduleRoot(ctx context.Context) (string, error) {
@@ -58,7 +58,7 @@ func newTree(root string) (*tree, error) {
 
 func (t *tree) remove() { _ = os.RemoveAll(filepath.Dir(t.dir)) }
 
-// copy brings a file or folder of the original into the tree, in place of what is there.
+// copy copies a file or directory from the original, replacing it in the tree.
 func (t *tree) copy(part string) error {
 	from, to := filepath.Join(t.root, part), filepath.Join(t.dir, part)
 	if err := os.RemoveAll(to); err != nil {
@@ -85,14 +85,14 @@ func (t *tree) copy(part string) error {
 func (t *tree) run(ctx context.Context, name string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = t.dir
-	// The copy is no repository, and whatever lies above it is none of its business.
+	// Keep git from finding a repository above the copy.
 	cmd.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(t.dir))
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
 
-// plant puts a bug into the copy.
-func (t *tree) plant(b bug) error {
+// mutate applies a bug to the copy.
+func (t *tree) mutate(b bug) error {
 	for _, e := range b.edits {
 		file, err := e.apply(t.dir)
 		if err != nil {
@@ -103,8 +103,8 @@ func (t *tree) plant(b bug) error {
 	return nil
 }
 
-// heal takes out what was planted.
-func (t *tree) heal() error {
+// revert restores the files that mutate changed.
+func (t *tree) revert() error {
 	var errs []error
 	for _, file := range t.touched {
 		errs = append(errs, t.copy(file))
@@ -113,8 +113,7 @@ func (t *tree) heal() error {
 	return errors.Join(errs...)
 }
 
-// try plants a bug, runs the tests that are to catch it, and takes the bug out again. The tests
-// must pass without the bug.
+// try applies a bug, runs its tests and reverts it. The tests must pass without the bug.
 func (t *tree) try(ctx context.Context, b bug) (v verdict) {
 	for _, c := range b.tests {
 		if err := t.passesWithout(ctx, c); err != nil {
@@ -122,12 +121,12 @@ func (t *tree) try(ctx context.Context, b bug) (v verdict) {
 		}
 	}
 	defer func() {
-		if err := t.heal(); err != nil {
-			v = verdict{bug: b, word: "NOT UNDONE", detail: err.Error()}
+		if err := t.revert(); err != nil {
+			v = verdict{bug: b, word: "NOT REVERTED", detail: err.Error()}
 		}
 	}()
-	if err := t.plant(b); err != nil {
-		return verdict{bug: b, word: "HAS NO PLACE", detail: err.Error()}
+	if err := t.mutate(b); err != nil {
+		return verdict{bug: b, word: "DOES NOT APPLY", detail: err.Error()}
 	}
 	v = verdict{bug: b, word: caughtWord}
 	for _, c := range b.tests {
@@ -147,7 +146,7 @@ func (t *tree) try(ctx context.Context, b bug) (v verdict) {
 	return v
 }
 
-// passesWithout returns nil if a test exists and passes on the tree as it is. It looks only once.
+// passesWithout returns nil if a test exists and passes without any bug. It caches the result.
 func (t *tree) passesWithout(ctx context.Context, c catcher) error {
 	if err, known := t.passes[c]; known {
 		return err
@@ -166,16 +165,17 @@ func (t *tree) passesWithout(ctx context.Context, c catcher) error {
 	return err
 }
 
-// compile builds the test program of a package.
+// compile builds the test binary of a package.
 func (t *tree) compile(ctx context.Context, pkg string) (program, out string, err error) {
 	program = filepath.Join(t.tests, strings.ReplaceAll(pkg, "/", "-")+".test")
 	out, err = t.run(ctx, "go", "test", "-c", "-vet=off", "-trimpath", "-ldflags=-s -w", "-o", program, "./"+pkg)
 	return program, out, err
 }
 
-// test runs one test where go test would run it.
+// test runs one test in its package's directory, as go test does.
 func (t *tree) test(ctx context.Context, program string, c catcher) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, *limit+5*time.Second) // its own limit is first, and prints where it hangs
+	// The test's own timeout fires first, and prints where it hangs.
+	ctx, cancel := context.WithTimeout(ctx, *limit+5*time.Second)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, "-test.run=^"+c.test+"$", "-test.v", "-test.failfast", "-test.timeout="+limit.String())
 	cmd.Dir = filepath.Join(t.dir, c.pkg)

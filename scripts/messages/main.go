@@ -1,7 +1,8 @@
-// Command messages counts what nodes send each other, by type and per operation, on virtual time:
-// the same numbers at every run. It prints a table for each size of cluster, with a column for each
-// kind of operation at each kind of node, beside the floor of the design and the classic way of
-// etcd/raft, and the latencies in units of the one-way delay.
+// Command messages counts the messages between nodes, by type and per operation. It runs in virtual
+// time, so the results are deterministic. It prints a table per cluster size, with a column for
+// each operation at the leader and at followers. The table compares the counts with the design's
+// minimum ("floor") and with etcd/raft ("classic"), and gives latencies in units of the one-way
+// delay L.
 //
 //	go run ./scripts/messages
 package main
@@ -22,28 +23,28 @@ import (
 var (
 	sizes   = flag.String("nodes", "3,5", "cluster sizes")
 	latency = flag.Duration("latency", 10*time.Millisecond, "mean one-way delay")
-	dist    = flag.String("dist", "constant", "its distribution: constant or exponential")
+	dist    = flag.String("dist", "constant", "distribution of delays: constant or exponential")
 	rate    = flag.Int("rate", 100, "operations per second")
-	early   = flag.Bool("early-commit", true, "followers find out for themselves what is committed")
-	thrifty = flag.Bool("thrifty", true, "no more nodes are asked than it takes")
-	lease   = flag.Bool("lease", false, "reads by a lease")
-	queue   = flag.Bool("queue", false, "requests wait at their node as in Maelstrom's queue: until the message is there that is the next to arrive (constant delays only)")
+	early   = flag.Bool("early-commit", true, "let followers detect commits without waiting for the leader")
+	thrifty = flag.Bool("thrifty", true, "contact only as many nodes as a quorum needs")
+	lease   = flag.Bool("lease", false, "use lease reads")
+	queue   = flag.Bool("queue", false, "delay each request until its node's next message arrives, as Maelstrom does (constant delays only)")
 	span    = flag.Duration("span", 60*time.Second, "virtual time to measure")
-	seed    = flag.Uint64("seed", 1, "seed of everything random")
+	seed    = flag.Uint64("seed", 1, "random seed")
 )
 
 func main() {
 	flag.Parse()
 	distribution, known := map[string]sim.Distribution{"constant": sim.Constant, "exponential": sim.Exponential}[*dist]
 	if !known || *queue && distribution != sim.Constant {
-		fmt.Fprintf(os.Stderr, "no such distribution, or not with -queue: %s\n", *dist)
+		fmt.Fprintf(os.Stderr, "invalid -dist %q: want constant, or exponential without -queue\n", *dist)
 		os.Exit(2)
 	}
 	fmt.Printf("Made by `%s`.\n", strings.TrimSpace("go run ./scripts/messages "+strings.Join(os.Args[1:], " ")))
 	for _, size := range strings.Split(*sizes, ",") {
 		n, err := strconv.Atoi(size)
 		if err != nil || n < 3 {
-			fmt.Fprintf(os.Stderr, "not a size to measure: %s\n", size)
+			fmt.Fprintf(os.Stderr, "invalid cluster size %q: want at least 3\n", size)
 			os.Exit(2)
 		}
 		var columns []column
@@ -54,17 +55,17 @@ func main() {
 	}
 }
 
-// column is what a scenario was seen to cost.
+// column holds the measurements of a scenario.
 type column struct {
 	scenario
 	ops  int
 	sent map[string]int
 	took []time.Duration
-	// tookBy is took by operation and place.
+	// tookBy holds the latencies by operation and node role.
 	tookBy map[kind][]time.Duration
 }
 
-// kind is an operation at a kind of node.
+// kind is an operation and the role of the node that receives it.
 type kind struct {
 	op       kv.Op
 	atLeader bool
@@ -118,10 +119,10 @@ func (c column) total() (sum int) {
 	return sum
 }
 
-// idle counts what is sent whether there are operations or not.
+// idle counts heartbeats and their replies, which are sent even without load.
 func (c column) idle() int { return c.sent["heartbeat"] + c.sent["its reply"] }
 
-// printKind prints what one operation took at one kind of node.
+// printKind prints the latencies of one kind of operation.
 func (c column) printKind(k kind) {
 	place := "at followers"
 	if k.atLeader {

@@ -18,25 +18,23 @@ type (
 	result  = session.Result[kv.Result]
 )
 
-// warmUp is how long a cluster runs before anything is counted, and limit how long a request may
-// take.
+// warmUp is how long a cluster runs before counting starts. limit is the request timeout.
 const (
 	warmUp = 2 * time.Second
 	limit  = time.Second
 )
 
-// values is how many different values clients write and expect, as in Maelstrom; so four of five
-// cas do not match.
+// values is the number of distinct values, as in Maelstrom. So four of five cas operations fail.
 const values = 5
 
 // scenario is one kind of load.
 type scenario struct {
 	name string
-	ops  []kv.Op // drawn from
-	// places are the nodes that are asked, counted from the leader, which is 0.
-	places func(nodes int) (first, last int)
-	floors map[int]string // the fewest messages that do, by cluster size
-	old    map[int]string
+	ops  []kv.Op // operations are drawn uniformly from this list
+	// targets returns the range of nodes that receive requests. The leader is node 0.
+	targets    func(nodes int) (first, last int)
+	floors     map[int]string // the minimum number of messages, by cluster size
+	etcdCounts map[int]string
 }
 
 func atLeader(int) (first, last int)          { return 0, 0 }
@@ -55,7 +53,7 @@ var scenarios = []scenario{
 }
 
 func (s scenario) floor(nodes int) string   { return s.floors[nodes] }
-func (s scenario) classic(nodes int) string { return s.old[nodes] }
+func (s scenario) classic(nodes int) string { return s.etcdCounts[nodes] }
 
 // run measures the scenario.
 func (s scenario) run(nodes int, network sim.Network) column {
@@ -67,7 +65,7 @@ func (s scenario) run(nodes int, network sim.Network) column {
 		due:     map[raft.NodeID][]time.Duration{},
 	}
 	m.Network = network
-	m.OnSend = m.see
+	m.OnSend = m.count
 	m.After(warmUp/2, m.next)
 	_ = m.Run(warmUp)
 	m.ops, m.took = 0, nil
@@ -77,7 +75,7 @@ func (s scenario) run(nodes int, network sim.Network) column {
 		panic(err)
 	}
 	if m.failed > 0 {
-		panic(fmt.Sprintf("%d requests failed where nothing can", m.failed))
+		panic(fmt.Sprintf("%d requests failed in a run without faults", m.failed))
 	}
 	return m.column
 }
@@ -85,12 +83,12 @@ func (s scenario) run(nodes int, network sim.Network) column {
 func newMachine() driver.StateMachine[command, result] {
 	m, err := session.New(kv.New(), kv.Digest, session.Limits{})
 	if err != nil {
-		panic(err) // no limit is negative
+		panic(err) // the default limits are valid
 	}
 	return m
 }
 
-// meter is a cluster under a load, and what has been counted of it.
+// meter is a cluster under load, with its measurements.
 type meter struct {
 	column
 	*sim.Cluster[command, result]
@@ -98,20 +96,20 @@ type meter struct {
 	failed int
 	id     uint64
 
-	due map[raft.NodeID][]time.Duration // when messages under way will be at their node
+	due map[raft.NodeID][]time.Duration // arrival times of the messages in flight to each node
 }
 
-// next makes one request, and comes back after a random time.
+// next sends one request, and schedules the next after a random time.
 func (m *meter) next() {
 	m.After(time.Duration(m.rng.Float64()*2*float64(time.Second)/float64(*rate)), m.next)
-	first, last := m.places(len(m.IDs))
-	node := m.IDs[first+m.rng.IntN(last-first+1)] // n1 leads: nothing ever fails
+	first, last := m.targets(len(m.IDs))
+	node := m.IDs[first+m.rng.IntN(last-first+1)] // without faults, n1 stays the leader
 	start := m.Now()
-	m.After(m.queued(node), func() { m.ask(node, start) })
+	m.After(m.queued(node), func() { m.submit(node, start) })
 }
 
-// queued is how long a request waits for a node that is given one message at a time, and has begun
-// to wait for the next one.
+// queued returns the delay that -queue adds to a request. Maelstrom delivers one message at a time
+// to a node, so a request waits for the next message that is already in flight.
 func (m *meter) queued(node raft.NodeID) time.Duration {
 	due := m.due[node]
 	for len(due) > 0 && due[0] <= m.Now() {
@@ -124,8 +122,8 @@ func (m *meter) queued(node raft.NodeID) time.Duration {
 	return due[0] - m.Now()
 }
 
-// ask makes a request that a client sent at the given time.
-func (m *meter) ask(node raft.NodeID, start time.Duration) {
+// submit submits a request that a client sent at the given time.
+func (m *meter) submit(node raft.NodeID, start time.Duration) {
 	m.id++
 	m.ops++
 	c := command{Client: string(node), ID: m.id, Seen: m.Node(node).Status().Applied, Op: m.command()}
@@ -148,7 +146,7 @@ func (m *meter) command() kv.Command {
 	number := func() kv.Value {
 		v, err := kv.ParseValue(fmt.Appendf(nil, "%d", m.rng.IntN(values)))
 		if err != nil {
-			panic(err) // a number is a value
+			panic(err) // a number always parses
 		}
 		return v
 	}
@@ -169,7 +167,7 @@ var kinds = []string{
 	"heartbeat", "its reply", "election",
 }
 
-func (m *meter) see(sent raft.Message) {
+func (m *meter) count(sent raft.Message) {
 	m.sent[m.kind(sent)]++
 	m.due[sent.To] = append(m.due[sent.To], m.Now()+*latency)
 }

@@ -9,18 +9,18 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// etcdVersion is the quickest there is: v3.7.0 allocates several times as often, for its messages
+// etcdVersion is the fastest version. v3.7.0 allocates several times as often, because its messages
 // are pointers.
 const etcdVersion = "v3.6.0"
 
-// theirs is a cluster of etcd's nodes, each with the loop that its documentation asks for. Nothing
-// ticks.
-type theirs struct {
-	nodes   []*theirNode
+// etcdCluster is a cluster of etcd/raft nodes, each with the Ready loop from its documentation. The
+// nodes are never ticked.
+type etcdCluster struct {
+	nodes   []*etcdNode
 	network []raftpb.Message
 }
 
-type theirNode struct {
+type etcdNode struct {
 	*etcd.RawNode
 	storage  *etcd.MemoryStorage
 	state    raftpb.ConfState
@@ -28,8 +28,8 @@ type theirNode struct {
 	commands int
 }
 
-func newEtcd() (*theirs, error) {
-	c := &theirs{}
+func newEtcd() (*etcdCluster, error) {
+	c := &etcdCluster{}
 	state := raftpb.ConfState{Voters: []uint64{1, 2, 3}}
 	for id := uint64(1); id <= 3; id++ {
 		storage := etcd.NewMemoryStorage()
@@ -44,7 +44,7 @@ func newEtcd() (*theirs, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.nodes = append(c.nodes, &theirNode{RawNode: node, storage: storage, state: state, snapshot: 1})
+		c.nodes = append(c.nodes, &etcdNode{RawNode: node, storage: storage, state: state, snapshot: 1})
 	}
 	if err := c.nodes[0].Campaign(); err != nil {
 		return nil, err
@@ -53,13 +53,13 @@ func newEtcd() (*theirs, error) {
 		return nil, err
 	}
 	if c.nodes[0].BasicStatus().RaftState != etcd.StateLeader {
-		return nil, errors.New("nobody is elected")
+		return nil, errors.New("no leader was elected")
 	}
 	return c, nil
 }
 
-// ready carries out what a node has to do: persist, send, apply, advance.
-func (c *theirs) ready(n *theirNode) error {
+// ready runs a node's Ready loop: persist, send, apply, advance.
+func (c *etcdCluster) ready(n *etcdNode) error {
 	for n.HasReady() {
 		r := n.Ready()
 		if !etcd.IsEmptyHardState(r.HardState) {
@@ -86,7 +86,7 @@ func (c *theirs) ready(n *theirNode) error {
 	return nil
 }
 
-func (n *theirNode) compact(index uint64) error {
+func (n *etcdNode) compact(index uint64) error {
 	n.snapshot = index
 	if _, err := n.storage.CreateSnapshot(index, &n.state, []byte("state")); err != nil {
 		return err
@@ -94,8 +94,8 @@ func (n *theirNode) compact(index uint64) error {
 	return n.storage.Compact(index - trailingEntries)
 }
 
-// settle carries out what a node has to do, and what follows from it.
-func (c *theirs) settle(n *theirNode) error {
+// settle runs a node's Ready loop, and then delivers messages until none is left.
+func (c *etcdCluster) settle(n *etcdNode) error {
 	if err := c.ready(n); err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (c *theirs) settle(n *theirNode) error {
 	return nil
 }
 
-func (c *theirs) commit(burst int, command []byte) (messages int) {
+func (c *etcdCluster) commit(burst int, command []byte) (messages int) {
 	c.network = c.network[:0]
 	want := c.nodes[0].commands + burst
 	for range burst {
@@ -121,12 +121,12 @@ func (c *theirs) commit(burst int, command []byte) (messages int) {
 		}
 	}
 	if err := c.settle(c.nodes[0]); err != nil || c.nodes[0].commands != want {
-		panic(errors.Join(err, errors.New("etcd has not executed what it was asked to")))
+		panic(errors.Join(err, errors.New("etcd did not apply all proposals")))
 	}
 	return len(c.network)
 }
 
-func (c *theirs) executed() (all []int) {
+func (c *etcdCluster) executed() (all []int) {
 	for _, n := range c.nodes {
 		all = append(all, n.commands)
 	}

@@ -1,15 +1,13 @@
-// Command peers measures what a commit costs in our core and in etcd's, side by side: three nodes
-// in this process and in memory, whose messages arrive at once and in order, on one goroutine. So
-// it is the cores that are measured, with the loop around each that its users write, and nothing
-// else.
+// Command peers compares the cost of a commit in maelraft's Raft core and in etcd/raft. Each
+// cluster has three nodes in memory on one goroutine, and messages arrive instantly and in order.
+// It therefore measures only the cores and the loops that their users must write.
 //
 //	go run -C scripts/peers .
 //
-// A commit begins when the leader is asked and ends when nothing is under way any more: the leader
-// has executed the command and answered. In bursts of B the leader is asked B times before anything
-// is sent. Both take a snapshot every 10,000 entries and keep 1,000. Rounds alternate between the
-// two, so that both see the same machine; the ratio is that of the medians. Times are those of the
-// processor.
+// A commit lasts from the proposal until the leader has applied the command and no message is in
+// flight. In a burst of B, the leader receives B proposals before it sends anything. Both systems
+// take a snapshot every 10,000 entries and keep 1,000. Rounds alternate between the systems, so
+// that machine load affects both alike. Times are CPU times, and the ratio is that of the medians.
 package main
 
 import (
@@ -23,12 +21,12 @@ import (
 )
 
 var (
-	rounds  = flag.Int("rounds", 15, "rounds of each")
+	rounds  = flag.Int("rounds", 15, "rounds per system")
 	commits = flag.Int("commits", 20_000, "commits in a round")
 	payload = flag.Int("payload", 64, "bytes of a command")
 )
 
-// When snapshots are taken, and how much of the log before them is kept.
+// The snapshot interval, and how much of the log is kept after a snapshot.
 const (
 	snapshotEntries = 10_000
 	trailingEntries = 1_000
@@ -37,14 +35,14 @@ const (
 
 // cluster is three nodes, one of which leads.
 type cluster interface {
-	// commit has the leader asked for so many commands at once, and returns when nothing is under
-	// way any more, with the number of messages it took.
+	// commit proposes burst commands at the leader and runs until no message is in flight. It
+	// returns the number of messages.
 	commit(burst int, command []byte) (messages int)
-	// executed is how many commands each node has executed.
+	// executed returns the number of commands that each node has applied.
 	executed() []int
 }
 
-// cost is what a commit takes.
+// cost is the average cost of a commit.
 type cost struct {
 	nanoseconds, allocations, bytes, messages float64
 }
@@ -92,18 +90,18 @@ func compare(burst int) error {
 	return nil
 }
 
-// measure is one round.
+// measure runs one round.
 func measure(c cluster, burst int) cost {
 	command := make([]byte, *payload)
 	var before, after runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
-	began := processorTime()
+	start := cpuTime()
 	messages, n := 0, 0
 	for ; n+burst <= *commits; n += burst {
 		messages += c.commit(burst, command)
 	}
-	took := processorTime() - began
+	took := cpuTime() - start
 	runtime.ReadMemStats(&after)
 	per := func(x float64) float64 { return x / float64(n) }
 	return cost{
@@ -111,12 +109,11 @@ func measure(c cluster, burst int) cost {
 	}
 }
 
-// processorTime is how long this process has had a processor. What else runs on the machine does
-// not count.
-func processorTime() time.Duration {
+// cpuTime returns the CPU time of this process, which excludes other load on the machine.
+func cpuTime() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		panic(err) // there is no other reason than a wrong argument
+		panic(err) // only an invalid argument fails
 	}
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

@@ -22,7 +22,7 @@ func (c *counter) Restore(state []byte) error {
 	return nil
 }
 
-// ours is a cluster of our nodes. Their clocks stand still, so nothing is ever due.
+// ours is a cluster of maelraft nodes. Their clocks stop after the election, so no timer fires.
 type ours struct {
 	nodes    map[raft.NodeID]*ourNode
 	leader   *ourNode
@@ -55,7 +55,7 @@ func newOurs() (*ours, error) {
 			return nil, err
 		}
 		if c.now > time.Minute {
-			return nil, errors.New("nobody is elected")
+			return nil, errors.New("no leader was elected")
 		}
 	}
 	return c, nil
@@ -65,7 +65,7 @@ func (c *ours) drain(n *ourNode) error {
 	return n.Drain(func() time.Duration { return c.now })
 }
 
-// settle carries out what a node has to do, and what follows from it.
+// settle drains a node, and then delivers messages until none is left.
 func (c *ours) settle(n *ourNode) error {
 	if err := c.drain(n); err != nil {
 		return err

@@ -2,5 +2,5 @@
 
 package short
 
-// Step is 1: everything is done (see race.go).
+// Step is 1 in a full run: tests perform all their iterations. See race.go.
 const Step = 1

@@ -2,5 +2,6 @@
 
 package short
 
-// Step is 20: one in so many is done. The tag short asks for that without the race detector.
+// Step is 20 in a short run: tests perform one in 20 iterations. The race detector or the build tag
+// "short" selects it.
 const Step = 20

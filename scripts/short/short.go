@@ -1,10 +1,10 @@
-// Package short says how much of a long test is done. With the build tag short, as in make test,
-// or with the race detector, which makes a test up to ten times slower, a test does one in Step of
-// its runs. Without either, as in make long, it does all of them.
+// Package short scales down long tests. With the build tag "short", as in `make test`, a test
+// performs one in Step of its iterations. The same holds with the race detector, which makes tests
+// up to ten times slower. With neither, as in `make long`, it performs all of them.
 package short
 
-// Runs returns how many of so many runs a test does.
+// Runs returns how many of all iterations a test should perform.
 func Runs[N ~int | ~int64 | ~uint64](all N) N { return max(all/Step, 1) }
 
-// Some returns which of its cases a test does: the first are the most telling.
+// Some returns the prefix of cases that a test should run. List the most important cases first.
 func Some[T any](cases []T) []T { return cases[:Runs(len(cases))] }

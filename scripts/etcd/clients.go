@@ -18,20 +18,20 @@ import (
 	"maelraft/maelstrom/transport"
 )
 
-// patience is how long a client waits for an answer.
-const patience = 5 * time.Second
+// requestTimeout is how long a client waits for a reply.
+const requestTimeout = 5 * time.Second
 
-// door is a way to ask one of the systems.
-type door struct {
+// api is a client interface of one of the systems.
+type api struct {
 	name   string
 	system string
 	open   func(address string) (client, error)
 }
 
-// clients are one for each node, which many may use at a time.
+// clients holds one client per node. Each is safe for concurrent use.
 type clients [size]client
 
-func (d door) openAll(c *cluster) (all clients, _ error) {
+func (d api) openAll(c *cluster) (all clients, _ error) {
 	for i := range size {
 		client, err := d.open(c.clients[i])
 		if err != nil {
@@ -50,26 +50,26 @@ func (c clients) close() {
 	}
 }
 
-// doors are two of each: the system's own client, and HTTP with JSON.
-var doors = []door{
+// apis lists two interfaces per system: its native client, and JSON over HTTP.
+var apis = []api{
 	{"maelraft", maelraft.name, openMaelraft},
 	{"grpc", etcd.name, openGRPC},
 	{"HTTP", maelraft.name, openWeb},
 	{"gateway", etcd.name, openGateway},
 }
 
-// client asks one node.
+// client sends requests to one node.
 type client interface {
 	write(ctx context.Context, key, value string) error
 	read(ctx context.Context, key string) error
 	io.Closer
 }
 
-// errNotDone marks errors that say for sure that a request has not been executed and will not be.
-var errNotDone = errors.New("not done")
+// errNotDone marks definite errors: the request was not and will not be executed.
+var errNotDone = errors.New("not executed")
 
-// post asks by HTTP.
-func post(ctx context.Context, c *http.Client, address, path, body string, answer any) error {
+// post sends a JSON request over HTTP.
+func post(ctx context.Context, c *http.Client, address, path, body string, reply any) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+address+path, strings.NewReader(body))
 	if err != nil {
 		return err
@@ -87,13 +87,13 @@ func post(ctx context.Context, c *http.Client, address, path, body string, answe
 	if err == nil && response.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s: %s", response.Status, text)
 	}
-	if err == nil && answer != nil {
-		err = json.Unmarshal(text, answer)
+	if err == nil && reply != nil {
+		err = json.Unmarshal(text, reply)
 	}
 	return err
 }
 
-// web keeps a connection for each request that is open at a time.
+// web is an HTTP client that keeps one connection per concurrent request.
 type web struct {
 	*http.Client
 	address string
@@ -108,49 +108,49 @@ func (w web) Close() error {
 	return nil
 }
 
-// maelraftClient asks by either door: both take and return the same JSON.
+// maelraftClient serves both maelraft interfaces, which use the same JSON.
 type maelraftClient struct {
-	ask func(ctx context.Context, body string) error
+	send func(ctx context.Context, body string) error
 	io.Closer
 }
 
 func openMaelraft(address string) (client, error) {
 	remotes, err := transport.FindRemotes(context.Background(), []string{address}, "")
-	if remotes == nil { // or the node does not answer yet
+	if remotes == nil { // an error with remotes only means that the node is not responding yet
 		return nil, err
 	}
-	ask := func(ctx context.Context, body string) error {
-		answer := string(remotes[0].Ask(ctx, []byte(body)))
-		if strings.Contains(answer, `"type":"error"`) {
-			return understood(errors.New(answer))
+	send := func(ctx context.Context, body string) error {
+		reply := string(remotes[0].Ask(ctx, []byte(body)))
+		if strings.Contains(reply, `"type":"error"`) {
+			return classify(errors.New(reply))
 		}
 		return nil
 	}
-	return maelraftClient{ask, remotes[0]}, nil
+	return maelraftClient{send, remotes[0]}, nil
 }
 
 func openWeb(address string) (client, error) {
 	web := newWeb(address)
-	ask := func(ctx context.Context, body string) error {
-		return understood(post(ctx, web.Client, address, "/", body, nil))
+	send := func(ctx context.Context, body string) error {
+		return classify(post(ctx, web.Client, address, "/", body, nil))
 	}
-	return maelraftClient{ask, web}, nil
+	return maelraftClient{send, web}, nil
 }
 
 func (c maelraftClient) write(ctx context.Context, key, value string) error {
-	return c.ask(ctx, `{"type":"write","key":"`+key+`","value":"`+value+`"}`)
+	return c.send(ctx, `{"type":"write","key":"`+key+`","value":"`+value+`"}`)
 }
 
 func (c maelraftClient) read(ctx context.Context, key string) error {
-	return c.ask(ctx, `{"type":"read","key":"`+key+`"}`)
+	return c.send(ctx, `{"type":"read","key":"`+key+`"}`)
 }
 
-// refusals are the errors that say that a request has not been taken in. Others, such as that it
-// took too long, leave that open.
-var refusals = []string{`"code":11`, "connection refused", "etcdserver: no leader", "etcdserver: too many requests"}
+// definiteErrors identify rejected requests. Other errors, such as timeouts, leave the outcome
+// unknown.
+var definiteErrors = []string{`"code":11`, "connection refused", "etcdserver: no leader", "etcdserver: too many requests"}
 
-func understood(err error) error {
-	for _, r := range refusals {
+func classify(err error) error {
+	for _, r := range definiteErrors {
 		if err != nil && strings.Contains(err.Error(), r) {
 			return errors.Join(errNotDone, err)
 		}
@@ -165,12 +165,12 @@ func openGateway(a string) (client, error) { return gatewayClient{newWeb(a)}, ni
 func (c gatewayClient) write(ctx context.Context, key, value string) error {
 	body := `{"key":"` + base64.StdEncoding.EncodeToString([]byte(key)) +
 		`","value":"` + base64.StdEncoding.EncodeToString([]byte(value)) + `"}`
-	return understood(post(ctx, c.Client, c.address, "/v3/kv/put", body, nil))
+	return classify(post(ctx, c.Client, c.address, "/v3/kv/put", body, nil))
 }
 
 func (c gatewayClient) read(ctx context.Context, key string) error {
 	body := `{"key":"` + base64.StdEncoding.EncodeToString([]byte(key)) + `"}`
-	return understood(post(ctx, c.Client, c.address, "/v3/kv/range", body, nil))
+	return classify(post(ctx, c.Client, c.address, "/v3/kv/range", body, nil))
 }
 
 type grpcClient struct{ *clientv3.Client }
@@ -182,10 +182,10 @@ func openGRPC(a string) (client, error) {
 
 func (c grpcClient) write(ctx context.Context, key, value string) error {
 	_, err := c.Put(ctx, key, value)
-	return understood(err)
+	return classify(err)
 }
 
 func (c grpcClient) read(ctx context.Context, key string) error {
 	_, err := c.Get(ctx, key)
-	return understood(err)
+	return classify(err)
 }
