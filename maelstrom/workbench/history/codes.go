@@ -5,25 +5,25 @@ import (
 	"strings"
 )
 
-// Code says why an operation was not done: an error of Maelstrom's table, or below 0 something that
-// no node says.
+// Code is the reason why an operation did not succeed. Positive values are Maelstrom's error codes.
+// Negative values are assigned by the client.
 type Code int
 
 const (
-	Timeout      Code = -1 // no reply as long as the client waited
-	ZeroError    Code = -2 // an error reply with code 0, which Maelstrom calls a time-out
-	UnknownError Code = -3 // an error reply without a code that could be one
-	Malformed    Code = -4 // a reply that is not what the request asks for
-	Stopped      Code = -5 // the test was stopped first
+	Timeout      Code = -1 // no reply within the client's timeout
+	ZeroError    Code = -2 // an error reply with code 0, Maelstrom's "timeout"
+	UnknownError Code = -3 // an error without a usable code
+	Malformed    Code = -4 // a reply that violates the protocol
+	Stopped      Code = -5 // the test stopped before the reply arrived
 
-	NotSupported Code = 10 // the node does not know such requests
-	Unavailable  Code = 11 // nothing has happened, and it may be tried again
-	Crash        Code = 13 // nobody knows what has happened
-	NotFound     Code = 20 // there is no such key
-	Precondition Code = 22 // the value is another one
+	NotSupported Code = 10 // the node does not support the request type
+	Unavailable  Code = 11 // the operation had no effect and may be retried
+	Crash        Code = 13 // the outcome is unknown
+	NotFound     Code = 20 // the key does not exist
+	Precondition Code = 22 // a cas found a different value
 )
 
-// codeNames are Maelstrom's, which its histories hold.
+// codeNames are the names that Maelstrom's histories use for the codes.
 var codeNames = map[Code]string{
 	Timeout: "net-timeout", ZeroError: "timeout", UnknownError: "unknown",
 	Malformed: "malformed-reply", Stopped: "test-stopped",
@@ -32,7 +32,7 @@ var codeNames = map[Code]string{
 	21: "key-already-exists", Precondition: "precondition-failed", 30: "txn-conflict",
 }
 
-// String returns the name, "" for no error at all.
+// String returns the name of the code, or "" for 0, which means no error.
 func (c Code) String() string {
 	if c == 0 {
 		return ""
@@ -43,7 +43,7 @@ func (c Code) String() string {
 	return "code-" + strconv.Itoa(int(c))
 }
 
-// CodeOf returns the code of a name.
+// CodeOf returns the code with the given name, or UnknownError if there is none.
 func CodeOf(name string) Code {
 	if name == "" {
 		return 0

@@ -6,19 +6,22 @@ import (
 	"fmt"
 )
 
-// Damage is of two kinds. If the events contradict one another, or some are missing or changed in
-// the middle, no verdict can rest on them and the Reader returns an error. If only the end is
+// A history can be damaged in two ways. If events contradict each other, or are missing or changed
+// in the middle, no verdict is possible and the Reader returns an error. If only the end is
 // missing, as after a killed test, the Reader returns the events and sets History.Incomplete.
 
-// checkIndex requires that events are numbered 0, 1, 2 and so on, as Jepsen and a Recorder do.
+// checkIndex requires that events are numbered 0, 1, 2 and so on, as Jepsen and Recorder do.
 func checkIndex(index, previous int) error {
 	switch {
 	case index == previous+1:
 		return nil
 	case index <= previous:
-		return fmt.Errorf("event %d follows event %d: the history is not in order", index, previous)
+		return fmt.Errorf("index %d follows index %d: the history is not in order (sort the "+
+			"events by index, and remove repeated lines)", index, previous)
 	default:
-		return fmt.Errorf("its index is %d instead of %d: events are missing", index, previous+1)
+		return fmt.Errorf("expected index %d, got %d: events are missing or out of order (sort "+
+			"the events by index; if you removed some on purpose, renumber the rest)",
+			previous+1, index)
 	}
 }
 
@@ -32,21 +35,29 @@ func checkSeal(value json.RawMessage, checksum uint32) error {
 	return nil
 }
 
-// missingEnd says why the end of the history is missing, or returns "" if nothing shows that.
+// missingEnd returns the evidence that the end of the history is missing, or "" if there is none.
 func (r *Reader) missingEnd() string {
 	switch {
 	case r.events.cut:
-		return fmt.Sprintf("the file is cut off in line %d, or what begins there is never closed",
+		return fmt.Sprintf("the file is cut off in line %d, or a bracket there is never closed",
 			r.events.line)
 	case len(r.open) > 0: // both Jepsen and the bench record an outcome for every operation
-		return fmt.Sprintf("%d operations never ended", len(r.open))
+		return neverCompleted(len(r.open))
 	case r.Sealed && !r.events.sealed:
 		return fmt.Sprintf("the file is cut off after line %d", r.events.line)
 	}
 	return ""
 }
 
-// lacksHeader reports whether the bench wrote an event, but the header that it wrote first is gone.
+// neverCompleted describes n operations that have an invocation but no completion.
+func neverCompleted(n int) string {
+	if n == 1 {
+		return "1 operation never completed"
+	}
+	return fmt.Sprintf("%d operations never completed", n)
+}
+
+// lacksHeader reports whether the bench wrote e, but the bench's header line is missing.
 func (r *Reader) lacksHeader(e Event) bool {
 	return r.Nodes == nil && e.Client != "" && e.Phase != ""
 }

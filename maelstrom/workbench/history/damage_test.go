@@ -12,8 +12,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// overlapping returns the events of n writes. Each begins before the previous one ends, so every
-// proper prefix leaves an operation open.
+// overlapping returns the events of n writes. Each starts before the previous one completes, so
+// every proper prefix leaves an operation pending.
 func overlapping(n int) (events []Event) {
 	add := func(op int, kind string) {
 		events = append(events, Event{
@@ -90,8 +90,8 @@ func drawByteDamage(t *rapid.T, text string) string {
 	}).Draw(t, "rest")
 }
 
-// requireDetected fails if a damaged file passes for a complete history other than the original.
-// A history without operations is never valid.
+// requireDetected fails if a damaged file is read as a complete history that differs from the
+// original. It accepts a history without operations, because that is never valid.
 func requireDetected(t *rapid.T, whole, damaged string) {
 	want, err := readText(whole)
 	if err != nil || want.Incomplete != "" {

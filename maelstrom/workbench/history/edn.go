@@ -10,52 +10,53 @@ import (
 	"unicode/utf8"
 )
 
-// ednReader translates EDN, the notation for Clojure's data in which Maelstrom writes histories,
-// into JSON. Vectors, lists and sets become arrays, maps become objects, keywords, symbols and
-// characters become strings, and tags are left out. It keeps no more than one form in memory.
+// ednReader translates EDN, the Clojure data notation in which Maelstrom writes histories, into
+// JSON. Vectors, lists and sets become arrays; maps become objects; keywords, symbols and
+// characters become strings; tags are dropped. It keeps at most one form in memory.
 type ednReader struct {
 	r    *bufio.Reader
 	line int // of the next byte
 	// start is the line on which the current form begins.
 	start int
-	limit int // bytes that a form may have
-	left  int // bytes that the current one may still have
-	// around are the brackets that stand around all forms, as what closes them.
-	around []int
-	json   []byte // the current form
-	// keys is how many map keys the next byte is inside of.
+	limit int // maximum size of a form, in bytes
+	left  int // bytes left for the current form
+	// enclosing is a stack of the closing brackets of the collections that wrap the top-level
+	// forms.
+	enclosing []int
+	json      []byte // the current form
+	// keys is the number of map keys that enclose the next byte.
 	keys int
 }
 
-// neverClosed is no byte, and says that a form must come.
-const neverClosed = -1
+// noCloser is a closing bracket that matches no byte. It tells item that a form must follow.
+const noCloser = -1
 
-// closers close what is opened.
+// closers maps each opening bracket to its closing bracket.
 var closers = map[byte]int{'[': ']', '(': ')', '{': '}'}
 
 func newEDNReader(r *bufio.Reader) *ednReader {
 	return &ednReader{r: r, line: 1, limit: MaxEventBytes}
 }
 
-// next returns the next form and the line on which it begins. The text is good until the next call.
-// Brackets around all forms are passed over.
+// next returns the next form and the line on which it starts. The text is valid until the next
+// call. Brackets that wrap the top-level forms are skipped.
 func (d *ednReader) next() (text []byte, line int, err error) {
 	for {
 		d.left, d.json = d.limit, d.json[:0]
 		c, err := d.skip()
 		d.start = d.line
-		switch last := len(d.around) - 1; {
+		switch last := len(d.enclosing) - 1; {
 		case err == io.EOF && last >= 0:
 			return nil, d.start, io.ErrUnexpectedEOF
 		case err != nil:
 			return nil, d.start, err
 		case c == '[' || c == '(':
-			if len(d.around) == MaxEDNNesting {
+			if len(d.enclosing) == MaxEDNNesting {
 				return nil, d.start, errTooDeep
 			}
-			d.around = append(d.around, closers[c])
-		case last >= 0 && int(c) == d.around[last]:
-			d.around = d.around[:last]
+			d.enclosing = append(d.enclosing, closers[c])
+		case last >= 0 && int(c) == d.enclosing[last]:
+			d.enclosing = d.enclosing[:last]
 		default:
 			err := d.form(c, 0)
 			if err == io.EOF || err == io.ErrUnexpectedEOF {
@@ -85,7 +86,7 @@ func (d *ednReader) byte() (byte, error) {
 	return c, nil
 }
 
-// unread gives back the byte that byte returned last.
+// unread pushes back the last byte that was read.
 func (d *ednReader) unread(c byte) {
 	_ = d.r.UnreadByte() // cannot fail right after ReadByte
 	d.left++
@@ -111,7 +112,7 @@ func (d *ednReader) skip() (byte, error) {
 	}
 }
 
-// form translates the form that starts with c. A dropped one leaves nothing behind.
+// form translates the form that starts with c. A discarded form (#_) produces no output.
 func (d *ednReader) form(c byte, depth int) error {
 	if depth > MaxEDNNesting {
 		return errTooDeep
@@ -128,7 +129,7 @@ func (d *ednReader) form(c byte, depth int) error {
 	case '#':
 		return d.dispatch(depth)
 	case ']', ')', '}':
-		return fmt.Errorf("%q closes nothing", c)
+		return fmt.Errorf("unmatched %q", c)
 	}
 	name, err := d.token(c)
 	if err != nil {
@@ -137,7 +138,7 @@ func (d *ednReader) form(c byte, depth int) error {
 	return d.atom(name)
 }
 
-// item translates the next form that is not dropped, or says that the closing byte came instead.
+// item translates the next form that is not discarded. It returns end if it reads closer instead.
 func (d *ednReader) item(closer, depth int) (end bool, err error) {
 	for from := len(d.json); len(d.json) == from; {
 		c, err := d.skip()
@@ -151,8 +152,8 @@ func (d *ednReader) item(closer, depth int) (end bool, err error) {
 	return false, nil
 }
 
-// dispatch translates what follows a #: a set, a tagged form, a number such as ##Inf, or a form to
-// be dropped.
+// dispatch translates what follows a #: a set, a tagged form, a symbolic number such as ##Inf, or a
+// discarded form.
 func (d *ednReader) dispatch(depth int) error {
 	c, err := d.byte()
 	if err != nil {
@@ -163,7 +164,7 @@ func (d *ednReader) dispatch(depth int) error {
 		return d.list('}', depth)
 	case '_':
 		from := len(d.json)
-		_, err := d.item(neverClosed, depth)
+		_, err := d.item(noCloser, depth)
 		d.json = d.json[:from]
 		return err
 	}
@@ -177,7 +178,7 @@ func (d *ednReader) dispatch(depth int) error {
 		d.quote("#" + tag)
 		return nil
 	}
-	_, err = d.item(neverClosed, depth)
+	_, err = d.item(noCloser, depth)
 	return err
 }
 
@@ -199,7 +200,7 @@ func (d *ednReader) list(closer, depth int) error {
 	}
 }
 
-// pairs translates a map. A key that is no string becomes one.
+// pairs translates a map. Keys that are not strings are converted to strings.
 func (d *ednReader) pairs(depth int) error {
 	d.json = append(d.json, '{')
 	seen := map[string]bool{}
@@ -230,7 +231,7 @@ func (d *ednReader) pairs(depth int) error {
 		}
 		name := string(d.json[key:])
 		if seen[name] {
-			return fmt.Errorf("a map has %.40s twice", name)
+			return fmt.Errorf("a map has the key %.40s twice", name)
 		}
 		seen[name] = true
 		d.json = append(d.json, ':')
@@ -242,14 +243,14 @@ func (d *ednReader) pairs(depth int) error {
 	}
 }
 
-// quote adds a string.
+// quote appends s as a JSON string.
 func (d *ednReader) quote(s string) {
 	text, _ := json.Marshal(s) // strings always marshal
 	d.json = append(d.json, text...)
 }
 
-// str translates the rest of a string. Its escapes are JSON's, but unlike JSON it may hold line
-// breaks and other control characters as they are.
+// str translates the rest of a string. EDN has the same escapes as JSON, but also allows raw line
+// breaks and other control characters.
 func (d *ednReader) str() error {
 	from := len(d.json)
 	d.json = append(d.json, '"')
@@ -272,13 +273,13 @@ func (d *ednReader) str() error {
 	case !utf8.Valid(text):
 		return errors.New("a string is not valid UTF-8")
 	case !json.Valid(text):
-		return errors.New("a string has an escape that does not exist")
+		return errors.New("a string has an invalid escape sequence")
 	}
 	return nil
 }
 
-// token reads the rest of what starts with c and goes on to a delimiter. Without one, it is cut
-// off.
+// token reads the token that starts with c, up to a delimiter. A token that ends at the end of the
+// input counts as truncated.
 func (d *ednReader) token(c byte) (string, error) {
 	text := []byte{c}
 	for {

@@ -12,7 +12,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// readForms reads all forms of a text into one array, and says on which line an error is.
+// readForms reads all forms of a text and joins them with spaces. It also returns the line of an
+// error.
 func readForms(text string) (string, int, error) {
 	d := newEDNReader(bufio.NewReader(strings.NewReader(text + "\n")))
 	d.limit = 10_000
@@ -72,8 +73,8 @@ func TestEDNErrors(t *testing.T) {
 		text, says string
 		line       int
 	}{
-		{"1\n2\n]", "closes nothing", 3},
-		{"[1\n)", "closes nothing", 2},
+		{"1\n2\n]", "unmatched", 3},
+		{"[1\n)", "unmatched", 2},
 		{"{:a}", "without a value", 1},
 		{"\n{:a 1 \"a\" 2}", "twice", 2},
 		{`"\x"`, "escape", 1},
@@ -92,11 +93,11 @@ func TestEDNErrors(t *testing.T) {
 		{":1", "not EDN", 1},
 		{"'a", "not EDN", 1},
 		{"^a", "not EDN", 1},
-		{`\abc`, "no character", 1},
+		{`\abc`, "invalid character", 1},
 		{`#"x"`, "cannot follow #", 1},
 		{"#[1]", "cannot follow #", 1},
 		{"# a", "cannot follow #", 1},
-		{"#{#_}", "closes nothing", 1},
+		{"#{#_}", "unmatched", 1},
 		{strings.Repeat("[", MaxEDNNesting+1), "nested", 1},
 		{strings.Repeat("{", MaxEDNNesting+2), "nested", 1},
 		{strings.Repeat("#_", 1_000_000), "nested", 1},
@@ -111,7 +112,7 @@ func TestEDNErrors(t *testing.T) {
 	}
 }
 
-// A bench that was killed leaves half a form behind.
+// A test that was killed can leave a truncated form at the end of the file.
 func TestEDNIsCutOff(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{"[", ":process", `{:a "abc`, `\`, "#", "#tag", "#_", "{:a", "{:a ", "(("} {
@@ -170,8 +171,8 @@ func drawBlank(t *rapid.T) string {
 	return rapid.SampledFrom(blanks).Draw(t, "blank")
 }
 
-// TestEDNReadsWhatIsSpelled: every spelling of a value is read as this value.
-func TestEDNReadsWhatIsSpelled(t *testing.T) {
+// Every EDN spelling of a value is read as that value.
+func TestEDNRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		value, text := drawForm(t, 3)
 		want, err := json.Marshal(value)
@@ -193,7 +194,7 @@ func sameJSON(a, b string) bool {
 		if d.Decode(&v) != nil {
 			return "not JSON: " + text
 		}
-		out, _ := json.Marshal(v) // it was JSON before
+		out, _ := json.Marshal(v) // cannot fail: v was decoded from JSON
 		return string(out)
 	}
 	return parse(a) == parse(b)

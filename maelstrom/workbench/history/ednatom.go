@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// What EDN's forms are made of beside strings: characters, numbers and names.
+// This file translates EDN's scalars other than strings: characters, numbers and names.
 
 // atom translates a token.
 func (d *ednReader) atom(text string) error {
@@ -33,8 +33,8 @@ func (d *ednReader) atom(text string) error {
 	return nil
 }
 
-// ednNumber translates a number. EDN's are JSON's, with a plus if one likes, and with N or M behind
-// an integer or a decimal that is to be exact.
+// ednNumber translates a number. EDN extends JSON's numbers with an optional plus sign and the
+// arbitrary-precision suffixes N (integers) and M (decimals).
 func ednNumber(text string) (string, bool) {
 	unsigned := strings.TrimPrefix(text, "-")
 	if plain, ok := strings.CutPrefix(text, "+"); ok {
@@ -52,7 +52,7 @@ func ednNumber(text string) (string, bool) {
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// isEDNName says whether text can be a symbol, or follow the colon of a keyword.
+// isEDNName reports whether text is a valid symbol, or a valid keyword without its colon.
 func isEDNName(text string) bool {
 	start := strings.TrimLeft(text, "+-.")
 	if text == "" || start != "" && isDigit(start[0]) || text[0] == ':' || text[0] == '#' ||
@@ -90,7 +90,7 @@ func (d *ednReader) char() error {
 		}
 	}
 	if utf8.RuneCountInString(name) != 1 {
-		return fmt.Errorf("there is no character \\%.40s", name)
+		return fmt.Errorf("invalid character literal \\%.40s", name)
 	}
 	d.quote(name)
 	return nil

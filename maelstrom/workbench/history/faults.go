@@ -8,29 +8,30 @@ import (
 	"time"
 )
 
-// What notes tell of faults, for those who explain an anomaly: "start-kill" begins one and
-// "stop-kill" ends it, and so with others.
+// This file derives faults from notes, for the explanations of anomalies. A note "start-X" starts
+// the fault X, and "stop-X" ends it.
 
-// BeginsFault says whether a fault began here.
+// BeginsFault reports whether the note records the start of a fault.
 func (n Note) BeginsFault() bool { return strings.HasPrefix(n.F, "start") }
 
-// Calm says whether no fault was in force at a moment, and none began within some time after it.
+// Calm reports whether no fault was active at the given moment and none started within span after
+// it.
 func (h *History) Calm(at Moment, span time.Duration) bool {
-	inForce := map[string]bool{}
+	active := map[string]bool{}
 	for _, n := range h.Notes {
-		if n.Index > at.Index && (len(inForce) > 0 || n.Time > at.Time+span) {
+		if n.Index > at.Index && (len(active) > 0 || n.Time > at.Time+span) {
 			break
 		}
 		if fault, ends := strings.CutPrefix(n.F, "stop"); ends {
-			delete(inForce, fault)
+			delete(active, fault)
 		} else if n.BeginsFault() {
-			inForce[strings.TrimPrefix(n.F, "start")] = true
+			active[strings.TrimPrefix(n.F, "start")] = true
 		}
 	}
-	return len(inForce) == 0
+	return len(active) == 0
 }
 
-// Kills returns when a node was killed, and lost all that it had not stored.
+// Kills returns the moments at which a node was killed and lost its volatile state.
 func (h *History) Kills(node string) (all []Moment) {
 	for _, n := range h.Notes {
 		var hit struct{ Nodes []string }
@@ -42,29 +43,30 @@ func (h *History) Kills(node string) (all []Moment) {
 	return all
 }
 
-// Lives groups operations by who was asked: one node from its start until it was killed. They are
-// given in order of invocation, and returned as places among them.
+// Lives groups operations by the incarnation that they were sent to. An incarnation is a node from
+// its start until it is killed. ops must be in order of invocation. The result holds indexes into
+// ops.
 func (h *History) Lives(ops []*Op) (lives [][]int) {
 	for _, node := range h.Nodes {
 		kills := h.Kills(node)
-		var life []int
-		for place, op := range ops {
+		var incarnation []int
+		for i, op := range ops {
 			if op.Node != node {
 				continue
 			}
 			for len(kills) > 0 && kills[0].Index < op.Invoked.Index {
-				lives, life, kills = append(lives, life), nil, kills[1:]
+				lives, incarnation, kills = append(lives, incarnation), nil, kills[1:]
 			}
-			life = append(life, place)
+			incarnation = append(incarnation, i)
 		}
-		lives = append(lives, life)
+		lives = append(lives, incarnation)
 	}
 	return lives
 }
 
-// Apart returns the nodes that a fault kept from hearing a node, or from being heard by it.
+// Apart returns the nodes that were partitioned from node at the given moment, in either direction.
 func (h *History) Apart(node string, at Moment) []string {
-	grudges := map[string]map[string][]string{} // by fault: whom each node does not hear
+	grudges := map[string]map[string][]string{} // by fault
 	for _, n := range h.Notes {
 		if n.Index > at.Index {
 			break
@@ -77,12 +79,12 @@ func (h *History) Apart(node string, at Moment) []string {
 	}
 	apart := map[string]bool{}
 	for _, grudge := range grudges {
-		for deaf, mute := range grudge {
-			for _, other := range mute {
-				if deaf == node {
+		for receiver, senders := range grudge {
+			for _, other := range senders {
+				if receiver == node {
 					apart[other] = true
 				} else if other == node {
-					apart[deaf] = true
+					apart[receiver] = true
 				}
 			}
 		}
@@ -90,30 +92,31 @@ func (h *History) Apart(node string, at Moment) []string {
 	return sortNodes(maps.Keys(apart))
 }
 
-// grudge returns what a note says of links that are cut: whom each node does not hear.
+// grudge returns the partition that the note describes, or nil: for each node, the nodes whose
+// messages it does not receive.
 func (n Note) grudge() map[string][]string {
 	var ours struct{ Grudge map[string][]string }
 	if json.Unmarshal(n.Value, &ours) == nil {
 		return ours.Grudge
 	}
-	var parts []json.RawMessage // Maelstrom says ["isolated", {"n0": ["n1"], "n1": ["n0"]}]
+	var parts []json.RawMessage // Maelstrom writes ["isolated", {"n0": ["n1"], "n1": ["n0"]}]
 	var grudge map[string][]string
 	if json.Unmarshal(n.Value, &parts) == nil && len(parts) == 2 {
-		_ = json.Unmarshal(parts[1], &grudge) // and what is none is nil
+		_ = json.Unmarshal(parts[1], &grudge) // any other value leaves grudge nil
 	}
 	return grudge
 }
 
-// Talk is the name of the note that says, after the last operation, to which others each node has
-// sent messages that are no replies.
+// Talk is the name of a note that follows the last operation. It lists, for each node, the nodes to
+// which it sent messages other than replies.
 const Talk = "talk"
 
-// Talk returns to which others each node has sent more than replies, or nil if nobody took that
-// down.
+// Talk returns, for each node, the nodes to which it sent messages other than replies. It returns
+// nil if the history does not record this.
 func (h *History) Talk() (to map[string][]string) {
 	for _, n := range h.Notes {
 		if n.F == Talk {
-			_ = json.Unmarshal(n.Value, &to) // and what is none is nil
+			_ = json.Unmarshal(n.Value, &to) // a malformed value is ignored
 		}
 	}
 	return to

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Both writers of histories tell of a partition in their own way.
-func TestNotesTellOfFaults(t *testing.T) {
+// The bench and Maelstrom record partitions in different formats, and Apart understands both.
+func TestApartReadsBothFormats(t *testing.T) {
 	t.Parallel()
 	const ours = `{"workload":"any","nodes":["n0"]}
 {"process":"nemesis","type":"info","f":"start-partition","value":{"kind":"one","grudge":{"n0":["n1","n10"],"n2":["n0"]}}}
@@ -39,7 +39,7 @@ func TestNotesTellOfFaults(t *testing.T) {
 	}
 }
 
-// A node that was killed may have forgotten what it said before.
+// Each kill starts a new incarnation, which may have lost the state of the previous one.
 func TestLivesEndWithKills(t *testing.T) {
 	t.Parallel()
 	text := `{"workload":"any","nodes":["n0","n1"]}` + "\n"
@@ -59,7 +59,7 @@ func TestLivesEndWithKills(t *testing.T) {
 	}
 }
 
-// TestCalm: a fault disturbs what happens while it lasts, and shortly before it.
+// A moment is not calm during a fault or shortly before one.
 func TestCalm(t *testing.T) {
 	t.Parallel()
 	h := &History{}
@@ -73,7 +73,7 @@ func TestCalm(t *testing.T) {
 	}
 }
 
-// TestTalk: a history says who sent something to whom, or nothing of it.
+// Talk returns which nodes sent to which, or nil if the history has no such note.
 func TestTalk(t *testing.T) {
 	t.Parallel()
 	h := &History{Notes: []Note{{F: "start-partition"}}}

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 )
 
-// Canonical returns JSON in one spelling for each value, so that equal values have equal texts.
-// Numbers keep theirs: 1 is not 1.0.
+// Canonical normalizes JSON, so that equal values have equal texts. Numbers are not normalized: 1
+// differs from 1.0.
 func Canonical(text json.RawMessage) string {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
@@ -14,6 +14,6 @@ func Canonical(text json.RawMessage) string {
 	if d.Decode(&value) != nil {
 		return string(text)
 	}
-	out, _ := json.Marshal(value) // it was JSON before
+	out, _ := json.Marshal(value) // cannot fail: value was decoded from JSON
 	return string(out)
 }

@@ -25,7 +25,7 @@ const (
 
 var (
 	errTooLarge    = fmt.Errorf("the history is larger than %d bytes", MaxBytes)
-	errLineTooLong = fmt.Errorf("it is longer than %d bytes", MaxEventBytes)
+	errLineTooLong = fmt.Errorf("the line is longer than %d bytes", MaxEventBytes)
 	errTooDeep     = fmt.Errorf("forms are nested more than %d deep", MaxEDNNesting)
 	errKeyTooDeep  = fmt.Errorf("collections that are map keys are nested more than %d deep",
 		MaxEDNKeyNesting)

@@ -12,13 +12,13 @@ import (
 	"strings"
 )
 
-// notation gives the events of a file, as objects of JSON that are good until the next call, each
-// with its line. A file that is cut off ends with io.ErrUnexpectedEOF instead of io.EOF.
+// notation is a file format. next returns each event as a JSON object, valid until the next call,
+// with its line number. A truncated file ends with io.ErrUnexpectedEOF instead of io.EOF.
 type notation interface {
 	next() (text []byte, line int, err error)
 }
 
-// notationOf says how a history is written. What is inside decides, and not the name of a file.
+// notationOf detects the compression and format of a history from its content.
 func notationOf(r io.Reader, maxBytes int64) (notation, error) {
 	in := bufio.NewReader(&boundedReader{r, maxBytes})
 	if magic, _ := in.Peek(2); string(magic) == "\x1f\x8b" {
@@ -39,7 +39,7 @@ func notationOf(r io.Reader, maxBytes int64) (notation, error) {
 	return newEDNReader(in), nil
 }
 
-// jsonLines are the lines that a Writer writes.
+// jsonLines reads the format that Writer writes.
 type jsonLines struct {
 	*bufio.Scanner
 	line int
@@ -52,8 +52,8 @@ func newJSONLines(r io.Reader) *jsonLines {
 	return &jsonLines{Scanner: lines}
 }
 
-// wholeLines splits like bufio.ScanLines but leaves the line ends on, which tells a whole line from
-// one that was cut off.
+// wholeLines splits like bufio.ScanLines but keeps the line endings, so that the caller can detect
+// a truncated line.
 func wholeLines(data []byte, atEOF bool) (advance int, token []byte, err error) {
 	if i := bytes.IndexByte(data, '\n'); i >= 0 {
 		return i + 1, data[:i+1], nil
@@ -89,43 +89,43 @@ func (l *jsonLines) next() ([]byte, int, error) {
 	}
 }
 
-// events reads events, whoever wrote them.
+// events decodes and validates the events of any notation.
 type events struct {
 	from notation
 	line int    // the last one that was read
 	last Moment // of the last event
-	cut  bool   // whether the file ends in the middle
-	// checksum covers the lines so far, and sealed says that a seal has confirmed it.
+	cut  bool   // the file ends in the middle of an event
+	// checksum covers the lines read so far. sealed is set once a seal has confirmed it.
 	checksum uint32
 	sealed   bool
 }
 
-// placed is an event and the line where it begins.
-type placed struct {
+// lineEvent is an event and the line on which it starts.
+type lineEvent struct {
 	Event
 	line     int
-	hasValue bool // whether the field is there, even if it is null
+	hasValue bool // the value field is present, even if it is null
 }
 
 // next returns the next event, or io.EOF.
-func (s *events) next() (placed, error) {
+func (s *events) next() (lineEvent, error) {
 	if s.cut {
-		return placed{line: s.line}, io.EOF
+		return lineEvent{line: s.line}, io.EOF
 	}
 	return s.read(s.from.next())
 }
 
-func (s *events) read(text []byte, line int, err error) (placed, error) {
+func (s *events) read(text []byte, line int, err error) (lineEvent, error) {
 	s.line = line
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		s.cut, err = true, io.EOF
 	}
-	e := placed{line: line}
+	e := lineEvent{line: line}
 	if err != nil {
 		return e, err
 	}
 	if s.sealed {
-		return e, errors.New("it follows the end of the history")
+		return e, errors.New("an event follows the end-of-history line")
 	}
 	if err := s.parse(text, &e); err != nil {
 		return e, err
@@ -141,9 +141,9 @@ func (s *events) read(text []byte, line int, err error) (placed, error) {
 	return e, nil
 }
 
-// parse reads one event. It understands more than we write today: Maelstrom marks final operations
-// and puts words behind the name of an error, and lin-kv's lines once had the key beside the value.
-func (s *events) parse(text []byte, e *placed) error {
+// parse decodes one event. Besides the current format it accepts Maelstrom's "final?" mark,
+// Maelstrom's errors of the form [name, text], and older lin-kv events with a separate "key" field.
+func (s *events) parse(text []byte, e *lineEvent) error {
 	var given struct {
 		*Event
 		Index   *int            `json:"index"`
@@ -160,7 +160,7 @@ func (s *events) parse(text []byte, e *placed) error {
 		e.Value = json.RawMessage("null")
 	}
 	if given.Process == nil || *given.Process < Nemesis {
-		return errors.New("it is not an event: it has no process")
+		return errors.New("not an event: it has no process")
 	}
 	e.Process, e.Index = *given.Process, s.last.Index+1
 	if given.Index != nil {
@@ -183,13 +183,13 @@ func (s *events) parse(text []byte, e *placed) error {
 	return nil
 }
 
-// cause is why an operation was not done: a name, or a list of a name and words about it.
+// cause is the error field of an event: a name, or a list of a name and a text.
 type cause struct {
 	code Code
 	text string
 }
 
-// UnmarshalJSON takes everything else for an unknown error.
+// UnmarshalJSON treats any other value as an unknown error.
 func (c *cause) UnmarshalJSON(text []byte) error {
 	parts := []string{""}
 	if json.Unmarshal(text, &parts[0]) != nil && json.Unmarshal(text, &parts) != nil {
@@ -204,25 +204,26 @@ func (c *cause) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// value reads a value into its place. Maelstrom writes sets as they came, and we as ranges.
-func (s *events) value(text json.RawMessage, place any) error {
-	if _, foreign := s.from.(*ednReader); foreign {
-		if set, ok := place.(*Compact); ok {
-			place = (*Set)(set)
+// value decodes an event's value into target. Maelstrom writes sets as plain lists, whereas the
+// bench writes them as ranges.
+func (s *events) value(text json.RawMessage, target any) error {
+	if _, isEDN := s.from.(*ednReader); isEDN {
+		if set, ok := target.(*Compact); ok {
+			target = (*Set)(set)
 		}
 	}
-	return json.Unmarshal(text, place)
+	return json.Unmarshal(text, target)
 }
 
-// notAnEvent says what is wrong with a line without the names of Go's types.
+// notAnEvent rephrases a decoding error without the names of Go types.
 func notAnEvent(err error) error {
 	wrong := (*json.UnmarshalTypeError)(nil)
 	switch {
 	case !errors.As(err, &wrong):
-		return fmt.Errorf("it is not an event: %w", err)
+		return fmt.Errorf("not an event: %w", err)
 	case wrong.Field == "":
-		return fmt.Errorf("it is not an event of a history, as its type is %s", wrong.Value)
+		return fmt.Errorf("not an event: expected a map, got a value of type %s", wrong.Value)
 	}
 	field := wrong.Field[strings.LastIndexByte(wrong.Field, '.')+1:]
-	return fmt.Errorf("it is not an event: its %s has the type %s", field, wrong.Value)
+	return fmt.Errorf("not an event: its %s has the wrong type, %s", field, wrong.Value)
 }

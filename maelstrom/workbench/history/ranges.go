@@ -6,23 +6,23 @@ import (
 	"slices"
 )
 
-// Ranges is a set of integers, in order and with gaps between the ranges. What was added one after
-// the other is a single range, however much it is.
+// Ranges is a set of integers, stored as sorted ranges that neither overlap nor touch. Any run of
+// consecutive integers takes a single range.
 type Ranges []Range
 
-// Range is all integers of From to To.
+// Range is the integers from From to To, inclusive.
 type Range struct{ From, To int }
 
-// NewRanges returns the set of some integers, and of those that were given more than once.
+// NewRanges returns the set of the given integers, and the set of those that occur more than once.
 func NewRanges(integers ...int) (all, twice Ranges) {
 	var parts Ranges
 	for _, n := range integers {
 		parts = parts.append(Range{n, n})
 	}
-	return parts.tidy()
+	return parts.normalize()
 }
 
-// append adds a range at the end, and makes one of two that follow each other.
+// append adds a range at the end, merging it with the last range if they are adjacent.
 func (r Ranges) append(next Range) Ranges {
 	if last := len(r) - 1; last >= 0 && r[last].To+1 == next.From && next.From > r[last].From {
 		r[last].To = next.To
@@ -31,8 +31,9 @@ func (r Ranges) append(next Range) Ranges {
 	return append(r, next)
 }
 
-// tidy makes a set of ranges in any order, and another one of what is in several of them.
-func (r Ranges) tidy() (all, twice Ranges) {
+// normalize sorts r in place. It returns the union of the ranges, and the integers that are in more
+// than one of them.
+func (r Ranges) normalize() (all, twice Ranges) {
 	byFrom := func(a, b Range) int { return cmp.Compare(a.From, b.From) }
 	if !slices.IsSortedFunc(r, byFrom) {
 		slices.SortFunc(r, byFrom)
@@ -54,7 +55,7 @@ func (r Ranges) tidy() (all, twice Ranges) {
 	return slices.Clip(all), slices.Clip(twice)
 }
 
-// Plus returns what is in at least one of two sets.
+// Plus returns the union of two sets.
 func (r Ranges) Plus(other Ranges) Ranges {
 	parts := make(Ranges, 0, len(r)+len(other))
 	for len(r) > 0 && len(other) > 0 {
@@ -64,14 +65,14 @@ func (r Ranges) Plus(other Ranges) Ranges {
 			parts, other = append(parts, other[0]), other[1:]
 		}
 	}
-	all, _ := append(append(parts, r...), other...).tidy()
+	all, _ := append(append(parts, r...), other...).normalize()
 	return all
 }
 
-// And returns what is in both sets.
+// And returns the intersection of two sets.
 func (r Ranges) And(other Ranges) Ranges { return r.Minus(r.Minus(other)) }
 
-// Minus returns what is in the first set and not in the other one.
+// Minus returns the elements of r that are not in other.
 func (r Ranges) Minus(other Ranges) Ranges {
 	var left Ranges
 	for _, part := range r {
@@ -96,7 +97,7 @@ func (r Ranges) Minus(other Ranges) Ranges {
 	return left
 }
 
-// Has says whether an integer is in the set.
+// Has reports whether n is in the set.
 func (r Ranges) Has(n int) bool {
 	_, found := slices.BinarySearchFunc(r, n, func(part Range, n int) int {
 		switch {
@@ -110,7 +111,7 @@ func (r Ranges) Has(n int) bool {
 	return found
 }
 
-// First returns the set of the least integer alone.
+// First returns a set with only the smallest element, or nil if r is empty.
 func (r Ranges) First() Ranges {
 	if len(r) == 0 {
 		return nil
@@ -127,7 +128,7 @@ func (r Ranges) Len() int {
 	return n
 }
 
-// All gives the integers in order.
+// All iterates over the integers in ascending order.
 func (r Ranges) All() iter.Seq[int] {
 	return func(yield func(int) bool) {
 		for _, part := range r {

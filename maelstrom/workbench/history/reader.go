@@ -9,35 +9,35 @@ import (
 	"slices"
 )
 
-// Reader reads what a Writer wrote, and Maelstrom's history.edn, compressed with gzip or not.
+// Reader reads the files of a Writer and Maelstrom's history.edn, plain or compressed with gzip.
 type Reader struct {
-	// Header is the first line of the file. Of a file without one it has only the workload, if the
-	// operations tell.
+	// Header is the first line of the file. If the file has no header, only Workload is set, and
+	// only if it can be inferred from the operations.
 	Header
 
-	file   *os.File // nil if it was not opened here
+	file   *os.File // nil unless Open created the Reader
 	events events
-	ahead  []placed // events that had to be read to find out the workload
-	open   map[Process]opened
+	ahead  []lineEvent // events that were read ahead to infer the workload
+	open   map[Process]pendingOp
 	ops    []*Op
 	notes  []Note
 }
 
-// opened is an operation that has not ended yet.
-type opened struct {
+// pendingOp is an operation that has been invoked but has not completed.
+type pendingOp struct {
 	*Op
 	line     int
 	hasValue bool
 }
 
-// FileError is something in a file that keeps it from being read as a history.
+// FileError reports why a file cannot be read as a history.
 type FileError struct {
-	File string // its path, if it has one
-	Line int    // counted from 1, or 0 if no line is to blame
+	File string // the path, if known
+	Line int    // counted from 1, or 0 if the error concerns no single line
 	Err  error
 }
 
-// Error says it all in one line.
+// Error formats the error as "file: line N: cause".
 func (e *FileError) Error() string {
 	text := e.Err.Error()
 	if e.Line > 0 {
@@ -52,7 +52,7 @@ func (e *FileError) Error() string {
 // Unwrap returns Err.
 func (e *FileError) Unwrap() error { return e.Err }
 
-// fail says where an error is.
+// fail wraps err in a FileError for the given line.
 func (r *Reader) fail(line int, err error) error {
 	e := &FileError{Line: line, Err: err}
 	if r.file != nil {
@@ -64,7 +64,7 @@ func (r *Reader) fail(line int, err error) error {
 	return e
 }
 
-// Open opens a file for NewReader. Its errors are of type *FileError.
+// Open is like NewReader for the file at path. Its errors are of type *FileError.
 func Open(path string) (*Reader, error) {
 	file, err := os.Open(path)
 	r := &Reader{file: file}
@@ -75,7 +75,7 @@ func Open(path string) (*Reader, error) {
 		_ = r.Close()
 		return nil, r.fail(0, errTooLarge)
 	}
-	if err := r.begin(file); err != nil {
+	if err := r.readHeader(file); err != nil {
 		_ = r.Close()
 		return nil, err
 	}
@@ -85,17 +85,18 @@ func Open(path string) (*Reader, error) {
 // Close closes a file that Open has opened.
 func (r *Reader) Close() error { return r.file.Close() }
 
-// NewReader reads as much as it takes to know the workload. Its errors are of type *FileError.
+// NewReader reads the header, or as many events as it needs to infer the workload. Its errors are
+// of type *FileError.
 func NewReader(from io.Reader) (*Reader, error) {
 	r := &Reader{}
-	if err := r.begin(from); err != nil {
+	if err := r.readHeader(from); err != nil {
 		return nil, err
 	}
 	return r, nil
 }
 
-func (r *Reader) begin(from io.Reader) error {
-	r.open = map[Process]opened{}
+func (r *Reader) readHeader(from io.Reader) error {
+	r.open = map[Process]pendingOp{}
 	notation, err := notationOf(from, MaxBytes)
 	if err != nil {
 		return r.fail(0, err)
@@ -106,12 +107,12 @@ func (r *Reader) begin(from io.Reader) error {
 		r.events.checksum = addLine(0, text)
 		return nil
 	}
-	// There is no header. The first event may tell, or the second, ...
-	var told clues
+	// There is no header, so read events until they identify the workload.
+	var evidence clues
 	e, err := r.events.read(text, line, err)
 	for err == nil {
 		r.ahead = append(r.ahead, e)
-		if r.Workload = told.workload(e.Event); r.Workload != "" {
+		if r.Workload = evidence.workload(e.Event); r.Workload != "" {
 			return nil
 		}
 		e, err = r.events.next()
@@ -119,13 +120,14 @@ func (r *Reader) begin(from io.Reader) error {
 	if err != io.EOF {
 		return r.fail(e.line, err)
 	}
-	r.Workload = told.whole()
+	r.Workload = evidence.bestGuess()
 	return nil
 }
 
-// Read returns the whole history. Empty returns an operation of a function, to be filled in, or nil
-// if the workload has none of that name. What never ended has the outcome Info. A history whose end
-// is missing is returned with Incomplete set; any other damage is an error.
+// Read returns the whole history. The function empty must return a new operation for the function
+// name f, or nil if the workload has no such function. Operations that never completed get the
+// outcome Info. A history whose end is missing is returned with Incomplete set; any other damage is
+// an error.
 func (r *Reader) Read(empty func(f string) Operation) (*History, error) {
 	for {
 		e, err := r.next()
@@ -141,7 +143,7 @@ func (r *Reader) Read(empty func(f string) Operation) (*History, error) {
 	}
 }
 
-func (r *Reader) next() (placed, error) {
+func (r *Reader) next() (lineEvent, error) {
 	if len(r.ahead) == 0 {
 		return r.events.next()
 	}
@@ -150,10 +152,9 @@ func (r *Reader) next() (placed, error) {
 	return e, nil
 }
 
-// add makes operations of events. An operation whose process never says how it ended, or says that
-// it does not know, has an unknown outcome for good: whatever that process does later is another
-// operation.
-func (r *Reader) add(e placed, empty func(f string) Operation) error {
+// add records a note or an invocation, or pairs a completion with its invocation. An Info outcome
+// is final: later events of the same process belong to other operations.
+func (r *Reader) add(e lineEvent, empty func(f string) Operation) error {
 	at := Moment{e.Index, e.Time}
 	if e.Process == Nemesis {
 		r.notes = append(r.notes, Note{at, e.F, e.Value})
@@ -162,53 +163,52 @@ func (r *Reader) add(e placed, empty func(f string) Operation) error {
 	o, busy := r.open[e.Process]
 	switch {
 	case r.lacksHeader(e.Event):
-		return errors.New("it is an event of the bench, but the file's header line is missing")
+		return errors.New("the bench wrote this event, but the file's header line is missing")
 	case e.Type == Invocation && busy:
-		return fmt.Errorf("process %d starts an operation, but the one that it started on line %d "+
-			"has not ended", e.Process, o.line)
+		return fmt.Errorf("process %d invokes an operation, but its operation on line %d has not "+
+			"completed", e.Process, o.line)
 	case e.Type == Invocation:
-		o = opened{&Op{Operation: empty(e.F)}, e.line, e.hasValue}
+		o = pendingOp{&Op{Operation: empty(e.F)}, e.line, e.hasValue}
 		if o.Operation == nil {
-			return fmt.Errorf("its f is %q: that is no function of %s", e.F, r.Workload)
+			return fmt.Errorf("f is %q, which is not a function of the workload %s", e.F, r.Workload)
 		}
 		o.Process, o.Node, o.Phase, o.Invoked = int(e.Process), e.Node, e.Phase, at
 		o.Outcome = Info
 		r.open[e.Process], r.ops = o, append(r.ops, o.Op)
 	case !slices.Contains([]Outcome{OK, Fail, Info}, Outcome(e.Type)):
-		return fmt.Errorf("its type is %q and none of invoke, ok, fail and info", e.Type)
+		return fmt.Errorf("type must be invoke, ok, fail or info, got %q", e.Type)
 	case !busy:
-		return fmt.Errorf("process %d ends an operation that it has not started", e.Process)
+		return fmt.Errorf("process %d completes an operation that it has not invoked", e.Process)
 	case o.Operation.Entry().F != e.F:
-		return fmt.Errorf("process %d ends %q, but started %q on line %d",
+		return fmt.Errorf("process %d completes %q, but invoked %q on line %d",
 			e.Process, e.F, o.Operation.Entry().F, o.line)
 	case Outcome(e.Type) == OK && o.hasValue && !e.hasValue:
-		return fmt.Errorf("it has no value, unlike its invocation on line %d", o.line)
+		return fmt.Errorf("the completion has no value, unlike its invocation on line %d", o.line)
 	default:
 		o.Outcome, o.Code, o.Text, o.Returned = Outcome(e.Type), e.Code, e.Text, at
 		delete(r.open, e.Process)
 	}
 	if err := r.events.value(e.Value, o.Operation.Entry().Value); err != nil {
-		return fmt.Errorf("its value is wrong: %w", err)
+		return fmt.Errorf("invalid value: %w", err)
 	}
 	return nil
 }
 
-// finish closes what is open, which may have happened at any time, and adds what the file did not
-// say in so many words.
+// finish builds the history. Pending operations complete after the last event, with an unknown
+// outcome. Fields that the file omits are inferred.
 func (r *Reader) finish() *History {
 	h := &History{Header: r.Header, Ops: r.ops, Notes: r.notes, Incomplete: r.missingEnd()}
 	if r.events.cut {
 		h.Remarks = append(h.Remarks, fmt.Sprintf(
-			"the file is cut off in line %d: the history is read up to there", r.events.line))
+			"the file is cut off in line %d: only the events before it are checked", r.events.line))
 	}
 	if n := len(r.open); n > 0 {
-		h.Remarks = append(h.Remarks, fmt.Sprintf(
-			"%d operations never ended; whether they happened is taken to be unknown", n))
+		h.Remarks = append(h.Remarks, neverCompleted(n)+"; the outcome counts as unknown")
 	}
 	end := Moment{r.events.last.Index + 1, r.events.last.Time}
 	for _, o := range r.open {
 		o.Returned = end
 	}
-	h.complete()
+	h.inferMissing()
 	return h
 }

@@ -39,7 +39,7 @@ func readText(text string) (*History, error) {
 	return in.Read(newAnything)
 }
 
-// drawRun plays drawn operations and faults into a recorder, as a test run would.
+// drawRun records random operations and faults, as a test run would.
 func drawRun(t *rapid.T, file io.Writer) *History {
 	header := Header{Workload: "any", Nodes: []string{"n0", "n1"}, Seed: 7}
 	out := NewWriter(file, header)
@@ -74,13 +74,13 @@ func drawRun(t *rapid.T, file io.Writer) *History {
 		op.Outcome, op.Returned = Info, end
 	}
 	if len(busy) > 0 {
-		h.Incomplete = fmt.Sprintf("%d operations never ended", len(busy))
-		h.Remarks = append(h.Remarks, fmt.Sprintf("%d operations never ended; whether they happened is taken to be unknown", len(busy)))
+		h.Incomplete = neverCompleted(len(busy))
+		h.Remarks = append(h.Remarks, h.Incomplete+"; the outcome counts as unknown")
 	}
 	return h
 }
 
-// end is the moment after the last one.
+// end returns the moment after the last event.
 func (h *History) end() Moment {
 	last := Moment{Index: -1}
 	for _, n := range h.Notes {
@@ -96,8 +96,8 @@ func (h *History) end() Moment {
 	return Moment{last.Index + 1, last.Time}
 }
 
-// TestFilesTellWhatHappened: what is written while a test runs is read back as it was in memory.
-func TestFilesTellWhatHappened(t *testing.T) {
+// A history that is written during a test reads back as it was in memory.
+func TestWriterReaderRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var file bytes.Buffer
 		want := drawRun(t, &file)
@@ -119,7 +119,7 @@ func describe(h *History) string {
 	return text
 }
 
-// A write in the three notations: Maelstrom's, ours, and ours of before there were other workloads.
+// One write in three formats: Maelstrom's, the bench's, and the bench's older lin-kv format.
 const (
 	ednInvoke = "{:type :invoke, :process 0, :f :write, :value [0 1]}\n"
 	ednOK     = "{:type :ok, :process 0, :f :write, :value [0 1]}\n"
@@ -130,7 +130,7 @@ const (
 	oldOK     = `{"index":1,"time":2000,"process":0,"type":"ok","f":"write","key":0,"value":1}` + "\n"
 )
 
-func TestShapesOfFiles(t *testing.T) {
+func TestFileFormats(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
 		"ours":               header + newInvoke + newOK,
@@ -183,20 +183,20 @@ func TestDamagedFiles(t *testing.T) {
 	}{
 		{header + newInvoke + "{\n" + newOK, "not an event", 3},
 		{oldInvoke + "{\n" + oldOK, "not an event", 2},
-		{oldInvoke + "[1]\n", "not an event of a history, as its type is array", 2},
+		{oldInvoke + "[1]\n", "expected a map, got a value of type array", 2},
 		{oldInvoke + `{"type":"ok"}` + "\n", "no process", 2},
 		{oldInvoke + `{"process":-2,"type":"ok"}` + "\n", "no process", 2},
 		{oldInvoke + oldInvoke, "not in order", 2},
-		{ednOK, "has not started", 1},
-		{oldOK, "events are missing", 1},
+		{ednOK, "has not invoked", 1},
+		{oldOK, "expected index 0, got 1: events are missing or out of order", 1},
 		{ednInvoke + "{:type :ok :process 0 :f :write}", "no value", 2},
 		{`{"process":0,"type":"invoke","f":"write","phase":"load","client":"c1"}`, "header", 1},
 		{oldInvoke + strings.Repeat(strings.Repeat(" ", 1<<20)+"\n", 17), "longer than", 17},
-		{header + newInvoke + strings.Replace(newOK, "write", "cas", 1), `started "write" on line 2`, 3},
-		{header + strings.Replace(newInvoke, "write", "unheard-of", 1), "no function of lin-kv", 2},
-		{header + strings.Replace(newInvoke, `"time":5`, `"time":"noon"`, 1), "not an event: its time has the type string", 2},
+		{header + newInvoke + strings.Replace(newOK, "write", "cas", 1), `invoked "write" on line 2`, 3},
+		{header + strings.Replace(newInvoke, "write", "unheard-of", 1), "not a function of the workload lin-kv", 2},
+		{header + strings.Replace(newInvoke, `"time":5`, `"time":"noon"`, 1), "not an event: its time has the wrong type, string", 2},
 		{oldInvoke + strings.Repeat("x", MaxEventBytes+1), "longer than", 2},
-		{ednInvoke + ednInvoke, "line 1 has not ended", 2},
+		{ednInvoke + ednInvoke, "line 1 has not completed", 2},
 		{ednInvoke + strings.Replace(ednOK, ":ok", ":okay", 1), `"okay"`, 2},
 		{ednInvoke + "3 ", "not an event", 2},
 		{"\n{:type :ok :f :write}", "no process", 2},
@@ -214,9 +214,8 @@ func TestDamagedFiles(t *testing.T) {
 	}
 }
 
-// TestCutFiles: whatever part of its history a killed bench has written can be read, and a remark
-// says what is missing.
-func TestCutFiles(t *testing.T) {
+// Every prefix of a history can be read, and a remark describes what is missing.
+func TestTruncatedFiles(t *testing.T) {
 	t.Parallel()
 	for _, lines := range [][]string{{oldInvoke, oldOK}, {ednInvoke, ednOK}, {header + newInvoke, newOK}} {
 		text := strings.Join(lines, "")
@@ -228,7 +227,7 @@ func TestCutFiles(t *testing.T) {
 			whole := strings.HasSuffix(text[:size], "}") || strings.HasSuffix(text[:size], "\n")
 			ended := size >= len(text)-1
 			said := strings.Join(h.Remarks, "; ")
-			if strings.Contains(said, "cut off") == whole || strings.Contains(said, "never ended") == ended ||
+			if strings.Contains(said, "cut off") == whole || strings.Contains(said, "1 operation never completed") == ended ||
 				(h.Ops[0].Outcome == OK) != ended {
 				t.Fatalf("%s: %+v, %s", text[:size], h.Ops[0], said)
 			}
@@ -288,7 +287,7 @@ func TestOpen(t *testing.T) {
 		t.Error(err)
 	}
 	for path, says := range map[string]string{
-		bad: bad + ": line 2: process 0 starts", dir: dir + ": is a directory", absent: absent + ": no such file",
+		bad: bad + ": line 2: process 0 invokes", dir: dir + ": is a directory", absent: absent + ": no such file",
 	} {
 		err := read(path)
 		if file := (*FileError)(nil); !errors.As(err, &file) || !strings.HasPrefix(err.Error(), says) {

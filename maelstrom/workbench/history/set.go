@@ -7,21 +7,21 @@ import (
 	"strconv"
 )
 
-// Set is what a node says that a set holds. Integers are kept as ranges, so that tens of thousands
-// of reads of a set that grows stay small.
+// Set is the content of a set as a node returned it. Integers are stored as ranges, so that tens of
+// thousands of reads of a growing set take little memory.
 type Set struct {
 	Elements Ranges
-	Twice    Ranges // those that the node named more than once
-	// Foreign are the first elements that are no integers, as JSON.
+	Twice    Ranges // the elements that the node listed more than once
+	// Foreign holds the first few elements that are not integers, as JSON.
 	Foreign []string
-	// Given says that there was a list, and not null.
+	// Given is set if the node returned a list rather than null.
 	Given bool
 }
 
 const (
-	maxForeign = 8   // elements that are no integers are kept of each set
-	maxText    = 100 // bytes of one of them
-	// maxInteger bounds what is taken for an integer, so that no sum of two overflows.
+	maxForeign = 8   // non-integer elements kept per set
+	maxText    = 100 // bytes kept per non-integer element
+	// maxInteger bounds the values that count as integers, so that no sum of two overflows.
 	maxInteger = math.MaxInt / 2
 )
 
@@ -47,7 +47,7 @@ func (s *Set) UnmarshalJSON(text []byte) error {
 			}
 		}
 	}
-	s.Elements, s.Twice = parts.tidy()
+	s.Elements, s.Twice = parts.normalize()
 	return nil
 }
 
@@ -57,8 +57,8 @@ func (s *Set) addForeign(text string) {
 	}
 }
 
-// integers reads a list of nothing but short integers, which is nearly every one. Long lists are
-// read hundreds of times a second.
+// integers is the fast path for the common case, a list of short integers. It matters because long
+// lists are read hundreds of times per second.
 func integers(text []byte) (parts Ranges, ok bool) {
 	if string(text) == "[]" {
 		return nil, true
@@ -73,8 +73,8 @@ func integers(text []byte) (parts Ranges, ok bool) {
 	return parts, string(text) == "]"
 }
 
-// leadingInteger reads an integer of up to 18 digits, and says how long it is with the blanks
-// before it. The size is 0 if there is none.
+// leadingInteger parses an integer of up to 18 digits. size is the number of bytes consumed,
+// including leading spaces, or 0 if text does not start with such an integer.
 func leadingInteger(text []byte) (n, size int) {
 	i, sign := 0, 1
 	for i < len(text) && text[i] == ' ' {
@@ -93,8 +93,9 @@ func leadingInteger(text []byte) (n, size int) {
 	return sign * n, i
 }
 
-// Compact is a Set as our files have it. An integer stands for itself, [0,41] for those of 0 to 41;
-// those that the node named twice come twice. ["text"] is an element that is no integer.
+// Compact is a Set in the encoding of history.jsonl: a list in which an integer stands for itself,
+// [0,41] for the integers 0 to 41, and ["text"] for a non-integer element. Elements that the node
+// listed more than once appear twice.
 type Compact Set
 
 // MarshalJSON writes the set.
@@ -145,11 +146,11 @@ func (c *Compact) UnmarshalJSON(text []byte) error {
 			parts = parts.append(part)
 		}
 	}
-	c.Elements, c.Twice = parts.tidy()
+	c.Elements, c.Twice = parts.normalize()
 	return nil
 }
 
-// readItem reads an integer, a range or an element that is none.
+// readItem decodes one item of a Compact: an integer, a range or a non-integer element.
 func readItem(item json.RawMessage) (part Range, foreign string, err error) {
 	var ends []int
 	var text []string
@@ -164,7 +165,7 @@ func readItem(item json.RawMessage) (part Range, foreign string, err error) {
 		part = Range{1, 0}
 	}
 	if part.From > part.To || part.From <= -maxInteger || part.To >= maxInteger {
-		err = fmt.Errorf("%.100s is no part of a set", item)
+		err = fmt.Errorf("%.100s is not a set element or a range", item)
 	}
 	return part, "", err
 }

@@ -12,9 +12,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A set is that of its integers, whatever their order, and what comes twice is noticed. So a map
-// and a slice must come to the same.
-func TestSetIsWhatWasListed(t *testing.T) {
+// A Set has the listed integers in any order and detects duplicates. A map of counts is the oracle.
+func TestSetMatchesList(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		list := rapid.SliceOfN(rapid.IntRange(-3, 12), 0, 20).Draw(t, "list")
 		count := map[int]int{}
@@ -112,7 +111,7 @@ type elements struct{ set Set }
 
 func (e *elements) Entry() Entry { return Entry{F: "read", Value: (*Compact)(&e.set)} }
 
-// A pair is a range in our files, but an element that is no integer in Maelstrom's.
+// A pair is a range in the bench's files, but a non-integer element in Maelstrom's.
 func TestPairsInFiles(t *testing.T) {
 	t.Parallel()
 	for text, foreign := range map[string]bool{
@@ -133,7 +132,7 @@ func TestPairsInFiles(t *testing.T) {
 	}
 }
 
-// What a node returns in place of integers does not pile up.
+// A Set keeps only a bounded amount of non-integer elements.
 func TestForeignElementsAreBounded(t *testing.T) {
 	t.Parallel()
 	element := fmt.Sprintf("%q,", strings.Repeat("x", 1000))
@@ -147,7 +146,7 @@ func TestForeignElementsAreBounded(t *testing.T) {
 	}
 }
 
-// Long lists are read all the time while a test runs.
+// Decoding long lists is a hot path during a test.
 func BenchmarkSet(b *testing.B) {
 	text := []byte("[0")
 	for n := range 30_000 {

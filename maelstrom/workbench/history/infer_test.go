@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// edn spells operations in Maelstrom's way, a second apart. A step is "process f argument answer";
-// the answer may be an outcome.
+// edn formats operations as Maelstrom does, one second apart. A step is "process f argument
+// result", where the result may also be the outcome info or fail.
 func edn(steps ...string) string {
 	var b strings.Builder
 	for i, step := range steps {
@@ -25,7 +25,7 @@ func edn(steps ...string) string {
 	return b.String()
 }
 
-func TestWorkloadIsFound(t *testing.T) {
+func TestInferWorkload(t *testing.T) {
 	t.Parallel()
 	for want, text := range map[string]string{
 		"echo":            edn(`0 echo "a" {:echo,"a"}`),
@@ -50,9 +50,8 @@ func TestWorkloadIsFound(t *testing.T) {
 	}
 }
 
-// A process that does not know what came of an operation goes on under another number, and still
-// asks the same node.
-func TestNodesAreFound(t *testing.T) {
+// After an unknown outcome, a thread continues under a new process number at the same node.
+func TestInferNodes(t *testing.T) {
 	t.Parallel()
 	steps := []string{
 		`2 add 1 1`, `0 add 2 info`, `1 add 3 3`, `4 add 4 info`, `3 add 5 5`, `5 add 6 6`, `9 add 7 info`, `14 add 8 8`, `1 read nil 1`,
@@ -82,8 +81,8 @@ func TestNodesAreFound(t *testing.T) {
 	}
 }
 
-// Only a process that does not know what came of an operation gives way to another one.
-func TestThreadsAreCounted(t *testing.T) {
+// A process is replaced only after an unknown outcome.
+func TestInferThreads(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		steps []string
@@ -148,8 +147,8 @@ func TestFinalPhaseIsNotGuessed(t *testing.T) {
 	}
 }
 
-// No history may make the search for its threads endless.
-func TestStrangeProcessesAreBounded(t *testing.T) {
+// Huge process numbers must not make the inference of threads run forever.
+func TestInferredThreadsAreBounded(t *testing.T) {
 	t.Parallel()
 	h, err := readText(edn(`0 add 1 1`, `9223372036854775807 add 1 info`, `3 read nil 2`))
 	if err != nil || len(h.Nodes) > maxThreads {

@@ -9,18 +9,19 @@ import (
 	"slices"
 )
 
-// What Maelstrom's histories leave unsaid: the workload and the nodes.
+// This file infers what Maelstrom's histories omit: the workload and the nodes.
 
-// clues tell whose operations events are.
+// clues collects the evidence from which the workload is inferred.
 type clues struct{ adds, lists, numbers bool }
 
-// functionsOf are those that only one workload has.
-var functionsOf = map[string]string{
+// workloadByFunction holds the functions that occur in only one workload.
+var workloadByFunction = map[string]string{
 	"echo": "echo", "generate": "unique-ids", "broadcast": "broadcast", "write": "lin-kv",
 	"cas": "lin-kv", "send": "kafka", "poll": "kafka", "assign": "kafka", "crash": "kafka",
 }
 
-// workload returns the name of the workload as soon as the events so far leave no doubt, else "".
+// workload considers one more event. It returns the name of the workload once the events so far
+// identify it, and "" until then.
 func (c *clues) workload(e Event) string {
 	switch first := e.Value[0]; e.F {
 	case "txn":
@@ -32,7 +33,7 @@ func (c *clues) workload(e Event) string {
 		c.adds = true
 	case "read":
 		if e.Type == Invocation && first == '[' {
-			return "lin-kv" // others do not say what they read
+			return "lin-kv" // the reads of other workloads have no argument
 		}
 		if e.Type == string(OK) {
 			c.lists, c.numbers = c.lists || first == '[', c.numbers || first != '['
@@ -41,10 +42,10 @@ func (c *clues) workload(e Event) string {
 	if c.adds && c.lists {
 		return "g-set"
 	}
-	return functionsOf[e.F]
+	return workloadByFunction[e.F]
 }
 
-// transactions returns whose transaction it is, or "" if it only reads.
+// transactions returns the workload of a transaction, or "" if the transaction only reads.
 func transactions(value []byte) string {
 	switch {
 	case bytes.Contains(value, []byte(`["append",`)):
@@ -55,16 +56,16 @@ func transactions(value []byte) string {
 	return ""
 }
 
-// whole returns the name of the workload when there are no more events, or "" if it remains open.
-func (c *clues) whole() string {
+// bestGuess returns the workload after the last event, or "" if it is still ambiguous.
+func (c *clues) bestGuess() string {
 	if c.adds && c.numbers {
-		return "g-counter" // or one that goes down, too, but never did
+		return "g-counter" // or a pn-counter that was never decremented
 	}
 	return ""
 }
 
-// complete adds what the file did not say.
-func (h *History) complete() {
+// inferMissing fills in the nodes and the final reads of a history that does not record them.
+func (h *History) inferMissing() {
 	if len(h.Ops) == 0 || h.Ops[0].Node != "" {
 		return
 	}
@@ -75,16 +76,17 @@ func (h *History) complete() {
 	}
 }
 
-// findNodes uses that a thread always asks the same node, and that threads take turns among the
-// nodes. Only faults name these, so without any, threads stand for them.
+// findNodes assigns a node to each operation. Jepsen assigns threads to nodes round-robin, and a
+// thread never changes its node. Node names appear only in partition notes; without those, each
+// thread is treated as a node of its own.
 func (h *History) findNodes() {
 	threads := h.threads()
 	if len(h.Nodes) == 0 {
 		h.Nodes = h.namesInNotes()
 	}
 	if len(h.Nodes) == 0 {
-		h.Remarks = append(h.Remarks, "the file names no nodes: as a thread always asks the same one, "+
-			"threads stand for them")
+		h.Remarks = append(h.Remarks,
+			"the file names no nodes: each client thread is treated as a separate node")
 		for thread := range threads {
 			h.Nodes = append(h.Nodes, fmt.Sprintf("thread %d's node", thread))
 		}
@@ -94,12 +96,11 @@ func (h *History) findNodes() {
 	}
 }
 
-// maxThreads is how many threads a history may have.
+// maxThreads limits the inferred number of threads.
 const maxThreads = 10_000
 
-// threads returns how many threads there were. They begin as processes 0, 1, 2, ..., and one that
-// does not know what came of an operation goes on as the process whose number is higher by as many
-// as there are threads.
+// threads infers the number of client threads, n. The threads start as processes 0 to n-1. After an
+// Info outcome, the thread of process p continues as process p+n.
 func (h *History) threads() int {
 	first, last := map[int]*Op{}, map[int]*Op{} // by process
 	highest := 0
@@ -125,7 +126,7 @@ func (h *History) threads() int {
 	return min(highest, maxThreads-1) + 1
 }
 
-// namesInNotes looks for nodes in what is said of partitions.
+// namesInNotes returns the node names that appear in partition notes.
 func (h *History) namesInNotes() []string {
 	names := map[string]bool{}
 	for _, n := range h.Notes {
@@ -136,7 +137,7 @@ func (h *History) namesInNotes() []string {
 	return sortNodes(maps.Keys(names))
 }
 
-// sortNodes puts n2 before n10.
+// sortNodes sorts names so that n2 comes before n10.
 func sortNodes(names iter.Seq[string]) []string {
 	return slices.SortedFunc(names, func(a, b string) int {
 		return cmp.Or(len(a)-len(b), cmp.Compare(a, b))
