@@ -2,23 +2,23 @@ package checker
 
 import "time"
 
-// Chart is a picture of a whole test: how something changed in its course.
+// Chart is a plot of values over the duration of a test.
 type Chart struct {
 	Title string
 	Note  string // how to read it
-	Axis  string // what its values are
+	Axis  string // label of the y-axis
 	Lines []Line
 }
 
-// Line belongs to a node, or to something else that has a name.
+// Line is a named series of a Chart, usually of one node.
 type Line struct {
 	Name string
-	// Apart are points that no line joins.
+	// Apart draws the points without connecting them.
 	Apart  bool
 	Points []Point // in order of time
 }
 
-// Point is a value, or all between two values, at a time.
+// Point is a value, or a range of values, at one time.
 type Point struct {
 	At        time.Duration
 	Low, High float64

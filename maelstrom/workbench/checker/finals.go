@@ -6,12 +6,12 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// SilentNode is the anomaly of a node that answers nothing when all faults are over.
+// SilentNode is the anomaly of a node that serves no final operation after all faults have healed.
 const SilentNode = "silent-node"
 
-// LastAnswers returns which of some operations is the last that each node answered after the end of
-// all faults, as places among them. Nodes that were asked and answered none are reported.
-func (r *Reading) LastAnswers(h *history.History, ops []*history.Op) (places []int) {
+// LastAnswers returns the index in ops of each node's last successful final operation. It reports
+// SilentNode for each node that received final operations and completed none successfully.
+func (r *Reading) LastAnswers(h *history.History, ops []*history.Op) (indexes []int) {
 	for _, node := range h.Nodes {
 		last, tries := -1, []*history.Op(nil)
 		for i, op := range ops {
@@ -24,17 +24,17 @@ func (r *Reading) LastAnswers(h *history.History, ops []*history.Op) (places []i
 			}
 		}
 		if last >= 0 {
-			places = append(places, last)
+			indexes = append(indexes, last)
 		} else if len(tries) > 0 {
 			r.Add(Anomaly{
 				Name: SilentNode, Ops: tries[:1],
-				Meaning: "A node did not answer, although the network was whole again. Does it wait for something " +
-					"that was lost?",
+				Meaning: "A node did not reply, although all faults had healed. Is it still " +
+					"waiting for a message that was lost?",
 				Story: []string{fmt.Sprintf("%s was asked %s and never answered", node, times(len(tries)))},
 			})
 		}
 	}
-	return places
+	return indexes
 }
 
 func times(n int) string {

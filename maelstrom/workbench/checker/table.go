@@ -1,9 +1,9 @@
 package checker
 
-// Table is a picture of an anomaly: what each row had in each column.
+// Table shows the data involved in an anomaly.
 type Table struct {
 	Caption string `json:"caption"`
-	// Head has a word for each column, that of the names of rows first.
+	// Head holds the column headings. The first is that of the row names.
 	Head []string `json:"head"`
 	Rows []Row    `json:"rows"`
 }
@@ -14,9 +14,9 @@ type Row struct {
 	Cells []Cell `json:"cells"`
 }
 
-// Cell says what a row had in a column.
+// Cell is one value in a Row.
 type Cell struct {
 	Text string `json:"text"`
-	// Wrong cells are what the anomaly is about.
+	// Wrong highlights a cell that shows the anomaly.
 	Wrong bool `json:"wrong,omitempty"`
 }

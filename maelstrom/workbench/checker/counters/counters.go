@@ -1,5 +1,4 @@
-// Package counters checks a number that all nodes count together: in the end it is the sum of what
-// was added.
+// Package counters checks a replicated counter: its final value must be the sum of all adds.
 package counters
 
 import (
@@ -11,13 +10,13 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// Add is a change, up or down, that a client gave to a node.
+// Add is an operation that adds a positive or negative delta to the counter.
 type Add struct {
 	*history.Op
 	Delta int
 }
 
-// Read is what a node said that the sum was.
+// Read is an operation that returned the counter's value.
 type Read struct {
 	*history.Op
 	Value int
@@ -25,22 +24,22 @@ type Read struct {
 
 // Names of anomalies.
 const (
-	Lost       = "lost-increment" // a node ends with less than can be, and nothing was ever taken away
-	Twice      = "counted-twice"  // a node ends with more than can be, and nothing was ever taken away
-	WrongSum   = "wrong-sum"      // no choice of the adds gives what a node ends with
-	OutOfReach = "out-of-reach"   // the adds begun so far cannot give as much, or as little
-	Fell       = "counter-fell"   // a node says less than before, and nothing was ever taken away
+	Lost       = "lost-increment" // a grow-only counter ends too low
+	Twice      = "counted-twice"  // a grow-only counter ends too high
+	WrongSum   = "wrong-sum"      // the final value is not a possible sum of the adds
+	OutOfReach = "out-of-reach"   // a read is outside the range of the adds invoked so far
+	Fell       = "counter-fell"   // a grow-only counter decreased at one node
 	Disagree   = "nodes-disagree" // nodes end with different values
 )
 
-// Names of figures: how low and how high Maelstrom accepts the final sum.
+// Names of figures: the lowest and the highest final value that Maelstrom accepts.
 const (
 	LowestSum  = "lowest acceptable sum"
 	HighestSum = "highest acceptable sum"
 )
 
-// Check judges a counter of which every node has a copy, both ways. The history tells which nodes
-// there are and when they were killed.
+// Check returns the official and the strict result for a counter that every node replicates. h
+// supplies the nodes and the times at which they were killed.
 func Check(h *history.History, adds []Add, reads []Read) checker.Result {
 	slices.SortFunc(adds, func(a, b Add) int { return a.Invoked.Index - b.Invoked.Index })
 	slices.SortFunc(reads, func(a, b Read) int { return a.Invoked.Index - b.Invoked.Index })
@@ -62,8 +61,8 @@ func Check(h *history.History, adds []Add, reads []Read) checker.Result {
 	return r
 }
 
-// official judges as Maelstrom does: it looks at final reads only, and takes an add that was
-// refused for one that may have happened.
+// official checks as Maelstrom does: it considers only final reads, and treats a failed add as one
+// that may have taken effect.
 func official(reads []Read, possible sums) checker.Reading {
 	found := checker.Reading{Verdict: checker.Valid}
 	for _, r := range reads {
@@ -75,35 +74,36 @@ func official(reads []Read, possible sums) checker.Reading {
 	return found
 }
 
-// strict holds every node to what it said itself.
+// strict is the state of the strict check, which considers every read of every node.
 type strict struct {
 	*history.History
-	found checker.Reading
-	adds  []Add  // in order of invocation
-	reads []Read // likewise
-	last  []Read // of each node
-	falls bool   // something may be taken away
+	found      checker.Reading
+	adds       []Add  // in order of invocation
+	reads      []Read // likewise
+	last       []Read // the final read of each node
+	decrements bool   // some delta is negative
 }
 
 func (s *strict) judge() checker.Reading {
 	s.found.Verdict = checker.Unknown
 	s.adds = slices.DeleteFunc(slices.Clone(s.adds), func(a Add) bool { return a.Outcome == history.Fail })
-	s.falls = slices.ContainsFunc(s.adds, func(a Add) bool { return a.Delta < 0 })
+	s.decrements = slices.ContainsFunc(s.adds, func(a Add) bool { return a.Delta < 0 })
 	s.checkEnd()
 	s.reads = slices.DeleteFunc(slices.Clone(s.reads), func(r Read) bool { return r.Outcome != history.OK })
-	s.checkReach()
-	if !s.falls {
+	s.checkBounds()
+	if !s.decrements {
 		s.checkGrowth()
 	}
 	return s.found
 }
 
-// checkEnd wants the last answer of each node to be a possible sum, and all to be the same.
+// checkEnd requires that the final reads of all nodes return the same value, and that it is a
+// possible sum.
 func (s *strict) checkEnd() {
 	possible := sumsOf(s.adds, func(a Add) bool { return a.Outcome == history.Info })
 	byValue := map[int][]string{}
-	for _, place := range s.found.LastAnswers(s.History, history.Ops(s.reads)) {
-		r := s.reads[place]
+	for _, index := range s.found.LastAnswers(s.History, history.Ops(s.reads)) {
+		r := s.reads[index]
 		s.last = append(s.last, r)
 		byValue[r.Value] = append(byValue[r.Value], r.Node)
 		s.checkSum(r, possible)
@@ -120,22 +120,22 @@ func (s *strict) checkEnd() {
 	}
 }
 
-// checkSum wants the value of a final read to be among the possible sums. Where adds may be
-// negative, a sum that is too high does not tell whether one was counted twice or another one lost.
+// checkSum requires that a final read returns a possible sum. With negative deltas, a lost add
+// cannot be told from a duplicated one, so the anomaly is WrongSum.
 func (s *strict) checkSum(r Read, possible sums) {
 	nearest := possible.nearest(r.Value)
 	name := WrongSum
 	switch {
 	case r.Value == nearest:
 		return
-	case !s.falls && r.Value > nearest:
+	case !s.decrements && r.Value > nearest:
 		name = Twice
-	case !s.falls:
+	case !s.decrements:
 		name = Lost
 	}
-	story := []string{fmt.Sprintf("%s ends with %d, which is %d too many", r.Node, r.Value, r.Value-nearest)}
+	story := []string{fmt.Sprintf("%s ends with %d, which is %d too high", r.Node, r.Value, r.Value-nearest)}
 	if r.Value < nearest {
-		story[0] = fmt.Sprintf("%s ends with %d, which is %d too few", r.Node, r.Value, nearest-r.Value)
+		story[0] = fmt.Sprintf("%s ends with %d, which is %d too low", r.Node, r.Value, nearest-r.Value)
 	}
 	if twice := fewest(s.adds, r.Value-nearest); twice != nil {
 		story = append(story, fmt.Sprintf("as if adds of %v were counted twice", twice))
@@ -146,9 +146,9 @@ func (s *strict) checkSum(r Read, possible sums) {
 	s.found.Add(checker.Anomaly{Name: name, Story: story, Ops: []*history.Op{r.Op}})
 }
 
-// checkReach wants every read to lie between the sum of all that takes away and the sum of all that
-// adds, as far as it was asked for before the read returned.
-func (s *strict) checkReach() {
+// checkBounds requires that each read lies between the sum of the negative deltas and the sum of
+// the positive deltas that were invoked before the read returned.
+func (s *strict) checkBounds() {
 	adds := s.adds
 	least, most := 0, 0
 	for _, r := range history.ByReturn(s.reads) {
@@ -157,29 +157,31 @@ func (s *strict) checkReach() {
 			adds = adds[1:]
 		}
 		if r.Value < least || r.Value > most {
-			s.found.Report(OutOfReach, []*history.Op{r.Op}, "%s says %d at %v, when only %d to %d was possible",
+			s.found.Report(OutOfReach, []*history.Op{r.Op},
+				"%s returned %d at %v, when only %d to %d was possible",
 				r.Node, r.Value, ms(r.Returned), least, most)
 		}
 	}
 }
 
-// checkGrowth wants no read of a node to be lower than an earlier one, as long as the node lives.
+// checkGrowth requires that the reads of one incarnation of a node never decrease.
 func (s *strict) checkGrowth() {
-	for _, places := range s.Lives(history.Ops(s.reads)) {
-		var life []Read
-		for _, place := range places {
-			life = append(life, s.reads[place])
+	for _, indexes := range s.Lives(history.Ops(s.reads)) {
+		var incarnation []Read
+		for _, index := range indexes {
+			incarnation = append(incarnation, s.reads[index])
 		}
 		var highest Read
-		ended := history.ByReturn(life)
-		for _, r := range life {
+		ended := history.ByReturn(incarnation)
+		for _, r := range incarnation {
 			for ; len(ended) > 0 && ended[0].Returned.Index < r.Invoked.Index; ended = ended[1:] {
 				if highest.Op == nil || ended[0].Value > highest.Value {
 					highest = ended[0]
 				}
 			}
 			if highest.Op != nil && r.Value < highest.Value {
-				s.found.Report(Fell, []*history.Op{highest.Op, r.Op}, "%s says %d at %v, and %d at %v",
+				s.found.Report(Fell, []*history.Op{highest.Op, r.Op},
+					"%s returned %d at %v, then %d at %v",
 					r.Node, highest.Value, ms(highest.Returned), r.Value, ms(r.Returned))
 				highest = r
 			}
@@ -187,7 +189,7 @@ func (s *strict) checkGrowth() {
 	}
 }
 
-// chart shows what nodes said, and what they should have said if they all knew everything at once.
+// chart plots the reads of each node and the sum of the acknowledged adds.
 func (s *strict) chart() *checker.Chart {
 	lines, sum := make([]checker.Line, len(s.Nodes)+1), 0
 	for i, node := range s.Nodes {
@@ -206,9 +208,9 @@ func (s *strict) chart() *checker.Chart {
 		}
 	}
 	return &checker.Chart{
-		Title: "What nodes said the counter was", Axis: "value", Lines: lines,
-		Note: "Acknowledged is the sum of all that nodes had promised to count. The last point of a node is its " +
-			"final answer.",
+		Title: "Counter value by node", Axis: "value", Lines: lines,
+		Note: "The line \"acknowledged\" is the sum of the acknowledged adds. The last point of " +
+			"each node is its final read.",
 	}
 }
 

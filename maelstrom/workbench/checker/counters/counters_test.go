@@ -13,13 +13,13 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// op takes a millisecond.
+// op returns an operation that takes one millisecond.
 func op(node string, phase history.Phase, outcome history.Outcome, from int) *history.Op {
 	at := func(i int) history.Moment { return history.Moment{Index: i, Time: time.Duration(i) * time.Millisecond} }
 	return &history.Op{Node: node, Phase: phase, Outcome: outcome, Invoked: at(from), Returned: at(from + 1)}
 }
 
-// Maelstrom keeps a set of all sums; so does this test, and it must come to the same verdict.
+// The official verdict agrees with a naive set of all possible sums, as Maelstrom computes it.
 func TestOfficialReading(t *testing.T) {
 	t.Parallel()
 	draws := rand.New(rand.NewPCG(1, 1))
@@ -49,7 +49,7 @@ func TestOfficialReading(t *testing.T) {
 	}
 }
 
-// A small history is right; each change of it breaks one rule.
+// Each case changes a small valid history so that it breaks at most one rule.
 func TestStrictRules(t *testing.T) {
 	t.Parallel()
 	type parts struct {
@@ -62,24 +62,24 @@ func TestStrictRules(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		change func(*parts)
-		want   string // anomalies and their stories
+		want   string // anomalies and their descriptions
 	}{
-		{"right", func(*parts) {}, ""},
-		{"the unknown one has happened", func(p *parts) { end(p, 13) }, ""},
-		{"an add is missing", func(p *parts) { end(p, 1) }, counters.Lost + " [n0 ends with 1, which is 2 too few as if adds of [2] were lost]"},
-		{"an add counts twice", func(p *parts) { end(p, 5) }, counters.Twice + " [n0 ends with 5, which is 2 too many as if adds of [2] were counted twice]"},
-		{"the refused one counts", func(p *parts) { end(p, 103) }, counters.Twice + " [n0 ends with 103, which is 90 too many]"},
+		{"valid", func(*parts) {}, ""},
+		{"the unknown add took effect", func(p *parts) { end(p, 13) }, ""},
+		{"an add is missing", func(p *parts) { end(p, 1) }, counters.Lost + " [n0 ends with 1, which is 2 too low as if adds of [2] were lost]"},
+		{"an add counts twice", func(p *parts) { end(p, 5) }, counters.Twice + " [n0 ends with 5, which is 2 too high as if adds of [2] were counted twice]"},
+		{"the failed add counts", func(p *parts) { end(p, 103) }, counters.Twice + " [n0 ends with 103, which is 90 too high]"},
 		{"out of all bounds", func(p *parts) { end(p, math.MinInt) }, counters.Lost},
 		{"out of all bounds above", func(p *parts) { end(p, math.MaxInt) }, counters.Twice},
-		{"down as well", func(p *parts) { p.adds[0].Delta = -1; p.reads[0].Value = -1; p.reads[1].Value = 0; end(p, 2) }, counters.WrongSum + " [n0 ends with 2, which is 1 too many as if adds of [-1] were lost]"},
-		{"different ends", func(p *parts) { end(p, 3, 13) }, counters.Disagree + " [n0 ends with 3 n1 ends with 13]"},
-		{"more than was asked for", func(p *parts) { p.reads[0].Value = 4 }, counters.OutOfReach + " [n0 says 4 at 9ms, when only 0 to 3 was possible]"},
-		{"back", func(p *parts) { p.reads[1].Value = 3; p.adds[0].Outcome = history.Info; end(p, 2) }, counters.Fell + " [n1 says 3 at 11ms, and 2 at 23ms]"},
-		{"back after a death", func(p *parts) {
+		{"a negative delta", func(p *parts) { p.adds[0].Delta = -1; p.reads[0].Value = -1; p.reads[1].Value = 0; end(p, 2) }, counters.WrongSum + " [n0 ends with 2, which is 1 too high as if adds of [-1] were lost]"},
+		{"different final values", func(p *parts) { end(p, 3, 13) }, counters.Disagree + " [n0 ends with 3 n1 ends with 13]"},
+		{"more than was added", func(p *parts) { p.reads[0].Value = 4 }, counters.OutOfReach + " [n0 returned 4 at 9ms, when only 0 to 3 was possible]"},
+		{"a decrease", func(p *parts) { p.reads[1].Value = 3; p.adds[0].Outcome = history.Info; end(p, 2) }, counters.Fell + " [n1 returned 3 at 11ms, then 2 at 23ms]"},
+		{"a decrease after a kill", func(p *parts) {
 			p.reads[1].Value, p.adds[0].Outcome, p.h.Notes = 3, history.Info, []history.Note{kill}
 			end(p, 2)
 		}, ""},
-		{"silence", func(p *parts) { p.reads[3].Outcome = history.Fail }, checker.SilentNode},
+		{"no final reply", func(p *parts) { p.reads[3].Outcome = history.Fail }, checker.SilentNode},
 	} {
 		p := parts{
 			h: history.History{Header: history.Header{Nodes: []string{"n0", "n1"}}},
@@ -108,7 +108,7 @@ func TestStrictRules(t *testing.T) {
 	}
 }
 
-// A file may claim anything; sums that do not fit into memory are not looked at one by one.
+// Huge deltas in a file must not exhaust memory.
 func TestGiantDeltas(t *testing.T) {
 	t.Parallel()
 	for _, delta := range []int{1 << 40, math.MaxInt, math.MinInt} {

@@ -6,25 +6,25 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// sums are all that a counter may be if nobody knows of some adds whether they happened.
+// sums is the set of values that a counter can have when the outcome of some adds is unknown.
 type sums struct {
 	least, most int
 	above       *big.Int // bit i stands for least+i; nil if there are too many to keep
 }
 
-// maxSpan is up to how far apart the lowest and the highest sum may be for each in between to be
-// looked at. Beyond it, all are taken to be possible.
+// maxSpan is the largest distance between the lowest and the highest sum for which the set is
+// exact. Beyond it, every value in between counts as possible.
 const maxSpan = 1 << 24
 
-// sumsOf counts each add that is done, and leaves open those that are doubtful.
-func sumsOf(adds []Add, doubtful func(Add) bool) sums {
+// sumsOf returns the possible sums. Indeterminate adds may or may not count; all others count.
+func sumsOf(adds []Add, indeterminate func(Add) bool) sums {
 	s := sums{above: big.NewInt(1)}
 	for _, a := range adds {
-		if !doubtful(a) {
+		if !indeterminate(a) {
 			s.least, s.most = s.least+a.Delta, s.most+a.Delta
 			continue
 		}
-		// Without a doubtful add that takes away, the sum is higher than with it.
+		// Omitting a negative delta raises the sum, so the bit set shifts by the absolute value.
 		s.least, s.most = s.least+min(a.Delta, 0), s.most+max(a.Delta, 0)
 		if span := s.most - s.least; span < 0 || span > maxSpan {
 			s.above = nil
@@ -51,11 +51,12 @@ func (s sums) nearest(value int) int {
 	}
 }
 
-// maxDifference is up to where a difference is explained. Beyond it, no list of adds helps anybody.
+// maxDifference is the largest error in a sum that is explained by a list of adds. A longer list
+// would not help the user.
 const maxDifference = 100
 
-// fewest returns the smallest choice of deltas, all up or all down, that has the given sum; nil if
-// there is none. Only acknowledged adds count.
+// fewest returns the shortest list of acknowledged deltas, all of one sign, that add up to sum, or
+// nil if there is none.
 func fewest(adds []Add, sum int) []int {
 	if sum < -maxDifference || sum > maxDifference {
 		return nil

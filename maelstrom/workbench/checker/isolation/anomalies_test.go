@@ -11,7 +11,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// r read these values: a list, or the only one of a register.
+// r is a read that returned the given values: a list, or the single value of a register.
 func r(key int, values ...int) isolation.MicroOp {
 	return isolation.MicroOp{F: isolation.Read, Key: key, Value: values}
 }
@@ -24,8 +24,7 @@ func w(key, value int) isolation.MicroOp {
 	return isolation.MicroOp{F: isolation.Write, Key: key, Value: value}
 }
 
-// txn is a transaction that began and ended with the events of these numbers, by a client of its
-// own.
+// txn returns a transaction between two event indexes, with a process of its own.
 func txn(from, to int, ops ...isolation.MicroOp) isolation.Transaction {
 	op := &history.Op{Outcome: history.OK, Process: -to, Node: "n0"}
 	op.Invoked = history.Moment{Index: from, Time: time.Duration(from) * time.Millisecond}
@@ -45,13 +44,13 @@ func ended(outcome history.Outcome, t isolation.Transaction) isolation.Transacti
 
 type transactions = []isolation.Transaction
 
-// One history for each anomaly, and the model that a store with it may still have.
+// anomalies holds at least one history for each anomaly.
 var anomalies = []struct {
 	want         string
 	transactions transactions
 	last         map[int]int
-	also         []string // what models find that forbid more
-	always       bool     // whatever a store promises
+	also         []string // anomalies that stronger models find as well
+	always       bool     // reported under every model
 }{
 	{want: isolation.DirtyWrite, transactions: transactions{
 		txn(0, 9, app(1, 1), app(2, 1)), txn(1, 8, app(1, 2), app(2, 2)),
@@ -126,7 +125,7 @@ var anomalies = []struct {
 	{want: isolation.WriteSkew, transactions: transactions{
 		txn(0, 3, r(1), w(2, 1)), txn(1, 2, r(2), w(1, 1)),
 	}},
-	{want: isolation.WriteSkew, transactions: transactions{ // and nobody read what they wrote
+	{want: isolation.WriteSkew, transactions: transactions{ // no transaction reads their writes
 		txn(0, 3, r(1), app(1, 1)), txn(1, 2, r(1), app(1, 2)),
 	}, also: []string{isolation.LostUpdate}},
 
@@ -167,8 +166,8 @@ var anomalies = []struct {
 	}},
 }
 
-// Every model finds what it forbids, and nothing else. Those that know of real time need not know
-// which client did what: it all bears the name of the former.
+// Every model finds what it forbids, and nothing else. Models with real-time order report
+// violations of process order under the realtime name.
 func TestAnomalies(t *testing.T) {
 	for _, test := range anomalies {
 		t.Run(test.want, func(t *testing.T) {
@@ -198,8 +197,8 @@ func TestAnomalies(t *testing.T) {
 	}
 }
 
-// A story leaves out what transactions did to keys that it is not about.
-func TestStoriesKeepToTheirKeys(t *testing.T) {
+// A description omits the micro-operations on keys that are not involved in the anomaly.
+func TestDescriptionsOmitOtherKeys(t *testing.T) {
 	other := []isolation.MicroOp{r(7), r(8), app(9, 1)}
 	for name, history := range map[string]transactions{
 		"a cycle":   {txn(0, 1, append(other, app(1, 1))...), txn(2, 3, r(1)), txn(4, 5, r(1, 1))},
@@ -213,14 +212,14 @@ func TestStoriesKeepToTheirKeys(t *testing.T) {
 			}
 		}
 		if len(found.Anomalies) == 0 {
-			t.Errorf("%s is right", name)
+			t.Errorf("%s: no anomaly was found", name)
 		}
 	}
 }
 
 const stale = isolation.ReadSkew + isolation.Realtime
 
-// What looks odd but may happen in a store that promises everything.
+// These histories look suspicious but satisfy every model.
 func TestNoAnomaly(t *testing.T) {
 	for name, test := range map[string]struct {
 		transactions transactions
@@ -235,7 +234,7 @@ func TestNoAnomaly(t *testing.T) {
 		"a write that may never have happened": {transactions: transactions{
 			txn(0, 1, w(1, 1)), ended(history.Info, txn(2, 3, r(1), w(1, 2))), txn(4, 5, r(1, 1)),
 		}, last: map[int]int{1: 1}},
-		"a refused write": {transactions: transactions{
+		"an aborted write": {transactions: transactions{
 			txn(0, 1, w(1, 1)), ended(history.Fail, txn(2, 3, w(1, 2))), txn(4, 5, r(1, 1)),
 		}, last: map[int]int{1: 1}},
 		"reads between a transaction's own appends": {transactions: transactions{
@@ -254,8 +253,9 @@ func TestNoAnomaly(t *testing.T) {
 	}
 }
 
-// What somebody saw has happened, whatever its client knows, unless it may have been taken back.
-func TestSeenWrites(t *testing.T) {
+// A read of a write with an unknown outcome proves that it committed, unless the model allows
+// aborted reads.
+func TestObservedUnknownWrites(t *testing.T) {
 	for model, want := range map[isolation.Model]checker.Verdict{
 		isolation.ReadUncommitted: checker.Valid, isolation.ReadCommitted: checker.Invalid,
 	} {
@@ -270,8 +270,8 @@ func TestSeenWrites(t *testing.T) {
 	}
 }
 
-// Lists may share memory, which belongs to the caller.
-func TestHistoriesStayAsTheyAre(t *testing.T) {
+// Check must not modify the caller's lists, which may share memory.
+func TestCheckDoesNotModifyInput(t *testing.T) {
 	list := []int{1, 2}
 	read := isolation.MicroOp{F: isolation.Read, Key: 1, Value: list[:1]}
 	isolation.Checker{}.Check(transactions{txn(0, 1, app(1, 1)), txn(2, 3, read, app(1, 3))})
@@ -280,7 +280,7 @@ func TestHistoriesStayAsTheyAre(t *testing.T) {
 	}
 }
 
-// Some histories say nothing.
+// Some histories cannot be checked.
 func TestUnknown(t *testing.T) {
 	for name, transactions := range map[string]transactions{
 		"nothing happened":      {ended(history.Info, txn(0, 1, app(1, 1)))},
@@ -294,9 +294,9 @@ func TestUnknown(t *testing.T) {
 	}
 }
 
-// Whether a long cycle could do with one missed write less takes a search, which is given up at
-// some time. The answer is then not "valid", but only for who wants to know.
-func TestGivingUp(t *testing.T) {
+// The search for a cycle with a single rw edge is bounded. If it is cut short, the verdict is
+// unknown, but only for the models that depend on its result.
+func TestSearchLimit(t *testing.T) {
 	const length = 1500
 	var all transactions
 	var lists [2][]int
@@ -322,9 +322,9 @@ func TestGivingUp(t *testing.T) {
 	}
 }
 
-// Elle wants to see who came before whom, gives up on lists with elements that nobody appended,
-// ignores writes to registers whose outcome is unknown, believes the longest list if others differ,
-// goes by the first read for lost updates, and forgets what a transaction did when it reads null.
+// Elle needs at least one dependency, gives up on lists with phantom elements, ignores register
+// writes with an unknown outcome, trusts the longest list if reads differ, uses the first read for
+// lost updates, and forgets a transaction's earlier operations when it reads null.
 func TestLikeElle(t *testing.T) {
 	for _, test := range []struct {
 		name         string
@@ -434,20 +434,20 @@ func TestLikeElle(t *testing.T) {
 	}
 }
 
-// single read a register, in the form that a node answers with.
+// single is a register read in the form that a node returns.
 func single(key, value int) isolation.MicroOp {
 	return isolation.MicroOp{F: isolation.Read, Key: key, Value: value}
 }
 
-// empty read an empty list.
+// empty is a read that returned an empty list.
 func empty(key int) isolation.MicroOp {
 	return isolation.MicroOp{F: isolation.Read, Key: key, Value: []int{}}
 }
 
-// null read null, which is not the same as an empty list.
+// null is a read that returned null, which differs from an empty list.
 func null(key int) isolation.MicroOp { return isolation.MicroOp{F: isolation.Read, Key: key} }
 
-// A store may promise exactly the strongest models that it has by its answers, and what is weaker.
+// A history satisfies exactly the models that Strongest returns, and all weaker ones.
 func TestStrongest(t *testing.T) {
 	for _, test := range anomalies {
 		c := isolation.Checker{Last: test.last}
@@ -463,7 +463,7 @@ func TestStrongest(t *testing.T) {
 	}
 }
 
-// forbidsAll says whether a model forbids all that another one does.
+// forbidsAll reports whether strong forbids every anomaly that weak forbids.
 func forbidsAll(strong, weak isolation.Model) bool {
 	for _, test := range anomalies {
 		if weak.Forbids(test.want) && !strong.Forbids(test.want) {

@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// components returns the parts of the graph in which one gets from everywhere to everywhere, as far
-// as they have more than one state. Outside of them there is no cycle.
+// components returns the strongly connected components that have more than one state. Every cycle
+// lies within one of them.
 func (s *search) components(c class) [][]state {
 	t := &tarjan{search: s, class: c}
 	clear(s.index)
 	for v := range s.vertices {
-		if s.gone[v] || s.index[2*v] != 0 {
+		if s.removed[v] || s.index[2*v] != 0 {
 			continue
 		}
 		for t.enter(state(2 * v)); len(t.visits) > 0; {
@@ -21,19 +21,20 @@ func (s *search) components(c class) [][]state {
 	return t.found
 }
 
-// tarjan is Tarjan's algorithm with a stack of its own, as a part may have all transactions.
+// tarjan is Tarjan's algorithm with an explicit stack, because one component may contain all
+// transactions.
 type tarjan struct {
 	*search
 	class  class
 	number int32
 	visits []visit
-	open   []state // those whose part is not yet known
+	open   []state // the states that are not yet assigned to a component
 	found  [][]state
 }
 
 type visit struct {
 	at   state
-	next int32 // edge
+	next int32 // index of the next edge to follow
 }
 
 func (t *tarjan) enter(at state) {
@@ -43,7 +44,7 @@ func (t *tarjan) enter(at state) {
 	t.visits = append(t.visits, visit{at, t.first[at.vertex()]})
 }
 
-// proceed follows the next edge of the latest visit, or ends it.
+// proceed follows the next edge of the current visit, or finishes the visit.
 func (t *tarjan) proceed() {
 	v := &t.visits[len(t.visits)-1]
 	at := v.at
@@ -67,7 +68,7 @@ func (t *tarjan) proceed() {
 	}
 }
 
-// close takes a part out of the open states: those since its first one was entered.
+// close pops the component whose root is first from the stack of open states.
 func (t *tarjan) close(first state) {
 	start := len(t.open) - 1
 	for t.open[start] != first {
@@ -76,7 +77,7 @@ func (t *tarjan) close(first state) {
 	part := t.open[start:]
 	t.open = t.open[:start]
 	for _, member := range part {
-		t.index[member] = math.MaxInt32 // whoever gets here later is in another part
+		t.index[member] = math.MaxInt32 // so that later edges to it do not lower a low-link
 	}
 	if len(part) > 1 {
 		t.found = append(t.found, slices.Clone(part))

@@ -7,26 +7,27 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// class is a kind of cycle: which edges it has.
+// class is a kind of cycle, defined by the edges that it may contain.
 type class struct {
 	name  string
-	order string // the end of its name, if it needs more than what was read
+	order string // suffix of the anomaly name: "", Process or Realtime
 	along reason
 	rw    rule
 }
 
-// rule says where a cycle may have rw edges.
+// rule restricts the rw edges of a cycle.
 type rule int
 
 const (
 	anywhere rule = iota
-	apart         // never one right after the other
+	apart         // no two rw edges are adjacent
 	once
 )
 
-// classes are the kinds of cycles, the worst first. Each allows all that the ones before it do, so
-// a cycle that is found only now has what is new in it. Under snapshot isolation each cycle has two
-// rw edges in a row (Fekete and others, 2005), and so it forbids exactly those that have none.
+// classes lists the kinds of cycles, most severe first. Each class includes the previous ones, so a
+// cycle that is first found in a class has the edges that distinguish that class. Under snapshot
+// isolation every cycle has two adjacent rw edges (Fekete et al., 2005), so that model forbids
+// exactly the cycles without such a pair.
 var classes = []class{
 	{name: DirtyWrite, along: ww},
 	{name: CircularFlow, along: ww | wr},
@@ -34,28 +35,29 @@ var classes = []class{
 	{name: WriteSkew, along: ww | wr | rw},
 }
 
-// orders are those that transactions may have besides, what is known best first.
+// orders lists the additional orders between transactions, weakest first.
 var orders = []struct {
 	name  string
 	along reason
 }{{"", 0}, {Process, process}, {Realtime, realtime}}
 
-// findCycles reports the cycles that the models forbid, one for each part of the graph that has
-// some. Its transactions are then left out, or weaker classes would find the same cycles again.
+// findCycles reports the cycles that the models forbid, one per strongly connected component. It
+// then removes the component's transactions, so that later classes do not report the same cycles.
 func (a *analysis) findCycles() {
 	a.addProcesses()
 	a.addRealtime()
 	a.graph.sort()
 	s := newSearch(&a.graph, len(a.transactions))
 	for n, t := range a.transactions {
-		// Where one may read what is then taken back, to be seen is no proof of having happened.
-		doubtful := t.Outcome == history.Info && !a.forbids(AbortedRead) && !a.LikeElle
-		s.gone[n] = t.Outcome == history.Fail || doubtful
+		// If the models allow aborted reads, a read of a write does not prove that the write
+		// committed.
+		indeterminate := t.Outcome == history.Info && !a.forbids(AbortedRead) && !a.LikeElle
+		s.removed[n] = t.Outcome == history.Fail || indeterminate
 	}
 	forbidden, all := a.forbiddenClasses()
 	known := func(e edge) bool { return a.inElleGraph(e, all.along|ww|wr|rw) }
 	if a.LikeElle && a.found.Verdict == checker.Valid && !slices.ContainsFunc(a.graph.edges, known) {
-		a.found.Verdict = checker.Unknown // Elle wants to know who came before whom
+		a.found.Verdict = checker.Unknown // Elle needs at least one dependency
 	}
 	s.keep(s.components(all))
 	for _, c := range forbidden {
@@ -64,24 +66,25 @@ func (a *analysis) findCycles() {
 		for _, part := range parts {
 			if name, cycle := a.nameCycle(s, c, part); len(cycle) > 0 && a.forbids(name) {
 				a.reportCycle(name, cycle)
-				s.leaveOut(part)
+				s.remove(part)
 			}
 		}
 	}
 }
 
-// inElleGraph says whether Elle has an edge when it orders transactions for the given reasons. Its
-// graph has no failed transactions.
+// inElleGraph reports whether Elle's graph for the given dependency types has the edge. That graph
+// omits failed transactions.
 func (a *analysis) inElleGraph(e edge, reasons reason) bool {
-	failed := func(v int32) bool { return int(v) < len(a.transactions) && !a.mayCount(v) }
+	failed := func(v int32) bool { return int(v) < len(a.transactions) && !a.mayHaveCommitted(v) }
 	if failed(e.from) || failed(e.to) {
 		return false
 	}
 	return e.reason != 0 && e.reason&^reasons == 0
 }
 
-// forbiddenClasses returns those of which a model forbids something, and one that allows them all.
-// The order of what a client did is part of that in real time, which goes by its own name.
+// forbiddenClasses returns the classes that contain a forbidden anomaly, and one class that
+// includes them all. Process order is part of real-time order, so it is skipped if real-time order
+// is checked.
 func (a *analysis) forbiddenClasses() (forbidden []class, all class) {
 	for _, order := range orders {
 		if order.along == process && a.forbids(DirtyWrite+Realtime) {
@@ -98,14 +101,14 @@ func (a *analysis) forbiddenClasses() (forbidden []class, all class) {
 	return forbidden, all
 }
 
-// nameCycle returns the shortest cycle that it finds in a part of the graph, and what it is called.
+// nameCycle returns the shortest cycle that it finds in a component, and the name of its anomaly.
 func (a *analysis) nameCycle(s *search, c class, part []state) (name string, cycle []edge) {
 	if c.rw == apart {
 		if cycle = s.shortestCycle(class{along: c.along, rw: once}, part); cycle != nil {
 			return ReadSkew + c.order, cycle
 		}
 		if s.steps <= 0 && !a.forbids(c.name+c.order) && a.found.Verdict == checker.Valid {
-			a.found.Verdict = checker.Unknown // there may be one all the same
+			a.found.Verdict = checker.Unknown // the search was cut short and may have missed one
 		}
 	}
 	cycle = s.shortestCycle(c, part)

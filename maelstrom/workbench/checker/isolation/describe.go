@@ -15,7 +15,8 @@ func (a *analysis) report(name string, by []int32, format string, args ...any) {
 	}
 }
 
-// add adds an anomaly. In its story, T1 is the first of by.
+// add adds an anomaly regardless of the models. In its description, T1 is by[0], T2 is by[1], and
+// so on.
 func (a *analysis) add(name string, by []int32, format string, args ...any) {
 	found := checker.Anomaly{Name: name}
 	if a.found.Counts[name] < checker.MaxExamples {
@@ -25,8 +26,8 @@ func (a *analysis) add(name string, by []int32, format string, args ...any) {
 	a.found.Add(found)
 }
 
-// shared returns the keys that all of some transactions touched: what is wrong with them lies
-// there.
+// shared returns the keys that all the given transactions accessed. An anomaly among them concerns
+// these keys.
 func (a *analysis) shared(by []int32) map[int]bool {
 	times := map[int]int{}
 	for _, n := range by {
@@ -47,11 +48,12 @@ func (a *analysis) shared(by []int32) map[int]bool {
 	return keys
 }
 
-// introduce says who T1, T2 and so on are, and what they did to some keys, or to all.
+// introduce describes T1, T2 and so on, with their accesses to the given keys, or to all keys if
+// none are given.
 func (a *analysis) introduce(found *checker.Anomaly, by []int32, keys map[int]bool) {
 	for i, n := range by {
 		t := a.transactions[n]
-		did := t.tell(keys)
+		did := t.describe(keys)
 		found.Ops = append(found.Ops, t.Op)
 		found.Captions = append(found.Captions, fmt.Sprintf("T%d: %s", i+1, did))
 		found.Story = append(found.Story, fmt.Sprintf("T%d is [%s] at %s, %v to %v",
@@ -59,7 +61,7 @@ func (a *analysis) introduce(found *checker.Anomaly, by []int32, keys map[int]bo
 	}
 }
 
-// reportCycle adds a cycle, and tells why each transaction in it must have come before the next.
+// reportCycle adds a cycle, and explains why each of its transactions must precede the next.
 func (a *analysis) reportCycle(name string, cycle []edge) {
 	found := checker.Anomaly{Name: name}
 	if a.found.Counts[name] < checker.MaxExamples {
@@ -67,7 +69,7 @@ func (a *analysis) reportCycle(name string, cycle []edge) {
 		for _, e := range cycle {
 			by = append(by, e.from)
 		}
-		keys := map[int]bool{} // that it is about
+		keys := map[int]bool{} // the keys that the cycle involves
 		for _, e := range cycle {
 			if e.write != none {
 				keys[a.writes[e.write].key] = true
@@ -76,7 +78,7 @@ func (a *analysis) reportCycle(name string, cycle []edge) {
 		a.introduce(&found, by, keys)
 		for i, e := range cycle {
 			next := (i + 1) % len(cycle)
-			why, label := a.tell(e, i+1, next+1)
+			why, label := a.describeEdge(e, i+1, next+1)
 			found.Arrows = append(found.Arrows, checker.Arrow{From: i, To: next, Label: label})
 			found.Story = append(found.Story, fmt.Sprintf("T%d came before T%d: %s", i+1, next+1, why))
 		}
@@ -84,14 +86,14 @@ func (a *analysis) reportCycle(name string, cycle []edge) {
 	a.found.Add(found)
 }
 
-// tell says in words what an edge from Tm to Tn rests on, and its name.
-func (a *analysis) tell(e edge, m, n int) (why, name string) {
+// describeEdge returns the explanation and the label of an edge from Tm to Tn.
+func (a *analysis) describeEdge(e edge, m, n int) (why, name string) {
 	switch e.reason {
 	case realtime:
 		gap := a.transactions[e.to].Invoked.Time - a.transactions[e.from].Returned.Time
-		return fmt.Sprintf("it had ended %v before T%d began", gap.Round(precision), n), "realtime"
+		return fmt.Sprintf("it completed %v before T%d began", gap.Round(precision), n), "realtime"
 	case process:
-		return fmt.Sprintf("the same client asked for T%d afterwards", n), "process"
+		return fmt.Sprintf("the same client invoked T%d afterwards", n), "process"
 	}
 	w, wrote := a.writes[e.write], "appended"
 	if a.registers {
@@ -106,7 +108,7 @@ func (a *analysis) tell(e edge, m, n int) (why, name string) {
 	case e.reason&wr != 0:
 		return fmt.Sprintf("T%d read the %d in key %d that T%d %s", n, w.value, w.key, m, wrote), on("wr")
 	case known && last == w.value:
-		return fmt.Sprintf("both wrote to key %d, and in the end it had the %d of T%d",
+		return fmt.Sprintf("both wrote to key %d, and the final value is the %d of T%d",
 			w.key, w.value, n), on("ww")
 	default:
 		return fmt.Sprintf("it %s to key %d, and only then T%d %s %d",
@@ -115,17 +117,18 @@ func (a *analysis) tell(e edge, m, n int) (why, name string) {
 }
 
 const (
-	// maxWords is how many micro-operations, or values of a list, are told.
-	maxWords = 8
-	// precision is that of times.
+	// maxShown limits the micro-operations, or list elements, in a description.
+	maxShown = 8
+	// precision is the unit to which times are rounded.
 	precision = 100 * time.Microsecond
 )
 
-// tell lists what the client of a transaction got: of some keys, or of all.
-func (t Transaction) tell(keys map[int]bool) string {
+// describe lists the transaction's micro-operations on the given keys, or on all keys if none are
+// given.
+func (t Transaction) describe(keys map[int]bool) string {
 	var parts []string
 	for _, m := range t.MicroOps {
-		if len(parts) < maxWords && (len(keys) == 0 || keys[m.Key]) {
+		if len(parts) < maxShown && (len(keys) == 0 || keys[m.Key]) {
 			parts = append(parts, m.String())
 		}
 	}
@@ -135,24 +138,24 @@ func (t Transaction) tell(keys map[int]bool) string {
 	return strings.Join(parts, ", ")
 }
 
-// String tells a micro-operation, whatever a node made of it.
+// String formats a micro-operation, even a malformed one from a reply.
 func (m MicroOp) String() string { return fmt.Sprintf("%.20s %d %s", m.F, m.Key, Show(m.Value)) }
 
-// Show writes what stands in a key: an integer, a list, or nothing.
+// Show formats the value of a key: an integer, a list or null.
 func Show(value any) string {
 	if single, ok := value.(int); ok {
 		return fmt.Sprint(single)
 	}
-	return words(MicroOp{Value: value}.values())
+	return formatValues(MicroOp{Value: value}.values())
 }
 
-// words writes values that were read, of a long list the last.
-func words(values []int) string {
+// formatValues formats the values of a read. It shows only the end of a long list.
+func formatValues(values []int) string {
 	switch {
 	case len(values) == 0:
 		return "null"
-	case len(values) > maxWords:
-		return "[... " + strings.Trim(fmt.Sprint(values[len(values)-maxWords:]), "[")
+	case len(values) > maxShown:
+		return "[... " + strings.Trim(fmt.Sprint(values[len(values)-maxShown:]), "[")
 	default:
 		return fmt.Sprint(values)
 	}

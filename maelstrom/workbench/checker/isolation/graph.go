@@ -7,33 +7,33 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// reason says why one transaction must have come before another.
+// reason is a set of dependency types: why a transaction T1 must precede a transaction T2.
 type reason uint8
 
-// Reasons, the first three as the literature names them.
+// The dependency types. The first three are Adya's.
 const (
-	ww       reason = 1 << iota // the other wrote a newer version of a key that it wrote, too
-	wr                          // the other read what it wrote
-	rw                          // the other wrote a newer version of a key than it read
-	process                     // the same client did the other one afterwards
-	realtime                    // it had ended when the other began
+	ww       reason = 1 << iota // T2 overwrote a version that T1 wrote
+	wr                          // T2 read a version that T1 wrote
+	rw                          // T2 overwrote a version that T1 read
+	process                     // the same client invoked T2 after T1
+	realtime                    // T1 completed before T2 was invoked
 )
 
-// edge leads from a transaction to one that must have come later. An edge with several reasons
-// rests on all of them.
+// edge leads from a transaction to one that must follow it. An edge with several reasons depends on
+// all of them.
 type edge struct {
 	from, to int32
 	reason   reason
-	write    int32 // the write of one of them that shows it, or none
+	write    int32 // the write that proves the dependency, or none
 }
 
-// graph says who must have come before whom. Vertices are transactions and, behind them, helpers:
-// an edge to a helper stands for one to each of the transactions that can be reached from there
-// without passing another transaction. So many edges cost little.
+// graph is the dependency graph. Its vertices are the transactions, followed by auxiliary vertices.
+// An edge to an auxiliary vertex stands for an edge to each transaction that is reachable from
+// there without passing another transaction. This keeps the number of edges small.
 type graph struct {
 	vertices int32
-	edges    []edge  // by the vertex that they leave, once it is sorted
-	first    []int32 // of each vertex, its first edge
+	edges    []edge  // ordered by source vertex after sort
+	first    []int32 // by vertex, the index of its first edge
 }
 
 func (g *graph) add(from, to int32, why reason, write int32) {
@@ -42,7 +42,7 @@ func (g *graph) add(from, to int32, why reason, write int32) {
 	}
 }
 
-// sort makes edges findable by the vertex that they leave.
+// sort orders the edges by source vertex and fills in first.
 func (g *graph) sort() {
 	g.first = make([]int32, g.vertices+1)
 	for _, e := range g.edges {
@@ -59,18 +59,18 @@ func (g *graph) sort() {
 	g.edges = sorted
 }
 
-// row is a row of writes to one key. To precede a stretch of them takes a transaction few edges,
-// as the helpers are a tree: the one at place i leads to those at 2i and 2i+1, and behind them
-// stand the writers.
-type row struct {
+// writeTree is a segment tree of auxiliary vertices over a sequence of writes to one key, so that
+// O(log n) edges order a transaction before any range of the writes. Tree node i has the children
+// 2i and 2i+1, and the leaves are the writing transactions.
+type writeTree struct {
 	a      *analysis
 	writes []int32
-	place  map[int32]int // by transaction; none has two
+	place  map[int32]int // index in writes by transaction; each has at most one write
 	root   int32
 }
 
-func (a *analysis) newRow(writes []int32) *row {
-	r := &row{a, writes, make(map[int32]int, len(writes)), a.graph.vertices}
+func (a *analysis) newWriteTree(writes []int32) *writeTree {
+	r := &writeTree{a, writes, make(map[int32]int, len(writes)), a.graph.vertices}
 	a.graph.vertices += int32(len(writes))
 	for i, w := range writes {
 		r.place[a.writes[w].by] = i
@@ -81,8 +81,8 @@ func (a *analysis) newRow(writes []int32) *row {
 	return r
 }
 
-// link leads from a vertex to a place of the tree.
-func (r *row) link(from int32, why reason, place int) {
+// link adds an edge from a vertex to a node of the tree.
+func (r *writeTree) link(from int32, why reason, place int) {
 	if place < len(r.writes) {
 		r.a.graph.add(from, r.root+int32(place), why, none)
 		return
@@ -91,16 +91,16 @@ func (r *row) link(from int32, why reason, place int) {
 	r.a.graph.add(from, r.a.writes[w].by, why, w)
 }
 
-// precede says that a transaction came before all writes from a place on but its own.
-func (r *row) precede(by int32, why reason, start int) {
+// precede orders a transaction before all writes from index start on, except its own.
+func (r *writeTree) precede(by int32, why reason, start int) {
 	if own, wrote := r.place[by]; wrote && own >= start {
-		r.precedeStretch(by, why, start, own)
+		r.precedeRange(by, why, start, own)
 		start = own + 1
 	}
-	r.precedeStretch(by, why, start, len(r.writes))
+	r.precedeRange(by, why, start, len(r.writes))
 }
 
-func (r *row) precedeStretch(by int32, why reason, start, end int) {
+func (r *writeTree) precedeRange(by int32, why reason, start, end int) {
 	for from, to := start+len(r.writes), end+len(r.writes); from < to; from, to = from/2, to/2 {
 		if from%2 == 1 {
 			r.link(by, why, from)
@@ -113,7 +113,7 @@ func (r *row) precedeStretch(by int32, why reason, start, end int) {
 	}
 }
 
-// addProcesses adds the order in which each client did things.
+// addProcesses adds the edges of process order.
 func (a *analysis) addProcesses() {
 	last := map[int]int32{} // by process
 	for _, n := range a.sorted(func(t Transaction) int { return t.Invoked.Index }) {
@@ -127,8 +127,9 @@ func (a *analysis) addProcesses() {
 	}
 }
 
-// addRealtime adds that a transaction which had ended came before those that began afterwards. The
-// helpers are a chain: whoever has ended leads to the next one, and each to what began after it.
+// addRealtime adds the edges of real-time order, through a chain of auxiliary vertices. A completed
+// transaction points to the next vertex of the chain, and each vertex points to the transactions
+// invoked after it.
 func (a *analysis) addRealtime() {
 	ends := slices.DeleteFunc(a.sorted(func(t Transaction) int { return t.Returned.Index }),
 		func(n int32) bool { return a.transactions[n].Outcome != history.OK })
@@ -150,10 +151,10 @@ func (a *analysis) addRealtime() {
 	}
 }
 
-// sorted returns the transactions that may have happened, in the order of a moment.
+// sorted returns the transactions that may have committed, sorted by the given event index.
 func (a *analysis) sorted(moment func(Transaction) int) (all []int32) {
 	for n := range a.transactions {
-		if a.mayCount(int32(n)) {
+		if a.mayHaveCommitted(int32(n)) {
 			all = append(all, int32(n))
 		}
 	}

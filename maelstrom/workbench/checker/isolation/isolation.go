@@ -1,10 +1,11 @@
-// Package isolation finds out how well transactions were isolated from one another. What they read
-// tells which must have come before which; where that goes round in a circle, no order of
-// transactions explains what was read, and the kind of circle says which promise was broken. This
-// is the method of Elle (Kingsbury and Alvaro, 2020), in time linear in the size of the history.
+// Package isolation checks transactions against consistency models. From the values that
+// transactions read, it infers which transaction must precede which. A cycle of such dependencies
+// means that no serial order explains the reads, and the types of its edges determine which models
+// are violated. This is the method of Elle (Kingsbury and Alvaro, 2020), in time linear in the size
+// of the history.
 //
-// Transactions work on lists or on registers. Lists tell more: a read shows in which order the
-// appends came.
+// Transactions work on lists or on registers. Lists reveal more, because a read shows the order of
+// all earlier appends.
 package isolation
 
 import (
@@ -14,25 +15,25 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// Transaction is what a client asked for in one piece, and what it was told.
+// Transaction is an operation that consists of reads and writes.
 type Transaction struct {
 	*history.Op
 	MicroOps []MicroOp
 }
 
-// Checker judges histories by what a store promises.
+// Checker checks histories against consistency models.
 type Checker struct {
-	// Models are the promises.
+	// Models are the models that the history must satisfy.
 	Models []Model
-	// Last has the values that stood in registers when nobody wrote any more, of those keys on
-	// which all nodes agreed. Without them, few of the writes to a register have an order.
+	// Last holds, by key, the final value of each register on which all nodes agree. Without it,
+	// few writes to a register can be ordered.
 	Last map[int]int
-	// LikeElle infers no more than Elle does, as Maelstrom calls it, so that verdicts agree.
+	// LikeElle infers only what Elle infers with Maelstrom's settings, so that the verdicts agree.
 	LikeElle bool
 }
 
-// Check judges a history. It must have every transaction that wrote something, and nobody may have
-// written the same value twice to a key; otherwise the verdict is unknown.
+// Check checks a history, which must include every transaction that wrote. The verdict is unknown
+// if no transaction committed, or if a value was written twice to the same key.
 func (c Checker) Check(transactions []Transaction) checker.Reading {
 	happened := func(t Transaction) bool { return t.Outcome == history.OK }
 	a := &analysis{Checker: c, transactions: transactions, forbidden: map[string]bool{}}
@@ -56,20 +57,20 @@ func (c Checker) Check(transactions []Transaction) checker.Reading {
 	return a.found
 }
 
-// analysis is what is known about a history. Transactions and writes go by their places.
+// analysis is the state of one check. Transactions and writes are identified by their indexes.
 type analysis struct {
 	Checker
 	transactions []Transaction
 	found        checker.Reading
-	forbidden    map[string]bool // by anomaly, as far as somebody asked
+	forbidden    map[string]bool // cache of forbids, by anomaly name
 
-	registers bool // or lists
+	registers bool // the keys hold registers rather than lists
 	writes    []write
 	byValue   map[keyValue]int32
 	keys      []*key
 	byKey     map[int]*key
-	readings  int32 // how many reads were looked at
-	gaveUp    bool  // as Elle would
+	readCount int32 // number of reads processed
+	gaveUp    bool  // the verdict is unknown, as Elle's would be
 	graph     graph
 }
 
@@ -78,16 +79,16 @@ type keyValue struct{ key, value int }
 // write is an append to a list or a write to a register.
 type write struct {
 	keyValue
-	by, at int32 // transaction (none for a value from before the history), and place in it
-	last   bool  // the transaction wrote no more to the key
-	shown  int32 // the last read that returned it
-	place  int32 // in the list, from 1 on; 0 if it is not known
+	by, at int32 // transaction (none if the value predates the history), and index in it
+	last   bool  // it is the transaction's last write to the key
+	shown  int32 // number of the last read that returned it
+	place  int32 // position in the list, counted from 1; 0 if unknown
 }
 
-// none is a write that does not exist: the one before the first.
+// none stands for no write or no transaction. As a version, it is the initial state of a key.
 const none = -1
 
-// key is what happened to one key. Only transactions that may have happened count.
+// key holds the accesses to one key by transactions that may have committed.
 type key struct {
 	name    int
 	writes  []int32
@@ -98,7 +99,8 @@ type key struct {
 	phantomReader               int32 // the transaction that read the latter
 }
 
-// read is what a transaction saw of a key: a list of writes, or the only one that a register shows.
+// read is the writes that a transaction observed in a key: any number for a list, at most one for a
+// register.
 type read struct {
 	by   int32
 	seen []int32
@@ -112,16 +114,17 @@ func (r read) last() int32 {
 	return r.seen[len(r.seen)-1]
 }
 
-// update says that a transaction read a key and then wrote it.
+// update records that a transaction read a key and then wrote it.
 type update struct {
 	saw, wrote int32
-	sawEmpty   bool // it read [] rather than null, which only Elle takes for another version
+	sawEmpty   bool // it read [] rather than null; only Elle treats these as different versions
 }
 
-// mayCount says whether a transaction may have happened.
-func (a *analysis) mayCount(n int32) bool { return a.transactions[n].Outcome != history.Fail }
+// mayHaveCommitted reports whether the outcome of a transaction is OK or unknown.
+func (a *analysis) mayHaveCommitted(n int32) bool { return a.transactions[n].Outcome != history.Fail }
 
-// collectWrites notes who wrote what. It returns false if that is ambiguous.
+// collectWrites indexes all writes. It returns false if a value was written twice to one key, or if
+// the history mixes lists and registers.
 func (a *analysis) collectWrites() bool {
 	a.byValue, a.byKey = map[keyValue]int32{}, map[int]*key{}
 	appends, readsRegister := false, false

@@ -2,8 +2,8 @@ package isolation
 
 import "slices"
 
-// orderLists finds out from the lists in which order appends came. The longest list of a key shows
-// it, and each other read is a beginning of it.
+// orderLists adds the dependencies of list keys. The longest read of a key gives the order of its
+// appends, and every other read must be a prefix of it.
 func (a *analysis) orderLists() {
 	for _, k := range a.keys {
 		for _, r := range k.reads {
@@ -13,7 +13,7 @@ func (a *analysis) orderLists() {
 		}
 		order, known := a.longest(k)
 		if !known && !a.LikeElle {
-			continue // whatever it said about transactions would be wrong
+			continue // without a version order, the edges would be wrong
 		}
 		for i, w := range order {
 			a.writes[w].place = int32(i) + 1
@@ -30,8 +30,8 @@ func (a *analysis) orderLists() {
 	}
 }
 
-// length returns up to which place of the order a transaction read. Elle goes by the last element,
-// also if others before it are missing.
+// length returns the position in the version order up to which a transaction read. Like Elle, it
+// uses the last element, even if earlier ones are missing.
 func (a *analysis) length(r read) (n int, known bool) {
 	if r.last() == none {
 		return 0, true
@@ -40,8 +40,7 @@ func (a *analysis) length(r read) (n int, known bool) {
 	return n, n > 0
 }
 
-// longest returns the longest list that was read of a key. It is false if another one is no
-// beginning of it.
+// longest returns the longest read of a key. known is false if another read is not a prefix of it.
 func (a *analysis) longest(k *key) (order []int32, known bool) {
 	var by int32
 	for _, r := range k.reads {
@@ -56,8 +55,8 @@ func (a *analysis) longest(k *key) (order []int32, known bool) {
 		}
 		known = false
 		a.report(IncompatibleOrder, []int32{r.by, by},
-			"T1 read %s in key %d, and T2 read %s: neither list grew out of the other",
-			words(a.valuesOf(r.seen)), a.writes[order[0]].key, words(a.valuesOf(order)))
+			"T1 read %s in key %d, and T2 read %s: neither is a prefix of the other",
+			formatValues(a.valuesOf(r.seen)), a.writes[order[0]].key, formatValues(a.valuesOf(order)))
 	}
 	return order, known
 }
@@ -69,8 +68,8 @@ func (a *analysis) valuesOf(writes []int32) (values []int) {
 	return values
 }
 
-// orderUnread puts the appends that no read shows behind all others. Among themselves they have no
-// order.
+// orderUnread orders the appends that no read observed after all others. They remain unordered
+// among themselves.
 func (a *analysis) orderUnread(k *key, order []int32) {
 	var unread []int32
 	for _, w := range k.writes {
@@ -88,7 +87,7 @@ func (a *analysis) orderUnread(k *key, order []int32) {
 			a.graph.add(a.writes[last].by, a.writes[w].by, ww, w)
 		}
 	}
-	later := a.newRow(unread)
+	later := a.newWriteTree(unread)
 	for _, r := range k.reads {
 		if n, known := a.length(r); known && n == len(order) {
 			later.precede(r.by, rw, 0)

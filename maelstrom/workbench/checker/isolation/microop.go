@@ -13,23 +13,23 @@ const (
 	Write  = "w"      // to a register
 )
 
-// MicroOp is a part of a transaction: it reads a key or writes to it.
+// MicroOp is one read or write within a transaction.
 type MicroOp struct {
 	F   string
 	Key int
-	// Value is what is written, an int; or what was read: nil from a key that was never written,
-	// an int from a register, or a []int.
+	// Value is the int that is written, or the result of a read: nil for a key that was never
+	// written, an int for a register, or a []int for a list.
 	Value any
 }
 
-// MarshalJSON writes [f, key, value], as nodes get it.
+// MarshalJSON writes [f, key, value], the format of the protocol.
 func (m MicroOp) MarshalJSON() ([]byte, error) { return json.Marshal([]any{m.F, m.Key, m.Value}) }
 
 // UnmarshalJSON reads what MarshalJSON writes.
 func (m *MicroOp) UnmarshalJSON(text []byte) error {
 	var parts []json.RawMessage
 	if err := json.Unmarshal(text, &parts); err != nil || len(parts) != 3 {
-		return fmt.Errorf("a micro-operation has three parts, unlike %.100s", text)
+		return fmt.Errorf("a micro-operation must be [f, key, value], got %.100s", text)
 	}
 	if err := json.Unmarshal(parts[0], &m.F); err != nil {
 		return err

@@ -30,16 +30,16 @@ const (
 	Phantom = "phantom-element"
 )
 
-// Endings of the names of cycles that need to know more than what was read.
+// Suffixes of the names of cycles that include an edge of process order or real-time order.
 const (
-	Process  = "-process"  // what one client did came in this order
-	Realtime = "-realtime" // one transaction had ended when the other began
+	Process  = "-process"  // the same client invoked one transaction after the other
+	Realtime = "-realtime" // one transaction completed before the other was invoked
 )
 
-// Model is what a store promises of its transactions.
+// Model is a consistency model for transactions.
 type Model string
 
-// The models that people mostly ask for.
+// The most commonly used models.
 const (
 	ReadUncommitted    Model = "read-uncommitted"
 	ReadCommitted      Model = "read-committed"
@@ -48,11 +48,12 @@ const (
 	StrictSerializable Model = "strict-serializable"
 )
 
-// models says what each forbids: all that certain others do, and something more.
+// models defines each model by the weaker models that it includes and the additional anomalies that
+// it forbids.
 var models = []struct {
-	name   Model
-	others []Model
-	more   []string
+	name      Model
+	weaker    []Model
+	anomalies []string
 }{
 	{ReadUncommitted, nil, []string{DirtyWrite, Duplicate, CyclicVersions, Phantom}},
 	{ReadCommitted, []Model{ReadUncommitted}, []string{
@@ -90,17 +91,17 @@ var models = []struct {
 	},
 }
 
-// Forbids says whether an anomaly breaks the promise.
+// Forbids reports whether the anomaly violates the model.
 func (m Model) Forbids(anomaly string) bool {
 	for _, model := range models {
-		if slices.Contains(model.more, anomaly) && m.includes(model.name) {
+		if slices.Contains(model.anomalies, anomaly) && m.includes(model.name) {
 			return true
 		}
 	}
 	return false
 }
 
-// Models returns all models, none before one that it includes.
+// Models returns all models. Each comes after the models that it includes.
 func Models() (all []Model) {
 	for _, model := range models {
 		all = append(all, model.name)
@@ -108,44 +109,43 @@ func Models() (all []Model) {
 	return all
 }
 
-// ParseModels reads names with commas between them.
+// ParseModels parses a comma-separated list of model names.
 func ParseModels(names string) (parsed []Model, err error) {
 	for name := range strings.SplitSeq(names, ",") {
 		m := Model(strings.TrimSpace(name))
 		if !slices.Contains(Models(), m) {
-			return nil, fmt.Errorf("%q is no consistency model; there are %v", m, Models())
+			return nil, fmt.Errorf("unknown consistency model %q; choose from %v", m, Models())
 		}
 		parsed = append(parsed, m)
 	}
 	return parsed, nil
 }
 
-// RuledOut returns the weakest models that forbid an anomaly. Those that include them do so, too.
+// RuledOut returns the weakest models that forbid an anomaly. All stronger models forbid it too.
 func RuledOut(anomaly string) (weakest []Model) {
 	for _, model := range models {
 		forbids := func(m Model) bool { return m.Forbids(anomaly) }
-		if forbids(model.name) && !slices.ContainsFunc(model.others, forbids) {
+		if forbids(model.name) && !slices.ContainsFunc(model.weaker, forbids) {
 			weakest = append(weakest, model.name)
 		}
 	}
 	return weakest
 }
 
-// includes says whether a store that keeps a promise also keeps another one.
+// includes reports whether m implies other.
 func (m Model) includes(other Model) bool {
 	if m == other {
 		return true
 	}
 	for _, model := range models {
 		if model.name == m {
-			return slices.ContainsFunc(model.others, func(o Model) bool { return o.includes(other) })
+			return slices.ContainsFunc(model.weaker, func(o Model) bool { return o.includes(other) })
 		}
 	}
 	return false
 }
 
-// Strongest returns the models that a store may have by its answers, without those that these
-// include.
+// Strongest returns the strongest models that the history satisfies.
 func (c Checker) Strongest(transactions []Transaction) (strongest []Model) {
 	var found []string // anomalies
 	for _, model := range slices.Backward(models) {
@@ -164,7 +164,7 @@ func (c Checker) Strongest(transactions []Transaction) (strongest []Model) {
 	return strongest
 }
 
-// forbids says whether an anomaly breaks one of the promises.
+// forbids reports whether the anomaly violates any of the models being checked.
 func (a *analysis) forbids(anomaly string) bool {
 	forbidden, known := a.forbidden[anomaly]
 	if !known {

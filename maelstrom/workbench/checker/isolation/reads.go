@@ -6,23 +6,23 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// expectation is what a transaction must find in a key, after what it did there itself.
+// expectation is what a transaction must read from a key, given its own earlier reads and writes.
 type expectation struct {
 	values []int
-	whole  bool // these are all; otherwise others may stand before them
+	whole  bool // values is the whole content rather than a suffix
 
-	read    bool  // before it wrote, the transaction read the key
-	version int32 // and saw this
+	read    bool  // the transaction read the key before writing it
+	version int32 // the version that this read observed
 	wrote   bool
 }
 
-// allows says whether a read may return the values.
+// allows reports whether a read may return the values.
 func (e expectation) allows(values []int) bool {
 	before := len(values) - len(e.values)
 	return (before == 0 || before > 0 && !e.whole) && slices.Equal(values[before:], e.values)
 }
 
-// contradicts says whether a read differs from what its own transaction read or wrote before.
+// contradicts reports whether a read conflicts with earlier reads or writes of its own transaction.
 func (a *analysis) contradicts(e expectation, values []int) bool {
 	if a.LikeElle && e.values != nil && values == nil {
 		return true // to Elle, null differs even from an empty list
@@ -30,7 +30,8 @@ func (a *analysis) contradicts(e expectation, values []int) bool {
 	return !e.allows(values)
 }
 
-// collectReads notes what transactions saw, and reports what a read shows all by itself.
+// collectReads records the reads of committed transactions, and reports the anomalies that need no
+// dependency graph.
 func (a *analysis) collectReads() {
 	expected := map[int]expectation{} // by key
 	for n, t := range a.transactions {
@@ -50,7 +51,7 @@ func (a *analysis) collectReads() {
 	}
 }
 
-// followWrite says what a transaction must find after a write of its own.
+// followWrite returns the expectation after the transaction's own write.
 func (a *analysis) followWrite(m MicroOp, e expectation) expectation {
 	value := m.written()
 	if e.read && !e.wrote {
@@ -69,39 +70,40 @@ func (a *analysis) followWrite(m MicroOp, e expectation) expectation {
 	return e
 }
 
-// collectRead judges a read by what it should have found, and keeps what it says of others.
+// collectRead checks a read against its expectation and records it for dependency inference.
 func (a *analysis) collectRead(by, at int32, e expectation) expectation {
 	m := a.transactions[by].MicroOps[at]
 	values := m.values()
 	if a.contradicts(e, values) {
-		// Only Elle finds it normal, under weak models, that a transaction misses its own writes.
+		// Under weak models Elle lets a transaction miss its own writes. The strict check never
+		// does.
 		report := a.report
 		if e.wrote && !a.LikeElle {
 			report = a.add
 		}
-		report(Internal, []int32{by}, "T1 read %s in key %d, where it had left %s",
-			words(values), m.Key, words(e.values))
+		report(Internal, []int32{by}, "T1 read %s in key %d, but its own earlier operations imply %s",
+			formatValues(values), m.Key, formatValues(e.values))
 	}
-	r := read{by, a.recognize(by, at, m.Key, values)}
-	// A register says nothing of others if it shows the transaction's own write, or no write at
-	// all.
-	mute := a.registers && (e.wrote || a.LikeElle && e.read || len(r.seen) < len(values))
-	if k := a.key(m.Key); !mute {
+	r := read{by, a.resolveWrites(by, at, m.Key, values)}
+	// A register read reveals nothing about other transactions if it follows the transaction's own
+	// write, or returns a value that was never written.
+	uninformative := a.registers && (e.wrote || a.LikeElle && e.read || len(r.seen) < len(values))
+	if k := a.key(m.Key); !uninformative {
 		k.reads = append(k.reads, r)
 	}
-	if !mute && !e.wrote && !e.read {
+	if !uninformative && !e.wrote && !e.read {
 		e.read, e.version = true, r.last()
 	}
 	e.values, e.whole = values, !a.LikeElle || values != nil // Elle forgets that it read null
 	return e
 }
 
-// recognize returns the writes behind values that a transaction read. It reports those that
-// should not be there. The strict reading leaves them out, whereas Elle orders them like any other.
-func (a *analysis) recognize(by, at int32, key int, values []int) (seen []int32) {
-	a.readings++
+// resolveWrites maps the values of a read to their writes, and reports values that must not be
+// visible. The strict check omits those from the result, whereas Elle orders them like any other.
+func (a *analysis) resolveWrites(by, at int32, key int, values []int) (seen []int32) {
+	a.readCount++
 	seen = make([]int32, 0, len(values))
-	refused := int32(none)
+	aborted := int32(none)
 	k := a.key(key)
 	k.longestRead = max(k.longestRead, len(values))
 	for _, value := range values {
@@ -116,7 +118,7 @@ func (a *analysis) recognize(by, at int32, key int, values []int) (seen []int32)
 			continue
 		}
 		switch writer := a.transactions[w.by]; {
-		case w.shown == a.readings:
+		case w.shown == a.readCount:
 			a.report(Duplicate, []int32{by}, "T1 read %d twice in key %d", value, key)
 			continue
 		case w.by == by && w.at > at:
@@ -126,17 +128,17 @@ func (a *analysis) recognize(by, at int32, key int, values []int) (seen []int32)
 			}
 		case writer.Outcome == history.Fail:
 			a.report(AbortedRead, []int32{by, w.by},
-				"T1 read %d in key %d, which T2 wrote, but T2 was refused", value, key)
-			if refused = id; !a.LikeElle {
+				"T1 read %d in key %d, which T2 wrote, but T2 aborted", value, key)
+			if aborted = id; !a.LikeElle {
 				continue
 			}
-		case refused != none && writer.Outcome == history.OK:
-			a.report(DirtyUpdate, []int32{a.writes[refused].by, w.by},
-				"T2 appended %d to key %d behind the %d of T1, but T1 was refused",
-				value, key, a.writes[refused].value)
-			refused = none
+		case aborted != none && writer.Outcome == history.OK:
+			a.report(DirtyUpdate, []int32{a.writes[aborted].by, w.by},
+				"T2 appended %d to key %d after T1's %d, but T1 aborted",
+				value, key, a.writes[aborted].value)
+			aborted = none
 		}
-		w.shown = a.readings
+		w.shown = a.readCount
 		seen = append(seen, id)
 	}
 	a.checkIntermediate(read{by, seen})
@@ -158,12 +160,12 @@ func (a *analysis) checkIntermediate(r read) {
 	}
 	if w := a.writes[r.last()]; w.by != r.by && !w.last {
 		a.report(IntermediateRead, []int32{r.by, w.by},
-			"T1 read %d in key %d, after which T2 wrote more to it", w.value, w.key)
+			"T1 read %d in key %d, which is not T2's last write to that key", w.value, w.key)
 	}
 }
 
-// findWrite returns the write of a value. Elle takes a register's value that no transaction wrote
-// for a version from before the history, so findWrite adds a write without a transaction for it.
+// findWrite returns the write of a value. Elle treats a register value that no transaction wrote as
+// a version that predates the history, so findWrite adds a write without a transaction for it.
 func (a *analysis) findWrite(value keyValue) (id int32, known bool) {
 	if id, known = a.byValue[value]; known || !a.LikeElle || !a.registers {
 		return id, known
@@ -177,14 +179,14 @@ func (a *analysis) findWrite(value keyValue) (id int32, known bool) {
 // phantom handles a value that no transaction wrote, in a read of the given length.
 func (a *analysis) phantom(by int32, k *key, value, length int) {
 	if !a.LikeElle {
-		a.report(Phantom, []int32{by}, "T1 read %d in key %d, which nobody wrote", value, k.name)
+		a.report(Phantom, []int32{by}, "T1 read %d in key %d, which no transaction wrote", value, k.name)
 	} else if length > k.longestPhantom {
 		k.longestPhantom, k.phantomReader = length, by
 	}
 }
 
 // judgePhantomsLikeElle gives up, as Elle does, if the longest read of a list has an element that
-// no transaction appended. A shorter read with such an element is no prefix of the longest.
+// no transaction appended. A shorter read with such an element is not a prefix of the longest.
 func (a *analysis) judgePhantomsLikeElle() {
 	for _, k := range a.keys {
 		if k.longestPhantom == 0 {
@@ -202,7 +204,7 @@ func (a *analysis) judgePhantomsLikeElle() {
 // findLostUpdates looks for transactions that read the same version of a key and then both wrote.
 func (a *analysis) findLostUpdates() {
 	for _, k := range a.keys {
-		first := map[update]int32{} // the write by what was read; none once it was reported
+		first := map[update]int32{} // by version read, the first write; none once reported
 		for _, u := range k.updates {
 			saw := update{saw: u.saw, sawEmpty: u.sawEmpty}
 			other, twice := first[saw]
@@ -216,8 +218,8 @@ func (a *analysis) findLostUpdates() {
 			first[saw] = none
 			one, two := a.writes[other], a.writes[u.wrote]
 			a.report(LostUpdate, []int32{one.by, two.by},
-				"both read the same in key %d; then T1 wrote %d, and T2 wrote %d without knowing of it",
-				one.key, one.value, two.value)
+				"both read the same version of key %d; then T1 wrote %d, and T2 wrote "+
+					"%d", one.key, one.value, two.value)
 		}
 	}
 }

@@ -9,19 +9,19 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// version is what stood in a register between two writes: what one of them left, or null.
+// version is one state of a register: the value of a write, or the initial null.
 type version struct {
 	writer  int32 // none for null
-	exists  bool  // as far as anybody knows
+	exists  bool  // its writer committed, or a transaction read it
 	readers []int32
 	updates []int32 // writes by transactions that had read this version
-	// unwritten says that the value predates the history, or that its writer failed.
+	// unwritten is set if the value predates the history or its writer failed.
 	unwritten bool
 }
 
-// orderRegisters finds out which versions of a register came before which. Registers do not say it,
-// but null came first, what a transaction reads came before what it then writes, and sometimes it
-// is known what came last.
+// orderRegisters adds the dependencies of register keys. Reads do not reveal the version order, so
+// it is inferred: null comes first, a version that a transaction read precedes the one that it then
+// wrote, and a known final value comes last. The strict check also uses real-time order.
 func (a *analysis) orderRegisters() {
 	for _, k := range a.keys {
 		versions, writes := a.versions(k)
@@ -30,7 +30,7 @@ func (a *analysis) orderRegisters() {
 		}
 		for _, w := range slices.Sorted(maps.Keys(versions)) {
 			if v := versions[w]; v.unwritten {
-				v.precede(a.newRow(v.updates), 0, 0)
+				v.precede(a.newWriteTree(v.updates), 0, 0)
 			}
 		}
 		last, known := a.last(k)
@@ -41,9 +41,9 @@ func (a *analysis) orderRegisters() {
 					a.graph.add(v.writer, by, wr, w)
 				}
 			}
-			v.precede(a.newRow(v.updates), 0, 0)
+			v.precede(a.newWriteTree(v.updates), 0, 0)
 			if known && w != last {
-				v.precede(a.newRow([]int32{last}), 0, 0)
+				v.precede(a.newWriteTree([]int32{last}), 0, 0)
 			}
 			if !a.LikeElle {
 				v.precede(writes, realtime, a.after(v, writes))
@@ -52,8 +52,8 @@ func (a *analysis) orderRegisters() {
 	}
 }
 
-// precede says that a version came before those that the writes from some place on left.
-func (v *version) precede(later *row, besides reason, start int) {
+// precede orders a version before the versions of the writes from index start on.
+func (v *version) precede(later *writeTree, besides reason, start int) {
 	if v.writer != none && v.exists {
 		later.precede(v.writer, ww|besides, start)
 	}
@@ -62,9 +62,9 @@ func (v *version) precede(later *row, besides reason, start int) {
 	}
 }
 
-// versions returns those of a key, by the writes that left them, and the writes in the order in
-// which they began. Elle knows no writers whose outcome is unknown, and only their last writes.
-func (a *analysis) versions(k *key) (map[int32]*version, *row) {
+// versions returns the versions of a key by write, and the writes in order of invocation. Elle
+// ignores writers with an unknown outcome, and all but a transaction's last write to the key.
+func (a *analysis) versions(k *key) (map[int32]*version, *writeTree) {
 	all := map[int32]*version{none: {writer: none}}
 	var writes []int32
 	for _, w := range k.writes {
@@ -76,7 +76,7 @@ func (a *analysis) versions(k *key) (map[int32]*version, *row) {
 			writes = append(writes, w)
 		}
 	}
-	slices.SortFunc(writes, func(x, y int32) int { return a.began(x) - a.began(y) })
+	slices.SortFunc(writes, func(x, y int32) int { return a.invoked(x) - a.invoked(y) })
 	for _, r := range k.reads {
 		v := all[r.last()]
 		if v == nil {
@@ -88,10 +88,10 @@ func (a *analysis) versions(k *key) (map[int32]*version, *row) {
 	for _, u := range k.updates {
 		all[u.saw].updates = append(all[u.saw].updates, u.wrote)
 	}
-	return all, a.newRow(writes)
+	return all, a.newWriteTree(writes)
 }
 
-// last returns the write that left what stood in a key in the end.
+// last returns the write of the key's final value, if that is known.
 func (a *analysis) last(k *key) (int32, bool) {
 	value, known := a.Last[k.name]
 	if !known {
@@ -101,20 +101,20 @@ func (a *analysis) last(k *key) (int32, bool) {
 	return w, known
 }
 
-// after returns the place of the first write that began when somebody had already written or read a
-// version, and had ended.
-func (a *analysis) after(v *version, writes *row) int {
+// after returns the index of the first write that was invoked after a transaction that wrote or
+// read v had completed.
+func (a *analysis) after(v *version, writes *writeTree) int {
 	known := math.MaxInt
 	for _, by := range append(v.readers, v.writer) {
 		if by != none && a.transactions[by].Outcome == history.OK {
 			known = min(known, a.transactions[by].Returned.Index)
 		}
 	}
-	later := func(i int) bool { return a.began(writes.writes[i]) > known }
+	later := func(i int) bool { return a.invoked(writes.writes[i]) > known }
 	return sort.Search(len(writes.writes), later)
 }
 
-// began returns when the transaction of a write began.
-func (a *analysis) began(w int32) int {
+// invoked returns the event index at which the transaction of a write was invoked.
+func (a *analysis) invoked(w int32) int {
 	return a.transactions[a.writes[w].by].Invoked.Index
 }

@@ -16,11 +16,11 @@ import (
 
 var size = flag.Int("transactions", short.Runs(20_000), "how many transactions a large history has")
 
-// sizes are large histories. The first four are like those that Maelstrom's generator makes; in the
-// last two, all work on one key and see nothing, so that each may have come before every other one.
+// sizes describes large histories. The first four resemble those of Maelstrom's generator. In the
+// last two, all transactions use one key and read nothing, so each has an rw edge to every other.
 var sizes = []struct {
 	name      string
-	promise   isolation.Model
+	model     isolation.Model
 	registers bool
 	blind     bool
 	want      checker.Verdict
@@ -34,10 +34,10 @@ var sizes = []struct {
 }
 
 func large(
-	promise isolation.Model, registers, blind bool,
+	model isolation.Model, registers, blind bool,
 ) (all transactions, c isolation.Checker) {
 	c.Models = []isolation.Model{isolation.StrictSerializable}
-	s := newStore(promise, registers, 1)
+	s := newStore(model, registers, 1)
 	if !blind {
 		s.keys, s.writes = 10, 16
 		all, c.Last = s.run(*size)
@@ -54,7 +54,7 @@ func large(
 func TestLargeHistories(t *testing.T) {
 	for _, test := range sizes {
 		t.Run(test.name, func(t *testing.T) {
-			all, c := large(test.promise, test.registers, test.blind)
+			all, c := large(test.model, test.registers, test.blind)
 			start := processorTime()
 			got := c.Check(all)
 			took := processorTime() - start
@@ -71,8 +71,8 @@ func TestLargeHistories(t *testing.T) {
 	}
 }
 
-// processorTime is what this process has used. Unlike the time of day, it does not depend on what
-// else the machine does.
+// processorTime returns the CPU time of this process. Unlike wall-clock time, it does not depend on
+// the load of the machine.
 func processorTime() time.Duration {
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
@@ -84,7 +84,7 @@ func processorTime() time.Duration {
 func BenchmarkCheck(b *testing.B) {
 	for _, test := range sizes {
 		b.Run(test.name, func(b *testing.B) {
-			all, c := large(test.promise, test.registers, test.blind)
+			all, c := large(test.model, test.registers, test.blind)
 			b.ReportAllocs()
 			for b.Loop() {
 				c.Check(all)

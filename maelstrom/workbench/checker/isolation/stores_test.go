@@ -14,35 +14,35 @@ import (
 	"maelraft/scripts/short"
 )
 
-// store simulates a store that keeps one promise and none that is stronger. Its clients take turns
-// at random, and with every turn a transaction gets a micro-operation further, or all the way.
+// store simulates a store that satisfies one consistency model and no stronger one. Each step picks
+// a random transaction and runs its next micro-operation, or all of them.
 type store struct {
-	promise   isolation.Model // "" for none at all
+	model     isolation.Model // "" for none at all
 	registers bool
-	keys      int // how many are in use
-	writes    int // to each, on average, until others take their place
+	keys      int // the number of active keys
+	writes    int // mean writes per key before the keys are replaced
 	draws     *rand.Rand
 	states    []map[int][]int // after each commit
-	dirty     map[int][]int   // with the writes of transactions that are under way
-	locked    map[int]bool    // keys that one of those writes
+	dirty     map[int][]int   // includes uncommitted writes
+	locked    map[int]bool    // keys that a transaction in progress writes
 	written   int
-	clients   int   // how many there were
-	free      []int // those that have nothing to do
+	clients   int   // the number of processes so far
+	free      []int // idle processes
 }
 
-// job is a transaction under way.
+// job is a transaction in progress.
 type job struct {
 	op       *isolation.Transaction
 	ops      []isolation.MicroOp // with what was read so far
 	next     int
 	snapshot int
-	undo     map[int][]int // what stood in the keys that it wrote
-	lost     bool          // the client has given up waiting
+	undo     map[int][]int // the previous values of the keys that it writes
+	lost     bool          // the client has timed out
 }
 
-func newStore(promise isolation.Model, registers bool, seed uint64) *store {
+func newStore(model isolation.Model, registers bool, seed uint64) *store {
 	return &store{
-		promise: promise, registers: registers, keys: 4, writes: 10,
+		model: model, registers: registers, keys: 4, writes: 10,
 		draws:  rand.New(rand.NewPCG(seed, 0)),
 		states: []map[int][]int{{}}, dirty: map[int][]int{}, locked: map[int]bool{},
 	}
@@ -50,7 +50,7 @@ func newStore(promise isolation.Model, registers bool, seed uint64) *store {
 
 func (s *store) latest() map[int][]int { return s.states[len(s.states)-1] }
 
-// run returns what the clients saw, and what stood in the keys in the end.
+// run returns the history and the final value of each key.
 func (s *store) run(count int) (transactions, map[int]int) {
 	all := make(transactions, count)
 	var busy []*job
@@ -92,7 +92,7 @@ func (s *store) run(count int) (transactions, map[int]int) {
 func (s *store) request() (ops []isolation.MicroOp) {
 	for range 1 + s.draws.IntN(4) {
 		key := s.written/(2*s.keys*s.writes)*s.keys + s.draws.IntN(s.keys)
-		s.written++ // or read
+		s.written++ // counts reads too
 		switch {
 		case s.draws.IntN(2) == 0:
 			ops = append(ops, isolation.MicroOp{F: isolation.Read, Key: key})
@@ -119,9 +119,9 @@ func (s *store) begin(t *isolation.Transaction) *job {
 	return j
 }
 
-// step gets a transaction further. It returns how it ended, if it did.
+// step advances a transaction. It returns the outcome, or "" if the transaction has not finished.
 func (s *store) step(j *job) history.Outcome {
-	switch s.promise {
+	switch s.model {
 	case "", isolation.ReadUncommitted:
 		return s.stepDirty(j)
 	case isolation.StrictSerializable:
@@ -175,7 +175,7 @@ func (s *store) write(values []int, m isolation.MicroOp) []int {
 	return append(slices.Clip(values), m.Value.(int))
 }
 
-// commit makes all writes visible at once, unless the transaction has to be refused.
+// commit makes all writes visible at once, unless the transaction aborts.
 func (s *store) commit(j *job) history.Outcome {
 	now := maps.Clone(s.latest())
 	for _, m := range j.ops {
@@ -183,8 +183,8 @@ func (s *store) commit(j *job) history.Outcome {
 			continue
 		}
 		old := s.states[j.snapshot][m.Key]
-		if s.promise == isolation.SnapshotIsolation && !slices.Equal(old, s.latest()[m.Key]) {
-			return history.Fail // somebody else wrote the key first
+		if s.model == isolation.SnapshotIsolation && !slices.Equal(old, s.latest()[m.Key]) {
+			return history.Fail // first committer wins
 		}
 		now[m.Key] = s.write(now[m.Key], m)
 	}
@@ -195,8 +195,8 @@ func (s *store) commit(j *job) history.Outcome {
 	return history.OK
 }
 
-// lock keeps all others from writing the keys that a transaction writes. It returns false if one of
-// them has come first.
+// lock locks the keys that a transaction writes. It returns false if another transaction holds one
+// of them.
 func (s *store) lock(j *job) bool {
 	if j.undo != nil {
 		return true
@@ -223,10 +223,10 @@ func (s *store) unlock(j *job) {
 	}
 }
 
-// stepDirty works where everybody sees all at once. Only a store that promises nothing does without
-// locks.
+// stepDirty runs a micro-operation whose effect is visible immediately. It takes write locks,
+// unless the store satisfies no model.
 func (s *store) stepDirty(j *job) history.Outcome {
-	if s.promise != "" && !s.lock(j) {
+	if s.model != "" && !s.lock(j) {
 		return ""
 	}
 	m := &j.ops[j.next]
@@ -239,7 +239,7 @@ func (s *store) stepDirty(j *job) history.Outcome {
 		return ""
 	}
 	s.unlock(j)
-	if s.promise != "" && s.draws.IntN(20) == 0 {
+	if s.model != "" && s.draws.IntN(20) == 0 {
 		maps.Copy(s.dirty, j.undo)
 		return history.Fail
 	}
@@ -248,11 +248,11 @@ func (s *store) stepDirty(j *job) history.Outcome {
 
 var histories = flag.Uint64("histories", short.Runs[uint64](200), "how many histories of each simulated store are judged")
 
-// No alarm without a fire: a store that keeps its promise is valid. That it keeps no stronger one
-// is seen in at least some share of the histories; registers tell less than lists.
+// There are no false positives: each store satisfies its own model. A minimum share of its
+// histories must violate the next stronger model; registers reveal less than lists.
 func TestSimulatedStores(t *testing.T) {
 	for _, test := range []struct {
-		promise, next    isolation.Model
+		model, next      isolation.Model
 		lists, registers float64
 	}{
 		{"", isolation.ReadUncommitted, 0.9, 0.8},
@@ -262,22 +262,22 @@ func TestSimulatedStores(t *testing.T) {
 		{isolation.Serializable, isolation.StrictSerializable, 0.9, 0.9},
 		{isolation.StrictSerializable, "", 0, 0},
 	} {
-		t.Run(string(test.promise)+" lists", func(t *testing.T) {
-			judgeStores(t, test.promise, test.next, false, test.lists)
+		t.Run(string(test.model)+" lists", func(t *testing.T) {
+			judgeStores(t, test.model, test.next, false, test.lists)
 		})
-		t.Run(string(test.promise)+" registers", func(t *testing.T) {
-			judgeStores(t, test.promise, test.next, true, test.registers)
+		t.Run(string(test.model)+" registers", func(t *testing.T) {
+			judgeStores(t, test.model, test.next, true, test.registers)
 		})
 	}
 }
 
-func judgeStores(t *testing.T, promise, next isolation.Model, registers bool, share float64) {
+func judgeStores(t *testing.T, model, next isolation.Model, registers bool, share float64) {
 	t.Parallel()
 	broken := 0
 	for seed := range *histories {
-		all, last := newStore(promise, registers, seed).run(60)
-		c := isolation.Checker{Models: []isolation.Model{promise}, Last: last}
-		if got := c.Check(all); promise != "" && got.Verdict != checker.Valid {
+		all, last := newStore(model, registers, seed).run(60)
+		c := isolation.Checker{Models: []isolation.Model{model}, Last: last}
+		if got := c.Check(all); model != "" && got.Verdict != checker.Valid {
 			a := got.Anomalies[0]
 			t.Fatalf("seed %d: %s\n%s", seed, a.Name, strings.Join(a.Story, "\n"))
 		}
@@ -288,12 +288,12 @@ func judgeStores(t *testing.T, promise, next isolation.Model, registers bool, sh
 		}
 		for _, a := range got.Anomalies {
 			if len(a.Ops) == 0 {
-				t.Fatalf("seed %d: %s has nothing to show", seed, a.Name)
+				t.Fatalf("seed %d: %s has no operations", seed, a.Name)
 			}
 		}
 	}
-	t.Logf("%s is seen to be broken in %d of %d histories", next, broken, *histories)
+	t.Logf("%s is violated in %d of %d histories", next, broken, *histories)
 	if float64(broken) < share*float64(*histories) {
-		t.Errorf("%s is seen to be broken in %d of %d histories", next, broken, *histories)
+		t.Errorf("%s is violated in %d of %d histories", next, broken, *histories)
 	}
 }

@@ -6,12 +6,11 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 )
 
-// chart shows a log with all that was sent to it and polled from it: the first that something is
-// wrong with, or else the busiest.
+// chart plots the sends and polls of one log: the first with an anomaly, or else the busiest.
 func (r *reading) chart() *checker.Chart {
 	shown := r.first
 	for _, l := range r.sorted() {
-		if r.first == nil && (shown == nil || len(l.sights) > len(shown.sights)) {
+		if r.first == nil && (shown == nil || len(l.observations) > len(shown.observations)) {
 			shown = l
 		}
 	}
@@ -19,7 +18,7 @@ func (r *reading) chart() *checker.Chart {
 		return nil
 	}
 	sent, polled := checker.Line{Name: "sent", Apart: true}, checker.Line{Name: "polled", Apart: true}
-	for _, s := range shown.sights {
+	for _, s := range shown.observations {
 		if len(s.messages) == 0 {
 			continue
 		}
@@ -36,7 +35,7 @@ func (r *reading) chart() *checker.Chart {
 	return &checker.Chart{
 		Title: fmt.Sprintf("The log of key %s", shown.key), Axis: "offset",
 		Lines: []checker.Line{polled, sent},
-		Note: "A point is a message that a node took, at the time of its answer; a bar is a poll, from the first " +
-			"offset that it returned to the last.",
+		Note: "A point is an acknowledged send, at the time of its reply. A bar is a poll, from " +
+			"the first offset that it returned to the last.",
 	}
 }

@@ -6,13 +6,13 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// client is what a process knows of the logs.
+// client is the state of one process.
 type client struct {
-	sent map[string]int64 // by key, the offset of its last message
-	next map[string]int64 // by key that it follows, the offset from which it polls on
+	sent map[string]int64 // by key, the offset of its last send
+	next map[string]int64 // by assigned key, the offset at which its next poll starts
 }
 
-// clients are those that took steps, by process.
+// clients holds the state of each process.
 type clients map[int]*client
 
 func (all clients) of(process int) *client {
@@ -24,10 +24,10 @@ func (all clients) of(process int) *client {
 	return c
 }
 
-// unsure stands for an offset that nobody knows.
-const unsure = -1
+// unknownOffset stands for an offset that the history does not reveal.
+const unknownOffset = -1
 
-// checkClients wants every client to see the logs in order.
+// checkClients requires that every client observes the logs in order.
 func (r *reading) checkClients(steps []Step) {
 	all := clients{}
 	for _, s := range steps {
@@ -54,8 +54,8 @@ func (c *client) assign(a Assign) {
 	c.next = next
 }
 
-// advance has the client go on behind the messages. From now on it asks for their key in any case,
-// even if the list was empty.
+// advance moves the client's position past the messages. The client polls the key from now on, even
+// if the list was empty.
 func (c *client) advance(part Part) {
 	next := c.next[part.Key]
 	for _, m := range part.Messages {
@@ -64,7 +64,7 @@ func (c *client) advance(part Part) {
 	c.next[part.Key] = next
 }
 
-// checkSend wants what a client sends later to get the higher offset.
+// checkSend requires that the offsets of a client's sends to one key increase.
 func (r *reading) checkSend(c *client, op *history.Op, s Send) {
 	l := r.of(s.Key)
 	offsets := l.value(s.Value).offsets
@@ -74,18 +74,18 @@ func (r *reading) checkSend(c *client, op *history.Op, s Send) {
 	offset := offsets[0]
 	if last, ok := c.sent[s.Key]; ok && offset <= last {
 		r.report(NonmonotonicSend, l, offset, []*history.Op{op},
-			"%s took %s at offset %d of key %s, after an earlier message of the same client at %d",
+			"%s appended %s at offset %d of key %s, after an earlier message of the same client at %d",
 			who(op), s.Value, offset, s.Key, last)
 	}
 	c.sent[s.Key] = offset
 }
 
-// checkPoll wants a poll to go on where the client got to, and to leave nothing out.
+// checkPoll requires that a poll continues at the client's position and skips no message.
 func (r *reading) checkPoll(c *client, op *history.Op, p Poll) {
 	if p.Parts == nil && op.Outcome == history.Fail {
-		// Maelstrom's client may have got messages all the same, and goes on behind them.
+		// Maelstrom's client may have received messages anyway, and then continues after them.
 		for key := range c.next {
-			c.next[key] = unsure
+			c.next[key] = unknownOffset
 		}
 	}
 	for _, part := range p.Parts {
@@ -100,21 +100,21 @@ func (r *reading) checkPoll(c *client, op *history.Op, p Poll) {
 	}
 }
 
-// checkPart walks through messages of a key, the first of which should be the one at next or the
-// first one after it.
+// checkPart checks the polled messages of one key. They must start with the first message at or
+// after the offset next, and continue without gaps.
 func (r *reading) checkPart(op *history.Op, part Part, next int64) {
 	l := r.of(part.Key)
 	skip, back := PollSkip, NonmonotonicPoll
 	for _, m := range part.Messages {
 		i, _ := slices.BinarySearch(l.offsets, next)
 		switch {
-		case next == unsure:
+		case next == unknownOffset:
 		case m.Offset < next:
 			r.report(back, l, m.Offset, []*history.Op{op},
-				"%s returned offset %d of key %s where %d was the next", who(op), m.Offset, l.key, next)
+				"%s returned offset %d of key %s instead of %d or higher", who(op), m.Offset, l.key, next)
 		case l.offsets[i] < m.Offset:
 			r.report(skip, l, l.offsets[i], []*history.Op{op},
-				"%s left out offset %d of key %s and returned %d", who(op), l.offsets[i], l.key, m.Offset)
+				"%s skipped offset %d of key %s and returned %d", who(op), l.offsets[i], l.key, m.Offset)
 		}
 		next = m.Offset + 1
 		skip, back = IntPollSkip, IntNonmonotonicPoll

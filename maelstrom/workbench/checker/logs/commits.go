@@ -8,11 +8,11 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// commits is what clients committed of a key, or may have committed.
+// commits holds the offset commits of one key that may have taken effect.
 type commits struct {
 	all    []commit
 	known  map[int64]bool // their offsets
-	latest *history.Op    // the acknowledged one that began last, or nil
+	latest *history.Op    // the acknowledged commit that was invoked last, or nil
 }
 
 type commit struct {
@@ -20,8 +20,8 @@ type commit struct {
 	offset int64
 }
 
-// least returns the lowest offset that a node may know in the end. Some keep the highest offset and
-// some the last, and both are right: so it is that of any commit that may have been the last.
+// least returns the lowest committed offset that a node may list at the end. A node may keep either
+// the highest offset or the latest one, so any commit that may have been the latest is acceptable.
 func (c commits) least() int64 {
 	offset := int64(math.MaxInt64)
 	for _, one := range c.all {
@@ -54,7 +54,8 @@ func collectCommits(steps []Step) map[string]commits {
 	return all
 }
 
-// checkCommits wants every node to list in the end what was committed, and nothing else.
+// checkCommits requires that the final listings include the acknowledged commits, and only offsets
+// that a client committed.
 func (r *reading) checkCommits(steps []Step) {
 	all := collectCommits(steps)
 	for _, s := range steps {
@@ -68,23 +69,23 @@ func (r *reading) checkCommits(steps []Step) {
 		for _, key := range slices.Sorted(maps.Keys(list.Offsets)) {
 			if !slices.Contains(list.Keys, key) {
 				r.report(UnaskedKey, r.of(key), 0, []*history.Op{s.Op},
-					"%s lists a committed offset of key %s, and was not asked for it", who(s.Op), key)
+					"%s lists a committed offset of key %s, which was not requested", who(s.Op), key)
 			}
 		}
 	}
 }
 
-// checkListed judges what a node said of one key.
+// checkListed checks the committed offset that a node lists for one key.
 func (r *reading) checkListed(op *history.Op, key string, list List, c commits) {
 	offset, listed := list.Offsets[key]
 	switch {
 	case listed && !c.known[offset]:
 		r.report(PhantomCommit, r.of(key), offset, []*history.Op{op},
-			"%s lists offset %d of key %s as committed, and nobody committed that", who(op), offset, key)
+			"%s lists offset %d of key %s as committed, but no client committed it", who(op), offset, key)
 	case c.latest == nil:
 	case !listed:
 		r.report(LostCommit, r.of(key), c.least(), []*history.Op{c.latest, op},
-			"%s acknowledged a committed offset of key %s, and %s lists none in the end",
+			"%s acknowledged a committed offset of key %s, but %s lists none at the end",
 			who(c.latest), key, who(op))
 	case offset < c.least():
 		r.report(LostCommit, r.of(key), offset, []*history.Op{c.latest, op},

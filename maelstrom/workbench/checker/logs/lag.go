@@ -8,20 +8,20 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// WorstLag is the name of a figure: how long, at worst, a client's view of a log had been out of
+// WorstLag is the name of a figure: the longest time by which a client's view of a log was out of
 // date when it polled.
 const WorstLag = "worst-realtime-lag"
 
-// growth says since when a log has been known to reach an offset.
+// growth is the time at which a log was first known to reach an offset.
 type growth struct {
 	offset int64
 	since  time.Duration
 }
 
-// grow returns how a log grew, in order of offsets and of time.
+// grow returns the growth of a log, ordered by both offset and time.
 func (l *log) grow() (all []growth) {
 	highest := int64(-1)
-	for _, s := range history.ByReturn(l.sights) {
+	for _, s := range history.ByReturn(l.observations) {
 		for _, m := range s.messages {
 			if m.Offset > highest {
 				highest = m.Offset
@@ -32,7 +32,7 @@ func (l *log) grow() (all []growth) {
 	return all
 }
 
-// worstLag looks at every poll, and at all keys that the client followed.
+// worstLag computes WorstLag over all polls and all keys assigned to the polling client.
 func (all logs) worstLag(steps []Step) (worst time.Duration) {
 	grown := map[string][]growth{}
 	for key, l := range all {
@@ -58,7 +58,8 @@ func (all logs) worstLag(steps []Step) (worst time.Duration) {
 	return worst
 }
 
-// reached returns since when an offset has been known to be there, or now if it was not.
+// reached returns the time at which the log was first known to reach offset, or now if that is
+// earlier.
 func reached(all []growth, offset int64, now time.Duration) time.Duration {
 	i, _ := slices.BinarySearchFunc(all, offset, func(g growth, offset int64) int {
 		return cmp.Compare(g.offset, offset)

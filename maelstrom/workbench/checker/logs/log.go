@@ -7,44 +7,44 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// log is all that is known of a key.
+// log holds all observations of one key.
 type log struct {
-	key     string
-	values  map[string]*value
-	order   []*value           // the same, in order of sight
-	at      map[int64][]*value // by offset; one each, if all is well
-	offsets []int64            // those that hold something, in order
-	seen    map[Message]bool
-	sights  []sight       // in order of invocation
-	ends    []*history.Op // those that polled all of it when all faults were over
+	key          string
+	values       map[string]*value
+	order        []*value           // the values, in order of first observation
+	at           map[int64][]*value // by offset; a correct log has one value per offset
+	offsets      []int64            // the occupied offsets, sorted
+	seen         map[Message]bool
+	observations []observation // in order of invocation
+	ends         []*history.Op // the final operations that polled the whole log
 }
 
-// sight is what an operation says of a log.
-type sight struct {
+// observation is the messages of one log that an operation sent or polled.
+type observation struct {
 	*history.Op
 	sent     bool // rather than polled
 	messages []Message
 }
 
-// value is a message wherever it is.
+// value is a message, independent of its offset.
 type value struct {
 	text    string
-	sent    *history.Op // nil if nobody sent it
-	offsets []int64     // where it was seen, in order; one, if all is well
-	polled  *history.Op // the first operation that got it, or nil
-	place   int         // among the offsets that hold something; for the official reading
+	sent    *history.Op // nil if no client sent it
+	offsets []int64     // where it was observed, sorted; one offset in a correct log
+	polled  *history.Op // the first poll that returned it, or nil
+	rank    int         // its index in log.offsets; used by the official check
 }
 
-// acknowledged says whether a node promised to keep it.
+// acknowledged reports whether the send of the value succeeded.
 func (v *value) acknowledged() bool { return v.sent != nil && v.sent.Outcome == history.OK }
 
-// ops returns who sent and who polled it.
+// ops returns the send and the first poll of the value, where they exist.
 func (v *value) ops() []*history.Op {
 	all := []*history.Op{v.sent, v.polled}
 	return slices.DeleteFunc(all, func(op *history.Op) bool { return op == nil })
 }
 
-// logs takes together what steps say.
+// logs holds the log of each key.
 type logs map[string]*log
 
 func collect(steps []Step) logs {
@@ -62,13 +62,13 @@ func collect(steps []Step) logs {
 			l := all.of(did.Key)
 			l.value(did.Value).sent = s.Op
 			if s.Outcome == history.OK {
-				l.sights = append(l.sights, sight{s.Op, true, []Message{did.Message}})
+				l.observations = append(l.observations, observation{s.Op, true, []Message{did.Message}})
 				l.place(did.Message)
 			}
 		case Poll:
 			for _, part := range did.Parts {
 				l := all.of(part.Key)
-				l.sights = append(l.sights, sight{s.Op, false, part.Messages})
+				l.observations = append(l.observations, observation{s.Op, false, part.Messages})
 				for _, m := range part.Messages {
 					if v := l.place(m); v.polled == nil {
 						v.polled = s.Op
@@ -116,7 +116,7 @@ func (l *log) value(text string) *value {
 	return v
 }
 
-// place notes that somebody saw a value at an offset.
+// place records that a value was observed at an offset.
 func (l *log) place(m Message) *value {
 	v := l.value(m.Value)
 	if !l.seen[m] {

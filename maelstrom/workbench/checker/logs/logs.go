@@ -1,5 +1,5 @@
-// Package logs checks logs like Kafka's: each key has one, a message that is sent to it gets an
-// offset, and whoever polls it gets its messages in order, none left out.
+// Package logs checks Kafka-style logs. Each key has a log, a send appends a message and returns
+// its offset, and polls must return the messages in order and without omissions.
 package logs
 
 import (
@@ -10,14 +10,15 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// Step is something that a client did. One operation may take several.
+// Step is one action of a client. An operation may consist of several steps.
 type Step struct {
 	*history.Op
 	// Did is a Send, Poll, Assign, Commit or List.
 	Did any
 }
 
-// Message is a value in a log, as JSON. Replies and histories have it as [offset, value].
+// Message is a JSON value at an offset of a log. Replies and histories encode it as [offset,
+// value].
 type Message struct {
 	Offset int64
 	Value  string
@@ -28,14 +29,14 @@ func (m Message) MarshalJSON() ([]byte, error) {
 	return fmt.Appendf(nil, "[%d,%s]", m.Offset, m.Value), nil
 }
 
-// UnmarshalJSON reads a pair, and nothing else.
+// UnmarshalJSON reads an [offset, value] pair and rejects anything else.
 func (m *Message) UnmarshalJSON(text []byte) error {
 	var pair []json.RawMessage
 	if err := json.Unmarshal(text, &pair); err != nil {
 		return err
 	}
 	if len(pair) != 2 || string(pair[0]) == "null" {
-		return fmt.Errorf("%.50s is no pair of an offset and a message", text)
+		return fmt.Errorf("%.50s is not an [offset, message] pair", text)
 	}
 	m.Value = string(pair[1])
 	return json.Unmarshal(pair[0], &m.Offset)
@@ -47,29 +48,29 @@ type Send struct {
 	Message
 }
 
-// Poll returns messages of the keys that the client follows, from where it got to.
-type Poll struct{ Parts []Part } // nil if nobody knows what it returned
+// Poll returns messages of the client's assigned keys, from the client's position on.
+type Poll struct{ Parts []Part } // Parts is nil if the result is unknown
 
-// Part is what a poll returned of a key.
+// Part holds the messages that a poll returned for one key.
 type Part struct {
 	Key      string
 	Messages []Message
 }
 
-// Assign has the client follow these keys and no others: from where it got to, or from the
-// beginning if a key is new to it or it rewinds.
+// Assign replaces the keys that the client polls. The client keeps its position in a key that it
+// already had, unless Rewind is set, and starts at the beginning of a new key.
 type Assign struct {
 	Keys   []string
 	Rewind bool
 }
 
-// Commit tells a node up to which offset messages have been dealt with, by key. They are those of
-// the poll in the step before.
+// Commit records, by key, the offset up to which the client has processed messages. The offsets
+// come from the poll in the previous step.
 type Commit struct{ Offsets map[string]int64 }
 
-// List is what a node says is committed.
+// List holds the committed offsets that a node returned.
 type List struct {
-	Keys    []string // that it was asked for
+	Keys    []string // the requested keys
 	Offsets map[string]int64
 }
 
@@ -78,31 +79,31 @@ const (
 	InconsistentOffsets = "inconsistent-offsets"  // two values at one offset
 	Duplicate           = "duplicate"             // a value at two offsets
 	LostWrite           = "lost-write"            // never polled, although a later one was
-	Unseen              = "unseen"                // acknowledged, but not returned in the end
-	AbortedRead         = "G1a"                   // the send was refused
+	Unseen              = "unseen"                // acknowledged, but missing at the end
+	AbortedRead         = "G1a"                   // polled, although the send failed
 	EarlyRead           = "G1c-realtime"          // polled before it was sent
-	PollSkip            = "poll-skip"             // a poll begins behind a message
-	IntPollSkip         = "int-poll-skip"         // a message is left out within a poll
-	NonmonotonicPoll    = "nonmonotonic-poll"     // a poll begins before where the client had got to
-	IntNonmonotonicPoll = "int-nonmonotonic-poll" // offsets within a poll do not grow
+	PollSkip            = "poll-skip"             // a message is skipped between two polls
+	IntPollSkip         = "int-poll-skip"         // a message is skipped within a poll
+	NonmonotonicPoll    = "nonmonotonic-poll"     // a poll starts before the client's position
+	IntNonmonotonicPoll = "int-nonmonotonic-poll" // offsets within a poll do not increase
 	NonmonotonicSend    = "nonmonotonic-send"     // the later send of a client got a lower offset
 
-	// These are known to the strict reading only.
-	Phantom       = "phantom"          // nobody sent it
+	// Only the strict check reports these.
+	Phantom       = "phantom"          // polled, but never sent
 	UnaskedKey    = "unasked-key"      // in a reply, but not in the request
-	LostCommit    = "lost-commit"      // acknowledged, but a node does not know it in the end
+	LostCommit    = "lost-commit"      // acknowledged, but not listed at the end
 	PhantomCommit = "phantom-commit"   // listed, but never committed
-	Silent        = checker.SilentNode // never answered what it was asked in the end
+	Silent        = checker.SilentNode // a final operation never succeeded
 )
 
-// Check judges what clients did, in order of invocation, as Maelstrom does and strictly.
+// Check returns the official and the strict result. The steps must be in order of invocation.
 func Check(steps []Step) checker.Result {
 	found, figures := official(steps)
 	r := strict(steps)
 	return checker.Result{Official: found, Strict: r.Reading, Figures: figures, Chart: r.chart()}
 }
 
-// strict judges by all that clients may expect.
+// strict checks every guarantee that clients may rely on.
 func strict(steps []Step) *reading {
 	r := newReading(steps)
 	for _, l := range r.sorted() {

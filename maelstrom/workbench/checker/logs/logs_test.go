@@ -14,7 +14,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// script is what clients did, one after the other. Process p asks node n(p mod 2).
+// script builds a sequential history. Process p uses node n(p mod 2).
 type script []logs.Step
 
 func (s *script) add(
@@ -38,12 +38,12 @@ func (s *script) ok(process int, did ...any) *script {
 	return s.add(process, history.OK, history.Load, did...)
 }
 
-// end is what a node answers after the faults.
+// end adds a successful final operation.
 func (s *script) end(process int, did ...any) *script {
 	return s.add(process, history.OK, history.Final, did...)
 }
 
-// stopped says that the last operation did not end by itself.
+// stopped marks the last operation as interrupted by the end of the test.
 func (s *script) stopped() *script {
 	(*s)[len(*s)-1].Code = history.Stopped
 	return s
@@ -84,7 +84,7 @@ func list(offsets map[string]int64) logs.List {
 	return logs.List{Keys: []string{"k"}, Offsets: offsets}
 }
 
-// example is a story, and what is found in it.
+// example is a history with its expected official and strict results.
 type example struct {
 	name             string
 	steps            *script
@@ -108,7 +108,7 @@ func judge(t *testing.T, examples []example) {
 func TestMessages(t *testing.T) {
 	judge(t, []example{
 		{
-			"all is well, with gaps and empty lists",
+			"valid, with gaps and empty lists",
 			sent(0, 1, 5).ok(1, assign).ok(1, poll("0a 1b")).ok(1, poll("")).ok(1, poll("5c")),
 			"valid", "valid",
 		},
@@ -123,13 +123,13 @@ func TestMessages(t *testing.T) {
 		},
 		{"nobody polls the last one", sent(0, 1).ok(1, assign).ok(1, poll("0a")), "unseen", "unseen"},
 		{
-			"a value comes again behind one that nobody polled",
+			"a duplicate after an unpolled message",
 			sent(0, 1, 5).ok(1, assign).ok(1, poll("0a 1b 9b")),
 			"duplicate int-nonmonotonic-poll int-poll-skip nonmonotonic-send unseen",
 			"duplicate int-poll-skip unseen",
 		},
 		{
-			"a refused message is there",
+			"the message of a failed send is polled",
 			sent(0).add(0, history.Fail, history.Load, send(0, "x")).ok(1, assign).ok(1, poll("0a 1x")),
 			"G1a", "G1a",
 		},
@@ -138,7 +138,7 @@ func TestMessages(t *testing.T) {
 			(&script{}).ok(1, assign).ok(1, poll("0a")).ok(0, send(0, "a")),
 			"G1c-realtime", "G1c-realtime",
 		},
-		{"nobody sent it", sent(0).ok(1, assign).ok(1, poll("0a 1x")), "unknown", "phantom"},
+		{"a message that was never sent", sent(0).ok(1, assign).ok(1, poll("0a 1x")), "unknown", "phantom"},
 		{"only empty lists", sent(0).ok(1, assign).ok(1, poll("")), "unknown", "unseen"},
 	})
 }
@@ -146,7 +146,7 @@ func TestMessages(t *testing.T) {
 func TestPolls(t *testing.T) {
 	judge(t, []example{
 		{
-			"a poll begins behind the first message, and later one leaves out another",
+			"two polls each skip a message",
 			sent(0, 1, 2, 3).ok(2, assign).ok(2, poll("0a 1b 2c 3d")).
 				ok(1, assign).ok(1, poll("1b")).ok(1, poll("3d")),
 			"poll-skip", "poll-skip poll-skip",
@@ -184,7 +184,7 @@ func TestPolls(t *testing.T) {
 			sent(1).ok(0, logs.Assign{}).ok(0, send(0, "b")).ok(1, assign).ok(1, poll("0b 1a")),
 			"valid", "nonmonotonic-send",
 		},
-		{"a key that nobody asked for", sent(0).ok(1, poll("0a")), "valid", "unasked-key"},
+		{"a key that was not requested", sent(0).ok(1, poll("0a")), "valid", "unasked-key"},
 		{
 			"the commit after a poll is refused",
 			sent(0, 1).ok(1, assign).add(1, history.Fail, history.Load, poll("0a"), commit(0)).
@@ -192,7 +192,7 @@ func TestPolls(t *testing.T) {
 			"lost-write unseen", "valid",
 		},
 		{
-			"nobody knows what came of the commit after a poll",
+			"the commit after a poll has an unknown outcome",
 			sent(0).ok(1, assign).add(1, history.Info, history.Load, poll("0a"), commit(0)),
 			"unseen", "valid",
 		},
@@ -205,7 +205,7 @@ func TestPolls(t *testing.T) {
 	})
 }
 
-func TestTheEnd(t *testing.T) {
+func TestFinalOperations(t *testing.T) {
 	judge(t, []example{
 		{
 			"a node lacks one in the end",
@@ -262,7 +262,8 @@ func TestTheEnd(t *testing.T) {
 	})
 }
 
-// describe returns the verdict, or the names of what is found, each as often as it was.
+// describe returns the names of the anomalies, one per occurrence, or the verdict if it is not
+// invalid.
 func describe(r checker.Reading) string {
 	if r.Verdict != checker.Invalid {
 		return string(r.Verdict)
@@ -274,7 +275,7 @@ func describe(r checker.Reading) string {
 	return strings.Join(words, " ")
 }
 
-// A table shows the log and who saw it, also when a thousand others did.
+// The table shows the log and the relevant polls, and stays short despite a thousand other polls.
 func TestTableQuotesLogAndPolls(t *testing.T) {
 	s := sent(0, 1, 2, 3, 4, 5, 6, 7, 8, 9).ok(1, assign)
 	for range 1000 {
@@ -282,7 +283,7 @@ func TestTableQuotesLogAndPolls(t *testing.T) {
 	}
 	s.ok(3, assign).ok(3, poll("0a 1b 2c 3d 4e 6g"))
 	found := logs.Check(*s).Strict.Anomalies[0]
-	if story := found.Story[0]; story != "n1 left out offset 5 of key k and returned 6" {
+	if story := found.Story[0]; story != "n1 skipped offset 5 of key k and returned 6" {
 		t.Error(story)
 	}
 	var lines []string
@@ -294,7 +295,7 @@ func TestTableQuotesLogAndPolls(t *testing.T) {
 		lines = append(lines, line)
 	}
 	table := strings.Join(lines, "\n")
-	for _, line := range []string{" c d e f g h i", "n0 took    f   ", "n1 returned c d e - g  "} {
+	for _, line := range []string{" c d e f g h i", "n0 appended    f   ", "n1 returned c d e - g  "} {
 		if !strings.Contains(table, line) {
 			t.Errorf("%q is not in\n%s", line, table)
 		}
@@ -304,7 +305,7 @@ func TestTableQuotesLogAndPolls(t *testing.T) {
 	}
 }
 
-// Whatever a file says, judging it must not fail.
+// Check must not panic on any history.
 func TestNoHistoryPanics(t *testing.T) {
 	for seed := range uint64(500) {
 		draws := rand.New(rand.NewPCG(seed, 0))

@@ -6,33 +6,33 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// checkOffsets wants one value at each offset, and each value at one offset.
+// checkOffsets requires one value per offset and one offset per value.
 func (r *reading) checkOffsets(l *log) {
 	for _, offset := range l.offsets {
 		if at := l.at[offset]; len(at) > 1 {
 			r.report(InconsistentOffsets, l, offset, append(at[0].ops(), at[1].ops()...),
-				"key %s has %s at offset %d, and %s too", l.key, at[0].text, offset, at[1].text)
+				"key %s has both %s and %s at offset %d", l.key, at[0].text, at[1].text, offset)
 		}
 	}
 	for _, v := range l.order {
 		if len(v.offsets) > 1 {
 			r.report(Duplicate, l, v.offsets[0], v.ops(),
-				"key %s has %s at offset %d, and at %d too", l.key, v.text, v.offsets[0], v.offsets[1])
+				"key %s has %s at both offsets %d and %d", l.key, v.text, v.offsets[0], v.offsets[1])
 		}
 	}
 }
 
-// checkSources wants what was polled to have been sent before, and not to have been refused.
+// checkSources requires that each polled value was sent earlier, by a send that did not fail.
 func (r *reading) checkSources(l *log) {
 	for _, v := range l.order {
 		switch {
 		case v.polled == nil:
 		case v.sent == nil:
 			r.report(Phantom, l, v.offsets[0], v.ops(),
-				"%s returned %s of key %s, which nobody ever sent", who(v.polled), v.text, l.key)
+				"%s returned %s of key %s, which no client sent", who(v.polled), v.text, l.key)
 		case v.sent.Outcome == history.Fail:
 			r.report(AbortedRead, l, v.offsets[0], v.ops(),
-				"%s refused to take %s for key %s, but %s returned it",
+				"%s rejected the send of %s to key %s, but %s returned it",
 				who(v.sent), v.text, l.key, who(v.polled))
 		case v.polled.Returned.Index < v.sent.Invoked.Index:
 			r.report(EarlyRead, l, v.offsets[0], v.ops(),
@@ -41,8 +41,9 @@ func (r *reading) checkSources(l *log) {
 	}
 }
 
-// checkLoss wants every acknowledged message to be polled by somebody. Those before one that was
-// polled are lost; those behind the last may only have been late. Maelstrom calls both unseen.
+// checkLoss requires that each acknowledged message is polled at least once. A missing message is
+// lost if a later one was polled; otherwise it may only be delayed. Maelstrom counts both as
+// unseen.
 func (r *reading) checkLoss(l *log, official bool) {
 	polled := int64(-1)
 	for _, v := range l.order {
@@ -54,27 +55,27 @@ func (r *reading) checkLoss(l *log, official bool) {
 		if !v.acknowledged() || v.polled != nil {
 			continue
 		}
-		offset := v.offsets[0] // there is but one, the acknowledged one
+		offset := v.offsets[0] // never polled, so this is its only offset
 		if offset <= polled {
 			r.report(LostWrite, l, offset, v.ops(),
-				"%s acknowledged %s at offset %d of key %s; later ones were polled, it never was",
+				"%s acknowledged %s at offset %d of key %s; it was never polled, but later ones were",
 				who(v.sent), v.text, offset, l.key)
 		}
 		if offset > polled || official {
 			r.report(Unseen, l, offset, v.ops(),
-				"%s acknowledged %s at offset %d of key %s, and nobody ever polled it",
+				"%s acknowledged %s at offset %d of key %s, but no poll returned it",
 				who(v.sent), v.text, offset, l.key)
 		}
 	}
 }
 
-// checkEnd wants every node to return all that was acknowledged, once all faults are over.
+// checkEnd requires that every node returns all acknowledged messages after all faults have healed.
 func (r *reading) checkEnd(l *log) {
 	returned := map[*history.Op]map[string]bool{}
 	for _, end := range l.ends {
 		returned[end] = map[string]bool{}
 	}
-	for _, s := range l.sights {
+	for _, s := range l.observations {
 		for _, m := range s.messages {
 			if has := returned[s.Op]; has != nil {
 				has[m.Value] = true
@@ -85,25 +86,25 @@ func (r *reading) checkEnd(l *log) {
 		for _, v := range l.order {
 			if v.acknowledged() && v.polled != nil && !returned[end][v.text] {
 				r.report(Unseen, l, v.offsets[0], []*history.Op{v.sent, end},
-					"%s acknowledged %s at offset %d of key %s, and %s does not return it in the end",
+					"%s acknowledged %s at offset %d of key %s, but the final polls of %s lack it",
 					who(v.sent), v.text, v.offsets[0], l.key, who(end))
 			}
 		}
 	}
 }
 
-// checkSilence wants every node to answer when all faults are over, if not at once.
+// checkSilence requires that the last attempt of each final operation succeeded.
 func (r *reading) checkSilence(steps []Step) {
-	type question struct{ node, about string }
-	var order []question
-	last := map[question]*history.Op{}
+	type request struct{ node, about string }
+	var order []request
+	last := map[request]*history.Op{}
 	for _, s := range steps {
-		q := question{node: s.Node}
+		q := request{node: s.Node}
 		switch did := s.Did.(type) {
 		case Assign:
 			q.about = fmt.Sprintf("polls of the keys %v", did.Keys)
 		case List:
-			q.about = fmt.Sprintf("what is committed of the keys %v", did.Keys)
+			q.about = fmt.Sprintf("list_committed_offsets for the keys %v", did.Keys)
 		}
 		if s.Phase != history.Final || q.about == "" {
 			continue

@@ -8,8 +8,9 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// official judges as Maelstrom does. It forgets what a poll returned if the commit after it was not
-// acknowledged, goes by the order of values rather than by offsets, and looks at no commits.
+// official checks as Maelstrom does. It discards the result of a poll whose commit was not
+// acknowledged, compares the ranks of values rather than their offsets, and ignores committed
+// offsets.
 func official(steps []Step) (checker.Reading, []checker.Figure) {
 	steps = slices.Clone(steps)
 	for i, s := range steps[min(1, len(steps)):] {
@@ -21,7 +22,7 @@ func official(steps []Step) (checker.Reading, []checker.Figure) {
 	r := newReading(steps)
 	figures := []checker.Figure{{Name: WorstLag, Value: r.worstLag(steps).Seconds(), Unit: "s"}}
 	for _, l := range r.sorted() {
-		if l.confuses() {
+		if l.defeatsMaelstrom() {
 			return checker.Reading{Verdict: checker.Unknown}, figures
 		}
 		r.checkOffsets(l)
@@ -32,11 +33,11 @@ func official(steps []Step) (checker.Reading, []checker.Figure) {
 	return r.Reading, figures
 }
 
-// confuses says whether Maelstrom's analysis gives up on a log: because somebody polled a value
-// that nobody sent, or because all polls of the key returned an empty list.
-func (l *log) confuses() bool {
+// defeatsMaelstrom reports whether Maelstrom's analysis gives up on the log. It does so if a poll
+// returned a value that no client sent, or if all polls of the key returned an empty list.
+func (l *log) defeatsMaelstrom() bool {
 	polls, messages := 0, 0
-	for _, s := range l.sights {
+	for _, s := range l.observations {
 		if !s.sent {
 			polls++
 			messages += len(s.messages)
@@ -46,16 +47,16 @@ func (l *log) confuses() bool {
 	return phantom || polls > 0 && messages == 0
 }
 
-// hidden is the place of a value that is not the first one at any offset.
+// hidden is the rank of a value that is not the first one observed at any offset.
 const hidden = -1
 
-// view is the place of the last message that a client sent or polled, by key.
+// view holds, by key, the rank of the last message that a client sent or polled.
 type view struct{ sent, polled map[string]int }
 
-// compareClients wants every client to see values in the order of their places.
+// compareClients requires that every client observes values in order of rank.
 func (r *reading) compareClients(steps []Step) {
 	for _, l := range r.logs {
-		l.setPlaces()
+		l.setRanks()
 	}
 	views := map[int]*view{} // by process
 	for _, s := range steps {
@@ -83,13 +84,14 @@ func (r *reading) compareClients(steps []Step) {
 	}
 }
 
-// setPlaces counts offsets without gaps.
-func (l *log) setPlaces() {
+// setRanks numbers the occupied offsets consecutively and gives each value the number of its
+// offset.
+func (l *log) setRanks() {
 	for _, v := range l.order {
-		v.place = hidden
+		v.rank = hidden
 	}
 	for i, offset := range l.offsets {
-		l.at[offset][0].place = i
+		l.at[offset][0].rank = i
 	}
 }
 
@@ -104,23 +106,24 @@ func (r *reading) comparePart(op *history.Op, part Part, polled map[string]int) 
 	}
 }
 
-// compare wants a value to be in the place after the last one. Skips without a name are allowed.
+// compare requires that a value has the rank after the client's previous one. It reports a gap as
+// the anomaly skip, unless that is "", and a step backwards as the anomaly back.
 func (r *reading) compare(
 	op *history.Op, key string, last map[string]int, text, skip, back string,
 ) {
 	l := r.of(key)
 	from, known := last[key]
-	to := l.value(text).place
+	to := l.value(text).rank
 	last[key] = to
 	if !known || from == hidden || to == hidden {
 		return
 	}
 	if to <= from {
 		r.report(back, l, l.offsets[to], []*history.Op{op},
-			"%s has %s at place %d of key %s, after place %d", who(op), text, to, key, from)
+			"%s has %s at position %d of key %s, after position %d", who(op), text, to, key, from)
 	}
 	if to > from+1 && skip != "" {
 		r.report(skip, l, l.offsets[to], []*history.Op{op},
-			"%s has %s at place %d of key %s, right after place %d", who(op), text, to, key, from)
+			"%s has %s at position %d of key %s, right after position %d", who(op), text, to, key, from)
 	}
 }

@@ -11,37 +11,37 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// reading is a verdict under way.
+// reading is the state of one check, official or strict.
 type reading struct {
 	checker.Reading
 	logs
-	first *log // that something is wrong with, or nil
+	first *log // the first log with an anomaly, or nil
 }
 
 func newReading(steps []Step) *reading {
 	return &reading{Reading: checker.Reading{Verdict: checker.Valid}, logs: collect(steps)}
 }
 
-// report adds an anomaly at an offset of a log. Its table has what the log looks like there, and
-// who saw it.
+// report adds an anomaly at an offset of a log, with a table of the sends and polls near that
+// offset.
 func (r *reading) report(
 	name string, l *log, offset int64, ops []*history.Op, format string, args ...any,
 ) {
-	told := len(r.Anomalies)
+	before := len(r.Anomalies)
 	r.Report(name, ops, format, args...)
-	if len(r.Anomalies) > told { // it is one of the first of its name
-		r.Anomalies[told].Table = l.quote(offset, ops)
+	if len(r.Anomalies) > before { // the anomaly was kept as an example
+		r.Anomalies[before].Table = l.quote(offset, ops)
 		r.first = cmp.Or(r.first, l)
 	}
 }
 
 const (
-	around     = 3  // offsets on either side of the one that an anomaly is about
-	maxSights  = 8  // sends and polls in a table, besides those that it is about
-	maxLetters = 30 // of a value
+	around       = 3  // offsets shown on each side of an anomaly
+	maxOtherRows = 8  // rows for operations that are not part of the anomaly
+	maxLetters   = 30 // characters shown of a value
 )
 
-// quote shows the log around an offset, and then who sent and polled what is there.
+// quote returns a table of the log around an offset, with a row for each send and poll there.
 func (l *log) quote(offset int64, about []*history.Op) *checker.Table {
 	i, _ := slices.BinarySearch(l.offsets, offset)
 	offsets := l.offsets[max(0, i-around):min(len(l.offsets), i+around+1)]
@@ -49,8 +49,8 @@ func (l *log) quote(offset int64, about []*history.Op) *checker.Table {
 		return nil
 	}
 	t := &checker.Table{
-		Caption: fmt.Sprintf("The log of key %s, and who sent and polled what is there. A dash is a message "+
-			"that was left out.", l.key),
+		Caption: fmt.Sprintf("The log of key %s, with the sends and polls of these offsets. A "+
+			"dash marks a skipped message.", l.key),
 		Head: []string{"offset"},
 	}
 	whole := checker.Row{Name: "the log"}
@@ -64,7 +64,7 @@ func (l *log) quote(offset int64, about []*history.Op) *checker.Table {
 	}
 	t.Rows = []checker.Row{whole}
 	others := 0
-	for _, s := range l.together() {
+	for _, s := range l.byOperation() {
 		near := slices.DeleteFunc(slices.Clone(s.messages), func(m Message) bool {
 			return m.Offset < offsets[0] || m.Offset > offsets[len(offsets)-1]
 		})
@@ -75,17 +75,17 @@ func (l *log) quote(offset int64, about []*history.Op) *checker.Table {
 		switch {
 		case concerned:
 			t.Rows = append(t.Rows, s.quote(near, offsets, offset))
-		case len(near) > 0 && others <= maxSights:
-			t.Rows = append(t.Rows, s.quote(near, offsets, unsure))
+		case len(near) > 0 && others <= maxOtherRows:
+			t.Rows = append(t.Rows, s.quote(near, offsets, unknownOffset))
 		}
 	}
 	return t
 }
 
-// together returns the sights in order, one for each operation: those at the end poll several
-// times.
-func (l *log) together() (all []sight) {
-	for _, s := range l.sights {
+// byOperation returns the observations in order, merged into one per operation. A final operation
+// polls several times.
+func (l *log) byOperation() (all []observation) {
+	for _, s := range l.observations {
 		if last := len(all) - 1; last >= 0 && all[last].Op == s.Op {
 			all[last].messages = append(all[last].messages, s.messages...)
 			continue
@@ -96,12 +96,12 @@ func (l *log) together() (all []sight) {
 	return all
 }
 
-// quote shows which of some offsets were seen, and which were left out: those in between, and the
-// wanted one.
-func (s sight) quote(messages []Message, offsets []int64, wanted int64) checker.Row {
+// quote returns the table row of an observation. For a poll, it marks an offset as skipped if it
+// lies between returned messages or is the wanted one.
+func (s observation) quote(messages []Message, offsets []int64, wanted int64) checker.Row {
 	did := "returned"
 	if s.sent {
-		did = "took"
+		did = "appended"
 	}
 	row := checker.Row{Name: fmt.Sprintf("%v: %s %s", s.Returned.Time.Round(time.Millisecond), who(s.Op), did)}
 	for _, offset := range offsets {
@@ -124,7 +124,7 @@ func (s sight) quote(messages []Message, offsets []int64, wanted int64) checker.
 
 func short(value string) string { return fmt.Sprintf("%.*s", maxLetters, value) }
 
-// who names the node that answered an operation or, where a history does not say, who asked.
+// who names the node that served an operation, or its process if the history has no nodes.
 func who(op *history.Op) string {
 	if op.Node == "" {
 		return fmt.Sprintf("the node of process %d", op.Process)

@@ -15,20 +15,20 @@ import (
 )
 
 const (
-	// explainLimit bounds each check that explain makes.
+	// explainLimit is the timeout of each check that explain runs.
 	explainLimit = 5 * time.Second
 	// explainLines is how many operations an explanation lists at most.
 	explainLines = 12
 )
 
-// explain cuts an impossible history of one key down. First it drops events
-// from the end as long as the rest is impossible, then from the start as long
-// as the rest is impossible from any value at all.
+// explain shrinks the non-linearizable history of one key and describes the result. It first drops
+// events from the end while the rest is not linearizable, then from the start while the rest is not
+// linearizable from any initial value.
 func explain(key int, ops []*Access, rd reading) checker.Anomaly {
 	end := shortestPrefix(ops, rd)
-	part, start := shortestSuffix(ops, rd, end)
-	shown := shownOps(part)
-	found := checker.Anomaly{Name: NotLinearizable, Page: part.draw()}
+	window, start := shortestSuffix(ops, rd, end)
+	shown := shownOps(window)
+	found := checker.Anomaly{Name: NotLinearizable, Page: window.draw()}
 	for _, o := range shown {
 		found.Ops = append(found.Ops, o.Op)
 	}
@@ -42,19 +42,20 @@ func explain(key int, ops []*Access, rd reading) checker.Anomaly {
 		shown = shown[left:]
 	}
 	for _, o := range shown {
-		found.Story = append(found.Story, tell(o))
+		found.Story = append(found.Story, formatAccess(o))
 	}
-	last := "no order of these operations, each between its start and its end, explains the answers"
-	if n := len(part.unknown); n > 0 {
-		last += fmt.Sprintf(" (%d more, without an outcome or under way when this part begins, may have happened wherever that helps)", n)
+	last := "no order of these operations, each between its start and its end, explains the results"
+	if n := len(window.unknown); n > 0 {
+		last += fmt.Sprintf(" (even allowing for %d more that may have taken effect at any time: "+
+			"their outcome is unknown, or they overlap the start of this excerpt)", n)
 	}
 	found.Story = append(found.Story, last)
 	return found
 }
 
-func tell(o *Access) string {
+func formatAccess(o *Access) string {
 	where := ""
-	if o.Op.Node != "" { // a history that was read from a file does not say
+	if o.Op.Node != "" { // some histories do not name the nodes
 		where = fmt.Sprintf(" at %-3s", o.Op.Node)
 	}
 	return fmt.Sprintf("%9.4f s to %9.4f s  process %-3d%s %s",
@@ -71,11 +72,11 @@ func shownOps(p *problem) []*Access {
 	return shown
 }
 
-// shortestPrefix returns the first event after which the history is
-// impossible. Every longer prefix is, too, which is what the search relies on.
-// In a long history it starts at a part that is impossible on its own.
+// shortestPrefix returns the index of the first event after which the history is not linearizable.
+// Binary search works because no longer prefix is linearizable either. In a long history, the
+// search is confined to a window that is not linearizable by itself.
 func shortestPrefix(ops []*Access, rd reading) int {
-	w, _ := impossiblePart(ops, rd, partOps, time.Now().Add(limit))
+	w, _ := findInvalidWindow(ops, rd, windowOps, time.Now().Add(limit))
 	var ends []int
 	for _, o := range ops {
 		if w.start < o.Op.Returned.Index && o.Op.Returned.Index <= w.end {
@@ -85,16 +86,16 @@ func shortestPrefix(ops []*Access, rd reading) int {
 	slices.Sort(ends)
 	i := sort.Search(len(ends), func(i int) bool {
 		w.end = ends[i]
-		return w.pose(ops, rd).check(explainLimit) == checker.Invalid
+		return w.problem(ops, rd).check(explainLimit) == checker.Invalid
 	})
 	if i == len(ends) {
-		return math.MaxInt // a check ran out of time
+		return math.MaxInt // a check timed out
 	}
 	return ends[i]
 }
 
-// shortestSuffix returns the part from the latest start at which it is still
-// impossible from any value, or from the beginning (-1) if there is none.
+// shortestSuffix returns the shortest window up to end that is not linearizable from any initial
+// value, and its start. If there is none, it returns the whole prefix and -1.
 func shortestSuffix(ops []*Access, rd reading, end int) (*problem, int) {
 	var starts []int
 	for _, o := range ops {
@@ -104,7 +105,7 @@ func shortestSuffix(ops []*Access, rd reading, end int) (*problem, int) {
 	}
 	slices.Sort(starts)
 	impossible := func(size int) *problem {
-		p := part{anyValue, starts[len(starts)-size], end}.pose(ops, rd)
+		p := window{anyValue, starts[len(starts)-size], end}.problem(ops, rd)
 		if p.check(explainLimit) == checker.Invalid {
 			return p
 		}
@@ -120,10 +121,10 @@ func shortestSuffix(ops []*Access, rd reading, end int) (*problem, int) {
 			}
 		}
 	}
-	return part{absent, -1, end}.pose(ops, rd), -1
+	return window{absent, -1, end}.problem(ops, rd), -1
 }
 
-// draw returns porcupine's interactive page about a part, or "" if there is none.
+// draw returns porcupine's interactive visualization of the problem, or "" on error.
 func (p *problem) draw() string {
 	ops := slices.Clone(p.known)
 	last := int64(0)
@@ -139,8 +140,8 @@ func (p *problem) draw() string {
 			Input: step{act: actNothing, invoked: o.Op.Invoked.Index, returned: math.MaxInt, access: o},
 		})
 	}
-	// porcupine draws a line per client; an unknown operation overlaps what its
-	// thread did next, which is why it got a client of its own.
+	// porcupine draws one line per client. An unknown operation overlaps the later operations of
+	// its thread, so it has a client of its own.
 	compactClients(ops)
 	ops = p.register.index(ops)
 	model := p.register.model()
@@ -165,7 +166,7 @@ func compactClients(ops []porcupine.Operation) {
 	}
 }
 
-// describe tells an operation in words.
+// describe formats an operation and its outcome.
 func (a *Access) describe() string {
 	text := "read"
 	switch {
@@ -184,7 +185,7 @@ func (a *Access) describe() string {
 	case a.Op.Outcome == history.Info:
 		return text + ": unknown"
 	case a.Op.Outcome == history.Fail:
-		return text + ": refused"
+		return text + ": failed"
 	}
 	return text + ": ok"
 }

@@ -11,9 +11,8 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// registerRun plays clients against registers that are correct and instant,
-// so that its history is linearizable by construction. An unknown operation
-// happens at once, much later, or never.
+// registerRun simulates clients of correct, instantaneous registers, so its history is linearizable
+// by construction. An unknown operation takes effect at once, much later, or never.
 type registerRun struct {
 	rand   *rand.Rand
 	events int
@@ -28,7 +27,7 @@ type registerRun struct {
 	late  []*Access
 }
 
-// play runs so many operations over so many clients.
+// play runs the given number of operations on the given number of clients.
 func (g *registerRun) play(ops, clients int) {
 	type client struct {
 		process int
@@ -62,8 +61,8 @@ func (g *registerRun) play(ops, clients int) {
 	}
 }
 
-// draw moves on to the next key after perKey operations. Operations on the
-// last key that are still under way are then on an abandoned register.
+// draw moves on to the next key after perKey operations. Operations on the previous key that are
+// still in flight then fail.
 func (g *registerRun) draw(process int) *Access {
 	if g.ops == g.perKey {
 		g.ops, g.value, g.late = 0, absent, nil
@@ -83,7 +82,7 @@ func (g *registerRun) draw(process int) *Access {
 	return o
 }
 
-// apply does an operation. Now and then an unknown one of long ago happens.
+// apply executes an operation. Occasionally it first executes an earlier unknown one.
 func (g *registerRun) apply(o *Access) {
 	if len(g.late) > 0 && g.rand.IntN(20) == 0 {
 		i := g.rand.IntN(len(g.late))
@@ -128,7 +127,7 @@ func bigHistory(ops, perKey, clients int, unknown float64) []*Access {
 	return g.done
 }
 
-// begin and end take down the order of events.
+// begin and end record the order of events.
 func (g *registerRun) begin(o *Access) {
 	o.Op.Invoked.Index = g.events
 	g.events++
@@ -143,8 +142,8 @@ func (g *registerRun) end(o *Access) {
 // perKey is how many operations a key of lin-kv gets.
 const perKey = 2000
 
-// TestManyOperations: a long test is decided, and one with many unknown outcomes if its keys are
-// short.
+// The checker decides a long history, and one with many unknown outcomes if each key has few
+// operations.
 func TestManyOperations(t *testing.T) {
 	for unknown, perKey := range map[float64]int{0.005: perKey, 0.1: 200} {
 		if r := check(bigHistory(20_000, perKey, 10, unknown)); r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
@@ -153,8 +152,8 @@ func TestManyOperations(t *testing.T) {
 	}
 }
 
-// BenchmarkCheck measures the checker on correct histories of 100,000
-// operations: keys that are retired, keys that are not, and more doubt.
+// BenchmarkCheck measures the checker on correct histories of 100,000 operations, with short and
+// long keys and different shares of unknown outcomes.
 func BenchmarkCheck(b *testing.B) {
 	for _, c := range []struct {
 		ops, perKey, clients int

@@ -9,38 +9,36 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// The model of one register, for porcupine.
+// This file is the porcupine model of one register.
 //
-// Operations with a known outcome are porcupine's operations. Those with an
-// unknown one are not: each may have happened at any time after its invocation
-// or never, so k of them as operations would make the search try 2^k subsets
-// at every step. They live in the state instead. A state is the set of ways in
-// which the register can have come to its value; a way is a value and the
-// unknown operations spent on it. Spending one can be put off until right
-// before the first operation that needs it: what comes between either does not
-// care, or overwrites it and makes it pointless. So an operation that needs
-// another value than there is spends the cheapest chains of unknown operations
-// that lead there, and all of them at once, in one step of the search.
+// Only operations with a known outcome are passed to porcupine. An operation with an unknown
+// outcome may take effect at any time after its invocation, or never, so k of them would make the
+// search try 2^k subsets at every step. The model tracks them in its state instead. A state is a
+// set of candidates, and a candidate is a possible value together with the unknown operations that
+// were spent to reach it. Spending an unknown operation can be deferred until just before the first
+// operation that needs its value, because the operations in between either do not depend on it or
+// overwrite it. So when an operation needs a value other than the current one, the model spends the
+// cheapest chains of unknown operations that lead to that value, and keeps all results in one step
+// of the search.
 //
-// Two rules keep this exact. An operation that ended before an unknown one was
-// invoked cannot come after it: a way remembers the latest invocation that it
-// spent (floor). And a way that has spent a superset of what another spent for
-// the same value is worse in every respect and is dropped.
+// Two rules keep this exact. First, an operation that completed before an unknown one was invoked
+// cannot be ordered after it, so each candidate has a floor: the latest invocation that it spent.
+// Second, a candidate is dropped if another has the same value and has spent a subset of its
+// operations.
 
-// Operations that change nothing make the search branch in vain, too: if one
-// may come next and every way agrees with what it saw, taking it now is as good
-// as taking it later, since it leaves everything as it is. So while there is
-// such an operation, step refuses all others. For that the state also knows
-// what has been done.
+// Operations that do not change the value also make the search branch needlessly. If such an
+// operation may come next and every candidate agrees with its result, taking it now is as good as
+// taking it later. While one exists, step rejects all other operations. For this purpose the state
+// also records which operations are done.
 
-// absent is the value of a missing key. It is no JSON text.
+// absent is the value of a missing key. It is not valid JSON, so it equals no real value.
 const absent = ""
 
-// anyValue is the value of a register of which nothing is known. It is used
-// when only a part of a history is looked at.
+// anyValue is the value of a register whose content is unknown. It is the initial value of a window
+// that starts in the middle of a history.
 const anyValue = "*"
 
-// kind of observation or change, over and above the function's name.
+// action is what an operation observed or changed, given its function and its outcome.
 type action int
 
 const (
@@ -50,70 +48,68 @@ const (
 	actWrite                   // wrote to
 	actCAS                     // saw from and wrote to
 	actNothing                 // no constraint; shown for the reader only
-	actForbidden               // a reply that the reading does not accept
+	actForbidden               // a reply that the check never accepts
 )
 
 // step is the input of one porcupine operation.
 type step struct {
 	act      action
 	from, to string
-	// id is the operation's place in register.steps.
+	// id is the operation's index in register.steps.
 	id int
 	// invoked and returned are the indices of its events.
 	invoked, returned int
 	access            *Access
 }
 
-// maybe is an unknown write (from == anyValue) or cas.
-type maybe struct{ from, to string }
+// unknownOp is the effect of a write (from == anyValue) or a cas whose outcome is unknown.
+type unknownOp struct{ from, to string }
 
-// register is the model of one key under one reading: its unknown operations
-// grouped by what they would do, each group in order of invocation.
+// register is the model of one key for one check. Its unknown operations are grouped into kinds by
+// their effect, each kind in order of invocation.
 type register struct {
 	initial string
-	kinds   []maybe
+	kinds   []unknownOp
 	invoked [][]int // per kind: indices of invocation events
 	steps   []step  // the known operations in order of invocation
 	budget  *budget
 }
 
-// way is one way of having reached a value. spent counts used operations per
-// kind, one byte each, and is "" if none is used.
-type way struct {
+// candidate is a possible value of the register. spent counts the unknown operations used to reach
+// it, one byte per kind, and is "" if none were used.
+type candidate struct {
 	value string
 	spent string
 }
 
-// state is a set of ways that none of the others beats, sorted. key tells
-// sets of ways apart.
+// state is a sorted set of candidates, none of which dominates another. key identifies the set.
 type state struct {
-	ways []way
-	key  string
-	done progress
+	candidates []candidate
+	key        string
+	done       progress
 }
 
-func newState(ways []way, done progress) state {
-	if len(ways) == 1 {
-		return state{ways, ways[0].value + "\x00" + ways[0].spent, done}
+func newState(candidates []candidate, done progress) state {
+	if len(candidates) == 1 {
+		return state{candidates, candidates[0].value + "\x00" + candidates[0].spent, done}
 	}
-	slices.SortFunc(ways, func(a, b way) int {
+	slices.SortFunc(candidates, func(a, b candidate) int {
 		if c := strings.Compare(a.value, b.value); c != 0 {
 			return c
 		}
 		return strings.Compare(a.spent, b.spent)
 	})
 	var key strings.Builder
-	for _, w := range ways {
+	for _, w := range candidates {
 		key.WriteString(w.value)
 		key.WriteByte(0)
 		key.WriteString(w.spent)
 		key.WriteByte(0)
 	}
-	return state{ways, key.String(), done}
+	return state{candidates, key.String(), done}
 }
 
-// index makes the register ready for one search among these operations, which
-// it returns in order of invocation.
+// index prepares the register for one search over ops, and returns them in order of invocation.
 func (g *register) index(ops []porcupine.Operation) []porcupine.Operation {
 	slices.SortFunc(ops, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
 	g.steps = make([]step, len(ops))
@@ -126,26 +122,25 @@ func (g *register) index(ops []porcupine.Operation) []porcupine.Operation {
 	return ops
 }
 
-// model returns the register as porcupine wants it.
+// model returns the register as a porcupine model.
 func (g *register) model() porcupine.Model {
 	return porcupine.Model{
-		Init: func() any { return newState([]way{{value: g.initial}}, progress{}) },
+		Init: func() any { return newState([]candidate{{value: g.initial}}, progress{}) },
 		Step: func(s, in, _ any) (bool, any) {
 			next, ok := g.step(s.(state), in.(step))
 			return ok, next
 		},
-		// porcupine asks whether it has been at a state before: Equal(new, old)
-		// with the same operations done. Then old led nowhere, and a new state
-		// that is no better leads nowhere, too. Without a Hash nothing else
-		// depends on Equal being symmetric.
+		// porcupine calls Equal(new, old) to ask whether it has already visited a state with the
+		// same operations done. The search from old failed, so it also fails from any state that is
+		// no better. Without a Hash, nothing else depends on Equal being symmetric.
 		Equal:             func(a, b any) bool { return a.(state).noBetter(b.(state)) },
 		DescribeOperation: func(in, _ any) string { return in.(step).access.describe() },
 		DescribeState:     func(s any) string { return s.(state).describe() },
 	}
 }
 
-// step returns the state after an operation, or false if the operation is
-// impossible there or another one goes first.
+// step returns the state after an operation. It returns false if the operation is impossible in s,
+// or if another operation must go first.
 func (g *register) step(s state, in step) (state, bool) {
 	if g.budget.exhausted {
 		return state{}, false
@@ -155,16 +150,16 @@ func (g *register) step(s state, in step) (state, bool) {
 			return state{}, false
 		}
 		g.budget.spend(g.budget.perStep)
-		return state{s.ways, s.key, s.done.with(in.id)}, true
+		return state{s.candidates, s.key, s.done.with(in.id)}, true
 	}
-	var next []way
-	for _, w := range s.ways {
+	var next []candidate
+	for _, w := range s.candidates {
 		if g.floor(w) >= in.returned {
 			continue
 		}
 		for _, after := range g.after(w, in) {
 			if g.floor(after) < in.returned {
-				next = addWay(next, after)
+				next = addCandidate(next, after)
 			}
 		}
 	}
@@ -176,11 +171,10 @@ func (g *register) step(s state, in step) (state, bool) {
 	return out, true
 }
 
-// free returns the first operation that may come next and changes nothing
-// whichever way the value came about, or -1. An operation may come next if no
-// other one that is still to come had returned before it was invoked.
+// free returns the first operation that may come next and changes no candidate, or -1. An operation
+// may come next if no other remaining operation returned before it was invoked.
 func (g *register) free(s state) int {
-	earliest := math.MaxInt // return among those still to come
+	earliest := math.MaxInt // the earliest return of a remaining operation
 	found := -1
 	for id := s.done.low; id < len(g.steps); id++ {
 		if g.steps[id].invoked > earliest {
@@ -197,12 +191,12 @@ func (g *register) free(s state) int {
 	return found
 }
 
-// agrees says whether in changes nothing, whichever way the value came about.
+// agrees reports whether in is consistent with every candidate and changes none.
 func (g *register) agrees(s state, in step) bool {
 	if in.act == actWrite || in.act == actCAS && in.from != in.to {
 		return false
 	}
-	for _, w := range s.ways {
+	for _, w := range s.candidates {
 		if g.floor(w) >= in.returned || !in.sees(w.value) {
 			return false
 		}
@@ -210,7 +204,7 @@ func (g *register) agrees(s state, in step) bool {
 	return true
 }
 
-// sees says whether an operation is right about a value.
+// sees reports whether the operation's result is consistent with the value.
 func (in step) sees(value string) bool {
 	switch in.act {
 	case actNothing:
@@ -228,47 +222,47 @@ func (in step) sees(value string) bool {
 	}
 }
 
-// after returns the ways that lead from w through the operation.
-func (g *register) after(w way, in step) []way {
+// after returns the candidates that result from applying the operation to w.
+func (g *register) after(w candidate, in step) []candidate {
 	switch in.act {
 	case actWrite:
-		return []way{{in.to, w.spent}}
+		return []candidate{{in.to, w.spent}}
 	case actNothing:
-		return []way{w}
+		return []candidate{w}
 	case actForbidden:
 		return nil
 	case actMissing:
 		if w.value == absent || w.value == anyValue {
-			return []way{{absent, w.spent}}
+			return []candidate{{absent, w.spent}}
 		}
 		return nil
 	case actRead:
 		return g.chains(w, func(v string) bool { return v == in.to }, in.to)
 	case actCAS:
-		ways := g.chains(w, func(v string) bool { return v == in.from }, in.from)
-		for i := range ways {
-			ways[i].value = in.to
+		candidates := g.chains(w, func(v string) bool { return v == in.from }, in.from)
+		for i := range candidates {
+			candidates[i].value = in.to
 		}
-		return ways
+		return candidates
 	default:
 		return g.chains(w, func(v string) bool { return v != in.from && v != absent }, anyValue)
 	}
 }
 
-// chains returns the ways from w to a wanted value: w itself if it has one,
-// or else through unknown operations, no value twice. From anyValue it is
-// enough that the register may have held pick all along.
-func (g *register) chains(w way, wanted func(string) bool, pick string) []way {
+// chains returns the candidates with a wanted value that are reachable from w: w itself if its
+// value is wanted, or else the results of chains of unknown operations that repeat no value. If w's
+// value is anyValue, the register may have held pick all along.
+func (g *register) chains(w candidate, wanted func(string) bool, pick string) []candidate {
 	if w.value == anyValue {
-		return []way{{pick, w.spent}}
+		return []candidate{{pick, w.spent}}
 	}
 	if wanted(w.value) {
-		return []way{w}
+		return []candidate{w}
 	}
-	var found []way
+	var found []candidate
 	visited := []string{w.value}
-	var walk func(w way)
-	walk = func(w way) {
+	var walk func(w candidate)
+	walk = func(w candidate) {
 		for k, m := range g.kinds {
 			if (m.from != anyValue && m.from != w.value) || slices.Contains(visited, m.to) {
 				continue
@@ -278,7 +272,7 @@ func (g *register) chains(w way, wanted func(string) bool, pick string) []way {
 				continue
 			}
 			if wanted(m.to) {
-				found = addWay(found, next)
+				found = addCandidate(found, next)
 				continue
 			}
 			visited = append(visited, m.to)
@@ -290,22 +284,22 @@ func (g *register) chains(w way, wanted func(string) bool, pick string) []way {
 	return found
 }
 
-// spend uses the earliest unused operation of a kind: a later one that does
-// the same could do no more.
-func (g *register) spend(w way, k int) (way, bool) {
+// spend applies the earliest unused operation of kind k. A later one has the same effect and a
+// higher floor, so it is never better.
+func (g *register) spend(w candidate, k int) (candidate, bool) {
 	spent := []byte(w.spent)
 	if len(spent) == 0 {
 		spent = make([]byte, len(g.kinds))
 	}
 	if int(spent[k]) >= len(g.invoked[k]) {
-		return way{}, false
+		return candidate{}, false
 	}
 	spent[k]++
-	return way{g.kinds[k].to, string(spent)}, true
+	return candidate{g.kinds[k].to, string(spent)}, true
 }
 
 // floor is the latest invocation among the spent operations, or -1.
-func (g *register) floor(w way) int {
+func (g *register) floor(w candidate) int {
 	latest := -1
 	for k, n := range []byte(w.spent) {
 		if n > 0 {
@@ -315,20 +309,20 @@ func (g *register) floor(w way) int {
 	return latest
 }
 
-// addWay adds a way unless one at hand is as good, and drops worse ones.
-func addWay(ways []way, w way) []way {
-	for _, other := range ways {
+// addCandidate adds w unless an existing candidate dominates it, and drops those that w dominates.
+func addCandidate(candidates []candidate, w candidate) []candidate {
+	for _, other := range candidates {
 		if other.value == w.value && cheaper(other.spent, w.spent) {
-			return ways
+			return candidates
 		}
 	}
-	ways = slices.DeleteFunc(ways, func(other way) bool {
+	candidates = slices.DeleteFunc(candidates, func(other candidate) bool {
 		return other.value == w.value && cheaper(w.spent, other.spent)
 	})
-	return append(ways, w)
+	return append(candidates, w)
 }
 
-// cheaper says whether a spends no more of any kind than b.
+// cheaper reports whether a spends no more of any kind than b.
 func cheaper(a, b string) bool {
 	for k := range len(a) {
 		if b == "" && a[k] > 0 || b != "" && a[k] > b[k] {
@@ -338,14 +332,14 @@ func cheaper(a, b string) bool {
 	return true
 }
 
-// noBetter says whether each way in s is matched by one in other that has
+// noBetter reports whether, for each candidate of s, other has one with the same value that has
 // spent no more.
 func (s state) noBetter(other state) bool {
 	if s.key == other.key {
 		return true
 	}
-	for _, w := range s.ways {
-		if !slices.ContainsFunc(other.ways, func(o way) bool {
+	for _, w := range s.candidates {
+		if !slices.ContainsFunc(other.candidates, func(o candidate) bool {
 			return o.value == w.value && cheaper(o.spent, w.spent)
 		}) {
 			return false
@@ -356,7 +350,7 @@ func (s state) noBetter(other state) bool {
 
 func (s state) describe() string {
 	var names []string
-	for _, w := range s.ways {
+	for _, w := range s.candidates {
 		name := w.value
 		switch w.value {
 		case absent:

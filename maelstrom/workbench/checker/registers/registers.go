@@ -1,5 +1,5 @@
-// Package registers says whether reads, writes and compare-and-sets of registers can have happened
-// one after the other, each between its start and its end: whether they are linearizable.
+// Package registers checks that reads, writes and compare-and-sets of registers are linearizable:
+// that they can be ordered so that each takes effect between its invocation and its completion.
 package registers
 
 import (
@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	// limit is how long the checker may think about one reading.
+	// limit is the timeout of one check, official or strict, over all keys.
 	limit = 60 * time.Second
-	// partOps is how many operations a part of a long history has. A search in n operations
-	// remembers up to n*n/8 bytes if they are possible, and many times that if they are not, so
-	// small parts are found to be impossible where the whole is not.
-	partOps = 200
-	// partLimit is how long the checker may think about one part.
-	partLimit = time.Second
+	// windowOps is the number of operations in a window of a long history. A search over n
+	// operations needs up to n*n/8 bytes if they are linearizable, and many times that if they are
+	// not. A small window can therefore expose a violation when the full search gives up.
+	windowOps = 200
+	// windowLimit is the timeout for one window.
+	windowLimit = time.Second
 )
 
 // Function is what an access does.
@@ -37,36 +37,36 @@ const (
 	CAS // compare and set
 )
 
-// Access is an operation on one register. Its values are JSON in one spelling for each value.
+// Access is an operation on one register. Its values are canonical JSON (see history.Canonical).
 type Access struct {
 	Op       *history.Op
 	Key      int
 	F        Function
-	From, To string // what a read returned or a write wrote is in To
+	From, To string // To also holds the result of a read and the value of a write
 }
 
-// Null is the value that is none.
+// Null is the JSON null value.
 const Null = "null"
 
-// reading is a way of understanding a history.
+// reading selects the rules by which a history is interpreted.
 type reading int
 
 const (
-	// official is Maelstrom's: refused operations say nothing, a null read is
-	// always fine.
+	// official is Maelstrom's: failed operations are ignored, and a read may always return null.
 	official reading = iota
-	// strict takes "no such key" and "value differs" as observations of the
-	// state and a null read as wrong.
+	// strict treats errors 20 (no such key) and 22 (value differs) as observations of the register,
+	// and a read of null as a violation.
 	strict
 )
 
-// Anomalies that are found.
+// Names of anomalies.
 const (
 	NotLinearizable = "not-linearizable"
 	Undecided       = "undecided"
 )
 
-// Check judges registers, one per key, under both readings. It takes at most a minute for each.
+// Check returns the official and the strict result for one register per key. Each of the two
+// searches times out after a minute.
 func Check(accesses []Access) checker.Result {
 	byKey := map[int][]*Access{}
 	for i := range accesses {
@@ -99,7 +99,7 @@ func checkKeys(byKey map[int][]*Access, rd reading) checker.Reading {
 		case v == checker.Unknown:
 			r.Doubt(Undecided, "key %d: the checker ran out of time or memory", keys[i])
 		case v == checker.Invalid && r.Counts[NotLinearizable] == 0:
-			r.Add(explain(keys[i], byKey[keys[i]], rd)) // one is enough to read
+			r.Add(explain(keys[i], byKey[keys[i]], rd)) // only the first key is explained
 		case v == checker.Invalid:
 			r.Report(NotLinearizable, nil, "key %d is not linearizable either", keys[i])
 		}
@@ -107,31 +107,31 @@ func checkKeys(byKey map[int][]*Access, rd reading) checker.Reading {
 	return r
 }
 
-// checkKey judges one key. If the search in the whole gives up, one in parts
-// may still find that a part is impossible; time is kept back for that.
+// checkKey checks one key. It reserves a quarter of the time to look for a non-linearizable window,
+// in case the search over the whole history gives up.
 func checkKey(ops []*Access, rd reading, deadline time.Time) checker.Verdict {
 	v := whole(ops, rd).check(time.Until(deadline) * 3 / 4)
 	if v == checker.Unknown {
-		if _, found := impossiblePart(ops, rd, partOps, deadline); found {
+		if _, found := findInvalidWindow(ops, rd, windowOps, deadline); found {
 			return checker.Invalid
 		}
 	}
 	return v
 }
 
-// part is what happened between two event indices, from an initial value on.
-type part struct {
+// window is the part of a history between two event indexes, with an initial value.
+type window struct {
 	initial    string
 	start, end int
 }
 
-// everything is the part that is the whole.
-var everything = part{initial: absent, start: -1, end: math.MaxInt}
+// everything is the window that covers the whole history.
+var everything = window{initial: absent, start: -1, end: math.MaxInt}
 
-// impossiblePart looks for a part of size operations that is impossible
-// whatever the value was before, by halves of that size. Operations are in
-// order of invocation. A history that is not much longer has no parts.
-func impossiblePart(ops []*Access, rd reading, size int, deadline time.Time) (part, bool) {
+// findInvalidWindow looks for a window of size operations that is not linearizable from any initial
+// value. Consecutive windows overlap by half. ops must be in order of invocation. A history of up
+// to twice that size is not searched.
+func findInvalidWindow(ops []*Access, rd reading, size int, deadline time.Time) (window, bool) {
 	for first := 0; len(ops) > 2*size && first < len(ops) && time.Now().Before(deadline); first += size / 2 {
 		w := everything
 		if first > 0 {
@@ -140,31 +140,30 @@ func impossiblePart(ops []*Access, rd reading, size int, deadline time.Time) (pa
 		if first+size < len(ops) {
 			w.end = ops[first+size].Op.Invoked.Index
 		}
-		if w.pose(ops, rd).check(min(partLimit, time.Until(deadline))) == checker.Invalid {
+		if w.problem(ops, rd).check(min(windowLimit, time.Until(deadline))) == checker.Invalid {
 			return w, true
 		}
 	}
 	return everything, false
 }
 
-// problem is one key's history, or a part of it, ready for porcupine.
+// problem is one key's history, or a window of it, prepared for porcupine.
 type problem struct {
 	known    []porcupine.Operation
 	register *register
-	unknown  []*Access // behind register.kinds
-	tooMany  bool      // more unknown operations of one kind than the model counts
+	unknown  []*Access // the operations that register.kinds summarizes
+	tooMany  bool      // a kind has more unknown operations than candidate.spent can count
 }
 
-// whole poses the problem of a complete history of one key.
-func whole(ops []*Access, rd reading) *problem { return everything.pose(ops, rd) }
+// whole returns the problem for the complete history of one key.
+func whole(ops []*Access, rd reading) *problem { return everything.problem(ops, rd) }
 
-// pose poses the problem of a part of a history.
-// What had not returned by the end, or had begun before the start, has an
-// unknown outcome there; what is outside is left out. Both only widen what is
-// allowed, so a part that is impossible makes the whole impossible.
-func (w part) pose(ops []*Access, rd reading) *problem {
+// problem returns the problem for a window. Operations that overlap its start or end count as
+// unknown, and operations outside it are omitted. Both only allow more orders, so if the window is
+// not linearizable, neither is the whole history.
+func (w window) problem(ops []*Access, rd reading) *problem {
 	p := &problem{register: &register{initial: w.initial}}
-	kinds := map[maybe]int{}
+	kinds := map[unknownOp]int{}
 	for _, o := range ops {
 		switch {
 		case o.Op.Invoked.Index > w.end:
@@ -189,11 +188,11 @@ func (p *problem) addKnown(o *Access, rd reading) {
 	})
 }
 
-// observation says what an operation with a known outcome tells.
+// observation returns the action of an operation with a known outcome.
 func observation(o *Access, rd reading) (act action, from, to string) {
 	switch {
 	case o.Op.Outcome != history.OK:
-		return refusal(o, rd), o.From, ""
+		return failureAction(o, rd), o.From, ""
 	case o.F == Write:
 		return actWrite, "", o.To
 	case o.F == CAS:
@@ -207,8 +206,8 @@ func observation(o *Access, rd reading) (act action, from, to string) {
 	}
 }
 
-// refusal says what an operation tells that did not happen.
-func refusal(o *Access, rd reading) action {
+// failureAction returns what a failed operation observed, if anything.
+func failureAction(o *Access, rd reading) action {
 	switch {
 	case rd == official || o.F == Write:
 		return actNothing
@@ -223,8 +222,8 @@ func refusal(o *Access, rd reading) action {
 
 // addUnknown adds an operation that may or may not have taken effect. Those
 // that cannot have had an effect are left out.
-func (p *problem) addUnknown(o *Access, kinds map[maybe]int) {
-	m := maybe{from: anyValue, to: o.To}
+func (p *problem) addUnknown(o *Access, kinds map[unknownOp]int) {
+	m := unknownOp{from: anyValue, to: o.To}
 	if o.F == CAS {
 		m.from = o.From
 	}
@@ -245,7 +244,7 @@ func (p *problem) addUnknown(o *Access, kinds map[maybe]int) {
 	p.tooMany = p.tooMany || len(invoked) > math.MaxUint8
 }
 
-// check asks porcupine. A search that runs out of time or memory is checker.Unknown.
+// check runs porcupine. It returns checker.Unknown if the search runs out of time or memory.
 func (p *problem) check(limit time.Duration) checker.Verdict {
 	if p.tooMany {
 		return checker.Unknown

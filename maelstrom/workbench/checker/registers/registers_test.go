@@ -17,7 +17,7 @@ import (
 // functions are the names in scripts.
 var functions = map[string]Function{"read": Read, "write": Write, "cas": CAS}
 
-// newAccess returns one whose outcome is not known. The value of a CAS is a pair.
+// newAccess returns an access with an unknown outcome. The value of a CAS is a pair.
 func newAccess(f Function, value string, invoked int) *Access {
 	a := &Access{Op: &history.Op{Outcome: history.Info}, F: f, To: value}
 	a.Op.Invoked.Index, a.Op.Returned.Index = invoked, 1000
@@ -27,7 +27,7 @@ func newAccess(f Function, value string, invoked int) *Access {
 	return a
 }
 
-// check judges accesses under both readings.
+// check returns the official and the strict result.
 func check(ops []*Access) checker.Result {
 	all := make([]Access, len(ops))
 	for i, a := range ops {
@@ -85,7 +85,7 @@ func TestCheckerByHand(t *testing.T) {
 		{"unknown write never", "B write 2;B info;A write 1;A ok;A read;A ok 1", checker.Valid, checker.Valid},
 		{"unknown write twice", "A write 1;A ok;B write 2;B info;A read;A ok 2;A write 1;A ok;A read;A ok 2", checker.Invalid, checker.Invalid},
 		{"unknown write before its invocation", "A write 1;A ok;A read;A ok 2;B write 2;B info", checker.Invalid, checker.Invalid},
-		{"unknown write, read under way", "A write 1;A ok;A read;B write 2;B info;A ok 2", checker.Valid, checker.Valid},
+		{"unknown write, read in flight", "A write 1;A ok;A read;B write 2;B info;A ok 2", checker.Valid, checker.Valid},
 		{"unknown cas applies", "A write 1;A ok;B cas [1,3];B info;A read;A ok 3", checker.Valid, checker.Valid},
 		{"unknown cas cannot apply", "A write 1;A ok;B cas [2,3];B info;A read;A ok 3", checker.Invalid, checker.Invalid},
 		{"chain of unknowns", "A write 1;A ok;B cas [1,2];B info;C cas [2,3];C info;A read;A ok 3", checker.Valid, checker.Valid},
@@ -225,41 +225,41 @@ func drawHistory(t *rapid.T) []*Access {
 	return ops
 }
 
-// TestPartsAgainstNaive: a part is impossible only if the whole is.
-func TestPartsAgainstNaive(t *testing.T) {
+// A window is reported as not linearizable only if the whole history is not linearizable.
+func TestWindowsAgainstNaive(t *testing.T) {
 	found := 0
 	rapid.Check(t, func(t *rapid.T) {
 		ops, size := drawHistory(t), rapid.IntRange(2, 4).Draw(t, "size")
 		for _, rd := range []reading{official, strict} {
-			w, impossible := impossiblePart(ops, rd, size, time.Now().Add(limit))
+			w, impossible := findInvalidWindow(ops, rd, size, time.Now().Add(limit))
 			if !impossible {
 				continue
 			}
 			found++
-			if naive(ops, rd) || w.pose(ops, rd).check(limit) != checker.Invalid {
-				t.Fatalf("%s: %+v is not impossible", rd, w)
+			if naive(ops, rd) || w.problem(ops, rd).check(limit) != checker.Invalid {
+				t.Fatalf("%s: %+v is linearizable", rd, w)
 			}
 		}
 	})
 	if found == 0 {
-		t.Error("nothing impossible was found")
+		t.Error("no invalid window was found")
 	}
 }
 
-// TestLongKeyIsSearchedInParts: where the whole is too much, a part decides.
-func TestLongKeyIsSearchedInParts(t *testing.T) {
-	ops := bigHistory(10*partOps, 10*partOps, 5, 0.001)
-	if w, found := impossiblePart(ops, strict, partOps, time.Now().Add(limit)); found {
-		t.Errorf("%+v is not impossible", w)
+// If the search over the whole history gives up, a window still exposes the violation.
+func TestLongKeyIsSearchedInWindows(t *testing.T) {
+	ops := bigHistory(10*windowOps, 10*windowOps, 5, 0.001)
+	if w, found := findInvalidWindow(ops, strict, windowOps, time.Now().Add(limit)); found {
+		t.Errorf("%+v was reported, but is linearizable", w)
 	}
 	i := slices.IndexFunc(ops, func(o *Access) bool {
-		return o.Op.Invoked.Index > 5*partOps && o.F == Read && o.Op.Outcome == history.OK
+		return o.Op.Invoked.Index > 5*windowOps && o.F == Read && o.Op.Outcome == history.OK
 	})
 	ops[i].To = "9"
-	if w, found := impossiblePart(ops, strict, partOps, time.Now()); found {
+	if w, found := findInvalidWindow(ops, strict, windowOps, time.Now()); found {
 		t.Errorf("out of time, but %+v", w)
 	}
-	w, found := impossiblePart(ops, strict, partOps, time.Now().Add(limit))
+	w, found := findInvalidWindow(ops, strict, windowOps, time.Now().Add(limit))
 	if !found || w.start > ops[i].Op.Invoked.Index || w.end < ops[i].Op.Returned.Index {
 		t.Errorf("%v %+v, but operation %d is wrong", found, w, i)
 	}
@@ -277,7 +277,7 @@ func TestLongKeyIsSearchedInParts(t *testing.T) {
 	}
 }
 
-// TestManyUnknowns: unknown operations must not blow the search up.
+// Unknown operations must not make the search exponential.
 func TestManyUnknowns(t *testing.T) {
 	t.Parallel()
 	text := "A write 0;A ok"

@@ -1,10 +1,10 @@
 package registers
 
-// memoryLimit is roughly how many bytes the search for one key may remember before the checker
-// gives up on it.
+// memoryLimit is the approximate number of bytes that the search for one key may use before it
+// gives up.
 const memoryLimit = 512 << 20
 
-// budget bounds the memory of a search. It belongs to one search.
+// budget bounds the memory of one search.
 type budget struct {
 	left      int64 // bytes
 	perStep   int64 // bytes that porcupine keeps for each state
@@ -16,14 +16,14 @@ func (b *budget) spend(bytes int64) {
 	b.exhausted = b.left < 0
 }
 
-// newBudget is the budget of a search over so many operations: porcupine keeps
-// a bit per operation with every state that it remembers.
+// newBudget returns the budget of a search over the given number of operations. porcupine keeps one
+// bit per operation with every state that it caches.
 func newBudget(operations int) *budget {
 	return &budget{left: memoryLimit, perStep: int64(operations/8 + 128)}
 }
 
-// progress is a set of operations: all below low, and those in a bit set that
-// starts at low rounded down to a multiple of 64. It is not changed once made.
+// progress is an immutable set of operations: all below low, and those in a bit set that starts at
+// low rounded down to a multiple of 64.
 type progress struct {
 	low  int
 	bits []uint64

@@ -11,9 +11,9 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// Names of figures, which are Maelstrom's. A latency is how long it took from when an element was
-// known to be there until no read lacked it any more: so it is seen only as often as nodes are
-// read.
+// Names of figures, as in Maelstrom. The stable latency of an element is the time from when it was
+// first known to exist until the last read that lacked it. Its resolution is therefore limited by
+// the rate of reads.
 const (
 	Attempts      = "attempt-count"
 	StableCount   = "stable-count"
@@ -24,22 +24,23 @@ const (
 	MaxLatency    = "stable-latency 1"
 )
 
-// pooled is Maelstrom's view of a set: it throws the reads of all nodes together and looks at the
-// last one that has an element, and the last that lacks it. So a node that lacks an element for
-// ever is found out only if its read is the last of all. Duplicates and phantoms pass.
+// pooled is the state of the official check. Maelstrom pools the reads of all nodes and compares,
+// for each element, the last read that has it with the last read that lacks it. A node that never
+// receives an element is therefore caught only if its read is the very last. Duplicates and phantom
+// elements are not detected.
 type pooled struct {
-	reads []Read // ok, in order of invocation
-	// These go by element, in order.
+	reads []Read // the successful reads, in order of invocation
+	// elements is sorted, and the slices after it are parallel to it.
 	elements []int
-	added    []int            // index of the event that began to add it
-	known    []history.Moment // the first event that proves it to be there
-	present  []int            // place of the last read that has it, or -1
-	absent   []int            // place of the last read that lacks it, or -1
-	// oldest is the least of added from an element on.
+	added    []int            // event index of the invocation of its add
+	known    []history.Moment // the first event that proves that it exists
+	present  []int            // index of the last read that has it, or -1
+	absent   []int            // index of the last read that lacks it, or -1
+	// oldest[i] is the minimum of added[i:].
 	oldest []int
 }
 
-// pool judges as Maelstrom does, and gives its figures.
+// pool returns Maelstrom's verdict and figures.
 func pool(noun string, adds []Add, reads []Read) (checker.Reading, []checker.Figure) {
 	p := newPooled(adds)
 	p.reads = reads
@@ -110,8 +111,9 @@ func (p *pooled) findLast() {
 	}
 }
 
-// parts calls do with the places of elements that a read has or lacks. It says nothing of elements
-// that nobody had begun to add before it returned; most of those are left out here.
+// parts calls do for each range of element indexes that a read has or lacks. A read proves nothing
+// about elements whose add was invoked after it returned. parts skips most of those, and do must
+// skip the rest.
 func (p *pooled) parts(r Read, do func(from, to int, has bool)) {
 	end, next := sort.SearchInts(p.oldest, r.Returned.Index), 0
 	for _, part := range r.Elements {
@@ -124,8 +126,8 @@ func (p *pooled) parts(r Read, do func(from, to int, has bool)) {
 	do(next, end, false)
 }
 
-// unvisited are places that have not been visited, each with the next one from there on. So tens of
-// thousands of long reads take no longer than a few.
+// unvisited is a set of indexes, stored as a union-find structure that skips visited ones. This
+// keeps the cost of tens of thousands of long reads low.
 type unvisited []int
 
 func newUnvisited(n int) unvisited {
@@ -136,7 +138,8 @@ func newUnvisited(n int) unvisited {
 	return u
 }
 
-// visit calls do with each place that is left, and does so again later if do says no.
+// visit calls do for each unvisited index in [from, to), and marks the index as visited if do
+// returns true.
 func (u unvisited) visit(from, to int, do func(i int) bool) {
 	for i := u.next(from); i < to; i = u.next(i + 1) {
 		if do(i) {
@@ -153,14 +156,14 @@ func (u unvisited) next(i int) int {
 	return i
 }
 
-// judge sums up.
+// judge classifies each element as stable, lost or never read.
 func (p *pooled) judge(noun string) (found checker.Reading, figures []checker.Figure) {
 	found.Verdict = checker.Unknown
 	var latencies []int
 	lost, stale := 0, 0
 	for i, element := range p.elements {
 		switch present, absent := p.present[i], p.absent[i]; {
-		case present > absent: // and so it is stable
+		case present > absent: // stable
 			latencies = append(latencies, p.latency(i))
 			if p.latency(i) > 0 {
 				stale++
@@ -168,7 +171,8 @@ func (p *pooled) judge(noun string) (found checker.Reading, figures []checker.Fi
 		case absent >= 0 && p.known[i].Index < p.reads[absent].Invoked.Index:
 			lost++
 			found.Report(Lost, []*history.Op{p.reads[absent].Op},
-				"%s %d was known to be there at %v, but the last read lacks it", noun, element, ms(p.known[i]))
+				"%s %d was known to exist at %v, but the last read lacks it",
+				noun, element, ms(p.known[i]))
 		}
 	}
 	if found.Verdict != checker.Invalid && len(latencies) > 0 {
@@ -183,7 +187,7 @@ func (p *pooled) judge(noun string) (found checker.Reading, figures []checker.Fi
 	return found, append(figures, quantiles(latencies)...)
 }
 
-// latency is how long it took until an element was in all reads, in whole milliseconds.
+// latency returns the stable latency of an element, in whole milliseconds.
 func (p *pooled) latency(i int) int {
 	if p.absent[i] < 0 {
 		return 0

@@ -1,4 +1,4 @@
-// Package sets checks sets that grow: whatever was added must be seen by everybody in the end.
+// Package sets checks grow-only sets: every node must eventually return every acknowledged element.
 package sets
 
 import (
@@ -10,13 +10,13 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// Add is an element that a client gave to a node.
+// Add is an operation that adds an element.
 type Add struct {
 	*history.Op
 	Element int
 }
 
-// Read is what a node said that it had.
+// Read is an operation that returned a node's elements.
 type Read struct {
 	*history.Op
 	history.Set
@@ -26,20 +26,21 @@ type Read struct {
 const (
 	Lost      = "lost-element"      // acknowledged, but a node lacks it at the end
 	Duplicate = "duplicate-element" // twice in one read
-	Phantom   = "phantom-element"   // nobody had added it yet, or the add was refused
-	Forgotten = "forgotten-element" // a node had it and has it no more
+	Phantom   = "phantom-element"   // read before any add of it, or after a failed add
+	Forgotten = "forgotten-element" // a node returned it, then stopped returning it
 )
 
-// Hints for an element that is missing at the end, where the history tells what is not to blame.
+// Meanings of Lost for cases in which the history rules out a fault as the cause.
 const (
-	LookAtReads = "The last read of a node lacks what it had acknowledged or returned before. Does the node " +
-		"keep everything, and does a read return all that it has?"
-	PassItOn = "What a node acknowledged did not reach all others, although no fault was at work. " +
-		"Does a node pass on what it gets from another one, and to everybody who may lack it?"
+	LookAtReads = "A node's final read lacks something that the node acknowledged or returned " +
+		"earlier. Does the node keep everything, and does a read return all that it has?"
+	PassItOn = "Something that a node acknowledged did not reach all other nodes, although no " +
+		"fault was active. Does each node forward what it receives from a peer to every node " +
+		"that may lack it?"
 )
 
-// Check judges a set of which every node has a copy, both ways. The history tells which nodes there
-// are and what faults there were. Noun is what the workload calls an element.
+// Check returns the official and the strict result for a set that every node replicates. h supplies
+// the nodes and the faults. noun is the workload's word for an element.
 func Check(h *history.History, noun string, adds []Add, reads []Read) checker.Result {
 	slices.SortFunc(adds, func(a, b Add) int { return a.Invoked.Index - b.Invoked.Index })
 	slices.SortFunc(reads, byInvocation)
@@ -49,13 +50,15 @@ func Check(h *history.History, noun string, adds []Add, reads []Read) checker.Re
 	s := strict{History: h, noun: noun, adds: adds, reads: answered, all: reads}
 	r := checker.Result{Official: official, Strict: s.judge(), Figures: figures, Chart: s.chart()}
 	if lost, seen := r.Strict.Counts[Lost], official.Counts[Lost]; lost != seen {
-		r.Summary = fmt.Sprintf("Acknowledged, but missing at one node or more at the end: %d. Maelstrom's own "+
-			"%s goes by the last read of all nodes together: %d", lost, LostCount, seen)
+		r.Summary = fmt.Sprintf("Acknowledged, but missing at one or more nodes at the end: %d. "+
+			"Maelstrom's %s, which considers only the last read of the whole cluster: "+
+			"%d", lost, LostCount, seen)
 	}
 	return r
 }
 
-// ReadDensity is the name of a figure: latencies are seen only as often as a node is read.
+// ReadDensity is the name of a figure: the rate of reads per node, which limits the resolution of
+// stable latencies.
 const ReadDensity = "reads of a node per second"
 
 func density(h *history.History, reads []Read) []checker.Figure {

@@ -13,7 +13,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// op is an operation between two events, which are a millisecond apart from the next ones.
+// op returns an operation between two event indexes. Events are one millisecond apart.
 func op(node string, phase history.Phase, outcome history.Outcome, from, to int) *history.Op {
 	at := func(i int) history.Moment { return history.Moment{Index: i, Time: time.Duration(i) * time.Millisecond} }
 	return &history.Op{Node: node, Phase: phase, Outcome: outcome, Invoked: at(from), Returned: at(to)}
@@ -24,7 +24,7 @@ func setOf(elements ...int) history.Set {
 	return history.Set{Elements: all, Twice: twice, Given: true}
 }
 
-// drawHistory draws adds and reads that overlap as they like.
+// drawHistory draws adds and reads that overlap at random.
 func drawHistory(draws *rand.Rand) (adds []sets.Add, reads []sets.Read) {
 	places := draws.Perm(40)
 	outcomes := []history.Outcome{history.OK, history.OK, history.Fail, history.Info}
@@ -46,8 +46,8 @@ func drawHistory(draws *rand.Rand) (adds []sets.Add, reads []sets.Read) {
 	return adds, reads
 }
 
-// byTheBook judges one element as Jepsen describes it: with a look at every read.
-func byTheBook(a sets.Add, reads []sets.Read) string {
+// byTheBook classifies one element as Jepsen defines it, by examining every read.
+func classifyNaively(a sets.Add, reads []sets.Read) string {
 	known, present, absent := 1000, -1, -1
 	if a.Outcome == history.OK {
 		known = a.Returned.Index
@@ -78,7 +78,7 @@ func TestOfficialReading(t *testing.T) {
 		count := map[string]float64{}
 		longest := 0
 		for _, a := range adds {
-			verdict := byTheBook(a, reads)
+			verdict := classifyNaively(a, reads)
 			var latency int
 			if _, err := fmt.Sscanf(verdict, "stable after %d ms", &latency); err == nil {
 				longest, verdict = max(longest, latency), "stable"
@@ -109,7 +109,7 @@ func TestOfficialReading(t *testing.T) {
 	}
 }
 
-// A small history is right; each change of it breaks one rule.
+// Each case changes a small valid history so that it breaks at most one rule.
 func TestStrictRules(t *testing.T) {
 	t.Parallel()
 	type parts struct {
@@ -121,33 +121,33 @@ func TestStrictRules(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		change func(*parts)
-		want   string // an anomaly and its story
+		want   string // an anomaly and its description
 	}{
-		{"right", func(*parts) {}, ""},
+		{"valid", func(*parts) {}, ""},
 		{"a node lacks an element", func(p *parts) { p.reads[3].Set = setOf(1) }, sets.Lost + " [n0 acknowledged element 0 at 1ms n1 did not have it at the end]"},
-		{"of a partition", func(p *parts) {
+		{"lost in a partition", func(p *parts) {
 			p.h.Notes = []history.Note{{F: "start-partition", Value: []byte(`{"grudge":{"n1":["n0"]}}`)}}
 			p.reads[3].Set = setOf(1)
-		}, sets.Lost + " [n0 acknowledged element 0 at 1ms, while a fault kept it from n1 n1 did not have it at the end]"},
-		{"of a death", func(p *parts) {
+		}, sets.Lost + " [n0 acknowledged element 0 at 1ms, while it was partitioned from n1 n1 did not have it at the end]"},
+		{"lost in a kill", func(p *parts) {
 			p.h.Notes = []history.Note{{Moment: history.Moment{Index: 2, Time: 2e6}, F: "start-kill", Value: []byte(`{"nodes":["n0"]}`)}}
 			p.reads[0].Set, p.reads[1].Set, p.reads[2].Set, p.reads[3].Set = setOf(1), setOf(1), setOf(1), setOf(1)
 		}, sets.Lost + " [n0 acknowledged element 0 at 1ms n0 was killed at 2ms no node had it at the end]"},
-		{"it comes twice", func(p *parts) { p.reads[0].Set = setOf(0, 1, 0) }, sets.Duplicate + " [n0 returns element 0 more than once at 11ms]"},
-		{"nobody added it", func(p *parts) { p.reads[2].Set = setOf(-1, 0, 1) }, sets.Phantom + " [n0 returns element -1, which nobody ever added]"},
-		{"it is no integer", func(p *parts) { p.reads[0].Foreign = []string{`"0"`} }, sets.Phantom + ` [n0 returns "0", a string, and not the number 0]`},
-		{"it was refused", func(p *parts) { p.reads[2].Set = setOf(0, 1, 2) }, sets.Phantom + " [n1 refused element 2 at 5ms (temporarily-unavailable), and n0 returns it]"},
+		{"a duplicate", func(p *parts) { p.reads[0].Set = setOf(0, 1, 0) }, sets.Duplicate + " [n0 returns element 0 more than once at 11ms]"},
+		{"never added", func(p *parts) { p.reads[2].Set = setOf(-1, 0, 1) }, sets.Phantom + " [n0 returns element -1, which no client added]"},
+		{"not an integer", func(p *parts) { p.reads[0].Foreign = []string{`"0"`} }, sets.Phantom + ` [n0 returns "0", a string, and not the number 0]`},
+		{"it was refused", func(p *parts) { p.reads[2].Set = setOf(0, 1, 2) }, sets.Phantom + " [n1 rejected element 2 at 5ms (temporarily-unavailable), but n0 returns it]"},
 		{"it was added later", func(p *parts) {
 			p.adds = append(p.adds, sets.Add{Op: op("n0", history.Load, history.OK, 30, 31), Element: 5})
 			p.reads[2].Set = setOf(0, 1, 5)
-		}, sets.Phantom + " [n0 returns element 5 at 21ms, but nobody added it before 30ms]"},
-		{"it has gone", func(p *parts) { p.reads[1].Set = setOf(0, 1, 3); p.reads[3].Set = setOf(0, 1) }, sets.Forgotten + " [n1 has element 3 at 13ms, and no more at 22ms]"},
-		{"a death is an excuse", func(p *parts) {
+		}, sets.Phantom + " [n0 returns element 5 at 21ms, but no client added it until 30ms]"},
+		{"forgotten", func(p *parts) { p.reads[1].Set = setOf(0, 1, 3); p.reads[3].Set = setOf(0, 1) }, sets.Forgotten + " [n1 has element 3 at 13ms, but no longer at 22ms]"},
+		{"forgotten after a kill", func(p *parts) {
 			p.reads[1].Set, p.reads[3].Set, p.h.Notes = setOf(0, 1, 3), setOf(0, 1), []history.Note{kill}
 		}, ""},
-		{"silence", func(p *parts) { p.reads[3].Outcome = history.Fail }, checker.SilentNode + " [n1 was asked once and never answered]"},
-		{"the end of the test is an excuse", func(p *parts) { p.reads[3].Outcome, p.reads[3].Code = history.Fail, history.Stopped }, ""},
-		{"null", func(p *parts) { p.reads[0].Set = history.Set{} }, checker.MalformedReply + " [n0 answered a read with null: a list without elements is []]"},
+		{"no final reply", func(p *parts) { p.reads[3].Outcome = history.Fail }, checker.SilentNode + " [n1 was asked once and never answered]"},
+		{"the test stopped before the final reply", func(p *parts) { p.reads[3].Outcome, p.reads[3].Code = history.Fail, history.Stopped }, ""},
+		{"null", func(p *parts) { p.reads[0].Set = history.Set{} }, checker.MalformedReply + " [n0 answered a read with null: an empty list is []]"},
 	} {
 		p := parts{
 			h: history.History{Header: history.Header{Nodes: []string{"n0", "n1"}}},
@@ -177,8 +177,8 @@ func TestStrictRules(t *testing.T) {
 	}
 }
 
-// A node that has forgotten an element is told of once, and not with every read from then on.
-func TestForgettingIsToldOnce(t *testing.T) {
+// A forgotten element is reported once, not for every later read.
+func TestForgottenElementIsReportedOnce(t *testing.T) {
 	t.Parallel()
 	h := &history.History{Header: history.Header{Nodes: []string{"n0"}}}
 	var reads []sets.Read
@@ -190,7 +190,7 @@ func TestForgettingIsToldOnce(t *testing.T) {
 	}
 }
 
-// crowded is a minute of a thousand requests a second at 25 nodes.
+// crowded returns a history of 60,000 operations at 25 nodes.
 func crowded(lag int) (h *history.History, adds []sets.Add, reads []sets.Read) {
 	h = &history.History{}
 	for i := range 25 {
@@ -208,7 +208,7 @@ func crowded(lag int) (h *history.History, adds []sets.Add, reads []sets.Read) {
 			continue
 		}
 		all := history.Ranges{{From: 0, To: len(adds) - 1}}
-		if i%25 == 7 && lag > 0 { // which knows no more than every other element
+		if i%25 == 7 && lag > 0 { // this node has only one in lag elements
 			all = nil
 			for e := 0; e < len(adds); e += lag {
 				all = append(all, history.Range{From: e, To: e})
@@ -219,7 +219,7 @@ func crowded(lag int) (h *history.History, adds []sets.Add, reads []sets.Read) {
 	return h, adds, reads
 }
 
-// What is right stays right in large, and takes no more than a moment.
+// A large valid history is checked correctly and quickly.
 func TestManyReads(t *testing.T) {
 	t.Parallel()
 	h, adds, reads := crowded(0)
@@ -240,7 +240,7 @@ func BenchmarkCheck(b *testing.B) {
 	}
 }
 
-// TestHints: what is said of a missing element does not blame what the history rules out.
+// The hint for a lost element does not suggest a cause that the history rules out.
 func TestHints(t *testing.T) {
 	t.Parallel()
 	partition := history.Note{F: "start-partition", Value: []byte(`{"grudge":{}}`)}
@@ -248,7 +248,7 @@ func TestHints(t *testing.T) {
 	kill := history.Note{Moment: history.Moment{Index: 13}, F: "start-kill", Value: []byte(`{"nodes":["n1"]}`)}
 	for _, test := range []struct {
 		before, last history.Set // what n1 returns
-		own          history.Set // what n0 returns last, who acknowledged it
+		own          history.Set // the final read of n0, which acknowledged the add
 		notes        []history.Note
 		want         string
 	}{
@@ -272,16 +272,15 @@ func TestHints(t *testing.T) {
 	}
 }
 
-// TestTwoCountsAreToldApart: what is lost is counted in two ways, and who sees both numbers is told
-// why.
-func TestTwoCountsAreToldApart(t *testing.T) {
+// If the official and the strict count of lost elements differ, the summary explains why.
+func TestSummaryExplainsLostCounts(t *testing.T) {
 	t.Parallel()
 	h := &history.History{Header: history.Header{Nodes: []string{"n0", "n1"}}}
 	add := sets.Add{Op: op("n0", history.Load, history.OK, 0, 1), Element: 7}
 	for _, test := range []struct {
 		last history.Set // of all reads, at n0
 		want string
-	}{{setOf(7), "at the end: 1. Maelstrom's own lost-count goes by the last read of all nodes together: 0"}, {setOf(), ""}} {
+	}{{setOf(7), "at the end: 1. Maelstrom's lost-count, which considers only the last read of the whole cluster: 0"}, {setOf(), ""}} {
 		r := sets.Check(h, "element", []sets.Add{add}, []sets.Read{
 			{Op: op("n1", history.Final, history.OK, 20, 21), Set: setOf()},
 			{Op: op("n0", history.Final, history.OK, 22, 23), Set: test.last},
@@ -292,9 +291,9 @@ func TestTwoCountsAreToldApart(t *testing.T) {
 	}
 }
 
-// TestWhoLacksWhat: the table says since when each node has what is lost somewhere, those that lack
-// most first, and the chart how much each lacks.
-func TestWhoLacksWhat(t *testing.T) {
+// The table shows when each node first returned the lost elements, with the nodes that lack the
+// most first. The chart shows how many each node lacks.
+func TestLostTableAndChart(t *testing.T) {
 	t.Parallel()
 	h := &history.History{
 		Header: history.Header{Nodes: []string{"n0", "n1", "n2"}},
@@ -316,7 +315,7 @@ func TestWhoLacksWhat(t *testing.T) {
 		}
 		lines = append(lines, line)
 	}
-	want := "acknowledged at, 2ms, 4ms\nn2, never (cut off), never\nn1, 6ms, lost it\nn0, took it, 11ms"
+	want := "acknowledged at, 2ms, 4ms\nn2, never (partitioned), never\nn1, 6ms, lost it\nn0, acknowledged, 11ms"
 	if got := strings.Join(lines, "\n"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
@@ -328,8 +327,8 @@ func TestWhoLacksWhat(t *testing.T) {
 	}
 }
 
-// TestFaultsHideNothing: where faults have swallowed much, what was lost without any comes first.
-func TestFaultsHideNothing(t *testing.T) {
+// A loss without a fault is reported first, even among many losses during faults.
+func TestFaultFreeLossIsReportedFirst(t *testing.T) {
 	t.Parallel()
 	h := &history.History{
 		Header: history.Header{Nodes: []string{"n0", "n1"}},

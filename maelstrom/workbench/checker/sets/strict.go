@@ -11,32 +11,32 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// strict holds every node to what it said itself.
+// strict is the state of the strict check, which considers the reads of each node separately.
 type strict struct {
 	*history.History
-	noun  string // for an element
+	noun  string // the workload's word for an element
 	found checker.Reading
 	adds  []Add  // in order of invocation
-	reads []Read // ok, likewise
-	all   []Read // with those that were not answered
+	reads []Read // the successful reads, in order of invocation
+	all   []Read // all reads, including failed ones
 }
 
 func (s *strict) judge() checker.Reading {
 	s.found.Verdict = checker.Unknown
 	s.checkContents()
-	for _, places := range s.Lives(history.Ops(s.reads)) {
-		life := make([]Read, len(places))
-		for i, place := range places {
-			life[i] = s.reads[place]
+	for _, indexes := range s.Lives(history.Ops(s.reads)) {
+		incarnation := make([]Read, len(indexes))
+		for i, index := range indexes {
+			incarnation[i] = s.reads[index]
 		}
-		s.checkLife(life)
+		s.checkMonotonic(incarnation)
 	}
 	s.checkEnd()
 	return s.found
 }
 
-// tell adds an anomaly for each element, and the story of the first ones.
-func (s *strict) tell(name string, elements history.Ranges, story func(element int) checker.Anomaly) {
+// report counts an anomaly for each element, and describes the first few.
+func (s *strict) report(name string, elements history.Ranges, story func(element int) checker.Anomaly) {
 	left := elements.Len()
 	for e := range elements.All() {
 		if s.found.Counts[name] >= checker.MaxExamples {
@@ -60,69 +60,70 @@ type growing struct {
 
 type growth struct{ at, element int }
 
-// before returns what the set held before an event. Events are asked for in order.
+// before returns the content of the set before the event with index at. Successive calls must not
+// decrease at.
 func (g *growing) before(at int) history.Ranges {
-	var news []int
+	var added []int
 	for len(g.next) > 0 && g.next[0].at < at {
-		news, g.next = append(news, g.next[0].element), g.next[1:]
+		added, g.next = append(added, g.next[0].element), g.next[1:]
 	}
-	if news != nil {
-		more, _ := history.NewRanges(news...)
+	if added != nil {
+		more, _ := history.NewRanges(added...)
 		g.all = g.all.Plus(more)
 	}
 	return g.all
 }
 
-// shown is what a node has shown already of what must not be. It is told once.
-type shown struct {
-	phantoms, doubles history.Ranges
-	foreign           bool
+// reported holds the anomalies already reported for a node, so that each is reported once.
+type reported struct {
+	phantoms, duplicates history.Ranges
+	foreign              bool
 }
 
-// checkContents looks for elements that a read should not have, or not twice.
+// checkContents looks for phantom and duplicate elements in each read.
 func (s *strict) checkContents() {
-	var given growing // what somebody had begun to add
+	var given growing // the elements of adds that were invoked and did not fail
 	for _, a := range s.adds {
 		if a.Outcome != history.Fail {
 			given.next = append(given.next, growth{a.Invoked.Index, a.Element})
 		}
 	}
-	nodes := map[string]*shown{}
+	nodes := map[string]*reported{}
 	for _, r := range history.ByReturn(s.reads) {
 		old := nodes[r.Node]
 		if old == nil {
-			old = &shown{}
+			old = &reported{}
 			nodes[r.Node] = old
 		}
 		s.checkRead(r, given.before(r.Returned.Index), old)
 	}
 }
 
-func (s *strict) checkRead(r Read, given history.Ranges, old *shown) {
+func (s *strict) checkRead(r Read, given history.Ranges, old *reported) {
 	if !r.Given {
-		s.found.Malformed(r.Op, "answered a read with null: a list without elements is []")
+		s.found.Malformed(r.Op, "answered a read with null: an empty list is []")
 	}
 	if len(r.Foreign) > 0 && !old.foreign {
 		old.foreign = true
 		s.found.Add(checker.Anomaly{
 			Name: Phantom, Ops: []*history.Op{r.Op},
-			Meaning: "A node returns something that is no integer, as all that it is given are.",
+			Meaning: "A read returned a non-integer, but clients add only integers.",
 			Story:   []string{fmt.Sprintf("%s returns %s%s", r.Node, r.Foreign[0], s.asText(r.Foreign[0]))},
 		})
 	}
-	phantoms, doubles := r.Elements.Minus(given).Minus(old.phantoms), r.Twice.Minus(old.doubles)
-	s.tell(Phantom, phantoms, func(e int) checker.Anomaly { return s.phantom(r, e) })
-	s.tell(Duplicate, doubles, func(e int) checker.Anomaly {
+	phantoms, duplicates := r.Elements.Minus(given).Minus(old.phantoms), r.Twice.Minus(old.duplicates)
+	s.report(Phantom, phantoms, func(e int) checker.Anomaly { return s.phantom(r, e) })
+	s.report(Duplicate, duplicates, func(e int) checker.Anomaly {
 		return checker.Anomaly{
 			Ops:   []*history.Op{r.Op},
 			Story: []string{fmt.Sprintf("%s returns %s %d more than once at %v", r.Node, s.noun, e, ms(r.Returned))},
 		}
 	})
-	old.phantoms, old.doubles = old.phantoms.Plus(phantoms), old.doubles.Plus(doubles)
+	old.phantoms, old.duplicates = old.phantoms.Plus(phantoms), old.duplicates.Plus(duplicates)
 }
 
-// asText says of a text which element it would be as a number. Names of fields in JSON are texts,
-// and so are the keys of objects in JavaScript.
+// asText returns a hint if a non-integer element is an added number in quotes. This mistake is
+// common, because the keys of JSON and JavaScript objects are strings.
 func (s *strict) asText(foreign string) string {
 	for _, a := range s.adds {
 		if foreign == strconv.Quote(strconv.Itoa(a.Element)) {
@@ -132,25 +133,28 @@ func (s *strict) asText(foreign string) string {
 	return ""
 }
 
-// phantom tells where an element did not come from.
+// phantom describes an element that a read must not have returned.
 func (s *strict) phantom(r Read, element int) checker.Anomaly {
 	for _, a := range s.adds {
 		switch {
 		case a.Element != element:
 		case a.Outcome == history.Fail && a.Invoked.Index < r.Returned.Index:
 			return checker.Anomaly{Ops: []*history.Op{a.Op, r.Op}, Story: []string{fmt.Sprintf(
-				"%s refused %s %d at %v (%v), and %s returns it", a.Node, s.noun, element, ms(a.Returned), a.Code, r.Node)}}
+				"%s rejected %s %d at %v (%v), but %s returns it",
+				a.Node, s.noun, element, ms(a.Returned), a.Code, r.Node)}}
 		case a.Invoked.Index > r.Returned.Index:
 			return checker.Anomaly{Ops: []*history.Op{r.Op, a.Op}, Story: []string{fmt.Sprintf(
-				"%s returns %s %d at %v, but nobody added it before %v", r.Node, s.noun, element, ms(r.Returned), ms(a.Invoked))}}
+				"%s returns %s %d at %v, but no client added it until %v",
+				r.Node, s.noun, element, ms(r.Returned), ms(a.Invoked))}}
 		}
 	}
 	return checker.Anomaly{Ops: []*history.Op{r.Op}, Story: []string{fmt.Sprintf(
-		"%s returns %s %d, which nobody ever added", r.Node, s.noun, element)}}
+		"%s returns %s %d, which no client added", r.Node, s.noun, element)}}
 }
 
-// checkLife wants every read of a node to have all that its earlier reads had, as long as it lives.
-func (s *strict) checkLife(reads []Read) {
+// checkMonotonic requires that each read of one incarnation of a node includes all elements of its
+// earlier reads.
+func (s *strict) checkMonotonic(reads []Read) {
 	var had history.Ranges
 	ended := history.ByReturn(reads)
 	for _, r := range reads {
@@ -158,16 +162,17 @@ func (s *strict) checkLife(reads []Read) {
 			had, ended = had.Plus(ended[0].Elements), ended[1:]
 		}
 		gone := had.Minus(r.Elements)
-		s.tell(Forgotten, gone, func(e int) checker.Anomaly {
+		s.report(Forgotten, gone, func(e int) checker.Anomaly {
 			earlier := reads[slices.IndexFunc(reads, func(r Read) bool { return r.Elements.Has(e) })]
 			return checker.Anomaly{Ops: []*history.Op{earlier.Op, r.Op}, Story: []string{fmt.Sprintf(
-				"%s has %s %d at %v, and no more at %v", r.Node, s.noun, e, ms(earlier.Returned), ms(r.Invoked))}}
+				"%s has %s %d at %v, but no longer at %v",
+				r.Node, s.noun, e, ms(earlier.Returned), ms(r.Invoked))}}
 		})
 		had = had.Minus(gone)
 	}
 }
 
-// acknowledged is the set of all that some node promised to keep.
+// acknowledged returns the elements of successful adds, in order of completion.
 func (s *strict) acknowledged() (all growing) {
 	for _, a := range s.adds {
 		if a.Outcome == history.OK {
@@ -178,52 +183,54 @@ func (s *strict) acknowledged() (all growing) {
 	return all
 }
 
-// checkEnd wants the last read of each node, after all faults, to have all that was acknowledged.
+// checkEnd requires that the final read of each node includes all acknowledged elements.
 func (s *strict) checkEnd() {
 	acknowledged := s.acknowledged()
 	var last []Read // of each node
-	for _, place := range s.found.LastAnswers(s.History, history.Ops(s.all)) {
-		last = append(last, s.all[place])
+	for _, index := range s.found.LastAnswers(s.History, history.Ops(s.all)) {
+		last = append(last, s.all[index])
 	}
 	var lost history.Ranges
 	for _, r := range slices.SortedFunc(slices.Values(last), byInvocation) {
 		lost = lost.Plus(acknowledged.before(r.Invoked.Index).Minus(r.Elements))
 	}
-	// What no fault is to blame for comes first, or it would go down among what faults have swallowed.
-	inCalm, others := s.inCalm(lost), lost
-	for _, part := range []history.Ranges{inCalm, lost.Minus(inCalm)} {
+	// Report a loss that no fault explains first. Otherwise losses during faults would crowd it out
+	// of the examples.
+	faultFree, others := s.faultFree(lost), lost
+	for _, part := range []history.Ranges{faultFree, lost.Minus(faultFree)} {
 		first := part.First()
-		s.tell(Lost, first, func(e int) checker.Anomaly {
+		s.report(Lost, first, func(e int) checker.Anomaly {
 			a := s.lost(e, last)
 			a.Table = s.whoLacks(part, last)
 			return a
 		})
 		others = others.Minus(first)
 	}
-	s.tell(Lost, others, func(e int) checker.Anomaly { return s.lost(e, last) })
+	s.report(Lost, others, func(e int) checker.Anomaly { return s.lost(e, last) })
 	if s.found.Verdict == checker.Unknown && len(last) > 0 && len(acknowledged.all) > 0 {
 		s.found.Verdict = checker.Valid
 	}
 }
 
-// calm is how long after it was acknowledged an element has to reach all others, before a fault is
-// an excuse.
-const calm = time.Second
+// propagationTime is how long an acknowledged element has to reach all nodes. A fault that starts
+// later does not explain its loss.
+const propagationTime = time.Second
 
-// inCalm returns those of some elements that were acknowledged while no fault was at work.
-func (s *strict) inCalm(elements history.Ranges) history.Ranges {
-	var calmly []int
+// faultFree returns those of the elements that were acknowledged while no fault was active, and at
+// least propagationTime before the next one.
+func (s *strict) faultFree(elements history.Ranges) history.Ranges {
+	var matching []int
 	for _, a := range s.adds {
-		if a.Outcome == history.OK && elements.Has(a.Element) && s.Calm(a.Returned, calm) {
-			calmly = append(calmly, a.Element)
+		if a.Outcome == history.OK && elements.Has(a.Element) && s.Calm(a.Returned, propagationTime) {
+			matching = append(matching, a.Element)
 		}
 	}
-	all, _ := history.NewRanges(calmly...)
+	all, _ := history.NewRanges(matching...)
 	return all
 }
 
-// lost tells who acknowledged an element, who lacks it at the end, and whether a fault stood
-// between them.
+// lost describes a lost element: which node acknowledged it, which nodes lack it at the end, and
+// whether a fault separated them.
 func (s *strict) lost(element int, last []Read) checker.Anomaly {
 	add := s.adds[slices.IndexFunc(s.adds, func(a Add) bool {
 		return a.Element == element && a.Outcome == history.OK
@@ -241,7 +248,7 @@ func (s *strict) lost(element int, last []Read) checker.Anomaly {
 		return !slices.Contains(lacking, node)
 	})
 	if len(cut) > 0 {
-		a.Story[0] += ", while a fault kept it from " + list(cut)
+		a.Story[0] += ", while it was partitioned from " + list(cut)
 	}
 	for _, kill := range s.Kills(add.Node) {
 		if kill.Index > add.Returned.Index && len(lacking) == len(last) {
@@ -249,13 +256,13 @@ func (s *strict) lost(element int, last []Read) checker.Anomaly {
 			return a
 		}
 	}
-	s.tellMissing(&a, add, lacking)
+	s.describeMissing(&a, add, lacking)
 	return a
 }
 
-// tellMissing tells nodes whose last read lacks what they knew from those that never showed it:
-// what is to be mended is not the same.
-func (s *strict) tellMissing(a *checker.Anomaly, add Add, lacking []string) {
+// describeMissing distinguishes nodes that once had the element from nodes that never returned it,
+// because the two point to different bugs.
+func (s *strict) describeMissing(a *checker.Anomaly, add Add, lacking []string) {
 	knew := func(node string) bool {
 		return node == add.Node || slices.ContainsFunc(s.reads, func(r Read) bool {
 			return r.Node == node && r.Elements.Has(add.Element)
@@ -265,7 +272,7 @@ func (s *strict) tellMissing(a *checker.Anomaly, add Add, lacking []string) {
 	forgetful := slices.DeleteFunc(slices.Clone(lacking), func(node string) bool { return !knew(node) })
 	without := slices.DeleteFunc(lacking, knew)
 	if len(forgetful) > 0 {
-		a.Story = append(a.Story, list(forgetful)+" knew of it, but did not return it in the last read")
+		a.Story = append(a.Story, list(forgetful)+" had it earlier, but not in the final read")
 	}
 	if len(without) > 0 {
 		a.Story = append(a.Story, list(without)+" did not have it at the end")
@@ -273,12 +280,12 @@ func (s *strict) tellMissing(a *checker.Anomaly, add Add, lacking []string) {
 	switch {
 	case len(forgetful) > 0 && !slices.ContainsFunc(forgetful, killed):
 		a.Meaning = LookAtReads
-	case len(without) > 0 && s.Calm(add.Returned, calm):
+	case len(without) > 0 && s.Calm(add.Returned, propagationTime):
 		a.Meaning = PassItOn
 	}
 }
 
-// list names some nodes as a person would.
+// list joins node names, as in "n0, n1 and n2".
 func list(nodes []string) string {
 	if last := len(nodes) - 1; last > 0 {
 		return strings.Join(nodes[:last], ", ") + " and " + nodes[last]

@@ -11,8 +11,8 @@ import (
 // maxColumns is how many elements a table has.
 const maxColumns = 8
 
-// whoLacks shows since when each node has had the first elements that are missing somewhere at the
-// end. Those that lack most come first.
+// whoLacks returns a table of the first lost elements, with the time at which each node first
+// returned them. The nodes that lack the most come first.
 func (s *strict) whoLacks(lost history.Ranges, last []Read) *checker.Table {
 	t := &checker.Table{Head: []string{s.noun}}
 	given := checker.Row{Name: "acknowledged at"}
@@ -24,9 +24,9 @@ func (s *strict) whoLacks(lost history.Ranges, last []Read) *checker.Table {
 			given.Cells = append(given.Cells, checker.Cell{Text: ms(a.Returned).String()})
 		}
 	}
-	t.Caption = fmt.Sprintf("Who lacks which %s: the first %d of %d, and when a read of each node first had it.",
-		s.noun, len(adds), lost.Len())
-	lacks := map[string]int{} // how many, by name of the row
+	t.Caption = fmt.Sprintf("Lost %ss, the first %d of %d: when each node first returned them in "+
+		"a read.", s.noun, len(adds), lost.Len())
+	lacks := map[string]int{} // number of missing elements, by node
 	for _, end := range last {
 		row := checker.Row{Name: end.Node}
 		for _, a := range adds {
@@ -42,26 +42,27 @@ func (s *strict) whoLacks(lost history.Ranges, last []Read) *checker.Table {
 	return t
 }
 
-// since says since when a node has had an element, or why it lacks it at the end.
+// since returns the table cell for one element and one node: when the node first returned the
+// element, or why it lacks it at the end.
 func (s *strict) since(add Add, end Read) checker.Cell {
 	first := slices.IndexFunc(s.reads, func(r Read) bool {
 		return r.Node == end.Node && r.Elements.Has(add.Element)
 	})
 	switch has := end.Elements.Has(add.Element); {
 	case has && end.Node == add.Node:
-		return checker.Cell{Text: "took it"}
+		return checker.Cell{Text: "acknowledged"}
 	case has:
 		return checker.Cell{Text: ms(s.reads[first].Returned).String()}
 	case first >= 0 || end.Node == add.Node:
 		return checker.Cell{Text: "lost it", Wrong: true}
 	case slices.Contains(s.Apart(add.Node, add.Returned), end.Node):
-		return checker.Cell{Text: "never (cut off)", Wrong: true}
+		return checker.Cell{Text: "never (partitioned)", Wrong: true}
 	default:
 		return checker.Cell{Text: "never", Wrong: true}
 	}
 }
 
-// chart shows how many elements each node lacked whenever it was read.
+// chart plots the number of acknowledged elements that each read lacked, by node.
 func (s *strict) chart() *checker.Chart {
 	lines := make([]checker.Line, len(s.Nodes))
 	acknowledged := s.acknowledged()
@@ -73,9 +74,9 @@ func (s *strict) chart() *checker.Chart {
 		}
 	}
 	return &checker.Chart{
-		Title: fmt.Sprintf("Which node lacks %ss, and since when", s.noun),
-		Note: fmt.Sprintf("By what each read of a node lacked of all that had been acknowledged before. "+
-			"Where a line ends above 0, its node lacks a %s for ever.", s.noun),
-		Axis: fmt.Sprintf("%ss that are missing", s.noun), Lines: lines,
+		Title: fmt.Sprintf("Missing %ss by node", s.noun),
+		Note: fmt.Sprintf("Each point counts what was acknowledged before a read but is missing "+
+			"from it. If a line ends above 0, that node still lacks some %ss at the end.", s.noun),
+		Axis: fmt.Sprintf("missing %ss", s.noun), Lines: lines,
 	}
 }
