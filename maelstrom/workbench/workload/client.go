@@ -12,19 +12,20 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// RoundTrip carries the body of a request to a node and returns the body of the reply. This is
-// where clusters differ: a simulated network in front of processes, HTTP to machines that run
-// already, or a function in memory. Its error says that no reply came.
+// RoundTrip sends the body of a request to a node and returns the body of the reply. It abstracts
+// the transport: a simulated network of local processes, HTTP to a running cluster, or a function
+// call. An error means that no reply arrived.
 type RoundTrip func(ctx context.Context, request []byte) (reply []byte, err error)
 
-// Client speaks Maelstrom's protocol with one node and has one request open at a time.
+// Client speaks Maelstrom's protocol with one node, one request at a time.
 type Client struct {
 	Node string
-	Name string // the client's own, if it has one
-	// Session is what a workload keeps with its client. It is nil at first, and again after an
-	// operation with an unknown outcome.
+	Name string // the client's name, if it has one
+	// Session is state that a workload keeps per client. It starts as nil, and is reset to nil
+	// after an operation with an unknown outcome.
 	Session any
-	// Lenient clients take null for an empty list or for no value, as Maelstrom's do.
+	// Lenient makes the client accept null for an empty list or a missing value, as Maelstrom's
+	// clients do.
 	Lenient bool
 
 	roundTrip RoundTrip
@@ -39,11 +40,12 @@ func NewClient(node string, roundTrip RoundTrip) *Client {
 // NextID returns the msg_id of the next request.
 func (c *Client) NextID() int { return c.lastID + 1 }
 
-// Fields are those of a body, beside type, msg_id and in_reply_to: values in a request, and
-// pointers to where the values of a reply go.
+// Fields are the fields of a message body other than type, msg_id and in_reply_to. For a request
+// they hold values; for a reply, pointers to decode into.
 type Fields map[string]any
 
-// Call sends a request of the given type and reads its reply, which has exactly the wanted fields.
+// Call sends a request of the given type and decodes the reply, which must have exactly the wanted
+// fields.
 func (c *Client) Call(ctx context.Context, kind string, request, wanted Fields) error {
 	c.lastID++
 	body := Fields{"type": kind, "msg_id": c.lastID}
@@ -59,7 +61,7 @@ func (c *Client) Call(ctx context.Context, kind string, request, wanted Fields) 
 	return c.read(reply, kind, wanted)
 }
 
-// read takes the wanted fields out of a reply.
+// read validates a reply and decodes the wanted fields.
 func (c *Client) read(reply []byte, kind string, wanted Fields) error {
 	var got map[string]json.RawMessage
 	if err := json.Unmarshal(reply, &got); err != nil {
@@ -99,15 +101,16 @@ func isInteger(text json.RawMessage) bool {
 	return json.Unmarshal(text, &n) == nil && string(text) != "null"
 }
 
-// Malformed is a reply that the protocol does not allow. It makes a test invalid by itself.
+// Malformed is the error for a reply that violates the protocol. One such reply makes a test
+// invalid.
 type Malformed struct {
 	Why   string // what is wrong with it
-	Asks  string // what the protocol asks for
+	Asks  string // what the protocol requires
 	Reply []byte
 }
 
 func (m *Malformed) Error() string {
-	return fmt.Sprintf("%s. The protocol asks: %s. The reply was: %.300s", m.Why, m.Asks, m.Reply)
+	return fmt.Sprintf("%s. The protocol requires: %s. The reply was: %.300s", m.Why, m.Asks, m.Reply)
 }
 
 func malformed(reply []byte, kind string, wanted Fields, why string, args ...any) error {
@@ -120,7 +123,7 @@ func malformed(reply []byte, kind string, wanted Fields, why string, args ...any
 		kind, kind, fields), reply}
 }
 
-// Refusal is an error that a node replies with.
+// Refusal is an error reply from a node.
 type Refusal struct {
 	Code int
 	Text string
@@ -128,7 +131,7 @@ type Refusal struct {
 
 func (r *Refusal) Error() string { return fmt.Sprintf("error %d: %.200s", r.Code, r.Text) }
 
-// readError reads an error. Its text is for people and may be missing.
+// readError decodes an error reply. Its text field is optional.
 func readError(reply []byte, code json.RawMessage) error {
 	r := &Refusal{}
 	if !isInteger(code) || json.Unmarshal(code, &r.Code) != nil {
@@ -142,10 +145,10 @@ func readError(reply []byte, code json.RawMessage) error {
 	return r
 }
 
-// definite are the codes that promise: it did not happen and never will.
+// definite lists the codes that guarantee that the operation had no effect and never will.
 var definite = []history.Code{1, 10, 11, 12, 14, 20, 21, 22, 30}
 
-// Outcome says what the error of an Invoke tells about the operation.
+// Outcome classifies the error that an operation's Invoke returned.
 func Outcome(op Operation, err error) (history.Outcome, history.Code) {
 	code := codeOf(err)
 	switch {

@@ -9,13 +9,13 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// Trouble says in words for those who write a node what came of an operation that failed: what the
-// node was asked, and what it answered.
+// Trouble describes a failed operation for the author of a node: the request, and the node's reply
+// or the lack of one.
 func Trouble(op *history.Op) string {
 	asked := request(op.Operation)
 	switch op.Code {
 	case history.Timeout:
-		limit := "in time" // the clock of a history stands still until the load begins
+		limit := "in time" // setup operations all have the time 0
 		if waited := (op.Returned.Time - op.Invoked.Time).Round(100 * time.Millisecond); waited > 0 {
 			limit = "within " + waited.String()
 		}
@@ -33,7 +33,7 @@ func Trouble(op *history.Op) string {
 // maxShown is how many bytes of a request are shown.
 const maxShown = 200
 
-// request returns the first request of an operation, without the number that it had.
+// request formats the first request of an operation, without its msg_id.
 func request(o history.Operation) string {
 	shown := "a " + o.Entry().F
 	again, ok := o.(Operation)
@@ -45,12 +45,12 @@ func request(o history.Operation) string {
 		var fields map[string]json.RawMessage
 		if !sent && json.Unmarshal(body, &fields) == nil {
 			delete(fields, "msg_id")
-			body, _ = json.Marshal(fields) // as it came from JSON
+			body, _ = json.Marshal(fields) // cannot fail: fields was decoded from JSON
 			shown, sent = Readable(body), true
 		}
 		return nil, context.Canceled
 	})
-	_ = again.Invoke(context.Background(), client) // it fails, as nobody is asked
+	_ = again.Invoke(context.Background(), client) // always fails; only the request is needed
 	if len(shown) > maxShown {
 		shown = shown[:maxShown] + "..."
 	}

@@ -9,7 +9,7 @@ import (
 	"maelraft/maelstrom/workbench/workload/broadcast"
 )
 
-// TestTrouble: who writes a node reads what it was asked, as it came on stdin.
+// The description of a failed operation shows the request as the node received it.
 func TestTrouble(t *testing.T) {
 	const late = 5003 * time.Millisecond
 	for _, test := range []struct {

@@ -9,34 +9,34 @@ import (
 	"strings"
 )
 
-// Help tells somebody who writes a node what it has to understand.
+// Help documents a workload's protocol for the author of a node.
 type Help struct {
-	// About says in a sentence what nodes have to do.
+	// About summarizes the task in one sentence.
 	About string
-	// Requests are all that clients send.
+	// Requests are all request types that clients send.
 	Requests []Request
-	// Examples are operations that send each of them.
+	// Examples are operations that together send every request type.
 	Examples []Operation
-	// Options are for a first test, if there are some with which more mistakes show.
+	// Options are suggested flags for a first test, if some expose more bugs than the defaults.
 	Options string
 }
 
-// Request is a type of request.
+// Request documents a request type. Means says what the node must do.
 type Request struct {
 	Type  string
 	Means string
-	// Answer has the fields of the answer to the example.
+	// Answer holds the fields of the example's reply.
 	Answer Fields
 }
 
-// Exchange is a request and its answer, both as bodies of messages.
+// Exchange is an example request and its reply, both as message bodies.
 type Exchange struct {
 	Request
 	Asked, Answered string
 }
 
-// Exchanges has a client carry out the examples. So what people read is what clients send, and they
-// take the answers.
+// Exchanges runs the examples through a real Client. This guarantees that the help shows the
+// requests that clients send, and replies that they accept.
 func (h Help) Exchanges() (all []Exchange, err error) {
 	client := NewClient("n0", func(ctx context.Context, asked []byte) ([]byte, error) {
 		r, answered, err := h.Answer(asked)
@@ -51,7 +51,7 @@ func (h Help) Exchanges() (all []Exchange, err error) {
 	return all, nil
 }
 
-// Answer answers a request as the example of its type is answered.
+// Answer returns the example reply for the type of the given request.
 func (h Help) Answer(asked []byte) (Request, []byte, error) {
 	var head struct {
 		Type  string
@@ -70,7 +70,7 @@ func (h Help) Answer(asked []byte) (Request, []byte, error) {
 	return h.Requests[i], answered, err
 }
 
-// Readable writes the body of a message with its type first and its numbers last.
+// Readable formats a message body with type first, and msg_id and in_reply_to last.
 func Readable(body []byte) string {
 	var fields map[string]json.RawMessage
 	if json.Unmarshal(body, &fields) != nil {

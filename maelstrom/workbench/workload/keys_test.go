@@ -28,7 +28,7 @@ func TestKeysAreDrawnExponentially(t *testing.T) {
 	}
 }
 
-// No value is written twice to a key, and a key that has had its writes is replaced by a new one.
+// No value is written twice to a key, and a key is replaced once it reaches its limit of writes.
 func TestKeysAreReplaced(t *testing.T) {
 	keys, source := workload.NewKeys(3, 4), rand.New(rand.NewPCG(1, 0))
 	last := map[int]int{}

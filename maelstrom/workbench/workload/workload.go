@@ -1,6 +1,6 @@
-// Package workload is the seam between the bench and what it tests. Each folder in it is one
-// workload, whole: what clients ask, the messages for it, what must hold, and the words for what
-// does not. To add one, copy the folder that is most like it.
+// Package workload defines the interface between the bench and a workload. Each subpackage is one
+// complete workload: its operations, messages, checks and explanations of anomalies. To add a
+// workload, copy the most similar subpackage.
 package workload
 
 import (
@@ -11,29 +11,31 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// Workload is what clients do in one test, and how the result is judged. The bench calls Next from
-// one goroutine only.
+// Workload generates the operations of a test and checks its history. The bench calls Next from one
+// goroutine only.
 type Workload interface {
-	// Setup returns what every node is asked before the load, one after the other. A node that does
-	// not do it ends the test.
+	// Setup returns the operations that each node receives, in order, before the load phase. If one
+	// fails, the test ends.
 	Setup() []Operation
-	// Next returns the next operation of the whole test. It depends on the draws and on what Next
-	// returned before, never on replies or on time: so a seed fixes the sequence.
+	// Next returns the next operation of the test. The result must depend only on draws and on
+	// earlier calls, never on replies or time, so that a seed determines the sequence.
 	Next(draws *rand.Rand) Operation
-	// Final returns what every node is asked when all faults are over, each until it is answered.
+	// Final returns the operations that each node receives after all faults have healed. Each is
+	// retried until the node serves it.
 	Final() []Operation
-	// Empty returns an operation of a function, into which a history is read; nil if there is none.
+	// Empty returns a new operation for the function f, into which a history file is decoded. It
+	// returns nil if the workload has no such function.
 	Empty(f string) history.Operation
-	// Check judges a history, also one from a file.
+	// Check checks a history, which may have been read from a file.
 	Check(h *history.History) checker.Result
-	// Help says what a node has to understand.
+	// Help documents the requests that a node must handle.
 	Help() Help
 }
 
-// Operation is something that a client does at a node. Its fields hold what is asked and, once
-// Invoke has returned without an error, what was answered.
+// Operation is an operation that a client can perform. Its fields hold the arguments and, after
+// Invoke has succeeded, the result.
 type Operation interface {
 	history.Operation
-	// Invoke does it: one request and its reply in most workloads, several in some.
+	// Invoke performs the operation. Most operations send one request; some send several.
 	Invoke(ctx context.Context, client *Client) error
 }

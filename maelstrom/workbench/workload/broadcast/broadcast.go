@@ -1,4 +1,4 @@
-// Package broadcast tests nodes that pass messages on, so that each of them has all in the end.
+// Package broadcast is the broadcast workload: every message must eventually reach every node.
 package broadcast
 
 import (
@@ -25,29 +25,29 @@ func New(nodes []string, topology string) *Workload {
 	return &Workload{topology: Topology{topology, neighbours(topology, nodes)}}
 }
 
-// Topology tells a node who its neighbours are. It may use them or not.
+// Topology tells a node its neighbours. The node may ignore them.
 type Topology struct {
 	Name       string
 	Neighbours map[string][]string
 }
 
-// Entry says how it is written down: by its name, as it is the same for all nodes.
+// Entry records only the topology's name, because the neighbours follow from it.
 func (t *Topology) Entry() history.Entry { return history.Entry{F: "topology", Value: &t.Name} }
 
-// Invoke does it.
+// Invoke implements workload.Operation.
 func (t *Topology) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Call(ctx, "topology", workload.Fields{"topology": t.Neighbours}, nil)
 }
 
-// Broadcast gives a message to a node, for all nodes.
+// Broadcast gives a node a message to deliver to all nodes.
 type Broadcast struct{ Message int }
 
-// Entry says how it is written down.
+// Entry implements history.Operation.
 func (b *Broadcast) Entry() history.Entry {
 	return history.Entry{F: "broadcast", Value: &b.Message}
 }
 
-// Invoke does it.
+// Invoke implements workload.Operation.
 func (b *Broadcast) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Call(ctx, "broadcast", workload.Fields{"message": b.Message}, nil)
 }
@@ -55,17 +55,17 @@ func (b *Broadcast) Invoke(ctx context.Context, client *workload.Client) error {
 // Read asks a node for all messages that it has.
 type Read struct{ Messages history.Set }
 
-// Entry says how it is written down.
+// Entry implements history.Operation.
 func (r *Read) Entry() history.Entry {
 	return history.Entry{F: "read", Value: (*history.Compact)(&r.Messages), ReadOnly: true}
 }
 
-// Invoke does it.
+// Invoke implements workload.Operation.
 func (r *Read) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Call(ctx, "read", nil, workload.Fields{"messages": &r.Messages})
 }
 
-// Empty returns an operation of a function, to be filled in.
+// Empty implements workload.Workload.
 func (w *Workload) Empty(f string) history.Operation {
 	switch f {
 	case "topology":
@@ -78,13 +78,13 @@ func (w *Workload) Empty(f string) history.Operation {
 	return nil
 }
 
-// Setup tells every node the topology.
+// Setup sends the topology to every node.
 func (w *Workload) Setup() []workload.Operation {
 	topology := w.topology
 	return []workload.Operation{&topology}
 }
 
-// Next returns as many reads as broadcasts.
+// Next returns a read or a broadcast, with equal probability.
 func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	if draws.IntN(2) == 0 {
 		return &Read{}
@@ -96,7 +96,7 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 // Final reads every node once more.
 func (w *Workload) Final() []workload.Operation { return []workload.Operation{&Read{}} }
 
-// Check takes the messages for a set that all nodes share.
+// Check checks the messages as a grow-only set.
 func (w *Workload) Check(h *history.History) checker.Result {
 	var adds []sets.Add
 	var reads []sets.Read
@@ -113,14 +113,15 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	return result.Explain(meanings)
 }
 
-// nameNeighbours says to whom a node should have passed on what did not reach all others.
+// nameNeighbours adds the neighbours of the acknowledging node to the description of each lost
+// message.
 func nameNeighbours(h *history.History, anomalies []checker.Anomaly) {
 	i := slices.IndexFunc(h.Ops, func(op *history.Op) bool {
 		_, ok := op.Operation.(*Topology)
 		return ok
 	})
 	if i < 0 {
-		return // Maelstrom's histories do not say
+		return // Maelstrom's histories do not record the topology
 	}
 	name := h.Ops[i].Operation.(*Topology).Name
 	links, talk := neighbours(name, h.Nodes), h.Talk()
@@ -131,16 +132,16 @@ func nameNeighbours(h *history.History, anomalies []checker.Anomaly) {
 		node := a.Ops[0].Node
 		a.Story = append(a.Story,
 			fmt.Sprintf("%s has these neighbours (--topology %s): %s", node, name, strings.Join(links[node], ", ")))
-		anomalies[i].Story = append(a.Story, silence(h.Nodes, links, talk, a.Ops[1:])...)
+		anomalies[i].Story = append(a.Story, unusedLinks(h.Nodes, links, talk, a.Ops[1:])...)
 	}
 }
 
-// maxSilent is how many links are named that no message has taken.
-const maxSilent = 3
+// maxUnusedLinks limits the unused links that a description names.
+const maxUnusedLinks = 3
 
-// silence tells which nodes that had a message have never sent anything to a neighbour that lacks
-// it, as its last read shows. Nodes with a topology of their own need not do that.
-func silence(nodes []string, links, talk map[string][]string, lacking []*history.Op) (steps []string) {
+// unusedLinks describes the links on which a node that has the message never sent a request to a
+// neighbour that lacks it. It returns nil if the nodes use a topology of their own.
+func unusedLinks(nodes []string, links, talk map[string][]string, lacking []*history.Op) (steps []string) {
 	lacks := func(node string) bool {
 		return slices.ContainsFunc(lacking, func(read *history.Op) bool { return read.Node == node })
 	}
@@ -151,7 +152,7 @@ func silence(nodes []string, links, talk map[string][]string, lacking []*history
 	}
 	for _, node := range nodes {
 		for _, other := range links[node] {
-			if len(talk) > 0 && len(steps) < maxSilent && !lacks(node) && lacks(other) && !slices.Contains(talk[node], other) {
+			if len(talk) > 0 && len(steps) < maxUnusedLinks && !lacks(node) && lacks(other) && !slices.Contains(talk[node], other) {
 				steps = append(steps, fmt.Sprintf("%s never sent its neighbour %s anything but replies", node, other))
 			}
 		}
@@ -159,33 +160,37 @@ func silence(nodes []string, links, talk map[string][]string, lacking []*history
 	return steps
 }
 
-// meanings explains what the checker of sets finds, in terms of messages, and what to look for.
+// meanings explains each anomaly in terms of messages, and suggests likely causes.
 var meanings = map[string]string{
-	sets.Lost: "A node acknowledged a message that another never got. What a partition swallows is gone: " +
-		"is a message sent again until the neighbour has confirmed it?",
-	sets.Duplicate: "A node has a message more than once. Does it look whether it has a message before it " +
-		"stores it? Messages come again: by another way, or because they were sent again.",
-	sets.Phantom: "A node has a message that nobody had broadcast. What does its store begin with?",
-	sets.Forgotten: "A node had a message and has it no more. Does a read return all that the node has? Does " +
-		"something replace its store, such as an answer of a neighbour or a new topology?",
+	sets.Lost: "A node acknowledged a message that another node never received. A partition " +
+		"drops messages for good: does a node resend each message until its neighbour " +
+		"acknowledges it?",
+	sets.Duplicate: "A read returned a message more than once. Does the node check for " +
+		"duplicates before it stores a message? The same message can arrive by another path, or " +
+		"as a retry.",
+	sets.Phantom: "A node has a message that no client broadcast. Does its store start out empty?",
+	sets.Forgotten: "A node returned a message and later stopped returning it. Does a read " +
+		"return all that the node has? Does a neighbour's reply or a new topology overwrite its " +
+		"store?",
 }
 
-// Help says what a node has to understand.
+// Help documents the requests that a node must handle.
 func (w *Workload) Help() workload.Help {
 	nodes := []string{"n0", "n1", "n2"}
 	return workload.Help{
-		About: "Nodes pass messages on, until each of them has all.",
+		About: "Nodes forward messages until every node has all of them.",
 		Requests: []workload.Request{
-			{Type: "topology", Means: "Comes once, first: who may be a neighbour of whom. You need not heed it."},
-			{Type: "broadcast", Means: "Keep the message, and see to it that all other nodes get it."},
+			{Type: "topology", Means: "Sent once, first: each node's neighbours. You may ignore it."},
+			{Type: "broadcast", Means: "Store the message and deliver it to all other nodes."},
 			{
-				Type: "read", Means: "Say which messages you have, each once, in any order: [] if there are none.",
+				Type:   "read",
+				Means:  "Return all stored messages, each once, in any order; [] if there are none.",
 				Answer: workload.Fields{"messages": []int{1000}},
 			},
 		},
 		Examples: []workload.Operation{
 			&Topology{Neighbours: neighbours("line", nodes)}, &Broadcast{Message: 1000}, &Read{},
 		},
-		Options: "--topology tree4", // with a single way from each node to any other, all must be served
+		Options: "--topology tree4", // a tree has no redundant paths to hide a missed neighbour
 	}
 }

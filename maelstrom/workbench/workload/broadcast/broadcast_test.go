@@ -20,7 +20,7 @@ import (
 	"maelraft/maelstrom/workbench/workload/broadcast"
 )
 
-// node passes messages on: new ones at once, and all that it has again and again.
+// node forwards new messages at once, and periodically resends all its messages.
 type node struct {
 	*benchtest.Peer
 	defects
@@ -28,18 +28,18 @@ type node struct {
 	mu         sync.Mutex
 	has        []int
 	neighbours []string
-	rebuilt    time.Time // when it will have its new topology
+	rebuilt    time.Time // when its topology change completes
 }
 
-// defects are what students get wrong.
+// defects are typical bugs of a node.
 type defects struct {
-	once      bool // what has been sent on is never sent again
-	keeps     bool // only what clients send is sent on
-	storesAll bool // what comes again is stored again
-	echoes    bool // what comes again is sent on again
+	once      bool // a message is never resent
+	keeps     bool // only messages from clients are forwarded
+	storesAll bool // duplicates are stored
+	echoes    bool // duplicates are forwarded
 	sentinel  bool // the store begins with -1
 	saysNull  bool // an empty store is null, as a nil slice is in Go
-	rebuilds  bool // what comes while the topology is being changed is acknowledged and dropped
+	rebuilds  bool // messages during a topology change are acknowledged and dropped
 }
 
 func (d defects) start(p *benchtest.Peer) benchtest.Process {
@@ -51,7 +51,7 @@ func (d defects) start(p *benchtest.Peer) benchtest.Process {
 		n.has = []int{-1}
 	}
 	if !d.once {
-		p.Every(200*time.Millisecond, func() { n.tell(n.all()) })
+		p.Every(200*time.Millisecond, func() { n.gossip(n.all()) })
 	}
 	return n
 }
@@ -67,7 +67,7 @@ func (n *node) Answer(kind string, body []byte) (workload.Fields, error) {
 		var b struct{ Message int }
 		err := json.Unmarshal(body, &b)
 		if !n.rebuilds || time.Now().After(n.rebuilt) {
-			n.take(b.Message, true)
+			n.store(b.Message, true)
 		}
 		return nil, err
 	}
@@ -76,11 +76,11 @@ func (n *node) Answer(kind string, body []byte) (workload.Fields, error) {
 
 func (n *node) Receive(_ string, messages any) {
 	for _, m := range messages.([]int) {
-		n.take(m, !n.keeps)
+		n.store(m, !n.keeps)
 	}
 }
 
-func (n *node) take(message int, passOn bool) {
+func (n *node) store(message int, passOn bool) {
 	n.mu.Lock()
 	known := slices.Contains(n.has, message)
 	if !known || n.storesAll {
@@ -88,11 +88,11 @@ func (n *node) take(message int, passOn bool) {
 	}
 	n.mu.Unlock()
 	if passOn && (!known || n.echoes) {
-		n.tell([]int{message})
+		n.gossip([]int{message})
 	}
 }
 
-func (n *node) tell(messages []int) {
+func (n *node) gossip(messages []int) {
 	for _, neighbour := range n.neighbours {
 		n.Send(neighbour, messages)
 	}
@@ -105,9 +105,9 @@ func (n *node) all() []int {
 }
 
 var (
-	calm  = benchtest.Weather{Delay: 10 * time.Millisecond}
-	slow  = benchtest.Weather{Delay: time.Second}
-	rough = benchtest.Weather{Delay: 50 * time.Millisecond, Partition: 500 * time.Millisecond, Duplicate: true}
+	noFaults = benchtest.Weather{Delay: 10 * time.Millisecond}
+	slow     = benchtest.Weather{Delay: time.Second}
+	faulty   = benchtest.Weather{Delay: 50 * time.Millisecond, Partition: 500 * time.Millisecond, Duplicate: true}
 )
 
 var options = load.Options{
@@ -121,44 +121,44 @@ func judge(t *testing.T, d defects, w benchtest.Weather, o load.Options, seed ui
 	return benchtest.Judge(t, benchtest.NewCluster(o.Threads, w, d.start), create, o)
 }
 
-func TestRightNodesAreValid(t *testing.T) {
+func TestCorrectNodesAreValid(t *testing.T) {
 	for seed := range benchtest.Seeds(100) {
-		r := judge(t, defects{}, rough, options, seed)
+		r := judge(t, defects{}, faulty, options, seed)
 		if r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
 			t.Fatalf("seed %d: %+v", seed, r)
 		}
 	}
 }
 
-// TestDefectsAreNamed: the strict reading finds each defect in each run. Maelstrom finds some, some
-// by luck, and some never.
-func TestDefectsAreNamed(t *testing.T) {
+// The strict check finds each defect in every run. Maelstrom finds some always, some by luck, and
+// some never.
+func TestDefectsAreReported(t *testing.T) {
 	const byLuck = checker.Verdict("")
 	brief, many, quirks := options, options, options
-	brief.Operations, brief.Threads = 12, 3 // or the flood would drown the last messages
-	many.Threads = 12                       // one of so many is read before it has a message
+	brief.Operations, brief.Threads = 12, 3 // otherwise the flood would drop the last messages
+	many.Threads = 12                       // so that some node is read while it is empty
 	quirks.Threads, quirks.Quirks = 12, true
 	for _, test := range []struct {
 		name     string
 		defects  defects
-		weather  benchtest.Weather
+		faults   benchtest.Weather
 		options  load.Options
 		want     string
 		official checker.Verdict
 	}{
-		{"forwards once", defects{once: true}, rough, options, sets.Lost, byLuck},
-		{"stores without a look", defects{once: true, storesAll: true}, calm, options, sets.Duplicate, checker.Valid},
-		{"an endless echo", defects{once: true, echoes: true}, calm, brief, checker.Flood, checker.Valid},
+		{"forwards once", defects{once: true}, faulty, options, sets.Lost, byLuck},
+		{"stores duplicates", defects{once: true, storesAll: true}, noFaults, options, sets.Duplicate, checker.Valid},
+		{"an endless echo", defects{once: true, echoes: true}, noFaults, brief, checker.Flood, checker.Valid},
 		{"null for an empty list", defects{saysNull: true}, slow, many, checker.MalformedReply, byLuck},
 		{"null as Maelstrom takes it", defects{saysNull: true}, slow, quirks, checker.MalformedReply, checker.Valid},
-		{"a sentinel", defects{sentinel: true}, rough, options, sets.Phantom, checker.Valid},
-		{"a new topology", defects{rebuilds: true}, rough, options, sets.Lost, checker.Invalid},
+		{"a sentinel", defects{sentinel: true}, faulty, options, sets.Phantom, checker.Valid},
+		{"a new topology", defects{rebuilds: true}, faulty, options, sets.Lost, checker.Invalid},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			for seed := range benchtest.Seeds(20) {
-				r := judge(t, test.defects, test.weather, test.options, seed)
+				r := judge(t, test.defects, test.faults, test.options, seed)
 				if r.Strict.Counts[test.want] == 0 || r.Strict.Verdict != checker.Invalid {
-					t.Errorf("seed %d: the strict reading finds %v", seed, r.Strict.Counts)
+					t.Errorf("seed %d: the strict check finds %v", seed, r.Strict.Counts)
 				}
 				if test.official != byLuck && r.Official.Verdict != test.official {
 					t.Errorf("seed %d, official: %s %v", seed, r.Official.Verdict, r.Official.Counts)
@@ -168,10 +168,10 @@ func TestDefectsAreNamed(t *testing.T) {
 	}
 }
 
-// TestNeighboursAreNamed: without faults nobody is sent to look for lost messages, but to those who
-// should have got them.
+// Without faults, the description of a lost message names the neighbours instead of blaming the
+// network.
 func TestNeighboursAreNamed(t *testing.T) {
-	r := judge(t, defects{once: true, keeps: true}, calm, options, 1)
+	r := judge(t, defects{once: true, keeps: true}, noFaults, options, 1)
 	for _, a := range r.Strict.Anomalies {
 		story := strings.Join(a.Story, "\n")
 		if a.Name == sets.Lost && (a.Meaning != sets.PassItOn || !strings.Contains(story, a.Ops[0].Node+" has these neighbours (--topology grid): n")) {
@@ -183,9 +183,9 @@ func TestNeighboursAreNamed(t *testing.T) {
 	}
 }
 
-// TestSilenceIsTold: a node that has a message, and sends nothing to a neighbour that lacks it, is
-// named, unless nodes have a topology of their own.
-func TestSilenceIsTold(t *testing.T) {
+// The description names a node that has the message but sent nothing to a neighbour that lacks it,
+// unless the nodes use a topology of their own.
+func TestUnusedLinksAreReported(t *testing.T) {
 	t.Parallel()
 	const events = `{"workload":"broadcast","nodes":["n0","n1","n2","n3"]}
 {"process":0,"node":"n0","type":"invoke","f":"topology","value":"line"}

@@ -9,7 +9,7 @@ import (
 	"maelraft/maelstrom/workbench/workload/broadcast"
 )
 
-// links returns the topology that nodes are told, as JSON.
+// links returns the topology that nodes receive, as JSON.
 func links(topology string, nodes int) string {
 	var names []string
 	for i := range nodes {
@@ -40,12 +40,12 @@ func TestTopologies(t *testing.T) {
 		}
 	}
 	if links("tree", 9) != links("tree2", 9) {
-		t.Error("tree and tree2 are one and the same")
+		t.Error("tree and tree2 differ")
 	}
 }
 
-// Every node reaches every other one, and no link goes one way.
-func TestTopologiesAreWhole(t *testing.T) {
+// Every topology is connected, and all its links are bidirectional.
+func TestTopologiesAreConnected(t *testing.T) {
 	t.Parallel()
 	for _, name := range broadcast.Topologies {
 		for nodes := 1; nodes <= 26; nodes++ {

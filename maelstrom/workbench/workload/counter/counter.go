@@ -1,4 +1,4 @@
-// Package counter tests nodes that count together: only up, or up and down.
+// Package counter implements the g-counter (grow-only) and pn-counter (up and down) workloads.
 package counter
 
 import (
@@ -14,29 +14,29 @@ import (
 // Workload adds small numbers and reads the sum at all nodes.
 type Workload struct{ falls bool }
 
-// New returns the workload: pn-counter if the counter also falls, else g-counter.
+// New returns the pn-counter workload if falls is set, and the g-counter workload otherwise.
 func New(falls bool) *Workload { return &Workload{falls} }
 
 // Add changes the counter.
 type Add struct{ Delta int }
 
-// Entry says how it is written down.
+// Entry implements history.Operation.
 func (a *Add) Entry() history.Entry { return history.Entry{F: "add", Value: &a.Delta} }
 
-// Invoke does it.
+// Invoke implements workload.Operation.
 func (a *Add) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Call(ctx, "add", workload.Fields{"delta": a.Delta}, nil)
 }
 
-// Read asks a node for the sum, which is nil until it has answered.
+// Read asks a node for the counter's value. Value is nil until the node replies.
 type Read struct{ Value *int }
 
-// Entry says how it is written down.
+// Entry implements history.Operation.
 func (r *Read) Entry() history.Entry {
 	return history.Entry{F: "read", Value: &r.Value, ReadOnly: true}
 }
 
-// Invoke does it.
+// Invoke implements workload.Operation.
 func (r *Read) Invoke(ctx context.Context, client *workload.Client) error {
 	err := client.Call(ctx, "read", nil, workload.Fields{"value": &r.Value})
 	if err == nil && r.Value == nil {
@@ -45,7 +45,7 @@ func (r *Read) Invoke(ctx context.Context, client *workload.Client) error {
 	return err
 }
 
-// Empty returns an operation of a function, to be filled in.
+// Empty implements workload.Workload.
 func (w *Workload) Empty(f string) history.Operation {
 	switch f {
 	case "add":
@@ -56,11 +56,11 @@ func (w *Workload) Empty(f string) history.Operation {
 	return nil
 }
 
-// Setup asks for nothing.
+// Setup returns no operations.
 func (w *Workload) Setup() []workload.Operation { return nil }
 
-// Next returns as many reads as adds, of -5 to 4. A counter that does not fall goes without the
-// negative ones, and so has two reads for each add.
+// Next returns a read or an add of -5 to 4, with equal probability. For g-counter it discards
+// negative adds, which leaves two reads per add.
 func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	for {
 		if draws.IntN(2) == 0 {
@@ -75,7 +75,7 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 // Final reads every node once more.
 func (w *Workload) Final() []workload.Operation { return []workload.Operation{&Read{}} }
 
-// Check wants every node to have the sum in the end.
+// Check requires that every node ends with the sum of the adds.
 func (w *Workload) Check(h *history.History) checker.Result {
 	var adds []counters.Add
 	var reads []counters.Read
@@ -94,39 +94,44 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	return counters.Check(h, adds, reads).Explain(meanings)
 }
 
-// meanings explains what the checker of counters finds, and what to look for.
+// meanings explains each anomaly and suggests likely causes.
 var meanings = map[string]string{
-	counters.Lost: "A node acknowledged an add, and the sum lacks it. Do two nodes read the same value, and the " +
-		"second write undoes the first? Write with cas, and try again when it fails.",
-	counters.Twice: "The sum has more than was ever added. Is an add done again after a time-out, although it had " +
-		"been done, or does a node add up what it is told again and again?",
-	counters.WrongSum: "No choice of the adds gives the sum. Is one lost or counted twice? If nodes take the " +
-		"maximum of what they are told, count up and down apart: a sum that falls is not a maximum. If they take " +
-		"what they are told as it is, an old message may undo a newer one.",
-	counters.OutOfReach: "A node says more, or less, than all that anybody had asked for until then. Does it add " +
-		"up what it is told again and again?",
-	counters.Fell: "A node says less than it said before, although nothing was taken away. Does it ask somebody " +
-		"who knows less?",
-	counters.Disagree: "Nodes differ, although the network was whole again. Does one answer from what it learned " +
-		"long ago? seq-kv may give an old value, too, until one writes something new to it.",
+	counters.Lost: "An acknowledged add is missing from the sum. Can two nodes read the same " +
+		"value, so that the second write overwrites the first? Write with cas, and retry when it " +
+		"fails.",
+	counters.Twice: "The sum is higher than the total of all adds. Is an add retried after a " +
+		"timeout although it had succeeded? Does a node add the same update from a peer more " +
+		"than once?",
+	counters.WrongSum: "The final value is not a possible sum of the adds. Is an add lost or " +
+		"counted twice? If nodes merge by taking the maximum, keep increments and decrements in " +
+		"separate counters, because a maximum never decreases. If nodes overwrite their state " +
+		"with what they receive, an old message can undo a newer one.",
+	counters.OutOfReach: "A read returned a value that the adds invoked so far cannot produce. " +
+		"Does the node add the same update from a peer more than once?",
+	counters.Fell: "A node returned a lower value than before, although no delta was negative. " +
+		"Does it read from a stale replica?",
+	counters.Disagree: "Nodes return different values, although all faults have healed. Does a " +
+		"node reply from a stale cache? seq-kv may also return a stale value until the node " +
+		"writes something new to it.",
 }
 
-// Help says what a node has to understand.
+// Help documents the requests that a node must handle.
 func (w *Workload) Help() workload.Help {
 	h := workload.Help{
-		About: "Nodes count together. The counter only grows.",
+		About: "Nodes replicate a counter that only grows.",
 		Requests: []workload.Request{
-			{Type: "add", Means: `Add "delta" to the counter, which begins at 0.`},
+			{Type: "add", Means: `Add "delta" to the counter, which starts at 0.`},
 			{
-				Type: "read", Means: "Say how far the counter is. In the end all nodes must say the same.",
+				Type:   "read",
+				Means:  "Return the counter's value. All nodes must eventually return the same.",
 				Answer: workload.Fields{"value": 3},
 			},
 		},
 		Examples: []workload.Operation{&Add{Delta: 3}, &Read{}},
 	}
 	if w.falls {
-		h.About = "Nodes count together, up and down."
-		h.Requests[0].Means = `Add "delta" to the counter, which begins at 0. It may be negative.`
+		h.About = "Nodes replicate a counter that can go up and down."
+		h.Requests[0].Means = `Add "delta" to the counter, which starts at 0. It may be negative.`
 		h.Requests[1].Answer = workload.Fields{"value": -3}
 		h.Examples[0] = &Add{Delta: -3}
 	}

@@ -18,26 +18,26 @@ import (
 	"maelraft/scripts/short"
 )
 
-// gossiper counts what it was given itself, up and down apart, and tells the others again and again
-// what it knows of each node.
+// gossiper is a CRDT counter. It counts its own increments and decrements separately, and
+// periodically sends all known counts to its peers.
 type gossiper struct {
 	mu       sync.Mutex
 	self     string
 	up, down map[string]int // by node
-	sloppy
+	gossipDefects
 }
 
-// sloppy is what students get wrong who let nodes tell one another.
-type sloppy struct {
-	signed bool // ups and downs share one count, and the higher one is taken to be the newer
-	addsUp bool // what others tell is added to what is known
+// sloppy holds typical bugs of a gossiping counter.
+type gossipDefects struct {
+	signed bool // increments and decrements share one count, merged by maximum
+	addsUp bool // a peer's count is added instead of merged
 }
 
-func (s sloppy) start(p *benchtest.Peer) benchtest.Process {
-	g := &gossiper{self: p.Name, up: map[string]int{}, down: map[string]int{}, sloppy: s}
+func (s gossipDefects) start(p *benchtest.Peer) benchtest.Process {
+	g := &gossiper{self: p.Name, up: map[string]int{}, down: map[string]int{}, gossipDefects: s}
 	pause := 200 * time.Millisecond
 	if s.addsUp {
-		pause = 2 * time.Second // or the sums would be too long for an integer
+		pause = 2 * time.Second // otherwise the sums would overflow
 	}
 	p.Every(pause, func() {
 		for _, other := range p.Others {
@@ -47,7 +47,7 @@ func (s sloppy) start(p *benchtest.Peer) benchtest.Process {
 	return g
 }
 
-// counts are those of all nodes: up and down.
+// counts holds the increments and the decrements, by node.
 type counts [2]map[string]int
 
 func (g *gossiper) known() counts {
@@ -92,29 +92,31 @@ func (g *gossiper) Receive(from string, message any) {
 	}
 }
 
-// keeper keeps the sum in seq-kv. A right one changes it with cas, and writes something new before
-// it reads, as seq-kv may answer from the past otherwise.
-type keeper struct {
+// keeper keeps the sum in seq-kv. A correct keeper updates it with cas, and writes a fresh value
+// before each read, because seq-kv may otherwise return a stale one.
+type storeNode struct {
 	*benchtest.Peer
-	careless
+	storeDefects
 
 	mu    sync.Mutex
 	after int // the sum after the last add here
 }
 
-// careless is what students get wrong who keep the sum in a store.
-type careless struct {
-	writes  bool // the new sum is written, whatever stands there by now
-	retries bool // an add whose answer takes long is done again
+// careless holds typical bugs of a counter that is kept in a store.
+type storeDefects struct {
+	writes  bool // the new sum is written without cas
+	retries bool // a slow add is repeated
 	caches  bool // reads give the sum after the last add here
-	trusts  bool // what seq-kv says is taken to be the latest
+	trusts  bool // reads from seq-kv are assumed to be current
 }
 
-func (c careless) start(p *benchtest.Peer) benchtest.Process { return &keeper{Peer: p, careless: c} }
+func (c storeDefects) start(p *benchtest.Peer) benchtest.Process {
+	return &storeNode{Peer: p, storeDefects: c}
+}
 
-func (k *keeper) Receive(string, any) {}
+func (k *storeNode) Receive(string, any) {}
 
-func (k *keeper) Answer(kind string, body []byte) (workload.Fields, error) {
+func (k *storeNode) Answer(kind string, body []byte) (workload.Fields, error) {
 	var b struct{ Delta int }
 	if err := json.Unmarshal(body, &b); err != nil {
 		return nil, err
@@ -142,7 +144,7 @@ func (k *keeper) Answer(kind string, body []byte) (workload.Fields, error) {
 	}
 }
 
-func (k *keeper) read() int {
+func (k *storeNode) read() int {
 	k.mu.Lock()
 	after := k.after
 	k.mu.Unlock()
@@ -150,24 +152,24 @@ func (k *keeper) read() int {
 		return after
 	}
 	if !k.trusts {
-		// This was never written before, not even before the node was killed.
+		// The timestamp is a fresh value, even after a restart.
 		mark := workload.Fields{"type": "write", "key": k.Name, "value": time.Now().UnixNano()}
-		_ = k.Ask("seq-kv", mark, &struct{}{}) // a write is never refused
+		_ = k.Ask("seq-kv", mark, &struct{}{}) // a write never fails
 	}
 	return k.latest()
 }
 
-// latest is the sum as seq-kv tells it, which is 0 as long as there is none.
-func (k *keeper) latest() int {
+// latest reads the sum from seq-kv. A missing key counts as 0.
+func (k *storeNode) latest() int {
 	var b struct{ Value int }
 	_ = k.Ask("seq-kv", workload.Fields{"type": "read", "key": "sum"}, &b)
 	return b.Value
 }
 
 var (
-	calm  = benchtest.Weather{Delay: 10 * time.Millisecond}
-	rough = benchtest.Weather{Delay: 30 * time.Millisecond, Partition: 500 * time.Millisecond, Duplicate: true}
-	fatal = benchtest.Weather{Delay: 10 * time.Millisecond, Partition: 500 * time.Millisecond, Kill: time.Second}
+	noFaults  = benchtest.Weather{Delay: 10 * time.Millisecond}
+	faulty    = benchtest.Weather{Delay: 30 * time.Millisecond, Partition: 500 * time.Millisecond, Duplicate: true}
+	withKills = benchtest.Weather{Delay: 10 * time.Millisecond, Partition: 500 * time.Millisecond, Kill: time.Second}
 )
 
 func judge(
@@ -181,15 +183,15 @@ func judge(
 	})
 }
 
-func TestRightNodesAreValid(t *testing.T) {
+func TestCorrectNodesAreValid(t *testing.T) {
 	for name, test := range map[string]struct {
 		program benchtest.Program
-		weather benchtest.Weather
+		faults  benchtest.Weather
 	}{
-		"gossip": {sloppy{}.start, rough}, "seq-kv": {careless{}.start, fatal},
+		"gossip": {gossipDefects{}.start, faulty}, "seq-kv": {storeDefects{}.start, withKills},
 	} {
 		for seed := range benchtest.Seeds(100) {
-			r := judge(t, seed%2 == 0, test.program, test.weather, seed)
+			r := judge(t, seed%2 == 0, test.program, test.faults, seed)
 			if r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
 				t.Fatalf("%s, seed %d: %+v", name, seed, r)
 			}
@@ -197,25 +199,25 @@ func TestRightNodesAreValid(t *testing.T) {
 	}
 }
 
-// TestDefectsAreNamed: the strict reading finds each defect in each run, and so does Maelstrom.
-func TestDefectsAreNamed(t *testing.T) {
+// Both checks find each defect in every run.
+func TestDefectsAreReported(t *testing.T) {
 	for _, test := range short.Some([]struct {
 		name    string
 		falls   bool
 		program benchtest.Program
 		want    string
 	}{
-		{"a write without cas", false, careless{writes: true}.start, counters.Lost},
-		{"an add done again", false, careless{retries: true}.start, counters.Twice},
-		{"signed sums", true, sloppy{signed: true}.start, counters.WrongSum},
-		{"replicas added up", false, sloppy{addsUp: true}.start, counters.Twice},
-		{"replicas added up all the time", false, sloppy{addsUp: true}.start, counters.OutOfReach},
+		{"a write without cas", false, storeDefects{writes: true}.start, counters.Lost},
+		{"an add done again", false, storeDefects{retries: true}.start, counters.Twice},
+		{"signed sums", true, gossipDefects{signed: true}.start, counters.WrongSum},
+		{"replicas added up", false, gossipDefects{addsUp: true}.start, counters.Twice},
+		{"replicas added up all the time", false, gossipDefects{addsUp: true}.start, counters.OutOfReach},
 	}) {
 		t.Run(test.name, func(t *testing.T) {
 			for seed := range benchtest.Seeds(20) {
-				r := judge(t, test.falls, test.program, calm, seed)
+				r := judge(t, test.falls, test.program, noFaults, seed)
 				if r.Strict.Counts[test.want] == 0 || r.Strict.Verdict != checker.Invalid {
-					t.Errorf("seed %d: the strict reading finds %v", seed, r.Strict.Counts)
+					t.Errorf("seed %d: the strict check finds %v", seed, r.Strict.Counts)
 				}
 				if r.Official.Verdict != checker.Invalid {
 					t.Errorf("seed %d, official: %s", seed, r.Official.Verdict)
@@ -225,13 +227,13 @@ func TestDefectsAreNamed(t *testing.T) {
 	}
 }
 
-// An old final read may give the right sum by luck. Whenever it does not, the strict reading says
-// how much is missing, and that the nodes disagree unless they are all equally late.
-func TestStaleReadsAreNamedWhenTheyShow(t *testing.T) {
-	for name, c := range map[string]careless{"a cache": {caches: true}, "seq-kv's past": {trusts: true}} {
+// A stale final read may return the correct sum by luck. When it does not, the strict check reports
+// the loss, and also a disagreement unless all nodes are equally stale.
+func TestStaleFinalReadsAreReported(t *testing.T) {
+	for name, c := range map[string]storeDefects{"a cache": {caches: true}, "seq-kv's past": {trusts: true}} {
 		runs, shown := 0, 0
 		for seed := range benchtest.Seeds(20) {
-			r := judge(t, false, c.start, calm, seed)
+			r := judge(t, false, c.start, noFaults, seed)
 			runs++
 			stale := r.Official.Counts[counters.WrongSum]
 			if stale > 0 {
@@ -248,14 +250,15 @@ func TestStaleReadsAreNamedWhenTheyShow(t *testing.T) {
 	}
 }
 
-// Maelstrom's seq-kv lets a node that has not written for long see the past again, so that its
-// counter falls for no fault of its own. Ours never does.
+// Maelstrom's seq-kv can move a node that has not written for a long time back to an older state,
+// so that its counter decreases through no fault of its own. The bench's seq-kv does so only with
+// quirks.
 func TestCounterFallsOnlyWithQuirksOfSeqKV(t *testing.T) {
 	fell := map[bool]int{} // with and without quirks
 	for seed := range short.Runs[uint64](3) {
 		for _, quirks := range []bool{false, true} {
 			w := benchtest.Weather{Delay: time.Millisecond, Quirks: quirks}
-			cluster := benchtest.NewCluster(80, w, careless{trusts: true}.start) // so a node's turn comes late
+			cluster := benchtest.NewCluster(80, w, storeDefects{trusts: true}.start) // so that each node writes rarely
 			create := func([]string) workload.Workload { return counter.New(false) }
 			r := benchtest.Judge(t, cluster, create, load.Options{
 				Workload: "g-counter", Seed: seed, Operations: 1000, Threads: 80, Gap: 10 * time.Millisecond,
@@ -269,8 +272,8 @@ func TestCounterFallsOnlyWithQuirksOfSeqKV(t *testing.T) {
 	}
 }
 
-// Maelstrom takes null for an empty list, but not for a number.
-func TestNullIsNoNumber(t *testing.T) {
+// Maelstrom accepts null for an empty list, but not for a number.
+func TestNullValueIsMalformed(t *testing.T) {
 	t.Parallel()
 	null := func(context.Context, []byte) ([]byte, error) {
 		return []byte(`{"type":"read_ok","in_reply_to":1,"value":null}`), nil

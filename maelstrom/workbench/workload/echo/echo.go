@@ -1,5 +1,5 @@
-// Package echo tests nodes that say what they are told. Nothing is shared, so a node needs no other
-// to be right.
+// Package echo is the echo workload: a node must send back the payload of each request. Nodes share
+// no state.
 package echo
 
 import (
@@ -14,7 +14,7 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// texts is how many different ones there are, as in Maelstrom.
+// texts is the number of distinct payloads, as in Maelstrom.
 const texts = 128
 
 // Workload asks for echoes.
@@ -26,8 +26,8 @@ func New() *Workload { return &Workload{} }
 // Echo asks a node to repeat a text.
 type Echo struct{ Texts }
 
-// Texts are what a node was sent and what it sent back. In a history the second takes the place of
-// the first.
+// Texts holds the payloads of the request and the reply. In a history, the invocation has the first
+// and the completion has the second.
 type Texts struct{ Sent, Back json.RawMessage }
 
 func (t *Texts) MarshalJSON() ([]byte, error) {
@@ -37,7 +37,8 @@ func (t *Texts) MarshalJSON() ([]byte, error) {
 	return t.Sent, nil
 }
 
-// UnmarshalJSON also takes Maelstrom's way to write the answer, which is the whole reply.
+// UnmarshalJSON decodes Sent on the first call and Back on the second. It also accepts Maelstrom's
+// completions, whose value is the whole reply.
 func (t *Texts) UnmarshalJSON(text []byte) error {
 	var reply struct{ Echo json.RawMessage }
 	switch {
@@ -57,7 +58,7 @@ func (e *Echo) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Call(ctx, "echo", workload.Fields{"echo": e.Sent}, workload.Fields{"echo": &e.Back})
 }
 
-// Empty returns an operation of a function, to be filled in.
+// Empty implements workload.Workload.
 func (w *Workload) Empty(f string) history.Operation {
 	if f == "echo" {
 		return &Echo{}
@@ -65,7 +66,7 @@ func (w *Workload) Empty(f string) history.Operation {
 	return nil
 }
 
-// Setup asks for nothing.
+// Setup returns no operations.
 func (w *Workload) Setup() []workload.Operation { return nil }
 
 // Next asks for an echo.
@@ -73,7 +74,7 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	return &Echo{Texts{Sent: fmt.Appendf(nil, `"Please echo %d"`, draws.IntN(texts))}}
 }
 
-// Final asks for nothing: an echo is right or wrong at once.
+// Final returns no operations, because each echo is checked by itself.
 func (w *Workload) Final() []workload.Operation { return nil }
 
 // Names of the anomalies.
@@ -84,10 +85,10 @@ const (
 
 var meanings = map[string]string{
 	Different: "A node must send back what it was sent, unchanged.",
-	Refused:   "Maelstrom takes a definite error to an echo for a wrong one.",
+	Refused:   "Maelstrom counts a definite error reply as a wrong echo.",
 }
 
-// Check wants every answer to be what was asked.
+// Check requires that each reply has the payload of its request.
 func (w *Workload) Check(h *history.History) checker.Result {
 	r := checker.Result{Official: checker.Reading{Verdict: checker.Valid}, Strict: checker.Reading{Verdict: checker.Valid}}
 	for _, op := range h.Ops {
@@ -104,11 +105,11 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	return r.Explain(meanings)
 }
 
-// Help says what a node has to understand.
+// Help documents the requests that a node must handle.
 func (w *Workload) Help() workload.Help {
 	text := json.RawMessage(`"Please echo 35"`)
 	return workload.Help{
-		About: "A node says what it is told.",
+		About: "A node sends back the payload of each request.",
 		Requests: []workload.Request{
 			{Type: "echo", Means: `Send back what is in "echo".`, Answer: workload.Fields{"echo": text}},
 		},

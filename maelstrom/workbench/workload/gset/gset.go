@@ -1,4 +1,4 @@
-// Package gset tests nodes that keep a set together, to which elements are only ever added.
+// Package gset is the g-set workload: nodes replicate a grow-only set.
 package gset
 
 import (
@@ -17,17 +17,17 @@ type Workload struct {
 	added   int
 }
 
-// New returns the workload. With repeats, one add in twenty is of an element that was added before:
-// a set does not mind. Maelstrom never does that.
+// New returns the workload. With repeats, one add in twenty repeats an earlier element, which a set
+// must tolerate. Maelstrom never repeats an element.
 func New(repeats bool) *Workload { return &Workload{repeats: repeats} }
 
-// Add gives an element to a node, for all nodes.
+// Add adds an element to the set.
 type Add struct{ Element int }
 
-// Entry says how it is written down.
+// Entry implements history.Operation.
 func (a *Add) Entry() history.Entry { return history.Entry{F: "add", Value: &a.Element} }
 
-// Invoke does it.
+// Invoke implements workload.Operation.
 func (a *Add) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Call(ctx, "add", workload.Fields{"element": a.Element}, nil)
 }
@@ -35,17 +35,17 @@ func (a *Add) Invoke(ctx context.Context, client *workload.Client) error {
 // Read asks a node for the set.
 type Read struct{ Elements history.Set }
 
-// Entry says how it is written down.
+// Entry implements history.Operation.
 func (r *Read) Entry() history.Entry {
 	return history.Entry{F: "read", Value: (*history.Compact)(&r.Elements), ReadOnly: true}
 }
 
-// Invoke does it.
+// Invoke implements workload.Operation.
 func (r *Read) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Call(ctx, "read", nil, workload.Fields{"value": &r.Elements})
 }
 
-// Empty returns an operation of a function, to be filled in.
+// Empty implements workload.Workload.
 func (w *Workload) Empty(f string) history.Operation {
 	switch f {
 	case "add":
@@ -56,10 +56,10 @@ func (w *Workload) Empty(f string) history.Operation {
 	return nil
 }
 
-// Setup asks for nothing.
+// Setup returns no operations.
 func (w *Workload) Setup() []workload.Operation { return nil }
 
-// Next returns as many reads as adds.
+// Next returns a read or an add, with equal probability.
 func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	switch {
 	case draws.IntN(2) == 0:
@@ -74,7 +74,7 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 // Final reads every node once more.
 func (w *Workload) Final() []workload.Operation { return []workload.Operation{&Read{}} }
 
-// Check wants every node to have the whole set in the end.
+// Check requires that every node ends with the whole set.
 func (w *Workload) Check(h *history.History) checker.Result {
 	var adds []sets.Add
 	var reads []sets.Read
@@ -89,26 +89,27 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	return sets.Check(h, "element", adds, reads).Explain(meanings)
 }
 
-// meanings explains what the checker of sets finds, and what to look for.
+// meanings explains each anomaly and suggests likely causes.
 var meanings = map[string]string{
-	sets.Lost: "A node acknowledged an element that another never got. What a partition swallows is gone: do " +
-		"nodes tell one another what they have until they agree?",
-	sets.Duplicate: "A node has an element more than once. Is its store a list? Elements may be added again, and " +
-		"come by several ways.",
-	sets.Phantom: "A node has an element that nobody had added. What does its set begin with, and does it keep " +
-		"what it has refused?",
-	sets.Forgotten: "A node had an element and has it no more. Does it replace its set by another node's, where " +
-		"it should unite them?",
+	sets.Lost: "A node acknowledged an element that another node never received. A partition " +
+		"drops messages for good: do nodes keep exchanging their sets until they agree?",
+	sets.Duplicate: "A read returned an element more than once. Does the node store elements in " +
+		"a list? The same element can be added again, or arrive by several paths.",
+	sets.Phantom: "A node has an element that no client added. Does its set start out empty? " +
+		"Does it keep the element of an add that it rejected?",
+	sets.Forgotten: "A node returned an element and later stopped returning it. Does it replace " +
+		"its set with a peer's set instead of taking the union?",
 }
 
-// Help says what a node has to understand.
+// Help documents the requests that a node must handle.
 func (w *Workload) Help() workload.Help {
 	return workload.Help{
-		About: "Nodes keep a set together. Elements are added, and never removed.",
+		About: "Nodes replicate a set. Elements are added and never removed.",
 		Requests: []workload.Request{
-			{Type: "add", Means: "Add the element, and see to it that all other nodes get it. It may be there already."},
+			{Type: "add", Means: "Add the element, which may exist already, on all nodes."},
 			{
-				Type: "read", Means: "Say which elements you have, each once, in any order: [] if there are none.",
+				Type:   "read",
+				Means:  "Return all elements, each once, in any order; [] if there are none.",
 				Answer: workload.Fields{"value": []int{7}},
 			},
 		},

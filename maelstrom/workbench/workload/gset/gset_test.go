@@ -14,7 +14,7 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// node keeps a set on a disk, and tells the others again and again what is in it.
+// node keeps a set on disk and periodically sends it to its peers.
 type node struct {
 	defects
 	*disk
@@ -26,11 +26,11 @@ type disk struct {
 	set []int
 }
 
-// defects are what students get wrong.
+// defects are typical bugs of a node.
 type defects struct {
-	deaf     bool // n2 takes nothing from others
+	deaf     bool // n2 ignores its peers
 	list     bool // an element that is added again is stored again
-	replaces bool // another node's set takes the place of one's own if it is larger
+	replaces bool // a larger set from a peer replaces the node's own
 	forgets  bool // the set is in memory only
 }
 
@@ -91,19 +91,19 @@ func (n *node) all() []int {
 	return slices.Clone(n.set)
 }
 
-var rough = benchtest.Weather{
+var faulty = benchtest.Weather{
 	Delay: 30 * time.Millisecond, Partition: 500 * time.Millisecond, Duplicate: true, Kill: 300 * time.Millisecond,
 }
 
 func judge(t *testing.T, d defects, seed uint64) checker.Result {
 	t.Helper()
-	return benchtest.Judge(t, d.cluster(rough), create, load.Options{
+	return benchtest.Judge(t, d.cluster(faulty), create, load.Options{
 		Workload: "g-set", Seed: seed, Operations: 400, Threads: 3, Gap: 10 * time.Millisecond,
 		Patience: time.Second, Settle: 10 * time.Second,
 	})
 }
 
-func TestRightNodesAreValid(t *testing.T) {
+func TestCorrectNodesAreValid(t *testing.T) {
 	for seed := range benchtest.Seeds(100) {
 		r := judge(t, defects{}, seed)
 		if r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
@@ -112,7 +112,7 @@ func TestRightNodesAreValid(t *testing.T) {
 	}
 }
 
-func TestDefectsAreNamed(t *testing.T) {
+func TestDefectsAreReported(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		defects defects
@@ -127,7 +127,7 @@ func TestDefectsAreNamed(t *testing.T) {
 			for seed := range benchtest.Seeds(20) {
 				r := judge(t, test.defects, seed)
 				if r.Strict.Counts[test.want] == 0 || r.Strict.Verdict != checker.Invalid {
-					t.Errorf("seed %d: the strict reading finds %v", seed, r.Strict.Counts)
+					t.Errorf("seed %d: the strict check finds %v", seed, r.Strict.Counts)
 				}
 			}
 		})

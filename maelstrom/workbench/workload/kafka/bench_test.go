@@ -14,8 +14,8 @@ import (
 	"maelraft/maelstrom/workbench/workload/kafka"
 )
 
-// memory is a node that is right and quick, alone as it is, unless it forgets: then every other
-// message takes the place of the one before.
+// memory is a fast and correct single node. With forgets, every second message overwrites the
+// previous one.
 type memory struct {
 	forgets bool
 	mu      sync.Mutex
@@ -61,7 +61,7 @@ func (m *memory) serve(kind string, body []byte) (workload.Fields, error) {
 	return nil, nil
 }
 
-// A minute at 1,000 operations a second must be judged in 5 s, whatever is wrong with it.
+// The target is to check a minute at 1,000 operations per second in 5 s, whether valid or not.
 func BenchmarkCheck(b *testing.B) {
 	for name, verdict := range map[string]checker.Verdict{
 		"right": checker.Valid, "forgets": checker.Invalid,
@@ -78,7 +78,7 @@ func BenchmarkCheck(b *testing.B) {
 	}
 }
 
-// minute returns what ten clients see of five nodes in 60,000 operations.
+// minute returns a history of 60,000 operations by ten clients at five nodes.
 func minute(b *testing.B, w workload.Workload, forgets bool) *history.History {
 	m := &memory{
 		forgets: forgets, logs: map[string][]json.RawMessage{}, commits: map[string]int64{},

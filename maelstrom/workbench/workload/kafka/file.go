@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// In histories a send and a poll look as in Jepsen's, which takes each for a transaction of one
-// part: [["send", key, message]], [["send", key, [offset, message]]] when the offset is known,
-// [["poll"]] and [["poll", {key: [[offset, message], ...]}]].
+// Histories encode sends and polls as Jepsen does, as transactions with one micro-operation:
+// [["send", key, message]], [["send", key, [offset, message]]] when the offset is known, [["poll"]]
+// and [["poll", {key: [[offset, message], ...]}]].
 
 func (s *Send) MarshalJSON() ([]byte, error) {
 	message := any(s.Message)
@@ -48,7 +48,8 @@ func (p *Poll) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// readPart returns the only part of a transaction, which has one of these lengths.
+// readPart returns the only micro-operation of a transaction, which must have one of the given
+// lengths.
 func readPart(text []byte, lengths ...int) ([]json.RawMessage, error) {
 	var parts [][]json.RawMessage
 	if err := json.Unmarshal(text, &parts); err != nil {

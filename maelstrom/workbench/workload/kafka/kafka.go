@@ -1,4 +1,4 @@
-// Package kafka tests nodes that keep logs, one for each key, as Kafka does.
+// Package kafka is the kafka workload: nodes replicate append-only logs, one for each key.
 package kafka
 
 import (
@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	// assignEvery is how many operations there are to one that assigns keys.
+	// assignEvery is the mean number of operations per Assign.
 	assignEvery = 64
-	// crashEvery is how many there are to one that has a client crash.
+	// crashEvery is the mean number of operations per Crash.
 	crashEvery = 512
-	// keysAtOnce is how many keys a node is asked for at a time in the end. Maelstrom asks for all,
-	// which is too much for a node that calls a service for each message.
+	// keysAtOnce limits the keys in one final request. Maelstrom requests all keys at once, which
+	// is too slow for a node that calls a service for each message.
 	keysAtOnce = 50
 )
 
@@ -31,15 +31,15 @@ type Workload struct {
 	writesPerKey int
 }
 
-// New returns the workload: how many keys are in use at a time, and how many messages go to each.
+// New returns a workload that uses active keys at a time and sends writesPerKey messages to each.
 func New(active, writesPerKey int) *Workload {
 	return &Workload{workload.NewKeys(active, writesPerKey), active, writesPerKey}
 }
 
-// Setup asks for nothing.
+// Setup returns no operations.
 func (w *Workload) Setup() []workload.Operation { return nil }
 
-// Next sends as often as it polls. Now and then a client is assigned keys, or crashes.
+// Next returns a send or a poll, with equal probability, and occasionally an Assign or a Crash.
 func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	switch {
 	case draws.IntN(crashEvery) == 0:
@@ -53,7 +53,7 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	return &Send{Key: strconv.Itoa(key), Message: json.RawMessage(strconv.Itoa(value))}
 }
 
-// assignment returns one key, and every third time also those that may have unread messages.
+// assignment returns one key. One time in three, it adds the keys that may have unread messages.
 func (w *Workload) assignment(draws *rand.Rand) []string {
 	keys := []string{strconv.Itoa(w.keys.Draw(draws))}
 	if draws.IntN(3) > 0 {
@@ -67,8 +67,8 @@ func (w *Workload) assignment(draws *rand.Rand) []string {
 	return keys
 }
 
-// written returns the keys from one to before another that have messages. Maelstrom's analysis
-// gives up on a log that is always empty, so its clients do not ask for it.
+// written returns the keys in [from, to) that have messages. Maelstrom's analysis gives up on a log
+// that is always empty, so clients do not poll those.
 func (w *Workload) written(from, to int) []string {
 	return slices.DeleteFunc(names(from, to), func(name string) bool {
 		key, _ := strconv.Atoi(name)
@@ -76,7 +76,7 @@ func (w *Workload) written(from, to int) []string {
 	})
 }
 
-// names returns the keys from one to before another.
+// names returns the keys in [from, to).
 func names(from, to int) (keys []string) {
 	for key := from; key < to; key++ {
 		keys = append(keys, strconv.Itoa(key))
@@ -84,7 +84,7 @@ func names(from, to int) (keys []string) {
 	return keys
 }
 
-// Final asks for all there is.
+// Final lists the committed offsets of all keys and polls each log to its end.
 func (w *Workload) Final() (all []workload.Operation) {
 	for from := 0; from < w.keys.Used(); from += keysAtOnce {
 		all = append(all, &ListCommitted{Keys: names(from, min(from+keysAtOnce, w.keys.Used()))})
@@ -95,7 +95,7 @@ func (w *Workload) Final() (all []workload.Operation) {
 	return all
 }
 
-// Empty returns an operation of a function, to be filled in.
+// Empty implements workload.Workload.
 func (w *Workload) Empty(f string) history.Operation {
 	for _, o := range []history.Operation{
 		&Send{}, &Poll{}, &Assign{}, &Crash{}, &ReadToEnd{}, &ListCommitted{},
@@ -107,7 +107,7 @@ func (w *Workload) Empty(f string) history.Operation {
 	return nil
 }
 
-// Check judges the logs.
+// Check converts the operations to steps and checks the logs.
 func (w *Workload) Check(h *history.History) checker.Result {
 	var steps []logs.Step
 	for _, op := range h.Ops {
@@ -118,7 +118,7 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	return logs.Check(steps).Explain(meanings)
 }
 
-// actions returns what an operation did to logs.
+// actions returns the steps of an operation, as values for logs.Step.Did.
 func actions(op *history.Op) (all []any) {
 	switch o := op.Operation.(type) {
 	case *Send:
@@ -159,36 +159,36 @@ func (m messages) poll() (p logs.Poll) {
 	return p
 }
 
-// meanings explains what the checker of logs finds, and what to look for in one's code.
+// meanings explains each anomaly and suggests likely causes.
 var meanings = map[string]string{
-	logs.InconsistentOffsets: "Two messages got the same offset, and one overwrote the other. " +
-		"Does each node count by itself? Or can somebody else append between your read of the log and " +
-		"your write? Write with a cas.",
-	logs.Duplicate: "A message stands in the log twice. Do you append it again after a time-out, " +
-		"although the first try may have worked?",
-	logs.LostWrite: "A message was acknowledged and nobody ever got it, although later ones were " +
-		"polled. Was it overwritten? Do polls begin behind the offset asked for (> instead of >=)?",
-	logs.Unseen: "A message was acknowledged and is missing in the end. Is it stored before you " +
-		"reply? Do other nodes learn of it if the first message to them is lost?",
-	logs.AbortedRead: "A send was refused with an error that promises that nothing happened, and " +
-		"yet the message is there. Answer with error 13 if you do not know.",
-	logs.EarlyRead: "A message was polled before anybody had sent it.",
-	logs.PollSkip: "A client polled on, and a message in between was left out. Do polls begin " +
-		"behind the offset asked for? Can a message appear before the one in front of it?",
-	logs.IntPollSkip: "A poll returned messages with a gap that other polls fill. Do you hand out " +
+	logs.InconsistentOffsets: "Two messages got the same offset. Does each node assign offsets " +
+		"independently? Can another node append between your read of the log and your write? " +
+		"Write with cas.",
+	logs.Duplicate: "A message is in the log twice. Do you retry an append after a timeout, " +
+		"although the first attempt may have succeeded?",
+	logs.LostWrite: "An acknowledged message was never polled, although later ones were. Was it " +
+		"overwritten? Do polls start after the requested offset (> instead of >=)?",
+	logs.Unseen: "An acknowledged message is missing at the end. Is it stored before you reply? " +
+		"Does it still reach the other nodes if your first message to them is lost?",
+	logs.AbortedRead: "A send failed with a definite error, which promises that it had no " +
+		"effect, but its message is in the log. Reply with error 13 if the outcome is unknown.",
+	logs.EarlyRead: "A message was polled before any client had sent it.",
+	logs.PollSkip: "A message was skipped between two polls of one client. Do polls start after " +
+		"the requested offset? Can a message become visible before one with a lower offset?",
+	logs.IntPollSkip: "A poll skipped a message between two that it returned. Do you assign " +
 		"offsets first and store the messages later?",
-	logs.NonmonotonicPoll: "A poll returned messages from before the offset asked for.",
-	logs.IntNonmonotonicPoll: "The messages of a key are not in the order of their offsets. Do you " +
-		"sort offsets as text?",
-	logs.NonmonotonicSend: "A client sent one message after the other, and the later one did not " +
-		"get the higher offset. Do all nodes take offsets from the same counter?",
-	logs.Phantom: "A poll returned a message that nobody had sent. How do you store it, and how " +
-		"do you write it as JSON?",
+	logs.NonmonotonicPoll: "A poll returned messages from before the requested offset.",
+	logs.IntNonmonotonicPoll: "A poll returned a key's messages out of offset order. Do you sort " +
+		"offsets as strings?",
+	logs.NonmonotonicSend: "A client sent two messages in sequence, and the second did not get a " +
+		"higher offset. Do all nodes take offsets from the same counter?",
+	logs.Phantom: "A poll returned a message that no client sent. Does the message change when " +
+		"you store it or encode it as JSON?",
 	logs.UnaskedKey: "A reply has a key that the request did not name.",
-	logs.LostCommit: "A committed offset was acknowledged, and a node does not know it. Do you " +
-		"keep committed offsets only in the node that was told?",
-	logs.PhantomCommit: "A node lists an offset as committed that nobody committed. Leave out keys " +
-		"without a commit: 0 says that the first message has been dealt with.",
-	logs.Silent: "A node did not answer, although all faults were over. Does it wait for a reply " +
-		"that was lost? Does it call a service once for each message?",
+	logs.LostCommit: "A node does not list a committed offset that was acknowledged. Do you " +
+		"store committed offsets only on the node that received the commit?",
+	logs.PhantomCommit: "A node lists an offset that no client committed. Omit keys without a " +
+		"commit: offset 0 means that the message at offset 0 was processed.",
+	logs.Silent: "A node did not reply, although all faults had healed. Is it still waiting for " +
+		"a reply that was lost? Does it call a service once for each message?",
 }

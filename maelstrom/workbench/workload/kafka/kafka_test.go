@@ -22,7 +22,7 @@ func create([]string) workload.Workload {
 	return kafka.New(workload.ActiveKeys, workload.WritesPerKey)
 }
 
-// busy is a test in which clients get in each other's way.
+// busy returns the options of a test with high contention.
 func busy(seed uint64) load.Options {
 	return load.Options{
 		Workload: "kafka", Seed: seed, Operations: 500, Threads: 8, Gap: 3 * time.Millisecond,
@@ -30,7 +30,7 @@ func busy(seed uint64) load.Options {
 	}
 }
 
-// long is a test in which even what is rare happens.
+// long returns the options of a test that is long enough for rare events.
 func long(seed uint64) load.Options {
 	o := busy(seed)
 	o.Operations = 1500
@@ -42,7 +42,7 @@ func judge(t *testing.T, d defects, o load.Options) checker.Result {
 	return benchtest.Judge(t, newCluster(d), create, o)
 }
 
-func TestRightNodesAreValid(t *testing.T) {
+func TestCorrectNodesAreValid(t *testing.T) {
 	t.Parallel()
 	for seed := range benchtest.Seeds(100) {
 		r := judge(t, defects{}, busy(seed))
@@ -52,7 +52,7 @@ func TestRightNodesAreValid(t *testing.T) {
 	}
 }
 
-func TestDefectsAreNamed(t *testing.T) {
+func TestDefectsAreReported(t *testing.T) {
 	t.Parallel()
 	for _, test := range short.Some([]struct {
 		name     string
@@ -76,11 +76,11 @@ func TestDefectsAreNamed(t *testing.T) {
 	}
 }
 
-// Few polls return something, so there are few commits. Maelstrom does not look at them.
-func TestLocalCommitsAreNamed(t *testing.T) {
+// Few polls return messages, so commits are rare. Maelstrom does not check them.
+func TestLocalCommitsAreReported(t *testing.T) {
 	t.Parallel()
 	if short.Step > 1 {
-		t.Skip("what is rare takes long, and no other race")
+		t.Skip("needs long runs, and covers no additional concurrency")
 	}
 	for seed := range benchtest.Seeds(20) {
 		r := judge(t, defects{localCommits: true}, long(seed))
@@ -90,11 +90,11 @@ func TestLocalCommitsAreNamed(t *testing.T) {
 	}
 }
 
-// A message that appears after the next one is found if somebody polls in between.
-func TestEarlyOffsetsAreNamedWhenTheyShow(t *testing.T) {
+// A message that becomes visible after its successor is detected if a client polls in between.
+func TestEarlyOffsetsAreReported(t *testing.T) {
 	t.Parallel()
 	if short.Step > 1 {
-		t.Skip("what is rare takes long, and no other race")
+		t.Skip("needs long runs, and covers no additional concurrency")
 	}
 	official, strict, seeds := 0, 0, benchtest.Seeds(20)
 	for seed := range seeds {
@@ -113,7 +113,8 @@ func TestEarlyOffsetsAreNamedWhenTheyShow(t *testing.T) {
 	}
 }
 
-// A key without messages may have an empty list. Maelstrom's analysis fails if it never gets any.
+// A poll may return an empty list for a key. Maelstrom's analysis fails if that key never has any
+// messages.
 func TestEmptyListsAreFine(t *testing.T) {
 	for seed := range benchtest.Seeds(20) {
 		r := judge(t, defects{emptyLists: true}, busy(seed))
@@ -123,9 +124,9 @@ func TestEmptyListsAreFine(t *testing.T) {
 	}
 }
 
-// In Go, maps and lists that nobody made are null in JSON. To Maelstrom null is no map, and the
-// outcome of the poll unknown, but it is an empty list.
-func TestNullIsNoMapAndNoList(t *testing.T) {
+// Go encodes nil maps and slices as null. Maelstrom rejects null for a map, which makes the outcome
+// of the poll unknown, but accepts it for an empty list.
+func TestNullMapsAndLists(t *testing.T) {
 	o := busy(1)
 	o.Operations = 200
 	for _, d := range short.Some([]defects{{nullMaps: true}, {nullLists: true}}) {
@@ -142,8 +143,8 @@ func TestNullIsNoMapAndNoList(t *testing.T) {
 	}
 }
 
-// A node that always has more to tell must not keep the bench for ever.
-func TestReadToEndEnds(t *testing.T) {
+// The final poll terminates even if a node keeps returning new messages.
+func TestReadToEndTerminates(t *testing.T) {
 	polls := 0
 	client := workload.NewClient("n0", func(context.Context, []byte) ([]byte, error) {
 		if polls++; polls > 10_000 {
@@ -153,7 +154,7 @@ func TestReadToEndEnds(t *testing.T) {
 	})
 	w, draws := create(nil), rand.New(rand.NewPCG(1, 1))
 	for range 100 {
-		w.Next(draws) // or there is nothing to be read
+		w.Next(draws) // so that there are keys to read
 	}
 	read := w.Final()[1].(*kafka.ReadToEnd)
 	if err := read.Invoke(t.Context(), client); err != nil {
@@ -161,8 +162,8 @@ func TestReadToEndEnds(t *testing.T) {
 	}
 }
 
-// Clients poll only keys that have got messages: on a log that is always empty Maelstrom's analysis
-// gives up, and calls a right node unknown.
+// Clients poll only keys that have messages. Maelstrom's analysis gives up on a log that is always
+// empty, and reports unknown for a correct node.
 func TestEmptyLogsAreNotPolled(t *testing.T) {
 	w, draws, sent := create(nil), rand.New(rand.NewPCG(1, 1)), map[string]bool{}
 	for range 300 {
@@ -184,8 +185,8 @@ func TestEmptyLogsAreNotPolled(t *testing.T) {
 	}
 }
 
-// What a client asks for next depends on what it got, and on the keys that it was assigned.
-func TestClientsGoOnWhereTheyWere(t *testing.T) {
+// A client's next offsets depend on the messages that it received and on its assigned keys.
+func TestClientsKeepTheirPosition(t *testing.T) {
 	var offsets string
 	client := workload.NewClient("n0", func(_ context.Context, body []byte) ([]byte, error) {
 		var r struct {

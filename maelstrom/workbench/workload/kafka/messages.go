@@ -16,10 +16,10 @@ type offsets map[string]int64
 // messages is an object of messages by key.
 type messages map[string][]logs.Message
 
-// errNull is what comes of a map that a node forgot to make.
-var errNull = errors.New("null is no object")
+// errNull rejects null in place of an object, which is how a nil map is encoded.
+var errNull = errors.New("expected an object, got null")
 
-// UnmarshalJSON refuses null, as Maelstrom does, although that takes null for an empty list.
+// UnmarshalJSON rejects null. So does Maelstrom, although it accepts null for an empty list.
 func (o *offsets) UnmarshalJSON(text []byte) error {
 	if string(text) == "null" {
 		return errNull
@@ -27,7 +27,7 @@ func (o *offsets) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, (*map[string]int64)(o))
 }
 
-// UnmarshalJSON refuses null, too.
+// UnmarshalJSON rejects null.
 func (m *messages) UnmarshalJSON(text []byte) error {
 	if string(text) == "null" {
 		return errNull
@@ -54,7 +54,7 @@ func (m messages) last() offsets {
 	return last
 }
 
-// position returns where a client got to: by key that it follows, the offset to ask for next.
+// position returns the offset at which the client's next poll starts, by assigned key.
 func position(client *workload.Client) offsets {
 	if client.Session == nil {
 		client.Session = offsets{}
@@ -62,7 +62,7 @@ func position(client *workload.Client) offsets {
 	return client.Session.(offsets)
 }
 
-// poll asks for messages from where a client got to, and has it go on behind them.
+// poll requests messages from the client's position on, and advances the position past them.
 func poll(ctx context.Context, client *workload.Client) (got messages, err error) {
 	next := position(client)
 	err = client.Call(ctx, "poll", workload.Fields{"offsets": next}, workload.Fields{"msgs": &got})
@@ -73,7 +73,7 @@ func poll(ctx context.Context, client *workload.Client) (got messages, err error
 		if list == nil && !client.Lenient {
 			return nil, &workload.Malformed{
 				Why:  fmt.Sprintf("its poll_ok has null as the messages of key %.50q", key),
-				Asks: `"msgs" has a list for each key, or leaves out the key`,
+				Asks: `"msgs" has a list for each key, or omits the key`,
 			}
 		}
 		end := next[key]

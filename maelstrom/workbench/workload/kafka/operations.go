@@ -16,10 +16,10 @@ type Send struct {
 	Offset  *int64 // nil until it is known
 }
 
-// Entry says how it is written down.
+// Entry implements history.Operation.
 func (s *Send) Entry() history.Entry { return history.Entry{F: "send", Value: s} }
 
-// Invoke does it.
+// Invoke implements workload.Operation.
 func (s *Send) Invoke(ctx context.Context, client *workload.Client) error {
 	var offset int64
 	request := workload.Fields{"key": s.Key, "msg": s.Message}
@@ -30,16 +30,16 @@ func (s *Send) Invoke(ctx context.Context, client *workload.Client) error {
 	return err
 }
 
-// Poll returns what is new of the keys that the client follows, and then commits it.
+// Poll fetches the new messages of the client's assigned keys, and then commits their offsets.
 type Poll struct {
-	// Messages is nil if nobody knows what was returned. They stay if the commit fails.
+	// Messages is nil if the result of the poll is unknown. It is kept if the commit fails.
 	Messages messages
 }
 
-// Entry says how it is written down.
+// Entry implements history.Operation.
 func (p *Poll) Entry() history.Entry { return history.Entry{F: "poll", Value: p} }
 
-// Invoke does it.
+// Invoke implements workload.Operation.
 func (p *Poll) Invoke(ctx context.Context, client *workload.Client) (err error) {
 	if p.Messages, err = poll(ctx, client); err != nil || p.Messages.count() == 0 {
 		return err
@@ -47,17 +47,17 @@ func (p *Poll) Invoke(ctx context.Context, client *workload.Client) (err error) 
 	return client.Call(ctx, "commit_offsets", workload.Fields{"offsets": p.Messages.last()}, nil)
 }
 
-// Assign has a client follow these keys instead of those that it followed.
+// Assign replaces the keys that a client polls.
 type Assign struct{ Keys []string }
 
-// Entry says how it is written down.
+// Entry implements history.Operation.
 func (a *Assign) Entry() history.Entry {
 	return history.Entry{F: "assign", Value: &a.Keys, ReadOnly: true}
 }
 
-// Invoke lets the client stay where it is in keys that it followed before. In others it begins at
-// 0, as in Maelstrom, and not behind what is committed: so it sees more. Whether nodes know what is
-// committed they are asked in the end.
+// Invoke keeps the client's position in keys that it already had. As in Maelstrom, the client
+// starts other keys at offset 0 rather than at the committed offset, so that it observes more.
+// Committed offsets are checked in the final phase.
 func (a *Assign) Invoke(ctx context.Context, client *workload.Client) error {
 	if _, err := listCommitted(ctx, client, a.Keys); err != nil {
 		return err
@@ -70,10 +70,10 @@ func (a *Assign) Invoke(ctx context.Context, client *workload.Client) error {
 	return nil
 }
 
-// Crash makes a client forget all it knows. Another one takes over.
+// Crash simulates a client crash: a new process without any state replaces the client.
 type Crash struct{ nothing any }
 
-// Entry says how it is written down.
+// Entry implements history.Operation.
 func (c *Crash) Entry() history.Entry { return history.Entry{F: "crash", Value: &c.nothing} }
 
 var errCrash = errors.New("the client crashed, as planned")
@@ -86,15 +86,15 @@ type ReadToEnd struct {
 	Keys  []string   `json:"keys"`
 	Polls []messages `json:"polls,omitempty"`
 
-	most int // how many messages there can be
+	most int // upper bound on the number of messages
 }
 
-// Entry says how it is written down.
+// Entry implements history.Operation.
 func (r *ReadToEnd) Entry() history.Entry {
 	return history.Entry{F: "read-to-end", Value: r, ReadOnly: true}
 }
 
-// Invoke stops early if a node returns more than there can be.
+// Invoke stops early if a node returns more messages than can exist.
 func (r *ReadToEnd) Invoke(ctx context.Context, client *workload.Client) error {
 	next := offsets{}
 	for _, key := range r.Keys {
@@ -115,18 +115,18 @@ func (r *ReadToEnd) Invoke(ctx context.Context, client *workload.Client) error {
 	return nil
 }
 
-// ListCommitted asks a node what is committed.
+// ListCommitted asks a node for the committed offsets of some keys.
 type ListCommitted struct {
 	Keys    []string `json:"keys"`
 	Offsets offsets  `json:"offsets,omitempty"`
 }
 
-// Entry says how it is written down.
+// Entry implements history.Operation.
 func (l *ListCommitted) Entry() history.Entry {
 	return history.Entry{F: "list-committed", Value: l, ReadOnly: true}
 }
 
-// Invoke does it.
+// Invoke implements workload.Operation.
 func (l *ListCommitted) Invoke(ctx context.Context, client *workload.Client) (err error) {
 	l.Offsets, err = listCommitted(ctx, client, l.Keys)
 	return err

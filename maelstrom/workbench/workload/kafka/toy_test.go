@@ -11,13 +11,13 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// defects are what a node does wrong.
+// defects are the bugs of a node.
 type defects struct {
-	noCAS        bool // writes the log back as it read it, whatever has happened since
-	resends      bool // appends again when it does not know whether it did
-	earlyOffset  bool // gives out an offset, and stores every other message later
-	pollsBehind  bool // takes the offset asked for as the last one that the client has
-	localCommits bool // keeps to itself what is committed
+	noCAS        bool // writes the log back without cas
+	resends      bool // retries an append whose outcome is unknown
+	earlyOffset  bool // returns the offset first and stores every second message later
+	pollsBehind  bool // polls start after the requested offset
+	localCommits bool // does not share committed offsets with other nodes
 	emptyLists   bool // returns an empty list for keys without messages: no defect
 	nullMaps     bool // returns null when there are no messages
 	nullLists    bool // returns null for keys without messages
@@ -30,28 +30,28 @@ type node struct {
 }
 
 func newCluster(d defects) *benchtest.Cluster {
-	weather := benchtest.Weather{Delay: 2 * time.Millisecond, Kill: 500 * time.Millisecond}
-	return benchtest.NewCluster(2, weather, func(p *benchtest.Peer) benchtest.Process {
+	faults := benchtest.Weather{Delay: 2 * time.Millisecond, Kill: 500 * time.Millisecond}
+	return benchtest.NewCluster(2, faults, func(p *benchtest.Peer) benchtest.Process {
 		return &node{d, p}
 	})
 }
 
-// patience is how long a node waits for lin-kv: a little less than it takes at most.
-const patience = 7 * time.Millisecond
+// timeout is how long a node waits for lin-kv. It is slightly below the longest round trip.
+const timeout = 7 * time.Millisecond
 
 var errTimeout = errors.New("no reply in time")
 
-// ask asks lin-kv, and takes the value out of its reply. After a time-out it may have been done.
+// ask calls lin-kv and decodes the value of its reply. After a timeout the outcome is unknown.
 func (n *node) ask(request workload.Fields, value any) error {
 	begun := time.Now()
 	err := n.Ask("lin-kv", request, &struct{ Value any }{value})
-	if time.Since(begun) > patience {
+	if time.Since(begun) > timeout {
 		return errTimeout
 	}
 	return err
 }
 
-// Receive gets nothing: the nodes meet in lin-kv.
+// Receive is never called, because the nodes communicate only through lin-kv.
 func (n *node) Receive(string, any) {}
 
 type request struct {
@@ -61,7 +61,7 @@ type request struct {
 	Keys    []string
 }
 
-// Answer does what a client asks.
+// Answer handles a client request.
 func (n *node) Answer(kind string, body []byte) (workload.Fields, error) {
 	var r request
 	if err := json.Unmarshal(body, &r); err != nil {
@@ -132,7 +132,7 @@ func (n *node) store(key string, from, to []json.RawMessage) error {
 	return n.ask(request, nil)
 }
 
-// fill stores a message whose offset was given out before.
+// fill stores a message whose offset has already been returned.
 func (n *node) fill(key string, offset int, message json.RawMessage) {
 	time.Sleep(100 * time.Millisecond)
 	for {
@@ -180,7 +180,7 @@ func (n *node) poll(offsets map[string]int64) (workload.Fields, error) {
 	return workload.Fields{"msgs": msgs}, nil
 }
 
-// committed is the key under which lin-kv has the committed offset of another key.
+// committed returns the lin-kv key that holds the committed offset of a log.
 func (n *node) committed(key string) string {
 	if n.localCommits {
 		return "committed " + key + " at " + n.Name

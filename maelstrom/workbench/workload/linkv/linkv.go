@@ -1,5 +1,5 @@
-// Package linkv tests registers that are read, written, and compared and set, and that must be
-// linearizable: as if there were a single copy of each.
+// Package linkv is the lin-kv workload: reads, writes and compare-and-sets on registers, which must
+// be linearizable.
 package linkv
 
 import (
@@ -14,10 +14,10 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// values is how many there are: 0 to 4, as in Maelstrom.
+// values is the number of distinct values: 0 to 4, as in Maelstrom.
 const values = 5
 
-// Workload draws keys from a few that are in use.
+// Workload draws keys from a small set of active keys.
 type Workload struct {
 	active     []*key
 	perKey     int
@@ -27,9 +27,9 @@ type Workload struct {
 
 type key struct{ number, operations int }
 
-// New returns a workload that uses so many keys at a time, gives each of them so many operations
-// before another takes its place, and reads all of them in the end if that is wanted. What a
-// checker has to do for a key grows fast with the operations of unknown outcome.
+// New returns a workload that uses the given number of keys at a time, and replaces a key after
+// perKey operations. The limit matters because the cost of checking a key grows quickly with its
+// operations of unknown outcome. With finalReads, all keys are read at the end.
 func New(keys, perKey int, finalReads bool) *Workload {
 	w := &Workload{perKey: perKey, finalReads: finalReads, used: keys}
 	for number := range keys {
@@ -38,7 +38,7 @@ func New(keys, perKey int, finalReads bool) *Workload {
 	return w
 }
 
-// Pair is a key, and what is or should be there.
+// Pair is a key and its value.
 type Pair struct {
 	Key   int
 	Value json.RawMessage
@@ -49,7 +49,7 @@ func (p *Pair) MarshalJSON() ([]byte, error) { return json.Marshal([]any{p.Key, 
 func (p *Pair) UnmarshalJSON(text []byte) error {
 	var parts []json.RawMessage
 	if err := json.Unmarshal(text, &parts); err != nil || len(parts) != 2 {
-		return fmt.Errorf("%.100s is no pair of a key and a value", text)
+		return fmt.Errorf("%.100s is not a [key, value] pair", text)
 	}
 	p.Value = parts[1]
 	return json.Unmarshal(parts[0], &p.Key)
@@ -58,10 +58,10 @@ func (p *Pair) UnmarshalJSON(text []byte) error {
 // Read asks for a value.
 type Read struct{ Pair }
 
-// Write sets one.
+// Write sets a value.
 type Write struct{ Pair }
 
-// CAS has a pair of values: the second takes the place of the first, if that is there.
+// CAS is a compare-and-set. Its Value is the pair [from, to].
 type CAS struct{ Pair }
 
 func (r *Read) Entry() history.Entry {
@@ -87,11 +87,11 @@ func (c *CAS) Invoke(ctx context.Context, client *workload.Client) error {
 
 func (c *CAS) values() (from, to json.RawMessage) {
 	var pair [2]json.RawMessage
-	_ = json.Unmarshal(c.Value, &pair) // Empty's operations are checked before
+	_ = json.Unmarshal(c.Value, &pair) // a value that is not a list leaves both nil
 	return pair[0], pair[1]
 }
 
-// Empty returns an operation of a function, to be filled in.
+// Empty implements workload.Workload.
 func (w *Workload) Empty(f string) history.Operation {
 	switch f {
 	case "read":
@@ -104,7 +104,7 @@ func (w *Workload) Empty(f string) history.Operation {
 	return nil
 }
 
-// Setup asks for nothing.
+// Setup returns no operations.
 func (w *Workload) Setup() []workload.Operation { return nil }
 
 // Next reads half of the time.
@@ -117,7 +117,8 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	return w.NextFor(k.number, draws.IntN(2) == 0, draws)
 }
 
-// NextFor returns the next operation on a key. There are twice as many CAS as writes.
+// NextFor returns the next operation on a key: a read if reads is set, or else a write or, twice as
+// often, a CAS.
 func (w *Workload) NextFor(key int, reads bool, draws *rand.Rand) workload.Operation {
 	w.used = max(w.used, key+1)
 	switch {
@@ -130,7 +131,7 @@ func (w *Workload) NextFor(key int, reads bool, draws *rand.Rand) workload.Opera
 	}
 }
 
-// Final reads every key that was used, if that is wanted.
+// Final reads every key that was used, if final reads are enabled.
 func (w *Workload) Final() (reads []workload.Operation) {
 	for key := range w.used {
 		if w.finalReads {
@@ -141,12 +142,13 @@ func (w *Workload) Final() (reads []workload.Operation) {
 }
 
 var meanings = map[string]string{
-	registers.NotLinearizable: "The answers contradict each other: no order of the operations explains them. " +
-		"Can a node answer from a state that is not the latest, or lose what it has acknowledged?",
-	registers.Undecided: "Whether the answers contradict each other could not be found out.",
+	registers.NotLinearizable: "The results contradict each other: no order of the operations " +
+		"explains them. Can a node reply from stale state, or lose a write that it has " +
+		"acknowledged?",
+	registers.Undecided: "The checker could not decide whether the history is linearizable.",
 }
 
-// Check asks whether the registers were linearizable.
+// Check checks that each register is linearizable.
 func (w *Workload) Check(h *history.History) checker.Result {
 	accesses := make([]registers.Access, 0, len(h.Ops))
 	for _, op := range h.Ops {
@@ -165,18 +167,20 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	return registers.Check(accesses).Explain(meanings)
 }
 
-// Help says what a node has to understand.
+// Help documents the requests that a node must handle.
 func (w *Workload) Help() workload.Help {
 	return workload.Help{
-		About: "Nodes store values under keys, and answer as if there were only one copy of each.",
+		About: "Nodes replicate a linearizable key-value store: it must behave like a single copy.",
 		Requests: []workload.Request{
 			{Type: "write", Means: "Store the value."},
 			{
-				Type:  "cas",
-				Means: `Store "to" if the value is "from". Else answer with error 22, or 20 if there is no such key.`,
+				Type: "cas",
+				Means: "Store \"to\" if the value is \"from\". Otherwise reply with error 22, or " +
+					"with error 20 if the key does not exist.",
 			},
 			{
-				Type: "read", Means: "Say what the value is, or answer with error 20 if there is no such key.",
+				Type:   "read",
+				Means:  "Return the value, or reply with error 20 if the key does not exist.",
 				Answer: workload.Fields{"value": 2},
 			},
 		},

@@ -1,5 +1,5 @@
-// Package listappend tests transactions that read lists and append to them. In a list one sees who
-// came before whom, so a few reads tell a lot about the order of transactions.
+// Package listappend is the txn-list-append workload: transactions read lists and append to them. A
+// list records the order of its appends, so a few reads reveal much of the order of transactions.
 package listappend
 
 import (
@@ -10,41 +10,42 @@ import (
 // New returns the workload.
 func New(o txn.Options) *txn.Workload { return txn.New(o, isolation.Append, meanings) }
 
-// meanings explains what is found, and what to look for.
+// meanings explains each anomaly and suggests likely causes.
 var meanings = txn.Meanings(map[string]string{
-	isolation.DirtyWrite: "Appends of two transactions are mixed: in one key this one came " +
-		"first, in another that one. Does a transaction apply its appends one by one, while " +
-		"others do so, too?",
-	isolation.CircularFlow: "Each of these transactions saw an append of the one before it, all " +
-		"the way round. Do others see what a transaction has done before it is complete?",
-	isolation.ReadSkew: "A transaction saw one thing and missed another that was there already. " +
-		"Does it read one key, and then another after somebody has appended to both? If it " +
-		"appended itself, it wrote back an old list.",
-	isolation.NonAdjacent: "Two transactions saw the appends of others in different orders. Do " +
-		"nodes apply what they are told in the order in which it happens to arrive?",
-	isolation.WriteSkew: "Each of these transactions missed an append of the next one, all the " +
-		"way round. Is it only checked at the end whether the keys that were written have " +
-		"changed? Those that were read count, too.",
+	isolation.DirtyWrite: "The appends of two transactions are interleaved: one transaction " +
+		"comes first in one key, and the other in another. Do concurrent transactions apply " +
+		"their appends one by one?",
+	isolation.CircularFlow: "These transactions form a cycle in which each saw or followed an " +
+		"append of the previous one. Are a transaction's appends visible before it commits?",
+	isolation.ReadSkew: "A transaction missed an append of another transaction that must have " +
+		"come before it. Does it read keys one by one, so that another transaction can commit in " +
+		"between? If it also appended, it may have written back a stale list.",
+	isolation.NonAdjacent: "Two transactions saw the appends of others in different orders. Does " +
+		"each node apply updates in the order in which they happen to arrive?",
+	isolation.WriteSkew: "These transactions form a cycle, because they missed each other's " +
+		"appends (write skew). Does a commit check only the written keys for conflicts? It must " +
+		"also check the keys that were read.",
 
-	isolation.AbortedRead: "A list has an element of a transaction that was refused. Are its " +
-		"appends taken back, or better, not made before it is certain?",
-	isolation.IntermediateRead: "A transaction saw another one half done. Do all its appends " +
-		"become visible at once?",
-	isolation.Internal: "A transaction did not see what it had itself appended, or got two " +
-		"answers to the same question. Do all its parts work on one and the same state?",
-	isolation.FutureRead: "A transaction read an element before it appended it. Does the answer " +
-		"have the list itself, to which more is appended then? It needs a copy.",
-	isolation.Duplicate: "An element is in a list twice. Is an append repeated that had only " +
-		"seemed to fail?",
-	isolation.IncompatibleOrder: "Neither of two lists grew out of the other. Do two nodes read " +
-		"a list, extend it, and write it back? Write with cas, and try again when it fails.",
-	isolation.DirtyUpdate: "An append was built on one that was refused. Does a transaction " +
-		"start from what another has not finished?",
-	isolation.LostUpdate: "Two transactions read the same list and both appended. Does the " +
-		"second one notice that the list has changed since? Write with cas.",
-	isolation.Phantom: "A list has an element that nobody appended. Does it begin with a value " +
-		"of your own?",
+	isolation.AbortedRead: "A list has an element from an aborted transaction. Does an abort " +
+		"undo its appends? Better still, apply them only on commit.",
+	isolation.IntermediateRead: "A transaction saw only some of another transaction's appends to " +
+		"a key. Do all appends of a transaction become visible at once?",
+	isolation.Internal: "A transaction did not see its own append, or read a key twice with " +
+		"inconsistent results. Do all its micro-operations use the same snapshot?",
+	isolation.FutureRead: "A transaction read an element before appending it. Does the reply " +
+		"refer to the stored list, which a later append then modifies? Copy the list.",
+	isolation.Duplicate: "An element is in a list twice. Is an append retried that only appeared " +
+		"to fail?",
+	isolation.IncompatibleOrder: "Two reads of a key returned lists of which neither is a prefix " +
+		"of the other. Can two nodes read a list, extend it and write it back concurrently? " +
+		"Write with cas, and retry when it fails.",
+	isolation.DirtyUpdate: "A committed append follows an append of an aborted transaction. Can " +
+		"a transaction start from another's uncommitted state?",
+	isolation.LostUpdate: "Two transactions read the same list and both appended to it. Does the " +
+		"second detect that the list has changed since its read? Write with cas.",
+	isolation.Phantom: "A list has an element that no transaction appended. Does each list start " +
+		"out empty?",
 
-	txn.LostWrite: "An append was acknowledged, and no node has it in the end. Was the list " +
+	txn.LostWrite: "An append was acknowledged, but no node has it at the end. Was the list " +
 		"overwritten?",
 })

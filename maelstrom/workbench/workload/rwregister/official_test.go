@@ -10,7 +10,7 @@ import (
 
 func TestOfficialHistories(t *testing.T) {
 	t.Parallel()
-	benchtest.Agree(t, promising(isolation.ReadCommitted), []benchtest.Official{
+	benchtest.Agree(t, withModel(isolation.ReadCommitted), []benchtest.Official{
 		{File: "txn-rw-register-gossip.edn.gz", Verdict: checker.Valid},
 		{
 			File: "txn-rw-register-one-by-one.edn.gz", Verdict: checker.Invalid,

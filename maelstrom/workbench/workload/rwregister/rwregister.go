@@ -1,6 +1,6 @@
-// Package rwregister tests transactions that read and write registers. A register shows only what
-// was written last, so that most writes have no known order. It helps that all are read in the end:
-// of the last writes to many keys, those of one transaction belong together.
+// Package rwregister is the txn-rw-register workload: transactions read and write registers. A
+// register shows only its last write, so the order of most writes is unknown. The final reads add
+// evidence: the last writes to different keys must agree on one order of transactions.
 package rwregister
 
 import (
@@ -11,36 +11,36 @@ import (
 // New returns the workload.
 func New(o txn.Options) *txn.Workload { return txn.New(o, isolation.Write, meanings) }
 
-// meanings explains what is found, and what to look for.
+// meanings explains each anomaly and suggests likely causes.
 var meanings = txn.Meanings(map[string]string{
-	isolation.DirtyWrite: "Writes of two transactions are mixed: one key kept this one's value, " +
-		"and another key that one's. Does a transaction write key by key, while others do so, " +
-		"too?",
-	isolation.CyclicVersions: "The values of a key came after each other in a circle. Did an " +
-		"older value win over one that was written by somebody who had read it?",
-	isolation.CircularFlow: "Each of these transactions saw a write of the one before it, all " +
-		"the way round. Do others see what a transaction has done before it is complete?",
-	isolation.ReadSkew: "A transaction saw one thing and missed another that was there already. " +
-		"Does it read one key, and then another after somebody has written both?",
-	isolation.NonAdjacent: "Two transactions saw the writes of others in different orders. Do " +
-		"nodes apply what they are told in the order in which it happens to arrive?",
-	isolation.WriteSkew: "Each of these transactions missed a write of the next one, all the way " +
-		"round. Is it only checked at the end whether the keys that were written have changed? " +
-		"Those that were read count, too.",
+	isolation.DirtyWrite: "The writes of two transactions are interleaved: one transaction won " +
+		"in one key, and the other in another. Do concurrent transactions write key by key?",
+	isolation.CyclicVersions: "The versions of a key form a cycle. Did an older value overwrite " +
+		"the write of a transaction that had read it?",
+	isolation.CircularFlow: "These transactions form a cycle in which each read or overwrote a " +
+		"write of the previous one. Are a transaction's writes visible before it commits?",
+	isolation.ReadSkew: "A transaction missed a write of another transaction that must have come " +
+		"before it. Does it read keys one by one, so that another transaction can commit in " +
+		"between?",
+	isolation.NonAdjacent: "Two transactions saw the writes of others in different orders. Does " +
+		"each node apply updates in the order in which they happen to arrive?",
+	isolation.WriteSkew: "These transactions form a cycle, because they missed each other's " +
+		"writes (write skew). Does a commit check only the written keys for conflicts? It must " +
+		"also check the keys that were read.",
 
-	isolation.AbortedRead: "A transaction read a value of one that was refused. Are its writes " +
-		"taken back, or better, not made before it is certain?",
-	isolation.IntermediateRead: "A transaction read a value that another one replaced before it " +
-		"had ended. Do all its writes become visible at once?",
-	isolation.Internal: "A transaction did not see what it had itself written, or got two " +
-		"answers to the same question. Do all its parts work on one and the same state?",
-	isolation.FutureRead: "A transaction read a value before it wrote it. Are reads answered " +
-		"last?",
-	isolation.LostUpdate: "Two transactions read the same value and both replaced it. Does the " +
-		"second one notice that it has changed since? Write with cas.",
-	isolation.Phantom: "A register has a value that nobody wrote. Does it begin with a value of " +
-		"your own, in the place of null?",
+	isolation.AbortedRead: "A transaction read a value from an aborted transaction. Does an " +
+		"abort undo its writes? Better still, apply them only on commit.",
+	isolation.IntermediateRead: "A transaction read a value that its writer overwrote before " +
+		"committing. Do all writes of a transaction become visible at once?",
+	isolation.Internal: "A transaction did not see its own write, or read a key twice with " +
+		"inconsistent results. Do all its micro-operations use the same snapshot?",
+	isolation.FutureRead: "A transaction read a value before writing it. Are its reads evaluated " +
+		"after its writes, instead of in order?",
+	isolation.LostUpdate: "Two transactions read the same value and both overwrote it. Does the " +
+		"second detect that the value has changed since its read? Write with cas.",
+	isolation.Phantom: "A register has a value that no transaction wrote. Does a read of an " +
+		"unwritten key return a default value instead of null?",
 
-	txn.LostWrite: "A write was acknowledged, and no node has anything in that key in the end. " +
-		"Is it stored?",
+	txn.LostWrite: "A write was acknowledged, but the key is empty on every node at the end. Is " +
+		"the write stored?",
 })

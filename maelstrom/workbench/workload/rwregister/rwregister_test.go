@@ -7,8 +7,8 @@ import (
 	"maelraft/maelstrom/workbench/workload/txn"
 )
 
-// promising returns the workload for a store that makes a promise.
-func promising(m isolation.Model) func([]string) workload.Workload {
+// withModel returns a workload that checks against the given model.
+func withModel(m isolation.Model) func([]string) workload.Workload {
 	return func([]string) workload.Workload {
 		o := txn.Defaults()
 		o.Models = []isolation.Model{m}

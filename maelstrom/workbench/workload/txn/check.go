@@ -11,14 +11,14 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// Anomalies of what nodes have when all faults are over, whatever the store promises.
+// Anomalies in the final state of the nodes. They apply under every consistency model.
 const (
 	Disagree  = "nodes-disagree"
 	LostWrite = "lost-write"
 )
 
-// Check judges transactions by what the store promises. Maelstrom does not read the keys in the
-// end, and Elle infers less.
+// Check checks the transactions against the consistency models. The official check makes no final
+// reads and infers only what Elle infers.
 func (w *Workload) Check(h *history.History) checker.Result {
 	var load, all []isolation.Transaction
 	for _, op := range h.Ops {
@@ -37,9 +37,9 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	elle := isolation.Checker{Models: w.Models, LikeElle: true}
 	r := checker.Result{Official: elle.Check(official)}
 	if r.Official.Verdict == checker.Unknown && w.write == isolation.Write {
-		r.Official.Verdict = checker.Invalid // so Maelstrom takes it for registers
+		r.Official.Verdict = checker.Invalid // Maelstrom's verdict for registers
 	}
-	ends := endings(all)
+	ends := finalReads(all)
 	strict := isolation.Checker{Models: w.Models, Last: agreed(h.Nodes, ends)}
 	r.Strict = strict.Check(all)
 	r.Summary = summarize(strict.Strongest(all))
@@ -51,41 +51,41 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	return r.Explain(w.meanings)
 }
 
-// summarize says what a store may promise by its answers.
+// summarize names the strongest models that the history satisfies.
 func summarize(models []isolation.Model) string {
 	if len(models) == 0 {
-		return "Going by these answers, the store has no consistency model at all"
+		return "The history satisfies no consistency model"
 	}
-	return fmt.Sprintf("Going by these answers, the store may promise %s, and nothing stronger",
+	return fmt.Sprintf("The history satisfies %s, and nothing stronger",
 		join(models))
 }
 
-// ending is what a node had in a key when all faults were over.
-type ending struct {
+// finalRead is the value that a node had in a key after all faults had healed.
+type finalRead struct {
 	op    *history.Op
 	value any
 }
 
-// endings returns the last one of each node, by key.
-func endings(all []isolation.Transaction) map[int][]ending {
-	ends := map[int][]ending{}
+// finalReads returns, by key, the last final read of each node.
+func finalReads(all []isolation.Transaction) map[int][]finalRead {
+	ends := map[int][]finalRead{}
 	for _, t := range all {
 		if t.Phase != history.Final || t.Outcome != history.OK {
 			continue
 		}
 		for _, m := range t.MicroOps {
-			others := slices.DeleteFunc(ends[m.Key], func(e ending) bool { return e.op.Node == t.Node })
-			ends[m.Key] = append(others, ending{t.Op, m.Value})
+			others := slices.DeleteFunc(ends[m.Key], func(e finalRead) bool { return e.op.Node == t.Node })
+			ends[m.Key] = append(others, finalRead{t.Op, m.Value})
 		}
 	}
 	return ends
 }
 
-// agreed returns the values of registers that all nodes had in the end.
-func agreed(nodes []string, ends map[int][]ending) map[int]int {
+// agreed returns the final value of each register on which all nodes agree.
+func agreed(nodes []string, ends map[int][]finalRead) map[int]int {
 	last := map[int]int{}
 	for key, all := range ends {
-		differs := func(e ending) bool { return !reflect.DeepEqual(e.value, all[0].value) }
+		differs := func(e finalRead) bool { return !reflect.DeepEqual(e.value, all[0].value) }
 		if value, single := all[0].value.(int); single && len(all) == len(nodes) &&
 			!slices.ContainsFunc(all, differs) {
 			last[key] = value
@@ -94,8 +94,8 @@ func agreed(nodes []string, ends map[int][]ending) map[int]int {
 	return last
 }
 
-// compare reports the first node that had something else in a key than the one before it.
-func compare(r *checker.Reading, key int, ends []ending) {
+// compare reports the first pair of nodes whose final values of a key differ.
+func compare(r *checker.Reading, key int, ends []finalRead) {
 	for i, e := range ends[1:] {
 		if other := ends[i]; !reflect.DeepEqual(e.value, other.value) {
 			one, two := isolation.Show(other.value), isolation.Show(e.value)
@@ -103,7 +103,8 @@ func compare(r *checker.Reading, key int, ends []ending) {
 				Name: Disagree, Ops: []*history.Op{other.op, e.op},
 				Captions: []string{fmt.Sprintf("key %d is %s", key, one), fmt.Sprintf("key %d is %s", key, two)},
 				Story: []string{
-					fmt.Sprintf("in the end, key %d is %s at %s and %s at %s", key, one, other.op.Node, two, e.op.Node),
+					fmt.Sprintf("at the end, key %d is %s at %s and %s at %s",
+						key, one, other.op.Node, two, e.op.Node),
 				},
 			})
 			return
@@ -111,9 +112,9 @@ func compare(r *checker.Reading, key int, ends []ending) {
 	}
 }
 
-// reportLost reports writes that were acknowledged and have left no trace anywhere in the end. In a
-// register, every other value is one: the write may have been replaced.
-func reportLost(r *checker.Reading, load []isolation.Transaction, ends map[int][]ending) {
+// reportLost reports acknowledged writes that no node has at the end. A register write counts as
+// lost only if the key is empty, because any other value may have overwritten it.
+func reportLost(r *checker.Reading, load []isolation.Transaction, ends map[int][]finalRead) {
 	type place struct{ key, value int }
 	seen, written := map[place]bool{}, map[int]bool{}
 	for key, all := range ends {
@@ -134,7 +135,7 @@ func reportLost(r *checker.Reading, load []isolation.Transaction, ends map[int][
 				continue
 			}
 			r.Report(LostWrite, []*history.Op{t.Op},
-				"%s acknowledged the write of %d to key %d, and no node has it in the end",
+				"%s acknowledged the write of %d to key %d, but no node has it at the end",
 				t.Node, value, m.Key)
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"maelraft/maelstrom/workbench/workload/txn"
 )
 
-// An answer repeats the request, and has in it what was read. Maelstrom takes any.
-func TestAnswers(t *testing.T) {
+// A reply must repeat the request, with the results of the reads. Maelstrom accepts any reply.
+func TestReplyMustMatchRequest(t *testing.T) {
 	request := `[["r",1,null],["w",2,3]]`
 	for answer, right := range map[string]bool{
 		`[["r",1,null],["w",2,3]]`:           true,
@@ -31,7 +31,7 @@ func TestAnswers(t *testing.T) {
 		`[["r",1,7],["w",2,3],["r",1,null]]`: false,
 	} {
 		for _, lenient := range []bool{false, true} {
-			op := promising(isolation.ReadCommitted, true, 4)(nil).Empty("txn").(workload.Operation)
+			op := withModel(isolation.ReadCommitted, true, 4)(nil).Empty("txn").(workload.Operation)
 			if err := json.Unmarshal([]byte(request), op.Entry().Value); err != nil {
 				t.Fatal(err)
 			}
@@ -48,8 +48,9 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// What nodes have in the end is compared, and counts as the last write only if all have answered.
-func TestEndings(t *testing.T) {
+// The final values of all nodes are compared. A final value counts as the last write only if every
+// node returned it.
+func TestFinalValues(t *testing.T) {
 	for _, test := range []struct {
 		name, events string
 		registers    bool
@@ -80,14 +81,15 @@ func TestEndings(t *testing.T) {
 			n1 final info [["r",1,null]]`, true, checker.Invalid, map[string]int{checker.SilentNode: 1}},
 	} {
 		r := benchtest.Read(t, strings.NewReader(history(test.events)),
-			promising(isolation.ReadUncommitted, test.registers, 4))
+			withModel(isolation.ReadUncommitted, test.registers, 4))
 		if r.Official.Verdict != test.official || !maps.Equal(r.Strict.Counts, test.want) {
 			t.Errorf("%s: official %s, strict %v", test.name, r.Official.Verdict, r.Strict.Counts)
 		}
 	}
 }
 
-// history writes a file in which transactions follow each other: node, phase, outcome and value.
+// history returns a file of sequential transactions. Each line of events has a node, a phase, an
+// outcome and a value.
 func history(events string) string {
 	file := `{"workload":"txn","nodes":["n0","n1"]}` + "\n"
 	for i, line := range strings.Split(events, "\n") {

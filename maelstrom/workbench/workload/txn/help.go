@@ -5,15 +5,15 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// Help says what a node has to understand.
+// Help documents the requests that a node must handle.
 func (w *Workload) Help() workload.Help {
-	about := "Nodes store numbers under keys. A transaction reads and writes several of them at once."
-	means := `["r", key, null] reads: put the value in the place of null, or leave null if there is none. ` +
+	about := "Nodes store numbers under keys. A transaction reads and writes several keys."
+	means := `["r", key, null] reads: replace null with the value, if the key has one. ` +
 		`["w", key, value] writes.`
 	var before any = 6
 	if w.write == isolation.Append {
-		about = "Nodes store lists under keys. A transaction reads several of them and appends to them, at once."
-		means = `["r", key, null] reads: put the list in the place of null, or leave null if there is none. ` +
+		about = "Nodes store lists under keys. A transaction reads and appends to several lists."
+		means = `["r", key, null] reads: replace null with the list, if the key has one. ` +
 			`["append", key, element] appends.`
 		before = []int{5, 6}
 	}
@@ -22,7 +22,8 @@ func (w *Workload) Help() workload.Help {
 	return workload.Help{
 		About: about,
 		Requests: []workload.Request{{
-			Type: "txn", Means: "Do all of it, or answer with error 30 and do nothing. " + means,
+			Type:  "txn",
+			Means: "Apply all micro-operations, or apply none and reply with error 30. " + means,
 			Answer: workload.Fields{"txn": []isolation.MicroOp{
 				{F: isolation.Read, Key: 3, Value: before}, {F: w.write, Key: 3, Value: 7},
 			}},

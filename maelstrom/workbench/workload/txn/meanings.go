@@ -8,27 +8,28 @@ import (
 	"maelraft/maelstrom/workbench/checker/isolation"
 )
 
-// Meanings completes what a workload says of anomalies: the same cycles may rest on an order
-// besides, and every anomaly says which promises it breaks.
+// Meanings completes a workload's explanations of anomalies. It adds the process and realtime
+// variants of each cycle, and appends to each explanation the weakest models that forbid the
+// anomaly.
 func Meanings(own map[string]string) map[string]string {
 	all := maps.Clone(own)
 	for _, name := range []string{
 		isolation.DirtyWrite, isolation.CircularFlow,
 		isolation.ReadSkew, isolation.NonAdjacent, isolation.WriteSkew,
 	} {
-		all[name+isolation.Process] = "What one client did and saw goes back in time. " +
-			"Does it get answers from nodes that do not know the same? " + own[name]
-		all[name+isolation.Realtime] = "A transaction had ended, and a later one did not know of " +
-			"it: that is a stale answer. Does a node answer from a copy without asking whether it " +
-			"is still the newest?"
+		all[name+isolation.Process] = "A client observed a state older than its own previous " +
+			"transaction. Is it served from replicas that lag behind? " + own[name]
+		all[name+isolation.Realtime] = "A transaction started after another had completed, but " +
+			"was ordered before it, as in a stale read. Does a node reply from its local copy " +
+			"without checking that the copy is current?"
 	}
 	for name, meaning := range all {
 		if models := isolation.RuledOut(name); len(models) > 0 {
 			all[name] = fmt.Sprintf("%s (Forbidden by %s and all stronger models.)", meaning, join(models))
 		}
 	}
-	all[Disagree] = "Nodes differ, although the network was whole again. Does each one tell all " +
-		"others what was written, until they have confirmed it?"
+	all[Disagree] = "Nodes have different values, although all faults have healed. Does each " +
+		"node resend its writes until all other nodes acknowledge them?"
 	return all
 }
 

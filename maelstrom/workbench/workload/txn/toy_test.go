@@ -13,10 +13,10 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// state is what stands in the keys: lists, or registers as lists of one.
+// state holds the value of each key: a list, or a register as a list of one element.
 type state map[int][]int
 
-// apply does a micro-operation and returns its answer.
+// apply runs a micro-operation and returns it with its result.
 func (s state) apply(m isolation.MicroOp, registers bool) isolation.MicroOp {
 	value, _ := m.Value.(int)
 	switch list := s[m.Key]; {
@@ -41,16 +41,16 @@ func parse(body []byte) ([]isolation.MicroOp, error) {
 	return request.Txn, err
 }
 
-// keeper is a right node: it has the whole state under one key of lin-kv, and replaces it if nobody
-// else has done so in the meantime.
-type keeper struct {
+// storeNode is a correct node. It keeps the whole state under one key of lin-kv and replaces it
+// with cas.
+type storeNode struct {
 	*benchtest.Peer
 	registers bool
 }
 
-func (k keeper) Receive(string, any) {}
+func (k storeNode) Receive(string, any) {}
 
-func (k keeper) Answer(_ string, body []byte) (workload.Fields, error) {
+func (k storeNode) Answer(_ string, body []byte) (workload.Fields, error) {
 	for {
 		ops, err := parse(body)
 		if err != nil {
@@ -85,8 +85,8 @@ func isCode(err error, code int) bool {
 	return errors.As(err, &refusal) && refusal.Code == code
 }
 
-// gossiper is a right node for registers if committed reads are all that was promised. It answers
-// at once from what it knows, and tells the others again and again. The later write wins.
+// gossiper is a node that provides read committed for registers. It replies from its local state
+// and periodically sends that state to its peers. The last write wins.
 type gossiper struct {
 	*benchtest.Peer
 	mu    sync.Mutex
@@ -140,18 +140,18 @@ func (g *gossiper) Receive(_ string, message any) {
 	}
 }
 
-// defects are what students get wrong.
+// defects are typical bugs of a node.
 type defects struct {
-	alone       bool // nodes tell one another nothing
-	piecemeal   bool // others get in between two micro-operations
-	installs    bool // writes are collected, and then made one after the other
-	keepsWrites bool // a refused transaction leaves behind what it wrote
+	alone       bool // nodes do not replicate
+	piecemeal   bool // other transactions run between two micro-operations
+	installs    bool // writes are buffered, then applied one by one
+	keepsWrites bool // an aborted transaction keeps its writes
 	writesBack  bool // a whole list is read, extended and written back
-	lags        bool // n1 answers reads from a copy that is renewed now and then
-	snapshots   bool // only the keys that were written must not have changed since the beginning
+	lags        bool // n1 serves reads from a copy that is refreshed periodically
+	snapshots   bool // only the written keys are checked for conflicts
 }
 
-// store has the state of all nodes in one place, which is the easy way to be right.
+// store holds the state of all nodes in one place, so it is correct unless it has defects.
 type store struct {
 	defects
 	registers bool
@@ -208,7 +208,7 @@ func (s *store) answer(node string, ops []isolation.MicroOp) (workload.Fields, e
 		s.pause()
 	}
 	if refused || s.snapshots && s.changed(ops, old) {
-		return nil, &workload.Refusal{Code: 30, Text: "somebody else was faster"}
+		return nil, &workload.Refusal{Code: 30, Text: "conflict"}
 	}
 	if s.snapshots || s.installs {
 		s.install(ops)
@@ -216,7 +216,7 @@ func (s *store) answer(node string, ops []isolation.MicroOp) (workload.Fields, e
 	return workload.Fields{"txn": ops}, nil
 }
 
-// changed says whether somebody has written the same keys since they were old.
+// changed reports whether a key that ops write has changed since the snapshot old.
 func (s *store) changed(ops []isolation.MicroOp, old state) bool {
 	return slices.ContainsFunc(ops, func(m isolation.MicroOp) bool {
 		return writes(m) && !slices.Equal(s.state[m.Key], old[m.Key])
@@ -234,7 +234,7 @@ func (s *store) install(ops []isolation.MicroOp) {
 	}
 }
 
-// pause lets others work. The caller holds the lock.
+// pause lets other transactions run. The caller holds the lock.
 func (s *store) pause() {
 	s.mu.Unlock()
 	time.Sleep(time.Millisecond)

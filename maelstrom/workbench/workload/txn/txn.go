@@ -1,5 +1,5 @@
-// Package txn is what the workloads of transactions share, on lists and on registers: the message,
-// the choice of transactions, and the look at what all nodes have in the end.
+// Package txn holds what the txn-list-append and txn-rw-register workloads share: the request, the
+// generator of transactions, and the check of the final state.
 package txn
 
 import (
@@ -13,17 +13,16 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// MaxLength is how many micro-operations a transaction has at most, if Maelstrom is not told
-// otherwise.
+// MaxLength is Maelstrom's default limit on the micro-operations of a transaction.
 const MaxLength = 4
 
-// finalLength is how many keys are read at once in the end. A node may ask a service for each.
+// finalLength limits the keys in one final read, because a node may call a service for each.
 const finalLength = 16
 
 // Options are those that Maelstrom has for transactions.
 type Options struct {
-	Models       []isolation.Model // what the store promises
-	Keys         int               // how many are in use at a time
+	Models       []isolation.Model // the models to check against
+	Keys         int               // the number of active keys
 	WritesPerKey int
 	MaxLength    int
 }
@@ -37,17 +36,18 @@ func Defaults() Options {
 // Workload sends transactions of reads and writes, half of each.
 type Workload struct {
 	Options
-	write    string // the function that writes
+	write    string // the write function: isolation.Append or isolation.Write
 	keys     *workload.Keys
 	meanings map[string]string
 }
 
-// New returns a workload that writes with a function of micro-operations, and explains anomalies.
+// New returns a workload that writes with isolation.Append or isolation.Write, and explains
+// anomalies with the given meanings.
 func New(o Options, write string, meanings map[string]string) *Workload {
 	return &Workload{o, write, workload.NewKeys(o.Keys, o.WritesPerKey), meanings}
 }
 
-// Setup asks for nothing.
+// Setup returns no operations.
 func (w *Workload) Setup() []workload.Operation { return nil }
 
 // Next returns a transaction of random length.
@@ -66,7 +66,7 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 	return t
 }
 
-// Final reads all keys, or nobody would see what was written last.
+// Final reads all keys. Otherwise the last writes would never be observed.
 func (w *Workload) Final() (all []workload.Operation) {
 	for first := 0; first < w.keys.Used(); first += finalLength {
 		t := w.empty()
@@ -78,7 +78,7 @@ func (w *Workload) Final() (all []workload.Operation) {
 	return all
 }
 
-// Empty returns a transaction, to be filled in.
+// Empty implements workload.Workload.
 func (w *Workload) Empty(f string) history.Operation {
 	if f == "txn" {
 		return w.empty()
@@ -88,16 +88,17 @@ func (w *Workload) Empty(f string) history.Operation {
 
 func (w *Workload) empty() *Transaction { return &Transaction{lists: w.write == isolation.Append} }
 
-// Transaction asks a node to do several things as if they were one.
+// Transaction asks a node to apply several micro-operations atomically.
 type Transaction struct {
 	MicroOps []isolation.MicroOp
-	lists    bool // what reads return
+	lists    bool // reads return lists rather than integers
 }
 
-// Entry says how it is written down.
+// Entry implements history.Operation.
 func (t *Transaction) Entry() history.Entry { return history.Entry{F: "txn", Value: &t.MicroOps} }
 
-// Invoke keeps an answer only if it is one to what was asked. Maelstrom takes any.
+// Invoke sends the transaction and requires that the reply matches it. A lenient client accepts any
+// micro-operations, as Maelstrom does.
 func (t *Transaction) Invoke(ctx context.Context, client *workload.Client) error {
 	var answer []isolation.MicroOp
 	request, reply := workload.Fields{"txn": t.MicroOps}, workload.Fields{"txn": &answer}
@@ -105,10 +106,10 @@ func (t *Transaction) Invoke(ctx context.Context, client *workload.Client) error
 		return err
 	}
 	if why := t.mismatch(answer); why != "" && !client.Lenient {
-		text, _ := json.Marshal(answer) // it was JSON before
+		text, _ := json.Marshal(answer) // cannot fail: answer was decoded from JSON
 		return &workload.Malformed{
 			Why:   why,
-			Asks:  "a txn_ok repeats the txn, and puts what was read in the place of each null",
+			Asks:  "a txn_ok repeats the txn, with the null of each read replaced by its result",
 			Reply: text,
 		}
 	}
@@ -116,7 +117,8 @@ func (t *Transaction) Invoke(ctx context.Context, client *workload.Client) error
 	return nil
 }
 
-// mismatch says in what an answer does not repeat the request, beside what was read.
+// mismatch describes how a reply differs from the request, apart from the results of reads. It
+// returns "" if they match.
 func (t *Transaction) mismatch(answer []isolation.MicroOp) string {
 	if len(answer) != len(t.MicroOps) {
 		return fmt.Sprintf("it answers %d micro-operations with %d", len(t.MicroOps), len(answer))

@@ -23,8 +23,8 @@ func options(seed uint64, operations int, gap time.Duration) load.Options {
 	}
 }
 
-// promising returns a workload for a store that makes a promise.
-func promising(m isolation.Model, registers bool, writesPerKey int) func([]string) workload.Workload {
+// withModel returns a workload that checks against the given model.
+func withModel(m isolation.Model, registers bool, writesPerKey int) func([]string) workload.Workload {
 	return func([]string) workload.Workload {
 		o := txn.Defaults()
 		o.Models, o.WritesPerKey = []isolation.Model{m}, writesPerKey
@@ -35,33 +35,33 @@ func promising(m isolation.Model, registers bool, writesPerKey int) func([]strin
 	}
 }
 
-// Right nodes are valid under all faults that they must survive: one that keeps its state in
-// lin-kv under all of them, one that tells the others later under all that leave it its memory.
-func TestRightNodesAreValid(t *testing.T) {
-	weather := benchtest.Weather{
+// Correct nodes are valid under the faults that they must survive: all faults for the node that
+// keeps its state in lin-kv, and all but kills for the node that gossips.
+func TestCorrectNodesAreValid(t *testing.T) {
+	faults := benchtest.Weather{
 		Delay: 2 * time.Millisecond, Partition: 300 * time.Millisecond, Duplicate: true,
 	}
-	kills := weather
+	kills := faults
 	kills.Kill = 500 * time.Millisecond
 	keep := func(registers bool) benchtest.Program {
-		return func(p *benchtest.Peer) benchtest.Process { return keeper{p, registers} }
+		return func(p *benchtest.Peer) benchtest.Process { return storeNode{p, registers} }
 	}
 	for _, test := range []struct {
 		name      string
-		promise   isolation.Model
+		model     isolation.Model
 		registers bool
-		weather   benchtest.Weather
+		faults    benchtest.Weather
 		program   benchtest.Program
 	}{
 		{"lists", isolation.StrictSerializable, false, kills, keep(false)},
 		{"registers", isolation.StrictSerializable, true, kills, keep(true)},
-		{"committed registers", isolation.ReadCommitted, true, weather, newGossiper},
+		{"committed registers", isolation.ReadCommitted, true, faults, newGossiper},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			for seed := range benchtest.Seeds(100) {
-				c := benchtest.NewCluster(3, test.weather, test.program)
-				r := benchtest.Judge(t, c, promising(test.promise, test.registers, 4),
+				c := benchtest.NewCluster(3, test.faults, test.program)
+				r := benchtest.Judge(t, c, withModel(test.model, test.registers, 4),
 					options(seed, 150, 10*time.Millisecond))
 				if r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
 					t.Fatalf("seed %d: %+v", seed, r)
@@ -71,11 +71,11 @@ func TestRightNodesAreValid(t *testing.T) {
 	}
 }
 
-// trial is of a store with defects: what it promises all the same, and what is to be found.
+// trial is a store with defects, the model that it is checked against, and the expected results.
 type trial struct {
 	name      string
 	defects   defects
-	promise   isolation.Model
+	model     isolation.Model
 	registers bool
 	official  checker.Verdict
 	want      []string
@@ -83,7 +83,7 @@ type trial struct {
 
 func (s trial) judge(t *testing.T, seed uint64) {
 	r := benchtest.Judge(t, newCluster(s.defects, s.registers),
-		promising(s.promise, s.registers, workload.WritesPerKey), options(seed, 500, time.Millisecond/2))
+		withModel(s.model, s.registers, workload.WritesPerKey), options(seed, 500, time.Millisecond/2))
 	missed := func(name string) bool { return r.Strict.Counts[name] == 0 }
 	if valid := r.Strict.Verdict == checker.Valid; valid != (s.want == nil) ||
 		slices.ContainsFunc(s.want, missed) {
@@ -94,9 +94,9 @@ func (s trial) judge(t *testing.T, seed uint64) {
 	}
 }
 
-// What students get wrong is named, whether Maelstrom finds it or not. What a store does not
-// promise is not held against it.
-func TestDefectsAreNamed(t *testing.T) {
+// The strict check reports typical bugs, whether or not Maelstrom finds them. Anomalies that the
+// model allows are not reported.
+func TestDefectsAreReported(t *testing.T) {
 	for _, test := range short.Some([]trial{
 		{"right lists", defects{}, isolation.StrictSerializable, false, checker.Valid, nil},
 		{"right registers", defects{}, isolation.StrictSerializable, true, checker.Valid, nil},
@@ -136,7 +136,7 @@ func TestDefectsAreNamed(t *testing.T) {
 			isolation.StrictSerializable, false, checker.Invalid,
 			[]string{isolation.ReadSkew + isolation.Realtime},
 		},
-		{"lags, as promised", defects{lags: true}, isolation.Serializable, false, checker.Valid, nil},
+		{"lags, as the model allows", defects{lags: true}, isolation.Serializable, false, checker.Valid, nil},
 		{
 			"snapshots",
 			defects{snapshots: true},
@@ -144,7 +144,7 @@ func TestDefectsAreNamed(t *testing.T) {
 			[]string{isolation.WriteSkew},
 		},
 		{
-			"snapshots, as promised",
+			"snapshots, as the model allows",
 			defects{snapshots: true},
 			isolation.SnapshotIsolation, false,
 			checker.Valid, nil,
@@ -159,16 +159,16 @@ func TestDefectsAreNamed(t *testing.T) {
 	}
 }
 
-// Which of two transactions wrote first is known only of the last writes to a key. Where keys are
-// soon replaced by others, there are enough of them to show that writes are mixed.
-func TestDirtyWritesAreNamed(t *testing.T) {
+// Only the last write to a key has a known order. If keys are replaced quickly, there are enough
+// last writes to expose interleaved writes.
+func TestDirtyWritesAreReported(t *testing.T) {
 	t.Parallel()
 	if short.Step > 1 {
-		t.Skip("what is rare takes long, and no other race")
+		t.Skip("needs long runs, and covers no additional concurrency")
 	}
 	for seed := range benchtest.Seeds(20) {
 		r := benchtest.Judge(t, newCluster(defects{installs: true}, true),
-			promising(isolation.ReadUncommitted, true, 4), options(seed, 2000, time.Millisecond/2))
+			withModel(isolation.ReadUncommitted, true, 4), options(seed, 2000, time.Millisecond/2))
 		if r.Strict.Counts[isolation.DirtyWrite] == 0 || r.Official.Verdict != checker.Valid {
 			t.Errorf("seed %d: %+v", seed, r)
 		}

@@ -1,4 +1,4 @@
-// Package uniqueids tests nodes that hand out ids, none of them twice.
+// Package uniqueids is the unique-ids workload: nodes must generate globally unique ids.
 package uniqueids
 
 import (
@@ -30,7 +30,7 @@ func (g *Generate) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Call(ctx, "generate", nil, workload.Fields{"id": &g.ID})
 }
 
-// Empty returns an operation of a function, to be filled in.
+// Empty implements workload.Workload.
 func (w *Workload) Empty(f string) history.Operation {
 	if f == "generate" {
 		return &Generate{}
@@ -38,26 +38,26 @@ func (w *Workload) Empty(f string) history.Operation {
 	return nil
 }
 
-// Setup asks for nothing.
+// Setup returns no operations.
 func (w *Workload) Setup() []workload.Operation { return nil }
 
 // Next asks for an id.
 func (w *Workload) Next(*rand.Rand) workload.Operation { return &Generate{} }
 
-// Final asks for nothing: an id is right or wrong at once.
+// Final returns no operations, because the check needs no final state.
 func (w *Workload) Final() []workload.Operation { return nil }
 
 // Duplicate is the name of the only anomaly that is not a malformed reply.
 const Duplicate = "duplicate-id"
 
 var meanings = map[string]string{
-	Duplicate: "Several requests got the same id. What differs if two nodes make one at the same moment, or " +
-		"one node makes two, or begins again after a restart? Take the node's name, and something that it never " +
-		"has twice.",
+	Duplicate: "Several requests got the same id. Ids must differ between nodes, between " +
+		"requests to one node, and across restarts. Combine the node's name with a value that " +
+		"the node never repeats.",
 }
 
-// Check looks for ids that were handed out more than once. Maelstrom also wants to know the
-// smallest and the largest, and gives up on ids that have no order.
+// Check looks for duplicate ids. Maelstrom also computes the smallest and the largest id, so the
+// official verdict is unknown if the ids are not comparable.
 func (w *Workload) Check(h *history.History) checker.Result {
 	r := checker.Result{}
 	r.Strict.Verdict = checker.Unknown
@@ -85,7 +85,7 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	for _, id := range ids {
 		if ops := byID[id]; len(ops) > 1 {
 			duplicated++
-			r.Strict.Add(checker.Anomaly{Name: Duplicate, Story: tell(h, id, ops), Ops: ops})
+			r.Strict.Add(checker.Anomaly{Name: Duplicate, Story: describe(h, id, ops), Ops: ops})
 		}
 	}
 	r.Official = r.Strict
@@ -94,7 +94,7 @@ func (w *Workload) Check(h *history.History) checker.Result {
 		r.Official = checker.Reading{Verdict: checker.Unknown}
 	}
 	for _, op := range byID["null"] {
-		r.Strict.Malformed(op, "gave null, which is no id")
+		r.Strict.Malformed(op, "returned null, which is not an id")
 	}
 	r.Figures = []checker.Figure{
 		{Name: "attempted-count", Value: float64(len(h.Ops))},
@@ -104,35 +104,35 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	return r.Explain(meanings)
 }
 
-// maxTold is how many requests for the same id are told.
-const maxTold = 5
+// maxShown limits the operations listed for one duplicate id.
+const maxShown = 5
 
-// tell says who gave an id, and whether something came between them.
-func tell(h *history.History, id string, ops []*history.Op) (story []string) {
-	lives := map[int]int{} // by place
-	for life, places := range h.Lives(ops) {
-		for _, place := range places {
-			lives[place] = life
+// describe lists the nodes that returned an id, and any restart or partition between them.
+func describe(h *history.History, id string, ops []*history.Op) (story []string) {
+	incarnations := map[int]int{} // by index in ops
+	for incarnation, indexes := range h.Lives(ops) {
+		for _, index := range indexes {
+			incarnations[index] = incarnation
 		}
 	}
-	for i, op := range ops[:min(len(ops), maxTold)] {
-		line := fmt.Sprintf("%s gave %.50s at %v", op.Node, id, op.Returned.Time.Round(time.Millisecond))
+	for i, op := range ops[:min(len(ops), maxShown)] {
+		line := fmt.Sprintf("%s returned %.50s at %v", op.Node, id, op.Returned.Time.Round(time.Millisecond))
 		switch first := ops[0]; {
 		case i == 0:
-		case op.Node == first.Node && lives[i] != lives[0]:
+		case op.Node == first.Node && incarnations[i] != incarnations[0]:
 			line += ", after it had been killed"
 		case slices.Contains(h.Apart(op.Node, op.Returned), first.Node):
-			line += ", while a fault kept it from " + first.Node
+			line += ", while it was partitioned from " + first.Node
 		}
 		story = append(story, line)
 	}
-	if more := len(ops) - maxTold; more > 0 {
+	if more := len(ops) - maxShown; more > 0 {
 		story = append(story, fmt.Sprintf("and %d more", more))
 	}
 	return story
 }
 
-// kind tells texts of JSON apart that have no common order, by their first letter.
+// kind classifies a JSON value by its first byte. Values of different kinds are not comparable.
 func kind(text string) byte {
 	switch first := text[0]; first {
 	case '"', '{', '[':
@@ -143,12 +143,12 @@ func kind(text string) byte {
 	return '0'
 }
 
-// Help says what a node has to understand.
+// Help documents the requests that a node must handle.
 func (w *Workload) Help() workload.Help {
 	return workload.Help{
-		About: "Nodes hand out ids, and never the same one twice, whichever node is asked.",
+		About: "Nodes generate ids that are unique across the whole cluster.",
 		Requests: []workload.Request{{
-			Type: "generate", Means: "Make up an id: a text, a number, or any other JSON but null.",
+			Type: "generate", Means: "Return a new id: any JSON value except null.",
 			Answer: workload.Fields{"id": "n0-1"},
 		}},
 		Examples: []workload.Operation{&Generate{}},

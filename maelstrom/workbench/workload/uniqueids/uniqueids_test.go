@@ -15,11 +15,12 @@ import (
 	"maelraft/maelstrom/workbench/workload/uniqueids"
 )
 
-// maker makes an id of the node's name and of how many it has made since it was started.
+// maker builds an id from the node's name and the number of ids since the node started.
 type maker func(node string, count int) any
 
-// right needs no word with other nodes, and no memory: it never starts twice in a nanosecond.
-func right(node string, count int) any {
+// correct needs no coordination and no storage, because a node never starts twice in one
+// nanosecond.
+func correct(node string, count int) any {
 	return fmt.Sprintf("%s-%d-%d", node, time.Now().UnixNano(), count)
 }
 
@@ -46,34 +47,34 @@ func create([]string) workload.Workload { return uniqueids.New() }
 
 func judge(t *testing.T, m maker, seed uint64, quirks bool) checker.Result {
 	t.Helper()
-	weather := benchtest.Weather{Partition: 200 * time.Millisecond, Kill: 200 * time.Millisecond}
-	return benchtest.Judge(t, benchtest.NewCluster(3, weather, m.start), create, load.Options{
+	faults := benchtest.Weather{Partition: 200 * time.Millisecond, Kill: 200 * time.Millisecond}
+	return benchtest.Judge(t, benchtest.NewCluster(3, faults, m.start), create, load.Options{
 		Workload: "unique-ids", Seed: seed, Operations: 200, Threads: 6, Gap: 5 * time.Millisecond,
 		Patience: 50 * time.Millisecond, Quirks: quirks,
 	})
 }
 
-func TestRightNodesAreValid(t *testing.T) {
+func TestCorrectNodesAreValid(t *testing.T) {
 	for seed := range benchtest.Seeds(100) {
-		r := judge(t, right, seed, false)
+		r := judge(t, correct, seed, false)
 		if r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
 			t.Fatalf("seed %d: %+v", seed, r)
 		}
 	}
 }
 
-// Ids may be objects, but Maelstrom cannot say which is the smallest.
+// Ids may be objects, but Maelstrom cannot compare those to find the smallest.
 func TestObjectsAreIDs(t *testing.T) {
-	object := func(node string, count int) any { return map[string]any{"id": right(node, count)} }
+	object := func(node string, count int) any { return map[string]any{"id": correct(node, count)} }
 	r := judge(t, object, 7, false)
 	if r.Official.Verdict != checker.Unknown || r.Strict.Verdict != checker.Valid {
 		t.Errorf("%+v", r)
 	}
 }
 
-// TestDefectsAreNamed: both readings find each defect in each run, and the strict one says what
-// came between the requests.
-func TestDefectsAreNamed(t *testing.T) {
+// Both checks find each defect in every run, and the description mentions a kill between the
+// requests.
+func TestDefectsAreReported(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		makeID maker
@@ -95,15 +96,15 @@ func TestDefectsAreNamed(t *testing.T) {
 	}
 }
 
-// Maelstrom takes null for an id like any other, as long as it comes once.
-func TestNullIsNoID(t *testing.T) {
+// Maelstrom accepts null as an id, as long as it occurs only once.
+func TestNullIDIsMalformed(t *testing.T) {
 	for _, quirks := range []bool{true, false} {
 		var said atomic.Bool
 		null := func(node string, count int) any {
 			if !said.Swap(true) {
 				return nil
 			}
-			return right(node, count)
+			return correct(node, count)
 		}
 		r := judge(t, null, 7, quirks)
 		if r.Strict.Counts[checker.MalformedReply] == 0 || quirks && r.Official.Verdict != checker.Valid {
@@ -112,7 +113,7 @@ func TestNullIsNoID(t *testing.T) {
 	}
 }
 
-// The same id may be written in two ways, and different ones nearly alike.
+// Ids are compared as JSON values, not as text or as floating-point numbers.
 func TestIDsAreCompared(t *testing.T) {
 	for _, test := range []struct {
 		a, b  string
