@@ -8,7 +8,7 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// Fuzz wants a workload to judge every history that can be read, however strange, without a panic.
+// Fuzz verifies that a workload checks every readable history without a panic.
 func Fuzz(f *testing.F, create func(nodes []string) workload.Workload, histories ...string) {
 	for _, text := range histories {
 		f.Add([]byte(text))

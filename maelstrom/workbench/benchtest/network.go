@@ -17,40 +17,39 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// Weather is what happens between nodes and to them. All of it is drawn from the seed of the test,
-// and ends with the faults.
+// Weather configures the network faults and node crashes. They are drawn from the seed of the test
+// and, except for Delay, stop when the cluster heals.
 type Weather struct {
-	Delay     time.Duration // mean time that a message takes
-	Partition time.Duration // how long a partition lasts, and the peace after it; 0 for none
-	Duplicate bool          // one message in ten comes twice
-	Kill      time.Duration // mean time from one node's death to that of another; 0 for none
+	Delay     time.Duration // mean message delay
+	Partition time.Duration // length of each partition and of the gap after it; 0 for none
+	Duplicate bool          // one message in ten is delivered twice
+	Kill      time.Duration // mean time between kills; 0 for none
 	Quirks    bool          // seq-kv has Maelstrom's bug
 }
 
-// Program starts a node, anew when it has been killed.
+// Program starts a node. It is called again after each kill.
 type Program func(*Peer) Process
 
-// Process is a node that runs. Its methods are called whenever something comes, also at the same
-// time.
+// Process is a running node. Its methods may be called concurrently.
 type Process interface {
-	// Answer answers a client as a Node does.
+	// Answer handles a client request, like Node.
 	Answer(kind string, body []byte) (workload.Fields, error)
-	// Receive takes a message of another node.
+	// Receive handles a message from another node.
 	Receive(from string, message any)
 }
 
-// Peer is a node's place in the network.
+// Peer is a node's handle on the network.
 type Peer struct {
 	Name   string
 	Others []string
 	*network
 	process Process
-	draws   *rand.Rand // its own, so that no node shifts what another one draws
+	draws   *rand.Rand // per node, so that nodes do not affect each other's draws
 	dead    bool
 }
 
-// Send gives a message to the network, which may lose it. As in Maelstrom, the first message in a
-// node's inbox holds up those behind it.
+// Send sends a message, which the network may drop. As in Maelstrom, the first message in a node's
+// inbox blocks the later ones.
 func (p *Peer) Send(to string, message any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -72,20 +71,21 @@ func (p *Peer) Send(to string, message any) {
 	}
 }
 
-// full says whether the network takes no more, and notes the first time. The caller holds mu.
+// full reports whether the network is flooded, and records a note the first time. The caller holds
+// mu.
 func (p *Peer) full() bool {
 	if p.pending < maxPending {
 		return false
 	}
 	if !p.flooded {
 		p.flooded = true
-		p.record.Note(checker.Flood, fmt.Sprintf("%d messages are on their way", p.pending), nil)
+		p.record.Note(checker.Flood, fmt.Sprintf("%d messages are in flight", p.pending), nil)
 	}
 	return true
 }
 
-// Ask asks one of Maelstrom's services, which no partition touches. The answer goes into reply; an
-// error is a *workload.Refusal.
+// Ask calls one of Maelstrom's services, which partitions do not affect, and decodes the result
+// into reply. An error reply is returned as a *workload.Refusal.
 func (p *Peer) Ask(service string, request workload.Fields, reply any) error {
 	body, err := json.Marshal(request)
 	if err != nil {
@@ -109,19 +109,20 @@ func (p *Peer) Ask(service string, request workload.Fields, reply any) error {
 	return json.Unmarshal(answer, reply)
 }
 
-// Every does something again and again until the node is killed. Nodes do not keep step.
+// Every calls do periodically until the node is killed. The intervals are random, with mean pause,
+// so that nodes do not run in lockstep.
 func (p *Peer) Every(pause time.Duration, do func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	time.AfterFunc(pause/2+clock.Gap(p.draws, pause/2), func() {
-		if p.lives() {
+		if p.alive() {
 			do()
 			p.Every(pause, do)
 		}
 	})
 }
 
-func (p *Peer) lives() bool {
+func (p *Peer) alive() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return !p.dead
@@ -130,9 +131,9 @@ func (p *Peer) lives() bool {
 const (
 	// handling is how long a node is busy with a message.
 	handling = time.Millisecond
-	// maxPending is how many messages may be under way. More are a flood.
+	// maxPending limits the messages in flight. More count as a flood.
 	maxPending = 3000
-	// restart is how long a node that was killed is away.
+	// restart is the downtime of a killed node.
 	restart = 100 * time.Millisecond
 )
 
@@ -148,14 +149,14 @@ type network struct {
 	draws    *rand.Rand // for faults
 	record   *history.Recorder
 	peers    map[string]*Peer
-	inbox    map[string]time.Time // when a node will have read what it was sent
-	side     map[string]bool      // on which side of a partition nodes are
-	pending  int                  // messages under way
+	inbox    map[string]time.Time // when each node will have processed its queued messages
+	side     map[string]bool      // each node's side of the partition
+	pending  int                  // messages in flight
 	flooded  bool
 	healed   bool
 }
 
-// NewCluster returns a cluster of nodes that talk with one another.
+// NewCluster returns a cluster whose nodes are connected by a simulated network.
 func NewCluster(nodes int, w Weather, program Program) *Cluster {
 	n := &network{
 		Weather: w, program: program,
@@ -211,14 +212,14 @@ func (n *network) peer(name string) *Peer {
 
 var errDead = errors.New("the node was killed")
 
-// answer has a node answer a client. What a dead one says does not arrive.
+// answer passes a client request to a node. It drops the reply if the node was killed.
 func (n *network) answer(name, kind string, body []byte) (workload.Fields, error) {
 	p := n.peer(name)
-	if !p.lives() {
+	if !p.alive() {
 		return nil, errDead
 	}
 	fields, err := p.process.Answer(kind, body)
-	if !p.lives() {
+	if !p.alive() {
 		return nil, errDead
 	}
 	return fields, err
@@ -235,12 +236,13 @@ func (n *network) deliver(from, to string, message any) {
 	}
 }
 
-// note records that a fault begins or ends, as the bench does. The caller holds mu.
+// note records the start or end of a fault, as the bench does. The caller holds mu.
 func (n *network) note(f string, nodes []string, grudge map[string][]string) {
 	n.record.Note(f, map[string]any{"nodes": nodes, "grudge": grudge}, nil)
 }
 
-// partition puts each node on one of two sides, or all on one side if there were two.
+// partition splits the nodes into two sides, or heals the current partition, and schedules its next
+// call.
 func (n *network) partition() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -249,7 +251,7 @@ func (n *network) partition() {
 	}
 	time.AfterFunc(n.Partition, n.partition)
 	if len(n.side) > 0 {
-		n.unite()
+		n.healPartition()
 		return
 	}
 	places := n.draws.Perm(len(n.names))
@@ -267,7 +269,7 @@ func (n *network) partition() {
 	n.note("start-partition", nil, grudge)
 }
 
-func (n *network) unite() {
+func (n *network) healPartition() {
 	clear(n.side)
 	n.note("stop-partition", nil, nil)
 }
@@ -294,5 +296,5 @@ func (n *network) heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.healed = true
-	n.unite()
+	n.healPartition()
 }

@@ -10,18 +10,18 @@ import (
 	"maelraft/scripts/short"
 )
 
-// Official is a history that the official Maelstrom wrote, and what it found.
+// Official is a history that the official Maelstrom wrote, with Maelstrom's results.
 type Official struct {
 	File    string // in testdata
 	Verdict checker.Verdict
 	Figures map[string]float64
-	// Found are the anomalies that it named, if that is to be compared.
+	// Found counts the anomalies that Maelstrom reported. If it is nil, they are not compared.
 	Found map[string]int
-	// Strict are the anomalies that a strict reading finds, by name.
+	// Strict counts the anomalies that the strict check must find, by name.
 	Strict map[string]int
 }
 
-// Agree holds a workload to the verdicts and figures of official histories.
+// Agree verifies that a workload reproduces Maelstrom's verdicts and figures.
 func Agree(t *testing.T, create func(nodes []string) workload.Workload, all []Official) {
 	t.Helper()
 	for _, o := range short.Some(all) {
@@ -36,11 +36,11 @@ func Agree(t *testing.T, create func(nodes []string) workload.Workload, all []Of
 				t.Errorf("official: %s", r.Official.Verdict)
 			}
 			if o.Found != nil && !maps.Equal(r.Official.Counts, o.Found) {
-				t.Errorf("official: found %v, was %v", r.Official.Counts, o.Found)
+				t.Errorf("official: found %v, want %v", r.Official.Counts, o.Found)
 			}
 			for name, want := range o.Figures {
 				if got, ok := r.Figure(name); !ok || got != want {
-					t.Errorf("%s is %v, was %v", name, got, want)
+					t.Errorf("%s is %v, want %v", name, got, want)
 				}
 			}
 			compare(t, "strict", r.Strict, checker.Reading{Verdict: r.Strict.Verdict, Counts: o.Strict})

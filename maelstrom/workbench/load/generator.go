@@ -11,26 +11,26 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// slack is how late the bench itself may be with an operation and still count it as punctual, so
-// that lateness does not lower the rate.
+// slack is how late the bench may issue an operation without shifting the schedule, so that small
+// delays do not lower the rate.
 const slack = 20 * time.Millisecond
 
-// thread performs one operation after the other, always at the same node.
+// thread performs one operation at a time, always at the same node.
 type thread struct {
 	id      int
 	process int
 	free    bool
-	client  *client // belongs to whoever performs the operation, unless the thread is free
+	client  *client // owned by the thread's goroutine while the thread is busy
 	work    chan *history.Op
 }
 
-// planner says which thread acts next, and what it does. One at least is free.
+// planner picks the next thread and its operation. At least one thread must be free.
 type planner interface {
 	next(threads []*thread, free int) (*thread, workload.Operation)
 }
 
-// generator issues operations at random times, each on a free thread, and waits for those that are
-// still out in the end. Its fields belong to one goroutine.
+// generator issues operations at random times, each on a free thread, and finally waits for those
+// in flight. Its fields belong to one goroutine.
 type generator struct {
 	*Run
 	planner planner
@@ -55,7 +55,7 @@ func newGenerator(r *Run) *generator {
 	return g
 }
 
-// run returns when all threads have ended.
+// run returns when all threads have stopped.
 func (g *generator) run(ctx context.Context) {
 	var wg sync.WaitGroup
 	for _, t := range g.threads {
@@ -73,8 +73,8 @@ func (g *generator) run(ctx context.Context) {
 	wg.Wait()
 }
 
-// issue issues operations. Gaps are uniform in [0, 2*Gap] and counted from the last operation: time
-// lost because no thread was free is not made up for.
+// issue issues operations until a limit is reached. The intervals are uniform in [0, 2*Gap]. Time
+// lost because no thread was free is not made up.
 func (g *generator) issue(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -110,8 +110,8 @@ func (g *generator) issue(ctx context.Context) {
 	}
 }
 
-// wait takes threads back until the time comes or, if that is enough, one is free. False means that
-// ctx ended.
+// wait collects finished threads until the deadline or, with oneIsEnough, until one is free. It
+// returns false if ctx is done.
 func (g *generator) wait(ctx context.Context, timer *time.Timer, until time.Time, oneIsEnough bool) bool {
 	timer.Reset(time.Until(until))
 	for {
@@ -130,19 +130,18 @@ func (g *generator) wait(ctx context.Context, timer *time.Timer, until time.Time
 	}
 }
 
-// anyone draws the operation first and then who performs it, all that are free being equally
-// likely.
-type anyone struct {
+// uniformPlanner draws the operation first, and then a free thread uniformly at random.
+type uniformPlanner struct {
 	workload           workload.Workload
 	operations, choice *rand.Rand
 }
 
-func (p anyone) next(threads []*thread, free int) (*thread, workload.Operation) {
+func (p uniformPlanner) next(threads []*thread, free int) (*thread, workload.Operation) {
 	o := p.workload.Next(p.operations)
 	return nthFree(threads, p.choice.IntN(free)), o
 }
 
-// nthFree returns a free thread, or nil if there are not so many.
+// nthFree returns the free thread with index n among the free ones, or nil if there are too few.
 func nthFree(among []*thread, n int) *thread {
 	for _, t := range among {
 		if t.free {
@@ -155,12 +154,13 @@ func nthFree(among []*thread, n int) *thread {
 	return nil
 }
 
-// newPlanner returns Maelstrom's planner: clients take turns, and figures of latency depend on
-// that. Where that is unfair, as in lin-kv, it takes quirks to have it so.
+// newPlanner returns Maelstrom's round-robin planner, because comparable latency figures depend on
+// it. For a Shared workload (lin-kv) that planner favours the first node, so it is used only with
+// Quirks.
 func newPlanner(r *Run) planner {
 	choice := clock.Stream(r.Seed, "dispatch", "")
 	if _, unfair := r.workload.(Shared); r.Quirks || !unfair {
 		return newQuirks(r, choice)
 	}
-	return anyone{r.workload, clock.Stream(r.Seed, "operations", ""), choice}
+	return uniformPlanner{r.workload, clock.Stream(r.Seed, "operations", ""), choice}
 }

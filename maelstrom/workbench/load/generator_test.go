@@ -16,7 +16,7 @@ import (
 	"maelraft/maelstrom/workbench/workload/linkv"
 )
 
-// idle is a cluster whose nodes say yes to everything, after a while.
+// idle is a cluster whose nodes reply to every request with error 20, after a fixed delay.
 type idle struct {
 	nodes int
 	takes time.Duration
@@ -48,7 +48,7 @@ func TestFirstThreadBias(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		n, threads  int
-		block, half int     // whose first thread
+		block, half int     // the half block whose first thread is counted
 		share       float64 // (C + 2 - h) / (C + 1)
 	}{
 		{3, 6, 0, 0, 5. / 7},
@@ -80,7 +80,7 @@ func TestFirstThreadBias(t *testing.T) {
 	}
 }
 
-// TestReadsWithQuirks: more threads mean fewer reads.
+// With quirks, more threads mean a smaller share of reads.
 func TestReadsWithQuirks(t *testing.T) {
 	t.Parallel()
 	for threads, want := range map[int]float64{10: .5, 20: .25, 50: .1} {
@@ -98,7 +98,7 @@ func TestReadsWithQuirks(t *testing.T) {
 	}
 }
 
-// TestKeysRetireWithQuirks: after so many unknown outcomes a key has had its twenty processes.
+// A key is replaced once unknown outcomes have brought it to the limit of twenty processes.
 func TestKeysRetireWithQuirks(t *testing.T) {
 	t.Parallel()
 	for n, survives := range map[int]int{3: 14, 5: 10, 10: 0} {
@@ -114,8 +114,8 @@ func TestKeysRetireWithQuirks(t *testing.T) {
 	}
 }
 
-// TestStagger: in virtual time, how many operations are issued, that threads
-// are awaited, and that lost time is not made up for.
+// TestStagger checks, in virtual time, how many operations are issued, that Load waits for its
+// threads, and that lost time is not made up.
 func TestStagger(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -150,8 +150,8 @@ func TestStagger(t *testing.T) {
 	}
 }
 
-// TestSequenceDependsOnTheSeedAlone: what the k-th operation is has nothing to do with how fast
-// nodes are, or who is free.
+// The sequence of operations does not depend on the speed of the nodes or on which threads are
+// free.
 func TestSequenceDependsOnTheSeedAlone(t *testing.T) {
 	t.Parallel()
 	sequence := func(seed uint64, takes time.Duration) (text string) {

@@ -15,7 +15,7 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// ask is an operation that wants a number.
+// ask is an operation that requests a number.
 type ask struct{ N int }
 
 func (a *ask) Entry() history.Entry { return history.Entry{F: "ask", Value: &a.N} }
@@ -24,7 +24,7 @@ func (a *ask) Invoke(ctx context.Context, c *workload.Client) error {
 	return c.Call(ctx, "ask", nil, workload.Fields{"n": &a.N})
 }
 
-// asking is a workload of nothing else.
+// asking is a workload whose only operation is ask.
 type asking struct{}
 
 func (asking) Setup() []workload.Operation           { return nil }
@@ -40,7 +40,7 @@ var options = load.Options{
 	Seed: 7, Operations: 100, Threads: 4, Gap: time.Millisecond, Patience: time.Second, Settle: 10 * time.Second,
 }
 
-// A reply that the protocol does not allow ends the test at once, with a verdict.
+// A malformed reply ends the test at once, with a verdict.
 func TestMalformedReplyHasAVerdict(t *testing.T) {
 	asked := 0
 	null := func(string, []byte) (workload.Fields, error) {
@@ -57,8 +57,8 @@ func TestMalformedReplyHasAVerdict(t *testing.T) {
 	}
 }
 
-// A node that does not know the last requests is not asked for half a minute.
-func TestWhoCannotAnswerIsAskedOnce(t *testing.T) {
+// A final operation that a node rejects as not supported is not retried.
+func TestUnsupportedFinalIsNotRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked := 0
 		c := &benchtest.Cluster{Members: map[string]benchtest.Node{
@@ -74,8 +74,8 @@ func TestWhoCannotAnswerIsAskedOnce(t *testing.T) {
 	})
 }
 
-// A node that never answers takes no time from one that refuses at first.
-func TestEachNodeHasItsOwnTimeToAnswer(t *testing.T) {
+// An unresponsive node does not use up the retry time of another node.
+func TestFinalTimeoutIsPerNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked := 0
 		c := &benchtest.Cluster{Members: map[string]benchtest.Node{

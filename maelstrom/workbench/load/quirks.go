@@ -11,17 +11,18 @@ import (
 // processLimit is how many processes may touch one key in Maelstrom.
 const processLimit = 20
 
-// Shared is a workload that Maelstrom plays in blocks of threads, each of them with a key of its
-// own: lin-kv.
+// Shared is a workload that Maelstrom runs in blocks of threads, where the threads of a block share
+// one key. Only lin-kv is such a workload.
 type Shared interface {
-	// NextFor returns the next operation of a thread on a key. Readers only read.
+	// NextFor returns a thread's next operation on a key. If reads is set, the operation is a read.
 	NextFor(key int, reads bool, draws *rand.Rand) workload.Operation
 }
 
-// quirks picks threads as Jepsen does: a block at random, then readers or writers at random, then
-// the first free thread at or after an index that goes round all threads and the nemesis, or else
-// the first free one. Without blocks, threads take turns. With blocks and idle threads it is nearly
-// always the first thread of its half, and so the first node.
+// quirks is the planner that picks threads as Jepsen does. It picks a block at random, then its
+// readers or its writers at random, then the first free thread at or after an index that rotates
+// over all threads and the nemesis, or else the first free thread. Without blocks, this is
+// round-robin. With blocks and idle threads, it nearly always picks the first thread of a half, and
+// therefore the first node.
 type quirks struct {
 	workload workload.Workload
 	shared   Shared // nil if there are no blocks
@@ -34,7 +35,7 @@ type quirks struct {
 	rotation int // where the search for a free thread starts
 }
 
-// block is what threads with the same key share.
+// block is the state of the threads that share a key.
 type block struct {
 	key     int
 	touched map[int]bool // processes that used the key
@@ -80,8 +81,8 @@ func (q *quirks) next(threads []*thread, _ int) (*thread, workload.Operation) {
 	return t, q.shared.NextFor(key, t.id < q.nodes, q.draws[t.id])
 }
 
-// key returns the key for a block's next operation: a new one if more processes than it may have
-// would otherwise use it.
+// key returns the key for a block's next operation. It switches to a new key if the current one
+// would be used by more than processLimit processes.
 func (q *quirks) key(b *block, threads []*thread) int {
 	touch := func() {
 		for _, t := range threads {
