@@ -163,9 +163,9 @@ func TestKillsOutOfTheBox(t *testing.T) {
 	told, err := cmd.CombinedOutput()
 	switch text := string(told); {
 	case strings.Contains(text, "There is no verdict") &&
-		strings.Contains(text, "no processor time to spare"):
+		strings.Contains(text, "no idle CPU time"):
 		t.Skipf("this machine is too busy:\n%s", told)
-	case !strings.Contains(text, "Answers: valid\n"):
+	case !strings.Contains(text, "Checker: no anomalies found\n"):
 		t.Fatalf("%v\n%s", err, told)
 	}
 	dirs, err := filepath.Glob(filepath.Join(store, "latest", "node-data", "n*"))

@@ -13,22 +13,22 @@ import (
 // challenge is one of the Gossip Glomers, Fly.io's course in distributed systems.
 type challenge struct {
 	name, about string
-	// options are those that the course gives; what it leaves out is as in Maelstrom.
+	// options are set by the course. Other options have Maelstrom's defaults.
 	options Options
-	// again are what a second test has besides. It only has to be valid.
+	// again has the additional options of a second test, which only has to be valid.
 	again   Options
 	targets []target
-	// rival is a challenge whose figures are to be beaten.
-	rival string
+	// baseline names a challenge whose measurements this one must improve on.
+	baseline string
 }
 
-// target is a figure that a challenge asks for.
+// target is a measurement that a challenge sets a goal for.
 type target struct {
 	name, unit string
 	figure     func(Result) (float64, bool)
-	below      float64 // 0 if everybody is to beat his own figure
-	fewer      bool    // which means to need fewer
-	total      bool    // it has to be 1
+	below      float64 // exclusive upper limit; 0 means that users compare with their earlier result
+	fewer      bool    // in that comparison, lower is better
+	total      bool    // the value must be 1
 }
 
 var (
@@ -45,7 +45,7 @@ func messagesPerOperation(r Result) (float64, bool) {
 
 func shareOK(r Result) (float64, bool) { return r.Figures.OKShare, r.Figures.Operations.Total > 0 }
 
-// checked is a figure that the workload's checker has.
+// checked returns an accessor for a measurement of the workload's checker.
 func checked(name string) func(Result) (float64, bool) {
 	return func(r Result) (float64, bool) { return r.Checked.Figure(name) }
 }
@@ -65,8 +65,8 @@ var (
 	twoLogs    = Options{Workload: "kafka", NodeCount: 2, Concurrency: "2n", TimeLimit: 20, Rate: 1000}
 )
 
-// challenges are all of them, in their order. 6c has partitions here. In the command that the
-// course gives, the dash before nemesis is a typographic one, so that nothing is ever cut.
+// challenges lists all challenges in order. 6c runs with partitions here, although the course's
+// command does not: it spells --nemesis with a typographic dash, so the flag has no effect.
 var challenges = []challenge{
 	{
 		name: "1", about: "echo",
@@ -100,7 +100,7 @@ var challenges = []challenge{
 		targets: []target{messagesPerOp, okShare},
 	},
 	{
-		name: "5c", about: "efficient logs: better than in 5b", options: twoLogs, rival: "5b",
+		name: "5c", about: "efficient logs: better than in 5b", options: twoLogs, baseline: "5b",
 		targets: []target{messagesPerOp, okShare},
 	},
 	{
@@ -124,10 +124,10 @@ func transactions(nodes int, model string) Options {
 	}
 }
 
-// allChallenges is the name that stands for each of them.
+// allChallenges is the name that selects every challenge.
 const allChallenges = "all"
 
-// findChallenges returns those that a name stands for.
+// findChallenges returns the challenges that a name selects.
 func findChallenges(name string) ([]challenge, error) {
 	if name == allChallenges {
 		return challenges, nil
@@ -141,30 +141,30 @@ func findChallenges(name string) ([]challenge, error) {
 	}
 	return nil, &OptionError{
 		Option: "--challenge " + name,
-		Why: fmt.Sprintf("there is no such challenge, but there are %s and %s",
+		Why: fmt.Sprintf("unknown challenge; the names are %s and %s",
 			strings.Join(names, ", "), allChallenges),
 	}
 }
 
-// task says which test of a challenge one is.
+// task identifies a test within a challenge.
 type task struct {
 	challenge string
-	defaults  Options  // those of the test if the user types none
-	lines     []string // what it is for, a topic per line
+	defaults  Options  // the options of the test if the user gives no flags
+	lines     []string // the purpose of the test, one topic per line
 }
 
-// tests returns the options of one test, or of two. Given are the options that the user has typed,
-// such as --rate: they win.
+// tests returns the options of the challenge's one or two tests. The flags in given, which the user
+// typed, take precedence over the challenge's options.
 func (c challenge) tests(o Options, given []string) []Options {
-	all, defaults := c.asked(o, given), c.asked(DefaultOptions(), nil)
+	all, defaults := c.apply(o, given), c.apply(DefaultOptions(), nil)
 	for i := range all {
 		all[i].task = &task{c.name, defaults[i], c.describe(i, all)}
 	}
 	return all
 }
 
-// asked returns the options that a challenge asks for, but for those to keep.
-func (c challenge) asked(o Options, keep []string) []Options {
+// apply returns o with the challenge's options applied, except for the flags in keep.
+func (c challenge) apply(o Options, keep []string) []Options {
 	first := with(with(o, Options{Concurrency: "1n"}, keep...), c.options, keep...)
 	if again := with(first, c.again, keep...); !reflect.DeepEqual(first, again) {
 		return []Options{first, again}
@@ -181,14 +181,14 @@ func (c challenge) describe(i int, tests []Options) []string {
 	}
 	switch {
 	case i > 0:
-		lines = append(lines, "targets  right answers, with --nemesis "+tests[i].Nemesis)
+		lines = append(lines, "targets  correct results, with --nemesis "+tests[i].Nemesis)
 	case len(targets) > 0:
-		lines = append(lines, "targets  right answers; "+strings.Join(targets, "; "))
+		lines = append(lines, "targets  correct results; "+strings.Join(targets, "; "))
 	}
 	return lines
 }
 
-// String says what is asked for.
+// String describes the goal.
 func (t target) String() string {
 	switch {
 	case t.total:
@@ -199,8 +199,7 @@ func (t target) String() string {
 	return t.name + ": better than before"
 }
 
-// with puts the options that are set in more in the place of those in o, but for those to keep,
-// such as --rate.
+// with returns o with every non-zero field of more copied over it, except for the flags in keep.
 func with(o, more Options, keep ...string) Options {
 	to, from := reflect.ValueOf(&o).Elem(), reflect.ValueOf(more)
 	for i := range from.NumField() {

@@ -14,7 +14,7 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// TestChallengeOptions: challenges are run as the course asks, but for what the user has typed.
+// A challenge uses the course's options, except for flags that the user gave.
 func TestChallengeOptions(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -43,7 +43,7 @@ func TestChallengeOptions(t *testing.T) {
 		}
 		var got []string
 		for _, o := range chosen[0].tests(o, c.given) {
-			o.task = nil // or the command would go by the challenge
+			o.task = nil // otherwise the command would name the challenge
 			got = append(got, strings.TrimPrefix(commandLine(o), "maelraft test "))
 		}
 		if strings.Join(got, "\n") != strings.Join(c.want, "\n") {
@@ -52,8 +52,8 @@ func TestChallengeOptions(t *testing.T) {
 	}
 }
 
-// TestChallengeIsRunAgain: the command names the challenge, and what the user changed.
-func TestChallengeIsRunAgain(t *testing.T) {
+// The command that repeats a test names the challenge and the user's flags.
+func TestChallengeCommandLine(t *testing.T) {
 	chosen, _ := findChallenges("3d")
 	o := DefaultOptions()
 	o.Rate, o.Seed = 7, 5
@@ -64,17 +64,17 @@ func TestChallengeIsRunAgain(t *testing.T) {
 	}
 }
 
-// TestReportCard: toys can say echo, hand out ids and count, and cannot do the rest. That ends
-// their tests, but not the report.
+// The toy node supports only echo, unique-ids and g-counter. The other challenges fail, and the run
+// continues after them.
 func TestReportCard(t *testing.T) {
 	o := toyOptions(t, 1)
 	o.Rate = 50
-	x := examiner{o, []string{"--time-limit", "--node-count", "--rate"}, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
+	x := challengeRunner{o, []string{"--time-limit", "--node-count", "--rate"}, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
 		r, _, err := run(t, "none", o)
 		return r, err
 	}}
 	out := &bytes.Buffer{}
-	code, err := x.examine(t.Context(), allChallenges, out)
+	code, err := x.runChallenges(t.Context(), allChallenges, out)
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 	if !strings.HasPrefix(lines[0], "14 challenges with 17 tests, which take ") {
 		t.Error(lines[0])
@@ -91,8 +91,8 @@ func TestReportCard(t *testing.T) {
 	}
 }
 
-// TestTargets: a target that is missed fails a challenge whose answers are right, and what only a
-// strict judge finds is said apart.
+// A missed target fails a challenge even if the results are correct. Failures under the strict
+// rules alone are reported separately.
 func TestTargets(t *testing.T) {
 	result := func(messages, median, longest float64, strict checker.Verdict) Result {
 		r := Result{}
@@ -123,20 +123,19 @@ func TestTargets(t *testing.T) {
 	} {
 		c.first.Store, c.again.Store = "first", "again"
 		results := []Result{c.first, c.again}
-		x := examiner{DefaultOptions(), nil, func(context.Context, Options, io.Writer) (Result, error) {
+		x := challengeRunner{DefaultOptions(), nil, func(context.Context, Options, io.Writer) (Result, error) {
 			r := results[0]
 			results = results[1:]
 			return r, nil
 		}}
 		out := &bytes.Buffer{}
-		if code, err := x.examine(t.Context(), "3d", out); code != c.code || err != nil || !strings.Contains(out.String(), c.says) {
+		if code, err := x.runChallenges(t.Context(), "3d", out); code != c.code || err != nil || !strings.Contains(out.String(), c.says) {
 			t.Errorf("exit code %d, want %d, %v; %q is not in\n%s", code, c.code, err, c.says, out)
 		}
 	}
 }
 
-// TestOfficialReasons: where a test is missed for what Maelstrom objects to, that is named, and not
-// what only a strict judge found.
+// If a test fails by Maelstrom's rules, the reason is Maelstrom's and not a strict-only anomaly.
 func TestOfficialReasons(t *testing.T) {
 	r := Result{}
 	r.Official, r.Checked.Official.Verdict = checker.Invalid, checker.Valid
@@ -151,56 +150,55 @@ func TestOfficialReasons(t *testing.T) {
 	}
 }
 
-// TestChallengeRefusals: what makes no sense is said before anything runs.
-func TestChallengeRefusals(t *testing.T) {
+// Invalid options are rejected before any test runs.
+func TestChallengeRejectsBadOptions(t *testing.T) {
 	for _, c := range []struct{ name, given, says string }{
 		{"3", "", "3a, 3b, 3c, 3d"},
-		{"3a", "--workload", "does not go with --challenge"},
+		{"3a", "--workload", "cannot be combined with --challenge"},
 		{"all", "--node-count", "--node-count must be"},
 	} {
 		o := DefaultOptions()
 		o.NodeCount = 0
-		_, err := examiner{opts: o, given: []string{c.given}}.examine(t.Context(), c.name, io.Discard)
+		_, err := challengeRunner{opts: o, given: []string{c.given}}.runChallenges(t.Context(), c.name, io.Discard)
 		if option := (*OptionError)(nil); !errors.As(err, &option) || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("--challenge %s: %v", c.name, err)
 		}
 	}
 }
 
-// TestReportCardHasALineForEach: a program's last words take no more than that.
+// A multi-line crash error still takes one line per challenge.
 func TestReportCardHasALineForEach(t *testing.T) {
-	x := examiner{DefaultOptions(), nil, func(context.Context, Options, io.Writer) (Result, error) {
+	x := challengeRunner{DefaultOptions(), nil, func(context.Context, Options, io.Writer) (Result, error) {
 		return Result{}, &CrashError{Node: "n0", Status: "exit status 1", Tail: []string{"Traceback", "KeyError: 'txn'"}}
 	}}
 	out := &bytes.Buffer{}
-	_, err := x.examine(t.Context(), allChallenges, out)
+	_, err := x.runChallenges(t.Context(), allChallenges, out)
 	if n := strings.Count(out.String(), "\n"); err != nil || n != len(challenges)+2 || strings.Count(out.String(), "KeyError: 'txn'\n") != n-2 {
 		t.Errorf("%v:\n%s", err, out)
 	}
 }
 
-// TestQuietChallenges: one line is all that there is to read.
+// With --quiet, a challenge prints one line.
 func TestQuietChallenges(t *testing.T) {
 	o := DefaultOptions()
 	o.Quiet = true
-	x := examiner{o, nil, func(_ context.Context, _ Options, stdout io.Writer) (Result, error) {
+	x := challengeRunner{o, nil, func(_ context.Context, _ Options, stdout io.Writer) (Result, error) {
 		r := Result{}
 		r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
 		_, err := io.WriteString(stdout, report.LineValid)
 		return r, err
 	}}
 	for name, want := range map[string]string{
-		"3b": "Challenge 3b, broadcast, five nodes: passed\n", allChallenges: "7 of 14 passed. --challenge with one of the names tells more.\n",
+		"3b": "Challenge 3b, broadcast, five nodes: passed\n", allChallenges: "7 of 14 passed. For details, run one with --challenge NAME.\n",
 	} {
 		out := &bytes.Buffer{}
-		if _, err := x.examine(t.Context(), name, out); err != nil || out.String() != want {
+		if _, err := x.runChallenges(t.Context(), name, out); err != nil || out.String() != want {
 			t.Errorf("%s: %v\n%s", name, err, out)
 		}
 	}
 }
 
-// TestFiguresToBeat: where a challenge asks for better figures than another, the report card has
-// them.
+// The summary includes the measurements that users compare between challenges.
 func TestFiguresToBeat(t *testing.T) {
 	r := Result{}
 	r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
@@ -214,11 +212,11 @@ func TestFiguresToBeat(t *testing.T) {
 	}
 }
 
-// TestRivalIsRemembered: 5c wants fewer messages than the latest valid test of 5b in the store.
-func TestRivalIsRemembered(t *testing.T) {
+// Challenge 5c requires fewer messages than the latest valid test of 5b in the store.
+func TestChallengeBaselineComesFromStore(t *testing.T) {
 	o, needed := DefaultOptions(), 9.5
 	o.Store = t.TempDir()
-	x := examiner{o, nil, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
+	x := challengeRunner{o, nil, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
 		r := Result{Options: o, Challenge: o.task.challenge}
 		r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
 		r.Figures.Operations.Total, r.Figures.ServersPerInvocation, r.Figures.OKShare = 1, needed, 1
@@ -240,22 +238,22 @@ func TestRivalIsRemembered(t *testing.T) {
 	} {
 		needed = c.needed
 		out := &bytes.Buffer{}
-		if _, err := x.examine(t.Context(), c.name, out); err != nil || !strings.Contains(out.String(), c.says) {
+		if _, err := x.runChallenges(t.Context(), c.name, out); err != nil || !strings.Contains(out.String(), c.says) {
 			t.Errorf("%v: %q is not in\n%s", err, c.says, out)
 		}
 	}
-	// A report card is about one program, which need not be better than itself.
+	// With --challenge all, both tests run the same program, so there is no baseline.
 	out := &bytes.Buffer{}
-	_, err := x.examine(t.Context(), allChallenges, out)
+	_, err := x.runChallenges(t.Context(), allChallenges, out)
 	if want := "messages per operation: 8; "; err != nil || strings.Count(out.String(), want) != 2 {
 		t.Errorf("%v: %q is not twice in\n%s", err, want, out)
 	}
 }
 
-// TestTasksAreNamed: the header of each test, and its page, say which challenge it is for.
-func TestTasksAreNamed(t *testing.T) {
+// The header and the report of each test name its challenge.
+func TestHeaderNamesChallenge(t *testing.T) {
 	chosen, _ := findChallenges("3d")
-	for i, want := range []string{"1 of 2 of --challenge 3d: efficient broadcast, part one\ntargets  right answers; messages per operation: less than 30; ", "2 of 2 of --challenge 3d: efficient broadcast, part one\ntargets  right answers, with --nemesis partition\n"} {
+	for i, want := range []string{"1 of 2 of --challenge 3d: efficient broadcast, part one\ntargets  correct results; messages per operation: less than 30; ", "2 of 2 of --challenge 3d: efficient broadcast, part one\ntargets  correct results, with --nemesis partition\n"} {
 		o := chosen[0].tests(DefaultOptions(), nil)[i]
 		if got := strings.Join(conditions(o, 1), "\n"); !strings.HasPrefix(got, "task     test "+want) {
 			t.Error(got)
@@ -263,8 +261,8 @@ func TestTasksAreNamed(t *testing.T) {
 	}
 }
 
-// TestSummaryHasAllThatWasMissed: and it says where to read more.
-func TestSummaryHasAllThatWasMissed(t *testing.T) {
+// The summary lists every missed target and the path of the report.
+func TestSummaryListsMissedTargets(t *testing.T) {
 	right, wrong := Result{}, Result{}
 	right.Official, right.Store = checker.Valid, "first"
 	wrong.Official, wrong.Store = checker.Invalid, "again"

@@ -18,17 +18,16 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// CheckOptions says which histories to check and how. The tags make it a kong
-// command.
+// CheckOptions selects the histories to check and the rules. The tags make it a kong command.
 type CheckOptions struct {
 	// Files are the paths of the histories.
-	Files []string `help:"Histories: history.edn of Maelstrom or history.jsonl of this bench, as they are or compressed with gzip, or directories with one of them, such as store/latest. The results.json of a run counts, too." arg:"" name:"file"`
-	// Workload and ConsistencyModels are for Maelstrom's files, which say neither; mostly the first
-	// can be seen.
-	Workload          string `help:"What clients did, if the file leaves that open." short:"w" placeholder:"NAME"`
-	ConsistencyModels string `help:"What transactions are held to, if the file does not say. Default: strict-serializable." placeholder:"NAMES"`
+	Files []string `help:"History files (Maelstrom's history.edn or this bench's history.jsonl, optionally gzipped), or run directories such as store/latest. For a directory, the verdict includes the failures that the test recorded there, such as crashes." arg:"" name:"file"`
+	// Workload and ConsistencyModels are for Maelstrom's files, which record neither. The workload
+	// can usually be inferred from the operations.
+	Workload          string `help:"Workload of the history, if it cannot be inferred from the file." short:"w" placeholder:"NAME"`
+	ConsistencyModels string `help:"Consistency models that transactions must satisfy. Default: those in the file, or strict-serializable." placeholder:"NAMES"`
 	// MaelstromQuirks makes the official verdict the one that counts.
-	MaelstromQuirks bool `help:"Let the official verdict count and not the strict one."`
+	MaelstromQuirks bool `help:"Use Maelstrom's verdict instead of the strict one."`
 	// Quiet leaves only the final verdict line.
 	Quiet bool `help:"Print only the verdict line."`
 }
@@ -41,25 +40,25 @@ type CheckResult struct {
 	Verdict checker.Verdict
 	// Official is what Maelstrom would say; Strict is the strict verdict.
 	Official, Strict checker.Verdict
-	// Histories are the single results, in the order of CheckOptions.Files.
+	// Histories has the result for each of CheckOptions.Files, in order.
 	Histories []CheckedHistory
 }
 
 // ExitCode is 0 for valid, 1 for invalid and 2 for unknown.
 func (r CheckResult) ExitCode() int { return exitCode(r.Verdict) }
 
-// CheckedHistory is what is found out about one history.
+// CheckedHistory is the result for one history.
 type CheckedHistory struct {
 	// File is where the history came from.
 	File string
-	// Official and Strict are the verdicts. Beside right answers they ask
-	// that every function succeeded at least once, as Maelstrom does.
+	// Official and Strict are the verdicts. As in Maelstrom, they also require that every function
+	// succeeded at least once.
 	Official, Strict checker.Verdict
-	// Quirks says that the official verdict counts.
+	// Quirks reports that the official verdict counts.
 	Quirks bool
-	// Reasons says in words what is not valid.
+	// Reasons explains why a verdict is not valid.
 	Reasons []string
-	// Notes says what a reader of the file should know.
+	// Notes has remarks on how the file was interpreted.
 	Notes []string
 	// Operations counts all client operations; ByFunction splits them.
 	Operations figures.Counts
@@ -79,15 +78,14 @@ func (h CheckedHistory) verdict(quirks bool) checker.Verdict {
 // FileError is a file that cannot be read as a history.
 type FileError = history.FileError
 
-// Check reads histories and judges them, and writes what a person reads to
-// stdout. An error means that there is no verdict: a *FileError for a file
-// that is not a history, which ends the check, or ctx's own error.
+// Check reads and checks histories, and writes a report to stdout. An error means that there is no
+// verdict: a file is not a history (*FileError), which ends the check, or ctx was canceled.
 func Check(ctx context.Context, opts CheckOptions, stdout io.Writer) (CheckResult, error) {
 	if len(opts.Files) == 0 {
 		return CheckResult{}, errors.New("no history was given")
 	}
 	sources := make([]source, len(opts.Files))
-	for i, file := range opts.Files { // before the first is checked, which may take long
+	for i, file := range opts.Files { // fail on a bad path before a slow check starts
 		var err error
 		if sources[i], err = findSource(file); err != nil {
 			return CheckResult{}, err
@@ -173,14 +171,14 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 	return out, nil
 }
 
-// readHistory reads a history and makes the workload that can judge it.
+// readHistory reads a history and returns it with the workload that checks it.
 func readHistory(file string, opts CheckOptions) (*history.History, workload.Workload, error) {
 	r, err := history.Open(file)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer func() { _ = r.Close() }() // it was only read
-	o := DefaultOptions()            // nothing at all may be a history of anything
+	o := DefaultOptions()            // an empty history fits any workload
 	o.Nodes, o.Workload = r.Nodes, cmp.Or(opts.Workload, r.Workload, o.Workload)
 	o.ConsistencyModels = cmp.Or(opts.ConsistencyModels, strings.Join(r.Models, ","), o.ConsistencyModels)
 	if err := o.validateTransactions(); err != nil {
@@ -188,18 +186,18 @@ func readHistory(file string, opts CheckOptions) (*history.History, workload.Wor
 	}
 	w := newWorkload(o, 0).Workload
 	if w == nil {
-		return nil, nil, &FileError{File: file, Err: fmt.Errorf("what clients did is none of %s; see --workload", strings.Join(workloadNames, ", "))}
+		return nil, nil, &FileError{File: file, Err: fmt.Errorf("unknown workload: set --workload to one of %s", strings.Join(workloadNames, ", "))}
 	}
 	r.Workload = o.Workload
 	h, err := r.Read(w.Empty)
 	if err == nil && strings.HasPrefix(o.Workload, "txn-") && len(r.Models) == 0 && opts.ConsistencyModels == "" {
-		h.Remarks = append(h.Remarks, "transactions are held to "+o.ConsistencyModels+
-			", as the file does not say to what; --consistency-models does")
+		h.Remarks = append(h.Remarks, "transactions are checked against "+o.ConsistencyModels+
+			" because the file names no model; use --consistency-models to choose another")
 	}
 	return h, w, err
 }
 
-// Text tells a person about a history.
+// Text returns the report on a history.
 func (h CheckedHistory) Text(quirks bool) string {
 	var b strings.Builder
 	plain.Fprintf(&b, "%s: %d operations\n", h.File, h.Operations.Total)

@@ -67,8 +67,8 @@ func TestOfficialHistories(t *testing.T) {
 	}
 }
 
-// script writes a history of key 0, in the form of before, from words such as "A write 1" and "A
-// ok", where A is a process. A read's outcome names what it saw: "B ok 1".
+// script builds a history of key 0 from steps such as "A write 1" and "A ok", where A is a process.
+// A read's outcome includes its value: "B ok 1".
 func script(t *testing.T, text string) string {
 	t.Helper()
 	type begun struct{ f, value string }
@@ -118,7 +118,7 @@ func TestCheckReports(t *testing.T) {
 		words []string
 	}{
 		{"valid", CheckOptions{Files: []string{valid}}, ExitValid, report.LineValid, []string{
-			valid + ": 2 operations\n", "Answers: valid\n", "Verdict: valid\n",
+			valid + ": 2 operations\n", "Checker: no anomalies found\n", "Verdict: valid\n",
 		}},
 		{"strictly invalid", CheckOptions{Files: []string{lie}}, ExitInvalid, report.LineInvalid, []string{
 			"key-does-not-exist 1", "valid as Maelstrom reads them, invalid as read strictly\n", "read: no such key",
@@ -128,10 +128,10 @@ func TestCheckReports(t *testing.T) {
 			"read: no such key", "Not valid if judged strictly: ", "Verdict: valid as Maelstrom judges, invalid as judged strictly",
 		}},
 		{"invalid", CheckOptions{Files: []string{stale}, MaelstromQuirks: true}, ExitInvalid, report.LineInvalid, []string{
-			"Answers: invalid\n", "write 2: ok", "read 1: ok",
+			"Checker: anomalies found\n", "write 2: ok", "read 1: ok",
 		}},
 		{"no success", CheckOptions{Files: []string{useless}}, ExitInvalid, report.LineInvalid, []string{
-			"Answers: valid\n", "none of 1 cas operations succeeded",
+			"Checker: no anomalies found\n", "none of 1 cas operations succeeded",
 		}},
 		{"nothing", CheckOptions{Files: []string{empty}}, ExitUnknown, report.LineUnknown, []string{"no operation was issued"}},
 		{"the worst counts", CheckOptions{Files: []string{valid, stale, empty}}, ExitInvalid, report.LineInvalid, []string{valid, stale, empty}},
@@ -209,8 +209,7 @@ func TestStatsVerdict(t *testing.T) {
 	}
 }
 
-// A crash of kafka's clients is no node's fault, but to Maelstrom it is one operation that did not
-// succeed.
+// kafka's planned client crashes lower the availability only by Maelstrom's rules.
 func TestCrashesDoNotCountAgainstAvailability(t *testing.T) {
 	t.Parallel()
 	ops := []*history.Op{

@@ -10,9 +10,8 @@ import (
 	"unicode"
 )
 
-// commandLine is the command that runs a test again, with every option that is
-// not at its default and the seed that was used. It goes by Options' fields,
-// whose names make the command line's options, so that none can be forgotten.
+// commandLine returns the command that repeats a test: the seed and every option that differs from
+// its default. It derives the flags from the fields of Options, so a new option cannot be left out.
 func commandLine(o Options) string {
 	words, defaults := []string{"maelraft", "test"}, DefaultOptions()
 	if o.task != nil {
@@ -28,7 +27,7 @@ func commandLine(o Options) string {
 			continue // the default of the command line
 		}
 		if field.Name == "Nodes" && len(o.Cluster) > 0 {
-			continue // they say themselves what their names are
+			continue // a running cluster reports its own node names
 		}
 		words = append(words, flagName(field))
 		switch field.Type.Kind() {
@@ -48,13 +47,13 @@ func commandLine(o Options) string {
 	return strings.Join(words, " ")
 }
 
-// isSelf says whether a program is the one that runs.
+// isSelf reports whether bin is the running executable.
 func isSelf(bin string) bool {
 	self, err := os.Executable()
 	return err == nil && filepath.Clean(self) == filepath.Clean(bin)
 }
 
-// flagName is the option that a field stands for.
+// flagName returns the command-line flag of a field of Options.
 func flagName(field reflect.StructField) string {
 	if name := field.Tag.Get("name"); name != "" {
 		return "--" + name
@@ -62,7 +61,7 @@ func flagName(field reflect.StructField) string {
 	return "--" + kebab(field.Name)
 }
 
-// kebab spells a field's name as kong does: NodeCount is node-count.
+// kebab converts a field name as kong does: NodeCount becomes node-count.
 func kebab(name string) string {
 	var b strings.Builder
 	for i, r := range name {
@@ -85,46 +84,46 @@ func shellQuote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// conditions says how a test is run, a topic per line.
+// conditions describes the settings of a test, one topic per line.
 func conditions(o Options, threads int) []string {
 	network := "no delay between nodes"
 	if o.Latency > 0 {
-		network = fmt.Sprintf("delay between nodes %d ms, %s", o.Latency, o.LatencyDist)
+		network = fmt.Sprintf("%d ms delay between nodes (%s)", o.Latency, o.LatencyDist)
 	}
 	faults := "no faults"
 	if names := o.faults(); len(names) > 0 {
 		faults = fmt.Sprintf("%s, each starting or ending every %g s on average", strings.Join(names, ", "), o.NemesisInterval)
 	}
-	form := "strict form"
+	form := "strict"
 	if o.MaelstromQuirks {
-		form = "with Maelstrom's quirks"
+		form = "Maelstrom's (--maelstrom-quirks)"
 	}
 	var lines []string
 	if o.task != nil {
 		lines = slices.Clone(o.task.lines)
 	}
 	if len(o.Cluster) > 0 && slices.Contains(keyless, o.Workload) {
-		lines = append(lines, "state    the cluster must be new: what nodes know from an earlier test will look wrong")
+		lines = append(lines, "state    use a new cluster: data left by an earlier test is reported as an anomaly")
 	}
 	hasDirectories := o.DataFlag != "" || strings.Contains(strings.Join(o.NodeArgs, " "), "{node}")
 	if o.Kills() && !hasDirectories && len(o.Cluster) == 0 {
-		lines = append(lines, "state    a killed node comes back without its data, unless its arguments or --data-flag give it a directory")
+		lines = append(lines, "state    a killed node restarts without its data, unless its arguments or --data-flag give it a directory")
 	}
 	if o.Redeliver {
 		lines = append(lines, "restart  a restarted node receives the oldest ten messages that it missed")
 	}
 	return append(lines,
-		fmt.Sprintf("load     %d client threads, %g operations/s for %g s, each waiting up to %v", threads, o.Rate, o.TimeLimit, newWorkload(o, threads).patience),
+		fmt.Sprintf("load     %d client threads, %g operations/s for %g s, timeout %v", threads, o.Rate, o.TimeLimit, newWorkload(o, threads).replyTimeout),
 		fmt.Sprintf("network  %s; %s", network, faults),
 		fmt.Sprintf("rules    %s", form),
 		fmt.Sprintf("seed     %d", o.Seed),
 	)
 }
 
-// header says what is about to run.
+// header prints the settings of the test, and warns about arguments that are relative paths.
 func (b *bench) header() {
 	of := strings.Join(append([]string{b.opts.Bin}, b.opts.NodeArgs...), " ")
-	if b.running != nil {
+	if b.remote != nil {
 		of = "the cluster at " + strings.Join(b.opts.Cluster, ", ")
 	}
 	nodes := "1 node"
@@ -137,7 +136,7 @@ func (b *bench) header() {
 	}
 	for _, arg := range b.opts.NodeArgs {
 		if _, err := os.Stat(arg); err == nil && !filepath.IsAbs(arg) {
-			full, _ := filepath.Abs(arg) // or else it is empty, and no worse
+			full, _ := filepath.Abs(arg) // on error, the hint merely lacks the path
 			b.out.Warn(fmt.Sprintf("WARN nodes run in %s and will not find %s there: give its full path, %s", os.TempDir(), arg, full))
 		}
 	}

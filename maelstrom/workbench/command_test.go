@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestCommandLine: whatever option is changed, the command names it.
+// The command includes every option that differs from its default.
 func TestCommandLine(t *testing.T) {
 	t.Parallel()
 	if got := commandLine(DefaultOptions()); got != "maelraft test" {
@@ -52,11 +52,11 @@ func TestCommandLine(t *testing.T) {
 	self, _ := os.Executable()
 	o := DefaultOptions()
 	if o.Bin = self; commandLine(o) != "maelraft test" {
-		t.Error("the program names itself")
+		t.Error("the command has --bin although it is the default")
 	}
 }
 
-// Who has nodes killed is told that they lose their data, unless they are given a place for it.
+// With --nemesis kill, the header warns about data loss unless nodes have a data directory.
 func TestKilledNodesLoseTheirData(t *testing.T) {
 	t.Parallel()
 	warned := func(change func(o *Options)) bool {
@@ -66,9 +66,9 @@ func TestKilledNodesLoseTheirData(t *testing.T) {
 		return strings.Contains(strings.Join(conditions(o, 1), "\n"), "--data-flag")
 	}
 	if !warned(func(*Options) {}) {
-		t.Error("nobody says so")
+		t.Error("no warning without a data directory")
 	}
 	if warned(func(o *Options) { o.DataFlag = "--data-dir" }) || warned(func(o *Options) { o.Nemesis = "partition" }) {
-		t.Error("it is said where it is not so")
+		t.Error("unexpected warning")
 	}
 }

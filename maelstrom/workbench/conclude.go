@@ -17,7 +17,7 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// conclude checks the finished history, measures, reports and stores.
+// conclude checks the finished history, computes the statistics, and prints and stores the result.
 func (b *bench) conclude(ctx context.Context) (Result, error) {
 	h := b.load.History()
 	b.out.Say("Checking %d operations ...", len(h.Ops))
@@ -28,37 +28,37 @@ func (b *bench) conclude(ctx context.Context) (Result, error) {
 		return r, err
 	}
 	if r.Verdict != checker.Valid && b.cluster != nil {
-		r.Stderr = b.cluster.LastWords() // a thread may have died without the node
+		r.Stderr = b.cluster.LastWords() // a thread may have crashed while the process kept running
 	}
 	b.store(r, facts)
 	b.out.Report(r.Result)
 	return r, ctx.Err()
 }
 
-// giveUp stores what is known of a test that an error has ended. It has no verdict.
+// giveUp stores the partial result of a test that an error aborted. Its verdict is unknown.
 func (b *bench) giveUp(err error) Result {
 	r, facts := b.measure(b.load.History())
 	r.Verdict, r.Official, r.Strict = checker.Unknown, checker.Unknown, checker.Unknown
 	r.Checked.Official.Verdict, r.Checked.Strict.Verdict = checker.Unknown, checker.Unknown
 	r.Reasons = []string{err.Error()}
 	if crash := (*CrashError)(nil); b.starved() && !errors.As(err, &crash) {
-		r.Reasons = append(r.Reasons, "this machine had no processor time to spare, and the program may just not have run")
+		r.Reasons = append(r.Reasons, "this machine had no idle CPU time, so the program may not have been scheduled")
 	}
 	b.store(r, facts)
 	for _, more := range r.Reasons[1:] {
 		b.out.Say("Note: %s", more)
 	}
-	b.out.Say("There is no verdict. What happened until then: %s. What nodes wrote to stderr: %s",
+	b.out.Say("There is no verdict. Partial report: %s. Node logs (stderr): %s",
 		filepath.Join(b.dir, report.PageFile), filepath.Join(b.dir, logsDir))
 	return r
 }
 
-// measure returns a result without verdicts, and the facts that it rests on.
+// measure returns a result without verdicts, and the raw data that it was computed from.
 func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 	facts := b.facts(h)
 	r := Result{Options: b.opts, Result: report.Result{
 		Quirks: b.opts.MaelstromQuirks, LeaderWatched: b.watched, Saturated: b.saturated, Figures: facts.Measure(), Finals: b.finals,
-		Begun: b.recorder.Begun(), Workload: b.opts.Workload, Seed: b.opts.Seed, Patience: b.played.patience, Store: b.dir,
+		Begun: b.recorder.Begun(), Workload: b.opts.Workload, Seed: b.opts.Seed, Patience: b.profile.replyTimeout, Store: b.dir,
 	}}
 	r.Options.ElectionTimeout = int(facts.ElectionTimeout.Milliseconds())
 	if b.opts.task != nil {
@@ -67,7 +67,8 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 	return r, facts
 }
 
-// store writes the page and the results. Without them a test is as good as with them.
+// store writes report.html and results.json. A write error is only a warning: it does not change
+// the verdict.
 func (b *bench) store(r Result, facts *figures.Facts) {
 	err := report.WritePage(b.dir, report.Story{
 		Facts: facts, Result: r.Result, Conditions: conditions(r.Options, b.threads), Command: commandLine(b.opts),
@@ -80,12 +81,12 @@ func (b *bench) store(r Result, facts *figures.Facts) {
 	}
 }
 
-// facts gathers what is known of the time of the load.
+// facts collects the raw data of the load phase.
 func (b *bench) facts(h *history.History) *figures.Facts {
 	f := &figures.Facts{
 		Nodes: b.nodes, Ops: inPhase(h.Ops, history.Load), End: b.end, Samples: b.board.All(),
 		Late: &clock.Lateness{}, ChangesMembers: b.opts.changesMembers(), Latency: b.opts.meanLatency(),
-		Patience: b.played.patience, ElectionTimeout: time.Duration(b.opts.ElectionTimeout) * time.Millisecond,
+		Patience: b.profile.replyTimeout, ElectionTimeout: time.Duration(b.opts.ElectionTimeout) * time.Millisecond,
 		Phases: []faults.Phase{{}}, Processor: b.processor,
 	}
 	if b.cluster != nil { // it may have failed to start
@@ -94,7 +95,7 @@ func (b *bench) facts(h *history.History) *figures.Facts {
 	if b.net != nil {
 		f.Net = *b.net
 	}
-	if b.finals != nil && b.played.ends {
+	if b.finals != nil && b.profile.ends {
 		f.Finals = b.finals.Asked
 	}
 	if b.nemesis != nil {
@@ -114,7 +115,7 @@ func inPhase(ops []*history.Op, phases ...history.Phase) []*history.Op {
 	return slices.DeleteFunc(slices.Clone(ops), func(o *history.Op) bool { return !slices.Contains(phases, o.Phase) })
 }
 
-// noteMalformed adds the replies that the protocol does not allow to the violations.
+// noteMalformed records each malformed reply as a protocol violation.
 func (b *bench) noteMalformed(h *history.History) {
 	for _, o := range h.Ops {
 		if o.Code == history.Malformed {
@@ -125,12 +126,12 @@ func (b *bench) noteMalformed(h *history.History) {
 
 // judge fills in verdicts and reasons.
 func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History, f *figures.Facts) error {
-	j, err := judge(ctx, b.played, h, r.Quirks)
+	j, err := judge(ctx, b.profile, h, r.Quirks)
 	if err != nil {
 		return err
 	}
 	if r.ViolationCount > 0 && !r.Quirks {
-		j.official = checker.Worse(j.official, checker.Unknown) // cut short: what the rest would have brought nobody knows
+		j.official = checker.Worse(j.official, checker.Unknown) // the violation cut the test short
 	} else {
 		j.add(checkStats(h.Ops))
 	}
@@ -143,19 +144,19 @@ func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History,
 	case mute == nil:
 	case b.saturated:
 		j.strict = checker.Worse(j.strict, checker.Unknown)
-		j.reasons = append(j.reasons, fmt.Sprintf("node %s: %s, but this machine had no processor time to spare: take fewer nodes or a lower rate", mute.Node, mute.Why))
+		j.reasons = append(j.reasons, fmt.Sprintf("node %s: %s, but this machine had no idle CPU time: use fewer nodes or a lower --rate", mute.Node, mute.Why))
 	default:
 		r.Violations = append(r.Violations, mute)
 		r.ViolationCount++
 	}
 	if r.ViolationCount > 0 {
-		j.accuse(r.Violations[0].Error())
+		j.failStrict(r.Violations[0].Error())
 	}
-	if since, found := f.FindAbsence(); found && b.running != nil {
-		j.accuse(fmt.Sprintf("no node served anything for five time-outs of clients, from %.1f s on: has the cluster gone?", since.Seconds()))
+	if since, found := f.FindAbsence(); found && b.remote != nil {
+		j.failStrict(fmt.Sprintf("no node served anything for five client timeouts, starting at %.1f s: is the cluster still running?", since.Seconds()))
 	}
 	if n := r.Finals; n != nil && n.Served < n.Asked {
-		j.accuse(fmt.Sprintf("%d of %d final operations were not answered, although all faults had ended, the first of them %s", n.Asked-n.Served, n.Asked, n.Unserved[0]))
+		j.failStrict(fmt.Sprintf("%d of %d final operations were not answered, although all faults had ended; the first was %s", n.Asked-n.Served, n.Asked, n.Unserved[0]))
 	}
 	r.Checked, r.Reasons, r.Official, r.Strict, r.Verdict = j.checked, j.reasons, j.official, j.strict, j.strict
 	if r.Quirks {

@@ -18,8 +18,7 @@ import (
 	"maelraft/scripts/short"
 )
 
-// TestFaultsOnToys: the toy keeps its promises under every fault but those that it knows nothing
-// of.
+// The toy node stays correct under every fault that it is designed to tolerate.
 func TestFaultsOnToys(t *testing.T) {
 	t.Parallel()
 	for _, c := range short.Some([]struct {
@@ -31,10 +30,10 @@ func TestFaultsOnToys(t *testing.T) {
 		{linKV, "duplicate", "none", "", checker.Valid},
 		{linKV, "duplicate,reorder", "none", "", checker.Valid},
 		{"g-counter", "duplicate", "none", "", checker.Valid},
-		// A register seldom shows that it was written twice, a counter always does.
+		// A duplicated write is rarely visible in a register, but always in a counter.
 		{"g-counter", "duplicate", "double-apply", "", checker.Invalid},
 		{linKV, "kill", "none", toyData, checker.Valid},
-		{linKV, "kill", "none", "", checker.Invalid}, // a memory that is lost with the process
+		{linKV, "kill", "none", "", checker.Invalid}, // state in memory is lost with the process
 	}) {
 		for seed := range *toySeeds {
 			t.Run(fmt.Sprintf("%s/%s/%s%s/%d", c.workload, c.nemesis, c.defect, c.flag, seed), func(t *testing.T) {
@@ -42,15 +41,15 @@ func TestFaultsOnToys(t *testing.T) {
 				o := toyOptions(t, 8)
 				o.Nemesis, o.NemesisInterval, o.DataFlag, o.Seed = c.nemesis, 0.3, c.flag, seed+1
 				o.Workload, o.Latency, o.Rate, o.WatchLeader = c.workload, 2, 50, watchOn
-				o.Concurrency = "10n" // where most wait in vain, the others still send enough for each fault to hit something
+				o.Concurrency = "10n" // enough clients that each fault hits a message while most are blocked
 				r, _, err := run(t, c.defect, o)
 				if c.strict == checker.Invalid {
 					if err != nil || r.Strict != checker.Invalid {
 						t.Fatalf("%v %v %v", r.Strict, r.Reasons, err)
 					}
-					return // and ended early, perhaps
+					return // the test may have ended early
 				}
-				// Silence is no reproach: all depends on the toy's first node.
+				// Unresponsive nodes are expected, because all toy nodes depend on the first one.
 				bad := slices.ContainsFunc(r.Violations, func(v *protocol.Violation) bool { return !strings.Contains(v.Why, "answered nothing") })
 				if err != nil || r.Checked.Strict.Verdict != checker.Valid || bad {
 					t.Fatalf("%v %v %v", r.Checked.Strict.Verdict, r.Reasons, err)
@@ -92,11 +91,11 @@ func TestScripts(t *testing.T) {
 	}
 }
 
-// TestKilledBench: the nodes of a bench that is killed die with it.
+// Nodes exit when the bench is killed.
 func TestKilledBench(t *testing.T) {
 	t.Parallel()
 	if !process.CanPause {
-		t.Skip("this system does not tell a node that its bench is gone")
+		t.Skip("this system has no parent-death signal")
 	}
 	self, err := os.Executable()
 	if err != nil {
@@ -114,7 +113,7 @@ func TestKilledBench(t *testing.T) {
 	await(t, "no nodes", func() bool { return marked(mark) == 0 })
 }
 
-// await looks again and again until it sees what it waits for.
+// await polls until seen returns true.
 func await(t *testing.T, what string, seen func() bool) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); !seen(); time.Sleep(10 * time.Millisecond) {
@@ -135,7 +134,7 @@ func marked(mark string) (n int) {
 	return n
 }
 
-// TestKilledProcesses does with real processes what else is done with functions.
+// Kills and pauses also work on real processes. The other tests run nodes as goroutines.
 func TestKilledProcesses(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 3)

@@ -11,8 +11,7 @@ import (
 	"maelraft/scripts/short"
 )
 
-// TestFinalReads: whatever was in force when the time was over ends, every key is read at every
-// node, and the figures are those of the time before.
+// Final reads heal all faults and read every key at every node. The statistics exclude them.
 func TestFinalReads(t *testing.T) {
 	t.Parallel()
 	for _, c := range short.Some([]struct {
@@ -59,6 +58,6 @@ func TestFinalReads(t *testing.T) {
 	o := DefaultOptions()
 	o.Workload, o.FinalReads = "echo", true
 	if o.Validate() == nil {
-		t.Error("echo has something to be read")
+		t.Error("--final-reads was accepted for echo")
 	}
 }

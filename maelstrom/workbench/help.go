@@ -10,26 +10,26 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// servicesTopic is the help on services. All other topics are workloads.
+// servicesTopic is the help topic for the services. All other topics are workloads or challenges.
 const servicesTopic = "services"
 
-// helpWidth is how many columns a text has at most. Messages are as long as they are.
+// helpWidth is the column at which help text wraps. Example messages are not wrapped.
 const helpWidth = 96
 
-// WriteTopics lists what there is help on.
+// WriteTopics lists the help topics.
 func WriteTopics(w io.Writer) error {
 	b := &strings.Builder{}
 	for _, name := range workloadNames {
 		fmt.Fprintf(b, "  %-16s  %s\n", name, helpOn(name).About)
 	}
 	fmt.Fprintf(b, "  %-16s  %s\n", servicesTopic,
-		"Nodes may keep what they know in lin-kv, seq-kv or lww-kv, and get numbers from lin-tso.")
+		"Storage for nodes (lin-kv, seq-kv, lww-kv) and a timestamp oracle (lin-tso).")
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-// WriteHelp tells somebody who writes a node what it has to understand in a workload, or what it
-// may ask of the services.
+// WriteHelp describes the messages that a node must handle in a workload or challenge, or the
+// requests that it can send to the services.
 func WriteHelp(w io.Writer, topic string) error {
 	b := &strings.Builder{}
 	topics := append(slices.Clone(workloadNames), servicesTopic)
@@ -42,13 +42,13 @@ func WriteHelp(w io.Writer, topic string) error {
 	}
 	switch {
 	case !slices.Contains(topics, topic):
-		why := "there is no such topic"
+		why := "unknown topic"
 		if meant := closest(topic, topics); meant != "" {
 			why += " (did you mean " + meant + "?)"
 		}
 		return &OptionError{
 			Option: "help " + topic,
-			Why:    why + ", but there are " + strings.Join(topics, ", ") + ", and the challenges 1 to 6c",
+			Why:    why + "; the topics are " + strings.Join(topics, ", ") + ", and the challenges 1 to 6c",
 		}
 	case topic == servicesTopic:
 		writeServices(b)
@@ -61,10 +61,10 @@ func WriteHelp(w io.Writer, topic string) error {
 	return err
 }
 
-// maxTypos is how many letters may be wrong, missing or too many in a name.
+// maxTypos is the largest edit distance at which a name is still suggested.
 const maxTypos = 2
 
-// closest returns the name that somebody has probably mistyped, or "".
+// closest returns the name that typed is probably a misspelling of, or "".
 func closest(typed string, names []string) (best string) {
 	least := maxTypos + 1
 	for _, name := range names {
@@ -77,7 +77,7 @@ func closest(typed string, names []string) (best string) {
 
 // typos is the edit distance of two words.
 func typos(a, b string) int {
-	row := make([]int, len(b)+1) // from the part of a so far to each beginning of b
+	row := make([]int, len(b)+1) // distances from the current prefix of a to each prefix of b
 	for j := range row {
 		row[j] = j
 	}
@@ -102,7 +102,7 @@ func helpOn(workload string) workload.Help {
 	return newWorkload(o, 1).Help()
 }
 
-// Examples of what has nothing to do with the workload.
+// Example messages that apply to every workload.
 const (
 	exampleInit   = `{"type":"init","node_id":"n0","node_ids":["n0","n1","n2"],"msg_id":1}`
 	exampleInitOK = `{"type":"init_ok","in_reply_to":1}`
@@ -111,13 +111,13 @@ const (
 )
 
 const nodeText = "A node is a program that reads messages from stdin and writes messages to stdout, " +
-	"each of them JSON on a line of its own. Flush stdout after each line, and print everything " +
-	"else on stderr. The first request tells a node its name and those of all nodes:"
+	"one JSON object per line. Flush stdout after each line, and print everything " +
+	"else on stderr. The first request gives the node its ID and the IDs of all nodes:"
 
 // errorsText explains the codes that a workload may need.
-const errorsText = "If a node cannot do what it is asked, it says so. " +
-	"Code 11: it was not done, and never will be. 13: nobody knows whether it was done. " +
-	"10: the type is not known. 12: the request makes no sense."
+const errorsText = "A node that cannot serve a request replies with an error. " +
+	"Code 11: the request had no effect and never will. 13: the outcome is unknown. " +
+	"10: the type is not supported. 12: the request is malformed."
 
 func writeWorkload(b *strings.Builder, name string) error {
 	h := helpOn(name)
@@ -128,18 +128,18 @@ func writeWorkload(b *strings.Builder, name string) error {
 	paragraph(b, "", name+": "+h.About)
 	fmt.Fprintln(b)
 	paragraph(b, "", nodeText)
-	talk(b, "c1", "n0", exampleInit, exampleInitOK)
+	writeExchange(b, "c1", "n0", exampleInit, exampleInitOK)
 	for _, e := range exchanges {
 		fmt.Fprintf(b, "\n%s\n", e.Type)
 		paragraph(b, "  ", e.Means)
-		talk(b, "c1", "n0", e.Asked, e.Answered)
+		writeExchange(b, "c1", "n0", e.Asked, e.Answered)
 	}
 	fmt.Fprintln(b)
 	paragraph(b, "", errorsText)
 	line(b, "n0", "c1", exampleError)
 	fmt.Fprintln(b)
-	paragraph(b, "", "Nodes send each other what they like. Messages between them may be late, or lost. "+
-		"What they know they may also keep in services: see 'maelraft help services'.")
+	paragraph(b, "", "Nodes may send each other any message. These messages may be delayed or lost. "+
+		"Nodes may also store data in services: see 'maelraft help services'.")
 	line(b, "n0", "n1", exampleGossip)
 	fmt.Fprintf(b, "\nTry it, and read store/latest/report.html:\n")
 	fmt.Fprintf(b, "  maelraft test -w %s --bin ./yours\n", strings.TrimSpace(name+" "+h.Options))
@@ -151,18 +151,18 @@ func writeWorkload(b *strings.Builder, name string) error {
 	return nil
 }
 
-// talk writes a request and its answer.
-func talk(b *strings.Builder, client, node, asked, answered string) {
-	line(b, client, node, asked)
-	line(b, node, client, answered)
+// writeExchange writes a request and its reply.
+func writeExchange(b *strings.Builder, client, node, request, reply string) {
+	line(b, client, node, request)
+	line(b, node, client, reply)
 }
 
-// line writes a message as it stands on stdin or stdout.
+// line writes a message as it appears on stdin or stdout.
 func line(b *strings.Builder, src, dest, body string) {
 	fmt.Fprintf(b, `  {"src":%q,"dest":%q,"body":%s}`+"\n", src, dest, body)
 }
 
-// paragraph breaks a text into lines.
+// paragraph writes text wrapped at helpWidth.
 func paragraph(b *strings.Builder, indent, text string) {
 	column := 0
 	for _, word := range strings.Fields(text) {
@@ -183,14 +183,14 @@ func paragraph(b *strings.Builder, indent, text string) {
 	b.WriteByte('\n')
 }
 
-// serviceExamples are requests to services, one after the other.
+// serviceExamples are run in order, so later requests see the effects of earlier ones.
 var serviceExamples = []struct{ service, means, body string }{
 	{"lin-kv", "write stores any JSON under any key.", `{"type":"write","key":"x","value":1,"msg_id":1}`},
 	{"lin-kv", "read returns it,", `{"type":"read","key":"x","msg_id":2}`},
 	{"lin-kv", "or error 20 if there is no such key.", `{"type":"read","key":"y","msg_id":3}`},
 	{"lin-kv", `cas stores "to" if the value is "from",`, `{"type":"cas","key":"x","from":1,"to":2,"msg_id":4}`},
 	{
-		"lin-kv", "or else returns error 22. Then read again, and try again with what you have read.",
+		"lin-kv", "or else returns error 22. Then read again, and retry with the new value.",
 		`{"type":"cas","key":"x","from":1,"to":3,"msg_id":5}`,
 	},
 	{
@@ -199,32 +199,32 @@ var serviceExamples = []struct{ service, means, body string }{
 		`{"type":"cas","key":"y","from":0,"to":1,"create_if_not_exists":true,"msg_id":6}`,
 	},
 	{
-		"lin-tso", "ts returns a number that nobody has had before, each greater than the last.",
+		"lin-tso", "ts returns a unique timestamp, greater than all earlier ones.",
 		`{"type":"ts","msg_id":7}`,
 	},
 }
 
 func writeServices(b *strings.Builder) {
-	paragraph(b, "", "services: a node may ask them as clients ask nodes. It prints the request, and "+
-		"the answer comes on stdin. Both take as long as between nodes, and count as messages between "+
-		"nodes; partitions do not touch them.")
+	paragraph(b, "", "services: a node uses them as a client. It prints a request, and the reply "+
+		"arrives on stdin. Both have the latency of messages between nodes and count as such, but "+
+		"partitions do not affect them.")
 	fmt.Fprint(b, `
-  lin-kv   always knows the latest value (linearizable).
-  seq-kv   may answer with an old value, but to the same node never with an older one than before
-           (sequential). Who has written something new, under any key, then reads the latest.
-  lww-kv   may answer with an old value at any time, and of two writes one may be lost for good,
-           even the later one (last write wins, by clocks that differ).
-  lin-tso  hands out numbers (linearizable).
+  lin-kv   is linearizable: it always returns the latest value.
+  seq-kv   is sequentially consistent: it may return a stale value, but never one older than the
+           same node has seen. After writing a new value to any key, a node reads the latest state.
+  lww-kv   is last-write-wins with skewed clocks: it may return a stale value at any time, and
+           either of two writes may be lost, even the later one.
+  lin-tso  is a linearizable timestamp oracle.
 
-The first three take the same requests. 'maelraft serve --bin' has all four, too, kept by all
-machines together. There each always knows the latest value, and a node that is cut off from most
-of the others gets error 11 or 13.
+The first three accept the same requests. 'maelraft serve --bin' also provides all four,
+replicated across its machines. There they are all linearizable, and a node that cannot reach a
+majority gets error 11 or 13.
 `)
 	all := services.New(services.Options{})
 	for _, e := range serviceExamples {
 		fmt.Fprintln(b)
 		paragraph(b, "", e.means)
 		answer := all[e.service].Answer("n0", []byte(e.body))
-		talk(b, "n0", e.service, e.body, workload.Readable(answer.Reply))
+		writeExchange(b, "n0", e.service, e.body, workload.Readable(answer.Reply))
 	}
 }

@@ -22,8 +22,8 @@ import (
 	"maelraft/scripts/short"
 )
 
-// TestHelpHasAllRequests: what clients send in a test is what the help explains, no more and no
-// less, and clients take the answers in it.
+// The help documents exactly the request types that clients send, and clients accept its example
+// replies.
 func TestHelpHasAllRequests(t *testing.T) {
 	for _, name := range workloadNames {
 		h := helpOn(name)
@@ -46,7 +46,7 @@ func TestHelpHasAllRequests(t *testing.T) {
 			all = append(all, w.Next(draws))
 		}
 		for _, operation := range append(all, w.Final()...) {
-			_ = operation.Invoke(t.Context(), client) // the answer belongs to the example
+			_ = operation.Invoke(t.Context(), client) // the example reply may not fit this request
 		}
 		explained := map[string]bool{}
 		for _, r := range h.Requests {
@@ -58,7 +58,7 @@ func TestHelpHasAllRequests(t *testing.T) {
 	}
 }
 
-// TestHelpOnInit: a node gets the init of the help, and may answer as the help does.
+// Nodes receive the init message that the help shows, and its example reply is accepted.
 func TestHelpOnInit(t *testing.T) {
 	var mu sync.Mutex
 	var got []string
@@ -96,7 +96,7 @@ func TestHelpOnInit(t *testing.T) {
 	}
 }
 
-// TestHelpOnErrors: codes mean to clients what the help says.
+// Clients interpret error codes as the help describes.
 func TestHelpOnErrors(t *testing.T) {
 	for code, want := range map[int]history.Outcome{10: history.Fail, 11: history.Fail, 12: history.Fail, 13: history.Info} {
 		if got, _ := workload.Outcome(&echo.Echo{}, &workload.Refusal{Code: code}); got != want {
@@ -108,7 +108,7 @@ func TestHelpOnErrors(t *testing.T) {
 	}
 }
 
-// TestHelpOnServices: services understand the examples, and refuse those that are to be refused.
+// The services answer each example as its description says.
 func TestHelpOnServices(t *testing.T) {
 	all := services.New(services.Options{})
 	for _, e := range serviceExamples {

@@ -12,17 +12,17 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// judgement is what the answers of a test are worth.
+// judgement accumulates the official and the strict verdict of a test.
 type judgement struct {
 	checked          checker.Result
 	official, strict checker.Verdict
-	reasons          []string // for what is not valid
+	reasons          []string // why a verdict is not valid
 }
 
-// judge lets a workload judge a history. It returns early when ctx ends; the checker then goes on
-// for nobody.
+// judge runs the workload's checker on a history. If ctx is canceled, judge returns at once and the
+// checker finishes in the background.
 func judge(ctx context.Context, w workload.Workload, h *history.History, quirks bool) (judgement, error) {
-	if ctx.Err() != nil { // or a quick checker might win
+	if ctx.Err() != nil { // otherwise a fast checker could win the select below
 		return judgement{}, context.Cause(ctx)
 	}
 	found := make(chan checker.Result, 1)
@@ -44,10 +44,10 @@ func judge(ctx context.Context, w workload.Workload, h *history.History, quirks 
 	}
 }
 
-// anomalyReason is the reason that is given for the anomalies of one name.
+// anomalyReason formats the reason for all anomalies of one name.
 func anomalyReason(name string, count int) string { return fmt.Sprintf("%s (%d)", name, count) }
 
-// add merges what another rule says.
+// add merges the verdict of another rule into both verdicts.
 func (j *judgement) add(v checker.Verdict, why string) {
 	j.official, j.strict = checker.Worse(j.official, v), checker.Worse(j.strict, v)
 	if why != "" {
@@ -55,27 +55,27 @@ func (j *judgement) add(v checker.Verdict, why string) {
 	}
 }
 
-// accuse adds what only a strict judge sees.
-func (j *judgement) accuse(why string) {
+// failStrict makes the strict verdict invalid and leaves the official one unchanged.
+func (j *judgement) failStrict(why string) {
 	j.strict = checker.Invalid
 	j.reasons = append(j.reasons, why)
 }
 
-// addHistoryRules applies those rules of a test that need nothing but its history.
+// addHistoryRules applies the rules of a test that need only its history.
 func (j *judgement) addHistoryRules(h *history.History) {
 	if h.Incomplete == "" { // otherwise the successes may be in the missing part
 		j.add(checkStats(h.Ops))
 	}
 	for _, o := range h.Ops {
 		if o.Code == history.Malformed {
-			j.accuse(fmt.Sprintf("node %s broke the protocol: %s", o.Node, o.Text))
+			j.failStrict(fmt.Sprintf("node %s broke the protocol: %s", o.Node, o.Text))
 			return
 		}
 	}
 }
 
-// checkStats is Maelstrom's rule that every function that was tried must have succeeded at least
-// once, but for kafka's crash. Without operations there is nothing to say.
+// checkStats applies Maelstrom's rule that every function that was invoked must succeed at least
+// once, except for kafka's crash. A history without operations is unknown.
 func checkStats(ops []*history.Op) (checker.Verdict, string) {
 	tried, done, first := map[string]int{}, map[string]int{}, map[string]*history.Op{}
 	for _, o := range ops {
@@ -99,11 +99,12 @@ func checkStats(ops []*history.Op) (checker.Verdict, string) {
 	return checker.Valid, ""
 }
 
-// crash is kafka's operation that has a client crash. No node can make it succeed.
+// crash is the kafka operation that crashes a client on purpose. It never succeeds.
 const crash = "crash"
 
-// checkAvailability is Maelstrom's third rule, if asked for: a least share of operations that are
-// ok. Maelstrom counts crashes, too, so kafka can never reach all of them.
+// checkAvailability applies --availability, the minimum fraction of ok operations. Maelstrom
+// includes kafka's planned crashes in the total, so its fraction never reaches 1; the strict
+// verdict excludes them.
 func (j *judgement) checkAvailability(ops []*history.Op, least float64, quirks bool) {
 	planned := func(o *history.Op) bool { return o.Entry().F == crash }
 	official, why := availability(ops, least)
@@ -130,5 +131,5 @@ func availability(ops []*history.Op, least float64) (checker.Verdict, string) {
 	if len(ops) == 0 || float64(ok) >= least*float64(len(ops)) {
 		return checker.Valid, ""
 	}
-	return checker.Invalid, fmt.Sprintf("%.4f of the operations were ok, less than --availability asks for", float64(ok)/float64(len(ops)))
+	return checker.Invalid, fmt.Sprintf("%.4f of the operations were ok, less than --availability requires", float64(ok)/float64(len(ops)))
 }

@@ -25,7 +25,7 @@ func memberOptions(t *testing.T, seed uint64) Options {
 	return o
 }
 
-// TestMembership lets toys come and go, alone and with everything else.
+// TestMembership runs membership changes on toy nodes, alone and with other faults.
 func TestMembership(t *testing.T) {
 	t.Parallel()
 	for _, c := range short.Some([]struct {
@@ -58,7 +58,7 @@ func TestMembership(t *testing.T) {
 				}
 				checkMembership(t, r, c.nemesis == faults.Members)
 				if !strings.Contains(text, "Membership: ") {
-					t.Error("the report says nothing of it")
+					t.Error("the output has no Membership line")
 				}
 				if c.nemesis == faults.Members {
 					checkStore(t, r)
@@ -68,8 +68,8 @@ func TestMembership(t *testing.T) {
 	}
 }
 
-// checkMembership looks at the figures and the events of a test in which toys
-// came and went; calm says that nothing else happened.
+// checkMembership checks the statistics and history events of membership changes. calm means that
+// there were no other faults.
 func checkMembership(t *testing.T, r Result, calm bool) {
 	t.Helper()
 	m := r.Figures.Membership
@@ -98,7 +98,7 @@ func checkMembership(t *testing.T, r Result, calm bool) {
 	}
 }
 
-// TestNoAdminProtocol: what cannot be asked for is said at once, as a bad option.
+// A program without the admin protocol is rejected with an OptionError before the load starts.
 func TestNoAdminProtocol(t *testing.T) {
 	t.Parallel()
 	for defect, says := range map[string]string{"no-admin": `"code":10`, "mute": "nothing within 5s", "no-init": "I refuse"} {
@@ -108,14 +108,13 @@ func TestNoAdminProtocol(t *testing.T) {
 			t.Errorf("%s: %v", defect, err)
 		}
 		if r.Figures.Operations.Total > 0 {
-			t.Errorf("%s: it was tested nevertheless", defect)
+			t.Errorf("%s: the load ran anyway", defect)
 		}
 	}
 }
 
-// TestMovesDependOnTheSeed: with nothing else going on, the same seed makes the
-// same moves at the same times, and another does not.
-func TestMovesDependOnTheSeed(t *testing.T) {
+// Without other faults, the seed determines the membership changes and their times.
+func TestMembershipChangesDependOnSeed(t *testing.T) {
 	t.Parallel()
 	moves := func(seed uint64) string {
 		o := memberOptions(t, seed)
@@ -142,6 +141,6 @@ func TestMovesDependOnTheSeed(t *testing.T) {
 		t.Errorf("the same seed made\n%s\nand then\n%s", first, again)
 	}
 	if moves(4) == first {
-		t.Error("another seed made the same")
+		t.Error("another seed produced the same changes")
 	}
 }

@@ -20,8 +20,8 @@ import (
 
 // Limits of the options.
 const (
-	// quirkMaxNodes is the largest cluster that Maelstrom's lin-kv can start: with more nodes it
-	// hangs, as more processes want a key than may use one.
+	// quirkMaxNodes is the largest cluster on which Maelstrom can run lin-kv. With more nodes it
+	// hangs, because the threads that share a key exceed its limit of processes per key.
 	quirkMaxNodes = 10
 	// maxNodes bounds --node-count; each node costs a process and pipes.
 	maxNodes = 100
@@ -48,87 +48,88 @@ const (
 	watchOff  = "off"
 )
 
-// Options says what to test and how. The tags make it a kong command; names
-// and meanings are Maelstrom's wherever Maelstrom has the option. A value is
-// not changed by Run and may be used again.
+// Options configures a test. The tags make it a kong command. Options that Maelstrom also has keep
+// its names and meanings. Run does not modify the value, so it can be reused.
 type Options struct {
 	// Workload names the client load and its checker.
-	Workload string `help:"What clients do: broadcast, echo, g-counter, g-set, kafka, lin-kv, pn-counter, txn-list-append, txn-rw-register or unique-ids." short:"w" default:"lin-kv" placeholder:"NAME"`
-	// Bin is the path of the node program. Run needs it; main fills in its own.
+	Workload string `help:"Workload: broadcast, echo, g-counter, g-set, kafka, lin-kv, pn-counter, txn-list-append, txn-rw-register or unique-ids." short:"w" default:"lin-kv" placeholder:"NAME"`
+	// Bin is the path of the node program. Run requires Bin or Cluster; the command line defaults
+	// to its own executable.
 	Bin string `help:"Node program to test. Default: this program itself." placeholder:"PATH"`
-	// Cluster are the addresses of nodes that run already.
-	Cluster []string `help:"Test the nodes of a running cluster instead, at the addresses that maelraft serve prints. Each test has keys of its own; workloads without keys want a new cluster each time, but for echo and unique-ids." placeholder:"ADDRESSES"`
-	// TLS is the directory of a certificate that they take.
-	TLS string `name:"tls" help:"With --cluster: show the nodes a client's certificate, from the directory that 'maelraft certs' has made." placeholder:"DIR"`
-	// Topology says who are neighbours in broadcast.
-	Topology string `help:"Neighbours in broadcast: line, grid, tree (or tree2, tree3, tree4) or total." default:"grid" placeholder:"NAME"`
-	// KeyCount, MaxTxnLength and MaxWritesPerKey shape kafka and the transactions.
-	KeyCount        int `help:"Keys in use at a time, in kafka and the transactions." default:"10" placeholder:"N"`
-	MaxTxnLength    int `help:"Most operations in a transaction." default:"4" placeholder:"N"`
-	MaxWritesPerKey int `help:"Writes to a key before another takes its place, in kafka and the transactions." default:"16" placeholder:"N"`
-	// ConsistencyModels are what transactions are held to.
-	ConsistencyModels string `help:"What transactions are held to, as in read-committed,snapshot-isolation." default:"strict-serializable" placeholder:"NAMES"`
+	// Cluster lists the addresses of nodes that are already running.
+	Cluster []string `help:"Test a running cluster, at the addresses that 'maelraft serve' prints. Each test uses new keys. Broadcast, sets and counters have no keys and need a new cluster for each test." placeholder:"ADDRESSES"`
+	// TLS is the directory with the client certificate for Cluster.
+	TLS string `name:"tls" help:"With --cluster: connect with the client certificate in this directory, created by 'maelraft certs'." placeholder:"DIR"`
+	// Topology selects the neighbours of each node in broadcast.
+	Topology string `help:"Topology for broadcast: line, grid, tree (or tree2, tree3, tree4) or total." default:"grid" placeholder:"NAME"`
+	// KeyCount, MaxTxnLength and MaxWritesPerKey configure the kafka and txn workloads.
+	KeyCount        int `help:"Number of keys in use at a time (kafka and txn workloads)." default:"10" placeholder:"N"`
+	MaxTxnLength    int `help:"Maximum number of operations in a transaction." default:"4" placeholder:"N"`
+	MaxWritesPerKey int `help:"Number of writes after which a key is replaced by a new one (kafka and txn workloads)." default:"16" placeholder:"N"`
+	// ConsistencyModels lists the models that transactions must satisfy.
+	ConsistencyModels string `help:"Consistency models that transactions must satisfy, for example read-committed,snapshot-isolation." default:"strict-serializable" placeholder:"NAMES"`
 	// NodeCount is the number of nodes, named n0, n1 and so on.
 	NodeCount int `help:"Number of nodes (1 to 100), named n0, n1 and so on." default:"5"`
-	// Nodes names them; then NodeCount does not count.
-	Nodes []string `help:"Names of the nodes instead, as in a,b,c." placeholder:"NAMES"`
+	// Nodes lists the node names. If set, it overrides NodeCount.
+	Nodes []string `help:"Node names, for example a,b,c. Overrides --node-count." placeholder:"NAMES"`
 	// Concurrency is the number of client threads, or a multiple of NodeCount.
 	Concurrency string `help:"Client threads: a number, or a multiple of the node count as in 4n. lin-kv needs a multiple of 2n." default:"2n"`
 	// Rate is the mean number of operations per second over all threads.
-	Rate float64 `help:"Operations per second, a ceiling (Maelstrom's own default is 5)." default:"100"`
+	Rate float64 `help:"Target number of operations per second, over all clients (Maelstrom's default is 5)." default:"100"`
 	// TimeLimit is how long operations are issued, in seconds.
-	TimeLimit float64 `help:"Seconds during which operations are issued." default:"20"`
+	TimeLimit float64 `help:"Duration of the load in seconds." default:"20"`
 	// Latency is the mean one-way delay between nodes, in milliseconds.
-	Latency int `help:"Mean one-way delay between nodes in milliseconds; clients have none." default:"0"`
+	Latency int `help:"Mean one-way delay between nodes in milliseconds. Client messages are not delayed." default:"0"`
 	// LatencyDist is the distribution of that delay.
 	LatencyDist string `help:"Distribution of the delay: constant, uniform or exponential." default:"constant" enum:"constant,uniform,exponential"`
-	// Nemesis names the fault to inject.
-	Nemesis string `help:"Faults, in any mix, as in kill,partition: partition (Maelstrom's four kinds), one-way (a node is deaf or mute), bridge (two halves share a node), leader-cut (the node that says it leads is isolated), kill (and restart), pause, loss, duplicate, reorder, slow, membership (nodes join and leave the cluster; the node must speak the admin protocol); none is the default." default:"none" placeholder:"LIST"`
+	// Nemesis is a comma-separated list of the faults to inject.
+	Nemesis string `help:"Faults to inject, for example kill,partition: partition (Maelstrom's four kinds), one-way (a node cannot receive, or cannot send), bridge (two halves share one node), leader-cut (isolate the leader), kill (and restart), pause, loss, duplicate, reorder, slow, membership (add and remove nodes; needs the admin protocol). Default: none." default:"none" placeholder:"LIST"`
 	// NemesisInterval is the mean time between fault events, in seconds.
-	NemesisInterval float64 `help:"Mean seconds between the start and the stop of faults; decimals allowed." default:"10"`
+	NemesisInterval float64 `help:"Mean duration of a fault, and of the gap between faults, in seconds (decimals allowed)." default:"10"`
 	// Redeliver restarts killed nodes as upstream Maelstrom does.
 	Redeliver bool `help:"With --nemesis kill: restart nodes as upstream Maelstrom does. The oldest ten messages to a killed node are kept and reach its new process, usually before init, replies to the old process included. Default: they are lost."`
-	// FinalReads says that every key is read at every node at the end.
-	FinalReads bool `help:"At the end, end all faults, start nodes that are down, and read every key at every node; the values are checked with the rest, and every read must be answered."`
-	// Availability is the least ok-fraction of a valid test; total is 1.
-	Availability string `help:"Least share of operations that must be ok, as Maelstrom counts it (a cas that does not match is not): a fraction, or total." placeholder:"SHARE"`
-	// TestCount is how many tests main runs, one after the other.
-	TestCount int `help:"Tests to run one after the other, with seeds that follow each other; the first that is not valid is the last." default:"1"`
-	// DataFlag is how a node is told where its data is, if it keeps any.
-	DataFlag string `help:"Flag by which a node is given a fresh data directory of its own, as in --data-flag=--data-dir; a killed node finds its data there again." placeholder:"FLAG"`
-	// RunFlag is how a node is told which run of the cluster it takes part in.
-	RunFlag string `help:"Flag by which a node is told the name of the test, as in --run-flag=--cluster-name: the same for all nodes and all their lives." placeholder:"FLAG"`
+	// FinalReads reads every key at every node at the end of a lin-kv test.
+	FinalReads bool `help:"After a lin-kv load, heal all faults, restart killed nodes and read every key at every node. These reads are checked too, and all must be answered."`
+	// Availability is the minimum fraction of ok operations in a valid test; "total" means 1.
+	Availability string `help:"Minimum fraction of ok operations: a number from 0 to 1, or total. As in Maelstrom, a cas that does not match is not ok." placeholder:"SHARE"`
+	// TestCount is the number of tests that the command runs in sequence. Run runs only one.
+	TestCount int `help:"Number of tests to run, with consecutive seeds. Stops at the first test that is not valid." default:"1"`
+	// DataFlag is the flag that passes a data directory to each node.
+	DataFlag string `help:"Give each node a new data directory through this flag, for example --data-flag=--data-dir. A restarted node gets the same directory." placeholder:"FLAG"`
+	// RunFlag is the flag that passes the name of the test run to each node.
+	RunFlag string `help:"Give each node the name of the test run through this flag, for example --run-flag=--cluster-name. The name is the same for all nodes and restarts." placeholder:"FLAG"`
 	// MaxRSS bounds a node's resident memory in MiB.
-	MaxRSS int `name:"max-rss" help:"MiB of memory that a node may use before the test is invalid; 0 is any." default:"1024" placeholder:"MIB"`
-	// Seed makes every random choice; 0 draws one, which is printed.
-	Seed uint64 `help:"Seed of everything random; 0 draws one. It is printed and stored." default:"0"`
+	MaxRSS int `name:"max-rss" help:"Memory limit per node in MiB; exceeding it makes the test invalid. 0 means no limit." default:"1024" placeholder:"MIB"`
+	// Seed determines every random choice. If it is 0, Run picks a seed and prints it.
+	Seed uint64 `help:"Seed for operations, delays and faults; 0 picks one at random. The seed is printed and stored." default:"0"`
 	// LogStderr copies the nodes' stderr to the bench's own.
-	LogStderr bool `help:"Copy what nodes print on stderr to stderr."`
+	LogStderr bool `help:"Also print the nodes' stderr on stderr."`
 	// LogNetSend and LogNetRecv show every message on the bench's stderr, when
 	// it is sent and when it arrives.
 	LogNetSend bool `help:"Show every message on stderr when it is sent."`
 	LogNetRecv bool `help:"Show every message on stderr when it arrives."`
-	// MaelstromQuirks brings back the habits of Maelstrom that hide bugs.
-	MaelstromQuirks bool `help:"Behave as Maelstrom does where it hides bugs: bad lines silence a node, reads in the first block only, first-thread bias, null reads accepted, 20 and 22 ignored."`
-	// WatchLeader says whether nodes are asked for their status.
-	WatchLeader string `help:"Ask nodes who leads (status): auto, on or off. Auto is for lin-kv and leader-cut, without --maelstrom-quirks, and asks a throwaway node first." default:"auto" enum:"auto,on,off"`
-	// ElectionTimeout is the top of the nodes' random election time-out in
-	// milliseconds. Only the figure "servable" depends on it.
-	ElectionTimeout int `help:"Top of the nodes' election time-out in milliseconds; used only to say which requests could have been served. 0: what nodes say in their status, or 200." default:"0" placeholder:"MS"`
+	// MaelstromQuirks reproduces the behaviours of Maelstrom that can hide bugs, and makes the
+	// official verdict count. docs/testing.md lists them.
+	MaelstromQuirks bool `help:"Use Maelstrom's rules instead of the strict ones, even where they hide bugs: for example, an invalid line silences a node instead of failing the test, reads of null pass, and errors 20 and 22 are not checked."`
+	// WatchLeader controls whether nodes are polled with status requests.
+	WatchLeader string `help:"Poll nodes with status requests to find the leader: auto, on or off. Auto polls for leader-cut, and for lin-kv without --maelstrom-quirks, if a throwaway node answers status." default:"auto" enum:"auto,on,off"`
+	// ElectionTimeout is the nodes' maximum election timeout in milliseconds. It only affects which
+	// requests count as servable.
+	ElectionTimeout int `help:"The nodes' maximum election timeout in milliseconds; only affects which requests count as servable. 0 uses the value in their status replies, or 200." default:"0" placeholder:"MS"`
 	// LogLimit is how large the log of a node's stderr may become, in MiB.
 	LogLimit int `help:"Size limit in MiB of the log of each node's stderr." default:"64" placeholder:"MIB"`
 	// MessagesLimit is how large messages.jsonl may become, in MiB; 0 keeps no messages.
-	MessagesLimit int `help:"Size limit in MiB of the file with every message; 0 keeps none." default:"64" placeholder:"MIB"`
+	MessagesLimit int `help:"Size limit in MiB of messages.jsonl, the log of all messages; 0 disables it." default:"64" placeholder:"MIB"`
 	// Store is the directory that receives histories, logs and results.
 	Store string `help:"Directory for histories, node logs and results." default:"store" placeholder:"DIR"`
 	// Quiet leaves only the final verdict line on the bench's output.
 	Quiet bool `help:"Print only the verdict line."`
 	// NodeArgs are passed to every node unchanged.
-	NodeArgs []string `help:"Arguments for the nodes, after --. Nodes run in another directory, so files need full paths." arg:"" optional:"" name:"node-args"`
+	NodeArgs []string `help:"Arguments for the nodes, after --. Nodes run in another directory, so use absolute paths." arg:"" optional:"" name:"node-args"`
 
 	// task is set in tests that belong to a challenge.
 	task *task
-	// clientTimeout is what the nodes of Cluster say.
+	// clientTimeout is the longest request timeout that the nodes of Cluster report.
 	clientTimeout time.Duration
 }
 
@@ -142,8 +143,7 @@ func DefaultOptions() Options {
 	}
 }
 
-// Validate reports the first option that makes no sense, in one line that
-// says what would. It looks at Bin only when it is set.
+// Validate returns a one-line error for the first invalid option. It checks Bin only if it is set.
 func (o Options) Validate() error {
 	for _, check := range []func() error{
 		o.validateChoices, o.validateNodes, o.validateSize, o.validateTimes, o.validateTransactions, o.validateBin, o.validateCluster,
@@ -170,7 +170,7 @@ func (o Options) validateChoices() error {
 		}
 	}
 	if o.FinalReads && o.Workload != linKV {
-		return errors.New("--final-reads needs the workload lin-kv: others have nothing to be read")
+		return errors.New("--final-reads requires --workload lin-kv")
 	}
 	if o.Redeliver && !o.Kills() {
 		return errors.New("--redeliver needs --nemesis kill: no other fault restarts nodes")
@@ -193,7 +193,7 @@ func (o Options) validateTransactions() error {
 	return nil
 }
 
-// faults are the names in Nemesis.
+// faults returns the fault names in Nemesis.
 func (o Options) faults() []string {
 	if o.Nemesis == faults.None {
 		return nil
@@ -210,27 +210,27 @@ func (o Options) validateNemesis() error {
 		case slices.Contains(named[:i], fault):
 			return fmt.Errorf("--nemesis names %s twice", fault)
 		case fault == faults.Pause && !process.CanPause:
-			return errors.New("--nemesis pause: this system cannot stop a process and let it go on")
+			return errors.New("--nemesis pause: this operating system cannot pause processes")
 		}
 	}
 	if n := len(o.nodeNames()); slices.Contains(named, faults.Members) && n < 2 {
-		return fmt.Errorf("--nemesis %s: somebody must be left to come or go, but --node-count is %d", faults.Members, n)
+		return fmt.Errorf("--nemesis %s needs at least 2 nodes, got %d", faults.Members, n)
 	}
 	if slices.Contains(named, faults.Partition) && slices.Contains(named, faults.LeaderCut) {
-		return errors.New("--nemesis: partition and leader-cut do not go together")
+		return errors.New("--nemesis: partition and leader-cut cannot be combined")
 	}
 	return nil
 }
 
-// validateNodes wants names that stand for themselves in JSON and in a file
-// name, and that Maelstrom does not take for clients.
+// validateNodes requires names that need no escaping in JSON or in a file name, and that Maelstrom
+// does not treat as client IDs.
 func (o Options) validateNodes() error {
 	for i, name := range o.Nodes {
 		switch {
 		case strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz0123456789_-") != "" || name == "":
-			return fmt.Errorf("--nodes: names consist of letters, digits, - and _, unlike %q", name)
+			return fmt.Errorf("--nodes: a name must consist of letters, digits, - and _, got %q", name)
 		case name[0] == 'c':
-			return fmt.Errorf("--nodes: %q would be taken for a client, because of its first letter", name)
+			return fmt.Errorf("--nodes: %q starts with c, which is reserved for clients", name)
 		case slices.Contains(o.Nodes[:i], name):
 			return fmt.Errorf("--nodes names %s twice", name)
 		}
@@ -238,10 +238,10 @@ func (o Options) validateNodes() error {
 	return nil
 }
 
-// changesMembers says whether nodes join and leave.
+// changesMembers reports whether the membership nemesis is enabled.
 func (o Options) changesMembers() bool { return slices.Contains(o.faults(), faults.Members) }
 
-// Kills says whether nodes are killed and started again, so that they need data directories.
+// Kills reports whether nodes are killed and restarted, in which case they need data directories.
 func (o Options) Kills() bool { return slices.Contains(o.faults(), faults.Kill) }
 
 // nodeNames returns the names of the nodes.
@@ -297,7 +297,7 @@ func (o Options) validateTimes() error {
 	return nil
 }
 
-// leastOK is the ok-fraction that Availability asks for; 0 asks for nothing.
+// leastOK returns the fraction of ok operations that Availability requires, or 0 if it is unset.
 func (o Options) leastOK() (float64, error) {
 	switch o.Availability {
 	case "":
@@ -312,7 +312,7 @@ func (o Options) leastOK() (float64, error) {
 	return share, nil
 }
 
-// within is false for NaN as well.
+// within reports whether low <= x <= high. It is false for NaN.
 func within(x, low, high float64) bool { return x >= low && x <= high }
 
 func (o Options) validateBin() error {
@@ -342,7 +342,7 @@ func (o Options) threads() (int, error) {
 	return count, nil
 }
 
-// meanLatency is the mean one-way delay between nodes, L in the figures.
+// meanLatency is the mean one-way delay between nodes.
 func (o Options) meanLatency() time.Duration {
 	return time.Duration(o.Latency) * time.Millisecond
 }
@@ -355,8 +355,8 @@ func (o Options) gap() time.Duration {
 	return time.Duration(float64(time.Second) / o.Rate)
 }
 
-// drawSeed returns a seed that people can retype and every JSON reader can
-// hold. It is never 0, which means "draw one".
+// drawSeed returns a random seed that is short enough to retype and exact as a JSON number. It is
+// never 0, which stands for "pick a seed".
 func drawSeed() uint64 { return 1 + uint64(rand.Uint32()) }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }

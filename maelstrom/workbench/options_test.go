@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// FuzzOptions: no text makes an option panic, and what is valid is a number of threads that the
-// workload can use.
+// FuzzOptions checks that validation never panics, and that valid options yield a thread count that
+// the workload can use.
 func FuzzOptions(f *testing.F) {
 	for _, text := range []string{"4n", "10", "n", "-1n", "9223372036854775807n", "1e3", "", "２n"} {
 		f.Add(text, "partition,kill", "a,b", "total", 1.0)

@@ -22,14 +22,14 @@ var (
 	ownSpan  = flag.Float64("own-seconds", 10, "for how many virtual seconds")
 )
 
-// ownFigures are what a run costs a client, and the network.
+// ownFigures are the latencies and the message cost of one run.
 type ownFigures struct{ read, write, casP99, perOK float64 }
 
-// TestOwnNode tests maelraft's own node under partitions, on virtual time. So the figures say
-// something about the node, and nothing about the machine: results/virtual.md has them.
+// TestOwnNode tests maelraft's own node under partitions. It runs in virtual time, so its
+// measurements (in results/virtual.md) do not depend on the machine.
 func TestOwnNode(t *testing.T) {
 	if short.Step > 1 && *ownSeeds == 1 {
-		t.Skip("it takes long under the race detector, which learns nothing new from it")
+		t.Skip("slow under the race detector, and adds no coverage there")
 	}
 	for _, c := range []struct {
 		nodes, latency int
@@ -57,7 +57,7 @@ func TestOwnNode(t *testing.T) {
 			perOK, casP99 := median(func(f ownFigures) float64 { return f.perOK }), median(func(f ownFigures) float64 { return f.casP99 })
 			t.Logf("| %d | %d, %s | %.1f | %.1f | %.0f | %.1f |", c.nodes, c.latency, c.dist, read, write, casP99, perOK)
 			if read+write > c.slowest || perOK > c.most {
-				t.Errorf("that is slow, or many messages: at most %v ms and %v are usual", c.slowest, c.most)
+				t.Errorf("too slow or too many messages: want at most %v ms and %v messages per ok", c.slowest, c.most)
 			}
 		})
 	}
@@ -80,7 +80,7 @@ func runOwnNode(t *testing.T, o Options) (f ownFigures) {
 		if err != nil || r.Verdict != checker.Valid {
 			t.Errorf("seed %d: %v, %v", o.Seed, r.Verdict, err)
 		}
-		var cas []float64 // those that have set a value
+		var cas []float64 // latencies of successful cas operations
 		for _, op := range b.recorder.History(history.Header{}).Ops {
 			if op.Entry().F == "cas" && op.Outcome == history.OK {
 				cas = append(cas, float64((op.Returned.Time-op.Invoked.Time).Microseconds())/1e3)

@@ -26,7 +26,7 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// Exit codes, Maelstrom's.
+// Exit codes, the same as Maelstrom's.
 const (
 	// ExitValid, ExitInvalid and ExitUnknown are those of Result.ExitCode.
 	ExitValid   = 0
@@ -38,12 +38,12 @@ const (
 	ExitCrashed = 255
 )
 
-// Errors of Run that callers may want to know apart.
+// Errors of Run that callers can distinguish with errors.As.
 type (
-	// OptionError is an option that the program under test is not made for. Main
-	// answers it with ExitBadArguments.
+	// OptionError reports an option that is invalid or that the program under test does not
+	// support. The command exits with ExitBadArguments.
 	OptionError = members.OptionError
-	// CrashError says that a node ended before the test did.
+	// CrashError reports that a node exited before the end of the test.
 	CrashError = process.CrashError
 )
 
@@ -52,7 +52,7 @@ type Result struct {
 	report.Result
 	// Options are those of the test, with the seed that was used.
 	Options Options `json:"options"`
-	// Challenge is the one that the test belongs to, if it does.
+	// Challenge names the challenge that the test belongs to, if any.
 	Challenge string `json:"challenge,omitempty"`
 }
 
@@ -73,11 +73,11 @@ func exitCode(v checker.Verdict) int {
 // maxViolations is how many violations are kept.
 const maxViolations = 20
 
-// bench is one test while it runs.
+// bench holds the state of one running test.
 type bench struct {
 	opts     Options // with the seed that was drawn
 	nodes    []string
-	played   played
+	profile  profile
 	threads  int
 	clock    clock.Clock
 	launch   process.Launcher
@@ -86,35 +86,34 @@ type bench struct {
 	dir      string
 	fail     context.CancelCauseFunc
 	watch    *clock.Watch
-	busy     func() func() bool // watches whether the machine has time for the nodes
-	starved  func() bool        // it has had none so far
+	busy     func() func() bool // starts a measurement of CPU saturation
+	starved  func() bool        // reports whether the CPUs have been saturated since the test started
 	recorder *history.Recorder
 	journal  *network.Journal
 
 	cluster   *process.Cluster
-	running   *running // nil if the bench starts the nodes
+	remote    *remote // nil if the bench starts the nodes
 	load      *load.Run
 	board     *members.Board
-	watched   bool // nodes were asked who leads
+	watched   bool // nodes were polled for their status
 	nemesis   *faults.Nemesis
-	members   *faults.Membership // nil unless nodes come and go
+	members   *faults.Membership // nil without the membership nemesis
 	end       time.Duration      // when the last operation of the load had ended
-	saturated bool               // the machine had no time to spare until then
-	stopped   bool               // by the user, before its time
-	net       *network.Stats     // the messages that the figures are about, if not all
+	saturated bool               // the CPUs were saturated during the load
+	stopped   bool               // the user interrupted the test
+	net       *network.Stats     // message counts for the statistics; nil means all messages
 	finals    *load.Finals
-	processor map[string]time.Duration // what each node used of it until then
+	processor map[string]time.Duration // CPU time of each node during the load
 
 	mu         sync.Mutex
 	violations []*protocol.Violation
 	violationN int
 }
 
-// Run tests a program and writes what a person reads to stdout. It returns
-// when every process that it started has ended. An error means that there is
-// no verdict: options that make no sense, a node that could not be started or
-// ended on its own (*CrashError), a store that could not be written, or ctx's
-// own error; main answers it with ExitCrashed.
+// Run tests a program and writes a report to stdout. It returns after every process that it started
+// has exited. An error means that there is no verdict: the options are invalid, a node failed to
+// start or exited (*CrashError), the store could not be written, or ctx was canceled before the
+// load. The command then exits with ExitCrashed.
 func Run(ctx context.Context, opts Options, stdout io.Writer) (Result, error) {
 	b, err := newBench(opts, stdout)
 	if err != nil {
@@ -127,7 +126,7 @@ func newBench(opts Options, stdout io.Writer) (*bench, error) {
 	if err := opts.Validate(); err != nil {
 		return nil, err
 	}
-	launch, running, err := opts.findNodes()
+	launch, remote, err := opts.findNodes()
 	if err != nil {
 		return nil, err
 	}
@@ -139,8 +138,8 @@ func newBench(opts Options, stdout io.Writer) (*bench, error) {
 		return nil, err
 	}
 	b := &bench{
-		opts: opts, nodes: opts.nodeNames(), threads: threads, played: newWorkload(opts, threads),
-		clock: clock.New(), launch: launch, running: running, sleep: clock.SleepExactly, busy: clock.Saturation,
+		opts: opts, nodes: opts.nodeNames(), threads: threads, profile: newWorkload(opts, threads),
+		clock: clock.New(), launch: launch, remote: remote, sleep: clock.SleepExactly, busy: clock.Saturation,
 		out: report.NewPrinter(stdout, opts.Quiet),
 	}
 	if b.dir, err = newStore(opts.Store, opts.Workload, time.Now()); err != nil {
@@ -150,7 +149,7 @@ func newBench(opts Options, stdout io.Writer) (*bench, error) {
 	return b, err
 }
 
-// Run is Run, once the options are known to make sense.
+// run implements Run for validated options.
 func (b *bench) run(ctx context.Context) (Result, error) {
 	header := history.Header{Workload: b.opts.Workload, Nodes: b.nodes, Seed: b.opts.Seed}
 	if strings.HasPrefix(b.opts.Workload, "txn-") {
@@ -168,14 +167,14 @@ func (b *bench) run(ctx context.Context) (Result, error) {
 	b.watch = clock.NewWatch(inner, func(d time.Duration) { b.recorder.Note("standstill", d, nil) })
 	err = b.test(inner)
 	b.watch.Stop()                            // the history ends here
-	if err := b.journal.Close(); err != nil { // an incomplete one is no reason to fail a test
+	if err := b.journal.Close(); err != nil { // an incomplete journal does not fail the test
 		b.out.Warn("WARN " + network.MessagesFile + " is not complete: " + err.Error())
 	}
 	if err := file.close(); err != nil {
 		b.out.Warn("WARN " + historyFile + " is not complete: " + err.Error())
 	}
-	// A violation has a verdict, and so has what a user stops. Everything else that ends a test has
-	// none.
+	// A test that ended with a protocol violation or was interrupted by the user still gets a
+	// verdict. Any other error leaves it without one.
 	violation, malformed := (*protocol.Violation)(nil), (*workload.Malformed)(nil)
 	b.stopped = ctx.Err() != nil && b.end > 0
 	if err != nil && !b.stopped && !errors.As(err, &violation) && !errors.As(err, &malformed) {
@@ -188,14 +187,14 @@ func (b *bench) run(ctx context.Context) (Result, error) {
 // ended when it returns.
 func (b *bench) test(ctx context.Context) error {
 	b.header()
-	b.load = load.New(tested{b}, b.played, load.Options{
+	b.load = load.New(loadTarget{b}, b.profile, load.Options{
 		Workload: b.opts.Workload, Seed: b.opts.Seed, TimeLimit: seconds(b.opts.TimeLimit), Threads: b.threads,
-		Gap: b.opts.gap(), Patience: b.played.patience, Settle: b.played.settle, Reusable: b.played.reusable,
+		Gap: b.opts.gap(), Patience: b.profile.replyTimeout, Settle: b.profile.settle, Reusable: b.profile.reusable,
 		Quirks: b.opts.MaelstromQuirks, Watch: b.watch,
 	}, b.recorder)
 	cfg := b.clusterConfig()
 	b.watched = b.wantsLeader()
-	if b.opts.WatchLeader == watchAuto && (b.watched || b.running == nil && !b.opts.MaelstromQuirks) {
+	if b.opts.WatchLeader == watchAuto && (b.watched || b.remote == nil && !b.opts.MaelstromQuirks) {
 		var err error
 		if b.watched, err = members.ProbeStatus(ctx, cfg, b.watched); err != nil {
 			return err
@@ -217,20 +216,21 @@ func (b *bench) test(ctx context.Context) error {
 		return err
 	}
 	defer b.cluster.Stop()
-	if b.running != nil {
-		defer b.running.begin(b.cluster, b.out.Warn)()
+	if b.remote != nil {
+		defer b.remote.start(b.cluster, b.out.Warn)()
 	}
 	return b.drive(ctx)
 }
 
-// findNodes returns what starts the nodes, or the stand-ins of those that run.
-func (o *Options) findNodes() (process.Launcher, *running, error) {
+// findNodes returns the launcher for the nodes. With --cluster, it launches local proxies for the
+// remote nodes.
+func (o *Options) findNodes() (process.Launcher, *remote, error) {
 	if len(o.Cluster) > 0 {
-		running, err := findRunning(o)
+		remote, err := findRunning(o)
 		if err != nil {
 			return nil, nil, err
 		}
-		return process.Function(transport.Attach(running.nodes, transport.NewTest())), running, nil
+		return process.Function(transport.Attach(remote.nodes, transport.NewTest())), remote, nil
 	}
 	if o.Bin == "" {
 		return nil, nil, errors.New("no node program was given")
@@ -254,22 +254,22 @@ func (b *bench) clusterConfig() process.Config {
 	}
 }
 
-// tested is the cluster as the load sees it.
-type tested struct{ *bench }
+// loadTarget adapts the bench to the interface that package load needs.
+type loadTarget struct{ *bench }
 
-func (t tested) Nodes() []string { return t.nodes }
+func (t loadTarget) Nodes() []string { return t.nodes }
 
-func (t tested) Connect(node string) (string, workload.RoundTrip) {
+func (t loadTarget) Connect(node string) (string, workload.RoundTrip) {
 	c := t.cluster.Net.AddClient()
 	return c.ID, func(ctx context.Context, request []byte) ([]byte, error) { return c.RoundTrip(ctx, node, request) }
 }
 
-func (t tested) Heal(ctx context.Context) error {
+func (t loadTarget) Heal(ctx context.Context) error {
 	t.nemesis.Heal(ctx)
 	return context.Cause(ctx)
 }
 
-// wantsLeader says whether somebody would use the answers to status.
+// wantsLeader reports whether the test needs to poll nodes for their status.
 func (b *bench) wantsLeader() bool {
 	switch b.opts.WatchLeader {
 	case watchOn:
@@ -277,8 +277,8 @@ func (b *bench) wantsLeader() bool {
 	case watchOff:
 		return false
 	}
-	if b.running != nil && b.running.nodes[0].Status.Program != "" {
-		return false // it may die of the question
+	if b.remote != nil && b.remote.nodes[0].Status.Program != "" {
+		return false // a user's program may crash on an unknown message type
 	}
 	return b.opts.Workload == linKV && !b.opts.MaelstromQuirks || slices.Contains(b.opts.faults(), faults.LeaderCut)
 }
@@ -291,13 +291,13 @@ func (b *bench) drive(ctx context.Context) error {
 	b.recorder.Begin()
 	b.journal.Begin(b.clock.Now())
 	before := b.cluster.Processor()
-	if b.running != nil {
-		b.running.before = b.running.countMessages()
+	if b.remote != nil {
+		b.remote.before = b.remote.countMessages()
 	}
 	side, stop := context.WithCancel(ctx)
 	saturated := b.busy()
 	var wg sync.WaitGroup
-	b.disturb(ctx, side, &wg)
+	b.startNemesis(ctx, side, &wg)
 	wg.Go(func() { b.out.Progress(side, b.progress) })
 	err := b.load.Load(ctx)
 	b.end, b.saturated, b.processor = b.recorder.Now(), saturated(), b.cluster.Processor()
@@ -306,21 +306,21 @@ func (b *bench) drive(ctx context.Context) error {
 	}
 	stop()
 	wg.Wait()
-	ends := len(b.played.Final()) == 0
-	if !ends || b.running != nil {
+	ends := len(b.profile.Final()) == 0
+	if !ends || b.remote != nil {
 		b.net = b.messages()
 	}
 	if err != nil || ends {
 		return err
 	}
-	if b.played.settle > 0 {
-		b.out.Say("The load is over, and so are faults. Waiting %v for nodes to agree, then asking each once more ...", b.played.settle)
+	if b.profile.settle > 0 {
+		b.out.Say("Load finished. Healing faults and waiting %v for nodes to converge before the final operations ...", b.profile.settle)
 	}
 	finals, err := b.load.Finish(ctx)
 	b.finals = &finals
-	if b.played.ends {
+	if b.profile.ends {
 		b.net = b.messages()
-		if b.running == nil {
+		if b.remote == nil {
 			b.recorder.Note(history.Talk, b.cluster.Net.Talk(), nil)
 		}
 		if err == nil && !b.opts.MaelstromQuirks {
@@ -330,24 +330,23 @@ func (b *bench) drive(ctx context.Context) error {
 	return err
 }
 
-// messages counts them until now.
+// messages returns the message counts so far.
 func (b *bench) messages() *network.Stats {
 	s := b.cluster.Net.Snapshot()
-	if b.running != nil {
-		b.running.addMessages(&s)
+	if b.remote != nil {
+		b.remote.addMessages(&s)
 	}
 	return &s
 }
 
-// disturb starts what goes on beside the clients until side ends: faults, changes of the members,
-// and questions who leads. Nodes that were killed are started again under ctx: the final operations
-// need them, and an init that is given up half way leaves a node that answers somebody who has
-// gone.
-func (b *bench) disturb(ctx, side context.Context, wg *sync.WaitGroup) {
+// startNemesis starts the goroutines that run beside the clients until side is canceled: faults,
+// membership changes and leader polling. Killed nodes are restarted under ctx instead, because the
+// final operations need them, and canceling an init would make the node reply to a closed client.
+func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 	var askers []*members.Asker
 	if b.watched {
 		for _, a := range members.NewAskers(b.cluster.Net, b.nodes, b.board) {
-			wg.Go(func() { a.Watch(side, b.played.patience) })
+			wg.Go(func() { a.Watch(side, b.profile.replyTimeout) })
 		}
 		askers = members.NewAskers(b.cluster.Net, b.nodes, b.board)
 	}
@@ -356,11 +355,11 @@ func (b *bench) disturb(ctx, side context.Context, wg *sync.WaitGroup) {
 		Target: b.cluster, Nodes: b.nodes, Recorder: b.recorder, Limit: limit,
 		Board: b.board, Askers: askers, Patient: members.StatusLimit(b.opts.meanLatency()), Fail: b.cluster.Fail,
 	}
-	if len(b.played.Final()) > 0 {
+	if len(b.profile.Final()) > 0 {
 		b.nemesis.Test = ctx
 	}
-	if b.running != nil {
-		b.nemesis.Target = b.running
+	if b.remote != nil {
+		b.nemesis.Target = b.remote
 	}
 	for _, d := range faults.NewDisturbances(b.opts.faults(), b.nodes, interval, b.opts.Seed) {
 		wg.Go(func() { b.nemesis.Run(side, d) })
@@ -368,24 +367,24 @@ func (b *bench) disturb(ctx, side context.Context, wg *sync.WaitGroup) {
 	if b.opts.changesMembers() {
 		b.members = &faults.Membership{
 			Client: b.cluster.Net.AddClient(), Nodes: b.nodes, Seed: b.opts.Seed, Interval: interval,
-			Recorder: b.recorder, Limit: limit, Patient: b.played.patience, Pause: members.StatusLimit(b.opts.meanLatency()),
+			Recorder: b.recorder, Limit: limit, Patient: b.profile.replyTimeout, Pause: members.StatusLimit(b.opts.meanLatency()),
 			Judge: func(v *protocol.Violation) { b.cluster.Judge(b.cluster.Ctx, v) },
 		}
 		wg.Go(func() { b.members.Run(side) })
 	}
 }
 
-// progress tells how far the test is.
+// progress returns the current progress of the test.
 func (b *bench) progress() report.Progress {
 	invoked, ended := b.recorder.Counts()
 	p := report.Progress{At: b.recorder.Now(), Limit: seconds(b.opts.TimeLimit), Invoked: invoked, Ended: ended}
-	if b.running == nil {
+	if b.remote == nil {
 		p.Messages = fmt.Sprintf(", %d messages between nodes", b.cluster.Net.Snapshot().Servers.Sent)
 	}
 	return p
 }
 
-// note takes down a violation and when it was seen.
+// note records a violation and the time at which it was seen.
 func (b *bench) note(v *protocol.Violation, at time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

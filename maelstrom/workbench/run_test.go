@@ -105,7 +105,7 @@ func TestCrashes(t *testing.T) {
 			for _, quirks := range []bool{false, true} {
 				o := toyOptions(t, 600)
 				o.MaelstromQuirks = quirks
-				r, text, err := runProcesses(t.Context(), t, defect, o) // it would take ten minutes if it did not end at once
+				r, text, err := runProcesses(t.Context(), t, defect, o) // times out unless the crash ends the test
 				crash := (*CrashError)(nil)
 				if !errors.As(err, &crash) || !strings.Contains(err.Error(), says) || !strings.Contains(crash.Last, `"type":`) {
 					t.Fatalf("error %v", err)
@@ -125,7 +125,7 @@ func TestCrashes(t *testing.T) {
 	}
 }
 
-// TestPartitionedToy runs everything at once: delays, faults and questions.
+// TestPartitionedToy combines delays, partitions and status polling.
 func TestPartitionedToy(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 2)
@@ -145,13 +145,13 @@ func TestPartitionedToy(t *testing.T) {
 	if f.LatencyAtLeader["read"].P50 > f.LatencyAtFollowers["read"].P50 {
 		t.Error("a follower of this toy cannot be faster than its leader")
 	}
-	if !strings.Contains(text, "took the leader from the majority") && f.Outages.LeaderLost > 0 {
-		t.Error("the report is silent about outages")
+	if !strings.Contains(text, "separated the leader from the majority") && f.Outages.LeaderLost > 0 {
+		t.Error("the report does not mention outages")
 	}
 	checkStore(t, r)
 }
 
-// checkStore reads back what a test left behind.
+// checkStore verifies the files that a test stored.
 func checkStore(t *testing.T, r Result) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(r.Store, resultsFile))
@@ -189,7 +189,7 @@ func checkHistoryFile(t *testing.T, r Result) {
 		t.Errorf("%d of %d operations at %v", n, r.Figures.Operations.Total, h.Nodes)
 	}
 	if again := w.Check(h); again.Strict.Verdict != r.Checked.Strict.Verdict || again.Official.Verdict != r.Checked.Official.Verdict {
-		t.Errorf("the file is judged otherwise: %+v", again)
+		t.Errorf("the file gets a different verdict: %+v", again)
 	}
 }
 
@@ -206,7 +206,7 @@ func TestLeaderCut(t *testing.T) {
 	}
 }
 
-// TestEcho: the seam for workloads holds another one.
+// TestEcho runs a workload other than lin-kv end to end.
 func TestEcho(t *testing.T) {
 	t.Parallel()
 	for _, c := range short.Some([]struct {
@@ -223,7 +223,7 @@ func TestEcho(t *testing.T) {
 		for _, quirks := range short.Some([]bool{false, true}) {
 			o := toyOptions(t, 2)
 			o.Workload, o.Concurrency, o.MaelstromQuirks, o.NodeCount = "echo", "1n", quirks, 25
-			o.Latency, o.Nemesis, o.NemesisInterval = 5, faults.Partition, 0.3 // which is nothing to an echo
+			o.Latency, o.Nemesis, o.NemesisInterval = 5, faults.Partition, 0.3 // none of this affects echo
 			r, text, err := run(t, c.defect, o)
 			if err != nil || r.Strict != c.strict || !strings.Contains(text, c.says) {
 				t.Errorf("%s: %v %v %v", c.defect, r.Strict, r.Reasons, err)
@@ -238,7 +238,7 @@ func TestEcho(t *testing.T) {
 	}
 }
 
-// TestServices: they are as far away as other nodes, and no partition touches them.
+// Services have the same latency as nodes, and faults do not affect them.
 func TestServices(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 3)
@@ -254,7 +254,7 @@ func TestServices(t *testing.T) {
 	}
 }
 
-// TestAvailability: the nodes' own names, and what they must serve.
+// TestAvailability checks --availability, with custom node names.
 func TestAvailability(t *testing.T) {
 	t.Parallel()
 	for _, c := range short.Some([]struct {
@@ -275,8 +275,8 @@ func TestAvailability(t *testing.T) {
 	}
 }
 
-// TestRealProcesses runs toys as they run outside of tests. A busy machine may make this slow, but
-// not fail.
+// TestRealProcesses runs toy nodes as real processes. A busy machine may slow it down but must not
+// fail it.
 func TestRealProcesses(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 1)
@@ -291,7 +291,7 @@ func TestRealProcesses(t *testing.T) {
 	checkStore(t, r)
 }
 
-// TestCancel: who stops a test gets a verdict on what there is, and is told where it lies.
+// An interrupted test gets the verdict unknown, and prints the path of its files.
 func TestCancel(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -326,15 +326,15 @@ func TestBadOptions(t *testing.T) {
 		"--latency-dist":        func(o *Options) { o.LatencyDist = "normal" },
 		"--nemesis must":        func(o *Options) { o.Nemesis = "partition,earthquake" },
 		"pause twice":           func(o *Options) { o.Nemesis = "pause,kill,pause" },
-		"do not go together":    func(o *Options) { o.Nemesis = "partition,leader-cut" },
+		"cannot be combined":    func(o *Options) { o.Nemesis = "partition,leader-cut" },
 		"--availability":        func(o *Options) { o.Availability = "most" },
 		"between 0 and 1":       func(o *Options) { o.Availability = "1.5" },
 		"--test-count":          func(o *Options) { o.TestCount = 0 },
 		"a twice":               func(o *Options) { o.Nodes = []string{"a", "b", "a"} },
-		"for a client":          func(o *Options) { o.Nodes = []string{"a", "c3po"} },
+		"for clients":           func(o *Options) { o.Nodes = []string{"a", "c3po"} },
 		"letters, digits":       func(o *Options) { o.Nodes = []string{"a", `b"`} },
-		"somebody must be left": func(o *Options) { o.Nemesis, o.NodeCount = faults.Members, 1 },
-		"unlike \"\"":           func(o *Options) { o.Nodes = []string{"a", ""} },
+		"at least 2 nodes":      func(o *Options) { o.Nemesis, o.NodeCount = faults.Members, 1 },
+		"got \"\"":              func(o *Options) { o.Nodes = []string{"a", ""} },
 		"--max-rss":             func(o *Options) { o.MaxRSS = -1 },
 		"--nemesis-interval":    func(o *Options) { o.NemesisInterval = 0 },
 		"--messages-limit":      func(o *Options) { o.MessagesLimit = -1 },
@@ -354,7 +354,7 @@ func TestBadOptions(t *testing.T) {
 			t.Errorf("%s: %v", says, err)
 		}
 		if _, err := Run(t.Context(), o, nil); err == nil {
-			t.Errorf("%s: Run took it", says)
+			t.Errorf("%s: Run accepted the options", says)
 		}
 	}
 	if err := DefaultOptions().Validate(); err != nil {
@@ -384,8 +384,8 @@ func TestStoreNamesAreUnique(t *testing.T) {
 	}
 }
 
-// checkMessagesFile reads messages.jsonl of a test back: every message that
-// was counted stands there once, with the fate that was counted.
+// checkMessagesFile verifies that messages.jsonl has every counted message exactly once, with the
+// counted outcome.
 func checkMessagesFile(t *testing.T, r Result) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(r.Store, network.MessagesFile))
@@ -423,7 +423,8 @@ func checkMessagesFile(t *testing.T, r Result) {
 	}
 }
 
-// checkFilesAgree: the history says with which message each operation begins.
+// checkFilesAgree verifies that each invocation in the history refers to its request in
+// messages.jsonl.
 func checkFilesAgree(t *testing.T, r Result) {
 	t.Helper()
 	messages, err := os.ReadFile(filepath.Join(r.Store, network.MessagesFile))
@@ -458,7 +459,7 @@ func checkFilesAgree(t *testing.T, r Result) {
 	}
 }
 
-// checkReportFile reads the page that a test left behind.
+// checkReportFile verifies the report.html of a test and returns it.
 func checkReportFile(t *testing.T, r Result) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(r.Store, report.PageFile))
@@ -485,7 +486,7 @@ func checkReportFile(t *testing.T, r Result) string {
 	return string(text)
 }
 
-// TestReportOfInvalidToy looks at the page of a test that really failed.
+// TestReportOfInvalidToy checks the report of a real failed test.
 func TestReportOfInvalidToy(t *testing.T) {
 	t.Parallel()
 	r, out, err := run(t, "double-reply", toyOptions(t, 1))
@@ -495,6 +496,6 @@ func TestReportOfInvalidToy(t *testing.T) {
 	checkMessagesFile(t, r)
 	text := checkReportFile(t, r)
 	if !strings.Contains(text, "a second time") || !strings.Contains(text, "around the first violation") || !strings.Contains(out, report.PageFile) {
-		t.Error("the page does not tell the violation, or nobody says where it is")
+		t.Error("the page lacks the violation, or the output lacks the page's path")
 	}
 }

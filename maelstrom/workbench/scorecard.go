@@ -19,31 +19,31 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// RunChallenge runs the tests of a challenge, or of all, and says what came of each target. A
-// challenge brings its own options, and leaves those in opts that are given, such as --rate. It
-// returns an exit code. An error means that there is none.
+// RunChallenge runs the tests of one challenge, or of all, and reports the result of each target. A
+// challenge overrides opts with its own options, except for the flags listed in given, such as
+// "--rate". RunChallenge returns an exit code, which is meaningless if the error is not nil.
 func RunChallenge(
 	ctx context.Context, name string, opts Options, given []string, stdout io.Writer,
 ) (int, error) {
-	x := examiner{opts, given, Run}
-	return x.examine(ctx, name, stdout)
+	x := challengeRunner{opts, given, Run}
+	return x.runChallenges(ctx, name, stdout)
 }
 
-// examiner puts a program to the test of challenges.
-type examiner struct {
+// challengeRunner runs challenges against a program.
+type challengeRunner struct {
 	opts  Options
 	given []string
 	run   func(context.Context, Options, io.Writer) (Result, error)
 }
 
-func (x examiner) examine(ctx context.Context, name string, stdout io.Writer) (int, error) {
+func (x challengeRunner) runChallenges(ctx context.Context, name string, stdout io.Writer) (int, error) {
 	chosen, err := findChallenges(name)
 	if err != nil {
 		return 0, err
 	}
 	for _, flag := range []string{"--workload", "--test-count"} {
 		if slices.Contains(x.given, flag) {
-			return 0, &OptionError{Option: flag, Why: "it does not go with --challenge"}
+			return 0, &OptionError{Option: flag, Why: "cannot be combined with --challenge"}
 		}
 	}
 	for _, c := range chosen {
@@ -67,9 +67,9 @@ func (x examiner) examine(ctx context.Context, name string, stdout io.Writer) (i
 	return exitCode(s.verdict()), s.err
 }
 
-// all gives each challenge a line. One that ends in an error does not keep the program from the
-// next.
-func (x examiner) all(ctx context.Context, chosen []challenge, stdout io.Writer) (int, error) {
+// all runs several challenges and prints one line for each. An error in one challenge does not stop
+// the others.
+func (x challengeRunner) all(ctx context.Context, chosen []challenge, stdout io.Writer) (int, error) {
 	passed, verdict, last := 0, checker.Valid, stdout
 	if x.opts.Quiet {
 		stdout = io.Discard
@@ -78,7 +78,7 @@ func (x examiner) all(ctx context.Context, chosen []challenge, stdout io.Writer)
 		return 0, err
 	}
 	for _, c := range chosen {
-		c.rival = "" // that would be the same program
+		c.baseline = "" // the baseline would be the same program
 		if _, err := fmt.Fprintf(stdout, "%-3s %-38s ", c.name, c.about); err != nil {
 			return 0, err
 		}
@@ -91,13 +91,13 @@ func (x examiner) all(ctx context.Context, chosen []challenge, stdout io.Writer)
 		}
 		verdict = checker.Worse(verdict, s.verdict())
 	}
-	_, err := fmt.Fprintf(last, "%d of %d passed. --challenge with one of the names tells more.\n",
+	_, err := fmt.Fprintf(last, "%d of %d passed. For details, run one with --challenge NAME.\n",
 		passed, len(chosen))
 	return exitCode(verdict), err
 }
 
-// estimate says how long it takes to run the tests of some challenges.
-func (x examiner) estimate(chosen []challenge) string {
+// estimate describes how long the tests of the chosen challenges take.
+func (x challengeRunner) estimate(chosen []challenge) string {
 	tests, sum := 0, time.Duration(0)
 	for _, c := range chosen {
 		for _, o := range c.tests(x.opts, x.given) {
@@ -109,9 +109,9 @@ func (x examiner) estimate(chosen []challenge) string {
 		len(chosen), tests, math.Ceil(sum.Minutes()))
 }
 
-// latest returns what the store has of the latest test of a challenge that was valid, if any.
-func (x examiner) latest(c challenge) *Result {
-	files, _ := filepath.Glob(filepath.Join(x.opts.Store, c.options.Workload, "*", resultsFile)) // by time
+// latest returns the statistics of the latest valid test of a challenge in the store, or nil.
+func (x challengeRunner) latest(c challenge) *Result {
+	files, _ := filepath.Glob(filepath.Join(x.opts.Store, c.options.Workload, "*", resultsFile)) // sorted by time
 	for _, file := range slices.Backward(files) {
 		var r struct {
 			Challenge string
@@ -127,11 +127,11 @@ func (x examiner) latest(c challenge) *Result {
 }
 
 // try runs the tests of a challenge until one is not valid.
-func (x examiner) try(ctx context.Context, c challenge, stdout io.Writer) score {
+func (x challengeRunner) try(ctx context.Context, c challenge, stdout io.Writer) score {
 	s := score{challenge: c}
-	if c.rival != "" {
-		rival, _ := findChallenges(c.rival) // it is there
-		s.before = x.latest(rival[0])
+	if c.baseline != "" {
+		baseline, _ := findChallenges(c.baseline) // the name is in the table
+		s.before = x.latest(baseline[0])
 	}
 	for _, o := range c.tests(x.opts, x.given) {
 		var r Result
@@ -169,28 +169,28 @@ func (s score) storeMissed() error {
 	return nil
 }
 
-// accepted says whether answers are right as far as Maelstrom can tell. Its analysis gives up on
-// some that are.
+// accepted reports whether a test passes by Maelstrom's rules. It includes correct histories on
+// which Maelstrom's analysis gives up.
 func accepted(r Result) bool {
 	return r.Official == checker.Valid || r.Official == checker.Unknown && r.Strict == checker.Valid
 }
 
-// score is what came of a challenge.
+// score is the result of a challenge.
 type score struct {
 	challenge
 	results []Result // of its tests
-	before  *Result  // that of the rival, or nil if it is not known
-	err     error    // why there is one without a result
+	before  *Result  // the result of the baseline challenge, or nil
+	err     error    // why a test has no result
 }
 
-// row is what came of one thing that is asked for.
+// row is the result for one requirement of a challenge.
 type row struct {
 	what, found string
 	missed      bool
-	toBeat      bool // it is neither met nor missed, but to be compared with one's other programs
+	toBeat      bool // there is no fixed limit: users compare the value with their earlier programs
 }
 
-// rows go by what the course asks for, which is judged as Maelstrom does.
+// rows returns the result for each requirement of the course, which uses Maelstrom's verdict.
 func (s score) rows() (rows []row) {
 	for i, r := range s.results {
 		what := "verdict"
@@ -202,7 +202,7 @@ func (s score) rows() (rows []row) {
 		case verdict.missed:
 			verdict.found += ": " + whyOfficially(r)
 		case r.Official == checker.Unknown:
-			verdict.found = "valid, but Maelstrom's own analysis would give up on these answers"
+			verdict.found = "valid, but Maelstrom's own analysis would give up on this history"
 		}
 		rows = append(rows, verdict)
 		if i == 0 {
@@ -214,7 +214,7 @@ func (s score) rows() (rows []row) {
 	return rows
 }
 
-// compare adds to a figure the one that it is to beat, if that is known.
+// compare returns the row for a target, with the baseline's value if it is known.
 func (s score) compare(t target, r Result) row {
 	now := t.row(r)
 	if s.before == nil || !now.toBeat {
@@ -222,7 +222,7 @@ func (s score) compare(t target, r Result) row {
 	}
 	figure, _ := t.figure(r)
 	before, _ := t.figure(*s.before)
-	now.found += fmt.Sprintf(" (%s in %s)", t.text(before), s.rival)
+	now.found += fmt.Sprintf(" (%s in %s)", t.text(before), s.baseline)
 	now.missed = t.fewer && figure >= before
 	return now
 }
@@ -230,12 +230,12 @@ func (s score) compare(t target, r Result) row {
 func (t target) row(r Result) row {
 	figure, known := t.figure(r)
 	if !known {
-		return row{what: t.name, found: "not known", missed: true}
+		return row{what: t.name, found: "unknown", missed: true}
 	}
 	found := t.text(figure)
 	switch {
 	case t.total:
-		return row{what: t.name, found: found + " (all must)", missed: figure < 1}
+		return row{what: t.name, found: found + " (must be 1)", missed: figure < 1}
 	case t.below > 0:
 		found += fmt.Sprintf(" (less than %g%s)", t.below, t.unit)
 		return row{what: t.name, found: found, missed: figure >= t.below}
@@ -244,7 +244,7 @@ func (t target) row(r Result) row {
 	}
 }
 
-// text writes a figure with its unit, to four digits.
+// text formats a value with its unit, to four significant digits.
 func (t target) text(figure float64) string {
 	if figure >= 1000 {
 		return fmt.Sprintf("%.0f%s", figure, t.unit)
@@ -252,11 +252,11 @@ func (t target) text(figure float64) string {
 	return fmt.Sprintf("%.4g%s", figure, t.unit)
 }
 
-// maxSteps is how much of a story a line has room for.
+// maxSteps is how many steps of an anomaly's explanation fit on one line.
 const maxSteps = 3
 
-// why says why a test is not valid, and tells the first thing that was wrong. Others may follow
-// from it, and its report has them.
+// why returns the first reason why a test is not valid, and the start of the first anomaly's
+// explanation. Later anomalies may be consequences of the first; the report lists them.
 func why(r Result) string {
 	text := ""
 	if len(r.Reasons) > 0 {
@@ -268,7 +268,7 @@ func why(r Result) string {
 	return text
 }
 
-// whyOfficially says why Maelstrom would not call a test valid.
+// whyOfficially returns the reason why Maelstrom would not accept a test.
 func whyOfficially(r Result) string {
 	strictly := len(report.Counted(r.Checked, r.Quirks).Kinds()) // these reasons come first
 	if r.Checked.Official.Verdict == checker.Valid && strictly < len(r.Reasons) {
@@ -277,7 +277,7 @@ func whyOfficially(r Result) string {
 	return why(r)
 }
 
-// passed says whether the course would be content.
+// passed reports whether all requirements of the course are met.
 func (s score) passed() bool {
 	for _, r := range s.rows() {
 		if r.missed {
@@ -287,7 +287,7 @@ func (s score) passed() bool {
 	return s.err == nil
 }
 
-// strictly returns the first test in which a strict judge finds what Maelstrom does not.
+// strictly returns the first test that is valid by Maelstrom's rules but not by the strict ones.
 func (s score) strictly() (Result, bool) {
 	for _, r := range s.results {
 		if r.Official == checker.Valid && r.Strict != checker.Valid {
@@ -297,7 +297,7 @@ func (s score) strictly() (Result, bool) {
 	return Result{}, false
 }
 
-// verdict is that of the tests, and invalid if a target was missed.
+// verdict returns the worst verdict of the tests, or invalid if a target was missed.
 func (s score) verdict() checker.Verdict {
 	if !s.passed() {
 		return checker.Invalid
@@ -309,7 +309,7 @@ func (s score) verdict() checker.Verdict {
 	return verdict
 }
 
-// headline says whether the challenge is passed.
+// headline reports whether the challenge is passed.
 func (s score) headline() string {
 	state := "passed"
 	switch {
@@ -317,13 +317,12 @@ func (s score) headline() string {
 	case slices.ContainsFunc(s.results, func(r Result) bool { return !accepted(r) }):
 		state = "NOT PASSED"
 	default:
-		state = "NOT PASSED: the answers are right, but not all targets are met"
+		state = "NOT PASSED: the results are correct, but not all targets are met"
 	}
 	return fmt.Sprintf("Challenge %s, %s: %s\n", s.name, s.about, state)
 }
 
-// card has besides a line for each thing that is asked for, and one for what the strict reading
-// adds.
+// card returns the headline, a line for each requirement, and any failure under the strict rules.
 func (s score) card() string {
 	b := &strings.Builder{}
 	b.WriteString("\n" + s.headline())
@@ -335,8 +334,8 @@ func (s score) card() string {
 		plain.Fprintf(b, "  %-6s  %s: %s\n", state, r.what, r.found)
 	}
 	if stood := s.results[0].Figures.StoodStillMS; stood > 0 && len(s.targets) > 0 {
-		plain.Fprintf(b, "  note    the machine was too busy: the bench stood still for %.0f ms, "+
-			"which makes latencies longer\n", stood)
+		plain.Fprintf(b, "  note    the machine was too busy: the bench was paused for %.0f ms, "+
+			"which can increase latencies\n", stood)
 	}
 	if r, found := s.strictly(); found {
 		plain.Fprintf(b, "  but     judged strictly: %s: %s\n", r.Strict, why(r))
@@ -347,7 +346,7 @@ func (s score) card() string {
 	return b.String()
 }
 
-// summary says in a line what came of the challenge.
+// summary returns the result of the challenge in one line.
 func (s score) summary() string {
 	if s.err != nil {
 		return "NOT PASSED: " + firstAndLast(s.err.Error())
@@ -370,8 +369,8 @@ func (s score) summary() string {
 	return passed
 }
 
-// page is the report to read when the challenge is not passed: that of the test with wrong answers,
-// or else that of the first, which has the figures.
+// page returns the report to read when the challenge is not passed: that of the failed test, or
+// else that of the first test, which has the measurements.
 func (s score) page() string {
 	r := s.results[0]
 	if last := s.results[len(s.results)-1]; !accepted(last) {
@@ -380,7 +379,8 @@ func (s score) page() string {
 	return filepath.Join(r.Store, report.PageFile)
 }
 
-// firstAndLast leaves two lines of an error, in one: what happened, and a program's last words.
+// firstAndLast joins the first and last lines of an error: the cause and the end of the node's
+// stderr.
 func firstAndLast(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	if len(lines) == 1 {

@@ -47,8 +47,8 @@ func newStore(root, workload string, at time.Time) (string, error) {
 	return filepath.Join(parent, name), nil
 }
 
-// link replaces root/latest in one step. A file system without links is no
-// reason to fail a test.
+// link replaces root/latest atomically. It ignores errors, because a file system without symbolic
+// links must not fail a test.
 func link(root, target string) {
 	temp := filepath.Join(root, fmt.Sprintf(".latest-%d", os.Getpid()))
 	_ = os.Remove(temp)
@@ -80,7 +80,7 @@ func (w *historyWriter) close() error {
 	return errors.Join(w.Err(), w.buffer.Flush(), w.file.Close())
 }
 
-// writeResults writes everything that is known about the test.
+// writeResults writes results.json.
 func writeResults(dir string, r Result) error {
 	text, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {

@@ -9,12 +9,12 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 )
 
-// TestFullStore: a disk that takes nothing more costs files, and not the verdict.
+// A failure to write the result files does not change the verdict.
 func TestFullStore(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 1)
 	r, text, err := runIn(t, "none", o, func(b *bench) {
-		for _, name := range []string{resultsFile, "report.html"} { // no file can take the place of a directory
+		for _, name := range []string{resultsFile, "report.html"} { // a directory in its place makes the write fail
 			if err := os.Mkdir(filepath.Join(b.dir, name), 0o700); err != nil {
 				t.Fatal(err)
 			}
@@ -25,7 +25,7 @@ func TestFullStore(t *testing.T) {
 	}
 }
 
-// TestBusyMachine: who answers nothing where nobody gets any time is not to blame for it.
+// An unresponsive node is not a violation if the machine had no idle CPU time.
 func TestBusyMachine(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 6.5)
@@ -34,14 +34,14 @@ func TestBusyMachine(t *testing.T) {
 		b.busy = func() func() bool { return func() bool { return true } }
 	})
 	if err != nil || r.Verdict != checker.Unknown || r.ViolationCount > 0 || !strings.Contains(r.Reasons[0], "fewer nodes") ||
-		!strings.Contains(said, "  but this machine had no processor time to spare") {
+		!strings.Contains(said, "  hint: this machine had no idle CPU time") {
 		t.Errorf("%s %v %v", r.Verdict, r.Reasons, err)
 	}
-	// But who has ended did run.
+	// A node that exited was scheduled, so a crash gets no such note.
 	_, text, err := runIn(t, "exit-0", o, func(b *bench) {
 		b.busy = func() func() bool { return func() bool { return true } }
 	})
-	if err == nil || strings.Contains(text, "may just not have run") {
+	if err == nil || strings.Contains(text, "may not have been scheduled") {
 		t.Errorf("%v\n%s", err, text)
 	}
 }

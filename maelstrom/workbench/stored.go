@@ -56,7 +56,7 @@ func readStoredRun(dir string) (*storedRun, error) {
 	}
 	var run storedRun
 	if err := json.Unmarshal(text, &run); err != nil {
-		err = fmt.Errorf("it is not the result of a test: %w", err)
+		err = fmt.Errorf("not a test result: %w", err)
 		return nil, &FileError{File: file, Err: err}
 	}
 	verdicts := []checker.Verdict{checker.Valid, checker.Invalid, checker.Unknown}

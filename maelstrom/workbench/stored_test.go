@@ -64,12 +64,12 @@ func TestCheckAgreesWithTest(t *testing.T) {
 		if c.availability != "" {
 			o.Availability = c.availability
 		}
-		tested, _, _ := run(t, c.defect, o)
-		got := checkPath(t, tested.Store)
-		if tested.Verdict != c.want || got.Verdict != c.want ||
-			got.Official != tested.Official || got.Strict != tested.Strict {
+		loadTarget, _, _ := run(t, c.defect, o)
+		got := checkPath(t, loadTarget.Store)
+		if loadTarget.Verdict != c.want || got.Verdict != c.want ||
+			got.Official != loadTarget.Official || got.Strict != loadTarget.Strict {
 			t.Errorf("%+v: test says %s (%s, %s), check says %s (%s, %s)", c,
-				tested.Verdict, tested.Official, tested.Strict,
+				loadTarget.Verdict, loadTarget.Official, loadTarget.Strict,
 				got.Verdict, got.Official, got.Strict)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 	"maelraft/maelstrom/workbench/process"
 )
 
-// toyVariable makes the test binary a node: its value names a defect.
+// toyVariable makes the test binary run as a toy node. Its value names a defect.
 const toyVariable = "WORKBENCH_TOY"
 
 func TestMain(m *testing.M) {
@@ -32,11 +32,11 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// toyData is the flag by which a toy is told where to keep its values.
+// toyData is the flag that gives a toy its data directory.
 const toyData = "--data"
 
-// benchVariable makes the test binary a bench that tests three toys for ten minutes: its value is
-// an argument for them, by which they can be told from other processes.
+// benchVariable makes the test binary run as a bench that tests three toys for ten minutes. Its
+// value is passed to them as an argument, which identifies their processes.
 const benchVariable = "WORKBENCH_BENCH"
 
 func runBench(mark string) int {
@@ -58,24 +58,24 @@ func runBench(mark string) int {
 // toyMemory is how many replies to one node a toy remembers.
 const toyMemory = 64
 
-// toy is a small node. The first node keeps the values, the others pass
-// requests on to it. That is linearizable, if not available.
+// toy is a minimal node for testing the bench. The first node stores the values, and the others
+// forward requests to it. That is linearizable, but not highly available.
 type toy struct {
 	defect  string
 	gate    *gate
 	out     io.WriteCloser
 	errs    io.Writer
-	ended   bool // it has asked for its own end
+	ended   bool // it has decided to exit
 	status  int  // its exit status then
 	id      string
 	nodes   []string
 	values  map[string]string
-	copies  map[string]string // what this node saw last, for local reads
+	copies  map[string]string // the values that this node saw last, for local reads
 	waiting map[int]toyMessage
 	lastID  int
 	served  int                // requests from clients
-	applied map[string]int     // requests carried out, by type
-	passed  map[string]toyBody // replies to what others have passed on, for copies of that
+	applied map[string]int     // executed requests, by type
+	passed  map[string]toyBody // replies to forwarded requests, for deduplication
 	data    string             // the file that holds values and passed, if there is one
 	members toyMembers
 	hoard   [][]byte
@@ -89,7 +89,7 @@ type toyState struct {
 	Members toyMembers
 }
 
-// load reads what an earlier life has left behind.
+// load reads the state that an earlier process saved.
 func (t *toy) load(args []string) {
 	i := slices.Index(args, toyData)
 	if i < 0 {
@@ -105,7 +105,7 @@ func (t *toy) load(args []string) {
 	}
 }
 
-// save leaves everything for a next life, in one step.
+// save writes the state atomically.
 func (t *toy) save() {
 	if t.data == "" {
 		return
@@ -150,7 +150,7 @@ type toyBody struct {
 	Now       *members.Configuration `json:"configuration,omitempty"`
 }
 
-// runToy is a toy's whole life: until the end of in, or until it ends itself.
+// runToy runs a toy until in is closed or the toy exits.
 func runToy(defect string, args []string, g *gate, in io.Reader, out io.WriteCloser, errs io.Writer) int {
 	t := &toy{
 		defect: defect, gate: g, out: out, errs: errs,
@@ -219,7 +219,7 @@ func (t *toy) handle(m toyMessage) {
 	case "passed":
 		first, waits := t.waiting[*b.InReplyTo]
 		if !waits {
-			return // a copy, or the answer to a question of an earlier life
+			return // a duplicate, or a reply to an earlier process
 		}
 		delete(t.waiting, *b.InReplyTo)
 		if b.Request.Type == "read_ok" {
@@ -231,7 +231,7 @@ func (t *toy) handle(m toyMessage) {
 	}
 }
 
-// serve answers a client, directly or by passing the request on.
+// serve answers a client, directly or by forwarding the request.
 func (t *toy) serve(m toyMessage) {
 	t.served++
 	if t.misbehave(m) {
@@ -269,7 +269,7 @@ func (t *toy) serve(m toyMessage) {
 	}
 }
 
-// misbehave shows the defects that are not about values.
+// misbehave applies the defects that do not affect stored values.
 func (t *toy) misbehave(m toyMessage) bool {
 	late := t.served > 20
 	last := t.id == t.nodes[len(t.nodes)-1]
@@ -310,14 +310,14 @@ func (t *toy) echo(m toyMessage) {
 
 func failure(code int) toyBody { return toyBody{Type: "error", Code: &code} }
 
-// apply does what a request asks, with the defects that are about values.
+// apply executes a request, with the defects that affect stored values.
 func (t *toy) apply(b toyBody) toyBody {
 	key := string(b.Key)
 	old, exists := t.values[key]
 	t.applied[b.Type]++
 	now := t.applied[b.Type]%4 == 0
 	if b.Key == nil && !exists {
-		old, exists = "0", true // a counter begins there
+		old, exists = "0", true // a counter starts at 0
 	}
 	switch b.Type {
 	case "add":

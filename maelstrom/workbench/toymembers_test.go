@@ -7,17 +7,17 @@ import (
 	"maelraft/maelstrom/workbench/members"
 )
 
-// toyMembers is what a toy takes for the members of its cluster. They mean
-// nothing to it: its first node keeps the values whoever votes.
+// toyMembers is the configuration that a toy reports. It has no effect: the first node stores the
+// values regardless of who votes.
 type toyMembers struct {
 	Now    members.Configuration
-	Asked  int               // changes
-	Behind string            // a learner that is not to be promoted yet
-	Copy   map[string]string // the values at the last change, for a defect
+	Asked  int               // number of requested changes
+	Behind string            // a learner whose promotion is still refused
+	Copy   map[string]string // the values at the last change, for the defect old-values
 }
 
-// administer answers the admin protocol. It refuses in turn all that can be
-// refused, and says now and then that it does not know what has happened.
+// administer handles the admin protocol. It cycles through every possible refusal, and sometimes
+// reports an unknown outcome.
 func (t *toy) administer(b toyBody) toyBody {
 	m := &t.members
 	if m.Now.Voters == nil {
@@ -28,7 +28,7 @@ func (t *toy) administer(b toyBody) toyBody {
 		return failure(10)
 	case b.Type == members.AdminConfiguration:
 		now := m.Now
-		m.Now.Outgoing = nil // and with that it has left the joint members.Configuration
+		m.Now.Outgoing = nil // leave the joint configuration
 		if t.defect == "odd-member" && m.Now.Index > 1 {
 			now.Learners = append(slices.Clone(now.Learners), "n99")
 		}
@@ -50,24 +50,24 @@ func (t *toy) administer(b toyBody) toyBody {
 		return failure(14)
 	}
 	next.Index = m.Now.Index + 1
-	inTheDark := m.Asked%12 == 11 // done, or about to be, and nobody is told
-	if !inTheDark {
+	unconfirmed := m.Asked%12 == 11 // make the change, but do not confirm it
+	if !unconfirmed {
 		next.Outgoing = nil
 	}
 	m.Now = next
-	if t.defect == "old-values" { // those who come bring what they knew, and it counts
+	if t.defect == "old-values" { // new members overwrite the values with stale ones
 		t.values, m.Copy = maps.Clone(m.Copy), t.values
 		if t.values == nil {
 			t.values = map[string]string{}
 		}
 	}
-	if inTheDark {
+	if unconfirmed {
 		return failure(13)
 	}
 	return toyBody{Type: b.Type + "_ok", Now: &next}
 }
 
-// next returns the members.Configuration that a request leads to, or why there is none.
+// next returns the configuration that a request leads to, or the reason for refusing it.
 func (m *toyMembers) next(b toyBody) (members.Configuration, int) {
 	now := m.Now
 	without := func(ids []string) []string {

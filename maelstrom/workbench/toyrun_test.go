@@ -29,14 +29,13 @@ func toyOptions(t *testing.T, seconds float64) Options {
 	return o
 }
 
-// run runs a test of toys on virtual time, within the process: a minute takes
-// no longer than its work does, and a busy machine makes no difference.
+// run tests in-process toys in virtual time, so sleeps are free and machine load has no effect.
 func run(t *testing.T, defect string, o Options) (r Result, text string, err error) {
 	t.Helper()
 	return runIn(t, defect, o, func(*bench) {})
 }
 
-// runIn is run with something done to the bench before it starts.
+// runIn is like run, but lets the caller modify the bench before it starts.
 func runIn(t *testing.T, defect string, o Options, prepare func(*bench)) (r Result, text string, err error) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -61,7 +60,7 @@ func newToyBench(defect string, o Options, out io.Writer) (*bench, error) {
 		return nil, err
 	}
 	b.launch, b.sleep = launchToy(defect), clock.Sleep
-	b.busy = func() func() bool { return func() bool { return false } } // virtual time has no such trouble
+	b.busy = func() func() bool { return func() bool { return false } } // machine load is irrelevant in virtual time
 	return b, nil
 }
 
@@ -119,7 +118,7 @@ func launch(node func([]string, *gate, io.Reader, io.WriteCloser, io.Writer) int
 	}
 }
 
-// gate stops a toy that is a function, as SIGSTOP does.
+// gate pauses an in-process toy, as SIGSTOP pauses a process.
 type gate struct {
 	mu     sync.Mutex
 	opened sync.Cond

@@ -17,7 +17,7 @@ import (
 	"maelraft/maelstrom/workbench/workload/uniqueids"
 )
 
-// linKV is the workload with most options of its own.
+// linKV is the default workload. Several options apply only to it.
 const linKV = "lin-kv"
 
 // workloadNames are the values of --workload.
@@ -26,38 +26,38 @@ var workloadNames = []string{
 	"txn-list-append", "txn-rw-register", "unique-ids",
 }
 
-// How long clients wait and nodes have to agree, unless a workload has rules of its own.
+// Timeouts and sizes of workloads. replyTimeout and settle apply unless a workload sets its own.
 const (
-	patience = 5 * time.Second
-	settle   = 10 * time.Second
-	// minPatience is the least in lin-kv, which goes by the latency between nodes.
-	minPatience       = time.Second
-	patienceLatencies = 10
-	// keyLife is how many operations a key of lin-kv gets, and faultyKeyLife is the same where
-	// faults leave many outcomes unknown.
+	replyTimeout = 5 * time.Second
+	settle       = 10 * time.Second
+	// In lin-kv, clients wait timeoutLatencies mean latencies, but at least minReplyTimeout.
+	minReplyTimeout  = time.Second
+	timeoutLatencies = 10
+	// keyLife is the number of operations per lin-kv key. faultyKeyLife replaces it under faults,
+	// which leave many outcomes unknown.
 	keyLife       = 2000
 	faultyKeyLife = 200
 )
 
-// played is a workload and how its clients behave, all as in Maelstrom.
-type played struct {
+// profile is a workload with the client settings that Maelstrom uses for it.
+type profile struct {
 	workload.Workload
-	patience time.Duration // how long a client waits for a reply
-	settle   time.Duration // how long nodes have to agree after all faults
-	reusable bool          // a client goes on after an unknown outcome
-	ends     bool          // Maelstrom has final operations, too, and counts the messages for them
+	replyTimeout time.Duration // how long a client waits for a reply
+	settle       time.Duration // how long nodes get to converge after the faults are healed
+	reusable     bool          // a client is reused after an unknown outcome
+	ends         bool          // Maelstrom also runs final operations, and counts their messages
 }
 
-// newWorkload returns the workload that the options name, or nothing if there is none.
-func newWorkload(o Options, threads int) played {
+// newWorkload returns the workload that the options name, or the zero value for an unknown name.
+func newWorkload(o Options, threads int) profile {
 	n := len(o.nodeNames())
-	usual := func(w workload.Workload) played { return played{w, patience, settle, false, true} }
-	endless := func(w workload.Workload) played { return played{w, patience, settle, true, false} }
+	usual := func(w workload.Workload) profile { return profile{w, replyTimeout, settle, false, true} }
+	endless := func(w workload.Workload) profile { return profile{w, replyTimeout, settle, true, false} }
 	switch o.Workload {
 	case "broadcast":
 		return usual(broadcast.New(o.nodeNames(), o.Topology))
 	case "echo":
-		return played{Workload: echo.New(), patience: patience}
+		return profile{Workload: echo.New(), replyTimeout: replyTimeout}
 	case "g-counter", "pn-counter":
 		return usual(counter.New(o.Workload == "pn-counter"))
 	case "g-set":
@@ -65,7 +65,7 @@ func newWorkload(o Options, threads int) played {
 	case "kafka":
 		return usual(kafka.New(o.KeyCount, o.MaxWritesPerKey))
 	case linKV:
-		return played{linkv.New(max(threads/(2*n), 1), o.keyLife(), o.FinalReads), o.linKVPatience(), 0, true, false}
+		return profile{linkv.New(max(threads/(2*n), 1), o.keyLife(), o.FinalReads), o.linKVTimeout(), 0, true, false}
 	case "txn-list-append":
 		return endless(listappend.New(o.transactions()))
 	case "txn-rw-register":
@@ -73,7 +73,7 @@ func newWorkload(o Options, threads int) played {
 	case "unique-ids":
 		return endless(uniqueids.New())
 	}
-	return played{}
+	return profile{}
 }
 
 func (o Options) transactions() txn.Options {
@@ -81,7 +81,7 @@ func (o Options) transactions() txn.Options {
 	return txn.Options{Models: models, Keys: o.KeyCount, WritesPerKey: o.MaxWritesPerKey, MaxLength: o.MaxTxnLength}
 }
 
-// keyLife is how many operations a key of lin-kv gets.
+// keyLife returns the number of operations per lin-kv key.
 func (o Options) keyLife() int {
 	if len(o.faults()) > 0 {
 		return faultyKeyLife
@@ -89,6 +89,6 @@ func (o Options) keyLife() int {
 	return keyLife
 }
 
-func (o Options) linKVPatience() time.Duration {
-	return max(patienceLatencies*o.meanLatency(), minPatience, o.clientTimeout)
+func (o Options) linKVTimeout() time.Duration {
+	return max(timeoutLatencies*o.meanLatency(), minReplyTimeout, o.clientTimeout)
 }

@@ -1,10 +1,11 @@
 package clock
 
-// leastIdle is the share of processor time below which a machine has none to spare.
+// leastIdle is the share of idle CPU time below which a machine counts as saturated.
 const leastIdle = 0.03
 
-// Saturation begins to watch the processors. The function that it returns says whether they have
-// had no time to spare since then: who answered nothing may just not have run.
+// Saturation starts measuring the machine's CPU use. The returned function reports whether the CPUs
+// have been saturated since then, in which case an unresponsive node may simply not have been
+// scheduled.
 func Saturation() func() bool {
 	idle, all := processorTime()
 	return func() bool {

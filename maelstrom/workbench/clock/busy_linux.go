@@ -5,8 +5,7 @@ import (
 	"os"
 )
 
-// processorTime returns for how long all processors of this machine have been idle, and have been
-// there.
+// processorTime returns the idle and the total time of all CPUs, in clock ticks.
 func processorTime() (idle, all uint64) {
 	text, err := os.ReadFile("/proc/stat")
 	if err != nil {

@@ -2,5 +2,5 @@
 
 package clock
 
-// processorTime knows nothing here.
+// processorTime returns zeros: this system has no /proc/stat.
 func processorTime() (idle, all uint64) { return 0, 0 }

@@ -1,6 +1,6 @@
-// Package clock holds what the bench knows of time: a clock that only goes forwards, sleeps that
-// end when they should, random streams that make a test repeatable, and a watch that notices when
-// the bench itself stands still.
+// Package clock provides the bench's timing: a monotonic clock, precise sleeps, seeded random
+// streams that make a test repeatable, and a watchdog that detects pauses of the bench's own
+// process.
 package clock
 
 import (
@@ -40,7 +40,7 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// SleepExactly is Sleep with an exact end.
+// SleepExactly is like Sleep, but more precise. It does not work in virtual time.
 func SleepExactly(ctx context.Context, d time.Duration) bool {
 	end := time.Now().Add(d)
 	if d > sleepTail && !Sleep(ctx, d-sleepTail) {
@@ -55,13 +55,13 @@ func SleepExactly(ctx context.Context, d time.Duration) bool {
 // Lateness measures how late sleeps end. Safe for concurrent use.
 type Lateness struct {
 	count, sumNS, maxNS atomic.Int64
-	steps               [200]atomic.Int64 // how many were late by how many lateSteps; the last has the rest
+	steps               [200]atomic.Int64 // histogram with buckets of lateStep; the last is unbounded
 }
 
-// lateStep is how exactly quantiles are known.
+// lateStep is the resolution of the quantiles.
 const lateStep = 250 * time.Microsecond
 
-// Record adds a sleep that ended so much too late.
+// Record adds a sleep that ended d too late.
 func (l *Lateness) Record(d time.Duration) {
 	l.count.Add(1)
 	l.sumNS.Add(int64(d))
@@ -74,7 +74,7 @@ func (l *Lateness) Record(d time.Duration) {
 	}
 }
 
-// Summary returns the mean lateness, that which 99 of 100 sleeps stay below, and the worst.
+// Summary returns the mean, the 99th percentile and the maximum of the lateness.
 func (l *Lateness) Summary() (mean, p99, worst time.Duration) {
 	n := l.count.Load()
 	if n == 0 {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestPreciseSleep: the whole point is to be less than the runtime's
-// millisecond late. The bound is generous; a busy machine may miss any.
+// SleepExactly must beat the runtime's granularity of 1 ms. The bound is generous because of busy
+// machines.
 func TestPreciseSleep(t *testing.T) {
 	t.Parallel()
 	best := time.Hour
@@ -32,7 +32,7 @@ func TestPreciseSleep(t *testing.T) {
 	}
 }
 
-// TestLateness: one sleep in a hundred may be as late as it likes.
+// One outlier in a hundred does not affect the 99th percentile.
 func TestLateness(t *testing.T) {
 	t.Parallel()
 	l := &Lateness{}

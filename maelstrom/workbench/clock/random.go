@@ -19,7 +19,8 @@ func Stream(seed uint64, purpose, id string) *rand.Rand {
 	))
 }
 
-// Gap draws a time between 0 and twice the mean: so Maelstrom spaces operations and faults.
+// Gap draws a uniform time between 0 and twice the mean, which is how Maelstrom spaces operations
+// and faults.
 func Gap(draws *rand.Rand, mean time.Duration) time.Duration {
 	return time.Duration(draws.Float64() * 2 * float64(mean))
 }

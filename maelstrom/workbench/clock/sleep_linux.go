@@ -10,6 +10,6 @@ import (
 func shortSleep(d time.Duration) {
 	left := syscall.NsecToTimespec(int64(d))
 	for ts := left; errors.Is(syscall.Nanosleep(&ts, &left), syscall.EINTR); ts = left {
-		// The runtime interrupts threads as it likes.
+		// The runtime's preemption signals interrupt the call: sleep for the remainder.
 	}
 }

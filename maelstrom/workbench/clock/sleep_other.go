@@ -4,5 +4,5 @@ package clock
 
 import "time"
 
-// shortSleep sleeps; the runtime's timers have to do here.
+// shortSleep falls back to the runtime's timers.
 func shortSleep(d time.Duration) { time.Sleep(d) }

@@ -8,29 +8,29 @@ import (
 )
 
 const (
-	// tick is how often the watch looks at the clock.
+	// tick is the period of the watchdog.
 	tick = 10 * time.Millisecond
-	// standstill is how late a tick must be for the bench to have stood still.
-	standstill = 100 * time.Millisecond
+	// minPause is how late a tick must be to count as a process pause.
+	minPause = 100 * time.Millisecond
 )
 
-// Watch notices when the bench itself does not run: on a busy machine, or after Ctrl-Z. Nobody is
-// overdue for time in which the bench did not run. A nil Watch notices nothing. Safe for concurrent
-// use.
+// Watch is a watchdog that detects pauses of the bench's own process, for example on a busy machine
+// or after Ctrl-Z. Such time does not count toward timeouts. A nil Watch detects nothing. Watch is
+// safe for concurrent use.
 type Watch struct {
-	notice func(time.Duration) // hears of each standstill, or nil
+	notice func(time.Duration) // called for each pause; may be nil
 
-	mu    sync.Mutex
-	last  time.Time
-	sum   time.Duration
-	stood []Span
+	mu     sync.Mutex
+	last   time.Time
+	sum    time.Duration
+	pauses []Span
 }
 
-// Span is a stretch of time.
+// Span is a time interval.
 type Span struct{ From, To time.Time }
 
-// NewWatch returns a watch that looks at the clock until ctx ends. Notice hears how long each
-// standstill was, unless it is nil.
+// NewWatch starts a watchdog that runs until ctx is canceled. If notice is not nil, it is called
+// with the length of each pause.
 func NewWatch(ctx context.Context, notice func(time.Duration)) *Watch {
 	w := &Watch{last: time.Now(), notice: notice}
 	go func() {
@@ -41,7 +41,7 @@ func NewWatch(ctx context.Context, notice func(time.Duration)) *Watch {
 	return w
 }
 
-// Stood returns how long the bench has stood still so far.
+// Stood returns the total time for which the process has been paused so far.
 func (w *Watch) Stood() time.Duration {
 	if w == nil {
 		return 0
@@ -49,9 +49,9 @@ func (w *Watch) Stood() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := time.Now()
-	if late := now.Sub(w.last) - tick; late > standstill {
+	if late := now.Sub(w.last) - tick; late > minPause {
 		w.sum += late
-		w.stood = append(w.stood, Span{now.Add(-late), now})
+		w.pauses = append(w.pauses, Span{now.Add(-late), now})
 		if w.notice != nil {
 			w.notice(late)
 		}
@@ -60,30 +60,30 @@ func (w *Watch) Stood() time.Duration {
 	return w.sum
 }
 
-// Stop ends the notices: nobody hears of a standstill after it has returned.
+// Stop disables the notice callback. It is not called after Stop returns.
 func (w *Watch) Stop() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.notice = nil
 }
 
-// Standstills returns when the bench stood still.
+// Standstills returns the intervals in which the process was paused.
 func (w *Watch) Standstills() []Span {
 	if w == nil {
 		return nil
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.Clone(w.stood)
+	return slices.Clone(w.pauses)
 }
 
-// WithTimeout is context.WithTimeout, but counts only time in which the bench ran. What ended the
-// context is its cause: context.DeadlineExceeded if the time was up.
+// WithTimeout is like context.WithTimeout, but does not count process pauses. After the timeout,
+// context.Cause returns context.DeadlineExceeded.
 func (w *Watch) WithTimeout(ctx context.Context, d time.Duration) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	begun, stood := time.Now(), w.Stood()
+	begun, pauses := time.Now(), w.Stood()
 	go func() {
-		for left := d; left > 0; left = d + w.Stood() - stood - time.Since(begun) {
+		for left := d; left > 0; left = d + w.Stood() - pauses - time.Since(begun) {
 			if !Sleep(ctx, left) {
 				return
 			}

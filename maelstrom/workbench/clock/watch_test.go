@@ -7,18 +7,18 @@ import (
 	"time"
 )
 
-// Somebody who waits gets all of his time, although the bench stood still for longer than that.
-func TestPatienceDoesNotCountStandstills(t *testing.T) {
+// A timeout is extended by a process pause, even one that is longer than the timeout.
+func TestTimeoutExcludesProcessPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		w := &Watch{last: time.Now()}
 		patient, cancel := w.WithTimeout(ctx, time.Second)
 		defer cancel()
-		time.Sleep(7 * time.Second) // nobody looks at the clock meanwhile: that is a standstill
+		time.Sleep(7 * time.Second) // no tick runs meanwhile, which simulates a process pause
 		synctest.Wait()
 		if patient.Err() != nil {
-			t.Fatal("the time was up at once")
+			t.Fatal("the timeout expired during the pause")
 		}
 		go func() {
 			for Sleep(ctx, tick) {
@@ -36,7 +36,7 @@ func TestPatienceDoesNotCountStandstills(t *testing.T) {
 	})
 }
 
-// A watch that ticks in time sees nothing, and waits are as long as they should be.
+// Without pauses, the watchdog reports nothing and timeouts are exact.
 func TestWatchIsQuiet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
@@ -46,7 +46,7 @@ func TestWatchIsQuiet(t *testing.T) {
 		defer cancel()
 		<-patient.Done()
 		if took := time.Since(begun); took != 3*time.Second || w.Stood() != 0 || len(w.Standstills()) > 0 {
-			t.Errorf("%v, stood still for %v", took, w.Stood())
+			t.Errorf("%v, paused for %v", took, w.Stood())
 		}
 		stop()
 		synctest.Wait()

@@ -15,39 +15,37 @@ import (
 )
 
 const (
-	// changeLimits is how many client limits a change of the membership may take:
-	// whoever comes must catch up first. changeTries is how often it is asked for.
+	// changeLimits is the timeout of a membership change, in client timeouts. It is long because a
+	// new member must catch up first. changeTries limits the attempts per change.
 	changeLimits = 5
 	changeTries  = 10
-	// minVoters is how many voters with data every change leaves, and
-	// maxWitnesses how many witnesses there are at a time.
+	// Every change leaves at least minVoters voters with data and at most maxWitnesses witnesses.
 	minVoters    = 1
 	maxWitnesses = 1
-	// transferShare is how much of all moves are transfers of the leadership.
+	// transferShare is the share of moves that are leadership transfers.
 	transferShare = 0.1
 )
 
-// Moves of the membership nemesis.
+// A move is one action of the membership nemesis, and consists of one or more admin requests.
 const (
 	moveJoin     = "join"     // a node becomes a learner, and then a voter
-	moveLeave    = "leave"    // a voter, learner or witness goes
-	moveReplace  = "replace"  // others take the place of some voters, in one change
-	moveShrink   = "shrink"   // some voters go, in one change
-	moveGrow     = "grow"     // some come, in one change
+	moveLeave    = "leave"    // a voter, learner or witness is removed
+	moveReplace  = "replace"  // some voters are replaced in one change
+	moveShrink   = "shrink"   // some voters are removed in one change
+	moveGrow     = "grow"     // some voters are added in one change
 	moveWitness  = "witness"  // a node becomes a witness
-	moveTransfer = "transfer" // another leads
+	moveTransfer = "transfer" // leadership is transferred
 )
 
-// asking is a client, or a stand-in in tests.
+// asking is implemented by network.Client and by fakes in tests.
 type asking interface {
 	Ask(ctx context.Context, dest, kind string, fields map[string]any) (network.Reply, error)
 }
 
-// Membership is the nemesis that lets nodes come and go. Their processes run on
-// all the time; what changes is who is a member. It is a client with one
-// request at a time. Its k-th move depends on the seed and on the configuration
-// that is then in force; how long moves take, and so when they come, depends on
-// the nodes.
+// Membership is the nemesis that adds and removes members. All processes keep running; only the
+// cluster's configuration changes. It acts as a client with one request at a time. Its k-th move
+// depends on the seed and the current configuration. The duration of moves, and so their timing,
+// depends on the nodes.
 type Membership struct {
 	Client   asking
 	Nodes    []string
@@ -55,15 +53,15 @@ type Membership struct {
 	Interval time.Duration
 	Recorder *history.Recorder
 	Limit    time.Duration // how long changes are made
-	Patient  time.Duration // how long clients wait
-	Pause    time.Duration // before something is asked again
+	Patient  time.Duration // the client timeout
+	Pause    time.Duration // delay before a retry
 	Judge    func(*protocol.Violation)
-	known    members.Configuration // by the latest answer
-	Calls    []*members.Call       // so far
+	known    members.Configuration // from the latest reply
+	Calls    []*members.Call       // all requests so far
 }
 
-// Run makes moves until the time limit or the end of ctx. The configuration
-// that the last one leaves stays as it is.
+// Run makes moves until the time limit or until ctx is canceled. It does not restore the initial
+// configuration.
 func (m *Membership) Run(ctx context.Context) {
 	gaps := clock.Stream(m.Seed, "nemesis", Members)
 	for k := 0; ; k++ {
@@ -75,75 +73,74 @@ func (m *Membership) Run(ctx context.Context) {
 	}
 }
 
-// move looks who is a member and makes the k-th move.
+// move fetches the current configuration and makes the k-th move.
 func (m *Membership) move(ctx context.Context, k int) {
 	draws := clock.Stream(m.Seed, "nemesis", fmt.Sprint(Members, k))
-	whom := shuffled(draws, m.Nodes)
-	whom, ok := m.look(ctx, whom)
+	targets := shuffled(draws, m.Nodes)
+	targets, ok := m.awaitStable(ctx, targets)
 	if !ok {
 		return
 	}
 	for kind, steps := drawMove(draws, m.Nodes, m.known); len(steps) > 0; steps = steps[1:] {
-		if !m.insist(ctx, kind, steps[0], whom) {
+		if !m.requestChange(ctx, kind, steps[0], targets) {
 			return
 		}
 	}
 }
 
-// look asks one node after the other for the configuration until one says that
-// no change is under way, and returns them in the order in which they are to be
-// asked next.
-func (m *Membership) look(ctx context.Context, whom []string) ([]string, bool) {
-	for m.goesOn(ctx) {
-		c := &members.Call{Change: members.Change{Type: members.AdminConfiguration}, Asked: whom[0]}
+// awaitStable polls the nodes in turn until one reports a configuration that is not joint. It
+// returns the nodes rotated so that this one is first, or false if the test ended.
+func (m *Membership) awaitStable(ctx context.Context, targets []string) ([]string, bool) {
+	for m.testRunning(ctx) {
+		c := &members.Call{Change: members.Change{Type: members.AdminConfiguration}, Asked: targets[0]}
 		m.Ask(ctx, c, m.Patient)
 		switch {
 		case c.Answer == nil:
-			whom = append(slices.Clone(whom[1:]), whom[0])
+			targets = append(slices.Clone(targets[1:]), targets[0])
 		case len(c.Answer.Outgoing) == 0:
-			return whom, true
+			return targets, true
 		}
 		clock.Sleep(ctx, m.Pause)
 	}
-	return whom, false
+	return targets, false
 }
 
-// insist asks for a change, again and at other nodes if there is hope, and says
-// whether it is done.
-func (m *Membership) insist(ctx context.Context, move string, what members.Change, whom []string) bool {
-	for try := 0; try < changeTries && m.goesOn(ctx); try++ {
-		c := &members.Call{Change: what, Move: move, Asked: whom[try%len(whom)], Target: what.Target(m.known)}
+// requestChange requests a change and reports whether it was made. After a temporary error, it
+// retries at the next node.
+func (m *Membership) requestChange(ctx context.Context, move string, what members.Change, targets []string) bool {
+	for try := 0; try < changeTries && m.testRunning(ctx); try++ {
+		c := &members.Call{Change: what, Move: move, Asked: targets[try%len(targets)], Target: what.Target(m.known)}
 		m.Ask(ctx, c, changeLimits*m.Patient)
 		switch {
 		case c.Unknown():
-			m.look(ctx, whom)
+			m.awaitStable(ctx, targets)
 			return false
 		case c.Answer != nil:
 			if len(c.Answer.Outgoing) > 0 {
-				m.look(ctx, whom) // it is not over yet
+				m.awaitStable(ctx, targets) // the joint change is still in progress
 			}
 			return true
 		case c.Code == members.AdminNotNow, c.Code == members.AdminBusy, c.Code == members.AdminRefused && c.Type == members.AdminPromote:
 			clock.Sleep(ctx, m.Pause)
 		default:
-			return c.Code == members.AdminIsMember && c.Type == members.AdminPromote // it was promoted before it was asked for
+			return c.Code == members.AdminIsMember && c.Type == members.AdminPromote // the learner was already promoted
 		}
 	}
 	return false
 }
 
-// goesOn is false at the end of the test.
-func (m *Membership) goesOn(ctx context.Context) bool {
+// testRunning reports whether the test still has time left.
+func (m *Membership) testRunning(ctx context.Context) bool {
 	return ctx.Err() == nil && m.Recorder.Now() < m.Limit
 }
 
-// Ask asks once, and records what came of it.
+// Ask sends one admin request and records its outcome in c.
 func (m *Membership) Ask(ctx context.Context, c *members.Call, limit time.Duration) {
 	m.Calls = append(m.Calls, c)
 	c.From = m.note("start-", c)
-	patient, cancel := context.WithTimeout(ctx, limit)
+	timed, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	r, err := m.Client.Ask(patient, c.Asked, c.Type, c.Fields())
+	r, err := m.Client.Ask(timed, c.Asked, c.Type, c.Fields())
 	var f *protocol.Fault
 	switch {
 	case err == nil:
@@ -162,7 +159,8 @@ func (m *Membership) Ask(ctx context.Context, c *members.Call, limit time.Durati
 	}
 }
 
-// note records the beginning or the end of a request for a change. Questions are no events.
+// note records the start or the end of a change request in the history, and returns the time. It
+// does not record queries.
 func (m *Membership) note(prefix string, c *members.Call) time.Duration {
 	if !c.AsksForChange() {
 		return m.Recorder.Now()
@@ -180,12 +178,12 @@ func (m *Membership) note(prefix string, c *members.Call) time.Duration {
 	}{c.Move, c.Change, c.Asked, answer, c.Answer}, nil).Time
 }
 
-// drawMove draws one of the moves that can be made, all equally likely but for
-// the transfer, which changes no member. It leaves at least minVoters voters
-// that have data, and a witness where it is, unless that is who leaves.
+// drawMove draws one of the possible moves. They are equally likely, except for the leadership
+// transfer, which has transferShare. A move leaves at least minVoters voters with data, and removes
+// a witness only if it is a moveLeave for that witness.
 func drawMove(r *rand.Rand, nodes []string, now members.Configuration) (string, []members.Change) {
 	voters, outside := shuffled(r, now.Data()), shuffled(r, members.Without(nodes, now.Voters))
-	strangers := members.Without(outside, now.Learners)
+	nonMembers := members.Without(outside, now.Learners)
 	leavers := slices.Concat(now.Learners, now.Witnesses)
 	if len(voters) > minVoters {
 		leavers = append(leavers, voters...)
@@ -201,7 +199,7 @@ func drawMove(r *rand.Rand, nodes []string, now members.Configuration) (string, 
 	can(moveReplace, len(outside) > 0)
 	can(moveShrink, len(voters) > minVoters)
 	can(moveGrow, len(outside) > 0)
-	can(moveWitness, len(strangers) > 0 && len(now.Witnesses) < maxWitnesses && len(voters) > 1)
+	can(moveWitness, len(nonMembers) > 0 && len(now.Witnesses) < maxWitnesses && len(voters) > 1)
 	if len(kinds) == 0 {
 		return "", nil
 	}
@@ -215,14 +213,14 @@ func drawMove(r *rand.Rand, nodes []string, now members.Configuration) (string, 
 	case moveLeave:
 		return kind, []members.Change{{Type: members.AdminRemove, Node: leavers[r.IntN(len(leavers))]}}
 	case moveWitness:
-		return kind, []members.Change{{Type: members.AdminAddWitness, Node: strangers[0]}}
+		return kind, []members.Change{{Type: members.AdminAddWitness, Node: nonMembers[0]}}
 	case moveTransfer:
-		return kind, []members.Change{{Type: members.AdminTransfer, Node: []string{voters[0], ""}[r.IntN(2)]}} // to whom it likes, if nobody is named
+		return kind, []members.Change{{Type: members.AdminTransfer, Node: []string{voters[0], ""}[r.IntN(2)]}} // without a node, the leader picks its successor
 	}
 	return kind, []members.Change{{Type: members.AdminReplace, Voters: members.SortedSet(drawVoters(r, kind, voters, outside), now.Witnesses)}}
 }
 
-// join are the steps on the way to a vote.
+// join returns the changes that make a node a voter.
 func join(id string, now members.Configuration) []members.Change {
 	promote := members.Change{Type: members.AdminPromote, Node: id}
 	if slices.Contains(now.Learners, id) {
@@ -231,8 +229,7 @@ func join(id string, now members.Configuration) []members.Change {
 	return []members.Change{{Type: members.AdminAddLearner, Node: id}, promote}
 }
 
-// drawVoters draws the voters that a shrink, a grow or a replace asks for, of
-// shuffled lists.
+// drawVoters draws the new voters for a shrink, grow or replace. Both lists must be shuffled.
 func drawVoters(r *rand.Rand, kind string, voters, outside []string) []string {
 	switch kind {
 	case moveShrink:

@@ -17,19 +17,19 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// answering is a client of nodes that are a function.
+// answering is a fake client whose replies come from a function.
 type answering func(dest, kind string) (network.Reply, error)
 
 func (a answering) Ask(_ context.Context, dest, kind string, _ map[string]any) (network.Reply, error) {
 	return a(dest, kind)
 }
 
-// TestInsist: what is asked again, of whom, and when it is enough.
-func TestInsist(t *testing.T) {
+// TestRequestChangeRetries checks which replies cause a retry, at which node, and how often.
+func TestRequestChangeRetries(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		what    members.Change
-		answers string // codes, or ok, joint or nothing; to the last request over and over
+		answers string // codes, or ok, joint or nothing; the last one repeats
 		asks    string // first letters and nodes
 		done    bool
 	}{
@@ -70,7 +70,7 @@ func TestInsist(t *testing.T) {
 				r := network.Reply{Line: []byte(text)}
 				return r, json.Unmarshal(r.Line, &r.Fields)
 			})
-			done := m.insist(t.Context(), moveJoin, c.what, []string{"n1", "n2", "n0"})
+			done := m.requestChange(t.Context(), moveJoin, c.what, []string{"n1", "n2", "n0"})
 			if got := strings.Join(asks, " "); got != c.asks || done != c.done {
 				t.Errorf("%s: %s, done %v; want %s, %v", name, got, done, c.asks, c.done)
 			}
@@ -81,7 +81,7 @@ func TestInsist(t *testing.T) {
 	}
 }
 
-// TestDrawMove: every move leaves a voter with data, and asks for what can be.
+// Every move is a valid change and leaves a voter with data.
 func TestDrawMove(t *testing.T) {
 	t.Parallel()
 	nodes := protocol.Names(7)

@@ -1,5 +1,5 @@
-// Package faults disturbs a cluster: it draws when a fault comes and whom it hits, and keeps a
-// record of what was in force when.
+// Package faults implements the nemesis. It draws the time and the targets of each fault, injects
+// it, and records which faults were active when.
 package faults
 
 import (
@@ -16,8 +16,7 @@ import (
 	"maelraft/maelstrom/workbench/network"
 )
 
-// target is what a nemesis does its work on: the running cluster, or a stand-in
-// in tests.
+// target is the cluster that a nemesis acts on, or a fake in tests.
 type target interface {
 	SetWeather(w network.Weather)
 	Kill(id string)
@@ -26,61 +25,59 @@ type target interface {
 	Pause(id string, paused bool)
 }
 
-// Phase is a stretch of time in which the same faults are in force: it starts
-// At and lasts until the next phase.
+// Phase is an interval with a constant set of active faults. It lasts from At until the next phase.
 type Phase struct {
 	At   time.Duration
-	Kind string // what is in force, "" for nothing
-	// Grudge is the links that do not work, those of nodes that are down
-	// included.
+	Kind string // the active faults, or "" if there are none
+	// Grudge has the links that do not work, including those of killed and paused nodes.
 	Grudge network.Grudge
-	// Leader is who said it led right before, or "".
+	// Leader is the node that claimed leadership just before the phase, or "".
 	Leader string
-	// Nodes lists those that a fault is aimed at, if it is aimed at nodes.
+	// Nodes lists the targets of kill, pause and slow faults.
 	Nodes []string
-	// Down lists those that do not run.
+	// Down lists the killed nodes.
 	Down []string
-	// Paused lists those that are stopped.
+	// Paused lists the paused nodes.
 	Paused []string
-	// Begun is the fault that began with the phase, or nil.
+	// Begun is the fault whose start began the phase, or nil.
 	Begun *episode
-	// Ends says that the phase begins because a fault ended: Kind is what is
-	// left.
+	// Ends reports that the phase began because a fault ended. Kind then names the remaining
+	// faults.
 	Ends bool
 }
 
-// Nemesis starts and ends faults. Several kinds may be at work at once, each by
-// a timetable of its own; what is in force together makes the weather.
+// Nemesis starts and stops faults. Several kinds can be active at once, each on its own schedule.
+// Their combined effect on the network is a network.Weather.
 type Nemesis struct {
 	Target   target
 	Nodes    []string
 	Recorder *history.Recorder
-	Limit    time.Duration // how long faults come
+	Limit    time.Duration // no fault starts or stops after this time
 	Board    *members.Board
-	Askers   []*members.Asker // empty if nobody is asked
-	Patient  time.Duration
+	Askers   []*members.Asker // status clients; empty if the leader is not tracked
+	Patient  time.Duration    // timeout of a status request
 	Fail     func(error)
-	// Test, if not nil, is the context in which nodes are started again. It outlives run's where
-	// somebody needs the nodes afterwards: an init that is given up half way leaves a node that
-	// answers somebody who has gone.
+	// Test, if not nil, is the context for restarting nodes. It outlives the context of Run if the
+	// nodes are needed afterwards, because canceling an init would make the node reply to a closed
+	// client.
 	Test context.Context
 
-	asking   sync.Mutex // held while nodes are asked who leads
+	asking   sync.Mutex // held while nodes are polled for the leader
 	mu       sync.Mutex
 	active   []*episode // in the order of their start
-	starting []string   // nodes that were started again and have not answered init yet
+	starting []string   // restarted nodes that have not answered init yet
 	phases   []Phase    // so far
 }
 
-// Record returns what has happened, from a quiet phase at the start on.
+// Record returns all phases so far, starting with a phase without faults at time 0.
 func (n *Nemesis) Record() []Phase {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return append([]Phase{{}}, n.phases...)
 }
 
-// Run lets a disturbance do its work by its timetable until ctx ends.
-func (n *Nemesis) Run(ctx context.Context, d *disturbance) {
+// Run starts and stops one kind of fault on its schedule, until Limit or until ctx is canceled.
+func (n *Nemesis) Run(ctx context.Context, d *schedule) {
 	var e *episode
 	for at := d.first(); at < n.Limit; at += d.gap() {
 		leader := ""
@@ -104,7 +101,7 @@ func (n *Nemesis) Run(ctx context.Context, d *disturbance) {
 	}
 }
 
-// start puts a fault into force.
+// start injects a fault.
 func (n *Nemesis) start(e *episode, leader string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -121,7 +118,7 @@ func (n *Nemesis) start(e *episode, leader string) {
 	n.change("start-"+e.Fault, e, leader)
 }
 
-// Heal ends whatever is in force when the time is over.
+// Heal ends all active faults.
 func (n *Nemesis) Heal(ctx context.Context) {
 	n.mu.Lock()
 	active := slices.Clone(n.active)
@@ -131,7 +128,7 @@ func (n *Nemesis) Heal(ctx context.Context) {
 	}
 }
 
-// End takes a fault out of force, as far as no other one keeps its work up.
+// End ends a fault. A node or link that another active fault also affects stays affected.
 func (n *Nemesis) End(ctx context.Context, e *episode) {
 	revived := n.lift(e)
 	var wg sync.WaitGroup
@@ -146,7 +143,7 @@ func (n *Nemesis) End(ctx context.Context, e *episode) {
 	wg.Wait()
 }
 
-// started lets pauses hit a node that has answered init.
+// started marks a restarted node as initialized, and applies any pause that was deferred.
 func (n *Nemesis) started(id string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -154,8 +151,8 @@ func (n *Nemesis) started(id string) {
 	n.pause(id)
 }
 
-// pause stops a node or lets it go on, as the faults in force ask for. None is stopped before it
-// has answered init, as the time for that runs on.
+// pause pauses or resumes a node according to the active faults. It does not pause a node that has
+// not answered init yet, because the init timeout would expire.
 func (n *Nemesis) pause(id string) {
 	n.Target.Pause(id, slices.Contains(n.paused(), id) && !slices.Contains(n.starting, id))
 }
@@ -184,7 +181,7 @@ func (n *Nemesis) lift(e *episode) (revived []string) {
 	return revived
 }
 
-// victims lists the nodes that any active episode hits in some way.
+// victims returns the union of the node lists that of selects from the active episodes.
 func (n *Nemesis) victims(of func(*episode) []string) (all []string) {
 	for _, e := range n.active {
 		all = append(all, of(e)...)
@@ -192,14 +189,14 @@ func (n *Nemesis) victims(of func(*episode) []string) (all []string) {
 	return members.SortedSet(all)
 }
 
-// down lists the nodes that do not run.
+// down lists the killed nodes.
 func (n *Nemesis) down() []string { return n.victims(func(e *episode) []string { return e.Killed }) }
 
-// paused lists the nodes that are stopped.
+// paused lists the paused nodes.
 func (n *Nemesis) paused() []string { return n.victims(func(e *episode) []string { return e.Paused }) }
 
-// change makes what is active the weather, and records it. A leader is named
-// by starts only.
+// change applies the active faults to the network and records a new phase. leader is set only when
+// a fault starts.
 func (n *Nemesis) change(event string, e *episode, leader string) {
 	w := network.Weather{Down: set(n.down()), Slow: set(n.victims(func(e *episode) []string { return e.Slow })), Paused: set(n.paused())}
 	p := Phase{Leader: leader, Nodes: n.victims((*episode).hit), Down: n.down(), Paused: n.paused(), Ends: strings.HasPrefix(event, "stop-")}
@@ -235,13 +232,13 @@ func (n *Nemesis) sleepTo(ctx context.Context, at time.Duration) bool {
 	return clock.Sleep(ctx, at-n.Recorder.Now())
 }
 
-// questionAhead is when nodes are asked a second time who leads before a cut.
+// questionAhead is how long before a fault the nodes are polled for the second time.
 const questionAhead = 20 * time.Millisecond
 
-// whoLeads asks all nodes right before a fault at the given time: once early
-// enough that an answer may sit behind delayed messages, and once again just
-// before. It returns no later than the fault is due. Faults that come at the
-// same time share the answers: a client has one question open at a time.
+// whoLeads finds the leader just before a fault that is due at the given time. It polls all nodes
+// twice: early enough for requests that queue behind delayed messages, and again just before the
+// fault. It returns before the fault is due. Concurrent faults share the replies, because a client
+// has only one request outstanding.
 func (n *Nemesis) whoLeads(ctx context.Context, at time.Duration) string {
 	if len(n.Askers) == 0 {
 		return ""

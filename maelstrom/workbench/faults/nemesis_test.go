@@ -17,26 +17,26 @@ import (
 	"maelraft/scripts/short"
 )
 
-// stage stands in for a cluster: it notes what the nemesis does to it.
-type stage struct {
+// stage is a fake cluster that records the nemesis's actions.
+type fakeCluster struct {
 	mu      sync.Mutex
 	deeds   []string
 	weather network.Weather
-	running map[string]bool // nil: nobody looks
+	running map[string]bool // nil if the test does not track it
 	paused  map[string]bool
 }
 
-func (s *stage) note(format string, args ...any) {
+func (s *fakeCluster) note(format string, args ...any) {
 	s.deeds = append(s.deeds, fmt.Sprintf(format, args...))
 }
 
-func (s *stage) SetWeather(w network.Weather) {
+func (s *fakeCluster) SetWeather(w network.Weather) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.weather = w
 }
 
-func (s *stage) Kill(id string) {
+func (s *fakeCluster) Kill(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.note("kill %s", id)
@@ -48,7 +48,7 @@ func (s *stage) Kill(id string) {
 	}
 }
 
-func (s *stage) Restart(id string) error {
+func (s *fakeCluster) Restart(id string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.note("restart %s", id)
@@ -61,8 +61,8 @@ func (s *stage) Restart(id string) error {
 	return nil
 }
 
-// Init takes a while, in which the node has to run.
-func (s *stage) Init(_ context.Context, id string) error {
+// Init takes some time, during which the node must not be paused.
+func (s *fakeCluster) Init(_ context.Context, id string) error {
 	for range 10 {
 		s.mu.Lock()
 		if s.paused[id] {
@@ -74,7 +74,7 @@ func (s *stage) Init(_ context.Context, id string) error {
 	return nil
 }
 
-func (s *stage) Pause(id string, paused bool) {
+func (s *fakeCluster) Pause(id string, paused bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.paused != nil {
@@ -82,16 +82,15 @@ func (s *stage) Pause(id string, paused bool) {
 	}
 }
 
-// TestFaultsOverlap lets kills, pauses and partitions overlap at random, and looks after each
-// change whether the nodes and the network are in the state that the active faults together ask
-// for.
+// TestFaultsOverlap overlaps kills, pauses and partitions at random. After each change, the nodes
+// and the network must reflect all active faults.
 func TestFaultsOverlap(t *testing.T) {
 	t.Parallel()
 	nodes := protocol.Names(5)
 	names := slices.DeleteFunc(slices.Clone(Names), func(s string) bool { return s == LeaderCut })
 	for seed := range short.Runs[uint64](3) {
 		synctest.Test(t, func(t *testing.T) {
-			s := &stage{running: set(nodes), paused: map[string]bool{}}
+			s := &fakeCluster{running: set(nodes), paused: map[string]bool{}}
 			h := history.NewRecorder()
 			h.Begin()
 			n := &Nemesis{Target: s, Nodes: nodes, Recorder: h, Limit: time.Minute, Board: &members.Board{Now: h.Now}}
@@ -121,7 +120,7 @@ func TestFaultsOverlap(t *testing.T) {
 	}
 }
 
-func checkStage(t *testing.T, n *Nemesis, s *stage) {
+func checkStage(t *testing.T, n *Nemesis, s *fakeCluster) {
 	t.Helper()
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -147,8 +146,8 @@ func checkStage(t *testing.T, n *Nemesis, s *stage) {
 	}
 }
 
-// TestNemesisTimetable: in virtual time, twice the same seed, once another.
-func TestNemesisTimetable(t *testing.T) {
+// The same seed gives the same schedule, and another seed gives a different one.
+func TestScheduleDependsOnSeed(t *testing.T) {
 	t.Parallel()
 	timetable := func(kind string, seed uint64) string {
 		var out string
@@ -156,7 +155,7 @@ func TestNemesisTimetable(t *testing.T) {
 			h := history.NewRecorder()
 			h.Begin()
 			n := &Nemesis{
-				Target: &stage{}, Nodes: protocol.Names(5), Recorder: h, Limit: 40 * time.Second, Board: &members.Board{Now: h.Now}, Patient: 100 * time.Millisecond,
+				Target: &fakeCluster{}, Nodes: protocol.Names(5), Recorder: h, Limit: 40 * time.Second, Board: &members.Board{Now: h.Now}, Patient: 100 * time.Millisecond,
 			}
 			n.Run(t.Context(), NewDisturbances([]string{kind}, protocol.Names(5), 2*time.Second, seed)[0])
 			var gaps time.Duration
@@ -190,13 +189,13 @@ func TestNemesisTimetable(t *testing.T) {
 	}
 }
 
-// TestHeal: nothing is left of any fault.
+// Heal removes every effect of every fault.
 func TestHeal(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
 		synctest.Test(t, func(t *testing.T) {
 			nodes := protocol.Names(5)
-			s := &stage{running: set(nodes), paused: map[string]bool{}}
+			s := &fakeCluster{running: set(nodes), paused: map[string]bool{}}
 			h := history.NewRecorder()
 			h.Begin()
 			n := &Nemesis{Target: s, Nodes: nodes, Recorder: h, Limit: 5 * time.Second, Board: &members.Board{Now: h.Now}}

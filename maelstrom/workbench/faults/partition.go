@@ -13,8 +13,8 @@ const (
 	kindMinorityThird  = "minority-third"
 	kindMajority       = "majority"
 	kindMajoritiesRing = "majorities-ring"
-	// kindDeaf and kindMute cut one direction: a node that hears nobody, or
-	// that nobody hears. kindBridge leaves two halves one node in common.
+	// kindDeaf cuts all links to a node, and kindMute all links from it. kindBridge splits the
+	// cluster into two halves that share one node.
 	kindDeaf   = "deaf"
 	kindMute   = "mute"
 	kindBridge = "bridge"
@@ -54,9 +54,9 @@ func partition(r *rand.Rand, kind string, nodes []string) network.Grudge {
 	}
 }
 
-// perfectRing lays the nodes on a ring and lets the middle one of every run of
-// a majority hear that run only. With three nodes a run is two long and has no
-// middle: the later one hears the earlier, which makes a one-way cycle.
+// perfectRing arranges the nodes in a ring. For every window of a majority of consecutive nodes,
+// the middle node receives only from that window. With three nodes a window has two, and the second
+// receives from the first, which makes a one-way cycle.
 func perfectRing(ring []string) network.Grudge {
 	n := len(ring)
 	m := members.Majority(n)
@@ -76,8 +76,8 @@ func perfectRing(ring []string) network.Grudge {
 	return g
 }
 
-// stochasticRing links nodes at random, always one of the least linked to
-// another of the least linked, until each sees a majority. Links are two-way.
+// stochasticRing adds random two-way links between the least connected nodes until every node is
+// linked to a majority.
 func stochasticRing(r *rand.Rand, nodes []string) network.Grudge {
 	sees := map[string]map[string]bool{}
 	for _, id := range nodes {
@@ -102,7 +102,7 @@ func stochasticRing(r *rand.Rand, nodes []string) network.Grudge {
 	return g
 }
 
-// leastLinked picks at random among the nodes outside except that see fewest.
+// leastLinked picks a random node with the fewest links, excluding those in except.
 func leastLinked(r *rand.Rand, nodes []string, sees map[string]map[string]bool, except map[string]bool) string {
 	var best []string
 	for _, id := range nodes {

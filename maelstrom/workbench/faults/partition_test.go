@@ -10,7 +10,7 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// hears counts how many nodes id hears, itself included.
+// hears counts the nodes that id receives from, including itself.
 func hears(g network.Grudge, id string, nodes []string) int {
 	n := 0
 	for _, src := range nodes {
@@ -88,7 +88,7 @@ func checkRing(t *testing.T, nodes []string, g network.Grudge) {
 	}
 }
 
-// checkCycle: each is heard by exactly one other, round the three.
+// checkCycle verifies that three nodes form a one-way cycle.
 func checkCycle(t *testing.T, nodes []string, g network.Grudge) {
 	t.Helper()
 	next := map[string]string{}
@@ -155,7 +155,7 @@ func TestReach(t *testing.T) {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}
 	}
-	// A node that hears no majority itself may reach one in two hops.
+	// A node without a majority of its own may reach one in two hops.
 	g := network.Grudge{}
 	for _, other := range []string{"n2", "n3", "n4"} {
 		g.Cut("n0", other)

@@ -11,33 +11,33 @@ import (
 	"maelraft/maelstrom/workbench/network"
 )
 
-// Facts are what is known of a test when it is over, and what follows at once from that.
+// Facts is the raw data of a finished test, from which Measure computes the statistics.
 type Facts struct {
 	Nodes []string
 	Ops   []*history.Op // those of the load
 	End   time.Duration // when the last of them ended
-	// Finals is how many operations came after the load, if the messages for them are in Net.
+	// Finals is the number of operations after the load, if Net includes their messages.
 	Finals int
 
 	Phases         []faults.Phase // of faults
 	ChangesMembers bool
-	Calls          []*members.Call  // that asked for changes
-	Samples        []members.Sample // what nodes said of themselves
+	Calls          []*members.Call  // membership requests
+	Samples        []members.Sample // status replies
 	Net            network.Stats
 	Late           *clock.Lateness
-	Stood          []Span // when the bench itself stood still
-	// Processor is how much processor time each node used, or nothing if the system does not tell.
+	Stood          []Span // pauses of the bench's own process
+	// Processor is the CPU time of each node. It is empty if the system does not report it.
 	Processor map[string]time.Duration
 
 	Latency         time.Duration // mean, from node to node
-	Patience        time.Duration // how long clients waited
-	ElectionTimeout time.Duration // 0: what nodes say
+	Patience        time.Duration // the client timeout
+	ElectionTimeout time.Duration // if 0, Conclude takes it from the status replies
 
 	Eras        members.Eras
 	Servability *servability
 }
 
-// Conclude fills in what follows from the rest.
+// Conclude computes the derived fields: Eras, Servability and, if it is 0, ElectionTimeout.
 func (m *Facts) Conclude() {
 	if m.ElectionTimeout == 0 {
 		m.ElectionTimeout = members.ElectionTimeout(m.Samples)
@@ -46,12 +46,12 @@ func (m *Facts) Conclude() {
 	m.Servability = m.newServability()
 }
 
-// stoodDuring says whether the bench stood still while an operation was under way.
-func (m *Facts) stoodDuring(o *history.Op) bool {
+// pausedDuring reports whether the bench was paused while an operation was in flight.
+func (m *Facts) pausedDuring(o *history.Op) bool {
 	return slices.ContainsFunc(m.Stood, func(s Span) bool { return s.From < o.Returned.Time && o.Invoked.Time < s.To })
 }
 
-// ran is how long the bench ran between two moments.
+// ran returns the time between from and to, excluding pauses of the bench.
 func (m *Facts) ran(from, to time.Duration) time.Duration {
 	sum := to - from
 	for _, s := range m.Stood {

@@ -1,4 +1,5 @@
-// Package figures measures a test: latencies, outages, and how much was served of what could be.
+// Package figures computes the statistics of a test: latencies, outages, availability and message
+// counts.
 package figures
 
 import (
@@ -10,8 +11,7 @@ import (
 	"maelraft/maelstrom/workbench/network"
 )
 
-// Figures are the measurements of one test. Shares are between 0 and 1, and 0
-// where there is nothing to share.
+// Figures are the measurements of one test. Shares are between 0 and 1; a share of zero items is 0.
 type Figures struct {
 	// Seconds is how long operations were issued and awaited.
 	Seconds float64 `json:"seconds"`
@@ -27,10 +27,10 @@ type Figures struct {
 	Servable       int     `json:"servable"`
 	ServableServed int     `json:"servable_served"`
 	ServableShare  float64 `json:"servable_share"`
-	// Unanswered counts requests without an answer within the client's limit.
+	// Unanswered counts requests that timed out.
 	Unanswered int `json:"unanswered"`
-	// UnansweredHalted counts those of them whose node was stopped when the
-	// client gave up, or killed before.
+	// UnansweredHalted counts the timeouts at a node that was paused at the deadline or killed
+	// before it.
 	UnansweredHalted int `json:"unanswered_halted"`
 	Code11           int `json:"code_11"`
 	Code13           int `json:"code_13"`
@@ -38,27 +38,28 @@ type Figures struct {
 	// UnknownPerNodeCut divides them by Outages.NodesCutFromLeader.
 	UnknownOutcomes   int     `json:"unknown_outcomes"`
 	UnknownPerNodeCut float64 `json:"unknown_per_node_cut"`
-	// Latency has the served operations by function: all of them, and those at
-	// nodes that led or followed all the time (where nodes answer status).
+	// Latency covers the served operations, by function. If nodes answer status, the other two maps
+	// cover the operations at a node that was the leader, or a follower, throughout.
 	Latency            map[string]Quantiles `json:"latency_ms"`
 	LatencyAtLeader    map[string]Quantiles `json:"latency_at_leader_ms"`
 	LatencyAtFollowers map[string]Quantiles `json:"latency_at_followers_ms"`
 	// Outages are measured where nodes answer status.
 	Outages Outages `json:"outages"`
-	// Membership is nil unless nodes came and went.
+	// Membership is nil without the membership nemesis.
 	Membership *Membership `json:"membership,omitempty"`
 	// Kills counts processes that the kill nemesis ended, by its target.
 	Kills map[string]Kills `json:"kills,omitempty"`
 	// LongestGapMS is the longest time without a served write or cas.
 	LongestGapMS float64 `json:"longest_gap_ms"`
-	// Messages counts messages; the rest puts those between nodes in relation.
+	// Messages has the message counts. The next four fields divide the messages between nodes by
+	// numbers of operations.
 	Messages             network.Stats      `json:"messages"`
 	ServersPerInvocation float64            `json:"servers_per_invocation"`
 	ServersPerOK         float64            `json:"servers_per_ok"`
 	ServersPerServed     float64            `json:"servers_per_served"`
 	PerServedByType      map[string]float64 `json:"servers_per_served_by_type"`
-	// Processor is the processor time of each node, divided by the operations of all, and
-	// ProcessorSum that of all nodes together. They are 0 where the system does not tell.
+	// Processor is the CPU time of each node divided by the total number of operations, and
+	// ProcessorSum is the sum over all nodes. They are 0 if the system does not report CPU time.
 	Processor    map[string]float64 `json:"processor_ms_per_operation,omitempty"`
 	ProcessorSum float64            `json:"processor_ms_per_operation_all"`
 	// RouterLateMeanMS, RouterLateP99MS and RouterLateWorstMS are how late the
@@ -66,7 +67,8 @@ type Figures struct {
 	RouterLateMeanMS  float64 `json:"router_late_mean_ms"`
 	RouterLateP99MS   float64 `json:"router_late_p99_ms"`
 	RouterLateWorstMS float64 `json:"router_late_worst_ms"`
-	// StoodStillMS is how long the bench did not run at all. What was under way then is in no latency.
+	// StoodStillMS is the total time for which the bench's process was paused. Operations in flight
+	// during a pause are excluded from the latencies.
 	StoodStillMS float64 `json:"stood_still_ms"`
 }
 
@@ -145,7 +147,7 @@ func quantile(sorted []float64, q float64) float64 {
 	return sorted[max(int(math.Ceil(q*float64(len(sorted))))-1, 0)]
 }
 
-// Share divides, and is 0 where it cannot.
+// Share returns part/whole, or 0 if whole is 0.
 func Share(part float64, whole int) float64 {
 	if whole == 0 {
 		return 0
@@ -155,7 +157,7 @@ func Share(part float64, whole int) float64 {
 
 func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
-// Measure makes figures of facts.
+// Measure computes the statistics. Call Conclude first.
 func (m *Facts) Measure() Figures {
 	f := Figures{Seconds: m.End.Seconds(), Messages: m.Net}
 	f.Operations, f.ByFunction = Count(m.Ops)
@@ -220,7 +222,7 @@ func (m *Facts) latencies(f *Figures) {
 	all, leaders, followers := map[string][]float64{}, map[string][]float64{}, map[string][]float64{}
 	who := newLeadership(m.Samples)
 	for _, o := range m.Ops {
-		if !o.Served() || m.stoodDuring(o) {
+		if !o.Served() || m.pausedDuring(o) {
 			continue
 		}
 		took := ms(o.Returned.Time - o.Invoked.Time)

@@ -16,8 +16,8 @@ import (
 
 const sec = time.Second
 
-// conclude returns what follows from phases of faults where clients wait for a second, and links
-// must last for two election time-outs and 80 ms.
+// conclude returns the facts for the given fault phases, with a client timeout of 1 s. Links must
+// last for two election timeouts plus 80 ms.
 func conclude(nodes []string, electionTimeout time.Duration, phases ...faults.Phase) *Facts {
 	f := &Facts{
 		Nodes: nodes, Phases: phases, Latency: 10 * time.Millisecond, Patience: sec,
@@ -61,15 +61,14 @@ func TestServableUnderKills(t *testing.T) {
 	}
 }
 
-// Nobody can be blamed for what he is asked while he is stopped until the client gives up, or
-// killed with.
+// A request counts as halted if its node is paused at the deadline or killed before it.
 func TestHalted(t *testing.T) {
 	t.Parallel()
 	nodes := protocol.Names(3)
 	s := conclude(nodes, usual, []faults.Phase{
 		{},
 		{At: 2 * sec, Kind: "x", Paused: []string{"n0"}},
-		{At: 4 * sec, Kind: "x", Paused: []string{"n0"}}, // still
+		{At: 4 * sec, Kind: "x", Paused: []string{"n0"}}, // still paused
 		{At: 5 * sec},
 		{At: 7 * sec, Kind: "x", Down: []string{"n0"}},
 		{At: 8 * sec},
@@ -82,11 +81,11 @@ func TestHalted(t *testing.T) {
 		}
 	}
 	if s.halted("n1", 3*sec) {
-		t.Error("n1 was never stopped")
+		t.Error("n1 counts as halted, but was never paused")
 	}
 }
 
-// TestServable: n=5, limit 1 s, and D = 2*200 ms + 8*10 ms = 480 ms.
+// With five nodes and a client timeout of 1 s, links must last 2*200 ms + 8*10 ms = 480 ms.
 func TestServable(t *testing.T) {
 	t.Parallel()
 	nodes := protocol.Names(5)
@@ -120,14 +119,14 @@ func TestServable(t *testing.T) {
 			t.Errorf("%s at %d ms: %v", c.node, c.ms, got)
 		}
 	}
-	// D is never more than the client's limit
+	// The required duration never exceeds the client timeout.
 	s = conclude(nodes, 10*sec, []faults.Phase{{}, {At: 2 * sec, Kind: "x", Grudge: cut}}...).Servability
 	if !s.Servable("n0", sec) || s.Servable("n0", sec+1) {
-		t.Error("long election time-out")
+		t.Error("wrong result with a long election timeout")
 	}
 }
 
-// operation is one of a history.
+// operation returns a completed operation.
 type operation struct{ readOnly bool }
 
 func (o operation) Entry() history.Entry { return history.Entry{F: "do", ReadOnly: o.readOnly} }
@@ -154,20 +153,20 @@ func TestOutages(t *testing.T) {
 	oneWayRing := network.OneWay(nodes[:1], nodes[2:]).Union(network.OneWay(nodes[1:2], nodes[:1])).Union(network.OneWay(nodes[2:], nodes[1:2]))
 	phases := []faults.Phase{
 		{},
-		{At: 1 * sec, Kind: "one", Grudge: alone("n0"), Leader: "n0"}, // lost
+		{At: 1 * sec, Kind: "one", Grudge: alone("n0"), Leader: "n0"}, // leader lost
 		{At: 2 * sec},
 		{At: 3 * sec, Kind: "one", Grudge: alone("n1"), Leader: "n0"}, // a follower
 		{At: 4 * sec},
 		{At: 5 * sec, Kind: "majorities-ring", Grudge: oneWayRing, Leader: "n0"}, // no majority at all
 		{At: 6 * sec},
-		{At: 7 * sec, Kind: "one", Grudge: alone("n2")}, // nobody knows
+		{At: 7 * sec, Kind: "one", Grudge: alone("n2")}, // leader unknown
 		{At: 8 * sec},
-		{At: 9 * sec, Kind: "one", Grudge: alone("n2"), Leader: "n2"}, // lost for good
+		{At: 9 * sec, Kind: "one", Grudge: alone("n2"), Leader: "n2"}, // leader lost; the outage never ends
 	}
 	mutations := []*history.Op{
-		served("n1", 990*time.Millisecond, 1050*time.Millisecond),  // under way, the old leader's
+		served("n1", 990*time.Millisecond, 1050*time.Millisecond),  // in flight, committed by the old leader
 		served("n0", 1100*time.Millisecond, 1200*time.Millisecond), // on the wrong side
-		served("n1", 900*time.Millisecond, 1300*time.Millisecond),  // under way, the new leader's
+		served("n1", 900*time.Millisecond, 1300*time.Millisecond),  // in flight, committed by the new leader
 		served("n2", 1310*time.Millisecond, 1400*time.Millisecond),
 		served("n2", 9100*time.Millisecond, 9200*time.Millisecond),
 	}
@@ -192,7 +191,7 @@ func TestLeadership(t *testing.T) {
 		{At: 1 * sec, Node: "n0", Role: "follower", Term: 1},
 		{At: 2 * sec, Node: "n1", Role: "leader", Term: 1},
 		{At: 5 * sec, Node: "n2", Role: "leader", Term: 2},
-		{At: 6 * sec, Node: "n1", Role: "leader", Term: 1}, // does not know yet
+		{At: 6 * sec, Node: "n1", Role: "leader", Term: 1}, // a stale leader
 		{At: 7 * sec, Node: "n2", Role: "follower", Term: 3},
 		{At: 7 * sec, Node: "n1", Role: "follower", Term: 3},
 	})
@@ -202,12 +201,12 @@ func TestLeadership(t *testing.T) {
 		}
 	}
 	if l.during(served("n0", 2*sec, 3*sec)) != "n1" || l.during(served("n0", 4*sec, 5*sec)) != "" || l.during(served("n0", 3*sec, 4500*time.Millisecond)) != "" {
-		t.Error("leader during an operation")
+		t.Error("wrong leader during an operation")
 	}
 }
 
-// unanswered are six requests, one after the other, that time out at a node; one of them may be
-// refused.
+// unanswered returns six consecutive requests that time out at a node. One of them may get an error
+// instead.
 func unanswered(refused int) (ops []*history.Op) {
 	for i := range 6 {
 		o := served("n1", time.Duration(i)*sec, time.Duration(i+1)*sec)
@@ -226,20 +225,20 @@ func TestFindMute(t *testing.T) {
 	healed := conclude(nodes, usual, faults.Phase{})
 	healed.Ops = unanswered(-1)
 	if healed.FindMute() == nil {
-		t.Error("silence was not heard")
+		t.Error("the unresponsive node was not found")
 	}
 	healed.Stood = []Span{{2 * sec, 4 * sec}}
 	if healed.FindMute() != nil {
-		t.Error("the bench itself stood still for a third of that")
+		t.Error("a pause of the bench was counted against the node")
 	}
 	healed.Ops, healed.Stood = unanswered(3), nil
 	if healed.FindMute() != nil {
-		t.Error("it did answer once")
+		t.Error("a node that answered once was reported")
 	}
 	cut := conclude(nodes, usual, faults.Phase{}, faults.Phase{At: 2 * sec, Kind: "x", Grudge: network.Split(nodes[1:2], []string{"n0", "n2"})})
 	cut.Ops = unanswered(-1)
 	if cut.FindMute() != nil {
-		t.Error("it could not answer")
+		t.Error("a node without a majority was reported")
 	}
 }
 
@@ -271,19 +270,19 @@ func TestFindAbsence(t *testing.T) {
 	}
 }
 
-// What was under way while the bench stood still says nothing about the nodes.
-func TestLatencyWithoutStandstills(t *testing.T) {
+// Operations in flight during a pause of the bench are excluded from the latencies.
+func TestLatencyExcludesProcessPauses(t *testing.T) {
 	t.Parallel()
 	f := conclude(protocol.Names(3), usual, faults.Phase{})
 	f.Late, f.Stood = &clock.Lateness{}, []Span{{4 * sec, 6 * sec}}
 	f.Ops = []*history.Op{served("n0", sec, 2*sec), served("n0", 3*sec, 7*sec), served("n0", 7*sec, 8*sec)}
 	if got := f.Measure(); got.Latency["do"].Count != 2 || got.Latency["do"].Max != 1000 || got.StoodStillMS != 2000 {
-		t.Errorf("%+v, stood still for %v", got.Latency, got.StoodStillMS)
+		t.Errorf("%+v, paused for %v", got.Latency, got.StoodStillMS)
 	}
 }
 
-// TestServableOfMembers: the client's limit is 1 s, and links must last for 400 ms. n0 is cut off
-// from 2 s to 8 s, and alone it is the cluster from 5 s on, in doubt since 4 s.
+// The client timeout is 1 s, and links must last 400 ms. n0 is cut off from 2 s to 8 s. It is the
+// only voter from 5 s on, and possibly from 4 s on.
 func TestServableOfMembers(t *testing.T) {
 	t.Parallel()
 	nodes := protocol.Names(5)
@@ -303,13 +302,13 @@ func TestServableOfMembers(t *testing.T) {
 	}{
 		{"n0", 1600, true},
 		{"n0", 1601, false},
-		{"n0", 4399, false}, // alone, and those who are not count as well
-		{"n0", 4400, true},  // from 5 s on it is all that counts
+		{"n0", 4399, false}, // isolated, and the other voters may still be needed
+		{"n0", 4400, true},  // from 5 s on, n0 is the only voter
 		{"n0", 6000, true},
 		{"n0", 20_000, true},
 		{"n1", 1601, true},
 		{"n1", 3600, true},
-		{"n1", 3601, false}, // from 4 s on perhaps n0 is all that counts
+		{"n1", 3601, false}, // from 4 s on, n0 may be the only voter
 		{"n1", 7399, false},
 		{"n1", 7400, true},
 	} {
@@ -319,6 +318,6 @@ func TestServableOfMembers(t *testing.T) {
 	}
 	lost := faults.Phase{At: 6 * sec, Kind: "x", Leader: "n0", Grudge: network.Split(nodes[:1], nodes[1:])}
 	if f.TakesLeader(lost) || !conclude(nodes, usual, lost).TakesLeader(lost) {
-		t.Error("who leads alone is not taken away by a cut")
+		t.Error("isolating the only voter counts as losing the leader")
 	}
 }

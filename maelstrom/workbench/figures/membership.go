@@ -6,17 +6,14 @@ import (
 	"maelraft/maelstrom/workbench/members"
 )
 
-// Membership says what came of the membership nemesis. A change that is asked
-// for again counts again.
+// Membership counts the outcomes of the membership nemesis. Each retry counts as a request.
 type Membership struct {
-	// Asked counts requests for a change: Done, Refused (it will not happen) or
-	// Unknown (nobody knows).
+	// Asked counts change requests. Each is Done, Refused (it will not happen) or Unknown.
 	Asked   int `json:"asked"`
 	Done    int `json:"done"`
 	Refused int `json:"refused"`
 	Unknown int `json:"unknown"`
-	// Errors counts those that were not done by the answer. Moves counts the
-	// moves that were done.
+	// Errors counts the failed requests by error name. Moves counts the completed moves by kind.
 	Errors map[string]int `json:"errors,omitempty"`
 	Moves  map[string]int `json:"moves,omitempty"`
 	// Sizes lists the numbers of voters that were seen, witnesses included.
@@ -25,7 +22,7 @@ type Membership struct {
 	Last []string `json:"last_voters"`
 }
 
-// newMembership counts; it starts with all nodes as voters.
+// newMembership counts the outcomes of calls. Initially all nodes are voters.
 func newMembership(nodes []string, calls []*members.Call) *Membership {
 	f := &Membership{Errors: map[string]int{}, Moves: map[string]int{}, Sizes: []int{len(nodes)}, Last: nodes}
 	for _, c := range calls {
@@ -40,7 +37,7 @@ func newMembership(nodes []string, calls []*members.Call) *Membership {
 		switch c.End() {
 		case members.ChangeDone:
 			f.Done++
-			if c.Type != members.AdminAddLearner { // which is not all of a join
+			if c.Type != members.AdminAddLearner { // only the first step of a join
 				f.Moves[c.Move]++
 			}
 			continue

@@ -10,29 +10,29 @@ import (
 )
 
 const (
-	// settleLatencies and settleBase say how long after a cut an operation
-	// that was invoked before it may still be the old leader's work.
+	// Within settleLatencies mean latencies plus settleBase after a fault, an operation that was
+	// invoked before it may still have been committed by the old leader.
 	settleLatencies = 4
 	settleBase      = 20 * time.Millisecond
 )
 
-// Outages says how long writing stopped when a cut took the leader away.
+// Outages measures how long writes stopped after a fault isolated the leader.
 //
-// An outage lasts from a cut that leaves the node that said it led without a
-// two-way link to a majority, to the next served write or cas on the majority's
-// side: at a node that is linked both ways to a node with a majority. An
-// operation that was under way at the cut counts only if it ends more than
-// 4 L + 20 ms later; before that it may be the old leader's last work.
+// An outage starts with a fault that leaves the leader without two-way links to a majority. It ends
+// with the next served write or cas on the majority's side, that is, at a node with a two-way link
+// to a node that has a majority. An operation that was in flight at the fault ends the outage only
+// if it completes at least four mean latencies plus 20 ms later. An earlier one may have been
+// committed by the old leader.
 type Outages struct {
-	// Cuts counts faults that were started; LeaderKnown those before which a
-	// node said it led; LeaderLost those that took it from the majority.
+	// Cuts counts the faults that started, LeaderKnown those with a known leader, and LeaderLost
+	// those that separated that leader from the majority.
 	Cuts        int `json:"cuts"`
 	LeaderKnown int `json:"leader_known"`
 	LeaderLost  int `json:"leader_lost"`
 	// Unended counts outages that lasted to the end of the test.
 	Unended int `json:"unended"`
-	// Each lists the outages in milliseconds, in order of time. Those that did
-	// not end are listed as far as they went.
+	// Each lists the outages in milliseconds, in chronological order. An outage that did not end is
+	// measured until the end of the test.
 	Each      []float64 `json:"each_ms"`
 	MedianMS  float64   `json:"median_ms"`
 	LongestMS float64   `json:"longest_ms"`
@@ -80,8 +80,8 @@ func (m *Facts) measureOutages(mutations []*history.Op) Outages {
 	return out
 }
 
-// TakesLeader says whether a fault took a known leader from a majority that is
-// left to replace it: the condition of an outage.
+// TakesLeader reports whether a fault starts an outage: it separates a known leader from the
+// majority, and a majority remains that can elect another.
 func (m *Facts) TakesLeader(p faults.Phase) bool {
 	now := m.Eras.At(p.At)
 	if p.Kind == "" || p.Leader == "" || members.HasMajority(p.Grudge, p.Leader, now) {
@@ -100,14 +100,14 @@ func longestGap(mutations []*history.Op, end time.Duration) time.Duration {
 	return max(gap, end-last)
 }
 
-// leadership tells from samples who led at a time.
+// leadership lists the changes of leader in chronological order.
 type leadership []struct {
 	at     time.Duration
 	leader string
 }
 
-// newLeadership reads samples in order of time: at each moment the leader is
-// who, by the latest answer of every node, leads in the highest term.
+// newLeadership derives the leader over time from samples in chronological order. The leader is the
+// node whose latest reply claims leadership in the highest term.
 func newLeadership(samples []members.Sample) leadership {
 	var l leadership
 	latest := map[string]members.Sample{}
@@ -123,7 +123,7 @@ func newLeadership(samples []members.Sample) leadership {
 	return l
 }
 
-// At returns the leader at a time, or "".
+// at returns the leader at time t, or "".
 func (l leadership) at(t time.Duration) string {
 	leader := ""
 	for _, change := range l {
@@ -135,8 +135,8 @@ func (l leadership) at(t time.Duration) string {
 	return leader
 }
 
-// during returns who led before, through and for some time after an operation;
-// "" if that changed or nobody knows.
+// during returns the leader if it was the same at the invocation of an operation and shortly after
+// its completion, and otherwise "".
 func (l leadership) during(o *history.Op) string {
 	leader := l.at(o.Invoked.Time)
 	if leader != l.at(o.Returned.Time+2*members.WatchPeriod) {

@@ -12,7 +12,7 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// Span is a stretch of time [from, to).
+// Span is the time interval [From, To).
 type Span struct{ From, To time.Duration }
 
 // forever ends spans that last until the end of the test and beyond.
@@ -21,18 +21,18 @@ const forever = time.Duration(1<<63 - 1)
 // servableLatencies is the number of one-way delays in the definition of a servable request.
 const servableLatencies = 8
 
-// servability knows when each node could have served requests.
+// servability records when each node could have served requests.
 //
-// A request is servable if within its client's limit its node was, for two election time-outs + 8 L
-// on end (or for the whole limit, if that is shorter), linked both ways to a node (possibly itself)
-// that is linked both ways to a majority of those who choose then (electorate.go). Which node that
-// is may change meanwhile. A node that is killed takes what it was asked with it, and what comes
-// while it is down is lost.
+// A node is connected while it has a two-way link to a node (possibly itself) with two-way links to
+// a quorum (members.Reach); that node may change. A request is servable if, before the client's
+// timeout, its node was connected without interruption for two election timeouts plus eight mean
+// latencies, or for the whole timeout if that is shorter. A killed node loses its pending requests
+// and those that arrive while it is down.
 type servability struct {
 	spans  map[string][]Span
-	down   map[string][]Span // when it does not run
-	paused map[string][]Span // when it is stopped
-	limit  time.Duration     // the client's limit
+	down   map[string][]Span // when each node is killed
+	paused map[string][]Span // when each node is paused
+	limit  time.Duration     // the client timeout
 	need   time.Duration     // how long the link must last
 }
 
@@ -57,7 +57,7 @@ func (m *Facts) newServability() *servability {
 	return s
 }
 
-// extend adds a span, to the last one if it follows that without a gap.
+// extend appends a span, merging it with the last one if they are adjacent.
 func extend(spans []Span, next Span) []Span {
 	if last := len(spans) - 1; last >= 0 && spans[last].To == next.From {
 		spans[last].To = next.To
@@ -66,7 +66,7 @@ func extend(spans []Span, next Span) []Span {
 	return append(spans, next)
 }
 
-// Servable says whether a request that a node got at a time could be served.
+// Servable reports whether a request that a node got at a time could be served.
 func (s *servability) Servable(node string, invoked time.Duration) bool {
 	end := invoked + s.limit
 	for _, down := range s.down[node] {
@@ -79,22 +79,22 @@ func (s *servability) Servable(node string, invoked time.Duration) bool {
 	})
 }
 
-// halted says whether a node could not answer a request by itself: it was stopped when the client
-// gave up, or it was killed before, with what it had been asked.
+// halted reports whether a node could not even reply with an error: it was paused at the client's
+// deadline, or was killed while the request was pending.
 func (s *servability) halted(node string, invoked time.Duration) bool {
 	end := invoked + s.limit
 	return slices.ContainsFunc(s.paused[node], func(sp Span) bool { return sp.From <= end && end < sp.To }) ||
 		slices.ContainsFunc(s.down[node], func(sp Span) bool { return sp.From <= end && invoked < sp.To })
 }
 
-// muteLimits is how many client limits on end a node may leave every servable
-// request without any answer.
+// muteLimits is the number of consecutive client timeouts after which a node that answers no
+// servable request counts as unresponsive.
 const muteLimits = 5
 
-// FindMute looks for a node that stopped answering although it could have:
-// Maelstrom sees time-outs there and calls the test good.
+// FindMute returns a violation for a node that stopped answering although it could reach a
+// majority. Maelstrom only records timeouts in that case, and accepts the test.
 func (m *Facts) FindMute() *protocol.Violation {
-	since := map[string]time.Duration{} // node: first request of the silence
+	since := map[string]time.Duration{} // by node, the first unanswered request
 	silent := map[string]bool{}
 	for _, o := range m.inOrderOfEnd() {
 		if o.Code != history.Timeout || !m.Servability.Servable(o.Node, o.Invoked.Time) {
@@ -107,16 +107,16 @@ func (m *Facts) FindMute() *protocol.Violation {
 		if mute := m.ran(since[o.Node], o.Returned.Time); mute >= muteLimits*m.Patience {
 			return &protocol.Violation{
 				Node: o.Node, At: since[o.Node], Why: fmt.Sprintf("it answered nothing for %.1f s (from %.1f s on) while it could reach a majority", mute.Seconds(), since[o.Node].Seconds()),
-				Asks: "a node answers every request, with an error if need be",
+				Asks: "a node answers every request, with an error if necessary",
 			}
 		}
 	}
 	return nil
 }
 
-// FindAbsence looks for a time as long as that in which no node served anything, although one could
-// have, and says since when. Nodes that the bench has not started may be stopped by somebody who
-// wants to see what the others do. So there the silence of one means nothing, but that of all does.
+// FindAbsence finds a period of muteLimits client timeouts in which no node served a request
+// although one could have, and returns its start. It is meant for a running cluster, where the user
+// may stop single nodes on purpose, so only the failure of all nodes is an error.
 func (m *Facts) FindAbsence() (since time.Duration, found bool) {
 	absent := false
 	for _, o := range m.inOrderOfEnd() {
@@ -124,7 +124,7 @@ func (m *Facts) FindAbsence() (since time.Duration, found bool) {
 		switch {
 		case o.Served() || !slices.ContainsFunc(m.Nodes, could):
 			absent = false
-		case !could(o.Node): // which says nothing about the others
+		case !could(o.Node): // this node is cut off; others may still serve
 		case !absent:
 			absent, since = true, o.Invoked.Time
 		case m.ran(since, o.Returned.Time) >= muteLimits*m.Patience:
@@ -139,14 +139,15 @@ func (m *Facts) inOrderOfEnd() []*history.Op {
 	return slices.SortedFunc(slices.Values(m.Ops), byEnd)
 }
 
-// stretch is a time in which both the network and who chooses stay the same.
+// stretch is an interval in which neither the links nor the quorum requirement change.
 type stretch struct {
 	Span
 	Grudge     network.Grudge
 	Electorate members.Electorate
 }
 
-// StretchesOf cuts a test into stretches; the last one lasts forever.
+// StretchesOf splits a test into intervals with constant links and membership. The last one is
+// unbounded.
 func StretchesOf(phases []faults.Phase, e members.Eras) []stretch {
 	var all []stretch
 	i, j := 0, 0
@@ -173,7 +174,7 @@ func StretchesOf(phases []faults.Phase, e members.Eras) []stretch {
 	}
 }
 
-// spansOf returns, for each node, when it was linked to somebody who could serve it.
+// spansOf returns, for each node, the intervals in which it could reach a quorum.
 func spansOf(nodes []string, all []stretch) map[string][]Span {
 	spans := map[string][]Span{}
 	for _, s := range all {

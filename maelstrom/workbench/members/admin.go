@@ -15,33 +15,30 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// adminProbeLimit is how long the throwaway node may take to say who is a
-// member of its cluster of one.
+// adminProbeLimit is how long the throwaway node may take to report its configuration.
 const adminProbeLimit = 5 * time.Second
 
-// Requests of the admin protocol. Each is answered with its type and "_ok" and
-// with the configuration that is then in force, or with one of Maelstrom's
-// errors. No client of Maelstrom sends them.
+// Request types of the admin protocol, which Maelstrom's clients never send. The reply has the type
+// with the suffix "_ok" and the resulting configuration, or is one of Maelstrom's errors.
 const (
-	AdminConfiguration = "configuration" // who is a member?
-	AdminAddLearner    = "add_learner"   // node gets the log and has no vote
-	AdminAddWitness    = "add_witness"   // node votes and keeps no data
-	AdminPromote       = "promote"       // node, a learner, gets a vote
-	AdminRemove        = "remove"        // node is a member no more
-	AdminReplace       = "replace"       // voters are all that vote, witnesses included, in one change
-	AdminTransfer      = "transfer"      // node, or another, is to lead
+	AdminConfiguration = "configuration" // query the members
+	AdminAddLearner    = "add_learner"   // node replicates the log but does not vote
+	AdminAddWitness    = "add_witness"   // node votes but stores no data
+	AdminPromote       = "promote"       // node, a learner, becomes a voter
+	AdminRemove        = "remove"        // node leaves the cluster
+	AdminReplace       = "replace"       // voters, including witnesses, become the new voter set
+	AdminTransfer      = "transfer"      // transfer leadership to node, or to any node if empty
 )
 
-// Errors with a meaning of their own.
+// Error codes with a specific meaning in the admin protocol.
 const (
 	AdminNotNow   = history.Unavailable
 	AdminIsMember = 21
 	AdminRefused  = 22 // a learner that is behind, or the last voter
-	AdminBusy     = 30 // another change is under way
+	AdminBusy     = 30 // another change is in progress
 )
 
-// adminErrors spells the codes that mean something else to a membership than
-// they do to a key.
+// adminErrors names the codes whose meaning differs from that in key-value operations.
 var adminErrors = map[history.Code]string{
 	14: "given-up", 20: "not-a-member", AdminIsMember: "is-a-member", AdminRefused: "refused", AdminBusy: "change-under-way",
 }
@@ -53,7 +50,7 @@ type Change struct {
 	Voters []string `json:"voters,omitempty"`
 }
 
-// Fields are what a node gets beside the type.
+// Fields returns the fields of the request body other than its type.
 func (c Change) Fields() map[string]any {
 	fields := map[string]any{}
 	if c.Node != "" {
@@ -65,7 +62,7 @@ func (c Change) Fields() map[string]any {
 	return fields
 }
 
-// Text says what is asked for.
+// Text describes the request.
 func (c Change) Text() string {
 	return strings.TrimSpace(fmt.Sprintf("%s %s%s", c.Type, c.Node, strings.Join(c.Voters, " ")))
 }
@@ -90,31 +87,32 @@ func (c Change) Target(now Configuration) Configuration {
 	return now
 }
 
-// Call is one request of the admin client, and what came of it.
+// Call is one admin request and its outcome.
 type Call struct {
 	Change
-	Move     string // what it is a part of, "" for a question
-	Asked    string // the node
+	Move     string // the nemesis move that it belongs to; "" for a query
+	Asked    string // the node that got the request
 	From, To time.Duration
 	Code     history.Code   // 0 if it was done
 	Answer   *Configuration // nil unless it was done
 	Target   Configuration
 }
 
-// AsksForChange is false for a mere question.
+// AsksForChange reports whether the call is a change rather than a query.
 func (c *Call) AsksForChange() bool { return c.Type != AdminConfiguration }
 
-// Unknown says that nobody knows whether it has been or will be done.
+// Unknown reports whether the outcome is unknown: the change may have happened, or may still
+// happen.
 func (c *Call) Unknown() bool { return c.Code < 0 || c.Code == history.Crash }
 
-// Ends of a change that was asked for.
+// Outcomes of a requested change.
 const (
 	ChangeDone    = "done"
 	ChangeRefused = "refused" // it will not happen
 	ChangeUnknown = "unknown"
 )
 
-// End says what came of a change.
+// End returns ChangeDone, ChangeRefused or ChangeUnknown.
 func (c *Call) End() string {
 	switch {
 	case c.Code == 0:
@@ -125,7 +123,7 @@ func (c *Call) End() string {
 	return ChangeRefused
 }
 
-// Outcome spells the answer.
+// Outcome returns "ok" or the name of the error.
 func (c *Call) Outcome() string {
 	if c.Code == 0 {
 		return string(history.OK)
@@ -136,8 +134,8 @@ func (c *Call) Outcome() string {
 	return c.Code.String()
 }
 
-// Interpret sets code and answer from a reply, and says what is wrong with a
-// reply that the protocol does not allow.
+// Interpret sets Code and Answer from a reply. It returns a fault if the reply violates the
+// protocol.
 func (c *Call) Interpret(r network.Reply, nodes []string) *protocol.Fault {
 	kind, _ := protocol.AsString(r.Fields["type"])
 	if kind == "error" {
@@ -156,7 +154,7 @@ func (c *Call) Interpret(r network.Reply, nodes []string) *protocol.Fault {
 	var now Configuration
 	err := json.Unmarshal(r.Fields["configuration"], &now)
 	now.Outgoing, now.Learners, now.Witnesses = SortedSet(now.Outgoing), SortedSet(now.Learners), SortedSet(now.Witnesses)
-	now.Voters = SortedSet(now.Voters, Without(now.Witnesses, now.Outgoing)) // if they are listed apart
+	now.Voters = SortedSet(now.Voters, Without(now.Witnesses, now.Outgoing)) // a node may list witnesses separately
 	if err != nil || len(now.Data()) == 0 {
 		return &protocol.Fault{Why: "it has no configuration with voters", Asks: asks}
 	}
@@ -169,9 +167,9 @@ func (c *Call) Interpret(r network.Reply, nodes []string) *protocol.Fault {
 	return nil
 }
 
-// Sightings are the configurations that answers tell of. An answer that is
-// older than an earlier one was overtaken, or what the earlier one told has been
-// undone: both may be in force.
+// Sightings returns the configurations that the calls observed or may have caused. A reply with a
+// lower index than an earlier reply is ambiguous: either it is stale, or the earlier configuration
+// was rolled back. Both then count as possible.
 func Sightings(calls []*Call) []sighting {
 	var all []sighting
 	latest := int64(0)
@@ -187,18 +185,18 @@ func Sightings(calls []*Call) []sighting {
 	return all
 }
 
-// OptionError is an option that the program under test is not made for. Main
-// answers it with ExitBadArguments.
+// OptionError reports an option that is invalid or that the program under test does not support.
+// The command exits with workbench.ExitBadArguments.
 type OptionError struct {
-	// Option is as it was given, and Why says what it asks for.
+	// Option is the option as it was given, and Why is the problem with it.
 	Option, Why string
 }
 
-// Error says it in one line.
+// Error returns the option and the problem on one line.
 func (e *OptionError) Error() string { return e.Option + ": " + e.Why }
 
-// ProbeMembership finds out, with a throwaway node, whether the program speaks
-// the admin protocol. It takes "not now" for a yes.
+// ProbeMembership starts a throwaway node to check that the program supports the admin protocol.
+// The error AdminNotNow counts as support.
 func ProbeMembership(ctx context.Context, cfg process.Config) error {
 	said := "nothing within " + adminProbeLimit.String()
 	known := false
@@ -223,10 +221,10 @@ func ProbeMembership(ctx context.Context, cfg process.Config) error {
 		}
 	})
 	if known || err != nil || ctx.Err() != nil {
-		return nil // a program that does not even start has other worries
+		return nil // the real test reports a program that does not start
 	}
 	return &OptionError{
 		Option: "--nemesis membership",
-		Why:    fmt.Sprintf("the node program does not answer %q, a request of the admin protocol, but says %s", AdminConfiguration, said),
+		Why:    fmt.Sprintf("the node program does not support the admin protocol: its reply to %q was %s", AdminConfiguration, said),
 	}
 }

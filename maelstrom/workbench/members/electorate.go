@@ -1,5 +1,4 @@
-// Package members finds out what nodes say of themselves: who is a member of the cluster, and who
-// leads.
+// Package members queries nodes for the cluster's membership and leader.
 package members
 
 import (
@@ -11,13 +10,12 @@ import (
 	"maelraft/maelstrom/workbench/network"
 )
 
-// Configuration is what a node says of the members of its cluster. Its lists
-// are sorted.
+// Configuration is the cluster membership that a node reports. Its lists are sorted.
 type Configuration struct {
 	// Index grows with every change.
 	Index  int64    `json:"index"`
 	Voters []string `json:"voters"`
-	// Outgoing are the voters that are being replaced, while a joint change is under way.
+	// Outgoing has the old voters while a joint change is in progress.
 	Outgoing []string `json:"outgoing,omitempty"`
 	Learners []string `json:"learners,omitempty"`
 	// Witnesses are those among the voters, old or new, that keep no data and
@@ -25,15 +23,14 @@ type Configuration struct {
 	Witnesses []string `json:"witnesses,omitempty"`
 }
 
-// Electorate says who chooses at a time: nothing is decided without a majority
-// of each of its groups. There is one group, or more while a change is under
-// way, and while nobody knows whether one has happened.
+// Electorate is a quorum requirement: a decision needs a majority of each of its groups. There are
+// several groups during a joint change, and while the outcome of a change is unknown.
 type Electorate struct {
 	groups  [][]string
-	leaders []string // those that may lead
+	leaders []string // the nodes that can become leader
 }
 
-// equal says whether both have the same members. Lists are sorted.
+// equal reports whether both have the same members. Lists are sorted.
 func (c Configuration) equal(other Configuration) bool {
 	return slices.Equal(c.Voters, other.Voters) && slices.Equal(c.Outgoing, other.Outgoing) &&
 		slices.Equal(c.Learners, other.Learners) && slices.Equal(c.Witnesses, other.Witnesses)
@@ -42,7 +39,7 @@ func (c Configuration) equal(other Configuration) bool {
 // Data lists the voters that have data.
 func (c Configuration) Data() []string { return Without(c.Voters, c.Witnesses) }
 
-// Electorate is who chooses while a configuration is in force.
+// Electorate returns the quorum requirement of the configuration.
 func (c Configuration) Electorate() Electorate {
 	e := Electorate{
 		groups:  [][]string{SortedSet(c.Voters)},
@@ -54,7 +51,7 @@ func (c Configuration) Electorate() Electorate {
 	return e
 }
 
-// and asks both electorates.
+// and returns the electorate that requires the quorums of both.
 func (e Electorate) and(other Electorate) Electorate {
 	sum := Electorate{groups: slices.Clone(e.groups), leaders: SortedSet(e.leaders, other.leaders)}
 	for _, group := range other.groups {
@@ -76,7 +73,7 @@ func Without(ids, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return slices.Contains(others, id) })
 }
 
-// HasMajority says whether id is linked both ways to a majority (counting
+// HasMajority reports whether id is linked both ways to a majority (counting
 // itself, if it votes) of each group.
 func HasMajority(g network.Grudge, id string, e Electorate) bool {
 	return !slices.ContainsFunc(e.groups, func(group []string) bool {
@@ -90,9 +87,9 @@ func HasMajority(g network.Grudge, id string, e Electorate) bool {
 	})
 }
 
-// Reach says, for each node, whether it is linked both ways to a node (possibly
-// itself) that may lead and is linked both ways to a majority. It need not be a
-// member: then it passes on what it is asked.
+// Reach reports, for each node, whether it has a two-way link to a node (possibly itself) that can
+// become leader and has two-way links to a majority. This includes non-members, which can forward
+// requests.
 func Reach(g network.Grudge, nodes []string, e Electorate) map[string]bool {
 	hubs := []string{}
 	for _, id := range e.leaders {
@@ -107,52 +104,51 @@ func Reach(g network.Grudge, nodes []string, e Electorate) map[string]bool {
 	return out
 }
 
-// sighting is a configuration that was in force at a time; or, if it is not
-// sure, one that may have come into force at any time since.
+// sighting is a configuration that was active at a given time. If sure is false, it may have become
+// active at any time since.
 type sighting struct {
 	at            time.Duration
 	configuration Configuration
 	sure          bool
 }
 
-// Eras says who was a member, over time; each era lasts until the next one.
+// Eras is the membership over time. Each era lasts until the next one.
 type Eras []era
 
-// era is a time in which one configuration is in force. Where nobody knows
-// which one, all that are possible count.
+// era is an interval with one configuration. If the bench cannot tell which one was active, the era
+// has all possible ones.
 type era struct {
 	From     time.Duration
 	Possible []Configuration
 }
 
-// NewEras concludes from sightings, in order of time, who was a member when.
-// All nodes vote at first. From the last sight of one configuration to the
-// first sight of the next, both are possible, and with them whatever may have
-// been in force between.
+// NewEras derives the membership over time from sightings in chronological order. Initially all
+// nodes are voters. Between the last sighting of one configuration and the first of the next, both
+// are possible, as is any unconfirmed configuration in between.
 func NewEras(nodes []string, seen []sighting) Eras {
 	known, since := []Configuration{{Voters: SortedSet(nodes)}}, time.Duration(0)
 	all := Eras{{0, known}}
-	doubt := known
+	possible := known
 	for _, s := range seen {
-		if !slices.ContainsFunc(doubt, s.configuration.equal) {
-			doubt = append(slices.Clone(doubt), s.configuration)
+		if !slices.ContainsFunc(possible, s.configuration.equal) {
+			possible = append(slices.Clone(possible), s.configuration)
 		}
 		if !s.sure {
 			continue
 		}
 		known = []Configuration{s.configuration}
-		all = all.then(since, doubt).then(s.at, known)
-		since, doubt = s.at, known
+		all = all.then(since, possible).then(s.at, known)
+		since, possible = s.at, known
 	}
-	return all.then(since, doubt)
+	return all.then(since, possible)
 }
 
-// then adds an era, if it is one of its own.
+// then appends an era, unless it has the same configurations as the last one.
 func (e Eras) then(from time.Duration, possible []Configuration) Eras {
 	switch last := &e[len(e)-1]; {
 	case slices.EqualFunc(last.Possible, possible, Configuration.equal):
 		return e
-	case last.From == from: // which lasted no time
+	case last.From == from: // the last era is empty: replace it
 		last.Possible = possible
 		return e
 	default:
@@ -160,7 +156,7 @@ func (e Eras) then(from time.Duration, possible []Configuration) Eras {
 	}
 }
 
-// Electorate is who chooses in an era.
+// Electorate returns the combined quorum requirement of all possible configurations.
 func (e era) Electorate() Electorate {
 	all := e.Possible[0].Electorate()
 	for _, c := range e.Possible[1:] {
@@ -169,7 +165,7 @@ func (e era) Electorate() Electorate {
 	return all
 }
 
-// At returns who chooses at a time.
+// At returns the quorum requirement at time t.
 func (e Eras) At(t time.Duration) Electorate {
 	i := len(e) - 1
 	for i > 0 && e[i].From > t {
@@ -178,8 +174,7 @@ func (e Eras) At(t time.Duration) Electorate {
 	return e[i].Electorate()
 }
 
-// How a node can be a member. One that is leaving still votes in the old half
-// of a joint configuration.
+// Membership roles. A leaving voter still votes in the old half of a joint configuration.
 const (
 	memberVoter   = "voter"
 	memberLearner = "learner"
@@ -188,7 +183,7 @@ const (
 	memberNone    = "not a member"
 )
 
-// Role says how a node is a member.
+// Role returns the membership role of a node.
 func (c Configuration) Role(id string) string {
 	switch {
 	case slices.Contains(c.Data(), id):

@@ -11,16 +11,16 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// words makes a list of a text.
+// words splits a text into a list.
 func words(text string) []string { return strings.Fields(text) }
 
-// TestReachOfMembers: who could be served, by the members and the links.
+// TestReachOfMembers checks which nodes can reach a quorum, given the members and the links.
 func TestReachOfMembers(t *testing.T) {
 	t.Parallel()
 	nodes := protocol.Names(5)
 	voters := func(ids string) Configuration { return Configuration{Voters: words(ids)} }
 	for name, c := range map[string]struct {
-		members []Configuration // all of them count
+		members []Configuration // all possible configurations
 		g       network.Grudge
 		want    string
 	}{
@@ -52,7 +52,7 @@ func TestReachOfMembers(t *testing.T) {
 	}
 }
 
-// TestEras: what is concluded from sightings.
+// TestEras checks the membership periods that NewEras derives from sightings.
 func TestEras(t *testing.T) {
 	t.Parallel()
 	saw := func(at time.Duration, voters string) sighting {

@@ -14,33 +14,32 @@ import (
 )
 
 const (
-	// WatchPeriod is the time between two status questions to one node.
+	// WatchPeriod is the interval between status requests to one node.
 	WatchPeriod = 500 * time.Millisecond
-	// defaultElectionTimeout is supposed of nodes that do not name theirs.
+	// defaultElectionTimeout is assumed for nodes that do not report theirs.
 	defaultElectionTimeout = 200 * time.Millisecond
-	// maxElectionTimeout is the longest that is believed.
+	// maxElectionTimeout is the largest plausible value; larger reports are ignored.
 	maxElectionTimeout = 10 * time.Minute
-	// minStatusLimit is the least time a status answer is waited for.
+	// minStatusLimit is the minimum timeout of a status request.
 	minStatusLimit = 100 * time.Millisecond
 	// probeLimit is how long the throwaway node may take to answer status.
 	probeLimit = time.Second
-	// probeInitLimit is how long its first try to answer init may take.
+	// probeInitLimit is its init timeout on the first attempt.
 	probeInitLimit = 2 * time.Second
 )
 
-// Sample is one answer to a status question.
+// Sample is one status reply.
 type Sample struct {
 	At   time.Duration `json:"at_ns"`
 	Node string        `json:"node"`
 	Role string        `json:"role"`
 	Term int64         `json:"term"`
-	// ElectionTimeoutMS is the top of the range from which the node draws its time-outs; 0 if it
-	// did not say.
+	// ElectionTimeoutMS is the node's maximum election timeout, or 0 if it did not report one.
 	ElectionTimeoutMS int64 `json:"election_timeout_ms,omitempty"`
 }
 
-// Board collects what nodes say about themselves. Only clients ask, so nothing
-// here adds a message between nodes. Safe for concurrent use.
+// Board collects status replies. The requests come from clients, so they add no messages between
+// nodes. Board is safe for concurrent use.
 type Board struct {
 	Now func() time.Duration
 
@@ -48,8 +47,8 @@ type Board struct {
 	samples []Sample
 }
 
-// Leader returns who, among answers since a moment, claims to lead in the
-// highest term; "" if nobody does.
+// Leader returns the node that claims leadership in the highest term, according to the replies
+// since the given time, or "" if there is none.
 func (b *Board) Leader(since time.Duration) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -63,7 +62,8 @@ func (b *Board) Leader(since time.Duration) string {
 	return LeaderOf(latest)
 }
 
-// LeaderOf returns who leads in the highest term, by the latest answer of each node.
+// LeaderOf returns the node that claims leadership in the highest term, given each node's latest
+// reply.
 func LeaderOf(latest map[string]Sample) string {
 	best := Sample{Term: -1}
 	for _, s := range latest {
@@ -81,15 +81,15 @@ func (b *Board) add(s Sample) {
 	b.samples = append(b.samples, s)
 }
 
-// All returns the answers in order of time.
+// All returns the replies in chronological order.
 func (b *Board) All() []Sample {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Clone(b.samples)
 }
 
-// ElectionTimeout returns the median of what nodes said of their election time-outs, or what is
-// usual if none did.
+// ElectionTimeout returns the median election timeout that the nodes reported, or a default if none
+// did.
 func ElectionTimeout(samples []Sample) time.Duration {
 	var said []time.Duration
 	for _, s := range samples {
@@ -104,14 +104,14 @@ func ElectionTimeout(samples []Sample) time.Duration {
 	return said[len(said)/2]
 }
 
-// Asker asks one node for its status. Not safe for concurrent use.
+// Asker is a client that sends status requests to one node. It is not safe for concurrent use.
 type Asker struct {
 	client *network.Client
 	node   string
 	board  *Board
 }
 
-// NewAskers returns a client for each node, which asks it for its status.
+// NewAskers returns a status client for each node.
 func NewAskers(rt *network.Network, nodes []string, b *Board) []*Asker {
 	askers := make([]*Asker, len(nodes))
 	for i, node := range nodes {
@@ -120,7 +120,8 @@ func NewAskers(rt *network.Network, nodes []string, b *Board) []*Asker {
 	return askers
 }
 
-// Ask puts the answer on the board and says whether there was one.
+// Ask sends one status request, adds the reply to the board, and reports whether there was a valid
+// reply.
 func (a *Asker) Ask(ctx context.Context, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -139,8 +140,7 @@ func (a *Asker) Ask(ctx context.Context, limit time.Duration) bool {
 	return true
 }
 
-// AskAll asks all nodes at once and returns when all have answered or the
-// limit is over.
+// AskAll polls all nodes concurrently, and returns when all have replied or timed out.
 func AskAll(ctx context.Context, askers []*Asker, limit time.Duration) {
 	var wg sync.WaitGroup
 	for _, a := range askers {
@@ -149,7 +149,7 @@ func AskAll(ctx context.Context, askers []*Asker, limit time.Duration) {
 	wg.Wait()
 }
 
-// Watch asks one node again and again until ctx ends.
+// Watch polls the node every WatchPeriod until ctx is canceled.
 func (a *Asker) Watch(ctx context.Context, limit time.Duration) {
 	for {
 		a.Ask(ctx, limit)
@@ -159,12 +159,12 @@ func (a *Asker) Watch(ctx context.Context, limit time.Duration) {
 	}
 }
 
-// StatusLimit is how long an answer to status is waited for: a question may sit behind a message
-// that the node's inbox sleeps on.
+// StatusLimit returns the timeout of a status request. It grows with the latency, because the
+// request may queue behind a delayed message in the node's inbox.
 func StatusLimit(meanLatency time.Duration) time.Duration { return max(4*meanLatency, minStatusLimit) }
 
-// ProbeStatus finds out whether the program answers status, if somebody wants to know. It also
-// finds a program that keeps its answers in a buffer, which is told as an error.
+// ProbeStatus starts a throwaway node and, if wanted is set, reports whether it answers status. It
+// returns an error only if the program does not flush its stdout.
 func ProbeStatus(ctx context.Context, cfg process.Config, wanted bool) (answers bool, err error) {
 	err = probe(ctx, cfg, func(c *process.Cluster) {
 		if !wanted {
@@ -176,12 +176,12 @@ func ProbeStatus(ctx context.Context, cfg process.Config, wanted bool) (answers 
 	if bad := (*process.BufferError)(nil); errors.As(err, &bad) {
 		return false, err
 	}
-	return answers, nil // a program that does not even start is told of later
+	return answers, nil // the real test reports a program that does not start
 }
 
-// probe puts a question to a throwaway node, a cluster of one named probe0,
-// because a node may well die of a message type that it does not know, and
-// Maelstrom never sends ours. The error says that this node could not be started.
+// probe runs question against a throwaway single-node cluster, named probe0. A separate node is
+// needed because Maelstrom never sends the bench's extra message types, and a program may crash on
+// them. An error means that the node could not be started.
 func probe(ctx context.Context, cfg process.Config, question func(*process.Cluster)) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -189,7 +189,7 @@ func probe(ctx context.Context, cfg process.Config, question func(*process.Clust
 	cfg.Fail, cfg.Note, cfg.Warn = fail, func(*protocol.Violation) {}, func(string) {}
 	cfg.InitLimit = probeInitLimit
 	c, err := process.Start(ctx, cfg)
-	if errors.Is(err, context.DeadlineExceeded) { // slow, and not just clumsy
+	if errors.Is(err, context.DeadlineExceeded) { // it may just be slow: retry with the full timeout
 		cfg.InitLimit = 0
 		c, err = process.Start(ctx, cfg)
 	}

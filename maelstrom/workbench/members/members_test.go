@@ -12,7 +12,7 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// TestAdminAnswers: what an answer means, and what is wrong with it.
+// TestAdminAnswers checks how Interpret handles valid and invalid replies.
 func TestAdminAnswers(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -59,7 +59,7 @@ func TestAdminAnswers(t *testing.T) {
 	}
 }
 
-// TestSightings: what calls tell of the configuration.
+// TestSightings checks which configurations the calls confirm or make possible.
 func TestSightings(t *testing.T) {
 	t.Parallel()
 	voters := func(index int64, ids ...string) *Configuration { return &Configuration{Index: index, Voters: ids} }
@@ -69,7 +69,7 @@ func TestSightings(t *testing.T) {
 	seen := Sightings([]*Call{
 		ask(AdminConfiguration, 0, voters(4, "n0")),
 		ask(AdminRemove, 0, voters(5, "n1")),
-		ask(AdminConfiguration, 0, voters(4, "n0")), // old, or the other is undone
+		ask(AdminConfiguration, 0, voters(4, "n0")), // stale, or the earlier one was rolled back
 		ask(AdminRemove, AdminNotNow, nil),
 		ask(AdminRemove, history.Timeout, nil),
 		ask(AdminConfiguration, history.Timeout, nil),
@@ -87,11 +87,11 @@ func TestSightings(t *testing.T) {
 
 func TestElectionTimeoutOfTheNodes(t *testing.T) {
 	if got := ElectionTimeout(nil); got != defaultElectionTimeout {
-		t.Errorf("%v of nodes that say nothing", got)
+		t.Errorf("%v for nodes that report no timeout", got)
 	}
 	said := []Sample{{ElectionTimeoutMS: 600}, {}, {ElectionTimeoutMS: 200}, {ElectionTimeoutMS: -5}, {ElectionTimeoutMS: 650}, {ElectionTimeoutMS: 1 << 60}}
 	if got := ElectionTimeout(said); got != 600*time.Millisecond {
-		t.Errorf("%v, want the median of what is possible, 600 ms", got)
+		t.Errorf("%v, want the median of the plausible values, 600 ms", got)
 	}
 }
 

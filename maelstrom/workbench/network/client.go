@@ -12,17 +12,17 @@ import (
 // maxReply is how many bytes a reply may have.
 const maxReply = 8 << 20
 
-// Client is one client of the cluster. It has one outstanding request at a time. One goroutine
-// calls; any may deliver.
+// Client is one client of the cluster, with one outstanding request at a time. Only one goroutine
+// may send requests; any goroutine may deliver replies.
 type Client struct {
-	ID string // its name among the messages
+	ID string // its src and dest in messages
 	rt *Network
 
 	mu      sync.Mutex
 	lastID  int64          // the highest msg_id so far
 	waiting int64          // msg_id that RoundTrip waits for, or 0
-	asked   string         // whom it asked
-	open    map[int64]bool // requests that nobody has answered yet
+	asked   string         // the node that got the current request
+	open    map[int64]bool // unanswered requests
 	replies chan []byte    // holds the reply to waiting
 }
 
@@ -32,11 +32,11 @@ func newClient(rt *Network, id string) *Client {
 
 // Reply is the body of a reply.
 type Reply struct {
-	Line   []byte // as it came
+	Line   []byte // the raw JSON
 	Fields map[string]json.RawMessage
 }
 
-// Ask sends a request of a type and returns the reply. The client numbers it.
+// Ask sends a request of the given type with the next msg_id, and returns the reply.
 func (c *Client) Ask(ctx context.Context, dest, kind string, fields map[string]any) (Reply, error) {
 	body := map[string]any{"type": kind, "msg_id": c.lastID + 1}
 	for name, value := range fields {
@@ -53,8 +53,8 @@ func (c *Client) Ask(ctx context.Context, dest, kind string, fields map[string]a
 	return r, err
 }
 
-// RoundTrip sends the body of a request, which has a msg_id of its own, and returns the body of the
-// reply. Its error says why ctx ended.
+// RoundTrip sends a request body, which must have a msg_id, and returns the body of the reply. If
+// ctx is canceled first, the error is its cause.
 func (c *Client) RoundTrip(ctx context.Context, dest string, body []byte) ([]byte, error) {
 	var head struct {
 		MsgID int64 `json:"msg_id"`
@@ -77,14 +77,14 @@ func (c *Client) RoundTrip(ctx context.Context, dest string, body []byte) ([]byt
 	}
 }
 
-// Owed returns how many requests nobody has answered yet.
+// Owed returns the number of unanswered requests.
 func (c *Client) Owed() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.open)
 }
 
-// giveUp ends the wait, unless a reply came in at the same moment.
+// giveUp stops waiting and returns err, unless the reply has just arrived.
 func (c *Client) giveUp(err error) ([]byte, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -97,9 +97,9 @@ func (c *Client) giveUp(err error) ([]byte, error) {
 	}
 }
 
-// deliver takes a message that node sent to this client. A reply to a request
-// that was given up is discarded; anything else that is not the one reply to a
-// request is a fault, which Maelstrom does not see.
+// deliver handles a message that node sent to this client. It discards a late reply. Any other
+// message that is not the first reply to a request is a protocol fault, although Maelstrom ignores
+// it.
 func (c *Client) deliver(node string, m protocol.Message) *protocol.Fault {
 	if len(m.Body) > maxReply {
 		return &protocol.Fault{Why: fmt.Sprintf("it answers a client with %d bytes", len(m.Body)), Asks: "a reply has at most 8 MiB"}
@@ -116,7 +116,7 @@ func (c *Client) deliver(node string, m protocol.Message) *protocol.Fault {
 	delete(c.open, id)
 	if open && waiting {
 		c.waiting = 0
-		c.replies <- m.Body // has room: waiting was set
+		c.replies <- m.Body // cannot block: the channel is empty while waiting is set
 	}
 	c.mu.Unlock()
 
@@ -124,7 +124,7 @@ func (c *Client) deliver(node string, m protocol.Message) *protocol.Fault {
 	case !ok:
 		return &protocol.Fault{Why: fmt.Sprintf("it goes to client %s without an integer in_reply_to", c.ID), Asks: protocol.AskReply, Mild: true}
 	case !issued:
-		return &protocol.Fault{Why: fmt.Sprintf("it answers request %d of client %s, which never was", id, c.ID), Asks: protocol.AskReply, Mild: true}
+		return &protocol.Fault{Why: fmt.Sprintf("it answers request %d of client %s, which was never sent", id, c.ID), Asks: protocol.AskReply, Mild: true}
 	case !open:
 		return &protocol.Fault{Why: fmt.Sprintf("it answers request %d of client %s a second time", id, c.ID), Asks: protocol.AskReply, Mild: true}
 	}

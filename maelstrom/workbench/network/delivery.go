@@ -13,12 +13,12 @@ import (
 // feedBatch is how many bytes of due messages one write to a node may carry.
 const feedBatch = 64 << 10
 
-// Feed delivers a node's messages to its stdin until ctx ends. It is the only
-// reader of the node's inbox. A node that does not read blocks only this
-// goroutine; after a write error the messages are thrown away.
+// Feed writes a node's messages to its stdin until ctx is canceled. It is the only reader of the
+// node's inbox. A node that does not read blocks only this goroutine. After a write error, Feed
+// discards all further messages.
 func (rt *Network) Feed(ctx context.Context, id string, ib *inbox, stdin io.Writer) {
 	var batch bytes.Buffer
-	var batched []*parcel
+	var batched []*envelope
 	broken := false
 	for {
 		p := ib.poll(ctx)
@@ -29,7 +29,7 @@ func (rt *Network) Feed(ctx context.Context, id string, ib *inbox, stdin io.Writ
 			continue
 		}
 		if !rt.sleepUntil(ctx, p.deadline) {
-			ib.push(p) // abandon takes it down
+			ib.push(p) // so that Abandon records it
 			return
 		}
 		batch.Reset()
@@ -47,13 +47,12 @@ func (rt *Network) Feed(ctx context.Context, id string, ib *inbox, stdin io.Writ
 			_, err := stdin.Write(batch.Bytes())
 			broken = err != nil
 		}
-		rt.settle(batched, now, broken)
+		rt.recordDelivery(batched, now, broken)
 	}
 }
 
-// nextDue takes messages that are due already: with them, taking, testing the
-// partition and delivering fall into one instant.
-func (rt *Network) nextDue(id string, ib *inbox) *parcel {
+// nextDue returns the next message that is already due and not dropped by a partition, or nil.
+func (rt *Network) nextDue(id string, ib *inbox) *envelope {
 	for {
 		p := ib.pollDue(rt.Clock.Now())
 		if p == nil || !rt.drops(id, p) {
@@ -62,8 +61,8 @@ func (rt *Network) nextDue(id string, ib *inbox) *parcel {
 	}
 }
 
-// drops says whether the partition in force swallows p, and counts it.
-func (rt *Network) drops(id string, p *parcel) bool {
+// drops reports whether the current partition drops p, and records it if so.
+func (rt *Network) drops(id string, p *envelope) bool {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
 	if !p.server || !rt.weather.Grudge.Cuts(p.message.Src, id) {
@@ -74,8 +73,8 @@ func (rt *Network) drops(id string, p *parcel) bool {
 	return true
 }
 
-// settle counts and takes down messages that a node was written at some time, or not.
-func (rt *Network) settle(batch []*parcel, now time.Duration, lost bool) {
+// recordDelivery records a batch as received at now, or as lost.
+func (rt *Network) recordDelivery(batch []*envelope, now time.Duration, lost bool) {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
 	for _, p := range batch {
@@ -89,7 +88,8 @@ func (rt *Network) settle(batch []*parcel, now time.Duration, lost bool) {
 	}
 }
 
-// Abandon takes down what is still under way when everything has been stopped.
+// Abandon records the messages that are still in flight as lost. Call it after all nodes have
+// stopped.
 func (rt *Network) Abandon() {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
@@ -109,8 +109,8 @@ func (rt *Network) lose(ib *inbox, keep int) (lost int) {
 	return lost
 }
 
-// sleepUntil sleeps until the deadline. Maelstrom cuts the time left to whole
-// milliseconds once more, which makes it up to 1 ms early; so do quirks.
+// sleepUntil sleeps until the deadline. With Quirks, it truncates the remaining time to whole
+// milliseconds as Maelstrom does, and so returns up to 1 ms early.
 func (rt *Network) sleepUntil(ctx context.Context, deadline time.Duration) bool {
 	left := deadline - rt.Clock.Now()
 	if rt.Quirks {
@@ -125,12 +125,12 @@ func (rt *Network) sleepUntil(ctx context.Context, deadline time.Duration) bool 
 	return ok
 }
 
-// encode writes the line that a node gets: the message with Maelstrom's id.
+// encode returns the line that a node receives, including Maelstrom's message id.
 func encode(id int, m protocol.Message) []byte {
 	line := make([]byte, 0, len(m.Body)+len(m.Src)+len(m.Dest)+48)
 	line = append(line, `{"id":`...)
 	line = strconv.AppendInt(line, int64(id), 10)
-	line = append(line, `,"src":"`...) // ids are ours or checked: plain ASCII
+	line = append(line, `,"src":"`...) // IDs are generated or validated, so they need no escaping
 	line = append(line, m.Src...)
 	line = append(line, `","dest":"`...)
 	line = append(line, m.Dest...)

@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// Grudge maps a receiver to the senders whose messages it does not get. A nil
-// grudge cuts nothing. It is not changed once it is in force.
+// Grudge is a set of cut links: it maps a receiver to the senders whose messages it does not get. A
+// nil grudge cuts nothing. A grudge must not be modified once it is active.
 type Grudge map[string]map[string]bool
 
-// Cuts says whether messages from src to dest are dropped.
+// Cuts reports whether messages from src to dest are dropped.
 func (g Grudge) Cuts(src, dest string) bool { return g[dest][src] }
 
-// Linked says whether messages pass both ways. A node is linked to itself,
+// Linked reports whether messages pass both ways. A node is linked to itself,
 // unless it is down.
 func (g Grudge) Linked(a, b string) bool { return !g.Cuts(a, b) && !g.Cuts(b, a) }
 
@@ -31,8 +31,8 @@ func (g Grudge) Union(other Grudge) Grudge {
 	return sum
 }
 
-// Without returns a grudge that also cuts nodes that are down from everybody,
-// themselves included: they serve nobody.
+// Without returns a copy that also cuts the nodes in down from all nodes. That includes their links
+// to themselves, because they cannot serve any request.
 func (g Grudge) Without(down, nodes []string) Grudge {
 	sum := g.Union(nil)
 	for _, id := range down {
@@ -44,7 +44,7 @@ func (g Grudge) Without(down, nodes []string) Grudge {
 	return sum
 }
 
-// Lists returns the grudge with sorted lists, for the record.
+// Lists returns the grudge as sorted lists, for the history.
 func (g Grudge) Lists() map[string][]string {
 	out := map[string][]string{}
 	for dest, senders := range g {
@@ -58,7 +58,7 @@ func (g Grudge) Lists() map[string][]string {
 // Split cuts every link between the two sides.
 func Split(a, b []string) Grudge { return OneWay(a, b).Union(OneWay(b, a)) }
 
-// OneWay cuts the way from every sender to every receiver.
+// OneWay cuts the link from every sender to every receiver.
 func OneWay(senders, receivers []string) Grudge {
 	g := Grudge{}
 	for _, src := range senders {
@@ -69,7 +69,7 @@ func OneWay(senders, receivers []string) Grudge {
 	return g
 }
 
-// Cut adds a link, in one direction.
+// Cut cuts the link from src to dest, in that direction only.
 func (g Grudge) Cut(src, dest string) {
 	if g[dest] == nil {
 		g[dest] = map[string]bool{}
@@ -77,8 +77,8 @@ func (g Grudge) Cut(src, dest string) {
 	g[dest][src] = true
 }
 
-// Words says who was cut from whom: groups, where the network fell apart into
-// groups, or else whom each node went on to hear.
+// Words describes the grudge: as groups of nodes if it is a clean split, and otherwise by the
+// senders that each node cannot receive from.
 func (g Grudge) Words(nodes []string) string {
 	var groups [][]string
 	for _, id := range nodes {
@@ -91,7 +91,7 @@ func (g Grudge) Words(nodes []string) string {
 	}
 	if g.isSplit(nodes, groups) {
 		if len(groups) < 2 {
-			return "nobody"
+			return "none"
 		}
 		slices.SortStableFunc(groups, func(a, b []string) int { return cmp.Compare(len(a), len(b)) })
 		var parts []string
@@ -102,20 +102,20 @@ func (g Grudge) Words(nodes []string) string {
 	}
 	var parts []string
 	for _, dest := range nodes {
-		var deaf []string
+		var cut []string
 		for _, src := range nodes {
 			if g.Cuts(src, dest) {
-				deaf = append(deaf, src)
+				cut = append(cut, src)
 			}
 		}
-		if len(deaf) > 0 {
-			parts = append(parts, dest+" does not hear "+strings.Join(deaf, " "))
+		if len(cut) > 0 {
+			parts = append(parts, dest+" cannot receive from "+strings.Join(cut, " "))
 		}
 	}
 	return strings.Join(parts, "; ")
 }
 
-// isSplit says whether all links inside groups work and none between them.
+// isSplit reports whether all links inside groups work and none between them.
 func (g Grudge) isSplit(nodes []string, groups [][]string) bool {
 	of := map[string]int{}
 	for i, group := range groups {

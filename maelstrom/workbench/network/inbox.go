@@ -12,8 +12,8 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// parcel is a message on its way to a node.
-type parcel struct {
+// envelope is a message in flight to a node.
+type envelope struct {
 	id       int
 	message  protocol.Message
 	server   bool // from a node
@@ -22,22 +22,22 @@ type parcel struct {
 	seq      uint64
 }
 
-// parcelCost is about what a message costs beside its text, in bytes.
-const parcelCost = 200
+// envelopeCost approximates the memory of a message apart from its body, in bytes.
+const envelopeCost = 200
 
-func (p *parcel) cost() int64 { return int64(len(p.message.Body)) + parcelCost }
+func (p *envelope) cost() int64 { return int64(len(p.message.Body)) + envelopeCost }
 
-// entry is the parcel's line in the journal.
-func (p *parcel) entry(at time.Duration, f fate) journalEntry {
+// entry returns the journal entry for the message.
+func (p *envelope) entry(at time.Duration, f fate) journalEntry {
 	return journalEntry{id: p.id, message: p.message, sent: p.sent, at: at, fate: f}
 }
 
-// inbox is a node's queue by deadline, first come first served among equals.
+// inbox is a node's queue of messages, ordered by deadline and then by arrival.
 type inbox struct {
-	waiting *atomic.Int64 // bytes on their way to any node
+	waiting *atomic.Int64 // bytes in flight to all nodes; shared by all inboxes
 
 	mu    sync.Mutex
-	queue parcels
+	queue envelopes
 	seq   uint64
 	wake  chan struct{} // holds one token if something was pushed
 }
@@ -46,7 +46,7 @@ func newInbox(waiting *atomic.Int64) *inbox {
 	return &inbox{waiting: waiting, wake: make(chan struct{}, 1)}
 }
 
-func (ib *inbox) push(p *parcel) {
+func (ib *inbox) push(p *envelope) {
 	ib.mu.Lock()
 	p.seq = ib.seq
 	ib.seq++
@@ -59,9 +59,9 @@ func (ib *inbox) push(p *parcel) {
 	}
 }
 
-// poll takes the head, due or not, and waits if there is none; nil means that
-// ctx ended.
-func (ib *inbox) poll(ctx context.Context) *parcel {
+// poll removes the first message, even if it is not due yet. It blocks while the inbox is empty,
+// and returns nil if ctx is canceled.
+func (ib *inbox) poll(ctx context.Context) *envelope {
 	for {
 		ib.mu.Lock()
 		if len(ib.queue) > 0 {
@@ -78,8 +78,8 @@ func (ib *inbox) poll(ctx context.Context) *parcel {
 	}
 }
 
-// pollDue takes the head if it is due.
-func (ib *inbox) pollDue(now time.Duration) *parcel {
+// pollDue removes the first message if it is due, and otherwise returns nil.
+func (ib *inbox) pollDue(now time.Duration) *envelope {
 	ib.mu.Lock()
 	defer ib.mu.Unlock()
 	if len(ib.queue) == 0 || ib.queue[0].deadline > now {
@@ -88,7 +88,7 @@ func (ib *inbox) pollDue(now time.Duration) *parcel {
 	return ib.pop()
 }
 
-// size returns how many messages wait.
+// size returns the number of queued messages.
 func (ib *inbox) size() int {
 	ib.mu.Lock()
 	defer ib.mu.Unlock()
@@ -96,13 +96,13 @@ func (ib *inbox) size() int {
 }
 
 // trim keeps the messages that were sent first, up to a number, and returns the others.
-func (ib *inbox) trim(keep int) (removed []*parcel) {
+func (ib *inbox) trim(keep int) (removed []*envelope) {
 	ib.mu.Lock()
 	defer ib.mu.Unlock()
 	if len(ib.queue) <= keep {
 		return nil
 	}
-	slices.SortFunc(ib.queue, func(a, b *parcel) int { return cmp.Compare(a.id, b.id) })
+	slices.SortFunc(ib.queue, func(a, b *envelope) int { return cmp.Compare(a.id, b.id) })
 	ib.queue, removed = slices.Clone(ib.queue[:keep]), ib.queue[keep:]
 	heap.Init(&ib.queue)
 	for _, p := range removed {
@@ -111,14 +111,14 @@ func (ib *inbox) trim(keep int) (removed []*parcel) {
 	return removed
 }
 
-// pop takes the head. The caller holds mu.
-func (ib *inbox) pop() *parcel {
-	p := heap.Pop(&ib.queue).(*parcel)
+// pop removes the first message. The caller holds mu.
+func (ib *inbox) pop() *envelope {
+	p := heap.Pop(&ib.queue).(*envelope)
 	ib.waiting.Add(-p.cost())
 	return p
 }
 
-// busiest returns who has sent most of what waits, and how many bytes that is.
+// busiest returns the sender with the most queued bytes, and that number of bytes.
 func (ib *inbox) busiest() (src string, bytes int64) {
 	ib.mu.Lock()
 	defer ib.mu.Unlock()
@@ -131,22 +131,22 @@ func (ib *inbox) busiest() (src string, bytes int64) {
 	return src, bytes
 }
 
-type parcels []*parcel
+type envelopes []*envelope
 
-func (q parcels) Len() int { return len(q) }
+func (q envelopes) Len() int { return len(q) }
 
-func (q parcels) Less(i, j int) bool {
+func (q envelopes) Less(i, j int) bool {
 	if q[i].deadline != q[j].deadline {
 		return q[i].deadline < q[j].deadline
 	}
 	return q[i].seq < q[j].seq
 }
 
-func (q parcels) Swap(i, j int) { q[i], q[j] = q[j], q[i] }
+func (q envelopes) Swap(i, j int) { q[i], q[j] = q[j], q[i] }
 
-func (q *parcels) Push(x any) { *q = append(*q, x.(*parcel)) }
+func (q *envelopes) Push(x any) { *q = append(*q, x.(*envelope)) }
 
-func (q *parcels) Pop() any {
+func (q *envelopes) Pop() any {
 	old := *q
 	last := old[len(old)-1]
 	old[len(old)-1] = nil

@@ -16,22 +16,22 @@ import (
 )
 
 const (
-	// journalBacklog is how many bytes of messages may wait for the disk. What
-	// comes while it is full is counted and left out.
+	// journalBacklog limits the bytes of messages that wait to be written. Messages that arrive
+	// while the backlog is full are counted and omitted.
 	journalBacklog = 16 << 20
-	// journalEntryCost is what a waiting message costs beside its text, in bytes.
+	// journalEntryCost approximates the memory of an entry apart from its body, in bytes.
 	journalEntryCost = 128
 	// JournalBuffer is how many bytes are written at a time.
 	JournalBuffer = 256 << 10
 )
 
-// fate is how a message ended.
+// fate is the outcome of a message.
 type fate int
 
 const (
-	FateReceived fate = iota // it has arrived
-	FateDropped              // by a partition
-	FateLost                 // a fault took it, or its node did not take it before the test ended
+	FateReceived fate = iota // delivered
+	FateDropped              // dropped by a partition
+	FateLost                 // lost to another fault, or still in flight at the end of the test
 )
 
 // journalEntry is a message whose fate is known.
@@ -42,18 +42,17 @@ type journalEntry struct {
 	fate     fate
 }
 
-// MessagesFile has every message.
+// MessagesFile is the name of the journal's file.
 const MessagesFile = "messages.jsonl"
 
-// Journal writes every message to messages.jsonl, one per line, in the order
-// in which their fates were known. Whoever adds one never waits for the disk:
-// entries wait in memory for one goroutine. A nil journal takes nothing. Safe
-// for concurrent use.
+// Journal writes every message to messages.jsonl, one per line, in the order in which their
+// outcomes became known. Adding a message never blocks on the disk, because a separate goroutine
+// writes the queued entries. A nil Journal discards everything. Journal is safe for concurrent use.
 type Journal struct {
 	file  io.WriteCloser
 	limit int64 // bytes of the file
 	done  chan struct{}
-	wake  chan struct{} // holds one token if there is something to do
+	wake  chan struct{} // holds one token if there is work
 
 	mu      sync.Mutex
 	waiting []journalEntry
@@ -61,7 +60,7 @@ type Journal struct {
 	omitted int  // messages that came while the backlog was full
 	begun   bool // start is known
 	closed  bool
-	start   time.Duration // zero of the times written
+	start   time.Duration // origin of the written times
 
 	// These belong to the writing goroutine until done is closed.
 	written int64
@@ -71,7 +70,7 @@ type Journal struct {
 	failure error
 }
 
-// OpenJournal starts a journal in dir of at most limit MiB; 0 keeps none.
+// OpenJournal creates a journal of at most limit MiB in dir. If limit is 0, it returns nil.
 func OpenJournal(dir string, limit int) (*Journal, error) {
 	if limit == 0 {
 		return nil, nil
@@ -89,7 +88,7 @@ func newJournal(file io.WriteCloser, limit int64) *Journal {
 	return j
 }
 
-// add takes a message in. The caller may hold the router's lock.
+// add queues a message. The caller may hold the network's lock.
 func (j *Journal) add(e journalEntry) {
 	if j == nil {
 		return
@@ -103,18 +102,18 @@ func (j *Journal) add(e journalEntry) {
 		j.waiting = append(j.waiting, e)
 	}
 	j.mu.Unlock()
-	j.nudge()
+	j.notify()
 }
 
-func (j *Journal) nudge() {
+func (j *Journal) notify() {
 	select {
 	case j.wake <- struct{}{}:
 	default:
 	}
 }
 
-// Begin makes start the zero of all times. Nothing is written before: messages
-// that are older, such as init, get negative times.
+// Begin sets the origin of all times. The journal holds entries back until then, and earlier
+// messages, such as init, get negative times.
 func (j *Journal) Begin(start time.Duration) {
 	if j == nil {
 		return
@@ -122,10 +121,10 @@ func (j *Journal) Begin(start time.Duration) {
 	j.mu.Lock()
 	j.start, j.begun = start, true
 	j.mu.Unlock()
-	j.nudge()
+	j.notify()
 }
 
-// Close writes what waits and a last line that says how complete the file is.
+// Close writes the queued entries and a summary line that says whether messages are missing.
 func (j *Journal) Close() error {
 	if j == nil {
 		return nil
@@ -133,7 +132,7 @@ func (j *Journal) Close() error {
 	j.mu.Lock()
 	j.closed = true
 	j.mu.Unlock()
-	j.nudge()
+	j.notify()
 	<-j.done
 	return j.failure
 }
@@ -159,7 +158,7 @@ func (j *Journal) write() {
 	j.failure = errors.Join(j.failure, err, w.Flush(), j.file.Close())
 }
 
-// take empties the backlog, unless it is too early to know the times.
+// take removes and returns the backlog, unless the origin of times is still unknown.
 func (j *Journal) take() (batch []journalEntry, closed bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -185,7 +184,7 @@ func (j *Journal) put(w io.Writer, line []byte, at time.Duration) {
 	_, j.failure = w.Write(line)
 }
 
-// summary tells, in the last line, whether messages are missing and why.
+// summary returns the text of the last line: the number of messages, and why any are missing.
 func (j *Journal) summary() string {
 	text := fmt.Sprintf("%d messages", j.lines)
 	if j.skipped > 0 && j.failure == nil {

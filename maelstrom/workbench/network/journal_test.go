@@ -17,7 +17,7 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// memoryFile is a file in memory whose writes wait for open, unless it is nil.
+// memoryFile is an in-memory file. If open is not nil, writes block on it.
 type memoryFile struct {
 	bytes.Buffer
 	open   chan struct{}
@@ -63,8 +63,8 @@ func (slowNode) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// TestReceivedBeforeItIsWritten: a node can answer before the write to it returns. On record its
-// answer must not come before what it answers.
+// A node can reply before the write to its stdin returns. The journal must still show the request
+// as received before the reply was sent.
 func TestReceivedBeforeItIsWritten(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -95,7 +95,7 @@ func TestJournalLines(t *testing.T) {
 	j := newJournal(f, 1<<20)
 	early := entryOf(0, `{"type":"init"}`)
 	early.sent, early.at = time.Second, 2*time.Second
-	j.add(early) // before anybody knows when the first operation is
+	j.add(early) // before Begin
 	j.Begin(4 * time.Second)
 	dropped := entryOf(1, `{"type":"read","key":3}`)
 	dropped.fate = FateDropped
@@ -117,8 +117,8 @@ func TestJournalLines(t *testing.T) {
 	}
 }
 
-// TestJournalLimit: the file stops at its limit without a hole, even for a
-// later message that would fit, and says so.
+// At its size limit, the journal omits all later messages, even those that would fit, and its
+// summary says so.
 func TestJournalLimit(t *testing.T) {
 	t.Parallel()
 	f := &memoryFile{}
@@ -141,8 +141,8 @@ func TestJournalLimit(t *testing.T) {
 	}
 }
 
-// TestJournalBacklog: a disk that does not move holds nobody up, costs a
-// bounded amount of memory, and what it cost is said.
+// A stalled disk does not block add, memory stays bounded, and the summary counts the omitted
+// messages.
 func TestJournalBacklog(t *testing.T) {
 	t.Parallel()
 	f := &memoryFile{open: make(chan struct{})}
@@ -155,7 +155,7 @@ func TestJournalBacklog(t *testing.T) {
 		j.add(e) // would hang here if it waited for the disk
 		j.mu.Lock()
 		if j.size > journalBacklog {
-			t.Errorf("%d bytes wait", j.size)
+			t.Errorf("%d bytes are queued", j.size)
 		}
 		j.mu.Unlock()
 	}
@@ -196,12 +196,12 @@ func TestNoJournal(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, MessagesFile)); err == nil {
-		t.Error("there is a file all the same")
+		t.Error("a disabled journal created a file")
 	}
 }
 
-// TestJournalOfRouter: a message is received, dropped, or lost because the test
-// ended while it was waited for or stood behind such a one.
+// The journal records a message as received, as dropped, or as lost if it was still in flight at
+// the end.
 func TestJournalOfRouter(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

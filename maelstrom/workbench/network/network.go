@@ -1,5 +1,5 @@
-// Package network carries messages between nodes and clients as Maelstrom does: with delays,
-// through faults, and with a journal that has every one of them.
+// Package network routes messages between nodes and clients as Maelstrom does, with delays and
+// faults, and records them in a journal.
 package network
 
 import (
@@ -17,25 +17,24 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// Network is the network. It carries messages between nodes and clients as
-// Maelstrom does: each node has one queue, ordered by deadline, and one
-// goroutine that takes the head of it, drops it if the sender is cut off *at
-// that moment*, and otherwise sleeps until it is due while everything behind
-// it waits. Clients have neither delay nor partitions. Safe for concurrent use.
+// Network routes messages between nodes and clients as Maelstrom does. Each node has one queue,
+// ordered by deadline, and one goroutine that serves it. That goroutine removes the first message
+// and drops it if its link is cut at that moment. Otherwise it sleeps until the message is due,
+// which blocks all messages behind it. Client links have no delay and no partitions. Network is
+// safe for concurrent use.
 type Network struct {
 	Config
-	unit    time.Duration // the mean latency, or what stands for it in faults
-	waiting atomic.Int64  // bytes on their way to nodes
-	flooded bool          // these were too many, and who sent them has been looked for
+	unit    time.Duration // the mean latency, at least leastUnit; scales the delays of faults
+	waiting atomic.Int64  // bytes in flight to nodes
+	flooded bool          // waiting has reached maxWaiting, and flood has handled that
 	Late    clock.Lateness
-	// logSend and logRecv show messages to a person; they do nothing unless
-	// asked for.
+	// logSend and logRecv print messages on stderr, if enabled.
 	logSend, logRecv func(protocol.Message)
 	mu               sync.Mutex
 	nodes            map[string]*inbox
 	clients          map[string]*Client
-	links            map[[2]string]chance
-	talk             map[[2]string]bool // the first node has sent the second one more than replies
+	links            map[[2]string]linkRand
+	talk             map[[2]string]bool // links (src, dest) that have carried a message other than a reply
 	weather          Weather
 	lastID           int
 	clientN          int
@@ -49,21 +48,21 @@ type Stats struct {
 	All     Traffic `json:"all"`
 	Clients Traffic `json:"clients"`
 	Servers Traffic `json:"servers"`
-	// Uncounted says that the nodes run elsewhere, and not all of them say what they send each other.
+	// Uncounted reports that the nodes are remote and not all of them report message counts.
 	Uncounted bool `json:"uncounted,omitempty"`
 	// ServersByType counts sent messages between nodes by their body's type.
 	ServersByType map[string]int `json:"servers_by_type"`
 	// Services says how Maelstrom's services were used, by name.
 	Services map[string]Uses `json:"services"`
-	// Dropped counts messages that a partition swallowed; Lost those that were
-	// lost to other faults; Duplicated those that arrived twice.
+	// Dropped counts messages dropped by partitions, Lost those lost to other faults, and
+	// Duplicated those delivered twice.
 	Dropped    int `json:"dropped"`
 	Lost       int `json:"lost"`
 	Duplicated int `json:"duplicated"`
 	// LateReplies counts replies that came after their client gave up.
 	LateReplies int `json:"late_replies"`
-	// ForeignReplies counts replies from a node other than the one asked. They
-	// take the client's free link, so message and latency figures flatter.
+	// ForeignReplies counts replies from a node other than the one that got the request. They save
+	// a hop between nodes, so message counts and latencies are understated.
 	ForeignReplies int `json:"foreign_replies"`
 	// SpoofedSources counts messages whose src was not the node's own id.
 	SpoofedSources int `json:"spoofed_sources"`
@@ -78,20 +77,20 @@ type Traffic struct {
 	Bytes    int64 `json:"bytes"`
 }
 
-// Config says what a network is like.
+// Config configures a network.
 type Config struct {
 	Clock clock.Clock
 	Sleep clock.Sleeper
 	Seed  uint64
 	Delay Delay // between nodes
-	// Quirks makes delays as short as Maelstrom's are.
+	// Quirks truncates delays to whole milliseconds on delivery, as Maelstrom does.
 	Quirks bool
 	// Redeliver keeps the oldest messages to a node that is down for its next process. Otherwise
 	// all of them are lost.
 	Redeliver bool
-	// ShowSent and showReceived show messages to a person, on stderr.
+	// ShowSent and ShowReceived print each message on stderr when it is sent or received.
 	ShowSent, ShowReceived bool
-	Journal                *Journal // takes down every message, or nil
+	Journal                *Journal // records every message; may be nil
 }
 
 // Delay is how long messages between nodes take, in whole milliseconds, as in Maelstrom.
@@ -130,7 +129,7 @@ func New(cfg Config) *Network {
 		nodes:   map[string]*inbox{},
 		clients: map[string]*Client{},
 		unit:    max(cfg.Delay.Mean, leastUnit),
-		links:   map[[2]string]chance{},
+		links:   map[[2]string]linkRand{},
 		talk:    map[[2]string]bool{},
 		logSend: messageLog(cfg.ShowSent, "send"),
 		logRecv: messageLog(cfg.ShowReceived, "recv"),
@@ -138,7 +137,7 @@ func New(cfg Config) *Network {
 	}
 }
 
-// messageLog returns what shows messages on stderr, if wanted.
+// messageLog returns a function that prints messages on stderr, or does nothing if not wanted.
 func messageLog(wanted bool, what string) func(protocol.Message) {
 	if !wanted {
 		return func(protocol.Message) {}
@@ -164,7 +163,7 @@ func (rt *Network) Inbox(id string) *inbox {
 	return rt.nodes[id]
 }
 
-// AddClient opens a client with the next id of the one counter for all.
+// AddClient opens a client with the next unused ID.
 func (rt *Network) AddClient() *Client {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
@@ -181,7 +180,7 @@ func (rt *Network) CloseClient(c *Client) {
 	delete(rt.clients, c.ID)
 }
 
-// SetWeather replaces what is in force of faults.
+// SetWeather replaces the active network faults.
 func (rt *Network) SetWeather(w Weather) {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
@@ -211,7 +210,7 @@ func (rt *Network) Snapshot() Stats {
 	return s
 }
 
-// Talk returns to which others each node has sent messages that are no replies.
+// Talk returns, for each node, the nodes to which it has sent messages other than replies.
 func (rt *Network) Talk() map[string][]string {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
@@ -225,15 +224,15 @@ func (rt *Network) Talk() map[string][]string {
 	return to
 }
 
-// CountSilenced counts a line that nobody reads, as its node is silenced.
+// CountSilenced counts a line that was ignored because its node is silenced.
 func (rt *Network) CountSilenced() {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
 	rt.stats.SilencedLines++
 }
 
-// SendFromNode carries a message that node printed, after checking its ends. A
-// mild fault does not keep it from being carried.
+// SendFromNode validates the src and dest of a message that node printed, and routes it. A message
+// with a mild fault is still delivered.
 func (rt *Network) SendFromNode(node string, m protocol.Message) *protocol.Fault {
 	rt.mu.Lock()
 	spoof := rt.judgeSource(node, m.Src)
@@ -262,12 +261,12 @@ func (rt *Network) SendFromNode(node string, m protocol.Message) *protocol.Fault
 	return spoof
 }
 
-// maxWaiting is how many bytes of messages may be on their way to nodes.
+// maxWaiting limits the bytes of messages in flight to nodes.
 const maxWaiting = 512 << 20
 
-// flood is for a message that comes when nodes have sent much faster than others take it. The
-// message is lost, and the first time it is said who does that most. What waits for nodes that the
-// bench has stopped is nobody's fault. The caller holds mu.
+// flood handles a message that exceeds maxWaiting. It counts the message as lost and, the first
+// time, returns a fault that names the heaviest sender. Messages to paused nodes do not count
+// against their sender, because the bench caused that backlog. The caller holds mu.
 func (rt *Network) flood() *protocol.Fault {
 	rt.stats.Lost++
 	if rt.flooded {
@@ -282,17 +281,17 @@ func (rt *Network) flood() *protocol.Fault {
 	}
 	clear := most >= maxWaiting/10
 	if rt.flooded = clear || len(rt.weather.Paused) == 0; !clear {
-		return nil // nobody stands out: the machine is too slow for so many nodes
+		return nil // no sender dominates: the machine is too slow for this many nodes
 	}
 	return &protocol.Fault{
 		Node: from, Mild: true,
-		Why:  fmt.Sprintf("it sends to %s much faster than that takes it: %d MiB wait", to, most>>20),
-		Asks: "a node sends no more than its peers can take",
+		Why:  fmt.Sprintf("it sends to %s much faster than that node reads: %d MiB are queued", to, most>>20),
+		Asks: "a node sends no more than its peers can read",
 	}
 }
 
-// judgeSource tells a src that is not the sender's own: Maelstrom only asks
-// that somebody has it, and gives a client's the client's free links.
+// judgeSource returns a fault if src is not the sender's own ID. Maelstrom only requires that the
+// ID exists, and does not delay a message whose src is a client.
 func (rt *Network) judgeSource(node, src string) *protocol.Fault {
 	if src == node {
 		return nil
@@ -303,19 +302,19 @@ func (rt *Network) judgeSource(node, src string) *protocol.Fault {
 	if !isNode && !isClient {
 		return &protocol.Fault{Why: fmt.Sprintf("its src %q is unknown", src), Asks: protocol.AskSrc}
 	}
-	return &protocol.Fault{Why: fmt.Sprintf("its src %q is somebody else's", src), Asks: protocol.AskSrc, Mild: true}
+	return &protocol.Fault{Why: fmt.Sprintf("its src %q is the ID of another node or client", src), Asks: protocol.AskSrc, Mild: true}
 }
 
-// sendFromClient carries a request.
+// sendFromClient routes a client's request.
 func (rt *Network) sendFromClient(m protocol.Message) {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
 	rt.post(m)
 }
 
-// post numbers and counts a message and, if it goes to a node, queues it. The
-// caller holds mu and has checked both ends. Clients have no queue here: their
-// links have no delay, so the caller hands the message over at once.
+// post numbers and counts a message, and queues it if its destination is a node. The caller holds
+// mu and has validated src and dest. Client links have no delay and no queue, so the caller
+// delivers messages to clients itself.
 func (rt *Network) post(m protocol.Message) {
 	id := rt.lastID
 	rt.lastID++
@@ -333,7 +332,7 @@ func (rt *Network) post(m protocol.Message) {
 	}
 	late := []time.Duration{0}
 	if server {
-		l := rt.chance(m.Src, m.Dest)
+		l := rt.linkRand(m.Src, m.Dest)
 		delay := rt.Delay.draw(l.delays)
 		if !rt.isService(m.Src) && !rt.isService(m.Dest) {
 			late = rt.weather.fate(l.faults, m.Src, m.Dest, rt.unit)
@@ -357,19 +356,19 @@ func (rt *Network) post(m protocol.Message) {
 	}
 	rt.stats.Duplicated += len(late) - 1
 	for _, delay := range late {
-		ib.push(&parcel{id: id, message: m, server: server, sent: now, deadline: now + delay})
+		ib.push(&envelope{id: id, message: m, server: server, sent: now, deadline: now + delay})
 	}
 }
 
-// chance is what is random about an ordered pair of nodes.
-type chance struct{ delays, faults *rand.Rand }
+// linkRand holds the random streams of a directed link.
+type linkRand struct{ delays, faults *rand.Rand }
 
-func (rt *Network) chance(src, dest string) chance {
+func (rt *Network) linkRand(src, dest string) linkRand {
 	key := [2]string{src, dest}
 	l, ok := rt.links[key]
 	if !ok {
 		name := src + ">" + dest
-		l = chance{clock.Stream(rt.Seed, "delay", name), clock.Stream(rt.Seed, "fate", name)}
+		l = linkRand{clock.Stream(rt.Seed, "delay", name), clock.Stream(rt.Seed, "fate", name)}
 		rt.links[key] = l
 	}
 	return l
@@ -407,7 +406,7 @@ func (rt *Network) countReceived(server bool) {
 	}
 }
 
-// countReply counts replies that are legal but worth knowing.
+// countReply counts replies that are allowed but affect the statistics.
 func (rt *Network) countReply(late, foreign bool) {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// recorder is a node's stdin: it notes what arrives and when.
+// recorder is a node's stdin that records each line and its arrival time.
 type recorder struct {
 	mu    sync.Mutex
 	clock clock.Clock
@@ -74,8 +74,7 @@ func constantLatency(ms int) Config {
 	return Config{Clock: clock.New(), Sleep: clock.Sleep, Seed: 5, Delay: Delay{Mean: time.Duration(ms) * time.Millisecond, Dist: DistConstant}}
 }
 
-// TestHeadOfLine: while the head of the queue is waited for, nothing else gets
-// through, not even a client's request, which itself has no delay.
+// While the first message is not due, it blocks all others, even a client request without delay.
 func TestHeadOfLine(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -103,7 +102,7 @@ func TestHeadOfLine(t *testing.T) {
 	})
 }
 
-// TestPartitionAtPoll: a message is judged when it is taken, not when it is due.
+// A partition applies when a message is dequeued, not when it is due.
 func TestPartitionAtPoll(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -131,7 +130,7 @@ func TestPartitionAtPoll(t *testing.T) {
 	})
 }
 
-// TestOneWayGrudge: only the named direction is cut, and self-sends never.
+// Only the named direction is cut, and self-sends never.
 func TestOneWayGrudge(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -150,7 +149,7 @@ func TestOneWayGrudge(t *testing.T) {
 	})
 }
 
-// TestQuirkTruncates: Maelstrom sleeps a whole number of milliseconds.
+// Maelstrom sleeps a whole number of milliseconds.
 func TestQuirkTruncates(t *testing.T) {
 	t.Parallel()
 	for quirks, want := range map[bool]string{false: "a@10 b@19.9", true: "a@10 b@19"} {
@@ -233,7 +232,7 @@ func TestLatencyDistributions(t *testing.T) {
 	}
 }
 
-// TestDelaysDependOnSeedAlone: the k-th delay of a link is the same whatever
+// The k-th delay of a link is the same whatever
 // other links do.
 func TestDelaysDependOnSeedAlone(t *testing.T) {
 	t.Parallel()
@@ -245,9 +244,9 @@ func TestDelaysDependOnSeedAlone(t *testing.T) {
 		var out []time.Duration
 		for range 20 {
 			for range others {
-				rt.Delay.draw(rt.chance("n1", "n0").delays)
+				rt.Delay.draw(rt.linkRand("n1", "n0").delays)
 			}
-			out = append(out, rt.Delay.draw(rt.chance("n0", "n1").delays))
+			out = append(out, rt.Delay.draw(rt.linkRand("n0", "n1").delays))
 		}
 		return out
 	}
@@ -277,7 +276,7 @@ func TestClientTimesOutAndDiscardsLateReplies(t *testing.T) {
 		go func() { r, err = c.Ask(t.Context(), "n0", "q", nil); close(done) }()
 		synctest.Wait()
 		if f := answer("n0", 1); f != nil {
-			t.Error("a late reply is no fault", f)
+			t.Error("a late reply was reported as a fault", f)
 		}
 		if f := answer("n2", 2); f != nil {
 			t.Error(f)
@@ -297,21 +296,21 @@ func TestClientTimesOutAndDiscardsLateReplies(t *testing.T) {
 	})
 }
 
-// checkStrayReplies: what is not the one reply to a request is a fault that
-// Maelstrom puts up with, unless the client is gone.
+// checkStrayReplies verifies that any message other than the first reply to a request is a mild
+// fault, and a severe one if the client is closed.
 func checkStrayReplies(t *testing.T, rt *Network, c *Client, answer func(string, int) *protocol.Fault) {
 	t.Helper()
-	for id, why := range map[int]string{1: "second time", 2: "second time", 3: "never was", 0: "never was"} {
+	for id, why := range map[int]string{1: "second time", 2: "second time", 3: "was never sent", 0: "was never sent"} {
 		if f := answer("n0", id); f == nil || !strings.Contains(f.Why, why) || !f.Mild {
 			t.Errorf("%d: %+v", id, f)
 		}
 	}
 	if f := rt.SendFromNode("n0", protocol.Message{Src: "n0", Dest: c.ID, Body: []byte(`{"in_reply_to":"2"}`)}); f == nil {
-		t.Error("a string is no msg_id")
+		t.Error("a string was accepted as in_reply_to")
 	}
 	rt.CloseClient(c)
 	if f := answer("n0", 2); f == nil || f.Mild || !strings.Contains(f.Why, "unknown") {
-		t.Error("a closed client is unknown")
+		t.Error("a message to a closed client was not rejected")
 	}
 }
 
@@ -323,7 +322,7 @@ func TestEncode(t *testing.T) {
 	}
 }
 
-// TestFate: how often the weather does what it threatens.
+// TestFate checks the rates of loss, duplication and reordering.
 func TestFate(t *testing.T) {
 	t.Parallel()
 	const n = 20_000
@@ -331,7 +330,7 @@ func TestFate(t *testing.T) {
 	r := clock.Stream(1, "fate", "a>b")
 	before := *r
 	if late := (Weather{}).fate(r, "a", "b", unit); len(late) != 1 || late[0] != 0 || *r != before {
-		t.Errorf("a clear day: %v", late)
+		t.Errorf("without faults: %v", late)
 	}
 	for name, c := range map[string]struct {
 		weather               Weather
@@ -377,10 +376,10 @@ func TestGrudgeWords(t *testing.T) {
 	oneWay := Grudge{}
 	oneWay.Cut("n0", "n1")
 	for want, g := range map[string]Grudge{
-		"nobody":              nil,
-		"n1 | n0 n2":          Split(nodes[1:2], []string{"n0", "n2"}),
-		"n1 does not hear n0": oneWay,
-		"n0 does not hear n2; n1 does not hear n0; n2 does not hear n1": OneWay([]string{"n2"}, []string{"n0"}).Union(OneWay([]string{"n0"}, []string{"n1"})).Union(OneWay([]string{"n1"}, []string{"n2"})),
+		"none":                      nil,
+		"n1 | n0 n2":                Split(nodes[1:2], []string{"n0", "n2"}),
+		"n1 cannot receive from n0": oneWay,
+		"n0 cannot receive from n2; n1 cannot receive from n0; n2 cannot receive from n1": OneWay([]string{"n2"}, []string{"n0"}).Union(OneWay([]string{"n0"}, []string{"n1"})).Union(OneWay([]string{"n1"}, []string{"n2"})),
 	} {
 		if got := g.Words(nodes); got != want {
 			t.Errorf("%q, not %q", got, want)
@@ -388,11 +387,11 @@ func TestGrudgeWords(t *testing.T) {
 	}
 }
 
-// A node that sends more than others take ends the test, unless it is the bench that keeps them
-// from it.
+// A node that sends faster than its peers read is reported, unless the bench has paused those
+// peers.
 func TestFloodIsBlamedOnTheSender(t *testing.T) {
 	t.Parallel()
-	rt := New(constantLatency(0)) // nobody takes anything
+	rt := New(constantLatency(0)) // no node reads
 	for _, id := range protocol.Names(3) {
 		rt.AddNode(id)
 	}
@@ -407,22 +406,22 @@ func TestFloodIsBlamedOnTheSender(t *testing.T) {
 		}
 	}
 	if s := rt.Snapshot(); s.Lost != 1 || rt.waiting.Load() > maxWaiting+10_000 {
-		t.Errorf("%d messages were lost, and %d bytes wait", s.Lost, rt.waiting.Load())
+		t.Errorf("%d messages were lost, and %d bytes are queued", s.Lost, rt.waiting.Load())
 	}
 	rt.SetWeather(Weather{})
 	if f := send("n2", "n1"); f == nil || f.Node != "n0" || !strings.Contains(f.Why, "faster") {
 		t.Errorf("%+v", f)
 	}
 	if f := send("n0", "n1"); f != nil {
-		t.Error("it is said again")
+		t.Error("the flood was reported twice")
 	}
 	rt.Abandon()
 	if left := rt.waiting.Load(); left != 0 {
-		t.Errorf("%d bytes wait for nobody", left)
+		t.Errorf("%d bytes are still queued", left)
 	}
 }
 
-// Types of messages are names, and there are not many; a reply has a size.
+// The number and length of counted message types are bounded, and so is the size of a reply.
 func TestOddMessagesAreBounded(t *testing.T) {
 	t.Parallel()
 	rt := New(constantLatency(0))
@@ -441,7 +440,7 @@ func TestOddMessagesAreBounded(t *testing.T) {
 	}
 }
 
-// TestTalk: replies are no talk, nor is what services say, nor what clients ask.
+// Talk excludes replies, and messages of services and clients.
 func TestTalk(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

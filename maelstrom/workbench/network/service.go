@@ -8,38 +8,38 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// Service takes the body of a request and returns that of its reply, or nil. The age is how many
-// writes were missing from the state that answered.
+// Service handles a request body and returns the body of the reply, or nil. age is the number of
+// writes that were missing from the state that served the request.
 type Service func(client string, body []byte) (reply []byte, age int)
 
-// Uses is what nodes did with a service.
+// Uses counts the requests to a service.
 type Uses struct {
 	Requests int `json:"requests"`
-	// Stale counts answers from a state that was not the latest; Oldest is how many writes were
-	// missing from the oldest of them.
+	// Stale counts replies from an outdated state. Oldest is the largest number of writes that such
+	// a state was missing.
 	Stale  int `json:"stale"`
 	Oldest int `json:"oldest"`
 }
 
-// Serve makes a service a peer of the nodes until ctx ends. Requests and replies take as long as
-// between nodes, but no fault touches them.
+// Serve runs a service until ctx is canceled. Its messages have the same latency as messages
+// between nodes, but faults do not affect them.
 func (rt *Network) Serve(ctx context.Context, name string, s Service) {
 	ib := rt.AddNode(name)
 	rt.mu.Lock()
 	rt.stats.Services[name] = Uses{}
 	rt.mu.Unlock()
-	rt.Feed(ctx, name, ib, &servant{rt, name, s})
+	rt.Feed(ctx, name, ib, &serviceInput{rt, name, s})
 }
 
-// servant is the stdin of a service.
-type servant struct {
+// serviceInput adapts a Service to the stdin that Feed writes to.
+type serviceInput struct {
 	rt   *Network
 	name string
 	call Service
 }
 
-// Write answers whole lines.
-func (s *servant) Write(lines []byte) (int, error) {
+// Write handles one request per line. It expects whole lines.
+func (s *serviceInput) Write(lines []byte) (int, error) {
 	for line := range bytes.Lines(lines) {
 		var m struct {
 			Src  string
@@ -55,7 +55,7 @@ func (s *servant) Write(lines []byte) (int, error) {
 	return len(lines), nil
 }
 
-// reply carries what a service says.
+// reply counts and routes a service's reply.
 func (rt *Network) reply(m protocol.Message) {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
@@ -69,7 +69,7 @@ func (rt *Network) reply(m protocol.Message) {
 	rt.post(m)
 }
 
-// isService says whether somebody is one.
+// isService reports whether id names a service.
 func (rt *Network) isService(id string) bool {
 	_, is := rt.stats.Services[id]
 	return is

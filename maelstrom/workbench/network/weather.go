@@ -5,36 +5,34 @@ import (
 	"time"
 )
 
-// How badly a link behaves under a fault of that name.
+// Severity of the link faults.
 const (
 	// lossShare is the share of messages that get lost.
 	lossShare = 0.2
 	// duplicateShare is the share of messages that arrive twice.
 	duplicateShare = 0.2
-	// reorderShare is the share of messages that are held back, so that later
-	// ones overtake them, by up to reorderLatencies mean latencies.
+	// reorderShare is the share of messages that get an extra delay of up to reorderLatencies mean
+	// latencies, so that later messages overtake them.
 	reorderShare     = 0.3
 	reorderLatencies = 4
-	// slowLatencies is by how many mean latencies everything to and from a slow
-	// node is late.
+	// slowLatencies is the extra delay of messages to and from a slow node, in mean latencies.
 	slowLatencies = 5
-	// leastUnit stands for a mean latency where that is less.
+	// leastUnit replaces a smaller mean latency in these delays.
 	leastUnit = 5 * time.Millisecond
 )
 
-// Weather is the state of the network: what is in force of all faults. It is
-// not changed once it is in force; the zero value is a clear day.
+// Weather is the set of active network faults. The zero value is a healthy network. A Weather must
+// not be modified once it is active.
 type Weather struct {
 	Grudge                   Grudge
 	Down                     map[string]bool // nodes that are not running; see Config.Redeliver
 	Slow                     map[string]bool
-	Paused                   map[string]bool // nodes that are stopped, and take nothing
+	Paused                   map[string]bool // nodes that are paused and do not read
 	Loss, Duplicate, Reorder bool
 }
 
-// Link returns the share of messages that get lost on the way from one node to another, and how
-// late the others are. There is more to some faults, but this is what other machines can be asked
-// for.
+// Link returns the loss rate and the extra delay from src to dest. These are the only effects that
+// the nodes of a running cluster can inject.
 func (w Weather) Link(src, dest string) (loss float64, late time.Duration) {
 	switch {
 	case w.Grudge.Cuts(src, dest):
@@ -48,9 +46,9 @@ func (w Weather) Link(src, dest string) (loss float64, late time.Duration) {
 	return loss, late
 }
 
-// fate draws what becomes of a message between nodes: how many copies arrive,
-// and how much later than usual each of them does. It draws nothing on a clear
-// day, so that faults do not shift the delays of a link.
+// fate draws the effect of faults on a message between nodes. It returns the extra delay of each
+// copy to deliver, and nothing if the message is lost. It draws no random numbers on a healthy
+// network.
 func (w Weather) fate(r *rand.Rand, src, dest string, unit time.Duration) (late []time.Duration) {
 	if w.Loss && r.Float64() < lossShare {
 		return nil

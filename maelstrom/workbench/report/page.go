@@ -20,7 +20,7 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// Limits of report.html: together they keep it below 8 MB whatever happened.
+// Limits that together keep report.html below 8 MB for any test.
 const (
 	// maxShownText is how many bytes of a text that came from a node are shown.
 	maxShownText = 2000
@@ -33,16 +33,16 @@ const (
 	pictureFrame, pictureRow, maxPictureHeight = 100, 45, 640
 )
 
-// Story is what report.html is made from. A test can make one without a run.
+// Story is the input for report.html. Unit tests can build one without running nodes.
 type Story struct {
 	*figures.Facts
 	Result     Result
 	Conditions []string
-	Command    string    // that runs the test again
+	Command    string    // repeats the test
 	messages   io.Reader // messages.jsonl, or nil if there is none
 }
 
-// picture returns the first anomaly that a checker has drawn itself, or nil.
+// picture returns the first anomaly with a visualization by its checker, or nil.
 func (r Result) picture() *checker.Anomaly {
 	for _, a := range slices.Concat(r.Checked.Strict.Anomalies, r.Checked.Official.Anomalies) {
 		if a.Page != "" {
@@ -52,7 +52,7 @@ func (r Result) picture() *checker.Anomaly {
 	return nil
 }
 
-// page is what the template shows as text; the charts draw Data.
+// page is the input of the template. The scripts draw Data.
 type page struct {
 	Style         template.CSS
 	Script        template.JS
@@ -100,7 +100,7 @@ type chartData struct {
 	Course    *courseData          `json:"course"`
 }
 
-// tile is one key figure.
+// tile is one headline statistic.
 type tile struct{ Name, Value, Unit, Note string }
 
 // latencyRow is a line of the latency table, here and on the terminal.
@@ -131,7 +131,7 @@ const (
 	anomalyFile = "anomaly.html"
 )
 
-// WritePage writes report.html, and beside it what a checker has drawn, into dir.
+// WritePage writes report.html into dir, and anomaly.html if a checker has visualized an anomaly.
 func WritePage(dir string, s Story) error {
 	if a := s.Result.picture(); a != nil {
 		if err := os.WriteFile(filepath.Join(dir, anomalyFile), []byte(a.Page), 0o644); err != nil {
@@ -149,16 +149,17 @@ func WritePage(dir string, s Story) error {
 	return errors.Join(fillPage(out, s), out.Close())
 }
 
-// Porcupine's page measures its texts when it draws them, which gives nothing
-// in a frame that the browser has not laid out yet. Frames of an animation are
-// drawn only after that.
+// Porcupine's page measures its labels while rendering, which yields zero sizes in an iframe that
+// the browser has not laid out yet. Animation frame callbacks run after layout.
 const (
 	drawsAtOnce = "render(data)\n"
 	drawsLater  = "requestAnimationFrame(() => requestAnimationFrame(() => render(data)))\n"
 )
 
-// patient makes Porcupine's page draw when it can be seen.
-func patient(picture string) string { return strings.Replace(picture, drawsAtOnce, drawsLater, 1) }
+// deferRendering makes Porcupine's page render after layout.
+func deferRendering(picture string) string {
+	return strings.Replace(picture, drawsAtOnce, drawsLater, 1)
+}
 
 // fillPage writes the self-contained page.
 func fillPage(w io.Writer, s Story) error {
@@ -183,7 +184,7 @@ func newPage(s Story) (page, error) {
 	}
 	p.Stderr = clipAll(p.Stderr, maxWords)
 	if a := r.picture(); a != nil {
-		p.Picture, p.PictureHeight = patient(a.Page), pictureHeight(a)
+		p.Picture, p.PictureHeight = deferRendering(a.Page), pictureHeight(a)
 	}
 	if p.PictureLarge = len(p.Picture) > maxPicture; p.PictureLarge {
 		p.Picture = ""
@@ -240,17 +241,17 @@ func pageCode() (template.CSS, template.JS, error) {
 		}
 		script.Write(text)
 	}
-	return template.CSS(style), template.JS(script.String()), nil // both are ours
+	return template.CSS(style), template.JS(script.String()), nil // trusted: both are embedded files
 }
 
-// tiles are the key figures in the order in which people ask for them.
+// tiles returns the headline statistics, the most important first.
 func tiles(r Result) []tile {
 	f := r.Figures
 	outage := tile{"Longest time without a write", fmt.Sprintf("%.0f", f.LongestGapMS), "ms", "between two served operations other than reads"}
 	if o := f.Outages; o.LeaderLost > 0 {
 		outage = tile{
 			"Longest outage", fmt.Sprintf("%.0f", o.LongestMS), "ms",
-			fmt.Sprintf("until writing went on after a lost leader; median of %d: %.0f ms; %d unended", o.LeaderLost, o.MedianMS, o.Unended),
+			fmt.Sprintf("from losing the leader to the next write; median of %d: %.0f ms; %d did not recover", o.LeaderLost, o.MedianMS, o.Unended),
 		}
 	}
 	list := []tile{
@@ -266,12 +267,12 @@ func tiles(r Result) []tile {
 		list = append(list, tile{"Latency of " + name, fmt.Sprintf("%.1f / %.1f", q.P50, q.P99), "ms", "median / 99th percentile, served"})
 	}
 	if f.ProcessorSum > 0 {
-		list = append(list, tile{"Processor time", fmt.Sprintf("%.2f", f.ProcessorSum), "ms per operation", processorShares(f.Processor)})
+		list = append(list, tile{"CPU time", fmt.Sprintf("%.2f", f.ProcessorSum), "ms per operation", processorShares(f.Processor)})
 	}
 	if !f.Messages.Uncounted {
 		list = append(list, tile{
 			"Messages between nodes", fmt.Sprintf("%.2f", f.ServersPerOK), "per ok",
-			fmt.Sprintf("%d in all; %.2f per operation invoked", f.Messages.Servers.Sent, f.ServersPerInvocation),
+			fmt.Sprintf("%d in total; %.2f per operation invoked", f.Messages.Servers.Sent, f.ServersPerInvocation),
 		})
 	}
 	return append(list, tile{"Protocol violations", fmt.Sprint(r.ViolationCount), "", "lines that Maelstrom's protocol does not allow"})
@@ -323,7 +324,7 @@ func byCount(sent map[string]int) []string {
 	})
 }
 
-// clip cuts a text to about n bytes, between two characters.
+// clip truncates text to about n bytes, at a character boundary.
 func clip(text string, n int) string {
 	if len(text) <= n {
 		return text

@@ -16,7 +16,7 @@ const (
 	maxFaults = 300
 	// maxPhases is how many phases get a bar.
 	maxPhases = 60
-	// maxWho is how many bytes say who was cut.
+	// maxWho limits the description of a fault's targets, in bytes.
 	maxWho = 300
 )
 
@@ -37,14 +37,14 @@ type faultData struct {
 	From   float64 `json:"from"`
 	To     float64 `json:"to"`
 	Who    string  `json:"who"`
-	Lost   bool    `json:"lost"` // it took a known leader from the majority
+	Lost   bool    `json:"lost"` // the fault separated a known leader from the majority
 }
 
 func (f faultRow) data() faultData {
 	return faultData{f.Number, f.Kind, millis(f.From), millis(f.To), f.Who, f.Outage != ""}
 }
 
-// Lasted is how long the fault was in force.
+// Lasted is how long the fault was active.
 func (f faultRow) Lasted() time.Duration { return f.To - f.From }
 
 // phaseEnd is when the i-th phase ended.
@@ -64,7 +64,7 @@ func faultRows(s Story) ([]faultRow, string) {
 			continue
 		}
 		number++
-		row := faultRow{Number: number, Kind: p.Kind, From: p.At, To: s.phaseEnd(i), Leader: p.Leader, Who: clip(whom(p, s.Nodes), maxWho)}
+		row := faultRow{Number: number, Kind: p.Kind, From: p.At, To: s.phaseEnd(i), Leader: p.Leader, Who: clip(describeTargets(p, s.Nodes), maxWho)}
 		if !p.Ends && s.TakesLeader(p) && lost < len(outages) {
 			row.Outage = fmt.Sprintf("%.0f ms", outages[lost])
 			lost++
@@ -79,16 +79,16 @@ func faultRows(s Story) ([]faultRow, string) {
 	return rows, ""
 }
 
-// whom says whom the faults in force hit.
-func whom(p faults.Phase, nodes []string) string {
+// describeTargets describes the nodes and links that the active faults affect.
+func describeTargets(p faults.Phase, nodes []string) string {
 	if len(p.Nodes) == 0 {
 		return p.Grudge.Words(nodes)
 	}
 	return fmt.Sprintf("at %s; links: %s", strings.Join(p.Nodes, " "), p.Grudge.Words(nodes))
 }
 
-// phaseData is the bar of one phase: of what was asked in it, how much could
-// be served, and how much of that was.
+// phaseData is the bar of one phase: how many requests were issued, how many of them were servable,
+// and how many of those were served.
 type phaseData struct {
 	From     float64 `json:"from"`
 	To       float64 `json:"to"`
@@ -99,8 +99,7 @@ type phaseData struct {
 	Served   int     `json:"served"`
 }
 
-// phaseBars counts by the time of invocation. Phases in which nothing was
-// asked have no bar.
+// phaseBars assigns requests to phases by invocation time. Phases without requests have no bar.
 func phaseBars(s Story) ([]phaseData, string) {
 	all := make([]phaseData, len(s.Phases))
 	fault := 0
@@ -128,7 +127,7 @@ func phaseBars(s Story) ([]phaseData, string) {
 	if len(all) <= maxPhases {
 		return all, ""
 	}
-	note := fmt.Sprintf("The %d of %d phases in which the least of the servable was served.", maxPhases, len(all))
+	note := fmt.Sprintf("The %d of %d phases with the lowest share of servable requests served.", maxPhases, len(all))
 	slices.SortStableFunc(all, func(a, b phaseData) int {
 		return cmp.Compare(figures.Share(float64(a.Served), a.Servable), figures.Share(float64(b.Served), b.Servable))
 	})

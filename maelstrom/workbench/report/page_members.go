@@ -9,7 +9,7 @@ import (
 const (
 	// maxChanges is how many changes of the membership are listed and drawn.
 	maxChanges = 300
-	// maxEras is how many eras are drawn.
+	// maxEras is how many membership periods (members.Eras) are drawn.
 	maxEras = 2000
 )
 
@@ -46,14 +46,13 @@ func changeRows(s Story) ([]changeRow, string) {
 	return rows, ""
 }
 
-// memberData is who was a member over time, and what was asked for.
+// memberData is the membership over time, and the requested changes.
 type memberData struct {
 	Eras  []eraData  `json:"eras"`
 	Asked []callData `json:"asked"`
 }
 
-// eraData has for each node how it is a member, in all ways that are possible,
-// and how many voters there are.
+// eraData has the possible roles of each node in one period, and the possible numbers of voters.
 type eraData struct {
 	From   float64    `json:"from"`
 	To     float64    `json:"to"`
@@ -61,7 +60,7 @@ type eraData struct {
 	Voters []int      `json:"voters"`
 }
 
-// callData is a change that was asked for.
+// callData is a requested membership change.
 type callData struct {
 	From  float64  `json:"from"`
 	To    float64  `json:"to"`
@@ -94,7 +93,7 @@ func memberChart(s Story, rows []changeRow) *memberData {
 	for _, r := range rows {
 		d.Asked = append(d.Asked, callData{
 			millis(r.From), millis(r.From + r.Took), r.End,
-			[]string{fmt.Sprintf("%d %s: %s", r.Number, r.Move, r.What), fmt.Sprintf("asked of %s: %s", r.Asked, r.Answer), r.Then},
+			[]string{fmt.Sprintf("%d %s: %s", r.Number, r.Move, r.What), fmt.Sprintf("sent to %s: %s", r.Asked, r.Answer), r.Then},
 		})
 	}
 	return d

@@ -19,23 +19,23 @@ const (
 	maxEmbedded = 3000
 	// maxFaultWindows is how many faults get a window.
 	maxFaultWindows = 10
-	// maxWindow is how far from its moment a window reaches at most.
+	// maxWindow is the maximum distance of a message from the focus of its window.
 	maxWindow = 3 * time.Second
-	// beforeFault and beforeAnomaly weigh time before a window's moment: a
-	// fault shows in what follows, an anomaly in what led to it.
+	// beforeFault and beforeAnomaly weight the time before a window's focus. The interesting
+	// messages follow a fault, but precede an anomaly.
 	beforeFault, beforeAnomaly = 8, 1
 	// maxBody is how many bytes of a message's body are shown.
 	maxBody = 400
 )
 
-// Labels of windows that are not about a fault; the page's scripts know them.
+// Labels of windows that do not belong to a fault. The page's scripts depend on these values.
 const (
 	labelStart     = "start"
 	labelAnomaly   = "anomaly"
 	labelViolation = "violation"
 )
 
-// windowData is a stretch of time with all its messages.
+// windowData is a time interval with all its messages.
 type windowData struct {
 	Label    string        `json:"label"`
 	Focus    float64       `json:"focus"`
@@ -48,7 +48,7 @@ type windowData struct {
 // at, src, dest, type, fate, body.
 type messageData [7]any
 
-// data is the message as the page has it.
+// dataOf converts a journal line for the page.
 func dataOf(l network.JournalLine) messageData {
 	end, f := l.Sent, network.FateLost
 	switch {
@@ -62,17 +62,17 @@ func dataOf(l network.JournalLine) messageData {
 	}
 }
 
-// window collects the messages nearest to a moment.
+// window collects the messages closest to a point in time, its focus.
 type window struct {
 	label  string
 	focus  time.Duration
 	before int64 // weight of time before focus
-	first  bool  // the moment is that of the first message
+	first  bool  // the first message sets the focus
 	quota  int
 	lines  []network.JournalLine
 }
 
-// distance of a message from the window's moment.
+// distance returns the weighted distance of a message from the focus.
 func (w *window) distance(l network.JournalLine) int64 {
 	d := l.Sent - int64(w.focus)
 	if d < 0 {
@@ -81,7 +81,7 @@ func (w *window) distance(l network.JournalLine) int64 {
 	return d
 }
 
-// add keeps the nearest messages, in at most twice the memory.
+// add offers a message to the window, which holds at most twice its quota.
 func (w *window) add(l network.JournalLine) {
 	if w.first {
 		w.focus, w.first = time.Duration(l.Sent), false
@@ -113,7 +113,7 @@ func (w *window) data() windowData {
 	return d
 }
 
-// windows reads the messages around the moments that matter.
+// windows reads the messages around the start, the first anomaly and the faults.
 func windows(s Story) ([]windowData, string, error) {
 	if s.messages == nil {
 		return nil, "No messages were kept (--messages-limit 0).", nil
@@ -133,11 +133,11 @@ func windows(s Story) ([]windowData, string, error) {
 			out = append(out, w.data())
 		}
 	}
-	return out, embeddedWords(out, len(faultTimes(s))) + fmt.Sprintf(" %s holds %s.", network.MessagesFile, clip(summary, maxShownText)), nil
+	return out, describeWindows(out, len(faultTimes(s))) + fmt.Sprintf(" %s holds %s.", network.MessagesFile, clip(summary, maxShownText)), nil
 }
 
-// embeddedWords says which messages the page has.
-func embeddedWords(out []windowData, faults int) string {
+// describeWindows describes which messages the page embeds.
+func describeWindows(out []windowData, faults int) string {
 	if len(out) == 0 {
 		return "No messages are embedded."
 	}
@@ -157,15 +157,15 @@ func embeddedWords(out []windowData, faults int) string {
 	if shown > 0 {
 		where = append(where, fmt.Sprintf("around the start of %d of %d faults", shown, faults))
 	}
-	stretches := "one stretch"
+	stretches := "one interval"
 	if len(out) > 1 {
-		stretches = fmt.Sprintf("%d stretches, which may overlap", len(out))
+		stretches = fmt.Sprintf("%d intervals, which may overlap", len(out))
 	}
-	return fmt.Sprintf("Embedded are %d messages in %s: %s. The bench's own questions for status are left out.",
+	return fmt.Sprintf("This page embeds %d messages in %s: %s. The bench's status requests are omitted.",
 		total, stretches, strings.Join(where, ", "))
 }
 
-// plannedWindows shares the messages out among the moments.
+// plannedWindows chooses the windows and divides maxEmbedded among them.
 func plannedWindows(s Story) []*window {
 	plan := []*window{{label: labelStart, first: true, before: beforeAnomaly}}
 	if at, label, ok := anomaly(s); ok {
@@ -193,8 +193,8 @@ func faultTimes(s Story) []time.Duration {
 	return times
 }
 
-// anomaly returns the moment to look at when a test is not valid: the last operation of an
-// explanation with a picture, the first violation, or where the first of other anomalies begins.
+// anomaly returns the time to focus on in a failed test: the last operation of a visualized
+// anomaly, or else the first violation, or else the first operation of another anomaly.
 func anomaly(s Story) (time.Duration, string, bool) {
 	r := s.Result
 	if a := r.picture(); a != nil && len(a.Ops) > 0 {
@@ -211,11 +211,11 @@ func anomaly(s Story) (time.Duration, string, bool) {
 	return 0, "", false
 }
 
-// readMessages hands over what is not between the bench's own watchers and the
-// nodes, and returns the note at the end of the file.
+// readMessages calls handle for every message except status polls, and returns the note at the end
+// of the file.
 func readMessages(r io.Reader, handle func(network.JournalLine)) (string, error) {
 	br := bufio.NewReaderSize(r, network.JournalBuffer)
-	summary := "no last line says how complete it is"
+	summary := "an unknown share of the messages (its summary line is missing)"
 	for {
 		text, err := br.ReadBytes('\n')
 		if len(text) > 0 {

@@ -9,28 +9,26 @@ import (
 )
 
 const (
-	// sampleLasts is how long an answer to status is taken for the truth if no
-	// other follows: a question is asked every watchPeriod.
+	// sampleLasts is how long a status reply is assumed to hold if no other follows.
 	sampleLasts = 3 * members.WatchPeriod
-	// maxRoles is how many stretches of one role a node's strip shows.
+	// maxRoles limits the role intervals in a node's timeline.
 	maxRoles = 1000
-	// maxStretches is how many stretches of time are looked at for nodes apart.
+	// maxStretches limits the intervals that are searched for isolated nodes.
 	maxStretches = 2 * maxFaults
 )
 
-// stripData is what is known of one node over time.
+// stripData is the timeline of one node.
 type stripData struct {
 	Node  string     `json:"node"`
 	Roles []roleData `json:"roles"`
 	// Asked and Served count requests per bin (that of rateData) by invocation.
 	Asked  []int `json:"asked"`
 	Served []int `json:"served"`
-	// Apart lists stretches without a two-way link to a majority, or to a node
-	// that has one.
+	// Apart lists the intervals without a two-way link to a majority, or to a node that has one.
 	Apart [][2]float64 `json:"apart"`
 }
 
-// roleData is a stretch of time in which a node had one role in one term.
+// roleData is an interval in which a node had one role in one term.
 type roleData struct {
 	From float64 `json:"from"`
 	To   float64 `json:"to"`
@@ -67,8 +65,8 @@ func strips(s Story) []stripData {
 	return out
 }
 
-// roles joins a node's answers to stretches. Where answers are too far apart
-// nothing is known.
+// roles merges a node's status replies into intervals. It leaves a gap where replies are more than
+// sampleLasts apart.
 func roles(samples []members.Sample, end time.Duration) []roleData {
 	var out []roleData
 	for i, x := range samples {
@@ -89,7 +87,7 @@ func roles(samples []members.Sample, end time.Duration) []roleData {
 	return out
 }
 
-// apart lists for each node when it could not have been served by any majority.
+// apart returns, for each node, the intervals in which no majority could have served it.
 func apart(s Story) map[string][][2]float64 {
 	out := map[string][][2]float64{}
 	all := figures.StretchesOf(s.Phases, s.Eras)

@@ -14,23 +14,23 @@ const (
 	// them are failed or unknown ones, which are kept first.
 	maxPoints   = 12_000
 	maxTroubles = 4_000
-	// stretches is how many parts of the test keep their slowest and fastest
-	// operation of each function.
+	// stretches is the number of time intervals. In each, the slowest and the fastest operation of
+	// every function are always shown.
 	stretches = 500
 	// maxPointText is how many bytes of an operation's values are shown.
 	maxPointText = 80
 	// maxBins is how many bars show throughput.
 	maxBins = 120
-	// fewBins is how many of less than a second there are at most.
+	// fewBins limits the number of bars if each covers less than a second.
 	fewBins = 40
 	// curveSteps is how many points a latency curve has.
 	curveSteps = 200
 )
 
-// Ways in which an operation ends, as the charts tell them apart.
+// Outcomes of an operation, as the charts distinguish them.
 const (
 	endOK      = iota
-	endRefused // the honest answers 20 and 22
+	endRefused // errors 20 and 22, which are correct results
 	endFailed
 	endUnknown
 	ends // how many there are
@@ -77,8 +77,8 @@ func points(ops []*history.Op, functions, nodes []string, end time.Duration) (po
 	return d, note
 }
 
-// thin chooses which operations are drawn if there are too many: the failed
-// and unknown ones, the extremes of each stretch, and an even sample.
+// thin selects the operations to draw if there are too many: the failed and unknown ones, the
+// extremes of each interval, and an even sample of the rest.
 func thin(ops []*history.Op, functions []string, end time.Duration) ([]*history.Op, string) {
 	if len(ops) <= maxPoints {
 		return ops, fmt.Sprintf("All %d operations.", len(ops))
@@ -118,8 +118,8 @@ func markEvenly(keep []bool, indices []int, n int) int {
 	return n
 }
 
-// markExtremes marks the slowest and the fastest operation of each stretch and
-// function and returns how many were not marked before.
+// markExtremes marks the slowest and the fastest operation of each interval and function, and
+// returns how many of them were newly marked.
 func markExtremes(keep []bool, ops []*history.Op, functions int, end time.Duration) int {
 	type cell struct {
 		stretch int
@@ -153,7 +153,7 @@ func markExtremes(keep []bool, ops []*history.Op, functions int, end time.Durati
 	return marked
 }
 
-// rateData counts answers per bin of time, by how operations ended.
+// rateData counts completed operations per time bin and outcome.
 type rateData struct {
 	Bin  float64     `json:"bin"` // seconds
 	Ends [ends][]int `json:"ends"`
@@ -185,8 +185,7 @@ func binFor(end time.Duration) time.Duration {
 	}
 }
 
-// bins is how many there are: what is left over at the end, less than half a
-// bin, belongs to the last one.
+// bins returns the number of bins. A remainder of less than half a bin joins the last one.
 func bins(end, bin time.Duration) int { return max(int((end+bin/2)/bin), 1) }
 
 func binOf(at, bin time.Duration, n int) int { return min(int(max(at, 0)/bin), n-1) }

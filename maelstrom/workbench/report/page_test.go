@@ -33,16 +33,16 @@ const hostile = `"'</script><script>alert(1)</script><img src=x onerror=alert(2)
 // sections are the ids that every page has.
 var sections = []string{"run", "figures", "latency", "throughput", "nodes", "phases", "lamport", "types", "curves", "quantiles", "faults", "data"}
 
-// operation is one of a history.
+// operation returns a completed operation.
 type operation struct{ f, value string }
 
 func (o operation) Entry() history.Entry {
 	return history.Entry{F: o.f, Value: o.value, ReadOnly: o.f == "read"}
 }
 
-// madeUp is a story of n operations, twenty a second, with two faults. Some of
-// it is hostile.
-func madeUp(n int) Story {
+// fakeStory returns a test of n operations at twenty per second, with two faults. Some of its texts
+// attempt HTML injection.
+func fakeStory(n int) Story {
 	nodes := protocol.Names(5)
 	end := time.Duration(n) * 50 * time.Millisecond
 	cut := network.Split(nodes[:2], nodes[2:])
@@ -106,11 +106,10 @@ func pageText(t *testing.T, s Story) string {
 	return b.String()
 }
 
-// TestPageIsSafeAndSelfContained: nothing that a node says becomes markup, and
-// nothing is fetched from anywhere.
+// Text from nodes never becomes markup, and the page loads no external resources.
 func TestPageIsSafeAndSelfContained(t *testing.T) {
 	t.Parallel()
-	text := pageText(t, madeUp(400))
+	text := pageText(t, fakeStory(400))
 	checkPage(t, text)
 	for _, id := range append([]string{"wrong"}, sections...) {
 		if !strings.Contains(text, `id="`+id+`"`) {
@@ -146,7 +145,7 @@ func checkPage(t *testing.T, text string) {
 		}
 	}
 	outside = strings.ToLower(outside)
-	for _, name := range []string{"src", "href", "action", "poster"} { // one by one, since what begins with a letter is found fast
+	for _, name := range []string{"src", "href", "action", "poster"} { // separate patterns with a literal prefix match faster
 		for _, ref := range regexp.MustCompile(name+`\s*=\s*("[^"]*"|[^\s">]+)`).FindAllStringSubmatch(outside, -1) {
 			if target := strings.Trim(ref[1], `"`); !strings.HasPrefix(target, "#") && target != "data:," && !strings.HasPrefix(target, "x") {
 				t.Errorf("the page refers to %s", target)
@@ -164,8 +163,7 @@ func checkPage(t *testing.T, text string) {
 	}
 }
 
-// checkMarkup reads the page, scripts and styles aside, as markup in which
-// every element that is opened is closed.
+// checkMarkup verifies that every element outside scripts and styles is closed.
 func checkMarkup(t *testing.T, text string) {
 	t.Helper()
 	for _, name := range []string{"script", "style"} {
@@ -199,12 +197,11 @@ func pageData(t *testing.T, text string) chartData {
 	return d
 }
 
-// TestPageIsBounded: a hundred thousand operations give a page of less than 8
-// MB that still shows every extreme.
+// The page for 100,000 operations stays below 8 MB and still shows every extreme.
 func TestPageIsBounded(t *testing.T) {
 	t.Parallel()
 	n := max(100_000/short.Step, 2*maxPoints)
-	s := madeUp(n)
+	s := fakeStory(n)
 	slow := s.Ops[n*7/9]
 	slow.Returned.Time = slow.Invoked.Time + 9*time.Second
 	s.Result.Checked.Strict.Anomalies[0].Page = strings.Repeat("x", maxPicture+1)
@@ -214,7 +211,7 @@ func TestPageIsBounded(t *testing.T) {
 		t.Errorf("the page has %d bytes", len(text))
 	}
 	if strings.Contains(text, "srcdoc=") || !strings.Contains(text, "anomaly.html beside this page") {
-		t.Error("a picture that is too large is not replaced by a word")
+		t.Error("a picture that is too large is not replaced by a note")
 	}
 	d := pageData(t, text)
 	if n := len(d.Points.At); n > maxPoints || n < maxPoints*9/10 {
@@ -239,27 +236,26 @@ func TestPageIsBounded(t *testing.T) {
 	}
 }
 
-// TestPageOfNothing: a test that ended at once has a page as well.
-func TestPageOfNothing(t *testing.T) {
+// A test without operations also has a page.
+func TestPageWithoutOperations(t *testing.T) {
 	t.Parallel()
-	s := madeUp(0)
+	s := fakeStory(0)
 	s.End, s.messages, s.Result.Violations, s.Result.Checked, s.Samples = 1, nil, nil, checker.Result{}, nil
 	var b bytes.Buffer
 	if err := fillPage(&b, s); err != nil {
 		t.Fatal(err)
 	}
-	for _, says := range []string{"All 0 operations", "No messages were kept", "Nothing was served", "nobody knows who led"} {
+	for _, says := range []string{"All 0 operations", "No messages were kept", "Nothing was served", "the leader is unknown"} {
 		if !strings.Contains(b.String(), says) {
 			t.Errorf("the page does not say %q", says)
 		}
 	}
 }
 
-// TestPageOfImpossibleHistory: the page of a history that is not linearizable
-// says where, and has Porcupine's picture of it.
+// The page of a non-linearizable history explains the anomaly and embeds Porcupine's visualization.
 func TestPageOfImpossibleHistory(t *testing.T) {
 	t.Parallel()
-	s := madeUp(40)
+	s := fakeStory(40)
 	s.Result.Violations = nil
 	s.Result.Checked.Strict = checker.Reading{}
 	s.Result.Checked.Strict.Add(checker.Anomaly{
@@ -267,15 +263,14 @@ func TestPageOfImpossibleHistory(t *testing.T) {
 	})
 	text := pageText(t, s)
 	checkPage(t, text)
-	for _, says := range []string{"Answers that must not be", "write 1: ok", "around the first anomaly", html.EscapeString(strings.TrimSpace(drawsLater))} {
+	for _, says := range []string{"<h3>Anomalies</h3>", "write 1: ok", "around the first anomaly", html.EscapeString(strings.TrimSpace(drawsLater))} {
 		if !strings.Contains(text, says) {
 			t.Errorf("the page does not say %q", says)
 		}
 	}
 }
 
-// TestWindow: a window holds the messages nearest to its moment, and no more
-// than its quota.
+// A window keeps the messages closest to its focus, up to its quota.
 func TestWindow(t *testing.T) {
 	t.Parallel()
 	w := &window{focus: time.Second, before: 4, quota: 50}
@@ -327,7 +322,7 @@ func TestRoles(t *testing.T) {
 // TestPhaseBars counts each operation in the phase in which it was invoked.
 func TestPhaseBars(t *testing.T) {
 	t.Parallel()
-	s := madeUp(400) // 20 s; two of five nodes are cut off from 5 s to 10 s, and from 15 s on
+	s := fakeStory(400) // 20 s; two of five nodes are cut off from 5 s to 10 s, and from 15 s on
 	bars, note := phaseBars(s)
 	if len(bars) != 4 || note != "" {
 		t.Fatalf("%d bars, %q", len(bars), note)
@@ -345,12 +340,12 @@ func TestPhaseBars(t *testing.T) {
 	}
 }
 
-// TestMembersOnThePage: the page shows who was a member, and what was asked for.
+// The page shows the membership over time and the requested changes.
 func TestMembersOnThePage(t *testing.T) {
 	t.Parallel()
-	s := madeUp(400) // 20 s
+	s := fakeStory(400) // 20 s
 	if strings.Contains(pageText(t, s), `id="members"`) {
-		t.Error("members are shown where none came or went")
+		t.Error("members are shown without membership changes")
 	}
 	now := func(index int64, voters, outgoing, learners, witnesses string) *members.Configuration {
 		return &members.Configuration{
@@ -369,10 +364,10 @@ func TestMembersOnThePage(t *testing.T) {
 	s.ChangesMembers = true
 	s.Conclude()
 	s.Result.Figures = s.Measure()
-	s.messages = nil // which are read already
+	s.messages = nil // already consumed
 	text := pageText(t, s)
 	checkPage(t, text)
-	for _, says := range []string{`id="members"`, "replace n1 n2", "change-under-way", "n1 n2; leaving n0 n1; learners n3; witnesses n4", "Of 2 changes that were asked for 1 were done, 1 were refused"} {
+	for _, says := range []string{`id="members"`, "replace n1 n2", "change-under-way", "n1 n2; leaving n0 n1; learners n3; witnesses n4", "Of 2 requested changes, 1 were done, 1 were refused"} {
 		if !strings.Contains(text, says) {
 			t.Errorf("the page does not say %q", says)
 		}
@@ -391,11 +386,11 @@ func TestMembersOnThePage(t *testing.T) {
 	}
 }
 
-// TestPicturesOfAnomalies: a table is shown as one, operations without one are drawn, and a chart
-// of the whole test keeps its peaks. However long texts and lists are, the page has little of them.
+// An anomaly is shown as its table, or else as a diagram of its operations. Downsampled charts keep
+// their peaks, and long texts and lists are truncated.
 func TestPicturesOfAnomalies(t *testing.T) {
 	t.Parallel()
-	s := madeUp(40)
+	s := fakeStory(40)
 	long := strings.Repeat(hostile, 1000)
 	row := checker.Row{Name: long, Cells: []checker.Cell{{Text: long, Wrong: true}, {Text: "took it"}}}
 	s.Result.Checked = checker.Result{Chart: &checker.Chart{Title: "The log", Lines: []checker.Line{{Name: "n1"}}}}
@@ -423,7 +418,7 @@ func TestPicturesOfAnomalies(t *testing.T) {
 	}
 }
 
-// TestTerminalLine: on a terminal the progress line is rewritten and cleared.
+// On a terminal the progress line is rewritten and cleared.
 func TestTerminalLine(t *testing.T) {
 	t.Parallel()
 	out := &bytes.Buffer{}
@@ -445,11 +440,10 @@ func TestTerminalLine(t *testing.T) {
 	}
 }
 
-// TestMessagesAroundAnomalies: the page has the messages of the time in which something was lost,
-// also if no checker has drawn a picture of it.
+// The page embeds the messages around an anomaly, even if it has no visualization.
 func TestMessagesAroundAnomalies(t *testing.T) {
 	t.Parallel()
-	s := madeUp(400)
+	s := fakeStory(400)
 	s.Result.Violations, s.Result.Checked = nil, checker.Result{}
 	late := s.Ops[300]
 	s.Result.Checked.Strict.Report("lost", []*history.Op{late}, "it is gone")

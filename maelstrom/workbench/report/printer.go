@@ -16,8 +16,8 @@ import (
 // progressPeriod is the time between two progress lines.
 const progressPeriod = 5 * time.Second
 
-// Printer writes for a person. It escapes control characters, because much of what it prints comes
-// from nodes and files. Safe for concurrent use.
+// Printer writes the terminal output. It escapes control characters, because much of what it prints
+// comes from nodes and files. It is safe for concurrent use.
 type Printer struct {
 	mu       sync.Mutex
 	w        io.Writer
@@ -26,7 +26,7 @@ type Printer struct {
 	width    int // of the rewritten line on the terminal, 0 if there is none
 }
 
-// NewPrinter returns a printer that says only the verdict if it is quiet.
+// NewPrinter returns a printer. If quiet is set, it prints only the verdict.
 func NewPrinter(w io.Writer, quiet bool) *Printer {
 	p := &Printer{w: w, quiet: quiet}
 	if f, ok := w.(*os.File); ok {
@@ -46,7 +46,8 @@ func (p *Printer) Say(format string, args ...any) {
 // Warn prints a warning.
 func (p *Printer) Warn(text string) { p.Say("%s", text) }
 
-// line prints a line, quiet or not. There is nobody to tell if that fails.
+// line prints a line, even if the printer is quiet. Write errors are ignored: there is nowhere to
+// report them.
 func (p *Printer) line(text string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -57,7 +58,7 @@ func (p *Printer) line(text string) {
 	_, _ = fmt.Fprintln(p.w, plain.Lines(text))
 }
 
-// status shows how far a test is: on a terminal by rewriting one line.
+// status prints a progress line. On a terminal, it overwrites the previous one.
 func (p *Printer) status(text string) {
 	if !p.terminal {
 		p.line(text)
@@ -69,14 +70,14 @@ func (p *Printer) status(text string) {
 	p.width = max(p.width, len(text))
 }
 
-// Progress is how far a test is.
+// Progress is a snapshot of a running test.
 type Progress struct {
 	At, Limit      time.Duration
 	Invoked, Ended int
-	Messages       string // words on those between nodes
+	Messages       string // suffix that describes the messages between nodes
 }
 
-// Progress shows how far the test is until ctx ends.
+// Progress prints the result of look periodically until ctx is canceled.
 func (p *Printer) Progress(ctx context.Context, look func() Progress) {
 	if p.quiet {
 		return
@@ -90,7 +91,7 @@ func (p *Printer) Progress(ctx context.Context, look func() Progress) {
 		now := look()
 		rate := float64(now.Ended-last.Ended) / (now.At - last.At).Seconds()
 		left := max(now.Limit-now.At, 0).Round(time.Second)
-		p.status(fmt.Sprintf("%5.0f s, %v to go: %d operations, %d waiting, %.0f answered per second%s",
+		p.status(fmt.Sprintf("%5.0f s, %v to go: %d operations, %d in flight, %.0f completed per second%s",
 			now.At.Seconds(), left, now.Invoked, now.Invoked-now.Ended, rate, now.Messages))
 		last = now
 	}

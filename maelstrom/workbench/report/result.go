@@ -20,9 +20,9 @@ type Result struct {
 	// Official is what Maelstrom would say; Strict is the strict verdict.
 	Official checker.Verdict `json:"official"`
 	Strict   checker.Verdict `json:"strict"`
-	// Quirks says that the official verdict counts.
+	// Quirks reports that the official verdict counts.
 	Quirks bool `json:"quirks"`
-	// Reasons says in words what is not valid about the test.
+	// Reasons explains why a verdict is not valid.
 	Reasons []string `json:"reasons,omitempty"`
 	// Checked is what the workload's checker found.
 	Checked checker.Result `json:"checked"`
@@ -32,17 +32,19 @@ type Result struct {
 	ViolationCount int                   `json:"violation_count"`
 	// Stderr has the last lines that nodes wrote to stderr, if the test is not valid.
 	Stderr map[string][]string `json:"stderr,omitempty"`
-	// LeaderWatched says whether nodes were asked who leads.
+	// LeaderWatched reports whether nodes were polled for their status.
 	LeaderWatched bool `json:"leader_watched"`
-	// Saturated says that the machine had no processor time to spare during the load.
+	// Saturated reports that the machine had no idle CPU time during the load.
 	Saturated bool `json:"saturated,omitempty"`
 	// Figures are the measurements.
 	Figures figures.Figures `json:"figures"`
-	// Finals is what came of the last operations, after all faults, or nil if there were none.
+	// Finals is the result of the final operations after all faults were healed, or nil if there
+	// were none.
 	Finals *load.Finals `json:"finals,omitempty"`
-	// Begun is when the load began, which is zero in all other times. Logs of nodes go by it.
+	// Begun is the wall-clock time at which the load started. All other times are relative to it,
+	// so it aligns them with the nodes' logs.
 	Begun time.Time `json:"begun,omitzero"`
-	// Workload and Seed are those of the test, and Patience is how long clients waited.
+	// Workload and Seed are those of the test. Patience is the client timeout.
 	Workload string        `json:"workload"`
 	Seed     uint64        `json:"seed"`
 	Patience time.Duration `json:"patience_ns"`
@@ -50,11 +52,12 @@ type Result struct {
 	Store string `json:"store"`
 }
 
-// led says whether nodes have a leader, so that a majority and its outages mean something.
-func (r Result) led() bool { return r.LeaderWatched || r.Workload == "lin-kv" }
+// hasLeader reports whether the nodes are assumed to have a leader. Otherwise majorities and
+// outages are meaningless.
+func (r Result) hasLeader() bool { return r.LeaderWatched || r.Workload == "lin-kv" }
 
-// Counted is the reading whose anomalies tell why something is not valid: the official one with
-// quirks and else the strict one, or the other if that one has none.
+// Counted returns the reading whose anomalies are reported: the official one with quirks, otherwise
+// the strict one. If that reading has no anomalies, Counted returns the other.
 func Counted(r checker.Result, quirks bool) checker.Reading {
 	counts, other := readings(r, quirks)
 	if len(counts.Anomalies) == 0 {
@@ -70,48 +73,48 @@ func readings(r checker.Result, quirks bool) (counts, other checker.Reading) {
 	return r.Strict, r.Official
 }
 
-// advice says how to read a list of anomalies.
+// advice returns the sentence that introduces a list of anomalies, or "".
 func advice(r checker.Result, quirks bool) string {
 	counts, other := readings(r, quirks)
 	switch {
 	case len(counts.Anomalies) == 0 && len(other.Anomalies) > 0 && quirks:
-		return "Maelstrom does not see this:"
+		return "Only the strict rules report this:"
 	case len(counts.Anomalies) == 0 && len(other.Anomalies) > 0:
-		return "Maelstrom alone objects to this:"
+		return "Only Maelstrom's rules report this:"
 	case len(counts.Kinds()) > 1:
-		return "Begin with the first of these: others may follow from it."
+		return "Start with the first anomaly: the others may be consequences of it."
 	}
 	return ""
 }
 
-// finding is one kind of anomaly, and the first of it.
+// finding is one kind of anomaly, represented by its first instance.
 type finding struct {
 	checker.Anomaly
 	Times string // how many there are, in words
-	// Case is the place of its picture among those that the page's script draws, or -1.
+	// Case is the index of its diagram in chartData.Cases, or -1.
 	Case int
 }
 
-// findings lists the kinds of anomalies of a reading. Those that have a name in common, but not
-// what it means, have come about in several ways, and each is told.
+// findings lists the kinds of anomalies in a reading. Anomalies with the same name but different
+// meanings have different causes, so each meaning is listed.
 func findings(r checker.Reading) (all []finding) {
 	for _, name := range r.Kinds() {
 		times := "once"
 		if n := r.Counts[name]; n > 1 {
 			times = fmt.Sprintf("%d times", n)
 		}
-		told := map[string]bool{}
+		listed := map[string]bool{}
 		for _, a := range r.Anomalies {
-			if a.Name == name && !told[a.Meaning] {
+			if a.Name == name && !listed[a.Meaning] {
 				all = append(all, finding{a, times, -1})
-				told[a.Meaning], times = true, "in another way"
+				listed[a.Meaning], times = true, "in another way"
 			}
 		}
 	}
 	return all
 }
 
-// text tells it on a terminal.
+// text formats the finding for the terminal.
 func (f finding) text() string {
 	b := &strings.Builder{}
 	plain.Fprintf(b, "    %s, %s: %s\n", f.Name, f.Times, f.Meaning)

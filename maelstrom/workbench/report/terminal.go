@@ -1,4 +1,4 @@
-// Package report tells people how a test went: on the terminal, and on a page with pictures.
+// Package report presents the result of a test, on the terminal and as an HTML page with charts.
 package report
 
 import (
@@ -19,7 +19,7 @@ import (
 	"maelraft/maelstrom/workbench/load"
 )
 
-// Last lines, Maelstrom's own.
+// The last line of the output. The texts are Maelstrom's, because scripts match them.
 const (
 	LineValid   = "Everything looks good! ヽ(‘ー`)ノ"
 	LineInvalid = "Analysis invalid! (ﾉಥ益ಥ）ﾉ ┻━┻"
@@ -64,31 +64,31 @@ func (p *Printer) Verdict(v checker.Verdict) {
 func table(b *strings.Builder, rows func(row func(format string, args ...any))) {
 	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	rows(func(format string, args ...any) { _, _ = fmt.Fprintf(w, "  %s\n", plain.Sprintf(format, args...)) })
-	_ = w.Flush() // a strings.Builder takes everything
+	_ = w.Flush() // writing to a strings.Builder cannot fail
 }
 
 func reportOperations(b *strings.Builder, r Result) {
 	f := r.Figures
 	plain.Fprintf(b, "\nOperations: %d in %.1f s (%.1f per second)\n", f.Operations.Total, f.Seconds, perSecond(f))
 	WriteCounts(b, f.Operations, f.ByFunction)
-	if r.led() {
-		plain.Fprintf(b, "Served (ok, or rightly refused with 20 or 22): %s of all; %s of the %d that could be served\n",
+	if r.hasLeader() {
+		plain.Fprintf(b, "Served (ok, or error 20 or 22): %s of all requests; %s of the %d that the faults allowed\n",
 			percent(f.ServedShare), percent(f.ServableShare), f.Servable)
 	} else {
-		plain.Fprintf(b, "Served: %s of all\n", percent(f.ServedShare))
+		plain.Fprintf(b, "Served: %s of all requests\n", percent(f.ServedShare))
 	}
 	halted := ""
 	if f.UnansweredHalted > 0 {
-		halted = fmt.Sprintf(" (%d at nodes that were stopped or killed)", f.UnansweredHalted)
+		halted = fmt.Sprintf(" (%d at nodes that were paused or killed)", f.UnansweredHalted)
 	}
-	plain.Fprintf(b, "  unanswered within %v: %d%s; code 11: %d; code 13: %d; ok-fraction as Maelstrom counts: %.3f\n",
+	plain.Fprintf(b, "  timed out after %v: %d%s; error 11 (unavailable): %d; error 13 (crash): %d; Maelstrom's ok-fraction: %.3f\n",
 		r.Patience, f.Unanswered, halted, f.Code11, f.Code13, f.OKShare)
 	switch {
 	case f.Unanswered == 0 || f.Outages.Cuts > 0:
 	case r.Saturated:
-		fmt.Fprintln(b, "  but this machine had no processor time to spare: take fewer nodes or a lower rate")
+		fmt.Fprintln(b, "  hint: this machine had no idle CPU time; use fewer nodes or a lower --rate")
 	default:
-		fmt.Fprintln(b, "  and no fault was at work: does a node lose requests that it reads while it waits for an answer?")
+		fmt.Fprintln(b, "  hint: no fault was injected; does the node drop requests that arrive while it waits for a reply?")
 	}
 }
 
@@ -124,52 +124,52 @@ func percent(x float64) string { return fmt.Sprintf("%.2f %%", 100*x) }
 func reportFaults(b *strings.Builder, r Result) {
 	f := r.Figures
 	o := f.Outages
-	plain.Fprintf(b, "\nLongest time without a served operation other than a read: %.0f ms\n", f.LongestGapMS)
+	plain.Fprintf(b, "\nLongest time without a served write (any operation but a read): %.0f ms\n", f.LongestGapMS)
 	reportMembership(b, f.Membership)
 	if o.Cuts == 0 {
 		return
 	}
 	plain.Fprintf(b, "Faults: %d", o.Cuts)
 	if o.Cuts == 1 {
-		fmt.Fprint(b, " (a shorter --nemesis-interval brings more)")
+		fmt.Fprint(b, " (a shorter --nemesis-interval injects more)")
 	}
 	switch {
-	case !r.led():
+	case !r.hasLeader():
 		fmt.Fprintln(b)
 	case o.LeaderKnown == 0:
-		fmt.Fprint(b, "; which node led is not known, so outages are not measured\n")
+		fmt.Fprint(b, "; the leader is unknown, so outages are not measured\n")
 	case o.LeaderLost == 0:
-		plain.Fprintf(b, "; none of the %d with a known leader took it from the majority\n", o.LeaderKnown)
+		plain.Fprintf(b, "; none of the %d with a known leader separated it from the majority\n", o.LeaderKnown)
 	default:
-		plain.Fprintf(b, "; %d took the leader from the majority: writing stopped for %.0f ms (median), %.0f ms (longest), %d did not recover\n",
+		plain.Fprintf(b, "; %d separated the leader from the majority: writes stopped for %.0f ms (median), %.0f ms (longest), %d did not recover\n",
 			o.LeaderLost, o.MedianMS, o.LongestMS, o.Unended)
 	}
-	plain.Fprintf(b, "  operations with unknown outcome, without reads: %d", f.UnknownOutcomes)
+	plain.Fprintf(b, "  writes with unknown outcome: %d", f.UnknownOutcomes)
 	if o.NodesCutFromLeader > 0 {
-		plain.Fprintf(b, ", %.2f for each of the %d times a node was cut from its leader", f.UnknownPerNodeCut, o.NodesCutFromLeader)
+		plain.Fprintf(b, ", %.2f for each of the %d times a node was cut off from the leader", f.UnknownPerNodeCut, o.NodesCutFromLeader)
 	}
 	fmt.Fprintln(b)
 	reportKills(b, f.Kills)
 }
 
-// reportMembership says what came of the changes of the membership.
+// reportMembership writes the outcomes of the membership changes.
 func reportMembership(b *strings.Builder, m *figures.Membership) {
 	if m == nil {
 		return
 	}
-	plain.Fprintf(b, "Membership: %d changes asked for: %d done, %d refused, %d unknown", m.Asked, m.Done, m.Refused, m.Unknown)
+	plain.Fprintf(b, "Membership: %d changes requested: %d done, %d refused, %d unknown", m.Asked, m.Done, m.Refused, m.Unknown)
 	if len(m.Errors) > 0 {
 		plain.Fprintf(b, " (%s)", errorList(m.Errors))
 	}
 	if len(m.Moves) > 0 {
-		plain.Fprintf(b, "\n  moves: %s", errorList(m.Moves))
+		plain.Fprintf(b, "\n  done, by kind: %s", errorList(m.Moves))
 	}
-	plain.Fprintf(b, "\n  voters at a time: %s; at last: %s\n", strings.Trim(fmt.Sprint(m.Sizes), "[]"), strings.Join(m.Last, " "))
+	plain.Fprintf(b, "\n  voter counts seen: %s; final voters: %s\n", strings.Trim(fmt.Sprint(m.Sizes), "[]"), strings.Join(m.Last, " "))
 }
 
 func reportLatency(b *strings.Builder, r Result) {
 	f := r.Figures
-	fmt.Fprintln(b, "\nLatency of served operations (until the client has its answer), ms")
+	fmt.Fprintln(b, "\nLatency of served operations in ms, as seen by clients")
 	table(b, func(row func(string, ...any)) {
 		row("\tcount\tmean\tp50\tp95\tp99\tmax")
 		for _, l := range latencyRows(f) {
@@ -181,7 +181,7 @@ func reportLatency(b *strings.Builder, r Result) {
 func reportMessages(b *strings.Builder, r Result) {
 	f := r.Figures
 	if f.Messages.Uncounted {
-		plain.Fprintf(b, "\nMessages between nodes: not known, as not all nodes say what they send\n")
+		plain.Fprintf(b, "\nMessages between nodes: unknown, because not all nodes report them\n")
 		return
 	}
 	lost := ""
@@ -199,32 +199,32 @@ func reportMessages(b *strings.Builder, r Result) {
 		plain.Fprintf(b, "  per served operation: %s\n", strings.Join(parts, ", "))
 	}
 	if n := f.Messages.ForeignReplies; n > 0 {
-		plain.Fprintf(b, "  note: %d replies came from a node that was not asked, over the clients' free links: latencies flatter\n", n)
+		plain.Fprintf(b, "  note: %d replies came directly from a node other than the one asked; client links have no delay, so latencies are understated\n", n)
 	}
 	if n := f.Messages.SpoofedSources; n > 0 {
-		plain.Fprintf(b, "  note: %d messages carried somebody else's src: latencies and message counts flatter\n", n)
+		plain.Fprintf(b, "  note: %d messages had a src other than the sender's ID, so latencies and message counts may be understated\n", n)
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.Messages.Services)) {
 		if u := f.Messages.Services[name]; u.Requests > 0 {
-			plain.Fprintf(b, "  service %s: %d requests; %d answers lacked the latest writes, up to %d of them\n", name, u.Requests, u.Stale, u.Oldest)
+			plain.Fprintf(b, "  service %s: %d requests; %d replies were stale, by up to %d writes\n", name, u.Requests, u.Stale, u.Oldest)
 		}
 	}
 	if f.RouterLateWorstMS > 0 {
-		plain.Fprintf(b, "  the bench delivered delayed messages late by %.2f ms on average, by less than %.1f ms in 99 of 100 cases, by %.1f ms at worst\n",
+		plain.Fprintf(b, "  extra delay caused by the bench: mean %.2f ms, p99 %.1f ms, max %.1f ms\n",
 			f.RouterLateMeanMS, f.RouterLateP99MS, f.RouterLateWorstMS)
 	}
 	if f.StoodStillMS > 0 {
-		plain.Fprintf(b, "  the bench itself stood still for %.0f ms, which is held against nobody\n", f.StoodStillMS)
+		plain.Fprintf(b, "  note: the bench was not scheduled for %.0f ms (busy machine?); this time does not count toward timeouts\n", f.StoodStillMS)
 	}
 	if f.ProcessorSum > 0 {
-		plain.Fprintf(b, "Processor time per operation: %.2f ms; at %s\n", f.ProcessorSum, processorShares(f.Processor))
+		plain.Fprintf(b, "CPU time per operation: %.2f ms (%s)\n", f.ProcessorSum, processorShares(f.Processor))
 	}
 }
 
-// maxShares is how many nodes are named with their processor time.
+// maxShares is how many nodes are listed with their CPU time.
 const maxShares = 7
 
-// processorShares says which nodes work most.
+// processorShares lists the busiest nodes with their CPU time, and the least busy one.
 func processorShares(by map[string]float64) string {
 	nodes := slices.SortedFunc(maps.Keys(by), func(a, b string) int {
 		return cmp.Or(cmp.Compare(by[b], by[a]), strings.Compare(a, b))
@@ -251,10 +251,11 @@ func reportVerdict(b *strings.Builder, r Result) {
 	reportStderr(b, r.Stderr)
 	plain.Fprintf(b, "Verdict: %s; seed %d\n", Verdicts(r.Official, r.Strict, "as Maelstrom judges", "as judged strictly"), r.Seed)
 	plain.Fprintf(b, "Files: %s\n", r.Store)
-	plain.Fprintf(b, "All of it as a page: %s\n", filepath.Join(r.Store, PageFile))
+	plain.Fprintf(b, "Report: %s\n", filepath.Join(r.Store, PageFile))
 }
 
-// Verdicts names the official verdict and the strict one, and whose they are if they differ.
+// Verdicts formats the official and the strict verdict. If they differ, it labels them with
+// officially and strictly.
 func Verdicts(official, strict checker.Verdict, officially, strictly string) string {
 	if official == strict {
 		return string(strict)
@@ -262,23 +263,42 @@ func Verdicts(official, strict checker.Verdict, officially, strictly string) str
 	return fmt.Sprintf("%s %s, %s %s", official, officially, strict, strictly)
 }
 
-// maxStderr is how many nodes are quoted with what they wrote to stderr.
+// maxStderr is how many nodes' stderr is quoted.
 const maxStderr = 3
 
-// reportStderr quotes the last line of some nodes: the end of a traceback says most.
+// reportStderr quotes the last stderr line of a few nodes, since the end of a traceback usually
+// names the error.
 func reportStderr(b *strings.Builder, by map[string][]string) {
 	nodes := slices.Sorted(maps.Keys(by))
 	for _, id := range nodes[:min(len(nodes), maxStderr)] {
-		plain.Fprintf(b, "%s wrote to stderr, at last: %s\n", id, by[id][len(by[id])-1])
+		plain.Fprintf(b, "Last stderr line of %s: %s\n", id, by[id][len(by[id])-1])
 	}
 	if more := len(nodes) - maxStderr; more > 0 {
-		plain.Fprintf(b, "and so did %d more; all of it is in node-logs\n", more)
+		plain.Fprintf(b, "%d more nodes wrote to stderr; see node-logs\n", more)
 	}
 }
 
-// WriteChecked says what the checker found, and tells the first anomaly of each kind.
+// checkerOutcome describes the verdict of a workload's checker. It avoids the words valid and
+// invalid, which are reserved for the verdict of the whole test.
+func checkerOutcome(v checker.Verdict) string {
+	switch v {
+	case checker.Valid:
+		return "no anomalies found"
+	case checker.Invalid:
+		return "anomalies found"
+	default:
+		return "inconclusive"
+	}
+}
+
+// WriteChecked writes the checker's result and the first anomaly of each kind.
 func WriteChecked(b *strings.Builder, r checker.Result, quirks bool) {
-	plain.Fprintf(b, "Answers: %s\n", Verdicts(r.Official.Verdict, r.Strict.Verdict, "as Maelstrom reads them", "as read strictly"))
+	outcome := checkerOutcome(r.Strict.Verdict)
+	if r.Official.Verdict != r.Strict.Verdict {
+		outcome = fmt.Sprintf("%s by Maelstrom's rules, %s by the strict rules",
+			checkerOutcome(r.Official.Verdict), outcome)
+	}
+	plain.Fprintf(b, "Checker: %s\n", outcome)
 	if r.Summary != "" {
 		plain.Fprintf(b, "    %s\n", r.Summary)
 	}
@@ -293,8 +313,8 @@ func WriteChecked(b *strings.Builder, r checker.Result, quirks bool) {
 	}
 }
 
-// figureLines lists what a checker has counted and measured: quantiles on a line of their own, and
-// no counts of nothing.
+// figureLines formats a checker's measurements. Quantiles get their own line, and zero counts are
+// omitted.
 func figureLines(figures []checker.Figure) (lines []string) {
 	var parts, quantiles, values []string
 	for _, f := range figures {
@@ -313,10 +333,13 @@ func figureLines(figures []checker.Figure) (lines []string) {
 	return lines
 }
 
-// WriteReasons says why the verdict that counts is not valid, or why the other one is not.
+// WriteReasons writes why the verdict is not valid. If it is valid, the reasons apply to the other
+// set of rules.
 func WriteReasons(b *strings.Builder, reasons []string, verdict checker.Verdict, quirks bool) {
 	label := "Not valid"
 	switch {
+	case verdict == checker.Unknown:
+		label = "Inconclusive"
 	case verdict != checker.Valid:
 	case quirks:
 		label = "Not valid if judged strictly"
@@ -328,24 +351,24 @@ func WriteReasons(b *strings.Builder, reasons []string, verdict checker.Verdict,
 	}
 }
 
-// reportFinals says how the final operations went, if there were any.
+// reportFinals writes the result of the final operations, if there were any.
 func reportFinals(b *strings.Builder, f *load.Finals) {
 	if f != nil {
-		plain.Fprintf(b, "Final operations: %d of %d answered within %.1f s after the last fault; they are checked with the rest\n",
+		plain.Fprintf(b, "Final operations: %d of %d answered within %.1f s after the last fault; they are part of the checked history\n",
 			f.Served, f.Asked, f.Seconds)
 	}
 }
 
-// reportKills says how many processes were killed, and in what company.
+// reportKills writes how many processes were killed, by kind of target.
 func reportKills(b *strings.Builder, kills map[string]figures.Kills) {
 	sum, parts := figures.Kills{}, []string(nil)
-	for _, whom := range faults.Hits {
-		if k := kills[whom]; k.Times > 0 {
+	for _, target := range faults.Hits {
+		if k := kills[target]; k.Times > 0 {
 			sum.Times, sum.Nodes = sum.Times+k.Times, sum.Nodes+k.Nodes
-			parts = append(parts, fmt.Sprintf("%s %d (%d)", whom, k.Nodes, k.Times))
+			parts = append(parts, fmt.Sprintf("%s %d (%d)", target, k.Nodes, k.Times))
 		}
 	}
 	if sum.Times > 0 {
-		plain.Fprintf(b, "Kills: %d processes at %d times; by target, processes (times): %s\n", sum.Nodes, sum.Times, strings.Join(parts, ", "))
+		plain.Fprintf(b, "Kills: %d processes in %d faults; processes (faults) by target: %s\n", sum.Nodes, sum.Times, strings.Join(parts, ", "))
 	}
 }

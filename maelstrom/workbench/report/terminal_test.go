@@ -7,9 +7,8 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 )
 
-// TestAnswersOnTheTerminal: what need not be said twice is not, and one name may stand for several
-// mistakes.
-func TestAnswersOnTheTerminal(t *testing.T) {
+// The checker's output omits redundant lines, and lists each cause of an anomaly name separately.
+func TestCheckerOutput(t *testing.T) {
 	t.Parallel()
 	r := checker.Result{
 		Official: checker.Reading{Verdict: checker.Valid}, Strict: checker.Reading{Verdict: checker.Valid},
@@ -30,16 +29,16 @@ func TestAnswersOnTheTerminal(t *testing.T) {
 			t.Errorf("got\n%s\nwant\n%s", b, want)
 		}
 	}
-	check("Answers: valid\n" + figures)
+	check("Checker: no anomalies found\n" + figures)
 	for _, meaning := range []string{"It is so.", "It is so.", "Or so."} {
 		r.Strict.Add(checker.Anomaly{Name: "odd", Meaning: meaning})
 	}
-	check("Answers: valid as Maelstrom reads them, invalid as read strictly\n" + figures +
+	check("Checker: no anomalies found by Maelstrom's rules, anomalies found by the strict rules\n" + figures +
 		"    odd, 3 times: It is so.\n    odd, in another way: Or so.\n")
 }
 
-// TestASingleFault: who sees only one learns how to see more.
-func TestASingleFault(t *testing.T) {
+// After a single fault, the output says how to get more.
+func TestSingleFaultHint(t *testing.T) {
 	t.Parallel()
 	for faults, want := range map[int]bool{0: false, 1: true, 2: false} {
 		b, r := &strings.Builder{}, Result{}
@@ -50,8 +49,8 @@ func TestASingleFault(t *testing.T) {
 	}
 }
 
-// TestUnanswered: where nothing has kept a node from answering, there is something to look for.
-func TestUnanswered(t *testing.T) {
+// Timeouts without any fault produce a hint.
+func TestTimeoutHint(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		unanswered, faults int
@@ -59,7 +58,7 @@ func TestUnanswered(t *testing.T) {
 	}{{0, 0, false, false}, {1, 0, false, true}, {1, 1, false, false}, {1, 0, true, false}} {
 		b, r := &strings.Builder{}, Result{}
 		r.Figures.Unanswered, r.Figures.Outages.Cuts, r.Saturated = c.unanswered, c.faults, c.saturated
-		if reportOperations(b, r); strings.Contains(b.String(), "does a node lose requests") != c.want {
+		if reportOperations(b, r); strings.Contains(b.String(), "does the node drop requests") != c.want {
 			t.Errorf("%+v:\n%s", c, b)
 		}
 	}

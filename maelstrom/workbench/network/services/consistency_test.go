@@ -14,7 +14,7 @@ import (
 	"maelraft/scripts/short"
 )
 
-// call is a request under way: it is carried out at some moment between its call and its return.
+// call is a request in flight. It takes effect at some point between its invocation and its return.
 type call struct {
 	porcupine.Operation
 	at int64
@@ -26,7 +26,7 @@ type input struct {
 	from, to int
 }
 
-// calls draws what four clients ask at the same time.
+// calls draws concurrent requests of four clients.
 func calls(draws *rand.Rand) (all []call) {
 	for client := range 4 {
 		now := int64(0)
@@ -43,8 +43,7 @@ func calls(draws *rand.Rand) (all []call) {
 	return all
 }
 
-// register is what a key must look like from outside: a state and an output are JSON, or "" for
-// what does not exist.
+// register is the model of one key. States and outputs are JSON, or "" if the key does not exist.
 var register = porcupine.Model{
 	Init: func() any { return "" },
 	Step: func(state, in, out any) (bool, any) {
@@ -92,13 +91,13 @@ func TestOnlyLinKVIsLinearizable(t *testing.T) {
 	}
 	for _, weaker := range []string{"seq-kv", "lww-kv"} {
 		if n := linearizable(t, weaker, all); n > all/2 {
-			t.Errorf("%s is linearizable in %d runs of %d: the test sees nothing", weaker, n, all)
+			t.Errorf("%s is linearizable in %d runs of %d: the test is too weak", weaker, n, all)
 		}
 	}
 }
 
-// Each write has the next number and goes to one of two keys. So what a client reads of one key
-// says what it must at least see of the other.
+// Writes have increasing values and go to one of two keys. A read of one key therefore gives a
+// lower bound for the client's next read of the other.
 func TestSeqKVHasOneOrderForAllKeys(t *testing.T) {
 	for seed := range short.Runs[uint64](100) {
 		draws := rand.New(rand.NewPCG(seed, 0))
@@ -120,15 +119,15 @@ func TestSeqKVHasOneOrderForAllKeys(t *testing.T) {
 			got := 0
 			_ = json.Unmarshal(r.Value, &got) // nothing has been written yet
 			if got < newest[key][seen[client]] {
-				t.Fatalf("seed %d: who saw write %d then sees %d of key %d", seed, seen[client], got, key)
+				t.Fatalf("seed %d: a client that saw write %d then reads %d of key %d", seed, seen[client], got, key)
 			}
 			seen[client] = max(seen[client], got)
 		}
 	}
 }
 
-// goesBack says whether a client that first reads after so many writes of somebody else sees the
-// value fall within 20 reads.
+// goesBack reports whether a client that starts reading after another client's writes sees the
+// value decrease within 20 reads.
 func goesBack(t *testing.T, o services.Options, writes int) bool {
 	s := services.New(o)["seq-kv"]
 	for i := range writes {
@@ -145,8 +144,8 @@ func goesBack(t *testing.T, o services.Options, writes int) bool {
 	return false
 }
 
-// Maelstrom's seq-kv shows the past again to one client in five after 40 writes, to nearly every
-// second one after 100. Ours does so only on request.
+// In Maelstrom's seq-kv, reads go back in time for one client in five after 40 writes, and for
+// almost half after 100. This implementation does so only with Quirks.
 func TestTimeGoesBackWithQuirksOnly(t *testing.T) {
 	seeds := short.Runs[uint64](200)
 	for writes, percent := range map[int]int{20: 0, 40: 19, 100: 46} {
@@ -165,7 +164,7 @@ func TestTimeGoesBackWithQuirksOnly(t *testing.T) {
 	}
 }
 
-// The answer says how old it is, which is all there is to say about a final read that was stale.
+// Age counts the writes to the key that a stale read missed.
 func TestAgeCountsWritesToTheKey(t *testing.T) {
 	fresh, seeds := uint64(0), short.Runs[uint64](1100)
 	for seed := range seeds {
@@ -188,7 +187,7 @@ func TestAgeCountsWritesToTheKey(t *testing.T) {
 	}
 }
 
-// To write what is there already may happen in the past. Something new never does.
+// A write of the existing value may apply to an old state. A write of a new value never does.
 func TestWritingSomethingNewBringsUpToDate(t *testing.T) {
 	stale := 0
 	for seed := range uint64(100) {
@@ -206,12 +205,12 @@ func TestWritingSomethingNewBringsUpToDate(t *testing.T) {
 		}
 	}
 	if stale == 0 {
-		t.Error("no cas from 0 to 0 was done in the past")
+		t.Error("no cas from 0 to 0 was applied to an old state")
 	}
 }
 
-// However old the reads are: a cas that succeeds has seen the last value, and one that does not
-// takes no room.
+// Even after stale reads, a successful cas has seen the latest value, and a failed cas uses no
+// memory.
 func TestNoIncrementIsLost(t *testing.T) {
 	s := services.New(services.Options{MaxBytes: 10_000})["seq-kv"]
 	ask(t, s, "n0", write, "x", 0)

@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 )
 
-// entryBytes stands for what a stored value costs besides its text.
+// entryBytes approximates the memory of a stored value apart from its text.
 const entryBytes = 200
 
-// kv is what the stores with keys have in common: the requests, and how much they keep.
+// kv has what the key-value services share: the request types and the size limit.
 type kv struct{ bytes, max int }
 
 func (*kv) needs(kind string) ([]string, bool) {
@@ -18,7 +18,7 @@ func (*kv) needs(kind string) ([]string, bool) {
 	return fields, known
 }
 
-// take returns false if there is no room for so many bytes more.
+// take reserves memory. It returns false if that would exceed the limit.
 func (s *kv) take(bytes int) bool {
 	if s.bytes+bytes > s.max {
 		return false
@@ -27,13 +27,13 @@ func (s *kv) take(bytes int) bool {
 	return true
 }
 
-// full refuses a write for which there is no room.
+// full returns the error for a write that exceeds the limit.
 func (s *kv) full() answer {
 	return reject(unavailable, "the service is full: it keeps %d bytes at most", s.max)
 }
 
-// apply says what a request does to a key that holds the value old, or nothing if old is nil: the
-// answer, and the value to store, which is nil if the key stays as it is.
+// apply evaluates a request against the key's current value, which is nil if the key does not
+// exist. It returns the answer and the value to store, or nil to leave the key unchanged.
 func (r request) apply(old json.RawMessage, mayCreate bool) (answer, json.RawMessage) {
 	kind := r.kind()
 	switch {
@@ -51,7 +51,7 @@ func (r request) apply(old json.RawMessage, mayCreate bool) (answer, json.RawMes
 	return answer{kind: "cas_ok"}, r.value("to")
 }
 
-// equal compares values, of which nil is none.
+// equal compares JSON values. A nil value is absent, and equals only nil.
 func equal(a, b json.RawMessage) bool {
 	if a == nil || b == nil {
 		return a == nil && b == nil

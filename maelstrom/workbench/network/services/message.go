@@ -28,7 +28,7 @@ type request map[string]json.RawMessage
 func parse(body []byte) (r request, err error) {
 	err = json.Unmarshal(body, &r)
 	if err == nil && r == nil {
-		err = errors.New("null is no request")
+		err = errors.New("the request is null")
 	}
 	return r, err
 }
@@ -43,7 +43,7 @@ func (r request) value(field string) json.RawMessage {
 	return json.RawMessage("null")
 }
 
-// isSet says whether a field is there and neither null nor false.
+// isSet reports whether a field is there and neither null nor false.
 func (r request) isSet(field string) bool {
 	return !slices.Contains([]string{"null", "false"}, string(r.value(field)))
 }
@@ -57,13 +57,13 @@ func (r request) kind() string {
 	return kind
 }
 
-// canonical writes equal values as equal texts: objects sorted by key, 1.50 like 15e-1. An integer
-// never equals a number with a fraction or an exponent: 1 is not 1.0.
+// canonical returns the same text for equal values: it sorts objects by key and spells 1.50 like
+// 15e-1. An integer never equals a number with a fraction or an exponent, so 1 differs from 1.0.
 func canonical(text json.RawMessage) string {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	var value any
-	_ = d.Decode(&value) // it is part of what was JSON
+	_ = d.Decode(&value) // text was already parsed as part of the request
 	out, _ := json.Marshal(plain(value))
 	return string(out)
 }
@@ -87,7 +87,7 @@ func plain(value any) any {
 	return value
 }
 
-// answer is what a store says to a request.
+// answer is a store's result for a request.
 type answer struct {
 	kind      string // the type of the reply
 	fields    fields
@@ -110,7 +110,8 @@ func refuse(code int, format string, args ...any) answer {
 	return answer{kind: "error", fields: fields{"code": code, "text": fmt.Sprintf(format, args...)}}
 }
 
-// reject refuses what no correct node asks for.
+// reject returns an error that is also a protocol violation, for a request that no correct node
+// sends.
 func reject(code int, format string, args ...any) answer {
 	a := refuse(code, format, args...)
 	a.violation = fmt.Sprintf(format, args...)

@@ -5,9 +5,10 @@ import (
 	"math/rand/v2"
 )
 
-// replicas is lww-kv: two copies of a store, each with a clock of its own that stamps its writes.
-// With each request one copy may tell another what it has, and a random one answers. The later
-// stamp wins, so an acknowledged write can be lost to an older one whose copy had the faster clock.
+// replicas implements lww-kv: two replicas, each of which stamps its writes with its own logical
+// clock. On each request, one replica may merge its state into the other, and a random one serves
+// the request. The higher stamp wins, so an acknowledged write can lose to an earlier write from
+// the replica with the faster clock.
 type replicas struct {
 	kv
 	clocks [2]int
@@ -21,14 +22,15 @@ type copies struct {
 	writes int
 }
 
-// stamped is a value. None has the nth write 0.
+// stamped is a value with its timestamp. nth is 0 if there is no value.
 type stamped struct {
 	stamp int
-	nth   int // of the writes to its key, from 1 on
+	nth   int // position among the writes to its key, from 1
 	value json.RawMessage
 }
 
-// size is what the copies may come to take: a merge can double a value.
+// size returns an upper bound on the memory of both copies, since a merge can copy the larger
+// value.
 func (c copies) size(key string) int {
 	if c.writes == 0 {
 		return 0
@@ -55,7 +57,7 @@ func (s *replicas) answer(_ string, r request, draws *rand.Rand) answer {
 	return a
 }
 
-// merge has one replica tell another what it has. Of two values with one stamp, its own wins.
+// merge merges the state of source into dest. On equal stamps, source wins.
 func (s *replicas) merge(source, dest int) {
 	s.clocks[dest] = max(s.clocks[source], s.clocks[dest])
 	for key := range s.differ {
@@ -70,7 +72,7 @@ func (s *replicas) merge(source, dest int) {
 	}
 }
 
-// store writes a value at a replica. It returns false if there is no room.
+// store writes a value at a replica. It returns false if the store is full.
 func (s *replicas) store(replica int, key string, value json.RawMessage) bool {
 	c := s.keys[key]
 	before := c.size(key)

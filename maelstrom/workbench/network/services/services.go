@@ -1,7 +1,7 @@
-// Package services holds the four services that Maelstrom offers to nodes: lin-kv, seq-kv and
-// lww-kv store JSON under keys and are linearizable, sequentially and eventually consistent;
-// lin-tso counts. They are plain functions of the seed and of what they were asked before. Whoever
-// calls them brings network, time and locks.
+// Package services implements the four services that Maelstrom offers to nodes. lin-kv, seq-kv and
+// lww-kv are key-value stores for JSON that are linearizable, sequentially consistent and
+// eventually consistent, respectively. lin-tso is a timestamp oracle. Their replies depend only on
+// the seed and the earlier requests. The caller provides the network, timing and locking.
 package services
 
 import (
@@ -11,13 +11,13 @@ import (
 	"maelraft/maelstrom/workbench/clock"
 )
 
-// Options say how services behave.
+// Options configures the services.
 type Options struct {
 	Seed uint64
-	// Quirks brings back Maelstrom's bug in seq-kv: a client that was away for long may see time go
-	// backwards.
+	// Quirks reproduces Maelstrom's bug in seq-kv: a client that has missed many writes may read an
+	// older state than it has already seen.
 	Quirks bool
-	// MaxBytes is how much a store keeps before it takes no more. 0 stands for 128 MiB.
+	// MaxBytes limits the size of each store. 0 means 128 MiB.
 	MaxBytes int
 }
 
@@ -44,19 +44,18 @@ type Service struct {
 	name     string
 	seed     uint64
 	store    store
-	requests map[string]int // by client, the one under way included
+	requests map[string]int // by client, including the current request
 }
 
-// store is what tells the services apart.
+// store is the part in which the services differ.
 type store interface {
-	// needs returns the fields without which a request of a type makes no sense, and false if there
-	// is no such request.
+	// needs returns the required fields of a request type, and false if the type is not supported.
 	needs(kind string) (fields []string, known bool)
-	// answer carries out a request. The draws are its own.
+	// answer executes a request. draws is a random stream for this request alone.
 	answer(client string, r request, draws *rand.Rand) answer
 }
 
-// Answer is what a request led to.
+// Answer is the result of a request.
 type Answer struct {
 	// Reply is the body of the reply, or nil if there is none.
 	Reply []byte
@@ -66,16 +65,16 @@ type Answer struct {
 	Violation string
 }
 
-// Answer takes the body of a request. The client is the node that sent it. Where Maelstrom leaves
-// a request that makes no sense without a reply, it is refused.
+// Answer handles the body of a request from the node named client. It replies to a malformed
+// request with an error, whereas Maelstrom does not reply.
 func (s *Service) Answer(client string, body []byte) Answer {
 	s.requests[client]++
 	r, err := parse(body)
 	if err != nil {
-		return Answer{Violation: "its body is no JSON object"}
+		return Answer{Violation: "its body is not a JSON object"}
 	}
-	if r.isSet("in_reply_to") { // or two that answer everything would never stop
-		return Answer{Violation: s.name + " asks nothing, so there is nothing to reply to"}
+	if r.isSet("in_reply_to") { // replying to replies could loop forever
+		return Answer{Violation: s.name + " sends no requests, so there is nothing to reply to"}
 	}
 	a := s.judge(r)
 	if a.violation == "" {
@@ -84,11 +83,11 @@ func (s *Service) Answer(client string, body []byte) Answer {
 	return Answer{Reply: a.reply(r), Age: a.age, Violation: a.violation}
 }
 
-// judge rejects a request that makes no sense, whatever is stored.
+// judge rejects a request with an unsupported type or a missing field.
 func (s *Service) judge(r request) answer {
 	needed, known := s.store.needs(r.kind())
 	if !known {
-		return reject(notSupported, "%s knows no request of type %.50q", s.name, r.kind())
+		return reject(notSupported, "%s does not support requests of type %.50q", s.name, r.kind())
 	}
 	for _, field := range needed {
 		if !r.has(field) {
@@ -98,8 +97,8 @@ func (s *Service) judge(r request) answer {
 	return answer{}
 }
 
-// draws returns random numbers that depend on nothing but the seed, the client and how many
-// requests it has made. So what one node does never shifts the luck of another.
+// draws returns a random stream that depends only on the seed, the client and its request count, so
+// that one node's requests never change the draws for another.
 func (s *Service) draws(client string) *rand.Rand {
 	return clock.Stream(s.seed, s.name, fmt.Sprintf("%d/%s", s.requests[client], client))
 }

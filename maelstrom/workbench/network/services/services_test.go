@@ -9,7 +9,7 @@ import (
 	"maelraft/maelstrom/workbench/network/services"
 )
 
-// reply is what tests look at.
+// reply has the fields that the tests inspect.
 type reply struct {
 	Type  string
 	Value json.RawMessage
@@ -71,8 +71,8 @@ func TestLinTSOCounts(t *testing.T) {
 	}
 }
 
-// Maelstrom leaves these without a reply, and the node to guess why.
-func TestWhatMakesNoSenseIsRefused(t *testing.T) {
+// Malformed requests get an error, whereas Maelstrom does not reply.
+func TestMalformedRequestsGetErrors(t *testing.T) {
 	for _, test := range []struct {
 		service, request string
 		code             int
@@ -98,7 +98,7 @@ func TestWhatMakesNoSenseIsRefused(t *testing.T) {
 	}
 }
 
-// A node that answers whatever it gets, and a service that does, would never stop.
+// A service ignores replies. Otherwise it could loop forever with a node that answers everything.
 func TestRepliesGetNoReply(t *testing.T) {
 	for _, body := range []string{`{"type":"error","in_reply_to":1}`, `[]`, `null`, `{`} {
 		a := services.New(services.Options{Seed: 1})["lin-kv"].Answer("n0", []byte(body))
@@ -108,7 +108,7 @@ func TestRepliesGetNoReply(t *testing.T) {
 	}
 }
 
-// A store takes no more when it is full, and says so. Values that are gone take no room.
+// A full store rejects writes with an error. Overwritten values do not count toward the limit.
 func TestStoresAreBounded(t *testing.T) {
 	big := `"` + strings.Repeat("x", 1000) + `"`
 	for _, name := range []string{"lin-kv", "seq-kv", "lww-kv"} {
@@ -118,7 +118,7 @@ func TestStoresAreBounded(t *testing.T) {
 			if r := ask(t, s, "n0", write, "same", next); r.Code != 0 {
 				t.Fatalf("%s refuses to replace a value: %+v", name, r)
 			}
-			ask(t, s, "n0", cas, "same", -1, big) // refused, so it takes no room
+			ask(t, s, "n0", cas, "same", -1, big) // fails, so it uses no memory
 		}
 		taken := 0
 		for taken < 200 && ask(t, s, "n0", write, fmt.Sprint(taken), big).Code == 0 {
@@ -132,8 +132,8 @@ func TestStoresAreBounded(t *testing.T) {
 	}
 }
 
-// What one node draws does not depend on how much others ask.
-func TestDrawsAreOfTheirOwn(t *testing.T) {
+// The random choices for one node do not depend on other nodes' requests.
+func TestDrawsAreIndependentPerClient(t *testing.T) {
 	reads := func(others int) (seen []string) {
 		s := services.New(services.Options{Seed: 5})["seq-kv"]
 		for i := range 30 {
@@ -152,7 +152,7 @@ func TestDrawsAreOfTheirOwn(t *testing.T) {
 	}
 }
 
-// An acknowledged write to lww-kv can be lost for good, to an older one with a later stamp.
+// An acknowledged write to lww-kv can be permanently lost to an earlier write with a higher stamp.
 func TestLWWLosesWrites(t *testing.T) {
 	lost := 0
 	for seed := range uint64(200) {
@@ -161,7 +161,7 @@ func TestLWWLosesWrites(t *testing.T) {
 			ask(t, s, "n0", write, "x", i)
 		}
 		var r reply
-		for range 30 { // reads have the replicas talk
+		for range 30 { // each read may merge the replicas
 			r = ask(t, s, "n0", read, "x")
 		}
 		if string(r.Value) != "9" {

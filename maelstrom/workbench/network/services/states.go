@@ -6,23 +6,23 @@ import (
 	"slices"
 )
 
-// states is a store that remembers its last states: lin-kv one, seq-kv 32. Each write makes a new
-// one. A client may be answered from any that is no older than what it saw before. So all clients
-// see one order of writes to all keys, each at its own pace.
+// states is a store that keeps its most recent states: one for lin-kv, 32 for seq-kv. Each write
+// creates a new state. A client may be served from any state that is not older than the last one it
+// saw. All clients therefore see the same order of writes, each at its own pace.
 type states struct {
 	kv
 	quirks bool
 	keep   int                  // how many states
 	last   int                  // the number of the newest
-	seen   map[string]int       // by client, the state it last took part in
-	keys   map[string][]version // what the kept states show, the oldest first
-	wrote  []string             // the key that made a state, at its number modulo keep
+	seen   map[string]int       // by client, the last state that it read or created
+	keys   map[string][]version // the versions that the kept states contain, oldest first
+	wrote  []string             // the key that created each state, indexed by state modulo keep
 }
 
 // version is the value of a key from one state until that of the next version.
 type version struct {
 	state int
-	nth   int // of the writes to its key, from 1 on
+	nth   int // position among the writes to its key, from 1
 	value json.RawMessage
 }
 
@@ -43,7 +43,7 @@ func (s *states) answer(client string, r request, draws *rand.Rand) answer {
 		a.age = newest.nth - old.nth
 		return a
 	}
-	// Whoever changes something must see the newest state, or there would be two orders of writes.
+	// A change must apply to the newest state, or there would be two orders of writes.
 	a, value = r.apply(newest.value, true)
 	if value != nil && !s.take(size(key, value)) {
 		return s.full()
@@ -53,8 +53,9 @@ func (s *states) answer(client string, r request, draws *rand.Rand) answer {
 	return a
 }
 
-// draw returns the number of a state that the client may see. Maelstrom forgets that it does not
-// keep them all, and takes a newer one for one that is gone, but has the client go on from there.
+// draw returns the number of a state that the client may see. With quirks, it may return a state
+// that is no longer kept, as Maelstrom does. The client then reads a newer state but is recorded at
+// the older number, so a later read can go back in time.
 func (s *states) draw(client string, draws *rand.Rand) int {
 	oldest := s.seen[client]
 	if !s.quirks {
@@ -73,10 +74,10 @@ func (s *states) at(key string, state int) (v version) {
 	return v
 }
 
-// size is what a version takes.
+// size returns the memory of a version in bytes.
 func size(key string, value json.RawMessage) int { return len(key) + len(value) + entryBytes }
 
-// add makes a new state. In it the key has a new value, unless that is nil.
+// add creates a new state in which key has the given value. A nil value leaves the key unchanged.
 func (s *states) add(key string, value json.RawMessage) {
 	s.last++
 	s.wrote[s.last%s.keep] = key
@@ -87,7 +88,7 @@ func (s *states) add(key string, value json.RawMessage) {
 	s.forget(s.wrote[(s.last+1)%s.keep])
 }
 
-// forget drops what no state shows any more of the key that made the oldest one.
+// forget deletes the versions of key that no kept state contains.
 func (s *states) forget(key string) {
 	for len(s.keys[key]) > 1 && s.keys[key][1].state <= s.last-s.keep+1 {
 		s.bytes -= size(key, s.keys[key][0].value)

@@ -7,14 +7,14 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 )
 
-// Limits of what the page tells of each kind of anomaly.
+// Limits of what the page shows for each kind of anomaly.
 const (
 	maxCaseOps = 10
 	maxCell    = 60 // bytes
 	maxRows    = 100
 )
 
-// caseData is a picture of operations that cannot all have happened as clients saw them.
+// caseData is a diagram of operations whose results contradict each other.
 type caseData struct {
 	Ops    []caseOp        `json:"ops"`
 	Arrows []checker.Arrow `json:"arrows"`
@@ -28,7 +28,7 @@ type caseOp struct {
 	Text string  `json:"text"`
 }
 
-// courseData is a chart over the time of the test.
+// courseData is a checker's time series chart.
 type courseData struct {
 	Axis  string       `json:"axis"`
 	Lines []courseLine `json:"lines"`
@@ -45,7 +45,8 @@ type courseLine struct {
 // maxLinePoints is how many points a line has.
 const maxLinePoints = 500
 
-// newCourse takes of each stretch of a long line the point with the highest value.
+// newCourse converts a chart. It downsamples long lines by keeping the highest point of each
+// interval.
 func newCourse(c *checker.Chart) *courseData {
 	if c == nil {
 		return nil
@@ -64,8 +65,8 @@ func newCourse(c *checker.Chart) *courseData {
 	return d
 }
 
-// pictures returns what the page says of each kind of anomaly, and what its script draws.
-// Operations are drawn where nothing else shows more.
+// pictures returns the text for each kind of anomaly, and the diagrams for the script. An anomaly
+// gets a diagram of its operations only if it has no table or visualization of its own.
 func pictures(r checker.Reading) (all []finding, cases []caseData) {
 	for _, f := range findings(r) {
 		f.Story, f.Table = clipAll(f.Story, maxWords), clipTable(f.Table)
@@ -94,7 +95,7 @@ func newCase(a checker.Anomaly) (c caseData) {
 	return c
 }
 
-// clipTable returns a copy that is small whatever a node said.
+// clipTable returns a copy of bounded size, because the cells may quote nodes.
 func clipTable(t *checker.Table) *checker.Table {
 	if t == nil {
 		return nil

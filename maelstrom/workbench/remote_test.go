@@ -16,17 +16,17 @@ import (
 	"maelraft/maelstrom/workbench/network"
 )
 
-// machines are nodes n1 and so on of a running cluster, which have one store.
-type machines struct {
+// fakeCluster simulates the nodes n1, n2, ... of a running cluster, which share one store.
+type fakeCluster struct {
 	mu     sync.Mutex
 	values map[string]string
-	asked  int               // requests; for each of them, each node sends two messages
-	most   int               // requests that are served, unless it is 0; then the machines are gone
-	faults chan string       // what nodes were told
-	left   map[string]string // faults that others have caused
+	asked  int               // requests so far; each node reports two messages per request
+	most   int               // if not 0, the nodes disconnect after this many requests
+	faults chan string       // fault requests that the nodes received
+	left   map[string]string // faults that were active before the test
 }
 
-func (m *machines) start(t *testing.T, n int) (addresses []string) {
+func (m *fakeCluster) start(t *testing.T, n int) (addresses []string) {
 	m.values = map[string]string{}
 	for i := range n {
 		name := fmt.Sprintf("n%d", i+1)
@@ -56,8 +56,8 @@ func (m *machines) start(t *testing.T, n int) (addresses []string) {
 	return addresses
 }
 
-// handleStream answers requests until the client has gone.
-func (m *machines) handleStream(w http.ResponseWriter, _ *http.Request) {
+// handleStream answers requests until the client disconnects.
+func (m *fakeCluster) handleStream(w http.ResponseWriter, _ *http.Request) {
 	conn, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		return
@@ -66,7 +66,7 @@ func (m *machines) handleStream(w http.ResponseWriter, _ *http.Request) {
 	fmt.Fprint(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: maelstrom\r\n\r\n")
 	requests := json.NewDecoder(buffered)
 	for {
-		var r asked
+		var r fakeRequest
 		if requests.Decode(&r) != nil {
 			return
 		}
@@ -78,14 +78,14 @@ func (m *machines) handleStream(w http.ResponseWriter, _ *http.Request) {
 	}
 }
 
-// asked is a request of any kind.
-type asked struct {
+// fakeRequest is a lin-kv request of any type.
+type fakeRequest struct {
 	Type                 string
 	ID                   int64 `json:"msg_id"`
 	Key, Value, From, To json.RawMessage
 }
 
-func (m *machines) answer(r asked) string {
+func (m *fakeCluster) answer(r fakeRequest) string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.asked++
@@ -110,16 +110,16 @@ func (m *machines) answer(r asked) string {
 	return `{"type":"` + r.Type + `_ok"}`
 }
 
-// Machines that run already are tested like nodes that the bench starts, and again with other keys.
+// A running cluster is tested like local nodes, and a second test uses new keys.
 func TestRunningCluster(t *testing.T) {
 	t.Parallel()
-	m := &machines{}
+	m := &fakeCluster{}
 	o := toyOptions(t, 0.3)
 	o.Bin, o.Cluster, o.FinalReads = "", m.start(t, 3), true
 	keys := 0
 	for range 2 {
 		r, err := Run(t.Context(), o, io.Discard)
-		// A busy machine may leave no time for an operation of each kind, which is not valid either.
+		// Check only the checker's verdict: on a busy machine, some function may never succeed.
 		if err != nil || r.Checked.Strict.Verdict != checker.Valid || r.Finals.Served == 0 || r.Options.Nodes[2] != "n3" {
 			t.Errorf("%s, %v: %v", r.Verdict, err, r.Reasons)
 		}
@@ -133,37 +133,37 @@ func TestRunningCluster(t *testing.T) {
 	}
 }
 
-// What all machines have answered before they were gone may be right, but the test is not good.
-func TestRunningClusterThatGoes(t *testing.T) {
+// A test is invalid if the whole cluster stops answering, even if all earlier replies were correct.
+func TestRunningClusterStopsAnswering(t *testing.T) {
 	t.Parallel()
-	m := &machines{most: 20}
+	m := &fakeCluster{most: 20}
 	o := toyOptions(t, 0.3)
 	o.Bin, o.Cluster = "", m.start(t, 3)
 	b, err := newBench(o, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.played.patience = 10 * time.Millisecond
+	b.profile.replyTimeout = 10 * time.Millisecond
 	r, err := b.run(t.Context())
 	if err != nil || r.ExitCode() != ExitInvalid || !strings.Contains(strings.Join(r.Reasons, "\n"), "no node served anything") {
 		t.Errorf("%s, %v: %v", r.Verdict, err, r.Reasons)
 	}
 }
 
-// Faults are between the machines, and end with the test.
+// The bench sends faults to the remote nodes and clears them at the end.
 func TestFaultsOfARunningCluster(t *testing.T) {
 	t.Parallel()
-	m := &machines{faults: make(chan string, 100)}
+	m := &fakeCluster{faults: make(chan string, 100)}
 	o := toyOptions(t, 0)
 	o.Bin, o.Cluster, o.Nemesis = "", m.start(t, 2), "partition"
 	r, err := findRunning(&o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.again = 50 * time.Millisecond
-	end := r.begin(nil, func(why string) { t.Error(why) })
+	r.renewal = 50 * time.Millisecond
+	end := r.start(nil, func(why string) { t.Error(why) })
 	r.SetWeather(network.Weather{Grudge: network.OneWay([]string{"n1"}, []string{"n2"})})
-	// They are told again and again: otherwise faults end by themselves.
+	// The bench must renew the faults, or they would expire.
 	for times := 0; times < 3; {
 		if <-m.faults == `n2 {"from":{"n1":{"loss":1}},"for_ms":10000}` {
 			times++
@@ -176,14 +176,14 @@ func TestFaultsOfARunningCluster(t *testing.T) {
 		last[node] = faults
 	}
 	if last["n1"] != "{}" || last["n2"] != "{}" {
-		t.Errorf("at last they were told %v", last)
+		t.Errorf("last fault requests: %v, want empty ones", last)
 	}
 }
 
-// Whoever tests is told of faults that a tester before him, or somebody else, has left behind.
-func TestFaultsOfOthers(t *testing.T) {
+// The bench warns about faults that were active before the test.
+func TestWarnsAboutExistingFaults(t *testing.T) {
 	t.Parallel()
-	m := &machines{left: map[string]string{"n2": `{"cut":["n1"]}`}}
+	m := &fakeCluster{left: map[string]string{"n2": `{"cut":["n1"]}`}}
 	o := toyOptions(t, 0.1)
 	o.Bin, o.Cluster = "", m.start(t, 2)
 	r, err := findRunning(&o)
@@ -191,8 +191,8 @@ func TestFaultsOfOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	var said []string
-	r.begin(nil, func(why string) { said = append(said, why) })()
-	if len(said) != 1 || !strings.Contains(said[0], `n2 has faults that are not of this test: {"cut":["n1"]}`) {
+	r.start(nil, func(why string) { said = append(said, why) })()
+	if len(said) != 1 || !strings.Contains(said[0], `n2 has faults from before this test: {"cut":["n1"]}`) {
 		t.Errorf("said %q", said)
 	}
 }

@@ -19,54 +19,56 @@ import (
 	"maelraft/maelstrom/workbench/process"
 )
 
-// running is a cluster that the bench has not started (--cluster). Each of its nodes has a stand-in
-// here, which hands on what clients ask. So all else is as with nodes of our own, but for the
-// faults: those are between the real nodes, which cause them when they are told to.
-type running struct {
+// remote is a cluster that the bench did not start (--cluster). Each of its nodes has a local proxy
+// that forwards client requests, so the rest of the bench treats it like a local node. Faults are
+// the exception: the remote nodes inject them on request.
+type remote struct {
 	*process.Cluster
 	nodes   []*transport.Remote
-	weather chan network.Weather // the latest that is not in force yet
-	again   time.Duration        // after which nodes are told again
+	weather chan network.Weather // the latest faults that have not been sent yet
+	renewal time.Duration        // interval at which the faults are renewed
 	before  []map[string]int     // messages that each node had sent before the test, by type
 }
 
-// remoteFaults are those that nodes can be told to cause.
+// remoteFaults are the faults that remote nodes can inject.
 var remoteFaults = []string{
 	faults.Partition, faults.OneWay, faults.Bridge, faults.LeaderCut, faults.Loss, faults.Slow,
 }
 
-// keyless workloads find what the test before has left.
+// keyless lists the workloads without keys, which see the data of earlier tests.
 var keyless = []string{"broadcast", "g-counter", "g-set", "pn-counter"}
 
-// reachLimit is how long the bench tries to end the faults of a node, with a pause between tries.
+// reachLimit is how long the bench tries to clear a node's faults, and reachPause is the delay
+// between attempts.
 const reachLimit, reachPause = 5 * time.Second, 100 * time.Millisecond
 
-// restartLimit is how long a node may take to be there when a test begins.
+// restartLimit is how long the bench waits for an unreachable node at the start of a test.
 const restartLimit = 3 * time.Second
 
 func (o Options) validateCluster() error {
 	switch {
 	case len(o.Cluster) == 0 && o.TLS != "":
-		return errors.New("--tls is for nodes that run already: say --cluster")
+		return errors.New("--tls requires --cluster")
 	case len(o.Cluster) == 0:
 		return nil
 	case len(o.NodeArgs) > 0:
-		return fmt.Errorf("--cluster: what is %q? Addresses have commas between them, and nodes that run take no arguments", o.NodeArgs[0])
+		return fmt.Errorf("--cluster: unexpected argument %q: separate addresses with commas; running nodes take no arguments", o.NodeArgs[0])
 	case o.Bin != "":
-		return errors.New("--cluster tests nodes that run already: leave out --bin")
+		return errors.New("--cluster cannot be combined with --bin")
 	case len(o.Nodes) > 0:
-		return errors.New("--cluster tests nodes that have their names: leave out --nodes")
+		return errors.New("--cluster cannot be combined with --nodes: running nodes already have names")
 	}
 	for _, fault := range o.faults() {
 		if !slices.Contains(remoteFaults, fault) {
-			return fmt.Errorf("--nemesis %s is not for nodes that run already: with --cluster there are %s",
+			return fmt.Errorf("--nemesis %s is not available with --cluster, which supports %s",
 				fault, strings.Join(remoteFaults, ", "))
 		}
 	}
 	return nil
 }
 
-// findAll finds the nodes at all addresses. One that has just been killed will soon be there again.
+// findAll contacts the nodes at all addresses. It retries until restartLimit, because a node may be
+// restarting.
 func findAll(addresses []string, tlsDir string) ([]*transport.Remote, error) {
 	for end := time.Now().Add(restartLimit); ; time.Sleep(reachPause) {
 		nodes, err := transport.FindRemotes(context.Background(), addresses, tlsDir)
@@ -75,19 +77,19 @@ func findAll(addresses []string, tlsDir string) ([]*transport.Remote, error) {
 			return nodes, err
 		}
 		if time.Now().After(end) {
-			return nil, fmt.Errorf("all nodes must run when the test begins: %w", nodes[missing].Err)
+			return nil, fmt.Errorf("all nodes must be running when the test starts: %w", nodes[missing].Err)
 		}
 	}
 }
 
-// findRunning finds the nodes of a running cluster, and fills in the options that they decide.
-func findRunning(o *Options) (*running, error) {
+// findRunning contacts a running cluster and sets the node names and the client timeout in o.
+func findRunning(o *Options) (*remote, error) {
 	nodes, err := findAll(o.Cluster, o.TLS)
 	for _, n := range nodes {
 		switch {
 		case err != nil:
 		case slices.Contains(o.Nodes, n.Status.Node):
-			err = fmt.Errorf("%s is there twice", n.Status.Node)
+			err = fmt.Errorf("%s is listed twice", n.Status.Node)
 		case n.Status.Cluster != nodes[0].Status.Cluster:
 			err = fmt.Errorf("%s belongs to the cluster %s, and %s to %s",
 				nodes[0].Address, nodes[0].Status.Cluster, n.Address, n.Status.Cluster)
@@ -98,15 +100,15 @@ func findRunning(o *Options) (*running, error) {
 	if err != nil {
 		return nil, &OptionError{Option: "--cluster " + strings.Join(o.Cluster, ","), Why: err.Error()}
 	}
-	r := &running{nodes: nodes, weather: make(chan network.Weather, 1), again: faultsAgain}
+	r := &remote{nodes: nodes, weather: make(chan network.Weather, 1), renewal: faultRenewal}
 	if len(o.faults()) > 0 {
 		err = r.checkFaults(o.Nemesis)
 	}
 	return r, err
 }
 
-// checkFaults makes sure that all nodes cause faults when they are told to.
-func (r *running) checkFaults(nemesis string) error {
+// checkFaults verifies that every node accepts requests to inject faults.
+func (r *remote) checkFaults(nemesis string) error {
 	for _, n := range r.nodes {
 		if err := n.Cause(context.Background(), transport.Faults{}); err != nil {
 			return &OptionError{Option: "--nemesis " + nemesis, Why: n.Status.Node + ": " + err.Error()}
@@ -115,8 +117,9 @@ func (r *running) checkFaults(nemesis string) error {
 	return nil
 }
 
-// SetWeather leaves it to run to tell the nodes: that takes time, and the caller has none.
-func (r *running) SetWeather(w network.Weather) {
+// SetWeather queues new network faults for run to send, because the caller must not block. They
+// replace any that are still queued.
+func (r *remote) SetWeather(w network.Weather) {
 	select {
 	case <-r.weather:
 	default:
@@ -124,8 +127,8 @@ func (r *running) SetWeather(w network.Weather) {
 	r.weather <- w
 }
 
-// begin puts faults in force from now on, until the end that it returns, which ends them all.
-func (r *running) begin(c *process.Cluster, warn func(string)) (end func()) {
+// start starts sending faults to the nodes. The returned function stops that and clears all faults.
+func (r *remote) start(c *process.Cluster, warn func(string)) (end func()) {
 	r.Cluster = c
 	r.findFaults(warn)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -140,9 +143,9 @@ func (r *running) begin(c *process.Cluster, warn func(string)) (end func()) {
 	}
 }
 
-// countMessages returns how many messages each node has sent to others in its life, by type. Those
-// of a node that does not say are nil.
-func (r *running) countMessages() []map[string]int {
+// countMessages returns, for each node, the messages that it has sent to other nodes since it
+// started, by type. The entry is nil for a node that does not report them.
+func (r *remote) countMessages() []map[string]int {
 	sent := make([]map[string]int, len(r.nodes))
 	for i, n := range r.nodes {
 		sent[i], _ = n.Messages(context.Background())
@@ -150,13 +153,13 @@ func (r *running) countMessages() []map[string]int {
 	return sent
 }
 
-// addMessages puts what nodes have sent each other since before into the figures.
-func (r *running) addMessages(s *network.Stats) {
+// addMessages sets the inter-node counts in s to the messages sent since r.before was recorded.
+func (r *remote) addMessages(s *network.Stats) {
 	s.Servers, s.ServersByType = network.Traffic{}, map[string]int{}
 	for i, now := range r.countMessages() {
 		s.Uncounted = s.Uncounted || now == nil || r.before[i] == nil
 		for kind, n := range now {
-			if before := r.before[i][kind]; before <= n { // else the node was started again
+			if before := r.before[i][kind]; before <= n { // otherwise the node has restarted
 				n -= before
 			}
 			s.ServersByType[kind] += n
@@ -165,28 +168,28 @@ func (r *running) addMessages(s *network.Stats) {
 	}
 }
 
-// findFaults tells of faults that somebody else has caused.
-func (r *running) findFaults(warn func(string)) {
+// findFaults warns about faults that were already active before this test.
+func (r *remote) findFaults(warn func(string)) {
 	for _, n := range r.nodes {
 		f, err := n.Faults(context.Background())
 		if err == nil && !reflect.DeepEqual(f, transport.Faults{}) {
 			text, _ := json.Marshal(f)
-			warn(fmt.Sprintf("WARN %s has faults that are not of this test: %s; curl -d '{}' %s/faults ends them",
+			warn(fmt.Sprintf("WARN %s has faults from before this test: %s; clear them with curl -d '{}' %s/faults",
 				n.Status.Node, text, n.Address))
 		}
 	}
 }
 
-// Nodes end faults by themselves after faultsLast, or they would outlive a bench that is killed. So
-// they are told again every faultsAgain.
-const faultsLast, faultsAgain = 10 * time.Second, 2 * time.Second
+// Nodes clear faults after faultTTL, so that the faults do not outlive a bench that is killed. The
+// bench renews them every faultRenewal.
+const faultTTL, faultRenewal = 10 * time.Second, 2 * time.Second
 
-func (r *running) run(ctx context.Context, warn func(string)) {
+func (r *remote) run(ctx context.Context, warn func(string)) {
 	var now network.Weather
 	for disturbed := false; ; {
-		round, cancel := context.WithTimeout(ctx, r.again)
+		round, cancel := context.WithTimeout(ctx, r.renewal)
 		if disturbed {
-			r.tell(round, now)
+			r.sendFaults(round, now)
 		}
 		select {
 		case now = <-r.weather:
@@ -203,17 +206,18 @@ func (r *running) run(ctx context.Context, warn func(string)) {
 	}
 }
 
-// end ends all faults.
-func (r *running) end(warn func(string)) {
+// end clears the faults on all nodes.
+func (r *remote) end(warn func(string)) {
 	ctx, cancel := context.WithTimeout(context.Background(), reachLimit)
 	defer cancel()
-	if !r.tell(ctx, network.Weather{}) {
-		warn(fmt.Sprintf("WARN a node could not be told to end its faults: it will do so within %v", faultsLast))
+	if !r.sendFaults(ctx, network.Weather{}) {
+		warn(fmt.Sprintf("WARN could not clear the faults of a node: they expire within %v", faultTTL))
 	}
 }
 
-// tell tells all nodes what is in force, until there is something newer.
-func (r *running) tell(ctx context.Context, w network.Weather) bool {
+// sendFaults sends w to all nodes, and retries until ctx is canceled or newer faults are queued. It
+// reports whether every node accepted them.
+func (r *remote) sendFaults(ctx context.Context, w network.Weather) bool {
 	var nodes sync.WaitGroup
 	var missed atomic.Bool
 	for _, n := range r.nodes {
@@ -230,14 +234,14 @@ func (r *running) tell(ctx context.Context, w network.Weather) bool {
 	return !missed.Load()
 }
 
-// faultsOf returns what a node has to do about the messages of the others.
-func (r *running) faultsOf(node string, w network.Weather) (f transport.Faults) {
+// faultsOf returns the faults that a node must apply to its incoming messages.
+func (r *remote) faultsOf(node string, w network.Weather) (f transport.Faults) {
 	for _, n := range r.nodes {
 		other := n.Status.Node
 		loss, late := w.Link(other, node)
 		if fault := (transport.Fault{Loss: loss, DelayMS: int(late.Milliseconds())}); other != node && fault != (transport.Fault{}) {
 			if f.From == nil {
-				f = transport.Faults{From: map[string]transport.Fault{}, ForMS: int(faultsLast.Milliseconds())}
+				f = transport.Faults{From: map[string]transport.Fault{}, ForMS: int(faultTTL.Milliseconds())}
 			}
 			f.From[other] = fault
 		}

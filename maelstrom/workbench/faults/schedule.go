@@ -11,7 +11,7 @@ import (
 	"maelraft/maelstrom/workbench/network"
 )
 
-// Faults that --nemesis can name. Any mix of them may be at work at once.
+// Names of the faults in --nemesis. Several can be active at once.
 const (
 	None      = "none"
 	Partition = "partition"
@@ -24,7 +24,7 @@ const (
 	Duplicate = "duplicate"
 	Reorder   = "reorder"
 	Slow      = "slow"
-	// Members is no fault but a habit of the cluster: membership.go.
+	// Members changes the cluster's membership instead of breaking anything; see Membership.
 	Members = "membership"
 )
 
@@ -34,8 +34,8 @@ var Names = []string{
 	Loss, Duplicate, Reorder, Slow, Members,
 }
 
-// Whom a fault of single nodes hits, equally likely. The leader is whoever says
-// so in its status; if nobody does, it is a node at random.
+// Targets of a kill or a pause, all equally likely. hitLeader selects the node that claims
+// leadership in its status, or a random node if none does.
 const (
 	hitOne      = "one"
 	hitLeader   = "leader"
@@ -44,12 +44,12 @@ const (
 	hitAll      = "all"
 )
 
-// Hits lists them.
+// Hits lists the kinds of target of a kill or a pause.
 var Hits = []string{hitOne, hitLeader, hitMinority, hitMajority, hitAll}
 
-// episode is one fault from its start to its end: what it does, and to whom.
+// episode is one occurrence of a fault, with its effects and targets.
 type episode struct {
-	// Fault is its name in --nemesis, Kind says more closely what it is.
+	// Fault is the name in --nemesis. Kind is the variant, such as "kill leader".
 	Fault, Kind          string
 	Grudge               network.Grudge
 	Killed, Paused, Slow []string
@@ -58,40 +58,39 @@ type episode struct {
 	Reorder              bool
 }
 
-// hit lists the nodes that the fault is aimed at, if it is aimed at nodes.
+// hit lists the nodes that the fault kills, pauses or slows down.
 func (e *episode) hit() []string { return slices.Concat(e.Killed, e.Paused, e.Slow) }
 
-// disturbance is one kind of fault: when it comes and whom it hits. Both come
-// from a stream of its own, so they depend on the seed alone, but for the
-// leader's name.
-type disturbance struct {
+// schedule draws the times and targets of one kind of fault. It has its own random stream, so they
+// depend only on the seed, except for the identity of the leader.
+type schedule struct {
 	fault    string
 	nodes    []string
 	interval time.Duration
 	draws    *rand.Rand
 }
 
-// NewDisturbances returns the disturbances that are named.
-func NewDisturbances(faults, nodes []string, interval time.Duration, seed uint64) []*disturbance {
-	var all []*disturbance
+// NewDisturbances returns a schedule for each named fault except Members.
+func NewDisturbances(faults, nodes []string, interval time.Duration, seed uint64) []*schedule {
+	var all []*schedule
 	for _, fault := range faults {
 		if fault == Members {
 			continue
 		}
 		id := fault
 		if fault == Partition || fault == LeaderCut {
-			id = "" // never both, and seeds keep their meaning
+			id = "" // mutually exclusive; the empty id keeps existing seeds reproducible
 		}
-		all = append(all, &disturbance{
+		all = append(all, &schedule{
 			fault: fault, nodes: nodes, interval: interval, draws: clock.Stream(seed, "nemesis", id),
 		})
 	}
 	return all
 }
 
-// first is the time of the first start: Maelstrom's partitions begin at once,
-// and a leader gets an interval to be elected in.
-func (d *disturbance) first() time.Duration {
+// first returns the start time of the first fault. Partitions start at once, as in Maelstrom.
+// leader-cut waits one interval for an election.
+func (d *schedule) first() time.Duration {
 	switch d.fault {
 	case Partition:
 		return 0
@@ -104,15 +103,15 @@ func (d *disturbance) first() time.Duration {
 // gap draws the time from one event, start or stop, to the next: uniform in
 // [0, 2*interval], and always the interval for leader-cut, so that 20 cuts take
 // 40 intervals.
-func (d *disturbance) gap() time.Duration {
+func (d *schedule) gap() time.Duration {
 	if d.fault == LeaderCut {
 		return d.interval
 	}
 	return clock.Gap(d.draws, d.interval)
 }
 
-// begin draws the next fault. leader is who leads, or "" if nobody knows.
-func (d *disturbance) begin(leader string) *episode {
+// begin draws the next fault. leader is the current leader, or "" if it is unknown.
+func (d *schedule) begin(leader string) *episode {
 	e := &episode{Fault: d.fault, Kind: d.fault}
 	switch d.fault {
 	case Partition:
@@ -141,13 +140,13 @@ func (d *disturbance) begin(leader string) *episode {
 	return e
 }
 
-// victims draws whom a kill or a pause hits, and adds that to its kind.
-func (d *disturbance) victims(e *episode, leader string) []string {
+// victims draws the targets of a kill or a pause, and appends the kind of target to e.Kind.
+func (d *schedule) victims(e *episode, leader string) []string {
 	n := len(d.nodes)
 	order := shuffled(d.draws, d.nodes)
-	whom := Hits[d.draws.IntN(len(Hits))]
-	e.Kind = fmt.Sprintf("%s %s", d.fault, whom)
-	switch whom {
+	targets := Hits[d.draws.IntN(len(Hits))]
+	e.Kind = fmt.Sprintf("%s %s", d.fault, targets)
+	switch targets {
 	case hitMinority:
 		return order[:max(n-members.Majority(n), 1)]
 	case hitMajority:
@@ -162,9 +161,9 @@ func (d *disturbance) victims(e *episode, leader string) []string {
 	return order[:1]
 }
 
-// oneOr draws a node, but returns the one that is given if there is one. It
-// draws always, so that the stream keeps step.
-func (d *disturbance) oneOr(id string) string {
+// oneOr returns id, or a random node if id is empty. It always draws, so that later draws do not
+// depend on id.
+func (d *schedule) oneOr(id string) string {
 	drawn := d.nodes[d.draws.IntN(len(d.nodes))]
 	if id != "" {
 		return id

@@ -15,15 +15,16 @@ import (
 	"maelraft/scripts/short"
 )
 
-// gossiper broadcasts messages: round a ring, until they come to somebody who has them. Of the two
-// that never fall silent one is right, and only tells its neighbour often what it has.
+// gossiper is a broadcast node that forwards messages around a ring. With echoes, it also forwards
+// messages that it has already seen, which is the bug. Without, it is correct but resends one
+// message every 5 ms.
 type gossiper struct {
 	mu     sync.Mutex
 	out    io.Writer
 	id     string
 	next   string
 	has    []int
-	echoes bool // what comes again is sent on again
+	echoes bool // forward duplicates too
 }
 
 func (g *gossiper) send(dest string, body map[string]any) {
@@ -90,8 +91,9 @@ func launchGossiper(echoes bool) process.Launcher {
 	})
 }
 
-// An endless echo is a defect that no answer shows. Nodes that talk a lot have none.
-func TestEndlessEchoesAreFound(t *testing.T) {
+// A forwarding loop is invalid although all replies are correct. Frequent periodic messages are
+// valid.
+func TestForwardingLoopIsDetected(t *testing.T) {
 	for _, echoes := range short.Some([]bool{true, false}) {
 		o := toyOptions(t, 1)
 		o.Workload, o.Topology, o.Rate, o.Latency = "broadcast", "grid", 10, 10
@@ -102,7 +104,7 @@ func TestEndlessEchoesAreFound(t *testing.T) {
 		}
 		h, _, err := readHistory(filepath.Join(r.Store, historyFile), CheckOptions{})
 		if err != nil || fmt.Sprint(h.Talk()) != "map[n0:[n1] n1:[n2] n2:[n0]]" {
-			t.Errorf("the history says of who sent to whom: %v, %v", h.Talk(), err)
+			t.Errorf("links recorded in the history: %v, %v", h.Talk(), err)
 		}
 	}
 }

@@ -8,22 +8,22 @@ import (
 	"maelraft/maelstrom/workbench/faults"
 )
 
-// TestArgumentsThatAreFilesHere: nodes run elsewhere, and would look for them in vain.
-func TestArgumentsThatAreFilesHere(t *testing.T) {
+// The bench warns about relative paths in node arguments, because nodes run in another directory.
+func TestWarnsAboutRelativePaths(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 0.1)
-	o.NodeArgs = []string{"words_test.go", "--flag"}
+	o.NodeArgs = []string{"output_test.go", "--flag"}
 	_, text, _ := run(t, "none", o)
-	if strings.Count(text, "WARN nodes run in") != 1 || !strings.Contains(text, "find words_test.go there: give its full path, /") {
+	if strings.Count(text, "WARN nodes run in") != 1 || !strings.Contains(text, "find output_test.go there: give its full path, /") {
 		t.Error(text)
 	}
 }
 
-// TestWordsFitTheWorkload: who writes a node without a leader reads nothing of leaders and of codes
-// that only registers have, and knows why a test goes on when its time is over.
-func TestWordsFitTheWorkload(t *testing.T) {
+// The output mentions leaders and the register error codes only for lin-kv, and explains the wait
+// before final operations where there is one.
+func TestOutputDependsOnWorkload(t *testing.T) {
 	t.Parallel()
-	const leaders, codes, waits = "which node led", "20 or 22", "Waiting 10s for nodes to agree"
+	const leaders, codes, waits = "the leader is unknown", "20 or 22", "waiting 10s for nodes to converge"
 	for workload, words := range map[string]map[string]bool{
 		linKV:       {leaders: true, codes: true, waits: false},
 		"g-counter": {leaders: false, codes: false, waits: true},

@@ -1,0 +1,57 @@
+package workbench
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/clock"
+	"maelraft/maelstrom/workbench/network"
+)
+
+const (
+	// idleRate is the number of messages per second and node above which an idle cluster is
+	// suspected of a forwarding loop.
+	idleRate = 100
+	// idleSample is the period over which that rate is measured.
+	idleSample = 250 * time.Millisecond
+	// silence is how long the nodes are isolated before the second measurement, and also the length
+	// of that measurement.
+	silence = time.Second
+	// Isolated nodes without a loop keep at least 1/echoShare of their message rate.
+	echoShare = 10
+)
+
+// findEcho detects nodes that forward messages that they have already seen, so that the messages
+// circulate forever. It runs after all requests have been answered. If the nodes are still busy, it
+// cuts all links for a moment: periodic messages continue, whereas a forwarding loop dies out.
+func (b *bench) findEcho(ctx context.Context) {
+	busy := b.messageRate(ctx, idleSample)
+	if busy < idleRate*len(b.nodes) {
+		return
+	}
+	isolated := network.Grudge{}
+	for _, src := range b.nodes {
+		for _, dest := range b.nodes {
+			isolated.Cut(src, dest)
+		}
+	}
+	b.cluster.SetWeather(network.Weather{Grudge: isolated})
+	defer b.cluster.SetWeather(network.Weather{})
+	clock.Sleep(ctx, silence)
+	pauses := len(b.watch.Standstills())
+	alone := b.messageRate(ctx, silence)
+	if ctx.Err() != nil || len(b.watch.Standstills()) > pauses || alone >= busy/echoShare {
+		return
+	}
+	b.recorder.Note(checker.Flood, fmt.Sprintf("%d messages a second between nodes without any client "+
+		"requests, and %d after all links were cut", busy, alone), nil)
+}
+
+// messageRate measures the messages per second between nodes over a period.
+func (b *bench) messageRate(ctx context.Context, span time.Duration) int {
+	before := b.cluster.Net.Snapshot().Servers.Sent
+	clock.Sleep(ctx, span)
+	return int(float64(b.cluster.Net.Snapshot().Servers.Sent-before) / span.Seconds())
+}
