@@ -121,7 +121,7 @@ func TestCheckReports(t *testing.T) {
 			valid + ": 2 operations\n", "Checker: no anomalies found\n", "Verdict: valid\n",
 		}},
 		{"strictly invalid", CheckOptions{Files: []string{lie}}, ExitInvalid, report.LineInvalid, []string{
-			"key-does-not-exist 1", "valid as Maelstrom reads them, invalid as read strictly\n", "read: no such key",
+			"key-does-not-exist 1", "no anomalies found by Maelstrom's rules, anomalies found by the strict rules\n", "read: no such key",
 			"Not valid: not-linearizable (1)",
 		}},
 		{"strictly invalid, with quirks", CheckOptions{Files: []string{lie}, MaelstromQuirks: true}, ExitValid, report.LineValid, []string{
@@ -139,7 +139,7 @@ func TestCheckReports(t *testing.T) {
 			"models unknown",
 			CheckOptions{Files: []string{"workload/rwregister/testdata/txn-rw-register-parrot.edn.gz"}},
 			ExitInvalid, report.LineInvalid,
-			[]string{"Note: transactions are held to strict-serializable, as the file does not say"},
+			[]string{"Note: transactions are checked against strict-serializable because"},
 		},
 		{"quiet", CheckOptions{Files: []string{stale, valid}, Quiet: true}, ExitInvalid, report.LineInvalid, nil},
 	} {

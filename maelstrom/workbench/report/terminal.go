@@ -139,7 +139,7 @@ func reportFaults(b *strings.Builder, r Result) {
 	case o.LeaderKnown == 0:
 		fmt.Fprint(b, "; the leader is unknown, so outages are not measured\n")
 	case o.LeaderLost == 0:
-		plain.Fprintf(b, "; none of the %d with a known leader separated it from the majority\n", o.LeaderKnown)
+		plain.Fprintf(b, "; none of the %d with a known leader left a majority without a leader\n", o.LeaderKnown)
 	default:
 		plain.Fprintf(b, "; %d separated the leader from the majority: writes stopped for %.0f ms (median), %.0f ms (longest), %d did not recover\n",
 			o.LeaderLost, o.MedianMS, o.LongestMS, o.Unended)
