@@ -44,8 +44,8 @@ func (f Faults) validate(isPeer func(string) bool) error {
 	if f.ForMS < 0 || f.ForMS > maxForMS {
 		return fmt.Errorf("for_ms must be from 0 to %d, got %d", maxForMS, f.ForMS)
 	}
-	peers := slices.AppendSeq(slices.AppendSeq(slices.Clone(f.Cut), maps.Keys(f.From)), maps.Keys(f.To))
-	for _, peer := range peers {
+	from, to := slices.Sorted(maps.Keys(f.From)), slices.Sorted(maps.Keys(f.To))
+	for _, peer := range slices.Concat(f.Cut, from, to) {
 		if !isPeer(peer) {
 			return fmt.Errorf("there is no link to %q", peer)
 		}

@@ -224,7 +224,8 @@ func (n *lineNode) Submit(r backend.Request, done func(backend.Reply)) {
 	}
 	key := requestKey{r.Client, r.ID}
 	n.mu.Lock()
-	n.pending[key] = pendingRequest{done, time.AfterFunc(timeout, func() { n.finish(key, backend.NoReply) })}
+	timer := time.AfterFunc(timeout, func() { n.finish(key, backend.NoReply) })
+	n.pending[key] = pendingRequest{done, timer}
 	n.mu.Unlock()
 	if !n.write(line, limit) {
 		n.finish(key, backend.NotSent)

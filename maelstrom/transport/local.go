@@ -138,7 +138,8 @@ func (o Options) runChild(ctx context.Context, peers string, out, log io.Writer)
 	}
 	stdin, keepOpen := io.Pipe()
 	defer keepOpen.Close()
-	return programWithEnv(self, o.childArgs(peers), []string{childVariable + "=1"})(ctx, stdin, out, log)
+	child := programWithEnv(self, o.childArgs(peers), []string{childVariable + "=1"})
+	return child(ctx, stdin, out, log)
 }
 
 // runAsChild makes this process exit at the end of its stdin, which means that the parent has

@@ -95,7 +95,8 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 		cfg.restart, cfg.initTimeout = o.Restart, initTimeout
 	}
 	return newMember(cfg).serve(ctx, l, func() {
-		fmt.Fprintf(stdout, "%s  %s%s  pid %d\n", o.ID, cfg.credentials.Scheme(), addresses[o.ID], os.Getpid())
+		url := cfg.credentials.Scheme() + addresses[o.ID]
+		fmt.Fprintf(stdout, "%s  %s  pid %d\n", o.ID, url, os.Getpid())
 	})
 }
 

@@ -26,7 +26,7 @@ const (
 var serviceNames = []string{"lin-kv", "seq-kv", "lww-kv", timestampService}
 
 // services provides Maelstrom's services to a program. One lin-kv node beside the program on each
-// machine implements them all, so each is linearizable, which is more than seq-kv and lww-kv promise.
+// machine implements them all, so even seq-kv and lww-kv are linearizable.
 //
 // That node is a member of a second cluster, whose links share the program's port. POST /faults
 // does not affect them, just as Maelstrom's partitions do not affect its services.
@@ -102,7 +102,8 @@ func (s *services) execute(ctx context.Context, service string, body jsonl.Objec
 	case service != timestampService && slices.Contains([]string{"read", "write", "cas"}, typ):
 		return s.endpoint.Call(ctx, body.With("key", storeKey(service, body.Get("key"))))
 	default:
-		return backend.Error(official.NotSupported, fmt.Sprintf("%s does not know the type %q", service, typ))
+		return backend.Error(official.NotSupported,
+			fmt.Sprintf("%s does not know the type %q", service, typ))
 	}
 }
 

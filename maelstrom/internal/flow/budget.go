@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// Small is the size in bytes up to which a request or a reply is cheap enough to go ahead of others.
+	// Small is the size in bytes up to which a request or a reply may go ahead of others.
 	Small = 8 << 10
 	// MinCharge is the least that a Client's request costs, so a limit in bytes also limits the count.
 	MinCharge = 512

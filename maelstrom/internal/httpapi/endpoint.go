@@ -142,7 +142,8 @@ type rejection struct {
 func (r *rejection) Error() string { return r.reply.Text }
 
 func unavailable(text string) *rejection {
-	return &rejection{backend.Error(official.TemporarilyUnavailable, text), http.StatusServiceUnavailable}
+	reply := backend.Error(official.TemporarilyUnavailable, text)
+	return &rejection{reply, http.StatusServiceUnavailable}
 }
 
 var (

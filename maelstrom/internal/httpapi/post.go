@@ -70,7 +70,9 @@ func clientName(r *http.Request) string {
 }
 
 // receive reads and admits a request, unless its client disconnects first.
-func (e *Endpoint) receive(w http.ResponseWriter, r *http.Request, c *flow.Client) (admitted, error) {
+func (e *Endpoint) receive(
+	w http.ResponseWriter, r *http.Request, c *flow.Client,
+) (admitted, error) {
 	text, err := e.readBody(w, r, c)
 	if err != nil {
 		return admitted{}, err
@@ -103,7 +105,8 @@ func (e *Endpoint) readBody(w http.ResponseWriter, r *http.Request, c *flow.Clie
 		pace := e.newPace(func() { _ = http.NewResponseController(w).SetReadDeadline(time.Now()) })
 		pace.start()
 		defer pace.stop()
-		text, err = io.ReadAll(&chargedReader{http.MaxBytesReader(w, r.Body, backend.MaxRequest), c, pace})
+		body := http.MaxBytesReader(w, r.Body, backend.MaxRequest)
+		text, err = io.ReadAll(&chargedReader{body, c, pace})
 	}
 	switch {
 	case err == nil:

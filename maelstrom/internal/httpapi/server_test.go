@@ -179,8 +179,8 @@ func (stuck) Close() error {
 	return nil
 }
 
-// The limit holds even while a connection is being closed: each is a file, and a node without files
-// serves nobody.
+// The limit holds even while a connection is being closed: each is a file, and a node that runs out
+// of files cannot serve.
 func TestTooManyConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newConnections(2)

@@ -38,7 +38,8 @@ func (m *Mesh) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	l := m.links[r.Header.Get("Link-From")]
 	rec := &receiver{incarnation: r.Header.Get("Link-Life"), close: cancel}
 	if !l.addReceiver(rec) {
-		refuse(http.StatusConflict, fmt.Errorf("another %s is connected: two nodes have one name", l.peer))
+		refuse(http.StatusConflict,
+			fmt.Errorf("another %s is connected: two nodes have one name", l.peer))
 		return
 	}
 	defer l.removeReceiver(rec)

@@ -21,8 +21,10 @@ func CheckBin(bin string) error {
 	if info.IsDir() {
 		return fmt.Errorf("--bin %s is a directory", bin)
 	}
-	if slices.Contains([]string{".c", ".cc", ".cpp", ".cs", ".go", ".hs", ".java", ".kt", ".rs"}, filepath.Ext(bin)) {
-		return fmt.Errorf("--bin %s is source code: compile it, and name the program that comes out", bin)
+	sources := []string{".c", ".cc", ".cpp", ".cs", ".go", ".hs", ".java", ".kt", ".rs"}
+	if slices.Contains(sources, filepath.Ext(bin)) {
+		return fmt.Errorf("--bin %s is source code: compile it, "+
+			"and name the program that comes out", bin)
 	}
 	if os.PathSeparator == '/' && info.Mode()&0o111 == 0 {
 		return fmt.Errorf("--bin %s is not executable: chmod +x makes it so", bin)
@@ -37,10 +39,12 @@ func CheckBin(bin string) error {
 func missingBin(bin string, err error) error {
 	const advice = "make the script executable and name it instead, as in --bin %s"
 	if words := strings.Fields(bin); len(words) > 1 {
-		return fmt.Errorf("--bin %q: it takes one file, without arguments; "+advice, bin, "./"+filepath.Base(words[1]))
+		return fmt.Errorf("--bin %q: it takes one file, without arguments; "+advice,
+			bin, "./"+filepath.Base(words[1]))
 	}
 	if _, notFound := exec.LookPath(bin); notFound == nil {
-		return fmt.Errorf("--bin %s: it takes the path of a file, not the name of a command; "+advice, bin, "./node.py")
+		return fmt.Errorf("--bin %s: it takes the path of a file, not the name of a command; "+advice,
+			bin, "./node.py")
 	}
 	if known := (*os.PathError)(nil); errors.As(err, &known) {
 		err = known.Err
@@ -66,10 +70,12 @@ func checkScript(bin string) error {
 	case !isScript || len(words) == 0:
 		return nil
 	case strings.HasSuffix(line, "\r"):
-		return fmt.Errorf("%s has lines that end as on Windows, so that no interpreter can be found: save it with Unix line ends", bin)
+		return fmt.Errorf("%s has lines that end as on Windows, so that no interpreter can be found: "+
+			"save it with Unix line ends", bin)
 	}
 	if _, err := os.Stat(words[0]); err != nil {
-		return fmt.Errorf("the first line of %s names an interpreter that is not there: %s", bin, words[0])
+		return fmt.Errorf("the first line of %s names an interpreter that is not there: %s",
+			bin, words[0])
 	}
 	return nil
 }
