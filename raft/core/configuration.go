@@ -7,21 +7,22 @@ import (
 	"strings"
 )
 
-// Configuration says which nodes belong to the cluster. While its voters are being replaced
-// it is joint: a majority of the new voters and a majority of the old ones must agree (§6).
+// Configuration lists the members of the cluster. During a membership change it is joint: every
+// decision needs a majority of the new voters and a majority of the old ones (§6).
 //
-// This package only goes by the configurations that are in the log. An extension puts them there,
-// one step after the other: raft/membership.go.
+// This package only obeys the configurations that it finds in the log. The extension in
+// raft/membership.go appends them.
 type Configuration struct {
-	Index    Index    // of the log entry that holds it; zero for the first one
-	Voters   []NodeID // C_new, or all there is
+	Index    Index    // of the log entry that holds it; zero for the initial configuration
+	Voters   []NodeID // C_new; all voters if the configuration is not joint
 	Outgoing []NodeID // C_old; empty unless the configuration is joint
-	Learners []NodeID // the non-voting members of §6: they get the log; an extension keeps them from standing for election
-	// Witnesses are members, present and former, that store no commands. An extension needs them.
+	Learners []NodeID // non-voting members (§6); an extension keeps them from campaigning
+	// Witnesses are the current and former members that store no commands (raft/witness.go).
 	Witnesses []NodeID
 }
 
-// Quorum reports whether a set of nodes is large enough to decide. Any two such sets overlap.
+// Quorum reports whether the nodes for which in returns true are a majority of the voters, and in a
+// joint configuration also of the outgoing voters. Any two quorums overlap.
 func (g *Configuration) Quorum(in func(NodeID) bool) bool {
 	return majority(g.Voters, in) && (len(g.Outgoing) == 0 || majority(g.Outgoing, in))
 }
@@ -52,19 +53,20 @@ func reachedByMajority[T cmp.Ordered](voters []NodeID, value func(NodeID) T) T {
 		values = append(values, value(id))
 	}
 	slices.Sort(values)
-	return values[(len(values)-1)/2] // from here to the end it is a majority
+	return values[(len(values)-1)/2] // this value and all greater ones belong to a majority
 }
 
-// Members returns all nodes of the cluster, with a vote or without.
+// Members returns the voters and the learners, sorted by ID.
 func (g *Configuration) Members() []NodeID {
 	members := slices.Concat(g.Voters, g.Outgoing, g.Learners)
 	slices.Sort(members)
 	return slices.Compact(members)
 }
 
-// findConfig puts the last configuration of the log into force, committed or not (§6), when the
-// part after an index is new. If there is none in it any more, an earlier one is in force again.
-func (c *Core) findConfig(after Index) {
+// updateConfig makes the latest configuration in the log the current one, committed or not (§6). It
+// is called when the entries after an index have changed. If a configuration was truncated with
+// them, the node falls back to the previous one.
+func (c *Core) updateConfig(after Index) {
 	all := c.Configs
 	for len(all) > 1 && all[len(all)-1].Index > after {
 		all = all[:len(all)-1]
@@ -74,7 +76,7 @@ func (c *Core) findConfig(after Index) {
 			all = append(all, e.Config)
 		}
 	}
-	for len(all) > 1 && all[1].Index <= c.Log.Base { // of those before the log, the last is enough
+	for len(all) > 1 && all[1].Index <= c.Log.Base { // keep only the latest compacted one
 		all = all[1:]
 	}
 	c.Configs = all

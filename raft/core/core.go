@@ -5,42 +5,43 @@ import (
 	"time"
 )
 
-// Core is the state of one node, and the rules by which it changes. It has no goroutines, locks,
-// clock, disk or network; its owner provides them. The owner sets Now, calls Step for each message
-// and Tick every few milliseconds, and then does what TakeBatch returns. When the entries of a
-// batch are on disk, it calls EntriesSaved.
+// Core is the state of one node and the rules that change it. It has no goroutine, lock, clock,
+// disk or network: its caller provides them. The caller sets Now, calls Step for each message and
+// Tick every few milliseconds, and then processes the Batch that TakeBatch returns. When the
+// entries of a batch are on disk, it calls EntriesSaved.
 type Core struct {
 	ID        NodeID
 	HardState       // currentTerm and votedFor
 	Log       Log   // log[]
 	Commit    Index // commitIndex
-	Applied   Index // lastApplied: up to here entries have been handed over to be applied
-	Role      Role  // for a leader, nextIndex[] and matchIndex[] are there
+	Applied   Index // lastApplied: the last entry handed to the caller to apply
+	Role      Role  // for a leader, it holds nextIndex[] and matchIndex[]
 
-	Now             time.Duration // the time since some fixed moment
-	ElectionTimeout time.Duration // the shortest one; the longest is twice as long
-	ElectionAt      time.Duration // when the election timer runs out; zero before the first Tick
-	Heartbeat       time.Duration // the longest silence of a leader
+	Now             time.Duration // monotonic time since an arbitrary origin
+	ElectionTimeout time.Duration // each timeout is drawn between this and twice this
+	ElectionAt      time.Duration // when the election timer expires; zero before the first Tick
+	Heartbeat       time.Duration // the heartbeat interval
 	random          rand.PCG
 
-	Config    *Configuration   // in force: the last one of Configs
-	Configs   []*Configuration // the one in force where the log begins, then those in it
-	Outbox    []Message        // for the next batch
-	batched   HardState        // that of the last batch
-	Extension Extension        // nil for the paper alone
+	Config    *Configuration   // the current configuration: the last of Configs
+	Configs   []*Configuration // the configuration at Log.Base, then those in the log
+	Outbox    []Message        // messages for the next batch
+	batched   HardState        // the hard state as of the last batch
+	Extension Extension        // nil for plain Raft
 }
 
-// Role is what a node is at present: a *Follower, a *Candidate or a *Leader, with all that it knows
-// only as such. A new role, term or leader brings a new value, and nothing is left of the old one.
+// Role is the server state of Figure 4: a *Follower, a *Candidate or a *Leader. Each holds the
+// volatile state of that role. The value is replaced whenever the role, the term or the leader
+// changes, so no stale state survives.
 type Role any
 
-// Follower is the role of a node that has a leader, or waits for one.
+// Follower is the role of a node that responds to leaders and candidates.
 type Follower struct {
 	Leader  NodeID        // empty if the node does not know the leader of the term yet
-	HeardAt time.Duration // for LeaderID: when the leader last sent something, or this role began
+	HeardAt time.Duration // when the leader last sent a message, or this role started
 }
 
-// Candidate is the role of a node that wants to be the leader.
+// Candidate is the role of a node that has started an election.
 type Candidate struct {
 	votes map[NodeID]bool
 }
@@ -50,8 +51,8 @@ type Leader struct {
 	Peers []*Progress // nextIndex[] and matchIndex[]
 }
 
-// New returns a node of a cluster that began with the given configuration. A restarted node
-// gets the hard state from its disk, and then its entries by Load.
+// New returns a follower, given the initial configuration of its cluster. To restart a node, pass
+// the hard state from its disk, and then call Load with its entries.
 func New(id NodeID, config Configuration, saved HardState, seed uint64) *Core {
 	return &Core{
 		ID: id, random: *rand.NewPCG(seed, 0),
@@ -66,13 +67,13 @@ func (c *Core) Load(entries []Entry) {
 	before := c.Log.Last()
 	c.Log.append(entries)
 	c.Log.batched, c.Log.Durable = c.Log.Last(), c.Log.Last()
-	c.findConfig(before)
+	c.updateConfig(before)
 }
 
 // Leading returns the state of the leader, or nil if the node is not the leader.
 func (c *Core) Leading() *Leader { l, _ := c.Role.(*Leader); return l }
 
-// Peers returns what a leader knows about the others. It is empty if the node is not the leader.
+// Peers returns the leader's Progress for each other node, or nil if the node is not the leader.
 func (c *Core) Peers() []*Progress {
 	if l := c.Leading(); l != nil {
 		return l.Peers
@@ -83,8 +84,9 @@ func (c *Core) Peers() []*Progress {
 // Following returns the state of the follower, or nil if the node is not a follower.
 func (c *Core) Following() *Follower { f, _ := c.Role.(*Follower); return f }
 
-// Step handles a message. The term comes first (§5.1): a node enters a later one as a follower, and
-// refuses what is of an earlier one. Of a StaleReply or an extension's message, only that matters.
+// Step handles a message. It checks the term first (§5.1): the node rejects a message from an
+// earlier term, and becomes a follower on a message from a later one. A StaleReply or an
+// extension's message has no other effect.
 func (c *Core) Step(m Message) {
 	if m.Term < c.Term {
 		c.Send(m.From, StaleReply{})
@@ -107,7 +109,7 @@ func (c *Core) Step(m Message) {
 	}
 }
 
-// Send adds a message to the next batch. It leaves when everything that it promises is on disk.
+// Send queues a message for the next batch. The caller sends it after it has persisted the batch.
 func (c *Core) Send(to NodeID, body any) {
 	c.Outbox = append(c.Outbox, Message{From: c.ID, To: to, Term: c.Term, Body: body})
 }
@@ -121,16 +123,18 @@ func (c *Core) Broadcast(body any) {
 	}
 }
 
-// Batch is what the owner of a node does, in the order of the fields, before it takes the next one:
-// term, vote and log are "updated on stable storage before responding to RPCs" (Figure 2).
+// Batch is the work that a node hands to its caller. The caller does it in the order of the fields,
+// and before it takes the next batch, so that term, vote and log are "updated on stable storage
+// before responding to RPCs" (Figure 2).
 type Batch struct {
 	HardState *HardState // write it to disk; nil if it has not changed
-	Entries   []Entry    // write them to disk, in place of all from the index of the first one on
-	Messages  []Message  // send them, when what comes before is on disk
+	Entries   []Entry    // write them to disk, replacing the log from the first one's index on
+	Messages  []Message  // send them once the fields above are on disk
 	Committed []Entry    // apply their commands to the state machine
 }
 
-// TakeBatch returns what is to be done. Only here does a leader make AppendRequests, with all news.
+// TakeBatch returns the work that has accumulated since the last call. A leader builds its
+// AppendRequests only here, so entries that were appended together are sent together.
 func (c *Core) TakeBatch() Batch {
 	c.replicate()
 	entries := c.Log.Slice(c.Log.batched, c.Log.Last())
@@ -143,15 +147,16 @@ func (c *Core) TakeBatch() Batch {
 	return b
 }
 
-// TakeCommitted returns what is to be applied since the last call: "If commitIndex > lastApplied".
+// TakeCommitted returns the entries to apply, and advances lastApplied past them: "If commitIndex >
+// lastApplied".
 func (c *Core) TakeCommitted() []Entry {
 	entries := c.Log.Slice(c.Applied, c.Commit)
 	c.Applied = c.Commit
 	return entries
 }
 
-// EntriesSaved tells the node that a batch's entries are on disk, unless others have replaced them.
-// From then on a leader counts itself among those that have them, which may make a majority.
+// EntriesSaved tells the node that the entries of a batch are on disk. It has no effect if they
+// have been overwritten meanwhile. A leader now counts its own copy, which may complete a majority.
 func (c *Core) EntriesSaved(entries []Entry) {
 	if n := len(entries); n > 0 && c.Log.Has(entries[n-1].Index, entries[n-1].Term) {
 		c.Log.Durable = max(c.Log.Durable, entries[n-1].Index)

@@ -9,24 +9,24 @@
 //	election.go       "RequestVote RPC", and the rules for followers and candidates
 //	replication.go    "AppendEntries RPC", and the rules for leaders
 //	log.go            the log
-//	configuration.go  what a majority is
+//	configuration.go  quorums
 //
-// The rest can wait: who belongs to the cluster (§6, in configuration.go), how much a leader sends
-// at a time (flow.go), and what only extensions need (extension.go).
+// You can skip the rest on a first reading: membership changes (§6, in configuration.go), flow
+// control (flow.go), and the hooks for extensions (extension.go).
 //
 // Where each rule of Figure 2 is:
 //
-//	persistent state      Batch: its owner writes it to disk before it sends a message
+//	persistent state      Batch: the caller writes it to disk before it sends a message
 //	RequestVote      1    Step, for all messages
 //	                 2    handleVoteRequest
 //	AppendEntries    1    Step
 //	                 2 5  handleAppendRequest
 //	                 3 4  appendMissing
-//	all servers           TakeCommitted returns what the owner applies, Step follows a later term
+//	all servers           TakeCommitted returns the entries to apply; Step adopts a later term
 //	followers             Tick, handleVoteRequest, HearLeader
 //	candidates            Tick, StartElection, countVote, HearLeader
 //	leaders               becomeLeader, Append, replicate, handleAppendReply, CommitTo
 //
-// The tests are worth reading, too: core_test.go runs three nodes in 30 lines, figure2_test.go
-// tries the rules one by one, and figure3_test.go checks the safety properties on a bad network.
+// The tests are worth reading too: core_test.go runs three nodes in 30 lines, figure2_test.go
+// checks the rules one by one, and figure3_test.go checks the safety properties under faults.
 package core

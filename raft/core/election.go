@@ -7,7 +7,7 @@ import (
 
 // Leader election: §5.2 and §5.4.1.
 
-// Tick starts an election if the election timer has run out. Heartbeats leave with the batches.
+// Tick starts an election if the election timer has expired. TakeBatch sends the heartbeats.
 func (c *Core) Tick() {
 	if c.ElectionAt == 0 {
 		c.ResetElectionTimer()
@@ -17,14 +17,15 @@ func (c *Core) Tick() {
 	}
 }
 
-// ElectionIsDue reports whether the election timer has run out. A leader ignores it. Pre-vote looks
-// here before Tick does, resets the timer, and calls StartElection when a majority agrees.
+// ElectionIsDue reports whether the election timer has expired. A leader ignores the timer. The
+// pre-vote extension calls this before Tick, resets the timer, and calls StartElection once a
+// majority would vote for the node.
 func (c *Core) ElectionIsDue() bool {
 	return c.Leading() == nil && c.ElectionAt > 0 && c.Now >= c.ElectionAt
 }
 
-// StartElection makes the node a candidate: it increments its term, votes for itself,
-// resets the election timer, and asks all others for their votes.
+// StartElection makes the node a candidate: it increments its term, votes for itself, resets the
+// election timer, and sends RequestVote to all other members.
 func (c *Core) StartElection() {
 	c.HardState = HardState{Term: c.Term + 1, VotedFor: c.ID}
 	c.setRole(&Candidate{votes: map[NodeID]bool{}})
@@ -33,10 +34,10 @@ func (c *Core) StartElection() {
 	c.countVote(c.ID)
 }
 
-// handleVoteRequest grants at most one vote in a term, and only to a candidate whose log is
-// at least as up to date as the node's own. Step has seen to it that the terms are equal.
+// handleVoteRequest grants at most one vote in a term, and only to a candidate whose log is at
+// least as up to date as the node's own. Step has ensured that the terms are equal.
 func (c *Core) handleVoteRequest(from NodeID, m VoteRequest) {
-	mayVote := c.VotedFor == "" || c.VotedFor == from // once more, if the request comes twice
+	mayVote := c.VotedFor == "" || c.VotedFor == from // a duplicate request gets the same vote
 	granted := mayVote && c.Log.UpToDate(m.LastIndex, m.LastTerm)
 	if granted {
 		c.VotedFor = from
@@ -57,22 +58,22 @@ func (c *Core) countVote(from NodeID) {
 	}
 }
 
-// becomeLeader begins a leadership. Its first requests bring a no-op (§8). Committing that also
-// commits whatever earlier leaders have left in the log (§5.4.2).
+// becomeLeader makes the node the leader and appends a no-op entry (§8). Committing the no-op also
+// commits the entries that earlier leaders have left in the log (§5.4.2).
 func (c *Core) becomeLeader() {
 	c.setRole(&Leader{})
 	c.addPeers() // before the no-op is appended, so that nextIndex points to it
 	c.Append(Entry{})
 }
 
-// becomeFollower makes the node a follower, in its current term or in a later one, in which it has
-// not voted yet. A later term alone does not reset the timer of a follower: otherwise a candidate
-// that cannot win could keep all others from trying.
+// becomeFollower makes the node a follower in the given term, and clears its vote if that term is
+// new. A later term alone does not reset a follower's election timer: otherwise a candidate that
+// cannot win could keep all other nodes from campaigning.
 func (c *Core) becomeFollower(term Term, leader NodeID) {
 	if term > c.Term {
 		c.HardState = HardState{Term: term}
 	}
-	if c.Leading() != nil { // its timer may have run out long ago
+	if c.Leading() != nil { // a leader ignores its timer, so it may have expired long ago
 		c.ResetElectionTimer()
 	}
 	c.setRole(&Follower{Leader: leader, HeardAt: c.Now})
@@ -85,7 +86,7 @@ func (c *Core) setRole(role Role) {
 	}
 }
 
-// ResetElectionTimer chooses a new time-out, at random so that two nodes seldom stand at once.
+// ResetElectionTimer restarts the timer with a random timeout, so that split votes are rare (§5.2).
 func (c *Core) ResetElectionTimer() {
 	extra := time.Duration(rand.New(&c.random).Int64N(int64(c.ElectionTimeout)))
 	c.ElectionAt = c.Now + c.ElectionTimeout + extra

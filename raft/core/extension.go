@@ -2,24 +2,25 @@ package core
 
 import "slices"
 
-// What only extensions need. Skip it when you read the paper.
+// This file has the hooks and helpers that only extensions need. Skip it when you read the paper.
 
-// Extension is what others add to the node. It stands between the node and its owner, and so sees
-// every message, due election and batch; RoleChanged is the only callback. It may drop or delay
-// messages, because the network may do so too, and send some of its own.
+// Extension adds behavior to a Core. It sits between the Core and the caller, so it sees every
+// message, election timeout and batch, and needs only one callback. It may send messages of its
+// own. It may also drop or delay messages, which is safe because the network may do the same.
 type Extension interface {
-	// RoleChanged is called when the node has a new role, a new term, or a leader that it did not
-	// know before. What was noted in the old role is outdated then. A new leader has no Peers yet.
+	// RoleChanged is called when the node's role, term or known leader has changed. The extension
+	// must discard the state that it kept for the old role. A new leader has no Peers yet.
 	RoleChanged()
 }
 
-// RequestID is the serial number that a node has given to a request. Here it is only stored.
+// RequestID identifies the client request that produced an entry. This package only stores it.
 type RequestID struct {
-	Node NodeID // the node that took the request
+	Node NodeID // the node that received the request
 	Seq  uint64
 }
 
-// LeaderID returns the leader if it is the node itself, or was heard within an election time-out.
+// LeaderID returns the node's own ID if it is the leader, or the leader from which it has received
+// a message within ElectionTimeout. Otherwise it returns the empty ID.
 func (c *Core) LeaderID() NodeID {
 	if c.Leading() != nil {
 		return c.ID
@@ -30,22 +31,25 @@ func (c *Core) LeaderID() NodeID {
 	return ""
 }
 
-// HasLeadersLog reports whether a follower's log agrees with the leader's up to its end. It does if
-// its last entry is of the current term, since only the leader appends such entries (§5.3).
+// HasLeadersLog reports whether the node is a follower whose log is known to be a prefix of the
+// leader's. That holds if its last entry is from the current term, because only the leader creates
+// such entries (§5.3).
 func (c *Core) HasLeadersLog() bool { return c.Following() != nil && c.Log.LastTerm() == c.Term }
 
-// StepDown ends a leadership without a later term.
+// StepDown makes a leader a follower in the same term.
 func (c *Core) StepDown() { c.becomeFollower(c.Term, "") }
 
-// Restore replaces the log by a snapshot (§7), given its last entry and the configuration there.
+// Restore discards the log in favor of a snapshot (§7), given the snapshot's last included index,
+// term and configuration.
 func (c *Core) Restore(last Index, lastTerm Term, config *Configuration) {
 	c.Log, c.Configs = newLog(last, lastTerm), []*Configuration{config}
 	c.Commit, c.Applied = last, last
-	c.findConfig(last)
+	c.updateConfig(last)
 }
 
-// Compact removes the entries up to last, which has been applied. A snapshot stands for them now.
-// The others are copied, with room for as many new ones as go.
+// Compact discards the entries up to last, which must have been applied and be covered by a
+// snapshot. It copies the remaining entries to free the memory, and leaves capacity for as many new
+// entries as it discards.
 func (l *Log) Compact(last Index) {
 	if last > l.Base {
 		n := last - l.Base
@@ -56,12 +60,12 @@ func (l *Log) Compact(last Index) {
 	}
 }
 
-// Votes reports whether a node has a vote.
+// Votes reports whether a node is a voter in C_new or C_old.
 func (g *Configuration) Votes(id NodeID) bool {
 	return slices.Contains(g.Voters, id) || slices.Contains(g.Outgoing, id)
 }
 
-// Member reports whether a node belongs to the cluster, with a vote or without.
+// Member reports whether a node is a voter or a learner.
 func (g *Configuration) Member(id NodeID) bool {
 	return g.Votes(id) || slices.Contains(g.Learners, id)
 }
@@ -69,7 +73,8 @@ func (g *Configuration) Member(id NodeID) bool {
 // Witness reports whether a node stores no commands.
 func (g *Configuration) Witness(id NodeID) bool { return slices.Contains(g.Witnesses, id) }
 
-// InForce returns the one of a log's configurations, in their order, that is in force at an index.
+// InForce returns the configuration that is current at index i: the last one at or before i. The
+// configurations must be in log order.
 func InForce(configs []*Configuration, i Index) *Configuration {
 	at := len(configs) - 1
 	for at > 0 && configs[at].Index > i {

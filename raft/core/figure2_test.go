@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// The rules of Figure 2, one by one. In these tests n1 is the node, and everything that it hears is
-// written down.
+// These tests check the rules of Figure 2 one by one. The node under test is n1, and each test
+// spells out the messages that it receives.
 
 var five = []NodeID{"n1", "n2", "n3", "n4", "n5"}
 
@@ -34,8 +34,8 @@ func terms(l *Log) (all []Term) {
 	return all
 }
 
-// hear lets the node hear a message, and returns the last one that it sends because of it.
-func hear(c *Core, from NodeID, term Term, body any) any {
+// deliver passes a message to the node, and returns the last message that it sends in response.
+func deliver(c *Core, from NodeID, term Term, body any) any {
 	c.Step(Message{From: from, To: c.ID, Term: term, Body: body})
 	if b := c.TakeBatch(); len(b.Messages) > 0 {
 		return b.Messages[len(b.Messages)-1].Body
@@ -57,12 +57,12 @@ func lead(c *Core) {
 func TestTerms(t *testing.T) {
 	c := node(1)
 	lead(c)
-	hear(c, "n4", 9, AppendReply{})
+	deliver(c, "n4", 9, AppendReply{})
 	if c.Following() == nil || c.HardState != (HardState{Term: 9}) {
 		t.Errorf("after a message of term 9: %T, %+v", c.Role, c.HardState)
 	}
 	for _, old := range []any{VoteRequest{LastIndex: 9, LastTerm: 8}, AppendRequest{Entries: entries(1, 8)}, VoteReply{Granted: true}} {
-		if got := hear(c, "n2", 8, old); got != (StaleReply{}) || c.Log.Last() > 1 || c.VotedFor != "" {
+		if got := deliver(c, "n2", 8, old); got != (StaleReply{}) || c.Log.Last() > 1 || c.VotedFor != "" {
 			t.Errorf("a %T of term 8 is answered with %#v", old, got)
 		}
 	}
@@ -82,36 +82,37 @@ func TestVotes(t *testing.T) {
 		{"", 1, 3, true},   // the term counts first
 		{"", 2, 2, false},  // shorter
 		{"", 9, 1, false},  // longer, and of an earlier term
-		{"n2", 3, 2, true}, // its first answer may have been lost
+		{"n2", 3, 2, true}, // the first reply may have been lost
 		{"n3", 3, 2, false},
 	} {
 		c := node(4, 1, 1, 2)
 		c.VotedFor = v.votedFor
-		got := hear(c, "n2", 4, VoteRequest{LastIndex: v.last, LastTerm: v.lastTerm})
+		got := deliver(c, "n2", 4, VoteRequest{LastIndex: v.last, LastTerm: v.lastTerm})
 		if got != (VoteReply{v.want}) {
 			t.Errorf("%+v: %+v", v, got)
 		}
 	}
 }
 
-// Candidates: "If votes received from majority of servers: become leader". Nobody is counted twice.
+// Candidates: "If votes received from majority of servers: become leader". A duplicate vote counts
+// once.
 func TestMajority(t *testing.T) {
 	c := node(0)
 	c.StartElection()
 	for range 3 {
-		hear(c, "n2", 1, VoteReply{Granted: true})
+		deliver(c, "n2", 1, VoteReply{Granted: true})
 	}
-	hear(c, "n3", 1, VoteReply{Granted: false})
+	deliver(c, "n3", 1, VoteReply{Granted: false})
 	if c.Leading() != nil {
-		t.Fatal("two votes of five are enough")
+		t.Fatal("elected with two votes of five")
 	}
-	if hear(c, "n4", 1, VoteReply{Granted: true}); c.Leading() == nil {
-		t.Error("three votes of five are not enough")
+	if deliver(c, "n4", 1, VoteReply{Granted: true}); c.Leading() == nil {
+		t.Error("not elected with three votes of five")
 	}
 }
 
-// A node starts an election if nothing resets its timer: the leader does, and a vote that it gives.
-// A vote that it refuses does not (§5.2).
+// A node starts an election unless its timer is reset, by a request from the leader or by granting
+// a vote. Denying a vote does not reset it (§5.2).
 func TestElectionTimer(t *testing.T) {
 	for _, v := range []struct {
 		name   string
@@ -119,12 +120,12 @@ func TestElectionTimer(t *testing.T) {
 		resets bool
 	}{
 		{"nothing", func(*Core) {}, false},
-		{"a heartbeat", func(c *Core) { hear(c, "n2", 1, AppendRequest{}) }, true},
-		{"a refused heartbeat", func(c *Core) { hear(c, "n2", 1, AppendRequest{PrevIndex: 7, PrevTerm: 1}) }, true},
-		{"a heartbeat of an earlier term", func(c *Core) { hear(c, "n2", 0, AppendRequest{}) }, false},
-		{"a vote", func(c *Core) { hear(c, "n2", 1, VoteRequest{LastIndex: 1, LastTerm: 1}) }, true},
-		{"a refused vote", func(c *Core) { hear(c, "n2", 1, VoteRequest{}) }, false},
-		{"a later term", func(c *Core) { hear(c, "n2", 2, VoteRequest{}) }, false},
+		{"a heartbeat", func(c *Core) { deliver(c, "n2", 1, AppendRequest{}) }, true},
+		{"a refused heartbeat", func(c *Core) { deliver(c, "n2", 1, AppendRequest{PrevIndex: 7, PrevTerm: 1}) }, true},
+		{"a heartbeat of an earlier term", func(c *Core) { deliver(c, "n2", 0, AppendRequest{}) }, false},
+		{"a vote", func(c *Core) { deliver(c, "n2", 1, VoteRequest{LastIndex: 1, LastTerm: 1}) }, true},
+		{"a refused vote", func(c *Core) { deliver(c, "n2", 1, VoteRequest{}) }, false},
+		{"a later term", func(c *Core) { deliver(c, "n2", 2, VoteRequest{}) }, false},
 	} {
 		c := node(1, 1)
 		c.Tick()
@@ -136,17 +137,17 @@ func TestElectionTimer(t *testing.T) {
 	}
 }
 
-// A restarted node is a follower, and waits for an election time-out like any other (§5.2).
+// A restarted node is a follower, and waits for an election timeout (§5.2).
 func TestRestartedNodeWaits(t *testing.T) {
 	c := node(5)
 	c.Now = time.Hour
 	if c.Tick(); c.Term != 5 {
-		t.Error("it starts an election at once")
+		t.Error("the node started an election at once")
 	}
 }
 
-// Figure 7: the leader of term 8 has to bring the logs of all these followers into line with its
-// own. None of them refuses more than one request.
+// Figure 7: the leader of term 8 makes the logs of all these followers match its own. No follower
+// rejects more than one request.
 func TestFigure7(t *testing.T) {
 	leader := []Term{1, 1, 1, 4, 4, 5, 5, 6, 6, 6}
 	for name, log := range map[string][]Term{
@@ -182,7 +183,7 @@ func TestFigure7(t *testing.T) {
 			t.Errorf("%s ends with %v", name, terms(&f.Log))
 		}
 		if refused > 1 {
-			t.Errorf("%s refuses %d requests", name, refused)
+			t.Errorf("%s rejected %d requests", name, refused)
 		}
 	}
 }
@@ -202,39 +203,38 @@ func TestAppendEntries(t *testing.T) {
 		{"4: new entries", AppendRequest{PrevIndex: 3, PrevTerm: 2, Entries: entries(4, 3, 3)}, []Term{1, 1, 2, 3, 3}, AppendReply{Success: true, PrevIndex: 3, Match: 5}},
 	} {
 		c := node(3, 1, 1, 2)
-		if got := hear(c, "n2", 3, v.m); got != v.want || !slices.Equal(terms(&c.Log), v.log) {
+		if got := deliver(c, "n2", 3, v.m); got != v.want || !slices.Equal(terms(&c.Log), v.log) {
 			t.Errorf("%s: %v, %+v", v.rule, terms(&c.Log), got)
 		}
 	}
 	for commit, want := range map[Index]Index{0: 0, 1: 1, 2: 2, 9: 2} {
 		c := node(3, 1, 1, 2)
-		if hear(c, "n2", 3, AppendRequest{PrevIndex: 2, PrevTerm: 1, Commit: commit}); c.Commit != want {
+		if deliver(c, "n2", 3, AppendRequest{PrevIndex: 2, PrevTerm: 1, Commit: commit}); c.Commit != want {
 			t.Errorf("5: leaderCommit %d, last new entry 2: commitIndex %d", commit, c.Commit)
 		}
 	}
 }
 
-// A leader counts itself when its entries are on disk, and not before. Until the disk has them,
-// nothing may rest on them (persistent state).
+// A leader counts its own copy of an entry only when that is on disk.
 func TestLeaderCountsWhatIsSaved(t *testing.T) {
 	c := node(0)
 	lead(c)
 	c.Append(Entry{Command: []byte("x")})
 	b := c.TakeBatch()
 	for _, from := range []NodeID{"n2", "n3"} {
-		hear(c, from, 1, AppendReply{Success: true, Match: 2})
+		deliver(c, from, 1, AppendReply{Success: true, Match: 2})
 	}
 	if c.Commit != 1 {
-		t.Errorf("%d are committed before the leader has saved 2", c.Commit)
+		t.Errorf("commitIndex is %d before the leader has saved entry 2, want 1", c.Commit)
 	}
 	c.EntriesSaved(b.Entries)
 	if c.TakeBatch(); c.Commit != 2 {
-		t.Errorf("%d are committed then", c.Commit)
+		t.Errorf("commitIndex is %d after the leader has saved entry 2, want 2", c.Commit)
 	}
 }
 
-// What was being written when a conflict replaced it does not count as saved.
-func TestSavedOfAnotherHistory(t *testing.T) {
+// Entries that were overwritten while they were being written do not count as durable.
+func TestOverwrittenEntriesAreNotDurable(t *testing.T) {
 	c := node(1)
 	c.Step(Message{From: "n2", To: "n1", Term: 1, Body: AppendRequest{Entries: entries(1, 1, 1)}})
 	old := c.TakeBatch().Entries
@@ -244,7 +244,7 @@ func TestSavedOfAnotherHistory(t *testing.T) {
 	}
 }
 
-// A batch has everything that its messages promise, and nobody changes it afterwards.
+// A batch contains the state on which its messages depend, and later inputs do not modify it.
 func TestBatch(t *testing.T) {
 	c := node(0)
 	c.Step(Message{From: "n2", To: "n1", Term: 1, Body: VoteRequest{}})
@@ -255,17 +255,17 @@ func TestBatch(t *testing.T) {
 	}
 	c.Step(Message{From: "n3", To: "n1", Term: 2, Body: AppendRequest{Entries: entries(1, 2, 2, 2)}})
 	if b.Entries[0].Term != 1 || b.Entries[1].Term != 1 {
-		t.Errorf("the batch has %v now", b.Entries)
+		t.Errorf("the batch's entries changed to %v", b.Entries)
 	}
 	if b = c.TakeBatch(); len(b.Entries) != 3 || *b.HardState != (HardState{Term: 2}) {
-		t.Errorf("the next one: %+v", b)
+		t.Errorf("second batch: %+v", b)
 	}
 	if b = c.TakeBatch(); b.HardState != nil || len(b.Entries) > 0 {
-		t.Errorf("nothing is new: %+v", b)
+		t.Errorf("third batch, want it empty: %+v", b)
 	}
 }
 
-// Leaders: heartbeats "during idle periods to prevent election timeouts", and none besides.
+// Leaders: heartbeats "during idle periods to prevent election timeouts", and no other messages.
 func TestHeartbeats(t *testing.T) {
 	c := node(0)
 	lead(c)
@@ -279,8 +279,8 @@ func TestHeartbeats(t *testing.T) {
 	}
 }
 
-// A leader sends entries before it has answers for the last ones, but not without bound; in
-// requests that are not too long; and one at a time after a refusal, until one succeeds.
+// A leader pipelines requests, limits their size and the bytes in flight, and after a rejection
+// sends one request at a time until one succeeds.
 func TestPipeline(t *testing.T) {
 	c := node(0)
 	lead(c)
@@ -309,7 +309,7 @@ func TestPipeline(t *testing.T) {
 	}
 	c.Step(Message{From: "n2", To: "n1", Term: 1, Body: AppendReply{PrevIndex: 100}})
 	if n, _ := count(); n != 1 {
-		t.Errorf("%d requests after a refusal", n)
+		t.Errorf("%d requests after a rejection", n)
 	}
 	c.Step(Message{From: "n2", To: "n1", Term: 1, Body: AppendReply{Success: true, Match: 1}})
 	if n, _ := count(); n < 50 {
@@ -318,12 +318,11 @@ func TestPipeline(t *testing.T) {
 	c.Step(Message{From: "n2", To: "n1", Term: 1, Body: AppendReply{Success: true, Match: 100}})
 	c.Now += 3 * c.ElectionTimeout
 	if n, _ := count(); n != 1 {
-		t.Errorf("%d requests to a silent follower", n)
+		t.Errorf("%d requests to an unresponsive follower", n)
 	}
 }
 
-// Messages overtake each other: what a follower has said before takes back nothing, as long as
-// later entries are under way.
+// A delayed reply does not move matchIndex or nextIndex back while later entries are in flight.
 func TestLateReplies(t *testing.T) {
 	c := node(0)
 	lead(c)
@@ -332,7 +331,7 @@ func TestLateReplies(t *testing.T) {
 	}
 	c.TakeBatch()
 	for _, m := range []AppendReply{{Success: true, Match: 8}, {Success: true, Match: 2}, {PrevIndex: 5, Match: 1}} {
-		hear(c, "n2", 1, m)
+		deliver(c, "n2", 1, m)
 	}
 	if p := c.Progress("n2"); p.Match != 8 || p.Next != 11 || p.Probing {
 		t.Errorf("%+v", p)
@@ -364,7 +363,7 @@ func TestJointQuorum(t *testing.T) {
 	}
 }
 
-// Log compaction (§7): what a snapshot replaces is known by its last entry alone.
+// Log compaction (§7): of the compacted entries, the log remembers only the last index and term.
 func TestCompact(t *testing.T) {
 	c := node(3, 1, 1, 2, 2, 3)
 	c.Commit, c.Applied = 3, 3
@@ -372,13 +371,13 @@ func TestCompact(t *testing.T) {
 	if _, known := c.Log.Term(2); known || !c.Log.Has(3, 2) || !slices.Equal(terms(&c.Log), []Term{2, 3}) {
 		t.Errorf("%+v", c.Log)
 	}
-	if got := hear(c, "n2", 3, AppendRequest{PrevIndex: 1, PrevTerm: 1, Entries: entries(2, 1, 2, 2, 3, 3)}); got != (AppendReply{Success: true, PrevIndex: 1, Match: 6}) {
+	if got := deliver(c, "n2", 3, AppendRequest{PrevIndex: 1, PrevTerm: 1, Entries: entries(2, 1, 2, 2, 3, 3)}); got != (AppendReply{Success: true, PrevIndex: 1, Match: 6}) {
 		t.Errorf("%+v", got)
 	}
 	if !slices.Equal(terms(&c.Log), []Term{2, 3, 3}) {
 		t.Errorf("%v", terms(&c.Log))
 	}
 	if n := c.Log.Fit(3, 2*(1+entryOverhead)); n != 5 || c.Log.Fit(3, 1) != 4 || c.Log.Bytes(3, 6) != 3*(1+entryOverhead) {
-		t.Errorf("of the three entries behind, %d fit for two", n)
+		t.Errorf("wrong sizes after compaction; Fit for two entries returned %d, want 5", n)
 	}
 }

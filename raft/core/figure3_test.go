@@ -29,7 +29,7 @@ func TestFigure3(t *testing.T) {
 	}
 }
 
-// cluster is the paper's Raft on a bad network. It recovers in the last second.
+// cluster runs plain Raft with network faults and crashes. The faults stop for the last second.
 type cluster struct {
 	*testing.T
 	seed    uint64
@@ -45,7 +45,7 @@ type cluster struct {
 
 	leaders   map[Term]NodeID
 	committed []Entry
-	knownIn   []Term // the term of the node that has committed each first
+	knownIn   []Term // for each committed entry, the term of the first node that applied it
 }
 
 type disk struct {
@@ -78,11 +78,11 @@ func (c *cluster) violated(format string, args ...any) {
 	c.Errorf("seed %d at %v: %s", c.seed, c.now, fmt.Sprintf(format, args...))
 }
 
-// step lets two milliseconds pass.
+// step advances the simulation by two milliseconds.
 func (c *cluster) step() {
 	c.now += 2 * time.Millisecond
 	if c.random.IntN(200) == 0 {
-		c.cutOff = append(slices.Clip(c.ids), "", "")[c.random.IntN(len(c.ids)+2)] // often nobody
+		c.cutOff = append(slices.Clip(c.ids), "", "")[c.random.IntN(len(c.ids)+2)] // often no node
 	}
 	late := c.random.IntN(len(c.network)/2 + 1)
 	if c.now > 3*time.Second {
@@ -93,11 +93,11 @@ func (c *cluster) step() {
 	c.network = append([]Message(nil), c.network[:late]...)
 	for _, m := range due {
 		if m.To != c.cutOff && m.From != c.cutOff {
-			c.let(m.To, func(n *Core) { n.Step(m) })
+			c.runNode(m.To, func(n *Core) { n.Step(m) })
 		}
 	}
 	for _, id := range c.ids {
-		c.let(id, func(n *Core) {
+		c.runNode(id, func(n *Core) {
 			if n.Tick(); c.random.IntN(10) == 0 {
 				n.Append(Entry{Command: fmt.Append(nil, c.now)})
 			}
@@ -105,8 +105,8 @@ func (c *cluster) step() {
 	}
 }
 
-// let lets a node do something, and carries out its batch. The node may crash before each step.
-func (c *cluster) let(id NodeID, do func(*Core)) {
+// runNode gives a node an input and processes its batch. The node may crash before each step.
+func (c *cluster) runNode(id NodeID, do func(*Core)) {
 	n, d := c.nodes[id], c.disks[id]
 	n.Now = c.now
 	term, leads, last, lastTerm := n.Term, n.Leading() != nil, n.Log.Last(), n.Log.LastTerm()
@@ -177,7 +177,7 @@ func (c *cluster) check(n *Core, applied []Entry) {
 	}
 }
 
-// checkMatching: before the last entry that two logs have in common, they are equal.
+// checkMatching checks Log Matching: two logs are identical up to their last common entry.
 func (c *cluster) checkMatching(a, b *Log) {
 	same := false
 	for i := min(a.Last(), b.Last()); i > 0; i-- {
@@ -193,7 +193,7 @@ func equal(a, b Entry) bool {
 	return a.Index == b.Index && a.Term == b.Term && string(a.Command) == string(b.Command)
 }
 
-// checkRecovered: when the network works again, everybody soon has everything.
+// checkRecovered checks that every node has a leader and has caught up after the faults stop.
 func (c *cluster) checkRecovered() {
 	for _, id := range c.ids {
 		if n := c.nodes[id]; int(n.Commit)+30 < len(c.committed) || n.LeaderID() == "" {

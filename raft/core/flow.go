@@ -5,58 +5,68 @@ import (
 	"time"
 )
 
-// Flow control: how much a leader sends to a peer at a time. Skip it at first. By Figure 2, a
-// leader sends an AppendRequest, waits for the reply, and after a refusal tries again one entry
-// further back. That is right, and slow. So there are three differences:
+// Flow control: how much a leader sends to a peer at a time. Skip this file on a first reading. A
+// literal reading of Figure 2 sends one AppendRequest, waits for the reply, and after a rejection
+// retries one entry further back. That is correct but slow, so this code differs in three ways:
 //
-//   - The next entries do not wait for the reply, but their bytes have a limit.
-//   - A peer that does not answer gets a request with each heartbeat, and no more.
-//   - A refusal says how far to go back (end of §5.3).
+//   - Requests are pipelined, up to a limit on the unacknowledged bytes.
+//   - An unresponsive peer gets only one request per heartbeat interval.
+//   - A rejection carries a hint that says how far to go back (end of §5.3).
 
 const (
-	// MaxAppendBytes is the most that one AppendRequest carries. A larger entry goes alone.
+	// MaxAppendBytes limits the entries of one AppendRequest. A larger entry is sent alone.
 	MaxAppendBytes = 48 << 10
-	// MaxUnacknowledged is how many bytes of the log may be on their way to a follower. Until it
-	// acknowledges some, more go only with heartbeats.
+	// MaxUnacknowledged limits the bytes of entries in flight to one follower. At the limit, the
+	// leader sends further entries only with heartbeats.
 	MaxUnacknowledged = 4 << 20
 )
 
-// Flow is the state of the exchange with a peer.
+// Flow is the leader's flow control state for one peer.
 type Flow struct {
-	// Probing is set by a refusal, until a request succeeds. As long as it is, one request is
-	// sent at a time: others would be refused as well, and each refusal would lead to more.
+	// Probing is set from a rejection until a request succeeds. Meanwhile the leader sends one
+	// request at a time: pipelined requests would be rejected too, and each rejection would cause
+	// more retries.
 	Probing bool
-	Held    bool          // entries wait for the next heartbeat; an extension says so
-	SentAt  time.Duration // when the leader last sent it something; SendSoon sets it back
-	HeardAt time.Duration // when it last answered
+	Held    bool          // set by an extension: entries wait for the next heartbeat
+	SentAt  time.Duration // when the leader last sent to the peer; SendSoon backdates it
+	HeardAt time.Duration // when the peer last replied
 }
 
-// hasRoom reports whether a peer may be sent more entries before the next heartbeat. If a snapshot
-// has replaced these entries, an extension sends that instead, and the heartbeats.
-func (c *Core) hasRoom(p *Progress) bool {
+// canSendMore reports whether the leader may send more entries to a peer before the next heartbeat.
+func (c *Core) canSendMore(p *Progress) bool {
+	if p.Probing || p.Held || c.IsSilent(p) {
+		return false
+	}
+	if p.Next <= c.Log.Base {
+		return false // the entries are compacted: an extension sends a snapshot and the heartbeats
+	}
 	acked := max(p.Match, c.Log.Base)
-	return !p.Probing && !p.Held && !c.IsSilent(p) && p.Next > c.Log.Base && c.Log.Bytes(acked, p.Next-1) < MaxUnacknowledged
+	return c.Log.Bytes(acked, p.Next-1) < MaxUnacknowledged
 }
 
-// noteSent moves nextIndex past what has been sent. If that is lost, a refusal brings it back.
-func (c *Core) noteSent(p *Progress, last Index) {
+// recordSent advances nextIndex past the entries just sent, without waiting for the reply. If the
+// request is lost, the follower rejects the next one, and nextIndex moves back.
+func (c *Core) recordSent(p *Progress, last Index) {
 	p.SentAt = c.Now
 	if !p.Probing {
 		p.Next = last + 1
 	}
 }
 
-// IsSilent reports whether a peer has not answered for the longest election time-out.
+// IsSilent reports whether a peer is unresponsive: it has not replied for the longest election
+// timeout.
 func (c *Core) IsSilent(p *Progress) bool { return c.Now-p.HeardAt > 2*c.ElectionTimeout }
 
-// SendSoon makes the leader send something to a peer with the next batch, if only a heartbeat.
+// SendSoon makes the leader send a request to a peer with the next batch, even an empty one.
 func (c *Core) SendSoon(p *Progress) { p.SentAt = c.Now - c.Heartbeat }
 
-// earlierNext returns nextIndex after a refusal. It stays as it is if the refusal is outdated:
-// since then the follower has acknowledged that index, or the leader has tried another one.
-func (c *Core) earlierNext(p *Progress, m AppendReply) Index {
+// nextAfterRejection returns the new nextIndex after a rejection. It ignores a stale rejection: one
+// for an index that the follower has since acknowledged, or for a probe other than the latest.
+func (c *Core) nextAfterRejection(p *Progress, m AppendReply) Index {
 	if m.PrevIndex <= p.Match && m.PrevIndex == p.Next-1 {
-		p.Match = min(p.Match, m.Match) // it has lost something, or this is late and costs a request
+		// The follower rejects an entry that it has acknowledged, so its disk has lost that entry.
+		// If the rejection is merely delayed, lowering matchIndex costs one extra request.
+		p.Match = min(p.Match, m.Match)
 	}
 	if m.PrevIndex <= p.Match || p.Probing && m.PrevIndex != p.Next-1 {
 		return p.Next
@@ -66,22 +76,22 @@ func (c *Core) earlierNext(p *Progress, m AppendReply) Index {
 	return max(p.Match, c.Log.lastWithTermAtMost(m.MatchTerm, m.Match)) + 1
 }
 
-// refusal returns the reply to a request that does not fit the follower's log, with a hint where to
-// try next. The paper's is the first entry of the term that conflicts (end of §5.3).
-func (c *Core) refusal(m AppendRequest) AppendReply {
+// rejection returns the reply to a request that fails the consistency check, with a hint where to
+// retry. The paper's hint is the first index of the conflicting term (end of §5.3).
+func (c *Core) rejection(m AppendRequest) AppendReply {
 	hint := c.Log.lastWithTermAtMost(m.PrevTerm, m.PrevIndex-1)
 	hintTerm, _ := c.Log.Term(hint)
 	return AppendReply{PrevIndex: m.PrevIndex, Match: hint, MatchTerm: hintTerm}
 }
 
-// lastWithTermAtMost returns the last index up to limit where the term is not greater than the
-// given one; limit itself if a snapshot has replaced the log there.
+// lastWithTermAtMost returns the last index up to limit whose term is at most the given term. It
+// returns limit itself if that part of the log is compacted.
 //
-// Leader and follower take turns with it to find the last entry that they share (end of §5.3). Each
-// has heard the term of one entry in the other's log: the follower that of PrevIndex, just after
-// limit, and the leader that of Match, at limit. Terms never decrease along a log, so up to limit
-// the other log has no greater one. Entries of greater terms in this log cannot be shared, and all
-// of them are skipped at once. The story in raft/testdata/conflict.txt shows it.
+// The follower and the leader call it in turn to find the last entry that they share (end of §5.3).
+// Each knows the term of one entry in the other's log: the follower knows the term at PrevIndex,
+// just after limit, and the leader knows the term at Match, which is limit. Terms never decrease
+// along a log, so up to limit the other log has no greater term. Local entries with a greater term
+// therefore cannot match, and are all skipped at once. raft/testdata/conflict.txt has an example.
 func (l *Log) lastWithTermAtMost(term Term, limit Index) Index {
 	limit = min(limit, l.Last())
 	if limit <= l.Base {
@@ -91,15 +101,17 @@ func (l *Log) lastWithTermAtMost(term Term, limit Index) Index {
 	return l.Base + Index(n)
 }
 
-// entryOverhead is what an entry takes besides its command, in memory or in a message.
+// entryOverhead approximates the size of an entry without its command, in memory or in a message.
 const entryOverhead = 64
 
-// Bytes returns the size of the entries after an index, up to last. Limits on the log are in these.
+// Bytes returns the size of the entries in (after, last]. All size limits on the log use this
+// measure.
 func (l *Log) Bytes(after, last Index) int { return l.sizes[last-l.Base] - l.sizes[after-l.Base] }
 
-// Fit returns up to where the entries after an index have at most limit bytes. One always fits.
+// Fit returns the greatest index n for which the entries in (after, n] take at most limit bytes. It
+// includes at least one entry if the log has one, however large.
 func (l *Log) Fit(after Index, limit int) Index {
 	sizes := l.sizes[after-l.Base+1:]
-	n := sort.SearchInts(sizes, l.sizes[after-l.Base]+limit+1) // this many entries end within the limit
+	n := sort.SearchInts(sizes, l.sizes[after-l.Base]+limit+1) // this many entries fit
 	return min(after+Index(max(n, 1)), l.Last())
 }

@@ -1,13 +1,14 @@
 package core
 
-// Log is the log. Its entries come after Base, which is zero until a snapshot replaces some (§7).
+// Log is log[] of Figure 2. Its first entry follows Base, which is zero until the log is compacted
+// (§7).
 type Log struct {
 	Base     Index // lastIncludedIndex
 	BaseTerm Term  // lastIncludedTerm
-	Durable  Index // up to here the log is on disk: the node's own matchIndex
-	batched  Index // up to here it has been in a batch
+	Durable  Index // the last index on disk: the node's own matchIndex
+	batched  Index // the last index handed to the caller in a batch
 	entries  []Entry
-	sizes    []int // for Bytes: the size of all entries up to Base+i; only differences matter
+	sizes    []int // sizes[i] is the cumulative size up to index Base+i; only differences matter
 }
 
 func newLog(base Index, baseTerm Term) Log {
@@ -20,10 +21,11 @@ func (l *Log) Last() Index { return l.Base + Index(len(l.entries)) }
 // LastTerm returns the term of the last entry.
 func (l *Log) LastTerm() Term { term, _ := l.Term(l.Last()); return term }
 
-// Term returns the term of the entry at an index, and whether the log knows it.
+// Term returns the term of the entry at an index. It returns false if the index is before Base or
+// beyond the end of the log.
 func (l *Log) Term(i Index) (Term, bool) {
 	switch {
-	case i == l.Base: // without a snapshot index 0, of term 0, which all logs share
+	case i == l.Base: // without a snapshot, this is index 0 with term 0, which all logs share
 		return l.BaseTerm, true
 	case i < l.Base || i > l.Last():
 		return 0, false
@@ -31,20 +33,21 @@ func (l *Log) Term(i Index) (Term, bool) {
 	return l.entries[i-l.Base-1].Term, true
 }
 
-// Has reports whether the log has an entry with this index and term. If two logs have it, they are
-// equal up to there: that is the Log Matching Property (§5.3). What a snapshot has replaced is
-// committed, so every leader has the same.
+// Has reports whether the log has an entry with this index and term. Two logs that both have it are
+// identical up to that index: the Log Matching Property (§5.3). A compacted index matches any term,
+// because its entry is committed, so every leader has the same one.
 func (l *Log) Has(i Index, term Term) bool {
 	own, known := l.Term(i)
 	return known && own == term || i < l.Base
 }
 
-// UpToDate reports whether a log with such a last entry is at least as up to date as this (§5.4.1).
+// UpToDate reports whether a log that ends with the given index and term is at least as up to date
+// as this one (§5.4.1).
 func (l *Log) UpToDate(last Index, lastTerm Term) bool {
 	return lastTerm > l.LastTerm() || lastTerm == l.LastTerm() && last >= l.Last()
 }
 
-// Slice returns the entries after an index, up to and including last. Nobody may change them.
+// Slice returns the entries in (after, last]. The caller must not modify them.
 func (l *Log) Slice(after, last Index) []Entry {
 	return l.entries[after-l.Base : last-l.Base : last-l.Base]
 }
@@ -56,7 +59,7 @@ func (l *Log) append(entries []Entry) {
 	}
 }
 
-// truncate removes the entries after last. Slices that have been returned before do not change.
+// truncate removes the entries after last. Later appends do not overwrite slices returned earlier.
 func (l *Log) truncate(last Index) {
 	if last < l.Last() {
 		n := last - l.Base

@@ -2,15 +2,15 @@ package core
 
 // Log replication and the commit rule: §5.3 and §5.4.2. The leader's part comes first.
 
-// Progress is what a leader knows about another node.
+// Progress is the leader's replication state for one other node.
 type Progress struct {
 	ID    NodeID
-	Next  Index // nextIndex; past what has been sent, and back after a refusal
+	Next  Index // nextIndex; advances on sending, and moves back after a rejection
 	Match Index // matchIndex
-	Flow        // what else it takes to send the right amount at the right time: flow.go
+	Flow        // flow control state (flow.go)
 }
 
-// Progress returns what a leader knows about a node; nil if it does not replicate to it.
+// Progress returns the leader's Progress for a node, or nil if it does not replicate to that node.
 func (c *Core) Progress(id NodeID) *Progress {
 	for _, p := range c.Peers() {
 		if p.ID == id {
@@ -20,19 +20,20 @@ func (c *Core) Progress(id NodeID) *Progress {
 	return nil
 }
 
-// Append appends an entry if the node leads, and returns its index. Otherwise it returns zero.
+// Append appends an entry to the leader's log and returns its index. It returns zero if the node is
+// not the leader.
 func (c *Core) Append(e Entry) Index {
 	if c.Leading() == nil {
 		return 0
 	}
 	e.Index, e.Term = c.Log.Last()+1, c.Term
 	c.Log.append([]Entry{e})
-	c.findConfig(e.Index - 1) // for changes of membership (§6)
+	c.updateConfig(e.Index - 1) // the entry may be a configuration (§6)
 	return e.Index
 }
 
-// addPeers makes a leader replicate to all members: those that it finds when it is elected, and
-// those that a new configuration brings. At first it assumes that their logs are like its own.
+// addPeers makes a leader replicate to every member for which it has no Progress yet, after an
+// election or a configuration change. As in Figure 2, nextIndex starts at the last log index + 1.
 func (c *Core) addPeers() {
 	l := c.Leading()
 	if l == nil {
@@ -41,16 +42,17 @@ func (c *Core) addPeers() {
 	for _, id := range c.Config.Members() {
 		if id != c.ID && c.Progress(id) == nil {
 			p := &Progress{ID: id, Next: c.Log.Last() + 1, Flow: Flow{HeardAt: c.Now}}
-			c.SendSoon(p) // "Upon election": at once, and with the no-op
+			c.SendSoon(p) // "Upon election: send initial empty AppendEntries"; ours has the no-op
 			l.Peers = append(l.Peers, p)
 		}
 	}
 }
 
-// replicate has a leader send all entries that others lack, and heartbeats "during idle periods".
+// replicate makes a leader send the entries that each peer lacks, and heartbeats "during idle
+// periods".
 func (c *Core) replicate() {
 	for _, p := range c.Peers() {
-		for c.Now-p.SentAt >= c.Heartbeat || c.Log.Last() >= p.Next && c.hasRoom(p) {
+		for c.Now-p.SentAt >= c.Heartbeat || c.Log.Last() >= p.Next && c.canSendMore(p) {
 			c.sendEntries(p)
 		}
 	}
@@ -64,11 +66,11 @@ func (c *Core) sendEntries(p *Progress) {
 	c.Send(p.ID, AppendRequest{
 		PrevIndex: prev, PrevTerm: prevTerm, Entries: c.Log.Slice(prev, last), Commit: c.Commit,
 	})
-	c.noteSent(p, last) // nextIndex moves on, and back if this is lost and the next one refused
+	c.recordSent(p, last)
 }
 
-// handleAppendReply updates nextIndex and matchIndex, and commits what it may. After a refusal, the
-// leader decrements nextIndex, by one or by more, and tries again.
+// handleAppendReply updates nextIndex and matchIndex, and applies the commit rule. After a
+// rejection it decrements nextIndex, possibly by many entries, so that replicate retries.
 func (c *Core) handleAppendReply(from NodeID, m AppendReply) {
 	p := c.Progress(from)
 	if p == nil {
@@ -76,7 +78,7 @@ func (c *Core) handleAppendReply(from NodeID, m AppendReply) {
 	}
 	p.HeardAt, p.Probing = c.Now, p.Probing && !m.Success // for flow.go
 	if !m.Success {
-		p.Next = c.earlierNext(p, m)
+		p.Next = c.nextAfterRejection(p, m)
 		return
 	}
 	p.Match = max(p.Match, m.Match)
@@ -84,7 +86,7 @@ func (c *Core) handleAppendReply(from NodeID, m AppendReply) {
 	c.CommitTo(Reached(c.Config, c.matchIndex))
 }
 
-// matchIndex returns matchIndex[id]. The leader's own is what it has on disk.
+// matchIndex returns matchIndex[id]. For the leader itself, that is its last index on disk.
 func (c *Core) matchIndex(id NodeID) Index {
 	if id == c.ID {
 		return c.Log.Durable
@@ -92,10 +94,10 @@ func (c *Core) matchIndex(id NodeID) Index {
 	return c.Progress(id).Match
 }
 
-// CommitTo is the last rule for leaders: an entry that a majority has is committed if it is of the
-// current term, and with it all entries before. One of an earlier term may still be overwritten,
-// even if a majority has it (Figure 8). With n the greatest index that a majority has, no smaller
-// one need be tried: terms never decrease along a log.
+// CommitTo is the last rule for leaders in Figure 2. Given the greatest index n that a majority has
+// stored, it commits the log up to n if entry n is from the current term. An entry from an earlier
+// term can still be overwritten, even if a majority has it (Figure 8). No smaller index needs to be
+// tried, because terms never decrease along a log.
 func (c *Core) CommitTo(n Index) {
 	if n > c.Commit && c.Log.Has(n, c.Term) {
 		c.Commit = n
@@ -104,13 +106,13 @@ func (c *Core) CommitTo(n Index) {
 
 // The follower's part.
 
-// handleAppendRequest follows rules 2 to 5 of "AppendEntries RPC": if the logs agree at
-// PrevIndex, it makes them agree up to the last entry of the request. The reply may promise that
-// the entries are on disk, because it leaves only then (Batch).
+// handleAppendRequest implements rules 2 to 5 of "AppendEntries RPC": if the logs match at
+// PrevIndex, it makes them match up to the last entry of the request. It can acknowledge the
+// entries at once, because the caller persists them before it sends the reply (see Batch).
 func (c *Core) handleAppendRequest(from NodeID, m AppendRequest) {
 	c.HearLeader(from)
 	if !c.Log.Has(m.PrevIndex, m.PrevTerm) {
-		c.Send(from, c.refusal(m))
+		c.Send(from, c.rejection(m))
 		return
 	}
 	c.appendMissing(m.Entries)
@@ -119,24 +121,24 @@ func (c *Core) handleAppendRequest(from NodeID, m AppendRequest) {
 	c.Send(from, AppendReply{Success: true, PrevIndex: m.PrevIndex, Match: lastNew})
 }
 
-// appendMissing appends the entries that the log lacks. If one of them conflicts with an
-// entry of the log, that entry and all after it are removed. Without a conflict nothing is
-// removed, because the request may be an old one (rule 3).
+// appendMissing appends the entries that the log lacks. If an existing entry conflicts with a new
+// one, it deletes that entry and all that follow it (rule 3). Without a conflict it deletes
+// nothing, because the request may be a delayed one.
 func (c *Core) appendMissing(entries []Entry) {
 	for i, e := range entries {
 		if !c.Log.Has(e.Index, e.Term) {
 			c.Log.truncate(e.Index - 1)
 			c.Log.append(entries[i:])
-			c.findConfig(e.Index - 1) // for changes of membership (§6)
+			c.updateConfig(e.Index - 1) // a configuration may have been added or deleted (§6)
 			return
 		}
 	}
 }
 
-// HearLeader notes that the leader of the current term has sent something. A candidate becomes its
-// follower, and the election timer starts anew (§5.2).
+// HearLeader records a message from the leader of the current term. A candidate reverts to
+// follower, a follower learns leaderId, and both reset the election timer (§5.2).
 func (c *Core) HearLeader(leader NodeID) {
-	if f := c.Following(); f == nil || f.Leader != leader { // a candidate steps back, a follower learns leaderId
+	if f := c.Following(); f == nil || f.Leader != leader {
 		c.becomeFollower(c.Term, leader)
 	}
 	c.Following().HeardAt = c.Now

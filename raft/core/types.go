@@ -1,7 +1,7 @@
 package core
 
-// NodeID names a node, which the paper calls a server. A node that has lost its disk must come back
-// under another name, because it has forgotten its votes and what it has acknowledged.
+// NodeID identifies a node, which the paper calls a server. A node that has lost its disk must
+// rejoin under a new ID, because it has forgotten its vote and the entries that it acknowledged.
 type NodeID string
 
 // Term is a period with at most one leader (§5.1). Term 0 is before the first election.
@@ -10,23 +10,25 @@ type Term uint64
 // Index is a position in the log. The first entry has index 1.
 type Index uint64
 
-// Entry is an entry of the log. A no-op, with which a term begins (§8), has no command or Config.
+// Entry is a log entry. The no-op that a leader appends at the start of its term (§8) has neither
+// Command nor Config.
 type Entry struct {
 	Index   Index
 	Term    Term
 	Command []byte         // for the state machine; nil in a no-op
-	Config  *Configuration // the members from here on (§6)
+	Config  *Configuration // set in a configuration entry (§6)
 	Request RequestID      // for extensions
 }
 
-// HardState is the persistent state of Figure 2 besides the log.
+// HardState is the persistent state of Figure 2, except for the log.
 type HardState struct {
 	Term     Term   // currentTerm
 	VotedFor NodeID // votedFor; empty if the node has not voted in this term
 }
 
-// Message is the request or the reply of an RPC. Nobody waits for a reply: the network may lose,
-// delay, duplicate and reorder messages. From is also the paper's candidateId and leaderId.
+// Message is the request or the reply of an RPC. The sender does not wait for a reply, and the
+// network may lose, delay, duplicate and reorder messages. From is also the paper's candidateId and
+// leaderId.
 type Message struct {
 	From, To NodeID
 	Term     Term // the sender's currentTerm
@@ -39,7 +41,7 @@ type VoteRequest struct {
 	LastTerm  Term  // lastLogTerm
 }
 
-// VoteReply answers a VoteRequest.
+// VoteReply is the result of the RequestVote RPC.
 type VoteReply struct {
 	Granted bool // voteGranted
 }
@@ -52,13 +54,14 @@ type AppendRequest struct {
 	Commit    Index // leaderCommit
 }
 
-// AppendReply answers an AppendRequest.
+// AppendReply is the result of the AppendEntries RPC.
 type AppendReply struct {
 	Success   bool
-	PrevIndex Index // of the request, so that the leader knows which one is answered
-	Match     Index // the logs agree up to here; after a refusal, at most (flow.go)
-	MatchTerm Term  // after a refusal, that of the follower's entry there
+	PrevIndex Index // copied from the request, so that the leader can detect a stale reply
+	Match     Index // the logs match up to here; in a rejection, at most up to here (flow.go)
+	MatchTerm Term  // in a rejection, the term of the follower's entry at Match
 }
 
-// StaleReply tells the sender of an old message the term: "Reply false if term < currentTerm".
+// StaleReply is the reply to any message from an earlier term: "Reply false if term < currentTerm".
+// Its Message.Term brings the sender of that message up to date.
 type StaleReply struct{}
