@@ -18,7 +18,7 @@ import (
 	"maelraft/raft/driver"
 )
 
-// counter adds up numbers. It panics at 13, as a machine with a bug does.
+// counter sums its commands. It panics on 13, to simulate a bug.
 type counter struct{ sum int }
 
 func (c *counter) Apply(_ raft.Index, n int) int {
@@ -38,14 +38,14 @@ func (c *counter) Restore(state []byte) (err error) {
 	return err
 }
 
-// disk notes its calls, and fails when it is told to.
+// disk records its calls, and fails on demand.
 type disk struct {
 	driver.MemoryStorage
 	calls               []string
 	failWrite, failSync bool
 	delay               time.Duration
 	full                atomic.Bool
-	noSnapshots         bool // there is no room for any
+	noSnapshots         bool // a write with a snapshot returns ErrFull
 }
 
 var errDisk = errors.New("disk on fire")
@@ -70,18 +70,18 @@ func (d *disk) Sync() error {
 	return nil
 }
 
-// noting is a counter that notes its calls among those of a disk.
-type noting struct {
+// tracingCounter is a counter that records its calls among those of a disk.
+type tracingCounter struct {
 	counter
 	disk *disk
 }
 
-func (n *noting) Apply(i raft.Index, by int) int {
+func (n *tracingCounter) Apply(i raft.Index, by int) int {
 	n.disk.calls = append(n.disk.calls, "apply")
 	return n.counter.Apply(i, by)
 }
 
-// stager is a disk that takes snapshots beside its other work.
+// stager is a disk that implements driver.Stager.
 type stager struct {
 	disk
 	staged atomic.Int32
@@ -107,8 +107,7 @@ func newReplica(t *testing.T, s driver.Storage, members ...raft.NodeID) *replica
 
 func second() time.Duration { return time.Second }
 
-// The order that safety rests on: write, sync, send, and then answer; and one sync for all that has
-// come together.
+// Safety depends on the order write, sync, send, reply. Inputs that arrive together share one sync.
 func TestOrder(t *testing.T) {
 	d := &disk{}
 	r := newReplica(t, d, "a")
@@ -128,11 +127,11 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// A follower has on disk what it acknowledges, and applies what it gets together with its commit.
+// A follower syncs entries before it acknowledges them, and applies them if they are committed.
 func TestPersistBeforeSending(t *testing.T) {
 	d := &disk{}
 	r := newReplica(t, d, "a", "b")
-	r.Machine = &noting{disk: d}
+	r.Machine = &tracingCounter{disk: d}
 	r.Send = func([]raft.Message) { d.calls = append(d.calls, "send") }
 	entry := raft.Entry{Index: 1, Term: 1, Request: core.RequestID{Node: "b", Seq: 1}, Command: []byte("7")}
 	m := core.Message{From: "b", To: "a", Term: 1, Body: core.AppendRequest{Entries: []raft.Entry{entry}, Commit: 1}}
@@ -145,7 +144,7 @@ func TestPersistBeforeSending(t *testing.T) {
 	}
 }
 
-// What is not on disk is not sent and not answered, and the node is out.
+// After a storage error the node fails, and sends no message or success that is not durable.
 func TestStorageFailure(t *testing.T) {
 	for _, d := range []*disk{{failWrite: true}, {failSync: true}} {
 		r := newReplica(t, d, "a", "b")
@@ -157,13 +156,13 @@ func TestStorageFailure(t *testing.T) {
 			t.Errorf("error %v, answered %v", err, got)
 		}
 		if !r.Node.Status().Failed {
-			t.Error("the node goes on")
+			t.Error("the node has not failed")
 		}
 	}
 }
 
-// A leader's state that cannot be read takes the node out, and does not get to the disk: it could
-// never start again.
+// A snapshot that the state machine rejects fails the node, and does not reach the disk, where it
+// would prevent every restart.
 func TestUnreadableState(t *testing.T) {
 	d := &disk{}
 	r := newReplica(t, d, "a", "b")
@@ -174,14 +173,14 @@ func TestUnreadableState(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := r.Drain(second); err == nil || !r.Node.Status().Failed {
-		t.Errorf("the node goes on: %v", err)
+		t.Errorf("the node has not failed: %v", err)
 	}
 	if saved, err := d.Load(); err != nil || saved.Snapshot.Index > 0 {
 		t.Errorf("on disk there is %+v, %v", saved.Snapshot, err)
 	}
 }
 
-// A command that cannot be read is not executed, and the node goes on behind it.
+// A command that cannot be decoded is skipped, and later commands are executed.
 func TestUnreadableCommand(t *testing.T) {
 	r := newReplica(t, &disk{}, "a")
 	r.Codec.Decode = func(text []byte) (int, error) {
@@ -217,7 +216,7 @@ func (r remembering) Apply(i raft.Index, n int) int {
 	return r.sums[n]
 }
 
-// What the machine knows the answer to takes no place in the log.
+// A command whose result the state machine remembers does not enter the log.
 func TestKnownAnswers(t *testing.T) {
 	r := newReplica(t, &disk{}, "a")
 	r.Machine = &remembering{sums: map[int]int{}}
@@ -262,7 +261,7 @@ func (c cluster) stop() {
 	for _, d := range c {
 		d.Stop()
 	}
-	time.Sleep(time.Minute) // messages under way find nobody
+	time.Sleep(time.Minute) // let the messages in flight be discarded
 }
 
 func (c cluster) leader() raft.NodeID {
@@ -323,7 +322,7 @@ func TestChange(t *testing.T) {
 			return c[at].Change(ctx, raft.Change{Kind: kind, Nodes: []raft.NodeID{node}})
 		}
 		if err := change("a", raft.Promote, "z"); !errors.Is(err, raft.ErrNoMember) {
-			t.Errorf("promoting nobody: %v", err)
+			t.Errorf("promoting a non-member: %v", err)
 		}
 		gone := c.leader()
 		stays := raft.NodeID("a")
@@ -335,17 +334,17 @@ func TestChange(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		if _, err := inTime(t, c[gone].Apply, 1); !errors.Is(err, raft.ErrNotServing) {
-			t.Errorf("at the node that has gone: %v", err)
+			t.Errorf("at the removed node: %v", err)
 		}
 		if sum, err := inTime(t, c[stays].Apply, 1); err != nil || sum != 1 {
-			t.Errorf("at a node that has stayed: %d, %v", sum, err)
+			t.Errorf("at a remaining node: %d, %v", sum, err)
 		}
 		c.stop()
 	})
 }
 
 // Stop ends the pending requests, including those in the inbox, and later ones are refused.
-func TestStopAnswersEverybody(t *testing.T) {
+func TestStopEndsAllRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, nil, "a", "b", "c")
 		c["b"].Stop()
@@ -366,8 +365,8 @@ func TestStopAnswersEverybody(t *testing.T) {
 	})
 }
 
-// A broken state machine silences its node, ends every request, also those that the broken batch
-// had taken with it, and keeps the process.
+// A panic in the state machine fails the node and all requests, including those of the same batch,
+// but not the process.
 func TestPanicIsContained(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, &disk{delay: time.Second}, "a")
@@ -384,7 +383,7 @@ func TestPanicIsContained(t *testing.T) {
 		}
 		requests.Wait()
 		if !c["a"].Status().Failed {
-			t.Error("the node goes on")
+			t.Error("the node has not failed")
 		}
 		c.stop()
 	})
@@ -408,8 +407,8 @@ func TestDiskHangs(t *testing.T) {
 	})
 }
 
-// While the disk is full, the request under way is unknown, and later ones are not executed. When
-// there is room again the node goes on, with everything that it had.
+// While the disk is full, the request in flight has an unknown outcome, and later ones are not
+// executed. When there is space again, the node resumes without losing anything.
 func TestFullDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &disk{}
@@ -426,15 +425,15 @@ func TestFullDisk(t *testing.T) {
 		d.full.Store(false)
 		time.Sleep(2 * time.Second)
 		if sum, err := inTime(t, c["a"].Apply, 100); err != nil || sum != 111 {
-			t.Errorf("with room again: %d, %v; want 111: one request was under way", sum, err)
+			t.Errorf("with space again: %d, %v; want 111, including the request that was in flight", sum, err)
 		}
 		c.stop()
 	})
 }
 
-// A node goes on without a snapshot of its own if there is no room for one, and starts again from
-// the log; but without a snapshot that it was given it lacks what the log does not have.
-func TestNoRoomForSnapshots(t *testing.T) {
+// A node skips its own snapshot if there is no space for it, and restarts from the log. It cannot
+// skip the leader's snapshot, because its log lacks those entries.
+func TestNoSpaceForSnapshots(t *testing.T) {
 	d := &disk{noSnapshots: true}
 	settings := raft.Settings{ID: "a", Members: []raft.NodeID{"a"}, SnapshotEntries: 3}
 	sum := 0
@@ -465,13 +464,13 @@ func TestNoRoomForSnapshots(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := r.Drain(second); !errors.Is(err, raft.ErrFull) {
-		t.Errorf("without room for the leader's snapshot: %v", err)
+		t.Errorf("without space for the leader's snapshot: %v", err)
 	}
 }
 
-// A follower that was busy for longer than its time-out looks at what has come meanwhile before it
-// gives the leader up.
-func TestBusyFollowerReadsItsMailFirst(t *testing.T) {
+// A follower that was blocked for longer than its election timeout handles its queued messages
+// before it starts a pre-vote.
+func TestBlockedFollowerHandlesMessagesFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var asked atomic.Int32
 		d, err := driver.Start(driver.Options[int, int]{
@@ -494,13 +493,13 @@ func TestBusyFollowerReadsItsMailFirst(t *testing.T) {
 			time.Sleep(50 * time.Millisecond)
 		}
 		if asked.Load() > 0 || d.Status().Leader != "b" {
-			t.Errorf("asked for %d pre-votes while the leader spoke all the time, and follows %q", asked.Load(), d.Status().Leader)
+			t.Errorf("sent %d pre-vote requests despite a live leader, and follows %q", asked.Load(), d.Status().Leader)
 		}
 		d.Stop()
 	})
 }
 
-// slow is a counter whose snapshots take as long to be written as the test wants.
+// slow is a counter whose snapshots block until the test releases them.
 type slow struct {
 	counter
 	gate chan struct{}
@@ -516,9 +515,9 @@ func (s *slow) Capture() func(to []byte) []byte {
 	}
 }
 
-// However long it takes to write a snapshot, the node goes on; and a state that cannot be written
-// breaks the node, not the process.
-func TestSnapshotsAreWrittenBesideTheWork(t *testing.T) {
+// The node keeps serving while a snapshot is written. A panic in the snapshot writer fails the
+// node, not the process.
+func TestSnapshotsAreWrittenInTheBackground(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		machine, storage := &slow{gate: make(chan struct{})}, &stager{}
 		d, err := driver.Start(driver.Options[int, int]{

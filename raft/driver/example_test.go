@@ -27,7 +27,7 @@ func (a *account) Restore(state []byte) (err error) {
 	return err
 }
 
-// A state machine of one's own, on a cluster of one node, in memory.
+// A custom state machine on a cluster of one node, in memory.
 func Example() {
 	settings := raft.Settings{ID: "only", Members: []raft.NodeID{"only"}}
 	node, err := driver.Start(driver.Options[int, int]{Settings: settings, Machine: &account{}})

@@ -13,8 +13,9 @@ const retryEvery = 100 * time.Millisecond
 // Full reports whether the node is suspended because its storage is full.
 func (d *Driver[C, R]) Full() bool { return d.full.Load() }
 
-// waitForRoom retries a write until it fits, and suspends the node meanwhile. Pending requests fail
-// with an unknown outcome, new ones are refused, and messages from peers are dropped.
+// waitForRoom retries a write until the storage has space for it, and suspends the node meanwhile.
+// Pending requests fail with an unknown outcome, new ones are refused, and messages from peers are
+// dropped.
 func (d *Driver[C, R]) waitForRoom(err error, write func() error) error {
 	d.full.Store(true)
 	defer d.full.Store(false)

@@ -28,7 +28,8 @@ func (d *Driver[C, R]) put(in input) {
 	}
 }
 
-// putBefore adds an input to the inbox, or returns the reason why it gave up waiting for room.
+// putBefore adds an input to the inbox, or returns the reason why it stopped waiting for a free
+// slot.
 func (d *Driver[C, R]) putBefore(ctx context.Context, deadline time.Duration, in input) error {
 	select {
 	case d.inbox <- in:

@@ -145,9 +145,9 @@ func (r *Replica[C, R]) Change(
 }
 
 // Drain carries out the node's batches until nothing is left to do, each in the order that Raft's
-// safety requires: what a message or a reply promises is durable before it leaves (Figure 2:
-// "updated on stable storage before responding to RPCs"). If the storage fails, Drain takes the
-// node out of the cluster, ends all pending requests, and returns the error.
+// safety requires: the state on which a message or a reply depends is durable before it is sent
+// (Figure 2: "updated on stable storage before responding to RPCs"). If the storage fails, Drain
+// takes the node out of the cluster, ends all pending requests, and returns the error.
 func (r *Replica[C, R]) Drain(now func() time.Duration) error {
 	for {
 		b := r.Node.Take(now())
@@ -183,7 +183,7 @@ func (r *Replica[C, R]) persist(b raft.Batch) error {
 	}
 	err := r.Storage.Write(b.Update)
 	if errors.Is(err, raft.ErrFull) {
-		err = r.writeWithoutRoom(b, err)
+		err = r.retryWhenFull(b, err)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: write: %w", ErrStorage, err)
@@ -194,10 +194,10 @@ func (r *Replica[C, R]) persist(b raft.Batch) error {
 	return nil
 }
 
-// writeWithoutRoom retries a write that found the storage full. It first drops the node's own
+// retryWhenFull retries a write that found the storage full. It first drops the node's own
 // snapshot from the update: the log still has every entry that the snapshot covers, and there may
-// be room for the log but not for both.
-func (r *Replica[C, R]) writeWithoutRoom(b raft.Batch, err error) error {
+// be space for the log but not for both.
+func (r *Replica[C, R]) retryWhenFull(b raft.Batch, err error) error {
 	update := b.Update
 	write := func() error { return r.Storage.Write(update) }
 	if update.Snapshot != nil && b.Restore == nil {
@@ -288,8 +288,8 @@ func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
 	r.Node.Captured(now(), at)
 }
 
-// Fail takes the node out of the cluster, because it might not keep its promises any more. Pending
-// and future requests fail with raft.ErrUnknown.
+// Fail takes the node out of the cluster, as raft.Node.Fail does. Pending and future requests fail
+// with raft.ErrUnknown.
 func (r *Replica[C, R]) Fail() { r.fail(nil) }
 
 // fail is Fail with a cause, which a Driver adds to the errors of requests. The first cause stays.

@@ -19,7 +19,7 @@ import (
 // this chance because only the node can tell that a command will never be executed.
 const grace = 50 * time.Millisecond
 
-// maxLimit is the longest that a request can wait: longer than any process lives, but safe from
+// maxLimit is the longest that a request can wait: longer than any process runs, but safe from
 // overflow.
 const maxLimit = time.Duration(math.MaxInt64 / 2)
 
