@@ -1,48 +1,47 @@
-// Package session makes a replicated state machine execute each request of a client at most once,
-// and answer every copy of it with the one answer (Raft thesis §6.3: linearizable semantics are
-// exactly-once semantics).
+// Package session makes a replicated state machine execute each client request at most once, and
+// give every retry the same result (Raft thesis §6.3: linearizable semantics).
 //
-// Read session.go: Command and Result are what a machine with sessions takes and gives,
-// Machine.Apply is the rule; and snapshot.go, how it travels. format2.go is needed only for the
-// data of release d6e2edc.
+// Start with session.go: Command and Result are the input and output of a machine with sessions,
+// and Machine.Apply implements the rule below. snapshot.go has the snapshot format. format2.go is
+// needed only for the data of release d6e2edc.
 //
 // # The rule
 //
-// A request is named by its client and by an id that the client gives once. The machine keeps, in
-// replicated state, the answers to the commands that it has executed last, the last one of each
-// client, and the log index up to which others are forgotten. A command that is named like one of
-// them is not executed; it gets that answer. Any other is executed, unless it may be one whose
-// answer was forgotten: that is so if it was first seen before that index. Then it is answered
-// Forgotten. Commands that are not executed change nothing: this state changes exactly when the
-// wrapped one does, and every replica forgets the same at the same place.
+// A request is identified by its client's name and an ID that the client uses once. The replicated
+// state holds the results ("answers") of the most recent commands, the last answer of each client,
+// and the highest log index whose answer has been evicted.
+//
+// A command whose answer is stored is not executed again; it gets that answer. A command that was
+// first seen before the eviction index may be one whose answer was evicted, so it gets the status
+// Forgotten. Any other command is executed. A command that is not executed changes no state, so
+// every replica evicts the same answers at the same log index.
 //
 // # What is guaranteed, and why
 //
-// Seen is the log index that a node had applied when the request first arrived there. The command
-// came into the log later, so it can only ever be executed at an index e > Seen. Where a node sends
-// a command again, because a leader changed or a message may be lost, it must not stamp it again:
-// the copies are equal, Seen included.
+// Command.Seen is the log index that a node had applied when the request first arrived there. The
+// command entered the log later, so it can only be executed at an index e > Seen. A node that
+// retransmits a command, after a leader change or a lost message, must keep its Seen.
 //
-// A copy that the cluster made is never executed a second time. Its answer is remembered, or
-// forgotten: then Seen < e, and e is no greater than the index up to which answers are forgotten.
+// Such a retransmission is never executed twice. Either its answer is still stored, or it has been
+// evicted: then Seen < e, and e is at most the eviction index.
 //
-// A request that the client itself sends again under the same id is stamped anew, perhaps at
-// another node, so only the answer protects it: it is not executed a second time as long as that is
-// remembered. The last answer of each client is (as in the thesis), unless very many others come;
-// of older ones, those among the last of all.
+// A retry by the client gets a new Seen, possibly at another node, so only the stored answer
+// protects it: it is not executed twice as long as that answer is stored. As in the thesis, each
+// client's last answer is kept, unless the number of clients exceeds the limits. Its older answers
+// are kept while they are among the most recent of all clients.
 //
-// No command ever gets the answer to another one, provided that there is a digest to tell two
-// commands under one id apart. A client that begins anew under an old name, with old ids, breaks
-// that: a command that is equal to the old one under its id is taken for a copy of it.
+// A command never gets the answer of a different command, provided that a digest distinguishes two
+// commands with the same ID. A client that restarts with its old name and reuses IDs breaks this: a
+// command equal to the old one with its ID is treated as a retry.
 //
-// Forgotten says that the command was not executed now. It may have been executed before, or never:
-// the fate is unknown to whoever asked. It is rare by construction: more commands than there is
-// room for have to be executed while one is on its way into the log.
+// Forgotten means that the command was not executed now, and may or may not have been executed
+// before: the outcome is unknown to the client. It is rare, because more commands than the limits
+// allow must be executed while this one is on its way into the log.
 //
 // # What differs from the thesis
 //
-// In §6.3 clients register, and one whose session has expired is told so. Maelstrom's clients do
-// not register, and number their requests as they like. Here Seen takes over the part of the
-// registered session: it tells what is new from what is forgotten. The thesis drops answers when
-// the client says that it has them; ours say nothing, hence the limits.
+// In §6.3 clients register, and a client whose session has expired gets an error. Maelstrom's
+// clients do not register, and number their requests as they like. Here Seen replaces registration:
+// it distinguishes new requests from evicted ones. The thesis discards an answer when the client
+// acknowledges it. Our clients acknowledge nothing, so Limits bounds the stored answers instead.
 package session

@@ -7,7 +7,7 @@ import (
 	"maelraft/raft/session"
 )
 
-// counter is a state machine that adds: executed twice, a command would do harm.
+// counter is a state machine whose commands are not idempotent.
 type counter struct{ sum int }
 
 func (c *counter) Apply(n int) int { c.sum += n; return c.sum }

@@ -162,7 +162,8 @@ func (t *oldTable[R]) remember(client *oldClient[R], a oldAnswer[R], limits Limi
 }
 
 // trim keeps only the last answer of each client. It is called when the first new answer is
-// forgotten: the old answers are older still, so today's rule promises no more than that for them.
+// forgotten: the old answers are older still, so the current rule guarantees no more than that for
+// them.
 func (t *oldTable[R]) trim() {
 	t.encoded = nil
 	for e := t.byLast.Front(); e != nil; e = e.Next() {

@@ -83,7 +83,7 @@ func (m *Machine[C, R]) restoreFormat2(state []byte) error {
 	}
 	inner := r.bytes(r.number())
 	if r.err != nil || len(r.rest) > 0 {
-		return fmt.Errorf("session: snapshot: %w", errBroken)
+		return fmt.Errorf("session: snapshot: %w", errMalformed)
 	}
 	if err := m.inner.Restore(inner); err != nil {
 		return fmt.Errorf("session: the wrapped machine: %w", err)

@@ -66,8 +66,8 @@ func TestFormat2Rules(t *testing.T) {
 	}
 }
 
-// TestFormat2RequestsAreNotExecutedAgain: all old answers count until a new one is forgotten, and
-// the last one of each client counts after that.
+// TestFormat2RequestsAreNotExecutedAgain: all old answers are kept until the first new one is
+// evicted, and each client's last one after that.
 func TestFormat2RequestsAreNotExecutedAgain(t *testing.T) {
 	m, _ := newMachine(t, oldLimits)
 	replayOld(t, m, 0, len(oldLog))

@@ -7,11 +7,10 @@ import (
 	"maelraft/raft"
 )
 
-// FuzzRestore: what is taken for a snapshot comes out again as it went in, and what is refused
-// changes nothing.
+// FuzzRestore: an accepted snapshot is written back unchanged, and a refused one changes nothing.
 func FuzzRestore(f *testing.F) {
 	limits := Limits{Answers: 3}
-	lived := func(t testing.TB, n int) *Machine[string, string] {
+	machineAfter := func(t testing.TB, n int) *Machine[string, string] {
 		m, _ := newMachine(t, limits)
 		for i := range n {
 			m.Apply(raft.Index(i+1), command([]string{"c1", "c2", "c3", "c4"}[i%4], uint64(i), raft.Index(i), "op"))
@@ -20,18 +19,18 @@ func FuzzRestore(f *testing.F) {
 	}
 	f.Add([]byte{})
 	for n := range 12 {
-		f.Add(lived(f, n).Snapshot())
+		f.Add(machineAfter(f, n).Snapshot())
 	}
 	old, _ := newMachine(f, limits)
 	old.Apply(1, command("c1", 1, 0, "op").Format2())
 	f.Add(old.Snapshot())
 	f.Add(snapshotFormat2(old))
 	f.Fuzz(func(t *testing.T, state []byte) {
-		m := lived(t, 5)
+		m := machineAfter(t, 5)
 		want := state
 		if before := m.Snapshot(); m.Restore(state) != nil {
 			want = before
-		} else if state[0] == versionFormat2 { // it comes out in the form of today
+		} else if state[0] == versionFormat2 { // it is written back in the current format
 			want = m.Snapshot()
 			if err := m.Restore(want); err != nil {
 				t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 	"maelraft/raft"
 )
 
-// model remembers everything for ever, and says what the bounded machine may answer.
+// model never evicts, and decides which results the bounded machine may return.
 type model struct {
 	limits     Limits
 	executions map[string][]execution // by client
@@ -36,21 +36,21 @@ func (m *model) find(c Command[string]) (execution, bool) {
 	return execution{}, false
 }
 
-// forgotten says whether the answer to what was executed at an index can be forgotten: as many
-// commands as there is room for were executed behind it.
+// forgotten reports whether the answer at an index may have been evicted: at least Limits.Answers
+// commands were executed after it.
 func (m *model) forgotten(from raft.Index) bool {
-	behind := 0
+	later := 0
 	for _, es := range m.executions {
 		for _, e := range es {
 			if e.index > from {
-				behind++
+				later++
 			}
 		}
 	}
-	return behind >= m.limits.Answers
+	return later >= m.limits.Answers
 }
 
-// check compares one answer with what it may be, and notes an execution.
+// check verifies one result, and records an execution.
 func (m *model) check(t *rapid.T, index raft.Index, c Command[string], got Result[string], executed bool) {
 	earlier, before := m.find(c)
 	if !executed {
@@ -89,9 +89,8 @@ func (m *model) checkRefusal(t *rapid.T, c Command[string], got Result[string], 
 	}
 }
 
-// next draws the next entry of the log: a new request, or one of the earlier ones again, as the
-// cluster or as the client sends it again, or with its id on another command. applied is the
-// highest index that any node may have applied.
+// next draws the next log entry: a new request, a retransmission by the cluster, a retry by the
+// client, or a reused ID. applied is the highest index that any node may have applied.
 func next(t *rapid.T, earlier []Command[string], applied raft.Index) Command[string] {
 	seen := raft.Index(rapid.Uint64Range(0, uint64(applied)).Draw(t, "seen"))
 	if rapid.Bool().Draw(t, "up to date") {
@@ -117,9 +116,9 @@ func next(t *rapid.T, earlier []Command[string], applied raft.Index) Command[str
 	return c
 }
 
-// TestAgainstUnboundedModel: never a second execution beyond what doc.go allows, never another
-// request's answer, Forgotten only where something was forgotten; only executions change the state,
-// replicas agree, and a restored one goes on like the others.
+// TestAgainstUnboundedModel: a command is executed twice only where doc.go allows it, never gets
+// another request's answer, and is Forgotten only after an eviction. Only executions change the
+// state, and replicas agree, including restored ones.
 func TestAgainstUnboundedModel(t *testing.T) {
 	statuses := map[Status]int{}
 	rapid.Check(t, func(t *rapid.T) {
@@ -170,15 +169,14 @@ func TestAgainstUnboundedModel(t *testing.T) {
 	}
 }
 
-// captured is what was noted of a machine at an index, to be written later.
+// captured is a capture of a machine at an index, to be serialized later.
 type captured struct {
 	at    raft.Index
 	want  []byte
 	write func([]byte) []byte
 }
 
-// restored returns a machine that knows of m only what a snapshot carries. A second snapshot is
-// equal to the first.
+// restored returns a machine restored from a snapshot of m, and checks that its snapshot is equal.
 func restored(t *rapid.T, m *Machine[string, string], original *recorder) *Machine[string, string] {
 	inner := &recorder{}
 	r, err := New(inner, digest, m.limits)

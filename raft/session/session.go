@@ -18,37 +18,37 @@ type Inner[C, R any] interface {
 	Query(command C) R
 	// Snapshot returns the whole state. Equal states give equal bytes.
 	Snapshot() []byte
-	// Restore replaces the state by one that Snapshot returned, or refuses it and changes nothing.
-	// It does not keep the bytes.
+	// Restore replaces the state with one that Snapshot returned, or returns an error and changes
+	// nothing. It does not retain the bytes.
 	Restore(state []byte) error
 	// A machine may also be a driver.Capturer.
 }
 
-// Command is a command together with the name of the request that it came from.
+// Command is a command together with the identity of its request.
 type Command[C any] struct {
-	// Client names the client, and ID the request among the client's. A name stands for one life of
-	// one client, and an id for one request of it: whoever begins anew takes another name. Ids may
-	// come in any order and with any gaps.
+	// Client identifies one incarnation of a client: a client that restarts must use a new name. ID
+	// identifies one of its requests. IDs may come in any order and have gaps.
 	Client string `json:"client"`
 	ID     uint64 `json:"id"`
-	// Seen is the log index that the node had applied when the request arrived there first. It
-	// stays the same in all copies.
+	// Seen is the log index that the node had applied when the request first arrived there.
+	// Retransmissions keep it.
 	Seen raft.Index `json:"seen"`
-	// Op is for the wrapped machine.
+	// Op is the command for the wrapped machine.
 	Op C `json:"do"`
 }
 
-// Status says what Result.Result is worth.
+// Status says whether a command was executed, and so whether Result.Result is valid.
 type Status string
 
-// All that can become of a command.
+// The statuses of a command.
 const (
-	// Executed: Result is the answer, fresh or remembered.
+	// Executed means that the command was executed, now or earlier, and Result holds its result.
 	Executed Status = "executed"
-	// Forgotten: not executed now, because it may have been executed earlier and its answer
-	// forgotten. Its fate is unknown.
+	// Forgotten means that the command was not executed now, because it may have been executed
+	// earlier and its answer evicted. Its outcome is unknown.
 	Forgotten Status = "forgotten"
-	// Reused: not executed, because the client's id belongs to another command, which was executed.
+	// Reused means that the command was not executed, because a different command with the same
+	// client and ID was.
 	Reused Status = "reused"
 )
 
@@ -59,33 +59,33 @@ type Result[R any] struct {
 	Result R `json:"result"`
 }
 
-// Default limits. More commands than that would have to be executed while one is on its way into
-// the log.
+// The default limits. A command is Forgotten only if more than DefaultAnswers others are executed
+// while it is on its way into the log, or their names exceed DefaultNameBytes.
 const (
 	DefaultAnswers   = 1 << 16
-	DefaultNameBytes = DefaultAnswers << 8 // 256 bytes for each
+	DefaultNameBytes = DefaultAnswers << 8 // 256 bytes per answer
 )
 
-// Limits bounds what is remembered. They decide what is forgotten and so belong to the replicated
-// state: they must be the same on every node and must stay the same as long as the log is kept.
+// Limits bounds the stored answers. The limits decide what is evicted, so they are part of the
+// replicated state: they must be the same on every node, and must not change while the log is kept.
 type Limits struct {
-	// Answers is how many of the last answers are remembered, at least 1; 0 stands for
-	// DefaultAnswers. Of as many other clients, their own last answer is.
+	// Answers is how many of the most recent answers are stored; 0 selects DefaultAnswers. In
+	// addition, the last answer is kept for up to as many clients.
 	Answers int
-	// NameBytes is how many bytes the clients' names may have in all of them together; 0 stands for
+	// NameBytes limits the total size of the client names in the stored answers; 0 selects
 	// DefaultNameBytes.
 	NameBytes int
-	// ResultBytes is how many bytes the remembered results may have together, if they implement
-	// Sizer; 0 is no limit.
+	// ResultBytes limits the total size of the stored results, if they implement Sizer; 0 means no
+	// limit.
 	ResultBytes int
 
-	// Clients and AnswersPerClient are the limits with which release d6e2edc ran; 0 stands for its
+	// Clients and AnswersPerClient are the limits with which release d6e2edc ran; 0 selects its
 	// defaults, 4096 and 64. They matter only for the data of that release (format2.go).
 	Clients, AnswersPerClient int
 }
 
-// Sizer is a result that counts towards Limits.ResultBytes. Its size must be the same on every node,
-// also after a round trip through JSON.
+// Sizer is a result that counts towards Limits.ResultBytes. Its size must be the same on every
+// node, also after a round trip through JSON.
 type Sizer interface{ Size() int }
 
 // Machine wraps a state machine with sessions. It implements driver.StateMachine and is, like it,
@@ -98,31 +98,32 @@ type Machine[C any, R comparable] struct {
 	old *oldTable[R] // nil unless the log began in format 2
 }
 
-// memory is what a machine remembers. Answers are never changed: a snapshot may still be written of
-// them.
+// memory holds the stored answers. An answer is immutable, because a snapshot that refers to it may
+// still be being written.
 type memory[R any] struct {
-	// forgotten is the highest log index of a command whose answer is forgotten.
+	// forgotten is the eviction index: the highest log index whose answer has been evicted.
 	forgotten raft.Index
-	// recent are the answers to the last commands, and kept those before them that were the last of
-	// their client, one of each. Both are in the order of the log, and dropped from the front.
-	recent    []*answer[R]
-	kept      *list.List               // of *answer[R]
-	of        map[string]int           // how many of recent are a client's
-	keptOf    map[string]*list.Element // the one of kept that is a client's
-	places    map[request]*answer[R]
-	nameBytes int
+	// recent holds the answers to the most recent commands. kept holds older answers that were the
+	// last of their client, at most one per client. Both are in log order, and are evicted from the
+	// front.
+	recent      []*answer[R]
+	kept        *list.List               // of *answer[R]
+	recentCount map[string]int           // the number of each client's answers in recent
+	keptOf      map[string]*list.Element // each client's element of kept
+	byRequest   map[request]*answer[R]
+	nameBytes   int
 	// resultBytes is the size of all remembered results.
 	resultBytes int
 }
 
 func newMemory[R any]() memory[R] {
 	return memory[R]{
-		kept: list.New(), of: map[string]int{}, keptOf: map[string]*list.Element{},
-		places: map[request]*answer[R]{},
+		kept: list.New(), recentCount: map[string]int{}, keptOf: map[string]*list.Element{},
+		byRequest: map[request]*answer[R]{},
 	}
 }
 
-// request names a request among all.
+// request identifies a request among those of all clients.
 type request struct {
 	client string
 	id     uint64
@@ -141,9 +142,9 @@ var (
 	_ driver.Rememberer[Command[int], Result[int]]   = (*Machine[int, int])(nil)
 )
 
-// New wraps inner, which from then on belongs to the machine. The digest tells whether two commands
-// under the same id are the same; it must be deterministic across processes. If it is nil then the
-// id alone is trusted, and nothing is ever Reused. The only error is a negative limit.
+// New wraps inner, which the caller must not use afterwards. The digest distinguishes two commands
+// with the same ID, and must be deterministic across processes. If it is nil, the ID alone
+// identifies a command, and no result is ever Reused. New fails only if a limit is negative.
 func New[C any, R comparable](inner Inner[C, R], digest func(C) uint64, limits Limits) (*Machine[C, R], error) {
 	limits.Answers = cmp.Or(limits.Answers, DefaultAnswers)
 	limits.NameBytes = cmp.Or(limits.NameBytes, DefaultNameBytes)
@@ -175,19 +176,20 @@ func (m *Machine[C, R]) Apply(index raft.Index, c Command[C]) Result[R] {
 	return Result[R]{Status: Executed, Result: result}
 }
 
-// Known implements driver.Rememberer. What is forgotten has to be so at its place in the log.
+// Known implements driver.Rememberer. It never reports Forgotten, because that status is decided
+// only at the command's position in the log.
 func (m *Machine[C, R]) Known(c Command[C]) (result Result[R], is bool) {
 	result, is = m.past(c)
 	return result, is && result.Status != Forgotten
 }
 
-// past returns the answer to a command that is not executed any more, because it was executed
-// before or may have been.
+// past returns the result for a command that must not be executed, because it was or may have been
+// executed before.
 func (m *Machine[C, R]) past(c Command[C]) (result Result[R], is bool) {
 	if result, is := m.pastFormat2(c); is {
 		return result, true
 	}
-	answer, known := m.places[request{c.Client, c.ID}]
+	answer, known := m.byRequest[request{c.Client, c.ID}]
 	switch {
 	case known && answer.digest != m.digest(c.Op):
 		return Result[R]{Status: Reused}, true
@@ -199,14 +201,14 @@ func (m *Machine[C, R]) past(c Command[C]) (result Result[R], is bool) {
 	return Result[R]{}, false
 }
 
-// remember adds an answer, and makes room for it. Who asks much has its own older answers
-// forgotten, and nobody else's last one.
+// remember stores an answer, and evicts what exceeds the limits. A busy client evicts its own older
+// answers, but not the last answer of another client.
 func (m *memory[R]) remember(a *answer[R], limits Limits) {
-	m.note(a)
+	m.track(a)
 	m.recent = append(m.recent, a)
-	m.of[a.client]++
+	m.recentCount[a.client]++
 	if len(m.recent) > limits.Answers {
-		if oldest := m.takeOldest(); m.of[oldest.client] > 0 {
+		if oldest := m.takeOldest(); m.recentCount[oldest.client] > 0 {
 			m.forget(oldest)
 		} else {
 			m.keep(oldest)
@@ -234,8 +236,8 @@ func (a *answer[R]) resultSize() int {
 	return 0
 }
 
-// keep keeps an answer in the place of an older one to the same client. Else a few clients that ask
-// now and then would take the places of all others.
+// keep moves an answer to kept, where it replaces an older answer to the same client. Otherwise a
+// few clients with occasional requests would displace all the others.
 func (m *memory[R]) keep(a *answer[R]) {
 	if older := m.keptOf[a.client]; older != nil {
 		m.drop(older)
@@ -249,17 +251,17 @@ func (m *memory[R]) drop(kept *list.Element) {
 	m.forget(a)
 }
 
-// answers returns all that are remembered, in the order of the log.
+// answers returns all stored answers, in log order.
 func (m *memory[R]) answers() []*answer[R] {
-	all := make([]*answer[R], 0, len(m.places))
+	all := make([]*answer[R], 0, len(m.byRequest))
 	for e := m.kept.Front(); e != nil; e = e.Next() {
 		all = append(all, e.Value.(*answer[R]))
 	}
 	return append(all, m.recent...)
 }
 
-func (m *memory[R]) note(a *answer[R]) {
-	m.places[a.request] = a
+func (m *memory[R]) track(a *answer[R]) {
+	m.byRequest[a.request] = a
 	m.nameBytes += len(a.client)
 	m.resultBytes += a.resultSize()
 }
@@ -268,8 +270,8 @@ func (m *memory[R]) note(a *answer[R]) {
 func (m *memory[R]) takeOldest() *answer[R] {
 	oldest := m.recent[0]
 	m.recent = m.recent[1:]
-	if m.of[oldest.client]--; m.of[oldest.client] == 0 {
-		delete(m.of, oldest.client)
+	if m.recentCount[oldest.client]--; m.recentCount[oldest.client] == 0 {
+		delete(m.recentCount, oldest.client)
 	}
 	return oldest
 }
@@ -278,15 +280,14 @@ func (m *memory[R]) forget(a *answer[R]) {
 	m.nameBytes -= len(a.client)
 	m.resultBytes -= a.resultSize()
 	m.forgotten = max(m.forgotten, a.index)
-	delete(m.places, a.request)
+	delete(m.byRequest, a.request)
 }
 
-// Query implements driver.StateMachine. Queries are not remembered: to execute one twice does no
-// harm.
+// Query implements driver.StateMachine. Its results are not stored, because a query is idempotent.
 func (m *Machine[C, R]) Query(c Command[C]) Result[R] {
 	return Result[R]{Status: Executed, Result: m.inner.Query(c.Op)}
 }
 
 // Len is the number of answers remembered, never more than twice Limits.Answers. Answers from a
 // log of format 2 are not counted.
-func (m *Machine[C, R]) Len() int { return len(m.places) }
+func (m *Machine[C, R]) Len() int { return len(m.byRequest) }

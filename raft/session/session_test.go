@@ -58,7 +58,7 @@ func newMachine(t testing.TB, limits Limits) (*Machine[string, string], *recorde
 	return m, r
 }
 
-// log feeds a machine and counts the index.
+// log applies commands to a machine at consecutive indices.
 type log struct {
 	t     *testing.T
 	m     *Machine[string, string]
@@ -90,14 +90,14 @@ func command(client string, id uint64, seen raft.Index, op string) Command[strin
 	return Command[string]{Client: client, ID: id, Seen: seen, Op: op}
 }
 
-func TestCopiesGetTheFirstAnswer(t *testing.T) {
+func TestDuplicatesGetTheFirstAnswer(t *testing.T) {
 	l := newLog(t, Limits{})
 	l.apply(command("a", 1, 0, "x"), "x#1")
 	l.apply(command("a", 2, 0, "x"), "x#2") // another id is another request
 	l.apply(command("b", 1, 0, "x"), "x#3") // and so is another client's
 	l.apply(command("a", 1, 0, "x"), "x#1")
-	l.apply(command("b", 1, 4, "x"), "x#3") // sent again by the client, stamped elsewhere
-	l.apply(command("a", 0, 0, "y"), "y#4") // overtaken
+	l.apply(command("b", 1, 4, "x"), "x#3") // a retry by the client, with a new Seen
+	l.apply(command("a", 0, 0, "y"), "y#4") // out of order
 	l.apply(command("a", math.MaxUint64, 0, "z"), "z#5")
 	l.apply(command("a", math.MaxUint64, 0, "z"), "z#5")
 	l.apply(command("a", 0, 0, "y"), "y#4")
@@ -106,7 +106,7 @@ func TestCopiesGetTheFirstAnswer(t *testing.T) {
 	}
 }
 
-func TestReusedIDGetsNobodysAnswer(t *testing.T) {
+func TestReusedIDGetsNoAnswer(t *testing.T) {
 	l := newLog(t, Limits{})
 	l.apply(command("a", 1, 0, "x"), "x#1")
 	l.apply(command("a", 1, 0, "y"), "reused")
@@ -121,7 +121,7 @@ func TestReusedIDGetsNobodysAnswer(t *testing.T) {
 	l.apply(command("a", 1, 0, "y"), "x#1") // as documented: without a digest the id alone is trusted
 }
 
-// Ids need not grow: whatever their order, each request is executed, and its copies are not.
+// IDs need not increase: in any order, each request is executed and its duplicates are not.
 func TestIDsInAnyOrder(t *testing.T) {
 	l := newLog(t, Limits{Answers: 100})
 	for i := range uint64(300) {
@@ -134,25 +134,25 @@ func TestIDsInAnyOrder(t *testing.T) {
 	}
 }
 
-// What is forgotten is never executed again, if it was seen before that; nothing else is refused.
+// A command first seen before the eviction index is not executed. No other command is refused.
 func TestForgotten(t *testing.T) {
 	l := newLog(t, Limits{Answers: 2})
 	l.apply(command("a", 1, 0, "x"), "x#1") // index 1
 	l.apply(command("a", 2, 0, "x"), "x#2") // index 2
-	l.apply(command("a", 1, 2, "x"), "x#1") // a copy does not count as use
+	l.apply(command("a", 1, 2, "x"), "x#1") // a duplicate does not refresh the answer
 	l.apply(command("a", 3, 0, "x"), "x#3") // index 4: forgets what was executed at index 1
 	l.apply(command("a", 1, 0, "x"), "forgotten")
 	l.apply(command("d", 9, 0, "n"), "forgotten") // never executed, but it might have been at index 1
 	l.apply(command("d", 9, 1, "n"), "n#4")       // index 7; it cannot have been: forgets index 2
 	l.apply(command("a", 2, 0, "x"), "forgotten")
 	l.apply(command("a", 3, 0, "x"), "x#3")
-	// The documented limit of the guarantee: sent again by the client itself, and stamped after it
-	// was forgotten.
+	// The documented limit of the guarantee: the client retries after the eviction, with a new
+	// Seen.
 	l.apply(command("a", 1, 10, "x"), "x#5")
 }
 
-// Who asks much takes nobody's last answer, and so as many clients as there are answers can always
-// ask again.
+// A busy client does not evict the last answer of another, so up to Limits.Answers clients can
+// always retry.
 func TestLastAnswerIsKept(t *testing.T) {
 	l := newLog(t, Limits{Answers: 3})
 	for _, id := range []uint64{1, 2} {
@@ -175,8 +175,8 @@ func TestLastAnswerIsKept(t *testing.T) {
 	l.apply(command("bob", 2, 0, "x"), "forgotten")
 }
 
-// Neither do a few clients that ask now and then.
-func TestClientsTakeOnePlaceEach(t *testing.T) {
+// Occasional clients do not evict another client's last answer either: each takes one slot.
+func TestClientsTakeOneSlotEach(t *testing.T) {
 	l := newLog(t, Limits{Answers: 3})
 	l.apply(command("alice", 1, l.index, "x"), "executed")
 	for round := range uint64(5) {
@@ -188,8 +188,8 @@ func TestClientsTakeOnePlaceEach(t *testing.T) {
 	l.apply(command("alice", 1, l.index, "x"), "x#1")
 }
 
-// Fifty thousand new clients at once are all served, though nobody has seen anything of the others:
-// as many answers are remembered.
+// Fifty thousand concurrent new clients are all served with Seen 0, because the default limit holds
+// all their answers.
 func TestManyNewClientsAtOnce(t *testing.T) {
 	m, err := New[int, int](nothing{}, nil, Limits{})
 	if err != nil {
@@ -214,7 +214,7 @@ func TestQueryPassesThrough(t *testing.T) {
 	}
 }
 
-// Memory is bounded in number and in bytes, and so is what a snapshot takes of it.
+// The stored answers are limited in number and in bytes, and so is the snapshot.
 func TestLimits(t *testing.T) {
 	for _, limits := range []Limits{{Answers: -1}, {NameBytes: -1}} {
 		if _, err := New(&recorder{}, digest, limits); err == nil {
@@ -253,7 +253,7 @@ func TestCommandJSON(t *testing.T) {
 	}
 }
 
-// What is not a snapshot of such a machine is refused, and changes nothing.
+// Restore refuses any input that is not a snapshot of such a machine, and changes nothing.
 func TestRestoreRefuses(t *testing.T) {
 	l := newLog(t, Limits{Answers: 2})
 	for i, name := range []string{"a", "b", "c"} {
@@ -299,7 +299,7 @@ type speller struct{ nothing }
 func (speller) Apply(n int) spelled { return spelled{[]string{"a", "A"}[n%2]} }
 func (speller) Query(int) spelled   { return spelled{} }
 
-// Two results that JSON writes alike are one in a snapshot: else it could not be read.
+// Two results with the same JSON are stored once in a snapshot. Otherwise Restore would refuse it.
 func TestResultsThatLookAlike(t *testing.T) {
 	m, err := New[int, spelled](speller{}, nil, Limits{})
 	if err != nil {
@@ -321,7 +321,7 @@ type large struct {
 
 func (l large) Snapshot() []byte { return l.state }
 
-// A large state is copied once into a snapshot, and not at all to be read.
+// Snapshot copies a large state once, and Restore does not copy it.
 func TestLargeStates(t *testing.T) {
 	const size = 1 << 20
 	m, err := New[int, int](large{state: make([]byte, size)}, nil, Limits{})

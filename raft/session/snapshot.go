@@ -11,18 +11,19 @@ import (
 	"maelraft/raft/driver"
 )
 
-// The form in which a machine travels:
+// The snapshot format:
 //
 //	version     one byte
 //	forgotten   number
-//	clients     how many there are, then the name of each: its length, the text
-//	results     how many there are, then each as JSON: its length, the text
-//	answers     how many there are, then each: the number of its client, id, by how much its index is greater than that of the one before
-//	            (of the first, than forgotten, and perhaps less than nothing), digest (eight bytes), the number of its result
+//	clients     their count, then each name: its length, the text
+//	results     their count, then each as JSON: its length, the text
+//	answers     their count, then each: the number of its client, id, index delta,
+//	            digest (eight bytes), the number of its result
 //	machine     the wrapped machine's snapshot: its length, the bytes
 //
-// Numbers are varints. Most commands come from a few clients and have one of a few results: JSON
-// would take thirty times as long.
+// Numbers are varints. An index delta is relative to the previous answer. The first is relative to
+// forgotten, and wraps around if it is negative. Clients and results are stored once and referred
+// to by number, because most commands share a few of each. JSON would take thirty times as long.
 
 // version is the first byte of a snapshot. format2.go has the two other forms that Restore reads.
 const version = 4
@@ -32,18 +33,18 @@ const digestBytes = 8
 
 var _ driver.Capturer = (*Machine[int, int])(nil)
 
-// Snapshot implements driver.StateMachine: what the machine remembers and the wrapped machine's
-// snapshot. Results must be values that JSON brings back as they were.
+// Snapshot implements driver.StateMachine. It returns the stored answers and the wrapped machine's
+// snapshot. Results must survive a round trip through JSON.
 func (m *Machine[C, R]) Snapshot() []byte { return m.Capture()(nil) }
 
-// Capture implements driver.Capturer. Of a wrapped machine that does not, the snapshot is written
-// at once.
+// Capture implements driver.Capturer. If the wrapped machine is not a Capturer, its snapshot is
+// serialized at once.
 func (m *Machine[C, R]) Capture() func(to []byte) []byte {
 	inner, forgotten, answers := m.captureInner(), m.forgotten, m.answers()
 	old := m.old.prefix()
 	return func(to []byte) []byte {
 		to = append(to, old...)
-		return appendBehind(append(to, encode(forgotten, answers)...), inner)
+		return appendWithLength(append(to, encode(forgotten, answers)...), inner)
 	}
 }
 
@@ -55,9 +56,10 @@ func (m *Machine[C, R]) captureInner() func(to []byte) []byte {
 	return func(to []byte) []byte { return append(to, state...) }
 }
 
-// appendBehind appends the length of a state and the state, which may be too large to be there
-// twice: what stands before it moves up to it when its length is known.
-func appendBehind(head []byte, state func(to []byte) []byte) []byte {
+// appendWithLength returns head, the length of a state, and the state. The state may be too large
+// to copy, so it is written first, after a gap, and the head is copied in front of it once the
+// length is known.
+func appendWithLength(head []byte, state func(to []byte) []byte) []byte {
 	room := len(head) + binary.MaxVarintLen64
 	out := state(make([]byte, room))
 	head = binary.AppendUvarint(head, uint64(len(out)-room))
@@ -66,8 +68,8 @@ func appendBehind(head []byte, state func(to []byte) []byte) []byte {
 	return out
 }
 
-// Restore implements driver.StateMachine. Anything but what Snapshot returned, on a machine with
-// the same limits, is refused. Snapshots of earlier releases are accepted.
+// Restore implements driver.StateMachine. It accepts only what Snapshot returned on a machine with
+// the same limits, in this release or an earlier one.
 func (m *Machine[C, R]) Restore(state []byte) error {
 	if len(state) > 0 && (state[0] == versionFormat2 || state[0] == versionMixed) {
 		return m.restoreFormat2(state)
@@ -78,29 +80,29 @@ func (m *Machine[C, R]) Restore(state []byte) error {
 // restore restores a snapshot that has no sessions of format 2.
 func (m *Machine[C, R]) restore(state []byte) error {
 	if len(state) == 0 || state[0] != version {
-		return fmt.Errorf("session: snapshot: not of version %d", version)
+		return fmt.Errorf("session: snapshot: unknown version, want %d", version)
 	}
 	forgotten, answers, inner, err := decode[R](state)
 	if err != nil {
 		return fmt.Errorf("session: snapshot: %w", err)
 	}
 	restored := newMemory[R]()
-	recent := max(0, len(answers)-m.limits.Answers) // those before were kept
+	recent := max(0, len(answers)-m.limits.Answers) // the answers before this one belong to kept
 	last := raft.Index(0)
 	for i, a := range answers {
-		if _, twice := restored.places[a.request]; twice || a.index <= last || a.index <= forgotten && i >= recent {
+		if _, twice := restored.byRequest[a.request]; twice || a.index <= last || a.index <= forgotten && i >= recent {
 			return fmt.Errorf("session: snapshot: request %d of client %q is out of order", a.id, a.client)
 		}
 		last = a.index
 		if i < recent {
-			restored.note(a)
+			restored.track(a)
 			restored.keep(a)
 			continue
 		}
 		restored.remember(a, m.limits)
 	}
 	if restored.forgotten > 0 {
-		return fmt.Errorf("session: snapshot: more is remembered than %+v allows", m.limits)
+		return fmt.Errorf("session: snapshot: the stored answers exceed the limits %+v", m.limits)
 	}
 	restored.forgotten = forgotten
 	head := binary.AppendUvarint(encode(forgotten, answers), uint64(len(inner)))
@@ -114,10 +116,10 @@ func (m *Machine[C, R]) restore(state []byte) error {
 	return nil
 }
 
-// numbering gives each text a number, in the order in which they come.
+// numbering assigns consecutive numbers to distinct strings, in order of first appearance.
 type numbering struct {
 	numbers map[string]uint64
-	texts   []byte // each behind its length
+	texts   []byte // each prefixed with its length
 }
 
 func (n *numbering) number(text string) uint64 {
@@ -133,12 +135,12 @@ func (n *numbering) appendTo(out []byte) []byte {
 	return append(binary.AppendUvarint(out, uint64(len(n.numbers))), n.texts...)
 }
 
-// encode writes everything but the wrapped machine. Results are told apart by their text: equal
-// texts could not be by whoever reads them.
+// encode serializes everything but the wrapped machine. It deduplicates results by their JSON text,
+// because a decoder could not distinguish two results with the same text.
 func encode[R comparable](forgotten raft.Index, answers []*answer[R]) []byte {
-	const perAnswer = 16 // bytes: about what they take
+	const perAnswer = 16 // an estimate, in bytes
 	clients, texts := numbering{numbers: map[string]uint64{}}, numbering{numbers: map[string]uint64{}}
-	results := map[R]uint64{} // so that few texts have to be made
+	results := map[R]uint64{} // avoids marshaling the same result twice
 	out := make([]byte, 0, len(answers)*perAnswer)
 	last := forgotten
 	for _, a := range answers {
@@ -164,13 +166,14 @@ func appendBytes(to, b []byte) []byte { return append(binary.AppendUvarint(to, u
 func resultText(result any) string {
 	text, err := json.Marshal(result)
 	if err != nil {
-		panic(fmt.Sprintf("session: a result that has no JSON: %v", err)) // the same on every node, and on the first occasion
+		// This is a bug in the result type, which every node hits at its first snapshot with it.
+		panic(fmt.Sprintf("session: cannot marshal a result as JSON: %v", err))
 	}
 	return string(text)
 }
 
-// decode reads a snapshot, and returns the wrapped machine's within it. It is not strict about the
-// form: what it takes is written anew, and compared.
+// decode parses a snapshot; inner is the wrapped machine's part of it. It accepts non-canonical
+// input, which restore detects by encoding the result again and comparing.
 func decode[R comparable](state []byte) (forgotten raft.Index, answers []*answer[R], inner []byte, err error) {
 	r := reader{rest: state[1:]}
 	forgotten = raft.Index(r.number())
@@ -203,9 +206,9 @@ func decode[R comparable](state []byte) (forgotten raft.Index, answers []*answer
 	return forgotten, answers, inner, r.err
 }
 
-var errBroken = errors.New("it ends, or says what cannot be")
+var errMalformed = errors.New("truncated or malformed")
 
-// reader reads numbers and texts. After an error it has nothing left.
+// reader reads varints and byte strings. After an error, all reads return zero values.
 type reader struct {
 	rest []byte
 	err  error
@@ -214,7 +217,7 @@ type reader struct {
 func (r *reader) fail() {
 	r.rest = nil
 	if r.err == nil {
-		r.err = errBroken
+		r.err = errMalformed
 	}
 }
 
@@ -228,8 +231,8 @@ func (r *reader) number() uint64 {
 	return n
 }
 
-// count reads a number of things that take at least so many bytes each, so that no number makes us
-// ask for more memory than the text has earned.
+// count reads the number of items that follow, each at least bytesEach long. It rejects a count
+// that the remaining input cannot hold, so that corrupt input cannot cause a huge allocation.
 func (r *reader) count(bytesEach int) int {
 	n := r.number()
 	if n > uint64(len(r.rest)/bytesEach) {
