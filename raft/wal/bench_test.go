@@ -17,7 +17,7 @@ import (
 	"maelraft/raft/wal"
 )
 
-// slow is a directory whose files take a while to sync, and that counts.
+// slow is a directory that delays syncs, and counts syncs and written bytes.
 type slow struct {
 	wal.FS
 	delay        time.Duration
@@ -50,7 +50,7 @@ func (f slowFile) Write(b []byte) (int, error) {
 	return f.File.Write(b)
 }
 
-// Sync takes the delay, and no time of the disk, unless there is none.
+// Sync sleeps for the delay instead of syncing. Without a delay it syncs.
 func (f slowFile) Sync() error {
 	f.fs.syncs.Add(1)
 	if f.fs.delay > 0 {
@@ -68,10 +68,10 @@ func (length) Query(string) int                 { return 0 }
 func (length) Snapshot() []byte                 { return []byte{0} }
 func (length) Restore([]byte) error             { return nil }
 
-// BenchmarkCommits has writers wait for their commands, one after the other, on clusters that keep
-// their logs on disk. A sync takes 5 ms, or what it takes here. Nobody can commit more per second
-// than one batch per sync; of-limit is the share of that which is reached: the syncs of the leader
-// per second beside as many of small writes alone, on the same disk right before and after.
+// BenchmarkCommits runs closed-loop writers against clusters with their logs on disk. A sync takes
+// 5 ms, or its real time. A node commits at most one batch per sync. The metric of-limit is the
+// leader's sync rate divided by the rate of plain small synced writes on the same disk, measured
+// just before and after.
 func BenchmarkCommits(b *testing.B) {
 	for _, delay := range []time.Duration{5 * time.Millisecond, 0} {
 		for _, nodes := range []int{1, 3} {
@@ -123,7 +123,7 @@ func commits(b *testing.B, delay time.Duration, nodes, writers int) {
 	b.ReportMetric(syncs/seconds/raw, "of-limit")
 }
 
-// rawSyncs is how many small writes a second can be synced, each on its own.
+// rawSyncs returns how many small writes can be synced per second, one at a time.
 func rawSyncs(b *testing.B, delay time.Duration) float64 {
 	b.Helper()
 	const n = 50
@@ -149,7 +149,7 @@ func rawSyncs(b *testing.B, delay time.Duration) float64 {
 	return n / time.Since(start).Seconds()
 }
 
-// cluster starts nodes that talk at once.
+// cluster starts nodes on a network without delay.
 func cluster(b *testing.B, delay time.Duration, n int) ([]*driver.Driver[string, int], []*slow, []*counted, func()) {
 	b.Helper()
 	ids := []raft.NodeID{"n1", "n2", "n3"}[:n]
@@ -157,7 +157,7 @@ func cluster(b *testing.B, delay time.Duration, n int) ([]*driver.Driver[string,
 	var list []*driver.Driver[string, int]
 	var disks []*slow
 	var storages []*counted
-	ready := make(chan struct{}) // everybody is there
+	ready := make(chan struct{}) // closed when all nodes have started
 	for i, id := range ids {
 		dir, err := wal.Dir(b.TempDir())
 		if err != nil {
@@ -212,7 +212,7 @@ func leaderOf(b *testing.B, drivers []*driver.Driver[string, int]) *driver.Drive
 	return nil
 }
 
-// BenchmarkRestart opens a log of a million entries, written one by one and by sixty-fours.
+// BenchmarkRestart opens a log of a million entries, written in batches of 1 and of 64.
 func BenchmarkRestart(b *testing.B) {
 	const total = 1_000_000
 	for _, batch := range []int{1, 64} {

@@ -14,7 +14,7 @@ import (
 	"maelraft/raft/wal/simfs"
 )
 
-// realDir returns a directory of this machine, and a node's storage that is at work in it.
+// realDir returns a real directory, and an open storage in it.
 func realDir(t *testing.T) (path string, dir wal.FS, s *wal.Storage) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "above", "data")
@@ -28,8 +28,8 @@ func realDir(t *testing.T) (path string, dir wal.FS, s *wal.Storage) {
 	return path, dir, s
 }
 
-// Whatever somebody deletes in a directory, no second process gets it while the first one is at
-// work, unless nothing is left of it: and then the first one promises nothing more.
+// Deleting files does not admit a second process while the first one runs. Deleting the whole
+// directory does, but then the first process's syncs fail.
 func TestOneProcessWhateverIsDeleted(t *testing.T) {
 	path, dir, s := realDir(t)
 	files, err := os.ReadDir(path)
@@ -45,7 +45,7 @@ func TestOneProcessWhateverIsDeleted(t *testing.T) {
 		}
 	}
 	if err := errors.Join(s.Write(update{Entries: entries(1, 1, 1)}), s.Sync()); err == nil {
-		t.Error("a file that has been deleted was promised to last")
+		t.Error("Sync succeeded on a deleted file")
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -56,16 +56,16 @@ func TestOneProcessWhateverIsDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, _, err := open(dir, io.Discard); err != nil {
-		t.Errorf("a new directory in the place of one that has gone: %v", err)
+		t.Errorf("a new directory that replaces a deleted one: %v", err)
 	}
 	if err := errors.Join(s.Write(update{Entries: entries(1, 1, 1)}), s.Sync()); err == nil {
-		t.Error("a directory that has been deleted was promised to last")
+		t.Error("Sync succeeded in a deleted directory")
 	}
 }
 
-// Small batches go where zeros have been: a sync need not note that the file is longer. The next
-// start knows the zeros that are left for what they are. Behind a large batch there are none.
-func TestRoom(t *testing.T) {
+// Small batches overwrite preallocated zeros, so a sync need not update the file's size. Open
+// recognizes the remaining zeros. A large batch preallocates none.
+func TestPreallocation(t *testing.T) {
 	path, dir, s := realDir(t)
 	write := func(e ...raft.Entry) (length int64) {
 		t.Helper()
@@ -108,16 +108,16 @@ func TestRoom(t *testing.T) {
 	}
 }
 
-// People read the note that there has been a log: it is text to its end.
-func TestNoteIsText(t *testing.T) {
+// The marker file is for operators, so it has no trailing zeros.
+func TestMarkerFileIsText(t *testing.T) {
 	path, _, _ := realDir(t)
 	text, err := os.ReadFile(filepath.Join(path, "README"))
-	if err != nil || !bytes.HasSuffix(text, []byte("nothing.\n")) {
+	if err != nil || !bytes.HasSuffix(text, []byte("the cluster.\n")) {
 		t.Errorf("%d bytes, %v", len(text), err)
 	}
 }
 
-// The log is locked as well, for network file systems that lock directories for one machine alone.
+// The log file is locked too, because some network file systems lock a directory only locally.
 func TestLogIsLocked(t *testing.T) {
 	path, dir, _ := realDir(t)
 	if _, err := dir.Open(wal.NameOf(1)); !errors.Is(err, wal.ErrLocked) {
@@ -126,7 +126,7 @@ func TestLogIsLocked(t *testing.T) {
 }
 
 // A node whose log has been deleted has forgotten its votes: it does not start as a new one.
-func TestDeletedLogIsMissed(t *testing.T) {
+func TestDeletedLogIsRefused(t *testing.T) {
 	image := whole(t)
 	fs := simfs.New(image)
 	s, _, err := open(fs, io.Discard)
@@ -145,7 +145,7 @@ func TestDeletedLogIsMissed(t *testing.T) {
 	}
 }
 
-// What a node keeps is nobody else's to read.
+// Only the user who runs the node can read its files.
 func TestPrivateFiles(t *testing.T) {
 	path, _, _ := realDir(t)
 	err := filepath.WalkDir(filepath.Dir(path), func(name string, entry os.DirEntry, err error) error {
@@ -163,9 +163,8 @@ func TestPrivateFiles(t *testing.T) {
 	}
 }
 
-// TestCutOrInserted takes each record out of the middle of a log in turn, or puts it in once more,
-// or gives it a byte more, as a copy in text mode does. All of that is damage: a crash moves
-// nothing.
+// TestCutOrInserted removes each record from the middle of a log, duplicates it, or inserts a byte
+// as a text-mode copy does. All of these are corruption, because a crash moves no data.
 func TestCutOrInserted(t *testing.T) {
 	image := whole(t)[wal.NameOf(4)]
 	starts := wal.Records(image)

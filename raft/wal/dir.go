@@ -12,15 +12,16 @@ import (
 	"maelraft/raft"
 )
 
-// dir is a directory of the operating system.
+// dir is an FS backed by a directory of the operating system.
 type dir struct {
 	path string
-	// held is the directory since it was locked. To sync it, no other file need be opened: there may
-	// be too many.
+	// held is the open, locked directory. SyncDir uses it, so that it works even when the process
+	// has run out of file descriptors.
 	held *os.File
 }
 
-// Dir returns a directory as an FS. If it does not exist, Lock makes it, with those above it.
+// Dir returns a directory as an FS. If the directory does not exist, Lock creates it and its
+// parents.
 func Dir(path string) (FS, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -29,7 +30,7 @@ func Dir(path string) (FS, error) {
 	return &dir{path: path}, nil
 }
 
-// makeDir makes a directory durably: its name stands in the one above.
+// makeDir creates a directory and its parents, and syncs each parent to make the names durable.
 func makeDir(path string) error {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		// An earlier process may have died between Mkdir and the sync. The parent of a directory
@@ -52,20 +53,20 @@ func makeDir(path string) error {
 func (d *dir) Path(name string) string { return filepath.Join(d.path, name) }
 
 const (
-	// lockTries and lockPause: somebody who only asks whether a directory is in use holds the lock
-	// for an instant, and must keep no node from starting.
+	// Locked holds the lock for an instant to test it. Lock retries, so that such a test cannot
+	// keep a node from starting.
 	lockTries = 3
 	lockPause = 10 * time.Millisecond
 )
 
-// Lock locks the directory itself, and open every file that is written to: whoever deletes what is
-// locked deletes what it was locked for.
+// Lock locks the directory itself, and open locks each file that is written. There is no separate
+// lock file, because deleting one would let a second process in.
 func (d *dir) Lock() (io.Closer, error) {
 	if noLocks != nil {
 		return nil, fmt.Errorf("%s: %w", d.path, noLocks)
 	}
 	if err := makeDir(d.path); err != nil {
-		return nil, noRoom(err)
+		return nil, wrapFull(err)
 	}
 	f, err := os.Open(d.path)
 	if err != nil {
@@ -116,7 +117,7 @@ func (l locks) Close() (err error) {
 	return err
 }
 
-// ignore returns an error unless it is one that is expected.
+// ignore returns err, or nil if it is the expected error.
 func ignore(err, expected error) error {
 	if errors.Is(err, expected) {
 		return nil
@@ -150,7 +151,7 @@ func (d *dir) View(name string) (View, error) {
 func (d *dir) open(name string, flags int) (File, error) {
 	f, err := os.OpenFile(d.Path(name), flags, 0o600)
 	if err != nil {
-		return nil, noRoom(err)
+		return nil, wrapFull(err)
 	}
 	if err := lock(f, exclusive); err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", f.Name(), err), f.Close())
@@ -163,7 +164,7 @@ func (d *dir) open(name string, flags int) (File, error) {
 	return opened, nil
 }
 
-func (d *dir) Rename(from, to string) error { return noRoom(os.Rename(d.Path(from), d.Path(to))) }
+func (d *dir) Rename(from, to string) error { return wrapFull(os.Rename(d.Path(from), d.Path(to))) }
 
 func (d *dir) Remove(name string) error { return os.Remove(d.Path(name)) }
 
@@ -177,49 +178,51 @@ func syncDir(path string) error {
 	return errors.Join(f.Sync(), f.Close())
 }
 
-// file is a file of the operating system. Behind what was written it keeps room: zeros, which the
-// next writes replace. A sync after these has only their bytes to write, and not that the file is
-// longer. With a journal, as most file systems have, that takes a third of the time or less.
+// file is a File of the operating system. It preallocates zeros after the written data, which later
+// writes overwrite. A sync then has no file size to update, which on a journaling file system takes
+// a third of the time or less.
 type file struct {
 	*os.File
-	end  int64 // of what was written
-	room int64 // where the zeros end, or where the next ones are tried
+	end       int64 // the end of the written data
+	allocated int64 // the end of the zeros; after a failure, where to try again
 }
 
-// Write implements File. A large write is worth no zeros: it would take as long to write them.
+// Write implements File. A large write does not preallocate, because the zeros would cost as much
+// as they save.
 func (f *file) Write(b []byte) (int, error) {
-	if end := f.end + int64(len(b)); end > f.room && len(b) < maxRoom/16 {
-		f.room = end + maxRoom
-		if _, err := f.WriteAt(make([]byte, f.room-f.end), f.end); err != nil {
-			_ = f.File.Truncate(f.end) // there may be as much as is needed
+	if end := f.end + int64(len(b)); end > f.allocated && len(b) < maxPadding/16 {
+		f.allocated = end + maxPadding
+		if _, err := f.WriteAt(make([]byte, f.allocated-f.end), f.end); err != nil {
+			_ = f.File.Truncate(f.end) // the data alone may still fit
 		}
 	}
 	n, err := f.WriteAt(b, f.end)
 	f.end += int64(n)
-	return n, noRoom(unnamed(err))
+	return n, wrapFull(withoutPath(err))
 }
 
 // Truncate implements File.
 func (f *file) Truncate(size int64) error {
-	f.end, f.room = size, size
+	f.end, f.allocated = size, size
 	return f.File.Truncate(size)
 }
 
-// Sync implements File. What is in a file that has been deleted ends with the process, synced or
-// not.
+// Sync implements File. It fails if the file has been deleted, because the data would vanish with
+// the process.
 func (f *file) Sync() error {
 	if err := syncData(f.File); err != nil {
-		return unnamed(err)
+		return withoutPath(err)
 	}
 	info, err := f.Stat()
 	if err == nil && deleted(info) {
 		err = errors.New("the file has been deleted")
 	}
-	return unnamed(err)
+	return withoutPath(err)
 }
 
-// unnamed takes the name out of an error: the file has had another since it was opened.
-func unnamed(err error) error {
+// withoutPath removes the path from an error, because the file has been renamed since it was
+// opened.
+func withoutPath(err error) error {
 	if e := (*os.PathError)(nil); errors.As(err, &e) {
 		return fmt.Errorf("%s: %w", e.Op, e.Err)
 	}
@@ -234,8 +237,8 @@ func (f *file) Size() (int64, error) {
 	return info.Size(), nil
 }
 
-// noRoom marks the errors that end when somebody makes room.
-func noRoom(err error) error {
+// wrapFull wraps raft.ErrFull around an error that freeing resources can resolve.
+func wrapFull(err error) error {
 	if isFull(err) {
 		return fmt.Errorf("%w: %w", raft.ErrFull, err)
 	}

@@ -1,60 +1,58 @@
-// Package wal keeps what a Raft node must not forget in a directory: term, vote, log and snapshot,
-// so that the process can be killed at any instant, and the power cut, and nothing that was synced
-// is lost. It implements driver.Storage.
+// Package wal is a write-ahead log that stores a Raft node's term, vote, log and snapshot in a
+// directory. Synced data survives a process kill or a power failure at any moment. It implements
+// driver.Storage.
 //
 // # How it works
 //
-// A directory holds one file, a generation: first the snapshot and what else was known when the
-// file was made, then one record for every batch, appended and never changed. Compaction writes the
-// next generation under another name, syncs it, renames it, syncs the directory, and only then
-// removes the old one; so a generation under its own name is whole from its first byte to the end
-// of its beginning, and the newest one is all that counts. FORMAT.md has every byte.
+// A directory holds one log file, called a generation. The file starts with a head: the node's
+// identity, the snapshot, and the state and entries at the time of its creation. Each batch then
+// appends records, which are never modified. Compaction writes the next generation under a
+// temporary name, syncs it, renames it, syncs the directory, and only then removes the old one. So
+// a generation with its final name always has a complete head, and only the newest one matters.
+// FORMAT.md specifies every byte.
 //
-// A snapshot that is announced (Stage) is written beside all this, by another goroutine: the change
-// to the next generation then takes as long as what the log has behind it, and not as long as the
-// state is large.
+// [Storage.Stage] writes a snapshot in the background, from another goroutine. The switch to the
+// next generation then takes time proportional to the entries after the snapshot, not to the state.
 //
-// The same is done without a new snapshot when most of a file does not count any more: terms and
-// votes come for as long as nobody is elected.
+// A file that is mostly obsolete is rewritten even without a new snapshot. Otherwise it would grow
+// without bound while elections keep failing.
 //
-// Every record says how much of the file was durable when it was written, and where it stands. That
-// is what tells a torn write from damage: bytes that a later record calls durable cannot have been
-// torn, and no crash moves a record. A torn end is cut off, and the log says so. Damage is refused,
-// and nothing is deleted.
+// Every record carries its own offset, and the length of the file that was durable when it was
+// written. That distinguishes a torn write from corruption: bytes that a later record declares
+// durable cannot have been torn, and no crash moves a record. Open truncates a torn tail and logs a
+// warning. It refuses a corrupt file, and deletes nothing.
 //
-// A directory belongs to one process: it is locked itself, and so is the log in it, so that there
-// is nothing to delete that would let another one in. What is written to a log that has been
-// deleted is not promised, and a directory in which there was a log does not begin anew without
-// one.
+// One process uses a directory at a time. It locks the directory itself and the log file, so there
+// is no lock file whose deletion would admit a second process. Sync fails if the log file has been
+// deleted, and Open refuses a directory that once had a log and has lost it.
 //
-// Term and vote stand in every record, and twice in a batch that changes them: what is behind a
-// torn place still counts for them.
+// Every batch record contains the term and the vote, and a batch that changes them writes them
+// twice. Open recovers them even from intact records after a torn one.
 //
-// # What it does not promise
+// # Limits of the guarantee
 //
-// Damage to the last batch looks like a torn write; so does a file that has lost its end, wherever
-// it was cut, if it was not cut between two records: then it looks like one that was never longer.
-// Nothing can be told about that from the file alone. Whoever deletes all files while no node runs
-// has a new directory.
+// Corruption of the last batch looks like a torn write. So does a file that was truncated within a
+// record, and a file truncated between two records looks as if it had never been longer. The file
+// alone cannot reveal either. A directory whose files were all deleted while no node ran looks new.
 //
-// # Order of reading
+// # Reading order
 //
-//	record.go     the frame around everything that is written, and how to look for one behind a bad place
-//	encode.go     what stands in the frames
-//	read.go       a file becomes contents: replay, torn ends, damage
-//	open.go       Open: which generation counts, and whose it is
-//	settle.go     what was read is made durable
+//	record.go     record framing, and the search for intact records after a bad one
+//	encode.go     the bodies of records
+//	read.go       replay of a file; torn tails and corruption
+//	open.go       Open: finds the newest generation and checks its identity
+//	settle.go     makes the replayed data durable
 //	storage.go    Load, Write, Sync: the driver.Storage
-//	generation.go the next generation
-//	stage.go      its beginning, written while the present one is still at work
-//	rewrite.go    when a file has more in it than counts
-//	errors.go     what goes wrong, in words for the person who has to deal with it
-//	fs.go         the file system, as little of it as is needed
-//	dir.go        the real one; lock_*.go and sync_*.go have what differs between systems
-//	inspect.go    a look at a directory, without changing it
+//	generation.go compaction into the next generation
+//	stage.go      background writing of the next generation's snapshot
+//	rewrite.go    rewriting a file that is mostly obsolete
+//	errors.go     errors, with advice for the operator
+//	fs.go         the file system interface
+//	dir.go        its implementation; lock_*.go and sync_*.go are specific to the system
+//	inspect.go    read-only access to a directory
 //	migrate.go    directories of earlier releases; format2.go has what only the oldest needs
 //
-// Package wal/simfs is the file system of the tests; raft/sim has whole clusters on it.
+// Package wal/simfs is a simulated file system for tests; raft/sim runs whole clusters on it.
 //
-// It imports packages raft, core and internal/legacy, and the standard library.
+// This package imports only raft, raft/core, raft/internal/legacy and the standard library.
 package wal

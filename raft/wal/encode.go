@@ -11,35 +11,35 @@ import (
 	"maelraft/raft/core"
 )
 
-// Identity says whose a directory is.
+// Identity names the node that a directory belongs to.
 type Identity struct {
-	// Node and Cluster are names.
+	// Node and Cluster are the names of the node and of its cluster.
 	Node, Cluster string
-	// Voters are those with which the cluster began, as far as the node knew when the directory was
-	// made. After Open they are what stands there, whatever the caller has said. A directory
+	// Voters are the cluster's initial voters, if the node knew them when it created the directory.
+	// After Open, Storage.Identity has the stored list, whatever the caller passed. A directory
 	// without voters records those of the first Update that has Members.
 	Voters []raft.NodeID
 }
 
-// kind is the first byte of a body.
+// kind is the first byte of a record's body.
 type kind byte
 
 const (
-	// kindStart is the first record of a file: whose it is.
+	// kindStart is the first record of a file, and holds its Identity.
 	kindStart kind = 1
-	// kindSnapshot is a piece of the snapshot, all of it or the next piece.
+	// kindSnapshot holds the snapshot, or its next piece.
 	kindSnapshot kind = 2
-	// kindBatch is a batch: the state, and entries that follow each other.
+	// kindBatch holds the state and consecutive entries.
 	kindBatch kind = 3
-	// kindComplete ends what was written before the file got its name.
+	// kindComplete ends the head: the part that was synced before the file got its final name.
 	kindComplete kind = 4
 )
 
-// state is what stands in every batch.
+// state holds the fields that every batch record repeats.
 type state struct {
 	raft.HardState
-	lives     uint64
-	leaseFree bool
+	incarnation uint64
+	leaseFree   bool
 }
 
 // with returns the state after an update.
@@ -48,7 +48,7 @@ func (s state) with(u raft.Update) state {
 		s.HardState = *u.HardState
 	}
 	if u.Lives > 0 {
-		s.lives = u.Lives
+		s.incarnation = u.Lives
 	}
 	if u.LeaseFree != nil {
 		s.leaseFree = *u.LeaseFree
@@ -58,30 +58,30 @@ func (s state) with(u raft.Update) state {
 
 // update returns the update that leads to this state.
 func (s state) update() raft.Update {
-	return raft.Update{HardState: &s.HardState, Lives: s.lives, LeaseFree: &s.leaseFree}
+	return raft.Update{HardState: &s.HardState, Lives: s.incarnation, LeaseFree: &s.leaseFree}
 }
 
-// join returns what holds if both states were promised.
+// join returns the state that is safe if either of two states may have been acted on.
 func (s state) join(t state) state {
 	if t.Term > s.Term || t.Term == s.Term && s.VotedFor == "" {
 		s.HardState = t.HardState
 	}
-	s.lives = max(s.lives, t.lives)
+	s.incarnation = max(s.incarnation, t.incarnation)
 	s.leaseFree = s.leaseFree && t.leaseFree
 	return s
 }
 
-// place is where an entry stands in the file, from its term to its command or configuration, and
-// the checksum of that: what is carried into the next file is what was written into this one.
-type place struct {
+// location is the position of an encoded entry in the file. Its checksum ensures that compaction
+// copies the entry to the next file as it was written.
+type location struct {
 	offset    int64
 	size, sum uint32
 	term      raft.Term
 }
 
-// newPlace returns the place of an entry that stands at an offset, without its term.
-func newPlace(offset int64, entry []byte) place {
-	return place{offset: offset, size: uint32(len(entry)), sum: crc32.Checksum(entry, castagnoli)}
+// newLocation returns the location of an entry at an offset. The caller sets the term.
+func newLocation(offset int64, entry []byte) location {
+	return location{offset: offset, size: uint32(len(entry)), sum: crc32.Checksum(entry, castagnoli)}
 }
 
 func (c *composer) start(id Identity) {
@@ -105,43 +105,42 @@ func (c *composer) snapshot(s raft.Snapshot, piece []byte) {
 	c.end(at)
 }
 
-// batch adds a record with n entries, or as few of them as fit, and returns where they will stand.
-// entry appends the i-th.
-func (c *composer) batch(s state, first raft.Index, n int, entry func(to []byte, i int) ([]byte, error)) ([]place, error) {
+// batch adds a record with as many of n entries as fit, and returns their locations in the file.
+// The function entry appends the i-th one.
+func (c *composer) batch(s state, first raft.Index, n int, entry func(to []byte, i int) ([]byte, error)) ([]location, error) {
 	at := c.begin()
 	c.buffer = append(c.buffer, byte(kindBatch))
 	c.buffer = binary.AppendUvarint(c.buffer, uint64(s.Term))
 	c.buffer = appendText(c.buffer, string(s.VotedFor))
-	c.buffer = binary.AppendUvarint(c.buffer, s.lives)
+	c.buffer = binary.AppendUvarint(c.buffer, s.incarnation)
 	c.buffer = appendFlag(c.buffer, s.leaseFree)
 	c.buffer = binary.AppendUvarint(c.buffer, uint64(first))
-	var places []place
+	var locations []location
 	for i := 0; i < n && len(c.buffer)-at < chunk; i++ {
 		from := len(c.buffer)
 		var err error
 		if c.buffer, err = entry(c.buffer, i); err != nil {
 			return nil, err
 		}
-		places = append(places, newPlace(c.base+int64(from), c.buffer[from:]))
+		locations = append(locations, newLocation(c.base+int64(from), c.buffer[from:]))
 	}
 	if len(c.buffer)-at > maxBody {
 		return nil, errors.New("wal: an entry is too large")
 	}
 	c.end(at)
-	return places, nil
+	return locations, nil
 }
 
-// complete adds the record that ends the beginning of a file.
+// complete adds the record that ends the head of a file.
 func (c *composer) complete() {
 	at := c.begin()
 	c.buffer = append(c.buffer, byte(kindComplete))
 	c.end(at)
 }
 
-// appendEntry appends an entry but for its index, which follows from those before it. A
-// configuration stands where a command does, with the request that it answers behind it, and is
-// told from one by the request's id, which is zero; from a no-op, by having a length: it is never
-// empty.
+// appendEntry encodes an entry without its index, which is implied by its position. A configuration
+// takes the place of the command, followed by the request that it answers. Its zero request ID
+// distinguishes it from a command, and its nonzero length from a no-op.
 func appendEntry(to []byte, e raft.Entry) ([]byte, error) {
 	request, text := e.Request, e.Command
 	if e.Config != nil {
@@ -161,7 +160,7 @@ func appendRequest(to []byte, id core.RequestID) []byte {
 	return binary.AppendUvarint(appendText(to, string(id.Node)), id.Seq)
 }
 
-// appendConfiguration appends a configuration but for its index.
+// appendConfiguration encodes a configuration without its index.
 func appendConfiguration(to []byte, g *raft.Configuration) []byte {
 	for _, list := range [][]raft.NodeID{g.Voters, g.Outgoing, g.Learners, g.Witnesses} {
 		to = appendNodes(to, list)
@@ -188,7 +187,7 @@ func appendText(to []byte, s string) []byte {
 	return append(binary.AppendUvarint(to, uint64(len(s))), s...)
 }
 
-// parser takes a body apart, and remembers whether something was missing.
+// parser decodes the body of a record. It sets bad if the body is too short.
 type parser struct {
 	all, rest []byte
 	bad       bool
@@ -196,7 +195,7 @@ type parser struct {
 
 func newParser(body []byte) *parser { return &parser{all: body, rest: body} }
 
-// at returns how much was taken so far.
+// at returns the number of bytes consumed.
 func (p *parser) at() int { return len(p.all) - len(p.rest) }
 
 func (p *parser) uvarint() uint64 {
@@ -209,7 +208,7 @@ func (p *parser) uvarint() uint64 {
 	return v
 }
 
-// bytes returns the next so many bytes, which stand behind their number.
+// bytes returns the next length-prefixed byte string.
 func (p *parser) bytes() []byte {
 	n := p.uvarint()
 	if n > uint64(len(p.rest)) {
@@ -237,19 +236,19 @@ func (p *parser) kind() kind {
 // them false is the safe value.
 func (p *parser) state(version byte) state {
 	var s state
-	s.Term, s.VotedFor, s.lives = raft.Term(p.uvarint()), raft.NodeID(p.text()), p.uvarint()
+	s.Term, s.VotedFor, s.incarnation = raft.Term(p.uvarint()), raft.NodeID(p.text()), p.uvarint()
 	if version == formatVersion {
 		s.leaseFree = p.uvarint() == 1
 	}
 	return s
 }
 
-// configuration returns a configuration that was made at an index.
+// configuration decodes a configuration and gives it an index.
 func (p *parser) configuration(index raft.Index) raft.Configuration {
 	return raft.Configuration{Index: index, Voters: p.nodes(), Outgoing: p.nodes(), Learners: p.nodes(), Witnesses: p.nodes()}
 }
 
-// nodes returns the ids that stand behind their number, or nil if that is zero.
+// nodes decodes a list of node IDs. It returns nil for an empty list.
 func (p *parser) nodes() []raft.NodeID {
 	var ids []raft.NodeID
 	for n := p.uvarint(); n > 0 && !p.bad; n-- {
@@ -264,7 +263,7 @@ func parseEntry(p *parser, index raft.Index) (raft.Entry, error) {
 	e.Request = p.request()
 	text := p.bytes()
 	if p.bad {
-		return e, errors.New("an entry is not complete")
+		return e, errors.New("an entry is truncated")
 	}
 	if e.Request.Node != "" {
 		e.Command = bytes.Clone(text)
@@ -276,7 +275,7 @@ func parseEntry(p *parser, index raft.Index) (raft.Entry, error) {
 			e.Command = bytes.Clone(p.rest)
 		}
 		if p.bad {
-			return e, fmt.Errorf("what is in entry %d cannot be read: it is no configuration", index)
+			return e, fmt.Errorf("entry %d has a malformed configuration", index)
 		}
 	}
 	return e, nil

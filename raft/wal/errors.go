@@ -5,38 +5,41 @@ import (
 	"fmt"
 )
 
-// ErrLocked says that another process uses the directory.
+// ErrLocked means that another process uses the directory.
 var ErrLocked = errors.New("another process uses this data directory")
 
-// DamageError says that a file is not what was written, in a place that cannot have been torn by a
-// crash. The file is as it was found.
+// DamageError reports corruption in a part of a file that no crash can have torn. The file is left
+// unchanged.
 type DamageError struct {
-	// File is the path, Offset the place of the first byte of the record that cannot be read.
+	// File is the file's path, and Offset the start of the record that cannot be read.
 	File   string
 	Offset int64
-	// Why says what is wrong there.
+	// Why describes the corruption.
 	Why string
 }
 
 // Error says where the damage is and what to do, in one line.
 func (e *DamageError) Error() string {
-	return fmt.Sprintf("wal: %s is damaged at byte %d: %s. Nothing was changed. What follows was durable and may have been promised to other "+
-		"nodes, so this node must not go on without it: restore the directory from a copy made after its last sync, or remove this node from the "+
-		"cluster and let a new one join with an empty directory", e.File, e.Offset, e.Why)
+	return fmt.Sprintf("wal: %s is damaged at byte %d: %s. Nothing was changed. "+
+		"The data from there on was durable and may have been acknowledged to other nodes, "+
+		"so this node must not run without it: restore the directory from a copy made after its "+
+		"last sync, or remove this node from the cluster and let a new one join with an empty "+
+		"directory", e.File, e.Offset, e.Why)
 }
 
-// ErrDeleted says that there was a log in a directory, and is none.
-var ErrDeleted = errors.New("the log of this node has been deleted, and with it what it has promised to others: put it back from a copy made after its last sync, " +
+// ErrDeleted means that a directory once had a log, and no longer has one.
+var ErrDeleted = errors.New("the log of this node has been deleted, including its vote and the " +
+	"entries that it acknowledged: restore it from a copy made after its last sync, " +
 	"or remove this node from the cluster and let a new one join with an empty directory")
 
-// IdentityError says that a directory belongs to somebody else.
+// IdentityError reports that a directory belongs to another node or cluster.
 type IdentityError struct {
-	// Dir is the directory; What names what is different: node or cluster; Found is whose it
-	// is, and Want who asked.
+	// Dir is the directory. What names the field that differs, "node" or "cluster". Found is the
+	// stored value, and Want the caller's.
 	Dir, What, Found, Want string
 }
 
-// Error says in one line whose the directory is.
+// Error names the directory's node or cluster, in one line.
 func (e *IdentityError) Error() string {
 	return fmt.Sprintf("wal: data directory %s belongs to %s %q, not to %q: nothing was changed; "+
 		"correct the name of the %[2]s, or give another directory", e.Dir, e.What, e.Found, e.Want)

@@ -12,8 +12,8 @@ const FormatVersion = formatVersion
 // NameOf is the name of a generation's file.
 var NameOf = nameOf
 
-// Reseal makes the checksums of a file right as far as its lengths make sense, so that a fuzzer
-// gets behind them.
+// Reseal corrects the checksums of a file as far as its record lengths are valid, so that a fuzzer
+// reaches the code after the checksum tests.
 func Reseal(content []byte, generation uint64) []byte {
 	content = append([]byte(nil), content...)
 	if len(content) > 3 && content[3] == format2 { // its bodies are parsed by the same code
@@ -22,7 +22,7 @@ func Reseal(content []byte, generation uint64) []byte {
 	for at := 0; len(content)-at >= headerSize; {
 		h := content[at : at+headerSize]
 		length := int64(binary.LittleEndian.Uint32(h[4:]))
-		if h[0] == 0 || length > int64(len(content)-at-headerSize) { // room, or no whole record
+		if h[0] == 0 || length > int64(len(content)-at-headerSize) { // zeros, or a partial record
 			break
 		}
 		binary.LittleEndian.PutUint64(h[16:], uint64(at))
@@ -33,7 +33,7 @@ func Reseal(content []byte, generation uint64) []byte {
 	return content
 }
 
-// Records returns where the records of a sound file begin.
+// Records returns the offsets of the records in an intact file.
 func Records(content []byte) (starts []int) {
 	for at := 0; at < len(content) && content[at] != 0; at += headerSize + int(binary.LittleEndian.Uint32(content[at+4:])) {
 		starts = append(starts, at)
@@ -41,8 +41,8 @@ func Records(content []byte) (starts []int) {
 	return starts
 }
 
-// Downgrade returns a sound file in the format of an earlier release. scripts/compat has files that
-// the releases themselves wrote.
+// Downgrade returns an intact file in the format of an earlier release. scripts/compat has files
+// that the releases themselves wrote.
 func Downgrade(content []byte, generation uint64, version byte) (out []byte) {
 	moved := map[uint64]uint64{} // old offsets of the records, by new ones
 	for _, at := range Records(content) {

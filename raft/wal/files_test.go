@@ -14,8 +14,8 @@ import (
 	"maelraft/raft/wal"
 )
 
-// A process that may open no further file cannot begin a generation. That ends when others have
-// been closed: nothing is lost by waiting for it, and the log goes on.
+// A process without free file descriptors cannot create a generation. The error is temporary:
+// nothing is lost, and a retry succeeds.
 func TestTooManyOpenFiles(t *testing.T) {
 	path, dir, s := realDir(t)
 	var limit syscall.Rlimit

@@ -39,7 +39,7 @@ type Format2 struct {
 	Entries  []raft.Entry
 }
 
-// convert brings contents of format 2 into today's terms.
+// convert converts contents of format 2 to the current format.
 func (o Options) convert(c *contents) error {
 	old := Format2{c.identity.Node, c.identity.Cluster, c.run, c.saved.Snapshot, c.saved.Entries}
 	for i := range old.Entries {

@@ -2,33 +2,33 @@ package wal
 
 import "io"
 
-// FS is a directory. Names are plain, without a path. Tests put one in its place that loses what
-// was not synced.
+// FS is a directory. File names have no path. Tests substitute an implementation that loses
+// unsynced data.
 type FS interface {
-	// Lock makes sure that nobody else uses the directory until the result is closed, or fails with
-	// ErrLocked.
+	// Lock gives the caller exclusive use of the directory until the result is closed. It fails
+	// with ErrLocked if the directory is in use.
 	Lock() (io.Closer, error)
 	// List returns the names of all files.
 	List() ([]string, error)
-	// Locked says whether somebody holds the lock. It changes nothing.
+	// Locked reports whether the lock is held. It changes nothing.
 	Locked() (bool, error)
-	// View opens a file that exists, to be read only. The error is fs.ErrNotExist if there is none.
+	// View opens an existing file read-only. The error is fs.ErrNotExist if there is none.
 	View(name string) (View, error)
-	// Open opens a file that exists, to be read and appended to.
+	// Open opens an existing file for reading and appending.
 	Open(name string) (File, error)
-	// Create makes an empty file, in the place of another if there is one.
+	// Create creates an empty file, replacing any file of that name.
 	Create(name string) (File, error)
-	// Rename gives a file another name, in the place of another file if there is one.
+	// Rename renames a file, replacing any file with the new name.
 	Rename(from, to string) error
 	// Remove removes a file.
 	Remove(name string) error
-	// SyncDir makes the names durable: what Create, Rename and Remove did.
+	// SyncDir makes the effects of Create, Rename and Remove durable.
 	SyncDir() error
-	// Path returns the name of a file as a person would write it.
+	// Path returns the full path of a file, for messages.
 	Path(name string) string
 }
 
-// View is a file that is open to be read.
+// View is a file that is open for reading.
 type View interface {
 	io.ReaderAt
 	io.Closer
@@ -36,12 +36,12 @@ type View interface {
 	Size() (int64, error)
 }
 
-// maxRoom is how many zeros a file may have behind what was written.
-const maxRoom = 1 << 20
+// maxPadding is how many preallocated zeros may follow the data of a file.
+const maxPadding = 1 << 20
 
-// File is an open file. Write appends to what was written, or to where Truncate has cut the file,
-// and may leave up to maxRoom zeros behind that. An error of Write or Create is raft.ErrFull if
-// there is no room, and then part of the bytes may have been written.
+// File is an open file. Write appends to the written data, or at the length set by Truncate, and
+// may leave up to 1 MiB of zeros after it. Write and FS.Create return raft.ErrFull if there is no
+// space; a failed Write may have written some of the bytes.
 //
 // A File should also be an io.WriterAt. Open uses that to write the end of the log again, and
 // otherwise copies the whole log.

@@ -12,27 +12,27 @@ import (
 )
 
 const (
-	// maxUnsynced is how many bytes of a new generation are written before they are synced. Whoever
-	// syncs the log meanwhile waits for all that the disk has not taken yet.
+	// maxUnsynced is how many bytes of a new generation are written between syncs. A concurrent
+	// sync of the log has to wait for all data that the disk has not yet written.
 	maxUnsynced = 8 << 20
-	// prefix and digits make the name of a generation: log-0000000001.
+	// prefix and digits form the name of a generation: log-0000000001.
 	prefix = "log-"
 	digits = 10
-	// suffix marks a generation that is not complete, and counts for nothing.
+	// suffix marks an unfinished generation, which Open ignores and removes.
 	suffix = ".new"
-	// note is a file that says that there is or was a generation, to us as well as to people.
-	note     = "README"
-	noteText = "This directory is the memory of one node of a cluster: what it has promised to others. Delete all of it, when the node has left " +
-		"the cluster for good, or nothing.\n"
+	// markerFile shows that the directory has or had a generation. Its text warns the operator.
+	markerFile = "README"
+	noteText   = "This directory holds the vote and the log of one node of a cluster. Never delete " +
+		"single files. Delete the whole directory only after the node has left the cluster.\n"
 )
 
 func nameOf(generation uint64) string { return fmt.Sprintf("%s%0*d", prefix, digits, generation) }
 
-// files is what stands in a directory.
+// files classifies the files of a directory.
 type files struct {
 	generations []uint64 // in order
 	unfinished  []string
-	used        bool // there has been a generation
+	used        bool // the marker file exists
 }
 
 func list(fs FS) (files, error) {
@@ -41,7 +41,7 @@ func list(fs FS) (files, error) {
 	if err != nil {
 		return f, fmt.Errorf("wal: %w", err)
 	}
-	f.used = slices.Contains(names, note)
+	f.used = slices.Contains(names, markerFile)
 	for _, name := range names {
 		number, complete := strings.CutPrefix(name, prefix)
 		if !complete {
@@ -62,7 +62,7 @@ func list(fs FS) (files, error) {
 
 func (f files) newest() uint64 { return f.generations[len(f.generations)-1] }
 
-// outdated are the files that nobody needs once the newest generation is known to be sound.
+// outdated returns the files that can be removed once the newest generation has been verified.
 func (f files) outdated() []string {
 	var names []string
 	for _, g := range f.generations[:max(len(f.generations), 1)-1] {
@@ -71,18 +71,19 @@ func (f files) outdated() []string {
 	return append(names, f.unfinished...)
 }
 
-// beginning is what the next generation begins with.
-type beginning struct {
+// head is the initial contents of a new generation.
+type head struct {
 	identity Identity
 	snapshot raft.Snapshot
 	state    state
-	kept     []place // in the present file
+	kept     []location // entries to copy from the current file
 	entries  []raft.Entry
 }
 
-// compact puts a snapshot in the place of what it stands for, together with the rest of the batch.
+// compact writes an update with a snapshot as a new generation, without the entries that the
+// snapshot covers.
 func (s *Storage) compact(c raft.Update) error {
-	b := beginning{s.Identity, *c.Snapshot, s.state.with(c), s.behind(*c.Snapshot), c.Entries}
+	b := head{s.Identity, *c.Snapshot, s.state.with(c), s.retainedAfter(*c.Snapshot), c.Entries}
 	if s.recordsVoters(c) {
 		b.identity.Voters = c.Members
 	}
@@ -98,36 +99,36 @@ func (s *Storage) recordsVoters(c raft.Update) bool {
 	return len(s.Identity.Voters) == 0 && len(c.Members) > 0
 }
 
-// behind returns the places of the entries that stay when a snapshot comes.
-func (s *Storage) behind(snapshot raft.Snapshot) []place {
+// retainedAfter returns the locations of the entries that remain valid after a snapshot.
+func (s *Storage) retainedAfter(snapshot raft.Snapshot) []location {
 	i := int(snapshot.Index - s.snapshot.Index)
 	switch {
 	case i == 0 && snapshot.Term == s.snapshot.Term:
-		return s.places
-	case i >= 1 && i <= len(s.places) && s.places[i-1].term == snapshot.Term:
-		return s.places[i:]
+		return s.locations
+	case i >= 1 && i <= len(s.locations) && s.locations[i-1].term == snapshot.Term:
+		return s.locations[i:]
 	}
 	return nil
 }
 
-// next makes the next generation and changes over to it. The old file is removed last: at every
-// moment there is one that is whole.
-func (s *Storage) next(b beginning) error {
+// next writes the next generation and switches to it. It removes the old file last, so that a
+// complete generation exists at every moment.
+func (s *Storage) next(b head) error {
 	d := s.takeStaged(b)
 	var err error
 	if d == nil {
 		d, err = s.newDraft(nameOf(s.generation+1)+suffix, s.generation+1, b.identity, b.snapshot)
 	}
-	var places []place
+	var locations []location
 	if err == nil {
-		places, err = s.finish(d, b)
+		locations, err = s.finish(d, b)
 	}
 	name := nameOf(s.generation + 1)
 	if err == nil {
 		err = s.FS.Rename(d.name, name)
 	}
 	if err != nil {
-		s.discard(d) // or the next Open does
+		s.discard(d) // if this fails, the next Open removes it
 		if errors.Is(err, raft.ErrFull) {
 			return fmt.Errorf("wal: %s: %w", s.FS.Path(name), err)
 		}
@@ -140,18 +141,18 @@ func (s *Storage) next(b beginning) error {
 	}
 	s.size, s.synced, s.noRewriteBefore = d.to.base, d.to.base, 0
 	s.Identity, s.state = b.identity, b.state
-	s.begin(b.snapshot, places)
+	s.resetIndex(b.snapshot, locations)
 	s.discard(s.stage.follow(s.generation, b.identity, b.snapshot.Index))
 	if old != nil {
 		if err := errors.Join(old.Close(), s.FS.Remove(oldName)); err != nil {
-			s.Log.Warn("a file that is not needed any more stays until the next start", "error", err)
+			s.Log.Warn("cannot remove an obsolete file; the next start will remove it", "error", err)
 		}
 	}
 	return nil
 }
 
-// draft is the file of a generation to be, with as much in it as can be known before the Write that
-// makes it one: whose it is, and the snapshot.
+// draft is the file of a future generation. It holds what is known before the Write that completes
+// it: the identity and the snapshot.
 type draft struct {
 	name     string
 	file     File
@@ -161,7 +162,7 @@ type draft struct {
 	snapshot raft.Snapshot
 }
 
-// flush writes what has been composed.
+// flush writes the buffered records to the file.
 func (d *draft) flush() error {
 	_, err := d.file.Write(d.to.buffer)
 	d.to.base, d.to.buffer = d.to.base+int64(len(d.to.buffer)), d.to.buffer[:0]
@@ -171,8 +172,8 @@ func (d *draft) flush() error {
 	return err
 }
 
-// newDraft begins a file. It uses nothing that Write changes. If it fails there may be a file all
-// the same, to be discarded.
+// newDraft creates a draft. It uses no state that Write modifies, so Stage may call it. On an error
+// it may still return a draft, which the caller must discard.
 func (s *Storage) newDraft(
 	name string, generation uint64, id Identity, snapshot raft.Snapshot,
 ) (*draft, error) {
@@ -205,9 +206,9 @@ func (s *Storage) discard(d *draft) {
 	}
 }
 
-// finish writes the rest of a generation's beginning, and makes it durable.
-func (s *Storage) finish(d *draft, b beginning) ([]place, error) {
-	places, err := s.carry(d, b)
+// finish writes the rest of a generation's head, and syncs the file.
+func (s *Storage) finish(d *draft, b head) ([]location, error) {
+	locations, err := s.copyEntries(d, b)
 	if err != nil {
 		return nil, err
 	}
@@ -219,14 +220,14 @@ func (s *Storage) finish(d *draft, b beginning) ([]place, error) {
 	if err := d.flush(); err != nil {
 		return nil, err
 	}
-	return append(places, fresh...), d.file.Sync()
+	return append(locations, fresh...), d.file.Sync()
 }
 
-// carry takes entries over from the present file, as they stand there.
-func (s *Storage) carry(d *draft, b beginning) ([]place, error) {
-	var places []place
+// copyEntries copies the retained entries from the current file, byte for byte.
+func (s *Storage) copyEntries(d *draft, b head) ([]location, error) {
+	var locations []location
 	for kept := b.kept; len(kept) > 0; {
-		first := b.snapshot.Index + 1 + raft.Index(len(places))
+		first := b.snapshot.Index + 1 + raft.Index(len(locations))
 		part, err := d.to.batch(b.state, first, len(kept), func(buffer []byte, i int) ([]byte, error) {
 			at := len(buffer)
 			buffer = append(buffer, make([]byte, kept[i].size)...)
@@ -234,7 +235,7 @@ func (s *Storage) carry(d *draft, b beginning) ([]place, error) {
 				return buffer, err
 			}
 			if crc32.Checksum(buffer[at:], castagnoli) != kept[i].sum {
-				return buffer, fmt.Errorf("the entry at byte %d is not what was written", kept[i].offset)
+				return buffer, fmt.Errorf("the entry at byte %d has a wrong checksum", kept[i].offset)
 			}
 			return buffer, nil
 		})
@@ -244,10 +245,10 @@ func (s *Storage) carry(d *draft, b beginning) ([]place, error) {
 		for i := range part {
 			part[i].term = kept[i].term
 		}
-		places, kept = append(places, part...), kept[len(part):]
+		locations, kept = append(locations, part...), kept[len(part):]
 		if err := d.flush(); err != nil {
 			return nil, err
 		}
 	}
-	return places, nil
+	return locations, nil
 }

@@ -14,23 +14,22 @@ import (
 	"maelraft/raft"
 )
 
-// inspectTries is how often an inspection looks for the newest generation again, because the node
-// has replaced it meanwhile.
+// inspectTries limits the attempts to open the newest generation, which a running node may replace
+// at any time.
 const inspectTries = 10
 
-// Inspect writes what is in a directory for a person to read: of the entries those with a
-// configuration, or all if asked for. It changes nothing, needs no more than the permission to
-// read, and may be used while a node runs; then it says so, and may see half of the last batch. The
-// error is a
-// *DamageError if a file is damaged.
+// Inspect writes a description of a directory for an operator. It lists the configuration entries,
+// or all entries if withEntries is set. It changes nothing and needs only read permission. If a
+// node is running, the output says so, and the last batch may be incomplete. The error is a
+// *DamageError if a file is corrupt.
 func Inspect(dir FS, out io.Writer, withEntries bool) error {
 	fmt.Fprintf(out, "directory   %s\n", dir.Path(""))
 	inUse, err := dir.Locked()
 	switch {
 	case err != nil:
-		fmt.Fprintf(out, "in use      cannot be told: %v\n", err)
+		fmt.Fprintf(out, "in use      unknown: %v\n", err)
 	case inUse:
-		fmt.Fprintln(out, "in use      by a running node: what it writes at this moment may be missing below, or half there")
+		fmt.Fprintln(out, "in use      by a running node: its latest writes may be missing or incomplete below")
 	}
 	files, f, err := viewNewest(dir)
 	if err != nil {
@@ -53,17 +52,17 @@ func Inspect(dir FS, out io.Writer, withEntries bool) error {
 	}
 	for _, old := range files.outdated() {
 		if inUse && strings.HasSuffix(old, suffix) {
-			fmt.Fprintf(out, "under way   %s, the next generation\n", old)
+			fmt.Fprintf(out, "in progress %s, the next generation\n", old)
 			continue
 		}
-		fmt.Fprintf(out, "left over   %s, which %s removes\n", old, whoever(inUse))
+		fmt.Fprintf(out, "left over   %s, which %s removes\n", old, remover(inUse))
 	}
-	c.judge(out, err, inUse)
+	c.describeChecksums(out, err, inUse)
 	return errors.Join(err, f.Close())
 }
 
-// Whose returns whose a directory is, which takes a moment however much is there. It returns the
-// zero Identity if there is nothing.
+// Whose returns the identity stored in a directory, or the zero Identity if it has no log. It reads
+// only the first record.
 func Whose(dir FS) (Identity, error) {
 	files, f, err := viewNewest(dir)
 	if err != nil || f == nil {
@@ -75,7 +74,7 @@ func Whose(dir FS) (Identity, error) {
 		return Identity{}, err
 	}
 	c := &contents{layout: layoutOf(f, files.newest())}
-	h, body, err := readRecord(&ahead{file: f, size: size}, size, c.layout, 0, nil)
+	h, body, err := readRecord(&readAhead{file: f, size: size}, size, c.layout, 0, nil)
 	if err == nil {
 		err = c.accept(h, body)
 	}
@@ -108,7 +107,7 @@ func Read(o Options) (raft.Saved, error) {
 	return c.result(), nil
 }
 
-// viewNewest opens the newest generation, or nothing if there is none.
+// viewNewest opens the newest generation. It returns a nil View if there is none.
 func viewNewest(dir FS) (files, View, error) {
 	for try := 1; ; try++ {
 		files, err := list(dir)
@@ -125,16 +124,16 @@ func viewNewest(dir FS) (files, View, error) {
 	}
 }
 
-// whoever cleans up.
-func whoever(inUse bool) string {
+// remover describes what will remove an obsolete file.
+func remover(inUse bool) string {
 	if inUse {
 		return "the running node, or else the next start,"
 	}
 	return "the next start"
 }
 
-// judge says what the checksums say.
-func (c *contents) judge(out io.Writer, err error, inUse bool) {
+// describeChecksums writes the result of verifying the records.
+func (c *contents) describeChecksums(out io.Writer, err error, inUse bool) {
 	damage := (*DamageError)(nil)
 	switch {
 	case errors.As(err, &damage):
@@ -149,7 +148,7 @@ func (c *contents) judge(out io.Writer, err error, inUse bool) {
 	}
 }
 
-// describe writes what there is, up to where it could be read.
+// describe writes a summary of the contents, as far as they could be read.
 func (c *contents) describe(out io.Writer, name string) {
 	fmt.Fprintf(out, "node        %s of cluster %s", c.identity.Node, c.identity.Cluster)
 	if len(c.identity.Voters) > 0 {
@@ -164,9 +163,10 @@ func (c *contents) describe(out io.Writer, name string) {
 	if vote == "" {
 		vote = "nobody"
 	}
-	fmt.Fprintf(out, "term        %d, vote for %s, life %d\n", c.saved.Term, vote, c.saved.Lives)
+	fmt.Fprintf(out, "term        %d, vote for %s, incarnation %d\n", c.saved.Term, vote, c.saved.Lives)
 	if c.torn != "" && c.rescued != c.state() {
-		fmt.Fprintf(out, "            behind the torn place: term %d, vote for %q, life %d, which count\n", c.rescued.Term, c.rescued.VotedFor, c.rescued.lives)
+		fmt.Fprintf(out, "            recovered after the torn write: term %d, vote for %q, incarnation %d\n",
+			c.rescued.Term, c.rescued.VotedFor, c.rescued.incarnation)
 	}
 	if s := c.saved.Snapshot; s.Index > 0 {
 		fmt.Fprintf(out, "snapshot    up to entry %d of term %d, %d bytes\n", s.Index, s.Term, len(s.State))

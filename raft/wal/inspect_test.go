@@ -15,12 +15,11 @@ import (
 	"maelraft/raft/wal/simfs"
 )
 
-// viewOnly is a directory in which nothing but looking works: everything else is a nil FS and
-// panics.
+// viewOnly is a read-only directory. Every other method calls a nil FS and panics.
 type viewOnly struct {
 	wal.FS
 	of *simfs.FS
-	// gone are generations that are listed, and have been replaced when somebody opens them.
+	// gone lists generations that List reports once, as if they were replaced before View.
 	gone []string
 }
 
@@ -57,9 +56,8 @@ func inspected(t *testing.T, dir wal.FS, withEntries bool) string {
 	return out.String()
 }
 
-// TestInspectChangesNothing: an inspection only looks, and finds the newest generation although the
-// node has just replaced the one that was listed. It shows configurations also to those who do not
-// want all entries.
+// TestInspectChangesNothing: Inspect only reads, and finds the newest generation even if the node
+// has just replaced the listed one. It shows configurations even without withEntries.
 func TestInspectChangesNothing(t *testing.T) {
 	of := simfs.New(whole(t))
 	inspect(t, &viewOnly{of: of, gone: []string{wal.NameOf(9)}}, "checksums   good", "entry       25 term 4")
@@ -81,8 +79,8 @@ func TestInspectChangesNothing(t *testing.T) {
 	inspect(t, &viewOnly{of: simfs.New(nil)}, "empty: no log was found")
 }
 
-// TestInspectBesideANode: it says that a node runs, keeps none from running, and does not take half
-// a batch for what the next start will cut off.
+// TestInspectBesideANode: Inspect reports a running node, does not block one from starting, and
+// does not report a partial batch as certainly torn.
 func TestInspectBesideANode(t *testing.T) {
 	of := simfs.New(whole(t))
 	s, _, err := open(of, io.Discard)
@@ -116,8 +114,7 @@ func TestInspectBesideANode(t *testing.T) {
 	}
 }
 
-// TestInspectWithoutWritePermission looks into a directory that its user may only read, and one
-// that does not exist.
+// TestInspectWithoutWritePermission inspects a read-only directory, and one that does not exist.
 func TestInspectWithoutWritePermission(t *testing.T) {
 	above := t.TempDir()
 	path := filepath.Join(above, "data")
@@ -149,7 +146,7 @@ func TestInspectWithoutWritePermission(t *testing.T) {
 		t.Errorf("a directory that does not exist: %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(above, "nowhere")); err == nil {
-		t.Error("it exists now")
+		t.Error("Inspect created the directory")
 	}
 }
 

@@ -9,10 +9,10 @@ import (
 	"runtime"
 )
 
-// noLocks refuses every directory. A file that is made to say "in use" would survive a kill and
-// then keep the node from starting, or have to be taken for old on a guess; two processes on one
-// directory would each destroy what the other has promised. So there is no half lock here.
-var noLocks = fmt.Errorf("a data directory cannot be used on %s: the system has no flock, the lock that ends with its process. "+
+// noLocks makes every directory unusable on a system without flock. A lock file would survive a
+// kill, and then either block the restart or have to be declared stale by guessing. A wrong guess
+// lets two processes overwrite each other's acknowledged data, so there is no fallback.
+var noLocks = fmt.Errorf("a data directory cannot be used on %s: the system has no flock. "+
 	"Run the node without a data directory, or on Linux, macOS or a BSD", runtime.GOOS)
 
 const (
@@ -20,11 +20,11 @@ const (
 	shared
 )
 
-// lock is not called.
+// lock is never called.
 func lock(*os.File, int) error { return noLocks }
 
-// deleted is not asked.
+// deleted is never called.
 func deleted(fs.FileInfo) bool { return false }
 
-// isFull is not asked: nothing is ever written.
+// isFull is never called.
 func isFull(error) bool { return false }

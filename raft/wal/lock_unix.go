@@ -9,17 +9,17 @@ import (
 	"syscall"
 )
 
-// noLocks is why there is no lock on this system, or nil.
+// noLocks is the reason why this system cannot lock files, or nil.
 var noLocks error
 
-// exclusive is the lock of a node, shared the one of somebody who only asks.
+// A node takes the exclusive lock. Locked takes the shared one, to test for it.
 const (
 	exclusive = syscall.LOCK_EX
 	shared    = syscall.LOCK_SH
 )
 
-// lock takes a lock that the system gives back when the file is closed or the process ends, however
-// it ends.
+// lock takes a lock that the system releases when the file is closed or the process exits, even by
+// a kill.
 func lock(f *os.File, kind int) error {
 	err := syscall.Flock(int(f.Fd()), kind|syscall.LOCK_NB)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
@@ -28,14 +28,14 @@ func lock(f *os.File, kind int) error {
 	return err
 }
 
-// deleted says whether an open file has no name any more.
+// deleted reports whether an open file has been unlinked.
 func deleted(info fs.FileInfo) bool {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	return ok && stat.Nlink == 0
 }
 
-// isFull says that an error ends when somebody makes room: on the disk, or among the files that a
-// process or a machine may have open.
+// isFull reports whether an error is a lack of disk space or of file descriptors, which may be
+// temporary.
 func isFull(err error) bool {
 	var why syscall.Errno
 	errors.As(err, &why)

@@ -9,11 +9,11 @@ const (
 )
 
 // layoutOf returns the layout that the first header of a file announces. If that is not one of an
-// earlier release it returns the present one, and reading the first record reports what is wrong.
+// earlier release it returns the current one, and reading the first record reports what is wrong.
 func layoutOf(f View, generation uint64) layout {
-	var start [len(mark) + 1]byte
+	var start [len(magic) + 1]byte
 	n, _ := f.ReadAt(start[:], 0)
-	if version := start[len(mark)]; n == len(start) && (version == format2 || version == format7) {
+	if version := start[len(magic)]; n == len(start) && (version == format2 || version == format7) {
 		return layout{version, generation}
 	}
 	return layout{formatVersion, generation}

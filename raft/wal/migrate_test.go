@@ -19,8 +19,8 @@ import (
 	"maelraft/scripts/short"
 )
 
-// forEachOldFormat runs a test on what the script leaves in each released format, and says what
-// must be loaded from it.
+// forEachOldFormat runs a test on the script's directory in each released format, with the state
+// that it must load.
 func forEachOldFormat(t *testing.T, test func(t *testing.T, image map[string][]byte, want raft.Saved)) {
 	for _, version := range []byte{2, 7} {
 		t.Run(fmt.Sprint("format ", version), func(t *testing.T) {
@@ -96,8 +96,8 @@ func TestMigrationSurvivesFaults(t *testing.T) {
 	})
 }
 
-// TestMigrationOfATornOrDamagedLog: a torn end is cut off but for the vote behind it, and damage is
-// refused without a change.
+// TestMigrationOfATornOrDamagedLog: a torn tail is truncated but the vote after it is recovered,
+// and a corrupt file is refused and left unchanged.
 func TestMigrationOfATornOrDamagedLog(t *testing.T) {
 	forEachOldFormat(t, func(t *testing.T, image map[string][]byte, want raft.Saved) {
 		content := image[wal.NameOf(4)]

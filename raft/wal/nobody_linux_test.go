@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// asNobody does something with the permissions of a user who owns nothing, if the test has the
-// right to become one; else it is none whom permissions do not bind.
+// asNobody runs a function with the file permissions of the user "nobody" if the test runs as root.
+// Any other user is subject to permissions already.
 func asNobody(t *testing.T, do func()) {
 	t.Helper()
 	if os.Getuid() != 0 {
@@ -16,7 +16,7 @@ func asNobody(t *testing.T, do func()) {
 		return
 	}
 	const nobody = 65534
-	runtime.LockOSThread() // the user for files belongs to the thread
+	runtime.LockOSThread() // setfsuid applies to one thread
 	defer runtime.UnlockOSThread()
 	if err := syscall.Setfsuid(nobody); err != nil {
 		t.Fatal(err)

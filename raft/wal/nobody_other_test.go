@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// asNobody does something unless the test runs as a user whom permissions do not bind.
+// asNobody runs a function, or skips the test if the user is exempt from permissions.
 func asNobody(t *testing.T, do func()) {
 	t.Helper()
 	if os.Getuid() <= 0 {

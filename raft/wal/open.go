@@ -8,11 +8,11 @@ import (
 	"maelraft/raft"
 )
 
-// Open locks a directory and reads what is there; an empty one becomes its caller's. It returns
-// ErrLocked, an *IdentityError or a *DamageError if the directory is not to be used, and then it
-// has changed nothing. A torn end is cut off and logged. A directory of an earlier release is
-// migrated, which needs room for a second copy of its contents; without that room the error is
-// raft.ErrFull and the directory keeps its format.
+// Open locks a directory and reads it. An empty directory gets the caller's identity. If the
+// directory must not be used, Open changes nothing and returns ErrLocked, ErrDeleted, an
+// *IdentityError or a *DamageError. It truncates a torn tail, with a warning. It migrates a
+// directory of an earlier release, which needs space for a second copy of the contents; without
+// that space the error is raft.ErrFull and the directory keeps its format.
 func Open(o Options) (*Storage, error) {
 	s := &Storage{Options: o.withDefaults()}
 	var err error
@@ -35,7 +35,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// recover makes the storage what the newest generation says.
+// recover loads the newest generation, or creates the first one.
 func (s *Storage) recover() error {
 	files, err := list(s.FS)
 	if err != nil {
@@ -48,7 +48,7 @@ func (s *Storage) recover() error {
 	case files.used:
 		err = fmt.Errorf("wal: %s: %w", s.FS.Path(""), ErrDeleted)
 	default:
-		err = s.next(beginning{identity: s.Identity})
+		err = s.next(head{identity: s.Identity})
 	}
 	if err == nil && !files.used {
 		err = s.markUsed()
@@ -56,7 +56,7 @@ func (s *Storage) recover() error {
 	if err != nil {
 		return err
 	}
-	if files, err = list(s.FS); err != nil { // an unfinished first generation has been written over
+	if files, err = list(s.FS); err != nil { // next may have replaced an unfinished file
 		return err
 	}
 	return s.remove(files.outdated())
@@ -73,13 +73,13 @@ func (s *Storage) remove(names []string) error {
 	return nil
 }
 
-// markUsed leaves a note that there has been a log, when there is one: a node that finds the note
-// alone has been robbed of its memory.
+// markUsed creates the marker file, once a generation exists. A marker without a generation shows
+// that the log has been deleted.
 func (s *Storage) markUsed() error {
-	f, err := s.FS.Create(note)
+	f, err := s.FS.Create(markerFile)
 	if err == nil {
 		_, err = f.Write([]byte(noteText))
-		cut := f.Truncate(int64(len(noteText))) // people read it, without the zeros behind it
+		cut := f.Truncate(int64(len(noteText))) // remove the preallocated zeros
 		err = errors.Join(err, cut, f.Close(), s.FS.SyncDir())
 	}
 	if err != nil {
@@ -107,7 +107,8 @@ func (s *Storage) open(found files) error {
 	return nil
 }
 
-// read returns the contents of a generation, in today's terms, if it belongs to the caller.
+// read returns the contents of a generation, converted to the current format. It fails if they
+// belong to another node.
 func (o Options) read(f View, generation uint64) (*contents, error) {
 	c, err := replay(f, o.FS.Path(nameOf(generation)), generation, o.Log)
 	if c.version == format2 {
@@ -119,8 +120,8 @@ func (o Options) read(f View, generation uint64) (*contents, error) {
 		}
 	}
 	if c.records > 0 { // damage in another node's directory is not ours to report
-		if whose := o.Identity.check(c.identity, o.FS.Path("")); whose != nil {
-			return nil, whose
+		if mismatch := o.Identity.check(c.identity, o.FS.Path("")); mismatch != nil {
+			return nil, mismatch
 		}
 	}
 	return c, err
@@ -133,7 +134,7 @@ func (c *contents) result() raft.Saved {
 	return saved
 }
 
-// check says whether a directory is ours.
+// check returns an *IdentityError if the identity found in a directory is not id.
 func (id Identity) check(found Identity, dir string) error {
 	switch {
 	case found.Node != id.Node:

@@ -21,8 +21,8 @@ import (
 	"maelraft/scripts/short"
 )
 
-// TestLikeMemory: a storage that is closed and opened at any time, or loses its power right behind
-// a sync, has what driver.MemoryStorage has.
+// TestLikeMemory: after a reopen at any time, or a power cut directly after a sync, the storage has
+// the same contents as a driver.MemoryStorage.
 func TestLikeMemory(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		fs := simfs.New(nil)
@@ -63,7 +63,7 @@ func TestLikeMemory(t *testing.T) {
 	})
 }
 
-// drawStage stages the snapshot that comes, or one that does not.
+// drawStage may stage the update's snapshot, or a different one that is never written.
 func drawStage(t *rapid.T, s *wal.Storage, c update, saved raft.Saved) {
 	staged := c.Snapshot
 	switch rapid.IntRange(0, 3).Draw(t, "staged") {
@@ -79,7 +79,7 @@ func drawStage(t *rapid.T, s *wal.Storage, c update, saved raft.Saved) {
 	}
 }
 
-// drawUpdate draws what can follow a state.
+// drawUpdate draws a valid update for a state.
 func drawUpdate(t *rapid.T, saved raft.Saved) update {
 	var c update
 	base, last := saved.Snapshot.Index, saved.Snapshot.Index+raft.Index(len(saved.Entries))
@@ -161,8 +161,9 @@ func TestLargeBatches(t *testing.T) {
 	}
 }
 
-// TestNonsenseIsNotWritten: what cannot be meant is refused, and nothing of it is stored.
-func TestNonsenseIsNotWritten(t *testing.T) {
+// TestInvalidUpdateIsNotWritten: an update that does not fit the log is refused, and none of it is
+// stored.
+func TestInvalidUpdateIsNotWritten(t *testing.T) {
 	fs := simfs.New(whole(t))
 	s, want, err := open(fs, io.Discard)
 	if err != nil {
@@ -177,7 +178,7 @@ func TestNonsenseIsNotWritten(t *testing.T) {
 		{Entries: []raft.Entry{{Index: 26, Term: 5, Config: members(25, 5)}}},
 	} {
 		if err := s.Write(c); err == nil {
-			t.Errorf("took %+v", c)
+			t.Errorf("accepted %+v", c)
 		}
 	}
 	_ = s.Close()
@@ -186,12 +187,12 @@ func TestNonsenseIsNotWritten(t *testing.T) {
 	}
 }
 
-// TestOtherVersions: a file of an unreleased or later format is refused, which is told from damage,
-// and stays as it is.
+// TestOtherVersions: a file of an unreleased or later format is refused, is not reported as
+// corrupt, and stays unchanged.
 func TestOtherVersions(t *testing.T) {
 	for _, version := range []byte{0, 1, 3, 4, 5, 6, wal.FormatVersion + 1} {
 		content := slices.Clone(whole(t)[wal.NameOf(4)])
-		content[3] = version // whose headers may have been longer or shorter
+		content[3] = version // its headers may have another length
 		fs := simfs.New(map[string][]byte{wal.NameOf(4): content})
 		_, _, err := open(fs, io.Discard)
 		damage := (*wal.DamageError)(nil)
@@ -207,8 +208,8 @@ func TestOtherVersions(t *testing.T) {
 	}
 }
 
-// TestVoteBehindATornPlace: the second copy of term and vote counts where the first cannot be read.
-func TestVoteBehindATornPlace(t *testing.T) {
+// TestVoteAfterTornWrite: the second copy of the term and vote is used if the first is unreadable.
+func TestVoteAfterTornWrite(t *testing.T) {
 	image := whole(t)
 	states := model()
 	last := states[len(states)-1]
@@ -231,7 +232,7 @@ func TestVoteBehindATornPlace(t *testing.T) {
 	}
 }
 
-// TestRealFiles: the same on the file system of this machine, with every outcome of some crashes.
+// TestRealFiles opens, on the real file system, every state that a sample of crashes can leave.
 func TestRealFiles(t *testing.T) {
 	states := model()
 	for at := 1; ; at += 7 * min(short.Step, 2) { // a sample: real syncs take their time
@@ -240,7 +241,7 @@ func TestRealFiles(t *testing.T) {
 		s, _, err := open(fs, io.Discard)
 		begun, acknowledged := 0, 0
 		if err == nil {
-			begun, acknowledged, err = carryOut(s)
+			begun, acknowledged, err = runScript(s)
 		}
 		for _, image := range fs.Left() {
 			path := filepath.Join(t.TempDir(), "data")
@@ -278,8 +279,7 @@ func writeImage(t testing.TB, path string, image map[string][]byte) {
 	}
 }
 
-// TestWorkloadOnRealFiles: the script, on the file system of this machine, with a close and an open
-// at the end.
+// TestWorkloadOnRealFiles runs the script on the real file system, and then reopens the directory.
 func TestWorkloadOnRealFiles(t *testing.T) {
 	dir, err := wal.Dir(filepath.Join(t.TempDir(), "a", "b"))
 	if err != nil {
@@ -289,7 +289,7 @@ func TestWorkloadOnRealFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := carryOut(s); err != nil {
+	if _, _, err := runScript(s); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {
@@ -303,15 +303,15 @@ func TestWorkloadOnRealFiles(t *testing.T) {
 	if err := wal.Inspect(dir, &out, true); err != nil {
 		t.Fatal(err)
 	}
-	for _, line := range []string{"term        5, vote for n1, life 2", "snapshot    up to entry 20 of term 3", "members since entry 19: n1 n2 n3, outgoing n1 n2, learners n19.3, witnesses n2", "entries     21 to 25", "checksums   good"} {
+	for _, line := range []string{"term        5, vote for n1, incarnation 2", "snapshot    up to entry 20 of term 3", "members since entry 19: n1 n2 n3, outgoing n1 n2, learners n19.3, witnesses n2", "entries     21 to 25", "checksums   good"} {
 		if !strings.Contains(out.String(), line) {
 			t.Errorf("no %q in:\n%s", line, out.String())
 		}
 	}
 }
 
-// FuzzLoad reads anything as a log: it is refused or makes sense, and nothing that was refused is
-// changed.
+// FuzzLoad opens arbitrary bytes as a log. The result is a consistent log, or an error that leaves
+// the file unchanged.
 func FuzzLoad(f *testing.F) {
 	image := whole(f)[wal.NameOf(4)]
 	f.Add(image)
@@ -330,7 +330,7 @@ func FuzzLoad(f *testing.F) {
 		}
 		for i, e := range saved.Entries {
 			if e.Index != saved.Snapshot.Index+raft.Index(i)+1 {
-				t.Fatalf("entry %d at place %d behind %d", e.Index, i, saved.Snapshot.Index)
+				t.Fatalf("entry %d at position %d after index %d", e.Index, i, saved.Snapshot.Index)
 			}
 		}
 		_ = wal.Inspect(fs, io.Discard, true)

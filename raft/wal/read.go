@@ -14,39 +14,39 @@ import (
 const (
 	// readBuffer is how many bytes a replay reads at a time.
 	readBuffer = 1 << 20
-	// progressEvery is the time between two words to somebody who waits for a long log to be read.
+	// progressEvery is the interval between progress lines while a long log is read.
 	progressEvery = 2 * time.Second
 )
 
-// contents is what is in a file.
+// contents is the result of replaying a file.
 type contents struct {
 	layout
-	identity Identity
-	run      string // the name of the run, in format 2
-	saved    raft.Saved
-	pieces   [][]byte // of the snapshot's state, until they are joined
-	places   []place  // of saved.Entries
-	records  int
-	complete bool // its beginning is
-	// end is where the sound records end, size where the file does, torn what is between, if it is
-	// not room for more.
+	identity  Identity
+	run       string // the name of the run, in format 2
+	saved     raft.Saved
+	pieces    [][]byte   // of the snapshot's state, until they are joined
+	locations []location // of saved.Entries
+	records   int
+	complete  bool // the head has been read completely
+	// end is the end of the intact records, and size the length of the file. torn says why the
+	// bytes in between are not a record; it is empty if they are preallocated zeros.
 	end, size int64
 	torn      string
-	// head is where the beginning ends. proven is how much of the file is known to be durable: the
-	// beginning, and what a later record calls so.
+	// head is the end of the file's head. proven is the length known to be durable: the head, and
+	// whatever a later record declares durable.
 	head, proven int64
-	// rescued is the state together with what is behind a torn place.
+	// rescued is the state, joined with that of the intact records after a torn write.
 	rescued state
 }
 
 func (c *contents) state() state { return state{c.saved.HardState, c.saved.Lives, c.saved.LeaseFree} }
 
 func (c *contents) setState(s state) {
-	c.saved.HardState, c.saved.Lives, c.saved.LeaseFree = s.HardState, s.lives, s.leaseFree
+	c.saved.HardState, c.saved.Lives, c.saved.LeaseFree = s.HardState, s.incarnation, s.leaseFree
 }
 
-// replay reads a file. It returns a *DamageError, together with what was read up to there, if the
-// file is damaged.
+// replay reads a file. If the file is corrupt, it returns a *DamageError and the contents up to the
+// corruption.
 func replay(f View, path string, generation uint64, log *slog.Logger) (*contents, error) {
 	c := &contents{layout: layoutOf(f, generation)}
 	defer c.join()
@@ -55,15 +55,15 @@ func replay(f View, path string, generation uint64, log *slog.Logger) (*contents
 		return c, err
 	}
 	var body []byte
-	source := &ahead{file: f, size: c.size}
+	source := &readAhead{file: f, size: c.size}
 	for last := time.Now(); ; {
 		var h header
 		h, body, err = readRecord(source, c.size, c.layout, c.end, body)
 		if err == nil {
 			if why := c.accept(h, body); why != nil {
-				return c, &DamageError{path, c.end, "the record is whole, but " + why.Error()}
+				return c, &DamageError{path, c.end, "the checksums are correct, but " + why.Error()}
 			}
-		} else if err = c.stop(f, path, err); err != nil || c.torn != "" {
+		} else if err = c.classifyTail(f, path, err); err != nil || c.torn != "" {
 			return c, err
 		} else {
 			c.rescued = c.state()
@@ -79,7 +79,7 @@ func replay(f View, path string, generation uint64, log *slog.Logger) (*contents
 // accept replays the record that follows those read so far.
 func (c *contents) accept(h header, body []byte) error {
 	inHead := !c.complete
-	if err := c.take(body, c.end+c.headerSize()); err != nil {
+	if err := c.replayRecord(body, c.end+c.headerSize()); err != nil {
 		return err
 	}
 	c.proven = max(c.proven, min(h.synced, c.end))
@@ -91,8 +91,9 @@ func (c *contents) accept(h header, body []byte) error {
 	return nil
 }
 
-// stop decides what it means that no record begins where the last one ends.
-func (c *contents) stop(f View, path string, why error) error {
+// classifyTail decides why no valid record follows the last one: the end of the file, a torn write
+// (it sets c.torn), or corruption (it returns a *DamageError).
+func (c *contents) classifyTail(f View, path string, why error) error {
 	moved := movedError{}
 	switch {
 	case errors.As(why, &readFailure{}):
@@ -109,13 +110,12 @@ func (c *contents) stop(f View, path string, why error) error {
 	case errors.As(why, &moved):
 		return &DamageError{path, c.end, why.Error()}
 	}
-	if isRoom, err := onlyZeros(f, c.end, c.size); err != nil {
+	if isPadding, err := onlyZeros(f, c.end, c.size); err != nil {
 		return fmt.Errorf("wal: %s: %w", path, err)
-	} else if isRoom {
+	} else if isPadding {
 		return nil
 	}
-	// A later record that calls this place durable proves that it was not torn, and so does one
-	// that has moved.
+	// This is not a torn write if a later record declares this offset durable, or has been moved.
 	c.torn, c.rescued = why.Error(), c.state()
 	proof := int64(-1)
 	err := search(f, c.size, c.layout, c.end+1, func(offset int64, h header, body []byte) bool {
@@ -142,9 +142,9 @@ func (c *contents) stop(f View, path string, why error) error {
 	return nil
 }
 
-// onlyZeros says whether a file ends with as many zeros as a File may leave.
+// onlyZeros reports whether a range of a file can be preallocated zeros.
 func onlyZeros(f io.ReaderAt, from, to int64) (bool, error) {
-	if to-from > maxRoom {
+	if to-from > maxPadding {
 		return false, nil
 	}
 	rest := make([]byte, to-from)
@@ -154,21 +154,21 @@ func onlyZeros(f io.ReaderAt, from, to int64) (bool, error) {
 	return len(bytes.TrimLeft(rest, "\x00")) == 0, nil
 }
 
-// last is the index of the last entry, or of the snapshot.
+// last returns the index of the last entry, or of the snapshot if there is none.
 func (c *contents) last() raft.Index {
 	return c.saved.Snapshot.Index + raft.Index(len(c.saved.Entries))
 }
 
-// take replays a record whose body stands at an offset.
-func (c *contents) take(body []byte, offset int64) error {
+// replayRecord replays a record whose body starts at an offset.
+func (c *contents) replayRecord(body []byte, offset int64) error {
 	p := newParser(body)
 	k := p.kind()
 	if (k == kindStart) != (c.records == 0) || c.complete && k != kindBatch {
-		return fmt.Errorf("a record of kind %d does not belong there", k)
+		return fmt.Errorf("a record of kind %d is out of order", k)
 	}
 	switch k {
 	case kindStart:
-		p.uvarint() // the generation, which the checksum of the header knows too
+		p.uvarint() // the generation, which the header's checksum has already verified
 		c.identity = Identity{Node: p.text(), Cluster: p.text()}
 		if c.version == format2 {
 			c.run = p.text()
@@ -183,28 +183,28 @@ func (c *contents) take(body []byte, offset int64) error {
 	case kindComplete:
 		c.complete = true
 	case kindBatch:
-		return c.takeBatch(p, offset)
+		return c.replayBatch(p, offset)
 	default:
 		return fmt.Errorf("a record of kind %d is unknown", k)
 	}
 	if p.bad {
-		return errors.New("it says too little")
+		return errors.New("its body is truncated")
 	}
 	return nil
 }
 
-// join puts the pieces of the state together. If it grew with each, it would be copied five times.
+// join concatenates the pieces of the snapshot once. Appending each piece as it is read would copy
+// the state about five times.
 func (c *contents) join() {
 	c.saved.Snapshot.State, c.pieces = bytes.Join(c.pieces, nil), nil
 }
 
-// takeBatch replays a batch. What was stored at the index of its first entry or behind it is
-// replaced.
-func (c *contents) takeBatch(p *parser, offset int64) error {
+// replayBatch replays a batch record. Its entries replace the log from the first one's index on.
+func (c *contents) replayBatch(p *parser, offset int64) error {
 	s := p.state(c.version)
 	first := raft.Index(p.uvarint())
 	if p.bad {
-		return errors.New("it says too little")
+		return errors.New("its body is truncated")
 	}
 	c.setState(s)
 	if len(p.rest) == 0 {
@@ -214,22 +214,22 @@ func (c *contents) takeBatch(p *parser, offset int64) error {
 		return fmt.Errorf("entry %d does not follow entry %d", first, c.last())
 	}
 	keep := first - c.saved.Snapshot.Index - 1
-	c.saved.Entries, c.places = c.saved.Entries[:keep], c.places[:keep]
+	c.saved.Entries, c.locations = c.saved.Entries[:keep], c.locations[:keep]
 	for index := first; len(p.rest) > 0; index++ {
 		from := p.at()
 		e, err := parseEntry(p, index)
 		if err != nil {
 			return err
 		}
-		at := newPlace(offset+int64(from), p.all[from:p.at()])
+		at := newLocation(offset+int64(from), p.all[from:p.at()])
 		at.term = e.Term
-		c.saved.Entries, c.places = append(c.saved.Entries, e), append(c.places, at)
+		c.saved.Entries, c.locations = append(c.saved.Entries, e), append(c.locations, at)
 	}
 	return nil
 }
 
-// ahead reads a file from front to back in large pieces.
-type ahead struct {
+// readAhead buffers the sequential reads of a file.
+type readAhead struct {
 	file   io.ReaderAt
 	size   int64
 	from   int64 // where the buffer begins in the file
@@ -237,7 +237,7 @@ type ahead struct {
 }
 
 // ReadAt implements io.ReaderAt.
-func (a *ahead) ReadAt(b []byte, offset int64) (int, error) {
+func (a *readAhead) ReadAt(b []byte, offset int64) (int, error) {
 	if len(b) >= readBuffer {
 		return a.file.ReadAt(b, offset)
 	}

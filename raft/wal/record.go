@@ -10,44 +10,42 @@ import (
 )
 
 const (
-	// formatVersion stands in every record that is written. Open migrates the formats of earlier
-	// releases (migrate.go) and refuses all others.
+	// formatVersion is the version of every record that is written. Open migrates the formats of
+	// earlier releases (migrate.go) and refuses all others.
 	formatVersion = 8
-	// headerSize is the length in bytes of what stands before the body of a record: mark, version,
-	// length of the body, how much of the file was durable, where the record begins, checksum of
-	// the body, checksum of the header.
+	// headerSize is the length of a record's header in bytes: magic, version, body length, durable
+	// length of the file, offset of the record, body checksum and header checksum.
 	headerSize = 32
-	// chunk is the length in bytes from which a record takes no further entry: what does not fit
-	// follows in another.
+	// chunk is the size in bytes at which a record is full. Further entries go into another record.
 	chunk = 1 << 20
-	// maxBody is the longest body in bytes that is believed.
+	// maxBody is the longest valid body, in bytes.
 	maxBody = 1<<31 - 1
 )
 
 var (
-	mark       = [3]byte{'M', 'R', 'L'}
+	magic      = [3]byte{'M', 'R', 'L'}
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
 )
 
-// composer builds records that are to stand in a file from some offset on.
+// composer encodes records in a buffer that will be written at a known offset of a file.
 type composer struct {
 	generation uint64
-	base       int64 // where the buffer will stand in the file
+	base       int64 // the file offset of the buffer
 	synced     int64 // how much of the file is durable
 	buffer     []byte
 }
 
-// begin leaves room for a header, and returns where the record begins in the buffer.
+// begin reserves space for a header, and returns the record's offset in the buffer.
 func (c *composer) begin() int {
 	start := len(c.buffer)
 	c.buffer = append(c.buffer, make([]byte, headerSize)...)
 	return start
 }
 
-// end fills in the header of the record that ends with the buffer.
+// end fills in the header of the last record in the buffer.
 func (c *composer) end(start int) {
 	h, body := c.buffer[start:start+headerSize], c.buffer[start+headerSize:]
-	copy(h, mark[:])
+	copy(h, magic[:])
 	h[3] = formatVersion
 	binary.LittleEndian.PutUint32(h[4:], uint32(len(body)))
 	binary.LittleEndian.PutUint64(h[8:], uint64(c.synced))
@@ -56,22 +54,22 @@ func (c *composer) end(start int) {
 	binary.LittleEndian.PutUint32(h[28:], headerSum(h, c.generation))
 }
 
-// headerSum is the checksum of a header in its generation: what a disk has kept of another file is
-// no record.
+// headerSum returns the checksum of a header. It covers the generation number, so that stale disk
+// blocks of another file are not mistaken for records.
 func headerSum(h []byte, generation uint64) uint32 {
 	var salt [8]byte
 	binary.LittleEndian.PutUint64(salt[:], generation)
 	return crc32.Update(crc32.Checksum(h[:28], castagnoli), castagnoli, salt[:])
 }
 
-// header is the header of a record, read.
+// header is a decoded record header.
 type header struct {
 	length int64
 	synced int64
 	sum    uint32
 }
 
-// errVersion says that a record is sound and not for us.
+// errVersion means that a record has an unsupported format version.
 var errVersion = fmt.Errorf("this program reads versions %d, %d and %d; use the one that wrote it",
 	format2, format7, formatVersion)
 
@@ -89,22 +87,23 @@ func (l layout) headerSize() int64 {
 	return headerSize
 }
 
-// movedError says that a record does not stand where it was written. No crash does that: something
-// has been cut out of the file, or put into it.
+// movedError means that a record is not at the offset where it was written. No crash causes that:
+// bytes have been removed from the file, or inserted.
 type movedError struct{ at, from int64 }
 
 func (e movedError) Error() string {
-	return fmt.Sprintf("the record at byte %d was written at byte %d: something was cut out of the file or put into it", e.at, e.from)
+	return fmt.Sprintf("the record at byte %d was written at byte %d: bytes were removed from the file or inserted",
+		e.at, e.from)
 }
 
 // parseHeader reads a header. The error says what is wrong with it.
 func parseHeader(h []byte, l layout, offset int64) (header, error) {
 	switch {
-	case !bytes.Equal(h[:3], mark[:]):
+	case !bytes.Equal(h[:3], magic[:]):
 		return header{}, errors.New("no record begins here")
 	case l.version == format2:
 		return parseHeader2(h, l.generation, offset)
-	case h[3] != l.version && offset == 0: // whatever else stands where in it
+	case h[3] != l.version && offset == 0: // checked first: its header layout may differ
 		return header{}, fmt.Errorf("format version %d: %w", h[3], errVersion)
 	case binary.LittleEndian.Uint32(h[28:]) != headerSum(h, l.generation):
 		return header{}, errors.New("the checksum of a header is wrong")
@@ -119,9 +118,9 @@ func parseHeader(h []byte, l layout, offset int64) (header, error) {
 	}, nil
 }
 
-// readRecord reads the record at an offset of a file, into buffer if it fits. io.EOF says that the
-// file ends there; any other error says why there is no record, or comes from the file
-// (readFailure).
+// readRecord reads the record at an offset of a file, into buffer if it fits. It returns io.EOF at
+// the end of the file, and a readFailure for an I/O error. Any other error says why the bytes are
+// not a valid record.
 func readRecord(f io.ReaderAt, size int64, l layout, offset int64, buffer []byte) (header, []byte, error) {
 	if offset == size {
 		return header{}, buffer, io.EOF
@@ -153,7 +152,7 @@ func readRecord(f io.ReaderAt, size int64, l layout, offset int64, buffer []byte
 	return h, buffer, nil
 }
 
-// readFailure is an error of the file system, which says nothing about what is in the file.
+// readFailure is an I/O error. It is no evidence about the contents of the file.
 type readFailure struct{ error }
 
 func (e readFailure) Unwrap() error { return e.error }
@@ -161,8 +160,8 @@ func (e readFailure) Unwrap() error { return e.error }
 // window is how many bytes a search reads at a time.
 const window = 1 << 16
 
-// search calls found for every sound record behind a bad place, wherever it begins, until found
-// returns false. The error is a movedError if a record does not stand where it belongs.
+// search calls found for every intact record that starts at or after from, at any offset, until
+// found returns false. It returns a movedError if a record is not at its own offset.
 func search(f io.ReaderAt, size int64, l layout, from int64, found func(offset int64, h header, body []byte) bool) error {
 	raw := make([]byte, window)
 	for from < size {
@@ -171,7 +170,7 @@ func search(f io.ReaderAt, size int64, l layout, from int64, found func(offset i
 			return readFailure{err}
 		}
 		for i := 0; ; i++ {
-			next := bytes.Index(part[i:], mark[:])
+			next := bytes.Index(part[i:], magic[:])
 			if next < 0 {
 				break
 			}
@@ -187,7 +186,7 @@ func search(f io.ReaderAt, size int64, l layout, from int64, found func(offset i
 		if size-from <= window {
 			return nil
 		}
-		from += window - int64(len(mark)-1) // a mark may stand across two windows
+		from += window - int64(len(magic)-1) // the magic may span two windows
 	}
 	return nil
 }

@@ -8,49 +8,49 @@ import (
 )
 
 const (
-	// defaultSlack is how many bytes of a file may be of no consequence any more without being
-	// worth the work.
+	// defaultSlack is how many obsolete bytes a file may have before a rewrite is worthwhile.
 	defaultSlack = 1 << 20
-	// deadShare is how many times as many bytes of a file may be dead as are alive. Dead are
-	// records that later ones replace, and what stands around the entries: for short commands that
-	// is more than the commands. A file is written anew after deadShare times its new length has
-	// been written, so all rewriting together costs a part of that, however long the log is.
+	// deadShare is the allowed ratio of dead to live bytes in a file. Dead bytes are superseded
+	// records and the framing around entries, which for short commands exceeds the commands. A file
+	// is rewritten only after deadShare times its live size has been written, so rewriting adds a
+	// constant fraction to the cost of writing, however long the log is.
 	deadShare = 4
 )
 
-// begin takes over what a file begins with.
-func (s *Storage) begin(snapshot raft.Snapshot, places []place) {
+// resetIndex resets the in-memory index to the snapshot and the entries of a file.
+func (s *Storage) resetIndex(snapshot raft.Snapshot, locations []location) {
 	s.snapshot = raft.Snapshot{Index: snapshot.Index, Term: snapshot.Term}
-	s.places, s.live = nil, int64(len(snapshot.State))
-	s.replace(0, places)
+	s.locations, s.live = nil, int64(len(snapshot.State))
+	s.replace(0, locations)
 }
 
-// replace keeps the first places, and puts others behind them.
-func (s *Storage) replace(keep int, places []place) {
-	for _, p := range s.places[keep:] {
+// replace keeps the locations of the first keep entries, and appends new ones.
+func (s *Storage) replace(keep int, locations []location) {
+	for _, p := range s.locations[keep:] {
 		s.live -= int64(p.size)
 	}
-	for _, p := range places {
+	for _, p := range locations {
 		s.live += int64(p.size)
 	}
-	s.places = append(s.places[:keep], places...)
+	s.locations = append(s.locations[:keep], locations...)
 }
 
-// rewrite puts a batch into a new generation, together with what counts of the present one, if most
-// of that does not. It says whether it has.
+// rewrite writes an update as part of a new generation if most of the current file is obsolete, and
+// reports whether it has done so.
 func (s *Storage) rewrite(c raft.Update) (done bool, err error) {
 	if s.size-s.live <= max(s.Slack, deadShare*s.live) || s.size < s.noRewriteBefore {
 		return false, nil
 	}
 	err = s.renew(c)
-	if errors.Is(err, raft.ErrFull) { // there may be room for the batch all the same
+	if errors.Is(err, raft.ErrFull) { // the update alone may still fit
 		s.noRewriteBefore = s.size + s.Slack
 		return false, nil
 	}
 	return err == nil, err
 }
 
-// renew puts a batch without a snapshot into a new generation, which keeps the present snapshot.
+// renew writes an update without a snapshot into a new generation, which keeps the current
+// snapshot.
 func (s *Storage) renew(c raft.Update) error {
 	snapshot, err := readSnapshot(s.file, s.size, s.generation)
 	if err != nil {
@@ -60,7 +60,7 @@ func (s *Storage) renew(c raft.Update) error {
 	return s.compact(c)
 }
 
-// readSnapshot reads the snapshot that stands at the beginning of a file.
+// readSnapshot reads the snapshot from the head of a file.
 func readSnapshot(f View, size int64, generation uint64) (raft.Snapshot, error) {
 	c := &contents{layout: layout{formatVersion, generation}}
 	for {

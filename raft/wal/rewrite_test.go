@@ -22,10 +22,10 @@ func bytesIn(fs *simfs.FS) (sum int64) {
 	return sum
 }
 
-// TestBoundedWithoutSnapshots: a node that for ever stands for election, or has its last entries
-// replaced by every new leader, does not fill the disk.
+// TestBoundedWithoutSnapshots: a node that campaigns forever, or has its last entries replaced by
+// every new leader, does not fill the disk.
 func TestBoundedWithoutSnapshots(t *testing.T) {
-	const slack = 64 << 10                  // a default that is smaller does the same in less time
+	const slack = 64 << 10                  // smaller than the default, for speed
 	rounds := max(short.Runs(20_000), 5000) // enough to exceed the bound without rewriting
 	kept := entries(1, 1, 1000)
 	for name, change := range map[string]func(term raft.Term) update{
@@ -60,10 +60,10 @@ func TestBoundedWithoutSnapshots(t *testing.T) {
 				largest, written = max(largest, bytesIn(fs)), written+fs.Steps-before
 			}
 			if most := 5*live + slack + 1000; largest > most {
-				t.Errorf("%d bytes on disk, more than %d, where %d count", largest, most, live)
+				t.Errorf("%d bytes on disk, more than %d, with %d live", largest, most, live)
 			}
 			if written > rounds*5/2 { // a write and a sync each, and a little
-				t.Errorf("%d steps for %d batches: it is written anew too often", written, rounds)
+				t.Errorf("%d steps for %d batches: the file is rewritten too often", written, rounds)
 			}
 			_, got, err := open(simfs.New(fs.Left()[0]), io.Discard)
 			if want, _ := m.Load(); err != nil || !same(got, want) {
@@ -73,9 +73,9 @@ func TestBoundedWithoutSnapshots(t *testing.T) {
 	}
 }
 
-// TestNoRoomToRewrite: where only the present file can grow it grows, and the room for another is
-// not asked for again with every batch.
-func TestNoRoomToRewrite(t *testing.T) {
+// TestNoSpaceToRewrite: if no new file can be created, the current one keeps growing, and the
+// rewrite is not retried with every batch.
+func TestNoSpaceToRewrite(t *testing.T) {
 	fs := simfs.New(nil)
 	s, _, err := openWith(fs, io.Discard, 1000)
 	if err != nil {
@@ -95,7 +95,7 @@ func TestNoRoomToRewrite(t *testing.T) {
 		}
 	}
 	if most := int(bytesIn(fs) / 1000); refused == 0 || refused > most {
-		t.Errorf("asked for room %d times, at most %d are in order", refused, most)
+		t.Errorf("tried to rewrite %d times, want 1 to %d", refused, most)
 	}
 	fs.Fault = nil
 	for term := raft.Term(201); term <= 220; term++ {
@@ -104,20 +104,20 @@ func TestNoRoomToRewrite(t *testing.T) {
 		}
 	}
 	if size := bytesIn(fs); size > 3000 {
-		t.Errorf("still %d bytes, and there is room again", size)
+		t.Errorf("still %d bytes, although there is space again", size)
 	}
 }
 
-// TestRotIsNotCarriedOn: what has changed in a file since it was written does not get into the next
-// one with a new checksum.
-func TestRotIsNotCarriedOn(t *testing.T) {
+// TestCorruptionIsNotCopied: data that was corrupted on disk does not reach the next generation
+// with a fresh checksum.
+func TestCorruptionIsNotCopied(t *testing.T) {
 	for name, c := range map[string]struct {
 		what  string
 		again func(*wal.Storage) error
 	}{
 		"an entry when there is a snapshot": {"command 24", func(s *wal.Storage) error { return s.Write(update{Snapshot: snapshot(21, 4)}) }},
-		"an entry when it is written anew":  {"command 24", standForElections},
-		"the snapshot":                      {"state at 20", standForElections},
+		"an entry in a rewrite":             {"command 24", writeManyVotes},
+		"the snapshot":                      {"state at 20", writeManyVotes},
 	} {
 		t.Run(name, func(t *testing.T) {
 			image := whole(t)
@@ -129,10 +129,10 @@ func TestRotIsNotCarriedOn(t *testing.T) {
 			at := strings.LastIndex(string(image[wal.NameOf(4)]), c.what)
 			fs.Flip(wal.NameOf(4), 8*(at+len(c.what)-1)+1)
 			if err := c.again(s); err == nil {
-				t.Error("nobody has noticed")
+				t.Error("the corruption was not detected")
 			}
 			if s.Sync() == nil {
-				t.Error("it goes on as if nothing were the matter")
+				t.Error("Sync succeeded after the corruption was detected")
 			}
 			if fs.Size(wal.NameOf(5)) > 0 {
 				t.Error("there is a next generation")
@@ -141,7 +141,7 @@ func TestRotIsNotCarriedOn(t *testing.T) {
 	}
 }
 
-func standForElections(s *wal.Storage) error {
+func writeManyVotes(s *wal.Storage) error {
 	for term := raft.Term(6); term < 100; term++ {
 		if err := s.Write(update{HardState: hard(term, "n1")}); err != nil {
 			return err

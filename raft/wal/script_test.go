@@ -49,7 +49,7 @@ func snapshot(index raft.Index, term raft.Term) *raft.Snapshot {
 	return &raft.Snapshot{Index: index, Term: term, Config: *members(index-1, term), State: fmt.Appendf(nil, "state at %d", index)}
 }
 
-// script is a workload with everything in it: batches, each ended by one sync.
+// script is a workload that covers every kind of update. Each batch ends with one sync.
 var script = [][]update{
 	{{Lives: 1, LeaseFree: marker(true)}},
 	{{HardState: hard(1, "n1")}},
@@ -59,13 +59,12 @@ var script = [][]update{
 	{{Snapshot: snapshot(3, 1)}},                                                         // keeps 4 and 5
 	{{Entries: entries(2, 6, 9)}, {HardState: hard(3, ""), Snapshot: snapshot(8, 2)}},    // keeps 9
 	{{Entries: entries(3, 10, 11), LeaseFree: marker(false)}},                            //
-	{{HardState: hard(4, "n3"), Snapshot: snapshot(20, 3), Entries: entries(4, 21, 22)}}, // keeps nothing of old
+	{{HardState: hard(4, "n3"), Snapshot: snapshot(20, 3), Entries: entries(4, 21, 22)}}, // replaces the whole log
 	{{Entries: entries(4, 22, 25), Lives: 2, LeaseFree: marker(true)}},
 	{{HardState: hard(5, "n1")}},
 }
 
-// elections are what comes behind the script where nobody is elected for a while, and what is
-// written once somebody is.
+// elections continues the script with many failed elections, and the writes of occasional leaders.
 var elections = [][]update{
 	{{HardState: hard(6, "n2")}},
 	{{HardState: hard(7, "n1")}},
@@ -79,7 +78,7 @@ var elections = [][]update{
 	{{HardState: hard(13, "n2"), Entries: entries(13, 28, 31)}}, // replaces 28 and 29
 	{{HardState: hard(14, "n3")}},
 	{{HardState: hard(15, "")}, {HardState: hard(15, "n2")}},
-	{{Entries: entries(15, 31, 31)}}, // a configuration in the place of one
+	{{Entries: entries(15, 31, 31)}}, // replaces one configuration with another
 	{{HardState: hard(16, "n1")}},
 	{{HardState: hard(17, "n1")}},
 	{{HardState: hard(18, "n1")}},
@@ -90,7 +89,7 @@ var elections = [][]update{
 	{{Entries: entries(21, 34, 36)}},
 }
 
-// model is what is stored after each of the script's updates, the first before any.
+// model returns the stored state before the script, and after each of its updates.
 func model() []raft.Saved { return modelOf(script) }
 
 func modelOf(script [][]update) []raft.Saved {
@@ -107,17 +106,17 @@ func modelOf(script [][]update) []raft.Saved {
 	return states
 }
 
-// carryOut runs the script until an error, and returns how many updates were written, at least
-// begun, and how many of them were acknowledged.
-func carryOut(s *wal.Storage) (begun, acknowledged int, err error) {
-	return carryOutAll(s, script, unstaged)
+// runScript runs the script until the first error. It returns how many updates were started, and
+// how many of them were synced.
+func runScript(s *wal.Storage) (begun, acknowledged int, err error) {
+	return runBatches(s, script, unstaged)
 }
 
-// unstaged is the number of batches by which snapshots are staged ahead where they are not.
+// unstaged is the value of ahead that disables staging.
 const unstaged = -1
 
-// stage stages the snapshot that comes so many batches behind one, if there is one. Nothing depends
-// on it, so neither does anything on an error.
+// stage stages the snapshot of the batch that is ahead batches later, if it has one. Staging is
+// optional, so errors are ignored.
 func stage(s *wal.Storage, script [][]update, batch, ahead int) {
 	if at := batch + ahead; ahead != unstaged && at < len(script) {
 		for _, c := range script[at] {
@@ -128,8 +127,8 @@ func stage(s *wal.Storage, script [][]update, batch, ahead int) {
 	}
 }
 
-// carryOutAll stages snapshots so many batches ahead.
-func carryOutAll(s *wal.Storage, script [][]update, ahead int) (begun, acknowledged int, err error) {
+// runBatches runs any script, and stages each snapshot ahead batches early.
+func runBatches(s *wal.Storage, script [][]update, ahead int) (begun, acknowledged int, err error) {
 	for i, batch := range script {
 		stage(s, script, i, ahead)
 		for _, c := range batch {
@@ -151,8 +150,8 @@ func same(a, b raft.Saved) bool {
 		simfs.SameLog(a, b)
 }
 
-// legal says whether a state holds everything from one place of the model, and nothing from behind
-// another. Term, vote and lives may be further than the log.
+// legal reports whether got is one of the model's states in [from, to]. Its term, vote and
+// incarnation may come from a later state than its log.
 func legal(states []raft.Saved, from, to int, got raft.Saved) bool {
 	for i := from; i <= to; i++ {
 		if !simfs.SameLog(states[i], got) {
@@ -170,7 +169,7 @@ func legal(states []raft.Saved, from, to int, got raft.Saved) bool {
 	return false
 }
 
-// whole returns what the script leaves in a directory.
+// whole returns the files that the complete script leaves in a directory.
 func whole(t testing.TB) map[string][]byte {
 	t.Helper()
 	fs := simfs.New(nil)
@@ -178,9 +177,9 @@ func whole(t testing.TB) map[string][]byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := carryOut(s); err != nil {
+	if _, _, err := runScript(s); err != nil {
 		t.Fatal(err)
 	}
-	_ = fs.SyncDir() // the last generation alone
+	_ = fs.SyncDir() // so that only the last generation is left
 	return fs.Left()[0]
 }

@@ -15,7 +15,7 @@ import (
 // settle makes the contents of the newest generation durable, and continues from them.
 func (s *Storage) settle(c *contents, found files) error {
 	if c.torn != "" {
-		s.Log.Warn("CUT OFF A TORN END: the last write before the crash was not complete, and nobody was promised what it said",
+		s.Log.Warn("CUT OFF A TORN END: the last write before the crash was incomplete and unacknowledged",
 			"file", s.path(), "from byte", c.end, "bytes dropped", c.size-c.end, "because", c.torn,
 			"last entry kept", c.last(), "term", c.rescued.Term, "vote", c.rescued.VotedFor)
 	}
@@ -31,7 +31,7 @@ func (s *Storage) settle(c *contents, found files) error {
 	}
 	s.Identity, s.state = c.identity, c.state()
 	s.size, s.synced = c.end, c.end
-	s.begin(c.saved.Snapshot, c.places)
+	s.resetIndex(c.saved.Snapshot, c.locations)
 	s.stage.follow(s.generation, c.identity, c.saved.Snapshot.Index)
 	if c.rescued == s.state {
 		return nil
@@ -45,7 +45,7 @@ func nameIsProven(c *contents, found files) bool {
 	if c.end > c.head {
 		return true // a batch was appended
 	}
-	// The previous generation was removed, or the note was written after the first one.
+	// The previous generation was removed, or the marker file was written after the first one.
 	return len(found.generations) == 1 && found.used
 }
 
@@ -63,7 +63,7 @@ func (s *Storage) writeAgain(file io.WriterAt, c *contents) error {
 			return err
 		}
 		if _, err := file.WriteAt(unproven.bytes, c.proven); err != nil {
-			return noRoom(err)
+			return wrapFull(err)
 		}
 	}
 	if c.end < c.size {
@@ -74,13 +74,13 @@ func (s *Storage) writeAgain(file io.WriterAt, c *contents) error {
 	return errors.Join(s.file.Sync(), s.FS.SyncDir())
 }
 
-// copyToNext writes the contents into a new generation, and leaves the present one untouched until
+// copyToNext writes the contents into a new generation, and leaves the current one untouched until
 // the new one is durable.
 func (s *Storage) copyToNext(c *contents, found files) error {
-	if err := s.remove(found.unfinished); err != nil { // the copy may need their room
+	if err := s.remove(found.unfinished); err != nil { // the copy may need their space
 		return err
 	}
-	return s.next(beginning{
+	return s.next(head{
 		identity: c.identity, snapshot: c.saved.Snapshot, state: c.rescued, entries: c.saved.Entries,
 	})
 }
@@ -96,7 +96,7 @@ func (e excerpt) ReadAt(b []byte, offset int64) (int, error) {
 	return copy(b, e.bytes[offset-e.from:]), nil
 }
 
-// verify checks that the excerpt consists of sound records.
+// verify checks that the excerpt consists of intact records.
 func (e excerpt) verify(l layout) error {
 	end := e.from + int64(len(e.bytes))
 	for at := e.from; at < end; {

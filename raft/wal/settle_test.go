@@ -58,7 +58,7 @@ func runWithFailedSync(nth, ahead int) (fs *simfs.FS, failed bool) {
 		return 0, nil
 	}
 	if s, _, err := open(fs, io.Discard); err == nil {
-		_, _, _ = carryOutAll(s, script, ahead)
+		_, _, _ = runBatches(s, script, ahead)
 	}
 	fs.Reopen()
 	return fs, nth <= 0

@@ -9,35 +9,35 @@ import (
 	"maelraft/raft"
 )
 
-// asideSuffix marks the draft of a generation that was begun beside the work on the present one.
+// asideSuffix marks a draft that Stage writes in the background.
 const asideSuffix = ".aside" + suffix
 
-// ErrClosed says that a storage has been closed.
+// ErrClosed means that the storage has been closed.
 var ErrClosed = errors.New("wal: closed")
 
-// stage is what Stage shares with everything else, which it runs beside.
+// stage is the state that Stage shares with the other methods, which run concurrently with it.
 type stage struct {
-	mu       sync.Mutex // held for memory alone
-	next     uint64     // the generation that comes next
-	identity Identity   // of the present one
-	snapshot raft.Index // of the present one
-	ready    *draft     // of the next one, or nil
-	drafts   int        // so far: no two have one name
-	closed   bool       // no other begins
+	mu       sync.Mutex // never held during I/O
+	next     uint64     // the number of the next generation
+	identity Identity   // of the current generation
+	snapshot raft.Index // of the current generation
+	ready    *draft     // the finished draft of the next generation, or nil
+	drafts   int        // counts the drafts, to give each a unique name
+	closed   bool       // no further draft may start
 	running  sync.WaitGroup
 }
 
-// Stage implements driver.Stager. It begins the next generation with the snapshot in it, durable,
-// so that the Write that brings the snapshot has but to add the log behind it. If another
-// generation comes between, the work was in vain. ErrFull says that there is no room, ErrClosed
-// that it is too late.
+// Stage implements driver.Stager. It writes and syncs a draft of the next generation with the
+// snapshot, so that the Write of that snapshot only has to add the entries after it. The draft is
+// discarded if another generation is created first. Stage returns raft.ErrFull if there is no
+// space, and ErrClosed after Close.
 func (s *Storage) Stage(snapshot raft.Snapshot) error {
 	generation, number, err := s.stage.begin(snapshot.Index)
 	if generation == 0 {
 		return err
 	}
 	defer s.stage.running.Done()
-	d, err := s.newDraft(fmt.Sprintf("%s.%d%s", nameOf(generation), number, asideSuffix), generation, s.stage.owner(), snapshot)
+	d, err := s.newDraft(fmt.Sprintf("%s.%d%s", nameOf(generation), number, asideSuffix), generation, s.stage.currentIdentity(), snapshot)
 	if err == nil {
 		err = d.flush()
 	}
@@ -52,8 +52,8 @@ func (s *Storage) Stage(snapshot raft.Snapshot) error {
 	return nil
 }
 
-// begin returns what a draft is called by, or no generation if there is none to be made: it is too
-// late, or the present generation reaches as far.
+// begin registers a new draft, and returns the numbers for its name. The generation is zero if no
+// draft is needed: the storage is closed, or its snapshot is at least as new.
 func (g *stage) begin(snapshot raft.Index) (generation uint64, number int, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -68,26 +68,26 @@ func (g *stage) begin(snapshot raft.Index) (generation uint64, number int, err e
 	return g.next, g.drafts, nil
 }
 
-// owner returns the identity in the present generation.
-func (g *stage) owner() Identity {
+// currentIdentity returns the identity of the current generation.
+func (g *stage) currentIdentity() Identity {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.identity
 }
 
-// put makes a draft the one that is ready, and returns the one that is of no use: another, or this
-// one if it has been overtaken.
-func (g *stage) put(d *draft) (useless *draft) {
+// put stores a finished draft. It returns a draft to discard: the previous one, or d itself if it
+// is out of date.
+func (g *stage) put(d *draft) (obsolete *draft) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.closed || d.to.generation != g.next {
 		return d
 	}
-	useless, g.ready = g.ready, d
-	return useless
+	obsolete, g.ready = g.ready, d
+	return obsolete
 }
 
-// take returns the draft that is ready, which then is so no more, or nil.
+// take removes and returns the finished draft, or nil.
 func (g *stage) take() *draft {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -96,17 +96,17 @@ func (g *stage) take() *draft {
 	return d
 }
 
-// follow notes that a generation is there, and returns a draft that is of no use any more.
-func (g *stage) follow(generation uint64, id Identity, snapshot raft.Index) (useless *draft) {
+// follow records a new current generation, and returns the draft that this makes obsolete.
+func (g *stage) follow(generation uint64, id Identity, snapshot raft.Index) (obsolete *draft) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.next, g.identity, g.snapshot = generation+1, id, snapshot
-	useless, g.ready = g.ready, nil
-	return useless
+	obsolete, g.ready = g.ready, nil
+	return obsolete
 }
 
-// close waits for what is being written, and returns what is left of it.
-func (g *stage) close() (useless *draft) {
+// close waits for running calls of Stage, and returns the draft to discard.
+func (g *stage) close() (obsolete *draft) {
 	g.mu.Lock()
 	g.closed = true
 	g.mu.Unlock()
@@ -114,9 +114,9 @@ func (g *stage) close() (useless *draft) {
 	return g.take()
 }
 
-// takeStaged returns the draft that fits a beginning, or nil. Any other is discarded: another
-// generation is about to come.
-func (s *Storage) takeStaged(b beginning) *draft {
+// takeStaged returns the staged draft if it matches a head, or nil. It discards a draft that does
+// not match, because the new generation makes it obsolete.
+func (s *Storage) takeStaged(b head) *draft {
 	d := s.stage.take()
 	if d == nil || sameSnapshot(d.snapshot, b.snapshot) && slices.Equal(d.voters, b.identity.Voters) {
 		return d
@@ -125,8 +125,8 @@ func (s *Storage) takeStaged(b beginning) *draft {
 	return nil
 }
 
-// sameSnapshot says whether two snapshots are one, without a look at all of the state: a state that
-// was handed on is the same piece of memory.
+// sameSnapshot reports whether two snapshots are identical. It compares the addresses of their
+// states, not the bytes, because the caller passes the same slice to Stage and Write.
 func sameSnapshot(a, b raft.Snapshot) bool {
 	return a.Index == b.Index && a.Term == b.Term && a.Config.Index == b.Config.Index &&
 		len(a.State) == len(b.State) && (len(a.State) == 0 || &a.State[0] == &b.State[0])

@@ -19,13 +19,13 @@ import (
 	"maelraft/scripts/short"
 )
 
-// counting is a directory that counts what is written to its files, and may hold it up.
+// counting is a directory that counts the bytes written to its files, and can block writes.
 type counting struct {
 	wal.FS
 	written atomic.Int64
-	synced  int64         // of what was written, when something was synced last
-	most    int64         // between two syncs
-	gate    chan struct{} // nil: nothing is held up
+	synced  int64         // the value of written at the last sync
+	most    int64         // the most bytes between two syncs
+	gate    chan struct{} // each write waits for it, unless it is nil
 }
 
 type countingFile struct {
@@ -52,8 +52,8 @@ func (f countingFile) Sync() error {
 	return f.File.Sync()
 }
 
-// A large state is synced in parts: the log, which is synced beside it, waits for all that the disk
-// has not taken yet.
+// A large state is synced in parts, because a concurrent sync of the log waits for all unwritten
+// data.
 func TestLargeStateIsSyncedInParts(t *testing.T) {
 	fs := &counting{FS: simfs.New(nil)}
 	s, _, err := open(fs, io.Discard)
@@ -71,7 +71,7 @@ func TestLargeStateIsSyncedInParts(t *testing.T) {
 	}
 }
 
-// What has been staged is not written again: a large state costs Write nothing.
+// A staged snapshot is not written again, so a large state adds no cost to Write.
 func TestStagedStateIsNotWrittenAgain(t *testing.T) {
 	large := raft.Snapshot{Index: 2, Term: 1, Config: *members(1, 1), State: bytes.Repeat([]byte("state"), 1_000_000)}
 	for _, staged := range []bool{false, true} {
@@ -110,7 +110,7 @@ func logsIn(fs wal.FS) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, "log-") })
 }
 
-// Another generation comes while a snapshot is being staged: what was staged belongs to none.
+// If another generation is created while a snapshot is being staged, the draft is discarded.
 func TestStagedTooLate(t *testing.T) {
 	fs := simfs.New(whole(t))
 	s, want, err := open(fs, io.Discard)
@@ -135,8 +135,8 @@ func TestStagedTooLate(t *testing.T) {
 	}
 }
 
-// What is staged while a draft is being made a generation is a file of its own.
-func TestStagedBesideItsWrite(t *testing.T) {
+// A snapshot that is staged while another draft is being completed gets its own file.
+func TestStageDuringCompaction(t *testing.T) {
 	for _, at := range []simfs.Op{simfs.Write, simfs.Sync, simfs.Rename, simfs.SyncDir, simfs.Remove} {
 		fs := simfs.New(whole(t))
 		s, want, err := open(fs, io.Discard)
@@ -174,28 +174,28 @@ func TestStagedBesideItsWrite(t *testing.T) {
 	}
 }
 
-// The power goes while a snapshot is staged and a batch is written at the same time, at any step of
-// either.
-func TestCrashWhileStagingBesideAWrite(t *testing.T) {
+// The power fails at any step while a snapshot is staged and a batch is written concurrently.
+func TestCrashDuringStageAndWrite(t *testing.T) {
 	all := slices.Concat(script, elections)
 	for _, within := range []int{1, 3} {
 		t.Run(fmt.Sprintf("in step %d", within), func(t *testing.T) {
 			everyCrash(t, modelOf(all), tight, 2000, func(fs *simfs.FS, s *wal.Storage) (begun, acknowledged int, err error) {
-				return carryOutWithin(fs, s, all, within)
+				return runDuringStage(fs, s, all, within)
 			})
 		})
 	}
 }
 
-// carryOutWithin carries out the batch before each snapshot within a step of staging that.
-func carryOutWithin(fs *simfs.FS, s *wal.Storage, script [][]update, within int) (begun, acknowledged int, err error) {
+// runDuringStage runs the batch before each snapshot in the middle of staging that snapshot, at the
+// given step.
+func runDuringStage(fs *simfs.FS, s *wal.Storage, script [][]update, within int) (begun, acknowledged int, err error) {
 	crash := fs.Fault
 	defer func() { fs.Fault = crash }()
 	for i := range script {
 		done := false
-		carry := func() {
+		runBatch := func() {
 			done = true
-			b, a, e := carryOutAll(s, script[i:i+1], unstaged)
+			b, a, e := runBatches(s, script[i:i+1], unstaged)
 			begun, acknowledged, err = begun+b, acknowledged+a, e
 		}
 		steps := 0
@@ -204,7 +204,7 @@ func carryOutWithin(fs *simfs.FS, s *wal.Storage, script [][]update, within int)
 				return 0, err
 			}
 			if steps++; !done && steps == within {
-				carry()
+				runBatch()
 				if fs.Down() {
 					return 0, simfs.ErrCrash
 				}
@@ -214,7 +214,7 @@ func carryOutWithin(fs *simfs.FS, s *wal.Storage, script [][]update, within int)
 		stage(s, script, i, 1)
 		fs.Fault = crash
 		if !done {
-			carry()
+			runBatch()
 		}
 		if err != nil {
 			return begun, acknowledged, err
@@ -223,8 +223,9 @@ func carryOutWithin(fs *simfs.FS, s *wal.Storage, script [][]update, within int)
 	return begun, acknowledged, nil
 }
 
-// A draft is no reason to be without room: it gives way, and the snapshot is written when it comes.
-func TestDraftGivesWay(t *testing.T) {
+// When the disk is full, the staged draft is discarded to free space. Its snapshot is written
+// later, by Write.
+func TestDraftIsDiscardedWhenFull(t *testing.T) {
 	fs := simfs.New(whole(t))
 	s, want, err := open(fs, io.Discard)
 	if err != nil {
@@ -254,7 +255,7 @@ func TestDraftGivesWay(t *testing.T) {
 	}
 }
 
-// A snapshot that the present generation reaches is not written: nobody will ask for it.
+// A snapshot that is no newer than the current generation's is not staged.
 func TestOldSnapshotIsNotStaged(t *testing.T) {
 	fs := simfs.New(whole(t))
 	s, _, err := open(fs, io.Discard)
@@ -267,8 +268,8 @@ func TestOldSnapshotIsNotStaged(t *testing.T) {
 	}
 }
 
-// Staging and writing at the same time, on real files: the race detector has an eye on it.
-func TestStageBesideWrite(t *testing.T) {
+// Stage runs concurrently with Write on real files, for the race detector.
+func TestStageConcurrentWithWrite(t *testing.T) {
 	dir, err := wal.Dir(filepath.Join(t.TempDir(), "data"))
 	if err != nil {
 		t.Fatal(err)
@@ -291,7 +292,7 @@ func TestStageBesideWrite(t *testing.T) {
 		own := &raft.Snapshot{Index: last, Term: 1, Config: *members(last-1, 1), State: bytes.Repeat(fmt.Append(nil, round), 100_000)}
 		staged := make(chan error, 1)
 		go func() { staged <- s.Stage(*own) }()
-		for range 20 { // and the file is written anew meanwhile
+		for range 20 { // the file is rewritten meanwhile
 			write(update{HardState: hard(1, raft.NodeID(fmt.Sprint("n", last))), Entries: entries(1, last+1, last+3)})
 			last += 3
 		}
@@ -309,7 +310,7 @@ func TestStageBesideWrite(t *testing.T) {
 	}
 }
 
-// Nobody else gets the directory while something is written to it, and nothing is afterwards.
+// Close keeps the lock until Stage has finished, and Stage writes nothing after Close.
 func TestCloseWaitsForStage(t *testing.T) {
 	fs := &counting{FS: simfs.New(nil)}
 	s, _, err := open(fs, io.Discard)
@@ -319,20 +320,20 @@ func TestCloseWaitsForStage(t *testing.T) {
 	fs.gate = make(chan struct{})
 	staged, closed := make(chan error, 1), make(chan error, 1)
 	go func() { staged <- s.Stage(raft.Snapshot{Index: 1, Term: 1, State: make([]byte, 3<<20)}) }()
-	fs.gate <- struct{}{} // it has begun, and waits with its next write
+	fs.gate <- struct{}{} // Stage has started, and blocks in its next write
 	go func() { closed <- s.Close() }()
-	for range 1000 { // opportunities to do it wrong
+	for range 1000 { // give Close the chance to return too early
 		runtime.Gosched()
 	}
 	if len(closed) > 0 {
-		t.Error("the directory is given back")
+		t.Error("Close returned while Stage was running")
 	}
 	close(fs.gate)
 	if err := errors.Join(<-staged, <-closed); err != nil {
 		t.Error(err)
 	}
 	if err := s.Stage(*snapshot(1, 1)); !errors.Is(err, wal.ErrClosed) {
-		t.Error("staged in a directory that was given back")
+		t.Error("Stage did not return ErrClosed after Close")
 	}
 	if names := logsIn(fs); len(names) != 1 {
 		t.Errorf("left behind: %v", names)

@@ -9,55 +9,53 @@ import (
 	"maelraft/raft"
 )
 
-// keepBuffer is the largest buffer in bytes that is kept for the next batch.
+// keepBuffer is the largest buffer, in bytes, that is reused for the next batch.
 const keepBuffer = 1 << 20
 
-// Options say what to open.
+// Options configure Open.
 type Options struct {
 	// FS is the directory, as Dir returns it.
 	FS FS
-	// Identity says who opens it.
+	// Identity must match the one stored in the directory, if there is one.
 	Identity Identity
-	// Slack is how many bytes of the log file may be records that nothing depends on any more,
-	// before it is written anew without them; they may also be deadShare times as many as the
-	// others. Zero is defaultSlack.
+	// Slack is how many obsolete bytes the log file may have before it is rewritten without them.
+	// The file may also have four times as many obsolete bytes as live ones. The default is 1 MiB.
 	Slack int64
-	// Log receives what an operator must know; nil is slog.Default.
+	// Log receives warnings for the operator. Nil is slog.Default.
 	Log *slog.Logger
 	// Convert adapts the contents of a directory of format 2 (release d6e2edc) before they are
-	// checked against Identity and written in the present format. It must treat an entry the same
+	// checked against Identity and written in the current format. It must treat an entry the same
 	// way on every node. If it fails, the directory stays as it is. Most programs leave it nil; see
 	// Format2.
 	Convert func(*Format2) error
 }
 
-// Storage is a driver.Storage in a directory. It is used by one goroutine at a time, but for Stage.
+// Storage is a driver.Storage in a directory. Only Stage may be called concurrently with other
+// methods.
 type Storage struct {
 	Options
 	lock io.Closer
-	// loaded is what Open has found, until Load takes it.
+	// loaded holds the state that Open has read, until Load returns it.
 	loaded *raft.Saved
 
 	generation uint64
 	file       File
-	size       int64 // what was written
-	synced     int64 // what is durable
+	size       int64 // bytes written
+	synced     int64 // bytes durable
 	state      state
-	snapshot   raft.Snapshot // index and term alone
-	places     []place       // of the entries behind the snapshot
+	snapshot   raft.Snapshot // only Index and Term are set
+	locations  []location    // of the entries after the snapshot
 	live       int64         // bytes of the snapshot and of the entries
-	// noRewriteBefore is the size up to which the file grows before it is written anew, because
-	// there was no room the last time.
+	// noRewriteBefore is the file size at which to retry a rewrite that failed for lack of space.
 	noRewriteBefore int64
 	buffer          []byte
 	stage           stage
-	// failed is why nothing can be promised any more. A sync that has failed may have lost what it
-	// was to make durable, and the next one would not say so; nor does anybody know what a failed
-	// write has left in the file.
+	// failed is the error that has made the storage unusable. A failed sync may have lost data, and
+	// a later sync would not report that. A failed write leaves the file in an unknown state.
 	failed error
 }
 
-// Load implements driver.Storage. It returns what Open has found, once.
+// Load implements driver.Storage. It returns the state that Open has read, and may be called once.
 func (s *Storage) Load() (raft.Saved, error) {
 	if s.loaded == nil {
 		return raft.Saved{}, errors.New("wal: loaded twice")
@@ -86,11 +84,11 @@ func (s *Storage) Write(c raft.Update) error {
 	}
 	next := s.state.with(c)
 	to := &composer{generation: s.generation, base: s.size, synced: s.synced, buffer: s.buffer[:0]}
-	places, err := s.compose(to, next, c.Entries)
+	locations, err := s.compose(to, next, c.Entries)
 	if err != nil {
 		return err
 	}
-	if c.HardState != nil || c.Lives > 0 || c.LeaseFree != nil { // the state a second time
+	if c.HardState != nil || c.Lives > 0 || c.LeaseFree != nil { // in case the first copy is torn
 		if _, err := to.batch(next, 0, 0, nil); err != nil {
 			return err
 		}
@@ -104,20 +102,21 @@ func (s *Storage) Write(c raft.Update) error {
 	}
 	s.state = next
 	if len(c.Entries) > 0 {
-		s.replace(int(c.Entries[0].Index-s.snapshot.Index-1), places)
+		s.replace(int(c.Entries[0].Index-s.snapshot.Index-1), locations)
 	}
 	return nil
 }
 
-// check refuses what cannot be meant.
+// check refuses an update that does not fit the stored log.
 func (s *Storage) check(c raft.Update) error {
-	base, last := s.snapshot.Index, s.snapshot.Index+raft.Index(len(s.places))
+	base, last := s.snapshot.Index, s.snapshot.Index+raft.Index(len(s.locations))
 	if c.Snapshot != nil {
 		if c.Snapshot.Index < base || c.Snapshot.Index == 0 {
-			return fmt.Errorf("wal: a snapshot of %d cannot replace one of %d", c.Snapshot.Index, base)
+			return fmt.Errorf("wal: a snapshot at index %d cannot replace one at index %d",
+				c.Snapshot.Index, base)
 		}
 		base = c.Snapshot.Index
-		last = base + raft.Index(len(s.behind(*c.Snapshot)))
+		last = base + raft.Index(len(s.retainedAfter(*c.Snapshot)))
 	}
 	for i, e := range c.Entries {
 		first := c.Entries[0].Index
@@ -125,15 +124,15 @@ func (s *Storage) check(c raft.Update) error {
 			return fmt.Errorf("wal: entry %d cannot follow a log from %d to %d", e.Index, base+1, last)
 		}
 		if e.Config != nil && e.Config.Index != e.Index {
-			return fmt.Errorf("wal: a configuration of %d in entry %d", e.Config.Index, e.Index)
+			return fmt.Errorf("wal: entry %d has a configuration with index %d", e.Index, e.Config.Index)
 		}
 	}
 	return nil
 }
 
-// compose adds a batch of entries, in as many records as it takes.
-func (s *Storage) compose(to *composer, st state, entries []raft.Entry) ([]place, error) {
-	var places []place
+// compose encodes a state and entries in as many batch records as necessary.
+func (s *Storage) compose(to *composer, st state, entries []raft.Entry) ([]location, error) {
+	var locations []location
 	for first := true; first || len(entries) > 0; first = false {
 		var index raft.Index
 		if len(entries) > 0 {
@@ -146,13 +145,13 @@ func (s *Storage) compose(to *composer, st state, entries []raft.Entry) ([]place
 		for i := range part {
 			part[i].term = entries[i].Term
 		}
-		places, entries = append(places, part...), entries[len(part):]
+		locations, entries = append(locations, part...), entries[len(part):]
 	}
-	return places, nil
+	return locations, nil
 }
 
-// append writes at the end of the file. If there is no room, what went in is cut off again; a draft
-// that has taken the last of it gives way.
+// append writes at the end of the file. If the disk is full, it truncates the partial write,
+// discards the staged draft if there is one, and then retries.
 func (s *Storage) append(b []byte) error {
 	n, err := s.file.Write(b)
 	if err == nil {
@@ -187,20 +186,20 @@ func (s *Storage) Sync() error {
 	return nil
 }
 
-// Size returns how many bytes the file has.
+// Size returns the length of the log file's data, in bytes.
 func (s *Storage) Size() int64 { return s.size }
 
-// fail makes an error last.
+// fail makes an error permanent: all later writes and syncs return it.
 func (s *Storage) fail(err error) error {
-	// Not to be taken for a lack of room that ends.
-	s.failed = fmt.Errorf("wal: %s: %v; nothing is promised any more", s.path(), err)
+	// The cause is not wrapped, so that the caller cannot mistake it for a temporary raft.ErrFull.
+	s.failed = fmt.Errorf("wal: %s: %v; the storage accepts no more writes", s.path(), err)
 	return s.failed
 }
 
 func (s *Storage) path() string { return s.FS.Path(nameOf(s.generation)) }
 
-// Close gives the directory back. It syncs nothing, and waits for Stage: nobody else may have the
-// directory while something is written to it.
+// Close releases the directory without syncing. It first waits for Stage, so that no other process
+// gets the lock while a draft is being written.
 func (s *Storage) Close() error {
 	s.discard(s.stage.close())
 	var err error

@@ -6,8 +6,7 @@ import (
 	"syscall"
 )
 
-// syncData makes the contents of a file durable, and of what is known about it only what is needed
-// to find them.
+// syncData makes a file's contents durable, with only the metadata that is needed to read them.
 func syncData(f *os.File) error {
 	for {
 		if err := syscall.Fdatasync(int(f.Fd())); !errors.Is(err, syscall.EINTR) {

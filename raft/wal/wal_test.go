@@ -30,7 +30,7 @@ func open(fs wal.FS, logs io.Writer) (*wal.Storage, raft.Saved, error) {
 	return openWith(fs, logs, 0)
 }
 
-// tight makes a storage write its file anew all the time.
+// tight is a Slack that makes a storage rewrite its file frequently.
 const tight = 150
 
 func openWith(fs wal.FS, logs io.Writer, slack int64) (*wal.Storage, raft.Saved, error) {
@@ -42,7 +42,7 @@ func openWith(fs wal.FS, logs io.Writer, slack int64) (*wal.Storage, raft.Saved,
 	return s, saved, err
 }
 
-func TestEverythingIsThere(t *testing.T) {
+func TestReopen(t *testing.T) {
 	states := model()
 	_, saved, err := open(simfs.New(whole(t)), io.Discard)
 	if want := states[len(states)-1]; err != nil || !same(saved, want) {
@@ -50,9 +50,9 @@ func TestEverythingIsThere(t *testing.T) {
 	}
 }
 
-// TestCrashPoints cuts the power at every call that changes something, with every outcome for what
-// was not synced. Snapshots are not staged, or some batches ahead, within which there may be
-// another generation.
+// TestCrashPoints cuts the power at every modifying call, with every possible fate of the unsynced
+// data. Snapshots are not staged, or staged some batches early, so that another generation may
+// intervene.
 func TestCrashPoints(t *testing.T) {
 	for _, c := range []struct {
 		slack       int64
@@ -70,7 +70,7 @@ func TestCrashPoints(t *testing.T) {
 		t.Run(fmt.Sprintf("slack %d, staged %d ahead", c.slack, c.ahead), func(t *testing.T) {
 			t.Parallel()
 			whole := everyCrash(t, modelOf(c.script), c.slack, c.least, func(_ *simfs.FS, s *wal.Storage) (begun, acknowledged int, err error) {
-				return carryOutAll(s, c.script, c.ahead)
+				return runBatches(s, c.script, c.ahead)
 			})
 			if whole.Size(wal.NameOf(uint64(c.most))) == 0 {
 				t.Errorf("there are not %d generations", c.most)
@@ -79,11 +79,11 @@ func TestCrashPoints(t *testing.T) {
 	}
 }
 
-// everyCrash has updates carried out that lead from state to state, with the power cut at each step
-// in turn, and looks at everything that may be left. There have to be so many outcomes at least. It
-// returns the directory in which all went well.
+// everyCrash runs a workload with the power cut at each step in turn, and checks every directory
+// that may be left against states. It expects no fewer than least such directories. It returns the file
+// system of the run without a crash.
 func everyCrash(t *testing.T, states []raft.Saved, slack int64, least int,
-	carryOut func(*simfs.FS, *wal.Storage) (begun, acknowledged int, err error),
+	runScript func(*simfs.FS, *wal.Storage) (begun, acknowledged int, err error),
 ) *simfs.FS {
 	t.Helper()
 	points := 0
@@ -93,7 +93,7 @@ func everyCrash(t *testing.T, states []raft.Saved, slack int64, least int,
 		begun, acknowledged := 0, 0
 		s, _, err := openWith(fs, io.Discard, slack)
 		if err == nil {
-			begun, acknowledged, err = carryOut(fs, s)
+			begun, acknowledged, err = runScript(fs, s)
 		}
 		for _, image := range fs.Left() {
 			points++
@@ -103,7 +103,7 @@ func everyCrash(t *testing.T, states []raft.Saved, slack int64, least int,
 		}
 		if err == nil {
 			t.Logf("%d crash points", points)
-			if short.Step == 1 && points < least { // else it depends on which steps are tried
+			if short.Step == 1 && points < least { // with a larger step, the count depends on the sample
 				t.Errorf("only %d crash points", points)
 			}
 			return fs
@@ -111,7 +111,7 @@ func everyCrash(t *testing.T, states []raft.Saved, slack int64, least int,
 	}
 }
 
-// survives opens what a crash has left, looks, writes something and opens it once more.
+// survives opens and checks what a crash has left, writes to it, and opens it again.
 func survives(states []raft.Saved, image map[string][]byte, slack int64, acknowledged, begun int) error {
 	var logs bytes.Buffer
 	fs := simfs.New(image)
@@ -131,13 +131,12 @@ func survives(states []raft.Saved, image map[string][]byte, slack int64, acknowl
 	_, again, err := open(simfs.New(fs.Left()[0]), &logs)
 	saved.HardState, saved.Entries = h, append(slices.Clone(saved.Entries), more.Entries...)
 	if err != nil || !same(again, saved) {
-		return fmt.Errorf("went on with %+v\nand read %+v, %w", saved, again, err)
+		return fmt.Errorf("wrote %+v\nand read %+v, %w", saved, again, err)
 	}
 	return nil
 }
 
-// A leader's snapshot whose last entry the log has with another term takes the place of all of the
-// log.
+// A snapshot whose last entry conflicts with the log replaces the whole log.
 func TestSnapshotReplacesAnotherHistory(t *testing.T) {
 	fs := simfs.New(nil)
 	s, _, err := open(fs, io.Discard)
@@ -158,11 +157,11 @@ func TestSnapshotReplacesAnotherHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, saved, err := open(fs, io.Discard); err != nil || len(saved.Entries) != 0 {
-		t.Errorf("behind the snapshot there are %+v, %v", saved.Entries, err)
+		t.Errorf("after the snapshot there are %+v, %v", saved.Entries, err)
 	}
 }
 
-// To read a large state takes little more than twice its size in memory, garbage included.
+// Reading a large state allocates little more than twice its size.
 func TestLargeStateIsReadOnce(t *testing.T) {
 	dir, err := wal.Dir(t.TempDir())
 	if err != nil {
@@ -186,22 +185,22 @@ func TestLargeStateIsReadOnce(t *testing.T) {
 		t.Fatalf("%d bytes are read, %v", len(saved.Snapshot.State), err)
 	}
 	if took := after.TotalAlloc - before.TotalAlloc; took > 4*uint64(len(state)) {
-		t.Errorf("%d bytes take %d", len(state), took)
+		t.Errorf("a state of %d bytes allocated %d", len(state), took)
 	}
 	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestWhatALifeHasSeen: the process dies at every step, and the next life reads what the system
-// still has in memory. It relies on what it reads, so that is durable.
-func TestWhatALifeHasSeen(t *testing.T) {
+// TestLoadedStateIsDurable: the process is killed at every step, and the next incarnation reads the
+// page cache. It relies on what it reads, so Open must make that durable.
+func TestLoadedStateIsDurable(t *testing.T) {
 	for at := 1; ; at++ {
 		fs := simfs.New(nil)
 		fs.CrashAt(at)
 		s, _, err := open(fs, io.Discard)
 		if err == nil {
-			_, _, err = carryOut(s)
+			_, _, err = runScript(s)
 		}
 		fs.Reopen()
 		_, seen, opened := open(fs, io.Discard)
@@ -219,8 +218,8 @@ func TestWhatALifeHasSeen(t *testing.T) {
 	}
 }
 
-// TestFaults lets every call that changes something fail once: for good, or for lack of room after
-// some bytes.
+// TestFaults makes every modifying call fail once: permanently, or for lack of space after a
+// partial write.
 func TestFaults(t *testing.T) {
 	fire := errors.New("the disk is on fire")
 	for _, fault := range []error{fire, raft.ErrFull} {
@@ -246,7 +245,7 @@ func faults(t *testing.T, fault error, slack int64, ahead int) {
 		s, _, err := openWith(fs, io.Discard, slack)
 		begun, acknowledged := 0, 0
 		if err == nil {
-			begun, acknowledged, err = stubborn(t, s, ahead)
+			begun, acknowledged, err = runWithRetries(t, s, ahead)
 		}
 		done = err == nil && fs.Steps < at
 		for _, image := range fs.Left() {
@@ -257,9 +256,9 @@ func faults(t *testing.T, fault error, slack int64, ahead int) {
 	}
 }
 
-// stubborn is carryOut, but tries once more where there was no room, and where anything else went
-// wrong, to see that nothing is promised any more.
-func stubborn(t *testing.T, s *wal.Storage, ahead int) (begun, acknowledged int, err error) {
+// runWithRetries is runScript, but retries a write after ErrFull. After any other error it checks
+// that the storage stays failed.
+func runWithRetries(t *testing.T, s *wal.Storage, ahead int) (begun, acknowledged int, err error) {
 	for i, batch := range script {
 		stage(s, script, i, ahead)
 		for _, c := range batch {
@@ -282,18 +281,17 @@ func stubborn(t *testing.T, s *wal.Storage, ahead int) (begun, acknowledged int,
 
 func staysFailed(t *testing.T, s *wal.Storage, err error) error {
 	if errors.Is(err, raft.ErrFull) {
-		t.Errorf("taken for a lack of room that ends: %v", err)
+		t.Errorf("a permanent error matches ErrFull: %v", err)
 	}
 	if s.Sync() == nil || s.Write(update{Lives: 9}) == nil || s.Sync() == nil {
-		t.Errorf("promises something after: %v", err)
+		t.Errorf("a write or a sync succeeded after: %v", err)
 	}
 	return err
 }
 
-// TestDamage flips bits and cuts files in a directory where everything was synced. What comes of it
-// is the same state, a refusal that leaves everything as it is, or a log without its last batch (or
-// shorter if the file was cut), and then the log says so, unless the file was cut between two
-// records.
+// TestDamage flips bits and truncates files in a fully synced directory. The result must be the
+// same state, an error that changes nothing, or a log without its last batch (or shorter, after a
+// truncation). The last case must be logged, unless the file was truncated between two records.
 func TestDamage(t *testing.T) {
 	tries := short.Runs(10_000)
 	image := whole(t)
@@ -305,7 +303,7 @@ func TestDamage(t *testing.T) {
 		name, flips, damaged := damage(random, image)
 		least := 0
 		if flips > 0 {
-			least = last - flips // it takes a flip for each batch that is to look torn
+			least = last - flips // each batch that looks torn needs its own flip
 		}
 		var logs bytes.Buffer
 		fs := simfs.New(damaged)
@@ -351,7 +349,7 @@ func damage(random *rand.Rand, image map[string][]byte) (how string, flips int, 
 	flips = 1 + random.IntN(3)
 	how = "flip"
 	for range flips {
-		bit := 32 + random.IntN(len(content)*8-32) // not in the version of the file: another one is refused as such
+		bit := 32 + random.IntN(len(content)*8-32) // skip the file's version, which has its own error
 		content[bit/8] ^= 1 << (bit % 8)
 		how += fmt.Sprintf(" bit %d", bit)
 	}
