@@ -11,17 +11,18 @@ import (
 	"unicode/utf8"
 )
 
-// canonical returns the canonical form of a compact and valid JSON text. It is JSON again and its
-// own canonical form:
+// canonical returns the canonical form of a compact, valid JSON text. The result is valid JSON, and
+// is its own canonical form:
 //
-//	object   members sorted by their canonical names, each name once: the last one counts
-//	string   characters as themselves, but \" and \\, \b, \f, \n, \r and \t, \u00xx for other control characters and \udxxx for half a surrogate pair
+//	object   members sorted by their canonical names, each name once: the last duplicate wins
+//	string   characters as themselves, but \" and \\, \b, \f, \n, \r and \t,
+//	         \u00xx for other control characters and \udxxx for half a surrogate pair
 //	integer  as written, but -0 is 0: JSON allows no other variation
 //	other    [-]<digits>e<exponent>, where digits neither begins nor ends with 0, or 0e0
 //
-// An integer is a number written without point and exponent. No other number's canonical form looks
-// like one, so 1 and 1.0 differ. The exponent stays a number of its own: 1e999999999 takes no more
-// room than it did.
+// An integer is a number written without a decimal point or an exponent. No other number's
+// canonical form looks like one, so 1 and 1.0 differ. Exponents are never expanded, so 1e999999999
+// stays short.
 func canonical(compact []byte) []byte {
 	return (&writer{text: compact}).all()
 }
@@ -30,18 +31,18 @@ func canonical(compact []byte) []byte {
 func (w *writer) all() []byte {
 	w.objects, w.out = map[int]object{}, make([]byte, 0, len(w.text)+len(w.text)/2)
 	if bytes.IndexByte(w.text, '{') >= 0 {
-		w.note(0)
+		w.index(0)
 	}
 	w.write(0)
 	return w.out
 }
 
-// writer writes a canonical form from the front to the back. Of the text it notes beforehand where
-// the members of objects are, and nothing else: there may be millions of other things in it. Each
-// byte is written once, however deep it stands.
+// writer writes a canonical form in two passes. The first indexes the members of objects and
+// nothing else, because a text may have millions of other elements. The second writes each byte
+// once, however deeply it is nested.
 type writer struct {
 	text    []byte
-	objects map[int]object // by the place of the brace
+	objects map[int]object // by the offset of the opening brace
 	out     []byte
 	format2 bool // write the canonical form of release d6e2edc
 }
@@ -63,15 +64,15 @@ type object struct {
 // member is a member of an object.
 type member struct {
 	name  []byte // canonical
-	value int    // where it begins
+	value int    // the offset of the value
 }
 
-// note notes all objects in the value at a place, and returns where that ends.
-func (w *writer) note(at int) (end int) {
+// index records all objects in the value at an offset, and returns the end of that value.
+func (w *writer) index(at int) (end int) {
 	switch w.text[at] {
 	case '[':
 		for at++; w.text[at] != ']'; {
-			at = w.note(w.pastComma(at))
+			at = w.index(w.pastComma(at))
 		}
 		return at + 1
 	case '{':
@@ -81,7 +82,7 @@ func (w *writer) note(at int) (end int) {
 			at = w.pastComma(at)
 			colon := scalarEnd(w.text, at)
 			o.members = append(o.members, member{w.appendString(nil, w.text[at:colon]), colon + 1})
-			at = w.note(colon + 1)
+			at = w.index(colon + 1)
 		}
 		o.members, o.end = sortMembers(o.members), at+1
 		w.objects[begin] = o
@@ -90,7 +91,7 @@ func (w *writer) note(at int) (end int) {
 	return scalarEnd(w.text, at)
 }
 
-// write writes the value at a place, and returns where that ends.
+// write writes the value at an offset, and returns its end.
 func (w *writer) write(at int) (end int) {
 	switch c := w.text[at]; c {
 	case '[':
@@ -135,7 +136,7 @@ func (w *writer) pastComma(at int) int {
 	return at
 }
 
-// sortMembers sorts by name and keeps the last of those that share one.
+// sortMembers sorts members by name, and keeps only the last of any duplicates.
 func sortMembers(members []member) []member {
 	slices.SortFunc(members, func(a, b member) int {
 		return cmp.Or(bytes.Compare(a.name, b.name), b.value-a.value) // the last one first
@@ -143,8 +144,8 @@ func sortMembers(members []member) []member {
 	return slices.CompactFunc(members, func(a, b member) bool { return bytes.Equal(a.name, b.name) })
 }
 
-// scalarEnd returns where a string, a number, true, false or null ends that begins at a place of a
-// compact text.
+// scalarEnd returns the end of the string, number, true, false or null at an offset of a compact
+// text.
 func scalarEnd(text []byte, at int) int {
 	if text[at] == '"' {
 		return stringEnd(text, at)
@@ -155,22 +156,22 @@ func scalarEnd(text []byte, at int) int {
 	return at
 }
 
-// stringEnd returns where a string ends that begins at a place: behind its last quote, or at the
-// end of the text if it has none.
+// stringEnd returns the offset after the closing quote of the string at an offset, or the length of
+// the text if the string is unterminated.
 func stringEnd(text []byte, at int) int {
 	for at++; at < len(text); at++ {
 		switch text[at] {
 		case '"':
 			return at + 1
 		case '\\':
-			at++ // what is escaped does not end the string
+			at++ // skip the escaped character
 		}
 	}
 	return len(text)
 }
 
-// appendString appends the canonical form of a literal, quotes included. Without escapes it is
-// canonical as it stands.
+// appendString appends the canonical form of a string literal, including its quotes. A literal
+// without escapes is already canonical.
 func appendString(out, literal []byte) []byte {
 	for {
 		plain := 0
@@ -202,11 +203,11 @@ func appendString(out, literal []byte) []byte {
 	}
 }
 
-// escapes are the letters behind a backslash that stand for the characters of escaped.
+// A backslash followed by escapes[i] denotes escaped[i].
 const escapes, escaped = `"\/bfnrt`, "\"\\/\b\f\n\r\t"
 
-// unescape decodes the escape at the front of s and says how many bytes it takes. A surrogate pair
-// is one escape; half a pair is returned as it is, which is not a valid rune.
+// unescape decodes the escape at the start of s, and returns its length. A surrogate pair counts as
+// one escape. A lone surrogate is returned as it is, although it is not a valid rune.
 func unescape(s []byte) (r rune, size int) {
 	if s[1] != 'u' {
 		return rune(escaped[strings.IndexByte(escapes, s[1])]), 2
@@ -272,14 +273,13 @@ func appendNumber(out, literal []byte) []byte {
 	return appendExponent(append(out, 'e'), exponent, int64(shift))
 }
 
-// appendExponent appends the sum of an exponent, which may be left out or have hundreds of digits,
-// and a small number.
+// appendExponent appends exponent + shift. The exponent may be empty, or have hundreds of digits.
 func appendExponent(out []byte, exponent string, shift int64) []byte {
 	switch n := len(exponent); {
 	case n == 0:
 		return strconv.AppendInt(out, shift, 10)
 	case n < 18: // so that no sum overflows
-		e, _ := strconv.ParseInt(exponent, 10, 64) // digits with a sign at most
+		e, _ := strconv.ParseInt(exponent, 10, 64) // valid: digits with an optional sign
 		return strconv.AppendInt(out, e+shift, 10)
 	}
 	e, _ := new(big.Int).SetString(exponent, 10)

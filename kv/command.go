@@ -2,20 +2,20 @@ package kv
 
 import "strconv"
 
-// Op is what a Command wants done. Any other text than the constants below is answered with
+// Op is the operation of a Command. Any value other than the constants below gets the status
 // Invalid.
 type Op string
 
-// The operations of lin-kv, and one more.
+// The operations of Maelstrom's lin-kv workload, and Delete. Each lists the fields that it needs.
 const (
 	Read   Op = "read"   // Key
 	Write  Op = "write"  // Key, Value
 	CAS    Op = "cas"    // Key, From, To: compare and set
-	Delete Op = "delete" // Key: it does not exist any more
+	Delete Op = "delete" // Key
 )
 
-// Command is one operation on one key. It is a plain value and may be copied freely. Its JSON, the
-// form in which it travels, reads like the request that it came from:
+// Command is one operation on one key. It is a plain value and may be copied freely. Its JSON
+// encoding, which is stored in the log, resembles the client's request:
 //
 //	{"op":"cas","key":1,"from":2,"to":3}
 //
@@ -23,17 +23,16 @@ const (
 type Command struct {
 	Op  Op    `json:"op"`
 	Key Value `json:"key,omitzero"`
-	// Value is what a write sets.
+	// Value is the value that a write stores.
 	Value Value `json:"value,omitzero"`
-	// From is what a cas expects and To is what it sets then.
+	// From is the value that a cas expects, and To the value that it stores.
 	From Value `json:"from,omitzero"`
 	To   Value `json:"to,omitzero"`
-	// CreateIfNotExists makes a cas set To where the key does not exist, instead of answering
-	// KeyMissing.
+	// CreateIfNotExists makes a cas on a missing key store To, instead of returning KeyMissing.
 	CreateIfNotExists bool `json:"create_if_not_exists,omitempty"`
 }
 
-// complete says whether the command is one that the store knows, with everything that it needs.
+// complete reports whether the command has a known operation and all fields that it needs.
 func (c Command) complete() bool {
 	switch c.Op {
 	case Read, Delete:
@@ -47,24 +46,22 @@ func (c Command) complete() bool {
 	}
 }
 
-// Size is about how many bytes the command takes in a message or in a log, for limits: the texts of
-// its values and something for the rest.
+// Size estimates the encoded size of a command in bytes, for enforcing limits.
 func Size(c Command) int {
 	const names = 64 // the longest set of field names, with punctuation, and create_if_not_exists
 	return names + len(c.Op) + len(c.Key.raw) + len(c.Value.raw) + len(c.From.raw) + len(c.To.raw)
 }
 
-// Digest is equal for commands that mean the same, however their values are written, and almost
-// certainly different for others. It is FNV-1a (64 bits), the same in every process and every
-// version of Go. It recognises mistakes; it is no protection against somebody who looks for
-// collisions.
+// Digest is equal for equivalent commands, however their values are spelled, and almost certainly
+// differs for others. It is 64-bit FNV-1a, so it is the same in every process and Go version. It
+// detects mistakes, but does not resist deliberate collisions.
 func Digest(c Command) uint64 {
-	// The operation stands last, since it alone might contain the separator.
+	// The operation comes last, because only it can contain the separator.
 	return fnv1a(c.Key.canon, c.Value.canon, c.From.canon, c.To.canon, strconv.FormatBool(c.CreateIfNotExists), string(c.Op))
 }
 
-// fnv1a hashes texts with a separator that no canonical form contains. (hash/fnv would want each of
-// them copied into a []byte.)
+// fnv1a hashes strings, each followed by a separator that no canonical form contains. Unlike
+// hash/fnv, it does not copy them to a []byte.
 func fnv1a(texts ...string) uint64 {
 	const offset, prime, separator = 14695981039346656037, 1099511628211, '\n'
 	h := uint64(offset)
@@ -77,21 +74,21 @@ func fnv1a(texts ...string) uint64 {
 	return h
 }
 
-// Status is how a command ended.
+// Status is the outcome of a command.
 type Status string
 
-// All that a Store answers.
+// The statuses that a Store returns.
 const (
 	OK         Status = "ok"
 	KeyMissing Status = "missing"  // a read, cas or delete of a key that does not exist
-	Mismatch   Status = "mismatch" // a cas whose From is not the present value
+	Mismatch   Status = "mismatch" // a cas whose From is not the current value
 	Invalid    Status = "invalid"  // an unknown Op, or a field that it needs is zero
-	Full       Status = "full"     // there is no room for a larger value, or another key; nothing changed
+	Full       Status = "full"     // the store would exceed MaxBytes; nothing changed
 )
 
-// Result is the answer to a Command. Like it, it is a plain value with a deterministic JSON.
+// Result is the result of a Command. It is also a plain value with a deterministic JSON encoding.
 type Result struct {
 	Status Status `json:"status"`
-	// Value is what a read found. It is zero for everything else.
+	// Value is the value that a read found. It is zero for all other operations.
 	Value Value `json:"value,omitzero"`
 }

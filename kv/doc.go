@@ -1,23 +1,23 @@
-// Package kv is the state machine of lin-kv: a map from any JSON value to any JSON value, with
-// read, write, compare-and-set and delete. It knows neither Raft nor Maelstrom and imports the
-// standard library only.
+// Package kv is the state machine for Maelstrom's lin-kv workload: a map from JSON values to JSON
+// values, with read, write, compare-and-set and delete. It depends on neither Raft nor Maelstrom,
+// and imports only the standard library.
 //
 // Read it in this order:
 //
-//	value.go      Value: one JSON text and what makes two of them equal
+//	value.go      Value: a JSON text, and equality of values
 //	canonical.go  the canonical form behind that equality
-//	command.go    Command and Result: what is asked, what is answered
+//	command.go    Command and Result
 //	store.go      Store: the map, and its snapshot codec
-//	table.go      the map itself, which can be captured while it goes on
+//	table.go      the copy-on-write map that makes snapshots cheap
 //
-// Two values are equal if they mean the same, however they are written: {"a":1,"b":"\u0041"} and {
-// "b": "A", "a": 1 } are one key. Numbers are compared exactly, at any length, and never as
-// floating point: 1152921504606846977 differs from 1152921504606846976, 1.50 equals 15e-1, and 1 is
-// not 1.0, because a client that wrote an integer wants an integer back. A stored value is given
-// back as it was written, white space apart, unless that is longer than it need be by more than a
-// quarter and 64 bytes.
+// Two values are equal if they mean the same, however they are spelled: {"a":1,"b":"\u0041"} and
+// {"b":"A","a":1} are the same key. Numbers are compared exactly, never as floating point:
+// 1152921504606846977 differs from 1152921504606846976, and 1.50 equals 15e-1. But 1 is not 1.0,
+// because a client that wrote an integer expects to read an integer. A read returns a value as it
+// was written, without white space. The exception is a spelling that exceeds the canonical form by
+// more than a quarter plus 64 bytes, which is replaced by the canonical form.
 //
-// Everything here is deterministic: it depends on the commands and their order, not on maps, clocks
-// or the process. Hash, Digest and equality look at canonical forms only, so that replicas agree
-// even if a transport between them writes JSON anew, in another order or with other escapes.
+// The store is deterministic: its state depends only on the commands and their order, not on map
+// iteration, clocks or the process. Hash, Digest and equality use only canonical forms, so replicas
+// agree even if a transport re-encodes the JSON with another member order or other escapes.
 package kv

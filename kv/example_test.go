@@ -32,7 +32,7 @@ func Example() {
 	// {"status":"missing"}
 }
 
-// A value keeps its spelling; equality does not look at it.
+// A value keeps its spelling, but equality ignores it.
 func ExampleParseValue() {
 	a, _ := kv.ParseValue([]byte(`{"n": 1.50, "name": "\u0041"}`))
 	b, _ := kv.ParseValue([]byte(`{"name": "A", "n": 15e-1}`))

@@ -35,7 +35,7 @@ func ParseFormat2(text []byte) (Value, error) {
 }
 
 // parsePairFormat2 reads a pair from a snapshot of format 2, or from a later snapshot that still
-// holds a value beyond today's limits.
+// holds a value beyond the current limits.
 func parsePairFormat2(keyText, valueText []byte) (key, value Value, err error) {
 	key, keyErr := ParseFormat2(keyText)
 	value, valueErr := ParseFormat2(valueText)
@@ -67,7 +67,7 @@ func (r *Result) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// ApplyFormat2 executes a command from a log of format 2. It never answers Full, because the client
+// ApplyFormat2 executes a command from a log of format 2. It never returns Full, because the client
 // may have been told that the command succeeded.
 func (s *Store) ApplyFormat2(c Command) Result {
 	result, next := s.execute(c) // that release had no Delete

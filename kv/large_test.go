@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// large returns texts of some megabytes that ask for more work or memory than others.
+// large returns texts of several megabytes that are especially costly to parse.
 func large(megabytes int) map[string]string {
 	many := func(before, element, after string) string {
 		return before + strings.Repeat(element+",", megabytes<<20/(len(element)+1)) + element + after
@@ -34,7 +34,7 @@ func large(megabytes int) map[string]string {
 	}
 }
 
-// What a text consists of makes no difference to what it costs: a few times its length in memory.
+// Parsing allocates a small multiple of the text's length, whatever the text contains.
 func TestLargeTextsAreCheap(t *testing.T) {
 	for name, text := range large(2) {
 		var before, after runtime.MemStats
@@ -42,13 +42,13 @@ func TestLargeTextsAreCheap(t *testing.T) {
 		_, err := ParseValid([]byte(text))
 		runtime.ReadMemStats(&after)
 		if took := after.TotalAlloc - before.TotalAlloc; err != nil || took > 10*uint64(len(text)) {
-			t.Errorf("%s: %d bytes for %d: %v", name, took, len(text), err)
+			t.Errorf("%s: allocated %d bytes for a text of %d: %v", name, took, len(text), err)
 		}
 	}
 }
 
-// A snapshot of many small keys takes little more than a list of them and its text, and to read it
-// little more than the keys.
+// Writing a snapshot of many small keys allocates little more than the key list and the text.
+// Restoring it allocates little more than the keys.
 func TestLargeSnapshotsAreCheap(t *testing.T) {
 	s := New()
 	const keys = 20_000
@@ -67,13 +67,13 @@ func TestLargeSnapshotsAreCheap(t *testing.T) {
 	write := (between.TotalAlloc - before.TotalAlloc) / keys
 	read := (after.TotalAlloc - between.TotalAlloc) / keys
 	if write > 50 || read > 350 {
-		t.Errorf("%d bytes for each key to write it, %d to read it", write, read)
+		t.Errorf("allocated %d bytes per key in Snapshot and %d in Restore", write, read)
 	}
 }
 
-// While a large snapshot is written, others get their turn all the time. The machine may have
-// other work, so one good attempt will do.
-func TestLargeSnapshotsStopNobody(t *testing.T) {
+// Writing a large snapshot does not stall other goroutines. The machine may be busy, so one good
+// attempt is enough.
+func TestLargeSnapshotDoesNotStallOthers(t *testing.T) {
 	const keys, length = 512, 1 << 17
 	s, value := New(), parse(t, `"`+strings.Repeat("x", length)+`"`)
 	for i := range keys {
@@ -81,7 +81,7 @@ func TestLargeSnapshotsStopNobody(t *testing.T) {
 	}
 	var longest, took time.Duration
 	for range 10 {
-		debug.FreeOSMemory() // new memory takes longest
+		debug.FreeOSMemory() // fresh memory is the slowest
 		written := make(chan time.Duration)
 		go func() {
 			began := time.Now()
@@ -93,7 +93,7 @@ func TestLargeSnapshotsStopNobody(t *testing.T) {
 			select {
 			case took = <-written:
 			case <-time.After(time.Millisecond):
-				runtime.ReadMemStats(&runtime.MemStats{}) // stops all, as a garbage collection does
+				runtime.ReadMemStats(&runtime.MemStats{}) // stops the world, like a garbage collection
 			}
 			longest = max(longest, time.Since(last))
 		}
@@ -101,11 +101,11 @@ func TestLargeSnapshotsStopNobody(t *testing.T) {
 			return
 		}
 	}
-	t.Errorf("nobody else runs for %v of %v", longest, took)
+	t.Errorf("other goroutines stalled for %v of %v", longest, took)
 }
 
-// Whatever a full store is full of, it takes no more than a few times its limit in memory, together
-// with its last snapshot, and while the next one is written and every value changes.
+// A full store takes at most a few times its limit in memory, whatever it holds. That includes its
+// last snapshot, and the next one being written while every value changes.
 func TestFullStoresAreBounded(t *testing.T) {
 	inUse := func() int {
 		runtime.GC()
@@ -119,7 +119,7 @@ func TestFullStoresAreBounded(t *testing.T) {
 	}{
 		{"tiny", "0", 2},
 		{"large", `"` + strings.Repeat("x", 10_000) + `"`, 4},
-		{"longer than need be", `"` + strings.Repeat(`abc\/`, 2000) + `"`, 6},
+		{"non-canonical", `"` + strings.Repeat(`abc\/`, 2000) + `"`, 6},
 	} {
 		before := inUse()
 		s := New()

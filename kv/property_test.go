@@ -14,8 +14,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// spelling is one way to write a value, with what the value means: a naive text, equal for equal
-// values and for these only.
+// spelling is one way to write a value. meaning is a naive encoding that is equal exactly for equal
+// values.
 type spelling struct{ text, meaning string }
 
 // spellings draws a value from a domain so small that equal values in different spellings are
@@ -55,7 +55,7 @@ func spellings(t *rapid.T, depth int) spelling {
 	return spelling{space() + s.text + space(), s.meaning}
 }
 
-// numberSpellings means numbers by big.Rat, the exact value.
+// numberSpellings draws a number. Its meaning is the exact value, from big.Rat.
 func numberSpellings(t *rapid.T) spelling {
 	text := rapid.SampledFrom([]string{"", "-"}).Draw(t, "sign") +
 		rapid.SampledFrom([]string{"0", "1", "10", "100", "15", "1152921504606846976", "1152921504606846977"}).Draw(t, "whole")
@@ -73,7 +73,8 @@ func numberSpellings(t *rapid.T) spelling {
 	return spelling{text, kind + exact.String()}
 }
 
-// stringSpellings means strings by their UTF-16 code units, which is how JSON's escapes see them.
+// stringSpellings draws a string. Its meaning is its UTF-16 code units, which JSON's escapes
+// denote.
 func stringSpellings(t *rapid.T) spelling {
 	units := rapid.SliceOfN(rapid.SampledFrom([]uint16{'a', 'b', '"', '\\', '/', '\n', 0, 0xe9, 0xd83d, 0xde00, 0xfffd}), 0, 3).Draw(t, "units")
 	var text strings.Builder
@@ -136,7 +137,7 @@ func TestEqualityIsEqualMeaning(t *testing.T) {
 	}
 }
 
-// drawCommand draws a command, one in ten of them without sense.
+// drawCommand draws a command, which is sometimes invalid.
 func drawCommand(t *rapid.T) Command {
 	value := func(label string) Value {
 		text := rapid.SampledFrom([]string{"1", "1.0", "10e-1", "-0", "0", `"\u0061"`, `"a"`, "null", `{"b":1,"a":[ ]}`, `{"a":[],"b":1}`, ""}).Draw(t, label)
@@ -211,7 +212,7 @@ func TestStoreAgainstNaiveModel(t *testing.T) {
 				t.Fatalf("%+v: applied %+v, queried %+v, want %+v", c, got, query, want)
 			}
 			if got := viaJSON.Apply(throughJSON(t, c)); throughJSON(t, got) != throughJSON(t, want) {
-				t.Fatalf("%+v: %+v after a way through JSON, want %+v", c, got, want)
+				t.Fatalf("%+v: %+v after a JSON round trip, want %+v", c, got, want)
 			}
 		}
 		for want, write := range captures {
@@ -233,7 +234,7 @@ func TestStoreAgainstNaiveModel(t *testing.T) {
 	})
 }
 
-// throughJSON sends x the way that commands travel.
+// throughJSON encodes and decodes x, as replication does with commands.
 func throughJSON[T comparable](t *rapid.T, x T) T {
 	b, err := json.Marshal(x)
 	var back T
@@ -243,8 +244,7 @@ func throughJSON[T comparable](t *rapid.T, x T) T {
 	return back
 }
 
-// FuzzParseValue: what is valid for encoding/json, UTF-8 and within the limits is accepted, and
-// nothing else.
+// FuzzParseValue: ParseValue accepts exactly the valid JSON in UTF-8 that is within the limits.
 func FuzzParseValue(f *testing.F) {
 	for _, seed := range []string{
 		"", "-0", "1.50e-1", `"\ud83d\ude00\ud83d"`, `{"b":[1,{}],"a":"\u0041","a":null}`, "[[[", "01", "\"\xff\"", " [ 1 , 2 ] ", `{"a":}`,
@@ -270,7 +270,7 @@ func FuzzParseValue(f *testing.F) {
 	})
 }
 
-// FuzzRestore: whatever is accepted is what Snapshot writes.
+// FuzzRestore: Restore accepts only what Snapshot writes.
 func FuzzRestore(f *testing.F) {
 	for _, seed := range []string{"", "null", "[]", "[[1,2]]", `[["a",{"b":1.50}],[1,null]]`, "[[1,2],[1,3]]", "[[1]]", "[[1.0,2]]"} {
 		f.Add([]byte(seed))

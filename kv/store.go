@@ -8,31 +8,29 @@ import (
 	"slices"
 )
 
-// Store is the state: all keys with their values. It never fails: what cannot be executed gets a
-// Result that says so, and changes nothing. It is not safe for concurrent use; whoever replicates
-// it calls it from one place.
+// Store holds all keys with their values. Apply never returns an error: a command that cannot be
+// executed changes nothing, and its Result says why. A Store is not safe for concurrent use.
 type Store struct {
 	values *table // by the key's canonical form
-	size   int    // the sum of what sizeOf says
-	limit  int    // of size
+	size   int    // the sum of sizeOf over all keys
+	limit  int    // the maximum size
 }
 
-// MaxBytes is more than a snapshot can have in bytes: whoever keeps and sends it must not find it
-// too long when it is too late. As a value counts for the longest spelling of it that is kept, half
-// a gigabyte fits of those that are written as short as can be.
+// MaxBytes limits the size of a store, and so of its snapshots. The limit applies when a value is
+// written, because it would be too late to refuse a snapshot when it must be stored or sent. Each
+// value is charged for its longest permitted spelling, so about 512 MiB of canonical values fit.
 const MaxBytes = 640 << 20
 
-// perKey is what a key counts for besides its text and its value's. In memory even the shortest
-// takes about twice as much: a place in the map, of which there are two while a snapshot is
-// written, and one in the list that sorts them.
+// perKey is the overhead charged for each key. In memory even the shortest key takes about twice as
+// much: a map slot, a second one while a snapshot is written, and a slot in the sorted key list.
 const perKey = 128
 
 // New returns an empty store.
 func New() *Store { return &Store{values: newTable(), limit: MaxBytes} }
 
-// sizeOf returns no less than what a key and its value take in a snapshot, and a good part of what
-// they take in memory. It is the same for all spellings: stores that hold the same have the same
-// room.
+// sizeOf returns the size charged for a key and its value: at least their size in a snapshot, and a
+// large part of their size in memory. It does not depend on the spelling, so equal stores have
+// equal free space.
 func sizeOf(key string, v Value) int {
 	return perKey + len(key) + longest(len(v.canon))
 }
@@ -60,7 +58,7 @@ func (s *Store) delete(key string) {
 	s.values.delete(key)
 }
 
-// growth is by how much the store grows when a key gets a value.
+// growth returns by how much the store's size changes if a key is set to a value.
 func (s *Store) growth(key string, v Value) int {
 	n := sizeOf(key, v)
 	if present, exists := s.values.get(key); exists {
@@ -69,14 +67,14 @@ func (s *Store) growth(key string, v Value) int {
 	return n
 }
 
-// Query answers as Apply would, and changes nothing. For a read that is all there is to it. A cas
-// learns whether it would match at this moment; a complete write always would be OK.
+// Query returns what Apply would return, and changes nothing. For a read, that is the value. For
+// any other command, it shows whether the command would succeed now.
 func (s *Store) Query(c Command) Result {
 	result, _ := s.decide(c)
 	return result
 }
 
-// decide returns the answer to c and the new value of its key, which is zero if it gets none.
+// decide returns the result of c and the new value of its key, or the zero Value if it sets none.
 func (s *Store) decide(c Command) (Result, Value) {
 	result, next := s.execute(c)
 	if next.IsZero() {
@@ -88,7 +86,7 @@ func (s *Store) decide(c Command) (Result, Value) {
 	return result, next
 }
 
-// execute is decide for a store that has room for everything.
+// execute is decide without the size limit.
 func (s *Store) execute(c Command) (Result, Value) {
 	if !c.complete() {
 		return Result{Status: Invalid}, Value{}
@@ -112,12 +110,12 @@ func (s *Store) execute(c Command) (Result, Value) {
 	}
 }
 
-// Len is the number of keys.
+// Len returns the number of keys.
 func (s *Store) Len() int { return s.values.len }
 
-// Hash is equal for stores that hold equal values under equal keys, however these were written. It
-// takes time linear in Len and depends neither on order nor on the process. Like Digest, it
-// recognises mistakes and not malice.
+// Hash is equal for stores with equal keys and values, however these are spelled. It takes time
+// linear in Len, and depends neither on insertion order nor on the process. Like Digest, it does
+// not resist deliberate collisions.
 func (s *Store) Hash() uint64 {
 	var h uint64
 	for _, p := range s.values.parts {
@@ -133,27 +131,27 @@ func (s *Store) Hash() uint64 {
 // bytes; the caller owns them.
 func (s *Store) Snapshot() []byte { return s.Capture()(nil) }
 
-// Capture notes the state as it is now, and returns a function that appends the snapshot of it. To
-// note it takes the same short time however many keys there are; to write it may be left to another
-// goroutine, while the store goes on.
+// Capture freezes the current state in constant time, and returns a function that appends its
+// snapshot. Another goroutine may call that function while the store continues to change.
 func (s *Store) Capture() func(to []byte) []byte {
 	captured := s.values.capture()
 	return func(to []byte) []byte { return appendSnapshot(to, captured) }
 }
 
 func appendSnapshot(to []byte, captured *table) []byte {
-	// To let this or the text grow would take five times as much.
+	// Both slices are allocated at their final size: growing them would allocate five times as
+	// much.
 	keys := make([]string, 0, captured.len)
 	size := len("[]")
 	for _, p := range captured.parts {
 		for key, value := range p.values {
 			keys = append(keys, key)
-			size += written(key, value)
+			size += encodedSize(key, value)
 		}
 	}
 	slices.Sort(keys)
-	// What slices.Grow gets is cleared in one piece, and a garbage collection that begins then has
-	// everybody wait for it.
+	// This avoids slices.Grow, which clears its memory without preemption. A garbage collection
+	// that started meanwhile would stall every goroutine.
 	to = append(append(make([]byte, 0, len(to)+size), to...), '[')
 	for i, key := range keys {
 		if i > 0 {
@@ -167,14 +165,15 @@ func appendSnapshot(to []byte, captured *table) []byte {
 	return append(to, ']')
 }
 
-// written is what a key and its value take in a snapshot.
-func written(key string, v Value) int { return len("[,],") + len(key) + len(v.raw) }
+// encodedSize returns the size of a key and its value in a snapshot.
+func encodedSize(key string, v Value) int { return len("[,],") + len(key) + len(v.raw) }
 
-// errForm says that a snapshot is none of ours.
+// errForm means that a snapshot was not written by Snapshot.
 var errForm = errors.New("kv: snapshot: not in the form that Snapshot writes")
 
-// Restore replaces the whole state by the one that Snapshot wrote, in this release or an earlier
-// one. Anything else is refused, and the state then stays as it was. The text is not kept.
+// Restore replaces the whole state with one that Snapshot wrote, in this release or an earlier one.
+// For any other input it returns an error and leaves the state unchanged. It does not retain the
+// bytes.
 func (s *Store) Restore(snapshot []byte) error {
 	err := s.restore(snapshot, parsePair)
 	if err != nil && s.restore(snapshot, parsePairFormat2) == nil {
@@ -222,7 +221,7 @@ func (s *Store) restore(snapshot []byte, parse func(key, value []byte) (Value, V
 	if restored.Len() > 0 {
 		size -= len(",")
 	}
-	if _, err := text.Token(); err != nil || size != len(snapshot) { // there is nothing else
+	if _, err := text.Token(); err != nil || size != len(snapshot) { // no extra bytes anywhere
 		return errForm
 	}
 	s.values, s.size = restored.values, restored.size

@@ -138,7 +138,7 @@ func TestHashFollowsMeaning(t *testing.T) {
 	}
 }
 
-// A store does not outgrow its limit, however values are written, and goes on within it.
+// A store stays within its limit, however values are spelled, and remains usable when it is full.
 func TestStoreIsBounded(t *testing.T) {
 	s := New()
 	s.limit = 10_000
@@ -168,7 +168,7 @@ func TestStoreIsBounded(t *testing.T) {
 	}
 	full := Command{Op: Write, Key: parse(t, "1"), Value: parse(t, `"`+strings.Repeat("a", s.limit)+`"`)}
 	if result := s.Apply(full); result.Status != Full {
-		t.Errorf("what there is no room for is %+v", result)
+		t.Errorf("a write beyond the limit returned %+v, want Full", result)
 	}
 	for i := range 1000 {
 		s.Apply(Command{Op: Delete, Key: parse(t, strconv.Itoa(i))})

@@ -5,21 +5,21 @@ import (
 	"maps"
 )
 
-// parts is how many parts a table has. To note them all takes a microsecond; and of 10,000 keys
-// each part holds ten.
+// parts is the number of shards in a table. Copying the array of shards takes a microsecond, and
+// with 10,000 keys a shard holds about ten.
 const parts = 1 << 10
 
-// table is a map that can be captured: noted as it is, in a time that does not depend on its size,
-// to be read while it goes on. It is cut into parts, and a part that a capture may still hold is
-// copied before it is changed.
+// table is a copy-on-write map. A capture takes constant time, and can be read while the table
+// changes. The table is sharded into parts, and a part that a capture may share is copied before it
+// is modified.
 type table struct {
 	seed  maphash.Seed
 	parts [parts]part
 	len   int
-	age   uint64 // how many captures there have been
+	age   uint64 // the number of captures so far
 }
 
-// part is one part of a table. No capture holds it if it is as old as the table.
+// part is one shard of a table. It is shared with no capture if its age equals the table's.
 type part struct {
 	values map[string]Value
 	age    uint64
@@ -27,8 +27,7 @@ type part struct {
 
 func newTable() *table { return &table{seed: maphash.MakeSeed()} }
 
-// part returns the part in which a key has its place. Which that is differs from table to table,
-// and shows nowhere.
+// part returns the shard for a key. The assignment differs between tables, and is never observable.
 func (t *table) part(key string) *part { return &t.parts[maphash.String(t.seed, key)%parts] }
 
 func (t *table) get(key string) (Value, bool) {
@@ -44,7 +43,7 @@ func (t *table) delete(key string) {
 	t.change(key, func(values map[string]Value) { delete(values, key) })
 }
 
-// change changes the part in which a key has its place, and leaves alone what a capture holds.
+// change modifies the shard for a key, after copying it if a capture may share it.
 func (t *table) change(key string, change func(values map[string]Value)) {
 	p := t.part(key)
 	switch {
@@ -59,7 +58,7 @@ func (t *table) change(key string, change func(values map[string]Value)) {
 	t.len += len(p.values) - before
 }
 
-// capture returns the table as it is now. It must not be changed.
+// capture returns an immutable copy of the table.
 func (t *table) capture() *table {
 	captured := *t
 	t.age++

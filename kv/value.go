@@ -10,29 +10,29 @@ import (
 	"unsafe"
 )
 
-// Limits of a value. Maelstrom's own parser stops at twice as much, and adds an envelope of its own
-// around a value.
+// The limits of a value. Maelstrom's parser allows twice the depth and digits, which leaves a
+// margin for the message around a value.
 const (
-	// MaxDepth is how many arrays and objects may stand around the innermost value.
+	// MaxDepth limits the nesting of arrays and objects.
 	MaxDepth = 500
-	// MaxDigits is how many decimal digits one number may have, those of its exponent included, also
+	// MaxDigits limits the decimal digits of a number, including its exponent, both as written and
 	// in its canonical form.
 	MaxDigits = 500
-	// MaxMembers is how many objects and members of objects may be in a value: they have to be
-	// sorted.
+	// MaxMembers limits the total number of objects and object members in a value, because members
+	// have to be sorted.
 	MaxMembers = 1 << 16
 )
 
-// Why ParseValue refuses a text, apart from bad syntax (which is a wrapped *json.SyntaxError).
+// The errors of ParseValue. A syntax error is a wrapped *json.SyntaxError instead.
 var (
-	// ErrTooDeep: nested deeper than MaxDepth.
+	// ErrTooDeep means that a value is nested deeper than MaxDepth.
 	ErrTooDeep = fmt.Errorf("kv: JSON nested deeper than %d", MaxDepth)
-	// ErrNumberTooLong: a number of more than MaxDigits digits.
+	// ErrNumberTooLong means that a number has more than MaxDigits digits.
 	ErrNumberTooLong = fmt.Errorf("kv: number of more than %d digits", MaxDigits)
-	// ErrTooManyMembers: more objects and members than MaxMembers.
+	// ErrTooManyMembers means that a value has more than MaxMembers objects and members.
 	ErrTooManyMembers = fmt.Errorf("kv: more than %d objects and members of objects", MaxMembers)
-	// ErrInvalidUTF8: RFC 8259 §8.1 wants UTF-8. Anything else could not be echoed through another
-	// JSON implementation.
+	// ErrInvalidUTF8 means that the text is not UTF-8, as RFC 8259 §8.1 requires. Another JSON
+	// implementation could not return such a text unchanged.
 	ErrInvalidUTF8 = errors.New("kv: JSON is not valid UTF-8")
 )
 
@@ -40,20 +40,20 @@ var (
 // from. The zero Value is no JSON value at all, not even null, and equals only itself. Values are
 // compared with Equal; == also compares the spelling.
 type Value struct {
-	raw   string // as it came, without white space between tokens; or canonical, if it came much longer than need be
-	canon string // the same for all spellings, see canonical.go; often the same string as raw
+	raw   string // as written, without white space; canonical if that is much shorter
+	canon string // the canonical form (canonical.go); often shares memory with raw
 }
 
-// ParseValue reads exactly one JSON text (RFC 8259), with white space around it allowed. It takes
-// time linear in the text, whatever the text is, and no more than four times its memory.
+// ParseValue parses exactly one JSON text (RFC 8259), which may have white space around it. For any
+// input, it takes linear time and at most four times the text's size in memory.
 //
-// An object that names a member twice is accepted, and the last one counts, as in most parsers (RFC
-// 8259 §4 leaves it open).
+// It accepts duplicate member names. The last one wins, as in most parsers (RFC 8259 §4 leaves this
+// open).
 func ParseValue(text []byte) (Value, error) {
 	if isPlain(text) {
 		return plain(text), nil
 	}
-	seen, err := look(text)
+	seen, err := scan(text)
 	switch {
 	case err != nil:
 		return Value{}, err
@@ -71,7 +71,7 @@ func ParseValid(text []byte) (Value, error) {
 	if isPlain(text) {
 		return plain(text), nil
 	}
-	seen, err := look(text)
+	seen, err := scan(text)
 	if err != nil {
 		return Value{}, err
 	}
@@ -83,10 +83,9 @@ func plain(text []byte) Value {
 	return Value{raw: s, canon: s}
 }
 
-// newValue returns the value of a valid text. It refuses one whose canonical form is beyond the
-// limits, as its numbers can have some more digits: whoever is given that form must be able to read
-// it.
-func newValue(text []byte, seen sight) (Value, error) {
+// newValue returns the Value of a valid text. Canonicalization can add digits to a number, so it
+// checks the limits again: ParseValue must accept every canonical form.
+func newValue(text []byte, seen scanResult) (Value, error) {
 	if seen.spaced {
 		var compact bytes.Buffer
 		_ = json.Compact(&compact, text) // it is valid
@@ -97,7 +96,7 @@ func newValue(text []byte, seen sight) (Value, error) {
 		return v, nil
 	}
 	canon := canonical(text)
-	if _, err := look(canon); err != nil {
+	if _, err := scan(canon); err != nil {
 		return Value{}, err
 	}
 	if string(canon) != v.raw {
@@ -109,8 +108,8 @@ func newValue(text []byte, seen sight) (Value, error) {
 	return v, nil
 }
 
-// textOf returns the text of bytes that nobody else has: without a copy, unless much room would be
-// wasted.
+// textOf converts an unshared byte slice to a string. It avoids the copy unless that would waste
+// much capacity.
 func textOf(b []byte) string {
 	if cap(b) > len(b)+len(b)/4 {
 		return string(b)
@@ -118,22 +117,23 @@ func textOf(b []byte) string {
 	return unsafe.String(unsafe.SliceData(b), len(b))
 }
 
-// longest is how long a text may be to be kept as it came, if its canonical form has so many bytes.
+// longest returns the length of the longest spelling that is preserved, given the length of the
+// canonical form.
 func longest(canonical int) int { return canonical + canonical/4 + 64 }
 
-// Equal says whether v and w are the same JSON value, however they are written.
+// Equal reports whether v and w are the same JSON value, however they are spelled.
 func (v Value) Equal(w Value) bool { return v.canon == w.canon }
 
-// IsZero says whether v is the zero Value. encoding/json's omitzero asks it.
+// IsZero reports whether v is the zero Value. The omitzero option of encoding/json calls it.
 func (v Value) IsZero() bool { return v.raw == "" }
 
-// Canonical returns the text that all spellings of v have in common: JSON itself, on one line, fit
-// to be the key of a map. It is empty for the zero Value only.
+// Canonical returns the canonical form of v: one line of JSON that is the same for all spellings,
+// and so can be a map key. It is empty only for the zero Value.
 func (v Value) Canonical() string { return v.canon }
 
-// String returns v as it was written, without white space between tokens; or in its canonical form,
-// if that is much shorter. ParseValue reads it. It is the text to put into a reply:
-// encoding/json would write <, > and & in strings as escapes.
+// String returns v as it was written, without white space between tokens, or its canonical form if
+// that is much shorter. ParseValue accepts the result. Use it in replies, because encoding/json
+// would escape <, > and & in strings.
 func (v Value) String() string { return v.raw }
 
 // MarshalJSON implements json.Marshaler with the text of String, and null for the zero Value.
@@ -154,9 +154,9 @@ func (v *Value) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// isPlain recognises at a glance most of the values that occur in practice: natural numbers that
-// fit into an int64, and strings of printable ASCII without escapes. Such a text is valid, within
-// the limits, and its own canonical form.
+// isPlain is the fast path for the most common values: non-negative integers of up to 18 digits,
+// and printable ASCII strings without escapes. Such a text is valid, within the limits, and
+// canonical.
 func isPlain(text []byte) bool {
 	if n := len(text); n >= 2 && text[0] == '"' && text[n-1] == '"' {
 		return !slices.ContainsFunc(text[1:n-1], func(c byte) bool { return c < ' ' || c > '~' || c == '"' || c == '\\' })
@@ -168,15 +168,15 @@ func isPlain(text []byte) bool {
 	return !slices.ContainsFunc(text, func(c byte) bool { return c < '0' || c > '9' })
 }
 
-// sight is what a look at a text has shown.
-type sight struct {
+// scanResult says which normalization a text may need.
+type scanResult struct {
 	spaced bool // there may be white space between tokens
 	varied bool // it may not be its own canonical form
 }
 
-// look looks for excess before anything looks for sense, and for what makes more work than most
-// texts need. It does not recurse, and what it says about a text that is not JSON does not matter.
-func look(text []byte) (seen sight, err error) {
+// scan checks the limits before the text is validated, and finds out whether it needs compaction or
+// canonicalization. It does not recurse. Its result for invalid JSON is irrelevant.
+func scan(text []byte) (seen scanResult, err error) {
 	depth, digits, members := 0, 0, 0
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; c {
@@ -199,12 +199,12 @@ func look(text []byte) (seen sight, err error) {
 		case ']', '}':
 			depth--
 		case ',':
-			digits = 0 // between two numbers there always is a comma
+			digits = 0 // a comma always separates two numbers
 		case ':':
 			members++
 		case ' ', '\t', '\r', '\n':
 			seen.spaced = true
-		case '.', '-', 'E', 'e': // or true, or false
+		case '.', '-', 'E', 'e': // also matches the e of true and false, which is harmless
 			seen.varied = true
 		}
 	}

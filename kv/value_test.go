@@ -139,8 +139,8 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// TestHostileTextsAreCheap: none of these may blow the stack, fill the memory or take quadratic
-// time. Each takes milliseconds; the limit only tells linear from quadratic.
+// TestHostileTextsAreCheap: no input may overflow the stack, exhaust the memory or take quadratic
+// time. Each takes milliseconds; the time limit only distinguishes linear from quadratic.
 func TestHostileTextsAreCheap(t *testing.T) {
 	const size = 1 << 18
 	shuffled := make([]string, size/16)
@@ -184,8 +184,8 @@ func TestAllocations(t *testing.T) {
 	}
 }
 
-// TestStringIsReadAgain: what String returns goes through everything that a value goes through, so
-// a number is refused if its canonical form has too many digits.
+// ParseValue must accept what String returns, so it refuses a number whose canonical form has too
+// many digits.
 func TestStringIsReadAgain(t *testing.T) {
 	long := `"` + strings.Repeat(`\u0041`, MaxDigits) + `"`
 	for digits, ok := range map[int]bool{MaxDigits - 10: true, MaxDigits - 1: false} {
@@ -194,7 +194,7 @@ func TestStringIsReadAgain(t *testing.T) {
 			t.Errorf("%d digits: %v", digits, err)
 		}
 		if ok && v != parse(t, v.String()) {
-			t.Errorf("it reads %.20s", v)
+			t.Errorf("%.20s does not parse back to the same value", v)
 		}
 	}
 }
