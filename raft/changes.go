@@ -41,7 +41,7 @@ type acceptedChange struct {
 	id core.RequestID
 }
 
-// startNextChange starts the oldest accepted change, if its time has come.
+// startNextChange starts the oldest accepted change, if the leader is ready for it.
 func (r *replica) startNextChange() {
 	if len(r.changes) == 0 || !r.mayStartChange(r.changes[0].Change) {
 		return
@@ -86,7 +86,7 @@ func (ch Change) first() NodeID {
 	return ch.Nodes[0]
 }
 
-// Validate says what is wrong with a change, whatever the configuration is, or nil.
+// Validate reports whether a change is well formed, regardless of the current configuration.
 func (ch Change) Validate() error {
 	n := len(ch.Nodes)
 	switch ch.Kind {

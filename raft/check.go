@@ -9,21 +9,23 @@ import (
 	"maelraft/raft/core"
 )
 
-// What a peer or a disk says is checked here, before it changes anything. A message that is merely
-// old is no error. One that no correct node can have sent is refused, so that garbage stops nobody.
-// This is no defence against a peer that lies: Raft trusts its members.
+// Messages from peers and data from the storage are validated here, before they change any state. A
+// stale message is not an error. A message that no correct node can have sent is refused, so that
+// corrupt input cannot crash a node. This is no defense against Byzantine peers: Raft trusts its
+// members.
 
 const (
-	// maxNumber bounds terms, indices and numbers of requests, so that no sum overflows.
+	// maxNumber bounds indices, so that no sum overflows.
 	maxNumber = 1 << 62
-	// maxJump is by how much one message can raise the term, so that none uses up all numbers.
+	// maxJump limits how far one message can raise the term, so that it cannot exhaust the terms.
 	maxJump Term = 1 << 40
 )
 
-// check returns why a message must not be taken in, or nil.
+// check returns the reason to refuse a message, or nil.
 func (r *replica) check(m Message) error {
 	if m.To != r.ID || m.From == "" || m.From == r.ID || m.Body == nil {
-		return fmt.Errorf("raft: a message from %q to %q at %q", m.From, m.To, r.ID)
+		return fmt.Errorf("raft: message from %q to %q is misaddressed or empty at node %q",
+			m.From, m.To, r.ID)
 	}
 	if err := r.checkBody(m.Message); err != nil {
 		return fmt.Errorf("raft: %T from %q: %w", m.Body, m.From, err)
@@ -44,7 +46,7 @@ func (r *replica) checkCore(m core.Message) error {
 	return nil
 }
 
-// checkLeader refuses a second leader of the present term (election safety, §5.2).
+// checkLeader refuses a second leader in the current term (Election Safety, §5.2).
 func (r *replica) checkLeader(m core.Message) error {
 	f := r.Following()
 	if m.Term == 0 || m.Term == r.Term && (r.Leading() != nil || f != nil && f.Leader != "" && f.Leader != m.From) {
@@ -53,11 +55,12 @@ func (r *replica) checkLeader(m core.Message) error {
 	return nil
 }
 
-// checkAppend refuses entries that do not follow one another, or contradict what is committed
-// (leader completeness, §5.4): to take them in would undo what clients have been told.
+// checkAppend refuses entries that are not consecutive, or that conflict with committed entries
+// (Leader Completeness, §5.4): accepting those would undo acknowledged commands.
 func (r *replica) checkAppend(m core.AppendRequest, now Term) error {
 	if (m.PrevIndex == 0) != (m.PrevTerm == 0) || m.PrevTerm > now || m.PrevIndex > maxNumber || m.Commit > maxNumber {
-		return fmt.Errorf("an impossible place: index %d of term %d", m.PrevIndex, m.PrevTerm)
+		return fmt.Errorf("invalid log position: previous index %d, previous term %d, commit %d",
+			m.PrevIndex, m.PrevTerm, m.Commit)
 	}
 	if err := checkEntries(m.PrevIndex, m.PrevTerm, m.Entries, now); err != nil {
 		return err
@@ -74,7 +77,7 @@ func (r *replica) checkAppend(m core.AppendRequest, now Term) error {
 
 func (r *replica) checkCommitted(i Index, term Term) error {
 	if i <= r.Commit && i >= r.Log.Base && !r.Log.Has(i, term) {
-		return fmt.Errorf("entry %d is committed with another term than %d", i, term)
+		return fmt.Errorf("entry %d of term %d conflicts with a committed entry", i, term)
 	}
 	return nil
 }
@@ -84,8 +87,11 @@ func checkEntries(after Index, term Term, entries []Entry, now Term) error {
 		if e.Index != after+1+Index(i) || e.Term < max(term, 1) || e.Term > now {
 			return fmt.Errorf("entry %d of term %d does not follow its predecessor", e.Index, e.Term)
 		}
-		if e.Request.Node == "" && len(e.Command) > 0 || e.Config != nil && e.Config.Index != e.Index {
-			return fmt.Errorf("entry %d has a command of nobody's, or a configuration that is not its own", e.Index)
+		if e.Request.Node == "" && len(e.Command) > 0 {
+			return fmt.Errorf("entry %d has a command but no request ID", e.Index)
+		}
+		if e.Config != nil && e.Config.Index != e.Index {
+			return fmt.Errorf("entry %d has a configuration with index %d", e.Index, e.Config.Index)
 		}
 		if e.Config != nil {
 			if err := validate(e.Config); err != nil {
@@ -97,7 +103,7 @@ func checkEntries(after Index, term Term, entries []Entry, now Term) error {
 	return nil
 }
 
-// check says what is wrong with what a storage has returned, or nil.
+// check validates the state that a storage has loaded.
 func (s *Saved) check() error {
 	if err := checkNodes(s.Members); err != nil {
 		return fmt.Errorf("raft: the saved list of initial voters %w", err)
@@ -111,7 +117,7 @@ func (s *Saved) check() error {
 	return nil
 }
 
-// validate says what is wrong with a configuration from a disk or a peer, or nil.
+// validate checks a configuration from a storage or a peer.
 func validate(g *Configuration) error {
 	for _, list := range [][]NodeID{g.Voters, g.Outgoing, g.Learners, g.Witnesses} {
 		if err := checkNodes(list); err != nil {
@@ -132,7 +138,7 @@ func validate(g *Configuration) error {
 // errTooManyNodes is the error of checkNodes for a list that exceeds maxMembers.
 var errTooManyNodes = fmt.Errorf("must not have more than %d nodes", maxMembers)
 
-// checkNodes says what is wrong with a list of nodes, or nil. The caller prefixes the list's name.
+// checkNodes validates a list of nodes. The caller prefixes the error with the list's name.
 func checkNodes(ids []NodeID) error {
 	if len(ids) > maxMembers {
 		return fmt.Errorf("%w, got %d", errTooManyNodes, len(ids))

@@ -9,27 +9,26 @@ import (
 	"maelraft/raft/core"
 )
 
-// The tests of this package let a few nodes run in virtual time. Messages take 5 ms, nothing is
-// lost unless a test says so, and every command is a word. Package sim does the same with all that
-// can go wrong.
+// The tests of this package run a few nodes in virtual time. Messages take 5 ms, none is lost
+// unless a test says so, and commands are strings. Package sim does the same with random faults.
 
 const delay = 5 * time.Millisecond
 
 type cluster struct {
 	*testing.T
-	now     time.Duration
-	ids     []NodeID
-	config  Settings
-	nodes   map[NodeID]*Node
-	disks   map[NodeID]*disk
-	machine map[NodeID][]string // the commands that each node has applied; a snapshot has them all
-	network []delivery
-	cut     map[[2]NodeID]bool
-	heard   map[core.RequestID]Outcome
-	sent    map[string]int // messages, by their type
-	watch   func(Message)  // is shown each
-	slow    bool           // snapshots are never written
-	state   int            // the size of those that are
+	now      time.Duration
+	ids      []NodeID
+	config   Settings
+	nodes    map[NodeID]*Node
+	disks    map[NodeID]*disk
+	machine  map[NodeID][]string // the commands that each node has applied, or restored
+	network  []delivery
+	cut      map[[2]NodeID]bool
+	outcomes map[core.RequestID]Outcome
+	sent     map[string]int // counts messages by type
+	watch    func(Message)  // called with each message that is sent
+	slow     bool           // snapshots never finish
+	state    int            // the size of each snapshot
 }
 
 // disk keeps what must survive a restart.
@@ -46,7 +45,7 @@ type delivery struct {
 func newCluster(t *testing.T, size, members int, config Settings) *cluster {
 	c := &cluster{
 		T: t, config: config, state: 1000, nodes: map[NodeID]*Node{}, disks: map[NodeID]*disk{},
-		machine: map[NodeID][]string{}, cut: map[[2]NodeID]bool{}, heard: map[core.RequestID]Outcome{}, sent: map[string]int{},
+		machine: map[NodeID][]string{}, cut: map[[2]NodeID]bool{}, outcomes: map[core.RequestID]Outcome{}, sent: map[string]int{},
 	}
 	for i := range size {
 		c.ids = append(c.ids, NodeID(fmt.Sprint("n", i+1)))
@@ -63,11 +62,11 @@ func newCluster(t *testing.T, size, members int, config Settings) *cluster {
 	return c
 }
 
-// start starts a node, anew if it runs.
+// start starts a node, or restarts it if it is running.
 func (c *cluster) start(id NodeID) {
 	c.Helper()
 	settings := c.config
-	settings.ID, settings.Seed = id, uint64(len(c.heard))+uint64(id[1])
+	settings.ID, settings.Seed = id, uint64(len(c.outcomes))+uint64(id[1])
 	saved := c.disks[id].saved
 	node, err := New(settings, saved, c.now)
 	if err != nil {
@@ -79,7 +78,7 @@ func (c *cluster) start(id NodeID) {
 	}
 }
 
-// restore gives a node the state that a snapshot stands for.
+// restore sets a node's state machine from a snapshot, which holds only the number of commands.
 func (c *cluster) restore(id NodeID, s Snapshot) {
 	var n int
 	if _, err := fmt.Sscan(string(s.State), &n); err != nil {
@@ -88,7 +87,7 @@ func (c *cluster) restore(id NodeID, s Snapshot) {
 	c.machine[id] = slices.Repeat([]string{"?"}, n)
 }
 
-// do lets a node do something, and carries out what follows.
+// do gives a node an input, and processes the resulting batches.
 func (c *cluster) do(id NodeID, what func(*Node)) {
 	n := c.nodes[id]
 	what(n)
@@ -98,7 +97,7 @@ func (c *cluster) do(id NodeID, what func(*Node)) {
 			return
 		}
 		if base := n.r.Log.Base; base > c.disks[id].saved.Snapshot.Index && b.Restore == nil {
-			c.Errorf("%s has dropped the log up to %d, and no snapshot stands for it yet", id, base)
+			c.Errorf("%s compacted the log up to %d before its snapshot was durable", id, base)
 		}
 		c.disks[id].write(b.Update)
 		n.Saved(b)
@@ -115,10 +114,10 @@ func (c *cluster) do(id NodeID, what func(*Node)) {
 		}
 		for _, o := range b.Outcomes {
 			request := core.RequestID{Node: id, Seq: uint64(o.Ticket)}
-			if _, twice := c.heard[request]; twice {
+			if _, twice := c.outcomes[request]; twice {
 				c.Errorf("%v is answered twice", request)
 			}
-			c.heard[request] = o
+			c.outcomes[request] = o
 		}
 		if b.Capture != nil && !c.slow {
 			s := *b.Capture
@@ -138,8 +137,8 @@ func (c *cluster) send(m Message) {
 	}
 }
 
-// tell lets a node hear a message; if it is the leader's, followers may commit.
-func (c *cluster) tell(from, to NodeID, term Term, body any) {
+// inject delivers a message to a node at once, with early commit enabled.
+func (c *cluster) inject(from, to NodeID, term Term, body any) {
 	c.Helper()
 	c.do(to, func(n *Node) {
 		m := Message{Message: core.Message{From: from, To: to, Term: term, Body: body}, EarlyCommit: true}
@@ -149,7 +148,7 @@ func (c *cluster) tell(from, to NodeID, term Term, body any) {
 	})
 }
 
-// last returns the last message of a type that a node has sent and nobody has heard yet.
+// last returns the last undelivered message of a type from a node.
 func last[T any](c *cluster, from NodeID) (body T) {
 	for _, m := range c.network {
 		if b, ok := m.Body.(T); ok && m.From == from {
@@ -159,7 +158,7 @@ func last[T any](c *cluster, from NodeID) (body T) {
 	return body
 }
 
-// run lets time pass.
+// run advances virtual time.
 func (c *cluster) run(d time.Duration) {
 	for end := c.now + d; c.now < end; {
 		c.now += time.Millisecond
@@ -178,20 +177,21 @@ func (c *cluster) run(d time.Duration) {
 	}
 }
 
-// until returns how long it takes until something is so.
+// until runs the cluster until a condition holds, and returns the time that took.
 func (c *cluster) until(what string, is func() bool) time.Duration {
 	c.Helper()
 	begun := c.now
 	for !is() {
 		if c.run(time.Millisecond); c.now > begun+20*time.Second {
-			c.Fatalf("%s: that never happens", what)
+			c.Fatalf("timed out waiting until: %s", what)
 		}
 	}
 	return c.now - begun
 }
 
-// part cuts all links between some nodes and the others, and mends the rest.
-func (c *cluster) part(some ...NodeID) {
+// partition cuts all links between some nodes and the others, and heals all other links. Without
+// arguments it heals the whole network.
+func (c *cluster) partition(some ...NodeID) {
 	for _, a := range c.ids {
 		for _, b := range c.ids {
 			c.cut[[2]NodeID{a, b}] = slices.Contains(some, a) != slices.Contains(some, b)
@@ -202,7 +202,7 @@ func (c *cluster) part(some ...NodeID) {
 // leads reports whether a node leads.
 func (c *cluster) leads(id NodeID) bool { return c.nodes[id].Status().Role == Leader }
 
-// leader returns whoever leads the latest term, apart from some.
+// leader returns the leader with the highest term, ignoring the given nodes.
 func (c *cluster) leader(but ...NodeID) (leader NodeID) {
 	var term Term
 	for _, id := range c.ids {
@@ -213,21 +213,21 @@ func (c *cluster) leader(but ...NodeID) (leader NodeID) {
 	return leader
 }
 
-// propose hands a node a command, and returns a function that says how that has ended.
-func (c *cluster) propose(id NodeID, command string, patience time.Duration) func() (Outcome, bool) {
-	return c.ask(id, func(n *Node) Ticket { return n.Propose(c.now, []byte(command), c.now+patience) })
+// propose submits a command, and returns a function that returns its outcome, if it has one yet.
+func (c *cluster) propose(id NodeID, command string, timeout time.Duration) func() (Outcome, bool) {
+	return c.submit(id, func(n *Node) Ticket { return n.Propose(c.now, []byte(command), c.now+timeout) })
 }
 
-func (c *cluster) read(id NodeID, patience time.Duration) func() (Outcome, bool) {
-	return c.ask(id, func(n *Node) Ticket { return n.Read(c.now, 0, c.now+patience) })
+func (c *cluster) read(id NodeID, timeout time.Duration) func() (Outcome, bool) {
+	return c.submit(id, func(n *Node) Ticket { return n.Read(c.now, 0, c.now+timeout) })
 }
 
-func (c *cluster) change(id NodeID, patience time.Duration, kind ChangeKind, nodes ...NodeID) func() (Outcome, bool) {
-	return c.ask(id, func(n *Node) Ticket { return n.Change(c.now, Change{Kind: kind, Nodes: nodes}, c.now+patience) })
+func (c *cluster) change(id NodeID, timeout time.Duration, kind ChangeKind, nodes ...NodeID) func() (Outcome, bool) {
+	return c.submit(id, func(n *Node) Ticket { return n.Change(c.now, Change{Kind: kind, Nodes: nodes}, c.now+timeout) })
 }
 
-// changeAlone has n1 append the configuration that a change leads to, and leaves it alone with some
-// nodes before any other hears of it.
+// changeAlone makes n1 append the first configuration of a change, and then partitions n1 and the
+// given nodes from the rest, before any other node receives that entry.
 func (c *cluster) changeAlone(with []NodeID, kind ChangeKind, node NodeID) {
 	c.Helper()
 	index := func() Index { return c.nodes["n1"].Status().Configuration.Index }
@@ -235,16 +235,16 @@ func (c *cluster) changeAlone(with []NodeID, kind ChangeKind, node NodeID) {
 	c.change("n1", time.Second, kind, node)
 	c.until("it is in the log", func() bool { return index() > before })
 	c.network = nil
-	c.part(append(with, "n1")...)
+	c.partition(append(with, "n1")...)
 }
 
-func (c *cluster) ask(id NodeID, what func(*Node) Ticket) func() (Outcome, bool) {
+func (c *cluster) submit(id NodeID, what func(*Node) Ticket) func() (Outcome, bool) {
 	request := core.RequestID{Node: id}
 	c.do(id, func(n *Node) { request.Seq = uint64(what(n)) })
-	return func() (Outcome, bool) { o, ended := c.heard[request]; return o, ended }
+	return func() (Outcome, bool) { o, ended := c.outcomes[request]; return o, ended }
 }
 
-// result waits for the end of a request, and returns how it has ended and how long that took.
+// result waits for a request to finish, and returns its duration and its error.
 func (c *cluster) result(end func() (Outcome, bool)) (took time.Duration, err error) {
 	c.Helper()
 	took = c.until("the request ends", func() bool { _, ended := end(); return ended })
@@ -252,12 +252,12 @@ func (c *cluster) result(end func() (Outcome, bool)) (took time.Duration, err er
 	return took, o.Err
 }
 
-// want waits for the end of a request, and checks it.
+// want waits for a request to finish, and checks its error.
 func (c *cluster) want(what string, want error, end func() (Outcome, bool)) time.Duration {
 	c.Helper()
 	took, err := c.result(end)
 	if err != want {
-		c.Errorf("%s: %v, not %v", what, err, want)
+		c.Errorf("%s: got %v, want %v", what, err, want)
 	}
 	return took
 }

@@ -1,19 +1,20 @@
-// Package raft is one member of a Raft cluster: the Raft of the paper, which is package core, and
-// what a cluster in use needs besides.
+// Package raft implements one member of a Raft cluster: the algorithm of the paper, which is
+// package core, and the extensions that a production cluster needs.
 //
-// A [Node] has no goroutine, clock, disk or network. Its owner gives it inputs, each with the time,
-// and carries out the [Batch] that follows from them (node.go). Package driver does that for a
-// program, package sim for a whole cluster on virtual time.
+// A [Node] has no goroutine, clock, disk or network. Its caller passes it inputs, each with the
+// current time, and processes the resulting [Batch] (node.go). Package driver is that caller in a
+// real program, and package sim for a whole cluster in virtual time. docs/library.md is the manual.
 //
-// Package core needs none of the extensions. Each of them is one file here, whose head says what it
-// is for and why it is safe, and extensions.go connects them.
+// Package core does not depend on the extensions. Each extension is one file here, whose opening
+// comment says what it does and why it is safe. extensions.go connects them.
 //
 // # A tour
 //
-// Read the section and the file, watch the rule at work in the story (testdata/README.md), and see
-// in scripts/gallery what goes wrong without it. "Thesis" is Diego Ongaro's.
+// For each row, read the section and the file, and follow the rule in the scenario test
+// (testdata/README.md). The mutant in scripts/gallery shows what goes wrong without the rule.
+// "Thesis" is Diego Ongaro's dissertation, "Consensus: Bridging Theory and Practice".
 //
-//	paper            file                   story           planted bug
+//	paper            file                   scenario        mutant
 //
 //	Figure 2, State  core/core.go           votes_survive   vote-not-saved
 //	§5.2             core/election.go       election        two-votes-per-term
@@ -43,5 +44,6 @@
 //	                 thrifty.go                             quiet-for-ever
 //	                 timing.go                              time-outs-stay-as-they-were
 //
-// "make bug BUG=name" runs a cluster with a planted bug. DIVERGENCE.md: where the paper differs.
+// "make bug BUG=name" runs a cluster with a mutant. DIVERGENCE.md lists the differences from the
+// paper.
 package raft

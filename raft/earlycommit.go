@@ -6,43 +6,46 @@ import (
 	"maelraft/raft/core"
 )
 
-// Early commit: a follower finds out by itself what is committed, and can answer its clients one
-// message delay earlier than if its leader had to tell it.
+// Early commit: a follower works out for itself which entries are committed, so it can reply to its
+// clients one message delay before the leader's commit index would reach it.
 //
-// An entry of the present term is committed when a majority has it on disk (§5.4.2), whoever
-// counts. A follower knows that it has the entry, and that the leader has it. Of three nodes that
-// is a majority. Of more, others acknowledge a command also to the node that has proposed it.
+// An entry from the current term is committed when a majority has it on disk (§5.4.2), no matter
+// which node does the counting. A follower knows that both it and the leader have the entry. With
+// three voters, that is a majority. With more, followers also acknowledge each command to the node
+// that proposed it.
 //
-// Its price is that the leader must have on disk what it sends. Where syncs take longer than
-// messages, it is better to send first. Then only the leader commits, but for one case: if it is a
-// majority together with the node that has proposed an entry, it says when it has that on disk.
+// The first cost is that the leader must sync entries before it sends them. If syncs are slower
+// than messages, it is better to turn early commit off and send first. Then only the leader
+// commits, with one exception: if the leader and the proposer of an entry form a majority, the
+// leader notifies the proposer when it has synced the entry (Message.Told).
 //
-// And reads pay. Clients may have answers that rest on entries which the leader does not know to be
-// committed. So a read may have to wait for entries that are still under way. A leader that does
-// not want that says so with its requests. With a lease it does not.
+// The second cost falls on reads. A client may have seen the result of an entry that the leader
+// does not yet know to be committed, so a read may have to wait for entries in flight. The leader
+// therefore decides, and says in its requests whether early commit is on. It is off with leases.
 
 type earlyCommit struct {
-	isOn  bool             // the leader of the term wants it
-	match map[NodeID]Index // up to where others have acknowledged the log to this node
-	told  Index            // up to where the leader has said that it has what it sent first
+	isOn  bool             // the leader of this term has enabled early commit
+	match map[NodeID]Index // the last index that each peer has acknowledged to this node
+	told  Index            // the last index that the leader has reported as synced
 }
 
-// startEarlyCommit forgets the term before. A follower waits for the leader's word.
+// startEarlyCommit resets the state for a new role. At a follower, early commit is off until a
+// request from the leader turns it on.
 func (r *replica) startEarlyCommit() {
 	isOn := r.Leading() != nil && !r.settings.NoEarlyCommit && !r.settings.Leases
 	r.earlyCommit = earlyCommit{isOn: isOn, match: map[NodeID]Index{}}
 }
 
-// noteAcknowledgement takes in what the leader wants, and what another follower has on disk. Only
-// an AppendRequest says what the leader wants: a node that has been started again, perhaps with
-// other settings, does not lead any more, but may still be taken for the leader.
-func (r *replica) noteAcknowledgement(m Message) {
+// handleEarlyCommit records the leader's setting, and how much of the log the sender has on disk.
+// The setting is taken only from an AppendRequest: a restarted leader, whose settings may have
+// changed, sends none in its old term, although followers may still regard it as the leader.
+func (r *replica) handleEarlyCommit(m Message) {
 	_, leads := m.Body.(core.AppendRequest)
 	if f := r.Following(); leads && f != nil && m.Term == r.Term {
 		r.earlyCommit.isOn = m.EarlyCommit
 	}
 	if reply, ok := m.Body.(core.AppendReply); ok && reply.Success && m.Term == r.Term {
-		r.noteMatch(m.From, reply.Match)
+		r.recordMatch(m.From, reply.Match)
 	}
 	if m.Told > r.earlyCommit.told && m.Term == r.Term {
 		r.earlyCommit.told = m.Told
@@ -50,15 +53,16 @@ func (r *replica) noteAcknowledgement(m Message) {
 	}
 }
 
-// noteMatch notes that a node has the leader's log up to an index.
-func (r *replica) noteMatch(id NodeID, i Index) {
+// recordMatch records that a node has the leader's log up to an index.
+func (r *replica) recordMatch(id NodeID, i Index) {
 	match := r.earlyCommit.match
 	match[id] = max(match[id], i)
 	r.commitEarly()
 }
 
-// tellProposers tells nodes that the leader has on disk what they have proposed.
-func (r *replica) tellProposers(saved []Entry) {
+// notifyProposers tells each proposer that forms a majority with the leader that the leader has
+// synced its entries.
+func (r *replica) notifyProposers(saved []Entry) {
 	for _, e := range saved {
 		if r.decidesWith(e.Request.Node) {
 			r.earlyCommit.told = e.Index
@@ -67,12 +71,14 @@ func (r *replica) tellProposers(saved []Entry) {
 	}
 }
 
-// needNotWait reports whether the messages of a batch may go out before its update is on disk
-// (thesis §10.2.1): a leader's, without early commit, if they bring commands and promise nothing.
-// Nobody counts its copy before that is there. But others go by a configuration at once.
-func (r *replica) needNotWait(b *Batch) bool {
-	configures := func(e Entry) bool { return e.Config != nil }
-	promises := func(m Message) bool { // with what a witness has, its leader must be able to go on
+// canSendBeforeSync reports whether the messages of a batch may be sent before its update is
+// durable (thesis §10.2.1). That holds for a leader's AppendRequests when early commit is off,
+// because no node counts the leader's copy until it is synced. Configuration entries are excluded,
+// because followers act on them at once.
+func (r *replica) canSendBeforeSync(b *Batch) bool {
+	isConfig := func(e Entry) bool { return e.Config != nil }
+	// A witness's copy cannot replace the leader's, so the leader must not lose what a witness has.
+	needsSync := func(m Message) bool {
 		request, ok := m.Body.(core.AppendRequest)
 		return !ok || len(request.Entries) > 0 && r.Config.Witness(m.To)
 	}
@@ -82,10 +88,10 @@ func (r *replica) needNotWait(b *Batch) bool {
 	if b.HardState != nil || b.Lives != 0 || b.LeaseFree != nil {
 		return false // the messages may depend on these
 	}
-	return !slices.ContainsFunc(b.Entries, configures) && !slices.ContainsFunc(b.Messages, promises)
+	return !slices.ContainsFunc(b.Entries, isConfig) && !slices.ContainsFunc(b.Messages, needsSync)
 }
 
-// acknowledgeToProposers acknowledges new entries to the nodes that have proposed them, too.
+// acknowledgeToProposers acknowledges new entries to their proposers as well as to the leader.
 func (r *replica) acknowledgeToProposers(m core.Message) {
 	request, ok := m.Body.(core.AppendRequest)
 	if !ok || len(r.Config.Voters) <= 3 || !r.earlyCommit.isOn || !r.HasLeadersLog() {
@@ -100,7 +106,7 @@ func (r *replica) acknowledgeToProposers(m core.Message) {
 	}
 }
 
-// commitEarly applies the commit rule to what the follower knows.
+// commitEarly applies the commit rule at a follower, using the copies that it knows of.
 func (r *replica) commitEarly() {
 	if !r.HasLeadersLog() {
 		return
@@ -114,7 +120,7 @@ func (r *replica) commitEarly() {
 		}
 		return r.earlyCommit.match[id]
 	})
-	if !r.earlyCommit.isOn { // then reads ask the leader, which knows of nothing else
+	if !r.earlyCommit.isOn { // reads then rely on the leader, which covers only this index
 		reached = min(reached, r.earlyCommit.told)
 	}
 	r.CommitTo(reached)

@@ -16,14 +16,14 @@ type replica struct {
 	*core.Core
 	settings   Settings
 	lastTicket Ticket
-	requests   int              // how many are pending at this node
+	requests   int              // the number of pending requests at this node
 	bytes      int              // their total size
 	changes    []acceptedChange // at the leader: accepted and not started
 
 	// For the next batch:
-	lives    uint64   // zero if it has not changed
-	members  []NodeID // the initial voters; nil if the storage has them
-	outcomes []Outcome
+	incarnation uint64   // zero if it has not changed
+	members     []NodeID // the initial voters; nil if the storage has them
+	outcomes    []Outcome
 
 	logLines []logLine // for the log handler, after the mutex is released
 
@@ -39,23 +39,23 @@ type replica struct {
 	earlyCommit earlyCommit
 }
 
-// Message is what nodes send to each other.
+// Message is a message of package core, with the fields that the extensions add to every message.
 type Message struct {
 	core.Message
 	Stamp       Stamp
 	Promise     Promise
-	EarlyCommit bool  // the leader wants it: earlycommit.go
+	EarlyCommit bool  // the leader has enabled early commit (earlycommit.go)
 	Told        Index // how far the leader has synced the entries that it sent early
-	Wanted      bool  // the leader wants this election: transfer.go
-	Quiet       bool  // if it succeeds, it need not be answered: thrifty.go
+	Wanted      bool  // the leader has requested this election (transfer.go)
+	Quiet       bool  // the receiver need not reply if the request succeeds (thrifty.go)
 }
 
 func newReplica(settings Settings, saved Saved, now time.Duration) *replica {
-	r := &replica{settings: settings, lives: saved.Lives + 1}
+	r := &replica{settings: settings, incarnation: saved.Lives + 1}
 	initial := Configuration{Voters: r.initialVoters(saved)}
 	r.Core = core.New(settings.ID, initial, saved.HardState, settings.Seed)
 	r.Now = now
-	r.lastTicket = Ticket(r.lives * ticketsPerLife)
+	r.lastTicket = Ticket(r.incarnation * ticketsPerIncarnation)
 	r.Extension = r
 	r.timing.Mean, r.timing.newest = unmeasured, map[NodeID]arrival{}
 	r.reads.last = uint64(r.lastTicket) // late replies to an earlier incarnation match no round
@@ -68,10 +68,10 @@ func newReplica(settings Settings, saved Saved, now time.Duration) *replica {
 	}
 	r.Load(saved.Entries)
 
-	// The timer is drawn from the timeouts, and beginElections adjusts it in a new cluster.
+	// The timer is drawn from the timeouts, and scheduleFirstElection adjusts it in a new cluster.
 	r.setTimeouts()
 	r.ResetElectionTimer()
-	r.beginElections()
+	r.scheduleFirstElection()
 
 	r.RoleChanged() // initializes the state of the first role, which needs the log
 	return r
@@ -105,25 +105,26 @@ func (r *replica) step(m Message) {
 		return
 	}
 
-	// The core settles the term, so the extensions handle only messages of the current one.
+	// The core updates the term, so the extensions handle only messages of the current one.
 	r.Core.Step(m.Message)
 	if m.Term == r.Term {
 		r.handle(m.Message)
 	}
 
-	// keepQuiet withdraws the last message in the outbox, so nothing else may be sent before it.
-	r.keepQuiet(m)
+	// suppressReply withdraws the last message in the outbox, so it must directly follow the core's
+	// reply.
+	r.suppressReply(m)
 	if !m.Quiet {
 		r.acknowledgeToProposers(m.Message)
 	}
 
 	// These need the log and the leader as the message has left them. A change of role would also
 	// reset what they record.
-	r.noteAcknowledgement(m)
+	r.handleEarlyCommit(m)
 	r.handlePromise(m)
 }
 
-// tick does what is due at some time, whatever else happens.
+// tick fires the timers that have expired.
 func (r *replica) tick() {
 	// This precedes the core and resets the timer, so the core never starts an election itself.
 	if r.ElectionIsDue() {
@@ -154,13 +155,13 @@ func (r *replica) handleElectionTimeout() {
 	}
 }
 
-// take lets each extension do what follows from the latest inputs, and returns what is to be done.
+// take lets each extension react to the latest inputs, and returns the resulting batch.
 func (r *replica) take() Batch {
 	// Applied advances first, because most rules below depend on it. Requests that have succeeded
 	// finish before a removed node fails the rest.
 	committed := r.TakeCommitted()
 	r.finishProposals(committed)
-	r.dismiss()
+	r.failIfNotServing()
 
 	r.forgetSentSnapshots() // before sendSnapshots, which may start over with a newer one
 
@@ -192,19 +193,19 @@ func (r *replica) take() Batch {
 	batch := Batch{
 		Update: Update{
 			HardState: b.HardState, Entries: b.Entries,
-			Lives: r.lives, Members: r.members, LeaseFree: r.takeLeaseFree(),
+			Lives: r.incarnation, Members: r.members, LeaseFree: r.takeLeaseFree(),
 		},
 		Messages: r.envelopes(b.Messages), Committed: committed,
 	}
-	r.lives, r.members, r.Outbox = 0, nil, b.Messages[:0] // they have been copied
+	r.incarnation, r.members, r.Outbox = 0, nil, b.Messages[:0] // they have been copied
 
-	batch.SendFirst = r.needNotWait(&batch) // needs the final messages and update
+	batch.SendFirst = r.canSendBeforeSync(&batch) // needs the final messages and update
 	r.takeSnapshots(&batch)
 	r.logBatch(&batch) // after takeSnapshots, which sets Restore
 	return batch
 }
 
-// envelopes adds to messages what extensions say with each.
+// envelopes wraps the core's messages with the fields of the extensions.
 func (r *replica) envelopes(messages []core.Message) []Message {
 	out := make([]Message, len(messages))
 	for i, m := range messages {
@@ -212,41 +213,41 @@ func (r *replica) envelopes(messages []core.Message) []Message {
 		out[i].Stamp = r.stamp(m)
 		out[i].Promise = r.promise(m)
 		out[i].EarlyCommit, out[i].Told = r.followersCommit(), r.earlyCommit.told
-		out[i].Quiet = r.waivesAnswer(m)
+		out[i].Quiet = r.waivesReply(m)
 		out[i].Wanted = r.transfer.wanted
 	}
 	return out
 }
 
-// saved notes that an update is durable.
+// saved records that an update is durable.
 func (r *replica) saved(u Update) {
 	r.EntriesSaved(u.Entries) // first: the next two count the node's own copy as durable
 	r.commitEarly()
-	r.tellProposers(u.Entries)
+	r.notifyProposers(u.Entries)
 	if u.Snapshot != nil {
-		r.compact(*u.Snapshot) // only now may the entries that it replaces go (§7)
+		r.compact(*u.Snapshot) // only now may the log be compacted (§7)
 	}
 }
 
-// endAll ends every request, because the node will do nothing more for it.
+// endAll fails all pending requests.
 func (r *replica) endAll(err error) {
 	r.endProposals(err, func(proposal) bool { return true })
 	r.endReads(err, func(*readRound, read) bool { return true })
 }
 
-// next returns when there may be something to do that no input brings about.
+// next returns the time by which tick must be called again.
 func (r *replica) next() time.Duration {
 	if r.Leading() != nil || r.requests > 0 {
-		return r.Now + min(r.Heartbeat/8, 10*time.Millisecond) // no deadline is noticed later than that
+		return r.Now + min(r.Heartbeat/8, 10*time.Millisecond) // bounds how late a deadline fires
 	}
 	return r.ElectionAt
 }
 
 // RoleChanged implements core.Extension. It resets all that is valid in one role only, in any
-// order. The node's own promises stay: they bind it in every role and term.
+// order. The node's own lease promises stay: they bind it in every role and term.
 func (r *replica) RoleChanged() {
 	r.changes = nil
-	r.proposals.sent, r.proposals.underWay, r.proposals.taken = 0, 0, map[NodeID]uint64{}
+	r.proposals.sent, r.proposals.inFlight, r.proposals.taken = 0, 0, map[NodeID]uint64{}
 	r.membership.change = nil
 	r.snapshots.incoming, r.snapshots.outgoing = nil, map[NodeID]*outgoing{}
 	r.preVote.granted = nil
@@ -267,7 +268,7 @@ func (r *replica) handle(m core.Message) {
 	r.handleTransfer(m)
 }
 
-// What one extension needs to know from the others:
+// The functions below give one extension access to the state of the others.
 
 // mayCampaign reports whether the node may start an election that the leader has not asked for.
 func (r *replica) mayCampaign() bool { return r.electable() && !r.lease.binds(r.Now) }
@@ -278,7 +279,7 @@ func (r *replica) ignoresCandidates() bool { return r.LeaderID() != "" || r.leas
 // mayAppend reports whether the leader may append commands and changes: not during a transfer.
 func (r *replica) mayAppend() bool { return !r.transfer.inProgress() }
 
-// holdsLease reports whether the node knows, without asking, that it is the only leader.
+// holdsLease reports whether the node knows, without a round trip, that it is the only leader.
 func (r *replica) holdsLease() bool {
 	if r.Leading() == nil || !r.settings.Leases {
 		return false
@@ -292,7 +293,8 @@ func (r *replica) holdsLease() bool {
 // followersCommit reports whether followers commit entries too, and perhaps before the leader does.
 func (r *replica) followersCommit() bool { return r.earlyCommit.isOn }
 
-// decidesWith reports whether the leader commits with one other node, and tells it so.
+// decidesWith reports whether the leader and a node form a quorum, and the leader lets that node
+// commit by reporting its own synced index (Message.Told).
 func (r *replica) decidesWith(id NodeID) bool {
 	if r.earlyCommit.isOn {
 		return false // followers commit without being told
@@ -306,25 +308,27 @@ func (r *replica) decidesWith(id NodeID) bool {
 	return r.Config.Quorum(func(voter NodeID) bool { return voter == id || voter == r.ID })
 }
 
-// toldOthers returns up to where others may have committed what the leader has not.
-func (r *replica) toldOthers() Index { return r.earlyCommit.told }
+// reportedSynced returns the synced index that the leader has reported. Followers may have
+// committed up to there before the leader has.
+func (r *replica) reportedSynced() Index { return r.earlyCommit.told }
 
-// noteEnd notes that a node has the leader's log up to an index.
-func (r *replica) noteEnd(id NodeID, i Index) { r.noteMatch(id, i) }
+// recordLogEnd records that a node has the leader's log up to an index.
+func (r *replica) recordLogEnd(id NodeID, i Index) { r.recordMatch(id, i) }
 
-// heardAt returns when a node was last heard: zero if never, or not since its silence.
+// heardAt returns when the last message from a node arrived. It returns zero if none has arrived,
+// or none since markUnresponsive.
 func (r *replica) heardAt(id NodeID) time.Duration { return max(0, r.timing.newest[id].at) }
 
-// noteSilence notes that a node has not answered in time.
-func (r *replica) noteSilence(id NodeID) { delete(r.timing.newest, id) }
+// markUnresponsive records that a node has not replied in time.
+func (r *replica) markUnresponsive(id NodeID) { delete(r.timing.newest, id) }
 
-// isAskedFirst reports whether a node is asked at once when a majority has to answer.
-func (r *replica) isAskedFirst(id NodeID) bool { return !r.isSpared(id) }
+// isPreferred reports whether a node gets the first request when only a majority has to reply.
+func (r *replica) isPreferred(id NodeID) bool { return !r.isSpared(id) }
 
-// replyTime returns how long nearly all answers take at most, as far as the node knows.
-func (r *replica) replyTime() time.Duration { return min(r.ElectionTimeout, r.timing.most()) }
+// replyTime returns an estimated upper bound for nearly all round trips.
+func (r *replica) replyTime() time.Duration { return min(r.ElectionTimeout, r.timing.upperBound()) }
 
-// delaysAreSteady reports whether all answers take about the same time.
+// delaysAreSteady reports whether all round trips take about the same time.
 func (r *replica) delaysAreSteady() bool {
 	return r.timing.Deviation <= max(r.timing.Mean/8, time.Millisecond)
 }
@@ -344,14 +348,14 @@ func (r *replica) checkBody(m core.Message) error {
 	return cmp.Or(r.checkCore(m), r.checkProposal(m), r.checkChunk(m))
 }
 
-// describe adds to a status what extensions know.
-func (r *replica) describe(s *Status) {
+// fillStatus sets the fields of a Status that belong to extensions.
+func (r *replica) fillStatus(s *Status) {
 	s.Snapshot = r.snapshots.newest.Index
 	s.RoundTrip, s.MeasuredAt = r.timing.RoundTrip, r.timing.measuredAt
 }
 
-// reveal does the same for tests.
-func (r *replica) reveal(v *View) {
+// fillView sets the fields of a View that belong to extensions.
+func (r *replica) fillView(v *View) {
 	v.Newest = r.snapshots.newest
 	if r.holdsLease() {
 		v.LeasedUntil = r.leasedUntil()
@@ -374,16 +378,17 @@ func (r *replica) refusal(size int) error {
 	return nil
 }
 
-// serves reports whether the node takes requests from clients, as a member that has the state.
+// serves reports whether the node accepts client requests: it is a member that stores the state.
 func (r *replica) serves() bool {
 	return r.Config.Member(r.ID) && !r.Config.Witness(r.ID) && !r.membership.outside
 }
 
-// isRemoved reports whether the node is no member, and knows that this is committed.
+// isRemoved reports whether the node has applied a configuration in which it is not a member, and
+// has no later one.
 func (r *replica) isRemoved() bool { return r.Applied >= r.Config.Index && !r.Config.Member(r.ID) }
 
-// dismiss ends all requests of a node that has been removed, or has become a witness.
-func (r *replica) dismiss() {
+// failIfNotServing fails all requests of a node that has been removed, or has become a witness.
+func (r *replica) failIfNotServing() {
 	if r.isRemoved() || r.Config.Witness(r.ID) {
 		r.endAll(ErrNotServing)
 	}
@@ -396,13 +401,15 @@ func (r *replica) hasCommittedConfig() bool {
 	return r.Leading() != nil && r.AppliedTerm() == r.Term && r.Applied >= r.Config.Index
 }
 
-// insteadOfLog returns a message that stands for everything committed, and has no state.
-func (r *replica) insteadOfLog() any {
+// emptySnapshot returns an InstallSnapshot that covers all applied entries and has no state. A
+// witness gets it in place of those entries.
+func (r *replica) emptySnapshot() any {
 	return InstallSnapshot{Index: r.Applied, Term: r.AppliedTerm(), Config: *r.ConfigAt(r.Applied)}
 }
 
 // skipTo replaces the log by a snapshot.
 func (r *replica) skipTo(s Snapshot) {
-	r.endProposals(ErrUnavailable, r.mayBeInLog) // a snapshot does not show which commands have led to it
+	// A snapshot does not show which commands it contains, so their outcome stays unknown.
+	r.endProposals(ErrUnavailable, r.mayBeInLog)
 	r.Restore(s.Index, s.Term, &s.Config)
 }

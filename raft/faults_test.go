@@ -47,12 +47,12 @@ func TestElectionAfterNoOpTransfer(t *testing.T) {
 			}
 
 			// Partition the new voters for one second, before C_new reaches them.
-			c.part(tc.newVoters...)
+			c.partition(tc.newVoters...)
 			c.network = slices.DeleteFunc(c.network, func(d delivery) bool {
 				return slices.Contains(tc.newVoters, d.To)
 			})
 			c.run(time.Second)
-			c.part()
+			c.partition()
 			if tc.restart {
 				for _, id := range c.ids {
 					c.start(id)
@@ -107,7 +107,7 @@ func TestNoStaleReadWhenLeasesAreTurnedOff(t *testing.T) {
 			})
 
 			// Isolate n1, restart n2, and write through the new leader.
-			c.part("n1")
+			c.partition("n1")
 			c.network = slices.DeleteFunc(c.network, func(d delivery) bool { return d.From == "n1" })
 			c.start("n2")
 			c.until("a new leader is elected", func() bool { return c.leader("n1") != "" })

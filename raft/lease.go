@@ -25,7 +25,7 @@ const (
 	maxPromise = time.Second
 )
 
-// Promise is what the leader asks for with a message, and what a follower answers.
+// Promise is the leader's request not to vote for some time, or a follower's agreement to it.
 type Promise struct {
 	SentAt time.Duration // by the leader's clock
 	For    time.Duration // zero if nothing is asked or promised

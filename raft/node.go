@@ -9,8 +9,9 @@ import (
 	"maelraft/raft/core"
 )
 
-// Node is one member of a cluster, without goroutine, clock, disk or network. Its owner, which is
-// package driver, gives it inputs, each with the time, and carries out what follows from them:
+// Node is one member of a cluster, without a goroutine, clock, disk or network. Its caller,
+// normally package driver, passes it inputs, each with the current time, and processes the
+// resulting batches:
 //
 //	for every input:  Step, Propose, Read, Change, or Tick
 //	then, until there is nothing left to do:
@@ -19,29 +20,31 @@ import (
 //	    write and sync b.Update, then call Saved(b)
 //	    send b.Messages
 //	    apply b.Committed to the state machine
-//	    note the state for b.Capture, and give it to Captured when it is written
-//	    answer b.Outcomes
+//	    if b.Capture is set, serialize the state and pass it to Captured
+//	    reply to the requests in b.Outcomes
 //
-// All methods may be called by any goroutine. Each takes the one mutex, changes memory, and
-// releases it. No user code runs under the mutex. now is the time since some fixed moment of this process.
+// All methods are safe for concurrent use. Each holds the node's mutex only to update memory, and
+// no user code runs under it. The parameter now is monotonic time since an arbitrary origin.
 type Node struct {
 	mu     sync.Mutex
 	r      *replica
-	failed error // nothing leaves the node any more; requests end with this
-	idle   bool  // nothing has happened since the last batch, which saves a tenth of a commit
+	failed error // if set, the node sends no more messages, and requests fail with this error
+	idle   bool  // no input since the last batch; skipping Take saves a tenth of a commit's cost
 }
 
-// Batch is what the owner has to do, in the order of the fields, before it takes the next one.
+// Batch is the work that a node hands to its caller. The caller does it in the order of the fields,
+// and before it takes the next batch.
 type Batch struct {
-	// Restore, if it is not nil, has a state for the state machine, in place of its own. It comes
-	// first: what the state machine cannot read must not get to the disk.
+	// Restore, if set, replaces the state of the state machine. It comes first, so that a snapshot
+	// which the state machine rejects never reaches the disk.
 	Restore   *Snapshot
-	Update              // make them durable, and say so with Saved
+	Update              // make it durable, then call Saved
 	Messages  []Message // send them
 	Committed []Entry   // apply the commands among them
-	// Capture, if it is not nil, asks for the present state. When written, it goes to Captured.
+	// Capture, if set, requests a snapshot of the current state. The caller fills in State and
+	// passes the snapshot to Captured.
 	Capture  *Snapshot
-	Outcomes []Outcome // tell those who wait
+	Outcomes []Outcome // report them to the waiting clients
 	// SendFirst says that the messages may go out before the update is durable.
 	SendFirst bool
 }
@@ -52,7 +55,8 @@ func (b *Batch) Empty() bool {
 		b.Capture == nil && len(b.Outcomes) == 0
 }
 
-// New returns a node that goes on from its storage. Its state machine begins with the saved state.
+// New returns a node that resumes from the state in its storage. The caller initializes the state
+// machine from the saved snapshot.
 func New(settings Settings, saved Saved, now time.Duration) (*Node, error) {
 	if err := cmp.Or(settings.Validate(), saved.check()); err != nil {
 		return nil, err
@@ -63,14 +67,15 @@ func New(settings Settings, saved Saved, now time.Duration) (*Node, error) {
 	return n, nil
 }
 
-// Step takes in a message. One that no correct node can have sent is refused, and changes nothing.
+// Step handles a message. If no correct node can have sent it, Step returns an error and changes
+// nothing.
 func (n *Node) Step(now time.Duration, m Message) error {
 	n.lockAt(now)
 	defer n.unlock()
 	if n.failed != nil {
 		return nil
 	}
-	if far := n.r.Term + maxJump; m.Term > far { // it says no more than that its sender is ahead
+	if far := n.r.Term + maxJump; m.Term > far { // only raise the term, by at most maxJump
 		m = Message{Message: core.Message{From: m.From, To: m.To, Term: far, Body: core.StaleReply{}}}
 	}
 	if err := n.r.check(m); err != nil {
@@ -80,7 +85,7 @@ func (n *Node) Step(now time.Duration, m Message) error {
 	return nil
 }
 
-// Tick does what is due, and returns when it wants to be called again if nothing else happens.
+// Tick fires the expired timers, and returns the time of the next call if no input comes first.
 func (n *Node) Tick(now time.Duration) time.Duration {
 	n.lockAt(now)
 	defer n.unlock()
@@ -91,7 +96,7 @@ func (n *Node) Tick(now time.Duration) time.Duration {
 	return n.r.next()
 }
 
-// Take returns what is to be done since the last call.
+// Take returns the work that has accumulated since the last call.
 func (n *Node) Take(now time.Duration) Batch {
 	n.mu.Lock()
 	defer n.unlock()
@@ -104,21 +109,22 @@ func (n *Node) Take(now time.Duration) Batch {
 	return b
 }
 
-// Saved notes that the update of a batch is durable. Now the node counts among those that have it.
+// Saved tells the node that the update of a batch is durable. Its own copy of the entries now
+// counts towards a majority.
 func (n *Node) Saved(b Batch) {
 	n.mu.Lock()
 	defer n.unlock()
-	commit, told := n.r.Commit, n.r.toldOthers()
+	commit, told := n.r.Commit, n.r.reportedSynced()
 	n.r.saved(b.Update)
-	n.idle = n.idle && n.r.Commit == commit && n.r.toldOthers() == told && b.Update.Snapshot == nil
+	n.idle = n.idle && n.r.Commit == commit && n.r.reportedSynced() == told && b.Update.Snapshot == nil
 }
 
-// Fail takes the node out of the cluster, because a batch could not be carried out: it might not
-// keep its promises any more. The node stops sending messages. Pending and future requests fail
-// with ErrUnknown.
+// Fail takes the node out of the cluster after a batch could not be processed, because the storage
+// may lack state on which its messages would depend. The node stops sending messages. Pending and
+// future requests fail with ErrUnknown.
 func (n *Node) Fail() { n.end(ErrUnknown) }
 
-// Close ends all requests, and refuses new ones.
+// Close fails all pending requests, and refuses new ones.
 func (n *Node) Close() { n.end(ErrUnavailable) }
 
 func (n *Node) end(err error) {
@@ -134,25 +140,26 @@ func (n *Node) lockAt(now time.Duration) {
 	n.r.Now, n.idle = max(n.r.Now, now), false
 }
 
-// ask gives a request a ticket, and takes it in, or ends it at once if it cannot be served.
-func (n *Node) ask(now time.Duration, size int, wrong error, take func(Ticket)) Ticket {
+// submit assigns a ticket to a request and accepts it, or fails it at once if it cannot be served.
+func (n *Node) submit(now time.Duration, size int, invalid error, accept func(Ticket)) Ticket {
 	n.lockAt(now)
 	defer n.unlock()
 	r := n.r
 	r.lastTicket++
-	if r.lastTicket%ticketsPerLife == 0 { // then a life is written down before anybody hears of the number
-		r.lives = uint64(r.lastTicket / ticketsPerLife)
+	if r.lastTicket%ticketsPerIncarnation == 0 {
+		// The tickets have run out. The next batch stores a new incarnation before it sends any.
+		r.incarnation = uint64(r.lastTicket / ticketsPerIncarnation)
 	}
-	if err := cmp.Or(n.failed, wrong, r.refusal(size)); err != nil {
+	if err := cmp.Or(n.failed, invalid, r.refusal(size)); err != nil {
 		r.outcomes = append(r.outcomes, Outcome{Ticket: r.lastTicket, Err: err})
 	} else {
 		r.requests, r.bytes = r.requests+1, r.bytes+size
-		take(r.lastTicket)
+		accept(r.lastTicket)
 	}
 	return r.lastTicket
 }
 
-// end ends a request that ask has taken in.
+// end reports the outcome of a request that submit has accepted.
 func (r *replica) end(o Outcome, size int) {
 	r.requests, r.bytes = r.requests-1, r.bytes-size
 	r.outcomes = append(r.outcomes, o)

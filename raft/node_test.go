@@ -25,14 +25,14 @@ func TestElectionCommitAndFailover(t *testing.T) {
 		nodes[id] = node
 	}
 	var now time.Duration
-	var underWay []Message
+	var inFlight []Message
 	until := func(what string, is func() bool) {
 		for end := now + 10*time.Second; !is(); now += time.Millisecond {
 			if now > end {
 				t.Fatalf("10 s without %s", what)
 			}
-			arrived := underWay
-			underWay = nil
+			arrived := inFlight
+			inFlight = nil
 			for _, m := range arrived {
 				if to := nodes[m.To]; to != nil {
 					if err := to.Step(now, m); err != nil {
@@ -44,7 +44,7 @@ func TestElectionCommitAndFailover(t *testing.T) {
 				n.Tick(now)
 				for b := n.Take(now); !b.Empty(); b = n.Take(now) {
 					n.Saved(b)
-					underWay = append(underWay, b.Messages...)
+					inFlight = append(inFlight, b.Messages...)
 				}
 			}
 		}
@@ -111,7 +111,7 @@ func TestStoredMembersTakePrecedence(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	var log strings.Builder
 	c.config.Members, c.config.Log = []NodeID{"n3"}, slog.New(slog.NewTextHandler(&log, nil))
-	c.part("n3")
+	c.partition("n3")
 	c.network = nil
 	c.start("n3")
 	c.want("a write at the isolated node", ErrUnavailable, c.propose("n3", "x", 3*time.Second))
@@ -137,7 +137,7 @@ func TestRequestSizeLimit(t *testing.T) {
 
 	c = newCluster(t, 1, 1, Settings{MaxRequestBytes: math.MaxInt})
 	read := func(n *Node) Ticket { return n.Read(c.now, maxCommandBytes+1, c.now+time.Second) }
-	c.want("beyond the fixed limit", ErrTooLarge, c.ask("n1", read))
+	c.want("beyond the fixed limit", ErrTooLarge, c.submit("n1", read))
 }
 
 func TestValidationErrorsNameOneCause(t *testing.T) {

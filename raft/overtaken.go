@@ -2,12 +2,12 @@ package raft
 
 import "maelraft/raft/core"
 
-// Messages overtake one another. A follower refuses an AppendRequest that comes before the one that
-// it follows. So where delays vary, a leader repeats in each request what the follower has not
-// acknowledged yet. Where they vary as in Maelstrom, a write takes a sixth less.
+// The network may reorder messages, and a follower rejects an AppendRequest that overtakes its
+// predecessor. So when delays vary, the leader repeats the unacknowledged entries in each request.
+// With Maelstrom's random delays, that cuts the latency of a write by a sixth.
 
-// repeatUnacknowledged makes requests begin where the follower certainly is, as long as that is not
-// far back. Whichever comes first, or is not lost, then says all that the ones before it say.
+// repeatUnacknowledged extends each request back to the follower's matchIndex, unless that would
+// add more than maxRepeated bytes. The request then succeeds even if earlier ones are late or lost.
 func (r *replica) repeatUnacknowledged(messages []core.Message) {
 	for i, m := range messages {
 		request, ok := m.Body.(core.AppendRequest)

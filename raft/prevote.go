@@ -7,15 +7,15 @@ import (
 	"maelraft/raft/core"
 )
 
-// A leader should stay in office as long as it can do its work, and no longer. By three rules:
+// Three rules keep a working leader in place, and remove a leader that cannot make progress:
 //
 //   - Pre-vote (thesis §9.6): a node starts an election only if a majority would vote for it.
-//   - Sticky votes (thesis §4.2.3): a node that hears the leader ignores candidates (step).
-//   - Check-quorum (thesis §6.2): a leader steps down if no majority answers it.
+//   - Sticky votes (thesis §4.2.3): a node with a live leader ignores candidates (step).
+//   - Check-quorum (thesis §6.2): a leader steps down if no majority responds to it.
 
 type preVote struct {
-	request PreVoteRequest  // the last one
-	granted map[NodeID]bool // nil if none is under way
+	request PreVoteRequest  // the latest request
+	granted map[NodeID]bool // nil if no pre-vote is in progress
 }
 
 // PreVoteRequest asks whether the receiver would vote for the sender in the next term.
@@ -24,41 +24,47 @@ type PreVoteRequest struct {
 	Vote    core.VoteRequest
 }
 
-// PreVoteReply answers a PreVoteRequest. It counts only for the pre-vote that has asked for it:
-// since an earlier one, the others may have heard the leader again.
+// PreVoteReply is the reply to a PreVoteRequest. It counts only for the pre-vote that requested it,
+// because the sender of an older reply may have found a leader since.
 type PreVoteReply struct {
 	BegunAt time.Duration // as in the request
 	Granted bool
 }
 
-// beginElections lets the first node of a new cluster stand at once. The others wait for a leader.
-func (r *replica) beginElections() {
+// scheduleFirstElection lets the first voter of a new cluster campaign after
+// Settings.FirstElection, without an election timeout. The other nodes wait that much longer than
+// usual.
+func (r *replica) scheduleFirstElection() {
 	switch {
-	case r.isVeryFirst():
+	case r.startsFirstElection():
 		r.ElectionAt = max(r.Now+r.settings.FirstElection, 1)
 	case r.Term == 0:
 		r.ElectionAt += r.settings.FirstElection
 	}
 }
 
-// isVeryFirst reports whether the node may begin the cluster's first election, and so asks nobody.
-func (r *replica) isVeryFirst() bool { return r.Term == 0 && r.Config.Voters[0] == r.ID }
+// startsFirstElection reports whether the node is the first voter of a new cluster, which skips the
+// pre-vote.
+func (r *replica) startsFirstElection() bool { return r.Term == 0 && r.Config.Voters[0] == r.ID }
 
-// Lost tells the node that the process of another one has ended. If that has led, the node need not
-// wait for the time-out before it asks whether it may stand. Who still hears that leader says no.
+// Lost tells the node that a peer's process has exited. If that peer was the leader, the node
+// starts a pre-vote without waiting for its election timeout. A false report does no harm, because
+// nodes that still have a live leader deny the pre-vote.
 func (n *Node) Lost(now time.Duration, id NodeID) {
 	n.lockAt(now)
 	defer n.unlock()
-	n.r.noteSilence(id)
+	n.r.markUnresponsive(id)
 	if f := n.r.Following(); f != nil && n.r.LeaderID() == id {
 		usual := n.r.ElectionAt
-		n.r.startPreVote() // also a witness, so that others ask it (handlePreVote)
+		n.r.startPreVote() // even at a witness: its request prompts others (handlePreVote)
 		f.HeardAt, n.r.ElectionAt = n.r.Now-n.r.ElectionTimeout, usual
 	}
 }
 
-// Hears tells the node that a message of another one is coming in. If that one leads, it is not
-// missed yet: a long message may take a while. But where all do, others may do better.
+// Hears tells the node that a message from a peer is arriving but incomplete. If the peer is the
+// leader, Hears resets the election timer, so that a large message does not cause an election. It
+// stops doing so four election timeouts after the last complete message, so that a slow leader can
+// be replaced.
 func (n *Node) Hears(now time.Duration, id NodeID) {
 	n.lockAt(now)
 	defer n.unlock()
@@ -67,11 +73,13 @@ func (n *Node) Hears(now time.Duration, id NodeID) {
 	}
 }
 
-// startPreVote asks all others whether they would vote for the node. If a majority does, it stands.
+// startPreVote asks the other members whether they would vote for the node. If a majority would,
+// the node starts an election.
 func (r *replica) startPreVote() {
-	if r.isVeryFirst() {
+	if r.startsFirstElection() {
 		r.StartElection()
-		r.ElectionAt += 10 * r.ElectionTimeout // the votes may be under way for long, and others can stand
+		// The round trip is not known yet, so the votes may take long. Others can still campaign.
+		r.ElectionAt += 10 * r.ElectionTimeout
 		return
 	}
 	r.ResetElectionTimer()
@@ -83,7 +91,7 @@ func (r *replica) startPreVote() {
 
 func (r *replica) handlePreVote(m core.Message) {
 	if r.LeaderID() != "" {
-		r.preVote.granted = nil // it has no reason to stand any more
+		r.preVote.granted = nil // the node has a leader, so it abandons its pre-vote
 	}
 	switch body := m.Body.(type) {
 	case PreVoteRequest:
@@ -92,12 +100,12 @@ func (r *replica) handlePreVote(m core.Message) {
 		r.Send(m.From, PreVoteReply{body.BegunAt, granted})
 		switch {
 		case granted:
-			r.giveWay(m.From)
+			r.yieldTo(m.From)
 		case upToDate || r.LeaderID() != "" || !r.mayCampaign():
 		case r.preVote.granted != nil:
-			r.Send(m.From, r.preVote.request) // once more: perhaps it still heard the leader before
+			r.Send(m.From, r.preVote.request) // retry: the peer may have had a leader the first time
 		default:
-			r.startPreVote() // the other one cannot win, and perhaps it alone has noticed
+			r.startPreVote() // the peer cannot win, and may be alone in missing the leader
 		}
 	case PreVoteReply:
 		current := r.preVote.granted != nil && body.BegunAt == r.preVote.request.BegunAt
@@ -107,9 +115,9 @@ func (r *replica) handlePreVote(m core.Message) {
 	}
 }
 
-// giveWay ends the node's own attempt in favour of a node whose name comes first. Two that miss the
-// leader at the same moment would split the votes otherwise.
-func (r *replica) giveWay(to NodeID) {
+// yieldTo abandons the node's own pre-vote in favor of a voter with a smaller ID. Otherwise two
+// nodes that time out together would split the vote.
+func (r *replica) yieldTo(to NodeID) {
 	if r.preVote.granted != nil && to < r.ID && slices.Contains(r.Config.Voters, to) {
 		r.preVote.granted = nil
 		r.ResetElectionTimer()
@@ -123,7 +131,7 @@ func (r *replica) countPreVote(from NodeID) {
 	}
 }
 
-// checkQuorum has a leader step down if no majority answers for the longest election time-out.
+// checkQuorum makes a leader step down if no majority has replied for the longest election timeout.
 func (r *replica) checkQuorum() {
 	answers := func(id NodeID) bool { return id == r.ID || !r.IsSilent(r.Progress(id)) }
 	if r.Leading() != nil && !r.Config.Quorum(answers) {

@@ -7,12 +7,12 @@ import (
 	"maelraft/raft/core"
 )
 
-// A node that was cut off disturbs nobody when it comes back (thesis §9.6).
+// A node that was partitioned does not disrupt the cluster when it returns (thesis §9.6).
 func TestPreVote(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
-	c.part("n3")
+	c.partition("n3")
 	c.run(5 * time.Second)
-	c.part()
+	c.partition()
 	c.run(time.Second)
 	for _, id := range c.ids {
 		if s := c.nodes[id].Status(); s.Term != 1 || s.Leader != "n1" {
@@ -21,74 +21,74 @@ func TestPreVote(t *testing.T) {
 	}
 }
 
-// Who hears the leader does not vote for anybody else, and ignores even the term (thesis §4.2.3).
+// A node with a live leader ignores vote requests, including their term (thesis §4.2.3).
 func TestStickyVotes(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
-	c.tell("n3", "n2", 9, core.VoteRequest{LastIndex: 99, LastTerm: 9})
+	c.inject("n3", "n2", 9, core.VoteRequest{LastIndex: 99, LastTerm: 9})
 	if s := c.nodes["n2"].Status(); s.Term != 1 {
 		t.Errorf("n2 is in term %d", s.Term)
 	}
-	c.tell("n3", "n2", 1, PreVoteRequest{1, core.VoteRequest{LastIndex: 99, LastTerm: 1}})
+	c.inject("n3", "n2", 1, PreVoteRequest{1, core.VoteRequest{LastIndex: 99, LastTerm: 1}})
 	if m := last[PreVoteReply](c, "n2"); m != (PreVoteReply{BegunAt: 1}) {
-		t.Errorf("it answers %+v", m)
+		t.Errorf("n2 replied %+v, want a denial", m)
 	}
 }
 
-// A leader that no majority answers steps down (thesis §6.2).
+// A leader steps down if no majority responds (thesis §6.2).
 func TestCheckQuorum(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
-	c.part("n1", "n2")
+	c.partition("n1", "n2")
 	timeout := c.nodes["n1"].Status().ElectionTimeout
 	if took := c.until("n1 steps down", func() bool { return !c.leads("n1") }); took > timeout+50*time.Millisecond {
-		t.Errorf("it takes %v", took)
+		t.Errorf("stepping down took %v", took)
 	}
 }
 
-// A promise to vote counts for the attempt that has asked for it, and no more once the leader is
-// heard.
+// A granted pre-vote counts only for the attempt that requested it, and not after the node has
+// found a leader.
 func TestOldPreVotes(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
-	c.part("n5")
+	c.partition("n5")
 	c.run(2 * time.Second)
 	begunAt := c.nodes["n5"].r.preVote.request.BegunAt
 	for _, from := range []NodeID{"n2", "n3", "n4"} {
-		c.tell(from, "n5", 1, PreVoteReply{begunAt - 1, true})
+		c.inject(from, "n5", 1, PreVoteReply{begunAt - 1, true})
 	}
 	for range 3 {
-		c.tell("n2", "n5", 1, PreVoteReply{begunAt, true})
+		c.inject("n2", "n5", 1, PreVoteReply{begunAt, true})
 	}
 	if c.nodes["n5"].Status().Term != 1 {
-		t.Fatal("it starts an election")
+		t.Fatal("n5 started an election on stale or duplicate pre-votes")
 	}
-	c.part()
+	c.partition()
 	c.until("n5 hears the leader", func() bool { return c.nodes["n5"].r.LeaderID() == "n1" })
 	for _, from := range []NodeID{"n2", "n3", "n4"} {
-		c.tell(from, "n5", 1, PreVoteReply{begunAt, true})
+		c.inject(from, "n5", 1, PreVoteReply{begunAt, true})
 	}
 	if c.nodes["n5"].Status().Term != 1 {
-		t.Error("it starts an election although it hears the leader")
+		t.Error("n5 started an election although it has a leader")
 	}
 }
 
-// So does a promise that comes when the leader is heard no more: meanwhile the node may have become
-// a witness, which must not lead.
-func TestPreVoteOfAnEarlierSilence(t *testing.T) {
+// A pre-vote from before the node found a leader does not count after it loses that leader.
+// Meanwhile the node may have become a witness, which must not lead.
+func TestPreVoteFromEarlierAttempt(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	p := &c.nodes["n3"].r.preVote
-	c.part("n3")
+	c.partition("n3")
 	c.until("n3 asks for pre-votes", func() bool { return p.granted != nil })
-	c.part()
+	c.partition()
 	c.run(50 * time.Millisecond)
-	c.part("n1")
+	c.partition("n1")
 	c.until("n3 misses the leader", func() bool { return c.nodes["n3"].r.LeaderID() == "" })
-	c.tell("n2", "n3", 1, PreVoteReply{p.request.BegunAt, true})
+	c.inject("n2", "n3", 1, PreVoteReply{p.request.BegunAt, true})
 	if term := c.nodes["n3"].Status().Term; term != 1 {
-		t.Errorf("it stands in term %d", term)
+		t.Errorf("n3 campaigned in term %d", term)
 	}
 }
 
-// The first leader is there after one round trip: there is nobody to be disturbed, and nobody else
-// who might stand.
+// A new cluster has a leader after one round trip. Its first voter needs no pre-vote, because there
+// is no leader to disrupt and no competing candidate.
 func TestFirstElection(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{FirstElection: 100 * time.Millisecond})
 	if s := c.nodes["n3"].Status(); s.Term != 1 {
@@ -96,8 +96,8 @@ func TestFirstElection(t *testing.T) {
 	}
 }
 
-// When the others hear that the leader's process has ended, there is a new one three round trips
-// later, whoever hears it first, and whoever has more of the log.
+// When the followers learn that the leader's process has exited, they elect a new leader within
+// three round trips, regardless of which learns it first and which has the longer log.
 func TestLostLeader(t *testing.T) {
 	for _, order := range [][]NodeID{{"n2", "n3"}, {"n3", "n2"}} {
 		for _, behind := range order {
@@ -106,41 +106,41 @@ func TestLostLeader(t *testing.T) {
 				c.cut[[2]NodeID{"n1", behind}] = true
 				c.propose("n1", "x", time.Second)
 				c.run(delay + time.Millisecond)
-				c.part("n1")
+				c.partition("n1")
 				for _, id := range order {
 					c.run(pause)
 					c.do(id, func(n *Node) { n.Lost(c.now, "n1") })
 				}
 				took := c.until("another one leads", func() bool { return c.leader("n1") != "" })
 				if took > 6*delay {
-					t.Errorf("%v hear it %v apart, and %s is behind: %v", order, pause, behind, took)
+					t.Errorf("Lost at %v, %v apart, with %s behind: the election took %v", order, pause, behind, took)
 				}
 			}
 		}
 	}
 }
 
-// A witness cannot stand, but it does not keep the other one from it either.
+// A witness cannot campaign, but does not keep the other follower from doing so.
 func TestLostLeaderOfAWitness(t *testing.T) {
 	for _, order := range [][]NodeID{{"n2", "n3"}, {"n3", "n2"}} {
 		for _, pause := range []time.Duration{0, delay + time.Millisecond, 4 * delay} {
 			c := newCluster(t, 3, 2, Settings{})
 			c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n3"))
 			c.run(time.Second)
-			c.part("n1")
+			c.partition("n1")
 			for _, id := range order {
 				c.run(pause)
 				c.do(id, func(n *Node) { n.Lost(c.now, "n1") })
 			}
 			if took := c.until("n2 leads", func() bool { return c.leads("n2") }); took > 6*delay {
-				t.Errorf("%v hear it %v apart: %v", order, pause, took)
+				t.Errorf("Lost at %v, %v apart: the election took %v", order, pause, took)
 			}
 		}
 	}
 }
 
-// Distant nodes, each with more of the log than the next one, soon have another leader, too, though
-// all that ask for votes are asked in turn.
+// Distant nodes whose logs all differ in length elect a leader quickly, although each pre-vote
+// request prompts further ones.
 func TestDifferentLogs(t *testing.T) {
 	c := newCluster(t, 7, 7, Settings{MinElectionTimeout: 2 * delay, NoThrift: true})
 	for i := len(c.ids) - 1; i > 0; i-- {
@@ -149,14 +149,14 @@ func TestDifferentLogs(t *testing.T) {
 		c.run(time.Millisecond)
 	}
 	c.run(delay)
-	c.part("n1")
+	c.partition("n1")
 	took := c.until("another one leads", func() bool { return c.leader("n1") != "" })
 	if took > 30*delay {
-		t.Errorf("it takes %v", took)
+		t.Errorf("the election took %v", took)
 	}
 }
 
-// If it has not, those who still hear it see to it that nothing changes.
+// A false report of a lost leader changes nothing, because the other followers deny the pre-vote.
 func TestLeaderIsNotLost(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	for range 100 {
@@ -169,8 +169,8 @@ func TestLeaderIsNotLost(t *testing.T) {
 	}
 }
 
-// Nor does the only voter lead, whatever it hears, as long as it has promised a lease to a leader
-// that is being removed.
+// Even the only voter does not become the leader after such a report, while its lease promise to a
+// leader that is being removed still holds.
 func TestLostLeaderWithALease(t *testing.T) {
 	c := newCluster(t, 2, 2, Settings{Leases: true})
 	c.run(time.Second)
@@ -185,11 +185,11 @@ func TestLostLeaderWithALease(t *testing.T) {
 	}
 }
 
-// While a long message of the leader is coming in, nobody misses it, unless that takes too long.
-// Nor does it bring back one in whose place there is another.
+// While a large message from the leader is arriving, no follower times out, up to a limit. A
+// partial message does not reinstate a leader that has been replaced.
 func TestLongMessages(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
-	c.part("n1")
+	c.partition("n1")
 	timeout, began := c.nodes["n2"].r.ElectionTimeout, c.now
 	hear := func() {
 		for _, id := range c.ids {
@@ -212,17 +212,17 @@ func TestLongMessages(t *testing.T) {
 	}
 }
 
-// Of two nodes that miss the leader at the same moment, the one that stands earlier in the list
-// goes on. They would split the votes otherwise.
-func TestGiveWay(t *testing.T) {
+// Of two nodes that time out together, the one with the smaller ID continues. Otherwise they would
+// split the vote.
+func TestPreVoteTieBreak(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
-	c.part("n3")
+	c.partition("n3")
 	c.until("n3 asks for votes", func() bool { return c.nodes["n3"].r.preVote.granted != nil })
-	ask := PreVoteRequest{1, core.VoteRequest{LastIndex: 99, LastTerm: 1}}
-	if c.tell("n4", "n3", 1, ask); c.nodes["n3"].r.preVote.granted == nil {
-		t.Error("n3 gives way to n4")
+	request := PreVoteRequest{1, core.VoteRequest{LastIndex: 99, LastTerm: 1}}
+	if c.inject("n4", "n3", 1, request); c.nodes["n3"].r.preVote.granted == nil {
+		t.Error("n3 yields to n4")
 	}
-	if c.tell("n2", "n3", 1, ask); c.nodes["n3"].r.preVote.granted != nil {
-		t.Error("n3 does not give way to n2")
+	if c.inject("n2", "n3", 1, request); c.nodes["n3"].r.preVote.granted != nil {
+		t.Error("n3 does not yield to n2")
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"maelraft/raft/core"
 )
 
-// Proposals: any node takes commands from clients and sends them to the leader. It reports how
-// each has ended, and none is executed twice.
+// Proposals: any node accepts commands from clients and forwards them to the leader. It reports the
+// outcome of each command, and no command is executed twice.
 //
 // This rests on three facts:
 //
@@ -17,68 +17,73 @@ import (
 //  2. Terms never decrease along the log.
 //  3. Entries are applied in the order of the log.
 //
-// So once a node has applied an entry of a later term, it knows what has become of all that it
-// sent in earlier terms: what has not been applied never will be. Only then does it send that
-// again, and what has come since, to the leader of this term.
+// So once a node has applied an entry from a later term, it knows the outcome of every command that
+// it forwarded in earlier terms: a command that has not been applied by then never will be. Only
+// then does the node send those commands, and any newer ones, to the current leader.
 //
-// Within a term, the leader takes the commands of a node in their order, and remembers the last
-// one. So a node may send its commands again and again until they are applied.
+// Within a term, the leader appends each node's commands in sequence, and remembers the last
+// sequence number. So a node can safely retransmit its commands until they are applied.
 
-// timePerByte is how long commands may take to the leader before they are sent again: a second for
-// a megabyte. Copies of large ones would only hold up what they are copies of.
+// timePerByte extends the retransmission timeout by one second per megabyte in flight. Earlier
+// retransmissions of large commands would only delay the originals.
 const timePerByte = time.Microsecond
 
-// maxUnderWay is how many bytes of commands a node may have sent that have not been applied. The
-// others wait here, where they can be given up: in the log they would delay everybody.
-const maxUnderWay = 1 << 20
+// maxInFlight limits the bytes of commands that a node has forwarded and not yet applied. Further
+// commands wait at the node, where they can still time out with a definite error. In the log they
+// would delay all other clients.
+const maxInFlight = 1 << 20
 
 type proposals struct {
-	pending []proposal        // in the order of their tickets
-	sent    Ticket            // the last that has been sent in this term
-	movedAt time.Duration     // when all were sent, or one was last applied
-	taken   map[NodeID]uint64 // as the leader: the last one from each node
-	// underWay counts the bytes that were sent and not applied, also if nobody waits for them.
-	underWay int
+	pending    []proposal        // in the order of their tickets
+	sent       Ticket            // the last ticket sent in this term
+	progressAt time.Duration     // the last full retransmission, or the last command applied
+	taken      map[NodeID]uint64 // at the leader: the last sequence number accepted from each node
+	// inFlight counts the bytes that were sent and not applied, including requests that timed out.
+	inFlight int
 }
 
 type proposal struct {
-	ticket   Ticket
-	command  []byte
-	change   *Change // in place of a command
-	askedAt  time.Duration
-	deadline time.Duration
-	sentIn   Term   // the last term in which it was sent; zero if it never was
-	applied  *Entry // where it stands in the log, when that has been applied
+	ticket      Ticket
+	command     []byte
+	change      *Change // in place of a command
+	submittedAt time.Duration
+	deadline    time.Duration
+	sentIn      Term   // the last term in which it was sent; zero if it never was
+	applied     *Entry // its log entry, once that is applied
 }
 
-// ProposeRequest asks the leader to append commands, if it has the one before them.
+// ProposeRequest asks the leader to append commands, provided that it has accepted the preceding
+// one.
 type ProposeRequest struct {
-	After    uint64 // the number of that one; zero if all before have ended
+	After    uint64 // the Seq of the preceding command; zero if none is pending
 	Config   Index  // of the last configuration that the sender knows to be committed
 	Commands []Command
 }
 
-// Command is a command with the number of its request, or a change in its place.
+// Command is a forwarded command or change, with the sequence number of its request.
 type Command struct {
 	Seq     uint64
 	Command []byte
 	Change  *Change
 }
 
-// Propose takes a command from a client. Its Outcome comes by the deadline: without Err if it has
-// been applied here, with ErrUnknown if nobody can say, and with any other if it never will be.
+// Propose submits a client's command. Its Outcome is reported by the deadline. Err is nil if the
+// command was applied at this node, and ErrUnknown if it may have been or may still be applied. Any
+// other error means that it never will be.
 func (n *Node) Propose(now time.Duration, command []byte, deadline time.Duration) Ticket {
-	return n.ask(now, len(command), nil, func(t Ticket) {
+	return n.submit(now, len(command), nil, func(t Ticket) {
 		n.r.propose(proposal{ticket: t, command: command, deadline: deadline})
 	})
 }
 
-// Change takes an operator's change. Its outcome is nil as soon as the cluster is as that wants it.
+// Change submits a change of the membership or the leader. It succeeds once the change is in
+// effect.
 func (n *Node) Change(now time.Duration, what Change, deadline time.Duration) Ticket {
 	what.Nodes = slices.Clone(what.Nodes)
-	isLike := func(q proposal) bool { return q.change != nil && q.change.Kind == what.Kind }
-	return n.ask(now, 0, what.Validate(), func(t Ticket) {
-		if slices.ContainsFunc(n.r.proposals.pending, isLike) { // one at a time: they hold up the cluster
+	isSameKind := func(q proposal) bool { return q.change != nil && q.change.Kind == what.Kind }
+	return n.submit(now, 0, what.Validate(), func(t Ticket) {
+		// Changes slow the cluster down, so only one of each kind may be pending.
+		if slices.ContainsFunc(n.r.proposals.pending, isSameKind) {
 			n.r.end(Outcome{Ticket: t, Err: ErrChanging}, 0)
 			return
 		}
@@ -87,13 +92,16 @@ func (n *Node) Change(now time.Duration, what Change, deadline time.Duration) Ti
 }
 
 func (r *replica) propose(q proposal) {
-	q.askedAt = r.Now
+	q.submittedAt = r.Now
 	r.proposals.pending = append(r.proposals.pending, q)
 }
 
-// sendProposals sends the leader the commands that are new. It sends all again if none has been
-// applied for too long, for the leader takes none behind one that was lost; under load, the oldest
-// has always been sent only just now. Small ones go along with new ones: a loss delays nobody.
+// sendProposals forwards the new commands to the leader.
+//
+// If no command has been applied for too long, it retransmits all pending ones, because the leader
+// accepts nothing after a lost command. The timer runs from the last progress, since under load
+// even the oldest pending command is always recent. While the pending commands are small, all of
+// them accompany each new one, so that a lost message causes no delay.
 func (r *replica) sendProposals() {
 	p, leader := &r.proposals, r.LeaderID()
 	if len(p.pending) == 0 || leader == "" || leader == r.ID && !r.mayAppend() {
@@ -102,17 +110,17 @@ func (r *replica) sendProposals() {
 	first, _ := slices.BinarySearchFunc(p.pending, p.sent+1, proposal.compare)
 	isOpen := func(q proposal) bool { return q.sentIn != r.Term && r.mayBeInLog(q) }
 	if slices.ContainsFunc(p.pending[first:], isOpen) {
-		return // nobody knows yet what has become of what was sent in earlier terms
+		return // the outcome of a command from an earlier term is still unknown
 	}
-	isLate := r.Now-p.movedAt >= r.resendAfter()+time.Duration(p.underWay)*timePerByte
+	isLate := r.Now-p.progressAt >= r.resendAfter()+time.Duration(p.inFlight)*timePerByte
 	if isLate || first < len(p.pending) && r.bytes <= maxRepeated {
-		first, p.movedAt, p.underWay = 0, r.Now, 0
+		first, p.progressAt, p.inFlight = 0, r.Now, 0
 	}
 	if first == 0 {
 		p.sent = 0
 	}
 	m := ProposeRequest{After: uint64(p.sent), Config: r.ConfigAt(r.Commit).Index}
-	for unsent := p.pending[first:]; len(unsent) > 0 && p.underWay < maxUnderWay; {
+	for unsent := p.pending[first:]; len(unsent) > 0 && p.inFlight < maxInFlight; {
 		unsent = m.fill(unsent, r)
 		switch {
 		case len(m.Commands) == 0:
@@ -126,8 +134,8 @@ func (r *replica) sendProposals() {
 	}
 }
 
-// fill adds as many commands to a message as it has room for, and returns the others. If much is
-// under way it leaves out those that have waited for half of their time: they would come too late.
+// fill adds as many commands to a message as fit, and returns the rest. Under load it skips unsent
+// commands that have used up half of their timeout, because they would probably finish too late.
 func (m *ProposeRequest) fill(unsent []proposal, r *replica) []proposal {
 	p, bytes := &r.proposals, 0
 	for i := range unsent {
@@ -135,15 +143,15 @@ func (m *ProposeRequest) fill(unsent []proposal, r *replica) []proposal {
 		if bytes += len(q.command); bytes > core.MaxAppendBytes && i > 0 {
 			return unsent[i:]
 		}
-		if q.sentIn == 0 && p.underWay > maxUnderWay/4 && r.Now-q.askedAt > q.deadline-r.Now {
+		if q.sentIn == 0 && p.inFlight > maxInFlight/4 && r.Now-q.submittedAt > q.deadline-r.Now {
 			continue
 		}
 		p.sent = q.ticket
 		if q.applied != nil {
-			continue // it is half done, and whoever leads completes it
+			continue // its joint configuration is committed, and any leader will complete it
 		}
 		q.sentIn = r.Term
-		p.underWay += len(q.command)
+		p.inFlight += len(q.command)
 		if q.change != nil {
 			q.change.Instead = cmp.Or(q.change.Instead, r.LeaderID())
 		}
@@ -158,7 +166,7 @@ func (r *replica) handleProposal(m core.Message) {
 	}
 }
 
-// checkProposal refuses changes that no node can have taken.
+// checkProposal refuses a forwarded change that is malformed.
 func (r *replica) checkProposal(m core.Message) error {
 	request, _ := m.Body.(ProposeRequest)
 	for _, c := range request.Commands {
@@ -169,9 +177,10 @@ func (r *replica) checkProposal(m core.Message) error {
 	return nil
 }
 
-// appendProposals appends the commands that the leader does not have yet. If one before them is
-// missing, or there is no room, it ignores the rest: the node will send them again. It takes none
-// from before the node was removed, even if that is back: its clients have been told so.
+// appendProposals appends the commands that the leader has not accepted yet. If a preceding command
+// is missing or the log is at its limit, it ignores the rest, which the sender will retransmit. It
+// also ignores a request from before the sender's removal, even if the sender has rejoined: its
+// clients were told that those commands would never be executed.
 func (r *replica) appendProposals(from NodeID, m ProposeRequest) {
 	taken := r.proposals.taken
 	lacks := func(g *Configuration) bool { return g.Index >= m.Config && !g.Member(from) }
@@ -194,7 +203,8 @@ func (r *replica) appendProposals(from NodeID, m ProposeRequest) {
 	}
 }
 
-// finishProposals ends the node's requests that are applied. A leader tells other nodes of theirs.
+// finishProposals completes the node's requests whose entries were applied. A leader also announces
+// the commit to the other proposers.
 func (r *replica) finishProposals(applied []Entry) {
 	p, finished := &r.proposals, false
 	for i := range applied {
@@ -204,31 +214,33 @@ func (r *replica) finishProposals(applied []Entry) {
 		} else if at, waits := slices.BinarySearchFunc(p.pending, Ticket(e.Request.Seq), proposal.compare); waits {
 			p.pending[at].applied, finished = e, true
 		}
-		if e.Request.Node == r.ID { // also if nobody waits for it any more
-			p.movedAt, p.underWay = r.Now, max(0, p.underWay-len(e.Command))
+		if e.Request.Node == r.ID { // even if the request has timed out
+			p.progressAt, p.inFlight = r.Now, max(0, p.inFlight-len(e.Command))
 		}
 		finished = finished || e.Config != nil
 	}
-	if isJoint := len(r.ConfigAt(r.Applied).Outgoing) > 0; finished { // then a change is not complete
+	// A change is not complete while the configuration is joint.
+	if isJoint := len(r.ConfigAt(r.Applied).Outgoing) > 0; finished {
 		r.endProposals(nil, func(q proposal) bool { return q.applied != nil && (q.change == nil || !isJoint) })
 	}
 }
 
 func (q proposal) compare(t Ticket) int { return cmp.Compare(q.ticket, t) }
 
-// announceCommit sends the commit index at once to the node that has proposed an entry, unless that
-// learns of it earlier. Of a no-op, all should know: before that, they serve nothing (§8).
+// announceCommit sends the commit index at once to the proposer of an entry, unless the proposer
+// commits the entry by itself. A no-op is announced to all peers, because they serve no reads until
+// they have applied it (§8).
 func (r *replica) announceCommit(by NodeID, i Index) {
 	for _, p := range r.Peers() {
-		learns := r.Config.Votes(p.ID) && r.followersCommit() || r.decidesWith(p.ID) && i <= r.toldOthers()
+		learns := r.Config.Votes(p.ID) && r.followersCommit() || r.decidesWith(p.ID) && i <= r.reportedSynced()
 		if (by == "" || by == p.ID) && !learns {
 			r.SendSoon(p)
 		}
 	}
 }
 
-// endProposals ends some requests. If a command has not been applied, the error says why it never
-// will be, unless nobody can know that.
+// endProposals completes the selected requests, with err or successfully if err is nil. ErrUnknown
+// replaces err for a command that may still be applied.
 func (r *replica) endProposals(err error, which func(proposal) bool) {
 	r.proposals.pending = slices.DeleteFunc(r.proposals.pending, func(q proposal) bool {
 		if !which(q) {
@@ -249,8 +261,9 @@ func (r *replica) endProposals(err error, which func(proposal) bool) {
 	})
 }
 
-// mayBeInLog reports whether what has not ended may be in some log, or get there. Of a removed node
-// only a change may: the leader may have taken it, and begin with it later.
+// mayBeInLog reports whether a pending request may be in some node's log, or may still get there.
+// After this node's removal that holds only for a change, which the leader may have accepted and
+// may start later.
 func (r *replica) mayBeInLog(q proposal) bool {
 	return q.applied != nil || q.sentIn > 0 && q.sentIn >= r.AppliedTerm() && (q.change != nil || !r.isRemoved())
 }

@@ -11,12 +11,12 @@ import (
 	"maelraft/scripts/short"
 )
 
-// A command is done, or it never will be, or nobody knows: a node says the second only if it has
-// not sent it, or has seen that it is in no log.
+// A command succeeds, fails definitely, or has an unknown outcome. A node reports a definite
+// failure only if it has not sent the command, or knows that it is in no log.
 func TestOutcomes(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	c.want("with a leader", nil, c.propose("n2", "a", time.Second))
-	c.part("n2")
+	c.partition("n2")
 	c.want("sent, and no answer", ErrUnknown, c.propose("n2", "b", 20*time.Millisecond))
 	c.run(time.Second)
 	c.want("without a leader", ErrUnavailable, c.propose("n2", "c", time.Second))
@@ -25,20 +25,20 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-// A command of a follower takes two message delays to be committed, and at most two more until it
-// knows.
+// A follower completes its own command after two message delays with three nodes, and after three
+// with five nodes.
 func TestFollowersCommand(t *testing.T) {
 	for size, delays := range map[int]time.Duration{3: 2, 5: 3} {
 		c := newCluster(t, size, size, Settings{})
 		c.run(3 * time.Second)
 		if took := c.want("a command", nil, c.propose("n2", "a", time.Second)); took > delays*delay+2*time.Millisecond {
-			t.Errorf("of %d nodes it takes %v", size, took)
+			t.Errorf("with %d nodes a command took %v", size, took)
 		}
 	}
 }
 
-// Nothing is executed twice, though its node sends it again and again: not when messages get lost,
-// nor when the leader does, of which nobody knows whether it has passed it on.
+// No command is executed twice despite retransmissions, whether messages are lost or the leader
+// fails after it may have replicated the command.
 func TestExactlyOnce(t *testing.T) {
 	for seed := range short.Runs(30) {
 		c := newCluster(t, 3, 3, Settings{Seed: uint64(seed)})
@@ -51,12 +51,12 @@ func TestExactlyOnce(t *testing.T) {
 			case 3:
 				c.cut[[2]NodeID{c.leader(), c.ids[seed%3]}] = true
 			case 5:
-				c.part(c.leader())
+				c.partition(c.leader())
 			case 9:
-				c.part()
+				c.partition()
 			}
 		}
-		c.part()
+		c.partition()
 		for _, end := range ends {
 			if _, err := c.result(end); err != nil {
 				t.Errorf("seed %d: %v", seed, err)
@@ -71,11 +71,11 @@ func TestExactlyOnce(t *testing.T) {
 	}
 }
 
-// However many requests a node has numbered, after a restart it begins with a number that it has
-// not used: the answer to an old request would count for a new one.
-func TestNumbersNeverComeAgain(t *testing.T) {
+// A restarted node never reuses a ticket, even after it has exhausted an incarnation's range.
+// Otherwise it would mistake an old request's result for that of a new one.
+func TestTicketsAreNeverReused(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
-	c.nodes["n2"].r.lastTicket = 2*ticketsPerLife - 1
+	c.nodes["n2"].r.lastTicket = 2*ticketsPerIncarnation - 1
 	for _, command := range []string{"a", "b", "c"} {
 		c.want(command, nil, c.propose("n2", command, time.Second))
 	}
@@ -88,7 +88,7 @@ func TestNumbersNeverComeAgain(t *testing.T) {
 	}
 }
 
-// A command that gets lost holds up nobody, and is sent again, however well the others do.
+// A lost command delays no other command, and is retransmitted even while later ones succeed.
 func TestLostCommand(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	lost := c.propose("n2", "lost", time.Second)
@@ -101,47 +101,48 @@ func TestLostCommand(t *testing.T) {
 	}
 }
 
-// A leader takes the commands of a node in their order, and each once.
-func TestCopiesOfCommands(t *testing.T) {
+// A leader accepts a node's commands in sequence, and each only once.
+func TestDuplicateProposals(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	last := c.nodes["n1"].Status().Last
 	for _, v := range []struct {
 		after, seq uint64
-		taken      Index // so far
+		taken      Index // the total so far
 	}{{0, 100, 1}, {0, 100, 1}, {101, 102, 1}, {100, 101, 2}, {101, 102, 3}, {0, 104, 4}, {0, 103, 4}} {
-		c.tell("n2", "n1", 1, ProposeRequest{After: v.after, Commands: []Command{{Seq: v.seq, Command: []byte("x")}}})
+		c.inject("n2", "n1", 1, ProposeRequest{After: v.after, Commands: []Command{{Seq: v.seq, Command: []byte("x")}}})
 		if n := c.nodes["n1"].Status().Last; n != last+v.taken {
-			t.Errorf("after %d, %d commands are taken, not %d", v.seq, n-last, v.taken)
+			t.Errorf("after %d, %d commands are appended, want %d", v.seq, n-last, v.taken)
 		}
 	}
 }
 
-// What waits is bounded, in number and in bytes, and so is what a leader has appended in vain.
+// Pending requests are limited in number and in bytes, and so is a leader's uncommitted log.
 func TestBoundsOnRequests(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{MaxRequestBytes: 10 * perRequest})
-	c.part("n1")
+	c.partition("n1")
 	var ends []func() (Outcome, bool)
 	for range 11 {
 		ends = append(ends, c.read("n2", time.Second))
 	}
 	c.want("an eleventh request", ErrOverloaded, ends[10])
 	c.run(2 * time.Second)
-	c.want("more bytes than there is room for", ErrTooLarge, c.propose("n2", string(make([]byte, 9*perRequest+1)), time.Second))
-	c.part()
+	c.want("a command beyond the limit", ErrTooLarge, c.propose("n2", string(make([]byte, 9*perRequest+1)), time.Second))
+	c.partition()
 	c.run(time.Second)
 	leader := c.leader()
 	for seq := range uint64(100) {
-		c.tell("n1", leader, c.nodes[leader].Status().Term, ProposeRequest{Commands: []Command{{Seq: seq + 1, Command: make([]byte, 3*perRequest)}}})
+		c.inject("n1", leader, c.nodes[leader].Status().Term, ProposeRequest{Commands: []Command{{Seq: seq + 1, Command: make([]byte, 3*perRequest)}}})
 	}
 	if s := c.nodes[leader].Status(); s.Last-s.Commit > 4 {
 		t.Errorf("%d large entries wait to be committed", s.Last-s.Commit)
 	}
 }
 
-// A node that fails, or ends, answers everybody: that nothing is known where that may be so.
-func TestEnd(t *testing.T) {
+// A node that fails or is closed completes all requests, with ErrUnknown for those that may still
+// be executed.
+func TestFailAndClose(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
-	c.part("n1")
+	c.partition("n1")
 	c.cut[[2]NodeID{"n2", "n3"}], c.cut[[2]NodeID{"n3", "n2"}] = true, true
 	sent := c.propose("n2", "a", time.Minute)
 	c.run(time.Second)
@@ -153,14 +154,14 @@ func TestEnd(t *testing.T) {
 	c.want("unsent", ErrUnavailable, unsent)
 	c.want("a read", ErrUnavailable, read)
 	c.want("after the end", ErrUnavailable, c.propose("n1", "c", time.Minute))
-	c.tell("n3", "n2", 9, core.VoteRequest{LastIndex: 99, LastTerm: 9})
+	c.inject("n3", "n2", 9, core.VoteRequest{LastIndex: 99, LastTerm: 9})
 	if s := c.nodes["n2"].Status(); !s.Failed || s.Term == 9 {
-		t.Error("a failed node goes on")
+		t.Error("a failed node still handles messages")
 	}
 }
 
-// A message that is lost under load holds up its node for a while, and not for as long as there is
-// always somebody who has only just asked.
+// Under load, a lost message delays its node only briefly: new requests do not postpone the
+// retransmission.
 func TestLostMessageUnderLoad(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	var ends []func() (Outcome, bool)
@@ -170,12 +171,12 @@ func TestLostMessageUnderLoad(t *testing.T) {
 		c.run(100 * time.Millisecond)
 	}
 	c.want("before", nil, ends[9])
-	c.want("a good second later", nil, ends[22])
+	c.want("over a second later", nil, ends[22])
 }
 
-// A node sends no more than some commands before the first is applied. Those that would come too
-// late stay with it, so it can say for sure that they never will be.
-func TestCommandsUnderWay(t *testing.T) {
+// A node limits the bytes of its commands in flight. It holds back those that would finish too
+// late, so that it can report a definite failure for them.
+func TestInFlightLimit(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	sent := 0
 	c.watch = func(m Message) {
@@ -188,8 +189,8 @@ func TestCommandsUnderWay(t *testing.T) {
 	for range 30 {
 		ends = append(ends, c.propose("n2", strings.Repeat("a", 100_000), time.Minute))
 	}
-	if sent < maxUnderWay || sent > maxUnderWay+100_000 {
-		t.Errorf("%d bytes are under way", sent)
+	if sent < maxInFlight || sent > maxInFlight+100_000 {
+		t.Errorf("%d bytes are in flight", sent)
 	}
 	late := c.propose("n2", "b", 22*time.Millisecond)
 	for _, end := range ends {
@@ -198,22 +199,22 @@ func TestCommandsUnderWay(t *testing.T) {
 	c.want("one that has waited for too long", ErrUnavailable, late)
 }
 
-// A large command takes long to arrive, and is not sent again and again meanwhile: the copies would
-// be in its way.
-func TestFewCopies(t *testing.T) {
+// A large command takes long to arrive, and is not retransmitted often meanwhile, because the
+// duplicates would delay it.
+func TestLargeCommandIsRarelyResent(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	c.cut[[2]NodeID{"n2", "n1"}] = true
 	c.propose("n2", strings.Repeat("a", 2e6), time.Minute)
 	before := c.sent["raft.ProposeRequest"]
 	c.run(10 * time.Second)
 	if n := c.sent["raft.ProposeRequest"] - before; n < 2 || n > 8 {
-		t.Errorf("%d copies in ten seconds", n)
+		t.Errorf("%d retransmissions in ten seconds", n)
 	}
 }
 
-// The oldest command may have been left out, because it has waited for too long. What has been sent
-// behind it is executed once all the same, when the leader changes.
-func TestCommandBehindOneLeftOut(t *testing.T) {
+// The oldest command may be skipped because it has waited too long. Later commands that were sent
+// are still executed only once after a leader change.
+func TestCommandAfterSkippedOne(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{NoEarlyCommit: true})
 	acknowledged := c.nodes["n1"].Status().Last // by followers, whose disks are slow
 	run := func(d time.Duration) {
@@ -229,8 +230,8 @@ func TestCommandBehindOneLeftOut(t *testing.T) {
 	for range 3 {
 		c.propose("n2", strings.Repeat("a", 400<<10), 10*time.Second)
 	}
-	c.propose("n2", "impatient", 2500*time.Millisecond)
-	c.propose("n2", "patient", 10*time.Second)
+	c.propose("n2", "short timeout", 2500*time.Millisecond)
+	c.propose("n2", "long timeout", 10*time.Second)
 	run(1300 * time.Millisecond)
 	acknowledged++
 	run(60 * time.Millisecond)
@@ -238,10 +239,10 @@ func TestCommandBehindOneLeftOut(t *testing.T) {
 	for len(c.machine["n2"]) < 3 {
 		run(time.Millisecond)
 	}
-	c.part("n1")
+	c.partition("n1")
 	c.run(5 * time.Second)
-	isPatient := func(command string) bool { return command == "patient" }
-	if n := len(slices.DeleteFunc(c.machine["n2"], func(s string) bool { return !isPatient(s) })); n != 1 {
-		t.Errorf("it is executed %d times", n)
+	isOther := func(command string) bool { return command != "long timeout" }
+	if n := len(slices.DeleteFunc(c.machine["n2"], isOther)); n != 1 {
+		t.Errorf("the command was executed %d times", n)
 	}
 }

@@ -55,7 +55,7 @@ type ReadReply struct {
 // Read starts a linearizable read. The caller keeps the query; size is its size in memory. If the
 // Outcome has no Err, the caller runs the query on the state machine as it is then.
 func (n *Node) Read(now time.Duration, size int, deadline time.Duration) Ticket {
-	return n.ask(now, size, nil, func(t Ticket) {
+	return n.submit(now, size, nil, func(t Ticket) {
 		round := n.r.reads.openRound()
 		round.reads = append(round.reads, read{t, size, deadline})
 	})
@@ -101,8 +101,8 @@ func (r *replica) sendReadRound(q *readRound) {
 			continue
 		}
 		if isRetry {
-			r.noteSilence(id)
-		} else if !r.isAskedFirst(id) {
+			r.markUnresponsive(id)
+		} else if !r.isPreferred(id) {
 			continue
 		}
 		r.Send(id, ReadRequest{q.number})
@@ -124,7 +124,7 @@ func (r *replica) handleReadReply(from NodeID, m ReadReply) {
 	if r.HasLeadersLog() {
 		r.Commit = max(r.Commit, min(m.Commit, r.Log.Last())) // saves waiting for a heartbeat
 	}
-	r.noteEnd(from, m.Index)
+	r.recordLogEnd(from, m.Index)
 	for _, round := range r.reads.rounds {
 		if round.term != r.Term || round.number > m.Round {
 			continue
@@ -152,7 +152,7 @@ func (r *replica) readReply(round uint64) ReadReply {
 		reply.Commit = r.Commit
 	}
 	if !r.followersCommit() {
-		reply.Index = max(reply.Commit, r.toldOthers())
+		reply.Index = max(reply.Commit, r.reportedSynced())
 	}
 	return reply
 }
@@ -209,7 +209,7 @@ func haveSameVoters(a, b *Configuration) bool {
 	return slices.Equal(a.Voters, b.Voters) && slices.Equal(a.Outgoing, b.Outgoing)
 }
 
-// endReads ends some reads: with an error, or with nil if the state has the answer.
+// endReads completes the selected reads: with an error, or with nil if the state can serve them.
 func (r *replica) endReads(err error, which func(*readRound, read) bool) {
 	r.reads.rounds = slices.DeleteFunc(r.reads.rounds, func(round *readRound) bool {
 		round.reads = slices.DeleteFunc(round.reads, func(q read) bool {

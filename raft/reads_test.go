@@ -21,7 +21,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-// A read at a follower does not wait for commands that are under way, and does not need the leader.
+// A read at a follower does not wait for commands in flight, and does not need the leader.
 func TestReadWithoutLeader(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	for range 10 {
@@ -31,33 +31,33 @@ func TestReadWithoutLeader(t *testing.T) {
 			t.Errorf("a read beside a command takes %v", took)
 		}
 	}
-	c.part("n1")
+	c.partition("n1")
 	c.want("a read without n1", nil, c.read("n2", 5*delay))
 }
 
-// Who does not answer is not asked first the next time.
+// A node that did not reply is not asked first for the next read.
 func TestReadWithoutSomeFollowers(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	c.want("a read with all", nil, c.read("n4", time.Second))
-	c.part("n2", "n3")
+	c.partition("n2", "n3")
 	c.result(c.read("n4", time.Second))
 	if took := c.want("another read", nil, c.read("n4", time.Second)); took > 2*delay+time.Millisecond {
 		t.Errorf("another read takes %v", took)
 	}
 }
 
-// A leader that has been deposed and does not know it answers no reads.
+// A deposed leader that does not know of its successor serves no reads.
 func TestStaleLeader(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
-	c.part("n1", "n2")
+	c.partition("n1", "n2")
 	c.until("another leader", func() bool { return c.leader("n1") != "" })
 	for _, id := range []NodeID{"n1", "n2"} {
 		c.want("a read at "+string(id), ErrUnavailable, c.read(id, 100*time.Millisecond))
 	}
 }
 
-// A read that begins after a command was answered sees it, wherever either came in. So a node waits
-// until it has applied the log up to the read index.
+// A read that starts after a command has completed sees that command, whichever nodes receive the
+// two. So a node waits until it has applied the log up to the read index.
 func TestReadSeesWhatWasAnswered(t *testing.T) {
 	for _, writer := range []NodeID{"n1", "n2", "n3"} {
 		for _, reader := range []NodeID{"n1", "n2", "n3"} {
@@ -75,38 +75,38 @@ func TestReadSeesWhatWasAnswered(t *testing.T) {
 }
 
 // A new leader does not know what is committed until it has committed an entry of its own term
-// (§8). If nobody else commits anything, it names no read index before.
+// (§8). Without early commit, it reports no read index until then.
 func TestReadAtNewLeader(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{NoEarlyCommit: true})
-	c.part("n1")
+	c.partition("n1")
 	c.until("another leader", func() bool { return c.leader("n1") != "" })
 	leader := c.leader("n1")
 	other := map[NodeID]NodeID{"n2": "n3", "n3": "n2"}[leader]
 	asks := func() ReadReply {
-		c.tell(other, leader, c.nodes[leader].Status().Term, ReadRequest{Round: 7})
+		c.inject(other, leader, c.nodes[leader].Status().Term, ReadRequest{Round: 7})
 		return last[ReadReply](c, leader)
 	}
 	if r := asks(); r.Index > 0 {
-		t.Errorf("it names %d at once", r.Index)
+		t.Errorf("the new leader reports read index %d before its no-op is committed", r.Index)
 	}
 	c.run(3 * delay)
 	if r := asks(); r.Index == 0 {
-		t.Error("it names none afterwards")
+		t.Error("the leader reports no read index after its no-op is committed")
 	}
 }
 
-// An answer counts only in the term in which the question was asked, and each node once.
+// A reply counts only in the term of its request, and each node counts once.
 func TestOldAnswersToReads(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
-	c.part("n1")
+	c.partition("n1")
 	end := c.read("n1", 150*time.Millisecond)
 	for range 3 {
-		c.tell("n2", "n1", c.nodes["n1"].Status().Term, ReadReply{Round: 1})
+		c.inject("n2", "n1", c.nodes["n1"].Status().Term, ReadReply{Round: 1})
 	}
 	c.want("one node, three times", ErrUnavailable, end)
 }
 
-// A read is asked for again if its messages get lost.
+// A read request is retried if its messages are lost.
 func TestLostRead(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	c.cut[[2]NodeID{"n2", "n1"}], c.cut[[2]NodeID{"n2", "n3"}] = true, true
@@ -115,8 +115,8 @@ func TestLostRead(t *testing.T) {
 	c.want("a read", nil, end)
 }
 
-// The answer to a later read is one to all that have begun before.
-func TestLaterAnswers(t *testing.T) {
+// A reply to a later read round also counts for all earlier rounds.
+func TestLaterReadReplyCoversEarlierRounds(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	c.run(time.Second)
 	lost := c.read("n2", time.Second)
@@ -127,14 +127,14 @@ func TestLaterAnswers(t *testing.T) {
 	}
 }
 
-// A majority is counted by the configuration that is in force where the read index is. Here n2 has
-// been removed and does not know it, and hears a leader that does not know of its successor.
-// Together they are a majority of the old voters, and may not answer.
+// A read's quorum is counted in the configuration at the read index. Here n2 has been removed
+// without knowing it, and follows a deposed leader. Together they are a majority of the old voters,
+// but must not serve the read.
 func TestReadByOldConfiguration(t *testing.T) {
 	c := newCluster(t, 5, 3, Settings{})
-	c.part("n2")
+	c.partition("n2")
 	c.want("other voters", nil, c.change("n1", 10*time.Second, Replace, "n1", "n4", "n5"))
-	c.part("n1", "n2", "n3")
+	c.partition("n1", "n2", "n3")
 	c.until("n4 or n5 leads", func() bool { return c.leader("n1") != "" })
 	known := c.propose(c.leader("n1"), "a", time.Second)
 	c.want("a command", nil, known)
@@ -144,16 +144,15 @@ func TestReadByOldConfiguration(t *testing.T) {
 	}
 }
 
-// A node that has been restarted does not know how far its log is committed. New voters may say
-// that they have no more than it has applied. But they were no voters then, and others have
-// committed more.
+// A restarted node does not know its commit index. The new voters may report no more than it has
+// applied, but they were not voters at that index, and the old voters have committed more.
 func TestReadByNewConfiguration(t *testing.T) {
 	c := newCluster(t, 5, 3, Settings{})
 	c.want("other voters", nil, c.change("n1", 10*time.Second, Replace, "n3", "n4", "n5"))
-	c.part("n3")
+	c.partition("n3")
 	c.start("n3")
-	c.tell("n1", "n3", 1, core.AppendRequest{Commit: 1})
-	c.tell("n1", "n3", 1, core.AppendRequest{PrevIndex: 1, PrevTerm: 1, Commit: 1})
+	c.inject("n1", "n3", 1, core.AppendRequest{Commit: 1})
+	c.inject("n1", "n3", 1, core.AppendRequest{PrevIndex: 1, PrevTerm: 1, Commit: 1})
 	var round uint64
 	c.watch = func(m Message) {
 		if request, ok := m.Body.(ReadRequest); ok {
@@ -162,13 +161,13 @@ func TestReadByNewConfiguration(t *testing.T) {
 	}
 	end := c.read("n3", 50*time.Millisecond)
 	for _, id := range []NodeID{"n4", "n5"} {
-		c.tell(id, "n3", 1, ReadReply{Round: round, Index: 1})
+		c.inject(id, "n3", 1, ReadReply{Round: round, Index: 1})
 	}
 	c.want("a read", ErrUnavailable, end)
 }
 
-// A change that changes nothing is in the log all the same. Reads do not wait for it.
-func TestReadBesideChangesOfNothing(t *testing.T) {
+// A no-op change still appends a configuration. Reads do not wait for it.
+func TestReadDuringNoOpChanges(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{NoEarlyCommit: true})
 	for range 20 {
 		for _, id := range c.ids {
@@ -182,8 +181,8 @@ func TestReadBesideChangesOfNothing(t *testing.T) {
 	}
 }
 
-// Late answers to a read of an earlier life say nothing about one of this life.
-func TestAnswersOfAnEarlierLife(t *testing.T) {
+// Delayed replies to a read of an earlier incarnation do not count for a new read.
+func TestReadRepliesToEarlierIncarnation(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{NoThrift: true})
 	var late []Message
 	c.watch = func(m Message) {
@@ -196,26 +195,26 @@ func TestAnswersOfAnEarlierLife(t *testing.T) {
 	c.watch = nil
 	c.start("n2")
 	c.run(100 * time.Millisecond)
-	c.part("n1", "n2")
+	c.partition("n1", "n2")
 	c.until("another leader", func() bool { return c.leader("n1", "n2") != "" })
 	c.want("a command", nil, c.propose(c.leader("n1", "n2"), "b", time.Second))
 	end := c.read("n2", 15*time.Millisecond)
 	for _, m := range late {
 		c.do("n2", func(n *Node) { _ = n.Step(c.now, m) })
 	}
-	c.want("a read that does not know of it", ErrUnavailable, end)
+	c.want("a read that would miss the command", ErrUnavailable, end)
 }
 
-// A voter that was removed while it was away, and made a witness, still has its old state. It does
-// not answer from that.
+// A voter that was removed and made a witness during a partition still has its old state. It must
+// not serve reads from that state.
 func TestReadAtFormerVoter(t *testing.T) {
 	c := newCluster(t, 4, 4, Settings{})
-	c.part("n4")
+	c.partition("n4")
 	c.want("a removal", nil, c.change("n1", 5*time.Second, Remove, "n4"))
 	c.want("a command", nil, c.propose("n1", "a", time.Second))
 	c.change("n1", 5*time.Second, AddWitness, "n4")
 	c.run(300 * time.Millisecond)
 	end := c.read("n4", time.Second)
-	c.part()
+	c.partition()
 	c.want("a read", ErrNotServing, end)
 }

@@ -9,47 +9,49 @@ import (
 	"time"
 )
 
-// Settings are those of a node. Zero values stand for defaults, but for ID and Members.
+// Settings configure a node. ID and Members are required; any other zero field selects its default.
 type Settings struct {
 	ID NodeID
-	// Members are the voters with which the cluster began: the same list at all nodes, also at
-	// those that join later. The node stores them at its first start. From then on the stored list
+	// Members are the initial voters of the cluster: the same list at all nodes, including those
+	// that join later. The node stores them at its first start. From then on the stored list
 	// (Saved.Members) and the configurations in the log take precedence.
 	Members []NodeID
 	// Seed is the only source of randomness. It should differ from node to node.
 	Seed uint64
 
-	// Leases lets the leader answer reads alone, without early commit (lease.go). The
-	// leader's setting decides, so a rolling restart can turn leases on or off.
+	// Leases lets the leader serve reads without a round trip, and disables early commit
+	// (lease.go). The leader's setting decides, so a rolling restart can turn leases on or off.
 	Leases bool
-	// NoEarlyCommit lets followers commit no more than the leader has told them (earlycommit.go).
+	// NoEarlyCommit keeps followers from committing entries by themselves (earlycommit.go).
 	NoEarlyCommit bool
-	// NoThrift makes the node ask everybody where a majority would do (thrifty.go).
+	// NoThrift requests replies from all voters, even where a majority suffices (thrifty.go).
 	NoThrift bool
 
-	// MinElectionTimeout and MaxElectionTimeout bound the election time-out, which follows the
-	// measured round trips (timing.go). A node waits for a random time between one and two of them.
+	// MinElectionTimeout and MaxElectionTimeout bound the election timeout, which adapts to the
+	// measured round trips (timing.go). A node waits for a random time between one and two
+	// timeouts. The defaults are 100 ms and 3 s.
 	MinElectionTimeout time.Duration
 	MaxElectionTimeout time.Duration
-	// Heartbeat is the longest silence of a leader: by default a third of the election time-out.
+	// Heartbeat is the heartbeat interval. The default is a third of the election timeout.
 	Heartbeat time.Duration
-	// FirstElection is how long the first member waits to begin the first election of a cluster.
+	// FirstElection is how long the first of Members waits before a new cluster's first election.
 	FirstElection time.Duration
 	// CatchUp is how long new voters have to catch up (membership.go): by default 10 s.
 	CatchUp time.Duration
 
-	// SnapshotEntries and SnapshotBytes say after how much of the log the state is saved
-	// (snapshots.go): by default 10,000 entries or 16 MiB, and no less than an eighth of the state.
-	// TrailingBytes before it, by default 1 MiB, or that eighth if it is more, stay for others.
+	// SnapshotEntries and SnapshotBytes trigger a snapshot when the log has grown by either amount
+	// (snapshots.go): by default 10,000 entries or 16 MiB. The log must also have grown by an
+	// eighth of the state's size. TrailingBytes is how much of the log is kept for slow followers
+	// after a snapshot: by default 1 MiB, and at least an eighth of the state's size.
 	SnapshotEntries int
 	SnapshotBytes   int
 	TrailingBytes   int
-	// ChunkBytes cuts a snapshot on its way to a follower: by default 36 KiB, 48 in base64.
+	// ChunkBytes is the size of a snapshot chunk: by default 36 KiB, which is 48 KiB in base64.
 	ChunkBytes int
 
-	// MaxRequestBytes, by default 64 MiB, bounds what waits on the node, each request with its size
-	// and 4 KiB. It also bounds what a leader has in its log and does not know to be committed.
-	// A request that exceeds it alone, or exceeds 1 GiB, fails with ErrTooLarge.
+	// MaxRequestBytes, by default 64 MiB, limits the pending requests of a node, each counted as
+	// its size plus 4 KiB. It also limits the uncommitted part of a leader's log. A request that
+	// exceeds it alone, or exceeds 1 GiB, fails with ErrTooLarge.
 	MaxRequestBytes int
 
 	// Log, if set, receives each change of role, term, leader and members in a line (logging.go).
@@ -58,7 +60,7 @@ type Settings struct {
 	Log *slog.Logger
 }
 
-// DefaultMinElectionTimeout leaves room for a busy processor.
+// DefaultMinElectionTimeout allows for scheduling delays on a busy machine.
 const DefaultMinElectionTimeout = 100 * time.Millisecond
 
 const maxMembers = 128 // in every list of nodes
@@ -77,7 +79,7 @@ func (s Settings) withDefaults() Settings {
 	return s
 }
 
-// Validate says what is wrong with settings, or nil.
+// Validate returns an error that names the first invalid setting, or nil.
 func (s Settings) Validate() error {
 	if s.ID == "" {
 		return errors.New("raft: ID must not be empty")

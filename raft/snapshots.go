@@ -8,48 +8,52 @@ import (
 	"maelraft/raft/core"
 )
 
-// Log compaction: §7. A snapshot of the state replaces the entries that have led to it: on disk, in
-// memory, and for followers that need entries which the leader does not have any more. Such a
-// follower gets it in chunks, while the cluster goes on.
+// Log compaction: §7. A snapshot of the state replaces the entries that produced it, on disk and in
+// memory. A follower that needs compacted entries gets the snapshot instead, in chunks, while the
+// cluster continues to commit.
 
 const (
-	// maxChunks is how many chunks are sent and kept beyond those that are there without a gap.
+	// maxChunks is the window of a transfer: how many chunks are sent, and buffered by the
+	// follower, beyond the contiguous prefix that it has received.
 	maxChunks = 32
-	// stateShare: a state is saved anew only when the log has this part of its size.
+	// stateShare delays a snapshot until the log has grown by 1/stateShare of the state's size.
 	stateShare = 8
-	// maxHeld is how much of the log is kept, in snapshotBytes, for a follower that has got an older
-	// snapshot, or is getting it. Without it, a slow one would never catch up.
+	// maxHeld is how much of the log, in multiples of snapshotBytes, is kept for a follower that is
+	// receiving or has received an older snapshot. Without it, a slow follower would never catch
+	// up.
 	maxHeld = 8
 )
 
-// MaxStateBytes is the largest state that a node takes. State machines see to it that theirs fit.
+// MaxStateBytes is the largest snapshot that a node accepts. A state machine must stay within it.
 const MaxStateBytes = 1<<31 - 1
 
 type snapshots struct {
 	newest   Snapshot  // on disk
-	fresh    *Snapshot // for the next batch
-	install  *Snapshot // for the state machine, with the next batch
-	writing  bool      // the state has been asked for
+	fresh    *Snapshot // to be written by the next batch
+	install  *Snapshot // to be restored by the next batch
+	writing  bool      // a Batch.Capture is outstanding
 	incoming *incoming
 	outgoing map[NodeID]*outgoing
 }
 
-// incoming is what a follower has of its leader's snapshot. Those of two leaders are never mixed.
+// incoming is the part of the leader's snapshot that a follower has received. A change of leader
+// discards it, so chunks from two leaders are never mixed.
 type incoming struct {
 	Snapshot
-	chunks   map[int]int // their lengths, by their places
-	received int         // there is everything before
+	chunks   map[int]int // the length of each chunk, by offset
+	received int         // the length of the contiguous prefix
 }
 
-// outgoing is a snapshot on its way to a follower.
+// outgoing is a snapshot transfer to a follower.
 type outgoing struct {
 	Snapshot
-	received int // the follower has everything before
-	next     int // what is sent next
-	movedAt  time.Duration
+	received   int // the length of the prefix that the follower has acknowledged
+	next       int // the offset of the next chunk to send
+	progressAt time.Duration
 }
 
-// InstallSnapshot is the RPC of that name. AppendReply answers the last chunk, ChunkReply others.
+// InstallSnapshot is the RPC of Figure 13. The reply is an AppendReply if the follower has the
+// whole snapshot, and a ChunkReply otherwise.
 type InstallSnapshot struct {
 	Index  Index
 	Term   Term
@@ -59,13 +63,13 @@ type InstallSnapshot struct {
 	Data   []byte
 }
 
-// ChunkReply says how much of a snapshot there is without a gap.
+// ChunkReply reports the length of the contiguous prefix of a snapshot that has been received.
 type ChunkReply struct {
 	Index    Index
 	Received int
 }
 
-// takeSnapshots adds to a batch what there is to do with snapshots.
+// takeSnapshots adds to a batch the snapshots to write and restore, and requests one if it is due.
 func (r *replica) takeSnapshots(b *Batch) {
 	s := &r.snapshots
 	b.Snapshot, b.Restore, s.fresh, s.install = s.fresh, s.install, nil, nil
@@ -81,12 +85,12 @@ func (r *replica) takeSnapshots(b *Batch) {
 	b.Capture = &Snapshot{Index: r.Applied, Term: r.AppliedTerm(), Config: *r.ConfigAt(r.Applied)}
 }
 
-// snapshotBytes returns after how many bytes of the log there is another snapshot.
+// snapshotBytes returns by how many bytes the log may grow before the next snapshot.
 func (r *replica) snapshotBytes() int {
 	return max(r.settings.SnapshotBytes, len(r.snapshots.newest.State)/stateShare)
 }
 
-// Captured takes in the snapshot that a batch has asked for.
+// Captured passes the node the snapshot that Batch.Capture requested.
 func (n *Node) Captured(now time.Duration, s Snapshot) {
 	n.lockAt(now)
 	defer n.unlock()
@@ -97,13 +101,14 @@ func (n *Node) Captured(now time.Duration, s Snapshot) {
 	}
 }
 
-// compact removes what a snapshot on disk stands for, but for what followers may need soon.
+// compact discards the entries that a durable snapshot covers, except for a tail that followers may
+// still need.
 func (r *replica) compact(s Snapshot) {
 	r.snapshots.newest = s
 	if s.Index <= r.Log.Base {
 		return
 	}
-	bytes := max(r.settings.TrailingBytes, len(s.State)/stateShare) // to read it takes time
+	bytes := max(r.settings.TrailingBytes, len(s.State)/stateShare) // large states restore slowly
 	if len(r.snapshots.outgoing) > 0 {
 		bytes = max(bytes, maxHeld*r.snapshotBytes())
 	}
@@ -114,8 +119,8 @@ func (r *replica) compact(s Snapshot) {
 	r.Log.Compact(from)
 }
 
-// logIsFull reports whether there is no room for further commands in the log, because the snapshot
-// that is to take its place is still being written, and there is enough for eight more.
+// logIsFull reports whether the node must refuse commands because a snapshot is still being written
+// and the log has grown to eight times the snapshot threshold.
 func (r *replica) logIsFull() bool {
 	since := r.Log.Bytes(max(r.snapshots.newest.Index, r.Log.Base), r.Applied)
 	return r.snapshots.writing && since >= 8*r.snapshotBytes()
@@ -123,7 +128,7 @@ func (r *replica) logIsFull() bool {
 
 // The leader's side:
 
-// sendSnapshots sends snapshots to those that need entries which the log does not have any more.
+// sendSnapshots sends a snapshot to each peer that needs compacted entries.
 func (r *replica) sendSnapshots() {
 	for _, p := range r.Peers() {
 		if p.Next <= r.Log.Base {
@@ -132,23 +137,23 @@ func (r *replica) sendSnapshots() {
 	}
 }
 
-// sendSnapshot sends a follower the next chunks. If it has got no further for a while, they are
-// sent again from where it is: that is the beginning if it has been started again.
+// sendSnapshot sends a follower the next chunks. If the transfer stalls, it resumes from the offset
+// that the follower last reported, which is zero if the follower has restarted.
 func (r *replica) sendSnapshot(to *core.Progress) {
 	if r.Now-to.SentAt >= r.Heartbeat {
 		to.SentAt = r.Now
-		r.Send(to.ID, core.AppendRequest{}) // every log agrees before its beginning
+		r.Send(to.ID, core.AppendRequest{}) // a heartbeat; all logs match at index 0
 	}
 	if r.IsSilent(to) || r.Config.Witness(to.ID) {
 		return
 	}
 	o := r.snapshots.outgoing[to.ID]
 	if o == nil || o.Index < r.Log.Base {
-		o = &outgoing{Snapshot: r.snapshots.newest, movedAt: r.Now}
+		o = &outgoing{Snapshot: r.snapshots.newest, progressAt: r.Now}
 		r.snapshots.outgoing[to.ID] = o
 	}
-	if r.Now-o.movedAt >= r.resendAfter() {
-		o.next, o.movedAt = o.received, r.Now
+	if r.Now-o.progressAt >= r.resendAfter() {
+		o.next, o.progressAt = o.received, r.Now
 	}
 	for o.next == o.received || o.next < len(o.State) && o.next-o.received < maxChunks*r.settings.ChunkBytes {
 		end := min(o.next+r.settings.ChunkBytes, len(o.State))
@@ -166,18 +171,18 @@ func (r *replica) handleChunkReply(from NodeID, m ChunkReply) {
 		p.HeardAt = r.Now
 	}
 	if m.Received > o.received {
-		o.movedAt = r.Now
+		o.progressAt = r.Now
 	}
 	o.received, o.next = m.Received, max(o.next, m.Received)
 }
 
-// forgetSentSnapshots drops the snapshots of followers that have the log from the newest one on,
-// and of those that are silent for longer than it may take to read a state of that size.
+// forgetSentSnapshots drops the transfers to followers that have caught up with the newest
+// snapshot, or have been unresponsive for longer than it may take to restore a state of that size.
 func (r *replica) forgetSentSnapshots() {
 	for id, o := range r.snapshots.outgoing {
 		p := r.Progress(id)
-		patience := 10*time.Second + time.Duration(len(o.State))*time.Microsecond
-		if p == nil || p.Match >= r.snapshots.newest.Index || r.Now-p.HeardAt > patience {
+		timeout := 10*time.Second + time.Duration(len(o.State))*time.Microsecond
+		if p == nil || p.Match >= r.snapshots.newest.Index || r.Now-p.HeardAt > timeout {
 			delete(r.snapshots.outgoing, id)
 		}
 	}
@@ -195,7 +200,8 @@ func (r *replica) handleSnapshot(m core.Message) {
 	}
 }
 
-// handleChunk installs the leader's snapshot when it is complete, unless the log has all of it.
+// handleChunk stores a chunk, and installs the snapshot when it is complete. It skips a snapshot
+// whose last entry is already in the log.
 func (r *replica) handleChunk(from NodeID, m InstallSnapshot) {
 	s := &r.snapshots
 	if m.Index > r.Commit && !r.Log.Has(m.Index, m.Term) {
@@ -205,10 +211,11 @@ func (r *replica) handleChunk(from NodeID, m InstallSnapshot) {
 		}
 		in := s.incoming
 		if in.Index > m.Index {
-			return // the leader has begun with a newer one since
+			return // the leader has since started to send a newer snapshot
 		}
 		if m.Offset-in.received < maxChunks*r.settings.ChunkBytes {
-			if len(in.State) >= m.Size/64 && cap(in.State) < m.Size { // to copy more stops all
+			// Allocate the full size early: copying a large buffer later would block the node.
+			if len(in.State) >= m.Size/64 && cap(in.State) < m.Size {
 				in.State = append(make([]byte, 0, m.Size), in.State...)
 			}
 			in.State = append(in.State, make([]byte, max(0, m.Offset+len(m.Data)-len(in.State)))...)
@@ -227,17 +234,17 @@ func (r *replica) handleChunk(from NodeID, m InstallSnapshot) {
 	r.Send(from, core.AppendReply{Success: true, Match: m.Index})
 }
 
-// checkChunk refuses what no leader can have sent.
+// checkChunk refuses an InstallSnapshot that no correct leader can have sent.
 func (r *replica) checkChunk(message core.Message) error {
 	m, ok := message.Body.(InstallSnapshot)
 	switch {
 	case !ok:
 		return nil
 	case m.Index == 0 || m.Config.Index > m.Index:
-		return fmt.Errorf("a snapshot at %d, with a configuration of %d", m.Index, m.Config.Index)
+		return fmt.Errorf("invalid snapshot index %d, with configuration index %d", m.Index, m.Config.Index)
 	case m.Offset < 0 || m.Size > MaxStateBytes || m.Offset > m.Size || len(m.Data) > m.Size-m.Offset || len(m.Data) == 0 && m.Size > 0:
-		return fmt.Errorf("a chunk of %d bytes at %d of %d", len(m.Data), m.Offset, m.Size)
+		return fmt.Errorf("invalid chunk: %d bytes at offset %d of %d", len(m.Data), m.Offset, m.Size)
 	}
-	place := core.AppendRequest{PrevIndex: m.Index, PrevTerm: m.Term}
-	return errors.Join(r.checkLeader(message), r.checkAppend(place, message.Term), validate(&m.Config))
+	position := core.AppendRequest{PrevIndex: m.Index, PrevTerm: m.Term}
+	return errors.Join(r.checkLeader(message), r.checkAppend(position, message.Term), validate(&m.Config))
 }

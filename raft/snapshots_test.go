@@ -15,7 +15,7 @@ import (
 // small makes nodes take a snapshot after every ten commands, and send it in many chunks.
 var small = Settings{SnapshotEntries: 10, TrailingBytes: 1, ChunkBytes: 100}
 
-// fill has commands executed.
+// fill commits n commands.
 func (c *cluster) fill(n int) {
 	c.Helper()
 	for i := range n {
@@ -26,51 +26,51 @@ func (c *cluster) fill(n int) {
 // A follower catches up although the leader does not have the entries that it lacks any more (§7).
 func TestInstallSnapshot(t *testing.T) {
 	c := newCluster(t, 3, 3, small)
-	c.part("n3")
+	c.partition("n3")
 	c.fill(35)
 	if v := c.nodes["n1"].View(); v.Base < 20 || v.Newest.Index < v.Base {
-		t.Fatalf("the log begins behind %d, the snapshot is at %d", v.Base, v.Newest.Index)
+		t.Fatalf("the log starts after %d, the snapshot is at %d", v.Base, v.Newest.Index)
 	}
-	c.part()
+	c.partition()
 	took := c.until("n3 has everything", func() bool { return len(c.machine["n3"]) == 35 })
 	if took > 400*time.Millisecond || c.sent["raft.InstallSnapshot"] < 10 {
-		t.Errorf("it takes %v and %d chunks", took, c.sent["raft.InstallSnapshot"])
+		t.Errorf("catching up took %v and %d chunks", took, c.sent["raft.InstallSnapshot"])
 	}
 	c.start("n3")
 	c.until("n3 has everything after a restart", func() bool { return len(c.machine["n3"]) == 35 })
 }
 
-// A state machine may take long to read a state. The log behind it is kept meanwhile, or the node
-// would need the next snapshot, and the one after that.
-func TestStateThatTakesLongToRead(t *testing.T) {
+// A state machine may take long to restore a snapshot. The leader keeps the entries after that
+// snapshot meanwhile, or the follower would need one snapshot after another.
+func TestSlowRestore(t *testing.T) {
 	c := newCluster(t, 3, 3, small)
-	c.part("n3")
+	c.partition("n3")
 	c.fill(35)
 	c.watch = func(m Message) {
 		if reply, ok := m.Body.(core.AppendReply); ok && m.From == "n3" && reply.Match > 1 {
-			c.cut[[2]NodeID{"n3", "n1"}] = true // it has it all, and the leader does not hear that
+			c.cut[[2]NodeID{"n3", "n1"}] = true // n3 has the snapshot, but its reply is lost
 		}
 	}
-	c.part()
+	c.partition()
 	c.until("n3 reads the state", func() bool { return len(c.machine["n3"]) > 0 })
 	c.watch = nil
-	c.part("n3") // it neither hears nor says anything
+	c.partition("n3") // as if blocked in Restore
 	for range 5 {
 		c.fill(40)
 		c.run(time.Second)
 	}
-	c.part()
+	c.partition()
 	clear(c.sent)
 	c.until("n3 has everything", func() bool { return len(c.machine["n3"]) == 235 })
-	if n := c.sent["raft.InstallSnapshot"]; n > 1 { // the last one was not answered
+	if n := c.sent["raft.InstallSnapshot"]; n > 1 { // the last chunk was not acknowledged
 		t.Errorf("the state is sent again, in %d chunks", n)
 	}
 }
 
-// A chunk that gets lost is sent again, and chunks that have overtaken others are not lost.
+// A lost chunk is retransmitted, and chunks that arrive early are kept.
 func TestChunks(t *testing.T) {
 	c := newCluster(t, 3, 3, small)
-	c.part("n3")
+	c.partition("n3")
 	c.fill(25)
 	n := 0
 	c.watch = func(m Message) {
@@ -79,16 +79,16 @@ func TestChunks(t *testing.T) {
 		}
 		c.cut[[2]NodeID{"n1", "n3"}] = n%7 == 3
 	}
-	c.part()
+	c.partition()
 	c.until("n3 has everything", func() bool { return len(c.machine["n3"]) == 25 })
 }
 
-// Chunks come in any order, and more than once. For those that are far ahead there is no room.
+// Chunks may arrive in any order, and more than once. Those beyond the window are dropped.
 func TestChunksInAnyOrder(t *testing.T) {
 	c := newCluster(t, 3, 3, small)
 	state := fmt.Appendf(nil, "%-8000d", 7)
 	tell := func(at int) {
-		c.tell("n1", "n3", 1, InstallSnapshot{
+		c.inject("n1", "n3", 1, InstallSnapshot{
 			Index: 50, Term: 1, Config: Configuration{Voters: c.ids}, Size: len(state), Offset: at, Data: state[at:][:100],
 		})
 	}
@@ -96,7 +96,7 @@ func TestChunksInAnyOrder(t *testing.T) {
 		tell(at)
 	}
 	if n := len(c.nodes["n3"].r.snapshots.incoming.State); n > 3300 {
-		t.Errorf("%d bytes wait, and there is room for %d", n, maxChunks*small.ChunkBytes)
+		t.Errorf("%d bytes are buffered, but the window is %d", n, maxChunks*small.ChunkBytes)
 	}
 	for at := range 80 {
 		tell(100 * at)
@@ -106,10 +106,9 @@ func TestChunksInAnyOrder(t *testing.T) {
 	}
 }
 
-// A follower makes room for all of a large state at once, when a small part of it has come: neither
-// is much copied again and again, which would stop everybody, nor does one message take much
-// memory.
-func TestLargeStateGetsItsRoomAtOnce(t *testing.T) {
+// A follower allocates the whole buffer for a large snapshot once a small part has arrived. So it
+// neither blocks on repeated copying, nor allocates much memory for a single message.
+func TestSnapshotBufferIsAllocatedOnce(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	const size = 32 << 20
 	data := make([]byte, 32<<10)
@@ -117,7 +116,7 @@ func TestLargeStateGetsItsRoomAtOnce(t *testing.T) {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		for i := range chunks {
-			c.tell("n1", "n3", 1, InstallSnapshot{
+			c.inject("n1", "n3", 1, InstallSnapshot{
 				Index: 50, Term: 1, Config: Configuration{Voters: c.ids},
 				Size: size, Offset: i * len(data), Data: data,
 			})
@@ -126,26 +125,25 @@ func TestLargeStateGetsItsRoomAtOnce(t *testing.T) {
 		return int(after.TotalAlloc - before.TotalAlloc)
 	}
 	if n := allocated(1); n > size/8 {
-		t.Errorf("the first chunk takes %d bytes", n)
+		t.Errorf("the first chunk allocated %d bytes", n)
 	}
 	if n := allocated(size/len(data) - 1); n > 3*size {
-		t.Errorf("%d bytes take %d", size, n)
+		t.Errorf("a snapshot of %d bytes allocated %d", size, n)
 	}
 }
 
-// Chunks of two leaders are never put together: their snapshots may differ in what JSON or a map's
-// order makes of equal states.
+// Chunks from two leaders are never combined, because equal states may be encoded differently.
 func TestChunksOfTwoLeaders(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
-	c.part("n3")
+	c.partition("n3")
 	chunk := func(from NodeID, term Term, offset int, data string) {
 		g := Configuration{Voters: c.ids}
-		c.tell(from, "n3", term, InstallSnapshot{Index: 9, Term: 1, Config: g, Size: 6, Offset: offset, Data: []byte(data)})
+		c.inject(from, "n3", term, InstallSnapshot{Index: 9, Term: 1, Config: g, Size: 6, Offset: offset, Data: []byte(data)})
 	}
 	chunk("n1", 1, 0, "12 ")
 	chunk("n2", 2, 3, "   ")
 	if s := c.nodes["n3"].Status(); s.Snapshot != 0 {
-		t.Error("it takes one half of each")
+		t.Error("n3 installed a snapshot from the chunks of two leaders")
 	}
 	chunk("n2", 2, 0, "7  ")
 	chunk("n2", 2, 3, "   ")
@@ -154,22 +152,22 @@ func TestChunksOfTwoLeaders(t *testing.T) {
 	}
 }
 
-// A snapshot has the configuration that is in force at its end, and a node that starts from it goes
-// by it (§7).
+// A snapshot holds the configuration at its last index, and a node that restarts from it uses that
+// configuration (§7).
 func TestConfigurationInSnapshot(t *testing.T) {
 	c := newCluster(t, 4, 3, small)
 	c.want("a learner", nil, c.change("n1", time.Second, AddLearner, "n4"))
 	c.fill(25)
 	c.start("n2")
 	if g := c.nodes["n2"].Status().Configuration; !g.Member("n4") || g.Index == 0 {
-		t.Errorf("n2 goes by %v", &g)
+		t.Errorf("n2's configuration is %v", &g)
 	}
 	if v := c.nodes["n4"].View(); v.Newest.Index == 0 || !v.Newest.Config.Member("n4") {
 		t.Errorf("a snapshot at %d with %v", v.Newest.Index, &v.Newest.Config)
 	}
 }
 
-// A large state is not saved for every ten small commands, but when the log has an eighth of its
+// A large state is not saved every ten small commands, but when the log reaches an eighth of its
 // size.
 func TestLargeStateIsSavedSeldom(t *testing.T) {
 	c := newCluster(t, 1, 1, small)
@@ -186,8 +184,8 @@ func TestLargeStateIsSavedSeldom(t *testing.T) {
 	}
 }
 
-// While a snapshot is written that takes for ever, the log grows to a size, and no further.
-func TestLogBesideASnapshot(t *testing.T) {
+// While a snapshot hangs, the log grows only up to a limit.
+func TestLogLimitDuringSnapshot(t *testing.T) {
 	c := newCluster(t, 1, 1, Settings{SnapshotBytes: 1000})
 	c.slow = true
 	for range 100 {
@@ -198,9 +196,9 @@ func TestLogBesideASnapshot(t *testing.T) {
 	}
 }
 
-// Of the log behind a snapshot that a follower is getting, a part is kept, and no more; and nothing
-// for one that is silent for long.
-func TestLogBehindASentSnapshot(t *testing.T) {
+// The leader keeps a bounded part of the log for a follower that is receiving a snapshot, and none
+// for a follower that has long been unresponsive.
+func TestLogRetentionDuringSnapshotTransfer(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{SnapshotBytes: 5000, TrailingBytes: 1})
 	write := func(least, most int) {
 		t.Helper()
@@ -212,21 +210,21 @@ func TestLogBehindASentSnapshot(t *testing.T) {
 			t.Errorf("the log has %d bytes, not %d to %d", n, least, most)
 		}
 	}
-	c.part("n3")
+	c.partition("n3")
 	write(0, 10_000)
-	c.part()
+	c.partition()
 	c.watch = func(m Message) {
 		_, c.cut[[2]NodeID{"n1", "n3"}] = m.Body.(InstallSnapshot)
 	}
 	write(35_000, 50_000)
 	c.watch = nil
-	c.part("n3")
+	c.partition("n3")
 	c.run(11 * time.Second)
 	write(0, 10_000)
 }
 
-// A follower that has got a snapshot, and is behind it by more than a leader keeps for others,
-// needs no other one.
+// A follower that has installed a snapshot needs no second one, even if it is then further behind
+// than TrailingBytes.
 func TestOneSnapshotIsEnough(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{SnapshotBytes: 5000, TrailingBytes: 1})
 	toN3 := [2]NodeID{"n1", "n3"}
@@ -235,9 +233,9 @@ func TestOneSnapshotIsEnough(t *testing.T) {
 			c.want("a command", nil, c.propose("n1", string(make([]byte, 1000)), time.Second))
 		}
 	}
-	c.part("n3")
+	c.partition("n3")
 	write(20)
-	c.part()
+	c.partition()
 	c.watch = func(m Message) { _, c.cut[toN3] = m.Body.(InstallSnapshot) }
 	write(12)
 	c.watch = func(m Message) {
@@ -246,7 +244,7 @@ func TestOneSnapshotIsEnough(t *testing.T) {
 	}
 	write(12)
 	c.watch = nil
-	c.part()
+	c.partition()
 	clear(c.sent)
 	c.until("n3 has everything", func() bool { return len(c.machine["n3"]) >= 44 })
 	if n := c.sent["raft.InstallSnapshot"]; n > 0 {
@@ -254,18 +252,18 @@ func TestOneSnapshotIsEnough(t *testing.T) {
 	}
 }
 
-// A follower that was away for a moment needs no state of others, even if the leader has just saved
-// its own. A large one would take long.
+// A briefly partitioned follower needs no snapshot, even if the leader has just taken one. A large
+// snapshot would take long to send.
 func TestShortAbsence(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{SnapshotBytes: 5000, TrailingBytes: 1})
 	c.state = 80_000
 	c.fill(100)
-	c.part("n3")
+	c.partition("n3")
 	saved := c.nodes["n1"].View().Newest.Index
 	for c.nodes["n1"].View().Newest.Index == saved {
 		c.want("a command", nil, c.propose("n1", string(make([]byte, 1000)), time.Second))
 	}
-	c.part()
+	c.partition()
 	clear(c.sent)
 	last := c.nodes["n1"].View().Last
 	c.until("n3 has everything", func() bool { return c.nodes["n3"].View().Applied >= last })
@@ -274,22 +272,21 @@ func TestShortAbsence(t *testing.T) {
 	}
 }
 
-// A late snapshot takes nothing back.
+// A delayed snapshot does not roll the state back.
 func TestOldSnapshot(t *testing.T) {
 	c := newCluster(t, 3, 3, small)
 	c.fill(30)
 	before := c.nodes["n2"].View()
-	c.tell("n1", "n2", 1, InstallSnapshot{Index: 1, Term: 1, Config: Configuration{Voters: c.ids}, Size: 1, Data: []byte("0")})
+	c.inject("n1", "n2", 1, InstallSnapshot{Index: 1, Term: 1, Config: Configuration{Voters: c.ids}, Size: 1, Data: []byte("0")})
 	if v := c.nodes["n2"].View(); v.Applied != before.Applied || len(c.machine["n2"]) != 30 {
-		t.Errorf("it is at %d again", v.Applied)
+		t.Errorf("n2 rolled back to index %d", v.Applied)
 	}
 	if m := last[core.AppendReply](c, "n2"); m != (core.AppendReply{Success: true, Match: 1}) {
-		t.Errorf("it answers %+v", m)
+		t.Errorf("n2 replied %+v", m)
 	}
 }
 
-// An operator reads who belongs to the cluster from now on, and that a node has another one's
-// state.
+// Membership changes and installed snapshots are logged.
 func TestMembersAndSnapshotsAreLogged(t *testing.T) {
 	var log bytes.Buffer
 	config := small
@@ -297,9 +294,9 @@ func TestMembersAndSnapshotsAreLogged(t *testing.T) {
 	c := newCluster(t, 4, 3, config)
 	c.want("a learner", nil, c.change("n1", time.Second, AddLearner, "n4"))
 	c.want("the same once more", nil, c.change("n1", time.Second, AddLearner, "n4"))
-	c.part("n3")
+	c.partition("n3")
 	c.fill(25)
-	c.part()
+	c.partition()
 	c.until("n3 has everything", func() bool { return len(c.machine["n3"]) == 25 })
 	for line, times := range map[string]int{
 		`msg=members term=1 index=2 voters="[n1 n2 n3]" outgoing=[] learners=[n4]`: 4,
@@ -312,8 +309,8 @@ func TestMembersAndSnapshotsAreLogged(t *testing.T) {
 	}
 }
 
-// A disk may lose what it has synced, or an old copy may take its place. The leader, which knows
-// that the follower had more, sends it again, also if that takes a snapshot.
+// A disk may lose synced entries, or be replaced by an old copy. The leader then sends the entries
+// again although the follower has acknowledged them, as a snapshot if necessary.
 func TestFollowerLosesItsEnd(t *testing.T) {
 	for _, more := range []int{5, 100} {
 		c := newCluster(t, 3, 3, small)
@@ -331,8 +328,8 @@ func TestFollowerLosesItsEnd(t *testing.T) {
 	}
 }
 
-// It gets it again also where requests repeat what is not acknowledged (overtaken.go): the leader
-// believes that this is little.
+// The same holds when requests repeat unacknowledged entries (overtaken.go), although the leader
+// believes that only a few are missing.
 func TestFollowerLosesItsEndWhereDelaysVary(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	old := c.disks["n3"].saved

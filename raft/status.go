@@ -8,31 +8,31 @@ import (
 	"maelraft/raft/core"
 )
 
-// Status is what a node knows, for people and benches.
+// Status describes a node at one moment, for monitoring and tests.
 type Status struct {
 	ID   NodeID
-	Life uint64 // greater than in all its earlier processes
+	Life uint64 // the incarnation number; it grows with every restart
 	Role Role
 	HardState
-	Leader        NodeID // of the term; empty if the node knows of none
-	HasLeader     bool   // it leads, or has heard the leader within an election time-out
-	Base          Index  // its log begins after it
-	Last          Index  // the end of its log
-	LastTerm      Term   // that of its last entry
+	Leader        NodeID // of the current term; empty if unknown
+	HasLeader     bool   // it leads, or has heard from the leader within an election timeout
+	Base          Index  // the last compacted index
+	Last          Index  // the last index of the log
+	LastTerm      Term   // the term of the last entry
 	Commit        Index
 	Applied       Index
-	Snapshot      Index         // the newest that is on disk
-	Configuration Configuration // in force here, committed or not
+	Snapshot      Index         // the last index of the newest snapshot on disk
+	Configuration Configuration // the latest in the log, committed or not
 
 	RoundTrip       RoundTrip
-	MeasuredAt      time.Duration // when RoundTrip was renewed; zero if it is a guess
-	ElectionTimeout time.Duration // the longest that the node waits
+	MeasuredAt      time.Duration // when RoundTrip was last updated; zero if never measured
+	ElectionTimeout time.Duration // the upper end of the randomized timeout
 	Heartbeat       time.Duration
-	Requests        int  // that wait here
+	Requests        int  // pending at this node
 	Failed          bool // the node takes no part in the cluster any more
 }
 
-// Role is what a node is at present.
+// Role is the server state of Figure 4.
 type Role string
 
 // The roles.
@@ -42,19 +42,19 @@ const (
 	Leader    Role = "leader"
 )
 
-// Status returns what the node knows.
+// Status returns the node's current status.
 func (n *Node) Status() Status {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	r := n.r
 	s := Status{
-		ID: r.ID, Life: uint64(r.lastTicket / ticketsPerLife), HardState: r.HardState,
+		ID: r.ID, Life: uint64(r.lastTicket / ticketsPerIncarnation), HardState: r.HardState,
 		HasLeader: r.LeaderID() != "", Base: r.Log.Base, Last: r.Log.Last(), LastTerm: r.Log.LastTerm(), Commit: r.Commit,
 		Applied: r.Applied, Configuration: *r.Config, ElectionTimeout: 2 * r.ElectionTimeout, Heartbeat: r.Heartbeat,
 		Requests: r.requests, Failed: n.failed != nil,
 	}
 	s.Role, s.Leader = r.role()
-	r.describe(&s)
+	r.fillStatus(&s)
 	return s
 }
 
@@ -69,16 +69,17 @@ func (r *replica) role() (Role, NodeID) {
 	return Candidate, ""
 }
 
-// View is a look into a node for tests. What it points to is shared with the node: change nothing.
+// View exposes the internal state of a node to tests. It shares memory with the node, so the caller
+// must not modify it.
 type View struct {
 	Status
 	BaseTerm       Term // of the entry at Base
 	Log            []Entry
 	Newest         Snapshot         // on disk
-	Configurations []*Configuration // the one in force at Base, then those of the log
-	// LeasedUntil is until when, by its own clock, the leader is certain to be the only one.
+	Configurations []*Configuration // the configuration at Base, then those in the log
+	// LeasedUntil is when the leader's lease expires, by its own clock.
 	LeasedUntil time.Duration
-	Peers       []*core.Progress // what the leader knows of the others
+	Peers       []*core.Progress // the leader's replication state for each peer
 }
 
 // View returns the state of the node.
@@ -90,6 +91,6 @@ func (n *Node) View() View {
 	v.BaseTerm, v.Log = r.Log.BaseTerm, r.Log.Slice(r.Log.Base, r.Log.Last())
 	v.Configurations = slices.Clone(r.Configs)
 	v.Peers = r.Peers()
-	r.reveal(&v)
+	r.fillView(&v)
 	return v
 }

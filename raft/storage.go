@@ -2,15 +2,17 @@ package raft
 
 import "errors"
 
-// ErrFull says that a storage has no room for an Update now, and has taken none of it. Try again.
+// ErrFull means that a storage has no space for an Update and has written none of it. The write can
+// be retried.
 var ErrFull = errors.New("raft: no room in the storage")
 
-// Saved is what a storage has of an earlier life: Figure 2's persistent state, and the snapshot.
+// Saved is what a storage holds from earlier incarnations of a node: Figure 2's persistent state,
+// and the snapshot. An incarnation is one run of a node, from a start to the next stop or crash.
 type Saved struct {
 	HardState
 	Snapshot Snapshot
 	Entries  []Entry // from the index after the snapshot on
-	Lives    uint64  // how often the node has started from it, or run out of numbers (ticketsPerLife)
+	Lives    uint64  // the last incarnation number; zero for a new storage
 
 	// Members are the initial voters, as the node was first given them. They take precedence over
 	// Settings.Members. They are nil if the storage is new, or has not recorded them.
@@ -21,20 +23,20 @@ type Saved struct {
 	LeaseFree bool
 }
 
-// Snapshot is the state after an entry of the log.
+// Snapshot is the state of the state machine after it has applied a prefix of the log.
 type Snapshot struct {
 	Index  Index // lastIncludedIndex
 	Term   Term  // lastIncludedTerm
 	Config Configuration
-	State  []byte // nothing if the node stores no state
+	State  []byte // empty at a witness
 }
 
-// Update is what a batch writes to the storage. (A Change is what an operator asks for.)
+// Update is what a batch writes to the storage.
 type Update struct {
 	HardState *HardState // nil if it has not changed
 	Snapshot  *Snapshot  // nil if there is no new one; it comes before the entries
 	Entries   []Entry
-	Lives     uint64 // zero but in the first batch of a life
+	Lives     uint64 // the new incarnation number; zero if it has not changed
 
 	Members   []NodeID // the initial voters; nil if the storage has them already
 	LeaseFree *bool    // the new value of Saved.LeaseFree; nil if it has not changed
@@ -48,7 +50,7 @@ func (u *Update) Empty() bool {
 	return u.Lives == 0 && u.Members == nil && u.LeaseFree == nil
 }
 
-// With returns what is there after an update has been written.
+// With returns the contents of a storage after an update has been written.
 func (s Saved) With(c Update) Saved {
 	if c.HardState != nil {
 		s.HardState = *c.HardState

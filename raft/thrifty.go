@@ -6,15 +6,16 @@ import (
 	"maelraft/raft/core"
 )
 
-// Thrifty messaging: a majority decides, so the answers of the other nodes are not needed. Those
-// that were heard most recently are asked, as many as it takes. If one of them is dead, others have
-// been heard since after a heartbeat or two. Where delays vary, half as many again are asked. All
-// this only changes who is likely to answer: an answer counts, whoever gives it.
+// Thrifty messaging: a majority is enough to decide, so the replies of the other voters are not
+// needed. A node requests replies from just enough voters, and prefers those whose last message is
+// the most recent. If one of them crashes, others outrank it after a heartbeat or two. When delays
+// vary, the node asks half as many voters again. This affects only which voters are likely to
+// reply, not safety: every reply counts.
 
-// portion is how many bytes of the log are worth a message of their own.
-const portion = 16 << 10
+// maxHeldBackBytes is how much of the log may accumulate for a spared follower before it is sent.
+const maxHeldBackBytes = 16 << 10
 
-// isSpared reports whether a node is not asked as long as others are likely to answer.
+// isSpared reports whether a voter need not reply, because enough other voters outrank it.
 func (r *replica) isSpared(id NodeID) bool {
 	config := r.Config
 	if r.settings.NoThrift || len(config.Outgoing) > 0 || !config.Votes(id) || !config.Votes(r.ID) {
@@ -32,26 +33,28 @@ func (r *replica) isSpared(id NodeID) bool {
 	return before >= enough
 }
 
-// rank is greater for nodes that are asked earlier. The leader comes behind those that answer: it
-// knows of entries that nobody else can have acknowledged yet, and a read would wait for those. But
-// if it alone commits, it has to be asked.
+// rank orders the voters: a higher rank is asked first. The leader ranks below responsive
+// followers, because its log ends with entries that no follower has acknowledged yet, and a read
+// would have to wait for those. If only the leader commits, it ranks first, because every read
+// needs its reply.
 func (r *replica) rank(id NodeID) time.Duration {
 	switch p := r.Progress(id); {
 	case r.Config.Witness(id):
 		return -1
-	case p != nil && p.Next <= r.Log.Last(): // behind those that have been sent everything
+	case p != nil && p.Next <= r.Log.Last(): // below peers that have been sent the whole log
 		return min(r.heardAt(id), max(1, r.heardAt(id)-r.Heartbeat))
 	case id != r.LeaderID():
 		return r.heardAt(id)
 	case !r.followersCommit():
-		return r.Now + 1 // before all others
+		return r.Now + 1 // above all others
 	}
 	return 1
 }
 
-// waivesAnswer reports whether a request that succeeds need not be answered: if others are asked
-// first, or it only tells what is committed. But who never answers would be taken for dead.
-func (r *replica) waivesAnswer(m core.Message) bool {
+// waivesReply reports whether the follower may omit its reply if a request succeeds: either it is
+// spared, or the request carries only the commit index. A reply is still required about once per
+// heartbeat interval, or the follower would be considered unresponsive.
+func (r *replica) waivesReply(m core.Message) bool {
 	request, ok := m.Body.(core.AppendRequest)
 	p := r.Progress(m.To)
 	if !ok || p == nil || p.Probing {
@@ -62,17 +65,18 @@ func (r *replica) waivesAnswer(m core.Message) bool {
 	return silence < r.Heartbeat && r.isSpared(m.To) || silence < r.Heartbeat/2 && !isNews && !r.settings.NoThrift
 }
 
-// holdEntriesBack lets a node whose answers are not needed get its entries in portions, with the
-// heartbeats or when there are enough. Who commits, or has asked for something, gets all at once.
+// holdEntriesBack batches the entries for spared followers: they are sent with the next heartbeat,
+// or when enough have accumulated. A follower that commits early, or has sent a request since its
+// last reply, gets its entries at once.
 func (r *replica) holdEntriesBack() {
 	for _, p := range r.Peers() {
-		isLittle := p.Next > r.Log.Base && r.Log.Bytes(p.Next-1, r.Log.Last()) < portion
-		p.Held = isLittle && !r.followersCommit() && r.mayAppend() && r.isSpared(p.ID) && r.heardAt(p.ID) <= p.HeardAt
+		isSmall := p.Next > r.Log.Base && r.Log.Bytes(p.Next-1, r.Log.Last()) < maxHeldBackBytes
+		p.Held = isSmall && !r.followersCommit() && r.mayAppend() && r.isSpared(p.ID) && r.heardAt(p.ID) <= p.HeardAt
 	}
 }
 
-// keepQuiet takes back the answer to a request that has succeeded, if nobody needs it.
-func (r *replica) keepQuiet(m Message) {
+// suppressReply withdraws the reply to a successful AppendRequest if the leader has waived it.
+func (r *replica) suppressReply(m Message) {
 	last := len(r.Outbox) - 1
 	if !m.Quiet || last < 0 {
 		return

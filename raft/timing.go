@@ -6,38 +6,39 @@ import (
 	"maelraft/raft/core"
 )
 
-// Time-outs that follow the network. Every message says when it was sent, and repeats what the
-// newest message from the other side had said, plus the time since then. So each message measures a
-// round trip, and nothing has to be remembered about those that are under way.
+// Adaptive timeouts. Every message carries its send time, and echoes the send time of the latest
+// message from its receiver, plus the time since that message arrived. So every message measures a
+// round trip, and a node keeps no state for messages in flight.
 //
-// The leader tells its followers its estimate, and they take it over: otherwise a follower could
-// lose its patience before the next heartbeat is due.
+// Followers adopt the leader's estimate. Otherwise a follower could time out before the leader's
+// next heartbeat is due.
 
-// Stamp is what every message says about time. The zero Stamp says nothing.
+// Stamp holds the timing fields of a message. The zero Stamp is ignored.
 type Stamp struct {
 	SentAt    time.Duration // by the sender's clock
-	Echo      time.Duration // SentAt of the last message from the receiver, and the time since it came
+	Echo      time.Duration // SentAt of the receiver's last message, plus the time since it arrived
 	RoundTrip RoundTrip     // the sender's estimate
 }
 
 const (
-	// unmeasured stands for the round trip until one has been measured.
+	// unmeasured is the assumed round trip until one has been measured.
 	unmeasured = 10 * time.Millisecond
-	// surprise bounds a round trip by how long they have taken so far: one that a stopped process
-	// has prolonged must not prolong the next outage. A slower network will show in others.
-	surprise = 4
+	// outlierFactor caps a sample at this multiple of the current upper bound, so that a process
+	// pause does not inflate the timeout and prolong the next outage. If the network has really
+	// slowed down, later samples will show it.
+	outlierFactor = 4
 )
 
 type timing struct {
 	RoundTrip
 	measuredAt time.Duration // zero if it never was
-	surprised  time.Duration // when surprise last bounded one
+	outlierAt  time.Duration // when a sample was last capped
 	newest     map[NodeID]arrival
 }
 
 type arrival struct{ sentAt, at time.Duration }
 
-// measure takes in the stamp of a message.
+// measure updates the round-trip estimate and the timeouts from the stamp of a message.
 func (r *replica) measure(m Message) {
 	s, t, f := m.Stamp, &r.timing, r.Following()
 	if s.SentAt == 0 {
@@ -47,11 +48,11 @@ func (r *replica) measure(m Message) {
 	if f != nil && f.Leader == m.From && m.Term == r.Term {
 		t.RoundTrip, t.measuredAt = s.RoundTrip, r.Now
 	} else if trip := r.Now - s.Echo; s.Echo > 0 && trip >= 0 {
-		switch most := max(surprise*t.most(), r.settings.MinElectionTimeout); {
+		switch most := max(outlierFactor*t.upperBound(), r.settings.MinElectionTimeout); {
 		case trip <= most:
 			t.sample(trip)
-		case s.Echo >= t.surprised: // it has not waited together with the last such one
-			t.surprised = r.Now
+		case s.Echo >= t.outlierAt: // one sample per pause: skip trips that overlap the last one
+			t.outlierAt = r.Now
 			t.sample(most)
 		}
 		t.measuredAt = r.Now
@@ -59,7 +60,8 @@ func (r *replica) measure(m Message) {
 	r.setTimeouts()
 }
 
-// sample takes in a round trip. The deviation falls slowly: too short a time-out costs an election.
+// sample adds a round trip to the estimate. The deviation falls more slowly than it rises, because
+// a timeout that is too short causes an election.
 func (t *timing) sample(trip time.Duration) {
 	if d := (trip - t.Mean).Abs() - t.Deviation; d > 0 {
 		t.Deviation += d / 4
@@ -69,17 +71,17 @@ func (t *timing) sample(trip time.Duration) {
 	t.Mean += (trip - t.Mean) / 8
 }
 
-// most is how long nearly all round trips take at most.
-func (t *timing) most() time.Duration { return t.Mean + 4*t.Deviation }
+// upperBound returns a time that nearly all round trips stay below.
+func (t *timing) upperBound() time.Duration { return t.Mean + 4*t.Deviation }
 
 func (r *replica) setTimeouts() {
-	r.ElectionTimeout = min(max(r.timing.most(), r.settings.MinElectionTimeout), r.settings.MaxElectionTimeout)
+	r.ElectionTimeout = min(max(r.timing.upperBound(), r.settings.MinElectionTimeout), r.settings.MaxElectionTimeout)
 	if r.Heartbeat = r.settings.Heartbeat; r.Heartbeat == 0 {
-		r.Heartbeat = r.ElectionTimeout / 3 // two may be lost
+		r.Heartbeat = r.ElectionTimeout / 3 // two heartbeats may be lost
 	}
 }
 
-// stamp returns the stamp of a message that leaves now.
+// stamp returns the stamp for a message that is sent now.
 func (r *replica) stamp(m core.Message) Stamp {
 	s := Stamp{SentAt: r.Now, RoundTrip: r.timing.RoundTrip}
 	if a, known := r.timing.newest[m.To]; known {

@@ -2,24 +2,25 @@ package raft
 
 import "maelraft/raft/core"
 
-// A witness is a voter that stores neither commands nor state. Two other nodes and a witness
-// survive the loss of any one of the three. A node that the leader does not reach is as good as
-// lost: what the leader and the witness commit meanwhile, only the leader can continue from.
+// A witness is a voter that stores neither commands nor state. Two full nodes and a witness survive
+// the loss of any one of the three. A full node that the leader cannot reach counts as that loss:
+// only the leader has the commands that it commits with the witness meanwhile.
 //
-// There is one witness at most. So of more than three voters, two at least have each command that
-// is committed, and the loss of one of the two does no harm.
+// A configuration has at most one witness among its voters. So with more than three voters, at
+// least two full nodes have each committed command, and either of them may be lost.
 //
-// To vote, a node needs the indices and terms of the log, and a witness has those. But its copy of
-// an entry cannot replace a lost one, and with an entry that another voter lacks it would have to
-// refuse that voter its vote. So a witness gets only what is committed, or what all have that keep
-// up and its own copy commits, and never before the leader has it on disk (needNotWait).
+// Voting needs only the indices and terms of the log, and a witness has those. But its copy of an
+// entry cannot replace a lost one, and an entry that another voter lacks would make it deny that
+// voter its vote. So a witness gets an entry only if it is committed, or if all caught-up voters
+// have it and the witness's copy would commit it. It never gets an entry before the leader has
+// synced it (canSendBeforeSync).
 //
-// No leader could continue from its log. So the configuration remembers all who ever were
-// witnesses, and what a witness has begins after the entry that names it: whoever has a log without
-// commands knows that it is a witness.
+// A node with a witness's log must never lead. So the configuration lists all former witnesses too,
+// and a witness's log starts after the entry that makes it one. Any node whose log lacks commands
+// therefore knows that it is a witness.
 
-// forWitnesses returns up to where witnesses may have the leader's log.
-func (r *replica) forWitnesses() Index {
+// witnessLimit returns the last index that the leader may send to a witness.
+func (r *replica) witnessLimit() Index {
 	if r.isNewLeader() {
 		return r.Commit
 	}
@@ -37,21 +38,22 @@ func (r *replica) forWitnesses() Index {
 	return max(min(shared, decided), r.Commit)
 }
 
-// holdWitnessesBack lets the leader send one request at a time to a witness: at once if it is
-// needed to commit something, else with the next heartbeat.
+// holdWitnessesBack makes the leader send one request at a time to a witness: at once if the
+// witness is needed to commit an entry, and otherwise with the next heartbeat.
 func (r *replica) holdWitnessesBack() {
 	for _, p := range r.Peers() {
 		if r.Config.Witness(p.ID) {
 			p.Probing = true
-			if last := r.forWitnesses(); last > r.Commit && p.Next <= last && p.HeardAt > p.SentAt {
+			if last := r.witnessLimit(); last > r.Commit && p.Next <= last && p.HeardAt > p.SentAt {
 				r.SendSoon(p)
 			}
 		}
 	}
 }
 
-// stripForWitnesses removes from the requests to witnesses what they must not get. In front of the
-// entry that names it, a witness gets a snapshot without a state, when the entry is committed.
+// stripForWitnesses removes the commands, and the entries beyond witnessLimit, from requests to
+// witnesses. In place of the log up to the entry that makes it a witness, a node gets an empty
+// snapshot, once that entry is committed.
 func (r *replica) stripForWitnesses(messages []core.Message) {
 	for i, m := range messages {
 		request, ok := m.Body.(core.AppendRequest)
@@ -60,7 +62,7 @@ func (r *replica) stripForWitnesses(messages []core.Message) {
 		case request.PrevIndex >= r.Log.Base && r.ConfigAt(request.PrevIndex).Witness(m.To):
 			messages[i].Body = r.strip(request)
 		case r.ConfigAt(r.Applied).Witness(m.To):
-			messages[i].Body = r.insteadOfLog()
+			messages[i].Body = r.emptySnapshot()
 		default:
 			messages[i].Body = core.AppendRequest{}
 		}
@@ -68,7 +70,7 @@ func (r *replica) stripForWitnesses(messages []core.Message) {
 }
 
 func (r *replica) strip(m core.AppendRequest) core.AppendRequest {
-	entries, last := m.Entries, r.forWitnesses()
+	entries, last := m.Entries, r.witnessLimit()
 	m.Entries = nil
 	for _, e := range entries {
 		if e.Index <= last {

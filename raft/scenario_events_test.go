@@ -9,12 +9,12 @@ import (
 	"maelraft/raft/core"
 )
 
-// How stories tell what happens.
+// This file formats the events of a scenario.
 
-// isNews reports whether a message says more than the one before it. Most heartbeats do not, unless
-// something is to come of them: the follower has not said yet that it has everything, or is in a
-// later term.
-func (s *stage) isNews(m Message, text string) bool {
+// isNews reports whether a message differs from the previous one on its link. A repeated heartbeat
+// counts only if it will have an effect: the follower has not acknowledged the whole log yet, or is
+// in another term.
+func (s *scenario) isNews(m Message, text string) bool {
 	link, back := fmt.Sprint(m.From, m.To), fmt.Sprint(m.To, m.From)
 	switch body := m.Body.(type) {
 	case core.AppendRequest:
@@ -43,22 +43,22 @@ type event struct {
 	text string
 }
 
-// say tells what a node does.
-func (s *stage) say(who NodeID, format string, args ...any) {
+// say records an action of a node.
+func (s *scenario) say(who NodeID, format string, args ...any) {
 	s.sayTo(who, "", fmt.Sprintf(format, args...))
 }
 
-// sayTo tells what a node does, or sends. If others have done the same just now, that makes one
-// event: messages take their time, so what different nodes do at one moment may be told in any
-// order.
-func (s *stage) sayTo(who, to NodeID, text string) {
+// sayTo records an action or a message of a node. It merges equal events of several nodes at the
+// same moment. Messages take time, so simultaneous events of different nodes are independent, and
+// may be reordered.
+func (s *scenario) sayTo(who, to NodeID, text string) {
 	if s.quiet {
 		return
 	}
 	if s.now != s.eventsAt {
 		s.write()
 	}
-	own := len(s.events) - 1 // the node's last event; none of its later ones may come before it
+	own := len(s.events) - 1 // the node's last event; the new one must not precede it
 	for own >= 0 && !slices.Contains(s.events[own].who, who) {
 		own--
 	}
@@ -75,8 +75,8 @@ func (s *stage) sayTo(who, to NodeID, text string) {
 	s.events = append(s.events, event{[]NodeID{who}, []NodeID{to}, text})
 }
 
-// write writes down the events of a moment, with the time since the command.
-func (s *stage) write() {
+// write formats the events of one moment, with the time since the command.
+func (s *scenario) write() {
 	at := fmt.Sprintf("%d ms", (s.eventsAt - s.began).Milliseconds())
 	for _, e := range s.events {
 		s.out = append(s.out, wrap(fmt.Sprintf("%9s  ", at), e.String())...)
@@ -97,8 +97,8 @@ func wrap(line, text string) (lines []string) {
 	return append(lines, strings.TrimRight(line, " "))
 }
 
-// glimpse is what is told of a node when it changes.
-type glimpse struct {
+// observed is the part of a node's state whose changes are recorded.
+type observed struct {
 	term   Term
 	role   string
 	leader NodeID
@@ -106,8 +106,8 @@ type glimpse struct {
 	log    []Entry
 }
 
-func look(c *core.Core) glimpse {
-	g := glimpse{term: c.Term, role: "candidate", base: c.Log.Base}
+func observe(c *core.Core) observed {
+	g := observed{term: c.Term, role: "candidate", base: c.Log.Base}
 	g.log = c.Log.Slice(c.Log.Base, c.Log.Last())
 	if c.Leading() != nil {
 		g.role = "leader"
@@ -117,9 +117,9 @@ func look(c *core.Core) glimpse {
 	return g
 }
 
-// tellChanges tells how a node differs from when it was seen last.
-func (s *stage) tellChanges(p *player) {
-	old, g := p.seen, look(p.core)
+// recordChanges records how a node has changed since it was last observed.
+func (s *scenario) recordChanges(p *scenarioNode) {
+	old, g := p.seen, observe(p.core)
 	p.seen = g
 	switch {
 	case g.term == old.term && g.role == old.role && g.leader == old.leader:
@@ -150,7 +150,7 @@ func (s *stage) tellChanges(p *player) {
 	}
 }
 
-func (s *stage) tellOutcome(p *player, o Outcome) {
+func (s *scenario) recordOutcome(p *scenarioNode, o Outcome) {
 	answer := "done"
 	request := p.requests[o.Ticket]
 	if o.Err != nil {
@@ -161,9 +161,9 @@ func (s *stage) tellOutcome(p *player, o Outcome) {
 	s.say(p.id, "answers %q: %s", request, answer)
 }
 
-func (p *player) state() string { return fmt.Sprintf("the state is %v", p.commands) }
+func (p *scenarioNode) state() string { return fmt.Sprintf("the state is %v", p.commands) }
 
-// String tells an event as a sentence.
+// String formats an event as a sentence.
 func (e event) String() string {
 	verb, rest, _ := strings.Cut(e.text, " ")
 	switch {
@@ -176,7 +176,7 @@ func (e event) String() string {
 	return join(e.who) + " " + strings.TrimSuffix(verb, "s") + " " + rest
 }
 
-// list tells of each entry its term and what it holds.
+// list formats entries with their terms and contents.
 func list(entries []Entry) (text string) {
 	if len(entries) == 0 {
 		return "no entries"
@@ -196,18 +196,18 @@ func list(entries []Entry) (text string) {
 	return text[1:]
 }
 
-// isOld reports whether an entry was there before the story began.
+// isOld reports whether an entry comes from a "log" command.
 func isOld(e Entry) bool { return strings.HasPrefix(string(e.Command), "old") }
 
-// place names an entry by its index and term.
-func place(i Index, term Term) string {
+// position formats an entry's index and term.
+func position(i Index, term Term) string {
 	if i == 0 {
 		return "0"
 	}
 	return fmt.Sprintf("%d (term %d)", i, term)
 }
 
-// describe tells what is in a message.
+// describe formats a message.
 func describe(m Message) string {
 	name := fmt.Sprintf("%T", m.Body)
 	name = name[strings.Index(name, ".")+1:]
@@ -217,21 +217,21 @@ func describe(m Message) string {
 		if m.Wanted {
 			text += ", which the leader wants"
 		}
-		return text + ", last entry " + place(body.LastIndex, body.LastTerm)
+		return text + ", last entry " + position(body.LastIndex, body.LastTerm)
 	case PreVoteRequest:
-		return text + ", last entry " + place(body.Vote.LastIndex, body.Vote.LastTerm)
+		return text + ", last entry " + position(body.Vote.LastIndex, body.Vote.LastTerm)
 	case core.VoteReply:
 		return text + ", " + yesOrNo(body.Granted)
 	case PreVoteReply:
 		return text + ", " + yesOrNo(body.Granted)
 	case core.AppendRequest:
 		return fmt.Sprintf("%s, after %s: %s; commit %d",
-			text, place(body.PrevIndex, body.PrevTerm), list(body.Entries), body.Commit)
+			text, position(body.PrevIndex, body.PrevTerm), list(body.Entries), body.Commit)
 	case core.AppendReply:
 		if body.Success {
 			return fmt.Sprintf("%s, yes, up to %d", text, body.Match)
 		}
-		return fmt.Sprintf("%s, no, at best up to %s", text, place(body.Match, body.MatchTerm))
+		return fmt.Sprintf("%s, no, at best up to %s", text, position(body.Match, body.MatchTerm))
 	case ReadReply:
 		return text + describeRead(body)
 	case ProposeRequest:
@@ -269,12 +269,12 @@ func yesOrNo(granted bool) string {
 
 func join(ids []NodeID) string { return strings.Trim(fmt.Sprint(ids), "[]") }
 
-// tellState tells what all live nodes have.
-func (s *stage) tellState() {
+// recordState records the state of all live nodes.
+func (s *scenario) recordState() {
 	verbs := map[string]string{"leader": "leads", "follower": "follows", "candidate": "stands"}
 	for _, id := range s.ids {
 		if p := s.nodes[id]; p.node != nil {
-			g := look(p.core)
+			g := observe(p.core)
 			s.say(id, "%s in term %d, log %s; committed up to %d",
 				verbs[g.role], g.term, list(g.log), p.core.Commit)
 		}

@@ -9,39 +9,39 @@ import (
 	"maelraft/raft/core"
 )
 
-// stage is where a story is played: nodes, a network and a clock that moves only by commands. A
-// message takes 5 ms.
-type stage struct {
+// scenario is the environment of a scenario test: nodes, a network, and a clock that only commands
+// advance. A message takes 5 ms.
+type scenario struct {
 	config  Settings
 	paper   bool // the nodes have no extensions
 	ids     []NodeID
-	nodes   map[NodeID]*player
+	nodes   map[NodeID]*scenarioNode
 	network []delivery
 	lost    []loss
 	now     time.Duration
 
 	out   []string
 	quiet bool
-	began time.Duration // the command
+	began time.Duration // when the current command started
 
-	events   []event // of one moment, not yet in out
+	events   []event // of the current moment; not yet in out
 	eventsAt time.Duration
 
-	said    map[string]string // what the last AppendRequest on each link has said
-	replied map[string]string // and the last answer
+	said    map[string]string // the last AppendRequest on each link
+	replied map[string]string // the last reply on each link
 }
 
-type player struct {
+type scenarioNode struct {
 	id       NodeID
 	disk     disk
 	node     actor // nil if it is down
 	core     *core.Core
-	seen     glimpse
+	seen     observed
 	commands []string // that it has applied
 	requests map[Ticket]string
 }
 
-// actor is a Node, or a node with the Raft of the paper alone.
+// actor is a Node, or a plain core.Core.
 type actor interface {
 	Step(now time.Duration, m Message) error
 	Take(now time.Duration) Batch
@@ -70,7 +70,7 @@ func (p paperNode) Take(now time.Duration) Batch {
 func (p paperNode) Saved(b Batch) { p.EntriesSaved(b.Entries) }
 
 // start starts a node from its disk.
-func (s *stage) start(p *player) error {
+func (s *scenario) start(p *scenarioNode) error {
 	saved := p.disk.saved
 	p.commands, p.requests = nil, map[Ticket]string{}
 	if s.paper {
@@ -87,27 +87,27 @@ func (s *stage) start(p *player) error {
 		p.node, p.core = n, n.r.Core
 		p.restore(saved.Snapshot)
 	}
-	p.seen = look(p.core)
+	p.seen = observe(p.core)
 	return nil
 }
 
-func (p *player) restore(s Snapshot) { p.commands = strings.Fields(string(s.State)) }
+func (p *scenarioNode) restore(s Snapshot) { p.commands = strings.Fields(string(s.State)) }
 
-// wait lets time pass.
-func (s *stage) wait(d time.Duration) {
+// wait advances virtual time.
+func (s *scenario) wait(d time.Duration) {
 	for end := s.now + d; s.now < end; {
 		s.now += time.Millisecond
 		s.deliver()
 		for _, id := range s.ids {
-			s.carryOut(s.nodes[id])
+			s.processBatches(s.nodes[id])
 		}
 	}
 }
 
-// settle lets time pass until no message has been under way for a little.
-func (s *stage) settle() {
+// settle advances virtual time until no message has been in flight for a round trip.
+func (s *scenario) settle() {
 	for _, id := range s.ids {
-		s.carryOut(s.nodes[id])
+		s.processBatches(s.nodes[id])
 	}
 	for still := s.now; s.now < still+2*delay; s.wait(time.Millisecond) {
 		if len(s.network) > 0 {
@@ -116,7 +116,7 @@ func (s *stage) settle() {
 	}
 }
 
-func (s *stage) deliver() {
+func (s *scenario) deliver() {
 	for len(s.network) > 0 && s.network[0].at <= s.now {
 		m := s.network[0].Message
 		s.network = s.network[1:]
@@ -124,14 +124,14 @@ func (s *stage) deliver() {
 			if err := p.node.Step(s.now, m); err != nil {
 				s.say(p.id, "refuses: %v", err)
 			}
-			s.carryOut(p)
+			s.processBatches(p)
 		}
 	}
 }
 
-// carryOut does what a node wants done, and tells of it. Election timers run out only when the
-// story says so.
-func (s *stage) carryOut(p *player) {
+// processBatches processes a node's batches and records the events. Election timers expire only on
+// a "timeout" command.
+func (s *scenario) processBatches(p *scenarioNode) {
 	if n, ok := p.node.(*Node); ok {
 		n.r.ElectionAt = math.MaxInt64
 		n.Tick(s.now)
@@ -139,10 +139,10 @@ func (s *stage) carryOut(p *player) {
 	for p.node != nil {
 		b := p.node.Take(s.now)
 		if n := len(b.Committed); n > 0 && p.core.Leading() != nil && len(b.Entries) > 0 {
-			s.apply(p, b.Committed) // what is new follows from that
+			s.apply(p, b.Committed) // the new entries are a consequence, so record this first
 			b.Committed = nil
 		}
-		s.tellChanges(p)
+		s.recordChanges(p)
 		if b.Empty() {
 			return
 		}
@@ -155,7 +155,7 @@ func (s *stage) carryOut(p *player) {
 		s.apply(p, b.Committed)
 		s.send(b.Messages)
 		for _, o := range b.Outcomes {
-			s.tellOutcome(p, o)
+			s.recordOutcome(p, o)
 		}
 		if b.Capture != nil {
 			snapshot := *b.Capture
@@ -166,7 +166,7 @@ func (s *stage) carryOut(p *player) {
 	}
 }
 
-func (s *stage) apply(p *player, entries []Entry) {
+func (s *scenario) apply(p *scenarioNode, entries []Entry) {
 	for _, e := range entries {
 		if len(e.Command) > 0 && !isOld(e) {
 			p.commands = append(p.commands, string(e.Command))
@@ -177,21 +177,21 @@ func (s *stage) apply(p *player, entries []Entry) {
 	}
 }
 
-// loss says which messages are lost: all on some links, or those that mention something.
+// loss selects messages to drop: all on some links, or those whose description contains a text.
 type loss struct {
 	from, to []NodeID
 	text     string
 }
 
-func (s *stage) isLost(m Message) bool {
+func (s *scenario) isLost(m Message) bool {
 	return slices.ContainsFunc(s.lost, func(l loss) bool {
 		return slices.Contains(l.from, m.From) && slices.Contains(l.to, m.To) &&
 			strings.Contains(describe(m), l.text)
 	})
 }
 
-// send puts messages on the network. Those to dead nodes are not worth telling.
-func (s *stage) send(messages []Message) {
+// send puts messages on the network, and records those to live nodes.
+func (s *scenario) send(messages []Message) {
 	for _, m := range messages {
 		text := describe(m)
 		if s.isLost(m) {

@@ -15,18 +15,18 @@ import (
 	"maelraft/raft/core"
 )
 
-var update = flag.Bool("update", false, "record the stories anew")
+var update = flag.Bool("update", false, "rewrite the scenarios in testdata with the current output")
 
-// TestStories plays the stories of testdata, and compares what the nodes do with what stands there.
-// testdata/README.md explains how to read and to write them. After a change that was meant:
+// TestStories runs the scenarios in testdata, and compares the nodes' behavior with the recorded
+// output. testdata/README.md explains how to read and write them. After an intended change:
 //
 //	go test ./raft -run TestStories -update
 //
-// Then read every difference: is this what the story says?
+// Then review the diff: each scenario must still show what its comments say.
 func TestStories(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
-		t.Fatal("no stories", err)
+		t.Fatal("no scenarios", err)
 	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
@@ -59,9 +59,9 @@ func firstDifference(recorded, played string) error {
 	return fmt.Errorf("line %d is\n%s\nand was recorded as\n%s", i+1, got[i], want[i])
 }
 
-// play returns a story with what happens now. Whatever is indented was recorded.
+// play runs a scenario and returns its text, with the indented lines replaced by the actual output.
 func play(t *testing.T, story string) string {
-	s := &stage{now: time.Second}
+	s := &scenario{now: time.Second}
 	var out []string
 	for _, line := range strings.Split(story, "\n") {
 		if strings.HasPrefix(line, " ") {
@@ -80,15 +80,15 @@ func play(t *testing.T, story string) string {
 	return strings.Join(out, "\n")
 }
 
-// command carries out a line of a story.
-func (s *stage) command(words []string) error {
+// command executes a line of a scenario.
+func (s *scenario) command(words []string) error {
 	if words[0] == "quietly" {
 		s.quiet = true
 		defer func() { s.quiet = false }()
 		return s.command(words[1:])
 	}
 	var err error
-	var nodes []*player
+	var nodes []*scenarioNode
 	for _, word := range words[1:] {
 		if p := s.nodes[NodeID(word)]; p != nil {
 			nodes = append(nodes, p)
@@ -106,23 +106,23 @@ func (s *stage) command(words []string) error {
 	case "heal":
 		s.lost = nil
 	case "state":
-		s.tellState()
+		s.recordState()
 	default:
 		if len(nodes) == 0 || word != "start" && nodes[0].node == nil {
 			return errors.New("no such command, or no such node")
 		}
-		err = s.order(word, nodes, args)
+		err = s.nodeCommand(word, nodes, args)
 	}
 	return err
 }
 
-// order carries out a command that is about nodes. If they have to act, time passes until no
-// message is under way.
-func (s *stage) order(word string, nodes []*player, args []string) (err error) {
+// nodeCommand executes a command that names nodes. If they react, time advances until no message is
+// in flight.
+func (s *scenario) nodeCommand(word string, nodes []*scenarioNode, args []string) (err error) {
 	p := nodes[0]
 	switch word {
 	case "log":
-		err = s.remember(p, args[1:])
+		err = s.presetLog(p, args[1:])
 	case "crash":
 		p.node = nil
 	case "start":
@@ -150,7 +150,7 @@ func (s *stage) order(word string, nodes []*player, args []string) (err error) {
 }
 
 // request hands a node the request of a client or an operator.
-func (s *stage) request(p *player, word string, args []string) error {
+func (s *scenario) request(p *scenarioNode, word string, args []string) error {
 	deadline := s.now + 10*time.Second
 	n, _ := p.node.(*Node)
 	var t Ticket
@@ -158,7 +158,7 @@ func (s *stage) request(p *player, word string, args []string) error {
 	case n == nil && word == "propose" && p.core.Append(Entry{Command: []byte(args[0])}) > 0:
 		return nil
 	case n == nil:
-		return errors.New("the node cannot do that")
+		return errors.New("a plain core node accepts only propose, and only as the leader")
 	case word == "propose":
 		t = n.Propose(s.now, []byte(args[0]), deadline)
 	case word == "read":
@@ -174,12 +174,12 @@ func (s *stage) request(p *player, word string, args []string) error {
 	return nil
 }
 
-// begin starts the nodes of a story: the members, others behind "outside", and settings behind
-// "with".
-func (s *stage) begin(paper bool, args []string) error {
-	*s = stage{
+// begin starts the nodes of a scenario. The arguments are the members, non-members after "outside",
+// and options after "with".
+func (s *scenario) begin(paper bool, args []string) error {
+	*s = scenario{
 		paper: paper, now: s.now, began: s.now,
-		nodes: map[NodeID]*player{}, said: map[string]string{}, replied: map[string]string{},
+		nodes: map[NodeID]*scenarioNode{}, said: map[string]string{}, replied: map[string]string{},
 	}
 	s.config = Settings{NoThrift: true, NoEarlyCommit: true}
 	part := ""
@@ -193,7 +193,7 @@ func (s *stage) begin(paper bool, args []string) error {
 			}
 		default:
 			s.ids = append(s.ids, NodeID(word))
-			s.nodes[NodeID(word)] = &player{id: NodeID(word)}
+			s.nodes[NodeID(word)] = &scenarioNode{id: NodeID(word)}
 			if part == "" {
 				s.config.Members = s.ids[:len(s.ids):len(s.ids)]
 			}
@@ -207,13 +207,13 @@ func (s *stage) begin(paper bool, args []string) error {
 	return nil
 }
 
-func (s *stage) set(option string) error {
+func (s *scenario) set(option string) error {
 	switch option {
 	case "leases":
 		s.config.Leases = true
 	case "early-commit":
 		s.config.NoEarlyCommit = false
-	case "snapshots": // small ones, and soon
+	case "snapshots": // small and frequent
 		s.config.SnapshotEntries, s.config.TrailingBytes, s.config.ChunkBytes = 4, 1, 2
 	default:
 		return fmt.Errorf("no option %q", option)
@@ -221,9 +221,9 @@ func (s *stage) set(option string) error {
 	return nil
 }
 
-// remember starts a node anew with a log of the given terms, and perhaps in a later term than the
-// last. An entry with a star fills a message.
-func (s *stage) remember(p *player, args []string) error {
+// presetLog restarts a node with a log of the given terms, and optionally in a later term. An entry
+// with a star fills a whole message.
+func (s *scenario) presetLog(p *scenarioNode, args []string) error {
 	saved := Saved{LeaseFree: true}
 	for _, word := range args {
 		isTerm := strings.HasPrefix(word, "term=")
@@ -247,7 +247,7 @@ func (s *stage) remember(p *player, args []string) error {
 }
 
 // cut cuts the links between some nodes and all others.
-func (s *stage) cut(nodes []*player) {
+func (s *scenario) cut(nodes []*scenarioNode) {
 	var some, others []NodeID
 	for _, id := range s.ids {
 		if slices.Contains(nodes, s.nodes[id]) {
@@ -259,9 +259,9 @@ func (s *stage) cut(nodes []*player) {
 	s.lost = append(s.lost, loss{some, others, ""}, loss{others, some, ""})
 }
 
-// lose loses messages from now on, as in "n1 → n2 n3: AppendRequest". What is behind the colon may
-// be any part of what is told of a message.
-func (s *stage) lose(what string) {
+// lose drops matching messages from now on, as in "n1 → n2 n3: AppendRequest". The text after the
+// colon may be any part of a message's description.
+func (s *scenario) lose(what string) {
 	links, text, _ := strings.Cut(what, ": ")
 	from, to, _ := strings.Cut(links, " → ")
 	ids := func(names string) (ids []NodeID) {

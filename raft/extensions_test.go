@@ -8,79 +8,77 @@ import (
 	"maelraft/raft/core"
 )
 
-// The smaller extensions.
+// Tests of the smaller extensions: transfer, lease, lag, early commit, thrift, timing and witness.
 
-// A transfer is over before anybody would miss the leader (thesis §3.10).
+// A leadership transfer finishes before any election timeout (thesis §3.10).
 func TestTransfer(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
-	c.want("n2 is to lead", nil, c.change("n3", time.Second, Lead, "n2"))
+	c.want("a transfer to n2", nil, c.change("n3", time.Second, Lead, "n2"))
 	if took := c.until("n2 leads", func() bool { return c.leads("n2") }); took > 0 || c.nodes["n2"].Status().Term != 2 {
 		t.Errorf("n2 leads %v later in term %d", took, c.nodes["n2"].Status().Term)
 	}
-	c.want("anybody else is to lead", nil, c.change("n2", time.Second, Lead))
+	c.want("a transfer to any other node", nil, c.change("n2", time.Second, Lead))
 	if c.leads("n2") {
 		t.Error("n2 still leads")
 	}
 }
 
-// A transfer to a node that does not answer, or is behind, is refused, and the leader stays.
-func TestTransferInVain(t *testing.T) {
+// A transfer to an unresponsive or lagging node is rejected, and the leader stays.
+func TestTransferToIneligibleTarget(t *testing.T) {
 	c := newCluster(t, 4, 3, Settings{})
-	c.part("n3")
+	c.partition("n3")
 	c.run(time.Second)
-	c.want("a dead node is to lead", ErrUnreachable, c.change("n1", time.Second, Lead, "n3"))
-	c.want("a stranger is to lead", ErrNoVoter, c.change("n1", time.Second, Lead, "n4"))
+	c.want("a transfer to an unreachable node", ErrUnreachable, c.change("n1", time.Second, Lead, "n3"))
+	c.want("a transfer to a non-member", ErrNoVoter, c.change("n1", time.Second, Lead, "n4"))
 	c.want("a command", nil, c.propose("n1", "a", time.Second))
 	if s := c.nodes["n1"].Status(); s.Role != Leader || s.Term != 1 {
 		t.Errorf("n1 is %v in term %d", s.Role, s.Term)
 	}
 }
 
-// A leader that hands over appends nothing any more, or its successor would never have the whole
-// log.
+// A leader appends nothing during a transfer, or its target might never catch up.
 func TestTransferHoldsCommandsBack(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	c.cut[[2]NodeID{"n1", "n2"}] = true
 	c.propose("n1", "a", time.Second)
 	c.change("n1", 5*time.Second, Lead, "n2")
-	c.until("n1 hands over", func() bool { return c.nodes["n1"].r.transfer.target == "n2" })
+	c.until("n1 starts the transfer", func() bool { return c.nodes["n1"].r.transfer.target == "n2" })
 	last := c.nodes["n1"].Status().Last
 	end := c.propose("n3", "b", 10*time.Second)
 	c.run(3 * delay)
 	if n := c.nodes["n1"].Status().Last; n != last {
-		t.Errorf("it appends %d more", n-last)
+		t.Errorf("n1 appended %d entries during the transfer", n-last)
 	}
-	c.part()
+	c.partition()
 	c.want("the command", nil, end)
 }
 
-// If the successor is lost, the leader steps down, and the operator hears that nobody has taken
-// over.
+// If the target becomes unreachable, the leader steps down and the transfer fails.
 func TestTransferToALostNode(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
-	c.part("n2")
+	c.partition("n2")
 	end := c.change("n1", 5*time.Second, Lead, "n2")
 	c.want("a command", nil, c.propose("n1", "a", 2*time.Second))
 	c.want("the transfer", ErrUnreachable, end)
 }
 
 // A transfer does not wait for a change of members at the same node.
-func TestTransferBesideChange(t *testing.T) {
+func TestTransferDuringMembershipChange(t *testing.T) {
 	c := newCluster(t, 4, 3, Settings{})
-	c.part("n4")
+	c.partition("n4")
 	c.change("n1", 5*time.Second, AddVoter, "n4")
 	c.run(time.Second)
 	c.want("another change", ErrChanging, c.change("n1", time.Second, Remove, "n2"))
 	c.want("a transfer", nil, c.change("n1", time.Second, Lead))
 }
 
-// While a lease holds, nobody else leads, and reads cost no message (thesis §6.4.1).
+// While a lease holds, no other node leads, and reads need no messages (thesis §6.4.1).
 func TestLease(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{Leases: true})
 	if took := c.want("a read", nil, c.read("n1", time.Second)); took > 0 {
 		t.Errorf("a read takes %v", took)
 	}
-	c.part("n1")
+	c.partition("n1")
 	for c.leader("n1") == "" {
 		c.run(time.Millisecond)
 		if v := c.nodes["n1"].View(); c.leader("n1") != "" && c.now < v.LeasedUntil {
@@ -90,8 +88,8 @@ func TestLease(t *testing.T) {
 	c.want("a read after the lease", ErrUnavailable, c.read("n1", 10*time.Millisecond))
 }
 
-// The lease ends before the promises that it rests on, by as much as clocks may differ; a follower
-// keeps its promise whoever asks, and after a restart keeps any that it may have given.
+// The lease expires before the followers' promises do, by the allowed clock drift. A restarted
+// follower keeps any promise that it may have made.
 func TestPromises(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{Leases: true})
 	n1, n2 := c.nodes["n1"].View(), c.nodes["n2"].r
@@ -99,16 +97,16 @@ func TestPromises(t *testing.T) {
 		t.Errorf("the lease ends %v before the promise", margin)
 	}
 	c.start("n2")
-	c.tell("n3", "n2", 1, PreVoteRequest{7, core.VoteRequest{LastIndex: 99, LastTerm: 1}})
+	c.inject("n3", "n2", 1, PreVoteRequest{7, core.VoteRequest{LastIndex: 99, LastTerm: 1}})
 	if m := last[PreVoteReply](c, "n2"); m != (PreVoteReply{BegunAt: 7}) {
-		t.Errorf("after a restart it answers %+v", m)
+		t.Errorf("the restarted follower replied %+v, want a denial", m)
 	}
 }
 
-// A leader that hands over has no lease: its successor does not wait for the promises to end.
+// A leader has no lease during a transfer, because the target does not wait for promises to expire.
 func TestNoLeaseInATransfer(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{Leases: true})
-	c.part("n2")
+	c.partition("n2")
 	c.do("n1", func(n *Node) {
 		if !n.r.holdsLease() {
 			t.Fatal("there is no lease")
@@ -121,10 +119,10 @@ func TestNoLeaseInATransfer(t *testing.T) {
 	})
 }
 
-// Who answers is alive, and does not therefore have the log.
-func TestKeepsUp(t *testing.T) {
+// A node that responds is not necessarily caught up.
+func TestResponsiveNodeMayLag(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
-	c.part("n3")
+	c.partition("n3")
 	for range 10 {
 		c.want("a command", nil, c.propose("n1", "a", time.Second))
 		c.run(100 * time.Millisecond)
@@ -132,17 +130,16 @@ func TestKeepsUp(t *testing.T) {
 	n1 := c.nodes["n1"].r
 	n1.Progress("n3").HeardAt = n1.Now
 	if !n1.isCaughtUp("n2") || n1.isCaughtUp("n3") {
-		t.Errorf("n2 keeps up: %v; n3, which has nothing: %v", n1.isCaughtUp("n2"), n1.isCaughtUp("n3"))
+		t.Errorf("caught up: n2 %v, n3 %v; want true, false", n1.isCaughtUp("n2"), n1.isCaughtUp("n3"))
 	}
 }
 
-// That a node lacks the log is noticed after the time for an answer and a heartbeat, and not much
-// later, whenever it begins.
+// A lagging node is noticed soon after the lag window has passed, whenever its lag starts.
 func TestLagIsNoticedInTime(t *testing.T) {
 	for phase := range time.Duration(15) {
 		c := newCluster(t, 3, 3, Settings{})
 		c.run(time.Second + phase*10*time.Millisecond)
-		c.part("n3")
+		c.partition("n3")
 		c.want("a command", nil, c.propose("n1", "a", time.Second))
 		n1, began := c.nodes["n1"].r, c.now
 		for n1.isCaughtUp("n3") && c.now-began < time.Second {
@@ -151,13 +148,13 @@ func TestLagIsNoticedInTime(t *testing.T) {
 		}
 		enough := max(n1.ElectionTimeout, n1.replyTimeout()) + n1.Heartbeat
 		if took := c.now - began; took < enough-4*delay || took > enough*5/4+10*time.Millisecond {
-			t.Errorf("noticed after %v, and %v are enough", took, enough)
+			t.Errorf("noticed after %v, want about %v", took, enough)
 		}
 	}
 }
 
-// A follower that need not answer does so all the same if it cannot take a request.
-func TestQuietRefusal(t *testing.T) {
+// A follower whose reply is waived still replies if it rejects the request.
+func TestRejectionIsNeverSuppressed(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	for _, request := range []core.AppendRequest{{}, {PrevIndex: 99, PrevTerm: 1}} {
 		c.do("n2", func(n *Node) {
@@ -165,12 +162,13 @@ func TestQuietRefusal(t *testing.T) {
 		})
 	}
 	if m := last[core.AppendReply](c, "n2"); m.PrevIndex != 99 || m.Success {
-		t.Errorf("it answers %+v", m)
+		t.Errorf("the last reply is %+v, want a rejection", m)
 	}
 }
 
-// A follower knows of the commit of its own command as early as the leader does, or earlier. Only
-// where the leader alone commits, and needs more than one other node, it has to tell.
+// A follower learns that its own command is committed no later than the leader does. It has to wait
+// for the leader's commit index only with leases, or without early commit if the two are not a
+// majority.
 func TestEarlyCommit(t *testing.T) {
 	for _, test := range []struct {
 		nodes    int
@@ -186,13 +184,13 @@ func TestEarlyCommit(t *testing.T) {
 		c := newCluster(t, test.nodes, test.nodes, test.settings)
 		took := c.want("a command", nil, c.propose("n2", "a", time.Second))
 		if took != test.delays*delay {
-			t.Errorf("%d nodes, %+v: it takes %v", test.nodes, test.settings, took)
+			t.Errorf("%d nodes, %+v: a command took %v", test.nodes, test.settings, took)
 		}
 	}
 }
 
-// What a follower has committed because the leader has it on disk, every read sees, at whichever
-// node, also if the leader does not hear from that follower any more.
+// If a follower has committed an entry because the leader reported it as synced, a read at any node
+// sees that entry, even if the leader no longer receives messages from that follower.
 func TestReadsSeeWhatOthersHaveCommitted(t *testing.T) {
 	for _, at := range []NodeID{"n1", "n3"} {
 		c := newCluster(t, 3, 3, Settings{NoEarlyCommit: true})
@@ -201,7 +199,7 @@ func TestReadsSeeWhatOthersHaveCommitted(t *testing.T) {
 		c.cut[[2]NodeID{"n2", "n1"}] = true
 		c.want("a command", nil, done)
 		if index := c.nodes["n2"].Status().Commit; c.nodes["n1"].Status().Commit >= index {
-			t.Fatal("the leader knows it, too")
+			t.Fatal("the leader has committed the entry too")
 		}
 		// n3 confirms the term, but its acknowledgements are lost: the leader still cannot commit.
 		c.network = nil
@@ -216,35 +214,34 @@ func TestReadsSeeWhatOthersHaveCommitted(t *testing.T) {
 		c.watch, c.cut[[2]NodeID{"n3", "n1"}] = nil, false
 		c.want("a read at "+string(at), nil, c.read(at, time.Second))
 		if !slices.Contains(c.machine[at], "a") {
-			t.Errorf("a read at %s does not see it", at)
+			t.Errorf("a read at %s misses the write", at)
 		}
 	}
 }
 
-// Who has led alone, and is started again with other settings, does not change what it said as the
-// leader.
+// A former leader that restarts with other settings does not change early commit for its old term.
 func TestSettingsOfAFormerLeader(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{NoEarlyCommit: true})
-	c.tell("n1", "n2", 1, ReadRequest{Round: 1}) // and it is on there
+	c.inject("n1", "n2", 1, ReadRequest{Round: 1}) // this message has EarlyCommit set
 	if c.nodes["n2"].r.earlyCommit.isOn {
 		t.Error("n2 counts a copy that need not be on disk")
 	}
 }
 
-// A leader that commits alone sends entries while it syncs them. If others count its copy it has
-// them on disk before.
+// Without early commit, a leader sends entries while it syncs them. With early commit, followers
+// count its copy, so it syncs first.
 func TestAppendsBeforeTheSync(t *testing.T) {
 	for _, alone := range []bool{false, true} {
 		c := newCluster(t, 3, 3, Settings{NoEarlyCommit: alone})
 		n1 := c.nodes["n1"]
 		n1.Propose(c.now, []byte("a"), c.now+time.Second)
 		if b := n1.Take(c.now); len(b.Messages) == 0 || b.SendFirst != alone {
-			t.Errorf("alone: %v, early: %v", alone, b.SendFirst)
+			t.Errorf("NoEarlyCommit %v: SendFirst is %v", alone, b.SendFirst)
 		}
 	}
 }
 
-// A follower counts itself for an entry that it has on disk.
+// A follower counts its own copy of an entry only when that is on disk.
 func TestEarlyCommitAfterTheSync(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	i := c.nodes["n2"].Status().Last + 1
@@ -253,27 +250,27 @@ func TestEarlyCommitAfterTheSync(t *testing.T) {
 		_ = n.Step(c.now, Message{Message: core.Message{From: "n1", To: "n2", Term: 1, Body: core.AppendRequest{PrevIndex: i - 1, PrevTerm: 1, Entries: []Entry{e}}}, EarlyCommit: true})
 		_ = n.Step(c.now, Message{Message: core.Message{From: "n3", To: "n2", Term: 1, Body: core.AppendReply{Success: true, Match: i}}})
 		if n.Status().Commit == i {
-			t.Error("it is committed before")
+			t.Error("the entry is committed before the sync")
 		}
 	})
 	if c.nodes["n2"].Status().Commit != i {
-		t.Error("it is not committed afterwards")
+		t.Error("the entry is not committed after the sync")
 	}
 }
 
-// An acknowledgement of an earlier term says nothing about the log of the present leader.
+// An acknowledgement from an earlier term says nothing about the current leader's log.
 func TestOldAcknowledgement(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	c.do("n2", func(n *Node) {
 		_ = n.Step(c.now, Message{Message: core.Message{From: "n5", To: "n2", Term: 0, Body: core.AppendReply{Success: true, Match: 100}}})
 	})
 	if c.nodes["n2"].r.earlyCommit.match["n5"] == 100 {
-		t.Error("it counts")
+		t.Error("the stale acknowledgement was counted")
 	}
 }
 
-// An operator who names nobody wants another leader than there is, once, also if the node that he
-// asks does not hear the leader.
+// A transfer without a target changes the leader once, even if the node that receives the request
+// has lost contact with the leader.
 func TestAnyOtherLeader(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	c.cut[[2]NodeID{"n1", "n2"}] = true
@@ -284,8 +281,8 @@ func TestAnyOtherLeader(t *testing.T) {
 	c.want("another leader", nil, end)
 }
 
-// Of five nodes, two followers acknowledge a command, and the others do so now and then. If one of
-// the two is dead, the others are asked with one of the next heartbeats.
+// Of five nodes, two followers acknowledge each command, and the others only occasionally. If one
+// of the two fails, another replaces it within two heartbeats.
 func TestThrift(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{NoEarlyCommit: true})
 	c.run(5 * time.Second)
@@ -298,21 +295,21 @@ func TestThrift(t *testing.T) {
 	}
 	for i := range 16 {
 		dead := c.ids[1+i%4]
-		for range 10 + i/4 { // those that are not asked have answered some time ago, or just now
+		for range 10 + i/4 { // vary the time since the spared followers last replied
 			c.want("a command", nil, c.propose("n1", "a", time.Second))
 		}
-		c.part(dead)
+		c.partition(dead)
 		if took := c.want("a command without "+string(dead), nil, c.propose("n1", "a", time.Second)); took > 2*c.nodes["n1"].Status().Heartbeat {
 			t.Errorf("without %s a command takes %v", dead, took)
 		}
-		c.part()
+		c.partition()
 		c.run(time.Second)
 	}
 }
 
-// Of three nodes, the one that nobody needs gets the log in portions. It may miss the leader first,
-// and cannot win: then the other one stands at once.
-func TestPortions(t *testing.T) {
+// Of three nodes, the spared follower gets its entries in batches. If it times out first it cannot
+// win, and its pre-vote makes the other follower campaign at once.
+func TestSparedFollowerGetsBatches(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{NoEarlyCommit: true})
 	got := map[NodeID]int{}
 	c.watch = func(m Message) {
@@ -337,7 +334,7 @@ func TestPortions(t *testing.T) {
 	for c.nodes["n3"].Status().Last == c.nodes["n2"].Status().Last {
 		c.want("a command", nil, c.propose("n1", "a", time.Second))
 	}
-	c.part("n1")
+	c.partition("n1")
 	n2, n3 := c.nodes["n2"].r, c.nodes["n3"].r
 	c.run(n3.ElectionTimeout)
 	n2.ElectionAt, n3.ElectionAt = c.now+time.Hour, c.now
@@ -346,7 +343,7 @@ func TestPortions(t *testing.T) {
 	}
 }
 
-// A follower that hears what is committed has nothing to answer.
+// A follower does not reply to a request that carries only the commit index.
 func TestCommitsNeedNoAnswer(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{NoEarlyCommit: true})
 	c.run(time.Second)
@@ -359,15 +356,15 @@ func TestCommitsNeedNoAnswer(t *testing.T) {
 	}
 }
 
-// Where delays vary, half as many followers again are asked as it takes, and a request brings what
-// was lost with the one before.
+// When delays vary, half as many followers again are asked, and each request repeats the
+// unacknowledged entries.
 func TestVaryingDelays(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	c.run(time.Second)
 	n1 := c.nodes["n1"].r
 	asked := func() (n int) {
 		for _, id := range c.ids[1:] {
-			if n1.isAskedFirst(id) {
+			if n1.isPreferred(id) {
 				n++
 			}
 		}
@@ -386,35 +383,35 @@ func TestVaryingDelays(t *testing.T) {
 	c.want("the lost command", nil, lost)
 }
 
-// The election time-out follows the network, and the followers take it over from the leader.
+// The election timeout adapts to the network, and followers adopt the leader's estimate.
 func TestTiming(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	c.run(3 * time.Second)
 	for _, id := range c.ids {
 		s := c.nodes[id].Status()
 		if trip := s.RoundTrip.Mean; trip < 2*delay || trip > 2*delay+2*time.Millisecond || s.ElectionTimeout != 2*DefaultMinElectionTimeout {
-			t.Errorf("%s: round trip %v, time-out %v", id, trip, s.ElectionTimeout)
+			t.Errorf("%s: round trip %v, timeout %v", id, trip, s.ElectionTimeout)
 		}
 	}
 	r := c.nodes["n1"].r
 	r.timing.Mean = 400 * time.Millisecond
 	if r.setTimeouts(); r.ElectionTimeout < 400*time.Millisecond || r.Heartbeat < 100*time.Millisecond {
-		t.Errorf("round trips of %v, and a time-out of %v", r.timing.Mean, r.ElectionTimeout)
+		t.Errorf("round trips of %v, and a timeout of %v", r.timing.Mean, r.ElectionTimeout)
 	}
 	r.timing.RoundTrip = RoundTrip{Mean: 2 * delay}
-	for range 100 { // they have waited for a process that stood still
+	for range 100 { // these messages were delayed by a process pause
 		late := Stamp{SentAt: 1, Echo: r.Now - 3*time.Second}
 		r.measure(Message{Message: core.Message{From: "n2", Term: 1}, Stamp: late})
 		r.Now += time.Millisecond
 	}
 	if r.ElectionTimeout > 2*DefaultMinElectionTimeout {
-		t.Errorf("after messages that took three seconds, the time-out is %v", r.ElectionTimeout)
+		t.Errorf("after messages that took three seconds, the timeout is %v", r.ElectionTimeout)
 	}
 	n := timing{}
 	for range 100 {
 		n.sample(400 * time.Millisecond)
 	}
-	if n.Mean.Round(time.Millisecond) != 400*time.Millisecond || n.most() > 500*time.Millisecond {
+	if n.Mean.Round(time.Millisecond) != 400*time.Millisecond || n.upperBound() > 500*time.Millisecond {
 		t.Errorf("%+v", n.RoundTrip)
 	}
 }
@@ -432,22 +429,22 @@ func TestWitness(t *testing.T) {
 		}
 	}
 	c.want("a request to it", ErrNotServing, c.propose("n3", "a", time.Second))
-	c.part("n2")
+	c.partition("n2")
 	c.want("a command without n2", nil, c.propose("n1", "b", 5*time.Second))
-	c.part("n1")
+	c.partition("n1")
 	c.run(5 * time.Second)
 	if leader := c.leader("n1"); leader != "" {
 		t.Errorf("%s leads without the command that n1 and the witness have committed", leader)
 	}
-	c.part()
-	c.until("somebody leads", func() bool { return c.leader() != "" && len(c.machine["n2"]) == 16 })
+	c.partition()
+	c.until("a leader is elected", func() bool { return c.leader() != "" && len(c.machine["n2"]) == 16 })
 	c.want("a command with all", nil, c.propose("n2", "c", 10*time.Second))
 	c.want("the witness goes", nil, c.change("n1", 5*time.Second, Remove, "n3"))
 	c.want("and comes back as a voter", ErrWitness, c.change("n1", 5*time.Second, AddVoter, "n3"))
 }
 
-// As long as all others keep up, a witness has no entry that another voter lacks. So it never has
-// to refuse the other one its vote.
+// While all full nodes are caught up, a witness has no entry that one of them lacks, so it never
+// has to deny them its vote.
 func TestWitnessVotesForTheOther(t *testing.T) {
 	c := newCluster(t, 3, 2, Settings{})
 	c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n3"))
@@ -455,36 +452,37 @@ func TestWitnessVotesForTheOther(t *testing.T) {
 	c.cut[[2]NodeID{"n1", "n2"}] = true
 	c.propose("n1", "a", time.Second)
 	c.run(20 * time.Millisecond)
-	c.part("n1")
+	c.partition("n1")
 	c.until("n2 leads", func() bool { return c.leads("n2") })
 }
 
-// What a witness has, all voters have that keep up. So it votes for any of them: here the leader is
-// lost with a command that nobody else has, and two nodes with the state go on with the witness.
+// A witness has only entries that all caught-up voters have, so it can vote for any of them. Here
+// the leader fails with a command that no other node has, and two full nodes continue with the
+// witness.
 func TestWitnessDoesNotOutvoteTheState(t *testing.T) {
 	c := newCluster(t, 5, 4, Settings{})
 	c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n5"))
-	c.part("n3", "n4")
+	c.partition("n3", "n4")
 	c.run(2 * time.Second)
 	c.cut[[2]NodeID{"n1", "n2"}] = true
 	c.propose("n1", "a", time.Second)
 	c.run(20 * time.Millisecond)
-	c.part("n1", "n3")
+	c.partition("n1", "n3")
 	c.until("another leads", func() bool { return c.leader("n1", "n3") != "" })
 	c.want("a command", nil, c.propose("n2", "b", 5*time.Second))
 }
 
-// Two nodes with the state and a witness survive the loss of one, and a crash of the other while it
-// writes: the witness has nothing that its leader did not have on disk.
-func TestWitnessBesideACrash(t *testing.T) {
+// Two full nodes and a witness survive the loss of one full node and a crash of the other during a
+// write, because the witness gets no entry before the leader has synced it.
+func TestWitnessWithLeaderCrash(t *testing.T) {
 	c := newCluster(t, 3, 2, Settings{NoEarlyCommit: true})
 	c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n3"))
-	c.part("n2")
+	c.partition("n2")
 	c.want("a command without n2", nil, c.propose("n1", "a", 5*time.Second))
 	c.run(time.Second)
 	n1 := c.nodes["n1"]
 	n1.Propose(c.now, []byte("b"), c.now+time.Second)
-	if b := n1.Take(c.now); b.SendFirst { // and then it crashes, with nothing on disk
+	if b := n1.Take(c.now); b.SendFirst { // the leader sends, and crashes before its sync
 		for _, m := range b.Messages {
 			c.send(m)
 		}
@@ -493,39 +491,39 @@ func TestWitnessBesideACrash(t *testing.T) {
 	c.until("n1 leads again", func() bool { return c.leads("n1") })
 }
 
-// Of more than three voters, any one may be lost at any time: a witness has nothing that its copy
-// does not commit. Here the leader dies when it has been alone with the witness for a moment.
-func TestWitnessBesideACut(t *testing.T) {
+// With more than three voters, any one may fail at any time, because a witness gets no entry unless
+// its copy commits it. Here the leader fails after it has briefly reached only the witness.
+func TestWitnessWithPartition(t *testing.T) {
 	c := newCluster(t, 4, 3, Settings{})
 	c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n4"))
 	c.run(time.Second)
-	c.part("n1", "n4")
+	c.partition("n1", "n4")
 	c.propose("n1", "a", time.Second)
-	c.until("n1 gives up", func() bool { return !c.leads("n1") })
-	c.part("n1")
+	c.until("n1 steps down", func() bool { return !c.leads("n1") })
+	c.partition("n1")
 	c.until("another one leads", func() bool { return c.leader("n1") != "" })
 }
 
-// A node that does not know whether its last configuration is committed may stand if it had a vote
-// before. A learner had none, and a witness would lead without the commands.
-func TestWhoStandsInDoubt(t *testing.T) {
+// A node that does not know whether its latest configuration is committed may campaign if it was a
+// voter before. A learner was not, and a witness would lead without the commands.
+func TestOnlyFormerVotersCampaign(t *testing.T) {
 	for _, kind := range []ChangeKind{AddLearner, AddWitness} {
 		c := newCluster(t, 4, 2, Settings{NoEarlyCommit: true})
 		c.want("n3", nil, c.change("n1", 5*time.Second, kind, "n3"))
-		if kind == AddWitness { // which hears of nothing earlier than the others, unless one is missing
-			c.part("n2")
+		if kind == AddWitness { // a witness gets uncommitted entries only if a voter is down
+			c.partition("n2")
 			c.run(time.Second)
 		}
 		c.changeAlone([]NodeID{"n3"}, AddLearner, "n4")
 		config := func(id NodeID) Index { return c.nodes[id].Status().Configuration.Index }
 		c.until("n3 has another configuration", func() bool { return config("n3") == config("n1") })
-		c.part("n1")
+		c.partition("n1")
 		if c.nodes["n3"].Status().Commit >= config("n3") {
 			t.Error("n3 knows that it is committed")
 		}
 		c.watch = func(m Message) {
-			if _, stands := m.Body.(core.VoteRequest); stands && m.From == "n3" {
-				t.Fatalf("n3 stands after %s", kind)
+			if _, ok := m.Body.(core.VoteRequest); ok && m.From == "n3" {
+				t.Fatalf("n3 campaigns after %s", kind)
 			}
 			// Both voters grant every pre-vote, so only n3 itself can keep it from campaigning.
 			if request, ok := m.Body.(PreVoteRequest); ok && m.From == "n3" {
@@ -538,9 +536,8 @@ func TestWhoStandsInDoubt(t *testing.T) {
 	}
 }
 
-// Of five voters, one may be a witness. So what the leader commits is always on another node that
-// can lead, also if the leader has long been cut off from one, has lost another, and is then lost
-// itself.
+// Only one of five voters may be a witness. So each committed command is on another node that can
+// lead, even if the leader has long been cut off from one voter, has lost another, and then fails.
 func TestOneWitness(t *testing.T) {
 	c := newCluster(t, 5, 3, Settings{})
 	c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n4"))
@@ -560,14 +557,13 @@ func TestOneWitness(t *testing.T) {
 		lose("n3", id)
 	}
 	write()
-	c.part("n1", "n3")
+	c.partition("n1", "n3")
 	c.until("another leads", func() bool { return c.leader("n1", "n3") != "" })
 	c.want("a command", nil, c.propose("n5", "b", 5*time.Second))
 }
 
-// A cluster that had two witnesses before that was forbidden goes on, and can be changed to have
-// one.
-func TestTwoWitnessesOfOld(t *testing.T) {
+// A cluster that an earlier release gave two witnesses still works, and can be reduced to one.
+func TestTwoWitnessesFromEarlierRelease(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	old := Configuration{Index: 1, Voters: c.ids, Witnesses: c.ids[3:]}
 	for i, id := range c.ids {
@@ -578,18 +574,18 @@ func TestTwoWitnessesOfOld(t *testing.T) {
 		c.disks[id] = &disk{saved}
 		c.start(id)
 	}
-	c.until("somebody leads", func() bool { return c.leader() != "" })
+	c.until("a leader is elected", func() bool { return c.leader() != "" })
 	c.want("a command", nil, c.propose("n1", "a", 5*time.Second))
 	c.want("one witness goes", nil, c.change("n1", 5*time.Second, Remove, "n5"))
 	c.want("and does not come back", ErrTooFewVoters, c.change("n1", 5*time.Second, AddWitness, "n5"))
 }
 
-// A node that returns as a witness does not conclude from a log without commands that its own were
-// never executed.
+// A node that rejoins as a witness must not conclude from a log without commands that its own
+// commands were never executed.
 func TestCommandOfFormerVoter(t *testing.T) {
 	c := newCluster(t, 4, 4, Settings{})
 	for _, id := range c.ids[:3] {
-		c.cut[[2]NodeID{id, "n4"}] = true // n4 speaks, and does not hear
+		c.cut[[2]NodeID{id, "n4"}] = true // n4 can send but not receive
 	}
 	end := c.propose("n4", "a", time.Minute)
 	c.until("it is executed", func() bool { return len(c.machine["n1"]) == 1 })
@@ -597,31 +593,31 @@ func TestCommandOfFormerVoter(t *testing.T) {
 	c.want("n4 goes", nil, c.change("n2", 5*time.Second, Remove, "n4"))
 	c.change("n2", 5*time.Second, AddWitness, "n4")
 	c.run(100 * time.Millisecond)
-	c.part()
+	c.partition()
 	c.want("the command", ErrUnknown, end)
 }
 
-// A follower acknowledges to proposers only what it has from the present leader.
+// A follower acknowledges to proposers only entries that it has from the current leader.
 func TestAcknowledgeLeadersLog(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
-	c.part("n2")
+	c.partition("n2")
 	end := c.nodes["n2"].Status().Last
 	e := Entry{Index: end + 1, Term: 1, Command: []byte("x"), Request: core.RequestID{Node: "n4", Seq: 1}}
-	c.tell("n1", "n2", 1, core.AppendRequest{PrevIndex: end, PrevTerm: 1, Entries: []Entry{e}})
-	c.tell("n5", "n2", 1, core.AppendReply{Success: true, Match: end + 1})
+	c.inject("n1", "n2", 1, core.AppendRequest{PrevIndex: end, PrevTerm: 1, Entries: []Entry{e}})
+	c.inject("n5", "n2", 1, core.AppendReply{Success: true, Match: end + 1})
 	c.watch = func(m Message) {
 		if _, ok := m.Body.(core.AppendReply); ok && m.To == "n4" {
-			t.Error("it acknowledges an entry that this leader may not have")
+			t.Error("n2 acknowledged an entry that this leader may not have")
 		}
 	}
-	c.tell("n3", "n2", 2, core.AppendRequest{PrevIndex: end, PrevTerm: 1})
+	c.inject("n3", "n2", 2, core.AppendRequest{PrevIndex: end, PrevTerm: 1})
 	if match := c.nodes["n2"].r.earlyCommit.match; len(match) > 0 {
-		t.Errorf("in another term %v still count", match)
+		t.Errorf("acknowledgements of the old term still count: %v", match)
 	}
 }
 
-// A new leader does not take those for missing that cannot have answered yet. Here only the witness
-// hears it, and it dies at once: the other node with the state must still be able to lead.
+// A new leader does not treat nodes as lagging before they can have replied. Here only the witness
+// receives its messages before it fails, and the other full node must still be able to lead.
 func TestWitnessOfANewLeader(t *testing.T) {
 	c := newCluster(t, 3, 2, Settings{})
 	c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n3"))
@@ -630,13 +626,13 @@ func TestWitnessOfANewLeader(t *testing.T) {
 	c.change("n1", time.Second, Lead, "n2")
 	c.until("n2 leads", func() bool { return c.leads("n2") })
 	c.run(2 * time.Millisecond)
-	c.part("n2")
+	c.partition("n2")
 	c.until("n1 leads a later term", func() bool { s := c.nodes["n1"].Status(); return s.Role == Leader && s.Term > 2 })
 }
 
-// The leader is removed, and one voter is left. What that one has answered, a read at a learner
-// sees, also if the leader has not heard from it.
-func TestReadBesideTheOnlyVoter(t *testing.T) {
+// The leader is being removed, and one voter is left. A read at a learner sees every command that
+// this voter has completed, even if the leader has no acknowledgement from it.
+func TestReadWithOneVoterLeft(t *testing.T) {
 	c := newCluster(t, 3, 2, Settings{NoEarlyCommit: true})
 	c.want("a learner", nil, c.change("n1", time.Second, AddLearner, "n3"))
 	c.run(100 * time.Millisecond)
@@ -661,19 +657,19 @@ func TestReadBesideTheOnlyVoter(t *testing.T) {
 	clear(c.cut)
 	c.want("a read", nil, end)
 	if !slices.Contains(c.machine["n3"], "a") {
-		t.Error("it never does")
+		t.Error("the read at n3 misses the command")
 	}
 }
 
-// A learner that was away when it was removed hears of it when it is back. It cannot stand, but it
-// asks all the same.
+// A learner that was partitioned during its removal learns of it afterwards. It cannot campaign,
+// but it still sends pre-vote requests, and the replies tell it.
 func TestRemovedLearner(t *testing.T) {
 	c := newCluster(t, 4, 3, Settings{})
 	c.want("a learner", nil, c.change("n1", 5*time.Second, AddLearner, "n4"))
 	c.run(time.Second)
-	c.part("n4")
+	c.partition("n4")
 	c.want("it is removed", nil, c.change("n1", 5*time.Second, Remove, "n4"))
 	c.run(5 * time.Second)
-	c.part()
+	c.partition()
 	c.until("it knows that it is no member", func() bool { return !c.nodes["n4"].r.serves() })
 }
