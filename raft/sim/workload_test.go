@@ -148,7 +148,7 @@ func (w *workload) client(n int) {
 	default:
 		w.Propose(id, o, limit, done)
 	}
-	w.After(2*limit, func() { done(sim.Outcome[result]{Err: raft.ErrUnknown}) }) // a crashed node never replies
+	w.After(2*limit, func() { done(sim.Outcome[result]{Err: raft.ErrUnknown}) }) // after a crash
 }
 
 func (w *workload) record(client int, o op, call int64, out sim.Outcome[result]) {
@@ -257,7 +257,7 @@ func (w *workload) readAll(ids []raft.NodeID) {
 		call, o := w.Now(), op{key: key, kind: "read"}
 		w.retry(func(done func(sim.Outcome[result])) {
 			id := ids[w.rng.IntN(len(ids))]
-			if leader := w.Leader(); leader != "" && !w.Serves(id) { // the node has been removed meanwhile
+			if leader := w.Leader(); leader != "" && !w.Serves(id) { // removed meanwhile
 				id = leader
 			}
 			w.Read(id, o, requestTimeout, done)

@@ -1,6 +1,6 @@
 // Command figures prints one row of a Markdown table for each store directory of the official
-// Maelstrom that it is given: the verdict, and the figures that the verdict does not look at. With
-// -header it prints the head of the table first.
+// Maelstrom that it is given: the verdict, and the figures that the verdict ignores. With
+// -header it prints the table header first.
 package main
 
 import (
@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// run is what one test has left behind.
+// run holds the figures of one Maelstrom test.
 type run struct {
 	valid      string
 	okFraction string
@@ -25,8 +25,8 @@ type run struct {
 	invoked, ok   int
 	timeouts      int
 	codes         map[string]int             // by Maelstrom's name of the error
-	latencies     map[string][]time.Duration // of operations that ended ok, by f
-	longestWindow time.Duration              // without a write that ended ok
+	latencies     map[string][]time.Duration // of operations that succeeded, by :f
+	longestWindow time.Duration              // without a successful write
 }
 
 var (
@@ -38,11 +38,11 @@ var (
 )
 
 func main() {
-	header := flag.Bool("header", false, "print the head of the table")
+	header := flag.Bool("header", false, "print the table header")
 	name := flag.String("name", "", "the first column of every row; empty: the directory")
 	flag.Parse()
 	if *header {
-		fmt.Println("| run | verdict | ok-fraction | time-outs | 11 | 13 | read p50 / p99 ms | write p50 / p99 ms | cas p50 / p99 ms |" +
+		fmt.Println("| run | verdict | ok-fraction | timeouts | 11 | 13 | read p50 / p99 ms | write p50 / p99 ms | cas p50 / p99 ms |" +
 			" longest window without an ok write, ms | server messages per invocation / per ok |")
 		fmt.Println("|---|---|---|---|---|---|---|---|---|---|---|")
 	}
@@ -91,7 +91,7 @@ func (r *run) readHistory(history io.Reader) error {
 	for lines.Scan() {
 		m := operation.FindStringSubmatch(lines.Text())
 		if m == nil {
-			continue // the nemesis
+			continue // a nemesis operation
 		}
 		ns, err := strconv.ParseInt(m[1], 10, 64)
 		if err != nil {

@@ -121,7 +121,7 @@ func tryAll(ctx context.Context, root string, bugs []bug) ([]verdict, error) {
 			defer t.remove()
 			for i := range next {
 				verdicts[i] = t.try(ctx, bugs[i])
-				fmt.Fprintln(os.Stderr, verdicts[i].word, bugs[i].name) // progress; the table follows at the end
+				fmt.Fprintln(os.Stderr, verdicts[i].word, bugs[i].name) // progress
 			}
 		})
 	}
