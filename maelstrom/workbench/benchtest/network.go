@@ -189,7 +189,8 @@ func (n *network) start(record *history.Recorder, seed uint64) {
 
 // boot starts a node.
 func (n *network) boot(name string) {
-	others := slices.DeleteFunc(slices.Clone(n.names), func(other string) bool { return other == name })
+	others := slices.DeleteFunc(slices.Clone(n.names),
+		func(other string) bool { return other == name })
 	p := &Peer{Name: name, Others: others, network: n, draws: clock.Stream(n.seed, "node", name)}
 	before := n.peer(name)
 	if before != nil {

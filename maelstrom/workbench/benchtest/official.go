@@ -43,7 +43,8 @@ func Agree(t *testing.T, create func(nodes []string) workload.Workload, all []Of
 					t.Errorf("%s is %v, want %v", name, got, want)
 				}
 			}
-			compare(t, "strict", r.Strict, checker.Reading{Verdict: r.Strict.Verdict, Counts: o.Strict})
+			compare(t, "strict",
+				r.Strict, checker.Reading{Verdict: r.Strict.Verdict, Counts: o.Strict})
 			if valid := r.Strict.Verdict == checker.Valid; valid != (len(o.Strict) == 0) {
 				t.Errorf("strict: %s", r.Strict.Verdict)
 			}

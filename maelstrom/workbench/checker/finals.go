@@ -19,7 +19,8 @@ func (r *Reading) LastAnswers(h *history.History, ops []*history.Op) (indexes []
 				continue
 			}
 			tries = append(tries, op)
-			if op.Outcome == history.OK && (last < 0 || ops[last].Invoked.Index < op.Invoked.Index) {
+			if op.Outcome == history.OK &&
+				(last < 0 || ops[last].Invoked.Index < op.Invoked.Index) {
 				last = i
 			}
 		}
@@ -30,7 +31,8 @@ func (r *Reading) LastAnswers(h *history.History, ops []*history.Op) (indexes []
 				Name: SilentNode, Ops: tries[:1],
 				Meaning: "A node did not reply, although all faults had healed. Is it still " +
 					"waiting for a message that was lost?",
-				Story: []string{fmt.Sprintf("%s was asked %s and never answered", node, times(len(tries)))},
+				Story: []string{fmt.Sprintf("%s was asked %s and never answered",
+					node, times(len(tries)))},
 			})
 		}
 	}

@@ -170,7 +170,8 @@ func (r *Reader) add(e lineEvent, empty func(f string) Operation) error {
 	case e.Type == Invocation:
 		o = pendingOp{&Op{Operation: empty(e.F)}, e.line, e.hasValue}
 		if o.Operation == nil {
-			return fmt.Errorf("f is %q, which is not a function of the workload %s", e.F, r.Workload)
+			return fmt.Errorf("f is %q, which is not a function of the workload %s",
+				e.F, r.Workload)
 		}
 		o.Process, o.Node, o.Phase, o.Invoked = int(e.Process), e.Node, e.Phase, at
 		o.Outcome = Info

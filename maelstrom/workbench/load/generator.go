@@ -112,7 +112,9 @@ func (g *generator) issue(ctx context.Context) {
 
 // wait collects finished threads until the deadline or, with oneIsEnough, until one is free. It
 // returns false if ctx is done.
-func (g *generator) wait(ctx context.Context, timer *time.Timer, until time.Time, oneIsEnough bool) bool {
+func (g *generator) wait(
+	ctx context.Context, timer *time.Timer, until time.Time, oneIsEnough bool,
+) bool {
 	timer.Reset(time.Until(until))
 	for {
 		select {

@@ -42,7 +42,10 @@ type block struct {
 }
 
 func newQuirks(r *Run, choice *rand.Rand) *quirks {
-	q := &quirks{workload: r.workload, nodes: len(r.cluster.Nodes()), threads: r.Threads, choice: choice}
+	q := &quirks{
+		workload: r.workload, nodes: len(r.cluster.Nodes()), threads: r.Threads,
+		choice: choice,
+	}
 	q.shared, _ = r.workload.(Shared)
 	if q.shared == nil {
 		q.draws = []*rand.Rand{clock.Stream(r.Seed, "operations", "")}

@@ -76,7 +76,8 @@ func (c *Client) read(reply []byte, kind string, wanted Fields) error {
 	}
 	for name, text := range got {
 		_, known := wanted[name]
-		known = known || name == "type" || name == "in_reply_to" || name == "msg_id" && isInteger(text)
+		known = known || name == "type" || name == "in_reply_to" ||
+			name == "msg_id" && isInteger(text)
 		if !known {
 			return malformed(reply, kind, wanted,
 				"its %s_ok has the extra or malformed field %.50q", kind, name)
@@ -110,7 +111,8 @@ type Malformed struct {
 }
 
 func (m *Malformed) Error() string {
-	return fmt.Sprintf("%s. The protocol requires: %s. The reply was: %.300s", m.Why, m.Asks, m.Reply)
+	return fmt.Sprintf("%s. The protocol requires: %s. The reply was: %.300s",
+		m.Why, m.Asks, m.Reply)
 }
 
 func malformed(reply []byte, kind string, wanted Fields, why string, args ...any) error {
@@ -119,7 +121,8 @@ func malformed(reply []byte, kind string, wanted Fields, why string, args ...any
 		fields += fmt.Sprintf(", %q", name)
 	}
 	return &Malformed{fmt.Sprintf(why, args...), fmt.Sprintf(
-		`a %s is answered with "type":"%s_ok"%s and "in_reply_to", and optionally an integer "msg_id", and no other field`,
+		`a %s is answered with "type":"%s_ok"%s and "in_reply_to", `+
+			`and optionally an integer "msg_id", and no other field`,
 		kind, kind, fields), reply}
 }
 

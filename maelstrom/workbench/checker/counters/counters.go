@@ -66,7 +66,8 @@ func Check(h *history.History, adds []Add, reads []Read) checker.Result {
 func official(reads []Read, possible sums) checker.Reading {
 	found := checker.Reading{Verdict: checker.Valid}
 	for _, r := range reads {
-		if r.Phase == history.Final && r.Outcome == history.OK && possible.nearest(r.Value) != r.Value {
+		if r.Phase == history.Final && r.Outcome == history.OK &&
+			possible.nearest(r.Value) != r.Value {
 			found.Report(WrongSum, []*history.Op{r.Op}, "%s ends with %d instead of %d",
 				r.Node, r.Value, possible.nearest(r.Value))
 		}
@@ -86,10 +87,12 @@ type strict struct {
 
 func (s *strict) judge() checker.Reading {
 	s.found.Verdict = checker.Unknown
-	s.adds = slices.DeleteFunc(slices.Clone(s.adds), func(a Add) bool { return a.Outcome == history.Fail })
+	s.adds = slices.DeleteFunc(slices.Clone(s.adds),
+		func(a Add) bool { return a.Outcome == history.Fail })
 	s.decrements = slices.ContainsFunc(s.adds, func(a Add) bool { return a.Delta < 0 })
 	s.checkEnd()
-	s.reads = slices.DeleteFunc(slices.Clone(s.reads), func(r Read) bool { return r.Outcome != history.OK })
+	s.reads = slices.DeleteFunc(slices.Clone(s.reads),
+		func(r Read) bool { return r.Outcome != history.OK })
 	s.checkBounds()
 	if !s.decrements {
 		s.checkGrowth()
@@ -133,9 +136,11 @@ func (s *strict) checkSum(r Read, possible sums) {
 	case !s.decrements:
 		name = Lost
 	}
-	story := []string{fmt.Sprintf("%s ends with %d, which is %d too high", r.Node, r.Value, r.Value-nearest)}
+	story := []string{fmt.Sprintf("%s ends with %d, which is %d too high",
+		r.Node, r.Value, r.Value-nearest)}
 	if r.Value < nearest {
-		story[0] = fmt.Sprintf("%s ends with %d, which is %d too low", r.Node, r.Value, nearest-r.Value)
+		story[0] = fmt.Sprintf("%s ends with %d, which is %d too low",
+			r.Node, r.Value, nearest-r.Value)
 	}
 	if twice := fewest(s.adds, r.Value-nearest); twice != nil {
 		story = append(story, fmt.Sprintf("as if adds of %v were counted twice", twice))

@@ -56,7 +56,8 @@ func (a *analysis) findCycles() {
 	}
 	forbidden, all := a.forbiddenClasses()
 	known := func(e edge) bool { return a.inElleGraph(e, all.along|ww|wr|rw) }
-	if a.LikeElle && a.found.Verdict == checker.Valid && !slices.ContainsFunc(a.graph.edges, known) {
+	if a.LikeElle && a.found.Verdict == checker.Valid &&
+		!slices.ContainsFunc(a.graph.edges, known) {
 		a.found.Verdict = checker.Unknown // Elle needs at least one dependency
 	}
 	s.keep(s.components(all))

@@ -80,7 +80,8 @@ func (a *analysis) reportCycle(name string, cycle []edge) {
 			next := (i + 1) % len(cycle)
 			why, label := a.describeEdge(e, i+1, next+1)
 			found.Arrows = append(found.Arrows, checker.Arrow{From: i, To: next, Label: label})
-			found.Story = append(found.Story, fmt.Sprintf("T%d came before T%d: %s", i+1, next+1, why))
+			found.Story = append(found.Story,
+				fmt.Sprintf("T%d came before T%d: %s", i+1, next+1, why))
 		}
 	}
 	a.found.Add(found)
@@ -106,7 +107,8 @@ func (a *analysis) describeEdge(e edge, m, n int) (why, name string) {
 		return fmt.Sprintf("it read key %d, and the %d that T%d %s was not there yet",
 			w.key, w.value, n, wrote), on("rw")
 	case e.reason&wr != 0:
-		return fmt.Sprintf("T%d read the %d in key %d that T%d %s", n, w.value, w.key, m, wrote), on("wr")
+		return fmt.Sprintf("T%d read the %d in key %d that T%d %s",
+			n, w.value, w.key, m, wrote), on("wr")
 	case known && last == w.value:
 		return fmt.Sprintf("both wrote to key %d, and the final value is the %d of T%d",
 			w.key, w.value, n), on("ww")

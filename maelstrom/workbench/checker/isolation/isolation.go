@@ -121,7 +121,9 @@ type update struct {
 }
 
 // mayHaveCommitted reports whether the outcome of a transaction is OK or unknown.
-func (a *analysis) mayHaveCommitted(n int32) bool { return a.transactions[n].Outcome != history.Fail }
+func (a *analysis) mayHaveCommitted(n int32) bool {
+	return a.transactions[n].Outcome != history.Fail
+}
 
 // collectWrites indexes all writes. It returns false if a value was written twice to one key, or if
 // the history mixes lists and registers.

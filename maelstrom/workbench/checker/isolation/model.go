@@ -139,7 +139,8 @@ func (m Model) includes(other Model) bool {
 	}
 	for _, model := range models {
 		if model.name == m {
-			return slices.ContainsFunc(model.weaker, func(o Model) bool { return o.includes(other) })
+			return slices.ContainsFunc(model.weaker,
+				func(o Model) bool { return o.includes(other) })
 		}
 	}
 	return false

@@ -81,7 +81,8 @@ func (a *analysis) collectRead(by, at int32, e expectation) expectation {
 		if e.wrote && !a.LikeElle {
 			report = a.add
 		}
-		report(Internal, []int32{by}, "T1 read %s in key %d, but its own earlier operations imply %s",
+		report(Internal, []int32{by},
+			"T1 read %s in key %d, but its own earlier operations imply %s",
 			formatValues(values), m.Key, formatValues(e.values))
 	}
 	r := read{by, a.resolveWrites(by, at, m.Key, values)}
@@ -179,7 +180,8 @@ func (a *analysis) findWrite(value keyValue) (id int32, known bool) {
 // phantom handles a value that no transaction wrote, in a read of the given length.
 func (a *analysis) phantom(by int32, k *key, value, length int) {
 	if !a.LikeElle {
-		a.report(Phantom, []int32{by}, "T1 read %d in key %d, which no transaction wrote", value, k.name)
+		a.report(Phantom, []int32{by}, "T1 read %d in key %d, which no transaction wrote",
+			value, k.name)
 	} else if length > k.longestPhantom {
 		k.longestPhantom, k.phantomReader = length, by
 	}

@@ -17,12 +17,16 @@ func (r *reading) chart() *checker.Chart {
 	if shown == nil {
 		return nil
 	}
-	sent, polled := checker.Line{Name: "sent", Apart: true}, checker.Line{Name: "polled", Apart: true}
+	sent := checker.Line{Name: "sent", Apart: true}
+	polled := checker.Line{Name: "polled", Apart: true}
 	for _, s := range shown.observations {
 		if len(s.messages) == 0 {
 			continue
 		}
-		p := checker.Point{At: s.Returned.Time, Low: float64(s.messages[0].Offset), High: float64(s.messages[0].Offset)}
+		p := checker.Point{
+			At: s.Returned.Time, Low: float64(s.messages[0].Offset),
+			High: float64(s.messages[0].Offset),
+		}
 		for _, m := range s.messages {
 			p.Low, p.High = min(p.Low, float64(m.Offset)), max(p.High, float64(m.Offset))
 		}

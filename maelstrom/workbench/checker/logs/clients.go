@@ -74,7 +74,8 @@ func (r *reading) checkSend(c *client, op *history.Op, s Send) {
 	offset := offsets[0]
 	if last, ok := c.sent[s.Key]; ok && offset <= last {
 		r.report(NonmonotonicSend, l, offset, []*history.Op{op},
-			"%s appended %s at offset %d of key %s, after an earlier message of the same client at %d",
+			"%s appended %s at offset %d of key %s, "+
+				"after an earlier message of the same client at %d",
 			who(op), s.Value, offset, s.Key, last)
 	}
 	c.sent[s.Key] = offset

@@ -62,7 +62,8 @@ func collect(steps []Step) logs {
 			l := all.of(did.Key)
 			l.value(did.Value).sent = s.Op
 			if s.Outcome == history.OK {
-				l.observations = append(l.observations, observation{s.Op, true, []Message{did.Message}})
+				l.observations = append(l.observations,
+					observation{s.Op, true, []Message{did.Message}})
 				l.place(did.Message)
 			}
 		case Poll:

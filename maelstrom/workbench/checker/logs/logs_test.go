@@ -121,7 +121,7 @@ func TestMessages(t *testing.T) {
 			"a value at two offsets", sent(0, 2).ok(1, assign).ok(1, poll("0a 1a 2b")),
 			"duplicate int-nonmonotonic-poll", "duplicate",
 		},
-		{"nobody polls the last one", sent(0, 1).ok(1, assign).ok(1, poll("0a")), "unseen", "unseen"},
+		{"the last message is never polled", sent(0, 1).ok(1, assign).ok(1, poll("0a")), "unseen", "unseen"},
 		{
 			"a duplicate after an unpolled message",
 			sent(0, 1, 5).ok(1, assign).ok(1, poll("0a 1b 9b")),
@@ -254,7 +254,7 @@ func TestFinalOperations(t *testing.T) {
 			"valid", "valid",
 		},
 		{
-			"a commit that was refused, and one that nobody made",
+			"a commit that was refused, and one that was never made",
 			(&script{}).add(0, history.Fail, history.Load, commit(2)).
 				end(1, list(map[string]int64{"k": 2, "l": 0})),
 			"valid", "phantom-commit unasked-key",

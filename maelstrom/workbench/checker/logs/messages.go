@@ -58,7 +58,8 @@ func (r *reading) checkLoss(l *log, official bool) {
 		offset := v.offsets[0] // never polled, so this is its only offset
 		if offset <= polled {
 			r.report(LostWrite, l, offset, v.ops(),
-				"%s acknowledged %s at offset %d of key %s; it was never polled, but later ones were",
+				"%s acknowledged %s at offset %d of key %s; it was never polled, "+
+					"but later ones were",
 				who(v.sent), v.text, offset, l.key)
 		}
 		if offset > polled || official {
@@ -116,7 +117,8 @@ func (r *reading) checkSilence(steps []Step) {
 	}
 	for _, q := range order {
 		if op := last[q]; op.Outcome != history.OK && op.Code != history.Stopped {
-			r.Report(Silent, []*history.Op{op}, "%s did not answer %.200s: %v", q.node, q.about, op.Code)
+			r.Report(Silent, []*history.Op{op}, "%s did not answer %.200s: %v",
+				q.node, q.about, op.Code)
 		}
 	}
 }

@@ -60,7 +60,8 @@ func (l *log) quote(offset int64, about []*history.Op) *checker.Table {
 			values = append(values, short(v.text))
 		}
 		t.Head = append(t.Head, fmt.Sprint(o))
-		whole.Cells = append(whole.Cells, checker.Cell{Text: strings.Join(values, " or "), Wrong: len(values) > 1})
+		whole.Cells = append(whole.Cells,
+			checker.Cell{Text: strings.Join(values, " or "), Wrong: len(values) > 1})
 	}
 	t.Rows = []checker.Row{whole}
 	others := 0
@@ -103,7 +104,8 @@ func (s observation) quote(messages []Message, offsets []int64, wanted int64) ch
 	if s.sent {
 		did = "appended"
 	}
-	row := checker.Row{Name: fmt.Sprintf("%v: %s %s", s.Returned.Time.Round(time.Millisecond), who(s.Op), did)}
+	row := checker.Row{Name: fmt.Sprintf("%v: %s %s",
+		s.Returned.Time.Round(time.Millisecond), who(s.Op), did)}
 	for _, offset := range offsets {
 		var values []string
 		before, after := false, false

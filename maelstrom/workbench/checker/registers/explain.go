@@ -35,7 +35,8 @@ func explain(key int, ops []*Access, rd reading) checker.Anomaly {
 	if start < 0 {
 		found.Story = append(found.Story, fmt.Sprintf("key %d, from its first operation on:", key))
 	} else {
-		found.Story = append(found.Story, fmt.Sprintf("key %d, whatever its value was before:", key))
+		found.Story = append(found.Story,
+			fmt.Sprintf("key %d, whatever its value was before:", key))
 	}
 	if left := len(shown) - explainLines; left > 0 {
 		found.Story = append(found.Story, fmt.Sprintf("(%d earlier operations)", left))
@@ -68,7 +69,9 @@ func shownOps(p *problem) []*Access {
 	for _, k := range p.known {
 		shown = append(shown, k.Input.(step).access)
 	}
-	slices.SortFunc(shown, func(a, b *Access) int { return a.Op.Invoked.Index - b.Op.Invoked.Index })
+	slices.SortFunc(shown, func(a, b *Access) int {
+		return a.Op.Invoked.Index - b.Op.Invoked.Index
+	})
 	return shown
 }
 
@@ -137,7 +140,10 @@ func (p *problem) draw() string {
 	for _, o := range p.unknown {
 		ops = append(ops, porcupine.Operation{
 			ClientId: -1 - len(ops), Call: int64(o.Op.Invoked.Index), Return: last + 1,
-			Input: step{act: actNothing, invoked: o.Op.Invoked.Index, returned: math.MaxInt, access: o},
+			Input: step{
+				act: actNothing, invoked: o.Op.Invoked.Index, returned: math.MaxInt,
+				access: o,
+			},
 		})
 	}
 	// porcupine draws one line per client. An unknown operation overlaps the later operations of

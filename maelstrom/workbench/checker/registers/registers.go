@@ -167,7 +167,8 @@ func (w window) problem(ops []*Access, rd reading) *problem {
 	for _, o := range ops {
 		switch {
 		case o.Op.Invoked.Index > w.end:
-		case o.Op.Outcome == history.Info || o.Op.Returned.Index > w.end || (o.Op.Invoked.Index < w.start && o.Op.Returned.Index >= w.start):
+		case o.Op.Outcome == history.Info || o.Op.Returned.Index > w.end ||
+			(o.Op.Invoked.Index < w.start && o.Op.Returned.Index >= w.start):
 			p.addUnknown(o, kinds)
 		case o.Op.Invoked.Index >= w.start:
 			p.addKnown(o, rd)
@@ -183,7 +184,11 @@ func (p *problem) addKnown(o *Access, rd reading) {
 		return
 	}
 	p.known = append(p.known, porcupine.Operation{
-		ClientId: o.Op.Process, Input: step{act: act, from: from, to: to, invoked: o.Op.Invoked.Index, returned: o.Op.Returned.Index, access: o},
+		ClientId: o.Op.Process,
+		Input: step{
+			act: act, from: from, to: to,
+			invoked: o.Op.Invoked.Index, returned: o.Op.Returned.Index, access: o,
+		},
 		Call: int64(o.Op.Invoked.Index), Return: int64(o.Op.Returned.Index),
 	})
 }

@@ -178,7 +178,9 @@ func (p *pooled) judge(noun string) (found checker.Reading, figures []checker.Fi
 	if found.Verdict != checker.Invalid && len(latencies) > 0 {
 		found.Verdict = checker.Valid
 	}
-	count := func(name string, n int) { figures = append(figures, checker.Figure{Name: name, Value: float64(n)}) }
+	count := func(name string, n int) {
+		figures = append(figures, checker.Figure{Name: name, Value: float64(n)})
+	}
 	count(Attempts, len(p.elements))
 	count(StableCount, len(latencies))
 	count(LostCount, lost)

@@ -44,7 +44,8 @@ const (
 func Check(h *history.History, noun string, adds []Add, reads []Read) checker.Result {
 	slices.SortFunc(adds, func(a, b Add) int { return a.Invoked.Index - b.Invoked.Index })
 	slices.SortFunc(reads, byInvocation)
-	answered := slices.DeleteFunc(slices.Clone(reads), func(r Read) bool { return r.Outcome != history.OK })
+	answered := slices.DeleteFunc(slices.Clone(reads),
+		func(r Read) bool { return r.Outcome != history.OK })
 	official, figures := pool(noun, adds, answered)
 	figures = append(figures, density(h, answered)...)
 	s := strict{History: h, noun: noun, adds: adds, reads: answered, all: reads}
@@ -62,7 +63,8 @@ func Check(h *history.History, noun string, adds []Add, reads []Read) checker.Re
 const ReadDensity = "reads of a node per second"
 
 func density(h *history.History, reads []Read) []checker.Figure {
-	reads = slices.DeleteFunc(slices.Clone(reads), func(r Read) bool { return r.Phase == history.Final })
+	reads = slices.DeleteFunc(slices.Clone(reads),
+		func(r Read) bool { return r.Phase == history.Final })
 	if len(reads) < 2 || len(h.Nodes) == 0 {
 		return nil
 	}

@@ -36,7 +36,9 @@ func (s *strict) judge() checker.Reading {
 }
 
 // report counts an anomaly for each element, and describes the first few.
-func (s *strict) report(name string, elements history.Ranges, story func(element int) checker.Anomaly) {
+func (s *strict) report(
+	name string, elements history.Ranges, story func(element int) checker.Anomaly,
+) {
 	left := elements.Len()
 	for e := range elements.All() {
 		if s.found.Counts[name] >= checker.MaxExamples {
@@ -108,15 +110,17 @@ func (s *strict) checkRead(r Read, given history.Ranges, old *reported) {
 		s.found.Add(checker.Anomaly{
 			Name: Phantom, Ops: []*history.Op{r.Op},
 			Meaning: "A read returned a non-integer, but clients add only integers.",
-			Story:   []string{fmt.Sprintf("%s returns %s%s", r.Node, r.Foreign[0], s.asText(r.Foreign[0]))},
+			Story: []string{fmt.Sprintf("%s returns %s%s",
+				r.Node, r.Foreign[0], s.asText(r.Foreign[0]))},
 		})
 	}
 	phantoms, duplicates := r.Elements.Minus(given).Minus(old.phantoms), r.Twice.Minus(old.duplicates)
 	s.report(Phantom, phantoms, func(e int) checker.Anomaly { return s.phantom(r, e) })
 	s.report(Duplicate, duplicates, func(e int) checker.Anomaly {
 		return checker.Anomaly{
-			Ops:   []*history.Op{r.Op},
-			Story: []string{fmt.Sprintf("%s returns %s %d more than once at %v", r.Node, s.noun, e, ms(r.Returned))},
+			Ops: []*history.Op{r.Op},
+			Story: []string{fmt.Sprintf("%s returns %s %d more than once at %v",
+				r.Node, s.noun, e, ms(r.Returned))},
 		}
 	})
 	old.phantoms, old.duplicates = old.phantoms.Plus(phantoms), old.duplicates.Plus(duplicates)
@@ -163,10 +167,14 @@ func (s *strict) checkMonotonic(reads []Read) {
 		}
 		gone := had.Minus(r.Elements)
 		s.report(Forgotten, gone, func(e int) checker.Anomaly {
-			earlier := reads[slices.IndexFunc(reads, func(r Read) bool { return r.Elements.Has(e) })]
-			return checker.Anomaly{Ops: []*history.Op{earlier.Op, r.Op}, Story: []string{fmt.Sprintf(
-				"%s has %s %d at %v, but no longer at %v",
-				r.Node, s.noun, e, ms(earlier.Returned), ms(r.Invoked))}}
+			earlier := reads[slices.IndexFunc(reads,
+				func(r Read) bool { return r.Elements.Has(e) })]
+			return checker.Anomaly{
+				Ops: []*history.Op{earlier.Op, r.Op},
+				Story: []string{fmt.Sprintf(
+					"%s has %s %d at %v, but no longer at %v",
+					r.Node, s.noun, e, ms(earlier.Returned), ms(r.Invoked))},
+			}
 		})
 		had = had.Minus(gone)
 	}
@@ -221,7 +229,8 @@ const propagationTime = time.Second
 func (s *strict) faultFree(elements history.Ranges) history.Ranges {
 	var matching []int
 	for _, a := range s.adds {
-		if a.Outcome == history.OK && elements.Has(a.Element) && s.Calm(a.Returned, propagationTime) {
+		if a.Outcome == history.OK && elements.Has(a.Element) &&
+			s.Calm(a.Returned, propagationTime) {
 			matching = append(matching, a.Element)
 		}
 	}
@@ -243,7 +252,8 @@ func (s *strict) lost(element int, last []Read) checker.Anomaly {
 			a.Ops = append(a.Ops, r.Op)
 		}
 	}
-	a.Story = []string{fmt.Sprintf("%s acknowledged %s %d at %v", add.Node, s.noun, element, ms(add.Returned))}
+	a.Story = []string{fmt.Sprintf("%s acknowledged %s %d at %v",
+		add.Node, s.noun, element, ms(add.Returned))}
 	cut := slices.DeleteFunc(s.Apart(add.Node, add.Returned), func(node string) bool {
 		return !slices.Contains(lacking, node)
 	})
@@ -252,7 +262,8 @@ func (s *strict) lost(element int, last []Read) checker.Anomaly {
 	}
 	for _, kill := range s.Kills(add.Node) {
 		if kill.Index > add.Returned.Index && len(lacking) == len(last) {
-			a.Story = append(a.Story, fmt.Sprintf("%s was killed at %v", add.Node, ms(kill)), "no node had it at the end")
+			a.Story = append(a.Story, fmt.Sprintf("%s was killed at %v", add.Node, ms(kill)),
+				"no node had it at the end")
 			return a
 		}
 	}
@@ -269,7 +280,8 @@ func (s *strict) describeMissing(a *checker.Anomaly, add Add, lacking []string) 
 		})
 	}
 	killed := func(node string) bool { return len(s.Kills(node)) > 0 }
-	forgetful := slices.DeleteFunc(slices.Clone(lacking), func(node string) bool { return !knew(node) })
+	forgetful := slices.DeleteFunc(slices.Clone(lacking),
+		func(node string) bool { return !knew(node) })
 	without := slices.DeleteFunc(lacking, knew)
 	if len(forgetful) > 0 {
 		a.Story = append(a.Story, list(forgetful)+" had it earlier, but not in the final read")

@@ -37,7 +37,8 @@ func (s *strict) whoLacks(lost history.Ranges, last []Read) *checker.Table {
 		}
 		t.Rows = append(t.Rows, row)
 	}
-	slices.SortStableFunc(t.Rows, func(a, b checker.Row) int { return lacks[b.Name] - lacks[a.Name] })
+	slices.SortStableFunc(t.Rows,
+		func(a, b checker.Row) int { return lacks[b.Name] - lacks[a.Name] })
 	t.Rows = slices.Insert(t.Rows, 0, given)
 	return t
 }

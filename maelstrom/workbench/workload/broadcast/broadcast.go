@@ -131,7 +131,8 @@ func nameNeighbours(h *history.History, anomalies []checker.Anomaly) {
 		}
 		node := a.Ops[0].Node
 		a.Story = append(a.Story,
-			fmt.Sprintf("%s has these neighbours (--topology %s): %s", node, name, strings.Join(links[node], ", ")))
+			fmt.Sprintf("%s has these neighbours (--topology %s): %s",
+				node, name, strings.Join(links[node], ", ")))
 		anomalies[i].Story = append(a.Story, unusedLinks(h.Nodes, links, talk, a.Ops[1:])...)
 	}
 }
@@ -141,19 +142,25 @@ const maxUnusedLinks = 3
 
 // unusedLinks describes the links on which a node that has the message never sent a request to a
 // neighbour that lacks it. It returns nil if the nodes use a topology of their own.
-func unusedLinks(nodes []string, links, talk map[string][]string, lacking []*history.Op) (steps []string) {
+func unusedLinks(
+	nodes []string, links, talk map[string][]string, lacking []*history.Op,
+) (steps []string) {
 	lacks := func(node string) bool {
-		return slices.ContainsFunc(lacking, func(read *history.Op) bool { return read.Node == node })
+		return slices.ContainsFunc(lacking,
+			func(read *history.Op) bool { return read.Node == node })
 	}
 	for node, to := range talk {
-		if slices.ContainsFunc(to, func(other string) bool { return !slices.Contains(links[node], other) }) {
+		if slices.ContainsFunc(to,
+			func(other string) bool { return !slices.Contains(links[node], other) }) {
 			return nil
 		}
 	}
 	for _, node := range nodes {
 		for _, other := range links[node] {
-			if len(talk) > 0 && len(steps) < maxUnusedLinks && !lacks(node) && lacks(other) && !slices.Contains(talk[node], other) {
-				steps = append(steps, fmt.Sprintf("%s never sent its neighbour %s anything but replies", node, other))
+			if len(talk) > 0 && len(steps) < maxUnusedLinks && !lacks(node) && lacks(other) &&
+				!slices.Contains(talk[node], other) {
+				steps = append(steps,
+					fmt.Sprintf("%s never sent its neighbour %s anything but replies", node, other))
 			}
 		}
 	}
@@ -184,7 +191,7 @@ func (w *Workload) Help() workload.Help {
 			{Type: "broadcast", Means: "Store the message and deliver it to all other nodes."},
 			{
 				Type:   "read",
-				Means:  "Return all stored messages, each once, in any order; [] if there are none.",
+				Means:  "Return all messages, each once, in any order; [] if there are none.",
 				Answer: workload.Fields{"messages": []int{1000}},
 			},
 		},

@@ -40,7 +40,10 @@ func (r *Read) Entry() history.Entry {
 func (r *Read) Invoke(ctx context.Context, client *workload.Client) error {
 	err := client.Call(ctx, "read", nil, workload.Fields{"value": &r.Value})
 	if err == nil && r.Value == nil {
-		return &workload.Malformed{Why: "its read_ok has null as its value", Asks: "the value of a counter is an integer"}
+		return &workload.Malformed{
+			Why:  "its read_ok has null as its value",
+			Asks: "the value of a counter is an integer",
+		}
 	}
 	return err
 }

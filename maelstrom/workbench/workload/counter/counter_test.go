@@ -258,7 +258,8 @@ func TestCounterFallsOnlyWithQuirksOfSeqKV(t *testing.T) {
 	for seed := range short.Runs[uint64](3) {
 		for _, quirks := range []bool{false, true} {
 			w := benchtest.Weather{Delay: time.Millisecond, Quirks: quirks}
-			cluster := benchtest.NewCluster(80, w, storeDefects{trusts: true}.start) // so that each node writes rarely
+			// With this many nodes, each one writes rarely.
+			cluster := benchtest.NewCluster(80, w, storeDefects{trusts: true}.start)
 			create := func([]string) workload.Workload { return counter.New(false) }
 			r := benchtest.Judge(t, cluster, create, load.Options{
 				Workload: "g-counter", Seed: seed, Operations: 1000, Threads: 80, Gap: 10 * time.Millisecond,

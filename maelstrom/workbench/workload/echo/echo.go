@@ -55,7 +55,8 @@ func (t *Texts) UnmarshalJSON(text []byte) error {
 func (e *Echo) Entry() history.Entry { return history.Entry{F: "echo", Value: &e.Texts} }
 
 func (e *Echo) Invoke(ctx context.Context, client *workload.Client) error {
-	return client.Call(ctx, "echo", workload.Fields{"echo": e.Sent}, workload.Fields{"echo": &e.Back})
+	return client.Call(ctx, "echo",
+		workload.Fields{"echo": e.Sent}, workload.Fields{"echo": &e.Back})
 }
 
 // Empty implements workload.Workload.
@@ -90,15 +91,21 @@ var meanings = map[string]string{
 
 // Check requires that each reply has the payload of its request.
 func (w *Workload) Check(h *history.History) checker.Result {
-	r := checker.Result{Official: checker.Reading{Verdict: checker.Valid}, Strict: checker.Reading{Verdict: checker.Valid}}
+	r := checker.Result{
+		Official: checker.Reading{Verdict: checker.Valid},
+		Strict:   checker.Reading{Verdict: checker.Valid},
+	}
 	for _, op := range h.Ops {
 		ops, texts := []*history.Op{op}, op.Operation.(*Echo).Texts
 		switch {
 		case op.Outcome == history.Fail:
-			r.Official.Report(Refused, ops, "%s answered %s with error %v", op.Node, texts.Sent, op.Code)
-		case op.Outcome == history.OK && history.Canonical(texts.Sent) != history.Canonical(texts.Back):
+			r.Official.Report(Refused, ops, "%s answered %s with error %v",
+				op.Node, texts.Sent, op.Code)
+		case op.Outcome == history.OK &&
+			history.Canonical(texts.Sent) != history.Canonical(texts.Back):
 			for _, reading := range []*checker.Reading{&r.Official, &r.Strict} {
-				reading.Report(Different, ops, "%s answered %s with %.200s", op.Node, texts.Sent, texts.Back)
+				reading.Report(Different, ops, "%s answered %s with %.200s",
+					op.Node, texts.Sent, texts.Back)
 			}
 		}
 	}
@@ -111,7 +118,10 @@ func (w *Workload) Help() workload.Help {
 	return workload.Help{
 		About: "A node sends back the payload of each request.",
 		Requests: []workload.Request{
-			{Type: "echo", Means: `Send back what is in "echo".`, Answer: workload.Fields{"echo": text}},
+			{
+				Type: "echo", Means: `Send back what is in "echo".`,
+				Answer: workload.Fields{"echo": text},
+			},
 		},
 		Examples: []workload.Operation{&Echo{Texts{Sent: text}}},
 	}

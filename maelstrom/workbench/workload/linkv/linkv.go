@@ -73,7 +73,8 @@ func (w *Write) Entry() history.Entry { return history.Entry{F: "write", Value: 
 func (c *CAS) Entry() history.Entry { return history.Entry{F: "cas", Value: &c.Pair} }
 
 func (r *Read) Invoke(ctx context.Context, client *workload.Client) error {
-	return client.Call(ctx, "read", workload.Fields{"key": r.Key}, workload.Fields{"value": &r.Value})
+	return client.Call(ctx, "read",
+		workload.Fields{"key": r.Key}, workload.Fields{"value": &r.Value})
 }
 
 func (w *Write) Invoke(ctx context.Context, client *workload.Client) error {
@@ -185,7 +186,9 @@ func (w *Workload) Help() workload.Help {
 			},
 		},
 		Examples: []workload.Operation{
-			&Write{Pair{0, json.RawMessage("1")}}, &CAS{Pair{0, json.RawMessage("[1,2]")}}, &Read{Pair{Key: 0}},
+			&Write{Pair{0, json.RawMessage("1")}},
+			&CAS{Pair{0, json.RawMessage("[1,2]")}},
+			&Read{Pair{Key: 0}},
 		},
 	}
 }

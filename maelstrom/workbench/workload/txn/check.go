@@ -74,7 +74,8 @@ func finalReads(all []isolation.Transaction) map[int][]finalRead {
 			continue
 		}
 		for _, m := range t.MicroOps {
-			others := slices.DeleteFunc(ends[m.Key], func(e finalRead) bool { return e.op.Node == t.Node })
+			others := slices.DeleteFunc(ends[m.Key],
+				func(e finalRead) bool { return e.op.Node == t.Node })
 			ends[m.Key] = append(others, finalRead{t.Op, m.Value})
 		}
 	}
@@ -101,7 +102,10 @@ func compare(r *checker.Reading, key int, ends []finalRead) {
 			one, two := isolation.Show(other.value), isolation.Show(e.value)
 			r.Add(checker.Anomaly{
 				Name: Disagree, Ops: []*history.Op{other.op, e.op},
-				Captions: []string{fmt.Sprintf("key %d is %s", key, one), fmt.Sprintf("key %d is %s", key, two)},
+				Captions: []string{
+					fmt.Sprintf("key %d is %s", key, one),
+					fmt.Sprintf("key %d is %s", key, two),
+				},
 				Story: []string{
 					fmt.Sprintf("at the end, key %d is %s at %s and %s at %s",
 						key, one, other.op.Node, two, e.op.Node),
@@ -130,8 +134,8 @@ func reportLost(r *checker.Reading, load []isolation.Transaction, ends map[int][
 	for _, t := range load {
 		for _, m := range t.MicroOps {
 			value, isWrite := m.Value.(int)
-			if t.Outcome != history.OK || m.F == isolation.Read || !isWrite || len(ends[m.Key]) == 0 ||
-				written[m.Key] || seen[place{m.Key, value}] {
+			if t.Outcome != history.OK || m.F == isolation.Read || !isWrite ||
+				len(ends[m.Key]) == 0 || written[m.Key] || seen[place{m.Key, value}] {
 				continue
 			}
 			r.Report(LostWrite, []*history.Op{t.Op},

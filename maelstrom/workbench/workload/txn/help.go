@@ -18,7 +18,10 @@ func (w *Workload) Help() workload.Help {
 		before = []int{5, 6}
 	}
 	transaction := w.empty()
-	transaction.MicroOps = []isolation.MicroOp{{F: isolation.Read, Key: 3}, {F: w.write, Key: 3, Value: 7}}
+	transaction.MicroOps = []isolation.MicroOp{
+		{F: isolation.Read, Key: 3},
+		{F: w.write, Key: 3, Value: 7},
+	}
 	return workload.Help{
 		About: about,
 		Requests: []workload.Request{{

@@ -25,7 +25,8 @@ func Meanings(own map[string]string) map[string]string {
 	}
 	for name, meaning := range all {
 		if models := isolation.RuledOut(name); len(models) > 0 {
-			all[name] = fmt.Sprintf("%s (Forbidden by %s and all stronger models.)", meaning, join(models))
+			all[name] = fmt.Sprintf("%s (Forbidden by %s and all stronger models.)",
+				meaning, join(models))
 		}
 	}
 	all[Disagree] = "Nodes have different values, although all faults have healed. Does each " +

@@ -116,7 +116,8 @@ func describe(h *history.History, id string, ops []*history.Op) (story []string)
 		}
 	}
 	for i, op := range ops[:min(len(ops), maxShown)] {
-		line := fmt.Sprintf("%s returned %.50s at %v", op.Node, id, op.Returned.Time.Round(time.Millisecond))
+		line := fmt.Sprintf("%s returned %.50s at %v",
+			op.Node, id, op.Returned.Time.Round(time.Millisecond))
 		switch first := ops[0]; {
 		case i == 0:
 		case op.Node == first.Node && incarnations[i] != incarnations[0]:
