@@ -186,7 +186,9 @@ func readHistory(file string, opts CheckOptions) (*history.History, workload.Wor
 	}
 	w := newWorkload(o, 0).Workload
 	if w == nil {
-		return nil, nil, &FileError{File: file, Err: fmt.Errorf("unknown workload: set --workload to one of %s", strings.Join(workloadNames, ", "))}
+		err := fmt.Errorf("unknown workload %.50q: set --workload to one of %s",
+			o.Workload, strings.Join(workloadNames, ", "))
+		return nil, nil, &FileError{File: file, Err: err}
 	}
 	r.Workload = o.Workload
 	h, err := r.Read(w.Empty)
@@ -200,7 +202,11 @@ func readHistory(file string, opts CheckOptions) (*history.History, workload.Wor
 // Text returns the report on a history.
 func (h CheckedHistory) Text(quirks bool) string {
 	var b strings.Builder
-	plain.Fprintf(&b, "%s: %d operations\n", h.File, h.Operations.Total)
+	noun := "operations"
+	if h.Operations.Total == 1 {
+		noun = "operation"
+	}
+	plain.Fprintf(&b, "%s: %d %s\n", h.File, h.Operations.Total, noun)
 	if h.Operations.Total > 0 {
 		report.WriteCounts(&b, h.Operations, h.ByFunction)
 	}

@@ -131,7 +131,7 @@ func TestCheckReports(t *testing.T) {
 			"Checker: anomalies found\n", "write 2: ok", "read 1: ok",
 		}},
 		{"no success", CheckOptions{Files: []string{useless}}, ExitInvalid, report.LineInvalid, []string{
-			"Checker: no anomalies found\n", "none of 1 cas operations succeeded",
+			"Checker: no anomalies found\n", "no cas operation succeeded (1 tried)",
 		}},
 		{"nothing", CheckOptions{Files: []string{empty}}, ExitUnknown, report.LineUnknown, []string{"no operation was issued"}},
 		{"the worst counts", CheckOptions{Files: []string{valid, stale, empty}}, ExitInvalid, report.LineInvalid, []string{valid, stale, empty}},
@@ -226,5 +226,20 @@ func TestCrashesDoNotCountAgainstAvailability(t *testing.T) {
 	j.checkAvailability(append(ops, &history.Op{Operation: &kafka.Poll{}, Outcome: history.Fail}), 1, false)
 	if j.strict != checker.Invalid || len(j.reasons) != 1 {
 		t.Errorf("a poll failed: %+v", j)
+	}
+}
+
+func TestCheckNamesCountAndUnknownWorkload(t *testing.T) {
+	t.Parallel()
+	opts := CheckOptions{Files: []string{script(t, "A write 1;A ok")}}
+	var out bytes.Buffer
+	_, err := Check(t.Context(), opts, &out)
+	if err != nil || !strings.Contains(out.String(), ": 1 operation\n") {
+		t.Errorf("%v\n%s", err, out.String())
+	}
+	opts.Workload = "linkv"
+	_, err = Check(t.Context(), opts, io.Discard)
+	if err == nil || !strings.Contains(err.Error(), `unknown workload "linkv"`) {
+		t.Errorf("the error does not name the workload: %v", err)
 	}
 }

@@ -92,8 +92,8 @@ func checkStats(ops []*history.Op) (checker.Verdict, string) {
 	}
 	for _, f := range slices.Sorted(maps.Keys(tried)) {
 		if done[f] == 0 && f != crash {
-			return checker.Invalid, fmt.Sprintf("none of %d %s operations succeeded: %s",
-				tried[f], f, workload.Trouble(first[f]))
+			return checker.Invalid, fmt.Sprintf("no %s operation succeeded (%d tried): %s",
+				f, tried[f], workload.Trouble(first[f]))
 		}
 	}
 	return checker.Valid, ""
