@@ -44,7 +44,7 @@ func TestToys(t *testing.T) {
 		{"extra-field", checker.Invalid, checker.Invalid, `malformed field "extra"`},
 		{"missing-value", checker.Invalid, checker.Valid, "no value"},
 		{"mute", checker.Invalid, checker.Invalid, "none of"},
-		{"spoof", checker.Invalid, checker.Valid, "the node's own id. Maelstrom puts up with it"},
+		{"spoof", checker.Invalid, checker.Valid, "the node's own id. Maelstrom tolerates this"},
 	} {
 		for _, quirks := range short.Some([]bool{false, true}) {
 			for seed := range *toySeeds {

@@ -129,7 +129,7 @@ func (j *judgement) addStoredRun(run *storedRun, h *history.History, otherModels
 			j.reasons = append(j.reasons, why)
 		}
 	}
-	// Histories of the releases have no seal, so only this count shows that whole lines are missing.
+	// Histories of earlier releases have no checksum, so only this count reveals missing lines.
 	if want := run.operations(); len(h.Ops) < want && h.Incomplete == "" {
 		j.add(checker.Unknown, fmt.Sprintf("the history is incomplete: it has %d operations, "+
 			"and %s counts %d", len(h.Ops), resultsFile, want))

@@ -22,12 +22,12 @@ import (
 const (
 	// initLimit is how long a node may take to answer init, as in Maelstrom.
 	initLimit = 10 * time.Second
-	// weighPeriod is the time between two looks at a node's memory.
-	weighPeriod = 500 * time.Millisecond
+	// memoryPeriod is the interval between checks of a node's memory use.
+	memoryPeriod = 500 * time.Millisecond
 )
 
-// Cluster is a set of running nodes and the network between them. Everything
-// it starts ends with stop.
+// Cluster is a set of running nodes and the network between them. Stop ends every process and
+// goroutine that it started.
 type Cluster struct {
 	Config
 	Net    *network.Network
@@ -38,32 +38,32 @@ type Cluster struct {
 	lines    budget
 
 	mu    sync.Mutex
-	procs map[string]*process      // the latest of each node
-	spent map[string]time.Duration // processor time of the others, by node
+	procs map[string]*process      // the latest process of each node
+	spent map[string]time.Duration // CPU time of each node's earlier processes
 }
 
-// Config is what startCluster needs.
+// Config configures Start.
 type Config struct {
 	Nodes   []string
 	Launch  Launcher
 	Args    []string // for every node
 	Network network.Config
-	Watch   *clock.Watch // nobody is overdue while the bench stands still
+	Watch   *clock.Watch // excludes pauses of the bench from timeouts
 	// LogDir gets what nodes print on stderr, up to LogLimit bytes of each.
 	LogDir   string
 	LogLimit int64
-	// DataFlag is how a node is told its directory in dataDir, and runFlag how it is told the name
-	// of the run, if it wants to know.
+	// If DataFlag is set, each node gets that flag with its own directory in DataDir. If RunFlag is
+	// set, each node gets that flag with Run, the name of the test run.
 	DataFlag, DataDir string
 	RunFlag, Run      string
-	// InitLimit is how long a node may take to answer init; 0 is as long as in Maelstrom.
+	// InitLimit is the timeout for init. 0 means Maelstrom's, 10 s.
 	InitLimit time.Duration
-	// MaxRSS is how many bytes of memory a node may use; 0 is any number.
+	// MaxRSS limits a node's resident memory in bytes. 0 means no limit.
 	MaxRSS int64
 	Stderr io.Writer                 // receives nodes' stderr, or nil
 	Fail   func(error)               // called with a *CrashError or a *Violation; the first one counts
-	Note   func(*protocol.Violation) // takes down a violation, whatever comes of it
-	Warn   func(string)              // tells the user something that does not end the test
+	Note   func(*protocol.Violation) // records every violation, fatal or not
+	Warn   func(string)              // prints a warning that does not end the test
 }
 
 // Start starts all nodes in parallel and initialises them. On an error
@@ -84,8 +84,8 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
-// startAll starts all nodes, and gives up all of them with the first that fails: what is wrong with
-// one is wrong with all, and need not be said twice.
+// startAll starts all nodes. The first failure cancels the others, because they run the same
+// program and would repeat the error.
 func (c *Cluster) startAll() error {
 	ctx, fail := context.WithCancelCause(c.Ctx)
 	defer fail(nil)
@@ -105,8 +105,8 @@ func (c *Cluster) startAll() error {
 	return context.Cause(ctx)
 }
 
-// Restart starts the process of a node that has none, and what serves it. What the node needs to
-// know from before it must find on its disk.
+// Restart starts a process, and its goroutines, for a node that is not running. It does not send
+// init. The node keeps only the state that it stored on disk.
 func (c *Cluster) Restart(id string) error {
 	args, err := c.argsFor(id)
 	if err != nil {
@@ -122,15 +122,16 @@ func (c *Cluster) Restart(id string) error {
 	}
 	c.procs[id] = p
 	c.mu.Unlock()
-	p.servants.Go(func() { c.Net.Feed(p.ctx, id, c.Net.Inbox(id), p) })
-	p.servants.Go(func() { p.log.read(p.Stderr) })
-	p.servants.Go(func() { c.readNode(p) })
-	p.servants.Go(func() { p.watch(c.Fail) })
-	p.servants.Go(func() { c.weigh(p) })
+	p.workers.Go(func() { c.Net.Feed(p.ctx, id, c.Net.Inbox(id), p) })
+	p.workers.Go(func() { p.log.read(p.Stderr) })
+	p.workers.Go(func() { c.readNode(p) })
+	p.workers.Go(func() { p.watch(c.Fail) })
+	p.workers.Go(func() { c.watchMemory(p) })
 	return nil
 }
 
-// service lets nodes use one of Maelstrom's services, and judges what they ask of it.
+// service adapts one of Maelstrom's services to the network, and reports invalid requests as
+// violations.
 func (c *Cluster) service(s *services.Service) network.Service {
 	return func(client string, body []byte) ([]byte, int) {
 		a := s.Answer(client, body)
@@ -141,8 +142,8 @@ func (c *Cluster) service(s *services.Service) network.Service {
 	}
 }
 
-// argsFor adds to the arguments the name of the run and a data directory of the node's own, if
-// there are flags for them.
+// argsFor returns a node's arguments, including RunFlag and DataFlag if they are set. It creates
+// the data directory.
 func (c *Cluster) argsFor(id string) ([]string, error) {
 	args := slices.Clone(c.Args)
 	if c.RunFlag != "" {
@@ -151,17 +152,17 @@ func (c *Cluster) argsFor(id string) ([]string, error) {
 	if c.DataFlag == "" {
 		return args, nil
 	}
-	dir, err := filepath.Abs(filepath.Join(c.DataDir, id)) // nodes run in a directory of their own
+	dir, err := filepath.Abs(filepath.Join(c.DataDir, id)) // nodes have another working directory
 	if err != nil {
 		return nil, err
 	}
 	return append(args, c.DataFlag, dir), os.MkdirAll(dir, 0o755)
 }
 
-// Kill ends a node as a power cut would, if it is running.
+// Kill kills a node without warning, if it is running.
 func (c *Cluster) Kill(id string) { c.process(id).stop() }
 
-// Pause stops a node without its noticing, or lets it go on.
+// Pause suspends or resumes a node.
 func (c *Cluster) Pause(id string, paused bool) {
 	if p := c.process(id); p.ctx.Err() == nil {
 		p.Pause(paused)
@@ -174,8 +175,8 @@ func (c *Cluster) process(id string) *process {
 	return c.procs[id]
 }
 
-// Processor returns how much processor time each node has used in all its lives, where the system
-// tells.
+// Processor returns the CPU time of each node, summed over its restarts. It is 0 if the system does
+// not report CPU time.
 func (c *Cluster) Processor() map[string]time.Duration {
 	all := map[string]time.Duration{}
 	for _, id := range c.Nodes {
@@ -187,7 +188,7 @@ func (c *Cluster) Processor() map[string]time.Duration {
 	return all
 }
 
-// lastLines is how many lines of each node LastWords has.
+// lastLines is how many lines per node LastWords returns.
 const lastLines = 3
 
 // LastWords returns the last lines that each node has written to stderr, if any.
@@ -201,20 +202,20 @@ func (c *Cluster) LastWords() map[string][]string {
 	return all
 }
 
-// weigh looks at a node's memory until it ends.
-func (c *Cluster) weigh(p *process) {
-	for c.MaxRSS > 0 && clock.Sleep(p.ctx, weighPeriod) {
+// watchMemory reports a violation if the process exceeds MaxRSS.
+func (c *Cluster) watchMemory(p *process) {
+	for c.MaxRSS > 0 && clock.Sleep(p.ctx, memoryPeriod) {
 		if rss := p.Memory(); rss > c.MaxRSS {
 			c.Judge(p.ctx, (&protocol.Fault{
 				Why:  fmt.Sprintf("it uses %d MiB of memory, more than --max-rss %d", rss>>20, c.MaxRSS>>20),
-				Asks: "a node that can run for long keeps its memory bounded", Mild: true,
+				Asks: "a long-running node keeps its memory bounded", Mild: true,
 			}).By(p.id, nil))
 			return
 		}
 	}
 }
 
-// readNode judges and carries what a node prints.
+// readNode validates and routes the lines that a node prints.
 func (c *Cluster) readNode(p *process) {
 	silenced := false
 	readStdout(p.Stdout, &c.lines, func(line []byte) {
@@ -237,12 +238,13 @@ func (c *Cluster) readNode(p *process) {
 	case <-p.exited:
 	case <-p.ctx.Done():
 	case <-t.C:
-		c.Judge(p.ctx, (&protocol.Fault{Why: "it closed its stdout and went on running", Asks: protocol.AskLine}).By(p.id, nil))
+		c.Judge(p.ctx, (&protocol.Fault{Why: "it closed its stdout but kept running", Asks: protocol.AskLine}).By(p.id, nil))
 	}
 }
 
-// Judge reacts to a violation: the strict form fails the test, quirks warn.
-// What comes after the end of ctx is nobody's fault: the node was killed.
+// Judge handles a violation. It fails the test, except with quirks, where it only warns if the node
+// is silenced. It ignores violations after ctx is canceled, because killing the node may have
+// caused them.
 func (c *Cluster) Judge(ctx context.Context, v *protocol.Violation) {
 	if ctx.Err() != nil {
 		return
@@ -252,37 +254,37 @@ func (c *Cluster) Judge(ctx context.Context, v *protocol.Violation) {
 	case !c.Network.Quirks:
 		c.Fail(v)
 	case !v.Mild:
-		c.Warn("WARN node " + v.Node + " is silenced from here on, as in Maelstrom: " + v.Error())
+		c.Warn("WARN node " + v.Node + " is silenced from now on, as in Maelstrom: " + v.Error())
 	}
 }
 
-// SetWeather changes what is in force of faults.
+// SetWeather replaces the active network faults.
 func (c *Cluster) SetWeather(w network.Weather) { c.Net.SetWeather(w) }
 
-// Init runs the init exchange with a client of its own.
+// Init sends init to a node from a new client, and waits for the reply.
 func (c *Cluster) Init(ctx context.Context, id string) error {
-	client := c.Net.AddClient() // stays if there is no answer: one that comes too late breaks no rule
+	client := c.Net.AddClient() // stays open after a timeout, so a late reply is allowed
 	limit := cmp.Or(c.InitLimit, initLimit)
-	patient, cancel := c.Watch.WithTimeout(ctx, limit)
+	timed, cancel := c.Watch.WithTimeout(ctx, limit)
 	defer cancel()
 	p := c.process(id)
 	go func() {
 		select {
-		case <-p.exited: // which is reported elsewhere
+		case <-p.exited: // the process's watch goroutine reports the exit
 			cancel()
-		case <-patient.Done():
+		case <-timed.Done():
 		}
 	}()
-	r, err := client.Ask(patient, id, "init", map[string]any{"node_id": id, "node_ids": c.Nodes})
+	r, err := client.Ask(timed, id, "init", map[string]any{"node_id": id, "node_ids": c.Nodes})
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case errors.Is(err, context.DeadlineExceeded) && c.buffers(p, client):
 		return &BufferError{}
 	case errors.Is(err, context.DeadlineExceeded):
-		return silence(fmt.Sprintf("node %s did not answer init within %v. %s", id, limit, tailText(p.log.tail())))
+		return timeoutError(fmt.Sprintf("node %s did not answer init within %v. %s", id, limit, tailText(p.log.tail())))
 	case err != nil:
-		return c.death(ctx, p)
+		return c.exitError(ctx, p)
 	}
 	c.Net.CloseClient(client)
 	if kind, _ := protocol.AsString(r.Fields["type"]); kind != "init_ok" {
@@ -291,29 +293,29 @@ func (c *Cluster) Init(ctx context.Context, id string) error {
 	return nil
 }
 
-// silence is an error that is a time-out.
-type silence string
+// timeoutError is an error that matches context.DeadlineExceeded.
+type timeoutError string
 
-func (s silence) Error() string { return string(s) }
+func (s timeoutError) Error() string { return string(s) }
 
-func (s silence) Unwrap() error { return context.DeadlineExceeded }
+func (s timeoutError) Unwrap() error { return context.DeadlineExceeded }
 
-// BufferError is a node that answers, but never sends what it has answered.
+// BufferError reports a node that writes replies but does not flush its stdout.
 type BufferError struct{}
 
-// Error says what to do.
+// Error describes the problem and its fix.
 func (e *BufferError) Error() string {
-	return "the node program answered init only when its stdin was closed: it keeps what it prints in a buffer, " +
+	return "the node program answered init only when its stdin was closed: it buffers its output, " +
 		"and must flush stdout after each line (in Python: print(..., flush=True))"
 }
 
-// buffers says whether a node answers as soon as nothing more can come: most programs then end, and
-// what they have printed comes out. One that has not even read the request only starts slowly.
+// buffers reports whether a node replies once its stdin is closed. Most programs then exit, which
+// flushes their output. A node that has not read the request yet is merely slow to start.
 func (c *Cluster) buffers(p *process, client *network.Client) bool {
 	if pipe, ok := p.Stdin.(*os.File); ok && proc.Unread(pipe) > 0 {
 		return false
 	}
-	p.cancel() // if it ends now, that is our doing
+	p.cancel() // the exit that follows is not a crash
 	_ = p.Stdin.Close()
 	for range 20 {
 		if client.Owed() == 0 {
@@ -324,8 +326,8 @@ func (c *Cluster) buffers(p *process, client *network.Client) bool {
 	return false
 }
 
-// death waits until it is known how a node ended.
-func (c *Cluster) death(ctx context.Context, p *process) error {
+// exitError waits for a node to exit and returns its *CrashError.
+func (c *Cluster) exitError(ctx context.Context, p *process) error {
 	var err error
 	p.watch(func(e error) { err = e })
 	if err == nil {

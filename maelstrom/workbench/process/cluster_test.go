@@ -12,8 +12,7 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// startScripts starts three nodes that are a shell script, and returns why they could not be
-// started.
+// startScripts starts three nodes that run a shell script, and returns the error of Start.
 func startScripts(t *testing.T, script string, limit time.Duration) error {
 	t.Helper()
 	return startAndFail(t, script, limit, func(error) {})
@@ -32,8 +31,8 @@ func startAndFail(t *testing.T, script string, limit time.Duration, fail func(er
 	return err
 }
 
-// What keeps nodes from starting is told at once, and once.
-func TestWhyNodesDoNotStart(t *testing.T) {
+// A startup failure is reported promptly, and only once for all nodes.
+func TestStartupErrors(t *testing.T) {
 	t.Parallel()
 	begun := time.Now()
 	err := startScripts(t, "read init; echo no such module >&2; exit 3", time.Minute)
@@ -43,7 +42,7 @@ func TestWhyNodesDoNotStart(t *testing.T) {
 	if took := time.Since(begun); took > 20*time.Second {
 		t.Errorf("it took %v", took)
 	}
-	// A program that does not flush says everything when it ends.
+	// A program that does not flush prints its reply when it exits.
 	reply := `printf '{"src":"%s","dest":"%s","body":{"type":"init_ok","in_reply_to":1}}\n'`
 	id := `$(echo "$all" | sed 's/.*"node_id":"\([^"]*\)".*/\1/')`
 	client := `$(echo "$all" | sed 's/.*"src":"\([^"]*\)".*/\1/')`
@@ -51,7 +50,7 @@ func TestWhyNodesDoNotStart(t *testing.T) {
 	if bad := (*BufferError)(nil); !errors.As(err, &bad) {
 		t.Error(err)
 	}
-	// One that starts slowly answers then, too, but is not to blame for that.
+	// A slow program also replies late, but gets a timeout and not a BufferError.
 	err = startScripts(t, "sleep 0.5; read all; "+reply+" "+id+" "+client, 100*time.Millisecond)
 	if bad := (*BufferError)(nil); errors.As(err, &bad) || !errors.Is(err, context.DeadlineExceeded) {
 		t.Error(err)
@@ -64,7 +63,7 @@ func TestWhyNodesDoNotStart(t *testing.T) {
 	}
 }
 
-// A node that ends because the bench has closed its stdin has not crashed: it was too slow.
+// A node that exits because the bench closed its stdin gets a timeout and not a CrashError.
 func TestSlowNodeHasNotCrashed(t *testing.T) {
 	t.Parallel()
 	err := startAndFail(t, "cat >/dev/null", 100*time.Millisecond, func(err error) { t.Errorf("failed with %v", err) })
@@ -73,7 +72,7 @@ func TestSlowNodeHasNotCrashed(t *testing.T) {
 	}
 }
 
-// startShell starts one node, a shell that does something before it answers init.
+// startShell starts one node: a shell that runs first and then answers init.
 func startShell(t *testing.T, first string) *Cluster {
 	t.Helper()
 	c, err := Start(t.Context(), Config{
@@ -89,11 +88,11 @@ func startShell(t *testing.T, first string) *Cluster {
 	return c
 }
 
-// What a node has used of the processor is remembered when it is killed, and when it starts again.
-func TestProcessorTimeOfAllLives(t *testing.T) {
+// A node's CPU time survives kills and restarts.
+func TestProcessorTimeSurvivesRestarts(t *testing.T) {
 	t.Parallel()
 	if !CanPause {
-		t.Skip("this system does not tell")
+		t.Skip("this system does not report CPU time")
 	}
 	c := startShell(t, `i=0; while [ $i -lt 60000 ]; do i=$((i+1)); done`) // far more than a tick
 	alive := c.Processor()["n0"]
@@ -107,7 +106,7 @@ func TestProcessorTimeOfAllLives(t *testing.T) {
 	}
 }
 
-// The end of what a node wrote to stderr is kept: a traceback has its point there.
+// LastWords keeps the end of stderr, where a traceback names the error.
 func TestLastWords(t *testing.T) {
 	t.Parallel()
 	c := startShell(t, "for word in a b c d; do echo $word >&2; done")

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Function returns what starts nodes that are functions in this process. They must return soon
-// after their context has ended, or their stdin. They cannot be stopped without their noticing.
+// Function returns a Launcher for nodes that are functions in this process. The function must
+// return soon after its context is canceled or its stdin is closed. Such nodes cannot be paused.
 func Function(node func(ctx context.Context, in io.Reader, out, errs io.Writer) error) Launcher {
 	return func(string, []string) (*Running, error) {
 		in, stdin := io.Pipe()

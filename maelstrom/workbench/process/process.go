@@ -1,5 +1,5 @@
-// Package process runs node programs: it starts and feeds them, judges what they print, watches
-// over their memory, and kills them, with all that they have started.
+// Package process runs node programs. It starts them, writes to their stdin, validates their
+// output, monitors their memory, and kills them together with their child processes.
 package process
 
 import (
@@ -18,26 +18,26 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// drainLimit is how long a dead node's stderr is read on.
+// drainLimit is how long the bench waits for the rest of an exited node's stderr.
 const drainLimit = 500 * time.Millisecond
 
-// CrashError says that a node ended before the test did. Main answers it with
-// exit code 255, as Maelstrom does.
+// CrashError reports that a node exited before the end of the test. The command then exits with
+// code 255, as Maelstrom does.
 type CrashError struct {
 	// Node is its name.
 	Node string
-	// Status is how it ended, as in "exit status 0" or "signal: killed".
+	// Status describes the exit, for example "exit status 0" or "signal: killed".
 	Status string
-	// Last is the beginning of the last message that it was sent. It may not have read that yet.
+	// Last is the start of the last message written to the node, which it may not have read.
 	Last string
 	// Tail holds its last stderr lines.
 	Tail []string
 }
 
-// Error names node and status and shows what it was sent and wrote last.
+// Error returns the node, its exit status, its last message and the end of its stderr.
 func (e *CrashError) Error() string {
 	return fmt.Sprintf("node %s ended (%s) while the test was running; a node must stay up until it is killed.\n"+
-		"The last message that it was sent: %s\n%s", e.Node, e.Status, cmp.Or(e.Last, "none"), tailText(e.Tail))
+		"The last message sent to it: %s\n%s", e.Node, e.Status, cmp.Or(e.Last, "none"), tailText(e.Tail))
 }
 
 func tailText(lines []string) string {
@@ -47,21 +47,20 @@ func tailText(lines []string) string {
 	return "Its last stderr lines:\n  " + strings.Join(lines, "\n  ")
 }
 
-// Running is a node program as the bench sees it once it is started: three
-// streams, and how it ends. It is an operating system process (program.go), or
-// a function in the bench's own tests, which then take no time.
+// Running is a started node: its three streams and functions to control it. It is either an
+// operating system process (Program) or a function in this process (Function).
 type Running struct {
 	Stdin          io.WriteCloser
 	Stdout, Stderr io.ReadCloser
-	// Wait returns how the program ended, once it is gone. It is called once.
+	// Wait waits for the program to exit and returns its status. It is called once.
 	Wait func() string
-	// Kill ends the program and whatever it has started. It does not wait.
+	// Kill kills the program and its children. It does not wait.
 	Kill func()
-	// Pause stops the program without its noticing, or lets it go on.
+	// Pause suspends or resumes the program.
 	Pause func(bool)
 	// Memory returns the bytes of memory that the program uses, 0 if unknown.
 	Memory func() int64
-	// Processor returns how much processor time the program has used, 0 if unknown.
+	// Processor returns the CPU time that the program has used, 0 if unknown.
 	Processor func() time.Duration
 }
 
@@ -73,23 +72,23 @@ type process struct {
 	*Running
 	id  string
 	log *errorLog
-	// ctx ends with the process, if it is stopped and does not end by itself.
+	// ctx is canceled when the bench stops the process, but not when the process exits by itself.
 	ctx    context.Context
 	cancel context.CancelFunc
 	end    sync.Once
-	// servants are the goroutines that feed it, read what it prints and watch
-	// it. They end with ctx and the streams.
-	servants sync.WaitGroup
-	// exited is closed when the process is gone, after status was set.
+	// workers are the goroutines that write to, read from and monitor the process. They return when
+	// ctx is canceled and the streams are closed.
+	workers sync.WaitGroup
+	// exited is closed after the process has exited and status is set.
 	exited chan struct{}
 	status string
 	// last is the beginning of the last line that was written to stdin.
 	last atomic.Pointer[string]
-	// spent is the processor time that it had used when it was stopped, in nanoseconds.
+	// spent is the CPU time that the process had used when it was stopped, in nanoseconds.
 	spent atomic.Int64
 }
 
-// processor returns how much processor time a node has used, also when it is gone.
+// processor returns the CPU time of the process, even after it was stopped.
 func (p *process) processor() time.Duration {
 	return max(p.Processor(), time.Duration(p.spent.Load()))
 }
@@ -119,7 +118,7 @@ func (c *Cluster) start(id string, args []string) (*process, error) {
 // maxLast is how many bytes are kept of the last message.
 const maxLast = 300
 
-// Write gives the node messages, a line each.
+// Write writes messages to the node's stdin, one per line, and remembers the last.
 func (p *process) Write(lines []byte) (int, error) {
 	line := bytes.TrimSuffix(lines, []byte("\n"))
 	line = line[bytes.LastIndexByte(line, '\n')+1:]
@@ -128,13 +127,11 @@ func (p *process) Write(lines []byte) (int, error) {
 	return p.Stdin.Write(lines)
 }
 
-// stop kills the process and its children and waits until it is gone, and with
-// it whoever served it: a late servant would take a message that is for the
-// node's next life. It may be called again. Closing our ends of the pipes ends
-// the goroutines that read and write them, even if a grandchild keeps the other
-// ends open.
+// stop kills the process and its children, and waits for it and its workers. A worker that outlived
+// it could consume a message for the node's next process. Closing the bench's ends of the pipes
+// unblocks the workers even if a grandchild keeps the other ends open. stop is idempotent.
 func (p *process) stop() {
-	p.end.Do(func() { // a process id may soon be somebody else's
+	p.end.Do(func() { // kill only once: the process ID may be reused
 		p.cancel()
 		p.spent.Store(int64(p.Processor()))
 		p.Kill()
@@ -142,12 +139,12 @@ func (p *process) stop() {
 		for _, f := range []io.Closer{p.Stdin, p.Stdout, p.Stderr} {
 			_ = f.Close()
 		}
-		p.servants.Wait()
+		p.workers.Wait()
 	})
 }
 
-// watch reports the death of a node that nobody stopped. It reads on for a
-// moment what the node left on stderr.
+// watch calls fail if the process exits without being stopped. It first waits briefly for the rest
+// of stderr.
 func (p *process) watch(fail func(error)) {
 	select {
 	case <-p.ctx.Done():

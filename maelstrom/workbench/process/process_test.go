@@ -25,7 +25,7 @@ func TestLinesEndAsInJava(t *testing.T) {
 	}
 }
 
-// Nodes that print without a line end share what there is, and get it back.
+// Unterminated lines draw on a shared memory budget, and return what they took.
 func TestEndlessLinesShareABudget(t *testing.T) {
 	t.Parallel()
 	b := &budget{}
@@ -37,7 +37,7 @@ func TestEndlessLinesShareABudget(t *testing.T) {
 	}
 }
 
-// A node that floods stderr, with line ends or without, fills neither memory nor disk.
+// A flood on stderr, with or without newlines, uses bounded memory and disk space.
 func TestErrorLogIsBounded(t *testing.T) {
 	t.Parallel()
 	lines := max(short.Runs(1<<20), 60_000) // enough to exceed the log's limit
@@ -68,12 +68,12 @@ func launch(t *testing.T, script string) *Running {
 	return r
 }
 
-// Whatever a node has started ends with it, also what has gone to a group of its own; and it is
-// weighed with the node.
+// Killing a node kills its children, even those in another process group. Their memory counts as
+// the node's.
 func TestChildrenEndWithTheirNode(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("setsid"); err != nil || !CanPause {
-		t.Skip("this system is not made for it")
+		t.Skip("needs setsid and process control")
 	}
 	mark := fmt.Sprintf("98%d", os.Getpid())
 	r := launch(t, fmt.Sprintf("setsid sleep %s & (setsid sleep %s &) ; sleep %s & sh -c 'echo ready; read x'; true", mark, mark, mark))
@@ -86,14 +86,14 @@ func TestChildrenEndWithTheirNode(t *testing.T) {
 	}
 	await(t, 3, mark)
 	if with, without := r.Memory(), lone.Memory(); with < without*3/2 || without == 0 {
-		t.Errorf("it weighs %d bytes, and a shell without children %d", with, without)
+		t.Errorf("memory is %d bytes with children, and %d without", with, without)
 	}
 	r.Kill()
 	r.Wait()
 	await(t, 0, mark)
 }
 
-// await waits until so many processes have an argument.
+// await waits until want processes have mark as an argument.
 func await(t *testing.T, want int, mark string) {
 	t.Helper()
 	n := -1
@@ -112,7 +112,7 @@ func await(t *testing.T, want int, mark string) {
 	t.Errorf("%d processes, not %d", n, want)
 }
 
-// What a node was sent last is kept, but not more of it than a person would read.
+// The last message to a node is kept, truncated to maxLast bytes.
 func TestLastMessage(t *testing.T) {
 	t.Parallel()
 	p := &process{Running: &Running{Stdin: discard{}}}

@@ -15,36 +15,36 @@ import (
 )
 
 const (
-	// lineBudget is how many bytes of unfinished lines on stdout all nodes together may cost.
+	// lineBudget limits the memory for unterminated stdout lines of all nodes together, in bytes.
 	lineBudget = 128 << 20
 	// errLineLimit is how many bytes of a line on stderr are kept.
 	errLineLimit = 64 << 10
 	// readBatch is how many bytes of a stream are read at a time.
 	readBatch = 64 << 10
-	// tailLines is how many last lines of stderr are shown when a node is gone, as in Maelstrom.
+	// tailLines is how many lines of stderr are shown when a node exits, as in Maelstrom.
 	tailLines = 32
 )
 
-// budget is shared by the nodes of a cluster: a line that has no end must not take the memory that
-// others need.
+// budget is the part of lineBudget in use. It keeps lines that never end from exhausting the
+// bench's memory.
 type budget struct{ used atomic.Int64 }
 
-// take returns how many of so many bytes more there is room for.
+// take reserves up to the given number of bytes, and returns how many it reserved.
 func (b *budget) take(bytes int) int {
 	over := min(max(int(b.used.Add(int64(bytes)))-lineBudget, 0), bytes)
 	b.used.Add(-int64(over))
 	return bytes - over
 }
 
-func (b *budget) give(bytes int) { b.used.Add(-int64(bytes)) }
+func (b *budget) release(bytes int) { b.used.Add(-int64(bytes)) }
 
-// readLines splits r into lines, without their ends, and returns what follows the last one. Keep
-// says how many of some bytes more of a long line are kept. A line that is cut is handled at once,
-// for its end may never come.
+// readLines calls handle for each line of r, without its newline, and returns what follows the last
+// newline. For a line longer than the buffer, keep returns how many of the next bytes to retain. A
+// truncated line is handled at once, because its end may never come.
 func readLines(r io.Reader, keep func(have, more int) int, handle func(line []byte)) (rest []byte) {
 	br := bufio.NewReaderSize(r, readBatch)
 	var long []byte
-	cut := false // the rest of the line is of no interest
+	cut := false // skip the rest of the current line
 	for {
 		part, err := br.ReadSlice('\n')
 		more := errors.Is(err, bufio.ErrBufferFull)
@@ -70,9 +70,8 @@ func readLines(r io.Reader, keep func(have, more int) int, handle func(line []by
 	}
 }
 
-// readStdout hands each line to handle until stdout ends. Lines end as Java's readLine ends them:
-// at \n, \r or both. What follows the last one is the rest of a process that died while it wrote,
-// and is left out.
+// readStdout calls handle for each line until EOF. As in Java's readLine, a line ends at \n, \r or
+// \r\n. It drops an unterminated last line, which comes from a process that died while writing.
 func readStdout(r io.Reader, b *budget, handle func(line []byte)) {
 	taken := 0
 	keep := func(_, more int) int {
@@ -85,13 +84,13 @@ func readStdout(r io.Reader, b *budget, handle func(line []byte)) {
 		for part := range bytes.SplitSeq(line, []byte("\r")) {
 			handle(part)
 		}
-		b.give(taken)
+		b.release(taken)
 		taken = 0
 	})
-	b.give(taken)
+	b.release(taken)
 }
 
-// errorLog takes what a node prints on stderr.
+// errorLog stores a node's stderr.
 type errorLog struct {
 	file  *os.File
 	limit int64     // bytes of the file
@@ -104,7 +103,7 @@ type errorLog struct {
 	last    []string // lines
 }
 
-// openLog adds to the file of an earlier life of the node.
+// openLog opens a node's log for appending, so that it spans restarts.
 func openLog(node, path string, limit int64, echo io.Writer) (*errorLog, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
@@ -143,7 +142,7 @@ func (l *errorLog) add(line []byte) {
 	if len(l.last) == tailLines {
 		l.last = append(l.last[:0], l.last[1:]...)
 	}
-	l.last = append(l.last, protocol.Excerpt(line)) // for terminals, whatever the node prints
+	l.last = append(l.last, protocol.Excerpt(line)) // safe to print on a terminal
 }
 
 // tail returns the last lines.

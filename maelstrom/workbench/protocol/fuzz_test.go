@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// FuzzParseLine: what is taken in is an envelope for encoding/json as well, and says the same
-// there; and with quirks nothing is refused that is taken in without.
+// FuzzParseLine checks that encoding/json agrees with ParseLine on every accepted line, and that
+// quirks never reject a line that the strict rules accept.
 func FuzzParseLine(f *testing.F) {
 	for _, line := range []string{
 		`{"src":"n0","dest":"c1","body":{"type":"x"}}`, ` {"id":3,"src":"n0","dest":"c1","body":{}} `, `{"src":"n0","dest":"c1","body":{}} x`,
@@ -27,7 +27,7 @@ func FuzzParseLine(f *testing.F) {
 		quirky, mild := ParseLine(line, true)
 		if Fault != nil {
 			if Fault.Why == "" || Fault.Asks == "" {
-				t.Fatalf("%q is refused without a word", line)
+				t.Fatalf("%q was rejected without a reason", line)
 			}
 			return
 		}
@@ -36,11 +36,11 @@ func FuzzParseLine(f *testing.F) {
 		}
 		var plain map[string]any
 		if err := json.Unmarshal(line, &plain); err != nil || !utf8.Valid(line) {
-			t.Fatalf("%q was taken in: %v", line, err)
+			t.Fatalf("%q was accepted: %v", line, err)
 		}
 		body, isObject := plain["body"].(map[string]any)
 		if !isObject || plain["src"] != m.Src || plain["dest"] != m.Dest || !json.Valid(m.Body) {
-			t.Fatalf("%q was taken in as %+v", line, m)
+			t.Fatalf("%q was accepted as %+v", line, m)
 		}
 		if kind, named := body["type"].(string); named && kind != m.Kind {
 			t.Fatalf("%q has type %q, not %q", line, kind, m.Kind)

@@ -1,5 +1,5 @@
-// Package protocol says how a line that a node prints must look, and in words what is wrong with
-// it.
+// Package protocol validates the lines that a node prints, and describes violations of Maelstrom's
+// protocol.
 package protocol
 
 import (
@@ -30,23 +30,23 @@ type Violation struct {
 	Line string `json:"line"`
 	// Why says what is wrong with it.
 	Why string `json:"why"`
-	// Asks says what the protocol asks for.
+	// Asks states the rule that was broken.
 	Asks string `json:"asks"`
 	// At is when it was noticed, in nanoseconds since the first operation.
 	At time.Duration `json:"at_ns"`
-	// Mild marks what Maelstrom puts up with.
+	// Mild marks a violation that Maelstrom tolerates.
 	Mild bool `json:"mild,omitempty"`
 }
 
-// Error says it all in one paragraph. What is wrong with a reply says itself what the protocol
-// asks.
+// Error describes the violation in one paragraph. Asks is empty for a malformed reply, whose Why
+// already states the rule.
 func (v *Violation) Error() string {
 	text := fmt.Sprintf("node %s broke the protocol: %s", v.Node, v.Why)
 	if v.Asks != "" {
-		text += ". The protocol asks: " + v.Asks
+		text += ". The protocol requires: " + v.Asks
 	}
 	if v.Mild {
-		text += ". Maelstrom puts up with it, as --maelstrom-quirks does"
+		text += ". Maelstrom tolerates this, and so does --maelstrom-quirks"
 	}
 	if v.Line != "" {
 		text += ". The line was: " + v.Line
@@ -54,19 +54,19 @@ func (v *Violation) Error() string {
 	return text
 }
 
-// Fault is a violation before it is known who printed what.
+// Fault is a Violation that has not been attributed to a node and a line yet.
 type Fault struct {
 	Why, Asks string
 	Mild      bool
-	Node      string // who is to blame, if not who printed the line
+	Node      string // the responsible node, if not the one that printed the line
 }
 
-// By makes a violation of a fault.
+// By attributes the fault to the node that printed line.
 func (f *Fault) By(node string, line []byte) *Violation {
 	return &Violation{Node: cmp.Or(f.Node, node), Line: Excerpt(line), Why: f.Why, Asks: f.Asks, Mild: f.Mild}
 }
 
-// What the protocol asks for, in the words that violations quote.
+// The rules of the protocol, as violations quote them.
 const (
 	AskLine    = "one JSON object per line on stdout, and nothing else there (log to stderr)"
 	askFields  = `exactly the fields "src", "dest" and "body" (and optionally an integer "id")`
@@ -74,15 +74,15 @@ const (
 	AskDest    = "dest is a node of this cluster or a client that has sent something"
 	AskBody    = "body is a JSON object"
 	askLimits  = "at most 1000 levels of nesting and 1000 digits in a number"
-	AskService = "requests that a service knows: read, write and cas to lin-kv, seq-kv and lww-kv, and ts to lin-tso"
+	AskService = "requests that the service supports: read, write and cas to lin-kv, seq-kv and lww-kv, and ts to lin-tso"
 	AskReply   = "one reply per request, whose in_reply_to is the request's msg_id"
 )
 
-// Message is one message between two ends.
+// Message is a message between nodes, clients or services.
 type Message struct {
 	Src, Dest string
 	Kind      string // the body's type; set for what nodes print
-	IsReply   bool   // the body has an in_reply_to; likewise
+	IsReply   bool   // the body has in_reply_to; set for what nodes print
 	Body      []byte // a JSON object, shared and never changed
 	// Age is how many writes were missing from the state that a service answered from.
 	Age int
@@ -105,9 +105,9 @@ func readBody(body []byte) (kind string, isReply bool) {
 	return kind, b.InReplyTo != nil
 }
 
-// ParseLine reads one line of a node's stdout, without its line end. With
-// quirks it forgives what Maelstrom's parser forgives: bytes that are not
-// UTF-8, text after the object, a missing body. The result does not alias line.
+// ParseLine parses one line of a node's stdout, without its line ending. With quirks, it tolerates
+// what Maelstrom's parser tolerates: invalid UTF-8, text after the object, and a missing body. The
+// result does not alias line.
 func ParseLine(line []byte, quirks bool) (Message, *Fault) {
 	if !utf8.Valid(line) {
 		if !quirks {
@@ -223,7 +223,7 @@ func AsString(raw json.RawMessage) (string, bool) {
 	return s, err == nil
 }
 
-// isInteger says whether raw is a JSON number without fraction or exponent.
+// isInteger reports whether raw is a JSON number without fraction or exponent.
 func isInteger(raw json.RawMessage) bool {
 	digits := bytes.TrimPrefix(raw, []byte("-"))
 	if len(digits) == 0 {
@@ -247,7 +247,7 @@ func AsInt(raw json.RawMessage) (int64, bool) {
 	return n, err == nil
 }
 
-// Excerpt shows the beginning of a line, as one printable line.
+// Excerpt returns the start of a line, with unprintable characters replaced.
 func Excerpt(line []byte) string {
 	if len(line) == 0 {
 		return "(empty)"

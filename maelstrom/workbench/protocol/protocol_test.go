@@ -11,7 +11,7 @@ func TestParseLine(t *testing.T) {
 	long := strings.Repeat("7", 1001)
 	for _, c := range []struct {
 		line        string
-		why, quirky string // part of the complaint, "" if there is none
+		why, quirky string // part of the error without and with quirks; "" if there is none
 	}{
 		{`{"src":"n0","dest":"c1","body":{"type":"x"}}`, "", ""},
 		{` {"id":3,"src":"n0","dest":"c1","body":{}} `, "", ""},
@@ -62,8 +62,8 @@ func TestExcerptIsOneLine(t *testing.T) {
 	}
 }
 
-// TestViolationLeavesOutWhatIsNotKnown: a reply that is none is a violation without a line.
-func TestViolationLeavesOutWhatIsNotKnown(t *testing.T) {
+// Error omits the rule and the line if they are empty, as for a malformed reply.
+func TestViolationOmitsEmptyFields(t *testing.T) {
 	if got := (&Violation{Node: "n0", Why: "it is wrong"}).Error(); got != "node n0 broke the protocol: it is wrong" {
 		t.Error(got)
 	}
