@@ -119,9 +119,9 @@ func (c ServeCommand) Help() string {
 
 const serveExamples = `Three nodes on this machine:
 
-  PROGRAM serve --local 3
-  curl -d 'WRITE' 127.0.0.11:4000
-  curl -d 'READ' 127.0.0.12:4000
+  PROGRAM serve --local 3 --host 127.0.0.1
+  curl -d 'WRITE' 127.0.0.1:4000
+  curl -d 'READ' 127.0.0.1:4001
 
   PROGRAM serve --local 3 --bin ./my-node.py        # any Maelstrom node
 
@@ -135,20 +135,20 @@ There are no users, permissions or encryption at rest. Any client with a certifi
 
 Membership, once all nodes know n4 from --local 4 or a longer --peers:
 
-  curl -d '{"type":"add_voter","node":"n4"}' 127.0.0.11:4000
-  curl -d '{"type":"remove","node":"n4"}' 127.0.0.11:4000
-  curl -d '{"type":"configuration"}' 127.0.0.11:4000
+  curl -d '{"type":"add_voter","node":"n4"}' 127.0.0.1:4000
+  curl -d '{"type":"remove","node":"n4"}' 127.0.0.1:4000
+  curl -d '{"type":"configuration"}' 127.0.0.1:4000
 
 Health:
 
-  PROGRAM status 127.0.0.11:4000 127.0.0.12:4000 127.0.0.13:4000
-  curl 127.0.0.11:4000/metrics                       # for Prometheus; also /livez and /readyz
+  PROGRAM status 127.0.0.1:4000 127.0.0.1:4001 127.0.0.1:4002
+  curl 127.0.0.1:4000/metrics                        # for Prometheus; also /livez and /readyz
 
 Faults on the links of n1, with --faults:
 
-  curl -d '{"cut":["n2"]}' 127.0.0.11:4000/faults
-  curl -d '{"to":{"n2":{"delay_ms":100,"loss":0.1}}}' 127.0.0.11:4000/faults
-  curl -d '{}' 127.0.0.11:4000/faults                # heal`
+  curl -d '{"cut":["n2"]}' 127.0.0.1:4000/faults
+  curl -d '{"to":{"n2":{"delay_ms":100,"loss":0.1}}}' 127.0.0.1:4000/faults
+  curl -d '{}' 127.0.0.1:4000/faults                 # heal`
 
 // limitMemory sets a soft limit for the garbage collector. Without one the heap grows to twice the
 // live data, and a container with less memory kills the node. Live data may exceed the limit.
@@ -188,7 +188,7 @@ func (c StatusCommand) Run() error {
 
 // AttachCommand is the command line of attach.
 type AttachCommand struct {
-	Addresses []string `arg:"" help:"Addresses of the nodes, as in 127.0.0.11:4000,127.0.0.12:4000. The first node of a test uses the first address, and so on."`
+	Addresses []string `arg:"" help:"Addresses of the nodes, as in 127.0.0.1:4000,127.0.0.1:4001. The first node of a test uses the first address, and so on."`
 	TLS       string   `name:"tls" help:"Directory made by the command certs, for a client certificate." placeholder:"DIR"`
 }
 

@@ -27,9 +27,11 @@ import (
 const authorityKeyFile = "ca.key"
 
 const (
-	year                                   = 365 * 24 * time.Hour
-	authorityValidity, certificateValidity = 10 * year, 5 * year
-	clockSkew                              = time.Hour // between machines
+	day               = 24 * time.Hour
+	clockSkew         = time.Hour // between machines
+	authorityValidity = 3650 * day
+	// Apple's TLS clients reject a certificate that is valid for more than 825 days.
+	certificateValidity = 824 * day
 )
 
 // The key usage distinguishes nodes from clients.

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,8 +25,8 @@ const childVariable = "MAELRAFT_LOCAL_NODE"
 var errIgnoredArguments = errors.New("this program was started as one node of a local cluster, " +
 	"and asks for another cluster: it must take the options of serve from its command line")
 
-// serveLocal runs a whole cluster on this machine. Each node has its own process and address, so
-// kill and firewall rules affect it as they would a machine.
+// serveLocal runs a whole cluster on this machine. Each node has its own process, and by default on
+// Linux its own address, so kill and firewall rules affect it as they would a machine.
 func (o Options) serveLocal(ctx context.Context, out io.Writer) error {
 	if os.Getenv(childVariable) != "" {
 		return errIgnoredArguments
@@ -79,8 +80,8 @@ func (o Options) localPeers() []string {
 func (o Options) peersOn(manyAddresses bool) (peers []string) {
 	for i := 1; i <= o.Local; i++ {
 		host, port := fmt.Sprintf("127.0.0.%d", 10+i), o.Port
-		if !manyAddresses {
-			host, port = "127.0.0.1", o.Port+i-1
+		if o.Host != "" || !manyAddresses {
+			host, port = cmp.Or(o.Host, "127.0.0.1"), o.Port+i-1
 		}
 		peers = append(peers, fmt.Sprintf("n%d=%s", i, net.JoinHostPort(host, strconv.Itoa(port))))
 	}
@@ -170,6 +171,9 @@ func (o Options) childArgs(peers string) []string {
 	}
 	if o.TLS != "" {
 		args = append(args, "--tls", o.TLS)
+	}
+	if o.Insecure {
+		args = append(args, "--insecure")
 	}
 	if o.Faults {
 		args = append(args, "--faults")

@@ -61,6 +61,10 @@ func TestLocalPeers(t *testing.T) {
 	if got := o.peersOn(false); !slices.Equal(got, []string{"n1=127.0.0.1:4000", "n2=127.0.0.1:4001"}) {
 		t.Error(got)
 	}
+	o.Host = "::1"
+	if got := o.peersOn(true); !slices.Equal(got, []string{"n1=[::1]:4000", "n2=[::1]:4001"}) {
+		t.Error(got)
+	}
 }
 
 // A node that logs a lot does not fill the disk, and the end of its log is kept.

@@ -20,9 +20,11 @@ import (
 // Options say which nodes to serve, and how. The tags make it a kong command.
 type Options struct {
 	// Local is the number of nodes on this machine.
-	Local int `help:"Run a cluster of N nodes on this machine. Each, n1 and so on, has its own process and address." placeholder:"N"`
+	Local int `help:"Run a cluster of N nodes on this machine. Each, n1 and so on, has its own process." placeholder:"N"`
 	// Port is the port of those nodes.
-	Port int `help:"Port of the nodes with --local. If the system has only one loopback address, they use consecutive ports from this one." default:"4000"`
+	Port int `help:"Port of the nodes with --local. Nodes that share an address use consecutive ports from this one." default:"4000"`
+	// Host is the one address of all those nodes, if it is not empty.
+	Host string `help:"Put all nodes of --local on this address, such as 127.0.0.1. Default: 127.0.0.11, 127.0.0.12 and so on if the system has them, as Linux does; otherwise 127.0.0.1." placeholder:"ADDRESS"`
 	// ID is the name of the one node to serve, if Local is 0.
 	ID string `name:"id" help:"Name of the one node to serve, in a cluster on several machines." placeholder:"NAME"`
 	// Peers are the names and addresses of all nodes.
@@ -89,6 +91,14 @@ func (o *Options) Validate() error {
 	if o.Local != 0 {
 		return o.validateLocal()
 	}
+	if o.Host != "" {
+		return errors.New("--host needs --local: with --id, the addresses come from --peers")
+	}
+	return o.validateNode()
+}
+
+// validateNode checks the addresses and the certificate of the node that ID names.
+func (o *Options) validateNode() error {
 	_, peers, err := o.parsePeers()
 	if err != nil {
 		return err
@@ -107,10 +117,14 @@ func (o Options) validateLocal() error {
 		return fmt.Errorf("--port %d is out of range", o.Port)
 	case len(o.Peers) > 0 || o.Listen != "":
 		return errors.New("--local makes its own list of nodes: leave out --peers and --listen")
+	case o.Host != "" && net.ParseIP(o.Host) == nil && !names.Valid(o.Host):
+		return fmt.Errorf("--host must be an address without a port, such as 127.0.0.1, not %q", o.Host)
 	}
-	for _, peer := range o.localPeers() {
-		name, address, _ := strings.Cut(peer, "=")
-		if err := sockets.NodeCredentials(o.TLS, name).Check(name, address); err != nil {
+	o.Peers = o.localPeers()
+	for _, peer := range o.Peers {
+		node := o
+		node.ID, _, _ = strings.Cut(peer, "=")
+		if err := node.validateNode(); err != nil {
 			return err
 		}
 	}

@@ -15,6 +15,9 @@ func TestValidate(t *testing.T) {
 	}
 	listen := func(address string) Options { return one(func(o *Options) { o.Listen = address }) }
 	peers := func(list ...string) Options { return one(func(o *Options) { o.Peers = list }) }
+	host := func(address string) Options {
+		return one(func(o *Options) { o.ID, o.Local, o.Peers, o.Host = "", 3, nil, address })
+	}
 	for _, c := range []struct {
 		o   Options
 		why string // "" if there is nothing wrong
@@ -30,6 +33,12 @@ func TestValidate(t *testing.T) {
 		{one(func(o *Options) { o.ClusterName = "../x" }), "--cluster-name"},
 		{one(func(o *Options) { o.DataFlag = "--dir" }), "--data-flag"},
 		{one(func(o *Options) { o.Bin = "nowhere" }), "--bin"},
+		{one(func(o *Options) { o.Host = "127.0.0.1" }), "--host needs --local"},
+		{host("127.0.0.1"), ""},
+		{host("::1"), ""},
+		{host("localhost"), ""},
+		{host("127.0.0.1:4000"), "without a port"},
+		{host("0.0.0.0"), "say --tls DIR, or --insecure"},
 		{listen("127.0.0.11:4000"), ""},
 		{listen("localhost:4000"), ""},
 		{listen("[::1]:4000"), ""},

@@ -71,7 +71,7 @@ func findRemotes(
 		plain := strings.TrimPrefix(strings.TrimPrefix(address, "http://"), "https://")
 		plain = strings.TrimSuffix(plain, "/")
 		if host, port, err := net.SplitHostPort(plain); err != nil || host == "" || port == "" {
-			return nil, fmt.Errorf("%q is not an address like 127.0.0.11:4000", address)
+			return nil, fmt.Errorf("%q is not an address like 127.0.0.1:4000", address)
 		}
 		r := &Remote{Address: plain, url: own.Scheme() + plain, http: client}
 		remotes[i] = r

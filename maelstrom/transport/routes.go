@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"runtime/debug"
 	"time"
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
@@ -18,6 +17,7 @@ import (
 	"maelraft/maelstrom/internal/jsonl"
 	"maelraft/maelstrom/internal/mesh"
 	"maelraft/maelstrom/internal/sockets"
+	"maelraft/maelstrom/internal/version"
 )
 
 // statusTimeout is how long the node may take to report its status.
@@ -101,10 +101,7 @@ func (m *member) serveStatus(w http.ResponseWriter, r *http.Request) {
 	s := Status{
 		Cluster: m.cluster, Node: m.name, Program: m.program, Up: m.backend() != nil,
 		Timeout: m.timeout.Milliseconds(), Own: m.nodeStatus(r.Context()).Text(),
-		Links: map[string]linkStatus{},
-	}
-	if info, ok := debug.ReadBuildInfo(); ok {
-		s.Version = info.Main.Version
+		Version: version.String(), Links: map[string]linkStatus{},
 	}
 	for peer, link := range m.mesh.Status() {
 		s.Links[peer] = linkStatus(link)

@@ -136,7 +136,7 @@ func TestWrongCertificates(t *testing.T) {
 				certify(t, dir, "n1=n1")
 				return sockets.NodeCredentials(dir, "n2")
 			},
-			"the certificate of n2 is valid only from 1999-12-31 23:00:00 to 2004-12-30 00:00:00; 'maelraft certs'",
+			"the certificate of n2 is valid only from 1999-12-31 23:00:00 to 2002-04-04 00:00:00; 'maelraft certs'",
 			"the other end rejects our certificate: tls: expired certificate; 'maelraft certs'",
 		},
 		"of another authority": {

@@ -99,7 +99,7 @@ type Options struct {
 	// RunFlag is the flag that passes the name of the test run to each node.
 	RunFlag string `help:"Give each node the name of the test run through this flag, for example --run-flag=--cluster-name. The name is the same for all nodes and restarts." placeholder:"FLAG"`
 	// MaxRSS bounds a node's resident memory in MiB.
-	MaxRSS int `name:"max-rss" help:"Memory limit per node in MiB; exceeding it makes the test invalid. 0 means no limit." default:"1024" placeholder:"MIB"`
+	MaxRSS int `name:"max-rss" help:"Memory limit per node in MiB; exceeding it makes the test invalid. 0 means no limit. Not measured on Windows." default:"1024" placeholder:"MIB"`
 	// Seed determines every random choice. If it is 0, Run picks a seed and prints it.
 	Seed uint64 `help:"Seed for operations, delays and faults; 0 picks one at random. The seed is printed and stored." default:"0"`
 	// LogStderr copies the nodes' stderr to the bench's own.
@@ -146,7 +146,7 @@ func DefaultOptions() Options {
 // Validate returns a one-line error for the first invalid option. It checks Bin only if it is set.
 func (o Options) Validate() error {
 	for _, check := range []func() error{
-		o.validateChoices, o.validateNodes, o.validateSize, o.validateTimes, o.validateTransactions, o.validateBin, o.validateCluster,
+		o.validateChoices, o.validateNodes, o.validateSize, o.validateTimes, o.validateMaxRSS, o.validateTransactions, o.validateBin, o.validateCluster,
 	} {
 		if err := check(); err != nil {
 			return err
@@ -285,8 +285,6 @@ func (o Options) validateTimes() error {
 		return fmt.Errorf("--nemesis-interval must be between 0.001 and %d seconds, not %v", maxSeconds, o.NemesisInterval)
 	case o.ElectionTimeout < 0 || o.ElectionTimeout > maxElectionTimeoutMS:
 		return fmt.Errorf("--election-timeout must be between 0 and %d milliseconds, not %d", maxElectionTimeoutMS, o.ElectionTimeout)
-	case o.MaxRSS < 0:
-		return fmt.Errorf("--max-rss must not be negative, but is %d", o.MaxRSS)
 	case o.MessagesLimit < 0 || o.MessagesLimit > maxMessagesMiB:
 		return fmt.Errorf("--messages-limit must be between 0 and %d MiB, not %d", maxMessagesMiB, o.MessagesLimit)
 	case o.LogLimit < 0 || o.LogLimit > maxMessagesMiB:
@@ -360,3 +358,14 @@ func (o Options) gap() time.Duration {
 func drawSeed() uint64 { return 1 + uint64(rand.Uint32()) }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
+
+// validateMaxRSS rejects a limit that the user has chosen and that the bench could not enforce.
+func (o Options) validateMaxRSS() error {
+	switch {
+	case o.MaxRSS < 0:
+		return fmt.Errorf("--max-rss must not be negative, but is %d", o.MaxRSS)
+	case o.MaxRSS > 0 && o.MaxRSS != DefaultOptions().MaxRSS && !process.CanMeasure:
+		return errors.New("--max-rss: this system cannot measure a node's memory; on Windows, use WSL")
+	}
+	return nil
+}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -29,7 +30,7 @@ func CheckBin(bin string) error {
 	if os.PathSeparator == '/' && info.Mode()&0o111 == 0 {
 		return fmt.Errorf("--bin %s is not executable: chmod +x makes it so", bin)
 	}
-	if err := checkScript(bin); err != nil {
+	if err := checkScript(bin, runtime.GOOS); err != nil {
 		return fmt.Errorf("--bin: %w", err)
 	}
 	return nil
@@ -53,7 +54,7 @@ func missingBin(bin string, err error) error {
 }
 
 // checkScript detects the mistakes in a script for which the system's own error is misleading.
-func checkScript(bin string) error {
+func checkScript(bin, goos string) error {
 	f, err := os.Open(bin)
 	if err != nil {
 		return nil // it may be executable without being readable
@@ -69,6 +70,8 @@ func checkScript(bin string) error {
 		return fmt.Errorf("the first line of %s must say what runs it, as in %s", bin, shebang(bin))
 	case !isScript || len(words) == 0:
 		return nil
+	case goos == "windows":
+		return fmt.Errorf("%s starts with #!, which Windows does not support: run maelraft under WSL", bin)
 	case strings.HasSuffix(line, "\r"):
 		return fmt.Errorf("%s has lines that end as on Windows, so that no interpreter can be found: "+
 			"save it with Unix line ends", bin)

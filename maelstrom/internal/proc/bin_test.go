@@ -18,7 +18,7 @@ func TestCheckScripts(t *testing.T) {
 		if err := os.WriteFile(path, []byte(head+"true\n"), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := checkScript(path); (err == nil) != (says == "") || err != nil && !strings.Contains(err.Error(), says) {
+		if err := checkScript(path, "linux"); (err == nil) != (says == "") || err != nil && !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: %v", head, err)
 		}
 	}
@@ -32,6 +32,17 @@ func TestSourceCodeIsNoProgram(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := CheckBin(path); err == nil || !strings.Contains(err.Error(), "compile it") {
+		t.Error(err)
+	}
+}
+
+func TestScriptsOnWindowsNeedWSL(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "node.py")
+	if err := os.WriteFile(path, []byte("#!/usr/bin/env python3\r\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := checkScript(path, "windows"); err == nil || !strings.Contains(err.Error(), "WSL") {
 		t.Error(err)
 	}
 }

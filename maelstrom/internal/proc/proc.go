@@ -25,6 +25,7 @@ type Process struct {
 
 	cmd          *exec.Cmd
 	mark         string
+	table        processTable
 	releaseGuard func()
 }
 
@@ -53,7 +54,7 @@ func Start(dir, bin string, args, env []string) (*Process, error) {
 	}
 	return &Process{
 		Stdin: ours[0], Stdout: ours[1], Stderr: ours[2],
-		cmd: cmd, mark: mark, releaseGuard: guard(cmd.Process.Pid),
+		cmd: cmd, mark: mark, table: systemTable, releaseGuard: guard(cmd.Process.Pid),
 	}, nil
 }
 
@@ -66,16 +67,16 @@ func (p *Process) Wait() string {
 }
 
 // Kill kills the process and its descendants. It does not wait for them.
-func (p *Process) Kill() { killAll(p.cmd.Process.Pid, p.mark) }
+func (p *Process) Kill() { killAll(p.table, p.cmd.Process.Pid, p.mark) }
 
-// Pause stops or resumes the process and its children, if CanPause is true.
+// Pause stops or resumes the process and its children, if Supported is true.
 func (p *Process) Pause(paused bool) { pauseGroup(p.cmd.Process.Pid, paused) }
 
 // Memory returns the resident bytes of the process and its descendants, or 0 if they are unknown.
-func (p *Process) Memory() int64 { return memoryOf(p.cmd.Process.Pid) }
+func (p *Process) Memory() int64 { return p.table.usage(p.cmd.Process.Pid).memory }
 
 // ProcessorTime returns the CPU time of the process and its descendants, or 0 if it is unknown.
-func (p *Process) ProcessorTime() time.Duration { return processorTimeOf(p.cmd.Process.Pid) }
+func (p *Process) ProcessorTime() time.Duration { return p.table.usage(p.cmd.Process.Pid).processor }
 
 // openPipes makes the pipes for stdin, stdout and stderr, and returns our ends and the child's.
 func openPipes() (ours, theirs []*os.File, err error) {

@@ -7,7 +7,10 @@ import (
 )
 
 // CanPause reports whether Running.Pause works on this system.
-const CanPause = proc.CanPause
+const CanPause = proc.Supported
+
+// CanMeasure reports whether Running.Memory works on this system.
+const CanMeasure = proc.Supported
 
 // CheckBin returns an error with advice if the program that --bin names cannot be started.
 func CheckBin(bin string) error { return proc.CheckBin(bin) }
