@@ -10,7 +10,7 @@ RACE   := $(shell command -v $${CC:-cc} >/dev/null 2>&1 && echo -race)
 VERSION ?= $(shell test -e .git && git describe --tags --always --dirty)
 STAMP   = -ldflags "-X maelraft/maelstrom/internal/version.stamp=$(VERSION)"
 
-.PHONY: install release
+.PHONY: install release docs-check
 .PHONY: help demo test test-plain test-raced race long build check lint compat compat-record apidiff tools short fuzz sim kills explore gallery bug maelstrom cluster etcd report-browser bench-check docs clean
 
 help: ## list the targets
@@ -147,6 +147,9 @@ docs: ## the API documentation as text, in build/docs/
 	@for p in $$($(GO) list ./... | grep -v /scripts); do $(GO) doc -all $$p > build/docs/$$(echo $$p | tr / .).txt; done
 	@ls build/docs/*
 	@echo "in a browser: $(GO) doc -http"
+
+docs-check: ## check the manual: links, Go examples, the README's commands and the example service
+	$(GO) test -count 1 -timeout 30m ./scripts/docs -full
 
 clean: ## remove everything that was built
 	rm -rf bin build dist .tools

@@ -1,0 +1,65 @@
+package docs
+
+import (
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var packageClause = regexp.MustCompile(`(?m)^package \w+`)
+
+func TestExamplesCompile(t *testing.T) {
+	skipUnlessFull(t)
+	var compiled []string           // sources from which an excerpt may come
+	excerpts := map[string]string{} // by name
+	for _, file := range sourceFiles(t, root, ".go") {
+		compiled = append(compiled, withoutLayout(readFile(t, root, file)))
+	}
+	for _, file := range sourceFiles(t, root, ".md") {
+		for i, source := range parsePage(readFile(t, root, file)).blocks["go"] {
+			name := fmt.Sprintf("%s#%d", file, i+1)
+			if !packageClause.MatchString(source) {
+				excerpts[name] = source
+				continue
+			}
+			compiled = append(compiled, withoutLayout(source))
+			t.Run(name, func(t *testing.T) { build(t, source) })
+		}
+	}
+	for name, excerpt := range excerpts {
+		wanted := withoutLayout(excerpt)
+		if !slices.ContainsFunc(compiled, func(s string) bool { return strings.Contains(s, wanted) }) {
+			t.Errorf("%s is neither a whole Go file nor an excerpt of one:\n%s", name, excerpt)
+		}
+	}
+}
+
+func withoutLayout(source string) string { return strings.Join(strings.Fields(source), " ") }
+
+// build compiles a file in a new module that uses this one through replace, as a user's does. It
+// returns the path of the output.
+func build(t *testing.T, source string) string {
+	dir := t.TempDir()
+	repository, err := filepath.Abs(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, filepath.Join(dir, "main.go"), source, 0o644)
+	for _, args := range [][]string{
+		{"mod", "init", "example"},
+		{"mod", "edit", "-replace", "maelraft=" + repository},
+		{"mod", "tidy"},
+		{"build", "-o", "example", "."},
+	} {
+		cmd := exec.CommandContext(t.Context(), "go", args...)
+		cmd.Dir = dir
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v\n%s", cmd, err, out)
+		}
+	}
+	return filepath.Join(dir, "example")
+}

@@ -1,0 +1,137 @@
+package docs
+
+import (
+	"flag"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/text"
+)
+
+// root is the top of the repository.
+const root = "../.."
+
+var full = flag.Bool("full", false, "also compile the examples and run the README's commands")
+
+func skipUnlessFull(t *testing.T) {
+	if !*full {
+		t.Skip("make docs-check runs this test")
+	}
+}
+
+// generated are the entries at the top level that a fresh clone does not have.
+var generated = []string{".git", ".tools", "bin", "build", "certs", "dist", "maelraft-data", "store"}
+
+// sourceFiles lists the files under dir whose names end in suffix, relative to dir.
+func sourceFiles(t *testing.T, dir, suffix string) (all []string) {
+	err := fs.WalkDir(os.DirFS(dir), ".", func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case slices.Contains(generated, path):
+			if entry.IsDir() {
+				return fs.SkipDir
+			}
+		case entry.Type().IsRegular() && strings.HasSuffix(path, suffix):
+			all = append(all, path)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+func readFile(t *testing.T, elements ...string) string {
+	content, err := os.ReadFile(filepath.Join(elements...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
+}
+
+func writeFile(t *testing.T, path, content string, mode fs.FileMode) {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(content), mode); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// page is what the tests need from a Markdown file.
+type page struct {
+	links   []string
+	anchors []string
+	blocks  map[string][]string // the fenced blocks, by tag
+}
+
+var (
+	htmlLink    = regexp.MustCompile(`\b(?:href|src|srcset)="([^"]*)"`)
+	notInAnchor = regexp.MustCompile(`[^\pL\pN _-]`)
+)
+
+func parsePage(markdown string) page {
+	source := []byte(markdown)
+	p := page{blocks: map[string][]string{}}
+	tree := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser().Parse(text.NewReader(source))
+	_ = ast.Walk(tree, func(node ast.Node, entering bool) (ast.WalkStatus, error) {
+		if !entering {
+			return ast.WalkContinue, nil
+		}
+		switch node := node.(type) {
+		case *ast.Link:
+			p.links = append(p.links, string(node.Destination))
+		case *ast.Image:
+			p.links = append(p.links, string(node.Destination))
+		case *ast.HTMLBlock:
+			p.addHTML(node.Lines().Value(source))
+		case *ast.RawHTML:
+			p.addHTML(node.Segments.Value(source))
+		case *ast.Heading:
+			p.addAnchor(plainText(node, source))
+		case *ast.FencedCodeBlock:
+			tag := string(node.Language(source))
+			p.blocks[tag] = append(p.blocks[tag], string(node.Lines().Value(source)))
+		}
+		return ast.WalkContinue, nil
+	})
+	return p
+}
+
+func (p *page) addHTML(html []byte) {
+	for _, match := range htmlLink.FindAllSubmatch(html, -1) {
+		p.links = append(p.links, string(match[1]))
+	}
+}
+
+// addAnchor adds the anchor that GitHub gives to a heading. Repeated headings are numbered.
+func (p *page) addAnchor(heading string) {
+	base := strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
+	anchor := base
+	for n := 1; slices.Contains(p.anchors, anchor); n++ {
+		anchor = fmt.Sprintf("%s-%d", base, n)
+	}
+	p.anchors = append(p.anchors, anchor)
+}
+
+// plainText returns the text of a node without its markup.
+func plainText(node ast.Node, source []byte) (all string) {
+	if leaf, ok := node.(*ast.Text); ok {
+		return string(leaf.Value(source))
+	}
+	for child := node.FirstChild(); child != nil; child = child.NextSibling() {
+		all += plainText(child, source)
+	}
+	return all
+}
