@@ -13,7 +13,8 @@ import (
 // kill, and then either block the restart or have to be declared stale by guessing. A wrong guess
 // lets two processes overwrite each other's acknowledged data, so there is no fallback.
 var noLocks = fmt.Errorf("a data directory cannot be used on %s: the system has no flock. "+
-	"Run the node without a data directory, or on Linux, macOS or a BSD; on Windows, use WSL", runtime.GOOS)
+	"Run the node without a data directory, or on Linux, macOS or a BSD; on Windows, use WSL",
+	runtime.GOOS)
 
 const (
 	exclusive = iota

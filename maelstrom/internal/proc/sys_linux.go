@@ -22,7 +22,8 @@ func Unread(pipe *os.File) int {
 	var bytes int32
 	if raw, err := pipe.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) {
-			_, _, _ = syscall.Syscall(syscall.SYS_IOCTL, fd, syscall.TIOCINQ, uintptr(unsafe.Pointer(&bytes)))
+			_, _, _ = syscall.Syscall(syscall.SYS_IOCTL, fd, syscall.TIOCINQ,
+				uintptr(unsafe.Pointer(&bytes)))
 		})
 	}
 	return int(bytes)
@@ -75,7 +76,8 @@ const tick = 10 * time.Millisecond
 // processorTimeOf returns the CPU time of a process, with that of its exited children.
 func processorTimeOf(pid int) (sum time.Duration) {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:])) // the name may have spaces
+	afterName := text[bytes.LastIndexByte(text, ')')+1:] // the name may have spaces
+	fields := strings.Fields(string(afterName))
 	if len(fields) < 15 {
 		return 0
 	}
