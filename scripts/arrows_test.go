@@ -152,12 +152,14 @@ func init() {
 	arrows[workbench+"benchtest"] = append(arrows[workbench+"benchtest"], "maelraft/scripts/short")
 }
 
-// Every program that prints its version takes it from one package.
+// The packages that have commands share cli. It and /status report the same version.
 func init() {
 	const version = "maelraft/maelstrom/internal/version"
-	arrows[version] = nil
-	for _, pkg := range []string{"maelraft/maelstrom/cli", "maelraft/maelstrom/transport"} {
-		arrows[pkg] = append(arrows[pkg], version)
+	const cli = "maelraft/maelstrom/cli"
+	arrows[version], arrows[cli] = nil, []string{plain, version}
+	arrows["maelraft/maelstrom/transport"] = append(arrows["maelraft/maelstrom/transport"], version)
+	for _, pkg := range []string{"maelraft", "maelraft/maelstrom", "maelraft/maelstrom/workbench"} {
+		arrows[pkg] = append(arrows[pkg], cli)
 	}
 }
 

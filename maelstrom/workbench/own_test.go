@@ -26,7 +26,7 @@ var (
 type ownFigures struct{ read, write, casP99, perOK float64 }
 
 // TestOwnNode tests maelraft's own node under partitions. It runs in virtual time, so its
-// measurements (in results/virtual.md) do not depend on the machine.
+// measurements do not depend on the machine.
 func TestOwnNode(t *testing.T) {
 	if short.Step > 1 && *ownSeeds == 1 {
 		t.Skip("slow under the race detector, and adds no coverage there")
