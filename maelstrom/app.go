@@ -60,7 +60,7 @@ func (a app) start(c backend.Cluster, counter *drops.Counter, log *slog.Logger) 
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", stdio.ErrInvalidCluster, err)
 	}
-	storage, err := a.openStorage(&settings, log)
+	storage, err := a.openStorage(settings, log)
 	if err != nil {
 		return nil, err
 	}

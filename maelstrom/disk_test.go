@@ -143,7 +143,7 @@ func TestNewMachine(t *testing.T) {
 }
 
 func TestMemoryByDefault(t *testing.T) {
-	storage, err := app{}.openStorage(&raft.Settings{ID: "n1"}, nil)
+	storage, err := app{}.openStorage(raft.Settings{ID: "n1"}, nil)
 	if _, inMemory := storage.(*memoryStorage); err != nil || !inMemory {
 		t.Errorf("%T, %v", storage, err)
 	}

@@ -64,7 +64,7 @@ func (a app) live(b *testing.B, every int, sync bool) *incarnation {
 	}
 	l := &incarnation{}
 	settings := a.raftSettings("n1", []raft.NodeID{"n1"})
-	if l.disk, err = a.openStorage(&settings, slog.New(slog.DiscardHandler)); err != nil {
+	if l.disk, err = a.openStorage(settings, slog.New(slog.DiscardHandler)); err != nil {
 		b.Fatal(err)
 	}
 	if settings.SnapshotEntries = every; every < 0 {

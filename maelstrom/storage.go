@@ -18,10 +18,8 @@ import (
 	"maelraft/raft/wal"
 )
 
-// openStorage opens the node's data directory, or a storage in memory if it has none. It replaces
-// the initial voters in settings with those that the directory remembers: a node that restarts with
-// a longer list of nodes must not count the votes of the new ones before they are members.
-func (a app) openStorage(settings *raft.Settings, log *slog.Logger) (node.Storage, error) {
+// openStorage opens the node's data directory, or a storage in memory if it has none.
+func (a app) openStorage(settings raft.Settings, log *slog.Logger) (node.Storage, error) {
 	dir := a.fs
 	if dir == nil && a.DataDir == "" {
 		return &memoryStorage{}, nil
@@ -57,7 +55,6 @@ func (a app) openStorage(settings *raft.Settings, log *slog.Logger) (node.Storag
 	if err != nil {
 		return nil, err
 	}
-	settings.Members = disk.Identity.Voters
 	return newMeteredDisk(disk), nil
 }
 
