@@ -39,7 +39,7 @@ var arrows = map[string][]string{
 	"maelraft/raft/internal/oracle": {"maelraft/raft"},
 	"maelraft/kv":                   {},
 	"maelraft/scripts":              {},
-	"maelraft/scripts/docs":        {},
+	"maelraft/scripts/docs":         {},
 	"maelraft/scripts/figures":      {},
 	"maelraft/scripts/campaign":     {},
 	"maelraft/scripts/gallery":      {},

@@ -53,7 +53,7 @@ var refusals = map[raft.Refusal]struct {
 		official.PreconditionFailed, "the voters that have the state would not be a majority",
 	},
 	raft.ErrTooManyMembers: {official.PreconditionFailed, "there would be too many members"},
-	raft.ErrChanging: {official.TxnConflict, "another change is in progress"},
+	raft.ErrChanging:       {official.TxnConflict, "another change is in progress"},
 }
 
 // members is the JSON of a configuration.
