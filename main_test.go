@@ -98,7 +98,7 @@ func TestExitCodes(t *testing.T) {
 		{[]string{"check", dir}, 254, "maelraft: " + dir + ": there is no history.jsonl"},
 		{[]string{"check", store}, 0, ""},
 		{[]string{"test", "--challenge", "3a"}, 254, "maelraft: --challenge 3a: --bin must"},
-		{[]string{"test", "main.go"}, 254, "maelraft: main.go: it is no option; arguments for the nodes come after --, and the program to test after --bin"},
+		{[]string{"test", "main.go"}, 254, "maelraft: main.go: unexpected argument; arguments for the nodes come after --, and the program to test after --bin"},
 		{[]string{"test", "–-nemesis", "partition"}, 254, "maelraft: –-nemesis: it begins with a typographic dash"},
 		{[]string{"serve", "--id", "n1", "--peers", "n1=10.0.0.1:4000"}, 254, "maelraft: serve: other machines can reach 10.0.0.1:4000: say --tls DIR"},
 		{[]string{"serve", "--id", "n1", "--peers", "n1=10.0.0.1:4000", "--tls", absent}, 254, "maelraft: serve: no certificate: open " + absent},
@@ -126,7 +126,7 @@ func TestNodeWithoutArguments(t *testing.T) {
 	if code != 0 || len(lines) != 2 {
 		t.Fatalf("exit code %d; stderr: %s", code, stderr)
 	}
-	if !strings.HasPrefix(lines[0], "maelraft: a node of Maelstrom, which waits for messages on stdin") ||
+	if !strings.HasPrefix(lines[0], "This is a Maelstrom node.") ||
 		!strings.Contains(lines[1], "will not survive a restart") {
 		t.Errorf("stderr: %s", stderr)
 	}
@@ -517,7 +517,7 @@ func checkMetrics(t *testing.T, nodes ...string) {
 			t.Errorf("no node has what the dashboard asks for: %s", name)
 		}
 	}
-	manual, err := os.ReadFile("maelstrom/README.md")
+	manual, err := os.ReadFile("docs/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}

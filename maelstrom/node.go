@@ -97,13 +97,10 @@ func (a app) runProcess() error {
 	return err
 }
 
-// greet tells a user at a terminal what the node is waiting for.
+// greet tells a user who has started the node without input what it is waiting for.
 func greet(in *os.File, out io.Writer) {
 	info, err := in.Stat()
-	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
-		return
-	}
-	if null, err := os.Stat(os.DevNull); err == nil && !os.SameFile(info, null) {
+	if err == nil && info.Mode()&os.ModeCharDevice != 0 {
 		fmt.Fprintln(out, "This is a Maelstrom node. It reads JSON messages from stdin, one per line, "+
 			"beginning with init. Ctrl-D ends it; --help lists the commands.")
 	}

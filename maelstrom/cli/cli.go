@@ -96,7 +96,7 @@ func explain(app *kong.Application, args []string, err error) error {
 		return err
 	}
 	if !strings.HasPrefix(args[0], "-") {
-		return fmt.Errorf("%s is no command: %s --help lists them", args[0], app.Name)
+		return fmt.Errorf("%s is not a command: %s --help lists them", args[0], app.Name)
 	}
 	name, _, _ := strings.Cut(strings.TrimLeft(args[0], "-"), "=")
 	isNamed := func(f *kong.Flag) bool { return f.Name == name || string(f.Short) == name }

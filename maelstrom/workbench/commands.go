@@ -78,12 +78,12 @@ func (t TestCommand) nameWorkload(given []string) {
 	}
 }
 
-// refuseStray refuses arguments that only look as if they were for the nodes.
+// refuseStray rejects positional arguments without "--" before them, which are probably typos.
 func refuseStray(args []string) error {
 	if len(args) == 0 || slices.Contains(os.Args, "--") {
 		return nil
 	}
-	why := "it is no option; arguments for the nodes come after --"
+	why := "unexpected argument; arguments for the nodes come after --"
 	if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
 		why += ", and the program to test after --bin"
 	}
@@ -119,12 +119,12 @@ type HelpCommand struct {
 	Topic string `arg:"" optional:"" help:"A workload, a challenge such as 3b, services, or a command."`
 }
 
-// Run tells what there is to know about a topic, or lists the topics. kong calls it.
+// Run describes a topic, or lists the topics. kong calls it.
 func (h HelpCommand) Run(command *kong.Context) error {
 	if h.Topic != "" {
 		return withExitCode(WriteHelp(os.Stdout, h.Topic))
 	}
-	fmt.Println("maelraft help TOPIC tells what a node has to understand, with examples. Topics:")
+	fmt.Println("maelraft help TOPIC describes the messages that a node must handle, with examples. Topics:")
 	if err := WriteTopics(os.Stdout); err != nil {
 		return err
 	}

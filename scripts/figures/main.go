@@ -42,9 +42,9 @@ func main() {
 	name := flag.String("name", "", "the first column of every row; empty: the directory")
 	flag.Parse()
 	if *header {
-		fmt.Println("| run | verdict | ok-fraction | timeouts | 11 | 13 | read p50 / p99 ms | write p50 / p99 ms | cas p50 / p99 ms |" +
+		fmt.Println("| run | verdict | ok-fraction | unknown (timeouts and code 13) | code 11 | read p50 / p99 ms | write p50 / p99 ms | cas p50 / p99 ms |" +
 			" longest window without an ok write, ms | server messages per invocation / per ok |")
-		fmt.Println("|---|---|---|---|---|---|---|---|---|---|---|")
+		fmt.Println("|---|---|---|---|---|---|---|---|---|---|")
 	}
 	for _, dir := range flag.Args() {
 		r, err := read(dir)
@@ -131,8 +131,9 @@ func (r *run) count(line string) {
 }
 
 func (r *run) print(to io.Writer, title string) {
-	fmt.Fprintf(to, "| %s | %s | %s | %d | %d | %d | %s | %s | %s | %d | %.1f / %.1f |\n",
-		title, r.valid, r.okFraction, r.timeouts, r.codes["temporarily-unavailable"], r.codes["crash"],
+	unknown := r.timeouts + r.codes["crash"] // neither tells the client what has happened
+	fmt.Fprintf(to, "| %s | %s | %s | %d | %d | %s | %s | %s | %d | %.1f / %.1f |\n",
+		title, r.valid, r.okFraction, unknown, r.codes["temporarily-unavailable"],
 		r.quantiles("read"), r.quantiles("write"), r.quantiles("cas"), r.longestWindow.Milliseconds(),
 		r.serverMsgs/float64(max(r.invoked, 1)), r.serverMsgs/float64(max(r.ok, 1)))
 }

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"maps"
 	"sync"
+
+	official "github.com/jepsen-io/maelstrom/demo/go"
 )
 
 // Reason is why a message was dropped. The values are the keys of "dropped" in status_ok.
@@ -52,7 +54,9 @@ type Counter struct {
 
 // New returns a Counter that logs each drop.
 func New(log *slog.Logger) *Counter {
-	return &Counter{log: log, dropped: map[Reason]uint64{}, rejected: map[int]uint64{}}
+	// The usual codes start at zero, so that a monitor sees the first increase.
+	rejected := map[int]uint64{official.TemporarilyUnavailable: 0, official.MalformedRequest: 0}
+	return &Counter{log: log, dropped: map[Reason]uint64{}, rejected: rejected}
 }
 
 // Add counts a dropped message, and logs it with slog's args.

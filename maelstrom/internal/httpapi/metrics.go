@@ -32,7 +32,7 @@ func newRequestMetrics() *requestMetrics {
 	m := &requestMetrics{
 		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "maelraft_requests_total",
-			Help: "Requests of clients that have come to an end, by type and outcome: " +
+			Help: "Completed client requests, by type and outcome: " +
 				"ok, or the code of the error.",
 		}, []string{"type", "code"}),
 		durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{

@@ -45,7 +45,7 @@ const MessagesMetric = "maelraft_messages_sent_total"
 
 func newMessageCounter() *prometheus.CounterVec {
 	return prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: MessagesMetric, Help: "Messages of the node to other nodes, by type.",
+		Name: MessagesMetric, Help: "Messages sent to other nodes, by type.",
 	}, []string{"type"})
 }
 
@@ -56,9 +56,9 @@ var (
 	roundTripDesc = prometheus.NewDesc("maelraft_link_round_trip_seconds",
 		"Latest round trip to a peer. Missing without a connection to it.", []string{"peer"}, nil)
 	bytesDesc = prometheus.NewDesc("maelraft_link_bytes_total",
-		"Bytes of messages from a peer, in, and to it, out.", []string{"peer", "direction"}, nil)
+		"Bytes of messages received from a peer (in) and sent to it (out).", []string{"peer", "direction"}, nil)
 	droppedDesc = prometheus.NewDesc("maelraft_link_dropped_messages_total",
-		"Messages to a peer that were lost for lack of a connection or of room.", []string{"peer"}, nil)
+		"Messages to a peer that were dropped because the link was down or its queue full.", []string{"peer"}, nil)
 )
 
 // Describe implements prometheus.Collector. The set of metrics depends on the state of the links.

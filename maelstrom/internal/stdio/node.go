@@ -97,7 +97,7 @@ func (s *server) run(ctx context.Context) error {
 	defer s.output.close()
 	select {
 	case err := <-ended:
-		s.stop(false) // without stdin, the peers' replies to a graceful shutdown would not arrive
+		s.stop(len(s.peers) == 0) // a graceful shutdown needs the peers' replies, which come on stdin
 		return err
 	case <-ctx.Done():
 		s.stop(true)
