@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -97,14 +98,23 @@ func withDefaults[C, R any](s service.Service[C, R]) service.Service[C, R] {
 		s.Reply = func(_ C, result R) (any, error) { return result, nil }
 	}
 	if s.Digest == nil {
-		s.Digest = func(c C) uint64 {
-			h := fnv.New64a()
-			_ = json.NewEncoder(h).Encode(c) // a command without JSON has not reached the log
-			return h.Sum64()
-		}
+		s.Digest = digest[C]
 	}
 	s.Codec = checkedCodec(s.Codec)
 	return s
+}
+
+// digest hashes a command's JSON with the members of its objects sorted. Maelstrom's network may
+// reorder them, which a json.RawMessage in the command would show.
+func digest[C any](command C) uint64 {
+	text, _ := json.Marshal(command) // a command without JSON has not reached the log
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	var sorted any
+	_ = decoder.Decode(&sorted)
+	h := fnv.New64a()
+	_ = json.NewEncoder(h).Encode(sorted)
+	return h.Sum64()
 }
 
 // checkedCodec completes a service's codec, and enforces the limits of commands. A command without

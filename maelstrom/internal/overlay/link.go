@@ -15,7 +15,7 @@ import (
 //
 // Each message tells its receiver how the sender hears the receiver: directly (a plain message),
 // through a third node, or not at all. The receiver sends its own messages that way. While no way
-// is known, a node floods: it sends through all other nodes, with exponential backoff.
+// is known, a node floods: it sends through several other nodes, with exponential backoff.
 
 const (
 	// maxFloodBackoff is the longest pause between two floods, in link timeouts.
@@ -54,6 +54,7 @@ type link struct {
 	unansweredSince time.Duration // the first message since the peer was last heard, or never
 	nextFlood       time.Duration
 	floodBackoff    time.Duration
+	floods          int           // so far
 	nextProbe       time.Duration // of a direct link that seems cut
 }
 
@@ -105,7 +106,8 @@ type route struct {
 	direct   bool
 	copies   int    // further direct copies
 	through  string // a third node, or ""
-	flood    bool   // through all other nodes
+	flood    bool   // through many other nodes
+	floods   int    // the number of earlier floods on the link, if flood is set
 	heardVia string // see relay
 }
 
@@ -128,6 +130,10 @@ func (l *link) route(now, timeout time.Duration) route {
 		r.through = l.relayedBy
 	default:
 		r.flood = l.mayFlood(now, timeout)
+	}
+	if r.flood {
+		r.floods = l.floods
+		l.floods++
 	}
 	return r
 }

@@ -3,6 +3,7 @@ package overlay
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/drops"
@@ -69,12 +70,30 @@ func (o *Node) sendOn(r route, to string, body []byte) {
 		return
 	}
 	wrapped := encodeRelay(o.cluster.ID, to, r.heardVia, body)
-	for _, other := range o.cluster.Nodes {
-		if other != to && other != o.cluster.ID && (r.flood || other == r.through) {
-			o.cluster.Send(other, wrapped)
-		}
+	for _, other := range o.relaysFor(r, to) {
+		o.cluster.Send(other, wrapped)
 	}
 	if !hearsDirectly && r.direct {
 		o.cluster.Send(to, wrapped)
 	}
+}
+
+// maxFloodRelays limits the nodes through which one flood goes. When all links of a large cluster
+// seem cut, floods through every node would take a cubic number of messages, and delay the replies
+// that would end them.
+const maxFloodRelays = 5
+
+// relaysFor returns the third nodes of a route. In a large cluster, each flood tries other ones.
+func (o *Node) relaysFor(r route, to string) []string {
+	var relays []string
+	for _, id := range o.cluster.Nodes {
+		if id != to && id != o.cluster.ID && (r.flood || id == r.through) {
+			relays = append(relays, id)
+		}
+	}
+	if len(relays) <= maxFloodRelays {
+		return relays
+	}
+	start := r.floods * maxFloodRelays % len(relays)
+	return slices.Concat(relays, relays)[start : start+maxFloodRelays]
 }
