@@ -88,7 +88,7 @@ func TestExitCodes(t *testing.T) {
 		{[]string{"help"}, 0, ""},
 		{[]string{"help", "test"}, 0, ""},
 		{[]string{"help", "broadcast"}, 0, ""},
-		{[]string{"help", "brodcast"}, 254, "maelraft: help brodcast: there is no such topic (did you mean broadcast?), but there are "},
+		{[]string{"help", "brodcast"}, 254, "maelraft: help brodcast: unknown topic (did you mean broadcast?); the topics are "},
 		{[]string{"help", "3B"}, 0, ""},
 		{[]string{"--challenge", "3b"}, 254, "maelraft: unknown flag --challenge: it is an option of maelraft test"},
 		{[]string{"test", "--time-limit", "-1"}, 254, "maelraft: test: --time-limit must be more than 0"},

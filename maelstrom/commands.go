@@ -3,7 +3,6 @@ package maelstrom
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -101,11 +100,7 @@ func (c ServeCommand) Run() error {
 	defer stop()
 	// The reader of stdout may exit first. Unlike Ignore, Notify is not inherited by child processes.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	err = a.runServer(ctx, c.Options, os.Stdout)
-	if errors.Is(err, errInitialVoters) {
-		return cli.BadArguments(err)
-	}
-	return err
+	return a.runServer(ctx, c.Options, os.Stdout)
 }
 
 // Help returns examples for serve --help. kong calls it.

@@ -7,188 +7,163 @@ import (
 	"testing"
 )
 
-const workbench = "maelraft/maelstrom/workbench/"
+// importRules lists each package with the packages of this module that it may import; an indented
+// line continues the previous one. Imports point one way, so a package can be read without its users.
+//
+// "internal/" stands for maelstrom/internal/, and "bench" for maelstrom/workbench. Any package under
+// maelstrom/ may also import internal/plain, which escapes text for terminals.
+const importRules = `
+.: maelstrom maelstrom/cli bench
 
-// The arrows between the packages: what each may import of ours. They point one way, so that each
-// can be read without what is above.
-var arrows = map[string][]string{
-	"maelraft":                {"maelraft/maelstrom", "maelraft/maelstrom/transport", "maelraft/maelstrom/workbench"},
-	"maelraft/maelstrom":      {"maelraft/maelstrom/internal/datadir", "maelraft/maelstrom/transport", "maelraft/maelstrom/logs", "maelraft/raft", "maelraft/raft/core", "maelraft/raft/driver", "maelraft/raft/session", "maelraft/raft/wal", "maelraft/raft/wal/simfs", "maelraft/raft/internal/oracle", "maelraft/kv"},
-	"maelraft/maelstrom/fair": {},
-	"maelraft/maelstrom/logs": {},
+raft/core:
+raft: raft/core
+raft/driver: raft
+raft/session: raft raft/driver raft/internal/legacy
+raft/wal: raft raft/core raft/internal/legacy
+raft/wal/simfs: raft raft/wal
+raft/wire: raft raft/core
+raft/sim: raft raft/core raft/driver raft/internal/oracle
+raft/explore: raft raft/core raft/internal/oracle
+raft/internal/legacy: raft
+raft/internal/oracle: raft
 
-	"maelraft/maelstrom/transport":        {"maelraft/maelstrom/internal/backend", "maelraft/maelstrom/internal/datadir", "maelraft/maelstrom/internal/flow", "maelraft/maelstrom/internal/httpapi", "maelraft/maelstrom/internal/jsonl", "maelraft/maelstrom/internal/mesh", "maelraft/maelstrom/internal/names", "maelraft/maelstrom/internal/proc", "maelraft/maelstrom/internal/sockets", "maelraft/maelstrom/logs"},
-	"maelraft/maelstrom/internal/httpapi": {"maelraft/maelstrom/internal/backend", "maelraft/maelstrom/internal/flow", "maelraft/maelstrom/internal/jsonl", "maelraft/maelstrom/internal/names", "maelraft/maelstrom/internal/sockets"},
-	"maelraft/maelstrom/internal/mesh":    {"maelraft/maelstrom/internal/backend", "maelraft/maelstrom/internal/flow", "maelraft/maelstrom/internal/jsonl", "maelraft/maelstrom/internal/names", "maelraft/maelstrom/internal/sockets"},
-	"maelraft/maelstrom/internal/names":   {},
-	"maelraft/maelstrom/internal/proc":    {},
-	"maelraft/maelstrom/internal/sockets": {},
+kv:
+kv/internal/state: kv
+kv/internal/machinetest: kv kv/internal/state
+kv/counter: kv kv/internal/state
+kv/logs: kv kv/internal/state
+kv/set: kv kv/internal/state
+kv/txn: kv kv/internal/state
 
-	"maelraft/maelstrom/internal/datadir": {},
-	"maelraft/scripts/compat/record":      {"maelraft/scripts/compat"},
+maelstrom/fair:
+maelstrom/logs:
+internal/datadir:
+internal/drops:
+internal/jsonl:
+internal/names:
+internal/plain:
+internal/proc:
+internal/sockets:
+internal/version:
+internal/flow: maelstrom/fair
+internal/backend: internal/jsonl
+maelstrom/cli: internal/version
 
-	"maelraft/raft/core":            {},
-	"maelraft/raft":                 {"maelraft/raft/core"},
-	"maelraft/raft/driver":          {"maelraft/raft"},
-	"maelraft/raft/explore":         {"maelraft/raft", "maelraft/raft/core", "maelraft/raft/internal/oracle"},
-	"maelraft/raft/session":         {"maelraft/raft", "maelraft/raft/driver", "maelraft/raft/internal/legacy"},
-	"maelraft/raft/sim":             {"maelraft/raft", "maelraft/raft/core", "maelraft/raft/driver", "maelraft/raft/internal/oracle"},
-	"maelraft/raft/wal":             {"maelraft/raft", "maelraft/raft/core", "maelraft/raft/internal/legacy"},
-	"maelraft/raft/wal/simfs":       {"maelraft/raft", "maelraft/raft/wal"},
-	"maelraft/raft/internal/legacy": {"maelraft/raft"},
-	"maelraft/raft/internal/oracle": {"maelraft/raft"},
-	"maelraft/kv":                   {},
-	"maelraft/scripts":              {},
-	"maelraft/scripts/docs":         {},
-	"maelraft/scripts/figures":      {},
-	"maelraft/scripts/campaign":     {},
-	"maelraft/scripts/gallery":      {},
-	"maelraft/scripts/compat":       {},
-	"maelraft/scripts/short":        {},
-	"maelraft/scripts/messages":     {"maelraft/raft", "maelraft/raft/core", "maelraft/raft/driver", "maelraft/raft/session", "maelraft/raft/sim", "maelraft/kv"},
-}
+maelstrom/service: raft/driver raft/session
+internal/node: internal/backend internal/drops internal/flow internal/jsonl maelstrom/service
+	raft raft/core raft/driver raft/session raft/wire
+internal/overlay: internal/backend internal/drops internal/jsonl internal/node
+	raft raft/core raft/wire
+internal/builtin: internal/backend internal/jsonl internal/node maelstrom/service
+	kv kv/counter kv/logs kv/set kv/txn raft raft/driver raft/session raft/wal
+internal/stdio: internal/backend internal/drops internal/flow internal/jsonl
 
-// The state machines under kv know neither Raft nor Maelstrom.
-func init() {
-	const kv, state = "maelraft/kv", "maelraft/kv/internal/state"
-	arrows[state] = []string{kv}
-	standardOnly = append(standardOnly, state)
-	for _, name := range []string{"counter", "logs", "set", "txn", "internal/machinetest"} {
-		arrows[kv+"/"+name] = []string{kv, state}
-		standardOnly = append(standardOnly, kv+"/"+name)
-	}
-}
+internal/httpapi: internal/backend internal/flow internal/jsonl internal/names internal/sockets
+internal/mesh: internal/backend internal/flow internal/jsonl internal/names internal/sockets
+maelstrom/transport: internal/backend internal/datadir internal/flow internal/httpapi
+	internal/jsonl internal/mesh internal/names internal/proc internal/sockets internal/version
+	maelstrom/logs
 
-// nodeArrows are those of the node's packages. The generic node never imports kv, and the front end
-// knows nothing of Raft.
-var nodeArrows = map[string]string{
-	"raft/wire":         "raft raft/core",
-	"maelstrom/service": "raft/driver raft/session",
+maelstrom: internal/backend internal/builtin internal/datadir internal/drops internal/node
+	internal/overlay internal/stdio maelstrom/cli maelstrom/logs maelstrom/service
+	maelstrom/transport kv raft raft/driver raft/session raft/wal
 
-	"internal/jsonl":   "",
-	"internal/drops":   "",
-	"internal/flow":    "maelstrom/fair",
-	"internal/backend": "internal/jsonl",
-	"internal/stdio":   "internal/backend internal/drops internal/flow internal/jsonl",
-	"internal/node": "internal/backend internal/drops internal/flow internal/jsonl " +
-		"maelstrom/service raft raft/core raft/driver raft/session raft/wire",
-	"internal/overlay": "internal/backend internal/drops internal/jsonl internal/node " +
-		"raft raft/core raft/wire",
-	"internal/builtin": "internal/backend internal/jsonl internal/node maelstrom/service " +
-		"kv kv/counter kv/logs kv/set kv/txn raft raft/driver raft/session raft/wal",
-}
+bench/clock:
+bench/protocol:
+bench/history:
+bench/checker: bench/history
+bench/checker/registers: bench/history bench/checker
+bench/checker/sets: bench/history bench/checker
+bench/checker/counters: bench/history bench/checker
+bench/checker/logs: bench/history bench/checker
+bench/checker/isolation: bench/history bench/checker
+bench/network: bench/clock bench/protocol
+bench/network/services: bench/clock
+bench/process: bench/clock bench/protocol bench/network bench/network/services internal/proc
+bench/members: bench/clock bench/protocol bench/history bench/network bench/process
+bench/faults: bench/clock bench/protocol bench/history bench/network bench/members
+bench/workload: bench/history bench/checker
+bench/workload/echo: bench/history bench/checker bench/workload
+bench/workload/uniqueids: bench/history bench/checker bench/workload
+bench/workload/linkv: bench/history bench/checker bench/checker/registers bench/workload
+bench/workload/broadcast: bench/history bench/checker bench/checker/sets bench/workload
+bench/workload/gset: bench/history bench/checker bench/checker/sets bench/workload
+bench/workload/counter: bench/history bench/checker bench/checker/counters bench/workload
+bench/workload/kafka: bench/history bench/checker bench/checker/logs bench/workload
+bench/workload/txn: bench/history bench/checker bench/checker/isolation bench/workload
+bench/workload/listappend: bench/checker/isolation bench/workload/txn
+bench/workload/rwregister: bench/checker/isolation bench/workload/txn
+bench/load: bench/clock bench/history bench/workload
+bench/benchtest: bench/clock bench/history bench/checker bench/workload bench/load
+	bench/network/services scripts/short
+bench/figures: bench/clock bench/protocol bench/history bench/network bench/members bench/faults
+bench/report: bench/clock bench/protocol bench/history bench/checker bench/network bench/members
+	bench/faults bench/figures bench/load
+bench: bench/... maelstrom/cli maelstrom/transport
 
-func init() {
-	path := func(name string) string {
-		return "maelraft/" + strings.Replace(name, "internal/", "maelstrom/internal/", 1)
-	}
-	for name, imports := range nodeArrows {
-		var allowed []string
-		for _, i := range strings.Fields(imports) {
-			allowed = append(allowed, path(i))
+scripts:
+scripts/campaign:
+scripts/compat:
+scripts/compat/record: scripts/compat
+scripts/docs:
+scripts/figures:
+scripts/gallery:
+scripts/messages: kv raft raft/core raft/driver raft/session raft/sim
+scripts/short:
+`
+
+var shortNames = strings.NewReplacer(
+	"maelraft/maelstrom/internal/", "internal/", "maelraft/maelstrom/workbench", "bench",
+	"maelraft/", "", "maelraft", ".",
+)
+
+func parseImportRules() map[string][]string {
+	rules := map[string][]string{}
+	for line := range strings.Lines(strings.ReplaceAll(importRules, "\n\t", " ")) {
+		if pkg, imports, ok := strings.Cut(line, ":"); ok {
+			rules[pkg] = strings.Fields(imports)
 		}
-		arrows[path(name)] = allowed
-		arrows["maelraft/maelstrom"] = append(arrows["maelraft/maelstrom"], path(name))
 	}
+	return rules
 }
 
-// standardOnly are the packages that import nothing but the standard library and what the arrows
-// allow.
-var standardOnly = []string{"maelraft/raft/core", "maelraft/raft", "maelraft/raft/driver", "maelraft/raft/explore", "maelraft/raft/session", "maelraft/raft/sim", "maelraft/raft/wal", "maelraft/raft/wal/simfs", "maelraft/raft/internal/oracle", "maelraft/kv"}
-
-// benchArrows are those inside the workbench, from the ground up. The root of it, "", may import
-// everything.
-var benchArrows = []struct{ pkg, imports string }{
-	{"clock", ""},
-	{"protocol", ""},
-	{"history", ""},
-	{"checker", "history"},
-	{"checker/registers", "history checker"},
-	{"checker/sets", "history checker"},
-	{"checker/counters", "history checker"},
-	{"checker/logs", "history checker"},
-	{"checker/isolation", "history checker"},
-	{"network", "clock protocol"},
-	{"network/services", "clock"},
-	{"process", "clock protocol network network/services"},
-	{"members", "clock protocol history network process"},
-	{"faults", "clock protocol history network members"},
-	{"workload", "history checker"},
-	{"workload/echo", "history checker workload"},
-	{"workload/uniqueids", "history checker workload"},
-	{"workload/linkv", "history checker checker/registers workload"},
-	{"workload/broadcast", "history checker checker/sets workload"},
-	{"workload/gset", "history checker checker/sets workload"},
-	{"workload/counter", "history checker checker/counters workload"},
-	{"workload/kafka", "history checker checker/logs workload"},
-	{"workload/txn", "history checker checker/isolation workload"},
-	{"workload/listappend", "checker/isolation workload/txn"},
-	{"workload/rwregister", "checker/isolation workload/txn"},
-	{"load", "clock history workload"},
-	{"benchtest", "clock history checker workload load network/services"},
-	{"figures", "clock protocol history network members faults"},
-	{"report", "clock protocol history checker network members faults figures load"},
+func mayImport(allowed []string, imported string) bool {
+	return slices.Contains(allowed, imported) || imported == "internal/plain" ||
+		slices.Contains(allowed, "bench/...") && strings.HasPrefix(imported, "bench/")
 }
 
-// plain escapes text for terminals. Every package under maelstrom/ that prints may use it.
-const plain = "maelraft/maelstrom/internal/plain"
-
-func init() {
-	arrows[plain] = nil
-	for _, pkg := range []string{"maelraft/maelstrom", "maelraft/maelstrom/transport"} {
-		arrows[pkg] = append(arrows[pkg], plain)
-	}
-	root := []string{"maelraft/maelstrom/transport", plain}
-	for _, a := range benchArrows {
-		allowed := []string{plain}
-		for _, i := range strings.Fields(a.imports) {
-			allowed = append(allowed, workbench+i)
-		}
-		arrows[workbench+a.pkg] = allowed
-		root = append(root, workbench+a.pkg)
-	}
-	arrows[strings.TrimSuffix(workbench, "/")] = root
-	arrows[workbench+"process"] = append(arrows[workbench+"process"], "maelraft/maelstrom/internal/proc")
-	arrows[workbench+"benchtest"] = append(arrows[workbench+"benchtest"], "maelraft/scripts/short")
-}
-
-// The packages that have commands share cli. It and /status report the same version.
-func init() {
-	const version = "maelraft/maelstrom/internal/version"
-	const cli = "maelraft/maelstrom/cli"
-	arrows[version], arrows[cli] = nil, []string{plain, version}
-	arrows["maelraft/maelstrom/transport"] = append(arrows["maelraft/maelstrom/transport"], version)
-	for _, pkg := range []string{"maelraft", "maelraft/maelstrom", "maelraft/maelstrom/workbench"} {
-		arrows[pkg] = append(arrows[pkg], cli)
-	}
+// isStandardOnly reports whether a package must not import other modules.
+func isStandardOnly(pkg string) bool {
+	top, _, _ := strings.Cut(pkg, "/")
+	return (top == "raft" || top == "kv") && pkg != "raft/wire"
 }
 
 func TestArrows(t *testing.T) {
-	out, err := exec.Command("go", "list", "-f", "{{.ImportPath}} {{join .Imports \" \"}}", "maelraft/...").Output()
+	const format = `{{.ImportPath}} {{join .Imports " "}}`
+	out, err := exec.Command("go", "list", "-f", format, "maelraft/...").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
+	rules := parseImportRules()
 	for line := range strings.Lines(string(out)) {
 		fields := strings.Fields(line)
-		pkg, imports := fields[0], fields[1:]
-		allowed, known := arrows[pkg]
+		pkg := shortNames.Replace(fields[0])
+		allowed, known := rules[pkg]
 		if !known {
-			t.Errorf("package %s has no place in the house: add its arrows", pkg)
+			t.Errorf("package %s is missing from importRules", pkg)
 		}
-		for _, i := range imports {
-			ours := i == "maelraft" || strings.HasPrefix(i, "maelraft/")
-			if ours && !slices.Contains(allowed, i) {
-				t.Errorf("%s must not import %s", pkg, i)
-			}
-			if !ours && strings.Contains(strings.Split(i, "/")[0], ".") && slices.Contains(standardOnly, pkg) {
-				t.Errorf("%s must not import %s: standard library only", pkg, i)
+		for _, path := range fields[1:] {
+			switch top, _, _ := strings.Cut(path, "/"); {
+			case top == "maelraft" && !mayImport(allowed, shortNames.Replace(path)):
+				t.Errorf("%s must not import %s", pkg, path)
+			case strings.Contains(top, ".") && isStandardOnly(pkg):
+				t.Errorf("%s must not import %s: standard library only", pkg, path)
 			}
 		}
 	}
 }
 
-// The core knows no clock, goroutine, I/O or randomness of its own. What it logs goes where it is
-// told.
+// The core has no clock, goroutine, I/O or randomness of its own. It logs to the caller's logger.
 func TestCoreIsPure(t *testing.T) {
 	out, err := exec.Command("go", "list", "-f", "{{join .Imports \"\\n\"}}", "maelraft/raft", "maelraft/raft/core").Output()
 	if err != nil {

@@ -32,7 +32,13 @@ type ExitError struct {
 	Err  error
 }
 
-func (e *ExitError) Error() string { return fmt.Sprintf("exit code %d: %v", e.Code, e.Err) }
+func (e *ExitError) Error() string {
+	if e.Err == nil {
+		return fmt.Sprintf("exit code %d", e.Code)
+	}
+	return e.Err.Error()
+}
+
 func (e *ExitError) Unwrap() error { return e.Err }
 
 // BadArguments gives an error the exit code for a wrong command line.

@@ -112,7 +112,7 @@ func TestRejectedRequestsAreCounted(t *testing.T) {
 		n.Start()
 		const depth = maxForwardedDepth // and one more for the body
 		tooDeep := strings.Repeat("[", depth) + strings.Repeat("]", depth)
-		want := map[int]uint64{}
+		want := map[int]uint64{11: 0, 12: 0}
 		for _, c := range []struct {
 			client, body string
 			code         int
