@@ -240,7 +240,7 @@ func TestStartupSilence(t *testing.T) {
 					t.Errorf("silence over: %v, sent to %q: %v", silenceOver, to, got)
 				}
 			}
-			time.Sleep(1)
+			time.Sleep(time.Nanosecond)
 		}
 		h.wantOutput(`"dest":"n`, `"dest":"n`, `"dest":"n`)
 	})
