@@ -106,8 +106,11 @@ func explain(app *kong.Application, args []string, err error) error {
 	}
 	name, _, _ := strings.Cut(strings.TrimLeft(args[0], "-"), "=")
 	isNamed := func(f *kong.Flag) bool { return f.Name == name || string(f.Short) == name }
+	if app.DefaultCmd != nil && slices.ContainsFunc(app.DefaultCmd.Flags, isNamed) {
+		return err
+	}
 	for _, c := range app.Children {
-		if c != app.DefaultCmd && slices.ContainsFunc(c.Flags, isNamed) {
+		if slices.ContainsFunc(c.Flags, isNamed) {
 			return fmt.Errorf("%w: it is an option of %s %s", err, app.Name, c.Name)
 		}
 	}

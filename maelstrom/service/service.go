@@ -20,8 +20,7 @@ import (
 //	Restore(state []byte) error replaces the whole state
 //
 // It must be deterministic: every node applies the same commands in the same order, and must arrive
-// at the same state. The node calls one method at a time. Apply must not modify the slices or maps
-// in its command, which identifies the request when the client retries it.
+// at the same state. The node calls one method at a time.
 type Machine[C, R any] = session.Inner[C, R]
 
 // Kind says how a node serves a type of request.

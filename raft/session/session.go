@@ -167,9 +167,10 @@ func (m *Machine[C, R]) Apply(index raft.Index, c Command[C]) Result[R] {
 	if past, is := m.past(c); is {
 		return past
 	}
+	digest := m.digest(c.Op) // first, because Apply may modify the command's slices or maps
 	result := m.inner.Apply(c.Op)
 	hadForgotten := m.forgotten > 0
-	m.remember(&answer[R]{request{c.Client, c.ID}, index, m.digest(c.Op), result}, m.limits)
+	m.remember(&answer[R]{request{c.Client, c.ID}, index, digest, result}, m.limits)
 	if m.old != nil && !hadForgotten && m.forgotten > 0 {
 		m.old.trim()
 	}
