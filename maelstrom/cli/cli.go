@@ -145,4 +145,3 @@ func refuseEmpty(command *kong.Context) error {
 	}
 	return nil
 }
-

@@ -44,4 +44,3 @@ func number(ctx *kong.DecodeContext, target reflect.Value) error {
 	}
 	return nil
 }
-
