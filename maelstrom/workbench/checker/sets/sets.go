@@ -30,13 +30,13 @@ const (
 	Forgotten = "forgotten-element" // a node returned it, then stopped returning it
 )
 
-// Meanings of Lost for cases in which the history rules out a fault as the cause.
+// Meanings of Lost for cases in which the history rules out a fault as the cause. Their values are
+// part of the released API.
 const (
-	LookAtReads = "A node's final read lacks something that the node acknowledged or returned " +
-		"earlier. Does the node keep everything, and does a read return all that it has?"
-	PassItOn = "Something that a node acknowledged did not reach all other nodes, although no " +
-		"fault was active. Does each node forward what it receives from a peer to every node " +
-		"that may lack it?"
+	LookAtReads = "The last read of a node lacks what it had acknowledged or returned before. Does the node " +
+		"keep everything, and does a read return all that it has?"
+	PassItOn = "What a node acknowledged did not reach all others, although no fault was at work. " +
+		"Does a node pass on what it gets from another one, and to everybody who may lack it?"
 )
 
 // Check returns the official and the strict result for a set that every node replicates. h supplies
