@@ -117,7 +117,7 @@ fuzz: ## every fuzz target for FUZZTIME (default 30s), one after another
 		echo "$$p $$f"; $(GO) test $$p -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 5x; done; done
 
 PART ?= 1/1
-gallery: ## plant every bug of scripts/gallery, and see a test catch each; PART=2/4 takes a quarter of them
+gallery: ## apply every mutant of scripts/gallery, and check that a test catches it; PART=2/4 takes a quarter of them
 	$(GO) run ./scripts/gallery -part $(PART)
 
 BUG ?=
@@ -125,21 +125,21 @@ bug: build ## BUG=name: build the program with a bug of scripts/gallery into bin
 	@test -n "$(BUG)" || { echo "say which: make bug BUG=name"; $(GO) run ./scripts/gallery -list; exit 1; }
 	$(GO) run ./scripts/gallery -only $(BUG) -build $(BIN)-$(BUG) -bench $(BIN) -options "$(BUG_BENCH)"
 
-bench-check: ## every planted defect of the bench's own toy nodes, twenty seeds each, and the right ones with a hundred
+bench-check: ## the bench's own toy nodes: twenty seeds for each faulty one, and a hundred for each correct one
 	$(GO) test ./maelstrom/workbench -run 'TestToys|TestFaultsOnToys|TestEcho|TestScript' -toy-seeds 20 -timeout 30m
 	$(GO) test $(wildcard ./maelstrom/workbench/workload/*/) -all-seeds -timeout 30m
 	$(GO) test ./maelstrom/workbench/checker/isolation -histories 10000 -transactions 100000 -timeout 30m
 
-maelstrom: ## the rungs L0 to L6 under the official Maelstrom; figures in results/maelstrom.md
+maelstrom: ## the test series L0 to L6 under the official Maelstrom; figures in results/maelstrom.md
 	scripts/maelstrom.sh
 
-cluster: build ## three nodes like on three machines, cut off and killed, under the bench (Linux, root; skipped elsewhere)
+cluster: build ## three nodes in network namespaces, partitioned and killed under load (Linux, root; skipped elsewhere)
 	scripts/cluster.sh $(BIN)
 
 etcd: ## maelraft serve beside etcd, in five minutes; figures in results/etcd.md
 	$(GO) run -C scripts/etcd .
 
-report-browser: ## reports of several tests, looked at in a headless Chromium; screenshots in build/report/
+report-browser: ## render the reports of several tests in a headless Chromium; screenshots in build/report/
 	scripts/report_browser.sh
 
 docs: ## the API documentation as text, in build/docs/

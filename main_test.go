@@ -44,7 +44,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestExitCodes: what a script sees of a verdict is the exit code.
+// Each verdict and each kind of error has its exit code, which is all that a script sees.
 func TestExitCodes(t *testing.T) {
 	t.Parallel()
 	self, err := os.Executable()
@@ -132,7 +132,7 @@ func TestNodeWithoutArguments(t *testing.T) {
 	}
 }
 
-// run runs the command, and returns its exit code and what it says on stderr.
+// run runs the command, and returns its exit code and its stderr.
 func run(self string, args []string) (code int, said string) {
 	cmd := exec.Command(self, args...)
 	cmd.Env = append(os.Environ(), beMain+"=1")
@@ -144,8 +144,7 @@ func run(self string, args []string) (code int, said string) {
 	return code, stderr.String()
 }
 
-// TestKillsOutOfTheBox: without a word about data, the bench gives our own node a directory that
-// survives its being killed.
+// With the kill nemesis, the bench gives our own node a data directory by default.
 func TestKillsOutOfTheBox(t *testing.T) {
 	t.Parallel()
 	self, err := os.Executable()
@@ -191,8 +190,7 @@ func TestKillsOutOfTheBox(t *testing.T) {
 	}
 }
 
-// TestServe: a cluster in one command, which goes on when its nodes are killed and knows what it
-// knew.
+// One command starts a cluster, which keeps its data when its nodes are killed.
 func TestServe(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -215,7 +213,7 @@ func TestServe(t *testing.T) {
 		t.Error("a node's garbage has no limit")
 	}
 
-	// A node without its data is not the one that the others know.
+	// The peers reject a node that has lost its data.
 	if err := os.RemoveAll(filepath.Join(dir, "n3")); err != nil {
 		t.Fatal(err)
 	}
@@ -226,14 +224,14 @@ func TestServe(t *testing.T) {
 	if err := cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}
-	for lines.Scan() { // until nobody is left who could write there
+	for lines.Scan() { // until every node has closed the pipe
 	}
 	if err := cmd.Wait(); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestKilledLeader: when the leader's process has ended, nobody waits for the election time-out.
+// When the leader's process exits, the followers do not wait for the election timeout.
 func TestKilledLeader(t *testing.T) {
 	t.Parallel()
 	const timeout = 6 * time.Second
@@ -243,7 +241,7 @@ func TestKilledLeader(t *testing.T) {
 		node, address, pid := next()
 		pids[node], addresses[node] = pid, address
 	}
-	// At first nodes send nothing to others that they have not heard.
+	// The first election waits for the startup silence.
 	for began := time.Now(); time.Since(began) < 300*time.Millisecond; {
 		ask(t, addresses["n1"], `{"type":"write","key":"x","value":7}`, `{"type":"write_ok"}`)
 	}
@@ -260,7 +258,7 @@ func TestKilledLeader(t *testing.T) {
 	}
 }
 
-// serveThree starts a cluster. Next reads what it says of a node.
+// serveThree starts a cluster. next reads the line that it prints for a node.
 func serveThree(t *testing.T, dir string, more ...string) (cmd *exec.Cmd, lines *bufio.Scanner, next func() (node, address string, pid int)) {
 	t.Helper()
 	self, err := os.Executable()
@@ -320,8 +318,8 @@ func countInService() error {
 	return n.Run()
 }
 
-// TestServices: a node that keeps all it knows in Maelstrom's services goes on where it was, though
-// it was killed together with a third of them.
+// A program that keeps its state in Maelstrom's services resumes from it, although it was killed
+// together with one of their three replicas.
 func TestServices(t *testing.T) {
 	t.Parallel()
 	self, err := os.Executable()
@@ -344,8 +342,7 @@ func TestServices(t *testing.T) {
 	ask(t, first+"/services", `{"type":"read","key":["seq-kv","sum"]}`, `{"type":"read_ok","value":7}`)
 }
 
-// TestServeWithCertificates: the bench judges a cluster that lets only those in who have a
-// certificate.
+// The bench can test a cluster that requires client certificates.
 func TestServeWithCertificates(t *testing.T) {
 	t.Parallel()
 	self, err := os.Executable()
@@ -388,7 +385,7 @@ func TestServeWithCertificates(t *testing.T) {
 	}
 }
 
-// freePort returns a port on which nobody listens.
+// freePort returns a port that is not in use.
 func freePort(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -400,8 +397,8 @@ func freePort(t *testing.T) string {
 	return port
 }
 
-// TestReaderOfTheLogHasGone: a node goes on when it has something to log for somebody who has gone.
-func TestReaderOfTheLogHasGone(t *testing.T) {
+// A node keeps running when the reader of its stderr has exited.
+func TestClosedStderr(t *testing.T) {
 	t.Parallel()
 	self, selfErr := os.Executable()
 	r, w, pipeErr := os.Pipe()
@@ -429,8 +426,8 @@ func TestReaderOfTheLogHasGone(t *testing.T) {
 	}
 }
 
-// TestNobodyReadsStdout: nodes serve even if there is no room to say where they are.
-func TestNobodyReadsStdout(t *testing.T) {
+// Nodes serve even if stdout is full, so that they cannot print their addresses.
+func TestFullStdout(t *testing.T) {
 	t.Parallel()
 	self, err := os.Executable()
 	if err != nil {
@@ -489,7 +486,7 @@ func kill(t *testing.T, pid int) {
 	}
 }
 
-// ask wants an answer from a node that is served.
+// ask sends a request to a served node, and checks the reply.
 func ask(t *testing.T, address, body, want string) {
 	t.Helper()
 	response, err := http.Post(address, "", strings.NewReader(body))
@@ -502,8 +499,8 @@ func ask(t *testing.T, address, body, want string) {
 	}
 }
 
-// checkMetrics wants the nodes to show exactly those metrics that the manual has, in its words, and
-// all that the dashboard asks for.
+// checkMetrics checks that the nodes export exactly the metrics in the manual, with the same help
+// texts, and every metric that the dashboard uses.
 func checkMetrics(t *testing.T, nodes ...string) {
 	t.Helper()
 	shown := map[string]string{}
@@ -534,8 +531,8 @@ func checkMetrics(t *testing.T, nodes ...string) {
 	}
 }
 
-// dashboardMetrics returns the names in the queries of the dashboard. Whether Prometheus
-// understands these, make cluster tells.
+// dashboardMetrics returns the names in the queries of the dashboard. make cluster checks
+// the queries against Prometheus.
 func dashboardMetrics(t *testing.T) (names []string) {
 	t.Helper()
 	text, err := os.ReadFile("scripts/grafana.json")
@@ -579,7 +576,7 @@ func get(t *testing.T, url string) string {
 	return string(text)
 }
 
-// attachTo is a Maelstrom that has one node, which hands requests to a running cluster.
+// attachTo acts as Maelstrom for one attach node, which forwards requests to a running cluster.
 func attachTo(t *testing.T, addresses string) {
 	t.Helper()
 	self, err := os.Executable()

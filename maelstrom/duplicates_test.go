@@ -61,7 +61,7 @@ func (c *copies) others() (others []raft.NodeID) {
 	return others
 }
 
-// fill lets other clients write until everybody has taken a few snapshots.
+// fill lets other clients write until every node has taken a few snapshots.
 func (c *copies) fill(at raft.NodeID) {
 	for i := range 60 {
 		r := command{Client: fmt.Sprint("other", i%3), ID: uint64(1000*c.id) + uint64(i), Op: kv.Command{Op: kv.Write, Key: number(1), Value: number(i)}}

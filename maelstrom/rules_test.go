@@ -11,7 +11,7 @@ import (
 	"maelraft/raft/session"
 )
 
-// Nodes that execute one log by different rules come to hold different states, and nobody notices.
+// Nodes that execute one log by different rules diverge silently.
 // So a change of a rule must give the format of the log another version, in raft/wal/record.go, and
 // that of links, in transport/link.go. Then nodes of both kinds refuse each other, and each other's
 // directories. What this test hashes is the state after a long log in which much is forgotten and

@@ -19,8 +19,8 @@ import (
 )
 
 // The longest request takes all three nodes, and the test's network, less than 400 ms of processor
-// time together. So nobody waits for it for more than 200 ms on two cores, wherever he asks.
-func TestNobodyWaitsForLongRequests(t *testing.T) {
+// time together. So it delays no client, at any node, by more than 200 ms on two cores.
+func TestLongRequestsDoNotDelayOthers(t *testing.T) {
 	if short.Step > 1 {
 		t.Skip("the race detector makes it slow")
 	}

@@ -178,7 +178,7 @@ func (s stuck) Write([]byte) (int, error) {
 	return 0, io.ErrClosedPipe
 }
 
-func TestStuckNodeBlocksNobody(t *testing.T) {
+func TestStuckNodeBlocksNoOther(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		rt, sinks, end := wire(t, constantLatency(0))
