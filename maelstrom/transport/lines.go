@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"strconv"
 	"sync"
@@ -211,7 +212,7 @@ func (n *lineNode) writeMessage(from string, body []byte) {
 func (n *lineNode) Submit(r backend.Request, done func(backend.Reply)) {
 	body := r.Body
 	if body.Get("in_reply_to") != nil { // the node would take it for a reply, and stay silent
-		body, _ = jsonl.Split(body.With("in_reply_to", nil))
+		body = split(body.With("in_reply_to", nil))
 	}
 	line := jsonl.AppendMessage(nil, r.Client, n.member.name,
 		body.With("msg_id", strconv.AppendInt(nil, r.ID, 10)))
@@ -266,11 +267,9 @@ func (n *lineNode) Drain() {}
 // Close implements backend.Backend.
 func (n *lineNode) Close() {
 	n.mu.Lock()
-	pending := n.pending
-	n.pending = map[requestKey]pendingRequest{}
+	pending := maps.Clone(n.pending)
 	n.mu.Unlock()
-	for _, request := range pending {
-		request.timeout.Stop()
-		request.done(backend.NoReply)
+	for key := range pending {
+		n.finish(key, backend.NoReply)
 	}
 }

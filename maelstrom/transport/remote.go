@@ -173,7 +173,8 @@ func (r *Remote) Faults(ctx context.Context) (f Faults, err error) {
 	if err != nil {
 		return f, err
 	}
-	return f, json.Unmarshal(answer, &f)
+	err = json.Unmarshal(answer, &f)
+	return f, err
 }
 
 // Messages returns how many messages the node has sent to its peers since it started, by type.

@@ -152,8 +152,7 @@ func (m *member) nodeStatus(ctx context.Context) jsonl.Object {
 	if reply.IsError() {
 		return jsonl.Object{}
 	}
-	status, _ := jsonl.Split(reply.Append(nil, nil))
-	return status
+	return split(reply.Append(nil, nil))
 }
 
 // hasLeader reports whether the node leads, or hears the leader.

@@ -139,7 +139,6 @@ func (s *services) nextTimestamp(ctx context.Context) backend.Reply {
 		if reply.IsError() {
 			return reply
 		}
-		read, _ := jsonl.Split(reply.Append(nil, nil))
-		s.timestamp, _ = read.Int("value")
+		s.timestamp, _ = split(reply.Append(nil, nil)).Int("value")
 	}
 }

@@ -87,6 +87,11 @@ const (
 	TypePacked = "packed" // see package stdio
 )
 
+// FrontEndTypes returns the types of peers' messages that a front end translates for the node.
+func FrontEndTypes() []string {
+	return []string{TypePacked, string(PeerEnded), string(PeerLinked), string(PeerSending)}
+}
+
 // ChangeTimeoutFactor is how many times longer than an operation a membership change may take,
 // since new voters have to catch up first.
 const ChangeTimeoutFactor = 5

@@ -76,10 +76,7 @@ func validate[C, R any](s service.Service[C, R]) error {
 }
 
 func isReserved(typ string) bool {
-	protocol := []string{
-		"", "init", "error", backend.TypeRelay, backend.TypePacked,
-		string(backend.PeerEnded), string(backend.PeerLinked), string(backend.PeerSending),
-	}
+	protocol := append(backend.FrontEndTypes(), "", "init", "error", backend.TypeRelay)
 	return slices.Contains(slices.Concat(protocol, adminTypes, PeerTypes()), typ) ||
 		strings.HasSuffix(typ, "_ok")
 }

@@ -85,7 +85,7 @@ func newServer(in io.Reader, out io.Writer, cfg Config) *server {
 	for _, typ := range cfg.RequestTypes {
 		s.client.Handle(typ, s.gate.handler(typ, s.handleRequest))
 	}
-	for _, typ := range append(frontEndTypes(), cfg.PeerTypes...) {
+	for _, typ := range append(backend.FrontEndTypes(), cfg.PeerTypes...) {
 		s.client.Handle(typ, s.gate.handler(typ, s.handlePeer))
 	}
 	return s
@@ -159,14 +159,6 @@ func (s *server) handlePeer(src string, body jsonl.Object) {
 		return
 	}
 	s.backend.Receive(src, body)
-}
-
-// frontEndTypes are the types of peers' messages that handlePeer translates for the node.
-func frontEndTypes() []string {
-	return []string{
-		backend.TypePacked,
-		string(backend.PeerEnded), string(backend.PeerLinked), string(backend.PeerSending),
-	}
 }
 
 // sendToPeer sends a Raft RPC, or another message between nodes. Raft's messages are one-way: terms
