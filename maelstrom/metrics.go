@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -44,18 +45,15 @@ func (o Options) serveMetrics(node prometheus.Collector, place int, log *slog.Lo
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 	web := &http.Server{Handler: mux, ReadTimeout: scrapeReadTimeout, WriteTimeout: scrapeWriteTimeout}
 	web.SetKeepAlivesEnabled(false)
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_ = web.Serve(netutil.LimitListener(l, maxScrapers))
-	}()
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = web.Serve(netutil.LimitListener(l, maxScrapers)) })
 	return func() {
 		_ = web.Close()
-		<-ended
+		serving.Wait()
 	}
 }
 
-// metricsAddress returns where the node at a place in the list of nodes serves its numbers.
+// metricsAddress returns where the node at a place in the list of nodes serves its metrics.
 func (o Options) metricsAddress(place int) (string, error) {
 	if o.MetricsAddr == "" {
 		return "", nil

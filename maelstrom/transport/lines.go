@@ -115,7 +115,7 @@ func (n *lineNode) runOnce(ctx context.Context, node Node, nodes []string, up fu
 			case message.Body.Type() != "init_ok":
 				fail(fmt.Errorf("it answers init with %.300s", message.Body.Text()))
 			default: // only now, because many nodes handle their messages concurrently
-				n.setStdin(stdin)
+				n.stdin.Store(stdin)
 				up()
 			}
 		})
@@ -123,19 +123,8 @@ func (n *lineNode) runOnce(ctx context.Context, node Node, nodes []string, up fu
 	err := node(ctx, queueReader{stdin}, stdout, os.Stderr)
 	stdout.CloseWithError(io.ErrUnexpectedEOF) // which drops an unfinished line
 	reader.Wait()
-	n.setStdin(nil)
+	n.stdin.Store(nil)
 	return cmp.Or(context.Cause(ctx), err, errors.New("it returned without an error"))
-}
-
-// setStdin makes the node available with the input of an incarnation, or unavailable with nil.
-func (n *lineNode) setStdin(stdin *flow.Queue) {
-	n.stdin.Store(stdin)
-	if stdin == nil {
-		n.member.running.Store(nil)
-		return
-	}
-	var node backend.Backend = n
-	n.member.running.Store(&node)
 }
 
 // queueReader is the input of a Node. The Node may close it to interrupt a Read.

@@ -57,7 +57,7 @@ type member struct {
 	refusals *sockets.RefusalLog
 	faults   activeFaults
 
-	running atomic.Pointer[backend.Backend] // nil while the node is down
+	running atomic.Pointer[backend.Backend] // the in-process node, while it is up
 	starts  atomic.Int64
 }
 
@@ -168,6 +168,9 @@ func (m *member) runNode(ctx context.Context, up func()) error {
 
 // backend returns the node, or nil while it is down.
 func (m *member) backend() backend.Backend {
+	if m.lines != nil && m.lines.stdin.Load() != nil {
+		return m.lines
+	}
 	if node := m.running.Load(); node != nil {
 		return *node
 	}

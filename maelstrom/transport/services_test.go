@@ -124,7 +124,8 @@ func TestServiceTimeoutHasCode13(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s, answers := slowServices(t, 0)
 			synctest.Wait()
-			s.lines.setStdin(flow.NewQueue()) // the node gets no more requests, so it never replies
+			// The node gets no more requests, so it never replies.
+			s.lines.stdin.Store(flow.NewQueue())
 			s.handle(t.Context(), toService(service, `{"type":"`+kind+`","msg_id":7}`), answers)
 			if got := readLine(answers); !strings.Contains(got, `"code":13,`) {
 				t.Errorf("%s: got %s", service, got)

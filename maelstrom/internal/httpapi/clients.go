@@ -141,9 +141,6 @@ func (n *namedCalls) join(key callKey, body jsonl.Object, done func(backend.Repl
 	c := n.calls[key]
 	isNew = c == nil
 	if isNew {
-		if n.calls == nil {
-			n.calls = map[callKey]*call{}
-		}
 		c = &call{body: body}
 		n.calls[key] = c
 	}

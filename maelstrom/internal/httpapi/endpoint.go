@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"sync/atomic"
 	"time"
 
@@ -49,6 +48,7 @@ func NewEndpoint(cfg EndpointConfig) *Endpoint {
 	e := &Endpoint{EndpointConfig: cfg, Budget: flow.NewBudget(WorkLimit)}
 	e.anonymous.suffix = newSuffix()
 	e.metrics = newRequestMetrics()
+	e.named.calls = map[callKey]*call{}
 	return e
 }
 
@@ -132,36 +132,24 @@ func (e *Endpoint) execute(client string, a admitted, done func(backend.Reply)) 
 	})
 }
 
-// rejection is an error that a client gets with its own code and HTTP status. Every other error is
-// a malformed request.
-type rejection struct {
-	reply  backend.Reply
-	status int
-}
+// unavailable is an error that a client gets with code 11. All others get code 12.
+type unavailable string
 
-func (r *rejection) Error() string { return r.reply.Text }
-
-func unavailable(text string) *rejection {
-	reply := backend.Error(official.TemporarilyUnavailable, text)
-	return &rejection{reply, http.StatusServiceUnavailable}
-}
+func (u unavailable) Error() string { return string(u) }
 
 var (
-	errBusy    = unavailable(backend.Busy.Text)
-	errSlow    = unavailable("not done: the request came too slowly")
-	errHungUp  = unavailable("not done: the client has shut down its end, which only a stream allows")
-	errTooLong = &rejection{
-		backend.Error(official.MalformedRequest,
-			fmt.Sprintf("the body is longer than %d bytes", backend.MaxRequest)),
-		http.StatusRequestEntityTooLarge,
-	}
+	errBusy   = unavailable(backend.Busy.Text)
+	errSlow   = unavailable("not done: the request came too slowly")
+	errHungUp = unavailable("not done: the client has shut down its end, which only a stream allows")
+
+	errTooLong   = fmt.Errorf("the body is longer than %d bytes", backend.MaxRequest)
 	errNotObject = errors.New(`the body is not like {"type":"read","key":"x"}`)
 	errNotUTF8   = errors.New("the body is not valid UTF-8")
 )
 
 func replyFor(err error) backend.Reply {
-	if r, ok := err.(*rejection); ok {
-		return r.reply
+	if _, ok := err.(unavailable); ok {
+		return backend.Error(official.TemporarilyUnavailable, err.Error())
 	}
 	return backend.Error(official.MalformedRequest, err.Error())
 }

@@ -45,8 +45,8 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		reply := e.reject(err)
 		status := statusOf(reply)
-		if r, ok := err.(*rejection); ok {
-			status = r.status
+		if errors.Is(err, errTooLong) {
+			status = http.StatusRequestEntityTooLarge
 		}
 		WriteJSON(w, status, reply.Append(nil, nil))
 		return

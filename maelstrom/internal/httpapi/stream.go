@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"runtime"
+	"sync"
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
@@ -94,15 +95,12 @@ func linger(conn net.Conn) {
 }
 
 func (s *stream) serve(in io.Reader) {
-	written := make(chan struct{})
-	go func() {
-		defer close(written)
-		_, _ = s.replies.WriteTo(s)
-	}()
+	var writer sync.WaitGroup
+	writer.Go(func() { _, _ = s.replies.WriteTo(s) })
 	s.read(in)
 	s.client.WaitIdle(s.ctx)
 	s.replies.Close()
-	<-written
+	writer.Wait()
 }
 
 // read handles lines until the input ends. It does not read while the client's window is full, or

@@ -27,15 +27,6 @@ const (
 	never = time.Duration(-1 << 62)
 )
 
-// path is how this node's messages reach a peer, as the peer has reported it.
-type path int
-
-const (
-	pathDirect path = iota
-	pathRelayed
-	pathUnknown
-)
-
 // link is what a node knows of both directions between itself and a peer.
 type link struct {
 	self, peer string
@@ -48,8 +39,7 @@ type link struct {
 	relayedBy string
 
 	// From this node to the peer:
-	path            path
-	through         string        // the third node of pathRelayed
+	hearsUsVia      string        // as the peer has last reported it; see heard
 	sentAt          time.Duration // of the last message
 	unansweredSince time.Duration // the first message since the peer was last heard, or never
 	nextFlood       time.Duration
@@ -60,7 +50,7 @@ type link struct {
 
 func newLink(self, peer string) *link {
 	return &link{
-		self: self, peer: peer,
+		self: self, peer: peer, hearsUsVia: self,
 		directAt: never, relayedAt: never, sentAt: never, unansweredSince: never,
 	}
 }
@@ -91,14 +81,7 @@ func (l *link) heard(now time.Duration, relayedBy, hearsUsVia string) {
 	} else {
 		l.relayedAt, l.relayedBy = now, relayedBy
 	}
-	switch hearsUsVia {
-	case l.self:
-		l.path = pathDirect
-	case "":
-		l.path = pathUnknown
-	default:
-		l.path, l.through = pathRelayed, hearsUsVia
-	}
+	l.hearsUsVia = hearsUsVia
 }
 
 // route is the set of paths that one message takes.
@@ -123,9 +106,9 @@ func (l *link) route(now, timeout time.Duration) route {
 	switch {
 	case l.isSilent(now, timeout):
 		r.flood = l.mayFlood(now, timeout)
-	case l.path == pathDirect:
-	case l.path == pathRelayed:
-		r.through, r.direct = l.through, l.mayProbe(now, timeout)
+	case l.hearsUsVia == l.self:
+	case l.hearsUsVia != "":
+		r.through, r.direct = l.hearsUsVia, l.mayProbe(now, timeout)
 	case now-l.relayedAt <= timeout: // a detour that works one way probably works the other way
 		r.through = l.relayedBy
 	default:
@@ -145,8 +128,8 @@ func (l *link) knownRoute(now, timeout time.Duration) route {
 	defer l.mu.Unlock()
 	r := route{direct: true, heardVia: cmp.Or(l.heardVia(now, timeout), l.peer)}
 	isRecent := now-max(l.directAt, l.relayedAt) <= idleTimeouts*timeout/2
-	if l.path == pathRelayed && isRecent {
-		r.direct, r.through = false, l.through
+	if l.hearsUsVia != l.self && l.hearsUsVia != "" && isRecent {
+		r.direct, r.through = false, l.hearsUsVia
 	}
 	return r
 }
