@@ -167,6 +167,7 @@ func TestRefusalsAreCountedInMetrics(t *testing.T) {
 	}
 	want := map[string]float64{
 		"maelraft_rejected_requests_total 10": 1,
+		"maelraft_rejected_requests_total 11": 0, // the series exists before its first increase
 		"maelraft_rejected_requests_total 12": 3,
 		"maelraft_dropped_lines_total":        1,
 	}
