@@ -207,6 +207,7 @@ func TestResultWithoutJSONIsAnUnknownOutcome(t *testing.T) {
 			for range 5 {
 				c.want("invert_ok 0.5", "n1", "invert", `"value":2`)
 			}
+			synctest.Wait() // the snapshot is written in the background
 			if s := c.status("n1"); s.Snapshot == 0 || s.Failed {
 				t.Errorf("status %+v", s)
 			}
