@@ -32,7 +32,7 @@ ALONE := ./kv ./kv/counter ./kv/logs ./kv/set ./kv/txn ./scripts/... \
 HEAVY := . ./maelstrom ./maelstrom/transport ./maelstrom/workbench ./raft/wal ./maelstrom/workbench/checker/registers
 
 # The two halves run side by side, because many tests mostly wait. With -cpu 1 a package needs a
-# fifth less processor time. Make lint vets.
+# fifth less CPU time. Make lint vets.
 QUICK := -vet=off -cpu 1 -tags short
 test: ## all tests in their short forms, in under a minute; the small concurrent packages with the race detector
 	@$(MAKE) --no-print-directory -j2 test-plain test-raced

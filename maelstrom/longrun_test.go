@@ -96,7 +96,7 @@ func testLongRun(t *testing.T) {
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
 		heap[tenth] = float64(m.HeapAlloc) / 1e6
-		t.Logf("tenth %2d: %6.0f operations per second of processor time, %5.1f MB of heap, snapshot at %s",
+		t.Logf("tenth %2d: %6.0f operations per second of CPU time, %5.1f MB of heap, snapshot at %s",
 			tenth+1, float64(*ops/tenths)/(processTime()-busy).Seconds(), heap[tenth], l.snapshot())
 	}
 	// After the second tenth of a long run everything has its size. A short one shows only that

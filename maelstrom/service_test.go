@@ -185,7 +185,7 @@ func TestServiceFailuresAffectOneRequest(t *testing.T) {
 	})
 }
 
-// inverse is a state machine whose result for 0, infinity, has no JSON.
+// inverse is a state machine whose result for 0, infinity, cannot be marshalled.
 type inverse struct{ userQueue }
 
 type operand struct {

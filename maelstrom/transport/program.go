@@ -27,7 +27,7 @@ func programWithEnv(bin string, args, env []string) Node {
 			return err
 		}
 		defer context.AfterFunc(ctx, p.Kill)()
-		go func() { // ends with the program or with in
+		go func() { // returns when the program exits or its input ends
 			_, _ = io.Copy(p.Stdin, in)
 			_ = p.Stdin.Close()
 		}()

@@ -67,17 +67,17 @@ func (r Result) String() string {
 
 // searchNode is a state to expand, with the steps by which it was first reached.
 type searchNode struct {
-	world *world
-	trail *trail
+	world    *world
+	stepList *stepList
 }
 
-// trail is a linked list of steps, the last one first.
-type trail struct {
+// stepList is a linked list of steps, the last one first.
+type stepList struct {
 	last   step
-	before *trail
+	before *stepList
 }
 
-func (w *trail) path() (texts []string) {
+func (w *stepList) path() (texts []string) {
 	for ; w != nil; w = w.before {
 		texts = append(texts, w.last.String())
 	}
@@ -99,7 +99,7 @@ func Run(b Bounds) (Result, error) {
 			return Result{}, err
 		}
 		if start, err = start.after(next); err != nil {
-			return Result{Err: err, Path: start.trail.path()}, nil
+			return Result{Err: err, Path: start.stepList.path()}, nil
 		}
 	}
 	return search(b, start), nil
@@ -115,7 +115,7 @@ func search(b Bounds, start searchNode) Result {
 				q, err := p.after(s)
 				r.States = len(seen)
 				if err != nil {
-					r.Err, r.Path = err, q.trail.path()
+					r.Err, r.Path = err, q.stepList.path()
 					return r
 				}
 				if r.States > b.States {
@@ -135,7 +135,7 @@ func search(b Bounds, start searchNode) Result {
 
 func (p searchNode) after(s step) (searchNode, error) {
 	w, err := p.world.after(s)
-	return searchNode{w, &trail{s, p.trail}}, err
+	return searchNode{w, &stepList{s, p.stepList}}, err
 }
 
 // find returns the first possible step whose description starts with text.

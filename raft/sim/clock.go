@@ -7,31 +7,31 @@ import (
 	"maelraft/raft"
 )
 
-// clock is a node's local clock. It reads base at the virtual time since, and advances at rate from
-// then on. It never goes backwards.
+// clock is a node's local clock. It never goes backwards.
 type clock struct {
-	base, since time.Duration
-	rate        float64
+	base  time.Duration // the clock's reading at the last change of its rate
+	since time.Duration // the virtual time of that change
+	rate  float64
 }
 
 // localTime returns the clock's reading at a virtual time.
-func (k clock) localTime(at time.Duration) time.Duration {
-	return k.base + time.Duration(float64(at-k.since)*k.rate)
+func (c clock) localTime(at time.Duration) time.Duration {
+	return c.base + time.Duration(float64(at-c.since)*c.rate)
 }
 
-// when returns the virtual time at which the clock reads shown, or forever if it never will.
-func (k clock) when(shown time.Duration) time.Duration {
+// virtualTime returns the virtual time at which the clock has a reading, or forever if it never will.
+func (c clock) virtualTime(reading time.Duration) time.Duration {
 	switch {
-	case shown <= k.base:
-		return k.since
-	case k.rate == 0:
+	case reading <= c.base:
+		return c.since
+	case c.rate == 0:
 		return forever
 	}
-	d := math.Ceil(float64(shown-k.base) / k.rate)
-	if d >= float64(forever-k.since) {
+	d := math.Ceil(float64(reading-c.base) / c.rate)
+	if d >= float64(forever-c.since) {
 		return forever
 	}
-	return k.since + time.Duration(d)
+	return c.since + time.Duration(d)
 }
 
 // Drift sets the rate of a node's clock. At 0.5 the clock runs at half speed, and at 0 it stops.

@@ -386,7 +386,7 @@ func (c *Cluster[C, R]) process(m *member[C, R]) {
 		c.checkNode(m)
 		c.checkMachine(m)
 	}
-	c.wakeAt(m, m.clock.when(m.node.Tick(now())))
+	c.wakeAt(m, m.clock.virtualTime(m.node.Tick(now())))
 }
 
 // maxSnapshotWriteTime is the longest that writing a snapshot takes. The node runs meanwhile.

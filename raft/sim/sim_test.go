@@ -75,10 +75,10 @@ func TestClockThatStops(t *testing.T) {
 	if at := k.localTime(time.Hour); at != 10*time.Second {
 		t.Errorf("clock reads %v, want 10s", at)
 	}
-	if when := k.when(10*time.Second + 1); when != forever {
+	if when := k.virtualTime(10*time.Second + 1); when != forever {
 		t.Errorf("clock advances at %v, want never", when)
 	}
-	if when := k.when(10 * time.Second); when != time.Minute {
+	if when := k.virtualTime(10 * time.Second); when != time.Minute {
 		t.Errorf("clock reaches its base at %v, want 1m", when)
 	}
 }

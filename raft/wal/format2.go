@@ -12,14 +12,15 @@ import (
 	"maelraft/raft/internal/legacy"
 )
 
-// Format 2, of release d6e2edc, has shorter headers, names a run instead of the initial voters, and
-// is locked through a file of its own. The other records are those of format 7.
+// This file reads format 2, the data format of the first release (d6e2edc). Its record headers are
+// shorter, and it is locked through a separate file. Its start record has the value of the retired
+// flag --run-id, called the run, where later formats have the initial voters.
 
 const (
 	headerSize2 = 24
 	lockFile2   = "lock"
-	// oldProposal replaces the number of every proposal, because that release numbered them
-	// differently. It is below every raft.Ticket, so no node takes an old entry for the outcome of
+	// oldProposal replaces the number of every proposal, because format 2 numbered them
+	// differently. It is below every current request number, so no node takes an old entry for the outcome of
 	// a new proposal.
 	oldProposal = 1
 )
@@ -28,8 +29,8 @@ const (
 //
 // Without Convert, the snapshot and the commands keep their bytes, so the state machine and the
 // codec must still read what they wrote. The one exception is a session.Command in its own JSON
-// form: it is marked as session.Command.Format2 does. A program that encodes session commands in
-// another way must mark them in Convert.
+// form: it gets the flag that session.Command.Format2 sets, so that it is executed by the old rules
+// of deduplication. A program that encodes session commands in another way sets it in Convert.
 type Format2 struct {
 	// Node, Cluster and Run are the identity that the directory was created with. Node and Cluster
 	// must match Options.Identity after the conversion; Run is dropped.
@@ -55,8 +56,8 @@ func (o Options) convert(c *contents) error {
 		}
 	}
 	c.saved.Snapshot, c.saved.Entries = old.Snapshot, old.Entries
-	// That release took the initial voters from its caller at every start. A snapshot from before
-	// the first membership change is better evidence.
+	// Format 2 does not store the initial voters, so they come from the caller. A snapshot from
+	// before the first membership change contains them, and takes precedence.
 	c.identity = Identity{old.Node, old.Cluster, o.Identity.Voters}
 	if old.Snapshot.Index > 0 && old.Snapshot.Config.Index == 0 {
 		c.identity.Voters = old.Snapshot.Config.Voters

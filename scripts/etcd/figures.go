@@ -12,7 +12,7 @@ const (
 	perSecond     = "Requests per second"
 	medianLatency = "Latency, median in ms"
 	worstLatency  = "Latency, 99th percentile in ms"
-	serversTime   = "Processor time of the three servers per request, in µs"
+	serversTime   = "CPU time of the three servers per request, in µs"
 	outages       = "After kill -9 of the leader"
 )
 

@@ -50,7 +50,8 @@ var refusals = map[raft.Refusal]struct {
 		official.PreconditionFailed, "the node has been a witness, and can only return as one",
 	},
 	raft.ErrTooFewVoters: {
-		official.PreconditionFailed, "the voters that have the state would not be a majority",
+		official.PreconditionFailed,
+		"too few voters would have the state: one of three or more voters may be a witness",
 	},
 	raft.ErrTooManyMembers: {official.PreconditionFailed, "there would be too many members"},
 	raft.ErrChanging:       {official.TxnConflict, "another change is in progress"},
@@ -84,7 +85,7 @@ func adminReply(typ string, status raft.Status) backend.Reply {
 	if typ == typeTransfer {
 		fields.Leader = &status.Leader
 	}
-	text, _ := jsonl.Marshal(fields) // names and numbers always have JSON
+	text, _ := jsonl.Marshal(fields) // marshalling names and numbers cannot fail
 	return backend.OK(typ, text)
 }
 

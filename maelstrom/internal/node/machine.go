@@ -102,7 +102,7 @@ func (m storingResults[C, R]) Capture() func(to []byte) []byte {
 // storedResult is the JSON of a result, exactly as json.Marshal writes it into a snapshot.
 type storedResult string
 
-// unencodable begins the stored form of a result that has no JSON.
+// unencodable begins the stored form of a result that cannot be marshalled.
 const unencodable = `{"maelraft: unencodable result":`
 
 func store(result any) storedResult {

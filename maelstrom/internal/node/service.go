@@ -104,7 +104,7 @@ func withDefaults[C, R any](s service.Service[C, R]) service.Service[C, R] {
 // digest hashes a command's JSON with the members of its objects sorted. Maelstrom's network may
 // reorder them, which a json.RawMessage in the command would show.
 func digest[C any](command C) uint64 {
-	text, _ := json.Marshal(command) // a command without JSON has not reached the log
+	text, _ := json.Marshal(command) // it was marshalled for the log, so this cannot fail
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	var sorted any

@@ -32,6 +32,7 @@ func Unread(pipe *os.File) int {
 // procFS is the processTable that reads /proc.
 type procFS struct{}
 
+// marked lists the processes whose environment contains mark, a variable that descendants inherit.
 func (procFS) marked(mark string) (all []int) {
 	entries, _ := os.ReadDir("/proc")
 	for _, e := range entries {
@@ -50,13 +51,13 @@ func (procFS) marked(mark string) (all []int) {
 func (procFS) usage(pid int) (sum usage) {
 	for _, id := range descendants(pid, children) {
 		sum.memory += memoryOf(id)
-		sum.processor += processorTimeOf(id)
+		sum.processor += cpuTimeOf(id)
 	}
 	return sum
 }
 
 // children lists the direct children of a process. The kernel lists each child under the thread
-// that started it. A child moves to another thread when its own ends, so it may be listed twice.
+// that started it. A child moves to another thread when that thread exits, so it may be listed twice.
 func children(pid int) (all []int) {
 	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
 	for _, file := range files {
@@ -73,8 +74,8 @@ func children(pid int) (all []int) {
 // tick is the unit of CPU times in /proc, whatever the kernel's own tick is.
 const tick = 10 * time.Millisecond
 
-// processorTimeOf returns the CPU time of a process, with that of its exited children.
-func processorTimeOf(pid int) (sum time.Duration) {
+// cpuTimeOf returns the CPU time of a process, with that of its exited children.
+func cpuTimeOf(pid int) (sum time.Duration) {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	afterName := text[bytes.LastIndexByte(text, ')')+1:] // the name may have spaces
 	fields := strings.Fields(string(afterName))

@@ -14,8 +14,8 @@ type processTable interface {
 }
 
 type usage struct {
-	memory    int64 // resident bytes
-	processor time.Duration
+	memory int64 // resident bytes
+	CPU    time.Duration
 }
 
 // descendants lists a process and all its descendants, each once.

@@ -21,7 +21,8 @@ import (
 // peers add to the largest request (TestAcceptedRequestsFitEverywhere).
 const maxLine = 2 * backend.MaxRequest
 
-// handlerFunc handles a message. It owns body, and must not block: the next line waits for it.
+// handlerFunc handles a message. It owns body. The next line waits for it, so it may block only
+// while the Raft driver's inbox is full.
 type handlerFunc func(src string, body jsonl.Object)
 
 // gate is the io.Reader from which the official client's Run reads.

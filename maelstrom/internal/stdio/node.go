@@ -1,6 +1,6 @@
 // Package stdio runs a node on stdin and stdout, with Maelstrom's official Go client.
 //
-// This file is the node as a user of that client would write it: Handle and Run receive clients'
+// This file has the calls that a user of that client knows: Handle and Run receive clients'
 // requests and Raft RPCs, and Send and Reply send them. The other files make the client fit for a
 // long-lived node that must survive any input:
 //

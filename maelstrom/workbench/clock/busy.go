@@ -7,9 +7,9 @@ const leastIdle = 0.03
 // have been saturated since then, in which case an unresponsive node may simply not have been
 // scheduled.
 func Saturation() func() bool {
-	idle, all := processorTime()
+	idle, all := cpuTime()
 	return func() bool {
-		idleNow, allNow := processorTime()
+		idleNow, allNow := cpuTime()
 		return allNow > all && float64(idleNow-idle) < leastIdle*float64(allNow-all)
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"os"
 )
 
-// processorTime returns the idle and the total time of all CPUs, in clock ticks.
-func processorTime() (idle, all uint64) {
+// cpuTime returns the idle and the total time of all CPUs, in clock ticks.
+func cpuTime() (idle, all uint64) {
 	text, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		return 0, 0

@@ -2,5 +2,5 @@
 
 package clock
 
-// processorTime returns zeros: this system has no /proc/stat.
-func processorTime() (idle, all uint64) { return 0, 0 }
+// cpuTime returns zeros: this system has no /proc/stat.
+func cpuTime() (idle, all uint64) { return 0, 0 }

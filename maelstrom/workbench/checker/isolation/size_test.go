@@ -55,9 +55,9 @@ func TestLargeHistories(t *testing.T) {
 	for _, test := range sizes {
 		t.Run(test.name, func(t *testing.T) {
 			all, c := large(test.model, test.registers, test.blind)
-			start := processorTime()
+			start := cpuTime()
 			got := c.Check(all)
-			took := processorTime() - start
+			took := cpuTime() - start
 			var memory runtime.MemStats
 			runtime.ReadMemStats(&memory)
 			t.Logf("%v, %d MB, %v", took, memory.HeapSys>>20, got.Counts)
@@ -71,9 +71,9 @@ func TestLargeHistories(t *testing.T) {
 	}
 }
 
-// processorTime returns the CPU time of this process. Unlike wall-clock time, it does not depend on
+// cpuTime returns the CPU time of this process. Unlike wall-clock time, it does not depend on
 // the load of the machine.
-func processorTime() time.Duration {
+func cpuTime() time.Duration {
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
 		panic(err)

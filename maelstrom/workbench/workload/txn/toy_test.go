@@ -142,13 +142,13 @@ func (g *gossiper) Receive(_ string, message any) {
 
 // defects are typical bugs of a node.
 type defects struct {
-	alone       bool // nodes do not replicate
-	piecemeal   bool // other transactions run between two micro-operations
-	installs    bool // writes are buffered, then applied one by one
-	keepsWrites bool // an aborted transaction keeps its writes
-	writesBack  bool // a whole list is read, extended and written back
-	lags        bool // n1 serves reads from a copy that is refreshed periodically
-	snapshots   bool // only the written keys are checked for conflicts
+	alone              bool // nodes do not replicate
+	interleaves        bool // other transactions run between two micro-operations
+	appliesOneByOne    bool // writes are buffered, then applied one by one
+	keepsAbortedWrites bool // an aborted transaction keeps its writes
+	rewritesLists      bool // a whole list is read, extended and written back
+	lags               bool // n1 serves reads from a copy that is refreshed periodically
+	snapshots          bool // only the written keys are checked for conflicts
 }
 
 // store holds the state of all nodes in one place, so it is correct unless it has defects.
@@ -190,14 +190,14 @@ func (s *store) answer(node string, ops []isolation.MicroOp) (workload.Fields, e
 	switch {
 	case s.lags && node == "n1" && !slices.ContainsFunc(ops, writes):
 		now = s.copied
-	case s.snapshots || s.installs, refused && !s.keepsWrites:
+	case s.snapshots || s.appliesOneByOne, refused && !s.keepsAbortedWrites:
 		now = maps.Clone(s.state)
 	}
 	for i, m := range ops {
-		if s.piecemeal {
+		if s.interleaves {
 			s.pause()
 		}
-		if s.writesBack && writes(m) {
+		if s.rewritesLists && writes(m) {
 			list := slices.Clone(now[m.Key])
 			s.pause()
 			now[m.Key] = list
@@ -210,7 +210,7 @@ func (s *store) answer(node string, ops []isolation.MicroOp) (workload.Fields, e
 	if refused || s.snapshots && s.changed(ops, old) {
 		return nil, &workload.Refusal{Code: 30, Text: "conflict"}
 	}
-	if s.snapshots || s.installs {
+	if s.snapshots || s.appliesOneByOne {
 		s.install(ops)
 	}
 	return workload.Fields{"txn": ops}, nil
@@ -226,7 +226,7 @@ func (s *store) changed(ops []isolation.MicroOp, old state) bool {
 func (s *store) install(ops []isolation.MicroOp) {
 	for _, m := range ops {
 		if writes(m) {
-			if s.installs {
+			if s.appliesOneByOne {
 				s.pause()
 			}
 			s.state.apply(m, s.registers)

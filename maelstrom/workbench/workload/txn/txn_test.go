@@ -114,19 +114,19 @@ func TestDefectsAreReported(t *testing.T) {
 		},
 		{
 			"piecemeal",
-			defects{piecemeal: true},
+			defects{interleaves: true},
 			isolation.ReadCommitted, true, checker.Invalid,
 			[]string{isolation.IntermediateRead},
 		},
 		{
 			"keeps writes",
-			defects{keepsWrites: true},
+			defects{keepsAbortedWrites: true},
 			isolation.ReadCommitted, true, checker.Invalid,
 			[]string{isolation.AbortedRead},
 		},
 		{
 			"writes back",
-			defects{writesBack: true},
+			defects{rewritesLists: true},
 			isolation.StrictSerializable, false, checker.Invalid,
 			[]string{isolation.LostUpdate, isolation.IncompatibleOrder},
 		},
@@ -167,7 +167,7 @@ func TestDirtyWritesAreReported(t *testing.T) {
 		t.Skip("needs long runs, and covers no additional concurrency")
 	}
 	for seed := range benchtest.Seeds(20) {
-		r := benchtest.Judge(t, newCluster(defects{installs: true}, true),
+		r := benchtest.Judge(t, newCluster(defects{appliesOneByOne: true}, true),
 			withModel(isolation.ReadUncommitted, true, 4), options(seed, 2000, time.Millisecond/2))
 		if r.Strict.Counts[isolation.DirtyWrite] == 0 || r.Official.Verdict != checker.Valid {
 			t.Errorf("seed %d: %+v", seed, r)
