@@ -32,7 +32,7 @@ const post = "POST / HTTP/1.1\r\nHost: n1\r\n"
 func TestBadRequests(t *testing.T) {
 	inCluster(t, 2, nil, func(c *testCluster) {
 		for _, body := range []string{"", "null", "[]", "7", `{"type":`, "{} {}", strings.Repeat("[", 1_000_000)} {
-			c.ask("n1", body, 400, `"code":12,"text":"the body is not like {\"type\"`)
+			c.ask("n1", body, 400, `"code":12,"text":"the body is not a JSON object like {\"type\"`)
 		}
 		c.ask("n1", "{\"type\":\"echo\",\"x\":\"\xff\"}", 400, `"code":12,"text":"the body is not valid UTF-8"`)
 		c.ask("n1", `{"x":"`+strings.Repeat("x", backend.MaxRequest)+`"}`, 413, `"code":12,"text":"the body is longer than 1048576 bytes"`)

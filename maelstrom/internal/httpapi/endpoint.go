@@ -143,7 +143,7 @@ var (
 	errHungUp = unavailable("not done: the client has shut down its end, which only a stream allows")
 
 	errTooLong   = fmt.Errorf("the body is longer than %d bytes", backend.MaxRequest)
-	errNotObject = errors.New(`the body is not like {"type":"read","key":"x"}`)
+	errNotObject = errors.New(`the body is not a JSON object like {"type":"status"}`)
 	errNotUTF8   = errors.New("the body is not valid UTF-8")
 )
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"maps"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -72,7 +73,12 @@ func validate[C, R any](s service.Service[C, R]) error {
 			return fmt.Errorf("field New is nil, but the request type %q needs it", typ)
 		}
 	}
-	return nil
+	if s.Codec.Encode == nil {
+		if err := checkExported(reflect.TypeFor[C](), map[reflect.Type]bool{}); err != nil {
+			return err
+		}
+	}
+	return checkExported(reflect.TypeFor[R](), map[reflect.Type]bool{})
 }
 
 func isReserved(typ string) bool {

@@ -76,7 +76,7 @@ func (p *Process) Pause(paused bool) { pauseGroup(p.cmd.Process.Pid, paused) }
 func (p *Process) Memory() int64 { return p.table.usage(p.cmd.Process.Pid).memory }
 
 // ProcessorTime returns the CPU time of the process and its descendants, or 0 if it is unknown.
-func (p *Process) ProcessorTime() time.Duration { return p.table.usage(p.cmd.Process.Pid).processor }
+func (p *Process) ProcessorTime() time.Duration { return p.table.usage(p.cmd.Process.Pid).cpu }
 
 // openPipes makes the pipes for stdin, stdout and stderr, and returns our ends and the child's.
 func openPipes() (ours, theirs []*os.File, err error) {

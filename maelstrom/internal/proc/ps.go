@@ -59,7 +59,7 @@ func (t *psTable) usage(pid int) (sum usage) {
 	}
 	for _, id := range descendants(pid, func(id int) []int { return t.rows[id].children }) {
 		sum.memory += t.rows[id].memory
-		sum.processor += t.rows[id].processor
+		sum.cpu += t.rows[id].cpu
 	}
 	return sum
 }

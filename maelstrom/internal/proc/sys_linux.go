@@ -51,7 +51,7 @@ func (procFS) marked(mark string) (all []int) {
 func (procFS) usage(pid int) (sum usage) {
 	for _, id := range descendants(pid, children) {
 		sum.memory += memoryOf(id)
-		sum.processor += cpuTimeOf(id)
+		sum.cpu += cpuTimeOf(id)
 	}
 	return sum
 }

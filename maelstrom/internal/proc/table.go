@@ -15,7 +15,7 @@ type processTable interface {
 
 type usage struct {
 	memory int64 // resident bytes
-	CPU    time.Duration
+	cpu    time.Duration
 }
 
 // descendants lists a process and all its descendants, each once.

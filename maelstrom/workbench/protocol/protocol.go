@@ -74,7 +74,7 @@ const (
 	AskDest    = "dest is a node of this cluster or a client that has sent something"
 	AskBody    = "body is a JSON object"
 	askLimits  = "at most 1000 levels of nesting and 1000 digits in a number"
-	AskService = "requests that the service supports: read, write and cas to lin-kv, seq-kv and lww-kv, and ts to lin-tso"
+	AskService = "requests that a service knows: read, write and cas to lin-kv, seq-kv and lww-kv, and ts to lin-tso"
 	AskReply   = "one reply per request, whose in_reply_to is the request's msg_id"
 )
 
