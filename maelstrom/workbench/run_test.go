@@ -43,7 +43,7 @@ func TestToys(t *testing.T) {
 		{"unknown-dest", checker.Invalid, checker.Valid, `"n99" is unknown`},
 		{"extra-field", checker.Invalid, checker.Invalid, `malformed field "extra"`},
 		{"missing-value", checker.Invalid, checker.Valid, "no value"},
-		{"mute", checker.Invalid, checker.Invalid, "no read operation succeeded"},
+		{"mute", checker.Invalid, checker.Invalid, "operation succeeded ("},
 		{"spoof", checker.Invalid, checker.Valid, "the node's own id. Maelstrom tolerates this"},
 	} {
 		for _, quirks := range short.Some([]bool{false, true}) {
