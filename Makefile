@@ -20,7 +20,7 @@ demo: ## five nodes under partitions for 20 s, and a verdict
 	$(GO) run . test --node-count 5 --time-limit 20 --rate 100 --latency 10 --nemesis partition --nemesis-interval 4
 
 # The race detector makes tests five to ten times slower, so make test leaves it out for two groups
-# of packages. Make race, a part of make long, runs every package with it.
+# of packages. Make race, a part of make long, runs the second group with it.
 #
 # Packages that start no goroutine; scripts/alone_test.go checks that.
 ALONE := ./kv ./kv/counter ./kv/logs ./kv/set ./kv/txn ./scripts/... \
@@ -44,9 +44,9 @@ test-raced:
 	@test -n "$(RACE)" || echo "no C compiler found: testing without the race detector"
 	GORACE=atexit_sleep_ms=20 $(GO) test $(QUICK) $(RACE) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(HEAVY) $(ALONE))")
 
-race: ## all tests in their short forms, every package with the race detector
+race: ## the short tests of the packages that run whole clusters, with the race detector
 	@test -n "$(RACE)" || echo "no C compiler found: testing without the race detector"
-	GORACE=atexit_sleep_ms=20 $(GO) test -timeout 20m $(QUICK) $(RACE) ./...
+	GORACE=atexit_sleep_ms=20 $(GO) test -timeout 20m $(QUICK) $(RACE) $(HEAVY)
 
 long: ## what takes longer: all tests in full, then race, short, explore, bench-check, sim and gallery; PART=2/10 as in gallery
 	$(GO) test -timeout 20m ./...
