@@ -10,7 +10,7 @@ RACE   := $(shell command -v $${CC:-cc} >/dev/null 2>&1 && echo -race)
 VERSION ?= $(shell test -e .git && git describe --tags --always --dirty)
 STAMP   = -ldflags "-X maelraft/maelstrom/internal/version.stamp=$(VERSION)"
 
-.PHONY: install release docs-check
+.PHONY: install release docs-check plots
 .PHONY: help demo test test-plain test-raced race long build check lint compat compat-record apidiff tools short fuzz sim kills explore gallery bug maelstrom cluster etcd report-browser bench-check docs clean
 
 help: ## list the targets
@@ -138,6 +138,9 @@ cluster: build ## three nodes in network namespaces, partitioned and killed unde
 
 etcd: ## maelraft serve beside etcd, in five minutes; figures in results/etcd.md
 	$(GO) run -C scripts/etcd .
+
+plots: ## redraw the plots in results/ from their tables, with gnuplot
+	gnuplot scripts/plots.gnuplot
 
 report-browser: ## render the reports of several tests in a headless Chromium; screenshots in build/report/
 	scripts/report_browser.sh

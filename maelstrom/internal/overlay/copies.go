@@ -13,7 +13,7 @@ import (
 // Where each message draws its own random delay, the node sends the messages that a client waits
 // for twice. The earlier of two copies takes half as long if delays are exponential, and a third
 // less if they are uniform. The receiver drops the later copy. With three nodes a read waits for a
-// single reply, so a third copy pays off under uniform delays. results/copies.md has the figures.
+// single reply, so a third copy pays off under uniform delays. See results/copies.md.
 //
 // The node recognises such a network by reordered messages. Over TCP or with constant delays
 // nothing is reordered, and nothing is sent twice.
