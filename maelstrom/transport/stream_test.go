@@ -80,7 +80,7 @@ func TestStream(t *testing.T) {
 			if line == `{"type":"echo"}` {
 				s.wants(`{"type":"echo_ok","by":"n1"}`)
 			} else {
-				s.wants(`"code":12,"text":"the body is not like`)
+				s.wants(`"code":12,"text":"the body is not a JSON object like`)
 			}
 		}
 		fmt.Fprintln(s, `{"x":"`+strings.Repeat("x", backend.MaxRequest)+`"}`)
