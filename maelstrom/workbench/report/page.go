@@ -38,8 +38,19 @@ type Story struct {
 	*figures.Facts
 	Result     Result
 	Conditions []string
-	Command    string    // repeats the test
-	messages   io.Reader // messages.jsonl, or nil if there is none
+	Command    string // repeats the test
+	// Lesson is the title of a lesson. If it is set, the player leads the page, starts at the first
+	// caption and pauses at each one.
+	Lesson   string
+	Captions []Caption
+	messages io.Reader // messages.jsonl, or nil if there is none
+}
+
+// Caption is a text that the player shows from a point in time until the next caption.
+type Caption struct {
+	At   time.Duration // since the first operation
+	Text string        // what to watch
+	Code string        // the function that has the rule, or ""
 }
 
 // picture returns the first anomaly with a visualization by its checker, or nil.
