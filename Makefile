@@ -11,7 +11,7 @@ VERSION ?= $(shell test -e .git && git describe --tags --always --dirty)
 STAMP   = -ldflags "-X maelraft/maelstrom/internal/version.stamp=$(VERSION)"
 
 .PHONY: install release docs-check plots
-.PHONY: help demo test test-plain test-raced race long build check lint compat compat-record apidiff tools short fuzz sim kills explore gallery bug maelstrom cluster etcd report-browser bench-check docs clean
+.PHONY: help demo test test-plain test-raced race long build check lint lint-python compat compat-record apidiff tools short fuzz sim kills explore gallery bug maelstrom cluster etcd report-browser bench-check docs clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 18
@@ -80,6 +80,11 @@ lint: tools ## format, vet, staticcheck
 	$(GO) vet -C scripts/peers .
 	$(GO) vet -C scripts/etcd .
 	$(GO) vet -C scripts/tools/apidiff .
+
+# gossip.py is older than this check, and is left as it was released.
+FLAKE8 ?= flake8
+lint-python: ## flake8 on the Python nodes that the tests run
+	$(FLAKE8) --max-line-length 100 $$(git ls-files '*.py' ':!maelstrom/workbench/testdata/gossip.py')
 
 APIDIFF := $(abspath $(TOOLS))/apidiff
 apidiff:
