@@ -71,6 +71,7 @@ maelstrom: internal/backend internal/builtin internal/datadir internal/drops int
 bench/clock:
 bench/protocol:
 bench/history:
+bench/internal/raftmsg:
 bench/checker: bench/history
 bench/checker/registers: bench/history bench/checker
 bench/checker/sets: bench/history bench/checker

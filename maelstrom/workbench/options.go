@@ -90,6 +90,8 @@ type Options struct {
 	Redeliver bool `help:"With --nemesis kill: restart nodes as upstream Maelstrom does. The oldest ten messages to a killed node are kept and reach its new process, usually before init, replies to the old process included. Default: they are lost."`
 	// FinalReads reads every key at every node at the end of a lin-kv test.
 	FinalReads bool `help:"After a lin-kv load, heal all faults, restart killed nodes and read every key at every node. These reads are checked too, and all must be answered."`
+	// Raft makes violations of Raft's rules part of the verdict.
+	Raft bool `help:"Require the messages between nodes to obey the rules of Raft. Without this flag, violations are only warnings."`
 	// Availability is the minimum fraction of ok operations in a valid test; "total" means 1.
 	Availability string `help:"Minimum fraction of ok operations: a number from 0 to 1, or total. As in Maelstrom, a cas that does not match is not ok." placeholder:"SHARE"`
 	// TestCount is the number of tests that the command runs in sequence. Run runs only one.

@@ -26,6 +26,9 @@ type Result struct {
 	Reasons []string `json:"reasons,omitempty"`
 	// Checked is what the workload's checker found.
 	Checked checker.Result `json:"checked"`
+	// Raft is what the check of Raft's rules found. It is nil if the nodes sent no Raft messages,
+	// unless the test has --raft.
+	Raft *Raft `json:"raft,omitempty"`
 	// Violations lists the first violations of the protocol; ViolationCount
 	// counts all. Without quirks the first one ends the test.
 	Violations     []*protocol.Violation `json:"violations,omitempty"`

@@ -1,0 +1,89 @@
+// Package raftmsg reads Raft messages as nodes in any language write them. It is the bench's only
+// reader of such messages, and knows three dialects:
+//
+//   - Maelstrom's Raft tutorial: request_vote, request_vote_res, append_entries, append_entries_res.
+//   - The names of Figure 2 of the Raft paper, in snake_case, camelCase or PascalCase.
+//   - Maelraft's own messages, also inside its relay and packed wrappers.
+//
+// Indexes are reported as the node wrote them. The tutorial's log starts with a dummy entry of
+// term 0 at index 1, the paper's is empty, and some nodes count from -1.
+package raftmsg
+
+// Kind is the type of a Raft message.
+type Kind int
+
+// The kinds of messages.
+const (
+	RequestVote Kind = iota + 1
+	VoteReply
+	PreVote
+	PreVoteReply
+	AppendEntries
+	AppendReply
+	InstallSnapshot
+	SnapshotReply
+	// StaleTerm is Maelraft's reply to any request from an earlier term.
+	StaleTerm
+	// Other is a message of Maelraft that Figure 2 does not have, such as a forwarded command.
+	Other
+)
+
+var kindNames = [...]string{
+	"", "RequestVote", "RequestVote reply", "PreVote", "PreVote reply", "AppendEntries",
+	"AppendEntries reply", "InstallSnapshot", "InstallSnapshot reply", "stale term reply", "other",
+}
+
+// String returns the paper's name for the kind.
+func (k Kind) String() string { return kindNames[k] }
+
+// Number is an integer field that a message may lack. N is 0 if it does.
+type Number struct {
+	N     int64
+	Known bool
+}
+
+// Message is a Raft message. Fields that its kind does not have are zero.
+type Message struct {
+	Kind Kind
+	// Type is the type as the node spelled it, inside any wrapper.
+	Type string
+	// From and To are the logical ends. They differ from the envelope's on the hops of a relay.
+	From, To string
+	// Term is the sender's term. In a pre-vote it may be the term that an election would have.
+	Term int64
+	// MsgID and InReplyTo tie a reply to its request. Maelraft's messages have neither.
+	MsgID, InReplyTo Number
+
+	// LastLogIndex and LastLogTerm describe the end of a candidate's log. In InstallSnapshot they
+	// are lastIncludedIndex and lastIncludedTerm.
+	LastLogIndex, LastLogTerm Number
+
+	// PrevLogIndex and PrevLogTerm belong to AppendEntries. Maelraft's reply repeats PrevLogIndex.
+	PrevLogIndex, PrevLogTerm Number
+	// Entries follow PrevLogIndex. Opaque reports that the field is present but not a list.
+	Entries []Entry
+	Opaque  bool
+	// LeaderCommit is the sender's commitIndex.
+	LeaderCommit Number
+
+	// Granted is voteGranted, and Success is success. HasResult reports that the field is present.
+	Granted, Success, HasResult bool
+	// MatchIndex is the last index that a successful AppendReply acknowledges, if it says so.
+	MatchIndex Number
+
+	// Native reports that the message is in Maelraft's own dialect.
+	Native bool
+}
+
+// Entry is an entry of the log.
+type Entry struct {
+	// Index is present only if the entry itself has the field.
+	Index, Term Number
+	// ID is a hash of the entry's command that ignores the order and spacing of its JSON. It is 0
+	// if no command was recognised.
+	ID uint64
+	// Command is the JSON of the command, or "".
+	Command string
+	// Config reports that the entry changes the cluster's membership.
+	Config bool
+}

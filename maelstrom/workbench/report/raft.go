@@ -1,0 +1,48 @@
+package report
+
+import "time"
+
+// Raft is the result of checking the messages between nodes against the rules of Raft.
+type Raft struct {
+	// Counts reports that the findings are part of the verdict (--raft), and not only warnings.
+	Counts bool `json:"counts"`
+	// Messages is the number of Raft messages that were recognised.
+	Messages int `json:"messages"`
+	// Rules lists every rule, with whether it was checked.
+	Rules []RaftRule `json:"rules"`
+	// Findings holds the first violations of each rule, earliest first.
+	Findings []RaftFinding `json:"findings,omitempty"`
+	// Note says which part of the run was not checked, if any.
+	Note string `json:"note,omitempty"`
+}
+
+// RaftRule says whether one rule was checked.
+type RaftRule struct {
+	// Name identifies the rule, as in "one-vote-per-term". Section is the paper's, as in "§5.2".
+	Name    string `json:"name"`
+	Section string `json:"section"`
+	// Statement is the rule in one sentence.
+	Statement string `json:"statement"`
+	// Checked reports that the messages had what the check needs. Otherwise Why says what is missing.
+	Checked bool   `json:"checked"`
+	Why     string `json:"why,omitempty"`
+	// Violations counts the rule's findings, including those that are not listed.
+	Violations int `json:"violations"`
+}
+
+// RaftFinding is a violation of a rule that the messages prove.
+type RaftFinding struct {
+	// Rule and Section are the Name and Section of the RaftRule.
+	Rule    string `json:"rule"`
+	Section string `json:"section"`
+	// Text says what happened.
+	Text string `json:"text"`
+	// At is when the message that completed the proof was sent, since the start of the load.
+	At time.Duration `json:"at_ns"`
+	// Nodes lists the nodes involved, starting with the one that broke the rule.
+	Nodes []string `json:"nodes"`
+	// Messages has the ids in messages.jsonl of the proving messages, in the order of sending.
+	// Proof describes each of them in one line.
+	Messages []int    `json:"messages"`
+	Proof    []string `json:"proof"`
+}
