@@ -100,6 +100,7 @@ bench/benchtest: bench/clock bench/history bench/checker bench/workload bench/lo
 bench/figures: bench/clock bench/protocol bench/history bench/network bench/members bench/faults
 bench/report: bench/clock bench/protocol bench/history bench/checker bench/network bench/members
 	bench/faults bench/figures bench/load
+bench/internal/scenario: bench/clock bench/network bench/report bench/internal/raftmsg
 bench: bench/... maelstrom/cli maelstrom/transport
 
 scripts:

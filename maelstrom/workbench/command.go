@@ -16,6 +16,8 @@ func commandLine(o Options) string {
 	words, defaults := []string{"maelraft", "test"}, DefaultOptions()
 	if o.task != nil {
 		words, defaults = append(words, "--challenge", o.task.challenge), o.task.defaults
+	} else if o.Scenario != "" {
+		defaults.NodeCount, defaults.TimeLimit = scenarioNodes, scenarioSeconds
 	}
 	value, normal := reflect.ValueOf(o), reflect.ValueOf(defaults)
 	for i := range value.NumField() {
@@ -105,15 +107,19 @@ func conditions(o Options, threads int) []string {
 	if len(o.Cluster) > 0 && slices.Contains(keyless, o.Workload) {
 		lines = append(lines, "state    use a new cluster: data left by an earlier test is reported as an anomaly")
 	}
-	hasDirectories := o.DataFlag != "" || strings.Contains(strings.Join(o.NodeArgs, " "), "{node}")
-	if o.Kills() && !hasDirectories && len(o.Cluster) == 0 {
+	if o.Kills() && !o.hasDirectories() && len(o.Cluster) == 0 && o.Scenario == "" {
 		lines = append(lines, "state    a killed node restarts without its data, unless its arguments or --data-flag give it a directory")
 	}
 	if o.Redeliver {
 		lines = append(lines, "restart  a restarted node receives the oldest ten messages that it missed")
 	}
+	load := fmt.Sprintf("%d client threads, %g operations/s for %g s", threads, o.Rate, o.TimeLimit)
+	if o.Scenario != "" {
+		load = fmt.Sprintf("the operations of the scenarios, for at most %g s", o.TimeLimit)
+		faults = "scenarios: " + strings.ReplaceAll(o.Scenario, ",", ", ")
+	}
 	return append(lines,
-		fmt.Sprintf("load     %d client threads, %g operations/s for %g s, timeout %v", threads, o.Rate, o.TimeLimit, newWorkload(o, threads).replyTimeout),
+		fmt.Sprintf("load     %s, timeout %v", load, newWorkload(o, threads).replyTimeout),
 		fmt.Sprintf("network  %s; %s", network, faults),
 		fmt.Sprintf("rules    %s", form),
 		fmt.Sprintf("seed     %d", o.Seed),

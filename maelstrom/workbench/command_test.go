@@ -45,6 +45,7 @@ func TestCommandLine(t *testing.T) {
 				want = " -- --x 'a b'"
 			}
 		}
+		o.useScenarioDefaults(nil)
 		if got := commandLine(o); got != "maelraft test"+want {
 			t.Errorf("%s: %q, not %q", field.Name, got, want)
 		}

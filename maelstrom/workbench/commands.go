@@ -29,6 +29,9 @@ func (t TestCommand) Run(command *kong.Context) error {
 	if err := refuseStray(t.NodeArgs); err != nil {
 		return withExitCode(err)
 	}
+	if t.Challenge == "" {
+		t.useScenarioDefaults(given(command))
+	}
 	if t.Bin == "" && len(t.Cluster) == 0 {
 		if err := t.useOwnNode(); err != nil {
 			return err
@@ -73,7 +76,7 @@ func (o Options) hasNodeArg(part string) bool {
 
 // nameWorkload tells a user who has named no workload which one runs.
 func (t TestCommand) nameWorkload(given []string) {
-	if slices.Contains(given, "--bin") && !slices.Contains(given, "--workload") && !t.Quiet {
+	if slices.Contains(given, "--bin") && !slices.Contains(given, "--workload") && !t.Quiet && t.Scenario == "" {
 		fmt.Printf("No -w given: testing %s. maelraft help lists the other workloads.\n", t.Workload)
 	}
 }

@@ -60,6 +60,7 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 		Quirks: b.opts.MaelstromQuirks, LeaderWatched: b.watched, Saturated: b.saturated, Figures: facts.Measure(), Finals: b.finals,
 		Begun: b.recorder.Begun(), Workload: b.opts.Workload, Seed: b.opts.Seed, Patience: b.profile.replyTimeout, Store: b.dir,
 	}}
+	r.Scenarios = b.scenarios
 	r.Options.ElectionTimeout = int(facts.ElectionTimeout.Milliseconds())
 	if b.opts.task != nil {
 		r.Challenge = b.opts.task.challenge
@@ -132,23 +133,16 @@ func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History,
 	}
 	if r.ViolationCount > 0 && !r.Quirks {
 		j.official = checker.Worse(j.official, checker.Unknown) // the violation cut the test short
-	} else {
+	} else if len(h.Ops) > 0 || b.opts.Scenario == "" { // a scenario may need no clients
 		j.add(checkStats(h.Ops))
 	}
+	j.judgeScenarios(b.scenarios)
 	if b.stopped {
 		j.add(checker.Unknown, fmt.Sprintf("the test was stopped after %.1f s", b.end.Seconds()))
 	}
 	least, _ := b.opts.leastOK() // validated
 	j.checkAvailability(f.Ops, least, r.Quirks)
-	switch mute := f.FindMute(); {
-	case mute == nil:
-	case b.saturated:
-		j.strict = checker.Worse(j.strict, checker.Unknown)
-		j.reasons = append(j.reasons, fmt.Sprintf("node %s: %s, but this machine had no idle CPU time: use fewer nodes or a lower --rate", mute.Node, mute.Why))
-	default:
-		r.Violations = append(r.Violations, mute)
-		r.ViolationCount++
-	}
+	b.judgeMute(&j, r, f)
 	if r.ViolationCount > 0 {
 		j.failStrict(r.Violations[0].Error())
 	}
@@ -163,4 +157,18 @@ func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History,
 		r.Verdict = r.Official
 	}
 	return nil
+}
+
+// judgeMute reports a node that stopped answering although it could reach a majority.
+func (b *bench) judgeMute(j *judgement, r *report.Result, f *figures.Facts) {
+	switch mute := f.FindMute(); {
+	case mute == nil:
+	case b.opts.Scenario != "": // scenarios block the cluster on purpose
+	case b.saturated:
+		j.strict = checker.Worse(j.strict, checker.Unknown)
+		j.reasons = append(j.reasons, fmt.Sprintf("node %s: %s, but this machine had no idle CPU time: use fewer nodes or a lower --rate", mute.Node, mute.Why))
+	default:
+		r.Violations = append(r.Violations, mute)
+		r.ViolationCount++
+	}
 }

@@ -86,6 +86,8 @@ type Options struct {
 	Nemesis string `help:"Faults to inject, for example kill,partition: partition (Maelstrom's four kinds), one-way (a node cannot receive, or cannot send), bridge (two halves share one node), leader-cut (isolate the leader), kill (and restart), pause, loss, duplicate, reorder, slow, membership (add and remove nodes; needs the admin protocol). Default: none." default:"none" placeholder:"LIST"`
 	// NemesisInterval is the mean time between fault events, in seconds.
 	NemesisInterval float64 `help:"Mean duration of a fault, and of the gap between faults, in seconds (decimals allowed)." default:"10"`
+	// Scenario is a comma-separated list of scenarios, or "all". They replace the random load.
+	Scenario string `help:"Instead of a random load, steer a Raft into situations that test its rules: all, or a list such as split-vote,figure-8 (docs/scenarios.md). Changes the defaults to 6 nodes and a --time-limit of 55; the test ends when the scenarios are done." placeholder:"LIST"`
 	// Redeliver restarts killed nodes as upstream Maelstrom does.
 	Redeliver bool `help:"With --nemesis kill: restart nodes as upstream Maelstrom does. The oldest ten messages to a killed node are kept and reach its new process, usually before init, replies to the old process included. Default: they are lost."`
 	// FinalReads reads every key at every node at the end of a lin-kv test.
@@ -149,6 +151,7 @@ func DefaultOptions() Options {
 func (o Options) Validate() error {
 	for _, check := range []func() error{
 		o.validateChoices, o.validateNodes, o.validateSize, o.validateTimes, o.validateMaxRSS, o.validateTransactions, o.validateBin, o.validateCluster,
+		o.validateScenario,
 	} {
 		if err := check(); err != nil {
 			return err
@@ -174,7 +177,7 @@ func (o Options) validateChoices() error {
 	if o.FinalReads && o.Workload != linKV {
 		return errors.New("--final-reads requires --workload lin-kv")
 	}
-	if o.Redeliver && !o.Kills() {
+	if o.Redeliver && !slices.Contains(o.faults(), faults.Kill) {
 		return errors.New("--redeliver needs --nemesis kill: no other fault restarts nodes")
 	}
 	return o.validateNemesis()
@@ -244,7 +247,7 @@ func (o Options) validateNodes() error {
 func (o Options) changesMembers() bool { return slices.Contains(o.faults(), faults.Members) }
 
 // Kills reports whether nodes are killed and restarted, in which case they need data directories.
-func (o Options) Kills() bool { return slices.Contains(o.faults(), faults.Kill) }
+func (o Options) Kills() bool { return slices.Contains(o.faults(), faults.Kill) || o.scenariosKill() }
 
 // nodeNames returns the names of the nodes.
 func (o Options) nodeNames() []string {

@@ -103,6 +103,7 @@ type bench struct {
 	stopped   bool               // the user interrupted the test
 	net       *network.Stats     // message counts for the statistics; nil means all messages
 	finals    *load.Finals
+	scenarios []report.Scenario
 	processor map[string]time.Duration // CPU time of each node during the load
 
 	mu         sync.Mutex
@@ -299,7 +300,7 @@ func (b *bench) drive(ctx context.Context) error {
 	var wg sync.WaitGroup
 	b.startNemesis(ctx, side, &wg)
 	wg.Go(func() { b.out.Progress(side, b.progress) })
-	err := b.load.Load(ctx)
+	err := b.runLoad(ctx)
 	b.end, b.saturated, b.processor = b.recorder.Now(), saturated(), b.cluster.Processor()
 	for id := range before {
 		b.processor[id] -= before[id]

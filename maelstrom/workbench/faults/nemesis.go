@@ -118,6 +118,14 @@ func (n *Nemesis) start(e *episode, leader string) {
 	n.change("start-"+e.Fault, e, leader)
 }
 
+// Kill kills a node now, outside any schedule. The result restarts the node, and returns when it has
+// answered init.
+func (n *Nemesis) Kill(ctx context.Context, id string) (restart func()) {
+	e := &episode{Fault: Kill, Kind: Kill + " " + hitOne, Killed: []string{id}}
+	n.start(e, "")
+	return func() { n.End(ctx, e) }
+}
+
 // Heal ends all active faults.
 func (n *Nemesis) Heal(ctx context.Context) {
 	n.mu.Lock()

@@ -30,7 +30,7 @@ type fate int
 
 const (
 	FateReceived fate = iota // delivered
-	FateDropped              // dropped by a partition
+	FateDropped              // dropped by a partition or a Filter
 	FateLost                 // lost to another fault, or still in flight at the end of the test
 )
 

@@ -36,6 +36,7 @@ type Network struct {
 	links            map[[2]string]linkRand
 	talk             map[[2]string]bool // links (src, dest) that have carried a message other than a reply
 	weather          Weather
+	filter           Filter // may be nil
 	lastID           int
 	clientN          int
 	stats            Stats
@@ -54,8 +55,8 @@ type Stats struct {
 	ServersByType map[string]int `json:"servers_by_type"`
 	// Services says how Maelstrom's services were used, by name.
 	Services map[string]Uses `json:"services"`
-	// Dropped counts messages dropped by partitions, Lost those lost to other faults, and
-	// Duplicated those delivered twice.
+	// Dropped counts messages dropped by partitions or a Filter, Lost those lost to other faults,
+	// and Duplicated those delivered twice.
 	Dropped    int `json:"dropped"`
 	Lost       int `json:"lost"`
 	Duplicated int `json:"duplicated"`
@@ -328,6 +329,9 @@ func (rt *Network) post(m protocol.Message) {
 		rt.logRecv(m)
 		now := rt.Clock.Now()
 		rt.Journal.add(journalEntry{id: id, message: m, sent: now, at: now})
+		return
+	}
+	if server && rt.intercept(id, m) {
 		return
 	}
 	late := []time.Duration{0}

@@ -44,6 +44,8 @@ type Result struct {
 	// Finals is the result of the final operations after all faults were healed, or nil if there
 	// were none.
 	Finals *load.Finals `json:"finals,omitempty"`
+	// Scenarios has the outcome of each scenario that --scenario names.
+	Scenarios []Scenario `json:"scenarios,omitempty"`
 	// Begun is the wall-clock time at which the load started. All other times are relative to it,
 	// so it aligns them with the nodes' logs.
 	Begun time.Time `json:"begun,omitzero"`

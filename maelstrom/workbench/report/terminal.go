@@ -34,7 +34,8 @@ const maxMessageTypes = 8
 func (p *Printer) Report(r Result) {
 	if !p.quiet {
 		var b strings.Builder
-		if r.Figures.Operations.Total > 0 {
+		reportScenarios(&b, r.Scenarios)
+		if r.Figures.Operations.Total > 0 && len(r.Scenarios) == 0 { // they distort all figures
 			reportOperations(&b, r)
 			reportFaults(&b, r)
 			reportFinals(&b, r.Finals)

@@ -1,0 +1,158 @@
+package scenario
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Settle heals the cluster, and waits for a leader that has sent its whole log to every node. With
+// clients, the leader must also serve a read, which shows whether a write was lost, and a write,
+// which replaces whatever other leaders have left in the logs.
+func (s *Script) Settle() {
+	s.Heal()
+	s.require("a leader that serves clients", electionTimeouts, func() bool {
+		leader, term := s.AwaitLeader()
+		if s.cfg.Client != nil && (!s.Read(leader).Served() || !s.Write(leader).Served()) {
+			return s.backOff()
+		}
+		// A follower that never catches up does not prevent scenarios among the others.
+		s.wait(func() time.Duration { return 2 * s.Timeout() }, func() bool {
+			return s.HighestTerm() > term || s.isReplicated(leader, term)
+		})
+		return s.HighestTerm() == term
+	})
+}
+
+// isReplicated reports whether all followers have acknowledged the leader's whole log.
+func (s *Script) isReplicated(leader string, term int64) bool {
+	return !slices.ContainsFunc(s.cfg.Nodes, func(id string) bool {
+		n := s.of(id)
+		return id != leader && (n.ackedTerm != term || n.acked < s.End(leader))
+	})
+}
+
+// AwaitLeader waits until a node acts as the leader of the highest term, and returns both.
+func (s *Script) AwaitLeader() (leader string, term int64) {
+	var m *Message
+	current := func(m *Message) bool { return m.Term >= s.HighestTerm() }
+	s.require("a leader", electionTimeouts, s.finder(&m, []Match{After(s.Mark()), AppendEntries, current}))
+	return m.From, m.Term
+}
+
+// Rules are several rules that are lifted together.
+type Rules []*Rule
+
+// Lift ends the rules.
+func (rules Rules) Lift() {
+	for _, r := range rules {
+		r.Lift()
+	}
+}
+
+// OnlyCampaign lets one node campaign among the voters, whatever the older rules say, and no other
+// node. It also silences all other leaders, so that the node times out and the voters are free.
+func (s *Script) OnlyCampaign(id string, voters ...string) Rules {
+	// Without pre-vote, a node that times out votes for itself. So the voters keep their leader until
+	// the candidate has timed out, if it follows the same one.
+	leader, term := s.Leader()
+	since := s.Mark()
+	follows := id != leader && s.Term(id) == term && s.of(id).led
+	var campaigned, informed bool
+	rules := Rules{
+		s.Drop(Campaign),
+		s.Pass(Voting, Between(id, voters...), Any(From(id), Not(Campaign))),
+		s.Drop(Leading, Not(From(id)), func(m *Message) bool { return m.To == id || campaigned || !follows }),
+		// Once the voters time out too, their terms rise as fast as the candidate's. It gets ahead if
+		// it learns of a new term as soon as the first rival starts it. Its vote goes nowhere.
+		s.Pass(func(m *Message) bool {
+			if m.From == id && Campaign(m) {
+				campaigned, informed = true, false
+			}
+			if informed || m.To != id || !RequestVote(m) || m.Term < s.HighestTerm() || m.Term <= s.Term(id) {
+				return false
+			}
+			informed = true
+			return true
+		}),
+		s.Drop(After(since), From(id), VoteReply),
+	}
+	return rules
+}
+
+// Elect makes a node the leader of a new term, with votes from the given voters only, or from all
+// nodes if none are given. The node's log must be up to date for a majority. The older rules decide
+// what becomes of the new leader's AppendEntries, and apply to everything again afterwards. Elect
+// returns the first AppendEntries of the new term. The node must not be the current leader.
+func (s *Script) Elect(id string, voters ...string) (first *Message) {
+	if len(voters) == 0 {
+		voters = s.Others(id)
+	}
+	_, term := s.Leader()
+	defer s.OnlyCampaign(id, voters...).Lift()
+	s.require(id+" to win an election", electionTimeouts,
+		s.finder(&first, []Match{From(id), AppendEntries, AfterTerm(term)}))
+	return first
+}
+
+// Nominate makes followers of the current leader candidates of the next term, and returns that term
+// and the rule that holds their RequestVotes. No other node has learned of the term, and none can
+// campaign until the cluster is healed.
+func (s *Script) Nominate(candidates ...string) (term int64, requests *Rule) {
+	_, term = s.Leader()
+	term++
+	s.Drop(Campaign)
+	s.Drop(To(candidates...), Leading)
+	requests = s.Hold(From(candidates...), RequestVote)
+	s.Drop(From(candidates...), RequestVote, AfterTerm(term))
+	// A candidate that asks first needs voters that have lost the leader too. Without pre-vote they
+	// keep it, because they would otherwise use their votes for themselves.
+	asks := false
+	preVotes := Rules{
+		s.Drop(Leading, func(*Message) bool { return asks }),
+		s.Pass(From(candidates...), Not(To(candidates...)), PreVote, func(m *Message) bool {
+			asks = true
+			return s.Term(m.From) < term
+		}),
+	}
+	for _, id := range candidates {
+		for _, voter := range s.Others(id) {
+			s.Await(fmt.Sprintf("%s to campaign in term %d", id, term),
+				From(id), To(voter), RequestVote, InTerm(term))
+		}
+	}
+	preVotes.Lift()
+	return term, requests
+}
+
+// Append gets a new entry into the logs of the leader and of exactly the given followers, whose logs
+// must match the leader's so far. It returns the entry's index and the client's write, which may
+// still be open. The rules that it adds stay: the leader reaches those followers and no others.
+func (s *Script) Append(leader string, followers ...string) (index int64, write *Call) {
+	s.Drop(From(leader), Leading)
+	s.Pass(Between(leader, followers...), Any(Leading, AppendReply))
+	since, term, end := s.Mark(), s.Term(leader), s.End(leader)
+	write = s.Write(leader)
+	index = s.Await(leader+" to send a new entry",
+		After(since), From(leader), AppendEntries, InTerm(term), Covers(end+1)).End()
+	s.AwaitEach(fmt.Sprintf("an acknowledgement of entry %d", index), followers,
+		After(since), AppendReply, InTerm(term), Covers(index))
+	return index, write
+}
+
+// Commit writes at a node until a write succeeds, and returns that write.
+func (s *Script) Commit(id string) (write *Call) {
+	s.Until("a write at "+id+" to succeed", func() bool {
+		write = s.Write(id)
+		return write.Served() || s.backOff()
+	})
+	return write
+}
+
+// backOff delays the retry of a condition that has failed at once, and makes sure that there is
+// one. It returns false.
+func (s *Script) backOff() bool {
+	s.Watch(0.1, Any())
+	s.notify()
+	return false
+}

@@ -1,0 +1,130 @@
+package scenario
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"maelraft/maelstrom/workbench/clock"
+	"maelraft/maelstrom/workbench/report"
+)
+
+const (
+	// maxAttempts is how often a scenario is tried.
+	maxAttempts = 3
+	// firstMessageLimit is how long the nodes may take to send their first message of Raft.
+	firstMessageLimit = 10 * time.Second
+)
+
+// Client performs an operation at a node, and reports whether the node has served it. It returns
+// at the client's timeout at the latest, and is safe for concurrent use.
+type Client interface {
+	Write(node string, key, value int) bool
+	Read(node string, key int) bool
+}
+
+// Config is the cluster that scenarios act on.
+type Config struct {
+	Nodes   []string
+	Network Network
+	// Client is nil if the nodes get no client requests.
+	Client Client
+	// Kill kills a node. Its result restarts the node and waits for the reply to init. Kill is nil
+	// if the nodes have no place for their data.
+	Kill func(node string) (restart func())
+	Seed uint64
+	// Now returns the time of the test, and Limit is how long all scenarios together may take.
+	Now   func() time.Duration
+	Limit time.Duration
+	// Done is called with the outcome of each attempt.
+	Done func(report.Scenario)
+}
+
+var errTimeLimit = errors.New("the test reached its --time-limit")
+
+// Run plays the scenarios in order, and returns their outcomes. It then retries those that were not
+// reached, so that they do not take the time of the others. It leaves the cluster healed.
+func Run(ctx context.Context, cfg Config, scenarios []Scenario) []report.Scenario {
+	ctx, cancel := context.WithTimeoutCause(ctx, cfg.Limit, errTimeLimit)
+	defer cancel()
+	s := newScript(ctx, cfg)
+	cfg.Network.SetFilter(s.filter)
+	defer s.calls.Wait()
+	defer cfg.Network.SetFilter(nil)
+
+	results := make([]report.Scenario, len(scenarios))
+	obstacle := s.try((*Script).awaitCluster)
+	for i, sc := range scenarios {
+		results[i] = report.Scenario{Name: sc.Name, Rule: sc.Rule, Section: sc.Section, Why: obstacle}
+		if why := cfg.lacks(sc); why != "" {
+			results[i].Skipped, results[i].Why = true, why
+		}
+	}
+	for range maxAttempts {
+		for i, sc := range scenarios {
+			switch r := &results[i]; {
+			case r.Reached || r.Skipped:
+			case obstacle == "":
+				obstacle = s.attempt(sc, r)
+				cfg.Done(*r)
+			case r.Attempts == 0:
+				r.Why = obstacle
+			}
+		}
+	}
+	return results
+}
+
+func newScript(ctx context.Context, cfg Config) *Script {
+	return &Script{
+		cfg: cfg, ctx: ctx, draws: clock.Stream(cfg.Seed, "scenario", ""),
+		restarts: map[string]func(){},
+		traffic: &traffic{
+			view: newView(cfg.Now), net: cfg.Network,
+			changed: make(chan struct{}, 1), stopped: map[string]bool{},
+		},
+	}
+}
+
+// lacks returns why a scenario cannot run, or "".
+func (cfg Config) lacks(sc Scenario) string {
+	switch {
+	case sc.Kills && cfg.Kill == nil:
+		return "it restarts nodes, which need a data directory: give --data-flag, or {node} in an argument"
+	case sc.Clients && cfg.Client == nil:
+		return "it needs client operations, and --rate is 0"
+	}
+	return ""
+}
+
+// awaitCluster waits until the new cluster is ready for the first scenario.
+func (s *Script) awaitCluster() {
+	speaksRaft := func() bool { return len(s.Seen(Any(Campaign, Leading))) > 0 }
+	if !s.wait(func() time.Duration { return firstMessageLimit }, speaksRaft) {
+		s.Stop("no node sent a RequestVote or an AppendEntries within %v", firstMessageLimit)
+	}
+	s.Settle()
+}
+
+// attempt plays a scenario once, and lets the cluster recover. If it does not, attempt returns why
+// no further scenario can run.
+func (s *Script) attempt(sc Scenario, r *report.Scenario) (obstacle string) {
+	s.forget()
+	s.key++
+	s.result, s.roles = r, map[string][]string{}
+	r.Attempts++
+	r.From, r.Steps = s.cfg.Now(), nil
+	switch r.Why = s.try(sc.Play); {
+	case r.Reached:
+		r.Why = ""
+	case len(r.Steps) > 0:
+		r.Why = fmt.Sprintf("after the step %s, %s", r.Steps[len(r.Steps)-1].Key, r.Why)
+	}
+	obstacle = s.try((*Script).Settle)
+	r.To = s.cfg.Now()
+	if obstacle != "" && s.ctx.Err() == nil {
+		return fmt.Sprintf("the cluster did not recover from %s: %s", sc.Name, obstacle)
+	}
+	return obstacle
+}
