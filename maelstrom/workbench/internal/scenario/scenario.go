@@ -36,6 +36,12 @@ var all = []Scenario{
 	minorityElection,
 	staleCandidate,
 	restartAfterVote,
+	minorityCommit,
+	leaderCutOff,
+	divergingLogs,
+	lateAppend,
+	figure8,
+	staleRead,
 }
 
 // Names returns the names of all scenarios.

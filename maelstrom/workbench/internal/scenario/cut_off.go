@@ -1,0 +1,134 @@
+package scenario
+
+import "time"
+
+// These scenarios separate a leader from the majority, which it needs to commit and to read.
+
+var minorityCommit = Scenario{
+	Name: "minority-commit", Rule: "commit-by-majority", Section: "§5.3", Clients: true,
+	Play: func(s *Script) {
+		leader, term := s.Leader()
+		few := s.Others(leader)[:s.Majority()-2]
+		s.Cast("leader", leader)
+		s.Cast("minority", few...)
+		s.Drop(Campaign)
+		index, _ := s.Append(leader, few...)
+		s.Deliver(s.Seen(From(few...), To(leader), AppendReply, Covers(index))...)
+		s.Step("minority", "%s gets entry %d to %s, one node short of a majority. "+
+			"Each acknowledgement arrives twice.", leader, index, few)
+		s.Reached()
+		s.watchCommitIndex(leader, term)
+	},
+}
+
+// watchCommitIndex gives a leader time to handle the replies so far and to announce its commit
+// index. A request that the leader sends right away may precede the last reply, so it waits for two
+// to the same follower.
+func (s *Script) watchCommitIndex(leader string, term int64) {
+	request := All(From(leader), AppendEntries, InTerm(term))
+	if first := s.Watch(1, After(s.Mark()), request); first != nil {
+		s.Watch(1, After(first.Seq), To(first.To), request)
+	}
+}
+
+var leaderCutOff = Scenario{
+	Name: "leader-cut-off", Rule: "commit-by-majority", Section: "§5.3", Clients: true,
+	Play: func(s *Script) {
+		old, term := s.Leader()
+		followers := s.Others(old)
+		majority, few := followers[:s.Majority()], followers[s.Majority():]
+		minority := append([]string{old}, few...)
+		s.Cast("old leader", old)
+		s.Cast("minority", minority...)
+		s.Cast("majority", majority...)
+		s.Step("leader", "%s is the leader of term %d.", old, term)
+
+		s.Isolate(minority...)
+		s.Step("cut", "The bench cuts %s off from %s.", minority, majority)
+		index, _ := s.Append(old, few...)
+		s.Step("uncommitted", "%s appends entry %d, but cannot get it to a majority.", old, index)
+
+		leader, next := s.awaitLeaderAfter(term, minority...)
+		s.Cast("leader", leader)
+		s.Step("elected", "The majority elects %s in term %d.", leader, next)
+		s.Commit(leader)
+		s.Commit(leader)
+		s.Step("committed", "%s commits other entries, from index %d on.", leader, index)
+		s.Reached()
+
+		s.replayOldTerm(old, term, index, majority)
+		s.announceCommitIndex(leader, old, index)
+
+		s.Heal()
+		s.Step("healed", "The network is whole again.")
+		s.Await(old+" to follow "+leader, From(old), AppendReply, AfterTerm(term), Covers(index))
+		s.Step("stepped-down", "%s follows the new leader, whose entries have replaced its entry %d.",
+			old, index)
+	},
+}
+
+// replayOldTerm delivers a deposed leader's requests for an entry to nodes in a later term.
+func (s *Script) replayOldTerm(old string, term, index int64, nodes []string) {
+	since := s.Mark()
+	for _, id := range nodes {
+		if lost := s.Seen(From(old), To(id), AppendEntries, InTerm(term), Covers(index)); len(lost) > 0 {
+			s.Deliver(lost[0])
+		}
+	}
+	s.Step("stale-append", "The requests of term %d for entry %d arrive late, and must be rejected.",
+		term, index)
+	s.Watch(0.25, After(since), To(old), Not(Leading))
+}
+
+// announceCommitIndex lets a leader's commit index reach a deposed leader before the entries that
+// replace the latter's own, from index on. The receiver must not commit what it has there (Figure
+// 2, AppendEntries rule 5). This takes a leader that sends requests without all of its entries.
+func (s *Script) announceCommitIndex(leader, old string, index int64) {
+	heartbeat := All(From(leader), To(old), AppendEntries, Not(Covers(index)), func(m *Message) bool {
+		return m.LeaderCommit.N > index
+	})
+	m := s.Watch(0.5, heartbeat)
+	if m == nil {
+		return
+	}
+	// Only a client can see what a follower commits, and the first one may have timed out.
+	end := s.End(old)
+	write := s.Write(old)
+	s.Watch(0.5, From(old), AppendEntries, Covers(end+1))
+	s.Deliver(m)
+	s.Step("heartbeat", "A heartbeat tells %s that entry %d is committed, but not which entry that is.",
+		old, m.LeaderCommit.N)
+	s.watchCall(0.25, write)
+}
+
+// watchCall waits until a call is done, for at most the given share of an election timeout.
+func (s *Script) watchCall(timeouts float64, c *Call) {
+	s.wait(func() time.Duration { return time.Duration(timeouts * float64(s.Timeout())) }, c.Done)
+}
+
+var staleRead = Scenario{
+	Name: "stale-read", Rule: "linearizable-reads", Section: "§8", Clients: true,
+	Play: func(s *Script) {
+		old, term := s.Leader()
+		s.Cast("old leader", old)
+		s.Step("first-write", "%s, the leader of term %d, commits the value %d.",
+			old, term, s.Commit(old).Value)
+
+		s.Isolate(old)
+		s.Step("cut", "The bench cuts %s off from the other nodes, but not from its clients.", old)
+		leader, next := s.awaitLeaderAfter(term, old)
+		s.Cast("leader", leader)
+		s.Step("elected", "The others elect %s in term %d.", leader, next)
+		s.Step("second-write", "%s commits the value %d.", leader, s.Commit(leader).Value)
+
+		read := s.Read(old)
+		s.Step("read", "A client reads at %s, which must not answer with the value that it has.", old)
+		s.Reached()
+		s.watchCall(1, read)
+
+		s.Heal()
+		s.Step("healed", "%s is connected again.", old)
+		s.Await(old+" to learn of the new term", From(old), AfterTerm(term))
+		s.Step("stepped-down", "%s has seen a later term, and can get the new value.", old)
+	},
+}

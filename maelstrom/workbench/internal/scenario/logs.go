@@ -1,0 +1,95 @@
+package scenario
+
+import "fmt"
+
+// These scenarios aim at the follower's rules for AppendEntries in Figure 2.
+
+var divergingLogs = Scenario{
+	Name: "diverging-logs", Rule: "log-matching", Section: "§5.3", Clients: true,
+	Play: func(s *Script) {
+		old, term := s.Leader()
+		common := s.End(old)
+		s.Cast("old leader", old)
+		s.Step("leader", "%s is the leader of term %d, and the logs end at %d.", old, term, common)
+
+		s.Isolate(old)
+		for range extraEntries {
+			s.Write(old)
+		}
+		s.Await(old+" to send a new entry", From(old), AppendEntries, InTerm(term), Covers(common+1))
+		s.Step("cut", "%s is cut off, and appends entries that no other node gets.", old)
+
+		second, next := s.awaitLeaderAfter(term, old)
+		s.Commit(second)
+		s.Cast("second leader", second)
+		s.Step("diverged", "%s is elected in term %d, and commits other entries from index %d on.",
+			second, next, common+1)
+
+		// The second leader's nextIndex for the old one may still be where the logs agree. That of a
+		// third leader starts at the end of its log.
+		leader := s.Await("a follower with the entries of "+second,
+			To(second), AppendReply, InTerm(next), Covers(s.End(second))).From
+		last := s.Elect(leader, s.Others(old, leader)...).Term
+		s.Cast("leader", leader)
+		s.Step("elected", "%s is elected in term %d, and assumes that all logs match its own.", leader, last)
+
+		// If the old leader has campaigned meanwhile, its term deposes this leader too.
+		since := s.Mark()
+		s.Heal()
+		s.Drop(From(old), Campaign)
+		reply := s.Await(old+" to answer a request that does not fit its log", After(since), From(old),
+			AppendReply, func(m *Message) bool {
+				return m.Request != nil && m.Request.Term == m.Term && m.Request.PrevLogIndex.N > common
+			})
+		s.Step("mismatch", "%s is connected again. It lacks entry %d of term %d, so it must reject "+
+			"the request.", old, reply.Request.PrevLogIndex.N, reply.Request.PrevLogTerm.N)
+		s.Reached()
+
+		s.Commit(reply.To)
+		s.Await(old+" to catch up", After(since), From(old), AppendReply, Covers(s.End(reply.To)))
+		s.Step("repaired", "%s has gone back to where the logs agree, and replaced the rest of %s's log.",
+			reply.To, old)
+	},
+}
+
+var lateAppend = Scenario{
+	Name: "late-append", Rule: "acknowledged-entries-stay", Section: "§5.3, Figure 2", Clients: true,
+	Play: func(s *Script) {
+		leader, term := s.Leader()
+		followers := s.Others(leader)
+		s.Cast("leader", leader)
+		s.Cast("followers", followers...)
+		s.Drop(Campaign)
+		first, _ := s.Append(leader, followers...)
+		early := s.Seen(From(leader), AppendEntries, HasEntries, Covers(first))
+		s.Step("first", "%s gets entry %d to all followers. The bench keeps the requests.", leader, first)
+
+		// The acknowledgements wait, so that no follower learns that the entry is committed. A node
+		// may have a separate guard for entries that it knows to be committed.
+		acks := s.Hold(AppendReply, Covers(first+1))
+		write := s.Write(leader)
+		s.AwaitEach(fmt.Sprintf("an acknowledgement of entry %d", first+1), followers,
+			AppendReply, InTerm(term), Covers(first+1))
+		s.Step("second", "All followers acknowledge entry %d.", first+1)
+
+		s.Isolate(leader)
+		s.Deliver(early...)
+		s.Step("late", "The requests for entry %d arrive again, and must not remove entry %d.",
+			first, first+1)
+		s.Reached()
+
+		// A request that follows the entry shows whether a follower still has it.
+		s.Pass(From(leader), AppendEntries, func(m *Message) bool { return m.PrevLogIndex.N > first })
+		acks.Release()
+		s.watchCall(1, write)
+		s.Step("committed", "The acknowledgements arrive, so %s may commit entry %d.", leader, first+1)
+		s.watchCommitIndex(leader, term)
+
+		s.Heal()
+		s.Isolate(leader)
+		successor, next := s.awaitLeaderAfter(term, leader)
+		s.Cast("new leader", successor)
+		s.Step("elected", "%s is cut off. %s is elected in term %d, and must have entry %d.",
+			leader, successor, next, first+1)
+	},
+}
