@@ -11,7 +11,7 @@ VERSION ?= $(shell test -e .git && git describe --tags --always --dirty)
 STAMP   = -ldflags "-X maelraft/maelstrom/internal/version.stamp=$(VERSION)"
 
 .PHONY: install release docs-check plots
-.PHONY: help demo test test-plain test-raced race long build check lint lint-python compat compat-record apidiff tools short fuzz sim kills explore gallery bug maelstrom cluster etcd report-browser bench-check docs clean
+.PHONY: help demo test test-plain test-raced race long build check lint lint-python compat compat-record apidiff tools short fuzz sim kills explore gallery bug grading maelstrom cluster etcd report-browser bench-check docs clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 18
@@ -129,6 +129,10 @@ BUG ?=
 bug: build ## BUG=name: build the program with a bug of scripts/gallery into bin/, and let the workbench look for it; if that misses the bug, run the test that catches it
 	@test -n "$(BUG)" || { echo "say which: make bug BUG=name"; $(GO) run ./scripts/gallery -list; exit 1; }
 	$(GO) run ./scripts/gallery -only $(BUG) -build $(BIN)-$(BUG) -bench $(BIN) -options "$(BUG_BENCH)"
+
+GRADING ?=
+grading: build ## plant ten bugs in a tutorial-style Raft, ten seeds each, and print the rules that the bench names; GRADING="-node maelraft": in our node
+	$(GO) run ./scripts/grading -bench $(BIN) $(GRADING)
 
 bench-check: ## the bench's own toy nodes: twenty seeds for each faulty one, and a hundred for each correct one
 	$(GO) test ./maelstrom/workbench -run 'TestToys|TestFaultsOnToys|TestEcho|TestScript' -toy-seeds 20 -timeout 30m

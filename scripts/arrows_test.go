@@ -110,6 +110,7 @@ scripts/compat/record: scripts/compat
 scripts/docs:
 scripts/figures:
 scripts/gallery:
+scripts/grading:
 scripts/messages: kv raft raft/core raft/driver raft/session raft/sim
 scripts/short:
 `
