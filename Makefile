@@ -26,7 +26,7 @@ demo: ## five nodes under partitions for 20 s, and a verdict
 ALONE := ./kv ./kv/counter ./kv/logs ./kv/set ./kv/txn ./scripts/... \
 	./raft ./raft/core ./raft/explore ./raft/session ./raft/sim ./raft/wire \
 	./maelstrom/internal/jsonl ./maelstrom/internal/plain \
-	$(addprefix ./maelstrom/workbench/,checker/counters checker/isolation checker/logs checker/sets figures history internal/raftmsg network/services protocol report workload/...)
+	$(addprefix ./maelstrom/workbench/,checker/counters checker/isolation checker/logs checker/sets figures history internal/raftcheck internal/raftmsg network/services protocol report workload/...)
 
 # Packages whose tests run whole clusters, or go through megabytes of data.
 HEAVY := . ./maelstrom ./maelstrom/transport ./maelstrom/workbench ./raft/wal ./maelstrom/workbench/checker/registers

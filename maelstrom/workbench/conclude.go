@@ -152,6 +152,7 @@ func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History,
 	if n := r.Finals; n != nil && n.Served < n.Asked {
 		j.failStrict(fmt.Sprintf("%d of %d final operations were not answered, although all faults had ended; the first was %s", n.Asked-n.Served, n.Asked, n.Unserved[0]))
 	}
+	r.Raft = b.checkRaft(&j, f.Net)
 	r.Checked, r.Reasons, r.Official, r.Strict, r.Verdict = j.checked, j.reasons, j.official, j.strict, j.strict
 	if r.Quirks {
 		r.Verdict = r.Official

@@ -151,6 +151,7 @@ func DefaultOptions() Options {
 func (o Options) Validate() error {
 	for _, check := range []func() error{
 		o.validateChoices, o.validateNodes, o.validateSize, o.validateTimes, o.validateMaxRSS, o.validateTransactions, o.validateBin, o.validateCluster,
+		o.validateRaft,
 		o.validateScenario,
 	} {
 		if err := check(); err != nil {

@@ -157,3 +157,6 @@ func identity(v gjson.Result, depth int) (hash uint64) {
 	})
 	return hash
 }
+
+// IsType reports whether a message of this type can be a Raft message, or a wrapper around one.
+func IsType(name string) bool { return name == "packed" || name == "relay" || lookUp(kinds, name) != 0 }

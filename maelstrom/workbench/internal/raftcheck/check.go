@@ -1,0 +1,227 @@
+// Package raftcheck checks the messages of a run against the rules of Raft. It sees no node's
+// state, and reports only what the messages prove.
+//
+// The check replays the sends and deliveries in the order in which the bench saw them, and keeps
+// two kinds of knowledge about each node: what it certainly had, from the messages that it sent,
+// and what it may have had, from the messages that were delivered to it. A violation is an action
+// that contradicts the first, or that the second cannot justify.
+//
+// A node may handle a message long after its delivery, and its threads may write their output in
+// any order. So the order of two messages from one node proves nothing by itself. The state behind
+// message A precedes the state behind message B only if one of these holds:
+//
+//   - A was sent before the request that B answers was delivered.
+//   - A was sent before the node restarted, and B after it.
+//   - A was sent first and has the lower term.
+//   - B is a reply of Maelraft, which writes its replies in order.
+package raftcheck
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"maelraft/maelstrom/workbench/internal/raftmsg"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// Cluster describes the nodes of a run.
+type Cluster struct {
+	// Nodes lists their names.
+	Nodes []string
+	// ChangesMembers reports that the test asked for membership changes.
+	ChangesMembers bool
+}
+
+// Result is the outcome of a check.
+type Result struct {
+	report.Raft
+	// Doubts lists the reasons why a run without findings still cannot be called a correct Raft.
+	Doubts []string
+}
+
+// Check reads a journal in the format of messages.jsonl and checks it.
+func Check(messages io.Reader, cluster Cluster) (Result, error) {
+	j, err := readJournal(messages, cluster.Nodes)
+	if err != nil {
+		return Result{}, err
+	}
+	c := &checker{
+		survey: takeSurvey(j, cluster), nodes: map[string]*node{}, reigns: map[nodeTerm]*reign{},
+		leaders: map[int64]*reign{}, tree: newTree(), counts: map[*rule]int{}, seen: map[fault]bool{},
+		clients: clients{requests: map[rpc]*message{}, proposed: map[string][]position{}},
+	}
+	for _, name := range cluster.Nodes {
+		c.nodes[name] = newNode(name)
+	}
+	for i, e := range j.events {
+		c.now = i + 1
+		if e.isDelivery {
+			c.delivered(e.message)
+		} else {
+			c.sent(e.message)
+		}
+	}
+	return c.result(j.note), nil
+}
+
+// checker is the state of the replay.
+type checker struct {
+	survey
+	now int // the number of the current event; all moments are such numbers
+
+	nodes     map[string]*node
+	reigns    map[nodeTerm]*reign
+	inOrder   []*reign         // by their first message
+	leaders   map[int64]*reign // the first of each term
+	tree      tree
+	initial   int64 // the log up to this index is older than the first leader
+	commit    claim // the highest entry that a leader has announced as committed
+	justified int64 // the highest index that any leader may have committed
+	clients   clients
+	counts    map[*rule]int
+	seen      map[fault]bool
+	findings  []report.RaftFinding
+}
+
+type nodeTerm struct {
+	node string
+	term int64
+}
+
+// node is what the messages reveal about one node.
+type node struct {
+	name      string
+	startedAt int // when its current process was sent init
+	requests  requests
+
+	terms     []*message                    // its first message of each new highest term
+	votes     map[int64]vote                // by term
+	campaigns map[int64]*message            // its first RequestVote of each term
+	voters    map[int64]map[string]*message // the granted votes that it has received, by term
+
+	holds      []claim           // entries that its log certainly has, in ascending order
+	lastShort  *message          // its last acceptance of a request that ended before its log did
+	offered    map[position]bool // entries that were delivered to it
+	snapshot   int64             // the last index of any snapshot that was delivered to it
+	leaderTerm int64             // the highest term of a leader's request that was delivered to it
+	knownUpTo  int64             // the highest commit index that it may know
+}
+
+func newNode(name string) *node {
+	return &node{
+		name: name, requests: newRequests(), votes: map[int64]vote{}, campaigns: map[int64]*message{},
+		voters: map[int64]map[string]*message{}, offered: map[position]bool{},
+	}
+}
+
+// sent checks a message against what its sender had, or may have had, at that moment.
+func (c *checker) sent(m *message) {
+	m.sentAt = c.now
+	if m.Kind == 0 {
+		c.sentOther(m)
+		return
+	}
+	if m.isForwarded {
+		return
+	}
+	n := c.nodes[m.From]
+	c.findRequest(n, m)
+	c.checkTerm(n, m)
+	switch m.Kind {
+	case raftmsg.RequestVote:
+		c.campaigned(n, m)
+	case raftmsg.VoteReply:
+		c.voted(n, m)
+	case raftmsg.AppendEntries:
+		c.replicated(n, c.reignOf(n, m), m)
+	case raftmsg.InstallSnapshot:
+		c.reignOf(n, m)
+	case raftmsg.AppendReply:
+		c.answeredAppend(n, m)
+	}
+}
+
+// sentOther handles a message between a node and a client.
+func (c *checker) sentOther(m *message) {
+	if n := c.nodes[m.To]; n != nil && m.Type == "init" {
+		n.startedAt, n.requests = c.now, newRequests()
+		n.holds = slices.DeleteFunc(n.holds, func(h claim) bool { return h.by.Kind != raftmsg.AppendReply })
+		return
+	}
+	c.sentClientMessage(m)
+}
+
+// delivered records what the receiver of a message may know from now on.
+func (c *checker) delivered(m *message) {
+	n := c.nodes[m.To]
+	switch m.Kind {
+	case raftmsg.RequestVote:
+		n.requests.add(m, c.now)
+	case raftmsg.VoteReply:
+		n.countVote(m)
+	case raftmsg.AppendEntries:
+		n.requests.add(m, c.now)
+		c.offer(n, m)
+	case raftmsg.InstallSnapshot:
+		n.offerSnapshot(m)
+	case raftmsg.AppendReply:
+		c.countAcknowledgement(m)
+	}
+}
+
+// fault identifies a violation, so that its repetitions count once.
+type fault struct {
+	rule *rule
+	nodeTerm
+}
+
+// maxFindings is how many findings of each rule are kept.
+const maxFindings = 3
+
+// violated records that a node broke a rule. The first message of the proof is the one that
+// completes it. Nil messages are left out.
+func (c *checker) violated(r *rule, culprit string, proof []*message, format string, args ...any) {
+	f := fault{r, nodeTerm{culprit, proof[0].Term}}
+	if c.seen[f] || c.whyUnchecked(r) != "" {
+		return
+	}
+	c.seen[f] = true
+	if c.counts[r]++; c.counts[r] > maxFindings {
+		return
+	}
+	finding := report.RaftFinding{
+		Rule: r.name, Section: r.section, Text: fmt.Sprintf(format, args...), At: proof[0].time,
+		Nodes: []string{culprit},
+	}
+	proof = slices.DeleteFunc(proof, func(m *message) bool { return m == nil })
+	slices.SortFunc(proof, func(a, b *message) int { return a.id - b.id })
+	for _, m := range slices.Compact(proof) {
+		finding.Messages = append(finding.Messages, m.id)
+		finding.Proof = append(finding.Proof, describe(m))
+		for _, name := range []string{m.From, m.To} {
+			if c.nodes[name] != nil && !slices.Contains(finding.Nodes, name) {
+				finding.Nodes = append(finding.Nodes, name)
+			}
+		}
+	}
+	c.findings = append(c.findings, finding)
+}
+
+func (c *checker) result(note string) Result {
+	r := Result{Raft: report.Raft{Messages: c.messages, Findings: c.findings, Note: note}}
+	if note != "" {
+		r.Doubts = []string{note}
+	}
+	for _, rule := range rules {
+		why := c.whyUnchecked(rule)
+		r.Rules = append(r.Rules, report.RaftRule{
+			Name: rule.name, Section: rule.section, Statement: rule.statement,
+			Checked: why == "", Why: why, Violations: c.counts[rule],
+		})
+		if doubt := c.why(rule.needs &^ optional); doubt != "" && !slices.Contains(r.Doubts, doubt) {
+			r.Doubts = append(r.Doubts, doubt)
+		}
+	}
+	return r
+}

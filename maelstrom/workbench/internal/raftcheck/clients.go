@@ -1,0 +1,123 @@
+package raftcheck
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/gjson"
+
+	"maelraft/maelstrom/workbench/internal/raftmsg"
+)
+
+// A follower's commit index is in no message. But a reply to a client shows that some node has
+// applied the client's operation, and so took its entry to be committed.
+
+// clients holds the operations of lin-kv that are in progress, and the entries that carry them.
+type clients struct {
+	requests map[rpc]*message
+	proposed map[string][]position // by operation, in the order in which they were first sent
+}
+
+// operationOf returns a text that is equal for a request of lin-kv and for a command that carries
+// it, or "" for any other JSON.
+func operationOf(text string) string {
+	var name, key, value, from, to string
+	gjson.Parse(text).ForEach(func(member, v gjson.Result) bool {
+		switch member.Str {
+		case "type", "op":
+			name = v.Str
+		case "key":
+			key = v.Raw
+		case "value":
+			value = v.Raw
+		case "from":
+			from = v.Raw
+		case "to":
+			to = v.Raw
+		}
+		return true
+	})
+	switch {
+	case key == "":
+	case name == "read":
+		return "read of key " + key
+	case name == "write" && value != "":
+		return "write of " + value + " to key " + key
+	case name == "cas" && from != "" && to != "":
+		return "cas of key " + key + " from " + from + " to " + to
+	}
+	return ""
+}
+
+// decodeClientMessage returns an init, a request of lin-kv or its successful reply, or else nil.
+func decodeClientMessage(src, dest string, body gjson.Result) *message {
+	m := &message{Message: raftmsg.Message{From: src, To: dest, Type: strings.Clone(body.Get("type").Str)}}
+	switch m.Type {
+	case "init":
+	case "read", "write", "cas":
+		m.MsgID.N, m.operation = body.Get("msg_id").Int(), operationOf(body.Raw)
+	case "read_ok", "write_ok", "cas_ok":
+		m.InReplyTo = raftmsg.Number{N: body.Get("in_reply_to").Int(), Known: true}
+	default:
+		return nil
+	}
+	return m
+}
+
+func (cs clients) propose(p position, command string) {
+	if operation := operationOf(command); operation != "" {
+		cs.proposed[operation] = append(cs.proposed[operation], p)
+	}
+}
+
+func (c *checker) sentClientMessage(m *message) {
+	if !m.InReplyTo.Known {
+		key := rpc{from: m.From, number: m.MsgID.N}
+		if c.clients.requests[key] == nil { // a node may forward the request under the client's name
+			c.clients.requests[key] = m
+		}
+		return
+	}
+	key := rpc{from: m.To, number: m.InReplyTo.N}
+	if request := c.clients.requests[key]; request != nil && c.nodes[m.From] != nil {
+		delete(c.clients.requests, key)
+		c.checkApplied(request, m)
+	}
+}
+
+// checkApplied checks that an answered operation can have been committed. Equal operations are not
+// told apart, so any entry that was first sent since the request may be the one.
+func (c *checker) checkApplied(request, reply *message) {
+	var replaced, uncommitted position
+	for _, p := range slices.Backward(c.clients.proposed[request.operation]) {
+		if c.tree.entries[p].by.sentAt < request.sentAt {
+			break
+		}
+		switch {
+		case c.commit.index >= p.index && c.tree.conflict(p, c.commit.position):
+			replaced = p
+		case p.index > max(c.justified, c.commit.index):
+			uncommitted = p
+		default:
+			return
+		}
+	}
+	p := cmp.Or(uncommitted, replaced)
+	by := c.tree.entries[p].by
+	if by == nil {
+		return
+	}
+	reply.Term = by.Term // so that the violation counts once for each leader
+	if p == uncommitted {
+		c.violated(stateMachineSafety, by.From, []*message{reply, request, by},
+			"A client's %s was answered with %s before its %v was committed: no leader knew of a "+
+				"majority for it.", request.operation, reply.Type, p)
+		return
+	}
+	c.violated(stateMachineSafety, by.From, []*message{reply, request, by, c.commit.by},
+		"A client's %s was answered with %s, so its %v was applied. But %s had committed a different "+
+			"entry at that index. A follower's commitIndex must not pass the last entry of the "+
+			"AppendEntries that it accepts, because its later entries may not be the leader's.",
+		request.operation, reply.Type, p, c.commit.by.From)
+}

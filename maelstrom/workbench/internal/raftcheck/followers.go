@@ -1,0 +1,130 @@
+package raftcheck
+
+import (
+	"math"
+	"slices"
+)
+
+// hold records that n's log has an entry. The claims in n.holds all describe one log.
+func (n *node) hold(h claim) {
+	if h.term > 0 && (len(n.holds) == 0 || n.holds[len(n.holds)-1].index < h.index) {
+		n.holds = append(n.holds, h)
+	}
+}
+
+// lastHeld returns the highest entry in n's log whose claim meets a condition.
+func (n *node) lastHeld(meets func(claim) bool) (claim, bool) {
+	for _, h := range slices.Backward(n.holds) {
+		if meets(h) {
+			return h, true
+		}
+	}
+	return claim{}, false
+}
+
+// heldBeforeTerm returns the highest entry that n certainly had when it entered a term.
+func (n *node) heldBeforeTerm(term int64) (claim, bool) {
+	return n.lastHeld(func(h claim) bool { return h.inTerm < term })
+}
+
+// offer records the delivery of an AppendEntries. From now on, n may have its entries, and may have
+// deleted any entry that the sender lacks.
+func (c *checker) offer(n *node, m *message) {
+	n.leaderTerm, n.knownUpTo = max(n.leaderTerm, m.Term), max(n.knownUpTo, m.LeaderCommit.N)
+	for i := range m.Entries {
+		n.offered[m.entry(i)] = true
+	}
+	if len(m.Entries) > 0 && !m.hasPrev() {
+		n.offerAnything()
+	}
+	r := c.reigns[nodeTerm{m.From, m.Term}]
+	if r == nil {
+		return
+	}
+	for len(n.holds) > 0 {
+		last := n.holds[len(n.holds)-1]
+		if last.inTerm > m.Term || c.tree.has(r.tip, last.position) {
+			break
+		}
+		n.holds = n.holds[:len(n.holds)-1]
+	}
+	c.countDelivery(r, m)
+}
+
+// offerAnything records that n was sent entries whose indexes are unknown. An encoder that omits
+// zeros does that with the first entries of the log.
+func (n *node) offerAnything() { n.snapshot = math.MaxInt64 }
+
+// offerSnapshot records the delivery of an InstallSnapshot, which may replace n's whole log.
+func (n *node) offerSnapshot(m *message) {
+	if !m.LastLogIndex.Known {
+		n.offerAnything()
+	}
+	n.snapshot = max(n.snapshot, m.LastLogIndex.N)
+	n.leaderTerm, n.knownUpTo, n.holds = max(n.leaderTerm, m.Term), max(n.knownUpTo, n.snapshot), nil
+}
+
+// mayHave reports whether n's log can have an entry.
+func (c *checker) mayHave(n *node, p position) bool {
+	isInitial := p.term <= 0 || p.index <= c.initial
+	isOwn := c.reigns[nodeTerm{n.name, p.term}] != nil
+	return isInitial || isOwn || n.offered[p] || p.index <= n.snapshot || c.hidesSnapshots
+}
+
+// answeredAppend checks a follower's reply to an AppendEntries.
+func (c *checker) answeredAppend(n *node, m *message) {
+	request := m.asked()
+	switch {
+	case m.Success && request != nil && request.hasPrev():
+		c.accepted(n, request, m)
+	case m.Success || !m.HasResult:
+	case request != nil && request.hasPrev() && request.Term == m.Term:
+		c.rejected(n, request.prev(), m)
+	case m.Native && c.reigns[nodeTerm{m.To, m.Term}] != nil:
+		if term, ok := c.tree.termAt(c.reigns[nodeTerm{m.To, m.Term}].tip, m.PrevLogIndex.N); ok {
+			c.rejected(n, position{m.PrevLogIndex.N, term}, m)
+		}
+	}
+}
+
+func (c *checker) accepted(n *node, request, reply *message) {
+	if !c.mayHave(n, request.prev()) {
+		c.violated(logMatching, n.name, []*message{reply, request},
+			"%s accepted AppendEntries with prevLogIndex %d and prevLogTerm %d, but it has never received "+
+				"that entry. It must reply false unless its log has an entry with both that index and that term.",
+			n.name, request.prev().index, request.prev().term)
+	} else if n.leaderTerm == request.Term && reply.Term == request.Term && !c.hidesSnapshots {
+		n.hold(claim{request.end(), request.Term, reply})
+	}
+	if len(n.holds) > 0 && request.end().index < n.holds[len(n.holds)-1].index {
+		n.lastShort = reply
+	}
+}
+
+// shortened returns the request that may have made n lose an entry, or nil.
+func (n *node) shortened(held claim) *message {
+	if n.lastShort == nil || n.lastShort.sentAt < held.by.sentAt {
+		return nil
+	}
+	return n.lastShort.asked()
+}
+
+// rejected checks a reply which says that n lacks prev.
+func (c *checker) rejected(n *node, prev position, reply *message) {
+	held, ok := n.lastHeld(func(h claim) bool {
+		return h.inTerm < reply.Term || h.inTerm == reply.Term && h.by.sentAt < reply.since
+	})
+	if !ok || prev.term <= 0 || !c.tree.has(held.position, prev) {
+		return
+	}
+	if prev.index < n.knownUpTo && prev.index < n.holds[len(n.holds)-1].index {
+		return // n may have compacted the entry
+	}
+	c.violated(acknowledgedEntriesStay, n.name,
+		[]*message{reply, reply.asked(), held.by, held.by.asked(), n.shortened(held)},
+		"%s had its log up to %v, but later rejected AppendEntries with prevLogIndex %d and prevLogTerm %d, "+
+			"so that entry was gone. No leader had sent it a conflicting entry. A request that is late or "+
+			"has fewer entries must not shorten the log.%s",
+		n.name, held.position, prev.index, prev.term, n.restartHint(held.by, "the log"))
+	n.holds = nil
+}

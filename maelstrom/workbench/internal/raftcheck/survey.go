@@ -1,0 +1,137 @@
+package raftcheck
+
+import (
+	"slices"
+
+	"maelraft/maelstrom/workbench/internal/raftmsg"
+)
+
+// need is a set of things that the check of a rule needs from a run.
+type need int
+
+const (
+	needMessages need = 1 << iota
+	needWholeJournal
+	needVotes
+	needLeader
+	needLastLog
+	needPrevLog
+	needEntries
+	needAcknowledgements
+	needCommits
+	needFixedMembers
+	needOperations
+
+	needAppends = needLeader | needPrevLog | needEntries
+	// optional is what a run may lack and still pass as a correct Raft.
+	optional = needFixedMembers | needOperations
+)
+
+// lacks says what it means that a need is not met, most basic first.
+var lacks = []struct {
+	need need
+	why  string
+}{
+	{needMessages, "no message between nodes is a recognisable Raft message"},
+	{needWholeJournal, noteGaps},
+	{needVotes, "no reply to RequestVote has term and voteGranted"},
+	{needLeader, "no node sent AppendEntries"},
+	{needLastLog, "no RequestVote has lastLogIndex and lastLogTerm"},
+	{needPrevLog, "no AppendEntries has prevLogIndex and prevLogTerm"},
+	{needEntries, "AppendEntries does not carry a list of entries that each have a term"},
+	{needAcknowledgements, "no reply to AppendEntries has term, success, and in_reply_to or matchIndex"},
+	{needCommits, "no AppendEntries has leaderCommit"},
+	{needFixedMembers, "the membership changed, so the messages do not show which nodes form a majority"},
+	{needOperations, "the entries do not show the reads, writes and cas of lin-kv"},
+}
+
+// survey is what must be known about the whole run before its first message is judged.
+type survey struct {
+	messages int // Raft messages, not counting copies and second hops
+	met      need
+	voters   int
+	// sharesCommits reports that nodes may learn of commits in other ways than Figure 2's.
+	sharesCommits bool
+	// hidesSnapshots reports that nodes may receive snapshots in messages that are not recognised.
+	hidesSnapshots bool
+}
+
+func takeSurvey(j *journal, cluster Cluster) survey {
+	s := survey{
+		met: needFixedMembers | needWholeJournal, voters: len(cluster.Nodes),
+		sharesCommits: j.mentionsCommits, hidesSnapshots: j.mentionsSnapshots,
+	}
+	var spoiled need
+	electorate := map[string]bool{}
+	for _, e := range j.events {
+		m := e.message
+		if e.isDelivery || m.Kind == 0 || m.isForwarded {
+			continue
+		}
+		s.messages++
+		s.met |= needMessages | meets(m)
+		spoiled |= spoils(m)
+		s.sharesCommits = s.sharesCommits || m.Native
+		if m.Native && m.Kind == raftmsg.RequestVote { // Maelraft can start with only some voters
+			electorate[m.From], electorate[m.To] = true, true
+		}
+	}
+	if len(electorate) > 0 {
+		s.voters = len(electorate)
+	}
+	if cluster.ChangesMembers {
+		spoiled |= needFixedMembers
+	}
+	if j.hasGaps {
+		spoiled |= needWholeJournal
+	}
+	s.met &^= spoiled
+	return s
+}
+
+// meets returns the needs that one such message is enough for.
+func meets(m *message) (met need) {
+	add := func(n need, ok bool) {
+		if ok {
+			met |= n
+		}
+	}
+	namesRequest := m.InReplyTo.Known || m.MatchIndex.Known
+	add(needVotes, m.Kind == raftmsg.VoteReply && m.HasResult)
+	add(needLeader, m.Kind == raftmsg.AppendEntries)
+	add(needLastLog, m.Kind == raftmsg.RequestVote && m.hasLast())
+	add(needPrevLog, m.hasPrev())
+	add(needEntries, len(m.Entries) > 0)
+	add(needAcknowledgements, m.Kind == raftmsg.AppendReply && m.HasResult && namesRequest)
+	add(needCommits, m.LeaderCommit.Known)
+	add(needOperations, len(m.Entries) > 0 && operationOf(m.Entries[0].Command) != "")
+	return met
+}
+
+// spoils returns the needs that one such message leaves unmet for the whole run.
+func spoils(m *message) (spoiled need) {
+	if m.Opaque || slices.ContainsFunc(m.Entries, func(e raftmsg.Entry) bool { return !e.Term.Known }) {
+		spoiled |= needEntries
+	}
+	if slices.ContainsFunc(m.Entries, func(e raftmsg.Entry) bool { return e.Config }) {
+		spoiled |= needFixedMembers
+	}
+	if len(m.Entries) > 0 && !m.hasPrev() {
+		spoiled |= needOperations // some entries have no known index
+	}
+	return spoiled
+}
+
+func (s *survey) majority() int { return s.voters/2 + 1 }
+
+// whyUnchecked returns the reason why a rule cannot be checked, or "".
+func (s *survey) whyUnchecked(r *rule) string { return s.why(r.needs) }
+
+func (s *survey) why(needs need) string {
+	for _, lack := range lacks {
+		if (needs|needMessages)&lack.need&^s.met != 0 {
+			return lack.why
+		}
+	}
+	return ""
+}

@@ -1,0 +1,41 @@
+package raftcheck
+
+import (
+	"sort"
+
+	"maelraft/maelstrom/workbench/internal/raftmsg"
+)
+
+// checkTerm checks the rules of §5.1 on a message that n sends.
+func (c *checker) checkTerm(n *node, m *message) {
+	if m.Kind == raftmsg.PreVote || m.Kind == raftmsg.PreVoteReply || m.Kind == raftmsg.Other {
+		return // the term need not be the sender's
+	}
+	before := sort.Search(len(n.terms), func(i int) bool { return n.terms[i].sentAt >= m.since })
+	if before > 0 {
+		c.compareTerms(n, n.terms[before-1], m)
+	}
+	if len(n.terms) == 0 || m.Term > n.terms[len(n.terms)-1].Term {
+		n.terms = append(n.terms, m)
+	}
+}
+
+func (c *checker) compareTerms(n *node, earlier, m *message) {
+	proof := []*message{m, earlier, m.asked()}
+	if m.Term < earlier.Term {
+		c.violated(termsNeverFall, n.name, proof, "%s was in term %d, and later in term %d.%s",
+			n.name, earlier.Term, m.Term, n.restartHint(earlier, "currentTerm"))
+	} else if (m.Granted || m.Success) && m.agreedTerm() < earlier.Term {
+		c.violated(staleTermsRejected, n.name, proof,
+			"%s was already in term %d when %v of term %d arrived from %s, and it accepted the request.",
+			n.name, earlier.Term, m.request.Kind, m.request.Term, m.To)
+	}
+}
+
+// restartHint returns a sentence about persistent state if n has restarted since a message.
+func (n *node) restartHint(earlier *message, state string) string {
+	if earlier.sentAt > n.startedAt {
+		return ""
+	}
+	return " It restarted in between: " + state + " must be on disk before a message reveals it."
+}

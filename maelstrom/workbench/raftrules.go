@@ -1,0 +1,86 @@
+package workbench
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
+	"maelraft/maelstrom/workbench/internal/raftmsg"
+	"maelraft/maelstrom/workbench/network"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// validateRaft rejects --raft where the bench would see no messages between nodes.
+func (o Options) validateRaft() error {
+	switch {
+	case !o.Raft:
+		return nil
+	case len(o.Cluster) > 0:
+		return errors.New("--raft cannot be used with --cluster: the bench does not see the messages between its nodes")
+	case o.MessagesLimit == 0:
+		return errors.New("--raft checks the messages, so --messages-limit must not be 0")
+	case len(o.nodeNames()) < 2:
+		return errors.New("--raft checks the messages between nodes, so it needs at least 2 nodes")
+	}
+	return nil
+}
+
+// mayBeRaft reports whether the nodes sent any message with the type of a Raft message.
+func mayBeRaft(stats network.Stats) bool {
+	for name := range stats.ServersByType {
+		if raftmsg.IsType(name) {
+			return true
+		}
+	}
+	return false
+}
+
+// checkRaft checks the run's messages against the rules of Raft. With --raft, it adds the outcome to
+// the verdicts. Without, it returns nil for nodes that are not a Raft.
+func (b *bench) checkRaft(j *judgement, stats network.Stats) *report.Raft {
+	if !b.opts.Raft && (b.journal == nil || b.remote != nil || !mayBeRaft(stats)) {
+		return nil
+	}
+	found, err := b.checkJournal()
+	switch {
+	case err != nil && b.opts.Raft:
+		j.add(checker.Unknown, "Raft's rules were not checked: "+err.Error())
+		return nil
+	case b.opts.Raft:
+		found.Counts = true
+		j.addRaft(found)
+	case found.Messages == 0:
+		return nil
+	}
+	return &found.Raft
+}
+
+func (b *bench) checkJournal() (raftcheck.Result, error) {
+	file, err := os.Open(filepath.Join(b.dir, network.MessagesFile))
+	if err != nil {
+		return raftcheck.Result{}, err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	return raftcheck.Check(file, raftcheck.Cluster{Nodes: b.nodes, ChangesMembers: b.opts.changesMembers()})
+}
+
+// addRaft makes a run invalid if it breaks a rule of Raft or is no Raft at all, and unknown if its
+// messages lack what a rule needs.
+func (j *judgement) addRaft(found raftcheck.Result) {
+	if found.Messages == 0 && found.Note == "" {
+		j.add(checker.Invalid, "--raft: "+found.Doubts[0])
+		return
+	}
+	for _, rule := range found.Rules {
+		if rule.Violations > 0 {
+			j.add(checker.Invalid, anomalyReason(rule.Name, rule.Violations))
+		}
+	}
+	if len(found.Findings) == 0 {
+		for _, doubt := range found.Doubts {
+			j.add(checker.Unknown, "--raft could not check everything: "+doubt)
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/internal/plain"
+)
+
+// reportRaft writes the first finding of each rule of Raft, and the rules that were not checked.
+func reportRaft(b *strings.Builder, r *Raft) {
+	if r == nil {
+		return
+	}
+	checked, broken := 0, 0
+	for _, rule := range r.Rules {
+		if rule.Checked {
+			checked++
+		}
+		broken += min(rule.Violations, 1)
+	}
+	plain.Fprintf(b, "Raft: %d of %d rules checked in %d messages; %d broken\n",
+		checked, len(r.Rules), r.Messages, broken)
+	if broken > 0 && !r.Counts {
+		plain.Fprintf(b, "  These are warnings. With --raft they make the test invalid.\n")
+	}
+	if broken > 1 {
+		plain.Fprintf(b, "  Start with the first: the others may be consequences of it.\n")
+	}
+	listed := map[string]bool{}
+	for _, f := range r.Findings {
+		at := slices.IndexFunc(r.Rules, func(rule RaftRule) bool { return rule.Name == f.Rule })
+		if listed[f.Rule] || at < 0 {
+			continue
+		}
+		listed[f.Rule] = true
+		plain.Fprintf(b, "    %s (%s): %s\n", f.Rule, f.Section, r.Rules[at].Statement)
+		plain.Fprintf(b, "      %s\n", f.Text)
+		for i, line := range f.Proof {
+			plain.Fprintf(b, "        message %d  %s\n", f.Messages[i], line)
+		}
+	}
+	reportUnchecked(b, r)
+}
+
+// reportUnchecked writes one line for each reason why rules were not checked.
+func reportUnchecked(b *strings.Builder, r *Raft) {
+	var reasons []string
+	names := map[string][]string{}
+	for _, rule := range r.Rules {
+		if !rule.Checked {
+			if names[rule.Why] == nil {
+				reasons = append(reasons, rule.Why)
+			}
+			names[rule.Why] = append(names[rule.Why], rule.Name)
+		}
+	}
+	for _, why := range reasons {
+		plain.Fprintf(b, "  not checked, because %s: %s\n", why, strings.Join(names[why], ", "))
+	}
+	if r.Note != "" && names[r.Note] == nil {
+		plain.Fprintf(b, "  %s\n", r.Note)
+	}
+}
