@@ -28,6 +28,8 @@ type CheckOptions struct {
 	ConsistencyModels string `help:"Consistency models that transactions must satisfy. Default: those in the file, or strict-serializable." placeholder:"NAMES"`
 	// MaelstromQuirks makes the official verdict the one that counts.
 	MaelstromQuirks bool `help:"Use Maelstrom's verdict instead of the strict one."`
+	// Raft also checks the stored messages of each run.
+	Raft bool `help:"Also require the messages of a stored run to obey the rules of Raft. Needs run directories."`
 	// Quiet leaves only the final verdict line.
 	Quiet bool `help:"Print only the verdict line."`
 }
@@ -65,6 +67,8 @@ type CheckedHistory struct {
 	ByFunction map[string]figures.Counts
 	// Checked is the checker's part.
 	Checked checker.Result
+	// Raft is the result for the messages, or nil without CheckOptions.Raft.
+	Raft *report.Raft
 }
 
 // verdict returns the verdict that counts.
@@ -153,6 +157,10 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 	if err != nil {
 		return CheckedHistory{}, err
 	}
+	raft, err := checkStoredRaft(&j, from, h.Nodes, opts)
+	if err != nil {
+		return CheckedHistory{}, err
+	}
 	if from.run != nil {
 		otherModels := opts.ConsistencyModels != "" && len(h.Models) > 0 &&
 			opts.ConsistencyModels != strings.Join(h.Models, ",")
@@ -165,7 +173,7 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 	}
 	out := CheckedHistory{
 		File: from.file, Official: j.official, Strict: j.strict, Quirks: quirks,
-		Reasons: j.reasons, Notes: h.Remarks, Checked: j.checked,
+		Reasons: j.reasons, Notes: h.Remarks, Checked: j.checked, Raft: raft,
 	}
 	out.Operations, out.ByFunction = figures.Count(h.Ops)
 	return out, nil
@@ -214,6 +222,7 @@ func (h CheckedHistory) Text(quirks bool) string {
 		plain.Fprintf(&b, "Note: %s\n", note)
 	}
 	report.WriteChecked(&b, h.Checked, quirks)
+	report.WriteRaft(&b, h.Raft)
 	report.WriteReasons(&b, h.Reasons, h.verdict(quirks), quirks)
 	plain.Fprintf(&b, "Verdict: %s\n", report.Verdicts(h.Official, h.Strict, "as Maelstrom judges", "as judged strictly"))
 	return b.String()

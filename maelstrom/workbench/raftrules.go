@@ -1,6 +1,7 @@
 package workbench
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"path/filepath"
@@ -43,7 +44,7 @@ func (b *bench) checkRaft(j *judgement, stats network.Stats) *report.Raft {
 	if !b.opts.Raft && (b.journal == nil || b.remote != nil || !mayBeRaft(stats)) {
 		return nil
 	}
-	found, err := b.checkJournal()
+	found, err := checkJournal(b.dir, b.nodes, b.opts)
 	switch {
 	case err != nil && b.opts.Raft:
 		j.add(checker.Unknown, "Raft's rules were not checked: "+err.Error())
@@ -57,13 +58,32 @@ func (b *bench) checkRaft(j *judgement, stats network.Stats) *report.Raft {
 	return &found.Raft
 }
 
-func (b *bench) checkJournal() (raftcheck.Result, error) {
-	file, err := os.Open(filepath.Join(b.dir, network.MessagesFile))
+// checkStoredRaft checks the messages of a stored run, if opts asks for it.
+func checkStoredRaft(j *judgement, from source, nodes []string, opts CheckOptions) (*report.Raft, error) {
+	if !opts.Raft {
+		return nil, nil
+	}
+	if from.run == nil {
+		err := errors.New("--raft needs the directory of a run of maelraft test, such as store/latest")
+		return nil, &FileError{File: from.file, Err: err}
+	}
+	dir := filepath.Dir(from.file)
+	found, err := checkJournal(dir, nodes, Options{Nemesis: from.run.Options.Nemesis})
+	if err != nil {
+		return nil, &FileError{File: filepath.Join(dir, network.MessagesFile), Err: cmp.Or(errors.Unwrap(err), err)}
+	}
+	found.Counts = true
+	j.addRaft(found)
+	return &found.Raft, nil
+}
+
+func checkJournal(dir string, nodes []string, o Options) (raftcheck.Result, error) {
+	file, err := os.Open(filepath.Join(dir, network.MessagesFile))
 	if err != nil {
 		return raftcheck.Result{}, err
 	}
 	defer func() { _ = file.Close() }() // it was only read
-	return raftcheck.Check(file, raftcheck.Cluster{Nodes: b.nodes, ChangesMembers: b.opts.changesMembers()})
+	return raftcheck.Check(file, raftcheck.Cluster{Nodes: nodes, ChangesMembers: o.changesMembers()})
 }
 
 // addRaft makes a run invalid if it breaks a rule of Raft or is no Raft at all, and unknown if its

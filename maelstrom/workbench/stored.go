@@ -25,9 +25,10 @@ type storedRun struct {
 	Finals           struct{ Served int }
 	Quirks           bool
 
-	// Release d6e2edc has these in place of Quirks and Finals.
+	// Release d6e2edc has Options.Quirks and FinalReads in place of Quirks and Finals.
 	Options struct {
-		Quirks bool `json:"MaelstromQuirks"`
+		Nemesis string
+		Quirks  bool `json:"MaelstromQuirks"`
 	}
 	FinalReads struct{ Served int } `json:"final_reads"`
 }

@@ -248,7 +248,7 @@ func reportVerdict(b *strings.Builder, r Result) {
 	}
 	fmt.Fprintln(b)
 	WriteChecked(b, r.Checked, r.Quirks)
-	reportRaft(b, r.Raft)
+	WriteRaft(b, r.Raft)
 	WriteReasons(b, r.Reasons, r.Verdict, r.Quirks)
 	reportStderr(b, r.Stderr)
 	plain.Fprintf(b, "Verdict: %s; seed %d\n", Verdicts(r.Official, r.Strict, "as Maelstrom judges", "as judged strictly"), r.Seed)

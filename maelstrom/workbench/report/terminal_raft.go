@@ -7,8 +7,8 @@ import (
 	"maelraft/maelstrom/internal/plain"
 )
 
-// reportRaft writes the first finding of each rule of Raft, and the rules that were not checked.
-func reportRaft(b *strings.Builder, r *Raft) {
+// WriteRaft writes the first finding of each rule of Raft, and the rules that were not checked.
+func WriteRaft(b *strings.Builder, r *Raft) {
 	if r == nil {
 		return
 	}

@@ -23,7 +23,11 @@ type clients struct {
 // it, or "" for any other JSON.
 func operationOf(text string) string {
 	var name, key, value, from, to string
-	gjson.Parse(text).ForEach(func(member, v gjson.Result) bool {
+	object := gjson.Parse(text)
+	if body := object.Get("body"); body.IsObject() { // the tutorial stores the whole message
+		object = body
+	}
+	object.ForEach(func(member, v gjson.Result) bool {
 		switch member.Str {
 		case "type", "op":
 			name = v.Str

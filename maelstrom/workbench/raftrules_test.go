@@ -1,0 +1,84 @@
+package workbench
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/network"
+)
+
+const twoLeaders = `{"id":1,"src":"n0","dest":"n2","sent_ns":1,"body":{"type":"append_entries","term":1}}
+{"id":2,"src":"n1","dest":"n2","sent_ns":2,"body":{"type":"append_entries","term":1}}
+{"note":"2 messages"}
+`
+
+func writeJournal(t *testing.T, dir, text string) {
+	t.Helper()
+	if err := os.WriteFile(filepath.Join(dir, network.MessagesFile), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestRaftFindingsCountOnlyWithTheFlag(t *testing.T) {
+	_, oneLeader, _ := strings.Cut(twoLeaders, "\n")
+	for _, c := range []struct {
+		journal  string
+		raft     bool
+		findings int
+		want     checker.Verdict
+	}{
+		{twoLeaders, false, 1, checker.Valid},
+		{twoLeaders, true, 1, checker.Invalid},
+		{oneLeader, true, 0, checker.Unknown}, // most rules cannot be checked
+	} {
+		b := &bench{opts: Options{Raft: c.raft}, dir: t.TempDir(), nodes: []string{"n0", "n1", "n2"}, journal: &network.Journal{}}
+		writeJournal(t, b.dir, c.journal)
+		j := judgement{official: checker.Valid, strict: checker.Valid}
+		r := b.checkRaft(&j, network.Stats{ServersByType: map[string]int{"append_entries": 2}})
+		if len(r.Findings) != c.findings || r.Counts != c.raft || j.strict != c.want || j.official != c.want {
+			t.Errorf("%+v: got %+v, %+v", c, r, j)
+		}
+	}
+}
+
+func TestNodeThatIsNoRaft(t *testing.T) {
+	o := toyOptions(t, 0.2)
+	r, text, err := run(t, "", o)
+	if err != nil || r.Verdict != checker.Valid || r.Raft != nil || strings.Contains(text, "Raft:") {
+		t.Fatal(err, text)
+	}
+	writeJournal(t, r.Store, twoLeaders)
+	var out strings.Builder
+	checked, err := Check(t.Context(), CheckOptions{Files: []string{r.Store}, Raft: true}, &out)
+	if err != nil || checked.Verdict != checker.Invalid || !strings.Contains(out.String(), "one-leader-per-term (§5.2)") {
+		t.Error(err, out.String())
+	}
+	onlyHistory := CheckOptions{Files: []string{filepath.Join(r.Store, historyFile)}, Raft: true}
+	if _, err := Check(t.Context(), onlyHistory, io.Discard); err == nil {
+		t.Error("check --raft accepted a history without messages")
+	}
+
+	o.Raft = true
+	r, text, err = run(t, "", o)
+	if err != nil || r.Verdict != checker.Invalid || !strings.Contains(text, "recognisable Raft message") {
+		t.Error(err, text)
+	}
+}
+
+func TestRaftNeedsMessages(t *testing.T) {
+	for _, change := range []func(*Options){
+		func(o *Options) { o.MessagesLimit = 0 },
+		func(o *Options) { o.NodeCount = 1 },
+		func(o *Options) { o.Cluster = []string{"a", "b"} },
+	} {
+		o := DefaultOptions()
+		o.Raft = true
+		if change(&o); o.validateRaft() == nil {
+			t.Errorf("accepted %+v", o)
+		}
+	}
+}
