@@ -22,11 +22,13 @@ import (
 // "In:" names a package and a function, so a bug stays valid when code moves between files. The "-"
 // lines must occur exactly once in the function, ignoring indentation, and the "+" lines replace
 // them. Without "-" lines, the "+" lines are inserted at the start of the function. An optional
-// "Bench:" line gives the options of maelraft test with which `make bug` finds the bug.
+// "Bench:" line gives the options of maelraft test with which `make bug` finds the bug. An optional
+// "Masked:" line names the other rule of the node that keeps the bench from seeing the bug.
 type bug struct {
-	name, rule, effect, bench string
-	tests                     []catcher
-	edits                     []edit
+	name, rule, effect string
+	bench, masked      string
+	tests              []catcher
+	edits              []edit
 }
 
 // testNames lists the tests that catch the bug.
@@ -107,6 +109,8 @@ func (b *bug) parseField(key, rest string) bool {
 		b.effect = rest
 	case "Bench:":
 		b.bench = rest
+	case "Masked:":
+		b.masked = rest
 	case "Test:":
 		b.tests = append(b.tests, catcher{one, two})
 	case "In:":

@@ -10,8 +10,24 @@ import (
 	"strings"
 )
 
-// benchOptions are the default options of maelraft test, which find most bugs.
-const benchOptions = "--node-count 5 --time-limit 30 --rate 200 --latency 10 --nemesis partition --nemesis-interval 1"
+// The default options of maelraft test.
+const (
+	// scenarioOptions are for the bugs in raft/core, which break the rules of the paper.
+	scenarioOptions = "--raft --scenario all --data-flag=--data-dir"
+	// partitionOptions are for all other bugs.
+	partitionOptions = "--node-count 5 --time-limit 30 --rate 200 --latency 10 --nemesis partition --nemesis-interval 1"
+)
+
+// benchOptions returns the options of maelraft test with which to look for the bug.
+func (b bug) benchOptions() string {
+	switch {
+	case b.bench != "":
+		return b.bench
+	case b.edits[0].pkg == "raft/core":
+		return scenarioOptions
+	}
+	return partitionOptions
+}
 
 // Exit codes of maelraft test.
 const (
@@ -21,8 +37,8 @@ const (
 	exitCrashed = 255
 )
 
-// demo shows one bug being caught, for make bug. The bench looks for the bug first. Many bugs need
-// a rare schedule that a short run does not produce; then the bug's own tests run.
+// demo shows one bug being caught, for make bug. The bench looks for the bug first. If another rule
+// masks the bug, or it needs a schedule that the run does not produce, the bug's own tests run.
 type demo struct {
 	bug   bug
 	out   io.Writer
@@ -42,6 +58,9 @@ func (d demo) run() (bool, error) {
 		return true, nil
 	case exitValid:
 		fmt.Fprintf(d.out, "\nThe bench MISSED the bug %s in this run.\n", d.bug.name)
+		if d.bug.masked != "" {
+			fmt.Fprintf(d.out, "Another rule masks it: %s\n", d.bug.masked)
+		}
 	case exitUnknown, exitCrashed:
 		fmt.Fprintf(d.out, "\nThe bench reached no verdict on the bug %s.\n", d.bug.name)
 	default:
@@ -61,7 +80,7 @@ func (d demo) run() (bool, error) {
 // runBench runs "bench test" on a program with a bug, and returns its exit code.
 func runBench(ctx context.Context, bench, program string, b bug, out io.Writer) (int, error) {
 	args := []string{"test", "--bin", program}
-	args = append(args, strings.Fields(cmp.Or(*options, b.bench, benchOptions))...)
+	args = append(args, strings.Fields(cmp.Or(*options, b.benchOptions()))...)
 	fmt.Fprintln(out, "+", bench, strings.Join(args, " "))
 	cmd := exec.Command(bench, args...) // no context: the bench handles Ctrl-C itself
 	cmd.Stdout, cmd.Stderr = out, out

@@ -21,7 +21,7 @@ func TestDemoLastLine(t *testing.T) {
 	} {
 		var out strings.Builder
 		caught, err := demo{
-			bug:   bug{name: "b", tests: []catcher{{"raft", "TestB"}}},
+			bug:   bug{name: "b", masked: "The no-op.", tests: []catcher{{"raft", "TestB"}}},
 			out:   &out,
 			bench: func() (int, error) { return c.benchCode, nil },
 			tests: func() verdict { return verdict{word: c.testsWord} },
@@ -30,6 +30,9 @@ func TestDemoLastLine(t *testing.T) {
 			t.Errorf("%+v: %t, %v\n%s", c, caught, err, &out)
 		}
 		if missed := strings.Contains(out.String(), "MISSED"); missed != (c.benchCode == exitValid) {
+			t.Errorf("%+v:\n%s", c, &out)
+		}
+		if masked := strings.Contains(out.String(), "The no-op."); masked != (c.benchCode == exitValid) {
 			t.Errorf("%+v:\n%s", c, &out)
 		}
 	}

@@ -15,7 +15,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -179,7 +178,7 @@ func buildOne(ctx context.Context, root string, bugs []bug) (bool, error) {
 	}
 	fmt.Fprintf(os.Stderr, "%s\nRule: %s\nBug: %s\n", b.name, b.rule, b.effect)
 	if *bench == "" {
-		fmt.Println(cmp.Or(b.bench, benchOptions))
+		fmt.Println(b.benchOptions())
 		return true, nil
 	}
 	if err := t.revert(); err != nil { // the tests run without the bug first
