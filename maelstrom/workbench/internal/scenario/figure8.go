@@ -1,7 +1,5 @@
 package scenario
 
-import "fmt"
-
 // figure8 follows the panels of Figure 8, with partitions in place of crashes. As in the paper, s1
 // is the first leader and s5 its rival.
 var figure8 = Scenario{
@@ -31,8 +29,7 @@ var figure8 = Scenario{
 		holders := followers[len(followers)-len(voters):]
 		s.Pass(Between(s1, holders...), Any(Leading, AppendReply), AfterTerm(second.Term))
 		third := s.Elect(s1, followers[1:]...).Term
-		s.AwaitEach(fmt.Sprintf("an acknowledgement of entry %d", index), holders,
-			To(s1), AppendReply, InTerm(third), Covers(index))
+		s.awaitAcknowledgements(holders, third, index)
 		s.Step("c", "(c) %s is elected in term %d, and gets its entry of term %d to a majority. "+
 			"That alone does not commit it.", s1, third, term)
 		s.Reached()
@@ -52,8 +49,7 @@ func electRival(s *Script, s1, s5 string, index int64) {
 	voters := s.Others(s1, s5)
 	s.Pass(Between(s5, voters...), Any(Leading, AppendReply), AfterTerm(s.Term(s1)))
 	term := s.Elect(s5, voters...).Term
-	s.AwaitEach(fmt.Sprintf("an acknowledgement of entry %d", index), voters,
-		To(s5), AppendReply, InTerm(term), Covers(index))
+	s.awaitAcknowledgements(voters, term, index)
 	s.Step("d", "(d) %s is elected in term %d, and replaces entry %d, although a majority had it.",
 		s5, term, index)
 }

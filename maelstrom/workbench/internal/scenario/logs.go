@@ -60,21 +60,29 @@ var lateAppend = Scenario{
 		s.Cast("leader", leader)
 		s.Cast("followers", followers...)
 		s.Drop(Campaign)
-		first, _ := s.Append(leader, followers...)
-		early := s.Seen(From(leader), AppendEntries, HasEntries, Covers(first))
-		s.Step("first", "%s gets entry %d to all followers. The bench keeps the requests.", leader, first)
+		first := s.End(leader) + 1
+		delayed := map[string]bool{}
+		late := s.Hold(From(leader), AppendEntries, HasEntries, Covers(first), func(m *Message) bool {
+			isFirst := !delayed[m.To]
+			delayed[m.To] = true
+			return isFirst
+		})
+		s.Write(leader)
+		s.awaitAcknowledgements(followers, term, first)
+		late.Lift()
+		s.Step("first", "The requests of %s for entry %d are delayed, but its retries arrive.",
+			leader, first)
 
 		// The acknowledgements wait, so that no follower learns that the entry is committed. A node
 		// may have a separate guard for entries that it knows to be committed.
 		acks := s.Hold(AppendReply, Covers(first+1))
 		write := s.Write(leader)
-		s.AwaitEach(fmt.Sprintf("an acknowledgement of entry %d", first+1), followers,
-			AppendReply, InTerm(term), Covers(first+1))
+		s.awaitAcknowledgements(followers, term, first+1)
 		s.Step("second", "All followers acknowledge entry %d.", first+1)
 
 		s.Isolate(leader)
-		s.Deliver(early...)
-		s.Step("late", "The requests for entry %d arrive again, and must not remove entry %d.",
+		late.Release()
+		s.Step("late", "The delayed requests for entry %d arrive, and must not remove entry %d.",
 			first, first+1)
 		s.Reached()
 
@@ -92,4 +100,10 @@ var lateAppend = Scenario{
 		s.Step("elected", "%s is cut off. %s is elected in term %d, and must have entry %d.",
 			leader, successor, next, first+1)
 	},
+}
+
+// awaitAcknowledgements waits until each of the nodes has acknowledged an entry in a term.
+func (s *Script) awaitAcknowledgements(nodes []string, term, index int64) {
+	s.AwaitEach(fmt.Sprintf("an acknowledgement of entry %d", index), nodes,
+		AppendReply, InTerm(term), Covers(index))
 }
