@@ -10,6 +10,7 @@ RACE   := $(shell command -v $${CC:-cc} >/dev/null 2>&1 && echo -race)
 VERSION ?= $(shell test -e .git && git describe --tags --always --dirty)
 STAMP   = -ldflags "-X maelraft/maelstrom/internal/version.stamp=$(VERSION)"
 
+.PHONY: player-lint player-test
 .PHONY: install release docs-check plots
 .PHONY: help demo test test-plain test-raced race long build check lint lint-python compat compat-record apidiff tools short fuzz sim kills explore gallery bug grading maelstrom cluster etcd report-browser bench-check docs clean
 
@@ -150,6 +151,20 @@ etcd: ## maelraft serve beside etcd, in five minutes; figures in results/etcd.md
 
 plots: ## redraw the plots in results/ from their tables, with gnuplot
 	gnuplot scripts/plots.gnuplot
+
+PLAYER := scripts/player
+$(PLAYER)/node_modules: $(PLAYER)/package-lock.json
+	npm ci --prefix $(PLAYER) --ignore-scripts --no-audit --no-fund
+	@touch $@
+
+player-lint: $(PLAYER)/node_modules ## ESLint and the type check for the report's player; needs Node.js 20
+	$(PLAYER)/node_modules/.bin/eslint --max-warnings 0 --config $(PLAYER)/eslint.config.js $(PLAYER) maelstrom/workbench/report/player
+	$(PLAYER)/node_modules/.bin/tsc --project $(PLAYER)
+
+player-test: build $(PLAYER)/node_modules ## the report's player in headless Chromium; the pages stay in build/player/
+	$(GO) test -count 1 ./maelstrom/workbench/report -run TestPlayerPages -player-pages $(abspath build/player)
+	$(BIN) test --quiet --node-count 3 --time-limit 3 --rate 50 --latency 5 --store build/player/store
+	node --test $(PLAYER)/player.test.js
 
 report-browser: ## render the reports of several tests in a headless Chromium; screenshots in build/report/
 	scripts/report_browser.sh

@@ -2,6 +2,8 @@ module maelraft
 
 go 1.25.0
 
+ignore node_modules
+
 require (
 	github.com/KimMachineGun/automemlimit v1.0.2
 	github.com/alecthomas/kong v1.17.0

@@ -99,7 +99,7 @@ bench/benchtest: bench/clock bench/history bench/checker bench/workload bench/lo
 	bench/network/services scripts/short
 bench/figures: bench/clock bench/protocol bench/history bench/network bench/members bench/faults
 bench/report: bench/clock bench/protocol bench/history bench/checker bench/network bench/members
-	bench/faults bench/figures bench/load
+	bench/faults bench/figures bench/load bench/internal/raftmsg
 bench/internal/scenario: bench/clock bench/network bench/report bench/internal/raftmsg
 bench/internal/raftcheck: bench/internal/raftmsg bench/report
 bench: bench/... maelstrom/cli maelstrom/transport

@@ -20,7 +20,7 @@ var wellKnown = []string{"Error", "Unwrap", "MarshalJSON", "UnmarshalJSON", "Ent
 
 func TestTidy(t *testing.T) {
 	err := filepath.WalkDir("..", func(path string, entry os.DirEntry, err error) error {
-		if entry.IsDir() && slices.Contains([]string{".git", "build", "store", "testdata"}, entry.Name()) {
+		if entry.IsDir() && slices.Contains([]string{".git", "build", "node_modules", "store", "testdata"}, entry.Name()) {
 			return filepath.SkipDir
 		}
 		if err == nil && strings.HasSuffix(path, ".go") {

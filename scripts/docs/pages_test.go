@@ -37,7 +37,7 @@ func sourceFiles(t *testing.T, dir, suffix string) (all []string) {
 		switch {
 		case err != nil:
 			return err
-		case slices.Contains(generated, path):
+		case slices.Contains(generated, path) || entry.Name() == "node_modules":
 			if entry.IsDir() {
 				return fs.SkipDir
 			}

@@ -67,6 +67,11 @@ func (r Result) picture() *checker.Anomaly {
 type page struct {
 	Style         template.CSS
 	Script        template.JS
+	PlayerScript  template.JS
+	PlayerNote    string
+	Lesson        string
+	RaftFindings  []mark
+	Steps         []mark
 	Result        Result
 	When          string
 	Command       string
@@ -109,6 +114,7 @@ type chartData struct {
 	Windows   []windowData         `json:"windows"`
 	Cases     []caseData           `json:"cases"`
 	Course    *courseData          `json:"course"`
+	Player    playerData           `json:"player"`
 }
 
 // tile is one headline statistic.
@@ -127,11 +133,11 @@ type typeData struct {
 	PerServed float64 `json:"per_served"`
 }
 
-//go:embed *.html *.css *.js
+//go:embed *.html *.css *.js player
 var reportFiles embed.FS
 
-// pageTemplate is parsed once; the file is part of the program.
-var pageTemplate = template.Must(template.ParseFS(reportFiles, "page.html"))
+// pageTemplate is parsed once; its files are part of the program.
+var pageTemplate = template.Must(template.ParseFS(reportFiles, "page.html", "player/player.html"))
 
 // reportScripts are joined in this order.
 var reportScripts = []string{"base.js", "charts.js", "nodes.js", "members.js", "cases.js", "course.js", "lamport.js", "main.js"}
@@ -194,19 +200,12 @@ func newPage(s Story) (page, error) {
 		p.Stderr = append(p.Stderr, id+": "+strings.Join(r.Stderr[id], "\n    "))
 	}
 	p.Stderr = clipAll(p.Stderr, maxWords)
-	if a := r.picture(); a != nil {
-		p.Picture, p.PictureHeight = deferRendering(a.Page), pictureHeight(a)
-	}
-	if p.PictureLarge = len(p.Picture) > maxPicture; p.PictureLarge {
-		p.Picture = ""
-	}
 	for _, v := range r.Violations {
 		p.Violations = append(p.Violations, protocol.Violation{
 			Node: v.Node, Line: clip(v.Line, maxShownText), Why: clip(v.Why, maxShownText), Asks: v.Asks, At: v.At,
 		})
 	}
-	var err error
-	if p.Style, p.Script, err = pageCode(); err != nil {
+	if err := p.addCode(); err != nil {
 		return p, err
 	}
 	p.Faults, p.FaultsNote = faultRows(s)
@@ -225,8 +224,32 @@ func newPage(s Story) (page, error) {
 		p.Changes, p.ChangesNote = changeRows(s)
 		d.Members = memberChart(s, p.Changes)
 	}
-	d.Windows, p.MessagesNote, err = windows(s)
+	err := p.addMessages(s)
 	return p, err
+}
+
+// addMessages adds the Lamport diagram and the player, and Porcupine's page if they leave room.
+func (p *page) addMessages(s Story) (err error) {
+	player := newPlayerBuilder(s)
+	if p.Data.Windows, p.MessagesNote, err = windows(s, player.add); err != nil {
+		return err
+	}
+	p.Lesson = s.Lesson
+	p.Data.Player, p.PlayerNote = player.finish(s, p.Data.Windows)
+	for _, m := range p.Data.Player.Marks {
+		if m.isRaft {
+			p.RaftFindings = append(p.RaftFindings, m)
+		} else if m.Kind == markStep {
+			p.Steps = append(p.Steps, m)
+		}
+	}
+	if a := s.Result.picture(); a != nil {
+		p.PictureLarge = len(a.Page) > min(maxPicture, maxPlayerBytes-player.size)
+		if !p.PictureLarge {
+			p.Picture, p.PictureHeight = deferRendering(a.Page), pictureHeight(a)
+		}
+	}
+	return nil
 }
 
 // pictureHeight is how many pixels Porcupine's page about an anomaly needs.
@@ -238,21 +261,26 @@ func pictureHeight(a *checker.Anomaly) int {
 	return min(pictureFrame+pictureRow*len(clients), maxPictureHeight)
 }
 
-// pageCode returns the style sheet and the scripts of the page.
-func pageCode() (template.CSS, template.JS, error) {
-	style, err := reportFiles.ReadFile("style.css")
-	if err != nil {
-		return "", "", err
-	}
-	var script strings.Builder
-	for _, name := range reportScripts {
+// addCode adds the style sheets and the scripts. They are embedded files, and therefore trusted.
+func (p *page) addCode() error {
+	style, styleErr := joinFiles("style.css", "player/player.css")
+	charts, chartsErr := joinFiles(reportScripts...)
+	player, playerErr := playerScript()
+	p.Style, p.Script, p.PlayerScript = template.CSS(style), template.JS(charts), template.JS(player)
+	return errors.Join(styleErr, chartsErr, playerErr)
+}
+
+// joinFiles concatenates embedded files.
+func joinFiles(names ...string) (string, error) {
+	var all strings.Builder
+	for _, name := range names {
 		text, err := reportFiles.ReadFile(name)
 		if err != nil {
-			return "", "", err
+			return "", err
 		}
-		script.Write(text)
+		all.Write(text)
 	}
-	return template.CSS(style), template.JS(script.String()), nil // trusted: both are embedded files
+	return all.String(), nil
 }
 
 // tiles returns the headline statistics, the most important first.

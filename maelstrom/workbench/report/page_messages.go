@@ -1,12 +1,8 @@
 package report
 
 import (
-	"bufio"
 	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +11,7 @@ import (
 )
 
 const (
-	// maxEmbedded is how many messages the page holds, over all windows.
+	// maxEmbedded is how many messages the Lamport diagram holds, over all windows.
 	maxEmbedded = 3000
 	// maxFaultWindows is how many faults get a window.
 	maxFaultWindows = 10
@@ -45,49 +41,47 @@ type windowData struct {
 }
 
 // messageData is a message in the Lamport diagram: sent, received or dropped
-// at, src, dest, type, fate, body.
-type messageData [7]any
+// at, src, dest, type, fate, body, id.
+type messageData [8]any
 
-// dataOf converts a journal line for the page.
-func dataOf(l network.JournalLine) messageData {
-	end, f := l.Sent, network.FateLost
-	switch {
-	case l.Received != nil:
-		end, f = *l.Received, network.FateReceived
-	case l.Dropped != nil:
-		end, f = *l.Dropped, network.FateDropped
-	}
-	return messageData{
-		millis(time.Duration(l.Sent)), millis(time.Duration(end)), clip(l.Src, 40), clip(l.Dest, 40), clip(l.Type, 40), int(f), clip(string(l.Body), maxBody),
-	}
+// dataOf converts a line of a window for the page.
+func dataOf(l journalLine) messageData {
+	return messageData{millis(l.sent), millis(l.end), l.src, l.dest, l.kind, l.fate, l.body, l.id}
 }
 
 // window collects the messages closest to a point in time, its focus.
 type window struct {
 	label  string
 	focus  time.Duration
-	before int64 // weight of time before focus
-	first  bool  // the first message sets the focus
+	before time.Duration // weight of time before focus
+	reach  time.Duration // the largest distance of a message that can still be among the closest
+	first  bool          // the first message sets the focus
 	quota  int
-	lines  []network.JournalLine
+	lines  []journalLine
 }
 
-// distance returns the weighted distance of a message from the focus.
-func (w *window) distance(l network.JournalLine) int64 {
-	d := l.Sent - int64(w.focus)
-	if d < 0 {
-		return -d * w.before
+// distance returns the weighted distance of a sending time from the focus.
+func (w *window) distance(sent time.Duration) time.Duration {
+	if sent < w.focus {
+		return (w.focus - sent) * w.before
 	}
-	return d
+	return sent - w.focus
 }
 
 // add offers a message to the window, which holds at most twice its quota.
-func (w *window) add(l network.JournalLine) {
+func (w *window) add(l journalLine) {
 	if w.first {
-		w.focus, w.first = time.Duration(l.Sent), false
+		w.focus, w.first = l.sent, false
 	}
-	if w.distance(l) > int64(maxWindow) {
+	if w.distance(l.sent) > w.reach {
 		return
+	}
+	for _, name := range []*string{&l.src, &l.dest, &l.kind} {
+		*name = clip(*name, maxName)
+	}
+	if len(l.body) > maxBody { // copy the texts, so that they do not keep the long line in memory
+		l.src, l.dest, l.kind = strings.Clone(l.src), strings.Clone(l.dest), strings.Clone(l.kind)
+		l.body = clip(l.body, maxBody)
 	}
 	w.lines = append(w.lines, l)
 	if len(w.lines) >= 2*w.quota {
@@ -95,31 +89,41 @@ func (w *window) add(l network.JournalLine) {
 	}
 }
 
+// trim sorts the messages by their distance, and keeps the closest.
 func (w *window) trim() {
-	slices.SortStableFunc(w.lines, func(a, b network.JournalLine) int { return cmp.Compare(w.distance(a), w.distance(b)) })
-	w.lines = slices.Delete(w.lines, min(len(w.lines), w.quota), len(w.lines))
+	slices.SortFunc(w.lines, func(a, b journalLine) int {
+		return cmp.Or(cmp.Compare(w.distance(a.sent), w.distance(b.sent)), a.id-b.id)
+	})
+	if len(w.lines) > w.quota {
+		w.lines = slices.Delete(w.lines, w.quota, len(w.lines))
+		w.reach = w.distance(w.lines[w.quota-1].sent)
+	}
 }
 
 // data returns the window in order of time.
 func (w *window) data() windowData {
 	w.trim()
-	slices.SortStableFunc(w.lines, func(a, b network.JournalLine) int { return cmp.Compare(a.Sent, b.Sent) })
+	slices.SortStableFunc(w.lines, func(a, b journalLine) int { return cmp.Compare(a.sent, b.sent) })
 	d := windowData{Label: w.label, Focus: millis(w.focus), From: millis(w.focus), To: millis(w.focus)}
 	for _, l := range w.lines {
-		m := dataOf(l)
-		d.From, d.To = min(d.From, m[0].(float64)), max(d.To, m[0].(float64))
-		d.Messages = append(d.Messages, m)
+		d.From, d.To = min(d.From, millis(l.sent)), max(d.To, millis(l.sent))
+		d.Messages = append(d.Messages, dataOf(l))
 	}
 	return d
 }
 
-// windows reads the messages around the start, the first anomaly and the faults.
-func windows(s Story) ([]windowData, string, error) {
+// windows reads the messages around the start, the first anomaly and the faults. It also passes
+// every message to observe, so that the journal is read only once.
+func windows(s Story, observe func(journalLine)) ([]windowData, string, error) {
 	if s.messages == nil {
 		return nil, "No messages were kept (--messages-limit 0).", nil
 	}
 	plan := plannedWindows(s)
-	summary, err := readMessages(s.messages, func(l network.JournalLine) {
+	summary, err := readJournal(s.messages, func(l journalLine) {
+		observe(l)
+		if l.isStatus() {
+			return
+		}
 		for _, w := range plan {
 			w.add(l)
 		}
@@ -136,7 +140,7 @@ func windows(s Story) ([]windowData, string, error) {
 	return out, describeWindows(out, len(faultTimes(s))) + fmt.Sprintf(" %s holds %s.", network.MessagesFile, clip(summary, maxShownText)), nil
 }
 
-// describeWindows describes which messages the page embeds.
+// describeWindows describes which messages the Lamport diagram has.
 func describeWindows(out []windowData, faults int) string {
 	if len(out) == 0 {
 		return "No messages are embedded."
@@ -161,7 +165,7 @@ func describeWindows(out []windowData, faults int) string {
 	if len(out) > 1 {
 		stretches = fmt.Sprintf("%d intervals, which may overlap", len(out))
 	}
-	return fmt.Sprintf("This page embeds %d messages in %s: %s. The bench's status requests are omitted.",
+	return fmt.Sprintf("The diagram has %d messages in %s: %s. The bench's status requests are omitted.",
 		total, stretches, strings.Join(where, ", "))
 }
 
@@ -178,7 +182,7 @@ func plannedWindows(s Story) []*window {
 		plan = append(plan, &window{label: fmt.Sprintf("fault %d", k+1), focus: faults[k], before: beforeFault})
 	}
 	for _, w := range plan {
-		w.quota = maxEmbedded / len(plan)
+		w.quota, w.reach = maxEmbedded/len(plan), maxWindow
 	}
 	return plan
 }
@@ -193,10 +197,14 @@ func faultTimes(s Story) []time.Duration {
 	return times
 }
 
-// anomaly returns the time to focus on in a failed test: the last operation of a visualized
-// anomaly, or else the first violation, or else the first operation of another anomaly.
+// anomaly returns the time to focus on in a failed test: the first finding about Raft's rules, or
+// else the last operation of a visualized anomaly, or else the first violation, or else the first
+// operation of another anomaly.
 func anomaly(s Story) (time.Duration, string, bool) {
 	r := s.Result
+	if r.Raft != nil && len(r.Raft.Findings) > 0 {
+		return r.Raft.Findings[0].At, labelAnomaly, true
+	}
 	if a := r.picture(); a != nil && len(a.Ops) > 0 {
 		return a.Ops[len(a.Ops)-1].Invoked.Time, labelAnomaly, true
 	}
@@ -209,32 +217,4 @@ func anomaly(s Story) (time.Duration, string, bool) {
 		}
 	}
 	return 0, "", false
-}
-
-// readMessages calls handle for every message except status polls, and returns the note at the end
-// of the file.
-func readMessages(r io.Reader, handle func(network.JournalLine)) (string, error) {
-	br := bufio.NewReaderSize(r, network.JournalBuffer)
-	summary := "an unknown share of the messages (its summary line is missing)"
-	for {
-		text, err := br.ReadBytes('\n')
-		if len(text) > 0 {
-			var l network.JournalLine
-			if err := json.Unmarshal(text, &l); err != nil {
-				return "", fmt.Errorf("%s: %w", network.MessagesFile, err)
-			}
-			switch {
-			case l.Note != "":
-				summary = l.Note
-			case l.Type != "status" && l.Type != "status_ok":
-				handle(l)
-			}
-		}
-		if errors.Is(err, io.EOF) {
-			return summary, nil
-		}
-		if err != nil {
-			return "", err
-		}
-	}
 }

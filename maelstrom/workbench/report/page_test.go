@@ -31,7 +31,7 @@ import (
 const hostile = `"'</script><script>alert(1)</script><img src=x onerror=alert(2)>`
 
 // sections are the ids that every page has.
-var sections = []string{"run", "figures", "latency", "throughput", "nodes", "phases", "lamport", "types", "curves", "quantiles", "faults", "data"}
+var sections = []string{"player", "run", "figures", "latency", "throughput", "nodes", "phases", "lamport", "types", "curves", "quantiles", "faults", "data"}
 
 // operation returns a completed operation.
 type operation struct{ f, value string }
@@ -129,10 +129,10 @@ func TestPageIsSafeAndSelfContained(t *testing.T) {
 // checkPage tests what must hold for every page.
 func checkPage(t *testing.T, text string) {
 	t.Helper()
-	if n := strings.Count(text, "<script"); n != 2 {
+	if n := strings.Count(text, "<script"); n != 3 {
 		t.Errorf("%d scripts were opened", n)
 	}
-	if n := strings.Count(text, "</script"); n != 2 {
+	if n := strings.Count(text, "</script"); n != 3 {
 		t.Errorf("%d scripts were closed", n)
 	}
 	if strings.Contains(text, "<img") || strings.Contains(text, "<link rel=\"stylesheet") || strings.Contains(text, "@import") {
@@ -273,9 +273,9 @@ func TestPageOfImpossibleHistory(t *testing.T) {
 // A window keeps the messages closest to its focus, up to its quota.
 func TestWindow(t *testing.T) {
 	t.Parallel()
-	w := &window{focus: time.Second, before: 4, quota: 50}
+	w := &window{focus: time.Second, before: 4, reach: maxWindow, quota: 50}
 	for i := range 2000 {
-		w.add(network.JournalLine{Sent: int64(i) * int64(time.Millisecond)})
+		w.add(journalLine{id: i, sent: time.Duration(i) * time.Millisecond})
 	}
 	d := w.data()
 	if len(d.Messages) != 50 || d.From != 990 || d.To != 1039 {
@@ -391,6 +391,7 @@ func TestMembersOnThePage(t *testing.T) {
 func TestPicturesOfAnomalies(t *testing.T) {
 	t.Parallel()
 	s := fakeStory(40)
+	s.messages = nil // the size below is that of the anomalies alone
 	long := strings.Repeat(hostile, 1000)
 	row := checker.Row{Name: long, Cells: []checker.Cell{{Text: long, Wrong: true}, {Text: "took it"}}}
 	s.Result.Checked = checker.Result{Chart: &checker.Chart{Title: "The log", Lines: []checker.Line{{Name: "n1"}}}}
@@ -405,7 +406,7 @@ func TestPicturesOfAnomalies(t *testing.T) {
 	})
 	text := pageText(t, s)
 	checkPage(t, text)
-	if len(text) > 2<<20 || !strings.Contains(text, "<td>took it</td>") || !strings.Contains(text, `data-case="0"`) {
+	if len(text) > 1<<19 || !strings.Contains(text, "<td>took it</td>") || !strings.Contains(text, `data-case="0"`) {
 		t.Errorf("%d bytes", len(text))
 	}
 	d := pageData(t, text)

@@ -1,0 +1,145 @@
+package report
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"regexp"
+	"strings"
+	"time"
+
+	"maelraft/maelstrom/workbench/network"
+)
+
+const (
+	// maxPlayerBytes limits what the player's messages, their bodies and Porcupine's page add to
+	// the page together. Messages come first; maxRecordingBytes limits them.
+	maxPlayerBytes = 4_400_000
+	// maxBodyBytes and maxBodies limit the bodies that the player embeds beside those of the
+	// windows. The messages closest to the opening time get them.
+	maxBodyBytes = 1_000_000
+	maxBodies    = 5000
+)
+
+// playerData is the input of the player's script, player/recording.js. The script also uses
+// the nodes, the operations and the windows' bodies of chartData. Times are in milliseconds.
+type playerData struct {
+	// Strings and Chunks hold the messages; see recording.
+	Strings []string `json:"strings"`
+	Chunks  [][]byte `json:"chunks"`
+	// Bodies maps a message's id to its body, as a JSON string.
+	Bodies map[int]json.RawMessage `json:"bodies"`
+	Phases []playerPhase           `json:"phases"`
+	Marks  []mark                  `json:"marks"`
+	// Opening is the index of the mark at which the player opens, or -1.
+	Opening int     `json:"opening"`
+	Lesson  bool    `json:"lesson"`
+	From    float64 `json:"from"`
+	To      float64 `json:"to"`
+}
+
+// playerBuilder collects the player's data from one pass over the journal.
+type playerBuilder struct {
+	data      playerData
+	recording *recording
+	nearby    *window      // the messages whose bodies are embedded if there is room
+	proofs    map[int]bool // the ids of the messages that prove a finding
+	size      int          // what the messages and bodies add to the page, in bytes
+}
+
+func newPlayerBuilder(s Story) *playerBuilder {
+	b := &playerBuilder{proofs: map[int]bool{}}
+	b.data = playerData{Lesson: s.Lesson != "", Bodies: map[int]json.RawMessage{}}
+	b.data.Marks, b.data.Opening = marks(s)
+	var opening time.Duration
+	if b.data.Opening >= 0 {
+		opening = time.Duration(b.data.Marks[b.data.Opening].At * float64(time.Millisecond))
+	}
+	for _, m := range b.data.Marks {
+		for _, id := range m.Messages {
+			b.proofs[id] = true
+		}
+	}
+	b.recording = newRecording(s.Nodes, opening, maxRecordingBytes)
+	b.nearby = &window{focus: opening, before: 1, quota: maxBodies, reach: math.MaxInt64}
+	return b
+}
+
+func (b *playerBuilder) add(l journalLine) {
+	b.recording.add(l)
+	switch {
+	case l.isStatus():
+	case b.proofs[l.id]:
+		b.addBody(l.id, clip(l.body, maxShownText))
+	default:
+		b.nearby.add(l)
+	}
+}
+
+func (b *playerBuilder) addBody(id int, body string) {
+	b.data.Bodies[id], _ = json.Marshal(body) // a string always marshals
+	b.size += len(b.data.Bodies[id]) + len(`"1234567":,`)
+}
+
+// finish returns the data, and a note if messages or operations are missing from it. Bodies that
+// the windows embed are not repeated.
+func (b *playerBuilder) finish(s Story, windows []windowData) (playerData, string) {
+	d, r := &b.data, b.recording
+	d.Strings, d.Chunks = r.strings, r.encodedChunks()
+	b.size += r.size * 4 / 3 // base64
+	embedded := map[any]bool{}
+	for _, w := range windows {
+		for _, m := range w.Messages {
+			embedded[m[len(m)-1]] = true
+		}
+	}
+	b.nearby.trim()
+	limit := min(b.size+maxBodyBytes, maxPlayerBytes)
+	for _, l := range b.nearby.lines {
+		if b.size < limit && !embedded[l.id] {
+			b.addBody(l.id, l.body)
+		}
+	}
+	from, to := r.span()
+	if r.skipped == 0 {
+		to = max(to, s.End)
+	}
+	d.From, d.To, d.Phases = millis(from), millis(to), playerPhases(s, from, to)
+	return *d, playerNote(s, r)
+}
+
+func playerNote(s Story, r *recording) string {
+	var notes []string
+	if from, to := r.span(); r.dropped+r.skipped > 0 {
+		notes = append(notes, fmt.Sprintf(
+			"The run is too long for one page: the player shows %.3f s to %.3f s, and omits %d "+
+				"earlier and %d later lines of %s.",
+			from.Seconds(), to.Seconds(), r.dropped, r.skipped, network.MessagesFile))
+	}
+	if s.messages == nil {
+		notes = append(notes, "The player has no messages to show (--messages-limit 0).")
+	}
+	if len(s.Ops) > maxPoints {
+		notes = append(notes, fmt.Sprintf("The player lists a sample of %d of the %d operations.",
+			maxPoints, len(s.Ops)))
+	}
+	return strings.Join(notes, " ")
+}
+
+// playerModules lists the player's scripts, each after those that it imports.
+var playerModules = []string{
+	"dom", "recording", "raft", "playback", "describe", "cluster", "logs", "panels", "timeline",
+	"controls", "main",
+}
+
+// playerScript joins the player's modules into one, because a page that is a single file cannot
+// import others. The modules' top-level names must therefore be unique.
+func playerScript() (string, error) {
+	var paths []string
+	for _, name := range playerModules {
+		paths = append(paths, "player/"+name+".js")
+	}
+	script, err := joinFiles(paths...)
+	imports := regexp.MustCompile(`\n(import [^;]*;|/\*\* @import .*)`)
+	return imports.ReplaceAllString(script, ""), err
+}

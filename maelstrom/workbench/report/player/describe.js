@@ -1,0 +1,130 @@
+// Turns messages, operations and the state of the cluster into text.
+
+import { endOf, originOf, targetOf } from './raft.js';
+
+/** @import {Entry} from './raft.js' */
+/** @import {Playback} from './playback.js' */
+/** @import {Fields, Message, Operation} from './recording.js' */
+
+/** @param {number} time */
+export const seconds = (time) => `${(time / 1000).toFixed(4)} s`;
+
+/**
+ * @param {string} text
+ * @param {number} length
+ */
+export function shorten(text, length) {
+  return text.length > length ? `${text.slice(0, length - 1)}…` : text;
+}
+
+/**
+ * Returns an entry's term. Primes tell apart different entries of the same index and term.
+ * @param {Entry} entry
+ */
+export const entryLabel = (entry) => `${entry.term}${'′'.repeat(Math.min(entry.variant, 3))}`;
+
+/**
+ * @param {number} first
+ * @param {number} last
+ */
+const indexRange = (first, last) => (first === last ? `${first}` : `${first}–${last}`);
+
+/** @param {Fields} fields */
+function describeEntries({ prevLogIndex = 0, entries = [] }) {
+  let last = prevLogIndex;
+  const runs = entries.map((run) => {
+    last += run.count;
+    return `${indexRange(last - run.count + 1, last)} (term ${entryLabel(run)})`;
+  });
+  return runs.join(', ') || 'none (heartbeat)';
+}
+
+/**
+ * Returns the fields of a Raft message, with the names and in the order of the paper's Figure 2.
+ * @param {Message} message
+ * @returns {[string, string][]}
+ */
+export function figure2Fields(message) {
+  const { fields } = message;
+  const isVoteRequest = fields.rpc === 'RequestVote' || fields.rpc === 'PreVote';
+  const isAppend = fields.rpc === 'AppendEntries';
+  const rows = {
+    term: fields.term,
+    candidateId: isVoteRequest ? originOf(message) : undefined,
+    leaderId: isAppend || fields.rpc === 'InstallSnapshot' ? originOf(message) : undefined,
+    lastLogIndex: fields.lastLogIndex,
+    lastLogTerm: fields.lastLogTerm,
+    prevLogIndex: fields.prevLogIndex,
+    prevLogTerm: fields.prevLogTerm,
+    leaderCommit: fields.leaderCommit,
+    'entries[]': isAppend ? describeEntries(fields) : undefined,
+    lastIncludedIndex: fields.lastIncludedIndex,
+    lastIncludedTerm: fields.lastIncludedTerm,
+    voteGranted: fields.voteGranted,
+    success: fields.success,
+    matchIndex: fields.matchIndex,
+  };
+  return Object.entries(rows).flatMap(([name, value]) => (
+    value === undefined ? [] : [[name, String(value)]]));
+}
+
+/**
+ * Returns the few words that are written beside a message in flight.
+ * @param {Message} message
+ */
+export function messageLabel({ fields, type }) {
+  switch (fields.rpc) {
+    case 'RequestVote':
+      return 'vote?';
+    case 'PreVote':
+      return 'pre-vote?';
+    case 'RequestVote reply':
+    case 'PreVote reply':
+      return fields.voteGranted ? 'yes' : 'no';
+    case 'AppendEntries':
+      if (!fields.entries?.length) return '';
+      return `#${indexRange((fields.prevLogIndex ?? 0) + 1, endOf(fields))}`;
+    case 'AppendEntries reply':
+      return fields.success ? '' : 'rejected';
+    default:
+      return shorten(type, 16);
+  }
+}
+
+/** @param {Message} message */
+export function messageTitle(message) {
+  const title = `${message.fields.rpc ?? message.type} ${originOf(message)} → ${targetOf(message)}`;
+  const isRelayed = originOf(message) !== message.from || targetOf(message) !== message.to;
+  return isRelayed ? `${title} (hop ${message.from} → ${message.to})` : title;
+}
+
+/** @param {Message} message */
+export function describeFate({ id, sent, end, fate }) {
+  return `Sent at ${seconds(sent)}, ${fate} after ${(end - sent).toFixed(1)} ms; id ${id}`;
+}
+
+/**
+ * Describes an operation as its client sees it at a time: the result appears with the reply.
+ * @param {Operation} operation
+ * @param {number} time
+ */
+export function describeOperation({ text, end, outcome }, time) {
+  const request = text.replace(/: (ok|fail|info).*$/, '');
+  if (time < end) return `… ${request.startsWith('read') ? 'read' : request}`;
+  return `${{ ok: '✓', refused: '≠', failed: '✕' }[outcome] ?? '?'} ${request}`;
+}
+
+/**
+ * Names the leaders and the active faults.
+ * @param {Playback} playback
+ */
+export function describeSituation({ run, histories, time, phase }) {
+  const faults = phase.text ? `Fault: ${phase.text}` : 'No fault';
+  if (!run.isRaft) return faults;
+  const leaders = [...histories.values()].flatMap((node) => {
+    const { role, term } = node.stateAt(time);
+    const leads = role === 'leader' && !phase.down?.includes(node.id);
+    return leads ? [`${node.id} leads term ${term}`] : [];
+  });
+  return `${leaders.join(', ') || 'No leader'} · ${faults}`;
+}

@@ -1,0 +1,78 @@
+// Draws the table of the nodes' logs, terms, votes and commit indexes.
+
+import { entryLabel } from './describe.js';
+import { addHTML, part } from './dom.js';
+
+/** @import {Playback} from './playback.js' */
+
+// The widths of a column of the log, and of all other columns together, in pixels.
+const COLUMN_WIDTH = 33;
+const OTHER_WIDTH = 215;
+// How far back from the end of the shortest log the table looks for a disagreement.
+const MAX_LOOKBACK = 200;
+
+/**
+ * Reports whether two nodes hold different entries at an index.
+ * @param {Playback} playback
+ * @param {number} index
+ */
+function differsAt({ histories, time }, index) {
+  const entries = [...histories.values()].flatMap((node) => node.entryAt(index, time) ?? []);
+  return new Set(entries.map(entryLabel)).size > 1;
+}
+
+/**
+ * Chooses the indexes to show: the end of the longest log and, if there is no room for everything
+ * in between, the place where the logs part or where the selected request applies.
+ * @param {Playback} playback
+ * @param {number} columns
+ * @returns {(number | undefined)[]} undefined stands for omitted indexes
+ */
+function chooseIndexes(playback, columns) {
+  const lengths = [...playback.histories.values()].map((node) => node.stateAt(playback.time).last);
+  const [shortest, end] = [Math.min(...lengths), Math.max(...lengths, columns)];
+  let focus = shortest;
+  for (let n = 0; n < MAX_LOOKBACK && differsAt(playback, focus); n++) focus--;
+  focus = Math.max(Math.min(playback.selected?.fields.prevLogIndex ?? focus, end), 1);
+  /** @type {(first: number, length: number) => number[]} */
+  const range = (first, length) => Array.from({ length }, (_, i) => first + i);
+  if (end - focus < columns) return range(end - columns + 1, columns);
+  const head = Math.floor(columns / 2);
+  const tail = columns - head - 1;
+  return [...range(focus, head), undefined, ...range(end - tail + 1, tail)];
+}
+
+/** @param {Playback} playback */
+export function drawLogs(playback) {
+  const { histories, time } = playback;
+  const holder = part('logs');
+  const columns = Math.max(Math.floor((holder.clientWidth - OTHER_WIDTH) / COLUMN_WIDTH), 4);
+  const indexes = chooseIndexes(playback, columns);
+  const conflicts = indexes.map((index) => index !== undefined && differsAt(playback, index));
+  const table = document.createElement('table');
+  const head = addHTML(table, 'tr');
+  for (const name of ['', 'term', 'vote', 'commit']) addHTML(head, 'th', {}, name);
+  indexes.forEach((index, i) => {
+    // Long indexes would overlap, so most of them show only their last digits.
+    const short = index !== undefined && index > 999 && indexes[i - 1] !== undefined;
+    const text = short ? `…${String(index).slice(-2)}` : String(index ?? '⋯');
+    addHTML(head, 'th', { class: 'index' }, text);
+  });
+  for (const node of histories.values()) {
+    const { role, term, vote, last, commit } = node.stateAt(time);
+    const killed = playback.phase.down?.includes(node.id);
+    const row = addHTML(table, 'tr', {
+      'data-node': node.id, 'data-role': killed ? '' : role, class: killed ? 'killed' : '',
+    });
+    addHTML(row, 'th', { scope: 'row' }, node.id);
+    for (const value of [term ?? '?', vote || '–', commit]) addHTML(row, 'td', {}, String(value));
+    indexes.forEach((index, i) => {
+      const cell = addHTML(row, 'td', { class: 'slot' });
+      if (index === undefined || index > last) return;
+      const entry = node.entryAt(index, time);
+      const classes = ['entry', index <= commit ? 'committed' : '', conflicts[i] ? 'conflict' : ''];
+      addHTML(cell, 'span', { class: classes.join(' ') }, entry ? entryLabel(entry) : '?');
+    });
+  }
+  holder.replaceChildren(table);
+}

@@ -1,0 +1,271 @@
+// Infers each node's Raft state over time. A node's state changes only when the node itself sends
+// something, so the player shows what a node did, even if that breaks Raft's rules.
+
+import { latest } from './recording.js';
+
+/** @import {Fields, Message, Recording} from './recording.js' */
+
+/**
+ * @typedef {object} NodeState
+ * @property {number} at when the state was first seen
+ * @property {string} role "" if it is unknown
+ * @property {number | undefined} term
+ * @property {string} vote the node that it voted for in this term, or ""
+ * @property {number} last the index of its last log entry
+ * @property {number} commit
+ */
+
+/** @typedef {{term: number, variant: number}} Entry */
+
+// A node can claim any index, so loops over indexes that no message spells out are bounded.
+const MAX_SPAN = 1000;
+// How many AppendEntries requests may await a node's reply.
+const MAX_UNANSWERED = 200;
+
+/** The states and the log of one node over the whole run. */
+export class NodeHistory {
+  /** @param {string} id */
+  constructor(id) {
+    this.id = id;
+    /** @type {NodeState} the state that is being built */
+    this.state = { at: -Infinity, role: '', term: undefined, vote: '', last: 0, commit: 0 };
+    this.states = [{ ...this.state }];
+    /** @type {Map<number, {at: number, entry: Entry | undefined}[]>} the versions of each index */
+    this.slots = new Map();
+    /** @type {Message[]} */
+    this.unanswered = [];
+  }
+
+  /** @param {number} time */
+  stateAt(time) {
+    return latest(this.states, time) ?? this.states[0];
+  }
+
+  /**
+   * Returns the entry at an index, or undefined if no message has shown it.
+   * @param {number} index
+   * @param {number} [time]
+   */
+  entryAt(index, time = Infinity) {
+    return latest(this.slots.get(index) ?? [], time)?.entry;
+  }
+
+  /**
+   * @param {number} index
+   * @param {Entry | undefined} entry
+   */
+  setEntry(index, entry) {
+    const versions = this.slots.get(index) ?? [];
+    versions.push({ at: this.state.at, entry });
+    this.slots.set(index, versions);
+  }
+
+  /**
+   * Sets the length of the log, and forgets the entries beyond it.
+   * @param {number} last
+   */
+  setLast(last) {
+    for (let n = Math.min(this.state.last - last, MAX_SPAN); n > 0; n--) {
+      if (this.entryAt(last + n)) this.setEntry(last + n, undefined);
+    }
+    this.state.last = last;
+  }
+
+  /**
+   * Records the node's own statement that its entry at an index has a term.
+   * @param {number} index
+   * @param {number | undefined} term
+   */
+  setTermAt(index, term) {
+    if (term === undefined || this.entryAt(index)?.term === term) return;
+    this.setEntry(index, { term, variant: 0 });
+  }
+
+  /**
+   * Stores the entries of an AppendEntries request. A conflict truncates the log.
+   * @param {Fields} request
+   * @returns {number} the index of the request's last entry
+   */
+  store({ prevLogIndex = 0, entries = [] }) {
+    let index = prevLogIndex;
+    for (const run of entries) {
+      for (let n = 0; n < run.count; n++) {
+        const old = this.entryAt(++index);
+        if (old?.term === run.term && old.variant === run.variant) continue;
+        if (old && old.term !== run.term) this.setLast(index);
+        this.setEntry(index, run);
+      }
+    }
+    this.state.last = Math.max(this.state.last, index);
+    return index;
+  }
+
+  /**
+   * Fills the unknown entries up to an index from the log of the leader that it matches.
+   * @param {NodeHistory} leader
+   * @param {number} index
+   * @param {number} time when the leader had that log
+   */
+  fillFrom(leader, index, time) {
+    this.state.last = Math.max(this.state.last, index);
+    for (let n = 0; n < MAX_SPAN && !this.entryAt(index - n); n++) {
+      const entry = leader.entryAt(index - n, time);
+      if (!entry) return;
+      this.setEntry(index - n, entry);
+    }
+  }
+
+  /**
+   * Removes and returns the AppendEntries requests that a reply answers. A reply without a request
+   * id answers the requests up to its matchIndex, or else the oldest one.
+   * @param {string} leader
+   * @param {Fields} reply
+   */
+  takeAnswered(leader, { inReplyTo, matchIndex, success, term }) {
+    const open = this.unanswered.filter((request) => originOf(request) === leader);
+    let answered = open.slice(0, 1);
+    if (inReplyTo !== undefined) {
+      answered = open.filter((request) => request.fields.msgId === inReplyTo);
+    } else if (success && matchIndex !== undefined) {
+      answered = open.filter(({ fields }) => fields.term === term && endOf(fields) <= matchIndex);
+    }
+    this.unanswered = this.unanswered.filter((request) => !answered.includes(request));
+    return answered;
+  }
+
+  /** Appends the state that is being built to the history, if it has changed. */
+  save() {
+    const old = this.states[this.states.length - 1];
+    const names = /** @type {const} */ (['role', 'term', 'vote', 'last', 'commit']);
+    if (names.some((name) => old[name] !== this.state[name])) this.states.push({ ...this.state });
+  }
+}
+
+/** @param {Message} message */
+export const originOf = (message) => message.fields.origin ?? message.from;
+/** @param {Message} message */
+export const targetOf = (message) => message.fields.target ?? message.to;
+
+/**
+ * Returns the index of the last entry that an AppendEntries request covers.
+ * @param {Fields} request
+ */
+export function endOf({ prevLogIndex = 0, entries = [] }) {
+  return entries.reduce((index, run) => index + run.count, prevLogIndex);
+}
+
+/**
+ * @param {NodeHistory} node
+ * @param {Fields} reply
+ * @param {NodeHistory} leader
+ */
+function observeAppendReply(node, reply, leader) {
+  const requests = node.takeAnswered(leader.id, reply);
+  if (!reply.success) return;
+  node.state.role = 'follower';
+  for (const { fields, sent } of requests) {
+    node.fillFrom(leader, fields.prevLogIndex ?? 0, sent);
+    const commit = Math.min(fields.leaderCommit ?? 0, node.store(fields));
+    node.state.commit = Math.max(node.state.commit, commit);
+  }
+  node.fillFrom(leader, reply.matchIndex ?? 0, node.state.at);
+}
+
+/**
+ * Records the end of a node's log as the node states it.
+ * @param {NodeHistory} node
+ * @param {Fields} fields
+ */
+function observeLogEnd(node, { lastLogIndex, lastLogTerm }) {
+  if (lastLogIndex === undefined) return;
+  node.setLast(lastLogIndex);
+  node.setTermAt(lastLogIndex, lastLogTerm);
+}
+
+/**
+ * Updates a node's state from a message that it sent.
+ * @param {NodeHistory} node
+ * @param {Fields} fields
+ * @param {NodeHistory | undefined} peer the receiver
+ */
+function observeSend(node, fields, peer) {
+  const { state } = node;
+  const { rpc = '', term = state.term } = fields;
+  // A pre-vote is about a term that has not begun.
+  if (!rpc.startsWith('PreVote') && term !== state.term) {
+    Object.assign(state, { term, role: 'follower', vote: '' });
+  }
+  switch (rpc) {
+    case 'status':
+      state.role = fields.role ?? state.role;
+      state.vote = fields.votedFor ?? state.vote;
+      state.commit = fields.commitIndex ?? state.commit;
+      observeLogEnd(node, fields);
+      break;
+    case 'PreVote':
+      state.role = 'pre-candidate';
+      observeLogEnd(node, fields);
+      break;
+    case 'RequestVote':
+      Object.assign(state, { role: 'candidate', vote: node.id });
+      observeLogEnd(node, fields);
+      break;
+    case 'RequestVote reply':
+      if (fields.voteGranted && peer) Object.assign(state, { role: 'follower', vote: peer.id });
+      break;
+    case 'AppendEntries':
+      state.role = 'leader';
+      state.commit = Math.max(state.commit, fields.leaderCommit ?? 0);
+      node.setTermAt(fields.prevLogIndex ?? 0, fields.prevLogTerm);
+      node.store(fields);
+      break;
+    case 'InstallSnapshot':
+      state.role = 'leader';
+      break;
+    case 'AppendEntries reply':
+      if (peer) observeAppendReply(node, fields, peer);
+      break;
+  }
+}
+
+/**
+ * Updates a node's state from a message that was delivered to it.
+ * @param {NodeHistory} node
+ * @param {Message} message
+ */
+function observeDelivery(node, message) {
+  if (message.type === 'init') { // the node has started, or restarted
+    Object.assign(node.state, { role: '', commit: 0 });
+    node.unanswered = [];
+  } else if (node.unanswered.push(message) > MAX_UNANSWERED) {
+    node.unanswered.shift();
+  }
+}
+
+/**
+ * Returns the history of each node.
+ * @param {Recording} run
+ */
+export function inferHistories(run) {
+  const histories = new Map(run.nodes.map((id) => [id, new NodeHistory(id)]));
+  const events = [];
+  for (const message of run.all) {
+    const { rpc } = message.fields;
+    if (rpc && message.from === originOf(message)) {
+      events.push({ at: message.sent, message, isSend: true });
+    }
+    const delivered = message.fate === 'received' && message.to === targetOf(message);
+    if (delivered && (rpc === 'AppendEntries' || message.type === 'init')) {
+      events.push({ at: message.end, message, isSend: false });
+    }
+  }
+  for (const { at, message, isSend } of events.sort((a, b) => a.at - b.at)) {
+    const node = histories.get(isSend ? message.from : message.to);
+    if (!node) continue;
+    node.state.at = at;
+    if (isSend) observeSend(node, message.fields, histories.get(targetOf(message)));
+    else observeDelivery(node, message);
+    node.save();
+  }
+  return histories;
+}

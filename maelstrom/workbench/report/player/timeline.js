@@ -1,0 +1,118 @@
+// Draws the timeline of the whole run: marks, faults, leaders and the current position.
+
+import { seconds } from './describe.js';
+import { addSVG, part, refill } from './dom.js';
+
+/** @import {Playback} from './playback.js' */
+
+const MARGIN = 14;
+// The vertical positions of the rows, in pixels.
+const MARK_ROW = 9;
+const BAND_TOP = 22;
+const BAND_HEIGHT = 30;
+const AXIS_ROW = 68;
+const MARK_SIGNS = { anomaly: '!', step: '◆', caption: '●', fault: '▾' };
+
+/**
+ * Returns the function from a time to a horizontal position.
+ * @param {Playback} playback
+ * @returns {(time: number) => number}
+ */
+function timeScale({ run: { from, to } }) {
+  const width = part('timeline').clientWidth - 2 * MARGIN;
+  return (time) => MARGIN + width * (Math.min(Math.max(time, from), to) - from) / (to - from || 1);
+}
+
+/**
+ * Returns the time under a pointer.
+ * @param {Playback} playback
+ * @param {number} clientX
+ */
+export function timeAtPointer({ run: { from, to } }, clientX) {
+  const { left, width } = part('timeline').getBoundingClientRect();
+  return from + (to - from) * (clientX - left - MARGIN) / (width - 2 * MARGIN);
+}
+
+/**
+ * Returns the periods in which a node was running and acted as the leader.
+ * @param {Playback} playback
+ */
+function leaderships({ run, histories }) {
+  const periods = [];
+  for (const node of histories.values()) {
+    const changes = node.states.filter((state, i) => (
+      state.role !== node.states[i - 1]?.role || state.term !== node.states[i - 1]?.term));
+    for (const [i, { at, role, term }] of changes.entries()) {
+      if (role !== 'leader') continue;
+      const killed = run.phases.find((phase) => phase.at > at && phase.down?.includes(node.id));
+      const to = Math.min(changes[i + 1]?.at ?? run.to, killed?.at ?? run.to);
+      periods.push({ from: at, to, id: node.id, term });
+    }
+  }
+  return periods.sort((a, b) => a.from - b.from);
+}
+
+/**
+ * Draws a bar for each leadership. A second row holds a leader that overlaps with another.
+ * @param {Element} root
+ * @param {Playback} playback
+ */
+function drawLeaders(root, playback) {
+  const scale = timeScale(playback);
+  const rowEnds = [-Infinity, -Infinity];
+  for (const { from, to, id, term } of leaderships(playback)) {
+    const row = rowEnds[0] <= from || rowEnds[0] <= rowEnds[1] ? 0 : 1;
+    rowEnds[row] = to;
+    const [x, y] = [scale(from), BAND_TOP + 1 + row * BAND_HEIGHT / 2];
+    const width = Math.max(scale(to) - x - 1, 1);
+    addSVG(root, 'rect', { x, y, width, height: BAND_HEIGHT / 2 - 1, class: 'leadership' });
+    const label = [`${id}, term ${term}`, id].find((text) => text.length * 7.5 + 4 < width);
+    if (label) addSVG(root, 'text', { x: x + 3, y: y + 11, class: 'leadership' }, label);
+  }
+}
+
+/**
+ * @param {Element} root
+ * @param {Playback} playback
+ */
+function drawBackground(root, playback) {
+  const { run } = playback;
+  const scale = timeScale(playback);
+  /** @type {(from: number, to: number, name: string) => Element} */
+  const band = (from, to, name) => addSVG(root, 'rect', {
+    x: scale(from), width: scale(to) - scale(from), y: BAND_TOP - 3, height: BAND_HEIGHT + 6,
+    class: name,
+  });
+  band(run.from, run.to, 'track');
+  run.phases.forEach((phase, i) => {
+    if (phase.text) band(phase.at, run.phases[i + 1]?.at ?? run.to, 'faulty');
+  });
+  drawLeaders(root, playback);
+  const rough = Math.max(run.to - run.from, 1) / 12;
+  const power = 10 ** Math.floor(Math.log10(rough));
+  const step = power * ([1, 2, 5].find((factor) => factor * power >= rough) ?? 10);
+  for (let time = Math.ceil(run.from / step) * step; time <= run.to; time += step) {
+    addSVG(root, 'text', { x: scale(time), y: AXIS_ROW, class: 'tick' }, `${time / 1000} s`);
+  }
+  // Anomalies are drawn last, so that no other mark hides them.
+  const isAnomaly = (/** @type {{kind: string}} */ mark) => Number(mark.kind === 'anomaly');
+  for (const mark of playback.marks.toSorted((a, b) => isAnomaly(a) - isAnomaly(b))) {
+    const group = addSVG(root, 'g', {
+      class: `sign ${mark.kind}`, 'data-mark': run.marks.indexOf(mark),
+      transform: `translate(${scale(mark.at)} ${MARK_ROW})`,
+    });
+    addSVG(group, 'title', {}, mark.title);
+    addSVG(group, 'circle', { r: 9 });
+    addSVG(group, 'text', { y: 5 }, MARK_SIGNS[mark.kind]);
+  }
+}
+
+/** @param {Playback} playback */
+export function drawTimeline(playback) {
+  const timeline = part('timeline');
+  const background = part('track');
+  refill(background, String(timeline.clientWidth), () => drawBackground(background, playback));
+  part('cursor').setAttribute('transform', `translate(${timeScale(playback)(playback.time)} 0)`);
+  timeline.setAttribute('aria-valuenow', String(playback.time));
+  timeline.setAttribute('aria-valuetext', seconds(playback.time));
+}

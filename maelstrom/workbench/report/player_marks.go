@@ -1,0 +1,242 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"maelraft/maelstrom/workbench/faults"
+)
+
+const (
+	// maxMarks limits the marks of each source, and maxMarkText the bytes of each one's text.
+	maxMarks, maxMarkText = 300, 600
+	// maxPlayerPhases is how many phases of faults the player shows.
+	maxPlayerPhases = 1000
+	// maxLinkedNodes is the largest cluster whose links the player draws.
+	maxLinkedNodes = 9
+)
+
+// The kinds of marks. The player's script and style sheet depend on these values.
+const (
+	markAnomaly = "anomaly"
+	markStep    = "step"
+	markCaption = "caption"
+	markFault   = "fault"
+)
+
+// mark is a point in time, in milliseconds, that the viewer can jump to.
+type mark struct {
+	At    float64  `json:"at"`
+	Kind  string   `json:"kind"`
+	Title string   `json:"title"`
+	Text  string   `json:"text"`
+	Code  string   `json:"code,omitempty"`
+	Nodes []string `json:"nodes,omitempty"`
+	// Messages has the ids of the messages that prove a finding, and Proof a line about each.
+	Messages   []int           `json:"messages,omitempty"`
+	Proof      []string        `json:"-"`
+	Operations []markOperation `json:"operations,omitempty"`
+	// Number is the mark's index, which the page uses to link to it.
+	Number int `json:"-"`
+	isRaft bool
+}
+
+// markOperation is an operation of an anomaly, at the time when it completed.
+type markOperation struct {
+	At   float64 `json:"at"`
+	Text string  `json:"text"`
+}
+
+// marks returns all marks in order of time, and the index of the one at which the player opens: a
+// lesson's first caption, or else the first anomaly, or else the first step of a scenario, or -1.
+func marks(s Story) (all []mark, opening int) {
+	all = []mark{}
+	r := s.Result
+	for _, source := range [][]mark{
+		faultMarks(s), stepMarks(r), captionMarks(s), raftMarks(r), anomalyMarks(s),
+	} {
+		all = append(all, source[:min(len(source), maxMarks)]...)
+	}
+	slices.SortStableFunc(all, func(a, b mark) int { return cmp.Compare(a.At, b.At) })
+	for i := range all {
+		m := &all[i]
+		m.Number, m.Title, m.Text = i, clip(m.Title, maxMarkText), clip(m.Text, maxMarkText)
+	}
+	kinds := []string{markAnomaly, markCaption, markStep}
+	if s.Lesson != "" {
+		kinds = []string{markCaption}
+	}
+	for _, kind := range kinds {
+		if i := slices.IndexFunc(all, func(m mark) bool { return m.Kind == kind }); i >= 0 {
+			return all, i
+		}
+	}
+	return all, -1
+}
+
+func faultMarks(s Story) (all []mark) {
+	for _, p := range s.Phases {
+		if p.Kind != "" && !p.Ends {
+			title := "Fault: " + describePhase(p, s.Nodes)
+			all = append(all, mark{At: millis(p.At), Kind: markFault, Title: title})
+		}
+	}
+	return all
+}
+
+func stepMarks(r Result) (all []mark) {
+	for _, scenario := range r.Scenarios {
+		for i, step := range scenario.Steps {
+			title := fmt.Sprintf("%s, step %d of %d", scenario.Name, i+1, len(scenario.Steps))
+			all = append(all, mark{At: millis(step.At), Kind: markStep, Title: title, Text: step.Text})
+		}
+	}
+	return all
+}
+
+func captionMarks(s Story) (all []mark) {
+	for _, c := range s.Captions {
+		all = append(all, mark{
+			At: millis(c.At), Kind: markCaption, Title: c.Text, Text: c.Text, Code: c.Code,
+		})
+	}
+	return all
+}
+
+func raftMarks(r Result) (all []mark) {
+	if r.Raft == nil {
+		return nil
+	}
+	for _, f := range r.Raft.Findings {
+		all = append(all, mark{
+			At: millis(f.At), Kind: markAnomaly, Title: fmt.Sprintf("%s (%s)", f.Rule, f.Section),
+			Text: f.Text, Nodes: f.Nodes, Messages: f.Messages, Proof: clipAll(f.Proof, maxWords),
+			isRaft: true,
+		})
+	}
+	return all
+}
+
+// anomalyMarks marks the first violation of the protocol, and the first anomaly of each kind at the
+// time when the last of its operations completed.
+func anomalyMarks(s Story) (all []mark) {
+	r := s.Result
+	for _, v := range r.Violations[:min(len(r.Violations), 1)] {
+		all = append(all, mark{
+			At: millis(v.At), Kind: markAnomaly, Title: "Protocol violation by " + v.Node,
+			Text: v.Why, Nodes: []string{v.Node},
+		})
+	}
+	for _, f := range findings(Counted(r.Checked, r.Quirks)) {
+		m := mark{At: millis(s.End), Kind: markAnomaly, Title: f.Name, Text: f.Meaning}
+		for _, o := range f.Ops[max(len(f.Ops)-maxCaseOps, 0):] {
+			text := clip(o.Node+" "+o.String(), maxCell)
+			m.Operations = append(m.Operations, markOperation{millis(o.Returned.Time), text})
+		}
+		if len(m.Operations) > 0 {
+			m.At = slices.MaxFunc(m.Operations, func(a, b markOperation) int {
+				return cmp.Compare(a.At, b.At)
+			}).At
+		}
+		all = append(all, m)
+	}
+	return all
+}
+
+// playerPhase is a period in which the same faults are active.
+type playerPhase struct {
+	At     float64  `json:"at"`
+	Text   string   `json:"text,omitempty"`
+	Down   []string `json:"down,omitempty"`
+	Paused []string `json:"paused,omitempty"`
+	// Cuts has the indexes of the sender and the receiver of each cut link, in a small cluster.
+	Cuts [][2]int `json:"cuts,omitempty"`
+	// Groups has each node's side of a partition, in a large cluster.
+	Groups []int `json:"groups,omitempty"`
+}
+
+// playerPhases returns the phases that overlap a period.
+func playerPhases(s Story, from, to time.Duration) []playerPhase {
+	all := []playerPhase{}
+	for i, p := range s.Phases {
+		endsEarlier := i+1 < len(s.Phases) && s.Phases[i+1].At < from
+		if endsEarlier || p.At > to {
+			continue
+		}
+		if len(all) == maxPlayerPhases {
+			return append(all, playerPhase{At: millis(p.At), Text: "not shown from here on"})
+		}
+		phase := playerPhase{At: millis(p.At), Down: p.Down, Paused: p.Paused}
+		if p.Kind != "" {
+			phase.Text = clip(describePhase(p, s.Nodes), maxWho)
+		}
+		if len(s.Nodes) <= maxLinkedNodes {
+			phase.Cuts = cutLinks(p, s.Nodes)
+		} else {
+			phase.Groups = sides(p, s.Nodes)
+		}
+		all = append(all, phase)
+	}
+	return all
+}
+
+func isRunning(p faults.Phase, id string) bool {
+	return !slices.Contains(p.Down, id) && !slices.Contains(p.Paused, id)
+}
+
+func runningNodes(p faults.Phase, nodes []string) []string {
+	return slices.DeleteFunc(slices.Clone(nodes), func(id string) bool { return !isRunning(p, id) })
+}
+
+// describePhase names the active faults, their targets and the cut links between running nodes.
+func describePhase(p faults.Phase, nodes []string) string {
+	text, running := p.Kind, runningNodes(p, nodes)
+	if len(p.Nodes) > 0 {
+		text += "; affects " + strings.Join(p.Nodes, " ")
+	}
+	if len(cutLinks(p, running)) > 0 {
+		text += "; partition " + p.Grudge.Words(running)
+	}
+	return text
+}
+
+// cutLinks lists the cut links between running nodes.
+func cutLinks(p faults.Phase, nodes []string) (cuts [][2]int) {
+	for i, src := range nodes {
+		for j, dest := range nodes {
+			if p.Grudge.Cuts(src, dest) && isRunning(p, src) && isRunning(p, dest) {
+				cuts = append(cuts, [2]int{i, j})
+			}
+		}
+	}
+	return cuts
+}
+
+// sides numbers the groups of nodes that have no working link to each other. It returns nil if the
+// running nodes form one group.
+func sides(p faults.Phase, nodes []string) []int {
+	side, count := make([]int, len(nodes)), 0
+	visited := map[int]bool{}
+	var visit func(i int)
+	visit = func(i int) {
+		visited[i], side[i] = true, count
+		for j, id := range nodes {
+			if !visited[j] && p.Grudge.Linked(nodes[i], id) {
+				visit(j)
+			}
+		}
+	}
+	for i, id := range nodes {
+		if !visited[i] && isRunning(p, id) {
+			visit(i)
+			count++
+		}
+	}
+	if count < 2 {
+		return nil
+	}
+	return side
+}
