@@ -17,8 +17,8 @@ STAMP   = -ldflags "-X maelraft/maelstrom/internal/version.stamp=$(VERSION)"
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 18
 
-demo: ## five nodes under partitions for 20 s, and a verdict
-	$(GO) run . test --node-count 5 --time-limit 20 --rate 100 --latency 10 --nemesis partition --nemesis-interval 4
+demo: ## five nodes for 20 s, whose leader is cut off twice; a verdict, and a report that replays the run
+	$(GO) run . test --node-count 5 --time-limit 20 --rate 100 --latency 10 --nemesis leader-cut --nemesis-interval 4
 
 # The race detector makes tests five to ten times slower, so make test leaves it out for two groups
 # of packages. Make race, a part of make long, runs the second group with it.
@@ -27,7 +27,7 @@ demo: ## five nodes under partitions for 20 s, and a verdict
 ALONE := ./kv ./kv/counter ./kv/logs ./kv/set ./kv/txn ./scripts/... \
 	./raft ./raft/core ./raft/explore ./raft/session ./raft/sim ./raft/wire \
 	./maelstrom/internal/jsonl ./maelstrom/internal/plain \
-	$(addprefix ./maelstrom/workbench/,checker/counters checker/isolation checker/logs checker/sets figures history internal/raftcheck internal/raftmsg network/services protocol report workload/...)
+	$(addprefix ./maelstrom/workbench/,checker/counters checker/isolation checker/logs checker/sets figures history internal/course internal/raftcheck internal/raftmsg network/services protocol report workload/...)
 
 # Packages whose tests run whole clusters, or go through megabytes of data.
 HEAVY := . ./maelstrom ./maelstrom/transport ./maelstrom/workbench ./raft/wal ./maelstrom/workbench/checker/registers

@@ -8,6 +8,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker/sets"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/course"
 )
 
 // challenge is one of the Gossip Glomers, Fly.io's course in distributed systems.
@@ -141,8 +142,8 @@ func findChallenges(name string) ([]challenge, error) {
 	}
 	return nil, &OptionError{
 		Option: "--challenge " + name,
-		Why: fmt.Sprintf("unknown challenge; the names are %s and %s",
-			strings.Join(names, ", "), allChallenges),
+		Why: fmt.Sprintf("unknown challenge; the names are %s and %s, and for the Raft course %s",
+			strings.Join(names, ", "), allChallenges, strings.Join(course.Names(), ", ")),
 	}
 }
 
@@ -151,6 +152,7 @@ type task struct {
 	challenge string
 	defaults  Options  // the options of the test if the user gives no flags
 	lines     []string // the purpose of the test, one topic per line
+	postponed []string // rules of Raft whose findings are only warnings in this test
 }
 
 // tests returns the options of the challenge's one or two tests. The flags in given, which the user
@@ -158,7 +160,7 @@ type task struct {
 func (c challenge) tests(o Options, given []string) []Options {
 	all, defaults := c.apply(o, given), c.apply(DefaultOptions(), nil)
 	for i := range all {
-		all[i].task = &task{c.name, defaults[i], c.describe(i, all)}
+		all[i].task = &task{challenge: c.name, defaults: defaults[i], lines: c.describe(i, all)}
 	}
 	return all
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 	"strings"
@@ -15,42 +16,73 @@ import (
 
 // TestCommand is the command line of maelraft test.
 type TestCommand struct {
-	Challenge string `help:"Run a Gossip Glomers challenge, 1 to 6c, or all of them: with its options unless others are given, and with a line for each of its targets." placeholder:"NAME"`
+	Challenge string `help:"Run a Gossip Glomers challenge, 1 to 6c, or all of them: with its options unless others are given, and with a line for each of its targets. raft runs the graded Raft course, and a name such as raft-election one stage; see 'maelraft help raft'." placeholder:"NAME"`
+	JSON      bool   `name:"json" help:"Print the result as one JSON document on stdout, for autograders, and all other output on stderr."`
 	Options   `embed:""`
+}
+
+// Validate checks the options. With --json, Run does that instead, so that the document reports a
+// program that cannot be started. kong calls it.
+func (t TestCommand) Validate() error {
+	if t.JSON {
+		return nil
+	}
+	return t.Options.Validate()
 }
 
 // Run runs the tests until one is not valid. kong calls it.
 func (t TestCommand) Run(command *kong.Context) error {
+	ctx, stop := cli.SignalContext()
+	defer stop()
+	text := os.Stdout
+	if t.JSON {
+		text = os.Stderr
+	}
+	stages, err := t.grade(ctx, given(command), text)
+	end := verdictError(exitCode(worstOf(stages)), err)
+	if t.JSON {
+		if err := writeGrades(os.Stdout, stages, end); err != nil {
+			return err
+		}
+	}
+	return end
+}
+
+// grade runs the challenge or the plain tests that the command line selects.
+func (t TestCommand) grade(ctx context.Context, given []string, text io.Writer) ([]stageGrade, error) {
 	if t.Challenge != "" && t.Bin == "" {
-		return withExitCode(&OptionError{
+		return nil, &OptionError{
 			Option: "--challenge " + t.Challenge, Why: "--bin must say which program is to be tested",
-		})
+		}
+	}
+	if err := t.Options.Validate(); err != nil {
+		return nil, cli.BadArguments(err)
 	}
 	if err := refuseStray(t.NodeArgs); err != nil {
-		return withExitCode(err)
+		return nil, err
 	}
 	if t.Challenge == "" {
-		t.useScenarioDefaults(given(command))
+		t.useScenarioDefaults(given)
 	}
 	if t.Bin == "" && len(t.Cluster) == 0 {
 		if err := t.useOwnNode(); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	ctx, stop := cli.SignalContext()
-	defer stop()
 	if t.Challenge != "" {
-		return verdictError(RunChallenge(ctx, t.Challenge, t.Options, given(command), os.Stdout))
+		return challengeRunner{t.Options, given, Run}.grade(ctx, t.Challenge, text)
 	}
-	t.nameWorkload(given(command))
+	t.nameWorkload(given, text)
+	var results []Result
 	for range t.TestCount {
-		result, err := Run(ctx, t.Options, os.Stdout)
-		if err := verdictError(result.ExitCode(), err); err != nil {
-			return err
+		result, err := Run(ctx, t.Options, text)
+		results = append(results, result)
+		if err != nil || result.ExitCode() != ExitValid {
+			return []stageGrade{plainGrade(t.Workload, results, err)}, err
 		}
 		t.Seed = result.Options.Seed + 1
 	}
-	return nil
+	return []stageGrade{plainGrade(t.Workload, results, nil)}, nil
 }
 
 // useOwnNode makes this program the node under test, with the service for the workload.
@@ -75,9 +107,9 @@ func (o Options) hasNodeArg(part string) bool {
 }
 
 // nameWorkload tells a user who has named no workload which one runs.
-func (t TestCommand) nameWorkload(given []string) {
+func (t TestCommand) nameWorkload(given []string, text io.Writer) {
 	if slices.Contains(given, "--bin") && !slices.Contains(given, "--workload") && !t.Quiet && t.Scenario == "" {
-		fmt.Printf("No -w given: testing %s. maelraft help lists the other workloads.\n", t.Workload)
+		fmt.Fprintf(text, "No -w given: testing %s. maelraft help lists the other workloads.\n", t.Workload)
 	}
 }
 
@@ -119,7 +151,7 @@ func (c CheckCommand) Run() error {
 
 // HelpCommand is the command line of maelraft help.
 type HelpCommand struct {
-	Topic string `arg:"" optional:"" help:"A workload, a challenge such as 3b, services, or a command."`
+	Topic string `arg:"" optional:"" help:"A workload, a challenge such as 3b, raft or one of its stages, services, or a command."`
 }
 
 // Run describes a topic, or lists the topics. kong calls it.

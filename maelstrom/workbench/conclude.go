@@ -71,9 +71,9 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 // store writes report.html and results.json. A write error is only a warning: it does not change
 // the verdict.
 func (b *bench) store(r Result, facts *figures.Facts) {
-	err := report.WritePage(b.dir, report.Story{
+	err := report.WritePage(b.dir, b.opts.narrate(report.Story{
 		Facts: facts, Result: r.Result, Conditions: conditions(r.Options, b.threads), Command: commandLine(b.opts),
-	})
+	}))
 	if err != nil {
 		b.out.Warn("WARN " + report.PageFile + " could not be written: " + err.Error())
 	}

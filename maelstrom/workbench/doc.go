@@ -23,6 +23,9 @@
 //	figures    statistics: latency, outages, availability
 //	report     the terminal output and report.html
 //
+// internal/course has the texts and the grading of the Raft course and of the lessons, which
+// course.go and learn.go run.
+//
 // The bench can also test a cluster that is already running; see remote.go.
 //
 // To add a workload, copy the most similar package in workload/ and register it in workloads.go.

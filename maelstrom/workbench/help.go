@@ -6,11 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/network/services"
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// servicesTopic is the help topic for the services. All other topics are workloads or challenges.
+// servicesTopic is the help topic for the services.
 const servicesTopic = "services"
 
 // helpWidth is the column at which help text wraps. Example messages are not wrapped.
@@ -24,15 +25,16 @@ func WriteTopics(w io.Writer) error {
 	}
 	fmt.Fprintf(b, "  %-16s  %s\n", servicesTopic,
 		"Storage for nodes (lin-kv, seq-kv, lww-kv) and a timestamp oracle (lin-tso).")
+	fmt.Fprintf(b, "  %-16s  %s\n", course.Name, "A graded course in which you implement Raft, with a page for each stage.")
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-// WriteHelp describes the messages that a node must handle in a workload or challenge, or the
-// requests that it can send to the services.
+// WriteHelp describes the messages that a node must handle in a workload, a challenge or a stage of
+// the Raft course, or the requests that it can send to the services.
 func WriteHelp(w io.Writer, topic string) error {
 	b := &strings.Builder{}
-	topics := append(slices.Clone(workloadNames), servicesTopic)
+	topics := slices.Concat(workloadNames, []string{servicesTopic}, course.Names())
 	var err error
 	if i := slices.IndexFunc(challenges, func(c challenge) bool { return strings.EqualFold(c.name, topic) }); i >= 0 {
 		c := challenges[i]
@@ -40,7 +42,9 @@ func WriteHelp(w io.Writer, topic string) error {
 		fmt.Fprintln(b)
 		topic = c.options.Workload
 	}
-	switch {
+	switch stages := course.Find(topic); {
+	case len(stages) > 0:
+		writeCourse(b, stages)
 	case !slices.Contains(topics, topic):
 		why := "unknown topic"
 		if meant := closest(topic, topics); meant != "" {

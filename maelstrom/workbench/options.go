@@ -12,6 +12,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
@@ -115,6 +116,8 @@ type Options struct {
 	// MaelstromQuirks reproduces the behaviours of Maelstrom that can hide bugs, and makes the
 	// official verdict count. docs/testing.md lists them.
 	MaelstromQuirks bool `help:"Use Maelstrom's rules instead of the strict ones, even where they hide bugs: for example, an invalid line silences a node instead of failing the test, reads of null pass, and errors 20 and 22 are not checked."`
+	// NoServices makes a message to one of Maelstrom's services a protocol violation.
+	NoServices bool `help:"Turn off lin-kv, seq-kv, lww-kv and lin-tso: a message to one of these services makes the test invalid."`
 	// WatchLeader controls whether nodes are polled with status requests.
 	WatchLeader string `help:"Poll nodes with status requests to find the leader: auto, on or off. Auto polls for leader-cut, and for lin-kv without --maelstrom-quirks, if a throwaway node answers status." default:"auto" enum:"auto,on,off"`
 	// ElectionTimeout is the nodes' maximum election timeout in milliseconds. It only affects which
@@ -133,6 +136,8 @@ type Options struct {
 
 	// task is set in tests that belong to a challenge.
 	task *task
+	// lesson is set in the tests of maelraft learn.
+	lesson *course.Lesson
 	// clientTimeout is the longest request timeout that the nodes of Cluster report.
 	clientTimeout time.Duration
 }

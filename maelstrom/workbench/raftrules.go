@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
@@ -51,7 +52,7 @@ func (b *bench) checkRaft(j *judgement, stats network.Stats) *report.Raft {
 		return nil
 	case b.opts.Raft:
 		found.Counts = true
-		j.addRaft(found)
+		j.addRaft(found, b.opts.postponedRules())
 	case found.Messages == 0:
 		return nil
 	}
@@ -73,7 +74,7 @@ func checkStoredRaft(j *judgement, from source, nodes []string, opts CheckOption
 		return nil, &FileError{File: filepath.Join(dir, network.MessagesFile), Err: cmp.Or(errors.Unwrap(err), err)}
 	}
 	found.Counts = true
-	j.addRaft(found)
+	j.addRaft(found, nil)
 	return &found.Raft, nil
 }
 
@@ -87,18 +88,19 @@ func checkJournal(dir string, nodes []string, o Options) (raftcheck.Result, erro
 }
 
 // addRaft makes a run invalid if it breaks a rule of Raft or is no Raft at all, and unknown if its
-// messages lack what a rule needs.
-func (j *judgement) addRaft(found raftcheck.Result) {
+// messages lack what a rule needs. An early stage of the course postpones some rules: they do not
+// count, and the stage itself demands that its own rules were checked.
+func (j *judgement) addRaft(found raftcheck.Result, postponed []string) {
 	if found.Messages == 0 && found.Note == "" {
 		j.add(checker.Invalid, "--raft: "+found.Doubts[0])
 		return
 	}
 	for _, rule := range found.Rules {
-		if rule.Violations > 0 {
+		if rule.Violations > 0 && !slices.Contains(postponed, rule.Name) {
 			j.add(checker.Invalid, anomalyReason(rule.Name, rule.Violations))
 		}
 	}
-	if len(found.Findings) == 0 {
+	if len(found.Findings) == 0 && len(postponed) == 0 {
 		for _, doubt := range found.Doubts {
 			j.add(checker.Unknown, "--raft could not check everything: "+doubt)
 		}

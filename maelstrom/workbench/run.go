@@ -250,7 +250,7 @@ func (b *bench) clusterConfig() process.Config {
 			Redeliver: b.opts.Redeliver,
 		},
 		LogDir: filepath.Join(b.dir, logsDir), LogLimit: int64(b.opts.LogLimit) << 20, DataFlag: b.opts.DataFlag, DataDir: filepath.Join(b.dir, dataDir),
-		RunFlag: b.opts.RunFlag, Run: filepath.Base(b.dir), MaxRSS: int64(b.opts.MaxRSS) << 20,
+		RunFlag: b.opts.RunFlag, Run: filepath.Base(b.dir), MaxRSS: int64(b.opts.MaxRSS) << 20, NoServices: b.opts.NoServices,
 		Fail: func(err error) { b.fail(err) }, Note: func(v *protocol.Violation) { b.note(v, b.recorder.Now()) }, Warn: b.out.Warn,
 	}
 }

@@ -16,12 +16,14 @@ import (
 	"maelraft/maelstrom/internal/plain"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/report"
 )
 
 // RunChallenge runs the tests of one challenge, or of all, and reports the result of each target. A
 // challenge overrides opts with its own options, except for the flags listed in given, such as
-// "--rate". RunChallenge returns an exit code, which is meaningless if the error is not nil.
+// "--rate". The name may also be that of the Raft course or of one of its stages. RunChallenge
+// returns an exit code, which is meaningless if the error is not nil.
 func RunChallenge(
 	ctx context.Context, name string, opts Options, given []string, stdout io.Writer,
 ) (int, error) {
@@ -37,19 +39,26 @@ type challengeRunner struct {
 }
 
 func (x challengeRunner) runChallenges(ctx context.Context, name string, stdout io.Writer) (int, error) {
+	stages, err := x.grade(ctx, name, stdout)
+	return exitCode(worstOf(stages)), err
+}
+
+// grade runs what a name selects, and returns the grades of the stages that it has started.
+func (x challengeRunner) grade(ctx context.Context, name string, stdout io.Writer) ([]stageGrade, error) {
+	if err := x.refuse("--challenge", "--workload", "--test-count"); err != nil {
+		return nil, err
+	}
+	if stages := course.Find(name); len(stages) > 0 {
+		return x.runCourse(ctx, stages, stdout)
+	}
 	chosen, err := findChallenges(name)
 	if err != nil {
-		return 0, err
-	}
-	for _, flag := range []string{"--workload", "--test-count"} {
-		if slices.Contains(x.given, flag) {
-			return 0, &OptionError{Option: flag, Why: "cannot be combined with --challenge"}
-		}
+		return nil, err
 	}
 	for _, c := range chosen {
 		for _, o := range c.tests(x.opts, x.given) {
 			if err := o.Validate(); err != nil {
-				return 0, &OptionError{Option: "--challenge " + c.name, Why: err.Error()}
+				return nil, &OptionError{Option: "--challenge " + c.name, Why: err.Error()}
 			}
 		}
 	}
@@ -64,36 +73,44 @@ func (x challengeRunner) runChallenges(ctx context.Context, name string, stdout 
 	if s.err == nil {
 		_, s.err = io.WriteString(stdout, text(s))
 	}
-	return exitCode(s.verdict()), s.err
+	return []stageGrade{s.grade()}, s.err
+}
+
+// refuse returns an error if the user has given one of the flags, which conflict with what.
+func (x challengeRunner) refuse(what string, flags ...string) error {
+	for _, flag := range flags {
+		if slices.Contains(x.given, flag) {
+			return &OptionError{Option: flag, Why: "cannot be combined with " + what}
+		}
+	}
+	return nil
 }
 
 // all runs several challenges and prints one line for each. An error in one challenge does not stop
 // the others.
-func (x challengeRunner) all(ctx context.Context, chosen []challenge, stdout io.Writer) (int, error) {
-	passed, verdict, last := 0, checker.Valid, stdout
+func (x challengeRunner) all(ctx context.Context, chosen []challenge, stdout io.Writer) ([]stageGrade, error) {
+	var stages []stageGrade
+	last := stdout
 	if x.opts.Quiet {
 		stdout = io.Discard
 	}
 	if _, err := fmt.Fprintln(stdout, x.estimate(chosen)); err != nil {
-		return 0, err
+		return stages, err
 	}
 	for _, c := range chosen {
 		c.baseline = "" // the baseline would be the same program
 		if _, err := fmt.Fprintf(stdout, "%-3s %-38s ", c.name, c.about); err != nil {
-			return 0, err
+			return stages, err
 		}
 		s := x.try(ctx, c, io.Discard)
 		if _, err := fmt.Fprintln(stdout, plain.Line(s.summary())); ctx.Err() != nil || err != nil {
-			return 0, errors.Join(context.Cause(ctx), err)
+			return stages, errors.Join(context.Cause(ctx), err)
 		}
-		if s.passed() {
-			passed++
-		}
-		verdict = checker.Worse(verdict, s.verdict())
+		stages = append(stages, s.grade())
 	}
 	_, err := fmt.Fprintf(last, "%d of %d passed. For details, run one with --challenge NAME.\n",
-		passed, len(chosen))
-	return exitCode(verdict), err
+		countPassed(stages), len(chosen))
+	return stages, err
 }
 
 // estimate describes how long the tests of the chosen challenges take.
@@ -136,6 +153,7 @@ func (x challengeRunner) try(ctx context.Context, c challenge, stdout io.Writer)
 	for _, o := range c.tests(x.opts, x.given) {
 		var r Result
 		if r, s.err = x.run(ctx, o, stdout); s.err != nil {
+			s.aborted = r
 			break
 		}
 		if s.results = append(s.results, r); !accepted(r) {
@@ -181,6 +199,7 @@ type score struct {
 	results []Result // of its tests
 	before  *Result  // the result of the baseline challenge, or nil
 	err     error    // why a test has no result
+	aborted Result   // what that test has stored
 }
 
 // row is the result for one requirement of a challenge.

@@ -56,6 +56,8 @@ type Config struct {
 	// set, each node gets that flag with Run, the name of the test run.
 	DataFlag, DataDir string
 	RunFlag, Run      string
+	// NoServices makes every request to one of Maelstrom's services a violation.
+	NoServices bool
 	// InitLimit is the timeout for init. 0 means Maelstrom's, 10 s.
 	InitLimit time.Duration
 	// MaxRSS limits a node's resident memory in bytes. 0 means no limit.
@@ -75,7 +77,7 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 		c.Net.AddNode(id)
 	}
 	for name, s := range services.New(services.Options{Seed: cfg.Network.Seed, Quirks: cfg.Network.Quirks}) {
-		c.services.Go(func() { c.Net.Serve(c.Ctx, name, c.service(s)) })
+		c.services.Go(func() { c.Net.Serve(c.Ctx, name, c.service(name, s)) })
 	}
 	if err := c.startAll(); err != nil {
 		c.Stop()
@@ -132,8 +134,18 @@ func (c *Cluster) Restart(id string) error {
 
 // service adapts one of Maelstrom's services to the network, and reports invalid requests as
 // violations.
-func (c *Cluster) service(s *services.Service) network.Service {
+func (c *Cluster) service(name string, s *services.Service) network.Service {
 	return func(client string, body []byte) ([]byte, int) {
+		if c.NoServices {
+			fault := protocol.Fault{
+				Why:  "it sent a request to the service " + name + ", which is off in this test",
+				Asks: protocol.AskNoService,
+			}
+			v := fault.By(client, body)
+			c.Note(v)
+			c.Fail(v) // also with quirks: the node would wait for a reply until the test ends
+			return nil, 0
+		}
 		a := s.Answer(client, body)
 		if a.Violation != "" {
 			c.Judge(c.Ctx, (&protocol.Fault{Why: a.Violation, Asks: protocol.AskService, Mild: true}).By(client, body))

@@ -78,6 +78,9 @@ const (
 	AskReply   = "one reply per request, whose in_reply_to is the request's msg_id"
 )
 
+// AskNoService is the rule of a test in which the services are off.
+const AskNoService = "the nodes store and replicate the data themselves"
+
 // Message is a message between nodes, clients or services.
 type Message struct {
 	Src, Dest string

@@ -42,6 +42,7 @@ var all = []Scenario{
 	lateAppend,
 	figure8,
 	staleRead,
+	restartAll,
 }
 
 // Names returns the names of all scenarios.

@@ -1,0 +1,202 @@
+package workbench
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"maelraft/maelstrom/internal/plain"
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/course"
+)
+
+// The settings of the Raft course.
+const (
+	// secondsPerScenario determines the time limit of a stage. It is enough for election timeouts of
+	// several seconds. A test ends as soon as its scenarios are done.
+	secondsPerScenario = 120
+	// loadSeconds is the length of a stage's load test. It includes the first election.
+	loadSeconds = 10
+	// courseDataFlag passes the data directory in the stage that kills nodes.
+	courseDataFlag = "--data-dir"
+)
+
+// stageOptions returns the options of a stage's tests: its scenarios, and its load if it has one.
+// They are o with the course's options applied, except for the flags in keep.
+func stageOptions(s course.Stage, o Options, keep []string) []Options {
+	o = with(o, Options{
+		NodeCount: scenarioNodes, DataFlag: courseDataFlag, WatchLeader: watchOff,
+		TimeLimit: float64(secondsPerScenario * len(s.Scenarios)),
+	}, keep...)
+	o.Raft, o.NoServices = true, true
+	if !s.Clients {
+		o.Rate = 0
+	}
+	if !s.Durable {
+		o.DataFlag = ""
+	}
+	scenarios, load := o, o
+	scenarios.Scenario = strings.Join(s.Scenarios, ",")
+	load.TimeLimit, load.FinalReads = loadSeconds, true
+	if s.Load {
+		return []Options{scenarios, load}
+	}
+	return []Options{scenarios}
+}
+
+// stageTests returns the tests of a stage, with the user's options.
+func (x challengeRunner) stageTests(s course.Stage) []Options {
+	all, defaults := stageOptions(s, x.opts, x.given), stageOptions(s, DefaultOptions(), nil)
+	for i := range all {
+		line := fmt.Sprintf("task     test %d of %d of --challenge %s: %s", i+1, len(all), s.Name, s.About)
+		all[i].task = &task{
+			challenge: s.Name, defaults: defaults[i], lines: []string{line}, postponed: s.Postponed(),
+		}
+	}
+	return all
+}
+
+// postponedRules returns the rules of Raft that do not count in this test.
+func (o Options) postponedRules() []string {
+	if o.task == nil {
+		return nil
+	}
+	return o.task.postponed
+}
+
+// runCourse runs stages of the Raft course, and prints the result of each when it ends. A stage
+// that is not passed does not stop the others.
+func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, stdout io.Writer) ([]stageGrade, error) {
+	if err := x.refuse("the Raft course", "--scenario", "--nemesis", "--final-reads"); err != nil {
+		return nil, err
+	}
+	for _, s := range stages {
+		for _, o := range x.stageTests(s) {
+			if err := o.Validate(); err != nil {
+				return nil, &OptionError{Option: "--challenge " + s.Name, Why: err.Error()}
+			}
+		}
+	}
+	cards := stdout
+	if x.opts.Quiet {
+		cards = io.Discard
+	}
+	var all []stageGrade
+	for _, s := range stages {
+		_, _ = fmt.Fprintf(cards, "Stage %d of %d, %s: %s ...\n", s.Number(), len(course.Stages), s.Name, s.About)
+		g := x.runStage(ctx, s)
+		if ctx.Err() != nil {
+			return all, context.Cause(ctx)
+		}
+		all = append(all, g)
+		if _, err := io.WriteString(cards, stageCard(g)); err != nil {
+			return all, err
+		}
+	}
+	_, err := fmt.Fprintln(stdout, courseSummary(all))
+	return all, err
+}
+
+// runStage runs the tests of a stage until one fails, and grades them. It prints nothing, because
+// the verdict of a test is not the grade: a valid test may lack evidence.
+func (x challengeRunner) runStage(ctx context.Context, s course.Stage) stageGrade {
+	var grade course.Grade
+	tests := x.stageTests(s)
+	r, err := x.run(ctx, tests[0], io.Discard)
+	grade.AddScenarios(s, r.Result, err)
+	results := []Result{r}
+	if s.Load && grade.Passed() {
+		r, err = x.run(ctx, tests[1], io.Discard)
+		grade.AddLoad(s, r.Result, err)
+		results = append(results, r)
+	}
+	verdict := checker.Invalid
+	if grade.Passed() {
+		verdict = checker.Valid
+	}
+	g := newStageGrade(s.Name, verdict, results, err)
+	for _, c := range grade.Checks {
+		g.Checks = append(g.Checks, checkGrade{c.Name, c.Passed, c.Found})
+	}
+	g.Hints = append(g.Hints, grade.Hints()...)
+	return g
+}
+
+// stageCard returns a line for each check of a stage, its hints, and its reports.
+func stageCard(g stageGrade) string {
+	b := &strings.Builder{}
+	for _, c := range g.Checks {
+		state := "ok"
+		if !c.Passed {
+			state = "MISSED"
+		}
+		labelled(b, state, c.Name+": "+c.Found)
+	}
+	for _, hint := range g.Hints {
+		labelled(b, "hint", hint)
+	}
+	for _, t := range g.Tests {
+		plain.Fprintf(b, "  report  %s\n", t.Report)
+	}
+	return b.String() + "\n"
+}
+
+// labelled writes a wrapped paragraph with a label in its margin. The text may quote a node.
+func labelled(b *strings.Builder, label, text string) {
+	const margin = "          "
+	wrapped := &strings.Builder{}
+	paragraph(wrapped, margin, plain.Lines(text))
+	fmt.Fprintf(b, "  %-8s%s", label, strings.TrimPrefix(wrapped.String(), margin))
+}
+
+// courseSummary returns the last line: what is passed, and where to read on.
+func courseSummary(stages []stageGrade) string {
+	var failed []string
+	for _, s := range stages {
+		if !s.Passed {
+			failed = append(failed, s.Name)
+		}
+	}
+	text := fmt.Sprintf("%d of %d stages passed.", countPassed(stages), len(stages))
+	if len(stages) == 1 {
+		text = "Stage " + stages[0].Name + " passed."
+	}
+	if len(failed) == 0 {
+		return text
+	}
+	text += " NOT PASSED: " + strings.Join(failed, ", ") + "."
+	if len(stages) == 1 {
+		text = "Stage " + failed[0] + " NOT PASSED."
+	}
+	return text + " Assignment: maelraft help " + failed[0]
+}
+
+// writeCourse writes the help page of the course, or of one stage.
+func writeCourse(b *strings.Builder, stages []course.Stage) {
+	name := course.Name
+	if len(stages) > 1 {
+		fmt.Fprintf(b, "%s: a graded course in %d stages. 'maelraft help STAGE' has each assignment.\n\n", name, len(stages))
+		for _, s := range stages {
+			fmt.Fprintf(b, "  %-16s  %s\n", s.Name, s.About)
+		}
+		fmt.Fprintf(b, "\n%s", course.Page(name))
+	} else {
+		s := stages[0]
+		name = s.Name
+		fmt.Fprintf(b, "%s: %s. Stage %d of the course; see 'maelraft help raft'.\n\n", name, s.About, s.Number())
+		fmt.Fprintf(b, "%s\nTo pass\n\n", course.Page(name))
+		labelled(b, "reach", "the scenarios "+strings.Join(s.Scenarios, ", "))
+		labelled(b, "keep", "the rules "+strings.Join(s.Rules, ", "))
+		if s.Number() > 1 {
+			labelled(b, "", "and the rules of all earlier stages")
+		}
+		if s.Clients {
+			labelled(b, "serve", "the reads and writes of the scenarios, linearizably")
+		}
+		if s.Load {
+			labelled(b, "", "and then, without faults, concurrent reads, writes and cas at all nodes")
+		}
+	}
+	fmt.Fprintf(b, "\nTry it:\n  maelraft test --challenge %s --bin ./mine\n", name)
+}

@@ -1,0 +1,147 @@
+package workbench
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
+	"maelraft/maelstrom/workbench/internal/raftmsg"
+	"maelraft/maelstrom/workbench/report"
+)
+
+func TestStageOptions(t *testing.T) {
+	o := DefaultOptions()
+	o.DataFlag, o.TimeLimit = "--state", 7
+	for _, s := range course.Stages {
+		plain := challengeRunner{opts: DefaultOptions()}.stageTests(s)
+		own := challengeRunner{opts: o, given: []string{"--data-flag", "--time-limit"}}.stageTests(s)
+		for _, test := range plain {
+			if err := test.Validate(); err != nil || !test.Raft || !test.NoServices || (test.Rate > 0) != s.Clients {
+				t.Errorf("%s: %v, with %+v", s.Name, err, test)
+			}
+			if got := commandLine(test); got != "maelraft test --challenge "+s.Name {
+				t.Errorf("%s is repeated by %s", s.Name, got)
+			}
+		}
+		want := [2]string{}
+		if s.Durable {
+			want = [2]string{"--data-dir", "--state"}
+		}
+		if got := [2]string{plain[0].DataFlag, own[0].DataFlag}; got != want || plain[0].scenariosKill() != s.Durable {
+			t.Errorf("%s: the data flags are %q, want %q", s.Name, got, want)
+		}
+		if own[0].TimeLimit != 7 {
+			t.Errorf("%s ignores --time-limit", s.Name)
+		}
+	}
+}
+
+func TestStagesNameKnownRules(t *testing.T) {
+	known, err := raftcheck.Check(strings.NewReader(""), raftcheck.Cluster{Nodes: []string{"n0", "n1"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range course.Stages {
+		for _, name := range s.Rules {
+			if !slices.ContainsFunc(known.Rules, func(r report.RaftRule) bool { return r.Name == name }) {
+				t.Errorf("%s has the unknown rule %s", s.Name, name)
+			}
+		}
+	}
+}
+
+func TestPostponedRuleLeavesVerdictValid(t *testing.T) {
+	found := raftcheck.Result{Raft: report.Raft{
+		Messages: 1, Rules: []report.RaftRule{{Name: "election-restriction", Violations: 1}},
+	}}
+	for name, wantReasons := range map[string]int{"raft-replication": 0, "raft-safety": 1} {
+		var j judgement
+		j.addRaft(found, challengeRunner{opts: DefaultOptions()}.stageTests(course.Find(name)[0])[0].postponedRules())
+		if len(j.reasons) != wantReasons {
+			t.Errorf("%s: the reasons are %q", name, j.reasons)
+		}
+	}
+}
+
+// The bench reads the pages' example messages as the messages of Raft that they are meant to be.
+func TestCoursePagesShowReadableMessages(t *testing.T) {
+	recognized := 0
+	for _, name := range course.Names() {
+		out := &bytes.Buffer{}
+		if err := WriteHelp(out, name); err != nil {
+			t.Fatal(err)
+		}
+		for line := range strings.Lines(out.String()) {
+			if !strings.HasPrefix(line, `  {"src"`) {
+				continue
+			}
+			var m struct {
+				Src, Dest string
+				Body      json.RawMessage
+			}
+			if err := json.Unmarshal([]byte(line), &m); err != nil {
+				t.Errorf("%s: %v in %s", name, err, line)
+			}
+			_, isRaft := raftmsg.Decode(m.Src, m.Dest, m.Body)
+			if isRaft != (strings.Contains(line, `"request_vote`) || strings.Contains(line, `"append_entries`)) {
+				t.Errorf("%s: Decode returns %v for %s", name, isRaft, line)
+			}
+			if isRaft {
+				recognized++
+			}
+		}
+	}
+	if recognized == 0 {
+		t.Error("the pages show no message of Raft")
+	}
+}
+
+// proxy is a node without Raft. It asks lin-kv for a value as soon as it is initialized.
+func proxy(_ []string, _ *gate, in io.Reader, out io.WriteCloser, _ io.Writer) int {
+	for lines := bufio.NewScanner(in); lines.Scan(); {
+		var m struct{ Src, Dest string }
+		if json.Unmarshal(lines.Bytes(), &m) == nil && bytes.Contains(lines.Bytes(), []byte(`"init"`)) {
+			const format = `{"src":%q,"dest":%q,"body":%s}` + "\n"
+			_, _ = fmt.Fprintf(out, format, m.Dest, m.Src, exampleInitOK)
+			_, _ = fmt.Fprintf(out, format, m.Dest, "lin-kv", `{"type":"read","key":0,"msg_id":1}`)
+		}
+	}
+	return 0
+}
+
+func TestCourseFailsProxyToService(t *testing.T) {
+	x := challengeRunner{toyOptions(t, 1), nil, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
+		r, _, err := runIn(t, "replaced", o, func(b *bench) { b.launch = launch(proxy) })
+		return r, err
+	}}
+	out := &bytes.Buffer{}
+	stages, err := x.grade(t.Context(), course.Name, out)
+	doc := document(t, stages, err)
+	if doc.Passed || doc.ExitCode != ExitInvalid || len(doc.Stages) != len(course.Stages) {
+		t.Fatalf("%+v", doc)
+	}
+	for _, s := range doc.Stages {
+		if s.Passed || !strings.Contains(s.Checks[0].Found, "lin-kv, which is off") || !strings.Contains(s.Hints[0], "services are off") {
+			t.Errorf("%+v", s)
+		}
+	}
+	if !strings.Contains(out.String(), "0 of 5 stages passed") {
+		t.Error(out)
+	}
+}
+
+func TestCourseRefusesOtherFaults(t *testing.T) {
+	x := challengeRunner{opts: DefaultOptions(), given: []string{"--nemesis"}}
+	if _, err := x.grade(t.Context(), course.Name, io.Discard); !errors.As(err, new(*OptionError)) {
+		t.Errorf("got %v", err)
+	}
+}

@@ -1,0 +1,168 @@
+package workbench
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"io"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"maelraft/maelstrom/cli"
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// grades is the document that --json prints. docs/course.md describes it; autograders rely on the
+// names of its fields. Its lists are never null.
+type grades struct {
+	Passed   bool         `json:"passed"`
+	ExitCode int          `json:"exit_code"`
+	Error    string       `json:"error,omitempty"`
+	Stages   []stageGrade `json:"stages"`
+}
+
+// stageGrade is the result of a stage of the Raft course, of a Gossip Glomers challenge, or of the
+// plain tests of one command.
+type stageGrade struct {
+	Name   string       `json:"name"`
+	Passed bool         `json:"passed"`
+	Error  string       `json:"error,omitempty"`
+	Checks []checkGrade `json:"checks"`
+	Hints  []string     `json:"hints"`
+	Tests  []testGrade  `json:"tests"`
+
+	verdict checker.Verdict // determines the exit code
+}
+
+// checkGrade is the result for one requirement of a stage.
+type checkGrade struct {
+	Name   string `json:"name"`
+	Passed bool   `json:"passed"`
+	Found  string `json:"found"`
+}
+
+// testGrade summarizes one test. Its results.json has the rest.
+type testGrade struct {
+	Verdict  checker.Verdict `json:"verdict"`
+	Seed     uint64          `json:"seed"`
+	Reasons  []string        `json:"reasons"`
+	Findings []findingGrade  `json:"findings"`
+	Command  string          `json:"command"`
+	Report   string          `json:"report"`
+	Results  string          `json:"results"`
+}
+
+// findingGrade is a broken rule of Raft, an anomaly of the history, or a violation of the protocol.
+type findingGrade struct {
+	Kind    string        `json:"kind"`
+	Name    string        `json:"name"`
+	Section string        `json:"section,omitempty"`
+	Text    string        `json:"text"`
+	At      time.Duration `json:"at_ns,omitempty"`
+	Proof   []string      `json:"proof,omitempty"`
+}
+
+// newStageGrade returns a grade without checks and hints. err is why its last test has no verdict.
+func newStageGrade(name string, verdict checker.Verdict, results []Result, err error) stageGrade {
+	g := stageGrade{
+		Name: name, Passed: verdict == checker.Valid, verdict: verdict,
+		Checks: []checkGrade{}, Hints: []string{}, Tests: []testGrade{},
+	}
+	if err != nil {
+		g.Error = err.Error()
+	}
+	for _, r := range results {
+		if r.Store != "" { // otherwise the test did not start
+			g.Tests = append(g.Tests, gradeTest(r))
+		}
+	}
+	return g
+}
+
+// plainGrade returns the grade of tests that belong to no challenge.
+func plainGrade(workload string, results []Result, err error) stageGrade {
+	verdict := checker.Valid
+	for _, r := range results {
+		verdict = checker.Worse(verdict, cmp.Or(r.Verdict, checker.Unknown))
+	}
+	g := newStageGrade(workload, verdict, results, err)
+	g.Checks = append(g.Checks, checkGrade{"verdict", g.Passed, string(verdict)})
+	return g
+}
+
+// grade returns the grade of a Gossip Glomers challenge.
+func (s score) grade() stageGrade {
+	results := s.results
+	if s.err != nil {
+		results = append(results[:len(results):len(results)], s.aborted)
+	}
+	g := newStageGrade(s.name, s.verdict(), results, s.err)
+	g.Passed = s.passed() // by Maelstrom's rules, while the exit code also follows the strict ones
+	for _, r := range s.rows() {
+		g.Checks = append(g.Checks, checkGrade{r.what, !r.missed, r.found})
+	}
+	return g
+}
+
+func gradeTest(r Result) testGrade {
+	dir, err := filepath.Abs(r.Store)
+	if err != nil {
+		dir = r.Store
+	}
+	t := testGrade{
+		Verdict: r.Verdict, Seed: r.Seed, Reasons: append([]string{}, r.Reasons...),
+		Findings: []findingGrade{}, Command: commandLine(r.Options),
+		Report: filepath.Join(dir, report.PageFile), Results: filepath.Join(dir, resultsFile),
+	}
+	for _, v := range r.Violations {
+		t.Findings = append(t.Findings, findingGrade{Kind: "protocol", Name: "violation", Text: v.Error(), At: v.At})
+	}
+	if r.Raft != nil {
+		for _, f := range r.Raft.Findings {
+			t.Findings = append(t.Findings, findingGrade{"raft", f.Rule, f.Section, f.Text, f.At, f.Proof})
+		}
+	}
+	for _, a := range report.Counted(r.Checked, r.Quirks).Anomalies {
+		text := cmp.Or(a.Meaning, strings.Join(a.Story, "; "))
+		t.Findings = append(t.Findings, findingGrade{Kind: "history", Name: a.Name, Text: text, Proof: a.Story})
+	}
+	return t
+}
+
+// worstOf returns the worst verdict of the stages.
+func worstOf(stages []stageGrade) checker.Verdict {
+	verdict := checker.Valid
+	for _, s := range stages {
+		verdict = checker.Worse(verdict, s.verdict)
+	}
+	return verdict
+}
+
+func countPassed(stages []stageGrade) (n int) {
+	for _, s := range stages {
+		if s.Passed {
+			n++
+		}
+	}
+	return n
+}
+
+// writeGrades writes the document of --json. end is the error that the command ends with, if any.
+func writeGrades(w io.Writer, stages []stageGrade, end error) error {
+	doc := grades{Stages: append([]stageGrade{}, stages...)}
+	if end != nil {
+		exit := &cli.ExitError{Code: ExitCrashed, Err: end}
+		errors.As(end, &exit)
+		doc.ExitCode = exit.Code
+		if exit.Err != nil {
+			doc.Error = exit.Err.Error()
+		}
+	}
+	doc.Passed = doc.Error == "" && countPassed(stages) == len(stages)
+	encoder := json.NewEncoder(w)
+	encoder.SetIndent("", "  ")
+	encoder.SetEscapeHTML(false)
+	return encoder.Encode(doc)
+}

@@ -1,0 +1,121 @@
+// Package course defines the graded Raft course of `maelraft test --challenge raft`: its stages,
+// their pages, what counts as a pass, and the hints. It also has the lessons of `maelraft learn`.
+// It runs nothing; package workbench does.
+package course
+
+import (
+	"embed"
+	"slices"
+	"strings"
+)
+
+// Name selects all stages.
+const Name = "raft"
+
+// Stage is one assignment of the course.
+type Stage struct {
+	Name, About string
+	// Scenarios must all be reached.
+	Scenarios []string
+	// Rules must all be checked. They must hold in this stage and in all later ones.
+	Rules []string
+	// Clients reports that the nodes must serve lin-kv requests.
+	Clients bool
+	// Load reports that a second test follows the scenarios, with concurrent requests of all types
+	// at all nodes and without faults.
+	Load bool
+	// Durable reports that nodes are killed, and therefore get data directories.
+	Durable bool
+}
+
+// Stages lists the stages in the order in which a student takes them.
+var Stages = []Stage{
+	{
+		Name: "raft-election", About: "elect one leader per term",
+		Scenarios: []string{"election", "split-vote", "minority-election"},
+		Rules: []string{
+			"terms-never-fall", "stale-terms-rejected", "one-vote-per-term", "elected-by-majority",
+			"one-leader-per-term",
+		},
+	},
+	{
+		Name: "raft-replication", About: "replicate a log and serve clients", Clients: true, Load: true,
+		Scenarios: []string{"minority-commit", "leader-cut-off", "diverging-logs", "late-append"},
+		Rules: []string{
+			"log-matching", "acknowledged-entries-stay", "commit-by-majority", "committed-entries-stay",
+		},
+	},
+	{
+		Name: "raft-safety", About: "never lose a committed entry", Clients: true,
+		Scenarios: []string{"stale-candidate", "figure-8"},
+		Rules:     []string{"election-restriction", "leader-completeness", "commit-in-current-term"},
+	},
+	{
+		Name: "raft-persistence", About: "survive crashes", Clients: true, Durable: true,
+		Scenarios: []string{"restart-after-vote", "restart-all"},
+		Rules:     []string{"one-vote-per-term", "terms-never-fall", "leader-completeness"},
+	},
+	{
+		Name: "raft-reads", About: "serve linearizable reads", Clients: true, Load: true,
+		Scenarios: []string{"stale-read"},
+		Rules:     []string{"one-leader-per-term", "commit-by-majority"},
+	},
+}
+
+// Find returns the stages that a name selects: all, one or none.
+func Find(name string) []Stage {
+	if strings.EqualFold(name, Name) {
+		return Stages
+	}
+	for _, s := range Stages {
+		if strings.EqualFold(name, s.Name) {
+			return []Stage{s}
+		}
+	}
+	return nil
+}
+
+// Names returns the names that Find knows.
+func Names() []string {
+	names := []string{Name}
+	for _, s := range Stages {
+		names = append(names, s.Name)
+	}
+	return names
+}
+
+// Number returns the position of the stage in the course, counted from 1.
+func (s Stage) Number() int {
+	return 1 + slices.IndexFunc(Stages, func(other Stage) bool { return other.Name == s.Name })
+}
+
+// Postponed returns the rules that only later stages assign. Breaking one does not fail this stage.
+func (s Stage) Postponed() (rules []string) {
+	for _, later := range Stages[s.Number():] {
+		for _, rule := range later.Rules {
+			if stageOf(rule).Number() > s.Number() && !slices.Contains(rules, rule) {
+				rules = append(rules, rule)
+			}
+		}
+	}
+	return rules
+}
+
+// stageOf returns the first stage that has a rule, or the zero Stage.
+func stageOf(rule string) Stage {
+	for _, s := range Stages {
+		if slices.Contains(s.Rules, rule) {
+			return s
+		}
+	}
+	return Stage{}
+}
+
+//go:embed pages
+var pages embed.FS
+
+// Page returns the text for one of Names: the introduction, or a stage's assignment and messages.
+func Page(name string) string {
+	text, _ := pages.ReadFile("pages/" + name + ".txt") // a test reads every page
+	return string(text)
+}

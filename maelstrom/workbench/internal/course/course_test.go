@@ -1,0 +1,141 @@
+package course
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/load"
+	"maelraft/maelstrom/workbench/protocol"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// evidence returns the result of a test that has all that a stage needs.
+func evidence(s Stage) report.Result {
+	r := report.Result{Verdict: checker.Valid, Raft: &report.Raft{Messages: 100}, Finals: &load.Finals{Asked: 6, Served: 6}}
+	for _, name := range s.Rules {
+		r.Raft.Rules = append(r.Raft.Rules, report.RaftRule{Name: name, Checked: true})
+	}
+	for _, name := range s.Scenarios {
+		r.Scenarios = append(r.Scenarios, report.Scenario{Name: name, Reached: true})
+	}
+	if s.Clients {
+		r.Figures.ByFunction = map[string]figures.Counts{"read": {OK: 1}, "write": {OK: 1}, "cas": {OK: 1}}
+	}
+	return r
+}
+
+func breaks(rule string) func(*report.Result) {
+	return func(r *report.Result) { r.Raft.Findings = append(r.Raft.Findings, report.RaftFinding{Rule: rule}) }
+}
+
+func TestStagePassesOnlyOnEvidence(t *testing.T) {
+	for _, c := range []struct {
+		stage       string
+		change      func(*report.Result)
+		found, hint string // of the first failed check
+	}{
+		{"raft-election", func(r *report.Result) { r.Raft = nil }, "no message of Raft", hintNoMessages},
+		{"raft-election", func(r *report.Result) { r.Scenarios[1].Reached, r.Scenarios[1].Why = false, "no leader" }, "not reached: no leader", "campaign again"},
+		{"raft-election", func(r *report.Result) { r.Scenarios = nil }, "not reached", "heartbeats"},
+		{"raft-election", func(r *report.Result) { r.Raft.Rules[0].Checked, r.Raft.Rules[0].Why = false, "no term" }, "could not be checked: no term", hintUnchecked},
+		{"raft-election", func(r *report.Result) { r.Raft.Rules = nil }, "could not be checked", hintUnchecked},
+		{"raft-election", func(r *report.Result) { r.Raft.Note = "the journal is cut" }, "the journal is cut", hintIncomplete},
+		{"raft-election", func(r *report.Result) { r.Verdict = checker.Unknown }, "unknown", hintVerdict},
+		{"raft-election", breaks("one-vote-per-term"), "broken", "Record each vote"},
+		{"raft-safety", breaks("one-vote-per-term"), "broken", "Record each vote"},
+		{"raft-persistence", breaks("one-vote-per-term"), "broken", "Store the vote"},
+		{"raft-safety", breaks("election-restriction"), "broken", "terms of the last entries"},
+		{"raft-safety", func(r *report.Result) { delete(r.Figures.ByFunction, "write") }, "no write succeeded", hintUnserved},
+		{"raft-reads", func(r *report.Result) { r.Checked.Strict.Verdict = checker.Invalid }, "not linearizable", "old values"},
+		{"raft-reads", func(r *report.Result) { delete(r.Figures.ByFunction, "cas") }, "no cas succeeded", hintUnserved},
+		{"raft-replication", func(r *report.Result) { r.Finals.Served-- }, "not every node", hintFinalReads},
+		{"raft-replication", func(r *report.Result) {
+			r.Violations = []*protocol.Violation{{Why: "it asked lin-kv", Asks: protocol.AskNoService}}
+		}, "it asked lin-kv", hintServices},
+	} {
+		s := Find(c.stage)[0]
+		r := evidence(s)
+		if g := gradeBoth(s, r); !g.Passed() || len(g.Hints()) > 0 {
+			t.Fatalf("%s is not passed with all evidence: %+v", c.stage, g)
+		}
+		c.change(&r)
+		g := gradeBoth(s, r)
+		i := slices.IndexFunc(g.Checks, func(c Check) bool { return !c.Passed })
+		if i < 0 || !strings.Contains(g.Checks[i].Found, c.found) || !strings.Contains(g.Hints()[0], c.hint) {
+			t.Errorf("%s: want %q with the hint %q, got %+v", c.stage, c.found, c.hint, g)
+		}
+	}
+}
+
+func gradeBoth(s Stage, r report.Result) (g Grade) {
+	g.AddScenarios(s, r, nil)
+	if s.Load && g.Passed() {
+		g.AddLoad(s, r, nil)
+	}
+	return g
+}
+
+func TestRuleOfLaterStageOnlyWarns(t *testing.T) {
+	s := Find("raft-replication")[0]
+	r := evidence(s)
+	breaks("election-restriction")(&r)
+	if g := gradeBoth(s, r); !g.Passed() || len(g.Hints()) != 1 || !strings.Contains(g.Hints()[0], "raft-safety") {
+		t.Errorf("%+v, hints %q", g, g.Hints())
+	}
+}
+
+func TestCrashInPersistenceNamesTheFlag(t *testing.T) {
+	var g Grade
+	g.AddScenarios(Find("raft-persistence")[0], report.Result{}, errors.New("node n0 ended"))
+	if g.Passed() || !strings.Contains(g.Hints()[0], "--data-dir") {
+		t.Errorf("%+v", g)
+	}
+}
+
+func TestEveryStageHasPageAndHints(t *testing.T) {
+	for _, name := range Names() {
+		if Page(name) == "" {
+			t.Errorf("%s has no page", name)
+		}
+	}
+	for _, s := range Stages {
+		hints := map[string]string{}
+		for _, name := range s.Scenarios {
+			hints[name] = scenarioHints[name]
+		}
+		for _, name := range s.Rules {
+			hints[name] = ruleHints[name]
+		}
+		if s.Clients {
+			hints["clients"] = historyHints[s.Name]
+		}
+		for name, hint := range hints {
+			if hint == "" {
+				t.Errorf("%s has no hint for %s", s.Name, name)
+			}
+		}
+	}
+}
+
+func TestCaptionsOnlyForWhatHappened(t *testing.T) {
+	lesson := Lesson{Scenario: "s", Notes: []Note{{"b", "Watch.", "f.go: F"}}}
+	steps := []report.ScenarioStep{{Key: "a", At: 1, Text: "n0 leads."}, {Key: "b", At: 2, Text: "n1 votes."}}
+	got, err := lesson.Captions([]report.Scenario{{Name: "s", Reached: true, Steps: steps}})
+	want := []report.Caption{{At: 1, Text: "n0 leads."}, {At: 2, Text: "n1 votes. Watch.", Code: "f.go: F"}}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %v, %v; want %v", got, err, want)
+	}
+	for _, s := range []report.Scenario{
+		{Name: "other", Reached: true, Steps: steps},
+		{Name: "s", Steps: steps},
+		{Name: "s", Reached: true, Steps: steps[:1]},
+	} {
+		if got, err := lesson.Captions([]report.Scenario{s}); err == nil {
+			t.Errorf("%+v has the captions %v", s, got)
+		}
+	}
+}

@@ -1,0 +1,176 @@
+package course
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// Grade is the result of a stage.
+type Grade struct {
+	// Checks lists the requirements. Likely causes come before their consequences.
+	Checks []Check
+	// warnings are the postponed rules that the nodes have broken.
+	warnings []string
+}
+
+// Check is the result for one requirement.
+type Check struct {
+	Name   string
+	Passed bool
+	Found  string
+	hint   string
+}
+
+// Passed reports whether all requirements are met.
+func (g Grade) Passed() bool {
+	return !slices.ContainsFunc(g.Checks, func(c Check) bool { return !c.Passed })
+}
+
+// Hints says what to do about the first failed check, and about broken rules of later stages.
+func (g Grade) Hints() (hints []string) {
+	if i := slices.IndexFunc(g.Checks, func(c Check) bool { return !c.Passed }); i >= 0 {
+		hints = append(hints, g.Checks[i].hint)
+	}
+	for _, rule := range g.warnings {
+		hints = append(hints, fmt.Sprintf(hintPostponed, rule, stageOf(rule).Name))
+	}
+	return hints
+}
+
+// AddScenarios grades the test that runs the scenarios of a stage. err is why it has no verdict.
+// Each requirement needs evidence: a scenario that was not reached, or a rule that could not be
+// checked, fails the stage.
+func (g *Grade) AddScenarios(s Stage, r report.Result, err error) { g.add(s, r, err, s.scenarioChecks) }
+
+// AddLoad grades the second test of a stage that has Load set.
+func (g *Grade) AddLoad(s Stage, r report.Result, err error) { g.add(s, r, err, s.loadChecks) }
+
+func (g *Grade) add(s Stage, r report.Result, err error, checks func(report.Result) []Check) {
+	if r.Raft == nil {
+		r.Raft = &report.Raft{}
+	}
+	// A crash or a violation cuts the test short, so the other checks would only be noise.
+	switch violations := protocolChecks(r); {
+	case len(violations) > 0:
+		g.Checks = append(g.Checks, violations...)
+	case err != nil:
+		g.Checks = append(g.Checks, Check{Name: "nodes", Found: err.Error(), hint: s.abortHint(err)})
+	default:
+		g.Checks = slices.Concat(g.Checks, s.brokenRules(*r.Raft), checks(r))
+	}
+	if g.Passed() && r.Raft.Note != "" {
+		g.Checks = append(g.Checks, Check{Name: "messages", Found: r.Raft.Note, hint: hintIncomplete})
+	}
+	if g.Passed() && r.Verdict != checker.Valid {
+		found := fmt.Sprintf("%s: %s", r.Verdict, strings.Join(r.Reasons, "; "))
+		g.Checks = append(g.Checks, Check{Name: "verdict", Found: found, hint: hintVerdict})
+	}
+	for _, f := range r.Raft.Findings {
+		if slices.Contains(s.Postponed(), f.Rule) && !slices.Contains(g.warnings, f.Rule) {
+			g.warnings = append(g.warnings, f.Rule)
+		}
+	}
+}
+
+func (s Stage) scenarioChecks(r report.Result) (checks []Check) {
+	if r.Raft.Messages == 0 {
+		return []Check{{Name: "messages", Found: "the bench saw no message of Raft", hint: hintNoMessages}}
+	}
+	if s.Clients {
+		checks = append(checks, s.clientCheck("clients", r, "write", "read"))
+	}
+	for _, name := range s.Scenarios {
+		checks = append(checks, scenarioCheck(name, r))
+	}
+	for _, name := range s.Rules {
+		if !slices.ContainsFunc(r.Raft.Findings, func(f report.RaftFinding) bool { return f.Rule == name }) {
+			checks = append(checks, ruleCheck(name, *r.Raft))
+		}
+	}
+	return checks
+}
+
+// loadChecks also requires that every node serves the reads at the end of the test.
+func (s Stage) loadChecks(r report.Result) []Check {
+	c := s.clientCheck("load", r, "write", "read", "cas")
+	if f := r.Finals; c.Passed && (f == nil || f.Served == 0 || f.Served < f.Asked) {
+		c.Passed, c.Found, c.hint = false, "not every node served the reads at the end", hintFinalReads
+	}
+	return []Check{c}
+}
+
+// protocolChecks returns a failed check for the first violation of the protocol, if there is one.
+func protocolChecks(r report.Result) []Check {
+	for _, v := range r.Violations {
+		if !r.Quirks || !v.Mild {
+			return []Check{{Name: "protocol", Found: v.Error(), hint: violationHint(v)}}
+		}
+	}
+	return nil
+}
+
+// brokenRules returns a failed check for each rule that was broken and is not postponed, in the
+// order of the first findings.
+func (s Stage) brokenRules(raft report.Raft) (checks []Check) {
+	skip := s.Postponed()
+	for _, f := range raft.Findings {
+		if !slices.Contains(skip, f.Rule) {
+			skip = append(skip, f.Rule)
+			found := fmt.Sprintf("broken (%s): %s", f.Section, f.Text)
+			checks = append(checks, Check{Name: "rule " + f.Rule, Found: found, hint: s.ruleHint(f.Rule)})
+		}
+	}
+	return checks
+}
+
+// ruleCheck returns the check for a rule without findings.
+func ruleCheck(name string, raft report.Raft) Check {
+	c := Check{Name: "rule " + name, Found: "could not be checked", hint: hintUnchecked}
+	for _, rule := range raft.Rules {
+		switch {
+		case rule.Name != name:
+		case rule.Checked:
+			c.Passed, c.Found = true, "holds"
+		default:
+			c.Found += ": " + rule.Why
+		}
+	}
+	return c
+}
+
+func scenarioCheck(name string, r report.Result) Check {
+	c := Check{Name: "scenario " + name, Found: "not reached", hint: scenarioHints[name] + " " + hintSlow}
+	for _, s := range r.Scenarios {
+		switch {
+		case s.Name != name:
+		case s.Reached:
+			c.Passed, c.Found = true, "reached"
+		default:
+			c.Found += ": " + s.Why
+		}
+	}
+	return c
+}
+
+// clientCheck requires linearizable replies, and a success for each of the types of request.
+func (s Stage) clientCheck(name string, r report.Result, types ...string) Check {
+	reading := r.Checked.Strict
+	if r.Quirks {
+		reading = r.Checked.Official
+	}
+	if reading.Verdict == checker.Invalid {
+		return Check{Name: name, Found: "the replies are not linearizable", hint: historyHints[s.Name]}
+	}
+	for _, kind := range types {
+		if r.Figures.ByFunction[kind].OK == 0 {
+			found := fmt.Sprintf("no %s succeeded, of %d requests in all", kind, r.Figures.Operations.Total)
+			return Check{Name: name, Found: found, hint: hintUnserved}
+		}
+	}
+	found := fmt.Sprintf("%d requests served, linearizably", r.Figures.Operations.Served)
+	return Check{Name: name, Passed: true, Found: found}
+}
