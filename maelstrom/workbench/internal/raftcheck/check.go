@@ -102,8 +102,8 @@ type node struct {
 
 	holds      []claim           // entries that its log certainly has, in ascending order
 	lastShort  *message          // its last acceptance of a request that ended before its log did
-	offered    map[position]bool // entries that were delivered to it
-	snapshot   int64             // the last index of any snapshot that was delivered to it
+	seen       map[position]bool // entries that it has sent or received
+	seenUpTo   int64             // the last index of any snapshot that it has sent or received
 	leaderTerm int64             // the highest term of a leader's request that was delivered to it
 	knownUpTo  int64             // the highest commit index that it may know
 }
@@ -111,7 +111,7 @@ type node struct {
 func newNode(name string) *node {
 	return &node{
 		name: name, requests: newRequests(), votes: map[int64]vote{}, campaigns: map[int64]*message{},
-		voters: map[int64]map[string]*message{}, offered: map[position]bool{},
+		voters: map[int64]map[string]*message{}, seen: map[position]bool{},
 	}
 }
 
@@ -134,8 +134,10 @@ func (c *checker) sent(m *message) {
 	case raftmsg.VoteReply:
 		c.voted(n, m)
 	case raftmsg.AppendEntries:
+		n.see(m)
 		c.replicated(n, c.reignOf(n, m), m)
 	case raftmsg.InstallSnapshot:
+		n.see(m)
 		c.reignOf(n, m)
 	case raftmsg.AppendReply:
 		c.answeredAppend(n, m)

@@ -3,6 +3,8 @@ package raftcheck
 import (
 	"math"
 	"slices"
+
+	"maelraft/maelstrom/workbench/internal/raftmsg"
 )
 
 // hold records that n's log has an entry. The claims in n.holds all describe one log.
@@ -31,12 +33,7 @@ func (n *node) heldBeforeTerm(term int64) (claim, bool) {
 // deleted any entry that the sender lacks.
 func (c *checker) offer(n *node, m *message) {
 	n.leaderTerm, n.knownUpTo = max(n.leaderTerm, m.Term), max(n.knownUpTo, m.LeaderCommit.N)
-	for i := range m.Entries {
-		n.offered[m.entry(i)] = true
-	}
-	if len(m.Entries) > 0 && !m.hasPrev() {
-		n.offerAnything()
-	}
+	n.see(m)
 	r := c.reigns[nodeTerm{m.From, m.Term}]
 	if r == nil {
 		return
@@ -51,24 +48,30 @@ func (c *checker) offer(n *node, m *message) {
 	c.countDelivery(r, m)
 }
 
-// offerAnything records that n was sent entries whose indexes are unknown. An encoder that omits
-// zeros does that with the first entries of the log.
-func (n *node) offerAnything() { n.snapshot = math.MaxInt64 }
+// see records the entries of a leader's request that n sends or receives. Sending counts, because a
+// leader may create entries in one term and reveal them only in a later one.
+func (n *node) see(m *message) {
+	for i := range m.Entries {
+		n.seen[m.entry(i)] = true
+	}
+	switch {
+	case m.LastLogIndex.Known:
+		n.seenUpTo = max(n.seenUpTo, m.LastLogIndex.N)
+	case m.Kind == raftmsg.InstallSnapshot, len(m.Entries) > 0 && !m.hasPrev():
+		n.seenUpTo = math.MaxInt64 // the indexes are unknown
+	}
+}
 
 // offerSnapshot records the delivery of an InstallSnapshot, which may replace n's whole log.
 func (n *node) offerSnapshot(m *message) {
-	if !m.LastLogIndex.Known {
-		n.offerAnything()
-	}
-	n.snapshot = max(n.snapshot, m.LastLogIndex.N)
-	n.leaderTerm, n.knownUpTo, n.holds = max(n.leaderTerm, m.Term), max(n.knownUpTo, n.snapshot), nil
+	n.see(m)
+	n.leaderTerm, n.knownUpTo, n.holds = max(n.leaderTerm, m.Term), max(n.knownUpTo, n.seenUpTo), nil
 }
 
 // mayHave reports whether n's log can have an entry.
 func (c *checker) mayHave(n *node, p position) bool {
 	isInitial := p.term <= 0 || p.index <= c.initial
-	isOwn := c.reigns[nodeTerm{n.name, p.term}] != nil
-	return isInitial || isOwn || n.offered[p] || p.index <= n.snapshot || c.hidesSnapshots
+	return isInitial || n.seen[p] || p.index <= n.seenUpTo || c.hidesSnapshots
 }
 
 // answeredAppend checks a follower's reply to an AppendEntries.
@@ -90,7 +93,7 @@ func (c *checker) answeredAppend(n *node, m *message) {
 func (c *checker) accepted(n *node, request, reply *message) {
 	if !c.mayHave(n, request.prev()) {
 		c.violated(logMatching, n.name, []*message{reply, request},
-			"%s accepted AppendEntries with prevLogIndex %d and prevLogTerm %d, but it has never received "+
+			"%s accepted AppendEntries with prevLogIndex %d and prevLogTerm %d, but it has never had "+
 				"that entry. It must reply false unless its log has an entry with both that index and that term.",
 			n.name, request.prev().index, request.prev().term)
 	} else if n.leaderTerm == request.Term && reply.Term == request.Term && !c.hidesSnapshots {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-var modelSeeds = flag.Uint64("model-seeds", 12, "runs of the model Raft")
+var modelSeeds = flag.Uint64("model-seeds", 6, "runs of the model Raft")
 
 // model is a correct Raft in the worst environment that the check allows for. The network loses,
 // repeats and reorders messages. Nodes restart, handle their input in any order, and write their

@@ -80,6 +80,13 @@ var stories = []struct {
 		s.deliver(s.request("n1", "n3", body{"type": "install_snapshot", "term": 1, "last_included_index": 1}))
 		s.accept(s.offer("n1", "n3", 1, position{1, 1}, 1))
 	}},
+	{"entries are revealed in a later term", "", func(s *script) {
+		s.grant(s.askVote("n1", "n2", 2, position{1, 1}))
+		s.elect("n1", 3, position{2, 2}, "n2")
+		s.accept(s.offer("n1", "n2", 3, position{1, 1}, 1, 2))
+		s.elect("n2", 4, position{2, 2}, "n3")
+		s.accept(s.offer("n2", "n1", 4, position{2, 2}, 1))
+	}},
 	{"an acknowledged entry is rejected", "acknowledged-entries-stay", func(s *script) {
 		s.accept(s.offer("n1", "n2", 1, empty, 0))
 		s.reject(s.offer("n1", "n2", 1, position{1, 1}, 1))
