@@ -104,7 +104,7 @@ func (c *checker) reignOf(n *node, m *message) *reign {
 		r.tip = r.campaign.last()
 	}
 	if len(c.inOrder) == 0 {
-		c.initial = r.tip.index
+		c.initial = max(r.tip.index, 0) // commitIndex starts at 0 even in a log that counts from -1
 	}
 	c.reigns[key], c.inOrder = r, append(c.inOrder, r)
 	c.checkVotes(n, r)

@@ -17,12 +17,13 @@ const (
 	needLastLog
 	needPrevLog
 	needEntries
+	needEntryTerms
 	needAcknowledgements
 	needCommits
 	needFixedMembers
 	needOperations
 
-	needAppends = needLeader | needPrevLog | needEntries
+	needAppends = needLeader | needPrevLog | needEntries | needEntryTerms
 	// optional is what a run may lack and still pass as a correct Raft.
 	optional = needFixedMembers | needOperations
 )
@@ -38,7 +39,8 @@ var lacks = []struct {
 	{needLeader, "no node sent AppendEntries"},
 	{needLastLog, "no RequestVote has lastLogIndex and lastLogTerm"},
 	{needPrevLog, "no AppendEntries has prevLogIndex and prevLogTerm"},
-	{needEntries, "AppendEntries does not carry a list of entries that each have a term"},
+	{needEntryTerms, "AppendEntries does not carry a list of entries that each have a term"},
+	{needEntries, "no AppendEntries has entries"},
 	{needAcknowledgements, "no reply to AppendEntries has term, success, and in_reply_to or matchIndex"},
 	{needCommits, "no AppendEntries has leaderCommit"},
 	{needFixedMembers, "the membership changed, so the messages do not show which nodes form a majority"},
@@ -58,7 +60,7 @@ type survey struct {
 
 func takeSurvey(j *journal, cluster Cluster) survey {
 	s := survey{
-		met: needFixedMembers | needWholeJournal, voters: len(cluster.Nodes),
+		met: needFixedMembers | needWholeJournal | needEntryTerms, voters: len(cluster.Nodes),
 		sharesCommits: j.mentionsCommits, hidesSnapshots: j.mentionsSnapshots,
 	}
 	var spoiled need
@@ -111,7 +113,7 @@ func meets(m *message) (met need) {
 // spoils returns the needs that one such message leaves unmet for the whole run.
 func spoils(m *message) (spoiled need) {
 	if m.Opaque || slices.ContainsFunc(m.Entries, func(e raftmsg.Entry) bool { return !e.Term.Known }) {
-		spoiled |= needEntries
+		spoiled |= needEntryTerms
 	}
 	if slices.ContainsFunc(m.Entries, func(e raftmsg.Entry) bool { return e.Config }) {
 		spoiled |= needFixedMembers
