@@ -20,7 +20,7 @@ func (o Options) validateRaft() error {
 	case !o.Raft:
 		return nil
 	case len(o.Cluster) > 0:
-		return errors.New("--raft cannot be used with --cluster: the bench does not see the messages between its nodes")
+		return errors.New("--raft cannot see the messages between the nodes of a --cluster")
 	case o.MessagesLimit == 0:
 		return errors.New("--raft checks the messages, so --messages-limit must not be 0")
 	case len(o.nodeNames()) < 2:
@@ -60,18 +60,21 @@ func (b *bench) checkRaft(j *judgement, stats network.Stats) *report.Raft {
 }
 
 // checkStoredRaft checks the messages of a stored run, if opts asks for it.
-func checkStoredRaft(j *judgement, from source, nodes []string, opts CheckOptions) (*report.Raft, error) {
+func checkStoredRaft(
+	j *judgement, from source, nodes []string, opts CheckOptions,
+) (*report.Raft, error) {
 	if !opts.Raft {
 		return nil, nil
 	}
 	if from.run == nil {
-		err := errors.New("--raft needs the directory of a run of maelraft test, such as store/latest")
+		err := errors.New("--raft needs the directory of a run of maelraft test")
 		return nil, &FileError{File: from.file, Err: err}
 	}
 	dir := filepath.Dir(from.file)
 	found, err := checkJournal(dir, nodes, Options{Nemesis: from.run.Options.Nemesis})
 	if err != nil {
-		return nil, &FileError{File: filepath.Join(dir, network.MessagesFile), Err: cmp.Or(errors.Unwrap(err), err)}
+		file := filepath.Join(dir, network.MessagesFile)
+		return nil, &FileError{File: file, Err: cmp.Or(errors.Unwrap(err), err)}
 	}
 	found.Counts = true
 	j.addRaft(found, nil)

@@ -23,7 +23,7 @@ type RaftRule struct {
 	Section string `json:"section"`
 	// Statement is the rule in one sentence.
 	Statement string `json:"statement"`
-	// Checked reports that the messages had what the check needs. Otherwise Why says what is missing.
+	// Checked reports that the messages had what the check needs. Otherwise Why says why not.
 	Checked bool   `json:"checked"`
 	Why     string `json:"why,omitempty"`
 	// Violations counts the rule's findings, including those that are not listed.

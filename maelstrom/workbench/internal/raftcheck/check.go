@@ -48,7 +48,8 @@ func Check(messages io.Reader, cluster Cluster) (Result, error) {
 	}
 	c := &checker{
 		survey: takeSurvey(j, cluster), nodes: map[string]*node{}, reigns: map[nodeTerm]*reign{},
-		leaders: map[int64]*reign{}, tree: newTree(), counts: map[*rule]int{}, seen: map[fault]bool{},
+		leaders: map[int64]*reign{}, tree: newTree(),
+		counts: map[*rule]int{}, seen: map[fault]bool{},
 		clients: clients{requests: map[rpc]*message{}, proposed: map[string][]position{}},
 	}
 	for _, name := range cluster.Nodes {
@@ -101,7 +102,7 @@ type node struct {
 	voters    map[int64]map[string]*message // the granted votes that it has received, by term
 
 	holds      []claim           // entries that its log certainly has, in ascending order
-	lastShort  *message          // its last acceptance of a request that ended before its log did
+	lastShort  *message          // its last acceptance, if that request ended before its log
 	seen       map[position]bool // entries that it has sent or received
 	seenUpTo   int64             // the last index of any snapshot that it has sent or received
 	leaderTerm int64             // the highest term of a leader's request that was delivered to it
@@ -110,8 +111,9 @@ type node struct {
 
 func newNode(name string) *node {
 	return &node{
-		name: name, requests: newRequests(), votes: map[int64]vote{}, campaigns: map[int64]*message{},
-		voters: map[int64]map[string]*message{}, seen: map[position]bool{},
+		name: name, requests: newRequests(), votes: map[int64]vote{},
+		campaigns: map[int64]*message{}, voters: map[int64]map[string]*message{},
+		seen: map[position]bool{},
 	}
 }
 
@@ -148,7 +150,8 @@ func (c *checker) sent(m *message) {
 func (c *checker) sentOther(m *message) {
 	if n := c.nodes[m.To]; n != nil && m.Type == "init" {
 		n.startedAt, n.requests = c.now, newRequests()
-		n.holds = slices.DeleteFunc(n.holds, func(h claim) bool { return h.by.Kind != raftmsg.AppendReply })
+		// Only acknowledged entries must have reached the disk.
+		n.holds = slices.DeleteFunc(n.holds, func(h claim) bool { return !h.by.Success })
 		return
 	}
 	c.sentClientMessage(m)

@@ -56,7 +56,8 @@ func operationOf(text string) string {
 
 // decodeClientMessage returns an init, a request of lin-kv or its successful reply, or else nil.
 func decodeClientMessage(src, dest string, body gjson.Result) *message {
-	m := &message{Message: raftmsg.Message{From: src, To: dest, Type: strings.Clone(body.Get("type").Str)}}
+	m := &message{}
+	m.From, m.To, m.Type = src, dest, strings.Clone(body.Get("type").Str)
 	switch m.Type {
 	case "init":
 	case "read", "write", "cas":
@@ -120,8 +121,9 @@ func (c *checker) checkApplied(request, reply *message) {
 		return
 	}
 	c.violated(stateMachineSafety, by.From, []*message{reply, request, by, c.commit.by},
-		"A client's %s was answered with %s, so its %v was applied. But %s had committed a different "+
-			"entry at that index. A follower's commitIndex must not pass the last entry of the "+
-			"AppendEntries that it accepts, because its later entries may not be the leader's.",
+		"A client's %s was answered with %s, so its %v was applied. But %s had committed a "+
+			"different entry at that index. A follower's commitIndex must not pass the last "+
+			"entry of the AppendEntries that it accepts, because its later entries may not be "+
+			"the leader's.",
 		request.operation, reply.Type, p, c.commit.by.From)
 }

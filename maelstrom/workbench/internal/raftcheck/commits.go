@@ -27,8 +27,8 @@ func (c *checker) replicated(n *node, r *reign, m *message) {
 	}
 	if c.commit.by != nil && c.commit.inTerm <= m.Term && c.tree.conflict(end, c.commit.position) {
 		c.violated(committedEntriesStay, n.name, []*message{m, c.commit.by},
-			"%s committed its log up to %v in term %d. %s, the leader of term %d, sent a log with %v, "+
-				"which replaces a committed entry.",
+			"%s committed its log up to %v in term %d. %s, the leader of term %d, sent a log "+
+				"with %v, which replaces a committed entry.",
 			c.commit.by.From, c.commit.position, c.commit.inTerm, n.name, m.Term, end)
 	}
 	if m.LeaderCommit.N > max(r.commit.index, c.initial) {
@@ -115,7 +115,8 @@ func (c *checker) mayKnowCommitted(n *node, r *reign, index int64) bool {
 	if index <= n.knownUpTo {
 		return true
 	}
-	return (c.sharesCommits || c.hidesSnapshots) && slices.ContainsFunc(c.inOrder, func(other *reign) bool {
+	mayKnowAll := c.sharesCommits || c.hidesSnapshots
+	return mayKnowAll && slices.ContainsFunc(c.inOrder, func(other *reign) bool {
 		return other.term <= r.term && other.justified >= index
 	})
 }
@@ -134,14 +135,16 @@ func (c *checker) checkCommit(n *node, r *reign, m *message) {
 	}
 	if len(holders) < c.majority() {
 		c.violated(commitByMajority, n.name, proof,
-			"%s, the leader of term %d, sent leaderCommit %d when it knew of that entry on only %d of %d "+
-				"nodes (%s). A majority is %d. No earlier leader had told it that the entry is committed.",
+			"%s, the leader of term %d, sent leaderCommit %d when it knew of that entry on "+
+				"only %d of %d nodes (%s). A majority is %d. No earlier leader had told it that "+
+				"the entry is committed.",
 			n.name, r.term, index, len(holders), c.voters, strings.Join(holders, ", "), c.majority())
 		return
 	}
 	term, _ := c.tree.termAt(r.tip, c.onMajority(r))
 	c.violated(commitInCurrentTerm, n.name, proof,
-		"%s, the leader of term %d, sent leaderCommit %d because a majority had that entry. But the last "+
-			"entry on a majority was of term %d, and until one of term %d is, a later leader can replace it.",
+		"%s, the leader of term %d, sent leaderCommit %d because a majority had that entry. "+
+			"But the last entry on a majority was of term %d, and until one of term %d is, a "+
+			"later leader can replace it.",
 		n.name, r.term, index, term, r.term)
 }

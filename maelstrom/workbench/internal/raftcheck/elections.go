@@ -34,7 +34,8 @@ func (c *checker) campaigned(n *node, m *message) {
 	n.campaigns[m.Term] = m
 	if held, ok := n.heldBeforeTerm(m.Term); ok && m.last().isBehind(held.position) {
 		c.violated(acknowledgedEntriesStay, n.name, []*message{m, held.by, held.by.asked()},
-			"%s had %v, but as a candidate its log ended with %v. No leader had sent it a conflicting entry.%s",
+			"%s had %v, but as a candidate its log ended with %v. No leader had sent it a "+
+				"conflicting entry.%s",
 			n.name, held.position, m.last(), n.restartHint(held.by, "the log"))
 		n.holds = nil
 	}
@@ -52,12 +53,24 @@ func (c *checker) voted(n *node, m *message) {
 	if request == nil || !request.hasLast() {
 		return
 	}
-	if held, ok := n.heldBeforeTerm(request.Term); ok && request.last().isBehind(held.position) {
-		c.violated(electionRestriction, n.name, []*message{m, request, held.by, held.by.asked()},
-			"%s voted for %s, whose log ended with %v, although %s had %v, which is more up to date. "+
-				"The higher lastLogTerm wins, and lastLogIndex only breaks a tie.%s",
-			n.name, m.To, request.last(), n.name, held.position, n.restartHint(held.by, "the log"))
+	held, ok := n.heldBeforeTerm(request.Term)
+	if !ok || !request.last().isBehind(held.position) {
+		return
 	}
+	proof := []*message{m, request, held.by, held.by.asked()}
+	// If n has cut its log after a short request, the vote itself was right.
+	if short := n.shortened(held); short != nil && !request.last().isBehind(short.end()) {
+		c.violated(acknowledgedEntriesStay, n.name, append(proof, short),
+			"%s had %v, and then accepted a request that ended at index %d. Afterwards it "+
+				"voted for %s, whose log ended with %v. Either that request made it delete "+
+				"entries without a conflict, or it ignores the election restriction (§5.4.1).",
+			n.name, held.position, short.end().index, m.To, request.last())
+		return
+	}
+	c.violated(electionRestriction, n.name, proof,
+		"%s voted for %s, whose log ended with %v, although %s had %v, which is more up to "+
+			"date. The higher lastLogTerm wins, and lastLogIndex only breaks a tie.%s",
+		n.name, m.To, request.last(), n.name, held.position, n.restartHint(held.by, "the log"))
 }
 
 func (c *checker) recordVote(n *node, term int64, v vote) {
@@ -130,7 +143,8 @@ func (c *checker) checkVotes(n *node, r *reign) {
 		proof, names = append(proof, votes[name]), append(names, name+"'s")
 	}
 	c.violated(electedByMajority, n.name, proof,
-		"%s acted as the leader of term %d with %d of %d votes in that term (%s). A majority is %d.",
+		"%s acted as the leader of term %d with %d of %d votes in that term (%s). A majority "+
+			"is %d.",
 		n.name, r.term, len(names), c.voters, strings.Join(names, ", "), c.majority())
 }
 
@@ -142,7 +156,8 @@ func (c *checker) checkCompleteness(r *reign, commit claim, now *message) {
 	last := r.campaign.last()
 	if last.index < commit.index || c.tree.conflict(last, commit.position) {
 		c.violated(leaderCompleteness, r.node, []*message{now, r.first, r.campaign, commit.by},
-			"%s committed %v in term %d. %s became the leader of term %d without it: its log ended with %v.",
+			"%s committed %v in term %d. %s became the leader of term %d without it: its log "+
+				"ended with %v.",
 			commit.by.From, commit.position, commit.inTerm, r.node, r.term, last)
 	}
 }

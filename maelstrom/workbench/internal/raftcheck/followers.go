@@ -93,12 +93,14 @@ func (c *checker) answeredAppend(n *node, m *message) {
 func (c *checker) accepted(n *node, request, reply *message) {
 	if !c.mayHave(n, request.prev()) {
 		c.violated(logMatching, n.name, []*message{reply, request},
-			"%s accepted AppendEntries with prevLogIndex %d and prevLogTerm %d, but it has never had "+
-				"that entry. It must reply false unless its log has an entry with both that index and that term.",
+			"%s accepted AppendEntries with prevLogIndex %d and prevLogTerm %d, but it has "+
+				"never had that entry. It must reply false unless its log has an entry with both "+
+				"that index and that term.",
 			n.name, request.prev().index, request.prev().term)
 	} else if n.leaderTerm == request.Term && reply.Term == request.Term && !c.hidesSnapshots {
 		n.hold(claim{request.end(), request.Term, reply})
 	}
+	n.lastShort = nil
 	if len(n.holds) > 0 && request.end().index < n.holds[len(n.holds)-1].index {
 		n.lastShort = reply
 	}
@@ -125,9 +127,9 @@ func (c *checker) rejected(n *node, prev position, reply *message) {
 	}
 	c.violated(acknowledgedEntriesStay, n.name,
 		[]*message{reply, reply.asked(), held.by, held.by.asked(), n.shortened(held)},
-		"%s had its log up to %v, but later rejected AppendEntries with prevLogIndex %d and prevLogTerm %d, "+
-			"so that entry was gone. No leader had sent it a conflicting entry. A request that is late or "+
-			"has fewer entries must not shorten the log.%s",
+		"%s had its log up to %v, but later rejected AppendEntries with prevLogIndex %d and "+
+			"prevLogTerm %d, so that entry was gone. No leader had sent it a conflicting entry. "+
+			"A request that is late or has fewer entries must not shorten the log.%s",
 		n.name, held.position, prev.index, prev.term, n.restartHint(held.by, "the log"))
 	n.holds = nil
 }

@@ -97,8 +97,8 @@ func readJournal(r io.Reader, nodes []string) (*journal, error) {
 	if summary == "" || strings.Contains(summary, "from there on are missing") {
 		end := j.end - unsafeTail
 		j.events = slices.DeleteFunc(j.events, func(e event) bool { return e.time > end })
-		j.note = fmt.Sprintf("only the first %.1f s were checked, because messages.jsonl ends early "+
-			"(see --messages-limit)", max(end, 0).Seconds())
+		j.note = fmt.Sprintf("only the first %.1f s were checked, because messages.jsonl "+
+			"ends early (see --messages-limit)", max(end, 0).Seconds())
 	}
 	// A message has a higher id than any that caused it, which orders events with equal times.
 	slices.SortStableFunc(j.events, func(a, b event) int {
@@ -133,7 +133,8 @@ func splitLine(text string) (l line) {
 
 func (j *journal) add(text string) {
 	l := splitLine(text)
-	id, sent, received := int(l.id.Int()), time.Duration(l.sent.Int()), time.Duration(l.received.Int())
+	id := int(l.id.Int())
+	sent, received := time.Duration(l.sent.Int()), time.Duration(l.received.Int())
 	j.end = max(j.end, sent, received)
 	m := j.byID[id]
 	if m == nil {

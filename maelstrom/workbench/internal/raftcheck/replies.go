@@ -2,7 +2,8 @@ package raftcheck
 
 import "maelraft/maelstrom/workbench/internal/raftmsg"
 
-// A reply of Figure 2 says only yes or no. What it agrees to is in the request, which this file finds.
+// A reply of Figure 2 says only yes or no. What it agrees to is in the request, which this file
+// finds.
 
 // request is a request that was delivered to a node.
 type request struct {
@@ -86,7 +87,11 @@ func (c *checker) findRequest(n *node, m *message) {
 }
 
 func (rs requests) answer(reply *message) *request {
-	r := rs.byID[rpc{reply.To, reply.Kind - 1, reply.InReplyTo.N}] // each reply's kind follows its request's
+	kind := raftmsg.AppendEntries
+	if reply.Kind == raftmsg.VoteReply {
+		kind = raftmsg.RequestVote
+	}
+	r := rs.byID[rpc{reply.To, kind, reply.InReplyTo.N}]
 	if r == nil {
 		return nil
 	}

@@ -15,7 +15,8 @@ var (
 	}
 	staleTermsRejected = &rule{
 		"stale-terms-rejected", "§5.1",
-		"A node rejects every request whose term is lower than its own.", needLeader | needWholeJournal,
+		"A node rejects every request whose term is lower than its own.",
+		needLeader | needWholeJournal,
 	}
 	oneVotePerTerm = &rule{
 		"one-vote-per-term", "§5.2",
@@ -31,7 +32,8 @@ var (
 	}
 	logMatching = &rule{
 		"log-matching", "§5.3",
-		"Logs that have an entry with the same index and term are identical up to that entry.", needLogs,
+		"Logs that have an entry with the same index and term are identical up to that entry.",
+		needLogs,
 	}
 	acknowledgedEntriesStay = &rule{
 		"acknowledged-entries-stay", "§5.3",

@@ -91,6 +91,10 @@ var stories = []struct {
 		s.accept(s.offer("n1", "n2", 1, empty, 0))
 		s.reject(s.offer("n1", "n2", 1, position{1, 1}, 1))
 	}},
+	{"a vote shows that a late request cut the log", "acknowledged-entries-stay", func(s *script) {
+		s.accept(s.offer("n1", "n2", 1, empty, 0))
+		s.grant(s.askVote("n3", "n2", 2, empty))
+	}},
 	{"a rejection is written late", "", func(s *script) {
 		overtaking := s.deliver(s.offer("n1", "n3", 1, position{1, 1}, 1))
 		s.accept(s.offer("n1", "n3", 1, empty, 1, 1))

@@ -41,9 +41,9 @@ var lacks = []struct {
 	{needPrevLog, "no AppendEntries has prevLogIndex and prevLogTerm"},
 	{needEntryTerms, "AppendEntries does not carry a list of entries that each have a term"},
 	{needEntries, "no AppendEntries has entries"},
-	{needAcknowledgements, "no reply to AppendEntries has term, success, and in_reply_to or matchIndex"},
+	{needAcknowledgements, "no AppendEntries reply has term, success and in_reply_to or matchIndex"},
 	{needCommits, "no AppendEntries has leaderCommit"},
-	{needFixedMembers, "the membership changed, so the messages do not show which nodes form a majority"},
+	{needFixedMembers, "the membership changed, and with it the nodes that form a majority"},
 	{needOperations, "the entries do not show the reads, writes and cas of lin-kv"},
 }
 
@@ -112,7 +112,8 @@ func meets(m *message) (met need) {
 
 // spoils returns the needs that one such message leaves unmet for the whole run.
 func spoils(m *message) (spoiled need) {
-	if m.Opaque || slices.ContainsFunc(m.Entries, func(e raftmsg.Entry) bool { return !e.Term.Known }) {
+	lacksTerm := func(e raftmsg.Entry) bool { return !e.Term.Known }
+	if m.Opaque || slices.ContainsFunc(m.Entries, lacksTerm) {
 		spoiled |= needEntryTerms
 	}
 	if slices.ContainsFunc(m.Entries, func(e raftmsg.Entry) bool { return e.Config }) {

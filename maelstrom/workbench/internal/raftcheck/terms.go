@@ -27,7 +27,8 @@ func (c *checker) compareTerms(n *node, earlier, m *message) {
 			n.name, earlier.Term, m.Term, n.restartHint(earlier, "currentTerm"))
 	} else if (m.Granted || m.Success) && m.agreedTerm() < earlier.Term {
 		c.violated(staleTermsRejected, n.name, proof,
-			"%s was already in term %d when %v of term %d arrived from %s, and it accepted the request.",
+			"%s was already in term %d when %v of term %d arrived from %s, and it accepted "+
+				"the request.",
 			n.name, earlier.Term, m.request.Kind, m.request.Term, m.To)
 	}
 }

@@ -25,10 +25,11 @@ func Decode(src, dest string, body []byte) (Message, bool) {
 	for range maxWrappers + 1 {
 		switch m.Type = gjson.GetBytes(body, "type").Str; m.Type {
 		case "packed":
-			var err error
-			if body, err = base64.StdEncoding.DecodeString(gjson.GetBytes(body, "data").Str); err != nil {
+			data, err := base64.StdEncoding.DecodeString(gjson.GetBytes(body, "data").Str)
+			if err != nil {
 				return Message{}, false
 			}
+			body = data
 		case "relay":
 			relay := gjson.ParseBytes(body)
 			m.From, m.To = strings.Clone(relay.Get("from").Str), strings.Clone(relay.Get("to").Str)
@@ -151,7 +152,8 @@ func identity(v gjson.Result, depth int) (hash uint64) {
 	}
 	v.ForEach(func(key, value gjson.Result) bool { // in a list, key.Num is the position
 		if inner := identity(value, depth+1); inner != 0 {
-			hash += maphash.Comparable(seed, [3]uint64{maphash.String(seed, key.Str), uint64(key.Num), inner})
+			member := [3]uint64{maphash.String(seed, key.Str), uint64(key.Num), inner}
+			hash += maphash.Comparable(seed, member)
 		}
 		return true
 	})
@@ -159,4 +161,6 @@ func identity(v gjson.Result, depth int) (hash uint64) {
 }
 
 // IsType reports whether a message of this type can be a Raft message, or a wrapper around one.
-func IsType(name string) bool { return name == "packed" || name == "relay" || lookUp(kinds, name) != 0 }
+func IsType(name string) bool {
+	return name == "packed" || name == "relay" || lookUp(kinds, name) != 0
+}
