@@ -1,6 +1,6 @@
 // Command grading measures how well the bench finds bugs in a Raft. It plants each of ten bugs,
-// runs "maelraft test --raft --scenario all" with several seeds, and prints a table of the rules
-// that the bench named. The bench is not told which bug is planted.
+// runs "maelraft test --raft --scenario all" with several seeds, and prints how often the bench
+// named the rule that the bug breaks. The bench is not told which bug is planted.
 //
 //	go run ./scripts/grading                  the tutorial-style Raft in Python, ten seeds
 //	go run ./scripts/grading -node maelraft   the mutants of scripts/gallery, as make bug runs them
@@ -13,14 +13,26 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 )
 
-const tenBugs = "two-votes-per-term,vote-for-a-short-log,longer-log-wins,half-is-a-majority," +
-	"stale-terms-count,figure-8,no-consistency-check,commit-to-the-log-end,truncate-always," +
-	"vote-not-saved"
+// ruleOf has the ten bugs, each with the rule that it breaks. Only the table uses the rules.
+var ruleOf = map[string]string{
+	"two-votes-per-term":    "one-vote-per-term",
+	"vote-for-a-short-log":  "election-restriction",
+	"longer-log-wins":       "election-restriction",
+	"half-is-a-majority":    "elected-by-majority",
+	"stale-terms-count":     "stale-terms-rejected",
+	"figure-8":              "commit-in-current-term",
+	"no-consistency-check":  "log-matching",
+	"commit-to-the-log-end": "state-machine-safety",
+	"truncate-always":       "acknowledged-entries-stay",
+	"vote-not-saved":        "one-vote-per-term",
+}
 
 // noBug stands for the correct node in the list of bugs.
 const noBug = "none"
@@ -28,7 +40,7 @@ const noBug = "none"
 var (
 	bench    = flag.String("bench", "bin/maelraft", "the maelraft program whose bench grades the node")
 	node     = flag.String("node", "python", "the node to plant the bugs in: python or maelraft")
-	bugs     = flag.String("bugs", tenBugs, "the bugs to plant; none is the correct node")
+	bugs     = flag.String("bugs", "", "the bugs to plant instead of all ten; none is the correct node")
 	first    = flag.Int("first", 1, "the first seed")
 	seeds    = flag.Int("seeds", 10, "runs for each bug, with consecutive seeds")
 	parallel = flag.Int("parallel", 4, "number of concurrent runs")
@@ -55,8 +67,15 @@ func grade() error {
 		}
 		defer os.RemoveAll(dir)
 	}
+	names := slices.Sorted(maps.Keys(ruleOf))
+	if *bugs != "" {
+		names = strings.Split(*bugs, ",")
+	}
 	var rows []row
-	for bug := range strings.SplitSeq(*bugs, ",") {
+	for _, bug := range names {
+		if ruleOf[bug] == "" && bug != noBug {
+			return fmt.Errorf("-bugs: %q is not one of the ten bugs", bug)
+		}
 		args, err := plant(bug, dir)
 		if err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,13 +20,13 @@ const benchOptions = "--raft --scenario all --data-flag=--data-dir"
 // run is the outcome of one test.
 type run struct {
 	verdict string
-	rule    string // of the first finding, or ""
-	missed  []string
+	rules   []string // of the findings, in the order of their first appearance
+	missed  []string // the scenarios that were not reached
 	took    time.Duration
 }
 
 func (r run) String() string {
-	text := fmt.Sprintf("%s in %.0f s %s", r.verdict, r.took.Seconds(), r.rule)
+	text := fmt.Sprintf("%s in %.0f s %s", r.verdict, r.took.Seconds(), r.rules)
 	if len(r.missed) > 0 {
 		text += " (not reached: " + strings.Join(r.missed, ", ") + ")"
 	}
@@ -86,8 +87,10 @@ func parseResult(data []byte, took time.Duration) (run, error) {
 		return run{}, err
 	}
 	r := run{verdict: result.Verdict, took: took}
-	if findings := result.Raft.Findings; len(findings) > 0 {
-		r.rule = findings[0].Rule
+	for _, f := range result.Raft.Findings {
+		if !slices.Contains(r.rules, f.Rule) {
+			r.rules = append(r.rules, f.Rule)
+		}
 	}
 	for _, s := range result.Scenarios {
 		if !s.Reached {

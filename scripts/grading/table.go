@@ -1,9 +1,7 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -19,11 +17,11 @@ type row struct {
 	runs []run
 }
 
-// table returns the rows in Markdown.
+// table returns the rows in Markdown. The counts are seeds.
 func table(rows []row) string {
 	var out strings.Builder
-	out.WriteString("| Bug | Rule named first | Seeds named within 60 s | Seeds invalid |")
-	out.WriteString(" Seconds, median | Seconds, longest |\n|---|---|---|---|---|---|\n")
+	out.WriteString("| Bug | Its rule | Invalid | Rule named in 60 s | Named first |")
+	out.WriteString(" Median s | Longest s |\n|---|---|---|---|---|---|---|\n")
 	for _, r := range rows {
 		out.WriteString(r.line())
 	}
@@ -31,35 +29,24 @@ func table(rows []row) string {
 }
 
 func (r row) line() string {
-	rules := map[string]int{}
-	var named, invalid int
+	rule := ruleOf[r.bug]
+	var invalid, named, namedFirst int
 	var times []time.Duration
 	for _, run := range r.runs {
 		times = append(times, run.took)
 		if run.verdict == "invalid" {
 			invalid++
 		}
-		if run.rule == "" {
-			continue
-		}
-		rules[run.rule]++
-		if run.took <= timeLimit {
+		position := slices.Index(run.rules, rule)
+		if position >= 0 && run.took <= timeLimit {
 			named++
+		}
+		if position == 0 {
+			namedFirst++
 		}
 	}
 	slices.Sort(times)
 	n := len(r.runs)
-	return fmt.Sprintf("| %s | %s | %d of %d | %d | %.0f | %.0f |\n",
-		r.bug, byFrequency(rules), named, n, invalid, times[n/2].Seconds(), times[n-1].Seconds())
-}
-
-// byFrequency lists the rules with their counts, the most frequent first.
-func byFrequency(counts map[string]int) string {
-	rules := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
-		return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b))
-	})
-	for i, rule := range rules {
-		rules[i] = fmt.Sprintf("%s (%d)", rule, counts[rule])
-	}
-	return cmp.Or(strings.Join(rules, ", "), "none")
+	return fmt.Sprintf("| %s | %s | %d of %d | %d | %d | %.0f | %.0f |\n",
+		r.bug, rule, invalid, n, named, namedFirst, times[n/2].Seconds(), times[n-1].Seconds())
 }

@@ -5,14 +5,15 @@ import (
 	"time"
 )
 
-func TestLineCountsOnlyFindingsInTime(t *testing.T) {
-	r := row{bug: "b"}
+func TestLineCountsOnlyTheRightRuleInTime(t *testing.T) {
+	const right, other = `{"rule": "log-matching"}`, `{"rule": "commit-by-majority"}`
+	r := row{bug: "no-consistency-check"}
 	for seconds, result := range map[time.Duration]string{
-		10: `{"verdict": "invalid", "raft": {"findings": [{"rule": "y"}, {"rule": "z"}]}}`,
-		20: `{"verdict": "invalid", "raft": {"findings": [{"rule": "x"}]}}`,
-		30: `{"verdict": "invalid"}`,
-		40: `{"verdict": "valid", "raft": {}}`,
-		61: `{"verdict": "invalid", "raft": {"findings": [{"rule": "y"}]}}`,
+		10: `{"verdict": "invalid", "raft": {"findings": [` + other + `,` + right + `]}}`,
+		20: `{"verdict": "invalid", "raft": {"findings": [` + other + `]}}`,
+		30: `{"verdict": "invalid", "raft": {"findings": [` + right + `]}}`,
+		40: `{"verdict": "valid"}`,
+		61: `{"verdict": "invalid", "raft": {"findings": [` + right + `]}}`,
 	} {
 		run, err := parseResult([]byte(result), seconds*time.Second)
 		if err != nil {
@@ -20,7 +21,8 @@ func TestLineCountsOnlyFindingsInTime(t *testing.T) {
 		}
 		r.runs = append(r.runs, run)
 	}
-	if got, want := r.line(), "| b | y (2), x (1) | 2 of 5 | 4 | 30 | 61 |\n"; got != want {
+	want := "| no-consistency-check | log-matching | 4 of 5 | 2 | 2 | 30 | 61 |\n"
+	if got := r.line(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
