@@ -11,7 +11,7 @@ VERSION ?= $(shell test -e .git && git describe --tags --always --dirty)
 STAMP   = -ldflags "-X maelraft/maelstrom/internal/version.stamp=$(VERSION)"
 
 .PHONY: player-lint player-test
-.PHONY: install release docs-check plots
+.PHONY: course install release docs-check plots
 .PHONY: help demo test test-plain test-raced race long build check lint lint-python compat compat-record apidiff tools short fuzz sim kills explore gallery bug grading maelstrom cluster etcd report-browser bench-check docs clean
 
 help: ## list the targets
@@ -134,6 +134,9 @@ bug: build ## BUG=name: build the program with a bug of scripts/gallery into bin
 GRADING ?=
 grading: build ## plant ten bugs in a tutorial-style Raft, ten seeds each, and print the rules that the bench names; GRADING="-node maelraft": in our node
 	$(GO) run ./scripts/grading -bench $(BIN) $(GRADING)
+
+course: build ## take the Raft course with our node and the Python Raft, which must pass, and with each bug of that Raft, which must fail its stage
+	$(GO) run ./scripts/course -bench $(BIN)
 
 bench-check: ## the bench's own toy nodes: twenty seeds for each faulty one, and a hundred for each correct one
 	$(GO) test ./maelstrom/workbench -run 'TestToys|TestFaultsOnToys|TestEcho|TestScript' -toy-seeds 20 -timeout 30m

@@ -90,6 +90,8 @@ func TestExitCodes(t *testing.T) {
 		{[]string{"help", "broadcast"}, 0, ""},
 		{[]string{"help", "brodcast"}, 254, "maelraft: help brodcast: unknown topic (did you mean broadcast?); the topics are "},
 		{[]string{"help", "3B"}, 0, ""},
+		{[]string{"learn"}, 0, ""},
+		{[]string{"learn", "figure8"}, 254, "maelraft: learn figure8: unknown lesson (did you mean figure-8?)"},
 		{[]string{"--challenge", "3b"}, 254, "maelraft: unknown flag --challenge: it is an option of maelraft test"},
 		{[]string{"test", "--time-limit", "-1"}, 254, "maelraft: test: --time-limit must be more than 0"},
 		{[]string{"test", "--time-limit", "5s"}, 254, "maelraft: --time-limit: it must be a number without a unit, such as 20 or 0.5, not \"5s\""},

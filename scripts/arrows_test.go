@@ -109,6 +109,7 @@ scripts:
 scripts/campaign:
 scripts/compat:
 scripts/compat/record: scripts/compat
+scripts/course:
 scripts/docs:
 scripts/figures:
 scripts/gallery:

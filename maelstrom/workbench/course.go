@@ -65,27 +65,43 @@ func (o Options) postponedRules() []string {
 	return o.task.postponed
 }
 
-// runCourse runs stages of the Raft course, and prints the result of each when it ends. A stage
-// that is not passed does not stop the others.
-func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, stdout io.Writer) ([]stageGrade, error) {
+func (x challengeRunner) validateCourse(stages []course.Stage) error {
 	if err := x.refuse("the Raft course", "--scenario", "--nemesis", "--final-reads"); err != nil {
-		return nil, err
+		return err
 	}
 	for _, s := range stages {
 		for _, o := range x.stageTests(s) {
 			if err := o.Validate(); err != nil {
-				return nil, &OptionError{Option: "--challenge " + s.Name, Why: err.Error()}
+				return &OptionError{Option: "--challenge " + s.Name, Why: err.Error()}
 			}
 		}
+	}
+	return nil
+}
+
+// runCourse runs stages of the Raft course, and prints the result of each when it ends. A stage
+// that is not passed does not stop the others, unless they cannot be passed either.
+func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, stdout io.Writer) ([]stageGrade, error) {
+	if err := x.validateCourse(stages); err != nil {
+		return nil, err
 	}
 	cards := stdout
 	if x.opts.Quiet {
 		cards = io.Discard
 	}
 	var all []stageGrade
+	blockedBy := ""
 	for _, s := range stages {
 		_, _ = fmt.Fprintf(cards, "Stage %d of %d, %s: %s ...\n", s.Number(), len(course.Stages), s.Name, s.About)
-		g := x.runStage(ctx, s)
+		var g stageGrade
+		if blockedBy == "" {
+			grade, results, err := x.runStage(ctx, s)
+			if g = gradeOfStage(s, grade, results, err); grade.Blocks() {
+				blockedBy = s.Name
+			}
+		} else {
+			g = gradeOfStage(s, course.Blocked(blockedBy), nil, nil)
+		}
 		if ctx.Err() != nil {
 			return all, context.Cause(ctx)
 		}
@@ -100,7 +116,7 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 
 // runStage runs the tests of a stage until one fails, and grades them. It prints nothing, because
 // the verdict of a test is not the grade: a valid test may lack evidence.
-func (x challengeRunner) runStage(ctx context.Context, s course.Stage) stageGrade {
+func (x challengeRunner) runStage(ctx context.Context, s course.Stage) (course.Grade, []Result, error) {
 	var grade course.Grade
 	tests := x.stageTests(s)
 	r, err := x.run(ctx, tests[0], io.Discard)
@@ -111,6 +127,11 @@ func (x challengeRunner) runStage(ctx context.Context, s course.Stage) stageGrad
 		grade.AddLoad(s, r.Result, err)
 		results = append(results, r)
 	}
+	return grade, results, err
+}
+
+// gradeOfStage returns a grade as --json has it. err is why the last test has no verdict.
+func gradeOfStage(s course.Stage, grade course.Grade, results []Result, err error) stageGrade {
 	verdict := checker.Invalid
 	if grade.Passed() {
 		verdict = checker.Valid
@@ -188,9 +209,7 @@ func writeCourse(b *strings.Builder, stages []course.Stage) {
 		fmt.Fprintf(b, "%s\nTo pass\n\n", course.Page(name))
 		labelled(b, "reach", "the scenarios "+strings.Join(s.Scenarios, ", "))
 		labelled(b, "keep", "the rules "+strings.Join(s.Rules, ", "))
-		if s.Number() > 1 {
-			labelled(b, "", "and the rules of all earlier stages")
-		}
+		labelled(b, "", "and every other rule of Raft that does not belong to a later stage")
 		if s.Clients {
 			labelled(b, "serve", "the reads and writes of the scenarios, linearizably")
 		}

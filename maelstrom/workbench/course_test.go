@@ -139,6 +139,18 @@ func TestCourseFailsProxyToService(t *testing.T) {
 	}
 }
 
+func TestCourseSkipsStagesThatCannotBePassed(t *testing.T) {
+	tests := 0
+	x := challengeRunner{DefaultOptions(), nil, func(context.Context, Options, io.Writer) (Result, error) {
+		tests++
+		return Result{}, nil // no message of Raft
+	}}
+	stages, err := x.grade(t.Context(), course.Name, io.Discard)
+	if err != nil || tests != 1 || len(stages) != len(course.Stages) || countPassed(stages) != 0 {
+		t.Errorf("%d tests: %+v, %v", tests, stages, err)
+	}
+}
+
 func TestCourseRefusesOtherFaults(t *testing.T) {
 	x := challengeRunner{opts: DefaultOptions(), given: []string{"--nemesis"}}
 	if _, err := x.grade(t.Context(), course.Name, io.Discard); !errors.As(err, new(*OptionError)) {

@@ -23,11 +23,24 @@ type Check struct {
 	Passed bool
 	Found  string
 	hint   string
+	// basic marks a failure that all later stages would repeat, each after a long wait.
+	basic bool
 }
 
 // Passed reports whether all requirements are met.
 func (g Grade) Passed() bool {
 	return !slices.ContainsFunc(g.Checks, func(c Check) bool { return !c.Passed })
+}
+
+// Blocks reports that the nodes lack what all later stages need: they send no message of Raft, or
+// they serve no request at all.
+func (g Grade) Blocks() bool {
+	return slices.ContainsFunc(g.Checks, func(c Check) bool { return c.basic })
+}
+
+// Blocked returns the grade of a stage that is not run, because the grade of an earlier one Blocks.
+func Blocked(by string) Grade {
+	return Grade{Checks: []Check{{Name: "stage", Found: "not run", hint: "Pass " + by + " first."}}}
 }
 
 // Hints says what to do about the first failed check, and about broken rules of later stages.
@@ -78,7 +91,8 @@ func (g *Grade) add(s Stage, r report.Result, err error, checks func(report.Resu
 
 func (s Stage) scenarioChecks(r report.Result) (checks []Check) {
 	if r.Raft.Messages == 0 {
-		return []Check{{Name: "messages", Found: "the bench saw no message of Raft", hint: hintNoMessages}}
+		const found = "the bench saw no message of Raft"
+		return []Check{{Name: "messages", Found: found, hint: hintNoMessages, basic: true}}
 	}
 	if s.Clients {
 		checks = append(checks, s.clientCheck("clients", r, "write", "read"))
@@ -167,8 +181,9 @@ func (s Stage) clientCheck(name string, r report.Result, types ...string) Check 
 	}
 	for _, kind := range types {
 		if r.Figures.ByFunction[kind].OK == 0 {
-			found := fmt.Sprintf("no %s succeeded, of %d requests in all", kind, r.Figures.Operations.Total)
-			return Check{Name: name, Found: found, hint: hintUnserved}
+			found := fmt.Sprintf("no %s succeeded; the nodes served %d of %d requests",
+				kind, r.Figures.Operations.Served, r.Figures.Operations.Total)
+			return Check{Name: name, Found: found, hint: hintUnserved, basic: r.Figures.Operations.Served == 0}
 		}
 	}
 	found := fmt.Sprintf("%d requests served, linearizably", r.Figures.Operations.Served)
