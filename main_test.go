@@ -17,6 +17,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -24,6 +25,7 @@ import (
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
 	"maelraft/scripts/compat"
+	"maelraft/scripts/short"
 )
 
 // beMain makes this test program behave as the command.
@@ -132,6 +134,32 @@ func TestNodeWithoutArguments(t *testing.T) {
 		!strings.Contains(lines[1], "will not survive a restart") {
 		t.Errorf("stderr: %s", stderr)
 	}
+}
+
+// Each lesson's scenario takes, on our node, all the steps that its captions describe.
+func TestLessons(t *testing.T) {
+	if short.Step > 1 {
+		t.Skip("the lessons run in real time, for ten seconds")
+	}
+	t.Parallel()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var lessons sync.WaitGroup // they mostly wait, so all run at once
+	for _, name := range []string{"election", "split-vote", "leader-cut-off", "log-repair", "figure-8", "stale-read"} {
+		cmd := exec.Command(self, "learn", name, "--store", t.TempDir())
+		var stderr strings.Builder
+		cmd.Env, cmd.Stderr = append(os.Environ(), beMain+"=1"), &stderr
+		lessons.Go(func() {
+			path, err := cmd.Output()
+			page, _ := os.ReadFile(strings.TrimSpace(string(path)))
+			if err != nil || !strings.Contains(string(page), "raft/core/") {
+				t.Errorf("%s: %v, and %q has no captions; stderr: %s", name, err, path, &stderr)
+			}
+		})
+	}
+	lessons.Wait()
 }
 
 // run runs the command, and returns its exit code and its stderr.

@@ -180,7 +180,9 @@ func (s Stage) clientCheck(name string, r report.Result, types ...string) Check 
 		return Check{Name: name, Found: "the replies are not linearizable", hint: historyHints[s.Name]}
 	}
 	for _, kind := range types {
-		if r.Figures.ByFunction[kind].OK == 0 {
+		counts := r.Figures.ByFunction[kind]
+		readMissingKey := kind == "read" && counts.Served > 0
+		if counts.OK == 0 && !readMissingKey {
 			found := fmt.Sprintf("no %s succeeded; the nodes served %d of %d requests",
 				kind, r.Figures.Operations.Served, r.Figures.Operations.Total)
 			return Check{Name: name, Found: found, hint: hintUnserved, basic: r.Figures.Operations.Served == 0}

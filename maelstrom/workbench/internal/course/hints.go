@@ -22,9 +22,11 @@ const (
 	hintTolerated = "The bench is stricter here than Maelstrom. Change the node, or add " +
 		"--maelstrom-quirks if you follow a tutorial that relies on this."
 	hintProtocol = "Print one JSON message per line on stdout, and everything else on stderr. " +
-		"Answer each request once, with an error if need be. 'maelraft help lin-kv' has examples."
-	hintNoMessages = "Does the election timer start after init? Compare the type and the fields " +
-		"of your messages with those in 'maelraft help raft-election'."
+		"Finish handling init before you send anything else, and answer each request once. " +
+		"'maelraft help lin-kv' has examples."
+	hintNoMessages = "The nodes must run Raft themselves: Maelstrom's storage services, such as " +
+		"lin-kv, are off. If they do, check that the election timer starts after init, and compare " +
+		"your messages with those in 'maelraft help raft-election'."
 	hintUnchecked = "The bench passes a rule only if it can check it. Send the messages and " +
 		"fields that the page of this stage shows, with a msg_id in each request."
 	hintIncomplete = "The bench must see all messages. Send fewer or smaller ones, for example " +

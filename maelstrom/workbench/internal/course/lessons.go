@@ -149,7 +149,7 @@ var logRepairLesson = Lesson{
 		},
 		{
 			"mismatch",
-			"This is the consistency check. Watch prevLogIndex fall in the leader's next request.",
+			"This is the consistency check. Watch prevLogIndex fall in the leader's next requests.",
 			"raft/core/replication.go: handleAppendRequest",
 		},
 		{
