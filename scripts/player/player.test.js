@@ -96,6 +96,7 @@ test('works by keyboard', async (t) => {
   assert.match(await textOf(page, 'messages'), /^RequestVote n0 → n1/);
   await press(page, 'Shift+ArrowRight');
   assert.match(await textOf(page, 'mark'), /election, step 1 of 1[^]*n0 wins/);
+  assert.match(await textOf(page, 'situation'), /Scenario election controls the network/);
   await press(page, 'Shift+ArrowRight', 'Shift+ArrowRight', 'Shift+ArrowLeft');
   assert.match(await textOf(page, 'mark'), /Fault: one/);
   await press(page, 'Home', 'PageDown', ...Array(6).fill('ArrowUp'));

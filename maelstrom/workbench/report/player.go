@@ -28,14 +28,22 @@ type playerData struct {
 	Strings []string `json:"strings"`
 	Chunks  [][]byte `json:"chunks"`
 	// Bodies maps a message's id to its body, as a JSON string.
-	Bodies map[int]json.RawMessage `json:"bodies"`
-	Phases []playerPhase           `json:"phases"`
-	Marks  []mark                  `json:"marks"`
+	Bodies    map[int]json.RawMessage `json:"bodies"`
+	Phases    []playerPhase           `json:"phases"`
+	Scenarios []playerScenario        `json:"scenarios"`
+	Marks     []mark                  `json:"marks"`
 	// Opening is the index of the mark at which the player opens, or -1.
 	Opening int     `json:"opening"`
 	Lesson  bool    `json:"lesson"`
 	From    float64 `json:"from"`
 	To      float64 `json:"to"`
+}
+
+// playerScenario is the period in which a scenario controlled the network.
+type playerScenario struct {
+	Name string  `json:"name"`
+	From float64 `json:"from"`
+	To   float64 `json:"to"`
 }
 
 // playerBuilder collects the player's data from one pass over the journal.
@@ -105,6 +113,11 @@ func (b *playerBuilder) finish(s Story, windows []windowData) (playerData, strin
 		to = max(to, s.End)
 	}
 	d.From, d.To, d.Phases = millis(from), millis(to), playerPhases(s, from, to)
+	d.Scenarios = []playerScenario{}
+	for _, scenario := range s.Result.Scenarios {
+		d.Scenarios = append(d.Scenarios,
+			playerScenario{scenario.Name, millis(scenario.From), millis(scenario.To)})
+	}
 	return *d, playerNote(s, r)
 }
 

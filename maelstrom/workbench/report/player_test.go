@@ -87,7 +87,7 @@ func raftStory() Story {
 		Proof: []string{"n0 sends entries", "n2 sends entries"},
 	}}}
 	s.Result.Scenarios = []Scenario{
-		{Name: "election", Reached: true, Steps: []ScenarioStep{{At: 200 * ms, Text: "n0 wins."}}},
+		{Name: "election", To: 250 * ms, Steps: []ScenarioStep{{At: 200 * ms, Text: "n0 wins."}}},
 	}
 	return s
 }

@@ -27,7 +27,7 @@ const UNDELIVERED_SHARE = 0.42;
 function layOutRing(nodes, width, height) {
   const small = nodes.length <= SMALL_CLUSTER;
   const radius = small
-    ? Math.min(height / (nodes.length > 5 ? 10 : 8.6), 68)
+    ? Math.min(height / (nodes.length > 5 ? 10 : 9.2), 68)
     : Math.min((width + height) * 0.5 / nodes.length, 32);
   const centre = { x: width / 2, y: height / 2 };
   const ry = centre.y - radius - (small ? 7 : 22);
@@ -40,7 +40,9 @@ function layOutRing(nodes, width, height) {
     // The correction spaces many nodes evenly along the ellipse.
     const even = small ? angle : angle - Math.sin(2 * angle) * (rx - ry) / (rx + ry) / 2;
     const down = (1 - Math.cos(even)) / (1 + lowest);
-    return [id, { x: centre.x + rx * Math.sin(even), y: centre.y - ry + 2 * ry * down }];
+    // Few nodes are pushed outwards, which leaves more room for the messages between them.
+    const across = Math.sign(Math.sin(even)) * Math.abs(Math.sin(even)) ** (small ? 0.6 : 1);
+    return [id, { x: centre.x + rx * across, y: centre.y - ry + 2 * ry * down }];
   }));
   return { centre, radius, small, places };
 }
@@ -219,7 +221,7 @@ function drawMessage(root, ring, { time, afterglow, selected }, message, labelle
   const group = addSVG(root, 'g', {
     class: `flight ${family}${message.fields.rpc?.endsWith('reply') ? ' reply' : ''}`,
     'data-message': message.id,
-    opacity: ended && !isSelected ? 1 - 0.8 * (time - message.end) / afterglow : 1,
+    opacity: ended && !isSelected ? 1 - 0.55 * (time - message.end) / afterglow : 1,
   });
   if (isSelected) {
     addLine(group, a, b, 'route');

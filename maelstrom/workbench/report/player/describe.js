@@ -115,11 +115,15 @@ export function describeOperation({ text, end, outcome }, time) {
 }
 
 /**
- * Names the leaders and the active faults.
+ * Names the leaders, the running scenario and the active faults.
  * @param {Playback} playback
  */
 export function describeSituation({ run, histories, time, phase }) {
-  const faults = phase.text ? `Fault: ${phase.text}` : 'No fault';
+  const scenario = run.scenarios.find(({ from, to }) => from <= time && time < to);
+  const faults = [
+    scenario ? `Scenario ${scenario.name} controls the network` : '',
+    phase.text ? `Fault: ${phase.text}` : '',
+  ].filter(Boolean).join(' · ') || 'No fault';
   if (!run.isRaft) return faults;
   const leaders = [...histories.values()].flatMap((node) => {
     const { role, term } = node.stateAt(time);

@@ -78,6 +78,7 @@
  * @property {string[]} chunks
  * @property {Record<string, string>} bodies
  * @property {Phase[]} phases
+ * @property {{name: string, from: number, to: number}[]} scenarios
  * @property {Mark[]} marks
  * @property {number} opening the index of the mark at which the player opens, or -1
  * @property {boolean} lesson
@@ -243,8 +244,12 @@ export function readRecording(data, { nodes, points, windows }) {
     text: points.text[i],
     outcome: OUTCOMES[points.end[i]],
   }));
+  // The wait for the nodes to start is of no interest, unless something happens during it.
+  const firstExchange = messages.find(({ from, to }) => nodes.includes(from) && nodes.includes(to));
+  const start = Math.min(0, firstExchange?.sent ?? 0, data.marks[0]?.at ?? 0);
   return {
     ...data,
+    from: Math.max(data.from, start),
     nodes,
     all,
     messages,

@@ -84,6 +84,7 @@ function drawBackground(root, playback) {
     class: name,
   });
   band(run.from, run.to, 'track');
+  for (const { from, to } of run.scenarios) band(from, to, 'faulty');
   run.phases.forEach((phase, i) => {
     if (phase.text) band(phase.at, run.phases[i + 1]?.at ?? run.to, 'faulty');
   });
