@@ -27,10 +27,10 @@ demo: ## five nodes for 20 s, whose leader is cut off twice; a verdict, and a re
 ALONE := ./kv ./kv/counter ./kv/logs ./kv/set ./kv/txn ./scripts/... \
 	./raft ./raft/core ./raft/explore ./raft/session ./raft/sim ./raft/wire \
 	./maelstrom/internal/jsonl ./maelstrom/internal/plain \
-	$(addprefix ./maelstrom/workbench/,checker/counters checker/isolation checker/logs checker/sets figures history internal/course internal/raftcheck internal/raftmsg network/services protocol report workload/...)
+	$(addprefix ./maelstrom/workbench/,checker/counters checker/isolation checker/logs checker/sets figures history internal/course internal/raftcheck internal/raftmsg network/services protocol workload/...)
 
 # Packages whose tests run whole clusters, or go through megabytes of data.
-HEAVY := . ./maelstrom ./maelstrom/transport ./maelstrom/workbench ./raft/wal ./maelstrom/workbench/checker/registers
+HEAVY := . ./maelstrom ./maelstrom/transport ./maelstrom/workbench ./raft/wal ./maelstrom/workbench/checker/registers ./maelstrom/workbench/report
 
 # The two halves run side by side, because many tests mostly wait. With -cpu 1 a package needs a
 # fifth less CPU time. Make lint vets.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"time"
 
@@ -50,33 +51,58 @@ func readJournal(r io.Reader, handle func(journalLine)) (string, error) {
 	}
 }
 
-// parseJournalLine returns a message, or the note if the line is one. It is several times faster
-// than encoding/json, because it does not scan the body, which is the last member of a line.
+// parseJournalLine returns a message, or the note if the line is one. It relies on the layout that
+// network.Journal writes: no spaces, and the body last. That makes it many times faster than
+// encoding/json, which would also scan the body.
 func parseJournalLine(text string) (l journalLine, note string) {
-	// Quotes inside a string are escaped, so the separator cannot occur in the message's type.
-	head, body, _ := strings.Cut(text, `,"body":`)
-	l.body = strings.TrimSuffix(strings.TrimSpace(body), "}")
-	for name, value := range gjson.Parse(head).ForEach {
-		switch name.Str {
-		case "id":
-			l.id = int(value.Int())
-		case "src":
-			l.src = value.Str
-		case "dest":
-			l.dest = value.Str
-		case "type":
-			l.kind = value.Str
-		case "sent_ns":
-			l.sent = time.Duration(value.Int())
-		case "received_ns":
-			l.end, l.fate = time.Duration(value.Int()), int(network.FateReceived)
-		case "dropped_ns":
-			l.end, l.fate = time.Duration(value.Int()), int(network.FateDropped)
-		case "lost_ns":
-			l.end, l.fate = time.Duration(value.Int()), int(network.FateLost)
-		case "note":
-			note = value.Str
-		}
+	if strings.HasPrefix(text, `{"note":`) {
+		return l, gjson.Get(text, "note").Str
 	}
-	return l, note
+	for rest := strings.TrimPrefix(text, `{"`); rest != ""; {
+		var name, value string
+		name, rest, _ = strings.Cut(rest, `":`)
+		if name == "body" {
+			l.body = strings.TrimSuffix(strings.TrimSpace(rest), "}")
+			break
+		}
+		value, rest = cutValue(rest)
+		l.set(name, value)
+	}
+	return l, ""
+}
+
+// cutValue returns the string or number at the start of a text, and what follows the opening quote
+// of the next member's name.
+func cutValue(text string) (value, rest string) {
+	if strings.HasPrefix(text, `"`) {
+		parsed := gjson.Parse(text)
+		return parsed.Str, strings.TrimPrefix(text[len(parsed.Raw):], `,"`)
+	}
+	value, rest, _ = strings.Cut(text, `,"`)
+	return value, rest
+}
+
+func (l *journalLine) set(name, value string) {
+	number := func() time.Duration {
+		n, _ := strconv.ParseInt(value, 10, 64) // the journal writes only integers
+		return time.Duration(n)
+	}
+	switch name {
+	case "id":
+		l.id = int(number())
+	case "src":
+		l.src = value
+	case "dest":
+		l.dest = value
+	case "type":
+		l.kind = value
+	case "sent_ns":
+		l.sent = number()
+	case "received_ns":
+		l.end, l.fate = number(), int(network.FateReceived)
+	case "dropped_ns":
+		l.end, l.fate = number(), int(network.FateDropped)
+	case "lost_ns":
+		l.end, l.fate = number(), int(network.FateLost)
+	}
 }

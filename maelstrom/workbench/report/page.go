@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"embed"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"html/template"
@@ -115,6 +116,14 @@ type chartData struct {
 	Cases     []caseData           `json:"cases"`
 	Course    *courseData          `json:"course"`
 	Player    playerData           `json:"player"`
+}
+
+// JSON returns the data for a script element. The encoder escapes <, > and &, so the text cannot
+// end the element, and the template need not scan and copy megabytes again.
+func (d chartData) JSON() (template.JS, error) {
+	var text strings.Builder
+	err := json.NewEncoder(&text).Encode(d)
+	return template.JS(text.String()), err
 }
 
 // tile is one headline statistic.

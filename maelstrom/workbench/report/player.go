@@ -19,6 +19,8 @@ const (
 	// windows. The messages closest to the opening time get them.
 	maxBodyBytes = 1_000_000
 	maxBodies    = 5000
+	// batchBytes is how many bytes of bodies are decoded at a time.
+	batchBytes = 128 << 10
 )
 
 // playerData is the input of the player's script, player/recording.js. The script also uses
@@ -50,9 +52,11 @@ type playerScenario struct {
 type playerBuilder struct {
 	data      playerData
 	recording *recording
-	nearby    *window      // the messages whose bodies are embedded if there is room
-	proofs    map[int]bool // the ids of the messages that prove a finding
-	size      int          // what the messages and bodies add to the page, in bytes
+	batch     []journalLine // messages that the recording has not got yet
+	batchSize int           // of their bodies, in bytes
+	nearby    *window       // the messages whose bodies are embedded if there is room
+	proofs    map[int]bool  // the ids of the messages that prove a finding
+	size      int           // what the messages and bodies add to the page, in bytes
 }
 
 func newPlayerBuilder(s Story) *playerBuilder {
@@ -74,7 +78,10 @@ func newPlayerBuilder(s Story) *playerBuilder {
 }
 
 func (b *playerBuilder) add(l journalLine) {
-	b.recording.add(l)
+	b.batch, b.batchSize = append(b.batch, l), b.batchSize+len(l.body)
+	if b.batchSize >= batchBytes {
+		b.flush()
+	}
 	switch {
 	case l.isStatus():
 	case b.proofs[l.id]:
@@ -82,6 +89,11 @@ func (b *playerBuilder) add(l journalLine) {
 	default:
 		b.nearby.add(l)
 	}
+}
+
+func (b *playerBuilder) flush() {
+	b.recording.addAll(b.batch)
+	b.batch, b.batchSize = b.batch[:0], 0
 }
 
 func (b *playerBuilder) addBody(id int, body string) {
@@ -92,6 +104,7 @@ func (b *playerBuilder) addBody(id int, body string) {
 // finish returns the data, and a note if messages or operations are missing from it. Bodies that
 // the windows embed are not repeated.
 func (b *playerBuilder) finish(s Story, windows []windowData) (playerData, string) {
+	b.flush()
 	d, r := &b.data, b.recording
 	d.Strings, d.Chunks = r.strings, r.encodedChunks()
 	b.size += r.size * 4 / 3 // base64

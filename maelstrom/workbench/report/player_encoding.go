@@ -2,8 +2,10 @@ package report
 
 import (
 	"encoding/binary"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/tidwall/gjson"
@@ -54,6 +56,7 @@ type recording struct {
 	dropped  int                   // messages before the first chunk
 	skipped  int                   // messages after the last chunk
 	commands map[[2]int64][]uint64 // the distinct commands seen at each index and term
+	decoded  []raftmsg.Message     // the messages that are being added
 	buffer   []byte                // the message that is being encoded
 }
 
@@ -84,8 +87,32 @@ func newRecording(nodes []string, opening time.Duration, limit int) *recording {
 	return r
 }
 
-// add appends a message. Of the bench's status polls, it keeps only replies that have a role.
-func (r *recording) add(l journalLine) {
+// addAll appends messages. It decodes them in parallel, because that is half of a page's work.
+func (r *recording) addAll(lines []journalLine) {
+	r.decoded = append(r.decoded[:0], make([]raftmsg.Message, len(lines))...)
+	if r.skipped == 0 {
+		var workers sync.WaitGroup
+		n := runtime.GOMAXPROCS(0)
+		for worker := range n {
+			workers.Go(func() {
+				for i := worker * len(lines) / n; i < (worker+1)*len(lines)/n; i++ {
+					l := &lines[i]
+					if slices.Contains(r.nodes, l.src) && slices.Contains(r.nodes, l.dest) {
+						r.decoded[i], _ = raftmsg.Decode(l.src, l.dest, []byte(l.body))
+					}
+				}
+			})
+		}
+		workers.Wait()
+	}
+	for i, l := range lines {
+		r.add(l, &r.decoded[i])
+	}
+}
+
+// add appends a message; m is zero unless it is a Raft message. Of the bench's status polls, add
+// keeps only replies that have a role.
+func (r *recording) add(l journalLine, m *raftmsg.Message) {
 	if l.isStatus() && !gjson.Get(l.body, "role").Exists() {
 		return
 	}
@@ -94,11 +121,8 @@ func (r *recording) add(l journalLine) {
 		r.skipped++
 		return
 	}
-	var m raftmsg.Message
-	if slices.Contains(r.nodes, l.src) && slices.Contains(r.nodes, l.dest) {
-		if decoded, ok := raftmsg.Decode(l.src, l.dest, []byte(l.body)); ok {
-			m, l.kind = decoded, decoded.Type
-		}
+	if m.Kind != 0 {
+		l.kind = m.Type // inside any wrapper
 	}
 	id, sent := int64(l.id), l.sent.Microseconds()
 	r.buffer = binary.AppendVarint(binary.AppendVarint(r.buffer[:0], id-c.id), sent-c.sent)
@@ -107,7 +131,7 @@ func (r *recording) add(l journalLine) {
 	if l.isStatus() {
 		r.putStatus(l.body)
 	} else if m.Kind != 0 {
-		r.putRaft(l, &m)
+		r.putRaft(l, m)
 	}
 	r.put(0)
 	c.bytes, c.id, c.sent, c.to = append(c.bytes, r.buffer...), id, sent, max(c.to, l.end)

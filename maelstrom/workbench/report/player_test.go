@@ -14,6 +14,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/scripts/short"
@@ -216,7 +217,8 @@ func TestRecordingKeepsTheOpening(t *testing.T) {
 	for _, opening := range []time.Duration{0, 20 * time.Second, (n - 1) * ms} {
 		r := newRecording(nil, opening, limit)
 		for i := range n {
-			r.add(journalLine{id: i, sent: time.Duration(i) * ms, end: time.Duration(i) * ms})
+			r.add(journalLine{id: i, sent: time.Duration(i) * ms, end: time.Duration(i) * ms},
+				&raftmsg.Message{})
 		}
 		from, to := r.span()
 		if from > opening || to < min(opening+afterOpening, (n-1)*ms) || r.size > limit {
@@ -296,7 +298,7 @@ func FuzzJournalLine(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, line, kind, value string) {
 		l, _ := parseJournalLine(line)
-		newRecording(protocol.Names(3), 0, maxRecordingBytes).add(l)
+		newRecording(protocol.Names(3), 0, maxRecordingBytes).addAll([]journalLine{l})
 
 		j := &journal{}
 		quoted, _ := json.Marshal(value) // a string always marshals
