@@ -121,14 +121,15 @@ export function describeOperation({ text, end, outcome }, time) {
 export function describeSituation({ run, histories, time, phase }) {
   const scenario = run.scenarios.find(({ from, to }) => from <= time && time < to);
   const faults = [
-    scenario ? `Scenario ${scenario.name} controls the network` : '',
+    scenario && !run.lesson ? `Scenario ${scenario.name} controls the network` : '',
     phase.text ? `Fault: ${phase.text}` : '',
-  ].filter(Boolean).join(' · ') || 'No fault';
-  if (!run.isRaft) return faults;
+  ].filter(Boolean);
+  if (!scenario && !phase.text) faults.push('No fault');
+  if (!run.isRaft) return faults.join(' · ');
   const leaders = [...histories.values()].flatMap((node) => {
     const { role, term } = node.stateAt(time);
     const leads = role === 'leader' && !phase.down?.includes(node.id);
     return leads ? [`${node.id} leads term ${term}`] : [];
   });
-  return `${leaders.join(', ') || 'No leader'} · ${faults}`;
+  return [leaders.join(', ') || 'No leader', ...faults].join(' · ');
 }
