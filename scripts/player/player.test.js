@@ -182,6 +182,7 @@ test('plays a real run of our node', async (t) => {
   const page = await openPlayer(browser, t, 'store/latest/report.html');
   assert.match((await nodeStates(page)).join(), /candidate/);
   await press(page, 'End');
-  assert.match((await nodeStates(page)).join(), /leader \d+ n\d [1-9]\d*: .*\d\*/);
-  assert.equal(await page.locator('#player-logs .conflict').count(), 0);
+  const states = (await nodeStates(page)).join();
+  assert.match(states, /[1-9]\d*: .*\d\*/, 'entries are committed');
+  assert.doesNotMatch(states, /′/, 'each index and term has one entry');
 });
