@@ -96,6 +96,9 @@ type scenarioClient struct {
 }
 
 func (c scenarioClient) Write(node string, key, value int) bool {
+	c.mu.Lock()
+	c.profile.Workload.(*linkv.Workload).Use(key)
+	c.mu.Unlock()
 	pair := linkv.Pair{Key: key, Value: []byte(strconv.Itoa(value))}
 	return c.perform(node, &linkv.Write{Pair: pair}).Served()
 }

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -112,8 +113,10 @@ func (s *Script) wait(limit func() time.Duration, done func() bool) bool {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
-		if s.ctx.Err() != nil {
-			s.Stop("%v", context.Cause(s.ctx))
+		if errors.Is(context.Cause(s.ctx), errTimeLimit) {
+			s.Stop("%v", errTimeLimit)
+		} else if s.ctx.Err() != nil {
+			s.Stop("the test ended early")
 		}
 		if done() {
 			return true

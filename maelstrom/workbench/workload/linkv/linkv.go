@@ -121,7 +121,7 @@ func (w *Workload) Next(draws *rand.Rand) workload.Operation {
 // NextFor returns the next operation on a key: a read if reads is set, or else a write or, twice as
 // often, a CAS.
 func (w *Workload) NextFor(key int, reads bool, draws *rand.Rand) workload.Operation {
-	w.used = max(w.used, key+1)
+	w.Use(key)
 	switch {
 	case reads:
 		return &Read{Pair{Key: key}}
@@ -131,6 +131,9 @@ func (w *Workload) NextFor(key int, reads bool, draws *rand.Rand) workload.Opera
 		return &CAS{Pair{key, fmt.Appendf(nil, "[%d,%d]", draws.IntN(values), draws.IntN(values))}}
 	}
 }
+
+// Use records that a key is in use, so that Final reads it and all smaller keys.
+func (w *Workload) Use(key int) { w.used = max(w.used, key+1) }
 
 // Final reads every key that was used, if final reads are enabled.
 func (w *Workload) Final() (reads []workload.Operation) {

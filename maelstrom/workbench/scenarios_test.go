@@ -1,0 +1,149 @@
+package workbench
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"maelraft/maelstrom"
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/process"
+	"maelraft/maelstrom/workbench/report"
+	"maelraft/scripts/short"
+)
+
+var scenarioSeeds = flag.Uint64("scenario-seeds", 1, "how many seeds each test of scenarios runs")
+
+const (
+	electionScenarios = "election,split-vote,minority-election,stale-candidate,restart-after-vote"
+	plainTimeout      = 150 * time.Millisecond
+)
+
+func scenarioOptions(t *testing.T, list string, seed uint64) Options {
+	o := toyOptions(t, 0)
+	o.Scenario, o.DataFlag, o.Seed = list, "--data-dir", seed
+	o.useScenarioDefaults(nil)
+	return o
+}
+
+func runScenarios(t *testing.T, o Options, nodes process.Launcher) Result {
+	t.Helper()
+	r, _, err := runIn(t, "scenarios", o, func(b *bench) { b.launch = nodes })
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func forScenarioSeeds(t *testing.T, name string, test func(t *testing.T, seed uint64)) {
+	for seed := range *scenarioSeeds {
+		t.Run(fmt.Sprintf("%s/seed %d", name, seed+1), func(t *testing.T) { test(t, seed+1) })
+	}
+}
+
+func wantAllReached(t *testing.T, r Result) {
+	t.Helper()
+	for _, s := range r.Scenarios {
+		ordered := slices.IsSortedFunc(s.Steps, func(a, b report.ScenarioStep) int { return int(a.At - b.At) })
+		if !s.Reached || len(s.Steps) == 0 || !ordered {
+			t.Errorf("%s: %s; steps: %v", s.Name, s.Outcome(), s.Steps)
+		}
+	}
+	if r.Verdict != checker.Valid {
+		t.Errorf("a correct node is %s: %v", r.Verdict, r.Reasons)
+	}
+}
+
+func TestScenariosAreReachedWithAPlainRaft(t *testing.T) {
+	type setting struct {
+		nodes, latency int
+		timeout        time.Duration
+	}
+	settings := []setting{{6, 0, plainTimeout}}
+	if short.Step == 1 {
+		settings = append(settings,
+			setting{3, 0, plainTimeout}, setting{4, 0, plainTimeout}, setting{5, 10, plainTimeout},
+			setting{6, 0, 2 * time.Second})
+	}
+	for _, c := range settings {
+		forScenarioSeeds(t, fmt.Sprint(c), func(t *testing.T, seed uint64) {
+			o := scenarioOptions(t, "all", seed)
+			o.NodeCount, o.Latency = c.nodes, c.latency
+			o.TimeLimit *= float64(c.timeout / plainTimeout)
+			wantAllReached(t, runScenarios(t, o, launchPlainRaft("", c.timeout, seed)))
+		})
+	}
+}
+
+// Our node has pre-vote, sticky votes, check-quorum and relays.
+func TestScenariosAreReachedWithOwnNode(t *testing.T) {
+	if short.Step > 1 {
+		t.Skip("the nodes sync their files")
+	}
+	for _, nodes := range []int{3, 4, 5, 6} {
+		forScenarioSeeds(t, fmt.Sprint(nodes, " nodes"), func(t *testing.T, seed uint64) {
+			o := scenarioOptions(t, "all", seed)
+			o.NodeCount = nodes
+			own := launch(func(args []string, _ *gate, in io.Reader, out io.WriteCloser, errs io.Writer) int {
+				options := maelstrom.Options{Seed: seed, Thrifty: true, Copies: true, DataDir: args[1]}
+				if err := maelstrom.Serve(in, out, errs, options); err != nil {
+					return 1
+				}
+				return 0
+			})
+			wantAllReached(t, runScenarios(t, o, own))
+		})
+	}
+}
+
+func TestScenariosAreSkippedWithTheReason(t *testing.T) {
+	o := scenarioOptions(t, "election,stale-candidate,restart-after-vote", 1)
+	o.DataFlag, o.Rate, o.NodeCount = "", 0, 3
+	r := runScenarios(t, o, launchPlainRaft("", plainTimeout, 1))
+	for i, want := range []string{"reached", "skipped: it needs client", "skipped: it restarts nodes"} {
+		if got := r.Scenarios[i].Outcome(); !strings.HasPrefix(got, want) {
+			t.Errorf("%s: %q, want %q", r.Scenarios[i].Name, got, want)
+		}
+	}
+	if r.Verdict != checker.Valid || r.Figures.Operations.Total != 0 {
+		t.Errorf("%s with %d operations: %v", r.Verdict, r.Figures.Operations.Total, r.Reasons)
+	}
+}
+
+func TestScenariosWithoutRaftAreUnknown(t *testing.T) {
+	r := runScenarios(t, scenarioOptions(t, "election", 1), launchToy("none"))
+	if r.Verdict != checker.Unknown || !strings.Contains(r.Scenarios[0].Why, "no node sent a RequestVote") {
+		t.Errorf("%s: %+v", r.Verdict, r.Scenarios)
+	}
+}
+
+func TestScenariosEndAtTheTimeLimit(t *testing.T) {
+	o := scenarioOptions(t, electionScenarios, 1)
+	o.NodeCount, o.TimeLimit = 3, 1
+	r := runScenarios(t, o, launchPlainRaft("", plainTimeout, 1))
+	first, last := r.Scenarios[0], r.Scenarios[len(r.Scenarios)-1]
+	if !first.Reached || !strings.Contains(last.Why, "--time-limit") || r.Verdict != checker.Valid {
+		t.Errorf("%s: %+v", r.Verdict, r.Scenarios)
+	}
+}
+
+func TestScenarioOptionsAreValidated(t *testing.T) {
+	for want, change := range map[string]func(*Options){
+		`"figure-9" is unknown`:   func(o *Options) { o.Scenario = "election,figure-9" },
+		"election is named twice": func(o *Options) { o.Scenario = "election,election" },
+		"--workload lin-kv":       func(o *Options) { o.Workload = "echo" },
+		"--nemesis cannot":        func(o *Options) { o.Nemesis = "kill" },
+		"at least 3 nodes":        func(o *Options) { o.NodeCount = 2 },
+		"--cluster":               func(o *Options) { o.Bin, o.Cluster = "", []string{"a", "b", "c"} },
+	} {
+		o := scenarioOptions(t, "all", 1)
+		change(&o)
+		if err := o.validateScenario(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
