@@ -3,6 +3,7 @@ package scenario
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
@@ -96,33 +97,44 @@ func (s *Script) Elect(id string, voters ...string) (first *Message) {
 }
 
 // Nominate makes followers of the current leader candidates of the next term, and returns that term
-// and the rule that holds their RequestVotes. No other node has learned of the term, and none can
-// campaign until the cluster is healed.
+// and the rule that holds their RequestVotes. The other nodes have not learned of the term, are
+// ready to vote, and cannot campaign until the cluster is healed.
 func (s *Script) Nominate(candidates ...string) (term int64, requests *Rule) {
 	_, term = s.Leader()
 	term++
 	s.Drop(Campaign)
 	s.Drop(To(candidates...), Leading)
-	requests = s.Hold(From(candidates...), RequestVote)
-	s.Drop(From(candidates...), RequestVote, AfterTerm(term))
-	// A candidate that asks first needs voters that have lost the leader too. Without pre-vote they
-	// keep it, because they would otherwise use their votes for themselves.
-	asks := false
-	preVotes := Rules{
-		s.Drop(Leading, func(*Message) bool { return asks }),
-		s.Pass(From(candidates...), Not(To(candidates...)), PreVote, func(m *Message) bool {
-			asks = true
-			return s.Term(m.From) < term
-		}),
-	}
+	s.Drop(From(candidates...), Rejection, AfterTerm(term-1))
+	requests = s.Hold(From(candidates...), RequestVote, InTerm(term))
+	// A candidate with pre-vote needs voters that have lost the leader too. Other voters keep it,
+	// because they would otherwise use their votes for themselves.
+	var asks atomic.Bool
+	s.Drop(Leading, InTerm(term-1), func(*Message) bool { return asks.Load() })
+	defer s.Pass(From(candidates...), Not(To(candidates...)), PreVote, func(m *Message) bool {
+		asks.Store(true)
+		return s.Term(m.From) < term
+	}).Lift()
 	for _, id := range candidates {
 		for _, voter := range s.Others(id) {
 			s.Await(fmt.Sprintf("%s to campaign in term %d", id, term),
 				From(id), To(voter), RequestVote, InTerm(term))
 		}
 	}
-	preVotes.Lift()
+	if asks.Load() {
+		s.awaitLeaderless(s.Others(candidates...), candidates[0])
+	}
 	return term, requests
+}
+
+// awaitLeaderless waits until voters with pre-vote, who get no more heartbeats, no longer ignore a
+// candidate. It waits for two of their timeouts, because a node may adapt its timeout to the delay
+// of a held request, and then trust its old leader again.
+func (s *Script) awaitLeaderless(voters []string, candidate string) {
+	since := s.Mark()
+	for _, id := range voters {
+		first := s.Await(id+" to time out", After(since), From(id), To(candidate), PreVote)
+		s.Await(id+" to time out again", After(first.Seq), From(id), To(candidate), PreVote)
+	}
 }
 
 // Append gets a new entry into the logs of the leader and of exactly the given followers, whose logs

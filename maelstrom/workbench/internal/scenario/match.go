@@ -101,6 +101,11 @@ func Answers(request *Message) Match { return func(m *Message) bool { return m.R
 // Granted matches a reply that grants a vote or a pre-vote.
 func Granted(m *Message) bool { return m.Granted }
 
+// Rejection matches a failed AppendEntries reply, and Maelraft's reply to a message of an old term.
+func Rejection(m *Message) bool {
+	return m.Kind == raftmsg.AppendReply && !m.Success || m.Kind == raftmsg.StaleTerm
+}
+
 // HasEntries matches an AppendEntries that is more than a heartbeat.
 func HasEntries(m *Message) bool { return len(m.Entries) > 0 }
 

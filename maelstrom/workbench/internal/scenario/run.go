@@ -104,6 +104,12 @@ func (s *Script) awaitCluster() {
 	if !s.wait(func() time.Duration { return firstMessageLimit }, speaksRaft) {
 		s.Stop("no node sent a RequestVote or an AppendEntries within %v", firstMessageLimit)
 	}
+	if s.cfg.Client != nil { // so that the first read has a value to return
+		s.require("the first write to succeed", electionTimeouts, func() bool {
+			leader, _ := s.AwaitLeader()
+			return s.Write(leader).Served() || s.backOff()
+		})
+	}
 	s.Settle()
 }
 

@@ -27,6 +27,7 @@ func campaignWithShortLog(s *Script) {
 	// The write starts when the candidate times out, so that the client does not time out first.
 	since, end := s.Mark(), s.End(leader)
 	s.Drop(To(candidate), Leading)
+	s.Drop(From(candidate), Rejection) // it would reveal the new term
 	s.Hold(From(candidate), Campaign)
 	asks := s.Await(candidate+" to time out", After(since), From(candidate), Campaign)
 	entries := s.Hold(From(leader), To(voters...), Leading)
@@ -45,14 +46,14 @@ func campaignWithShortLog(s *Script) {
 
 	if PreVote(asks) { // such voters ignore candidates until they have lost the leader
 		s.Drop(From(leader), Leading)
-		s.AwaitEach("a pre-vote", voters, After(s.Mark()), PreVote)
+		s.awaitLeaderless(voters, candidate)
 	} else {
 		s.AwaitEach("an acknowledgement", voters, After(since), AppendReply, Covers(end+1))
 	}
 	for _, voter := range voters {
 		s.Deliver(s.Await("a request for "+voter, From(candidate), To(voter), RequestVote, InTerm(request.Term)))
 	}
-	s.AwaitEach("an answer", voters, After(since), To(candidate), VoteReply)
+	s.Await("an answer", After(since), From(voters...), To(candidate), VoteReply)
 	s.Step("short-log", "The requests arrive. The log of %s is shorter, so no node may vote for it.", candidate)
 	s.Watch(0.1, From(candidate), AppendEntries, InTerm(request.Term))
 }
