@@ -25,7 +25,7 @@ const (
 
 func scenarioOptions(t *testing.T, list string, seed uint64) Options {
 	o := toyOptions(t, 0)
-	o.Scenario, o.DataFlag, o.Seed = list, "--data-dir", seed
+	o.Scenario, o.DataFlag, o.Seed, o.Raft = list, "--data-dir", seed, true
 	o.useScenarioDefaults(nil)
 	return o
 }
@@ -96,6 +96,27 @@ func TestScenariosAreReachedWithOwnNode(t *testing.T) {
 				return 0
 			})
 			wantAllReached(t, runScenarios(t, o, own))
+		})
+	}
+}
+
+func TestScenariosExposeElectionBugs(t *testing.T) {
+	for _, c := range []struct{ bug, scenario, rule string }{
+		{"two-votes-per-term", "split-vote", "one-vote-per-term"},
+		{"vote-for-a-short-log", "stale-candidate", "election-restriction"},
+		{"longer-log-wins", "stale-candidate", "election-restriction"},
+		{"half-is-a-majority", "minority-election", "elected-by-majority"},
+		{"stale-terms-count", "minority-election", "elected-by-majority"},
+		{"vote-not-saved", "restart-after-vote", "one-vote-per-term"},
+	} {
+		forScenarioSeeds(t, c.bug, func(t *testing.T, seed uint64) {
+			o := scenarioOptions(t, c.scenario, seed)
+			o.NodeCount = 4
+			r := runScenarios(t, o, launchPlainRaft(c.bug, plainTimeout, seed))
+			named := slices.ContainsFunc(r.Raft.Findings, func(f report.RaftFinding) bool { return f.Rule == c.rule })
+			if !named || r.Verdict != checker.Invalid {
+				t.Errorf("%s, want %s: %+v", r.Verdict, c.rule, r.Raft.Findings)
+			}
 		})
 	}
 }

@@ -23,6 +23,24 @@ func (s *Script) Settle() {
 		})
 		return s.HighestTerm() == term
 	})
+	s.restoreTimeouts()
+}
+
+// calmReplies is how many prompt replies make a node forget a late one.
+const calmReplies = 60
+
+// restoreTimeouts waits until nodes that adapt their timeouts to the round trips, as Maelraft's do,
+// have forgotten the messages that came late. They would otherwise be slow in the next scenario.
+func (s *Script) restoreTimeouts() {
+	if !s.wasLate {
+		return
+	}
+	s.wasLate = false
+	replies := 0
+	s.Watch(electionTimeouts, After(s.Mark()), AppendReply, func(m *Message) bool {
+		replies++
+		return replies == calmReplies
+	})
 }
 
 // isReplicated reports whether all followers have acknowledged the leader's whole log.

@@ -21,6 +21,7 @@ type traffic struct {
 	*view
 	net     Network
 	changed chan struct{} // holds one token if something has happened
+	wasLate bool          // Deliver has delivered a message of Maelraft; only the script uses it
 
 	mu      sync.Mutex // the network holds its own lock when it takes this one
 	rules   []*Rule
@@ -137,6 +138,7 @@ func (r *Rule) Release(matches ...Match) []*Message {
 // Deliver releases messages that are held, and repeats those that are not. No rule applies.
 func (t *traffic) Deliver(messages ...*Message) {
 	for _, m := range messages {
+		t.wasLate = t.wasLate || m.Native
 		t.delivered(m)
 		t.net.Deliver(m.packet)
 	}
