@@ -75,6 +75,7 @@ type plainBody struct {
 func launchPlainRaft(bug string, timeout time.Duration, seed uint64) process.Launcher {
 	var disks sync.Map
 	return launch(func(args []string, _ *gate, in io.Reader, out io.WriteCloser, _ io.Writer) int {
+		time.Sleep(time.Millisecond) // so that the journal shows which messages precede a restart
 		disk := &plainDisk{log: []plainEntry{{}}, sent: map[int]plainBody{}}
 		if len(args) > 0 {
 			stored, _ := disks.LoadOrStore(args[len(args)-1], disk)

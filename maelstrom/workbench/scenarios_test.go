@@ -136,7 +136,9 @@ func TestScenariosAreSkippedWithTheReason(t *testing.T) {
 }
 
 func TestScenariosWithoutRaftAreUnknown(t *testing.T) {
-	r := runScenarios(t, scenarioOptions(t, "election", 1), launchToy("none"))
+	o := scenarioOptions(t, "election", 1)
+	o.Raft = false
+	r := runScenarios(t, o, launchToy("none"))
 	if r.Verdict != checker.Unknown || !strings.Contains(r.Scenarios[0].Why, "no node sent a RequestVote") {
 		t.Errorf("%s: %+v", r.Verdict, r.Scenarios)
 	}
