@@ -23,6 +23,8 @@
 //	figures    statistics: latency, outages, availability
 //	report     the terminal output and report.html
 //
+// internal/scenario has the scripts of --scenario, which steer a Raft through its messages.
+//
 // internal/course has the texts and the grading of the Raft course and of the lessons, which
 // course.go and learn.go run.
 //

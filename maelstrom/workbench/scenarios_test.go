@@ -123,7 +123,7 @@ func TestScenariosExposeElectionBugs(t *testing.T) {
 
 func TestScenariosAreSkippedWithTheReason(t *testing.T) {
 	o := scenarioOptions(t, "election,stale-candidate,restart-after-vote", 1)
-	o.DataFlag, o.Rate, o.NodeCount = "", 0, 3
+	o.DataFlag, o.Rate, o.NodeCount, o.Raft = "", 0, 3, false
 	r := runScenarios(t, o, launchPlainRaft("", plainTimeout, 1))
 	for i, want := range []string{"reached", "skipped: it needs client", "skipped: it restarts nodes"} {
 		if got := r.Scenarios[i].Outcome(); !strings.HasPrefix(got, want) {

@@ -3,7 +3,6 @@ package scenario
 import (
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
 )
 
@@ -55,7 +54,8 @@ func (s *Script) isReplicated(leader string, term int64) bool {
 func (s *Script) AwaitLeader() (leader string, term int64) {
 	var m *Message
 	current := func(m *Message) bool { return m.Term >= s.HighestTerm() }
-	s.require("a leader", electionTimeouts, s.finder(&m, []Match{After(s.Mark()), AppendEntries, current}))
+	s.require("a leader", electionTimeouts,
+		s.finder(&m, []Match{After(s.Mark()), AppendEntries, current}))
 	return m.From, m.Term
 }
 
@@ -75,28 +75,31 @@ func (s *Script) OnlyCampaign(id string, voters ...string) Rules {
 	// Without pre-vote, a node that times out votes for itself. So the voters keep their leader until
 	// the candidate has timed out, if it follows the same one.
 	leader, term := s.Leader()
-	since := s.Mark()
 	follows := id != leader && s.Term(id) == term && s.of(id).led
-	var campaigned, informed bool
-	rules := Rules{
+	campaigned, informed := false, false // only the matches use these, one at a time
+	// Once the voters time out too, their terms rise as fast as the candidate's. It gets ahead if it
+	// learns of a new term as soon as the first rival starts it, once for each of its own campaigns.
+	// The rule is the newest but one, so it sees each of those.
+	startsNewTerm := func(m *Message) bool {
+		if m.From == id && Campaign(m) {
+			campaigned, informed = true, false
+		}
+		isNews := RequestVote(m) && m.Term >= s.HighestTerm() && m.Term > s.Term(id)
+		if informed || m.To != id || !isNews {
+			return false
+		}
+		informed = true
+		return true
+	}
+	return Rules{
 		s.Drop(Campaign),
 		s.Pass(Voting, Between(id, voters...), Any(From(id), Not(Campaign))),
-		s.Drop(Leading, Not(From(id)), func(m *Message) bool { return m.To == id || campaigned || !follows }),
-		// Once the voters time out too, their terms rise as fast as the candidate's. It gets ahead if
-		// it learns of a new term as soon as the first rival starts it. Its vote goes nowhere.
-		s.Pass(func(m *Message) bool {
-			if m.From == id && Campaign(m) {
-				campaigned, informed = true, false
-			}
-			if informed || m.To != id || !RequestVote(m) || m.Term < s.HighestTerm() || m.Term <= s.Term(id) {
-				return false
-			}
-			informed = true
-			return true
+		s.Drop(Leading, Not(From(id)), func(m *Message) bool {
+			return m.To == id || campaigned || !follows
 		}),
-		s.Drop(After(since), From(id), VoteReply),
+		s.Pass(startsNewTerm),
+		s.Drop(From(id), VoteReply),
 	}
-	return rules
 }
 
 // Elect makes a node the leader of a new term, with votes from the given voters only, or from all
@@ -120,38 +123,39 @@ func (s *Script) Elect(id string, voters ...string) (first *Message) {
 func (s *Script) Nominate(candidates ...string) (term int64, requests *Rule) {
 	_, term = s.Leader()
 	term++
+	since := s.Mark()
 	s.Drop(Campaign)
 	s.Drop(To(candidates...), Leading)
 	s.Drop(From(candidates...), Rejection, AfterTerm(term-1))
 	requests = s.Hold(From(candidates...), RequestVote, InTerm(term))
 	// A candidate with pre-vote needs voters that have lost the leader too. Other voters keep it,
 	// because they would otherwise use their votes for themselves.
-	var asks atomic.Bool
-	s.Drop(Leading, InTerm(term-1), func(*Message) bool { return asks.Load() })
-	defer s.Pass(From(candidates...), Not(To(candidates...)), PreVote, func(m *Message) bool {
-		asks.Store(true)
-		return s.Term(m.From) < term
-	}).Lift()
+	if PreVote(s.Await("a follower to time out", After(since), From(candidates...), Campaign)) {
+		s.Drop(Leading, InTerm(term-1))
+		s.awaitLeaderless(s.Others(candidates...), candidates[0], 2)
+		defer s.Pass(From(candidates...), Not(To(candidates...)), PreVote, func(m *Message) bool {
+			return s.Term(m.From) < term
+		}).Lift()
+	}
 	for _, id := range candidates {
 		for _, voter := range s.Others(id) {
 			s.Await(fmt.Sprintf("%s to campaign in term %d", id, term),
 				From(id), To(voter), RequestVote, InTerm(term))
 		}
 	}
-	if asks.Load() {
-		s.awaitLeaderless(s.Others(candidates...), candidates[0])
-	}
 	return term, requests
 }
 
-// awaitLeaderless waits until voters with pre-vote, who get no more heartbeats, no longer ignore a
-// candidate. It waits for two of their timeouts, because a node may adapt its timeout to the delay
-// of a held request, and then trust its old leader again.
-func (s *Script) awaitLeaderless(voters []string, candidate string) {
-	since := s.Mark()
+// awaitLeaderless waits until voters with pre-vote, who get no more heartbeats, have timed out a
+// number of times and so no longer ignore a candidate. Once is not enough: a node may adapt its
+// timeout to the delay of a held request, and then trust its old leader again.
+func (s *Script) awaitLeaderless(voters []string, candidate string, times int) {
+	start := s.Mark()
 	for _, id := range voters {
-		first := s.Await(id+" to time out", After(since), From(id), To(candidate), PreVote)
-		s.Await(id+" to time out again", After(first.Seq), From(id), To(candidate), PreVote)
+		since := start
+		for range times {
+			since = s.Await(id+" to time out", After(since), From(id), To(candidate), PreVote).Seq
+		}
 	}
 }
 

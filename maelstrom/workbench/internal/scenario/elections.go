@@ -15,7 +15,8 @@ var election = Scenario{
 
 		request := s.Await("a follower to campaign", RequestVote, Not(From(old)), AfterTerm(term))
 		s.Cast("candidate", request.From)
-		s.Step("candidate", "%s times out, starts term %d and asks for votes.", request.From, request.Term)
+		s.Step("candidate", "%s times out, starts term %d and asks for votes.",
+			request.From, request.Term)
 
 		vote := s.Await("a vote", VoteReply, Granted, AfterTerm(term))
 		s.Cast("voter", vote.From)
@@ -29,7 +30,8 @@ var election = Scenario{
 		s.AwaitEach("a reply to the new leader", s.Others(old, leader), To(leader), AfterTerm(term))
 		late.Release()
 		s.Heal()
-		s.Step("healed", "%s is connected again, and its heartbeats of term %d arrive late.", old, term)
+		s.Step("healed", "%s is connected again, and its heartbeats of term %d arrive late.",
+			old, term)
 		s.Await(old+" to learn of the new term", From(old), AfterTerm(term))
 		s.Step("stepped-down", "%s has seen a later term and is no longer the leader.", old)
 	},
@@ -63,19 +65,22 @@ var splitVote = Scenario{
 		requests.Release(From(b), To(forB...))
 		s.AwaitEach("a vote", voters, VoteReply, Granted, InTerm(term))
 		s.Cast("voters", voters...)
-		s.Step("split", "%s gets a vote from %s, and %s from %s: neither has a majority.", a, forA, b, forB)
+		s.Step("split", "%s gets a vote from %s, and %s from %s: neither has a majority.",
+			a, forA, b, forB)
 
 		since := s.Mark()
 		requests.Release()
 		s.Step("second-request", "Each node now gets the other request, and must not vote again.")
-		s.Await("an answer to the second request", After(since), From(voters...), VoteReply, InTerm(term))
+		s.Await("an answer to the second request",
+			After(since), From(voters...), VoteReply, InTerm(term))
 		s.Reached()
 		s.Watch(0.25, AppendEntries, InTerm(term))
 
 		s.Heal()
 		leader, next := s.AwaitLeader()
 		s.Cast("leader", leader)
-		s.Step("elected", "The random timeouts break the tie: %s is the leader of term %d.", leader, next)
+		s.Step("elected", "The random timeouts break the tie: %s is the leader of term %d.",
+			leader, next)
 	},
 }
 
@@ -97,8 +102,8 @@ var minorityElection = Scenario{
 		requests.Release()
 		s.AwaitEach("a vote", voters, VoteReply, Granted, InTerm(term))
 		s.Deliver(s.Seen(From(few...), VoteReply, InTerm(term))...)
-		s.Step("minority", "%s has %d of %d votes with its own, and each arrives twice. The others are held.",
-			candidate, len(few)+1, len(voters)+1)
+		s.Step("minority", "%s has %d of %d votes with its own, and each arrives twice. "+
+			"The others are held.", candidate, len(few)+1, len(voters)+1)
 
 		s.Pass(From(candidate), PreVote)
 		next := s.Await(candidate+" to campaign again or to lead", From(candidate),
@@ -110,7 +115,8 @@ var minorityElection = Scenario{
 		}
 		s.Step("next-term", "%s starts term %d, and its requests are lost.", candidate, next.Term)
 		late.Release()
-		s.Step("late-votes", "The held votes of term %d arrive, and must not count in this term.", term)
+		s.Step("late-votes", "The held votes of term %d arrive, and must not count in this term.",
+			term)
 		s.Reached()
 		s.Watch(0.5, From(candidate), AppendEntries, AfterTerm(term))
 	},
@@ -150,16 +156,19 @@ var restartAfterVote = Scenario{
 		inform.Lift()
 		s.Watch(0.1, After(since), From(old), InTerm(term))
 		voteAndDie(old)
-		s.Step("vote-in-known-term", "%s learns of term %d, then votes for %s, and is killed.", old, term, first)
+		s.Step("vote-in-known-term", "%s learns of term %d, then votes for %s, and is killed.",
+			old, term, first)
 
 		for _, voter := range voters {
 			s.Restart(voter)
 			request := requests.Release(From(second), To(voter))
 			if len(request) > 0 {
-				s.Await("the answer of "+voter+" after its restart", From(voter), To(second), VoteReply)
+				s.Await("the answer of "+voter+" after its restart",
+					From(voter), To(second), VoteReply)
 			}
 		}
-		s.Step("second-request", "After the restart, %s asks %s for a vote in the same term.", second, voters)
+		s.Step("second-request", "After the restart, %s asks %s for a vote in the same term.",
+			second, voters)
 		s.Reached()
 	},
 }

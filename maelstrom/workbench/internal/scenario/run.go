@@ -91,7 +91,8 @@ func newScript(ctx context.Context, cfg Config) *Script {
 func (cfg Config) lacks(sc Scenario) string {
 	switch {
 	case sc.Kills && cfg.Kill == nil:
-		return "it restarts nodes, which need a data directory: give --data-flag, or {node} in an argument"
+		return "it restarts nodes, which need a data directory: " +
+			"give --data-flag, or {node} in an argument"
 	case sc.Clients && cfg.Client == nil:
 		return "it needs client operations, and --rate is 0"
 	}

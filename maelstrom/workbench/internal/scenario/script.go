@@ -86,7 +86,8 @@ func enumerate(nodes []string) string {
 	case 0:
 		return nodes[0]
 	default:
-		return strings.Join(slices.Sorted(slices.Values(nodes))[:last], ", ") + " and " + slices.Max(nodes)
+		sorted := slices.Sorted(slices.Values(nodes))
+		return strings.Join(sorted[:last], ", ") + " and " + sorted[last]
 	}
 }
 

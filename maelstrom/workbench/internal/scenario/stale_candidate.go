@@ -4,6 +4,11 @@ package scenario
 // no-op and a write, which may be repeated.
 const extraEntries = 5
 
+// staleTimeouts is how many timeouts voters with pre-vote get to give up their leader before a
+// request arrives that is older than its last heartbeat. Such a request can make Maelraft's timeout
+// five times as long.
+const staleTimeouts = 5
+
 var staleCandidate = Scenario{
 	Name: "stale-candidate", Rule: "election-restriction", Section: "§5.4.1", Clients: true,
 	Play: func(s *Script) {
@@ -34,27 +39,33 @@ func campaignWithShortLog(s *Script) {
 	s.Write(leader)
 	s.Await("a new entry", After(since), From(leader), AppendEntries, Covers(end+1))
 	s.Drop(Campaign, Not(From(candidate)))
-	preVotes := s.Pass(From(candidate), PreVote, func(*Message) bool { return s.Term(candidate) == s.Term(leader) })
+	preVotes := s.Pass(From(candidate), PreVote, func(*Message) bool {
+		return s.Term(candidate) == s.Term(leader)
+	})
 	request := s.Await(candidate+" to campaign", After(since), From(candidate), RequestVote)
 	preVotes.Lift()
-	s.Step("candidate", "%s is a candidate in term %d, and its requests are delayed.", candidate, request.Term)
+	s.Step("candidate", "%s is a candidate in term %d, and its requests are delayed.",
+		candidate, request.Term)
 
 	entries.Lift()
 	entries.Release()
-	s.Await("a follower to store the new entry", After(since), From(voters...), AppendReply, Covers(end+1))
+	s.Await("a follower to store the new entry",
+		After(since), From(voters...), AppendReply, Covers(end+1))
 	s.Step("behind", "Meanwhile %s gets entry %d to its other followers.", leader, end+1)
 
 	if PreVote(asks) { // such voters ignore candidates until they have lost the leader
 		s.Drop(From(leader), Leading)
-		s.awaitLeaderless(voters, candidate)
+		s.awaitLeaderless(voters, candidate, staleTimeouts)
 	} else {
 		s.AwaitEach("an acknowledgement", voters, After(since), AppendReply, Covers(end+1))
 	}
 	for _, voter := range voters {
-		s.Deliver(s.Await("a request for "+voter, From(candidate), To(voter), RequestVote, InTerm(request.Term)))
+		s.Deliver(s.Await("a request for "+voter,
+			From(candidate), To(voter), RequestVote, InTerm(request.Term)))
 	}
 	s.Await("an answer", After(since), From(voters...), To(candidate), VoteReply)
-	s.Step("short-log", "The requests arrive. The log of %s is shorter, so no node may vote for it.", candidate)
+	s.Step("short-log", "The requests arrive. The log of %s is shorter, so no node may vote for it.",
+		candidate)
 	s.Watch(0.1, From(candidate), AppendEntries, InTerm(request.Term))
 }
 
@@ -89,6 +100,7 @@ func campaignWithOldLog(s *Script) {
 	if request := last.Request; request.LastLogIndex.N < end || request.LastLogTerm.N >= next {
 		s.Stop("the log of %s is not longer and older than that of %s", old, leader)
 	}
-	s.Step("old-log", "%s campaigns. Its log is longer but ends in an older term, so it must lose.", old)
+	s.Step("old-log", "%s campaigns. Its log is longer but ends in an older term, so it must lose.",
+		old)
 	s.Watch(0.5, After(since), From(old), AppendEntries, AfterTerm(next))
 }

@@ -70,7 +70,8 @@ func (v *view) sent(m *Message) {
 	defer v.mu.Unlock()
 	from, to := v.node(m.From), v.node(m.To)
 	m.Request = v.requestOf(m)
-	if isPreVote := m.Kind == raftmsg.PreVote || m.Kind == raftmsg.PreVoteReply; m.Native || !isPreVote {
+	isPreVote := m.Kind == raftmsg.PreVote || m.Kind == raftmsg.PreVoteReply
+	if m.Native || !isPreVote {
 		from.term, v.highest = m.Term, max(v.highest, m.Term) // others may name a future term
 	}
 	switch m.Kind {
