@@ -61,6 +61,7 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 		Begun: b.recorder.Begun(), Workload: b.opts.Workload, Seed: b.opts.Seed, Patience: b.profile.replyTimeout, Store: b.dir,
 	}}
 	r.Scenarios = b.scenarios
+	r.command = commandLine(b.opts)
 	r.Options.ElectionTimeout = int(facts.ElectionTimeout.Milliseconds())
 	if b.opts.task != nil {
 		r.Challenge = b.opts.task.challenge
@@ -72,7 +73,7 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 // the verdict.
 func (b *bench) store(r Result, facts *figures.Facts) {
 	err := report.WritePage(b.dir, b.opts.narrate(report.Story{
-		Facts: facts, Result: r.Result, Conditions: conditions(r.Options, b.threads), Command: commandLine(b.opts),
+		Facts: facts, Result: r.Result, Conditions: conditions(r.Options, b.threads), Command: r.command,
 	}))
 	if err != nil {
 		b.out.Warn("WARN " + report.PageFile + " could not be written: " + err.Error())

@@ -113,7 +113,7 @@ func gradeTest(r Result) testGrade {
 	}
 	t := testGrade{
 		Verdict: r.Verdict, Seed: r.Seed, Reasons: append([]string{}, r.Reasons...),
-		Findings: []findingGrade{}, Command: commandLine(r.Options),
+		Findings: []findingGrade{}, Command: r.command,
 		Report: filepath.Join(dir, report.PageFile), Results: filepath.Join(dir, resultsFile),
 	}
 	for _, v := range r.Violations {

@@ -39,6 +39,9 @@ func TestJSONOfChallenge(t *testing.T) {
 		if doc.Error == "" && doc.ExitCode != wantCode {
 			t.Errorf("%s: exit code %d, want %d", name, doc.ExitCode, wantCode)
 		}
+		if got := doc.Stages[0].Tests[0].Command; strings.Contains(got, "--election-timeout") || !strings.Contains(got, "--challenge "+name) {
+			t.Errorf("%s is repeated by %s", name, got)
+		}
 		if _, err := os.Stat(doc.Stages[0].Tests[0].Report); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -54,6 +54,9 @@ type Result struct {
 	Options Options `json:"options"`
 	// Challenge names the challenge that the test belongs to, if any.
 	Challenge string `json:"challenge,omitempty"`
+
+	// command repeats the test. Unlike Options, it has no values that the test has measured.
+	command string
 }
 
 // ExitCode is 0 for valid, 1 for invalid and 2 for unknown.

@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 )
@@ -25,7 +27,7 @@ var (
 // attempt is a program that takes the course or one stage.
 type attempt struct {
 	challenge, bin, bug string
-	want                string // the first failed check, or passed
+	want                string // a check that must fail, or passed
 }
 
 const passed = "passed"
@@ -57,8 +59,9 @@ func main() {
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			got, report := a.run()
-			if got != a.want {
+			outcomes, report := a.run()
+			got := strings.Join(outcomes, ", ")
+			if !slices.Contains(outcomes, a.want) {
 				failed.Store(true)
 				got = fmt.Sprintf("UNEXPECTED: %s, want %s. %s", got, a.want, report)
 			}
@@ -80,6 +83,7 @@ type document struct {
 	Passed bool
 	Error  string
 	Stages []struct {
+		Passed bool
 		Checks []struct {
 			Name   string
 			Passed bool
@@ -88,29 +92,31 @@ type document struct {
 	}
 }
 
-// run returns passed, or else the first failed check and the report of its test.
-func (a attempt) run() (outcome, report string) {
+// run returns passed, or else the failed checks and the report of the last test that had one.
+func (a attempt) run() (outcomes []string, report string) {
 	args := []string{"test", "--json", "--challenge", a.challenge, "--bin", a.bin}
 	if a.bug != "" {
 		args = append(args, "--", "--bug", a.bug)
 	}
 	out, exit := exec.Command(*bench, args...).Output()
 	var doc document
-	if err := json.Unmarshal(out, &doc); err != nil {
-		return fmt.Sprintf("no document (%v): %v", exit, err), ""
-	}
-	if doc.Passed {
-		return passed, ""
+	switch err := json.Unmarshal(out, &doc); {
+	case err != nil:
+		return []string{fmt.Sprintf("no document (%v): %v", exit, err)}, ""
+	case doc.Error != "":
+		return []string{doc.Error}, ""
+	case doc.Passed:
+		return []string{passed}, ""
 	}
 	for _, stage := range doc.Stages {
-		for _, test := range stage.Tests {
-			report = test.Report
-		}
 		for _, check := range stage.Checks {
 			if !check.Passed {
-				return check.Name, report
+				outcomes = append(outcomes, check.Name)
 			}
 		}
+		if !stage.Passed && len(stage.Tests) > 0 {
+			report = stage.Tests[len(stage.Tests)-1].Report
+		}
 	}
-	return doc.Error, ""
+	return outcomes, report
 }

@@ -49,6 +49,8 @@ func TestStagePassesOnlyOnEvidence(t *testing.T) {
 		{"raft-safety", breaks("one-vote-per-term"), "broken", "Record each vote"},
 		{"raft-persistence", breaks("one-vote-per-term"), "broken", "Store the vote"},
 		{"raft-safety", breaks("election-restriction"), "broken", "terms of the last entries"},
+		{"raft-safety", breaks("acknowledged-entries-stay"), "broken", "terms of the last entries"},
+		{"raft-replication", breaks("acknowledged-entries-stay"), "broken", "must not shorten"},
 		{"raft-safety", func(r *report.Result) { delete(r.Figures.ByFunction, "write") }, "no write succeeded", hintUnserved},
 		{"raft-reads", func(r *report.Result) { r.Checked.Strict.Verdict = checker.Invalid }, "not linearizable", "old values"},
 		{"raft-reads", func(r *report.Result) { delete(r.Figures.ByFunction, "cas") }, "no cas succeeded", hintUnserved},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"maelraft/maelstrom/workbench/protocol"
 )
@@ -69,6 +70,10 @@ func violationHint(v *protocol.Violation) string {
 func (s Stage) ruleHint(rule string) string {
 	if s.Durable && durableRuleHints[rule] != "" {
 		return "If the earlier stages pass, the restart is the cause. " + durableRuleHints[rule]
+	}
+	// A vote for a shorter log has two possible causes, which the messages cannot always tell apart.
+	if rule == "acknowledged-entries-stay" && slices.Contains(s.Rules, "election-restriction") {
+		return "If raft-replication passes, the vote is the cause. " + ruleHints["election-restriction"]
 	}
 	return cmp.Or(ruleHints[rule], "The report shows the messages that break the rule "+rule+".")
 }
