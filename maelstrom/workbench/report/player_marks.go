@@ -120,8 +120,9 @@ func raftMarks(r Result) (all []mark) {
 	return all
 }
 
-// anomalyMarks marks the first violation of the protocol, and the first anomaly of each kind at the
-// time when the last of its operations completed.
+// anomalyMarks marks the first violation of the protocol, and the first anomaly of each kind. A
+// history that is not linearizable is marked at its last operation, which makes it impossible.
+// Other anomalies are marked at their first operation, such as the write that was later lost.
 func anomalyMarks(s Story) (all []mark) {
 	r := s.Result
 	for _, v := range r.Violations[:min(len(r.Violations), 1)] {
@@ -136,10 +137,13 @@ func anomalyMarks(s Story) (all []mark) {
 			text := clip(o.Node+" "+o.String(), maxCell)
 			m.Operations = append(m.Operations, markOperation{millis(o.Returned.Time), text})
 		}
-		if len(m.Operations) > 0 {
-			m.At = slices.MaxFunc(m.Operations, func(a, b markOperation) int {
-				return cmp.Compare(a.At, b.At)
-			}).At
+		if len(f.Ops) > 0 {
+			m.At = millis(f.Ops[0].Returned.Time)
+		}
+		if f.Page != "" {
+			for _, o := range m.Operations {
+				m.At = max(m.At, o.At)
+			}
 		}
 		all = append(all, m)
 	}

@@ -192,10 +192,15 @@ func TestPlayerOpensAtTheFirstAnomaly(t *testing.T) {
 	t.Parallel()
 	withoutFinding := raftStory()
 	withoutFinding.Result.Raft = nil
+	lost, impossible := validStory(3, &journal{}), validStory(3, &journal{})
+	lost.Result.Checked.Strict.Add(checker.Anomaly{Ops: lost.Ops[1:3]})
+	impossible.Result.Checked.Strict.Add(checker.Anomaly{Ops: lost.Ops[1:3], Page: "<html>"})
 	for want, s := range map[string]Story{
 		"anomaly at 500": raftStory(),
 		"anomaly at 80":  hostileStory(),   // the finding precedes the violation
 		"anomaly at 460": broadcastStory(), // when the operation completed
+		"anomaly at 52":  lost,
+		"anomaly at 103": impossible,
 		"caption at 100": lessonStory(),
 		"step at 200":    withoutFinding,
 		"nowhere":        validStory(3, &journal{}),

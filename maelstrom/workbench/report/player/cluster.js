@@ -7,6 +7,7 @@ import { addSVG, part } from './dom.js';
 /** @import {Message} from './recording.js' */
 
 /** @typedef {{x: number, y: number}} Point */
+/** @typedef {Point & {text: string, family: string}} Label */
 /** @typedef {{centre: Point, radius: number, small: boolean, places: Map<string, Point>}} Ring */
 
 // Up to this many nodes, the drawing has links, client operations and details in each node.
@@ -205,11 +206,11 @@ function familyOf({ fields: { rpc, entries } }) {
  * @param {Ring} ring
  * @param {Playback} playback
  * @param {Message} message
- * @param {boolean} labelled
+ * @returns {Label | undefined} the label, if the message is between nodes
  */
-function drawMessage(root, ring, { time, afterglow, selected }, message, labelled) {
+function drawMessage(root, ring, { time, afterglow, selected }, message) {
   const route = routeOf(ring, message);
-  if (!route) return;
+  if (!route) return undefined;
   const [a, b] = route;
   const ended = time >= message.end;
   const undelivered = message.fate !== 'received';
@@ -234,10 +235,26 @@ function drawMessage(root, ring, { time, afterglow, selected }, message, labelle
     d: crossed ? CROSS : SHAPES[family], class: crossed ? 'cross' : 'shape',
     transform: `translate(${head.x} ${head.y}) rotate(${crossed ? 0 : degrees})`,
   });
-  const betweenNodes = ring.places.has(message.from) && ring.places.has(message.to);
-  if (betweenNodes && (labelled || isSelected)) {
-    const { x, y } = along(a, b, Math.min(Math.max(share, 0.25), 0.75), 17);
-    addSVG(group, 'text', { x, y: y + 5 }, messageLabel(message));
+  if (!ring.places.has(message.from) || !ring.places.has(message.to)) return undefined;
+  const place = along(a, b, Math.min(Math.max(share, 0.25), 0.75), isSelected ? 28 : 22);
+  return { ...place, text: messageLabel(message), family };
+}
+
+/**
+ * Writes the labels that cover no earlier one.
+ * @param {Element} root
+ * @param {Label[]} labels the most important first
+ */
+function drawLabels(root, labels) {
+  /** @type {Label[]} */
+  const drawn = [];
+  for (const label of labels) {
+    const { x, y, text, family } = label;
+    const covers = drawn.some((other) => Math.abs(other.y - y) < 16
+      && Math.abs(other.x - x) < (other.text.length + text.length) * 5);
+    if (covers || !text) continue;
+    drawn.push(label);
+    addSVG(addSVG(root, 'g', { class: `flight ${family}` }), 'text', { x, y: y + 5 }, text);
   }
 }
 
@@ -252,9 +269,12 @@ export function drawCluster(playback) {
   if (ring.small) drawOperations(root, ring, playback);
   const { selected } = playback;
   const visible = playback.visibleMessages().filter((message) => message !== selected);
-  const labelled = visible.filter(messageLabel).length <= MAX_LABELLED;
-  for (const message of visible.slice(-MAX_DRAWN)) {
-    drawMessage(root, ring, playback, message, labelled);
-  }
-  if (selected) drawMessage(root, ring, playback, selected, true);
+  const drawn = [...visible.slice(-MAX_DRAWN), ...(selected ? [selected] : [])];
+  const labels = drawn.flatMap((message) => {
+    const label = drawMessage(root, ring, playback, message);
+    // In a Raft, labels on all other messages would distract from those of Figure 2.
+    const isMinor = playback.run.isRaft && !message.fields.rpc && message !== selected;
+    return label?.text && !isMinor ? [label] : [];
+  });
+  if (labels.length <= MAX_LABELLED) drawLabels(root, labels.reverse());
 }
