@@ -94,8 +94,8 @@ func runAll(rows []row, dir string) error {
 	slots := make(chan struct{}, *parallel)
 	failures := make([]error, len(rows)**seeds)
 	var running sync.WaitGroup
-	for r, row := range rows {
-		for i := range row.runs {
+	for i := range *seeds { // seed by seed, so that a busy spell does not fall on one bug
+		for r, row := range rows {
 			slots <- struct{}{}
 			running.Go(func() {
 				defer func() { <-slots }()

@@ -20,8 +20,8 @@ type row struct {
 // table returns the rows in Markdown. The counts are seeds.
 func table(rows []row) string {
 	var out strings.Builder
-	out.WriteString("| Bug | Its rule | Invalid | Rule named in 60 s | Named first |")
-	out.WriteString(" Median s | Longest s |\n|---|---|---|---|---|---|---|\n")
+	out.WriteString("| Bug | Its rule | Invalid | Rule named | Within 60 s | Named first |")
+	out.WriteString(" Median s | Longest s |\n|---|---|---|---|---|---|---|---|\n")
 	for _, r := range rows {
 		out.WriteString(r.line())
 	}
@@ -30,7 +30,7 @@ func table(rows []row) string {
 
 func (r row) line() string {
 	rule := ruleOf[r.bug]
-	var invalid, named, namedFirst int
+	var invalid, named, inTime, namedFirst int
 	var times []time.Duration
 	for _, run := range r.runs {
 		times = append(times, run.took)
@@ -38,8 +38,11 @@ func (r row) line() string {
 			invalid++
 		}
 		position := slices.Index(run.rules, rule)
-		if position >= 0 && run.took <= timeLimit {
+		if position >= 0 {
 			named++
+		}
+		if position >= 0 && run.took <= timeLimit {
+			inTime++
 		}
 		if position == 0 {
 			namedFirst++
@@ -47,6 +50,7 @@ func (r row) line() string {
 	}
 	slices.Sort(times)
 	n := len(r.runs)
-	return fmt.Sprintf("| %s | %s | %d of %d | %d | %d | %.0f | %.0f |\n",
-		r.bug, rule, invalid, n, named, namedFirst, times[n/2].Seconds(), times[n-1].Seconds())
+	return fmt.Sprintf("| %s | %s | %d of %d | %d | %d | %d | %.0f | %.0f |\n",
+		r.bug, rule, invalid, n, named, inTime, namedFirst,
+		times[n/2].Seconds(), times[n-1].Seconds())
 }

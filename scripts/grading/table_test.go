@@ -21,7 +21,7 @@ func TestLineCountsOnlyTheRightRuleInTime(t *testing.T) {
 		}
 		r.runs = append(r.runs, run)
 	}
-	want := "| no-consistency-check | log-matching | 4 of 5 | 2 | 2 | 30 | 61 |\n"
+	want := "| no-consistency-check | log-matching | 4 of 5 | 3 | 2 | 2 | 30 | 61 |\n"
 	if got := r.line(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
