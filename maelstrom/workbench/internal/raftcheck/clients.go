@@ -100,6 +100,8 @@ func (c *checker) checkApplied(request, reply *message) {
 			break
 		}
 		switch {
+		case p.term > c.commit.inTerm && p.index <= c.commit.index:
+			return // a later leader has replaced committed entries, which other rules report
 		case c.commit.index >= p.index && c.tree.conflict(p, c.commit.position):
 			replaced = p
 		case p.index > max(c.justified, c.commit.index):
