@@ -103,7 +103,8 @@ var ruleHints = map[string]string{
 		"else. If it is earlier, reply with your term and false, and change nothing.",
 	"committed-entries-stay": "A committed entry was replaced. Either the leader committed it " +
 		"too early, or a node without it won an election, or a follower deleted it.",
-	"state-machine-safety": "A follower may raise its commit index only to the lesser of " +
+	"state-machine-safety": "Reply to a client only after its entry is committed. Also, a " +
+		"follower may raise its commit index only to the lesser of " +
 		"leader_commit and the index of the request's last entry. The entries after that one may " +
 		"be left over from an earlier leader.",
 	"acknowledged-entries-stay": "A follower may delete entries only from a conflict on: the same " +

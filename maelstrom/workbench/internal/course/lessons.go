@@ -39,7 +39,7 @@ var electionLesson = Lesson{
 		},
 		{
 			"healed",
-			"Watch the replies: a node rejects every message of an earlier term, and answers " +
+			"Watch the replies: a node rejects every request of an earlier term, and answers " +
 				"with its own term.",
 			"raft/core/core.go: Step",
 		},
@@ -143,7 +143,7 @@ var logRepairLesson = Lesson{
 		},
 		{
 			"elected",
-			"A new leader sets nextIndex for every follower to the end of its own log. Each " +
+			"A new leader sets nextIndex for every follower to its own last index + 1. Each " +
 				"AppendEntries names the entry before that, in prevLogIndex and prevLogTerm.",
 			"raft/core/replication.go: addPeers",
 		},
@@ -155,7 +155,7 @@ var logRepairLesson = Lesson{
 		{
 			"repaired",
 			"A follower deletes a conflicting entry and all that follow it. A leader never " +
-				"changes its own log, so all logs become like the leader's.",
+				"overwrites or deletes its own entries, so all logs become like the leader's.",
 			"raft/core/replication.go: appendMissing",
 		},
 	},

@@ -11,7 +11,8 @@ import (
 )
 
 // A follower's commit index is in no message. But a reply to a client shows that some node has
-// applied the client's operation, and so took its entry to be committed.
+// applied the client's operation, and so took its entry to be committed. Reads prove nothing,
+// because a node may answer one without an entry (§8).
 
 // clients holds the operations of lin-kv that are in progress, and the entries that carry them.
 type clients struct {
@@ -19,8 +20,8 @@ type clients struct {
 	proposed map[string][]position // by operation, in the order in which they were first sent
 }
 
-// operationOf returns a text that is equal for a request of lin-kv and for a command that carries
-// it, or "" for any other JSON.
+// operationOf returns a text that is equal for a write or cas of lin-kv and for a command that
+// carries it, or "" for any other JSON.
 func operationOf(text string) string {
 	var name, key, value, from, to string
 	object := gjson.Parse(text)
@@ -44,8 +45,6 @@ func operationOf(text string) string {
 	})
 	switch {
 	case key == "":
-	case name == "read":
-		return "read of key " + key
 	case name == "write" && value != "":
 		return "write of " + value + " to key " + key
 	case name == "cas" && from != "" && to != "":
@@ -54,15 +53,15 @@ func operationOf(text string) string {
 	return ""
 }
 
-// decodeClientMessage returns an init, a request of lin-kv or its successful reply, or else nil.
+// decodeClientMessage returns an init, a write or cas or its successful reply, or else nil.
 func decodeClientMessage(src, dest string, body gjson.Result) *message {
 	m := &message{}
 	m.From, m.To, m.Type = src, dest, strings.Clone(body.Get("type").Str)
 	switch m.Type {
 	case "init":
-	case "read", "write", "cas":
+	case "write", "cas":
 		m.MsgID.N, m.operation = body.Get("msg_id").Int(), operationOf(body.Raw)
-	case "read_ok", "write_ok", "cas_ok":
+	case "write_ok", "cas_ok":
 		m.InReplyTo = raftmsg.Number{N: body.Get("in_reply_to").Int(), Known: true}
 	default:
 		return nil

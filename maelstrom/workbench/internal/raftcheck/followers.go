@@ -98,12 +98,23 @@ func (c *checker) accepted(n *node, request, reply *message) {
 				"that index and that term.",
 			n.name, request.prev().index, request.prev().term)
 	} else if n.leaderTerm == request.Term && reply.Term == request.Term && !c.hidesSnapshots {
-		n.hold(claim{request.end(), request.Term, reply})
+		n.hold(claim{c.acknowledged(request, reply), request.Term, reply})
 	}
 	n.lastShort = nil
 	if len(n.holds) > 0 && request.end().index < n.holds[len(n.holds)-1].index {
 		n.lastShort = reply
 	}
+}
+
+// acknowledged returns the last entry that a successful reply confirms. A follower may accept a
+// request without taking all of its entries, if matchIndex says so.
+func (c *checker) acknowledged(request, reply *message) position {
+	end := request.end()
+	if !reply.MatchIndex.Known || reply.MatchIndex.N >= end.index {
+		return end
+	}
+	term, _ := c.tree.termAt(end, reply.MatchIndex.N) // hold ignores an unknown term
+	return position{reply.MatchIndex.N, term}
 }
 
 // shortened returns the request that may have made n lose an entry, or nil.

@@ -109,7 +109,8 @@ func (c *checker) requestByContent(n *node, reply *message) *request {
 	if r == nil || !reply.MatchIndex.Known {
 		return nil
 	}
-	// Maelraft also acknowledges entries to their proposers, but then without prevLogIndex.
+	// Maelraft also acknowledges an entry to the follower that forwarded its command, but then
+	// without prevLogIndex.
 	acceptsStale := reply.Native && reply.PrevLogIndex.N > 0 && r.Term < reply.Term &&
 		c.reigns[nodeTerm{reply.To, reply.Term}] == nil
 	if r.Term == reply.Term || acceptsStale {

@@ -37,7 +37,8 @@ var (
 	}
 	acknowledgedEntriesStay = &rule{
 		"acknowledged-entries-stay", "§5.3",
-		"A node deletes an entry only if it conflicts with one from the leader.", needLogs,
+		"A node deletes an entry only if it conflicts with one from the leader.",
+		needLogs | needKnownSnapshots,
 	}
 	commitByMajority = &rule{
 		"commit-by-majority", "§5.3",

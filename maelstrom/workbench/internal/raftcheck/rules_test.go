@@ -95,6 +95,17 @@ var stories = []struct {
 		s.accept(s.offer("n1", "n2", 1, empty, 0))
 		s.grant(s.askVote("n3", "n2", 2, empty))
 	}},
+	{"a follower accepts fewer entries than it was sent", "", func(s *script) {
+		request := s.deliver(s.offer("n1", "n2", 1, empty, 1, 1, 1, 1))
+		s.reply(request, "_res", body{"success": true, "match_index": 1})
+		s.askVote("n2", "n3", 2, position{1, 1})
+	}},
+	{"a read is answered while an equal one is in the log", "", func(s *script) {
+		request := s.deliver(s.request("c1", "n1", body{"type": "read", "key": 1}))
+		entry := body{"term": 1, "op": body{"type": "read", "key": 1}}
+		s.offer("n1", "n2", 1, position{1, 1}, 1, 1).body["entries"] = []body{entry}
+		s.reply(request, "_ok", nil)
+	}},
 	{"a rejection is written late", "", func(s *script) {
 		overtaking := s.deliver(s.offer("n1", "n3", 1, position{1, 1}, 1))
 		s.accept(s.offer("n1", "n3", 1, empty, 1, 1))
@@ -223,6 +234,15 @@ func TestUncheckedRulesSayWhy(t *testing.T) {
 		if rule.Checked || !strings.Contains(rule.Why, c.why) || len(r.Findings) > 0 || len(r.Doubts) > 0 != c.doubted {
 			t.Errorf("%s: %+v, %+v, %q", c.why, rule, r.Findings, r.Doubts)
 		}
+	}
+}
+
+func TestUnknownSnapshotsLeaveARuleUnchecked(t *testing.T) {
+	s := started()
+	s.deliver(s.send("n1", "n3", body{"type": "take_my_snap"}))
+	rule := s.check(t).Rules[slices.Index(rules, acknowledgedEntriesStay)]
+	if rule.Checked || !strings.Contains(rule.Why, "snapshots") {
+		t.Errorf("%+v", rule)
 	}
 }
 

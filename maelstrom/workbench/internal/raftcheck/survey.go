@@ -22,10 +22,11 @@ const (
 	needCommits
 	needFixedMembers
 	needOperations
+	needKnownSnapshots
 
 	needAppends = needLeader | needPrevLog | needEntries | needEntryTerms
 	// optional is what a run may lack and still pass as a correct Raft.
-	optional = needFixedMembers | needOperations
+	optional = needFixedMembers | needOperations | needKnownSnapshots
 )
 
 // lacks says what it means that a need is not met, most basic first.
@@ -44,7 +45,8 @@ var lacks = []struct {
 	{needAcknowledgements, "no AppendEntries reply has term, success and in_reply_to or matchIndex"},
 	{needCommits, "no AppendEntries has leaderCommit"},
 	{needFixedMembers, "the membership changed, and with it the nodes that form a majority"},
-	{needOperations, "the entries do not show the reads, writes and cas of lin-kv"},
+	{needOperations, "the entries do not show the writes and cas of lin-kv"},
+	{needKnownSnapshots, "nodes seem to send snapshots, but not as install_snapshot"},
 }
 
 // survey is what must be known about the whole run before its first message is judged.
@@ -84,6 +86,9 @@ func takeSurvey(j *journal, cluster Cluster) survey {
 	if cluster.ChangesMembers {
 		spoiled |= needFixedMembers
 	}
+	if !s.hidesSnapshots {
+		s.met |= needKnownSnapshots
+	}
 	if j.hasGaps {
 		spoiled |= needWholeJournal
 	}
@@ -106,9 +111,11 @@ func meets(m *message) (met need) {
 	add(needEntries, len(m.Entries) > 0)
 	add(needAcknowledgements, m.Kind == raftmsg.AppendReply && m.HasResult && namesRequest)
 	add(needCommits, m.LeaderCommit.Known)
-	add(needOperations, len(m.Entries) > 0 && operationOf(m.Entries[0].Command) != "")
+	add(needOperations, slices.ContainsFunc(m.Entries, hasOperation))
 	return met
 }
+
+func hasOperation(e raftmsg.Entry) bool { return operationOf(e.Command) != "" }
 
 // spoils returns the needs that one such message leaves unmet for the whole run.
 func spoils(m *message) (spoiled need) {

@@ -4,9 +4,9 @@ package scenario
 // no-op and a write, which may be repeated.
 const extraEntries = 5
 
-// staleTimeouts is how many timeouts voters with pre-vote get to give up their leader before a
-// request arrives that is older than its last heartbeat. Such a request can make Maelraft's timeout
-// five times as long.
+// staleTimeouts is how many election timeouts the script waits for voters with pre-vote to notice
+// that their leader is gone. Maelraft lengthens its timeout up to fivefold after it has received a
+// delayed message, so one timeout is not enough.
 const staleTimeouts = 5
 
 var staleCandidate = Scenario{
