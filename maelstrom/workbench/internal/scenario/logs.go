@@ -1,6 +1,9 @@
 package scenario
 
-import "fmt"
+import (
+	"bytes"
+	"fmt"
+)
 
 // These scenarios aim at the follower's rules for AppendEntries in Figure 2.
 
@@ -61,12 +64,7 @@ var lateAppend = Scenario{
 		s.Cast("followers", followers...)
 		s.Drop(Campaign)
 		first := s.End(leader) + 1
-		delayed := map[string]bool{}
-		late := s.Hold(From(leader), AppendEntries, HasEntries, Covers(first), func(m *Message) bool {
-			isFirst := !delayed[m.To]
-			delayed[m.To] = true
-			return isFirst
-		})
+		late := s.Hold(From(leader), AppendEntries, HasEntries, Covers(first), firstToEach())
 		s.Write(leader)
 		s.awaitAcknowledgements(followers, term, first)
 		late.Lift()
@@ -100,6 +98,18 @@ var lateAppend = Scenario{
 		s.Step("elected", "%s is cut off. %s is elected in term %d, and must have entry %d.",
 			leader, successor, next, first+1)
 	},
+}
+
+// firstToEach matches the first message to each node, and exact copies of it. If a copy arrived
+// early, a node that ignores duplicates would never handle the original.
+func firstToEach() Match {
+	first := map[string][]byte{}
+	return func(m *Message) bool {
+		if first[m.To] == nil {
+			first[m.To] = m.packet.Body
+		}
+		return bytes.Equal(first[m.To], m.packet.Body)
+	}
 }
 
 // awaitAcknowledgements waits until each of the nodes has acknowledged an entry in a term.
