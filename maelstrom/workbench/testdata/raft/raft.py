@@ -417,10 +417,12 @@ class Raft:
 
     def handle(self, message):
         body = message["body"]
-        if "in_reply_to" in body:
-            self.net.handle_reply(body)
-        elif body["type"] == "init":
+        if body["type"] == "init":
             self.on_init(message)
+        elif self.net.node_id is None:
+            pass  # After a restart, a peer's message can arrive before init.
+        elif "in_reply_to" in body:
+            self.net.handle_reply(body)
         elif body["type"] == "request_vote":
             self.on_request_vote(message)
         elif body["type"] == "append_entries":
