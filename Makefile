@@ -49,9 +49,11 @@ race: ## the short tests of the packages that run whole clusters, with the race 
 	@test -n "$(RACE)" || echo "no C compiler found: testing without the race detector"
 	GORACE=atexit_sleep_ms=20 $(GO) test -timeout 20m $(QUICK) $(RACE) $(HEAVY)
 
-long: ## what takes longer: all tests in full, then race, short, explore, bench-check, sim and gallery; PART=2/10 as in gallery
+full: ## all tests in their long forms
 	$(GO) test -timeout 20m ./...
-	$(MAKE) race short explore bench-check sim gallery
+
+long: ## what takes longer: full, race, short, explore, bench-check, sim and gallery; PART=2/10 as in gallery
+	$(MAKE) full race short explore bench-check sim gallery
 
 build: ## the binary, in bin/
 	$(GO) build $(STAMP) -o $(BIN) .
