@@ -11,7 +11,7 @@ VERSION ?= $(shell test -e .git && git describe --tags --always --dirty)
 STAMP   = -ldflags "-X maelraft/maelstrom/internal/version.stamp=$(VERSION)"
 
 .PHONY: player-lint player-test
-.PHONY: course install release docs-check plots
+.PHONY: full course install release docs-check plots
 .PHONY: help demo test test-plain test-raced race long build check lint lint-python compat compat-record apidiff tools short fuzz sim kills explore gallery bug grading maelstrom cluster etcd report-browser bench-check docs clean
 
 help: ## list the targets
@@ -67,7 +67,7 @@ release: ## archives for Linux and macOS with checksums, in dist/; builds GoRele
 	@test -n "$(VERSION)" || { echo "make release needs a git clone, to name the version"; exit 1; }
 	VERSION=$(VERSION) $(GORELEASER) release --snapshot --clean --config scripts/goreleaser.yaml
 
-check: lint test compat long ## all four; CI does a shorter long, and cluster
+check: lint test compat long ## all four; .ci/run lists what CI runs
 
 tools:
 	@mkdir -p $(TOOLS)
