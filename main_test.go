@@ -738,3 +738,19 @@ func findFlag(app *kong.Application, commandName, name string) *kong.Flag {
 	}
 	return nil
 }
+
+// With --json, stdout has a document even if the options are not valid.
+func TestJSONOfRefusedOptions(t *testing.T) {
+	t.Parallel()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, args := range []string{"--challenge raft --bin ./nope", "--latency-dist odd", "--bin="} {
+		cmd := exec.Command(self, strings.Fields("test --json "+args)...)
+		cmd.Env = append(os.Environ(), beMain+"=1")
+		if out, _ := cmd.Output(); !strings.Contains(string(out), `"exit_code": 254`) {
+			t.Errorf("%s: stdout is %q", args, out)
+		}
+	}
+}

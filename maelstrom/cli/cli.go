@@ -55,6 +55,7 @@ func NewParser(name string, commands any, options ...kong.Option) *kong.Kong {
 }
 
 // Run parses the process's arguments and runs the command. After an error it exits the process.
+// If the arguments are not valid, it first calls the command's method Refused(error), if any.
 func Run(parser *kong.Kong) {
 	args := os.Args[1:]
 	if len(args) == 2 && args[0] == "help" && isCommand(parser.Model, args[1]) {
@@ -65,10 +66,25 @@ func Run(parser *kong.Kong) {
 		err = refuseEmpty(command)
 	}
 	if err != nil {
-		Exit(parser.Model.Name, BadArguments(explain(parser.Model, args, err)))
+		if parse := (*kong.ParseError)(nil); errors.As(err, &parse) {
+			command = parse.Context
+		}
+		err = BadArguments(explain(parser.Model, args, err))
+		notifyRefused(command, err)
+		Exit(parser.Model.Name, err)
 	}
 	if err := command.Run(); err != nil {
 		Exit(parser.Model.Name, err)
+	}
+}
+
+// notifyRefused lets the selected command report an error in its arguments in its own format.
+func notifyRefused(command *kong.Context, err error) {
+	if command == nil || command.Selected() == nil {
+		return
+	}
+	if c, ok := command.Selected().Target.Interface().(interface{ Refused(error) }); ok {
+		c.Refused(err)
 	}
 }
 

@@ -142,7 +142,8 @@ func findChallenges(name string) ([]challenge, error) {
 	}
 	return nil, &OptionError{
 		Option: "--challenge " + name,
-		Why: fmt.Sprintf("unknown challenge; the names are %s and %s, and for the Raft course %s",
+		Why: fmt.Sprintf("unknown challenge%s; the names are %s and %s, and for the Raft course %s",
+			didYouMean(name, slices.Concat(course.Names(), names)),
 			strings.Join(names, ", "), allChallenges, strings.Join(course.Names(), ", ")),
 	}
 }

@@ -21,13 +21,12 @@ type TestCommand struct {
 	Options   `embed:""`
 }
 
-// Validate checks the options. With --json, Run does that instead, so that the document reports a
-// program that cannot be started. kong calls it.
-func (t TestCommand) Validate() error {
+// Refused prints the document of --json for a command line that was parsed but is not valid.
+// cli.Run calls it.
+func (t TestCommand) Refused(err error) {
 	if t.JSON {
-		return nil
+		_ = writeGrades(os.Stdout, nil, err) // the process exits with err anyway
 	}
-	return t.Options.Validate()
 }
 
 // Run runs the tests until one is not valid. kong calls it.
@@ -151,7 +150,7 @@ func (c CheckCommand) Run() error {
 
 // HelpCommand is the command line of maelraft help.
 type HelpCommand struct {
-	Topic string `arg:"" optional:"" help:"A workload, a challenge such as 3b, raft or one of its stages, services, or a command."`
+	Topic string `arg:"" optional:"" help:"A workload, a challenge such as 3b, raft or one of its stages, scenarios or rules, services, or a command."`
 }
 
 // Run describes a topic, or lists the topics. kong calls it.

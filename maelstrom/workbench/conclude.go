@@ -35,7 +35,8 @@ func (b *bench) conclude(ctx context.Context) (Result, error) {
 	return r, ctx.Err()
 }
 
-// giveUp stores the partial result of a test that an error aborted. Its verdict is unknown.
+// giveUp stores the partial result of a test that an error aborted. Its verdict is unknown,
+// even if the messages so far break rules of Raft.
 func (b *bench) giveUp(err error) Result {
 	r, facts := b.measure(b.load.History())
 	r.Verdict, r.Official, r.Strict = checker.Unknown, checker.Unknown, checker.Unknown
@@ -43,6 +44,10 @@ func (b *bench) giveUp(err error) Result {
 	r.Reasons = []string{err.Error()}
 	if crash := (*CrashError)(nil); b.starved() && !errors.As(err, &crash) {
 		r.Reasons = append(r.Reasons, "this machine had no idle CPU time, so the program may not have been scheduled")
+	}
+	if raft := b.checkRaft(&judgement{}, facts.Net); raft != nil && raft.Messages > 0 {
+		r.Raft = raft
+		b.out.ReportRaft(raft)
 	}
 	b.store(r, facts)
 	for _, more := range r.Reasons[1:] {
@@ -74,6 +79,7 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 func (b *bench) store(r Result, facts *figures.Facts) {
 	err := report.WritePage(b.dir, b.opts.narrate(report.Story{
 		Facts: facts, Result: r.Result, Conditions: conditions(r.Options, b.threads), Command: r.command,
+		Challenge: r.Challenge,
 	}))
 	if err != nil {
 		b.out.Warn("WARN " + report.PageFile + " could not be written: " + err.Error())

@@ -154,6 +154,15 @@ func stageCard(g stageGrade) string {
 		}
 		labelled(b, state, c.Name+": "+c.Found)
 	}
+	if g.Error != "" && len(g.Tests) > 0 { // the checks have only the error
+		listed := map[string]bool{}
+		for _, f := range g.Tests[len(g.Tests)-1].Findings {
+			if f.Kind == "raft" && !listed[f.Name] {
+				listed[f.Name] = true
+				labelled(b, "found", "rule "+f.Name+": "+f.Text)
+			}
+		}
+	}
 	for _, hint := range g.Hints {
 		labelled(b, "hint", hint)
 	}

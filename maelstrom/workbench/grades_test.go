@@ -56,9 +56,6 @@ func TestJSONWithoutVerdict(t *testing.T) {
 	}
 	command := TestCommand{JSON: true, Options: DefaultOptions()}
 	command.Bin = "./missing"
-	if err := command.Validate(); err != nil {
-		t.Fatalf("the command line is rejected without a document: %v", err)
-	}
 	stages, err := command.grade(t.Context(), nil, io.Discard)
 	doc = document(t, stages, err)
 	if doc.Passed || doc.ExitCode != ExitBadArguments || !strings.Contains(doc.Error, "missing") {

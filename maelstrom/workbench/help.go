@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/scenario"
 	"maelraft/maelstrom/workbench/network/services"
 	"maelraft/maelstrom/workbench/workload"
 )
@@ -25,13 +26,14 @@ func WriteTopics(w io.Writer) error {
 	}
 	fmt.Fprintf(b, "  %-16s  %s\n", servicesTopic,
 		"Storage for nodes (lin-kv, seq-kv, lww-kv) and a timestamp oracle (lin-tso).")
-	fmt.Fprintf(b, "  %-16s  %s\n", course.Name, "A graded course in which you implement Raft, with a page for each stage.")
+	fmt.Fprintf(b, "  %-16s  %s\n", course.Name, "A graded course in which you implement Raft, with a page for each stage, scenario and rule.")
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
 // WriteHelp describes the messages that a node must handle in a workload, a challenge or a stage of
-// the Raft course, or the requests that it can send to the services.
+// the Raft course, or the requests that it can send to the services. It also describes the
+// scenarios and the rules of Raft.
 func WriteHelp(w io.Writer, topic string) error {
 	b := &strings.Builder{}
 	topics := slices.Concat(workloadNames, []string{servicesTopic}, course.Names())
@@ -45,14 +47,16 @@ func WriteHelp(w io.Writer, topic string) error {
 	switch stages := course.Find(topic); {
 	case len(stages) > 0:
 		writeCourse(b, stages)
+	case slices.Contains(scenario.Names(), topic):
+		writeScenario(b, topic)
+	case slices.Contains(ruleNames(), topic):
+		writeRule(b, topic)
 	case !slices.Contains(topics, topic):
-		why := "unknown topic"
-		if meant := closest(topic, topics); meant != "" {
-			why += " (did you mean " + meant + "?)"
-		}
 		return &OptionError{
 			Option: "help " + topic,
-			Why:    why + "; the topics are " + strings.Join(topics, ", ") + ", and the challenges 1 to 6c",
+			Why: "unknown topic" + didYouMean(topic, slices.Concat(topics, scenario.Names(), ruleNames())) +
+				"; the topics are " + strings.Join(topics, ", ") +
+				", the challenges 1 to 6c, and the scenarios and rules that the stages name",
 		}
 	case topic == servicesTopic:
 		writeServices(b)
@@ -63,41 +67,6 @@ func WriteHelp(w io.Writer, topic string) error {
 		_, err = io.WriteString(w, b.String())
 	}
 	return err
-}
-
-// maxTypos is the largest edit distance at which a name is still suggested.
-const maxTypos = 2
-
-// closest returns the name that typed is probably a misspelling of, or "".
-func closest(typed string, names []string) (best string) {
-	least := maxTypos + 1
-	for _, name := range names {
-		if n := typos(typed, name); n < least {
-			best, least = name, n
-		}
-	}
-	return best
-}
-
-// typos is the edit distance of two words.
-func typos(a, b string) int {
-	row := make([]int, len(b)+1) // distances from the current prefix of a to each prefix of b
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			change := diagonal
-			if a[i] != b[j] {
-				change++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(change, row[j]+1, row[j+1]+1)
-		}
-	}
-	return row[len(b)]
 }
 
 func helpOn(workload string) workload.Help {

@@ -84,10 +84,7 @@ func findLesson(name string) (course.Lesson, error) {
 	for _, l := range course.Lessons {
 		names = append(names, l.Name)
 	}
-	why := "unknown lesson"
-	if meant := closest(name, names); meant != "" {
-		why += " (did you mean " + meant + "?)"
-	}
+	why := "unknown lesson" + didYouMean(name, names)
 	return lesson, &OptionError{Option: "learn " + name, Why: why + "; the lessons are " + strings.Join(names, ", ")}
 }
 

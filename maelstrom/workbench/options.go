@@ -13,6 +13,7 @@ import (
 	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/scenario"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
@@ -157,6 +158,7 @@ func (o Options) Validate() error {
 	for _, check := range []func() error{
 		o.validateChoices, o.validateNodes, o.validateSize, o.validateTimes, o.validateMaxRSS, o.validateTransactions, o.validateBin, o.validateCluster,
 		o.validateRaft,
+		o.validateScenarioNames,
 		o.validateScenario,
 	} {
 		if err := check(); err != nil {
@@ -166,7 +168,21 @@ func (o Options) Validate() error {
 	return nil
 }
 
+// validateScenarioNames suggests a name for a misspelled scenario.
+func (o Options) validateScenarioNames() error {
+	names := scenario.Names()
+	for name := range strings.SplitSeq(o.Scenario, ",") {
+		if meant := didYouMean(name, names); meant != "" && !slices.Contains(names, name) && name != "all" {
+			return fmt.Errorf("--scenario: %q is unknown%s", name, meant)
+		}
+	}
+	return nil
+}
+
 func (o Options) validateChoices() error {
+	if len(course.Find(o.Workload)) > 0 {
+		return fmt.Errorf("--workload: %[1]s is not a workload; use --challenge %[1]s", o.Workload)
+	}
 	for _, c := range []struct {
 		name, value string
 		allowed     []string
@@ -177,7 +193,8 @@ func (o Options) validateChoices() error {
 		{"watch-leader", o.WatchLeader, []string{watchAuto, watchOn, watchOff}},
 	} {
 		if !slices.Contains(c.allowed, c.value) {
-			return fmt.Errorf("--%s must be one of %s, not %q", c.name, strings.Join(c.allowed, ", "), c.value)
+			return fmt.Errorf("--%s must be one of %s, not %q%s",
+				c.name, strings.Join(c.allowed, ", "), c.value, didYouMean(c.value, c.allowed))
 		}
 	}
 	if o.FinalReads && o.Workload != linKV {

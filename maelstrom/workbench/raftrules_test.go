@@ -9,6 +9,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/network"
+	"maelraft/maelstrom/workbench/report"
 )
 
 const twoLeaders = `{"id":1,"src":"n0","dest":"n2","sent_ns":1,"body":{"type":"append_entries","term":1}}
@@ -80,5 +81,30 @@ func TestRaftNeedsMessages(t *testing.T) {
 		if change(&o); o.validateRaft() == nil {
 			t.Errorf("accepted %+v", o)
 		}
+	}
+}
+
+func TestAbortedTestKeepsRaftFindings(t *testing.T) {
+	o := toyOptions(t, 0.01)
+	var ran *bench
+	if _, text, err := runIn(t, "", o, func(b *bench) { ran = b }); err != nil {
+		t.Fatal(err, text)
+	}
+	var out strings.Builder
+	ran.opts.Raft, ran.nodes, ran.out = true, []string{"n0", "n1", "n2"}, report.NewPrinter(&out, false)
+	writeJournal(t, ran.dir, twoLeaders)
+	r := ran.giveUp(io.ErrUnexpectedEOF)
+	stored, _ := os.ReadFile(filepath.Join(ran.dir, resultsFile))
+	const finding = "one-leader-per-term"
+	if r.Verdict != checker.Unknown || !strings.Contains(out.String(), finding+" (") || !strings.Contains(string(stored), finding) {
+		t.Errorf("verdict %s, output %s", r.Verdict, &out)
+	}
+}
+
+func TestCardOfAbortedStageHasRaftFindings(t *testing.T) {
+	found := findingGrade{Kind: "raft", Name: "log-matching", Text: "why"}
+	card := stageCard(stageGrade{Error: "crash", Tests: []testGrade{{Findings: []findingGrade{found, found}}}})
+	if strings.Count(card, "rule log-matching: why") != 1 {
+		t.Error(card)
 	}
 }

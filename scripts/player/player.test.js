@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { blockedLinks, linkTraffic } from '../../maelstrom/workbench/report/player/links.js';
 import { launchBrowser, openPlayer } from './browser.js';
 
 /** @import {Page} from 'playwright-core' */
@@ -185,4 +186,18 @@ test('plays a real run of our node', async (t) => {
   const states = (await nodeStates(page)).join();
   assert.match(states, /[1-9]\d*: .*\d\*/, 'entries are committed');
   assert.doesNotMatch(states, /′/, 'each index and term has one entry');
+});
+
+test('infers the links on which a scenario drops or holds messages', () => {
+  const message = (to, sent, end, fate) => ({ from: 'a', to, sent, end, fate });
+  const run = {
+    nodes: ['a', 'b', 'c'], scenarios: [{ from: 0, to: 900 }], marks: [{ kind: 'step', at: 700 }],
+    messages: [
+      message('b', 1, 2, 'received'), message('c', 1, 2, 'received'),
+      message('b', 100, 100, 'dropped'), message('c', 200, 500, 'received'),
+    ],
+  };
+  const blocked = (time) => blockedLinks(run, linkTraffic(run), time).join(' ');
+  const times = [50, 150, 300, 600, 800, 950];
+  assert.deepEqual(times.map(blocked), ['', '0,1', '0,1 0,2', '0,1', '', '']);
 });

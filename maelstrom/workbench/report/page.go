@@ -40,11 +40,14 @@ type Story struct {
 	Result     Result
 	Conditions []string
 	Command    string // repeats the test
+	Challenge  string // the challenge or stage that the test belongs to, or ""
 	// Lesson is the title of a lesson. If it is set, the player leads the page, starts at the first
 	// caption and pauses at each one.
 	Lesson   string
 	Captions []Caption
 	messages io.Reader // messages.jsonl, or nil if there is none
+	// lastDrops has the time at which each scenario last dropped a message, by name.
+	lastDrops map[string]time.Duration
 }
 
 // Caption is a text that the player shows from a point in time until the next caption.
@@ -71,6 +74,7 @@ type page struct {
 	PlayerScript  template.JS
 	PlayerNote    string
 	Lesson        string
+	Challenge     string
 	RaftFindings  []mark
 	Steps         []mark
 	Result        Result
@@ -201,7 +205,7 @@ func newPage(s Story) (page, error) {
 	p := page{
 		Result: r, Advice: advice(r.Checked, r.Quirks), When: filepath.Base(r.Store), Command: clip(s.Command, maxShownText), Watched: len(s.Samples) > 0,
 		Conditions: s.Conditions, Tiles: tiles(r), Latency: latencyRows(r.Figures),
-		Reasons: clipAll(r.Reasons, maxReasons),
+		Reasons: clipAll(r.Reasons, maxReasons), Challenge: s.Challenge,
 	}
 	p.Findings, p.Data.Cases = pictures(Counted(r.Checked, r.Quirks))
 	p.Data.Course = newCourse(r.Checked.Chart)

@@ -57,10 +57,13 @@ type playerBuilder struct {
 	nearby    *window       // the messages whose bodies are embedded if there is room
 	proofs    map[int]bool  // the ids of the messages that prove a finding
 	size      int           // what the messages and bodies add to the page, in bytes
+	scenarios []Scenario
+	lastDrops map[string]time.Duration // see Story
 }
 
 func newPlayerBuilder(s Story) *playerBuilder {
-	b := &playerBuilder{proofs: map[int]bool{}}
+	b := &playerBuilder{proofs: map[int]bool{}, scenarios: s.Result.Scenarios}
+	b.lastDrops = map[string]time.Duration{}
 	b.data = playerData{Lesson: s.Lesson != "", Bodies: map[int]json.RawMessage{}}
 	b.data.Marks, b.data.Opening = marks(s)
 	var opening time.Duration
@@ -81,6 +84,11 @@ func (b *playerBuilder) add(l journalLine) {
 	b.batch, b.batchSize = append(b.batch, l), b.batchSize+len(l.body)
 	if b.batchSize >= batchBytes {
 		b.flush()
+	}
+	for _, s := range b.scenarios {
+		if l.fate == int(network.FateDropped) && s.From <= l.end && l.end <= s.To {
+			b.lastDrops[s.Name] = max(b.lastDrops[s.Name], l.end)
+		}
 	}
 	switch {
 	case l.isStatus():
@@ -106,6 +114,8 @@ func (b *playerBuilder) addBody(id int, body string) {
 func (b *playerBuilder) finish(s Story, windows []windowData) (playerData, string) {
 	b.flush()
 	d, r := &b.data, b.recording
+	s.lastDrops = b.lastDrops
+	d.Marks, d.Opening = marks(s)
 	d.Strings, d.Chunks = r.strings, r.encodedChunks()
 	b.size += r.size * 4 / 3 // base64
 	embedded := map[any]bool{}
@@ -154,7 +164,7 @@ func playerNote(s Story, r *recording) string {
 
 // playerModules lists the player's scripts, each after those that it imports.
 var playerModules = []string{
-	"dom", "recording", "raft", "playback", "describe", "cluster", "logs", "panels", "timeline",
+	"dom", "recording", "raft", "links", "playback", "describe", "cluster", "logs", "panels", "timeline",
 	"controls", "main",
 }
 

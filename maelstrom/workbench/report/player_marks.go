@@ -42,6 +42,8 @@ type mark struct {
 	// Number is the mark's index, which the page uses to link to it.
 	Number int `json:"-"`
 	isRaft bool
+	// Stop is set on the last mark of a scenario that was not reached.
+	Stop bool `json:"stop,omitempty"`
 }
 
 // markOperation is an operation of an anomaly, at the time when it completed.
@@ -51,12 +53,13 @@ type markOperation struct {
 }
 
 // marks returns all marks in order of time, and the index of the one at which the player opens: a
-// lesson's first caption, or else the first anomaly, or else the first step of a scenario, or -1.
+// lesson's first caption, or else the first anomaly, or else the end of the first scenario that
+// was not reached, or else the first step of a scenario, or -1.
 func marks(s Story) (all []mark, opening int) {
 	all = []mark{}
 	r := s.Result
 	for _, source := range [][]mark{
-		faultMarks(s), stepMarks(r), captionMarks(s), raftMarks(r), anomalyMarks(s),
+		faultMarks(s), stepMarks(r), stopMarks(s), captionMarks(s), raftMarks(r), anomalyMarks(s),
 	} {
 		all = append(all, source[:min(len(source), maxMarks)]...)
 	}
@@ -65,9 +68,11 @@ func marks(s Story) (all []mark, opening int) {
 		m := &all[i]
 		m.Number, m.Title, m.Text = i, clip(m.Title, maxMarkText), clip(m.Text, maxMarkText)
 	}
-	kinds := []string{markAnomaly, markCaption, markStep}
+	kinds := []string{markCaption, markStep}
 	if s.Lesson != "" {
 		kinds = []string{markCaption}
+	} else if i := firstProblem(all); i >= 0 {
+		return all, i
 	}
 	for _, kind := range kinds {
 		if i := slices.IndexFunc(all, func(m mark) bool { return m.Kind == kind }); i >= 0 {
@@ -75,6 +80,36 @@ func marks(s Story) (all []mark, opening int) {
 		}
 	}
 	return all, -1
+}
+
+// firstProblem returns the index of the first anomaly, or else of the first stop, or -1.
+func firstProblem(all []mark) int {
+	if i := slices.IndexFunc(all, func(m mark) bool { return m.Kind == markAnomaly }); i >= 0 {
+		return i
+	}
+	return slices.IndexFunc(all, func(m mark) bool { return m.Stop })
+}
+
+// stopMarks marks the end of each scenario that was not reached. A scenario's period includes the
+// recovery of the cluster, so the mark is at its last dropped message if no step follows that.
+func stopMarks(s Story) (all []mark) {
+	for _, scenario := range s.Result.Scenarios {
+		if scenario.Reached || scenario.Skipped {
+			continue
+		}
+		at, lastStep := cmp.Or(scenario.To, s.End), scenario.From // To is 0 if it never started
+		for _, step := range scenario.Steps {
+			lastStep = step.At
+		}
+		if drop := s.lastDrops[scenario.Name]; drop > lastStep {
+			at = drop
+		}
+		all = append(all, mark{
+			At: millis(at), Kind: markStep, Title: scenario.Name + " was not reached",
+			Text: scenario.Why, Stop: true,
+		})
+	}
+	return all
 }
 
 func faultMarks(s Story) (all []mark) {

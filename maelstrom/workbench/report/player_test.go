@@ -88,7 +88,7 @@ func raftStory() Story {
 		Proof: []string{"n0 sends entries", "n2 sends entries"},
 	}}}
 	s.Result.Scenarios = []Scenario{
-		{Name: "election", To: 250 * ms, Steps: []ScenarioStep{{At: 200 * ms, Text: "n0 wins."}}},
+		{Name: "election", Reached: true, To: 250 * ms, Steps: []ScenarioStep{{At: 200 * ms, Text: "n0 wins."}}},
 	}
 	return s
 }
@@ -116,7 +116,7 @@ func hostileStory() Story {
 	s.Phases = append(s.Phases, faults.Phase{At: 10 * ms, Kind: hostile})
 	s.Captions = []Caption{{30 * ms, hostile, hostile}}
 	s.Result.Violations = []*protocol.Violation{{Node: "n0", Why: hostile, At: 90 * ms}}
-	s.Result.Scenarios = []Scenario{{Name: hostile, Steps: []ScenarioStep{{Text: hostile}}}}
+	s.Result.Scenarios = []Scenario{{Name: hostile, Reached: true, Steps: []ScenarioStep{{Text: hostile}}}}
 	s.Result.Raft = &Raft{Findings: []RaftFinding{
 		{Text: hostile, At: 80 * ms, Messages: []int{99, id}, Proof: []string{hostile}},
 	}}
@@ -211,6 +211,28 @@ func TestPlayerOpensAtTheFirstAnomaly(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("the player opens %s, want %s", got, want)
+		}
+	}
+}
+
+func TestPageOfFailedStage(t *testing.T) {
+	s := validStory(3, &journal{})
+	s.Challenge = "raft-election"
+	s.Result.Scenarios = []Scenario{{
+		Name: "election", Why: "no leader", From: 10 * ms, To: 90 * ms, Steps: []ScenarioStep{{At: 20 * ms}},
+	}}
+	for drop, want := range map[time.Duration]float64{15 * ms: 90, 50 * ms: 50, 95 * ms: 90} {
+		b := newPlayerBuilder(s)
+		b.add(journalLine{src: "n0", dest: "n1", end: drop, fate: 1})
+		if d, _ := b.finish(s, nil); d.Marks[d.Opening].At != want {
+			t.Errorf("last drop at %v: the player opens at %+v, want %v", drop, d.Marks[d.Opening], want)
+		}
+	}
+	var page strings.Builder
+	err := fillPage(&page, s)
+	for _, want := range []string{"Challenge raft-election", "election: not reached: no leader"} {
+		if err != nil || !strings.Contains(page.String(), want) {
+			t.Errorf("the page lacks %q (%v)", want, err)
 		}
 	}
 }

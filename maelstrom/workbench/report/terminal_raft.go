@@ -7,6 +7,16 @@ import (
 	"maelraft/maelstrom/internal/plain"
 )
 
+// ReportRaft prints the findings of a test that has no verdict, if there are any.
+func (p *Printer) ReportRaft(r *Raft) {
+	if p.quiet || len(r.Findings) == 0 {
+		return
+	}
+	b := &strings.Builder{}
+	WriteRaft(b, r)
+	p.line(strings.TrimSuffix(b.String(), "\n"))
+}
+
 // WriteRaft writes the first finding of each rule of Raft, and the rules that were not checked.
 func WriteRaft(b *strings.Builder, r *Raft) {
 	if r == nil {

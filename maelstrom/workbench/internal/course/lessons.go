@@ -167,8 +167,8 @@ var figure8Lesson = Lesson{
 	Notes: []Note{
 		{
 			"a",
-			"The letters are the panels of Figure 8 in the paper. Two of five nodes have the " +
-				"entry, so it is not committed. Keep an eye on this index in all logs.",
+			"The letters are the panels of Figure 8. Two of five nodes have the entry, so it is " +
+				"not committed. Where the paper crashes nodes, the bench cuts links (dotted).",
 			"raft/core/replication.go: Append",
 		},
 		{
@@ -185,8 +185,8 @@ var figure8Lesson = Lesson{
 		},
 		{
 			"e",
-			"That entry is the no-op which our leaders append when they are elected. Watch the " +
-				"rival's next campaign.",
+			"That entry is the no-op which our leaders append when they are elected. The bench " +
+				"now cuts all links, so that no heartbeat keeps the rival from campaigning.",
 			"raft/core/election.go: becomeLeader",
 		},
 		{

@@ -87,9 +87,8 @@ function addLine(parent, a, b, classes) {
  * @param {Ring} ring
  * @param {Playback} playback
  */
-function drawLinks(root, ring, { phase }) {
+function drawLinks(root, ring, { cuts }) {
   const points = [...ring.places.values()];
-  const cuts = new Set(phase.cuts?.map(String));
   points.forEach((a, i) => points.forEach((b, j) => {
     const isCut = cuts.has(`${i},${j}`);
     if (i < j) addLine(root, a, b, isCut || cuts.has(`${j},${i}`) ? 'link cut' : 'link');

@@ -1,5 +1,6 @@
 // The viewer's position in the run, and the ways to move it. This file does not touch the page.
 
+import { blockedLinks, linkTraffic } from './links.js';
 import { inferHistories } from './raft.js';
 import { countUntil, during, latest } from './recording.js';
 
@@ -18,6 +19,7 @@ export class Playback {
   constructor(run) {
     this.run = run;
     this.histories = inferHistories(run);
+    this.traffic = linkTraffic(run);
     /** The marks that the viewer steps through: in a lesson, only the captions. */
     this.marks = run.marks.filter((mark) => !run.lesson || mark.kind === 'caption');
     this.time = run.from;
@@ -43,6 +45,12 @@ export class Playback {
 
   get phase() {
     return latest(this.run.phases, this.time) ?? { at: this.run.from };
+  }
+
+  /** The links that a fault cuts or a scenario blocks, as "sender,receiver" by index. */
+  get cuts() {
+    const blocked = blockedLinks(this.run, this.traffic, this.time);
+    return new Set([...(this.phase.cuts ?? []).map(String), ...blocked]);
   }
 
   /** How long an ended message stays visible, in milliseconds of the run. */

@@ -52,6 +52,7 @@
  * @property {string} title
  * @property {string} [text]
  * @property {string} [code] the function that a caption names
+ * @property {boolean} [stop] set on the last mark of a scenario that was not reached
  * @property {string[]} [nodes]
  * @property {number[]} [messages] the ids of the messages that prove a finding
  * @property {{at: number, text: string}[]} [operations] the operations of an anomaly

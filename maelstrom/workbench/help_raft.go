@@ -1,0 +1,89 @@
+package workbench
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
+	"maelraft/maelstrom/workbench/internal/scenario"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// scenarioTexts says what the bench does in each scenario.
+var scenarioTexts = map[string]string{
+	"election": "The leader is cut off until the others have elected a new one. It then returns.",
+	"split-vote": "Two candidates of one term share the votes, and each voter then gets the " +
+		"other candidate's request.",
+	"minority-election": "A candidate gets votes, but not those of a majority.",
+	"stale-candidate":   "A node misses a committed entry, and then campaigns.",
+	"restart-after-vote": "A node votes, is killed and restarted, and gets the request of another " +
+		"candidate of the same term.",
+	"minority-commit": "The leader gets an entry to some followers, but not to a majority.",
+	"leader-cut-off": "A leader in a minority appends an entry, while the majority elects another " +
+		"leader and commits. The partition then heals.",
+	"diverging-logs": "A leader that is cut off appends entries which no later leader has. A new " +
+		"leader must then repair its log.",
+	"late-append": "A follower gets an old AppendEntries after it has acknowledged later entries.",
+	"figure-8": "As in Figure 8 of the paper, a leader gets an entry of an earlier term to a " +
+		"majority, while a rival has an entry of a later term at the same index.",
+	"stale-read": "A leader is cut off, a new leader commits a write, and a client then reads at " +
+		"the old leader.",
+	"restart-all": "After a committed write, all nodes are killed, and the followers restart.",
+}
+
+// raftRules returns the rules that the bench checks. Even the result for no messages lists them.
+func raftRules() []report.RaftRule {
+	found, _ := raftcheck.Check(strings.NewReader(""), raftcheck.Cluster{}) // reading cannot fail
+	return found.Rules
+}
+
+func ruleNames() (names []string) {
+	for _, r := range raftRules() {
+		names = append(names, r.Name)
+	}
+	return names
+}
+
+func writeScenario(b *strings.Builder, name string) {
+	selected, _ := scenario.Select(name) // the name is known
+	s := selected[0]
+	paragraph(b, "", name+": a scenario. "+scenarioTexts[name])
+	fmt.Fprintln(b)
+	labelled(b, "tests", fmt.Sprintf("%s (%s)", s.Rule, s.Section))
+	for _, l := range course.Lessons {
+		if l.Scenario == name {
+			labelled(b, "watch", "maelraft learn "+l.Name)
+		}
+	}
+	writeStages(b, name)
+	flags := ""
+	if s.Kills {
+		flags = " --data-flag=" + courseDataFlag
+	}
+	fmt.Fprintf(b, "\nTry it:\n  maelraft test --raft --scenario %s%s --bin ./mine\n", name, flags)
+}
+
+func writeRule(b *strings.Builder, name string) {
+	rule := raftRules()[slices.Index(ruleNames(), name)]
+	paragraph(b, "", fmt.Sprintf("%s: a rule of Raft (%s). %s", name, rule.Section, rule.Statement))
+	fmt.Fprintln(b)
+	all, _ := scenario.Select("all") // always valid
+	for _, s := range all {
+		if s.Rule == name {
+			labelled(b, "test", "the scenario "+s.Name)
+		}
+	}
+	writeStages(b, name)
+	fmt.Fprint(b, "\nTry it:\n  maelraft test --raft --scenario all --bin ./mine\n")
+}
+
+// writeStages names the stages of the course that require a scenario or a rule.
+func writeStages(b *strings.Builder, name string) {
+	for _, s := range course.Stages {
+		if slices.Contains(s.Scenarios, name) || slices.Contains(s.Rules, name) {
+			labelled(b, "stage", "maelraft help "+s.Name)
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package workbench
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/workbench/internal/scenario"
+)
+
+func TestUnknownNamesGetSuggestions(t *testing.T) {
+	_, challenge := findChallenges("election")
+	_, lesson := findLesson("repair")
+	for want, err := range map[string]error{
+		"did you mean raft-election?":     challenge,
+		"did you mean log-repair?":        lesson,
+		"did you mean one-vote-per-term?": WriteHelp(io.Discard, "one-vote-per-trem"),
+		"did you mean figure-8?":          with(DefaultOptions(), Options{Scenario: "election,figure8"}).Validate(),
+		"did you mean kafka?":             with(DefaultOptions(), Options{Workload: "Kafka"}).Validate(),
+		"use --challenge raft":            with(DefaultOptions(), Options{Workload: "raft"}).Validate(),
+	} {
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+	if got := didYouMean("7", []string{"1", "3a"}); got != "" {
+		t.Errorf("7 gets the suggestion %q", got)
+	}
+}
+
+func TestHelpOnScenariosAndRules(t *testing.T) {
+	for _, name := range scenario.Names() {
+		if scenarioTexts[name] == "" {
+			t.Errorf("the scenario %s has no description", name)
+		}
+	}
+	for _, name := range slices.Concat(scenario.Names(), ruleNames(), []string{"one-vote-per-term"}) {
+		var b strings.Builder
+		if err := WriteHelp(&b, name); err != nil || !strings.HasPrefix(b.String(), name+": a ") {
+			t.Errorf("help %s: %v, %s", name, err, &b)
+		}
+	}
+}
