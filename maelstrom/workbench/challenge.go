@@ -154,6 +154,8 @@ type task struct {
 	defaults  Options  // the options of the test if the user gives no flags
 	lines     []string // the purpose of the test, one topic per line
 	postponed []string // rules of Raft whose findings are only warnings in this test
+	// waiting, if not nil, shows a long wait of a test whose own output is hidden.
+	waiting func(text string)
 }
 
 // tests returns the options of the challenge's one or two tests. The flags in given, which the user

@@ -2,6 +2,7 @@ package workbench
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -95,8 +96,8 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 		_, _ = fmt.Fprintf(cards, "Stage %d of %d, %s: %s ...\n", s.Number(), len(course.Stages), s.Name, s.About)
 		var g stageGrade
 		if blockedBy == "" {
-			grade, results, err := x.runStage(ctx, s)
-			if g = gradeOfStage(s, grade, results, err); grade.Blocks() {
+			grade, results, err := x.runStage(ctx, s, cards)
+			if g = gradeOfStage(s, grade, results, err); grade.Blocks() || cannotStart(s, results, err) {
 				blockedBy = s.Name
 			}
 		} else {
@@ -114,11 +115,12 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 	return all, err
 }
 
-// runStage runs the tests of a stage until one fails, and grades them. It prints nothing, because
-// the verdict of a test is not the grade: a valid test may lack evidence.
-func (x challengeRunner) runStage(ctx context.Context, s course.Stage) (course.Grade, []Result, error) {
+// runStage runs the tests of a stage until one fails, and grades them. It prints only their long
+// waits, because the verdict of a test is not the grade: a valid test may lack evidence.
+func (x challengeRunner) runStage(ctx context.Context, s course.Stage, cards io.Writer) (course.Grade, []Result, error) {
 	var grade course.Grade
 	tests := x.stageTests(s)
+	tests[0].task.waiting = func(text string) { _, _ = fmt.Fprintf(cards, "  waiting %s\n", text) }
 	r, err := x.run(ctx, tests[0], io.Discard)
 	grade.AddScenarios(s, r.Result, err)
 	results := []Result{r}
@@ -128,6 +130,16 @@ func (x challengeRunner) runStage(ctx context.Context, s course.Stage) (course.G
 		results = append(results, r)
 	}
 	return grade, results, err
+}
+
+// cannotStart reports that a stage's first test ended before a node got any message but init. The
+// later stages would end in the same way, unless the cause is the flag for the data directory.
+func cannotStart(s course.Stage, results []Result, err error) bool {
+	if err == nil || s.Durable || len(results) > 1 {
+		return false
+	}
+	var crash *CrashError
+	return !errors.As(err, &crash) || crash.Last == "" || strings.Contains(crash.Last, `"node_ids"`)
 }
 
 // gradeOfStage returns a grade as --json has it. err is why the last test has no verdict.
@@ -166,17 +178,28 @@ func stageCard(g stageGrade) string {
 	for _, hint := range g.Hints {
 		labelled(b, "hint", hint)
 	}
-	for _, t := range g.Tests {
-		plain.Fprintf(b, "  report  %s\n", t.Report)
+	switch t := g.Tests; {
+	case len(t) == 1:
+		plain.Fprintf(b, "  report  %s\n", t[0].Report)
+	case len(t) > 1: // the load runs only if the scenarios are passed, so any failure is in it
+		plain.Fprintf(b, "  report  load:      %s\n", t[1].Report)
+		plain.Fprintf(b, "  report  scenarios: %s\n", t[0].Report)
 	}
 	return b.String() + "\n"
 }
 
-// labelled writes a wrapped paragraph with a label in its margin. The text may quote a node.
+// labelled writes a text with a label in its margin. The text may quote a node, so it keeps its
+// lines, and only those that are too long are wrapped.
 func labelled(b *strings.Builder, label, text string) {
 	const margin = "          "
 	wrapped := &strings.Builder{}
-	paragraph(wrapped, margin, plain.Lines(text))
+	for line := range strings.SplitSeq(strings.TrimRight(plain.Lines(text), "\n"), "\n") {
+		if len(margin)+len(line) > helpWidth {
+			paragraph(wrapped, margin, line)
+		} else {
+			wrapped.WriteString(margin + line + "\n")
+		}
+	}
 	fmt.Fprintf(b, "  %-8s%s", label, strings.TrimPrefix(wrapped.String(), margin))
 }
 

@@ -157,3 +157,19 @@ func TestCourseRefusesOtherFaults(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestCourseStopsIfTheProgramCannotStart(t *testing.T) {
+	for last, want := range map[string]int{`{"node_ids":[]}`: 1, `{"type":"read"}`: len(course.Stages)} {
+		tests, out := 0, &bytes.Buffer{}
+		x := challengeRunner{DefaultOptions(), nil, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
+			tests++
+			o.task.waiting("for a leader")
+			return Result{}, &CrashError{Last: last, Tail: []string{"let x = ;", "        ^"}}
+		}}
+		_, _ = x.grade(t.Context(), course.Name, out) // the output shows the crash
+		text := out.String()
+		if tests != want || !strings.Contains(text, "let x = ;\n") || !strings.Contains(text, "waiting for a leader") {
+			t.Errorf("%d tests, want %d:\n%s", tests, want, text)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
@@ -76,8 +77,9 @@ func (b *bench) runLoad(ctx context.Context) error {
 	return b.load.Script(ctx, func(ctx context.Context) {
 		cfg := scenario.Config{
 			Nodes: b.nodes, Network: b.cluster.Net, Seed: b.opts.Seed, Now: b.recorder.Now,
-			Limit: seconds(b.opts.TimeLimit),
-			Done:  func(s report.Scenario) { b.out.Say("Scenario %s: %s", s.Name, s.Outcome()) },
+			Limit:   seconds(b.opts.TimeLimit),
+			Done:    func(s report.Scenario) { b.out.Say("Scenario %s: %s", s.Name, s.Outcome()) },
+			Waiting: b.sayWaiting,
 		}
 		if b.opts.hasDirectories() {
 			cfg.Kill = func(node string) func() { return b.nemesis.Kill(ctx, node) }
@@ -87,6 +89,15 @@ func (b *bench) runLoad(ctx context.Context) error {
 		}
 		b.scenarios = scenario.Run(ctx, cfg, selected)
 	})
+}
+
+// sayWaiting tells the user what a scenario has been waiting for.
+func (b *bench) sayWaiting(what string, limit time.Duration) {
+	text := fmt.Sprintf("up to %.0f s for %s ...", limit.Seconds(), what)
+	b.out.Say("Waiting %s", text)
+	if t := b.opts.task; t != nil && t.waiting != nil {
+		t.waiting(text)
+	}
 }
 
 // scenarioClient performs the operations of scenarios as part of the checked history.

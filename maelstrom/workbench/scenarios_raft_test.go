@@ -125,7 +125,7 @@ func (r *plainRaft) run(in io.Reader, seed uint64) {
 }
 
 func (r *plainRaft) handle(m plainMessage, seed uint64) {
-	if m.Body.Term > r.term {
+	if m.Body.Term > r.term && (r.bug != "reply-terms-ignored" || m.Body.InReplyTo == 0) {
 		r.term, r.votedFor = m.Body.Term, ""
 		if r.next != nil {
 			r.resetTimer()
@@ -237,7 +237,9 @@ func (r *plainRaft) accept(b plainBody) bool {
 		return false
 	}
 	r.votes, r.next = nil, nil
-	r.resetTimer()
+	if r.bug != "timer-not-reset" {
+		r.resetTimer()
+	}
 	if b.PrevIndex > r.last() || r.log[b.PrevIndex].Term != b.PrevTerm {
 		return false
 	}
@@ -253,7 +255,7 @@ func (r *plainRaft) accept(b plainBody) bool {
 
 func (r *plainRaft) acknowledged(m plainMessage) {
 	request := r.sent[m.Body.InReplyTo]
-	if r.next == nil || request.Term != r.term {
+	if r.next == nil || request.Term != r.term || m.Body.Term != r.term {
 		return
 	}
 	if !m.Body.Success {

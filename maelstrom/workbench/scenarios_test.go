@@ -170,3 +170,18 @@ func TestScenarioOptionsAreValidated(t *testing.T) {
 		}
 	}
 }
+
+func TestSteadyLeaderIsNotReachedWithBugs(t *testing.T) {
+	for bug, want := range map[string]string{
+		"timer-not-reset": "followers campaigned", "reply-terms-ignored": "to step down",
+	} {
+		forScenarioSeeds(t, bug, func(t *testing.T, seed uint64) {
+			o := scenarioOptions(t, "steady-leader", seed)
+			o.NodeCount, o.Rate = 4, 0
+			s := runScenarios(t, o, launchPlainRaft(bug, plainTimeout, seed)).Scenarios[0]
+			if s.Reached || !strings.Contains(s.Why, want) {
+				t.Errorf("%s, want %q", s.Outcome(), want)
+			}
+		})
+	}
+}

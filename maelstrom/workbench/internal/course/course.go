@@ -32,7 +32,7 @@ type Stage struct {
 var Stages = []Stage{
 	{
 		Name: "raft-election", About: "elect one leader per term",
-		Scenarios: []string{"election", "split-vote", "minority-election"},
+		Scenarios: []string{"election", "steady-leader", "split-vote", "minority-election"},
 		Rules: []string{
 			"terms-never-fall", "stale-terms-rejected", "one-vote-per-term", "elected-by-majority",
 			"one-leader-per-term",

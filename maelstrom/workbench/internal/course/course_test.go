@@ -39,12 +39,23 @@ func TestStagePassesOnlyOnEvidence(t *testing.T) {
 		found, hint string // of the first failed check
 	}{
 		{"raft-election", func(r *report.Result) { r.Raft = nil }, "no message of Raft", hintNoMessages},
-		{"raft-election", func(r *report.Result) { r.Scenarios[1].Reached, r.Scenarios[1].Why = false, "no leader" }, "not reached: no leader", "campaign again"},
+		{"raft-election", func(r *report.Result) { r.Scenarios[2].Reached, r.Scenarios[2].Why = false, "no leader" }, "not reached: no leader", "campaign again"},
 		{"raft-election", func(r *report.Result) { r.Scenarios = nil }, "not reached", "heartbeats"},
 		{"raft-election", func(r *report.Result) { r.Raft.Rules[0].Checked, r.Raft.Rules[0].Why = false, "no term" }, "could not be checked: no term", hintUnchecked},
 		{"raft-election", func(r *report.Result) { r.Raft.Rules = nil }, "could not be checked", hintUnchecked},
 		{"raft-election", func(r *report.Result) { r.Raft.Note = "the journal is cut" }, "the journal is cut", hintIncomplete},
 		{"raft-election", func(r *report.Result) { r.Verdict = checker.Unknown }, "unknown", hintVerdict},
+		{"raft-election", func(r *report.Result) {
+			r.Scenarios[0].Reached, r.Scenarios[0].Why = false, "the bench waited 3.0 s for a vote"
+		}, "for a vote", "Clear the vote"},
+		{"raft-safety", func(r *report.Result) {
+			breaks("state-machine-safety")(r)
+			breaks("commit-in-current-term")(r)
+		}, "broken", "Figure 8"},
+		{"raft-safety", breaks("state-machine-safety"), "broken", hintReplaced},
+		{"raft-safety", func(r *report.Result) {
+			r.Violations = []*protocol.Violation{{Why: "a read got write_ok"}}
+		}, "write_ok", hintWrongReply},
 		{"raft-election", breaks("one-vote-per-term"), "broken", "Record each vote"},
 		{"raft-safety", breaks("one-vote-per-term"), "broken", "Record each vote"},
 		{"raft-persistence", breaks("one-vote-per-term"), "broken", "Store the vote"},
@@ -139,5 +150,16 @@ func TestCaptionsOnlyForWhatHappened(t *testing.T) {
 		if got, err := lesson.Captions([]report.Scenario{s}); err == nil {
 			t.Errorf("%+v has the captions %v", s, got)
 		}
+	}
+}
+
+func TestInvalidLoadShowsItsAnomaly(t *testing.T) {
+	s := Find("raft-replication")[0]
+	r := evidence(s)
+	r.Checked.Strict.Add(checker.Anomaly{Name: "nonlinearizable", Story: []string{"cas of key 3"}})
+	var g Grade
+	g.AddLoad(s, r, nil)
+	if !strings.Contains(g.Checks[0].Found, "cas of key 3") || g.Hints()[0] != hintLoad {
+		t.Errorf("%+v", g)
 	}
 }

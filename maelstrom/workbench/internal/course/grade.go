@@ -108,9 +108,12 @@ func (s Stage) scenarioChecks(r report.Result) (checks []Check) {
 	return checks
 }
 
+// loadCheck is the name of the check of a stage's second test.
+const loadCheck = "load"
+
 // loadChecks also requires that every node serves the reads at the end of the test.
 func (s Stage) loadChecks(r report.Result) []Check {
-	c := s.clientCheck("load", r, "write", "read", "cas")
+	c := s.clientCheck(loadCheck, r, "write", "read", "cas")
 	if f := r.Finals; c.Passed && (f == nil || f.Served == 0 || f.Served < f.Asked) {
 		c.Passed, c.Found, c.hint = false, "not every node served the reads at the end", hintFinalReads
 	}
@@ -127,11 +130,20 @@ func protocolChecks(r report.Result) []Check {
 	return nil
 }
 
-// brokenRules returns a failed check for each rule that was broken and is not postponed, in the
-// order of the first findings.
+// consequences are the properties that follow from Raft's other rules, each also from those before
+// it. The messages may show such a property to be broken before they show the cause.
+var consequences = []string{
+	"one-leader-per-term", "leader-completeness", "committed-entries-stay", "state-machine-safety",
+}
+
+// brokenRules returns a failed check for each rule that was broken and is not postponed.
+// Causes come before consequences, and otherwise the order is that of the first findings.
 func (s Stage) brokenRules(raft report.Raft) (checks []Check) {
 	skip := s.Postponed()
-	for _, f := range raft.Findings {
+	findings := slices.SortedStableFunc(slices.Values(raft.Findings), func(a, b report.RaftFinding) int {
+		return slices.Index(consequences, a.Rule) - slices.Index(consequences, b.Rule)
+	})
+	for _, f := range findings {
 		if !slices.Contains(skip, f.Rule) {
 			skip = append(skip, f.Rule)
 			found := fmt.Sprintf("broken (%s): %s", f.Section, f.Text)
@@ -157,14 +169,14 @@ func ruleCheck(name string, raft report.Raft) Check {
 }
 
 func scenarioCheck(name string, r report.Result) Check {
-	c := Check{Name: "scenario " + name, Found: "not reached", hint: scenarioHints[name] + " " + hintSlow}
+	c := Check{Name: "scenario " + name, Found: "not reached", hint: scenarioHint(name, "")}
 	for _, s := range r.Scenarios {
 		switch {
 		case s.Name != name:
 		case s.Reached:
 			c.Passed, c.Found = true, "reached"
 		default:
-			c.Found += ": " + s.Why
+			c.Found, c.hint = c.Found+": "+s.Why, scenarioHint(name, s.Why)
 		}
 	}
 	return c
@@ -177,7 +189,7 @@ func (s Stage) clientCheck(name string, r report.Result, types ...string) Check 
 		reading = r.Checked.Official
 	}
 	if reading.Verdict == checker.Invalid {
-		return Check{Name: name, Found: "the replies are not linearizable", hint: historyHints[s.Name]}
+		return Check{Name: name, Found: notLinearizable(reading), hint: s.historyHint(name)}
 	}
 	for _, kind := range types {
 		counts := r.Figures.ByFunction[kind]
@@ -190,4 +202,14 @@ func (s Stage) clientCheck(name string, r report.Result, types ...string) Check 
 	}
 	found := fmt.Sprintf("%d requests served, linearizably", r.Figures.Operations.Served)
 	return Check{Name: name, Passed: true, Found: found}
+}
+
+// notLinearizable describes the first anomaly of an invalid history, with its key and operations.
+func notLinearizable(reading checker.Reading) string {
+	const text = "the replies are not linearizable"
+	if len(reading.Anomalies) == 0 {
+		return text
+	}
+	a := reading.Anomalies[0]
+	return fmt.Sprintf("%s (%s)\n%s", text, a.Name, strings.Join(a.Story, "\n"))
 }

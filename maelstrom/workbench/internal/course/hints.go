@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"maelraft/maelstrom/workbench/protocol"
 )
@@ -25,6 +26,14 @@ const (
 	hintProtocol = "Print one JSON message per line on stdout, and everything else on stderr. " +
 		"Finish handling init before you send anything else, and answer each request once. " +
 		"'maelraft help lin-kv' has examples."
+	hintWrongReply = "Either the reply lacks the type or the fields that 'maelraft help lin-kv' " +
+		"shows, or it is the result of another request. " + hintReplaced
+	hintReplaced = "A later leader can replace an entry, so reply to a waiting client only if the " +
+		"applied entry has both the index and the term of that client's entry."
+	hintLoad = "The scenarios passed, and this test has no faults. It adds cas, concurrent " +
+		"requests and requests at followers. A cas must compare from with the value when its entry " +
+		"is applied, and otherwise fail with error 22, or 20 for a missing key. A follower must " +
+		"forward reads too, and not answer them from its own state."
 	hintNoMessages = "The nodes must run Raft themselves: Maelstrom's storage services, such as " +
 		"lin-kv, are off. If they do, check that the election timer starts after init, and compare " +
 		"your messages with those in 'maelraft help raft-election'."
@@ -61,6 +70,8 @@ func violationHint(v *protocol.Violation) string {
 		return hintServices
 	case v.Mild:
 		return hintTolerated
+	case v.Asks == "": // a malformed reply
+		return hintWrongReply
 	default:
 		return hintProtocol
 	}
@@ -106,7 +117,7 @@ var ruleHints = map[string]string{
 	"state-machine-safety": "Reply to a client only after its entry is committed. Also, a " +
 		"follower may raise its commit index only to the lesser of " +
 		"leader_commit and the index of the request's last entry. The entries after that one may " +
-		"be left over from an earlier leader.",
+		"be left over from an earlier leader. " + hintReplaced,
 	"acknowledged-entries-stay": "A follower may delete entries only from a conflict on: the same " +
 		"index with another term. A late or repeated append_entries must not shorten its log.",
 }
@@ -128,8 +139,47 @@ var durableRuleHints = map[string]string{
 	"committed-entries-stay":    hintStoreLog,
 }
 
+// scenarioHint returns the hint for a scenario that was not reached. It follows what the bench
+// waited for, if that is not particular to the scenario.
+func scenarioHint(name, why string) string {
+	hint := scenarioHints[name]
+	_, awaited, _ := strings.Cut(why, "the bench waited ")
+	for _, h := range awaitedHints {
+		if slices.ContainsFunc(h.phrases, func(p string) bool { return strings.Contains(awaited, p) }) {
+			hint = h.hint
+			break
+		}
+	}
+	if awaited == "" && why != "" && !strings.Contains(why, "--time-limit") {
+		return hint
+	}
+	return hint + " " + hintSlow
+}
+
+// awaitedHints give the usual causes of a wait in vain, by phrases in the name of the wait.
+var awaitedHints = []struct {
+	phrases []string
+	hint    string
+}{
+	{[]string{"for a vote", "for the vote of"}, "A node must grant the first request_vote of a " +
+		"new term, unless the candidate's log is behind. Clear the vote whenever the term " +
+		"increases. A follower that gets heartbeats must not campaign, which uses up its vote."},
+	{[]string{"to campaign", "to time out"}, "A follower or candidate that hears from no leader " +
+		"for an election timeout must start the next term and send request_vote to all nodes."},
+	{[]string{"to reject"}, "Answer a request of an earlier term with your own term and false."},
+	{[]string{"to step down"}, "Look at the term of every reply too. If it is later than yours, " +
+		"adopt it and become a follower, whose election timer runs."},
+	{[]string{"that serves clients", "write to succeed"}, hintUnserved},
+	{[]string{"for a leader", "for a new leader", "to win an election"}, "The nodes must elect a " +
+		"leader in any term, not only in the first. Clear the vote whenever the term increases, and " +
+		"draw a new random timeout each time. A winner must send heartbeats at once."},
+}
+
 // scenarioHints say what each scenario needs from the nodes.
 var scenarioHints = map[string]string{
+	"steady-leader": "A follower must restart its election timer on each append_entries from the " +
+		"current leader, and the leader must send several per election timeout. If yours do, the " +
+		"machine may be too busy: run the stage again.",
 	"election": "A candidate with a majority must become the leader and send heartbeats at once: " +
 		"the bench recognizes a leader by its append_entries.",
 	"split-vote": "After an election without a winner, each candidate must time out and campaign " +
@@ -154,6 +204,14 @@ var scenarioHints = map[string]string{
 		"entries, which also commits the stored ones again.",
 	"stale-read": "While the old leader is cut off, the majority must elect a new one and " +
 		"complete a write.",
+}
+
+// historyHint returns the hint for a check that has found replies that are not linearizable.
+func (s Stage) historyHint(check string) string {
+	if check == loadCheck {
+		return hintLoad
+	}
+	return historyHints[s.Name]
 }
 
 // historyHints give, by stage, the usual causes of replies that are not linearizable.

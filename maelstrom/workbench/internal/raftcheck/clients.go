@@ -122,9 +122,9 @@ func (c *checker) checkApplied(request, reply *message) {
 		return
 	}
 	c.violated(stateMachineSafety, by.From, []*message{reply, request, by, c.commit.by},
-		"A client's %s was answered with %s, so its %v was applied. But %s had committed a "+
-			"different entry at that index. A follower's commitIndex must not pass the last "+
-			"entry of the AppendEntries that it accepts, because its later entries may not be "+
-			"the leader's.",
+		"A client's %s was answered with %s, as if its %v was applied. But %s had committed a "+
+			"different entry at that index. Either the node answered when it applied that other "+
+			"entry, or a follower's commitIndex passed the last entry of the AppendEntries that "+
+			"it accepted, so that it applied an entry that is not the leader's.",
 		request.operation, reply.Type, p, c.commit.by.From)
 }

@@ -39,6 +39,8 @@ type Config struct {
 	Limit time.Duration
 	// Done is called with the outcome of each attempt.
 	Done func(report.Scenario)
+	// Waiting, if not nil, is told what a long wait is for, and its limit.
+	Waiting func(what string, limit time.Duration)
 }
 
 var errTimeLimit = errors.New("the test reached its --time-limit")

@@ -32,6 +32,7 @@ type Scenario struct {
 // all lists the scenarios in the order in which they run.
 var all = []Scenario{
 	election,
+	steadyLeader,
 	splitVote,
 	minorityElection,
 	staleCandidate,

@@ -22,6 +22,8 @@ const (
 	electionTimeouts = 15
 	// slack allows for a busy machine.
 	slack = time.Second
+	// longWait is how long a wait lasts before Config.Waiting is told of it.
+	longWait = 5 * time.Second
 )
 
 // Script is what a scenario acts through. Only the goroutine of Scenario.Play may use it. A wait
@@ -138,7 +140,16 @@ func (s *Script) wait(limit func() time.Duration, done func() bool) bool {
 // require waits for a condition for a number of election timeouts, and else ends the attempt.
 func (s *Script) require(what string, timeouts time.Duration, done func() bool) {
 	limit := func() time.Duration { return timeouts*s.Timeout() + slack }
-	if !s.wait(limit, done) {
+	begun := time.Now()
+	if s.wait(func() time.Duration { return min(limit(), longWait) }, done) {
+		return
+	}
+	waited := time.Since(begun)
+	left := func() time.Duration { return limit() - waited }
+	if s.cfg.Waiting != nil && left() > 0 {
+		s.cfg.Waiting(what, limit())
+	}
+	if left() <= 0 || !s.wait(left, done) {
 		s.Stop("the bench waited %.1f s for %s", limit().Seconds(), what)
 	}
 }
