@@ -237,6 +237,19 @@ func TestPageOfFailedStage(t *testing.T) {
 	}
 }
 
+// Maelstrom does not check Raft's rules, so a verdict that includes them is not Maelstrom's.
+func TestPageSaysWhoseRulesCount(t *testing.T) {
+	for _, counts := range []bool{false, true} {
+		s := raftStory()
+		s.Result.Raft.Counts = counts
+		var page strings.Builder
+		err := fillPage(&page, s)
+		if err != nil || strings.Contains(page.String(), "<dt>as Maelstrom judges") == counts {
+			t.Errorf("Raft's rules count: %v; the label does not match (%v)", counts, err)
+		}
+	}
+}
+
 // A recording that is full keeps consecutive messages, and the opening time is among them.
 func TestRecordingKeepsTheOpening(t *testing.T) {
 	t.Parallel()
