@@ -14,6 +14,8 @@ import (
 // scenarioTexts says what the bench does in each scenario.
 var scenarioTexts = map[string]string{
 	"election": "The leader is cut off until the others have elected a new one. It then returns.",
+	"steady-leader": "A follower is cut off until it has timed out four times, while the others " +
+		"must keep their leader. The leader then learns of any later term from a reply.",
 	"split-vote": "Two candidates of one term share the votes, and each voter then gets the " +
 		"other candidate's request.",
 	"minority-election": "A candidate gets votes, but not those of a majority.",
