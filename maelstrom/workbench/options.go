@@ -135,6 +135,8 @@ type Options struct {
 	// NodeArgs are passed to every node unchanged.
 	NodeArgs []string `help:"Arguments for the nodes, after --. Nodes run in another directory, so use absolute paths." arg:"" optional:"" name:"node-args"`
 
+	// dropIn is set in the tests of maelstrom test, which behave as those of the official tool.
+	dropIn bool
 	// task is set in tests that belong to a challenge.
 	task *task
 	// lesson is set in the tests of maelraft learn.
