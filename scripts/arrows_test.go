@@ -101,7 +101,7 @@ bench/figures: bench/clock bench/protocol bench/history bench/network bench/memb
 bench/report: bench/clock bench/protocol bench/history bench/checker bench/network bench/members
 	bench/faults bench/figures bench/load bench/internal/raftmsg
 bench/internal/scenario: bench/clock bench/network bench/report bench/internal/raftmsg
-bench/internal/raftcheck: bench/internal/raftmsg bench/report
+bench/internal/raftcheck: bench/network bench/internal/raftmsg bench/report
 bench/internal/course: bench/protocol bench/checker bench/report
 bench: bench/... maelstrom/cli maelstrom/transport
 

@@ -21,7 +21,7 @@ const (
 	journalBacklog = 16 << 20
 	// journalEntryCost approximates the memory of an entry apart from its body, in bytes.
 	journalEntryCost = 128
-	// JournalBuffer is how many bytes are written at a time.
+	// JournalBuffer is how many bytes are written or read at a time.
 	JournalBuffer = 256 << 10
 )
 
@@ -151,9 +151,7 @@ func (j *Journal) write() {
 			j.put(w, line, e.at-j.start)
 		}
 	}
-	last, _ := json.Marshal(struct { // a struct of a string always marshals
-		Note string `json:"note"`
-	}{j.summary()})
+	last, _ := json.Marshal(j.summary()) // a string and integers always marshal
 	_, err := w.Write(append(last, '\n'))
 	j.failure = errors.Join(j.failure, err, w.Flush(), j.file.Close())
 }
@@ -184,8 +182,8 @@ func (j *Journal) put(w io.Writer, line []byte, at time.Duration) {
 	_, j.failure = w.Write(line)
 }
 
-// summary returns the text of the last line: the number of messages, and why any are missing.
-func (j *Journal) summary() string {
+// summary returns the last line: the number of messages, and why any are missing.
+func (j *Journal) summary() JournalSummary {
 	text := fmt.Sprintf("%d messages", j.lines)
 	if j.skipped > 0 && j.failure == nil {
 		text += fmt.Sprintf("; the limit of %d bytes (--messages-limit) was reached at %.3f s: the %d messages from there on are missing",
@@ -196,7 +194,7 @@ func (j *Journal) summary() string {
 	if j.omitted > 0 {
 		text += fmt.Sprintf("; %d messages are missing in between because the disk did not keep up", j.omitted)
 	}
-	return text
+	return JournalSummary{Note: text, Skipped: j.skipped, Omitted: j.omitted}
 }
 
 // appendLine writes the line of a message whose times count from start.
@@ -236,7 +234,7 @@ func (e journalEntry) appendLine(line []byte, start time.Duration) []byte {
 }
 
 // JournalLine is one line of messages.jsonl, as appendLine writes it, or the
-// note at its end.
+// note at its end, for encoding/json. ReadJournal is faster.
 type JournalLine struct {
 	Src      string          `json:"src"`
 	Dest     string          `json:"dest"`

@@ -45,8 +45,8 @@ type windowData struct {
 type messageData [8]any
 
 // dataOf converts a line of a window for the page.
-func dataOf(l journalLine) messageData {
-	return messageData{millis(l.sent), millis(l.end), l.src, l.dest, l.kind, l.fate, l.body, l.id}
+func dataOf(l network.JournalRecord) messageData {
+	return messageData{millis(l.Sent), millis(l.End), l.Src, l.Dest, l.Type, l.Fate, l.Body, l.ID}
 }
 
 // window collects the messages closest to a point in time, its focus.
@@ -57,7 +57,7 @@ type window struct {
 	reach  time.Duration // the largest distance of a message that can still be among the closest
 	first  bool          // the first message sets the focus
 	quota  int
-	lines  []journalLine
+	lines  []network.JournalRecord
 }
 
 // distance returns the weighted distance of a sending time from the focus.
@@ -69,19 +69,19 @@ func (w *window) distance(sent time.Duration) time.Duration {
 }
 
 // add offers a message to the window, which holds at most twice its quota.
-func (w *window) add(l journalLine) {
+func (w *window) add(l network.JournalRecord) {
 	if w.first {
-		w.focus, w.first = l.sent, false
+		w.focus, w.first = l.Sent, false
 	}
-	if w.distance(l.sent) > w.reach {
+	if w.distance(l.Sent) > w.reach {
 		return
 	}
-	for _, name := range []*string{&l.src, &l.dest, &l.kind} {
+	for _, name := range []*string{&l.Src, &l.Dest, &l.Type} {
 		*name = clip(*name, maxName)
 	}
-	if len(l.body) > maxBody { // copy the texts, so that they do not keep the long line in memory
-		l.src, l.dest, l.kind = strings.Clone(l.src), strings.Clone(l.dest), strings.Clone(l.kind)
-		l.body = clip(l.body, maxBody)
+	if len(l.Body) > maxBody { // copy the texts, so that they do not keep the long line in memory
+		l.Src, l.Dest, l.Type = strings.Clone(l.Src), strings.Clone(l.Dest), strings.Clone(l.Type)
+		l.Body = clip(l.Body, maxBody)
 	}
 	w.lines = append(w.lines, l)
 	if len(w.lines) >= 2*w.quota {
@@ -91,22 +91,24 @@ func (w *window) add(l journalLine) {
 
 // trim sorts the messages by their distance, and keeps the closest.
 func (w *window) trim() {
-	slices.SortFunc(w.lines, func(a, b journalLine) int {
-		return cmp.Or(cmp.Compare(w.distance(a.sent), w.distance(b.sent)), a.id-b.id)
+	slices.SortFunc(w.lines, func(a, b network.JournalRecord) int {
+		return cmp.Or(cmp.Compare(w.distance(a.Sent), w.distance(b.Sent)), a.ID-b.ID)
 	})
 	if len(w.lines) > w.quota {
 		w.lines = slices.Delete(w.lines, w.quota, len(w.lines))
-		w.reach = w.distance(w.lines[w.quota-1].sent)
+		w.reach = w.distance(w.lines[w.quota-1].Sent)
 	}
 }
 
 // data returns the window in order of time.
 func (w *window) data() windowData {
 	w.trim()
-	slices.SortStableFunc(w.lines, func(a, b journalLine) int { return cmp.Compare(a.sent, b.sent) })
+	slices.SortStableFunc(w.lines, func(a, b network.JournalRecord) int {
+		return cmp.Compare(a.Sent, b.Sent)
+	})
 	d := windowData{Label: w.label, Focus: millis(w.focus), From: millis(w.focus), To: millis(w.focus)}
 	for _, l := range w.lines {
-		d.From, d.To = min(d.From, millis(l.sent)), max(d.To, millis(l.sent))
+		d.From, d.To = min(d.From, millis(l.Sent)), max(d.To, millis(l.Sent))
 		d.Messages = append(d.Messages, dataOf(l))
 	}
 	return d
@@ -114,14 +116,14 @@ func (w *window) data() windowData {
 
 // windows reads the messages around the start, the first anomaly and the faults. It also passes
 // every message to observe, so that the journal is read only once.
-func windows(s Story, observe func(journalLine)) ([]windowData, string, error) {
+func windows(s Story, observe func(network.JournalRecord)) ([]windowData, string, error) {
 	if s.messages == nil {
 		return nil, "No messages were kept (--messages-limit 0).", nil
 	}
 	plan := plannedWindows(s)
-	summary, err := readJournal(s.messages, func(l journalLine) {
+	summary, err := network.ReadJournal(s.messages, func(l network.JournalRecord) {
 		observe(l)
-		if l.isStatus() {
+		if isStatus(l) {
 			return
 		}
 		for _, w := range plan {
@@ -137,7 +139,19 @@ func windows(s Story, observe func(journalLine)) ([]windowData, string, error) {
 			out = append(out, w.data())
 		}
 	}
-	return out, describeWindows(out, len(faultTimes(s))) + fmt.Sprintf(" %s holds %s.", network.MessagesFile, clip(summary, maxShownText)), nil
+	return out, describeWindows(out, len(faultTimes(s))) + describeJournal(summary), nil
+}
+
+// isStatus reports whether a message belongs to one of the bench's status polls.
+func isStatus(l network.JournalRecord) bool { return l.Type == "status" || l.Type == "status_ok" }
+
+// describeJournal describes which messages the journal has.
+func describeJournal(s network.JournalSummary) string {
+	holds := cmp.Or(s.Note, "an unknown share of the messages (its summary line is missing)")
+	if s.Damaged > 0 {
+		holds += fmt.Sprintf("; %d of its lines are damaged", s.Damaged)
+	}
+	return fmt.Sprintf(" %s holds %s.", network.MessagesFile, clip(holds, maxShownText))
 }
 
 // describeWindows describes which messages the Lamport diagram has.

@@ -275,7 +275,7 @@ func TestWindow(t *testing.T) {
 	t.Parallel()
 	w := &window{focus: time.Second, before: 4, reach: maxWindow, quota: 50}
 	for i := range 2000 {
-		w.add(journalLine{id: i, sent: time.Duration(i) * time.Millisecond})
+		w.add(network.JournalRecord{ID: i, Sent: time.Duration(i) * time.Millisecond})
 	}
 	d := w.data()
 	if len(d.Messages) != 50 || d.From != 990 || d.To != 1039 {

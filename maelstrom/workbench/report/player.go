@@ -52,11 +52,11 @@ type playerScenario struct {
 type playerBuilder struct {
 	data      playerData
 	recording *recording
-	batch     []journalLine // messages that the recording has not got yet
-	batchSize int           // of their bodies, in bytes
-	nearby    *window       // the messages whose bodies are embedded if there is room
-	proofs    map[int]bool  // the ids of the messages that prove a finding
-	size      int           // what the messages and bodies add to the page, in bytes
+	batch     []network.JournalRecord // messages that the recording has not got yet
+	batchSize int                     // of their bodies, in bytes
+	nearby    *window                 // the messages whose bodies are embedded if there is room
+	proofs    map[int]bool            // the ids of the messages that prove a finding
+	size      int                     // what the messages and bodies add to the page, in bytes
 	scenarios []Scenario
 	lastDrops map[string]time.Duration // see Story
 }
@@ -80,20 +80,20 @@ func newPlayerBuilder(s Story) *playerBuilder {
 	return b
 }
 
-func (b *playerBuilder) add(l journalLine) {
-	b.batch, b.batchSize = append(b.batch, l), b.batchSize+len(l.body)
+func (b *playerBuilder) add(l network.JournalRecord) {
+	b.batch, b.batchSize = append(b.batch, l), b.batchSize+len(l.Body)
 	if b.batchSize >= batchBytes {
 		b.flush()
 	}
 	for _, s := range b.scenarios {
-		if l.fate == int(network.FateDropped) && s.From <= l.end && l.end <= s.To {
-			b.lastDrops[s.Name] = max(b.lastDrops[s.Name], l.end)
+		if l.Fate == network.FateDropped && s.From <= l.End && l.End <= s.To {
+			b.lastDrops[s.Name] = max(b.lastDrops[s.Name], l.End)
 		}
 	}
 	switch {
-	case l.isStatus():
-	case b.proofs[l.id]:
-		b.addBody(l.id, clip(l.body, maxShownText))
+	case isStatus(l):
+	case b.proofs[l.ID]:
+		b.addBody(l.ID, clip(l.Body, maxShownText))
 	default:
 		b.nearby.add(l)
 	}
@@ -127,8 +127,8 @@ func (b *playerBuilder) finish(s Story, windows []windowData) (playerData, strin
 	b.nearby.trim()
 	limit := min(b.size+maxBodyBytes, maxPlayerBytes)
 	for _, l := range b.nearby.lines {
-		if b.size < limit && !embedded[l.id] {
-			b.addBody(l.id, l.body)
+		if b.size < limit && !embedded[l.ID] {
+			b.addBody(l.ID, l.Body)
 		}
 	}
 	from, to := r.span()

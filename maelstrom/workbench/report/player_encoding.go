@@ -11,6 +11,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"maelraft/maelstrom/workbench/internal/raftmsg"
+	"maelraft/maelstrom/workbench/network"
 )
 
 const (
@@ -88,7 +89,7 @@ func newRecording(nodes []string, opening time.Duration, limit int) *recording {
 }
 
 // addAll appends messages. It decodes them in parallel, because that is half of a page's work.
-func (r *recording) addAll(lines []journalLine) {
+func (r *recording) addAll(lines []network.JournalRecord) {
 	r.decoded = append(r.decoded[:0], make([]raftmsg.Message, len(lines))...)
 	if r.skipped == 0 {
 		var workers sync.WaitGroup
@@ -97,8 +98,8 @@ func (r *recording) addAll(lines []journalLine) {
 			workers.Go(func() {
 				for i := worker * len(lines) / n; i < (worker+1)*len(lines)/n; i++ {
 					l := &lines[i]
-					if slices.Contains(r.nodes, l.src) && slices.Contains(r.nodes, l.dest) {
-						r.decoded[i], _ = raftmsg.Decode(l.src, l.dest, []byte(l.body))
+					if slices.Contains(r.nodes, l.Src) && slices.Contains(r.nodes, l.Dest) {
+						r.decoded[i], _ = raftmsg.Decode(l.Src, l.Dest, []byte(l.Body))
 					}
 				}
 			})
@@ -112,29 +113,29 @@ func (r *recording) addAll(lines []journalLine) {
 
 // add appends a message; m is zero unless it is a Raft message. Of the bench's status polls, add
 // keeps only replies that have a role.
-func (r *recording) add(l journalLine, m *raftmsg.Message) {
-	if l.isStatus() && !gjson.Get(l.body, "role").Exists() {
+func (r *recording) add(l network.JournalRecord, m *raftmsg.Message) {
+	if isStatus(l) && !gjson.Get(l.Body, "role").Exists() {
 		return
 	}
-	c := r.openChunk(l.end)
+	c := r.openChunk(l.End)
 	if c == nil {
 		r.skipped++
 		return
 	}
 	if m.Kind != 0 {
-		l.kind = m.Type // inside any wrapper
+		l.Type = m.Type // inside any wrapper
 	}
-	id, sent := int64(l.id), l.sent.Microseconds()
+	id, sent := int64(l.ID), l.Sent.Microseconds()
 	r.buffer = binary.AppendVarint(binary.AppendVarint(r.buffer[:0], id-c.id), sent-c.sent)
-	r.put(int(max(l.end.Microseconds()-sent, 0)), l.fate)
-	r.put(r.intern(l.src), r.intern(l.dest), r.intern(l.kind))
-	if l.isStatus() {
-		r.putStatus(l.body)
+	r.put(int(max(l.End.Microseconds()-sent, 0)), int(l.Fate))
+	r.put(r.intern(l.Src), r.intern(l.Dest), r.intern(l.Type))
+	if isStatus(l) {
+		r.putStatus(l.Body)
 	} else if m.Kind != 0 {
 		r.putRaft(l, m)
 	}
 	r.put(0)
-	c.bytes, c.id, c.sent, c.to = append(c.bytes, r.buffer...), id, sent, max(c.to, l.end)
+	c.bytes, c.id, c.sent, c.to = append(c.bytes, r.buffer...), id, sent, max(c.to, l.End)
 	c.messages++
 	r.size += len(r.buffer)
 }
@@ -239,8 +240,8 @@ func (r *recording) putStatus(body string) {
 	}
 }
 
-func (r *recording) putRaft(l journalLine, m *raftmsg.Message) {
-	if m.From != l.src || m.To != l.dest {
+func (r *recording) putRaft(l network.JournalRecord, m *raftmsg.Message) {
+	if m.From != l.Src || m.To != l.Dest {
 		r.putString("origin", m.From)
 		r.putString("target", m.To)
 	}

@@ -223,7 +223,7 @@ func TestPageOfFailedStage(t *testing.T) {
 	}}
 	for drop, want := range map[time.Duration]float64{15 * ms: 90, 50 * ms: 50, 95 * ms: 90} {
 		b := newPlayerBuilder(s)
-		b.add(journalLine{src: "n0", dest: "n1", end: drop, fate: 1})
+		b.add(network.JournalRecord{Src: "n0", Dest: "n1", End: drop, Fate: 1})
 		if d, _ := b.finish(s, nil); d.Marks[d.Opening].At != want {
 			t.Errorf("last drop at %v: the player opens at %+v, want %v", drop, d.Marks[d.Opening], want)
 		}
@@ -257,7 +257,7 @@ func TestRecordingKeepsTheOpening(t *testing.T) {
 	for _, opening := range []time.Duration{0, 20 * time.Second, (n - 1) * ms} {
 		r := newRecording(nil, opening, limit)
 		for i := range n {
-			r.add(journalLine{id: i, sent: time.Duration(i) * ms, end: time.Duration(i) * ms},
+			r.add(network.JournalRecord{ID: i, Sent: time.Duration(i) * ms, End: time.Duration(i) * ms},
 				&raftmsg.Message{})
 		}
 		from, to := r.span()
@@ -330,26 +330,16 @@ func (c *byteCounter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// The fast reader of the journal agrees with encoding/json, and the player accepts any line.
-func FuzzJournalLine(f *testing.F) {
+// The player accepts any journal.
+func FuzzRecording(f *testing.F) {
 	text, _ := io.ReadAll(hostileStory().messages) // a strings.Reader does not fail
-	for line := range strings.Lines(string(text)) {
-		f.Add(line, `,"body":`, line)
-	}
-	f.Fuzz(func(t *testing.T, line, kind, value string) {
-		l, _ := parseJournalLine(line)
-		newRecording(protocol.Names(3), 0, maxRecordingBytes).addAll([]journalLine{l})
-
-		j := &journal{}
-		quoted, _ := json.Marshal(value) // a string always marshals
-		j.send(-ms, "n0", "n1", kind, `"body":%s`, quoted)
-		var want network.JournalLine
-		if err := json.Unmarshal([]byte(j.String()), &want); err != nil {
-			t.Fatal(err)
-		}
-		l, _ = parseJournalLine(j.String())
-		if l.kind != want.Type || l.body != string(want.Body) || l.sent != -ms || l.end != 9*ms {
-			t.Errorf("got %+v, want %+v", l, want)
+	first, _, _ := strings.Cut(string(text), "\n")
+	f.Add(first)
+	f.Fuzz(func(t *testing.T, journal string) {
+		r := newRecording(protocol.Names(3), 0, maxRecordingBytes)
+		add := func(l network.JournalRecord) { r.addAll([]network.JournalRecord{l}) }
+		if _, err := network.ReadJournal(strings.NewReader(journal), add); err != nil {
+			t.Error(err)
 		}
 	})
 }

@@ -1,12 +1,9 @@
 package raftcheck
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +11,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"maelraft/maelstrom/workbench/internal/raftmsg"
+	"maelraft/maelstrom/workbench/network"
 )
 
 // message is a line of the journal that matters to the check. Its Kind is 0 if it is between a
@@ -73,7 +71,8 @@ type journal struct {
 }
 
 const (
-	noteGaps = "messages are missing from messages.jsonl, because the disk did not keep up"
+	noteGaps = "messages are missing from messages.jsonl, because the disk did not keep up " +
+		"or the file is damaged"
 	// unsafeTail is how much of a journal that ends early is ignored. A delivery is recorded after
 	// the write to the node, so the last lines may have the effects of deliveries that are missing.
 	unsafeTail = time.Second
@@ -81,20 +80,11 @@ const (
 
 func readJournal(r io.Reader, nodes []string) (*journal, error) {
 	j := &journal{nodes: nodes, byID: map[int]*message{}}
-	lines := bufio.NewScanner(r)
-	lines.Buffer(make([]byte, 64<<10), math.MaxInt)
-	summary := ""
-	for lines.Scan() {
-		if bytes.HasPrefix(lines.Bytes(), []byte(`{"note":`)) {
-			summary = lines.Text()
-		} else {
-			j.add(lines.Text())
-		}
-	}
-	if j.hasGaps = strings.Contains(summary, "missing in between"); j.hasGaps {
+	summary, err := network.ReadJournal(r, j.add)
+	if j.hasGaps = summary.HasGaps(); j.hasGaps {
 		j.note = noteGaps
 	}
-	if summary == "" || strings.Contains(summary, "from there on are missing") {
+	if summary.EndsEarly() {
 		end := j.end - unsafeTail
 		j.events = slices.DeleteFunc(j.events, func(e event) bool { return e.time > end })
 		j.note = fmt.Sprintf("only the first %.1f s were checked, because messages.jsonl "+
@@ -104,60 +94,37 @@ func readJournal(r io.Reader, nodes []string) (*journal, error) {
 	slices.SortStableFunc(j.events, func(a, b event) int {
 		return cmp.Or(cmp.Compare(a.time, b.time), a.message.id-b.message.id)
 	})
-	return j, lines.Err()
+	return j, err
 }
 
-// line has the members of a line of the journal.
-type line struct{ id, src, dest, sent, received, body gjson.Result }
-
-func splitLine(text string) (l line) {
-	gjson.Parse(text).ForEach(func(name, value gjson.Result) bool {
-		switch name.Str {
-		case "id":
-			l.id = value
-		case "src":
-			l.src = value
-		case "dest":
-			l.dest = value
-		case "sent_ns":
-			l.sent = value
-		case "received_ns":
-			l.received = value
-		case "body":
-			l.body = value
-		}
-		return true
-	})
-	return l
-}
-
-func (j *journal) add(text string) {
-	l := splitLine(text)
-	id := int(l.id.Int())
-	sent, received := time.Duration(l.sent.Int()), time.Duration(l.received.Int())
-	j.end = max(j.end, sent, received)
-	m := j.byID[id]
+func (j *journal) add(l network.JournalRecord) {
+	received := l.Fate == network.FateReceived
+	j.end = max(j.end, l.Sent)
+	if received {
+		j.end = max(j.end, l.End)
+	}
+	m := j.byID[l.ID]
 	if m == nil {
 		if m = j.decode(l); m == nil {
 			return
 		}
-		m.id, m.time, j.byID[id] = id, sent, m
-		j.events = append(j.events, event{m, sent, false})
+		m.id, m.time, j.byID[l.ID] = l.ID, l.Sent, m
+		j.events = append(j.events, event{m, l.Sent, false})
 	}
-	if l.received.Exists() && m.Kind != 0 && m.To == l.dest.Str {
-		j.events = append(j.events, event{m, max(received, m.time), true})
+	if received && m.Kind != 0 && m.To == l.Dest {
+		j.events = append(j.events, event{m, max(l.End, m.time), true})
 	}
 }
 
 // decode returns the message of a line, or nil if it does not matter to the check.
-func (j *journal) decode(l line) *message {
-	src, dest := strings.Clone(l.src.Str), strings.Clone(l.dest.Str)
+func (j *journal) decode(l network.JournalRecord) *message {
+	src, dest := strings.Clone(l.Src), strings.Clone(l.Dest)
 	if !j.isNode(src) || !j.isNode(dest) {
-		return decodeClientMessage(src, dest, l.body)
+		return decodeClientMessage(src, dest, gjson.Parse(l.Body))
 	}
-	decoded, ok := raftmsg.Decode(src, dest, []byte(l.body.Raw))
+	decoded, ok := raftmsg.Decode(src, dest, []byte(l.Body))
 	if !decoded.Native && decoded.Kind != raftmsg.AppendEntries {
-		text := strings.ToLower(l.body.Raw)
+		text := strings.ToLower(l.Body)
 		j.mentionsCommits = j.mentionsCommits || strings.Contains(text, "commit")
 		j.mentionsSnapshots = j.mentionsSnapshots || !ok && strings.Contains(text, "snap")
 	}
