@@ -102,6 +102,8 @@ bench/report: bench/clock bench/protocol bench/history bench/checker bench/netwo
 	bench/faults bench/figures bench/load bench/internal/raftmsg
 bench/internal/scenario: bench/clock bench/network bench/report bench/internal/raftmsg
 bench/internal/raftcheck: bench/network bench/internal/raftmsg bench/report
+bench/internal/jepsenstore: bench/history bench/checker bench/checker/counters bench/checker/logs
+	bench/checker/registers bench/checker/sets bench/network bench/figures
 bench/internal/course: bench/protocol bench/checker bench/report
 bench: bench/... maelstrom/cli maelstrom/transport
 

@@ -65,6 +65,7 @@ func Check(h *history.History, adds []Add, reads []Read) checker.Result {
 // that may have taken effect.
 func official(reads []Read, possible sums) checker.Reading {
 	found := checker.Reading{Verdict: checker.Valid}
+	found.List("acceptable", possible.bounds()...)
 	for _, r := range reads {
 		if r.Phase == history.Final && r.Outcome == history.OK &&
 			possible.nearest(r.Value) != r.Value {

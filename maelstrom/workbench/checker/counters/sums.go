@@ -36,6 +36,17 @@ func sumsOf(adds []Add, indeterminate func(Add) bool) sums {
 	return s
 }
 
+// bounds returns the first and the last value of each range of possible sums.
+func (s sums) bounds() []int {
+	bounds := []int{s.least}
+	for i := 0; s.above != nil && i < s.most-s.least; i++ {
+		if next := s.above.Bit(i + 1); next != s.above.Bit(i) {
+			bounds = append(bounds, s.least+i+int(next))
+		}
+	}
+	return append(bounds, s.most)
+}
+
 // nearest returns the possible sum that is nearest to a value: the value itself if it is possible.
 func (s sums) nearest(value int) int {
 	value = min(max(value, s.least), s.most)

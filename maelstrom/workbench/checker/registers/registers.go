@@ -95,6 +95,7 @@ func checkKeys(byKey map[int][]*Access, rd reading) checker.Reading {
 	wg.Wait()
 	r := checker.Reading{Verdict: checker.Valid}
 	for i, v := range verdicts {
+		r.List(string(v)+"-keys", keys[i])
 		switch {
 		case v == checker.Unknown:
 			r.Doubt(Undecided, "key %d: the checker ran out of time or memory", keys[i])

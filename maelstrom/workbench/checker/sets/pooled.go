@@ -167,12 +167,17 @@ func (p *pooled) judge(noun string) (found checker.Reading, figures []checker.Fi
 			latencies = append(latencies, p.latency(i))
 			if p.latency(i) > 0 {
 				stale++
+				found.List("stale", element)
+				found.List("stale-latencies", p.latency(i))
 			}
 		case absent >= 0 && p.known[i].Index < p.reads[absent].Invoked.Index:
 			lost++
+			found.List("lost", element)
 			found.Report(Lost, []*history.Op{p.reads[absent].Op},
 				"%s %d was known to exist at %v, but the last read lacks it",
 				noun, element, ms(p.known[i]))
+		default:
+			found.List("never-read", element)
 		}
 	}
 	if found.Verdict != checker.Invalid && len(latencies) > 0 {
