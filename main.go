@@ -3,6 +3,8 @@
 package main
 
 import (
+	"os"
+
 	"github.com/alecthomas/kong"
 
 	"maelraft/maelstrom"
@@ -24,6 +26,8 @@ type commands struct {
 	Certs   maelstrom.CertsCommand  `cmd:"" help:"Make TLS certificates for the nodes and clients of a cluster. Exit codes: 0 made, 254 bad arguments, 255 failed."`
 	Attach  maelstrom.AttachCommand `cmd:"" help:"Run a Maelstrom node that forwards requests to a running cluster. For example: maelstrom test -w lin-kv --bin bin/maelraft -- attach ADDRESSES. Exit codes: 0 end of stdin, 254 no node answers."`
 	Inspect maelstrom.Inspection    `cmd:"" help:"Show what is in a node's data directory without changing it, or write a backup. Exit codes: 0 sound, 255 damaged."`
+
+	Maelstrom workbench.MaelstromCommand `cmd:"" passthrough:"" help:"Replace the official Maelstrom, with its flags, defaults and verdict, as in 'maelraft maelstrom test'. A link named maelstrom does the same."`
 }
 
 const description = "A Raft node for Jepsen's Maelstrom. It also tests Maelstrom nodes in any " +
@@ -33,4 +37,10 @@ func newParser(c *commands) *kong.Kong {
 	return cli.NewParser("maelraft", c, kong.Description(description))
 }
 
-func main() { cli.Run(newParser(&commands{})) }
+func main() {
+	if workbench.IsMaelstrom(os.Args[0]) {
+		workbench.MaelstromMain(os.Args[1:])
+		return
+	}
+	cli.Run(newParser(&commands{}))
+}

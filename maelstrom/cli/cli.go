@@ -56,8 +56,10 @@ func NewParser(name string, commands any, options ...kong.Option) *kong.Kong {
 
 // Run parses the process's arguments and runs the command. After an error it exits the process.
 // If the arguments are not valid, it first calls the command's method Refused(error), if any.
-func Run(parser *kong.Kong) {
-	args := os.Args[1:]
+func Run(parser *kong.Kong) { RunArgs(parser, os.Args[1:]) }
+
+// RunArgs is Run with other arguments than those of the process.
+func RunArgs(parser *kong.Kong, args []string) {
 	if len(args) == 2 && args[0] == "help" && isCommand(parser.Model, args[1]) {
 		args = []string{args[1], "--help"}
 	}

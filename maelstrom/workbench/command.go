@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"maelraft/maelstrom/workbench/process"
 )
 
 // commandLine returns the command that repeats a test: the seed and every option that differs from
@@ -16,6 +18,8 @@ func commandLine(o Options) string {
 	words, defaults := []string{"maelraft", "test"}, DefaultOptions()
 	if o.task != nil {
 		words, defaults = append(words, "--challenge", o.task.challenge), o.task.defaults
+	} else if o.dropIn {
+		words, defaults = []string{"maelraft", maelstromName, "test"}, maelstromDefaults()
 	} else if o.Scenario != "" {
 		defaults.NodeCount, defaults.TimeLimit = scenarioNodes, scenarioSeconds
 	}
@@ -25,7 +29,7 @@ func commandLine(o Options) string {
 		if !field.IsExported() || field.Tag.Get("name") == "node-args" || reflect.DeepEqual(value.Field(i).Interface(), normal.Field(i).Interface()) {
 			continue
 		}
-		if field.Name == "Bin" && isSelf(o.Bin) {
+		if field.Name == "Bin" && isSelf(o.Bin) && !o.dropIn {
 			continue // the default of the command line
 		}
 		if field.Name == "Nodes" && len(o.Cluster) > 0 {
@@ -97,7 +101,9 @@ func conditions(o Options, threads int) []string {
 		faults = fmt.Sprintf("%s, each starting or ending every %g s on average", strings.Join(names, ", "), o.NemesisInterval)
 	}
 	form := "strict"
-	if o.MaelstromQuirks {
+	if o.dropIn {
+		form = "Maelstrom's; what only maelraft's strict rules find is a warning"
+	} else if o.MaelstromQuirks {
 		form = "Maelstrom's (--maelstrom-quirks)"
 	}
 	var lines []string
@@ -140,10 +146,14 @@ func (b *bench) header() {
 	for _, line := range conditions(b.opts, b.threads) {
 		b.out.Say("  %s", line)
 	}
+	dir := os.TempDir()
+	if b.opts.dropIn {
+		dir = process.MaelstromDir()
+	}
 	for _, arg := range b.opts.NodeArgs {
 		if _, err := os.Stat(arg); err == nil && !filepath.IsAbs(arg) {
 			full, _ := filepath.Abs(arg) // on error, the hint merely lacks the path
-			b.out.Warn(fmt.Sprintf("WARN nodes run in %s and will not find %s there: give its full path, %s", os.TempDir(), arg, full))
+			b.out.Warn(fmt.Sprintf("WARN nodes run in %s and will not find %s there: give its full path, %s", dir, arg, full))
 		}
 	}
 }

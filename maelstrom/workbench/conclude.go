@@ -140,7 +140,7 @@ func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History,
 	}
 	if r.ViolationCount > 0 && !r.Quirks {
 		j.official = checker.Worse(j.official, checker.Unknown) // the violation cut the test short
-	} else if b.opts.Scenario == "" { // scenarios deny clients service on purpose
+	} else if b.opts.needsSuccess(h) {
 		j.add(checkStats(h.Ops))
 	}
 	j.judgeScenarios(b.scenarios)

@@ -74,6 +74,12 @@ func (j *judgement) addHistoryRules(h *history.History) {
 	}
 }
 
+// needsSuccess reports whether checkStats applies to a test. Scenarios deny clients service on
+// purpose, and Maelstrom does not object to an empty history.
+func (o Options) needsSuccess(h *history.History) bool {
+	return o.Scenario == "" && (len(h.Ops) > 0 || !o.dropIn)
+}
+
 // checkStats applies Maelstrom's rule that every function that was invoked must succeed at least
 // once, except for kafka's crash. A history without operations is unknown.
 func checkStats(ops []*history.Op) (checker.Verdict, string) {

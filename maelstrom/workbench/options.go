@@ -290,8 +290,8 @@ func (o Options) validateSize() error {
 	if n < 1 || n > maxNodes {
 		return fmt.Errorf("--node-count must be between 1 and %d, not %d", maxNodes, n)
 	}
-	if o.MaelstromQuirks && n > quirkMaxNodes && o.Workload == linKV {
-		return fmt.Errorf("--node-count %d: Maelstrom hangs on lin-kv with more than %d nodes; drop --maelstrom-quirks", n, quirkMaxNodes)
+	if o.MaelstromQuirks && n > quirkMaxNodes && o.usesBlocks() {
+		return fmt.Errorf("--node-count %d: Maelstrom hangs on lin-kv with more than %d nodes; use maelraft test without --maelstrom-quirks", n, quirkMaxNodes)
 	}
 	if _, err := o.leastOK(); err != nil {
 		return err
@@ -344,11 +344,17 @@ func (o Options) leastOK() (float64, error) {
 func within(x, low, high float64) bool { return x >= low && x <= high }
 
 func (o Options) validateBin() error {
-	if o.Bin == "" {
+	if o.Bin == "" || o.dropIn { // Maelstrom tries to start any file
 		return nil
 	}
 	return process.CheckBin(o.Bin)
 }
+
+// errPartialBlock is the error for a number of threads that lin-kv cannot divide into blocks.
+var errPartialBlock = errors.New("for lin-kv it must be a multiple of 2n")
+
+// usesBlocks reports whether blocks of 2n threads share a key. Maelstrom forms no blocks at rate 0.
+func (o Options) usesBlocks() bool { return o.Workload == linKV && (o.Rate > 0 || !o.dropIn) }
 
 // threads returns the number of client threads that Concurrency asks for.
 func (o Options) threads() (int, error) {
@@ -360,9 +366,9 @@ func (o Options) threads() (int, error) {
 	if isMultiple {
 		count *= len(o.nodeNames())
 	}
-	if block := 2 * len(o.nodeNames()); o.Workload == linKV && count%block != 0 {
-		return 0, fmt.Errorf("--concurrency %s is %d threads: for lin-kv it must be a multiple of 2n = %d (each block of 2n threads shares one key)",
-			o.Concurrency, count, block)
+	if block := 2 * len(o.nodeNames()); o.usesBlocks() && count%block != 0 {
+		return 0, fmt.Errorf("--concurrency %s is %d threads: %w = %d (each block of 2n threads shares one key)",
+			o.Concurrency, count, errPartialBlock, block)
 	}
 	if count > maxThreads {
 		return 0, fmt.Errorf("--concurrency %s is %d threads, more than %d", o.Concurrency, count, maxThreads)

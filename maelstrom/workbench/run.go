@@ -241,6 +241,9 @@ func (o *Options) findNodes() (process.Launcher, *remote, error) {
 	}
 	bin, err := filepath.Abs(o.Bin) // nodes run in another directory
 	o.Bin = bin
+	if o.dropIn {
+		return process.MaelstromProgram(bin), nil, err
+	}
 	return process.Program(bin), nil, err
 }
 

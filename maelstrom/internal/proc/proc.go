@@ -29,6 +29,9 @@ type Process struct {
 	releaseGuard func()
 }
 
+// ErrFormat is the error of Start for a file whose format the system cannot execute.
+var ErrFormat = errors.New("no program for this machine")
+
 // Start starts a program in dir, or in our own directory if that is empty, with env added to its
 // environment. It takes no context: the caller ends the process with Kill, on every path.
 func Start(dir, bin string, args, env []string) (*Process, error) {
@@ -46,7 +49,7 @@ func Start(dir, bin string, args, env []string) (*Process, error) {
 	err = cmd.Start()
 	closeAll(theirs)
 	if errors.Is(err, syscall.ENOEXEC) {
-		err = fmt.Errorf("%s is no program for this machine", bin)
+		err = fmt.Errorf("%s is %w", bin, ErrFormat)
 	}
 	if err != nil {
 		closeAll(ours)
