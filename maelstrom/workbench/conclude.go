@@ -77,6 +77,9 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 // store writes report.html and results.json. A write error is only a warning: it does not change
 // the verdict.
 func (b *bench) store(r Result, facts *figures.Facts) {
+	if b.opts.dropIn {
+		b.storeJepsenFiles(r)
+	}
 	err := report.WritePage(b.dir, b.opts.narrate(report.Story{
 		Facts: facts, Result: r.Result, Conditions: conditions(r.Options, b.threads), Command: r.command,
 		Challenge: r.Challenge,

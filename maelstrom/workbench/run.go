@@ -146,7 +146,7 @@ func newBench(opts Options, stdout io.Writer) (*bench, error) {
 		clock: clock.New(), launch: launch, remote: remote, sleep: clock.SleepExactly, busy: clock.Saturation,
 		out: report.NewPrinter(stdout, opts.Quiet),
 	}
-	if b.dir, err = newStore(opts.Store, opts.Workload, time.Now()); err != nil {
+	if err := b.openStore(); err != nil {
 		return nil, err
 	}
 	b.journal, err = network.OpenJournal(b.dir, opts.MessagesLimit)

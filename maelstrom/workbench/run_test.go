@@ -374,8 +374,8 @@ func TestExitCodes(t *testing.T) {
 func TestStoreNamesAreUnique(t *testing.T) {
 	t.Parallel()
 	root, at := t.TempDir(), time.Now()
-	a, errA := newStore(root, "lin-kv", at)
-	b, errB := newStore(root, "lin-kv", at)
+	a, errA := newStore(root, "lin-kv", storeTime, at)
+	b, errB := newStore(root, "lin-kv", storeTime, at)
 	if errA != nil || errB != nil || a == b || !strings.HasPrefix(b, a) {
 		t.Error(a, b, errA, errB)
 	}

@@ -24,14 +24,26 @@ const (
 	latestLink  = "latest"
 )
 
+// storeTime is the format of the time that names the directory of a test.
+const storeTime = "20060102T150405.000"
+
+// openStore makes the directory of the test.
+func (b *bench) openStore() (err error) {
+	if b.opts.dropIn {
+		return b.openJepsenStore()
+	}
+	b.dir, err = newStore(b.opts.Store, b.opts.Workload, storeTime, time.Now())
+	return err
+}
+
 // newStore makes the directory of one test, store/<workload>/<time>, and
-// points store/latest to it.
-func newStore(root, workload string, at time.Time) (string, error) {
+// points store/latest to it. layout is the format of the time.
+func newStore(root, workload, layout string, at time.Time) (string, error) {
 	parent := filepath.Join(root, workload)
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return "", err
 	}
-	stamp := at.Format("20060102T150405.000")
+	stamp := at.Format(layout)
 	name := stamp
 	for i := 2; ; i++ {
 		err := os.Mkdir(filepath.Join(parent, name), 0o755)
@@ -43,17 +55,17 @@ func newStore(root, workload string, at time.Time) (string, error) {
 		}
 		name = fmt.Sprintf("%s-%d", stamp, i) // two tests in one millisecond
 	}
-	link(root, filepath.Join(workload, name))
+	link(root, latestLink, filepath.Join(workload, name))
 	return filepath.Join(parent, name), nil
 }
 
-// link replaces root/latest atomically. It ignores errors, because a file system without symbolic
-// links must not fail a test.
-func link(root, target string) {
+// link replaces the link root/name atomically. It ignores errors, because a file system without
+// symbolic links must not fail a test.
+func link(root, name, target string) {
 	temp := filepath.Join(root, fmt.Sprintf(".latest-%d", os.Getpid()))
 	_ = os.Remove(temp)
 	if os.Symlink(target, temp) == nil {
-		_ = os.Rename(temp, filepath.Join(root, latestLink))
+		_ = os.Rename(temp, filepath.Join(root, name))
 	}
 }
 

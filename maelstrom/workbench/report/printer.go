@@ -21,6 +21,7 @@ const progressPeriod = 5 * time.Second
 type Printer struct {
 	mu       sync.Mutex
 	w        io.Writer
+	log      io.Writer // gets a copy of each line, or is nil
 	quiet    bool
 	terminal bool
 	width    int // of the rewritten line on the terminal, 0 if there is none
@@ -34,6 +35,14 @@ func NewPrinter(w io.Writer, quiet bool) *Printer {
 		p.terminal = err == nil && info.Mode()&os.ModeCharDevice != 0
 	}
 	return p
+}
+
+// CopyTo makes the printer write each further line to log as well, except for the progress lines
+// that a terminal overwrites.
+func (p *Printer) CopyTo(log io.Writer) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.log = log
 }
 
 // Say prints a line unless the printer is quiet. Newlines in args are escaped.
@@ -56,6 +65,9 @@ func (p *Printer) line(text string) {
 		p.width = 0
 	}
 	_, _ = fmt.Fprintln(p.w, plain.Lines(text))
+	if p.log != nil {
+		_, _ = fmt.Fprintln(p.log, plain.Lines(text))
+	}
 }
 
 // status prints a progress line. On a terminal, it overwrites the previous one.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/tidwall/gjson"
 
@@ -57,7 +58,7 @@ func parseEvent(line string) (e event) {
 		case "index":
 			e.Index = int(v.Int())
 		case "time":
-			e.Time = durationOf(v)
+			e.Time = time.Duration(v.Int())
 		case "process":
 			if e.process = history.Process(v.Int()); v.Type == gjson.String {
 				e.process = history.Nemesis
@@ -195,10 +196,10 @@ func appendMicroOp(b []byte, op gjson.Result) []byte {
 // appendRange appends the elements that one item of a history.Compact stands for.
 func appendRange(b []byte, item gjson.Result) []byte {
 	switch {
-	case item.Type == gjson.String: // the JSON of an element that is not an integer
-		return appendJSON(b, gjson.Parse(item.Str))
 	case !item.IsArray():
 		return appendJSON(b, item)
+	case item.Get("0").Type == gjson.String: // the JSON of an element that is not an integer
+		return appendJSON(b, gjson.Parse(item.Get("0").Str))
 	}
 	from, to := item.Get("0").Int(), item.Get("1").Int()
 	for ; from < to; from++ {

@@ -9,9 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"time"
-
-	"github.com/tidwall/gjson"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
@@ -23,6 +20,8 @@ type Run struct {
 	History *history.History
 	// HistoryFile is the path of the same history, as history.Writer wrote it.
 	HistoryFile string
+	// MessagesFile is the path of the network's journal. The file may be missing.
+	MessagesFile string
 	// Net counts all messages of the test, from the first init on.
 	Net network.Stats
 	// LeastOK is the fraction of ok operations that --availability requires.
@@ -40,6 +39,12 @@ var files = map[string]func(*bufio.Writer, Run) error{
 	},
 	"history.edn": func(w *bufio.Writer, r Run) error { return writeHistory(w, r, format.appendEDN) },
 	"history.txt": func(w *bufio.Writer, r Run) error { return writeHistory(w, r, format.appendText) },
+
+	"messages.svg":          writeMessages,
+	"timeline.html":         writeTimeline,
+	"latency-raw.png":       writeRawLatencies,
+	"latency-quantiles.png": writeLatencyQuantiles,
+	"rate.png":              writeRates,
 }
 
 // bufferSize is how many bytes are read or written at a time.
@@ -73,5 +78,3 @@ func writeFile(path string, r Run, write func(*bufio.Writer, Run) error) error {
 	w := bufio.NewWriterSize(file, bufferSize)
 	return errors.Join(write(w, r), w.Flush(), file.Close())
 }
-
-func durationOf(nanoseconds gjson.Result) time.Duration { return time.Duration(nanoseconds.Int()) }
