@@ -28,6 +28,8 @@
 // internal/course has the texts and the grading of the Raft course and of the lessons, which
 // course.go and learn.go run.
 //
+// internal/browse is the web server that lists the stored runs; browse.go is its command.
+//
 // The bench can also test a cluster that is already running; see remote.go.
 //
 // To add a workload, copy the most similar package in workload/ and register it in workloads.go.

@@ -23,8 +23,9 @@ const maelstromBanner = "This is maelraft, not Jepsen's Maelstrom. " +
 // MaelstromCommands is the command line of the binary under the name maelstrom, where it replaces
 // the official tool. docs/maelstrom.md lists what differs.
 type MaelstromCommands struct {
-	Test maelstromTest `cmd:"" help:"Test a node program. Exit codes: 0 valid, 1 invalid, 2 unknown, 254 bad arguments, 255 no verdict."`
-	Doc  maelstromDoc  `cmd:"" help:"Describe the messages of every workload."`
+	Test  maelstromTest `cmd:"" help:"Test a node program. Exit codes: 0 valid, 1 invalid, 2 unknown, 254 bad arguments, 255 no verdict."`
+	Serve BrowseCommand `cmd:"" help:"List the stored runs in a browser, with their verdicts and reports. Exit codes: 0 stopped by a signal, 254 bad arguments, 255 cannot listen."`
+	Doc   maelstromDoc  `cmd:"" help:"Describe the messages of every workload."`
 }
 
 // MaelstromCommand is the command line of maelraft maelstrom.

@@ -1,0 +1,192 @@
+package browse
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/tidwall/gjson"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/history"
+)
+
+const (
+	resultsJSON = "results.json" // of maelraft
+	resultsEDN  = "results.edn"  // of Jepsen
+	// maxResultBytes limits the size of a file of results.
+	maxResultBytes = 256 << 20
+)
+
+// The verdicts that the list shows.
+const (
+	valid      = string(checker.Valid)
+	invalid    = string(checker.Invalid)
+	unknown    = string(checker.Unknown)
+	unfinished = "unfinished" // the run has no results
+	damaged    = "damaged"    // its results cannot be read
+)
+
+var errNoVerdict = errors.New("it has no verdict")
+
+// result is what the pages show of a run's results.
+type result struct {
+	Verdict   string
+	Reasons   []string
+	Workload  string
+	Setup     []string // the options that tell runs apart
+	OK, Total int64    // operations
+}
+
+// formats lists the files of results, the more detailed one first.
+var formats = []struct {
+	file  string
+	parse func(io.Reader) (result, error)
+}{{resultsJSON, parseJSON}, {resultsEDN, parseEDN}}
+
+// readResult returns the result in the first file of a run that can be read.
+func readResult(store fs.FS, dir string) result {
+	var failures []string
+	for _, format := range formats {
+		r, err := parseFile(store, path.Join(dir, format.file), format.parse)
+		if err == nil {
+			return r
+		}
+		if !errors.Is(err, fs.ErrNotExist) {
+			failures = append(failures, fmt.Sprintf("%s cannot be read: %v", format.file, err))
+		}
+	}
+	if len(failures) > 0 {
+		return result{Verdict: damaged, Reasons: failures}
+	}
+	why := "no results: the test is still running, or it ended without a verdict"
+	return result{Verdict: unfinished, Reasons: []string{why}}
+}
+
+func parseFile(store fs.FS, name string, parse func(io.Reader) (result, error)) (result, error) {
+	file, err := openRegular(store, name)
+	if err != nil {
+		return result{}, err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	r, err := parse(file)
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		err = errors.New("it is truncated")
+	}
+	return r, err
+}
+
+// parseJSON reads the members of results.json that all releases write, and the challenge.
+func parseJSON(file io.Reader) (result, error) {
+	var stored struct {
+		Verdict, Challenge string
+		Reasons            []string
+		Figures            struct{ Operations struct{ OK, Total int64 } }
+		Seed               uint64
+		Options            struct {
+			Workload, Nemesis string
+			NodeCount         int
+			Nodes             []string
+			Seed              uint64 // the first release has the seed only here
+		}
+	}
+	if err := json.NewDecoder(io.LimitReader(file, maxResultBytes)).Decode(&stored); err != nil {
+		return result{}, err
+	}
+	if !slices.Contains([]string{valid, invalid, unknown}, stored.Verdict) {
+		return result{}, errNoVerdict
+	}
+	o, operations := stored.Options, stored.Figures.Operations
+	r := result{
+		Verdict: stored.Verdict, Reasons: stored.Reasons, Workload: o.Workload,
+		OK: operations.OK, Total: operations.Total,
+	}
+	if stored.Challenge != "" {
+		r.Setup = append(r.Setup, "challenge "+stored.Challenge)
+	}
+	if nodes := cmp.Or(len(o.Nodes), o.NodeCount); nodes > 0 {
+		r.Setup = append(r.Setup, plural(nodes, "node"))
+	}
+	if o.Nemesis != "" && o.Nemesis != "none" {
+		r.Setup = append(r.Setup, o.Nemesis)
+	}
+	r.Setup = append(r.Setup, fmt.Sprint("seed ", cmp.Or(stored.Seed, o.Seed)))
+	return r, nil
+}
+
+// parseEDN reads results.edn. Its map has the verdict, and a map with a verdict for each checker.
+func parseEDN(file io.Reader) (result, error) {
+	text, err := history.EDNToJSON(file, maxResultBytes)
+	if err != nil {
+		return result{}, err
+	}
+	stored := gjson.ParseBytes(text)
+	r := result{
+		Verdict: verdictOf(stored),
+		OK:      stored.Get("stats.ok-count").Int(), Total: stored.Get("stats.count").Int(),
+	}
+	if r.Verdict == "" {
+		return result{}, errNoVerdict
+	}
+	for name, part := range stored.ForEach {
+		if verdict := verdictOf(part); verdict != "" && verdict != valid {
+			r.Reasons = append(r.Reasons, fmt.Sprintf("the checker :%s says %s", name.Str, verdict))
+		}
+	}
+	return r, nil
+}
+
+// verdictOf translates the :valid? of one of Jepsen's maps. It returns "" if there is none.
+func verdictOf(m gjson.Result) string {
+	switch m.Get(`valid\?`).Raw {
+	case "true":
+		return valid
+	case "false":
+		return invalid
+	case `"unknown"`:
+		return unknown
+	}
+	return ""
+}
+
+// resultCache keeps the results of the listed runs, because a campaign leaves thousands of runs and
+// one results.edn can have many megabytes. It is safe for concurrent use.
+type resultCache struct {
+	mu        sync.Mutex
+	byVersion map[string]result
+}
+
+// fill sets the result of each run, and forgets all other runs.
+func (c *resultCache) fill(store fs.FS, runs []run) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	current := make(map[string]result, len(runs))
+	for i, r := range runs {
+		key := version(store, r.Path)
+		known, ok := c.byVersion[key]
+		if !ok || known.Verdict == damaged { // the cause may have been temporary
+			known = readResult(store, r.Path)
+		}
+		current[key], runs[i].result = known, known
+	}
+	c.byVersion = current
+}
+
+// version returns a text that changes when a run's files of results change.
+func version(store fs.FS, dir string) string {
+	var key strings.Builder
+	key.WriteString(dir)
+	for _, format := range formats {
+		if info, err := fs.Stat(store, path.Join(dir, format.file)); err == nil {
+			fmt.Fprintf(&key, "/%s %d %d", format.file, info.Size(), info.ModTime().UnixNano())
+		}
+	}
+	return key.String()
+}
