@@ -13,7 +13,6 @@ import (
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -22,8 +21,6 @@ func (b *bench) conclude(ctx context.Context) (Result, error) {
 	h := b.load.History()
 	b.out.Say("Checking %d operations ...", len(h.Ops))
 	r, facts := b.measure(h)
-	b.noteMalformed(h)
-	r.Violations, r.ViolationCount = b.violations, b.violationN
 	if err := b.judge(ctx, &r.Result, h, facts); err != nil {
 		return r, err
 	}
@@ -66,6 +63,8 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 		Begun: b.recorder.Begun(), Workload: b.opts.Workload, Seed: b.opts.Seed, Patience: b.profile.replyTimeout, Store: b.dir,
 	}}
 	r.Scenarios = b.scenarios
+	b.noteMalformed(h)
+	r.Violations, r.ViolationCount = b.violations.all()
 	r.command = commandLine(b.opts)
 	r.Options.ElectionTimeout = int(facts.ElectionTimeout.Milliseconds())
 	if b.opts.task != nil {
@@ -126,23 +125,14 @@ func inPhase(ops []*history.Op, phases ...history.Phase) []*history.Op {
 	return slices.DeleteFunc(slices.Clone(ops), func(o *history.Op) bool { return !slices.Contains(phases, o.Phase) })
 }
 
-// noteMalformed records each malformed reply as a protocol violation.
-func (b *bench) noteMalformed(h *history.History) {
-	for _, o := range h.Ops {
-		if o.Code == history.Malformed {
-			b.note(&protocol.Violation{Node: o.Node, Why: o.Text}, o.Returned.Time)
-		}
-	}
-}
-
 // judge fills in verdicts and reasons.
 func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History, f *figures.Facts) error {
 	j, err := judge(ctx, b.profile, h, r.Quirks)
 	if err != nil {
 		return err
 	}
-	if r.ViolationCount > 0 && !r.Quirks {
-		j.official = checker.Worse(j.official, checker.Unknown) // the violation cut the test short
+	if b.departsFromMaelstrom(r.Violations) {
+		j.official = checker.Worse(j.official, checker.Unknown)
 	} else if b.opts.needsSuccess(h) {
 		j.add(checkStats(h.Ops))
 	}
@@ -153,8 +143,8 @@ func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History,
 	least, _ := b.opts.leastOK() // validated
 	j.checkAvailability(f.Ops, least, r.Quirks)
 	b.judgeMute(&j, r, f)
-	if r.ViolationCount > 0 {
-		j.failStrict(r.Violations[0].Error())
+	for _, v := range firstOfEachRule(r.Violations) {
+		j.failStrict(v.Error())
 	}
 	if since, found := f.FindAbsence(); found && b.remote != nil {
 		j.failStrict(fmt.Sprintf("no node served anything for five client timeouts, starting at %.1f s: is the cluster still running?", since.Seconds()))

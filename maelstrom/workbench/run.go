@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -73,9 +72,6 @@ func exitCode(v checker.Verdict) int {
 	}
 }
 
-// maxViolations is how many violations are kept.
-const maxViolations = 20
-
 // bench holds the state of one running test.
 type bench struct {
 	opts     Options // with the seed that was drawn
@@ -94,24 +90,22 @@ type bench struct {
 	recorder *history.Recorder
 	journal  *network.Journal
 
-	cluster   *process.Cluster
-	remote    *remote // nil if the bench starts the nodes
-	load      *load.Run
-	board     *members.Board
-	watched   bool // nodes were polled for their status
-	nemesis   *faults.Nemesis
-	members   *faults.Membership // nil without the membership nemesis
-	end       time.Duration      // when the last operation of the load had ended
-	saturated bool               // the CPUs were saturated during the load
-	stopped   bool               // the user interrupted the test
-	net       *network.Stats     // message counts for the statistics; nil means all messages
-	finals    *load.Finals
-	scenarios []report.Scenario
-	processor map[string]time.Duration // CPU time of each node during the load
-
-	mu         sync.Mutex
-	violations []*protocol.Violation
-	violationN int
+	cluster    *process.Cluster
+	remote     *remote // nil if the bench starts the nodes
+	load       *load.Run
+	board      *members.Board
+	watched    bool // nodes were polled for their status
+	nemesis    *faults.Nemesis
+	members    *faults.Membership // nil without the membership nemesis
+	end        time.Duration      // when the last operation of the load had ended
+	saturated  bool               // the CPUs were saturated during the load
+	stopped    bool               // the user interrupted the test
+	net        *network.Stats     // message counts for the statistics; nil means all messages
+	finals     *load.Finals
+	scenarios  []report.Scenario
+	processor  map[string]time.Duration // CPU time of each node during the load
+	aborted    bool                     // a violation ended the test early
+	violations violationLog
 }
 
 // Run tests a program and writes a report to stdout. It returns after every process that it started
@@ -181,7 +175,8 @@ func (b *bench) run(ctx context.Context) (Result, error) {
 	// verdict. Any other error leaves it without one.
 	violation, malformed := (*protocol.Violation)(nil), (*workload.Malformed)(nil)
 	b.stopped = ctx.Err() != nil && b.end > 0
-	if err != nil && !b.stopped && !errors.As(err, &violation) && !errors.As(err, &malformed) {
+	b.aborted = errors.As(err, &violation) || errors.As(err, &malformed)
+	if err != nil && !b.stopped && !b.aborted {
 		return b.giveUp(err), err
 	}
 	return b.conclude(context.WithoutCancel(ctx))
@@ -197,17 +192,8 @@ func (b *bench) test(ctx context.Context) error {
 		Quirks: b.opts.MaelstromQuirks, Watch: b.watch,
 	}, b.recorder)
 	cfg := b.clusterConfig()
-	b.watched = b.wantsLeader()
-	if b.opts.WatchLeader == watchAuto && (b.watched || b.remote == nil && !b.opts.MaelstromQuirks) {
-		var err error
-		if b.watched, err = members.ProbeStatus(ctx, cfg, b.watched); err != nil {
-			return err
-		}
-	}
-	if b.opts.changesMembers() {
-		if err := members.ProbeMembership(ctx, cfg); err != nil {
-			return err
-		}
+	if err := b.probe(ctx, cfg); err != nil {
+		return err
 	}
 	if b.opts.LogStderr {
 		cfg.Stderr = os.Stderr
@@ -257,7 +243,7 @@ func (b *bench) clusterConfig() process.Config {
 		},
 		LogDir: filepath.Join(b.dir, logsDir), LogLimit: int64(b.opts.LogLimit) << 20, DataFlag: b.opts.DataFlag, DataDir: filepath.Join(b.dir, dataDir),
 		RunFlag: b.opts.RunFlag, Run: filepath.Base(b.dir), MaxRSS: int64(b.opts.MaxRSS) << 20, NoServices: b.opts.NoServices,
-		Fail: func(err error) { b.fail(err) }, Note: func(v *protocol.Violation) { b.note(v, b.recorder.Now()) }, Warn: b.out.Warn,
+		Fail: func(err error) { b.fail(err) }, Note: b.note, Warn: b.out.Warn,
 	}
 }
 
@@ -274,20 +260,6 @@ func (t loadTarget) Connect(node string) (string, workload.RoundTrip) {
 func (t loadTarget) Heal(ctx context.Context) error {
 	t.nemesis.Heal(ctx)
 	return context.Cause(ctx)
-}
-
-// wantsLeader reports whether the test needs to poll nodes for their status.
-func (b *bench) wantsLeader() bool {
-	switch b.opts.WatchLeader {
-	case watchOn:
-		return true
-	case watchOff:
-		return false
-	}
-	if b.remote != nil && b.remote.nodes[0].Status.Program != "" {
-		return false // a user's program may crash on an unknown message type
-	}
-	return b.opts.Workload == linKV && !b.opts.MaelstromQuirks || slices.Contains(b.opts.faults(), faults.LeaderCut)
 }
 
 // drive runs set-up, load and final operations.
@@ -389,15 +361,4 @@ func (b *bench) progress() report.Progress {
 		p.Messages = fmt.Sprintf(", %d messages between nodes", b.cluster.Net.Snapshot().Servers.Sent)
 	}
 	return p
-}
-
-// note records a violation and the time at which it was seen.
-func (b *bench) note(v *protocol.Violation, at time.Duration) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	v.At = at
-	b.violationN++
-	if len(b.violations) < maxViolations {
-		b.violations = append(b.violations, v)
-	}
 }

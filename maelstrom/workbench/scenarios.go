@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
@@ -85,7 +86,7 @@ func (b *bench) runLoad(ctx context.Context) error {
 			cfg.Kill = func(node string) func() { return b.nemesis.Kill(ctx, node) }
 		}
 		if b.opts.Rate > 0 {
-			cfg.Client = scenarioClient{ctx, b}
+			cfg.Client = scenarioClient{ctx, b, &sync.Mutex{}}
 		}
 		b.scenarios = scenario.Run(ctx, cfg, selected)
 	})
@@ -104,6 +105,7 @@ func (b *bench) sayWaiting(what string, limit time.Duration) {
 type scenarioClient struct {
 	ctx context.Context
 	*bench
+	mu *sync.Mutex // guards the workload's keys
 }
 
 func (c scenarioClient) Write(node string, key, value int) bool {

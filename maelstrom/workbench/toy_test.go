@@ -194,6 +194,9 @@ func (t *toy) handle(m toyMessage) {
 			return
 		}
 		t.id, t.nodes = b.NodeID, b.NodeIDs
+		if t.defect == "init-without-id" {
+			b.MsgID = nil
+		}
 		t.send(t.id, m.Src, toyBody{Type: "init_ok", InReplyTo: b.MsgID})
 	case "status":
 		role, term := "follower", 1

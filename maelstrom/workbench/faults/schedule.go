@@ -35,7 +35,7 @@ var Names = []string{
 }
 
 // Targets of a kill or a pause, all equally likely. hitLeader selects the node that claims
-// leadership in its status, or a random node if none does.
+// leadership in its status. If none does, hitOne replaces it.
 const (
 	hitOne      = "one"
 	hitLeader   = "leader"
@@ -122,6 +122,9 @@ func (d *schedule) begin(leader string) *episode {
 	case Bridge:
 		e.Grudge = partition(d.draws, kindBridge, d.nodes)
 	case LeaderCut:
+		if leader == "" {
+			e.Kind += " (random node: no leader known)"
+		}
 		victim := d.oneOr(leader)
 		e.Grudge = network.Split([]string{victim}, members.Without(d.nodes, []string{victim}))
 	case Kill:
@@ -145,6 +148,9 @@ func (d *schedule) victims(e *episode, leader string) []string {
 	n := len(d.nodes)
 	order := shuffled(d.draws, d.nodes)
 	targets := Hits[d.draws.IntN(len(Hits))]
+	if targets == hitLeader && leader == "" {
+		targets = hitOne
+	}
 	e.Kind = fmt.Sprintf("%s %s", d.fault, targets)
 	switch targets {
 	case hitMinority:
@@ -154,9 +160,7 @@ func (d *schedule) victims(e *episode, leader string) []string {
 	case hitAll:
 		return order
 	case hitLeader:
-		if leader != "" {
-			return []string{leader}
-		}
+		return []string{leader}
 	}
 	return order[:1]
 }

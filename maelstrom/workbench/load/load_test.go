@@ -40,11 +40,11 @@ var options = load.Options{
 	Seed: 7, Operations: 100, Threads: 4, Gap: time.Millisecond, Patience: time.Second, Settle: 10 * time.Second,
 }
 
-// A malformed reply ends the test at once, with a verdict.
+// A malformed reply makes the test invalid, and the load goes on.
 func TestMalformedReplyHasAVerdict(t *testing.T) {
 	asked := 0
 	null := func(string, []byte) (workload.Fields, error) {
-		if asked++; asked < 10 {
+		if asked++; asked != 10 {
 			return workload.Fields{"n": 1}, nil
 		}
 		return workload.Fields{"n": nil}, nil
@@ -52,7 +52,7 @@ func TestMalformedReplyHasAVerdict(t *testing.T) {
 	one := options
 	one.Threads = 1
 	r := benchtest.Judge(t, &benchtest.Cluster{Members: map[string]benchtest.Node{"n0": null}}, create, one)
-	if r.Strict.Verdict != checker.Invalid || r.Strict.Counts[checker.MalformedReply] != 1 || asked != 10 {
+	if r.Strict.Verdict != checker.Invalid || r.Strict.Counts[checker.MalformedReply] != 1 || asked < options.Operations {
 		t.Errorf("%+v after %d requests", r.Strict, asked)
 	}
 }

@@ -38,16 +38,28 @@ type Reply struct {
 
 // Ask sends a request of the given type with the next msg_id, and returns the reply.
 func (c *Client) Ask(ctx context.Context, dest, kind string, fields map[string]any) (Reply, error) {
+	if err := c.Send(dest, kind, fields); err != nil {
+		return Reply{}, err
+	}
+	return c.Await(ctx)
+}
+
+// Send is the first half of Ask: it queues the request and returns.
+func (c *Client) Send(dest, kind string, fields map[string]any) error {
 	body := map[string]any{"type": kind, "msg_id": c.lastID + 1}
 	for name, value := range fields {
 		body[name] = value
 	}
 	text, err := json.Marshal(body)
 	if err != nil {
-		return Reply{}, err
+		return err
 	}
-	r := Reply{}
-	if r.Line, err = c.RoundTrip(ctx, dest, text); err == nil {
+	return c.send(dest, text)
+}
+
+// Await is the second half of Ask: it returns the reply to the request that Send has queued.
+func (c *Client) Await(ctx context.Context) (r Reply, err error) {
+	if r.Line, err = c.await(ctx); err == nil {
 		err = json.Unmarshal(r.Line, &r.Fields)
 	}
 	return r, err
@@ -56,11 +68,18 @@ func (c *Client) Ask(ctx context.Context, dest, kind string, fields map[string]a
 // RoundTrip sends a request body, which must have a msg_id, and returns the body of the reply. If
 // ctx is canceled first, the error is its cause.
 func (c *Client) RoundTrip(ctx context.Context, dest string, body []byte) ([]byte, error) {
+	if err := c.send(dest, body); err != nil {
+		return nil, err
+	}
+	return c.await(ctx)
+}
+
+func (c *Client) send(dest string, body []byte) error {
 	var head struct {
 		MsgID int64 `json:"msg_id"`
 	}
 	if err := json.Unmarshal(body, &head); err != nil {
-		return nil, err
+		return err
 	}
 	c.mu.Lock()
 	c.lastID = max(c.lastID, head.MsgID)
@@ -69,6 +88,10 @@ func (c *Client) RoundTrip(ctx context.Context, dest string, body []byte) ([]byt
 	c.mu.Unlock()
 
 	c.rt.sendFromClient(protocol.Message{Src: c.ID, Dest: dest, Body: body})
+	return nil
+}
+
+func (c *Client) await(ctx context.Context) ([]byte, error) {
 	select {
 	case r := <-c.replies:
 		return r, nil

@@ -285,7 +285,7 @@ func (rt *Network) flood() *protocol.Fault {
 		return nil // no sender dominates: the machine is too slow for this many nodes
 	}
 	return &protocol.Fault{
-		Node: from, Mild: true,
+		Node: from, Mild: true, Fatal: true,
 		Why:  fmt.Sprintf("it sends to %s much faster than that node reads: %d MiB are queued", to, most>>20),
 		Asks: "a node sends no more than its peers can read",
 	}

@@ -1,9 +1,7 @@
 package process
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -12,19 +10,14 @@ import (
 	"sync"
 	"time"
 
-	"maelraft/maelstrom/internal/proc"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/network/services"
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-const (
-	// initLimit is how long a node may take to answer init, as in Maelstrom.
-	initLimit = 10 * time.Second
-	// memoryPeriod is the interval between checks of a node's memory use.
-	memoryPeriod = 500 * time.Millisecond
-)
+// memoryPeriod is the interval between checks of a node's memory use.
+const memoryPeriod = 500 * time.Millisecond
 
 // Cluster is a set of running nodes and the network between them. Stop ends every process and
 // goroutine that it started.
@@ -63,13 +56,13 @@ type Config struct {
 	// MaxRSS limits a node's resident memory in bytes. 0 means no limit.
 	MaxRSS int64
 	Stderr io.Writer                 // receives nodes' stderr, or nil
-	Fail   func(error)               // called with a *CrashError or a *Violation; the first one counts
+	Fail   func(error)               // ends the test with a *CrashError or a *Violation
 	Note   func(*protocol.Violation) // records every violation, fatal or not
 	Warn   func(string)              // prints a warning that does not end the test
 }
 
-// Start starts all nodes in parallel and initialises them. On an error
-// nothing is left running.
+// Start starts all nodes in parallel and initialises them. The first line that each node reads is
+// its init. On an error nothing is left running.
 func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 	c := &Cluster{Config: cfg, Net: network.New(cfg.Network), procs: map[string]*process{}, spent: map[string]time.Duration{}}
 	c.Ctx, c.cancel = context.WithCancel(ctx)
@@ -84,27 +77,6 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 		return nil, err
 	}
 	return c, nil
-}
-
-// startAll starts all nodes. The first failure cancels the others, because they run the same
-// program and would repeat the error.
-func (c *Cluster) startAll() error {
-	ctx, fail := context.WithCancelCause(c.Ctx)
-	defer fail(nil)
-	var wg sync.WaitGroup
-	for _, id := range c.Nodes {
-		wg.Go(func() {
-			err := c.Restart(id)
-			if err == nil {
-				err = c.Init(ctx, id)
-			}
-			if err != nil {
-				fail(err)
-			}
-		})
-	}
-	wg.Wait()
-	return context.Cause(ctx)
 }
 
 // Restart starts a process, and its goroutines, for a node that is not running. It does not send
@@ -218,7 +190,7 @@ func (c *Cluster) LastWords() map[string][]string {
 func (c *Cluster) watchMemory(p *process) {
 	for c.MaxRSS > 0 && clock.Sleep(p.ctx, memoryPeriod) {
 		if rss := p.Memory(); rss > c.MaxRSS {
-			c.Judge(p.ctx, (&protocol.Fault{
+			c.abort(p.ctx, (&protocol.Fault{
 				Why:  fmt.Sprintf("it uses %d MiB of memory, more than --max-rss %d", rss>>20, c.MaxRSS>>20),
 				Asks: "a long-running node keeps its memory bounded", Mild: true,
 			}).By(p.id, nil))
@@ -227,116 +199,8 @@ func (c *Cluster) watchMemory(p *process) {
 	}
 }
 
-// readNode validates and routes the lines that a node prints.
-func (c *Cluster) readNode(p *process) {
-	silenced := false
-	readStdout(p.Stdout, &c.lines, func(line []byte) {
-		if silenced {
-			c.Net.CountSilenced()
-			return
-		}
-		m, f := protocol.ParseLine(line, c.Network.Quirks)
-		if f == nil {
-			f = c.Net.SendFromNode(p.id, m)
-		}
-		if f != nil {
-			silenced = c.Network.Quirks && !f.Mild
-			c.Judge(p.ctx, f.By(p.id, line))
-		}
-	})
-	t := time.NewTimer(drainLimit)
-	defer t.Stop()
-	select {
-	case <-p.exited:
-	case <-p.ctx.Done():
-	case <-t.C:
-		c.Judge(p.ctx, (&protocol.Fault{Why: "it closed its stdout but kept running", Asks: protocol.AskLine}).By(p.id, nil))
-	}
-}
-
-// Judge handles a violation. It fails the test, except with quirks, where it only warns if the node
-// is silenced. It ignores violations after ctx is canceled, because killing the node may have
-// caused them.
-func (c *Cluster) Judge(ctx context.Context, v *protocol.Violation) {
-	if ctx.Err() != nil {
-		return
-	}
-	c.Note(v)
-	switch {
-	case !c.Network.Quirks:
-		c.Fail(v)
-	case !v.Mild:
-		c.Warn("WARN node " + v.Node + " is silenced from now on, as in Maelstrom: " + v.Error())
-	}
-}
-
 // SetWeather replaces the active network faults.
 func (c *Cluster) SetWeather(w network.Weather) { c.Net.SetWeather(w) }
-
-// Init sends init to a node from a new client, and waits for the reply.
-func (c *Cluster) Init(ctx context.Context, id string) error {
-	client := c.Net.AddClient() // stays open after a timeout, so a late reply is allowed
-	limit := cmp.Or(c.InitLimit, initLimit)
-	timed, cancel := c.Watch.WithTimeout(ctx, limit)
-	defer cancel()
-	p := c.process(id)
-	go func() {
-		select {
-		case <-p.exited: // the process's watch goroutine reports the exit
-			cancel()
-		case <-timed.Done():
-		}
-	}()
-	r, err := client.Ask(timed, id, "init", map[string]any{"node_id": id, "node_ids": c.Nodes})
-	switch {
-	case ctx.Err() != nil:
-		return context.Cause(ctx)
-	case errors.Is(err, context.DeadlineExceeded) && c.buffers(p, client):
-		return &BufferError{}
-	case errors.Is(err, context.DeadlineExceeded):
-		return timeoutError(fmt.Sprintf("node %s did not answer init within %v. %s", id, limit, tailText(p.log.tail())))
-	case err != nil:
-		return c.exitError(ctx, p)
-	}
-	c.Net.CloseClient(client)
-	if kind, _ := protocol.AsString(r.Fields["type"]); kind != "init_ok" {
-		return fmt.Errorf(`node %s answered init with %s instead of "init_ok". %s`, id, protocol.Excerpt(r.Line), tailText(p.log.tail()))
-	}
-	return nil
-}
-
-// timeoutError is an error that matches context.DeadlineExceeded.
-type timeoutError string
-
-func (s timeoutError) Error() string { return string(s) }
-
-func (s timeoutError) Unwrap() error { return context.DeadlineExceeded }
-
-// BufferError reports a node that writes replies but does not flush its stdout.
-type BufferError struct{}
-
-// Error describes the problem and its fix.
-func (e *BufferError) Error() string {
-	return "the node program answered init only when its stdin was closed: it buffers its output, " +
-		"and must flush stdout after each line (in Python: print(..., flush=True))"
-}
-
-// buffers reports whether a node replies once its stdin is closed. Most programs then exit, which
-// flushes their output. A node that has not read the request yet is merely slow to start.
-func (c *Cluster) buffers(p *process, client *network.Client) bool {
-	if pipe, ok := p.Stdin.(*os.File); ok && proc.Unread(pipe) > 0 {
-		return false
-	}
-	p.cancel() // the exit that follows is not a crash
-	_ = p.Stdin.Close()
-	for range 20 {
-		if client.Owed() == 0 {
-			return true
-		}
-		clock.Sleep(c.Ctx, 50*time.Millisecond)
-	}
-	return false
-}
 
 // exitError waits for a node to exit and returns its *CrashError.
 func (c *Cluster) exitError(ctx context.Context, p *process) error {

@@ -84,6 +84,10 @@ type process struct {
 	status string
 	// last is the beginning of the last line that was written to stdin.
 	last atomic.Pointer[string]
+	// unended follows the line that the node has begun on stdout.
+	unended lineStart
+	// badInit is the first line that mentions init_ok and violates the protocol.
+	badInit atomic.Pointer[protocol.Violation]
 	// spent is the CPU time that the process had used when it was stopped, in nanoseconds.
 	spent atomic.Int64
 }

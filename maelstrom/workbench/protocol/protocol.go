@@ -58,12 +58,14 @@ func (v *Violation) Error() string {
 type Fault struct {
 	Why, Asks string
 	Mild      bool
+	Fatal     bool   // the test cannot go on
 	Node      string // the responsible node, if not the one that printed the line
 }
 
 // By attributes the fault to the node that printed line.
 func (f *Fault) By(node string, line []byte) *Violation {
-	return &Violation{Node: cmp.Or(f.Node, node), Line: Excerpt(line), Why: f.Why, Asks: f.Asks, Mild: f.Mild}
+	why := Excerpt([]byte(f.Why)) // it may quote a field of any length
+	return &Violation{Node: cmp.Or(f.Node, node), Line: Excerpt(line), Why: why, Asks: f.Asks, Mild: f.Mild}
 }
 
 // The rules of the protocol, as violations quote them.

@@ -29,8 +29,8 @@ type Result struct {
 	// Raft is what the check of Raft's rules found. It is nil if the nodes sent no Raft messages,
 	// unless the test has --raft.
 	Raft *Raft `json:"raft,omitempty"`
-	// Violations lists the first violations of the protocol; ViolationCount
-	// counts all. Without quirks the first one ends the test.
+	// Violations lists the first violations of each rule of the protocol, earliest first.
+	// ViolationCount counts all.
 	Violations     []*protocol.Violation `json:"violations,omitempty"`
 	ViolationCount int                   `json:"violation_count"`
 	// Stderr has the last lines that nodes wrote to stderr, if the test is not valid.

@@ -66,14 +66,16 @@ func (g *Grade) add(s Stage, r report.Result, err error, checks func(report.Resu
 	if r.Raft == nil {
 		r.Raft = &report.Raft{}
 	}
-	// A crash or a violation cuts the test short, so the other checks would only be noise.
-	switch violations := protocolChecks(r); {
-	case len(violations) > 0:
-		g.Checks = append(g.Checks, violations...)
-	case err != nil:
+	// After a crash or a rejected line, the other checks would only be noise.
+	rejected := protocolChecks(r, false)
+	g.Checks = append(g.Checks, rejected...)
+	if err != nil {
 		g.Checks = append(g.Checks, Check{Name: "nodes", Found: err.Error(), hint: s.abortHint(err)})
-	default:
+	} else if len(rejected) == 0 {
 		g.Checks = slices.Concat(g.Checks, s.brokenRules(*r.Raft), checks(r))
+	}
+	if len(rejected) == 0 && !r.Quirks {
+		g.Checks = append(g.Checks, protocolChecks(r, true)...)
 	}
 	if g.Passed() && r.Raft.Note != "" {
 		g.Checks = append(g.Checks, Check{Name: "messages", Found: r.Raft.Note, hint: hintIncomplete})
@@ -120,10 +122,11 @@ func (s Stage) loadChecks(r report.Result) []Check {
 	return []Check{c}
 }
 
-// protocolChecks returns a failed check for the first violation of the protocol, if there is one.
-func protocolChecks(r report.Result) []Check {
+// protocolChecks returns a failed check for the first violation of the protocol that Maelstrom
+// tolerates (mild), or for the first that it does not, if there is one.
+func protocolChecks(r report.Result, mild bool) []Check {
 	for _, v := range r.Violations {
-		if !r.Quirks || !v.Mild {
+		if v.Mild == mild {
 			return []Check{{Name: "protocol", Found: v.Error(), hint: violationHint(v)}}
 		}
 	}

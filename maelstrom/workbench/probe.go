@@ -1,0 +1,48 @@
+package workbench
+
+import (
+	"context"
+	"slices"
+
+	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/members"
+	"maelraft/maelstrom/workbench/process"
+)
+
+// probe tries the bench's own requests on a throwaway node, if the test needs them, and decides
+// whether the nodes are polled for their status.
+func (b *bench) probe(ctx context.Context, cfg process.Config) (err error) {
+	b.watched = b.wantsLeader()
+	if b.watched && b.opts.WatchLeader == watchAuto {
+		b.announceProbe("status (--watch-leader off skips this)")
+		if b.watched, err = members.ProbeStatus(ctx, cfg, true); err != nil {
+			return err
+		}
+	}
+	if !b.opts.changesMembers() {
+		return nil
+	}
+	b.announceProbe(members.AdminConfiguration)
+	return members.ProbeMembership(ctx, cfg)
+}
+
+// announceProbe tells the user that the program is about to be started once more than requested.
+func (b *bench) announceProbe(request string) {
+	if b.remote == nil {
+		b.out.Say("  probe    an extra node, probe0, runs first and is asked for its %s", request)
+	}
+}
+
+// wantsLeader reports whether the test needs to poll nodes for their status.
+func (b *bench) wantsLeader() bool {
+	switch b.opts.WatchLeader {
+	case watchOn:
+		return true
+	case watchOff:
+		return false
+	}
+	if b.remote != nil && b.remote.nodes[0].Status.Program != "" {
+		return false // a user's program may crash on an unknown message type
+	}
+	return b.opts.Workload == linKV && !b.opts.MaelstromQuirks || slices.Contains(b.opts.faults(), faults.LeaderCut)
+}

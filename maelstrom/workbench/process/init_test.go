@@ -1,0 +1,89 @@
+package process
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maelraft/maelstrom/workbench/clock"
+	"maelraft/maelstrom/workbench/network"
+	"maelraft/maelstrom/workbench/protocol"
+)
+
+// startFunctions starts nodes in virtual time, stops them, and returns the error of Start.
+func startFunctions(t *testing.T, nodes int, launch Launcher) (err error) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		var c *Cluster
+		c, err = Start(t.Context(), Config{
+			Nodes: protocol.Names(nodes), Launch: launch, LogDir: t.TempDir(),
+			Network: network.Config{Clock: clock.New(), Sleep: clock.Sleep},
+			Fail:    func(error) {}, Note: func(*protocol.Violation) {}, Warn: func(string) {},
+		})
+		if err == nil {
+			c.Stop()
+		}
+	})
+	return err
+}
+
+const initReply = `{"src":%q,"dest":%q,"body":{"type":"init_ok","in_reply_to":1}}`
+
+// A node that is slow to start reads its init before the messages of faster peers.
+func TestInitComesFirst(t *testing.T) {
+	t.Parallel()
+	launch := Function(func(_ context.Context, in io.Reader, out, _ io.Writer) error {
+		for lines := bufio.NewScanner(in); lines.Scan(); {
+			var m struct {
+				Src, Dest string
+				Body      struct{ Type string }
+			}
+			if err := json.Unmarshal(lines.Bytes(), &m); err != nil || m.Body.Type != "init" {
+				t.Errorf("the first line is %s", lines.Bytes())
+				continue
+			}
+			fmt.Fprintf(out, `{"src":%q,"dest":"n1","body":{"type":"hello"}}`+"\n", m.Dest)
+			fmt.Fprintf(out, initReply+"\n", m.Dest, m.Src)
+			break
+		}
+		_, err := io.Copy(io.Discard, in)
+		return err
+	})
+	err := startFunctions(t, 2, func(id string, args []string) (*Running, error) {
+		if id == "n1" {
+			time.Sleep(time.Second)
+		}
+		return launch(id, args)
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+func TestInitTimeoutIsDiagnosed(t *testing.T) {
+	t.Parallel()
+	reply := fmt.Sprintf(initReply, "n0", "c0")
+	for _, c := range []struct{ name, atOnce, atEOF, want string }{
+		{"unterminated", "starting\n" + reply, "", "without a newline"},
+		{"unflushed", "", reply + "\n", "it buffers its output"},
+		{"unflushed and unterminated", "", reply, "without a newline"},
+		{"not JSON", strings.ReplaceAll(reply, `"`, "'") + "\n", "", "it is not JSON"},
+		{"silent", "loading", "", "did not answer init within 10s. If it has printed a reply"},
+	} {
+		node := func(_ context.Context, in io.Reader, out, _ io.Writer) error {
+			fmt.Fprint(out, c.atOnce)
+			_, err := io.Copy(io.Discard, in)
+			fmt.Fprint(out, c.atEOF)
+			return err
+		}
+		if err := startFunctions(t, 1, Function(node)); !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%s: %v", c.name, err)
+		}
+	}
+}

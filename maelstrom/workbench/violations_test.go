@@ -1,0 +1,79 @@
+package workbench
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/process"
+	"maelraft/maelstrom/workbench/protocol"
+)
+
+// The load goes on after a violation. Maelstrom's verdict is known only if no line was rejected.
+func TestViolationDoesNotEndTheTest(t *testing.T) {
+	t.Parallel()
+	for defect, official := range map[string]checker.Verdict{
+		"spoof": checker.Valid, "double-reply": checker.Valid,
+		"garbage": checker.Unknown, "null-read": checker.Unknown,
+	} {
+		o := toyOptions(t, 1)
+		o.Rate = 100
+		r, text, err := run(t, defect, o)
+		if err != nil || r.Verdict != checker.Invalid || r.Official != official {
+			t.Errorf("%s: %s, officially %s: %v", defect, r.Verdict, r.Official, err)
+		}
+		if r.Figures.Seconds < 0.9 || len(r.Violations) > maxViolations {
+			t.Errorf("%s: %v s, %d violations kept", defect, r.Figures.Seconds, len(r.Violations))
+		}
+		if strings.Count(text, "\nWARN node") > 1 {
+			t.Errorf("%s: a rule has more than one warning", defect)
+		}
+	}
+}
+
+func TestFrequentViolationDoesNotHideARareOne(t *testing.T) {
+	t.Parallel()
+	var log violationLog
+	for range 1000 {
+		log.add(&protocol.Violation{Asks: protocol.AskSrc, Mild: true})
+	}
+	huge := protocol.Fault{Why: strings.Repeat("x", 1<<16), Asks: protocol.AskDest}
+	log.add(huge.By("n0", []byte(huge.Why)))
+	kept, count := log.all()
+	first := firstOfEachRule(kept)
+	if count != 1001 || len(kept) != maxViolations+1 || len(first) != 2 {
+		t.Fatalf("%d of %d violations kept, of %d rules", len(kept), count, len(first))
+	}
+	if size := len(first[1].Error()); size > 1000 {
+		t.Errorf("a violation has %d bytes", size)
+	}
+}
+
+// A reply to init that breaks the protocol is reported as such, and not as a timeout.
+func TestInvalidInitReplyHasAVerdict(t *testing.T) {
+	t.Parallel()
+	r, _, err := run(t, "init-without-id", toyOptions(t, 1))
+	if err != nil || r.Verdict != checker.Invalid || !strings.Contains(r.Reasons[0], "in_reply_to") {
+		t.Error(r.Verdict, r.Reasons, err)
+	}
+}
+
+// The bench starts an extra node only if the test needs it, and says so.
+func TestExtraNodeIsAnnounced(t *testing.T) {
+	t.Parallel()
+	for workload, want := range map[string][]string{"echo": {"n0"}, linKV: {"probe0", "n0"}} {
+		o := toyOptions(t, 0.05)
+		o.Workload, o.NodeCount, o.WatchLeader = workload, 1, watchAuto
+		var started []string
+		_, text, _ := runIn(t, "none", o, func(b *bench) {
+			b.launch = func(id string, args []string) (*process.Running, error) {
+				started = append(started, id)
+				return launchToy("none")(id, args)
+			}
+		})
+		if !slices.Equal(started, want) || strings.Contains(text, "probe0") != (len(want) > 1) {
+			t.Errorf("%s: started %v", workload, started)
+		}
+	}
+}
