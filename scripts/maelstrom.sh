@@ -39,6 +39,9 @@ for tool in java:default-jre-headless gnuplot:gnuplot-nox dot:graphviz git:git; 
 	command -v "${tool%%:*}" >/dev/null || missing "${tool%%:*} is missing, which Maelstrom needs (Debian: ${tool##*:})"
 done
 maelstrom=$(find_maelstrom)
+case $("$maelstrom" 2>&1 </dev/null) in
+"This is maelraft"*) missing "$maelstrom is maelraft itself; set MAELSTROM to the official Maelstrom" ;;
+esac
 
 go build -o bin/maelraft .
 go build -o bin/figures ./scripts/figures

@@ -15,14 +15,7 @@ import (
 // commandLine returns the command that repeats a test: the seed and every option that differs from
 // its default. It derives the flags from the fields of Options, so a new option cannot be left out.
 func commandLine(o Options) string {
-	words, defaults := []string{"maelraft", "test"}, DefaultOptions()
-	if o.task != nil {
-		words, defaults = append(words, "--challenge", o.task.challenge), o.task.defaults
-	} else if o.dropIn {
-		words, defaults = []string{"maelraft", maelstromName, "test"}, maelstromDefaults()
-	} else if o.Scenario != "" {
-		defaults.NodeCount, defaults.TimeLimit = scenarioNodes, scenarioSeconds
-	}
+	words, defaults := commandBase(o)
 	value, normal := reflect.ValueOf(o), reflect.ValueOf(defaults)
 	for i := range value.NumField() {
 		field := value.Type().Field(i)
@@ -51,6 +44,19 @@ func commandLine(o Options) string {
 		words = append(words, shellQuote(arg))
 	}
 	return strings.Join(words, " ")
+}
+
+// commandBase returns the first words of the command that repeats a test, and their defaults.
+func commandBase(o Options) ([]string, Options) {
+	words, defaults := []string{"maelraft", "test"}, DefaultOptions()
+	if o.task != nil {
+		words, defaults = append(words, "--challenge", o.task.challenge), o.task.defaults
+	} else if o.dropIn {
+		words, defaults = []string{"maelraft", maelstromName, "test"}, maelstromDefaults()
+	} else if o.Scenario != "" {
+		defaults.NodeCount, defaults.TimeLimit = scenarioNodes, scenarioSeconds
+	}
+	return words, defaults
 }
 
 // isSelf reports whether bin is the running executable.

@@ -13,6 +13,7 @@ import (
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/jepsenstore"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -28,7 +29,11 @@ func (b *bench) conclude(ctx context.Context) (Result, error) {
 		r.Stderr = b.cluster.LastWords() // a thread may have crashed while the process kept running
 	}
 	b.store(r, facts)
-	b.out.Report(r.Result)
+	if b.opts.dropIn {
+		b.out.ReportMaelstrom(r.Result, jepsenstore.Results(b.jepsenRun(r)))
+	} else {
+		b.out.Report(r.Result)
+	}
 	return r, ctx.Err()
 }
 
@@ -153,6 +158,7 @@ func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History,
 		j.failStrict(fmt.Sprintf("%d of %d final operations were not answered, although all faults had ended; the first was %s", n.Asked-n.Served, n.Asked, n.Unserved[0]))
 	}
 	r.Raft = b.checkRaft(&j, f.Net)
+	r.OfficialReasons = j.officialReasons
 	r.Checked, r.Reasons, r.Official, r.Strict, r.Verdict = j.checked, j.reasons, j.official, j.strict, j.strict
 	if r.Quirks {
 		r.Verdict = r.Official

@@ -17,6 +17,7 @@ type judgement struct {
 	checked          checker.Result
 	official, strict checker.Verdict
 	reasons          []string // why a verdict is not valid
+	officialReasons  []string // those of them that count for Maelstrom, except anomalies
 }
 
 // judge runs the workload's checker on a history. If ctx is canceled, judge returns at once and the
@@ -51,6 +52,7 @@ func anomalyReason(name string, count int) string { return fmt.Sprintf("%s (%d)"
 func (j *judgement) add(v checker.Verdict, why string) {
 	j.official, j.strict = checker.Worse(j.official, v), checker.Worse(j.strict, v)
 	if why != "" {
+		j.officialReasons = append(j.officialReasons, why)
 		j.reasons = append(j.reasons, why)
 	}
 }
@@ -121,6 +123,9 @@ func (j *judgement) checkAvailability(ops []*history.Op, least float64, quirks b
 		why += ", if planned crashes count"
 	case !quirks:
 		why = whyStrict
+	}
+	if official != checker.Valid {
+		j.officialReasons = append(j.officialReasons, why)
 	}
 	if why != "" {
 		j.reasons = append(j.reasons, why)

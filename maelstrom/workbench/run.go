@@ -140,6 +140,9 @@ func newBench(opts Options, stdout io.Writer) (*bench, error) {
 		clock: clock.New(), launch: launch, remote: remote, sleep: clock.SleepExactly, busy: clock.Saturation,
 		out: report.NewPrinter(stdout, opts.Quiet),
 	}
+	if opts.dropIn {
+		b.profile = withMaelstromFinals(opts.Workload, b.profile)
+	}
 	if err := b.openStore(); err != nil {
 		return nil, err
 	}
@@ -189,7 +192,7 @@ func (b *bench) test(ctx context.Context) error {
 	b.load = load.New(loadTarget{b}, b.profile, load.Options{
 		Workload: b.opts.Workload, Seed: b.opts.Seed, TimeLimit: seconds(b.opts.TimeLimit), Threads: b.threads,
 		Gap: b.opts.gap(), Patience: b.profile.replyTimeout, Settle: b.profile.settle, Reusable: b.profile.reusable,
-		Quirks: b.opts.MaelstromQuirks, Watch: b.watch,
+		Quirks: b.opts.MaelstromQuirks, Watch: b.watch, FinalPerThread: b.opts.finalReadPerThread(),
 	}, b.recorder)
 	cfg := b.clusterConfig()
 	if err := b.probe(ctx, cfg); err != nil {

@@ -53,12 +53,6 @@ func newWorkload(o Options, threads int) profile {
 	n := len(o.nodeNames())
 	usual := func(w workload.Workload) profile { return profile{w, replyTimeout, settle, false, true} }
 	endless := func(w workload.Workload) profile { return profile{w, replyTimeout, settle, true, false} }
-	transactional := func(w workload.Workload) profile {
-		if o.dropIn {
-			w = withoutFinals{w}
-		}
-		return endless(w)
-	}
 	switch o.Workload {
 	case "broadcast":
 		return usual(broadcast.New(o.nodeNames(), o.Topology))
@@ -73,19 +67,14 @@ func newWorkload(o Options, threads int) profile {
 	case linKV:
 		return profile{linkv.New(max(threads/(2*n), 1), o.keyLife(), o.FinalReads), o.linKVTimeout(), 0, true, false}
 	case "txn-list-append":
-		return transactional(listappend.New(o.transactions()))
+		return endless(listappend.New(o.transactions()))
 	case "txn-rw-register":
-		return transactional(rwregister.New(o.transactions()))
+		return endless(rwregister.New(o.transactions()))
 	case "unique-ids":
 		return endless(uniqueids.New())
 	}
 	return profile{}
 }
-
-// withoutFinals is a workload that ends with its load, as Maelstrom's transaction workloads do.
-type withoutFinals struct{ workload.Workload }
-
-func (withoutFinals) Final() []workload.Operation { return nil }
 
 func (o Options) transactions() txn.Options {
 	models, _ := isolation.ParseModels(o.ConsistencyModels) // validated

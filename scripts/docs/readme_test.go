@@ -16,11 +16,13 @@ import (
 )
 
 // prelude stops the script at the first failure, which includes an HTTP error. It skips make test,
-// which CI has already run, and the official Maelstrom if that is not installed.
+// which CI has already run, and the official Maelstrom if that is not installed. A link to
+// maelraft does not count as Maelstrom.
 const prelude = `set -e -o pipefail
 trap 'echo "failed: $BASH_COMMAND"' ERR
 make() { [ "$*" = test ] || command make "$@"; }
-command -v maelstrom >/dev/null || maelstrom() { echo "skipped: maelstrom $*"; }
+command -v maelstrom >/dev/null && [[ $(maelstrom) != "This is maelraft"* ]] ||
+	maelstrom() { echo "skipped: maelstrom $*"; }
 curl() { command curl --silent --show-error --fail "$@"; }
 `
 

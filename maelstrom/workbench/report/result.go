@@ -24,6 +24,8 @@ type Result struct {
 	Quirks bool `json:"quirks"`
 	// Reasons explains why a verdict is not valid.
 	Reasons []string `json:"reasons,omitempty"`
+	// OfficialReasons are the Reasons that count for Maelstrom, except those for anomalies.
+	OfficialReasons []string `json:"-"`
 	// Checked is what the workload's checker found.
 	Checked checker.Result `json:"checked"`
 	// Raft is what the check of Raft's rules found. It is nil if the nodes sent no Raft messages,
