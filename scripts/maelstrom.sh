@@ -35,13 +35,13 @@ find_maelstrom() {
 	echo "$PWD/.tools/maelstrom/maelstrom"
 }
 
-for tool in java:default-jre-headless gnuplot:gnuplot-nox dot:graphviz git:git; do
-	command -v "${tool%%:*}" >/dev/null || missing "${tool%%:*} is missing, which Maelstrom needs (Debian: ${tool##*:})"
-done
 maelstrom=$(find_maelstrom)
 case $("$maelstrom" 2>&1 </dev/null) in
 "This is maelraft"*) missing "$maelstrom is maelraft itself; set MAELSTROM to the official Maelstrom" ;;
 esac
+for tool in java:default-jre-headless gnuplot:gnuplot-nox dot:graphviz git:git; do
+	command -v "${tool%%:*}" >/dev/null || missing "${tool%%:*} is missing, which Maelstrom needs (Debian: ${tool##*:})"
+done
 
 go build -o bin/maelraft .
 go build -o bin/figures ./scripts/figures

@@ -96,12 +96,12 @@ func (t maelstromTest) options() (o Options, err error) {
 	if strings.HasPrefix(t.Workload, "txn-") { // other workloads accept any name
 		o.ConsistencyModels = t.ConsistencyModels
 	}
-	for _, fault := range splitList(t.Nemesis) {
-		if fault != faults.Partition {
+	if t.Nemesis != "" {
+		if !slices.Equal(slices.Compact(splitList(t.Nemesis)), []string{faults.Partition}) {
 			return o, cli.BadArguments(fmt.Errorf(
-				"--nemesis must be partition, not %q; maelraft test has more faults", fault))
+				"--nemesis must be partition, not %q; maelraft test has more faults", t.Nemesis))
 		}
-		o.Nemesis = fault
+		o.Nemesis = faults.Partition
 	}
 	names, err := t.nodeNames()
 	if err != nil {

@@ -20,6 +20,10 @@ func (p *Printer) ReportMaelstrom(r Result, resultsMap string) {
 	for _, f := range findings(r.Checked.Official) {
 		b.WriteString("Anomaly: " + strings.TrimLeft(f.text(), " "))
 	}
+	if o := r.Checked.Official; o.Verdict != checker.Valid && len(o.Anomalies) == 0 {
+		plain.Fprintf(b, "Maelstrom's checker for %s cannot judge this history, "+
+			"for example because too few operations succeeded\n", r.Workload)
+	}
 	WriteReasons(b, r.OfficialReasons, r.Verdict, true)
 	reportStderr(b, r.Stderr)
 	plain.Fprintf(b, "Report: %s\n", filepath.Join(r.Store, PageFile))

@@ -90,6 +90,9 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	}
 	r.Official = r.Strict
 	r.Official.Counts = maps.Clone(r.Strict.Counts)
+	if acknowledged == 0 { // Maelstrom's checker looks for duplicates only
+		r.Official.Verdict = checker.Valid
+	}
 	if kinds['{'] || len(kinds) > 1 {
 		r.Official = checker.Reading{Verdict: checker.Unknown}
 	}
