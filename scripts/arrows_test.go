@@ -104,7 +104,7 @@ bench/internal/scenario: bench/clock bench/network bench/report bench/internal/r
 bench/internal/raftcheck: bench/network bench/internal/raftmsg bench/report
 bench/internal/jepsenstore: bench/history bench/checker bench/checker/counters bench/checker/logs
 	bench/checker/registers bench/checker/sets bench/network bench/figures
-bench/internal/browse: bench/history bench/checker
+bench/internal/browse: bench/checker
 bench/internal/course: bench/protocol bench/checker bench/report
 bench: bench/... maelstrom/cli maelstrom/transport
 

@@ -8,10 +8,12 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"time"
 )
 
@@ -237,6 +239,25 @@ func TestStampWithoutZoneIsLocal(t *testing.T) {
 	want := time.Date(2026, 1, 2, 3, 4, 5, 6e6, time.Local)
 	if got, ok := parseStamp("20260102T030405.006-12"); !ok || !got.Equal(want) {
 		t.Errorf("got %v, %v", got, ok)
+	}
+}
+
+func TestResultsThatAreNotStrictEDN(t *testing.T) {
+	t.Parallel()
+	const text = `{:stats {:count 3, :by-f {:read {:count 1}}, :ok-count 2, :valid? true},
+		:net {:share 1/3, :error #object[java.lang.Error 0x1f "a \"} b"], :valid? :unknown},
+		:workload #a.B{:value' \}, :1 #"[(", :ns #:a{:b ##NaN}, :valid? false}, :valid? false}`
+	got, err := parseEDN(iotest.OneByteReader(strings.NewReader(text)))
+	want := result{Verdict: invalid, OK: 2, Total: 3, Reasons: []string{
+		"the checker :net says unknown", "the checker :workload says invalid",
+	}}
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+	for n := range len(text) {
+		if _, err := parseEDN(strings.NewReader(text[:n])); err == nil {
+			t.Errorf("the first %d bytes gave a verdict", n)
+		}
 	}
 }
 

@@ -12,16 +12,13 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/tidwall/gjson"
-
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/history"
 )
 
 const (
 	resultsJSON = "results.json" // of maelraft
 	resultsEDN  = "results.edn"  // of Jepsen
-	// maxResultBytes limits the size of a file of results.
+	// maxResultBytes limits how much of a file of results is in memory at a time.
 	maxResultBytes = 256 << 20
 )
 
@@ -119,41 +116,6 @@ func parseJSON(file io.Reader) (result, error) {
 	}
 	r.Setup = append(r.Setup, fmt.Sprint("seed ", cmp.Or(stored.Seed, o.Seed)))
 	return r, nil
-}
-
-// parseEDN reads results.edn. Its map has the verdict, and a map with a verdict for each checker.
-func parseEDN(file io.Reader) (result, error) {
-	text, err := history.EDNToJSON(file, maxResultBytes)
-	if err != nil {
-		return result{}, err
-	}
-	stored := gjson.ParseBytes(text)
-	r := result{
-		Verdict: verdictOf(stored),
-		OK:      stored.Get("stats.ok-count").Int(), Total: stored.Get("stats.count").Int(),
-	}
-	if r.Verdict == "" {
-		return result{}, errNoVerdict
-	}
-	for name, part := range stored.ForEach {
-		if verdict := verdictOf(part); verdict != "" && verdict != valid {
-			r.Reasons = append(r.Reasons, fmt.Sprintf("the checker :%s says %s", name.Str, verdict))
-		}
-	}
-	return r, nil
-}
-
-// verdictOf translates the :valid? of one of Jepsen's maps. It returns "" if there is none.
-func verdictOf(m gjson.Result) string {
-	switch m.Get(`valid\?`).Raw {
-	case "true":
-		return valid
-	case "false":
-		return invalid
-	case `"unknown"`:
-		return unknown
-	}
-	return ""
 }
 
 // resultCache keeps the results of the listed runs, because a campaign leaves thousands of runs and
