@@ -145,8 +145,12 @@ bench-check: ## the bench's own toy nodes: twenty seeds for each faulty one, and
 	$(GO) test $(wildcard ./maelstrom/workbench/workload/*/) -all-seeds -timeout 30m
 	$(GO) test ./maelstrom/workbench/checker/isolation -histories 10000 -transactions 100000 -timeout 30m
 
-maelstrom: ## the test series L0 to L6 under the official Maelstrom; figures in results/maelstrom.md
+maelstrom: ## the test series L0 to L6 under the official Maelstrom; figures in results/series.md
 	scripts/maelstrom.sh
+
+.PHONY: dropin
+dropin: build ## time, memory and highest rate beside the official Maelstrom (MAELSTROM=path), in three minutes; figures in results/maelstrom.md
+	$(GO) run ./scripts/dropin -bench $(BIN) -o results/maelstrom.md
 
 cluster: build ## three nodes in network namespaces, partitioned and killed under load (Linux, root; skipped elsewhere)
 	scripts/cluster.sh $(BIN)

@@ -114,6 +114,7 @@ scripts/compat:
 scripts/compat/record: scripts/compat
 scripts/course:
 scripts/docs:
+scripts/dropin:
 scripts/figures:
 scripts/gallery:
 scripts/grading:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs maelraft under the official Maelstrom, the judge that decides: rungs L0 to L6, from a single node without faults to
-# partitions that flap every 0.3 s. The verdicts and figures go to results/maelstrom.md.
+# partitions that flap every 0.3 s. The verdicts and figures go to results/series.md.
 #
 #   scripts/maelstrom.sh              all rungs
 #   scripts/maelstrom.sh L3 L5        some of them
@@ -48,7 +48,7 @@ go build -o bin/figures ./scripts/figures
 bin=$PWD/bin/maelraft
 work=$PWD/.tools/runs
 mkdir -p "$work" results
-out=results/maelstrom.md
+out=results/series.md
 
 # rung NAME TIMES SECONDS ARGS...: a test, so many times.
 rung() {

@@ -20,8 +20,10 @@ func (b *bench) openJepsenStore() (err error) {
 	name := filepath.Base(b.dir)
 	link(root, "current", filepath.Join(workload, name))
 	link(filepath.Dir(b.dir), latestLink, name)
-	b.out.CopyTo(appendingFile(filepath.Join(b.dir, "jepsen.log")))
-	return nil
+	log := appendingFile(filepath.Join(b.dir, "jepsen.log"))
+	b.out.CopyTo(log)
+	_, err = log.Write([]byte(maelstromBanner + "\n"))
+	return err
 }
 
 // appendingFile is the path of a file that is opened for each write, so it needs no closing.

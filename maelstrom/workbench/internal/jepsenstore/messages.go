@@ -23,8 +23,10 @@ import (
 const (
 	// maxMessages is how many messages the diagram shows: Maelstrom's 10,000 events.
 	maxMessages = 5000
-	// The least width of the diagram and of a column, and the height of an event, in pixels.
-	diagramWidth, laneWidth, stepHeight = 1200, 100, 20
+	// The widths of the columns of clients and of nodes, in pixels.
+	clientWidth, nodeWidth = 50, 280
+	// The height of an event and the mean width of a letter, in pixels.
+	stepHeight, letterWidth = 20, 7
 )
 
 const diagramHead = `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d">
@@ -100,9 +102,9 @@ func label(m network.JournalRecord) string {
 		return len(fields) < maxLabel
 	})
 	if fields == nil {
-		return shorten(m.Type, maxLabel)
+		return strings.Clone(m.Type)
 	}
-	return shorten(fmt.Sprintf("%s {%s}", m.Type, fields[len(", "):]), maxLabel)
+	return fmt.Sprintf("%s {%s}", m.Type, fields[len(", "):])
 }
 
 // assignRows gives each sending and each receipt a row, in order of time.
@@ -140,6 +142,20 @@ func lanes(arrows []arrow) []string {
 	})
 }
 
+// columns returns the position of each lane, and the width of the diagram.
+func columns(ids []string) (x map[string]int, width int) {
+	x = map[string]int{}
+	for _, id := range ids {
+		room := nodeWidth
+		if isClient(id) {
+			room = clientWidth
+		}
+		x[id] = width + room/2
+		width += room
+	}
+	return x, max(width, 2*nodeWidth)
+}
+
 // writeMessages draws a Lamport diagram: a column for each client, node and service, and an arrow
 // for each message that was delivered.
 func writeMessages(w *bufio.Writer, r Run) error {
@@ -149,11 +165,9 @@ func writeMessages(w *bufio.Writer, r Run) error {
 	}
 	assignRows(arrows)
 	ids, rows := lanes(arrows), 2*len(arrows)
-	width := max(diagramWidth, laneWidth*len(ids))
+	x, width := columns(ids)
 	fmt.Fprintf(w, diagramHead, width, rowY(rows+2))
-	x := map[string]int{}
-	for i, id := range ids {
-		x[id] = width * (2*i + 1) / (2 * len(ids))
+	for _, id := range ids {
 		fmt.Fprintf(w, `<line class="lane" x1="%d" x2="%[1]d" y1="%d" y2="%d"/>`+"\n",
 			x[id], rowY(-1), rowY(rows))
 		for row := -1; row < rows; row += 50 { // the names stay in view while scrolling
@@ -183,12 +197,12 @@ func (a arrow) write(w io.Writer, x1, x2 int) {
 		class = "client"
 	}
 	y1, y2 := rowY(a.from), rowY(a.to)
-	degrees := 0.0
+	degrees, letters := 0.0, min(max(x2-x1, x1-x2, nodeWidth)/letterWidth-len("..."), maxLabel)
 	if x1 != x2 {
 		degrees = math.Atan(float64(y2-y1)/float64(x2-x1)) * 180 / math.Pi
 	}
 	fmt.Fprintf(w, `<g class="%s"><title>%s to %s: %s</title><line x1="%d" y1="%d" x2="%d" y2="%d"/>`+
 		`<text y="-4" transform="translate(%d %d) rotate(%.1f)">%s</text></g>`+"\n",
 		class, shorten(a.Src, maxLabel), shorten(a.Dest, maxLabel), shorten(a.Body, maxTitle),
-		x1, y1, x2, y2, (x1+x2)/2, (y1+y2)/2, degrees, a.label)
+		x1, y1, x2, y2, (x1+x2)/2, (y1+y2)/2, degrees, shorten(a.label, letters))
 }

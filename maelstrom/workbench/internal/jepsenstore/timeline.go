@@ -26,7 +26,7 @@ const timelineHead = `<!DOCTYPE html>
 body { font-family: sans-serif; }
 .ops { position: relative; }
 .op { position: absolute; box-sizing: border-box; width: 150px; padding: 1px 4px; overflow: hidden;
-  border-radius: 2px; box-shadow: 0 1px 3px #0005; font-size: 12px; color: #000; }
+  border-radius: 2px; box-shadow: 0 1px 3px #0005; font-size: 12px; color: #000; text-decoration: none; }
 .op.ok { background: #6db6fe; }
 .op.info { background: #ffaa26; }
 .op.fail { background: #feb5da; }
@@ -55,19 +55,20 @@ func writeTimeline(w *bufio.Writer, r Run) error {
 	}
 	processes, last := map[int]bool{}, 0
 	for _, o := range ops {
-		processes[o.Process], last = true, max(last, f.index(o.Invoked)+1)
+		processes[f.processes[o.Process]], last = true, max(last, f.index(o.Invoked)+1)
 	}
 	columns := slices.Sorted(maps.Keys(processes))
 	fmt.Fprintf(w, "<div class=\"ops\" style=\"height:%dpx\">\n", (last+2)*rowHeight)
 	for _, o := range ops {
-		column, _ := slices.BinarySearch(columns, o.Process)
+		process := f.processes[o.Process]
+		column, _ := slices.BinarySearch(columns, process)
 		from, to := f.index(o.Invoked), min(f.index(o.Returned), last)
 		e := completion(o)
 		value := string(f.appendValue(nil, e))
 		fmt.Fprintf(w, `<a class="op %s" id="i%d" href="#i%[2]d" `+
 			`style="left:%dpx;top:%dpx;height:%dpx" title="%s">%d %s %s</a>`+"\n",
 			o.Outcome, from, column*columnWidth, from*rowHeight, (to-from+1)*rowHeight-2,
-			tooltip(o, value), o.Process, e.f, shorten(value, maxLabel))
+			tooltip(o, value), process, e.f, shorten(value, maxLabel))
 	}
 	_, err := w.WriteString("</div></body></html>\n")
 	return err

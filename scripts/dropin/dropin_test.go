@@ -1,0 +1,35 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestPageComparesTheBestRateOfEachTool(t *testing.T) {
+	ordinary := comparison{official: figures{10, 800, 100}, ours: figures{0.5, 40, 100}}
+	saturated := []comparison{
+		{official: figures{rate: 2000}, ours: figures{rate: 15000}},
+		{official: figures{rate: 1000}, ours: figures{rate: 20000}},
+	}
+	text, met := page(ordinary, saturated, 10)
+	if want := "| 2000/s | 20000/s | 10.0 | 10 | yes |"; !met || !strings.Contains(text, want) {
+		t.Errorf("met is %v, and the page should have %q:\n%s", met, want, text)
+	}
+	ordinary.ours.memory = 41
+	if text, met := page(ordinary, saturated, 10); met {
+		t.Errorf("the memory target is missed:\n%s", text)
+	}
+}
+
+func TestEchoNode(t *testing.T) {
+	in := `{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1}}
+{"src":"c1","dest":"n0","body":{"echo":"a","msg_id":2,"type":"echo"}}
+`
+	want := `{"src":"n0","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}
+{"src":"n0","dest":"c1","body":{"type":"echo_ok","echo":"a","in_reply_to":2}}
+`
+	var out strings.Builder
+	if err := serveEcho(strings.NewReader(in), &out); err != nil || out.String() != want {
+		t.Errorf("got %q, %v", out.String(), err)
+	}
+}
