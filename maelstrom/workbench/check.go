@@ -224,6 +224,6 @@ func (h CheckedHistory) Text(quirks bool) string {
 	report.WriteChecked(&b, h.Checked, quirks)
 	report.WriteRaft(&b, h.Raft)
 	report.WriteReasons(&b, h.Reasons, h.verdict(quirks), quirks)
-	plain.Fprintf(&b, "Verdict: %s\n", report.Verdicts(h.Official, h.Strict, "as Maelstrom judges", "as judged strictly"))
+	plain.Fprintf(&b, "Verdict: %s\n", report.Verdicts(h.Official, h.Strict, h.Raft.OfficialLabel(), "as judged strictly"))
 	return b.String()
 }

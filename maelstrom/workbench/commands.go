@@ -38,6 +38,9 @@ func (t TestCommand) Run(command *kong.Context) error {
 		text = os.Stderr
 	}
 	stages, err := t.grade(ctx, given(command), text)
+	if t.Quiet {
+		writeFailedSeeds(os.Stderr, stages)
+	}
 	end := verdictError(exitCode(worstOf(stages)), err)
 	if t.JSON {
 		if err := writeGrades(os.Stdout, stages, end); err != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
 	"strings"
@@ -119,16 +120,25 @@ func gradeTest(r Result) testGrade {
 	for _, v := range r.Violations {
 		t.Findings = append(t.Findings, findingGrade{Kind: "protocol", Name: "violation", Text: v.Error(), At: v.At})
 	}
-	if r.Raft != nil {
-		for _, f := range r.Raft.Findings {
-			t.Findings = append(t.Findings, findingGrade{"raft", f.Rule, f.Section, f.Text, f.At, f.Proof})
-		}
+	for _, f := range r.Raft.CausesFirst() {
+		t.Findings = append(t.Findings, findingGrade{"raft", f.Rule, f.Section, f.Text, f.At, f.Proof})
 	}
 	for _, a := range report.Counted(r.Checked, r.Quirks).Anomalies {
 		text := cmp.Or(a.Meaning, strings.Join(a.Story, "; "))
 		t.Findings = append(t.Findings, findingGrade{Kind: "history", Name: a.Name, Text: text, Proof: a.Story})
 	}
 	return t
+}
+
+// writeFailedSeeds writes the seed of the last test of each failed stage, and how to repeat it.
+func writeFailedSeeds(w io.Writer, stages []stageGrade) {
+	for _, s := range stages {
+		if s.Passed && s.verdict == checker.Valid || len(s.Tests) == 0 {
+			continue
+		}
+		last := s.Tests[len(s.Tests)-1]
+		_, _ = fmt.Fprintf(w, "%s did not pass with seed %d. Repeat: %s\n", s.Name, last.Seed, last.Command)
+	}
 }
 
 // worstOf returns the worst verdict of the stages.

@@ -131,7 +131,7 @@ type Options struct {
 	// Store is the directory that receives histories, logs and results.
 	Store string `help:"Directory for histories, node logs and results." default:"store" placeholder:"DIR"`
 	// Quiet leaves only the final verdict line on the bench's output.
-	Quiet bool `help:"Print only the verdict line."`
+	Quiet bool `help:"Print only the verdict line. A test that fails also prints its seed on stderr."`
 	// NodeArgs are passed to every node unchanged.
 	NodeArgs []string `help:"Arguments for the nodes, after --. Nodes run in another directory, so use absolute paths." arg:"" optional:"" name:"node-args"`
 

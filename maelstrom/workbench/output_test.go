@@ -41,3 +41,19 @@ func TestOutputDependsOnWorkload(t *testing.T) {
 		}
 	}
 }
+
+// --quiet omits the settings, so a failure must name its seed.
+func TestFailedSeeds(t *testing.T) {
+	t.Parallel()
+	var results []Result
+	for seed, verdict := range []checker.Verdict{checker.Valid, checker.Invalid} {
+		r := Result{command: "maelraft test"}
+		r.Seed, r.Verdict, r.Store = uint64(40+seed), verdict, "store"
+		results = append(results, r)
+	}
+	var text strings.Builder
+	writeFailedSeeds(&text, []stageGrade{plainGrade("echo", results[:1], nil), plainGrade("echo", results, nil)})
+	if want := "echo did not pass with seed 41. Repeat: maelraft test\n"; text.String() != want {
+		t.Errorf("got %q, want %q", text.String(), want)
+	}
+}

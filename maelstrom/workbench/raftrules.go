@@ -98,9 +98,16 @@ func (j *judgement) addRaft(found raftcheck.Result, postponed []string) {
 		j.add(checker.Invalid, "--raft: "+found.Doubts[0])
 		return
 	}
+	counts := map[string]int{} // of the rules that count and have no reason yet
 	for _, rule := range found.Rules {
-		if rule.Violations > 0 && !slices.Contains(postponed, rule.Name) {
-			j.add(checker.Invalid, anomalyReason(rule.Name, rule.Violations))
+		if !slices.Contains(postponed, rule.Name) {
+			counts[rule.Name] = rule.Violations
+		}
+	}
+	for _, f := range found.CausesFirst() {
+		if counts[f.Rule] > 0 {
+			j.add(checker.Invalid, anomalyReason(f.Rule, counts[f.Rule]))
+			delete(counts, f.Rule)
 		}
 	}
 	if len(found.Findings) == 0 && len(postponed) == 0 {

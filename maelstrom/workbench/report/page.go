@@ -78,6 +78,7 @@ type page struct {
 	RaftFindings  []mark
 	Steps         []mark
 	Result        Result
+	Headline      headline
 	When          string
 	Command       string
 	Conditions    []string
@@ -205,7 +206,7 @@ func newPage(s Story) (page, error) {
 	p := page{
 		Result: r, Advice: advice(r.Checked, r.Quirks), When: filepath.Base(r.Store), Command: clip(s.Command, maxShownText), Watched: len(s.Samples) > 0,
 		Conditions: s.Conditions, Tiles: tiles(r), Latency: latencyRows(r.Figures),
-		Reasons: clipAll(r.Reasons, maxReasons), Challenge: s.Challenge,
+		Reasons: clipAll(r.Reasons, maxReasons), Challenge: s.Challenge, Headline: r.headline(),
 	}
 	p.Findings, p.Data.Cases = pictures(Counted(r.Checked, r.Quirks))
 	p.Data.Course = newCourse(r.Checked.Chart)
@@ -250,12 +251,13 @@ func (p *page) addMessages(s Story) (err error) {
 	p.Lesson = s.Lesson
 	p.Data.Player, p.PlayerNote = player.finish(s, p.Data.Windows)
 	for _, m := range p.Data.Player.Marks {
-		if m.isRaft {
+		if m.raftRank > 0 {
 			p.RaftFindings = append(p.RaftFindings, m)
 		} else if m.Kind == markStep {
 			p.Steps = append(p.Steps, m)
 		}
 	}
+	slices.SortFunc(p.RaftFindings, func(a, b mark) int { return a.raftRank - b.raftRank })
 	if a := s.Result.picture(); a != nil {
 		p.PictureLarge = len(a.Page) > min(maxPicture, maxPlayerBytes-player.size)
 		if !p.PictureLarge {

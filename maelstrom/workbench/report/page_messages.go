@@ -216,8 +216,8 @@ func faultTimes(s Story) []time.Duration {
 // operation of another anomaly.
 func anomaly(s Story) (time.Duration, string, bool) {
 	r := s.Result
-	if r.Raft != nil && len(r.Raft.Findings) > 0 {
-		return r.Raft.Findings[0].At, labelAnomaly, true
+	if findings := r.Raft.CausesFirst(); len(findings) > 0 {
+		return findings[0].At, labelAnomaly, true
 	}
 	if a := r.picture(); a != nil && len(a.Ops) > 0 {
 		return a.Ops[len(a.Ops)-1].Invoked.Time, labelAnomaly, true

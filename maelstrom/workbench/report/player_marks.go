@@ -41,7 +41,8 @@ type mark struct {
 	Operations []markOperation `json:"operations,omitempty"`
 	// Number is the mark's index, which the page uses to link to it.
 	Number int `json:"-"`
-	isRaft bool
+	// raftRank is the position of a finding in Raft.CausesFirst, from 1, and 0 for other marks.
+	raftRank int
 	// Stop is set on the last mark of a scenario that was not reached.
 	Stop bool `json:"stop,omitempty"`
 }
@@ -82,9 +83,13 @@ func marks(s Story) (all []mark, opening int) {
 	return all, -1
 }
 
-// firstProblem returns the index of the first anomaly, or else of the first stop, or -1.
+// firstProblem returns the index of the first anomaly, or else of the first stop, or -1. Among
+// Raft's findings, a cause precedes its consequences.
 func firstProblem(all []mark) int {
 	if i := slices.IndexFunc(all, func(m mark) bool { return m.Kind == markAnomaly }); i >= 0 {
+		if all[i].raftRank > 1 {
+			return slices.IndexFunc(all, func(m mark) bool { return m.raftRank == 1 })
+		}
 		return i
 	}
 	return slices.IndexFunc(all, func(m mark) bool { return m.Stop })
@@ -142,14 +147,11 @@ func captionMarks(s Story) (all []mark) {
 }
 
 func raftMarks(r Result) (all []mark) {
-	if r.Raft == nil {
-		return nil
-	}
-	for _, f := range r.Raft.Findings {
+	for i, f := range r.Raft.CausesFirst() {
 		all = append(all, mark{
-			At: millis(f.At), Kind: markAnomaly, Title: fmt.Sprintf("%s (%s)", f.Rule, f.Section),
+			At: millis(f.At), Kind: markAnomaly, Title: f.title(),
 			Text: f.Text, Nodes: f.Nodes, Messages: f.Messages, Proof: clipAll(f.Proof, maxWords),
-			isRaft: true,
+			raftRank: i + 1,
 		})
 	}
 	return all

@@ -1,6 +1,9 @@
 package report
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Raft is the result of checking the messages between nodes against the rules of Raft.
 type Raft struct {
@@ -14,6 +17,31 @@ type Raft struct {
 	Findings []RaftFinding `json:"findings,omitempty"`
 	// Note says which part of the run was not checked, if any.
 	Note string `json:"note,omitempty"`
+}
+
+// consequences are the properties that follow from Raft's other rules, each also from those before
+// it. The messages may show such a property to be broken before they show the cause.
+var consequences = []string{
+	"one-leader-per-term", "leader-completeness", "committed-entries-stay", "state-machine-safety",
+}
+
+// CausesFirst returns the findings with causes before their consequences, and otherwise earliest
+// first. r may be nil.
+func (r *Raft) CausesFirst() []RaftFinding {
+	if r == nil {
+		return nil
+	}
+	return slices.SortedStableFunc(slices.Values(r.Findings), func(a, b RaftFinding) int {
+		return slices.Index(consequences, a.Rule) - slices.Index(consequences, b.Rule)
+	})
+}
+
+// OfficialLabel says whose rules give the official verdict. r may be nil.
+func (r *Raft) OfficialLabel() string {
+	if r != nil && r.Counts {
+		return "by Maelstrom's and Raft's rules"
+	}
+	return "as Maelstrom judges"
 }
 
 // RaftRule says whether one rule was checked.
@@ -46,3 +74,6 @@ type RaftFinding struct {
 	Messages []int    `json:"messages"`
 	Proof    []string `json:"proof"`
 }
+
+// title names the rule and its section.
+func (f RaftFinding) title() string { return f.Rule + " (" + f.Section + ")" }

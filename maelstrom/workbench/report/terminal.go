@@ -29,11 +29,12 @@ const (
 // maxMessageTypes is how many types of message the report lists.
 const maxMessageTypes = 8
 
-// Report prints the final block; the verdict is its last line. The block is built with
+// Report prints the final block, which starts and ends with the verdict. The block is built with
 // plain.Fprintf, so that no text from a node starts a line.
 func (p *Printer) Report(r Result) {
 	if !p.quiet {
 		var b strings.Builder
+		r.headline().write(&b)
 		reportScenarios(&b, r.Scenarios)
 		if r.Figures.Operations.Total > 0 && len(r.Scenarios) == 0 { // they distort all figures
 			reportOperations(&b, r)
@@ -251,7 +252,8 @@ func reportVerdict(b *strings.Builder, r Result) {
 	WriteRaft(b, r.Raft)
 	WriteReasons(b, r.Reasons, r.Verdict, r.Quirks)
 	reportStderr(b, r.Stderr)
-	plain.Fprintf(b, "Verdict: %s; seed %d\n", Verdicts(r.Official, r.Strict, "as Maelstrom judges", "as judged strictly"), r.Seed)
+	verdicts := Verdicts(r.Official, r.Strict, r.Raft.OfficialLabel(), "as judged strictly")
+	plain.Fprintf(b, "Verdict: %s; seed %d\n", verdicts, r.Seed)
 	plain.Fprintf(b, "Files: %s\n", r.Store)
 	plain.Fprintf(b, "Report: %s\n", filepath.Join(r.Store, PageFile))
 }

@@ -38,7 +38,7 @@ func WriteRaft(b *strings.Builder, r *Raft) {
 		plain.Fprintf(b, "  Start with the first: the others may be consequences of it.\n")
 	}
 	listed := map[string]bool{}
-	for _, f := range r.Findings {
+	for _, f := range r.CausesFirst() {
 		at := slices.IndexFunc(r.Rules, func(rule RaftRule) bool { return rule.Name == f.Rule })
 		if listed[f.Rule] || at < 0 {
 			continue

@@ -133,20 +133,11 @@ func protocolChecks(r report.Result, mild bool) []Check {
 	return nil
 }
 
-// consequences are the properties that follow from Raft's other rules, each also from those before
-// it. The messages may show such a property to be broken before they show the cause.
-var consequences = []string{
-	"one-leader-per-term", "leader-completeness", "committed-entries-stay", "state-machine-safety",
-}
-
 // brokenRules returns a failed check for each rule that was broken and is not postponed.
-// Causes come before consequences, and otherwise the order is that of the first findings.
+// Causes come before consequences.
 func (s Stage) brokenRules(raft report.Raft) (checks []Check) {
 	skip := s.Postponed()
-	findings := slices.SortedStableFunc(slices.Values(raft.Findings), func(a, b report.RaftFinding) int {
-		return slices.Index(consequences, a.Rule) - slices.Index(consequences, b.Rule)
-	})
-	for _, f := range findings {
+	for _, f := range raft.CausesFirst() {
 		if !slices.Contains(skip, f.Rule) {
 			skip = append(skip, f.Rule)
 			found := fmt.Sprintf("broken (%s): %s", f.Section, f.Text)

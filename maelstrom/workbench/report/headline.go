@@ -1,0 +1,125 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/internal/plain"
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/protocol"
+)
+
+// maxHeadlineProof is how many lines of a proof a headline has.
+const maxHeadlineProof = 6
+
+// headline is what the terminal and the page show first: the verdict that counts, and the problem
+// to start with.
+type headline struct {
+	Verdict checker.Verdict
+	Scope   string // qualifies the verdict, or ""
+	problem        // zero if the test is valid
+	Hint    string // how to get Maelstrom's verdict, or ""
+}
+
+// problem is an anomaly, a violation, or another reason why a test is not valid.
+type problem struct {
+	Title, Text string
+	Proof       []string
+	Anchor      string // the section of the page with the details, or ""
+}
+
+func (r Result) headline() headline {
+	h := headline{Verdict: r.Verdict}
+	if r.Verdict == checker.Valid {
+		return h
+	}
+	h.problem = r.firstProblem()
+	h.Text, h.Proof = clip(h.Text, maxShownText), clipAll(h.Proof, maxHeadlineProof)
+	switch {
+	case r.Quirks:
+	case r.Official == checker.Valid:
+		h.Scope = "by the strict rules alone"
+		h.Hint = "Maelstrom's rules accept this run. With --maelstrom-quirks, " +
+			"they determine the verdict and the exit code."
+	case r.Official == checker.Unknown && r.Verdict == checker.Invalid:
+		h.Scope = "by the strict rules"
+		h.Hint = "This run does not show how Maelstrom's rules judge the nodes. " +
+			"To find out, add --maelstrom-quirks."
+	}
+	return h
+}
+
+// firstProblem returns the likeliest cause of the verdict. A rejected line can explain a broken
+// rule of Raft, and both can explain an anomaly in the history.
+func (r Result) firstProblem() problem {
+	if r.Verdict != checker.Invalid {
+		return r.firstReason()
+	}
+	for _, v := range r.Violations {
+		if !v.Mild {
+			return violationProblem(v)
+		}
+	}
+	for _, f := range r.Raft.CausesFirst() {
+		if r.Raft.Counts && slices.ContainsFunc(r.Reasons, isReasonFor(f.Rule)) {
+			return problem{f.title(), f.Text, f.Proof, "raft"}
+		}
+	}
+	if counts, _ := readings(r.Checked, r.Quirks); counts.Verdict == checker.Invalid {
+		if all := findings(counts); len(all) > 0 {
+			return problem{all[0].Name, all[0].Meaning, all[0].Story, "wrong"}
+		}
+	}
+	first := r.firstReason()
+	if len(r.Violations) > 0 && first.Text == r.Violations[0].Error() {
+		return violationProblem(r.Violations[0])
+	}
+	return first
+}
+
+// firstReason returns the first reason, but skips the anomalies of a reading that does not count.
+func (r Result) firstReason() problem {
+	reasons := slices.Clone(r.Reasons)
+	if counts, other := readings(r.Checked, r.Quirks); len(counts.Anomalies) == 0 {
+		for _, name := range other.Kinds() {
+			reasons = slices.DeleteFunc(reasons, isReasonFor(name))
+		}
+	}
+	if len(reasons) == 0 {
+		return problem{}
+	}
+	return problem{Text: reasons[0]}
+}
+
+// isReasonFor matches the reason that counts the anomalies of a name, as in "lost (3)".
+func isReasonFor(name string) func(string) bool {
+	return func(reason string) bool { return strings.HasPrefix(reason, name+" (") }
+}
+
+func violationProblem(v *protocol.Violation) problem {
+	p := problem{Title: fmt.Sprintf("node %s broke the protocol", v.Node), Text: v.Why, Anchor: "wrong"}
+	if v.Asks != "" {
+		p.Text += ". The protocol requires: " + v.Asks + "."
+	}
+	if v.Line != "" {
+		p.Proof = []string{v.Line}
+	}
+	return p
+}
+
+// write formats the headline for the terminal.
+func (h headline) write(b *strings.Builder) {
+	plain.Fprintf(b, "\nResult: %s\n", strings.TrimSpace(strings.ToUpper(string(h.Verdict))+" "+h.Scope))
+	if h.Title != "" {
+		plain.Fprintf(b, "  %s: %s\n", h.Title, h.Text)
+	} else if h.Text != "" {
+		plain.Fprintf(b, "  %s\n", h.Text)
+	}
+	for _, line := range h.Proof {
+		plain.Fprintf(b, "    %s\n", line)
+	}
+	if h.Hint != "" {
+		plain.Fprintf(b, "  %s\n", h.Hint)
+	}
+}
