@@ -98,16 +98,14 @@ func (j *judgement) addRaft(found raftcheck.Result, postponed []string) {
 		j.add(checker.Invalid, "--raft: "+found.Doubts[0])
 		return
 	}
-	counts := map[string]int{} // of the rules that count and have no reason yet
-	for _, rule := range found.Rules {
-		if !slices.Contains(postponed, rule.Name) {
-			counts[rule.Name] = rule.Violations
-		}
+	findings := found.CausesFirst()
+	rank := func(rule report.RaftRule) int {
+		return slices.IndexFunc(findings, func(f report.RaftFinding) bool { return f.Rule == rule.Name })
 	}
-	for _, f := range found.CausesFirst() {
-		if counts[f.Rule] > 0 {
-			j.add(checker.Invalid, anomalyReason(f.Rule, counts[f.Rule]))
-			delete(counts, f.Rule)
+	byRank := func(a, b report.RaftRule) int { return rank(a) - rank(b) }
+	for _, rule := range slices.SortedStableFunc(slices.Values(found.Rules), byRank) {
+		if rule.Violations > 0 && !slices.Contains(postponed, rule.Name) {
+			j.add(checker.Invalid, anomalyReason(rule.Name, rule.Violations))
 		}
 	}
 	if len(found.Findings) == 0 && len(postponed) == 0 {
