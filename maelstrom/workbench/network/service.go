@@ -21,14 +21,20 @@ type Uses struct {
 	Oldest int `json:"oldest"`
 }
 
+// AddService makes name a destination, unless it is one already. Requests wait for Serve.
+func (rt *Network) AddService(name string) {
+	rt.mu.Lock()
+	defer rt.mu.Unlock()
+	if !rt.isService(name) {
+		rt.nodes[name], rt.stats.Services[name] = newInbox(&rt.waiting), Uses{}
+	}
+}
+
 // Serve runs a service until ctx is canceled. Its messages have the same latency as messages
 // between nodes, but faults do not affect them.
 func (rt *Network) Serve(ctx context.Context, name string, s Service) {
-	ib := rt.AddNode(name)
-	rt.mu.Lock()
-	rt.stats.Services[name] = Uses{}
-	rt.mu.Unlock()
-	rt.Feed(ctx, name, ib, &serviceInput{rt, name, s})
+	rt.AddService(name)
+	rt.Feed(ctx, name, rt.Inbox(name), &serviceInput{rt, name, s})
 }
 
 // serviceInput adapts a Service to the stdin that Feed writes to.

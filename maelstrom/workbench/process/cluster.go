@@ -70,6 +70,7 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 		c.Net.AddNode(id)
 	}
 	for name, s := range services.New(services.Options{Seed: cfg.Network.Seed, Quirks: cfg.Network.Quirks}) {
+		c.Net.AddService(name) // before a node can send to it
 		c.services.Go(func() { c.Net.Serve(c.Ctx, name, c.service(name, s)) })
 	}
 	if err := c.startAll(); err != nil {
