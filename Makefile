@@ -113,7 +113,9 @@ sim: ## SEEDS seeds of the simulator from FIRST on (default 2000 from 0), 60 vir
 	$(GO) test ./raft/sim -v -run 'TestSwarm|TestShortTimeouts' -first $(FIRST) -seeds $(SEEDS) -span 60s -with "$(WITH)" -timeout 60m
 
 kills: build ## 40 runs under kills of one, the leader, a minority, a majority and all nodes, with partitions; every key is read at the end
-	$(GO) run ./scripts/campaign -bin $(BIN) -nodes 3,5 -latency 5 -every 1 -seeds 20 -nemesis kill,partition -time 15 -parallel 2 -extra "--final-reads -- --snapshot-entries 100"
+	status=0; for nodes in 3 5; do \
+		$(BIN) test --seeds 1..20 --parallel 2 --node-count $$nodes --latency 5 --time-limit 15 --nemesis kill,partition \
+			--nemesis-interval 1 --final-reads -- --snapshot-entries 100 || status=$$?; done; exit $$status
 
 STATES ?= 150000
 explore: ## runs of three or five nodes up to larger bounds than in make test: at most STATES states in each search (default 150000, less than a gigabyte)

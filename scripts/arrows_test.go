@@ -105,11 +105,11 @@ bench/internal/raftcheck: bench/network bench/internal/raftmsg bench/report
 bench/internal/jepsenstore: bench/history bench/checker bench/checker/counters bench/checker/logs
 	bench/checker/registers bench/checker/sets bench/network bench/figures
 bench/internal/browse: bench/checker
+bench/internal/campaign: bench/checker bench/faults bench/figures bench/load
 bench/internal/course: bench/protocol bench/checker bench/report
 bench: bench/... maelstrom/cli maelstrom/transport
 
 scripts:
-scripts/campaign:
 scripts/compat:
 scripts/compat/record: scripts/compat
 scripts/course:

@@ -5,7 +5,6 @@
 //   - cluster.sh runs a cluster as if on three machines.
 //   - report_browser.sh opens reports in a browser.
 //   - gallery checks that the tests catch a list of mutants.
-//   - campaign runs the test bench with many seeds.
 //   - compat checks compatibility with earlier releases.
 //   - tools pins the versions of the linters.
 //   - etcd, figures, messages and peers take measurements for results/.

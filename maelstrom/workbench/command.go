@@ -28,14 +28,7 @@ func commandLine(o Options) string {
 		if field.Name == "Nodes" && len(o.Cluster) > 0 {
 			continue // a running cluster reports its own node names
 		}
-		words = append(words, flagName(field))
-		switch field.Type.Kind() {
-		case reflect.Bool:
-		case reflect.Slice:
-			words = append(words, shellQuote(strings.Join(value.Field(i).Interface().([]string), ",")))
-		default:
-			words = append(words, shellQuote(fmt.Sprint(value.Field(i).Interface())))
-		}
+		words = append(words, flagText(flagName(field), value.Field(i).Interface()))
 	}
 	if len(o.NodeArgs) > 0 {
 		words = append(words, "--")
@@ -57,6 +50,22 @@ func commandBase(o Options) ([]string, Options) {
 		defaults.NodeCount, defaults.TimeLimit = scenarioNodes, scenarioSeconds
 	}
 	return words, defaults
+}
+
+// flagText returns a flag with its value, quoted for a shell. A value that begins with a dash is
+// joined to the flag, because the parser would take it for another flag.
+func flagText(name string, value any) string {
+	text := fmt.Sprint(value)
+	switch value := value.(type) {
+	case bool:
+		return name
+	case []string:
+		text = strings.Join(value, ",")
+	}
+	if strings.HasPrefix(text, "-") {
+		return name + "=" + shellQuote(text)
+	}
+	return name + " " + shellQuote(text)
 }
 
 // isSelf reports whether bin is the running executable.

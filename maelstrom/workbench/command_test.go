@@ -40,7 +40,7 @@ func TestCommandLine(t *testing.T) {
 			want += ` 'it'\''s 1'`
 		default:
 			v.Set(reflect.ValueOf([]string{"--x", "a b"}))
-			want += " '--x,a b'"
+			want += "='--x,a b'"
 			if field.Name == "NodeArgs" {
 				want = " -- --x 'a b'"
 			}

@@ -1,6 +1,7 @@
 package workbench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +18,9 @@ import (
 // TestCommand is the command line of maelraft test.
 type TestCommand struct {
 	Challenge string `help:"Run a Gossip Glomers challenge, 1 to 6c, or all of them: with its options unless others are given, and with a line for each of its targets. raft runs the graded Raft course, and a name such as raft-election one stage; see 'maelraft help raft'." placeholder:"NAME"`
-	JSON      bool   `name:"json" help:"Print the result as one JSON document on stdout, for autograders, and all other output on stderr."`
+	JSON      bool   `name:"json" help:"Print the result as one JSON document on stdout, for CI and autograders, and all other output on stderr."`
+	Seeds     string `help:"Run a campaign: one test for each seed of a range such as 1..100, then a summary with a command to repeat each failure (docs/campaigns.md)." placeholder:"A..B"`
+	Parallel  int    `help:"With --seeds: number of tests to run at a time." default:"1" placeholder:"N"`
 	Options   `embed:""`
 }
 
@@ -29,7 +32,7 @@ func (t TestCommand) Refused(err error) {
 	}
 }
 
-// Run runs the tests until one is not valid. kong calls it.
+// Run runs the tests that the command line selects. kong calls it.
 func (t TestCommand) Run(command *kong.Context) error {
 	ctx, stop := cli.SignalContext()
 	defer stop()
@@ -50,7 +53,7 @@ func (t TestCommand) Run(command *kong.Context) error {
 	return end
 }
 
-// grade runs the challenge or the plain tests that the command line selects.
+// grade runs the challenge, the campaign or the plain tests that the command line selects.
 func (t TestCommand) grade(ctx context.Context, given []string, text io.Writer) ([]stageGrade, error) {
 	if t.Challenge != "" && t.Bin == "" {
 		return nil, &OptionError{
@@ -60,7 +63,7 @@ func (t TestCommand) grade(ctx context.Context, given []string, text io.Writer) 
 	if err := t.Options.Validate(); err != nil {
 		return nil, cli.BadArguments(err)
 	}
-	if err := refuseStray(t.NodeArgs); err != nil {
+	if err := cmp.Or(refuseStray(t.NodeArgs), t.validateCampaign(given)); err != nil {
 		return nil, err
 	}
 	if t.Challenge == "" {
@@ -75,6 +78,14 @@ func (t TestCommand) grade(ctx context.Context, given []string, text io.Writer) 
 		return challengeRunner{t.Options, given, Run}.grade(ctx, t.Challenge, text)
 	}
 	t.nameWorkload(given, text)
+	if t.Seeds != "" {
+		return t.runCampaign(ctx, Run, text)
+	}
+	return t.runSequence(ctx, text)
+}
+
+// runSequence runs up to --test-count tests, until one is not valid.
+func (t TestCommand) runSequence(ctx context.Context, text io.Writer) ([]stageGrade, error) {
 	var results []Result
 	for range t.TestCount {
 		result, err := Run(ctx, t.Options, text)

@@ -13,6 +13,7 @@ import (
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/campaign"
 	"maelraft/maelstrom/workbench/internal/jepsenstore"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -29,6 +30,9 @@ func (b *bench) conclude(ctx context.Context) (Result, error) {
 		r.Stderr = b.cluster.LastWords() // a thread may have crashed while the process kept running
 	}
 	b.store(r, facts)
+	if r.Busy != "" && r.Verdict != checker.Unknown { // otherwise it is among the reasons
+		b.out.Say("Note: %s", r.Busy)
+	}
 	if b.opts.dropIn {
 		b.out.ReportMaelstrom(r.Result, jepsenstore.Results(b.jepsenRun(r)))
 	} else {
@@ -44,7 +48,9 @@ func (b *bench) giveUp(err error) Result {
 	r.Verdict, r.Official, r.Strict = checker.Unknown, checker.Unknown, checker.Unknown
 	r.Checked.Official.Verdict, r.Checked.Strict.Verdict = checker.Unknown, checker.Unknown
 	r.Reasons = []string{err.Error()}
-	if crash := (*CrashError)(nil); b.starved() && !errors.As(err, &crash) {
+	if crash := (*CrashError)(nil); b.excusesError(err) {
+		r.Reasons = append(r.Reasons, r.Busy)
+	} else if b.starved() && !errors.As(err, &crash) {
 		r.Reasons = append(r.Reasons, "this machine had no idle CPU time, so the program may not have been scheduled")
 	}
 	if raft := b.checkRaft(&judgement{}, facts.Net); raft != nil && raft.Messages > 0 {
@@ -67,7 +73,7 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 		Quirks: b.opts.MaelstromQuirks, LeaderWatched: b.watched, Saturated: b.saturated, Figures: facts.Measure(), Finals: b.finals,
 		Begun: b.recorder.Begun(), Workload: b.opts.Workload, Seed: b.opts.Seed, Patience: b.profile.replyTimeout, Store: b.dir,
 	}}
-	r.Scenarios = b.scenarios
+	r.Scenarios, r.Busy = b.scenarios, b.busyReason()
 	b.noteMalformed(h)
 	r.Violations, r.ViolationCount = b.violations.all()
 	r.command = commandLine(b.opts)
@@ -136,12 +142,18 @@ func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History,
 	if err != nil {
 		return err
 	}
+	if r.Busy != "" || b.stopped {
+		j.distrustTiming()
+	}
 	if b.departsFromMaelstrom(r.Violations) {
 		j.official = checker.Worse(j.official, checker.Unknown)
 	} else if b.opts.needsSuccess(h) {
-		j.add(checkStats(h.Ops))
+		j.addTimed(checkStats(h.Ops))
 	}
 	j.judgeScenarios(b.scenarios)
+	if b.excused != nil {
+		j.add(checker.Unknown, b.excused.Error())
+	}
 	if b.stopped {
 		j.add(checker.Unknown, fmt.Sprintf("the test was stopped after %.1f s", b.end.Seconds()))
 	}
@@ -152,12 +164,14 @@ func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History,
 		j.failStrict(v.Error())
 	}
 	if since, found := f.FindAbsence(); found && b.remote != nil {
-		j.failStrict(fmt.Sprintf("no node served anything for five client timeouts, starting at %.1f s: is the cluster still running?", since.Seconds()))
+		j.failStrictTimed(fmt.Sprintf("no node served anything for five client timeouts, starting at %.1f s: is the cluster still running?", since.Seconds()))
 	}
 	if n := r.Finals; n != nil && n.Served < n.Asked {
-		j.failStrict(fmt.Sprintf("%d of %d final operations were not answered, although all faults had ended; the first was %s", n.Asked-n.Served, n.Asked, n.Unserved[0]))
+		j.failStrictTimed(fmt.Sprintf("%d of %d final operations were not answered, although all faults had ended; the first was %s", n.Asked-n.Served, n.Asked, n.Unserved[0]))
 	}
 	r.Raft = b.checkRaft(&j, f.Net)
+	j.explainUnknown(h, r.Quirks, r.Busy)
+	r.Excused = j.excused
 	r.OfficialReasons = j.officialReasons
 	r.Checked, r.Reasons, r.Official, r.Strict, r.Verdict = j.checked, j.reasons, j.official, j.strict, j.strict
 	if r.Quirks {
@@ -171,9 +185,12 @@ func (b *bench) judgeMute(j *judgement, r *report.Result, f *figures.Facts) {
 	switch mute := f.FindMute(); {
 	case mute == nil:
 	case b.opts.Scenario != "": // scenarios block the cluster on purpose
+	case r.Busy != "":
+		j.failStrictTimed(fmt.Sprintf("node %s: %s", mute.Node, mute.Why))
 	case b.saturated:
 		j.strict = checker.Worse(j.strict, checker.Unknown)
-		j.reasons = append(j.reasons, fmt.Sprintf("node %s: %s, but this machine had no idle CPU time: use fewer nodes or a lower --rate", mute.Node, mute.Why))
+		j.reasons = append(j.reasons, fmt.Sprintf("node %s: %s, but this machine had no idle CPU time: %s",
+			mute.Node, mute.Why, campaign.BusyAdvice(b.opts.parallel)))
 	default:
 		r.Violations = append(r.Violations, mute)
 		r.ViolationCount++

@@ -144,7 +144,7 @@ func cannotStart(s course.Stage, results []Result, err error) bool {
 
 // gradeOfStage returns a grade as --json has it. err is why the last test has no verdict.
 func gradeOfStage(s course.Stage, grade course.Grade, results []Result, err error) stageGrade {
-	verdict := checker.Invalid
+	verdict := failedVerdict(results)
 	if grade.Passed() {
 		verdict = checker.Valid
 	}

@@ -25,6 +25,8 @@
 //
 // internal/scenario has the scripts of --scenario, which steer a Raft through its messages.
 //
+// internal/campaign runs the tests of --seeds, and prints their progress and summary.
+//
 // internal/course has the texts and the grading of the Raft course and of the lessons, which
 // course.go and learn.go run.
 //

@@ -12,6 +12,7 @@ import (
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/campaign"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -22,6 +23,8 @@ type grades struct {
 	ExitCode int          `json:"exit_code"`
 	Error    string       `json:"error,omitempty"`
 	Stages   []stageGrade `json:"stages"`
+	// Campaign is the summary of --seeds.
+	Campaign *campaign.Summary `json:"campaign,omitempty"`
 }
 
 // stageGrade is the result of a stage of the Raft course, of a Gossip Glomers challenge, or of the
@@ -34,7 +37,8 @@ type stageGrade struct {
 	Hints  []string     `json:"hints"`
 	Tests  []testGrade  `json:"tests"`
 
-	verdict checker.Verdict // determines the exit code
+	verdict  checker.Verdict   // determines the exit code
+	campaign *campaign.Summary // nil without --seeds
 }
 
 // checkGrade is the result for one requirement of a stage.
@@ -47,12 +51,17 @@ type checkGrade struct {
 // testGrade summarizes one test. Its results.json has the rest.
 type testGrade struct {
 	Verdict  checker.Verdict `json:"verdict"`
+	Official checker.Verdict `json:"official"`
+	Strict   checker.Verdict `json:"strict"`
+	Error    string          `json:"error,omitempty"`
+	Busy     string          `json:"busy,omitempty"`
 	Seed     uint64          `json:"seed"`
 	Reasons  []string        `json:"reasons"`
 	Findings []findingGrade  `json:"findings"`
 	Command  string          `json:"command"`
 	Report   string          `json:"report"`
 	Results  string          `json:"results"`
+	Store    string          `json:"store"`
 }
 
 // findingGrade is a broken rule of Raft, an anomaly of the history, or a violation of the protocol.
@@ -78,6 +87,9 @@ func newStageGrade(name string, verdict checker.Verdict, results []Result, err e
 		if r.Store != "" { // otherwise the test did not start
 			g.Tests = append(g.Tests, gradeTest(r))
 		}
+	}
+	if n := len(results); n > 0 && results[n-1].Store != "" {
+		g.Tests[len(g.Tests)-1].Error = g.Error
 	}
 	return g
 }
@@ -115,6 +127,7 @@ func gradeTest(r Result) testGrade {
 	t := testGrade{
 		Verdict: r.Verdict, Seed: r.Seed, Reasons: append([]string{}, r.Reasons...),
 		Findings: []findingGrade{}, Command: r.command,
+		Official: r.Official, Strict: r.Strict, Busy: r.Busy, Store: dir,
 		Report: filepath.Join(dir, report.PageFile), Results: filepath.Join(dir, resultsFile),
 	}
 	for _, v := range r.Violations {
@@ -169,6 +182,9 @@ func writeGrades(w io.Writer, stages []stageGrade, end error) error {
 		if exit.Err != nil {
 			doc.Error = exit.Err.Error()
 		}
+	}
+	if len(stages) > 0 {
+		doc.Campaign = stages[0].campaign
 	}
 	doc.Passed = doc.Error == "" && countPassed(stages) == len(stages)
 	encoder := json.NewEncoder(w)

@@ -18,6 +18,8 @@ type judgement struct {
 	official, strict checker.Verdict
 	reasons          []string // why a verdict is not valid
 	officialReasons  []string // those of them that count for Maelstrom, except anomalies
+	// untimed means that breaches of rules that rest on timing are excused, and excused that one was.
+	untimed, excused bool
 }
 
 // judge runs the workload's checker on a history. If ctx is canceled, judge returns at once and the
@@ -117,7 +119,8 @@ func (j *judgement) checkAvailability(ops []*history.Op, least float64, quirks b
 	planned := func(o *history.Op) bool { return o.Entry().F == crash }
 	official, why := availability(ops, least)
 	strict, whyStrict := availability(slices.DeleteFunc(slices.Clone(ops), planned), least)
-	j.official, j.strict = checker.Worse(j.official, official), checker.Worse(j.strict, strict)
+	j.official = checker.Worse(j.official, j.timed(official))
+	j.strict = checker.Worse(j.strict, j.timed(strict))
 	switch {
 	case whyStrict == "" && why != "":
 		why += ", if planned crashes count"

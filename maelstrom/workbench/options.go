@@ -141,6 +141,8 @@ type Options struct {
 	task *task
 	// lesson is set in the tests of maelraft learn.
 	lesson *course.Lesson
+	// parallel is --parallel in the tests of a campaign.
+	parallel int
 	// clientTimeout is the longest request timeout that the nodes of Cluster report.
 	clientTimeout time.Duration
 }

@@ -87,6 +87,7 @@ type bench struct {
 	watch    *clock.Watch
 	busy     func() func() bool // starts a measurement of CPU saturation
 	starved  func() bool        // reports whether the CPUs have been saturated since the test started
+	gauge    gauge
 	recorder *history.Recorder
 	journal  *network.Journal
 
@@ -99,6 +100,7 @@ type bench struct {
 	members    *faults.Membership // nil without the membership nemesis
 	end        time.Duration      // when the last operation of the load had ended
 	saturated  bool               // the CPUs were saturated during the load
+	excused    error              // what ended the test early, if starvation may have caused it
 	stopped    bool               // the user interrupted the test
 	net        *network.Stats     // message counts for the statistics; nil means all messages
 	finals     *load.Finals
@@ -140,6 +142,7 @@ func newBench(opts Options, stdout io.Writer) (*bench, error) {
 		clock: clock.New(), launch: launch, remote: remote, sleep: clock.SleepExactly, busy: clock.Saturation,
 		out: report.NewPrinter(stdout, opts.Quiet),
 	}
+	b.gauge.measure = b.strain
 	if opts.dropIn {
 		b.profile = withMaelstromFinals(opts.Workload, b.profile)
 	}
@@ -166,7 +169,9 @@ func (b *bench) run(ctx context.Context) (Result, error) {
 	defer fail(nil)
 	b.fail, b.starved = fail, b.busy()
 	b.watch = clock.NewWatch(inner, func(d time.Duration) { b.recorder.Note("standstill", d, nil) })
+	b.gauge.start()
 	err = b.test(inner)
+	b.gauge.stop()
 	b.watch.Stop()                            // the history ends here
 	if err := b.journal.Close(); err != nil { // an incomplete journal does not fail the test
 		b.out.Warn("WARN " + network.MessagesFile + " is not complete: " + err.Error())
@@ -178,6 +183,9 @@ func (b *bench) run(ctx context.Context) (Result, error) {
 	// verdict. Any other error leaves it without one.
 	violation, malformed := (*protocol.Violation)(nil), (*workload.Malformed)(nil)
 	b.stopped = ctx.Err() != nil && b.end > 0
+	if ctx.Err() == nil && b.excusesError(err) {
+		return b.concludeBusy(context.WithoutCancel(ctx), err)
+	}
 	b.aborted = errors.As(err, &violation) || errors.As(err, &malformed)
 	if err != nil && !b.stopped && !b.aborted {
 		return b.giveUp(err), err
@@ -278,6 +286,8 @@ func (b *bench) drive(ctx context.Context) error {
 	}
 	side, stop := context.WithCancel(ctx)
 	saturated := b.busy()
+	b.gauge.start()
+	defer b.gauge.stop()
 	var wg sync.WaitGroup
 	b.startNemesis(ctx, side, &wg)
 	wg.Go(func() { b.out.Progress(side, b.progress) })
@@ -286,6 +296,7 @@ func (b *bench) drive(ctx context.Context) error {
 	for id := range before {
 		b.processor[id] -= before[id]
 	}
+	b.gauge.next()
 	stop()
 	wg.Wait()
 	ends := len(b.profile.Final()) == 0

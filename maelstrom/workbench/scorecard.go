@@ -319,7 +319,7 @@ func (s score) strictly() (Result, bool) {
 // verdict returns the worst verdict of the tests, or invalid if a target was missed.
 func (s score) verdict() checker.Verdict {
 	if !s.passed() {
-		return checker.Invalid
+		return failedVerdict(s.results)
 	}
 	verdict := checker.Valid
 	for _, r := range s.results {

@@ -23,7 +23,7 @@ type storedRun struct {
 	Checked          struct{ Official, Strict storedReading }
 	Figures          struct{ Operations struct{ Total int } }
 	Finals           struct{ Served int }
-	Quirks           bool
+	Quirks, Excused  bool
 
 	// Release d6e2edc has Options.Quirks and FinalReads in place of Quirks and Finals.
 	Options struct {
@@ -113,6 +113,9 @@ func (r *storedRun) reasonsBesideChecker() []string {
 // alone does not count.
 func (j *judgement) addStoredRun(run *storedRun, h *history.History, otherModels bool) {
 	reasons := run.reasonsBesideChecker()
+	if run.Excused {
+		j.distrustTiming()
+	}
 	switch {
 	case run.aborted() && len(reasons) > 0:
 		// The test did not judge this history. It lacks the final phase that checkers expect.

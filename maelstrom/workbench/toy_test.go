@@ -189,6 +189,9 @@ func (t *toy) handle(m toyMessage) {
 	}
 	switch b.Type {
 	case "init":
+		if t.defect == "late-init" {
+			return
+		}
 		if t.defect == "no-init" {
 			t.exit(3, "I refuse")
 			return

@@ -20,6 +20,7 @@ const benchOptions = "--raft --scenario all --data-flag=--data-dir"
 // run is the outcome of one test.
 type run struct {
 	verdict string
+	reasons []string // why the verdict is not valid
 	rules   []string // of the findings, in the order of their first appearance
 	missed  []string // the scenarios that were not reached
 	took    time.Duration
@@ -27,6 +28,9 @@ type run struct {
 
 func (r run) String() string {
 	text := fmt.Sprintf("%s in %.0f s %s", r.verdict, r.took.Seconds(), r.rules)
+	if r.verdict == "unknown" {
+		text += " (" + strings.Join(r.reasons, "; ") + ")"
+	}
 	if len(r.missed) > 0 {
 		text += " (not reached: " + strings.Join(r.missed, ", ") + ")"
 	}
@@ -75,6 +79,7 @@ func runBench(row row, seed int, dir string) (run, error) {
 func parseResult(data []byte, took time.Duration) (run, error) {
 	var result struct {
 		Verdict string
+		Reasons []string
 		Raft    struct {
 			Findings []struct{ Rule string }
 		}
@@ -86,7 +91,7 @@ func parseResult(data []byte, took time.Duration) (run, error) {
 	if err := json.Unmarshal(data, &result); err != nil {
 		return run{}, err
 	}
-	r := run{verdict: result.Verdict, took: took}
+	r := run{verdict: result.Verdict, reasons: result.Reasons, took: took}
 	for _, f := range result.Raft.Findings {
 		if !slices.Contains(r.rules, f.Rule) {
 			r.rules = append(r.rules, f.Rule)

@@ -12,6 +12,8 @@ const (
 	tick = 10 * time.Millisecond
 	// minPause is how late a tick must be to count as a process pause.
 	minPause = 100 * time.Millisecond
+	// minDelay is how late a tick must be to count as a wait for a CPU. Timers alone are less late.
+	minDelay = 2 * time.Millisecond
 )
 
 // Watch is a watchdog that detects pauses of the bench's own process, for example on a busy machine
@@ -24,6 +26,7 @@ type Watch struct {
 	last   time.Time
 	sum    time.Duration
 	pauses []Span
+	delays time.Duration // sum of the lateness of ticks that were too short for a pause
 }
 
 // Span is a time interval.
@@ -55,9 +58,19 @@ func (w *Watch) Stood() time.Duration {
 		if w.notice != nil {
 			w.notice(late)
 		}
+	} else if late > minDelay {
+		w.delays += late
 	}
 	w.last = now
 	return w.sum
+}
+
+// losses returns the total length of the pauses so far, and that of the shorter delays.
+func (w *Watch) losses() (paused, delayed time.Duration) {
+	paused = w.Stood()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return paused, w.delays
 }
 
 // Stop disables the notice callback. It is not called after Stop returns.

@@ -41,6 +41,11 @@ type Result struct {
 	LeaderWatched bool `json:"leader_watched"`
 	// Saturated reports that the machine had no idle CPU time during the load.
 	Saturated bool `json:"saturated,omitempty"`
+	// Busy says how the machine was too busy for timeouts to mean anything, or is "".
+	Busy string `json:"busy,omitempty"`
+	// Excused reports that a rule that rests on timing was broken and does not count as invalid,
+	// because the machine was too busy or the test was stopped.
+	Excused bool `json:"excused,omitempty"`
 	// Figures are the measurements.
 	Figures figures.Figures `json:"figures"`
 	// Finals is the result of the final operations after all faults were healed, or nil if there

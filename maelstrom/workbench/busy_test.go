@@ -1,0 +1,128 @@
+package workbench
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/checker/counters"
+	"maelraft/maelstrom/workbench/checker/sets"
+	"maelraft/maelstrom/workbench/clock"
+	"maelraft/maelstrom/workbench/history"
+)
+
+// The phases of a test, as its gauge counts them.
+const (
+	startPhase = iota
+	loadPhase
+	finalPhase
+)
+
+// starveIn makes a test of a campaign measure starvation in one phase.
+func starveIn(starved int) func(*bench) {
+	return func(b *bench) {
+		b.opts.parallel = 8
+		phase := -1
+		b.gauge.measure = func() func() clock.Strain {
+			strain := clock.Strain{Elapsed: 10 * time.Second, Saturated: true}
+			if phase++; phase == starved {
+				strain.Delayed = 4 * time.Second
+			}
+			return func() clock.Strain { return strain }
+		}
+	}
+}
+
+func TestStarvationExcusesOnlyTiming(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		defect, availability string
+		phase                int
+		want                 checker.Verdict
+	}{
+		{"none", "", loadPhase, checker.Valid},
+		{"none", "total", loadPhase, checker.Unknown},
+		{"mute", "", loadPhase, checker.Unknown},
+		{"mute", "", finalPhase, checker.Unknown},
+		{"mute", "", startPhase, checker.Invalid},
+		{"late-init", "", startPhase, checker.Unknown},
+		{"lost-write", "total", loadPhase, checker.Invalid},
+		{"garbage", "", loadPhase, checker.Invalid},
+	} {
+		o := toyOptions(t, 1)
+		o.Availability, o.Rate, o.MessagesLimit = c.availability, 100, 0
+		r, text, err := runIn(t, c.defect, o, starveIn(c.phase))
+		if err != nil || r.Verdict != c.want {
+			t.Errorf("%+v: %s, %v", c, r.Verdict, err)
+			continue
+		}
+		const advice = "lower --parallel, which is 8"
+		advises := func(reason string) bool { return strings.Contains(reason, advice) }
+		if c.want != checker.Invalid && !strings.Contains(text, advice) ||
+			slices.ContainsFunc(r.Reasons, advises) != (c.want == checker.Unknown) {
+			t.Errorf("%+v: %q\n%s", c, r.Reasons, text)
+		}
+		if got := failedVerdict([]Result{r}); (got == checker.Invalid) != (c.want == checker.Invalid) {
+			t.Errorf("%+v: a challenge with this test is %s", c, got)
+		}
+	}
+}
+
+// A restarted node that misses the timeout of init ends the test, but the history is still checked.
+func TestStarvedRestartKeepsAnomalies(t *testing.T) {
+	t.Parallel()
+	for defect, want := range map[string]checker.Verdict{
+		"mute": checker.Unknown, "lost-write": checker.Invalid,
+	} {
+		o := toyOptions(t, 2)
+		o.Rate, o.MessagesLimit = 100, 0
+		r, _, err := runIn(t, defect, o, func(b *bench) {
+			starveIn(loadPhase)(b)
+			time.AfterFunc(time.Second, func() { b.fail(context.DeadlineExceeded) })
+		})
+		if err != nil || r.Verdict != want ||
+			!slices.Contains(r.Reasons, context.DeadlineExceeded.Error()) {
+			t.Errorf("%s: %s, %q, %v", defect, r.Verdict, r.Reasons, err)
+		}
+	}
+}
+
+// The final reads of a starved cluster may come before it has converged.
+func TestStarvationExcusesLateAnomalies(t *testing.T) {
+	for names, want := range map[string]checker.Verdict{
+		sets.Lost + " " + checker.SilentNode:     checker.Unknown,
+		counters.Lost + " " + counters.Disagree:  checker.Unknown,
+		sets.Lost + " " + sets.Forgotten:         checker.Invalid,
+		counters.Twice + " " + counters.Disagree: checker.Invalid,
+	} {
+		j := judgement{official: checker.Valid, strict: checker.Invalid}
+		for _, name := range strings.Fields(names) {
+			j.checked.Strict.Add(checker.Anomaly{Name: name})
+		}
+		stored := j
+		j.distrustTiming()
+		if j.strict != want || j.official != checker.Valid {
+			t.Errorf("%s: %+v", names, j)
+		}
+		run := &storedRun{Official: j.official, Strict: j.strict, Excused: j.excused}
+		if stored.addStoredRun(run, &history.History{}, false); stored.strict != want {
+			t.Errorf("%s: check says %s", names, stored.strict)
+		}
+	}
+}
+
+func TestUnknownVerdictHasReason(t *testing.T) {
+	h := &history.History{Ops: []*history.Op{{Outcome: history.OK}, {Outcome: history.Info}}}
+	for strict, want := range map[checker.Verdict]string{
+		checker.Unknown: "the 1 of 2 operations", checker.Valid: "by the strict rules it is valid",
+	} {
+		j := judgement{official: checker.Unknown, strict: strict}
+		j.checked.Official.Verdict, j.checked.Strict.Verdict = j.official, j.strict
+		if j.explainUnknown(h, true, ""); !strings.Contains(strings.Join(j.reasons, ""), want) {
+			t.Errorf("%s: %q", strict, j.reasons)
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package campaign
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"maelraft/maelstrom/internal/plain"
+	"maelraft/maelstrom/workbench/checker"
+)
+
+const (
+	// terminalPeriod is how often the status line on a terminal is rewritten.
+	terminalPeriod = time.Second
+	// logPeriod is the longest silence in a log. CI systems end jobs that print nothing.
+	logPeriod = time.Minute
+	// maxReason is how many characters of a reason a line of progress has.
+	maxReason = 120
+)
+
+// progress prints the progress of a campaign. A log gets a line for each test. A terminal gets a
+// line for each test that is not valid, and below them a status line. Write errors are ignored:
+// there is nowhere to report them.
+type progress struct {
+	w        io.Writer
+	terminal bool
+	begun    time.Time
+	ticker   *time.Ticker // ticks when status is due
+	width    int          // of the status line on the terminal, 0 if there is none
+}
+
+func newProgress(w io.Writer, terminal bool) *progress {
+	period := logPeriod
+	if terminal {
+		period = terminalPeriod
+	}
+	return &progress{w: w, terminal: terminal, begun: time.Now(), ticker: time.NewTicker(period)}
+}
+
+// finished reports the outcome that has just been added to s.
+func (p *progress) finished(s Summary, o Outcome) {
+	if p.terminal && o.Verdict == checker.Valid {
+		return
+	}
+	if !p.terminal {
+		p.ticker.Reset(logPeriod)
+	}
+	line := fmt.Sprintf("[%d/%d] seed %d: %s", len(s.Outcomes), s.Seeds.Count(), o.Seed, o.label())
+	if o.Verdict != checker.Valid && len(o.Reasons) > 0 {
+		line += ": " + shorten(o.Reasons[0])
+	}
+	p.erase()
+	_, _ = fmt.Fprintln(p.w, plain.Line(line))
+}
+
+// shorten returns the beginning of a reason. The summary has all of it.
+func shorten(reason string) string {
+	line, _, _ := strings.Cut(reason, "\n")
+	if runes := []rune(line); len(runes) > maxReason {
+		return string(runes[:maxReason]) + " ..."
+	}
+	return line
+}
+
+// status prints the counts so far, and an estimate of the remaining time.
+func (p *progress) status(s Summary, running int) {
+	done, all, elapsed := len(s.Outcomes), s.Seeds.Count(), time.Since(p.begun)
+	line := fmt.Sprintf("[%d/%d] %d not valid, %d running, %v elapsed",
+		done, all, done-s.Valid, running, elapsed.Round(time.Second))
+	if done > 0 {
+		minutes := elapsed.Minutes() * float64(all-uint64(done)) / float64(done)
+		line += fmt.Sprintf(", about %.0f min to go", max(minutes, 1))
+	}
+	if !p.terminal {
+		_, _ = fmt.Fprintln(p.w, line)
+		return
+	}
+	_, _ = fmt.Fprintf(p.w, "\r%-*s", p.width, line)
+	p.width = max(p.width, len(line))
+}
+
+// erase removes the status line from the terminal, with the "^C" that may follow it.
+func (p *progress) erase() {
+	if p.width > 0 {
+		_, _ = fmt.Fprintf(p.w, "\r%s\r", strings.Repeat(" ", p.width+len("^C")))
+		p.width = 0
+	}
+}
+
+func (p *progress) stop() {
+	p.ticker.Stop()
+	p.erase()
+}

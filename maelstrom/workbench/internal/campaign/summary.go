@@ -1,0 +1,104 @@
+package campaign
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"maelraft/maelstrom/internal/plain"
+	"maelraft/maelstrom/workbench/checker"
+)
+
+// Summary is the result of a campaign. Its JSON form is described in docs/campaigns.md.
+type Summary struct {
+	Seeds    Seeds   `json:"seeds"`
+	Parallel int     `json:"parallel"`
+	Seconds  float64 `json:"seconds"`
+	// Each seed counts in one of the next five fields.
+	Valid      int    `json:"valid"`
+	Invalid    int    `json:"invalid"`
+	Unknown    int    `json:"unknown"`
+	NoVerdict  int    `json:"no_verdict"`
+	Unfinished uint64 `json:"unfinished"`
+	// Busy counts the tests during which the machine was too busy, whatever their verdict.
+	Busy    int     `json:"busy"`
+	Figures Figures `json:"figures"`
+	// Outcomes are those of the finished tests, in order of their seeds.
+	Outcomes []Outcome `json:"-"`
+}
+
+func (s *Summary) add(o Outcome) {
+	s.Outcomes = append(s.Outcomes, o)
+	switch {
+	case o.Aborted:
+		s.NoVerdict++
+	case o.Verdict == checker.Valid:
+		s.Valid++
+	case o.Verdict == checker.Invalid:
+		s.Invalid++
+	default:
+		s.Unknown++
+	}
+	if o.Busy {
+		s.Busy++
+	}
+}
+
+// Verdict returns the worst verdict of the tests. It is at best unknown if any is unfinished.
+func (s Summary) Verdict() checker.Verdict {
+	switch {
+	case s.Invalid > 0:
+		return checker.Invalid
+	case uint64(s.Valid) < s.Seeds.Count():
+		return checker.Unknown
+	}
+	return checker.Valid
+}
+
+// Text returns the summary for people: the figures, each failure with the command that repeats it,
+// and the counts.
+func (s Summary) Text() string {
+	b := &strings.Builder{}
+	s.Figures.write(b)
+	for _, o := range s.Outcomes {
+		if o.Verdict == checker.Valid {
+			continue
+		}
+		plain.Fprintf(b, "\nSeed %d: %s\n", o.Seed, o.label())
+		for _, reason := range o.Reasons {
+			plain.Fprintf(b, "  reason  %s\n", strings.Join(strings.Fields(reason), " "))
+		}
+		plain.Fprintf(b, "  report  %s\n  repeat  %s\n", o.Report, o.Command)
+	}
+	took := time.Duration(s.Seconds * float64(time.Second)).Round(time.Second)
+	fmt.Fprintf(b, "\nSeeds %v in %v: %d valid, %d invalid, %d unknown, %d without a verdict\n",
+		s.Seeds, took, s.Valid, s.Invalid, s.Unknown, s.NoVerdict)
+	if s.Unfinished > 0 {
+		fmt.Fprintf(b, "Stopped with %d of %d seeds unfinished. To continue: --seeds %v\n",
+			s.Unfinished, s.Seeds.Count(), s.rest())
+	}
+	if s.Busy > 0 {
+		fmt.Fprintf(b, "The machine was too busy during %d of %d tests: %s.\n",
+			s.Busy, len(s.Outcomes), BusyAdvice(s.Parallel))
+	}
+	return b.String()
+}
+
+// rest returns the seeds from the first unfinished one on.
+func (s Summary) rest() Seeds {
+	rest := s.Seeds
+	for _, o := range s.Outcomes {
+		if o.Seed == rest.First {
+			rest.First++
+		}
+	}
+	return rest
+}
+
+// BusyAdvice says what to do about a machine that is too busy for so many concurrent tests.
+func BusyAdvice(parallel int) string {
+	if parallel > 1 {
+		return fmt.Sprintf("lower --parallel, which is %d", parallel)
+	}
+	return "stop other programs, or use fewer nodes or a lower --rate"
+}
