@@ -16,7 +16,8 @@ require (
 	go.uber.org/goleak v1.3.0
 	golang.org/x/image v0.36.0
 	golang.org/x/net v0.57.0
-	golang.org/x/sync v0.21.0
+	golang.org/x/sync v0.22.0
+	golang.org/x/text v0.40.0
 	pgregory.net/rapid v1.3.0
 )
 

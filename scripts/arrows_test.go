@@ -118,6 +118,7 @@ scripts/dropin:
 scripts/figures:
 scripts/gallery:
 scripts/grading:
+scripts/histories: bench bench/checker
 scripts/messages: kv raft raft/core raft/driver raft/session raft/sim
 scripts/short:
 `

@@ -20,12 +20,14 @@ import (
 
 // CheckOptions selects the histories to check and the rules. The tags make it a kong command.
 type CheckOptions struct {
-	// Files are the paths of the histories.
-	Files []string `help:"History files (Maelstrom's history.edn or this bench's history.jsonl, optionally gzipped), or run directories such as store/latest. For a directory, the verdict includes the failures that the test recorded there, such as crashes." arg:"" name:"file"`
+	// Files are the paths of the histories. The path "-" stands for the standard input.
+	Files []string `help:"History files in EDN, JSON or Jepsen's text lines, optionally gzipped; - for stdin; or run directories such as store/latest. For a directory, the verdict includes the failures that the test recorded there, such as crashes." arg:"" name:"file"`
 	// Workload and ConsistencyModels are for Maelstrom's files, which record neither. The workload
 	// can usually be inferred from the operations.
 	Workload          string `help:"Workload of the history, if it cannot be inferred from the file." short:"w" placeholder:"NAME"`
 	ConsistencyModels string `help:"Consistency models that transactions must satisfy. Default: those in the file, or strict-serializable." placeholder:"NAMES"`
+	// Conventions is "maelstrom" or "jepsen" to override the recognized origin of the files.
+	Conventions string `help:"Judge registers and transactions as from 'maelstrom', or as from another 'jepsen' test, Knossos or Elle. Default: recognized from the file." placeholder:"NAME"`
 	// MaelstromQuirks makes the official verdict the one that counts.
 	MaelstromQuirks bool `help:"Use Maelstrom's verdict instead of the strict one."`
 	// Raft also checks the stored messages of each run.
@@ -53,8 +55,8 @@ func (r CheckResult) ExitCode() int { return exitCode(r.Verdict) }
 type CheckedHistory struct {
 	// File is where the history came from.
 	File string
-	// Official and Strict are the verdicts. As in Maelstrom, they also require that every function
-	// succeeded at least once.
+	// Official and Strict are the verdicts. For a history of Maelstrom or the bench, they also
+	// require that every function succeeded at least once.
 	Official, Strict checker.Verdict
 	// Quirks reports that the official verdict counts.
 	Quirks bool
@@ -88,6 +90,9 @@ func Check(ctx context.Context, opts CheckOptions, stdout io.Writer) (CheckResul
 	if len(opts.Files) == 0 {
 		return CheckResult{}, errors.New("no history was given")
 	}
+	if err := opts.validate(); err != nil {
+		return CheckResult{}, &OptionError{Option: "check", Why: err.Error()}
+	}
 	sources := make([]source, len(opts.Files))
 	for i, file := range opts.Files { // fail on a bad path before a slow check starts
 		var err error
@@ -119,6 +124,9 @@ type source struct {
 
 // findSource resolves a path, which is a history or a directory such as store/latest.
 func findSource(path string) (source, error) {
+	if path == stdinPath {
+		return source{file: path}, nil
+	}
 	info, err := os.Stat(path)
 	if err != nil {
 		return source{}, &FileError{File: path, Err: errors.Unwrap(err)}
@@ -126,7 +134,7 @@ func findSource(path string) (source, error) {
 	if !info.IsDir() {
 		return source{file: path}, nil
 	}
-	names := []string{historyFile, historyFile + ".gz", "history.edn", "history.edn.gz"}
+	names := []string{historyFile, historyFile + ".gz", "history.edn", "history.edn.gz", "history.txt"}
 	for _, name := range names {
 		file := filepath.Join(path, name)
 		if _, err := os.Stat(file); err != nil {
@@ -153,6 +161,10 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 		h.Remarks = append(h.Remarks,
 			"the test ran with --maelstrom-quirks: the official verdict counts")
 	}
+	if h.Foreign {
+		remark, official := foreignRules(h)
+		quirks, h.Remarks = quirks || official, append(h.Remarks, remark)
+	}
 	j, err := judge(ctx, w, h, quirks)
 	if err != nil {
 		return CheckedHistory{}, err
@@ -165,7 +177,7 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 		otherModels := opts.ConsistencyModels != "" && len(h.Models) > 0 &&
 			opts.ConsistencyModels != strings.Join(h.Models, ",")
 		j.addStoredRun(from.run, h, otherModels)
-	} else {
+	} else if !h.Foreign {
 		j.addHistoryRules(h)
 	}
 	if h.Incomplete != "" {
@@ -181,13 +193,15 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 
 // readHistory reads a history and returns it with the workload that checks it.
 func readHistory(file string, opts CheckOptions) (*history.History, workload.Workload, error) {
-	r, err := history.Open(file)
+	r, err := openHistory(file)
 	if err != nil {
 		return nil, nil, err
 	}
-	defer func() { _ = r.Close() }() // it was only read
-	o := DefaultOptions()            // an empty history fits any workload
-	o.Nodes, o.Workload = r.Nodes, cmp.Or(opts.Workload, r.Workload, o.Workload)
+	if file != stdinPath {
+		defer func() { _ = r.Close() }() // it was only read
+	}
+	o := DefaultOptions() // an empty history fits any workload
+	o.Nodes, o.Workload = r.Nodes, cmp.Or(opts.workload(), r.Workload, o.Workload)
 	o.ConsistencyModels = cmp.Or(opts.ConsistencyModels, strings.Join(r.Models, ","), o.ConsistencyModels)
 	if err := o.validateTransactions(); err != nil {
 		return nil, nil, &OptionError{Option: "check", Why: err.Error()}
@@ -198,13 +212,20 @@ func readHistory(file string, opts CheckOptions) (*history.History, workload.Wor
 			o.Workload, strings.Join(workloadNames, ", "))
 		return nil, nil, &FileError{File: file, Err: err}
 	}
+	guessed := opts.Workload == "" && r.Workload == ""
 	r.Workload = o.Workload
+	if opts.Conventions != "" && r.Nodes == nil {
+		r.Foreign = opts.Conventions == jepsenConventions
+	}
 	h, err := r.Read(w.Empty)
-	if err == nil && strings.HasPrefix(o.Workload, "txn-") && len(r.Models) == 0 && opts.ConsistencyModels == "" {
+	if err != nil {
+		return nil, nil, explainReadError(err, file, guessed)
+	}
+	if strings.HasPrefix(o.Workload, "txn-") && len(r.Models) == 0 && opts.ConsistencyModels == "" {
 		h.Remarks = append(h.Remarks, "transactions are checked against "+o.ConsistencyModels+
 			" because the file names no model; use --consistency-models to choose another")
 	}
-	return h, w, err
+	return h, w, nil
 }
 
 // Text returns the report on a history.

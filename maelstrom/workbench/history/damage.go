@@ -10,10 +10,11 @@ import (
 // in the middle, no verdict is possible and the Reader returns an error. If only the end is
 // missing, as after a killed test, the Reader returns the events and sets History.Incomplete.
 
-// checkIndex requires that events are numbered 0, 1, 2 and so on, as Jepsen and Recorder do.
-func checkIndex(index, previous int) error {
+// checkIndex requires that events are numbered 0, 1, 2 and so on, as Maelstrom and Recorder do.
+// With gaps, the numbers only have to increase: Knossos and Elle accept excerpts.
+func checkIndex(index, previous int, gaps bool) error {
 	switch {
-	case index == previous+1:
+	case index == previous+1, gaps && index > previous:
 		return nil
 	case index <= previous:
 		return fmt.Errorf("index %d follows index %d: the history is not in order (sort the "+
@@ -41,12 +42,20 @@ func (r *Reader) missingEnd() string {
 	case r.events.cut:
 		return fmt.Sprintf("the file is cut off in line %d, or a bracket there is never closed",
 			r.events.line)
-	case len(r.open) > 0: // both Jepsen and the bench record an outcome for every operation
+	case len(r.open) > 0 && !r.Foreign: // Maelstrom and the bench record every outcome
 		return neverCompleted(len(r.open))
 	case r.Sealed && !r.events.sealed:
 		return fmt.Sprintf("the file is cut off after line %d", r.events.line)
+	case r.isText() && needsFinalReads[r.Workload]:
+		return "text lines do not mark the final reads, which " + r.Workload + " needs; " +
+			"check history.edn instead"
 	}
 	return ""
+}
+
+// needsFinalReads has the workloads whose checkers judge the final reads.
+var needsFinalReads = map[string]bool{
+	"broadcast": true, "g-set": true, "g-counter": true, "pn-counter": true,
 }
 
 // neverCompleted describes n operations that have an invocation but no completion.

@@ -48,7 +48,7 @@ func sealedHistory(n int) string { return jsonHistory(n, true) }
 
 func ednHistory(n int) (text string) {
 	for _, e := range overlapping(n) {
-		text += fmt.Sprintf("{:index %d, :type :%s, :process %d, :f :write, :value %s}\n",
+		text += fmt.Sprintf("{:index %d, :time 1, :type :%s, :process %d, :f :write, :value %s}\n",
 			e.Index, e.Type, e.Process, e.Value)
 	}
 	return text

@@ -12,7 +12,7 @@ import (
 // This file infers what Maelstrom's histories omit: the workload and the nodes.
 
 // clues collects the evidence from which the workload is inferred.
-type clues struct{ adds, lists, numbers bool }
+type clues struct{ adds, lists, numbers, transactions bool }
 
 // workloadByFunction holds the functions that occur in only one workload.
 var workloadByFunction = map[string]string{
@@ -23,9 +23,14 @@ var workloadByFunction = map[string]string{
 // workload considers one more event. It returns the name of the workload once the events so far
 // identify it, and "" until then.
 func (c *clues) workload(e Event) string {
-	switch first := e.Value[0]; e.F {
-	case "txn":
+	if e.Process == Nemesis {
+		return ""
+	}
+	if e.F == "txn" || isTransaction(e.Value) {
+		c.transactions = true
 		return transactions(e.Value)
+	}
+	switch first := e.Value[0]; e.F {
 	case "add":
 		if first == '-' {
 			return "pn-counter"
@@ -49,19 +54,33 @@ func (c *clues) workload(e Event) string {
 func transactions(value []byte) string {
 	switch {
 	case bytes.Contains(value, []byte(`["append",`)):
-		return "txn-list-append"
+		return listAppend
 	case bytes.Contains(value, []byte(`["w",`)):
-		return "txn-rw-register"
+		return rwRegister
 	}
 	return ""
 }
 
 // bestGuess returns the workload after the last event, or "" if it is still ambiguous.
 func (c *clues) bestGuess() string {
+	if c.transactions {
+		return listAppend // the checker of transactions that only read accepts registers too
+	}
 	if c.adds && c.numbers {
 		return "g-counter" // or a pn-counter that was never decremented
 	}
 	return ""
+}
+
+// inferWorkload returns the workload of the events, or "" if they do not identify it.
+func inferWorkload(all []lineEvent) string {
+	var evidence clues
+	for _, e := range all {
+		if workload := evidence.workload(e.Event); workload != "" {
+			return workload
+		}
+	}
+	return evidence.bestGuess()
 }
 
 // inferMissing fills in the nodes and the final reads of a history that does not record them.

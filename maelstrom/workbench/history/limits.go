@@ -10,8 +10,8 @@ import (
 const (
 	// MaxBytes limits the size of a history, after decompression.
 	MaxBytes int64 = 4 << 30
-	// MaxEventBytes limits the size of an EDN form or a JSON line, including the white space
-	// before it.
+	// MaxEventBytes limits the size of an event in any format. In EDN and JSON, it includes the white
+	// space before the event.
 	MaxEventBytes = 16 << 20
 	// MaxEDNNesting limits how deeply EDN forms are nested.
 	MaxEDNNesting = 100

@@ -1,26 +1,38 @@
 package history
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"slices"
+	"time"
 )
 
-// Reader reads the files of a Writer and Maelstrom's history.edn, plain or compressed with gzip.
+// Reader reads the files of a Writer, and the histories of Maelstrom and other Jepsen tests in EDN,
+// JSON or text lines. It decodes the text into events (notation.go, events.go), recognizes the
+// workload and the origin of a file without a header (infer.go, recognize.go), translates its
+// values (translate.go), and pairs the events into operations.
 type Reader struct {
 	// Header is the first line of the file. If the file has no header, only Workload is set, and
 	// only if it can be inferred from the operations.
 	Header
+	// Foreign is the recognized value of History.Foreign. The caller may change it before Read.
+	Foreign bool
 
-	file   *os.File // nil unless Open created the Reader
-	events events
-	ahead  []lineEvent // events that were read ahead to infer the workload
-	open   map[Process]pendingOp
-	ops    []*Op
-	notes  []Note
+	file      *os.File // nil unless Open created the Reader
+	events    events
+	hasHeader bool
+	ahead     []lineEvent // all events of a file without a header
+	dialect   dialect
+	last      Moment // of the last event that was added
+	index     int    // the index that the file gives to that event
+	open      map[Process]pendingOp
+	ops       []*Op
+	notes     []Note
+	remarks   []string
 }
 
 // pendingOp is an operation that has been invoked but has not completed.
@@ -85,8 +97,8 @@ func Open(path string) (*Reader, error) {
 // Close closes a file that Open has opened.
 func (r *Reader) Close() error { return r.file.Close() }
 
-// NewReader reads the header, or as many events as it needs to infer the workload. Its errors are
-// of type *FileError.
+// NewReader reads the header. Without one, it decodes all events to recognize the history. Its
+// errors are of type *FileError.
 func NewReader(from io.Reader) (*Reader, error) {
 	r := &Reader{}
 	if err := r.readHeader(from); err != nil {
@@ -101,27 +113,34 @@ func (r *Reader) readHeader(from io.Reader) error {
 	if err != nil {
 		return r.fail(0, err)
 	}
-	r.events = events{from: notation, last: Moment{Index: -1}}
+	r.events, r.last, r.index = events{from: notation}, Moment{Index: -1}, -1
 	text, line, err := notation.next()
 	if err == nil && json.Unmarshal(text, &r.Header) == nil && r.Nodes != nil {
-		r.events.checksum = addLine(0, text)
+		r.hasHeader, r.events.checksum = true, addLine(0, text)
 		return nil
 	}
-	// There is no header, so read events until they identify the workload.
-	var evidence clues
 	e, err := r.events.read(text, line, err)
-	for err == nil {
-		r.ahead = append(r.ahead, e)
-		if r.Workload = evidence.workload(e.Event); r.Workload != "" {
-			return nil
+	for ; err == nil; e, err = r.events.next() {
+		if bytes.IndexByte(e.Value, ' ') >= 0 || bytes.IndexByte(e.Value, '\t') >= 0 {
+			e.Value = marshal(e.Value) // recognition expects compact JSON
 		}
-		e, err = r.events.next()
+		r.ahead = append(r.ahead, e)
 	}
 	if err != io.EOF {
 		return r.fail(e.line, err)
 	}
-	r.Workload = evidence.bestGuess()
+	r.Workload = inferWorkload(r.ahead)
+	var ambiguous *FileError
+	if r.dialect, ambiguous = recognize(r.Workload, r.ahead, r.isText()); ambiguous != nil {
+		return r.fail(ambiguous.Line, ambiguous.Err)
+	}
+	r.Foreign = r.dialect.foreign != ""
 	return nil
+}
+
+func (r *Reader) isText() bool {
+	_, isText := r.events.from.(*textLines)
+	return isText
 }
 
 // Read returns the whole history. The function empty must return a new operation for the function
@@ -129,10 +148,21 @@ func (r *Reader) readHeader(from io.Reader) error {
 // outcome Info. A history whose end is missing is returned with Incomplete set; any other damage is
 // an error.
 func (r *Reader) Read(empty func(f string) Operation) (*History, error) {
+	r.Foreign = r.Foreign && (r.Workload == registers || isTransactional(r.Workload))
+	keys, malformed := r.dialect.translate(r.Workload, r.ahead)
+	if malformed != nil {
+		return nil, r.fail(malformed.Line, malformed.Err)
+	}
+	if keys != "" {
+		r.remarks = append(r.remarks, keys)
+	}
 	for {
 		e, err := r.next()
 		if err == io.EOF {
 			return r.finish(), nil
+		}
+		if err == nil {
+			err = r.advance(e)
 		}
 		if err == nil {
 			err = r.add(e, empty)
@@ -148,48 +178,93 @@ func (r *Reader) next() (lineEvent, error) {
 		return r.events.next()
 	}
 	e := r.ahead[0]
-	r.ahead = r.ahead[1:]
+	r.ahead[0], r.ahead = lineEvent{}, r.ahead[1:]
 	return e, nil
 }
 
-// add records a note or an invocation, or pairs a completion with its invocation. An Info outcome
-// is final: later events of the same process belong to other operations.
-func (r *Reader) add(e lineEvent, empty func(f string) Operation) error {
-	at := Moment{e.Index, e.Time}
-	if e.Process == Nemesis {
-		r.notes = append(r.notes, Note{at, e.F, e.Value})
-		return nil
+// advance checks the index of an event, and makes r.last its moment.
+func (r *Reader) advance(e lineEvent) error {
+	if !e.hasIndex {
+		e.Index = r.index + 1
 	}
-	o, busy := r.open[e.Process]
+	if err := checkIndex(e.Index, r.index, r.Foreign); err != nil {
+		return err
+	}
+	r.index, r.last = e.Index, Moment{r.last.Index + 1, e.Time}
+	if r.inventsTimes() {
+		r.last.Time = time.Duration(r.last.Index+1) * time.Second
+	}
+	return nil
+}
+
+// inventsTimes reports whether positions stand in for missing times, so that explanations show the
+// order of events. The checkers of other workloads would compute latencies from them.
+func (r *Reader) inventsTimes() bool {
+	return r.dialect.untimed && (r.Workload == registers || isTransactional(r.Workload))
+}
+
+// add records a note or an invocation, or pairs a completion with its invocation.
+func (r *Reader) add(e lineEvent, empty func(f string) Operation) error {
 	switch {
+	case e.Process == Nemesis:
+		r.notes = append(r.notes, Note{r.last, e.F, e.Value})
+		return nil
 	case r.lacksHeader(e.Event):
 		return errors.New("the bench wrote this event, but the file's header line is missing")
-	case e.Type == Invocation && busy:
-		return fmt.Errorf("process %d invokes an operation, but its operation on line %d has not "+
-			"completed", e.Process, o.line)
 	case e.Type == Invocation:
-		o = pendingOp{&Op{Operation: empty(e.F)}, e.line, e.hasValue}
-		if o.Operation == nil {
-			return fmt.Errorf("f is %q, which is not a function of the workload %s",
-				e.F, r.Workload)
-		}
-		o.Process, o.Node, o.Phase, o.Invoked = int(e.Process), e.Node, e.Phase, at
-		o.Outcome = Info
-		r.open[e.Process], r.ops = o, append(r.ops, o.Op)
+		return r.invoke(e, empty(e.F), r.last)
 	case !slices.Contains([]Outcome{OK, Fail, Info}, Outcome(e.Type)):
 		return fmt.Errorf("type must be invoke, ok, fail or info, got %q", e.Type)
+	case r.dialect.completionsOnly && r.Foreign:
+		if err := r.invoke(e, empty(e.F), Moment{Index: -1}); err != nil {
+			return err
+		}
+	}
+	return r.complete(e)
+}
+
+func (r *Reader) invoke(e lineEvent, operation Operation, at Moment) error {
+	if o, busy := r.open[e.Process]; busy {
+		return fmt.Errorf("process %d invokes an operation, but its operation on line %d has not "+
+			"completed", e.Process, o.line)
+	}
+	if operation == nil {
+		return fmt.Errorf("f is %q, which is not a function of the workload %s", e.F, r.Workload)
+	}
+	o := &Op{
+		Operation: operation, Process: int(e.Process), Node: e.Node, Phase: e.Phase,
+		Outcome: Info, Invoked: at,
+	}
+	r.open[e.Process], r.ops = pendingOp{o, e.line, e.hasValue}, append(r.ops, o)
+	return r.setValue(o, e)
+}
+
+// complete records an outcome. Info is final too: later events of the same process belong to other
+// operations.
+func (r *Reader) complete(e lineEvent) error {
+	o, busy := r.open[e.Process]
+	switch {
 	case !busy:
 		return fmt.Errorf("process %d completes an operation that it has not invoked", e.Process)
+	case r.Foreign && Outcome(e.Type) != OK:
+		// Some tests put the error in place of the value, so the invocation's value stays.
+		e.Value = nil
 	case o.Operation.Entry().F != e.F:
 		return fmt.Errorf("process %d completes %q, but invoked %q on line %d",
 			e.Process, e.F, o.Operation.Entry().F, o.line)
 	case Outcome(e.Type) == OK && o.hasValue && !e.hasValue:
 		return fmt.Errorf("the completion has no value, unlike its invocation on line %d", o.line)
-	default:
-		o.Outcome, o.Code, o.Text, o.Returned = Outcome(e.Type), e.Code, e.Text, at
-		delete(r.open, e.Process)
 	}
-	if err := r.events.value(e.Value, o.Operation.Entry().Value); err != nil {
+	o.Outcome, o.Code, o.Text, o.Returned = Outcome(e.Type), e.Code, e.Text, r.last
+	delete(r.open, e.Process)
+	if e.Value == nil {
+		return nil
+	}
+	return r.setValue(o.Op, e)
+}
+
+func (r *Reader) setValue(o *Op, e lineEvent) error {
+	if err := decodeValue(e.Value, o.Operation.Entry().Value, r.hasHeader); err != nil {
 		return fmt.Errorf("invalid value: %w", err)
 	}
 	return nil
@@ -198,7 +273,10 @@ func (r *Reader) add(e lineEvent, empty func(f string) Operation) error {
 // finish builds the history. Pending operations complete after the last event, with an unknown
 // outcome. Fields that the file omits are inferred.
 func (r *Reader) finish() *History {
-	h := &History{Header: r.Header, Ops: r.ops, Notes: r.notes, Incomplete: r.missingEnd()}
+	h := &History{
+		Header: r.Header, Ops: r.ops, Notes: r.notes, Foreign: r.Foreign,
+		Remarks: append(r.dialectRemarks(), r.remarks...), Incomplete: r.missingEnd(),
+	}
 	if r.events.cut {
 		h.Remarks = append(h.Remarks, fmt.Sprintf(
 			"the file is cut off in line %d: only the events before it are checked", r.events.line))
@@ -206,10 +284,27 @@ func (r *Reader) finish() *History {
 	if n := len(r.open); n > 0 {
 		h.Remarks = append(h.Remarks, neverCompleted(n)+"; the outcome counts as unknown")
 	}
-	end := Moment{r.events.last.Index + 1, r.events.last.Time}
 	for _, o := range r.open {
-		o.Returned = end
+		o.Returned = Moment{r.last.Index + 1, r.last.Time}
 	}
 	h.inferMissing()
 	return h
+}
+
+// dialectRemarks tells the user how the file was recognized.
+func (r *Reader) dialectRemarks() (remarks []string) {
+	d := r.dialect
+	if r.Foreign && d.foreign != "" {
+		remarks = append(remarks, "the history is not Maelstrom's: "+d.foreign)
+	}
+	if !r.Foreign && d.foreign == "" && d.doubt != "" {
+		remarks = append(remarks, d.doubt)
+	}
+	if r.Foreign && d.completionsOnly {
+		remarks = append(remarks, "the file has no invocations: all transactions are concurrent")
+	}
+	if r.inventsTimes() {
+		remarks = append(remarks, "the file has no times: its Nth event is shown at N seconds")
+	}
+	return remarks
 }

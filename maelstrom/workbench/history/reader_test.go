@@ -194,7 +194,7 @@ func TestDamagedFiles(t *testing.T) {
 		{oldInvoke + strings.Repeat(strings.Repeat(" ", 1<<20)+"\n", 17), "longer than", 17},
 		{header + newInvoke + strings.Replace(newOK, "write", "cas", 1), `invoked "write" on line 2`, 3},
 		{header + strings.Replace(newInvoke, "write", "unheard-of", 1), "not a function of the workload lin-kv", 2},
-		{header + strings.Replace(newInvoke, `"time":5`, `"time":"noon"`, 1), "not an event: its time has the wrong type, string", 2},
+		{header + strings.Replace(newInvoke, `"time":5`, `"time":"noon"`, 1), "not an event: its time must be a whole number", 2},
 		{oldInvoke + strings.Repeat("x", MaxEventBytes+1), "longer than", 2},
 		{ednInvoke + ednInvoke, "line 1 has not completed", 2},
 		{ednInvoke + strings.Replace(ednOK, ":ok", ":okay", 1), `"okay"`, 2},
@@ -257,7 +257,7 @@ func TestUnknownOutcomesStayUnknown(t *testing.T) {
 		{Outcome: Fail, Code: UnknownError, Returned: Moment{Index: 9}},
 		{Outcome: Info, Returned: Moment{Index: 11}},
 	} {
-		if o := h.Ops[i]; o.Outcome != want.Outcome || o.Code != want.Code || o.Text != want.Text || o.Returned != want.Returned {
+		if o := h.Ops[i]; o.Outcome != want.Outcome || o.Code != want.Code || o.Text != want.Text || o.Returned.Index != want.Returned.Index {
 			t.Errorf("operation %d: %+v, want %+v", i, o, want)
 		}
 	}
@@ -300,7 +300,8 @@ func FuzzReader(f *testing.F) {
 	for _, text := range []string{
 		header + newInvoke + newOK, oldInvoke + oldOK, ednInvoke + ednOK, "[" + ednInvoke + "]", oldInvoke[:50], ednInvoke + ednOK[:20],
 		`{:type :ok :process 3 :f :read :value -}`, sealedHistory(2), zip(ednInvoke + ednOK),
-		"{{{{:k 1} 1} 1} 1}",
+		"{{{{:k 1} 1} 1} 1}", sampleArray(), sampleText, "\xff\xfe0\x00",
+		`{:process 0 :type :ok :value [[:append :x 1] [:r 0 [1.0]]]}`,
 	} {
 		f.Add([]byte(text))
 	}
@@ -310,7 +311,7 @@ func FuzzReader(f *testing.F) {
 		if err != nil && !errors.As(err, &at) {
 			t.Fatal(err)
 		}
-		if at != nil && (at.Line < 0 || at.Line > 1+bytes.Count(text, []byte("\n"))) && text[0] != 0x1f {
+		if at != nil && (at.Line < 0 || at.Line > 1+bytes.Count(text, []byte("\n"))+bytes.Count(text, []byte("\r"))) && text[0] != 0x1f {
 			t.Fatalf("%v is not in the text", err)
 		}
 		if err != nil {

@@ -472,3 +472,38 @@ func forbidsAll(strong, weak isolation.Model) bool {
 	}
 	return true
 }
+
+func TestElleModelNames(t *testing.T) {
+	const g0, g1c = isolation.DirtyWrite, isolation.CircularFlow
+	for name, want := range map[string]struct{ forbids, allows string }{
+		"PL-1":                  {g0, g1c},
+		":PL-2":                 {g1c, isolation.LostUpdate},
+		"PL-2+":                 {isolation.ReadSkew, isolation.NonAdjacent},
+		"PL-SI":                 {isolation.NonAdjacent, isolation.WriteSkew},
+		"prefix":                {isolation.Internal, isolation.LostUpdate},
+		"conflict-serializable": {isolation.WriteSkew, g0 + isolation.Process},
+		"strong-serializable":   {isolation.WriteSkew + isolation.Realtime, ""},
+		"strong-session-PL-1":   {g0 + isolation.Process, g0 + isolation.Realtime},
+		"strong-session-PL-2":   {g1c + isolation.Process, g0 + isolation.Realtime},
+		"strong-PL-1":           {g0 + isolation.Realtime, g1c},
+		"strong-read-committed": {g1c + isolation.Realtime, isolation.ReadSkew},
+	} {
+		m, err := isolation.ParseModels(name)
+		if err != nil || !m[0].Forbids(want.forbids) || m[0].Forbids(want.allows) {
+			t.Errorf("%s is %v, %v", name, m, err)
+		}
+	}
+}
+
+// A weak model with real-time order must not hide what another model forbids by process order.
+func TestProcessOrderBesideWeakRealtimeModel(t *testing.T) {
+	c := isolation.Checker{
+		Models: []isolation.Model{"strong-read-uncommitted", "strong-session-serializable"},
+	}
+	for _, test := range anomalies {
+		if strings.HasSuffix(test.want, isolation.Process) &&
+			c.Check(test.transactions).Verdict != checker.Invalid {
+			t.Errorf("%s is not found", test.want)
+		}
+	}
+}

@@ -84,14 +84,14 @@ func (a *analysis) inElleGraph(e edge, reasons reason) bool {
 }
 
 // forbiddenClasses returns the classes that contain a forbidden anomaly, and one class that
-// includes them all. Process order is part of real-time order, so it is skipped if real-time order
-// is checked.
+// includes them all. Process order is part of real-time order, so a class is not checked with the
+// former if it is checked with the latter.
 func (a *analysis) forbiddenClasses() (forbidden []class, all class) {
 	for _, order := range orders {
-		if order.along == process && a.forbids(DirtyWrite+Realtime) {
-			continue
-		}
 		for _, c := range classes {
+			if order.along == process && a.forbids(c.name+Realtime) {
+				continue
+			}
 			c.order, c.along = order.name, c.along|order.along
 			if a.forbids(c.name+c.order) || c.rw == apart && a.forbids(ReadSkew+c.order) {
 				forbidden = append(forbidden, c)

@@ -1,6 +1,7 @@
 package isolation
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -48,13 +49,16 @@ const (
 	StrictSerializable Model = "strict-serializable"
 )
 
-// models defines each model by the weaker models that it includes and the additional anomalies that
+// definition defines a model by the weaker models that it includes and the additional anomalies that
 // it forbids.
-var models = []struct {
+type definition struct {
 	name      Model
 	weaker    []Model
 	anomalies []string
-}{
+}
+
+// models are the models by which results are described.
+var models = []definition{
 	{ReadUncommitted, nil, []string{DirtyWrite, Duplicate, CyclicVersions, Phantom}},
 	{ReadCommitted, []Model{ReadUncommitted}, []string{
 		AbortedRead, IntermediateRead, CircularFlow, FutureRead, IncompatibleOrder, DirtyUpdate,
@@ -91,9 +95,48 @@ var models = []struct {
 	},
 }
 
+// definitions adds the weak models with process or real-time order. They can be checked, but they
+// are too rare to be named in every result.
+var definitions = slices.Concat(models, []definition{
+	{"strong-session-read-uncommitted", []Model{ReadUncommitted}, []string{DirtyWrite + Process}},
+	{
+		"strong-session-read-committed",
+		[]Model{ReadCommitted, "strong-session-read-uncommitted"},
+		[]string{CircularFlow + Process},
+	},
+	{
+		"strong-read-uncommitted",
+		[]Model{"strong-session-read-uncommitted"},
+		[]string{DirtyWrite + Realtime},
+	},
+	{
+		"strong-read-committed",
+		[]Model{"strong-session-read-committed", "strong-read-uncommitted"},
+		[]string{CircularFlow + Realtime},
+	},
+})
+
+// synonyms maps Elle's other names to the model that forbids the same anomalies, among those that
+// Elle can detect.
+var synonyms = map[Model]Model{
+	"PL-1": ReadUncommitted, "PL-2": ReadCommitted, "PL-CS": "cursor-stability",
+	"PL-2+": "consistent-view", "PL-2.99": "repeatable-read", "PL-SI": SnapshotIsolation,
+	"PL-3": Serializable, "conflict-serializable": Serializable,
+	"PL-SS": StrictSerializable, "strong-serializable": StrictSerializable,
+	"PL-2L": ReadCommitted, "monotonic-view": ReadCommitted,
+	"PL-MSR": ReadCommitted, "monotonic-snapshot-read": ReadCommitted,
+	"PL-FCV": "consistent-view", "forward-consistent-view": "consistent-view",
+	"PL-3U": "consistent-view", "update-serializable": "consistent-view",
+	"prefix":              "causal-cerone",
+	"strong-session-PL-1": "strong-session-read-uncommitted",
+	"strong-session-PL-2": "strong-session-read-committed",
+	"strong-PL-1":         "strong-read-uncommitted",
+	"strong-PL-2":         "strong-read-committed",
+}
+
 // Forbids reports whether the anomaly violates the model.
 func (m Model) Forbids(anomaly string) bool {
-	for _, model := range models {
+	for _, model := range definitions {
 		if slices.Contains(model.anomalies, anomaly) && m.includes(model.name) {
 			return true
 		}
@@ -101,7 +144,7 @@ func (m Model) Forbids(anomaly string) bool {
 	return false
 }
 
-// Models returns all models. Each comes after the models that it includes.
+// Models returns the models by which results are described. Each comes after those it includes.
 func Models() (all []Model) {
 	for _, model := range models {
 		all = append(all, model.name)
@@ -109,12 +152,17 @@ func Models() (all []Model) {
 	return all
 }
 
-// ParseModels parses a comma-separated list of model names.
+// ParseModels parses a comma-separated list of model names. It accepts each name for which Elle
+// forbids an anomaly, also as a keyword such as :PL-2.
 func ParseModels(names string) (parsed []Model, err error) {
+	var known []Model
+	for _, model := range definitions {
+		known = append(known, model.name)
+	}
 	for name := range strings.SplitSeq(names, ",") {
-		m := Model(strings.TrimSpace(name))
-		if !slices.Contains(Models(), m) {
-			return nil, fmt.Errorf("unknown consistency model %q; choose from %v", m, Models())
+		m := Model(strings.TrimPrefix(strings.TrimSpace(name), ":"))
+		if m = cmp.Or(synonyms[m], m); !slices.Contains(known, m) {
+			return nil, fmt.Errorf("unknown consistency model %q; choose from %v", m, known)
 		}
 		parsed = append(parsed, m)
 	}
@@ -137,7 +185,7 @@ func (m Model) includes(other Model) bool {
 	if m == other {
 		return true
 	}
-	for _, model := range models {
+	for _, model := range definitions {
 		if model.name == m {
 			return slices.ContainsFunc(model.weaker,
 				func(o Model) bool { return o.includes(other) })

@@ -1,6 +1,7 @@
 package registers
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -174,14 +175,14 @@ func compactClients(ops []porcupine.Operation) {
 
 // describe formats an operation and its outcome.
 func (a *Access) describe() string {
-	text := "read"
+	text, from, to := "read", cmp.Or(a.From, Null), cmp.Or(a.To, Null) // see CheckNullable
 	switch {
 	case a.F == Write:
-		text = "write " + a.To
+		text = "write " + to
 	case a.F == CAS:
-		text = fmt.Sprintf("cas %s to %s", a.From, a.To)
+		text = fmt.Sprintf("cas %s to %s", from, to)
 	case a.Op.Outcome == history.OK:
-		text = "read " + a.To
+		text = "read " + to
 	}
 	switch {
 	case a.Op.Code == history.NotFound:

@@ -76,6 +76,20 @@ func Check(accesses []Access) checker.Result {
 	return checker.Result{Official: checkKeys(byKey, official), Strict: checkKeys(byKey, strict)}
 }
 
+// CheckNullable is like Check for registers whose initial value is null, as in Jepsen's tests. The
+// official result is Knossos's, which accepts any read of null. The strict one requires that such a
+// read finds the register empty. CheckNullable modifies the accesses.
+func CheckNullable(accesses []Access) checker.Result {
+	for i := range accesses {
+		for _, value := range []*string{&accesses[i].From, &accesses[i].To} {
+			if *value == Null {
+				*value = absent
+			}
+		}
+	}
+	return Check(accesses)
+}
+
 func checkKeys(byKey map[int][]*Access, rd reading) checker.Reading {
 	deadline := time.Now().Add(limit)
 	keys := slices.Sorted(maps.Keys(byKey))
@@ -203,6 +217,8 @@ func observation(o *Access, rd reading) (act action, from, to string) {
 		return actWrite, "", o.To
 	case o.F == CAS:
 		return actCAS, o.From, o.To
+	case o.To == absent && rd == official:
+		return actNothing, "", ""
 	case o.To != Null:
 		return actRead, "", o.To
 	case rd == strict:

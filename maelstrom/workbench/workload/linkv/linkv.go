@@ -168,6 +168,9 @@ func (w *Workload) Check(h *history.History) checker.Result {
 		}
 		accesses = append(accesses, a)
 	}
+	if h.Foreign {
+		return registers.CheckNullable(accesses).Explain(meanings)
+	}
 	return registers.Check(accesses).Explain(meanings)
 }
 

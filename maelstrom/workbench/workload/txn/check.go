@@ -36,7 +36,7 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	}
 	elle := isolation.Checker{Models: w.Models, LikeElle: true}
 	r := checker.Result{Official: elle.Check(official)}
-	if r.Official.Verdict == checker.Unknown && w.write == isolation.Write {
+	if r.Official.Verdict == checker.Unknown && w.write == isolation.Write && !h.Foreign {
 		r.Official.Verdict = checker.Invalid // Maelstrom's verdict for registers
 	}
 	ends := finalReads(all)

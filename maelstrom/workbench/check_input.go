@@ -1,0 +1,74 @@
+package workbench
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"maelraft/maelstrom/workbench/history"
+)
+
+// This file holds what Check needs for histories that come from other tools or through a pipe.
+
+// stdinPath is the file name that stands for the standard input.
+const stdinPath = "-"
+
+// The values of --conventions.
+const (
+	maelstromConventions = "maelstrom"
+	jepsenConventions    = "jepsen"
+)
+
+// workloadByModel maps the model names of Knossos and elle-cli to workloads.
+var workloadByModel = map[string]string{
+	"register": linKV, "cas-register": linKV,
+	"list-append": "txn-list-append", "rw-register": "txn-rw-register",
+}
+
+// workload returns the workload that the options name, or "".
+func (o CheckOptions) workload() string { return cmp.Or(workloadByModel[o.Workload], o.Workload) }
+
+func (o CheckOptions) validate() error {
+	if !slices.Contains([]string{"", maelstromConventions, jepsenConventions}, o.Conventions) {
+		return fmt.Errorf("--conventions must be %s or %s, got %q",
+			maelstromConventions, jepsenConventions, o.Conventions)
+	}
+	if i := slices.Index(o.Files, stdinPath); i >= 0 && slices.Contains(o.Files[i+1:], stdinPath) {
+		return errors.New("the standard input (-) can be read only once")
+	}
+	return nil
+}
+
+// openHistory opens a file or the standard input. The caller must close only a file.
+func openHistory(file string) (*history.Reader, error) {
+	if file != stdinPath {
+		return history.Open(file)
+	}
+	r, err := history.NewReader(os.Stdin)
+	return r, explainReadError(err, file, false)
+}
+
+// explainReadError adds the file's name to an error, and says if the workload was only a guess.
+func explainReadError(err error, file string, guessed bool) error {
+	if e := (*FileError)(nil); errors.As(err, &e) {
+		e.File = cmp.Or(e.File, file)
+		if guessed {
+			e.Err = fmt.Errorf("%w (the operations do not identify a workload; if they belong to "+
+				"one, set --workload)", e.Err)
+		}
+	}
+	return err
+}
+
+// foreignRules describes how a history of another tool is judged, and reports whether the official
+// verdict counts. For transactions that verdict is Elle's. For registers the strict one counts,
+// because the official one accepts a read of nil at any time.
+func foreignRules(h *history.History) (remark string, official bool) {
+	if h.Workload == linKV {
+		return "by Jepsen's conventions, a read of nil found the register empty, and no " +
+			"operation has to succeed", false
+	}
+	return "the official verdict counts, which is Elle's, and no transaction has to succeed", true
+}

@@ -1,0 +1,158 @@
+package workbench
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/workbench/checker"
+)
+
+// serialEDN writes operations that run one after another. A step is "f; argument; type; result",
+// and further fields of the completion may follow the result. With timed, events have a time.
+func serialEDN(timed bool, steps ...string) (text string) {
+	for i, step := range steps {
+		p := strings.Split(step, "; ")
+		fields := fmt.Sprintf(":process %d", i)
+		if p[0] != "" {
+			fields += " :f :" + p[0]
+		}
+		if timed {
+			fields += fmt.Sprintf(" :time %d", i)
+		}
+		text += fmt.Sprintf("{%s :type :invoke :value %s}\n", fields, p[1])
+		if len(p) > 2 {
+			text += fmt.Sprintf("{%s :type :%s :value %s}\n", fields, p[2], p[3])
+		}
+	}
+	return text
+}
+
+func saveHistory(t *testing.T, text string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "history")
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+func TestCheckAppliesConventionsOfOrigin(t *testing.T) {
+	t.Parallel()
+	const (
+		valid, invalid, unknown = checker.Valid, checker.Invalid, checker.Unknown
+
+		write, readNil           = "write; 3; ok; 3", "read; nil; ok; nil"
+		keyedWrite, keyedReadNil = "write; [1 3]; ok; [1 3]", "read; [1 nil]; ok; [1 nil]"
+		appendBoth               = "txn; [[:append :x 1] [:append 0 1]]; ok; [[:append :x 1] [:append 0 1]]"
+		readBoth                 = "txn; [[:r :x nil] [:r 0 nil]]; ok; "
+	)
+	timed := func(steps ...string) string { return serialEDN(true, steps...) }
+	for _, c := range []struct {
+		name, text string
+		opts       CheckOptions
+		want       checker.Verdict
+		says       string
+	}{
+		{name: "empty register", text: timed(readNil, write), want: valid, says: "have no keys"},
+		{name: "nil after a write", text: timed(write, readNil), want: invalid, says: "read null"},
+		{
+			name: "Knossos accepts any nil", text: timed(write, readNil), want: valid,
+			opts: CheckOptions{MaelstromQuirks: true, Workload: "cas-register"},
+		},
+		{name: "cas from nil", text: timed("cas; [nil 1]; ok; [nil 1]"), want: valid},
+		{name: "cas never succeeds", text: timed(write, "cas; [1 2]; fail; [1 2]"), want: valid},
+		{name: "never completed", text: timed("write; 4", "read; nil; ok; 4"), want: valid},
+		{name: "error as value", text: timed("write; 4; info; :lost", "read; nil; ok; 4"), want: valid},
+		{name: "cut off", text: "[" + timed(write), want: unknown},
+		{
+			name: "no times", text: serialEDN(false, keyedReadNil, keyedWrite, keyedReadNil),
+			want: invalid, says: "3.0000 s to    4.0000 s",
+		},
+		{
+			name: "errors of another test", want: valid, says: "the fail on line 4",
+			text: timed(keyedReadNil, "cas; [1 [1 2]]; fail; [1 [1 2]] :error :timeout"),
+		},
+		{
+			name: "errors of Maelstrom", want: invalid, says: "no cas operation succeeded",
+			text: timed(keyedWrite, "cas; [1 [1 2]]; fail; [1 [1 2]] :error [:abort nil]"),
+		},
+		{name: "unclear origin", text: timed(keyedReadNil), want: invalid, says: "line 2 reads nil"},
+		{
+			name: "origin given", text: timed(keyedReadNil), want: valid,
+			opts: CheckOptions{Conventions: "jepsen"},
+		},
+		{
+			name: "Maelstrom's conventions given", text: timed(readNil), want: invalid,
+			opts: CheckOptions{Conventions: "maelstrom"},
+		},
+		{
+			name: "named registers", want: valid, says: `"a" is key 0`,
+			text: timed("write; [:a 3]; ok; [:a 3]", keyedReadNil),
+		},
+		{
+			name: "named lists", text: timed(appendBoth, readBoth+"[[:r :x [1]] [:r 0 [1.0]]]"),
+			want: valid, says: `"x" is key 1`,
+		},
+		{name: "torn read", text: timed(appendBoth, readBoth+"[[:r :x [1]] [:r 0 []]]"), want: invalid},
+		{
+			name: "Elle allows an earlier value", want: valid, says: "which is Elle's",
+			text: timed("; [[:w 1 2]]; ok; [[:w 1 2]]", "; [[:r 1 nil]]; ok; [[:r 1 9]]"),
+		},
+		{
+			name: "index from 1, with gaps", want: valid,
+			text: "{:index 1 :process 0 :type :invoke :f :write :value 1}" +
+				"{:index 7 :process 0 :type :ok :f :write :value 1}",
+		},
+		{
+			name: "completions are concurrent", want: valid,
+			text: "{:process 0 :type :ok :value [[:append :x 1]]} {:process 1 :type :ok :value [[:r :x []]]}",
+		},
+		{
+			name: "cycle of completions", want: invalid, says: "G1c",
+			text: "{:process 0 :type :ok :value [[:append :x 1] [:r :y [1]]]}" +
+				"{:process 1 :type :ok :value [[:append :y 1] [:r :x [1]]]}",
+		},
+		{
+			name: "text lacks final reads", want: unknown, says: "check history.edn instead",
+			text: "0 :invoke :add 1\n0 :ok :add 1\n0 :invoke :read nil\n0 :ok :read 0\n",
+			opts: CheckOptions{MaelstromQuirks: true},
+		},
+	} {
+		var out bytes.Buffer
+		c.opts.Files = []string{saveHistory(t, c.text)}
+		r, err := Check(t.Context(), c.opts, &out)
+		if err != nil || r.Verdict != c.want || !strings.Contains(out.String(), c.says) {
+			t.Errorf("%s: %s, %v; want %s and %q\n%s", c.name, r.Verdict, err, c.want, c.says, &out)
+		}
+	}
+}
+
+// The test is not parallel, because it replaces os.Stdin.
+func TestCheckReadsStandardInput(t *testing.T) {
+	defer func(original *os.File) { os.Stdin = original }(os.Stdin)
+	check := func(text string, files ...string) (CheckResult, error) {
+		file, err := os.Open(saveHistory(t, text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = file.Close() }()
+		os.Stdin = file
+		return Check(t.Context(), CheckOptions{Files: files}, io.Discard)
+	}
+	stale := serialEDN(false, "write; 1; ok; 1", "read; nil; ok; 2")
+	if r, err := check(stale, "-"); err != nil || r.Verdict != checker.Invalid {
+		t.Error(r.Verdict, err)
+	}
+	if _, err := check(stale, "-", "-"); err == nil {
+		t.Error("the standard input was read twice")
+	}
+	_, err := check(serialEDN(false, "lock; nil"), "-")
+	if got := fmt.Sprint(err); !strings.HasPrefix(got, "-: line 1: ") || !strings.Contains(got, "--workload") {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,206 @@
+package history
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"reflect"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// events decodes and validates the events of any notation.
+type events struct {
+	from  notation
+	line  int  // the last one that was read
+	ended bool // there are no more events
+	cut   bool // the file ends in the middle of an event
+	// checksum covers the lines read so far. sealed is set once a seal has confirmed it.
+	checksum uint32
+	sealed   bool
+}
+
+// lineEvent is an event and the line on which it starts.
+type lineEvent struct {
+	Event
+	line     int
+	hasValue bool // the value field is present, even if it is null
+	hasTime  bool
+	hasIndex bool
+	// maelstromError is set if the error is one that Maelstrom or the bench records.
+	maelstromError bool
+}
+
+// next returns the next event, or io.EOF.
+func (s *events) next() (lineEvent, error) {
+	if s.ended {
+		return lineEvent{line: s.line}, io.EOF
+	}
+	return s.read(s.from.next())
+}
+
+func (s *events) read(text []byte, line int, err error) (lineEvent, error) {
+	s.line = line
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		s.cut, err = true, io.EOF
+	}
+	e := lineEvent{line: line}
+	if err != nil {
+		s.ended = err == io.EOF
+		return e, err
+	}
+	if s.sealed {
+		return e, errors.New("an event follows the end-of-history line")
+	}
+	if err := s.parse(text, &e); err != nil {
+		return e, err
+	}
+	if e.Process == Nemesis && e.F == sealNote {
+		if err := checkSeal(e.Value, s.checksum); err != nil {
+			return e, err
+		}
+		s.sealed = true
+		return s.next()
+	}
+	s.checksum = addLine(s.checksum, text)
+	return e, nil
+}
+
+// parse decodes one event. Besides the current format it accepts Maelstrom's "final?" mark,
+// Maelstrom's errors of the form [name, text], and older lin-kv events with a separate "key" field.
+func (s *events) parse(text []byte, e *lineEvent) error {
+	var given struct {
+		*Event
+		Index   json.RawMessage `json:"index"`
+		Time    json.RawMessage `json:"time"`
+		Process json.RawMessage `json:"process"`
+		Key     json.RawMessage `json:"key"`
+		Error   cause           `json:"error"`
+		Final   bool            `json:"final?"`
+	}
+	given.Event = &e.Event
+	if err := json.Unmarshal(text, &given); err != nil {
+		return notAnEvent(err)
+	}
+	if e.hasValue = e.Value != nil; !e.hasValue {
+		e.Value = json.RawMessage("null")
+	}
+	if err := e.setProcess(given.Process); err != nil {
+		return err
+	}
+	if err := e.setMoment(given.Index, given.Time); err != nil {
+		return err
+	}
+	if given.Key != nil {
+		e.Value = fmt.Appendf(nil, "[%s,%s]", given.Key, e.Value)
+	}
+	if given.Final {
+		e.Phase = Final
+	}
+	if given.Error.text != "" {
+		e.Text = given.Error.text
+	}
+	e.Code, e.maelstromError = given.Error.code, given.Error.maelstrom
+	return nil
+}
+
+// setProcess decodes the process. As in Jepsen, a process with a name is not a client.
+func (e *lineEvent) setProcess(text json.RawMessage) error {
+	if len(text) > 0 && text[0] == '"' {
+		if e.Type == string(Info) || string(text) == `"nemesis"` {
+			e.Process = Nemesis
+			return nil
+		}
+		return fmt.Errorf("the process of a client must be a number, got %.40s", text)
+	}
+	n, isWhole := wholeNumber(text)
+	if e.Process = Process(n); !isWhole || e.Process < Nemesis {
+		return errors.New("not an event: it has no process")
+	}
+	return nil
+}
+
+// setMoment decodes the index and the time. Both are optional.
+func (e *lineEvent) setMoment(index, at json.RawMessage) error {
+	n, hasIndex, err := optionalNumber("index", index)
+	if err != nil {
+		return err
+	}
+	t, hasTime, err := optionalNumber("time", at)
+	e.Index, e.hasIndex, e.Time, e.hasTime = int(n), hasIndex, time.Duration(t), hasTime
+	return err
+}
+
+func optionalNumber(field string, text json.RawMessage) (n int64, present bool, err error) {
+	if text == nil || string(text) == "null" {
+		return 0, false, nil
+	}
+	if n, present = wholeNumber(text); !present {
+		err = fmt.Errorf("not an event: its %s must be a whole number, got %.40s", field, text)
+	}
+	return n, present, err
+}
+
+// wholeNumber parses an integer, also if another tool saved it as 100.0 or 1e2.
+func wholeNumber(text []byte) (int64, bool) {
+	if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
+		return n, true
+	}
+	x, err := strconv.ParseFloat(string(text), 64)
+	return int64(x), err == nil && x == math.Trunc(x) && math.Abs(x) < math.MaxInt64
+}
+
+// cause is the error field of an event: a name, or a list of a name and a text.
+type cause struct {
+	code      Code
+	text      string
+	maelstrom bool // see lineEvent.maelstromError
+}
+
+// UnmarshalJSON treats any other value as an unknown error.
+func (c *cause) UnmarshalJSON(text []byte) error {
+	parts := []string{""}
+	if json.Unmarshal(text, &parts[0]) != nil && json.Unmarshal(text, &parts) != nil {
+		parts = []string{"?"}
+	}
+	if len(parts) > 0 {
+		c.code = CodeOf(parts[0])
+		// Many Jepsen tests use the bare names timeout and unknown. Maelstrom puts them in a list.
+		common := text[0] != '[' && (c.code == ZeroError || c.code == UnknownError)
+		c.maelstrom = c.code != 0 && c.code.String() == parts[0] && !common
+	}
+	if len(parts) > 1 {
+		c.text = parts[1]
+	}
+	return nil
+}
+
+// decodeValue decodes an event's value into target. The bench writes sets as ranges, whereas other
+// tools write them as plain lists.
+func decodeValue(text json.RawMessage, target any, ranges bool) error {
+	if set, ok := target.(*Compact); ok && !ranges {
+		target = (*Set)(set)
+	}
+	err := json.Unmarshal(text, target)
+	wrong := (*json.UnmarshalTypeError)(nil)
+	if errors.As(err, &wrong) && wrong.Type.Kind() == reflect.Int {
+		return fmt.Errorf("expected a whole number, got a %s, in %.60s", wrong.Value, text)
+	}
+	return err
+}
+
+// notAnEvent rephrases a decoding error without the names of Go types.
+func notAnEvent(err error) error {
+	wrong := (*json.UnmarshalTypeError)(nil)
+	switch {
+	case !errors.As(err, &wrong):
+		return fmt.Errorf("not an event: %w", err)
+	case wrong.Field == "":
+		return fmt.Errorf("not an event: expected a map, got a value of type %s", wrong.Value)
+	}
+	field := wrong.Field[strings.LastIndexByte(wrong.Field, '.')+1:]
+	return fmt.Errorf("not an event: its %s has the wrong type, %s", field, wrong.Value)
+}
