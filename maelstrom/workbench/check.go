@@ -71,6 +71,8 @@ type CheckedHistory struct {
 	Checked checker.Result
 	// Raft is the result for the messages, or nil without CheckOptions.Raft.
 	Raft *report.Raft
+
+	tool string // whose verdict the official one is, if not Maelstrom's
 }
 
 // verdict returns the verdict that counts.
@@ -161,9 +163,9 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 		h.Remarks = append(h.Remarks,
 			"the test ran with --maelstrom-quirks: the official verdict counts")
 	}
+	rules := conventionsOf(h)
 	if h.Foreign {
-		remark, official := foreignRules(h)
-		quirks, h.Remarks = quirks || official, append(h.Remarks, remark)
+		quirks, h.Remarks = quirks || rules.official, append(h.Remarks, rules.remark)
 	}
 	j, err := judge(ctx, w, h, quirks)
 	if err != nil {
@@ -185,7 +187,7 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 	}
 	out := CheckedHistory{
 		File: from.file, Official: j.official, Strict: j.strict, Quirks: quirks,
-		Reasons: j.reasons, Notes: h.Remarks, Checked: j.checked, Raft: raft,
+		Reasons: j.reasons, Notes: h.Remarks, Checked: j.checked, Raft: raft, tool: rules.tool,
 	}
 	out.Operations, out.ByFunction = figures.Count(h.Ops)
 	return out, nil
@@ -218,6 +220,9 @@ func readHistory(file string, opts CheckOptions) (*history.History, workload.Wor
 		r.Foreign = opts.Conventions == jepsenConventions
 	}
 	h, err := r.Read(w.Empty)
+	if err == nil && guessed && len(h.Ops) > 0 {
+		err = &FileError{Err: errors.New("the history has only reads")}
+	}
 	if err != nil {
 		return nil, nil, explainReadError(err, file, guessed)
 	}
@@ -245,6 +250,10 @@ func (h CheckedHistory) Text(quirks bool) string {
 	report.WriteChecked(&b, h.Checked, quirks)
 	report.WriteRaft(&b, h.Raft)
 	report.WriteReasons(&b, h.Reasons, h.verdict(quirks), quirks)
-	plain.Fprintf(&b, "Verdict: %s\n", report.Verdicts(h.Official, h.Strict, h.Raft.OfficialLabel(), "as judged strictly"))
+	officially := h.Raft.OfficialLabel()
+	if h.tool != "" {
+		officially = "as " + h.tool + " judges"
+	}
+	plain.Fprintf(&b, "Verdict: %s\n", report.Verdicts(h.Official, h.Strict, officially, "as judged strictly"))
 	return b.String()
 }

@@ -62,13 +62,23 @@ func explainReadError(err error, file string, guessed bool) error {
 	return err
 }
 
-// foreignRules describes how a history of another tool is judged, and reports whether the official
-// verdict counts. For transactions that verdict is Elle's. For registers the strict one counts,
-// because the official one accepts a read of nil at any time.
-func foreignRules(h *history.History) (remark string, official bool) {
-	if h.Workload == linKV {
-		return "by Jepsen's conventions, a read of nil found the register empty, and no " +
-			"operation has to succeed", false
+// conventions describes how a history of another tool is judged.
+type conventions struct {
+	tool     string // whose verdict the official one is
+	official bool   // the official verdict counts
+	remark   string
+}
+
+// conventionsOf returns the zero value for a history of Maelstrom or the bench.
+func conventionsOf(h *history.History) conventions {
+	switch {
+	case !h.Foreign:
+		return conventions{}
+	case h.Workload == linKV:
+		// The strict verdict counts, because Knossos accepts a read of nil at any time.
+		return conventions{tool: "Knossos", remark: "by Jepsen's conventions, a read of nil " +
+			"found the register empty, and no operation has to succeed"}
 	}
-	return "the official verdict counts, which is Elle's, and no transaction has to succeed", true
+	return conventions{tool: "Elle", official: true, remark: "the official verdict counts, " +
+		"which is Elle's, and no transaction has to succeed"}
 }

@@ -87,7 +87,7 @@ func TestCheckAppliesConventionsOfOrigin(t *testing.T) {
 			opts: CheckOptions{Conventions: "jepsen"},
 		},
 		{
-			name: "Maelstrom's conventions given", text: timed(readNil), want: invalid,
+			name: "Maelstrom's conventions given", text: timed(readNil, write), want: invalid,
 			opts: CheckOptions{Conventions: "maelstrom"},
 		},
 		{
@@ -100,7 +100,7 @@ func TestCheckAppliesConventionsOfOrigin(t *testing.T) {
 		},
 		{name: "torn read", text: timed(appendBoth, readBoth+"[[:r :x [1]] [:r 0 []]]"), want: invalid},
 		{
-			name: "Elle allows an earlier value", want: valid, says: "which is Elle's",
+			name: "Elle allows an earlier value", want: valid, says: "valid as Elle judges",
 			text: timed("; [[:w 1 2]]; ok; [[:w 1 2]]", "; [[:r 1 nil]]; ok; [[:r 1 9]]"),
 		},
 		{
@@ -129,6 +129,19 @@ func TestCheckAppliesConventionsOfOrigin(t *testing.T) {
 		if err != nil || r.Verdict != c.want || !strings.Contains(out.String(), c.says) {
 			t.Errorf("%s: %s, %v; want %s and %q\n%s", c.name, r.Verdict, err, c.want, c.says, &out)
 		}
+	}
+}
+
+// Reads alone could belong to a register, a set or a counter.
+func TestCheckDoesNotGuessFromReads(t *testing.T) {
+	t.Parallel()
+	opts := CheckOptions{Files: []string{saveHistory(t, serialEDN(false, "read; nil; ok; 2"))}}
+	if _, err := Check(t.Context(), opts, io.Discard); !strings.Contains(fmt.Sprint(err), "--workload") {
+		t.Error(err)
+	}
+	opts.Workload = "register"
+	if r, err := Check(t.Context(), opts, io.Discard); err != nil || r.Verdict != checker.Invalid {
+		t.Error(r.Verdict, err)
 	}
 }
 

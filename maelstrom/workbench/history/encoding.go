@@ -32,8 +32,14 @@ type lineEnds struct {
 	afterCR bool // the previous byte was CR
 }
 
-func (l *lineEnds) Read(p []byte) (int, error) {
-	n, err := l.from.Read(p)
+// Read fills p. With the decoder's small pieces, bufio.Scanner would search a long line for its end
+// in quadratic time.
+func (l *lineEnds) Read(p []byte) (n int, err error) {
+	for n < len(p) && err == nil {
+		var more int
+		more, err = l.from.Read(p[n:])
+		n += more
+	}
 	if !l.afterCR && bytes.IndexByte(p[:n], '\r') < 0 {
 		return n, err
 	}

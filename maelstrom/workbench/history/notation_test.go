@@ -101,7 +101,7 @@ func TestSealSurvivesResaving(t *testing.T) {
 
 func TestLineEndsAcrossReads(t *testing.T) {
 	t.Parallel()
-	got, _ := io.ReadAll(&lineEnds{from: iotest.OneByteReader(strings.NewReader("a\r\nb\r\rc\n\n"))})
+	got, _ := io.ReadAll(iotest.OneByteReader(&lineEnds{from: strings.NewReader("a\r\nb\r\rc\n\n")}))
 	if string(got) != "a\nb\n\nc\n\n" {
 		t.Errorf("%q", got)
 	}
@@ -196,7 +196,7 @@ func FuzzTextLines(f *testing.F) {
 func FuzzLineEnds(f *testing.F) {
 	f.Add("a\r\nb\r\r\n\n\r")
 	f.Fuzz(func(t *testing.T, text string) {
-		got, _ := io.ReadAll(&lineEnds{from: iotest.HalfReader(strings.NewReader(text))})
+		got, _ := io.ReadAll(iotest.HalfReader(&lineEnds{from: strings.NewReader(text)}))
 		if want := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text); string(got) != want {
 			t.Fatalf("got %q, want %q", got, want)
 		}
