@@ -127,7 +127,8 @@ func (s Stage) loadChecks(r report.Result) []Check {
 func protocolChecks(r report.Result, mild bool) []Check {
 	for _, v := range r.Violations {
 		if v.Mild == mild {
-			return []Check{{Name: "protocol", Found: v.Error(), hint: violationHint(v)}}
+			basic := !mild && r.Raft.Messages == 0
+			return []Check{{Name: "protocol", Found: v.Error(), hint: violationHint(v), basic: basic}}
 		}
 	}
 	return nil
