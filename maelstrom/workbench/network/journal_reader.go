@@ -102,17 +102,17 @@ func parseRecord(line string) (r JournalRecord, ok bool) {
 	r.Fate, r.End = FateLost, math.MinInt64
 	rest, ok := strings.CutPrefix(line, `{"`)
 	for ok {
-		var name string
-		if name, rest, ok = strings.Cut(rest, `":`); name == "body" {
-			r.Body, ok = strings.CutSuffix(rest, "}")
+		name, value, _ := strings.Cut(rest, `":`) // without a value, the line is refused below
+		if name == "body" {
+			r.Body, ok = strings.CutSuffix(value, "}")
 			r.End = max(r.End, r.Sent) // the first release wrote no time for a lost message
 			return r, ok && r.Src != ""
 		}
-		n := valueLength(rest)
-		if !r.set(name, rest[:n]) {
+		n := valueLength(value)
+		if !r.set(name, value[:n]) {
 			break
 		}
-		rest, ok = strings.CutPrefix(rest[n:], `,"`)
+		rest, ok = strings.CutPrefix(value[n:], `,"`)
 	}
 	return r, false
 }
