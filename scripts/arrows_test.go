@@ -69,8 +69,8 @@ maelstrom: internal/backend internal/builtin internal/datadir internal/drops int
 	maelstrom/transport kv raft raft/driver raft/session raft/wal
 
 bench/clock:
-bench/protocol:
-bench/history:
+bench/protocol: internal/jsonl
+bench/history: internal/jsonl
 bench/internal/raftmsg:
 bench/checker: bench/history
 bench/checker/registers: bench/history bench/checker
@@ -78,12 +78,12 @@ bench/checker/sets: bench/history bench/checker
 bench/checker/counters: bench/history bench/checker
 bench/checker/logs: bench/history bench/checker
 bench/checker/isolation: bench/history bench/checker
-bench/network: bench/clock bench/protocol
+bench/network: bench/clock bench/protocol internal/jsonl
 bench/network/services: bench/clock
 bench/process: bench/clock bench/protocol bench/network bench/network/services internal/proc
 bench/members: bench/clock bench/protocol bench/history bench/network bench/process
 bench/faults: bench/clock bench/protocol bench/history bench/network bench/members
-bench/workload: bench/history bench/checker
+bench/workload: bench/history bench/checker internal/jsonl
 bench/workload/echo: bench/history bench/checker bench/workload
 bench/workload/uniqueids: bench/history bench/checker bench/workload
 bench/workload/linkv: bench/history bench/checker bench/checker/registers bench/workload

@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
 	"unicode/utf8"
@@ -76,15 +77,28 @@ func Split(valid []byte) (Object, error) {
 		return Object{}, ErrNotObject
 	}
 	o := Object{text: valid, fields: make([]field, 0, 6)}
-	gjson.Parse(view(valid)).ForEach(func(name, value gjson.Result) bool {
-		end := value.Index + len(value.Raw)
-		o.fields = append(o.fields, field{name.Str, valid[value.Index:end:end]})
-		return len(o.fields) <= MaxFields
-	})
-	if len(o.fields) > MaxFields {
-		return Object{}, ErrTooManyFields
+	for name, value := range Members(valid) {
+		if len(o.fields) == MaxFields {
+			return Object{}, ErrTooManyFields
+		}
+		o.fields = append(o.fields, field{name, value})
 	}
 	return o, nil
+}
+
+// Members iterates over the names and raw values of a validated text, in order and with duplicates.
+// Both refer to the text. A value that is not an object has no members.
+func Members(valid []byte) iter.Seq2[string, []byte] {
+	return func(yield func(string, []byte) bool) {
+		valid := bytes.TrimSpace(valid)
+		if len(valid) == 0 || valid[0] != '{' {
+			return
+		}
+		gjson.Parse(view(valid)).ForEach(func(name, value gjson.Result) bool {
+			end := value.Index + len(value.Raw)
+			return yield(name.Str, valid[value.Index:end:end])
+		})
+	}
 }
 
 // Peek returns the raw value of the first member with a plain name, or nil, without validating or

@@ -95,13 +95,20 @@ func (w *Watch) Standstills() []Span {
 func (w *Watch) WithTimeout(ctx context.Context, d time.Duration) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	begun, pauses := time.Now(), w.Stood()
-	go func() {
-		for left := d; left > 0; left = d + w.Stood() - pauses - time.Since(begun) {
-			if !Sleep(ctx, left) {
-				return
-			}
+	var expire func()
+	expire = func() {
+		if ctx.Err() != nil {
+			return
 		}
-		cancel(context.DeadlineExceeded)
-	}()
-	return ctx, func() { cancel(context.Canceled) }
+		if left := d + w.Stood() - pauses - time.Since(begun); left > 0 {
+			time.AfterFunc(left, expire)
+		} else {
+			cancel(context.DeadlineExceeded)
+		}
+	}
+	timer := time.AfterFunc(d, expire)
+	return ctx, func() {
+		timer.Stop()
+		cancel(context.Canceled)
+	}
 }

@@ -49,7 +49,7 @@ func newGenerator(r *Run) *generator {
 	for id := range r.Threads {
 		c := r.open(nodes[id%len(nodes)])
 		g.threads = append(g.threads, &thread{
-			id: id, process: c.process, free: true, client: c, work: make(chan *history.Op),
+			id: id, process: c.process, free: true, client: c, work: make(chan *history.Op, 1),
 		})
 	}
 	return g
@@ -102,7 +102,7 @@ func (g *generator) issue(ctx context.Context) {
 		t, o := g.planner.next(g.threads, g.free)
 		t.free = false
 		g.free--
-		t.work <- g.invoke(t.client, o, history.Load) // the thread is free, so it is waiting
+		t.work <- g.invoke(t.client, o, history.Load) // the thread is free, so there is room
 		due = due.Add(clock.Gap(g.gaps, g.Gap))
 	}
 	if g.TimeLimit > 0 {
@@ -115,12 +115,18 @@ func (g *generator) issue(ctx context.Context) {
 func (g *generator) wait(
 	ctx context.Context, timer *time.Timer, until time.Time, oneIsEnough bool,
 ) bool {
-	timer.Reset(time.Until(until))
+	left := time.Until(until)
+	if left <= 0 { // at a high rate this is the rule, and a timer would cost more than the operation
+		for len(g.done) > 0 {
+			g.collect(<-g.done)
+		}
+		return ctx.Err() == nil
+	}
+	timer.Reset(left)
 	for {
 		select {
 		case t := <-g.done:
-			t.free, t.process = true, t.client.process
-			g.free++
+			g.collect(t)
 			if oneIsEnough {
 				return true
 			}
@@ -130,6 +136,12 @@ func (g *generator) wait(
 			return false
 		}
 	}
+}
+
+// collect frees a thread that has finished its operation.
+func (g *generator) collect(t *thread) {
+	t.free, t.process = true, t.client.process
+	g.free++
 }
 
 // uniformPlanner draws the operation first, and then a free thread uniformly at random.

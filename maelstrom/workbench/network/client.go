@@ -75,16 +75,14 @@ func (c *Client) RoundTrip(ctx context.Context, dest string, body []byte) ([]byt
 }
 
 func (c *Client) send(dest string, body []byte) error {
-	var head struct {
-		MsgID int64 `json:"msg_id"`
-	}
-	if err := json.Unmarshal(body, &head); err != nil {
-		return err
+	id, ok := protocol.AsInt(protocol.Field(body, "msg_id"))
+	if !ok {
+		return fmt.Errorf("the request %.100s has no integer msg_id", body)
 	}
 	c.mu.Lock()
-	c.lastID = max(c.lastID, head.MsgID)
-	c.waiting, c.asked = head.MsgID, dest
-	c.open[head.MsgID] = true
+	c.lastID = max(c.lastID, id)
+	c.waiting, c.asked = id, dest
+	c.open[id] = true
 	c.mu.Unlock()
 
 	c.rt.sendFromClient(protocol.Message{Src: c.ID, Dest: dest, Body: body})
@@ -127,13 +125,7 @@ func (c *Client) deliver(node string, m protocol.Message) *protocol.Fault {
 	if len(m.Body) > maxReply {
 		return &protocol.Fault{Why: fmt.Sprintf("it answers a client with %d bytes", len(m.Body)), Asks: "a reply has at most 8 MiB"}
 	}
-	var fields struct {
-		InReplyTo json.RawMessage `json:"in_reply_to"`
-	}
-	if err := json.Unmarshal(m.Body, &fields); err != nil {
-		return &protocol.Fault{Why: "its body is not an object", Asks: protocol.AskBody}
-	}
-	id, ok := protocol.AsInt(fields.InReplyTo)
+	id, ok := protocol.AsInt(protocol.Field(m.Body, "in_reply_to"))
 	c.mu.Lock()
 	issued, open, waiting, asked := ok && id >= 1 && id <= c.lastID, c.open[id], c.waiting == id, c.asked
 	delete(c.open, id)

@@ -35,7 +35,7 @@ func (rt *Network) Feed(ctx context.Context, id string, ib *inbox, stdin io.Writ
 		batch.Reset()
 		batched = batched[:0]
 		for p != nil {
-			batch.Write(encode(p.id, p.message))
+			batch.Write(encode(batch.AvailableBuffer(), p.id, p.message))
 			batched = append(batched, p)
 			if batch.Len() >= feedBatch {
 				break
@@ -125,9 +125,8 @@ func (rt *Network) sleepUntil(ctx context.Context, deadline time.Duration) bool 
 	return ok
 }
 
-// encode returns the line that a node receives, including Maelstrom's message id.
-func encode(id int, m protocol.Message) []byte {
-	line := make([]byte, 0, len(m.Body)+len(m.Src)+len(m.Dest)+48)
+// encode appends the line that a node receives, including Maelstrom's message id.
+func encode(line []byte, id int, m protocol.Message) []byte {
 	line = append(line, `{"id":`...)
 	line = strconv.AppendInt(line, int64(id), 10)
 	line = append(line, `,"src":"`...) // IDs are generated or validated, so they need no escaping

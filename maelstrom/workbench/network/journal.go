@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/maelstrom/internal/jsonl"
 	"maelraft/maelstrom/workbench/protocol"
 )
 
@@ -210,8 +211,7 @@ func (e journalEntry) appendLine(line []byte, start time.Duration) []byte {
 	if kind == "" {
 		kind = protocol.BodyType(e.message.Body)
 	}
-	text, _ := json.Marshal(kind) // a string always marshals
-	line = append(line, text...)
+	line = jsonl.AppendString(line, kind)
 	line = append(line, `,"sent_ns":`...)
 	line = strconv.AppendInt(line, int64(e.sent-start), 10)
 	switch e.fate {

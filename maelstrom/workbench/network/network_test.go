@@ -316,7 +316,7 @@ func checkStrayReplies(t *testing.T, rt *Network, c *Client, answer func(string,
 
 func TestEncode(t *testing.T) {
 	t.Parallel()
-	line := encode(7, protocol.Message{Src: "c1", Dest: "n0", Body: []byte(`{"a":1}`)})
+	line := encode(nil, 7, protocol.Message{Src: "c1", Dest: "n0", Body: []byte(`{"a":1}`)})
 	if string(line) != `{"id":7,"src":"c1","dest":"n0","body":{"a":1}}`+"\n" || !json.Valid(bytes.TrimSpace(line)) {
 		t.Errorf("%s", line)
 	}

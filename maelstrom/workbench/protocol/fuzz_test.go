@@ -3,6 +3,7 @@ package protocol
 import (
 	"bytes"
 	"encoding/json"
+	"reflect"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -23,6 +24,12 @@ func FuzzParseLine(f *testing.F) {
 		m, Fault := ParseLine(line, false)
 		if !bytes.Equal(before, line) {
 			t.Fatalf("%q was changed to %q", before, line)
+		}
+		if Fault == nil { // the quick parser must agree with the one that finds faults
+			fields, _ := parseObject(line, false)
+			if slow, f := readEnvelope(fields, false); f != nil || !reflect.DeepEqual(slow, m) {
+				t.Fatalf("%q is %+v, but for encoding/json %+v, %+v", line, m, slow, f)
+			}
 		}
 		quirky, mild := ParseLine(line, true)
 		if Fault != nil {

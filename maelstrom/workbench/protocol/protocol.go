@@ -8,10 +8,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"maelraft/maelstrom/internal/jsonl"
 )
 
 // Limits of Maelstrom's JSON parser (Jackson 2.17).
@@ -100,14 +103,18 @@ func BodyType(body []byte) string {
 }
 
 func readBody(body []byte) (kind string, isReply bool) {
-	var b struct {
-		Type      json.RawMessage `json:"type"`
-		InReplyTo json.RawMessage `json:"in_reply_to"`
+	var rawKind []byte
+	for name, value := range jsonl.Members(body) {
+		if name == "type" {
+			rawKind = value
+		}
+		isReply = isReply || name == "in_reply_to"
 	}
-	if json.Unmarshal(body, &b) != nil || json.Unmarshal(b.Type, &kind) != nil {
+	kind, ok := jsonl.Unquote(rawKind)
+	if !ok {
 		kind = "?"
 	}
-	return kind, b.InReplyTo != nil
+	return kind, isReply
 }
 
 // ParseLine parses one line of a node's stdout, without its line ending. With quirks, it tolerates
@@ -122,6 +129,9 @@ func ParseLine(line []byte, quirks bool) (Message, *Fault) {
 	}
 	if f := checkLimits(line); f != nil {
 		return Message{}, f
+	}
+	if m, ok := parseWellFormed(line); ok {
+		return m, nil
 	}
 	fields, f := parseObject(line, quirks)
 	if f != nil {
@@ -247,8 +257,7 @@ func AsInt(raw json.RawMessage) (int64, bool) {
 	if !isInteger(raw) {
 		return 0, false
 	}
-	var n int64
-	err := json.Unmarshal(raw, &n)
+	n, err := strconv.ParseInt(string(raw), 10, 64)
 	return n, err == nil
 }
 

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,7 +9,9 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strconv"
 
+	"maelraft/maelstrom/internal/jsonl"
 	"maelraft/maelstrom/workbench/history"
 )
 
@@ -48,9 +51,7 @@ type Fields map[string]any
 // fields.
 func (c *Client) Call(ctx context.Context, kind string, request, wanted Fields) error {
 	c.lastID++
-	body := Fields{"type": kind, "msg_id": c.lastID}
-	maps.Copy(body, request)
-	text, err := json.Marshal(body)
+	text, err := encodeRequest(kind, c.lastID, request)
 	if err != nil {
 		return err
 	}
@@ -61,16 +62,61 @@ func (c *Client) Call(ctx context.Context, kind string, request, wanted Fields) 
 	return c.read(reply, kind, wanted)
 }
 
+// encodeRequest returns a body whose fields are sorted by name. It avoids encoding/json for the
+// usual values, because every operation passes through it.
+func encodeRequest(kind string, id int, request Fields) ([]byte, error) {
+	names := append(make([]string, 0, 8), "msg_id", "type")
+	for name := range request {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	text := append(make([]byte, 0, 80), '{')
+	for _, name := range slices.Compact(names) {
+		text = append(jsonl.AppendString(text, name), ':')
+		value, given := request[name]
+		switch number, isNumber := value.(int); {
+		case isNumber:
+			text = strconv.AppendInt(text, int64(number), 10)
+		case given:
+			encoded, err := json.Marshal(value)
+			if err != nil {
+				return nil, err
+			}
+			text = append(text, encoded...)
+		case name == "type":
+			text = jsonl.AppendString(text, kind)
+		default:
+			text = strconv.AppendInt(text, int64(id), 10)
+		}
+		text = append(text, ',')
+	}
+	text[len(text)-1] = '}'
+	return text, nil
+}
+
+// maxDepth is the limit of encoding/json on nested values.
+const maxDepth = 10_000
+
+// decode is json.Unmarshal for a text that has been validated.
+func decode(valid []byte, place any) error {
+	if raw, ok := place.(*json.RawMessage); ok {
+		*raw = slices.Clone(valid)
+		return nil
+	}
+	return json.Unmarshal(valid, place)
+}
+
 // read validates a reply and decodes the wanted fields.
 func (c *Client) read(reply []byte, kind string, wanted Fields) error {
-	var got map[string]json.RawMessage
-	if err := json.Unmarshal(reply, &got); err != nil {
+	if jsonl.Validate(reply, maxDepth) != nil || bytes.TrimSpace(reply)[0] != '{' {
 		return malformed(reply, kind, wanted, "its body is not an object")
 	}
+	got := map[string][]byte{}
+	maps.Insert(got, jsonl.Members(reply))
 	switch string(got["type"]) {
 	case `"error"`:
 		return readError(reply, got["code"])
-	case fmt.Sprintf(`"%s_ok"`, kind):
+	case `"` + kind + `_ok"`:
 	default:
 		return malformed(reply, kind, wanted, "it answers a %s with type %.50s", kind, got["type"])
 	}
@@ -90,7 +136,7 @@ func (c *Client) read(reply []byte, kind string, wanted Fields) error {
 			return malformed(reply, kind, wanted, "its %s_ok has no %s", kind, name)
 		case string(text) == "null" && !c.Lenient:
 			return malformed(reply, kind, wanted, "its %s_ok has null as its %s", kind, name)
-		case json.Unmarshal(text, place) != nil:
+		case decode(text, place) != nil:
 			return malformed(reply, kind, wanted, "its %s_ok has %.50s as its %s", kind, text, name)
 		}
 	}
@@ -98,8 +144,8 @@ func (c *Client) read(reply []byte, kind string, wanted Fields) error {
 }
 
 func isInteger(text json.RawMessage) bool {
-	var n int64
-	return json.Unmarshal(text, &n) == nil && string(text) != "null"
+	_, err := strconv.ParseInt(string(text), 10, 64)
+	return err == nil
 }
 
 // Malformed is the error for a reply that violates the protocol. One such reply makes a test
@@ -153,15 +199,14 @@ var definite = []history.Code{1, 10, 11, 12, 14, 20, 21, 22, 30}
 
 // Outcome classifies the error that an operation's Invoke returned.
 func Outcome(op Operation, err error) (history.Outcome, history.Code) {
-	code := codeOf(err)
-	switch {
-	case err == nil:
+	if err == nil {
 		return history.OK, 0
-	case op.Entry().ReadOnly, slices.Contains(definite, code):
-		return history.Fail, code
-	default:
-		return history.Info, code
 	}
+	code := codeOf(err)
+	if op.Entry().ReadOnly || slices.Contains(definite, code) {
+		return history.Fail, code
+	}
+	return history.Info, code
 }
 
 func codeOf(err error) history.Code {

@@ -101,7 +101,7 @@ func (w *Workload) Check(h *history.History) checker.Result {
 		case op.Outcome == history.Fail:
 			r.Official.Report(Refused, ops, "%s answered %s with error %v",
 				op.Node, texts.Sent, op.Code)
-		case op.Outcome == history.OK &&
+		case op.Outcome == history.OK && !slices.Equal(texts.Sent, texts.Back) &&
 			history.Canonical(texts.Sent) != history.Canonical(texts.Back):
 			for _, reading := range []*checker.Reading{&r.Official, &r.Strict} {
 				reading.Report(Different, ops, "%s answered %s with %.200s",
