@@ -74,6 +74,7 @@ func TestNotationsAndEncodingsAgree(t *testing.T) {
 		"floats":      strings.NewReplacer(":0,", ":0.0,", "[4,", "[4.0,").Replace(sampleJSON),
 		"history.txt": sampleText, "old log": sampleLog("INFO  jepsen.util - "),
 		"jepsen.log": sampleLog("2020-01-02 03:04:05,678{GMT}\tINFO\t[jepsen worker 1] jepsen.util: "),
+		"colors":     sampleLog("\x1b[34mINFO\x1b[0m \x1b[1mjepsen.util\x1b[0m - "),
 		"console":    sampleLog("INFO [2020-01-02 03:04:05,678] jepsen worker 1 - jepsen.util "),
 	} {
 		crlf := strings.ReplaceAll(text, "\n", "\r\n")
@@ -120,6 +121,7 @@ func TestErrorsNameLineAndCause(t *testing.T) {
 		{write + "0 :ok :write\n", "the value is missing", 2},
 		{"INFO jepsen.core - no operations\n", "not an event", 1},
 		{sampleLog("jepsen.util: ") + sampleLog("jepsen.util: "), "a second test", 13},
+		{"jepsen.util - " + write + "jepsen.util - :c1 :invoke :read nil", "must be a number", 2},
 		{"0\x00 \x00:\x00", "UTF-16", 1},
 		{"[{\"process\":\"nemesis\"},\n\n7]", "expected a JSON object", 3},
 		{"[{\"process\":\"nemesis\"},\n{\"process\" 1}]", "not an event", 2},

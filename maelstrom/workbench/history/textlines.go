@@ -17,10 +17,12 @@ var (
 	// is the value and an optional error. In a log, the line starts with a prefix that names one
 	// of Jepsen's loggers.
 	eventLine = regexp.MustCompile(`^(.*?\bjepsen\.[\w.-]+:?(?:\s+-)?\s)?\s*` +
-		`(0|[1-9]\d*|:?nemesis)\s+:(invoke|ok|fail|info)\s+:?(\S+)\s*(.*)$`)
+		`:?([\w.-]+)\s+:(invoke|ok|fail|info)\s+:?(\S+)\s*(.*)$`)
 	// namedError matches an error such as :timeout or [:abort some text]. Jepsen prints it without
 	// quotes, so it is not EDN.
 	namedError = regexp.MustCompile(`^(\[)?:([\w-]+)\s*(.*?)\]?$`)
+	// color matches an escape sequence that colors a log in a terminal.
+	color = regexp.MustCompile(`\x1b\[[\d;]*m`)
 	// testStart matches the line with which a test starts in a log.
 	testStart = regexp.MustCompile(`jepsen\.core\W+Running test`)
 
@@ -50,7 +52,7 @@ func newTextLines(r io.Reader) *textLines {
 func (t *textLines) next() ([]byte, int, error) {
 	for t.lines.Scan() {
 		t.line++
-		text := bytes.TrimSpace(t.lines.Bytes())
+		text := bytes.TrimSpace(color.ReplaceAll(t.lines.Bytes(), nil))
 		fields := eventLine.FindSubmatch(text)
 		if fields == nil {
 			if err := t.skip(text); err != nil {
@@ -97,8 +99,10 @@ func (t *textLines) skip(text []byte) error {
 // event translates the fields of a line into a JSON object.
 func (t *textLines) event(process, kind, f, rest []byte) ([]byte, error) {
 	value, cause, err := t.cutValue(rest)
-	if !isDigit(process[0]) {
-		process = []byte(`"nemesis"`)
+	if n, isClient := wholeNumber(process); isClient {
+		process = marshal(n)
+	} else {
+		process = marshal(string(process))
 		if err != nil { // a nemesis may print any Java object
 			value, cause, err = []byte("null"), rest, nil
 		}
