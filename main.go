@@ -18,7 +18,7 @@ type commands struct {
 
 	Node    maelstrom.Options       `cmd:"" default:"withargs" help:"Run a Maelstrom node on stdin and stdout, for lin-kv or another workload. The default."`
 	Test    workbench.TestCommand   `cmd:"" help:"Test nodes as 'maelstrom test' does. Exit codes: 0 valid, 1 invalid, 2 unknown, 254 bad arguments, 255 no verdict."`
-	Check   workbench.CheckCommand  `cmd:"" help:"Check histories of 'maelstrom test' or 'maelraft test'. Exit codes: 0 valid, 1 invalid, 2 unknown, 254 bad arguments or a file that is not a history."`
+	Check   workbench.CheckCommand  `cmd:"" help:"Check histories of Maelstrom, 'maelraft test', Knossos or Elle. Exit codes: 0 valid, 1 invalid, 2 unknown, 254 bad arguments or a file that is not a history."`
 	Browse  workbench.BrowseCommand `cmd:"" help:"List the stored runs in a browser, with their verdicts and reports. Exit codes: 0 stopped by a signal, 254 bad arguments, 255 cannot listen."`
 	Help    workbench.HelpCommand   `cmd:"" help:"Describe the messages of a workload, as in 'maelraft help broadcast'. Without a topic, list the topics."`
 	Learn   workbench.LearnCommand  `cmd:"" help:"Run a lesson on Raft, and write a page that replays it with captions. Without a name, list the lessons."`
