@@ -154,6 +154,10 @@ maelstrom: ## the test series L0 to L6 under the official Maelstrom; figures in 
 dropin: build ## time, memory and highest rate beside the official Maelstrom (MAELSTROM=path), in three minutes; figures in results/maelstrom.md
 	$(GO) run ./scripts/dropin -bench $(BIN) -o results/maelstrom.md
 
+.PHONY: tutorial
+tutorial: build ## SOURCE=checkout of Maelstrom: exit codes of its tutorial's commands; OFFICIAL=program: beside the official tool; figures in results/drop-in.md
+	$(GO) run ./scripts/tutorial -bench $(BIN) -source "$(SOURCE)" -official "$(OFFICIAL)"
+
 cluster: build ## three nodes in network namespaces, partitioned and killed under load (Linux, root; skipped elsewhere)
 	scripts/cluster.sh $(BIN)
 

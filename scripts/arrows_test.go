@@ -121,6 +121,7 @@ scripts/grading:
 scripts/histories: bench bench/checker
 scripts/messages: kv raft raft/core raft/driver raft/session raft/sim
 scripts/short:
+scripts/tutorial:
 `
 
 var shortNames = strings.NewReplacer(

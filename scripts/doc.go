@@ -5,6 +5,7 @@
 //   - cluster.sh runs a cluster as if on three machines.
 //   - report_browser.sh opens reports in a browser.
 //   - gallery checks that the tests catch a list of mutants.
+//   - tutorial compares exit codes with the official Maelstrom on its tutorial.
 //   - compat checks compatibility with earlier releases.
 //   - tools pins the versions of the linters.
 //   - etcd, figures, messages and peers take measurements for results/.
