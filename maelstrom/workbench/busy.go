@@ -65,12 +65,16 @@ func (b *bench) busyReason() string {
 		"nodes' fault: %s", b.gauge.starved, campaign.BusyAdvice(b.opts.parallel))
 }
 
+// excusesTiming reports whether starvation excuses the rules that rest on timing. It never does in
+// maelstrom test, whose verdict and exit code are those of the official tool.
+func (b *bench) excusesTiming() bool { return b.gauge.starved != "" && !b.opts.dropIn }
+
 // excusesError reports whether starvation may have caused the error that ended the test. A node
 // that is slow to answer init can also look like one that does not flush its output.
 func (b *bench) excusesError(err error) bool {
 	buffered := (*process.BufferError)(nil)
 	unflushed := errors.As(err, &buffered) && buffered.Unterminated == ""
-	return (unflushed || errors.Is(err, context.DeadlineExceeded)) && b.gauge.starved != ""
+	return (unflushed || errors.Is(err, context.DeadlineExceeded)) && b.excusesTiming()
 }
 
 // concludeBusy ends a test after an error that excusesError accepts. The verdict is unknown, unless

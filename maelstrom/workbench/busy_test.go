@@ -2,6 +2,7 @@ package workbench
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -68,6 +69,21 @@ func TestStarvationExcusesOnlyTiming(t *testing.T) {
 		if got := failedVerdict([]Result{r}); (got == checker.Invalid) != (c.want == checker.Invalid) {
 			t.Errorf("%+v: a challenge with this test is %s", c, got)
 		}
+	}
+}
+
+// Under the name maelstrom, a busy machine gets a note and leaves the exit code as the official one.
+func TestStarvationKeepsMaelstromsVerdict(t *testing.T) {
+	t.Parallel()
+	const flags = "-n n0 -n n1 --concurrency 2n --rate 100 --time-limit 1 --seed 7"
+	r, text, err := runIn(t, "mute", maelstromOptions(t, flags), starveIn(loadPhase))
+	if err != nil || r.Verdict != checker.Invalid ||
+		!strings.Contains(text, "Note: the machine was too busy") {
+		t.Errorf("a mute node is %s, %v\n%s", r.Verdict, err, text)
+	}
+	_, _, err = runIn(t, "late-init", maelstromOptions(t, flags), starveIn(startPhase))
+	if !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("a late init_ok must leave no verdict, but the error is %v", err)
 	}
 }
 

@@ -142,7 +142,7 @@ func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History,
 	if err != nil {
 		return err
 	}
-	if r.Busy != "" || b.stopped {
+	if b.excusesTiming() || b.stopped {
 		j.distrustTiming()
 	}
 	if b.departsFromMaelstrom(r.Violations) {
