@@ -25,12 +25,7 @@ func FuzzParseLine(f *testing.F) {
 		if !bytes.Equal(before, line) {
 			t.Fatalf("%q was changed to %q", before, line)
 		}
-		if Fault == nil { // the quick parser must agree with the one that finds faults
-			fields, _ := parseObject(line, false)
-			if slow, f := readEnvelope(fields, false); f != nil || !reflect.DeepEqual(slow, m) {
-				t.Fatalf("%q is %+v, but for encoding/json %+v, %+v", line, m, slow, f)
-			}
-		}
+		compareParsers(t, line)
 		quirky, mild := ParseLine(line, true)
 		if Fault != nil {
 			if Fault.Why == "" || Fault.Asks == "" {
@@ -53,4 +48,17 @@ func FuzzParseLine(f *testing.F) {
 			t.Fatalf("%q has type %q, not %q", line, kind, m.Kind)
 		}
 	})
+}
+
+// compareParsers requires that encoding/json reads the same message from a line that ParseLine
+// accepts.
+func compareParsers(t *testing.T, line []byte) {
+	m, f := ParseLine(line, false)
+	if f != nil {
+		return
+	}
+	fields, _ := parseObject(line, false)
+	if slow, f := readEnvelope(fields, false); f != nil || !reflect.DeepEqual(slow, m) {
+		t.Fatalf("%q is %+v, but for encoding/json %+v, %+v", line, m, slow, f)
+	}
 }

@@ -97,6 +97,10 @@ func encodeRequest(kind string, id int, request Fields) ([]byte, error) {
 // maxDepth is the limit of encoding/json on nested values.
 const maxDepth = 10_000
 
+func isObject(text []byte) bool {
+	return jsonl.Validate(text, maxDepth) == nil && bytes.TrimSpace(text)[0] == '{'
+}
+
 // decode is json.Unmarshal for a text that has been validated.
 func decode(valid []byte, place any) error {
 	if raw, ok := place.(*json.RawMessage); ok {
@@ -108,7 +112,7 @@ func decode(valid []byte, place any) error {
 
 // read validates a reply and decodes the wanted fields.
 func (c *Client) read(reply []byte, kind string, wanted Fields) error {
-	if jsonl.Validate(reply, maxDepth) != nil || bytes.TrimSpace(reply)[0] != '{' {
+	if !isObject(reply) {
 		return malformed(reply, kind, wanted, "its body is not an object")
 	}
 	got := map[string][]byte{}
