@@ -25,17 +25,17 @@ var (
 		"the official Maelstrom; the default is $MAELSTROM, or maelstrom on PATH")
 	bench   = flag.String("bench", "bin/maelraft", "the maelraft program")
 	seconds = flag.Int("time-limit", 10, "the time limit of each test, in seconds")
-	output  = flag.String("o", "", "write the page to this file as well")
+	clients = flag.String("clients", "30",
+		"numbers of clients, separated by commas; each gives one test of the highest rate")
+	output = flag.String("o", "", "write the page to this file as well")
 )
 
 // The options of the tests. The ordinary test runs maelraft's own node, and the others run the echo
 // node of this program, so that the tool limits the rate.
-const ordinary = "-w lin-kv --node-count 3 --concurrency 2n --rate 100"
-
-var saturating = []string{
-	"-w echo --node-count 1 --concurrency 10 --rate 1000000",
-	"-w echo --node-count 1 --concurrency 100 --rate 1000000",
-}
+const (
+	ordinary   = "-w lin-kv --node-count 3 --concurrency 2n --rate 100"
+	saturating = "-w echo --node-count 1 --rate 1000000 --concurrency "
+)
 
 // storeFiles must exist after each test, so that neither tool gains time by omitting one. Maelstrom
 // does not always draw rate.png.
@@ -68,8 +68,12 @@ func run() error {
 	if isMaelraft(theirs) {
 		return fmt.Errorf("%s is maelraft; name the official Maelstrom with -maelstrom", theirs)
 	}
+	tests := []string{ordinary}
+	for n := range strings.SplitSeq(*clients, ",") {
+		tests = append(tests, saturating+n)
+	}
 	var all []comparison
-	for _, options := range append([]string{ordinary}, saturating...) {
+	for _, options := range tests {
 		node := []string{self, echoArg}
 		if options == ordinary {
 			node = []string{ours}

@@ -25,8 +25,7 @@ limit of %d s, on %d cores. Both tools write their stores, with plots and diagra
 const explanation = `
 Time and memory are those of the first test below, on three nodes of maelraft. The time outside the
 limit covers start-up, checking and writing the store. Memory is the peak resident size of the
-largest process. The highest rate is each tool's best in the other tests, whose echo node does
-almost no work.
+largest process. The highest rate is each tool's best on an echo node that does almost no work.
 
 | Test | Tool | Outside the limit (s) | Memory (MiB) | Operations/s |
 |---|---|--:|--:|--:|
