@@ -2,6 +2,7 @@ package workbench
 
 import (
 	"context"
+	"io"
 	"errors"
 	"slices"
 	"strings"
@@ -118,15 +119,25 @@ func TestStarvationExcusesLateAnomalies(t *testing.T) {
 		for _, name := range strings.Fields(names) {
 			j.checked.Strict.Add(checker.Anomaly{Name: name})
 		}
-		stored := j
 		j.distrustTiming()
 		if j.strict != want || j.official != checker.Valid {
 			t.Errorf("%s: %+v", names, j)
 		}
-		run := &storedRun{Official: j.official, Strict: j.strict, Excused: j.excused}
-		if stored.addStoredRun(run, &history.History{}, false); stored.strict != want {
-			t.Errorf("%s: check says %s", names, stored.strict)
-		}
+	}
+}
+
+// maelraft check excuses the anomalies that the test has excused.
+func TestCheckKeepsExcuse(t *testing.T) {
+	t.Parallel()
+	o := toyOptions(t, 0.2)
+	o.Workload, o.Rate, o.NodeCount = "g-counter", 20, 1
+	r, _, err := runIn(t, "mute", o, starveIn(finalPhase))
+	if err != nil || r.Verdict != checker.Unknown || r.Checked.Strict.Verdict != checker.Invalid {
+		t.Fatalf("%s, %+v, %v", r.Verdict, r.Checked.Strict, err)
+	}
+	checked, err := Check(t.Context(), CheckOptions{Files: []string{r.Store}}, io.Discard)
+	if err != nil || checked.ExitCode() != ExitUnknown {
+		t.Errorf("%+v, %v", checked, err)
 	}
 }
 

@@ -15,8 +15,8 @@ import (
 	"maelraft/maelstrom/cli"
 )
 
-// toyCampaign runs a campaign in virtual time, with a toy's defect for each seed from 1 on. The user
-// interrupts it after limit.
+// toyCampaign runs a campaign in virtual time, with a toy's defect for each seed from 1 on. The
+// user interrupts it after limit.
 func toyCampaign(t *testing.T, defects string, limit time.Duration) (doc grades, text string) {
 	t.Helper()
 	list := strings.Fields(defects)

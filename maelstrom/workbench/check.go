@@ -171,6 +171,9 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 	if err != nil {
 		return CheckedHistory{}, err
 	}
+	if from.run != nil && from.run.Excused {
+		j.distrustTiming()
+	}
 	raft, err := checkStoredRaft(&j, from, h.Nodes, opts)
 	if err != nil {
 		return CheckedHistory{}, err

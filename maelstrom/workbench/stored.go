@@ -113,9 +113,6 @@ func (r *storedRun) reasonsBesideChecker() []string {
 // alone does not count.
 func (j *judgement) addStoredRun(run *storedRun, h *history.History, otherModels bool) {
 	reasons := run.reasonsBesideChecker()
-	if run.Excused {
-		j.distrustTiming()
-	}
 	switch {
 	case run.aborted() && len(reasons) > 0:
 		// The test did not judge this history. It lacks the final phase that checkers expect.
