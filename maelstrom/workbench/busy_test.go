@@ -2,8 +2,8 @@ package workbench
 
 import (
 	"context"
-	"io"
 	"errors"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -73,7 +73,7 @@ func TestStarvationExcusesOnlyTiming(t *testing.T) {
 	}
 }
 
-// Under the name maelstrom, a busy machine gets a note and leaves the exit code as the official one.
+// Under the name maelstrom, a busy machine gets a note and does not change the exit code.
 func TestStarvationKeepsMaelstromsVerdict(t *testing.T) {
 	t.Parallel()
 	const flags = "-n n0 -n n1 --concurrency 2n --rate 100 --time-limit 1 --seed 7"

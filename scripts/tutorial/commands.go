@@ -64,7 +64,8 @@ func tutorialCommands(source fs.FS) ([]string, error) {
 
 func pageCommands(text string) ([]string, error) {
 	var commands []string
-	for _, match := range commandLine.FindAllStringSubmatch(strings.ReplaceAll(text, "\\\n", " "), -1) {
+	joined := strings.ReplaceAll(text, "\\\n", " ")
+	for _, match := range commandLine.FindAllStringSubmatch(joined, -1) {
 		args := strings.Fields(match[1])
 		bin := slices.Index(args, "--bin") + 1
 		if bin == 0 || bin == len(args) {

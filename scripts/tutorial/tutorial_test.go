@@ -39,7 +39,8 @@ func TestUnusableCommands(t *testing.T) {
 		"./maelstrom test -w echo":              "no --bin",
 		"prose":                                 "no maelstrom test command",
 	} {
-		if _, err := tutorialCommands(checkout(page)); err == nil || !strings.Contains(err.Error(), want) {
+		_, err := tutorialCommands(checkout(page))
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", page, err, want)
 		}
 	}
