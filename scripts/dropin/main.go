@@ -37,6 +37,9 @@ const (
 	saturating = "-w echo --node-count 1 --rate 1000000 --concurrency "
 )
 
+// ordinaryRuns is how often the ordinary test runs, because the JVM's peak memory varies widely.
+const ordinaryRuns = 3
+
 // storeFiles must exist after each test, so that neither tool gains time by omitting one. Maelstrom
 // does not always draw rate.png.
 var storeFiles = []string{
@@ -74,16 +77,16 @@ func run() error {
 	}
 	var all []comparison
 	for _, options := range tests {
-		node := []string{self, echoArg}
+		node, runs := []string{self, echoArg}, 1
 		if options == ordinary {
-			node = []string{ours}
+			node, runs = []string{ours}, ordinaryRuns
 		}
 		c := comparison{options: options}
 		var err error
-		if c.official, err = measure([]string{theirs}, options, node); err != nil {
+		if c.official, err = medianOf(runs, []string{theirs}, options, node); err != nil {
 			return err
 		}
-		if c.ours, err = measure([]string{ours, "maelstrom"}, options, node); err != nil {
+		if c.ours, err = medianOf(runs, []string{ours, "maelstrom"}, options, node); err != nil {
 			return err
 		}
 		all = append(all, c)
@@ -123,6 +126,21 @@ type figures struct {
 	outside float64 // seconds outside the time limit
 	memory  float64 // peak resident MiB of the largest process
 	rate    float64 // completed operations per second of the time limit
+}
+
+// medianOf runs a test an odd number of times, and returns the median of each figure.
+func medianOf(runs int, tool []string, options string, node []string) (figures, error) {
+	var outside, memory, rate []float64
+	for range runs {
+		f, err := measure(tool, options, node)
+		if err != nil {
+			return figures{}, err
+		}
+		log.Print(f)
+		outside, memory, rate = append(outside, f.outside), append(memory, f.memory), append(rate, f.rate)
+	}
+	median := func(values []float64) float64 { return slices.Sorted(slices.Values(values))[runs/2] }
+	return figures{median(outside), median(memory), median(rate)}, nil
 }
 
 // measure runs one test in a new directory. It keeps the directory only if the test fails.

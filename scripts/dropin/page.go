@@ -15,8 +15,9 @@ type comparison struct {
 const introduction = `# Beside the official Maelstrom
 
 'make dropin MAELSTROM=path/to/maelstrom' runs the same tests under the official tool and under
-'maelraft maelstrom', one after the other, and writes this page. Each test ran once, with a time
-limit of %d s, on %d cores. Both tools write their stores, with plots and diagrams.
+'maelraft maelstrom', one after the other, and writes this page. The time limit is %d s, on %d
+cores. The first test gives the medians of three runs, and the others ran once. Both tools write their
+stores, with plots and diagrams. The JVM has its default options; a tuned one needs less memory.
 
 | | Maelstrom | maelraft | Factor | Target | Met |
 |---|--:|--:|--:|--:|---|
