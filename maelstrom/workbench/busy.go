@@ -20,7 +20,8 @@ import (
 
 // This file keeps the bench from blaming a node for a machine that is too busy. Some rules hold
 // only if the nodes had time to answer and to converge. If they had not, a breach of these rules is
-// excused: it makes the verdict unknown. Any other breach makes it invalid on any machine.
+// excused: it makes the verdict unknown. Any other breach makes it invalid on any machine. Each
+// such rule belongs to a phase, and only starvation that affects this phase excuses it.
 
 // lateAnomalies are those that a correct node also has if the final operations come too early.
 var lateAnomalies = []string{
@@ -32,25 +33,35 @@ var lateAnomalies = []string{
 // starvation is not lost in the average of a long test.
 type gauge struct {
 	measure func() func() clock.Strain // starts an interval
-	phase   func() clock.Strain        // describes the current phase; nil if there is none
-	starved string                     // the first starvation of a finished phase, or ""
+	strain  func() clock.Strain        // describes the current phase; nil if there is none
+	phase   testPhase                  // the current phase, or the last one
+	starved [phaseCount]string         // the starvation of each finished phase, or ""
 }
 
-// start starts a phase, and discards the current one. The start of the nodes is such a phase: many
-// programs saturate the machine while they start, which excuses nothing that they do later.
-func (g *gauge) start() { g.phase = g.measure() }
+// testPhase is a part of a test that the gauge measures separately.
+type testPhase int
+
+const (
+	starting  testPhase = iota // init and the set-up of the workload
+	loading                    // the load
+	finishing                  // healing, settling and the final operations
+	phaseCount
+)
+
+// start ends the current phase and starts another. It discards the measurement of the start of the
+// nodes: many programs saturate the machine then, which excuses nothing that they do later.
+func (g *gauge) start(p testPhase) {
+	if g.phase != starting {
+		g.stop()
+	}
+	g.phase, g.strain = p, g.measure()
+}
 
 // stop ends the current phase, if there is one.
 func (g *gauge) stop() {
-	if g.phase != nil {
-		g.starved, g.phase = cmp.Or(g.starved, g.phase().Starvation()), nil
+	if g.strain != nil {
+		g.starved[g.phase], g.strain = g.strain().Starvation(), nil
 	}
-}
-
-// next ends the current phase and starts another.
-func (g *gauge) next() {
-	g.stop()
-	g.start()
 }
 
 // strain starts to measure the strain on the machine.
@@ -58,30 +69,41 @@ func (b *bench) strain() func() clock.Strain { return b.watch.Strain(b.busy) }
 
 // busyReason returns the reason for a verdict that is unknown because of starvation, or "".
 func (b *bench) busyReason() string {
-	if b.gauge.starved == "" {
+	starved := cmp.Or(b.gauge.starved[:]...)
+	if starved == "" {
 		return ""
 	}
 	return fmt.Sprintf("the machine was too busy (%s), so late or missing replies may not be the "+
-		"nodes' fault: %s", b.gauge.starved, campaign.BusyAdvice(b.opts.parallel))
+		"nodes' fault: %s", starved, campaign.BusyAdvice(b.opts.parallel))
 }
 
-// excusesTiming reports whether starvation excuses the rules that rest on timing. It never does in
-// maelstrom test, whose verdict and exit code are those of the official tool.
-func (b *bench) excusesTiming() bool { return b.gauge.starved != "" && !b.opts.dropIn }
+// starvedIn reports whether starvation may have delayed the nodes in a phase. A starved load also
+// affects the end of the test, unless the nodes had time to settle.
+func (b *bench) starvedIn(p testPhase) bool {
+	settled := b.finals != nil && b.profile.settle > 0
+	return b.gauge.starved[p] != "" || p == finishing && !settled && b.starvedIn(loading)
+}
+
+// excusesTiming reports whether the rules of a phase that rest on timing are excused, because the
+// test was stopped or starved. Starvation excuses nothing in maelstrom test, whose verdict and exit
+// code are those of the official tool.
+func (b *bench) excusesTiming(p testPhase) bool {
+	return b.stopped || b.starvedIn(p) && !b.opts.dropIn
+}
 
 // excusesError reports whether starvation may have caused the error that ended the test. A node
 // that is slow to answer init can also look like one that does not flush its output.
 func (b *bench) excusesError(err error) bool {
 	buffered := (*process.BufferError)(nil)
 	unflushed := errors.As(err, &buffered) && buffered.Unterminated == ""
-	return (unflushed || errors.Is(err, context.DeadlineExceeded)) && b.excusesTiming()
+	return (unflushed || errors.Is(err, context.DeadlineExceeded)) && b.excusesTiming(b.gauge.phase)
 }
 
 // concludeBusy ends a test after an error that excusesError accepts. The verdict is unknown, unless
 // the load has started and its history has a safety anomaly.
 func (b *bench) concludeBusy(ctx context.Context, err error) (Result, error) {
 	if b.end > 0 {
-		b.excused = err
+		b.failure = err
 		return b.conclude(ctx)
 	}
 	b.out.Say("Inconclusive: %s", err.Error())
@@ -90,34 +112,35 @@ func (b *bench) concludeBusy(ctx context.Context, err error) (Result, error) {
 	return r, nil
 }
 
-// distrustTiming makes the judgement excuse the rules that rest on timing. It must be called before
+// distrustTiming excuses the anomalies that early final operations can cause, unless a safety
+// anomaly proves the nodes wrong. That of the strict check also counts for the official one, whose
+// names are coarser: its wrong-sum may be too low or too high. distrustTiming must be called before
 // any verdict is added to that of the checker.
 func (j *judgement) distrustTiming() {
-	j.untimed = true
-	isSafety := func(name string) bool { return !slices.Contains(lateAnomalies, name) }
-	if !slices.ContainsFunc(j.checked.Official.Kinds(), isSafety) {
-		j.official = j.timed(j.official)
+	onlyLate := func(r checker.Reading) bool {
+		isSafety := func(name string) bool { return !slices.Contains(lateAnomalies, name) }
+		return r.Verdict != checker.Invalid || !slices.ContainsFunc(r.Kinds(), isSafety)
 	}
-	if !slices.ContainsFunc(j.checked.Strict.Kinds(), isSafety) {
-		j.strict = j.timed(j.strict)
-	}
+	late := onlyLate(j.checked.Strict)
+	j.official = j.excuse(j.official, late && onlyLate(j.checked.Official))
+	j.strict = j.excuse(j.strict, late)
 }
 
-// timed returns the verdict that counts, given that of a rule that rests on timing.
-func (j *judgement) timed(v checker.Verdict) checker.Verdict {
-	if v != checker.Invalid || !j.untimed {
+// excuse returns the verdict that counts, given that of a rule that rests on timing.
+func (j *judgement) excuse(v checker.Verdict, excused bool) checker.Verdict {
+	if v != checker.Invalid || !excused {
 		return v
 	}
 	j.excused = true
 	return checker.Unknown
 }
 
-// addTimed is add for a rule that rests on timing.
-func (j *judgement) addTimed(v checker.Verdict, why string) { j.add(j.timed(v), why) }
+// timed is excuse for a rule of the load phase.
+func (j *judgement) timed(v checker.Verdict) checker.Verdict { return j.excuse(v, j.untimed) }
 
-// failStrictTimed is failStrict for a rule that rests on timing.
-func (j *judgement) failStrictTimed(why string) {
-	j.strict = checker.Worse(j.strict, j.timed(checker.Invalid))
+// failStrictUnless is failStrict for a rule that rests on timing.
+func (j *judgement) failStrictUnless(excused bool, why string) {
+	j.strict = checker.Worse(j.strict, j.excuse(checker.Invalid, excused))
 	j.reasons = append(j.reasons, why)
 }
 

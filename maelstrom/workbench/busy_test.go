@@ -2,7 +2,9 @@ package workbench
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -23,14 +25,14 @@ const (
 	finalPhase
 )
 
-// starveIn makes a test of a campaign measure starvation in one phase.
-func starveIn(starved int) func(*bench) {
+// starveIn makes a test of a campaign measure starvation in the given phases.
+func starveIn(starved ...int) func(*bench) {
 	return func(b *bench) {
 		b.opts.parallel = 8
 		phase := -1
 		b.gauge.measure = func() func() clock.Strain {
 			strain := clock.Strain{Elapsed: 10 * time.Second, Saturated: true}
-			if phase++; phase == starved {
+			if phase++; slices.Contains(starved, phase) {
 				strain.Delayed = 4 * time.Second
 			}
 			return func() clock.Strain { return strain }
@@ -48,7 +50,8 @@ func TestStarvationExcusesOnlyTiming(t *testing.T) {
 		{"none", "", loadPhase, checker.Valid},
 		{"none", "total", loadPhase, checker.Unknown},
 		{"mute", "", loadPhase, checker.Unknown},
-		{"mute", "", finalPhase, checker.Unknown},
+		{"mute", "", finalPhase, checker.Invalid},
+		{"none", "total", finalPhase, checker.Invalid},
 		{"mute", "", startPhase, checker.Invalid},
 		{"late-init", "", startPhase, checker.Unknown},
 		{"lost-write", "total", loadPhase, checker.Invalid},
@@ -131,13 +134,117 @@ func TestCheckKeepsExcuse(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 0.2)
 	o.Workload, o.Rate, o.NodeCount = "g-counter", 20, 1
-	r, _, err := runIn(t, "mute", o, starveIn(finalPhase))
+	r, _, err := runIn(t, "mute", o, starveIn(loadPhase, finalPhase))
 	if err != nil || r.Verdict != checker.Unknown || r.Checked.Strict.Verdict != checker.Invalid {
 		t.Fatalf("%s, %+v, %v", r.Verdict, r.Checked.Strict, err)
 	}
 	checked, err := Check(t.Context(), CheckOptions{Files: []string{r.Store}}, io.Discard)
 	if err != nil || checked.ExitCode() != ExitUnknown {
 		t.Errorf("%+v, %v", checked, err)
+	}
+}
+
+// scripted makes each node reply with the line that answer returns, unless that is empty. answer
+// gets the type of the request, and the start of a reply that lacks the two closing braces.
+func scripted(b *bench, answer func(kind, reply string) string) {
+	b.launch = launch(func(_ []string, _ *gate, in io.Reader, out io.WriteCloser, _ io.Writer) int {
+		for requests := json.NewDecoder(in); ; {
+			var m struct {
+				Src, Dest string
+				Body      struct {
+					Type string
+					ID   int `json:"msg_id"`
+				}
+			}
+			if requests.Decode(&m) != nil {
+				return 0
+			}
+			reply := fmt.Sprintf(`{"src":%q,"dest":%q,"body":{"type":"%s_ok","in_reply_to":%d`,
+				m.Dest, m.Src, m.Body.Type, m.Body.ID)
+			if line := answer(m.Body.Type, reply); line != "" {
+				_, _ = fmt.Fprintln(out, line)
+			}
+		}
+	})
+}
+
+// An error that ends the test does not take away the verdict of an earlier violation.
+func TestViolationOutlastsError(t *testing.T) {
+	t.Parallel()
+	for name, answer := range map[string]func(kind, reply string) string{
+		"debug text and no init_ok": func(_, _ string) string { return "starting" },
+		"an extra field in topology_ok": func(kind, reply string) string {
+			if kind == "topology" {
+				return reply + `},"extra":1}`
+			}
+			return reply + "}}"
+		},
+	} {
+		for _, starved := range [][]int{nil, {startPhase}} {
+			o := toyOptions(t, 1)
+			o.Workload, o.NodeCount = "broadcast", 1
+			r, _, err := runIn(t, "none", o, func(b *bench) {
+				starveIn(starved...)(b)
+				scripted(b, answer)
+			})
+			if err != nil || r.Verdict != checker.Invalid || len(r.Reasons) < 2 ||
+				r.Reasons[0] != r.Violations[0].Error() {
+				t.Errorf("%s, starved in %v: %s, %q, %v", name, starved, r.Verdict, r.Reasons, err)
+			}
+		}
+	}
+}
+
+// Starvation excuses a final value only if it came in the final phase and the value is too low.
+func TestStarvationExcusesOnlyLateCounters(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		value, phase int
+		want         checker.Verdict
+	}{
+		{0, finalPhase, checker.Unknown},
+		{0, loadPhase, checker.Invalid},
+		{9999, finalPhase, checker.Invalid},
+	} {
+		for _, quirks := range []bool{false, true} {
+			o := toyOptions(t, 1)
+			o.Workload, o.Rate, o.NodeCount, o.MaelstromQuirks = "g-counter", 20, 1, quirks
+			r, _, err := runIn(t, "none", o, func(b *bench) {
+				starveIn(c.phase)(b)
+				scripted(b, func(kind, reply string) string {
+					if kind == "read" {
+						reply += fmt.Sprintf(`,"value":%d`, c.value)
+					}
+					return reply + "}}"
+				})
+			})
+			if err != nil || r.Verdict != c.want {
+				t.Errorf("%+v, quirks %v: %s, %q, %v", c, quirks, r.Verdict, r.Reasons, err)
+			}
+		}
+	}
+}
+
+// maelraft check agrees with a challenge that missed a target while one of its tests was starved.
+func TestCheckKeepsExcuseOfChallenge(t *testing.T) {
+	t.Parallel()
+	chosen, _ := findChallenges("3d")
+	s := score{challenge: chosen[0]}
+	for _, starved := range [][]int{nil, {loadPhase}} {
+		r, _, err := runIn(t, "none", toyOptions(t, 0.2), starveIn(starved...))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.results = append(s.results, r)
+	}
+	if err := s.storeMissed(); err != nil || s.verdict() != checker.Unknown {
+		t.Fatalf("%s, %v", s.verdict(), err)
+	}
+	for _, r := range s.results {
+		checked, err := Check(t.Context(), CheckOptions{Files: []string{r.Store}}, io.Discard)
+		if err != nil || checked.ExitCode() != ExitUnknown {
+			t.Errorf("exit code %d, %v", checked.ExitCode(), err)
+		}
 	}
 }
 

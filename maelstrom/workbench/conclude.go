@@ -142,32 +142,29 @@ func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History,
 	if err != nil {
 		return err
 	}
-	if b.excusesTiming() || b.stopped {
+	j.untimed = b.excusesTiming(loading)
+	early := b.excusesTiming(finishing) || b.failure != nil // the nodes had no time to converge
+	if early {
 		j.distrustTiming()
 	}
 	if b.departsFromMaelstrom(r.Violations) {
 		j.official = checker.Worse(j.official, checker.Unknown)
 	} else if b.opts.needsSuccess(h) {
-		j.addTimed(checkStats(h.Ops))
+		b.judgeStats(&j, h)
 	}
 	j.judgeScenarios(b.scenarios)
-	if b.excused != nil {
-		j.add(checker.Unknown, b.excused.Error())
-	}
 	if b.stopped {
 		j.add(checker.Unknown, fmt.Sprintf("the test was stopped after %.1f s", b.end.Seconds()))
 	}
 	least, _ := b.opts.leastOK() // validated
 	j.checkAvailability(f.Ops, least, r.Quirks)
 	b.judgeMute(&j, r, f)
-	for _, v := range firstOfEachRule(r.Violations) {
-		j.failStrict(v.Error())
-	}
+	b.judgeViolations(&j, r)
 	if since, found := f.FindAbsence(); found && b.remote != nil {
-		j.failStrictTimed(fmt.Sprintf("no node served anything for five client timeouts, starting at %.1f s: is the cluster still running?", since.Seconds()))
+		j.failStrictUnless(j.untimed, fmt.Sprintf("no node served anything for five client timeouts, starting at %.1f s: is the cluster still running?", since.Seconds()))
 	}
 	if n := r.Finals; n != nil && n.Served < n.Asked {
-		j.failStrictTimed(fmt.Sprintf("%d of %d final operations were not answered, although all faults had ended; the first was %s", n.Asked-n.Served, n.Asked, n.Unserved[0]))
+		j.failStrictUnless(early, fmt.Sprintf("%d of %d final operations were not answered, although all faults had ended; the first was %s", n.Asked-n.Served, n.Asked, n.Unserved[0]))
 	}
 	r.Raft = b.checkRaft(&j, f.Net)
 	j.explainUnknown(h, r.Quirks, r.Busy)
@@ -180,13 +177,36 @@ func (b *bench) judge(ctx context.Context, r *report.Result, h *history.History,
 	return nil
 }
 
+// judgeStats applies checkStats. A breach belongs to the load if the load alone shows one.
+func (b *bench) judgeStats(j *judgement, h *history.History) {
+	phase := finishing
+	if v, _ := checkStats(inPhase(h.Ops, history.Load)); v == checker.Invalid {
+		phase = loading
+	}
+	v, why := checkStats(h.Ops)
+	j.add(j.excuse(v, b.excusesTiming(phase)), why)
+}
+
+// judgeViolations adds the protocol violations and the error that ended the test. If there is such
+// an error, the violations are the first reasons, because they may have caused all the others.
+func (b *bench) judgeViolations(j *judgement, r *report.Result) {
+	others := len(j.reasons)
+	for _, v := range firstOfEachRule(r.Violations) {
+		j.failStrict(v.Error())
+	}
+	if b.failure != nil {
+		j.add(checker.Unknown, b.failure.Error())
+		j.reasons = slices.Concat(j.reasons[others:], j.reasons[:others])
+	}
+}
+
 // judgeMute reports a node that stopped answering although it could reach a majority.
 func (b *bench) judgeMute(j *judgement, r *report.Result, f *figures.Facts) {
 	switch mute := f.FindMute(); {
 	case mute == nil:
 	case b.opts.Scenario != "": // scenarios block the cluster on purpose
-	case r.Busy != "":
-		j.failStrictTimed(fmt.Sprintf("node %s: %s", mute.Node, mute.Why))
+	case b.starvedIn(loading):
+		j.failStrictUnless(j.untimed, fmt.Sprintf("node %s: %s", mute.Node, mute.Why))
 	case b.saturated:
 		j.strict = checker.Worse(j.strict, checker.Unknown)
 		j.reasons = append(j.reasons, fmt.Sprintf("node %s: %s, but this machine had no idle CPU time: %s",

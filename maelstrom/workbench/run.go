@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -100,7 +101,7 @@ type bench struct {
 	members    *faults.Membership // nil without the membership nemesis
 	end        time.Duration      // when the last operation of the load had ended
 	saturated  bool               // the CPUs were saturated during the load
-	excused    error              // what ended the test early, if starvation may have caused it
+	failure    error              // what ended the test early, if the test still gets a verdict
 	stopped    bool               // the user interrupted the test
 	net        *network.Stats     // message counts for the statistics; nil means all messages
 	finals     *load.Finals
@@ -113,7 +114,8 @@ type bench struct {
 // Run tests a program and writes a report to stdout. It returns after every process that it started
 // has exited. An error means that there is no verdict: the options are invalid, a node failed to
 // start or exited (*CrashError), the store could not be written, or ctx was canceled before the
-// load. The command then exits with ExitCrashed.
+// load. The command then exits with ExitCrashed. A node that fails after a protocol violation is
+// invalid instead, unless MaelstromQuirks is set.
 func Run(ctx context.Context, opts Options, stdout io.Writer) (Result, error) {
 	b, err := newBench(opts, stdout)
 	if err != nil {
@@ -169,7 +171,7 @@ func (b *bench) run(ctx context.Context) (Result, error) {
 	defer fail(nil)
 	b.fail, b.starved = fail, b.busy()
 	b.watch = clock.NewWatch(inner, func(d time.Duration) { b.recorder.Note("standstill", d, nil) })
-	b.gauge.start()
+	b.gauge.start(starting)
 	err = b.test(inner)
 	b.gauge.stop()
 	b.watch.Stop()                            // the history ends here
@@ -179,18 +181,36 @@ func (b *bench) run(ctx context.Context) (Result, error) {
 	if err := file.close(); err != nil {
 		b.out.Warn("WARN " + historyFile + " is not complete: " + err.Error())
 	}
-	// A test that ended with a protocol violation or was interrupted by the user still gets a
-	// verdict. Any other error leaves it without one.
+	return b.finish(ctx, err)
+}
+
+// finish ends a test for which b.test returned err. The test gets a verdict in spite of an error
+// if a node has violated the protocol, if the user interrupted the load, or if starvation may have
+// caused the error.
+func (b *bench) finish(ctx context.Context, err error) (Result, error) {
 	violation, malformed := (*protocol.Violation)(nil), (*workload.Malformed)(nil)
 	b.stopped = ctx.Err() != nil && b.end > 0
-	if ctx.Err() == nil && b.excusesError(err) {
-		return b.concludeBusy(context.WithoutCancel(ctx), err)
-	}
 	b.aborted = errors.As(err, &violation) || errors.As(err, &malformed)
-	if err != nil && !b.stopped && !b.aborted {
+	switch badOption := (*OptionError)(nil); {
+	case err == nil || b.stopped || b.aborted:
+	case ctx.Err() != nil || errors.As(err, &badOption):
+		return b.giveUp(err), err
+	case b.violated():
+		b.aborted, b.failure = true, err
+	case b.excusesError(err):
+		return b.concludeBusy(context.WithoutCancel(ctx), err)
+	default:
 		return b.giveUp(err), err
 	}
 	return b.conclude(context.WithoutCancel(ctx))
+}
+
+// violated reports whether a node has committed a protocol violation that counts for the verdict.
+func (b *bench) violated() bool {
+	_, count := b.violations.all()
+	malformed := func(o *history.Op) bool { return o.Code == history.Malformed }
+	return !b.opts.MaelstromQuirks &&
+		(count > 0 || slices.ContainsFunc(b.load.History().Ops, malformed))
 }
 
 // test runs the nodes, the clients and the nemesis. Everything it starts has
@@ -286,7 +306,7 @@ func (b *bench) drive(ctx context.Context) error {
 	}
 	side, stop := context.WithCancel(ctx)
 	saturated := b.busy()
-	b.gauge.start()
+	b.gauge.start(loading)
 	defer b.gauge.stop()
 	var wg sync.WaitGroup
 	b.startNemesis(ctx, side, &wg)
@@ -296,7 +316,7 @@ func (b *bench) drive(ctx context.Context) error {
 	for id := range before {
 		b.processor[id] -= before[id]
 	}
-	b.gauge.next()
+	b.gauge.start(finishing)
 	stop()
 	wg.Wait()
 	ends := len(b.profile.Final()) == 0

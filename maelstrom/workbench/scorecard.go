@@ -175,6 +175,9 @@ func (s score) storeMissed() error {
 			missed = append(missed, fmt.Sprintf("--challenge %s: %s: %s", s.name, r.what, r.found))
 		}
 	}
+	if len(missed) > 0 && s.verdict() == checker.Unknown {
+		missed = append(missed, missedWhileBusy)
+	}
 	for _, r := range s.results {
 		if len(missed) == 0 || r.Store == "" {
 			continue

@@ -67,7 +67,11 @@ func readStoredRun(dir string) (*storedRun, error) {
 	return &run, run.addMissedTargets(filepath.Join(dir, missedFile))
 }
 
-// addMissedTargets makes the run invalid if it belongs to a challenge that was not passed.
+// missedWhileBusy is the line of missedFile that makes the verdict unknown instead of invalid. It
+// is stored, so its text must not change.
+const missedWhileBusy = "the machine was too busy during the challenge"
+
+// addMissedTargets adds the verdict of the run's challenge, if that was not passed.
 func (r *storedRun) addMissedTargets(file string) error {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -76,8 +80,12 @@ func (r *storedRun) addMissedTargets(file string) error {
 	if err != nil {
 		return &FileError{File: file, Err: errors.Unwrap(err)}
 	}
-	r.Official, r.Strict = checker.Invalid, checker.Invalid
-	r.Reasons = append(r.Reasons, strings.Split(strings.TrimSpace(string(text)), "\n")...)
+	missed, verdict := strings.Split(strings.TrimSpace(string(text)), "\n"), checker.Invalid
+	if slices.Contains(missed, missedWhileBusy) {
+		verdict = checker.Unknown
+	}
+	r.Official, r.Strict = checker.Worse(r.Official, verdict), checker.Worse(r.Strict, verdict)
+	r.Reasons = append(r.Reasons, missed...)
 	return nil
 }
 

@@ -46,7 +46,7 @@ func (w *Workload) Check(h *history.History) checker.Result {
 	for _, key := range slices.Sorted(maps.Keys(ends)) {
 		compare(&r.Strict, key, ends[key])
 	}
-	reportLost(&r.Strict, load, ends)
+	reportLost(&r.Strict, h.Nodes, load, ends)
 	r.Strict.LastAnswers(h, h.Ops)
 	return r.Explain(w.meanings)
 }
@@ -117,8 +117,11 @@ func compare(r *checker.Reading, key int, ends []finalRead) {
 }
 
 // reportLost reports acknowledged writes that no node has at the end. A register write counts as
-// lost only if the key is empty, because any other value may have overwritten it.
-func reportLost(r *checker.Reading, load []isolation.Transaction, ends map[int][]finalRead) {
+// lost only if the key is empty, because any other value may have overwritten it. A key
+// counts only if every node has served a final read of it, because a silent node may have the write.
+func reportLost(
+	r *checker.Reading, nodes []string, load []isolation.Transaction, ends map[int][]finalRead,
+) {
 	type place struct{ key, value int }
 	seen, written := map[place]bool{}, map[int]bool{}
 	for key, all := range ends {
@@ -135,7 +138,8 @@ func reportLost(r *checker.Reading, load []isolation.Transaction, ends map[int][
 		for _, m := range t.MicroOps {
 			value, isWrite := m.Value.(int)
 			if t.Outcome != history.OK || m.F == isolation.Read || !isWrite ||
-				len(ends[m.Key]) == 0 || written[m.Key] || seen[place{m.Key, value}] {
+				len(ends[m.Key]) < max(len(nodes), 1) ||
+				written[m.Key] || seen[place{m.Key, value}] {
 				continue
 			}
 			r.Report(LostWrite, []*history.Op{t.Op},

@@ -76,6 +76,9 @@ func TestFinalValues(t *testing.T) {
 		{"different", `n0 load ok [["w",1,1]]
 			n0 final ok [["r",1,1]]
 			n1 final ok [["r",1,null]]`, true, checker.Invalid, map[string]int{txn.Disagree: 1}},
+		{"only the silent node may have it", `n0 load ok [["w",1,1]]
+			n0 final info [["r",1,null]]
+			n1 final ok [["r",1,null]]`, true, checker.Invalid, map[string]int{checker.SilentNode: 1}},
 		{"silent", `n0 load ok [["w",1,1]]
 			n0 final ok [["r",1,1]]
 			n1 final info [["r",1,null]]`, true, checker.Invalid, map[string]int{checker.SilentNode: 1}},
