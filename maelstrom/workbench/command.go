@@ -134,7 +134,11 @@ func conditions(o Options, threads int) []string {
 	if o.Redeliver {
 		lines = append(lines, "restart  a restarted node receives the oldest ten messages that it missed")
 	}
-	load := fmt.Sprintf("%d client threads, %g operations/s for %g s", threads, o.Rate, o.TimeLimit)
+	clients := "1 client thread"
+	if threads != 1 {
+		clients = fmt.Sprintf("%d client threads", threads)
+	}
+	load := fmt.Sprintf("%s, %g operations/s for %g s", clients, o.Rate, o.TimeLimit)
 	if o.Scenario != "" {
 		load = fmt.Sprintf("the operations of the scenarios, for at most %g s", o.TimeLimit)
 		faults = "scenarios: " + strings.ReplaceAll(o.Scenario, ",", ", ")
@@ -147,7 +151,7 @@ func conditions(o Options, threads int) []string {
 	)
 }
 
-// header prints the settings of the test, and warns about arguments that are relative paths.
+// header prints the settings of the test, and warns about suspect arguments for the nodes.
 func (b *bench) header() {
 	of := strings.Join(append([]string{b.opts.Bin}, b.opts.NodeArgs...), " ")
 	if b.remote != nil {
@@ -166,6 +170,10 @@ func (b *bench) header() {
 		dir = process.MaelstromDir()
 	}
 	for _, arg := range b.opts.NodeArgs {
+		if flag := mangledFlag(arg); flag != "" {
+			b.out.Warn(fmt.Sprintf("WARN %s starts with a typographic dash, so it is an argument "+
+				"for the nodes (did you mean %s?)", arg, flag))
+		}
 		if _, err := os.Stat(arg); err == nil && !filepath.IsAbs(arg) {
 			full, _ := filepath.Abs(arg) // on error, the hint merely lacks the path
 			b.out.Warn(fmt.Sprintf("WARN nodes run in %s and will not find %s there: give its full path, %s", dir, arg, full))

@@ -61,9 +61,24 @@ func MaelstromMain(args []string) {
 		for _, c := range commands {
 			fmt.Printf("  %-6s %s\n", c.Name, c.Help)
 		}
+		if len(args) > 0 && !strings.HasPrefix(args[0], "-") {
+			fmt.Fprintf(os.Stderr, "%s: %v\n", maelstromName, unknownCommand(args[0], commands))
+		}
 		os.Exit(ExitBadArguments)
 	}
 	cli.RunArgs(parser, append([]string{args[0]}, flagsFirst(commands[i].Flags, args[1:])...))
+}
+
+// unknownCommand returns the error for a first word that is not one of the commands.
+func unknownCommand(word string, commands []*kong.Node) error {
+	if word == "analyze" {
+		return fmt.Errorf("unknown command %q: use maelraft check store/latest", word)
+	}
+	var names []string
+	for _, c := range commands {
+		names = append(names, c.Name)
+	}
+	return fmt.Errorf("unknown command %q%s", word, didYouMean(word, names))
 }
 
 // flagsFirst moves the positional arguments behind the flags and "--". Maelstrom accepts them

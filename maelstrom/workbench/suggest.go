@@ -29,6 +29,19 @@ func didYouMean(typed string, names []string) string {
 	return " (did you mean " + best + "?)"
 }
 
+// mangledFlag returns the flag that a word was before a web page or an editor replaced its hyphens
+// with a dash, or "" if the word does not start with a dash.
+func mangledFlag(word string) string {
+	name := strings.TrimLeft(word, "–—")
+	if name == word || name == "" {
+		return ""
+	}
+	if name = strings.TrimLeft(name, "-"); len(name) == 1 {
+		return "-" + name
+	}
+	return "--" + name
+}
+
 // typos is the edit distance of two words.
 func typos(a, b string) int {
 	row := make([]int, len(b)+1) // distances from the current prefix of a to each prefix of b

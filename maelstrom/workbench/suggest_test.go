@@ -7,13 +7,17 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/internal/scenario"
 )
 
 func TestUnknownNamesGetSuggestions(t *testing.T) {
 	_, challenge := findChallenges("election")
 	_, lesson := findLesson("repair")
+	commands := cli.NewParser(maelstromName, &MaelstromCommands{}).Model.Children
 	for want, err := range map[string]error{
+		"did you mean test?":              unknownCommand("tset", commands),
+		"use maelraft check":              unknownCommand("analyze", commands),
 		"did you mean raft-election?":     challenge,
 		"did you mean log-repair?":        lesson,
 		"did you mean one-vote-per-term?": WriteHelp(io.Discard, "one-vote-per-trem"),
@@ -40,6 +44,17 @@ func TestHelpOnScenariosAndRules(t *testing.T) {
 		var b strings.Builder
 		if err := WriteHelp(&b, name); err != nil || !strings.HasPrefix(b.String(), name+": a ") {
 			t.Errorf("help %s: %v, %s", name, err, &b)
+		}
+	}
+}
+
+func TestMangledFlag(t *testing.T) {
+	for word, want := range map[string]string{
+		"–node-count": "--node-count", "—rate": "--rate", "–-rate": "--rate", "–w": "-w",
+		"--rate": "", "a–b": "", "–": "", "": "",
+	} {
+		if got := mangledFlag(word); got != want {
+			t.Errorf("%q: got %q, want %q", word, got, want)
 		}
 	}
 }

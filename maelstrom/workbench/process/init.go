@@ -108,7 +108,9 @@ func (c *Cluster) diagnoseInit(p *process, client *network.Client, limit time.Du
 	if v := p.badInit.Load(); v != nil && !c.Network.Quirks {
 		return v
 	} else if v != nil {
-		return fmt.Errorf("%s, because %s", text, v.Error()) // as in Maelstrom, there is no verdict
+		cause := *v
+		cause.Mild = false                                       // Maelstrom does not tolerate it in the reply to init
+		return fmt.Errorf("%s, because %s", text, cause.Error()) // as in Maelstrom, there is no verdict
 	}
 	if pipe, ok := p.Stdin.(*os.File); !ok || proc.Unread(pipe) == 0 { // otherwise it is still starting
 		if err := c.flush(p, client); err != nil {

@@ -17,13 +17,19 @@ import (
 )
 
 // startFunctions starts nodes in virtual time, stops them, and returns the error of Start.
-func startFunctions(t *testing.T, nodes int, launch Launcher) (err error) {
+func startFunctions(t *testing.T, nodes int, launch Launcher) error {
+	t.Helper()
+	return startWithQuirks(t, nodes, launch, false)
+}
+
+// startWithQuirks is startFunctions with a choice of Maelstrom's rules.
+func startWithQuirks(t *testing.T, nodes int, launch Launcher, quirks bool) (err error) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		var c *Cluster
 		c, err = Start(t.Context(), Config{
 			Nodes: protocol.Names(nodes), Launch: launch, LogDir: t.TempDir(),
-			Network: network.Config{Clock: clock.New(), Sleep: clock.Sleep},
+			Network: network.Config{Clock: clock.New(), Sleep: clock.Sleep, Quirks: quirks},
 			Fail:    func(error) {}, Note: func(*protocol.Violation) {}, Warn: func(string) {},
 		})
 		if err == nil {
@@ -84,6 +90,26 @@ func TestInitTimeoutIsDiagnosed(t *testing.T) {
 		}
 		if err := startFunctions(t, 1, Function(node)); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s: %v", c.name, err)
+		}
+	}
+}
+
+// With quirks, the error names the line that cost the node its reply, and gives no other advice.
+func TestInitTimeoutIsDiagnosedWithQuirks(t *testing.T) {
+	t.Parallel()
+	reply := fmt.Sprintf(initReply, "n0", "c0")
+	for output, want := range map[string]string{
+		"starting\n" + reply: "The line was: starting",
+		strings.Replace(reply, "in_reply_to", "reply_to", 1): "without an integer in_reply_to",
+	} {
+		node := func(_ context.Context, in io.Reader, out, _ io.Writer) error {
+			fmt.Fprintln(out, output)
+			_, err := io.Copy(io.Discard, in)
+			return err
+		}
+		got := fmt.Sprint(startWithQuirks(t, 1, Function(node), true))
+		if !strings.Contains(got, want) || strings.Contains(got, "tolerates") {
+			t.Errorf("%q: %s", output, got)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (c *Cluster) judgeLine(p *process, f *protocol.Fault, line []byte) {
 		return
 	}
 	c.Judge(p.ctx, v)
-	if bytes.Contains(line, []byte(initOK)) {
+	if silences := c.Network.Quirks && !f.Mild; silences || bytes.Contains(line, []byte(initOK)) {
 		p.badInit.CompareAndSwap(nil, v)
 	}
 }

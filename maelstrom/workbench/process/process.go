@@ -86,7 +86,8 @@ type process struct {
 	last atomic.Pointer[string]
 	// unended follows the line that the node has begun on stdout.
 	unended lineStart
-	// badInit is the first line that mentions init_ok and violates the protocol.
+	// badInit is the first violation that explains a missing reply to init: its line mentions
+	// init_ok, or it has silenced the node.
 	badInit atomic.Pointer[protocol.Violation]
 	// spent is the CPU time that the process had used when it was stopped, in nanoseconds.
 	spent atomic.Int64
