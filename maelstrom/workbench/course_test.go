@@ -129,8 +129,12 @@ func TestCourseFailsProxyToService(t *testing.T) {
 	if doc.Passed || doc.ExitCode != ExitInvalid || len(doc.Stages) != len(course.Stages) {
 		t.Fatalf("%+v", doc)
 	}
-	for _, s := range doc.Stages {
-		if s.Passed || !strings.Contains(s.Checks[0].Found, "lin-kv, which is off") || !strings.Contains(s.Hints[0], "services are off") {
+	found, hint := "lin-kv, which is off", "services are off"
+	for i, s := range doc.Stages {
+		if i > 0 { // a node that sends no Raft message blocks the later stages
+			found, hint = "not run", "Pass raft-election first"
+		}
+		if s.Passed || !strings.Contains(s.Checks[0].Found, found) || !strings.Contains(s.Hints[0], hint) {
 			t.Errorf("%+v", s)
 		}
 	}
