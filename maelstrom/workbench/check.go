@@ -184,6 +184,10 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 		j.addStoredRun(from.run, h, otherModels)
 	} else if !h.Foreign {
 		j.addHistoryRules(h)
+	} else if len(h.Ops) == 0 && len(h.Notes) == 0 {
+		j.add(checkStats(h.Ops))
+	} else if len(h.Ops) == 0 { // Knossos publishes such a history as valid
+		h.Remarks = append(h.Remarks, "the history has only faults and no client operation")
 	}
 	if h.Incomplete != "" {
 		j.add(checker.Unknown, "the history is incomplete: "+h.Incomplete)
@@ -250,7 +254,7 @@ func (h CheckedHistory) Text(quirks bool) string {
 	for _, note := range h.Notes {
 		plain.Fprintf(&b, "Note: %s\n", note)
 	}
-	report.WriteChecked(&b, h.Checked, quirks)
+	report.WriteCheckedAs(&b, h.Checked, quirks, cmp.Or(h.tool, "Maelstrom"))
 	report.WriteRaft(&b, h.Raft)
 	report.WriteReasons(&b, h.Reasons, h.verdict(quirks), quirks)
 	officially := h.Raft.OfficialLabel()

@@ -81,6 +81,33 @@ func TestCheckAppliesConventionsOfOrigin(t *testing.T) {
 			name: "errors of Maelstrom", want: invalid, says: "no cas operation succeeded",
 			text: timed(keyedWrite, "cas; [1 [1 2]]; fail; [1 [1 2]] :error [:abort nil]"),
 		},
+		{name: "no events", want: unknown, opts: CheckOptions{Conventions: "jepsen"}},
+		{
+			name: "only faults", text: "{:process :nemesis :type :info :f :start}", want: valid,
+			says: "no client operation",
+		},
+		{
+			name: "bare abort", want: valid, says: "the fail on line 4",
+			text: timed(keyedReadNil, "cas; [1 [1 2]]; fail; [1 [1 2]] :error :abort"),
+		},
+		{
+			name: "bare crash", want: valid, says: "the fail on line 4",
+			text: timed(keyedReadNil, "cas; [1 [1 2]]; fail; [1 [1 2]] :error :crash"),
+		},
+		{
+			name: "abort in the bench's first format", want: invalid, says: "no write operation",
+			text: `{"time":1,"process":0,"type":"invoke","f":"write","key":0,"value":1}` + "\n" +
+				`{"time":2,"process":0,"type":"fail","f":"write","key":0,"value":1,` +
+				`"error":"abort","code":14}`,
+		},
+		{
+			name: "nil and an error of Maelstrom", want: invalid, says: "line 2 reads nil",
+			text: timed(keyedReadNil, "write; [1 3]; info; [1 3] :error :net-timeout"),
+		},
+		{
+			name: "rules of Knossos", text: timed(write, readNil), want: invalid,
+			says: "Checker: no anomalies found by Knossos's rules",
+		},
 		{name: "unclear origin", text: timed(keyedReadNil), want: invalid, says: "line 2 reads nil"},
 		{
 			name: "origin given", text: timed(keyedReadNil), want: valid,

@@ -79,6 +79,7 @@ func (s *events) parse(text []byte, e *lineEvent) error {
 		Process json.RawMessage `json:"process"`
 		Key     json.RawMessage `json:"key"`
 		Error   cause           `json:"error"`
+		Number  json.RawMessage `json:"code"`
 		Final   bool            `json:"final?"`
 	}
 	given.Event = &e.Event
@@ -103,7 +104,9 @@ func (s *events) parse(text []byte, e *lineEvent) error {
 	if given.Error.text != "" {
 		e.Text = given.Error.text
 	}
-	e.Code, e.maelstromError = given.Error.code, given.Error.maelstrom
+	// The bench's format without a header has a key, and gives the number of a node's error.
+	fromBench := given.Key != nil && given.Number != nil
+	e.Code, e.maelstromError = given.Error.code, given.Error.maelstrom || fromBench
 	return nil
 }
 
@@ -168,8 +171,9 @@ func (c *cause) UnmarshalJSON(text []byte) error {
 	}
 	if len(parts) > 0 {
 		c.code = CodeOf(parts[0])
-		// Many Jepsen tests use the bare names timeout and unknown. Maelstrom puts them in a list.
-		common := text[0] != '[' && (c.code == ZeroError || c.code == UnknownError)
+		// Many Jepsen tests use single words such as timeout, abort and crash as bare names.
+		// Maelstrom puts them in a list.
+		common := text[0] != '[' && !strings.Contains(parts[0], "-")
 		c.maelstrom = c.code != 0 && c.code.String() == parts[0] && !common
 	}
 	if len(parts) > 1 {

@@ -33,7 +33,7 @@ func notationOf(r io.Reader, maxBytes int64) (notation, error) {
 	switch {
 	case len(head) == 0 && err != io.EOF:
 		return nil, err
-	case jsonLinesStart.Match(head):
+	case jsonLinesStart.Match(head) && !ignoresLines(head):
 		return newJSONLines(in), nil
 	case jsonValuesStart.Match(head):
 		return newJSONValues(in), nil
@@ -41,6 +41,20 @@ func notationOf(r io.Reader, maxBytes int64) (notation, error) {
 		return newEDNReader(in), nil
 	}
 	return newTextLines(in), nil
+}
+
+// ignoresLines reports whether the start of a JSON file has an intact object that spans lines, or
+// shares its line with a comma or another object. A damaged line does not count: jsonLines reports
+// it more precisely than jsonValues.
+func ignoresLines(head []byte) bool {
+	for line := range bytes.Lines(head) {
+		if len(bytes.TrimSpace(line)) > 0 && !json.Valid(line) {
+			var object struct{}
+			return json.NewDecoder(bytes.NewReader(head)).Decode(&object) == nil
+		}
+		head = head[len(line):]
+	}
+	return false
 }
 
 // jsonLines reads the format that Writer writes.

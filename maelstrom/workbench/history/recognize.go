@@ -52,6 +52,7 @@ func recognize(workload string, all []lineEvent, isText bool) (dialect, *FileErr
 	if !slices.ContainsFunc(all, func(e lineEvent) bool { return e.maelstromError }) {
 		d.recognizeOutcomes(all)
 	}
+	d.doubtNilRead(all)
 	return d, nil
 }
 
@@ -133,11 +134,19 @@ func (d *dialect) recognizeOutcomes(all []lineEvent) {
 		case e.Process == Nemesis:
 		case outcome == Fail, outcome == Info && e.Code == 0:
 			d.addEvidence("the %s on line %d has none of Maelstrom's errors", outcome, e.line)
-		case outcome == OK && e.F == "read" && d.doubt == "" &&
-			bytes.HasSuffix(e.Value, []byte(",null]")):
+		}
+	}
+}
+
+// doubtNilRead remarks on the first read of nil, whose meaning depends on the origin of the file.
+func (d *dialect) doubtNilRead(all []lineEvent) {
+	for _, e := range all {
+		if e.Process != Nemesis && Outcome(e.Type) == OK && e.F == "read" &&
+			bytes.HasSuffix(e.Value, []byte(",null]")) {
 			d.doubt = fmt.Sprintf("line %d reads nil, which Maelstrom's protocol does not allow; "+
 				"if another tool wrote the file and nil is an empty register, use "+
 				"--conventions jepsen", e.line)
+			return
 		}
 	}
 }

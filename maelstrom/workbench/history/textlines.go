@@ -18,6 +18,11 @@ var (
 	// of Jepsen's loggers.
 	eventLine = regexp.MustCompile(`^(.*?\bjepsen\.[\w.-]+:?(?:\s+-)?\s)?\s*` +
 		`:?([\w.-]+)\s+:(invoke|ok|fail|info)\s+:?(\S+)\s*(.*)$`)
+	// damagedEvent matches a line that starts like an event, and so is not the text of an error.
+	damagedEvent = regexp.MustCompile(
+		`^(\d+|:nemesis)\s+(:|(invoke|ok|fail|info)\s)|^\S*\s*:(invoke|ok|fail|info)\s`)
+	// bareError matches an error that is only a name, without a text.
+	bareError = regexp.MustCompile(`^:[\w-]+$`)
 	// namedError matches an error such as :timeout or [:abort some text]. Jepsen prints it without
 	// quotes, so it is not EDN.
 	namedError = regexp.MustCompile(`^(\[)?:([\w-]+)\s*(.*?)\]?$`)
@@ -38,7 +43,7 @@ type textLines struct {
 
 	started  bool // an event has been read
 	isLog    bool // the first event had a logger's prefix
-	hadError bool // the previous event had an error, whose text may have several lines
+	hadError bool // the previous event had an error with a text, which may have several lines
 	// foreword is the first line before the first event, and the error that it is outside a log.
 	foreword *FileError
 }
@@ -90,7 +95,7 @@ func (t *textLines) skip(text []byte) error {
 		}
 	case t.isLog && testStart.Match(text):
 		return errors.New("a second test starts here: check the log of each test separately")
-	case t.started && !t.isLog && !t.hadError:
+	case t.started && !t.isLog && (!t.hadError || damagedEvent.Match(text)):
 		return errNoEventLine
 	}
 	return nil
@@ -110,7 +115,7 @@ func (t *textLines) event(process, kind, f, rest []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.hadError = len(cause) > 0
+	t.hadError = len(cause) > 0 && !bareError.Match(cause)
 	return fmt.Appendf(nil, `{"process":%s,"type":"%s","f":%s,"value":%s,"error":%s}`,
 		process, kind, marshal(string(f)), value, errorField(cause)), nil
 }

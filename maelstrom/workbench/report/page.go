@@ -204,7 +204,7 @@ func fillPage(w io.Writer, s Story) error {
 func newPage(s Story) (page, error) {
 	r := s.Result
 	p := page{
-		Result: r, Advice: advice(r.Checked, r.Quirks), When: filepath.Base(r.Store), Command: clip(s.Command, maxShownText), Watched: len(s.Samples) > 0,
+		Result: r, Advice: advice(r.Checked, r.Quirks, maelstrom), When: filepath.Base(r.Store), Command: clip(s.Command, maxShownText), Watched: len(s.Samples) > 0,
 		Conditions: s.Conditions, Tiles: tiles(r), Latency: latencyRows(r.Figures),
 		Reasons: clipAll(r.Reasons, maxReasons), Challenge: s.Challenge, Headline: r.headline(),
 	}

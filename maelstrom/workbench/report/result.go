@@ -86,13 +86,13 @@ func readings(r checker.Result, quirks bool) (counts, other checker.Reading) {
 }
 
 // advice returns the sentence that introduces a list of anomalies, or "".
-func advice(r checker.Result, quirks bool) string {
+func advice(r checker.Result, quirks bool, tool string) string {
 	counts, other := readings(r, quirks)
 	switch {
 	case len(counts.Anomalies) == 0 && len(other.Anomalies) > 0 && quirks:
 		return "Only the strict rules report this:"
 	case len(counts.Anomalies) == 0 && len(other.Anomalies) > 0:
-		return "Only Maelstrom's rules report this:"
+		return "Only " + tool + "'s rules report this:"
 	case len(counts.Kinds()) > 1:
 		return "Start with the first anomaly: the others may be consequences of it."
 	}

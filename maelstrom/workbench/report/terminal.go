@@ -297,10 +297,18 @@ func checkerOutcome(v checker.Verdict) string {
 
 // WriteChecked writes the checker's result and the first anomaly of each kind.
 func WriteChecked(b *strings.Builder, r checker.Result, quirks bool) {
+	WriteCheckedAs(b, r, quirks, maelstrom)
+}
+
+// maelstrom is the tool whose verdict is the official one in a test.
+const maelstrom = "Maelstrom"
+
+// WriteCheckedAs is like WriteChecked if the official verdict is that of the named tool.
+func WriteCheckedAs(b *strings.Builder, r checker.Result, quirks bool, tool string) {
 	outcome := checkerOutcome(r.Strict.Verdict)
 	if r.Official.Verdict != r.Strict.Verdict {
-		outcome = fmt.Sprintf("%s by Maelstrom's rules, %s by the strict rules",
-			checkerOutcome(r.Official.Verdict), outcome)
+		outcome = fmt.Sprintf("%s by %s's rules, %s by the strict rules",
+			checkerOutcome(r.Official.Verdict), tool, outcome)
 	}
 	plain.Fprintf(b, "Checker: %s\n", outcome)
 	if r.Summary != "" {
@@ -309,7 +317,7 @@ func WriteChecked(b *strings.Builder, r checker.Result, quirks bool) {
 	for _, line := range figureLines(r.Figures) {
 		plain.Fprintf(b, "    %s\n", line)
 	}
-	if text := advice(r, quirks); text != "" {
+	if text := advice(r, quirks, tool); text != "" {
 		plain.Fprintf(b, "    %s\n", text)
 	}
 	for _, f := range findings(Counted(r, quirks)) {
