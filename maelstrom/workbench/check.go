@@ -182,12 +182,8 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 		otherModels := opts.ConsistencyModels != "" && len(h.Models) > 0 &&
 			opts.ConsistencyModels != strings.Join(h.Models, ",")
 		j.addStoredRun(from.run, h, otherModels)
-	} else if !h.Foreign {
-		j.addHistoryRules(h)
-	} else if len(h.Ops) == 0 && len(h.Notes) == 0 {
-		j.add(checkStats(h.Ops))
-	} else if len(h.Ops) == 0 { // Knossos publishes such a history as valid
-		h.Remarks = append(h.Remarks, "the history has only faults and no client operation")
+	} else {
+		addFileRules(&j, h)
 	}
 	if h.Incomplete != "" {
 		j.add(checker.Unknown, "the history is incomplete: "+h.Incomplete)
@@ -198,6 +194,16 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 	}
 	out.Operations, out.ByFunction = figures.Count(h.Ops)
 	return out, nil
+}
+
+// addFileRules applies the rules for a history that is checked without the results of its run.
+func addFileRules(j *judgement, h *history.History) {
+	switch {
+	case !h.Foreign, len(h.Ops) == 0 && len(h.Notes) == 0:
+		j.addHistoryRules(h)
+	case len(h.Ops) == 0: // Knossos publishes such a history as valid
+		h.Remarks = append(h.Remarks, "the history has only faults and no client operation")
+	}
 }
 
 // readHistory reads a history and returns it with the workload that checks it.
