@@ -132,10 +132,11 @@ func (s *strict) checkSum(r Read, possible sums) {
 	switch {
 	case r.Value == nearest:
 		return
-	case !s.decrements && r.Value > nearest:
-		name = Twice
-	case !s.decrements:
+	case s.decrements:
+	case r.Value < nearest:
 		name = Lost
+	case r.Value > possible.most || fewest(s.adds, possible.most-r.Value) == nil:
+		name = Twice // missing adds cannot explain the value
 	}
 	story := []string{fmt.Sprintf("%s ends with %d, which is %d too high",
 		r.Node, r.Value, r.Value-nearest)}

@@ -68,6 +68,7 @@ func TestStrictRules(t *testing.T) {
 		{"the unknown add took effect", func(p *parts) { end(p, 13) }, ""},
 		{"an add is missing", func(p *parts) { end(p, 1) }, counters.Lost + " [n0 ends with 1, which is 2 too low as if adds of [2] were lost]"},
 		{"an add counts twice", func(p *parts) { end(p, 5) }, counters.Twice + " [n0 ends with 5, which is 2 too high as if adds of [2] were counted twice]"},
+		{"between two sums, as a late node may be", func(p *parts) { p.adds[0].Delta = 8; p.reads[0].Value = 8; p.reads[1].Value = 10; end(p, 12) }, counters.WrongSum},
 		{"the failed add counts", func(p *parts) { end(p, 103) }, counters.Twice + " [n0 ends with 103, which is 90 too high]"},
 		{"out of all bounds", func(p *parts) { end(p, math.MinInt) }, counters.Lost},
 		{"out of all bounds above", func(p *parts) { end(p, math.MaxInt) }, counters.Twice},
