@@ -149,6 +149,10 @@ func findSource(path string) (source, error) {
 		return source{file, run}, err
 	}
 	err = fmt.Errorf("there is no %s in this directory", historyFile)
+	latest := filepath.Join(path, latestLink)
+	if _, missing := os.Stat(latest); missing == nil {
+		err = fmt.Errorf("%w; the newest run is %s", err, latest)
+	}
 	return source{}, &FileError{File: path, Err: err}
 }
 

@@ -48,9 +48,9 @@ func (b *bench) giveUp(err error) Result {
 	r.Verdict, r.Official, r.Strict = checker.Unknown, checker.Unknown, checker.Unknown
 	r.Checked.Official.Verdict, r.Checked.Strict.Verdict = checker.Unknown, checker.Unknown
 	r.Reasons = []string{err.Error()}
-	if crash := (*CrashError)(nil); b.excusesError(err) {
+	if b.excusesError(err) {
 		r.Reasons = append(r.Reasons, r.Busy)
-	} else if b.starved() && !errors.As(err, &crash) {
+	} else if b.starved() && errors.Is(err, context.DeadlineExceeded) {
 		r.Reasons = append(r.Reasons, "this machine had no idle CPU time, so the program may not have been scheduled")
 	}
 	if raft := b.checkRaft(&judgement{}, facts.Net); raft != nil && raft.Messages > 0 {

@@ -122,7 +122,7 @@ func (c *Client) read(reply []byte, kind string, wanted Fields) error {
 		return readError(reply, got["code"])
 	case `"` + kind + `_ok"`:
 	default:
-		return malformed(reply, kind, wanted, "it answers a %s with type %.50s", kind, got["type"])
+		return malformed(reply, kind, wanted, "it answers %s with type %.50s", kind, got["type"])
 	}
 	for name, text := range got {
 		_, known := wanted[name]
@@ -171,7 +171,7 @@ func malformed(reply []byte, kind string, wanted Fields, why string, args ...any
 		fields += fmt.Sprintf(", %q", name)
 	}
 	return &Malformed{fmt.Sprintf(why, args...), fmt.Sprintf(
-		`a %s is answered with "type":"%s_ok"%s and "in_reply_to", `+
+		`%s is answered with "type":"%s_ok"%s and "in_reply_to", `+
 			`and optionally an integer "msg_id", and no other field`,
 		kind, kind, fields), reply}
 }
