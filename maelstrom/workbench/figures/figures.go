@@ -43,6 +43,9 @@ type Figures struct {
 	Latency            map[string]Quantiles `json:"latency_ms"`
 	LatencyAtLeader    map[string]Quantiles `json:"latency_at_leader_ms"`
 	LatencyAtFollowers map[string]Quantiles `json:"latency_at_followers_ms"`
+	// LatencyDirect covers the served operations at a node that had two-way links, throughout, to
+	// every node that could lead. It needs no status replies.
+	LatencyDirect map[string]Quantiles `json:"latency_direct_ms"`
 	// Outages are measured where nodes answer status.
 	Outages Outages `json:"outages"`
 	// Membership is nil without the membership nemesis.
@@ -220,7 +223,8 @@ func (m *Facts) count(f *Figures, o *history.Op) {
 
 func (m *Facts) latencies(f *Figures) {
 	all, leaders, followers := map[string][]float64{}, map[string][]float64{}, map[string][]float64{}
-	who := newLeadership(m.Samples)
+	direct := map[string][]float64{}
+	who, spans := newLeadership(m.Samples), m.newDirectSpans()
 	for _, o := range m.Ops {
 		if !o.Served() || m.pausedDuring(o) {
 			continue
@@ -228,6 +232,9 @@ func (m *Facts) latencies(f *Figures) {
 		took := ms(o.Returned.Time - o.Invoked.Time)
 		name := o.Entry().F
 		all[name] = append(all[name], took)
+		if spans.cover(o) {
+			direct[name] = append(direct[name], took)
+		}
 		switch who.during(o) {
 		case "":
 		case o.Node:
@@ -237,6 +244,7 @@ func (m *Facts) latencies(f *Figures) {
 		}
 	}
 	f.Latency, f.LatencyAtLeader, f.LatencyAtFollowers = byFunction(all), byFunction(leaders), byFunction(followers)
+	f.LatencyDirect = byFunction(direct)
 }
 
 func byFunction(values map[string][]float64) map[string]Quantiles {

@@ -87,16 +87,22 @@ func HasMajority(g network.Grudge, id string, e Electorate) bool {
 	})
 }
 
+// PossibleLeaders returns the nodes that can become leader and have two-way links to a majority.
+func PossibleLeaders(g network.Grudge, e Electorate) []string {
+	var leaders []string
+	for _, id := range e.leaders {
+		if HasMajority(g, id, e) {
+			leaders = append(leaders, id)
+		}
+	}
+	return leaders
+}
+
 // Reach reports, for each node, whether it has a two-way link to a node (possibly itself) that can
 // become leader and has two-way links to a majority. This includes non-members, which can forward
 // requests.
 func Reach(g network.Grudge, nodes []string, e Electorate) map[string]bool {
-	hubs := []string{}
-	for _, id := range e.leaders {
-		if HasMajority(g, id, e) {
-			hubs = append(hubs, id)
-		}
-	}
+	hubs := PossibleLeaders(g, e)
 	out := map[string]bool{}
 	for _, id := range nodes {
 		out[id] = slices.ContainsFunc(hubs, func(hub string) bool { return g.Linked(id, hub) })
