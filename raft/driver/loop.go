@@ -6,8 +6,6 @@ import (
 	"math"
 	"runtime"
 	"time"
-
-	"maelraft/raft"
 )
 
 // inboxSize is how many inputs may queue up while the loop carries out a batch. Callers wait while
@@ -91,34 +89,4 @@ func (d *Driver[C, R]) turn() time.Duration {
 		return d.Now()
 	}
 	return d.replica.Node.Tick(d.Now())
-}
-
-// capture serializes and stages a snapshot in a goroutine of its own, so that a large state does
-// not block the loop. A panic there fails the node, as it would in the loop.
-func (d *Driver[C, R]) capture(at raft.Snapshot, write func() []byte) {
-	d.work.Go(func() {
-		d.own.run(func() {
-			defer func() {
-				if p := recover(); p != nil {
-					d.logPanic(p)
-					d.put(func(time.Duration) { d.failNode(panicError(p)) })
-				}
-			}()
-			at.State = write()
-			d.stage(at)
-			d.put(func(now time.Duration) { d.replica.Node.Captured(now, at) })
-		})
-	})
-}
-
-// stage lets the storage write a snapshot before the loop needs it.
-func (d *Driver[C, R]) stage(snapshot raft.Snapshot) {
-	if d.isStopping() {
-		return // the snapshot would never be used
-	}
-	if s, ok := d.Storage.(Stager); ok {
-		if err := s.Stage(snapshot); err != nil {
-			d.Log.Warn("a snapshot could not be written in the background", "error", err)
-		}
-	}
 }

@@ -63,10 +63,8 @@ func NewReplica[C, R any](
 	if err != nil {
 		return nil, err
 	}
-	if len(saved.Snapshot.State) > 0 {
-		if err := m.Restore(saved.Snapshot.State); err != nil {
-			return nil, fmt.Errorf("%w from the storage: %w", ErrRestore, err)
-		}
+	if err := restoreState(m, saved.Snapshot); err != nil {
+		return nil, fmt.Errorf("%w from the storage: %w", ErrRestore, err)
 	}
 	node, err := raft.New(settings, saved, now)
 	if err != nil {
@@ -210,17 +208,6 @@ func (r *Replica[C, R]) retryWhenFull(b raft.Batch, err error) error {
 	return err
 }
 
-// restore gives the state machine the leader's state.
-func (r *Replica[C, R]) restore(s *raft.Snapshot) error {
-	if s == nil || len(s.State) == 0 {
-		return nil
-	}
-	if err := r.Machine.Restore(s.State); err != nil {
-		return fmt.Errorf("%w from the leader, at index %d: %w", ErrRestore, s.Index, err)
-	}
-	return nil
-}
-
 // apply brings the state machine up to date, and replies to the requests that have ended.
 func (r *Replica[C, R]) apply(b raft.Batch) {
 	results := r.results[:0]
@@ -268,24 +255,6 @@ func (r *Replica[C, R]) query(q encoded[C]) executed[R] {
 		return executed[R]{err: fmt.Errorf("%w: %w", ErrUnreadable, err)}
 	}
 	return executed[R]{result: r.Machine.Query(query)}
-}
-
-// capture takes a snapshot of the current state.
-func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
-	var write func() []byte
-	if m, ok := r.Machine.(Capturer); ok {
-		captured := m.Capture()
-		write = func() []byte { return captured(nil) }
-	} else {
-		state := r.Machine.Snapshot()
-		write = func() []byte { return state }
-	}
-	if r.Capture != nil {
-		r.Capture(at, write)
-		return
-	}
-	at.State = write()
-	r.Node.Captured(now(), at)
 }
 
 // Fail takes the node out of the cluster, as raft.Node.Fail does. Pending and future requests fail
