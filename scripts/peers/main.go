@@ -1,134 +1,137 @@
-// Command peers compares the cost of a commit in maelraft's Raft core and in etcd/raft. Each
-// cluster has three nodes in memory on one goroutine, and messages arrive instantly and in order.
-// It therefore measures only the cores and the loops that their users must write.
+// Command peers compares maelraft with other Raft libraries, on three nodes in memory. Rounds
+// alternate between the systems, so that machine load affects both alike, and each ratio is that of
+// the medians.
 //
-//	go run -C scripts/peers .
+//	go run -C scripts/peers .                                  # both tables
+//	go run -C scripts/peers . -only core -bursts 1             # one row
+//	go run -C scripts/peers . -only api -clients 64 -cpuprofile "$PWD/cpu.prof"
 //
-// A commit lasts from the proposal until the leader has applied the command and no message is in
-// flight. In a burst of B, the leader receives B proposals before it sends anything. Both systems
-// take a snapshot every 10,000 entries and keep 1,000. Rounds alternate between the systems, so
-// that machine load affects both alike. Times are CPU times, and the ratio is that of the medians.
+// The table "core" has the cost of a commit beside etcd/raft. All nodes share one goroutine, and
+// messages arrive instantly and in order, so it measures only the cores and the loops that their
+// users must write. A commit lasts from the proposal until the leader has applied the command and
+// no message is in flight. In a burst of B, the leader receives B proposals before it sends
+// anything. Both systems take a snapshot every 10,000 entries and keep 1,000.
+//
+// The table "api" has the commits per second beside hashicorp/raft. Each client is a goroutine that
+// calls the leader's Apply and waits for the result. Messages travel through channels, unencoded.
+//
+// With a profile, maelraft runs alone.
 package main
 
 import (
+	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
-	"runtime"
+	"runtime/pprof"
 	"slices"
-	"syscall"
+	"strconv"
+	"strings"
 	"time"
 )
 
 var (
-	rounds  = flag.Int("rounds", 15, "rounds per system")
-	commits = flag.Int("commits", 20_000, "commits in a round")
-	payload = flag.Int("payload", 64, "bytes of a command")
+	only       = flag.String("only", "", "measure one table: core or api")
+	rounds     = flag.Int("rounds", 15, "rounds per system")
+	commits    = flag.Int("commits", 20_000, "core: commits in a round")
+	duration   = flag.Duration("duration", 200*time.Millisecond, "api: length of a round")
+	payload    = flag.Int("payload", 64, "bytes of a command")
+	asJSON     = flag.Bool("json", false, "print the medians as JSON, for scripts/bench")
+	cpuProfile = flag.String("cpuprofile", "", "run maelraft alone, and write a CPU profile to `file`")
+	memProfile = flag.String("memprofile", "", "run maelraft alone, and write its allocations to `file`")
+
+	bursts  = counts{1, 16, 256}
+	clients = counts{1, 64, 1024}
 )
-
-// The snapshot interval, and how much of the log is kept after a snapshot.
-const (
-	snapshotEntries = 10_000
-	trailingEntries = 1_000
-	trailingBytes   = trailingEntries * 128
-)
-
-// cluster is three nodes, one of which leads.
-type cluster interface {
-	// commit proposes burst commands at the leader and runs until no message is in flight. It
-	// returns the number of messages.
-	commit(burst int, command []byte) (messages int)
-	// executed returns the number of commands that each node has applied.
-	executed() []int
-}
-
-// cost is the average cost of a commit.
-type cost struct {
-	nanoseconds, allocations, bytes, messages float64
-}
 
 func main() {
+	flag.Var(&bursts, "bursts", "core: the sizes of the bursts")
+	flag.Var(&clients, "clients", "api: the numbers of clients")
 	flag.Parse()
-	runtime.GOMAXPROCS(1)
-	fmt.Printf("Three nodes in memory, one CPU, %d bytes a command, medians of %d rounds of %d commits each; %s.\n\n", *payload, *rounds, *commits, runtime.Version())
-	fmt.Println("| burst | core | ns per commit | allocations | bytes allocated | messages | time, ours / etcd |")
-	fmt.Println("|---|---|---|---|---|---|---|")
-	for _, burst := range []int{1, 16, 256} {
-		if err := compare(burst); err != nil {
-			fmt.Fprintln(os.Stderr, "peers:", err)
-			os.Exit(1)
-		}
+	if err := run(); err != nil {
+		fmt.Fprintln(os.Stderr, "peers:", err)
+		os.Exit(1)
 	}
 }
 
-func compare(burst int) error {
-	ours, err := newOurs()
+func run() error {
+	switch {
+	case !slices.Contains([]string{"", "core", "api"}, *only):
+		return fmt.Errorf("-only must be core or api, got %q", *only)
+	case *rounds < 1 || *payload < 1 || *duration <= 0:
+		return errors.New("-rounds, -payload and -duration must be positive")
+	case *commits < slices.Max(bursts):
+		return errors.New("-commits must be at least the largest burst")
+	}
+	if *cpuProfile != "" {
+		file, err := os.Create(*cpuProfile)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		if err := pprof.StartCPUProfile(file); err != nil {
+			return err
+		}
+		defer pprof.StopCPUProfile()
+	}
+	if err := compare(); err != nil || *memProfile == "" {
+		return err
+	}
+	file, err := os.Create(*memProfile)
 	if err != nil {
 		return err
 	}
-	theirs, err := newEtcd()
-	if err != nil {
-		return err
-	}
-	var costs [2][]cost
-	for range *rounds {
-		for i, c := range []cluster{ours, theirs} {
-			costs[i] = append(costs[i], measure(c, burst))
+	return errors.Join(pprof.Lookup("allocs").WriteTo(file, 0), file.Close())
+}
+
+func compare() error {
+	out := &output{figures: map[string]pair{}}
+	if *only != "api" {
+		if err := compareCores(out); err != nil {
+			return err
 		}
 	}
-	for _, c := range []cluster{ours, theirs} {
-		if got, want := slices.Max(c.executed()), (*rounds)*(*commits/burst)*burst; got != want {
-			return fmt.Errorf("%T has executed %d commands, not %d", c, got, want)
+	if *only != "core" {
+		if err := compareLibraries(out); err != nil {
+			return err
 		}
 	}
-	us, them := median(costs[0]), median(costs[1])
-	row := func(name string, c cost, ratio string) {
-		fmt.Printf("| %d | %s | %.0f | %.1f | %.0f | %.2f | %s |\n", burst, name, c.nanoseconds, c.allocations, c.bytes, c.messages, ratio)
+	if *asJSON {
+		return json.NewEncoder(os.Stdout).Encode(out.figures)
 	}
-	row("maelraft", us, fmt.Sprintf("%.2f", us.nanoseconds/them.nanoseconds))
-	row("etcd/raft "+etcdVersion, them, "")
 	return nil
 }
 
-// measure runs one round.
-func measure(c cluster, burst int) cost {
-	command := make([]byte, *payload)
-	var before, after runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&before)
-	start := cpuTime()
-	messages, n := 0, 0
-	for ; n+burst <= *commits; n += burst {
-		messages += c.commit(burst, command)
-	}
-	took := cpuTime() - start
-	runtime.ReadMemStats(&after)
-	per := func(x float64) float64 { return x / float64(n) }
-	return cost{
-		per(float64(took.Nanoseconds())), per(float64(after.Mallocs - before.Mallocs)), per(float64(after.TotalAlloc - before.TotalAlloc)), per(float64(messages)),
+// alone reports whether the peers are left out, so that a profile shows only maelraft.
+func alone() bool { return *cpuProfile != "" || *memProfile != "" }
+
+// output prints the tables, and collects the figures that -json prints instead.
+type output struct{ figures map[string]pair }
+
+type pair struct{ Ours, Peer float64 }
+
+func (*output) printf(format string, args ...any) {
+	if !*asJSON {
+		fmt.Printf(format, args...)
 	}
 }
 
-// cpuTime returns the CPU time of this process, which excludes other load on the machine.
-func cpuTime() time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		panic(err) // only an invalid argument fails
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+// counts is a flag with positive numbers, separated by commas.
+type counts []int
+
+func (c *counts) String() string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint([]int(*c)), "[]"), " ", ",")
 }
 
-func median(costs []cost) cost {
-	of := func(get func(cost) float64) float64 {
-		var all []float64
-		for _, c := range costs {
-			all = append(all, get(c))
+func (c *counts) Set(text string) error {
+	*c = nil
+	for field := range strings.SplitSeq(text, ",") {
+		n, err := strconv.Atoi(field)
+		if err != nil || n < 1 {
+			return fmt.Errorf("%q is not a positive number", field)
 		}
-		slices.Sort(all)
-		return all[len(all)/2]
+		*c = append(*c, n)
 	}
-	return cost{
-		of(func(c cost) float64 { return c.nanoseconds }), of(func(c cost) float64 { return c.allocations }),
-		of(func(c cost) float64 { return c.bytes }), of(func(c cost) float64 { return c.messages }),
-	}
+	return nil
 }
