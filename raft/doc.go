@@ -36,6 +36,7 @@
 //	thesis §9.6      prevote.go             pre_vote        no-pre-vote
 //
 //	in neither       earlycommit.go         early_commit    early-commit-before-the-sync
+//	                 stored.go                              spooled-snapshot-rolls-back
 //	                 witness.go             witness         witness-gets-commands
 //	                 changes.go                             old-change-counts
 //	                 check.go                               two-leaders-accepted

@@ -60,7 +60,7 @@ func (r *replica) logIgnoredMembers(configured, stored []NodeID) {
 func (r *replica) logBatch(b *Batch) {
 	if s := b.Restore; s != nil {
 		r.log(slog.LevelInfo, "snapshot installed",
-			"term", s.Term, "index", s.Index, "bytes", len(s.State), "voters", s.Config.Voters)
+			"term", s.Term, "index", s.Index, "bytes", s.Size(), "voters", s.Config.Voters)
 	}
 	for _, e := range b.Committed {
 		if g := e.Config; g != nil && g.String() != r.ConfigAt(e.Index-1).String() {

@@ -45,6 +45,8 @@ type Batch struct {
 	// passes the snapshot to Captured.
 	Capture  *Snapshot
 	Outcomes []Outcome // report them to the waiting clients
+	// Transfers is nil unless snapshots are stored. Its work may finish after later batches.
+	Transfers *Transfers
 	// SendFirst says that the messages may go out before the update is durable.
 	SendFirst bool
 }
@@ -52,7 +54,7 @@ type Batch struct {
 // Empty reports whether there is nothing to do.
 func (b *Batch) Empty() bool {
 	return b.Update.Empty() && len(b.Messages) == 0 && b.Restore == nil && len(b.Committed) == 0 &&
-		b.Capture == nil && len(b.Outcomes) == 0
+		b.Capture == nil && b.Transfers == nil && len(b.Outcomes) == 0
 }
 
 // New returns a node that resumes from the state in its storage. The caller initializes the state

@@ -48,6 +48,9 @@ type Settings struct {
 	TrailingBytes   int
 	// ChunkBytes is the size of a snapshot chunk: by default 36 KiB, which is 48 KiB in base64.
 	ChunkBytes int
+	// MaxStateBytes is the largest snapshot that the node accepts from a leader. The default is
+	// 64 GiB if snapshots are streamed to the storage, and otherwise the constant MaxStateBytes.
+	MaxStateBytes int64
 
 	// MaxRequestBytes, by default 64 MiB, limits the pending requests of a node, each counted as
 	// its size plus 4 KiB. It also limits the uncommitted part of a leader's log. A request that
@@ -100,12 +103,13 @@ func (s Settings) Validate() error {
 		notNegative("SnapshotBytes", s.SnapshotBytes),
 		notNegative("TrailingBytes", s.TrailingBytes),
 		notNegative("ChunkBytes", s.ChunkBytes),
+		notNegative("MaxStateBytes", s.MaxStateBytes),
 		notNegative("MaxRequestBytes", s.MaxRequestBytes),
 		s.withDefaults().validateTimeouts(),
 	)
 }
 
-func notNegative[T int | time.Duration](field string, value T) error {
+func notNegative[T int | int64 | time.Duration](field string, value T) error {
 	if value < 0 {
 		return fmt.Errorf("raft: %s must not be negative, got %v", field, value)
 	}

@@ -3,6 +3,7 @@ package raft
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"maelraft/raft/core"
@@ -16,6 +17,9 @@ const (
 	// maxChunks is the window of a transfer: how many chunks are sent, and buffered by the
 	// follower, beyond the contiguous prefix that it has received.
 	maxChunks = 32
+	// maxBuffered limits the chunks in that window, which may overlap. It allows for a leader with
+	// smaller chunks.
+	maxBuffered = 4 * maxChunks
 	// stateShare delays a snapshot until the log has grown by 1/stateShare of the state's size.
 	stateShare = 8
 	// maxHeld is how much of the log, in multiples of snapshotBytes, is kept for a follower that is
@@ -24,7 +28,7 @@ const (
 	maxHeld = 8
 )
 
-// MaxStateBytes is the largest snapshot that a node accepts. A state machine must stay within it.
+// MaxStateBytes is the default of Settings.MaxStateBytes for snapshots that are held in memory.
 const MaxStateBytes = 1<<31 - 1
 
 type snapshots struct {
@@ -34,14 +38,45 @@ type snapshots struct {
 	writing  bool      // a Batch.Capture is outstanding
 	incoming *incoming
 	outgoing map[NodeID]*outgoing
+	// requested and previous are the indices of the last two captures. One that could not be
+	// written still counts, so that the next attempt waits until the log has grown again.
+	requested, previous Index
+
+	spools bool        // received chunks go to the storage (stored.go)
+	reads  []ChunkRead // for the next batch
 }
 
 // incoming is the part of the leader's snapshot that a follower has received. A change of leader
 // discards it, so chunks from two leaders are never mixed.
 type incoming struct {
 	Snapshot
-	chunks   map[int]int // the length of each chunk, by offset
-	received int         // the length of the contiguous prefix
+	from     NodeID
+	size     int
+	received int            // the length of the prefix that is in State, or in the spool
+	chunks   map[int][]byte // those after that prefix, by offset
+	writing  bool           // a ChunkWrite is outstanding
+}
+
+// takeChunks removes the chunks that continue the received prefix, and returns where they end.
+func (in *incoming) takeChunks() (data [][]byte, end int) {
+	for end = in.received; len(in.chunks[end]) > 0; end += len(data[len(data)-1]) {
+		data = append(data, in.chunks[end])
+	}
+	maps.DeleteFunc(in.chunks, func(offset int, _ []byte) bool { return offset < end })
+	return data, end
+}
+
+// collect moves the chunks that continue the received prefix to State.
+func (in *incoming) collect() {
+	// Allocate the full size early: copying a large buffer later would block the node.
+	if len(in.State) >= in.size/64 && cap(in.State) < in.size {
+		in.State = append(make([]byte, 0, in.size), in.State...)
+	}
+	data, end := in.takeChunks()
+	for _, chunk := range data {
+		in.State = append(in.State, chunk...)
+	}
+	in.received = end
 }
 
 // outgoing is a snapshot transfer to a follower.
@@ -51,6 +86,14 @@ type outgoing struct {
 	next       int // the offset of the next chunk to send
 	progressAt time.Duration
 }
+
+// chunk returns the message with a part of the state.
+func (o *outgoing) chunk(offset int, data []byte) InstallSnapshot {
+	return InstallSnapshot{o.Index, o.Term, o.Config, o.size(), offset, data}
+}
+
+// size is Size as an int, like the offsets in messages.
+func (s *Snapshot) size() int { return int(s.Size()) }
 
 // InstallSnapshot is the RPC of Figure 13. The reply is an AppendReply if the follower has the
 // whole snapshot, and a ChunkReply otherwise.
@@ -73,29 +116,37 @@ type ChunkReply struct {
 func (r *replica) takeSnapshots(b *Batch) {
 	s := &r.snapshots
 	b.Snapshot, b.Restore, s.fresh, s.install = s.fresh, s.install, nil, nil
-	since := max(s.newest.Index, r.Log.Base)
-	if s.writing || b.Snapshot != nil || r.Applied <= since {
+	if s.incoming != nil && s.incoming.Index <= r.Commit {
+		s.incoming = nil // the entries have arrived instead
+	}
+	b.Transfers = s.takeTransfers()
+	since := max(s.newest.Index, s.requested, r.Log.Base)
+	if s.writing || s.incoming != nil || b.Snapshot != nil || r.Applied <= since {
 		return
 	}
 	entries, bytes := int(r.Applied-since), r.Log.Bytes(since, r.Applied)
-	if bytes < len(s.newest.State)/stateShare || entries < r.settings.SnapshotEntries && bytes < r.settings.SnapshotBytes {
+	if bytes < s.newest.size()/stateShare || entries < r.settings.SnapshotEntries && bytes < r.settings.SnapshotBytes {
 		return
 	}
-	s.writing = true
+	s.writing, s.previous, s.requested = true, s.requested, r.Applied
 	b.Capture = &Snapshot{Index: r.Applied, Term: r.AppliedTerm(), Config: *r.ConfigAt(r.Applied)}
 }
 
 // snapshotBytes returns by how many bytes the log may grow before the next snapshot.
 func (r *replica) snapshotBytes() int {
-	return max(r.settings.SnapshotBytes, len(r.snapshots.newest.State)/stateShare)
+	return max(r.settings.SnapshotBytes, r.snapshots.newest.size()/stateShare)
 }
 
-// Captured passes the node the snapshot that Batch.Capture requested.
+// Captured passes the node the snapshot that Batch.Capture requested, or the zero Snapshot if it
+// could not be written.
 func (n *Node) Captured(now time.Duration, s Snapshot) {
 	n.lockAt(now)
 	defer n.unlock()
 	own := &n.r.snapshots
 	own.writing = false
+	if own.incoming != nil {
+		return // the leader's is newer, and writing this one could make its spool obsolete
+	}
 	if s.Index > n.r.Log.Base && s.Index > own.newest.Index {
 		own.fresh = &s
 	}
@@ -108,7 +159,7 @@ func (r *replica) compact(s Snapshot) {
 	if s.Index <= r.Log.Base {
 		return
 	}
-	bytes := max(r.settings.TrailingBytes, len(s.State)/stateShare) // large states restore slowly
+	bytes := max(r.settings.TrailingBytes, s.size()/stateShare) // large states restore slowly
 	if len(r.snapshots.outgoing) > 0 {
 		bytes = max(bytes, maxHeld*r.snapshotBytes())
 	}
@@ -122,8 +173,9 @@ func (r *replica) compact(s Snapshot) {
 // logIsFull reports whether the node must refuse commands because a snapshot is still being written
 // and the log has grown to eight times the snapshot threshold.
 func (r *replica) logIsFull() bool {
-	since := r.Log.Bytes(max(r.snapshots.newest.Index, r.Log.Base), r.Applied)
-	return r.snapshots.writing && since >= 8*r.snapshotBytes()
+	s := &r.snapshots
+	since := r.Log.Bytes(max(s.newest.Index, s.previous, r.Log.Base), r.Applied)
+	return s.writing && since >= 8*r.snapshotBytes()
 }
 
 // The leader's side:
@@ -155,16 +207,21 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 	if r.Now-o.progressAt >= r.resendAfter() {
 		o.next, o.progressAt = o.received, r.Now
 	}
-	for o.next == o.received || o.next < len(o.State) && o.next-o.received < maxChunks*r.settings.ChunkBytes {
-		end := min(o.next+r.settings.ChunkBytes, len(o.State))
-		r.Send(to.ID, InstallSnapshot{o.Index, o.Term, o.Config, len(o.State), o.next, o.State[o.next:end:end]})
+	for o.next == o.received || o.next < o.size() && o.next-o.received < maxChunks*r.settings.ChunkBytes {
+		end := min(o.next+r.settings.ChunkBytes, o.size())
+		if o.Stored == nil {
+			r.Send(to.ID, o.chunk(o.next, o.State[o.next:end:end]))
+		} else {
+			read := ChunkRead{o.Stored, o.next, end - o.next, to.ID, o}
+			r.snapshots.reads = append(r.snapshots.reads, read)
+		}
 		o.next = max(end, o.received+1) // an empty state has one chunk, too
 	}
 }
 
 func (r *replica) handleChunkReply(from NodeID, m ChunkReply) {
 	o := r.snapshots.outgoing[from]
-	if o == nil || m.Index != o.Index || m.Received < 0 || m.Received > len(o.State) {
+	if o == nil || m.Index != o.Index || m.Received < 0 || m.Received > o.size() {
 		return
 	}
 	if p := r.Progress(from); p != nil {
@@ -181,7 +238,7 @@ func (r *replica) handleChunkReply(from NodeID, m ChunkReply) {
 func (r *replica) forgetSentSnapshots() {
 	for id, o := range r.snapshots.outgoing {
 		p := r.Progress(id)
-		timeout := 10*time.Second + time.Duration(len(o.State))*time.Microsecond
+		timeout := 10*time.Second + time.Duration(o.size())*time.Microsecond
 		if p == nil || p.Match >= r.snapshots.newest.Index || r.Now-p.HeardAt > timeout {
 			delete(r.snapshots.outgoing, id)
 		}
@@ -205,33 +262,47 @@ func (r *replica) handleSnapshot(m core.Message) {
 func (r *replica) handleChunk(from NodeID, m InstallSnapshot) {
 	s := &r.snapshots
 	if m.Index > r.Commit && !r.Log.Has(m.Index, m.Term) {
-		if s.incoming == nil || s.incoming.Index < m.Index {
-			at := Snapshot{Index: m.Index, Term: m.Term, Config: m.Config}
-			s.incoming = &incoming{Snapshot: at, chunks: map[int]int{}}
-		}
-		in := s.incoming
+		in := r.incomingFor(from, m)
 		if in.Index > m.Index {
 			return // the leader has since started to send a newer snapshot
 		}
-		if m.Offset-in.received < maxChunks*r.settings.ChunkBytes {
-			// Allocate the full size early: copying a large buffer later would block the node.
-			if len(in.State) >= m.Size/64 && cap(in.State) < m.Size {
-				in.State = append(make([]byte, 0, m.Size), in.State...)
+		r.bufferChunk(in, m)
+		if in.received < in.size {
+			if !in.writing && in.chunks[in.received] == nil { // otherwise ChunkWritten replies
+				r.Send(from, ChunkReply{m.Index, in.received})
 			}
-			in.State = append(in.State, make([]byte, max(0, m.Offset+len(m.Data)-len(in.State)))...)
-			in.chunks[m.Offset] = copy(in.State[m.Offset:], m.Data)
-		}
-		for in.chunks[in.received] > 0 {
-			in.received += in.chunks[in.received]
-		}
-		if in.received < m.Size {
-			r.Send(from, ChunkReply{m.Index, in.received})
 			return
 		}
 		s.fresh, s.install, s.incoming = &in.Snapshot, &in.Snapshot, nil
 		r.skipTo(in.Snapshot)
 	}
 	r.Send(from, core.AppendReply{Success: true, Match: m.Index})
+}
+
+// incomingFor returns the transfer in progress, after starting one if the chunk is of a newer
+// snapshot.
+func (r *replica) incomingFor(from NodeID, m InstallSnapshot) *incoming {
+	s := &r.snapshots
+	if in := s.incoming; in == nil || in.Index < m.Index || in.Index == m.Index && in.size != m.Size {
+		at := Snapshot{Index: m.Index, Term: m.Term, Config: m.Config}
+		s.incoming = &incoming{Snapshot: at, from: from, size: m.Size, chunks: map[int][]byte{}}
+	}
+	return s.incoming
+}
+
+// bufferChunk keeps a chunk that is within the window.
+func (r *replica) bufferChunk(in *incoming, m InstallSnapshot) {
+	ahead := m.Offset - in.received
+	if ahead < 0 || ahead >= maxChunks*r.settings.ChunkBytes {
+		return
+	}
+	if ahead > 0 && len(in.chunks) >= maxBuffered {
+		return
+	}
+	in.chunks[m.Offset] = m.Data
+	if !r.snapshots.spools {
+		in.collect()
+	}
 }
 
 // checkChunk refuses an InstallSnapshot that no correct leader can have sent.
@@ -242,7 +313,9 @@ func (r *replica) checkChunk(message core.Message) error {
 		return nil
 	case m.Index == 0 || m.Config.Index > m.Index:
 		return fmt.Errorf("invalid snapshot index %d, with configuration index %d", m.Index, m.Config.Index)
-	case m.Offset < 0 || m.Size > MaxStateBytes || m.Offset > m.Size || len(m.Data) > m.Size-m.Offset || len(m.Data) == 0 && m.Size > 0:
+	case int64(m.Size) > r.maxStateBytes():
+		return fmt.Errorf("a snapshot of %d bytes exceeds MaxStateBytes (%d)", m.Size, r.maxStateBytes())
+	case m.Offset < 0 || m.Offset > m.Size || len(m.Data) > m.Size-m.Offset || len(m.Data) == 0 && m.Size > 0:
 		return fmt.Errorf("invalid chunk: %d bytes at offset %d of %d", len(m.Data), m.Offset, m.Size)
 	}
 	position := core.AppendRequest{PrevIndex: m.Index, PrevTerm: m.Term}

@@ -95,8 +95,10 @@ func TestChunksInAnyOrder(t *testing.T) {
 	for _, at := range []int{600, 300, 0, 300, 900, 100, 5000, 7900} {
 		tell(at)
 	}
-	if n := len(c.nodes["n3"].r.snapshots.incoming.State); n > 3300 {
-		t.Errorf("%d bytes are buffered, but the window is %d", n, maxChunks*small.ChunkBytes)
+	for at := range c.nodes["n3"].r.snapshots.incoming.chunks {
+		if at > 3300 {
+			t.Errorf("byte %d is buffered, but the window is %d", at, maxChunks*small.ChunkBytes)
+		}
 	}
 	for at := range 80 {
 		tell(100 * at)

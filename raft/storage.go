@@ -29,6 +29,9 @@ type Snapshot struct {
 	Term   Term  // lastIncludedTerm
 	Config Configuration
 	State  []byte // empty at a witness
+	// Stored, if set, takes the place of State (stored.go). It is set only if the node's caller has
+	// put it there.
+	Stored StoredState
 }
 
 // Update is what a batch writes to the storage.

@@ -71,6 +71,7 @@ func New[C, R any](o Options[C, R]) (*Driver[C, R], error) {
 		return nil, err
 	}
 	d.replica.Send, d.replica.Capture, d.replica.WaitForRoom = o.Send, d.capture, d.waitForRoom
+	d.replica.Background = d.background
 	return d, nil
 }
 

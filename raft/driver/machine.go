@@ -13,7 +13,7 @@ type StateMachine[C, R any] interface {
 	// Query answers a query without changing the state.
 	Query(query C) R
 	// Snapshot returns the whole state. Equal states give equal bytes: at least one, because an
-	// empty snapshot is what a witness gets, and at most raft.MaxStateBytes, which peers enforce.
+	// empty snapshot is what a witness gets, and at most the peers' Settings.MaxStateBytes.
 	Snapshot() []byte
 	// Restore replaces the whole state with one that Snapshot returned, on this node or another.
 	// If it returns an error, the state must be unchanged.

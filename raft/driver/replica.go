@@ -27,9 +27,14 @@ type Replica[C, R any] struct {
 	// Capture arranges for write to be called and its result to reach Node.Captured. If it is nil,
 	// the replica does both at once.
 	Capture func(at raft.Snapshot, write func() []byte)
+	// Background arranges for work on a streamed snapshot to run beside the replica, and then for
+	// done to be called like any input. If it is nil, the replica does both at once.
+	Background func(work func() (done func(now time.Duration)))
 	// WaitForRoom is called with the error when the storage is full, and retries write until it
 	// succeeds. If it is nil, a full storage fails the node.
 	WaitForRoom func(err error, write func() error) error
+
+	stored *storedSnapshots // nil unless snapshots are streamed
 
 	plain   bool // assigning a C copies all of it: see isPlain
 	waiting map[raft.Ticket]waiter[C, R]
@@ -59,7 +64,7 @@ func NewReplica[C, R any](
 	if s == nil {
 		return nil, errors.New("driver: Storage must not be nil")
 	}
-	saved, err := s.Load()
+	saved, stored, err := load(s, m, settings.Log)
 	if err != nil {
 		return nil, err
 	}
@@ -70,10 +75,12 @@ func NewReplica[C, R any](
 	if err != nil {
 		return nil, err
 	}
-	return &Replica[C, R]{
+	r := &Replica[C, R]{
 		Node: node, Storage: s, Machine: m, Codec: c.withDefaults(),
 		plain: isPlain(reflect.TypeFor[C]()), waiting: map[raft.Ticket]waiter[C, R]{},
-	}, nil
+	}
+	r.attach(stored)
+	return r, nil
 }
 
 // Propose submits a command. done is called once, with the result or an error, and must not call
@@ -150,20 +157,23 @@ func (r *Replica[C, R]) Drain(now func() time.Duration) error {
 	for {
 		b := r.Node.Take(now())
 		if b.Empty() {
-			return nil
+			return r.settleSnapshots()
 		}
 		if b.SendFirst {
 			r.Send(b.Messages)
 		}
 		err := r.restore(b.Restore)
 		if err == nil {
-			err = r.persist(b)
+			err = r.persist(&b)
 		}
 		if err != nil {
 			r.fail(err)
 			return err
 		}
 		r.Node.Saved(b)
+		if b.Transfers != nil {
+			r.stored.transfer(b.Transfers)
+		}
 		if len(b.Messages) > 0 && !b.SendFirst {
 			r.Send(b.Messages)
 		}
@@ -175,7 +185,7 @@ func (r *Replica[C, R]) Drain(now func() time.Duration) error {
 }
 
 // persist makes an update durable with one sync, or none if it is empty: reads cost no disk access.
-func (r *Replica[C, R]) persist(b raft.Batch) error {
+func (r *Replica[C, R]) persist(b *raft.Batch) error {
 	if b.Update.Empty() {
 		return nil
 	}
@@ -195,8 +205,11 @@ func (r *Replica[C, R]) persist(b raft.Batch) error {
 // retryWhenFull retries a write that found the storage full. It first drops the node's own
 // snapshot from the update: the log still has every entry that the snapshot covers, and there may
 // be space for the log but not for both.
-func (r *Replica[C, R]) retryWhenFull(b raft.Batch, err error) error {
+func (r *Replica[C, R]) retryWhenFull(b *raft.Batch, err error) error {
 	update := b.Update
+	if r.stored != nil {
+		defer r.stored.makeRoom(b)()
+	}
 	write := func() error { return r.Storage.Write(update) }
 	if update.Snapshot != nil && b.Restore == nil {
 		update.Snapshot = nil

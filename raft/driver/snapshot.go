@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"bufio"
 	"fmt"
 	"io"
 	"time"
@@ -9,7 +10,7 @@ import (
 )
 
 // Streamer is a StateMachine whose snapshots need not fit in memory beside its state. The bytes are
-// those of Snapshot and Restore.
+// those of Snapshot and Restore. The driver uses it if the storage is a Spooler.
 type Streamer interface {
 	// CaptureStream returns, in constant time, a function that writes the state as it is now.
 	// Another goroutine calls the function at most once, while the state machine continues. The
@@ -22,8 +23,11 @@ type Streamer interface {
 
 // restoreState gives a state machine the state of a snapshot, unless that is empty.
 func restoreState[C, R any](m StateMachine[C, R], s raft.Snapshot) error {
-	if len(s.State) == 0 {
+	switch {
+	case s.Size() == 0:
 		return nil
+	case s.Stored != nil: // only a Streamer gets one
+		return m.(Streamer).RestoreStream(bufio.NewReaderSize(s.Reader(), streamBuffer))
 	}
 	return m.Restore(s.State)
 }
@@ -41,6 +45,10 @@ func (r *Replica[C, R]) restore(s *raft.Snapshot) error {
 
 // capture takes a snapshot of the current state.
 func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
+	if s := r.stored; s != nil {
+		s.background(s.capture(at, r.Machine.(Streamer).CaptureStream()))
+		return
+	}
 	var write func() []byte
 	if m, ok := r.Machine.(Capturer); ok {
 		captured := m.Capture()
@@ -57,9 +65,18 @@ func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
 	r.Node.Captured(now(), at)
 }
 
-// capture serializes and stages a snapshot in a goroutine of its own, so that a large state does
-// not block the loop. A panic there fails the node, as it would in the loop.
+// capture serializes and stages a snapshot in the background.
 func (d *Driver[C, R]) capture(at raft.Snapshot, write func() []byte) {
+	d.background(func() func(time.Duration) {
+		at.State = write()
+		d.stage(at)
+		return func(now time.Duration) { d.replica.Node.Captured(now, at) }
+	})
+}
+
+// background runs a job in a goroutine of its own, so that a large state does not block the loop. A
+// panic there fails the node, as it would in the loop.
+func (d *Driver[C, R]) background(work job) {
 	d.work.Go(func() {
 		d.own.run(func() {
 			defer func() {
@@ -68,9 +85,7 @@ func (d *Driver[C, R]) capture(at raft.Snapshot, write func() []byte) {
 					d.put(func(time.Duration) { d.failNode(panicError(p)) })
 				}
 			}()
-			at.State = write()
-			d.stage(at)
-			d.put(func(now time.Duration) { d.replica.Node.Captured(now, at) })
+			d.put(work())
 		})
 	})
 }

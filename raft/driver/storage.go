@@ -23,6 +23,17 @@ type Stager interface {
 	Stage(raft.Snapshot) error
 }
 
+// Spooler is a Storage that keeps the state of snapshots out of memory. The driver uses it in place
+// of Load and Stage if the state machine is a Streamer. Write then gets snapshots whose Stored is a
+// finished spool. The storage's own Close must release the spools and states that are still open.
+type Spooler interface {
+	// LoadStored is Load, but returns a state that is not empty in Snapshot.Stored.
+	LoadStored() (raft.Saved, error)
+	// Spool starts the state of a snapshot. It has no effect until Write is given that snapshot. It
+	// may run concurrently with the other methods, and so may the methods of the spool.
+	Spool(at raft.Snapshot) (raft.Spool, error)
+}
+
 // MemoryStorage is for nodes that do not outlive their process. The zero value is ready to use.
 type MemoryStorage struct{ saved raft.Saved }
 

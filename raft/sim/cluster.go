@@ -282,7 +282,7 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 	if c.mixed != nil {
 		c.mix(m, &settings)
 	}
-	replica, err := driver.NewReplica(settings, busyDisk[C, R]{m.disk, m}, c.machine(), c.codec, m.clock.localTime(c.now))
+	replica, err := driver.NewReplica(settings, m.storage(), c.machine(), c.codec, m.clock.localTime(c.now))
 	if err != nil {
 		c.Violate("a disk is always good enough to start from", "%s: %v", id, err)
 		return
@@ -304,6 +304,7 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 		c.checkNode(m) // a busy single node may compact committed entries before it sends anything
 		c.capture(m, at, write)
 	}
+	replica.Background = func(work func() func(time.Duration)) { c.background(m, work) }
 	s := replica.Node.Status()
 	c.note("%s starts with term %d, %d entries", id, s.Term, s.Last)
 	m.node, m.replica, m.wake, m.seen = replica.Node, replica, forever, seen{}

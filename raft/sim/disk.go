@@ -51,6 +51,7 @@ func (d *disk) Load() (raft.Saved, error) { return d.durable.Load() }
 
 // Write implements driver.Storage. A full disk stores only a prefix of the update.
 func (d *disk) Write(c raft.Update) error {
+	c = inMemory(c)
 	switch {
 	case d.Crash():
 		return ErrCrash

@@ -2,6 +2,7 @@ package sim_test
 
 import (
 	"fmt"
+	"io"
 	"log/slog"
 	"slices"
 	"testing"
@@ -24,6 +25,8 @@ type files struct {
 	fs   *simfs.FS
 	log  *wal.Storage
 	full bool
+	// stored is the snapshot that the last recovery has found.
+	stored raft.StoredState
 	// synced is the durable state, which Load returns. written holds the updates since.
 	synced  driver.MemoryStorage
 	written []raft.Update
@@ -52,8 +55,31 @@ func (d *files) open() (saved raft.Saved, err error) {
 	if err != nil {
 		return saved, err
 	}
-	return d.log.Load()
+	saved, err = d.log.LoadStored()
+	d.stored = saved.Snapshot.Stored
+	saved.Snapshot = inMemory(saved.Snapshot)
+	return saved, err
 }
+
+// inMemory returns a snapshot with its state in State.
+func inMemory(s raft.Snapshot) raft.Snapshot {
+	state, err := io.ReadAll(s.Reader())
+	if err != nil {
+		panic(err)
+	}
+	s.State, s.Stored = state, nil
+	return s
+}
+
+// LoadStored implements driver.Spooler.
+func (d *files) LoadStored() (raft.Saved, error) {
+	saved, err := d.Load()
+	saved.Snapshot.State, saved.Snapshot.Stored = nil, d.stored
+	return saved, err
+}
+
+// Spool implements driver.Spooler.
+func (d *files) Spool(at raft.Snapshot) (raft.Spool, error) { return d.log.Spool(at) }
 
 // fault injects faults into a file system operation.
 func (d *files) fault(op simfs.Op) (written int, err error) {
@@ -76,7 +102,12 @@ func (d *files) Load() (raft.Saved, error) { return d.synced.Load() }
 
 // Write implements sim.Disk.
 func (d *files) Write(c raft.Update) error {
-	d.written = append(d.written, c)
+	copied := c
+	if c.Snapshot != nil {
+		s := inMemory(*c.Snapshot)
+		copied.Snapshot = &s
+	}
+	d.written = append(d.written, copied)
 	return d.log.Write(c)
 }
 

@@ -294,7 +294,7 @@ func (c *Cluster[C, R]) checkSnapshot(m *member[C, R]) {
 	if c.isWitness(m.id) {
 		return
 	}
-	is := state{s.Term, sha256.Sum256(s.State)}
+	is := state{s.Term, sha256.Sum256(stateOf(s))}
 	if was, ok := c.known.snapshots[s.Index]; ok && was != is {
 		c.Violate("equal states at equal index", "node %s has a snapshot at index %d that differs from an earlier one", m.id, s.Index)
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 
@@ -112,6 +113,22 @@ func (r *registers) Restore(state []byte) error {
 		r.done[done[i]] = result{value: done[i+1] >> 1, matched: done[i+1]&1 == 1}
 	}
 	return nil
+}
+
+func (r *registers) CaptureStream() func(io.Writer) error {
+	state := r.Snapshot()
+	return func(w io.Writer) error {
+		_, err := w.Write(state)
+		return err
+	}
+}
+
+func (r *registers) RestoreStream(from io.Reader) error {
+	state, err := io.ReadAll(from)
+	if err != nil {
+		return err
+	}
+	return r.Restore(state)
 }
 
 // digest implements Cluster.Digest.

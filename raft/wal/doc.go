@@ -13,6 +13,8 @@
 //
 // [Storage.Stage] writes a snapshot in the background, from another goroutine. The switch to the
 // next generation then takes time proportional to the entries after the snapshot, not to the state.
+// [Storage.Spool] does the same for a state that is streamed, and [Storage.LoadStored] leaves the
+// state in the file, so that it is never whole in memory.
 //
 // A file that is mostly obsolete is rewritten even without a new snapshot. Otherwise it would grow
 // without bound while elections keep failing.
@@ -44,7 +46,10 @@
 //	settle.go     makes the replayed data durable
 //	storage.go    Load, Write, Sync: the driver.Storage
 //	generation.go compaction into the next generation
+//	draft.go      the file of a future generation
 //	stage.go      background writing of the next generation's snapshot
+//	spool.go      the same for a state that is streamed
+//	stored.go     reading a snapshot's state from its file
 //	rewrite.go    rewriting a file that is mostly obsolete
 //	errors.go     errors, with advice for the operator
 //	fs.go         the file system interface

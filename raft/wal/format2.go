@@ -42,7 +42,11 @@ type Format2 struct {
 
 // convert converts contents of format 2 to the current format.
 func (o Options) convert(c *contents) error {
-	old := Format2{c.identity.Node, c.identity.Cluster, c.run, c.saved.Snapshot, c.saved.Entries}
+	snapshot, err := inMemory(c.saved.Snapshot)
+	if err != nil {
+		return err
+	}
+	old := Format2{c.identity.Node, c.identity.Cluster, c.run, snapshot, c.saved.Entries}
 	for i := range old.Entries {
 		e := &old.Entries[i]
 		e.Command = legacy.MarkJSON(e.Command)

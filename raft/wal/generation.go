@@ -12,9 +12,6 @@ import (
 )
 
 const (
-	// maxUnsynced is how many bytes of a new generation are written between syncs. A concurrent
-	// sync of the log has to wait for all data that the disk has not yet written.
-	maxUnsynced = 8 << 20
 	// prefix and digits form the name of a generation: log-0000000001.
 	prefix = "log-"
 	digits = 10
@@ -114,7 +111,11 @@ func (s *Storage) retainedAfter(snapshot raft.Snapshot) []location {
 // next writes the next generation and switches to it. It removes the old file last, so that a
 // complete generation exists at every moment.
 func (s *Storage) next(b head) error {
-	d := s.takeStaged(b)
+	d := s.takeSpooled(b)
+	spooled := d != nil
+	if !spooled {
+		d = s.takeStaged(b)
+	}
 	var err error
 	if d == nil {
 		d, err = s.newDraft(nameOf(s.generation+1)+suffix, s.generation+1, b.identity, b.snapshot)
@@ -128,7 +129,7 @@ func (s *Storage) next(b head) error {
 		err = s.FS.Rename(d.name, name)
 	}
 	if err != nil {
-		s.discard(d) // if this fails, the next Open removes it
+		s.giveUp(d, spooled, err)
 		if errors.Is(err, raft.ErrFull) {
 			return fmt.Errorf("wal: %s: %w", s.FS.Path(name), err)
 		}
@@ -141,7 +142,7 @@ func (s *Storage) next(b head) error {
 	}
 	s.size, s.synced, s.noRewriteBefore = d.to.base, d.to.base, 0
 	s.Identity, s.state = b.identity, b.state
-	s.resetIndex(b.snapshot, locations)
+	s.resetIndex(b.snapshot, d.pieces, locations)
 	s.discard(s.stage.follow(s.generation, b.identity, b.snapshot.Index))
 	if old != nil {
 		if err := errors.Join(old.Close(), s.FS.Remove(oldName)); err != nil {
@@ -149,61 +150,6 @@ func (s *Storage) next(b head) error {
 		}
 	}
 	return nil
-}
-
-// draft is the file of a future generation. It holds what is known before the Write that completes
-// it: the identity and the snapshot.
-type draft struct {
-	name     string
-	file     File
-	to       composer // base is the length of the file
-	synced   int64
-	voters   []raft.NodeID
-	snapshot raft.Snapshot
-}
-
-// flush writes the buffered records to the file.
-func (d *draft) flush() error {
-	_, err := d.file.Write(d.to.buffer)
-	d.to.base, d.to.buffer = d.to.base+int64(len(d.to.buffer)), d.to.buffer[:0]
-	if err == nil && d.to.base-d.synced >= maxUnsynced {
-		d.synced, err = d.to.base, d.file.Sync()
-	}
-	return err
-}
-
-// newDraft creates a draft. It uses no state that Write modifies, so Stage may call it. On an error
-// it may still return a draft, which the caller must discard.
-func (s *Storage) newDraft(
-	name string, generation uint64, id Identity, snapshot raft.Snapshot,
-) (*draft, error) {
-	f, err := s.FS.Create(name)
-	if err != nil {
-		return nil, err
-	}
-	d := &draft{
-		name: name, file: f, to: composer{generation: generation},
-		voters: id.Voters, snapshot: snapshot,
-	}
-	d.to.start(id)
-	for piece := range slices.Chunk(snapshot.State, chunk) {
-		d.to.snapshot(snapshot, piece)
-		if err := d.flush(); err != nil {
-			return d, err
-		}
-	}
-	if len(snapshot.State) == 0 && snapshot.Index > 0 {
-		d.to.snapshot(snapshot, nil)
-	}
-	return d, nil
-}
-
-// discard removes a draft, if there is one.
-func (s *Storage) discard(d *draft) {
-	if d != nil {
-		_ = d.file.Close()
-		_ = s.FS.Remove(d.name)
-	}
 }
 
 // finish writes the rest of a generation's head, and syncs the file.

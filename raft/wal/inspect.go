@@ -104,7 +104,9 @@ func Read(o Options) (raft.Saved, error) {
 	if err != nil {
 		return raft.Saved{}, err
 	}
-	return c.result(), nil
+	saved := c.result()
+	saved.Snapshot, err = inMemory(saved.Snapshot)
+	return saved, err
 }
 
 // viewNewest opens the newest generation. It returns a nil View if there is none.
@@ -169,7 +171,7 @@ func (c *contents) describe(out io.Writer, name string) {
 			c.rescued.Term, c.rescued.VotedFor, c.rescued.incarnation)
 	}
 	if s := c.saved.Snapshot; s.Index > 0 {
-		fmt.Fprintf(out, "snapshot    up to entry %d of term %d, %d bytes\n", s.Index, s.Term, len(s.State))
+		fmt.Fprintf(out, "snapshot    up to entry %d of term %d, %d bytes\n", s.Index, s.Term, s.Size())
 		fmt.Fprintf(out, "            members since entry %d: %s\n", s.Config.Index, &s.Config)
 	} else {
 		fmt.Fprintln(out, "snapshot    none")

@@ -103,8 +103,10 @@ func (s *Storage) open(found files) error {
 		return err
 	}
 	saved := c.result()
+	saved.Snapshot.State = nil
+	saved.Snapshot.Stored, err = s.view() // settle may have replaced the file that was read
 	s.loaded = &saved
-	return nil
+	return err
 }
 
 // read returns the contents of a generation, converted to the current format. It fails if they

@@ -24,7 +24,7 @@ type contents struct {
 	identity  Identity
 	run       string // the name of the run, in format 2
 	saved     raft.Saved
-	pieces    [][]byte   // of the snapshot's state, until they are joined
+	pieces    pieces     // of the snapshot's state
 	locations []location // of saved.Entries
 	records   int
 	complete  bool // the head has been read completely
@@ -49,7 +49,7 @@ func (c *contents) setState(s state) {
 // corruption.
 func replay(f View, path string, generation uint64, log *slog.Logger) (*contents, error) {
 	c := &contents{layout: layoutOf(f, generation)}
-	defer c.join()
+	defer c.locateState(f)
 	var err error
 	if c.size, err = f.Size(); err != nil {
 		return c, err
@@ -179,7 +179,7 @@ func (c *contents) replayRecord(body []byte, offset int64) error {
 		s := &c.saved.Snapshot
 		s.Index, s.Term = raft.Index(p.uvarint()), raft.Term(p.uvarint())
 		s.Config = p.configuration(raft.Index(p.uvarint()))
-		c.pieces = append(c.pieces, bytes.Clone(p.rest))
+		c.pieces = c.pieces.with(c.end, len(p.rest))
 	case kindComplete:
 		c.complete = true
 	case kindBatch:
@@ -193,10 +193,11 @@ func (c *contents) replayRecord(body []byte, offset int64) error {
 	return nil
 }
 
-// join concatenates the pieces of the snapshot once. Appending each piece as it is read would copy
-// the state about five times.
-func (c *contents) join() {
-	c.saved.Snapshot.State, c.pieces = bytes.Join(c.pieces, nil), nil
+// locateState makes the snapshot's state readable, for as long as the file is open.
+func (c *contents) locateState(f View) {
+	if c.pieces.size() > 0 {
+		c.saved.Snapshot.Stored = &stateReader{file: f, layout: c.layout, pieces: c.pieces}
+	}
 }
 
 // replayBatch replays a batch record. Its entries replace the log from the first one's index on.

@@ -2,7 +2,6 @@ package wal
 
 import (
 	"errors"
-	"fmt"
 
 	"maelraft/raft"
 )
@@ -18,9 +17,9 @@ const (
 )
 
 // resetIndex resets the in-memory index to the snapshot and the entries of a file.
-func (s *Storage) resetIndex(snapshot raft.Snapshot, locations []location) {
-	s.snapshot = raft.Snapshot{Index: snapshot.Index, Term: snapshot.Term}
-	s.locations, s.live = nil, int64(len(snapshot.State))
+func (s *Storage) resetIndex(snapshot raft.Snapshot, state pieces, locations []location) {
+	s.snapshot = raft.Snapshot{Index: snapshot.Index, Term: snapshot.Term, Config: snapshot.Config}
+	s.pieces, s.locations, s.live = state, nil, state.size()
 	s.replace(0, locations)
 }
 
@@ -41,6 +40,9 @@ func (s *Storage) rewrite(c raft.Update) (done bool, err error) {
 	if s.size-s.live <= max(s.Slack, deadShare*s.live) || s.size < s.noRewriteBefore {
 		return false, nil
 	}
+	if s.stage.hasSpool() {
+		return false, nil // the spool would have to be copied, and is about to replace the file
+	}
 	err = s.renew(c)
 	if errors.Is(err, raft.ErrFull) { // the update alone may still fit
 		s.noRewriteBefore = s.size + s.Slack
@@ -52,28 +54,10 @@ func (s *Storage) rewrite(c raft.Update) (done bool, err error) {
 // renew writes an update without a snapshot into a new generation, which keeps the current
 // snapshot.
 func (s *Storage) renew(c raft.Update) error {
-	snapshot, err := readSnapshot(s.file, s.size, s.generation)
-	if err != nil {
-		return s.fail(err)
+	snapshot := s.snapshot
+	snapshot.Stored = &stateReader{
+		file: s.file, layout: layout{formatVersion, s.generation}, pieces: s.pieces,
 	}
 	c.Snapshot = &snapshot
 	return s.compact(c)
-}
-
-// readSnapshot reads the snapshot from the head of a file.
-func readSnapshot(f View, size int64, generation uint64) (raft.Snapshot, error) {
-	c := &contents{layout: layout{formatVersion, generation}}
-	for {
-		h, body, err := readRecord(f, size, c.layout, c.end, nil)
-		if err != nil {
-			return raft.Snapshot{}, fmt.Errorf("at byte %d: %w", c.end, err)
-		}
-		if k := newParser(body).kind(); k != kindStart && k != kindSnapshot {
-			c.join()
-			return c.saved.Snapshot, nil
-		}
-		if err := c.accept(h, body); err != nil {
-			return raft.Snapshot{}, fmt.Errorf("at byte %d: %w", c.end, err)
-		}
-	}
 }

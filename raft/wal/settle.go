@@ -31,7 +31,7 @@ func (s *Storage) settle(c *contents, found files) error {
 	}
 	s.Identity, s.state = c.identity, c.state()
 	s.size, s.synced = c.end, c.end
-	s.resetIndex(c.saved.Snapshot, c.locations)
+	s.resetIndex(c.saved.Snapshot, c.pieces, c.locations)
 	s.stage.follow(s.generation, c.identity, c.saved.Snapshot.Index)
 	if c.rescued == s.state {
 		return nil

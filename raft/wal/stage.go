@@ -3,19 +3,25 @@ package wal
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 
 	"maelraft/raft"
 )
 
-// asideSuffix marks a draft that Stage writes in the background.
+// asideSuffix marks a draft that is written in the background.
 const asideSuffix = ".aside" + suffix
+
+// asideName returns the name of such a draft.
+func asideName(generation uint64, number int) string {
+	return fmt.Sprintf("%s.%d%s", nameOf(generation), number, asideSuffix)
+}
 
 // ErrClosed means that the storage has been closed.
 var ErrClosed = errors.New("wal: closed")
 
-// stage is the state that Stage shares with the other methods, which run concurrently with it.
+// stage is the state that Stage and Spool share with the other methods, which run concurrently.
 type stage struct {
 	mu       sync.Mutex // never held during I/O
 	next     uint64     // the number of the next generation
@@ -25,6 +31,7 @@ type stage struct {
 	drafts   int        // counts the drafts, to give each a unique name
 	closed   bool       // no further draft may start
 	running  sync.WaitGroup
+	stored   map[*stored]uint64 // the open spools and states, with the generation of each
 }
 
 // Stage implements driver.Stager. It writes and syncs a draft of the next generation with the
@@ -37,10 +44,7 @@ func (s *Storage) Stage(snapshot raft.Snapshot) error {
 		return err
 	}
 	defer s.stage.running.Done()
-	d, err := s.newDraft(fmt.Sprintf("%s.%d%s", nameOf(generation), number, asideSuffix), generation, s.stage.currentIdentity(), snapshot)
-	if err == nil {
-		err = d.flush()
-	}
+	d, err := s.newDraft(asideName(generation, number), generation, s.stage.currentIdentity(), snapshot)
 	if err == nil {
 		err = d.file.Sync()
 	}
@@ -114,6 +118,36 @@ func (g *stage) close() (obsolete *draft) {
 	return g.take()
 }
 
+// register records an open spool or state.
+func (g *stage) register(st *stored, generation uint64) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.stored == nil {
+		g.stored = map[*stored]uint64{}
+	}
+	g.stored[st] = generation
+}
+
+func (g *stage) unregister(st *stored) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	delete(g.stored, st)
+}
+
+// allStored returns the open spools and states.
+func (g *stage) allStored() []*stored {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.Collect(maps.Keys(g.stored))
+}
+
+// hasSpool reports whether a spool for the next generation is open.
+func (g *stage) hasSpool() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.Contains(slices.Collect(maps.Values(g.stored)), g.next)
+}
+
 // takeStaged returns the staged draft if it matches a head, or nil. It discards a draft that does
 // not match, because the new generation makes it obsolete.
 func (s *Storage) takeStaged(b head) *draft {
@@ -129,5 +163,6 @@ func (s *Storage) takeStaged(b head) *draft {
 // states, not the bytes, because the caller passes the same slice to Stage and Write.
 func sameSnapshot(a, b raft.Snapshot) bool {
 	return a.Index == b.Index && a.Term == b.Term && a.Config.Index == b.Config.Index &&
+		a.Stored == b.Stored &&
 		len(a.State) == len(b.State) && (len(a.State) == 0 || &a.State[0] == &b.State[0])
 }

@@ -30,8 +30,8 @@ type Options struct {
 	Convert func(*Format2) error
 }
 
-// Storage is a driver.Storage in a directory. Only Stage may be called concurrently with other
-// methods.
+// Storage is a driver.Storage in a directory. Only Stage and Spool may be called concurrently with
+// other methods.
 type Storage struct {
 	Options
 	lock io.Closer
@@ -43,7 +43,8 @@ type Storage struct {
 	size       int64 // bytes written
 	synced     int64 // bytes durable
 	state      state
-	snapshot   raft.Snapshot // only Index and Term are set
+	snapshot   raft.Snapshot // without its state
+	pieces     pieces        // of that state
 	locations  []location    // of the entries after the snapshot
 	live       int64         // bytes of the snapshot and of the entries
 	// noRewriteBefore is the file size at which to retry a rewrite that failed for lack of space.
@@ -57,6 +58,16 @@ type Storage struct {
 
 // Load implements driver.Storage. It returns the state that Open has read, and may be called once.
 func (s *Storage) Load() (raft.Saved, error) {
+	saved, err := s.LoadStored()
+	if state := saved.Snapshot.Stored; state != nil {
+		defer state.Close()
+		saved.Snapshot, err = inMemory(saved.Snapshot)
+	}
+	return saved, err
+}
+
+// LoadStored implements driver.Spooler. It is Load, but leaves the snapshot's state in the file.
+func (s *Storage) LoadStored() (raft.Saved, error) {
 	if s.loaded == nil {
 		return raft.Saved{}, errors.New("wal: loaded twice")
 	}
@@ -198,10 +209,13 @@ func (s *Storage) fail(err error) error {
 
 func (s *Storage) path() string { return s.FS.Path(nameOf(s.generation)) }
 
-// Close releases the directory without syncing. It first waits for Stage, so that no other process
-// gets the lock while a draft is being written.
+// Close releases the directory without syncing. It first waits for Stage and closes all spools and
+// stored states, so that no other process gets the lock while a draft is being written.
 func (s *Storage) Close() error {
 	s.discard(s.stage.close())
+	for _, st := range s.stage.allStored() {
+		_ = st.Close()
+	}
 	var err error
 	if s.file != nil {
 		err = s.file.Close()

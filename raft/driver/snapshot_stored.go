@@ -1,0 +1,303 @@
+package driver
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+	"time"
+
+	"maelraft/raft"
+)
+
+// Stored snapshots: with a Streamer and a Spooler, the state goes from the state machine to the
+// storage, from there to peers, and back, in chunks. All of that I/O runs in the background.
+
+const (
+	// streamBuffer is the size of the buffer between a Streamer and the storage.
+	streamBuffer = 64 << 10
+	// maxQueuedReads limits the chunks that wait for a slow disk. The node asks again for those
+	// that are dropped.
+	maxQueuedReads = 512
+)
+
+// job is slow work, and returns what has to follow it in the goroutine that uses the replica.
+type job = func() (done func(now time.Duration))
+
+// storedSnapshots does the I/O for the stored snapshots of a node, and closes them when the node
+// no longer uses them. It belongs to the goroutine that uses the replica.
+type storedSnapshots struct {
+	node       *raft.Node
+	storage    Spooler
+	log        *slog.Logger
+	background func(job)
+
+	open      []raft.StoredState // the states that the node has been given
+	receiving bool               // a spool may be open
+	full      bool               // the node waits for space, so no spool may keep any
+	warned    bool               // the last spool has failed, and that has been logged
+	failure   error              // of a read; it takes the node out of the cluster
+
+	// Jobs run one at a time and in order, so that no state is closed before it has been read.
+	queue   []job
+	running bool
+	spool   raft.Spool // of the snapshot that is being received; only jobs use it
+}
+
+// load returns what a storage holds. If the state machine and the storage can both stream, it
+// leaves the snapshot's state in the storage, and returns the storedSnapshots to manage it.
+func load(s Storage, machine any, log *slog.Logger) (raft.Saved, *storedSnapshots, error) {
+	spooler, spools := s.(Spooler)
+	if _, streams := machine.(Streamer); !streams || !spools {
+		saved, err := s.Load()
+		return saved, nil, err
+	}
+	saved, err := spooler.LoadStored()
+	stored := &storedSnapshots{storage: spooler, log: cmp.Or(log, slog.New(slog.DiscardHandler))}
+	if saved.Snapshot.Stored != nil {
+		stored.open = append(stored.open, saved.Snapshot.Stored)
+	}
+	return saved, stored, err
+}
+
+// attach connects the stored snapshots, if there are any, to the replica's node.
+func (r *Replica[C, R]) attach(s *storedSnapshots) {
+	if s == nil {
+		return
+	}
+	r.stored, s.node = s, r.Node
+	r.Node.SpoolSnapshots()
+	s.background = func(work job) {
+		if r.Background == nil {
+			work()(0) // the node's clock never goes back
+			return
+		}
+		r.Background(work)
+	}
+}
+
+// capture returns the job that writes the node's own snapshot to a spool. It is not queued, because
+// transfers must not wait for it.
+func (s *storedSnapshots) capture(at raft.Snapshot, write func(io.Writer) error) job {
+	return func() func(time.Duration) {
+		spool, err := s.storage.Spool(at)
+		if err == nil {
+			err = fill(spool, write)
+		}
+		return func(now time.Duration) {
+			if at.Stored = s.adopt(spool, err); at.Stored == nil {
+				at = raft.Snapshot{}
+			}
+			s.node.Captured(now, at)
+		}
+	}
+}
+
+// fill writes a whole state to a spool. It closes the spool if that fails.
+func fill(spool raft.Spool, write func(io.Writer) error) error {
+	w := bufio.NewWriterSize(spool, streamBuffer)
+	err := write(w)
+	if err == nil {
+		err = w.Flush()
+	}
+	if err == nil {
+		err = spool.Finish()
+	}
+	if err != nil {
+		_ = spool.Close()
+	}
+	return err
+}
+
+// adopt takes the result of writing a spool to its end. It returns the state to give the node, or
+// nil if there is none.
+func (s *storedSnapshots) adopt(spool raft.Spool, err error) raft.StoredState {
+	if err != nil {
+		s.warn(err)
+		return nil
+	}
+	if s.full {
+		s.close(spool)
+		return nil
+	}
+	s.open, s.warned = append(s.open, spool), false
+	return spool
+}
+
+// warn logs the first of a series of failed spools.
+func (s *storedSnapshots) warn(err error) {
+	if !s.warned {
+		s.log.Warn("a snapshot could not be written; the node will try again", "error", err)
+	}
+	s.warned = true
+}
+
+// transfer starts the disk work of a batch.
+func (s *storedSnapshots) transfer(t *raft.Transfers) {
+	for _, c := range t.Reads {
+		if len(s.queue) < maxQueuedReads {
+			s.queue = append(s.queue, s.read(c))
+		}
+	}
+	if t.Write != nil {
+		s.receiving = true
+		s.queue = append(s.queue, s.write(*t.Write))
+	}
+	s.runQueue()
+}
+
+// read returns the job that reads a chunk for a follower.
+func (s *storedSnapshots) read(c raft.ChunkRead) job {
+	return func() func(time.Duration) {
+		data := make([]byte, c.Length)
+		_, err := io.ReadFull(io.NewSectionReader(c.From, int64(c.Offset), int64(c.Length)), data)
+		return func(now time.Duration) {
+			if err != nil {
+				s.failure = fmt.Errorf("%w: read: %w", ErrStorage, err)
+				return
+			}
+			s.node.ChunkRead(now, c, data)
+		}
+	}
+}
+
+// write returns the job that adds the leader's chunks to the spool.
+func (s *storedSnapshots) write(c raft.ChunkWrite) job {
+	return func() func(time.Duration) {
+		err := s.extendSpool(c)
+		spool := s.spool
+		if err != nil {
+			s.discardSpool()
+		} else if c.Last {
+			s.spool = nil
+		}
+		return func(now time.Duration) {
+			var state raft.StoredState = spool
+			if err != nil || c.Last {
+				state = s.adopt(spool, err)
+			}
+			s.node.ChunkWritten(now, c, state)
+		}
+	}
+}
+
+func (s *storedSnapshots) extendSpool(c raft.ChunkWrite) error {
+	if c.Offset == 0 {
+		s.discardSpool()
+		spool, err := s.storage.Spool(c.Of)
+		if err != nil {
+			return err
+		}
+		s.spool = spool
+	}
+	if s.spool == nil {
+		return errors.New("its first part was discarded to make room for the log")
+	}
+	for _, data := range c.Data {
+		if _, err := s.spool.Write(data); err != nil {
+			return err
+		}
+	}
+	if c.Last {
+		return s.spool.Finish()
+	}
+	return nil
+}
+
+func (s *storedSnapshots) discardSpool() {
+	if s.spool != nil {
+		_ = s.spool.Close()
+		s.spool = nil
+	}
+}
+
+// stopReceiving discards a partly received snapshot.
+func (s *storedSnapshots) stopReceiving() {
+	s.receiving = false
+	s.enqueue(s.discardSpool)
+}
+
+// close closes a state in the background: freeing the space of a large file takes time.
+func (s *storedSnapshots) close(state raft.StoredState) {
+	s.enqueue(func() { _ = state.Close() })
+}
+
+// enqueue runs work that has no result, after the jobs that are queued.
+func (s *storedSnapshots) enqueue(work func()) {
+	s.queue = append(s.queue, func() func(time.Duration) {
+		work()
+		return func(time.Duration) {}
+	})
+	s.runQueue()
+}
+
+// runQueue starts all queued jobs, unless earlier ones are still running.
+func (s *storedSnapshots) runQueue() {
+	if s.running || len(s.queue) == 0 {
+		return
+	}
+	jobs := s.queue
+	s.queue, s.running = nil, true
+	s.background(func() func(time.Duration) {
+		done := make([]func(time.Duration), len(jobs))
+		for i, work := range jobs {
+			done[i] = work()
+		}
+		return func(now time.Duration) {
+			for _, f := range done {
+				f(now)
+			}
+			s.running = false
+			s.runQueue()
+		}
+	})
+}
+
+// closeUnused closes what the node no longer uses. It must be called between batches.
+func (s *storedSnapshots) closeUnused() {
+	if len(s.open) == 0 && !s.receiving {
+		return
+	}
+	used, receiving := s.node.SnapshotsInUse()
+	if s.receiving && !receiving {
+		s.stopReceiving()
+	}
+	for i := len(s.open) - 1; i >= 0; i-- {
+		if state := s.open[i]; !slices.Contains(used, state) {
+			s.open = slices.Delete(s.open, i, i+1)
+			s.close(state)
+		}
+	}
+}
+
+// settleSnapshots runs when the node has no batch left. It returns the error of a stored snapshot
+// that cannot be read, and fails the node then.
+func (r *Replica[C, R]) settleSnapshots() error {
+	s := r.stored
+	if s == nil {
+		return nil
+	}
+	s.closeUnused()
+	err := s.failure
+	if s.failure = nil; err != nil {
+		r.fail(err)
+	}
+	return err
+}
+
+// makeRoom gives up the stored snapshots that the node can do without, after the update of a batch
+// has found the storage full. Otherwise the log would wait for space that is only freed once the
+// log has been written. The node's own snapshot leaves the batch, so that the node does not compact
+// its log. No spool is kept until the returned function has been called.
+func (s *storedSnapshots) makeRoom(b *raft.Batch) (done func()) {
+	if own := b.Snapshot; own != nil && b.Restore == nil {
+		_ = own.Stored.Close()
+		b.Snapshot = nil
+	}
+	s.full = true
+	s.stopReceiving()
+	return func() { s.full = false }
+}
