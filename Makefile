@@ -161,10 +161,14 @@ tutorial: build ## SOURCE=checkout of Maelstrom: exit codes of its tutorial's co
 cluster: build ## three nodes in network namespaces, partitioned and killed under load (Linux, root; skipped elsewhere)
 	scripts/cluster.sh $(BIN)
 
-etcd: ## maelraft serve beside etcd, in five minutes; figures in results/etcd.md
+.PHONY: bench
+bench: build ## speed and memory beside peers and targets, in results/bench.md, in under four minutes; ROWS=core,api only prints these; PEER_NODE=program
+	$(GO) run ./scripts/bench -bin $(BIN) -rows "$(ROWS)" -peer-node "$(PEER_NODE)"
+
+etcd: ## all loads of maelraft serve beside etcd, in five minutes; see results/etcd.md
 	$(GO) run -C scripts/etcd .
 
-plots: ## redraw the plots in results/ from their tables, with gnuplot
+plots: ## redraw the plot of results/bench.md from its table, with gnuplot
 	gnuplot scripts/plots.gnuplot
 
 PLAYER := scripts/player

@@ -110,6 +110,7 @@ bench/internal/course: bench/protocol bench/checker bench/report
 bench: bench/... maelstrom/cli maelstrom/transport
 
 scripts:
+scripts/bench:
 scripts/compat:
 scripts/compat/record: scripts/compat
 scripts/course:

@@ -8,6 +8,7 @@
 //   - tutorial compares exit codes with the official Maelstrom on its tutorial.
 //   - compat checks compatibility with earlier releases.
 //   - tools pins the versions of the linters.
+//   - bench compares speed and memory with peers and with targets.
 //   - etcd, figures, messages and peers take measurements for results/.
 //
 // See docs/contributing.md.

@@ -1,20 +1,31 @@
-# Draws the first table of results/etcd.md. Run it with make plots.
-set terminal svg size 820,340 font "sans-serif,12" background rgb "white"
-set output "results/etcd.svg"
+# Draws the rows of results/bench.md that have a ratio. Run it with make plots.
+set terminal svg size 820,400 font "sans-serif,12" background rgb "white"
+set output "results/bench.svg"
 set datafile separator "|"
-set style data histogram
-set style fill solid
-set logscale y
-set yrange [100:*]
-set ylabel "requests per second (logarithmic)"
-set key top left reverse Left
-set grid ytics
-set xtics scale 0
-set xrange [-0.6:4.6]
-set bmargin 3.5
-label(s) = trim(s[1:strstrt(s, " at ")]) . "\n" . trim(s[strstrt(s, " at "):])
-table = "< grep -A 6 '^| Requests per second' results/etcd.md | tail -n 5"
-plot table using 3:xtic(label(strcol(2))) title "maelraft, stream" linecolor rgb "#1b6f4a", \
-	"" using 4 title "etcd, gRPC" linecolor rgb "#2b62a8", \
-	"" using 5 title "maelraft, HTTP" linecolor rgb "#86c5a5", \
-	"" using 6 title "etcd, HTTP gateway" linecolor rgb "#9cbbe3"
+table = "< grep -E '[|] at (least|most) [0-9.]+ [|] (yes|no) [|]$' results/bench.md"
+
+# The columns of the table; the first is empty.
+figure(_) = trim(strcol(3)) . (word(strcol(8), 2) eq "most" ? " (lower is better)" : "")
+ratio(_) = column(7)
+target(_) = real(word(strcol(8), 3))
+ifMet(answer) = trim(strcol(9)) eq answer ? ratio(0) : NaN
+
+stats table using (ratio(0)):(target(0)) nooutput
+set logscale x 2
+set xrange [(STATS_min_x < 0.5 ? STATS_min_x : 0.5) / 1.5 : (STATS_max_x > 4 ? STATS_max_x : 4) * 1.5]
+set yrange [STATS_records - 0.4 : -0.6]
+set xlabel "maelraft / peer (logarithmic)"
+set format x "%g"
+set ytics scale 0
+set grid xtics
+set key above right
+set style fill solid noborder
+set lmargin at screen 0.46
+set arrow from 1, graph 0 to 1, graph 1 nohead front
+
+plot table using (1):0:(1):(ifMet("yes")):($0 - 0.3):($0 + 0.3) with boxxyerror \
+		title "met" linecolor rgb "#86c5a5", \
+	"" using (1):0:(1):(ifMet("no")):($0 - 0.3):($0 + 0.3) with boxxyerror \
+		title "not met" linecolor rgb "#e8a15c", \
+	"" using (target(0)):0:ytic(figure(0)) with points pointtype 13 \
+		title "target" linecolor rgb "black"

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
+	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -50,6 +52,18 @@ func (f *figures) print() {
 			fmt.Printf(" %.2f | %.2f |\n", m[0]/m[1], m[2]/m[3])
 		}
 	}
+}
+
+// printJSON prints the median rates of the native clients under the names of scripts/bench.
+func (f *figures) printJSON() error {
+	type pair struct{ Ours, Peer float64 }
+	rates := func(l load) pair {
+		of := func(d api) float64 { return median(f.all[cell{perSecond, l.name, d.name}]) }
+		return pair{of(apis[0]), of(apis[1])}
+	}
+	return json.NewEncoder(os.Stdout).Encode(map[string]pair{
+		"served-writes": rates(manyWriters), "served-reads": rates(manyReaders),
+	})
 }
 
 func names() (all []string) {

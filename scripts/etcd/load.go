@@ -27,10 +27,15 @@ type load struct {
 var loads = []load{
 	{"write, 1 client at the leader", 1, false, func(int) int { return 0 }},
 	{"write, 1 client at a follower", 1, false, func(int) int { return 1 }},
-	{"write, 64 clients at all nodes", 64, false, func(i int) int { return i }},
+	manyWriters,
 	{"read, 1 client at a follower", 1, true, func(int) int { return 1 }},
-	{"read, 64 clients at a follower", 64, true, func(int) int { return 1 }},
+	manyReaders,
 }
+
+var (
+	manyWriters = load{"write, 64 clients at all nodes", 64, false, func(i int) int { return i }}
+	manyReaders = load{"read, 64 clients at a follower", 64, true, func(int) int { return 1 }}
+)
 
 // fill writes every key once, so that reads find a value.
 func fill(d api, c *cluster) error {
@@ -39,12 +44,17 @@ func fill(d api, c *cluster) error {
 		return err
 	}
 	defer client.Close()
-	for key := range keys {
-		if err := client.write(context.Background(), keyName(key), value); err != nil {
-			return err
-		}
+	var failures [16]error // one for each writer
+	var group sync.WaitGroup
+	for i := range failures {
+		group.Go(func() {
+			for key := i; key < keys && failures[i] == nil; key += len(failures) {
+				failures[i] = client.write(context.Background(), keyName(key), value)
+			}
+		})
 	}
-	return nil
+	group.Wait()
+	return errors.Join(failures[:]...)
 }
 
 func keyName(n int) string { return fmt.Sprintf("key%05d", n) }

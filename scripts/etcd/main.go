@@ -21,6 +21,8 @@ import (
 var (
 	rounds   = flag.Int("rounds", 5, "number of rounds; the tables show medians")
 	duration = flag.Duration("duration", 2*time.Second, "time for each load in a round")
+	asJSON   = flag.Bool("json", false,
+		"measure only 64 native clients, and print the requests per second as JSON, for scripts/bench")
 )
 
 func main() {
@@ -32,6 +34,9 @@ func main() {
 }
 
 func run() error {
+	if *asJSON {
+		apis, loads = apis[:2], []load{manyWriters, manyReaders}
+	}
 	dir, err := os.MkdirTemp("", "beside-etcd-")
 	if err != nil {
 		return err
@@ -46,6 +51,9 @@ func run() error {
 		if err := all.round(filepath.Join(dir, fmt.Sprint(round))); err != nil {
 			return err
 		}
+	}
+	if *asJSON {
+		return all.printJSON()
 	}
 	all.print()
 	return nil
@@ -74,6 +82,9 @@ func (f *figures) round(dir string) error {
 				return fmt.Errorf("%s, %s: %w", d.name, l.name, err)
 			}
 		}
+	}
+	if *asJSON {
+		return nil
 	}
 	for _, d := range apis {
 		if err := f.measureOutage(d, clusters[d.system]); err != nil {
