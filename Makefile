@@ -162,7 +162,7 @@ cluster: build ## three nodes in network namespaces, partitioned and killed unde
 	scripts/cluster.sh $(BIN)
 
 .PHONY: bench
-bench: build ## speed and memory beside peers and targets, in results/bench.md, in under four minutes; ROWS=core,api only prints these; PEER_NODE=program
+bench: build ## speed and memory beside peers and targets, in results/bench.md, in about four minutes; ROWS=core,api only prints these; PEER_NODE=program
 	$(GO) run ./scripts/bench -bin $(BIN) -rows "$(ROWS)" -peer-node "$(PEER_NODE)"
 
 etcd: ## all loads of maelraft serve beside etcd, in five minutes; see results/etcd.md

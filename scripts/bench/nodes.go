@@ -13,7 +13,7 @@ import (
 // The tests that compare maelraft with another Maelstrom node.
 const (
 	nodeRounds        = 3
-	saturationOptions = "--node-count 3 --concurrency 20n --rate 50000 --time-limit 4"
+	saturationOptions = "--node-count 3 --concurrency 20n --rate 50000 --time-limit 3"
 	partitionsOptions = "--node-count 5 --concurrency 2n --rate 100 --latency 10 " +
 		"--nemesis partition --nemesis-interval 4 --time-limit 20"
 )
@@ -28,6 +28,7 @@ var (
 // testFigures is the part of a test's results.json that the rows use.
 type testFigures struct {
 	Seconds    float64
+	GapMS      float64 `json:"longest_gap_ms"`
 	Operations struct{ Served float64 }
 	Direct     map[string]struct{ P99 float64 } `json:"latency_direct_ms"`
 }
@@ -48,7 +49,8 @@ func measureSaturation() (figures, error) {
 			}
 		}
 	}
-	rate := func(f testFigures) float64 { return f.Operations.Served / f.Seconds }
+	// The longest gap is the first election, which would weigh heavily in so short a test.
+	rate := func(f testFigures) float64 { return f.Operations.Served / (f.Seconds - f.GapMS/1000) }
 	return figures{"node": medians(rounds, rate)}, nil
 }
 

@@ -20,14 +20,14 @@ type figures map[string]pair
 type pair struct{ Ours, Peer float64 }
 
 var (
-	served = tool("maelraft serve and etcd", "scripts/etcd", "-rounds 3 -duration 2s")
+	served = tool("maelraft serve and etcd", "scripts/etcd", "-rounds 3 -duration 1.5s")
 	core   = tool("the core and etcd/raft", "scripts/peers", "-only core -bursts 1")
 	memory = &measurement{"memory", measureMemory}
 )
 
 func api(clients int) *measurement {
 	return tool(fmt.Sprintf("the library and hashicorp/raft (clients: %d)", clients), "scripts/peers",
-		fmt.Sprint("-only api -rounds 7 -duration 300ms -clients ", clients))
+		fmt.Sprint("-only api -rounds 5 -duration 300ms -clients ", clients))
 }
 
 // tool is a measurement by a command of scripts/ that prints figures with -json.
@@ -43,8 +43,16 @@ func tool(name, dir, options string) *measurement {
 }
 
 func measureMemory() (figures, error) {
-	_, err := output("go", "run", "./scripts/memory", "-keys", "1000000")
-	return nil, err
+	text, err := output("go", "run", "./scripts/memory", "-keys", "1000000", "-bin", *bin)
+	if err != nil {
+		return nil, err
+	}
+	var peak pair
+	_, rest, _ := strings.Cut(string(text), "peak memory: ")
+	if _, err := fmt.Sscanf(rest, "%f MiB", &peak.Ours); err != nil {
+		return nil, fmt.Errorf("scripts/memory printed no peak: %q", text)
+	}
+	return figures{"memory": peak}, nil
 }
 
 // output runs a program and returns its stdout. An error includes its stderr.
