@@ -27,5 +27,5 @@ plot table using (1):0:(1):(ifMet("yes")):($0 - 0.3):($0 + 0.3) with boxxyerror 
 		title "met" linecolor rgb "#86c5a5", \
 	"" using (1):0:(1):(ifMet("no")):($0 - 0.3):($0 + 0.3) with boxxyerror \
 		title "not met" linecolor rgb "#e8a15c", \
-	"" using (target(0)):0:ytic(figure(0)) with points pointtype 13 \
-		title "target" linecolor rgb "black"
+	"" using (target(0)):0:ytic(figure(0)) with points \
+		title "target" linecolor rgb "black" pointtype 13
