@@ -22,7 +22,7 @@ const (
 )
 
 // check returns the reason to refuse a message, or nil.
-func (r *replica) check(m Message) error {
+func (r *replica) check(m *Message) error {
 	if m.To != r.ID || m.From == "" || m.From == r.ID || m.Body == nil {
 		return fmt.Errorf("raft: message from %q to %q is misaddressed or empty at node %q",
 			m.From, m.To, r.ID)

@@ -39,7 +39,7 @@ func (r *replica) startEarlyCommit() {
 // handleEarlyCommit records the leader's setting, and how much of the log the sender has on disk.
 // The setting is taken only from an AppendRequest: a restarted leader, whose settings may have
 // changed, sends none in its old term, although followers may still regard it as the leader.
-func (r *replica) handleEarlyCommit(m Message) {
+func (r *replica) handleEarlyCommit(m *Message) {
 	_, leads := m.Body.(core.AppendRequest)
 	if f := r.Following(); leads && f != nil && m.Term == r.Term {
 		r.earlyCommit.isOn = m.EarlyCommit
@@ -108,7 +108,7 @@ func (r *replica) acknowledgeToProposers(m core.Message) {
 
 // commitEarly applies the commit rule at a follower, using the copies that it knows of.
 func (r *replica) commitEarly() {
-	if !r.HasLeadersLog() {
+	if r.Commit == r.Log.Last() || !r.HasLeadersLog() {
 		return
 	}
 	reached := core.Reached(r.Config, func(id NodeID) Index {

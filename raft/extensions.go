@@ -2,6 +2,7 @@ package raft
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -18,6 +19,7 @@ type replica struct {
 	lastTicket Ticket
 	requests   int              // the number of pending requests at this node
 	bytes      int              // their total size
+	expireAt   time.Duration    // no pending request has an earlier deadline
 	changes    []acceptedChange // at the leader: accepted and not started
 
 	// For the next batch:
@@ -91,7 +93,7 @@ func (r *replica) initialVoters(saved Saved) []NodeID {
 }
 
 // step handles a message.
-func (r *replica) step(m Message) {
+func (r *replica) step(m *Message) {
 	// These act on messages of any term, even ignored ones: each measures a round trip, and a
 	// removed node sends nothing but vote requests, possibly of an old term.
 	r.measure(m)
@@ -138,8 +140,25 @@ func (r *replica) tick() {
 	r.probeWitness()
 
 	// Deadlines depend on nothing above.
-	r.endProposals(ErrUnavailable, func(q proposal) bool { return r.Now >= q.deadline })
-	r.endReads(ErrUnavailable, func(_ *readRound, q read) bool { return r.Now >= q.deadline })
+	if r.Now >= r.expireAt {
+		r.endProposals(ErrUnavailable, func(q proposal) bool { return r.Now >= q.deadline })
+		r.endReads(ErrUnavailable, func(q read) bool { return r.Now >= q.deadline })
+		r.expireAt = r.earliestDeadline()
+	}
+}
+
+// earliestDeadline returns the earliest deadline of the pending requests.
+func (r *replica) earliestDeadline() time.Duration {
+	earliest := time.Duration(math.MaxInt64)
+	for _, q := range r.proposals.pending {
+		earliest = min(earliest, q.deadline)
+	}
+	for _, round := range r.reads.rounds {
+		for _, q := range round.reads {
+			earliest = min(earliest, q.deadline)
+		}
+	}
+	return earliest
 }
 
 // handleElectionTimeout starts a pre-vote in place of the election, or waits for another timeout.
@@ -155,32 +174,18 @@ func (r *replica) handleElectionTimeout() {
 	}
 }
 
-// take lets each extension react to the latest inputs, and returns the resulting batch.
-func (r *replica) take() Batch {
+// take lets each extension react to the latest inputs, and fills in the resulting batch.
+func (r *replica) take(batch *Batch) {
 	// Applied advances first, because most rules below depend on it. Requests that have succeeded
 	// finish before a removed node fails the rest.
-	committed := r.TakeCommitted()
-	r.finishProposals(committed)
-	r.failIfNotServing()
-
-	r.forgetSentSnapshots() // before sendSnapshots, which may start over with a newer one
-
-	// A round starts before it is checked, so a leader with a lease serves a read in this batch.
-	// Both precede new entries, for which the reads would otherwise wait.
-	r.sendReadRequests()
-	r.endReads(nil, func(round *readRound, _ read) bool { return r.readable(round) })
-
-	// Each of these may give the next one work: the leader accepts its own change, starts it, takes
-	// a step, and transfers its leadership if it has been removed.
-	r.sendProposals()
-	r.startNextChange()
-	r.continueMembershipChange()
-	r.continueTransfer()
-
-	// The log and the peers are final now. These tell the core what to send to whom.
-	r.holdWitnessesBack()
-	r.holdEntriesBack()
-	r.sendSnapshots()
+	batch.Committed = r.TakeCommitted()
+	r.finishProposals(batch.Committed)
+	if r.requests > 0 {
+		r.advanceRequests()
+	}
+	if r.Leading() != nil {
+		r.lead()
+	}
 
 	// The core builds its AppendRequests. Nothing has been committed since TakeCommitted, because
 	// only messages and disk writes commit. Stripping comes last, so that no repeated entry brings
@@ -190,23 +195,49 @@ func (r *replica) take() Batch {
 	r.stripForWitnesses(b.Messages)
 
 	// The lease marker shares a batch with the promises that it covers.
-	batch := Batch{
-		Update: Update{
-			HardState: b.HardState, Entries: b.Entries,
-			Lives: r.incarnation, Members: r.members, LeaseFree: r.takeLeaseFree(),
-		},
-		Messages: r.envelopes(b.Messages), Committed: committed,
-	}
+	batch.HardState, batch.Entries = b.HardState, b.Entries
+	batch.Lives, batch.Members, batch.LeaseFree = r.incarnation, r.members, r.takeLeaseFree()
+	batch.Messages = r.envelopes(b.Messages)
 	r.incarnation, r.members, r.Outbox = 0, nil, b.Messages[:0] // they have been copied
 
-	batch.SendFirst = r.canSendBeforeSync(&batch) // needs the final messages and update
-	r.takeSnapshots(&batch)
-	r.logBatch(&batch) // after takeSnapshots, which sets Restore
-	return batch
+	batch.SendFirst = r.canSendBeforeSync(batch) // needs the final messages and update
+	r.takeSnapshots(batch)
+	r.logBatch(batch) // after takeSnapshots, which sets Restore
+}
+
+// advanceRequests is the part of take that serves the node's pending requests.
+func (r *replica) advanceRequests() {
+	r.failIfNotServing()
+
+	// A round starts before it is checked, so a leader with a lease serves a read in this batch.
+	// Both precede new entries, for which the reads would otherwise wait.
+	r.sendReadRequests()
+	r.finishReads()
+
+	r.sendProposals() // before lead, which starts a change that the leader has accepted from itself
+}
+
+// lead is the part of take that only a leader has.
+func (r *replica) lead() {
+	r.forgetSentSnapshots() // before sendSnapshots, which may start over with a newer one
+
+	// Each of these may give the next one work: the leader starts a change, takes a step, and
+	// transfers its leadership if it has been removed.
+	r.startNextChange()
+	r.continueMembershipChange()
+	r.continueTransfer()
+
+	// The log and the peers are final now. These tell the core what to send to whom.
+	r.holdWitnessesBack()
+	r.holdEntriesBack()
+	r.sendSnapshots()
 }
 
 // envelopes wraps the core's messages with the fields of the extensions.
 func (r *replica) envelopes(messages []core.Message) []Message {
+	if len(messages) == 0 {
+		return nil
+	}
 	out := make([]Message, len(messages))
 	for i, m := range messages {
 		out[i].Message = m
@@ -220,7 +251,7 @@ func (r *replica) envelopes(messages []core.Message) []Message {
 }
 
 // saved records that an update is durable.
-func (r *replica) saved(u Update) {
+func (r *replica) saved(u *Update) {
 	r.EntriesSaved(u.Entries) // first: the next two count the node's own copy as durable
 	r.commitEarly()
 	r.notifyProposers(u.Entries)
@@ -232,7 +263,7 @@ func (r *replica) saved(u Update) {
 // endAll fails all pending requests.
 func (r *replica) endAll(err error) {
 	r.endProposals(err, func(proposal) bool { return true })
-	r.endReads(err, func(*readRound, read) bool { return true })
+	r.endReads(err, func(read) bool { return true })
 }
 
 // next returns the time by which tick must be called again.

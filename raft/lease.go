@@ -90,7 +90,7 @@ func (r *replica) promiseDuration() time.Duration {
 }
 
 // handlePromise handles the Promise of an incoming message.
-func (r *replica) handlePromise(m Message) {
+func (r *replica) handlePromise(m *Message) {
 	if m.Promise.For == 0 || m.Term != r.Term {
 		return
 	}

@@ -80,10 +80,10 @@ func (n *Node) Step(now time.Duration, m Message) error {
 	if far := n.r.Term + maxJump; m.Term > far { // only raise the term, by at most maxJump
 		m = Message{Message: core.Message{From: m.From, To: m.To, Term: far, Body: core.StaleReply{}}}
 	}
-	if err := n.r.check(m); err != nil {
+	if err := n.r.check(&m); err != nil {
 		return err
 	}
-	n.r.step(m)
+	n.r.step(&m)
 	return nil
 }
 
@@ -99,13 +99,12 @@ func (n *Node) Tick(now time.Duration) time.Duration {
 }
 
 // Take returns the work that has accumulated since the last call.
-func (n *Node) Take(now time.Duration) Batch {
+func (n *Node) Take(now time.Duration) (b Batch) {
 	n.mu.Lock()
 	defer n.unlock()
-	var b Batch
 	if n.failed == nil && !n.idle {
 		n.r.Now, n.idle = max(n.r.Now, now), true
-		b = n.r.take()
+		n.r.take(&b)
 	}
 	b.Outcomes, n.r.outcomes = n.r.outcomes, nil
 	return b
@@ -117,7 +116,7 @@ func (n *Node) Saved(b Batch) {
 	n.mu.Lock()
 	defer n.unlock()
 	commit, told := n.r.Commit, n.r.reportedSynced()
-	n.r.saved(b.Update)
+	n.r.saved(&b.Update)
 	n.idle = n.idle && n.r.Commit == commit && n.r.reportedSynced() == told && b.Update.Snapshot == nil
 }
 

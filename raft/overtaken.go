@@ -9,10 +9,13 @@ import "maelraft/raft/core"
 // repeatUnacknowledged extends each request back to the follower's matchIndex, unless that would
 // add more than maxRepeated bytes. The request then succeeds even if earlier ones are late or lost.
 func (r *replica) repeatUnacknowledged(messages []core.Message) {
+	if r.delaysAreSteady() {
+		return
+	}
 	for i, m := range messages {
 		request, ok := m.Body.(core.AppendRequest)
 		p := r.Progress(m.To)
-		hasGap := !r.delaysAreSteady() && ok && p != nil && r.Log.Base < p.Match && p.Match < request.PrevIndex
+		hasGap := ok && p != nil && r.Log.Base < p.Match && p.Match < request.PrevIndex
 		if !hasGap || len(request.Entries) == 0 || r.Log.Bytes(p.Match, request.PrevIndex) > maxRepeated {
 			continue
 		}

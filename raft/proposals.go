@@ -40,6 +40,7 @@ type proposals struct {
 	taken      map[NodeID]uint64 // at the leader: the last sequence number accepted from each node
 	// inFlight counts the bytes that were sent and not applied, including requests that timed out.
 	inFlight int
+	own      []Command // empty; the leader reuses its capacity for the requests to itself
 }
 
 type proposal struct {
@@ -92,7 +93,7 @@ func (n *Node) Change(now time.Duration, what Change, deadline time.Duration) Ti
 }
 
 func (r *replica) propose(q proposal) {
-	q.submittedAt = r.Now
+	q.submittedAt, r.expireAt = r.Now, min(r.expireAt, q.deadline)
 	r.proposals.pending = append(r.proposals.pending, q)
 }
 
@@ -121,17 +122,26 @@ func (r *replica) sendProposals() {
 	}
 	m := ProposeRequest{After: uint64(p.sent), Config: r.ConfigAt(r.Commit).Index}
 	for unsent := p.pending[first:]; len(unsent) > 0 && p.inFlight < maxInFlight; {
-		unsent = m.fill(unsent, r)
-		switch {
-		case len(m.Commands) == 0:
-			continue
-		case leader == r.ID:
-			r.appendProposals(r.ID, m)
-		default:
-			r.Send(leader, m)
+		if leader == r.ID {
+			m.Commands = p.own
 		}
-		m.After, m.Commands = m.Commands[len(m.Commands)-1].Seq, nil
+		if unsent = m.fill(unsent, r); len(m.Commands) > 0 {
+			last := m.Commands[len(m.Commands)-1].Seq
+			r.forward(leader, m)
+			m.After, m.Commands = last, nil
+		}
 	}
+}
+
+// forward passes a request to the leader, which may be the node itself.
+func (r *replica) forward(leader NodeID, m ProposeRequest) {
+	if leader != r.ID {
+		r.Send(leader, m)
+		return
+	}
+	r.appendProposals(r.ID, m)
+	clear(m.Commands)
+	r.proposals.own = m.Commands[:0]
 }
 
 // fill adds as many commands to a message as fit, and returns the rest. Under load it skips unsent
@@ -182,47 +192,63 @@ func (r *replica) checkProposal(m core.Message) error {
 // also ignores a request from before the sender's removal, even if the sender has rejoined: its
 // clients were told that those commands would never be executed.
 func (r *replica) appendProposals(from NodeID, m ProposeRequest) {
-	taken := r.proposals.taken
+	taken := r.proposals.taken[from]
 	lacks := func(g *Configuration) bool { return g.Index >= m.Config && !g.Member(from) }
-	if taken[from] < m.After || m.Config < r.Configs[0].Index || slices.ContainsFunc(r.Configs, lacks) {
+	if taken < m.After || m.Config < r.Configs[0].Index || slices.ContainsFunc(r.Configs, lacks) {
 		return
 	}
 	for _, c := range m.Commands {
-		id := core.RequestID{Node: from, Seq: c.Seq}
-		switch {
-		case c.Seq <= taken[from]:
+		if c.Seq <= taken {
 			continue
-		case r.Log.Bytes(r.Commit, r.Log.Last()) >= r.settings.MaxRequestBytes || !r.mayAppend():
-			return
-		case c.Change != nil:
+		}
+		if r.Log.Bytes(r.Commit, r.Log.Last()) >= r.settings.MaxRequestBytes || !r.mayAppend() {
+			break
+		}
+		if id := (core.RequestID{Node: from, Seq: c.Seq}); c.Change != nil {
 			r.changes = append(r.changes, acceptedChange{Change: *c.Change, id: id})
-		default:
+		} else {
 			r.Append(Entry{Command: c.Command, Request: id})
 		}
-		taken[from] = c.Seq
+		taken = c.Seq
 	}
+	r.proposals.taken[from] = taken
 }
 
 // finishProposals completes the node's requests whose entries were applied. A leader also announces
 // the commit to the other proposers.
 func (r *replica) finishProposals(applied []Entry) {
-	p, finished := &r.proposals, false
+	p, n := &r.proposals, 0 // only the first n pending requests can be complete
 	for i := range applied {
 		e := &applied[i]
+		if e.Config != nil {
+			n = len(p.pending)
+		}
 		if e.Request.Node != r.ID {
 			r.announceCommit(e.Request.Node, e.Index)
-		} else if at, waits := slices.BinarySearchFunc(p.pending, Ticket(e.Request.Seq), proposal.compare); waits {
-			p.pending[at].applied, finished = e, true
+			continue
 		}
-		if e.Request.Node == r.ID { // even if the request has timed out
-			p.progressAt, p.inFlight = r.Now, max(0, p.inFlight-len(e.Command))
+		p.progressAt, p.inFlight = r.Now, max(0, p.inFlight-len(e.Command)) // even after a timeout
+		if at, waits := p.find(Ticket(e.Request.Seq), n); waits {
+			p.pending[at].applied, n = e, max(n, at+1)
 		}
-		finished = finished || e.Config != nil
+	}
+	if n == 0 {
+		return
 	}
 	// A change is not complete while the configuration is joint.
-	if isJoint := len(r.ConfigAt(r.Applied).Outgoing) > 0; finished {
-		r.endProposals(nil, func(q proposal) bool { return q.applied != nil && (q.change == nil || !isJoint) })
+	isJoint := len(r.ConfigAt(r.Applied).Outgoing) > 0
+	isDone := func(q proposal) bool { return q.applied != nil && (q.change == nil || !isJoint) }
+	r.outcomes = slices.Grow(r.outcomes, n)
+	r.endFirstProposals(n, nil, isDone)
+}
+
+// find returns the position of a pending request. Commands are applied in the order of their
+// tickets, so the caller can nearly always guess it.
+func (p *proposals) find(t Ticket, guess int) (int, bool) {
+	if guess < len(p.pending) && p.pending[guess].ticket == t {
+		return guess, true
 	}
+	return slices.BinarySearchFunc(p.pending, t, proposal.compare)
 }
 
 func (q proposal) compare(t Ticket) int { return cmp.Compare(q.ticket, t) }
@@ -242,7 +268,13 @@ func (r *replica) announceCommit(by NodeID, i Index) {
 // endProposals completes the selected requests, with err or successfully if err is nil. ErrUnknown
 // replaces err for a command that may still be applied.
 func (r *replica) endProposals(err error, which func(proposal) bool) {
-	r.proposals.pending = slices.DeleteFunc(r.proposals.pending, func(q proposal) bool {
+	r.endFirstProposals(len(r.proposals.pending), err, which)
+}
+
+// endFirstProposals is endProposals for the first n pending requests.
+func (r *replica) endFirstProposals(n int, err error, which func(proposal) bool) {
+	p := &r.proposals
+	kept := slices.DeleteFunc(p.pending[:n], func(q proposal) bool {
 		if !which(q) {
 			return false
 		}
@@ -259,6 +291,11 @@ func (r *replica) endProposals(err error, which func(proposal) bool) {
 		r.end(o, len(q.command))
 		return true
 	})
+	if len(kept) == 0 && n < len(p.pending) {
+		p.pending = p.pending[n:] // the usual case under load: the other requests need not move
+	} else {
+		p.pending = slices.Delete(p.pending, len(kept), n)
+	}
 }
 
 // mayBeInLog reports whether a pending request may be in some node's log, or may still get there.

@@ -58,6 +58,7 @@ func (n *Node) Read(now time.Duration, size int, deadline time.Duration) Ticket 
 	return n.submit(now, size, nil, func(t Ticket) {
 		round := n.r.reads.openRound()
 		round.reads = append(round.reads, read{t, size, deadline})
+		n.r.expireAt = min(n.r.expireAt, deadline)
 	})
 }
 
@@ -209,11 +210,25 @@ func haveSameVoters(a, b *Configuration) bool {
 	return slices.Equal(a.Voters, b.Voters) && slices.Equal(a.Outgoing, b.Outgoing)
 }
 
-// endReads completes the selected reads: with an error, or with nil if the state can serve them.
-func (r *replica) endReads(err error, which func(*readRound, read) bool) {
+// finishReads completes the reads that the state can serve.
+func (r *replica) finishReads() {
+	r.reads.rounds = slices.DeleteFunc(r.reads.rounds, func(round *readRound) bool {
+		if !r.readable(round) {
+			return false
+		}
+		r.outcomes = slices.Grow(r.outcomes, len(round.reads))
+		for _, q := range round.reads {
+			r.end(Outcome{Ticket: q.ticket}, q.size)
+		}
+		return true
+	})
+}
+
+// endReads fails the selected reads.
+func (r *replica) endReads(err error, which func(read) bool) {
 	r.reads.rounds = slices.DeleteFunc(r.reads.rounds, func(round *readRound) bool {
 		round.reads = slices.DeleteFunc(round.reads, func(q read) bool {
-			if !which(round, q) {
+			if !which(q) {
 				return false
 			}
 			r.end(Outcome{Ticket: q.ticket, Err: err}, q.size)

@@ -26,7 +26,10 @@ func (r *replica) isSpared(id NodeID) bool {
 		enough += enough / 2
 	}
 	for _, other := range config.Voters {
-		if at := r.rank(other); other != r.ID && (at > rank || at == rank && other < id) {
+		if other == r.ID || other == id {
+			continue
+		}
+		if at := r.rank(other); at > rank || at == rank && other < id {
 			before++
 		}
 	}
@@ -76,7 +79,7 @@ func (r *replica) holdEntriesBack() {
 }
 
 // suppressReply withdraws the reply to a successful AppendRequest if the leader has waived it.
-func (r *replica) suppressReply(m Message) {
+func (r *replica) suppressReply(m *Message) {
 	last := len(r.Outbox) - 1
 	if !m.Quiet || last < 0 {
 		return

@@ -39,8 +39,8 @@ type timing struct {
 type arrival struct{ sentAt, at time.Duration }
 
 // measure updates the round-trip estimate and the timeouts from the stamp of a message.
-func (r *replica) measure(m Message) {
-	s, t, f := m.Stamp, &r.timing, r.Following()
+func (r *replica) measure(m *Message) {
+	s, t, f := &m.Stamp, &r.timing, r.Following()
 	if s.SentAt == 0 {
 		return
 	}

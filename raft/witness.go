@@ -55,6 +55,9 @@ func (r *replica) holdWitnessesBack() {
 // witnesses. In place of the log up to the entry that makes it a witness, a node gets an empty
 // snapshot, once that entry is committed.
 func (r *replica) stripForWitnesses(messages []core.Message) {
+	if len(r.Config.Witnesses) == 0 {
+		return
+	}
 	for i, m := range messages {
 		request, ok := m.Body.(core.AppendRequest)
 		switch {
