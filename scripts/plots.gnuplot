@@ -8,7 +8,7 @@ table = "< grep -E '[|] at (least|most) [0-9.]+ [|] (yes|no) [|]$' results/bench
 figure(_) = trim(strcol(3)) . (word(strcol(8), 2) eq "most" ? " (lower is better)" : "")
 ratio(_) = column(7)
 target(_) = real(word(strcol(8), 3))
-ifMet(answer) = trim(strcol(9)) eq answer ? ratio(0) : NaN
+ifMet(answer) = trim(strcol(9)) eq answer ? ratio(0) : 1 # bars start at 1, so the others are empty
 
 stats table using (ratio(0)):(target(0)) nooutput
 set logscale x 2
