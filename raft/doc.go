@@ -38,6 +38,7 @@
 //	in neither       earlycommit.go         early_commit    early-commit-before-the-sync
 //	                 stored.go                              spooled-snapshot-rolls-back
 //	                 witness.go             witness         witness-gets-commands
+//	                 backlog.go                             slow-follower-takes-all
 //	                 changes.go                             old-change-counts
 //	                 check.go                               two-leaders-accepted
 //	                 lag.go                                 who-answers-has-the-log

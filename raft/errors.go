@@ -7,8 +7,9 @@ var (
 	// ErrUnavailable means that the request reached its deadline, or that the node was closed or
 	// replaced its log by a snapshot first. A retry may succeed.
 	ErrUnavailable = errors.New("raft: not executed: the service is unavailable")
-	// ErrOverloaded means that pending requests have used up Settings.MaxRequestBytes, or that the
-	// log is full until a snapshot is written. A retry may succeed.
+	// ErrOverloaded means that pending requests have used up Settings.MaxRequestBytes, that the
+	// state machine is that far behind, or that the log is full until a snapshot is written. A retry
+	// may succeed.
 	ErrOverloaded = errors.New("raft: not executed: the node is overloaded")
 	// ErrTooLarge means that the request would not fit even on an idle node. No retry can succeed.
 	ErrTooLarge = errors.New("raft: not executed: the request exceeds a size limit")

@@ -33,6 +33,7 @@ type replica struct {
 	reads       reads
 	membership  membership
 	snapshots   snapshots
+	backlog     backlog
 	preVote     preVote
 	timing      timing
 	lag         lag
@@ -106,6 +107,8 @@ func (r *replica) step(m *Message) {
 	if _, ok := m.Body.(core.VoteRequest); ok && r.ignoresCandidates() && !m.Wanted {
 		return
 	}
+
+	m.Body = r.withoutData(m.Body)
 
 	// The core updates the term, so the extensions handle only messages of the current one.
 	r.Core.Step(m.Message)
@@ -201,6 +204,7 @@ func (r *replica) take(batch *Batch) {
 	r.incarnation, r.members, r.Outbox = 0, nil, b.Messages[:0] // they have been copied
 
 	batch.SendFirst = r.canSendBeforeSync(batch) // needs the final messages and update
+	r.takeOffer(batch)
 	r.takeSnapshots(batch)
 	r.logBatch(batch) // after takeSnapshots, which sets Restore
 }
@@ -406,6 +410,9 @@ func (r *replica) refusal(size int) error {
 	if pending+size+perRequest > r.settings.MaxRequestBytes || r.logIsFull() {
 		return ErrOverloaded
 	}
+	if r.isThrottled() {
+		return ErrOverloaded
+	}
 	return nil
 }
 
@@ -436,6 +443,12 @@ func (r *replica) hasCommittedConfig() bool {
 // witness gets it in place of those entries.
 func (r *replica) emptySnapshot() any {
 	return InstallSnapshot{Index: r.Applied, Term: r.AppliedTerm(), Config: *r.ConfigAt(r.Applied)}
+}
+
+// installSnapshot replaces the log by the leader's snapshot, which the next batch stores.
+func (r *replica) installSnapshot(s *Snapshot) {
+	r.snapshots.fresh, r.snapshots.install = s, s
+	r.skipTo(*s)
 }
 
 // skipTo replaces the log by a snapshot.

@@ -23,6 +23,8 @@ import (
 //	    if b.Capture is set, serialize the state and pass it to Captured
 //	    reply to the requests in b.Outcomes
 //
+// The caller may leave the state machine's share of that work to an ordered queue (backlog.go).
+//
 // All methods are safe for concurrent use. Each holds the node's mutex only to update memory, and
 // no user code runs under it. The parameter now is monotonic time since an arbitrary origin.
 type Node struct {
@@ -47,6 +49,9 @@ type Batch struct {
 	Outcomes []Outcome // report them to the waiting clients
 	// Transfers is nil unless snapshots are stored. Its work may finish after later batches.
 	Transfers *Transfers
+	// Offer, if set, is a snapshot from the leader. The caller restores the state machine from it,
+	// now or later, and then calls Restored. It is set only after OfferSnapshots.
+	Offer *Snapshot
 	// SendFirst says that the messages may go out before the update is durable.
 	SendFirst bool
 }
@@ -54,7 +59,7 @@ type Batch struct {
 // Empty reports whether there is nothing to do.
 func (b *Batch) Empty() bool {
 	return b.Update.Empty() && len(b.Messages) == 0 && b.Restore == nil && len(b.Committed) == 0 &&
-		b.Capture == nil && b.Transfers == nil && len(b.Outcomes) == 0
+		b.Capture == nil && b.Transfers == nil && len(b.Outcomes) == 0 && b.Offer == nil
 }
 
 // New returns a node that resumes from the state in its storage. The caller initializes the state

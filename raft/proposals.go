@@ -204,6 +204,9 @@ func (r *replica) appendProposals(from NodeID, m ProposeRequest) {
 		if r.Log.Bytes(r.Commit, r.Log.Last()) >= r.settings.MaxRequestBytes || !r.mayAppend() {
 			break
 		}
+		if r.isThrottled() && c.Change == nil {
+			break // changes pass, so that a slow leader can be replaced
+		}
 		if id := (core.RequestID{Node: from, Seq: c.Seq}); c.Change != nil {
 			r.changes = append(r.changes, acceptedChange{Change: *c.Change, id: id})
 		} else {

@@ -53,8 +53,9 @@ type Settings struct {
 	MaxStateBytes int64
 
 	// MaxRequestBytes, by default 64 MiB, limits the pending requests of a node, each counted as
-	// its size plus 4 KiB. It also limits the uncommitted part of a leader's log. A request that
-	// exceeds it alone, or exceeds 1 GiB, fails with ErrTooLarge.
+	// its size plus 4 KiB. It also limits the uncommitted part of a leader's log, and the work that
+	// package driver queues for the state machine. A request that exceeds it alone, or exceeds
+	// 1 GiB, fails with ErrTooLarge.
 	MaxRequestBytes int
 
 	// Log, if set, receives each change of role, term, leader and members in a line (logging.go).
@@ -65,6 +66,9 @@ type Settings struct {
 
 // DefaultMinElectionTimeout allows for scheduling delays on a busy machine.
 const DefaultMinElectionTimeout = 100 * time.Millisecond
+
+// DefaultMaxRequestBytes is the default of Settings.MaxRequestBytes.
+const DefaultMaxRequestBytes = 64 << 20
 
 const maxMembers = 128 // in every list of nodes
 
@@ -78,7 +82,7 @@ func (s Settings) withDefaults() Settings {
 	s.SnapshotBytes = cmp.Or(s.SnapshotBytes, 16<<20)
 	s.TrailingBytes = cmp.Or(s.TrailingBytes, 1<<20)
 	s.ChunkBytes = cmp.Or(s.ChunkBytes, 36<<10)
-	s.MaxRequestBytes = cmp.Or(s.MaxRequestBytes, 64<<20)
+	s.MaxRequestBytes = cmp.Or(s.MaxRequestBytes, DefaultMaxRequestBytes)
 	return s
 }
 

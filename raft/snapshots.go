@@ -124,6 +124,9 @@ func (r *replica) takeSnapshots(b *Batch) {
 	if s.writing || s.incoming != nil || b.Snapshot != nil || r.Applied <= since {
 		return
 	}
+	if r.isRestoring() {
+		return // the state machine is ahead of Applied
+	}
 	entries, bytes := int(r.Applied-since), r.Log.Bytes(since, r.Applied)
 	if bytes < s.newest.size()/stateShare || entries < r.settings.SnapshotEntries && bytes < r.settings.SnapshotBytes {
 		return
@@ -144,7 +147,7 @@ func (n *Node) Captured(now time.Duration, s Snapshot) {
 	defer n.unlock()
 	own := &n.r.snapshots
 	own.writing = false
-	if own.incoming != nil {
+	if own.incoming != nil || n.r.isRestoring() {
 		return // the leader's is newer, and writing this one could make its spool obsolete
 	}
 	if s.Index > n.r.Log.Base && s.Index > own.newest.Index {
@@ -273,8 +276,10 @@ func (r *replica) handleChunk(from NodeID, m InstallSnapshot) {
 			}
 			return
 		}
-		s.fresh, s.install, s.incoming = &in.Snapshot, &in.Snapshot, nil
-		r.skipTo(in.Snapshot)
+		s.incoming = nil
+		if !r.acceptSnapshot(&in.Snapshot) {
+			return // Restored replies
+		}
 	}
 	r.Send(from, core.AppendReply{Success: true, Match: m.Index})
 }

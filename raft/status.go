@@ -20,7 +20,7 @@ type Status struct {
 	Last          Index  // the last index of the log
 	LastTerm      Term   // the term of the last entry
 	Commit        Index
-	Applied       Index
+	Applied       Index         // the last entry handed to the state machine, which may lag
 	Snapshot      Index         // the last index of the newest snapshot on disk
 	Configuration Configuration // the latest in the log, committed or not
 

@@ -130,6 +130,9 @@ func (n *Node) SnapshotsInUse() (states []StoredState, receiving bool) {
 	if s.fresh != nil {
 		states = append(states, s.fresh.Stored)
 	}
+	if offered := n.r.offeredSnapshot(); offered != nil {
+		states = append(states, offered.Stored)
+	}
 	for _, o := range s.outgoing {
 		states = append(states, o.Stored)
 	}

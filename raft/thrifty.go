@@ -46,6 +46,8 @@ func (r *replica) rank(id NodeID) time.Duration {
 		return -1
 	case p != nil && p.Next <= r.Log.Last(): // below peers that have been sent the whole log
 		return min(r.heardAt(id), max(1, r.heardAt(id)-r.Heartbeat))
+	case p != nil && p.Match < r.lag.required: // it replies, but takes no entries (backlog.go)
+		return min(r.heardAt(id), max(1, r.heardAt(id)-r.Heartbeat))
 	case id != r.LeaderID():
 		return r.heardAt(id)
 	case !r.followersCommit():

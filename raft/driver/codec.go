@@ -11,7 +11,7 @@ import (
 // executed. Decode must recover everything that the state machine reads. The zero Codec is JSON.
 //
 // Encode runs in the goroutine that submits the request, so it must be safe for concurrent use.
-// Decode runs in the node's loop, one call at a time.
+// Decode runs in the state machine's goroutine, one call at a time.
 type Codec[C any] struct {
 	Encode func(C) ([]byte, error)
 	Decode func([]byte) (C, error)

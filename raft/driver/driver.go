@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"container/list"
 	"context"
 	"log/slog"
 	"sync"
@@ -30,17 +29,19 @@ type Options[C, R any] struct {
 // Driver runs one node. Its methods are safe for concurrent use.
 type Driver[C, R any] struct {
 	Options[C, R]
-	replica *Replica[C, R] // belongs to the loop, except for Node.Status and encode
+	replica *Replica[C, R] // belongs to the loop, except for its queue, Node and encode
 	epoch   time.Time
-	inbox   chan input
-	full    atomic.Bool // the storage is full
+	inbox   mailbox[input[C, R]]
+	inputs  []input[C, R] // what the loop has last taken from the inbox
+	full    atomic.Bool   // the storage is full
 
 	mu      sync.Mutex
-	pending list.List // of *request[R], oldest first; guarded by mu
+	pending pending[C, R] // guarded by mu
 
 	launch   sync.Once      // starts the loop
 	stopping chan struct{}  // closed, under mu, when the stop begins
 	stopped  chan struct{}  // closed when no user code runs any more
+	executor sync.WaitGroup // the state machine's goroutine
 	work     sync.WaitGroup // pending requests and snapshot writers
 	own      goroutineSet   // the goroutines that Stop waits for
 }
@@ -62,7 +63,6 @@ func New[C, R any](o Options[C, R]) (*Driver[C, R], error) {
 	d := &Driver[C, R]{
 		Options:  o,
 		epoch:    time.Now(),
-		inbox:    make(chan input, inboxSize),
 		stopping: make(chan struct{}),
 		stopped:  make(chan struct{}),
 	}
@@ -72,6 +72,8 @@ func New[C, R any](o Options[C, R]) (*Driver[C, R], error) {
 	}
 	d.replica.Send, d.replica.Capture, d.replica.WaitForRoom = o.Send, d.capture, d.waitForRoom
 	d.replica.Background = d.background
+	d.replica.Deferred, d.replica.owner = true, d
+	d.inbox.ready, d.replica.queue.tasks.ready = make(chan struct{}, 1), make(chan struct{}, 1)
 	return d, nil
 }
 
@@ -99,54 +101,42 @@ func (o Options[C, R]) withDefaults() Options[C, R] {
 // raft.ErrUnknown, the command may have been executed or may be executed later. After any other
 // error it never will be.
 func (d *Driver[C, R]) Apply(ctx context.Context, command C) (R, error) {
-	return d.await(ctx, d.proposal(command))
+	return d.await(ctx, &request[C, R]{}, command)
 }
 
 // Read answers a query from a state that includes every command acknowledged before the call.
 func (d *Driver[C, R]) Read(ctx context.Context, query C) (R, error) {
-	return d.await(ctx, d.read(query))
+	return d.await(ctx, &request[C, R]{isRead: true}, query)
 }
 
 // Change requests another membership or another leader, and returns when that is in effect.
 func (d *Driver[C, R]) Change(ctx context.Context, what raft.Change) error {
-	_, err := d.await(ctx, d.change(what))
+	_, err := d.await(ctx, &request[C, R]{change: &what}, *new(C))
 	return err
 }
 
 // Propose is Apply with a callback. It waits only while the inbox is full, and at most for limit.
 //
 // done is called exactly once, unless it is nil: from any goroutine, and possibly before Propose
-// returns. It should return quickly, because it usually runs in the node's loop.
+// returns. It should return quickly, because it usually runs in the state machine's goroutine.
 func (d *Driver[C, R]) Propose(command C, limit time.Duration, done func(R, error)) {
-	d.submit(context.Background(), limit, d.proposal(command), done)
+	d.submit(context.Background(), limit, &request[C, R]{done: done}, command)
 }
 
 // Query is Read with a callback. See Propose for limit and done.
 func (d *Driver[C, R]) Query(query C, limit time.Duration, done func(R, error)) {
-	d.submit(context.Background(), limit, d.read(query), done)
+	d.submit(context.Background(), limit, &request[C, R]{isRead: true, done: done}, query)
 }
 
 // Ask is Change with a callback. See Propose for limit and done.
 func (d *Driver[C, R]) Ask(what raft.Change, limit time.Duration, done func(error)) {
-	d.submit(context.Background(), limit, d.change(what), func(_ R, err error) {
-		if done != nil {
-			done(err)
-		}
-	})
+	q := &request[C, R]{change: &what, done: withoutResult[R](done)}
+	d.submit(context.Background(), limit, q, *new(C))
 }
 
 // Receive hands over a message from another node, which the caller must not modify afterwards. It
 // waits while the inbox is full. After Stop it discards the message.
-func (d *Driver[C, R]) Receive(m raft.Message) {
-	d.put(func(now time.Duration) {
-		if d.full.Load() {
-			return
-		}
-		if err := d.replica.Node.Step(now, m); err != nil {
-			d.Refused(m, err)
-		}
-	})
-}
+func (d *Driver[C, R]) Receive(m raft.Message) { d.putInput(input[C, R]{message: m}) }
 
 // Lost tells the node that a peer's process has ended. A false report does no harm.
 func (d *Driver[C, R]) Lost(id raft.NodeID) {

@@ -30,11 +30,11 @@ func (d *Driver[C, R]) waitForRoom(err error, write func() error) error {
 			return ErrStopped
 		case <-retry.C:
 			err = write()
-		case in := <-d.inbox:
-			in(d.Now())
+		case <-d.inbox.ready:
+			d.takeAll()
 		}
-		if d.replica.ended != nil {
-			return d.replica.ended // the snapshot writer has panicked: abandon the batch
+		if cause := d.replica.ended(); cause != nil {
+			return cause // another goroutine has failed the node: abandon the batch
 		}
 	}
 	if err == nil {

@@ -6,77 +6,99 @@ import (
 	"math"
 	"runtime"
 	"time"
+
+	"maelraft/raft"
 )
+
+// A driver has two goroutines. The loop runs the node, the storage and Send. The other one runs the
+// state machine (queue.go). The loop never waits for it.
 
 // inboxSize is how many inputs may queue up while the loop carries out a batch. Callers wait while
 // the inbox is full, which is the driver's back-pressure.
 const inboxSize = 4096
 
-// input is work for the loop: a request, a message or a finished snapshot.
-type input func(now time.Duration)
+// input is work for the loop: a request, a function, or else a message.
+type input[C, R any] struct {
+	request *request[C, R]
+	do      func(now time.Duration)
+	message raft.Message
+}
 
-// put adds an input to the inbox, or discards it if the stop has begun.
-func (d *Driver[C, R]) put(in input) {
-	if d.isStopping() {
-		return
-	}
-	select {
-	case d.inbox <- in:
-	case <-d.stopping:
+// put has the loop call a function, unless the stop begins first.
+func (d *Driver[C, R]) put(do func(now time.Duration)) { d.putInput(input[C, R]{do: do}) }
+
+// putInput adds an input to the inbox, or discards it if the stop has begun.
+func (d *Driver[C, R]) putInput(in input[C, R]) {
+	if !d.isStopping() && d.waitForInbox(context.Background(), math.MaxInt64) == nil {
+		d.inbox.put(in)
 	}
 }
 
-// putBefore adds an input to the inbox, or returns the reason why it stopped waiting for a free
-// slot.
-func (d *Driver[C, R]) putBefore(ctx context.Context, deadline time.Duration, in input) error {
-	select {
-	case d.inbox <- in:
+// waitForInbox waits while the inbox is full, or returns the reason why it stopped waiting.
+func (d *Driver[C, R]) waitForInbox(ctx context.Context, deadline time.Duration) error {
+	taken := d.inbox.whenBelow(inboxSize)
+	if taken == nil {
 		return nil // the usual case needs no timer
-	default:
 	}
 	timer := time.NewTimer(deadline - d.Now())
 	defer timer.Stop()
-	select {
-	case d.inbox <- in:
-		return nil
-	case <-d.stopping:
-		return ErrStopped
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-timer.C:
-		return errBlocked
+	for ; taken != nil; taken = d.inbox.whenBelow(inboxSize) {
+		select {
+		case <-taken:
+		case <-d.stopping:
+			return ErrStopped
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-timer.C:
+			return errBlocked
+		}
 	}
+	return nil
 }
 
 // loop drives the node until the stop begins. All inputs that queue up during one batch become the
 // next batch, so they share one sync.
 func (d *Driver[C, R]) loop() {
-	timer := time.NewTimer(0)
+	timer := time.AfterFunc(0, d.inbox.wake)
 	defer timer.Stop()
+	var timerAt time.Duration
 	for !d.isStopping() {
-		select {
-		case <-d.stopping:
-			return
-		case <-timer.C:
-		case in := <-d.inbox:
-			d.guard(func() { in(d.Now()) })
-		}
+		<-d.inbox.ready
 		runtime.Gosched() // a caller that has just got its result may have the next request ready
+		if d.isStopping() {
+			return
+		}
 		d.guard(d.takeAll)
 		next := time.Duration(math.MaxInt64)
 		d.guard(func() { next = d.turn() })
-		timer.Reset(max(next-d.Now(), 0))
+		// A turn that comes too early does no harm, so a running timer is only ever moved forward.
+		if now := d.Now(); next < timerAt || timerAt <= now {
+			timerAt = next
+			timer.Reset(next - now)
+		}
 	}
 }
 
 // takeAll hands the node the inputs that are in the inbox now.
 func (d *Driver[C, R]) takeAll() {
-	for n := len(d.inbox); n > 0; n-- {
-		(<-d.inbox)(d.Now())
+	d.inputs = d.inbox.take(d.inputs)
+	now := d.Now()
+	for i := range d.inputs {
+		switch in := &d.inputs[i]; {
+		case in.request != nil:
+			d.begin(now, in.request)
+		case in.do != nil:
+			in.do(now)
+		case !d.full.Load():
+			if err := d.replica.Node.Step(now, in.message); err != nil {
+				d.Refused(in.message, err)
+			}
+		}
 	}
 }
 
-// turn fires the node's timers, carries out its batches, and returns the time of the next turn.
+// turn fires the node's timers, carries out its batches, and returns the time of the next turn,
+// unless an input comes first.
 //
 // If inputs have arrived meanwhile, they are handled before any timer fires. Otherwise a follower
 // with a slow disk would start an election while the leader's heartbeats wait in its inbox.
@@ -85,8 +107,33 @@ func (d *Driver[C, R]) turn() time.Duration {
 	if err := d.replica.Drain(d.Now); err != nil && !errors.Is(err, ErrStopped) {
 		d.Log.Error("STORAGE FAILED: this node takes no further part in the cluster", "error", err)
 	}
-	if len(d.inbox) > 0 {
-		return d.Now()
+	if d.inbox.size() > 0 {
+		return math.MaxInt64 // the next turn follows at once
 	}
 	return d.replica.Node.Tick(d.Now())
+}
+
+// execute runs the state machine until the stop begins.
+func (d *Driver[C, R]) execute() {
+	defer d.beginStop() // in case user code calls runtime.Goexit
+	queue := &d.replica.queue
+	for !d.isStopping() {
+		t := queue.first()
+		if t == nil {
+			<-queue.tasks.ready
+			continue
+		}
+		d.guard(func() { d.run(t) })
+		// The node has work if it is no longer throttled, or can install a snapshot.
+		if hasOffer := t.offer != nil; queue.remove() || hasOffer {
+			d.inbox.wake()
+		}
+	}
+}
+
+func (d *Driver[C, R]) run(t *task[C, R]) {
+	if err := d.replica.run(t, d.Now); err != nil {
+		d.Log.Error("RESTORE FAILED: this node takes no further part in the cluster", "error", err)
+		d.failNode(err)
+	}
 }

@@ -3,7 +3,8 @@ package driver
 import "maelraft/raft"
 
 // StateMachine is what a cluster replicates: it turns commands C into results R. The driver calls
-// its methods one at a time.
+// its methods one at a time, in a goroutine beside the node's loop: a slow call delays the requests
+// at its node, but no heartbeat.
 //
 // It must be deterministic: the same commands in the same order give the same results and the same
 // state on every node. A command that cannot be executed gets a result that says so.
@@ -21,7 +22,7 @@ type StateMachine[C, R any] interface {
 }
 
 // Capturer is a StateMachine that can capture its state quickly and serialize it later. Any other
-// state machine blocks its node for as long as Snapshot takes.
+// state machine delays its node's requests for as long as Snapshot takes.
 type Capturer interface {
 	// Capture returns a function that appends what Snapshot would have returned now. Another
 	// goroutine calls that function while the state machine continues.

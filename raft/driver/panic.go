@@ -9,7 +9,7 @@ import (
 
 // A panic never ends the process. Its effect depends on what it can have damaged.
 
-// guard runs a step of the loop. A panic there may have left the node or the state machine
+// guard runs a step of the loop or the state machine. A panic there may have left either of them
 // inconsistent, so the node leaves the cluster, which its peers tolerate like a crash.
 func (d *Driver[C, R]) guard(step func()) {
 	defer func() {
@@ -21,10 +21,11 @@ func (d *Driver[C, R]) guard(step func()) {
 	step()
 }
 
-// failNode takes the node out of the cluster. It runs in the loop.
+// failNode takes the node out of the cluster. Any of the driver's goroutines may call it.
 func (d *Driver[C, R]) failNode(cause error) {
-	d.replica.fail(cause)
-	d.failAll(unknownOutcome(cause)) // includes a request that was on its way into the replica
+	d.replica.halt(cause)
+	d.inbox.wake() // the loop collects the outcomes of the node's requests
+	d.failAll(unknownOutcome(cause))
 }
 
 // logPanic logs a panic that fails the node. It must be called by the function that recovers, while

@@ -161,6 +161,7 @@ func callAll(ctx context.Context, d *driver.Driver[int, int], limit time.Duratio
 	go func() { _, err := d.Apply(ctx, 1); end("Apply", err) }()
 	go func() { _, err := d.Read(ctx, 0); end("Read", err) }()
 	go func() { end("Change", d.Change(ctx, lead)) }()
+	synctest.Wait() // a running node would refuse one of two simultaneous changes
 	go d.Propose(1, limit, func(_ int, err error) { end("Propose", err) })
 	go d.Query(0, limit, func(_ int, err error) { end("Query", err) })
 	go d.Ask(lead, limit, func(err error) { end("Ask", err) })

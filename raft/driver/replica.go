@@ -1,11 +1,13 @@
 package driver
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"reflect"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"maelraft/raft"
@@ -33,25 +35,26 @@ type Replica[C, R any] struct {
 	// WaitForRoom is called with the error when the storage is full, and retries write until it
 	// succeeds. If it is nil, a full storage fails the node.
 	WaitForRoom func(err error, write func() error) error
+	// Deferred makes the state machine's work wait in a queue until ExecuteNext is called. Otherwise
+	// the call that causes the work also does it.
+	Deferred bool
 
 	stored *storedSnapshots // nil unless snapshots are streamed
 
-	plain   bool // assigning a C copies all of it: see isPlain
-	waiting map[raft.Ticket]waiter[C, R]
-	results []executed[R] // of the current batch
-	ended   error         // why the node has failed or was closed; nil while it runs
+	plain     bool // assigning a C copies all of it: see isPlain
+	waiting   map[raft.Ticket]*request[C, R]
+	queue     queue[C, R]
+	throttled bool                  // what Node.Throttle was last told
+	cause     atomic.Pointer[error] // see ended
+	owner     owner[C, R]           // the Driver, or else the replica itself
 }
 
-// executed is the result of a command or a query.
-type executed[R any] struct {
-	result R
-	err    error
-}
-
-// waiter is a request that the node has not ended yet.
-type waiter[C, R any] struct {
-	query *encoded[C] // nil unless the request is a read
-	done  func(R, error)
+// owner is what the state machine's goroutine needs from the user of a replica.
+type owner[C, R any] interface {
+	// admit passes a command that the state machine does not know on to Replica.begin.
+	admit(q *request[C, R], now func() time.Duration)
+	// reply ends a request.
+	reply(q *request[C, R], result R, err error)
 }
 
 // NewReplica starts a node from its storage. The state machine must be in its initial state.
@@ -75,10 +78,14 @@ func NewReplica[C, R any](
 	if err != nil {
 		return nil, err
 	}
+	node.OfferSnapshots()
 	r := &Replica[C, R]{
 		Node: node, Storage: s, Machine: m, Codec: c.withDefaults(),
-		plain: isPlain(reflect.TypeFor[C]()), waiting: map[raft.Ticket]waiter[C, R]{},
+		plain: isPlain(reflect.TypeFor[C]()), waiting: map[raft.Ticket]*request[C, R]{},
 	}
+	r.owner = r
+	r.queue.limit = cmp.Or(settings.MaxRequestBytes, raft.DefaultMaxRequestBytes)
+	r.queue.executed = saved.Snapshot.Index
 	r.attach(stored)
 	return r, nil
 }
@@ -88,38 +95,7 @@ func NewReplica[C, R any](
 func (r *Replica[C, R]) Propose(
 	now time.Duration, command C, deadline time.Duration, done func(R, error),
 ) {
-	c, err := r.encode(command)
-	if err != nil {
-		done(*new(R), err)
-		return
-	}
-	r.propose(now, c, deadline, done)
-}
-
-func (r *Replica[C, R]) propose(
-	now time.Duration, c encoded[C], deadline time.Duration, done func(R, error),
-) {
-	if result, is := r.known(c); is {
-		done(result, nil)
-		return
-	}
-	r.waiting[r.Node.Propose(now, c.text, deadline)] = waiter[C, R]{done: done}
-}
-
-// known returns the result of a command that the state machine remembers having executed.
-func (r *Replica[C, R]) known(c encoded[C]) (result R, is bool) {
-	m, ok := r.Machine.(Rememberer[C, R])
-	if !ok {
-		return result, false
-	}
-	if r.ended != nil {
-		return result, false // a panic may have left the state machine inconsistent
-	}
-	command, err := r.decode(c)
-	if err != nil {
-		return result, false // execute reports the error
-	}
-	return m.Known(command)
+	r.submit(now, &request[C, R]{deadline: deadline, done: done}, command)
 }
 
 // Read submits a query, to be answered from a state that includes every command acknowledged so
@@ -127,26 +103,50 @@ func (r *Replica[C, R]) known(c encoded[C]) (result R, is bool) {
 func (r *Replica[C, R]) Read(
 	now time.Duration, query C, deadline time.Duration, done func(R, error),
 ) {
-	q, err := r.encode(query)
-	if err != nil {
-		done(*new(R), err)
-		return
-	}
-	r.read(now, q, deadline, done)
-}
-
-func (r *Replica[C, R]) read(
-	now time.Duration, q encoded[C], deadline time.Duration, done func(R, error),
-) {
-	r.waiting[r.Node.Read(now, len(q.text), deadline)] = waiter[C, R]{&q, done}
+	r.submit(now, &request[C, R]{isRead: true, deadline: deadline, done: done}, query)
 }
 
 // Change requests another membership or another leader. See Propose for done.
 func (r *Replica[C, R]) Change(
 	now time.Duration, what raft.Change, deadline time.Duration, done func(error),
 ) {
-	ticket := r.Node.Change(now, what, deadline)
-	r.waiting[ticket] = waiter[C, R]{done: func(_ R, err error) { done(err) }}
+	r.begin(now, &request[C, R]{change: &what, deadline: deadline, done: withoutResult[R](done)})
+}
+
+func (r *Replica[C, R]) submit(now time.Duration, q *request[C, R], body C) {
+	var err error
+	if q.body, err = r.encode(body); err != nil {
+		r.reply(q, *new(R), err)
+		return
+	}
+	if !r.mayKnow(q) {
+		r.begin(now, q)
+		return
+	}
+	r.askIfKnown(q)
+	_ = r.executeNow(func() time.Duration { return now }) // only a restore can fail
+}
+
+// begin passes a request to the node.
+func (r *Replica[C, R]) begin(now time.Duration, q *request[C, R]) {
+	var ticket raft.Ticket
+	switch {
+	case q.change != nil:
+		ticket = r.Node.Change(now, *q.change, q.deadline)
+	case q.isRead:
+		ticket = r.Node.Read(now, len(q.body.text), q.deadline)
+	default:
+		ticket = r.Node.Propose(now, q.body.text, q.deadline)
+	}
+	r.waiting[ticket] = q
+}
+
+func (r *Replica[C, R]) admit(q *request[C, R], now func() time.Duration) { r.begin(now(), q) }
+
+func (r *Replica[C, R]) reply(q *request[C, R], result R, err error) {
+	if q.ended.CompareAndSwap(false, true) && q.done != nil {
+		q.done(result, err)
+	}
 }
 
 // Drain carries out the node's batches until nothing is left to do, each in the order that Raft's
@@ -155,6 +155,10 @@ func (r *Replica[C, R]) Change(
 // takes the node out of the cluster, ends all pending requests, and returns the error.
 func (r *Replica[C, R]) Drain(now func() time.Duration) error {
 	for {
+		if full := r.queue.isFull(); full != r.throttled {
+			r.throttled = full
+			r.Node.Throttle(full)
+		}
 		b := r.Node.Take(now())
 		if b.Empty() {
 			return r.settleSnapshots()
@@ -162,11 +166,7 @@ func (r *Replica[C, R]) Drain(now func() time.Duration) error {
 		if b.SendFirst {
 			r.Send(b.Messages)
 		}
-		err := r.restore(b.Restore)
-		if err == nil {
-			err = r.persist(&b)
-		}
-		if err != nil {
+		if err := r.persist(&b); err != nil {
 			r.fail(err)
 			return err
 		}
@@ -177,9 +177,9 @@ func (r *Replica[C, R]) Drain(now func() time.Duration) error {
 		if len(b.Messages) > 0 && !b.SendFirst {
 			r.Send(b.Messages)
 		}
-		r.apply(b)
-		if b.Capture != nil {
-			r.capture(*b.Capture, now)
+		r.handOver(&b)
+		if err := r.executeNow(now); err != nil {
+			return err
 		}
 	}
 }
@@ -221,79 +221,69 @@ func (r *Replica[C, R]) retryWhenFull(b *raft.Batch, err error) error {
 	return err
 }
 
-// apply brings the state machine up to date, and replies to the requests that have ended.
-func (r *Replica[C, R]) apply(b raft.Batch) {
-	results := r.results[:0]
-	for _, e := range b.Committed {
-		results = append(results, r.execute(e))
-	}
+// handOver queues the state machine's share of a batch. Requests that have succeeded go with it, so
+// a query runs after all entries that the node has handed over. Those that have failed end at once.
+func (r *Replica[C, R]) handOver(b *raft.Batch) {
+	t := task[C, R]{entries: b.Committed, capture: b.Capture, offer: b.Offer}
+	t.replies = make([]*request[C, R], 0, len(b.Outcomes))
 	for _, o := range b.Outcomes {
-		w := r.waiting[o.Ticket]
-		var is executed[R]
+		q := r.waiting[o.Ticket]
+		delete(r.waiting, o.Ticket)
 		switch {
+		case q == nil: // endAll has ended it
 		case o.Err != nil:
-			is.err = o.Err
-		case o.Index > 0:
-			is = results[o.Index-b.Committed[0].Index]
-		case w.query != nil:
-			is = r.query(*w.query)
-		}
-		delete(r.waiting, o.Ticket) // only now, so that Fail finds the request if Query panics
-		if w.done != nil {
-			w.done(is.result, is.err)
+			r.owner.reply(q, *new(R), o.Err)
+		default:
+			q.index = o.Index
+			t.replies = append(t.replies, q)
 		}
 	}
-	clear(results)
-	r.results = results
-}
-
-// execute applies the command of an entry. It skips a command that cannot be decoded: all nodes
-// have the same bytes, so they all skip it and stay consistent.
-func (r *Replica[C, R]) execute(e raft.Entry) (is executed[R]) {
-	if e.Request.Node == "" || e.Config != nil { // a no-op, or a configuration
-		return is
+	if len(t.entries) > 0 || len(t.replies) > 0 || t.capture != nil || t.offer != nil {
+		r.queue.add(t)
 	}
-	command, err := r.Codec.Decode(e.Command)
-	if err != nil {
-		return executed[R]{err: fmt.Errorf("%w: %w", ErrUnreadable, err)}
-	}
-	is.result = r.Machine.Apply(e.Index, command)
-	return is
-}
-
-// query answers a query from the current state.
-func (r *Replica[C, R]) query(q encoded[C]) executed[R] {
-	query, err := r.decode(q)
-	if err != nil {
-		return executed[R]{err: fmt.Errorf("%w: %w", ErrUnreadable, err)}
-	}
-	return executed[R]{result: r.Machine.Query(query)}
 }
 
 // Fail takes the node out of the cluster, as raft.Node.Fail does. Pending and future requests fail
 // with raft.ErrUnknown.
-func (r *Replica[C, R]) Fail() { r.fail(nil) }
+func (r *Replica[C, R]) Fail() {
+	r.fail(nil)
+	r.abandonQueue()
+}
 
-// fail is Fail with a cause, which a Driver adds to the errors of requests. The first cause stays.
+// fail is Fail with a cause, which a Driver adds to the errors of requests.
 func (r *Replica[C, R]) fail(cause error) {
-	if r.ended == nil {
-		r.ended = cause
+	r.halt(cause)
+	r.endAll(raft.ErrUnknown)
+}
+
+// halt is the part of fail that any goroutine may do. The first cause stays.
+func (r *Replica[C, R]) halt(cause error) {
+	if cause != nil {
+		r.cause.CompareAndSwap(nil, &cause)
 	}
 	r.Node.Fail()
-	r.endAll(raft.ErrUnknown)
+}
+
+// ended returns why the node has failed or was closed, or nil while it runs.
+func (r *Replica[C, R]) ended() error {
+	if cause := r.cause.Load(); cause != nil {
+		return *cause
+	}
+	return nil
 }
 
 // close ends the node's requests with ErrStopped as their cause. The next Drain replies to them.
 func (r *Replica[C, R]) close() {
-	r.ended = ErrStopped
+	cause := ErrStopped
+	r.cause.Store(&cause)
 	r.Node.Close()
 }
 
-// endAll replies to all pending requests with an error, oldest first.
+// endAll replies with an error to all requests that the node has not ended, oldest first.
 func (r *Replica[C, R]) endAll(err error) {
 	waiting := r.waiting
-	r.waiting = map[raft.Ticket]waiter[C, R]{}
+	r.waiting = map[raft.Ticket]*request[C, R]{}
 	for _, ticket := range slices.Sorted(maps.Keys(waiting)) {
-		waiting[ticket].done(*new(R), err)
+		r.owner.reply(waiting[ticket], *new(R), err)
 	}
 }

@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"container/list"
 	"context"
 	"math"
 	"slices"
@@ -12,80 +11,59 @@ import (
 )
 
 // A request is prepared in the caller's goroutine, registered as pending, and passed to the loop
-// through the inbox. Normally the loop ends it. Because the loop can be blocked, the request's
-// timer or its context can end it too; the first of them wins.
-
-// grace is how long a request waits for the loop after its deadline or after Stop. The loop gets
-// this chance because only the node can tell that a command will never be executed.
-const grace = 50 * time.Millisecond
+// through the inbox; a command for a Rememberer visits the state machine's queue first. Normally the
+// state machine's goroutine or the loop ends it. Because both can be blocked, the driver's timer or
+// the request's context can end it too; the first of them wins.
 
 // maxLimit is the longest that a request can wait: longer than any process runs, but safe from
 // overflow.
 const maxLimit = time.Duration(math.MaxInt64 / 2)
 
-// operation passes a request to the replica. It runs in the loop.
-type operation[R any] func(now, deadline time.Duration, done func(R, error))
+// request is a command, a query or a change. It shares no mutable memory with its caller.
+type request[C, R any] struct {
+	body     encoded[C]
+	isRead   bool
+	change   *raft.Change // in place of a body
+	deadline time.Duration
+	index    raft.Index // of a command, once it is committed
 
-// preparation reads the caller's arguments, in the caller's goroutine. The operation that it
-// returns shares no mutable memory with them.
-type preparation[R any] func() (operation[R], error)
-
-// request is a pending request.
-type request[R any] struct {
-	done  func(R, error)
 	ended atomic.Bool
-	timer *time.Timer   // guarded by Driver.mu
-	place *list.Element // in Driver.pending; guarded by Driver.mu
+	done  func(R, error)
+	// A caller that waits needs no callback: it reads outcome when finished is closed.
+	finished chan struct{}
+	outcome  executed[R]
+
+	// These are guarded by Driver.mu.
+	older, newer *request[C, R] // in Driver.pending
+	expired      bool           // a goroutine is about to end it
 }
 
-func (d *Driver[C, R]) proposal(command C) preparation[R] {
-	return func() (operation[R], error) {
-		c, err := d.encode(command)
-		return func(now, deadline time.Duration, done func(R, error)) {
-			d.replica.propose(now, c, deadline, done)
-		}, err
+// withoutResult adapts the callback of a change.
+func withoutResult[R any](done func(error)) func(R, error) {
+	if done == nil {
+		return nil
 	}
-}
-
-func (d *Driver[C, R]) read(query C) preparation[R] {
-	return func() (operation[R], error) {
-		q, err := d.encode(query)
-		return func(now, deadline time.Duration, done func(R, error)) {
-			d.replica.read(now, q, deadline, done)
-		}, err
-	}
-}
-
-func (d *Driver[C, R]) change(what raft.Change) preparation[R] {
-	return func() (operation[R], error) {
-		what.Nodes = slices.Clone(what.Nodes)
-		return func(now, deadline time.Duration, done func(R, error)) {
-			d.replica.Change(now, what, deadline, func(err error) { done(*new(R), err) })
-		}, nil
-	}
+	return func(_ R, err error) { done(err) }
 }
 
 // await submits a request and waits until it ends or the context is done.
-func (d *Driver[C, R]) await(ctx context.Context, prepare preparation[R]) (R, error) {
+func (d *Driver[C, R]) await(ctx context.Context, q *request[C, R], body C) (R, error) {
 	limit := maxLimit
 	deadline, hasDeadline := ctx.Deadline()
 	if hasDeadline {
 		limit = time.Until(deadline)
 	}
-	var is executed[R]
-	ended := make(chan struct{})
-	q := d.submit(ctx, limit, prepare, func(result R, err error) {
-		is = executed[R]{result, err}
-		close(ended)
-	})
-	select {
-	case <-ended:
-	case <-ctx.Done():
-		if q != nil {
+	q.finished = make(chan struct{})
+	d.submit(ctx, limit, q, body)
+	if cancelled := ctx.Done(); cancelled != nil {
+		select {
+		case <-q.finished:
+		case <-cancelled:
 			d.fail(q, unknownOutcome(ctx.Err()))
 		}
-		<-ended
 	}
+	<-q.finished
+	is := q.outcome
 	if is.err != nil && hasDeadline && time.Until(deadline) <= 0 {
 		// The node may notice the deadline before the context does.
 		is.err = withCause(is.err, context.DeadlineExceeded)
@@ -93,53 +71,53 @@ func (d *Driver[C, R]) await(ctx context.Context, prepare preparation[R]) (R, er
 	return is.result, is.err
 }
 
-// submit passes a request to the loop, and guarantees one call of done. It returns nil if it has
-// refused the request without registering it.
-func (d *Driver[C, R]) submit(
-	ctx context.Context, limit time.Duration, prepare preparation[R], done func(R, error),
-) *request[R] {
-	deadline := d.Now() + min(max(limit, 0), maxLimit)
-	refuse := func(err error) *request[R] {
-		d.callBack(done, *new(R), err)
-		return nil
+// submit starts a request, and guarantees that it ends once.
+func (d *Driver[C, R]) submit(ctx context.Context, limit time.Duration, q *request[C, R], body C) {
+	q.deadline = d.Now() + min(max(limit, 0), maxLimit)
+	if err := d.prepare(ctx, q, body); err != nil {
+		q.ended.Store(true)
+		d.deliver(q, *new(R), err)
+		return
 	}
-	if d.isStopping() {
-		return refuse(notExecuted(ErrStopped)) // before prepare, which runs user code
-	}
-	op, err := prepare()
-	if err != nil {
-		return refuse(err)
-	}
-	if err := ctx.Err(); err != nil {
-		return refuse(notExecuted(err))
-	}
-	q := d.register(deadline, done)
-	if q == nil {
-		return refuse(notExecuted(ErrStopped))
-	}
-	err = d.putBefore(ctx, deadline, func(now time.Duration) { d.begin(q, op, now, deadline) })
-	if err != nil {
+	if err := d.waitForInbox(ctx, q.deadline); err != nil {
 		d.own.run(func() { d.fail(q, notExecuted(err)) })
+		return
 	}
-	return q
+	if d.replica.mayKnow(q) {
+		d.replica.askIfKnown(q)
+	} else {
+		d.admit(q, d.Now)
+	}
 }
 
-// register adds a pending request and starts its timer. It returns nil if the stop has begun.
-func (d *Driver[C, R]) register(deadline time.Duration, done func(R, error)) *request[R] {
-	q := &request[R]{done: done}
-	d.mu.Lock()
-	defer d.mu.Unlock()
+// prepare copies the caller's arguments and registers a request, or returns why it is refused.
+func (d *Driver[C, R]) prepare(ctx context.Context, q *request[C, R], body C) (err error) {
 	if d.isStopping() {
-		return nil
+		return notExecuted(ErrStopped) // before encode, which runs user code
 	}
-	d.work.Add(1)
-	q.place = d.pending.PushBack(q)
-	q.timer = time.AfterFunc(deadline+grace-d.Now(), func() { d.expire(q) })
-	return q
+	if q.change != nil {
+		q.change.Nodes = slices.Clone(q.change.Nodes)
+	} else if q.body, err = d.encode(body); err != nil {
+		return err
+	}
+	if err := ctx.Err(); err != nil {
+		return notExecuted(err)
+	}
+	if !d.register(q) {
+		return notExecuted(ErrStopped)
+	}
+	return nil
+}
+
+// admit passes a request to the loop. The request has already waited for the inbox.
+func (d *Driver[C, R]) admit(q *request[C, R], _ func() time.Duration) {
+	if !q.ended.Load() {
+		d.inbox.put(input[C, R]{request: q})
+	}
 }
 
 // begin passes a request from the inbox to the replica. It runs in the loop.
-func (d *Driver[C, R]) begin(q *request[R], op operation[R], now, deadline time.Duration) {
+func (d *Driver[C, R]) begin(now time.Duration, q *request[C, R]) {
 	if q.ended.Load() {
 		return // it was cancelled or expired in the inbox
 	}
@@ -147,54 +125,32 @@ func (d *Driver[C, R]) begin(q *request[R], op operation[R], now, deadline time.
 		d.fail(q, notExecuted(raft.ErrFull))
 		return
 	}
-	op(now, deadline, func(result R, err error) {
-		d.end(q, result, withCause(err, d.replica.ended))
-	})
+	d.replica.begin(now, q)
 }
 
-// expire ends a request that the loop has not ended in time. It runs in a goroutine of its own, so
-// a callback that hangs delays no other.
-func (d *Driver[C, R]) expire(q *request[R]) {
-	cause := errBlocked
-	if d.isStopping() {
-		cause = ErrStopped
-	}
-	d.own.run(func() { d.fail(q, unknownOutcome(cause)) })
+// reply ends a request for the replica.
+func (d *Driver[C, R]) reply(q *request[C, R], result R, err error) {
+	d.end(q, result, withCause(err, d.replica.ended()))
 }
 
-// expireAll fires the timers of all pending requests.
-func (d *Driver[C, R]) expireAll() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for e := d.pending.Front(); e != nil; e = e.Next() {
-		e.Value.(*request[R]).timer.Reset(0)
-	}
-}
+func (d *Driver[C, R]) fail(q *request[C, R], err error) { d.end(q, *new(R), err) }
 
-// failAll ends the requests that are pending now with an error, oldest first.
-func (d *Driver[C, R]) failAll(err error) {
-	var all []*request[R]
-	d.mu.Lock()
-	for e := d.pending.Front(); e != nil; e = e.Next() {
-		all = append(all, e.Value.(*request[R]))
-	}
-	d.mu.Unlock()
-	for _, q := range all {
-		d.fail(q, err)
-	}
-}
-
-func (d *Driver[C, R]) fail(q *request[R], err error) { d.end(q, *new(R), err) }
-
-// end calls a request's callback, unless the request has already ended.
-func (d *Driver[C, R]) end(q *request[R], result R, err error) {
+// end ends a registered request, unless it has already ended.
+func (d *Driver[C, R]) end(q *request[C, R], result R, err error) {
 	if !q.ended.CompareAndSwap(false, true) {
 		return
 	}
 	defer d.work.Done()
-	d.mu.Lock()
-	d.pending.Remove(q.place)
-	q.timer.Stop()
-	d.mu.Unlock()
-	d.callBack(q.done, result, err)
+	d.unregister(q)
+	d.deliver(q, result, err)
+}
+
+// deliver hands the outcome of a request to its caller.
+func (d *Driver[C, R]) deliver(q *request[C, R], result R, err error) {
+	if q.finished == nil {
+		d.callBack(q.done, result, err)
+		return
+	}
+	q.outcome = executed[R]{result, err}
+	close(q.finished)
 }

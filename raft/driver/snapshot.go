@@ -34,9 +34,6 @@ func restoreState[C, R any](m StateMachine[C, R], s raft.Snapshot) error {
 
 // restore gives the state machine the leader's state.
 func (r *Replica[C, R]) restore(s *raft.Snapshot) error {
-	if s == nil {
-		return nil
-	}
 	if err := restoreState(r.Machine, *s); err != nil {
 		return fmt.Errorf("%w from the leader, at index %d: %w", ErrRestore, s.Index, err)
 	}

@@ -44,6 +44,7 @@ func (d *Driver[C, R]) Shutdown(ctx context.Context) error {
 
 func (d *Driver[C, R]) startLoop() {
 	d.launch.Do(func() {
+		d.executor.Go(func() { d.own.run(d.execute) })
 		go d.own.run(func() {
 			defer d.completeStop() // deferred, in case user code calls runtime.Goexit
 			d.loop()
@@ -57,6 +58,7 @@ func (d *Driver[C, R]) beginStop() {
 	defer d.mu.Unlock()
 	if !d.isStopping() {
 		close(d.stopping)
+		d.inbox.wake()
 		time.AfterFunc(grace, d.expireAll)
 	}
 }
@@ -69,9 +71,13 @@ func (d *Driver[C, R]) completeStop() {
 	d.guard(func() { _ = d.replica.Drain(d.Now) }) // a closed node writes nothing, so nothing fails
 	// After runtime.Goexit, the requests of the interrupted batch are left in the replica.
 	d.replica.endAll(unknownOutcome(ErrStopped))
+	d.replica.queue.tasks.wake()
+	d.executor.Wait()
+	d.replica.abandonQueue()
 	// The remaining requests have never reached the node.
 	d.failAll(notExecuted(ErrStopped))
 	d.work.Wait()
+	d.stopTimer()
 	close(d.stopped)
 }
 

@@ -10,10 +10,14 @@ import (
 
 // With the Busy fault, disk writes and the state machine take virtual time, during which more
 // messages, requests and ticks reach the node. Package driver still processes the node's batches,
-// but in a coroutine that is suspended before each write, sync and apply.
+// but in a coroutine that is suspended before each write and sync. The state machine's queue is
+// executed separately, one task at a time, so the state machine falls behind its node.
 
 // maxWorkTime is the longest that a busy node is suspended at a time.
 const maxWorkTime = 15 * time.Millisecond
+
+// maxLag is the longest that a busy state machine takes for a task.
+const maxLag = 4 * maxWorkTime
 
 // errBusy reports that a node has not finished processing its batches.
 var errBusy = errors.New("sim: busy")
@@ -71,7 +75,7 @@ func (m *member[C, R]) suspend() error {
 // returns errBusy until it has finished.
 func (c *Cluster[C, R]) drain(m *member[C, R], now func() time.Duration) error {
 	switch {
-	case m.work == nil && (c.busy == nil || c.calm):
+	case m.work == nil && !c.isBusy():
 		return m.replica.Drain(now)
 	case m.work == nil:
 		w := &work{}
@@ -99,6 +103,27 @@ func (c *Cluster[C, R]) drain(m *member[C, R], now func() time.Duration) error {
 	}
 	m.work = nil
 	return w.err
+}
+
+func (c *Cluster[C, R]) isBusy() bool { return c.busy != nil && !c.calm }
+
+// scheduleExecution schedules the next task of a state machine's queue, if there is one. Each task
+// gets a share of maxLag, so that a long queue still meets the deadlines of its requests.
+func (c *Cluster[C, R]) scheduleExecution(m *member[C, R]) {
+	if m.node == nil || m.executing || m.replica.Queued() == 0 {
+		return
+	}
+	m.executing = true
+	delay := c.workTime() * (maxLag / maxWorkTime) / time.Duration(m.replica.Queued())
+	c.inputLater(m, delay, func(now time.Duration) {
+		m.executing = false
+		if m.crashed {
+			return
+		}
+		if err := m.replica.ExecuteNext(func() time.Duration { return now }); err != nil {
+			c.scheduleRestart(m, err)
+		}
+	})
 }
 
 func (c *Cluster[C, R]) workTime() time.Duration {

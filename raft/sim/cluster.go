@@ -67,6 +67,7 @@ type member[C, R any] struct {
 	paused      []func()      // queued inputs; non-nil while paused
 	resumed     time.Duration // when the node was last resumed, or its clock rate changed
 	work        *work         // nil unless the node is suspended in a batch
+	executing   bool          // the next step of the state machine is scheduled
 	sends       int           // batches with messages since the last input
 	seen        seen
 	recent      []raft.Message // the latest messages sent to the node, for redeliver
@@ -308,6 +309,7 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 	s := replica.Node.Status()
 	c.note("%s starts with term %d, %d entries", id, s.Term, s.Last)
 	m.node, m.replica, m.wake, m.seen = replica.Node, replica, forever, seen{}
+	m.executing = false
 	c.input(m, func(time.Duration) {})
 	c.redeliver(m)
 }
@@ -348,8 +350,10 @@ func (c *Cluster[C, R]) input(m *member[C, R], do func(now time.Duration)) {
 	run := func() {
 		if m.incarnation == incarnation && m.node != nil {
 			c.guard(func() {
+				m.replica.Deferred = c.isBusy()
 				do(m.clock.localTime(c.now))
 				c.process(m)
+				c.scheduleExecution(m)
 			})
 		}
 	}

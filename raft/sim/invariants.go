@@ -253,15 +253,16 @@ func (c *Cluster[C, R]) checkQuorumDurability() {
 // their session tables.
 func (c *Cluster[C, R]) stateMachineSafety(m *member[C, R], v raft.View) {
 	c.known.applied = max(c.known.applied, v.Applied)
-	if c.Digest == nil || v.Applied == m.seen.digested || c.isWitness(m.id) {
+	executed := m.replica.Executed()
+	if c.Digest == nil || executed == m.seen.digested || c.isWitness(m.id) {
 		return
 	}
-	m.seen.digested = v.Applied
+	m.seen.digested = executed
 	digest := c.Digest(m.replica.Machine)
-	if was, ok := c.known.states[v.Applied]; ok && was != digest {
-		c.Violate("equal states at equal index", "node %s differs from another one that has applied %d entries", m.id, v.Applied)
+	if was, ok := c.known.states[executed]; ok && was != digest {
+		c.Violate("equal states at equal index", "node %s differs from another one that has applied %d entries", m.id, executed)
 	}
-	c.known.states[v.Applied] = digest
+	c.known.states[executed] = digest
 }
 
 // checkMachine checks the invariants that hold only between batches.

@@ -122,8 +122,8 @@ func (c *Cluster[C, R]) checkAnnouncedCommit(m *member[C, R], commit raft.Index)
 // implementation: the leader of an applied entry's term knew or had appended that entry, and every
 // later leader commits an entry before it serves reads.
 func (c *Cluster[C, R]) readFreshness(id raft.NodeID, least raft.Index, o Outcome[R]) {
-	if n := c.Node(id); o.Err == nil && n != nil && n.Status().Applied < least {
-		c.Violate("read freshness", "node %s served a read at index %d, but entry %d had been applied before the read", id, n.Status().Applied, least)
+	if r := c.nodes[id].replica; o.Err == nil && r != nil && r.Executed() < least {
+		c.Violate("read freshness", "node %s served a read at index %d, but entry %d had been applied before the read", id, r.Executed(), least)
 	}
 }
 

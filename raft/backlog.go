@@ -1,0 +1,102 @@
+package raft
+
+import (
+	"time"
+
+	"maelraft/raft/core"
+)
+
+// A state machine may run beside the node: the caller queues the entries and reads of each batch,
+// and takes the next batch at once. Applied then means "handed over". That is enough for every rule
+// of Raft, including those for reads, as long as the queue keeps its order. Two things need the
+// node's help:
+//
+//   - The queue must be bounded. While it is full, the node lets its log grow no further.
+//   - A snapshot from the leader must not replace the log before the state machine has accepted it.
+//     Until then the node keeps its log as it is.
+//
+// In both cases the node keeps sending and answering heartbeats, so no election results.
+
+type backlog struct {
+	throttled bool      // the caller's queue is full
+	offers    bool      // the caller has asked for Batch.Offer
+	offer     *Snapshot // for the next batch
+	restoring *Snapshot // offered, and not yet accepted
+}
+
+// Throttle tells the node whether the state machine is too far behind. A throttled node refuses
+// requests with ErrOverloaded, and appends no commands, either as the leader or as a follower.
+// Entries that are already in its log are still committed and handed over.
+func (n *Node) Throttle(on bool) {
+	n.mu.Lock()
+	defer n.unlock()
+	n.r.backlog.throttled, n.idle = on, false
+}
+
+// OfferSnapshots makes the node hand out each snapshot from the leader in Batch.Offer, and wait for
+// Restored before it installs the snapshot.
+func (n *Node) OfferSnapshots() {
+	n.mu.Lock()
+	defer n.unlock()
+	n.r.backlog.offers = true
+}
+
+// Restored tells the node that the state machine has the state of Batch.Offer. The next batch
+// stores the snapshot, and repeats it in Restore.
+func (n *Node) Restored(now time.Duration) {
+	n.lockAt(now)
+	defer n.unlock()
+	r := n.r
+	s := r.backlog.restoring
+	if s == nil {
+		return
+	}
+	r.backlog.restoring = nil
+	if r.Following() == nil {
+		r.StepDown() // it has asked for votes with the log that it now discards
+	}
+	r.installSnapshot(s)
+	if leader := r.LeaderID(); leader != "" {
+		r.Send(leader, core.AppendReply{Success: true, Match: s.Index})
+	}
+}
+
+// acceptSnapshot installs a complete snapshot from the leader, or offers it to the caller first. It
+// reports whether the snapshot is installed.
+func (r *replica) acceptSnapshot(s *Snapshot) bool {
+	if !r.backlog.offers {
+		r.installSnapshot(s)
+		return true
+	}
+	r.backlog.offer, r.backlog.restoring = s, s
+	r.endProposals(ErrUnavailable, r.mayBeInLog) // see takeOffer
+	return false
+}
+
+// takeOffer adds a new offer to a batch. Until the offer is accepted, it withholds committed
+// entries, because the snapshot contains them: the log lacks the snapshot's last entry, so it
+// cannot be committed beyond that.
+func (r *replica) takeOffer(b *Batch) {
+	if r.isRestoring() {
+		b.Offer, b.Committed, r.backlog.offer = r.backlog.offer, nil, nil
+	}
+}
+
+// withoutData returns a plain heartbeat in place of the leader's entries or chunks while the node
+// cannot take them. To the leader that looks like a lost message, which it sends again.
+func (r *replica) withoutData(body any) any {
+	if !r.isThrottled() && !r.isRestoring() {
+		return body
+	}
+	switch body.(type) {
+	case core.AppendRequest, InstallSnapshot:
+		return core.AppendRequest{} // all logs match at index 0
+	}
+	return body
+}
+
+// offeredSnapshot returns the snapshot that the state machine is restoring, or nil.
+func (r *replica) offeredSnapshot() *Snapshot { return r.backlog.restoring }
+
+func (r *replica) isThrottled() bool { return r.backlog.throttled }
+func (r *replica) isRestoring() bool { return r.backlog.restoring != nil }

@@ -1,0 +1,67 @@
+package driver
+
+import "sync"
+
+// mailbox passes items from any number of goroutines to one, in order. Unlike a channel, it hands
+// over all waiting items at once, and never makes a sender wait.
+type mailbox[T any] struct {
+	ready chan struct{} // holds a token when there may be something to do; nil if nothing waits
+
+	mu    sync.Mutex
+	items []T
+	taken chan struct{} // closed by the next take; nil unless a sender waits for that
+}
+
+// put adds an item.
+func (m *mailbox[T]) put(item T) {
+	m.mu.Lock()
+	m.items = append(m.items, item)
+	isFirst := len(m.items) == 1
+	m.mu.Unlock()
+	if isFirst {
+		m.wake()
+	}
+}
+
+// wake leaves a token in ready.
+func (m *mailbox[T]) wake() {
+	select {
+	case m.ready <- struct{}{}:
+	default:
+	}
+}
+
+// take removes and returns all items. The mailbox reuses the memory of an earlier result.
+func (m *mailbox[T]) take(earlier []T) []T {
+	clear(earlier)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	items := m.items
+	m.items = earlier[:0]
+	if m.taken != nil {
+		close(m.taken)
+		m.taken = nil
+	}
+	return items
+}
+
+// size returns the number of items.
+func (m *mailbox[T]) size() int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.items)
+}
+
+// whenBelow returns nil if the mailbox has fewer items than limit, or else a channel that is closed
+// when they have been taken.
+func (m *mailbox[T]) whenBelow(limit int) <-chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.items) < limit {
+		return nil
+	}
+	if m.taken == nil {
+		m.taken = make(chan struct{})
+	}
+	return m.taken
+}

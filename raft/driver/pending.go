@@ -1,0 +1,116 @@
+package driver
+
+import (
+	"math"
+	"time"
+)
+
+// grace is how long a request waits for the loop after its deadline or after Stop. The loop gets
+// this chance because only the node can tell that a command will never be executed.
+const grace = 50 * time.Millisecond
+
+// pending lists the requests that have not ended. They share one timer, which fires no later than
+// the first of them expires. It is not stopped when that request ends, so it is rarely touched.
+type pending[C, R any] struct {
+	oldest, newest *request[C, R]
+	timer          *time.Timer
+	timerAt        time.Duration // zero while the timer does not run
+}
+
+// register adds a pending request. It returns false if the stop has begun.
+func (d *Driver[C, R]) register(q *request[C, R]) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.isStopping() {
+		return false
+	}
+	d.work.Add(1)
+	p := &d.pending
+	if q.older = p.newest; q.older == nil {
+		p.oldest = q
+	} else {
+		q.older.newer = q
+	}
+	p.newest = q
+	d.expireBy(q.deadline + grace)
+	return true
+}
+
+func (d *Driver[C, R]) unregister(q *request[C, R]) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if q.older == nil {
+		d.pending.oldest = q.newer
+	} else {
+		q.older.newer = q.newer
+	}
+	if q.newer == nil {
+		d.pending.newest = q.older
+	} else {
+		q.newer.older = q.older
+	}
+	q.older, q.newer = nil, nil
+}
+
+// expireBy makes the timer fire at the given time or earlier. The caller holds mu.
+func (d *Driver[C, R]) expireBy(at time.Duration) {
+	p := &d.pending
+	switch {
+	case p.timerAt != 0 && p.timerAt <= at:
+		return
+	case p.timer == nil:
+		p.timer = time.AfterFunc(at-d.Now(), func() { d.expire(d.Now()) })
+	default:
+		p.timer.Reset(at - d.Now())
+	}
+	p.timerAt = at
+}
+
+// expire ends the requests that should have ended by the given time. Each gets a goroutine of its
+// own, so a callback that hangs delays no other.
+func (d *Driver[C, R]) expire(by time.Duration) {
+	cause := errBlocked
+	if d.isStopping() {
+		cause = ErrStopped
+	}
+	next := time.Duration(math.MaxInt64)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for q := d.pending.oldest; q != nil; q = q.newer {
+		if at := q.deadline + grace; at > by {
+			next = min(next, at)
+		} else if !q.expired {
+			q.expired = true
+			go d.own.run(func() { d.fail(q, unknownOutcome(cause)) })
+		}
+	}
+	d.pending.timerAt = 0
+	if next < math.MaxInt64 {
+		d.expireBy(next)
+	}
+}
+
+// expireAll ends all pending requests, without waiting for their callbacks.
+func (d *Driver[C, R]) expireAll() { d.expire(math.MaxInt64) }
+
+// stopTimer releases the timer of a driver that has stopped.
+func (d *Driver[C, R]) stopTimer() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.pending.timer != nil {
+		d.pending.timer.Stop()
+	}
+}
+
+// failAll ends the requests that are pending now with an error, oldest first.
+func (d *Driver[C, R]) failAll(err error) {
+	var all []*request[C, R]
+	d.mu.Lock()
+	for q := d.pending.oldest; q != nil; q = q.newer {
+		all = append(all, q)
+	}
+	d.mu.Unlock()
+	for _, q := range all {
+		d.fail(q, err)
+	}
+}
