@@ -1,7 +1,6 @@
 package raft
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -68,11 +67,18 @@ func (r *replica) checkAppend(m core.AppendRequest, now Term) error {
 	if now < r.Term {
 		return nil
 	}
-	err := r.checkCommitted(m.PrevIndex, m.PrevTerm)
-	for _, e := range m.Entries {
-		err = cmp.Or(err, r.checkCommitted(e.Index, e.Term))
+	if err := r.checkCommitted(m.PrevIndex, m.PrevTerm); err != nil {
+		return err
 	}
-	return err
+	for _, e := range m.Entries {
+		if e.Index > r.Commit {
+			break
+		}
+		if err := r.checkCommitted(e.Index, e.Term); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (r *replica) checkCommitted(i Index, term Term) error {

@@ -55,6 +55,9 @@ func (r *replica) handleEarlyCommit(m *Message) {
 
 // recordMatch records that a node has the leader's log up to an index.
 func (r *replica) recordMatch(id NodeID, i Index) {
+	if r.Following() == nil {
+		return // a leader counts with matchIndex
+	}
 	match := r.earlyCommit.match
 	match[id] = max(match[id], i)
 	r.commitEarly()

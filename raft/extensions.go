@@ -1,7 +1,6 @@
 package raft
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -60,7 +59,7 @@ func newReplica(settings Settings, saved Saved, now time.Duration) *replica {
 	r.Now = now
 	r.lastTicket = Ticket(r.incarnation * ticketsPerIncarnation)
 	r.Extension = r
-	r.timing.Mean, r.timing.newest = unmeasured, map[NodeID]arrival{}
+	r.timing.Mean = unmeasured
 	r.reads.last = uint64(r.lastTicket) // late replies to an earlier incarnation match no round
 	r.lease.restore(saved, now)
 
@@ -244,12 +243,10 @@ func (r *replica) envelopes(messages []core.Message) []Message {
 	}
 	out := make([]Message, len(messages))
 	for i, m := range messages {
-		out[i].Message = m
-		out[i].Stamp = r.stamp(m)
-		out[i].Promise = r.promise(m)
-		out[i].EarlyCommit, out[i].Told = r.followersCommit(), r.earlyCommit.told
-		out[i].Quiet = r.waivesReply(m)
-		out[i].Wanted = r.transfer.wanted
+		e := &out[i]
+		e.Message, e.Stamp, e.Promise = m, r.stamp(m.To), r.promise(m.To)
+		e.EarlyCommit, e.Told = r.followersCommit(), r.earlyCommit.told
+		e.Quiet, e.Wanted = r.waivesReply(m), r.transfer.wanted
 	}
 	return out
 }
@@ -352,10 +349,18 @@ func (r *replica) recordLogEnd(id NodeID, i Index) { r.recordMatch(id, i) }
 
 // heardAt returns when the last message from a node arrived. It returns zero if none has arrived,
 // or none since markUnresponsive.
-func (r *replica) heardAt(id NodeID) time.Duration { return max(0, r.timing.newest[id].at) }
+func (r *replica) heardAt(id NodeID) time.Duration {
+	if a := r.timing.newestFrom(id); a != nil {
+		return max(0, a.at)
+	}
+	return 0
+}
 
 // markUnresponsive records that a node has not replied in time.
-func (r *replica) markUnresponsive(id NodeID) { delete(r.timing.newest, id) }
+func (r *replica) markUnresponsive(id NodeID) {
+	isFromNode := func(a arrival) bool { return a.from == id }
+	r.timing.newest = slices.DeleteFunc(r.timing.newest, isFromNode)
+}
 
 // isPreferred reports whether a node gets the first request when only a majority has to reply.
 func (r *replica) isPreferred(id NodeID) bool { return !r.isSpared(id) }
@@ -380,7 +385,13 @@ func (r *replica) resignLeadership() {
 
 // checkBody refuses messages that no correct node can have sent.
 func (r *replica) checkBody(m core.Message) error {
-	return cmp.Or(r.checkCore(m), r.checkProposal(m), r.checkChunk(m))
+	switch m.Body.(type) {
+	case ProposeRequest:
+		return r.checkProposal(m)
+	case InstallSnapshot:
+		return r.checkChunk(m)
+	}
+	return r.checkCore(m)
 }
 
 // fillStatus sets the fields of a Status that belong to extensions.

@@ -72,11 +72,11 @@ func (r *replica) takeLeaseFree() *bool {
 func (l *lease) binds(now time.Duration) bool { return now < l.boundUntil }
 
 // promise returns the Promise of an outgoing message: a leader's request, or a follower's reply.
-func (r *replica) promise(m core.Message) Promise {
+func (r *replica) promise(to NodeID) Promise {
 	if r.Leading() != nil && r.settings.Leases {
 		return Promise{SentAt: r.Now, For: r.promiseDuration()}
 	}
-	if r.follows(m.To) {
+	if r.follows(to) {
 		return r.lease.given
 	}
 	return Promise{}

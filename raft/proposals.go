@@ -108,7 +108,7 @@ func (r *replica) sendProposals() {
 	if len(p.pending) == 0 || leader == "" || leader == r.ID && !r.mayAppend() {
 		return
 	}
-	first, _ := slices.BinarySearchFunc(p.pending, p.sent+1, proposal.compare)
+	first, _ := p.find(p.sent+1, 0)
 	isOpen := func(q proposal) bool { return q.sentIn != r.Term && r.mayBeInLog(q) }
 	if slices.ContainsFunc(p.pending[first:], isOpen) {
 		return // the outcome of a command from an earlier term is still unknown
@@ -245,8 +245,8 @@ func (r *replica) finishProposals(applied []Entry) {
 	r.endFirstProposals(n, nil, isDone)
 }
 
-// find returns the position of a pending request. Commands are applied in the order of their
-// tickets, so the caller can nearly always guess it.
+// find returns the position that a ticket has or would have among the pending requests. Commands
+// are sent and applied in the order of their tickets, so the caller can often guess it.
 func (p *proposals) find(t Ticket, guess int) (int, bool) {
 	if guess < len(p.pending) && p.pending[guess].ticket == t {
 		return guess, true

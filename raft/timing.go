@@ -1,10 +1,6 @@
 package raft
 
-import (
-	"time"
-
-	"maelraft/raft/core"
-)
+import "time"
 
 // Adaptive timeouts. Every message carries its send time, and echoes the send time of the latest
 // message from its receiver, plus the time since that message arrived. So every message measures a
@@ -33,10 +29,24 @@ type timing struct {
 	RoundTrip
 	measuredAt time.Duration // zero if it never was
 	outlierAt  time.Duration // when a sample was last capped
-	newest     map[NodeID]arrival
+	newest     []arrival     // one for each peer; searching a few is faster than hashing the ID
 }
 
-type arrival struct{ sentAt, at time.Duration }
+// arrival describes the latest message from a peer.
+type arrival struct {
+	from       NodeID
+	sentAt, at time.Duration
+}
+
+// newestFrom returns the arrival of a peer's latest message, or nil if there is none.
+func (t *timing) newestFrom(id NodeID) *arrival {
+	for i := range t.newest {
+		if t.newest[i].from == id {
+			return &t.newest[i]
+		}
+	}
+	return nil
+}
 
 // measure updates the round-trip estimate and the timeouts from the stamp of a message.
 func (r *replica) measure(m *Message) {
@@ -44,7 +54,11 @@ func (r *replica) measure(m *Message) {
 	if s.SentAt == 0 {
 		return
 	}
-	t.newest[m.From] = arrival{s.SentAt, r.Now}
+	if a := t.newestFrom(m.From); a != nil {
+		a.sentAt, a.at = s.SentAt, r.Now
+	} else {
+		t.newest = append(t.newest, arrival{m.From, s.SentAt, r.Now})
+	}
 	if f != nil && f.Leader == m.From && m.Term == r.Term {
 		t.RoundTrip, t.measuredAt = s.RoundTrip, r.Now
 	} else if trip := r.Now - s.Echo; s.Echo > 0 && trip >= 0 {
@@ -81,10 +95,10 @@ func (r *replica) setTimeouts() {
 	}
 }
 
-// stamp returns the stamp for a message that is sent now.
-func (r *replica) stamp(m core.Message) Stamp {
+// stamp returns the stamp for a message that is sent to a peer now.
+func (r *replica) stamp(to NodeID) Stamp {
 	s := Stamp{SentAt: r.Now, RoundTrip: r.timing.RoundTrip}
-	if a, known := r.timing.newest[m.To]; known {
+	if a := r.timing.newestFrom(to); a != nil {
 		s.Echo = a.sentAt + r.Now - a.at
 	}
 	return s

@@ -51,8 +51,10 @@ func reachedByMajority[T cmp.Ordered](voters []NodeID, value func(NodeID) T) T {
 	values := make([]T, 0, 8) // no allocation for up to eight voters
 	for _, id := range voters {
 		values = append(values, value(id))
+		for i := len(values) - 1; i > 0 && values[i-1] > values[i]; i-- { // an insertion sort
+			values[i-1], values[i] = values[i], values[i-1]
+		}
 	}
-	slices.Sort(values)
 	return values[(len(values)-1)/2] // this value and all greater ones belong to a majority
 }
 
