@@ -14,6 +14,12 @@ const (
 	Delete Op = "delete" // Key
 )
 
+// SetLimit makes Value, an integer from 1 to MaxLimit, the limit on the store's size in place of
+// MaxBytes. A store that exceeds the new limit keeps its keys. The limit is changed by a command so
+// that all replicas change it at the same point. Release 87d5c25 does not know the command and
+// would diverge, so it must never apply it. It refuses a snapshot that has another limit.
+const SetLimit Op = "set_limit"
+
 // Command is one operation on one key. It is a plain value and may be copied freely. Its JSON
 // encoding, which is stored in the log, resembles the client's request:
 //
@@ -23,7 +29,7 @@ const (
 type Command struct {
 	Op  Op    `json:"op"`
 	Key Value `json:"key,omitzero"`
-	// Value is the value that a write stores.
+	// Value is the value that a write stores, or the limit of SetLimit.
 	Value Value `json:"value,omitzero"`
 	// From is the value that a cas expects, and To the value that it stores.
 	From Value `json:"from,omitzero"`
@@ -41,6 +47,9 @@ func (c Command) complete() bool {
 		return !c.Key.IsZero() && !c.Value.IsZero()
 	case CAS:
 		return !c.Key.IsZero() && !c.From.IsZero() && !c.To.IsZero()
+	case SetLimit:
+		_, ok := parseLimit(c.Value.canon)
+		return ok
 	default:
 		return false
 	}
@@ -82,8 +91,8 @@ const (
 	OK         Status = "ok"
 	KeyMissing Status = "missing"  // a read, cas or delete of a key that does not exist
 	Mismatch   Status = "mismatch" // a cas whose From is not the current value
-	Invalid    Status = "invalid"  // an unknown Op, or a field that it needs is zero
-	Full       Status = "full"     // the store would exceed MaxBytes; nothing changed
+	Invalid    Status = "invalid"  // an unknown Op, or a field that it needs is zero or invalid
+	Full       Status = "full"     // the store would exceed its limit; nothing changed
 )
 
 // Result is the result of a Command. It is also a plain value with a deterministic JSON encoding.

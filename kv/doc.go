@@ -7,8 +7,10 @@
 //	value.go      Value: a JSON text, and equality of values
 //	canonical.go  the canonical form behind that equality
 //	command.go    Command and Result
-//	store.go      Store: the map, and its snapshot codec
-//	table.go      the copy-on-write map that makes snapshots cheap
+//	store.go      Store: the commands and the limit on its size
+//	snapshot.go   writing and reading its state as a stream
+//	table.go      the copy-on-write tree that makes snapshots cheap
+//	leaf.go       how that tree packs keys and values
 //
 // Two values are equal if they mean the same, however they are spelled: {"a":1,"b":"\u0041"} and
 // {"b":"A","a":1} are the same key. Numbers are compared exactly, never as floating point:

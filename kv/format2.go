@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"math"
 	"strings"
 	"unicode/utf8"
 )
@@ -70,11 +71,10 @@ func (r *Result) UnmarshalJSON(text []byte) error {
 // ApplyFormat2 executes a command from a log of format 2. It never returns Full, because the client
 // may have been told that the command succeeded.
 func (s *Store) ApplyFormat2(c Command) Result {
-	result, next := s.execute(c) // that release had no Delete
-	if !next.IsZero() {
-		s.set(c.Key.canon, next)
+	if c.Op == Delete || c.Op == SetLimit { // that release had neither, so they changed nothing
+		return s.Query(c)
 	}
-	return result
+	return s.apply(c, math.MaxInt64)
 }
 
 // DigestFormat2 returns what Digest returned in release d6e2edc.

@@ -47,7 +47,7 @@ func TestLargeTextsAreCheap(t *testing.T) {
 	}
 }
 
-// Writing a snapshot of many small keys allocates little more than the key list and the text.
+// Writing a snapshot of many small keys allocates little more than the text.
 // Restoring it allocates little more than the keys.
 func TestLargeSnapshotsAreCheap(t *testing.T) {
 	s := New()
@@ -123,7 +123,8 @@ func TestFullStoresAreBounded(t *testing.T) {
 	} {
 		before := inUse()
 		s := New()
-		s.limit = 1 << 20
+		const limit = 1 << 20
+		s.limit = limit
 		fill := func() {
 			for i, status := 0, OK; status == OK; i++ {
 				key := parse(t, strconv.Itoa(i))
@@ -134,7 +135,7 @@ func TestFullStoresAreBounded(t *testing.T) {
 		last, next := s.Snapshot(), s.Capture()
 		fill()
 		written := next(nil)
-		if took := inUse() - before; took > value.most*s.limit || len(last) < s.limit/50 {
+		if took := inUse() - before; took > value.most*limit || len(last) < limit/50 {
 			times := float64(took) / float64(s.limit)
 			t.Errorf("%s: %d keys take %.1f times the limit", value.name, s.Len(), times)
 		}

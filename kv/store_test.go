@@ -68,8 +68,10 @@ func TestRestoreRefusesAnythingElse(t *testing.T) {
 	s.Apply(command(t, `{"op":"write","key":1,"value":2}`))
 	before := string(s.Snapshot())
 	for _, text := range []string{
-		"", "null", "{}", "1", "[", "[]]", " []", "[[]]", "[[1]]", "[[1,2,3]]", "[1]", "[null]", "[[1,2],]", "[[1,2],[1,2]]", "[[2,1],[1,1]]", "[[1.0,1]]",
+		"", "null", "{}", "1", "[", "[]]", " []", "[[]]", "[[1]]", "[[1,2,3]]", "[null]", "[[1,2],]", "[[1,2],[1,2]]", "[[2,1],[1,1]]", "[[1.0,1]]",
 		"[[-0,1]]", "[[1, 2]]", "[[1,\"\xff\"]]", "[[\"\xff\",1]]", `[["\u0061",1]]`,
+		"[0]", "[-1]", "[01]", "[+1]", "[1.0]", "[1,2]", "[1,]", "[[1,2],3]", "[671088640]",
+		"[34359738369]", "[,]", "[[1,2]] ", "[[1,2]],", "[[1,2]", "[[,]]", "[[1,2}]", `[["a]]`,
 	} {
 		if err := s.Restore([]byte(text)); err == nil {
 			t.Errorf("%q was accepted", text)
@@ -155,18 +157,17 @@ func TestStoreIsBounded(t *testing.T) {
 			t.Fatalf("key %d: %s", i, status)
 		}
 	}
-	if n := len(s.Snapshot()); n > s.limit || n < s.limit/4 {
+	if n := int64(len(s.Snapshot())); n > s.limit || n < s.limit/4 {
 		t.Errorf("a snapshot of %d bytes, limit %d", n, s.limit)
 	}
 	restored := New()
-	restored.limit = s.limit
 	if err := restored.Restore(s.Snapshot()); err != nil || restored.size != s.size {
 		t.Errorf("size %d, after a snapshot %d: %v", s.size, restored.size, err)
 	}
 	if got := write("1", `"x"`); got != OK {
 		t.Errorf("a shorter value: %s", got)
 	}
-	full := Command{Op: Write, Key: parse(t, "1"), Value: parse(t, `"`+strings.Repeat("a", s.limit)+`"`)}
+	full := Command{Op: Write, Key: parse(t, "1"), Value: parse(t, `"`+strings.Repeat("a", int(s.limit))+`"`)}
 	if result := s.Apply(full); result.Status != Full {
 		t.Errorf("a write beyond the limit returned %+v, want Full", result)
 	}
