@@ -21,6 +21,9 @@ import (
 //
 // It must be deterministic: every node applies the same commands in the same order, and must arrive
 // at the same state. The node calls one method at a time.
+//
+// A machine with a large state should also implement driver.Streamer. Its snapshots are then written
+// in the background, and are never whole in memory.
 type Machine[C, R any] = session.Inner[C, R]
 
 // Kind says how a node serves a type of request.

@@ -2,8 +2,8 @@
 // give every retry the same result (Raft thesis §6.3: linearizable semantics).
 //
 // Start with session.go: Command and Result are the input and output of a machine with sessions,
-// and Machine.Apply implements the rule below. snapshot.go has the snapshot format. format2.go is
-// needed only for the data of release d6e2edc.
+// and Machine.Apply implements the rule below. snapshot.go has the snapshot format, and stream.go
+// passes it through piece by piece. format2.go is needed only for the data of release d6e2edc.
 //
 // # The rule
 //

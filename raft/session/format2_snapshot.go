@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -61,54 +60,32 @@ func (t *oldTable[R]) encode() []byte {
 	return append(texts.appendTo(head), out...)
 }
 
-// restoreFormat2 restores a snapshot of either form.
-func (m *Machine[C, R]) restoreFormat2(state []byte) error {
-	r := &reader{rest: state[1:]}
+// readOldTable reads the table that follows the version of either form.
+func readOldTable[R comparable](r *reader, form byte, limits Limits) (*oldTable[R], error) {
 	table := decodeOldTable[R](r)
 	if r.err != nil {
-		return fmt.Errorf("session: snapshot: %w", r.err)
+		return nil, r.err
 	}
-	if err := table.check(m.limits); err != nil {
-		return fmt.Errorf("session: snapshot: %w", err)
+	if err := table.check(limits); err != nil {
+		return nil, err
 	}
-	if state[0] == versionMixed {
-		if !bytes.Equal(table.prefix(), state[:len(state)-len(r.rest)]) {
-			return errors.New("session: snapshot: not in the form that Snapshot writes")
-		}
-		if err := m.restore(r.rest); err != nil {
-			return err
-		}
-		m.old = table
-		return nil
+	if form == versionMixed && !bytes.Equal(table.prefix(), r.read) {
+		return nil, errForm
 	}
-	inner := r.bytes(r.number())
-	if r.err != nil || len(r.rest) > 0 {
-		return fmt.Errorf("session: snapshot: %w", errMalformed)
-	}
-	if err := m.inner.Restore(inner); err != nil {
-		return fmt.Errorf("session: the wrapped machine: %w", err)
-	}
-	m.memory, m.old = newMemory[R](), table
-	return nil
+	return table, nil
 }
 
 func decodeOldTable[R comparable](r *reader) *oldTable[R] {
 	t := newOldTable[R]()
 	t.evicted = raft.Index(r.number())
-	results := make([]R, r.count(1))
-	for i := range results {
-		if text := r.bytes(r.number()); r.err == nil {
-			r.err = json.Unmarshal(text, &results[i])
-		}
-	}
-	const leastClient, leastAnswer = 5, digestBytes + 2 // bytes
-	for range r.count(leastClient) {
+	results := decodeResults[R](r)
+	for range r.items {
 		c := &oldClient[R]{name: string(r.bytes(r.number()))}
 		c.since, c.floor, c.last = raft.Index(r.number()), r.number(), raft.Index(r.number())
-		for range r.count(leastAnswer) {
+		for range r.items {
 			id, digest, result := r.number(), r.digest(), r.number()
 			if result >= uint64(len(results)) {
-				r.fail()
+				r.fail(errMalformed)
 				return t
 			}
 			c.answers = append(c.answers, oldAnswer[R]{id, digest, results[result]})

@@ -21,14 +21,21 @@ func FuzzRestore(f *testing.F) {
 	for n := range 12 {
 		f.Add(machineAfter(f, n).Snapshot())
 	}
+	whole := machineAfter(f, 4).Snapshot()
+	f.Add(append(bytes.Clone(whole), 'x'))
+	for n := range whole {
+		f.Add(whole[:n])
+	}
 	old, _ := newMachine(f, limits)
 	old.Apply(1, command("c1", 1, 0, "op").Format2())
 	f.Add(old.Snapshot())
 	f.Add(snapshotFormat2(old))
 	f.Fuzz(func(t *testing.T, state []byte) {
 		m := machineAfter(t, 5)
-		want := state
-		if before := m.Snapshot(); m.Restore(state) != nil {
+		want, before := state, m.Snapshot()
+		err := m.Restore(state)
+		checkStreams(t, limits, machineAfter(t, 5), state, err, m.Snapshot())
+		if err != nil {
 			want = before
 		} else if state[0] == versionFormat2 { // it is written back in the current format
 			want = m.Snapshot()

@@ -21,7 +21,7 @@ type Inner[C, R any] interface {
 	// Restore replaces the state with one that Snapshot returned, or returns an error and changes
 	// nothing. It does not retain the bytes.
 	Restore(state []byte) error
-	// A machine may also be a driver.Capturer.
+	// A machine may also be a driver.Capturer or a driver.Streamer.
 }
 
 // Command is a command together with the identity of its request.

@@ -2,9 +2,9 @@ package session
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
-	"errors"
 	"fmt"
 
 	"maelraft/raft"
@@ -71,27 +71,67 @@ func appendWithLength(head []byte, state func(to []byte) []byte) []byte {
 // Restore implements driver.StateMachine. It accepts only what Snapshot returned on a machine with
 // the same limits, in this release or an earlier one.
 func (m *Machine[C, R]) Restore(state []byte) error {
-	if len(state) > 0 && (state[0] == versionFormat2 || state[0] == versionMixed) {
-		return m.restoreFormat2(state)
-	}
-	return m.restore(state)
+	rest := bytes.NewReader(state)
+	return m.restore(rest, func(length uint64) error {
+		if length != uint64(rest.Len()) {
+			return errMalformed
+		}
+		return m.inner.Restore(state[len(state)-rest.Len():])
+	})
 }
 
-// restore restores a snapshot that has no sessions of format 2.
-func (m *Machine[C, R]) restore(state []byte) error {
-	if len(state) == 0 || state[0] != version {
-		return fmt.Errorf("session: snapshot: unknown version, want %d", version)
-	}
-	forgotten, answers, inner, err := decode[R](state)
+// restore reads the sessions from a snapshot, and passes the length of the wrapped machine's part,
+// which is the rest, to restoreInner.
+func (m *Machine[C, R]) restore(from source, restoreInner func(length uint64) error) error {
+	r := &reader{from: from}
+	old, restored, err := m.readSessions(r)
 	if err != nil {
 		return fmt.Errorf("session: snapshot: %w", err)
 	}
+	length := r.number()
+	if r.err != nil {
+		return fmt.Errorf("session: snapshot: %w", r.err)
+	}
+	if err := restoreInner(length); err != nil {
+		return fmt.Errorf("session: the wrapped machine: %w", err)
+	}
+	m.memory, m.old = restored, old
+	return nil
+}
+
+// readSessions reads what precedes the wrapped machine's part, in any of the three forms.
+func (m *Machine[C, R]) readSessions(r *reader) (old *oldTable[R], current memory[R], err error) {
+	form := r.byte()
+	if form == versionFormat2 || form == versionMixed {
+		if old, err = readOldTable[R](r, form, m.limits); err != nil || form == versionFormat2 {
+			return old, newMemory[R](), err
+		}
+		r.read = nil
+		form = r.byte()
+	}
+	if form != version {
+		return nil, current, cmp.Or(r.err, fmt.Errorf("unknown version %d, want %d", form, version))
+	}
+	forgotten, answers := decode[R](r)
+	if r.err != nil {
+		return nil, current, r.err
+	}
+	if !bytes.Equal(r.read, encode(forgotten, answers)) {
+		return nil, current, errForm
+	}
+	current, err = rebuild(forgotten, answers, m.limits)
+	return old, current, err
+}
+
+// rebuild returns the memory that holds the answers of a snapshot.
+func rebuild[R any](forgotten raft.Index, answers []*answer[R], limits Limits) (memory[R], error) {
 	restored := newMemory[R]()
-	recent := max(0, len(answers)-m.limits.Answers) // the answers before this one belong to kept
+	recent := max(0, len(answers)-limits.Answers) // the answers before this one belong to kept
 	last := raft.Index(0)
 	for i, a := range answers {
-		if _, twice := restored.byRequest[a.request]; twice || a.index <= last || a.index <= forgotten && i >= recent {
-			return fmt.Errorf("session: snapshot: request %d of client %q is out of order", a.id, a.client)
+		_, twice := restored.byRequest[a.request]
+		if twice || a.index <= last || a.index <= forgotten && i >= recent {
+			return restored, fmt.Errorf("request %d of client %q is out of order", a.id, a.client)
 		}
 		last = a.index
 		if i < recent {
@@ -99,21 +139,13 @@ func (m *Machine[C, R]) restore(state []byte) error {
 			restored.keep(a)
 			continue
 		}
-		restored.remember(a, m.limits)
+		restored.remember(a, limits)
 	}
 	if restored.forgotten > 0 {
-		return fmt.Errorf("session: snapshot: the stored answers exceed the limits %+v", m.limits)
+		return restored, fmt.Errorf("the stored answers exceed the limits %+v", limits)
 	}
 	restored.forgotten = forgotten
-	head := binary.AppendUvarint(encode(forgotten, answers), uint64(len(inner)))
-	if !bytes.HasPrefix(state, head) || len(state) != len(head)+len(inner) {
-		return errors.New("session: snapshot: not in the form that Snapshot writes")
-	}
-	if err := m.inner.Restore(inner); err != nil {
-		return fmt.Errorf("session: the wrapped machine: %w", err)
-	}
-	m.memory, m.old = restored, nil
-	return nil
+	return restored, nil
 }
 
 // numbering assigns consecutive numbers to distinct strings, in order of first appearance.
@@ -172,90 +204,36 @@ func resultText(result any) string {
 	return string(text)
 }
 
-// decode parses a snapshot; inner is the wrapped machine's part of it. It accepts non-canonical
-// input, which restore detects by encoding the result again and comparing.
-func decode[R comparable](state []byte) (forgotten raft.Index, answers []*answer[R], inner []byte, err error) {
-	r := reader{rest: state[1:]}
+// decode reads what encode has written after the version. It accepts non-canonical input, which
+// readSessions detects by encoding the result again and comparing.
+func decode[R comparable](r *reader) (forgotten raft.Index, answers []*answer[R]) {
 	forgotten = raft.Index(r.number())
 	var clients []string
-	for n := r.count(1); n > 0 && r.err == nil; n-- {
+	for range r.items {
 		clients = append(clients, string(r.bytes(r.number())))
 	}
-	var results []R
-	for n := r.count(1); n > 0 && r.err == nil; n-- {
+	results := decodeResults[R](r)
+	last := forgotten
+	for range r.items {
+		client, id := r.number(), r.number()
+		last += raft.Index(r.number())
+		digest, result := r.digest(), r.number()
+		if client >= uint64(len(clients)) || result >= uint64(len(results)) {
+			r.fail(errMalformed)
+			break
+		}
+		answers = append(answers, &answer[R]{request{clients[client], id}, last, digest, results[result]})
+	}
+	return forgotten, answers
+}
+
+func decodeResults[R any](r *reader) (results []R) {
+	for range r.items {
 		var result R
 		if text := r.bytes(r.number()); r.err == nil {
 			r.err = json.Unmarshal(text, &result)
 		}
 		results = append(results, result)
 	}
-	const leastAnswer = digestBytes + 4 // bytes
-	answers = make([]*answer[R], r.count(leastAnswer))
-	last := forgotten
-	for i := range answers {
-		client, id := r.number(), r.number()
-		last += raft.Index(r.number())
-		digest, result := r.digest(), r.number()
-		if client >= uint64(len(clients)) || result >= uint64(len(results)) {
-			r.fail()
-			break
-		}
-		answers[i] = &answer[R]{request{clients[client], id}, last, digest, results[result]}
-	}
-	inner = r.bytes(r.number())
-	return forgotten, answers, inner, r.err
-}
-
-var errMalformed = errors.New("truncated or malformed")
-
-// reader reads varints and byte strings. After an error, all reads return zero values.
-type reader struct {
-	rest []byte
-	err  error
-}
-
-func (r *reader) fail() {
-	r.rest = nil
-	if r.err == nil {
-		r.err = errMalformed
-	}
-}
-
-func (r *reader) number() uint64 {
-	n, size := binary.Uvarint(r.rest)
-	if size <= 0 {
-		r.fail()
-		return 0
-	}
-	r.rest = r.rest[size:]
-	return n
-}
-
-// count reads the number of items that follow, each at least bytesEach long. It rejects a count
-// that the remaining input cannot hold, so that corrupt input cannot cause a huge allocation.
-func (r *reader) count(bytesEach int) int {
-	n := r.number()
-	if n > uint64(len(r.rest)/bytesEach) {
-		r.fail()
-		return 0
-	}
-	return int(n)
-}
-
-func (r *reader) bytes(n uint64) []byte {
-	if n > uint64(len(r.rest)) {
-		r.fail()
-		return nil
-	}
-	b := r.rest[:n]
-	r.rest = r.rest[n:]
-	return b
-}
-
-func (r *reader) digest() uint64 {
-	b := r.bytes(digestBytes)
-	if b == nil {
-		return 0
-	}
-	return binary.LittleEndian.Uint64(b)
+	return results
 }

@@ -33,8 +33,11 @@ func newMachine[C, R any](
 	s service.Service[C, R], reply func(C, R) backend.Reply,
 ) (*machine[C, R], error) {
 	state := s.New()
-	sessions, err := session.New(storingResults[C, R]{state}, s.Digest,
-		session.Limits{ResultBytes: maxResultBytes})
+	var inner session.Inner[C, storedResult] = storingResults[C, R]{state}
+	if streamer, ok := state.(driver.Streamer); ok {
+		inner = streaming[C, R]{storingResults[C, R]{state}, streamer}
+	}
+	sessions, err := session.New(inner, s.Digest, session.Limits{ResultBytes: maxResultBytes})
 	query := func(op C) backend.Reply { return reply(op, state.Query(op)) }
 	return &machine[C, R]{sessions, query}, err
 }
@@ -97,6 +100,12 @@ func (m storingResults[C, R]) Capture() func(to []byte) []byte {
 	}
 	state := m.Snapshot()
 	return func(to []byte) []byte { return append(to, state...) }
+}
+
+// streaming is storingResults for a service's machine that streams its snapshots.
+type streaming[C, R any] struct {
+	storingResults[C, R]
+	driver.Streamer
 }
 
 // storedResult is the JSON of a result, exactly as json.Marshal writes it into a snapshot.

@@ -1,0 +1,81 @@
+package session
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"testing"
+	"testing/iotest"
+)
+
+// streamingRecorder is a recorder that refuses to take or give a whole snapshot.
+type streamingRecorder struct {
+	recorder
+	padding *int // if set, each capture is one byte longer than the last
+}
+
+func (*streamingRecorder) Snapshot() []byte     { panic("not streamed") }
+func (*streamingRecorder) Restore([]byte) error { panic("not streamed") }
+
+func (r *streamingRecorder) CaptureStream() func(io.Writer) error {
+	state := r.recorder.Snapshot()
+	if r.padding != nil {
+		*r.padding++
+		state = append(state, make([]byte, *r.padding)...)
+	}
+	return func(w io.Writer) error {
+		_, err := w.Write(state)
+		return err
+	}
+}
+
+func (r *streamingRecorder) RestoreStream(from io.Reader) error {
+	state, err := io.ReadAll(from)
+	if err != nil {
+		return err
+	}
+	return r.recorder.Restore(state)
+}
+
+// checkStreams checks that a machine does with streams what it has done with Restore and Snapshot,
+// whether or not the wrapped machine is a Streamer.
+func checkStreams(
+	t *testing.T, limits Limits, plain *Machine[string, string], state []byte, wantErr error, want []byte,
+) {
+	streaming, _ := New(&streamingRecorder{}, digest, limits)
+	if err := streaming.RestoreStream(bytes.NewReader(plain.Snapshot())); err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range []*Machine[string, string]{plain, streaming} {
+		err := m.RestoreStream(iotest.OneByteReader(bytes.NewReader(state)))
+		if (err == nil) != (wantErr == nil) {
+			t.Fatalf("RestoreStream returned %v, and Restore %v", err, wantErr)
+		}
+		write := m.CaptureStream()
+		m.Apply(1<<40, command("later", 1, 1<<39, "op"))
+		var got bytes.Buffer
+		if err := write(&got); err != nil || !bytes.Equal(got.Bytes(), want) {
+			t.Fatalf("streamed %q, want %q: %v", got.Bytes(), want, err)
+		}
+	}
+}
+
+func TestRestoreStreamReturnsTheErrorOfTheStream(t *testing.T) {
+	source, _ := newMachine(t, Limits{})
+	source.Apply(1, command("c1", 1, 0, "op"))
+	state, broken := source.Snapshot(), errors.New("broken")
+	for n := range len(state) + 1 {
+		m, _ := New(&streamingRecorder{}, digest, Limits{})
+		err := m.RestoreStream(io.MultiReader(bytes.NewReader(state[:n]), iotest.ErrReader(broken)))
+		if !errors.Is(err, broken) || m.Len() != 0 {
+			t.Errorf("after %d bytes: %v, and %d answers", n, err, m.Len())
+		}
+	}
+}
+
+func TestStreamOfAnotherLengthThanAnnouncedFails(t *testing.T) {
+	m, _ := New(&streamingRecorder{padding: new(int)}, digest, Limits{})
+	if m.CaptureStream()(io.Discard) == nil {
+		t.Error("a snapshot that cannot be restored was written")
+	}
+}
