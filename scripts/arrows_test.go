@@ -120,6 +120,7 @@ scripts/figures:
 scripts/gallery:
 scripts/grading:
 scripts/histories: bench bench/checker
+scripts/memory: kv raft raft/session raft/wal
 scripts/messages: kv raft raft/core raft/driver raft/session raft/sim
 scripts/short:
 scripts/tutorial:
