@@ -7,11 +7,9 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"runtime/debug"
 	"strings"
 	"syscall"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/alecthomas/kong"
 
 	"maelraft/maelstrom/cli"
@@ -144,15 +142,6 @@ Faults on the links of n1, with --faults:
   curl -d '{"cut":["n2"]}' 127.0.0.1:4000/faults
   curl -d '{"to":{"n2":{"delay_ms":100,"loss":0.1}}}' 127.0.0.1:4000/faults
   curl -d '{}' 127.0.0.1:4000/faults                 # heal`
-
-// limitMemory sets a soft limit for the garbage collector. Without one the heap grows to twice the
-// live data, and a container with less memory kills the node. Live data may exceed the limit.
-func limitMemory() {
-	available, err := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)()
-	if os.Getenv("GOMEMLIMIT") == "" && err == nil {
-		debug.SetMemoryLimit(int64(min(2<<30, available/10*9)))
-	}
-}
 
 // CertsCommand is the command line of certs.
 type CertsCommand struct {

@@ -2,8 +2,6 @@ package maelstrom
 
 import (
 	"bufio"
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -28,7 +26,10 @@ type Inspection struct {
 }
 
 // Run writes the inspection to stdout. The command-line parser, kong, calls it.
-func (i Inspection) Run() error { return i.write(os.Stdout) }
+func (i Inspection) Run() error {
+	limitMemory()
+	return i.write(os.Stdout)
+}
 
 func (i Inspection) write(out io.Writer) error {
 	dir, err := wal.Dir(i.Dir)
@@ -90,18 +91,21 @@ func writeState(dir wal.FS, out io.Writer) error {
 		return fmt.Errorf("%s belongs to a witness, which stores no keys or values: "+
 			"use the directory of another node", dir.Path(""))
 	}
-	return writeRequests(store.Snapshot(), out)
+	return writeRequests(store, out)
 }
 
-// writeRequests writes one request for each key in a store's snapshot.
-func writeRequests(snapshot []byte, out io.Writer) error {
-	const request = `{"type":"write","key":%s,"value":%s}` + "\n"
-	pairs, lines := json.NewDecoder(bytes.NewReader(snapshot)), bufio.NewWriter(out)
-	_, err := pairs.Token()
-	for pair := [2]json.RawMessage{}; err == nil && pairs.More(); {
-		if err = pairs.Decode(&pair); err == nil {
-			_, err = fmt.Fprintf(lines, request, pair[0], pair[1])
+// writeRequests writes one request for each key of a store, after one for its limit if that is not
+// the default.
+func writeRequests(store *kv.Store, out io.Writer) error {
+	lines := bufio.NewWriter(out)
+	if store.Limit() != kv.MaxBytes {
+		fmt.Fprintf(lines, `{"type":"set_limit","bytes":%d}`+"\n", store.Limit())
+	}
+	for key, value := range store.All() {
+		_, err := fmt.Fprintf(lines, `{"type":"write","key":%s,"value":%s}`+"\n", key, value)
+		if err != nil {
+			return err
 		}
 	}
-	return errors.Join(err, lines.Flush())
+	return lines.Flush()
 }

@@ -31,7 +31,7 @@ const (
 	// Base64Commands suits any command.
 	Base64Commands Commands = iota
 	// JSONCommands embeds commands as they are, which is shorter and readable. The caller
-	// guarantees that each command is a JSON object on one line.
+	// guarantees that each command is a JSON object on one line, or guarded (see [IsGuarded]).
 	JSONCommands
 )
 
@@ -96,7 +96,11 @@ func body(c *coder, m *raft.Message) {
 		return
 	}
 	integer(c, "term", &m.Term)
-	object(c, "message", func() { form.fields(c, &m.Body) })
+	member := "message"
+	if optional(c, "guarded", c.commands == JSONCommands && hasGuarded(m.Body)) {
+		member = "guarded"
+	}
+	object(c, member, func() { form.fields(c, &m.Body) })
 
 	if optional(c, "stamp", m.Stamp != raft.Stamp{}) {
 		object(c, "stamp", func() { stamp(c, &m.Stamp) })

@@ -17,6 +17,7 @@ func LinKV() service.Service[kv.Command, kv.Result] {
 		New:  func() service.Machine[kv.Command, kv.Result] { return kv.New() },
 		Ops: map[string]service.Kind{
 			"read": service.Read, "write": service.Write, "cas": service.Write, "delete": service.Write,
+			"set_limit": service.Write,
 		},
 		Decode: func(r service.Request) (kv.Command, error) {
 			return parseOperation(kv.Op(r.Type), r.Field, kv.ParseValid)
@@ -43,6 +44,13 @@ func parseOperation(
 			}
 		}
 		return v
+	}
+	if op == kv.SetLimit {
+		c = kv.Command{Op: op, Value: value("bytes")}
+		if err == nil && kv.New().Query(c).Status != kv.OK {
+			err = fmt.Errorf("field %q is not an integer from 1 to %d", "bytes", kv.MaxLimit)
+		}
+		return c, err
 	}
 	c = kv.Command{Op: op, Key: value("key")}
 	switch op {
@@ -75,7 +83,7 @@ func replyKV(c kv.Command, r kv.Result) (any, error) {
 			"the present value is not the one given as from")
 	case kv.Full:
 		return nil, service.NewError(service.MalformedRequest,
-			"not executed: there is no room for more keys or larger values; delete some")
+			"not executed: there is no room for more keys or larger values; delete some, or use set_limit")
 	}
 	return nil, service.NewError(service.MalformedRequest, "not executed: the operation is incomplete")
 }

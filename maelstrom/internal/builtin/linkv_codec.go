@@ -1,7 +1,9 @@
 package builtin
 
 import (
+	"bytes"
 	"encoding/json"
+	"slices"
 	"strconv"
 
 	"maelraft/kv"
@@ -14,6 +16,11 @@ import (
 // messages of released versions:
 //
 //	{"client":"c5","id":9,"seen":4,"op":"cas","key":1,"from":2,"to":3}
+//
+// Release 87d5c25 would skip set_limit, and then refuse writes that the other replicas execute. So
+// that command is guarded (see wire.IsGuarded), by brackets:
+//
+//	[{"client":"c5","id":9,"seen":4,"op":"set_limit","bytes":4000000000}]
 
 type kvCommand = session.Command[kv.Command]
 
@@ -29,6 +36,10 @@ func encodeCommand(c kvCommand) ([]byte, error) {
 			text = append(append(text, prefix...), v.String()...)
 		}
 	}
+	if c.Op.Op == kv.SetLimit {
+		appendValue(`,"bytes":`, c.Op.Value)
+		return slices.Concat([]byte("["), text, []byte("}]")), nil
+	}
 	appendValue(`,"key":`, c.Op.Key)
 	appendValue(`,"value":`, c.Op.Value)
 	appendValue(`,"from":`, c.Op.From)
@@ -40,6 +51,9 @@ func encodeCommand(c kvCommand) ([]byte, error) {
 }
 
 func decodeCommand(text []byte) (kvCommand, error) {
+	if bytes.HasPrefix(text, []byte("[")) && bytes.HasSuffix(text, []byte("]")) {
+		text = text[1 : len(text)-1]
+	}
 	fields, err := jsonl.ParseObject(text)
 	if err != nil {
 		return kvCommand{}, err

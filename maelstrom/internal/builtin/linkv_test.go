@@ -11,6 +11,7 @@ import (
 	"maelraft/kv"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
+	"maelraft/raft/wire"
 )
 
 func linKVValue(text string) kv.Value {
@@ -77,6 +78,21 @@ func TestLinKVRejectsInvalidCommands(t *testing.T) {
 	} {
 		if c, err := decodeCommand([]byte(text)); err == nil {
 			t.Errorf("%.80q was read as %+v", text, c)
+		}
+	}
+}
+
+// Release 87d5c25 must not receive set_limit, and must receive everything else.
+func TestOnlySetLimitIsGuarded(t *testing.T) {
+	one := linKVValue("1")
+	for _, op := range []kv.Command{{Op: kv.SetLimit, Value: one}, {Op: kv.Delete, Key: one}} {
+		c := kvCommand{Client: "c1", ID: 1, Op: op}
+		text, _ := encodeCommand(c)
+		if got, err := decodeCommand(text); err != nil || got != c {
+			t.Errorf("%s was read as %+v, %v", text, got, err)
+		}
+		if wire.IsGuarded(text) != (op.Op == kv.SetLimit) {
+			t.Errorf("%s: guarded is %t", text, wire.IsGuarded(text))
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/session"
+	"maelraft/raft/wire"
 )
 
 // Limits of an encoded command. They are checked once, where the command enters the cluster, so
@@ -160,7 +161,7 @@ func checkCommand(text []byte) error {
 	if len(text) > maxCommandBytes {
 		return raft.ErrTooLarge
 	}
-	if len(text) == 0 || text[0] != '{' {
+	if len(text) == 0 || text[0] != '{' && !wire.IsGuarded(text) {
 		return jsonl.ErrNotObject
 	}
 	return jsonl.Validate(text, maxCommandDepth)
