@@ -58,6 +58,11 @@
 //   - The node waits for a storage that is full. Any other storage error takes it out of the
 //     cluster until it is restarted. (TestFullDisk, TestStorageFailure)
 //
+// Large states are streamed.
+//
+//   - With a [Streamer] and a [Spooler], no snapshot is whole in memory, and its chunks are read and
+//     written beside the node's loop. (TestSlowStreamedTransfer)
+//
 // Stored membership wins.
 //
 //   - Settings.Members counts only when the storage is new. (TestStoredMembershipWins)
