@@ -84,6 +84,7 @@ type outgoing struct {
 	Snapshot
 	received   int // the length of the prefix that the follower has acknowledged
 	next       int // the offset of the next chunk to send
+	reading    int // the ChunkReads that are outstanding
 	progressAt time.Duration
 }
 
@@ -207,6 +208,9 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 		o = &outgoing{Snapshot: r.snapshots.newest, progressAt: r.Now}
 		r.snapshots.outgoing[to.ID] = o
 	}
+	if o.reading > 0 {
+		o.progressAt = r.Now // the disk is the delay, and more reads would only add to it
+	}
 	if r.Now-o.progressAt >= r.resendAfter() {
 		o.next, o.progressAt = o.received, r.Now
 	}
@@ -216,7 +220,7 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 			r.Send(to.ID, o.chunk(o.next, o.State[o.next:end:end]))
 		} else {
 			read := ChunkRead{o.Stored, o.next, end - o.next, to.ID, o}
-			r.snapshots.reads = append(r.snapshots.reads, read)
+			r.snapshots.reads, o.reading = append(r.snapshots.reads, read), o.reading+1
 		}
 		o.next = max(end, o.received+1) // an empty state has one chunk, too
 	}

@@ -51,7 +51,7 @@ func (s Snapshot) Reader() io.Reader {
 
 // Transfers is the disk work for snapshots that are being sent or received.
 type Transfers struct {
-	// Reads are chunks to read and pass to ChunkRead. The caller may drop some.
+	// Reads are chunks to read and pass to ChunkRead.
 	Reads []ChunkRead
 	// Write, if set, is to be written and passed to ChunkWritten. No other one comes until then,
 	// except the first of another snapshot.
@@ -89,6 +89,7 @@ func (n *Node) SpoolSnapshots() {
 func (n *Node) ChunkRead(now time.Duration, c ChunkRead, data []byte) {
 	n.lockAt(now)
 	defer n.unlock()
+	c.transfer.reading--
 	if o := n.r.snapshots.outgoing[c.to]; o == c.transfer && n.failed == nil {
 		n.r.Send(c.to, o.chunk(c.Offset, data))
 	}

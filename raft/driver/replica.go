@@ -171,8 +171,8 @@ func (r *Replica[C, R]) Drain(now func() time.Duration) error {
 			return err
 		}
 		r.Node.Saved(b)
-		if b.Transfers != nil {
-			r.stored.transfer(b.Transfers)
+		if r.stored != nil {
+			r.stored.follow(&b)
 		}
 		if len(b.Messages) > 0 && !b.SendFirst {
 			r.Send(b.Messages)

@@ -16,13 +16,8 @@ import (
 // Stored snapshots: with a Streamer and a Spooler, the state goes from the state machine to the
 // storage, from there to peers, and back, in chunks. All of that I/O runs in the background.
 
-const (
-	// streamBuffer is the size of the buffer between a Streamer and the storage.
-	streamBuffer = 64 << 10
-	// maxQueuedReads limits the chunks that wait for a slow disk. The node asks again for those
-	// that are dropped.
-	maxQueuedReads = 512
-)
+// streamBuffer is the size of the buffer between a Streamer and the storage.
+const streamBuffer = 64 << 10
 
 // job is slow work, and returns what has to follow it in the goroutine that uses the replica.
 type job = func() (done func(now time.Duration))
@@ -36,6 +31,7 @@ type storedSnapshots struct {
 	background func(job)
 
 	open      []raft.StoredState // the states that the node has been given
+	inFlux    bool               // one of them may be unused, or become so without a batch
 	receiving bool               // a spool may be open
 	full      bool               // the node waits for space, so no spool may keep any
 	warned    bool               // the last spool has failed, and that has been logged
@@ -123,7 +119,7 @@ func (s *storedSnapshots) adopt(spool raft.Spool, err error) raft.StoredState {
 		s.close(spool)
 		return nil
 	}
-	s.open, s.warned = append(s.open, spool), false
+	s.open, s.inFlux, s.warned = append(s.open, spool), true, false
 	return spool
 }
 
@@ -135,12 +131,15 @@ func (s *storedSnapshots) warn(err error) {
 	s.warned = true
 }
 
-// transfer starts the disk work of a batch.
-func (s *storedSnapshots) transfer(t *raft.Transfers) {
+// follow starts the disk work of a batch whose update has been written.
+func (s *storedSnapshots) follow(b *raft.Batch) {
+	s.inFlux = s.inFlux || b.Snapshot != nil
+	t := b.Transfers
+	if t == nil {
+		return
+	}
 	for _, c := range t.Reads {
-		if len(s.queue) < maxQueuedReads {
-			s.queue = append(s.queue, s.read(c))
-		}
+		s.queue = append(s.queue, s.read(c))
 	}
 	if t.Write != nil {
 		s.receiving = true
@@ -258,7 +257,7 @@ func (s *storedSnapshots) runQueue() {
 
 // closeUnused closes what the node no longer uses. It must be called between batches.
 func (s *storedSnapshots) closeUnused() {
-	if len(s.open) == 0 && !s.receiving {
+	if !s.inFlux && !s.receiving {
 		return
 	}
 	used, receiving := s.node.SnapshotsInUse()
@@ -271,6 +270,7 @@ func (s *storedSnapshots) closeUnused() {
 			s.close(state)
 		}
 	}
+	s.inFlux = len(s.open) > 1
 }
 
 // settleSnapshots runs when the node has no batch left. It returns the error of a stored snapshot

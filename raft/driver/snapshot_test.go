@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -118,7 +117,7 @@ func newStreamingCluster(t *testing.T, chunkTime time.Duration) *streamingCluste
 				SnapshotEntries: 10, TrailingBytes: 1, ChunkBytes: 200,
 			},
 			Machine: &streamingCounter{}, Storage: c.disks[id], Send: c.send,
-			Log: slog.New(slog.DiscardHandler),
+			Log: quiet,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -160,7 +159,7 @@ func (c *streamingCluster) add(n int) {
 // wantCaughtUp waits until the cluster is idle, and checks every node's state and open spools.
 func (c *streamingCluster) wantCaughtUp() {
 	c.Helper()
-	time.Sleep(2 * time.Minute)
+	time.Sleep(20 * time.Second)
 	for id, d := range c.nodes {
 		sum, err := d.Read(c.Context(), 0)
 		if open := c.disks[id].open.Load(); sum != c.sum || err != nil || open != 1 {
@@ -226,7 +225,13 @@ func TestSpoolGivesWayToTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &spooler{}
 		settings := raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b"}}
-		d := start(t, options{Settings: settings, Machine: &streamingCounter{}, Storage: s})
+		d, err := driver.Start(options{
+			Settings: settings, Machine: &streamingCounter{}, Storage: s, Log: quiet,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer d.Stop()
 		chunk := raft.InstallSnapshot{Index: 5, Term: 1, Size: 2, Data: []byte("1")}
 		chunk.Config.Voters = settings.Members
 		d.Receive(fromPeer(chunk))
@@ -247,7 +252,7 @@ func TestUnreadableSnapshot(t *testing.T) {
 		c.add(30)
 		c.disks["a"].broken.Store(true)
 		c.joined.Store(true)
-		time.Sleep(time.Minute)
+		time.Sleep(10 * time.Second)
 		if _, err := c.nodes["a"].Read(t.Context(), 0); !errors.Is(err, driver.ErrStorage) {
 			t.Errorf("the old leader answers %v", err)
 		}

@@ -27,6 +27,7 @@ type files struct {
 	full bool
 	// stored is the snapshot that the last recovery has found.
 	stored raft.StoredState
+	spools int // started so far
 	// synced is the durable state, which Load returns. written holds the updates since.
 	synced  driver.MemoryStorage
 	written []raft.Update
@@ -79,7 +80,10 @@ func (d *files) LoadStored() (raft.Saved, error) {
 }
 
 // Spool implements driver.Spooler.
-func (d *files) Spool(at raft.Snapshot) (raft.Spool, error) { return d.log.Spool(at) }
+func (d *files) Spool(at raft.Snapshot) (raft.Spool, error) {
+	d.spools++
+	return d.log.Spool(at)
+}
 
 // fault injects faults into a file system operation.
 func (d *files) fault(op simfs.Op) (written int, err error) {
@@ -292,6 +296,9 @@ func TestEveryCrashPoint(t *testing.T) {
 	baseline, err := runCrashScenario("", 0, 0)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if d := baseline.disks; d["n1"].spools+d["n2"].spools+d["n3"].spools == 0 {
+		t.Error("no node streams its snapshots")
 	}
 	for _, id := range short.Some(baseline.IDs) {
 		t.Run(string(id), func(t *testing.T) {

@@ -253,7 +253,7 @@ func TestCloseDiscardsSpools(t *testing.T) {
 
 // Writing a state, opening its directory and reading it take a few buffers, whatever its size.
 func TestStateIsNeverInMemory(t *testing.T) {
-	const size, most = 32 << 20, 16 << 20
+	const size, most = 16 << 20, 12 << 20
 	_, dir, s := realDir(t)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
