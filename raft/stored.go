@@ -119,6 +119,7 @@ func (n *Node) ChunkWritten(now time.Duration, c ChunkWrite, spool StoredState) 
 	// The node may have received the entries while the spool was written, so it decides again.
 	in.Stored = spool
 	r.handleChunk(in.from, InstallSnapshot{Index: in.Index, Term: in.Term, Size: in.size})
+	r.snapshots.incoming = nil
 }
 
 // SnapshotsInUse returns the stored states that the node may still name in a batch, and whether it
