@@ -7,6 +7,7 @@
 // A Driver is a loop with a clock around a [Replica], which is a node with its storage and its
 // state machine. [Replica.Drain] persists, sends, applies and replies, in the order that Raft's
 // safety requires. The simulator calls it too, so that order is tested with everything else.
+// The state machine runs in a second goroutine, behind one ordered queue (queue.go).
 //
 // # Contract
 //
@@ -41,12 +42,21 @@
 //
 //   - No user code runs under a mutex of the driver or the node, so all of it may call Status,
 //     Full and Stop, and submit requests with Propose, Query and Ask. It should not wait for their
-//     results: the node is blocked meanwhile. (TestUserCodeMayCallTheDriver)
+//     results, which may depend on its own return. (TestUserCodeMayCallTheDriver)
 //   - A command, query or change is read only during the call that submits it. The caller may
 //     reuse its memory afterwards. (TestRequestIsReadOnlyDuringTheCall)
 //   - A panic never ends the process once New has returned. A panic in Encode fails that request.
 //     After a panic in a callback or the log handler, the node continues. Any other panic takes
 //     the node out of the cluster until it is restarted. (TestPanicInUserCode)
+//
+// A slow state machine causes no election.
+//
+//   - The node keeps sending and answering heartbeats during any call of the state machine.
+//     (TestSlowApplyCausesNoElection, TestSlowSnapshotCausesNoElection,
+//     TestSlowRestoreCausesNoElection)
+//   - When the state machine is Settings.MaxRequestBytes behind, its node refuses requests with
+//     raft.ErrOverloaded, and adds no commands to its log until it has caught up.
+//     (TestSlowLeaderIsThrottled, TestSlowFollowerIsThrottled)
 //
 // Errors name their cause.
 //

@@ -13,7 +13,12 @@ import (
 	"maelraft/raft/driver"
 )
 
-// stalling is a counter that takes a minute for the next call of one of its methods.
+const (
+	electionTimeout = 250 * time.Millisecond
+	stall           = 12 * electionTimeout
+)
+
+// stalling is a counter that stalls in the next call of one of its methods.
 type stalling struct {
 	counter
 	method atomic.Value
@@ -21,7 +26,7 @@ type stalling struct {
 
 func (s *stalling) at(method string) {
 	if s.method.CompareAndSwap(method, "") {
-		time.Sleep(time.Minute)
+		time.Sleep(stall)
 	}
 }
 
@@ -46,11 +51,11 @@ func newStallingCluster(t *testing.T, settings raft.Settings) *stallingCluster {
 	send := func(messages []raft.Message) {
 		for _, m := range messages {
 			if cut := c.isolated.Load(); cut != m.To && cut != m.From {
-				time.AfterFunc(time.Millisecond, func() { c.cluster[m.To].Receive(m) })
+				time.AfterFunc(50*time.Microsecond, func() { c.cluster[m.To].Receive(m) })
 			}
 		}
 	}
-	settings.Members, settings.MinElectionTimeout = []raft.NodeID{"a", "b", "c"}, 5*time.Second
+	settings.Members, settings.MinElectionTimeout = []raft.NodeID{"a", "b", "c"}, electionTimeout
 	for i, id := range settings.Members {
 		settings.ID, settings.Seed, c.machines[id] = id, uint64(i), &stalling{}
 		d, err := driver.New(options{Settings: settings, Machine: c.machines[id], Send: send, Log: quiet})
@@ -108,7 +113,7 @@ func TestSlowApplyCausesNoElection(t *testing.T) {
 		c.machines[c.lead].method.Store("Apply")
 		began := time.Now()
 		c.add(c.one, 5)
-		if took := time.Since(began); took > time.Second {
+		if took := time.Since(began); took > electionTimeout {
 			t.Errorf("commands at a follower took %v", took)
 		}
 		c.wantSum(c.lead, 6)
@@ -146,16 +151,16 @@ func TestSlowFollowerIsThrottled(t *testing.T) {
 		c, slow := newStallingCluster(t, smallQueue), raft.NodeID(name)
 		c.machines[slow].method.Store("Apply")
 		c.add(c.lead, 200)
-		time.Sleep(5 * time.Second)
+		time.Sleep(2 * electionTimeout)
 		began := time.Now()
 		c.add(c.lead, 50)
-		if took := time.Since(began); took > 5*time.Second {
+		if took := time.Since(began); took > electionTimeout {
 			t.Errorf("commands took %v", took)
 		}
 		if last := c.cluster[slow].Status().Last; last > 220 {
 			t.Errorf("the follower has taken %d entries", last)
 		}
-		time.Sleep(time.Minute)
+		time.Sleep(stall)
 		c.wantSum(slow, 251)
 	})
 }
@@ -167,7 +172,7 @@ func TestSlowLeaderIsThrottled(t *testing.T) {
 		c.machines[c.lead].method.Store("Apply")
 		var err error
 		var last raft.Index
-		time.AfterFunc(30*time.Second, func() {
+		time.AfterFunc(stall/2, func() {
 			last = c.cluster[c.lead].Status().Last
 			_, err = inTime(t, c.cluster[c.lead].Apply, 1)
 		})
