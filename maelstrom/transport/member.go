@@ -76,6 +76,7 @@ func newMember(cfg config) *member {
 	m.mesh = mesh.New(links)
 	m.endpoint = httpapi.NewEndpoint(httpapi.EndpointConfig{
 		Node: m.backend, Timeout: cfg.timeout, Check: m.checkNewMembers, IsReserved: m.isReserved,
+		Log: cfg.log,
 	})
 	if cfg.own == nil || cfg.own.Start == nil {
 		m.lines = newLineNode(m)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync/atomic"
 	"time"
 
@@ -29,6 +30,8 @@ type EndpointConfig struct {
 	Check func(body jsonl.Object) error
 	// IsReserved reports whether a name is that of a node or a service, which no client may use.
 	IsReserved func(name string) bool
+	// Log takes warnings about clients' mistakes.
+	Log *slog.Logger
 }
 
 // Endpoint passes clients' requests to a node. As an http.Handler, it serves POST requests.
@@ -41,6 +44,7 @@ type Endpoint struct {
 	named     namedCalls
 	inFlight  atomic.Int64
 	metrics   *requestMetrics
+	warnedAt  atomic.Pointer[time.Time] // see clientName
 }
 
 // NewEndpoint returns an Endpoint.

@@ -53,20 +53,13 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	replies := make(chan backend.Reply, 1)
-	e.execute(clientName(r), request, func(reply backend.Reply) { replies <- reply })
+	e.execute(e.clientName(r), request, func(reply backend.Reply) { replies <- reply })
 	reply := await(r.Context(), replies)
 	if reply.Size() > flow.Small && !client.Hold(reply.Size()) {
 		reply = reply.Undelivered(noRoomForReply)
 	}
 	e.metrics.observe(request, reply)
 	e.respond(w, statusOf(reply), reply.Append(nil, request.body.Get("msg_id")))
-}
-
-func clientName(r *http.Request) string {
-	if r.URL.RawQuery == "" {
-		return ""
-	}
-	return r.URL.Query().Get("client")
 }
 
 // receive reads and admits a request, unless its client disconnects first.

@@ -78,7 +78,7 @@ func (s *Server) serveStream(w http.ResponseWriter, r *http.Request) {
 	e := s.endpoint
 	(&stream{
 		Endpoint: e, ctx: ctx, close: cancel, conn: conn, connections: s.connections,
-		name: clientName(r), client: e.Budget.NewClient(),
+		name: e.clientName(r), client: e.Budget.NewClient(),
 		reading: e.newPace(cancel), writing: e.newPace(cancel),
 		replies: flow.NewQueue(), largeReply: make(chan struct{}, 1),
 	}).serve(in)

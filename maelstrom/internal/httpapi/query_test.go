@@ -1,0 +1,41 @@
+package httpapi
+
+import (
+	"log/slog"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestQueryWithoutClientIsLoggedOncePerInterval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		e, _ := newTestEndpoint(time.Second)
+		e.Log = slog.New(slog.NewTextHandler(&log, nil))
+		for _, c := range []struct {
+			query, name string
+			warnings    int
+		}{
+			{"", "", 0},
+			{"client=alice", "alice", 0},
+			{"client=alice&trace=7", "alice", 0},
+			{"clinet=alice", "", 1},
+			{"Client=alice", "", 1},
+			{"client=", "", 1},
+			{"client=alice;x", "", 1},
+		} {
+			log.Reset()
+			for range 3 {
+				if name := e.clientName(httptest.NewRequest("POST", "/?"+c.query, nil)); name != c.name {
+					t.Errorf("?%s names %q, want %q", c.query, name, c.name)
+				}
+			}
+			if n := strings.Count(log.String(), "level=WARN"); n != c.warnings {
+				t.Errorf("?%s: %d warnings, want %d", c.query, n, c.warnings)
+			}
+			time.Sleep(warningInterval)
+		}
+	})
+}
