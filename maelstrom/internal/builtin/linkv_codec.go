@@ -51,6 +51,14 @@ func encodeCommand(c kvCommand) ([]byte, error) {
 }
 
 func decodeCommand(text []byte) (kvCommand, error) {
+	if c, ok := decodeUsual(text); ok {
+		return c, nil
+	}
+	return decodeAny(text)
+}
+
+// decodeAny reads a command however it is spelled. Maelstrom's network may reorder its fields.
+func decodeAny(text []byte) (kvCommand, error) {
 	if bytes.HasPrefix(text, []byte("[")) && bytes.HasSuffix(text, []byte("]")) {
 		text = text[1 : len(text)-1]
 	}

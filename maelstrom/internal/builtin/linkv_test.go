@@ -96,3 +96,39 @@ func TestOnlySetLimitIsGuarded(t *testing.T) {
 		}
 	}
 }
+
+// Nodes of different releases must read each command alike, so the shortcut may change no result.
+func FuzzDecodeUsual(f *testing.F) {
+	const write = `{"client":"c1-a","id":10,"seen":0,"op":"write","key":"k,}","value":7}`
+	const cas = `{"client":"c1","id":1,"seen":4,"op":"cas","key":1,"from":null,"to":-1.50}`
+	for _, text := range []string{write, cas} {
+		if _, ok := decodeUsual([]byte(text)); !ok {
+			f.Errorf("%s takes the slow path", text)
+		}
+		f.Add([]byte(text))
+	}
+	for _, edit := range [][2]string{
+		{"10", "010"},
+		{"10", "+10"},
+		{"10", "9223372036854775808"},
+		{"10", ""},
+		{"c1", `\u0063`},
+		{"c1-a", ""},
+		{"k,", `k\"`},
+		{"k,", "\xff"},
+		{"7", "07"},
+		{"7", " 7 "},
+		{"7", `7,"id":3`},
+		{"7}", `"`},
+		{"7", "[1,2]"},
+		{"7}", "7}}"},
+	} {
+		f.Add([]byte(strings.Replace(write, edit[0], edit[1], 1)))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		got, ok := decodeUsual(text)
+		if want, err := decodeAny(text); ok && (err != nil || got != want) {
+			t.Fatalf("%q is read as %+v, want %+v, %v", text, got, want, err)
+		}
+	})
+}

@@ -62,7 +62,9 @@ func (n *Node) Submit(from backend.Request, done func(backend.Reply)) {
 		r.Timeout *= backend.ChangeTimeoutFactor
 	}
 	r.deadline = time.Now().Add(r.Timeout)
-	r.seen = n.proxy.latestSeen(n.Status().Applied)
+	if !r.isReadOnly() { // reads have no session
+		r.seen = n.proxy.latestSeen(n.Status().Applied)
+	}
 
 	reply := func(reply backend.Reply) {
 		if reply.Code == official.MalformedRequest || reply.Code == official.NotSupported {
