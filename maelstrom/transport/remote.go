@@ -118,16 +118,14 @@ func (r *Remote) Ask(ctx context.Context, body []byte) (answer []byte) {
 	if err != nil {
 		return errorBody(official.MalformedRequest, err.Error())
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*r.Timeout())
-	defer cancel()
 	answer, err = r.currentStream().call(ctx, request)
 	switch {
+	case err == nil:
+		return answer
 	case errors.As(err, new(notSentError)):
 		return errorBody(official.TemporarilyUnavailable, fmt.Sprintf("not done: %v", err))
-	case err != nil:
-		return errorBody(official.Crash, fmt.Sprintf("it may have been done or not: %v", err))
 	}
-	return answer
+	return errorBody(official.Crash, fmt.Sprintf("it may have been done or not: %v", err))
 }
 
 func errorBody(code int, text string) []byte { return backend.Error(code, text).Append(nil, nil) }

@@ -36,10 +36,16 @@ type remoteStream struct {
 	pending  map[int64]pendingCall // until the reply comes, even if the caller has given up
 	progress time.Time             // of the last reply, or of the first request since then
 	err      error                 // why the stream has ended
+
+	// All calls have the same timeout, so they expire in the order of their IDs, and share a timer.
+	expiry    *time.Timer // nil while no call waits
+	expiredID int64       // the calls up to this one have a reply, or have expired
 }
 
 type pendingCall struct {
-	msgID []byte // the caller's own
+	msgID    []byte // the caller's own
+	deadline time.Time
+	// reply gets nil at the deadline, and is closed with the stream. It is nil after the deadline.
 	reply chan []byte
 }
 
@@ -47,11 +53,14 @@ func newRemoteStream(r *Remote) *remoteStream {
 	return &remoteStream{remote: r, requests: flow.NewQueue(), pending: map[int64]pendingCall{}}
 }
 
-// call sends a request, and returns the reply.
+// call sends a request, and returns the reply. It waits at most twice the clients' timeout.
 func (s *remoteStream) call(ctx context.Context, body jsonl.Object) ([]byte, error) {
+	deadline := time.Now().Add(2 * s.remote.Timeout())
 	s.opening.Do(s.open) // concurrent callers wait for it
 	// The ID is copied, because the caller may reuse the body's memory before a late reply arrives.
-	call := pendingCall{msgID: slices.Clone(body.Get("msg_id")), reply: make(chan []byte, 1)}
+	call := pendingCall{
+		msgID: slices.Clone(body.Get("msg_id")), deadline: deadline, reply: make(chan []byte, 1),
+	}
 	id, err := s.register(call)
 	if err != nil {
 		return nil, notSentError{err}
@@ -61,6 +70,10 @@ func (s *remoteStream) call(ctx context.Context, body jsonl.Object) ([]byte, err
 	case reply, ok := <-call.reply:
 		if !ok {
 			return nil, s.err
+		}
+		if reply == nil {
+			s.closeIfDead()
+			return nil, context.DeadlineExceeded
 		}
 		return reply, nil
 	case <-ctx.Done():
@@ -113,7 +126,30 @@ func (s *remoteStream) register(call pendingCall) (id int64, err error) {
 	}
 	s.lastID++
 	s.pending[s.lastID] = call
+	if s.expiry == nil {
+		s.expiry = time.AfterFunc(time.Until(call.deadline), s.expire)
+	}
 	return s.lastID, nil
+}
+
+// expire wakes the callers whose deadline has passed, and sets the timer for the next one.
+func (s *remoteStream) expire() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for ; s.expiredID < s.lastID; s.expiredID++ {
+		id := s.expiredID + 1
+		call, ok := s.pending[id]
+		if !ok {
+			continue
+		}
+		if left := time.Until(call.deadline); left > 0 {
+			s.expiry.Reset(left)
+			return
+		}
+		call.reply <- nil
+		s.pending[id] = pendingCall{}
+	}
+	s.expiry = nil
 }
 
 // readReplies delivers replies until the connection breaks.
@@ -138,11 +174,15 @@ func (s *remoteStream) deliver(reply jsonl.Object) {
 	id, _ := reply.Int("in_reply_to")
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if call, ok := s.pending[id]; ok {
-		call.reply <- reply.With("in_reply_to", call.msgID)
-		delete(s.pending, id)
-		s.progress = time.Now()
+	call, ok := s.pending[id]
+	if !ok {
+		return
 	}
+	if call.reply != nil {
+		call.reply <- reply.With("in_reply_to", call.msgID)
+	}
+	delete(s.pending, id)
+	s.progress = time.Now()
 }
 
 // closeIfDead closes the stream if no reply has come for so long that its connection must be dead.
@@ -164,7 +204,12 @@ func (s *remoteStream) close(reason error) {
 	}
 	s.err = reason
 	for _, call := range s.pending {
-		close(call.reply)
+		if call.reply != nil {
+			close(call.reply)
+		}
+	}
+	if s.expiry != nil {
+		s.expiry.Stop()
 	}
 	s.pending = nil
 	s.requests.Close()

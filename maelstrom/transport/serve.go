@@ -85,8 +85,9 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 		// The parent of a local cluster has found the initial voters, and passes them as a flag.
 		bootstrap: !o.Child || o.Bin != "",
 		timeout:   o.timeout(), maxConnections: maxConnections, allowFaults: o.Faults,
-		credentials: sockets.NodeCredentials(o.TLS, o.ID), dial: sockets.DialFrom(address),
-		log: stderr.Logger(slog.LevelInfo).With("node", o.ID),
+		credentials: sockets.NodeCredentials(o.TLS, o.ID),
+		dial:        sockets.DialDirect(sockets.DialFrom(address)),
+		log:         stderr.Logger(slog.LevelInfo).With("node", o.ID),
 	}
 	if o.Bin != "" {
 		cfg.services = newServices(cfg)

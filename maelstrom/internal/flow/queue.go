@@ -3,6 +3,7 @@ package flow
 import (
 	"context"
 	"io"
+	"runtime"
 	"sync"
 	"time"
 )
@@ -91,6 +92,9 @@ func (q *Queue) WriteTo(w io.Writer) (total int64, err error) {
 	var batch []byte
 	for closed := false; !closed && err == nil; {
 		<-q.wake
+		// The first line of a burst wakes this goroutine. The goroutines that are about to add the
+		// others run first, and all lines share one system call.
+		runtime.Gosched()
 		if cap(batch) > keepBuffer {
 			batch = nil
 		}

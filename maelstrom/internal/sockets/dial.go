@@ -56,6 +56,14 @@ func DialFrom(local *net.TCPAddr) Dialer {
 	}
 }
 
+// DialDirect returns a Dialer whose connections are Direct.
+func DialDirect(dial Dialer) Dialer {
+	return func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := dial(ctx, address)
+		return Direct(conn), err
+	}
+}
+
 // Hedged starts another attempt every redialInterval, and returns the result of the first that
 // ends. After a partition heals, the kernel may take seconds to retry an old attempt. The old ones
 // are not cancelled, because a distant node would then never be reached.

@@ -18,7 +18,8 @@ import (
 // requests before it, and read none of the responses.
 const upgradeTimeout = 2 * time.Second
 
-// Listen returns a listener whose errors do not end an HTTP server, until it is closed.
+// Listen returns a listener whose errors do not end an HTTP server, until it is closed. Its
+// connections are Direct.
 func Listen(address *net.TCPAddr) (net.Listener, error) {
 	l, err := net.ListenTCP("tcp", address)
 	return persistentListener{l}, err
@@ -33,7 +34,7 @@ func (l persistentListener) Accept() (net.Conn, error) {
 	if err != nil && !errors.Is(err, net.ErrClosed) {
 		err = temporaryError{err}
 	}
-	return conn, err
+	return Direct(conn), err
 }
 
 type temporaryError struct{ error }

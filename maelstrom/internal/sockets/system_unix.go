@@ -21,6 +21,9 @@ func MaxOpenFiles() int {
 // NonBlockingWriter returns a function that writes as much to a connection as is possible without
 // blocking, or nil if the connection does not allow that, as with TLS.
 func NonBlockingWriter(conn net.Conn) func(text []byte) int {
+	if direct, ok := conn.(interface{ tryWrite([]byte) int }); ok {
+		return direct.tryWrite
+	}
 	c, ok := conn.(syscall.Conn)
 	if !ok {
 		return nil
