@@ -106,12 +106,12 @@ func (a app) settingsFor(c backend.Cluster, place int) (raft.Settings, error) {
 
 // runningNode is a node and the server for its metrics.
 type runningNode struct {
-	backend.Backend
+	*overlay.Node
 	stopMetrics func()
 }
 
 // Close implements backend.Backend.
 func (n runningNode) Close() {
-	n.Backend.Close()
+	n.Node.Close()
 	n.stopMetrics()
 }

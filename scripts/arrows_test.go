@@ -52,7 +52,8 @@ maelstrom/cli: internal/version
 maelstrom/service: raft/driver raft/session
 internal/node: internal/backend internal/drops internal/flow internal/jsonl maelstrom/service
 	raft raft/core raft/driver raft/session raft/wire
-internal/overlay: internal/backend internal/drops internal/jsonl internal/node
+internal/frames: raft raft/core
+internal/overlay: internal/backend internal/drops internal/frames internal/jsonl internal/node
 	raft raft/core raft/wire
 internal/builtin: internal/backend internal/jsonl internal/node maelstrom/service
 	kv kv/counter kv/logs kv/set kv/txn raft raft/driver raft/session raft/wal

@@ -73,12 +73,16 @@ func newMember(cfg config) *member {
 	if cfg.bootstrap {
 		links.InitialVoters = cfg.own.Founders
 	}
+	inProcess := cfg.own != nil && cfg.own.Start != nil
+	if inProcess {
+		links.ReceiveFrame = m.receiveFrame
+	}
 	m.mesh = mesh.New(links)
 	m.endpoint = httpapi.NewEndpoint(httpapi.EndpointConfig{
 		Node: m.backend, Timeout: cfg.timeout, Check: m.checkNewMembers, IsReserved: m.isReserved,
 		Log: cfg.log,
 	})
-	if cfg.own == nil || cfg.own.Start == nil {
+	if !inProcess {
 		m.lines = newLineNode(m)
 	}
 	return m
@@ -138,7 +142,9 @@ func start(ctx context.Context, f func(context.Context)) (stop func()) {
 
 // runNode finds the node's cluster, and runs the node until the context ends or it fails.
 func (m *member) runNode(ctx context.Context, up func()) error {
-	cluster := backend.Cluster{ID: m.name, Nodes: m.nodes, Send: m.mesh.Send}
+	cluster := backend.Cluster{
+		ID: m.name, Nodes: m.nodes, Send: m.mesh.Send, SendFrame: m.mesh.SendFrame,
+	}
 	if m.bootstrap {
 		var err error
 		if cluster.Nodes, cluster.Voters, err = m.mesh.Join(ctx); err != nil {
@@ -188,6 +194,13 @@ func (m *member) receive(peer string, line []byte) {
 		m.lines.fromPeer(line, message)
 	case node != nil && message.Dest == m.name:
 		node.Receive(peer, message.Body)
+	}
+}
+
+// receiveFrame handles a frame from a peer.
+func (m *member) receiveFrame(peer string, frame []byte) {
+	if node, ok := m.backend().(backend.FrameReceiver); ok {
+		node.ReceiveFrame(peer, frame)
 	}
 }
 

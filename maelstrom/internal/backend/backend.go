@@ -29,6 +29,15 @@ type Cluster struct {
 	// Send hands a message body, JSON on one line, to the network. It does not block, and does not
 	// keep body. The result false means that the message has certainly not left this node.
 	Send func(to string, body []byte) bool
+	// SendFrame is nil unless the front end carries frames. It is like Send, for a message of type
+	// typ in any form without a newline. The result false means that the peer takes only JSON.
+	SendFrame func(to, typ string, frame []byte) bool
+}
+
+// FrameReceiver is a Backend that uses Cluster.SendFrame.
+type FrameReceiver interface {
+	// ReceiveFrame is Receive for a frame.
+	ReceiveFrame(from string, frame []byte)
 }
 
 // Backend is a running node. Its methods are safe for concurrent use.

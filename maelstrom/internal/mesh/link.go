@@ -22,6 +22,7 @@ type link struct {
 	out, in direction
 
 	queue          atomic.Pointer[flow.Queue] // of the current outgoing connection
+	takesFrames    atomic.Bool                // the peer has offered that on this connection
 	roundTrip      atomic.Int64               // the latest, as a time.Duration
 	dropped        atomic.Int64               // messages
 	sent, received atomic.Int64               // bytes of messages
@@ -36,7 +37,11 @@ func newLink(m *Mesh, peer string) *link {
 	l := &link{mesh: m, peer: peer, created: time.Now()}
 	l.out.deliver = l.enqueue
 	l.in.deliver = func(line []byte) bool {
-		m.cfg.Receive(peer, line)
+		if len(line) > 0 && line[0] == framePrefix && m.cfg.ReceiveFrame != nil {
+			m.cfg.ReceiveFrame(peer, line[1:])
+		} else {
+			m.cfg.Receive(peer, line)
+		}
 		return true
 	}
 	return l

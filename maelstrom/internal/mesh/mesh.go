@@ -6,6 +6,8 @@
 //	n1 → n2   GET /link, Upgrade: maelstrom/8   a greeting, messages, and a ping every 100 ms
 //	n1 ← n2   101 Switching Protocols           the same pings, and "linked" while bytes arrive
 //
+// A message is a line of JSON, or a binary frame if the receiving end has offered to take those.
+//
 // send.go and receive.go have the two ends of a link. bootstrap.go finds the initial voters from
 // the greetings, identity.go recognises a node that has lost its data, and faults.go drops and
 // delays lines on request.
@@ -47,7 +49,13 @@ const (
 	pingPrefix     = "ping "
 	greetingPrefix = "greeting "
 	linkedLine     = "linked"
+	// framesLine is the receiving end's offer to take frames. Senders ignore lines that they do not
+	// know, so the number can change with the format of frames.
+	framesLine = "frames 1"
 )
+
+// framePrefix begins a line that is a frame.
+const framePrefix = 0
 
 // Config describes a node and its peers.
 type Config struct {
@@ -68,6 +76,8 @@ type Config struct {
 
 	// Receive takes a line from a peer, and must not keep it. While it blocks, TCP slows the peer.
 	Receive func(from string, line []byte)
+	// ReceiveFrame is Receive for a frame. If it is nil, peers send none.
+	ReceiveFrame func(from string, frame []byte)
 	// PeerChanged takes an observation about a peer.
 	PeerChanged func(peer string, event backend.PeerEvent)
 	// HasLeader reports whether the node leads, or hears the leader.
@@ -133,6 +143,18 @@ func (m *Mesh) Send(to string, body []byte) bool {
 	*buffer = jsonl.AppendMessage((*buffer)[:0], m.cfg.Name, to, body)
 	typ, _ := jsonl.Unquote(jsonl.Peek(body, "type"))
 	return m.SendLine(to, typ, *buffer)
+}
+
+// SendFrame implements backend.Cluster.SendFrame.
+func (m *Mesh) SendFrame(to, typ string, frame []byte) bool {
+	if l := m.links[to]; l == nil || !l.takesFrames.Load() {
+		return false
+	}
+	buffer := lineBuffers.Get().(*[]byte)
+	defer lineBuffers.Put(buffer)
+	*buffer = append(append((*buffer)[:0], framePrefix), frame...)
+	m.SendLine(to, typ, *buffer)
+	return true
 }
 
 var lineBuffers = sync.Pool{New: func() any { return new([]byte) }}

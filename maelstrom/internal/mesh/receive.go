@@ -48,6 +48,9 @@ func (m *Mesh) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	context.AfterFunc(ctx, func() { conn.Close() })
+	if m.cfg.ReceiveFrame != nil && writeLine(conn, framesLine) != nil {
+		return
+	}
 	detector := newSilenceDetector(conn, in)
 	go l.keepAlive(ctx, detector)
 	l.receive(rec, conn, &progressReader{link: l, in: detector})

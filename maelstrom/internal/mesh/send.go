@@ -147,6 +147,7 @@ func (l *link) ping(ctx context.Context, q *flow.Queue) {
 
 // readEchoes reads what the receiving end sends back, until the connection breaks.
 func (l *link) readEchoes(in io.Reader) error {
+	defer l.takesFrames.Store(false)
 	for lines := jsonl.NewReader(in, flow.Small); ; {
 		line, err := lines.Next()
 		if errors.Is(err, io.EOF) {
@@ -158,6 +159,9 @@ func (l *link) readEchoes(in io.Reader) error {
 		text, isPing := bytes.CutPrefix(line, []byte(pingPrefix))
 		if sentAt, err := strconv.ParseInt(string(text), 10, 64); isPing && err == nil {
 			l.roundTrip.Store(int64(time.Since(l.created)) - sentAt)
+		}
+		if string(line) == framesLine {
+			l.takesFrames.Store(true)
 		}
 		if string(line) == linkedLine && l.hasReceiver() && !l.hasFault() {
 			l.mesh.cfg.PeerChanged(l.peer, backend.PeerLinked)

@@ -184,6 +184,9 @@ func (o *Node) sendRaft(messages []raft.Message) {
 		if o.copies != nil && isAwaited(m, messages, status.Leader) {
 			r.copies = o.copies.extra(m, len(o.cluster.Nodes))
 		}
+		if o.sendFrame(r, m) {
+			continue
+		}
 		if o.buffer = o.Encode(o.buffer[:0], m); o.buffer != nil {
 			o.sendOn(r, string(m.To), o.buffer)
 		}
