@@ -16,7 +16,7 @@ import (
 const Default = "lin-kv"
 
 var workloads = index(
-	checked(LinKV()),
+	checkedWith(LinKV(), linKVShortcuts),
 	checked(Echo()),
 	checked(UniqueIDs()),
 	checked(Broadcast()),
@@ -39,7 +39,11 @@ func Find(name string) (node.Service, error) {
 }
 
 func checked[C, R any](s service.Service[C, R]) node.Service {
-	valid, err := node.NewService(s)
+	return checkedWith(s, node.Shortcuts[R]{})
+}
+
+func checkedWith[C, R any](s service.Service[C, R], shortcuts node.Shortcuts[R]) node.Service {
+	valid, err := node.NewServiceWith(s, shortcuts)
 	if err != nil {
 		panic(err) // any test of this package would show it
 	}

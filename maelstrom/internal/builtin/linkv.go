@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"maelraft/kv"
+	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/service"
 	"maelraft/raft/driver"
 	"maelraft/raft/session"
@@ -26,6 +27,11 @@ func LinKV() service.Service[kv.Command, kv.Result] {
 		Codec:  driver.Codec[session.Command[kv.Command]]{Encode: encodeCommand, Decode: decodeCommand},
 		Digest: kv.Digest,
 	}
+}
+
+// A kv.Value is compact JSON, at most kv.MaxDepth deep, so encodeCommand writes only valid commands.
+var linKVShortcuts = node.Shortcuts[kv.Result]{
+	ValidCommands: true, UsualResult: &kv.Result{Status: kv.OK},
 }
 
 // parseOperation reads the fields that an operation needs, from a request or from the log.

@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"bytes"
 	"math"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"maelraft/kv"
+	"maelraft/maelstrom/internal/jsonl"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
 	"maelraft/raft/wire"
@@ -65,6 +67,9 @@ func TestLinKVCommandsSurviveARoundTrip(t *testing.T) {
 			Seen: raft.Index(numbers.Draw(t, "seen")), Op: op,
 		}
 		text, _ := encodeCommand(c)
+		if err := jsonl.Validate(text, kv.MaxDepth+1); err != nil || bytes.ContainsAny(text, "\r\n") {
+			t.Fatalf("the node does not check commands, but %q is invalid: %v", text, err)
+		}
 		if got, err := decodeCommand(text); err != nil || got != c {
 			t.Fatalf("wrote %+v\nread  %+v, %v", c, got, err)
 		}

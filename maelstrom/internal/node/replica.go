@@ -43,10 +43,16 @@ type serviceReplica[C, R any] struct {
 	*driver.Driver[session.Command[C], result]
 	service service.Service[C, R]
 	node    *Node
+
+	usual       *R // see Shortcuts.UsualResult; may be nil
+	usualStored storedResult
 }
 
-func newReplica[C, R any](s service.Service[C, R], n *Node) (replica, error) {
-	r := &serviceReplica[C, R]{service: s, node: n}
+func newReplica[C, R any](s service.Service[C, R], usual *R, n *Node) (replica, error) {
+	r := &serviceReplica[C, R]{service: s, node: n, usual: usual}
+	if usual != nil {
+		r.usualStored = store(*usual)
+	}
 	machine, err := newMachine(s, r.reply)
 	if err != nil {
 		return nil, err
@@ -111,6 +117,9 @@ func (s *serviceReplica[C, R]) written(r *request, op C, w session.Result[stored
 	case session.Reused:
 		return rejected(official.MalformedRequest,
 			"not executed: this msg_id has already been used for another operation")
+	}
+	if s.usual != nil && w.Result == s.usualStored {
+		return outcome{reply: replyTo(r, s.reply(op, *s.usual))}
 	}
 	var res R
 	if err := w.Result.load(&res); err != nil {

@@ -37,15 +37,31 @@ type Service struct {
 	newReplica func(*Node) (replica, error)
 }
 
+// Shortcuts are facts about a built-in service that save the node work on each request.
+type Shortcuts[R any] struct {
+	// ValidCommands says that Codec.Encode writes only valid JSON on one line, nested at most
+	// maxCommandDepth deep, so the node need not scan them.
+	ValidCommands bool
+	// UsualResult, if set, is the result of most writes. The node recognises its stored form instead
+	// of decoding it. All requests share it, so Reply must not modify it.
+	UsualResult *R
+}
+
 // NewService validates a service and fills in its defaults.
 func NewService[C, R any](s service.Service[C, R]) (Service, error) {
+	return NewServiceWith(s, Shortcuts[R]{})
+}
+
+// NewServiceWith is NewService with shortcuts.
+func NewServiceWith[C, R any](s service.Service[C, R], shortcuts Shortcuts[R]) (Service, error) {
 	if err := validate(s); err != nil {
 		return Service{}, fmt.Errorf("service %q: %w", s.Name, err)
 	}
 	s = withDefaults(s)
+	s.Codec = checkedCodec(s.Codec, shortcuts.ValidCommands)
 	return Service{
 		Name: s.Name, ops: maps.Clone(s.Ops),
-		newReplica: func(n *Node) (replica, error) { return newReplica(s, n) },
+		newReplica: func(n *Node) (replica, error) { return newReplica(s, shortcuts.UsualResult, n) },
 	}, nil
 }
 
@@ -104,7 +120,6 @@ func withDefaults[C, R any](s service.Service[C, R]) service.Service[C, R] {
 	if s.Digest == nil {
 		s.Digest = digest[C]
 	}
-	s.Codec = checkedCodec(s.Codec)
 	return s
 }
 
@@ -123,7 +138,9 @@ func digest[C any](command C) uint64 {
 
 // checkedCodec completes a service's codec, and enforces the limits of commands. A command without
 // a client is a barrier, which has no encoding.
-func checkedCodec[C any](codec driver.Codec[session.Command[C]]) driver.Codec[session.Command[C]] {
+func checkedCodec[C any](
+	codec driver.Codec[session.Command[C]], isValid bool,
+) driver.Codec[session.Command[C]] {
 	type command = session.Command[C]
 	encode, decode := codec.Encode, codec.Decode
 	if encode == nil {
@@ -140,10 +157,15 @@ func checkedCodec[C any](codec driver.Codec[session.Command[C]]) driver.Codec[se
 			return nil, nil
 		}
 		text, err := encode(c)
-		if err == nil {
-			err = checkCommand(text)
+		switch {
+		case err != nil:
+			return nil, err
+		case len(text) > maxCommandBytes:
+			return nil, raft.ErrTooLarge
+		case isValid:
+			return text, nil
 		}
-		if err != nil {
+		if err := checkCommand(text); err != nil {
 			return nil, err
 		}
 		return jsonl.OneLine(text), nil
@@ -158,9 +180,6 @@ func checkedCodec[C any](codec driver.Codec[session.Command[C]]) driver.Codec[se
 }
 
 func checkCommand(text []byte) error {
-	if len(text) > maxCommandBytes {
-		return raft.ErrTooLarge
-	}
 	if len(text) == 0 || text[0] != '{' && !wire.IsGuarded(text) {
 		return jsonl.ErrNotObject
 	}
