@@ -55,7 +55,7 @@ internal/node: internal/backend internal/drops internal/flow internal/jsonl mael
 internal/frames: raft raft/core
 internal/overlay: internal/backend internal/drops internal/frames internal/jsonl internal/node
 	raft raft/core raft/wire
-internal/builtin: internal/backend internal/jsonl internal/node maelstrom/service
+internal/builtin: internal/backend internal/jsonl internal/names internal/node maelstrom/service
 	kv kv/counter kv/logs kv/set kv/txn raft raft/driver raft/session raft/wal
 internal/stdio: internal/backend internal/drops internal/flow internal/jsonl
 
