@@ -182,6 +182,7 @@ func (r *replica) take(batch *Batch) {
 	// finish before a removed node fails the rest.
 	batch.Committed = r.TakeCommitted()
 	r.finishProposals(batch.Committed)
+	r.announceCommitToReaders(batch.Committed)
 	if r.requests > 0 {
 		r.advanceRequests()
 	}
@@ -280,6 +281,7 @@ func (r *replica) next() time.Duration {
 func (r *replica) RoleChanged() {
 	r.changes = nil
 	r.proposals.sent, r.proposals.inFlight, r.proposals.taken = 0, 0, map[NodeID]uint64{}
+	r.reads.awaited = map[NodeID]Index{}
 	r.membership.change = nil
 	r.snapshots.incoming, r.snapshots.outgoing = nil, map[NodeID]*outgoing{}
 	r.preVote.granted = nil

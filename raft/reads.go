@@ -21,6 +21,8 @@ import (
 type reads struct {
 	rounds []*readRound // in the order of their numbers
 	last   uint64       // the number of the last round
+	// awaited has, at the leader, the index that each follower must apply to serve its reads.
+	awaited map[NodeID]Index
 }
 
 type read struct {
@@ -113,9 +115,27 @@ func (r *replica) sendReadRound(q *readRound) {
 func (r *replica) handleRead(m core.Message) {
 	switch body := m.Body.(type) {
 	case ReadRequest:
-		r.Send(m.From, r.readReply(body.Round))
+		reply := r.readReply(body.Round)
+		r.Send(m.From, reply)
+		if r.Leading() != nil && r.followersCommit() && len(r.Config.Voters) > 3 {
+			r.reads.awaited[m.From] = reply.Index
+		}
 	case ReadReply:
 		r.handleReadReply(m.From, body)
+	}
+}
+
+// announceCommitToReaders sends the commit index at once to the followers whose reads wait for
+// these entries. The leader's reply names entries that the other replies may lack, so with more
+// than three voters the reader cannot commit them by itself, and would wait for the next heartbeat.
+func (r *replica) announceCommitToReaders(committed []Entry) {
+	if len(committed) == 0 || len(r.reads.awaited) == 0 {
+		return
+	}
+	for _, p := range r.Peers() {
+		if r.reads.awaited[p.ID] >= committed[0].Index {
+			r.SendSoon(p)
+		}
 	}
 }
 

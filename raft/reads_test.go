@@ -46,6 +46,25 @@ func TestReadWithoutSomeFollowers(t *testing.T) {
 	}
 }
 
+// With two of five nodes cut off, a read needs the leader's reply, which may name an entry that is
+// still in flight. The read then waits for its commit, and not for the next heartbeat.
+func TestReadLearnsOfCommitAtOnce(t *testing.T) {
+	c := newCluster(t, 5, 5, Settings{})
+	c.partition("n2", "n3")
+	c.run(time.Second)
+	for range 3 { // n4 finds out which nodes reply
+		c.result(c.read("n4", time.Second))
+	}
+	for range 10 {
+		read := c.read("n4", time.Second)
+		c.run(delay / 2)
+		c.propose("n1", "a", time.Second)
+		if took := c.want("a read", nil, read); took > 3*delay+time.Millisecond {
+			t.Errorf("the read ends %v after the command was proposed", took)
+		}
+	}
+}
+
 // A deposed leader that does not know of its successor serves no reads.
 func TestStaleLeader(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
