@@ -31,9 +31,9 @@ func Example() {
 	fmt.Println(<-ended)
 	// Output:
 	// {"src":"n1","dest":"c1","body":{"in_reply_to":1,"type":"init_ok"}}
-	// {"src":"n1","dest":"c1","body":{"in_reply_to":2,"type":"write_ok"}}
-	// {"src":"n1","dest":"c1","body":{"in_reply_to":3,"type":"cas_ok"}}
+	// {"src":"n1","dest":"c1","body":{"type":"write_ok","in_reply_to":2}}
+	// {"src":"n1","dest":"c1","body":{"type":"cas_ok","in_reply_to":3}}
 	// {"src":"n1","dest":"c1","body":{"type":"read_ok","value":0,"in_reply_to":4}}
-	// {"src":"n1","dest":"c1","body":{"code":20,"in_reply_to":5,"text":"there is no such key","type":"error"}}
+	// {"src":"n1","dest":"c1","body":{"type":"error","code":20,"text":"there is no such key","in_reply_to":5}}
 	// <nil>
 }

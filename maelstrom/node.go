@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log"
 	"os"
 	"os/signal"
+	"runtime"
 	"syscall"
 
 	"maelraft/maelstrom/cli"
@@ -54,13 +56,27 @@ func Serve(in io.Reader, out, stderr io.Writer, o Options) error {
 
 // Run makes this process a Maelstrom node for the built-in service that o.Workload selects, until
 // the end of stdin, SIGTERM or SIGINT. Anything else that the process prints on stdout goes to
-// stderr. The error is about the options or the data directory. kong calls it.
+// stderr, and the standard logger of package log is turned off. The error is about the options or
+// the data directory. kong calls it.
 func (o Options) Run() error {
 	a, err := builtinApp(o)
 	if err != nil {
 		return err
 	}
+	log.SetOutput(io.Discard) // only the official client uses it, and then formats no line
+	if o.DataDir == "" {
+		useOneThread()
+	}
 	return a.runProcess()
+}
+
+// useOneThread suits a node that has no disk to wait for. Each message passes through four
+// goroutines in turn, and with more threads each handover would wake one. On one thread, more
+// requests also share a batch.
+func useOneThread() {
+	if os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(1)
+	}
 }
 
 func (a app) runNode(ctx context.Context, in io.Reader, out, stderr io.Writer) error {
@@ -89,7 +105,7 @@ func (a app) runProcess() error {
 	limitMemory()
 	ctx, stop := cli.SignalContext()
 	defer stop()
-	err := a.runNode(ctx, os.Stdin, stdout, os.Stderr)
+	err := a.runNode(ctx, pollable(os.Stdin), stdout, os.Stderr)
 	if errors.Is(err, stdio.ErrInput) {
 		fmt.Fprintln(os.Stderr, err)
 		return nil

@@ -26,6 +26,9 @@ type coder struct {
 
 type member struct{ name, raw string }
 
+// usualMembers is how many members the nested objects of most messages have together.
+const usualMembers = 16
+
 func (c *coder) fail(err error) {
 	if c.err == nil {
 		c.err = err

@@ -69,7 +69,7 @@ func IsType(name string) bool { return formsByName[name] != nil }
 
 func decode(data []byte, fields func(*coder, *raft.Message)) (raft.Message, error) {
 	var m raft.Message
-	c := &coder{decoding: true}
+	c := &coder{decoding: true, members: make([]member, 0, usualMembers)}
 	text := unsafe.String(unsafe.SliceData(data), len(data)) // gjson.ParseBytes would copy it
 	c.decodeObject("the message", gjson.Parse(text), func() { fields(c, &m) })
 	if c.err != nil {

@@ -79,6 +79,12 @@ func (r *Reader) Next() ([]byte, error) {
 	return nil, r.err
 }
 
+// HasLine reports whether the next line has been read already, so that Next will not wait.
+func (r *Reader) HasLine() bool {
+	buffered, _ := r.in.Peek(r.in.Buffered())
+	return bytes.IndexByte(buffered, '\n') >= 0
+}
+
 // nextPart reads up to the end of the line or of the buffer, and reports whether the line goes on.
 func (r *Reader) nextPart() (part []byte, more bool) {
 	part, err := r.in.ReadSlice('\n')

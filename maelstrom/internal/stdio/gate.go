@@ -21,33 +21,46 @@ import (
 // peers add to the largest request (TestAcceptedRequestsFitEverywhere).
 const maxLine = 2 * backend.MaxRequest
 
-// handlerFunc handles a message. It owns body. The next line waits for it, so it may block only
+// handlerFunc handles a message. It owns body. The next message waits for it, so it may block only
 // while the Raft driver's inbox is full.
 type handlerFunc func(src string, body jsonl.Object)
+
+// delivery is a message that waits for its handler.
+type delivery struct {
+	handle handlerFunc
+	src    string
+	body   []byte
+}
 
 // gate is the io.Reader from which the official client's Run reads.
 //
 // Run starts a goroutine for each message, so handlers would run out of order and without limit. It
 // also returns, which would abort a Maelstrom test, at any line that is malformed, has an unknown
-// type or is longer than 64 KiB. The gate passes Run one line at a time, once the handler of the
-// previous line has returned. It answers or drops invalid lines itself, and takes a valid line that
-// Run cannot read directly to its handler.
+// type or is longer than 64 KiB. The gate passes Run one line at a time, once Run has dispatched
+// the previous one. It answers or drops invalid lines itself, and takes a valid line that Run
+// cannot read directly to its handler.
+//
+// Run's goroutines only put their message into the gate's inbox, because a new goroutine that did
+// more would have to grow its stack. The gate empties the inbox before it waits for input. So the
+// lines that arrive together reach Raft together, and share its messages to the other nodes.
 type gate struct {
 	server   *server
 	lines    *jsonl.Reader
 	handlers map[string]handlerFunc
 
-	unread  []byte        // the rest of the line that Run is reading
-	buffer  []byte        // holds that line
-	running chan struct{} // holds a token while a handler runs
-	inInit  bool          // Run has been given an init, and its reply has not been seen
-	initErr error         // of the handler of that init
+	unread     []byte        // the rest of the line that Run is reading
+	buffer     []byte        // holds that line
+	inDispatch bool          // Run has been given a message, and has not dispatched it yet
+	dispatched chan delivery // takes that message
+	inbox      []delivery    // at most the lines of one read buffer
+	inInit     bool          // Run has been given an init, and its reply has not been seen
+	initErr    error         // of the handler of that init
 }
 
 func newGate(s *server, in io.Reader) *gate {
 	return &gate{
 		server: s, lines: jsonl.NewReader(in, maxLine),
-		handlers: map[string]handlerFunc{}, running: make(chan struct{}, 1),
+		handlers: map[string]handlerFunc{}, dispatched: make(chan delivery, 1),
 	}
 }
 
@@ -55,11 +68,19 @@ func newGate(s *server, in io.Reader) *gate {
 func (g *gate) handler(typ string, handle handlerFunc) maelstrom.HandlerFunc {
 	g.handlers[typ] = handle
 	return func(m maelstrom.Message) error {
-		defer func() { <-g.running }()
-		body, _ := jsonl.Split(m.Body) // the gate has validated it
-		g.call(handle, m.Src, body)
+		g.dispatched <- delivery{handle, m.Src, m.Body}
 		return nil
 	}
+}
+
+// deliver calls the handlers of the messages in the inbox, in order.
+func (g *gate) deliver() {
+	for _, d := range g.inbox {
+		body, _ := jsonl.Split(d.body) // the gate has validated it
+		g.call(d.handle, d.src, body)
+	}
+	clear(g.inbox)
+	g.inbox = g.inbox[:0]
 }
 
 // call runs a handler, and survives its panic: a node that exits aborts the test without a verdict.
@@ -90,41 +111,45 @@ func (g *gate) Read(p []byte) (int, error) {
 
 // nextLine reads a line, and either deals with it or leaves it in unread for Run.
 func (g *gate) nextLine() error {
-	line, err := g.lines.Next()
-	var tooLong *jsonl.TooLongError
-	isTooLong := errors.As(err, &tooLong)
-	var m jsonl.Message
-	var malformed error
-	if err == nil {
-		m, malformed = jsonl.Parse(line) // while the previous handler still runs
+	if g.inDispatch {
+		g.inbox, g.inDispatch = append(g.inbox, <-g.dispatched), false
 	}
+	if !g.lines.HasLine() {
+		g.deliver()
+	}
+	line, err := g.lines.Next()
+	if err != nil {
+		return g.readFailed(err)
+	}
+	switch m, malformed := jsonl.Parse(line); {
+	case malformed == nil:
+		g.route(line, m)
+	case len(bytes.TrimSpace(line)) == 0:
+		g.server.Drops.Add(drops.BlankLine)
+	default:
+		g.reject(jsonl.Salvage(line), malformed)
+	}
+	return nil
+}
 
-	g.running <- struct{}{}
+// readFailed returns the error that ends Run, or nil if the reader has only skipped a line.
+func (g *gate) readFailed(err error) error {
+	var tooLong *jsonl.TooLongError
 	switch {
-	case isTooLong:
+	case errors.As(err, &tooLong):
 		g.reject(tooLong.Origin, tooLong)
+		return nil
 	case errors.Is(err, io.EOF):
 		return err
-	case err != nil:
-		return fmt.Errorf("%w: %w", ErrInput, err)
-	case malformed != nil && len(bytes.TrimSpace(line)) == 0:
-		g.server.Drops.Add(drops.BlankLine)
-	case malformed != nil:
-		g.reject(jsonl.Salvage(line), malformed)
-	default:
-		if g.route(line, m) {
-			return nil // the handler returns the token
-		}
 	}
-	<-g.running
-	return nil
+	return fmt.Errorf("%w: %w", ErrInput, err)
 }
 
 // ErrInput wraps the error with which reading the input has failed.
 var ErrInput = errors.New("maelstrom: stdin")
 
-// route reports whether it has passed a message to Run. Otherwise it has dealt with the message.
-func (g *gate) route(line []byte, m jsonl.Message) bool {
+// route passes a message to Run, or deals with it.
+func (g *gate) route(line []byte, m jsonl.Message) {
 	s, typ := g.server, m.Body.Type()
 	switch handle := g.handlers[typ]; {
 	case m.Src == "":
@@ -136,18 +161,18 @@ func (g *gate) route(line []byte, m jsonl.Message) bool {
 	case m.Dest != s.client.ID() || m.Src == m.Dest:
 		s.Drops.Add(drops.WrongNode, "src", m.Src, "dest", m.Dest)
 	case typ == "init": // Run would change the node's ID while Send reads it
+		g.deliver()
 		s.handleRepeatedInit(m)
 	case m.IsReply(): // the node sends no requests, and two nodes must not answer each other's errors
 		s.Drops.Add(drops.UnexpectedReply, "src", m.Src, "type", typ)
 	case handle == nil: // the node says that it does not know the type
-		g.call(s.handleRequest, m.Src, m.Body.Clone())
+		g.inbox = append(g.inbox, delivery{s.handleRequest, m.Src, bytes.Clone(m.Body.Text())})
 	case !runCanRead(line, m):
-		g.call(handle, m.Src, m.Body.Clone())
+		g.inbox = append(g.inbox, delivery{handle, m.Src, bytes.Clone(m.Body.Text())})
 	default:
 		g.pass(line)
-		return true
+		g.inDispatch = true
 	}
-	return false
 }
 
 func (g *gate) pass(line []byte) {
@@ -157,6 +182,7 @@ func (g *gate) pass(line []byte) {
 
 // reject answers an invalid line, if it is recognisably a request to this node.
 func (g *gate) reject(from jsonl.Origin, reason error) {
+	g.deliver() // the replies to earlier lines come first
 	s := g.server
 	isRequest := from.HasMsgID && from.Src != "" && from.Src != from.Dest
 	switch {

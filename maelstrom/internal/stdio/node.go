@@ -1,7 +1,7 @@
 // Package stdio runs a node on stdin and stdout, with Maelstrom's official Go client.
 //
 // This file has the calls that a user of that client knows: Handle and Run receive clients'
-// requests and Raft RPCs, and Send and Reply send them. The other files make the client fit for a
+// requests and Raft RPCs, and Send sends replies and RPCs. The other files make the client fit for a
 // long-lived node that must survive any input:
 //
 //	gate.go       feeds Run one checked line at a time, which keeps the handlers in order
@@ -177,21 +177,15 @@ func (s *server) sendToPeer(to string, body []byte) bool {
 	return false
 }
 
-// reply answers a client's request. Reply would round numbers to float64, so a reply that carries
-// values goes through Send.
+// reply answers a client's request. It uses Send, because the client's Reply passes the body
+// through a map, which rounds numbers to float64 and takes several times as long.
 func (s *server) reply(to string, id int64, r backend.Reply) {
-	msgID := strconv.AppendInt(nil, id, 10)
-	if r.HasFields() || int64(int(id)) != id {
-		err := s.client.Send(to, json.RawMessage(r.Append(nil, msgID)))
-		if !s.sent(to, err) && r.HasFields() { // a service.RawField may be anything
-			s.reply(to, id, r.Undelivered("the service's reply is not JSON"))
-		}
-		return
+	var digits [20]byte
+	body := r.Append(nil, strconv.AppendInt(digits[:0], id, 10))
+	err := s.client.Send(to, json.RawMessage(body))
+	if !s.sent(to, err) && r.HasFields() { // a service.RawField may be anything
+		s.reply(to, id, r.Undelivered("the service's reply is not JSON"))
 	}
-	// The request is rebuilt because Reply would take a member "MSG_ID" of the original for its ID.
-	request := maelstrom.Message{Src: to, Body: fmt.Appendf(nil, `{"msg_id":%s}`, msgID)}
-	body := maelstrom.MessageBody{Type: r.Type, Code: r.Code, Text: r.Text}
-	s.sent(to, s.client.Reply(request, body))
 }
 
 // reject answers a request that does not reach the node, and counts it.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -34,28 +33,26 @@ func (n *fakeNode) Submit(r backend.Request, done func(backend.Reply)) {
 	n.Receive(r.Client, r.Body)
 }
 
-func (n *fakeNode) Receive(_ string, body jsonl.Object) {
+func (n *fakeNode) Receive(src string, body jsonl.Object) {
 	if body.IsTrue("panic") {
 		panic("a bug")
 	}
 	n.received = append(n.received, string(body.Text()))
-	n.viaRun = append(n.viaRun, calledBy("(*Node).handleMessage"))
+	n.viaRun = append(n.viaRun, src == markedClient)
 }
 
 func (n *fakeNode) Close() {}
 
-// calledBy reports whether a function of the official client is on the stack.
-func calledBy(function string) bool {
-	callers := make([]uintptr, 16)
-	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)])
-	for more := true; more; {
-		var frame runtime.Frame
-		frame, more = frames.Next()
-		if frame.Function == "github.com/jepsen-io/maelstrom/demo/go."+function {
-			return true
-		}
-	}
-	return false
+// A marker between the gate and Run renames unmarkedClient. So a message from markedClient is one
+// that the official client has read, decoded and dispatched.
+const unmarkedClient, markedClient = "c-before", "c-viaRun"
+
+type marker struct{ gate io.Reader }
+
+func (m marker) Read(p []byte) (int, error) {
+	n, err := m.gate.Read(p)
+	copy(p, bytes.Replace(p[:n], []byte(unmarkedClient), []byte(markedClient), 1))
+	return n, err
 }
 
 // harness runs a fakeNode as n1 of three nodes, inside a synctest bubble.
@@ -87,6 +84,7 @@ func withNode(t *testing.T, test func(t *testing.T, h *harness)) {
 			RequestTypes: []string{"read", backend.TypeStatus}, PeerTypes: []string{"vote"},
 			Drops: h.drops, Log: log,
 		})
+		h.server.client.Stdin = marker{h.server.client.Stdin}
 		go func() { ended <- h.server.run(context.Background()) }()
 		h.send("c0", initBody)
 		h.wantOutput(`"init_ok"`)
@@ -127,7 +125,8 @@ func (h *harness) wantOutput(parts ...string) {
 
 func TestOnlyUnreadableLinesBypassRun(t *testing.T) {
 	padded := func(lineLength int) string {
-		const frame = `{"src":"c1","dest":"n1","body":{"type":"read","msg_id":1,"x":""}}`
+		const frame = `{"src":"` + unmarkedClient +
+			`","dest":"n1","body":{"type":"read","msg_id":1,"x":""}}`
 		return `,"x":"` + strings.Repeat("x", lineLength-len(frame)) + `"`
 	}
 	withNode(t, func(t *testing.T, h *harness) {
@@ -144,7 +143,7 @@ func TestOnlyUnreadableLinesBypassRun(t *testing.T) {
 		} {
 			h.received, h.viaRun = nil, nil
 			body := `{"type":"read","msg_id":1` + members + `}`
-			h.send("c1", body)
+			h.send(unmarkedClient, body)
 			if !slices.Equal(h.received, []string{body}) || h.viaRun[0] != want {
 				t.Errorf("%.60s: received %.60q, through Run: %v", body, h.received, h.viaRun)
 			}
@@ -331,5 +330,28 @@ func TestOutputCoalescesLines(t *testing.T) {
 		h.wantOutput("n2")
 		h.blocked <- struct{}{}
 		h.wantOutput("n2", "n2")
+	})
+}
+
+// Lines that arrive together are handled in order, whichever way they take, and do not wait for the
+// rest of a line that is incomplete.
+func TestLinesThatArriveTogether(t *testing.T) {
+	withNode(t, func(t *testing.T, h *harness) {
+		bodies := []string{
+			`{"type":"read","msg_id":1}`, `{"type":"read","msg_id":2,"text":1}`,
+			`{"type":"read","msg_id":3}`, `{"type":"other","msg_id":4}`, `{"type":"read","msg_id":5}`,
+		}
+		var text string
+		for _, body := range bodies {
+			text += `{"src":"c1","dest":"n1","body":` + body + "}\n"
+		}
+		cut := len(text) - 5
+		for i, part := range []string{text[:cut], text[cut:]} {
+			_, _ = io.WriteString(h.stdin, part)
+			synctest.Wait()
+			if want := bodies[:len(bodies)-1+i]; !slices.Equal(h.received, want) {
+				t.Errorf("received %q, want %q", h.received, want)
+			}
+		}
 	})
 }
