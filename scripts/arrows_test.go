@@ -185,6 +185,7 @@ func TestCoreIsPure(t *testing.T) {
 		t.Fatal(err)
 	}
 	pure := []string{"maelraft/raft/core", "cmp", "errors", "fmt", "log/slog", "maps", "math", "math/rand/v2", "slices", "sort", "strings", "sync", "time"}
+	pure = append(pure, "bytes", "io") // for the types of stored snapshots, which only callers read
 	for _, i := range strings.Fields(string(out)) {
 		if !slices.Contains(pure, i) {
 			t.Errorf("the core imports %s", i)
