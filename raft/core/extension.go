@@ -48,14 +48,15 @@ func (c *Core) Restore(last Index, lastTerm Term, config *Configuration) {
 }
 
 // Compact discards the entries up to last, which must have been applied and be covered by a
-// snapshot. It copies the remaining entries to free the memory, and leaves capacity for as many new
-// entries as it discards.
+// snapshot. It copies the remaining entries to free the memory, and leaves capacity for a few more new
+// entries than it discards, so that the log is not copied again before the next snapshot.
 func (l *Log) Compact(last Index) {
 	if last > l.Base {
 		n := last - l.Base
 		term, _ := l.Term(last)
-		l.entries = append(make([]Entry, 0, len(l.entries)), l.entries[n:]...)
-		l.sizes = append(make([]int, 0, len(l.sizes)), l.sizes[n:]...)
+		capacity := len(l.sizes) + int(n)/4
+		l.entries = append(make([]Entry, 0, capacity), l.entries[n:]...)
+		l.sizes = append(make([]int, 0, capacity), l.sizes[n:]...)
 		l.Base, l.BaseTerm = last, term
 	}
 }

@@ -1,6 +1,10 @@
 package driver
 
-import "maelraft/raft"
+import (
+	"slices"
+
+	"maelraft/raft"
+)
 
 // Storage keeps what must survive a crash: Figure 2's persistent state, and the snapshot. The
 // driver calls its methods one at a time.
@@ -38,13 +42,32 @@ type Spooler interface {
 type MemoryStorage struct{ saved raft.Saved }
 
 // Load implements Storage.
-func (s *MemoryStorage) Load() (raft.Saved, error) { return s.saved, nil }
+func (s *MemoryStorage) Load() (raft.Saved, error) {
+	saved := s.saved
+	saved.Entries = slices.Clone(saved.Entries) // Write reuses their memory
+	return saved, nil
+}
 
 // Sync implements Storage.
 func (s *MemoryStorage) Sync() error { return nil }
 
 // Write implements Storage.
 func (s *MemoryStorage) Write(c raft.Update) error {
+	if c.Snapshot != nil {
+		s.compact(c.Snapshot)
+		c.Snapshot = nil
+	}
 	s.saved = s.saved.With(c)
 	return nil
+}
+
+// compact writes a snapshot as raft.Saved.With does, but keeps the memory of the log for new
+// entries.
+func (s *MemoryStorage) compact(snapshot *raft.Snapshot) {
+	entries := s.saved.Entries
+	covered := int(snapshot.Index - s.saved.Snapshot.Index)
+	if covered < 1 || covered > len(entries) || entries[covered-1].Term != snapshot.Term {
+		covered = len(entries)
+	}
+	s.saved.Snapshot, s.saved.Entries = *snapshot, slices.Delete(entries, 0, covered)
 }
