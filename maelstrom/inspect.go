@@ -60,38 +60,47 @@ func writeState(dir wal.FS, out io.Writer) error {
 		return fmt.Errorf("%s belongs to the service %s: --state can only write the keys of lin-kv",
 			dir.Path(""), name)
 	}
-	saved, err := wal.Read(wal.Options{FS: dir, Identity: identity, Convert: func(old *wal.Format2) error {
+	options := wal.Options{FS: dir, Identity: identity, Convert: func(old *wal.Format2) error {
 		return builtin.ConvertFormat2(old, slog.New(slog.DiscardHandler))
-	}})
+	}}
+	err = wal.ReadStored(options, func(saved raft.Saved) error {
+		store, members, err := replay(saved)
+		if err != nil {
+			return err
+		}
+		if members.Witness(raft.NodeID(identity.Node)) {
+			return fmt.Errorf("%s belongs to a witness, which stores no keys or values: "+
+				"use the directory of another node", dir.Path(""))
+		}
+		return writeRequests(store, out)
+	})
 	if errors.Is(err, wal.ErrLocked) {
 		return fmt.Errorf("%s is in use: stop the node first, and restart it afterwards",
 			dir.Path(""))
 	}
-	if err != nil {
-		return err
-	}
-	members := &saved.Snapshot.Config
-	store := kv.New()
+	return err
+}
+
+// replay returns the store and the members after a node's snapshot and all of its log.
+func replay(saved raft.Saved) (*kv.Store, *raft.Configuration, error) {
+	store, members := kv.New(), &saved.Snapshot.Config
 	machine, err := session.New(store, kv.Digest, session.Limits{})
-	if err == nil && len(saved.Snapshot.State) > 0 {
-		err = machine.Restore(saved.Snapshot.State)
+	if err == nil && saved.Snapshot.Size() > 0 {
+		err = machine.RestoreStream(saved.Snapshot.Reader())
 	}
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
+	decode := builtin.LinKV().Codec.Decode
 	for _, e := range saved.Entries {
 		// A command that does not decode is skipped, as it is on every replica.
 		if e.Config != nil {
 			members = e.Config
-		} else if c, err := builtin.LinKV().Codec.Decode(e.Command); err == nil {
+		} else if c, err := decode(e.Command); err == nil {
 			machine.Apply(e.Index, c)
 		}
 	}
-	if members.Witness(raft.NodeID(identity.Node)) {
-		return fmt.Errorf("%s belongs to a witness, which stores no keys or values: "+
-			"use the directory of another node", dir.Path(""))
-	}
-	return writeRequests(store, out)
+	return store, members, nil
 }
 
 // writeRequests writes one request for each key of a store, after one for its limit if that is not

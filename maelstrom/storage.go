@@ -78,6 +78,9 @@ type meteredDisk struct {
 	size  atomic.Int64
 }
 
+// Without that interface, the driver would hold each snapshot in memory.
+var _ driver.Spooler = (*meteredDisk)(nil)
+
 func newMeteredDisk(disk *wal.Storage) *meteredDisk {
 	d := &meteredDisk{Storage: disk, syncs: prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name:    "maelraft_disk_sync_duration_seconds",

@@ -83,30 +83,41 @@ func Whose(dir FS) (Identity, error) {
 
 // Read returns what Open and Load would return, but changes nothing and needs only the permission
 // to read. It returns ErrLocked if a node uses the directory.
-func Read(o Options) (raft.Saved, error) {
+func Read(o Options) (saved raft.Saved, err error) {
+	err = ReadStored(o, func(stored raft.Saved) (err error) {
+		saved = stored
+		saved.Snapshot, err = inMemory(saved.Snapshot)
+		return err
+	})
+	return saved, err
+}
+
+// ReadStored is Read for a state that is too large to copy into memory. It passes the contents to a
+// function, which can read the state from Snapshot.Reader until it returns.
+func ReadStored(o Options, use func(raft.Saved) error) error {
 	o = o.withDefaults()
 	inUse, err := o.FS.Locked()
 	if inUse {
 		err = ErrLocked
 	}
 	if err != nil {
-		return raft.Saved{}, fmt.Errorf("wal: %s: %w", o.FS.Path(""), err)
+		return fmt.Errorf("wal: %s: %w", o.FS.Path(""), err)
 	}
 	files, f, err := viewNewest(o.FS)
-	if err == nil && f == nil && files.used {
-		err = fmt.Errorf("wal: %s: %w", o.FS.Path(""), ErrDeleted)
-	}
-	if err != nil || f == nil {
-		return raft.Saved{}, err
+	switch {
+	case err != nil:
+		return err
+	case f == nil && files.used:
+		return fmt.Errorf("wal: %s: %w", o.FS.Path(""), ErrDeleted)
+	case f == nil:
+		return use(raft.Saved{})
 	}
 	defer f.Close()
 	c, err := o.read(f, files.newest())
 	if err != nil {
-		return raft.Saved{}, err
+		return err
 	}
-	saved := c.result()
-	saved.Snapshot, err = inMemory(saved.Snapshot)
-	return saved, err
+	return use(c.result())
 }
 
 // viewNewest opens the newest generation. It returns a nil View if there is none.
