@@ -48,8 +48,8 @@ func (c *Core) Restore(last Index, lastTerm Term, config *Configuration) {
 }
 
 // Compact discards the entries up to last, which must have been applied and be covered by a
-// snapshot. It copies the remaining entries to free the memory, and leaves capacity for a few more new
-// entries than it discards, so that the log is not copied again before the next snapshot.
+// snapshot. It copies the remaining entries to free the memory, and leaves capacity for a few more
+// new entries than it discards, so that the log is not copied again before the next snapshot.
 func (l *Log) Compact(last Index) {
 	if last > l.Base {
 		n := last - l.Base

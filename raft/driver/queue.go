@@ -53,6 +53,7 @@ type executed[R any] struct {
 }
 
 func (q *queue[C, R]) add(t task[C, R]) {
+	t.bytes++ // so that only an empty queue has zero bytes
 	for i := range t.entries {
 		t.bytes += len(t.entries[i].Command) + entryOverhead
 	}
@@ -68,10 +69,10 @@ func (q *queue[C, R]) isFull() bool { return q.bytes.Load() >= int64(q.limit) }
 // first returns the oldest task, or nil. The task stays in the queue until remove is called, so
 // that its requests can be found after a panic.
 func (q *queue[C, R]) first() *task[C, R] {
-	if q.next == len(q.taken) {
+	if q.next == len(q.taken) && q.bytes.Load() > 0 {
 		q.taken, q.next = q.tasks.take(q.taken), 0
 	}
-	if len(q.taken) == 0 {
+	if q.next == len(q.taken) {
 		return nil
 	}
 	return &q.taken[q.next]
@@ -80,6 +81,7 @@ func (q *queue[C, R]) first() *task[C, R] {
 // remove removes the oldest task, and reports whether that has brought the queue below its limit.
 func (q *queue[C, R]) remove() bool {
 	bytes := int64(q.taken[q.next].bytes)
+	q.taken[q.next] = task[C, R]{}
 	q.next++
 	left := q.bytes.Add(-bytes)
 	return left < int64(q.limit) && left+bytes >= int64(q.limit)
@@ -158,7 +160,7 @@ func (r *Replica[C, R]) lookUp(q *request[C, R], now func() time.Duration) {
 		r.owner.reply(q, result, nil)
 		return
 	}
-	r.owner.admit(q, now)
+	r.owner.admit(q, now())
 }
 
 func (r *Replica[C, R]) known(c encoded[C]) (result R, is bool) {

@@ -52,7 +52,7 @@ type Replica[C, R any] struct {
 // owner is what the state machine's goroutine needs from the user of a replica.
 type owner[C, R any] interface {
 	// admit passes a command that the state machine does not know on to Replica.begin.
-	admit(q *request[C, R], now func() time.Duration)
+	admit(q *request[C, R], now time.Duration)
 	// reply ends a request.
 	reply(q *request[C, R], result R, err error)
 }
@@ -141,7 +141,7 @@ func (r *Replica[C, R]) begin(now time.Duration, q *request[C, R]) {
 	r.waiting[ticket] = q
 }
 
-func (r *Replica[C, R]) admit(q *request[C, R], now func() time.Duration) { r.begin(now(), q) }
+func (r *Replica[C, R]) admit(q *request[C, R], now time.Duration) { r.begin(now, q) }
 
 func (r *Replica[C, R]) reply(q *request[C, R], result R, err error) {
 	if q.ended.CompareAndSwap(false, true) && q.done != nil {

@@ -86,7 +86,7 @@ func (d *Driver[C, R]) submit(ctx context.Context, limit time.Duration, q *reque
 	if d.replica.mayKnow(q) {
 		d.replica.askIfKnown(q)
 	} else {
-		d.admit(q, d.Now)
+		d.admit(q, 0)
 	}
 }
 
@@ -109,8 +109,9 @@ func (d *Driver[C, R]) prepare(ctx context.Context, q *request[C, R], body C) (e
 	return nil
 }
 
-// admit passes a request to the loop. The request has already waited for the inbox.
-func (d *Driver[C, R]) admit(q *request[C, R], _ func() time.Duration) {
+// admit passes a request to the loop. The request has already waited for the inbox. The loop reads
+// the time itself.
+func (d *Driver[C, R]) admit(q *request[C, R], _ time.Duration) {
 	if !q.ended.Load() {
 		d.inbox.put(input[C, R]{request: q})
 	}
