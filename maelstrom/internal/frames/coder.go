@@ -1,6 +1,10 @@
 package frames
 
-import "maelraft/raft"
+import (
+	"math"
+
+	"maelraft/raft"
+)
 
 // coder either encodes or decodes, so that frames.go describes each message once. Encoding only
 // reads the values, which it shares with the log.
@@ -71,15 +75,22 @@ func (c *coder) size(size int) int {
 	return int(n)
 }
 
+// maxElements limits the entries or commands of a frame, which take far more memory than bytes of
+// the frame. A message with more travels as JSON.
+const maxElements = 1 << 14
+
 // length codes the length of a slice. Decoding makes a slice of that length, or nil for 0.
-func length[T any](c *coder, values *[]T) {
-	if n := c.size(len(*values)); c.decoding && n > 0 {
+func length[T any](c *coder, values *[]T, limit int) {
+	switch n := c.size(len(*values)); {
+	case n > limit:
+		c.failed = true
+	case c.decoding && n > 0:
 		*values = make([]T, n)
 	}
 }
 
 func (c *coder) command(value *[]byte) {
-	if length(c, value); c.decoding {
+	if length(c, value, math.MaxInt); c.decoding {
 		c.bytes = c.bytes[copy(*value, c.bytes):]
 	} else {
 		c.bytes = append(c.bytes, *value...)

@@ -111,7 +111,7 @@ func (c *coder) appendRequest(m *core.AppendRequest) {
 	integer(c, &m.PrevIndex)
 	integer(c, &m.PrevTerm)
 	integer(c, &m.Commit)
-	length(c, &m.Entries)
+	length(c, &m.Entries, maxElements)
 	for i := range m.Entries {
 		e := &m.Entries[i]
 		c.failed = c.failed || e.Config != nil
@@ -133,7 +133,7 @@ func (c *coder) appendReply(m *core.AppendReply) {
 func (c *coder) proposeRequest(m *raft.ProposeRequest) {
 	integer(c, &m.After)
 	integer(c, &m.Config)
-	length(c, &m.Commands)
+	length(c, &m.Commands, maxElements)
 	for i := range m.Commands {
 		p := &m.Commands[i]
 		c.failed = c.failed || p.Change != nil

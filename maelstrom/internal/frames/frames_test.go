@@ -94,6 +94,8 @@ func TestFormatIsStable(t *testing.T) {
 func TestOtherMessagesHaveNoFrame(t *testing.T) {
 	for _, body := range []any{
 		core.VoteRequest{},
+		core.AppendRequest{Entries: make([]raft.Entry, maxElements+1)},
+		raft.ProposeRequest{Commands: make([]raft.Command, maxElements+1)},
 		core.AppendRequest{Entries: []raft.Entry{{Config: &core.Configuration{}}}},
 		core.AppendRequest{Entries: []raft.Entry{{Command: []byte("a\nb")}}},
 		raft.ProposeRequest{Commands: []raft.Command{{Change: &raft.Change{}}}},
