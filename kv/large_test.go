@@ -117,7 +117,7 @@ func TestFullStoresAreBounded(t *testing.T) {
 		name, text string
 		most       int // times the limit
 	}{
-		{"tiny", "0", 2},
+		{"tiny", "0", 1},
 		{"large", `"` + strings.Repeat("x", 10_000) + `"`, 4},
 		{"non-canonical", `"` + strings.Repeat(`abc\/`, 2000) + `"`, 6},
 	} {
