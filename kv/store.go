@@ -114,6 +114,10 @@ func (s *Store) Len() int { return s.values.len }
 // Limit returns the size beyond which the store refuses to grow.
 func (s *Store) Limit() int64 { return s.limit }
 
+// Charged returns the size that counts towards the limit. It is above a limit that was lowered
+// too far.
+func (s *Store) Charged() int64 { return s.size }
+
 // All yields the canonical form of each key, in ascending order, with its value. The store must not
 // change meanwhile.
 func (s *Store) All() iter.Seq2[string, Value] {

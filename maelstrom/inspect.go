@@ -104,11 +104,12 @@ func replay(saved raft.Saved) (*kv.Store, *raft.Configuration, error) {
 }
 
 // writeRequests writes one request for each key of a store, after one for its limit if that is not
-// the default.
+// the default. If the store is above its limit, its size takes the limit's place, so that all keys
+// can be restored.
 func writeRequests(store *kv.Store, out io.Writer) error {
 	lines := bufio.NewWriter(out)
-	if store.Limit() != kv.MaxBytes {
-		fmt.Fprintf(lines, `{"type":"set_limit","bytes":%d}`+"\n", store.Limit())
+	if limit := max(store.Limit(), store.Charged()); limit != kv.MaxBytes {
+		fmt.Fprintf(lines, `{"type":"set_limit","bytes":%d}`+"\n", limit)
 	}
 	for key, value := range store.All() {
 		_, err := fmt.Fprintf(lines, `{"type":"write","key":%s,"value":%s}`+"\n", key, value)

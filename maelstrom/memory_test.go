@@ -51,3 +51,18 @@ func TestBackupBeginsWithTheLimit(t *testing.T) {
 		t.Errorf("got %s, %v", got, err)
 	}
 }
+
+func TestBackupOfStoreAboveItsLimitRestoresWhole(t *testing.T) {
+	const first, second = `{"type":"write","key":1,"value":2}`, `{"type":"write","key":2,"value":3}`
+	source, restored := t.TempDir(), t.TempDir()
+	fill(t, source, first, second, `{"type":"set_limit","bytes":1}`)
+	saved, err := backup(t, source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	fill(t, restored, strings.Fields(saved)...)
+	got, err := backup(t, restored)
+	if err != nil || !strings.Contains(got, first) || !strings.Contains(got, second) {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
