@@ -155,3 +155,12 @@ func BenchmarkParseLarge(b *testing.B) {
 		})
 	}
 }
+
+// The charge decides which writes are refused, so all releases must agree on it.
+func TestChargeIsStable(t *testing.T) {
+	s := New()
+	s.Apply(Command{Op: Write, Key: parse(t, "10"), Value: parse(t, `"abcdef"`)})
+	if got, want := s.Charged(), int64(192+2+10); got != want {
+		t.Errorf("a key of 2 bytes with a value of 8 is charged %d, want %d", got, want)
+	}
+}
