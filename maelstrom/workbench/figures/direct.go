@@ -1,7 +1,9 @@
 package figures
 
 import (
+	"math"
 	"slices"
+	"time"
 
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/members"
@@ -32,4 +34,15 @@ func (d directSpans) cover(o *history.Op) bool {
 	return slices.ContainsFunc(d[o.Node], func(s Span) bool {
 		return s.From <= o.Invoked.Time && o.Returned.Time < s.To
 	})
+}
+
+// firstServed returns the time of the first reply to a served operation.
+func (m *Facts) firstServed() time.Duration {
+	first := time.Duration(math.MaxInt64)
+	for _, o := range m.Ops {
+		if o.Served() {
+			first = min(first, o.Returned.Time)
+		}
+	}
+	return first
 }

@@ -27,7 +27,8 @@ func TestLatencyDirect(t *testing.T) {
 		from, to  time.Duration
 		want      int
 	}{
-		{"no fault", "n0", 0, sec, 1},
+		{"waits for the first election", "n0", 0, sec, 0},
+		{"no fault", "n0", sec / 2, sec, 1},
 		{"cut off before the reply", "n0", sec, 3 * sec, 0},
 		{"stays with the majority", "n4", sec, 3 * sec, 1},
 		{"the leader may be across the bridge", "n4", 4 * sec, 5 * sec, 0},
@@ -36,7 +37,7 @@ func TestLatencyDirect(t *testing.T) {
 		{"invoked before the fault has healed", "n0", 7 * sec, 9 * sec, 0},
 		{"healed", "n0", 8 * sec, 9 * sec, 1},
 	} {
-		f.Ops = []*history.Op{served(c.node, c.from, c.to)}
+		f.Ops = []*history.Op{served("n1", 0, sec/2), served(c.node, c.from, c.to)}
 		if got := f.Measure().LatencyDirect["do"].Count; got != c.want {
 			t.Errorf("%s: %d operations count, want %d", c.why, got, c.want)
 		}

@@ -44,7 +44,8 @@ type Figures struct {
 	LatencyAtLeader    map[string]Quantiles `json:"latency_at_leader_ms"`
 	LatencyAtFollowers map[string]Quantiles `json:"latency_at_followers_ms"`
 	// LatencyDirect covers the served operations at a node that had two-way links, throughout, to
-	// every node that could lead. It needs no status replies.
+	// every node that could lead. It needs no status replies. It leaves out the operations that
+	// were invoked before any was served, because they waited for the first election.
 	LatencyDirect map[string]Quantiles `json:"latency_direct_ms"`
 	// Outages are measured where nodes answer status.
 	Outages Outages `json:"outages"`
@@ -225,6 +226,7 @@ func (m *Facts) latencies(f *Figures) {
 	all, leaders, followers := map[string][]float64{}, map[string][]float64{}, map[string][]float64{}
 	direct := map[string][]float64{}
 	who, spans := newLeadership(m.Samples), m.newDirectSpans()
+	started := m.firstServed()
 	for _, o := range m.Ops {
 		if !o.Served() || m.pausedDuring(o) {
 			continue
@@ -232,7 +234,7 @@ func (m *Facts) latencies(f *Figures) {
 		took := ms(o.Returned.Time - o.Invoked.Time)
 		name := o.Entry().F
 		all[name] = append(all[name], took)
-		if spans.cover(o) {
+		if o.Invoked.Time >= started && spans.cover(o) {
 			direct[name] = append(direct[name], took)
 		}
 		switch who.during(o) {
