@@ -73,12 +73,14 @@ func (r *replica) acceptSnapshot(s *Snapshot) bool {
 	return false
 }
 
-// takeOffer adds a new offer to a batch. Until the offer is accepted, it withholds committed
-// entries, because the snapshot contains them: the log lacks the snapshot's last entry, so it
-// cannot be committed beyond that.
+// takeOffer adds a new offer to a batch. The entries of that batch are still handed over, because
+// its reads run before the restore and may depend on them. Later batches withhold committed entries
+// until the offer is accepted, because the snapshot contains them: the log lacks the snapshot's
+// last entry, so it cannot be committed beyond that. Their reads run after the restore.
 func (r *replica) takeOffer(b *Batch) {
-	if r.isRestoring() {
-		b.Offer, b.Committed, r.backlog.offer = r.backlog.offer, nil, nil
+	b.Offer, r.backlog.offer = r.backlog.offer, nil
+	if r.isRestoring() && b.Offer == nil {
+		b.Committed = nil
 	}
 }
 
