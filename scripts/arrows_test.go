@@ -1,7 +1,10 @@
 package scripts
 
 import (
+	"os"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -185,7 +188,7 @@ func TestCoreIsPure(t *testing.T) {
 		t.Fatal(err)
 	}
 	pure := []string{"maelraft/raft/core", "cmp", "errors", "fmt", "log/slog", "maps", "math", "math/rand/v2", "slices", "sort", "strings", "sync", "time"}
-	pure = append(pure, "bytes", "io") // for the types of stored snapshots, which only callers read
+	pure = append(pure, "bytes", "io") // for stored snapshots; see TestCoreReadsNoSnapshot
 	for _, i := range strings.Fields(string(out)) {
 		if !slices.Contains(pure, i) {
 			t.Errorf("the core imports %s", i)
@@ -194,5 +197,22 @@ func TestCoreIsPure(t *testing.T) {
 	if out, _ := exec.Command("grep", "-nE", `time\.(Now|Since|Sleep|After|NewTimer|NewTicker)|^\s*go `, "-r", "--include=*.go",
 		"--exclude=*_test.go", "--exclude-dir=driver", "--exclude-dir=sim", "--exclude-dir=wal", "../raft").Output(); len(out) > 0 {
 		t.Errorf("the core has a clock or a goroutine:\n%s", out)
+	}
+}
+
+// The core hands stored snapshots and their readers to its caller, and reads none itself.
+func TestCoreReadsNoSnapshot(t *testing.T) {
+	reads := regexp.MustCompile(`\.(Read|Write)(At|To|From)\(|\.Reader\(\)|io\.(Copy|ReadAll|ReadFull)`)
+	for _, pattern := range []string{"../raft/*.go", "../raft/core/*.go"} {
+		files, _ := filepath.Glob(pattern) // the patterns are well formed
+		for _, file := range files {
+			source, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if call := reads.Find(source); call != nil && !strings.HasSuffix(file, "_test.go") {
+				t.Errorf("%s calls %s", file, call)
+			}
+		}
 	}
 }
