@@ -70,6 +70,7 @@ func (a app) live(b *testing.B, every int, sync bool) *incarnation {
 	if settings.SnapshotEntries = every; every < 0 {
 		settings.SnapshotEntries, settings.SnapshotBytes = math.MaxInt, math.MaxInt
 	}
+	_, settings.StreamSnapshots = l.disk.(driver.Spooler)
 	if l.core, err = driver.NewReplica(settings, l.disk, machine, codec, 0); err != nil {
 		b.Fatal(err)
 	}

@@ -128,6 +128,7 @@ func TestExactlyOnceUnderFaults(t *testing.T) {
 func exactlyOnce(t *testing.T, s sim.Swarm) (total int) {
 	t.Helper()
 	config := raft.Settings{FirstElection: silence, NoEarlyCommit: s.Seed%2 == 0, NoThrift: s.Seed%4 > 1}
+	config.StreamSnapshots = true
 	c := sim.New(s.Seed, s.Nodes, config, newReplica, codec)
 	c.Digest = digest
 	stopped := false

@@ -48,6 +48,10 @@ type Settings struct {
 	TrailingBytes   int
 	// ChunkBytes is the size of a snapshot chunk: by default 36 KiB, which is 48 KiB in base64.
 	ChunkBytes int
+	// StreamSnapshots makes package driver stream snapshots instead of holding them in memory. The
+	// state machine must then be a driver.Streamer, and the storage a driver.Spooler. Their methods
+	// alone do not turn streaming on, because a type may have them only by embedding another.
+	StreamSnapshots bool
 	// MaxStateBytes is the largest snapshot that the node accepts from a leader. The default is
 	// 64 GiB if snapshots are streamed to the storage, and otherwise the constant MaxStateBytes.
 	MaxStateBytes int64

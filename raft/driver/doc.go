@@ -70,8 +70,9 @@
 //
 // Large states are streamed.
 //
-//   - With a [Streamer] and a [Spooler], no snapshot is whole in memory, and its chunks are read and
-//     written beside the node's loop. (TestSlowStreamedTransfer)
+//   - With Settings.StreamSnapshots, a [Streamer] and a [Spooler], no snapshot is whole in memory,
+//     and its chunks are read and written beside the node's loop. (TestSlowStreamedTransfer)
+//   - Without that setting, the driver calls no method of either. (TestStreamingIsOptIn)
 //
 // Stored membership wins.
 //

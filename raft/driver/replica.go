@@ -27,7 +27,7 @@ type Replica[C, R any] struct {
 	// Send hands messages to the network, which may lose them. It must not call the replica.
 	Send func([]raft.Message)
 	// Capture arranges for write to be called and its result to reach Node.Captured. If it is nil,
-	// the replica does both at once.
+	// the replica does both at once. With Settings.StreamSnapshots, Background takes its place.
 	Capture func(at raft.Snapshot, write func() []byte)
 	// Background arranges for work on a streamed snapshot to run beside the replica, and then for
 	// done to be called like any input. If it is nil, the replica does both at once.
@@ -67,7 +67,7 @@ func NewReplica[C, R any](
 	if s == nil {
 		return nil, errors.New("driver: Storage must not be nil")
 	}
-	saved, stored, err := load(s, m, settings.Log)
+	saved, stored, err := load(settings, s, m)
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // Streamer is a StateMachine whose snapshots need not fit in memory beside its state. The bytes are
-// those of Snapshot and Restore. The driver uses it if the storage is a Spooler.
+// those of Snapshot and Restore. The driver uses it if Settings.StreamSnapshots is set.
 type Streamer interface {
 	// CaptureStream returns, in constant time, a function that writes the state as it is now.
 	// Another goroutine calls the function at most once, while the state machine continues. The

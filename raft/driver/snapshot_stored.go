@@ -13,7 +13,7 @@ import (
 	"maelraft/raft"
 )
 
-// Stored snapshots: with a Streamer and a Spooler, the state goes from the state machine to the
+// Stored snapshots: with Settings.StreamSnapshots, the state goes from the state machine to the
 // storage, from there to peers, and back, in chunks. All of that I/O runs in the background.
 
 // streamBuffer is the size of the buffer between a Streamer and the storage.
@@ -43,16 +43,24 @@ type storedSnapshots struct {
 	spool   raft.Spool // of the snapshot that is being received; only jobs use it
 }
 
-// load returns what a storage holds. If the state machine and the storage can both stream, it
-// leaves the snapshot's state in the storage, and returns the storedSnapshots to manage it.
-func load(s Storage, machine any, log *slog.Logger) (raft.Saved, *storedSnapshots, error) {
-	spooler, spools := s.(Spooler)
-	if _, streams := machine.(Streamer); !streams || !spools {
+// load returns what a storage holds. If snapshots are streamed, it leaves the snapshot's state in
+// the storage, and returns the storedSnapshots to manage it.
+func load(settings raft.Settings, s Storage, machine any) (raft.Saved, *storedSnapshots, error) {
+	if !settings.StreamSnapshots {
 		saved, err := s.Load()
 		return saved, nil, err
 	}
+	const needs = "driver: StreamSnapshots is set, but the %s (%T) is not a driver.%s"
+	if _, ok := machine.(Streamer); !ok {
+		return raft.Saved{}, nil, fmt.Errorf(needs, "state machine", machine, "Streamer")
+	}
+	spooler, ok := s.(Spooler)
+	if !ok {
+		return raft.Saved{}, nil, fmt.Errorf(needs, "storage", s, "Spooler")
+	}
 	saved, err := spooler.LoadStored()
-	stored := &storedSnapshots{storage: spooler, log: cmp.Or(log, slog.New(slog.DiscardHandler))}
+	log := cmp.Or(settings.Log, slog.New(slog.DiscardHandler))
+	stored := &storedSnapshots{storage: spooler, log: log}
 	if saved.Snapshot.Stored != nil {
 		stored.open = append(stored.open, saved.Snapshot.Stored)
 	}

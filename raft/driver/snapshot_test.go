@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -114,7 +115,7 @@ func newStreamingCluster(t *testing.T, chunkTime time.Duration) *streamingCluste
 		d, err := driver.New(options{
 			Settings: raft.Settings{
 				ID: id, Members: ids, Seed: uint64(i), FirstElection: time.Millisecond,
-				SnapshotEntries: 10, TrailingBytes: 1, ChunkBytes: 200,
+				SnapshotEntries: 10, TrailingBytes: 1, ChunkBytes: 200, StreamSnapshots: true,
 			},
 			Machine: &streamingCounter{}, Storage: c.disks[id], Send: c.send,
 			Log: quiet,
@@ -224,7 +225,7 @@ func TestNoSpaceForStreamedSnapshots(t *testing.T) {
 func TestSpoolGivesWayToTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &spooler{}
-		settings := raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b"}}
+		settings := raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b"}, StreamSnapshots: true}
 		d, err := driver.Start(options{
 			Settings: settings, Machine: &streamingCounter{}, Storage: s, Log: quiet,
 		})
@@ -260,4 +261,44 @@ func TestUnreadableSnapshot(t *testing.T) {
 			t.Errorf("the follower has the sum %d of %d, %v", sum, c.sum, err)
 		}
 	})
+}
+
+// embedding has the methods of a Streamer only by embedding one, and a snapshot of its own.
+type embedding struct{ streamingCounter }
+
+func (*embedding) Snapshot() []byte { return []byte("own") }
+
+// A type that embeds a Streamer or a Spooler must not have its own methods bypassed.
+func TestStreamingIsOptIn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, settings := &spooler{}, alone
+		settings.SnapshotEntries = 1
+		d, err := driver.Start(options{Settings: settings, Machine: &embedding{}, Storage: s})
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(10 * time.Second)
+		if _, err := d.Apply(t.Context(), 1); err != nil {
+			t.Error(err)
+		}
+		synctest.Wait()
+		d.Stop()
+		saved, err := s.Load()
+		if err != nil || string(saved.Snapshot.State) != "own" || s.started.Load() > 0 {
+			t.Errorf("state %q after %d spools, error %v", saved.Snapshot.State, s.started.Load(), err)
+		}
+	})
+}
+
+func TestStreamingNeedsBothInterfaces(t *testing.T) {
+	settings := alone
+	settings.StreamSnapshots = true
+	for missing, o := range map[string]options{
+		"driver.Streamer": {Settings: settings, Machine: &counter{}, Storage: &spooler{}},
+		"driver.Spooler":  {Settings: settings, Machine: &streamingCounter{}},
+	} {
+		if _, err := driver.New(o); err == nil || !strings.Contains(err.Error(), missing) {
+			t.Errorf("without a %s: error %v", missing, err)
+		}
+	}
 }

@@ -28,7 +28,7 @@ type Stager interface {
 }
 
 // Spooler is a Storage that keeps the state of snapshots out of memory. The driver uses it in place
-// of Load and Stage if the state machine is a Streamer. Write then gets snapshots whose Stored is a
+// of Load and Stage with Settings.StreamSnapshots. Write then gets snapshots whose Stored is a
 // finished spool. The storage's own Close must release the spools and states that are still open.
 type Spooler interface {
 	// LoadStored is Load, but returns a state that is not empty in Snapshot.Stored.

@@ -26,6 +26,7 @@ func slowCatchUpCluster(t *testing.T, seed uint64, members, nodes, chunk int) (c
 	for i := range members {
 		settings.Members = append(settings.Members, raft.NodeID(fmt.Sprint("n", i+1)))
 	}
+	settings.StreamSnapshots = true
 	c = sim.New(seed, nodes, settings, newRegisters)
 	c.Network = sim.Network{Latency: 10 * time.Millisecond, Distribution: sim.Distribution(seed % 3)}
 	untilWritten(t, c, "n1")

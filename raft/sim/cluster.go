@@ -283,7 +283,11 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 	if c.mixed != nil {
 		c.mix(m, &settings)
 	}
-	replica, err := driver.NewReplica(settings, m.storage(), c.machine(), c.codec, m.clock.localTime(c.now))
+	storage := m.storage()
+	if _, spools := storage.(driver.Spooler); !spools {
+		settings.StreamSnapshots = false
+	}
+	replica, err := driver.NewReplica(settings, storage, c.machine(), c.codec, m.clock.localTime(c.now))
 	if err != nil {
 		c.Violate("a disk is always good enough to start from", "%s: %v", id, err)
 		return

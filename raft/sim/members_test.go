@@ -21,6 +21,7 @@ func clusterWithSpares(t *testing.T, seed uint64, nodes int, change func(*raft.S
 	if change != nil {
 		change(&settings)
 	}
+	settings.StreamSnapshots = true
 	c := sim.New(seed, 2*nodes, settings, newRegisters)
 	c.Network = sim.Network{Latency: 10 * time.Millisecond, Distribution: sim.Distribution(seed % 3)}
 	for range 20 {

@@ -18,6 +18,7 @@ func TestCatchUpBySnapshot(t *testing.T) {
 		settings := raft.Settings{
 			NoEarlyCommit: seed%2 == 0, SnapshotEntries: 20, TrailingBytes: 300, ChunkBytes: 40,
 		}
+		settings.StreamSnapshots = true
 		c := sim.New(seed, 3, settings, newRegisters)
 		c.Network = sim.Network{Latency: 5 * time.Millisecond, Distribution: sim.Distribution(seed % 3)}
 		_ = c.Run(5 * time.Second)

@@ -10,9 +10,9 @@ import (
 	"maelraft/raft/driver"
 )
 
-// Streamed snapshots. A node whose state machine is a driver.Streamer and whose disk is a
-// driver.Spooler streams its snapshots in two of three incarnations, as the seed decides. So the
-// two kinds of node also exchange snapshots, and start from each other's disks.
+// Streamed snapshots. With Settings.StreamSnapshots, a node whose disk is a driver.Spooler streams
+// its snapshots in two of three incarnations, as the seed decides. So the two kinds of node also
+// exchange snapshots, and start from each other's disks.
 
 // maxChunkTime is the longest that reading or writing chunks takes. The node runs meanwhile.
 const maxChunkTime = 20 * time.Millisecond

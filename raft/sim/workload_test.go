@@ -104,7 +104,7 @@ func assembleOn(s sim.Swarm, settings raft.Settings, rng *rand.Rand, disks newDi
 	for i := range s.Nodes {
 		settings.Members = append(settings.Members, raft.NodeID(fmt.Sprint("n", i+1)))
 	}
-	settings.CatchUp = time.Second
+	settings.CatchUp, settings.StreamSnapshots = time.Second, true
 	cluster := sim.New(s.Seed, s.Nodes+s.Spare, settings, newRegisters)
 	if disks != nil {
 		cluster = sim.NewOn(s.Seed, s.Nodes+s.Spare, settings, newRegisters, disks)

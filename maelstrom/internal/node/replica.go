@@ -57,8 +57,10 @@ func newReplica[C, R any](s service.Service[C, R], usual *R, n *Node) (replica, 
 	if err != nil {
 		return nil, err
 	}
+	settings := n.cfg.Settings
+	_, settings.StreamSnapshots = n.cfg.Storage.(driver.Spooler)
 	r.Driver, err = driver.New(driver.Options[session.Command[C], result]{
-		Settings: n.cfg.Settings,
+		Settings: settings,
 		Machine:  machine,
 		Codec:    s.Codec,
 		Storage:  n.cfg.Storage,
