@@ -3,6 +3,7 @@ package raft
 import (
 	"bytes"
 	"io"
+	"slices"
 	"time"
 )
 
@@ -139,6 +140,22 @@ func (n *Node) SnapshotsInUse() (states []StoredState, receiving bool) {
 		states = append(states, o.Stored)
 	}
 	return states, s.incoming != nil
+}
+
+// DropOldTransfers ends the transfers of all snapshots but the newest, and returns their states,
+// so that a full storage can free them. The followers start over with the newest snapshot.
+func (n *Node) DropOldTransfers() (states []StoredState) {
+	n.mu.Lock()
+	defer n.unlock()
+	s := &n.r.snapshots
+	for id, o := range s.outgoing {
+		if o.Stored != s.newest.Stored {
+			delete(s.outgoing, id)
+			s.reads = slices.DeleteFunc(s.reads, func(c ChunkRead) bool { return c.From == o.Stored })
+			states = append(states, o.Stored)
+		}
+	}
+	return states
 }
 
 // takeTransfers returns the disk work for the next batch, or nil if there is none.

@@ -35,7 +35,7 @@ type storedSnapshots struct {
 	receiving bool               // a spool may be open
 	full      bool               // the node waits for space, so no spool may keep any
 	warned    bool               // the last spool has failed, and that has been logged
-	failure   error              // of a read; it takes the node out of the cluster
+	failure   error              // of a read or a write; it takes the node out of the cluster
 
 	// Jobs run one at a time and in order, so that no state is closed before it has been read.
 	queue   []job
@@ -119,8 +119,12 @@ func fill(spool raft.Spool, write func(io.Writer) error) error {
 // adopt takes the result of writing a spool to its end. It returns the state to give the node, or
 // nil if there is none.
 func (s *storedSnapshots) adopt(spool raft.Spool, err error) raft.StoredState {
-	if err != nil {
+	if errors.Is(err, raft.ErrFull) {
 		s.warn(err)
+		return nil
+	}
+	if err != nil {
+		s.failure = fmt.Errorf("%w: write snapshot: %w", ErrStorage, err)
 		return nil
 	}
 	if s.full {
@@ -131,7 +135,7 @@ func (s *storedSnapshots) adopt(spool raft.Spool, err error) raft.StoredState {
 	return spool
 }
 
-// warn logs the first of a series of failed spools.
+// warn logs the first of a series of spools that found the storage full.
 func (s *storedSnapshots) warn(err error) {
 	if !s.warned {
 		s.log.Warn("a snapshot could not be written; the node will try again", "error", err)
@@ -201,7 +205,7 @@ func (s *storedSnapshots) extendSpool(c raft.ChunkWrite) error {
 		s.spool = spool
 	}
 	if s.spool == nil {
-		return errors.New("its first part was discarded to make room for the log")
+		return fmt.Errorf("its first part was discarded to make room for the log: %w", raft.ErrFull)
 	}
 	for _, data := range c.Data {
 		if _, err := s.spool.Write(data); err != nil {
@@ -282,7 +286,7 @@ func (s *storedSnapshots) closeUnused() {
 }
 
 // settleSnapshots runs when the node has no batch left. It returns the error of a stored snapshot
-// that cannot be read, and fails the node then.
+// that cannot be read or written, and fails the node then.
 func (r *Replica[C, R]) settleSnapshots() error {
 	s := r.stored
 	if s == nil {
@@ -307,5 +311,23 @@ func (s *storedSnapshots) makeRoom(b *raft.Batch) (done func()) {
 	}
 	s.full = true
 	s.stopReceiving()
+	s.stopSendingOld(b)
 	return func() { s.full = false }
+}
+
+// stopSendingOld closes the replaced snapshots that only transfers to followers have kept open.
+func (s *storedSnapshots) stopSendingOld(b *raft.Batch) {
+	dropped := s.node.DropOldTransfers()
+	used, _ := s.node.SnapshotsInUse()
+	for i := len(s.open) - 1; i >= 0; i-- {
+		state := s.open[i]
+		if !slices.Contains(dropped, state) || slices.Contains(used, state) {
+			continue
+		}
+		if t := b.Transfers; t != nil {
+			t.Reads = slices.DeleteFunc(t.Reads, func(c raft.ChunkRead) bool { return c.From == state })
+		}
+		s.open = slices.Delete(s.open, i, i+1)
+		s.close(state)
+	}
 }

@@ -45,6 +45,8 @@ type spooler struct {
 	started, open    atomic.Int32  // spools
 	noSpools, broken atomic.Bool   // writes of spools return ErrFull; reads fail
 	tight            atomic.Bool   // the log finds the disk full while a spool is open
+	onlyOne          atomic.Bool   // the log finds the disk full while two spools are open
+	unwritable       atomic.Bool   // writes of spools fail
 }
 
 func (s *spooler) LoadStored() (raft.Saved, error) { return s.Load() }
@@ -56,7 +58,7 @@ func (s *spooler) Spool(raft.Snapshot) (raft.Spool, error) {
 }
 
 func (s *spooler) Write(u raft.Update) error {
-	if s.tight.Load() && s.open.Load() > 0 {
+	if s.tight.Load() && s.open.Load() > 0 || s.onlyOne.Load() && s.open.Load() > 1 {
 		return raft.ErrFull
 	}
 	return s.disk.Write(u)
@@ -69,6 +71,9 @@ type spool struct {
 }
 
 func (s *spool) Write(b []byte) (int, error) {
+	if s.disk.unwritable.Load() {
+		return 0, errDisk
+	}
 	if s.disk.noSpools.Load() {
 		return 0, raft.ErrFull
 	}
@@ -300,5 +305,46 @@ func TestStreamingNeedsBothInterfaces(t *testing.T) {
 		if _, err := driver.New(o); err == nil || !strings.Contains(err.Error(), missing) {
 			t.Errorf("without a %s: error %v", missing, err)
 		}
+	}
+}
+
+// A leader must not wait for space that an old snapshot holds for a follower.
+func TestOldTransferGivesWayToTheLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStreamingCluster(t, 300*time.Millisecond)
+		c.add(30)
+		c.joined.Store(true)
+		c.add(20)
+		c.joined.Store(false)
+		time.Sleep(2 * time.Second)
+		if c.disks["a"].open.Load() < 2 {
+			t.Fatal("the leader holds no old snapshot")
+		}
+		c.disks["a"].onlyOne.Store(true)
+		_, _ = c.nodes["a"].Apply(t.Context(), 0)
+		time.Sleep(5 * time.Second)
+		if c.nodes["a"].Full() {
+			t.Fatal("the leader still waits for space")
+		}
+		c.disks["a"].onlyOne.Store(false)
+		c.joined.Store(true)
+		c.wantCaughtUp()
+	})
+}
+
+// Node b cannot write its own snapshot, and node c cannot write the leader's.
+func TestFailedSpoolFailsTheNode(t *testing.T) {
+	for _, id := range []raft.NodeID{"b", "c"} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newStreamingCluster(t, time.Millisecond)
+			c.disks[id].unwritable.Store(true)
+			c.joined.Store(id == "b")
+			c.add(30)
+			c.joined.Store(true)
+			time.Sleep(5 * time.Second)
+			if !c.nodes[id].Status().Failed {
+				t.Errorf("%s is still in the cluster", id)
+			}
+		})
 	}
 }
