@@ -15,22 +15,41 @@ import (
 //   - A snapshot from the leader must not replace the log before the state machine has accepted it.
 //     Until then the node keeps its log as it is.
 //
-// In both cases the node keeps sending and answering heartbeats, so no election results.
+// In both cases the node keeps sending and answering heartbeats, so no election results. Only a
+// leader whose state machine hangs gives up its leadership, because it would hold up all writes.
+
+// hungAfter is how long a throttled leader waits for any progress of its state machine.
+const hungAfter = 10 * time.Second
 
 type backlog struct {
 	throttled bool      // the caller's queue is full
 	offers    bool      // the caller has asked for Batch.Offer
 	offer     *Snapshot // for the next batch
 	restoring *Snapshot // offered, and not yet accepted
+
+	waitsSince time.Duration // the last call of Throttle, or attempt to replace a hung leader
 }
 
 // Throttle tells the node whether the state machine is too far behind. A throttled node refuses
 // requests with ErrOverloaded, and appends no commands, either as the leader or as a follower.
 // Entries that are already in its log are still committed and handed over.
+//
+// The caller repeats Throttle(true) whenever the state machine has made progress. After ten seconds
+// without that, a throttled leader transfers its leadership.
 func (n *Node) Throttle(on bool) {
 	n.mu.Lock()
 	defer n.unlock()
 	n.r.backlog.throttled, n.idle = on, false
+	n.r.backlog.waitsSince = n.r.Now
+}
+
+// replaceHungLeader starts a transfer if the state machine hangs. If no node can take over, the
+// leader stays and tries again later.
+func (r *replica) replaceHungLeader() {
+	if r.isThrottled() && r.Now-r.backlog.waitsSince >= hungAfter && !r.transfer.inProgress() {
+		r.backlog.waitsSince = r.Now
+		_ = r.startTransfer("")
+	}
 }
 
 // OfferSnapshots makes the node hand out each snapshot from the leader in Batch.Offer, and wait for

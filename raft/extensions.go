@@ -226,9 +226,10 @@ func (r *replica) lead() {
 	r.forgetSentSnapshots() // before sendSnapshots, which may start over with a newer one
 
 	// Each of these may give the next one work: the leader starts a change, takes a step, and
-	// transfers its leadership if it has been removed.
+	// transfers its leadership if it has been removed or its state machine hangs.
 	r.startNextChange()
 	r.continueMembershipChange()
+	r.replaceHungLeader()
 	r.continueTransfer()
 
 	// The log and the peers are final now. These tell the core what to send to whom.

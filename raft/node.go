@@ -50,7 +50,8 @@ type Batch struct {
 	// Transfers is nil unless snapshots are stored. Its work may finish after later batches.
 	Transfers *Transfers
 	// Offer, if set, is a snapshot from the leader. The caller restores the state machine from it,
-	// now or later, and then calls Restored. It is set only after OfferSnapshots.
+	// now or later, and then calls Restored. It is set only after OfferSnapshots. The batch's
+	// Committed and Outcomes come before the restore, and those of later batches after it.
 	Offer *Snapshot
 	// SendFirst says that the messages may go out before the update is durable.
 	SendFirst bool

@@ -205,7 +205,7 @@ func (r *replica) appendProposals(from NodeID, m ProposeRequest) {
 			break
 		}
 		if r.isThrottled() && c.Change == nil {
-			break // changes pass, so that a slow leader can be replaced
+			break // a change passes, unless a command of its node precedes it
 		}
 		if id := (core.RequestID{Node: from, Seq: c.Seq}); c.Change != nil {
 			r.changes = append(r.changes, acceptedChange{Change: *c.Change, id: id})

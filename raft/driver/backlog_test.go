@@ -1,8 +1,10 @@
 package driver_test
 
 import (
+	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"maelraft/raft"
@@ -48,4 +50,47 @@ func TestReadInTheBatchOfAnOffer(t *testing.T) {
 	if sum := r.Machine.Query(0); read < 2 || sum != 5 {
 		t.Errorf("read %d, want at least 2; the state is %d, want 5", read, sum)
 	}
+}
+
+// A leader whose Apply hangs hands over its leadership, although commands wait for it.
+func TestHungLeaderIsReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, release := newStallingCluster(t, smallQueue), make(chan struct{})
+		defer close(release)
+		synctest.Wait()
+		c.machines[c.lead].beforeApply.Store(func() { <-release })
+		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
+		defer cancel()
+		for done := 0; done < 100; {
+			if _, err := c.cluster[c.one].Apply(ctx, 1); err == nil {
+				done++
+			} else if ctx.Err() != nil {
+				t.Fatalf("after %d commands: %v", done, err)
+			}
+		}
+	})
+}
+
+// The leader is throttled for longer than a hung one would lead, but it makes progress.
+func TestSteadilySlowLeaderStays(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStallingCluster(t, smallQueue)
+		c.machines[c.lead].beforeApply.Store(func() { time.Sleep(4 * time.Second) })
+		for range 40 {
+			c.add(c.one, 1)
+		}
+		for range 7 { // these arrive together, and take the queue well beyond its limit
+			go c.cluster[c.one].Apply(t.Context(), 0)
+			go c.cluster[c.other].Apply(t.Context(), 0)
+		}
+		c.add(c.one, 9)
+		for range 7 {
+			go c.cluster[c.one].Apply(t.Context(), 0)
+			go c.cluster[c.other].Apply(t.Context(), 0)
+		}
+		time.Sleep(15 * time.Second)
+		c.machines[c.lead].beforeApply.Store(func() {})
+		time.Sleep(5 * time.Second)
+		c.wantSum(c.lead, 50)
+	})
 }

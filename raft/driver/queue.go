@@ -38,6 +38,8 @@ type queue[C, R any] struct {
 	limit int
 	bytes atomic.Int64 // of all tasks that have not been completed
 	tasks mailbox[task[C, R]]
+	// progressed is set after each entry, reply and task, and cleared when a throttled node is told.
+	progressed atomic.Bool
 
 	// These belong to the state machine's side.
 	taken    []task[C, R]
@@ -66,6 +68,21 @@ func (q *queue[C, R]) add(t task[C, R]) {
 
 func (q *queue[C, R]) isFull() bool { return q.bytes.Load() >= int64(q.limit) }
 
+// noteProgress records that the state machine does not hang. It seldom has to write.
+func (q *queue[C, R]) noteProgress() {
+	if !q.progressed.Load() {
+		q.progressed.Store(true)
+	}
+}
+
+// throttle tells the node whether the queue is full, and repeats that after any progress.
+func (r *Replica[C, R]) throttle() {
+	if full := r.queue.isFull(); full != r.throttled || full && r.queue.progressed.Swap(false) {
+		r.throttled = full
+		r.Node.Throttle(full)
+	}
+}
+
 // first returns the oldest task, or nil. The task stays in the queue until remove is called, so
 // that its requests can be found after a panic.
 func (q *queue[C, R]) first() *task[C, R] {
@@ -83,6 +100,7 @@ func (q *queue[C, R]) remove() bool {
 	bytes := int64(q.taken[q.next].bytes)
 	q.taken[q.next] = task[C, R]{}
 	q.next++
+	q.noteProgress()
 	left := q.bytes.Add(-bytes)
 	return left < int64(q.limit) && left+bytes >= int64(q.limit)
 }
@@ -180,6 +198,7 @@ func (r *Replica[C, R]) apply(t *task[C, R]) {
 	for i := 0; i < len(t.entries) && r.ended() == nil; i++ {
 		results = append(results, r.execute(&t.entries[i]))
 		r.queue.executed = t.entries[i].Index
+		r.queue.noteProgress()
 	}
 	for _, q := range t.replies {
 		var is executed[R]
@@ -192,6 +211,7 @@ func (r *Replica[C, R]) apply(t *task[C, R]) {
 			is = r.query(q.body)
 		}
 		r.owner.reply(q, is.result, is.err)
+		r.queue.noteProgress()
 	}
 	clear(results)
 	r.queue.results = results

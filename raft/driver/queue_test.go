@@ -21,10 +21,14 @@ const (
 // stalling is a counter that stalls in the next call of one of its methods.
 type stalling struct {
 	counter
-	method atomic.Value
+	method      atomic.Value
+	beforeApply atomic.Value // a func()
 }
 
 func (s *stalling) at(method string) {
+	if f, ok := s.beforeApply.Load().(func()); ok && method == "Apply" {
+		f()
+	}
 	if s.method.CompareAndSwap(method, "") {
 		time.Sleep(stall)
 	}

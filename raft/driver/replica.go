@@ -155,10 +155,7 @@ func (r *Replica[C, R]) reply(q *request[C, R], result R, err error) {
 // takes the node out of the cluster, ends all pending requests, and returns the error.
 func (r *Replica[C, R]) Drain(now func() time.Duration) error {
 	for {
-		if full := r.queue.isFull(); full != r.throttled {
-			r.throttled = full
-			r.Node.Throttle(full)
-		}
+		r.throttle()
 		b := r.Node.Take(now())
 		if b.Empty() {
 			return r.settleSnapshots()
@@ -227,19 +224,24 @@ func (r *Replica[C, R]) handOver(b *raft.Batch) {
 	t := task[C, R]{entries: b.Committed, capture: b.Capture, offer: b.Offer}
 	t.replies = make([]*request[C, R], 0, len(b.Outcomes))
 	for _, o := range b.Outcomes {
-		q := r.waiting[o.Ticket]
-		delete(r.waiting, o.Ticket)
-		switch {
-		case q == nil: // endAll has ended it
-		case o.Err != nil:
-			r.owner.reply(q, *new(R), o.Err)
-		default:
+		if q := r.waiting[o.Ticket]; q != nil && o.Err == nil { // nil if endAll has ended it
+			delete(r.waiting, o.Ticket)
 			q.index = o.Index
 			t.replies = append(t.replies, q)
 		}
 	}
 	if len(t.entries) > 0 || len(t.replies) > 0 || t.capture != nil || t.offer != nil {
 		r.queue.add(t)
+	}
+	// Callbacks come last. If one calls runtime.Goexit, every other request is queued or waiting.
+	for _, o := range b.Outcomes {
+		if o.Err == nil {
+			continue
+		}
+		if q := r.waiting[o.Ticket]; q != nil {
+			delete(r.waiting, o.Ticket)
+			r.owner.reply(q, *new(R), o.Err)
+		}
 	}
 }
 
