@@ -45,7 +45,7 @@ type disk struct {
 	failWrite, failSync bool
 	delay               time.Duration
 	full                atomic.Bool
-	noSnapshots         bool // a write with a snapshot returns ErrFull
+	noSnapshots         atomic.Bool // a write with a snapshot returns ErrFull
 }
 
 var errDisk = errors.New("disk on fire")
@@ -54,7 +54,7 @@ func (d *disk) Write(c raft.Update) error {
 	switch {
 	case d.failWrite:
 		return errDisk
-	case d.full.Load(), d.noSnapshots && c.Snapshot != nil:
+	case d.full.Load(), d.noSnapshots.Load() && c.Snapshot != nil:
 		return fmt.Errorf("disk: %w", raft.ErrFull)
 	}
 	d.calls = append(d.calls, "write")
@@ -434,7 +434,8 @@ func TestFullDisk(t *testing.T) {
 // A node skips its own snapshot if there is no space for it, and restarts from the log. It cannot
 // skip the leader's snapshot, because its log lacks those entries.
 func TestNoSpaceForSnapshots(t *testing.T) {
-	d := &disk{noSnapshots: true}
+	d := &disk{}
+	d.noSnapshots.Store(true)
 	settings := raft.Settings{ID: "a", Members: []raft.NodeID{"a"}, SnapshotEntries: 3}
 	sum := 0
 	for range 2 {
@@ -456,7 +457,9 @@ func TestNoSpaceForSnapshots(t *testing.T) {
 		t.Errorf("the sum is %d, with a snapshot at %d", sum, saved.Snapshot.Index)
 	}
 
-	r := newReplica(t, &disk{noSnapshots: true}, "a", "b")
+	d := &disk{}
+	d.noSnapshots.Store(true)
+	r := newReplica(t, d, "a", "b")
 	body := raft.InstallSnapshot{
 		Index: 5, Term: 1, Config: raft.Configuration{Voters: []raft.NodeID{"a", "b"}}, Size: 1, Data: []byte("5"),
 	}

@@ -215,7 +215,7 @@ func TestNoSpaceForStreamedSnapshots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newStreamingCluster(t, 0)
 		c.disks["a"].noSpools.Store(true)
-		c.disks["b"].noSnapshots = true
+		c.disks["b"].noSnapshots.Store(true)
 		c.add(40)
 		for _, id := range []raft.NodeID{"a", "b"} {
 			s, d := c.nodes[id].Status(), c.disks[id]
