@@ -22,7 +22,7 @@ import (
 type Inspection struct {
 	Dir     string `arg:"" help:"Data directory of a node."`
 	Entries bool   `xor:"what" help:"Show every entry of the log, not only those that change the membership."`
-	State   bool   `xor:"what" help:"Print a backup instead, with one write request per key and line. The node must be stopped."`
+	State   bool   `xor:"what" help:"Print a backup instead, with one write request per key and line, after a set_limit request if the limit was changed. The node must be stopped."`
 }
 
 // Run writes the inspection to stdout. The command-line parser, kong, calls it.
