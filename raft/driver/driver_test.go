@@ -457,7 +457,7 @@ func TestNoSpaceForSnapshots(t *testing.T) {
 		t.Errorf("the sum is %d, with a snapshot at %d", sum, saved.Snapshot.Index)
 	}
 
-	d := &disk{}
+	d = &disk{}
 	d.noSnapshots.Store(true)
 	r := newReplica(t, d, "a", "b")
 	body := raft.InstallSnapshot{
