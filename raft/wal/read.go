@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"time"
 
 	"maelraft/raft"
@@ -244,7 +245,8 @@ func (a *readAhead) ReadAt(b []byte, offset int64) (int, error) {
 	}
 	if offset < a.from || offset+int64(len(b)) > a.from+int64(len(a.buffer)) {
 		a.from = offset
-		a.buffer = append(a.buffer[:0], make([]byte, min(readBuffer, a.size-offset))...)
+		length := int(min(readBuffer, a.size-offset))
+		a.buffer = slices.Grow(a.buffer[:0], length)[:length]
 		if n, err := a.file.ReadAt(a.buffer, offset); n < len(a.buffer) {
 			a.buffer = nil
 			return 0, err
