@@ -75,22 +75,14 @@ func TestHungLeaderIsReplaced(t *testing.T) {
 func TestSteadilySlowLeaderStays(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newStallingCluster(t, smallQueue)
+		synctest.Wait()
 		c.machines[c.lead].beforeApply.Store(func() { time.Sleep(4 * time.Second) })
-		for range 40 {
-			c.add(c.one, 1)
-		}
-		for range 7 { // these arrive together, and take the queue well beyond its limit
-			go c.cluster[c.one].Apply(t.Context(), 0)
-			go c.cluster[c.other].Apply(t.Context(), 0)
-		}
-		c.add(c.one, 9)
-		for range 7 {
-			go c.cluster[c.one].Apply(t.Context(), 0)
-			go c.cluster[c.other].Apply(t.Context(), 0)
-		}
+		c.add(c.one, 62)
+		// The queue is almost full. A read counts as eight commands, so it stays full for over 20 s.
+		go c.cluster[c.lead].Read(t.Context(), 0)
 		time.Sleep(15 * time.Second)
 		c.machines[c.lead].beforeApply.Store(func() {})
 		time.Sleep(5 * time.Second)
-		c.wantSum(c.lead, 50)
+		c.wantSum(c.lead, 63)
 	})
 }
