@@ -22,8 +22,13 @@ type Start func(Cluster) (Backend, error)
 
 // Cluster tells a Backend who it is, and how to reach its peers.
 type Cluster struct {
-	ID    string
-	Nodes []string // all nodes, this one included, with the initial voters first
+	ID string // this node's name
+	// Incarnation is empty unless this node has joined a running cluster; see MemberID. It consists
+	// of letters and digits, and stays the same for as long as the node has its data.
+	Incarnation string
+	// Nodes are the names known at the start, this node's included, with the initial voters first.
+	// A node that has taken the name of an initial voter lists that name once.
+	Nodes []string
 	// Voters is the number of initial voters, or 0 if the front end does not know it.
 	Voters int
 	// Send hands a message body, JSON on one line, to the network. It does not block, and does not
@@ -32,7 +37,19 @@ type Cluster struct {
 	// SendFrame is nil unless the front end carries frames. It is like Send, for a message of type
 	// typ in any form without a newline. The result false means that the peer takes only JSON.
 	SendFrame func(to, typ string, frame []byte) bool
+	// MembersChanged is nil if the front end reaches only Nodes. Otherwise the node accepts messages
+	// from every peer that the front end delivers, and reports the latest configuration in its log,
+	// sorted by name: before Start returns, and after each change. A node with an empty log reports
+	// the initial voters, and one that catches up reports past configurations.
+	//
+	// Calls do not overlap. They must not block or call the Backend. The configuration may be
+	// uncommitted, and a removed leader leads until it has committed it, so the front end must go
+	// on carrying the messages of a former member that is still connected.
+	MembersChanged func([]Member)
 }
+
+// MemberID returns this node's ID in Raft.
+func (c Cluster) MemberID() string { return MemberID(c.ID, c.Incarnation) }
 
 // FrameReceiver is a Backend that uses Cluster.SendFrame.
 type FrameReceiver interface {

@@ -1,0 +1,88 @@
+package backend
+
+import "strings"
+
+// A member's ID in Raft is its name and, if it has joined a running cluster, its incarnation:
+// "n3" or "n3@k4xq2m". Front ends deal in names: Cluster.ID, Cluster.Nodes, Send, Receive and
+// PeerChanged have no incarnations. The node writes them into its messages, and checks them.
+
+// Reserved is the incarnation of a learner that only holds a name and an address for a node that
+// has not started yet. No node has it. Adding any other ID of that name replaces the reservation.
+const Reserved = "reserved"
+
+// MemberID returns the ID for a name and an incarnation, which may be empty.
+func MemberID(name, incarnation string) string {
+	if incarnation == "" {
+		return name
+	}
+	return name + "@" + incarnation
+}
+
+// SplitID is the inverse of MemberID.
+func SplitID(id string) (name, incarnation string) {
+	name, incarnation, _ = strings.Cut(id, "@")
+	return name, incarnation
+}
+
+// Member is a member of the cluster.
+type Member struct {
+	Name    string `json:"name"`
+	ID      string `json:"id"`                // see MemberID
+	Address string `json:"address,omitempty"` // empty if the membership has none
+	Role    Role   `json:"role"`
+}
+
+// Role is the part that a Member has in the cluster.
+type Role string
+
+// The roles.
+const (
+	RoleVoter   Role = "voter"
+	RoleWitness Role = "witness" // votes, but has no state
+	RoleLearner Role = "learner"
+	RoleLeaving Role = "leaving" // votes until the change that removes it is complete
+)
+
+// Votes reports whether the member counts for a quorum.
+func (m Member) Votes() bool { return m.Role != RoleLearner }
+
+// Configuration is the field "configuration" in the replies to status, configuration, transfer and
+// membership changes. Its lists have names without incarnations.
+type Configuration struct {
+	Index     uint64   `json:"index"` // of its log entry; 0 for the initial voters
+	Voters    []string `json:"voters"`
+	Outgoing  []string `json:"outgoing,omitempty"`
+	Learners  []string `json:"learners,omitempty"`
+	Witnesses []string `json:"witnesses,omitempty"` // only those that vote now
+	// Members is sorted by name. It is absent without Cluster.MembersChanged, and in release 87d5c25.
+	Members []Member `json:"members,omitempty"`
+}
+
+// Requests about the membership. A "node" is a name, which stands for the member of that name, or
+// an ID with an incarnation, which stands only for itself. Each request may be repeated, and its
+// reply has a Configuration. docs/protocol.md lists the errors: after 11, 13, 14 and 30, and after
+// 22 from promote, a later attempt may succeed.
+//
+// IDs and addresses need Cluster.MembersChanged. The node does not know which release its peers
+// run, so the front end must reject a request with an address while a member would drop it.
+const (
+	// TypeConfiguration asks for the latest configuration that a member knows.
+	TypeConfiguration = "configuration"
+	// TypeAddLearner adds a node: {"node":"n4@k4xq2m","address":"10.0.0.4:4000"}. A node that is not
+	// in Cluster.Nodes needs the address. Error 21 means that the node already votes, or that
+	// another incarnation has its name; the configuration tells which.
+	TypeAddLearner = "add_learner"
+	// TypeAddVoter is TypeAddLearner and then TypePromote.
+	TypeAddVoter = "add_voter"
+	// TypePromote gives a learner a vote: {"node":"n4@k4xq2m"}. It succeeds for a voter. Error 22
+	// means that the learner is behind, and error 20 that it is not a member.
+	TypePromote = "promote"
+	// TypeRemove removes a member: {"node":"n4"}.
+	TypeRemove = "remove"
+	// TypeTransfer transfers the leadership: {"node":"n2"}, or {} for any other voter.
+	TypeTransfer = "transfer"
+	// TypeSetAddresses records the addresses of some members, and changes nothing else:
+	// {"addresses":{"n1":"10.0.0.1:4000","n4@k4xq2m":"10.0.0.4:4000"}}. Error 20 means that one of
+	// them is not a member.
+	TypeSetAddresses = "set_addresses"
+)
