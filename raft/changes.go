@@ -18,6 +18,9 @@ type Change struct {
 	// Instead applies to Lead without Nodes: the node that must not be the leader afterwards. The
 	// default is the leader that first receives the request.
 	Instead NodeID
+	// Addresses are recorded in the configuration, in place of earlier ones. SetAddresses takes
+	// those of any members. A change that adds or promotes nodes may have those of its Nodes.
+	Addresses map[NodeID]string `json:",omitempty"`
 }
 
 // ChangeKind is a kind of change.
@@ -33,6 +36,10 @@ const (
 	Remove     ChangeKind = "remove"      // the node leaves, whatever its role
 	Replace    ChangeKind = "replace"     // the nodes replace all voters
 	Lead       ChangeKind = "lead"        // the node becomes the leader; without one, any other does
+
+	// SetAddresses only records Addresses, and has no Nodes. It fails with ErrNoMember, and records
+	// none, if one of them is not a member's.
+	SetAddresses ChangeKind = "set_addresses"
 )
 
 // acceptedChange is a change that the leader has accepted. Commands go on while it waits to start.
@@ -102,11 +109,21 @@ func (ch Change) Validate() error {
 		if n != 1 {
 			return fmt.Errorf("raft: change %q takes exactly one node, got %d", ch.Kind, n)
 		}
+	case SetAddresses:
+		if n > 0 {
+			return fmt.Errorf("raft: change %q takes no nodes, got %d", ch.Kind, n)
+		}
+		if len(ch.Addresses) == 0 {
+			return fmt.Errorf("raft: change %q takes at least one address, got 0", ch.Kind)
+		}
 	default:
 		return fmt.Errorf("raft: unknown change kind %q", ch.Kind)
 	}
 	if err := checkNodes(ch.Nodes); err != nil {
 		return fmt.Errorf("raft: Change.Nodes %w", err)
+	}
+	if err := checkAddresses(ch.Addresses, ch.mayAddress); err != nil {
+		return fmt.Errorf("raft: Change.Addresses %w", err)
 	}
 	return nil
 }

@@ -130,6 +130,9 @@ func validate(g *Configuration) error {
 			return fmt.Errorf("a configuration %w", err)
 		}
 	}
+	if err := checkAddresses(g.Addresses, g.Member); err != nil {
+		return fmt.Errorf("a configuration %w", err)
+	}
 	switch {
 	case len(g.Voters) == 0:
 		return errors.New("a configuration has no voters")

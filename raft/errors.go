@@ -35,6 +35,8 @@ const (
 	// ErrTooManyMembers also matches ErrTooFewVoters in errors.Is, which is the refusal that
 	// earlier releases return for this cause.
 	ErrTooManyMembers Refusal = "too many members"
+	// ErrNameTaken means that another incarnation of the node must be removed first.
+	ErrNameTaken Refusal = "another member has that name"
 )
 
 // Error implements error.
@@ -60,6 +62,8 @@ func (r Refusal) Error() string {
 		return membership + "too few voters would store the state"
 	case ErrTooManyMembers:
 		return membership + "the configuration would have too many members"
+	case ErrNameTaken:
+		return membership + "another member has that name; remove it first"
 	case ErrChanging:
 		return "raft: change rejected: another change is in progress"
 	}

@@ -101,8 +101,11 @@ func (r *replica) step(m *Message) {
 	r.handleNotMember(m.Message)
 	r.notifyNonMember(m.Message)
 
-	// This precedes the core, which would adopt the candidate's term. A candidate that cannot win
+	// These precede the core, which would adopt the sender's term. A candidate that cannot win
 	// would then still depose the leader (thesis §4.2.3).
+	if r.isFromReplaced(m.Message) {
+		return
+	}
 	if _, ok := m.Body.(core.VoteRequest); ok && r.ignoresCandidates() && !m.Wanted {
 		return
 	}

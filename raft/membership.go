@@ -59,7 +59,7 @@ func (r *replica) continueMembershipChange() {
 func (r *replica) leaveJointConfig() {
 	next := *r.Config
 	next.Outgoing = nil
-	r.appendStep(next)
+	r.appendStep(withAddresses(next, nil))
 }
 
 // advanceMembershipChange takes a step from the current configuration, which is committed and not
@@ -73,7 +73,8 @@ func (r *replica) advanceMembershipChange(ch *membershipChange) {
 	}
 	newVoters := except(target.Voters, current.Voters)
 	if len(newVoters) == 0 && len(target.Voters) == len(current.Voters) {
-		r.finishMembershipChange(target, "") // the quorums stay the same: one step is enough
+		// The quorums stay the same: one step is enough.
+		r.finishMembershipChange(withAddresses(target, ch.Addresses), "")
 		return
 	}
 	nonMembers := except(newVoters, current.Learners)
@@ -81,21 +82,21 @@ func (r *replica) advanceMembershipChange(ch *membershipChange) {
 	case len(nonMembers) > 0 && ch.awaitsWitness():
 		r.waitForCatchUp(ch)
 	case len(nonMembers) > 0:
-		r.addAsLearners(nonMembers, target.Witnesses)
+		r.addAsLearners(nonMembers, target.Witnesses, ch.Addresses)
 	case !r.isReadyFor(&target, newVoters):
 		r.waitForCatchUp(ch)
 	default:
 		target.Outgoing = current.Voters
-		r.finishMembershipChange(target, "")
+		r.finishMembershipChange(withAddresses(target, ch.Addresses), "")
 	}
 }
 
 // addAsLearners appends the first step. A future witness is recorded as one already, because it
 // receives a log without commands from now on.
-func (r *replica) addAsLearners(ids, witnesses []NodeID) {
+func (r *replica) addAsLearners(ids, witnesses []NodeID, addresses map[NodeID]string) {
 	next := *r.Config
 	next.Learners, next.Witnesses = slices.Concat(next.Learners, ids), witnesses
-	r.appendStep(next)
+	r.appendStep(withAddresses(next, addresses))
 }
 
 // isReadyFor reports whether the cluster would go on committing under the target configuration.
@@ -182,17 +183,19 @@ func (r *replica) notifyNonMember(m core.Message) {
 	if m.From == leader {
 		return // a removed leader leads until it has transferred its leadership
 	}
-	if _, ok := m.Body.(NotMember); ok {
-		return // two nodes would notify each other for ever
+	switch m.Body.(type) {
+	case NotMember, core.StaleReply:
+		return // two nodes would reply to each other for ever
 	}
 	r.Send(m.From, NotMember{})
 }
 
 // applyChange returns the configuration to which a change leads from one that is not joint, and the
-// reason to reject the change if there is one.
+// reason to reject the change if there is one. The addresses are still the current ones.
 func applyChange(current *Configuration, ch Change) (Configuration, Refusal) {
 	next := Configuration{
 		Voters: current.Voters, Learners: current.Learners, Witnesses: current.Witnesses,
+		Addresses: current.Addresses,
 	}
 	switch ch.Kind {
 	case AddLearner:
@@ -210,7 +213,10 @@ func applyChange(current *Configuration, ch Change) (Configuration, Refusal) {
 	if refused := checkRoles(current, ch); refused != "" {
 		return next, refused
 	}
-	return next, checkTarget(&next)
+	if takesName(current, &next) {
+		return next, ErrNameTaken
+	}
+	return next, checkTarget(withAddresses(next, nil))
 }
 
 // checkRoles rejects a change that does not fit the current roles of the nodes that it names.
@@ -231,6 +237,10 @@ func checkRoles(current *Configuration, ch Change) Refusal {
 			return ErrNoMember
 		}
 		return ""
+	case SetAddresses:
+		if ch.addressesNonMember(current) {
+			return ErrNoMember
+		}
 	case Remove:
 		return ""
 	}
@@ -243,8 +253,8 @@ func checkRoles(current *Configuration, ch Change) Refusal {
 }
 
 // checkTarget rejects a configuration under which the cluster could not work.
-func checkTarget(target *Configuration) Refusal {
-	err := validate(target)
+func checkTarget(target Configuration) Refusal {
+	err := validate(&target)
 	if errors.Is(err, errTooManyNodes) {
 		return ErrTooManyMembers
 	}

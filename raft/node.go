@@ -76,11 +76,14 @@ func New(settings Settings, saved Saved, now time.Duration) (*Node, error) {
 }
 
 // Step handles a message. If no correct node can have sent it, Step returns an error and changes
-// nothing.
+// nothing. A message for another incarnation of the node's name is dropped without an error.
 func (n *Node) Step(now time.Duration, m Message) error {
 	n.lockAt(now)
 	defer n.unlock()
 	if n.failed != nil {
+		return nil
+	}
+	if n.r.isForOtherIncarnation(&m) {
 		return nil
 	}
 	if far := n.r.Term + maxJump; m.Term > far { // only raise the term, by at most maxJump

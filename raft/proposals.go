@@ -2,6 +2,7 @@ package raft
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -80,7 +81,7 @@ func (n *Node) Propose(now time.Duration, command []byte, deadline time.Duration
 // Change submits a change of the membership or the leader. It succeeds once the change is in
 // effect.
 func (n *Node) Change(now time.Duration, what Change, deadline time.Duration) Ticket {
-	what.Nodes = slices.Clone(what.Nodes)
+	what.Nodes, what.Addresses = slices.Clone(what.Nodes), maps.Clone(what.Addresses)
 	isSameKind := func(q proposal) bool { return q.change != nil && q.change.Kind == what.Kind }
 	return n.submit(now, 0, what.Validate(), func(t Ticket) {
 		// Changes slow the cluster down, so only one of each kind may be pending.

@@ -19,6 +19,8 @@ type Configuration struct {
 	Learners []NodeID // non-voting members (§6); an extension keeps them from campaigning
 	// Witnesses are the current and former members that store no commands (raft/witness.go).
 	Witnesses []NodeID
+	// Addresses are those of the members that have one (raft/addresses.go); nil if none has.
+	Addresses map[NodeID]string `json:",omitempty"`
 }
 
 // Quorum reports whether the nodes for which in returns true are a majority of the voters, and in a

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"maps"
+	"slices"
 
 	"maelraft/raft"
 	"maelraft/raft/core"
@@ -160,8 +162,18 @@ func appendRequest(to []byte, id core.RequestID) []byte {
 	return binary.AppendUvarint(appendText(to, string(id.Node)), id.Seq)
 }
 
+// addressesFollow precedes the addresses of a configuration. It is no valid list of voters, so a
+// configuration without addresses has the same bytes in every format.
+var addressesFollow = []raft.NodeID{""}
+
 // appendConfiguration encodes a configuration without its index.
 func appendConfiguration(to []byte, g *raft.Configuration) []byte {
+	if len(g.Addresses) > 0 {
+		to = binary.AppendUvarint(appendNodes(to, addressesFollow), uint64(len(g.Addresses)))
+		for _, id := range slices.Sorted(maps.Keys(g.Addresses)) {
+			to = appendText(appendText(to, string(id)), g.Addresses[id])
+		}
+	}
 	for _, list := range [][]raft.NodeID{g.Voters, g.Outgoing, g.Learners, g.Witnesses} {
 		to = appendNodes(to, list)
 	}
@@ -245,7 +257,22 @@ func (p *parser) state(version byte) state {
 
 // configuration decodes a configuration and gives it an index.
 func (p *parser) configuration(index raft.Index) raft.Configuration {
-	return raft.Configuration{Index: index, Voters: p.nodes(), Outgoing: p.nodes(), Learners: p.nodes(), Witnesses: p.nodes()}
+	g := raft.Configuration{Index: index, Voters: p.nodes()}
+	if slices.Equal(g.Voters, addressesFollow) {
+		g.Addresses, g.Voters = p.addresses(), p.nodes()
+	}
+	g.Outgoing, g.Learners, g.Witnesses = p.nodes(), p.nodes(), p.nodes()
+	return g
+}
+
+// addresses decodes the addresses of a configuration.
+func (p *parser) addresses() map[raft.NodeID]string {
+	addresses := map[raft.NodeID]string{}
+	for n := p.uvarint(); n > 0 && !p.bad; n-- {
+		id := raft.NodeID(p.text())
+		addresses[id] = p.text()
+	}
+	return addresses
 }
 
 // nodes decodes a list of node IDs. It returns nil for an empty list.

@@ -5,7 +5,7 @@ import "fmt"
 // The formats of earlier releases. The other numbers below formatVersion were never released.
 const (
 	format2 = 2 // release d6e2edc; see format2.go
-	format7 = 7 // release 87d5c25; it lacks only the lease marker
+	format7 = 7 // release 87d5c25; it lacks only the lease marker and addresses
 )
 
 // layoutOf returns the layout that the first header of a file announces. If that is not one of an

@@ -97,7 +97,7 @@ func body(c *coder, m *raft.Message) {
 	}
 	integer(c, "term", &m.Term)
 	member := "message"
-	if optional(c, "guarded", c.commands == JSONCommands && hasGuarded(m.Body)) {
+	if optional(c, "guarded", isGuarded(m.Body, c.commands)) {
 		member = "guarded"
 	}
 	object(c, member, func() { form.fields(c, &m.Body) })

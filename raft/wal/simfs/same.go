@@ -2,6 +2,7 @@ package simfs
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 
 	"maelraft/raft"
@@ -23,5 +24,6 @@ func sameConfig(a, b *raft.Configuration) bool {
 		return a == b
 	}
 	return a.Index == b.Index && slices.Equal(a.Voters, b.Voters) && slices.Equal(a.Outgoing, b.Outgoing) &&
-		slices.Equal(a.Learners, b.Learners) && slices.Equal(a.Witnesses, b.Witnesses)
+		slices.Equal(a.Learners, b.Learners) && slices.Equal(a.Witnesses, b.Witnesses) &&
+		maps.Equal(a.Addresses, b.Addresses)
 }
