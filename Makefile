@@ -93,9 +93,10 @@ APIDIFF := $(abspath $(TOOLS))/apidiff
 apidiff:
 	@$(GO) build -C scripts/tools/apidiff -o $(APIDIFF) .
 
-compat: apidiff ## the data, flags and Go API of every release in scripts/compat/releases.txt still work
+compat: apidiff build ## the data, flags and Go API of every release in scripts/compat/releases.txt still work, and so does a rolling upgrade
 	$(GO) test -count 1 -run TestFlagsOfReleases .
 	$(GO) test -count 1 ./scripts/compat -apidiff $(APIDIFF)
+	$(GO) test -count 1 -v ./scripts/compat -run TestRollingUpgrade -upgrade-to $(abspath $(BIN))
 
 compat-record: apidiff ## COMMIT=hash: record the data, flags and Go API of a release that was added to that list
 	$(GO) run ./scripts/compat/record -apidiff $(APIDIFF) $(COMMIT)

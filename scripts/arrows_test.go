@@ -126,6 +126,7 @@ scripts/grading:
 scripts/histories: bench bench/checker
 scripts/memory: kv raft raft/session raft/wal
 scripts/messages: kv raft raft/core raft/driver raft/session raft/sim
+scripts/rig:
 scripts/short:
 scripts/tutorial:
 `

@@ -1,6 +1,6 @@
 // Package compat checks that the data, flags and Go API of every release still work. The releases
-// are listed in releases.txt, and what each one offered is recorded in testdata/COMMIT/, so the
-// checks need no git history.
+// are listed in releases.txt, and what each one offered is recorded in testdata/COMMIT/, so these
+// checks need no git history. Only the test of a rolling upgrade builds a release.
 package compat
 
 import (

@@ -47,21 +47,13 @@ func record(commit, apidiff string) error {
 		return err
 	}
 	defer os.RemoveAll(source)
-	if err := errors.Join(unpack(commit, source), os.MkdirAll(fixtures, 0o755)); err != nil {
+	if err := errors.Join(releases[i].Unpack(".", source), os.MkdirAll(fixtures, 0o755)); err != nil {
 		return err
 	}
 	return errors.Join(
 		run(".", apidiff, "write", source, filepath.Join(fixtures, compat.APIFile)),
 		recordFlags(source, filepath.Join(fixtures, compat.FlagsFile)),
 	)
-}
-
-func unpack(commit, dir string) error {
-	archive := filepath.Join(dir, "source.tar")
-	if err := run(".", "git", "archive", "-o", archive, commit); err != nil {
-		return err
-	}
-	return run(dir, "tar", "-xf", archive)
 }
 
 func recordFlags(source, file string) error {

@@ -1,0 +1,128 @@
+package compat_test
+
+import (
+	"flag"
+	"maps"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"maelraft/scripts/compat"
+	"maelraft/scripts/rig"
+)
+
+var upgradeTo = flag.String("upgrade-to", "", "absolute path of the `program` to upgrade to")
+
+// snapshotEntries is small, so that a node that was down needs a snapshot.
+const snapshotEntries = "40"
+
+// upgradeCluster is three nodes under load, which keep their flags whichever program runs them.
+type upgradeCluster struct {
+	*testing.T
+	rig       *rig.Rig
+	client    *rig.Client
+	load      *rig.Load
+	addresses map[string]string
+	nodes     map[string]*rig.Process
+}
+
+func TestRollingUpgradeFrom87d5c25(t *testing.T) {
+	if *upgradeTo == "" {
+		t.Skip("make compat runs this test")
+	}
+	old, current := buildRelease(t, compat.Release{Commit: "87d5c25"}), *upgradeTo
+	c := startUpgradeCluster(t, old)
+
+	c.restart("n1", current, "n2") // a new node catches up with an old leader
+	c.restart("n3", old, "n1")     // and an old node with a new leader
+	c.restart("n2", current, "n2") // the old leader itself stops
+	c.restart("n3", current, "n1")
+
+	c.load.Stop()
+	for _, address := range c.addresses {
+		c.must(c.client.Verify(address, c.load.Acknowledged()))
+	}
+	c.must(c.load.CheckHistory(c.rig, current))
+	t.Logf("all %d acknowledged writes are on every node", len(c.load.Acknowledged()))
+}
+
+// buildRelease builds a release from the history of this clone, and returns the program.
+func buildRelease(t *testing.T, release compat.Release) string {
+	const root = "../.."
+	if !release.InClone(root) {
+		t.Skipf("this clone lacks commit %s; git fetch --unshallow gets it", release.Commit)
+	}
+	dir := t.TempDir()
+	if err := release.Unpack(root, dir); err != nil {
+		t.Fatal(err)
+	}
+	program := filepath.Join(dir, "maelraft")
+	build := exec.Command("go", "build", "-C", dir, "-buildvcs=false", "-o", program, ".")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", build, err, out)
+	}
+	return program
+}
+
+func startUpgradeCluster(t *testing.T, program string) *upgradeCluster {
+	r := rig.New(t.TempDir())
+	t.Cleanup(r.Close)
+	c := &upgradeCluster{
+		T: t, rig: r, client: rig.NewClient(nil), nodes: map[string]*rig.Process{},
+		addresses: map[string]string{"n1": r.Address(), "n2": r.Address(), "n3": r.Address()},
+	}
+	for name := range c.addresses {
+		c.start(name, program, "--peers", c.peers())
+	}
+	c.load = rig.StartLoad(c.client, slices.Collect(maps.Values(c.addresses))...)
+	t.Cleanup(c.load.Stop)
+	for _, address := range c.addresses {
+		c.must(c.load.WaitWrites(address, 20))
+	}
+	return c
+}
+
+func (c *upgradeCluster) must(err error) {
+	c.Helper()
+	if err != nil {
+		c.Fatalf("%v\n%s", err, c.rig.Logs())
+	}
+}
+
+func (c *upgradeCluster) peers() string {
+	var list []string
+	for _, name := range []string{"n1", "n2", "n3"} {
+		list = append(list, name+"="+c.addresses[name])
+	}
+	return strings.Join(list, ",")
+}
+
+func (c *upgradeCluster) start(name, program string, flags ...string) {
+	c.Helper()
+	argv := slices.Concat([]string{program, "serve", "--id", name}, flags,
+		[]string{"--", "--snapshot-entries", snapshotEntries})
+	node, err := c.rig.Start(name, c.rig.Command(argv...))
+	c.must(err)
+	c.nodes[name] = node
+}
+
+// restart transfers the leadership, stops a node while the others serve, and starts it again with
+// a program.
+func (c *upgradeCluster) restart(name, program, leader string) {
+	c.Helper()
+	c.transfer(leader)
+	c.must(c.nodes[name].Stop())
+	other := map[string]string{"n1": "n2", "n2": "n3", "n3": "n1"}[name]
+	c.must(c.load.WaitWrites(c.addresses[other], 50))
+	c.start(name, program, "--peers", c.peers())
+	c.must(c.load.WaitWrites(c.addresses[name], 20))
+}
+
+func (c *upgradeCluster) transfer(leader string) {
+	c.Helper()
+	c.must(rig.Until(func() error {
+		return c.client.Ask(c.addresses[leader], rig.Request{"type": "transfer", "node": leader}).Err()
+	}))
+}

@@ -1,0 +1,82 @@
+package rig
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"time"
+)
+
+// Process is a command that runs in the background.
+type Process struct {
+	cmd       *exec.Cmd
+	log       string // the path
+	logOffset int64  // where the output of this process starts
+	exited    chan struct{}
+	err       error // of Wait, once exited is closed
+}
+
+// Start starts a command, and appends its output to the file NAME.log in the rig's directory.
+func (r *Rig) Start(name string, cmd *exec.Cmd) (*Process, error) {
+	p := &Process{cmd: cmd, log: filepath.Join(r.Dir, name+".log"), exited: make(chan struct{})}
+	log, err := os.OpenFile(p.log, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close()
+	info, err := log.Stat()
+	if err != nil {
+		return nil, err
+	}
+	p.logOffset, cmd.Stdout, cmd.Stderr = info.Size(), log, log
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	go func() {
+		p.err = cmd.Wait()
+		close(p.exited)
+	}()
+	r.processes = append(r.processes, p)
+	return p, nil
+}
+
+// Output returns what the process has printed so far.
+func (p *Process) Output() string {
+	text, _ := os.ReadFile(p.log) // Start has created it
+	return string(text[min(p.logOffset, int64(len(text))):])
+}
+
+// Exited reports whether the process has exited.
+func (p *Process) Exited() bool {
+	select {
+	case <-p.exited:
+		return true
+	default:
+		return false
+	}
+}
+
+// Kill sends SIGKILL, and waits for the process to exit.
+func (p *Process) Kill() {
+	_ = p.cmd.Process.Kill() // fails only if it has exited
+	<-p.exited
+}
+
+// Stop sends SIGTERM, as systemd and Kubernetes do. The process must exit with code 0.
+func (p *Process) Stop() error {
+	err := p.cmd.Process.Signal(syscall.SIGTERM)
+	if err == nil {
+		select {
+		case <-p.exited:
+			err = p.err
+		case <-time.After(Timeout):
+			err = fmt.Errorf("still running after %v", Timeout)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("stopping %s: %w", p.cmd, err)
+	}
+	return nil
+}
