@@ -78,7 +78,7 @@ func (a app) start(c backend.Cluster, counter *drops.Counter, log *slog.Logger) 
 	if a.Metrics != nil {
 		a.Metrics.MustRegister(n)
 	}
-	return runningNode{n, a.serveMetrics(n, place, log)}, nil
+	return runningNode{n, a.serveMetrics(n, c.ID, place, log)}, nil
 }
 
 // settingsFor returns the Raft settings of the node at a place in the list of nodes.

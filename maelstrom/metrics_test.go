@@ -17,6 +17,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
+
+	"maelraft/maelstrom/internal/monitor"
 )
 
 // Maelstrom gives all nodes the same flags, so each node derives its own port.
@@ -35,7 +37,7 @@ func TestMetricsAddresses(t *testing.T) {
 		{"9100", 0, "error"},
 		{"localhost", 0, "error"},
 	} {
-		got, err := Options{MetricsAddr: c.flag}.metricsAddress(c.place)
+		got, err := monitor.Address(c.flag, c.place)
 		if got != c.want && (err == nil || c.want != "error") {
 			t.Errorf("%q at %d: %q, %v", c.flag, c.place, got, err)
 		}
@@ -95,7 +97,7 @@ func TestMetricsOfANode(t *testing.T) {
 	t.Parallel()
 	address := nodeWithMetrics(t)
 	began := time.Now()
-	for range maxScrapers { // idle connections hold their slots until they time out
+	for range monitor.MaxConnections { // idle connections hold their slots until they time out
 		conn, err := net.Dial("tcp", address)
 		if err != nil {
 			t.Fatal(err)
@@ -108,8 +110,8 @@ func TestMetricsOfANode(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer response.Body.Close()
-	if took := time.Since(began); took < scrapeReadTimeout {
-		t.Errorf("there is room for more than %d connections: it took %v", maxScrapers, took)
+	if took := time.Since(began); took < monitor.ReadTimeout {
+		t.Errorf("there is room for more than %d connections: it took %v", monitor.MaxConnections, took)
 	}
 	page, err := io.ReadAll(response.Body)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"maelraft/maelstrom/internal/builtin"
 	"maelraft/maelstrom/internal/datadir"
+	"maelraft/maelstrom/internal/monitor"
 	"maelraft/maelstrom/internal/overlay"
 	"maelraft/maelstrom/internal/stdio"
 	"maelraft/raft"
@@ -44,7 +45,7 @@ type Options struct {
 	SnapshotEntries int `help:"Take a snapshot and compact the log after this many entries. 0 is 10000." default:"0" placeholder:"N"`
 
 	LogLevel    slog.Level `help:"Lowest level to log on stderr: debug, info, warn or error." default:"info" placeholder:"LEVEL"`
-	MetricsAddr string     `help:"Serve Prometheus metrics at /metrics on this address, such as :9100. The first node in init's list takes that port, the second one the next, and so on. Without a host, only this machine can connect." placeholder:"ADDRESS"`
+	MetricsAddr string     `help:"Serve /metrics for Prometheus, /livez and /readyz on this address, such as :9100. The first node in init's list takes that port, the second one the next, and so on. Without a host, only this machine can connect." placeholder:"ADDRESS"`
 	// Seed may be the same on all nodes of a cluster.
 	Seed uint64 `help:"Seed for the random timeouts. 0 draws one." default:"0"`
 
@@ -83,7 +84,7 @@ func (o Options) Validate() error {
 	if _, err := builtin.Find(cmp.Or(o.Workload, builtin.Default)); err != nil {
 		return fmt.Errorf("--workload: %w", err)
 	}
-	_, badAddress := o.metricsAddress(0)
+	_, badAddress := monitor.Address(o.MetricsAddr, 0)
 	return cmp.Or(
 		o.checkSigns(), o.checkTimeouts(), badAddress, o.checkReads(), datadir.Check(o.DataDir),
 		o.raftSettings("n1", []raft.NodeID{"n1"}).Validate(),

@@ -74,7 +74,8 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 		t.NodeArgs = append(slices.Clip(t.NodeArgs), "--initial-voters", strconv.Itoa(len(voters)))
 	}
 	registry := prometheus.NewRegistry()
-	a.Metrics = registry
+	metricsAddr := a.MetricsAddr
+	a.Metrics, a.MetricsAddr = registry, "" // the transport serves them
 	stderr := logs.NewWriter(os.Stderr)
 	defer stderr.Close()
 	log := stderr.Logger(a.LogLevel)
@@ -84,6 +85,7 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 	}
 	return transport.Serve(ctx, t, transport.Own{
 		Start: start, LinkName: a.clusterName(t.ClusterName), Founders: voters, Metrics: registry,
+		MetricsAddr: metricsAddr,
 	}, out)
 }
 

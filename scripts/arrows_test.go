@@ -64,13 +64,15 @@ internal/stdio: internal/backend internal/drops internal/flow internal/jsonl
 
 internal/httpapi: internal/backend internal/flow internal/jsonl internal/names internal/sockets
 internal/mesh: internal/backend internal/flow internal/jsonl internal/names internal/sockets
+internal/monitor: internal/backend internal/httpapi
 maelstrom/transport: internal/backend internal/datadir internal/flow internal/httpapi
 	internal/jsonl internal/mesh internal/names internal/proc internal/sockets internal/version
-	maelstrom/logs
+	maelstrom/logs internal/monitor
 
 maelstrom: internal/backend internal/builtin internal/datadir internal/drops internal/node
 	internal/overlay internal/stdio maelstrom/cli maelstrom/logs maelstrom/service
 	maelstrom/transport kv raft raft/driver raft/session raft/wal
+	internal/jsonl internal/monitor
 
 bench/clock:
 bench/protocol: internal/jsonl

@@ -178,6 +178,7 @@ func (o Options) childArgs(peers string) []string {
 	if o.Faults {
 		args = append(args, "--faults")
 	}
+	args = append(args, o.childMetricsArgs(peers)...)
 	return append(append(args, "--"), o.NodeArgs...)
 }
 

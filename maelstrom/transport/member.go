@@ -46,6 +46,8 @@ type config struct {
 	dial           sockets.Dialer
 	log            *slog.Logger
 	registry       *prometheus.Registry // nil for a new one
+
+	metricsListener net.Listener // of --metrics-addr; may be nil
 }
 
 // member is one node of a cluster, with its links to the peers and its endpoint for clients.
@@ -93,6 +95,7 @@ func newMember(cfg config) *member {
 func (m *member) serve(ctx context.Context, l net.Listener, up func()) error {
 	alive, fail := context.WithCancelCause(context.WithoutCancel(ctx))
 	server := m.newServer(alive)
+	defer m.serveMonitoring()()
 	var parts sync.WaitGroup
 	parts.Go(func() { m.mesh.Run(alive) })
 	parts.Go(func() {

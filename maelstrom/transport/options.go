@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/datadir"
+	"maelraft/maelstrom/internal/monitor"
 	"maelraft/maelstrom/internal/names"
 	"maelraft/maelstrom/internal/proc"
 	"maelraft/maelstrom/internal/sockets"
@@ -49,6 +50,8 @@ type Options struct {
 	TLS string `name:"tls" help:"Require a certificate of all nodes and clients. The directory is the one that the command certs has made, or this node's subdirectory of it." placeholder:"DIR"`
 	// Insecure allows connections from other machines without TLS.
 	Insecure bool `help:"Listen where other machines can reach the node, without --tls. Any client may then read and change everything."`
+	// MetricsAddr is a second address, for the metrics and the probes alone.
+	MetricsAddr string `help:"Also serve /metrics, /livez and /readyz on this address, such as 0.0.0.0:9100, in plain HTTP and without a client certificate. Without a host, only this machine can connect. The nodes of --local use consecutive ports." placeholder:"ADDRESS"`
 	// Child marks a node of a local cluster. It exits when the parent closes its stdin.
 	Child bool `hidden:""`
 	// NodeArgs are for the nodes.
@@ -79,6 +82,9 @@ func (o *Options) Validate() error {
 		return errors.New("--insecure is for nodes without --tls: leave one of them out")
 	case o.DataFlag != "" && o.Bin == "":
 		return errors.New("--data-flag needs --bin")
+	}
+	if _, err := monitor.Address(o.MetricsAddr, 0); err != nil {
+		return err
 	}
 	if err := datadir.Check(o.DataDir); err != nil {
 		return err

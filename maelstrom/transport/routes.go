@@ -6,22 +6,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"time"
 
-	official "github.com/jepsen-io/maelstrom/demo/go"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/httpapi"
-	"maelraft/maelstrom/internal/jsonl"
 	"maelraft/maelstrom/internal/mesh"
 	"maelraft/maelstrom/internal/sockets"
 	"maelraft/maelstrom/internal/version"
 )
-
-// statusTimeout is how long the node may take to report its status.
-const statusTimeout = 500 * time.Millisecond
 
 // Status is the response to GET /status.
 type Status struct {
@@ -47,8 +40,7 @@ func (m *member) newServer(ctx context.Context) *httpapi.Server {
 	s.Routes.HandleFunc("GET /{$}", m.serveWelcome)
 	s.Routes.HandleFunc("GET /link", m.serveLink)
 	s.Routes.HandleFunc("GET /status", m.serveStatus)
-	s.Routes.HandleFunc("GET /livez", m.serveLiveness)
-	s.Routes.HandleFunc("GET /readyz", m.serveReadiness)
+	m.probes().Register(s.Routes)
 	s.Routes.HandleFunc("GET /faults", m.getFaults)
 	s.Routes.HandleFunc("POST /faults", m.postFaults)
 	if m.services != nil {
@@ -100,7 +92,7 @@ func (m *member) serveLink(w http.ResponseWriter, r *http.Request) {
 func (m *member) serveStatus(w http.ResponseWriter, r *http.Request) {
 	s := Status{
 		Cluster: m.cluster, Node: m.name, Program: m.program, Up: m.backend() != nil,
-		Timeout: m.timeout.Milliseconds(), Own: m.nodeStatus(r.Context()).Text(),
+		Timeout: m.timeout.Milliseconds(), Own: m.probes().StatusText(r.Context()),
 		Version: version.String(), Links: map[string]linkStatus{},
 	}
 	for peer, link := range m.mesh.Status() {
@@ -109,51 +101,3 @@ func (m *member) serveStatus(w http.ResponseWriter, r *http.Request) {
 	text, _ := json.Marshal(s)
 	httpapi.WriteJSON(w, http.StatusOK, text)
 }
-
-// serveLiveness fails if the node says that it needs a restart.
-func (m *member) serveLiveness(w http.ResponseWriter, r *http.Request) {
-	if m.nodeStatus(r.Context()).IsTrue("failed") {
-		http.Error(w, "the node has failed and needs a restart: its log says why",
-			http.StatusServiceUnavailable)
-		return
-	}
-	fmt.Fprintln(w, "alive")
-}
-
-// serveReadiness succeeds if the node can serve a linearizable read, which takes a leader and an
-// up-to-date state machine. A program may know no harmless request, so it only has to be running.
-func (m *member) serveReadiness(w http.ResponseWriter, r *http.Request) {
-	if m.backend() == nil {
-		http.Error(w, "the node is not running yet", http.StatusServiceUnavailable)
-		return
-	}
-	if m.program == "" {
-		reply := m.endpoint.Call(r.Context(), []byte(`{"type":"`+backend.TypeBarrier+`"}`))
-		if reply.Code == official.NotSupported { // an Own.Node that serves only lin-kv's requests
-			reply = m.endpoint.Call(r.Context(), []byte(`{"type":"read","key":"ready"}`))
-		}
-		if !httpapi.IsServed(reply) {
-			http.Error(w, "a read fails: "+reply.Text, http.StatusServiceUnavailable)
-			return
-		}
-	}
-	fmt.Fprintln(w, "ready")
-}
-
-// nodeStatus returns the node's status_ok, or an empty Object if there is none in time. A program
-// is not asked, because an unknown request might crash it.
-func (m *member) nodeStatus(ctx context.Context) jsonl.Object {
-	if m.program != "" {
-		return jsonl.Object{}
-	}
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-	defer cancel()
-	reply := m.endpoint.Call(ctx, []byte(`{"type":"`+backend.TypeStatus+`"}`))
-	if reply.IsError() {
-		return jsonl.Object{}
-	}
-	return split(reply.Append(nil, nil))
-}
-
-// hasLeader reports whether the node leads, or hears the leader.
-func (m *member) hasLeader() bool { return m.nodeStatus(context.Background()).IsTrue("has_leader") }

@@ -33,6 +33,8 @@ type Own struct {
 	Node func(founders int) Node
 	// Metrics has the node's metrics. The transport adds its own, and serves them all.
 	Metrics *prometheus.Registry
+	// MetricsAddr is the node argument --metrics-addr, which applies unless Options has its own.
+	MetricsAddr string
 
 	// Start replaces Node with a node that the transport calls directly. Only RunServer can set it.
 	Start backend.Start
@@ -88,6 +90,9 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 		credentials: sockets.NodeCredentials(o.TLS, o.ID),
 		dial:        sockets.DialDirect(sockets.DialFrom(address)),
 		log:         stderr.Logger(slog.LevelInfo).With("node", o.ID),
+	}
+	if cfg.metricsListener, err = o.listenForMetrics(own, cfg.log); err != nil {
+		return err
 	}
 	if o.Bin != "" {
 		cfg.services = newServices(cfg)
