@@ -32,16 +32,19 @@ func Main[C, R any](s service.Service[C, R]) {
 		Node    nodeCommand      `cmd:"" default:"withargs" help:"Run a Maelstrom node on stdin and stdout. The default."`
 		Serve   ServeCommand     `cmd:"" help:"Run a durable cluster, on this machine or on several. Clients use HTTP."`
 		Status  StatusCommand    `cmd:"" help:"Show the nodes of a running cluster, and what is wrong with them."`
+		Backup  BackupCommand    `cmd:"" help:"Write a backup of a running cluster."`
+		Restore RestoreCommand   `cmd:"" help:"Make the data directory of a node of a new cluster from a backup."`
 		Certs   CertsCommand     `cmd:"" help:"Make TLS certificates for the nodes and clients of a cluster."`
 		Inspect Inspection       `cmd:"" help:"Show what is in a node's data directory, without changing it."`
 	}
 	commands.Node.program, commands.Serve.program = p, p
+	commands.Backup.program, commands.Restore.program = p, p
 	cli.Run(cli.NewParser(p.name, &commands, builtinOnly,
 		kong.Description("The service "+s.Name+", replicated with Raft.")))
 }
 
 // builtinOnly leaves out the flags that make no sense for a user's service.
-var builtinOnly = kong.IgnoreFields(`\.Workload$`, `^Inspection\.State$`)
+var builtinOnly = kong.IgnoreFields(`\.Workload$`, `^Inspection\.State$`, `\.Unverified$`)
 
 // program is what the commands need to know about a user's program. Nil stands for maelraft.
 type program struct {
@@ -91,6 +94,9 @@ func (c ServeCommand) Run() error {
 	}
 	a, err := c.program.parseApp(args)
 	if err != nil {
+		return err
+	}
+	if err := checkRestoreFinished(c.Options); err != nil {
 		return err
 	}
 	limitMemory()

@@ -2,16 +2,18 @@ package maelstrom
 
 import (
 	"bufio"
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
-	"strings"
 
 	"maelraft/kv"
 	"maelraft/maelstrom/internal/builtin"
+	"maelraft/maelstrom/internal/jsonl"
 	"maelraft/maelstrom/internal/plain"
+	"maelraft/maelstrom/service"
 	"maelraft/raft"
 	"maelraft/raft/session"
 	"maelraft/raft/wal"
@@ -22,7 +24,7 @@ import (
 type Inspection struct {
 	Dir     string `arg:"" help:"Data directory of a node."`
 	Entries bool   `xor:"what" help:"Show every entry of the log, not only those that change the membership."`
-	State   bool   `xor:"what" help:"Print a backup instead, with one write request per key and line, after a set_limit request if the limit was changed. The node must be stopped."`
+	State   bool   `xor:"what" help:"Print the state of lin-kv instead, with one write request per key and line, after a set_limit request if the limit was changed. The node must be stopped. Unlike a file of the command backup, this has no checksum."`
 }
 
 // Run writes the inspection to stdout. The command-line parser, kong, calls it.
@@ -49,58 +51,37 @@ func (i Inspection) write(out io.Writer) error {
 // It applies the whole log, because the directory does not record the commit index. The output may
 // therefore include writes that were never acknowledged.
 func writeState(dir wal.FS, out io.Writer) error {
-	identity, err := wal.Whose(dir)
-	if err != nil {
-		return err
-	}
-	if identity.Node == "" {
-		return fmt.Errorf("%s is not the data directory of a node", dir.Path(""))
-	}
-	if _, name, isOther := strings.Cut(identity.Cluster, serviceSeparator); isOther {
-		return fmt.Errorf("%s belongs to the service %s: --state can only write the keys of lin-kv",
-			dir.Path(""), name)
-	}
-	options := wal.Options{FS: dir, Identity: identity, Convert: func(old *wal.Format2) error {
-		return builtin.ConvertFormat2(old, slog.New(slog.DiscardHandler))
-	}}
-	err = wal.ReadStored(options, func(saved raft.Saved) error {
-		store, members, err := replay(saved)
+	return readStopped(dir, false, func(n stoppedNode) error {
+		if !n.isLinKV {
+			return fmt.Errorf("%s belongs to the service %s: --state can only write the keys of lin-kv; "+
+				"use the command backup", dir.Path(""), n.service)
+		}
+		store, err := replay(n.Saved)
 		if err != nil {
 			return err
 		}
-		if members.Witness(raft.NodeID(identity.Node)) {
-			return fmt.Errorf("%s belongs to a witness, which stores no keys or values: "+
-				"use the directory of another node", dir.Path(""))
-		}
 		return writeRequests(store, out)
 	})
-	if errors.Is(err, wal.ErrLocked) {
-		return fmt.Errorf("%s is in use: stop the node first, and restart it afterwards",
-			dir.Path(""))
-	}
-	return err
 }
 
-// replay returns the store and the members after a node's snapshot and all of its log.
-func replay(saved raft.Saved) (*kv.Store, *raft.Configuration, error) {
-	store, members := kv.New(), &saved.Snapshot.Config
+// replay returns the store after a node's snapshot and all of its log.
+func replay(saved raft.Saved) (*kv.Store, error) {
+	store := kv.New()
 	machine, err := session.New(store, kv.Digest, session.Limits{})
 	if err == nil && saved.Snapshot.Size() > 0 {
 		err = machine.RestoreStream(saved.Snapshot.Reader())
 	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	decode := builtin.LinKV().Codec.Decode
 	for _, e := range saved.Entries {
 		// A command that does not decode is skipped, as it is on every replica.
-		if e.Config != nil {
-			members = e.Config
-		} else if c, err := decode(e.Command); err == nil {
+		if c, err := decode(e.Command); err == nil && e.Config == nil {
 			machine.Apply(e.Index, c)
 		}
 	}
-	return store, members, nil
+	return store, nil
 }
 
 // writeRequests writes one request for each key of a store, after one for its limit if that is not
@@ -118,4 +99,49 @@ func writeRequests(store *kv.Store, out io.Writer) error {
 		}
 	}
 	return lines.Flush()
+}
+
+// maxRequestLine is beyond the longest line of writeRequests, whose canonical key may be longer
+// than the key that a client sent.
+const maxRequestLine = 16 << 20
+
+// readRequests executes the output of writeRequests on an empty store, and returns a function that
+// writes the resulting state as a node's snapshot has it.
+func readRequests(in io.Reader) (state func(io.Writer) error, err error) {
+	store, lines := kv.New(), jsonl.NewReader(in, maxRequestLine)
+	for number := 1; ; number++ {
+		line, err := lines.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err == nil && len(bytes.TrimSpace(line)) > 0 {
+			err = executeRequest(store, line)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", number, err)
+		}
+	}
+	machine, err := session.New(store, kv.Digest, session.Limits{})
+	if err != nil {
+		return nil, err
+	}
+	return machine.CaptureStream(), nil
+}
+
+func executeRequest(store *kv.Store, line []byte) error {
+	body, err := jsonl.ParseObject(line)
+	if err != nil {
+		return fmt.Errorf("the backup is truncated or damaged: %w", err)
+	}
+	if op := kv.Op(body.Type()); op != kv.Write && op != kv.SetLimit {
+		return errors.New("this is neither a write nor a set_limit request")
+	}
+	linKV := builtin.LinKV()
+	command, err := linKV.Decode(service.Request{
+		Type: body.Type(), Field: func(name string) json.RawMessage { return body.Get(name) },
+	})
+	if err == nil {
+		_, err = linKV.Reply(command, store.Apply(command))
+	}
+	return err
 }

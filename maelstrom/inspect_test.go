@@ -11,8 +11,8 @@ import (
 	"maelraft/raft/wal"
 )
 
-// backup returns what a directory is shown to have, which leaves it as it is.
-func backup(t *testing.T, dir string) (string, error) {
+// writtenState returns what a directory is shown to have, which leaves it as it is.
+func writtenState(t *testing.T, dir string) (string, error) {
 	t.Helper()
 	files := func() (all string) {
 		names, err := filepath.Glob(filepath.Join(dir, "*"))
@@ -53,12 +53,12 @@ func TestBackup(t *testing.T) {
 	fill(t, dir, `{"type":"write","key":[1,"<é\n"],"value":{"b":"\u0000","a":1.50}}`, `{"type":"write","key":"gone","value":1}`,
 		`{"type":"write","key":2,"value":0}`, `{"type":"write","key":3,"value":null}`, `{"type":"delete","key":"gone"}`,
 		`{"type":"write","key":"x","value":1}`, `{"type":"cas","key":"x","from":1,"to":[2]}`)
-	first, err := backup(t, dir)
+	first, err := writtenState(t, dir)
 	if err != nil || strings.Count(first, "\n") != 4 || !strings.Contains(first, `{"type":"write","key":"x","value":[2]}`+"\n") {
 		t.Fatalf("%v\n%s", err, first)
 	}
 	fill(t, next, strings.Split(strings.TrimSpace(first), "\n")...)
-	if second, err := backup(t, next); err != nil || second != first {
+	if second, err := writtenState(t, next); err != nil || second != first {
 		t.Errorf("%v\n%s\nbecame\n%s", err, first, second)
 	}
 
@@ -76,7 +76,7 @@ func TestBackup(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, "README")); err != nil {
 		t.Fatal(err)
 	}
-	if again, err := backup(t, dir); err != nil || again != first {
+	if again, err := writtenState(t, dir); err != nil || again != first {
 		t.Errorf("of a torn log: %v\n%s", err, again)
 	}
 }
@@ -86,7 +86,7 @@ func TestNoBackup(t *testing.T) {
 	dir := t.TempDir()
 	wants := func(why string) {
 		t.Helper()
-		if out, err := backup(t, dir); err == nil || out != "" || !strings.Contains(err.Error(), why) || strings.Contains(err.Error(), "\n") {
+		if out, err := writtenState(t, dir); err == nil || out != "" || !strings.Contains(err.Error(), why) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%v, not %s\n%s", err, why, out)
 		}
 	}

@@ -47,7 +47,7 @@ func TestBackupBeginsWithTheLimit(t *testing.T) {
 	const limit, write = `{"type":"set_limit","bytes":4000000000}`, `{"type":"write","key":1,"value":2}`
 	dir := t.TempDir()
 	fill(t, dir, limit, write, write, write, write, write)
-	if got, err := backup(t, dir); err != nil || strings.TrimSpace(got) != limit+"\n"+write {
+	if got, err := writtenState(t, dir); err != nil || strings.TrimSpace(got) != limit+"\n"+write {
 		t.Errorf("got %s, %v", got, err)
 	}
 }
@@ -56,12 +56,12 @@ func TestBackupOfStoreAboveItsLimitRestoresWhole(t *testing.T) {
 	const first, second = `{"type":"write","key":1,"value":2}`, `{"type":"write","key":2,"value":3}`
 	source, restored := t.TempDir(), t.TempDir()
 	fill(t, source, first, second, `{"type":"set_limit","bytes":1}`)
-	saved, err := backup(t, source)
+	saved, err := writtenState(t, source)
 	if err != nil {
 		t.Fatal(err)
 	}
 	fill(t, restored, strings.Fields(saved)...)
-	got, err := backup(t, restored)
+	got, err := writtenState(t, restored)
 	if err != nil || !strings.Contains(got, first) || !strings.Contains(got, second) {
 		t.Errorf("got %s, %v", got, err)
 	}

@@ -53,7 +53,8 @@ internal/backend: internal/jsonl
 maelstrom/cli: internal/version
 
 maelstrom/service: raft/driver raft/session
-internal/node: internal/backend internal/drops internal/flow internal/jsonl maelstrom/service
+internal/backup: raft raft/wal
+internal/node: internal/backend internal/backup internal/drops internal/flow internal/jsonl maelstrom/service
 	raft raft/core raft/driver raft/session raft/wire
 internal/frames: raft raft/core
 internal/overlay: internal/backend internal/drops internal/frames internal/jsonl internal/node
@@ -71,6 +72,7 @@ maelstrom/transport: internal/backend internal/datadir internal/flow internal/ht
 
 maelstrom: internal/backend internal/builtin internal/datadir internal/drops internal/node
 	internal/overlay internal/stdio maelstrom/cli maelstrom/logs maelstrom/service
+	internal/backup internal/jsonl internal/mesh internal/names
 	maelstrom/transport kv raft raft/driver raft/session raft/wal
 	internal/jsonl internal/monitor
 

@@ -41,6 +41,7 @@ func (m *member) newServer(ctx context.Context) *httpapi.Server {
 	s.Routes.HandleFunc("GET /link", m.serveLink)
 	s.Routes.HandleFunc("GET /status", m.serveStatus)
 	m.probes().Register(s.Routes)
+	s.Routes.Handle("GET /backup", httpapi.NewBackupHandler(m.endpoint))
 	s.Routes.HandleFunc("GET /faults", m.getFaults)
 	s.Routes.HandleFunc("POST /faults", m.postFaults)
 	if m.services != nil {
@@ -84,6 +85,10 @@ func (m *member) serveWelcome(w http.ResponseWriter, _ *http.Request) {
 func (m *member) serveLink(w http.ResponseWriter, r *http.Request) {
 	if m.services != nil && m.services.mesh.Serves(r) {
 		m.services.mesh.ServeHTTP(w, r)
+		return
+	}
+	if err := m.mesh.CheckOrigin(r); err != nil {
+		http.Error(w, err.Error(), http.StatusForbidden)
 		return
 	}
 	m.mesh.ServeHTTP(w, r)

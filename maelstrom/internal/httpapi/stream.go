@@ -8,6 +8,7 @@ import (
 	"math"
 	"net"
 	"net/http"
+	"net/http/httputil"
 	"runtime"
 	"sync"
 	"time"
@@ -65,9 +66,7 @@ func (s *Server) serveStream(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer conn.Close()
-	if r.ContentLength > 0 { // a file, after which curl does not shut down its end
-		in = io.LimitReader(in, r.ContentLength)
-	}
+	in = framedBody(r, in)
 	defer context.AfterFunc(s.stopping, func() { _ = conn.SetReadDeadline(time.Now()) })()
 	s.connections.setState(conn, http.StateIdle)
 	defer s.connections.setState(conn, http.StateClosed)
@@ -83,6 +82,18 @@ func (s *Server) serveStream(w http.ResponseWriter, r *http.Request) {
 		replies: flow.NewQueue(), largeReply: make(chan struct{}, 1),
 	}).serve(in)
 	linger(conn)
+}
+
+// framedBody returns the input of a stream. If the client has announced a body, as curl does for a
+// file or a pipe, the input is that body: such a client does not shut down its end afterwards.
+func framedBody(r *http.Request, in io.Reader) io.Reader {
+	switch {
+	case len(r.TransferEncoding) > 0: // the server accepts only "chunked"
+		return httputil.NewChunkedReader(in)
+	case r.ContentLength > 0:
+		return io.LimitReader(in, r.ContentLength)
+	}
+	return in
 }
 
 // linger waits for the client to close its end. Closing a socket with unread input would reset the

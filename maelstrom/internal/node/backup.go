@@ -1,0 +1,94 @@
+package node
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"time"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/backup"
+	"maelraft/raft"
+	"maelraft/raft/driver"
+	"maelraft/raft/session"
+)
+
+var _ backend.BackupSource = (*Node)(nil)
+
+// stateHolder is the part of a serviceReplica that backups need.
+type stateHolder interface {
+	capture(timeout time.Duration) (raft.Index, func(io.Writer) error, error)
+	replay(state io.Reader, entries []raft.Entry) (func(io.Writer) error, error)
+}
+
+// Backup implements backend.BackupSource.
+func (n *Node) Backup(timeout time.Duration) (func(io.Writer) error, error) {
+	index, state, err := n.replica.(stateHolder).capture(timeout)
+	switch {
+	case errors.Is(err, raft.ErrNotServing):
+		return nil, errors.New("this node is a witness or not a member, and lacks the current state: " +
+			"ask another node")
+	case err != nil:
+		return nil, fmt.Errorf("this node cannot confirm with a majority that its state is current: %w",
+			err)
+	}
+	header := backup.Header{Service: n.cfg.Service.Name, Index: uint64(index), Time: time.Now().UTC()}
+	return func(w io.Writer) error { return backup.Write(w, header, state) }, nil
+}
+
+func (s *serviceReplica[C, R]) capture(
+	timeout time.Duration,
+) (raft.Index, func(io.Writer) error, error) {
+	return s.Backup(session.Command[C]{}, timeout) // the query is a barrier
+}
+
+// Replay returns a function that writes the service's state after a snapshot and some log entries.
+// The snapshot's state is nil at the start of a log. Replay fails if the service rejects it.
+func (s Service) Replay(
+	state io.Reader, entries []raft.Entry,
+) (write func(io.Writer) error, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("panic in the service: %v", p)
+		}
+	}()
+	// The replica never runs: it only provides a state machine and the codec.
+	const id = "offline"
+	r, err := s.newReplica(&Node{cfg: Config{
+		Settings: raft.Settings{ID: id, Members: []raft.NodeID{id}},
+		Storage:  noStorage{&driver.MemoryStorage{}}, Log: slog.New(slog.DiscardHandler),
+	}})
+	if err != nil {
+		return nil, err
+	}
+	return r.(stateHolder).replay(state, entries)
+}
+
+func (s *serviceReplica[C, R]) replay(
+	state io.Reader, entries []raft.Entry,
+) (func(io.Writer) error, error) {
+	m := s.Machine.(*machine[C, R])
+	if state != nil {
+		if err := m.RestoreStream(bufio.NewReader(state)); err != nil {
+			return nil, err
+		}
+	}
+	for _, e := range entries {
+		if e.Request.Node == "" || e.Config != nil {
+			continue // a no-op, or a configuration
+		}
+		// A command that does not decode is skipped, as it is on every replica.
+		if command, err := s.service.Codec.Decode(e.Command); err == nil {
+			m.Apply(e.Index, command)
+		}
+	}
+	return m.CaptureStream(), nil
+}
+
+// noStorage is the Storage of a replica that never runs.
+type noStorage struct{ driver.Storage }
+
+func (noStorage) Close() error     { return nil }
+func (noStorage) DataBytes() int64 { return 0 }

@@ -1,0 +1,69 @@
+package transport
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"time"
+)
+
+// maxReason is how much of a node's reason for a refusal is read, in bytes.
+const maxReason = 1 << 10
+
+// Backup copies a backup from the node to w. It includes every write that was acknowledged before
+// the call. Backup fails if the node sends nothing for the time of maxSilence. It does not verify
+// the backup's checksum.
+func (r *Remote) Backup(ctx context.Context, w io.Writer, maxSilence time.Duration) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	silence := time.AfterFunc(maxSilence, func() {
+		cancel(fmt.Errorf("the node has sent nothing for %v", maxSilence))
+	})
+	defer silence.Stop()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.url+"/backup", nil)
+	if err != nil {
+		return err
+	}
+	response, err := r.send(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	switch response.StatusCode {
+	case http.StatusOK:
+	case http.StatusNotFound:
+		return errors.New("the node runs a release without backups: upgrade it, " +
+			"or stop it and use --offline")
+	default:
+		reason, _ := io.ReadAll(io.LimitReader(response.Body, maxReason))
+		return errors.New(string(bytes.TrimSpace(reason)))
+	}
+	_, err = io.Copy(w, watchedReader{response.Body, silence, maxSilence})
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return errors.New("the connection ended before the backup did")
+	}
+	return err
+}
+
+// watchedReader runs a timer only during its reads, so that a slow destination does not count.
+type watchedReader struct {
+	from  io.Reader
+	timer *time.Timer
+	limit time.Duration
+}
+
+func (r watchedReader) Read(p []byte) (int, error) {
+	r.timer.Reset(r.limit)
+	defer r.timer.Stop()
+	return r.from.Read(p)
+}
+
+// PeerNames returns the sorted names in Peers. It fails if the list is malformed or lacks ID.
+func (o Options) PeerNames() ([]string, error) {
+	names, _, err := o.parsePeers()
+	return slices.Sorted(slices.Values(names)), err
+}
