@@ -22,11 +22,12 @@ import (
 
 // config describes a member.
 type config struct {
-	cluster   string
-	linkName  string            // see Own.LinkName
-	name      string            // of this node
-	nodes     []string          // all nodes, in the same order everywhere
-	addresses map[string]string // of all nodes
+	cluster     string
+	linkName    string            // see Own.LinkName
+	name        string            // of this node
+	nodes       []string          // those known at the start, this one included
+	addresses   map[string]string // of those nodes
+	incarnation string            // see backend.Cluster.Incarnation
 
 	// The node is either own,
 	own       *Own
@@ -78,6 +79,7 @@ func newMember(cfg config) *member {
 	inProcess := cfg.own != nil && cfg.own.Start != nil
 	if inProcess {
 		links.ReceiveFrame = m.receiveFrame
+		links.Dynamic, links.Incarnation = true, cfg.incarnation
 	}
 	m.mesh = mesh.New(links)
 	m.endpoint = httpapi.NewEndpoint(httpapi.EndpointConfig{
@@ -147,6 +149,7 @@ func start(ctx context.Context, f func(context.Context)) (stop func()) {
 func (m *member) runNode(ctx context.Context, up func()) error {
 	cluster := backend.Cluster{
 		ID: m.name, Nodes: m.nodes, Send: m.mesh.Send, SendFrame: m.mesh.SendFrame,
+		Incarnation: m.incarnation, MembersChanged: m.mesh.SetMembers,
 	}
 	if m.bootstrap {
 		var err error
@@ -215,12 +218,13 @@ func (m *member) peerChanged(peer string, event backend.PeerEvent) {
 
 // isReserved reports whether a name is that of a node or of a service.
 func (m *member) isReserved(name string) bool {
-	return m.addresses[name] != "" || slices.Contains(serviceNames, name)
+	isNode := name == m.name || m.mesh.IsPeer(name) || m.addresses[name] != ""
+	return isNode || slices.Contains(serviceNames, name)
 }
 
 // checkNewMembers rejects a membership change that adds a node which some peer does not know.
 func (m *member) checkNewMembers(request jsonl.Object) error {
-	if !m.bootstrap {
+	if !m.bootstrap || request.Get("address") != nil { // all peers learn such an address
 		return nil
 	}
 	fields := jsonl.Fields{Object: request} // the node reports those that are malformed

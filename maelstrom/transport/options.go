@@ -1,13 +1,10 @@
 package transport
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -28,10 +25,12 @@ type Options struct {
 	Host string `help:"Put all nodes of --local on this address, such as 127.0.0.1. Default: 127.0.0.11, 127.0.0.12 and so on if the system has them, as Linux does; otherwise 127.0.0.1." placeholder:"ADDRESS"`
 	// ID is the name of the one node to serve, if Local is 0.
 	ID string `name:"id" help:"Name of the one node to serve, in a cluster on several machines." placeholder:"NAME"`
-	// Peers are the names and addresses of all nodes.
-	Peers []string `help:"Names and addresses of all nodes, the same list everywhere, as in n1=10.0.0.1:4000,n2=10.0.0.2:4000." placeholder:"LIST"`
+	// Peers are the names and addresses of the nodes that start a cluster.
+	Peers []string `help:"Names and addresses of the nodes that start a cluster, in any order, as in n1=10.0.0.1:4000,n2=db2:4000. Later starts do not need it. With --bin, every start needs it, in the same order everywhere." placeholder:"LIST"`
 	// Listen is the address to listen on.
-	Listen string `help:"Address to listen on, if it is not the one that --peers gives to this node." placeholder:"ADDRESS"`
+	Listen string `help:"Address to listen on, such as 0.0.0.0:4000. Default: the address that the other nodes use." placeholder:"ADDRESS"`
+	// Advertise is the address by which the other nodes reach this one.
+	Advertise string `help:"Address by which the other nodes reach this one, such as db1:4000. Default: this node's in --peers, or else --listen." placeholder:"ADDRESS"`
 	// ClusterName is the name of the cluster.
 	ClusterName string `help:"Name of the cluster, the same everywhere. Nodes of other clusters are refused." default:"maelraft" placeholder:"NAME"`
 	// Bin is the node program; empty selects the built-in service.
@@ -57,7 +56,8 @@ type Options struct {
 	// NodeArgs are for the nodes.
 	NodeArgs []string `help:"Arguments for the nodes, after --." arg:"" optional:"" name:"node-args"`
 
-	listenAt *net.TCPAddr // once it has been resolved
+	listenAt *net.TCPAddr    // once it has been resolved
+	resolver addressResolver // nil for that of the system
 }
 
 // Limits of the options.
@@ -105,11 +105,11 @@ func (o *Options) Validate() error {
 
 // validateNode checks the addresses and the certificate of the node that ID names.
 func (o *Options) validateNode() error {
-	_, peers, err := o.parsePeers()
+	_, peers, err := o.knownNodes()
 	if err != nil {
 		return err
 	}
-	if _, err = o.listenAddress(peers); err != nil {
+	if _, err = o.listenAddress(peers); err != nil && !errors.As(err, new(unresolvedError)) {
 		return err
 	}
 	return sockets.NodeCredentials(o.TLS, o.ID).Check(o.ID, peers[o.ID])
@@ -121,8 +121,9 @@ func (o Options) validateLocal() error {
 		return fmt.Errorf("--local must be between 1 and %d, not %d", maxLocal, o.Local)
 	case o.Port < 1 || o.Port+o.Local > 1<<16:
 		return fmt.Errorf("--port %d is out of range", o.Port)
-	case len(o.Peers) > 0 || o.Listen != "":
-		return errors.New("--local makes its own list of nodes: leave out --peers and --listen")
+	case len(o.Peers) > 0 || o.Listen != "" || o.Advertise != "":
+		return errors.New("--local makes its own list of nodes: " +
+			"leave out --peers, --listen and --advertise")
 	case o.Host != "" && net.ParseIP(o.Host) == nil && !names.Valid(o.Host):
 		return fmt.Errorf("--host must be an address without a port, such as 127.0.0.1, not %q", o.Host)
 	}
@@ -135,51 +136,6 @@ func (o Options) validateLocal() error {
 		}
 	}
 	return nil
-}
-
-// parsePeers returns the names of all nodes, in their order, and their addresses.
-func (o Options) parsePeers() (nodes []string, peers map[string]string, err error) {
-	peers = map[string]string{}
-	for _, peer := range o.Peers {
-		name, address, _ := strings.Cut(strings.TrimSpace(peer), "=")
-		_, _, err := net.SplitHostPort(address)
-		switch {
-		case !names.Valid(name) || err != nil:
-			return nil, nil, fmt.Errorf("--peers: %q is not like n1=10.0.0.1:4000", peer)
-		case peers[name] != "":
-			return nil, nil, fmt.Errorf("--peers names %s twice", name)
-		case slices.Contains(slices.Collect(maps.Values(peers)), address):
-			return nil, nil, fmt.Errorf("--peers gives %s to two nodes", address)
-		case name[0] == 'c':
-			return nil, nil, fmt.Errorf("--peers: %s would be taken for a client, "+
-				"because it starts with c", name)
-		}
-		nodes, peers[name] = append(nodes, name), address
-	}
-	if peers[o.ID] == "" {
-		return nil, nil, fmt.Errorf("--peers must name all nodes, this one too, and %s is not there",
-			o.ID)
-	}
-	return nodes, peers, nil
-}
-
-// listenAddress returns the address to listen on. One that other machines can reach needs --tls or
-// --insecure. The result is cached, because a lookup takes seconds if a DNS server is down.
-func (o *Options) listenAddress(peers map[string]string) (*net.TCPAddr, error) {
-	if o.listenAt != nil {
-		return o.listenAt, nil
-	}
-	address := cmp.Or(o.Listen, peers[o.ID])
-	resolved, err := net.ResolveTCPAddr("tcp", address)
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("cannot listen on %s: %w", address, err)
-	case !resolved.IP.IsLoopback() && o.TLS == "" && !o.Insecure:
-		return nil, fmt.Errorf("other machines can reach %s: say --tls DIR, or --insecure "+
-			"if all of them may read and change everything", address)
-	}
-	o.listenAt = resolved
-	return resolved, nil
 }
 
 // NodeDir returns the data directory of the node that is served.

@@ -47,7 +47,7 @@ func TestValidate(t *testing.T) {
 		{listen(":4000"), "say --tls DIR, or --insecure"},
 		{listen("4000"), "cannot listen"},
 		{one(func(o *Options) { o.Listen, o.Insecure = "10.0.0.1:4000", true }), ""},
-		{peers(), "n1 is not there"},
+		{peers(), "n1 has no address"},
 		{peers("n2=10.0.0.2:4000"), "n1 is not there"},
 		{peers("n1=127.0.0.1:0", "n1=127.0.0.2:0"), "names n1 twice"},
 		{peers("n1=127.0.0.1:0", " n2=127.0.0.2:0"), ""},

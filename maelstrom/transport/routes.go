@@ -78,7 +78,7 @@ func (m *member) serveWelcome(w http.ResponseWriter, _ *http.Request) {
 	fmt.Fprintf(w, "This is %s, a node of the cluster %s. It takes requests by POST:\n\n"+
 		"  %s -d '{\"type\":\"read\",\"key\":\"x\"}' %s%s\n\n"+
 		"GET /status shows its state, and /metrics has metrics for Prometheus.\n",
-		m.name, m.cluster, curl, m.credentials.Scheme(), m.addresses[m.name])
+		m.name, m.cluster, curl, m.credentials.Scheme(), m.mesh.Address(m.name))
 }
 
 // serveLink accepts a link. Those of the services share the port of their program.

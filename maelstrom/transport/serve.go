@@ -55,11 +55,20 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	if o.Child {
 		runAsChild()
 	}
-	nodes, addresses, err := o.parsePeers()
+	nodes, addresses, err := o.knownNodes()
 	if err != nil {
 		return err
 	}
-	address, err := o.listenAddress(addresses)
+	if len(o.Peers) == 0 && len(own.Founders) == 0 {
+		return errNoPeers
+	}
+	stderr := logs.NewWriter(os.Stderr)
+	defer stderr.Close()
+	log := stderr.Logger(slog.LevelInfo).With("node", o.ID)
+	address, err := o.awaitListenAddress(ctx, addresses, log)
+	if ctx.Err() != nil {
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -76,8 +85,9 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	stderr := logs.NewWriter(os.Stderr)
-	defer stderr.Close()
+	if err := identity.SetAddress(addresses[o.ID]); err != nil {
+		return err
+	}
 	defer runtime.KeepAlive(make([]byte, ballast))
 
 	cfg := config{
@@ -89,7 +99,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 		timeout:   o.timeout(), maxConnections: maxConnections, allowFaults: o.Faults,
 		credentials: sockets.NodeCredentials(o.TLS, o.ID),
 		dial:        sockets.DialDirect(sockets.DialFrom(address)),
-		log:         stderr.Logger(slog.LevelInfo).With("node", o.ID),
+		log:         log,
 	}
 	if cfg.metricsListener, err = o.listenForMetrics(own, cfg.log); err != nil {
 		return err

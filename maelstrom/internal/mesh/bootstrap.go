@@ -24,11 +24,11 @@ const maxGreeting = 1 << 20
 // greeting is what a node tells a peer about itself and its cluster. It is sent when a connection
 // opens, and whenever it changes.
 type greeting struct {
-	Nodes         []string `json:"nodes"`    // the sender's --peers
+	Nodes         []string `json:"nodes"`    // those that the sender has an address for
 	InitialVoters []string `json:"founders"` // nil until the sender has joined a cluster
 	HasLeader     bool     `json:"led"`      // the sender hears the leader; told only to new nodes
-	// IDs are those of all nodes that the sender knows, itself included. They spread, so that nodes
-	// which were added later, or were away, also recognise a node that has lost its data.
+	// IDs are those of all nodes that the sender knows, itself included, by member ID. They spread, so
+	// that nodes which were added later, or were away, also recognise a node that has lost its data.
 	IDs map[string]string `json:"ids"`
 
 	knowsUs bool // IDs has this node's ID
@@ -40,10 +40,11 @@ func (l *link) greeting() []byte {
 	g := greeting{Nodes: m.cfg.Nodes}
 	if voters := m.initialVoters.Load(); voters != nil {
 		g.InitialVoters = *voters
+		g.Nodes = withRest(g.Nodes, slices.Sorted(maps.Keys(m.allLinks())))
 		peer := l.peerGreeting()
 		g.HasLeader = peer != nil && peer.InitialVoters == nil && m.cfg.HasLeader()
 	}
-	g.IDs = m.cfg.Identity.all(m.cfg.Name) // last, so that news of a cluster comes with its IDs
+	g.IDs = m.cfg.Identity.all(m.id) // last, so that news of a cluster comes with its IDs
 	text, _ := json.Marshal(g)
 	return append([]byte(greetingPrefix), text...)
 }
@@ -67,12 +68,14 @@ func (l *link) handleGreeting(r *receiver, text []byte) {
 	}
 	m.joining.Lock()
 	defer m.joining.Unlock()
-	if m.checkIdentity(l.peer, g.IDs[l.peer], g.IDs[m.cfg.Name]) != nil {
+	if m.checkIdentity(r.from, g.IDs[r.from.id], g.IDs[m.id]) != nil {
 		r.close() // the peer connects again, and learns the reason from the handshake
 		return
 	}
-	g.knowsUs = g.IDs[m.cfg.Name] == m.cfg.Identity.ID
-	maps.DeleteFunc(g.IDs, func(name, id string) bool { return !m.IsPeer(name) || !names.Valid(id) })
+	g.knowsUs = g.IDs[m.id] == m.cfg.Identity.ID
+	maps.DeleteFunc(g.IDs, func(member, id string) bool {
+		return !m.needsID(member, g) || !names.Valid(id)
+	})
 	l.mu.Lock()
 	r.greeting = g
 	l.mu.Unlock()
@@ -82,6 +85,22 @@ func (l *link) handleGreeting(r *receiver, text []byte) {
 			m.cfg.Log.Warn("the IDs of the peers could not be saved", "error", err)
 		}
 	}
+}
+
+// needsID reports whether the node keeps the ID that a greeting has for a member. It keeps those of
+// its peers and of the initial voters. An incarnation needs none: it changes with the data.
+func (m *Mesh) needsID(member string, g *greeting) bool {
+	voters := g.InitialVoters
+	if own := m.initialVoters.Load(); own != nil {
+		voters = *own
+	}
+	return member != m.id && (m.IsPeer(member) || slices.Contains(voters, member))
+}
+
+// withRest returns the names of first, and then the other names of rest.
+func withRest(first, rest []string) []string {
+	isFirst := func(name string) bool { return slices.Contains(first, name) }
+	return slices.Concat(first, slices.DeleteFunc(slices.Clone(rest), isFirst))
 }
 
 // Join waits until the node knows its cluster. It returns all nodes and the number of initial
@@ -106,9 +125,7 @@ func (m *Mesh) Join(ctx context.Context) (nodes []string, voters int, err error)
 	if len(m.cfg.InitialVoters) > 0 {
 		return m.cfg.Nodes, len(initial), nil
 	}
-	isInitial := func(name string) bool { return slices.Contains(initial, name) }
-	others := slices.DeleteFunc(slices.Clone(m.cfg.Nodes), isInitial)
-	return slices.Concat(initial, others), len(initial), nil
+	return withRest(initial, m.cfg.Nodes), len(initial), nil
 }
 
 // tryToJoin joins or starts the cluster, or says what the node is waiting for.
@@ -142,16 +159,17 @@ func (m *Mesh) findCluster() (voters []string, members []*greeting, waiting stri
 	var newPeers []*greeting
 	mayJoin := false
 	for _, name := range m.cfg.Nodes {
-		if !m.IsPeer(name) {
+		l := m.link(name)
+		if l == nil {
 			continue
 		}
-		switch g := m.links[name].peerGreeting(); {
+		switch g := l.peerGreeting(); {
 		case g == nil:
 			waiting = "for " + name
 		case len(g.InitialVoters) > 0:
 			voters, members = g.InitialVoters, append(members, g)
 			mayJoin = mayJoin || g.HasLeader || g.knowsUs
-		case !slices.Equal(g.Nodes, m.cfg.Nodes):
+		case !slices.Equal(sorted(g.Nodes), sorted(m.cfg.Nodes)):
 			waiting = name + " has another list of --peers, " + strings.Join(g.Nodes, ",")
 		default:
 			newPeers = append(newPeers, g)
@@ -165,25 +183,47 @@ func (m *Mesh) findCluster() (voters []string, members []*greeting, waiting stri
 	case waiting != "":
 		return nil, nil, waiting
 	}
-	return m.cfg.Nodes, newPeers, ""
+	return commonOrder(m.cfg.Nodes, newPeers), newPeers, ""
 }
+
+// commonOrder returns the order of the initial voters on which all new nodes agree: that of their
+// lists if those are equal, as release 87d5c25 requires, and otherwise that of the names.
+func commonOrder(nodes []string, peers []*greeting) []string {
+	differs := func(g *greeting) bool { return !slices.Equal(g.Nodes, nodes) }
+	if slices.ContainsFunc(peers, differs) {
+		return sorted(nodes)
+	}
+	return nodes
+}
+
+func sorted(nodes []string) []string { return slices.Sorted(slices.Values(nodes)) }
 
 // CheckNewMembers returns an error if a running peer would refuse the links of one of the nodes,
 // because its --peers lacks that node. The cluster would depend on those links when others fail.
 func (m *Mesh) CheckNewMembers(nodes []string) error {
-	for peer, l := range m.links {
+	for peer, l := range m.allLinks() {
 		if err := l.refusal(); err != nil && slices.Contains(nodes, m.cfg.Name) {
 			return err
 		}
 		g := l.peerGreeting()
 		for _, node := range nodes {
-			if g != nil && m.IsPeer(node) && !slices.Contains(g.Nodes, node) {
+			if g != nil && !slices.Contains(g.Nodes, node) && m.needsListing(peer, node) {
 				return fmt.Errorf("%s has no %q among its --peers: "+
 					"restart it with the longer list, or stop it if it is not a member", peer, node)
 			}
 		}
 	}
 	return nil
+}
+
+// needsListing reports whether a peer accepts the links of a node only if its --peers has it. That is
+// so unless both of them tell their addresses in the handshake.
+func (m *Mesh) needsListing(peer, node string) bool {
+	if !m.IsPeer(node) && !slices.Contains(m.cfg.Nodes, node) || node == m.cfg.Name {
+		return false // the peer's refusal shows that for this node; Raft rejects an unknown one
+	}
+	old, _ := m.MayDropAddresses([]string{peer, node})
+	return len(old) > 0
 }
 
 // refusal returns the reason that the peer gives for refusing our link, or nil.
@@ -199,5 +239,5 @@ func (l *link) refusal() error {
 // LostDataError is the error for a node without data whose name a peer already knows.
 func LostDataError(name, peer string) error {
 	return fmt.Errorf("%s has lost its data, including its votes and acknowledged entries: "+
-		"remove it, and add a node with a new name (%s knows another %s)", name, peer, name)
+		"remove it, and start it with --join (%s knows another %s)", name, peer, name)
 }

@@ -23,13 +23,18 @@ func nodeOfFive(name string, initialVoters []string, known ids) *Mesh {
 	})
 }
 
+// plain returns the hello of a node without an incarnation.
+func plain(name string) *hello { return &hello{name: name, id: name} }
+
 // greet delivers the current greeting of a node to a new one.
 func (m *Mesh) greet(peer *Mesh, hasLeader bool) {
 	m.cfg.HasLeader = func() bool { return hasLeader }
-	out, in := m.links[peer.cfg.Name], peer.links[m.cfg.Name]
+	out, in := m.link(peer.cfg.Name), peer.link(m.cfg.Name)
 	for _, l := range []*link{out, in} {
 		if l.receiver == nil {
-			l.receiver = &receiver{close: func() { l.receiver = nil }, greeting: &greeting{}}
+			l.receiver = &receiver{
+				from: plain(l.peer), close: func() { l.receiver = nil }, greeting: &greeting{},
+			}
 		}
 	}
 	in.handleGreeting(in.receiver, out.greeting()[len(greetingPrefix):])
@@ -66,7 +71,7 @@ func TestLostDataAmongNewNodes(t *testing.T) {
 	if waiting, err := n1.tryToJoin(); err == nil {
 		t.Errorf("n1 may come back: %q", waiting)
 	}
-	if n4.checkIdentity("n1", "id-of-n1", "") == nil {
+	if n4.checkIdentity(plain("n1"), "id-of-n1", "") == nil {
 		t.Error("n4 takes its links")
 	}
 }
@@ -103,7 +108,7 @@ func TestLateInitialVoter(t *testing.T) {
 func TestLongGreetings(t *testing.T) {
 	t.Parallel()
 	n1 := nodeOfFive("n1", three, ids{})
-	l, r := n1.links["n2"], &receiver{close: func() {}}
+	l, r := n1.link("n2"), &receiver{from: plain("n2"), close: func() {}}
 	l.receiver = r
 	nodes := strings.Repeat("x", maxGreeting)
 	l.handleGreeting(r, fmt.Appendf(nil, `{"founders":["n1"],"nodes":[%q]}`, nodes))

@@ -16,11 +16,17 @@ type Fault struct {
 
 // SetFaults replaces the faults of all links. The maps are by peer.
 func (m *Mesh) SetFaults(in, out map[string]Fault) {
-	for peer, l := range m.links {
-		in, out := in[peer], out[peer]
-		l.in.current.Store(&in)
-		l.out.current.Store(&out)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.faultsIn, m.faultsOut = in, out // for a link that is closed and opened again
+	for peer, l := range m.allLinks() {
+		l.setFaults(in[peer], out[peer])
 	}
+}
+
+func (l *link) setFaults(in, out Fault) {
+	l.in.current.Store(&in)
+	l.out.current.Store(&out)
 }
 
 func (l *link) hasFault() bool { return l.in.fault() != Fault{} || l.out.fault() != Fault{} }

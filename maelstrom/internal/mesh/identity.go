@@ -22,7 +22,9 @@ type Identity struct {
 
 	mu    sync.Mutex
 	ID    string            `json:"id"`
-	Peers map[string]string `json:"peers"`
+	Peers map[string]string `json:"peers"` // by member ID
+	// Address is the one by which the peers last knew this node, for a start without --peers.
+	Address string `json:"address,omitempty"`
 }
 
 // identityFile is in the node's data directory, so that it is deleted together with the data.
@@ -73,16 +75,28 @@ func (i *Identity) AddPeers(peers map[string]string) error {
 	return i.save()
 }
 
-// all returns the IDs of the known peers, and our own under our name.
-func (i *Identity) all(name string) map[string]string {
+// all returns the IDs of the known peers, and our own under our member ID.
+func (i *Identity) all(member string) map[string]string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	ids := map[string]string{}
 	if i.ID != "" {
 		maps.Copy(ids, i.Peers)
-		ids[name] = i.ID
+		ids[member] = i.ID
 	}
 	return ids
+}
+
+// SetAddress stores the node's address.
+func (i *Identity) SetAddress(address string) error {
+	i.mu.Lock()
+	changed := i.Address != address
+	i.Address = address
+	i.mu.Unlock()
+	if !changed {
+		return nil
+	}
+	return i.save()
 }
 
 // PeerID returns the ID of a peer, or "" if it is not known.

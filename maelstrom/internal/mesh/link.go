@@ -20,7 +20,9 @@ type link struct {
 	peer    string
 	created time.Time // the origin of the times in pings
 	out, in direction
+	close   func() // stops dialing; guarded by mesh.mu
 
+	hello          atomic.Pointer[hello]      // from the latest handshake in either direction, or nil
 	queue          atomic.Pointer[flow.Queue] // of the current outgoing connection
 	takesFrames    atomic.Bool                // the peer has offered that on this connection
 	roundTrip      atomic.Int64               // the latest, as a time.Duration
@@ -28,13 +30,18 @@ type link struct {
 	sent, received atomic.Int64               // bytes of messages
 
 	mu       sync.Mutex
-	up       bool      // there is an outgoing connection
+	sender   *sender   // nil without an outgoing connection
 	err      error     // why there is none
 	receiver *receiver // nil without an incoming connection
+
+	// Only run uses these.
+	lastGood string            // the address of the latest outgoing connection
+	failures map[string]string // the latest error since then, by address
 }
 
 func newLink(m *Mesh, peer string) *link {
-	l := &link{mesh: m, peer: peer, created: time.Now()}
+	l := &link{mesh: m, peer: peer, created: time.Now(), close: func() {}}
+	l.failures = map[string]string{}
 	l.out.deliver = l.enqueue
 	l.in.deliver = func(line []byte) bool {
 		if len(line) > 0 && line[0] == framePrefix && m.cfg.ReceiveFrame != nil {

@@ -57,9 +57,11 @@ func TestRefusedConnectionReportsEndedPeer(t *testing.T) {
 	m := nodeOfFive("n1", nil, ids{})
 	m.cfg.PeerChanged = func(_ string, event backend.PeerEvent) { events = append(events, event) }
 	refused := &net.OpError{Op: "dial", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)}
-	for _, err := range []error{nil, errors.New("silent for 500ms"), refused, refused} {
-		m.links["n2"].setState(err)
+	for _, err := range []error{errors.New("silent for 500ms"), refused, refused} {
+		m.link("n2").setDown("a:1", err)
 	}
+	m.link("n2").lastGood = "a:1"
+	m.link("n2").setDown("former:1", refused)
 	if !slices.Equal(events, []backend.PeerEvent{backend.PeerEnded}) {
 		t.Errorf("got %q", events)
 	}
@@ -78,8 +80,8 @@ func TestDelayedLinesAreBounded(t *testing.T) {
 
 func TestLinkMetricsShowRoundTrip(t *testing.T) {
 	m := nodeOfFive("n1", nil, ids{})
-	m.links["n2"].setState(nil)
-	for _, l := range m.links {
+	m.link("n2").sender = &sender{}
+	for _, l := range m.allLinks() {
 		l.roundTrip.Store(int64(time.Second / 4))
 	}
 	registry := prometheus.NewRegistry()

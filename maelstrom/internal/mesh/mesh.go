@@ -8,9 +8,10 @@
 //
 // A message is a line of JSON, or a binary frame if the receiving end has offered to take those.
 //
-// send.go and receive.go have the two ends of a link. bootstrap.go finds the initial voters from
-// the greetings, identity.go recognises a node that has lost its data, and faults.go drops and
-// delays lines on request.
+// members.go decides which links exist, and handshake.go which connections are accepted. send.go and
+// receive.go have the two ends of a link. bootstrap.go finds the initial voters from the greetings,
+// identity.go recognises a node that has lost its data, and faults.go drops and delays lines on
+// request.
 package mesh
 
 import (
@@ -61,12 +62,16 @@ const framePrefix = 0
 type Config struct {
 	Cluster   string            // links from another cluster are refused
 	Name      string            // of this node
-	Nodes     []string          // all nodes, in the same order everywhere
-	Addresses map[string]string // of all nodes
+	Nodes     []string          // those known at the start, this one included
+	Addresses map[string]string // of those nodes; a member needs none
 	Dial      sockets.Dialer
 	Log       *slog.Logger
 	Refusals  *sockets.RefusalLog
 
+	// Dynamic says that the node calls SetMembers. Otherwise it has links with exactly Nodes.
+	Dynamic bool
+	// Incarnation is that of backend.Cluster.
+	Incarnation string
 	// Identity is nil for a program, which may keep no data.
 	Identity *Identity
 	// Bootstrap says that the node calls Join, because it must know the initial voters.
@@ -86,10 +91,17 @@ type Config struct {
 
 // Mesh is the set of links of one node. It is safe for concurrent use.
 type Mesh struct {
-	cfg         Config
-	incarnation string // distinguishes this process from others that use the node's name
-	links       map[string]*link
-	leaving     atomic.Bool
+	cfg     Config
+	id      string // see backend.MemberID
+	process string // distinguishes this process from others that use the node's name
+	leaving atomic.Bool
+
+	mu                  sync.Mutex // held while links or members change, and for the fields below them
+	links               atomic.Pointer[map[string]*link]
+	members             atomic.Pointer[membership]
+	running             context.Context // that of Run, or nil
+	dialers             sync.WaitGroup
+	faultsIn, faultsOut map[string]Fault
 
 	joining       sync.Mutex               // held while the node joins, or handles a greeting
 	initialVoters atomic.Pointer[[]string] // nil until the node has joined its cluster
@@ -105,36 +117,46 @@ func New(cfg Config) *Mesh {
 		cfg.Identity = &Identity{}
 	}
 	m := &Mesh{
-		cfg: cfg, incarnation: strings.ToLower(rand.Text()[:12]), links: map[string]*link{},
-		messages: newMessageCounter(),
+		cfg: cfg, id: backend.MemberID(cfg.Name, cfg.Incarnation),
+		process: strings.ToLower(rand.Text()[:12]), messages: newMessageCounter(),
 	}
 	m.messageTypes.New = func(typ string) prometheus.Counter { return m.messages.WithLabelValues(typ) }
 	if len(cfg.InitialVoters) > 0 { // before any peer can take us for a new node
 		m.initialVoters.Store(&cfg.InitialVoters)
 	}
-	for _, peer := range cfg.Nodes {
-		if peer != cfg.Name {
-			m.links[peer] = newLink(m, peer)
-		}
-	}
+	m.links.Store(&map[string]*link{})
+	m.SetMembers(0, nil)
 	return m
 }
 
 // Run keeps the outgoing connections up until the context ends.
 func (m *Mesh) Run(ctx context.Context) {
-	var links sync.WaitGroup
-	for _, l := range m.links {
-		links.Go(func() { l.run(ctx) })
+	m.mu.Lock()
+	m.running = ctx
+	for _, l := range m.allLinks() {
+		m.startLink(l)
 	}
-	links.Wait()
+	m.mu.Unlock()
+	<-ctx.Done()
+	m.mu.Lock()
+	m.running = nil
+	m.mu.Unlock()
+	m.dialers.Wait()
+}
+
+// startLink keeps a link's outgoing connection up until it is closed. The caller holds m.mu.
+func (m *Mesh) startLink(l *link) {
+	ctx, cancel := context.WithCancel(m.running)
+	l.close = cancel
+	m.dialers.Go(func() { l.run(ctx) })
 }
 
 // Leave prepares a shutdown: the node keeps its connections, and makes no new ones. A peer's address
 // may soon belong to a node of a new cluster, which must not be told that it has lost its data.
 func (m *Mesh) Leave() { m.leaving.Store(true) }
 
-// IsPeer reports whether a name is that of another node.
-func (m *Mesh) IsPeer(name string) bool { return m.links[name] != nil }
+// IsPeer reports whether a name is that of a node with which there is a link.
+func (m *Mesh) IsPeer(name string) bool { return m.link(name) != nil }
 
 // Send sends a message from this node. It implements backend.Cluster.Send.
 func (m *Mesh) Send(to string, body []byte) bool {
@@ -147,7 +169,7 @@ func (m *Mesh) Send(to string, body []byte) bool {
 
 // SendFrame implements backend.Cluster.SendFrame.
 func (m *Mesh) SendFrame(to, typ string, frame []byte) bool {
-	if l := m.links[to]; l == nil || !l.takesFrames.Load() {
+	if l := m.link(to); l == nil || !l.takesFrames.Load() {
 		return false
 	}
 	buffer := lineBuffers.Get().(*[]byte)
@@ -161,7 +183,7 @@ var lineBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // SendLine is Send for a whole line, whose body has the type typ.
 func (m *Mesh) SendLine(to, typ string, line []byte) bool {
-	l := m.links[to]
+	l := m.link(to)
 	if l == nil {
 		return false
 	}
@@ -171,7 +193,7 @@ func (m *Mesh) SendLine(to, typ string, line []byte) bool {
 
 // Broadcast sends a line to every peer. It does not count as a message between nodes.
 func (m *Mesh) Broadcast(line []byte) {
-	for _, l := range m.links {
+	for _, l := range m.allLinks() {
 		l.out.pass(line)
 	}
 }

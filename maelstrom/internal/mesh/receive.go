@@ -8,7 +8,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"strings"
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
@@ -18,32 +17,38 @@ import (
 
 // receiver is an incoming connection.
 type receiver struct {
-	incarnation string // of the peer
-	close       context.CancelFunc
-	greeting    *greeting // nil until it has arrived; guarded by link.mu
+	from     *hello
+	process  string // see Mesh.process
+	close    context.CancelFunc
+	greeting *greeting // nil until it has arrived; guarded by link.mu
 }
 
 // ServeHTTP serves GET /link: it receives from a peer until the connection breaks.
 func (m *Mesh) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	refuse := func(status int, err error) {
 		m.cfg.Refusals.Add(r.RemoteAddr, err.Error())
+		if errors.As(err, new(supersededError)) && !m.leaving.Load() {
+			w.Header().Set(supersededHeader, "true")
+		}
 		http.Error(w, err.Error(), status)
 	}
-	if status, err := m.checkHandshake(r); err != nil {
+	peer, status, err := m.checkHandshake(r)
+	if err != nil {
 		refuse(status, err)
 		return
 	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	l := m.links[r.Header.Get("Link-From")]
-	rec := &receiver{incarnation: r.Header.Get("Link-Life"), close: cancel}
-	if !l.addReceiver(rec) {
-		refuse(http.StatusConflict,
-			fmt.Errorf("another %s is connected: two nodes have one name", l.peer))
+	rec := &receiver{from: peer, process: r.Header.Get("Link-Life"), close: cancel}
+	l, status, err := m.addReceiver(rec)
+	if err != nil {
+		refuse(status, err)
 		return
 	}
-	defer l.removeReceiver(rec)
-	conn, in, err := sockets.Upgrade(w, Protocol)
+	defer m.removeReceiver(l, rec)
+	header := http.Header{}
+	m.writeHello(header)
+	conn, in, err := sockets.UpgradeWith(w, Protocol, header)
 	if err != nil {
 		return
 	}
@@ -59,63 +64,44 @@ func (m *Mesh) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // Serves reports whether a handshake is meant for this Mesh, where several share a port.
 func (m *Mesh) Serves(r *http.Request) bool { return r.Header.Get("Link-Cluster") == m.cfg.Cluster }
 
-// checkHandshake returns the HTTP status and the reason if a link must be refused.
-func (m *Mesh) checkHandshake(r *http.Request) (status int, err error) {
-	h, name := r.Header, m.cfg.Name
-	from, to := h.Get("Link-From"), h.Get("Link-To")
-	switch protocol := h.Get("Upgrade"); {
-	case strings.HasPrefix(protocol, protocolName) && protocol != Protocol:
-		return http.StatusUpgradeRequired, fmt.Errorf(
-			"%s runs another version of maelraft: it speaks %s, not %s", name, Protocol, protocol)
-	case protocol != Protocol:
-		return http.StatusUpgradeRequired, errors.New("only nodes connect here")
-	case !m.Serves(r):
-		return http.StatusForbidden, fmt.Errorf(
-			"this is cluster %q, not %q", m.cfg.Cluster, h.Get("Link-Cluster"))
-	case to != name:
-		return http.StatusMisdirectedRequest, fmt.Errorf("this is %s, not %q", name, to)
-	case !m.IsPeer(from):
-		return http.StatusForbidden, fmt.Errorf("%s has no %q among its --peers", name, from)
+// addReceiver replaces a peer's old connection, which may be dead without a sign. If that belongs to
+// another process, two nodes have one name: the one with the later configuration stays if their
+// incarnations differ, and otherwise the first one.
+func (m *Mesh) addReceiver(r *receiver) (l *link, status int, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if err := m.checkIncarnation(r.from); err != nil {
+		return nil, http.StatusForbidden, err
 	}
-	if err := sockets.CheckCaller(r.TLS, from); err != nil {
-		return http.StatusForbidden, err
-	}
-	return http.StatusForbidden, m.checkIdentity(from, h.Get("Link-Id"), h.Get("Link-Known-Id"))
-}
-
-// checkIdentity returns an error unless both nodes have the IDs by which the other one knows them.
-func (m *Mesh) checkIdentity(peer, peerID, ourID string) error {
-	switch known := m.cfg.Identity.PeerID(peer); {
-	case ourID != "" && ourID != m.cfg.Identity.ID:
-		m.rejectedBy.Store(&peer)
-		return fmt.Errorf("%s knows another %s", peer, m.cfg.Name)
-	case known != "" && known != peerID:
-		return fmt.Errorf("%s knows another %s", m.cfg.Name, peer)
-	}
-	return nil
-}
-
-// addReceiver replaces the peer's old connection, which may be dead without a sign. If that belongs
-// to another process, two nodes have one name, and the first one stays.
-func (l *link) addReceiver(r *receiver) bool {
+	l = m.openLink(r.from.name)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.receiver != nil && l.receiver.incarnation != r.incarnation {
-		return false
+	if old := l.receiver; old != nil {
+		isSuccessor := r.from.id != old.from.id && r.from.index > old.from.index
+		if r.process != old.process && !isSuccessor {
+			return nil, http.StatusConflict,
+				fmt.Errorf("another %s is connected: two nodes have one name", l.peer)
+		}
+		old.close()
 	}
-	if l.receiver != nil {
-		l.receiver.close()
+	if s := l.sender; s != nil && s.to.id != r.from.id {
+		s.close(fmt.Errorf("%s has replaced %s", r.from.id, s.to.id))
 	}
 	l.receiver = r
-	return true
+	l.hello.Store(r.from)
+	return l, 0, nil
 }
 
-func (l *link) removeReceiver(r *receiver) {
+// removeReceiver forgets a connection, and with it the link unless the node has to keep that.
+func (m *Mesh) removeReceiver(l *link, r *receiver) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	l.mu.Lock()
-	defer l.mu.Unlock()
 	if l.receiver == r {
 		l.receiver = nil
 	}
+	l.mu.Unlock()
+	m.updateLinks()
 }
 
 func (l *link) hasReceiver() bool {

@@ -9,6 +9,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
+	"slices"
 	"strconv"
 	"sync"
 	"syscall"
@@ -35,34 +37,90 @@ func (l *link) enqueue(line []byte) bool {
 	return true
 }
 
-// run keeps the outgoing connection up until the context ends.
+// errNoAddress is the state of a link with a member whose address is unknown.
+var errNoAddress = errors.New("its address is unknown: name it in --peers")
+
+// sender is an outgoing connection.
+type sender struct {
+	address string
+	to      *hello
+	close   context.CancelCauseFunc
+}
+
+// run keeps the outgoing connection up until the context ends. It tries the peer's addresses in
+// turn, beginning with the last one that worked.
 func (l *link) run(ctx context.Context) {
-	for ctx.Err() == nil && !l.mesh.leaving.Load() {
+	for address := ""; ctx.Err() == nil && !l.mesh.leaving.Load(); {
 		next := time.Now().Add(PingInterval)
-		err := l.connect(ctx)
-		if ctx.Err() == nil {
-			l.setState(withoutLocalPort(err))
-			sockets.Sleep(ctx, time.Until(next))
+		address = l.nextAddress(address)
+		err := l.connect(ctx, address)
+		if ctx.Err() != nil {
+			return
 		}
+		wasUp := l.connectedAddress() != ""
+		l.setDown(address, withoutLocalPort(err))
+		if wasUp {
+			address = ""
+		}
+		sockets.Sleep(ctx, time.Until(next))
 	}
 }
 
-// setState records that the connection is up, or why it is down. It logs and reports only changes.
-func (l *link) setState(err error) {
-	l.mu.Lock()
-	previous := l.err
-	l.up, l.err = err == nil, err
-	l.mu.Unlock()
+// nextAddress returns the address to try after one has failed, or the first one for "".
+func (l *link) nextAddress(failed string) string {
+	all := l.mesh.addresses(l.peer)
+	switch {
+	case len(all) == 0:
+		return ""
+	case failed == "" && slices.Contains(all, l.lastGood):
+		return l.lastGood
+	}
+	return all[(slices.Index(all, failed)+1)%len(all)]
+}
 
-	switch cfg := &l.mesh.cfg; {
-	case err == nil:
-		cfg.Log.Info("link up", "to", l.peer)
-	case previous == nil || err.Error() != previous.Error():
-		cfg.Log.Info("link down", "to", l.peer, "reason", err)
-		// When a process exits, its kernel resets its connections and refuses new ones.
-		if errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.ECONNREFUSED) {
-			cfg.PeerChanged(l.peer, backend.PeerEnded)
-		}
+// connectedAddress returns the address of the outgoing connection, or "" if there is none.
+func (l *link) connectedAddress() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.sender == nil {
+		return ""
+	}
+	return l.sender.address
+}
+
+// setUp records an outgoing connection, unless it leads to a former incarnation of the peer.
+func (l *link) setUp(s *sender) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err := l.mesh.checkIncarnation(s.to); err != nil {
+		return err
+	}
+	if r := l.receiver; r != nil && r.from.id != s.to.id {
+		return fmt.Errorf("%s has %s, but %s is connected", s.address, s.to.id, r.from.id)
+	}
+	l.sender, l.err, l.lastGood = s, nil, s.address
+	l.hello.Store(s.to)
+	clear(l.failures)
+	l.mesh.cfg.Log.Info("link up", "to", l.peer)
+	return nil
+}
+
+// setDown records why there is no connection to an address. It logs and reports only changes.
+func (l *link) setDown(address string, err error) {
+	l.mu.Lock()
+	l.sender, l.err = nil, err
+	l.mu.Unlock()
+	if l.failures[address] == err.Error() {
+		return
+	}
+	l.failures[address] = err.Error()
+	l.mesh.cfg.Log.Info("link down", "to", l.peer, "reason", err)
+
+	// When a process exits, its kernel resets its connections and refuses new ones. A refusal at
+	// another address than the peer's last one says nothing about the peer.
+	hasExited := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.ECONNREFUSED)
+	if hasExited && (l.lastGood == "" || l.lastGood == address) {
+		l.mesh.cfg.PeerChanged(l.peer, backend.PeerEnded)
 	}
 }
 
@@ -75,8 +133,11 @@ func withoutLocalPort(err error) error {
 }
 
 // connect opens a connection and uses it until it breaks.
-func (l *link) connect(ctx context.Context) error {
-	conn, err := l.mesh.cfg.Dial(ctx, l.mesh.cfg.Addresses[l.peer])
+func (l *link) connect(ctx context.Context, address string) error {
+	if address == "" {
+		return errNoAddress
+	}
+	conn, err := l.mesh.cfg.Dial(ctx, address)
 	if sockets.IsTimeout(err) {
 		return fmt.Errorf("no answer within %v", sockets.DialTimeout)
 	}
@@ -90,10 +151,13 @@ func (l *link) connect(ctx context.Context) error {
 		return err
 	}
 	in := bufio.NewReader(newSilenceDetector(conn, conn))
-	if err := l.handshake(conn, in); err != nil {
+	peer, err := l.handshake(address, conn, in)
+	if err != nil {
 		return err
 	}
-	l.setState(nil)
+	if err := l.setUp(&sender{address: address, to: peer, close: cancel}); err != nil {
+		return err
+	}
 
 	q := flow.NewQueue()
 	q.TryWrite = sockets.NonBlockingWriter(conn)
@@ -110,28 +174,28 @@ func (l *link) connect(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// handshake upgrades an HTTP connection to a link.
-func (l *link) handshake(conn net.Conn, in *bufio.Reader) error {
-	cfg := &l.mesh.cfg
-	request, err := http.NewRequest(http.MethodGet, "http://"+cfg.Addresses[l.peer]+"/link", nil)
-	if err != nil {
-		return err
-	}
-	request.Header = http.Header{
-		"Connection": {"Upgrade"}, "Upgrade": {Protocol}, "Link-Cluster": {cfg.Cluster},
-		"Link-From": {cfg.Name}, "Link-To": {l.peer}, "Link-Life": {l.mesh.incarnation},
-		"Link-Id": {cfg.Identity.ID}, "Link-Known-Id": {cfg.Identity.PeerID(l.peer)},
+// handshake upgrades an HTTP connection to a link, and returns what the peer says about itself.
+func (l *link) handshake(address string, conn net.Conn, in *bufio.Reader) (*hello, error) {
+	request := &http.Request{
+		Method: http.MethodGet, URL: &url.URL{Host: address, Path: "/link"},
+		Header: l.mesh.requestHeader(l.peer),
 	}
 	_ = request.Write(conn) // if it fails, reading the response gives the better error
 	response, err := http.ReadResponse(in, request)
-	if err != nil || response.StatusCode == http.StatusSwitchingProtocols {
-		return err
+	if err != nil {
+		return nil, err
+	}
+	if response.StatusCode == http.StatusSwitchingProtocols {
+		return readHello(l.peer, response.Header)
 	}
 	reason, _ := io.ReadAll(io.LimitReader(response.Body, 500))
 	if sockets.WantsTLS(reason) {
-		return sockets.ErrWantsTLS
+		return nil, sockets.ErrWantsTLS
 	}
-	return refusedError(fmt.Sprintf("%s refuses: %s", cfg.Addresses[l.peer], bytes.TrimSpace(reason)))
+	if response.Header.Get(supersededHeader) != "" {
+		l.mesh.rejectedBy.Store(&l.peer)
+	}
+	return nil, refusedError(fmt.Sprintf("%s refuses: %s", address, bytes.TrimSpace(reason)))
 }
 
 // ping keeps an idle connection alive, and sends the greeting whenever it has changed.

@@ -18,7 +18,7 @@ type LinkStatus struct {
 // Status returns the state of the links, by peer.
 func (m *Mesh) Status() map[string]LinkStatus {
 	all := map[string]LinkStatus{}
-	for peer, l := range m.links {
+	for peer, l := range m.allLinks() {
 		all[peer] = l.status()
 	}
 	return all
@@ -28,11 +28,11 @@ func (l *link) status() LinkStatus {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s := LinkStatus{
-		Sends:    l.up && l.out.fault().Loss < 1,
+		Sends:    l.sender != nil && l.out.fault().Loss < 1,
 		Receives: l.receiver != nil && l.in.fault().Loss < 1,
 		Dropped:  l.dropped.Load(),
 	}
-	if l.up {
+	if l.sender != nil {
 		s.Trip = float64(l.roundTrip.Load()) / float64(time.Millisecond)
 	} else if l.err != nil {
 		s.Error = l.err.Error()
@@ -72,7 +72,7 @@ func (m *Mesh) Collect(metrics chan<- prometheus.Metric) {
 	}
 	oneIf := map[bool]float64{true: 1}
 	m.messages.Collect(metrics)
-	for peer, l := range m.links {
+	for peer, l := range m.allLinks() {
 		s := l.status()
 		add(upDesc, gauge, oneIf[s.Receives], peer, "in")
 		add(upDesc, gauge, oneIf[s.Sends], peer, "out")

@@ -132,7 +132,7 @@ func TestSendsLikeRelease(t *testing.T) {
 		ours, theirs := net.Pipe()
 		cfg.Dial = func(context.Context, string) (net.Conn, error) { return ours, nil }
 		m := New(cfg)
-		m.incarnation = regexp.MustCompile(`Link-Life: (\w+)`).FindStringSubmatch(request)[1]
+		m.process = regexp.MustCompile(`Link-Life: (\w+)`).FindStringSubmatch(request)[1]
 		go m.Run(t.Context())
 		in := bufio.NewReader(theirs)
 		expect(t, in, request)

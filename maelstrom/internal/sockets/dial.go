@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -29,13 +30,14 @@ var ErrLookupPending = errors.New("no name server has answered yet")
 // Dialer connects to an address. The context must have a deadline.
 type Dialer = func(ctx context.Context, address string) (net.Conn, error)
 
-// DialFrom returns a Dialer whose connections come from a local address. A firewall rule for two
-// addresses then separates two nodes, even on one machine.
+// DialFrom returns a Dialer whose connections come from a local address, unless they go to the other
+// IP version. A firewall rule for two addresses then separates two nodes, even on one machine. Each
+// dial looks up the host name again.
 func DialFrom(local *net.TCPAddr) Dialer {
-	dialer, names := &net.Dialer{}, &resolver{lookUp: net.DefaultResolver.LookupHost}
-	if len(local.IP) > 0 && !local.IP.IsUnspecified() {
-		dialer.LocalAddr = &net.TCPAddr{IP: local.IP, Zone: local.Zone}
-	}
+	return dialFrom(local, &resolver{lookUp: net.DefaultResolver.LookupHost})
+}
+
+func dialFrom(local *net.TCPAddr, names *resolver) Dialer {
 	return func(ctx context.Context, address string) (conn net.Conn, err error) {
 		host, port, err := net.SplitHostPort(address)
 		if err != nil {
@@ -46,7 +48,7 @@ func DialFrom(local *net.TCPAddr) Dialer {
 		left := time.Until(deadline)
 		for _, a := range addresses {
 			attempt, cancel := context.WithTimeout(ctx, left/time.Duration(len(addresses)))
-			conn, err = dialer.DialContext(attempt, "tcp", net.JoinHostPort(a, port))
+			conn, err = dialerFor(local, a).DialContext(attempt, "tcp", net.JoinHostPort(a, port))
 			cancel()
 			if err == nil {
 				break
@@ -54,6 +56,16 @@ func DialFrom(local *net.TCPAddr) Dialer {
 		}
 		return conn, err
 	}
+}
+
+// dialerFor returns a dialer that is bound to the local address, if that can reach the remote one.
+func dialerFor(local *net.TCPAddr, remote string) *net.Dialer {
+	to, _ := netip.ParseAddr(remote)
+	isSameVersion := (local.IP.To4() != nil) == to.Unmap().Is4()
+	if len(local.IP) == 0 || local.IP.IsUnspecified() || !isSameVersion {
+		return &net.Dialer{}
+	}
+	return &net.Dialer{LocalAddr: &net.TCPAddr{IP: local.IP, Zone: local.Zone}}
 }
 
 // DialDirect returns a Dialer whose connections are Direct.

@@ -45,6 +45,13 @@ func (temporaryError) Timeout() bool   { return false }
 // Upgrade switches an HTTP connection to another protocol. The reader begins with the bytes that
 // the client has already sent after its request.
 func Upgrade(w http.ResponseWriter, protocol string) (conn net.Conn, in io.Reader, err error) {
+	return UpgradeWith(w, protocol, nil)
+}
+
+// UpgradeWith is Upgrade with more fields in the header of the response.
+func UpgradeWith(w http.ResponseWriter, protocol string, h http.Header) (net.Conn, io.Reader, error) {
+	var fields strings.Builder
+	_ = h.Write(&fields)
 	conn, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
@@ -52,7 +59,7 @@ func Upgrade(w http.ResponseWriter, protocol string) (conn net.Conn, in io.Reade
 	}
 	_ = conn.SetWriteDeadline(time.Now().Add(upgradeTimeout))
 	_, err = fmt.Fprintf(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\n"+
-		"Upgrade: %s\r\n\r\n", protocol)
+		"Upgrade: %s\r\n%s\r\n", protocol, fields.String())
 	if err != nil {
 		conn.Close()
 		return nil, nil, err
@@ -61,6 +68,15 @@ func Upgrade(w http.ResponseWriter, protocol string) (conn net.Conn, in io.Reade
 	// The server's own reader would cancel the request's context at the end of the input.
 	early, _ := buffered.Reader.Peek(buffered.Reader.Buffered())
 	return conn, io.MultiReader(bytes.NewReader(early), conn), nil
+}
+
+// MaxAddress is the length of the longest DNS name, a colon and a port.
+const MaxAddress = 255 + len(":65535")
+
+// IsAddress reports whether a text has the form host:port.
+func IsAddress(text string) bool {
+	_, _, err := net.SplitHostPort(text)
+	return err == nil && len(text) <= MaxAddress
 }
 
 // Host returns an address without its port.
