@@ -87,7 +87,7 @@ func (a app) settingsFor(c backend.Cluster, place int) (raft.Settings, error) {
 	for i, id := range c.Nodes {
 		nodes[i] = raft.NodeID(id)
 	}
-	settings := a.raftSettings(raft.NodeID(c.ID), nodes)
+	settings := a.raftSettings(raft.NodeID(c.MemberID()), nodes)
 	if err := settings.Validate(); err != nil {
 		return settings, err
 	}

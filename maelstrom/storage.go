@@ -25,13 +25,14 @@ func (a app) openStorage(settings raft.Settings, log *slog.Logger) (node.Storage
 		return &memoryStorage{}, nil
 	}
 	if dir == nil {
-		path, err := datadir.Expand(a.DataDir, string(settings.ID))
+		name := settings.ID.Name()
+		path, err := datadir.Expand(a.DataDir, name)
 		if err != nil {
 			return nil, err
 		}
-		if nested := filepath.Join(path, string(settings.ID)); Founders(path) == nil && Founders(nested) != nil {
+		if nested := filepath.Join(path, name); Founders(path) == nil && Founders(nested) != nil {
 			return nil, fmt.Errorf("the data of %s is in %s, not in %s: did you leave out /%s?",
-				settings.ID, nested, path, datadir.Placeholder)
+				name, nested, path, datadir.Placeholder)
 		}
 		if dir, err = wal.Dir(path); err != nil {
 			return nil, err

@@ -55,7 +55,7 @@ maelstrom/cli: internal/version
 maelstrom/service: raft/driver raft/session
 internal/backup: raft raft/wal
 internal/node: internal/backend internal/backup internal/drops internal/flow internal/jsonl maelstrom/service
-	raft raft/core raft/driver raft/session raft/wire
+	internal/names raft raft/core raft/driver raft/session raft/wire
 internal/frames: raft raft/core
 internal/overlay: internal/backend internal/drops internal/frames internal/jsonl internal/node
 	raft raft/core raft/wire

@@ -23,8 +23,8 @@ type Start func(Cluster) (Backend, error)
 // Cluster tells a Backend who it is, and how to reach its peers.
 type Cluster struct {
 	ID string // this node's name
-	// Incarnation is empty unless this node has joined a running cluster; see MemberID. It consists
-	// of letters and digits, and stays the same for as long as the node has its data.
+	// Incarnation is empty unless this node has joined a running cluster; see MemberID. It has 16
+	// lowercase hexadecimal digits, and stays the same for as long as the node has its data.
 	Incarnation string
 	// Nodes are the names known at the start, this node's included, with the initial voters first.
 	// A node that has taken the name of an initial voter lists that name once.
@@ -48,9 +48,6 @@ type Cluster struct {
 	// on carrying the messages of a former member that is still connected.
 	MembersChanged func(index uint64, members []Member)
 }
-
-// MemberID returns this node's ID in Raft.
-func (c Cluster) MemberID() string { return MemberID(c.ID, c.Incarnation) }
 
 // FrameReceiver is a Backend that uses Cluster.SendFrame.
 type FrameReceiver interface {

@@ -1,14 +1,20 @@
 package backend
 
-import "strings"
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+)
 
 // A member's ID in Raft is its name and, if it has joined a running cluster, its incarnation:
-// "n3" or "n3@k4xq2m". Front ends deal in names: Cluster.ID, Cluster.Nodes, Send, Receive and
-// PeerChanged have no incarnations. The node writes them into its messages, and checks them.
+// "n3" or "n3@5f0c9a7e31d2b846". Front ends deal in names: Cluster.ID, Cluster.Nodes, Send,
+// Receive and PeerChanged have no incarnations. The node puts IDs in its messages, and checks them.
 
 // Reserved is the incarnation of a learner that only holds a name and an address for a node that
 // has not started yet. No node has it. Adding any other ID of that name replaces the reservation.
-const Reserved = "reserved"
+const Reserved = "0000000000000000"
 
 // MemberID returns the ID for a name and an incarnation, which may be empty.
 func MemberID(name, incarnation string) string {
@@ -24,6 +30,54 @@ func SplitID(id string) (name, incarnation string) {
 	return name, incarnation
 }
 
+// MemberID returns this node's ID in Raft.
+func (c *Cluster) MemberID() string { return MemberID(c.ID, c.Incarnation) }
+
+// IsDynamic reports whether the front end follows the membership. If not, as under Maelstrom, there
+// are no addresses and no incarnations, and a name may contain any character.
+func (c *Cluster) IsDynamic() bool { return c.MembersChanged != nil }
+
+// NameOf returns the name of the node with an ID.
+func (c *Cluster) NameOf(id string) string {
+	if c.IsDynamic() {
+		id, _ = SplitID(id)
+	}
+	return id
+}
+
+// IsPeer reports whether this node exchanges messages with a node of that name. A node that is
+// behind does not know all members, so a dynamic front end decides which peers it lets through.
+func (c *Cluster) IsPeer(name string) bool {
+	if c.IsDynamic() {
+		return name != c.ID && name != "" && len(name) <= MaxName
+	}
+	return name != c.ID && slices.Contains(c.Nodes, name)
+}
+
+// NodesWith returns Nodes, followed by the names of the members that it lacks.
+func (c *Cluster) NodesWith(members []Member) []string {
+	nodes := slices.Clip(c.Nodes)
+	for _, m := range members {
+		if !slices.Contains(c.Nodes, m.Name) {
+			nodes = append(nodes, m.Name)
+		}
+	}
+	return nodes
+}
+
+// CheckAddress returns an error unless a member's address is a host and a port.
+func CheckAddress(address string) error {
+	const maxHost = 253
+	host, port, _ := net.SplitHostPort(address)
+	number, err := strconv.ParseUint(port, 10, 16)
+	isForbidden := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`,/=@"\`, r) }
+	isHost := host != "" && len(host) <= maxHost && !strings.ContainsFunc(host, isForbidden)
+	if !isHost || err != nil || number == 0 {
+		return fmt.Errorf("%.80q is not an address like 10.0.0.4:4000", address)
+	}
+	return nil
+}
+
 // Member is a member of the cluster.
 type Member struct {
 	Name    string `json:"name"`
@@ -31,6 +85,18 @@ type Member struct {
 	Address string `json:"address,omitempty"` // empty if the membership has none
 	Role    Role   `json:"role"`
 }
+
+// FindMember returns the member with a name.
+func FindMember(members []Member, name string) (m Member, found bool) {
+	i := slices.IndexFunc(members, func(m Member) bool { return m.Name == name })
+	if i < 0 {
+		return Member{}, false
+	}
+	return members[i], true
+}
+
+// IsReserved reports whether the member is only a reservation; see Reserved.
+func (m Member) IsReserved() bool { return m.ID == MemberID(m.Name, Reserved) }
 
 // Role is the part that a Member has in the cluster.
 type Role string
@@ -68,21 +134,21 @@ type Configuration struct {
 const (
 	// TypeConfiguration asks for the latest configuration that a member knows.
 	TypeConfiguration = "configuration"
-	// TypeAddLearner adds a node: {"node":"n4@k4xq2m","address":"10.0.0.4:4000"}. A node that is not
-	// in Cluster.Nodes needs the address. Error 21 means that the node already votes, or that
-	// another incarnation has its name; the configuration tells which.
+	// TypeAddLearner adds a node: {"node":"n4@5f0c9a7e31d2b846","address":"10.0.0.4:4000"}. A node
+	// that is not in Cluster.Nodes needs the address. Error 21 means that the node already votes, or
+	// that another incarnation has its name; the configuration tells which.
 	TypeAddLearner = "add_learner"
 	// TypeAddVoter is TypeAddLearner and then TypePromote.
 	TypeAddVoter = "add_voter"
-	// TypePromote gives a learner a vote: {"node":"n4@k4xq2m"}. It succeeds for a voter. Error 22
-	// means that the learner is behind, and error 20 that it is not a member.
+	// TypePromote gives a learner a vote: {"node":"n4@5f0c9a7e31d2b846"}. It succeeds for a voter.
+	// Error 22 means that the learner is behind, and error 20 that it is not a member.
 	TypePromote = "promote"
 	// TypeRemove removes a member: {"node":"n4"}.
 	TypeRemove = "remove"
 	// TypeTransfer transfers the leadership: {"node":"n2"}, or {} for any other voter.
 	TypeTransfer = "transfer"
 	// TypeSetAddresses records the addresses of some members, and changes nothing else:
-	// {"addresses":{"n1":"10.0.0.1:4000","n4@k4xq2m":"10.0.0.4:4000"}}. Error 20 means that one of
-	// them is not a member.
+	// {"addresses":{"n1":"10.0.0.1:4000","n4@5f0c9a7e31d2b846":"10.0.0.4:4000"}}. Error 20 means
+	// that one of them is not a member.
 	TypeSetAddresses = "set_addresses"
 )

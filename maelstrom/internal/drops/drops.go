@@ -16,26 +16,28 @@ type Reason string
 
 // The reasons.
 const (
-	BlankLine       Reason = "blank_line"
-	Unreadable      Reason = "unreadable_line"
-	BeforeInit      Reason = "before_init"
-	BadInit         Reason = "bad_init"
-	WrongNode       Reason = "for_another_node"
-	NoSource        Reason = "no_source"
-	UnexpectedReply Reason = "reply_to_nothing"
-	DuplicateProxy  Reason = "passed_on_twice"
-	NotFromPeer     Reason = "raft_message_from_stranger"
-	BadPeerMessage  Reason = "bad_raft_message"
-	NoMsgID         Reason = "no_usable_msg_id"
-	StartupSilence  Reason = "silence_after_start"
-	OutputFull      Reason = "output_full"
-	BadOutput       Reason = "bad_output"
+	BlankLine        Reason = "blank_line"
+	Unreadable       Reason = "unreadable_line"
+	BeforeInit       Reason = "before_init"
+	BadInit          Reason = "bad_init"
+	WrongNode        Reason = "for_another_node"
+	WrongIncarnation Reason = "for_another_incarnation"
+	NoSource         Reason = "no_source"
+	UnexpectedReply  Reason = "reply_to_nothing"
+	DuplicateProxy   Reason = "passed_on_twice"
+	NotFromPeer      Reason = "raft_message_from_stranger"
+	BadPeerMessage   Reason = "bad_raft_message"
+	NoMsgID          Reason = "no_usable_msg_id"
+	StartupSilence   Reason = "silence_after_start"
+	OutputFull       Reason = "output_full"
+	BadOutput        Reason = "bad_output"
 )
 
 // level returns the log level for a reason. What is normal on a network is logged for debugging.
 func (r Reason) level() slog.Level {
 	switch r {
-	case BeforeInit, WrongNode, UnexpectedReply, DuplicateProxy, NotFromPeer, StartupSilence:
+	case BeforeInit, WrongNode, WrongIncarnation, UnexpectedReply, DuplicateProxy, NotFromPeer,
+		StartupSilence:
 		return slog.LevelDebug
 	case BadInit, BadOutput:
 		return slog.LevelError

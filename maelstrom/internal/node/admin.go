@@ -2,7 +2,6 @@ package node
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
@@ -10,11 +9,6 @@ import (
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/jsonl"
 	"maelraft/raft"
-)
-
-const (
-	typeConfiguration = "configuration"
-	typeTransfer      = "transfer"
 )
 
 // membershipChanges are the types of the requests that change the members: raft's names for them.
@@ -25,10 +19,17 @@ var membershipChanges = []string{
 
 // adminTypes are the requests that every node serves beside those of its service.
 var adminTypes = append([]string{
-	backend.TypeStatus, backend.TypeBarrier, typeConfiguration, typeTransfer,
+	backend.TypeStatus, backend.TypeBarrier, backend.TypeConfiguration, backend.TypeTransfer,
 }, membershipChanges...)
 
-func isMembershipChange(typ string) bool { return slices.Contains(membershipChanges, typ) }
+// isMembershipChange reports whether a request changes the members or their addresses.
+// set_addresses is not reserved, because a service written for an earlier release may use that type.
+func (n *Node) isMembershipChange(r *request) bool {
+	if r.typ == backend.TypeSetAddresses {
+		return r.kind == 0 && n.cfg.IsDynamic()
+	}
+	return slices.Contains(membershipChanges, r.typ)
+}
 
 // refusals has the error code and the text for each reason why Raft rejects a change.
 var refusals = map[raft.Refusal]struct {
@@ -46,6 +47,9 @@ var refusals = map[raft.Refusal]struct {
 	},
 	raft.ErrNoMember: {official.KeyDoesNotExist, "the node is not a member"},
 	raft.ErrMember:   {official.KeyAlreadyExists, "the node already has a vote or the state"},
+	raft.ErrNameTaken: {
+		official.KeyAlreadyExists, "another member has that name; remove it first",
+	},
 	raft.ErrWitness: {
 		official.PreconditionFailed, "the node has been a witness, and can only return as one",
 	},
@@ -57,33 +61,15 @@ var refusals = map[raft.Refusal]struct {
 	raft.ErrChanging:       {official.TxnConflict, "another change is in progress"},
 }
 
-// members is the JSON of a configuration.
-type members struct {
-	Index     raft.Index    `json:"index"`
-	Voters    []raft.NodeID `json:"voters"`
-	Outgoing  []raft.NodeID `json:"outgoing,omitempty"`
-	Learners  []raft.NodeID `json:"learners,omitempty"`
-	Witnesses []raft.NodeID `json:"witnesses,omitempty"` // only those that vote now
-}
-
-func membersOf(c raft.Configuration) members {
-	m := members{Index: c.Index, Voters: c.Voters, Outgoing: c.Outgoing, Learners: c.Learners}
-	for _, id := range c.Witnesses {
-		if c.Votes(id) {
-			m.Witnesses = append(m.Witnesses, id)
-		}
-	}
-	return m
-}
-
 // adminReply returns the successful reply to an operator's request.
-func adminReply(typ string, status raft.Status) backend.Reply {
+func (n *Node) adminReply(typ string, status raft.Status) backend.Reply {
 	fields := struct {
-		Leader        *raft.NodeID `json:"leader,omitempty"`
-		Configuration members      `json:"configuration"`
-	}{Configuration: membersOf(status.Configuration)}
-	if typ == typeTransfer {
-		fields.Leader = &status.Leader
+		Leader        *string               `json:"leader,omitempty"`
+		Configuration backend.Configuration `json:"configuration"`
+	}{Configuration: n.describeMembers(&status.Configuration)}
+	if typ == backend.TypeTransfer {
+		leader := n.name(status.Leader)
+		fields.Leader = &leader
 	}
 	text, _ := jsonl.Marshal(fields) // marshalling names and numbers cannot fail
 	return backend.OK(typ, text)
@@ -98,67 +84,18 @@ func (n *Node) configuration() outcome {
 	case !status.Configuration.Member(status.ID):
 		return failed(raft.ErrNotServing)
 	}
-	return outcome{reply: adminReply(typeConfiguration, status)}
-}
-
-// transfer moves the leadership to the node that the request names, or else to any other node.
-func (n *Node) transfer(r *request, done func(outcome)) {
-	change := raft.Change{Kind: raft.Lead}
-	if r.Body.Get("node") != nil {
-		f := jsonl.Fields{Object: r.Body}
-		if change.Nodes = []raft.NodeID{raft.NodeID(f.Name("node"))}; f.Err != nil {
-			done(rejected(official.MalformedRequest, f.Err.Error()))
-			return
-		}
-	}
-	n.change(r, change, done)
-}
-
-func (n *Node) changeMembers(r *request, done func(outcome)) {
-	change, err := n.parseChange(r)
-	if err != nil {
-		done(rejected(official.MalformedRequest, err.Error()))
-		return
-	}
-	n.change(r, change, done)
-}
-
-// parseChange reads a membership change. Only nodes that the front end can reach may be added, but
-// any member may be removed.
-func (n *Node) parseChange(r *request) (raft.Change, error) {
-	f := jsonl.Fields{Object: r.Body}
-	change := raft.Change{Kind: raft.ChangeKind(r.typ)}
-	var ids []string
-	if change.Kind == raft.Replace {
-		ids = f.Names("voters")
-	} else {
-		ids = []string{f.Name("node")}
-	}
-	if f.Err != nil {
-		return change, f.Err
-	}
-	current := n.Status().Configuration
-	for _, id := range ids {
-		removesMember := change.Kind == raft.Remove && current.Member(raft.NodeID(id))
-		if !removesMember && !slices.Contains(n.cfg.Nodes, id) {
-			return change, fmt.Errorf("there is no node %q", jsonl.Excerpt([]byte(id)))
-		}
-		change.Nodes = append(change.Nodes, raft.NodeID(id))
-	}
-	if change.Validate() != nil {
-		return change, errors.New("voters must name at least one node, and each node once")
-	}
-	return change, nil
+	return outcome{reply: n.adminReply(backend.TypeConfiguration, status)}
 }
 
 // change asks Raft for a change, and calls done when it has taken effect or failed.
 func (n *Node) change(r *request, change raft.Change, done func(outcome)) {
 	n.replica.Ask(change, r.timeLeft(), func(err error) {
+		n.reportMembers() // the only member of a cluster sends no messages
 		if err != nil {
 			done(changeFailed(change.Kind, err))
 			return
 		}
-		done(outcome{reply: adminReply(r.typ, n.Status())})
+		done(outcome{reply: n.adminReply(r.typ, n.Status())})
 	})
 }
 
@@ -171,6 +108,10 @@ func changeFailed(kind raft.ChangeKind, err error) outcome {
 	}
 	if kind == raft.Promote && reason == raft.ErrBehind {
 		refusal.code = official.PreconditionFailed // nothing was added, so nothing was given up
+	}
+	if kind == raft.Remove && reason == raft.ErrBehind {
+		refusal.text = "the cluster would lose its quorum: " +
+			"too few of the remaining voters are reachable and caught up"
 	}
 	return rejected(refusal.code, "not changed: "+refusal.text)
 }

@@ -61,7 +61,7 @@ func TestChangeErrorCodes(t *testing.T) {
 // A configuration remembers former witnesses, but replies do not show them.
 func TestMembersOmitFormerWitnesses(t *testing.T) {
 	type ids = []raft.NodeID
-	got, _ := json.Marshal(membersOf(raft.Configuration{
+	got, _ := json.Marshal(new(Node).describeMembers(&raft.Configuration{
 		Index: 7, Voters: ids{"n1", "n2"}, Outgoing: ids{"n1", "n3"},
 		Learners: ids{"n5"}, Witnesses: ids{"n2", "n3", "n4"},
 	}))

@@ -59,7 +59,7 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 	}
 	gauge(hasLeaderDesc, oneIf(s.HasLeader))
 	if s.VotedFor != "" {
-		gauge(voteDesc, 1, string(s.VotedFor))
+		gauge(voteDesc, 1, s.VotedFor)
 	}
 	gauge(dataDesc, float64(s.DataBytes))
 	gauge(proxiedDesc, float64(n.proxy.inFlight()))

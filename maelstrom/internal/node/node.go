@@ -2,8 +2,8 @@
 //
 // A front end calls Submit with clients' requests (requests.go) and Receive with peers' messages
 // (peers.go), and the node sends through Config.Send. replica.go and machine.go connect
-// the service with the Raft driver. admin.go serves operators, and proxy.go forwards the requests
-// that reach a node which is not a member.
+// the service with the Raft driver. admin.go and changes.go serve operators, members.go follows the
+// membership, and proxy.go forwards the requests that reach a node which is not a member.
 package node
 
 import (
@@ -40,14 +40,15 @@ type Config struct {
 // Node is a backend.Backend.
 type Node struct {
 	cfg     Config
-	peers   map[string]*peer
+	roster  roster
 	replica replica
-	life    uint64 // this incarnation; greater than all earlier ones
+	life    uint64 // this run of the node; greater than all earlier ones with the same data
 	proxy   proxy
 
 	mu       sync.Mutex
 	draining bool
-	pending  sync.WaitGroup // requests that have been accepted and not answered
+	peers    map[string]*peer // those that have forwarded requests, by ID
+	pending  sync.WaitGroup   // requests that have been accepted and not answered
 }
 
 var (
@@ -58,17 +59,14 @@ var (
 // New restores a node from its storage. The node sends nothing before Start.
 func New(cfg Config) (*Node, error) {
 	n := &Node{cfg: cfg, peers: map[string]*peer{}}
-	for _, id := range cfg.Nodes {
-		if id != cfg.ID {
-			n.peers[id] = &peer{}
-		}
-	}
+	n.roster.seen = map[string]bool{}
 	var err error
 	if n.replica, err = cfg.Service.newReplica(n); err != nil {
 		return nil, err
 	}
 	n.life = n.Status().Life
 	n.proxy.init(n)
+	n.reportMembers()
 	return n, nil
 }
 
@@ -102,7 +100,7 @@ func (n *Node) Drain() {
 	n.stopAccepting()
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
-	if status := n.Status(); status.Role == raft.Leader && len(n.peers) > 0 {
+	if status := n.Status(); status.Role == raft.Leader && len(n.nodes()) > 1 {
 		transfer, cancel := context.WithTimeout(ctx, 2*status.ElectionTimeout)
 		defer cancel()
 		err := n.replica.Change(transfer, raft.Change{Kind: raft.Lead})

@@ -16,20 +16,24 @@ func PeerTypes() []string { return append(wire.Types(), typeProxy, typeProxyOK) 
 
 // Receive implements backend.Backend.
 func (n *Node) Receive(from string, body jsonl.Object) {
-	if n.peers[from] == nil {
+	if !n.cfg.IsPeer(from) {
 		n.cfg.Drops.Add(drops.NotFromPeer, "src", from)
+		return
+	}
+	sender, ok := n.Sender(from, body)
+	if !ok {
 		return
 	}
 	var err error
 	switch body.Type() {
 	case typeProxy:
-		err = n.serveProxied(from, body)
+		err = n.serveProxied(sender, body)
 	case typeProxyOK:
-		err = n.proxy.receive(from, body)
+		err = n.proxy.receive(sender, body)
 	default:
 		var m raft.Message
 		if m, err = wire.ParseBody(body.Text()); err == nil {
-			n.Step(from, m)
+			n.Step(sender, m)
 		}
 	}
 	if err != nil {
@@ -37,27 +41,29 @@ func (n *Node) Receive(from string, body jsonl.Object) {
 	}
 }
 
-// Step hands a decoded message from a peer to Raft.
+// Step hands a decoded message to Raft. from is an ID that Sender or CheckIDs has accepted.
 func (n *Node) Step(from string, m raft.Message) {
 	if _, fromLeader := m.Body.(core.AppendRequest); fromLeader {
 		n.proxy.prefer(from)
 	}
-	m.From, m.To = raft.NodeID(from), raft.NodeID(n.cfg.ID)
+	m.From, m.To = raft.NodeID(from), n.cfg.Settings.ID
 	n.replica.Receive(m)
 }
 
 // PeerChanged implements backend.Backend.
-func (n *Node) PeerChanged(id string, event backend.PeerEvent) {
+func (n *Node) PeerChanged(name string, event backend.PeerEvent) {
+	status := n.Status()
 	switch event {
 	case backend.PeerEnded:
-		n.replica.Lost(raft.NodeID(id))
+		n.replica.Lost(n.idOf(name, &status))
 	case backend.PeerSending:
-		n.replica.Hears(raft.NodeID(id))
+		n.replica.Hears(n.idOf(name, &status))
 	}
 }
 
 // sendRaft takes the messages of a batch from the driver.
 func (n *Node) sendRaft(messages []raft.Message) {
+	n.reportMembers() // first, so that the front end can reach a new member
 	messages = n.withPreVotesForNonMembers(messages)
 	if n.cfg.SendRaft != nil {
 		n.cfg.SendRaft(messages)
@@ -66,7 +72,7 @@ func (n *Node) sendRaft(messages []raft.Message) {
 	var body []byte
 	for _, m := range messages {
 		if body = n.Encode(body[:0], m); body != nil {
-			n.cfg.Send(string(m.To), body)
+			n.cfg.Send(n.name(m.To), body)
 		}
 	}
 }
@@ -79,7 +85,7 @@ func (n *Node) Encode(buffer []byte, m raft.Message) []byte {
 		n.cfg.Drops.Add(drops.BadOutput, "dest", string(m.To), "error", err)
 		return nil
 	}
-	return body
+	return n.withIDs(body, string(m.To))
 }
 
 // withPreVotesForNonMembers extends a pre-vote to the nodes outside this node's configuration. If
@@ -92,13 +98,14 @@ func (n *Node) withPreVotesForNonMembers(messages []raft.Message) []raft.Message
 	if i < 0 {
 		return messages
 	}
-	members := n.Status().Configuration
+	status := n.Status()
+	members := &status.Configuration
 	preVote := messages[i]
 	preVote.Stamp.Echo = 0 // it is a reading of the original receiver's clock
 	messages = slices.Clip(messages)
-	for _, id := range n.cfg.Nodes {
-		if id != n.cfg.ID && !members.Member(raft.NodeID(id)) {
-			preVote.To = raft.NodeID(id)
+	for _, name := range n.cfg.Nodes {
+		if name != n.cfg.ID && !members.Member(n.idOf(name, &status)) {
+			preVote.To = n.idOf(name, &status)
 			messages = append(messages, preVote)
 		}
 	}

@@ -29,7 +29,7 @@ type proxyMessage struct {
 	Type string `json:"type"`
 	// Number identifies the attempt. It is greater than all earlier ones of the sender.
 	Number uint64 `json:"number"`
-	// Life is the incarnation of the receiver that may serve the attempt, or 0 if the sender does
+	// Life is the run of the receiver that may serve the attempt, or 0 if the sender does
 	// not know it yet. A restarted member has forgotten which attempts it has served.
 	Life    uint64 `json:"life"`
 	Timeout int64  `json:"patience_us"`
@@ -56,6 +56,17 @@ type proxyReply struct {
 type peer struct {
 	mu     sync.Mutex
 	served [1024]uint64 // the highest number seen, by its remainder
+}
+
+// peer returns the record of the node with an ID. A node that takes the name of another one numbers
+// its attempts anew.
+func (n *Node) peer(id string) *peer {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.peers[id] == nil {
+		n.peers[id] = &peer{}
+	}
+	return n.peers[id]
 }
 
 // isFirstDelivery reports whether an attempt is new. The network may duplicate a message, but an
@@ -105,7 +116,7 @@ func (n *Node) serveProxied(from string, message jsonl.Object) error {
 	switch {
 	case life != n.life:
 		answer(outcome{notServing: true})
-	case !n.peers[from].isFirstDelivery(number):
+	case !n.peer(from).isFirstDelivery(number):
 		n.cfg.Drops.Add(drops.DuplicateProxy, "src", from, "number", number)
 	case !n.accept():
 		answer(outcome{reply: shuttingDown})
@@ -118,12 +129,12 @@ func (n *Node) serveProxied(from string, message jsonl.Object) error {
 	return nil
 }
 
-// sendJSON sends a message to a peer. False means that it has certainly not been sent.
+// sendJSON sends a message to the node with an ID. False means that it has certainly not left.
 func (n *Node) sendJSON(to string, message any) bool {
 	body, err := jsonl.Marshal(message)
 	if err != nil {
 		n.cfg.Drops.Add(drops.BadOutput, "dest", to, "error", err)
 		return false
 	}
-	return n.cfg.Send(to, body)
+	return n.cfg.Send(n.cfg.NameOf(to), n.withIDs(body, to))
 }

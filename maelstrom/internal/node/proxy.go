@@ -27,10 +27,13 @@ import (
 //
 // The proxy relays a definite error only if no attempt is in doubt: each has ended, and none with
 // an unknown outcome.
+//
+// The proxy knows members by their IDs. A node that takes the name of a removed one counts its runs
+// from the beginning, and must not be taken for that one.
 
 const (
-	// lifeShift puts the node's incarnation into the numbers of its attempts, so that they exceed
-	// those of all earlier incarnations.
+	// lifeShift puts the node's life into the numbers of its attempts, so that they exceed
+	// those of all earlier runs.
 	lifeShift = 40
 	// A further attempt follows after hedgeRoundTrips round trips, but no sooner than 1/hedgeParts
 	// of the timeout. Large attempts slow each other down, so they get only hedgePartsLarge.
@@ -51,8 +54,8 @@ type proxy struct {
 	mu        sync.Mutex
 	requests  map[*proxiedRequest]bool
 	attempts  map[uint64]attempt // those without a reply, by number
-	sent      uint64             // numbers the attempts of this incarnation
-	lives     map[string]uint64  // the incarnations of members, as they have reported them
+	sent      uint64             // numbers the attempts of this run
+	lives     map[string]uint64  // the runs of members by ID, as they have reported them
 	preferred string             // the node that last acted as the leader, or last answered
 	latency   time.Duration      // how long members usually take to answer
 	seen      raft.Index         // the highest index that a member is known to have applied
@@ -101,10 +104,10 @@ func (p *proxy) init(n *Node) {
 }
 
 // firstAttemptNumber returns the number after which a process starts counting its attempts. A node
-// without a data directory is always in its first incarnation. If it reused numbers after a restart,
+// without a data directory is always in its first life. If it reused numbers after a restart,
 // a reply to the old process could answer a new request, and members would drop new attempts as
 // duplicates. The start therefore follows the wall clock, by 10,000 per second. It stays in the
-// lower half of an incarnation's range, and wraps around after 636 days.
+// lower half of a life's range, and wraps around after 636 days.
 func firstAttemptNumber(now time.Time) uint64 {
 	return uint64(now.UnixMicro()/100) % (1 << (lifeShift - 1))
 }
@@ -180,16 +183,16 @@ func (p *proxy) tryNext(r *proxiedRequest, newRound bool) {
 // which may be outdated, then all other nodes. It reports whether it has sent an attempt.
 func (p *proxy) tryAnyMember(r *proxiedRequest, status raft.Status) bool {
 	candidates, others := []string{p.preferred}, []string(nil)
-	for _, id := range p.node.cfg.Nodes {
-		config := &status.Configuration
-		if config.Member(raft.NodeID(id)) && !config.Witness(raft.NodeID(id)) {
-			candidates = append(candidates, id)
+	for _, name := range p.node.nodes() {
+		config, id := &status.Configuration, p.node.idOf(name, &status)
+		if config.Member(id) && !config.Witness(id) {
+			candidates = append(candidates, string(id))
 		} else {
-			others = append(others, id)
+			others = append(others, string(id))
 		}
 	}
 	for _, id := range append(candidates, others...) {
-		if p.node.peers[id] != nil && !r.tried[id] && p.send(r, id, status) {
+		if p.node.cfg.IsPeer(p.node.cfg.NameOf(id)) && !r.tried[id] && p.send(r, id, status) {
 			return true
 		}
 	}
@@ -250,7 +253,7 @@ func (p *proxy) receive(from string, message jsonl.Object) error {
 	size, isLarge := message.Int("large")
 	switch {
 	case life != a.life:
-		// This incarnation has not served the attempt, but the one it was meant for may have.
+		// This run has not served the attempt, but the one it was meant for may have.
 		r.unknown = r.unknown || a.life != 0
 		p.resend(r, from)
 	case message.IsTrue("forgotten") && !r.inDoubt():

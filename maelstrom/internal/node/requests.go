@@ -38,7 +38,8 @@ func (r *request) timeLeft() time.Duration { return time.Until(r.deadline) }
 
 // isReadOnly reports whether it does not matter if the request is executed.
 func (r *request) isReadOnly() bool {
-	return r.kind == service.Read || r.typ == typeConfiguration || r.typ == backend.TypeBarrier
+	return r.kind == service.Read || r.typ == backend.TypeConfiguration ||
+		r.typ == backend.TypeBarrier
 }
 
 // outcome is how a request has ended at this node.
@@ -58,7 +59,7 @@ func rejected(code int, text string) outcome { return outcome{reply: backend.Err
 func (n *Node) Submit(from backend.Request, done func(backend.Reply)) {
 	r := n.newRequest(from)
 	r.Timeout = cmp.Or(r.Timeout, defaultTimeout)
-	if isMembershipChange(r.typ) {
+	if n.isMembershipChange(r) {
 		r.Timeout *= backend.ChangeTimeoutFactor
 	}
 	r.deadline = time.Now().Add(r.Timeout)
@@ -120,12 +121,10 @@ func (n *Node) serve(r *request, done func(outcome)) {
 		n.replica.execute(r, done)
 	case r.typ == backend.TypeBarrier:
 		n.replica.barrier(r, done)
-	case r.typ == typeConfiguration:
+	case r.typ == backend.TypeConfiguration:
 		done(n.configuration())
-	case r.typ == typeTransfer:
-		n.transfer(r, done)
-	case isMembershipChange(r.typ):
-		n.changeMembers(r, done)
+	case r.typ == backend.TypeTransfer || n.isMembershipChange(r):
+		n.serveChange(r, done)
 	case r.typ == "":
 		done(rejected(official.MalformedRequest, "the body has no type that is a string"))
 	default:

@@ -9,18 +9,19 @@ import (
 
 // status has the fields of status_ok.
 type status struct {
+	ID string `json:"id,omitempty"` // with the incarnation; only if the front end is dynamic
 	// Role is follower, candidate or leader, or "none" while Failed or Full is set.
-	Role      string      `json:"role"`
-	Term      raft.Term   `json:"term"`
-	VotedFor  raft.NodeID `json:"voted_for"`
-	Leader    raft.NodeID `json:"leader"`
-	HasLeader bool        `json:"has_leader"` // it leads, or has heard the leader recently
-	Commit    raft.Index  `json:"commit"`
-	Applied   raft.Index  `json:"applied"`
-	Last      raft.Index  `json:"last"`
-	LastTerm  raft.Term   `json:"last_term"`
-	Snapshot  raft.Index  `json:"snapshot"`
-	DataBytes int64       `json:"data_bytes,omitempty"`
+	Role      string     `json:"role"`
+	Term      raft.Term  `json:"term"`
+	VotedFor  string     `json:"voted_for"`
+	Leader    string     `json:"leader"`
+	HasLeader bool       `json:"has_leader"` // it leads, or has heard the leader recently
+	Commit    raft.Index `json:"commit"`
+	Applied   raft.Index `json:"applied"`
+	Last      raft.Index `json:"last"`
+	LastTerm  raft.Term  `json:"last_term"`
+	Snapshot  raft.Index `json:"snapshot"`
+	DataBytes int64      `json:"data_bytes,omitempty"`
 	// ElectionTimeout is the top of the random range.
 	ElectionTimeout int64 `json:"election_timeout_ms"`
 	RoundTrip       int64 `json:"rtt_us"`           // 0 until it has been measured
@@ -28,18 +29,21 @@ type status struct {
 	Full            bool  `json:"full,omitempty"`   // the node waits for room on its disk
 
 	Dropped map[drops.Reason]uint64 `json:"dropped,omitempty"`
-	Members members                 `json:"configuration"` // the latest, committed or not
+	Members backend.Configuration   `json:"configuration"` // the latest, committed or not
 }
 
 func (n *Node) describe(s raft.Status) status {
 	d := status{
-		Role: string(s.Role), Term: s.Term, VotedFor: s.VotedFor,
-		Leader: s.Leader, HasLeader: s.HasLeader,
+		Role: string(s.Role), Term: s.Term, VotedFor: n.name(s.VotedFor),
+		Leader: n.name(s.Leader), HasLeader: s.HasLeader,
 		Commit: s.Commit, Applied: s.Applied, Last: s.Last, LastTerm: s.LastTerm,
 		Snapshot: s.Snapshot, DataBytes: n.cfg.Storage.DataBytes(),
 		ElectionTimeout: s.ElectionTimeout.Milliseconds(),
 		Failed:          s.Failed, Full: n.replica.Full(),
-		Dropped: n.cfg.Drops.Dropped(), Members: membersOf(s.Configuration),
+		Dropped: n.cfg.Drops.Dropped(), Members: n.describeMembers(&s.Configuration),
+	}
+	if n.cfg.IsDynamic() {
+		d.ID = string(s.ID)
 	}
 	if d.Failed || d.Full {
 		d.Role, d.Leader, d.HasLeader = "none", "", false

@@ -9,6 +9,7 @@
 package overlay
 
 import (
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -38,7 +39,10 @@ type Node struct {
 	cluster backend.Cluster
 	drops   *drops.Counter
 
-	links         map[string]*link
+	mu      sync.Mutex
+	links   map[string]*link // by name
+	members []backend.Member // nil unless the front end is dynamic
+
 	copies        *copies     // nil if they are off
 	queueDelay    *queueDelay // nil without QueuedRequests
 	clientTimeout clientTimeout
@@ -50,10 +54,8 @@ type Node struct {
 // New returns a node made from cfg, with the overlay as its sender.
 func New(cfg node.Config, options Options) (*Node, error) {
 	o := &Node{options: options, cluster: cfg.Cluster, drops: cfg.Drops, links: map[string]*link{}}
-	for _, id := range cfg.Nodes {
-		if id != cfg.ID {
-			o.links[id] = newLink(cfg.ID, id)
-		}
+	if cfg.IsDynamic() {
+		cfg.MembersChanged = o.membersChanged
 	}
 	if options.Copies {
 		o.copies = newCopies()
@@ -96,7 +98,7 @@ func (o *Node) Submit(r backend.Request, done func(backend.Reply)) {
 
 // PeerChanged implements backend.Backend.
 func (o *Node) PeerChanged(id string, event backend.PeerEvent) {
-	if link := o.links[id]; link != nil && event == backend.PeerLinked {
+	if link := o.link(id); link != nil && event == backend.PeerLinked {
 		link.heard(o.Now(), "", o.cluster.ID)
 	}
 	o.Node.PeerChanged(id, event)
@@ -105,7 +107,7 @@ func (o *Node) PeerChanged(id string, event backend.PeerEvent) {
 // Receive implements backend.Backend.
 func (o *Node) Receive(from string, body jsonl.Object) {
 	typ := body.Type()
-	if o.links[from] == nil || typ != backend.TypeRelay && !wire.IsType(typ) {
+	if !o.cluster.IsPeer(from) || typ != backend.TypeRelay && !wire.IsType(typ) {
 		o.Node.Receive(from, body)
 		return
 	}
@@ -132,6 +134,10 @@ func (o *Node) Receive(from string, body jsonl.Object) {
 
 // deliver hands the node a Raft message whose last hop was from lastHop.
 func (o *Node) deliver(lastHop string, r relay) error {
+	sender, ok := o.Sender(r.from, r.body)
+	if !ok {
+		return nil
+	}
 	m, err := wire.ParseBody(r.body.Text())
 	if err != nil {
 		return err
@@ -143,7 +149,7 @@ func (o *Node) deliver(lastHop string, r relay) error {
 		// All timeouts follow the round trips, and a few detours should not slow every election.
 		relayedBy, m.Stamp = lastHop, raft.Stamp{}
 	}
-	o.links[r.from].heard(o.Now(), relayedBy, r.heardVia)
+	o.link(r.from).heard(o.Now(), relayedBy, r.heardVia)
 	if o.copies != nil {
 		if relayedBy == "" {
 			o.copies.observe(r.from, m.Stamp)
@@ -152,7 +158,7 @@ func (o *Node) deliver(lastHop string, r relay) error {
 			return nil
 		}
 	}
-	o.Step(r.from, m)
+	o.Step(sender, m)
 	return nil
 }
 
@@ -170,7 +176,8 @@ func (o *Node) sendRaft(messages []raft.Message) {
 	now, status := o.Now(), o.Status()
 	timeout := linkTimeout(status, time.Duration(o.guessedDelay.Load()))
 	for _, m := range messages {
-		link := o.links[string(m.To)]
+		to := o.cluster.NameOf(string(m.To))
+		link := o.link(to)
 		if link == nil { // a member that is missing from this node's list of nodes
 			o.drops.Add(drops.WrongNode, "dest", string(m.To))
 			continue
@@ -182,13 +189,13 @@ func (o *Node) sendRaft(messages []raft.Message) {
 			r = link.route(now, timeout)
 		}
 		if o.copies != nil && isAwaited(m, messages, status.Leader) {
-			r.copies = o.copies.extra(m, len(o.cluster.Nodes))
+			r.copies = o.copies.extra(m, len(o.nodes()))
 		}
-		if o.sendFrame(r, m) {
+		if o.sendFrame(r, to, m) {
 			continue
 		}
 		if o.buffer = o.Encode(o.buffer[:0], m); o.buffer != nil {
-			o.sendOn(r, string(m.To), o.buffer)
+			o.sendOn(r, to, o.buffer)
 		}
 	}
 }

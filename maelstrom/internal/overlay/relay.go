@@ -12,7 +12,7 @@ import (
 )
 
 // relay wraps a Raft message that takes a detour, or whose sender does not hear the receiver
-// directly:
+// directly. Its fields are names; the body has the IDs, which only the last receiver checks:
 //
 //	{"type":"relay","from":"n1","to":"n3","heard":"n2","body":{"type":"append_entries",...}}
 type relay struct {
@@ -35,11 +35,11 @@ func (o *Node) parseRelay(message jsonl.Object) (relay, error) {
 	r := relay{from: f.Name("from"), to: f.Name("to"), body: f.Nested("body")}
 	heardVia, hasHeard := message.String("heard")
 	r.heardVia = heardVia
-	isNode := func(id string) bool { return id == o.cluster.ID || o.links[id] != nil }
+	isNode := func(id string) bool { return id == o.cluster.ID || o.cluster.IsPeer(id) }
 	switch {
 	case f.Err != nil:
 		return r, f.Err
-	case o.links[r.from] == nil || !isNode(r.to) || r.from == r.to:
+	case !o.cluster.IsPeer(r.from) || !isNode(r.to) || r.from == r.to:
 		return r, errors.New("from and to must be a peer and another node")
 	case !hasHeard || heardVia == r.from || heardVia != "" && !isNode(heardVia):
 		return r, errors.New("heard must be empty, or a node other than from")
@@ -85,9 +85,12 @@ const maxFloodRelays = 5
 
 // relaysFor returns the third nodes of a route. In a large cluster, each flood tries other ones.
 func (o *Node) relaysFor(r route, to string) []string {
+	if r.through != "" {
+		return []string{r.through}
+	}
 	var relays []string
-	for _, id := range o.cluster.Nodes {
-		if id != to && id != o.cluster.ID && (r.flood || id == r.through) {
+	for _, id := range o.nodes() {
+		if id != to && id != o.cluster.ID && r.flood {
 			relays = append(relays, id)
 		}
 	}
