@@ -32,6 +32,7 @@ func Main[C, R any](s service.Service[C, R]) {
 		Node    nodeCommand      `cmd:"" default:"withargs" help:"Run a Maelstrom node on stdin and stdout. The default."`
 		Serve   ServeCommand     `cmd:"" help:"Run a durable cluster, on this machine or on several. Clients use HTTP."`
 		Status  StatusCommand    `cmd:"" help:"Show the nodes of a running cluster, and what is wrong with them."`
+		Member  MemberCommand    `cmd:"" help:"List, add and remove the members of a running cluster, or transfer its leadership."`
 		Backup  BackupCommand    `cmd:"" help:"Write a backup of a running cluster."`
 		Restore RestoreCommand   `cmd:"" help:"Make the data directory of a node of a new cluster from a backup."`
 		Certs   CertsCommand     `cmd:"" help:"Make TLS certificates for the nodes and clients of a cluster."`

@@ -51,6 +51,7 @@ internal/version:
 internal/flow: maelstrom/fair
 internal/backend: internal/jsonl
 maelstrom/cli: internal/version
+internal/admin: internal/backend maelstrom/cli
 
 maelstrom/service: raft/driver raft/session
 internal/backup: raft raft/wal
@@ -70,7 +71,8 @@ maelstrom/transport: internal/backend internal/datadir internal/flow internal/ht
 	internal/jsonl internal/mesh internal/names internal/proc internal/sockets internal/version
 	maelstrom/logs internal/monitor
 
-maelstrom: internal/backend internal/builtin internal/datadir internal/drops internal/node
+maelstrom: internal/admin
+	internal/backend internal/builtin internal/datadir internal/drops internal/node
 	internal/overlay internal/stdio maelstrom/cli maelstrom/logs maelstrom/service
 	internal/backup internal/jsonl internal/mesh internal/names
 	maelstrom/transport kv raft raft/driver raft/session raft/wal

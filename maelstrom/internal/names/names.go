@@ -2,7 +2,10 @@
 // that are made from them.
 package names
 
-import "sync"
+import (
+	"fmt"
+	"sync"
+)
 
 // MaxLength is the length of the longest valid name, in bytes.
 const MaxLength = 128
@@ -19,6 +22,17 @@ func Valid(name string) bool {
 		}
 	}
 	return name != "" && len(name) <= MaxLength
+}
+
+// CheckNode returns an error unless a node may have the name.
+func CheckNode(name string) error {
+	if !Valid(name) {
+		return fmt.Errorf("a name has letters, digits, and . _ - between them; got %q", name)
+	}
+	if name[0] == 'c' {
+		return fmt.Errorf("%s would be taken for a client, because it starts with c", name)
+	}
+	return nil
 }
 
 const (

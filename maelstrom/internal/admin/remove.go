@@ -1,0 +1,35 @@
+package admin
+
+import (
+	"slices"
+
+	official "github.com/jepsen-io/maelstrom/demo/go"
+
+	"maelraft/maelstrom/internal/backend"
+)
+
+// Remove removes the member with a name or an ID. It succeeds for a former member, if the node
+// remembers the name.
+func (c *Client) Remove(node string) error {
+	before, err := c.currentConfiguration()
+	if err != nil {
+		return err
+	}
+	wasMember := slices.ContainsFunc(membersOf(before), func(m backend.Member) bool {
+		return m.Name == node || m.ID == node
+	})
+	r := c.send(request{Type: backend.TypeRemove, Node: node})
+	switch {
+	case r.hasCode(official.MalformedRequest) && !wasMember:
+		return refused(node+" is not a member: it has been removed, or the name is wrong",
+			listNames(before))
+	case r.hasCode(official.Abort):
+		return c.failure(r, "Find the voters that are down with "+c.command("status")+
+			", and start or remove those first.")
+	case r.isError():
+		return c.failure(r, "Add another voter first.")
+	case !wasMember:
+		return c.printf("%s is not a member. %s", node, listNames(r.Configuration))
+	}
+	return c.printf("%s has been removed, and may be stopped. %s", node, listNames(r.Configuration))
+}
