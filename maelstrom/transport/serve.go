@@ -72,7 +72,8 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	maxConnections, err := httpapi.ConnectionLimit(sockets.MaxOpenFiles(), len(nodes))
+	size := max(len(nodes), len(own.Founders)) // as far as it is known yet
+	maxConnections, err := httpapi.ConnectionLimit(sockets.MaxOpenFiles(), size)
 	if err != nil {
 		return err
 	}

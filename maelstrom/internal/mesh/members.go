@@ -81,12 +81,15 @@ func (m *Mesh) Address(name string) string {
 // addresses returns the addresses at which a node may be, the most likely first.
 //
 // The membership normally has the right one. If it has another address for this node than the
-// command line, the whole cluster may have moved or been copied, and the command line is newer.
+// command line, the whole cluster may have moved, and the command line replaces it: the node must
+// not connect to the cluster from which its data was copied.
 func (m *Mesh) addresses(name string) (all []string) {
 	members := m.members.Load().byName
+	recorded := members[m.cfg.Name].Address
+	hasMoved := recorded != "" && recorded != m.cfg.Addresses[m.cfg.Name]
 	candidates := []string{members[name].Address, m.cfg.Addresses[name]}
-	if members[m.cfg.Name].Address != m.cfg.Addresses[m.cfg.Name] {
-		slices.Reverse(candidates)
+	if name == m.cfg.Name || hasMoved {
+		candidates = []string{cmp.Or(m.cfg.Addresses[name], members[name].Address)}
 	}
 	if peer := m.lastHello(name); peer != nil {
 		candidates = append(candidates, peer.address)
