@@ -1,0 +1,46 @@
+package driver_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maelraft/raft"
+)
+
+// A backup has all acknowledged commands, also at a node whose state machine lags, and none of the
+// commands that follow it, however late it is written.
+func TestBackupIsLinearizable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStallingCluster(t, raft.Settings{})
+		c.machines[c.one].method.Store("Apply")
+		c.add(c.lead, 4)
+		commit := c.cluster[c.lead].Status().Commit
+		index, write, err := c.cluster[c.one].Backup(0, time.Minute)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.add(c.one, 3)
+		var state strings.Builder
+		if err := write(&state); err != nil || state.String() != "5" || index != commit {
+			t.Errorf("got state %s at index %d, %v; want 5 at index %d", &state, index, err, commit)
+		}
+	})
+}
+
+func TestIsolatedNodeGivesNoBackup(t *testing.T) {
+	for _, id := range []raft.NodeID{"a", "b"} { // the leader, and a follower
+		synctest.Test(t, func(t *testing.T) {
+			c := newStallingCluster(t, raft.Settings{})
+			c.isolated.Store(id)
+			time.Sleep(stall)
+			c.add("c", 1)
+			_, write, err := c.cluster[id].Backup(0, time.Second)
+			if write != nil || !errors.Is(err, raft.ErrUnavailable) {
+				t.Errorf("%s: got %v", id, err)
+			}
+		})
+	}
+}
