@@ -78,7 +78,7 @@ func (a app) start(c backend.Cluster, counter *drops.Counter, log *slog.Logger) 
 	if a.Metrics != nil {
 		a.Metrics.MustRegister(n)
 	}
-	return runningNode{n, a.serveMetrics(n, c.ID, place, log)}, nil
+	return runningNode{n, a.serveMetrics(n, c.ID, place, log), settings.Members}, nil
 }
 
 // settingsFor returns the Raft settings of the node at a place in the list of nodes.
@@ -107,7 +107,16 @@ func (a app) settingsFor(c backend.Cluster, place int) (raft.Settings, error) {
 // runningNode is a node and the server for its metrics.
 type runningNode struct {
 	*overlay.Node
-	stopMetrics func()
+	stopMetrics   func()
+	initialVoters []raft.NodeID
+}
+
+// InitialVoters returns those with which the node was started, for the nodes that join through it.
+func (n runningNode) InitialVoters() (names []string) {
+	for _, voter := range n.initialVoters {
+		names = append(names, string(voter))
+	}
+	return names
 }
 
 // Close implements backend.Backend.

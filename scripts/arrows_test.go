@@ -66,10 +66,11 @@ internal/stdio: internal/backend internal/drops internal/flow internal/jsonl
 
 internal/httpapi: internal/backend internal/flow internal/jsonl internal/names internal/sockets
 internal/mesh: internal/backend internal/flow internal/jsonl internal/names internal/sockets
+internal/join: internal/backend internal/names internal/sockets
 internal/monitor: internal/backend internal/httpapi
 maelstrom/transport: internal/backend internal/datadir internal/flow internal/httpapi
 	internal/jsonl internal/mesh internal/names internal/proc internal/sockets internal/version
-	maelstrom/logs internal/monitor
+	maelstrom/logs internal/monitor internal/join
 
 maelstrom: internal/admin
 	internal/backend internal/builtin internal/datadir internal/drops internal/node

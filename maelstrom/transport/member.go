@@ -32,7 +32,8 @@ type config struct {
 	// The node is either own,
 	own       *Own
 	identity  *mesh.Identity
-	bootstrap bool // own learns the initial voters from its peers
+	bootstrap bool     // own learns the initial voters from its peers
+	joining   *joining // nil unless own follows the membership
 	// or one that reads and writes lines.
 	node        Node
 	program     string        // the name of the program of --bin
@@ -83,7 +84,7 @@ func newMember(cfg config) *member {
 	}
 	m.mesh = mesh.New(links)
 	m.endpoint = httpapi.NewEndpoint(httpapi.EndpointConfig{
-		Node: m.backend, Timeout: cfg.timeout, Check: m.checkNewMembers, IsReserved: m.isReserved,
+		Node: m.backend, Timeout: cfg.timeout, Check: m.checkRequest, IsReserved: m.isReserved,
 		Log: cfg.log,
 	})
 	if !inProcess {
@@ -153,7 +154,7 @@ func (m *member) runNode(ctx context.Context, up func()) error {
 	}
 	if m.bootstrap {
 		var err error
-		if cluster.Nodes, cluster.Voters, err = m.mesh.Join(ctx); err != nil {
+		if cluster.Nodes, cluster.Voters, err = m.findCluster(ctx); err != nil {
 			return err
 		}
 	}
@@ -172,6 +173,7 @@ func (m *member) runNode(ctx context.Context, up func()) error {
 	}
 	m.running.Store(&node)
 	up()
+	m.maintainMembership(ctx, node)
 	<-ctx.Done()
 	node.Drain()
 	m.running.Store(nil)

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -27,6 +28,8 @@ type Options struct {
 	ID string `name:"id" help:"Name of the one node to serve, in a cluster on several machines." placeholder:"NAME"`
 	// Peers are the names and addresses of the nodes that start a cluster.
 	Peers []string `help:"Names and addresses of the nodes that start a cluster, in any order, as in n1=10.0.0.1:4000,n2=db2:4000. Later starts do not need it. With --bin, every start needs it, in the same order everywhere." placeholder:"LIST"`
+	// Join has addresses of members, through which a node without data joins a running cluster.
+	Join []string `help:"Join the running cluster that has a member at one of these addresses, as in 10.0.0.1:4000,10.0.0.2:4000. The node becomes a voter when it has caught up. A node that has data does not join again." placeholder:"ADDRESS"`
 	// Listen is the address to listen on.
 	Listen string `help:"Address to listen on, such as 0.0.0.0:4000. Default: the address that the other nodes use." placeholder:"ADDRESS"`
 	// Advertise is the address by which the other nodes reach this one.
@@ -71,7 +74,7 @@ func (o *Options) Validate() error {
 	switch {
 	case (o.Local == 0) == (o.ID == ""):
 		return errors.New("serve needs either --local 3, for a cluster on this machine, " +
-			"or --id n1 with --peers, for one node of several machines")
+			"or --id n1 with --peers or --join, for one node of several machines")
 	case o.ClientTimeout < 1 || o.ClientTimeout > maxTimeoutMS:
 		return fmt.Errorf("--client-timeout must be between 1 and %d ms, not %d",
 			maxTimeoutMS, o.ClientTimeout)
@@ -86,7 +89,7 @@ func (o *Options) Validate() error {
 	if _, err := monitor.Address(o.MetricsAddr, 0); err != nil {
 		return err
 	}
-	if err := datadir.Check(o.DataDir); err != nil {
+	if err := cmp.Or(datadir.Check(o.DataDir), o.validateJoin()); err != nil {
 		return err
 	}
 	if o.Bin != "" {

@@ -39,6 +39,7 @@ func (m *member) newServer(ctx context.Context) *httpapi.Server {
 	})
 	s.Routes.HandleFunc("GET /{$}", m.serveWelcome)
 	s.Routes.HandleFunc("GET /link", m.serveLink)
+	s.Routes.HandleFunc("POST /join", m.serveJoin)
 	s.Routes.HandleFunc("GET /status", m.serveStatus)
 	m.probes().Register(s.Routes)
 	s.Routes.Handle("GET /backup", httpapi.NewBackupHandler(m.endpoint))

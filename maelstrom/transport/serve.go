@@ -59,7 +59,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if len(o.Peers) == 0 && len(own.Founders) == 0 {
+	if len(o.Peers)+len(o.Join) == 0 && len(own.Founders) == 0 {
 		return errNoPeers
 	}
 	stderr := logs.NewWriter(os.Stderr)
@@ -101,6 +101,9 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 		credentials: sockets.NodeCredentials(o.TLS, o.ID),
 		dial:        sockets.DialDirect(sockets.DialFrom(address)),
 		log:         log,
+	}
+	if err := o.configureJoin(&cfg); err != nil {
+		return err
 	}
 	if cfg.metricsListener, err = o.listenForMetrics(own, cfg.log); err != nil {
 		return err

@@ -128,6 +128,15 @@ func (m *Mesh) Join(ctx context.Context) (nodes []string, voters int, err error)
 	return withRest(initial, m.cfg.Nodes), len(initial), nil
 }
 
+// Adopt replaces Join for a node to which a member has told the initial voters. It returns all
+// nodes, the initial voters first.
+func (m *Mesh) Adopt(voters []string) (nodes []string) {
+	m.joining.Lock()
+	defer m.joining.Unlock()
+	m.initialVoters.Store(&voters)
+	return withRest(voters, m.cfg.Nodes)
+}
+
 // tryToJoin joins or starts the cluster, or says what the node is waiting for.
 func (m *Mesh) tryToJoin() (waiting string, err error) {
 	m.joining.Lock()

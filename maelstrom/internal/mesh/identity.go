@@ -118,11 +118,16 @@ func (i *Identity) save() error {
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(i.dir, identityFile)
-	if err := errors.Join(MakeDir(i.dir), writeDurably(path+".new", text)); err != nil {
+	return ReplaceFile(i.dir, identityFile, text)
+}
+
+// ReplaceFile writes a file atomically and durably.
+func ReplaceFile(dir, name string, text []byte) error {
+	path := filepath.Join(dir, name)
+	if err := errors.Join(MakeDir(dir), writeDurably(path+".new", text)); err != nil {
 		return err
 	}
-	return errors.Join(os.Rename(path+".new", path), syncFile(i.dir))
+	return errors.Join(os.Rename(path+".new", path), syncFile(dir))
 }
 
 // MakeDir creates a directory and its parents durably.

@@ -1,0 +1,199 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/join"
+	"maelraft/maelstrom/internal/jsonl"
+	"maelraft/maelstrom/internal/mesh"
+	"maelraft/maelstrom/internal/sockets"
+)
+
+// This file connects a member with package join.
+
+// joining is the state of a member that can join a cluster, and admit other nodes.
+type joining struct {
+	through []string     // the addresses of --join
+	applies bool         // the node has no data, and must be admitted first
+	record  *join.Record // nil unless the node has been admitted
+	store   join.Store
+
+	node atomic.Pointer[join.Node] // while the node is up
+}
+
+// validateJoin checks --join.
+func (o Options) validateJoin() error {
+	switch {
+	case len(o.Join) == 0:
+		return nil
+	case o.Local != 0:
+		return errors.New("--join is for one node: use --id instead of --local")
+	case o.Bin != "":
+		return errors.New("--join does not work with --bin: " +
+			"a program learns its nodes once, from --peers")
+	}
+	for _, address := range o.Join {
+		if err := backend.CheckAddress(address); err != nil {
+			return fmt.Errorf("--join: %w", err)
+		}
+	}
+	return nil
+}
+
+// configureJoin lets the node join a cluster and admit others, if it can follow the membership.
+func (o Options) configureJoin(cfg *config) error {
+	if o.Bin == "" && cfg.own.Start != nil {
+		return cfg.prepareJoin(o.Join, o.OwnDir())
+	}
+	if len(o.Join) > 0 {
+		return errors.New("--join needs a node that maelstrom.RunServer starts")
+	}
+	return nil
+}
+
+// prepareJoin completes the configuration of an in-process node from its data directory.
+func (cfg *config) prepareJoin(through []string, dir string) error {
+	record, err := join.ReadRecord(dir)
+	if err != nil {
+		return err
+	}
+	isOwn := func(address string) bool { return address == cfg.addresses[cfg.name] }
+	cfg.joining = &joining{
+		through: slices.DeleteFunc(slices.Clone(through), isOwn), record: record,
+		store: func(text []byte) error { return mesh.ReplaceFile(dir, join.RecordFile, text) },
+	}
+	switch {
+	case record != nil:
+		return cfg.resumeJoin(record, dir)
+	case len(cfg.own.Founders) > 0:
+		return nil
+	case len(cfg.joining.through) > 0:
+		cfg.joining.applies, cfg.incarnation = true, join.Incarnation(cfg.identity.ID)
+		cfg.nodes = []string{cfg.name} // so that no nodes start a new cluster with this one
+	case len(through) > 0:
+		return errors.New("--join needs the address of a member, and has only this node's own")
+	}
+	return nil
+}
+
+// resumeJoin configures a node that has been admitted.
+func (cfg *config) resumeJoin(r *join.Record, dir string) error {
+	const remedy = "if its data is lost, run 'maelraft member remove', and join with an empty directory"
+	switch {
+	case r.Name != cfg.name || r.Cluster != cfg.linkName:
+		return fmt.Errorf("%s belongs to %s of cluster %q, not to %s of cluster %q",
+			dir, r.Name, r.Cluster, cfg.name, cfg.linkName)
+	case r.Incarnation != join.Incarnation(cfg.identity.ID):
+		return fmt.Errorf("%s lacks the identity with which %s has joined: %s", dir, r.Name, remedy)
+	case r.Promoted && len(cfg.own.Founders) == 0:
+		return fmt.Errorf("%s has been a voter, and %s has no readable log: %s", r.Name, dir, remedy)
+	}
+	own := *cfg.own
+	own.Founders = r.InitialVoters
+	cfg.own, cfg.incarnation = &own, r.Incarnation
+	// Until the log has the members, these addresses are the only way to reach the cluster.
+	cfg.nodes, cfg.addresses = slices.Clone(cfg.nodes), maps.Clone(cfg.addresses)
+	for _, m := range r.Members {
+		if cfg.addresses[m.Name] == "" && m.Address != "" {
+			cfg.nodes, cfg.addresses[m.Name] = append(cfg.nodes, m.Name), m.Address
+		}
+	}
+	return nil
+}
+
+// self describes this node to package join.
+func (m *member) self() join.Request {
+	return join.Request{
+		Cluster: m.linkName, Name: m.name, Incarnation: m.incarnation, Address: m.addresses[m.name],
+	}
+}
+
+func (m *member) applicant() *join.Applicant {
+	return &join.Applicant{
+		Self: m.self(), Addresses: m.joining.through, Dial: sockets.Hedged(m.credentials.Dial(m.dial)),
+		Timeout: requestTimeout + (1+backend.ChangeTimeoutFactor)*m.timeout,
+		Store:   m.joining.store, Log: m.log,
+	}
+}
+
+// findCluster waits until the node knows its cluster. It returns the known nodes, and the number of
+// initial voters, which come first.
+func (m *member) findCluster(ctx context.Context) (nodes []string, voters int, err error) {
+	if m.incarnation == "" {
+		return m.mesh.Join(ctx)
+	}
+	if m.joining.applies {
+		if m.joining.record, err = m.applicant().Apply(ctx); err != nil {
+			return nil, 0, err
+		}
+	}
+	initial := m.joining.record.InitialVoters
+	return m.mesh.Adopt(initial), len(initial), nil
+}
+
+// maintainMembership completes the node's join, keeps its address in the membership, and admits
+// other nodes, until the context ends.
+func (m *member) maintainMembership(ctx context.Context, node backend.Backend) {
+	j := m.joining
+	if j == nil {
+		return
+	}
+	n := &join.Node{
+		Self: m.self(), InitialVoters: m.own.Founders, Peers: m.addresses,
+		Call: m.endpoint.Call, MayDropAddresses: m.mesh.MayDropAddresses, Log: m.log,
+	}
+	if started, ok := node.(interface{ InitialVoters() []string }); ok && n.InitialVoters == nil {
+		n.InitialVoters = started.InitialVoters()
+	}
+	j.node.Store(n)
+	defer j.node.Store(nil)
+	var tasks sync.WaitGroup
+	if j.record != nil {
+		tasks.Go(func() { n.Promote(ctx, *j.record, j.store) })
+	}
+	if len(j.through) > 0 {
+		tasks.Go(func() { n.ReportRemoval(ctx, m.applicant()) })
+	}
+	n.Maintain(ctx)
+	tasks.Wait()
+}
+
+// serveJoin serves POST /join.
+func (m *member) serveJoin(w http.ResponseWriter, r *http.Request) {
+	if m.joining == nil {
+		http.Error(w, "this cluster's nodes are fixed by --peers", http.StatusConflict)
+		return
+	}
+	n := m.joining.node.Load()
+	if n == nil {
+		http.Error(w, m.name+" is not running as a member yet", http.StatusServiceUnavailable)
+		return
+	}
+	n.ServeHTTP(w, r)
+}
+
+// checkRequest rejects a membership change that some member could not follow.
+func (m *member) checkRequest(request jsonl.Object) error {
+	if m.joining != nil && carriesAddress(request) {
+		return join.CheckReleases(m.mesh.Members(), m.mesh.MayDropAddresses)
+	}
+	return m.checkNewMembers(request)
+}
+
+func carriesAddress(request jsonl.Object) bool {
+	switch request.Type() {
+	case backend.TypeAddLearner, backend.TypeAddVoter, "add_witness":
+		return request.Get("address") != nil
+	case backend.TypeSetAddresses:
+		return request.Get("addresses") != nil
+	}
+	return false
+}
