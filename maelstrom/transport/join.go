@@ -127,7 +127,7 @@ func (m *member) applicant() *join.Applicant {
 // findCluster waits until the node knows its cluster. It returns the known nodes, and the number of
 // initial voters, which come first.
 func (m *member) findCluster(ctx context.Context) (nodes []string, voters int, err error) {
-	if m.incarnation == "" {
+	if m.joining == nil || m.incarnation == "" {
 		return m.mesh.Join(ctx)
 	}
 	if m.joining.applies {

@@ -82,11 +82,8 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 		return fmt.Errorf("%s: %w", o.ID, err)
 	}
 	defer l.Close()
-	identity, err := mesh.OpenIdentity(o.OwnDir())
+	identity, err := openIdentity(o.OwnDir(), addresses[o.ID])
 	if err != nil {
-		return err
-	}
-	if err := identity.SetAddress(addresses[o.ID]); err != nil {
 		return err
 	}
 	defer runtime.KeepAlive(make([]byte, ballast))
@@ -118,6 +115,15 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 		url := cfg.credentials.Scheme() + addresses[o.ID]
 		fmt.Fprintf(stdout, "%s  %s  pid %d\n", o.ID, url, os.Getpid())
 	})
+}
+
+// openIdentity returns the identity in a data directory, and stores the node's address in it.
+func openIdentity(dir, address string) (*mesh.Identity, error) {
+	identity, err := mesh.OpenIdentity(dir)
+	if err != nil {
+		return nil, err
+	}
+	return identity, identity.SetAddress(address)
 }
 
 // programArgs returns the arguments of the program of --bin.
