@@ -68,9 +68,8 @@ func (c *Client) identify(name, address string) (id string, err error) {
 // addMember handles a name that a member has. id is that of the node at the address, or "".
 func (c *Client) addMember(m backend.Member, id, address string) (reply, error) {
 	remove := c.command("member remove", m.Name)
-	isElsewhere := m.Address != "" && m.Address != address
 	switch {
-	case id != "" && id != m.ID, id == "" && isElsewhere:
+	case id != "" && id != m.ID, id == "" && m.Address != address:
 		return reply{}, refused("the name "+m.Name+" is in use by another node, which is a member",
 			"Choose another name, or first run "+remove+".")
 	case !m.Votes():

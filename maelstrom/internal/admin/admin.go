@@ -55,6 +55,7 @@ type reply struct {
 	Type, Text    string
 	Code          int
 	ID, Leader    string
+	HasLeader     bool `json:"has_leader"`
 	Configuration backend.Configuration
 }
 

@@ -18,9 +18,9 @@ func (c *Client) List(asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	members, leader := membersOf(r.Configuration), c.Node.status().Leader
-	if _, found := backend.FindMember(members, leader); !found {
-		leader = "" // a removed node remembers the last leader that it knew
+	members, leader := membersOf(r.Configuration), ""
+	if status := c.Node.status(); status.HasLeader {
+		leader = status.Leader
 	}
 	if asJSON {
 		return json.NewEncoder(c.Out).Encode(struct {

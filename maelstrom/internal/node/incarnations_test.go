@@ -1,0 +1,41 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/jsonl"
+)
+
+// Each incarnation of a name numbers its attempts anew, and gets its own replies.
+func TestAttemptsOfTwoIncarnationsAreDistinct(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var answered []string
+		n := newCounterNode(t, "n1", func(_ string, body []byte) bool {
+			reply, _ := jsonl.ParseObject(body)
+			to, _ := reply.String(toIDField)
+			answered = append(answered, to)
+			return true
+		})
+		n.cfg.MembersChanged = func(uint64, []backend.Member) {}
+		const a, b = "n4@00000000000000aa", "n4@00000000000000bb"
+		for _, ids := range [][2]string{
+			{a, "n1"},
+			{b, "n1"},
+			{b, "n1"}, // a duplicate
+			{"n4@00000000000000cc", "n1@00000000000000aa"}, // for another incarnation
+			{"n5@00000000000000aa", "n1"},                  // not the sender's name
+		} {
+			message, _ := jsonl.ParseObject(fmt.Appendf(nil, `{"type":"proxy","number":7,"life":%d,`+
+				`"patience_us":1000,"seen":0,"client":"c1","body":{"type":"configuration","msg_id":1},`+
+				`"from_id":%q,"to_id":%q}`, n.life, ids[0], ids[1]))
+			n.Receive("n4", message)
+		}
+		if !slices.Equal(answered, []string{a, b}) {
+			t.Errorf("answered %q", answered)
+		}
+	})
+}
