@@ -3,6 +3,7 @@ package maelstrom
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -200,6 +201,29 @@ func TestWayBackFromTheLossOfAMajority(t *testing.T) {
 	other := newSite(t, nil, "n1")
 	other.mustFail(other.restore(online, "n1"), `belongs to the service "tally"`)
 	other.mustFail(other.command("backup", "--offline", old.path("n3"), offline), `service "tally"`)
+}
+
+// The other nodes may join a cluster that was restored with one node. No log entry has the state.
+func TestJoinAfterRestore(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
+	s := newSite(t, nil, "n1", "n2")
+	s.peers = s.peers[:1]
+	s.mustFail(s.restore("testdata/format1.backup", "n2"), "--peers must name all nodes")
+	s.must(s.restore("testdata/format1.backup", "n1"))
+	s.start("n1")
+	joining := s.options("n2")
+	joining.Peers, joining.Listen, joining.Join = nil, s.addresses["n2"], []string{s.addresses["n1"]}
+	s.serve(joining)
+	s.await("n2", func(status transport.Status) bool {
+		var own struct{ Configuration struct{ Voters []string } }
+		return json.Unmarshal(status.Own, &own) == nil && len(own.Configuration.Voters) == 2
+	})
+	s.must(s.command("backup", s.addresses["n2"], s.path("saved")))
+	s.stop("n2")
+	if got, err := writtenState(t, s.path("n2")); !strings.Contains(got, `"key":"x"`) {
+		t.Errorf("n2 has %s%v", got, err)
+	}
 }
 
 // awaitRefusal waits until the link between two nodes is refused for a reason.

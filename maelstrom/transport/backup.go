@@ -65,5 +65,11 @@ func (r watchedReader) Read(p []byte) (int, error) {
 // PeerNames returns the sorted names in Peers. It fails if the list is malformed or lacks ID.
 func (o Options) PeerNames() ([]string, error) {
 	names, _, err := o.parsePeers()
-	return slices.Sorted(slices.Values(names)), err
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Contains(names, o.ID) {
+		return nil, fmt.Errorf("--peers must name all nodes, this one too, and %q is not there", o.ID)
+	}
+	return slices.Sorted(slices.Values(names)), nil
 }
