@@ -73,6 +73,9 @@ func (r *replica) mayStartChange(ch Change) bool {
 	if r.isNewLeader() {
 		return false // it does not know yet which nodes are caught up
 	}
+	if r.isPollingVoters() {
+		return false // the change in progress is about to be decided, so this one need not fail
+	}
 	return r.mayAppend()
 }
 

@@ -226,6 +226,11 @@ func (c *cluster) change(id NodeID, timeout time.Duration, kind ChangeKind, node
 	return c.submit(id, func(n *Node) Ticket { return n.Change(c.now, Change{Kind: kind, Nodes: nodes}, c.now+timeout) })
 }
 
+// request submits any change.
+func (c *cluster) request(id NodeID, ch Change) func() (Outcome, bool) {
+	return c.submit(id, func(n *Node) Ticket { return n.Change(c.now, ch, c.now+5*time.Second) })
+}
+
 // changeAlone makes n1 append the first configuration of a change, and then partitions n1 and the
 // given nodes from the rest, before any other node receives that entry.
 func (c *cluster) changeAlone(with []NodeID, kind ChangeKind, node NodeID) {

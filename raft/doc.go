@@ -38,6 +38,8 @@
 //	in neither       earlycommit.go         early_commit    early-commit-before-the-sync
 //	                 stored.go                              spooled-snapshot-rolls-back
 //	                 witness.go             witness         witness-gets-commands
+//	                 addresses.go                           address-outlives-its-member
+//	                 incarnations.go                        old-incarnation-deposes
 //	                 backlog.go                             slow-follower-takes-all
 //	                 changes.go                             old-change-counts
 //	                 check.go                               two-leaders-accepted

@@ -57,7 +57,8 @@ func (r Refusal) Error() string {
 	case ErrWitness:
 		return membership + "a former witness can rejoin only as a witness"
 	case ErrBehind:
-		return membership + "the voters of the new configuration did not catch up in time"
+		return membership + "a new voter did not catch up in time, or the change would lose " +
+			"the quorum because too few of the remaining voters respond"
 	case ErrTooFewVoters:
 		return membership + "too few voters would store the state"
 	case ErrTooManyMembers:

@@ -67,6 +67,7 @@ func newReplica(settings Settings, saved Saved, now time.Duration) *replica {
 	if s := saved.Snapshot; s.Index > 0 {
 		r.snapshots.newest = s
 		r.skipTo(s)
+		r.logEmptySnapshot(s)
 	}
 	r.Load(saved.Entries)
 
@@ -370,6 +371,11 @@ func (r *replica) markUnresponsive(id NodeID) {
 
 // isPreferred reports whether a node gets the first request when only a majority has to reply.
 func (r *replica) isPreferred(id NodeID) bool { return !r.isSpared(id) }
+
+// awaitsReplyFrom reports whether the change in progress has yet to learn that a peer is alive.
+func (r *replica) awaitsReplyFrom(p *core.Progress) bool {
+	return r.membership.change != nil && p.HeardAt < r.membership.change.startedAt
+}
 
 // replyTime returns an estimated upper bound for nearly all round trips.
 func (r *replica) replyTime() time.Duration { return min(r.ElectionTimeout, r.timing.upperBound()) }

@@ -25,6 +25,7 @@ type membership struct {
 // membershipChange is a change that has started, and has not reached its joint configuration.
 type membershipChange struct {
 	acceptedChange
+	startedAt time.Duration
 	deadline  time.Duration // for the new voters to catch up
 	responded bool          // the node that it names has sent a message since the start
 	probedAt  time.Duration // when probeWitness last sent to that node
@@ -36,7 +37,12 @@ func (r *replica) startMembershipChange(ch acceptedChange) {
 		r.appendResult(*r.Config, ch.id, ErrChanging)
 		return
 	}
-	r.membership.change = &membershipChange{acceptedChange: ch, deadline: r.Now + r.settings.CatchUp}
+	r.membership.change = &membershipChange{
+		acceptedChange: ch, startedAt: r.Now, deadline: r.Now + r.settings.CatchUp,
+	}
+	for _, p := range r.Peers() {
+		r.SendSoon(p) // for isReadyFor
+	}
 }
 
 // continueMembershipChange takes the next step when the last one is committed. The first two cases
@@ -99,14 +105,26 @@ func (r *replica) addAsLearners(ids, witnesses []NodeID, addresses map[NodeID]st
 	r.appendStep(withAddresses(next, addresses))
 }
 
-// isReadyFor reports whether the cluster would go on committing under the target configuration.
+// isReadyFor reports whether the cluster would go on committing under the target configuration. A
+// node counts only if it has replied since the change started, because one that has just crashed
+// still looks caught up.
 func (r *replica) isReadyFor(target *Configuration, newVoters []NodeID) bool {
+	isHealthy := func(id NodeID) bool {
+		return id == r.ID || r.isCaughtUp(id) && r.Progress(id).HeardAt >= r.membership.change.startedAt
+	}
 	for _, id := range newVoters {
-		if !r.isCaughtUp(id) {
+		if !isHealthy(id) {
 			return false
 		}
 	}
-	return target.Quorum(r.isCaughtUp) // a removal must not leave too few healthy voters
+	return target.Quorum(isHealthy) // a removal must not leave too few healthy voters
+}
+
+// isPollingVoters reports whether the change in progress has started so recently that replies for
+// isReadyFor may still be on their way.
+func (r *replica) isPollingVoters() bool {
+	ch := r.membership.change
+	return ch != nil && r.Now-ch.startedAt < r.lagWindow()
 }
 
 // waitForCatchUp rejects the change once its deadline has passed. New learners stay learners.
@@ -125,8 +143,11 @@ func (r *replica) finishMembershipChange(config Configuration, refused Refusal) 
 }
 
 // awaitsWitness reports whether the change adds a witness that has not responded yet. The
-// configuration remembers a witness for ever, so a mistyped name must not get there.
-func (ch *membershipChange) awaitsWitness() bool { return ch.Kind == AddWitness && !ch.responded }
+// configuration remembers a witness for ever, so a mistyped name must not get there. A witness
+// that comes with an address is not awaited: the transport cannot reach it until that is recorded.
+func (ch *membershipChange) awaitsWitness() bool {
+	return ch.Kind == AddWitness && !ch.responded && len(ch.Addresses) == 0
+}
 
 // probeWitness sends heartbeats to a future witness until it responds.
 func (r *replica) probeWitness() {

@@ -355,3 +355,31 @@ func TestCommandsPassWaitingChanges(t *testing.T) {
 		t.Errorf("the change took %v: %v", took, err)
 	}
 }
+
+// A voter that has only just crashed does not count for the quorum of a new configuration.
+func TestChangeThatWouldLoseTheQuorum(t *testing.T) {
+	for _, ch := range []Change{
+		{Kind: Remove, Nodes: []NodeID{"n2"}},
+		{Kind: Remove, Nodes: []NodeID{"n1"}},
+		{Kind: Replace, Nodes: []NodeID{"n1", "n3"}},
+		{Kind: Promote, Nodes: []NodeID{"n4"}},
+	} {
+		c := newCluster(t, 4, 3, Settings{CatchUp: 300 * time.Millisecond})
+		c.want("a learner", nil, c.change("n1", time.Second, AddLearner, "n4"))
+		c.run(100 * time.Millisecond)
+		c.partition("n3", "n4")
+		c.network = nil
+		c.want(string(ch.Kind), ErrBehind, c.request("n1", ch))
+		c.want("a command", nil, c.propose("n1", "a", time.Second))
+		c.want("the removal of the dead voter", nil, c.change("n1", time.Second, Remove, "n3"))
+	}
+}
+
+// The replies that a change waits for take one round trip, however rare heartbeats are.
+func TestChangeAsksForReplies(t *testing.T) {
+	c := newCluster(t, 5, 5, Settings{MinElectionTimeout: 3 * time.Second})
+	c.run(3 * time.Second)
+	if took := c.want("a removal", nil, c.change("n1", time.Second, Remove, "n2")); took > 10*delay {
+		t.Errorf("it took %v", took)
+	}
+}

@@ -42,6 +42,8 @@ type snapshots struct {
 	// written still counts, so that the next attempt waits until the log has grown again.
 	requested, previous Index
 
+	warnedOfEmpty bool // see logEmptySnapshot
+
 	spools bool        // received chunks go to the storage (stored.go)
 	reads  []ChunkRead // for the next batch
 }

@@ -104,6 +104,17 @@ func (l *Log) lastWithTermAtMost(term Term, limit Index) Index {
 // entryOverhead approximates the size of an entry without its command, in memory or in a message.
 const entryOverhead = 64
 
+// size approximates the size of an entry.
+func (e *Entry) size() int {
+	n := len(e.Command) + entryOverhead
+	if e.Config != nil {
+		for id, address := range e.Config.Addresses {
+			n += len(id) + len(address)
+		}
+	}
+	return n
+}
+
 // Bytes returns the size of the entries in (after, last]. All size limits on the log use this
 // measure.
 func (l *Log) Bytes(after, last Index) int { return l.sizes[last-l.Base] - l.sizes[after-l.Base] }

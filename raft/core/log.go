@@ -55,7 +55,7 @@ func (l *Log) Slice(after, last Index) []Entry {
 func (l *Log) append(entries []Entry) {
 	l.entries = append(l.entries, entries...)
 	for _, e := range entries {
-		l.sizes = append(l.sizes, l.sizes[len(l.sizes)-1]+len(e.Command)+entryOverhead)
+		l.sizes = append(l.sizes, l.sizes[len(l.sizes)-1]+e.size())
 	}
 }
 

@@ -13,8 +13,9 @@ type StateMachine[C, R any] interface {
 	Apply(index raft.Index, command C) R
 	// Query answers a query without changing the state.
 	Query(query C) R
-	// Snapshot returns the whole state. Equal states give equal bytes: at least one, because an
-	// empty snapshot is what a witness gets, and at most the peers' Settings.MaxStateBytes.
+	// Snapshot returns the whole state. Equal states give equal bytes, at most the peers'
+	// Settings.MaxStateBytes. The log is discarded in favor of a snapshot, so an empty one must
+	// mean an empty state; the node logs a warning when it meets one.
 	Snapshot() []byte
 	// Restore replaces the whole state with one that Snapshot returned, on this node or another.
 	// If it returns an error, the state must be unchanged.

@@ -71,7 +71,7 @@ func NewReplica[C, R any](
 	if err != nil {
 		return nil, err
 	}
-	if err := restoreState(m, saved.Snapshot); err != nil {
+	if err := restoreState(m, saved.Snapshot, settings.ID, stored != nil); err != nil {
 		return nil, fmt.Errorf("%w from the storage: %w", ErrRestore, err)
 	}
 	node, err := raft.New(settings, saved, now)

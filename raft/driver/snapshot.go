@@ -21,20 +21,46 @@ type Streamer interface {
 	RestoreStream(r io.Reader) error
 }
 
-// restoreState gives a state machine the state of a snapshot, unless that is empty.
-func restoreState[C, R any](m StateMachine[C, R], s raft.Snapshot) error {
-	switch {
-	case s.Size() == 0:
-		return nil
-	case s.Stored != nil: // only a Streamer gets one
+// restoreState gives a state machine the state of a snapshot, if the snapshot has one for the node.
+func restoreState[C, R any](
+	m StateMachine[C, R], s raft.Snapshot, node raft.NodeID, streams bool,
+) error {
+	if s.Size() == 0 {
+		if s.Index == 0 || s.Config.Witness(node) {
+			return nil // there is no snapshot, or the node stores no state
+		}
+		if hasEmptyState(m, streams) {
+			return nil // nothing would change, and the state machine may not expect zero bytes
+		}
+	}
+	if s.Stored != nil || streams && s.Size() == 0 { // only a Streamer gets a stored state
 		return m.(Streamer).RestoreStream(bufio.NewReaderSize(s.Reader(), streamBuffer))
 	}
 	return m.Restore(s.State)
 }
 
+// hasEmptyState reports whether a snapshot of a state machine would have zero bytes.
+func hasEmptyState[C, R any](m StateMachine[C, R], streams bool) bool {
+	if streams {
+		return m.(Streamer).CaptureStream()(noRoom{}) == nil
+	}
+	return len(m.Snapshot()) == 0
+}
+
+// noRoom is a writer that fails at the first byte.
+type noRoom struct{}
+
+// Write implements io.Writer.
+func (noRoom) Write(b []byte) (int, error) {
+	if len(b) > 0 {
+		return 0, io.ErrShortWrite
+	}
+	return 0, nil
+}
+
 // restore gives the state machine the leader's state.
 func (r *Replica[C, R]) restore(s *raft.Snapshot) error {
-	if err := restoreState(r.Machine, *s); err != nil {
+	if err := restoreState(r.Machine, *s, r.Node.Status().ID, r.stored != nil); err != nil {
 		return fmt.Errorf("%w from the leader, at index %d: %w", ErrRestore, s.Index, err)
 	}
 	return nil

@@ -244,6 +244,7 @@ func (w *world) take(m *member, s step) error {
 		return w.submitChange(s.node, raft.Change{Kind: raft.Lead, Nodes: []raft.NodeID{name(s.to)}})
 	case change:
 		used.changes++
+		skipPoll(m.node, now)
 		return w.submitChange(s.node, w.bounds.Changes[used.changes-1])
 	case crash:
 		used.crashes++
@@ -261,6 +262,17 @@ func (w *world) submitChange(leader int, what raft.Change) error {
 		From: from, To: name(leader), Term: m.view.Term,
 		Body: raft.ProposeRequest{Commands: []raft.Command{{Seq: number, Change: &what}}},
 	}})
+}
+
+// skipPoll lets a leader start a membership change as if its responsive peers had just replied. The
+// poll protects availability only, and would use up the depth of the search.
+func skipPoll(n *raft.Node, now time.Duration) {
+	c := coreOf(n)
+	for _, p := range c.Peers() {
+		if !c.IsSilent(p) {
+			p.HeardAt = now + reorderWait
+		}
+	}
 }
 
 // forgetLeader makes a node willing to vote, as if it had not heard from its leader for an election

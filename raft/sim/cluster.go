@@ -3,7 +3,9 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,7 +15,7 @@ import (
 
 // Cluster is a simulated cluster. It is not safe for concurrent use.
 type Cluster[C, R any] struct {
-	IDs     []raft.NodeID
+	IDs     []raft.NodeID // all nodes, members or not; Reincarnate adds to them
 	Network Network
 	// Sent counts the messages between nodes. OnSend, if set, is called with each of them.
 	Sent   int
@@ -35,14 +37,18 @@ type Cluster[C, R any] struct {
 	settings    raft.Settings
 	codec       driver.Codec[C]
 	machine     func() driver.StateMachine[C, R]
+	newDisk     func(raft.NodeID, Hazards) Disk
 	rng         *rand.Rand // draws network faults and delays
 	snapshotRNG *rand.Rand // draws how long a snapshot takes to write
+	diskRNG     *rand.Rand // draws disk faults
+	addressRNG  *rand.Rand // draws addresses; nil if changes have none
 	busy        *rand.Rand // draws the delays of the Busy fault; nil if it is off
 	mixed       *mixer     // nil if all nodes have the same settings
 	overlap     overlap
 	now         time.Duration
 	events      events
 	nodes       map[raft.NodeID]*member[C, R]
+	namesakes   map[raft.NodeID][]raft.NodeID // the other nodes with a node's name
 	cuts        map[link]bool
 	// stranded is the node that the Strandings fault has partitioned off with the leader, if any.
 	stranded  raft.NodeID
@@ -102,6 +108,9 @@ func NewOn[C, R any](
 		machine:      machine,
 		rng:          rand.New(rand.NewPCG(seed, streamNetwork)),
 		snapshotRNG:  rand.New(rand.NewPCG(seed, streamCaptures)),
+		diskRNG:      rand.New(rand.NewPCG(seed, streamDisks)),
+		newDisk:      disks,
+		namesakes:    map[raft.NodeID][]raft.NodeID{},
 		nodes:        map[raft.NodeID]*member[C, R]{},
 		cuts:         map[link]bool{},
 		known:        newObservations(),
@@ -115,22 +124,26 @@ func NewOn[C, R any](
 	if len(c.settings.Members) == 0 {
 		c.settings.Members = c.IDs
 	}
-	rng := rand.New(rand.NewPCG(seed, streamDisks))
 	for _, id := range c.IDs {
-		m := &member[C, R]{id: id, seed: c.rng.Uint64(), clock: clock{rate: 1}}
-		m.disk = disks(id, Hazards{
-			Rand: rng,
-			Crash: func() bool {
-				m.crashed = m.crashed || rng.Float64() < c.Crashes
-				return m.crashed
-			},
-			SyncFails: func() bool { return rng.Float64() < c.SyncErrors },
-			Kill:      func() { m.crashed = true },
-		})
-		c.nodes[id] = m
-		c.Restart(id)
+		c.addNode(id)
 	}
 	return c
+}
+
+// addNode starts a node on a new disk.
+func (c *Cluster[C, R]) addNode(id raft.NodeID) {
+	m := &member[C, R]{id: id, seed: c.rng.Uint64(), clock: clock{rate: 1}}
+	m.disk = c.newDisk(id, Hazards{
+		Rand: c.diskRNG,
+		Crash: func() bool {
+			m.crashed = m.crashed || c.diskRNG.Float64() < c.Crashes
+			return m.crashed
+		},
+		SyncFails: func() bool { return c.diskRNG.Float64() < c.SyncErrors },
+		Kill:      func() { m.crashed = true },
+	})
+	c.nodes[id] = m
+	c.Restart(id)
 }
 
 // Now returns the virtual time since the start.
@@ -207,6 +220,10 @@ func (c *Cluster[C, R]) Hears(id, other raft.NodeID) {
 // Change submits a membership change or leadership transfer to a node.
 func (c *Cluster[C, R]) Change(id raft.NodeID, change raft.Change, limit time.Duration, done func(Outcome[R])) {
 	c.note("%s receives admin request %s %v", id, change.Kind, change.Nodes)
+	for _, of := range slices.Sorted(maps.Keys(change.Addresses)) {
+		c.note("it has the address %s for %s", change.Addresses[of], of)
+		c.known.requested[address{of, change.Addresses[of]}] = true
+	}
 	c.request(id, limit, c.withChangeCheck(id, change, done), func(r *driver.Replica[C, R], now, deadline time.Duration, done func(R, error)) {
 		r.Change(now, change, deadline, func(err error) { done(*new(R), err) })
 	})

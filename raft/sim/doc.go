@@ -19,6 +19,7 @@
 //   - events.go, network.go, partitions.go, disk.go, clock.go, busy.go: the environment
 //   - invariants.go, rules.go, members.go: checks of state, messages and membership
 //   - swarm.go, nemesis.go, overlaps.go, mixed.go: fault injection
+//   - incarnations.go: reused names, returning disks and addresses, with their checks
 //   - trace.go: violations and the event log
 //   - workload_test.go, swarm_test.go: the clients, and the runner for many seeds
 //   - files_test.go: the same over package wal on a simulated file system

@@ -21,6 +21,7 @@ type observations struct {
 	applied   raft.Index            // the highest index that any node has applied
 	states    map[raft.Index]uint64 // Cluster.Digest by applied index
 	snapshots map[raft.Index]state  // the first snapshot seen at each index
+	requested map[address]bool      // the addresses that changes have asked for
 }
 
 // state identifies the contents of a snapshot. All snapshots at one index must be equal.
@@ -49,11 +50,12 @@ type identity struct {
 // seen is a node's state at its previous check.
 type seen struct {
 	raft.View
-	matched  raft.Index // log matching has been checked up to this index
-	deposed  raft.Term
-	digested raft.Index // the applied index at the last digest comparison
-	snapshot raft.Index // the index of the last snapshot that was compared
-	observed bool       // false until the first check of an incarnation
+	matched   raft.Index // log matching has been checked up to this index
+	deposed   raft.Term
+	digested  raft.Index // the applied index at the last digest comparison
+	snapshot  raft.Index // the index of the last snapshot that was compared
+	addressed raft.Index // the index of the last configuration whose addresses were checked
+	observed  bool       // false until the first check of an incarnation
 }
 
 func newObservations() observations {
@@ -64,6 +66,7 @@ func newObservations() observations {
 		states:  map[raft.Index]uint64{},
 
 		snapshots: map[raft.Index]state{},
+		requested: map[address]bool{},
 	}
 }
 
@@ -108,6 +111,8 @@ func (c *Cluster[C, R]) checkNode(m *member[C, R]) {
 	c.oneVotePerTerm(m, v)
 	c.logMatching(m, v)
 	c.committedOnAQuorum(m, v)
+	c.checkNames(m, v)
+	c.checkAddresses(m, v)
 	c.electionSafety(m, v)
 	c.exclusiveLease(m, v)
 	c.watchConfiguration(m, v)

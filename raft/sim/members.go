@@ -20,7 +20,7 @@ func (c *Cluster[C, R]) drawChange(rng *rand.Rand) raft.Change {
 	if change.Kind == raft.Replace {
 		change.Nodes = shuffled(c.IDs, rng)[:1+rng.IntN(len(c.IDs))]
 	}
-	return change
+	return c.withAddresses(change)
 }
 
 // Serves reports whether a node is expected to serve requests: it is a member and not a witness. It
@@ -37,7 +37,12 @@ func serves(g *raft.Configuration, id raft.NodeID) bool { return g.Member(id) &&
 
 // lastCommitted returns the last committed configuration.
 func (c *Cluster[C, R]) lastCommitted() *raft.Configuration {
-	for _, e := range slices.Backward(c.known.committed) {
+	return c.committedAt(raft.Index(len(c.known.committed)))
+}
+
+// committedAt returns the configuration that is current at a committed index.
+func (c *Cluster[C, R]) committedAt(i raft.Index) *raft.Configuration {
+	for _, e := range slices.Backward(c.known.committed[:i]) {
 		if e.Config != nil {
 			return e.Config
 		}
@@ -68,10 +73,14 @@ func (c *Cluster[C, R]) withChangeCheck(id raft.NodeID, change raft.Change, done
 
 // satisfies reports whether a configuration has the membership that a change requests.
 func satisfies(g *raft.Configuration, change raft.Change) bool {
+	if len(g.Outgoing) > 0 || !hasAddresses(g, change) {
+		return false
+	}
+	if change.Kind == raft.SetAddresses {
+		return true
+	}
 	id := change.Nodes[0]
 	switch {
-	case len(g.Outgoing) > 0:
-		return false
 	case change.Kind == raft.AddLearner:
 		return slices.Contains(g.Learners, id)
 	case change.Kind == raft.Remove:

@@ -81,6 +81,9 @@ func (c *Cluster[C, R]) Weather(s Swarm) {
 			c.repeat(kind.do, s.Every, rand.New(rand.NewPCG(s.Seed, streamFaults+uint64(i))))
 		}
 	}
+	if s.Faults.has(Members) {
+		c.reuseNames(s)
+	}
 }
 
 // strand requests an admin change of one node, and then partitions that node and the leader from

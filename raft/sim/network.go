@@ -115,6 +115,7 @@ func (c *Cluster[C, R]) redeliver(to *member[C, R]) {
 }
 
 func (c *Cluster[C, R]) deliver(m raft.Message) {
+	c.misdeliver(m)
 	n := c.nodes[m.To]
 	if c.cuts[link{m.From, m.To}] || n.node == nil {
 		c.traceMessage("lost", m)

@@ -34,7 +34,7 @@ const (
 	Stops                         // clocks stop for a while
 	Wreckage                      // nodes outside the healed quorum stay broken in phase two
 	Transfers                     // leadership transfers, also during other admin requests
-	Members                       // membership changes, also during other admin requests
+	Members                       // membership and address changes; names are reused
 	Replays                       // messages are redelivered up to 30 s later or after a restart
 	Busy                          // disks and state machines are slow, and input arrives meanwhile
 	Mixed                         // nodes restart with different settings
@@ -123,6 +123,7 @@ const (
 	streamReplays
 	streamBusy
 	streamMixed
+	streamNames
 )
 
 // Draw returns the fault configuration of a seed. The faults in with are always enabled, and those

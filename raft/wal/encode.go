@@ -168,7 +168,7 @@ var addressesFollow = []raft.NodeID{""}
 
 // appendConfiguration encodes a configuration without its index.
 func appendConfiguration(to []byte, g *raft.Configuration) []byte {
-	if len(g.Addresses) > 0 {
+	if len(g.Addresses) > 0 || slices.Equal(g.Voters, addressesFollow) {
 		to = binary.AppendUvarint(appendNodes(to, addressesFollow), uint64(len(g.Addresses)))
 		for _, id := range slices.Sorted(maps.Keys(g.Addresses)) {
 			to = appendText(appendText(to, string(id)), g.Addresses[id])

@@ -123,10 +123,12 @@ func drawUpdate(t *rapid.T, saved raft.Saved) update {
 }
 
 func drawMembers(t *rapid.T, index raft.Index) *raft.Configuration {
-	list := rapid.SliceOfN(rapid.Map(rapid.StringN(0, 4, -1), func(s string) raft.NodeID { return raft.NodeID(s) }), 0, 4)
+	id := rapid.Map(rapid.StringN(0, 4, -1), func(s string) raft.NodeID { return raft.NodeID(s) })
+	list := rapid.SliceOfN(id, 0, 4)
 	return &raft.Configuration{
 		Index: index, Voters: list.Draw(t, "voters"), Outgoing: list.Draw(t, "outgoing"),
 		Learners: list.Draw(t, "learners"), Witnesses: list.Draw(t, "witnesses"),
+		Addresses: rapid.MapOfN(id, rapid.StringN(0, 4, -1), 0, 3).Draw(t, "addresses"),
 	}
 }
 

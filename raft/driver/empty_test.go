@@ -1,0 +1,111 @@
+package driver_test
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"maelraft/raft"
+	"maelraft/raft/driver"
+)
+
+// register is a state machine whose snapshot is its text, which may be empty.
+type register struct {
+	text   string
+	strict bool // Restore refuses zero bytes
+}
+
+func (r *register) Apply(_ raft.Index, text string) string { r.text = text; return text }
+func (r *register) Query(string) string                    { return r.text }
+func (r *register) Snapshot() []byte                       { return []byte(r.text) }
+
+func (r *register) Restore(state []byte) error {
+	if r.strict && len(state) == 0 {
+		return io.ErrUnexpectedEOF
+	}
+	r.text = string(state)
+	return nil
+}
+
+// streamingRegister is a register that can only stream its snapshots.
+type streamingRegister struct{ *register }
+
+func (streamingRegister) Snapshot() []byte     { panic("Snapshot was called") }
+func (streamingRegister) Restore([]byte) error { panic("Restore was called") }
+
+func (r streamingRegister) CaptureStream() func(io.Writer) error {
+	text := r.text
+	return func(w io.Writer) error { _, err := io.WriteString(w, text); return err }
+}
+
+func (r streamingRegister) RestoreStream(from io.Reader) error {
+	state, _ := io.ReadAll(from)
+	return r.register.Restore(state)
+}
+
+func TestEmptySnapshotIsRestored(t *testing.T) {
+	for name, c := range map[string]struct {
+		initial   register
+		witnesses []raft.NodeID
+		want      string
+		err       error
+	}{
+		"another initial state":     {initial: register{text: "initial"}},
+		"Restore refuses it":        {initial: register{"initial", true}, want: "initial", err: driver.ErrRestore},
+		"Restore is not needed":     {initial: register{strict: true}},
+		"a witness has no snapshot": {register{"initial", true}, []raft.NodeID{"n1"}, "initial", nil},
+	} {
+		for _, streams := range []bool{false, true} {
+			voters, state := []raft.NodeID{"n1", "n2", "n3"}, c.initial
+			storage := &spooler{}
+			_ = storage.Write(raft.Update{HardState: &raft.HardState{Term: 1}, Snapshot: &raft.Snapshot{
+				Index: 5, Term: 1, Config: raft.Configuration{Voters: voters, Witnesses: c.witnesses},
+			}})
+			_ = storage.Sync()
+			var machine driver.StateMachine[string, string] = &state
+			if streams {
+				machine = streamingRegister{&state}
+			}
+			settings := raft.Settings{ID: "n1", Members: voters, StreamSnapshots: streams}
+			_, err := driver.NewReplica(settings, storage, machine, driver.Codec[string]{}, 0)
+			if !errors.Is(err, c.err) || state.text != c.want {
+				t.Errorf("%s, streamed %v: the state is %q, the error %v", name, streams, state.text, err)
+			}
+		}
+	}
+}
+
+// forgetful is a register whose Snapshot method is unfinished.
+type forgetful struct{ register }
+
+func (*forgetful) Snapshot() []byte { return nil }
+
+func TestEmptySnapshotIsReported(t *testing.T) {
+	storage := &driver.MemoryStorage{}
+	for _, commands := range []int{10, 0} { // when it is taken, and at the restart
+		var log bytes.Buffer
+		settings := raft.Settings{
+			ID: "n1", Members: []raft.NodeID{"n1"}, SnapshotEntries: 2,
+			Log: slog.New(slog.NewTextHandler(&log, nil)),
+		}
+		r, err := driver.NewReplica(settings, storage, &forgetful{}, driver.Codec[string]{}, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Send = func([]raft.Message) {}
+		r.Node.Tick(time.Second)
+		for range commands {
+			r.Propose(time.Second, "a", time.Minute, func(string, error) {})
+			if err := r.Drain(func() time.Duration { return time.Second }); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if n := strings.Count(log.String(), "snapshot is empty"); n != 1 {
+			t.Errorf("%d warnings after %d commands:\n%s", n, commands, &log)
+		}
+	}
+}
