@@ -27,6 +27,12 @@ func newStore(limit int) *Store {
 	return &Store{logs: map[string][]kv.Value{}, committed: map[string]int64{}, limit: limit}
 }
 
+// Charged returns the size that counts towards the limit.
+func (s *Store) Charged() int64 { return int64(s.size) }
+
+// Limit returns the size beyond which the store refuses to grow.
+func (s *Store) Limit() int64 { return int64(s.limit) }
+
 // Apply executes a command.
 func (s *Store) Apply(c Command) Result {
 	switch c.Op {

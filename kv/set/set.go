@@ -45,6 +45,12 @@ type Set struct {
 // New returns an empty set.
 func New() *Set { return &Set{elements: []kv.Value{}, contains: map[string]bool{}} }
 
+// Charged returns the size that counts towards the limit.
+func (s *Set) Charged() int64 { return int64(s.size) }
+
+// Limit returns the size beyond which the set refuses to grow.
+func (s *Set) Limit() int64 { return MaxBytes }
+
 // Apply executes a command.
 func (s *Set) Apply(c Command) Result {
 	if c.Op == Add {

@@ -30,6 +30,12 @@ func New() *Store { return newStore(MaxBytes) }
 
 func newStore(limit int) *Store { return &Store{lists: map[string]list{}, limit: limit} }
 
+// Charged returns the size that counts towards the limit.
+func (s *Store) Charged() int64 { return int64(s.size) }
+
+// Limit returns the size beyond which the store refuses to grow.
+func (s *Store) Limit() int64 { return int64(s.limit) }
+
 // Apply executes a transaction: all of it, or nothing.
 func (s *Store) Apply(c Command) Result {
 	t := s.begin()

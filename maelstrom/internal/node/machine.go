@@ -20,6 +20,7 @@ const maxResultBytes = 64 << 20
 type machine[C, R any] struct {
 	*session.Machine[C, storedResult]
 	query func(C) backend.Reply
+	size  *stateSize
 }
 
 // result is what the driver returns for a write or a read. It shares no mutable memory with the
@@ -39,7 +40,9 @@ func newMachine[C, R any](
 	}
 	sessions, err := session.New(inner, s.Digest, session.Limits{ResultBytes: maxResultBytes})
 	query := func(op C) backend.Reply { return reply(op, state.Query(op)) }
-	return &machine[C, R]{sessions, query}, err
+	size := &stateSize{}
+	size.watch(state)
+	return &machine[C, R]{sessions, query, size}, err
 }
 
 // Apply implements driver.StateMachine.
@@ -47,7 +50,9 @@ func (m *machine[C, R]) Apply(index raft.Index, c session.Command[C]) result {
 	if isBarrier(c) {
 		return result{}
 	}
-	return result{write: m.Machine.Apply(index, c)}
+	write := m.Machine.Apply(index, c)
+	m.size.update()
+	return result{write: write}
 }
 
 // Known implements driver.Rememberer.

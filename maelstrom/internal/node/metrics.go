@@ -28,6 +28,8 @@ var (
 		"1 for the candidate that this node voted for in the current term.", "peer")
 	proxiedDesc = desc("proxied_requests_in_flight",
 		"Requests forwarded to a member, because this node is a witness or not a member.")
+	stateDesc    = desc("state_bytes", "Size of the state, as it counts towards the limit.")
+	limitDesc    = desc("state_limit_bytes", "Size beyond which writes that add data are refused.")
 	dataDesc     = desc("data_bytes", "Size of the log and the snapshot on disk. 0 in memory.")
 	droppedDesc  = desc("dropped_lines_total", "Messages dropped. The status has the reasons.")
 	rejectedDesc = desc("rejected_requests_total",
@@ -62,6 +64,10 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 		gauge(voteDesc, 1, s.VotedFor)
 	}
 	gauge(dataDesc, float64(s.DataBytes))
+	if s.StateBytes != nil {
+		gauge(stateDesc, float64(*s.StateBytes))
+		gauge(limitDesc, float64(*s.StateLimit))
+	}
 	gauge(proxiedDesc, float64(n.proxy.inFlight()))
 
 	var dropped uint64

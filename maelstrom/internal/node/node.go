@@ -42,6 +42,7 @@ type Node struct {
 	cfg     Config
 	roster  roster
 	replica replica
+	size    *stateSize
 	life    uint64 // this run of the node; greater than all earlier ones with the same data
 	proxy   proxy
 

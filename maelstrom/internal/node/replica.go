@@ -57,6 +57,7 @@ func newReplica[C, R any](s service.Service[C, R], usual *R, n *Node) (replica, 
 	if err != nil {
 		return nil, err
 	}
+	n.size = machine.size
 	settings := n.cfg.Settings
 	_, settings.StreamSnapshots = n.cfg.Storage.(driver.Spooler)
 	r.Driver, err = driver.New(driver.Options[session.Command[C], result]{

@@ -22,6 +22,9 @@ type status struct {
 	LastTerm  raft.Term  `json:"last_term"`
 	Snapshot  raft.Index `json:"snapshot"`
 	DataBytes int64      `json:"data_bytes,omitempty"`
+	// StateBytes and StateLimit are absent unless the service's machine is service.Sized.
+	StateBytes *int64 `json:"state_bytes,omitempty"`
+	StateLimit *int64 `json:"state_limit_bytes,omitempty"`
 	// ElectionTimeout is the top of the random range.
 	ElectionTimeout int64 `json:"election_timeout_ms"`
 	RoundTrip       int64 `json:"rtt_us"`           // 0 until it has been measured
@@ -45,6 +48,7 @@ func (n *Node) describe(s raft.Status) status {
 	if n.cfg.IsDynamic() {
 		d.ID = string(s.ID)
 	}
+	d.StateBytes, d.StateLimit = n.size.load()
 	if d.Failed || d.Full {
 		d.Role, d.Leader, d.HasLeader = "none", "", false
 	}
