@@ -23,7 +23,7 @@ type commands struct {
 	Help    workbench.HelpCommand    `cmd:"" help:"Describe the messages of a workload, as in 'maelraft help broadcast'. Without a topic, list the topics."`
 	Learn   workbench.LearnCommand   `cmd:"" help:"Run a lesson on Raft, and write a page that replays it with captions. Without a name, list the lessons."`
 	Serve   maelstrom.ServeCommand   `cmd:"" help:"Run nodes as a real cluster, on this machine or on several. Nodes use TCP, and clients HTTP. Exit codes: 0 stopped by a signal, 254 bad arguments, 255 the node has failed."`
-	Status  maelstrom.StatusCommand  `cmd:"" help:"Show the nodes of a running cluster, and what is wrong with them. Exit codes: 0 healthy, 1 something is wrong, 254 bad arguments."`
+	Status  maelstrom.StatusCommand  `cmd:"" help:"Show the members of a running cluster, and what is wrong with them. Exit codes: 0 healthy, 1 something is wrong, 254 bad arguments."`
 	Member  maelstrom.MemberCommand  `cmd:"" help:"List, add and remove the members of a running cluster, or transfer its leadership. Exit codes: 0 done, 1 refused, 2 the outcome is unknown, 254 bad arguments, 255 no node answers."`
 	Backup  maelstrom.BackupCommand  `cmd:"" help:"Write a backup of a running cluster, with every write acknowledged so far. Exit codes: 0 written and verified, 254 bad arguments, 255 failed."`
 	Restore maelstrom.RestoreCommand `cmd:"" help:"Make the data directory of a node of a new cluster from a backup. Exit codes: 0 restored, 254 bad arguments, 255 failed."`

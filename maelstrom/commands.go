@@ -1,7 +1,6 @@
 package maelstrom
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -31,7 +30,7 @@ func Main[C, R any](s service.Service[C, R]) {
 		Version kong.VersionFlag `help:"Show the version."`
 		Node    nodeCommand      `cmd:"" default:"withargs" help:"Run a Maelstrom node on stdin and stdout. The default."`
 		Serve   ServeCommand     `cmd:"" help:"Run a durable cluster, on this machine or on several. Clients use HTTP."`
-		Status  StatusCommand    `cmd:"" help:"Show the nodes of a running cluster, and what is wrong with them."`
+		Status  StatusCommand    `cmd:"" help:"Show the members of a running cluster, and what is wrong with them."`
 		Member  MemberCommand    `cmd:"" help:"List, add and remove the members of a running cluster, or transfer its leadership."`
 		Backup  BackupCommand    `cmd:"" help:"Write a backup of a running cluster."`
 		Restore RestoreCommand   `cmd:"" help:"Make the data directory of a node of a new cluster from a backup."`
@@ -141,7 +140,7 @@ Membership, once all nodes know n4 from --local 4 or a longer --peers:
 
 Health:
 
-  PROGRAM status 127.0.0.1:4000 127.0.0.1:4001 127.0.0.1:4002
+  PROGRAM status 127.0.0.1:4000
   curl 127.0.0.1:4000/metrics                        # for Prometheus; also /livez and /readyz
 
 Faults on the links of n1, with --faults:
@@ -157,25 +156,6 @@ type CertsCommand struct {
 
 // Run makes certificates. kong calls it.
 func (c CertsCommand) Run() error { return c.Make(os.Stdout) }
-
-// StatusCommand is the command line of status.
-type StatusCommand struct {
-	Addresses []string `arg:"" help:"Addresses of the nodes, as serve prints them."`
-	TLS       string   `name:"tls" help:"Directory made by the command certs, for a client certificate." placeholder:"DIR"`
-}
-
-// Run prints a table of the nodes. The exit code is 1 if anything is wrong. kong calls it.
-func (c StatusCommand) Run() error {
-	remotes, err := findRemotes(c.Addresses, c.TLS)
-	if remotes == nil {
-		return err
-	}
-	healthy, err := transport.WriteTable(os.Stdout, remotes)
-	if !healthy {
-		return cmp.Or[error](err, &cli.ExitError{Code: 1})
-	}
-	return err
-}
 
 // AttachCommand is the command line of attach.
 type AttachCommand struct {

@@ -129,6 +129,7 @@ func TestMetricsOfANode(t *testing.T) {
 		`maelraft_raft_commit_index 2`,
 		`maelraft_raft_applied_index 2`,
 		`maelraft_proxied_requests_in_flight 0`,
+		`maelraft_state_limit_bytes 6.7108864e+08`,
 		`maelraft_dropped_lines_total 0`,
 	} {
 		if !strings.Contains(string(page), "\n"+want+"\n") {
@@ -175,5 +176,20 @@ func TestRefusalsAreCountedInMetrics(t *testing.T) {
 	}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// A node on stdin and stdout has the probes too.
+func TestProbesOfANode(t *testing.T) {
+	t.Parallel()
+	address := nodeWithMetrics(t)
+	for _, path := range []string{"/livez", "/readyz"} {
+		response, err := http.Get("http://" + address + path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if response.Body.Close(); response.StatusCode != http.StatusOK {
+			t.Errorf("%s: %s", path, response.Status)
+		}
 	}
 }

@@ -68,9 +68,10 @@ internal/httpapi: internal/backend internal/flow internal/jsonl internal/names i
 internal/mesh: internal/backend internal/flow internal/jsonl internal/names internal/sockets
 internal/join: internal/backend internal/names internal/sockets
 internal/monitor: internal/backend internal/httpapi
+internal/health: internal/backend internal/monitor
 maelstrom/transport: internal/backend internal/datadir internal/flow internal/httpapi
 	internal/jsonl internal/mesh internal/names internal/proc internal/sockets internal/version
-	maelstrom/logs internal/monitor internal/join
+	maelstrom/logs internal/health internal/join internal/monitor
 
 maelstrom: internal/admin
 	internal/backend internal/builtin internal/datadir internal/drops internal/node

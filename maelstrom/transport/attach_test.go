@@ -2,11 +2,8 @@ package transport
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net"
-	"net/url"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -143,65 +140,6 @@ func TestDistantRemotes(t *testing.T) {
 			t.Error(answer)
 		}
 	})
-}
-
-// The table shows the nodes in the columns of etcdctl, and the problems of each.
-func TestTable(t *testing.T) {
-	const fine = `{"type":"status_ok","role":"follower","has_leader":true,"term":3,"last":12,"applied":11,` +
-		`"data_bytes":1234567,"configuration":{"learners":["n2"]}}`
-	const head = "ENDPOINT ID VERSION DB SIZE IS LEADER IS LEARNER RAFT TERM RAFT INDEX RAFT APPLIED INDEX ERRORS\n"
-	inCluster(t, 3, func(c *config) { c.node = scripted(fine, "") }, func(c *testCluster) {
-		remotes := c.remotes()
-		remotes[0].Status.Version = "v0.0.0-20261223123328-e331a95a1b2c+dirty"
-		remotes[1].Status.Version = "v1.2.3"
-		remotes[2].Status.Version = "v1.2.4"
-		wantTable(t, remotes, true, head+`
-			n1:80 n1 e331a95 1.23 MB false false 3 12 11
-			n2:80 n2 v1.2.3 1.23 MB false true 3 12 11
-			n3:80 n3 v1.2.4 1.23 MB false false 3 12 11`)
-		c.ask("n2/faults", `{"from":{"n1":{"loss":1}}}`, 200, "")
-		c.network.cut("client", "n3", true)
-		remotes = c.remotes()
-		remotes[0].Status.Version, remotes[1].Status.Version = "v1.2.3", "v1.2.3"
-		wantTable(t, remotes, false, head+`
-			n1:80 n1 v1.2.3 1.23 MB false false 3 12 11
-			n2:80 n2 v1.2.3 1.23 MB false true 3 12 11 does not hear n1
-			n3:80 - - - - - - - - no answer`)
-	})
-}
-
-// A node's status is turned into readable problems.
-func TestProblems(t *testing.T) {
-	refused := &net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("connect", errors.New("connection refused"))}
-	for _, test := range []struct {
-		remote *Remote
-		want   string
-	}{
-		{&Remote{Err: &url.Error{Op: "Get", URL: "http://n1:80/status", Err: notSentError{refused}}}, "connection refused"},
-		{&Remote{Status: Status{}}, "is not running yet"},
-		{&Remote{Status: Status{Up: true}}, "does not answer"},
-		{&Remote{Status: Status{Up: true, Program: "toy"}}, ""},
-		{&Remote{Status: Status{Up: true, Own: []byte(`{"failed":true,"has_leader":false}`)}}, "has failed and needs a restart"},
-		{&Remote{Status: Status{Up: true, Own: []byte(`{"full":true}`)}}, "its disk is full"},
-		{&Remote{Status: Status{Up: true, Own: []byte(`{"has_leader":false}`), Links: map[string]linkStatus{"n3": {}, "n2": {}}}}, "no leader; does not hear n2; does not hear n3"},
-	} {
-		if got := strings.Join(test.remote.problems(), "; "); got != test.want {
-			t.Errorf("%q, not %q", got, test.want)
-		}
-	}
-}
-
-// wantTable compares a table, without its spaces.
-func wantTable(t *testing.T, remotes []*Remote, well bool, want string) {
-	t.Helper()
-	var table strings.Builder
-	isWell, err := WriteTable(&table, remotes)
-	if err != nil || isWell != well {
-		t.Errorf("all is well: %t, %v", isWell, err)
-	}
-	if got := strings.Join(strings.Fields(table.String()), " "); got != strings.Join(strings.Fields(want), " ") {
-		t.Errorf("%s\nnot%s", table.String(), want)
-	}
 }
 
 func TestAttachedTimeoutHasCode13(t *testing.T) {

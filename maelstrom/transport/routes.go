@@ -26,6 +26,11 @@ type Status struct {
 	Timeout int64                 `json:"client_timeout_ms"` // within which nodes should answer
 	Own     json.RawMessage       `json:"own,omitempty"`     // the status_ok of an Own
 	Links   map[string]linkStatus `json:"links"`
+	// Addresses are those of the peers, by name. Release 87d5c25 has neither this nor Identities.
+	Addresses map[string]string `json:"addresses,omitempty"`
+	// Identities are the random identities of the node and of all peers that it has known. They tell
+	// two clusters of one name apart.
+	Identities []string `json:"identities,omitempty"`
 }
 
 type linkStatus mesh.LinkStatus
@@ -100,9 +105,10 @@ func (m *member) serveStatus(w http.ResponseWriter, r *http.Request) {
 		Cluster: m.cluster, Node: m.name, Program: m.program, Up: m.backend() != nil,
 		Timeout: m.timeout.Milliseconds(), Own: m.probes().StatusText(r.Context()),
 		Version: version.String(), Links: map[string]linkStatus{},
+		Addresses: map[string]string{}, Identities: m.mesh.Identities(),
 	}
 	for peer, link := range m.mesh.Status() {
-		s.Links[peer] = linkStatus(link)
+		s.Links[peer], s.Addresses[peer] = linkStatus(link), m.mesh.Address(peer)
 	}
 	text, _ := json.Marshal(s)
 	httpapi.WriteJSON(w, http.StatusOK, text)

@@ -1,6 +1,8 @@
 package mesh
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -38,6 +40,11 @@ func (l *link) status() LinkStatus {
 		s.Error = l.err.Error()
 	}
 	return s
+}
+
+// Identities returns the random identities of this node and of all peers that it has known, sorted.
+func (m *Mesh) Identities() []string {
+	return slices.Sorted(maps.Values(m.cfg.Identity.all(m.id)))
 }
 
 // MessagesMetric is the name of the metric that counts the messages to peers.

@@ -1,0 +1,106 @@
+package transport
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+
+	"maelraft/maelstrom/internal/health"
+	"maelraft/maelstrom/internal/monitor"
+	"maelraft/maelstrom/internal/sockets"
+)
+
+// WriteTable writes the status of some nodes, and of the other members as far as those nodes know
+// it, with the columns of "etcdctl endpoint status". It sends no requests. It reports whether the
+// cluster is healthy.
+func WriteTable(out io.Writer, remotes []*Remote) (well bool, err error) {
+	var given []*health.Observation
+	for _, r := range remotes {
+		given = append(given, r.observation())
+	}
+	report := health.Survey(given, nil)
+	return report.Healthy, report.WriteTable(out)
+}
+
+// WriteHealth finds all members of a cluster from some nodes of [FindRemotes], and writes their
+// status as a table with a summary, or as JSON. It reports whether the cluster is healthy.
+func WriteHealth(
+	ctx context.Context, out io.Writer, remotes []*Remote, asJSON bool,
+) (healthy bool, err error) {
+	given := make([]*health.Observation, len(remotes))
+	var probes sync.WaitGroup
+	for i, r := range remotes {
+		probes.Go(func() { given[i] = r.probe(ctx) })
+	}
+	probes.Wait()
+	report := health.Survey(given, func(address string) *health.Observation {
+		r := remotes[0].sibling(address)
+		r.Err = r.fetchStatus(ctx)
+		return r.probe(ctx)
+	})
+	if asJSON {
+		encoder := json.NewEncoder(out)
+		encoder.SetIndent("", "  ")
+		return report.Healthy, encoder.Encode(report)
+	}
+	if err = report.WriteTable(out); err == nil {
+		_, err = fmt.Fprintf(out, "\n%s\n", report.Summary())
+	}
+	return report.Healthy, err
+}
+
+// sibling returns a Remote for another address, with the same credentials and no status yet.
+func (r *Remote) sibling(address string) *Remote {
+	return &Remote{Address: address, url: strings.TrimSuffix(r.url, r.Address) + address, http: r.http}
+}
+
+// probe returns the node's observation, with the result of /readyz if its status shows no reason
+// for a failure. Only a read shows that a node is far behind.
+func (r *Remote) probe(ctx context.Context) *health.Observation {
+	o := r.observation()
+	if o.Status == nil || !o.Status.HasLeader {
+		return o
+	}
+	switch text, status, err := r.request(ctx, http.MethodGet, "/readyz", nil); {
+	case err != nil:
+		o.NotReady = rootCause(err)
+	case strings.HasPrefix(status, "503"):
+		o.NotReady = string(text)
+	}
+	return o
+}
+
+func (r *Remote) observation() *health.Observation {
+	if r.Err != nil {
+		return &health.Observation{Address: r.Address, Err: rootCause(r.Err)}
+	}
+	s := r.Status
+	o := &health.Observation{
+		Address: r.Address, Cluster: s.Cluster, Name: s.Node, Version: s.Version, Up: s.Up,
+		IsProgram: s.Program != "", Addresses: s.Addresses, Identities: s.Identities,
+		Hears: map[string]bool{},
+	}
+	for peer, link := range s.Links {
+		o.Hears[peer] = link.Receives
+	}
+	if own := new(monitor.NodeStatus); json.Unmarshal(s.Own, own) == nil {
+		o.Status = own
+	}
+	return o
+}
+
+// rootCause returns the innermost error, without the address, which has its own column.
+func rootCause(err error) string {
+	if sockets.IsTimeout(err) {
+		return "no answer"
+	}
+	for errors.Unwrap(err) != nil {
+		err = errors.Unwrap(err)
+	}
+	return err.Error()
+}

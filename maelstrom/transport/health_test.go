@@ -1,0 +1,143 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/internal/health"
+	"maelraft/maelstrom/internal/mesh"
+)
+
+const (
+	tableHead = "ENDPOINT ID VERSION DB SIZE IS LEADER IS LEARNER RAFT TERM RAFT INDEX " +
+		"RAFT APPLIED INDEX MEMBERSHIP STATE SIZE ERRORS\n"
+	followerStatus = `{"type":"status_ok","role":"follower","has_leader":true,"leader":"n1","term":3,` +
+		`"last":12,"applied":11,"data_bytes":1234567,"state_bytes":999999,"state_limit_bytes":5000000,` +
+		`"configuration":{"voters":["n1","n3"],"learners":["n2"]}}`
+)
+
+// The table shows the nodes in the columns of etcdctl, and the problems of each.
+func TestTable(t *testing.T) {
+	inCluster(t, 3, func(c *config) { c.node = scripted(followerStatus, "") }, func(c *testCluster) {
+		remotes := c.remotes()
+		remotes[0].Status.Version = "v0.0.0-20261223123328-e331a95a1b2c+dirty"
+		remotes[1].Status.Version = "v1.2.3"
+		remotes[2].Status.Version = "v1.2.4"
+		wantTable(t, remotes, true, tableHead+`
+			n1:80 n1 e331a95 1.23 MB false false 3 12 11 voter 1 MB of 5 MB
+			n2:80 n2 v1.2.3 1.23 MB false true 3 12 11 learner 1 MB of 5 MB
+			n3:80 n3 v1.2.4 1.23 MB false false 3 12 11 voter 1 MB of 5 MB`)
+		c.ask("n2/faults", `{"from":{"n1":{"loss":1}}}`, 200, "")
+		c.network.cut("client", "n3", true)
+		remotes = c.remotes()
+		remotes[0].Status.Version, remotes[1].Status.Version = "v1.2.3", "v1.2.3"
+		remotes[0].Status.Addresses["n3"], remotes[1].Status.Addresses["n3"] = "n3:80", "n3:80"
+		wantTable(t, remotes, false, tableHead+`
+			n1:80 n1 v1.2.3 1.23 MB false false 3 12 11 voter 1 MB of 5 MB
+			n2:80 n2 v1.2.3 1.23 MB false true 3 12 11 learner 1 MB of 5 MB does not hear n1
+			n3:80 n3 - - - - - - - voter - no answer`)
+	})
+}
+
+// wantTable compares a table, without its spaces.
+func wantTable(t *testing.T, remotes []*Remote, well bool, want string) {
+	t.Helper()
+	var table strings.Builder
+	isWell, err := WriteTable(&table, remotes)
+	if err != nil || isWell != well {
+		t.Errorf("all is well: %t, %v", isWell, err)
+	}
+	if got := strings.Join(strings.Fields(table.String()), " "); got != strings.Join(strings.Fields(want), " ") {
+		t.Errorf("%s\nnot%s", table.String(), want)
+	}
+}
+
+// A node's status is turned into readable problems.
+func TestProblems(t *testing.T) {
+	refused := &net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("connect", errors.New("connection refused"))}
+	for _, test := range []struct {
+		remote *Remote
+		want   string
+	}{
+		{&Remote{Err: &url.Error{Op: "Get", URL: "http://n1:80/status", Err: notSentError{refused}}}, "connection refused"},
+		{&Remote{Status: Status{}}, "is not running yet"},
+		{&Remote{Status: Status{Up: true}}, "does not answer"},
+		{&Remote{Status: Status{Up: true, Program: "toy"}}, ""},
+		{&Remote{Status: Status{Up: true, Own: []byte(`{"failed":true,"has_leader":false}`)}}, "has failed and needs a restart"},
+		{&Remote{Status: Status{Up: true, Own: []byte(`{"full":true}`)}}, "its disk is full"},
+		{&Remote{Status: Status{Up: true, Own: []byte(`{"has_leader":false}`), Links: map[string]linkStatus{"n3": {}, "n2": {}}}}, "no leader; does not hear n2; does not hear n3"},
+	} {
+		report := health.Survey([]*health.Observation{test.remote.observation()}, nil)
+		if got := strings.Join(report.Nodes[0].Problems, "; "); got != test.want {
+			t.Errorf("%q, not %q", got, test.want)
+		}
+	}
+}
+
+// From one address, WriteHealth requests the status and /readyz of the other members.
+func TestHealthFindsTheMembers(t *testing.T) {
+	nodes := func(c *config) {
+		read := `{"type":"read_ok"}`
+		if c.name == "n3" {
+			read = `{"type":"error","code":11,"text":"too late"}`
+		}
+		c.node = scripted(followerStatus, read)
+		c.identity = &mesh.Identity{ID: "id-of-" + c.name, Peers: map[string]string{}}
+	}
+	inCluster(t, 3, nodes, func(c *testCluster) {
+		first := c.remotes()[:1]
+		defer first[0].Close()
+		if got := strings.Join(first[0].Status.Identities, " "); got != "id-of-n1 id-of-n2 id-of-n3" {
+			t.Errorf("identities: %s", got)
+		}
+		var out strings.Builder
+		healthy, err := WriteHealth(c.Context(), &out, first, false)
+		rows := strings.Split(out.String(), "\n")
+		if healthy || err != nil || len(rows) != 7 || !strings.Contains(rows[2], "learner") ||
+			!strings.HasSuffix(rows[3], "not ready: a read fails: too late") ||
+			rows[5] != "Unhealthy. Voters available: 1 of 2. There is no quorum, which takes 2." {
+			t.Errorf("%t, %v:\n%s", healthy, err, &out)
+		}
+	})
+}
+
+// The address of --metrics-addr has the probes before the node runs, and takes no requests.
+func TestProbesOnMetricsAddress(t *testing.T) {
+	var side *fakeNetwork
+	waiting := func(c *config) {
+		side = newFakeNetwork()
+		c.metricsListener = side.listen("side")
+		c.node = func(ctx context.Context, _ io.Reader, _, _ io.Writer) error {
+			<-ctx.Done()
+			return nil
+		}
+	}
+	inCluster(t, 1, waiting, func(c *testCluster) {
+		c.dial = func(ctx context.Context, _ string) (net.Conn, error) {
+			return side.dialFrom("client")(ctx, "side")
+		}
+		for path, want := range map[string]int{
+			"livez": http.StatusOK, "readyz": http.StatusServiceUnavailable, "metrics": http.StatusOK,
+			"status": http.StatusNotFound, "stream": http.StatusNotFound, "backup": http.StatusNotFound,
+		} {
+			if status, text := c.get("side/" + path); status != want {
+				t.Errorf("%s: %d %s", path, status, text)
+			}
+		}
+		c.ask("side", `{"type":"read","key":"x"}`, http.StatusNotFound, "")
+	})
+}
+
+func TestMetricsPortsOfLocalNodes(t *testing.T) {
+	o := Options{ID: "n2", MetricsAddr: ":9100"}
+	if got := strings.Join(o.childArgs("n1=a:1,n2=a:2"), " "); !strings.Contains(got, "--metrics-addr 127.0.0.1:9101 --") {
+		t.Error(got)
+	}
+}
