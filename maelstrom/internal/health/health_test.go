@@ -195,6 +195,11 @@ func TestFindsMembers(t *testing.T) {
 			false, "n1 voter does not hear n2, n2 voter its address is unknown, 1/2+0",
 		},
 		{
+			"from an old node that has been removed", cluster("n3").with("n3", old).with("n3", func(o *Observation) {
+				o.Status.Configuration.Voters, o.Status.HasLeader, o.Hears["n1"] = []string{"n1"}, false, true
+			}), "n3", false, "n3 none (not a member), n1 voter its address is unknown, 0/1+0",
+		},
+		{
 			"behind a firewall", hidden, "n1", true,
 			"n1 voter, n2 voter, n3 voter (refused, but n1 hears it), 3/3+1",
 		},

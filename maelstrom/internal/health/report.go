@@ -140,13 +140,15 @@ func (s *survey) judgeMissing(m backend.Member) Node {
 		n.Problems = append(n.Problems, s.describeStranger(o)+" answers at its address")
 		return n
 	}
-	peer := find(s.related, func(o *Observation) bool { return o.Hears[m.Name] && o.Up })
+	peer := find(s.related, func(o *Observation) bool {
+		return o.Hears[m.Name] && (o.hasLeader() || o.IsProgram && o.Up)
+	})
 	if peer == nil || slices.Contains(s.all[:s.given], n.source) {
 		n.Problems = append(n.Problems, reason)
 	} else {
 		n.Notes = append(n.Notes, reason+", but "+peer.Name+" hears it")
 	}
-	n.available = peer != nil && peer.hasLeader()
+	n.available = peer != nil
 	return n
 }
 
