@@ -225,8 +225,8 @@ func (m *Mesh) CheckNewMembers(nodes []string) error {
 	return nil
 }
 
-// needsListing reports whether a peer accepts the links of a node only if its --peers has it. That is
-// so unless both of them tell their addresses in the handshake.
+// needsListing reports whether a peer accepts the links of a node only if its --peers has it. That
+// is so unless both of them tell their addresses in the handshake.
 func (m *Mesh) needsListing(peer, node string) bool {
 	if !m.IsPeer(node) && !slices.Contains(m.cfg.Nodes, node) || node == m.cfg.Name {
 		return false // the peer's refusal shows that for this node; Raft rejects an unknown one

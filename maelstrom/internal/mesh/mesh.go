@@ -8,10 +8,10 @@
 //
 // A message is a line of JSON, or a binary frame if the receiving end has offered to take those.
 //
-// members.go decides which links exist, and handshake.go which connections are accepted. send.go and
-// receive.go have the two ends of a link. bootstrap.go finds the initial voters from the greetings,
-// identity.go recognises a node that has lost its data, and faults.go drops and delays lines on
-// request.
+// members.go decides which links exist, and handshake.go which connections are accepted. send.go
+// and receive.go have the two ends of a link. bootstrap.go finds the initial voters from the
+// greetings, identity.go recognises a node that has lost its data, and faults.go drops and delays
+// lines on request.
 package mesh
 
 import (

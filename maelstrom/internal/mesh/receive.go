@@ -64,8 +64,8 @@ func (m *Mesh) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // Serves reports whether a handshake is meant for this Mesh, where several share a port.
 func (m *Mesh) Serves(r *http.Request) bool { return r.Header.Get("Link-Cluster") == m.cfg.Cluster }
 
-// addReceiver replaces a peer's old connection, which may be dead without a sign. If that belongs to
-// another process, two nodes have one name: the one with the later configuration stays if their
+// addReceiver replaces a peer's old connection, which may be dead without a sign. If that belongs
+// to another process, two nodes have one name: the one with the later configuration stays if their
 // incarnations differ, and otherwise the first one.
 func (m *Mesh) addReceiver(r *receiver) (l *link, status int, err error) {
 	m.mu.Lock()

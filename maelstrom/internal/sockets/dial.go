@@ -30,9 +30,9 @@ var ErrLookupPending = errors.New("no name server has answered yet")
 // Dialer connects to an address. The context must have a deadline.
 type Dialer = func(ctx context.Context, address string) (net.Conn, error)
 
-// DialFrom returns a Dialer whose connections come from a local address, unless they go to the other
-// IP version. A firewall rule for two addresses then separates two nodes, even on one machine. Each
-// dial looks up the host name again.
+// DialFrom returns a Dialer whose connections come from a local address, unless they go to the
+// other IP version. A firewall rule for two addresses then separates two nodes, even on one
+// machine. Each dial looks up the host name again.
 func DialFrom(local *net.TCPAddr) Dialer {
 	return dialFrom(local, &resolver{lookUp: net.DefaultResolver.LookupHost})
 }

@@ -49,7 +49,9 @@ func Upgrade(w http.ResponseWriter, protocol string) (conn net.Conn, in io.Reade
 }
 
 // UpgradeWith is Upgrade with more fields in the header of the response.
-func UpgradeWith(w http.ResponseWriter, protocol string, h http.Header) (net.Conn, io.Reader, error) {
+func UpgradeWith(
+	w http.ResponseWriter, protocol string, h http.Header,
+) (net.Conn, io.Reader, error) {
 	var fields strings.Builder
 	_ = h.Write(&fields)
 	conn, buffered, err := http.NewResponseController(w).Hijack()
