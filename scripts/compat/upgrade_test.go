@@ -21,11 +21,12 @@ const snapshotEntries = "40"
 // upgradeCluster is three nodes under load, which keep their flags whichever program runs them.
 type upgradeCluster struct {
 	*testing.T
-	rig       *rig.Rig
-	client    *rig.Client
-	load      *rig.Load
-	addresses map[string]string
-	nodes     map[string]*rig.Process
+	rig        *rig.Rig
+	client     *rig.Client
+	load       *rig.Load
+	addresses  map[string]string
+	newAddress string // of n4, which joins
+	nodes      map[string]*rig.Process
 }
 
 func TestRollingUpgradeFrom87d5c25(t *testing.T) {
@@ -38,7 +39,15 @@ func TestRollingUpgradeFrom87d5c25(t *testing.T) {
 	c.restart("n1", current, "n2") // a new node catches up with an old leader
 	c.restart("n3", old, "n1")     // and an old node with a new leader
 	c.restart("n2", current, "n2") // the old leader itself stops
+	c.refuseJoin(current, "n1", "runs on n3")
+	c.refuseJoin(current, "n3", "runs an old release")
 	c.restart("n3", current, "n1")
+
+	c.start("n4", current, "--listen", c.newAddress, "--join", c.addresses["n3"])
+	c.addresses["n4"] = c.newAddress
+	c.load.Add(c.newAddress)
+	c.must(c.client.WaitVoters(c.newAddress, "n1", "n2", "n3", "n4"))
+	c.restart("n1", current, "n4") // its --peers still lacks n4
 
 	c.load.Stop()
 	for _, address := range c.addresses {
@@ -71,7 +80,8 @@ func startUpgradeCluster(t *testing.T, program string) *upgradeCluster {
 	t.Cleanup(r.Close)
 	c := &upgradeCluster{
 		T: t, rig: r, client: rig.NewClient(nil), nodes: map[string]*rig.Process{},
-		addresses: map[string]string{"n1": r.Address(), "n2": r.Address(), "n3": r.Address()},
+		addresses:  map[string]string{"n1": r.Address(), "n2": r.Address(), "n3": r.Address()},
+		newAddress: r.Address(),
 	}
 	for name := range c.addresses {
 		c.start(name, program, "--peers", c.peers())
@@ -125,4 +135,18 @@ func (c *upgradeCluster) transfer(leader string) {
 	c.must(rig.Until(func() error {
 		return c.client.Ask(c.addresses[leader], rig.Request{"type": "transfer", "node": leader}).Err()
 	}))
+}
+
+// refuseJoin checks that n4 cannot join through a member, and is told the reason.
+func (c *upgradeCluster) refuseJoin(program, via, reason string) {
+	c.Helper()
+	out, err := c.rig.Run(program, "serve", "--id", "n4", "--listen", c.newAddress,
+		"--join", c.addresses[via])
+	if err == nil || !strings.Contains(out, reason) {
+		c.Fatalf("joining through %s: got %v, want a failure with %q\n%s", via, err, reason, out)
+	}
+	reply := c.client.Retry(c.addresses["n1"], rig.Request{"type": "configuration"})
+	if got := reply.Configuration; len(got.Voters) != 3 || len(got.Learners) != 0 {
+		c.Fatalf("a refused join has changed the members: %+v", reply)
+	}
 }

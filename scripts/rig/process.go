@@ -48,15 +48,8 @@ func (p *Process) Output() string {
 	return string(text[min(p.logOffset, int64(len(text))):])
 }
 
-// Exited reports whether the process has exited.
-func (p *Process) Exited() bool {
-	select {
-	case <-p.exited:
-		return true
-	default:
-		return false
-	}
-}
+// Done returns a channel that is closed when the process has exited.
+func (p *Process) Done() <-chan struct{} { return p.exited }
 
 // Kill sends SIGKILL, and waits for the process to exit.
 func (p *Process) Kill() {
