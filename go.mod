@@ -14,6 +14,7 @@ require (
 	github.com/tidwall/gjson v1.21.0
 	github.com/yuin/goldmark v1.7.13
 	go.uber.org/goleak v1.3.0
+	go.yaml.in/yaml/v2 v2.4.4
 	golang.org/x/image v0.36.0
 	golang.org/x/net v0.57.0
 	golang.org/x/sync v0.22.0

@@ -126,6 +126,7 @@ scripts/bench:
 scripts/compat:
 scripts/compat/record: scripts/compat
 scripts/course:
+scripts/deploy:
 scripts/docs:
 scripts/dropin:
 scripts/figures:
@@ -134,6 +135,7 @@ scripts/grading:
 scripts/histories: bench bench/checker
 scripts/memory: kv raft raft/session raft/wal
 scripts/messages: kv raft raft/core raft/driver raft/session raft/sim
+scripts/replace: scripts/rig
 scripts/rig:
 scripts/short:
 scripts/tutorial:

@@ -1,0 +1,74 @@
+package deploy
+
+import (
+	"encoding/json"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"maelraft/scripts/rig"
+)
+
+// readDockerfile returns the arguments of each instruction, in their order.
+func readDockerfile(t *testing.T) map[string][]string {
+	instructions := map[string][]string{}
+	for line := range strings.Lines(strings.ReplaceAll(readFile(t, "Dockerfile"), "\\\n", " ")) {
+		name, arguments, _ := strings.Cut(strings.TrimSpace(line), " ")
+		instructions[name] = append(instructions[name], arguments)
+	}
+	return instructions
+}
+
+// dockerCommand returns the image's ENTRYPOINT or CMD.
+func dockerCommand(t *testing.T, instruction string) (argv []string) {
+	if err := json.Unmarshal([]byte(readDockerfile(t)[instruction][0]), &argv); err != nil {
+		t.Fatalf("%s: %v", instruction, err)
+	}
+	return argv
+}
+
+func TestImageHasWhatTheBuildNeeds(t *testing.T) {
+	instructions := readDockerfile(t)
+	version := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(readFile(t, root+"/go.mod"))
+	if from := instructions["FROM"][0]; !strings.HasPrefix(from, "golang:"+version[1]+" ") {
+		t.Errorf("FROM %s, but go.mod says %s", from, version[0])
+	}
+	packages, err := exec.Command("go", "list", "-deps", "maelraft").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for path := range strings.FieldsSeq(string(packages)) {
+		path, isOurs := strings.CutPrefix(path, "maelraft/")
+		top, _, _ := strings.Cut(path, "/")
+		if isOurs && !slices.Contains(instructions["COPY"], top+" "+top) {
+			t.Errorf("the Dockerfile does not copy %s", path)
+		}
+	}
+}
+
+func TestImageServesAndKeepsItsData(t *testing.T) {
+	s := newSite(t)
+	host := s.rig.Host()
+	_, err := s.rig.Run(s.bin, "certs", "certs", "n1="+host)
+	s.must(err)
+	container := strings.NewReplacer("127.0.0.1", host, "0.0.0.0", host,
+		":4000", ":"+s.port, ":9400", ":"+s.metricsPort,
+		certsDir, s.path("certs", "n1"), readDockerfile(t)["VOLUME"][0], s.path("volume"))
+	argv := slices.Concat(dockerCommand(t, "ENTRYPOINT"), dockerCommand(t, "CMD"))
+	for i := range argv {
+		argv[i] = container.Replace(argv[i])
+	}
+	argv[0] = binDir + "/" + argv[0]
+	client, values := s.client(), map[string]string{"key": "value"}
+
+	node := s.start("n1", argv)
+	s.must(client.Write(host+":"+s.port, values))
+	s.must(node.Stop())
+	s.start("n1", argv)
+	s.must(rig.Until(func() error { return probe(host+":"+s.metricsPort, "/readyz") }))
+	s.must(client.Verify(host+":"+s.port, values))
+	_, err = s.rig.Run(s.bin, "inspect", s.path("volume", "n1"))
+	s.must(err)
+}

@@ -1,0 +1,160 @@
+package deploy
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"maelraft/scripts/rig"
+)
+
+// The test follows the manual. After each section, the pods are the voters and have all data.
+func TestKubernetesAsInTheManual(t *testing.T) {
+	s := newStatefulSet(newSite(t))
+	script := "PATH=" + binDir + ":$PATH\n" + s.resolve(commandsOf(t, "Certificates"))
+	_, err := s.rig.Run("sh", "-ec", script)
+	s.must(err)
+	client, values := s.client(), map[string]string{}
+	check := func(step string, replicas int) {
+		t.Helper()
+		values[step] = "written"
+		s.must(client.Write(s.resolve("maelraft:4000"), map[string]string{step: values[step]}))
+		var names []string
+		for i := range replicas {
+			names = append(names, s.podName(i))
+		}
+		for i := range replicas {
+			s.must(client.WaitVoters(s.host(i)+":"+s.port, names...))
+			s.must(client.Verify(s.host(i)+":"+s.port, values))
+			s.must(s.probe(i, s.container.LivenessProbe))
+		}
+	}
+	for _, section := range []struct {
+		heading  string
+		replicas int
+	}{
+		{"Starting the cluster", 3},
+		{"Restarting and upgrading", 3},
+		{"Replacing a lost volume", 3},
+		{"Scaling up", 5},
+		{"Scaling down", 3},
+		{"Taking a backup", 3},
+	} {
+		t.Log(section.heading)
+		for line := range strings.Lines(commandsOf(t, section.heading)) {
+			s.kubectl(strings.TrimSpace(line))
+		}
+		check(section.heading, section.replicas)
+	}
+	_, err = s.rig.Run(s.bin, "restore", "saved.backup", "--id", "r1", "--peers", "r1="+s.rig.Address())
+	s.must(err)
+
+	t.Log("all pods restart with --join, while the Service has no ready pod")
+	s.scale(0)
+	s.scale(3)
+	check("restart", 3)
+}
+
+// commandsOf returns the first block of commands under a heading of the manual.
+func commandsOf(t *testing.T, heading string) string {
+	_, section, _ := strings.Cut(readFile(t, root+"/docs/deploy.md"), "### "+heading+"\n")
+	_, block, _ := strings.Cut(section, "```sh\n")
+	block, _, found := strings.Cut(block, "```")
+	if !found {
+		t.Fatalf("docs/deploy.md has no commands under %q", heading)
+	}
+	return strings.ReplaceAll(block, "\\\n", "")
+}
+
+// kubectl executes a command of the manual.
+func (s *statefulSet) kubectl(line string) {
+	s.Helper()
+	var m []string
+	is := func(pattern string) bool {
+		m = regexp.MustCompile("^kubectl " + pattern + "$").FindStringSubmatch(line)
+		return m != nil
+	}
+	number := func(digit string) int {
+		n, _ := strconv.Atoi(digit)
+		return n
+	}
+	switch {
+	case is(`create secret generic (\S+) --from-file=(\S+)`):
+		s.secrets[m[1]] = m[2]
+	case is(`create configmap (\S+) --from-literal=(\w+)=(\S+)`):
+		s.config[m[1]+"/"+m[2]] = m[3]
+	case is(`patch configmap (\S+) -p '(.*)'`):
+		s.patchConfig(m[1], m[2])
+	case is(`apply -f scripts/deploy/kubernetes.yaml`):
+		s.scale(s.manifest.Spec.Replicas)
+	case is(`scale statefulset maelraft --replicas=(\d)`):
+		s.scale(number(m[1]))
+	case is(`rollout status statefulset maelraft`):
+		for i := range s.pods {
+			s.waitFor(i, s.container.ReadinessProbe)
+		}
+	case is(`rollout restart statefulset maelraft`):
+		for i := range slices.Backward(s.pods) {
+			s.recreatePod(i)
+			s.waitFor(i, s.container.ReadinessProbe)
+		}
+	case is(`delete pod maelraft-(\d)`):
+		s.recreatePod(number(m[1]))
+	case is(`delete pvc (\S+) --wait=false`):
+		s.deleted[m[1]] = true
+	case is(`delete pvc ([^-]\S* ?)+`):
+		for _, claim := range strings.Fields(line)[3:] {
+			s.must(os.Rename(s.path("volumes", claim), s.path("deleted-"+claim)))
+		}
+	case is(`exec maelraft-(\d) -- ([^>]*)(?:> (\S+))?`):
+		s.exec(s.inPod(number(m[1]), strings.Fields(m[2])), m[3])
+	default:
+		s.Fatalf("the stand-in for kubectl does not know: %s", line)
+	}
+}
+
+func (s *statefulSet) patchConfig(name, patch string) {
+	var configMap struct{ Data map[string]string }
+	s.must(json.Unmarshal([]byte(patch), &configMap))
+	for key, value := range configMap.Data {
+		s.config[name+"/"+key] = value
+	}
+}
+
+// recreatePod replaces pod i, and waits until the new one is ready or has exited.
+func (s *statefulSet) recreatePod(i int) {
+	s.Helper()
+	s.stopPod(i)
+	s.pods[i] = s.startPod(i)
+	s.must(rig.Until(func() error {
+		select {
+		case <-s.pods[i].Done():
+			return nil
+		default:
+			return s.probe(i, s.container.ReadinessProbe)
+		}
+	}))
+}
+
+// exec runs a command until it succeeds, and writes its stdout to a file unless that is "".
+func (s *statefulSet) exec(argv []string, file string) {
+	s.Helper()
+	s.must(rig.Until(func() error {
+		var stderr strings.Builder
+		cmd := s.rig.Command(argv...)
+		cmd.Stderr = &stderr
+		stdout, err := cmd.Output()
+		if err != nil {
+			return fmt.Errorf("%s: %w\n%.2000s%s", cmd, err, stdout, &stderr)
+		}
+		if file == "" {
+			return nil
+		}
+		return os.WriteFile(s.path(file), stdout, 0o600)
+	}))
+}

@@ -1,0 +1,110 @@
+package deploy
+
+import (
+	"errors"
+	"io"
+	"maps"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v2"
+)
+
+// object has the fields of Kubernetes objects that the tests use.
+type object struct {
+	Kind     string
+	Metadata struct{ Name string }
+	Spec     struct {
+		ClusterIP                string `yaml:"clusterIP"`
+		PublishNotReadyAddresses bool   `yaml:"publishNotReadyAddresses"`
+		ServiceName              string `yaml:"serviceName"`
+		PodManagementPolicy      string `yaml:"podManagementPolicy"`
+		Replicas                 int
+		Selector                 map[any]any
+		Template                 struct {
+			Metadata struct{ Labels map[any]any }
+			Spec     podSpec
+		}
+		VolumeClaimTemplates []object `yaml:"volumeClaimTemplates"`
+	}
+}
+
+type podSpec struct {
+	Containers []container
+	Volumes    []struct {
+		Name   string
+		Secret struct {
+			SecretName string `yaml:"secretName"`
+			Items      []struct{ Key, Path string }
+		}
+	}
+}
+
+type container struct {
+	Args []string
+	Env  []struct {
+		Name      string
+		ValueFrom struct {
+			FieldRef struct {
+				FieldPath string `yaml:"fieldPath"`
+			} `yaml:"fieldRef"`
+			ConfigMapKeyRef struct{ Name, Key string } `yaml:"configMapKeyRef"`
+		} `yaml:"valueFrom"`
+	}
+	Ports []struct {
+		Name          string
+		ContainerPort string `yaml:"containerPort"`
+	}
+	LivenessProbe  httpProbe `yaml:"livenessProbe"`
+	ReadinessProbe httpProbe `yaml:"readinessProbe"`
+	VolumeMounts   []struct {
+		Name      string
+		MountPath string `yaml:"mountPath"`
+	} `yaml:"volumeMounts"`
+}
+
+type httpProbe struct {
+	HTTPGet struct{ Path, Port string } `yaml:"httpGet"`
+}
+
+// readManifest returns the objects in kubernetes.yaml, by KIND/NAME.
+func readManifest(t *testing.T) map[string]object {
+	objects := map[string]object{}
+	for documents := yaml.NewDecoder(strings.NewReader(readFile(t, "kubernetes.yaml"))); ; {
+		var o object
+		if err := documents.Decode(&o); errors.Is(err, io.EOF) {
+			return objects
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		objects[o.Kind+"/"+o.Metadata.Name] = o
+	}
+}
+
+// No pod is ready without a majority, so the pods must start and find each other before that. The
+// stand-in for Kubernetes takes this for granted.
+func TestPodsFindEachOtherBeforeTheyAreReady(t *testing.T) {
+	objects := readManifest(t)
+	set := objects["StatefulSet/maelraft"].Spec
+	peers := objects["Service/"+set.ServiceName].Spec
+	if set.PodManagementPolicy != "Parallel" {
+		t.Errorf("podManagementPolicy is %q, want Parallel", set.PodManagementPolicy)
+	}
+	if peers.ClusterIP != "None" || !peers.PublishNotReadyAddresses {
+		t.Errorf("the Service %q must be headless, and publish pods that are not ready", set.ServiceName)
+	}
+}
+
+func TestEverySelectorMatchesThePods(t *testing.T) {
+	objects := readManifest(t)
+	labels := objects["StatefulSet/maelraft"].Spec.Template.Metadata.Labels
+	for name, o := range objects {
+		selector := o.Spec.Selector
+		if nested, ok := selector["matchLabels"].(map[any]any); ok {
+			selector = nested
+		}
+		if len(selector) == 0 || !maps.Equal(selector, labels) {
+			t.Errorf("%s selects %v, but the pods have %v", name, selector, labels)
+		}
+	}
+}

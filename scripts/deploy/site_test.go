@@ -1,0 +1,122 @@
+package deploy
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"sync"
+	"testing"
+
+	"maelraft/scripts/rig"
+	"maelraft/scripts/short"
+)
+
+// root is the top of the repository.
+const root = "../.."
+
+// The directories that all three deployments use.
+const (
+	certsDir = "/etc/maelraft/certs"
+	dataDir  = "/var/lib/maelraft"
+)
+
+// binDir receives the program, which the first test that needs it builds.
+var binDir string
+
+func TestMain(m *testing.M) {
+	var err error
+	if binDir, err = os.MkdirTemp("", "maelraft-deploy"); err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(binDir)
+	m.Run()
+}
+
+var build = sync.OnceValues(func() ([]byte, error) {
+	program := filepath.Join(binDir, "maelraft")
+	return exec.Command("go", "build", "-C", root, "-o", program, ".").CombinedOutput()
+})
+
+// site stands for the machines of one deployment.
+type site struct {
+	*testing.T
+	rig               *rig.Rig
+	bin               string
+	port, metricsPort string // instead of 4000 and 9400
+}
+
+func newSite(t *testing.T) *site {
+	if short.Step > 1 {
+		t.Skip("make full runs this test")
+	}
+	if runtime.GOOS != "linux" {
+		t.Skip("this test needs many loopback addresses")
+	}
+	t.Parallel()
+	if out, err := build(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, out)
+	}
+	s := &site{T: t, rig: rig.New(t.TempDir()), bin: filepath.Join(binDir, "maelraft")}
+	t.Cleanup(s.rig.Close)
+	for host := s.rig.Host(); s.port == s.metricsPort; {
+		s.port, s.metricsPort = rig.FreePort(host), rig.FreePort(host)
+	}
+	return s
+}
+
+func (s *site) must(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatalf("%v\n%s", err, s.rig.Logs())
+	}
+}
+
+func (s *site) path(elements ...string) string {
+	return filepath.Join(s.rig.Dir, filepath.Join(elements...))
+}
+
+func (s *site) start(name string, argv []string) *rig.Process {
+	s.Helper()
+	process, err := s.rig.Start(name, s.rig.Command(argv...))
+	s.must(err)
+	return process
+}
+
+// client returns a client with the certificate in the directory certs.
+func (s *site) client() *rig.Client {
+	s.Helper()
+	file := s.path("certs", "client.pem")
+	certificate, err := tls.LoadX509KeyPair(file, file)
+	s.must(err)
+	config := &tls.Config{Certificates: []tls.Certificate{certificate}, RootCAs: x509.NewCertPool()}
+	config.RootCAs.AppendCertsFromPEM([]byte(readFile(s.T, s.path("certs", "ca.pem"))))
+	return rig.NewClient(config)
+}
+
+// probe sends a GET without TLS, as a kubelet does.
+func probe(address, path string) error {
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: rig.Timeout}
+	response, err := client.Get("http://" + address + path)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s%s: %s", address, path, response.Status)
+	}
+	return nil
+}
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}

@@ -1,0 +1,88 @@
+package deploy
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"strings"
+	"testing"
+
+	"maelraft/scripts/rig"
+)
+
+// readSettings returns the lines NAME=VALUE of a unit or an environment file. A line that is
+// commented out has the name #NAME.
+func readSettings(t *testing.T, file string) map[string]string {
+	settings := map[string]string{}
+	for line := range strings.Lines(strings.ReplaceAll(readFile(t, file), "\\\n", " ")) {
+		if name, value, ok := strings.Cut(strings.TrimSpace(line), "="); ok {
+			settings[name] = value
+		}
+	}
+	return settings
+}
+
+// expandCommand follows systemd: a word $NAME becomes the words of the value, and ${NAME} stays
+// within its word.
+func expandCommand(line string, env map[string]string) (argv []string) {
+	for word := range strings.FieldsSeq(line) {
+		if value, ok := env[strings.TrimPrefix(word, "$")]; ok && word[0] == '$' {
+			argv = append(argv, strings.Fields(value)...)
+		} else {
+			argv = append(argv, os.Expand(word, func(name string) string { return env[name] }))
+		}
+	}
+	return argv
+}
+
+func TestUnitOwnsItsDataDirectory(t *testing.T) {
+	unit := readSettings(t, "maelraft.service")
+	state := "/var/lib/" + unit["StateDirectory"]
+	if state != dataDir || !strings.Contains(unit["ExecStart"], "--data-dir "+state+" ") {
+		t.Errorf("the unit may write only to %s, but runs %s", state, unit["ExecStart"])
+	}
+}
+
+func TestUnitStartsRestartsAndJoins(t *testing.T) {
+	s := newSite(t)
+	unit, example := readSettings(t, "maelraft.service"), readSettings(t, "maelraft.env")
+	hosts := map[int]string{}
+	places := []string{":4000", ":" + s.port, ":9400", ":" + s.metricsPort}
+	for i := 1; i <= 4; i++ {
+		hosts[i] = s.rig.Host()
+		places = append(places, fmt.Sprint("10.0.0.", i), hosts[i])
+		_, err := s.rig.Run(s.bin, "certs", "certs", fmt.Sprintf("n%d=%s", i, hosts[i]))
+		s.must(err)
+	}
+	start := func(i int, cluster string) *rig.Process {
+		name, env := fmt.Sprint("n", i), maps.Clone(example)
+		env["NAME"], env["CLUSTER"] = name, cluster
+		env["ADDRESS"] = strings.Replace(env["ADDRESS"], "10.0.0.1", hosts[i], 1)
+		machine := strings.NewReplacer(append([]string{
+			"/usr/local/bin/maelraft", s.bin, "127.0.0.1", hosts[i],
+			certsDir, s.path("certs", name), dataDir, s.path("disk", name),
+		}, places...)...)
+		argv := expandCommand(unit["ExecStart"], env)
+		for i := range argv {
+			argv[i] = machine.Replace(argv[i])
+		}
+		return s.start(name, argv)
+	}
+	address := func(i int) string { return hosts[i] + ":" + s.port }
+	client, values := s.client(), map[string]string{"key": "value"}
+
+	first := start(1, example["CLUSTER"])
+	start(2, example["CLUSTER"])
+	start(3, example["CLUSTER"])
+	s.must(client.Write(address(1), values))
+
+	start(4, example["#CLUSTER"])
+	s.must(client.WaitVoters(address(4), "n1", "n2", "n3", "n4"))
+	s.must(first.Stop())
+	start(1, example["CLUSTER"])
+	s.must(client.WaitVoters(address(1), "n1", "n2", "n3", "n4"))
+	for i, host := range hosts {
+		s.must(rig.Until(func() error { return probe(host+":"+s.metricsPort, "/readyz") }))
+		s.must(client.Verify(address(i), values))
+	}
+}
