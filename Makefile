@@ -159,8 +159,9 @@ dropin: build ## time, memory and highest rate beside the official Maelstrom (MA
 tutorial: build ## SOURCE=checkout of Maelstrom: exit codes of its tutorial's commands; OFFICIAL=program: beside the official tool; figures in results/drop-in.md
 	$(GO) run ./scripts/tutorial -bench $(BIN) -source "$(SOURCE)" -official "$(OFFICIAL)"
 
-cluster: build ## three nodes in network namespaces, partitioned and killed under load (Linux, root; skipped elsewhere)
+cluster: build ## three nodes under load: partitioned and killed in network namespaces (Linux, root; skipped elsewhere), then all replaced, with a backup meanwhile
 	scripts/cluster.sh $(BIN)
+	$(GO) run ./scripts/replace -bin $(BIN)
 
 .PHONY: bench
 bench: build ## speed and memory beside peers and targets, in results/bench.md, in about four minutes; ROWS=core,api only prints these; PEER_NODE=program
