@@ -130,6 +130,7 @@ func TestRequestsWithIDsAndAddresses(t *testing.T) {
 			{`{"type":"add_learner","node":"n5@x","address":"n5:1"}`, `"code":12`},
 			{`{"type":"add_learner","node":"n 5","address":"n5:1"}`, `"code":12`},
 			{`{"type":"add_learner","node":"n5","address":"n5"}`, `"code":12`},
+			{`{"type":"add_learner","node":"n5","address":"0.0.0.0:1"}`, `"code":12`},
 			{`{"type":"add_learner","node":"n5","address":5}`, `"code":12`},
 			{`{"type":"set_addresses","addresses":{}}`, `"code":12`},
 			{`{"type":"set_addresses","addresses":{"n1":""}}`, `"code":12`},

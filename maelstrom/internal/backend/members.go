@@ -65,7 +65,8 @@ func (c *Cluster) NodesWith(members []Member) []string {
 	return nodes
 }
 
-// CheckAddress returns an error unless a member's address is a host and a port.
+// CheckAddress returns an error unless a member's address is a host and a port that a peer could
+// dial.
 func CheckAddress(address string) error {
 	const maxHost = 253
 	host, port, _ := net.SplitHostPort(address)
@@ -74,6 +75,9 @@ func CheckAddress(address string) error {
 	isHost := host != "" && len(host) <= maxHost && !strings.ContainsFunc(host, isForbidden)
 	if !isHost || err != nil || number == 0 {
 		return fmt.Errorf("%.80q is not an address like 10.0.0.4:4000", address)
+	}
+	if net.ParseIP(host).IsUnspecified() {
+		return fmt.Errorf("%q names no host that other nodes can dial", address)
 	}
 	return nil
 }
