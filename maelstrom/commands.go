@@ -132,11 +132,11 @@ Three machines. Copy certs/n1 to the first one as certs, and so on, and run serv
 
 There are no users, permissions or encryption at rest. Any client with a certificate can read and change everything, and the members trust each other.
 
-Membership, once all nodes know n4 from --local 4 or a longer --peers:
+Membership, while the other nodes keep running:
 
-  curl -d '{"type":"add_voter","node":"n4"}' 127.0.0.1:4000
-  curl -d '{"type":"remove","node":"n4"}' 127.0.0.1:4000
-  curl -d '{"type":"configuration"}' 127.0.0.1:4000
+  PROGRAM serve --id n4 --listen 127.0.0.1:4003 --join 127.0.0.1:4000
+  PROGRAM member list 127.0.0.1:4000
+  PROGRAM member remove 127.0.0.1:4000 n4
 
 Health:
 
