@@ -253,11 +253,7 @@ func readHistory(file string, opts CheckOptions) (*history.History, workload.Wor
 // Text returns the report on a history.
 func (h CheckedHistory) Text(quirks bool) string {
 	var b strings.Builder
-	noun := "operations"
-	if h.Operations.Total == 1 {
-		noun = "operation"
-	}
-	plain.Fprintf(&b, "%s: %d %s\n", h.File, h.Operations.Total, noun)
+	plain.Fprintf(&b, "%s: %s\n", h.File, plain.Count(h.Operations.Total, "operation", "operations"))
 	if h.Operations.Total > 0 {
 		report.WriteCounts(&b, h.Operations, h.ByFunction)
 	}

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/network"
 )
 
 // This file holds what Check needs for histories that come from other tools or through a pipe.
@@ -44,17 +46,27 @@ func (o CheckOptions) validate() error {
 // openHistory opens a file or the standard input. The caller must close only a file.
 func openHistory(file string) (*history.Reader, error) {
 	if file != stdinPath {
-		return history.Open(file)
+		r, err := history.Open(file)
+		return r, explainReadError(err, file, false)
 	}
 	r, err := history.NewReader(os.Stdin)
 	return r, explainReadError(err, file, false)
 }
 
-// explainReadError adds the file's name to an error, and says if the workload was only a guess.
+// otherRunFiles are the files of a stored run that are easily taken for its history.
+var otherRunFiles = map[string]string{
+	resultsFile: "results", "results.edn": "results", network.MessagesFile: "messages",
+}
+
+// explainReadError adds the file's name to an error. It says if the file is not a history, or if the
+// workload was only a guess.
 func explainReadError(err error, file string, guessed bool) error {
 	if e := (*FileError)(nil); errors.As(err, &e) {
 		e.File = cmp.Or(e.File, file)
-		if guessed {
+		if content, isKnown := otherRunFiles[filepath.Base(file)]; isKnown {
+			e.Err = fmt.Errorf("%w (this file has a run's %s, not its history: check the directory %s)",
+				e.Err, content, filepath.Dir(file))
+		} else if guessed {
 			e.Err = fmt.Errorf("%w (the operations do not identify a workload; if they belong to "+
 				"one, set --workload)", e.Err)
 		}

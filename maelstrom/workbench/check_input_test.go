@@ -196,3 +196,20 @@ func TestCheckReadsStandardInput(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestOtherFilesOfARunPointToItsDirectory(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"results.edn": "{:valid? true}", "results.json": "{\n\"valid\": true\n}",
+		"messages.jsonl": `{"src":"n1","dest":"n2","body":{}}`,
+	} {
+		file := filepath.Join(dir, name)
+		if err := os.WriteFile(file, []byte(text+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, _, err := readHistory(file, CheckOptions{})
+		if err == nil || !strings.Contains(err.Error(), "not its history: check the directory "+dir) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"maelraft/maelstrom/internal/plain"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/faults"
@@ -21,7 +22,7 @@ import (
 // conclude checks the finished history, computes the statistics, and prints and stores the result.
 func (b *bench) conclude(ctx context.Context) (Result, error) {
 	h := b.load.History()
-	b.out.Say("Checking %d operations ...", len(h.Ops))
+	b.out.Say("Checking %s ...", plain.Count(len(h.Ops), "operation", "operations"))
 	r, facts := b.measure(h)
 	if err := b.judge(ctx, &r.Result, h, facts); err != nil {
 		return r, err

@@ -14,12 +14,9 @@ import (
 // JSON. Vectors, lists and sets become arrays; maps become objects; keywords, symbols and
 // characters become strings; tags are dropped. It keeps at most one form in memory.
 type ednReader struct {
-	r    *bufio.Reader
-	line int // of the next byte
+	byteSource
 	// start is the line on which the current form begins.
 	start int
-	limit int // maximum size of a form, in bytes
-	left  int // bytes left for the current form
 	// enclosing is a stack of the closing brackets of the collections that wrap the top-level
 	// forms.
 	enclosing []int
@@ -35,7 +32,7 @@ const noCloser = -1
 var closers = map[byte]int{'[': ']', '(': ')', '{': '}'}
 
 func newEDNReader(r *bufio.Reader) *ednReader {
-	return &ednReader{r: r, line: 1, limit: MaxEventBytes}
+	return &ednReader{byteSource: newByteSource(r, "a form")}
 }
 
 // next returns the next form and the line on which it starts. The text is valid until the next
@@ -70,20 +67,6 @@ func (d *ednReader) next() (text []byte, line int, err error) {
 			}
 		}
 	}
-}
-
-func (d *ednReader) byte() (byte, error) {
-	c, err := d.r.ReadByte()
-	if err != nil {
-		return 0, err
-	}
-	if c == '\n' {
-		d.line++
-	}
-	if d.left--; d.left < 0 {
-		return 0, fmt.Errorf("a form is longer than %d bytes", d.limit)
-	}
-	return c, nil
 }
 
 // unread pushes back the last byte that was read.

@@ -11,18 +11,18 @@ import (
 // jsonValues reads JSON events regardless of line breaks: the elements of an array, or indented
 // objects one after another. Unlike json.Decoder, it counts lines and limits the size of an event.
 type jsonValues struct {
-	r       *bufio.Reader
-	line    int // of the next byte
-	left    int // bytes left for the current event
+	byteSource
 	inArray bool
 	raw     []byte
 	compact bytes.Buffer
 }
 
-func newJSONValues(r *bufio.Reader) *jsonValues { return &jsonValues{r: r, line: 1} }
+func newJSONValues(r *bufio.Reader) *jsonValues {
+	return &jsonValues{byteSource: newByteSource(r, "an event")}
+}
 
 func (d *jsonValues) next() ([]byte, int, error) {
-	for d.left = MaxEventBytes; ; {
+	for d.left = d.limit; ; {
 		c, err := d.byte()
 		switch {
 		case err == io.EOF && d.inArray:
@@ -39,20 +39,6 @@ func (d *jsonValues) next() ([]byte, int, error) {
 			return nil, d.line, fmt.Errorf("not an event: expected a JSON object, got %q", c)
 		}
 	}
-}
-
-func (d *jsonValues) byte() (byte, error) {
-	c, err := d.r.ReadByte()
-	if err != nil {
-		return 0, err
-	}
-	if c == '\n' {
-		d.line++
-	}
-	if d.left--; d.left < 0 {
-		return 0, fmt.Errorf("an event is longer than %d bytes", MaxEventBytes)
-	}
-	return c, nil
 }
 
 // object reads the rest of an object into d.compact.

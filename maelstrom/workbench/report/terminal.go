@@ -159,7 +159,8 @@ func reportMembership(b *strings.Builder, m *figures.Membership) {
 	if m == nil {
 		return
 	}
-	plain.Fprintf(b, "Membership: %d changes requested: %d done, %d refused, %d unknown", m.Asked, m.Done, m.Refused, m.Unknown)
+	plain.Fprintf(b, "Membership: %s requested: %d done, %d refused, %d unknown",
+		plain.Count(m.Asked, "change", "changes"), m.Done, m.Refused, m.Unknown)
 	if len(m.Errors) > 0 {
 		plain.Fprintf(b, " (%s)", errorList(m.Errors))
 	}
@@ -201,14 +202,18 @@ func reportMessages(b *strings.Builder, r Result) {
 		plain.Fprintf(b, "  per served operation: %s\n", strings.Join(parts, ", "))
 	}
 	if n := f.Messages.ForeignReplies; n > 0 {
-		plain.Fprintf(b, "  note: %d replies came directly from a node other than the one asked; client links have no delay, so latencies are understated\n", n)
+		plain.Fprintf(b, "  note: %s came directly from a node other than the one asked; client links have no delay, so latencies are understated\n",
+			plain.Count(n, "reply", "replies"))
 	}
 	if n := f.Messages.SpoofedSources; n > 0 {
-		plain.Fprintf(b, "  note: %d messages had a src other than the sender's ID, so latencies and message counts may be understated\n", n)
+		plain.Fprintf(b, "  note: %s had a src other than the sender's ID, so latencies and message counts may be understated\n",
+			plain.Count(n, "message", "messages"))
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.Messages.Services)) {
 		if u := f.Messages.Services[name]; u.Requests > 0 {
-			plain.Fprintf(b, "  service %s: %d requests; %d replies were stale, by up to %d writes\n", name, u.Requests, u.Stale, u.Oldest)
+			plain.Fprintf(b, "  service %s: %s; %s stale, by up to %s\n", name,
+				plain.Count(u.Requests, "request", "requests"), plain.Count(u.Stale, "reply was", "replies were"),
+				plain.Count(u.Oldest, "write", "writes"))
 		}
 	}
 	if f.RouterLateWorstMS > 0 {
@@ -243,9 +248,11 @@ func processorShares(by map[string]float64) string {
 }
 
 func reportVerdict(b *strings.Builder, r Result) {
-	plain.Fprintf(b, "\nProtocol: %d violations", r.ViolationCount)
+	plain.Fprintf(b, "\nProtocol: %s",
+		plain.Count(r.ViolationCount, "violation", "violations"))
 	if n := r.Figures.Messages.SilencedLines; n > 0 {
-		plain.Fprintf(b, "; %d lines of silenced nodes were ignored", n)
+		plain.Fprintf(b, "; %s ignored",
+			plain.Count(n, "line of a silenced node was", "lines of silenced nodes were"))
 	}
 	fmt.Fprintln(b)
 	WriteChecked(b, r.Checked, r.Quirks)
@@ -381,6 +388,8 @@ func reportKills(b *strings.Builder, kills map[string]figures.Kills) {
 		}
 	}
 	if sum.Times > 0 {
-		plain.Fprintf(b, "Kills: %d processes in %d faults; processes (faults) by target: %s\n", sum.Nodes, sum.Times, strings.Join(parts, ", "))
+		plain.Fprintf(b, "Kills: %s in %s; processes (faults) by target: %s\n",
+			plain.Count(sum.Nodes, "process", "processes"), plain.Count(sum.Times, "fault", "faults"),
+			strings.Join(parts, ", "))
 	}
 }
