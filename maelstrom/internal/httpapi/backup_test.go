@@ -77,7 +77,7 @@ func TestSlowClientGetsItsBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		response, _ := serveBackups(t, backupNode{})()
 		for range backupParts {
-			time.Sleep(BodyTimeout / 2)
+			time.Sleep(BodyTimeout / 3) // one write of the server may span two pauses
 			if _, err := io.CopyN(io.Discard, response.Body, backupPartBytes); err != nil {
 				t.Fatal(err)
 			}
