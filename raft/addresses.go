@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"unicode/utf8"
+	"strings"
 )
 
 // A configuration carries the addresses of its members, so that a transport can follow the
@@ -38,7 +38,7 @@ func checkAddresses(addresses map[NodeID]string, isAllowed func(NodeID) bool) er
 		case address == "" || len(address) > MaxAddressBytes:
 			return fmt.Errorf("must have 1 to %d bytes for the address of %q, got %d",
 				MaxAddressBytes, id, len(address))
-		case !utf8.ValidString(address):
+		case strings.ToValidUTF8(address, "") != address:
 			return fmt.Errorf("must have UTF-8 for the address of %q, got %q", id, address)
 		}
 	}

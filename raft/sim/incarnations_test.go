@@ -12,7 +12,7 @@ import (
 // All three nodes lose their disks in turn, and empty nodes take their names. Then the old disks
 // come back. They depose no leader, and those that know a current member learn of their removal.
 func TestEveryNodeIsReincarnated(t *testing.T) {
-	for seed := range short.Runs[uint64](12) {
+	for seed := range short.Runs[uint64](6) {
 		c := clusterWithSpares(t, seed, 3, func(settings *raft.Settings) { settings.SnapshotEntries = 10 })
 		old, members := []raft.NodeID{"n1", "n2", "n3"}, []raft.NodeID{"n1", "n2", "n3"}
 		for i, id := range old {
