@@ -26,7 +26,7 @@ demo: ## five nodes for 20 s, whose leader is cut off twice; a verdict, and a re
 # Packages that start no goroutine; scripts/alone_test.go checks that.
 ALONE := ./kv ./kv/counter ./kv/logs ./kv/set ./kv/txn ./scripts/... \
 	./raft ./raft/core ./raft/explore ./raft/session ./raft/sim ./raft/wire \
-	./maelstrom/internal/admin ./maelstrom/internal/frames ./maelstrom/internal/jsonl ./maelstrom/internal/plain \
+	./maelstrom/internal/admin ./maelstrom/internal/backup ./maelstrom/internal/frames ./maelstrom/internal/jsonl ./maelstrom/internal/plain \
 	$(addprefix ./maelstrom/workbench/,checker/counters checker/isolation checker/logs checker/sets figures history internal/course internal/raftcheck internal/raftmsg network/services protocol workload/...)
 
 # Packages whose tests run whole clusters, or go through megabytes of data.
