@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom"
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/service"
 	"maelraft/maelstrom/transport"
 )
@@ -59,15 +60,19 @@ func serverOptions(t *testing.T, nodes ...string) transport.Options {
 
 // startServer runs a node until stop is called, or the test ends.
 func startServer(t *testing.T, name string, o transport.Options) (stop func()) {
+	return startService(t, ticketService(name), o)
+}
+
+func startService(t *testing.T, s service.Service[struct{}, ticket], o transport.Options) func() {
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {
 		quiet := maelstrom.Options{LogLevel: slog.LevelError, ElectionTimeout: 50}
-		if err := maelstrom.RunServer(ctx, ticketService(name), o, io.Discard, quiet); err != nil {
+		if err := maelstrom.RunServer(ctx, s, o, io.Discard, quiet); err != nil {
 			t.Error(err)
 		}
 	})
-	stop = func() {
+	stop := func() {
 		cancel()
 		running.Wait()
 	}
@@ -124,5 +129,28 @@ func TestRunServerRejectsInitialVoters(t *testing.T) {
 	err := maelstrom.RunBuiltinServer(t.Context(), serverOptions(t, "n1", "n2"), io.Discard, o)
 	if err == nil || !strings.Contains(err.Error(), "--initial-voters") {
 		t.Errorf("got %v", err)
+	}
+}
+
+// A user's service can be joined. Its request set_addresses gets only what clients send.
+func TestRunServerJoins(t *testing.T) {
+	t.Parallel()
+	s := ticketService("tickets")
+	s.Ops[backend.TypeSetAddresses] = service.Write
+	first := serverOptions(t, "n1", "n2")
+	second := first
+	_, listen, _ := strings.Cut(first.Peers[1], "=")
+	_, member, _ := strings.Cut(first.Peers[0], "=")
+	first.Peers = first.Peers[:1]
+	second.ID, second.Peers, second.Listen, second.Join = "n2", nil, listen, []string{member}
+	startService(t, s, first)
+	startService(t, s, second)
+	node := awaitStatus(t, first, func(s transport.Status) bool {
+		return strings.Contains(string(s.Own), `"voters":["n1","n2"]`)
+	})
+	defer node.Close()
+	const want = `{"type":"take_ok","number":1}`
+	if got := string(node.Ask(t.Context(), []byte(`{"type":"take"}`))); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

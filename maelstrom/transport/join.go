@@ -29,6 +29,14 @@ type joining struct {
 	node atomic.Pointer[join.Node] // while the node is up
 }
 
+// joinable is a node of package maelstrom.
+type joinable interface {
+	// InitialVoters returns those with which the node was started.
+	InitialVoters() []string
+	// SetsAddresses is false if the node's service has a request of its own named set_addresses.
+	SetsAddresses() bool
+}
+
 // validateJoin checks --join.
 func (o Options) validateJoin() error {
 	switch {
@@ -143,14 +151,15 @@ func (m *member) findCluster(ctx context.Context) (nodes []string, voters int, e
 // other nodes, until the context ends.
 func (m *member) maintainMembership(ctx context.Context, node backend.Backend) {
 	j := m.joining
-	if j == nil {
+	started, ok := node.(joinable)
+	if j == nil || !ok {
 		return
 	}
 	n := &join.Node{
 		Self: m.self(), InitialVoters: m.own.Founders, Peers: m.addresses,
 		Call: m.endpoint.Call, MayDropAddresses: m.mesh.MayDropAddresses, Log: m.log,
 	}
-	if started, ok := node.(interface{ InitialVoters() []string }); ok && n.InitialVoters == nil {
+	if len(n.InitialVoters) == 0 {
 		n.InitialVoters = started.InitialVoters()
 	}
 	j.node.Store(n)
@@ -162,7 +171,10 @@ func (m *member) maintainMembership(ctx context.Context, node backend.Backend) {
 	if len(j.through) > 0 {
 		tasks.Go(func() { n.ReportRemoval(ctx, m.applicant()) })
 	}
-	n.Maintain(ctx)
+	if started.SetsAddresses() {
+		tasks.Go(func() { n.Maintain(ctx) })
+	}
+	<-ctx.Done()
 	tasks.Wait()
 }
 

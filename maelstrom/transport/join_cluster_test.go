@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"log/slog"
 	"maps"
-	"net"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -121,7 +120,7 @@ func (c *raftCluster) start(l launch) *raftProcess {
 	p.member = newMember(cfg)
 	var ctx context.Context
 	ctx, p.stop = context.WithCancel(c.Context())
-	var listener net.Listener = c.network.listen(cfg.addresses[l.name])
+	listener := c.network.listen(cfg.addresses[l.name])
 	go func() {
 		defer close(p.ended)
 		p.err = p.serve(ctx, listener, func() {})
@@ -146,6 +145,7 @@ type testNode struct {
 }
 
 func (n testNode) InitialVoters() []string { return n.voters }
+func (testNode) SetsAddresses() bool       { return true }
 
 type testStorage struct{ *driver.MemoryStorage }
 
