@@ -31,7 +31,8 @@ func dockerCommand(t *testing.T, instruction string) (argv []string) {
 
 func TestImageHasWhatTheBuildNeeds(t *testing.T) {
 	instructions := readDockerfile(t)
-	version := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(readFile(t, root+"/go.mod"))
+	module := readFile(t, root+"/go.mod")
+	version := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(module)
 	if from := instructions["FROM"][0]; !strings.HasPrefix(from, "golang:"+version[1]+" ") {
 		t.Errorf("FROM %s, but go.mod says %s", from, version[0])
 	}

@@ -51,7 +51,7 @@ func TestKubernetesAsInTheManual(t *testing.T) {
 		}
 		check(section.heading, section.replicas)
 	}
-	_, err = s.rig.Run(s.bin, "restore", "saved.backup", "--id", "r1", "--peers", "r1="+s.rig.Address())
+	_, err = s.rig.Run(s.bin, "restore", "saved.backup", "--id=r1", "--peers=r1="+s.rig.Address())
 	s.must(err)
 
 	t.Log("all pods restart with --join, while the Service has no ready pod")

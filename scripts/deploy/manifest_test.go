@@ -91,7 +91,7 @@ func TestPodsFindEachOtherBeforeTheyAreReady(t *testing.T) {
 		t.Errorf("podManagementPolicy is %q, want Parallel", set.PodManagementPolicy)
 	}
 	if peers.ClusterIP != "None" || !peers.PublishNotReadyAddresses {
-		t.Errorf("the Service %q must be headless, and publish pods that are not ready", set.ServiceName)
+		t.Errorf("the Service %q must be headless, and publish unready pods", set.ServiceName)
 	}
 }
 

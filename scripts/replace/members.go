@@ -20,12 +20,13 @@ func (c *cluster) replaceLostNode(name, via string) error {
 		_, err := os.Stat(filepath.Join(c.nodeDir(name), "identity.json"))
 		return err
 	}
+	isListed := func() error { return c.checkListed(name, via) }
 	return inOrder(
 		func() error { return os.RemoveAll(c.nodeDir(name)) },
 		func() error { return c.load.WaitWrites(c.addresses[via], writesPerStep) },
 		func() error { return c.member("remove", via, name) },
 		func() error { return c.killWhen(name, join, hasIdentity) },
-		func() error { return c.killWhen(name, join, func() error { return c.checkListed(name, via) }) },
+		func() error { return c.killWhen(name, join, isListed) },
 		func() error { return c.start(name, join) },
 		func() error {
 			return c.settle(name, name+" lost its disk; its successor was killed twice while it joined")
@@ -105,7 +106,8 @@ func (c *cluster) killWhen(name string, argv []string, reached func() error) err
 // checkListed returns nil if the member via lists a node as a learner or a voter.
 func (c *cluster) checkListed(name, via string) error {
 	reply := c.client.Ask(c.addresses[via], rig.Request{"type": "configuration"})
-	if !slices.Contains(slices.Concat(reply.Configuration.Learners, reply.Configuration.Voters), name) {
+	members := slices.Concat(reply.Configuration.Learners, reply.Configuration.Voters)
+	if !slices.Contains(members, name) {
 		return errors.Join(fmt.Errorf("%s is not a member", name), reply.Err())
 	}
 	return nil

@@ -76,7 +76,8 @@ func (l *Load) Stop() {
 
 func (l *Load) writeNewKey(address string, n int) {
 	key, value := fmt.Sprintf("%s/%d", address, n), fmt.Sprintf("<value %d & é>", n)
-	if l.client.Ask(address, Request{"type": "write", "key": key, "value": value}).Type != "write_ok" {
+	reply := l.client.Ask(address, Request{"type": "write", "key": key, "value": value})
+	if reply.Type != "write_ok" {
 		return
 	}
 	l.mu.Lock()
