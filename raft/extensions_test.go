@@ -673,3 +673,17 @@ func TestRemovedLearner(t *testing.T) {
 	c.partition()
 	c.until("it knows that it is no member", func() bool { return !c.nodes["n4"].r.serves() })
 }
+
+// Followers that the quorum does not need still reply often enough to count as alive.
+func TestSparedFollowersReply(t *testing.T) {
+	c := newCluster(t, 5, 5, Settings{})
+	for range 20 {
+		c.run(100 * time.Millisecond)
+		leader := c.nodes["n1"].r
+		for _, p := range leader.Peers() {
+			if leader.IsSilent(p) {
+				t.Fatalf("%s has not replied since %v", p.ID, p.HeardAt)
+			}
+		}
+	}
+}
