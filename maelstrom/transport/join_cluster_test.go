@@ -105,7 +105,10 @@ func (c *raftCluster) start(l launch) *raftProcess {
 	for _, peer := range l.peers {
 		cfg.nodes, cfg.addresses[peer] = l.peers, addressOf(peer)
 	}
-	if l.address != "" {
+	if len(l.peers) > 0 {
+		cfg.peers = maps.Clone(cfg.addresses)
+	}
+	if l.address != "" { // as --advertise does
 		cfg.addresses[l.name] = l.address
 	}
 	c.processes[l.name], c.all = p, append(c.all, p)

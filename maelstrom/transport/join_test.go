@@ -236,6 +236,21 @@ func TestNodeChangesAddress(t *testing.T) {
 	})
 }
 
+// A node moves after its peer has. Neither its record nor its --peers has the peer's new address.
+func TestMovedNodeUsesAddressesOfMembership(t *testing.T) {
+	for name, peers := range map[string][]string{"record": nil, "--peers": {"n1", "n2"}} {
+		t.Run(name, func(t *testing.T) {
+			inRaftCluster(t, "n1", nil, func(c *raftCluster) {
+				c.awaitLog(c.join("n2", "n1"), "joined as a voter")
+				c.start(launch{name: "n1", address: "new:1", disk: c.end("n1")})
+				c.awaitMembers("n2", "n1=new:1 n2")
+				c.start(launch{name: "n2", address: "new:2", peers: peers, disk: c.end("n2")})
+				c.awaitMembers("n1", "n1=new:1 n2=new:2")
+			})
+		})
+	}
+}
+
 // asOldRelease runs a node that speaks on its links as release 87d5c25 does, and has no /join.
 func asOldRelease(name string) func(*config) {
 	return func(cfg *config) {

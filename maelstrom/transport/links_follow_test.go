@@ -92,6 +92,7 @@ func (c *testCluster) wantLinkError(n linkedNode, peer, want string) {
 
 func withPeers(addresses map[string]string) func(*config) {
 	return func(c *config) {
+		c.peers = addresses
 		maps.Copy(c.addresses, addresses)
 		c.nodes = slices.Sorted(maps.Keys(c.addresses))
 	}
@@ -199,9 +200,11 @@ func TestMovedClusterPrefersCommandLine(t *testing.T) {
 		n1, original := c.startAt("n1", "new1", peers), c.startAt("n2", "old2")
 		defer n1.stop()
 		defer original.stop()
+		n1.report(1, "n1=old1", "n2=old2")
+		c.wantPeers(original)
 		n2 := c.startAt("n2", "new2", peers)
 		defer n2.stop()
-		n1.report(1, "n1=old1", "n2=old2")
+		time.Sleep(time.Second)
 		c.wantLinked(n1, n2, true)
 		c.wantPeers(original)
 	})

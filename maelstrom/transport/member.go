@@ -27,6 +27,7 @@ type config struct {
 	name        string            // of this node
 	nodes       []string          // those known at the start, this one included
 	addresses   map[string]string // of those nodes
+	peers       map[string]string // the addresses of --peers, as they are written there
 	incarnation string            // see backend.Cluster.Incarnation
 
 	// The node is either own,
@@ -71,7 +72,7 @@ func newMember(cfg config) *member {
 	links := mesh.Config{
 		Cluster: cfg.linkName, Name: cfg.name, Nodes: cfg.nodes, Addresses: cfg.addresses,
 		Dial: sockets.Hedged(cfg.credentials.Dial(cfg.dial)), Log: cfg.log, Refusals: m.refusals,
-		Identity: cfg.identity, Bootstrap: cfg.bootstrap,
+		Peers: cfg.peers, Identity: cfg.identity, Bootstrap: cfg.bootstrap,
 		Receive: m.receive, PeerChanged: m.peerChanged, HasLeader: m.hasLeader,
 	}
 	if cfg.bootstrap {

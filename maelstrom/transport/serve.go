@@ -88,9 +88,10 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	}
 	defer runtime.KeepAlive(make([]byte, ballast))
 
+	_, peers, _ := o.parsePeers() // knownNodes has checked them
 	cfg := config{
 		cluster: o.ClusterName, linkName: cmp.Or(own.LinkName, o.ClusterName),
-		name: o.ID, nodes: nodes, addresses: addresses,
+		name: o.ID, nodes: nodes, addresses: addresses, peers: peers,
 		own: &own, identity: identity, registry: own.Metrics,
 		// The parent of a local cluster has found the initial voters, and passes them as a flag.
 		bootstrap: !o.Child || o.Bin != "",

@@ -80,20 +80,24 @@ func (m *Mesh) Address(name string) string {
 
 // addresses returns the addresses at which a node may be, the most likely first.
 //
-// The membership normally has the right one. If it has another address for this node than the
-// command line, the whole cluster may have moved, and the command line replaces it: the node must
-// not connect to the cluster from which its data was copied.
+// The membership's address is a candidate, with one exception. If --peers itself has moved this
+// node, it describes a cluster that has moved or been copied as a whole, and its addresses replace
+// the membership's. The original of a copy has the same identities, and would accept this node.
 func (m *Mesh) addresses(name string) (all []string) {
-	members := m.members.Load().byName
+	members, own := m.members.Load().byName, m.cfg.Addresses[m.cfg.Name]
 	recorded := members[m.cfg.Name].Address
-	hasMoved := recorded != "" && recorded != m.cfg.Addresses[m.cfg.Name]
-	candidates := []string{members[name].Address, m.cfg.Addresses[name]}
-	if name == m.cfg.Name || hasMoved {
-		candidates = []string{cmp.Or(m.cfg.Addresses[name], members[name].Address)}
+	isMovedByPeers := recorded != "" && recorded != own && m.cfg.Peers[m.cfg.Name] == own
+	candidates := []string{members[name].Address, m.cfg.Peers[name]}
+	switch {
+	case name == m.cfg.Name:
+		candidates = []string{cmp.Or(own, recorded)}
+	case isMovedByPeers && m.cfg.Peers[name] != "":
+		candidates = []string{m.cfg.Peers[name]}
 	}
 	if peer := m.lastHello(name); peer != nil {
 		candidates = append(candidates, peer.address)
 	}
+	candidates = append(candidates, m.cfg.Addresses[name])
 	for _, address := range candidates {
 		if address != "" && !slices.Contains(all, address) {
 			all = append(all, address)

@@ -64,6 +64,7 @@ type Config struct {
 	Name      string            // of this node
 	Nodes     []string          // those known at the start, this one included
 	Addresses map[string]string // of those nodes; a member needs none
+	Peers     map[string]string // the addresses of --peers, as they are written there
 	Dial      sockets.Dialer
 	Log       *slog.Logger
 	Refusals  *sockets.RefusalLog
