@@ -141,10 +141,13 @@ func (m *Mesh) Adopt(voters []string) (nodes []string) {
 func (m *Mesh) tryToJoin() (waiting string, err error) {
 	m.joining.Lock()
 	defer m.joining.Unlock()
-	if peer := m.rejectedBy.Load(); peer != nil {
+	find := m.findCluster
+	if len(m.cfg.InitialVoters) > 0 {
+		find = m.findRestoredCluster // a peer that rejects the node may be of the old cluster
+	} else if peer := m.rejectedBy.Load(); peer != nil {
 		return "", LostDataError(m.cfg.Name, *peer)
 	}
-	voters, members, waiting := m.findCluster()
+	voters, members, waiting := find()
 	if waiting != "" {
 		return waiting, nil
 	}
@@ -180,6 +183,8 @@ func (m *Mesh) findCluster() (voters []string, members []*greeting, waiting stri
 			mayJoin = mayJoin || g.HasLeader || g.knowsUs
 		case !slices.Equal(sorted(g.Nodes), sorted(m.cfg.Nodes)):
 			waiting = name + " has another list of --peers, " + strings.Join(g.Nodes, ",")
+		case originOf(g.IDs[name]) != "":
+			waiting = name + " was restored from a backup, and this node was not"
 		default:
 			newPeers = append(newPeers, g)
 		}

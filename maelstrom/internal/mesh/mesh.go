@@ -122,7 +122,7 @@ func New(cfg Config) *Mesh {
 		process: strings.ToLower(rand.Text()[:12]), messages: newMessageCounter(),
 	}
 	m.messageTypes.New = func(typ string) prometheus.Counter { return m.messages.WithLabelValues(typ) }
-	if len(cfg.InitialVoters) > 0 { // before any peer can take us for a new node
+	if len(cfg.InitialVoters) > 0 && !m.isNewlyRestored() { // before a peer takes us for a new node
 		m.initialVoters.Store(&cfg.InitialVoters)
 	}
 	m.links.Store(&map[string]*link{})
