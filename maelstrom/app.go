@@ -78,7 +78,7 @@ func (a app) start(c backend.Cluster, counter *drops.Counter, log *slog.Logger) 
 	if a.Metrics != nil {
 		a.Metrics.MustRegister(n)
 	}
-	return runningNode{n, a.serveMetrics(n, c.ID, place, log), settings.Members, a.service}, nil
+	return runningNode{n, a.serveMetrics(n, c.ID, place, log), settings.Members}, nil
 }
 
 // settingsFor returns the Raft settings of the node at a place in the list of nodes.
@@ -109,12 +109,6 @@ type runningNode struct {
 	*overlay.Node
 	stopMetrics   func()
 	initialVoters []raft.NodeID
-	service       node.Service
-}
-
-// SetsAddresses reports whether set_addresses reaches Raft, instead of the service.
-func (n runningNode) SetsAddresses() bool {
-	return !slices.Contains(n.service.RequestTypes(), backend.TypeSetAddresses)
 }
 
 // InitialVoters returns those with which the node was started, for the nodes that join through it.

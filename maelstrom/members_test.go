@@ -146,3 +146,31 @@ func TestRequestsWithIDsAndAddresses(t *testing.T) {
 		c.wantMembers("n3", "n1//voter n2/[::1]:2/voter n3//voter")
 	})
 }
+
+// A refused addition either keeps the reservation, or says that it has removed it.
+func TestRefusedAdditionAndReservation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newDynamicCluster(t, false)
+		const reserved = "n4@0000000000000000"
+		c.want("n1", `{"type":"replace","voters":["n1"]}`, "replace_ok")
+		c.want("n1", `{"type":"add_learner","node":"`+reserved+`","address":"n4:1"}`, "add_learner_ok")
+		c.want("n1", `{"type":"add_learner","node":"n4@x","address":"n4:1"}`, `"code":12`)
+		c.wantMembers("n1", "n1//voter "+reserved+"/n4:1/learner")
+		c.want("n1", `{"type":"add_witness","node":"n4@`+incarnationA+`","address":"n4:1"}`,
+			"the reservation of n4 has been removed; otherwise, not changed: too few voters")
+		c.wantMembers("n1", "n1//voter")
+	})
+}
+
+// The leader has just crashed, and looks caught up to its successor.
+func TestRemovalAfterCrashOfLeaderKeepsQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newDynamicCluster(t, false)
+		c.want("n1", `{"type":"transfer","node":"n3"}`, `"leader":"n3"`)
+		c.cut(func(from, to string) bool { return from == "n3" || to == "n3" })
+		c.want("n1", `{"type":"remove","node":"n2"}`, `"type":"error"`)
+		time.Sleep(10 * time.Second)
+		c.want("n1", writeSeven, "write_ok")
+		c.wantMembers("n1", "n1//voter n2//voter n3//voter")
+	})
+}

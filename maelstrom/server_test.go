@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"maelraft/maelstrom"
-	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/service"
 	"maelraft/maelstrom/transport"
 )
@@ -132,11 +131,10 @@ func TestRunServerRejectsInitialVoters(t *testing.T) {
 	}
 }
 
-// A user's service can be joined. Its request set_addresses gets only what clients send.
+// A user's service can be joined.
 func TestRunServerJoins(t *testing.T) {
 	t.Parallel()
 	s := ticketService("tickets")
-	s.Ops[backend.TypeSetAddresses] = service.Write
 	first := serverOptions(t, "n1", "n2")
 	second := first
 	_, listen, _ := strings.Cut(first.Peers[1], "=")

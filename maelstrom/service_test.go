@@ -240,6 +240,7 @@ func TestInvalidServicesAreRejected(t *testing.T) {
 	}
 	for _, typ := range []string{
 		"", "init", "error", "status", "remove", "propose", "proxy", "relay", "packed", "ended", "x_ok",
+		"set_addresses",
 	} {
 		changes[quote(typ)+" is reserved"] = func(s *queue) { s.Ops[typ] = service.Write }
 	}

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/httpapi"
 	"maelraft/maelstrom/internal/join"
 	"maelraft/maelstrom/internal/jsonl"
 	"maelraft/maelstrom/internal/mesh"
@@ -33,8 +34,6 @@ type joining struct {
 type joinable interface {
 	// InitialVoters returns those with which the node was started.
 	InitialVoters() []string
-	// SetsAddresses is false if the node's service has a request of its own named set_addresses.
-	SetsAddresses() bool
 }
 
 // validateJoin checks --join.
@@ -101,8 +100,8 @@ func (cfg *config) resumeJoin(r *join.Record, dir string) error {
 			dir, r.Name, r.Cluster, cfg.name, cfg.linkName)
 	case r.Incarnation != join.Incarnation(cfg.identity.ID):
 		return fmt.Errorf("%s lacks the identity with which %s has joined: %s", dir, r.Name, remedy)
-	case r.Promoted && len(cfg.own.Founders) == 0:
-		return fmt.Errorf("%s has been a voter, and %s has no readable log: %s", r.Name, dir, remedy)
+	case r.Started && len(cfg.own.Founders) == 0:
+		return fmt.Errorf("%s has run as a member, and %s has no readable log: %s", r.Name, dir, remedy)
 	}
 	own := *cfg.own
 	own.Founders = r.InitialVoters
@@ -147,6 +146,15 @@ func (m *member) findCluster(ctx context.Context) (nodes []string, voters int, e
 	return m.mesh.Adopt(initial), len(initial), nil
 }
 
+// recordStart stores that a node which has joined has a log. The node must not receive a message
+// before that.
+func (m *member) recordStart() error {
+	if m.joining == nil || m.joining.record == nil {
+		return nil
+	}
+	return m.joining.record.MarkStarted(m.joining.store)
+}
+
 // maintainMembership completes the node's join, keeps its address in the membership, and admits
 // other nodes, until the context ends.
 func (m *member) maintainMembership(ctx context.Context, node backend.Backend) {
@@ -171,9 +179,7 @@ func (m *member) maintainMembership(ctx context.Context, node backend.Backend) {
 	if len(j.through) > 0 {
 		tasks.Go(func() { n.ReportRemoval(ctx, m.applicant()) })
 	}
-	if started.SetsAddresses() {
-		tasks.Go(func() { n.Maintain(ctx) })
-	}
+	tasks.Go(func() { n.Maintain(ctx) })
 	<-ctx.Done()
 	tasks.Wait()
 }
@@ -181,7 +187,7 @@ func (m *member) maintainMembership(ctx context.Context, node backend.Backend) {
 // serveJoin serves POST /join.
 func (m *member) serveJoin(w http.ResponseWriter, r *http.Request) {
 	if m.joining == nil {
-		http.Error(w, "this cluster's nodes are fixed by --peers", http.StatusConflict)
+		http.Error(w, "this cluster's nodes are fixed by --peers", http.StatusForbidden)
 		return
 	}
 	n := m.joining.node.Load()
@@ -194,10 +200,14 @@ func (m *member) serveJoin(w http.ResponseWriter, r *http.Request) {
 
 // checkRequest rejects a membership change that some member could not follow.
 func (m *member) checkRequest(request jsonl.Object) error {
-	if m.joining != nil && carriesAddress(request) {
-		return join.CheckReleases(m.mesh.Members(), m.mesh.MayDropAddresses)
+	if m.joining == nil || !carriesAddress(request) {
+		return m.checkNewMembers(request)
 	}
-	return m.checkNewMembers(request)
+	err := join.CheckReleases(m.mesh.Members(), m.mesh.MayDropAddresses)
+	if err != nil && !join.IsPermanent(err) {
+		return httpapi.Unavailable(err)
+	}
+	return err
 }
 
 func carriesAddress(request jsonl.Object) bool {

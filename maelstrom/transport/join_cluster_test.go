@@ -148,7 +148,6 @@ type testNode struct {
 }
 
 func (n testNode) InitialVoters() []string { return n.voters }
-func (testNode) SetsAddresses() bool       { return true }
 
 type testStorage struct{ *driver.MemoryStorage }
 

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	official "github.com/jepsen-io/maelstrom/demo/go"
+
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/join"
 	"maelraft/maelstrom/internal/sockets"
@@ -137,6 +139,17 @@ func TestJoinRefusesVoterWithoutLog(t *testing.T) {
 	})
 }
 
+// The node votes before it can store its promotion.
+func TestJoinRefusesUnrecordedVoterWithoutLog(t *testing.T) {
+	inRaftCluster(t, "n1", nil, func(c *raftCluster) {
+		l := launch{name: "n2", join: []string{"n1:4000"}}
+		interruptions["full disk at the promotion"](c, l)
+		c.awaitMembers("n1", "n1 n2")
+		l.disk = &raftDisk{dir: c.end("n2").dir}
+		c.expectExit(c.start(l), "has no readable log")
+	})
+}
+
 // interruptions stop a join at each of its steps, and return once it is stuck there.
 var interruptions = map[string]func(c *raftCluster, l launch){
 	"before the request": func(c *raftCluster, l launch) {
@@ -155,6 +168,10 @@ var interruptions = map[string]func(c *raftCluster, l launch){
 		l.change = func(cfg *config) { cfg.own.Start = failToStart }
 		c.expectExit(c.start(l), "no space left")
 	},
+	"full disk after the creation of the log": func(c *raftCluster, l launch) {
+		l.change = failStore(1, false)
+		c.expectExit(c.start(l), "no space left")
+	},
 	"before catching up": func(c *raftCluster, l launch) {
 		l.address = "unreachable:1"
 		l.change = func(cfg *config) { cfg.dial = dialOnce(cfg.dial) }
@@ -163,7 +180,7 @@ var interruptions = map[string]func(c *raftCluster, l launch){
 		c.awaitLog(p, "waiting for the leader to connect")
 	},
 	"full disk at the promotion": func(c *raftCluster, l launch) {
-		l.change = failStore(1, false)
+		l.change = failStore(2, false)
 		c.awaitLog(c.start(l), "no space left")
 	},
 }
@@ -287,6 +304,10 @@ func TestJoinWaitsForMemberOfUnknownRelease(t *testing.T) {
 			c.start(launch{name: name, peers: three, disk: c.end(name)})
 		}
 		c.awaitLog(c.join("n4", "n2"), "no link with n3, which may run an old release")
+		reply := c.call("n1", `{"type":"add_learner","node":"n5","address":"n5:4000"}`)
+		if reply.Code != official.TemporarilyUnavailable || !strings.Contains(reply.Text, "no link") {
+			c.Errorf("add_learner with an address: %+v", reply)
+		}
 		c.succeed("n1", removeN3)
 		c.awaitMembers("n1", "n1 n2 n4")
 	})
@@ -311,6 +332,30 @@ func TestJoinRefusesOtherCluster(t *testing.T) {
 		c.expectExit(c.start(launch{name: "n2", join: []string{"n1:4000"}, change: other}),
 			`this is cluster "test", not "test of service kafka"`)
 		c.expectExit(c.join("n2", "n2"), "only this node's own")
+	})
+}
+
+// An address of another cluster ends the join only if no other address is left. A refusal by the
+// node's own cluster ends it at once.
+func TestJoinSkipsAddressThatRefuses(t *testing.T) {
+	inRaftCluster(t, "n1", nil, func(c *raftCluster) {
+		for _, name := range []string{"x1", "x2"} {
+			other := func(cfg *config) { cfg.linkName = "other" }
+			c.start(launch{name: name, peers: []string{name}, change: other})
+			c.succeed(name, `{"type":"barrier"}`)
+		}
+		refused := c.join("n2", "x1", "x2")
+		c.expectExit(refused, `through x1:4000: this is cluster "other"`)
+		c.expectExit(refused, `through x2:4000: this is cluster "other"`)
+
+		disk := c.end("n1")
+		waiting := c.join("n2", "x1", "n1")
+		c.awaitLog(waiting, "through=n1:4000")
+		c.start(launch{name: "n1", disk: disk})
+		c.awaitLog(waiting, "joined as a voter")
+
+		impostor := launch{name: "n2", address: "new:1", join: []string{"n1:4000", "n9:4000"}}
+		c.expectExit(c.start(impostor), "n2 is already a member")
 	})
 }
 

@@ -172,7 +172,11 @@ func (m *member) runNode(ctx context.Context, up func()) error {
 	if err != nil {
 		return fmt.Errorf("the node cannot start: %w", err)
 	}
-	m.running.Store(&node)
+	if err := m.recordStart(); err != nil {
+		node.Close()
+		return err
+	}
+	m.running.Store(&node) // from now on it receives messages
 	up()
 	m.maintainMembership(ctx, node)
 	<-ctx.Done()

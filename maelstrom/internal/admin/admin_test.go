@@ -42,6 +42,12 @@ func TestRepliesAreExplained(t *testing.T) {
 		"remove from an old release": {
 			remove, []string{noBarrier, oldConfig, `{"type":"remove_ok"}`}, 0, "has been removed",
 		},
+		"remove a name that the node does not remember": {
+			remove,
+			[]string{barrier, alone, `{"type":"error","code":12}`},
+			ExitRefused,
+			"n2 is not a member. The members are n1.\nIf it has been removed earlier, nothing is left",
+		},
 		"unknown outcome": {
 			remove, []string{barrier, oldConfig, `{"type":"error","code":13}`}, ExitUnknown, "unknown",
 		},

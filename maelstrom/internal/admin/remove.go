@@ -21,8 +21,8 @@ func (c *Client) Remove(node string) error {
 	r := c.send(request{Type: backend.TypeRemove, Node: node})
 	switch {
 	case r.hasCode(official.MalformedRequest) && !wasMember:
-		return refused(node+" is not a member: it has been removed, or the name is wrong",
-			listNames(before))
+		return refused(node+" is not a member. "+listNames(before),
+			"If it has been removed earlier, nothing is left to do. Otherwise, correct the name.")
 	case r.hasCode(official.Abort):
 		return c.failure(r, "Find the voters that are down with "+c.command("status")+
 			", and start or remove those first.")

@@ -26,7 +26,7 @@ type EndpointConfig struct {
 	Node func() backend.Backend
 	// Timeout is how long clients wait for a reply.
 	Timeout time.Duration
-	// Check may reject a request as malformed before the node sees it.
+	// Check may reject a request before the node sees it: as malformed, or with Unavailable.
 	Check func(body jsonl.Object) error
 	// IsReserved reports whether a name is that of a node or a service, which no client may use.
 	IsReserved func(name string) bool
@@ -140,6 +140,9 @@ func (e *Endpoint) execute(client string, a admitted, done func(backend.Reply)) 
 type unavailable string
 
 func (u unavailable) Error() string { return string(u) }
+
+// Unavailable marks an error of EndpointConfig.Check as temporary.
+func Unavailable(err error) error { return unavailable(err.Error()) }
 
 var (
 	errBusy   = unavailable(backend.Busy.Text)

@@ -17,6 +17,10 @@ import (
 	"maelraft/maelstrom/internal/sockets"
 )
 
+// statusClusterRefuses is the status of a refusal that every member would give. Any other status
+// says something only about the address that has been asked.
+const statusClusterRefuses = http.StatusConflict
+
 // refusal is a reason that no retry will change. After any other error, the new node tries again.
 type refusal struct {
 	status int
@@ -98,7 +102,7 @@ func (n *Node) admit(ctx context.Context, r Request) ([]backend.Member, error) {
 			"To add it again, delete its data directory and start it with --join", r.Name)
 	case belongsToOther, isMember && holder.Votes():
 		// Even with the member's own incarnation, a node without data has forgotten its votes.
-		return nil, refuse(http.StatusConflict, "%s is already a member, and this node does not "+
+		return nil, refuse(statusClusterRefuses, "%s is already a member, and this node does not "+
 			"have its data. If that is lost, first run 'maelraft member remove %s %s'",
 			r.Name, n.Self.Address, r.Name)
 	}
@@ -121,7 +125,7 @@ func (n *Node) admit(ctx context.Context, r Request) ([]backend.Member, error) {
 // meanwhile, the next attempt finds that out.
 func changeError(reply backend.Reply) error {
 	if reply.Code == official.MalformedRequest || reply.Code == official.PreconditionFailed {
-		return refuse(http.StatusConflict, "%s", reply.Text)
+		return refuse(statusClusterRefuses, "%s", reply.Text)
 	}
 	return errors.New(reply.Text)
 }
@@ -139,7 +143,7 @@ func CheckReleases(members []backend.Member, mayDrop func([]string) (old, unknow
 	}
 	old, unknown := mayDrop(nodes)
 	if len(old) > 0 {
-		return refuse(http.StatusConflict, "an old release, which would drop the members' "+
+		return refuse(statusClusterRefuses, "an old release, which would drop the members' "+
 			"addresses, runs on %s: upgrade all members first", strings.Join(old, " and "))
 	}
 	if len(unknown) > 0 && !hasAddresses(members) {

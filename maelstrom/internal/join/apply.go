@@ -29,18 +29,27 @@ type Applicant struct {
 	Log       *slog.Logger
 }
 
-// Apply asks the members in turn until one admits the node, and stores the Record. It returns an
-// error if a member refuses for good, if the Record cannot be stored, or when the context ends.
+// Apply asks the addresses in turn until a member admits the node, and stores the Record. It returns
+// an error if the cluster refuses the node, if all addresses refuse it for reasons of their own, if
+// the Record cannot be stored, or when the context ends.
 func (a *Applicant) Apply(ctx context.Context) (*Record, error) {
 	logged := map[string]string{}
 	for ; ctx.Err() == nil; sockets.Sleep(ctx, retryInterval) {
+		var refusals []error
 		for _, address := range a.Addresses {
 			admission, err := a.ask(ctx, address, a.Self)
-			switch {
-			case err == nil:
+			if err == nil {
 				return a.accept(admission)
-			case isPermanent(err):
-				return nil, fmt.Errorf("%s cannot join through %s: %w", a.Self.Name, address, err)
+			}
+			if IsPermanent(err) {
+				refusals = append(refusals,
+					fmt.Errorf("%s cannot join through %s: %w", a.Self.Name, address, err))
+			}
+			switch {
+			case hasStatus(err, statusClusterRefuses):
+				return nil, refusals[len(refusals)-1]
+			case len(refusals) == len(a.Addresses):
+				return nil, errors.Join(refusals...)
 			case ctx.Err() == nil && logged[address] != err.Error():
 				logged[address] = err.Error()
 				a.Log.Info("not joined yet; retrying", "through", address, "reason", err)
@@ -68,16 +77,22 @@ func (a *Applicant) removal(ctx context.Context) error {
 	request := a.Self
 	request.Returning = true
 	for _, address := range a.Addresses {
-		var refused refusal
 		_, err := a.ask(ctx, address, request)
-		if err == nil || errors.As(err, &refused) && refused.status == http.StatusGone {
+		if err == nil || hasStatus(err, http.StatusGone) {
 			return err
 		}
 	}
 	return nil
 }
 
-func isPermanent(err error) bool {
+// hasStatus reports whether an error is a refusal with an HTTP status.
+func hasStatus(err error, status int) bool {
+	var refused refusal
+	return errors.As(err, &refused) && refused.status == status
+}
+
+// IsPermanent reports whether the same request to the same address would fail again.
+func IsPermanent(err error) bool {
 	return errors.As(err, new(refusal)) || errors.As(err, new(sockets.CertificateError)) ||
 		errors.Is(err, sockets.ErrWantsTLS)
 }

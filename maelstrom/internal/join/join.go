@@ -5,9 +5,10 @@
 //	1. stores its random identity
 //	2. POST /join                         →    adds it as a learner, unless it is one (admit.go)
 //	3. stores the Record (apply.go)       ←    the initial voters and the members
-//	4. starts, and catches up
-//	5. requests its promotion (maintain.go)
-//	6. records that it has been promoted
+//	4. creates its log, and records that
+//	5. receives messages, and catches up
+//	6. requests its promotion (maintain.go)
+//	7. records that it has been promoted
 //
 // Each step may be repeated, so a node that is interrupted goes on when it is started again. It
 // takes step 2 only while it has no Record, and has never run without one. So an incarnation that

@@ -86,7 +86,7 @@ func TestResponseOfOtherServer(t *testing.T) {
 		{http.StatusBadGateway, "no backend", "no backend", false},
 	} {
 		_, err := parseResponse(test.status, []byte(test.body))
-		if err == nil || !strings.Contains(err.Error(), test.want) || isPermanent(err) != test.isPermanent {
+		if err == nil || !strings.Contains(err.Error(), test.want) || IsPermanent(err) != test.isPermanent {
 			t.Errorf("%+v: got %v", test, err)
 		}
 	}

@@ -23,6 +23,9 @@ type Record struct {
 	Name        string `json:"name"`
 	Incarnation string `json:"incarnation"`
 	Admission
+	// Started says that the node has created its log. It may since have voted, or acknowledged
+	// entries, so it must never run without that log.
+	Started bool `json:"started"`
 	// Promoted says that the node has been a voter. It then no longer requests a promotion.
 	Promoted bool `json:"promoted"`
 }
@@ -68,6 +71,20 @@ type Store func(text []byte) error
 func (r *Record) save(store Store) error {
 	text, _ := json.Marshal(r) // marshalling strings cannot fail
 	return store(append(text, '\n'))
+}
+
+// MarkStarted sets Started, and stores the Record if that changes it.
+func (r *Record) MarkStarted(store Store) error {
+	if r.Started {
+		return nil
+	}
+	r.Started = true
+	if err := r.save(store); err != nil {
+		r.Started = false
+		return fmt.Errorf("%s cannot store that it has started; the same command goes on: %w",
+			r.Name, err)
+	}
+	return nil
 }
 
 // incarnationDigits is the length of an incarnation, which Raft requires to be hexadecimal.

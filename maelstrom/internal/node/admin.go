@@ -20,13 +20,14 @@ var membershipChanges = []string{
 // adminTypes are the requests that every node serves beside those of its service.
 var adminTypes = append([]string{
 	backend.TypeStatus, backend.TypeBarrier, backend.TypeConfiguration, backend.TypeTransfer,
+	backend.TypeSetAddresses,
 }, membershipChanges...)
 
-// isMembershipChange reports whether a request changes the members or their addresses.
-// set_addresses is not reserved, because a service written for an earlier release may use that type.
+// isMembershipChange reports whether a request changes the members or their addresses. Only a
+// dynamic front end has addresses.
 func (n *Node) isMembershipChange(r *request) bool {
 	if r.typ == backend.TypeSetAddresses {
-		return r.kind == 0 && n.cfg.IsDynamic()
+		return n.cfg.IsDynamic()
 	}
 	return slices.Contains(membershipChanges, r.typ)
 }

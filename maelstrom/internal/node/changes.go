@@ -100,6 +100,7 @@ func (n *Node) checkNodes(c changeRequest) error {
 }
 
 // resolveAndChange makes a change. It first removes the reservations of the names that it adds.
+// Those are changes of their own, which stay in effect if the rest fails.
 func (n *Node) resolveAndChange(r *request, c changeRequest, done func(outcome)) {
 	status := n.Status()
 	members := n.membersOf(&status.Configuration)
@@ -109,7 +110,7 @@ func (n *Node) resolveAndChange(r *request, c changeRequest, done func(outcome))
 		return
 	}
 	reservation, found := n.reservationFor(change, members)
-	if !found || !c.adds() {
+	if !found || !c.adds() || change.Validate() != nil {
 		n.change(r, change, done)
 		return
 	}
@@ -119,7 +120,13 @@ func (n *Node) resolveAndChange(r *request, c changeRequest, done func(outcome))
 			done(o)
 			return
 		}
-		go n.resolveAndChange(r, c, done)
+		go n.resolveAndChange(r, c, func(o outcome) {
+			if o.reply.IsError() {
+				o.reply.Text = fmt.Sprintf("the reservation of %s has been removed; otherwise, %s",
+					n.name(reservation), o.reply.Text)
+			}
+			done(o)
+		})
 	})
 }
 
