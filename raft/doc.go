@@ -45,6 +45,7 @@
 //	                 check.go                               two-leaders-accepted
 //	                 lag.go                                 who-answers-has-the-log
 //	                 overtaken.go                           lost-requests-are-missed
+//	                 rollback.go                            forgotten-request-counts
 //	                 thrifty.go                             quiet-for-ever
 //	                 timing.go                              time-outs-stay-as-they-were
 //

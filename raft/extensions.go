@@ -14,17 +14,18 @@ import (
 // replica is the Raft of the paper with all extensions. Nothing in it takes a lock.
 type replica struct {
 	*core.Core
-	settings   Settings
-	lastTicket Ticket
-	requests   int              // the number of pending requests at this node
-	bytes      int              // their total size
-	expireAt   time.Duration    // no pending request has an earlier deadline
-	changes    []acceptedChange // at the leader: accepted and not started
+	settings    Settings
+	firstTicket Ticket // since the node started
+	lastTicket  Ticket
+	requests    int              // the number of pending requests at this node
+	bytes       int              // their total size
+	expireAt    time.Duration    // no pending request has an earlier deadline
+	changes     []acceptedChange // at the leader: accepted and not started
 
 	// For the next batch:
-	incarnation uint64   // zero if it has not changed
-	members     []NodeID // the initial voters; nil if the storage has them
-	outcomes    []Outcome
+	life     uint64   // zero if it has not changed
+	members  []NodeID // the initial voters; nil if the storage has them
+	outcomes []Outcome
 
 	logLines []logLine // for the log handler, after the mutex is released
 
@@ -53,14 +54,14 @@ type Message struct {
 }
 
 func newReplica(settings Settings, saved Saved, now time.Duration) *replica {
-	r := &replica{settings: settings, incarnation: saved.Lives + 1}
+	r := &replica{settings: settings}
 	initial := Configuration{Voters: r.initialVoters(saved)}
 	r.Core = core.New(settings.ID, initial, saved.HardState, settings.Seed)
 	r.Now = now
-	r.lastTicket = Ticket(r.incarnation * ticketsPerIncarnation)
+	r.beginTickets(saved.Lives + 1)
 	r.Extension = r
 	r.timing.Mean = unmeasured
-	r.reads.last = uint64(r.lastTicket) // late replies to an earlier incarnation match no round
+	r.reads.last = uint64(r.lastTicket) // late replies to an earlier life match no round
 	r.lease.restore(saved, now)
 
 	// The snapshot comes first, because the entries continue from it.
@@ -203,9 +204,9 @@ func (r *replica) take(batch *Batch) {
 
 	// The lease marker shares a batch with the promises that it covers.
 	batch.HardState, batch.Entries = b.HardState, b.Entries
-	batch.Lives, batch.Members, batch.LeaseFree = r.incarnation, r.members, r.takeLeaseFree()
+	batch.Lives, batch.Members, batch.LeaseFree = r.life, r.members, r.takeLeaseFree()
 	batch.Messages = r.envelopes(b.Messages)
-	r.incarnation, r.members, r.Outbox = 0, nil, b.Messages[:0] // they have been copied
+	r.life, r.members, r.Outbox = 0, nil, b.Messages[:0] // they have been copied
 
 	batch.SendFirst = r.canSendBeforeSync(batch) // needs the final messages and update
 	r.takeOffer(batch)

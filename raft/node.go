@@ -156,9 +156,9 @@ func (n *Node) submit(now time.Duration, size int, invalid error, accept func(Ti
 	defer n.unlock()
 	r := n.r
 	r.lastTicket++
-	if r.lastTicket%ticketsPerIncarnation == 0 {
-		// The tickets have run out. The next batch stores a new incarnation before it sends any.
-		r.incarnation = uint64(r.lastTicket / ticketsPerIncarnation)
+	if r.lastTicket%ticketsPerLife == 0 {
+		// The tickets have run out. The next batch stores a new life before it sends any.
+		r.life = uint64(r.lastTicket / ticketsPerLife)
 	}
 	if err := cmp.Or(n.failed, invalid, r.refusal(size)); err != nil {
 		r.outcomes = append(r.outcomes, Outcome{Ticket: r.lastTicket, Err: err})

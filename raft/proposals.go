@@ -222,6 +222,7 @@ func (r *replica) appendProposals(from NodeID, m ProposeRequest) {
 // the commit to the other proposers.
 func (r *replica) finishProposals(applied []Entry) {
 	p, n := &r.proposals, 0 // only the first n pending requests can be complete
+	var forgotten Ticket    // see rollback.go
 	for i := range applied {
 		e := &applied[i]
 		if e.Config != nil {
@@ -234,7 +235,13 @@ func (r *replica) finishProposals(applied []Entry) {
 		p.progressAt, p.inFlight = r.Now, max(0, p.inFlight-len(e.Command)) // even after a timeout
 		if at, waits := p.find(Ticket(e.Request.Seq), n); waits {
 			p.pending[at].applied, n = e, max(n, at+1)
+		} else if r.isForgotten(Ticket(e.Request.Seq)) {
+			forgotten = max(forgotten, Ticket(e.Request.Seq))
 		}
+	}
+	if forgotten > 0 {
+		r.skipForgottenTickets(forgotten)
+		return
 	}
 	if n == 0 {
 		return

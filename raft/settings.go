@@ -16,7 +16,7 @@ type Settings struct {
 	// that join later. The node stores them at its first start. From then on the stored list
 	// (Saved.Members) and the configurations in the log take precedence.
 	Members []NodeID
-	// Seed is the only source of randomness. It should differ from node to node.
+	// Seed is the only source of randomness. It should differ for each node and each start.
 	Seed uint64
 
 	// Leases lets the leader serve reads without a round trip, and disables early commit

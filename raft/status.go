@@ -11,7 +11,7 @@ import (
 // Status describes a node at one moment, for monitoring and tests.
 type Status struct {
 	ID   NodeID
-	Life uint64 // the incarnation number; it grows with every restart
+	Life uint64 // the number of this run of the node; it grows with every restart
 	Role Role
 	HardState
 	Leader        NodeID // of the current term; empty if unknown
@@ -48,7 +48,7 @@ func (n *Node) Status() Status {
 	defer n.mu.Unlock()
 	r := n.r
 	s := Status{
-		ID: r.ID, Life: uint64(r.lastTicket / ticketsPerIncarnation), HardState: r.HardState,
+		ID: r.ID, Life: uint64(r.lastTicket / ticketsPerLife), HardState: r.HardState,
 		HasLeader: r.LeaderID() != "", Base: r.Log.Base, Last: r.Log.Last(), LastTerm: r.Log.LastTerm(), Commit: r.Commit,
 		Applied: r.Applied, Configuration: *r.Config, ElectionTimeout: 2 * r.ElectionTimeout, Heartbeat: r.Heartbeat,
 		Requests: r.requests, Failed: n.failed != nil,

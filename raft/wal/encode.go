@@ -40,8 +40,8 @@ const (
 // state holds the fields that every batch record repeats.
 type state struct {
 	raft.HardState
-	incarnation uint64
-	leaseFree   bool
+	life      uint64
+	leaseFree bool
 }
 
 // with returns the state after an update.
@@ -50,7 +50,7 @@ func (s state) with(u raft.Update) state {
 		s.HardState = *u.HardState
 	}
 	if u.Lives > 0 {
-		s.incarnation = u.Lives
+		s.life = u.Lives
 	}
 	if u.LeaseFree != nil {
 		s.leaseFree = *u.LeaseFree
@@ -60,7 +60,7 @@ func (s state) with(u raft.Update) state {
 
 // update returns the update that leads to this state.
 func (s state) update() raft.Update {
-	return raft.Update{HardState: &s.HardState, Lives: s.incarnation, LeaseFree: &s.leaseFree}
+	return raft.Update{HardState: &s.HardState, Lives: s.life, LeaseFree: &s.leaseFree}
 }
 
 // join returns the state that is safe if either of two states may have been acted on.
@@ -68,7 +68,7 @@ func (s state) join(t state) state {
 	if t.Term > s.Term || t.Term == s.Term && s.VotedFor == "" {
 		s.HardState = t.HardState
 	}
-	s.incarnation = max(s.incarnation, t.incarnation)
+	s.life = max(s.life, t.life)
 	s.leaseFree = s.leaseFree && t.leaseFree
 	return s
 }
@@ -114,7 +114,7 @@ func (c *composer) batch(s state, first raft.Index, n int, entry func(to []byte,
 	c.buffer = append(c.buffer, byte(kindBatch))
 	c.buffer = binary.AppendUvarint(c.buffer, uint64(s.Term))
 	c.buffer = appendText(c.buffer, string(s.VotedFor))
-	c.buffer = binary.AppendUvarint(c.buffer, s.incarnation)
+	c.buffer = binary.AppendUvarint(c.buffer, s.life)
 	c.buffer = appendFlag(c.buffer, s.leaseFree)
 	c.buffer = binary.AppendUvarint(c.buffer, uint64(first))
 	var locations []location
@@ -248,7 +248,7 @@ func (p *parser) kind() kind {
 // them false is the safe value.
 func (p *parser) state(version byte) state {
 	var s state
-	s.Term, s.VotedFor, s.incarnation = raft.Term(p.uvarint()), raft.NodeID(p.text()), p.uvarint()
+	s.Term, s.VotedFor, s.life = raft.Term(p.uvarint()), raft.NodeID(p.text()), p.uvarint()
 	if version == formatVersion {
 		s.leaseFree = p.uvarint() == 1
 	}

@@ -176,10 +176,10 @@ func (c *contents) describe(out io.Writer, name string) {
 	if vote == "" {
 		vote = "nobody"
 	}
-	fmt.Fprintf(out, "term        %d, vote for %s, incarnation %d\n", c.saved.Term, vote, c.saved.Lives)
+	fmt.Fprintf(out, "term        %d, vote for %s, life %d\n", c.saved.Term, vote, c.saved.Lives)
 	if c.torn != "" && c.rescued != c.state() {
-		fmt.Fprintf(out, "            recovered after the torn write: term %d, vote for %q, incarnation %d\n",
-			c.rescued.Term, c.rescued.VotedFor, c.rescued.incarnation)
+		fmt.Fprintf(out, "            recovered after the torn write: term %d, vote for %q, life %d\n",
+			c.rescued.Term, c.rescued.VotedFor, c.rescued.life)
 	}
 	if s := c.saved.Snapshot; s.Index > 0 {
 		fmt.Fprintf(out, "snapshot    up to entry %d of term %d, %d bytes\n", s.Index, s.Term, s.Size())

@@ -305,7 +305,7 @@ func TestWorkloadOnRealFiles(t *testing.T) {
 	if err := wal.Inspect(dir, &out, true); err != nil {
 		t.Fatal(err)
 	}
-	for _, line := range []string{"term        5, vote for n1, incarnation 2", "snapshot    up to entry 20 of term 3", "members since entry 19: n1 n2 n3, outgoing n1 n2, learners n19.3, witnesses n2", "entries     21 to 25", "checksums   good"} {
+	for _, line := range []string{"term        5, vote for n1, life 2", "snapshot    up to entry 20 of term 3", "members since entry 19: n1 n2 n3, outgoing n1 n2, learners n19.3, witnesses n2", "entries     21 to 25", "checksums   good"} {
 		if !strings.Contains(out.String(), line) {
 			t.Errorf("no %q in:\n%s", line, out.String())
 		}

@@ -43,7 +43,7 @@ type contents struct {
 func (c *contents) state() state { return state{c.saved.HardState, c.saved.Lives, c.saved.LeaseFree} }
 
 func (c *contents) setState(s state) {
-	c.saved.HardState, c.saved.Lives, c.saved.LeaseFree = s.HardState, s.incarnation, s.leaseFree
+	c.saved.HardState, c.saved.Lives, c.saved.LeaseFree = s.HardState, s.life, s.leaseFree
 }
 
 // replay reads a file. If the file is corrupt, it returns a *DamageError and the contents up to the

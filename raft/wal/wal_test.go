@@ -192,7 +192,7 @@ func TestLargeStateIsReadOnce(t *testing.T) {
 	}
 }
 
-// TestLoadedStateIsDurable: the process is killed at every step, and the next incarnation reads the
+// TestLoadedStateIsDurable: the process is killed at every step, and the next process reads the
 // page cache. It relies on what it reads, so Open must make that durable.
 func TestLoadedStateIsDurable(t *testing.T) {
 	for at := 1; ; at++ {
