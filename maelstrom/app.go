@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/builtin"
@@ -78,7 +79,9 @@ func (a app) start(c backend.Cluster, counter *drops.Counter, log *slog.Logger) 
 	if a.Metrics != nil {
 		a.Metrics.MustRegister(n)
 	}
-	return runningNode{n, a.serveMetrics(n, c.ID, place, log), settings.Members}, nil
+	stopping := new(atomic.Bool)
+	stopMetrics := a.serveMetrics(n, c.ID, place, stopping.Load, log)
+	return runningNode{n, stopping, stopMetrics, settings.Members}, nil
 }
 
 // settingsFor returns the Raft settings of the node at a place in the list of nodes.
@@ -107,6 +110,7 @@ func (a app) settingsFor(c backend.Cluster, place int) (raft.Settings, error) {
 // runningNode is a node and the server for its metrics.
 type runningNode struct {
 	*overlay.Node
+	stopping      *atomic.Bool
 	stopMetrics   func()
 	initialVoters []raft.NodeID
 }
@@ -117,6 +121,12 @@ func (n runningNode) InitialVoters() (names []string) {
 		names = append(names, string(voter))
 	}
 	return names
+}
+
+// Drain implements backend.Backend. From now on, /readyz fails.
+func (n runningNode) Drain() {
+	n.stopping.Store(true)
+	n.Node.Drain()
 }
 
 // Close implements backend.Backend.

@@ -17,7 +17,7 @@ import (
 // that is set, until stop is called. The node runs without them if the address is not available.
 // Under serve, the transport does this.
 func (o Options) serveMetrics(
-	n *overlay.Node, name string, place int, log *slog.Logger,
+	n *overlay.Node, name string, place int, isStopping func() bool, log *slog.Logger,
 ) (stop func()) {
 	if o.MetricsAddr == "" {
 		return func() {}
@@ -32,7 +32,7 @@ func (o Options) serveMetrics(
 	registry.MustRegister(n, collectors.NewGoCollector(), collectors.NewBuildInfoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return monitor.Serve(l, registry, monitor.Probes{
-		Name: name, IsUp: func() bool { return true },
+		Name: name, IsUp: func() bool { return true }, IsStopping: isStopping,
 		Call: func(ctx context.Context, request []byte) backend.Reply { return call(ctx, n, request) },
 	})
 }

@@ -40,7 +40,7 @@ type Options struct {
 	// EarlyCommit is on if it is nil.
 	EarlyCommit *bool `help:"Let followers count acknowledgements and commit by themselves. With more than three nodes, a write at a follower saves one network delay, but a read at the leader waits for writes in flight. On by default, except with --reads lease and under serve." negatable:""`
 	Thrifty     bool  `help:"Ask only as many nodes as a quorum needs, or half as many again where round trips vary, and the others if those are late." default:"true" negatable:""`
-	Copies      bool  `help:"Where the network reorders messages, send those that clients wait for twice." default:"true" negatable:""`
+	Copies      bool  `help:"Where the network reorders messages, send those that clients wait for two or three times." default:"true" negatable:""`
 
 	SnapshotEntries int `help:"Take a snapshot and compact the log after this many entries. 0 is 10000." default:"0" placeholder:"N"`
 

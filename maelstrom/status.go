@@ -22,7 +22,7 @@ func (c StatusCommand) Run() error {
 	if remotes == nil {
 		return err
 	}
-	healthy, err := transport.WriteHealth(context.Background(), os.Stdout, remotes, c.JSON)
+	healthy, err := transport.WriteHealth(context.Background(), os.Stdout, os.Stderr, remotes, c.JSON)
 	if !healthy {
 		return cmp.Or[error](err, &cli.ExitError{Code: 1})
 	}

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"syscall"
 
 	"maelraft/maelstrom/internal/health"
 	"maelraft/maelstrom/internal/monitor"
@@ -28,9 +29,10 @@ func WriteTable(out io.Writer, remotes []*Remote) (well bool, err error) {
 }
 
 // WriteHealth finds all members of a cluster from some nodes of [FindRemotes], and writes their
-// status as a table with a summary, or as JSON. It reports whether the cluster is healthy.
+// status to out, as a table or as JSON. After a table, it writes the verdict to summary, so that
+// out has only the header and the rows. It reports whether the cluster is healthy.
 func WriteHealth(
-	ctx context.Context, out io.Writer, remotes []*Remote, asJSON bool,
+	ctx context.Context, out, summary io.Writer, remotes []*Remote, asJSON bool,
 ) (healthy bool, err error) {
 	given := make([]*health.Observation, len(remotes))
 	var probes sync.WaitGroup
@@ -49,7 +51,7 @@ func WriteHealth(
 		return report.Healthy, encoder.Encode(report)
 	}
 	if err = report.WriteTable(out); err == nil {
-		_, err = fmt.Fprintf(out, "\n%s\n", report.Summary())
+		_, err = fmt.Fprintf(summary, "\n%s\n", report.Summary())
 	}
 	return report.Healthy, err
 }
@@ -77,16 +79,18 @@ func (r *Remote) probe(ctx context.Context) *health.Observation {
 
 func (r *Remote) observation() *health.Observation {
 	if r.Err != nil {
-		return &health.Observation{Address: r.Address, Err: rootCause(r.Err)}
+		return &health.Observation{
+			Address: r.Address, Err: rootCause(r.Err), Refused: errors.Is(r.Err, syscall.ECONNREFUSED),
+		}
 	}
 	s := r.Status
 	o := &health.Observation{
 		Address: r.Address, Cluster: s.Cluster, Name: s.Node, Version: s.Version, Up: s.Up,
 		IsProgram: s.Program != "", Addresses: s.Addresses, Identities: s.Identities,
-		Hears: map[string]bool{},
+		Hears: map[string]bool{}, LinkErrors: map[string]string{},
 	}
 	for peer, link := range s.Links {
-		o.Hears[peer] = link.Receives
+		o.Hears[peer], o.LinkErrors[peer] = link.Receives, link.Error
 	}
 	if own := new(monitor.NodeStatus); json.Unmarshal(s.Own, own) == nil {
 		o.Status = own

@@ -2,15 +2,18 @@ package transport
 
 import (
 	"context"
-	"errors"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/health"
 	"maelraft/maelstrom/internal/mesh"
 )
@@ -61,7 +64,7 @@ func wantTable(t *testing.T, remotes []*Remote, well bool, want string) {
 
 // A node's status is turned into readable problems.
 func TestProblems(t *testing.T) {
-	refused := &net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("connect", errors.New("connection refused"))}
+	refused := &net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)}
 	for _, test := range []struct {
 		remote *Remote
 		want   string
@@ -73,8 +76,13 @@ func TestProblems(t *testing.T) {
 		{&Remote{Status: Status{Up: true, Own: []byte(`{"failed":true,"has_leader":false}`)}}, "has failed and needs a restart"},
 		{&Remote{Status: Status{Up: true, Own: []byte(`{"full":true}`)}}, "its disk is full"},
 		{&Remote{Status: Status{Up: true, Own: []byte(`{"has_leader":false}`), Links: map[string]linkStatus{"n3": {}, "n2": {}}}}, "no leader; does not hear n2; does not hear n3"},
+		{&Remote{Status: Status{Up: true, Program: "toy", Links: map[string]linkStatus{"n2": {Error: "n2 knows another n1"}}}}, "does not hear n2: n2 knows another n1"},
 	} {
-		report := health.Survey([]*health.Observation{test.remote.observation()}, nil)
+		o := test.remote.observation()
+		if o.Refused != (test.want == "connection refused") {
+			t.Errorf("%q: refused: %t", test.want, o.Refused)
+		}
+		report := health.Survey([]*health.Observation{o}, nil)
 		if got := strings.Join(report.Nodes[0].Problems, "; "); got != test.want {
 			t.Errorf("%q, not %q", got, test.want)
 		}
@@ -97,13 +105,13 @@ func TestHealthFindsTheMembers(t *testing.T) {
 		if got := strings.Join(first[0].Status.Identities, " "); got != "id-of-n1 id-of-n2 id-of-n3" {
 			t.Errorf("identities: %s", got)
 		}
-		var out strings.Builder
-		healthy, err := WriteHealth(c.Context(), &out, first, false)
+		var out, summary strings.Builder
+		healthy, err := WriteHealth(c.Context(), &out, &summary, first, false)
 		rows := strings.Split(out.String(), "\n")
-		if healthy || err != nil || len(rows) != 7 || !strings.Contains(rows[2], "learner") ||
+		if healthy || err != nil || len(rows) != 5 || !strings.Contains(rows[2], "learner") ||
 			!strings.HasSuffix(rows[3], "not ready: a read fails: too late") ||
-			rows[5] != "Unhealthy. Voters available: 1 of 2. There is no quorum, which takes 2." {
-			t.Errorf("%t, %v:\n%s", healthy, err, &out)
+			summary.String() != "\nUnhealthy. Voters available: 1 of 2. There is no quorum, which takes 2.\n" {
+			t.Errorf("%t, %v:\n%s%s", healthy, err, &out, &summary)
 		}
 	})
 }
@@ -139,5 +147,62 @@ func TestMetricsPortsOfLocalNodes(t *testing.T) {
 	o := Options{ID: "n2", MetricsAddr: ":9100"}
 	if got := strings.Join(o.childArgs("n1=a:1,n2=a:2"), " "); !strings.Contains(got, "--metrics-addr 127.0.0.1:9101 --") {
 		t.Error(got)
+	}
+}
+
+// A node that waits for its last request is alive, but no longer ready.
+func TestNotReadyDuringShutdown(t *testing.T) {
+	var side *fakeNetwork
+	inCluster(t, 1, func(c *config) {
+		side = newFakeNetwork()
+		c.metricsListener, c.program, c.timeout = side.listen("side"), "toy", 2*time.Second
+	}, func(c *testCluster) {
+		answered := make(chan struct{})
+		go func() {
+			defer close(answered)
+			c.ask("n1", `{"type":"later"}`, http.StatusOK, "later_ok")
+		}()
+		time.Sleep(time.Second / 4)
+		c.dial = func(ctx context.Context, _ string) (net.Conn, error) {
+			return side.dialFrom("client")(ctx, "side")
+		}
+		before, _ := c.get("side/readyz")
+		c.stop()
+		time.Sleep(time.Second / 4)
+		live, _ := c.get("side/livez")
+		_, reason := c.get("side/readyz")
+		if before != http.StatusOK || live != http.StatusOK || !strings.Contains(reason, "shutting down") {
+			c.Errorf("readyz %d, then livez %d and readyz %q", before, live, reason)
+		}
+		<-answered
+	})
+}
+
+// The port of the node argument --metrics-addr and the node's host name outlast --peers.
+func TestRestartWithoutPeers(t *testing.T) {
+	o := Options{ID: "n2", DataDir: t.TempDir()}
+	for _, o.Peers = range [][]string{{"n1=db1.test:1", "n2=db2.test:1"}, nil, nil} {
+		nodes, addresses, err := o.knownNodes()
+		if err != nil {
+			t.Fatal(err)
+		}
+		identity, err := o.openIdentity(addresses[o.ID])
+		if err != nil || identity.Place != 1 {
+			t.Fatalf("--peers %q: %+v, %v", o.Peers, identity, err)
+		}
+		m := newMember(config{
+			name: o.ID, nodes: nodes, addresses: addresses, log: slog.New(slog.DiscardHandler),
+		})
+		if !m.isNodeHost("db2.test") || m.isNodeHost("other.test") {
+			t.Errorf("--peers %q: browsers may use the wrong names", o.Peers)
+		}
+	}
+}
+
+func TestBrowsersMayUseTheHostsOfMembers(t *testing.T) {
+	m := newMember(config{name: "n1", nodes: []string{"n1"}, log: slog.New(slog.DiscardHandler)})
+	m.mesh.SetMembers(1, []backend.Member{{Name: "n1", ID: "n1", Address: "db1.test:1"}})
+	if !m.isNodeHost("db1.test") {
+		t.Error("the address in the membership is refused")
 	}
 }

@@ -312,7 +312,7 @@ func TestOwnAddress(t *testing.T) {
 	t.Parallel()
 	fresh, used := t.TempDir(), t.TempDir()
 	identity, err := mesh.OpenIdentity(Options{ID: "n1", DataDir: used}.OwnDir())
-	if err != nil || identity.SetAddress("last:1") != nil {
+	if err != nil || identity.SetLocation("last:1", 0) != nil {
 		t.Fatal(err)
 	}
 	peers := []string{"n1=peers:1"}

@@ -62,8 +62,9 @@ type member struct {
 	refusals *sockets.RefusalLog
 	faults   activeFaults
 
-	running atomic.Pointer[backend.Backend] // the in-process node, while it is up
-	starts  atomic.Int64
+	running  atomic.Pointer[backend.Backend] // the in-process node, while it is up
+	starts   atomic.Int64
+	stopping atomic.Bool
 }
 
 func newMember(cfg config) *member {
@@ -121,11 +122,13 @@ func (m *member) serve(ctx context.Context, l net.Listener, up func()) error {
 	var err error
 	select {
 	case <-ctx.Done():
+		m.stopping.Store(true)
 		m.mesh.Leave()
 		pending, cancel := context.WithTimeout(alive, m.timeout)
 		server.Shutdown(pending)
 		cancel()
 	case <-alive.Done():
+		m.stopping.Store(true)
 		err = context.Cause(alive)
 	}
 	stopNode()

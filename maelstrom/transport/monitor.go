@@ -13,15 +13,18 @@ import (
 
 // listenForMetrics listens on the address of --metrics-addr, and returns nil if there is none. The
 // flag of serve is exact, and must be available. The node argument of that name has the meaning
-// that it has under Maelstrom: it counts up the port, and the node runs without it if need be.
-func (o Options) listenForMetrics(own Own, log *slog.Logger) (l net.Listener, err error) {
+// that it has under Maelstrom: it adds the node's place to the port, and the node runs without it
+// if need be.
+func (o Options) listenForMetrics(
+	own Own, place int, log *slog.Logger,
+) (l net.Listener, err error) {
 	switch {
 	case o.MetricsAddr != "":
 		if l, err = monitor.Listen(o.MetricsAddr, 0); err != nil {
 			return nil, fmt.Errorf("--metrics-addr: %w", err)
 		}
 	case own.MetricsAddr != "":
-		if l, err = monitor.Listen(own.MetricsAddr, placeOf(o.ID, o.Peers)); err != nil {
+		if l, err = monitor.Listen(own.MetricsAddr, place); err != nil {
 			log.Error("no metrics", "error", err)
 			return nil, nil
 		}
@@ -58,7 +61,9 @@ func (m *member) serveMonitoring() (stop func()) {
 }
 
 func (m *member) probes() monitor.Probes {
-	p := monitor.Probes{Name: m.name, IsUp: func() bool { return m.backend() != nil }}
+	p := monitor.Probes{
+		Name: m.name, IsUp: func() bool { return m.backend() != nil }, IsStopping: m.stopping.Load,
+	}
 	if m.program == "" {
 		p.Call = m.endpoint.Call
 	}

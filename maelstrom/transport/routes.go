@@ -5,7 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -39,7 +41,7 @@ type linkStatus mesh.LinkStatus
 func (m *member) newServer(ctx context.Context) *httpapi.Server {
 	m.registerMetrics()
 	s := httpapi.NewServer(ctx, httpapi.Config{
-		Endpoint: m.endpoint, Addresses: m.addresses, Metrics: m.registry, Refusals: m.refusals,
+		Endpoint: m.endpoint, IsNodeHost: m.isNodeHost, Metrics: m.registry, Refusals: m.refusals,
 		MaxConnections: cmp.Or(m.maxConnections, httpapi.MaxConnections),
 	})
 	s.Routes.HandleFunc("GET /{$}", m.serveWelcome)
@@ -54,6 +56,16 @@ func (m *member) newServer(ctx context.Context) *httpapi.Server {
 		s.Routes.Handle("POST /services", m.services.endpoint)
 	}
 	return s
+}
+
+// isNodeHost reports whether a host is in an address that was known at the start, which includes
+// the node's own, or in that of a current member.
+func (m *member) isNodeHost(host string) bool {
+	addresses := slices.Collect(maps.Values(m.addresses))
+	for _, member := range m.mesh.Members() {
+		addresses = append(addresses, member.Address)
+	}
+	return slices.ContainsFunc(addresses, func(a string) bool { return sockets.Host(a) == host })
 }
 
 func (m *member) registerMetrics() {

@@ -82,7 +82,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 		return fmt.Errorf("%s: %w", o.ID, err)
 	}
 	defer l.Close()
-	identity, err := openIdentity(o.OwnDir(), addresses[o.ID])
+	identity, err := o.openIdentity(addresses[o.ID])
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	if err := o.configureJoin(&cfg); err != nil {
 		return err
 	}
-	if cfg.metricsListener, err = o.listenForMetrics(own, cfg.log); err != nil {
+	if cfg.metricsListener, err = o.listenForMetrics(own, identity.Place, cfg.log); err != nil {
 		return err
 	}
 	if o.Bin != "" {
@@ -118,13 +118,18 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	})
 }
 
-// openIdentity returns the identity in a data directory, and stores the node's address in it.
-func openIdentity(dir, address string) (*mesh.Identity, error) {
-	identity, err := mesh.OpenIdentity(dir)
+// openIdentity returns the identity in the data directory, and stores in it what a later start
+// without --peers needs.
+func (o Options) openIdentity(address string) (*mesh.Identity, error) {
+	identity, err := mesh.OpenIdentity(o.OwnDir())
 	if err != nil {
 		return nil, err
 	}
-	return identity, identity.SetAddress(address)
+	place := identity.Place
+	if len(o.Peers) > 0 {
+		place = placeOf(o.ID, o.Peers)
+	}
+	return identity, identity.SetLocation(address, place)
 }
 
 // programArgs returns the arguments of the program of --bin.

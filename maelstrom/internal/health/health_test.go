@@ -86,7 +86,7 @@ func (n network) survey(ids ...string) Report {
 		if o := n[address]; o != nil {
 			return o
 		}
-		return &Observation{Address: address, Err: "refused"}
+		return &Observation{Address: address, Err: "refused", Refused: true}
 	}
 	var given []*Observation
 	for _, id := range ids {
@@ -162,8 +162,6 @@ func TestJudgesByMembership(t *testing.T) {
 }
 
 func TestFindsMembers(t *testing.T) {
-	hidden := three()
-	delete(hidden, "n3:1")
 	programs := three()
 	for _, o := range programs {
 		o.IsProgram, o.Status, o.Identities = true, nil, nil
@@ -188,7 +186,7 @@ func TestFindsMembers(t *testing.T) {
 		{
 			"from an old member", three().with("n1", old), "n1", true,
 			"n1 voter, n2 voter (its address is unknown, but n1 hears it), " +
-				"n3 voter (its address is unknown, but n1 hears it), 3/3+1",
+				"n3 voter (its address is unknown, but n1 hears it), 1/3+0",
 		},
 		{
 			"from an old member, with a dead one", cluster("n1", "n2").kill("n2").with("n1", old), "n1",
@@ -199,12 +197,28 @@ func TestFindsMembers(t *testing.T) {
 				o.Status.Configuration.Voters, o.Status.HasLeader, o.Hears["n1"] = []string{"n1"}, false, true
 			}), "n3", false, "n3 none (not a member), n1 voter its address is unknown, 0/1+0",
 		},
+		{"programs", programs, "n1", true, "n1 unknown, n2 unknown, n3 unknown"},
+	})
+}
+
+// In each case, the other members still hear the one that does not respond.
+func TestSilentMemberIsNotAvailable(t *testing.T) {
+	stopping, hidden := three(), three()
+	delete(stopping, "n3:1")
+	hidden["n3:1"] = &Observation{Address: "n3:1", Err: "no answer"}
+	tunnel := network{"tunnel:1": three()["n1:1"]}
+	tunnel["tunnel:1"].Address = "tunnel:1"
+	check(t, []surveyCase{
+		{"shutting down", stopping, "n1", false, "n1 voter, n2 voter, n3 voter refused, 2/3+0"},
 		{
 			"behind a firewall", hidden, "n1", true,
-			"n1 voter, n2 voter, n3 voter (refused, but n1 hears it), 3/3+1",
+			"n1 voter, n2 voter, n3 voter (no answer, but n1 hears it), 2/3+0",
 		},
-		{"given, and behind a firewall", hidden, "n1 n3", false, "n1 voter, n3 voter refused, n2 voter, 3/3+1"},
-		{"programs", programs, "n1", true, "n1 unknown, n2 unknown, n3 unknown"},
+		{"given, and behind a firewall", hidden, "n1 n3", false, "n1 voter, n3 voter no answer, n2 voter, 2/3+0"},
+		{
+			"through a tunnel", tunnel, "tunnel", true,
+			"n1 voter, n2 voter (refused, but n1 hears it), n3 voter (refused, but n1 hears it), 1/3+0",
+		},
 	})
 }
 
@@ -238,7 +252,7 @@ func TestStrangerIsNoMember(t *testing.T) {
 func TestShapeOfJSON(t *testing.T) {
 	text, err := json.Marshal(cluster("n1", "n2@b").kill("n2@b").survey("n1"))
 	want := `{"cluster":"c","healthy":false,"leader":"n1",` +
-		`"quorum":{"voters":2,"available":1,"needed":2,"failure_tolerance":0},"nodes":[` +
+		`"quorum":{"voters":2,"available":1,"unknown":0,"needed":2,"failure_tolerance":0},"nodes":[` +
 		`{"name":"n1","id":"n1","address":"n1:1","membership":"voter","reachable":true,"version":"v1",` +
 		`"raft":{"role":"leader","term":2,"last_index":9,"applied_index":8,"data_bytes":0,` +
 		`"state_bytes":null,"state_limit_bytes":null},"problems":["does not hear n2"],"notes":[]},` +
@@ -254,11 +268,13 @@ func TestSummary(t *testing.T) {
 	got := []string{
 		five().survey("n1").Summary(), five().kill("n4", "n5").survey("n1").Summary(),
 		five().kill("n3", "n4", "n5").survey("n1").Summary(),
+		three().with("n1", old).survey("n1").Summary(),
 	}
 	if want := []string{
 		"Healthy. Voters available: 5 of 5. The cluster can lose 2.",
 		"Unhealthy. Voters available: 3 of 5. The cluster cannot lose a voter.",
 		"Unhealthy. Voters available: 2 of 5. There is no quorum, which takes 3.",
+		"Healthy. Voters available: 1 of 3, and 2 unknown. It is unknown whether the cluster can lose a voter.",
 	}; !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}

@@ -31,7 +31,9 @@ type Report struct {
 type Quorum struct {
 	Voters    int `json:"voters"`
 	Available int `json:"available"`
-	Needed    int `json:"needed"`
+	// Unknown is the number of voters that their peers hear, but that have not responded.
+	Unknown int `json:"unknown"`
+	Needed  int `json:"needed"`
 	// FailureTolerance is how many more voters may fail. It is 0 without a quorum.
 	FailureTolerance int `json:"failure_tolerance"`
 }
@@ -49,7 +51,8 @@ type Node struct {
 	Notes      []string     `json:"notes"`    // do not
 
 	source    *Observation // the one that the row accounts for
-	available bool         // it can take part in a quorum
+	available bool         // it has responded, and can take part in a quorum
+	unknown   bool         // it has not responded, but may be able to take part
 }
 
 // Raft is the state of a node.
@@ -112,15 +115,30 @@ func (s *survey) judgeMember(m backend.Member) Node {
 	n.ID, n.Problems = m.ID, o.ownProblems()
 	n.available = len(n.Problems) == 0
 	for _, peer := range s.members {
-		if peer.Name != m.Name && !peer.IsReserved() && !o.Hears[peer.Name] {
-			n.Problems = append(n.Problems, "does not hear "+peer.Name)
+		if peer.Name != m.Name && !peer.IsReserved() {
+			n.judgeLink(peer.Name)
 		}
 	}
 	return n
 }
 
-// judgeMissing judges a member that has not responded. If its peers hear it, then only this command
-// cannot reach it: an old release does not tell addresses, or a firewall is in between.
+// judgeLink judges the link of a node that has responded. If it fails only towards the peer, that
+// is the peer's problem, but only this node has the reason.
+func (n *Node) judgeLink(peer string) {
+	reason := n.source.LinkErrors[peer]
+	if reason != "" {
+		reason = ": " + reason
+	}
+	if !n.source.Hears[peer] {
+		n.Problems = append(n.Problems, "does not hear "+peer+reason)
+	} else if reason != "" {
+		n.Notes = append(n.Notes, "cannot connect to "+peer+reason)
+	}
+}
+
+// judgeMissing judges a member that has not responded, and so is never available. If its peers
+// hear it, then perhaps only this command cannot reach it: an old release does not tell addresses,
+// or a firewall is in between. But a node that shuts down is also heard, and refuses connections.
 func (s *survey) judgeMissing(m backend.Member) Node {
 	n := newNode(&Observation{}, m.Role)
 	n.Name, n.ID, n.Address, n.Reachable = m.Name, m.ID, cmp.Or(s.addressesOf(m)...), false
@@ -143,12 +161,13 @@ func (s *survey) judgeMissing(m backend.Member) Node {
 	peer := find(s.related, func(o *Observation) bool {
 		return o.Hears[m.Name] && (o.hasLeader() || o.IsProgram && o.Up)
 	})
-	if peer == nil || slices.Contains(s.all[:s.given], n.source) {
-		n.Problems = append(n.Problems, reason)
-	} else {
+	isClosed := n.source.Refused && s.reachesMembers()
+	n.unknown = peer != nil && !isClosed
+	if n.unknown && !slices.Contains(s.all[:s.given], n.source) {
 		n.Notes = append(n.Notes, reason+", but "+peer.Name+" hears it")
+	} else {
+		n.Problems = append(n.Problems, reason)
 	}
-	n.available = peer != nil
 	return n
 }
 
@@ -180,9 +199,7 @@ func (s *survey) judgeNonMember(o *Observation, allFound bool) Node {
 	default: // its own cluster is not surveyed, so it is judged by its own status
 		n.Notes, n.Problems = append(n.Notes, "belongs to another cluster"), o.ownProblems()
 		for _, peer := range slices.Sorted(maps.Keys(o.Hears)) {
-			if !o.Hears[peer] {
-				n.Problems = append(n.Problems, "does not hear "+peer)
-			}
+			n.judgeLink(peer)
 		}
 	}
 	return n
@@ -226,8 +243,12 @@ func (s *survey) quorum(members []Node) *Quorum {
 func countVoters(voters []string, members []Node) Quorum {
 	q := Quorum{Voters: len(voters), Needed: len(voters)/2 + 1}
 	for _, n := range members {
-		if n.available && slices.Contains(voters, n.Name) {
+		switch {
+		case !slices.Contains(voters, n.Name):
+		case n.available:
 			q.Available++
+		case n.unknown:
+			q.Unknown++
 		}
 	}
 	q.FailureTolerance = max(0, q.Available-q.Needed)

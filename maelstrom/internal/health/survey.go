@@ -20,7 +20,8 @@ const maxObservations = 512
 // Observation is the response from one address.
 type Observation struct {
 	Address string
-	Err     string // why there is no response; the other fields are then empty
+	Err     string // why there is no response; the fields below Refused are then empty
+	Refused bool   // Err is a refused connection
 
 	Cluster, Name, Version string
 	Up                     bool                // the node takes messages
@@ -28,6 +29,7 @@ type Observation struct {
 	Status                 *monitor.NodeStatus // nil if the node has not reported it
 	NotReady               string              // why /readyz fails
 	Hears                  map[string]bool     // for each peer, whether its messages arrive
+	LinkErrors             map[string]string   // for each peer, why connecting to it fails, or ""
 
 	// Release 87d5c25 reports neither of these.
 	Addresses  map[string]string // of the peers, by name
@@ -202,6 +204,15 @@ func (s *survey) observationOf(m backend.Member) *Observation {
 // isMissing reports whether a member should have responded, and has not.
 func (s *survey) isMissing(m backend.Member) bool {
 	return s.observationOf(m) == nil && !m.IsReserved()
+}
+
+// reachesMembers reports whether some member has responded at the address by which the cluster
+// knows it. Otherwise the command may run outside the cluster's network, behind a tunnel.
+func (s *survey) reachesMembers() bool {
+	return slices.ContainsFunc(s.members, func(m backend.Member) bool {
+		o := s.observationOf(m)
+		return o != nil && slices.Contains(s.addressesOf(m), o.Address)
+	})
 }
 
 // leader returns the name of the leader of the highest term that has one, or "".

@@ -58,15 +58,21 @@ func (r Report) Summary() string {
 		return verdict + "."
 	}
 	var margin string
-	switch {
-	case q.Available < q.Needed:
+	switch possible := q.Available + q.Unknown; {
+	case possible < q.Needed:
 		margin = fmt.Sprintf("There is no quorum, which takes %d.", q.Needed)
-	case q.FailureTolerance == 0:
+	case possible == q.Needed:
 		margin = "The cluster cannot lose a voter."
+	case q.FailureTolerance == 0:
+		margin = "It is unknown whether the cluster can lose a voter."
 	default:
 		margin = fmt.Sprintf("The cluster can lose %d.", q.FailureTolerance)
 	}
-	return fmt.Sprintf("%s. Voters available: %d of %d. %s", verdict, q.Available, q.Voters, margin)
+	count := fmt.Sprintf("%d of %d", q.Available, q.Voters)
+	if q.Unknown > 0 {
+		count += fmt.Sprintf(", and %d unknown", q.Unknown)
+	}
+	return fmt.Sprintf("%s. Voters available: %s. %s", verdict, count, margin)
 }
 
 // pseudoVersion matches the version that the Go toolchain gives to an untagged revision.

@@ -12,17 +12,14 @@ import (
 // page could use a node on the machine of its visitor.
 //
 // A page can also become same-origin, by having its own host name resolve to the node's address
-// (DNS rebinding). So browsers may use only an IP address, localhost, or a name in --peers. Other
-// clients may use any name.
-func refuseForeignPages(addresses map[string]string, next http.Handler) http.Handler {
-	known := map[string]bool{"localhost": true}
-	for _, address := range addresses {
-		known[sockets.Host(address)] = true
-	}
+// (DNS rebinding). So browsers may use only an IP address, localhost, or the host name in the
+// address of a node. Other clients may use any name.
+func refuseForeignPages(isNodeHost func(host string) bool, next http.Handler) http.Handler {
 	own := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host := sockets.Host(r.Host)
-		if mayBePage(r) && !known[host] && net.ParseIP(host) == nil {
-			reason := "a browser must use an IP address, localhost or a name in --peers, not " + host
+		if mayBePage(r) && host != "localhost" && net.ParseIP(host) == nil && !isNodeHost(host) {
+			reason := "a browser must use an IP address, localhost or the host name that a node " +
+				"advertises, not " + host
 			http.Error(w, reason, http.StatusForbidden)
 			return
 		}

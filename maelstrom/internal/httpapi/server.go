@@ -45,8 +45,8 @@ const (
 type Config struct {
 	// Endpoint serves POST / and GET /stream.
 	Endpoint *Endpoint
-	// Addresses are those of the nodes. Browsers may use their host names.
-	Addresses      map[string]string
+	// IsNodeHost reports whether a host name is in the address of a node. Browsers may use those.
+	IsNodeHost     func(host string) bool
 	MaxConnections int
 	Metrics        prometheus.Gatherer
 	Refusals       *sockets.RefusalLog
@@ -75,7 +75,7 @@ func NewServer(ctx context.Context, cfg Config) *Server {
 	s.Routes.HandleFunc("GET /stream", s.serveStream)
 	s.Routes.Handle("GET /metrics", newMetricsPage(cfg.Metrics))
 	s.http = &http.Server{
-		Handler:     s.shareCapacity(refuseForeignPages(cfg.Addresses, s.Routes)),
+		Handler:     s.shareCapacity(refuseForeignPages(cfg.IsNodeHost, s.Routes)),
 		BaseContext: func(net.Listener) context.Context { return ctx },
 		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
 			markBusy := func() { s.connections.setState(conn, http.StateActive) }

@@ -140,8 +140,8 @@ func TestStreamDeliversLastReplies(t *testing.T) {
 }
 
 func TestSameOriginGetUnderForeignName(t *testing.T) {
-	addresses := map[string]string{"n1": "peer.test:4000"}
-	handler := refuseForeignPages(addresses, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	isNodeHost := func(host string) bool { return host == "peer.test" }
+	handler := refuseForeignPages(isNodeHost, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	const browser = "Mozilla/5.0 (X11; Linux x86_64)"
 	for _, test := range []struct {
 		method, url, header, value string

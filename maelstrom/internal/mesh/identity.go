@@ -25,6 +25,8 @@ type Identity struct {
 	Peers map[string]string `json:"peers"` // by member ID
 	// Address is the one by which the peers last knew this node, for a start without --peers.
 	Address string `json:"address,omitempty"`
+	// Place is the node's index in the last --peers that it was given.
+	Place int `json:"place,omitempty"`
 }
 
 // identityFile is in the node's data directory, so that it is deleted together with the data.
@@ -87,11 +89,11 @@ func (i *Identity) all(member string) map[string]string {
 	return ids
 }
 
-// SetAddress stores the node's address.
-func (i *Identity) SetAddress(address string) error {
+// SetLocation stores the node's Address and Place.
+func (i *Identity) SetLocation(address string, place int) error {
 	i.mu.Lock()
-	changed := i.Address != address
-	i.Address = address
+	changed := i.Address != address || i.Place != place
+	i.Address, i.Place = address, place
 	i.mu.Unlock()
 	if !changed {
 		return nil

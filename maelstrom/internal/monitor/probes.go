@@ -23,6 +23,8 @@ type Probes struct {
 	Name string
 	// IsUp reports whether the node takes requests.
 	IsUp func() bool
+	// IsStopping reports whether the node has begun to shut down.
+	IsStopping func() bool
 	// Call submits a request, and waits for the reply until the context ends. It is nil for a
 	// program of --bin, which an unknown request might crash.
 	Call func(ctx context.Context, request []byte) backend.Reply
@@ -49,13 +51,17 @@ func (p Probes) StatusText(ctx context.Context) []byte {
 	if p.Call == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-	defer cancel()
-	reply := p.Call(ctx, []byte(`{"type":"`+backend.TypeStatus+`"}`))
+	reply := p.requestStatus(ctx)
 	if reply.IsError() {
 		return nil
 	}
 	return reply.Append(nil, nil)
+}
+
+func (p Probes) requestStatus(ctx context.Context) backend.Reply {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	return p.Call(ctx, []byte(`{"type":"`+backend.TypeStatus+`"}`))
 }
 
 // Status returns the node's status. It is empty if there is none in time.
@@ -77,13 +83,16 @@ func (p Probes) checkAlive(ctx context.Context) error {
 // leader with a quorum and an up-to-date state machine. A program may know no harmless request, so
 // it only has to be running.
 func (p Probes) checkReady(ctx context.Context) error {
+	if p.IsStopping() {
+		return errors.New("the node is shutting down")
+	}
 	if !p.IsUp() {
 		return errors.New("the node is not running yet")
 	}
 	if p.Call == nil {
 		return nil
 	}
-	if err := p.Status(ctx).checkMember(p.Name); err != nil {
+	if err := p.checkMembership(ctx); err != nil {
 		return err
 	}
 	reply := p.Call(ctx, []byte(`{"type":"`+backend.TypeBarrier+`"}`))
@@ -94,4 +103,20 @@ func (p Probes) checkReady(ctx context.Context) error {
 		return errors.New("a read fails: " + reply.Text)
 	}
 	return nil
+}
+
+// checkMembership fails unless the node's status shows that the cluster can count on it.
+func (p Probes) checkMembership(ctx context.Context) error {
+	reply := p.requestStatus(ctx)
+	if reply.Code == official.NotSupported { // a transport.Own without a membership
+		return nil
+	}
+	if reply.IsError() {
+		return errors.New("the node does not report its status: " + reply.Text)
+	}
+	var s NodeStatus
+	if err := json.Unmarshal(reply.Append(nil, nil), &s); err != nil {
+		return fmt.Errorf("the node's status is malformed: %w", err)
+	}
+	return s.checkMember(p.Name)
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	official "github.com/jepsen-io/maelstrom/demo/go"
+
 	"maelraft/maelstrom/internal/backend"
 )
 
@@ -28,7 +30,7 @@ func TestOnlyMembersAreReady(t *testing.T) {
 	} {
 		routes := http.NewServeMux()
 		Probes{
-			Name: "n3", IsUp: func() bool { return true },
+			Name: "n3", IsUp: func() bool { return true }, IsStopping: func() bool { return false },
 			Call: func(context.Context, []byte) backend.Reply {
 				return backend.OK("status", []byte("{"+test.status+"}"))
 			},
@@ -42,6 +44,32 @@ func TestOnlyMembersAreReady(t *testing.T) {
 		}
 		if live.Code != http.StatusOK {
 			t.Errorf("%s is not alive: %s", test.name, live.Body)
+		}
+	}
+}
+
+// A node that serves reads may still be no member, and only its status tells.
+func TestNotReadyWithoutStatus(t *testing.T) {
+	for _, test := range []struct {
+		status backend.Reply
+		ready  bool
+	}{
+		{backend.NoReply, false},
+		{backend.Reply{Type: "error", Code: official.TemporarilyUnavailable}, false},
+		{backend.OK("status", []byte(`{"configuration":7}`)), false},
+		{backend.Reply{Type: "error", Code: official.NotSupported}, true},
+	} {
+		err := Probes{
+			IsUp: func() bool { return true }, IsStopping: func() bool { return false },
+			Call: func(_ context.Context, request []byte) backend.Reply {
+				if strings.Contains(string(request), backend.TypeStatus) {
+					return test.status
+				}
+				return backend.OK(backend.TypeBarrier, nil)
+			},
+		}.checkReady(t.Context())
+		if (err == nil) != test.ready {
+			t.Errorf("%+v: %v", test, err)
 		}
 	}
 }

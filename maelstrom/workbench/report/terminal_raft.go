@@ -29,8 +29,8 @@ func WriteRaft(b *strings.Builder, r *Raft) {
 		}
 		broken += min(rule.Violations, 1)
 	}
-	plain.Fprintf(b, "Raft: %d of %d rules checked in %d messages; %d broken\n",
-		checked, len(r.Rules), r.Messages, broken)
+	plain.Fprintf(b, "Raft: %d of %d rules checked in %s; %d broken\n",
+		checked, len(r.Rules), plain.Count(r.Messages, "message", "messages"), broken)
 	if broken > 0 && !r.Counts {
 		plain.Fprintf(b, "  These are warnings. With --raft they make the test invalid.\n")
 	}

@@ -169,3 +169,13 @@ Figures of 3 tests with 30 operations
 		t.Error(b)
 	}
 }
+
+func TestFiguresInTheSingular(t *testing.T) {
+	var b strings.Builder
+	Figures{Tests: 1, Operations: 1, Kills: map[string]figures.Kills{"one": {Times: 1, Nodes: 1}}}.write(&b)
+	for _, want := range []string{"of 1 test with 1 operation\n", "1 process (1 fault):"} {
+		if !strings.Contains(b.String(), want) {
+			t.Errorf("no %q in %s", want, &b)
+		}
+	}
+}

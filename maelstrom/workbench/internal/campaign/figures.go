@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"maelraft/maelstrom/internal/plain"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/figures"
 )
@@ -117,7 +118,8 @@ func (f Figures) write(b *strings.Builder) {
 	row := func(name, format string, args ...any) {
 		fmt.Fprintf(b, "  %-20s %s\n", name, fmt.Sprintf(format, args...))
 	}
-	fmt.Fprintf(b, "\nFigures of %d tests with %d operations\n", f.Tests, f.Operations)
+	fmt.Fprintf(b, "\nFigures of %s with %s\n",
+		plain.Count(f.Tests, "test", "tests"), plain.Count(f.Operations, "operation", "operations"))
 	row("protocol violations", "%d", f.Violations)
 	row("served", "least %.2f %%", 100*f.ServedShare.Least)
 	row("served of servable", "median %.2f %%, least %.2f %%",
@@ -161,5 +163,6 @@ func (f Figures) killsText() string {
 		sum.Times, sum.Nodes = sum.Times+k.Times, sum.Nodes+k.Nodes
 		parts = append(parts, fmt.Sprintf("%s %d (%d)", target, k.Nodes, k.Times))
 	}
-	return fmt.Sprintf("%d processes (%d faults): %s", sum.Nodes, sum.Times, strings.Join(parts, ", "))
+	return fmt.Sprintf("%s (%s): %s", plain.Count(sum.Nodes, "process", "processes"),
+		plain.Count(sum.Times, "fault", "faults"), strings.Join(parts, ", "))
 }
