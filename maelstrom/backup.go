@@ -49,6 +49,9 @@ func (c BackupCommand) Run() error {
 	ctx, stop := cli.SignalContext()
 	defer stop()
 	summary, err := c.run(ctx, os.Stdout)
+	if errors.Is(err, backup.ErrNotDurable) {
+		return err
+	}
 	if err != nil {
 		return fmt.Errorf("no backup was made: %w", err)
 	}

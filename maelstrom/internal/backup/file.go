@@ -7,15 +7,19 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 )
 
 // partialSuffix marks a backup that is still being written. The name is always the same, so the
 // next attempt reuses what a killed process has left.
 const partialSuffix = ".partial"
 
+// ErrNotDurable says that a backup has replaced its file, and the directory could not be synced.
+var ErrNotDurable = errors.New("the backup is complete, but a power cut may lose it")
+
 var errInUse = errors.New("another process is writing a backup to this file")
 
-// file is the part of an *os.File that holds a backup. Tests make it fail.
+// file is the part of an *os.File that Save uses. Tests make it fail.
 type file interface {
 	io.ReadWriteSeeker
 	Sync() error
@@ -23,7 +27,7 @@ type file interface {
 
 // Save stores the backup that a function writes in a file, which only its owner can read. It
 // replaces an existing file only once the new one is durable and verified. After an error it leaves
-// no new file.
+// no new file, unless the error is ErrNotDurable.
 func Save(path string, write func(io.Writer) error) (Summary, error) {
 	return save(path, write, func(f *os.File) file { return f })
 }
@@ -47,7 +51,9 @@ func save(path string, write func(io.Writer) error, wrap func(*os.File) file) (S
 	if err != nil {
 		return Summary{}, errors.Join(err, os.Remove(partial.Name()))
 	}
-	syncDir(filepath.Dir(path))
+	if err := syncDir(filepath.Dir(path), wrap); err != nil {
+		return summary, fmt.Errorf("%w: %w", ErrNotDurable, err)
+	}
 	return summary, nil
 }
 
@@ -101,9 +107,15 @@ func fill(f file, write func(io.Writer) error) (Summary, error) {
 
 // syncDir makes a rename durable where that is possible: a directory for backups need not be
 // readable, and some network file systems cannot sync one.
-func syncDir(path string) {
-	if dir, err := os.Open(path); err == nil {
-		_ = dir.Sync()
-		_ = dir.Close()
+func syncDir(path string, wrap func(*os.File) file) error {
+	dir, err := os.Open(path)
+	if err == nil {
+		defer dir.Close()
+		err = wrap(dir).Sync()
 	}
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EINVAL) ||
+		errors.Is(err, syscall.ENOTSUP) {
+		return nil
+	}
+	return err
 }

@@ -16,6 +16,7 @@ type faultyFile struct {
 	failAt, calls int
 	damages       bool
 	unsynced      bool
+	dirError      error // of the sync of its directory
 }
 
 func (f *faultyFile) step() error {
@@ -48,9 +49,20 @@ func (f *faultyFile) Sync() error {
 }
 
 func (f *faultyFile) wrap(real *os.File) file {
+	if info, err := real.Stat(); err == nil && info.IsDir() {
+		return faultyDir{real, f.dirError}
+	}
 	f.File = real
 	return f
 }
+
+// faultyDir has a given result of Sync.
+type faultyDir struct {
+	*os.File
+	err error
+}
+
+func (d faultyDir) Sync() error { return d.err }
 
 func writeNew(w io.Writer) error { return Write(w, testHeader, writing([]byte("new"))) }
 
@@ -89,6 +101,18 @@ func TestFailedSaveKeepsTheOlderFile(t *testing.T) {
 			t.Errorf("step %d: got %v", step, err)
 		}
 		wantOnly(t, path, backupOf(t, "old"))
+	}
+}
+
+func TestSaveReportsAFailedSyncOfTheDirectory(t *testing.T) {
+	for cause, want := range map[error]error{
+		syscall.EIO: ErrNotDurable, syscall.EACCES: nil, syscall.EINVAL: nil, syscall.ENOTSUP: nil,
+	} {
+		path := olderBackup(t)
+		if _, err := save(path, writeNew, (&faultyFile{dirError: cause}).wrap); !errors.Is(err, want) {
+			t.Errorf("%v: got %v, want %v", cause, err, want)
+		}
+		wantOnly(t, path, backupOf(t, "new"))
 	}
 }
 

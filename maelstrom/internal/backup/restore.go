@@ -41,7 +41,8 @@ type Target struct {
 }
 
 // Restore makes the data directory of a node of a new cluster, whose state is that of a backup. The
-// directory must be empty, or hold an unfinished restore. After an error it is empty again.
+// directory must be empty, or hold an unfinished restore. After an error it is empty again, or
+// still holds an unfinished restore if the disk keeps failing.
 func Restore(r *Reader, t Target) (Summary, error) {
 	lock, err := t.Dir.Lock()
 	if errors.Is(err, wal.ErrLocked) {
@@ -61,13 +62,17 @@ func Restore(r *Reader, t Target) (Summary, error) {
 	if err == nil {
 		err = t.stageIdentity(summary)
 	}
+	var log string
 	if err == nil {
-		err = t.install()
+		log, err = t.install()
 	}
 	if err != nil {
 		return Summary{}, errors.Join(err, t.discard())
 	}
-	return summary, t.Dir.SyncDir()
+	if err := t.Dir.SyncDir(); err != nil {
+		return Summary{}, errors.Join(err, t.uninstall(log))
+	}
+	return summary, nil
 }
 
 // CheckFinished returns an error if a restore into a directory is running or was interrupted. A
@@ -176,15 +181,16 @@ func (t Target) stageIdentity(s Summary) error {
 	return errors.Join(err, f.Close())
 }
 
-// install puts the staged files in place. Of those of package wal only the newest log is needed.
-func (t Target) install() error {
+// install puts the staged files in place, and returns the name of the log. Of the files of package
+// wal only the newest log is needed.
+func (t Target) install() (log string, err error) {
 	staged := stage{t.Dir}
 	if err := t.Dir.Rename(stagePrefix+stagedIdentity, t.IdentityFile); err != nil {
-		return err
+		return "", err
 	}
 	names, err := staged.List()
 	if err != nil {
-		return err
+		return "", err
 	}
 	newest := slices.Max(append(names, "")) // the numbers of logs have a fixed width
 	for _, name := range names {
@@ -193,9 +199,21 @@ func (t Target) install() error {
 		}
 	}
 	if err := errors.Join(err, t.Dir.SyncDir()); err != nil {
+		return "", err
+	}
+	return newest, t.Dir.Rename(stagePrefix+newest, newest)
+}
+
+// uninstall undoes install, so that the restore can be repeated. The log loses its name durably
+// before the identity goes, or a power cut could leave it without one.
+func (t Target) uninstall(log string) error {
+	if err := t.Dir.Rename(log, stagePrefix+log); err != nil {
+		return fmt.Errorf("empty %s before you repeat the restore: %w", t.Dir.Path(""), err)
+	}
+	if err := t.Dir.SyncDir(); err != nil {
 		return err
 	}
-	return t.Dir.Rename(stagePrefix+newest, newest)
+	return t.discard()
 }
 
 // stage is a wal.FS of the staged files in a directory, which the caller has locked.

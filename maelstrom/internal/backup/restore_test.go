@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"maelraft/raft"
@@ -126,6 +127,31 @@ func TestRestoreSurvivesAFullDiskAtEachStep(t *testing.T) {
 		}
 		dir.Reopen()
 		wantRepeatable(t, dir)
+	}
+}
+
+func TestRestoreIsRepeatableAfterEachFailedSync(t *testing.T) {
+	for _, failures := range []int{1, 100} {
+		for first, done := 1, false; !done; first++ {
+			dir, syncs := simfs.New(nil), 0
+			dir.Fault = func(op simfs.Op) (int, error) {
+				if op != simfs.SyncDir {
+					return 0, nil
+				}
+				if syncs++; syncs < first || syncs >= first+failures {
+					return 0, nil
+				}
+				return 0, syscall.EIO
+			}
+			done = restoreTo(dir, backupOf(t, testState)) == nil
+			dir.Fault = nil
+			if !done {
+				if err := restoreTo(dir, backupOf(t, testState)); err != nil {
+					t.Fatalf("the repeat after sync %d has failed: %v", first, err)
+				}
+			}
+			wantRestored(t, dir)
+		}
 	}
 }
 
