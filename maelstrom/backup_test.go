@@ -346,13 +346,21 @@ func TestFailedRestoreLeavesNoDirectory(t *testing.T) {
 	}
 }
 
-func TestServeRefusesAnUnfinishedRestore(t *testing.T) {
+func TestNoNodeStartsOnAnUnfinishedRestore(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, nil, "n1")
 	s.must(os.Mkdir(s.path("n1"), 0o700))
 	s.must(os.WriteFile(s.path("n1/restore-log-0000000001"), nil, 0o600))
 	s.mustFail(s.command("serve", "--id", "n1", "--peers", s.peers[0], "--data-dir", s.dir),
 		"run restore again")
+	ended, cancel := context.WithCancel(t.Context())
+	cancel() // so that a server which starts returns
+	s.mustFail(RunBuiltinServer(ended, s.options("n1"), io.Discard, Options{}), "run restore again")
+	_, _, err := converse(t, Options{DataDir: s.path("n1")}, "n1", initOne)
+	s.mustFail(err, "run restore again")
+	if files, _ := os.ReadDir(s.path("n1")); len(files) != 1 {
+		t.Errorf("the directory has %v", files)
+	}
 }
 
 func TestNoBackupFromStaleDirectories(t *testing.T) {

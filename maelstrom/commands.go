@@ -96,9 +96,6 @@ func (c ServeCommand) Run() error {
 	if err != nil {
 		return err
 	}
-	if err := checkRestoreFinished(c.Options); err != nil {
-		return err
-	}
 	limitMemory()
 	ctx, stop := cli.SignalContext()
 	defer stop()

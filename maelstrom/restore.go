@@ -144,7 +144,9 @@ func (c RestoreCommand) withChecksum(ctx context.Context, in *bufio.Reader) (io.
 	return pipe(ctx, func(w io.Writer) error { return backup.Write(w, header, state) }), nil
 }
 
-// checkRestoreFinished keeps a node from starting in the directory of an unfinished restore.
+// checkRestoreFinished keeps a server from starting in the directory of an unfinished restore. The
+// node checks that when it opens its storage, but by then the server has written its identity
+// there, and has started or joined a cluster.
 func checkRestoreFinished(t transport.Options) error {
 	if t.ID == "" {
 		return nil // each node of --local checks its own

@@ -60,6 +60,9 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 	if t.ID != "" && !t.Child && a.InitialVoters > 0 {
 		return cli.BadArguments(errInitialVoters)
 	}
+	if err := checkRestoreFinished(t); err != nil {
+		return err
+	}
 	if t.Bin != "" { // our node only provides Maelstrom's services to that program
 		a.Workload = builtin.Default
 		var err error

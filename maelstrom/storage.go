@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maelraft/maelstrom/internal/backup"
 	"maelraft/maelstrom/internal/builtin"
 	"maelraft/maelstrom/internal/datadir"
 	"maelraft/maelstrom/internal/node"
@@ -37,6 +38,9 @@ func (a app) openStorage(settings raft.Settings, log *slog.Logger) (node.Storage
 		if dir, err = wal.Dir(path); err != nil {
 			return nil, err
 		}
+	}
+	if err := backup.CheckFinished(dir); err != nil {
+		return nil, err
 	}
 	disk, err := wal.Open(wal.Options{
 		FS: dir, Log: log,
