@@ -2,6 +2,7 @@ package compat_test
 
 import (
 	"flag"
+	"fmt"
 	"maps"
 	"os/exec"
 	"path/filepath"
@@ -137,14 +138,19 @@ func (c *upgradeCluster) transfer(leader string) {
 	}))
 }
 
-// refuseJoin checks that n4 cannot join through a member, and is told the reason.
+// refuseJoin checks that n4 cannot join through a member, and is told the reason. A member that has
+// just been upgraded counts as old until it has connected again, so the reason may name it too.
 func (c *upgradeCluster) refuseJoin(program, via, reason string) {
 	c.Helper()
-	out, err := c.rig.Run(program, "serve", "--id", "n4", "--listen", c.newAddress,
-		"--join", c.addresses[via])
-	if err == nil || !strings.Contains(out, reason) {
-		c.Fatalf("joining through %s: got %v, want a failure with %q\n%s", via, err, reason, out)
-	}
+	c.must(rig.Until(func() error {
+		out, err := c.rig.Run(program, "serve", "--id", "n4", "--listen", c.newAddress,
+			"--join", c.addresses[via])
+		if err == nil || !strings.Contains(out, reason) {
+			return fmt.Errorf("joining through %s: got %v, want a failure with %q\n%s",
+				via, err, reason, out)
+		}
+		return nil
+	}))
 	reply := c.client.Retry(c.addresses["n1"], rig.Request{"type": "configuration"})
 	if got := reply.Configuration; len(got.Voters) != 3 || len(got.Learners) != 0 {
 		c.Fatalf("a refused join has changed the members: %+v", reply)

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,23 +16,54 @@ import (
 // and is killed twice while it joins. The requests go to the member via.
 func (c *cluster) replaceLostNode(name, via string) error {
 	c.nodes[name].Kill()
-	join := c.join(name, via)
-	hasIdentity := func() error {
-		_, err := os.Stat(filepath.Join(c.nodeDir(name), "identity.json"))
-		return err
-	}
-	isListed := func() error { return c.checkListed(name, via) }
 	return inOrder(
 		func() error { return os.RemoveAll(c.nodeDir(name)) },
 		func() error { return c.load.WaitWrites(c.addresses[via], writesPerStep) },
 		func() error { return c.member("remove", via, name) },
-		func() error { return c.killWhen(name, join, hasIdentity) },
-		func() error { return c.killWhen(name, join, isListed) },
-		func() error { return c.start(name, join) },
+		func() error { return c.killBeforeAdmission(name, via) },
+		func() error { return c.killBeforePromotion(name, via) },
+		func() error { return c.start(name, c.join(name, via)) },
 		func() error {
 			return c.settle(name, name+" lost its disk; its successor was killed twice while it joined")
 		},
 	)
+}
+
+// killBeforeAdmission kills a node that the cluster has admitted, and that does not know it: it
+// joins through a proxy that drops the reply.
+func (c *cluster) killBeforeAdmission(name, via string) error {
+	proxy, err := net.Listen("tcp", c.rig.Address())
+	if err != nil {
+		return err
+	}
+	defer proxy.Close()
+	go forwardPart(proxy, c.addresses[via], 0, nil)
+	join := c.serve(name, "--listen", c.addresses[name], "--join", proxy.Addr().String())
+	isLearner := func() error { return c.checkLearner(name, via) }
+	return inOrder(
+		func() error { return c.killWhen(name, join, isLearner) },
+		func() error { return checkAbsent(c.joinRecord(name), "a join without a reply") },
+	)
+}
+
+// killBeforePromotion kills a node that has stored its admission, and cannot catch up: it does not
+// listen on the address that it advertises.
+func (c *cluster) killBeforePromotion(name, via string) error {
+	join := c.serve(name,
+		"--listen", c.rig.Address(), "--advertise", c.addresses[name], "--join", c.addresses[via])
+	isAdmitted := func() error {
+		_, err := os.Stat(c.joinRecord(name))
+		return err
+	}
+	return inOrder(
+		func() error { return c.killWhen(name, join, isAdmitted) },
+		func() error { return rig.Until(func() error { return c.checkLearner(name, via) }) },
+	)
+}
+
+// joinRecord returns the file in which a node stores its admission.
+func (c *cluster) joinRecord(name string) string {
+	return filepath.Join(c.nodeDir(name), "join.json")
 }
 
 // replaceByNewName adds a node, whose disk is full at first, and then removes an old one.
@@ -80,7 +112,13 @@ func (c *cluster) join(name, via string) []string {
 
 // member runs `maelraft member` until it succeeds. On a busy machine, an election may interrupt it.
 func (c *cluster) member(command, via, name string) error {
-	return c.rig.Retry(c.bin, "member", command, c.addresses[via], name)
+	return rig.Until(func() error {
+		_, err := c.rig.Run(c.bin, "member", command, c.addresses[via], name)
+		if command == "remove" {
+			return rig.IgnoreRemoved(err)
+		}
+		return err
+	})
 }
 
 // retire removes a running member, stops it, and deletes its data.
@@ -103,12 +141,11 @@ func (c *cluster) killWhen(name string, argv []string, reached func() error) err
 	return rig.Until(reached)
 }
 
-// checkListed returns nil if the member via lists a node as a learner or a voter.
-func (c *cluster) checkListed(name, via string) error {
+// checkLearner returns nil if the member via lists a node as a learner.
+func (c *cluster) checkLearner(name, via string) error {
 	reply := c.client.Ask(c.addresses[via], rig.Request{"type": "configuration"})
-	members := slices.Concat(reply.Configuration.Learners, reply.Configuration.Voters)
-	if !slices.Contains(members, name) {
-		return errors.Join(fmt.Errorf("%s is not a member", name), reply.Err())
+	if !slices.Contains(reply.Configuration.Learners, name) {
+		return errors.Join(fmt.Errorf("%s is not a learner", name), reply.Err())
 	}
 	return nil
 }

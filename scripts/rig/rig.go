@@ -95,6 +95,15 @@ func (r *Rig) Retry(argv ...string) error {
 	})
 }
 
+// IgnoreRemoved returns nil for the error with which `member remove` says that a node is no member.
+// A repeat gets it if an attempt has timed out and still taken effect.
+func IgnoreRemoved(err error) error {
+	if err != nil && strings.Contains(err.Error(), "is not a member: it has been removed, or") {
+		return nil
+	}
+	return err
+}
+
 // Close kills the processes that still run.
 func (r *Rig) Close() {
 	for _, p := range r.processes {
