@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"encoding/json"
+	"os"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -67,9 +68,16 @@ func TestImageServesAndKeepsItsData(t *testing.T) {
 	node := s.start("n1", argv)
 	s.must(client.Write(host+":"+s.port, values))
 	s.must(node.Stop())
-	s.start("n1", argv)
+	node = s.start("n1", argv)
 	s.must(rig.Until(func() error { return probe(host+":"+s.metricsPort, "/readyz") }))
 	s.must(client.Verify(host+":"+s.port, values))
 	_, err = s.rig.Run(s.bin, "inspect", s.path("volume", "n1"))
 	s.must(err)
+
+	s.backup(host + ":" + s.port)
+	s.must(node.Stop())
+	s.must(os.RemoveAll(s.path("volume")))
+	s.restore("Restoring under Docker", container)
+	s.start("n1", argv)
+	s.must(client.Verify(host+":"+s.port, values))
 }

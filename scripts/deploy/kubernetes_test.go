@@ -2,7 +2,6 @@ package deploy
 
 import (
 	"encoding/json"
-	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -51,13 +50,23 @@ func TestKubernetesAsInTheManual(t *testing.T) {
 		}
 		check(section.heading, section.replicas)
 	}
-	_, err = s.rig.Run(s.bin, "restore", "saved.backup", "--id=r1", "--peers=r1="+s.rig.Address())
-	s.must(err)
 
 	t.Log("all pods restart with --join, while the Service has no ready pod")
 	s.scale(0)
 	s.scale(3)
 	check("restart", 3)
+
+	t.Log("a failed backup keeps the last one, which is then restored")
+	_, redirection, _ := strings.Cut(commandsOf(t, "Taking a backup"), ">")
+	if s.shell([]string{"false"}, ">"+redirection) == nil {
+		t.Error("a failed backup exits with code 0")
+	}
+	for line := range strings.Lines(commandsOf(t, "Restoring a backup")) {
+		s.kubectl(strings.TrimSpace(line))
+	}
+	delete(values, "Taking a backup") // both were written after the backup
+	delete(values, "restart")
+	check("restore", 3)
 }
 
 // commandsOf returns the first block of commands under a heading of the manual.
@@ -111,8 +120,15 @@ func (s *statefulSet) kubectl(line string) {
 		for _, claim := range strings.Fields(line)[3:] {
 			s.must(os.Rename(s.path("volumes", claim), s.path("deleted-"+claim)))
 		}
-	case is(`exec maelraft-(\d) -- ([^>]*)(?:> (\S+))?`):
-		s.exec(s.inPod(number(m[1]), strings.Fields(m[2])), m[3])
+	case is(`exec maelraft-(\d) -- ([^>]*)(.*)`):
+		argv := s.inPod(number(m[1]), strings.Fields(m[2]))
+		s.must(rig.Until(func() error { return rig.IgnoreRemoved(s.shell(argv, m[3])) }))
+	case is(`apply -f scripts/deploy/(kubernetes-restore.yaml)`):
+		s.createRestorePod(readManifest(s.T, m[1]))
+	case is(`attach -i maelraft-restore (<.*)`):
+		argv := slices.Concat(dockerCommand(s.T, "ENTRYPOINT"), s.restorePod.Containers[0].Args)
+		s.must(s.shell(s.inPod(0, argv), m[1]))
+	case is(`(wait .* pod/|delete pod )maelraft-restore`): // attach runs the whole pod
 	default:
 		s.Fatalf("the stand-in for kubectl does not know: %s", line)
 	}
@@ -141,20 +157,14 @@ func (s *statefulSet) recreatePod(i int) {
 	}))
 }
 
-// exec runs a command until it succeeds, and writes its stdout to a file unless that is "".
-func (s *statefulSet) exec(argv []string, file string) {
+// createRestorePod checks that the pod of a restore has the volume of pod 0, in the same place.
+func (s *statefulSet) createRestorePod(objects map[string]object) {
 	s.Helper()
-	s.must(rig.Until(func() error {
-		var stderr strings.Builder
-		cmd := s.rig.Command(argv...)
-		cmd.Stderr = &stderr
-		stdout, err := cmd.Output()
-		if err != nil {
-			return fmt.Errorf("%s: %w\n%.2000s%s", cmd, err, stdout, &stderr)
-		}
-		if file == "" {
-			return nil
-		}
-		return os.WriteFile(s.path(file), stdout, 0o600)
-	}))
+	s.restorePod = objects["Pod/maelraft-restore"].Spec.Pod
+	_, hasClaim := objects["PersistentVolumeClaim/"+s.claim(0)]
+	if !hasClaim || s.restorePod.Volumes[0].Claim.Name != s.claim(0) ||
+		s.restorePod.Containers[0].VolumeMounts[0] != s.container.VolumeMounts[0] {
+		s.Fatalf("the pod does not mount a new %s: %+v", s.claim(0), s.restorePod)
+	}
+	s.must(os.Mkdir(s.path("volumes", s.claim(0)), 0o755))
 }

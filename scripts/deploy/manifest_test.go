@@ -26,13 +26,17 @@ type object struct {
 			Spec     podSpec
 		}
 		VolumeClaimTemplates []object `yaml:"volumeClaimTemplates"`
+		Pod                  podSpec  `yaml:",inline"`
 	}
 }
 
 type podSpec struct {
 	Containers []container
 	Volumes    []struct {
-		Name   string
+		Name  string
+		Claim struct {
+			Name string `yaml:"claimName"`
+		} `yaml:"persistentVolumeClaim"`
 		Secret struct {
 			SecretName string `yaml:"secretName"`
 			Items      []struct{ Key, Path string }
@@ -67,10 +71,10 @@ type httpProbe struct {
 	HTTPGet struct{ Path, Port string } `yaml:"httpGet"`
 }
 
-// readManifest returns the objects in kubernetes.yaml, by KIND/NAME.
-func readManifest(t *testing.T) map[string]object {
+// readManifest returns the objects in a file, by KIND/NAME.
+func readManifest(t *testing.T, file string) map[string]object {
 	objects := map[string]object{}
-	for documents := yaml.NewDecoder(strings.NewReader(readFile(t, "kubernetes.yaml"))); ; {
+	for documents := yaml.NewDecoder(strings.NewReader(readFile(t, file))); ; {
 		var o object
 		if err := documents.Decode(&o); errors.Is(err, io.EOF) {
 			return objects
@@ -84,7 +88,7 @@ func readManifest(t *testing.T) map[string]object {
 // No pod is ready without a majority, so the pods must start and find each other before that. The
 // stand-in for Kubernetes takes this for granted.
 func TestPodsFindEachOtherBeforeTheyAreReady(t *testing.T) {
-	objects := readManifest(t)
+	objects := readManifest(t, "kubernetes.yaml")
 	set := objects["StatefulSet/maelraft"].Spec
 	peers := objects["Service/"+set.ServiceName].Spec
 	if set.PodManagementPolicy != "Parallel" {
@@ -96,7 +100,7 @@ func TestPodsFindEachOtherBeforeTheyAreReady(t *testing.T) {
 }
 
 func TestEverySelectorMatchesThePods(t *testing.T) {
-	objects := readManifest(t)
+	objects := readManifest(t, "kubernetes.yaml")
 	labels := objects["StatefulSet/maelraft"].Spec.Template.Metadata.Labels
 	for name, o := range objects {
 		selector := o.Spec.Selector

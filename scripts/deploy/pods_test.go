@@ -27,12 +27,14 @@ type statefulSet struct {
 	secrets     map[string]string // the directory of each Secret
 	pods        []*rig.Process
 	deleted     map[string]bool // the claims that go when their pod does
+	restorePod  podSpec
 }
 
 func newStatefulSet(s *site) *statefulSet {
 	set := &statefulSet{
-		site: s, manifest: readManifest(s.T)["StatefulSet/maelraft"], serviceHost: s.rig.Host(),
-		config: map[string]string{}, secrets: map[string]string{}, deleted: map[string]bool{},
+		site: s, serviceHost: s.rig.Host(),
+		manifest: readManifest(s.T, "kubernetes.yaml")["StatefulSet/maelraft"],
+		config:   map[string]string{}, secrets: map[string]string{}, deleted: map[string]bool{},
 	}
 	set.container = set.manifest.Spec.Template.Spec.Containers[0]
 	set.network = set.serviceHost[:strings.LastIndex(set.serviceHost, ".")] + ".10"

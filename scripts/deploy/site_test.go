@@ -8,7 +8,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
+	"strings"
 	"sync"
 	"testing"
 
@@ -85,6 +87,25 @@ func (s *site) start(name string, argv []string) *rig.Process {
 	process, err := s.rig.Start(name, s.rig.Command(argv...))
 	s.must(err)
 	return process
+}
+
+// shell runs a command, followed by some text for the shell, such as a redirection.
+func (s *site) shell(argv []string, rest string) error {
+	_, err := s.rig.Run(append([]string{"sh", "-c", `"$@" ` + rest, "sh"}, argv...)...)
+	return err
+}
+
+// backup writes the file from which the manual restores.
+func (s *site) backup(address string) {
+	s.Helper()
+	s.must(s.rig.Retry(s.bin, "backup", "--tls", "certs", address, "saved.backup"))
+}
+
+// restore runs the restore command under a heading of the manual, after some replacements.
+func (s *site) restore(heading string, places *strings.Replacer) {
+	s.Helper()
+	arguments := regexp.MustCompile(` restore .*`).FindString(commandsOf(s.T, heading))
+	s.must(s.shell([]string{s.bin}, places.Replace(arguments)))
 }
 
 // client returns a client with the certificate in the directory certs.

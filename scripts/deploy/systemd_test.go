@@ -43,7 +43,7 @@ func TestUnitOwnsItsDataDirectory(t *testing.T) {
 	}
 }
 
-func TestUnitStartsRestartsAndJoins(t *testing.T) {
+func TestUnitStartsRestartsJoinsAndRestores(t *testing.T) {
 	s := newSite(t)
 	unit, example := readSettings(t, "maelraft.service"), readSettings(t, "maelraft.env")
 	hosts := map[int]string{}
@@ -54,35 +54,50 @@ func TestUnitStartsRestartsAndJoins(t *testing.T) {
 		_, err := s.rig.Run(s.bin, "certs", "certs", fmt.Sprintf("n%d=%s", i, hosts[i]))
 		s.must(err)
 	}
-	start := func(i int, cluster string) *rig.Process {
+	machine := func(i int) *strings.Replacer {
+		name := fmt.Sprint("n", i)
+		return strings.NewReplacer(append([]string{
+			"/usr/local/bin/maelraft", s.bin, "127.0.0.1", hosts[i], "--id n1", "--id " + name,
+			certsDir, s.path("certs", name), dataDir, s.path("disk", name),
+		}, places...)...)
+	}
+	nodes := map[int]*rig.Process{}
+	start := func(i int, cluster string) {
 		name, env := fmt.Sprint("n", i), maps.Clone(example)
 		env["NAME"], env["CLUSTER"] = name, cluster
 		env["ADDRESS"] = strings.Replace(env["ADDRESS"], "10.0.0.1", hosts[i], 1)
-		machine := strings.NewReplacer(append([]string{
-			"/usr/local/bin/maelraft", s.bin, "127.0.0.1", hosts[i],
-			certsDir, s.path("certs", name), dataDir, s.path("disk", name),
-		}, places...)...)
 		argv := expandCommand(unit["ExecStart"], env)
-		for i := range argv {
-			argv[i] = machine.Replace(argv[i])
+		for j := range argv {
+			argv[j] = machine(i).Replace(argv[j])
 		}
-		return s.start(name, argv)
+		nodes[i] = s.start(name, argv)
 	}
 	address := func(i int) string { return hosts[i] + ":" + s.port }
 	client, values := s.client(), map[string]string{"key": "value"}
 
-	first := start(1, example["CLUSTER"])
+	start(1, example["CLUSTER"])
 	start(2, example["CLUSTER"])
 	start(3, example["CLUSTER"])
 	s.must(client.Write(address(1), values))
 
 	start(4, example["#CLUSTER"])
 	s.must(client.WaitVoters(address(4), "n1", "n2", "n3", "n4"))
-	s.must(first.Stop())
+	s.must(nodes[1].Stop())
 	start(1, example["CLUSTER"])
 	s.must(client.WaitVoters(address(1), "n1", "n2", "n3", "n4"))
 	for i, host := range hosts {
 		s.must(rig.Until(func() error { return probe(host+":"+s.metricsPort, "/readyz") }))
 		s.must(client.Verify(address(i), values))
 	}
+
+	s.backup(address(1))
+	for _, node := range nodes {
+		node.Kill()
+	}
+	s.must(os.RemoveAll(s.path("disk")))
+	for i := 1; i <= 3; i++ {
+		s.restore("Restoring under systemd", machine(i))
+		start(i, example["CLUSTER"])
+	}
+	s.must(client.Verify(address(3), values))
 }
