@@ -108,6 +108,8 @@ func TestExitCodes(t *testing.T) {
 		{[]string{"serve", "--id", "n1", "--peers", "n1=10.0.0.1:4000", "--tls", absent}, 254, "maelraft: serve: no certificate: open " + absent},
 		{[]string{"serve", "--id", "n1", "--peers", "n1=127.0.0.1:0", "--", "--initial-voters", "1"}, 254, "maelraft: --initial-voters: leave it out"},
 		{[]string{"status", "--tls", absent, "127.0.0.1:1"}, 254, "maelraft: 127.0.0.1:1: no certificate: open " + absent},
+		{[]string{"serve", "--local", "1", "--workload", "kafka"}, 254, "maelraft: unknown flag --workload: it is an option of the node, and those come last, after --"},
+		{[]string{"member", "127.0.0.1:1", "list"}, 254, "maelraft: unexpected argument 127.0.0.1:1: member must be followed by one of list, add, remove, transfer"},
 		{[]string{"certs", dir, "n1"}, 254, "maelraft: certs: \"n1\" is not like n1=10.0.0.1"},
 		{[]string{"--version"}, 0, ""},
 	} {

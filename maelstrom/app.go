@@ -12,6 +12,7 @@ import (
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/builtin"
 	"maelraft/maelstrom/internal/drops"
+	"maelraft/maelstrom/internal/names"
 	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/internal/overlay"
 	"maelraft/maelstrom/internal/stdio"
@@ -19,14 +20,13 @@ import (
 	"maelraft/raft"
 )
 
-// serviceSeparator stands between the name of a cluster and that of its service.
-const serviceSeparator = " of service "
-
 // app is a service with valid options. Both front ends start their node from it.
 type app struct {
 	Options
 	service node.Service
 	isLinKV bool // the built-in one
+
+	storedVoters []string // the initial voters in the data directory, if serve has read them
 }
 
 // builtinApp returns the app for Options.Workload.
@@ -51,7 +51,7 @@ func (a app) clusterName(name string) string {
 	if a.isLinKV {
 		return name
 	}
-	return name + serviceSeparator + a.service.Name
+	return name + names.ServiceSeparator + a.service.Name
 }
 
 // start opens the storage, and starts the node with the overlay around it.
@@ -86,10 +86,7 @@ func (a app) start(c backend.Cluster, counter *drops.Counter, log *slog.Logger) 
 
 // settingsFor returns the Raft settings of the node at a place in the list of nodes.
 func (a app) settingsFor(c backend.Cluster, place int) (raft.Settings, error) {
-	nodes := make([]raft.NodeID, len(c.Nodes))
-	for i, id := range c.Nodes {
-		nodes[i] = raft.NodeID(id)
-	}
+	nodes := nodeIDs(c.Nodes)
 	settings := a.raftSettings(raft.NodeID(c.MemberID()), nodes)
 	if err := settings.Validate(); err != nil {
 		return settings, err
@@ -100,11 +97,22 @@ func (a app) settingsFor(c backend.Cluster, place int) (raft.Settings, error) {
 	if voters := cmp.Or(a.InitialVoters, c.Voters); voters > 0 {
 		settings.Members = nodes[:min(voters, len(nodes))]
 	}
+	if a.InitialVoters == 0 && len(a.storedVoters) > 0 { // --peers only starts a cluster
+		settings.Members = nodeIDs(a.storedVoters)
+	}
 	settings.Seed = a.Seed + uint64(place)
 	if a.Seed == 0 {
 		settings.Seed = rand.Uint64()
 	}
 	return settings, nil
+}
+
+func nodeIDs(nodes []string) []raft.NodeID {
+	ids := make([]raft.NodeID, len(nodes))
+	for i, id := range nodes {
+		ids[i] = raft.NodeID(id)
+	}
+	return ids
 }
 
 // runningNode is a node and the server for its metrics.

@@ -196,7 +196,7 @@ func TestWayBackFromTheLossOfAMajority(t *testing.T) {
 		next.want("n1", read, fmt.Sprintf(`"value":%d`, sum+1))
 		next.mustFail(next.restore(file, "n1"), "is in use")
 		next.stop("n1", "n2", "n3")
-		next.mustFail(next.restore(file, "n1"), "never overwrites data")
+		next.mustFail(next.restore(file, "n1"), "holds the data of n1. restore never overwrites data")
 	}
 	other := newSite(t, nil, "n1")
 	other.mustFail(other.restore(online, "n1"), `belongs to the service "tally"`)
@@ -385,6 +385,7 @@ func TestNoBackupFromStaleDirectories(t *testing.T) {
 		s.mustFail(err, c.want)
 		s.mustFail(s.command("backup", "--offline", s.path(c.id), s.path("saved")), c.want)
 	}
+	s.mustFail(s.command("backup", "--offline", s.path("n3"), s.path("saved")), "--allow-removed")
 	s.must(s.command("backup", "--offline", "--allow-removed", s.path("n3"), s.path("saved")))
 }
 

@@ -96,6 +96,9 @@ func (c ServeCommand) Run() error {
 	if err != nil {
 		return err
 	}
+	if err := c.checkDirectories(a); err != nil {
+		return err
+	}
 	limitMemory()
 	ctx, stop := cli.SignalContext()
 	defer stop()

@@ -53,7 +53,8 @@ func (t memberTarget) run(command func(*admin.Client) error) error {
 			remote.Address, remote.Status.Program)}
 	}
 	return command(&admin.Client{
-		Program: filepath.Base(os.Args[0]), Node: describeRemote(remote), Out: os.Stdout,
+		Program: filepath.Base(os.Args[0]), TLS: t.TLS, Node: describeRemote(remote),
+		Out: os.Stdout, Notes: os.Stderr,
 		Ask: func(request []byte) []byte { return remote.Administer(ctx, request) },
 		Find: func(address string) (admin.Node, bool) {
 			found, err := t.connect(ctx, address)

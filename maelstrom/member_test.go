@@ -63,6 +63,7 @@ func TestMemberCommandsExplainRefusals(t *testing.T) {
 		c.wantCommand("n1", "add n4 n2:1", refused, "the node at n2:1 is n2")
 		c.wantCommand("n1", "remove n9", refused, "The members are n1, n2, n3.")
 		c.wantCommand("n1", "transfer n9", refused, "'maelraft member list n1:1'")
+		c.wantCommand("n1", "transfer n9", refused, "n9 is not a member")
 		c.start("n3", incarnationA) // it has lost its data
 		c.wantCommand("n1", "add n3 n3:1", refused, "the name n3 is in use")
 		time.Sleep(2 * time.Second)
@@ -71,6 +72,7 @@ func TestMemberCommandsExplainRefusals(t *testing.T) {
 		c.stop("n2")
 		c.wantCommand("n1", "remove n3", refused, "cannot reach a majority")
 		c.wantCommand("n1", "list", 0, "n3    -        voter")
+		c.wantCommand("n1", "list", 0, "n1 has no leader, so its list")
 	})
 }
 
@@ -92,5 +94,7 @@ func TestRemovingTheLeaderFailsNoWrite(t *testing.T) {
 		}
 		c.wantCommand("n1", "remove n1", 0, "n1 is not a member")
 		c.wantCommand("n1", "transfer n3", 0, "n3 is the leader.")
+		c.wantCommand("n3", "remove n2", 0, "n2 has been removed")
+		c.wantCommand("n3", "remove n3", admin.ExitRefused, "n3 is the only voter")
 	})
 }

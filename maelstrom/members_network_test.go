@@ -181,7 +181,7 @@ func (c *dynamicCluster) admin(name string, out *strings.Builder) *admin.Client 
 	}
 	node, _ := find(name + ":1")
 	return &admin.Client{
-		Program: "maelraft", Node: node, Find: find, Out: out,
+		Program: "maelraft", Node: node, Find: find, Out: out, Notes: out,
 		Ask: func(request []byte) []byte { return []byte(c.ask(name, string(request))) },
 	}
 }

@@ -3,6 +3,7 @@ package maelstrom
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -85,7 +86,7 @@ func (c RestoreCommand) voters() (voters []raft.NodeID, err error) {
 	for _, name := range peers {
 		voters = append(voters, raft.NodeID(name))
 	}
-	return voters, datadir.Check(c.DataDir)
+	return voters, cmp.Or(datadir.Check(c.DataDir), checkParentDir(c.serveOptions()))
 }
 
 func (c RestoreCommand) run(ctx context.Context, in io.Reader) (summary backup.Summary, err error) {

@@ -72,6 +72,7 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 	}
 	a.Options = a.Options.forServer(t)
 	voters := initialVoters(t)
+	a.storedVoters = voters
 	if t.Local > 0 && t.Bin == "" && a.InitialVoters == 0 {
 		// If a cluster of three is restarted with five nodes, the new ones must not vote until added.
 		t.NodeArgs = append(slices.Clip(t.NodeArgs), "--initial-voters", strconv.Itoa(len(voters)))

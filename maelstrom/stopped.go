@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
 
 	"maelraft/maelstrom/internal/builtin"
+	"maelraft/maelstrom/internal/names"
 	"maelraft/raft"
 	"maelraft/raft/wal"
 )
@@ -28,10 +28,10 @@ func readStopped(dir wal.FS, allowRemoved bool, use func(stoppedNode) error) err
 		return err
 	}
 	if identity.Node == "" {
-		return fmt.Errorf("%s is not the data directory of a node", dir.Path(""))
+		return notNodeDirError(dir.Path(""))
 	}
 	n := stoppedNode{id: raft.NodeID(identity.Node), service: builtin.Default, isLinKV: true}
-	if _, name, isOther := strings.Cut(identity.Cluster, serviceSeparator); isOther {
+	if name := names.ServiceOf(identity.Cluster); name != "" {
 		n.service, n.isLinKV = name, false
 	}
 	options := wal.Options{FS: dir, Identity: identity, Convert: func(old *wal.Format2) error {
@@ -61,7 +61,8 @@ func (n stoppedNode) unusable(allowRemoved bool) string {
 	case n.lastIndex() == 0:
 		return "a node that was never added, or has never heard from a leader"
 	case isKnown && !members.Member(n.id) && !allowRemoved:
-		return "a node that was removed or never added, and lacks the later writes"
+		return "a node that was removed or never added, and lacks the later writes " +
+			"(backup --offline accepts it with --allow-removed)"
 	}
 	return ""
 }

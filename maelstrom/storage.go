@@ -116,15 +116,7 @@ func (d *meteredDisk) DataBytes() int64 { return d.size.Load() }
 // Founders returns the initial voters of the cluster to which a data directory belongs, or nil if
 // the directory does not say.
 func Founders(path string) (names []string) {
-	dir, err := wal.Dir(path)
-	if err != nil {
-		return nil
-	}
-	identity, err := wal.Whose(dir)
-	if err != nil {
-		return nil
-	}
-	for _, voter := range identity.Voters {
+	for _, voter := range ownerOf(path).Voters {
 		names = append(names, string(voter))
 	}
 	return names

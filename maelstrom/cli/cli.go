@@ -113,11 +113,16 @@ func SignalContext() (context.Context, context.CancelFunc) {
 	return ctx, stop
 }
 
-// explain improves the error for a command line that begins with no command, which kong has parsed
+// explain improves the error for a command line. If that begins with no command, kong has parsed it
 // as arguments of the default command.
 func explain(app *kong.Application, args []string, err error) error {
-	if len(args) == 0 || isCommand(app, args[0]) {
+	if len(args) == 0 {
 		return err
+	}
+	for _, c := range app.Children {
+		if c.Name == args[0] {
+			return explainCommand(app, c, args[1:], err)
+		}
 	}
 	if !strings.HasPrefix(args[0], "-") {
 		return fmt.Errorf("%s is not a command: %s --help lists them", args[0], app.Name)
@@ -131,6 +136,29 @@ func explain(app *kong.Application, args []string, err error) error {
 		if slices.ContainsFunc(c.Flags, isNamed) {
 			return fmt.Errorf("%w: it is an option of %s %s", err, app.Name, c.Name)
 		}
+	}
+	return err
+}
+
+// explainCommand improves the error for a missing subcommand, and for an option of the node that
+// stands among those of a command that starts nodes.
+func explainCommand(app *kong.Application, command *kong.Node, args []string, err error) error {
+	var subcommands []string
+	for _, c := range command.Children {
+		subcommands = append(subcommands, c.Name)
+	}
+	if len(subcommands) > 0 && len(args) > 0 && !slices.Contains(subcommands, args[0]) {
+		return fmt.Errorf("%w: %s must be followed by one of %s",
+			err, command.Name, strings.Join(subcommands, ", "))
+	}
+	flag, isUnknown := strings.CutPrefix(err.Error(), "unknown flag --")
+	flag, _, _ = strings.Cut(flag, ",") // kong may add a suggestion
+	isNamed := func(f *kong.Flag) bool { return f.Name == flag }
+	isNodeArgs := func(p *kong.Positional) bool { return p.Name == "node-args" }
+	if isUnknown && slices.ContainsFunc(command.Positional, isNodeArgs) &&
+		app.DefaultCmd != nil && slices.ContainsFunc(app.DefaultCmd.Flags, isNamed) {
+		return fmt.Errorf("unknown flag --%s: it is an option of the node, and those come last, "+
+			"after --, as in %s ... -- --%[1]s", flag, command.Name)
 	}
 	return err
 }

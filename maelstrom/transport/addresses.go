@@ -126,6 +126,18 @@ func (o *Options) listenAddress(addresses map[string]string) (*net.TCPAddr, erro
 	return resolved, nil
 }
 
+// warnOfOtherAddress warns if the node listens on one IP address, and is known by another that
+// --advertise has not confirmed. That works only if something forwards the connections.
+func (o Options) warnOfOtherAddress(listen *net.TCPAddr, known string, log *slog.Logger) {
+	ip := net.ParseIP(sockets.Host(known))
+	isOneHost := listen.IP != nil && !listen.IP.IsUnspecified()
+	if o.Advertise == "" && isOneHost && ip != nil && !ip.Equal(listen.IP) {
+		log.Warn("this node does not listen on the address by which the others know it: "+
+			"correct --listen or --peers, or give the right address with --advertise",
+			"listen", listen, "address", known)
+	}
+}
+
 // addressResolver replaces the system's resolver in tests.
 type addressResolver interface {
 	ResolveTCPAddr(network, address string) (*net.TCPAddr, error)

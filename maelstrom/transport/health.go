@@ -87,7 +87,7 @@ func (r *Remote) observation() *health.Observation {
 	o := &health.Observation{
 		Address: r.Address, Cluster: s.Cluster, Name: s.Node, Version: s.Version, Up: s.Up,
 		IsProgram: s.Program != "", Addresses: s.Addresses, Identities: s.Identities,
-		Hears: map[string]bool{}, LinkErrors: map[string]string{},
+		Hears: map[string]bool{}, LinkErrors: map[string]string{}, Waiting: s.Waiting,
 	}
 	for peer, link := range s.Links {
 		o.Hears[peer], o.LinkErrors[peer] = link.Receives, link.Error

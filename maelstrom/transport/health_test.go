@@ -71,6 +71,7 @@ func TestProblems(t *testing.T) {
 	}{
 		{&Remote{Err: &url.Error{Op: "Get", URL: "http://n1:80/status", Err: notSentError{refused}}}, "connection refused"},
 		{&Remote{Status: Status{}}, "is not running yet"},
+		{&Remote{Status: Status{Waiting: "for n2"}}, "waits to start (for n2)"},
 		{&Remote{Status: Status{Up: true}}, "does not answer"},
 		{&Remote{Status: Status{Up: true, Program: "toy"}}, ""},
 		{&Remote{Status: Status{Up: true, Own: []byte(`{"failed":true,"has_leader":false}`)}}, "has failed and needs a restart"},

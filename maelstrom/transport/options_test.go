@@ -1,6 +1,8 @@
 package transport
 
 import (
+	"log/slog"
+	"net"
 	"strings"
 	"testing"
 )
@@ -75,5 +77,27 @@ func TestOwnAddressIsLookedUpOnce(t *testing.T) {
 	}
 	if a, err := o.listenAddress(nil); err != nil || a.Port != 4000 { // from the cache
 		t.Error(a, err)
+	}
+}
+
+func TestListeningElsewhereIsWarnedOf(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		listen, known, advertise string
+		warns                    bool
+	}{
+		{"127.0.0.2", "127.0.0.1:4000", "", true},
+		{"127.0.0.2", "127.0.0.1:4000", "127.0.0.1:4000", false},
+		{"127.0.0.1", "127.0.0.1:4000", "", false},
+		{"127.0.0.1", "db1:4000", "", false},
+		{"0.0.0.0", "127.0.0.1:4000", "", false},
+		{"", "127.0.0.1:4000", "", false},
+	} {
+		var log strings.Builder
+		Options{Advertise: c.advertise}.warnOfOtherAddress(
+			&net.TCPAddr{IP: net.ParseIP(c.listen)}, c.known, slog.New(slog.NewTextHandler(&log, nil)))
+		if (log.Len() > 0) != c.warns {
+			t.Errorf("%+v: logged %q", c, &log)
+		}
 	}
 }

@@ -33,6 +33,8 @@ type Status struct {
 	// Identities are the random identities of the node and of all peers that it has known. They tell
 	// two clusters of one name apart.
 	Identities []string `json:"identities,omitempty"`
+	// Waiting says why a node that is not up has not found its cluster yet.
+	Waiting string `json:"waiting,omitempty"`
 }
 
 type linkStatus mesh.LinkStatus
@@ -119,6 +121,7 @@ func (m *member) serveStatus(w http.ResponseWriter, r *http.Request) {
 		Version: version.String(), Links: map[string]linkStatus{},
 		Addresses: map[string]string{}, Identities: m.mesh.Identities(),
 	}
+	s.Waiting = m.mesh.Waiting()
 	for peer, link := range m.mesh.Status() {
 		s.Links[peer], s.Addresses[peer] = linkStatus(link), m.mesh.Address(peer)
 	}

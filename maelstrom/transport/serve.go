@@ -72,6 +72,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	o.warnOfOtherAddress(address, addresses[o.ID], log)
 	size := max(len(nodes), len(own.Founders)) // as far as it is known yet
 	maxConnections, err := httpapi.ConnectionLimit(sockets.MaxOpenFiles(), size)
 	if err != nil {

@@ -88,7 +88,8 @@ func (c *Client) reserve(name, address string) (reply, error) {
 		return r, nil
 	}
 	return r, c.printf("The name %s is reserved. The node becomes a voter after you start it:\n"+
-		"  %s serve --id %s --listen %s --join %s", name, c.Program, name, address, c.Node.Address)
+		"  %s serve --id %s --listen %s --join %s%s",
+		name, c.Program, name, address, c.Node.Address, c.tlsFlag())
 }
 
 // makeVoter sends a request that gives a node a vote.

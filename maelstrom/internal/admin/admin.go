@@ -28,13 +28,16 @@ const busyTimeout, busyInterval = 10 * time.Second, 200 * time.Millisecond
 type Client struct {
 	// Program is the name of this program, for the commands that it suggests.
 	Program string
+	// TLS is the value of --tls, which those commands need too.
+	TLS string
 	// Node is the node that Ask reaches.
 	Node Node
 	// Ask sends a request, and returns its reply or a Maelstrom error.
 	Ask func(request []byte) (reply []byte)
 	// Find returns the node at an address, if one answers there.
 	Find func(address string) (Node, bool)
-	Out  io.Writer
+	// Out takes the result, and Notes any remarks about it.
+	Out, Notes io.Writer
 }
 
 // Node is what a node says about itself.
@@ -136,7 +139,15 @@ func (c *Client) command(name string, args ...string) string {
 	for _, arg := range args {
 		line += " " + arg
 	}
-	return "'" + line + "'"
+	return "'" + line + c.tlsFlag() + "'"
+}
+
+// tlsFlag returns the end of a suggested command line.
+func (c *Client) tlsFlag() string {
+	if c.TLS == "" {
+		return ""
+	}
+	return " --tls " + c.TLS
 }
 
 // printf prints a line. The arguments may come from a node, so control characters are escaped.

@@ -51,6 +51,11 @@ func TestRepliesAreExplained(t *testing.T) {
 		"unknown outcome": {
 			remove, []string{barrier, oldConfig, `{"type":"error","code":13}`}, ExitUnknown, "unknown",
 		},
+		"a suggestion under TLS": {
+			func(c *Client) error { c.TLS = "certs"; return c.Transfer("") },
+			[]string{`{"type":"error","code":0}`},
+			ExitUnknown, " --tls certs'",
+		},
 		"timeout":          {transfer, []string{`{"type":"error","code":0}`}, ExitUnknown, "unknown"},
 		"unreadable reply": {transfer, []string{`<html>`}, ExitUnknown, "unknown"},
 		"failed read":      {remove, []string{`{"type":"error","code":13}`}, ExitRefused, "majority"},

@@ -21,6 +21,9 @@ func (c *Client) List(asJSON bool) error {
 	members, leader := membersOf(r.Configuration), ""
 	if status := c.Node.status(); status.HasLeader {
 		leader = status.Leader
+	} else if status.ID != "" { // release 87d5c25 reports neither its ID nor whether it has a leader
+		fmt.Fprintln(c.Notes, plain.Sprintf(
+			"%s has no leader, so its list of the members may be out of date.", c.Node.Name))
 	}
 	if asJSON {
 		return json.NewEncoder(c.Out).Encode(struct {
@@ -63,6 +66,13 @@ func membersOf(c backend.Configuration) []backend.Member {
 	add(backend.RoleLearner, c.Learners)
 	slices.SortFunc(members, func(a, b backend.Member) int { return cmp.Compare(a.Name, b.Name) })
 	return members
+}
+
+// hasMember reports whether a configuration has a member with a name or an ID.
+func hasMember(c backend.Configuration, node string) bool {
+	return slices.ContainsFunc(membersOf(c), func(m backend.Member) bool {
+		return m.Name == node || m.ID == node
+	})
 }
 
 // listNames returns a sentence with the names of the members.

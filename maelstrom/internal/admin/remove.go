@@ -1,8 +1,6 @@
 package admin
 
 import (
-	"slices"
-
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
 	"maelraft/maelstrom/internal/backend"
@@ -15,9 +13,7 @@ func (c *Client) Remove(node string) error {
 	if err != nil {
 		return err
 	}
-	wasMember := slices.ContainsFunc(membersOf(before), func(m backend.Member) bool {
-		return m.Name == node || m.ID == node
-	})
+	wasMember := hasMember(before, node)
 	r := c.send(request{Type: backend.TypeRemove, Node: node})
 	switch {
 	case r.hasCode(official.MalformedRequest) && !wasMember:
@@ -26,6 +22,8 @@ func (c *Client) Remove(node string) error {
 	case r.hasCode(official.Abort):
 		return c.failure(r, "Find the voters that are down with "+c.command("status")+
 			", and start or remove those first.")
+	case r.hasCode(official.PreconditionFailed) && len(before.Voters) == 1:
+		return refused(node+" is the only voter", "Add another voter first.")
 	case r.isError():
 		return c.failure(r, "Add another voter first.")
 	case !wasMember:

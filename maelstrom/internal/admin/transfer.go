@@ -9,6 +9,12 @@ import (
 // Transfer makes a member the leader, or any other voter if name is empty.
 func (c *Client) Transfer(name string) error {
 	r := c.send(request{Type: backend.TypeTransfer, Node: name})
+	if r.hasCode(official.MalformedRequest) && name != "" {
+		known, err := c.read(backend.TypeConfiguration)
+		if err == nil && !hasMember(known.Configuration, name) {
+			r.Text = name + " is not a member"
+		}
+	}
 	switch {
 	case r.hasCode(official.Abort):
 		return c.failure(r, "Choose a voter that "+c.command("status")+" shows as healthy.")

@@ -95,8 +95,12 @@ func (t Target) checkEmpty() error {
 	for _, name := range names {
 		isOurs := isStaged(name) || unfinished && name == t.IdentityFile
 		if !isOurs && name != "lost+found" && !strings.HasPrefix(name, ".") {
-			return fmt.Errorf("%s is not empty: it has %s. restore never overwrites data: "+
-				"move the directory away, or choose another --data-dir", t.Dir.Path(""), name)
+			contents := "is not empty: it has " + name
+			if owner, _ := wal.Whose(t.Dir); owner.Node != "" {
+				contents = "holds the data of " + owner.Node
+			}
+			return fmt.Errorf("%s %s. restore never overwrites data: "+
+				"move the directory away, or choose another --data-dir", t.Dir.Path(""), contents)
 		}
 	}
 	return nil

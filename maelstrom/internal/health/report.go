@@ -208,6 +208,8 @@ func (s *survey) judgeNonMember(o *Observation, allFound bool) Node {
 // ownProblems lists what keeps a node that has responded from serving.
 func (o *Observation) ownProblems() []string {
 	switch {
+	case !o.Up && o.Waiting != "":
+		return []string{"waits to start (" + o.Waiting + ")"}
 	case !o.Up:
 		return []string{"is not running yet"}
 	case o.IsProgram:

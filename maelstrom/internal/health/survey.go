@@ -34,6 +34,8 @@ type Observation struct {
 	// Release 87d5c25 reports neither of these.
 	Addresses  map[string]string // of the peers, by name
 	Identities []string          // the random identities of the node and its peers
+	// Waiting says why a node that is not up has not found its cluster yet.
+	Waiting string
 }
 
 // id returns the node's ID in Raft.

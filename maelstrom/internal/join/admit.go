@@ -64,9 +64,23 @@ func (n *Node) readRequest(w http.ResponseWriter, r *http.Request) (request Requ
 	}
 	if request.Cluster != n.Self.Cluster {
 		return request, refuse(http.StatusForbidden,
-			"this is cluster %q, not %q", n.Self.Cluster, request.Cluster)
+			"this is cluster %q, not %q%s", n.Self.Cluster, request.Cluster,
+			serviceRemedy(n.Self.Cluster, request.Cluster))
+	}
+	if r.TLS != nil {
+		request.tlsFlag = " --tls DIR"
 	}
 	return request, nil
+}
+
+// serviceRemedy returns the end of the refusal of a node whose service is not the cluster's.
+func serviceRemedy(cluster, requested string) string {
+	service := names.ServiceOf(cluster)
+	if service == names.ServiceOf(requested) {
+		return ""
+	}
+	return ": for a built-in service, serve needs the arguments -- --workload " +
+		cmp.Or(service, "lin-kv")
 }
 
 func (r Request) validate() error {
@@ -103,8 +117,8 @@ func (n *Node) admit(ctx context.Context, r Request) ([]backend.Member, error) {
 	case belongsToOther, isMember && holder.Votes():
 		// Even with the member's own incarnation, a node without data has forgotten its votes.
 		return nil, refuse(statusClusterRefuses, "%s is already a member, and this node does not "+
-			"have its data. If that is lost, first run 'maelraft member remove %s %s'",
-			r.Name, n.Self.Address, r.Name)
+			"have its data. If that is lost, first run 'maelraft member remove %s %s%s'",
+			r.Name, n.Self.Address, r.Name, r.tlsFlag)
 	}
 	if err := CheckReleases(members, n.MayDropAddresses); err != nil {
 		return nil, err

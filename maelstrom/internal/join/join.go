@@ -38,6 +38,8 @@ type Request struct {
 	Address     string `json:"address"`
 	// Returning says that the node has data. It is not added: it only asks whether it is a member.
 	Returning bool `json:"returning,omitempty"`
+
+	tlsFlag string // ends the commands that a refusal suggests
 }
 
 func (r Request) id() string { return backend.MemberID(r.Name, r.Incarnation) }

@@ -115,6 +115,7 @@ func (m *Mesh) Join(ctx context.Context) (nodes []string, voters int, err error)
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return nil, 0, err
 		}
+		m.waiting.Store(waiting)
 		if waiting != logged && waiting != "" {
 			m.cfg.Log.Info("a new cluster starts when all of its nodes are up, "+
 				"and a new node joins one that has a leader", "waiting", waiting)
@@ -126,6 +127,12 @@ func (m *Mesh) Join(ctx context.Context) (nodes []string, voters int, err error)
 		return m.cfg.Nodes, len(initial), nil
 	}
 	return withRest(initial, m.cfg.Nodes), len(initial), nil
+}
+
+// Waiting returns what Join is waiting for, or "".
+func (m *Mesh) Waiting() string {
+	waiting, _ := m.waiting.Load().(string)
+	return waiting
 }
 
 // Adopt replaces Join for a node to which a member has told the initial voters. It returns all
@@ -184,7 +191,7 @@ func (m *Mesh) findCluster() (voters []string, members []*greeting, waiting stri
 		case !slices.Equal(sorted(g.Nodes), sorted(m.cfg.Nodes)):
 			waiting = name + " has another list of --peers, " + strings.Join(g.Nodes, ",")
 		case originOf(g.IDs[name]) != "":
-			waiting = name + " was restored from a backup, and this node was not"
+			waiting = name + " was restored from a backup, and this node was not: restore this node too"
 		default:
 			newPeers = append(newPeers, g)
 		}

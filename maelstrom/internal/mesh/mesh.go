@@ -108,6 +108,9 @@ type Mesh struct {
 	initialVoters atomic.Pointer[[]string] // nil until the node has joined its cluster
 	rejectedBy    atomic.Pointer[string]   // a peer that knows another node of our name
 
+	waiting             atomic.Value // the string that Waiting returns
+	reportedReplacement atomic.Bool
+
 	messages     *prometheus.CounterVec
 	messageTypes names.Labels[prometheus.Counter]
 }

@@ -110,7 +110,8 @@ func (l *link) setDown(address string, err error) {
 	l.mu.Lock()
 	l.sender, l.err = nil, err
 	l.mu.Unlock()
-	if l.failures[address] == err.Error() {
+	awaitsLog := errors.Is(err, errNoAddress) && l.mesh.cfg.Incarnation != "" // which has the address
+	if awaitsLog || l.failures[address] == err.Error() {
 		return
 	}
 	l.failures[address] = err.Error()
@@ -192,10 +193,23 @@ func (l *link) handshake(address string, conn net.Conn, in *bufio.Reader) (*hell
 	if sockets.WantsTLS(reason) {
 		return nil, sockets.ErrWantsTLS
 	}
+	err = refusedError(fmt.Sprintf("%s refuses: %s", address, bytes.TrimSpace(reason)))
 	if response.Header.Get(supersededHeader) != "" {
 		l.mesh.rejectedBy.Store(&l.peer)
+		l.mesh.reportReplacement(err)
 	}
-	return nil, refusedError(fmt.Sprintf("%s refuses: %s", address, bytes.TrimSpace(reason)))
+	return nil, err
+}
+
+// reportReplacement logs, once, that a peer knows another node of this one's name. It says nothing
+// for a node that is still joining: a peer that is behind may know only its predecessor.
+func (m *Mesh) reportReplacement(reason error) {
+	isJoining := m.cfg.Incarnation != "" && m.members.Load().idOf(m.cfg.Name) != m.id
+	if m.initialVoters.Load() == nil || isJoining || m.reportedReplacement.Swap(true) {
+		return
+	}
+	m.cfg.Log.Error("this "+m.cfg.Name+" has been replaced, or its peers are of another cluster: "+
+		"stop it, and check its data directory", "reason", reason)
 }
 
 // ping keeps an idle connection alive, and sends the greeting whenever it has changed.
