@@ -71,7 +71,7 @@ func (c *dynamicCluster) start(name, incarnation string) {
 				b.(backend.FrameReceiver).ReceiveFrame(name, frame)
 			})
 		},
-		MembersChanged: func(_ uint64, members []backend.Member) {
+		MembersChanged: func(_ backend.Position, members []backend.Member) {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			n.members = members

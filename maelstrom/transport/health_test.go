@@ -202,7 +202,7 @@ func TestRestartWithoutPeers(t *testing.T) {
 
 func TestBrowsersMayUseTheHostsOfMembers(t *testing.T) {
 	m := newMember(config{name: "n1", nodes: []string{"n1"}, log: slog.New(slog.DiscardHandler)})
-	m.mesh.SetMembers(1, []backend.Member{{Name: "n1", ID: "n1", Address: "db1.test:1"}})
+	m.mesh.SetMembers(backend.Position{Index: 1}, []backend.Member{{Name: "n1", ID: "n1", Address: "db1.test:1"}})
 	if !m.isNodeHost("db1.test") {
 		t.Error("the address in the membership is refused")
 	}

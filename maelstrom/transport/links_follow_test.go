@@ -50,13 +50,17 @@ func (c *testCluster) startAt(id, address string, changes ...func(*config)) link
 // report has the node report a membership, whose members are written as ID=ADDRESS, and waits for
 // the links.
 func (n linkedNode) report(index uint64, members ...string) {
+	n.reportAt(backend.Position{Term: 1, Index: index}, members...)
+}
+
+func (n linkedNode) reportAt(at backend.Position, members ...string) {
 	var all []backend.Member
 	for _, text := range members {
 		id, address, _ := strings.Cut(text, "=")
 		name, _ := backend.SplitID(id)
 		all = append(all, backend.Member{Name: name, ID: id, Address: address})
 	}
-	n.backend().(recorder).cluster.MembersChanged(index, all)
+	n.backend().(recorder).cluster.MembersChanged(at, all)
 	time.Sleep(2 * sockets.DialTimeout)
 }
 
@@ -113,10 +117,9 @@ func TestLinksFollowMembership(t *testing.T) {
 		c.wantLinkError(n3, "n2", "its address is unknown")
 		n1.report(2, "n1=a")
 		c.wantLinked(n1, n3, true)
-		c.wantPeers(n1, "n3") // --peers does not keep a link
 		n3.stop()
 		time.Sleep(time.Second)
-		c.wantPeers(n1)
+		c.wantPeers(n1, "n2") // of --peers, because a recorder has no leader
 
 		n3 = c.startAt("n3@x", "c")
 		defer n3.stop()
@@ -168,6 +171,22 @@ func TestOldIncarnationLosesItsLink(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A deposed leader with an uncommitted configuration accepts the member that has replaced another
+// in a later term, although at a lower index. That member displaces the old one, which has the same
+// uncommitted configuration.
+func TestUncommittedConfigurationLocksNoMemberOut(t *testing.T) {
+	inNetwork(t, func(c *testCluster) {
+		n1, old, current := c.startAt("n1", "a"), c.startAt("n2", "old"), c.startAt("n2@x", "new")
+		defer n1.stop()
+		defer old.stop()
+		defer current.stop()
+		n1.reportAt(backend.Position{Term: 1, Index: 1100}, "n1=a", "n2=old")
+		old.reportAt(backend.Position{Term: 1, Index: 1100}, "n1=a", "n2=old")
+		current.reportAt(backend.Position{Term: 2, Index: 1005}, "n1=a", "n2@x=new")
+		c.wantLinked(n1, current, true)
+	})
 }
 
 // Two clusters of one name stay apart, although their members accept nodes that they do not know.

@@ -63,6 +63,7 @@ func (m *member) serveMonitoring() (stop func()) {
 func (m *member) probes() monitor.Probes {
 	p := monitor.Probes{
 		Name: m.name, IsUp: func() bool { return m.backend() != nil }, IsStopping: m.stopping.Load,
+		Conflict: m.mesh.Conflict,
 	}
 	if m.program == "" {
 		p.Call = m.endpoint.Call

@@ -40,13 +40,13 @@ type Cluster struct {
 	// MembersChanged is nil if the front end reaches only Nodes. Otherwise the node accepts messages
 	// from every peer that the front end delivers, and reports the latest configuration in its log,
 	// sorted by name: before Start returns, and after each change. A node with an empty log reports
-	// the initial voters, and one that catches up reports past configurations. The index is that of
-	// Configuration; it tells which of two incarnations is the later one.
+	// the initial voters, and one that catches up reports past configurations. A change of the
+	// position is also reported; it tells which of two incarnations is the later one.
 	//
 	// Calls do not overlap. They must not block or call the Backend. The configuration may be
 	// uncommitted, and a removed leader leads until it has committed it, so the front end must go
 	// on carrying the messages of a former member that is still connected.
-	MembersChanged func(index uint64, members []Member)
+	MembersChanged func(at Position, members []Member)
 }
 
 // FrameReceiver is a Backend that uses Cluster.SendFrame.

@@ -82,6 +82,18 @@ func CheckAddress(address string) error {
 	return nil
 }
 
+// Position orders the configurations of different nodes, as Raft orders their logs (§5.4.1). The
+// index alone does not: a deposed leader may have an uncommitted configuration at a higher one.
+type Position struct {
+	Term  uint64 // of the last entry in the node's log
+	Index uint64 // of the configuration's entry
+}
+
+// IsAfter reports whether p is later than other.
+func (p Position) IsAfter(other Position) bool {
+	return p.Term > other.Term || p.Term == other.Term && p.Index > other.Index
+}
+
 // Member is a member of the cluster.
 type Member struct {
 	Name    string `json:"name"`

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -59,8 +58,7 @@ func (l *link) peerGreeting() *greeting {
 	return l.receiver.greeting
 }
 
-// handleGreeting records a peer's greeting. Its IDs are stored only if both nodes have joined the
-// cluster: until then, either may turn out to have lost its data.
+// handleGreeting records a peer's greeting.
 func (l *link) handleGreeting(r *receiver, text []byte) {
 	m, g := l.mesh, &greeting{}
 	if len(text) > maxGreeting || json.Unmarshal(text, g) != nil {
@@ -73,28 +71,49 @@ func (l *link) handleGreeting(r *receiver, text []byte) {
 		return
 	}
 	g.knowsUs = g.IDs[m.id] == m.cfg.Identity.ID
-	maps.DeleteFunc(g.IDs, func(member, id string) bool {
-		return !m.needsID(member, g) || !names.Valid(id)
-	})
 	l.mu.Lock()
 	r.greeting = g
 	l.mu.Unlock()
-	bothJoined := m.initialVoters.Load() != nil && len(g.InitialVoters) > 0
-	if bothJoined || !m.cfg.Bootstrap {
-		if err := m.cfg.Identity.AddPeers(g.IDs); err != nil {
+	m.learnIDs()
+}
+
+// learnIDs stores the IDs in the current greetings. A peer sends its greeting only once, so this is
+// repeated whenever the node may need more of them. Both nodes must have joined the cluster: until
+// then, either may turn out to have lost its data. The caller holds m.joining.
+func (m *Mesh) learnIDs() {
+	voters := m.initialVoters.Load()
+	for _, l := range m.allLinks() {
+		g := l.peerGreeting()
+		if g == nil || m.cfg.Bootstrap && (voters == nil || len(g.InitialVoters) == 0) {
+			continue
+		}
+		if err := m.cfg.Identity.AddPeers(m.neededIDs(g)); err != nil {
 			m.cfg.Log.Warn("the IDs of the peers could not be saved", "error", err)
 		}
 	}
 }
 
-// needsID reports whether the node keeps the ID that a greeting has for a member. It keeps those of
-// its peers and of the initial voters. An incarnation needs none: it changes with the data.
-func (m *Mesh) needsID(member string, g *greeting) bool {
+// learnNewPeers stores the IDs of nodes that have become peers since the greetings arrived.
+func (m *Mesh) learnNewPeers() {
+	m.joining.Lock()
+	defer m.joining.Unlock()
+	m.learnIDs()
+}
+
+// neededIDs returns the IDs of a greeting that the node keeps: those of its peers and of the
+// initial voters. An incarnation needs none: it changes with the data.
+func (m *Mesh) neededIDs(g *greeting) map[string]string {
 	voters := g.InitialVoters
 	if own := m.initialVoters.Load(); own != nil {
 		voters = *own
 	}
-	return member != m.id && (m.IsPeer(member) || slices.Contains(voters, member))
+	needed := map[string]string{}
+	for member, id := range g.IDs {
+		if member != m.id && names.Valid(id) && (m.IsPeer(member) || slices.Contains(voters, member)) {
+			needed[member] = id
+		}
+	}
+	return needed
 }
 
 // withRest returns the names of first, and then the other names of rest.
@@ -110,6 +129,7 @@ func withRest(first, rest []string) []string {
 // Otherwise the node joins the cluster of the peers that have data. It is no member of that until
 // it is added, unless it is an initial voter.
 func (m *Mesh) Join(ctx context.Context) (nodes []string, voters int, err error) {
+	m.listenBeforeFounding(ctx)
 	for logged := ""; m.initialVoters.Load() == nil; sockets.Sleep(ctx, PingInterval) {
 		waiting, err := m.tryToJoin()
 		if err = cmp.Or(err, ctx.Err()); err != nil {
@@ -141,6 +161,7 @@ func (m *Mesh) Adopt(voters []string) (nodes []string) {
 	m.joining.Lock()
 	defer m.joining.Unlock()
 	m.initialVoters.Store(&voters)
+	m.learnIDs()
 	return withRest(voters, m.cfg.Nodes)
 }
 
@@ -159,11 +180,12 @@ func (m *Mesh) tryToJoin() (waiting string, err error) {
 		return waiting, nil
 	}
 	for _, g := range members {
-		if err := m.cfg.Identity.AddPeers(g.IDs); err != nil {
+		if err := m.cfg.Identity.AddPeers(m.neededIDs(g)); err != nil {
 			return "", err
 		}
 	}
 	m.initialVoters.Store(&voters)
+	m.learnIDs()
 	return "", nil
 }
 
@@ -218,44 +240,6 @@ func commonOrder(nodes []string, peers []*greeting) []string {
 }
 
 func sorted(nodes []string) []string { return slices.Sorted(slices.Values(nodes)) }
-
-// CheckNewMembers returns an error if a running peer would refuse the links of one of the nodes,
-// because its --peers lacks that node. The cluster would depend on those links when others fail.
-func (m *Mesh) CheckNewMembers(nodes []string) error {
-	for peer, l := range m.allLinks() {
-		if err := l.refusal(); err != nil && slices.Contains(nodes, m.cfg.Name) {
-			return err
-		}
-		g := l.peerGreeting()
-		for _, node := range nodes {
-			if g != nil && !slices.Contains(g.Nodes, node) && m.needsListing(peer, node) {
-				return fmt.Errorf("%s has no %q among its --peers: "+
-					"restart it with the longer list, or stop it if it is not a member", peer, node)
-			}
-		}
-	}
-	return nil
-}
-
-// needsListing reports whether a peer accepts the links of a node only if its --peers has it. That
-// is so unless both of them tell their addresses in the handshake.
-func (m *Mesh) needsListing(peer, node string) bool {
-	if !m.IsPeer(node) && !slices.Contains(m.cfg.Nodes, node) || node == m.cfg.Name {
-		return false // the peer's refusal shows that for this node; Raft rejects an unknown one
-	}
-	old, _ := m.MayDropAddresses([]string{peer, node})
-	return len(old) > 0
-}
-
-// refusal returns the reason that the peer gives for refusing our link, or nil.
-func (l *link) refusal() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if errors.As(l.err, new(refusedError)) {
-		return l.err
-	}
-	return nil
-}
 
 // LostDataError is the error for a node without data whose name a peer already knows.
 func LostDataError(name, peer string) error {

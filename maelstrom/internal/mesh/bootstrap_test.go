@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/names"
 )
 
@@ -119,5 +120,23 @@ func TestLongGreetings(t *testing.T) {
 	l.handleGreeting(r, fmt.Appendf(nil, greeting, strings.Repeat("x", names.MaxLength+1)))
 	if known := n1.cfg.Identity.Peers; len(known) != 1 || known["n2"] != "a" {
 		t.Errorf("it has noted %d bytes", len(fmt.Sprint(known)))
+	}
+}
+
+// A peer does not repeat its greeting, so a joiner must use one that has arrived before it needed
+// the IDs: before it was admitted, or before it knew a member.
+func TestJoinerLearnsFromEarlyGreeting(t *testing.T) {
+	t.Parallel()
+	n1 := nodeOfFive("n1", three, ids{"n2": "old-n2", "n6": "old-n6"})
+	n4 := nodeOfFive("n4", nil, ids{})
+	n1.greet(n4, true)
+	n4.Adopt(three)
+	if n4.checkIdentity(plain("n2"), "id-of-n2", "") == nil {
+		t.Error("n4 accepts an initial voter that has lost its data")
+	}
+	n4.SetMembers(backend.Position{}, []backend.Member{{Name: "n6", ID: "n6"}})
+	n4.learnNewPeers()
+	if n4.checkIdentity(plain("n6"), "id-of-n6", "") == nil {
+		t.Error("n4 accepts a member that has lost its data")
 	}
 }

@@ -15,11 +15,12 @@ import (
 	"maelraft/maelstrom/internal/sockets"
 )
 
-// The headers that release 87d5c25 neither sends nor reads. The first four describe a node, in the
+// The headers that release 87d5c25 neither sends nor reads. The first five describe a node, in the
 // request and in the response.
 const (
 	memberHeader       = "Link-Member"
 	addressHeader      = "Link-Address"
+	termHeader         = "Link-Last-Term"
 	indexHeader        = "Link-Configuration"
 	capabilitiesHeader = "Link-Capabilities"
 	// toMemberHeader is the member ID by which the sender knows the receiver.
@@ -36,9 +37,9 @@ const addressesCapability = "addresses"
 // hello is what a node says about itself in a handshake.
 type hello struct {
 	name           string
-	id             string // see backend.MemberID
-	address        string // may be empty
-	index          uint64 // of the latest configuration that the node has
+	id             string           // see backend.MemberID
+	address        string           // may be empty
+	at             backend.Position // of the latest configuration that the node has
 	keepsAddresses bool
 }
 
@@ -49,21 +50,25 @@ func (m *Mesh) writeHello(h http.Header) {
 	}
 	h.Set(memberHeader, m.id)
 	h.Set(addressHeader, m.Address(m.cfg.Name))
-	h.Set(indexHeader, strconv.FormatUint(m.members.Load().index, 10))
+	at := m.members.Load().at
+	h.Set(termHeader, strconv.FormatUint(at.Term, 10))
+	h.Set(indexHeader, strconv.FormatUint(at.Index, 10))
 	h.Set(capabilitiesHeader, addressesCapability)
 }
 
 // readHello returns what the node of a name says about itself.
 func readHello(name string, h http.Header) (*hello, error) {
-	index, err := strconv.ParseUint(cmp.Or(h.Get(indexHeader), "0"), 10, 64)
+	term, termErr := strconv.ParseUint(cmp.Or(h.Get(termHeader), "0"), 10, 64)
+	index, indexErr := strconv.ParseUint(cmp.Or(h.Get(indexHeader), "0"), 10, 64)
 	peer := &hello{
-		name: name, id: cmp.Or(h.Get(memberHeader), name), address: h.Get(addressHeader), index: index,
+		name: name, id: cmp.Or(h.Get(memberHeader), name), address: h.Get(addressHeader),
+		at:             backend.Position{Term: term, Index: index},
 		keepsAddresses: slices.Contains(strings.Fields(h.Get(capabilitiesHeader)), addressesCapability),
 	}
 	_, incarnation := backend.SplitID(peer.id)
 	switch {
-	case err != nil:
-		return nil, fmt.Errorf("%s must be a number", indexHeader)
+	case termErr != nil || indexErr != nil:
+		return nil, fmt.Errorf("%s and %s must be numbers", termHeader, indexHeader)
 	case peer.id != backend.MemberID(name, incarnation),
 		incarnation != "" && !names.Valid(incarnation):
 		return nil, fmt.Errorf("%s is not an ID of %s", memberHeader, name)
@@ -146,13 +151,18 @@ func (m *Mesh) mayConnect(name, address string) bool {
 // checkSender returns an error if either end of a link is not the node that the other one knows.
 func (m *Mesh) checkSender(peer *hello, h http.Header) error {
 	ourID := h.Get("Link-Known-Id")
-	if to := cmp.Or(h.Get(toMemberHeader), m.cfg.Name); to != m.id {
+	to := cmp.Or(h.Get(toMemberHeader), m.cfg.Name)
+	theirs, _ := url.ParseQuery(h.Get(votersHeader))
+	m.noteSecondCluster(peer.name, theirs)
+	if to != m.id {
 		ourID = "" // it is that of another incarnation; the sender decides which one is current
+		if m.cfg.Incarnation == "" {
+			m.rejectedBy.Store(&peer.name) // a node that has joined is later than one that has not
+		}
 	}
 	if err := m.checkIdentity(peer, h.Get("Link-Id"), ourID); err != nil {
 		return err
 	}
-	theirs, _ := url.ParseQuery(h.Get(votersHeader))
 	if isOtherCluster(m.initialVoterIDs(), theirs) {
 		return fmt.Errorf("%s belongs to another cluster of the same name: "+
 			"the two began with different nodes", m.cfg.Name)
@@ -183,7 +193,7 @@ func (m *Mesh) checkIdentity(peer *hello, peerID, ourID string) error {
 func (m *Mesh) checkIncarnation(peer *hello) error {
 	members := m.members.Load()
 	current := members.idOf(peer.name)
-	if current == "" || current == peer.id || peer.index > members.index {
+	if current == "" || current == peer.id || peer.at.IsAfter(members.at) {
 		return nil
 	}
 	return supersededError(fmt.Sprintf("%s is not a member: %s knows another %s, %s",

@@ -11,26 +11,39 @@ import (
 // A node has a link with
 //
 //   - each member, once SetMembers has been called;
-//   - each node of Config.Nodes, while this node is not a member itself;
+//   - each node of Config.Nodes, while this node is not a member itself, or has no leader. It may
+//     be so far behind that all other members are new to it;
 //   - each node that is connected to it. That may be a member of which this node has not heard yet,
 //     a node that waits to be added, or a former member.
 
 // membership is the argument of a call of SetMembers.
 type membership struct {
-	index  uint64
+	at     backend.Position
 	byName map[string]backend.Member
 }
 
-// SetMembers opens and closes links to follow a configuration, whose log entry has an index. It
-// implements backend.Cluster.MembersChanged, and does not block.
-func (m *Mesh) SetMembers(index uint64, members []backend.Member) {
-	current := &membership{index: index, byName: map[string]backend.Member{}}
+// SetMembers opens and closes links to follow a configuration. It implements
+// backend.Cluster.MembersChanged, and does not block.
+func (m *Mesh) SetMembers(at backend.Position, members []backend.Member) {
+	current := &membership{at: at, byName: map[string]backend.Member{}}
 	for _, member := range members {
 		current.byName[member.Name] = member
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.members.Store(current)
+	m.updateLinks()
+}
+
+// followLeader keeps links with all of Config.Nodes while the node has no leader.
+func (m *Mesh) followLeader() {
+	members := m.members.Load().byName
+	isOutside := func(name string) bool { return members[name].ID == "" }
+	matters := !isOutside(m.cfg.Name) && slices.ContainsFunc(m.cfg.Nodes, isOutside)
+	isLeaderless := matters && !m.cfg.HasLeader() // which is a request to the node
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.isLeaderless = isLeaderless
 	m.updateLinks()
 }
 
@@ -117,7 +130,7 @@ func (m *Mesh) link(peer string) *link { return m.allLinks()[peer] }
 func (m *Mesh) updateLinks() {
 	members := m.members.Load().byName
 	wanted := slices.Collect(maps.Keys(members))
-	if members[m.cfg.Name].ID != m.id {
+	if members[m.cfg.Name].ID != m.id || m.isLeaderless {
 		wanted = append(wanted, m.cfg.Nodes...)
 	}
 	for _, peer := range wanted {

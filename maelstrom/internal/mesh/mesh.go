@@ -10,8 +10,8 @@
 //
 // members.go decides which links exist, and handshake.go which connections are accepted. send.go
 // and receive.go have the two ends of a link. bootstrap.go finds the initial voters from the
-// greetings, identity.go recognises a node that has lost its data, and faults.go drops and delays
-// lines on request.
+// greetings, identity.go and founder.go recognise a node that has lost its data, and faults.go
+// drops and delays lines on request.
 package mesh
 
 import (
@@ -101,12 +101,14 @@ type Mesh struct {
 	links               atomic.Pointer[map[string]*link]
 	members             atomic.Pointer[membership]
 	running             context.Context // that of Run, or nil
+	isLeaderless        bool            // see followLeader
 	dialers             sync.WaitGroup
 	faultsIn, faultsOut map[string]Fault
 
 	joining       sync.Mutex               // held while the node joins, or handles a greeting
 	initialVoters atomic.Pointer[[]string] // nil until the node has joined its cluster
 	rejectedBy    atomic.Pointer[string]   // a peer that knows another node of our name
+	conflict      atomic.Pointer[conflict] // the latest, or nil
 
 	waiting             atomic.Value // the string that Waiting returns
 	reportedReplacement atomic.Bool
@@ -129,7 +131,7 @@ func New(cfg Config) *Mesh {
 		m.initialVoters.Store(&cfg.InitialVoters)
 	}
 	m.links.Store(&map[string]*link{})
-	m.SetMembers(0, nil)
+	m.SetMembers(backend.Position{}, nil)
 	return m
 }
 
@@ -141,7 +143,10 @@ func (m *Mesh) Run(ctx context.Context) {
 		m.startLink(l)
 	}
 	m.mu.Unlock()
-	<-ctx.Done()
+	for ; ctx.Err() == nil; sockets.Sleep(ctx, MaxSilence) {
+		m.followLeader()
+		m.learnNewPeers()
+	}
 	m.mu.Lock()
 	m.running = nil
 	m.mu.Unlock()

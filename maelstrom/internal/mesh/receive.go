@@ -77,7 +77,7 @@ func (m *Mesh) addReceiver(r *receiver) (l *link, status int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if old := l.receiver; old != nil {
-		isSuccessor := r.from.id != old.from.id && r.from.index > old.from.index
+		isSuccessor := r.from.id != old.from.id && r.from.at.IsAfter(old.from.at)
 		if r.process != old.process && !isSuccessor {
 			return nil, http.StatusConflict,
 				fmt.Errorf("another %s is connected: two nodes have one name", l.peer)

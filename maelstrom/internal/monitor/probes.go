@@ -25,6 +25,8 @@ type Probes struct {
 	IsUp func() bool
 	// IsStopping reports whether the node has begun to shut down.
 	IsStopping func() bool
+	// Conflict returns an error if the node seems to have started a second cluster. It may be nil.
+	Conflict func() error
 	// Call submits a request, and waits for the reply until the context ends. It is nil for a
 	// program of --bin, which an unknown request might crash.
 	Call func(ctx context.Context, request []byte) backend.Reply
@@ -88,6 +90,11 @@ func (p Probes) checkReady(ctx context.Context) error {
 	}
 	if !p.IsUp() {
 		return errors.New("the node is not running yet")
+	}
+	if p.Conflict != nil {
+		if err := p.Conflict(); err != nil {
+			return err
+		}
 	}
 	if p.Call == nil {
 		return nil

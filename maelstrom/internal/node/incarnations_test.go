@@ -20,7 +20,7 @@ func TestAttemptsOfTwoIncarnationsAreDistinct(t *testing.T) {
 			answered = append(answered, to)
 			return true
 		})
-		n.cfg.MembersChanged = func(uint64, []backend.Member) {}
+		n.cfg.MembersChanged = func(backend.Position, []backend.Member) {}
 		const a, b = "n4@00000000000000aa", "n4@00000000000000bb"
 		for _, ids := range [][2]string{
 			{a, "n1"},

@@ -2,7 +2,6 @@ package node
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"sync"
 
@@ -13,13 +12,13 @@ import (
 // roster is what the node has reported to a dynamic front end.
 type roster struct {
 	mu      sync.Mutex // held during a report, so that reports keep their order
-	config  raft.Configuration
+	at      backend.Position
 	members []backend.Member
 	seen    map[string]bool // the names of all members since the start
 }
 
-// reportMembers tells the front end the members if they have changed. Every change of the log is
-// followed by a message or a reply, so the node calls it before it sends those.
+// reportMembers tells the front end the members if their position has changed. Every change of the
+// log is followed by a message or a reply, so the node calls it before it sends those.
 func (n *Node) reportMembers() {
 	if !n.cfg.IsDynamic() {
 		return
@@ -27,30 +26,16 @@ func (n *Node) reportMembers() {
 	r := &n.roster
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	config := n.Status().Configuration
-	if isSameConfiguration(&config, &r.config) {
+	status := n.Status()
+	at := backend.Position{Term: uint64(status.LastTerm), Index: uint64(status.Configuration.Index)}
+	if at == r.at && r.members != nil { // the logs of one last term agree on each configuration
 		return
 	}
-	r.config = config
-	members := n.membersOf(&config)
-	if slices.Equal(members, r.members) {
-		return
-	}
-	r.members = members
-	for _, m := range members {
+	r.at, r.members = at, n.membersOf(&status.Configuration)
+	for _, m := range r.members {
 		r.seen[m.Name] = true
 	}
-	n.cfg.MembersChanged(uint64(config.Index), slices.Clone(members))
-}
-
-// isSameConfiguration compares without allocating. The index does not tell: a new leader may
-// overwrite an entry.
-func isSameConfiguration(a, b *raft.Configuration) bool {
-	return slices.Equal(a.Voters, b.Voters) &&
-		slices.Equal(a.Outgoing, b.Outgoing) &&
-		slices.Equal(a.Learners, b.Learners) &&
-		slices.Equal(a.Witnesses, b.Witnesses) &&
-		maps.Equal(a.Addresses, b.Addresses)
+	n.cfg.MembersChanged(at, slices.Clone(r.members))
 }
 
 // nodes returns the names of the members and of the nodes known at the start.

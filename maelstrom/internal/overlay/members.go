@@ -8,13 +8,13 @@ import (
 )
 
 // membersChanged forgets the links of former members, and passes the news on to the front end.
-func (o *Node) membersChanged(index uint64, members []backend.Member) {
+func (o *Node) membersChanged(at backend.Position, members []backend.Member) {
 	nodes := o.cluster.NodesWith(members)
 	o.mu.Lock()
 	o.members = members
 	maps.DeleteFunc(o.links, func(name string, _ *link) bool { return !slices.Contains(nodes, name) })
 	o.mu.Unlock()
-	o.cluster.MembersChanged(index, slices.Clone(members))
+	o.cluster.MembersChanged(at, slices.Clone(members))
 }
 
 // nodes returns the names of all known nodes, this one included.
