@@ -113,9 +113,9 @@ func (c *Client) currentConfiguration() (backend.Configuration, error) {
 func (c *Client) failure(r reply, next string) error {
 	switch r.Code {
 	case official.Crash, official.Timeout:
-		return &cli.ExitError{Code: ExitUnknown, Err: fmt.Errorf(
-			"it is unknown whether the change was made (%s)\nCheck with %s, or repeat this command.",
-			r.Text, c.command("member list"))}
+		next = "Check with " + c.command("member list") + ", or repeat this command."
+		err := fmt.Errorf("it is unknown whether the change was made (%s)\n%s", r.Text, next)
+		return &cli.ExitError{Code: ExitUnknown, Err: err}
 	case official.TemporarilyUnavailable:
 		next = c.checkQuorum()
 	case official.TxnConflict:
