@@ -58,8 +58,8 @@ var otherRunFiles = map[string]string{
 	resultsFile: "results", "results.edn": "results", network.MessagesFile: "messages",
 }
 
-// explainReadError adds the file's name to an error. It says if the file is not a history, or if the
-// workload was only a guess.
+// explainReadError adds the file's name to an error. It says if the file is not a history, or if
+// the workload was only a guess.
 func explainReadError(err error, file string, guessed bool) error {
 	if e := (*FileError)(nil); errors.As(err, &e) {
 		e.File = cmp.Or(e.File, file)

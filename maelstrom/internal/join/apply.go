@@ -29,9 +29,9 @@ type Applicant struct {
 	Log       *slog.Logger
 }
 
-// Apply asks the addresses in turn until a member admits the node, and stores the Record. It returns
-// an error if the cluster refuses the node, if all addresses refuse it for reasons of their own, if
-// the Record cannot be stored, or when the context ends.
+// Apply asks the addresses in turn until a member admits the node, and stores the Record. It
+// returns an error if the cluster refuses the node, if all addresses refuse it for reasons of their
+// own, if the Record cannot be stored, or when the context ends.
 func (a *Applicant) Apply(ctx context.Context) (*Record, error) {
 	logged := map[string]string{}
 	for ; ctx.Err() == nil; sockets.Sleep(ctx, retryInterval) {

@@ -17,7 +17,8 @@ import (
 
 const validRequest = `{"cluster":"test","name":"n2","incarnation":"00000000000000a7","address":"n2:1"}`
 
-// fakeNode returns n1, which leads some members, and the types of the changes that it was asked for.
+// fakeNode returns n1, which leads some members, and the types of the changes that it was asked
+// for.
 func fakeNode(members ...backend.Member) (n *Node, changes *[]string) {
 	changes = new([]string)
 	s, _ := json.Marshal(status{

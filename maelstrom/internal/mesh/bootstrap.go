@@ -26,8 +26,9 @@ type greeting struct {
 	Nodes         []string `json:"nodes"`    // those that the sender has an address for
 	InitialVoters []string `json:"founders"` // nil until the sender has joined a cluster
 	HasLeader     bool     `json:"led"`      // the sender hears the leader; told only to new nodes
-	// IDs are those of all nodes that the sender knows, itself included, by member ID. They spread, so
-	// that nodes which were added later, or were away, also recognise a node that has lost its data.
+	// IDs are those of all nodes that the sender knows, itself included, by member ID. They spread,
+	// so that nodes which were added later, or were away, also recognise a node that has lost its
+	// data.
 	IDs map[string]string `json:"ids"`
 
 	knowsUs bool // IDs has this node's ID

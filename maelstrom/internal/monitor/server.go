@@ -1,5 +1,5 @@
-// Package monitor serves what monitoring systems request from a node: the probes /livez and /readyz,
-// and on --metrics-addr also /metrics. None of them shows the service's data.
+// Package monitor serves what monitoring systems request from a node: the probes /livez and
+// /readyz, and on --metrics-addr also /metrics. None of them shows the service's data.
 package monitor
 
 import (
