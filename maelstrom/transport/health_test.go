@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
@@ -163,7 +164,7 @@ func TestNotReadyDuringShutdown(t *testing.T) {
 			defer close(answered)
 			c.ask("n1", `{"type":"later"}`, http.StatusOK, "later_ok")
 		}()
-		time.Sleep(time.Second / 4)
+		synctest.Wait() // until the request is at the node, and no longer uses c.dial
 		c.dial = func(ctx context.Context, _ string) (net.Conn, error) {
 			return side.dialFrom("client")(ctx, "side")
 		}
