@@ -51,7 +51,7 @@ func TestStepsOfAChange(t *testing.T) {
 }
 
 // A configuration takes effect when it is appended, and is reverted when its entry is truncated
-// (§6), even if that is the first entry after a snapshot.
+// (§6), with or without snapshots.
 func TestLostConfiguration(t *testing.T) {
 	for _, settings := range []Settings{{}, {SnapshotEntries: 1, TrailingBytes: 1}} {
 		c := newCluster(t, 5, 3, settings)
