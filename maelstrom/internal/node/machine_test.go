@@ -30,24 +30,27 @@ func (c *streamingCounter) RestoreStream(r io.Reader) error {
 	return err
 }
 
+// wrapMachine returns the node's machine around that of a service.
+func wrapMachine(t *testing.T, c service.Machine[addition, addition]) *machine[addition, addition] {
+	t.Helper()
+	m, err := newMachine(service.Service[addition, addition]{
+		New: func() service.Machine[addition, addition] { return c },
+	}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
 func TestStreamsReachTheMachineOfAService(t *testing.T) {
 	var from, to streamingCounter
-	wrap := func(c *streamingCounter) *machine[addition, addition] {
-		m, err := newMachine(service.Service[addition, addition]{
-			New: func() service.Machine[addition, addition] { return c },
-		}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return m
-	}
-	m := wrap(&from)
+	m := wrapMachine(t, &from)
 	m.Apply(1, session.Command[addition]{Client: "c1", Op: addition{7}})
 	var snapshot bytes.Buffer
 	if err := driver.Streamer(m).CaptureStream()(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	if err := wrap(&to).RestoreStream(&snapshot); err != nil || to.sum != 7 {
+	if err := wrapMachine(t, &to).RestoreStream(&snapshot); err != nil || to.sum != 7 {
 		t.Errorf("restored %d, %v", to.sum, err)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"testing"
 
-	"maelraft/maelstrom/service"
 	"maelraft/raft/session"
 )
 
@@ -15,30 +14,21 @@ func (c *sizedCounter) Charged() int64 { return int64(c.sum) }
 func (c *sizedCounter) Limit() int64   { return 100 + int64(c.sum) }
 
 func TestSizeFollowsTheMachine(t *testing.T) {
-	start := func(c service.Machine[addition, addition]) *machine[addition, addition] {
-		m, err := newMachine(service.Service[addition, addition]{
-			New: func() service.Machine[addition, addition] { return c },
-		}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return m
-	}
 	want := func(when string, m *machine[addition, addition], err error, size int64) {
 		t.Helper()
 		if got, limit := m.size.load(); err != nil || *got != size || *limit != 100+size {
 			t.Errorf("%s: %d of %d, %v; want %d", when, *got, *limit, err, size)
 		}
 	}
-	m := start(&sizedCounter{})
+	m := wrapMachine(t, &sizedCounter{})
 	want("at the start", m, nil, 0)
 	m.Apply(1, session.Command[addition]{Client: "c1", Op: addition{7}})
 	want("after Apply", m, nil, 7)
-	restored, streamed := start(&sizedCounter{}), start(&sizedCounter{})
+	restored, streamed := wrapMachine(t, &sizedCounter{}), wrapMachine(t, &sizedCounter{})
 	want("after Restore", restored, restored.Restore(m.Snapshot()), 7)
 	want("after RestoreStream", streamed, streamed.RestoreStream(bytes.NewReader(m.Snapshot())), 7)
 
-	if size, limit := start(&counter{}).size.load(); size != nil || limit != nil {
+	if size, limit := wrapMachine(t, &counter{}).size.load(); size != nil || limit != nil {
 		t.Error("a machine that is not Sized has a size")
 	}
 }
