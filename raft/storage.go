@@ -21,6 +21,9 @@ type Saved struct {
 	// the safe value for a storage that does not record it: the restarted node then withholds its
 	// vote for a second (lease.go).
 	LeaseFree bool
+	// Commit is an index that the node knew to be committed. It never gives up the entries up to
+	// there (committed.go). Zero is valid for a storage that does not record it.
+	Commit Index
 }
 
 // Snapshot is the state of the state machine after it has applied a prefix of the log.
@@ -43,6 +46,9 @@ type Update struct {
 
 	Members   []NodeID // the initial voters; nil if the storage has them already
 	LeaseFree *bool    // the new value of Saved.LeaseFree; nil if it has not changed
+	// Commit is the new value of Saved.Commit; zero if it has not changed. It covers only entries
+	// that were durable before this update, so a torn update cannot leave it beyond the log.
+	Commit Index
 }
 
 // Empty reports whether there is nothing to write.
@@ -50,7 +56,7 @@ func (u *Update) Empty() bool {
 	if u.HardState != nil || u.Snapshot != nil || len(u.Entries) > 0 {
 		return false
 	}
-	return u.Lives == 0 && u.Members == nil && u.LeaseFree == nil
+	return u.Lives == 0 && u.Members == nil && u.LeaseFree == nil && u.Commit == 0
 }
 
 // With returns the contents of a storage after an update has been written.
@@ -58,7 +64,7 @@ func (s Saved) With(c Update) Saved {
 	if c.HardState != nil {
 		s.HardState = *c.HardState
 	}
-	s.Lives = max(s.Lives, c.Lives)
+	s.Lives, s.Commit = max(s.Lives, c.Lives), max(s.Commit, c.Commit)
 	if c.Members != nil {
 		s.Members = c.Members
 	}
