@@ -96,6 +96,10 @@ func (n *node) handle(ev event) {
 		if n.rn != nil {
 			n.accept(ev.msg.Src, b)
 		}
+	case "status":
+		if n.rn != nil {
+			n.status(ev.msg.Src, b.MsgID)
+		}
 	default:
 		isRequest := b.MsgID != 0 && b.InReplyTo == 0
 		if n.rn != nil && isRequest && !slices.Contains(n.mn.NodeIDs(), ev.msg.Src) {
@@ -130,6 +134,19 @@ func (n *node) init(id string, ids []string) {
 	var err error
 	n.rn, err = raft.NewRawNode(cfg)
 	must(err)
+}
+
+// status tells the test bench the node's role, so that it can aim a fault at the leader.
+func (n *node) status(client string, msgID int) {
+	s := n.rn.BasicStatus()
+	role := "candidate"
+	switch s.RaftState {
+	case raft.StateLeader:
+		role = "leader"
+	case raft.StateFollower:
+		role = "follower"
+	}
+	_ = n.mn.Send(client, statusReply{"status_ok", msgID, role, s.GetTerm()})
 }
 
 func (n *node) step(m *pb.Message) {

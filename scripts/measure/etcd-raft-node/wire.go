@@ -39,6 +39,13 @@ type reply struct {
 	Value     json.RawMessage `json:"value,omitempty"` // a RawMessage "0" or "null" is not empty
 }
 
+type statusReply struct {
+	Type      string `json:"type"`
+	InReplyTo int    `json:"in_reply_to"`
+	Role      string `json:"role"`
+	Term      uint64 `json:"term"`
+}
+
 type errorReply struct {
 	Type      string `json:"type"`
 	InReplyTo int    `json:"in_reply_to"`
