@@ -218,7 +218,7 @@ report-browser: ## screenshots of several reports, in build/report/
 	scripts/report_browser.sh
 
 ##@ Measure: each target rewrites one section of its page in results/
-.PHONY: results-speed results-tester results-raft-rules results-search results-course plots comparison-node etcd tutorial
+.PHONY: results-speed results-tester results-raft-rules results-search results-course plots comparison-node slow-node etcd tutorial
 
 COMPARISON_NODE := bin/etcd-raft-node
 results-speed: build $(if $(PEER_NODE),,comparison-node) ## speed and memory beside peers [PEER_NODE=program]; ROWS=core,api only prints
@@ -242,6 +242,9 @@ plots: ## redraw the plot of results/speed.md from its table, with gnuplot
 
 comparison-node: ## build our comparison node on etcd/raft into bin/
 	$(GO) build -C scripts/measure/etcd-raft-node -o $(abspath $(COMPARISON_NODE)) .
+
+slow-node: build comparison-node ## print the cost of a slow node [OUR_NODE=program]
+	$(GO) run ./scripts/measure/slow -bin "$(or $(OUR_NODE),$(BIN))" -peer-node $(COMPARISON_NODE)
 
 etcd: ## print all loads of maelraft serve beside etcd, in five minutes
 	$(GO) run -C scripts/measure/etcd .

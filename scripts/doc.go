@@ -20,7 +20,8 @@
 //
 //   - measure takes figures for results/: bench compares speed and memory with peers and with
 //     targets, by running etcd, peers, memory and etcd-raft-node, our comparison node on
-//     etcd/raft. Figures summarizes a run of the official Maelstrom.
+//     etcd/raft. Slow compares the two nodes in clusters with a slow member. Figures summarizes
+//     a run of the official Maelstrom.
 //
 // Support:
 //

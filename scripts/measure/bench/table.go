@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"maelraft/scripts/measure/internal/stats"
 )
 
 // result is a row with its pairs, or with the reason why it has none.
@@ -68,9 +70,9 @@ func (r result) cells() cells {
 	return cells{
 		ours:   twoDigits(ours),
 		peer:   twoDigits(medianOf(r.pairs, func(p pair) float64 { return p.Peer })),
-		ratio:  ratio(median, round),
-		spread: ratio(ratios[0], round) + " to " + ratio(ratios[len(ratios)-1], round),
-		cpu:    ratio(cpu, math.Ceil),
+		ratio:  stats.Ratio(median, round),
+		spread: stats.Ratio(ratios[0], round) + " to " + stats.Ratio(ratios[len(ratios)-1], round),
+		cpu:    stats.Ratio(cpu, math.Ceil),
 		met:    r.verdict(median),
 	}
 }
@@ -92,8 +94,7 @@ func sorted(pairs []pair, figure func(pair) float64) (all []float64) {
 }
 
 func medianOf(pairs []pair, figure func(pair) float64) float64 {
-	all := sorted(pairs, figure)
-	return (all[(len(all)-1)/2] + all[len(all)/2]) / 2
+	return stats.Median(sorted(pairs, figure))
 }
 
 // twoDigits formats a positive number with two significant digits.
@@ -101,16 +102,6 @@ func twoDigits(x float64) string {
 	decimals := 1 - int(math.Floor(math.Log10(x)))
 	unit := math.Pow10(-decimals)
 	return strconv.FormatFloat(math.Round(x/unit)*unit, 'f', max(decimals, 0), 64)
-}
-
-// ratio formats a ratio with two decimals, or with one from 2 on.
-func ratio(x float64, round func(float64) float64) string {
-	decimals := 2
-	if x >= 2 {
-		decimals = 1
-	}
-	scale := math.Pow10(decimals)
-	return strconv.FormatFloat(round(x*scale)/scale, 'f', decimals, 64)
 }
 
 // figuresHeading is the heading of the section that the command rewrites.

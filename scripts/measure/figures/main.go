@@ -7,16 +7,15 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"math"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 	"time"
 
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/workload/linkv"
+	"maelraft/scripts/measure/internal/stats"
 )
 
 // run holds the figures of one Maelstrom test.
@@ -126,9 +125,6 @@ func (r *run) quantiles(f string) string {
 	if len(l) == 0 {
 		return "-"
 	}
-	slices.Sort(l)
-	ms := func(q float64) float64 {
-		return float64(l[int(math.Ceil(q*float64(len(l))))-1].Microseconds()) / 1000
-	}
+	ms := func(q float64) float64 { return float64(stats.Quantile(l, q).Microseconds()) / 1000 }
 	return fmt.Sprintf("%.1f / %.1f", ms(0.5), ms(0.99))
 }
