@@ -50,6 +50,11 @@ func (f slowFile) Write(b []byte) (int, error) {
 	return f.File.Write(b)
 }
 
+func (f slowFile) WriteAt(b []byte, offset int64) (int, error) {
+	f.fs.bytes.Add(int64(len(b)))
+	return f.File.(io.WriterAt).WriteAt(b, offset)
+}
+
 // Sync sleeps for the delay instead of syncing. Without a delay it syncs.
 func (f slowFile) Sync() error {
 	f.fs.syncs.Add(1)

@@ -24,24 +24,29 @@
 // durable cannot have been torn, and no crash moves a record. Open truncates a torn tail and logs a
 // warning. It refuses a corrupt file, and deletes nothing.
 //
+// Two records near the start of the file, the seals, state the durable length too, so that the
+// evidence does not vanish with the end of the file. Each batch overwrites one of them, and they
+// then cover all batches before it. [Storage.Close] and Open make them cover the whole file.
+//
 // One process uses a directory at a time. It locks the directory itself and the log file, so there
 // is no lock file whose deletion would admit a second process. Sync fails if the log file has been
-// deleted, and Open refuses a directory that once had a log and has lost it.
+// cut or deleted, and Open refuses a directory that once had a log and has lost it.
 //
 // Every batch record contains the term and the vote, and a batch that changes them writes them
 // twice. Open recovers them even from intact records after a torn one.
 //
 // # Limits of the guarantee
 //
-// Corruption of the last batch looks like a torn write. So does a file that was truncated within a
-// record, and a file truncated between two records looks as if it had never been longer. The file
-// alone cannot reveal either. A directory whose files were all deleted while no node ran looks new.
+// After a crash, corruption or loss of the batch that was synced last looks like a torn write. An
+// older copy of the file is a valid log. A directory whose files were all deleted while no node ran
+// looks new.
 //
 // # Reading order
 //
 //	record.go     record framing, and the search for intact records after a bad one
 //	encode.go     the bodies of records
 //	read.go       replay of a file; torn tails and corruption
+//	seal.go       the records that state how much of a file is durable
 //	open.go       Open: finds the newest generation and checks its identity
 //	settle.go     makes the replayed data durable
 //	storage.go    Load, Write, Sync: the driver.Storage

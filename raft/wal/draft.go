@@ -19,6 +19,7 @@ type draft struct {
 	synced   int64
 	voters   []raft.NodeID
 	snapshot raft.Snapshot
+	seals    seals
 
 	pieces   pieces
 	rest     []byte // of the state: less than a piece, and not yet in a record
@@ -39,6 +40,9 @@ func (s *Storage) startDraft(
 		voters: id.Voters, snapshot: snapshot,
 	}
 	d.to.start(id)
+	d.seals.offset = int64(len(d.to.buffer))
+	d.to.seal()
+	d.to.seal()
 	return d, nil
 }
 

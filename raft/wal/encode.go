@@ -35,6 +35,8 @@ const (
 	kindBatch kind = 3
 	// kindComplete ends the head: the part that was synced before the file got its final name.
 	kindComplete kind = 4
+	// kindSeal states how much of the file is durable. It is the only kind that is overwritten.
+	kindSeal kind = 5
 )
 
 // state holds the fields that every batch record repeats.
@@ -42,6 +44,7 @@ type state struct {
 	raft.HardState
 	life      uint64
 	leaseFree bool
+	commit    raft.Index
 }
 
 // with returns the state after an update.
@@ -55,15 +58,19 @@ func (s state) with(u raft.Update) state {
 	if u.LeaseFree != nil {
 		s.leaseFree = *u.LeaseFree
 	}
+	s.commit = max(s.commit, u.Commit)
 	return s
 }
 
 // update returns the update that leads to this state.
 func (s state) update() raft.Update {
-	return raft.Update{HardState: &s.HardState, Lives: s.life, LeaseFree: &s.leaseFree}
+	return raft.Update{
+		HardState: &s.HardState, Lives: s.life, LeaseFree: &s.leaseFree, Commit: s.commit,
+	}
 }
 
-// join returns the state that is safe if either of two states may have been acted on.
+// join returns the state that is safe if either of two states may have been acted on. It keeps the
+// commit index of s, because that of t may cover entries that are lost.
 func (s state) join(t state) state {
 	if t.Term > s.Term || t.Term == s.Term && s.VotedFor == "" {
 		s.HardState = t.HardState
@@ -116,6 +123,7 @@ func (c *composer) batch(s state, first raft.Index, n int, entry func(to []byte,
 	c.buffer = appendText(c.buffer, string(s.VotedFor))
 	c.buffer = binary.AppendUvarint(c.buffer, s.life)
 	c.buffer = appendFlag(c.buffer, s.leaseFree)
+	c.buffer = binary.AppendUvarint(c.buffer, uint64(s.commit))
 	c.buffer = binary.AppendUvarint(c.buffer, uint64(first))
 	var locations []location
 	for i := 0; i < n && len(c.buffer)-at < chunk; i++ {
@@ -244,13 +252,16 @@ func (p *parser) kind() kind {
 	return k
 }
 
-// state returns the state at the start of a batch. Earlier formats have no lease marker, and for
-// them false is the safe value.
+// state returns the state at the start of a batch. The zero value is safe for the fields that an
+// earlier format lacks.
 func (p *parser) state(version byte) state {
 	var s state
 	s.Term, s.VotedFor, s.life = raft.Term(p.uvarint()), raft.NodeID(p.text()), p.uvarint()
-	if version == formatVersion {
+	if version >= format8 {
 		s.leaseFree = p.uvarint() == 1
+	}
+	if version > format8 {
+		s.commit = raft.Index(p.uvarint())
 	}
 	return s
 }

@@ -3,10 +3,19 @@ package wal
 import (
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // ErrLocked means that another process uses the directory.
 var ErrLocked = errors.New("another process uses this data directory")
+
+// withPath returns an error of the file system as one of this package that names the file.
+func withPath(path string, err error) error {
+	if strings.Contains(err.Error(), path) {
+		return fmt.Errorf("wal: %w", err)
+	}
+	return fmt.Errorf("wal: %s: %w", path, err)
+}
 
 // DamageError reports corruption in a part of a file that no crash can have torn. The file is left
 // unchanged.
@@ -31,6 +40,9 @@ func (e *DamageError) Error() string {
 var ErrDeleted = errors.New("the log of this node has been deleted, including its vote and the " +
 	"entries that it acknowledged: restore it from a copy made after its last sync, " +
 	"or remove this node from the cluster and let a new one join with an empty directory")
+
+// deletedError returns ErrDeleted for a directory. The number of the missing file is not known.
+func deletedError(dir FS) error { return withPath(dir.Path(prefix+"*"), ErrDeleted) }
 
 // IdentityError reports that a directory belongs to another node or cluster.
 type IdentityError struct {

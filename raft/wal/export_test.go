@@ -48,6 +48,9 @@ func Downgrade(content []byte, generation uint64, version byte) (out []byte) {
 	for _, at := range Records(content) {
 		moved[uint64(at)] = uint64(len(out))
 		h := content[at : at+headerSize]
+		if kind(content[at+headerSize]) == kindSeal {
+			continue
+		}
 		body := downgradeBody(content[at+headerSize:][:binary.LittleEndian.Uint32(h[4:])], version)
 		old := binary.LittleEndian.AppendUint32([]byte{'M', 'R', 'L', version}, uint32(len(body)))
 		old = binary.LittleEndian.AppendUint64(old, moved[binary.LittleEndian.Uint64(h[8:])])
@@ -71,9 +74,11 @@ func downgradeBody(body []byte, version byte) []byte {
 			_, _, _ = p.uvarint(), p.text(), p.text()
 			return appendText(slices.Clone(body[:p.at()]), "run")
 		}
-	case kindBatch: // without the lease marker
+	case kindBatch: // without the fields that the version lacks
 		p.state(version)
-		return slices.Concat(body[:p.at()], p.rest[1:])
+		all := newParser(body[1:])
+		all.state(formatVersion)
+		return slices.Concat(body[:p.at()], all.rest)
 	}
 	return body
 }

@@ -36,7 +36,7 @@ func list(fs FS) (files, error) {
 	var f files
 	names, err := fs.List()
 	if err != nil {
-		return f, fmt.Errorf("wal: %w", err)
+		return f, withPath(fs.Path(""), err)
 	}
 	f.used = slices.Contains(names, markerFile)
 	for _, name := range names {
@@ -133,10 +133,13 @@ func (s *Storage) next(b head) error {
 		if errors.Is(err, raft.ErrFull) {
 			return fmt.Errorf("wal: %s: %w", s.FS.Path(name), err)
 		}
-		return s.fail(err)
+		return s.failAt(name, err)
 	}
 	old, oldName := s.file, nameOf(s.generation)
-	s.file, s.generation = d.file, d.to.generation
+	s.file, s.generation, s.seals = d.file, d.to.generation, d.seals
+	if spooled {
+		s.renamed(d)
+	}
 	if err := s.FS.SyncDir(); err != nil {
 		return s.fail(err)
 	}
@@ -145,8 +148,10 @@ func (s *Storage) next(b head) error {
 	s.resetIndex(b.snapshot, d.pieces, locations)
 	s.discard(s.stage.follow(s.generation, b.identity, b.snapshot.Index))
 	if old != nil {
-		if err := errors.Join(old.Close(), s.FS.Remove(oldName)); err != nil {
-			s.Log.Warn("cannot remove an obsolete file; the next start will remove it", "error", err)
+		// If a power cut brought the old file back, it would hide a loss of the new one.
+		if err := errors.Join(old.Close(), s.FS.Remove(oldName), s.FS.SyncDir()); err != nil {
+			s.Log.Warn("cannot remove an obsolete file; the next start will remove it",
+				"file", s.FS.Path(oldName), "error", err)
 		}
 	}
 	return nil
@@ -178,10 +183,11 @@ func (s *Storage) copyEntries(d *draft, b head) ([]location, error) {
 			at := len(buffer)
 			buffer = append(buffer, make([]byte, kept[i].size)...)
 			if _, err := s.file.ReadAt(buffer[at:], kept[i].offset); err != nil {
-				return buffer, err
+				return buffer, fmt.Errorf("%s: %w", s.path(), withoutPath(err))
 			}
 			if crc32.Checksum(buffer[at:], castagnoli) != kept[i].sum {
-				return buffer, fmt.Errorf("the entry at byte %d has a wrong checksum", kept[i].offset)
+				return buffer, fmt.Errorf("%s is damaged: the entry at byte %d has a wrong checksum",
+					s.path(), kept[i].offset)
 			}
 			return buffer, nil
 		})

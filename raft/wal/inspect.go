@@ -21,7 +21,7 @@ const inspectTries = 10
 // Inspect writes a description of a directory for an operator. It lists the configuration entries,
 // or all entries if withEntries is set. It changes nothing and needs only read permission. If a
 // node is running, the output says so, and the last batch may be incomplete. The error is a
-// *DamageError if a file is corrupt.
+// *DamageError if a file is corrupt, and ErrDeleted if the log is missing.
 func Inspect(dir FS, out io.Writer, withEntries bool) error {
 	fmt.Fprintf(out, "directory   %s\n", dir.Path(""))
 	inUse, err := dir.Locked()
@@ -34,6 +34,9 @@ func Inspect(dir FS, out io.Writer, withEntries bool) error {
 	files, f, err := viewNewest(dir)
 	if err != nil {
 		return err
+	}
+	if f == nil && files.used {
+		return deletedError(dir)
 	}
 	if f == nil {
 		fmt.Fprintln(out, "empty: no log was found")
@@ -62,27 +65,23 @@ func Inspect(dir FS, out io.Writer, withEntries bool) error {
 }
 
 // Whose returns the identity stored in a directory, or the zero Identity if it has no log. It reads
-// only the first record.
+// only the first record, and returns a *DamageError if that is corrupt.
 func Whose(dir FS) (Identity, error) {
 	files, f, err := viewNewest(dir)
 	if err != nil || f == nil {
 		return Identity{}, err
 	}
 	defer f.Close()
-	size, err := f.Size()
-	if err != nil {
+	c := &contents{layout: layoutOf(f, files.newest())}
+	if err := c.readStart(f, dir.Path(nameOf(files.newest()))); err != nil {
 		return Identity{}, err
 	}
-	c := &contents{layout: layoutOf(f, files.newest())}
-	h, body, err := readRecord(&readAhead{file: f, size: size}, size, c.layout, 0, nil)
-	if err == nil {
-		err = c.accept(h, body)
-	}
-	return c.identity, err
+	return c.identity, nil
 }
 
 // Read returns what Open and Load would return, but changes nothing and needs only the permission
-// to read. It returns ErrLocked if a node uses the directory.
+// to read. It returns ErrLocked if a node uses the directory. It leaves out a torn last batch, with
+// a warning.
 func Read(o Options) (saved raft.Saved, err error) {
 	err = ReadStored(o, func(stored raft.Saved) (err error) {
 		saved = stored
@@ -108,7 +107,7 @@ func ReadStored(o Options, use func(raft.Saved) error) error {
 	case err != nil:
 		return err
 	case f == nil && files.used:
-		return fmt.Errorf("wal: %s: %w", o.FS.Path(""), ErrDeleted)
+		return deletedError(o.FS)
 	case f == nil:
 		return use(raft.Saved{})
 	}
@@ -116,6 +115,11 @@ func ReadStored(o Options, use func(raft.Saved) error) error {
 	c, err := o.read(f, files.newest())
 	if err != nil {
 		return err
+	}
+	if c.torn != "" {
+		o.Log.Warn("LEFT OUT A TORN END: the last batch of the log is incomplete or damaged",
+			"file", o.FS.Path(nameOf(files.newest())), "from byte", c.end, "because", c.torn,
+			"last entry kept", c.last())
 	}
 	return use(c.result())
 }
@@ -132,7 +136,7 @@ func viewNewest(dir FS) (files, View, error) {
 			return files, f, nil
 		}
 		if try == inspectTries || !errors.Is(err, fs.ErrNotExist) {
-			return files, nil, fmt.Errorf("wal: %w", err)
+			return files, nil, withPath(dir.Path(nameOf(files.newest())), err)
 		}
 	}
 }
@@ -150,8 +154,11 @@ func (c *contents) describeChecksums(out io.Writer, err error, inUse bool) {
 	damage := (*DamageError)(nil)
 	switch {
 	case errors.As(err, &damage):
-		fmt.Fprintf(out, "checksums   DAMAGED at byte %d: %s\n", damage.Offset, damage.Why)
+		fmt.Fprintf(out, "checksums   DAMAGED at byte %d of %s: %s\n",
+			damage.Offset, damage.File, damage.Why)
 	case err != nil:
+	case c.torn == "" && c.hasBadSeal:
+		fmt.Fprintf(out, "checksums   good, except for one of the two seals; no data is affected\n")
 	case c.torn == "":
 		fmt.Fprintf(out, "checksums   good, all of them\n")
 	case inUse:
@@ -172,6 +179,9 @@ func (c *contents) describe(out io.Writer, name string) {
 	if c.version != formatVersion {
 		fmt.Fprintf(out, "            the next start migrates it to format %d\n", formatVersion)
 	}
+	if c.version > format8 && c.complete {
+		fmt.Fprintf(out, "            sealed up to byte %d\n", max(c.sealed, c.head))
+	}
 	vote := string(c.saved.VotedFor)
 	if vote == "" {
 		vote = "nobody"
@@ -180,6 +190,9 @@ func (c *contents) describe(out io.Writer, name string) {
 	if c.torn != "" && c.rescued != c.state() {
 		fmt.Fprintf(out, "            recovered after the torn write: term %d, vote for %q, life %d\n",
 			c.rescued.Term, c.rescued.VotedFor, c.rescued.life)
+	}
+	if c.version > format8 {
+		fmt.Fprintf(out, "commit      %d or later\n", c.saved.Commit)
 	}
 	if s := c.saved.Snapshot; s.Index > 0 {
 		fmt.Fprintf(out, "snapshot    up to entry %d of term %d, %d bytes\n", s.Index, s.Term, s.Size())

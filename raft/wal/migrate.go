@@ -5,15 +5,17 @@ import "fmt"
 // The formats of earlier releases. The other numbers below formatVersion were never released.
 const (
 	format2 = 2 // release d6e2edc; see format2.go
-	format7 = 7 // release 87d5c25; it lacks only the lease marker and addresses
+	format7 = 7 // release 87d5c25; it also lacks the lease marker and addresses
+	format8 = 8 // release 31f9d817; it lacks the seals and the commit index
 )
 
 // layoutOf returns the layout that the first header of a file announces. If that is not one of an
 // earlier release it returns the current one, and reading the first record reports what is wrong.
 func layoutOf(f View, generation uint64) layout {
 	var start [len(magic) + 1]byte
-	n, _ := f.ReadAt(start[:], 0)
-	if version := start[len(magic)]; n == len(start) && (version == format2 || version == format7) {
+	_, _ = f.ReadAt(start[:], 0) // a failure leaves a zero
+	switch version := start[len(magic)]; version {
+	case format2, format7, format8:
 		return layout{version, generation}
 	}
 	return layout{formatVersion, generation}

@@ -22,12 +22,12 @@ import (
 // forEachOldFormat runs a test on the script's directory in each released format, with the state
 // that it must load.
 func forEachOldFormat(t *testing.T, test func(t *testing.T, image map[string][]byte, want raft.Saved)) {
-	for _, version := range []byte{2, 7} {
+	for _, version := range []byte{2, 7, 8} {
 		t.Run(fmt.Sprint("format ", version), func(t *testing.T) {
 			image, states := whole(t), model()
 			image[wal.NameOf(4)] = wal.Downgrade(image[wal.NameOf(4)], 4, version)
 			want := states[len(states)-1]
-			want.LeaseFree = false
+			want.LeaseFree, want.Commit = want.LeaseFree && version == 8, 0
 			if version == 2 {
 				delete(image, "README")
 				for i, e := range want.Entries {

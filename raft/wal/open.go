@@ -2,7 +2,6 @@ package wal
 
 import (
 	"errors"
-	"fmt"
 	"log/slog"
 
 	"maelraft/raft"
@@ -17,10 +16,10 @@ func Open(o Options) (*Storage, error) {
 	s := &Storage{Options: o.withDefaults()}
 	var err error
 	if s.lock, err = s.FS.Lock(); err != nil {
-		return nil, fmt.Errorf("wal: %w", err)
+		return nil, withPath(s.FS.Path(""), err)
 	}
 	if err := s.recover(); err != nil {
-		return nil, errors.Join(err, s.Close())
+		return nil, errors.Join(err, s.release())
 	}
 	return s, nil
 }
@@ -46,7 +45,7 @@ func (s *Storage) recover() error {
 	case len(files.generations) > 0:
 		err = s.open(files)
 	case files.used:
-		err = fmt.Errorf("wal: %s: %w", s.FS.Path(""), ErrDeleted)
+		err = deletedError(s.FS)
 	default:
 		err = s.next(head{identity: s.Identity})
 	}
@@ -62,13 +61,19 @@ func (s *Storage) recover() error {
 	return s.remove(files.outdated())
 }
 
-// remove removes files that are no longer needed.
+// remove durably removes files that are no longer needed.
 func (s *Storage) remove(names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
 	for _, name := range names {
 		s.Log.Info("removing a file that a newer one has replaced", "file", s.FS.Path(name))
 		if err := s.FS.Remove(name); err != nil {
-			return fmt.Errorf("wal: %w", err)
+			return withPath(s.FS.Path(name), err)
 		}
+	}
+	if err := s.FS.SyncDir(); err != nil {
+		return withPath(s.FS.Path(""), err)
 	}
 	return nil
 }
@@ -83,7 +88,7 @@ func (s *Storage) markUsed() error {
 		err = errors.Join(err, cut, f.Close(), s.FS.SyncDir())
 	}
 	if err != nil {
-		return fmt.Errorf("wal: %w", err)
+		return withPath(s.FS.Path(markerFile), err)
 	}
 	return nil
 }
@@ -92,7 +97,7 @@ func (s *Storage) markUsed() error {
 func (s *Storage) open(found files) error {
 	f, err := s.FS.Open(nameOf(found.newest()))
 	if err != nil {
-		return fmt.Errorf("wal: %w", err)
+		return withPath(s.FS.Path(nameOf(found.newest())), err)
 	}
 	s.generation, s.file = found.newest(), f
 	c, err := s.read(f, s.generation)

@@ -94,6 +94,9 @@ func drawUpdate(t *rapid.T, saved raft.Saved) update {
 	if rapid.IntRange(0, 4).Draw(t, "marker") == 0 {
 		c.LeaseFree = marker(rapid.Bool().Draw(t, "lease free"))
 	}
+	if rapid.IntRange(0, 2).Draw(t, "commits") == 0 {
+		c.Commit = raft.Index(rapid.Uint64Range(0, uint64(last)).Draw(t, "commit"))
+	}
 	if rapid.IntRange(0, 5).Draw(t, "snapshot") == 0 {
 		index := base + raft.Index(rapid.IntRange(1, 12).Draw(t, "index"))
 		c.Snapshot = &raft.Snapshot{Index: index, Term: term, Config: *drawMembers(t, index), State: rapid.SliceOfN(rapid.Byte(), 0, 40).Draw(t, "bytes")}
@@ -194,7 +197,8 @@ func TestInvalidUpdateIsNotWritten(t *testing.T) {
 func TestOtherVersions(t *testing.T) {
 	for _, version := range []byte{0, 1, 3, 4, 5, 6, wal.FormatVersion + 1} {
 		content := slices.Clone(whole(t)[wal.NameOf(4)])
-		content[3] = version // its headers may have another length
+		content[3] = version
+		clear(content[24:32]) // its headers may have another layout
 		fs := simfs.New(map[string][]byte{wal.NameOf(4): content})
 		_, _, err := open(fs, io.Discard)
 		damage := (*wal.DamageError)(nil)
@@ -321,6 +325,7 @@ func FuzzLoad(f *testing.F) {
 	f.Add([]byte{})
 	f.Add(wal.Downgrade(image, 4, 2))
 	f.Add(wal.Downgrade(image, 4, 7))
+	f.Add(wal.Downgrade(image, 4, 8))
 	f.Fuzz(func(t *testing.T, content []byte) {
 		fs := simfs.New(map[string][]byte{wal.NameOf(4): wal.Reseal(content, 4)})
 		_, saved, err := open(fs, io.Discard)

@@ -36,39 +36,71 @@ type contents struct {
 	// head is the end of the file's head. proven is the length known to be durable: the head, and
 	// whatever a later record declares durable.
 	head, proven int64
+	// sealed is the length that the seals declare durable. It is zero in earlier formats.
+	sealed     int64
+	seals      seals
+	hasBadSeal bool
 	// rescued is the state, joined with that of the intact records after a torn write.
 	rescued state
 }
 
-func (c *contents) state() state { return state{c.saved.HardState, c.saved.Lives, c.saved.LeaseFree} }
+func (c *contents) state() state {
+	return state{c.saved.HardState, c.saved.Lives, c.saved.LeaseFree, c.saved.Commit}
+}
 
 func (c *contents) setState(s state) {
 	c.saved.HardState, c.saved.Lives, c.saved.LeaseFree = s.HardState, s.life, s.leaseFree
+	c.saved.Commit = s.commit
 }
 
 // replay reads a file. If the file is corrupt, it returns a *DamageError and the contents up to the
 // corruption.
 func replay(f View, path string, generation uint64, log *slog.Logger) (*contents, error) {
 	c := &contents{layout: layoutOf(f, generation)}
-	defer c.locateState(f)
-	var err error
-	if c.size, err = f.Size(); err != nil {
+	defer c.locateState(f, path)
+	if err := c.readStart(f, path); err != nil {
 		return c, err
+	}
+	if c.version > format8 {
+		if err := c.readSeals(f, path); err != nil {
+			return c, err
+		}
+	}
+	if err := c.readRest(f, path, log); err != nil {
+		return c, err
+	}
+	c.proven = max(c.proven, c.sealed)
+	return c, c.checkSealed(path)
+}
+
+// readStart replays the first record, which holds the identity.
+func (c *contents) readStart(f View, path string) (err error) {
+	if c.size, err = f.Size(); err != nil {
+		return withPath(path, err)
+	}
+	h, body, err := readRecord(f, c.size, c.layout, 0, nil)
+	if err != nil {
+		return c.classifyTail(f, path, err)
+	}
+	return c.accept(h, body, path)
+}
+
+// readRest replays the records after the seals.
+func (c *contents) readRest(f View, path string, log *slog.Logger) (err error) {
+	// Beside a running node, the seals may cover more than the length from before they were read.
+	if c.size, err = f.Size(); err != nil {
+		return withPath(path, err)
 	}
 	var body []byte
 	source := &readAhead{file: f, size: c.size}
 	for last := time.Now(); ; {
 		var h header
-		h, body, err = readRecord(source, c.size, c.layout, c.end, body)
-		if err == nil {
-			if why := c.accept(h, body); why != nil {
-				return c, &DamageError{path, c.end, "the checksums are correct, but " + why.Error()}
-			}
-		} else if err = c.classifyTail(f, path, err); err != nil || c.torn != "" {
-			return c, err
-		} else {
+		if h, body, err = readRecord(source, c.size, c.layout, c.end, body); err != nil {
 			c.rescued = c.state()
-			return c, nil
+			return c.classifyTail(f, path, err)
+		}
+		if err := c.accept(h, body, path); err != nil {
+			return err
 		}
 		if now := time.Now(); now.Sub(last) > progressEvery {
 			last = now
@@ -78,10 +110,10 @@ func replay(f View, path string, generation uint64, log *slog.Logger) (*contents
 }
 
 // accept replays the record that follows those read so far.
-func (c *contents) accept(h header, body []byte) error {
+func (c *contents) accept(h header, body []byte, path string) error {
 	inHead := !c.complete
 	if err := c.replayRecord(body, c.end+c.headerSize()); err != nil {
-		return err
+		return &DamageError{path, c.end, "the checksums are correct, but " + err.Error()}
 	}
 	c.proven = max(c.proven, min(h.synced, c.end))
 	c.end += c.headerSize() + h.length
@@ -117,7 +149,7 @@ func (c *contents) classifyTail(f View, path string, why error) error {
 		return nil
 	}
 	// This is not a torn write if a later record declares this offset durable, or has been moved.
-	c.torn, c.rescued = why.Error(), c.state()
+	c.torn = why.Error()
 	proof := int64(-1)
 	err := search(f, c.size, c.layout, c.end+1, func(offset int64, h header, body []byte) bool {
 		if h.synced > c.end {
@@ -195,9 +227,9 @@ func (c *contents) replayRecord(body []byte, offset int64) error {
 }
 
 // locateState makes the snapshot's state readable, for as long as the file is open.
-func (c *contents) locateState(f View) {
+func (c *contents) locateState(f View, path string) {
 	if c.pieces.size() > 0 {
-		c.saved.Snapshot.Stored = &stateReader{file: f, layout: c.layout, pieces: c.pieces}
+		c.saved.Snapshot.Stored = &stateReader{file: f, path: path, layout: c.layout, pieces: c.pieces}
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 const (
 	// formatVersion is the version of every record that is written. Open migrates the formats of
 	// earlier releases (migrate.go) and refuses all others.
-	formatVersion = 8
+	formatVersion = 9
 	// headerSize is the length of a record's header in bytes: magic, version, body length, durable
 	// length of the file, offset of the record, body checksum and header checksum.
 	headerSize = 32
@@ -70,8 +70,9 @@ type header struct {
 }
 
 // errVersion means that a record has an unsupported format version.
-var errVersion = fmt.Errorf("this program reads versions %d, %d and %d; use the one that wrote it",
-	format2, format7, formatVersion)
+var errVersion = fmt.Errorf(
+	"this program reads versions %d, %d, %d and %d; use the one that wrote it",
+	format2, format7, format8, formatVersion)
 
 // layout says how the records of one file are read.
 type layout struct {
@@ -104,7 +105,7 @@ func parseHeader(h []byte, l layout, offset int64) (header, error) {
 	case l.version == format2:
 		return parseHeader2(h, l.generation, offset)
 	case h[3] != l.version && offset == 0: // checked first: its header layout may differ
-		return header{}, fmt.Errorf("format version %d: %w", h[3], errVersion)
+		return header{}, unknownVersion(h, l.generation)
 	case binary.LittleEndian.Uint32(h[28:]) != headerSum(h, l.generation):
 		return header{}, errors.New("the checksum of a header is wrong")
 	case h[3] != l.version:
@@ -116,6 +117,19 @@ func parseHeader(h []byte, l layout, offset int64) (header, error) {
 	return header{
 		length: int64(binary.LittleEndian.Uint32(h[4:])), synced: int64(binary.LittleEndian.Uint64(h[8:])), sum: binary.LittleEndian.Uint32(h[24:]),
 	}, nil
+}
+
+// unknownVersion returns the error for a first header with an unsupported version. If its checksum
+// fits a supported one, the version is damaged.
+func unknownVersion(h []byte, generation uint64) error {
+	repaired := bytes.Clone(h)
+	for _, version := range []byte{format7, format8, formatVersion} {
+		repaired[3] = version
+		if binary.LittleEndian.Uint32(h[28:]) == headerSum(repaired, generation) {
+			return fmt.Errorf("the format version has changed from %d to %d", version, h[3])
+		}
+	}
+	return fmt.Errorf("format version %d: %w", h[3], errVersion)
 }
 
 // readRecord reads the record at an offset of a file, into buffer if it fits. It returns io.EOF at

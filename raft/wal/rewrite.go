@@ -56,7 +56,7 @@ func (s *Storage) rewrite(c raft.Update) (done bool, err error) {
 func (s *Storage) renew(c raft.Update) error {
 	snapshot := s.snapshot
 	snapshot.Stored = &stateReader{
-		file: s.file, layout: layout{formatVersion, s.generation}, pieces: s.pieces,
+		file: s.file, path: s.path(), layout: layout{formatVersion, s.generation}, pieces: s.pieces,
 	}
 	c.Snapshot = &snapshot
 	return s.compact(c)

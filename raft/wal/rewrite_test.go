@@ -62,7 +62,7 @@ func TestBoundedWithoutSnapshots(t *testing.T) {
 			if most := 5*live + slack + 1000; largest > most {
 				t.Errorf("%d bytes on disk, more than %d, with %d live", largest, most, live)
 			}
-			if written > rounds*5/2 { // a write and a sync each, and a little
+			if written > rounds*7/2 { // a write, a seal and a sync each, and a little
 				t.Errorf("%d steps for %d batches: the file is rewritten too often", written, rounds)
 			}
 			_, got, err := open(simfs.New(fs.Left()[0]), io.Discard)

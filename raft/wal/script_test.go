@@ -54,13 +54,14 @@ var script = [][]update{
 	{{Lives: 1, LeaseFree: marker(true)}},
 	{{HardState: hard(1, "n1")}},
 	{{Entries: entries(1, 1, 3)}},
-	{{Entries: entries(1, 4, 4)}, {Entries: entries(1, 5, 6)}},
-	{{HardState: hard(2, "n2"), Entries: entries(2, 4, 5)}},                              // replaces 4 to 6
-	{{Snapshot: snapshot(3, 1)}},                                                         // keeps 4 and 5
+	{{Entries: entries(1, 4, 4), Commit: 2}, {Entries: entries(1, 5, 6)}},
+	{{HardState: hard(2, "n2"), Entries: entries(2, 4, 5)}}, // replaces 4 to 6
+	{{Commit: 3}},
+	{{Snapshot: snapshot(3, 1)}}, // keeps 4 and 5
 	{{Entries: entries(2, 6, 9)}, {HardState: hard(3, ""), Snapshot: snapshot(8, 2)}},    // keeps 9
 	{{Entries: entries(3, 10, 11), LeaseFree: marker(false)}},                            //
 	{{HardState: hard(4, "n3"), Snapshot: snapshot(20, 3), Entries: entries(4, 21, 22)}}, // replaces the whole log
-	{{Entries: entries(4, 22, 25), Lives: 2, LeaseFree: marker(true)}},
+	{{Entries: entries(4, 22, 25), Lives: 2, LeaseFree: marker(true), Commit: 21}},
 	{{HardState: hard(5, "n1")}},
 }
 
@@ -147,14 +148,14 @@ func runBatches(s *wal.Storage, script [][]update, ahead int) (begun, acknowledg
 
 func same(a, b raft.Saved) bool {
 	return a.HardState == b.HardState && a.Lives == b.Lives && a.LeaseFree == b.LeaseFree &&
-		simfs.SameLog(a, b)
+		a.Commit == b.Commit && simfs.SameLog(a, b)
 }
 
 // legal reports whether got is one of the model's states in [from, to]. Its term, vote and
 // life may come from a later state than its log.
 func legal(states []raft.Saved, from, to int, got raft.Saved) bool {
 	for i := from; i <= to; i++ {
-		if !simfs.SameLog(states[i], got) {
+		if !simfs.SameLog(states[i], got) || states[i].Commit != got.Commit {
 			continue
 		}
 		if got.LeaseFree && !states[i].LeaseFree { // false is always safe

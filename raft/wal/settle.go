@@ -19,6 +19,9 @@ func (s *Storage) settle(c *contents, found files) error {
 			"file", s.path(), "from byte", c.end, "bytes dropped", c.size-c.end, "because", c.torn,
 			"last entry kept", c.last(), "term", c.rescued.Term, "vote", c.rescued.VotedFor)
 	}
+	if c.hasBadSeal {
+		s.Log.Warn("one of the two seals is torn or damaged; it is written again", "file", s.path())
+	}
 	if c.version != formatVersion {
 		return s.migrate(c, found)
 	}
@@ -30,7 +33,12 @@ func (s *Storage) settle(c *contents, found files) error {
 		return fmt.Errorf("wal: %s: %w", s.path(), err)
 	}
 	s.Identity, s.state = c.identity, c.state()
-	s.size, s.synced = c.end, c.end
+	s.size, s.synced, s.seals = c.end, c.end, c.seals
+	if c.proven < c.end || c.hasBadSeal { // the node is about to rely on the last batch, too
+		if err := s.sealAll(); err != nil {
+			return withPath(s.path(), err)
+		}
+	}
 	s.resetIndex(c.saved.Snapshot, c.pieces, c.locations)
 	s.stage.follow(s.generation, c.identity, c.saved.Snapshot.Index)
 	if c.rescued == s.state {

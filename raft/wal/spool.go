@@ -28,7 +28,7 @@ func (s *Storage) Spool(at raft.Snapshot) (raft.Spool, error) {
 		s.discard(d)
 		return nil, fmt.Errorf("wal: %s: %w", s.FS.Path(name), wrapFull(err))
 	}
-	st.layout = layout{formatVersion, generation}
+	st.path, st.layout = s.FS.Path(name), layout{formatVersion, generation}
 	s.stage.register(st, generation)
 	return st, nil
 }
@@ -86,6 +86,14 @@ func (s *Storage) takeSpooled(b head) *draft {
 	}
 	st.draft = nil
 	return d
+}
+
+// renamed tells the spool whose draft has become the current generation the file's new path.
+func (s *Storage) renamed(d *draft) {
+	st := d.snapshot.Stored.(*stored)
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	st.path = s.path()
 }
 
 // giveUp disposes of a draft that could not be completed. A spool that has found the disk full gets

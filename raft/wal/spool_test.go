@@ -116,7 +116,7 @@ func TestSpoolCrashPoints(t *testing.T) {
 
 // opened returns a storage with four entries.
 func opened(t *testing.T, fs wal.FS) *wal.Storage {
-	s, _, err := openWith(fs, io.Discard, tight)
+	s, _, err := openWith(fs, io.Discard, 2*tight) // the first batch is no cause for a rewrite
 	if err == nil {
 		err = errors.Join(s.Write(update{Entries: entries(1, 1, 4)}), s.Sync())
 	}

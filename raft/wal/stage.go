@@ -44,13 +44,14 @@ func (s *Storage) Stage(snapshot raft.Snapshot) error {
 		return err
 	}
 	defer s.stage.running.Done()
-	d, err := s.newDraft(asideName(generation, number), generation, s.stage.currentIdentity(), snapshot)
+	name := asideName(generation, number)
+	d, err := s.newDraft(name, generation, s.stage.currentIdentity(), snapshot)
 	if err == nil {
 		err = d.file.Sync()
 	}
 	if err != nil {
 		s.discard(d)
-		return fmt.Errorf("wal: %s: %w", s.FS.Path(nameOf(generation)), err)
+		return withPath(s.FS.Path(name), err)
 	}
 	s.discard(s.stage.put(d))
 	return nil

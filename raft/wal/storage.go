@@ -42,6 +42,7 @@ type Storage struct {
 	file       File
 	size       int64 // bytes written
 	synced     int64 // bytes durable
+	seals      seals
 	state      state
 	snapshot   raft.Snapshot // without its state
 	pieces     pieces        // of that state
@@ -161,10 +162,13 @@ func (s *Storage) compose(to *composer, st state, entries []raft.Entry) ([]locat
 	return locations, nil
 }
 
-// append writes at the end of the file. If the disk is full, it truncates the partial write,
-// discards the staged draft if there is one, and then retries.
+// append writes at the end of the file, and updates a seal. If the disk is full, it truncates the
+// partial write, discards the staged draft if there is one, and then retries.
 func (s *Storage) append(b []byte) error {
 	n, err := s.file.Write(b)
+	if err == nil {
+		err = s.writeSeal()
+	}
 	if err == nil {
 		s.size += int64(n)
 		return nil
@@ -190,10 +194,9 @@ func (s *Storage) Sync() error {
 	if s.synced == s.size {
 		return nil
 	}
-	if err := s.file.Sync(); err != nil {
+	if err := s.syncFile(); err != nil {
 		return s.fail(err)
 	}
-	s.synced = s.size
 	return nil
 }
 
@@ -201,17 +204,35 @@ func (s *Storage) Sync() error {
 func (s *Storage) Size() int64 { return s.size }
 
 // fail makes an error permanent: all later writes and syncs return it.
-func (s *Storage) fail(err error) error {
+func (s *Storage) fail(err error) error { return s.failAt(nameOf(s.generation), err) }
+
+// failAt is fail for an error about the named file.
+func (s *Storage) failAt(name string, err error) error {
 	// The cause is not wrapped, so that the caller cannot mistake it for a temporary raft.ErrFull.
-	s.failed = fmt.Errorf("wal: %s: %v; the storage accepts no more writes", s.path(), err)
+	s.failed = fmt.Errorf("wal: %s: %v; the storage accepts no more writes", s.FS.Path(name), err)
 	return s.failed
 }
 
 func (s *Storage) path() string { return s.FS.Path(nameOf(s.generation)) }
 
-// Close releases the directory without syncing. It first waits for Stage and closes all spools and
-// stored states, so that no other process gets the lock while a draft is being written.
+// Close syncs the log and seals all of it, so that the next Open takes no damage for a torn write.
+// It then releases the directory. A storage that has failed is only released.
 func (s *Storage) Close() error {
+	if s.failed != nil {
+		return s.release()
+	}
+	if err := s.Sync(); err != nil {
+		return errors.Join(err, s.release())
+	}
+	if err := s.sealAll(); err != nil {
+		return errors.Join(withPath(s.path(), err), s.release())
+	}
+	return s.release()
+}
+
+// release releases the directory without syncing. It first waits for Stage and closes all spools
+// and stored states, so that no other process gets the lock while a draft is being written.
+func (s *Storage) release() error {
 	s.discard(s.stage.close())
 	for _, st := range s.stage.allStored() {
 		_ = st.Close()

@@ -39,6 +39,7 @@ func (p pieces) with(record int64, n int) pieces {
 // stateReader reads the state of a snapshot from its records, and verifies their checksums.
 type stateReader struct {
 	file   View
+	path   string // for errors
 	layout layout
 	pieces pieces
 
@@ -85,7 +86,7 @@ func (r *stateReader) load(i int) error {
 		r.record = nil
 		// The cause is not wrapped, so that the caller cannot mistake it for the end of the state.
 		return fmt.Errorf("wal: the snapshot at byte %d of %s cannot be read: %v",
-			p.record, nameOf(r.layout.generation), err)
+			p.record, r.path, err)
 	}
 	r.at = i
 	return nil
@@ -123,10 +124,11 @@ func (s *Storage) view() (raft.StoredState, error) {
 	}
 	f, err := s.FS.View(nameOf(s.generation))
 	if err != nil {
-		return nil, fmt.Errorf("wal: %w", err)
+		return nil, withPath(s.path(), err)
 	}
 	st := &stored{storage: s}
 	st.file, st.layout, st.pieces = f, layout{formatVersion, s.generation}, s.pieces
+	st.path = s.path()
 	s.stage.register(st, s.generation)
 	return st, nil
 }

@@ -50,9 +50,9 @@ func TestReopen(t *testing.T) {
 	}
 }
 
-// TestCrashPoints cuts the power at every modifying call, with every possible fate of the unsynced
-// data. Snapshots are not staged, or staged some batches early, so that another generation may
-// intervene.
+// TestCrashPoints cuts the power at every modifying call up to the end of Close, with every
+// possible fate of the unsynced data. Snapshots are not staged, or staged some batches early, so
+// that another generation may intervene.
 func TestCrashPoints(t *testing.T) {
 	for _, c := range []struct {
 		slack       int64
@@ -60,20 +60,23 @@ func TestCrashPoints(t *testing.T) {
 		ahead       int
 		least, most int // crash points, generations
 	}{
-		{0, script, unstaged, 700, 4},
-		{0, script, 0, 750, 4},
-		{0, script, 2, 1300, 4},
-		{tight, slices.Concat(script, elections), unstaged, 1500, 13},
-		{tight, slices.Concat(script, elections), 0, 1600, 13},
-		{tight, slices.Concat(script, elections), 5, 1600, 13},
+		{0, slices.Concat(script, elections[:8]), unstaged, 700, 4},
+		{0, slices.Concat(script, elections[:8]), 0, 750, 4},
+		{0, slices.Concat(script, elections[:8]), 2, 1300, 4},
+		{tight, slices.Concat(script, elections), unstaged, 1500, 16},
+		{tight, slices.Concat(script, elections), 0, 1600, 16},
+		{tight, slices.Concat(script, elections), 5, 1600, 16},
 	} {
 		t.Run(fmt.Sprintf("slack %d, staged %d ahead", c.slack, c.ahead), func(t *testing.T) {
 			t.Parallel()
 			whole := everyCrash(t, modelOf(c.script), c.slack, c.least, func(_ *simfs.FS, s *wal.Storage) (begun, acknowledged int, err error) {
-				return runBatches(s, c.script, c.ahead)
+				if begun, acknowledged, err = runBatches(s, c.script, c.ahead); err == nil {
+					err = s.Close()
+				}
+				return begun, acknowledged, err
 			})
 			if whole.Size(wal.NameOf(uint64(c.most))) == 0 {
-				t.Errorf("there are not %d generations", c.most)
+				t.Errorf("there are not %d generations: %v", c.most, logsIn(whole))
 			}
 		})
 	}
