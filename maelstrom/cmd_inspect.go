@@ -36,7 +36,7 @@ func (i Inspection) write(out io.Writer) error {
 }
 
 // writeState writes a node's keys and values as requests that recreate them in another cluster.
-// It applies the whole log, because the directory does not record the commit index. The output may
+// It applies the whole log, because the recorded commit index may be out of date. The output may
 // therefore include writes that were never acknowledged.
 func writeState(dir wal.FS, out io.Writer) error {
 	return readStopped(dir, false, func(n stoppedNode) error {

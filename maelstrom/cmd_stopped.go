@@ -12,8 +12,8 @@ import (
 	"maelraft/raft/wal"
 )
 
-// stoppedNode is the contents of a data directory that no node is using. The directory does not
-// record the commit index, so its last entries may never have been acknowledged.
+// stoppedNode is the contents of a data directory that no node is using. Its last entries may
+// never have been acknowledged.
 type stoppedNode struct {
 	raft.Saved
 	id      raft.NodeID
@@ -22,13 +22,17 @@ type stoppedNode struct {
 }
 
 // readStopped passes the contents of a data directory to a function, without changing them. It
-// refuses a directory whose state would be empty or out of date for certain.
+// refuses a damaged directory, and one whose state would be empty or out of date for certain. It
+// warns on stderr if it leaves out a torn last batch.
 func readStopped(dir wal.FS, allowRemoved bool, use func(stoppedNode) error) error {
 	identity, err := wal.Whose(dir)
 	if err != nil {
 		return err
 	}
 	if identity.Node == "" {
+		if _, err := wal.Read(wal.Options{FS: dir}); errors.Is(err, wal.ErrDeleted) {
+			return err
+		}
 		return notNodeDirError(dir.Path(""))
 	}
 	if err := mesh.CheckConflict(dir.Path(""), nil); err != nil && !allowRemoved {

@@ -30,6 +30,20 @@ func ownerOf(path string) wal.Identity {
 	return identity
 }
 
+// checkOwnerReadable returns an error if a directory has a log whose identity cannot be read. Such
+// a directory must not pass for an empty one.
+func checkOwnerReadable(path string) error {
+	dir, err := wal.Dir(path)
+	if err != nil {
+		return err
+	}
+	if _, err := dir.List(); err != nil {
+		return nil // it may not exist yet; the code that uses it reports any other cause
+	}
+	_, err = wal.Whose(dir)
+	return err
+}
+
 // checkDirectories returns an error if a node that serve would run has its data in another place,
 // or has that of another service.
 func (c ServeCommand) checkDirectories(a app) error {
@@ -54,9 +68,11 @@ func (c ServeCommand) checkDirectories(a app) error {
 // checkParentDir rejects a --data-dir that is the node's own directory: the node would begin again
 // in an empty one inside it. If that inner directory has a log, the node has been running there.
 func checkParentDir(t transport.Options) error {
-	owner := raft.NodeID(ownerOf(t.DataDir).Node).Name()
-	if datadir.IsTemplate(t.DataDir) || owner != t.ID || ownerOf(t.NodeDir()).Node != "" {
+	if datadir.IsTemplate(t.DataDir) || ownerOf(t.NodeDir()).Node != "" {
 		return nil
+	}
+	if raft.NodeID(ownerOf(t.DataDir).Node).Name() != t.ID {
+		return checkOwnerReadable(t.DataDir)
 	}
 	remedy := "move its files to " + t.NodeDir()
 	if path := filepath.Clean(t.DataDir); filepath.Base(path) == t.ID {

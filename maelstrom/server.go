@@ -65,6 +65,9 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 	if err := checkRestoreFinished(t); err != nil {
 		return err
 	}
+	if err := checkOwnerReadable(t.OwnDir()); err != nil {
+		return err
+	}
 	if t.Bin != "" { // our node only provides Maelstrom's services to that program
 		a.Workload = builtin.Default
 		var err error
