@@ -54,38 +54,13 @@ func (r *replica) checkLeader(m core.Message) error {
 	return nil
 }
 
-// checkAppend refuses entries that are not consecutive, or that conflict with committed entries
-// (Leader Completeness, §5.4): accepting those would undo acknowledged commands.
+// checkAppend refuses an invalid log position, and entries that are not consecutive.
 func (r *replica) checkAppend(m core.AppendRequest, now Term) error {
 	if (m.PrevIndex == 0) != (m.PrevTerm == 0) || m.PrevTerm > now || m.PrevIndex > maxNumber || m.Commit > maxNumber {
 		return fmt.Errorf("invalid log position: previous index %d, previous term %d, commit %d",
 			m.PrevIndex, m.PrevTerm, m.Commit)
 	}
-	if err := checkEntries(m.PrevIndex, m.PrevTerm, m.Entries, now); err != nil {
-		return err
-	}
-	if now < r.Term {
-		return nil
-	}
-	if err := r.checkCommitted(m.PrevIndex, m.PrevTerm); err != nil {
-		return err
-	}
-	for _, e := range m.Entries {
-		if e.Index > r.Commit {
-			break
-		}
-		if err := r.checkCommitted(e.Index, e.Term); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (r *replica) checkCommitted(i Index, term Term) error {
-	if i <= r.Commit && i >= r.Log.Base && !r.Log.Has(i, term) {
-		return fmt.Errorf("entry %d of term %d conflicts with a committed entry", i, term)
-	}
-	return nil
+	return checkEntries(m.PrevIndex, m.PrevTerm, m.Entries, now)
 }
 
 func checkEntries(after Index, term Term, entries []Entry, now Term) error {
@@ -119,6 +94,10 @@ func (s *Saved) check() error {
 	}
 	if err := checkEntries(s.Snapshot.Index, s.Snapshot.Term, s.Entries, s.Term); err != nil {
 		return fmt.Errorf("raft: the saved log is damaged: %w", err)
+	}
+	if last := s.Snapshot.Index + Index(len(s.Entries)); s.Commit > last {
+		return fmt.Errorf("raft: the saved log has lost its end: it ends at entry %d, "+
+			"and was committed up to entry %d", last, s.Commit)
 	}
 	return nil
 }

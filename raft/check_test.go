@@ -17,9 +17,6 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 	members := Configuration{Voters: c.ids}
 	for what, m := range map[string]core.Message{
 		"a second leader of the term":           {From: "n3", Term: 1, Body: core.AppendRequest{}},
-		"a committed entry with another term":   {From: "n3", Term: 3, Body: core.AppendRequest{PrevIndex: 1, PrevTerm: 1, Entries: entry(2, 3)}},
-		"the same, in front of the new ones":    {From: "n3", Term: 3, Body: core.AppendRequest{PrevIndex: 2, PrevTerm: 2}},
-		"the same, in a snapshot":               {From: "n3", Term: 3, Body: InstallSnapshot{Index: 2, Term: 2, Config: members}},
 		"a gap between entries":                 {From: "n1", Term: 1, Body: core.AppendRequest{PrevIndex: 1, PrevTerm: 1, Entries: entry(3, 1)}},
 		"an entry of a future term":             {From: "n1", Term: 1, Body: core.AppendRequest{PrevIndex: 2, PrevTerm: 1, Entries: entry(3, 2)}},
 		"a command without a request ID":        {From: "n1", Term: 1, Body: core.AppendRequest{PrevIndex: 2, PrevTerm: 1, Entries: []Entry{{Index: 3, Term: 1, Command: []byte("a")}}}},

@@ -44,6 +44,7 @@
 //	                 busy.go                                busy-node-repeats-commands
 //	                 changes.go                             old-change-counts
 //	                 check.go                               two-leaders-accepted
+//	                 committed.go                           commit-index-is-forgotten
 //	                 lag.go                                 who-answers-has-the-log
 //	                 overtaken.go                           lost-requests-are-missed
 //	                 retire.go                              retiring-node-is-the-target

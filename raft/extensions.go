@@ -42,6 +42,7 @@ type replica struct {
 	retirement  retirement
 	lease       lease
 	earlyCommit earlyCommit
+	committed   committed
 }
 
 // Message is a message of package core, with the fields that the extensions add to every message.
@@ -66,6 +67,7 @@ func newReplica(settings Settings, saved Saved, now time.Duration) *replica {
 	r.timing.Mean = unmeasured
 	r.reads.last = uint64(r.lastTicket) // late replies to an earlier life match no round
 	r.lease.restore(saved, now)
+	r.committed.restore(saved)
 
 	// The snapshot comes first, because the entries continue from it.
 	if s := saved.Snapshot; s.Index > 0 {
@@ -114,6 +116,9 @@ func (r *replica) step(m *Message) {
 		return
 	}
 	if _, ok := m.Body.(core.VoteRequest); ok && r.ignoresCandidates() && !m.Wanted {
+		return
+	}
+	if r.withholdsVote(m.Message) {
 		return
 	}
 
@@ -216,7 +221,8 @@ func (r *replica) take(batch *Batch) {
 	batch.SendFirst = r.canSendBeforeSync(batch) // needs the final messages and update
 	r.takeOffer(batch)
 	r.takeSnapshots(batch)
-	r.logBatch(batch) // after takeSnapshots, which sets Restore
+	r.takeCommit(&batch.Update) // needs the rest of the update
+	r.logBatch(batch)           // after takeSnapshots, which sets Restore
 }
 
 // advanceRequests is the part of take that serves the node's pending requests.
@@ -270,6 +276,7 @@ func (r *replica) saved(u *Update) {
 	r.EntriesSaved(u.Entries) // first: the next two count the node's own copy as durable
 	r.commitEarly()
 	r.notifyProposers(u.Entries)
+	r.committed.saved(u)
 	if u.Snapshot != nil {
 		r.compact(*u.Snapshot) // only now may the log be compacted (§7)
 	}

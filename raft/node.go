@@ -77,6 +77,7 @@ func New(settings Settings, saved Saved, now time.Duration) (*Node, error) {
 
 // Step handles a message. If no correct node can have sent it, Step returns an error and changes
 // nothing. A message for another incarnation of the node's name is dropped without an error.
+// After a [ConflictError] the node has failed, as after Fail.
 func (n *Node) Step(now time.Duration, m Message) error {
 	n.lockAt(now)
 	defer n.unlock()
@@ -90,6 +91,11 @@ func (n *Node) Step(now time.Duration, m Message) error {
 		m = Message{Message: core.Message{From: m.From, To: m.To, Term: far, Body: core.StaleReply{}}}
 	}
 	if err := n.r.check(&m); err != nil {
+		return err
+	}
+	if err := n.r.checkCommitted(m.Message); err != nil {
+		n.failed = ErrUnknown
+		n.r.endAll(ErrUnknown)
 		return err
 	}
 	n.r.step(&m)

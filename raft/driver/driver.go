@@ -169,7 +169,8 @@ func (d *Driver[C, R]) Hears(id raft.NodeID) {
 func (d *Driver[C, R]) Status() raft.Status { return d.replica.Node.Status() }
 
 // Err returns why the node takes no part in the cluster any more, or nil while it does. The error
-// is an [EntryError], or matches [ErrStopped], [ErrStorage], [ErrRestore] or [ErrPanic].
+// is an [EntryError] or a [raft.ConflictError], or matches [ErrStopped], [ErrStorage], [ErrRestore]
+// or [ErrPanic].
 func (d *Driver[C, R]) Err() error { return d.replica.ended() }
 
 // Now returns the time on the node's clock, which starts at New.

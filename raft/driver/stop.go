@@ -48,6 +48,9 @@ func (d *Driver[C, R]) startLoop() {
 		go d.own.run(func() {
 			defer d.completeStop() // deferred, in case user code calls runtime.Goexit
 			d.loop()
+			if d.Err() == nil {
+				d.guard(d.storeCommit)
+			}
 		})
 	})
 }
@@ -79,6 +82,22 @@ func (d *Driver[C, R]) completeStop() {
 	d.work.Wait()
 	d.stopTimer()
 	close(d.stopped)
+}
+
+// storeCommit writes the commit index of a node that takes no more batches. If that fails, the node
+// is as after a crash, which is safe.
+func (d *Driver[C, R]) storeCommit() {
+	u := d.replica.Node.FinalUpdate()
+	if u.Empty() {
+		return
+	}
+	err := d.Storage.Write(u)
+	if err == nil {
+		err = d.Storage.Sync()
+	}
+	if err != nil {
+		d.Log.Warn("the commit index could not be stored", "error", err)
+	}
 }
 
 func (d *Driver[C, R]) isStopping() bool { return isClosed(d.stopping) }
