@@ -123,7 +123,10 @@ func (t *test) run(ctx context.Context) (outcome, error) {
 	if !usable {
 		return outcome{}, errWrongRole
 	}
-	return newOutcome(h.Ops, faults), nil
+	o := newOutcome(h.Ops, faults)
+	mean, _, _ := t.cluster.Net.Late.Summary()
+	o.lateness = ms(mean)
+	return o, nil
 }
 
 // sendRequests sends requests to random nodes until ctx is canceled. Each has its own client, so

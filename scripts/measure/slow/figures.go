@@ -35,6 +35,7 @@ type outcome struct {
 	recovery      float64   // from the start of the window to its last request that was not quick
 	failover      float64   // from the kill to the first reply that serves a later write
 	discarded     int       // tests before this one in which the slow node had the wrong role
+	lateness      float64   // the mean error of the network's delays, which grows on a busy machine
 }
 
 // newOutcome computes an outcome from operations in the order of their invocation.

@@ -84,14 +84,17 @@ func (r row) format(x float64) string {
 // summary returns the sentences that follow the table.
 func summary(all map[experiment]results) string {
 	var discarded [contestants]int
+	var lateness float64
 	for _, r := range all {
 		for i, outcomes := range r {
 			for _, o := range outcomes {
 				discarded[i] += o.discarded
+				lateness = max(lateness, o.lateness)
 			}
 		}
 	}
 	return fmt.Sprintf("Seeds 1 to %d. Every history was valid. Tests that were repeated because "+
-		"the slow node had the\nwrong role: %d of maelraft, %d of the peer.\n",
-		*seeds, discarded[ours], discarded[peer])
+		"the slow node had the\nwrong role: %d of maelraft, %d of the peer. In the worst test, messages were on "+
+		"average\n%.1f ms later than their delay.\n",
+		*seeds, discarded[ours], discarded[peer], lateness)
 }
