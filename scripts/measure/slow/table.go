@@ -94,7 +94,7 @@ func summary(all map[experiment]results) string {
 		}
 	}
 	return fmt.Sprintf("Seeds 1 to %d. Every history was valid. Tests that were repeated because "+
-		"the slow node had the\nwrong role: %d of maelraft, %d of the peer. In the worst test, messages were on "+
-		"average\n%.1f ms later than their delay.\n",
+		"the slow node had the\nwrong role: %d of maelraft, %d of the peer. "+
+		"In the worst test, messages were on average\n%.1f ms later than their delay.\n",
 		*seeds, discarded[ours], discarded[peer], lateness)
 }
