@@ -2,6 +2,7 @@ package wal_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -169,7 +170,8 @@ func cluster(b *testing.B, delay time.Duration, n int) ([]*driver.Driver[string,
 			b.Fatal(err)
 		}
 		disk := &slow{FS: dir, delay: delay}
-		s, err := wal.Open(wal.Options{FS: disk, Identity: me, Log: slog.New(slog.DiscardHandler)})
+		identity := wal.Identity{Node: string(id), Voters: ids}
+		s, err := wal.Open(wal.Options{FS: disk, Identity: identity, Log: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -215,6 +217,25 @@ func leaderOf(b *testing.B, drivers []*driver.Driver[string, int]) *driver.Drive
 	}
 	b.Fatal("no leader")
 	return nil
+}
+
+// BenchmarkSync writes and syncs one small batch at a time.
+func BenchmarkSync(b *testing.B) {
+	dir, err := wal.Dir(b.TempDir())
+	if err != nil {
+		b.Fatal(err)
+	}
+	s, _, err := open(dir, io.Discard)
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer s.Close()
+	for i := raft.Index(1); b.Loop(); i++ {
+		if err := errors.Join(s.Write(update{Entries: entries(1, i, i)}), s.Sync()); err != nil {
+			b.Fatal(err)
+		}
+	}
+	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "syncs/s")
 }
 
 // BenchmarkRestart opens a log of a million entries, written in batches of 1 and of 64.
