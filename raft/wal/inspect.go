@@ -47,6 +47,9 @@ func Inspect(dir FS, out io.Writer, withEntries bool) error {
 	if errors.Is(err, errVersion) {
 		return errors.Join(err, f.Close())
 	}
+	if inUse && c.hasGrown(f) {
+		err = nil
+	}
 	c.describe(out, name)
 	for _, e := range c.saved.Entries {
 		if withEntries || e.Config != nil {
@@ -62,6 +65,16 @@ func Inspect(dir FS, out io.Writer, withEntries bool) error {
 	}
 	c.describeChecksums(out, err, inUse)
 	return errors.Join(err, f.Close())
+}
+
+// hasGrown reports whether a record has appeared where the replay found none. A running node has
+// then written it, and the later records that declare it durable are no sign of damage.
+func (c *contents) hasGrown(f View) bool {
+	if c.torn == "" {
+		return false
+	}
+	_, _, err := readRecord(f, c.size, c.layout, c.end, nil)
+	return err == nil
 }
 
 // Whose returns the identity stored in a directory, or the zero Identity if it has no log. It reads

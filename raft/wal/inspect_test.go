@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"maelraft/raft"
@@ -112,6 +113,44 @@ func TestInspectBesideANode(t *testing.T) {
 		}
 		inspect(t, dir, "entries     none", "checksums   good")
 	}
+}
+
+// busy is a directory whose node writes once a reader has reached the end of the log.
+type busy struct {
+	*simfs.FS
+	write func()
+}
+
+func (d busy) View(name string) (wal.View, error) {
+	f, err := d.FS.View(name)
+	return busyView{f, int64(d.Size(name)), sync.OnceFunc(d.write)}, err
+}
+
+type busyView struct {
+	wal.View
+	end   int64
+	write func()
+}
+
+func (v busyView) ReadAt(b []byte, offset int64) (int, error) {
+	if offset+int64(len(b)) > v.end {
+		defer v.write()
+	}
+	return v.View.ReadAt(b, offset)
+}
+
+// Batches that a node syncs while Inspect reads are no damage.
+func TestInspectBesideABusyNode(t *testing.T) {
+	of := simfs.New(nil)
+	s := opened(t, of)
+	write := func() {
+		for commit := range raft.Index(2) {
+			if err := errors.Join(s.Write(update{Commit: commit + 1}), s.Sync()); err != nil {
+				t.Error(err)
+			}
+		}
+	}
+	inspect(t, busy{of, write}, "in use      by a running node", "the rest is being written")
 }
 
 // TestInspectWithoutWritePermission inspects a read-only directory, and one that does not exist.
