@@ -2,11 +2,13 @@ package wal_test
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"maelraft/raft"
@@ -60,6 +62,59 @@ func TestOneProcessWhateverIsDeleted(t *testing.T) {
 	}
 	if err := errors.Join(s.Write(update{Entries: entries(1, 1, 1)}), s.Sync()); err == nil {
 		t.Error("Sync succeeded in a deleted directory")
+	}
+}
+
+// A log that another process has emptied or cut fails by the next sync, also if the storage's own
+// write gives the file its length back.
+func TestCutWhileRunning(t *testing.T) {
+	small := entries(1, 2, 2)
+	large := []raft.Entry{{Index: 2, Term: 1, Command: bytes.Repeat([]byte("x"), 2<<20)}}
+	for name, c := range map[string]struct {
+		missing       int64 // bytes, or 0 for all
+		before, after []raft.Entry
+	}{
+		"emptied":                {after: small},
+		"cut":                    {missing: 10, after: small},
+		"before a large write":   {after: large},
+		"before a preallocation": {before: large, after: small},
+		"between write and sync": {missing: 10, before: small},
+	} {
+		path, _, s := realDir(t)
+		file := filepath.Join(path, wal.NameOf(1))
+		err := errors.Join(s.Write(update{Entries: entries(1, 1, 1)}), s.Sync(),
+			s.Write(update{Entries: c.before}))
+		length := s.Size() - cmp.Or(c.missing, s.Size())
+		if err := errors.Join(err, os.Truncate(file, length)); err != nil {
+			t.Fatal(err)
+		}
+		if c.after != nil {
+			_ = s.Write(update{Entries: c.after}) // Sync repeats its error
+		}
+		if err := s.Sync(); err == nil || !strings.Contains(err.Error(), file) {
+			t.Errorf("%s: %v", name, err)
+		}
+		_ = s.Close()
+	}
+}
+
+// Truncating a partial write must not give a cut file its length back.
+func TestTruncateNoticesACut(t *testing.T) {
+	dir, err := wal.Dir(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	f, err := dir.Create("file")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	_, err = f.Write([]byte("contents"))
+	if err := errors.Join(err, os.Truncate(dir.Path("file"), 0)); err != nil {
+		t.Fatal(err)
+	}
+	if errors.Join(f.Truncate(4), f.Sync()) == nil {
+		t.Error("the cut was not noticed")
 	}
 }
 
