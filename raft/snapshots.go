@@ -38,9 +38,9 @@ type snapshots struct {
 	writing  bool      // a Batch.Capture is outstanding
 	incoming *incoming
 	outgoing map[NodeID]*outgoing
-	// requested and previous are the indices of the last two captures. One that could not be
-	// written still counts, so that the next attempt waits until the log has grown again.
+	// requested and previous are the indices of the last two captures, written or not.
 	requested, previous Index
+	retry               snapshotRetry
 
 	warnedOfEmpty bool // see logEmptySnapshot
 
@@ -109,7 +109,10 @@ func (r *replica) takeSnapshots(b *Batch) {
 		s.incoming = nil // the entries have arrived instead
 	}
 	b.Transfers = s.takeTransfers()
-	since := max(s.newest.Index, s.requested, r.Log.Base)
+	since := max(s.newest.Index, r.Log.Base)
+	if r.Now < s.retry.at {
+		since = max(since, s.requested) // only as much log again justifies an early attempt
+	}
 	if s.writing || s.incoming != nil || b.Snapshot != nil || r.Applied <= since {
 		return
 	}
@@ -121,6 +124,7 @@ func (r *replica) takeSnapshots(b *Batch) {
 		return
 	}
 	s.writing, s.previous, s.requested = true, s.requested, r.Applied
+	s.retry.startedAt = r.Now
 	b.Capture = &Snapshot{Index: r.Applied, Term: r.AppliedTerm(), Config: *r.ConfigAt(r.Applied)}
 }
 
@@ -130,12 +134,13 @@ func (r *replica) snapshotBytes() int {
 }
 
 // Captured passes the node the snapshot that Batch.Capture requested, or the zero Snapshot if it
-// could not be written.
+// could not be written. Unless the snapshot becomes durable, the node soon requests another.
 func (n *Node) Captured(now time.Duration, s Snapshot) {
 	n.lockAt(now)
 	defer n.unlock()
 	own := &n.r.snapshots
 	own.writing = false
+	own.retry.schedule(n.r.Now)
 	if own.incoming != nil || n.r.isRestoring() {
 		return // the leader's is newer, and writing this one could make its spool obsolete
 	}
@@ -148,6 +153,7 @@ func (n *Node) Captured(now time.Duration, s Snapshot) {
 // still need.
 func (r *replica) compact(s Snapshot) {
 	r.snapshots.newest = s
+	r.snapshots.retry.delay, r.snapshots.retry.at = 0, 0
 	if s.Index <= r.Log.Base {
 		return
 	}
