@@ -72,12 +72,22 @@
 //   - The node waits for a storage that is full. Any other storage error takes it out of the
 //     cluster until it is restarted. (TestFullDisk, TestStorageFailure)
 //
+// Trouble with the storage is reported.
+//
+//   - [Driver.Trouble] says whether the storage has failed, hangs, is full or takes no snapshot.
+//     The log has the start and the end of each trouble once. (TestHungStorageIsReported,
+//     TestFullAndFailedStorageAreReported, TestHungSnapshotIsReported)
+//   - While the storage hangs, WaitForLeaderChange reports no leader, and Receive, Lost and Hears
+//     do not wait. (TestHungStorageIsReported, TestHungStorageDoesNotBlockTheTransport)
+//   - A snapshot that finds the storage full is tried again after a delay of one to eight seconds,
+//     or as long as it took. (TestFailedSnapshotIsReportedAndRetried)
+//
 // Large states are streamed.
 //
 //   - With Settings.StreamSnapshots, a [Streamer] and a [Spooler], no snapshot is whole in memory,
 //     and its chunks are read and written beside the node's loop. (TestSlowStreamedTransfer)
 //   - If the state machine fails to write a snapshot, the node logs a warning, keeps its log, and
-//     tries again when the log has grown. (TestFailedCaptureIsTriedAgain)
+//     tries again in the same way. (TestFailedCaptureIsTriedAgain)
 //   - Without that setting, the driver calls no method of either. (TestStreamingIsOptIn)
 //
 // Every node executes every committed command.

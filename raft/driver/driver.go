@@ -17,6 +17,8 @@ type Options[C, R any] struct {
 	Machine  StateMachine[C, R]
 	// Storage keeps the state that must survive a restart. Nil keeps it in memory.
 	Storage Storage
+	// StorageName, such as a directory, is added to the log's lines about a [Trouble].
+	StorageName string
 	// Send hands messages to the network, which delivers them to Receive of the other nodes. It may
 	// lose them, and must not wait for this driver. Nil suits a cluster of one node.
 	Send  func([]raft.Message)
@@ -40,8 +42,9 @@ type Driver[C, R any] struct {
 	inputs  []input[C, R] // what the loop has last taken from the inbox
 	full    atomic.Bool   // the storage is full
 
+	announcing sync.Mutex // orders the changes of leadership and failed
 	leadership atomic.Pointer[announcement]
-	failed     chan struct{} // closed by the loop when it finds that the node has failed
+	failed     chan struct{} // closed when the node is found to have failed
 
 	mu      sync.Mutex
 	pending pending[C, R] // guarded by mu
@@ -50,7 +53,7 @@ type Driver[C, R any] struct {
 	stopping chan struct{}  // closed, under mu, when the stop begins
 	stopped  chan struct{}  // closed when no user code runs any more
 	executor sync.WaitGroup // the state machine's goroutine
-	work     sync.WaitGroup // pending requests and snapshot writers
+	work     sync.WaitGroup // pending requests, snapshot writers and the storage's watch
 	own      goroutineSet   // the goroutines that Stop waits for
 }
 
@@ -83,6 +86,9 @@ func newDriver[C, R any](o Options[C, R], from *backup) (*Driver[C, R], error) {
 	d.replica, err = loadReplica(o.Settings, o.Storage, o.Machine, o.Codec, 0, from)
 	if err != nil {
 		return nil, err
+	}
+	if o.StorageName != "" {
+		d.replica.troubles.log = o.Log.With("storage", o.StorageName)
 	}
 	if d.replica.stored != nil {
 		d.replica.stored.stopping = d.stopping
@@ -152,17 +158,37 @@ func (d *Driver[C, R]) Ask(what raft.Change, limit time.Duration, done func(erro
 }
 
 // Receive hands over a message from another node, which the caller must not modify afterwards. It
-// waits while the inbox is full. After Stop it discards the message.
-func (d *Driver[C, R]) Receive(m raft.Message) { d.putInput(input[C, R]{message: m}) }
+// waits while the inbox is full, unless the storage hangs. Then, and after Stop, it discards the
+// message.
+func (d *Driver[C, R]) Receive(m raft.Message) { d.receive(input[C, R]{message: m}) }
 
 // Lost tells the node that a peer's process has ended. A false report does no harm.
 func (d *Driver[C, R]) Lost(id raft.NodeID) {
-	d.put(func(now time.Duration) { d.replica.Node.Lost(now, id) })
+	d.receive(input[C, R]{do: func(now time.Duration) { d.replica.Node.Lost(now, id) }})
 }
 
 // Hears tells the node that a message from a peer is arriving, but is not complete yet.
 func (d *Driver[C, R]) Hears(id raft.NodeID) {
-	d.put(func(now time.Duration) { d.replica.Node.Hears(now, id) })
+	d.receive(input[C, R]{do: func(now time.Duration) { d.replica.Node.Hears(now, id) }})
+}
+
+// receive adds an input from the network to the inbox. It does not wait for a storage that hangs:
+// the transport would stop reading, and its links to sound peers would seem broken.
+func (d *Driver[C, R]) receive(in input[C, R]) {
+	for !d.isStopping() {
+		taken := d.inbox.whenBelow(inboxSize)
+		if taken == nil {
+			d.inbox.put(in)
+			return
+		}
+		if d.replica.troubles.updates.hung() != nil {
+			return
+		}
+		select {
+		case <-taken:
+		case <-d.stopping:
+		}
+	}
 }
 
 // Status returns the node's current state. It never waits for the storage or for user code.

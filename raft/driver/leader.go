@@ -7,13 +7,13 @@ import (
 )
 
 // Leadership names the leader that a node follows or is, and the leader's term. It is zero while
-// the node knows no leader.
+// the node knows no leader, or a [Trouble] suspends it.
 type Leadership struct {
 	Leader raft.NodeID
 	Term   raft.Term
 }
 
-// announcement is the leadership that the loop has last seen.
+// announcement is the leadership that the driver has last seen.
 type announcement struct {
 	Leadership
 	replaced chan struct{} // closed when there is a newer announcement
@@ -52,13 +52,15 @@ func (d *Driver[C, R]) WaitForLeaderChange(
 	}
 }
 
-// announceLeader wakes the callers of WaitForLeaderChange if there is news. It runs in the loop.
+// announceLeader wakes the callers of WaitForLeaderChange if there is news.
 func (d *Driver[C, R]) announceLeader() {
+	d.announcing.Lock()
+	defer d.announcing.Unlock()
 	if d.Err() != nil && !isClosed(d.failed) {
 		close(d.failed)
 	}
 	var current Leadership
-	if s := d.Status(); s.HasLeader && !d.Full() {
+	if s := d.Status(); s.HasLeader && !d.Trouble().Suspends() {
 		current = Leadership{s.Leader, s.Term}
 	}
 	if old := d.leadership.Load(); old.Leadership != current {

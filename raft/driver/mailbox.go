@@ -38,11 +38,22 @@ func (m *mailbox[T]) take(earlier []T) []T {
 	defer m.mu.Unlock()
 	items := m.items
 	m.items = earlier[:0]
+	m.releaseLocked()
+	return items
+}
+
+// release wakes the senders that wait for a take, so that they can decide again.
+func (m *mailbox[T]) release() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.releaseLocked()
+}
+
+func (m *mailbox[T]) releaseLocked() {
 	if m.taken != nil {
 		close(m.taken)
 		m.taken = nil
 	}
-	return items
 }
 
 // size returns the number of items.
@@ -53,7 +64,7 @@ func (m *mailbox[T]) size() int {
 }
 
 // whenBelow returns nil if the mailbox has fewer items than limit, or else a channel that is closed
-// when they have been taken.
+// when they have been taken, or by release.
 func (m *mailbox[T]) whenBelow(limit int) <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -41,8 +41,9 @@ type Replica[C, R any] struct {
 	// SkipEntries is Options.SkipEntries.
 	SkipEntries []raft.Index
 
-	log    *slog.Logger
-	stored *storedSnapshots // nil unless snapshots are streamed
+	log      *slog.Logger
+	troubles *troubles
+	stored   *storedSnapshots // nil unless snapshots are streamed
 
 	plain     bool // see Codec.copiesByAssignment
 	skipKnown bool // the state machine's Known would bypass its Apply
@@ -80,7 +81,8 @@ func loadReplica[C, R any](
 		return nil, errors.New("driver: Storage must not be nil")
 	}
 	log := cmp.Or(settings.Log, slog.New(slog.DiscardHandler))
-	saved, stored, err := load(settings, s, m, log)
+	troubles := &troubles{log: log}
+	saved, stored, err := load(settings, s, m, troubles)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +100,7 @@ func loadReplica[C, R any](
 	}
 	node.OfferSnapshots()
 	r := &Replica[C, R]{
-		Node: node, Storage: s, Machine: m, Codec: c.withDefaults(), log: log,
+		Node: node, Storage: s, Machine: m, Codec: c.withDefaults(), log: log, troubles: troubles,
 		plain: c.copiesByAssignment(), waiting: map[raft.Ticket]*request[C, R]{},
 	}
 	r.owner = r
@@ -213,30 +215,39 @@ func (r *Replica[C, R]) persist(b *raft.Batch) error {
 	if b.Update.Empty() {
 		return nil
 	}
-	err := r.Storage.Write(b.Update)
+	err := r.write(&b.Update)
 	if errors.Is(err, raft.ErrFull) {
 		err = r.retryWhenFull(b, err)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: write: %w", ErrStorage, err)
 	}
-	if err := r.Storage.Sync(); err != nil {
+	if err := r.troubles.updates.run(r.Storage.Sync); err != nil {
 		return fmt.Errorf("%w: sync: %w", ErrStorage, err)
+	}
+	if b.Snapshot != nil {
+		r.troubles.snapshotDone("a snapshot has been written again")
 	}
 	return nil
 }
 
+func (r *Replica[C, R]) write(u *raft.Update) error {
+	return r.troubles.updates.run(func() error { return r.Storage.Write(*u) })
+}
+
 // retryWhenFull retries a write that found the storage full. It first drops the node's own
-// snapshot from the update: the log still has every entry that the snapshot covers, and there may
-// be space for the log but not for both.
+// snapshot from the batch: the log still has every entry that the snapshot covers, and there may be
+// space for the log but not for both. The node then keeps its log, and requests another snapshot.
 func (r *Replica[C, R]) retryWhenFull(b *raft.Batch, err error) error {
-	update := b.Update
+	dropsSnapshot := b.Snapshot != nil && b.Restore == nil
 	if r.stored != nil {
 		defer r.stored.makeRoom(b)()
 	}
-	write := func() error { return r.Storage.Write(update) }
-	if update.Snapshot != nil && b.Restore == nil {
-		update.Snapshot = nil
+	update := b.Update // a copy, so that the batch does not escape to the heap
+	write := func() error { return r.write(&update) }
+	if dropsSnapshot {
+		r.troubles.snapshotFailed(err)
+		b.Snapshot, update.Snapshot = nil, nil
 		err = write()
 	}
 	if errors.Is(err, raft.ErrFull) && r.WaitForRoom != nil {

@@ -175,8 +175,9 @@ func (d *Driver[C, R]) stage(snapshot raft.Snapshot) {
 		return // the snapshot would never be used
 	}
 	if s, ok := d.Storage.(Stager); ok {
-		if err := s.Stage(snapshot); err != nil {
-			d.Log.Warn("a snapshot could not be written in the background", "error", err)
+		troubles := d.replica.troubles
+		if err := troubles.captures.run(func() error { return s.Stage(snapshot) }); err != nil {
+			troubles.snapshotFailed(err) // Write tries again
 		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -27,7 +26,7 @@ type storedSnapshots struct {
 	node       *raft.Node
 	machine    Streamer
 	storage    Spooler
-	log        *slog.Logger
+	troubles   *troubles
 	background func(job)
 	stopping   <-chan struct{} // closed when a Driver begins to stop; nil without one
 
@@ -35,7 +34,7 @@ type storedSnapshots struct {
 	inFlux    bool               // one of them may be unused, or become so without a batch
 	receiving bool               // a spool may be open
 	full      bool               // the node waits for space, so no spool may keep any
-	warned    bool               // the last spool has failed, and that has been logged
+	missed    raft.Index         // of the leader's snapshot, if it could not be written and is still needed
 	failure   error              // of a read or a write; it takes the node out of the cluster
 
 	// Jobs run one at a time and in order, so that no state is closed before it has been read.
@@ -47,7 +46,7 @@ type storedSnapshots struct {
 // load returns what a storage holds. If snapshots are streamed, it leaves the snapshot's state in
 // the storage, and returns the storedSnapshots to manage it.
 func load[C, R any](
-	settings raft.Settings, s Storage, machine StateMachine[C, R], log *slog.Logger,
+	settings raft.Settings, s Storage, machine StateMachine[C, R], t *troubles,
 ) (raft.Saved, *storedSnapshots, error) {
 	if !settings.StreamSnapshots {
 		saved, err := s.Load()
@@ -62,7 +61,7 @@ func load[C, R any](
 		return raft.Saved{}, nil, fmt.Errorf(needs, "storage", s, "Spooler")
 	}
 	saved, err := spooler.LoadStored()
-	stored := &storedSnapshots{machine: streamerOf(machine, log), storage: spooler, log: log}
+	stored := &storedSnapshots{machine: streamerOf(machine, t.log), storage: spooler, troubles: t}
 	if saved.Snapshot.Stored != nil {
 		stored.open = append(stored.open, saved.Snapshot.Stored)
 	}
@@ -104,11 +103,16 @@ func (s *storedSnapshots) capture(at raft.Snapshot, write func(io.Writer) error)
 
 // fill writes a whole state to a new spool. It closes the spool if that fails.
 func (s *storedSnapshots) fill(at raft.Snapshot, write func(io.Writer) error) (raft.Spool, error) {
-	spool, err := s.storage.Spool(at)
+	watch := &s.troubles.captures
+	var spool raft.Spool
+	err := watch.run(func() (err error) {
+		spool, err = s.storage.Spool(at)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	w := bufio.NewWriterSize(spool, streamBuffer)
+	w := bufio.NewWriterSize(watchedWriter{spool, watch}, streamBuffer)
 	writeErr := write(stoppableWriter{w, s.stopping})
 	switch err = w.Flush(); { // Flush repeats any error of the spool
 	case isClosed(s.stopping):
@@ -117,10 +121,10 @@ func (s *storedSnapshots) fill(at raft.Snapshot, write func(io.Writer) error) (r
 	case writeErr != nil:
 		err = fmt.Errorf("%w: %w", errCapture, writeErr)
 	default:
-		err = spool.Finish()
+		err = watch.run(spool.Finish)
 	}
 	if err != nil {
-		_ = spool.Close()
+		_ = watch.run(spool.Close)
 		return nil, err
 	}
 	return spool, nil
@@ -130,7 +134,7 @@ func (s *storedSnapshots) fill(at raft.Snapshot, write func(io.Writer) error) (r
 // nil if there is none.
 func (s *storedSnapshots) adopt(spool raft.Spool, err error) raft.StoredState {
 	if errors.Is(err, raft.ErrFull) || errors.Is(err, errCapture) {
-		s.warn(err) // the log still has the entries
+		s.troubles.snapshotFailed(err) // the log still has the entries
 		return nil
 	}
 	if err != nil {
@@ -141,21 +145,17 @@ func (s *storedSnapshots) adopt(spool raft.Spool, err error) raft.StoredState {
 		s.close(spool)
 		return nil
 	}
-	s.open, s.inFlux, s.warned = append(s.open, spool), true, false
+	s.open, s.inFlux = append(s.open, spool), true
 	return spool
-}
-
-// warn logs the first of a series of spools that were given up.
-func (s *storedSnapshots) warn(err error) {
-	if !s.warned {
-		s.log.Warn("a snapshot could not be written; the node will try again", "error", err)
-	}
-	s.warned = true
 }
 
 // follow starts the disk work of a batch whose update has been written.
 func (s *storedSnapshots) follow(b *raft.Batch) {
 	s.inFlux = s.inFlux || b.Snapshot != nil
+	if s.missed > 0 && s.node.Status().Commit >= s.missed {
+		s.missed = 0
+		s.troubles.snapshotDone("the entries have arrived in place of the leader's snapshot")
+	}
 	t := b.Transfers
 	if t == nil {
 		return
@@ -196,6 +196,9 @@ func (s *storedSnapshots) write(c raft.ChunkWrite) job {
 			s.spool = nil
 		}
 		return func(now time.Duration) {
+			if err != nil {
+				s.missed = c.Of.Index
+			}
 			var state raft.StoredState = spool
 			if err != nil || c.Last {
 				state = s.adopt(spool, err)
@@ -265,7 +268,10 @@ func (s *storedSnapshots) runQueue() {
 	s.background(func() func(time.Duration) {
 		done := make([]func(time.Duration), len(jobs))
 		for i, work := range jobs {
-			done[i] = work()
+			_ = s.troubles.transfers.run(func() error {
+				done[i] = work()
+				return nil
+			})
 		}
 		return func(now time.Duration) {
 			for _, f := range done {
@@ -312,12 +318,11 @@ func (r *Replica[C, R]) settleSnapshots() error {
 
 // makeRoom gives up the stored snapshots that the node can do without, after the update of a batch
 // has found the storage full. Otherwise the log would wait for space that is only freed once the
-// log has been written. The node's own snapshot leaves the batch, so that the node does not compact
-// its log. No spool is kept until the returned function has been called.
+// log has been written. They include the node's own snapshot in the batch. No spool is kept until
+// the returned function has been called.
 func (s *storedSnapshots) makeRoom(b *raft.Batch) (done func()) {
 	if own := b.Snapshot; own != nil && b.Restore == nil {
 		_ = own.Stored.Close()
-		b.Snapshot = nil
 	}
 	s.full = true
 	s.stopReceiving()

@@ -45,6 +45,7 @@ func (d *Driver[C, R]) Shutdown(ctx context.Context) error {
 func (d *Driver[C, R]) startLoop() {
 	d.launch.Do(func() {
 		d.executor.Go(func() { d.own.run(d.execute) })
+		d.work.Go(func() { d.own.run(d.watchStorage) })
 		go d.own.run(func() {
 			defer d.completeStop() // deferred, in case user code calls runtime.Goexit
 			d.loop()

@@ -1,0 +1,109 @@
+package driver
+
+import (
+	"cmp"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+)
+
+// TroubleKind says what is wrong with a storage.
+type TroubleKind string
+
+// The kinds of trouble, the most severe first. A node takes part in the cluster only with the last.
+const (
+	// StorageFailed lasts until the node is restarted; see [ErrStorage].
+	StorageFailed TroubleKind = "failed"
+	// StorageHung means that a Write or Sync has not returned for three seconds.
+	StorageHung TroubleKind = "hung"
+	// StorageFull means that the node waits for space for its log.
+	StorageFull TroubleKind = "full"
+	// SnapshotFailed means that the last snapshot could not be stored, or that a call for a
+	// snapshot has not returned for 30 seconds. The node cannot compact its log meanwhile.
+	SnapshotFailed TroubleKind = "snapshot"
+)
+
+// Trouble describes what is wrong with a storage. It is zero if nothing is.
+type Trouble struct {
+	Kind TroubleKind
+	Err  error // the storage's error, or which call hangs and for how long
+}
+
+// Suspends reports whether the trouble keeps the node from taking part in the cluster, whatever
+// role its Status shows.
+func (t Trouble) Suspends() bool { return t.Kind != "" && t.Kind != SnapshotFailed }
+
+// Trouble returns the most severe trouble that the storage has now. It takes no lock, and never
+// waits for the storage.
+func (d *Driver[C, R]) Trouble() Trouble {
+	t := d.replica.troubles
+	if err := d.Err(); errors.Is(err, ErrStorage) {
+		return Trouble{StorageFailed, err}
+	}
+	if err := t.updates.hung(); err != nil {
+		return Trouble{StorageHung, err}
+	}
+	if err := t.full.Load(); err != nil {
+		return Trouble{StorageFull, *err}
+	}
+	if err := cmp.Or(t.captures.hung(), t.transfers.hung()); err != nil {
+		return Trouble{SnapshotFailed, err}
+	}
+	if err := t.snapshot.Load(); err != nil && !errors.Is(*err, errCapture) {
+		return Trouble{SnapshotFailed, *err}
+	}
+	return Trouble{}
+}
+
+// troubles records the troubles of a storage that may pass, and logs the start and the end of each.
+type troubles struct {
+	log *slog.Logger
+
+	// The calls that write the log, that write the node's own snapshot, and that read or write the
+	// chunks of a transfer.
+	updates, captures, transfers callWatch
+
+	full     atomic.Pointer[error] // why the log cannot be written
+	snapshot atomic.Pointer[error] // why the last snapshot was given up
+}
+
+// sample looks for calls that hang. It reports whether one has just suspended the node.
+func (t *troubles) sample() (suspended bool) {
+	began, ended := t.updates.sample("a write or sync of the log", logHangsAfter)
+	if began {
+		t.log.Error("STORAGE HUNG: this node takes no part in the cluster until the disk responds",
+			"error", t.updates.found.Load().err)
+	}
+	if ended > 0 {
+		t.log.Error("the write or sync that hung has returned", "after", ended)
+	}
+	t.sampleSnapshots(&t.captures, "a write or sync of a snapshot")
+	t.sampleSnapshots(&t.transfers, "a read or write for the transfer of a snapshot")
+	return began
+}
+
+func (t *troubles) sampleSnapshots(w *callWatch, what string) {
+	began, ended := w.sample(what, snapshotHangsAfter)
+	if began {
+		t.log.Warn("a snapshot waits for the disk", "error", w.found.Load().err)
+	}
+	if ended > 0 {
+		t.log.Warn("a snapshot no longer waits for the disk", "after", ended)
+	}
+}
+
+// snapshotFailed records why a snapshot was given up. Of a series of failures, it logs the first,
+// and each that moves the fault between the state machine and the storage.
+func (t *troubles) snapshotFailed(err error) {
+	last := t.snapshot.Swap(&err)
+	if last == nil || errors.Is(*last, errCapture) != errors.Is(err, errCapture) {
+		t.log.Warn("a snapshot could not be written; the node will try again", "error", err)
+	}
+}
+
+// snapshotDone ends a series of failures, and logs how.
+func (t *troubles) snapshotDone(how string) {
+	if t.snapshot.Swap(nil) != nil {
+		t.log.Warn(how)
+	}
+}
