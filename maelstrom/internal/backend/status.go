@@ -18,5 +18,6 @@ type Status struct {
 	Failed        bool
 	Failure       string // why; empty in earlier releases
 	Full          bool
+	Disk          *Disk          // nil without trouble, and in earlier releases
 	Configuration *Configuration // nil if the node reports none
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/raft"
 )
 
@@ -21,7 +22,9 @@ var (
 	entriesDesc  = desc("raft_log_entries", "Entries in the log. Earlier ones are in a snapshot.")
 	inFlightDesc = desc("raft_requests_in_flight", "Requests waiting for a commit or a quorum.")
 	roleDesc     = desc("raft_role",
-		"1 for the node's role, else 0. All are 0 while its disk is full or has failed.", "role")
+		"1 for the node's role, else 0. All are 0 while its disk hangs, is full or has failed.", "role")
+	diskDesc = desc("disk_trouble",
+		"1 for the trouble that the disk has, else 0: failed, hung, full or snapshot.", "trouble")
 	hasLeaderDesc = desc("raft_has_leader",
 		"1 if the node leads, or has heard the leader within an election timeout, else 0.")
 	voteDesc = desc("raft_voted_for",
@@ -35,6 +38,10 @@ var (
 	rejectedDesc = desc("rejected_requests_total",
 		"Malformed, oversized or excess requests that the node rejected, by error code.", "code")
 )
+
+var diskTroubles = []string{
+	backend.DiskFailed, backend.DiskHung, backend.DiskFull, backend.DiskSnapshot,
+}
 
 // Describe implements prometheus.Collector. The set of metrics depends on the node's state.
 func (n *Node) Describe(chan<- *prometheus.Desc) {}
@@ -64,6 +71,9 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 		gauge(voteDesc, 1, s.VotedFor)
 	}
 	gauge(dataDesc, float64(s.DataBytes))
+	for _, trouble := range diskTroubles {
+		gauge(diskDesc, oneIf(s.Disk != nil && s.Disk.Trouble == trouble), trouble)
+	}
 	if s.StateBytes != nil {
 		gauge(stateDesc, float64(*s.StateBytes))
 		gauge(limitDesc, float64(*s.StateLimit))

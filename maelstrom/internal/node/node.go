@@ -137,7 +137,7 @@ func (n *Node) Close() {
 	}
 }
 
-// Storage is the storage of a node.
+// Storage is the storage of a node. One that has a directory names it with a method Dir() string.
 type Storage interface {
 	driver.Storage
 	io.Closer

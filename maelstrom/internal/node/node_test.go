@@ -40,6 +40,13 @@ var three = []string{"n1", "n2", "n3"}
 
 // newCounterNode returns one of three nodes, of which n1 and n2 are members.
 func newCounterNode(t *testing.T, id string, send func(to string, body []byte) bool) *Node {
+	return newCounterNodeOn(t, &memory{}, []raft.NodeID{"n1", "n2"}, id, send)
+}
+
+func newCounterNodeOn(
+	t *testing.T, storage Storage, members []raft.NodeID, id string,
+	send func(to string, body []byte) bool,
+) *Node {
 	s, err := NewService(service.Service[addition, addition]{
 		Name: "counter", New: func() service.Machine[addition, addition] { return &counter{} },
 		Ops: map[string]service.Kind{"add": service.Write, "get": service.Read},
@@ -51,9 +58,9 @@ func newCounterNode(t *testing.T, id string, send func(to string, body []byte) b
 	n, err := New(Config{
 		Cluster: backend.Cluster{ID: id, Nodes: three, Send: send},
 		Settings: raft.Settings{
-			ID: raft.NodeID(id), Members: []raft.NodeID{"n1", "n2"}, Seed: uint64(id[1]),
+			ID: raft.NodeID(id), Members: members, Seed: uint64(id[1]),
 		},
-		Service: s, Storage: &memory{}, Drops: drops.New(log), Log: log,
+		Service: s, Storage: storage, Drops: drops.New(log), Log: log,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -37,6 +37,7 @@ type replica interface {
 	Status() raft.Status
 	Now() time.Duration
 	Full() bool
+	Trouble() driver.Trouble
 	Err() error
 }
 
@@ -68,6 +69,7 @@ func newReplica[C, R any](
 		Machine:     machine,
 		Codec:       s.Codec,
 		Storage:     n.cfg.Storage,
+		StorageName: n.dataDir(),
 		Send:        n.sendRaft,
 		Log:         n.cfg.Log,
 		SkipEntries: n.cfg.SkipEntries,

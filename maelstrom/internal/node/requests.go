@@ -119,6 +119,8 @@ func (n *Node) serve(r *request, done func(outcome)) {
 		done(rejected(official.MalformedRequest, "msg_id is negative"))
 	case r.kind != 0 && r.Client == "": // the command would pass for a barrier
 		done(rejected(official.MalformedRequest, "the client has no name"))
+	case n.waitsForHungDisk(r):
+		done(diskHangs)
 	case r.kind != 0:
 		n.replica.execute(r, done)
 	case r.typ == backend.TypeBarrier:

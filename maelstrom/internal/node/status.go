@@ -10,7 +10,7 @@ import (
 // status has the fields of status_ok. Other packages decode it into a backend.Status.
 type status struct {
 	ID string `json:"id,omitempty"` // with the incarnation; only if the front end is dynamic
-	// Role is follower, candidate or leader, or "none" while Failed or Full is set.
+	// Role is follower, candidate or leader, or "none" if the node has failed or its disk suspends it.
 	Role      string     `json:"role"`
 	Term      raft.Term  `json:"term"`
 	VotedFor  string     `json:"voted_for"`
@@ -32,6 +32,8 @@ type status struct {
 	Full            bool  `json:"full,omitempty"`   // the node waits for room on its disk
 	// Failure says why the node has failed.
 	Failure string `json:"failure,omitempty"`
+	// Disk is absent unless the node has trouble with its disk.
+	Disk *backend.Disk `json:"disk,omitempty"`
 
 	Dropped map[drops.Reason]uint64 `json:"dropped,omitempty"`
 	Members backend.Configuration   `json:"configuration"` // the latest, committed or not
@@ -44,7 +46,7 @@ func (n *Node) describe(s raft.Status) status {
 		Commit: s.Commit, Applied: s.Applied, Last: s.Last, LastTerm: s.LastTerm,
 		Snapshot: s.Snapshot, DataBytes: n.cfg.Storage.DataBytes(),
 		ElectionTimeout: s.ElectionTimeout.Milliseconds(),
-		Failed:          s.Failed, Full: n.replica.Full(),
+		Failed:          s.Failed, Full: n.replica.Full(), Disk: n.disk(),
 		Dropped: n.cfg.Drops.Dropped(), Members: n.describeMembers(&s.Configuration),
 	}
 	if n.cfg.IsDynamic() {
@@ -54,7 +56,7 @@ func (n *Node) describe(s raft.Status) status {
 	if err := n.failure(); err != nil {
 		d.Failed, d.Failure = true, err.Error()
 	}
-	if d.Failed || d.Full {
+	if d.Failed || d.Full || d.Disk.Suspends() {
 		d.Role, d.Leader, d.HasLeader = "none", "", false
 	}
 	if s.MeasuredAt > 0 {

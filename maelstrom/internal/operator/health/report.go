@@ -40,18 +40,20 @@ type Quorum struct {
 
 // Node is a member, or whatever is at a given address.
 type Node struct {
-	Name       string       `json:"name"`
-	ID         string       `json:"id"`
-	Address    string       `json:"address"`
-	Membership backend.Role `json:"membership"`
-	Reachable  bool         `json:"reachable"`
-	Version    string       `json:"version"`
-	Raft       *Raft        `json:"raft"`     // nil if the node has not reported it
-	Problems   []string     `json:"problems"` // make the cluster unhealthy
-	Notes      []string     `json:"notes"`    // do not
+	Name       string        `json:"name"`
+	ID         string        `json:"id"`
+	Address    string        `json:"address"`
+	Membership backend.Role  `json:"membership"`
+	Reachable  bool          `json:"reachable"`
+	Version    string        `json:"version"`
+	Raft       *Raft         `json:"raft"`     // nil if the node has not reported it
+	Problems   []string      `json:"problems"` // make the cluster unhealthy
+	Notes      []string      `json:"notes"`    // do not
+	Disk       *backend.Disk `json:"disk"`     // nil unless the node reports trouble
 
 	source    *Observation // the one that the row accounts for
 	available bool         // it has responded, and can take part in a quorum
+	deposed   bool         // it still says that it leads
 	unknown   bool         // it has not responded, but may be able to take part
 }
 
@@ -106,6 +108,7 @@ func newNode(o *Observation, membership backend.Role) Node {
 	}
 	if s := o.Status; s != nil {
 		n.Raft = &Raft{s.Role, s.Term, s.Last, s.Applied, s.DataBytes, s.StateBytes, s.StateLimit}
+		n.Disk = s.Disk
 	}
 	return n
 }
@@ -118,9 +121,13 @@ func (s *survey) judgeMember(m backend.Member) Node {
 	n := newNode(o, m.Role)
 	n.ID, n.Problems = m.ID, o.ownProblems()
 	n.available = len(n.Problems) == 0
+	if n.Disk != nil && !n.Disk.Suspends() { // the node serves, until its log has filled the disk
+		n.Problems = append(n.Problems, n.Disk.String())
+	}
+	n.deposed = s.isDeposed(o)
 	for _, peer := range s.members {
 		if peer.Name != m.Name && !peer.IsReserved() {
-			n.judgeLink(peer.Name)
+			n.judgeLink(peer.Name, o.diskHangs() || s.observationOf(peer).diskHangs())
 		}
 		// Copies of directories have the same IDs, so only their links show two clusters.
 		if seen := s.observationOf(peer); seen != nil && differ(seen.Process, o.PeerProcesses[peer.Name]) {
@@ -130,16 +137,28 @@ func (s *survey) judgeMember(m backend.Member) Node {
 	return n
 }
 
+// isDeposed reports whether a node says that it leads, but a later term has a leader. A leader that
+// is blocked or cut off learns that late.
+func (s *survey) isDeposed(o *Observation) bool {
+	return o.leads() && slices.ContainsFunc(s.related, func(other *Observation) bool {
+		return other.hasLeader() && other.Status.Term > o.Status.Term
+	})
+}
+
 // judgeLink judges the link of a node that has responded. If it fails only towards the peer, that
-// is the peer's problem, but only this node has the reason.
-func (n *Node) judgeLink(peer string) {
+// is the peer's problem, but only this node has the reason. A handshake may write to the disk, so a
+// disk that hangs at either end explains a failed link, and the other end is not blamed.
+func (n *Node) judgeLink(peer string, diskHangs bool) {
 	reason := n.source.LinkErrors[peer]
 	if reason != "" {
 		reason = ": " + reason
 	}
-	if !n.source.Hears[peer] {
+	switch hears := n.source.Hears[peer]; {
+	case !hears && diskHangs:
+		n.Notes = append(n.Notes, "does not hear "+peer+reason)
+	case !hears:
 		n.Problems = append(n.Problems, "does not hear "+peer+reason)
-	} else if reason != "" {
+	case reason != "":
 		n.Notes = append(n.Notes, "cannot connect to "+peer+reason)
 	}
 }
@@ -211,7 +230,7 @@ func (s *survey) judgeNonMember(o *Observation, allFound bool) Node {
 	default: // its own cluster is not surveyed, so it is judged by its own status
 		n.Problems = append([]string{"belongs to another cluster"}, o.ownProblems()...)
 		for _, peer := range slices.Sorted(maps.Keys(o.Hears)) {
-			n.judgeLink(peer)
+			n.judgeLink(peer, o.diskHangs())
 		}
 	}
 	return n
@@ -231,6 +250,8 @@ func (o *Observation) ownProblems() []string {
 	case o.IsProgram:
 	case o.Status == nil:
 		return []string{"does not answer"}
+	case o.Status.Disk.Suspends():
+		return []string{o.Status.Disk.String()}
 	case o.Status.Failure != "":
 		return []string{"has failed and needs a restart: " + o.Status.Failure}
 	case o.Status.Failed:

@@ -55,6 +55,14 @@ func (o *Observation) leads() bool { return o.Status != nil && o.Status.Role == 
 
 func (o *Observation) hasLeader() bool { return o.Status != nil && o.Status.HasLeader }
 
+// diskHangs is false for nil, which stands for a node that has not responded.
+func (o *Observation) diskHangs() bool {
+	if o == nil || o.Status == nil || o.Status.Disk == nil {
+		return false
+	}
+	return o.Status.Disk.Trouble == backend.DiskHung
+}
+
 func (o *Observation) members() []backend.Member {
 	if o.Status == nil || o.Status.Configuration == nil {
 		return nil

@@ -33,7 +33,7 @@ func (n Node) cells() []string {
 	if s := n.Raft; s != nil {
 		raft = []string{
 			formatBytes(s.DataBytes),
-			fmt.Sprint(s.Role == "leader"), fmt.Sprint(n.Membership == backend.RoleLearner),
+			fmt.Sprint(s.Role == "leader" && !n.deposed), fmt.Sprint(n.Membership == backend.RoleLearner),
 			fmt.Sprint(s.Term), fmt.Sprint(s.Last), fmt.Sprint(s.Applied),
 		}
 		if s.StateBytes != nil && s.StateLimit != nil && n.Membership != backend.RoleWitness {
@@ -52,6 +52,9 @@ func (r Report) Summary() string {
 	verdict := "Unhealthy"
 	if r.Healthy {
 		verdict = "Healthy"
+	}
+	if names := r.withDiskTrouble(); len(names) > 0 {
+		verdict += ". Disk trouble at " + strings.Join(names, ", ")
 	}
 	q := r.Quorum
 	if q == nil {
@@ -73,6 +76,17 @@ func (r Report) Summary() string {
 		count += fmt.Sprintf(", and %d unknown", q.Unknown)
 	}
 	return fmt.Sprintf("%s. Voters available: %s. %s", verdict, count, margin)
+}
+
+// withDiskTrouble returns the members that report trouble with their disks. Without a quorum, the
+// rows of sound members have problems too, so the summary says where to act.
+func (r Report) withDiskTrouble() (names []string) {
+	for _, n := range r.Nodes {
+		if n.Disk != nil && n.Membership != roleNone {
+			names = append(names, printable.Line(n.Name))
+		}
+	}
+	return names
 }
 
 // pseudoVersion matches the version that the Go toolchain gives to an untagged revision.

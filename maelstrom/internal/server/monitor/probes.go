@@ -37,11 +37,13 @@ type Probes struct {
 
 // Register adds /livez and /readyz to a server's routes.
 func (p Probes) Register(routes *http.ServeMux) {
-	routes.Handle("GET /livez", probe("alive", p.CheckAlive))
-	routes.Handle("GET /readyz", probe("ready", p.checkReady))
+	routes.Handle("GET /livez", probe(p.CheckAlive, func(context.Context) string { return "alive" }))
+	routes.Handle("GET /readyz", probe(p.checkReady, p.readyText))
 }
 
-func probe(success string, check func(context.Context) error) http.HandlerFunc {
+func probe(
+	check func(context.Context) error, success func(context.Context) string,
+) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength == 0 { // a body may never arrive
 			httpapi.MarkBusy(r)
@@ -56,7 +58,7 @@ func probe(success string, check func(context.Context) error) http.HandlerFunc {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
-		fmt.Fprintln(w, success)
+		fmt.Fprintln(w, success(r.Context()))
 	}
 }
 
@@ -85,13 +87,17 @@ func (p Probes) Status(ctx context.Context) (s backend.Status) {
 }
 
 // CheckAlive fails only if the node says that it needs a restart. A restart does not help a node
-// that is loading its data, or waits for its peers.
-func (p Probes) CheckAlive(ctx context.Context) error {
-	if s := p.Status(ctx); s.Failed {
-		return errors.New("the node has failed and needs a restart: " +
-			cmp.Or(s.Failure, "its log says why"))
+// that is loading its data or waits for its peers, or whose disk hangs or is full: that node
+// continues by itself when the disk does, and a new process would have to get past the same disk.
+func (p Probes) CheckAlive(ctx context.Context) error { return checkFailure(p.Status(ctx)) }
+
+// readyText is the reply of a node that is ready. It names a disk that takes no snapshot. That does
+// not fail the probe, because the node serves, and its peers' disks may be just as full.
+func (p Probes) readyText(ctx context.Context) string {
+	if disk := p.Status(ctx).Disk; disk != nil {
+		return "ready\nwarning: " + disk.String()
 	}
-	return nil
+	return "ready"
 }
 
 // checkReady succeeds if the node is a member that can serve a linearizable read, which takes a
@@ -117,7 +123,7 @@ func (p Probes) checkReady(ctx context.Context) error {
 	if p.Call == nil {
 		return nil
 	}
-	if err := p.checkMembership(ctx); err != nil {
+	if err := p.checkStatus(ctx); err != nil {
 		return err
 	}
 	reply := p.Call(ctx, []byte(`{"type":"`+backend.TypeBarrier+`"}`))
@@ -125,13 +131,21 @@ func (p Probes) checkReady(ctx context.Context) error {
 		reply = p.Call(ctx, []byte(`{"type":"read","key":"ready"}`))
 	}
 	if !reply.IsServed() {
-		return errors.New("a read fails: " + reply.Text)
+		return p.explainFailedRead(ctx, reply)
 	}
 	return nil
 }
 
-// checkMembership fails unless the node's status shows that the cluster can count on it.
-func (p Probes) checkMembership(ctx context.Context) error {
+// explainFailedRead asks for the status again, because the read may have waited for the disk.
+func (p Probes) explainFailedRead(ctx context.Context, reply backend.Reply) error {
+	if disk := p.Status(ctx).Disk; disk != nil {
+		return fmt.Errorf("%s; a read fails: %s", disk, reply.Text)
+	}
+	return errors.New("a read fails: " + reply.Text)
+}
+
+// checkStatus fails unless the node's status shows that the cluster can count on it.
+func (p Probes) checkStatus(ctx context.Context) error {
 	reply := p.requestStatus(ctx)
 	if reply.Code == official.NotSupported { // a transport.Own without a membership
 		return nil
@@ -143,5 +157,8 @@ func (p Probes) checkMembership(ctx context.Context) error {
 	if err := json.Unmarshal(reply.Append(nil, nil), &s); err != nil {
 		return fmt.Errorf("the node's status is malformed: %w", err)
 	}
-	return checkMember(s, p.Name)
+	if s.Disk.Suspends() {
+		return errors.New(s.Disk.String())
+	}
+	return cmp.Or(checkFailure(s), checkMember(s, p.Name))
 }

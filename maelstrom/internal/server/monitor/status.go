@@ -8,6 +8,18 @@ import (
 	"maelraft/maelstrom/internal/backend"
 )
 
+// checkFailure returns an error for a node that needs a restart.
+func checkFailure(s backend.Status) error {
+	if !s.Failed {
+		return nil
+	}
+	if s.Disk != nil && s.Disk.Trouble == backend.DiskFailed {
+		return errors.New(s.Disk.String())
+	}
+	return errors.New("the node has failed and needs a restart: " +
+		cmp.Or(s.Failure, "its log says why"))
+}
+
 // checkMember returns an error for a node that may be able to serve a read, but is not ready: the
 // cluster cannot count on it while another node restarts.
 func checkMember(s backend.Status, name string) error {

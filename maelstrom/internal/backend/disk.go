@@ -1,0 +1,40 @@
+package backend
+
+// The values of Disk.Trouble, which are those of driver.TroubleKind.
+const (
+	DiskFailed   = "failed"
+	DiskHung     = "hung"
+	DiskFull     = "full"
+	DiskSnapshot = "snapshot"
+)
+
+// Disk is the field disk of status_ok, which a node reports while it has trouble with its disk.
+type Disk struct {
+	Trouble string `json:"trouble"`
+	Dir     string `json:"dir"`   // the data directory
+	Cause   string `json:"cause"` // names the file, unless the disk hangs
+}
+
+// Suspends reports whether there is trouble that keeps the node from taking part in the cluster.
+func (d *Disk) Suspends() bool { return d != nil && d.Trouble != DiskSnapshot }
+
+// String describes the trouble for an operator, in one line.
+func (d *Disk) String() string {
+	var what string
+	switch d.Trouble {
+	case DiskFailed:
+		what = "has failed, so the node needs a restart, or a replacement if it has lost data"
+	case DiskHung:
+		what = "hangs"
+	case DiskFull:
+		what = "is full"
+	case DiskSnapshot:
+		what = "takes no snapshot, so the log grows"
+	default: // of a later release
+		what = "has trouble (" + d.Trouble + ")"
+	}
+	if d.Dir != "" {
+		what = "of " + d.Dir + " " + what
+	}
+	return "the disk " + what + ": " + d.Cause
+}

@@ -1,0 +1,77 @@
+package node
+
+import (
+	"encoding/json"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/raft"
+	"maelraft/raft/driver"
+)
+
+// hangingDisk is a storage whose next sync takes a minute once hangs is set.
+type hangingDisk struct {
+	memory
+	hangs atomic.Bool
+}
+
+func (*hangingDisk) Dir() string { return "/data" }
+
+func (d *hangingDisk) Sync() error {
+	if d.hangs.Swap(false) {
+		time.Sleep(time.Minute)
+	}
+	return nil
+}
+
+func TestLeaderWithHungDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := &hangingDisk{}
+		send := func(string, []byte) bool { return true }
+		n := newCounterNodeOn(t, disk, []raft.NodeID{"n1"}, "n1", send)
+		n.Start()
+		status := func() (s backend.Status) {
+			_ = json.Unmarshal(n.statusReply().Append(nil, nil), &s)
+			return s
+		}
+		time.Sleep(5 * time.Second)
+		disk.hangs.Store(true)
+		if got := submit(n, "c1", 1, `{"type":"add","N":1}`); got.Code != 13 {
+			t.Errorf("the write that hangs gets %+v", got)
+		}
+		time.Sleep(3 * time.Second)
+		s := status()
+		if s.Role != "none" || s.HasLeader || s.Failed {
+			t.Errorf("the status is %+v", s)
+		}
+		if s.Disk == nil || s.Disk.Trouble != backend.DiskHung || s.Disk.Dir != "/data" {
+			t.Errorf("the disk is %v", s.Disk)
+		}
+		for _, body := range []string{`{"type":"add","N":10}`, `{"type":"barrier"}`} {
+			if got := submit(n, "c1", 2, body); got.Code != 11 {
+				t.Errorf("%s gets %+v", body, got)
+			}
+		}
+		time.Sleep(time.Minute)
+		if s := status(); s.Role != "leader" || s.Disk != nil {
+			t.Errorf("after the recovery, the status is %+v", s)
+		}
+		got := submit(n, "c1", 3, `{"type":"get"}`).Append(nil, nil)
+		if string(got) != `{"type":"get_ok","N":1}` {
+			t.Errorf("got %s, want only the write whose outcome was unknown", got)
+		}
+	})
+}
+
+func TestTroublesHaveTheNamesOfTheDriver(t *testing.T) {
+	for i, kind := range []driver.TroubleKind{
+		driver.StorageFailed, driver.StorageHung, driver.StorageFull, driver.SnapshotFailed,
+	} {
+		if diskTroubles[i] != string(kind) {
+			t.Errorf("%q is not %q", diskTroubles[i], kind)
+		}
+	}
+}
