@@ -34,6 +34,8 @@ type site struct {
 	peers     []string
 	addresses map[string]string
 	stops     map[string]func()
+
+	snapshotEntries int
 }
 
 // tallyProgram is a user's program. Its service is a counter.
@@ -46,6 +48,7 @@ var tallyProgram = &program{name: "tally", newApp: func(o Options) (app, error) 
 func newSite(t *testing.T, p *program, nodes ...string) *site {
 	s := &site{
 		t: t, program: p, dir: t.TempDir(), addresses: map[string]string{}, stops: map[string]func(){},
+		snapshotEntries: 4,
 	}
 	for _, name := range nodes {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -113,7 +116,7 @@ func (s *site) start(nodes ...string) {
 func (s *site) serve(o transport.Options) {
 	a, err := s.program.parseApp(nil)
 	s.must(err)
-	a.LogLevel, a.MinElectionTimeout, a.SnapshotEntries = slog.LevelError, 50, 4
+	a.LogLevel, a.MinElectionTimeout, a.SnapshotEntries = slog.LevelError, 50, s.snapshotEntries
 	ctx, cancel := context.WithCancel(s.t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {

@@ -1,6 +1,7 @@
 package maelstrom
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,10 +63,7 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 	if t.ID != "" && !t.Child && a.InitialVoters > 0 {
 		return cli.BadArguments(errInitialVoters)
 	}
-	if err := checkRestoreFinished(t); err != nil {
-		return err
-	}
-	if err := checkOwnerReadable(t.OwnDir()); err != nil {
+	if err := cmp.Or(checkRestoreFinished(t), checkOwnerReadable(t.OwnDir())); err != nil {
 		return err
 	}
 	if t.Bin != "" { // our node only provides Maelstrom's services to that program

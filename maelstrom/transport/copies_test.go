@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/internal/server/mesh"
 	"maelraft/raft"
 )
@@ -351,7 +352,7 @@ func TestRestoredNodeAtAddressOfMemberStops(t *testing.T) {
 				c.end("n1")
 				for _, name := range voters {
 					disk := &raftDisk{dir: c.TempDir(), voters: voters}
-					if err := mesh.ReplaceFile(disk.dir, mesh.RestoredIdentityFile, mesh.RestoredIdentity("o")); err != nil {
+					if err := datadir.ReplaceFile(disk.dir, mesh.RestoredIdentityFile, mesh.RestoredIdentity("o")); err != nil {
 						c.Fatal(err)
 					}
 					c.start(launch{name: name, peers: voters, disk: disk})

@@ -11,10 +11,10 @@ import (
 	"sync/atomic"
 
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/server/httpapi"
 	"maelraft/maelstrom/internal/server/join"
-	"maelraft/maelstrom/internal/server/mesh"
 )
 
 // This file connects a member with package join.
@@ -75,7 +75,7 @@ func (cfg *config) prepareJoin(through []string, dir string) error {
 	isOwn := func(address string) bool { return address == cfg.addresses[cfg.name] }
 	cfg.joining = &joining{
 		flag: through, through: slices.DeleteFunc(slices.Clone(through), isOwn), record: record,
-		store: func(text []byte) error { return mesh.ReplaceFile(dir, join.RecordFile, text) },
+		store: func(text []byte) error { return datadir.ReplaceFile(dir, join.RecordFile, text) },
 	}
 	switch {
 	case record != nil:
@@ -93,15 +93,15 @@ func (cfg *config) prepareJoin(through []string, dir string) error {
 
 // resumeJoin configures a node that has been admitted.
 func (cfg *config) resumeJoin(r *join.Record, dir string) error {
-	const remedy = "if its data is lost, run 'maelraft member remove', and join with an empty directory"
 	switch {
 	case r.Name != cfg.name || r.Cluster != cfg.linkName:
 		return fmt.Errorf("%s belongs to %s of cluster %q, not to %s of cluster %q",
 			dir, r.Name, r.Cluster, cfg.name, cfg.linkName)
 	case r.Incarnation != join.Incarnation(cfg.identity.ID):
-		return fmt.Errorf("%s lacks the identity with which %s has joined: %s", dir, r.Name, remedy)
+		return fmt.Errorf("%s lacks the identity with which %s has joined: %s",
+			dir, r.Name, lostDataAdvice)
 	case r.Started && len(cfg.own.Founders) == 0:
-		return fmt.Errorf("%s has run as a member, and %s has no readable log: %s", r.Name, dir, remedy)
+		return lostLogError(r.Name, dir)
 	}
 	own := *cfg.own
 	own.Founders = r.InitialVoters

@@ -135,7 +135,7 @@ func TestJoinRefusesVoterWithoutLog(t *testing.T) {
 		if err := os.Remove(filepath.Join(dir, join.RecordFile)); err != nil {
 			c.Fatal(err)
 		}
-		c.expectExit(restart(), "n3 is already a member")
+		c.expectExit(restart(), "join.json is missing")
 	})
 }
 

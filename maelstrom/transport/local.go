@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 
+	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/mesh"
 )
@@ -91,7 +92,7 @@ func (o Options) peersOn(manyAddresses bool) (peers []string) {
 // keepRunning runs the process of a node, and restarts it when it exits. A node that has never
 // taken requests is not restarted, since it would fail again.
 func (o Options) keepRunning(ctx context.Context, peers string, out *firstLine) error {
-	if err := mesh.MakeDir(o.parentDir()); err != nil {
+	if err := datadir.MakeDir(o.parentDir()); err != nil {
 		return err
 	}
 	log := &logFile{path: filepath.Join(o.parentDir(), o.ID+".log")}

@@ -160,6 +160,7 @@ func (m *member) runNode(ctx context.Context, up func()) error {
 	cluster := backend.Cluster{
 		ID: m.name, Nodes: m.nodes, Send: m.mesh.Send, SendFrame: m.mesh.SendFrame,
 		Incarnation: m.incarnation, MembersChanged: m.mesh.SetMembers,
+		LostEntries: m.mesh.StopForLostEntries,
 	}
 	if m.bootstrap {
 		var err error

@@ -73,11 +73,19 @@ func newReplica[C, R any](
 		Send:        n.sendRaft,
 		Log:         n.cfg.Log,
 		SkipEntries: n.cfg.SkipEntries,
-		Refused: func(m raft.Message, err error) {
-			n.cfg.Drops.Add(drops.BadPeerMessage, "src", string(m.From), "error", err)
-		},
+		Refused:     n.refused,
 	})
 	return r, err
+}
+
+// refused handles a message that Raft has refused.
+func (n *Node) refused(m raft.Message, err error) {
+	switch {
+	case !errors.As(err, new(*raft.ConflictError)):
+		n.cfg.Drops.Add(drops.BadPeerMessage, "src", string(m.From), "error", err)
+	case n.cfg.LostEntries != nil:
+		n.cfg.LostEntries(err)
+	}
 }
 
 // execute decodes a request, and has Raft commit it if it is a write, or confirm it if a read.

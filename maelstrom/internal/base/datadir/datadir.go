@@ -1,5 +1,8 @@
-// Package datadir expands the {node} placeholder in the value of --data-dir. Maelstrom gives all
-// nodes the same arguments, so only a placeholder can give each node a directory of its own.
+// Package datadir finds a node's data directory, and reads and writes the small files that the node
+// keeps there beside its log (files.go). Each of them has a checksum (checksum.go).
+//
+// The value of --data-dir may have the placeholder {node}. Maelstrom gives all nodes the same
+// arguments, so only a placeholder can give each node a directory of its own.
 package datadir
 
 import (

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/base/datadir"
 )
 
 const validRequest = `{"cluster":"test","name":"n2","incarnation":"00000000000000a7","address":"n2:1"}`
@@ -119,7 +120,10 @@ func FuzzJoin(f *testing.F) {
 	f.Add(`{"incarnation":"00000000000000a7","initial_voters":["n1"],"members":[{"name":"n1"}]}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		_, _ = parseResponse(http.StatusOK, []byte(text))
-		_, _ = parseRecord([]byte(text))
+		var r Record
+		if _, err := datadir.Decode([]byte(text), &r); err == nil {
+			_ = r.validate()
+		}
 		n, _ := fakeNode(n1)
 		if w := post(n, text); w.Code == http.StatusOK {
 			if _, err := parseResponse(w.Code, bytes.TrimSpace(w.Body.Bytes())); err != nil {

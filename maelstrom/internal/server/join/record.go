@@ -3,15 +3,13 @@ package join
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/base/datadir"
 )
 
 // RecordFile is in the data directory of a node that has joined a running cluster.
@@ -28,34 +26,29 @@ type Record struct {
 	Started bool `json:"started"`
 	// Promoted says that the node has been a voter. It then no longer requests a promotion.
 	Promoted bool `json:"promoted"`
+
+	isUnchecked bool // the file has no checksum yet
 }
 
 // ReadRecord returns the Record in a directory, or nil if there is none.
 func ReadRecord(dir string) (*Record, error) {
-	path := filepath.Join(dir, RecordFile)
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
+	r := &Record{}
+	state, err := datadir.Read(dir, RecordFile, r)
+	if err != nil || state == datadir.Missing {
 		return nil, err
 	}
-	r, err := parseRecord(text)
-	if err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w", path, err)
+	if err := r.validate(); err != nil {
+		return nil, &datadir.DamageError{Path: filepath.Join(dir, RecordFile), Err: err}
 	}
+	r.isUnchecked = state == datadir.Unchecked
 	return r, nil
 }
 
-func parseRecord(text []byte) (*Record, error) {
-	r := &Record{}
-	if err := json.Unmarshal(text, r); err != nil {
-		return nil, err
-	}
+func (r *Record) validate() error {
 	if !isIncarnation(r.Incarnation) {
-		return nil, fmt.Errorf("%q is not an incarnation", r.Incarnation)
+		return fmt.Errorf("%q is not an incarnation", r.Incarnation)
 	}
-	return r, r.Admission.validate()
+	return r.Admission.validate()
 }
 
 func (a Admission) validate() error {
@@ -68,22 +61,20 @@ func (a Admission) validate() error {
 // Store replaces RecordFile with a text, atomically and durably.
 type Store func(text []byte) error
 
-func (r *Record) save(store Store) error {
-	text, _ := json.Marshal(r) // marshalling strings cannot fail
-	return store(append(text, '\n'))
-}
+func (r *Record) save(store Store) error { return store(datadir.Encode(r)) }
 
-// MarkStarted sets Started, and stores the Record if that changes it.
+// MarkStarted sets Started, and stores the Record if that changes it, or adds its checksum.
 func (r *Record) MarkStarted(store Store) error {
-	if r.Started {
+	if r.Started && !r.isUnchecked {
 		return nil
 	}
-	r.Started = true
-	if err := r.save(store); err != nil {
-		r.Started = false
+	started := *r
+	started.Started, started.isUnchecked = true, false
+	if err := started.save(store); err != nil {
 		return fmt.Errorf("%s cannot store that it has started; the same command goes on: %w",
 			r.Name, err)
 	}
+	*r = started
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/internal/base/sockets"
 )
 
@@ -44,7 +45,7 @@ func (m *Mesh) Stop(c Conflict) error {
 		err := errors.New(c.Reason)
 		m.conflict.err.Store(&err)
 		m.cfg.Log.Error("conflict: this node stops", "reason", c.Reason)
-		if err := writeJSON(m.cfg.Identity.dir, ConflictFile, c); err != nil {
+		if err := datadir.Write(m.cfg.Identity.dir, ConflictFile, c); err != nil {
 			m.cfg.Log.Error("the conflict could not be saved: do not start this node again", "error", err)
 		}
 		close(m.conflict.known)
@@ -67,20 +68,28 @@ func (m *Mesh) Stopped() <-chan struct{} { return m.conflict.known }
 // --join, which may be empty.
 func CheckConflict(dir string, join []string) error {
 	var c Conflict
-	exists, err := readJSON(dir, ConflictFile, &c)
-	if !exists || len(c.Join) > 0 && !slices.Equal(sorted(c.Join), sorted(join)) {
+	state, err := datadir.Read(dir, ConflictFile, &c)
+	if err != nil || state == datadir.Missing || len(c.Join) > 0 && !slices.Equal(sorted(c.Join), sorted(join)) {
 		return err
 	}
 	return fmt.Errorf("%s records a conflict: %s", filepath.Join(dir, ConflictFile), c.Reason)
 }
 
 // ClearConflict removes the Conflict of a directory, if it has one.
-func ClearConflict(dir string) error { return removeFile(dir, ConflictFile) }
+func ClearConflict(dir string) error { return datadir.Remove(dir, ConflictFile) }
 
 // replaceAdvice says how to replace a member whose data cannot be used.
 func replaceAdvice(name string) string {
 	return fmt.Sprintf("run 'maelraft member remove' for %s, and start it with --join and an empty "+
 		"directory", name)
+}
+
+// StopForLostEntries is Stop for a node whose committed entries the leader lacks.
+func (m *Mesh) StopForLostEntries(cause error) {
+	_ = m.Stop(Conflict{Reason: fmt.Sprintf("the cluster has lost acknowledged writes, and %[1]s may "+
+		"have their last copy (%[2]v). To rescue them, run 'maelraft backup --offline --allow-removed "+
+		"%[3]s FILE', and restore a new cluster from that. To give them up, %[4]s",
+		m.cfg.Name, cause, m.cfg.Identity.dir, replaceAdvice(m.cfg.Name))})
 }
 
 // A node that is alone in its --peers has no peer to ask whether its cluster exists already. If it

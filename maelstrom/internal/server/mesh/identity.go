@@ -3,9 +3,14 @@ package mesh
 import (
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"maps"
+	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
+
+	"maelraft/maelstrom/internal/base/datadir"
 )
 
 // Identity distinguishes a node from others of its name. It is a random ID, stored with the node's
@@ -13,7 +18,9 @@ import (
 // ID, so its peers do not accept it again. Nor do two clusters of one name accept each other's
 // nodes.
 type Identity struct {
-	dir string // empty if nothing is stored
+	dir         string   // empty if nothing is stored
+	isUnchecked bool     // the file has no checksum yet
+	companions  []string // the names that Files may have
 
 	saving sync.Mutex // orders the writes of the file
 
@@ -25,18 +32,30 @@ type Identity struct {
 	// Place is the node's index in the last --peers that it was given.
 	Place int `json:"place,omitempty"`
 	// Started says that the node has created its log. It may since have voted, so it must never run
-	// without that log. Earlier releases do not set it.
+	// without that log. Earlier releases do not record it, so it is assumed of their directories.
 	Started bool `json:"started,omitempty"`
+	// Files are the other files that the node has written and never removes. It must not run without
+	// them either.
+	Files []string `json:"files,omitempty"`
 }
 
 // identityFile is in the node's data directory, so that it is deleted together with the data.
 const identityFile = "identity.json"
 
-// OpenIdentity returns the Identity in a directory. It creates and stores one if there is none.
-func OpenIdentity(dir string) (*Identity, error) {
+// OpenIdentity returns the Identity in a directory. It creates and stores one if there is none,
+// unless the directory has the lineage or one of some other files that are written after it. The
+// error is a *datadir.DamageError if the directory has lost the Identity, or one of its Files.
+func OpenIdentity(dir string, others ...string) (*Identity, error) {
 	i, err := ReadIdentity(dir)
-	if err != nil || i.ID != "" {
-		return i, err
+	if err != nil {
+		return nil, err
+	}
+	i.companions = append([]string{lineageFile}, others...)
+	if name := i.missingFile(); name != "" {
+		return nil, &datadir.DamageError{Path: filepath.Join(dir, name)}
+	}
+	if i.ID != "" {
+		return i, nil
 	}
 	i.ID = strings.ToLower(rand.Text())
 	return i, i.save()
@@ -45,10 +64,37 @@ func OpenIdentity(dir string) (*Identity, error) {
 // ReadIdentity returns the Identity in a directory, or one without an ID if there is none.
 func ReadIdentity(dir string) (*Identity, error) {
 	i := &Identity{dir: dir, Peers: map[string]string{}}
-	if _, err := readJSON(dir, identityFile, i); err != nil {
+	state, err := datadir.Read(dir, identityFile, i)
+	if err != nil {
 		return nil, err
 	}
+	if state != datadir.Missing && (i.ID == "" || i.Peers == nil) {
+		cause := errors.New("it lacks the id or the peers")
+		return nil, &datadir.DamageError{Path: filepath.Join(dir, identityFile), Err: cause}
+	}
+	i.isUnchecked = state == datadir.Unchecked
+	// A restored node has had a log from the beginning, and sets Started when it first serves.
+	i.Started = i.Started || i.isUnchecked && originOf(i.ID) == ""
 	return i, nil
+}
+
+// existingFiles returns those of the companions that the directory has.
+func (i *Identity) existingFiles() []string {
+	isMissing := func(name string) bool { return !datadir.Exists(i.dir, name) }
+	return slices.DeleteFunc(slices.Clone(i.companions), isMissing)
+}
+
+// missingFile returns the name of a file that the directory has lost, or "".
+func (i *Identity) missingFile() string {
+	if i.ID == "" && len(i.existingFiles()) > 0 {
+		return identityFile // which is written before all others
+	}
+	for _, name := range i.Files {
+		if !datadir.Exists(i.dir, name) {
+			return name
+		}
+	}
+	return ""
 }
 
 // AddPeers stores the IDs of the peers that are not known yet. It does nothing for a program, which
@@ -93,11 +139,12 @@ func (i *Identity) SetLocation(address string, place int) error {
 	return i.save()
 }
 
-// MarkStarted sets Started, and stores that.
+// MarkStarted sets Started and Files, and stores them.
 func (i *Identity) MarkStarted() error {
+	files := i.existingFiles()
 	i.mu.Lock()
-	changed := !i.Started
-	i.Started = true
+	changed := !i.Started || i.isUnchecked || !slices.Equal(i.Files, files)
+	i.Started, i.isUnchecked, i.Files = true, false, files
 	i.mu.Unlock()
 	if !changed {
 		return nil
@@ -105,11 +152,8 @@ func (i *Identity) MarkStarted() error {
 	return i.save()
 }
 
-// HasHadLog reports whether the directory of the identity has, or once had, a log. An earlier
-// release stores the IDs of its peers just before it creates the log.
-func (i *Identity) HasHadLog(l *Lineage) bool {
-	return i.Started || originOf(i.ID) != "" || !l.HasRuns() && len(i.Peers) > 0
-}
+// HasHadLog reports whether the directory of the identity has, or once had, a log.
+func (i *Identity) HasHadLog() bool { return i.Started || originOf(i.ID) != "" }
 
 // PeerID returns the ID of a peer, or "" if it is not known.
 func (i *Identity) PeerID(peer string) string {
@@ -126,5 +170,5 @@ func (i *Identity) save() error {
 	i.mu.Lock()
 	text, _ := json.Marshal(i) // marshalling strings cannot fail
 	i.mu.Unlock()
-	return writeJSON(i.dir, identityFile, json.RawMessage(text))
+	return datadir.Write(i.dir, identityFile, json.RawMessage(text))
 }

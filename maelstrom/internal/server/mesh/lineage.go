@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"maelraft/maelstrom/internal/base/datadir"
 )
 
 // An Identity is copied with its directory, so it cannot tell a directory from its copies. The
@@ -58,14 +60,14 @@ type location struct {
 // precede Identity.SetLocation, which overwrites the previous address.
 func OpenLineage(identity *Identity, address string, hasLog bool) (*Lineage, error) {
 	l := &Lineage{dir: identity.dir, isNew: !hasLog}
-	if _, err := readJSON(l.dir, lineageFile, &l.stored); err != nil {
+	if _, err := datadir.Read(l.dir, lineageFile, &l.stored); err != nil {
 		return nil, err
 	}
 	if l.stored.Peers == nil {
 		l.stored.Peers = map[string]peerRun{}
 	}
 	from := location{identity.Address, l.stored.Fork}
-	wasMoving, err := readJSON(l.dir, moveFile, &from)
+	moveState, err := datadir.Read(l.dir, moveFile, &from)
 	if err != nil {
 		return nil, err
 	}
@@ -74,8 +76,8 @@ func OpenLineage(identity *Identity, address string, hasLog bool) (*Lineage, err
 	switch {
 	case hasLog && from.Address != "" && from.Address != address:
 		l.from = &from
-		return l, writeJSON(l.dir, moveFile, from)
-	case wasMoving:
+		return l, datadir.Write(l.dir, moveFile, from)
+	case moveState != datadir.Missing:
 		return l, l.finishMove()
 	}
 	return l, nil
@@ -84,12 +86,9 @@ func OpenLineage(identity *Identity, address string, hasLog bool) (*Lineage, err
 // ReadFork returns the fork that a directory stores.
 func ReadFork(dir string) (string, error) {
 	var stored storedLineage
-	_, err := readJSON(dir, lineageFile, &stored)
+	_, err := datadir.Read(dir, lineageFile, &stored)
 	return stored.Fork, err
 }
-
-// HasRuns reports whether a release that keeps a Lineage has run in the directory.
-func (l *Lineage) HasRuns() bool { return l.run() != "" }
 
 // StartRun appends and stores a run. If that fails, as on a full disk, the previous run continues.
 func (l *Lineage) StartRun() error {
@@ -107,7 +106,7 @@ func (l *Lineage) finishMove() error {
 	if err := l.update(func(*storedLineage) {}); err != nil {
 		return err
 	}
-	return removeFile(l.dir, moveFile)
+	return datadir.Remove(l.dir, moveFile)
 }
 
 // update stores a change, and makes it visible only when it is durable. Links never wait for the
@@ -120,7 +119,7 @@ func (l *Lineage) update(change func(*storedLineage)) error {
 	l.mu.Unlock()
 	next.Peers = maps.Clone(next.Peers)
 	change(&next)
-	if err := writeJSON(l.dir, lineageFile, next); err != nil {
+	if err := datadir.Write(l.dir, lineageFile, next); err != nil {
 		return err
 	}
 	l.mu.Lock()

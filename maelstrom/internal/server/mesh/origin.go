@@ -2,11 +2,12 @@ package mesh
 
 import (
 	"crypto/rand"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
+
+	"maelraft/maelstrom/internal/base/datadir"
 )
 
 // Nodes that were restored from different backups have logs that look alike and are not. The ID of
@@ -24,8 +25,7 @@ const RestoredIdentityFile = identityFile
 // RestoredIdentity returns a new Identity for a restored node, as it is stored.
 func RestoredIdentity(origin string) []byte {
 	id := strings.ToLower(rand.Text()) + originSeparator + origin
-	text, _ := json.Marshal(&Identity{ID: id, Peers: map[string]string{}})
-	return text
+	return datadir.Encode(&Identity{ID: id, Peers: map[string]string{}})
 }
 
 // originOf returns the origin in an ID, or "" if the node was not restored.

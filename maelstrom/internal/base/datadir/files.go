@@ -1,7 +1,6 @@
-package mesh
+package datadir
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,33 +10,64 @@ import (
 
 // This file reads and writes the small files that a node keeps beside its log.
 
-// readJSON reads a file of a directory into a value, and reports whether the file exists.
-func readJSON(dir, name string, value any) (exists bool, err error) {
+// State is what Read has found.
+type State int
+
+// The states of a file.
+const (
+	Missing   State = iota
+	Unchecked       // written by an earlier release, without a checksum
+	Checked
+)
+
+// DamageError says that a file on which a node relies is damaged or missing.
+type DamageError struct {
+	Path string
+	Err  error // nil if the file is missing
+}
+
+// Error implements error.
+func (e *DamageError) Error() string {
+	if e.Err == nil {
+		return e.Path + " is missing"
+	}
+	return fmt.Sprintf("%s is damaged: %v", e.Path, e.Err)
+}
+
+// Read reads a file of a directory into a value. If its contents are wrong, the error is a
+// *DamageError.
+func Read(dir, name string, value any) (State, error) {
 	path := filepath.Join(dir, name)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(text, value)
+		return Missing, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("%s: %w", path, err)
+		return Missing, err
 	}
-	return true, nil
+	state, err := Decode(text, value)
+	if err != nil {
+		return state, &DamageError{path, err}
+	}
+	return state, nil
 }
 
-// writeJSON replaces a file of a directory with a value. It stores nothing if dir is empty.
-func writeJSON(dir, name string, value any) error {
-	text, err := json.Marshal(value)
-	if err != nil || dir == "" {
-		return err
+// Write replaces a file of a directory with a value. It stores nothing if dir is empty.
+func Write(dir, name string, value any) error {
+	if dir == "" {
+		return nil
 	}
-	return ReplaceFile(dir, name, append(text, '\n'))
+	return ReplaceFile(dir, name, Encode(value))
 }
 
-// removeFile removes a file durably, if it exists.
-func removeFile(dir, name string) error {
+// Exists reports whether a directory has a file.
+func Exists(dir, name string) bool {
+	_, err := os.Stat(filepath.Join(dir, name))
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// Remove removes a file durably, if it exists.
+func Remove(dir, name string) error {
 	if dir == "" {
 		return nil
 	}
