@@ -154,3 +154,28 @@ func FuzzSeals(f *testing.F) {
 		}
 	})
 }
+
+// A killed process leaves a batch in the page cache. Open must sync it before it writes a seal, or
+// a power cut could keep the seal without the batch.
+func TestPowerCutWhileSealingACachedBatch(t *testing.T) {
+	states, n := modelOf(slices.Concat(script, elections[:1])), len(model())
+	for at, crashed := 1, true; crashed; at++ {
+		fs := simfs.New(whole(t))
+		s, _, err := open(fs, io.Discard)
+		if err == nil {
+			err = s.Write(elections[0][0])
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		fs.Reopen()
+		fs.CrashAt(fs.Steps + at)
+		_, _, _ = open(fs, io.Discard)
+		crashed = fs.Down()
+		for _, image := range fs.Left() {
+			if err := survives(states, image, 0, n-1, n); err != nil {
+				t.Fatalf("power cut at step %d: %v", at, err)
+			}
+		}
+	}
+}
