@@ -56,13 +56,7 @@ func Inspect(dir FS, out io.Writer, withEntries bool) error {
 			fmt.Fprintf(out, "entry       %s\n", describeEntry(e))
 		}
 	}
-	for _, old := range files.outdated() {
-		if inUse && strings.HasSuffix(old, suffix) {
-			fmt.Fprintf(out, "in progress %s, the next generation\n", old)
-			continue
-		}
-		fmt.Fprintf(out, "left over   %s, which %s removes\n", old, remover(inUse))
-	}
+	files.describeOutdated(out, inUse)
 	c.describeChecksums(out, err, inUse)
 	return errors.Join(err, f.Close())
 }
@@ -151,6 +145,17 @@ func viewNewest(dir FS) (files, View, error) {
 		if try == inspectTries || !errors.Is(err, fs.ErrNotExist) {
 			return files, nil, withPath(dir.Path(nameOf(files.newest())), err)
 		}
+	}
+}
+
+// describeOutdated lists the files beside the newest generation.
+func (f files) describeOutdated(out io.Writer, inUse bool) {
+	for _, old := range f.outdated() {
+		if inUse && strings.HasSuffix(old, suffix) {
+			fmt.Fprintf(out, "in progress %s, the next generation\n", old)
+			continue
+		}
+		fmt.Fprintf(out, "left over   %s, which %s removes\n", old, remover(inUse))
 	}
 }
 
