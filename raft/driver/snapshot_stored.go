@@ -34,7 +34,7 @@ type storedSnapshots struct {
 	inFlux    bool               // one of them may be unused, or become so without a batch
 	receiving bool               // a spool may be open
 	full      bool               // the node waits for space, so no spool may keep any
-	missed    raft.Index         // of the leader's snapshot, if it could not be written and is still needed
+	missed    raft.Index         // of the leader's snapshot, if that could not be written
 	failure   error              // of a read or a write; it takes the node out of the cluster
 
 	// Jobs run one at a time and in order, so that no state is closed before it has been read.

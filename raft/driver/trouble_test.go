@@ -1,6 +1,7 @@
 package driver_test
 
 import (
+	"context"
 	"errors"
 	"io"
 	"log/slog"
@@ -165,20 +166,22 @@ func TestHungStorageIsReported(t *testing.T) {
 	for _, method := range []string{"Write", "Sync"} {
 		synctest.Test(t, func(t *testing.T) {
 			n := startWatched(t, alone)
-			leading, _ := n.WaitForLeaderChange(t.Context(), driver.Leadership{})
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+			defer cancel()
+			leading, _ := n.WaitForLeaderChange(ctx, driver.Leadership{})
 			time.Sleep(100 * time.Millisecond) // between two samples
 			n.disk.hangsIn.Store(method)
 			n.Propose(1, time.Hour, nil)
 			n.wantAfter(2900*time.Millisecond, "")
 			n.wantAfter(600*time.Millisecond, driver.StorageHung)
 			began := time.Now()
-			got, _ := n.WaitForLeaderChange(t.Context(), leading)
+			got, _ := n.WaitForLeaderChange(ctx, leading)
 			if got.Leader != "" || time.Since(began) > 0 {
 				t.Fatalf("the leadership is %v after %v", got, time.Since(began))
 			}
 			n.wantAfter(56400*time.Millisecond, driver.StorageHung)
 			n.wantAfter(200*time.Millisecond, "") // before the next sample
-			if got, _ = n.WaitForLeaderChange(t.Context(), got); got != leading {
+			if got, _ = n.WaitForLeaderChange(ctx, got); got != leading {
 				t.Errorf("the leadership is %v, and was %v", got, leading)
 			}
 			n.wantAfter(time.Minute, "")
@@ -190,7 +193,8 @@ func TestHungStorageIsReported(t *testing.T) {
 // Every sample finds a sync in progress, but not the same one for long.
 func TestBusyStorageIsNoTrouble(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := startMachine(t, &counter{}, options{Settings: alone, Storage: &disk{delay: 2 * time.Second}})
+		slow := &disk{delay: 2 * time.Second}
+		d := startMachine(t, &counter{}, options{Settings: alone, Storage: slow})
 		for range 300 {
 			d.Propose(1, time.Hour, nil)
 			time.Sleep(100 * time.Millisecond)
@@ -327,7 +331,8 @@ func TestTroubleEndsWhenTheSnapshotIsNotNeeded(t *testing.T) {
 		n.disk.fullIn.Store("Spool")
 		n.Receive(wholeSnapshot())
 		n.wantAfter(time.Second, driver.SnapshotFailed)
-		n.Receive(fromPeer(core.AppendRequest{Entries: []raft.Entry{{Index: 1, Term: 1}}, Commit: 1}))
+		entries := []raft.Entry{{Index: 1, Term: 1}}
+		n.Receive(fromPeer(core.AppendRequest{Entries: entries, Commit: 1}))
 		n.wantAfter(time.Second, "")
 	})
 }

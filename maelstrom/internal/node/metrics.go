@@ -22,7 +22,8 @@ var (
 	entriesDesc  = desc("raft_log_entries", "Entries in the log. Earlier ones are in a snapshot.")
 	inFlightDesc = desc("raft_requests_in_flight", "Requests waiting for a commit or a quorum.")
 	roleDesc     = desc("raft_role",
-		"1 for the node's role, else 0. All are 0 while its disk hangs, is full or has failed.", "role")
+		"1 for the node's role, else 0. All are 0 while its disk hangs, is full or has failed.",
+		"role")
 	diskDesc = desc("disk_trouble",
 		"1 for the trouble that the disk has, else 0: failed, hung, full or snapshot.", "trouble")
 	hasLeaderDesc = desc("raft_has_leader",

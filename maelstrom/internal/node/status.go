@@ -10,7 +10,7 @@ import (
 // status has the fields of status_ok. Other packages decode it into a backend.Status.
 type status struct {
 	ID string `json:"id,omitempty"` // with the incarnation; only if the front end is dynamic
-	// Role is follower, candidate or leader, or "none" if the node has failed or its disk suspends it.
+	// Role is follower, candidate or leader, or "none" if the node has failed or is suspended.
 	Role      string     `json:"role"`
 	Term      raft.Term  `json:"term"`
 	VotedFor  string     `json:"voted_for"`

@@ -254,7 +254,8 @@ func TestShapeOfJSON(t *testing.T) {
 		`"quorum":{"voters":2,"available":1,"unknown":0,"needed":2,"failure_tolerance":0},"nodes":[` +
 		`{"name":"n1","id":"n1","address":"n1:1","membership":"voter","reachable":true,"version":"v1",` +
 		`"raft":{"role":"leader","term":2,"last_index":9,"applied_index":8,"data_bytes":0,` +
-		`"state_bytes":null,"state_limit_bytes":null},"problems":["does not hear n2"],"notes":[],"disk":null},` +
+		`"state_bytes":null,"state_limit_bytes":null},"problems":["does not hear n2"],` +
+		`"notes":[],"disk":null},` +
 		`{"name":"n2","id":"n2@b","address":"n2@b:1","membership":"voter","reachable":false,` +
 		`"version":"","raft":null,"problems":["refused"],"notes":[],"disk":null}]}`
 	if string(text) != want || err != nil {

@@ -33,7 +33,8 @@ func (n Node) cells() []string {
 	if s := n.Raft; s != nil {
 		raft = []string{
 			formatBytes(s.DataBytes),
-			fmt.Sprint(s.Role == "leader" && !n.deposed), fmt.Sprint(n.Membership == backend.RoleLearner),
+			fmt.Sprint(s.Role == "leader" && !n.deposed),
+			fmt.Sprint(n.Membership == backend.RoleLearner),
 			fmt.Sprint(s.Term), fmt.Sprint(s.Last), fmt.Sprint(s.Applied),
 		}
 		if s.StateBytes != nil && s.StateLimit != nil && n.Membership != backend.RoleWitness {

@@ -13,7 +13,8 @@ import (
 
 func statusWith(trouble string) backend.Reply {
 	return backend.OK("status", fmt.Appendf(nil,
-		`{"failed":%t,"disk":{"trouble":%q,"dir":"/data","cause":"why"}}`, trouble == "failed", trouble))
+		`{"failed":%t,"disk":{"trouble":%q,"dir":"/data","cause":"why"}}`,
+		trouble == "failed", trouble))
 }
 
 func get(path string, call func(isStatus bool) backend.Reply) *httptest.ResponseRecorder {
