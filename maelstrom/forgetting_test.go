@@ -98,7 +98,8 @@ func TestDamagedDirectory(t *testing.T) {
 	s := newSite(t, nil, "n1", "n2")
 	s.peers = s.peers[:1]
 	joining := s.options("n2")
-	joining.Peers, joining.Listen, joining.Join = nil, s.addresses["n2"], []string{s.addresses["n1"]}
+	joining.Peers, joining.Listen = nil, s.addresses["n2"]
+	joining.Join = []string{s.addresses["n1"]}
 	s.start("n1")
 	s.serve(joining)
 	s.await("n2", func(status transport.Status) bool {
@@ -191,7 +192,8 @@ func (s *site) forgetEntries(id string) {
 	saved, err := wal.Read(options)
 	s.must(err)
 	files := s.filesOf(s.path(id))
-	maps.DeleteFunc(files, func(name string, _ []byte) bool { return filepath.Ext(name) != ".json" })
+	isOfLog := func(name string, _ []byte) bool { return filepath.Ext(name) != ".json" }
+	maps.DeleteFunc(files, isOfLog)
 	s.setFiles(s.path(id), files)
 	log, err := wal.Open(options)
 	s.must(err)

@@ -48,8 +48,8 @@ type ConflictError struct {
 
 // Error implements error.
 func (e *ConflictError) Error() string {
-	return fmt.Sprintf("raft: entry %d of term %d at the leader %s conflicts with this node's log, "+
-		"which is committed up to entry %d", e.Index, e.Term, e.Leader, e.Commit)
+	return fmt.Sprintf("raft: entry %d of term %d at the leader %s conflicts with this node's "+
+		"log, which is committed up to entry %d", e.Index, e.Term, e.Leader, e.Commit)
 }
 
 // knownCommit returns the last index that the node has known to be committed, in any life.
@@ -98,8 +98,8 @@ func (r *replica) checkCommitted(m core.Message) error {
 }
 
 // withholdsVote reports whether a message asks for a vote that §5.4.1 would grant, although the
-// candidate lacks a committed entry. That is no conflict: the candidate may only be a deposed leader
-// whose entries were never committed (Figure 8).
+// candidate lacks a committed entry. That is no conflict: the candidate may only be a deposed
+// leader whose entries were never committed (Figure 8).
 func (r *replica) withholdsVote(m core.Message) bool {
 	vote, isVote := m.Body.(core.VoteRequest)
 	if pre, isPreVote := m.Body.(PreVoteRequest); isPreVote {

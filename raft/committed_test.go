@@ -66,7 +66,8 @@ func TestLeaderContradictsCommittedEntry(t *testing.T) {
 		n := restartedNode(t, committedLog())
 		err := stepFromN3(n, c.term, c.body)
 		isConflict := errors.As(err, new(*ConflictError))
-		if isConflict != c.isConflict || n.Status().Failed != c.isConflict || !isConflict && err != nil {
+		isRefused, hasFailed := err != nil, n.Status().Failed
+		if isConflict != c.isConflict || isRefused != isConflict || hasFailed != isConflict {
 			t.Errorf("%s: got %v, and the status %+v", what, err, n.Status())
 		}
 	}
@@ -92,7 +93,8 @@ func TestLastCopyIsKept(t *testing.T) {
 	}
 	before, pending := c.disks["n1"].saved, c.read("n1", time.Minute)
 	var errs []error
-	for _, body := range []any{core.AppendRequest{Entries: leader.Log}, snapshotAt(99, leader.Term)} {
+	bodies := []any{core.AppendRequest{Entries: leader.Log}, snapshotAt(99, leader.Term)}
+	for _, body := range bodies {
 		m := core.Message{From: leader.ID, To: "n1", Term: leader.Term, Body: body}
 		c.do("n1", func(n *Node) { errs = append(errs, n.Step(c.now, Message{Message: m})) })
 	}

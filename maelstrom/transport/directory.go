@@ -76,8 +76,8 @@ func (cfg *config) openDirectory(d directory, through []string, place int) (err 
 	return cfg.identity.SetLocation(address, place) // for a later start without --peers
 }
 
-// checkLog returns an error if an initial voter has lost its log, and with it its votes and entries.
-// resumeJoin has the same rule for a node that has joined.
+// checkLog returns an error if an initial voter has lost its log, and with it its votes and
+// entries. resumeJoin has the same rule for a node that has joined.
 func (cfg *config) checkLog(d directory) error {
 	record, err := join.ReadRecord(d.path)
 	if err == nil && record == nil && !d.hasLog && cfg.identity.HasHadLog() {
@@ -87,8 +87,8 @@ func (cfg *config) checkLog(d directory) error {
 }
 
 func lostLogError(name, dir string) error {
-	return unusableError{fmt.Errorf("%s has run as a member, and %s has no readable log (log-*): %s",
-		name, dir, lostDataAdvice)}
+	return unusableError{fmt.Errorf(
+		"%s has run as a member, and %s has no readable log (log-*): %s", name, dir, lostDataAdvice)}
 }
 
 // openLineage begins a run of an in-process node.

@@ -63,7 +63,9 @@ type survival struct {
 
 // survivals returns every subset of the files of each kind of directory.
 func survivals() (all []survival) {
-	for _, kind := range []survival{{}, {hasJoined: true}, {isOfRelease: true}, {true, true, nil, nil}} {
+	for _, kind := range []survival{
+		{}, {hasJoined: true}, {isOfRelease: true}, {hasJoined: true, isOfRelease: true},
+	} {
 		files := []string{"identity.json", "log"}
 		if kind.hasJoined {
 			files = append(files, "join.json")
@@ -174,7 +176,9 @@ func (s survival) check(c *raftCluster, n2 *raftProcess) {
 // An initial voter that is interrupted in its first start goes on with the same command.
 func TestInterruptedFirstStart(t *testing.T) {
 	// The directory at the temporary name fails every write of the identity, as a full disk does.
-	block := func(dir string) error { return os.Mkdir(filepath.Join(dir, "identity.json.new"), 0o700) }
+	block := func(dir string) error {
+		return os.Mkdir(filepath.Join(dir, "identity.json.new"), 0o700)
+	}
 	for name, interrupt := range map[string]func(c *raftCluster, l launch){
 		"before the lineage": func(c *raftCluster, l launch) {
 			c.start(l)
@@ -235,7 +239,9 @@ func TestLostEntriesAreAConflict(t *testing.T) {
 		c.expectExit(c.start(n1), "backup --offline --allow-removed")
 		c.expectExit(c.start(n1), "records a conflict: the cluster has lost acknowledged writes")
 		after, _ := n1.disk.log.Load()
-		isPrecious := func(e raft.Entry) bool { return strings.Contains(string(e.Command), "precious") }
+		isPrecious := func(e raft.Entry) bool {
+			return strings.Contains(string(e.Command), "precious")
+		}
 		if !slices.ContainsFunc(after.Entries, isPrecious) {
 			c.Errorf("n1 has given up the write: %+v", after.Entries)
 		}

@@ -101,9 +101,9 @@ func (d *Driver[C, R]) takeAll() {
 // refuse reports a message that the node has refused. After a conflict the node has failed.
 func (d *Driver[C, R]) refuse(m raft.Message, err error) {
 	if errors.As(err, new(*raft.ConflictError)) {
-		d.Log.Error("COMMITTED ENTRIES LOST: the leader lacks acknowledged commands, and this node "+
-			"takes no further part in the cluster; its storage may have their last copy, so back "+
-			"that up before you restart the node", "error", err)
+		d.Log.Error("COMMITTED ENTRIES LOST: the leader lacks acknowledged commands, and this "+
+			"node takes no further part in the cluster; its storage may have their last copy, so "+
+			"back that up before you restart the node", "error", err)
 		d.failNode(err)
 		d.storeCommit()
 	}

@@ -24,7 +24,8 @@ func TestEncodingIsStable(t *testing.T) {
 		sampleFile: Checked, `{"id":"abc","place":2}`: Unchecked,
 	} {
 		var got, byRelease sample
-		if state, err := Decode([]byte(text), &got); state != wantState || got != want || err != nil {
+		state, err := Decode([]byte(text), &got)
+		if state != wantState || got != want || err != nil {
 			t.Errorf("%s: got %v, %v, %v", text, got, state, err)
 		}
 		if err := json.Unmarshal([]byte(text), &byRelease); byRelease != want {

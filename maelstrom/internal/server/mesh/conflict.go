@@ -69,8 +69,11 @@ func (m *Mesh) Stopped() <-chan struct{} { return m.conflict.known }
 func CheckConflict(dir string, join []string) error {
 	var c Conflict
 	state, err := datadir.Read(dir, ConflictFile, &c)
-	if err != nil || state == datadir.Missing || len(c.Join) > 0 && !slices.Equal(sorted(c.Join), sorted(join)) {
+	if err != nil || state == datadir.Missing {
 		return err
+	}
+	if len(c.Join) > 0 && !slices.Equal(sorted(c.Join), sorted(join)) {
+		return nil
 	}
 	return fmt.Errorf("%s records a conflict: %s", filepath.Join(dir, ConflictFile), c.Reason)
 }
@@ -86,9 +89,9 @@ func replaceAdvice(name string) string {
 
 // StopForLostEntries is Stop for a node whose committed entries the leader lacks.
 func (m *Mesh) StopForLostEntries(cause error) {
-	_ = m.Stop(Conflict{Reason: fmt.Sprintf("the cluster has lost acknowledged writes, and %[1]s may "+
-		"have their last copy (%[2]v). To rescue them, run 'maelraft backup --offline --allow-removed "+
-		"%[3]s FILE', and restore a new cluster from that. To give them up, %[4]s",
+	_ = m.Stop(Conflict{Reason: fmt.Sprintf("the cluster has lost acknowledged writes, and %[1]s "+
+		"may have their last copy (%[2]v). To rescue them, run 'maelraft backup --offline "+
+		"--allow-removed %[3]s FILE', and restore a new cluster from that. To give them up, %[4]s",
 		m.cfg.Name, cause, m.cfg.Identity.dir, replaceAdvice(m.cfg.Name))})
 }
 

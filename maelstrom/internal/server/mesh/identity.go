@@ -34,8 +34,8 @@ type Identity struct {
 	// Started says that the node has created its log. It may since have voted, so it must never run
 	// without that log. Earlier releases do not record it, so it is assumed of their directories.
 	Started bool `json:"started,omitempty"`
-	// Files are the other files that the node has written and never removes. It must not run without
-	// them either.
+	// Files are the other files that the node has written and never removes. It must not run
+	// without them either.
 	Files []string `json:"files,omitempty"`
 }
 
