@@ -34,7 +34,7 @@ type contents struct {
 	end, size int64
 	torn      string
 	// head is the end of the file's head. proven is the length known to be durable: the head, and
-	// whatever a later record declares durable.
+	// whatever a seal or a later record declares durable.
 	head, proven int64
 	// sealed is the length that the seals declare durable. It is zero in earlier formats.
 	sealed     int64
@@ -69,7 +69,6 @@ func replay(f View, path string, generation uint64, log *slog.Logger) (*contents
 	if err := c.readRest(f, path, log); err != nil {
 		return c, err
 	}
-	c.proven = max(c.proven, c.sealed)
 	return c, c.checkSealed(path)
 }
 
@@ -120,6 +119,9 @@ func (c *contents) accept(h header, body []byte, path string) error {
 	c.records++
 	if inHead {
 		c.head, c.proven = c.end, c.end
+	}
+	if c.end <= c.sealed {
+		c.proven = c.end
 	}
 	return nil
 }

@@ -146,7 +146,7 @@ func FuzzSeals(f *testing.F) {
 		changed := slices.Clone(content)
 		copy(changed[starts[1]:starts[3]], seals)
 		if correct {
-			changed = wal.Reseal(changed, 4)
+			copy(changed, wal.Reseal(changed[:starts[3]], 4))
 		}
 		saved, refused, err := openDamaged(simfs.New(map[string][]byte{name: changed}), name)
 		if err != nil || !refused && !same(saved, states[len(states)-1]) {
