@@ -17,6 +17,7 @@ type replica struct {
 	settings    Settings
 	firstTicket Ticket // since the node started
 	lastTicket  Ticket
+	lastPing    uint64           // retransmit.go
 	requests    int              // the number of pending requests at this node
 	bytes       int              // their total size
 	expireAt    time.Duration    // no pending request has an earlier deadline

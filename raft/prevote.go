@@ -64,14 +64,15 @@ func (n *Node) Lost(now time.Duration, id NodeID) {
 }
 
 // Hears tells the node that a message from a peer is arriving but incomplete. If the peer is the
-// leader, Hears resets the election timer, so that a large message does not cause an election. It
-// stops doing so four election timeouts after the last complete message, so that a slow leader can
-// be replaced.
+// leader, Hears resets the election timer and shows the leader that the node is alive, so that a
+// large message does not cause an election. It stops doing so four election timeouts after the last
+// complete message, so that a slow leader can be replaced.
 func (n *Node) Hears(now time.Duration, id NodeID) {
 	n.lockAt(now)
 	defer n.unlock()
 	if n.r.LeaderID() == id && n.r.Now-n.r.heardAt(id) < 4*n.r.ElectionTimeout {
 		n.r.HearLeader(id)
+		n.r.Send(id, core.AppendReply{Success: true}) // all logs match at index 0
 	}
 }
 

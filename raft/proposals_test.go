@@ -199,16 +199,19 @@ func TestInFlightLimit(t *testing.T) {
 	c.want("one that has waited for too long", ErrUnavailable, late)
 }
 
-// A large command takes long to arrive, and is not retransmitted often meanwhile, because the
-// duplicates would delay it.
+// A large command may take long to arrive, and copies would delay it. So it is sent again only when
+// a later message has arrived without it.
 func TestLargeCommandIsRarelyResent(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	c.cut[[2]NodeID{"n2", "n1"}] = true
-	c.propose("n2", strings.Repeat("a", 2e6), time.Minute)
-	before := c.sent["raft.ProposeRequest"]
+	end := c.propose("n2", strings.Repeat("a", 2e6), time.Minute)
 	c.run(10 * time.Second)
-	if n := c.sent["raft.ProposeRequest"] - before; n < 2 || n > 8 {
-		t.Errorf("%d retransmissions in ten seconds", n)
+	if n := c.sent["raft.ProposeRequest"]; n != 1 {
+		t.Errorf("sent %d times without evidence of a loss", n)
+	}
+	c.partition()
+	if took := c.want("the command", nil, end); took > time.Second {
+		t.Errorf("it takes %v after the loss has shown", took)
 	}
 }
 

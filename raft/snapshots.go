@@ -182,6 +182,8 @@ func (r *replica) handleSnapshot(m core.Message) {
 	switch body := m.Body.(type) {
 	case ChunkReply:
 		r.handleChunkReply(m.From, body)
+	case ReadReply:
+		r.handleSnapshotPing(m.From, body)
 	case InstallSnapshot:
 		r.HearLeader(m.From)
 		r.handleChunk(m.From, body)

@@ -11,10 +11,21 @@ import (
 // outgoing is a snapshot transfer to a follower.
 type outgoing struct {
 	Snapshot
-	received   int // the length of the prefix that the follower has acknowledged
-	next       int // the offset of the next chunk to send
-	reading    int // the ChunkReads that are outstanding
-	progressAt time.Duration
+	received int // the length of the prefix that the follower has acknowledged
+	next     int // the offset of the next chunk to send
+	reading  int // the ChunkReads that are outstanding
+	retry    retransmission
+	// probing is set from a loss until the next progress. Meanwhile one chunk is in flight, because
+	// the follower may have buffered those after it.
+	probing bool
+}
+
+// hasRoom reports whether another chunk may be sent, given the bytes that may be in flight.
+func (o *outgoing) hasRoom(window int) bool {
+	if o.next == o.received {
+		return true // nothing is in flight
+	}
+	return !o.probing && o.next < o.size() && o.next-o.received < window
 }
 
 // chunk returns the message with a part of the state.
@@ -31,8 +42,8 @@ func (r *replica) sendSnapshots() {
 	}
 }
 
-// sendSnapshot sends a follower the next chunks. If the transfer stalls, it resumes from the offset
-// that the follower last reported, which is zero if the follower has restarted.
+// sendSnapshot sends a follower the next chunks. After a loss it resumes from the offset that the
+// follower last reported, which is zero if the follower has restarted.
 func (r *replica) sendSnapshot(to *core.Progress) {
 	if r.Now-to.SentAt >= r.Heartbeat {
 		to.SentAt = r.Now
@@ -43,16 +54,17 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 	}
 	o := r.snapshots.outgoing[to.ID]
 	if o == nil || o.Index < r.Log.Base {
-		o = &outgoing{Snapshot: r.snapshots.newest, progressAt: r.Now}
+		o = &outgoing{Snapshot: r.snapshots.newest, retry: retransmission{since: r.Now}}
 		r.snapshots.outgoing[to.ID] = o
 	}
 	if o.reading > 0 {
-		o.progressAt = r.Now // the disk is the delay, and more reads would only add to it
+		// The disk is the delay, and more reads would only add to it.
+		o.retry = retransmission{since: r.Now, doublings: o.retry.doublings}
 	}
-	if r.Now-o.progressAt >= r.resendAfter() {
-		o.next, o.progressAt = o.received, r.Now
+	if r.isLost(&o.retry, to.ID, r.resendAfter()) {
+		o.next, o.probing = o.received, true
 	}
-	for o.next == o.received || o.next < o.size() && o.next-o.received < maxChunks*r.settings.ChunkBytes {
+	for o.hasRoom(maxChunks * r.settings.ChunkBytes) {
 		end := min(o.next+r.settings.ChunkBytes, o.size())
 		if o.Stored == nil {
 			r.Send(to.ID, o.chunk(o.next, o.State[o.next:end:end]))
@@ -61,6 +73,13 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 			r.snapshots.reads, o.reading = append(r.snapshots.reads, read), o.reading+1
 		}
 		o.next = max(end, o.received+1) // an empty state has one chunk, too
+	}
+}
+
+// handleSnapshotPing records a follower's reply to a ping of its transfer.
+func (r *replica) handleSnapshotPing(from NodeID, m ReadReply) {
+	if o := r.snapshots.outgoing[from]; o != nil {
+		o.retry.handleReply(m)
 	}
 }
 
@@ -73,7 +92,7 @@ func (r *replica) handleChunkReply(from NodeID, m ChunkReply) {
 		p.HeardAt = r.Now
 	}
 	if m.Received > o.received {
-		o.progressAt = r.Now
+		o.retry, o.probing = retransmission{since: r.Now}, false
 	}
 	o.received, o.next = m.Received, max(o.next, m.Received)
 }

@@ -74,10 +74,11 @@ func TestChunks(t *testing.T) {
 	c.fill(25)
 	n := 0
 	c.watch = func(m Message) {
-		if _, ok := m.Body.(InstallSnapshot); ok {
+		_, isChunk := m.Body.(InstallSnapshot)
+		if isChunk {
 			n++
 		}
-		c.cut[[2]NodeID{"n1", "n3"}] = n%7 == 3
+		c.cut[[2]NodeID{"n1", "n3"}] = isChunk && n%7 == 3
 	}
 	c.partition()
 	c.until("n3 has everything", func() bool { return len(c.machine["n3"]) == 25 })

@@ -62,7 +62,7 @@ func (r *replica) rank(id NodeID) time.Duration {
 func (r *replica) waivesReply(m core.Message) bool {
 	request, ok := m.Body.(core.AppendRequest)
 	p := r.Progress(m.To)
-	if !ok || p == nil || p.Probing || r.awaitsReplyFrom(p) {
+	if !ok || p == nil || p.Probing || p.Paused || r.awaitsReplyFrom(p) {
 		return false
 	}
 	silence := r.Now - p.HeardAt

@@ -10,23 +10,25 @@ import (
 // retries one entry further back. That is correct but slow, so this code differs in three ways:
 //
 //   - Requests are pipelined, up to a limit on the unacknowledged bytes.
-//   - An unresponsive peer gets only one request per heartbeat interval.
+//   - Entries are sent again only on evidence that they were lost. While the leader waits for a
+//     peer, it sends empty heartbeats, whose replies show what has arrived. Copies would only queue
+//     behind the original on a slow link.
 //   - A rejection carries a hint that says how far to go back (end of §5.3).
 
 const (
 	// MaxAppendBytes limits the entries of one AppendRequest. A larger entry is sent alone.
 	MaxAppendBytes = 48 << 10
-	// MaxUnacknowledged limits the bytes of entries in flight to one follower. At the limit, the
-	// leader sends further entries only with heartbeats.
+	// MaxUnacknowledged limits the bytes of entries in flight to one follower.
 	MaxUnacknowledged = 4 << 20
 )
 
 // Flow is the leader's flow control state for one peer.
 type Flow struct {
-	// Probing is set from a rejection until a request succeeds. Meanwhile the leader sends one
-	// request at a time: pipelined requests would be rejected too, and each rejection would cause
-	// more retries.
+	// Probing is set from a rejection until the leader knows where the logs match. Meanwhile it
+	// sends one request at a time: pipelined requests would be rejected too, and each rejection
+	// would cause more retries.
 	Probing bool
+	Paused  bool          // a probe or MaxUnacknowledged is in flight: entries wait for a reply
 	Held    bool          // set by an extension: entries wait for the next heartbeat
 	SentAt  time.Duration // when the leader last sent to the peer; SendSoon backdates it
 	HeardAt time.Duration // when the peer last replied
@@ -34,14 +36,21 @@ type Flow struct {
 
 // canSendMore reports whether the leader may send more entries to a peer before the next heartbeat.
 func (c *Core) canSendMore(p *Progress) bool {
-	if p.Probing || p.Held || c.IsSilent(p) {
+	if p.Probing || p.Held || c.waitsFor(p) {
 		return false
 	}
-	if p.Next <= c.Log.Base {
-		return false // the entries are compacted: an extension sends a snapshot and the heartbeats
+	return p.Next > c.Log.Base // otherwise an extension sends a snapshot, and the heartbeats
+}
+
+// waitsFor reports whether a peer must reply before it gets more entries.
+func (c *Core) waitsFor(p *Progress) bool { return p.Paused || c.IsSilent(p) }
+
+// lastToSend returns the index at which the next request to a peer ends.
+func (c *Core) lastToSend(p *Progress) Index {
+	if c.waitsFor(p) {
+		return p.Next - 1
 	}
-	acked := max(p.Match, c.Log.Base)
-	return c.Log.Bytes(acked, p.Next-1) < MaxUnacknowledged
+	return c.Log.Fit(p.Next-1, MaxAppendBytes)
 }
 
 // recordSent advances nextIndex past the entries just sent, without waiting for the reply. If the
@@ -51,6 +60,21 @@ func (c *Core) recordSent(p *Progress, last Index) {
 	if !p.Probing {
 		p.Next = last + 1
 	}
+	p.Paused = p.Probing || c.isPipelineFull(p)
+}
+
+// resume lets entries flow again after a successful request, unless that was an earlier one than
+// the leader waits for.
+func (c *Core) resume(p *Progress, m AppendReply) {
+	if p.Probing && m.Match < p.Next-1 {
+		return
+	}
+	p.Probing, p.Paused = false, c.isPipelineFull(p)
+}
+
+func (c *Core) isPipelineFull(p *Progress) bool {
+	acked := max(p.Match, c.Log.Base)
+	return p.Next > acked && c.Log.Bytes(acked, p.Next-1) >= MaxUnacknowledged
 }
 
 // IsSilent reports whether a peer is unresponsive: it has not replied for the longest election
@@ -71,7 +95,7 @@ func (c *Core) nextAfterRejection(p *Progress, m AppendReply) Index {
 	if m.PrevIndex <= p.Match || p.Probing && m.PrevIndex != p.Next-1 {
 		return p.Next
 	}
-	p.Probing = true
+	p.Probing, p.Paused = true, false
 	c.SendSoon(p)
 	return max(p.Match, c.Log.lastWithTermAtMost(m.MatchTerm, m.Match)) + 1
 }

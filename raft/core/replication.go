@@ -62,7 +62,7 @@ func (c *Core) replicate() {
 func (c *Core) sendEntries(p *Progress) {
 	prev := p.Next - 1
 	prevTerm, _ := c.Log.Term(prev)
-	last := c.Log.Fit(prev, MaxAppendBytes)
+	last := c.lastToSend(p)
 	c.Send(p.ID, AppendRequest{
 		PrevIndex: prev, PrevTerm: prevTerm, Entries: c.Log.Slice(prev, last), Commit: c.Commit,
 	})
@@ -76,13 +76,14 @@ func (c *Core) handleAppendReply(from NodeID, m AppendReply) {
 	if p == nil {
 		return
 	}
-	p.HeardAt, p.Probing = c.Now, p.Probing && !m.Success // for flow.go
+	p.HeardAt = c.Now
 	if !m.Success {
 		p.Next = c.nextAfterRejection(p, m)
 		return
 	}
 	p.Match = max(p.Match, m.Match)
 	p.Next = max(p.Next, p.Match+1)
+	c.resume(p, m)
 	c.CommitTo(Reached(c.Config, c.matchIndex))
 }
 
