@@ -51,7 +51,7 @@ func (r *replica) observeTraffic(m *Message) {
 
 // revealsFault reports whether a message was overtaken, or shows that an earlier one is missing.
 func (r *replica) revealsFault(m *Message) bool {
-	newest, sentAt := r.timing.newestFrom(m.From), m.Stamp.SentAt
+	newest, sentAt := r.timing.of(m.From), m.Stamp.SentAt
 	if newest != nil && sentAt != 0 && sentAt < newest.sentAt {
 		return true
 	}

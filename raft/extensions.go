@@ -40,6 +40,7 @@ type replica struct {
 	traffic     traffic
 	lag         lag
 	transfer    transfer
+	slowLeader  slowLeader
 	retirement  retirement
 	lease       lease
 	earlyCommit earlyCommit
@@ -156,6 +157,7 @@ func (r *replica) tick() {
 	r.sampleLogEnd() // before dropRemovedPeers, which reads the sample
 	r.dropRemovedPeers()
 	r.probeWitness()
+	r.replaceSlowLeader()
 
 	// Deadlines depend on nothing above.
 	if r.Now >= r.expireAt {
@@ -308,6 +310,7 @@ func (r *replica) RoleChanged() {
 	r.preVote.granted = nil
 	r.resetLag()
 	r.transfer = transfer{}
+	r.slowLeader.since = 0
 	r.lease.given, r.lease.until = Promise{}, map[NodeID]time.Duration{}
 	r.startEarlyCommit()
 	r.logRole()
@@ -321,6 +324,7 @@ func (r *replica) handle(m core.Message) {
 	r.handleSnapshot(m)
 	r.handlePreVote(m)
 	r.handleTransfer(m)
+	r.handleSlowLeader(m)
 }
 
 // The functions below give one extension access to the state of the others.
@@ -375,7 +379,7 @@ func (r *replica) recordLogEnd(id NodeID, i Index) { r.recordMatch(id, i) }
 // heardAt returns when the last stamped message from a node arrived (timing.go). It returns zero if
 // none has arrived, or none since markUnresponsive.
 func (r *replica) heardAt(id NodeID) time.Duration {
-	if a := r.timing.newestFrom(id); a != nil {
+	if a := r.timing.of(id); a != nil {
 		return max(0, a.at)
 	}
 	return 0
@@ -383,8 +387,9 @@ func (r *replica) heardAt(id NodeID) time.Duration {
 
 // markUnresponsive records that a node has not replied in time.
 func (r *replica) markUnresponsive(id NodeID) {
-	isFromNode := func(a arrival) bool { return a.from == id }
-	r.timing.newest = slices.DeleteFunc(r.timing.newest, isFromNode)
+	if p := r.timing.of(id); p != nil {
+		p.arrival = arrival{}
+	}
 }
 
 // isPreferred reports whether a node gets the first request when only a majority has to reply.

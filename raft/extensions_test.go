@@ -407,7 +407,7 @@ func TestTiming(t *testing.T) {
 	if r.ElectionTimeout > 2*DefaultMinElectionTimeout {
 		t.Errorf("after messages that took three seconds, the timeout is %v", r.ElectionTimeout)
 	}
-	n := timing{}
+	n := estimate{}
 	for range 100 {
 		n.sample(400 * time.Millisecond)
 	}

@@ -56,6 +56,12 @@ func (r *replica) logIgnoredMembers(configured, stored []NodeID) {
 	}
 }
 
+// logSlowLeader warns that the node gives up its leadership to a follower with a faster quorum.
+func (r *replica) logSlowLeader(target NodeID) {
+	r.log(slog.LevelWarn, "this leader is slow, because of its links or its disk, and transfers "+
+		"its leadership", "term", r.Term, "to", target, "round_trip", r.timing.Mean)
+}
+
 // logEmptySnapshot warns, once, of a snapshot without a state. That is right for some state
 // machines, but more often their Snapshot method is unfinished, and compaction discards their data.
 func (r *replica) logEmptySnapshot(s Snapshot) {

@@ -123,8 +123,11 @@ func (r *replica) handlePreVote(m core.Message) {
 }
 
 // yieldTo abandons the node's own pre-vote in favor of a voter with a smaller ID. Otherwise two
-// nodes that time out together would split the vote.
+// nodes that time out together would split the vote. A slow node would lose the race, or lead badly.
 func (r *replica) yieldTo(to NodeID) {
+	if r.wasSlow(to) {
+		return
+	}
 	if r.preVote.granted != nil && to < r.ID && slices.Contains(r.Config.Voters, to) {
 		r.preVote.granted = nil
 		r.ResetElectionTimer()

@@ -8,9 +8,9 @@ import (
 
 // Thrifty messaging: a majority is enough to decide, so the replies of the other voters are not
 // needed. A node requests replies from just enough voters, and prefers those whose last message is
-// the most recent. If one of them crashes, others outrank it after a heartbeat or two. When delays
-// vary, the node asks half as many voters again. This affects only which voters are likely to
-// reply, not safety: every reply counts.
+// the most recent, unless they are slow (slow.go). If one of them crashes, others outrank it after a
+// few heartbeats. When delays vary, the node asks half as many voters again. This affects only
+// which voters are likely to reply, not safety: every reply counts.
 
 // maxHeldBackBytes is how much of the log may accumulate for a spared follower before it is sent.
 const maxHeldBackBytes = 16 << 10
@@ -36,24 +36,56 @@ func (r *replica) isSpared(id NodeID) bool {
 	return before >= enough
 }
 
-// rank orders the voters: a higher rank is asked first. The leader ranks below responsive
-// followers, because its log ends with entries that no follower has acknowledged yet, and a read
-// would have to wait for those. If only the leader commits, it ranks first, because every read
-// needs its reply.
+// The lowest ranks. Any other is the time of a voter's last message.
+const (
+	witnessRank time.Duration = iota - 1
+	unresponsiveRank
+	slowRank
+	leaderRank
+)
+
+// rank orders the voters: a higher rank is asked first.
 func (r *replica) rank(id NodeID) time.Duration {
-	switch p := r.Progress(id); {
-	case r.Config.Witness(id):
-		return -1
-	case p != nil && p.Next <= r.Log.Last(): // below peers that have been sent the whole log
-		return min(r.heardAt(id), max(1, r.heardAt(id)-r.Heartbeat))
-	case p != nil && p.Match < r.lag.required: // it replies, but takes no entries (backlog.go)
-		return min(r.heardAt(id), max(1, r.heardAt(id)-r.Heartbeat))
-	case id != r.LeaderID():
-		return r.heardAt(id)
-	case !r.followersCommit():
-		return r.Now + 1 // above all others
+	if r.Config.Witness(id) {
+		return witnessRank
 	}
-	return 1
+	if p := r.Progress(id); p != nil {
+		return r.rankAtLeader(p)
+	}
+	return r.rankAtFollower(id)
+}
+
+// rankAtLeader ranks a peer that is slow or behind as if its last message were older. So it moves
+// up if the others fall silent.
+func (r *replica) rankAtLeader(p *core.Progress) time.Duration {
+	var penalty time.Duration
+	switch {
+	case r.wasSlow(p.ID):
+		penalty = r.ElectionTimeout
+	case p.Next <= r.Log.Last(): // it has not been sent the whole log
+		penalty = r.Heartbeat
+	case p.Match < r.lag.required: // it replies, but takes no entries (backlog.go)
+		penalty = r.Heartbeat
+	}
+	heardAt := r.heardAt(p.ID)
+	return min(heardAt, max(slowRank, heardAt-penalty))
+}
+
+// rankAtFollower ranks the leader below responsive followers that are not slow, because its log
+// ends with entries that no follower has acknowledged yet, and a read would have to wait for those.
+// If only the leader commits, it ranks first, because every read needs its reply.
+func (r *replica) rankAtFollower(id NodeID) time.Duration {
+	switch {
+	case id == r.LeaderID() && r.followersCommit():
+		return leaderRank
+	case id == r.LeaderID():
+		return r.Now + 1 // above all others
+	case r.heardAt(id) == 0:
+		return unresponsiveRank
+	case r.wasSlow(id):
+		return slowRank
+	}
+	return r.heardAt(id)
 }
 
 // waivesReply reports whether the follower may omit its reply if a request succeeds: either it is

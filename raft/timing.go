@@ -7,8 +7,9 @@ import "time"
 // round trip, and a node keeps no state for messages in flight. Every message has a stamp, unless
 // the cluster is busy (busy.go).
 //
-// Followers adopt the leader's estimate. Otherwise a follower could time out before the leader's
-// next heartbeat is due.
+// The timeouts follow the round trips to all peers but the slow ones (slow.go), so the fastest
+// majority sets them. Followers adopt the leader's estimate. Otherwise a follower could time out
+// before the leader's next heartbeat is due.
 
 // Stamp holds the timing fields of a message. The zero Stamp is ignored.
 type Stamp struct {
@@ -27,58 +28,97 @@ const (
 )
 
 type timing struct {
-	RoundTrip
+	estimate
 	measuredAt time.Duration // zero if it never was
-	outlierAt  time.Duration // when a sample was last capped
-	newest     []arrival     // one for each peer; searching a few is faster than hashing the ID
+	peers      []peerTiming  // searching a few is faster than hashing the ID
 }
 
-// arrival describes the latest message from a peer.
+// estimate is a RoundTrip that is being measured.
+type estimate struct {
+	RoundTrip
+	outlierAt time.Duration // when a sample was last capped
+}
+
+// peerTiming is what the stamps of one peer have shown.
+type peerTiming struct {
+	id NodeID
+	arrival
+	estimate
+	samples   int
+	sampledAt time.Duration
+	slowUntil time.Duration // see wasSlow
+}
+
+// arrival describes the latest message from a peer. It is zero if the peer has been unresponsive
+// since.
 type arrival struct {
-	from       NodeID
 	sentAt, at time.Duration
 	echoedAt   time.Duration // when the peer was last sent a stamp
 }
 
-// newestFrom returns the arrival of a peer's latest message, or nil if there is none.
-func (t *timing) newestFrom(id NodeID) *arrival {
-	for i := range t.newest {
-		if t.newest[i].from == id {
-			return &t.newest[i]
+// of returns the timing of a peer, or nil if no stamp has arrived from it.
+func (t *timing) of(id NodeID) *peerTiming {
+	for i := range t.peers {
+		if t.peers[i].id == id {
+			return &t.peers[i]
 		}
 	}
 	return nil
 }
 
-// measure updates the round-trip estimate and the timeouts from the stamp of a message.
+// measure updates the round-trip estimates and the timeouts from the stamp of a message.
 func (r *replica) measure(m *Message) {
-	s, t, f := &m.Stamp, &r.timing, r.Following()
+	s, t := &m.Stamp, &r.timing
 	if s.SentAt == 0 {
 		return
 	}
-	if a := t.newestFrom(m.From); a != nil {
-		a.sentAt, a.at = s.SentAt, r.Now
-	} else {
-		t.newest = append(t.newest, arrival{from: m.From, sentAt: s.SentAt, at: r.Now})
+	p := t.of(m.From)
+	if p == nil {
+		t.peers = append(t.peers, peerTiming{id: m.From})
+		p = &t.peers[len(t.peers)-1]
 	}
-	if f != nil && f.Leader == m.From && m.Term == r.Term {
+	p.sentAt, p.at = s.SentAt, r.Now
+	if r.follows(m.From) && m.Term == r.Term {
 		t.RoundTrip, t.measuredAt = s.RoundTrip, r.Now
-	} else if trip := r.Now - s.Echo; s.Echo > 0 && trip >= 0 {
-		switch most := max(outlierFactor*t.upperBound(), r.settings.MinElectionTimeout); {
-		case trip <= most:
-			t.sample(trip)
-		case s.Echo >= t.outlierAt: // one sample per pause: skip trips that overlap the last one
-			t.outlierAt = r.Now
-			t.sample(most)
-		}
-		t.measuredAt = r.Now
+	} else if s.Echo > 0 && s.Echo <= r.Now {
+		r.recordRoundTrip(p, s.Echo)
 	}
 	r.setTimeouts()
 }
 
+// recordRoundTrip records a round trip to a peer that began at the given time, and ends now.
+func (r *replica) recordRoundTrip(p *peerTiming, began time.Duration) {
+	t := &r.timing
+	// A peer that has long been slow is no outlier when the quorum comes to need it.
+	most := max(outlierFactor*max(t.upperBound(), p.upperBound()), r.settings.MinElectionTimeout)
+	if p.samples == 0 {
+		p.Mean = min(r.Now-began, most)
+		p.Deviation = p.Mean / 2
+	}
+	p.add(began, r.Now, most)
+	p.samples, p.sampledAt = min(p.samples+1, enoughSamples), r.Now
+	if r.isSlow(p.id) {
+		p.slowUntil = r.Now + slowMemory
+	} else if !r.hasOtherLeader() {
+		t.add(began, r.Now, most)
+		t.measuredAt = r.Now
+	}
+}
+
+// add samples a round trip, but counts it as no longer than most.
+func (t *estimate) add(began, ended, most time.Duration) {
+	switch {
+	case ended-began <= most:
+		t.sample(ended - began)
+	case began >= t.outlierAt: // one sample per pause: skip trips that overlap the last one
+		t.outlierAt = ended
+		t.sample(most)
+	}
+}
+
 // sample adds a round trip to the estimate. The deviation falls more slowly than it rises, because
 // a timeout that is too short causes an election.
-func (t *timing) sample(trip time.Duration) {
+func (t *estimate) sample(trip time.Duration) {
 	if d := (trip - t.Mean).Abs() - t.Deviation; d > 0 {
 		t.Deviation += d / 4
 	} else {
@@ -88,10 +128,11 @@ func (t *timing) sample(trip time.Duration) {
 }
 
 // upperBound returns a time that nearly all round trips stay below.
-func (t *timing) upperBound() time.Duration { return t.Mean + 4*t.Deviation }
+func (t *estimate) upperBound() time.Duration { return t.Mean + 4*t.Deviation }
 
 func (r *replica) setTimeouts() {
-	r.ElectionTimeout = min(max(r.timing.upperBound(), r.settings.MinElectionTimeout), r.settings.MaxElectionTimeout)
+	least, most := r.settings.MinElectionTimeout, r.settings.MaxElectionTimeout
+	r.ElectionTimeout = min(max(r.timing.upperBound(), least), most)
 	if r.Heartbeat = r.settings.Heartbeat; r.Heartbeat == 0 {
 		r.Heartbeat = r.ElectionTimeout / 3 // two heartbeats may be lost
 	}
@@ -101,8 +142,8 @@ func (r *replica) setTimeouts() {
 // message needs none.
 func (r *replica) stamp(to NodeID) Stamp {
 	s := Stamp{SentAt: r.Now, RoundTrip: r.timing.RoundTrip}
-	a := r.timing.newestFrom(to)
-	if a == nil {
+	a := r.timing.of(to)
+	if a == nil || a.at == 0 {
 		return s
 	}
 	if r.Now-a.echoedAt < stampInterval && !r.needsRedundancy() {

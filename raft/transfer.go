@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -19,6 +20,7 @@ type transfer struct {
 
 // TimeoutNow tells the receiver to start an election as if its election timer had run out. Its vote
 // requests carry Message.Wanted, so nodes vote even if they have a leader or a promise to keep.
+// A follower sends it to a slow leader to ask for one in return (slow_leader.go).
 type TimeoutNow struct{}
 
 func (t *transfer) inProgress() bool { return t.target != "" }
@@ -68,17 +70,19 @@ func (r *replica) startTransfer(target NodeID) Refusal {
 	return ""
 }
 
-// pickTarget returns the first other voter that could take over now, or the empty ID.
-func (r *replica) pickTarget() NodeID {
+// pickTarget returns the first other voter that could take over now, or the empty ID. It returns a
+// slow one only if there is no other.
+func (r *replica) pickTarget() (target NodeID) {
 	for _, id := range r.Config.Voters {
-		if id == r.ID || r.isRetiring(id) {
+		if id == r.ID || r.isRetiring(id) || !r.isEligibleTarget(id) || !r.isCaughtUp(id) {
 			continue
 		}
-		if r.isEligibleTarget(id) && r.isCaughtUp(id) {
+		if !r.isSlow(id) {
 			return id
 		}
+		target = cmp.Or(target, id)
 	}
-	return ""
+	return target
 }
 
 // isEligibleTarget reports whether a node stores the state, and still votes after a joint phase.

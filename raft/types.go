@@ -56,6 +56,9 @@ func (r *replica) follows(leader NodeID) bool {
 	return f != nil && f.Leader == leader
 }
 
+// hasOtherLeader reports whether the node is a follower that hears its leader.
+func (r *replica) hasOtherLeader() bool { return r.Following() != nil && r.LeaderID() != "" }
+
 // resendAfter returns the retransmission timeout for forwarded commands and snapshot chunks.
 func (r *replica) resendAfter() time.Duration { return max(3*r.replyTime(), r.ElectionTimeout) }
 

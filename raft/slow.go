@@ -1,0 +1,62 @@
+package raft
+
+import "time"
+
+// A slow minority must not set the pace, whether its links or its disks are slow. A round trip
+// (timing.go) includes both, because a message is stamped before the sync that precedes its
+// sending. A peer is slow if a quorum without it is clearly faster. Its round trips then do not
+// count towards the timeouts, it is asked last (thrifty.go), and it is not made the leader while
+// another node can be. When the quorum comes to need the peer, it is no longer slow.
+//
+// None of this affects safety: every reply counts.
+
+const (
+	// jitter is a difference between round trips that is too small to matter.
+	jitter = 2 * time.Millisecond
+	// slowMemory is how long a peer is avoided after it was slow. A slow disk shows only while the
+	// peer writes and is asked to reply.
+	slowMemory = 10 * time.Second
+)
+
+// outpaces reports whether another round trip is longer than this one by more than chance.
+func (t RoundTrip) outpaces(other RoundTrip) bool {
+	return other.Mean > t.Mean+max(2*t.Deviation, t.Mean/4)+jitter
+}
+
+// isSlow reports whether the node has a quorum that is clearly faster than a peer.
+func (r *replica) isSlow(id NodeID) bool {
+	p := r.timing.of(id)
+	if p == nil {
+		return false
+	}
+	if r.hasOtherLeader() {
+		// Followers seldom hear each other, but they have the estimate of the leader's quorum.
+		return id != r.LeaderID() && r.timing.outpaces(p.RoundTrip)
+	}
+	return r.Config.Quorum(func(voter NodeID) bool {
+		if voter == r.ID {
+			return true
+		}
+		other := r.timing.of(voter)
+		if other == nil || other.samples == 0 || other.at == 0 {
+			return false
+		}
+		return r.Now-other.at <= 2*r.ElectionTimeout && other.outpaces(p.RoundTrip)
+	})
+}
+
+// wasSlow reports whether a peer was slow when it was last measured, or not long before.
+func (r *replica) wasSlow(id NodeID) bool {
+	p := r.timing.of(id)
+	return p != nil && p.sampledAt < p.slowUntil
+}
+
+// needsMeasuring reports whether a slow peer should get a request that the node does not depend on.
+// Otherwise a follower would never learn that the peer has recovered.
+func (r *replica) needsMeasuring(id NodeID) bool {
+	if r.Leading() != nil || !r.wasSlow(id) {
+		return false
+	}
+	p := r.timing.of(id)
+	return p.at != 0 && r.Now-p.echoedAt >= r.Heartbeat
+}
