@@ -22,14 +22,18 @@ const maxLag = 4 * maxWorkTime
 // errBusy reports that a node has not finished processing its batches.
 var errBusy = errors.New("sim: busy")
 
-// work is the coroutine in which a busy node runs Replica.Drain.
+// work is the coroutine in which a node runs Replica.Drain if it is busy or its disk is slow.
 type work struct {
-	next    func() (struct{}, bool) // resumes the coroutine; true if it is suspended again
+	// next resumes the coroutine, and returns true if it is suspended again. suspend suspends it,
+	// and fails if the node crashed meanwhile. A duration of zero stands for a random work time.
+	next    func() (time.Duration, bool)
+	suspend func(time.Duration) error
 	stop    func()
-	suspend func() error // suspends the coroutine; fails if the node crashed meanwhile
-	err     error        // the result of Drain
-	due     bool         // the coroutine should be resumed
-	batch   *raft.View   // the node's view when it took the current batch; nil between batches
+	busy    bool       // the Busy fault applies
+	blocked bool       // a slow sync has begun, so inputs wait until Drain returns (slow.go)
+	err     error      // the result of Drain
+	due     bool       // the coroutine should be resumed
+	batch   *raft.View // the node's view when it took the current batch; nil between batches
 }
 
 // busyDisk is a Storage that suspends a busy node before each write and sync.
@@ -52,6 +56,9 @@ func (d busyDisk[C, R]) Sync() error {
 	if err := d.m.suspend(); err != nil {
 		return err
 	}
+	if err := d.m.awaitSync(); err != nil {
+		return err
+	}
 	return d.Disk.Sync()
 }
 
@@ -65,24 +72,24 @@ func (m *member[C, R]) recordBatchView() {
 
 // suspend suspends the node if it is busy.
 func (m *member[C, R]) suspend() error {
-	if m.work == nil {
+	if m.work == nil || !m.work.busy {
 		return nil
 	}
-	return m.work.suspend()
+	return m.work.suspend(0)
 }
 
 // drain processes a node's batches. A busy node runs only up to its next suspension, and drain
 // returns errBusy until it has finished.
 func (c *Cluster[C, R]) drain(m *member[C, R], now func() time.Duration) error {
 	switch {
-	case m.work == nil && !c.isBusy():
+	case m.work == nil && !c.isBusy() && m.slow.Sync == 0:
 		return m.replica.Drain(now)
 	case m.work == nil:
-		w := &work{}
+		w := &work{busy: c.isBusy()}
 		m.work = w
-		w.next, w.stop = iter.Pull(func(yield func(struct{}) bool) {
-			w.suspend = func() error {
-				if !yield(struct{}{}) {
+		w.next, w.stop = iter.Pull(func(yield func(time.Duration) bool) {
+			w.suspend = func(d time.Duration) error {
+				if !yield(d) {
 					return ErrCrash
 				}
 				return nil
@@ -97,12 +104,28 @@ func (c *Cluster[C, R]) drain(m *member[C, R], now func() time.Duration) error {
 	}
 	w := m.work
 	w.due = false
-	if _, suspended := w.next(); suspended {
-		c.inputLater(m, c.workTime(), func(time.Duration) { w.due = true })
+	if d, suspended := w.next(); suspended {
+		c.continueLater(m, d)
 		return errBusy
+	}
+	if w.blocked {
+		m.resumed = c.now
 	}
 	m.work = nil
 	return w.err
+}
+
+// continueLater resumes a node's coroutine after a delay, unless the node crashes first.
+func (c *Cluster[C, R]) continueLater(m *member[C, R], delay time.Duration) {
+	if delay == 0 {
+		delay = c.workTime()
+	}
+	w := m.work
+	c.After(delay, func() {
+		if m.work == w {
+			c.turn(m, func(time.Duration) { w.due = true })
+		}
+	})
 }
 
 func (c *Cluster[C, R]) isBusy() bool { return c.busy != nil && !c.calm }

@@ -50,6 +50,7 @@ type Cluster[C, R any] struct {
 	nodes       map[raft.NodeID]*member[C, R]
 	namesakes   map[raft.NodeID][]raft.NodeID // the other nodes with a node's name
 	cuts        map[link]bool
+	wires       map[link]*wire
 	// stranded is the node that the Strandings fault has partitioned off with the leader, if any.
 	stranded  raft.NodeID
 	calm      bool // fault injection has stopped
@@ -71,12 +72,15 @@ type member[C, R any] struct {
 	wake        time.Duration // the earliest pending wake-up
 	crashed     bool          // crashed in the middle of a batch
 	paused      []func()      // queued inputs; non-nil while paused
-	resumed     time.Duration // when the node was last resumed, or its clock rate changed
+	resumed     time.Duration // when the node was last resumed or unblocked, or its clock rate changed
 	work        *work         // nil unless the node is suspended in a batch
 	executing   bool          // the next step of the state machine is scheduled
 	sends       int           // batches with messages since the last input
 	seen        seen
 	recent      []raft.Message // the latest messages sent to the node, for redeliver
+
+	slow  Slowness
+	inbox []func(now time.Duration) // inputs that wait for a slow disk
 }
 
 // maxSendsPerInput limits the batches with messages that one input may cause, to detect livelock.
@@ -113,6 +117,7 @@ func NewOn[C, R any](
 		namesakes:    map[raft.NodeID][]raft.NodeID{},
 		nodes:        map[raft.NodeID]*member[C, R]{},
 		cuts:         map[link]bool{},
+		wires:        map[link]*wire{},
 		known:        newObservations(),
 	}
 	for i := range nodes {
@@ -258,12 +263,15 @@ func (c *Cluster[C, R]) request(
 const deadlineGrace = 20 * maxWorkTime
 
 // expectAnswer checks that a request completes by its deadline, unless its node crashes. The check
-// is postponed while the node is paused or its clock has not reached the deadline.
+// is postponed while the node is paused or waits for its disk, or its clock has not reached the
+// deadline.
 func (c *Cluster[C, R]) expectAnswer(m *member[C, R], answered *bool, deadline, after time.Duration) {
 	incarnation := m.incarnation
 	c.After(after+deadlineGrace, func() {
 		switch {
 		case m.incarnation != incarnation || *answered:
+		case m.isBlocked():
+			c.expectAnswer(m, answered, deadline, deadlineGrace)
 		case m.paused != nil || c.now < m.resumed+deadlineGrace || m.clock.localTime(c.now) < deadline+deadlineGrace:
 			c.expectAnswer(m, answered, deadline, deadlineGrace)
 		default:
@@ -285,6 +293,8 @@ func (c *Cluster[C, R]) Crash(id raft.NodeID) {
 	}
 	c.note("%s is down", id)
 	m.node, m.replica, m.crashed, m.paused = nil, nil, false, nil
+	m.inbox = nil
+	c.disconnect(id)
 	m.incarnation++
 	c.checkQuorumDurability()
 }
@@ -365,8 +375,19 @@ func (c *Cluster[C, R]) Err() error {
 }
 
 // input calls do on a node and then processes the resulting batches, as package driver would. A
-// paused node queues the input.
+// node that is paused or waits for a slow disk queues the input.
 func (c *Cluster[C, R]) input(m *member[C, R], do func(now time.Duration)) {
+	c.turn(m, func(now time.Duration) {
+		if m.isBlocked() {
+			m.inbox = append(m.inbox, do)
+			return
+		}
+		do(now)
+	})
+}
+
+// turn is like input, but calls do even while the node waits for a slow disk.
+func (c *Cluster[C, R]) turn(m *member[C, R], do func(now time.Duration)) {
 	incarnation := m.incarnation
 	run := func() {
 		if m.incarnation == incarnation && m.node != nil {
@@ -390,7 +411,9 @@ func (c *Cluster[C, R]) process(m *member[C, R]) {
 	now := func() time.Duration { return m.clock.localTime(c.now) }
 	var err error
 	if !m.crashed { // it may have crashed while staging a snapshot
-		m.node.Tick(now())
+		if !m.isBlocked() {
+			m.node.Tick(now())
+		}
 		m.sends = 0
 		err = c.drain(m, now)
 	}
@@ -411,6 +434,10 @@ func (c *Cluster[C, R]) process(m *member[C, R]) {
 	default:
 		c.checkNode(m)
 		c.checkMachine(m)
+	}
+	if len(m.inbox) > 0 {
+		c.takeInbox(m)
+		return
 	}
 	c.wakeAt(m, m.clock.virtualTime(m.node.Tick(now())))
 }

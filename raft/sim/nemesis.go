@@ -197,10 +197,13 @@ func (c *Cluster[C, R]) Calm(s Swarm) (healthy []raft.NodeID) {
 	return ids[:n]
 }
 
-// Repair clears a node's disk and clock faults, and resumes or restarts it.
+// Repair clears a node's slowness and its disk and clock faults, and resumes or restarts it.
 func (c *Cluster[C, R]) Repair(id raft.NodeID) {
 	if c.nodes[id].full {
 		c.Fill(id, false)
+	}
+	if c.nodes[id].slow != (Slowness{}) {
+		c.Slow(id, Slowness{})
 	}
 	if c.nodes[id].clock.rate != 1 {
 		c.Drift(id, 1)

@@ -55,6 +55,8 @@ func (c *Cluster[C, R]) send(messages []raft.Message) {
 		}
 		c.traceMessage("send", m)
 		c.remember(m)
+		w := c.wire(link{m.From, m.To})
+		w.sent += sizeOf(m)
 		copies := 1
 		if c.rng.Float64() < c.Network.Duplicate {
 			copies = 2
@@ -72,7 +74,7 @@ func (c *Cluster[C, R]) send(messages []raft.Message) {
 				c.traceMessage("lost", m)
 				continue
 			}
-			c.at(c.now+delay, func() { c.deliver(m) })
+			c.transmit(w, m, delay)
 		}
 	}
 }

@@ -56,24 +56,29 @@ func (c *Cluster[C, R]) traceChanges(m *member[C, R], v raft.View) {
 
 // describe summarizes a message in one line.
 func describe(m raft.Message) string {
-	text := fmt.Sprintf("%+v", m.Body)
-	if b, ok := m.Body.(core.AppendRequest); ok {
+	var text string
+	switch b := m.Body.(type) {
+	case core.AppendRequest:
 		var entries []string
 		for _, e := range b.Entries {
 			entries = append(entries, fmt.Sprintf("%d/%d(%s#%d)", e.Index, e.Term, e.Request.Node, e.Request.Seq))
 		}
 		text = fmt.Sprintf("{Prev:%d/%d Entries:%v Commit:%d}", b.PrevIndex, b.PrevTerm, entries, b.Commit)
-	}
-	if b, ok := m.Body.(raft.ProposeRequest); ok {
+	case raft.ProposeRequest:
 		var commands []string
 		for _, c := range b.Commands {
-			text := fmt.Sprintf("%d:%s", c.Seq, c.Command)
+			text := fmt.Sprintf("%d:%.80q", c.Seq, c.Command)
 			if c.Change != nil {
 				text += fmt.Sprintf("%+v", *c.Change)
 			}
 			commands = append(commands, text)
 		}
 		text = fmt.Sprintf("{After:%d Config:%d Commands:%v}", b.After, b.Config, commands)
+	case raft.InstallSnapshot:
+		text = fmt.Sprintf("{Last:%d/%d Offset:%d Length:%d Size:%d}",
+			b.Index, b.Term, b.Offset, len(b.Data), b.Size)
+	default:
+		text = fmt.Sprintf("%+v", b)
 	}
 	kind := fmt.Sprintf("%T", m.Body)
 	return fmt.Sprintf("%s>%s in term %d: %s%s", m.From, m.To, m.Term, kind[strings.Index(kind, ".")+1:], text)
