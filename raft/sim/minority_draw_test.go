@@ -1,0 +1,127 @@
+package sim_test
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"time"
+
+	"maelraft/raft"
+	"maelraft/raft/sim"
+)
+
+// scenario is the course of a run of TestFaultyMinority.
+type scenario string
+
+const (
+	slowFollowers scenario = "slow followers"
+	slowLeader    scenario = "slow leader"      // with five voters, a follower may be slow too
+	thinMajority  scenario = "thin link needed" // the majority includes a follower on a thin link
+)
+
+// bulk is the large data of a run.
+type bulk string
+
+const (
+	noBulk         bulk = "no bulk data"
+	largeCommands  bulk = "large commands"  // the load includes them
+	missedEntry    bulk = "missed entry"    // the minority was down during a large command
+	missedSnapshot bulk = "missed snapshot" // and the log has been compacted since
+)
+
+// The random number streams of a seed.
+const (
+	streamPlan = 100 + iota
+	streamRoles
+	streamLoad
+)
+
+// plan is what a seed of TestFaultyMinority draws.
+type plan struct {
+	seed     uint64
+	scenario scenario
+	voters   int
+	latency  time.Duration // one way
+	settings raft.Settings
+	transfer bool           // leadership is transferred first, so that followers know each other
+	faults   []sim.Slowness // one for each node of the minority
+	gradual  bool           // delays and sync times grow in steps
+	bulk     bulk
+	size     int // of a large command
+}
+
+func drawPlan(seed uint64) plan {
+	rng := rand.New(rand.NewPCG(seed, streamPlan))
+	p := plan{
+		seed:     seed,
+		scenario: oneOf(rng, slowFollowers, slowFollowers, slowFollowers, slowLeader, thinMajority),
+		voters:   oneOf(rng, 3, 5),
+		latency:  between(rng, time.Millisecond, 50*time.Millisecond).Round(time.Millisecond),
+		settings: raft.Settings{
+			NoThrift: rng.IntN(4) == 0, NoEarlyCommit: rng.IntN(3) == 0, Leases: rng.IntN(4) == 0,
+			StreamSnapshots: true,
+		},
+		transfer: rng.IntN(2) == 0,
+		gradual:  rng.IntN(2) == 0,
+		bulk:     oneOf(rng, noBulk, noBulk, noBulk, largeCommands, missedEntry, missedSnapshot),
+		size:     min(between(rng, 128<<10, 2<<20), 1<<20),
+	}
+	for range oneOf(rng, 1, 1, p.voters/2) {
+		p.faults = append(p.faults, drawSlowness(rng))
+	}
+	switch p.scenario {
+	case slowLeader:
+		p.bulk = oneOf(rng, noBulk, noBulk, largeCommands)
+	case thinMajority:
+		// The link must also carry the load, which takes about 10 KB/s.
+		p.faults = []sim.Slowness{{Bandwidth: between(rng, max(p.size/3, 100<<10), 2*p.size)}}
+		p.bulk, p.gradual = oneOf(rng, missedEntry, missedSnapshot), false
+	}
+	if p.bulk == missedSnapshot {
+		p.settings.SnapshotBytes, p.settings.TrailingBytes = p.missedCommands()*p.size, 1
+	}
+	return p
+}
+
+// drawSlowness draws one fault, and sometimes a second.
+func drawSlowness(rng *rand.Rand) (s sim.Slowness) {
+	const ms = time.Millisecond
+	for range oneOf(rng, 1, 1, 1, 2) {
+		switch rng.IntN(3) {
+		case 0:
+			s.Delay = between(rng, 20*ms, 3*time.Second).Round(ms)
+		case 1:
+			s.Bandwidth = between(rng, 2<<10, 1<<20)
+		case 2:
+			s.Sync = between(rng, 20*ms, 3*time.Second).Round(ms)
+		}
+	}
+	return s
+}
+
+// missedCommands returns how many large commands are written while the minority is down.
+func (p plan) missedCommands() int {
+	switch p.bulk {
+	case missedEntry:
+		return 1
+	case missedSnapshot:
+		return 2 // the largest snapshots then exceed the window of a transfer
+	}
+	return 0
+}
+
+func (p plan) roundTrip() time.Duration { return 2 * p.latency }
+
+func (p plan) String() string {
+	s := p.settings
+	return fmt.Sprintf("%s; %d voters, latency %v, thrifty %t, early commit %t, leases %t, "+
+		"transfer first %t; faults %+v, gradual %t; %s (size %d)", p.scenario, p.voters, p.latency,
+		!s.NoThrift, !s.NoEarlyCommit, s.Leases, p.transfer, p.faults, p.gradual, p.bulk, p.size)
+}
+
+func oneOf[T any](rng *rand.Rand, choices ...T) T { return choices[rng.IntN(len(choices))] }
+
+// between draws a number with a uniform logarithm, so that all orders of magnitude occur.
+func between[N ~int | ~int64](rng *rand.Rand, low, high N) N {
+	return N(float64(low) * math.Pow(float64(high)/float64(low), rng.Float64()))
+}
