@@ -157,7 +157,7 @@ func (r *replica) tick() {
 	r.sampleLogEnd() // before dropRemovedPeers, which reads the sample
 	r.dropRemovedPeers()
 	r.probeWitness()
-	r.replaceSlowLeader()
+	r.watchLeader()
 
 	// Deadlines depend on nothing above.
 	if r.Now >= r.expireAt {
@@ -310,7 +310,7 @@ func (r *replica) RoleChanged() {
 	r.preVote.granted = nil
 	r.resetLag()
 	r.transfer = transfer{}
-	r.slowLeader.since = 0
+	r.forgetSlowLeader()
 	r.lease.given, r.lease.until = Promise{}, map[NodeID]time.Duration{}
 	r.startEarlyCommit()
 	r.logRole()
@@ -324,7 +324,6 @@ func (r *replica) handle(m core.Message) {
 	r.handleSnapshot(m)
 	r.handlePreVote(m)
 	r.handleTransfer(m)
-	r.handleSlowLeader(m)
 }
 
 // The functions below give one extension access to the state of the others.
@@ -335,7 +334,10 @@ func (r *replica) mayCampaign() bool {
 }
 
 // ignoresCandidates reports whether the node refuses to vote for any candidate at present.
-func (r *replica) ignoresCandidates() bool { return r.LeaderID() != "" || r.lease.binds(r.Now) }
+func (r *replica) ignoresCandidates() bool { return r.supportsLeader() || r.lease.binds(r.Now) }
+
+// supportsLeader reports whether the node leads, or has a live leader that it has not given up.
+func (r *replica) supportsLeader() bool { return r.LeaderID() != "" && !r.slowLeader.isGivenUp }
 
 // mayAppend reports whether the leader may append commands and changes: not during a transfer.
 func (r *replica) mayAppend() bool { return !r.transfer.inProgress() }

@@ -96,7 +96,7 @@ func (r *replica) handlePromise(m *Message) {
 	}
 	if r.Leading() != nil {
 		r.extendLease(m.From, m.Promise)
-	} else if r.follows(m.From) {
+	} else if r.follows(m.From) && r.supportsLeader() {
 		r.makePromise(m.Promise)
 	}
 }

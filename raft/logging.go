@@ -56,10 +56,10 @@ func (r *replica) logIgnoredMembers(configured, stored []NodeID) {
 	}
 }
 
-// logSlowLeader warns that the node gives up its leadership to a follower with a faster quorum.
-func (r *replica) logSlowLeader(target NodeID) {
-	r.log(slog.LevelWarn, "this leader is slow, because of its links or its disk, and transfers "+
-		"its leadership", "term", r.Term, "to", target, "round_trip", r.timing.Mean)
+// logSlowLeader warns that the node gives its leader up.
+func (r *replica) logSlowLeader() {
+	r.log(slog.LevelWarn, "the leader's links or disk are slow: this node votes for another",
+		"term", r.Term, "leader", r.LeaderID(), "round_trip", r.timing.Mean)
 }
 
 // logEmptySnapshot warns, once, of a snapshot without a state. That is right for some state

@@ -63,16 +63,24 @@ func (n *Node) Lost(now time.Duration, id NodeID) {
 	}
 }
 
-// Hears tells the node that a message from a peer is arriving but incomplete. If the peer is the
-// leader, Hears resets the election timer and shows the leader that the node is alive, so that a
-// large message does not cause an election. It stops doing so four election timeouts after the last
-// complete message, so that a slow leader can be replaced.
+// Hears tells the node that a message from a peer is arriving but incomplete. A large message must
+// not cause an election, so a leader and its follower then count each other as alive. The follower
+// resets its election timer only for four election timeouts after the last complete message, so
+// that a leader on a thin link can be replaced. It still reports that it is alive, because the thin
+// link may be its own, and any other leader would have to start over.
 func (n *Node) Hears(now time.Duration, id NodeID) {
 	n.lockAt(now)
 	defer n.unlock()
-	if n.r.LeaderID() == id && n.r.Now-n.r.heardAt(id) < 4*n.r.ElectionTimeout {
-		n.r.HearLeader(id)
-		n.r.Send(id, core.AppendReply{Success: true}) // all logs match at index 0
+	r := n.r
+	if p := r.Progress(id); p != nil {
+		p.HeardAt = r.Now
+	}
+	if !r.follows(id) {
+		return
+	}
+	r.Send(id, core.AppendReply{Success: true}) // all logs match at index 0
+	if r.LeaderID() == id && r.Now-r.heardAt(id) < 4*r.ElectionTimeout {
+		r.HearLeader(id)
 	}
 }
 
@@ -97,7 +105,7 @@ func (r *replica) startPreVote() {
 }
 
 func (r *replica) handlePreVote(m core.Message) {
-	if r.LeaderID() != "" {
+	if r.supportsLeader() {
 		r.preVote.granted = nil // the node has a leader, so it abandons its pre-vote
 	}
 	switch body := m.Body.(type) {
@@ -108,7 +116,7 @@ func (r *replica) handlePreVote(m core.Message) {
 		switch {
 		case granted:
 			r.yieldTo(m.From)
-		case upToDate || r.LeaderID() != "" || !r.mayCampaign():
+		case upToDate || r.supportsLeader() || !r.mayCampaign():
 		case r.preVote.granted != nil:
 			r.Send(m.From, r.preVote.request) // retry: the peer may have had a leader the first time
 		default:

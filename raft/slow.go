@@ -29,9 +29,10 @@ func (r *replica) isSlow(id NodeID) bool {
 	if p == nil {
 		return false
 	}
-	if r.hasOtherLeader() {
-		// Followers seldom hear each other, but they have the estimate of the leader's quorum.
-		return id != r.LeaderID() && r.timing.outpaces(p.RoundTrip)
+	if f := r.Following(); f != nil && r.Now-f.HeardAt < 4*r.ElectionTimeout {
+		// Followers seldom hear each other, but they have the estimate of the leader's quorum. After
+		// the loss of the leader, that holds until a pre-vote has shown which peers respond.
+		return r.timing.outpaces(p.RoundTrip)
 	}
 	return r.Config.Quorum(func(voter NodeID) bool {
 		if voter == r.ID {

@@ -1,18 +1,17 @@
 package raft
 
-import (
-	"time"
-
-	"maelraft/raft/core"
-)
+import "time"
 
 // A leader whose links or disk are slow keeps its heartbeats coming, so no follower times out, but
 // every request waits for it. The leader cannot tell that from a slow network. Its followers can:
-// while its round trips are long, they measure those between themselves. A follower that finds a
-// much faster quorum asks the leader for a transfer (transfer.go).
+// while its round trips are long, they measure those between themselves.
 //
-// The next leader may be as slow, because the cause is the load or all disks. So the followers wait
-// longer before each further request.
+// A follower that finds a much faster quorum gives the leader up. It still replicates, but it makes
+// no more promises (lease.go), grants votes, and starts pre-votes. So the leader is replaced if a
+// majority agrees, and nothing waits for the slow node, as a transfer would.
+//
+// The next leader may be as slow, because the cause is the load or all disks. So each further one
+// gets more time.
 
 const (
 	// minSlowRoundTrip is the round trip below which no leader is replaced. It is raised to half of
@@ -22,7 +21,7 @@ const (
 	minSpeedup = 4
 	// enoughSamples is how many round trips to a peer show that it is fast not just by chance.
 	enoughSamples = 4
-	// A leader must be slow for firstGrace. That time is multiplied by graceFactor, up to maxGrace,
+	// A leader may be slow for firstGrace. That time is multiplied by graceFactor, up to maxGrace,
 	// for each slow leader that follows within twice maxGrace.
 	firstGrace, graceFactor, maxGrace = time.Second, 4, 5 * time.Minute
 )
@@ -30,19 +29,18 @@ const (
 type slowLeader struct {
 	since     time.Duration // when the leader became slow; zero if it is not
 	nextProbe time.Duration
+	isGivenUp bool
 
-	// These outlast a term.
-	grace   time.Duration // how long a leader must have been slow
-	askedIn Term          // the last term in which a transfer was requested, of or by this node
-	askedAt time.Duration
+	grace      time.Duration // for a leader that becomes slow soon after replacedAt
+	replacedAt time.Duration // when the node last lost a leader that it had given up
 }
 
-// replaceSlowLeader measures the other followers while the leader is slow, and asks for the
-// leadership if they are much faster.
-func (r *replica) replaceSlowLeader() {
+// watchLeader measures the other followers while the leader is slow, and campaigns if they are much
+// faster.
+func (r *replica) watchLeader() {
 	s := &r.slowLeader
-	if !r.hasSlowLeader() || !r.isEligibleTarget(r.ID) || r.isRetiring(r.ID) {
-		s.since = 0
+	if !r.hasSlowLeader() {
+		s.since, s.isGivenUp = 0, false
 		return
 	}
 	if s.since == 0 {
@@ -54,9 +52,14 @@ func (r *replica) replaceSlowLeader() {
 	// The probes become rare in a cluster that is slow everywhere.
 	slowFor := r.Now - s.since
 	s.nextProbe = r.Now + max(minSlowRoundTrip/2, slowFor/4)
-	if slowFor >= s.graceAt(r.Now, r.Term) && r.Config.Quorum(r.outpacesLeader) {
-		s.recordRequest(r.Now, r.Term)
-		r.Send(r.LeaderID(), TimeoutNow{})
+	wasGivenUp := s.isGivenUp
+	s.isGivenUp = slowFor >= s.graceAt(r.Now) && r.Config.Quorum(r.outpacesLeader)
+	if s.isGivenUp {
+		if !wasGivenUp {
+			r.logSlowLeader()
+		}
+		r.startPreVote() // whose replies are measured too
+		return
 	}
 	for _, id := range r.Config.Voters {
 		if id != r.ID && id != r.LeaderID() {
@@ -65,10 +68,10 @@ func (r *replica) replaceSlowLeader() {
 	}
 }
 
-// hasSlowLeader reports whether the node follows a leader that needs long to reach its own quorum.
+// hasSlowLeader reports whether the node is a voter whose leader needs long to reach its quorum.
 func (r *replica) hasSlowLeader() bool {
 	limit := max(minSlowRoundTrip, r.settings.MinElectionTimeout/2)
-	return r.timing.Mean >= limit && r.hasOtherLeader()
+	return r.timing.Mean >= limit && r.hasOtherLeader() && r.Config.Votes(r.ID)
 }
 
 // outpacesLeader reports whether a voter is much nearer to this node than the leader's quorum is to
@@ -85,29 +88,23 @@ func (r *replica) outpacesLeader(id NodeID) bool {
 	return isCurrent && minSpeedup*p.Mean <= r.timing.Mean
 }
 
-// graceAt returns how long the leader of a term may be slow.
-func (s *slowLeader) graceAt(now time.Duration, term Term) time.Duration {
-	switch {
-	case s.askedIn == term:
-		return s.grace
-	case s.askedIn == 0 || now-s.askedAt > 2*maxGrace:
+// graceAt returns how long a leader may be slow.
+func (s *slowLeader) graceAt(now time.Duration) time.Duration {
+	if s.grace == 0 || now-s.replacedAt > 2*maxGrace {
 		return firstGrace
 	}
-	return min(graceFactor*s.grace, maxGrace)
+	return s.grace
 }
 
-func (s *slowLeader) recordRequest(now time.Duration, term Term) {
-	s.grace, s.askedIn, s.askedAt = s.graceAt(now, term), term, now
-}
-
-// handleSlowLeader starts the transfer that a follower asks for, by sending the leader the message
-// that it wants back. Earlier releases ignore that request.
-func (r *replica) handleSlowLeader(m core.Message) {
-	if _, ok := m.Body.(TimeoutNow); !ok || r.Leading() == nil || r.transfer.inProgress() {
-		return
+// forgetSlowLeader starts over in a new role. If the node had given its leader up, the timeouts
+// that it has from that leader are too long for the quorum that now elects another.
+func (r *replica) forgetSlowLeader() {
+	s := &r.slowLeader
+	if s.isGivenUp {
+		s.grace, s.replacedAt = min(graceFactor*s.graceAt(r.Now), maxGrace), r.Now
+		r.timing.RoundTrip = RoundTrip{Mean: r.timing.Mean / minSpeedup}
+		r.setTimeouts()
+		r.ResetElectionTimer()
 	}
-	if r.startTransfer(m.From) == "" {
-		r.slowLeader.recordRequest(r.Now, r.Term)
-		r.logSlowLeader(m.From)
-	}
+	s.since, s.nextProbe, s.isGivenUp = 0, 0, false
 }

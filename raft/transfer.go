@@ -20,7 +20,6 @@ type transfer struct {
 
 // TimeoutNow tells the receiver to start an election as if its election timer had run out. Its vote
 // requests carry Message.Wanted, so nodes vote even if they have a leader or a promise to keep.
-// A follower sends it to a slow leader to ask for one in return (slow_leader.go).
 type TimeoutNow struct{}
 
 func (t *transfer) inProgress() bool { return t.target != "" }
