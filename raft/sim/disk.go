@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"math/rand/v2"
+	"slices"
 
 	"maelraft/raft"
 	"maelraft/raft/driver"
@@ -27,6 +28,22 @@ type Disk interface {
 	Fill(full bool)
 }
 
+// Peeker is a Disk that can show its contents without copying them. The invariants read the disks
+// after every event, so that makes a simulation much faster.
+type Peeker interface {
+	// Peek is like Load, but the result is read-only, and valid only until the disk's next call.
+	Peek() raft.Saved
+}
+
+// durable returns what is on a node's disk, for immediate reading.
+func (m *member[C, R]) durable() raft.Saved {
+	if p, ok := m.disk.(Peeker); ok {
+		return p.Peek()
+	}
+	saved, _ := m.disk.Load()
+	return saved
+}
+
 // Hazards is the fault injector that a Disk consults at each operation.
 type Hazards struct {
 	// Rand must be the disk's only source of randomness.
@@ -41,13 +58,20 @@ type Hazards struct {
 // disk is an in-memory Disk that may lose unsynced writes in a crash.
 type disk struct {
 	Hazards
-	durable driver.MemoryStorage
+	durable raft.Saved
 	written []raft.Update // since the last sync
 	full    bool
 }
 
 // Load implements driver.Storage.
-func (d *disk) Load() (raft.Saved, error) { return d.durable.Load() }
+func (d *disk) Load() (raft.Saved, error) {
+	saved := d.durable
+	saved.Entries = slices.Clone(saved.Entries) // later writes reuse their memory
+	return saved, nil
+}
+
+// Peek implements Peeker.
+func (d *disk) Peek() raft.Saved { return d.durable }
 
 // Write implements driver.Storage. A full disk stores only a prefix of the update.
 func (d *disk) Write(c raft.Update) error {
@@ -84,7 +108,7 @@ func (d *disk) Sync() error {
 // keep makes the first n written records durable, and drops the others.
 func (d *disk) keep(n int) {
 	for _, c := range d.written[:n] {
-		_ = d.durable.Write(c) // a memory storage does not fail
+		d.durable = d.durable.With(c)
 	}
 	d.written = nil
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"maelraft/raft"
-	"maelraft/raft/driver"
 	"maelraft/raft/sim"
 	"maelraft/raft/wal"
 	"maelraft/raft/wal/simfs"
@@ -29,7 +28,7 @@ type files struct {
 	stored raft.StoredState
 	spools int // started so far
 	// synced is the durable state, which Load returns. written holds the updates since.
-	synced  driver.MemoryStorage
+	synced  raft.Saved
 	written []raft.Update
 	// kill, if set, replaces random crashes. pick chooses among the possible results of a crash.
 	kill func(simfs.Op) bool
@@ -102,7 +101,16 @@ func (d *files) fault(op simfs.Op) (written int, err error) {
 }
 
 // Load implements sim.Disk.
-func (d *files) Load() (raft.Saved, error) { return d.synced.Load() }
+func (d *files) Load() (raft.Saved, error) { return cloned(d.synced), nil }
+
+// Peek implements sim.Peeker.
+func (d *files) Peek() raft.Saved { return d.synced }
+
+// cloned returns a state that does not share the memory of its log, which With overwrites.
+func cloned(s raft.Saved) raft.Saved {
+	s.Entries = slices.Clone(s.Entries)
+	return s
+}
 
 // Write implements sim.Disk.
 func (d *files) Write(c raft.Update) error {
@@ -124,7 +132,7 @@ func (d *files) Sync() error {
 		return err
 	}
 	for _, c := range d.written {
-		_ = d.synced.Write(c)
+		d.synced = d.synced.With(c)
 	}
 	d.written = nil
 	return nil
@@ -176,23 +184,17 @@ func (d *files) cutPower() {
 
 // checkRecovered checks the recovered state and makes it the new synced state.
 func (d *files) checkRecovered(saved raft.Saved) error {
-	legal := d.synced
-	was, _ := legal.Load()
-	was.Entries = slices.Clone(was.Entries)
+	was := d.synced
 	states := []raft.Saved{was}
 	for _, c := range d.written {
-		_ = legal.Write(c)
-		is, _ := legal.Load()
-		is.Entries = slices.Clone(is.Entries)
-		states = append(states, is)
+		states = append(states, cloned(states[len(states)-1]).With(c))
 	}
-	d.synced, d.written = driver.MemoryStorage{}, nil
 	all := raft.Update{HardState: &saved.HardState, Lives: saved.Lives, Entries: saved.Entries}
 	all.Members, all.LeaseFree = saved.Members, &saved.LeaseFree
 	if saved.Snapshot.Index > 0 {
 		all.Snapshot = &saved.Snapshot
 	}
-	_ = d.synced.Write(all)
+	d.synced, d.written = raft.Saved{}.With(all), nil
 	for i, log := range states {
 		for _, hard := range states[i:] { // term and vote may have survived where the entries are torn
 			sameState := hard.HardState == saved.HardState && hard.Lives == saved.Lives

@@ -244,7 +244,7 @@ func (c *Cluster[C, R]) checkQuorumDurability() {
 	last := c.known.committed[len(c.known.committed)-1]
 	var durable []raft.NodeID
 	for _, id := range c.IDs {
-		if saved, _ := c.nodes[id].disk.Load(); has(saved, last.Index, last.Term) {
+		if has(c.nodes[id].durable(), last.Index, last.Term) {
 			durable = append(durable, id)
 		}
 	}
@@ -287,7 +287,7 @@ func (c *Cluster[C, R]) checkSnapshot(m *member[C, R]) {
 	if m.node.Status().Failed {
 		return
 	}
-	saved, _ := m.disk.Load()
+	saved := m.durable()
 	if v.Base > saved.Snapshot.Index || v.Newest.Index != saved.Snapshot.Index || v.Newest.Index > v.Applied {
 		c.Violate("purged <= snapshot <= applied <= committed <= last", "node %s: compacted up to %d, snapshot at %d, durable at %d, applied up to %d", m.id,
 			v.Base, v.Newest.Index, saved.Snapshot.Index, v.Applied)

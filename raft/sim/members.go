@@ -106,8 +106,7 @@ func (c *Cluster[C, R]) Configurations() (n int) {
 func (c *Cluster[C, R]) possibleConfigurations() []*raft.Configuration {
 	all := []*raft.Configuration{c.lastCommitted()}
 	for _, id := range c.IDs {
-		saved, _ := c.nodes[id].disk.Load()
-		for _, e := range saved.Entries {
+		for _, e := range c.nodes[id].durable().Entries {
 			if e.Config != nil && e.Index > all[0].Index {
 				all = append(all, e.Config)
 			}

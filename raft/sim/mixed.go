@@ -40,7 +40,7 @@ func (c *Cluster[C, R]) mix(m *member[C, R], settings *raft.Settings) {
 		mixTimeouts(settings, rng)
 	}
 	// The first start must name the true initial voters. Later ones may name any.
-	if saved, _ := m.disk.Load(); saved.Members != nil && rng.IntN(2) == 0 {
+	if m.durable().Members != nil && rng.IntN(2) == 0 {
 		settings.Members = shuffled(c.IDs, rng)[:1+rng.IntN(len(c.IDs))]
 	}
 }

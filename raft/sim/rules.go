@@ -54,7 +54,7 @@ func (c *Cluster[C, R]) checkPromises(m *member[C, R], messages []raft.Message) 
 		return
 	}
 	v := m.view()
-	saved, _ := m.disk.Load()
+	saved := m.durable()
 	promises := func(m raft.Message) bool { _, ok := m.Body.(core.AppendRequest); return !ok || m.EarlyCommit }
 	if saved.HardState != v.HardState || lastOnDisk(saved) != logEnd(v) && slices.ContainsFunc(messages, promises) {
 		c.Violate("durable before it speaks", "node %s is at %+v and %+v, its disk at %+v and %+v",

@@ -186,7 +186,7 @@ func TestChecksDetectViolations(t *testing.T) {
 		{"read freshness", 0, func(c *Cluster[int, int]) { c.readFreshness("n1", c.known.applied+1, Outcome[int]{}) }},
 		{"committed on a quorum", 0, func(c *Cluster[int, int]) {
 			for _, id := range c.IDs[:2] {
-				c.nodes[id].disk.(*disk).durable = driver.MemoryStorage{}
+				c.nodes[id].disk.(*disk).durable = raft.Saved{}
 			}
 			c.Crash("n1")
 		}},
