@@ -3,6 +3,7 @@ package sim_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"maelraft/raft"
@@ -78,9 +79,13 @@ type figures struct {
 	resumption    time.Duration // of service over a thin link
 	busiest       string        // the link that was sent the most
 	sent, needed  int           // bytes on that link
+	damage        []string      // what was damaged, and how the nodes took it
 }
 
 func (f figures) String() string {
+	if len(f.damage) > 0 {
+		return strings.Join(f.damage, "; ")
+	}
 	return fmt.Sprintf("reads %v; writes %v; %d failed; minority leads %t; failover %v; "+
 		"resumption %v; %s sent %d bytes, %d needed", f.reads, f.writes, f.failed, f.minorityLeads,
 		inMillis(f.failover), inMillis(f.resumption), f.busiest, f.sent, f.needed)

@@ -17,6 +17,7 @@ const (
 	slowFollowers scenario = "slow followers"
 	slowLeader    scenario = "slow leader"      // with five voters, a follower may be slow too
 	thinMajority  scenario = "thin link needed" // the majority includes a follower on a thin link
+	damageAtRest  scenario = "damage at rest"   // to a minority that may include the leader
 )
 
 // bulk is the large data of a run.
@@ -34,6 +35,7 @@ const (
 	streamPlan = 100 + iota
 	streamRoles
 	streamLoad
+	streamDamage
 )
 
 // plan is what a seed of TestFaultyMinority draws.
@@ -48,6 +50,10 @@ type plan struct {
 	gradual  bool           // delays and sync times grow in steps
 	bulk     bulk
 	size     int // of a large command
+
+	withLeader bool // the minority includes the leader
+	harm       harm
+	cleanStop  bool // the damage follows a clean stop instead of a crash
 }
 
 func drawPlan(seed uint64) plan {
@@ -69,9 +75,16 @@ func drawPlan(seed uint64) plan {
 	for range oneOf(rng, 1, 1, p.voters/2) {
 		p.faults = append(p.faults, drawSlowness(rng))
 	}
+	if rng.IntN(4) == 0 {
+		p.scenario = damageAtRest
+	}
 	switch p.scenario {
 	case slowLeader:
-		p.bulk = oneOf(rng, noBulk, noBulk, largeCommands)
+		p.bulk, p.withLeader = oneOf(rng, noBulk, noBulk, largeCommands), true
+	case damageAtRest:
+		p.bulk, p.withLeader = noBulk, rng.IntN(2) == 0
+		p.harm, p.cleanStop = oneOf(rng, flip, zero, cut, remove), rng.IntN(2) == 0
+		p.settings.SnapshotEntries = oneOf(rng, 0, 0, 20)
 	case thinMajority:
 		// The link must also carry the load, which takes about 10 KB/s.
 		p.faults = []sim.Slowness{{Bandwidth: between(rng, max(p.size/3, 100<<10), 2*p.size)}}
@@ -114,9 +127,14 @@ func (p plan) roundTrip() time.Duration { return 2 * p.latency }
 
 func (p plan) String() string {
 	s := p.settings
+	faults := fmt.Sprintf("%+v, gradual %t; %s (size %d)", p.faults, p.gradual, p.bulk, p.size)
+	if p.scenario == damageAtRest {
+		faults = fmt.Sprintf("%s, clean stop %t, at the leader %t; snapshot entries %d",
+			p.harm, p.cleanStop, p.withLeader, s.SnapshotEntries)
+	}
 	return fmt.Sprintf("%s; %d voters, latency %v, thrifty %t, early commit %t, leases %t, "+
-		"transfer first %t; faults %+v, gradual %t; %s (size %d)", p.scenario, p.voters, p.latency,
-		!s.NoThrift, !s.NoEarlyCommit, s.Leases, p.transfer, p.faults, p.gradual, p.bulk, p.size)
+		"transfer first %t; faults %s", p.scenario, p.voters, p.latency,
+		!s.NoThrift, !s.NoEarlyCommit, s.Leases, p.transfer, faults)
 }
 
 func oneOf[T any](rng *rand.Rand, choices ...T) T { return choices[rng.IntN(len(choices))] }

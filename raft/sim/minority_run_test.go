@@ -39,6 +39,7 @@ type trial struct {
 	*sim.Cluster[deposit, bool]
 	plan
 	condition condition
+	disks     map[raft.NodeID]*restingFiles // only for damage at rest
 	minority  []raft.NodeID
 	others    []raft.NodeID // the running nodes outside the minority, which get the load
 	load      *rand.Rand    // nil while the load is stopped
@@ -54,7 +55,12 @@ type trial struct {
 // runTrial runs a plan. A violation of a safety rule is in the result's Err.
 func runTrial(p plan, c condition, trace func(string)) *trial {
 	t := &trial{plan: p, condition: c}
-	t.Cluster = sim.New(p.seed, p.voters, p.settings, newLedger, depositCodec)
+	if p.scenario == damageAtRest {
+		t.disks = map[raft.NodeID]*restingFiles{}
+		t.Cluster = sim.NewOn(p.seed, p.voters, p.settings, newLedger, t.newRestingFiles, depositCodec)
+	} else {
+		t.Cluster = sim.New(p.seed, p.voters, p.settings, newLedger, depositCodec)
+	}
 	t.Network.Latency, t.Trace = p.latency, trace
 	if t.assignRoles(); t.Err() != nil {
 		return t
@@ -63,9 +69,12 @@ func runTrial(p plan, c condition, trace func(string)) *trial {
 	t.nextRequest()
 	_ = t.Run(warmUp)
 	t.writeMissedCommands()
-	if p.scenario == thinMajority {
+	switch p.scenario {
+	case thinMajority:
 		t.runThinMajority()
-	} else {
+	case damageAtRest:
+		t.runDamage()
+	default:
 		t.runSlowMinority()
 	}
 	t.measureTraffic()
@@ -86,7 +95,7 @@ func (t *trial) assignRoles() {
 	}
 	leader := t.Leader()
 	ids = slices.DeleteFunc(ids, func(id raft.NodeID) bool { return id == leader })
-	if t.scenario == slowLeader {
+	if t.withLeader {
 		ids = slices.Insert(ids, 0, leader)
 	} else {
 		ids = append(ids, leader)
