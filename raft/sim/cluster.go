@@ -410,8 +410,9 @@ func (c *Cluster[C, R]) turn(m *member[C, R], do func(now time.Duration)) {
 func (c *Cluster[C, R]) process(m *member[C, R]) {
 	now := func() time.Duration { return m.clock.localTime(c.now) }
 	var err error
+	wasBlocked := m.isBlocked()
 	if !m.crashed { // it may have crashed while staging a snapshot
-		if !m.isBlocked() {
+		if !wasBlocked {
 			m.node.Tick(now())
 		}
 		m.sends = 0
@@ -435,7 +436,7 @@ func (c *Cluster[C, R]) process(m *member[C, R]) {
 		c.checkNode(m)
 		c.checkMachine(m)
 	}
-	if len(m.inbox) > 0 {
+	if wasBlocked {
 		c.takeInbox(m)
 		return
 	}

@@ -76,6 +76,9 @@ func (c *Cluster[C, R]) Weather(s Swarm) {
 			}
 		}},
 		{Mixed, func(rng *rand.Rand) { c.restartSome(s, rng) }},
+		{Delays, func(rng *rand.Rand) { c.slowDown(Delays, s.Every, rng) }},
+		{Thin, func(rng *rand.Rand) { c.slowDown(Thin, s.Every, rng) }},
+		{SlowDisks, func(rng *rand.Rand) { c.slowDown(SlowDisks, s.Every, rng) }},
 	} {
 		if s.Faults.has(kind.fault) {
 			c.repeat(kind.do, s.Every, rand.New(rand.NewPCG(s.Seed, streamFaults+uint64(i))))

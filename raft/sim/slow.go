@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"math"
+	"math/rand/v2"
 	"time"
 
 	"maelraft/raft"
@@ -24,6 +26,26 @@ func (c *Cluster[C, R]) Slow(id raft.NodeID, s Slowness) {
 	c.nodes[id].slow = s
 }
 
+// slowDown gives a node one of the faults Delays, Thin and SlowDisks for a while. The severities
+// span two orders of magnitude: from 20 ms to 2 s, or from 100 KB/s to 1 KB/s.
+func (c *Cluster[C, R]) slowDown(fault Faults, every time.Duration, rng *rand.Rand) {
+	id, severity := c.victim(rng), math.Pow(100, rng.Float64())
+	set := func(d time.Duration, bandwidth int) {
+		s := c.nodes[id].slow
+		switch fault {
+		case Delays:
+			s.Delay = d
+		case Thin:
+			s.Bandwidth = bandwidth
+		case SlowDisks:
+			s.Sync = d
+		}
+		c.Slow(id, s)
+	}
+	set(time.Duration(severity*float64(20*time.Millisecond)), int(100_000/severity))
+	c.later(upTo(2*every, rng), func() { set(0, 0) })
+}
+
 // awaitSync suspends a node for the duration of a sync, if its disk is slow.
 func (m *member[C, R]) awaitSync() error {
 	if m.work == nil || m.slow.Sync == 0 {
@@ -36,8 +58,8 @@ func (m *member[C, R]) awaitSync() error {
 // isBlocked reports whether a node's inputs must wait in its inbox.
 func (m *member[C, R]) isBlocked() bool { return m.work != nil && m.work.blocked }
 
-// takeInbox hands a node the inputs that have waited for its disk. They precede its timers, or a
-// follower would start an election while the leader's heartbeats wait.
+// takeInbox hands a node the inputs that have waited for its disk, and then fires its timers. In
+// the other order, a follower would start an election while the leader's heartbeats wait.
 func (c *Cluster[C, R]) takeInbox(m *member[C, R]) {
 	inbox := m.inbox
 	m.inbox = nil

@@ -40,11 +40,15 @@ const (
 	Mixed                         // nodes restart with different settings
 	Strandings                    // the leader is partitioned off with the target of a change
 	Rumours                       // nodes get true or false Lost and Hears notifications
+	Delays                        // the links of some nodes take up to seconds longer
+	Thin                          // the links of some nodes have a low bandwidth
+	SlowDisks                     // the syncs of some nodes take up to seconds, and their input waits
 	end
 )
 
 var faultNames = strings.Fields(`loss duplicates reorder spikes oneway bridge ring minority majority leak pauses torn kills killall
-	diskfull syncerrors drift stops wreckage transfers members replays busy mixed strandings rumours`)
+	diskfull syncerrors drift stops wreckage transfers members replays busy mixed strandings rumours
+	delays thin slowdisks`)
 
 // AllFaults is the set of all fault kinds.
 const AllFaults = end - 1
