@@ -121,8 +121,8 @@ func (l *link) route(now, timeout time.Duration) route {
 	return r
 }
 
-// knownRoute returns the route of an optional message. It is not worth a flood, and the lack of a
-// reply to it says nothing.
+// knownRoute returns the route of an optional or a large message. It is not worth a flood, and the
+// lack of a timely reply to it says nothing.
 func (l *link) knownRoute(now, timeout time.Duration) route {
 	l.mu.Lock()
 	defer l.mu.Unlock()

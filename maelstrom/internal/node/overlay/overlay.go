@@ -178,15 +178,7 @@ func (o *Node) sendRaft(messages []raft.Message) {
 			o.drops.Add(drops.WrongNode, "dest", string(m.To))
 			continue
 		}
-		var r route
-		if isOptional(m, status.Leader) {
-			r = link.knownRoute(now, timeout)
-		} else {
-			r = link.route(now, timeout)
-		}
-		if o.copies != nil && isAwaited(m, messages, status.Leader) {
-			r.copies = o.copies.extra(m, len(o.nodes()))
-		}
+		r := o.routeOf(m, messages, status.Leader, link, now, timeout)
 		if o.sendFrame(r, to, m) {
 			continue
 		}
@@ -194,6 +186,45 @@ func (o *Node) sendRaft(messages []raft.Message) {
 			o.sendOn(r, to, o.buffer)
 		}
 	}
+}
+
+// routeOf returns the route of a message of a batch.
+func (o *Node) routeOf(
+	m raft.Message, batch []raft.Message, leader raft.NodeID, l *link, now, timeout time.Duration,
+) (r route) {
+	switch {
+	case isBulk(m):
+		return l.knownRoute(now, timeout) // the small messages around it find a way
+	case isOptional(m, leader):
+		r = l.knownRoute(now, timeout)
+	default:
+		r = l.route(now, timeout)
+	}
+	if o.copies != nil && isAwaited(m, batch, leader) {
+		r.copies = o.copies.extra(m, len(o.nodes()))
+	}
+	return r
+}
+
+// bulkBytes is the size of the data from which a message takes one path, once.
+const bulkBytes = 16 << 10
+
+// isBulk reports whether a message has so much data that a copy could congest a link.
+func isBulk(m raft.Message) bool {
+	size := 0
+	switch body := m.Body.(type) {
+	case core.AppendRequest:
+		for i := range body.Entries {
+			size += len(body.Entries[i].Command)
+		}
+	case raft.ProposeRequest:
+		for i := range body.Commands {
+			size += len(body.Commands[i].Command)
+		}
+	case raft.InstallSnapshot:
+		size = len(body.Data)
+	}
+	return size >= bulkBytes
 }
 
 // isOptional reports whether another follower could stand in for the receiver or the sender of a

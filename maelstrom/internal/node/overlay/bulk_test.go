@@ -1,0 +1,34 @@
+package overlay
+
+import (
+	"testing"
+	"time"
+
+	"maelraft/raft"
+	"maelraft/raft/core"
+)
+
+// A large message is neither flooded nor copied, and leaves the flood to the next small one.
+func TestBulkTakesOnePath(t *testing.T) {
+	data := make([]byte, bulkBytes)
+	small := raft.Message{Message: core.Message{Body: raft.ProposeRequest{}}}
+	for _, body := range []any{
+		core.AppendRequest{Entries: []raft.Entry{{Command: data[1:]}, {Command: data[:1]}}},
+		raft.ProposeRequest{Commands: []raft.Command{{Command: data}}},
+		raft.InstallSnapshot{Data: data},
+	} {
+		o, _ := relayingNode()
+		o.copies = newCopies()
+		o.copies.reordered = 1
+		l, now := o.links["n2"], time.Second
+		o.routeOf(small, nil, "n2", l, now, timeout)
+		now += 2 * timeout // without a reply
+		large := raft.Message{Message: core.Message{Body: body}}
+		if r := o.routeOf(large, nil, "n2", l, now, timeout); r != directRoute {
+			t.Errorf("a large %T takes %+v", body, r)
+		}
+		if r := o.routeOf(small, nil, "n2", l, now, timeout); !r.flood || r.copies == 0 {
+			t.Errorf("the small message after a %T takes %+v", body, r)
+		}
+	}
+}
