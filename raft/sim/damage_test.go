@@ -77,6 +77,9 @@ func (d *restingFiles) damage(h harm, rng *rand.Rand) string {
 	}
 	// Damage near the end is the hardest to tell from a crash.
 	at := oneOf(rng, rng.IntN(limit), limit-between(rng, 1, limit))
+	for h == zero && at > 0 && text[at] == 0 {
+		at-- // the damage starts at the first byte that changes
+	}
 	description := fmt.Sprintf("%s %s at byte %d of %d", h, name, at, len(text))
 	switch h {
 	case flip:

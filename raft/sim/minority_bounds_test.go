@@ -74,7 +74,7 @@ func inMillis(d time.Duration) time.Duration { return d.Round(time.Millisecond) 
 type figures struct {
 	reads, writes latencies
 	failed        int
-	minorityLeads bool // at the end of the measured requests
+	minorityLeads bool // at the start or the end of the last window
 	failover      time.Duration
 	resumption    time.Duration // of service over a thin link
 	busiest       string        // the link that was sent the most

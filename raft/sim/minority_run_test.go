@@ -22,8 +22,9 @@ const (
 	// requestInterval is the mean time between two requests. Clients do not wait for replies, so
 	// twin runs get the same requests at the same times.
 	requestInterval = 25 * time.Millisecond
-	// largeOdds is the number of writes for each large one, if the load includes any.
-	largeOdds = 50
+	// largeInterval is the time between two large commands, if the load includes any. A leader on a
+	// thin link must get some during handoverGrace, or it could not know that it is too slow.
+	largeInterval = 2 * time.Second
 	// warmUp is how long the load runs before the faults, so that the timeouts have adapted.
 	warmUp = time.Second
 	// A gradual fault doubles at each of growthSteps steps, one in each growthInterval.
@@ -49,6 +50,7 @@ type trial struct {
 	written   int           // the bytes of all submitted commands, as entries
 	acked     []int         // the IDs of acknowledged writes
 	servedAt  time.Duration // when the latest acknowledged write was submitted
+	largeAt time.Duration // when the load last had a large command
 	figures
 }
 
@@ -109,15 +111,16 @@ func (t *trial) nextRequest() {
 	if t.load == nil {
 		return
 	}
-	id, size := t.others[t.load.IntN(len(t.others))], smallDeposit
-	if t.load.IntN(largeOdds) == 0 && t.bulk == largeCommands {
-		size = t.size
-	}
-	if t.load.IntN(2) == 0 {
+	id := t.others[t.load.IntN(len(t.others))]
+	switch isRead := t.load.IntN(2) == 0; {
+	case isRead:
 		t.requests++
 		t.Read(id, deposit{size: smallDeposit}, requestTimeout, t.timer(&t.reads))
-	} else {
-		t.write(id, size, t.timer(&t.writes))
+	case t.bulk == largeCommands && t.Now() >= t.largeAt+largeInterval:
+		t.largeAt = t.Now()
+		t.write(id, t.size, t.timer(&t.writes))
+	default:
+		t.write(id, smallDeposit, t.timer(&t.writes))
 	}
 	t.After(time.Duration(t.load.Int64N(int64(2*requestInterval))), t.nextRequest)
 }
@@ -223,11 +226,12 @@ func (t *trial) runSlowMinority() {
 		_ = t.Run(handoverGrace)
 	}
 	t.measuring = true
+	t.minorityLeads = slices.Contains(t.minority, t.Leader())
 	_ = t.Run(window)
 	t.measuring = false
 	t.RunUntil(2*requestTimeout, func() bool { return t.pending == 0 })
 	leader := t.Leader()
-	t.minorityLeads = slices.Contains(t.minority, leader)
+	t.minorityLeads = t.minorityLeads || slices.Contains(t.minority, leader)
 	if slices.Contains(t.others, leader) && len(t.others)-1 > t.voters/2 {
 		t.kill(leader)
 		t.failover = t.outage()
