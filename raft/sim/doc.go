@@ -13,16 +13,21 @@
 // configuration, and Cluster.Trace logs the events. docs/contributing.md explains how to replay a
 // seed.
 //
+// [Cluster.Slow] gives a node long delays, thin links or a slow disk. TestFaultyMinority uses that,
+// and damage to files, to check that a faulty minority costs no more than a dead one.
+//
 // Suggested reading order:
 //
 //   - cluster.go: the API for tests
 //   - events.go, network.go, partitions.go, disk.go, clock.go, busy.go: the environment
+//   - slow.go, links.go: slow nodes, and links with a limited bandwidth
 //   - invariants.go, rules.go, members.go: checks of state, messages and membership
 //   - swarm.go, nemesis.go, overlaps.go, mixed.go: fault injection
 //   - incarnations.go: reused names, returning disks and addresses, with their checks
 //   - trace.go: violations and the event log
 //   - workload_test.go, swarm_test.go: the clients, and the runner for many seeds
 //   - files_test.go: the same over package wal on a simulated file system
+//   - minority_test.go, damage_test.go: a slow or damaged minority beside a dead one
 //
 // The package imports raft, core, driver and oracle. The state machine is a parameter.
 package sim

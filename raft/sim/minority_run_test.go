@@ -50,7 +50,7 @@ type trial struct {
 	written   int           // the bytes of all submitted commands, as entries
 	acked     []int         // the IDs of acknowledged writes
 	servedAt  time.Duration // when the latest acknowledged write was submitted
-	largeAt time.Duration // when the load last had a large command
+	largeAt   time.Duration // when the load last had a large command
 	figures
 }
 
