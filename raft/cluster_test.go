@@ -3,6 +3,7 @@ package raft
 import (
 	"fmt"
 	"slices"
+	"sort"
 	"testing"
 	"time"
 
@@ -24,6 +25,7 @@ type cluster struct {
 	machine  map[NodeID][]string // the commands that each node has applied, or restored
 	network  []delivery
 	cut      map[[2]NodeID]bool
+	extra    map[NodeID]time.Duration // added to the delay of each message to or from a node
 	outcomes map[core.RequestID]Outcome
 	sent     map[string]int // counts messages by type
 	watch    func(Message)  // called with each message that is sent
@@ -47,6 +49,7 @@ func newCluster(t *testing.T, size, members int, config Settings) *cluster {
 		T: t, config: config, state: 1000, nodes: map[NodeID]*Node{}, disks: map[NodeID]*disk{},
 		machine: map[NodeID][]string{}, cut: map[[2]NodeID]bool{}, outcomes: map[core.RequestID]Outcome{}, sent: map[string]int{},
 	}
+	c.extra = map[NodeID]time.Duration{}
 	for i := range size {
 		c.ids = append(c.ids, NodeID(fmt.Sprint("n", i+1)))
 	}
@@ -133,7 +136,9 @@ func (c *cluster) send(m Message) {
 		c.watch(m)
 	}
 	if !c.cut[[2]NodeID{m.From, m.To}] {
-		c.network = append(c.network, delivery{c.now + delay, m})
+		at := c.now + delay + c.extra[m.From] + c.extra[m.To]
+		i := sort.Search(len(c.network), func(i int) bool { return c.network[i].at > at })
+		c.network = slices.Insert(c.network, i, delivery{at, m})
 	}
 }
 

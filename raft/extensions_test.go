@@ -399,9 +399,9 @@ func TestTiming(t *testing.T) {
 		t.Errorf("round trips of %v, and a timeout of %v", r.timing.Mean, r.ElectionTimeout)
 	}
 	r.timing.RoundTrip = RoundTrip{Mean: 2 * delay}
-	for range 100 { // these messages were delayed by a process pause
+	for i := range 100 { // these messages were delayed by a process pause
 		late := Stamp{SentAt: 1, Echo: r.Now - 3*time.Second}
-		r.measure(&Message{Message: core.Message{From: "n2", Term: 1}, Stamp: late})
+		r.measure(&Message{Message: core.Message{From: c.ids[1+i%2], Term: 1}, Stamp: late})
 		r.Now += time.Millisecond
 	}
 	if r.ElectionTimeout > 2*DefaultMinElectionTimeout {

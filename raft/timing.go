@@ -99,10 +99,16 @@ func (r *replica) recordRoundTrip(p *peerTiming, began time.Duration) {
 	p.samples, p.sampledAt = min(p.samples+1, enoughSamples), r.Now
 	if r.isSlow(p.id) {
 		p.slowUntil = r.Now + slowMemory
-	} else if !r.hasOtherLeader() {
-		t.add(began, r.Now, most)
-		t.measuredAt = r.Now
+		return
 	}
+	if r.hasOtherLeader() {
+		return // the node has the leader's estimate
+	}
+	if t.outpaces(p.RoundTrip) {
+		p.slowUntil = 0 // it has not recovered, but the quorum needs it now
+	}
+	t.add(began, r.Now, most)
+	t.measuredAt = r.Now
 }
 
 // add samples a round trip, but counts it as no longer than most.
@@ -133,8 +139,14 @@ func (t *estimate) upperBound() time.Duration { return t.Mean + 4*t.Deviation }
 func (r *replica) setTimeouts() {
 	least, most := r.settings.MinElectionTimeout, r.settings.MaxElectionTimeout
 	r.ElectionTimeout = min(max(r.timing.upperBound(), least), most)
+	before := r.Heartbeat
 	if r.Heartbeat = r.settings.Heartbeat; r.Heartbeat == 0 {
 		r.Heartbeat = r.ElectionTimeout / 3 // two heartbeats may be lost
+	}
+	if r.Heartbeat > 2*before {
+		for _, p := range r.Peers() {
+			r.SendSoon(p) // or the followers would time out before they have the new estimate
+		}
 	}
 }
 

@@ -1,0 +1,82 @@
+package raft
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"maelraft/raft/core"
+)
+
+// Chunks that are merely slow are not sent again.
+func TestSlowChunksAreSentOnce(t *testing.T) {
+	c := newCluster(t, 3, 3, small)
+	c.partition("n3")
+	c.fill(25)
+	c.extra["n3"] = time.Second
+	c.partition()
+	c.until("n3 has everything", func() bool { return len(c.machine["n3"]) == 25 })
+	if got, want := c.sent["raft.InstallSnapshot"], c.state/small.ChunkBytes; got != want {
+		t.Errorf("%d chunks were sent, want %d", got, want)
+	}
+}
+
+// While a follower replies but takes no chunks, the leader repeats one at a time, with backoff.
+func TestDroppedChunksAreRepeatedWithBackoff(t *testing.T) {
+	c := newCluster(t, 3, 3, small)
+	c.partition("n3")
+	c.fill(25)
+	c.watch = func(m Message) {
+		_, isChunk := m.Body.(InstallSnapshot)
+		c.cut[[2]NodeID{"n1", "n3"}] = isChunk
+	}
+	c.partition()
+	c.run(5 * time.Second)
+	if again := c.sent["raft.InstallSnapshot"] - c.state/small.ChunkBytes; again < 3 || again > 10 {
+		t.Errorf("%d chunks were sent again in five seconds", again)
+	}
+	c.watch = nil
+	c.partition()
+	c.until("n3 has everything", func() bool { return len(c.machine["n3"]) == 25 })
+}
+
+// A leader that has a large command and cannot commit it yet gets few copies.
+func TestUncommittedCommandIsRepeatedWithBackoff(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.watch = func(m Message) {
+		request, _ := m.Body.(core.AppendRequest)
+		c.cut[[2]NodeID{m.From, m.To}] = len(request.Entries) > 0
+	}
+	c.propose("n2", strings.Repeat("a", 1e6), time.Minute)
+	c.run(10 * time.Second)
+	if n := c.sent["raft.ProposeRequest"]; n < 2 || n > 4 {
+		t.Errorf("sent %d times in ten seconds", n)
+	}
+}
+
+// The reply to a ping says nothing about reads, which may have started after it was sent.
+func TestPingConfirmsNoRead(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.partition("n2")
+	end := c.read("n2", time.Second)
+	c.inject("n3", "n2", 1, ReadReply{Round: maxPing})
+	if _, ended := end(); ended {
+		t.Error("the read has ended")
+	}
+}
+
+// A leader stays while a long message to or from the follower that it needs is in flight.
+func TestLongMessageKeepsTheLeader(t *testing.T) {
+	for _, link := range [][2]NodeID{{"n1", "n2"}, {"n2", "n1"}} {
+		c := newCluster(t, 3, 3, Settings{})
+		c.partition("n3")
+		c.cut[link] = true
+		for range 40 {
+			c.do(link[1], func(n *Node) { n.Hears(c.now, link[0]) })
+			c.run(50 * time.Millisecond)
+		}
+		if !c.leads("n1") {
+			t.Errorf("n1 has stepped down during a message from %s to %s", link[0], link[1])
+		}
+	}
+}

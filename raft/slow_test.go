@@ -1,0 +1,203 @@
+package raft
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+const (
+	slowDelay = 300 * time.Millisecond
+	oneTrip   = 2*delay + time.Millisecond
+)
+
+// slowDown raises the delay of some nodes in steps that cause no election timeout.
+func (c *cluster) slowDown(to time.Duration, ids ...NodeID) {
+	for step := range 10 {
+		for _, id := range ids {
+			c.extra[id] = to * time.Duration(step+1) / 10
+		}
+		c.run(100 * time.Millisecond)
+	}
+}
+
+// slowestRequest returns the longest time that one of some reads and writes takes.
+func (c *cluster) slowestRequest(at ...NodeID) (longest time.Duration) {
+	c.Helper()
+	for i := range 40 {
+		id := at[i%len(at)]
+		longest = max(longest, c.want("a command", nil, c.propose(id, "a", 5*time.Second)))
+		c.run(50 * time.Millisecond)
+		longest = max(longest, c.want("a read", nil, c.read(id, 5*time.Second)))
+		c.run(time.Duration(i) * time.Millisecond)
+	}
+	return longest
+}
+
+// readEverywhere has all nodes read, so that they hear each other whatever their delays are.
+func (c *cluster) readEverywhere() {
+	for range 20 {
+		for _, id := range c.ids {
+			c.read(id, time.Second)
+		}
+		c.run(100 * time.Millisecond)
+	}
+}
+
+// A slow follower stretches no timeout, and no request at another node waits for it.
+func TestSlowFollower(t *testing.T) {
+	for _, size := range []int{3, 5} {
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			c := newCluster(t, size, size, Settings{})
+			c.slowDown(slowDelay, "n2")
+			c.readEverywhere()
+			// With five nodes, a forwarded command also waits for another follower.
+			if took := c.slowestRequest("n1", "n3"); took > oneTrip+time.Duration(size/5)*delay {
+				t.Errorf("a request takes %v", took)
+			}
+			if got := c.nodes["n3"].r.ElectionTimeout; got != DefaultMinElectionTimeout {
+				t.Errorf("the election timeout is %v", got)
+			}
+		})
+	}
+}
+
+// When the quorum needs the slow follower, it sets the pace, and the leader stays.
+func TestSlowFollowerIsNeeded(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.slowDown(slowDelay, "n2")
+	c.run(5 * time.Second)
+	c.partition("n3")
+	c.watch = func(m Message) {
+		if _, ok := m.Body.(PreVoteRequest); ok && m.From == "n2" {
+			t.Error("n2 has timed out")
+		}
+	}
+	c.run(400 * time.Millisecond)
+	if got := c.nodes["n1"].r.ElectionTimeout; got < 2*slowDelay {
+		t.Errorf("the election timeout is %v", got)
+	}
+	c.want("a command", nil, c.propose("n1", "a", 2*slowDelay+oneTrip))
+	c.run(time.Second)
+	if s := c.nodes["n1"].Status(); s.Term != 1 || s.Role != Leader {
+		t.Errorf("n1 is %s in term %d", s.Role, s.Term)
+	}
+}
+
+// A follower avoids a peer for some time after it was slow, and then asks it again.
+func TestSlowFollowerRecovers(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.slowDown(slowDelay, "n2")
+	c.readEverywhere()
+	c.extra["n2"] = 0
+	readFor := func(d time.Duration) {
+		for end := c.now + d; c.now < end; c.run(40 * time.Millisecond) {
+			c.want("a read", nil, c.read("n3", time.Second))
+		}
+	}
+	if readFor(slowMemory / 2); c.nodes["n3"].r.isPreferred("n2") {
+		t.Error("n2 is preferred soon after it was slow")
+	}
+	if readFor(slowMemory); !c.nodes["n3"].r.isPreferred("n2") {
+		t.Error("n2 is still avoided")
+	}
+}
+
+// The late messages of a slow follower do not delay the election of the next leader.
+func TestFailoverBesideSlowFollower(t *testing.T) {
+	c := newCluster(t, 5, 5, Settings{})
+	c.slowDown(time.Second, "n2")
+	c.readEverywhere()
+	c.readEverywhere()
+	c.partition("n1")
+	took := c.until("another node leads", func() bool {
+		c.read("n2", time.Second)
+		return c.leader("n1") != ""
+	})
+	if took > 2*DefaultMinElectionTimeout+2*oneTrip {
+		t.Errorf("%s leads after %v", c.leader("n1"), took)
+	}
+
+	r := c.nodes["n4"].r
+	r.startPreVote()
+	if r.yieldTo("n2"); r.preVote.granted == nil {
+		t.Error("n4 yields to the slow node")
+	}
+}
+
+// A transfer without a target goes to a fast node, even if a slow one is caught up.
+func TestTransferAvoidsSlowFollower(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.slowDown(30*time.Millisecond, "n2")
+	c.run(time.Second)
+	c.want("a transfer", nil, c.change("n1", time.Second, Lead))
+	if leader := c.leader(); leader != "n3" {
+		t.Errorf("%s leads", leader)
+	}
+}
+
+// The followers replace a slow leader, also if it holds a lease, and drop its long timeouts.
+func TestSlowLeader(t *testing.T) {
+	for _, settings := range []Settings{{}, {Leases: true}} {
+		c := newCluster(t, 3, 3, settings)
+		c.slowDown(slowDelay, "n1")
+		if !c.leads("n1") {
+			t.Fatal("n1 has timed out")
+		}
+		took := c.until("another node leads", func() bool { return c.leader("n1") != "" })
+		if took > 4*time.Second {
+			t.Errorf("leases %t: n1 is replaced after %v", settings.Leases, took)
+		}
+		if got := c.nodes[c.leader("n1")].r.ElectionTimeout; got > slowDelay {
+			t.Errorf("leases %t: the election timeout is %v", settings.Leases, got)
+		}
+		c.readEverywhere()
+		if took := c.slowestRequest("n2", "n3"); took > 2*oneTrip {
+			t.Errorf("leases %t: a request takes %v", settings.Leases, took)
+		}
+	}
+}
+
+// A leader stays if it is fast enough to serve, or if no other would be much faster.
+func TestTolerableLeaderStays(t *testing.T) {
+	for _, slow := range []map[NodeID]time.Duration{
+		{"n1": minSlowRoundTrip / 3},
+		{"n1": slowDelay / 2, "n2": slowDelay / 4, "n3": slowDelay / 4},
+	} {
+		c := newCluster(t, 3, 3, Settings{})
+		for id, extra := range slow {
+			c.extra[id] = extra / 10
+		}
+		for range 9 {
+			c.run(300 * time.Millisecond)
+			for id, extra := range slow {
+				c.extra[id] += extra / 10
+			}
+		}
+		c.run(20 * time.Second)
+		clear(c.sent)
+		c.run(10 * time.Second)
+		if s := c.nodes["n1"].Status(); s.Term != 1 || s.Role != Leader {
+			t.Errorf("%v: n1 is %s in term %d", slow, s.Role, s.Term)
+		}
+		if pings := c.sent["raft.ReadRequest"]; pings > 6 {
+			t.Errorf("%v: %d pings in ten seconds", slow, pings)
+		}
+	}
+}
+
+// If every leader is slow, as under too much load, each one gets more time than the last.
+func TestSlowLeadersAreReplacedLessOften(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	var lasted []time.Duration
+	for range 2 {
+		leader := c.leader()
+		clear(c.extra)
+		c.run(2 * time.Second)
+		c.slowDown(slowDelay, leader)
+		lasted = append(lasted, c.until("it is replaced", func() bool { return c.leader() != leader }))
+	}
+	if lasted[1] < lasted[0]+2*firstGrace {
+		t.Errorf("the leaders have lasted %v", lasted)
+	}
+}
