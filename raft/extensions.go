@@ -157,6 +157,7 @@ func (r *replica) tick() {
 	r.sampleLogEnd() // before dropRemovedPeers, which reads the sample
 	r.dropRemovedPeers()
 	r.probeWitness()
+	r.markSilentPeers()
 	r.watchLeader()
 
 	// Deadlines depend on nothing above.

@@ -46,6 +46,16 @@ func (r *replica) isSlow(id NodeID) bool {
 	})
 }
 
+// markSilentPeers records at a leader which peers are unresponsive. They stay so when the timeouts
+// grow to suit the slower peers that remain.
+func (r *replica) markSilentPeers() {
+	for _, p := range r.Peers() {
+		if r.IsSilent(p) {
+			r.markUnresponsive(p.ID)
+		}
+	}
+}
+
 // wasSlow reports whether a peer was slow when it was last measured, or not long before.
 func (r *replica) wasSlow(id NodeID) bool {
 	p := r.timing.of(id)

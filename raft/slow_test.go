@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"maelraft/raft/core"
 )
 
 const (
@@ -84,6 +86,24 @@ func TestSlowFollowerIsNeeded(t *testing.T) {
 	}
 }
 
+// If the leader is lost, a quorum that needs the slow follower adapts its timeouts and elects one.
+func TestElectionNeedsSlowFollower(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.want("a transfer", nil, c.change("n1", time.Second, Lead, "n3")) // n1 has measured n3
+	c.slowDown(slowDelay, "n2")
+	c.readEverywhere()
+	c.run(time.Second)
+	c.partition("n3")
+	c.run(time.Second)
+	if got := c.nodes["n1"].r.ElectionTimeout; got < 2*slowDelay {
+		t.Errorf("the election timeout is %v", got)
+	}
+	took := c.until("another node leads", func() bool { return c.leader("n3") != "" })
+	if took > 4*time.Second {
+		t.Errorf("the election takes %v", took)
+	}
+}
+
 // A follower avoids a peer for some time after it was slow, and then asks it again.
 func TestSlowFollowerRecovers(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
@@ -108,13 +128,15 @@ func TestFailoverBesideSlowFollower(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	c.slowDown(time.Second, "n2")
 	c.readEverywhere()
-	c.readEverywhere()
+	c.run(3 * time.Second) // the followers have not heard each other for some time
 	c.partition("n1")
-	took := c.until("another node leads", func() bool {
-		c.read("n2", time.Second)
-		return c.leader("n1") != ""
-	})
-	if took > 2*DefaultMinElectionTimeout+2*oneTrip {
+	c.run(DefaultMinElectionTimeout + delay)
+	for _, id := range c.ids[2:] { // a message from n2 arrives before any pre-vote has ended
+		late := Stamp{SentAt: c.now - time.Second, Echo: c.now - 2*time.Second}
+		c.nodes[id].r.measure(&Message{Message: core.Message{From: "n2", Term: 1}, Stamp: late})
+	}
+	took := c.until("another node leads", func() bool { return c.leader("n1") != "" })
+	if took > DefaultMinElectionTimeout+2*oneTrip {
 		t.Errorf("%s leads after %v", c.leader("n1"), took)
 	}
 

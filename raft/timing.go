@@ -104,9 +104,6 @@ func (r *replica) recordRoundTrip(p *peerTiming, began time.Duration) {
 	if r.hasOtherLeader() {
 		return // the node has the leader's estimate
 	}
-	if t.outpaces(p.RoundTrip) {
-		p.slowUntil = 0 // it has not recovered, but the quorum needs it now
-	}
 	t.add(began, r.Now, most)
 	t.measuredAt = r.Now
 }
