@@ -72,7 +72,7 @@ type member[C, R any] struct {
 	wake        time.Duration // the earliest pending wake-up
 	crashed     bool          // crashed in the middle of a batch
 	paused      []func()      // queued inputs; non-nil while paused
-	resumed     time.Duration // when the node was last resumed or unblocked, or its clock rate changed
+	resumed     time.Duration // when the node was last resumed or unblocked, or its rate changed
 	work        *work         // nil unless the node is suspended in a batch
 	executing   bool          // the next step of the state machine is scheduled
 	sends       int           // batches with messages since the last input

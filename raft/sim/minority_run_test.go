@@ -59,7 +59,8 @@ func runTrial(p plan, c condition, trace func(string)) *trial {
 	t := &trial{plan: p, condition: c}
 	if p.scenario == damageAtRest {
 		t.disks = map[raft.NodeID]*restingFiles{}
-		t.Cluster = sim.NewOn(p.seed, p.voters, p.settings, newLedger, t.newRestingFiles, depositCodec)
+		t.Cluster = sim.NewOn(
+			p.seed, p.voters, p.settings, newLedger, t.newRestingFiles, depositCodec)
 	} else {
 		t.Cluster = sim.New(p.seed, p.voters, p.settings, newLedger, depositCodec)
 	}

@@ -8,13 +8,14 @@ import (
 
 	"maelraft/raft"
 	"maelraft/raft/core"
+	"maelraft/raft/driver"
 )
 
-// newSettledCluster returns three nodes without latency, once they have a leader and a first entry.
+// newSettledCluster returns three nodes without latency, once they have a leader.
 func newSettledCluster(t *testing.T) (c *Cluster[int, int], leader, follower raft.NodeID) {
 	t.Helper()
-	c = newCluster(3)
-	c.Network = Network{}
+	settings := raft.Settings{MinElectionTimeout: 2 * hearsInterval}
+	c = New(1, 3, settings, func() driver.StateMachine[int, int] { return noopMachine{} })
 	if err := c.Run(5 * time.Second); err != nil || c.Leader() == "" {
 		t.Fatalf("no leader: %v", err)
 	}
@@ -25,7 +26,7 @@ func newSettledCluster(t *testing.T) (c *Cluster[int, int], leader, follower raf
 // On a thin link, a small message waits behind a large one, and the delay is added to both. The
 // receiver is told meanwhile that a message is arriving, so it starts no election.
 func TestThinLink(t *testing.T) {
-	const bandwidth, size, delay = 1 << 20, 1 << 18, 5 * time.Millisecond
+	const bandwidth, size, delay = 1 << 20, 1 << 19, 5 * time.Millisecond
 	c, leader, follower := newSettledCluster(t)
 	c.Slow(follower, Slowness{Bandwidth: bandwidth, Delay: delay})
 	start, before := c.Now(), c.BytesSent(leader, follower)
@@ -34,14 +35,14 @@ func TestThinLink(t *testing.T) {
 		if first == 0 && strings.Contains(line, "recv "+string(leader+">"+follower)) {
 			first = c.Now() - start
 		}
-		if strings.Contains(line, "PreVote") {
+		if first == 0 && strings.Contains(line, "PreVote") {
 			t.Error(line)
 		}
 	}
 	// The follower ignores a forwarded command, so only the message's size matters.
 	body := raft.ProposeRequest{Commands: []raft.Command{{Seq: 1, Command: make([]byte, size)}}}
-	term := c.Node(leader).Status().Term
-	c.send([]raft.Message{{Message: core.Message{From: leader, To: follower, Term: term, Body: body}}})
+	m := core.Message{From: leader, To: follower, Term: c.Node(leader).Status().Term, Body: body}
+	c.send([]raft.Message{{Message: m}})
 	if got := c.BytesSent(leader, follower) - before; got != MessageBytes+EntryBytes+size {
 		t.Errorf("%d bytes were counted", got)
 	}

@@ -42,7 +42,7 @@ const (
 	Rumours                       // nodes get true or false Lost and Hears notifications
 	Delays                        // the links of some nodes take up to seconds longer
 	Thin                          // the links of some nodes have a low bandwidth
-	SlowDisks                     // the syncs of some nodes take up to seconds, and their input waits
+	SlowDisks                     // syncs take up to seconds, and input waits meanwhile
 	end
 )
 
