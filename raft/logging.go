@@ -58,8 +58,9 @@ func (r *replica) logIgnoredMembers(configured, stored []NodeID) {
 
 // logSlowLeader warns that the node gives its leader up.
 func (r *replica) logSlowLeader() {
+	_, leader := r.role()
 	r.log(slog.LevelWarn, "the leader's links or disk are slow: this node votes for another",
-		"term", r.Term, "leader", r.LeaderID(), "round_trip", r.timing.Mean)
+		"term", r.Term, "leader", leader, "round_trip", r.slowLeader.roundTrip)
 }
 
 // logEmptySnapshot warns, once, of a snapshot without a state. That is right for some state

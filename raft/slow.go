@@ -39,10 +39,10 @@ func (r *replica) isSlow(id NodeID) bool {
 			return true
 		}
 		other := r.timing.of(voter)
-		if other == nil || other.samples == 0 || other.at == 0 {
+		if other == nil || other.samples == 0 || other.aliveAt == 0 {
 			return false
 		}
-		return r.Now-other.at <= 2*r.ElectionTimeout && other.outpaces(p.RoundTrip)
+		return r.Now-other.aliveAt <= 2*r.ElectionTimeout && other.outpaces(p.RoundTrip)
 	})
 }
 
@@ -50,8 +50,11 @@ func (r *replica) isSlow(id NodeID) bool {
 // grow to suit the slower peers that remain.
 func (r *replica) markSilentPeers() {
 	for _, p := range r.Peers() {
-		if r.IsSilent(p) {
-			r.markUnresponsive(p.ID)
+		if !r.IsSilent(p) {
+			continue
+		}
+		if t := r.timing.of(p.ID); t != nil {
+			t.arrival, t.aliveAt = arrival{}, 0
 		}
 	}
 }

@@ -17,8 +17,8 @@ const (
 	// minSlowRoundTrip is the round trip below which no leader is replaced. It is raised to half of
 	// Settings.MinElectionTimeout.
 	minSlowRoundTrip = 200 * time.Millisecond
-	// minSpeedup is how many times faster the other quorum must be.
-	minSpeedup = 4
+	// minSpeedup is how many times faster the other quorum must be, even in its slower round trips.
+	minSpeedup = 2
 	// enoughSamples is how many round trips to a peer show that it is fast not just by chance.
 	enoughSamples = 4
 	// A leader may be slow for firstGrace. That time is multiplied by graceFactor, up to maxGrace,
@@ -26,34 +26,40 @@ const (
 	firstGrace, graceFactor, maxGrace = time.Second, 4, 5 * time.Minute
 )
 
+// slowLeader is what a follower has seen of slow leaders.
 type slowLeader struct {
-	since     time.Duration // when the leader became slow; zero if it is not
-	nextProbe time.Duration
-	isGivenUp bool
-
+	slowSpell
 	grace      time.Duration // for a leader that becomes slow soon after replacedAt
 	replacedAt time.Duration // when the node last lost a leader that it had given up
+}
+
+// slowSpell lasts until the leader has been fast for slowMemory, because the round trips over a
+// congested link swing.
+type slowSpell struct {
+	slowFor   time.Duration // in total
+	roundTrip time.Duration // the leader's, when it was last slow
+	slowAt    time.Duration
+	checkedAt time.Duration
+
+	probedAt  time.Duration
+	isGivenUp bool
+	quorum    RoundTrip // the longest round trip among the peers that outpace the leader
 }
 
 // watchLeader measures the other followers while the leader is slow, and campaigns if they are much
 // faster.
 func (r *replica) watchLeader() {
 	s := &r.slowLeader
-	if !r.hasSlowLeader() {
-		s.since, s.isGivenUp = 0, false
-		return
-	}
-	if s.since == 0 {
-		s.since = r.Now
-	}
-	if r.Now < s.nextProbe {
-		return
-	}
+	r.recordLeadersPace()
 	// The probes become rare in a cluster that is slow everywhere.
-	slowFor := r.Now - s.since
-	s.nextProbe = r.Now + max(minSlowRoundTrip/2, slowFor/4)
+	isDue := r.Now-s.probedAt >= max(minSlowRoundTrip/2, s.slowFor/4)
+	isSlowNow := s.slowAt > 0 && s.slowAt == r.Now
+	if !isDue || !isSlowNow && !s.isGivenUp {
+		return
+	}
 	wasGivenUp := s.isGivenUp
-	s.isGivenUp = slowFor >= s.graceAt(r.Now) && r.Config.Quorum(r.outpacesLeader)
+	s.isGivenUp = s.slowFor >= s.graceAt(r.Now) && r.hasFasterQuorum()
+	s.probedAt = r.Now
 	if s.isGivenUp {
 		if !wasGivenUp {
 			r.logSlowLeader()
@@ -62,30 +68,52 @@ func (r *replica) watchLeader() {
 		return
 	}
 	for _, id := range r.Config.Voters {
-		if id != r.ID && id != r.LeaderID() {
+		if id != r.ID && !r.follows(id) {
 			r.Send(id, ReadRequest{}) // a ping (retransmit.go)
 		}
 	}
 }
 
-// hasSlowLeader reports whether the node is a voter whose leader needs long to reach its quorum.
-func (r *replica) hasSlowLeader() bool {
+// recordLeadersPace records whether the node is a voter whose leader needs long to reach its quorum.
+// The deviation counts too: behind a slow disk, only some of the replies wait for a whole sync.
+func (r *replica) recordLeadersPace() {
+	s := &r.slowLeader.slowSpell
+	trip := r.timing.Mean + r.timing.Deviation
 	limit := max(minSlowRoundTrip, r.settings.MinElectionTimeout/2)
-	return r.timing.Mean >= limit && r.hasOtherLeader() && r.Config.Votes(r.ID)
+	switch {
+	case trip >= limit && r.hasOtherLeader() && r.Config.Votes(r.ID):
+		if s.slowAt == s.checkedAt && s.slowAt > 0 {
+			s.slowFor += r.Now - s.slowAt
+		}
+		s.roundTrip, s.slowAt = trip, r.Now
+	case r.Now-s.slowAt > slowMemory:
+		*s = slowSpell{}
+		return
+	}
+	s.checkedAt = r.Now
 }
 
-// outpacesLeader reports whether a voter is much nearer to this node than the leader's quorum is to
-// the leader.
-func (r *replica) outpacesLeader(id NodeID) bool {
-	if id == r.ID {
+// hasFasterQuorum reports whether the peers that have answered the last probe, and are much nearer
+// to this node than the leader's quorum is to the leader, form a quorum with it.
+func (r *replica) hasFasterQuorum() bool {
+	s := &r.slowLeader
+	s.quorum = RoundTrip{}
+	return r.Config.Quorum(func(id NodeID) bool {
+		if id == r.ID {
+			return true
+		}
+		p := r.timing.of(id)
+		if r.follows(id) || p == nil || p.samples < enoughSamples || p.sampledAt < s.probedAt {
+			return false
+		}
+		if minSpeedup*(p.Mean+2*p.Deviation) > s.roundTrip {
+			return false
+		}
+		if p.Mean > s.quorum.Mean {
+			s.quorum = p.RoundTrip
+		}
 		return true
-	}
-	p := r.timing.of(id)
-	if id == r.LeaderID() || p == nil || p.samples < enoughSamples {
-		return false
-	}
-	isCurrent := p.sampledAt > (r.slowLeader.since+r.Now)/2
-	return isCurrent && minSpeedup*p.Mean <= r.timing.Mean
+	})
 }
 
 // graceAt returns how long a leader may be slow.
@@ -102,9 +130,9 @@ func (r *replica) forgetSlowLeader() {
 	s := &r.slowLeader
 	if s.isGivenUp {
 		s.grace, s.replacedAt = min(graceFactor*s.graceAt(r.Now), maxGrace), r.Now
-		r.timing.RoundTrip = RoundTrip{Mean: r.timing.Mean / minSpeedup}
+		r.timing.RoundTrip = s.quorum
 		r.setTimeouts()
 		r.ResetElectionTimer()
 	}
-	s.since, s.nextProbe, s.isGivenUp = 0, 0, false
+	s.slowSpell = slowSpell{}
 }

@@ -44,6 +44,7 @@ type peerTiming struct {
 	id NodeID
 	arrival
 	estimate
+	aliveAt   time.Duration // its last stamp; zero if it has been silent since (markSilentPeers)
 	samples   int
 	sampledAt time.Duration
 	slowUntil time.Duration // see wasSlow
@@ -77,7 +78,7 @@ func (r *replica) measure(m *Message) {
 		t.peers = append(t.peers, peerTiming{id: m.From})
 		p = &t.peers[len(t.peers)-1]
 	}
-	p.sentAt, p.at = s.SentAt, r.Now
+	p.sentAt, p.at, p.aliveAt = s.SentAt, r.Now, r.Now
 	if r.follows(m.From) && m.Term == r.Term {
 		t.RoundTrip, t.measuredAt = s.RoundTrip, r.Now
 	} else if s.Echo > 0 && s.Echo <= r.Now {

@@ -119,11 +119,22 @@ func (t *trial) nextRequest() {
 		t.Read(id, deposit{size: smallDeposit}, requestTimeout, t.timer(&t.reads))
 	case t.bulk == largeCommands && t.Now() >= t.largeAt+largeInterval:
 		t.largeAt = t.Now()
-		t.write(id, t.size, t.timer(&t.writes))
+		t.writeLarge(id)
 	default:
 		t.write(id, smallDeposit, t.timer(&t.writes))
 	}
 	t.After(time.Duration(t.load.Int64N(int64(2*requestInterval))), t.nextRequest)
+}
+
+// writeLarge submits a large command. A leader on a thin link gets it from a client of its own: if
+// a follower forwards it, no node can tell which end of that link is thin (docs/protocol.md).
+func (t *trial) writeLarge(id raft.NodeID) {
+	leader := t.Leader()
+	if i := slices.Index(t.minority, leader); i >= 0 && t.faults[i].Bandwidth > 0 {
+		t.write(leader, t.size, func(sim.Outcome[bool]) {})
+		return
+	}
+	t.write(id, t.size, t.timer(&t.writes))
 }
 
 // timer returns the callback of a request that starts now. A failed request counts with the whole
@@ -224,7 +235,7 @@ func (t *trial) runSlowMinority() {
 	t.measuring = t.scenario == slowFollowers
 	t.startFaults()
 	if t.scenario == slowLeader {
-		_ = t.Run(handoverGrace)
+		t.awaitHandover()
 	}
 	t.measuring = true
 	t.minorityLeads = slices.Contains(t.minority, t.Leader())
@@ -236,6 +247,15 @@ func (t *trial) runSlowMinority() {
 	if slices.Contains(t.others, leader) && len(t.others)-1 > t.voters/2 {
 		t.kill(leader)
 		t.failover = t.outage()
+	}
+}
+
+// awaitHandover gives a slow leader its time. If the other slow node succeeds it, that one gets
+// longer, because the followers replace each further slow leader later than the last.
+func (t *trial) awaitHandover() {
+	_ = t.Run(handoverGrace)
+	if slices.Contains(t.minority[1:], t.Leader()) {
+		_ = t.Run(2 * handoverGrace)
 	}
 }
 
