@@ -13,8 +13,10 @@ import "time"
 const (
 	// jitter is a difference between round trips that is too small to matter.
 	jitter = 2 * time.Millisecond
-	// slowMemory is how long a peer is avoided after it was slow. A slow disk shows only while the
-	// peer writes and is asked to reply.
+	// settledSamples is how many round trips to a peer it takes to know their deviation.
+	settledSamples = 16
+	// slowMemory is how long a leader avoids a peer after it was slow. A slow disk shows only
+	// while the peer writes and is asked to reply.
 	slowMemory = 10 * time.Second
 )
 
@@ -39,11 +41,20 @@ func (r *replica) isSlow(id NodeID) bool {
 			return true
 		}
 		other := r.timing.of(voter)
-		if other == nil || other.samples == 0 || other.aliveAt == 0 {
+		if other == nil || other.samples < settledSamples || other.aliveAt == 0 {
 			return false
 		}
 		return r.Now-other.aliveAt <= 2*r.ElectionTimeout && other.outpaces(p.RoundTrip)
 	})
+}
+
+// recordSlowness records that a peer is slow now. Only a leader remembers that for long: a follower
+// has few samples, and is more often wrong.
+func (r *replica) recordSlowness(p *peerTiming) {
+	p.slowUntil = r.Now + 1
+	if r.Leading() != nil && p.samples == settledSamples {
+		p.slowUntil = r.Now + slowMemory
+	}
 }
 
 // markSilentPeers records at a leader which peers are unresponsive. They stay so when the timeouts

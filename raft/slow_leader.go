@@ -68,7 +68,7 @@ func (r *replica) watchLeader() {
 		return
 	}
 	for _, id := range r.Config.Voters {
-		if id != r.ID && !r.follows(id) {
+		if id != r.ID && !r.follows(id) && r.mayOutpaceLeader(id) {
 			r.Send(id, ReadRequest{}) // a ping (retransmit.go)
 		}
 	}
@@ -91,6 +91,15 @@ func (r *replica) recordLeadersPace() {
 		return
 	}
 	s.checkedAt = r.Now
+}
+
+// mayOutpaceLeader reports whether a peer is worth a probe: it is not known to be too slow.
+func (r *replica) mayOutpaceLeader(id NodeID) bool {
+	p := r.timing.of(id)
+	if p == nil || p.samples < enoughSamples || r.Now-p.sampledAt > slowMemory {
+		return true
+	}
+	return minSpeedup*(p.Mean+p.Deviation) <= r.slowLeader.roundTrip
 }
 
 // hasFasterQuorum reports whether the peers that have answered the last probe, and are much nearer

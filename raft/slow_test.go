@@ -104,7 +104,7 @@ func TestElectionNeedsSlowFollower(t *testing.T) {
 	}
 }
 
-// A follower avoids a peer for some time after it was slow, and then asks it again.
+// A follower asks a peer again once it has recovered. The leader avoids it for some time longer.
 func TestSlowFollowerRecovers(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	c.slowDown(slowDelay, "n2")
@@ -115,11 +115,12 @@ func TestSlowFollowerRecovers(t *testing.T) {
 			c.want("a read", nil, c.read("n3", time.Second))
 		}
 	}
-	if readFor(slowMemory / 2); c.nodes["n3"].r.isPreferred("n2") {
-		t.Error("n2 is preferred soon after it was slow")
+	leader, follower := c.nodes["n1"].r, c.nodes["n3"].r
+	if readFor(slowMemory / 2); !follower.isPreferred("n2") || !leader.wasSlow("n2") {
+		t.Errorf("n3 prefers n2: %t; n1 avoids it: %t", follower.isPreferred("n2"), leader.wasSlow("n2"))
 	}
-	if readFor(slowMemory); !c.nodes["n3"].r.isPreferred("n2") {
-		t.Error("n2 is still avoided")
+	if readFor(slowMemory); leader.wasSlow("n2") {
+		t.Error("the leader still avoids n2")
 	}
 }
 

@@ -97,9 +97,9 @@ func (r *replica) recordRoundTrip(p *peerTiming, began time.Duration) {
 		p.Deviation = p.Mean / 2
 	}
 	p.add(began, r.Now, most)
-	p.samples, p.sampledAt = min(p.samples+1, enoughSamples), r.Now
+	p.samples, p.sampledAt = min(p.samples+1, settledSamples), r.Now
 	if r.isSlow(p.id) {
-		p.slowUntil = r.Now + slowMemory
+		r.recordSlowness(p)
 		return
 	}
 	if r.hasOtherLeader() {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maelraft/raft"
+	"maelraft/raft/core"
 	"maelraft/raft/sim"
 	"maelraft/scripts/short"
 )
@@ -73,6 +74,29 @@ func TestDelays(t *testing.T) {
 			c.nodes, c.leases, c.early, leader, follower, l.median("write at the leader"), l.median("write"), messages)
 		if float64(leader) > c.atLeader*float64(delay) || float64(follower) > c.atFollower*float64(delay) || messages > c.messages {
 			t.Errorf("want %v and %v delays, %v messages", c.atLeader, c.atFollower, c.messages)
+		}
+	}
+}
+
+// Random delays that are alike on all links make no node slow. A follower that is taken for slow
+// gets no repeated entries, and rejects the requests that overtake others.
+func TestRandomDelaysMakeNoPeerSlow(t *testing.T) {
+	for seed := range uint64(4) {
+		c := sim.New(seed, 5, raft.Settings{}, newRegisters)
+		c.Network = sim.Network{Latency: delay, Distribution: sim.Exponential}
+		rejections := 0
+		c.OnSend = func(m raft.Message) {
+			if reply, ok := m.Body.(core.AppendReply); ok && !reply.Success && c.Now() > 2*time.Second {
+				rejections++
+			}
+		}
+		l := &load{c, rand.New(rand.NewPCG(seed, 1)), map[string][]time.Duration{}, 0}
+		l.next()
+		if err := c.Run(5 * time.Second); err != nil {
+			t.Fatal(err)
+		}
+		if term := c.Node("n1").Status().Term; rejections > l.ops/50 || term != 1 {
+			t.Errorf("seed %d: %d rejections for %d requests, term %d", seed, rejections, l.ops, term)
 		}
 	}
 }
