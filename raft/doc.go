@@ -48,7 +48,11 @@
 //	                 lag.go                                 who-answers-has-the-log
 //	                 overtaken.go                           lost-requests-are-missed
 //	                 retire.go                              retiring-node-is-the-target
+//	                 retransmit.go                          timeout-is-a-loss
 //	                 rollback.go                            forgotten-request-counts
+//	                 slow.go                                slow-peer-sets-the-timeouts
+//	                 slow_leader.go                         slow-leader-stays
+//	                 snapshots_send.go                      window-is-repeated
 //	                 thrifty.go                             quiet-for-ever
 //	                 timing.go                              time-outs-stay-as-they-were
 //

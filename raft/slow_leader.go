@@ -82,7 +82,9 @@ func (r *replica) recordLeadersPace() {
 	limit := max(minSlowRoundTrip, r.settings.MinElectionTimeout/2)
 	switch {
 	case trip >= limit && r.hasOtherLeader() && r.Config.Votes(r.ID):
-		if s.slowAt == s.checkedAt && s.slowAt > 0 {
+		if s.slowAt == 0 {
+			r.timing.forgetSamplesBefore(r.Now - firstGrace) // a peer may have recovered since
+		} else if s.slowAt == s.checkedAt {
 			s.slowFor += r.Now - s.slowAt
 		}
 		s.roundTrip, s.slowAt = trip, r.Now

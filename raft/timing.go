@@ -67,6 +67,15 @@ func (t *timing) of(id NodeID) *peerTiming {
 	return nil
 }
 
+// forgetSamplesBefore starts the estimates over that have had no sample since the given time.
+func (t *timing) forgetSamplesBefore(at time.Duration) {
+	for i := range t.peers {
+		if p := &t.peers[i]; p.sampledAt < at {
+			p.samples = 0
+		}
+	}
+}
+
 // measure updates the round-trip estimates and the timeouts from the stamp of a message.
 func (r *replica) measure(m *Message) {
 	s, t := &m.Stamp, &r.timing
