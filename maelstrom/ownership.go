@@ -44,6 +44,15 @@ func checkOwnerReadable(path string) error {
 	return err
 }
 
+// checkServedLog is checkOwnerReadable for a node of serve. A program of --bin runs even if the log
+// of its services is damaged.
+func checkServedLog(t transport.Options) error {
+	if t.Bin != "" {
+		return nil
+	}
+	return checkOwnerReadable(t.OwnDir())
+}
+
 // checkDirectories returns an error if a node that serve would run has its data in another place,
 // or has that of another service.
 func (c ServeCommand) checkDirectories(a app) error {

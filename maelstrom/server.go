@@ -63,7 +63,7 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 	if t.ID != "" && !t.Child && a.InitialVoters > 0 {
 		return cli.BadArguments(errInitialVoters)
 	}
-	if err := cmp.Or(checkRestoreFinished(t), checkOwnerReadable(t.OwnDir())); err != nil {
+	if err := cmp.Or(checkRestoreFinished(t), checkServedLog(t)); err != nil {
 		return err
 	}
 	if t.Bin != "" { // our node only provides Maelstrom's services to that program

@@ -14,8 +14,9 @@ import (
 //   - Check-quorum (thesis §6.2): a leader steps down if no majority responds to it.
 
 type preVote struct {
-	request PreVoteRequest  // the latest request
-	granted map[NodeID]bool // nil if no pre-vote is in progress
+	request   PreVoteRequest  // the latest request
+	granted   map[NodeID]bool // nil if no pre-vote is in progress
+	yieldedTo []NodeID        // since the node last had a leader
 }
 
 // PreVoteRequest asks whether the receiver would vote for the sender in the next term.
@@ -75,7 +76,7 @@ func (n *Node) Hears(now time.Duration, id NodeID) {
 	if p := r.Progress(id); p != nil {
 		p.HeardAt = r.Now
 	}
-	if !r.follows(id) {
+	if !r.follows(id) || n.failed != nil {
 		return
 	}
 	r.Send(id, core.AppendReply{Success: true}) // all logs match at index 0
@@ -99,7 +100,7 @@ func (r *replica) startPreVote() {
 	}
 	r.ResetElectionTimer()
 	vote := core.VoteRequest{LastIndex: r.Log.Last(), LastTerm: r.Log.LastTerm()}
-	r.preVote = preVote{PreVoteRequest{r.Now, vote}, map[NodeID]bool{}}
+	r.preVote.request, r.preVote.granted = PreVoteRequest{r.Now, vote}, map[NodeID]bool{}
 	r.Broadcast(r.preVote.request)
 	r.countPreVote(r.ID)
 }
@@ -107,6 +108,7 @@ func (r *replica) startPreVote() {
 func (r *replica) handlePreVote(m core.Message) {
 	if r.supportsLeader() {
 		r.preVote.granted = nil // the node has a leader, so it abandons its pre-vote
+		r.preVote.yieldedTo = nil
 	}
 	switch body := m.Body.(type) {
 	case PreVoteRequest:
@@ -131,13 +133,15 @@ func (r *replica) handlePreVote(m core.Message) {
 }
 
 // yieldTo abandons the node's own pre-vote in favor of a voter with a smaller ID. Otherwise two
-// nodes that time out together would split the vote. A slow node would lose the race, or lead badly.
+// nodes that time out together would split the vote. It yields to each only once between two
+// leaders, because that voter may never receive its votes, and not at all to a slow one.
 func (r *replica) yieldTo(to NodeID) {
-	if r.wasSlow(to) {
+	if r.wasSlow(to) || slices.Contains(r.preVote.yieldedTo, to) {
 		return
 	}
 	if r.preVote.granted != nil && to < r.ID && slices.Contains(r.Config.Voters, to) {
 		r.preVote.granted = nil
+		r.preVote.yieldedTo = append(slices.Clip(r.preVote.yieldedTo), to)
 		r.ResetElectionTimer()
 	}
 }

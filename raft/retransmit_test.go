@@ -80,3 +80,13 @@ func TestLongMessageKeepsTheLeader(t *testing.T) {
 		}
 	}
 }
+
+// A failed node takes no batches, so it must not queue replies.
+func TestFailedNodeIgnoresLongMessages(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	n := c.nodes["n2"]
+	n.Fail()
+	if n.Hears(c.now, "n1"); len(n.r.Outbox) > 0 {
+		t.Errorf("it has queued %v", n.r.Outbox)
+	}
+}

@@ -69,7 +69,7 @@ func (r *replica) watchLeader() {
 	}
 	for _, id := range r.Config.Voters {
 		if id != r.ID && !r.follows(id) && r.mayOutpaceLeader(id) {
-			r.Send(id, ReadRequest{}) // a ping (retransmit.go)
+			r.Send(id, ReadRequest{}) // round 0 confirms no read
 		}
 	}
 }

@@ -104,6 +104,31 @@ func TestElectionNeedsSlowFollower(t *testing.T) {
 	}
 }
 
+// A fast node that can send but not receive is of no use. It neither makes a needed peer slow, nor
+// keeps the others from campaigning.
+func TestDeafNodeBesideSlowFollower(t *testing.T) {
+	for _, deaf := range []NodeID{"n1", "n3"} {
+		c := newCluster(t, 3, 3, Settings{})
+		c.slowDown(100*time.Millisecond, "n2")
+		c.readEverywhere()
+		sound := NodeID("n1")
+		if deaf == "n1" {
+			sound = "n3"
+		}
+		// n2 misses an entry, so only the sound node can be elected.
+		c.partition("n2")
+		c.want("a command", nil, c.propose("n1", "a", time.Second))
+		c.partition("n1")
+		c.cut[[2]NodeID{"n2", "n3"}] = true
+		c.until("n1 steps down", func() bool { return !c.leads("n1") })
+		c.partition()
+		for _, id := range c.ids {
+			c.cut[[2]NodeID{id, deaf}] = true
+		}
+		c.want("a command beside the deaf "+string(deaf), nil, c.propose(sound, "b", 5*time.Second))
+	}
+}
+
 // A follower asks a peer again once it has recovered. The leader avoids it for some time longer.
 func TestSlowFollowerRecovers(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})

@@ -1,6 +1,10 @@
 package raft
 
-import "time"
+import (
+	"time"
+
+	"maelraft/raft/core"
+)
 
 // Adaptive timeouts. A message's stamp carries its send time, and echoes the send time of the
 // latest stamp from its receiver, plus the time since that stamp arrived. So every stamp measures a
@@ -44,7 +48,7 @@ type peerTiming struct {
 	id NodeID
 	arrival
 	estimate
-	aliveAt   time.Duration // its last stamp; zero if it has been silent since (markSilentPeers)
+	aliveAt   time.Duration // its last reply; zero if it has been silent since (markSilentPeers)
 	samples   int
 	sampledAt time.Duration
 	slowUntil time.Duration // see wasSlow
@@ -87,13 +91,26 @@ func (r *replica) measure(m *Message) {
 		t.peers = append(t.peers, peerTiming{id: m.From})
 		p = &t.peers[len(t.peers)-1]
 	}
-	p.sentAt, p.at, p.aliveAt = s.SentAt, r.Now, r.Now
-	if r.follows(m.From) && m.Term == r.Term {
+	p.sentAt, p.at = s.SentAt, r.Now
+	if isReply(m.Body) {
+		p.aliveAt = r.Now // a peer that receives nothing still sends requests
+	}
+	_, hasSteppedDown := m.Body.(PreVoteRequest)
+	if r.follows(m.From) && m.Term == r.Term && !hasSteppedDown {
 		t.RoundTrip, t.measuredAt = s.RoundTrip, r.Now
 	} else if s.Echo > 0 && s.Echo <= r.Now {
 		r.recordRoundTrip(p, s.Echo)
 	}
 	r.setTimeouts()
+}
+
+// isReply reports whether a message shows that its sender receives messages.
+func isReply(body any) bool {
+	switch body.(type) {
+	case core.AppendReply, core.VoteReply, core.StaleReply, PreVoteReply, ReadReply, ChunkReply:
+		return true
+	}
+	return false
 }
 
 // recordRoundTrip records a round trip to a peer that began at the given time, and ends now.

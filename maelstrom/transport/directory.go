@@ -51,7 +51,8 @@ func (o Options) lockDirectory(own Own) (d directory, err error) {
 // the node's index in --peers, or -1 without that flag.
 func (cfg *config) openDirectory(d directory, through []string, place int) (err error) {
 	defer func() { err = explainDamage(err) }()
-	// A node without a log that joins becomes a new incarnation, which no conflict concerns.
+	// A node without a log that joins is a new incarnation, which no conflict concerns, or has lost
+	// its log and is refused for that.
 	if joinsAnew := !d.hasLog && len(through) > 0; !joinsAnew {
 		if err := mesh.CheckConflict(d.path, through); err != nil {
 			return unusableError{err}

@@ -10,9 +10,9 @@ import (
 // retries one entry further back. That is correct but slow, so this code differs in three ways:
 //
 //   - Requests are pipelined, up to a limit on the unacknowledged bytes.
-//   - Entries are sent again only on evidence that they were lost. While the leader waits for a
-//     peer, it sends empty heartbeats, whose replies show what has arrived. Copies would only queue
-//     behind the original on a slow link.
+//   - The core sends entries again only on evidence that they were lost. While the leader waits
+//     for a peer, it sends empty heartbeats, whose replies show what has arrived. Copies would only
+//     queue behind the original on a slow link.
 //   - A rejection carries a hint that says how far to go back (end of §5.3).
 
 const (
