@@ -19,9 +19,9 @@ const feedBatch = 64 << 10
 func (rt *Network) Feed(ctx context.Context, id string, ib *inbox, stdin io.Writer) {
 	var batch bytes.Buffer
 	var batched []*envelope
-	broken := false
+	broken, now := false, rt.Clock.Now
 	for {
-		p := ib.poll(ctx)
+		p := ib.poll(ctx, now)
 		if p == nil {
 			return
 		}
@@ -42,12 +42,12 @@ func (rt *Network) Feed(ctx context.Context, id string, ib *inbox, stdin io.Writ
 			}
 			p = rt.nextDue(id, ib)
 		}
-		now := rt.Clock.Now() // a node may answer before the write returns
+		at := now() // a node may answer before the write returns
 		if !broken {
 			_, err := stdin.Write(batch.Bytes())
 			broken = err != nil
 		}
-		rt.recordDelivery(batched, now, broken)
+		rt.recordDelivery(batched, at, broken)
 	}
 }
 

@@ -19,7 +19,9 @@ type envelope struct {
 	server   bool // from a node
 	sent     time.Duration
 	deadline time.Duration
-	seq      uint64
+	// heldUntil is when the extra delay of a slow node ends. Until then the message blocks no other.
+	heldUntil time.Duration
+	seq       uint64
 }
 
 // envelopeCost approximates the memory of a message apart from its body, in bytes.
@@ -59,23 +61,40 @@ func (ib *inbox) push(p *envelope) {
 	}
 }
 
-// poll removes the first message, even if it is not due yet. It blocks while the inbox is empty,
-// and returns nil if ctx is canceled.
-func (ib *inbox) poll(ctx context.Context) *envelope {
+// poll removes the first message, even if it is not due yet. It blocks while the inbox is empty or
+// that message is held, and returns nil if ctx is canceled.
+func (ib *inbox) poll(ctx context.Context, now func() time.Duration) *envelope {
 	for {
-		ib.mu.Lock()
-		if len(ib.queue) > 0 {
-			p := ib.pop()
-			ib.mu.Unlock()
+		p, held := ib.pollReleased(now)
+		if p != nil {
 			return p
 		}
-		ib.mu.Unlock()
+		var released <-chan time.Time
+		if held > 0 {
+			released = time.After(held)
+		}
 		select {
 		case <-ib.wake:
+		case <-released:
 		case <-ctx.Done():
 			return nil
 		}
 	}
+}
+
+// pollReleased removes the first message, or returns how much longer it is held.
+func (ib *inbox) pollReleased(now func() time.Duration) (p *envelope, held time.Duration) {
+	ib.mu.Lock()
+	defer ib.mu.Unlock()
+	if len(ib.queue) == 0 {
+		return nil, 0
+	}
+	if until := ib.queue[0].heldUntil; until > 0 {
+		if held = until - now(); held > 0 {
+			return nil, held
+		}
+	}
+	return ib.pop(), 0
 }
 
 // pollDue removes the first message if it is due, and otherwise returns nil.

@@ -20,8 +20,9 @@ import (
 // Network routes messages between nodes and clients as Maelstrom does. Each node has one queue,
 // ordered by deadline, and one goroutine that serves it. That goroutine removes the first message
 // and drops it if its link is cut at that moment. Otherwise it sleeps until the message is due,
-// which blocks all messages behind it. Client links have no delay and no partitions. Network is
-// safe for concurrent use.
+// which blocks all messages behind it. The extra delay of a slow node passes before that, or it
+// would also delay the other links. Client links have no delay and no partitions. Network is safe
+// for concurrent use.
 type Network struct {
 	Config
 	unit    time.Duration // the mean latency, at least leastUnit; scales the delays of faults
@@ -334,19 +335,9 @@ func (rt *Network) post(m protocol.Message) {
 	if server && rt.intercept(id, m) {
 		return
 	}
-	late := []time.Duration{0}
+	late, held := []time.Duration{0}, time.Duration(0)
 	if server {
-		l := rt.linkRand(m.Src, m.Dest)
-		delay := rt.Delay.draw(l.delays)
-		if !rt.isService(m.Src) && !rt.isService(m.Dest) {
-			late = rt.weather.fate(l.faults, m.Src, m.Dest, rt.unit)
-			if !m.IsReply {
-				rt.talk[[2]string{m.Src, m.Dest}] = true
-			}
-		}
-		for i := range late {
-			late[i] += delay
-		}
+		late, held = rt.drawDelays(m)
 	}
 	now := rt.Clock.Now()
 	if rt.weather.Down[m.Dest] {
@@ -360,8 +351,30 @@ func (rt *Network) post(m protocol.Message) {
 	}
 	rt.stats.Duplicated += len(late) - 1
 	for _, delay := range late {
-		ib.push(&envelope{id: id, message: m, server: server, sent: now, deadline: now + delay})
+		p := &envelope{id: id, message: m, server: server, sent: now, deadline: now + delay}
+		if held > 0 {
+			p.heldUntil = now + held
+		}
+		ib.push(p)
 	}
+}
+
+// drawDelays returns the delay of each copy of a message between nodes, and the part of those
+// delays that is due to a slow node. The caller holds mu.
+func (rt *Network) drawDelays(m protocol.Message) (late []time.Duration, held time.Duration) {
+	l := rt.linkRand(m.Src, m.Dest)
+	delay := rt.Delay.draw(l.delays)
+	if rt.isService(m.Src) || rt.isService(m.Dest) {
+		return []time.Duration{delay}, 0
+	}
+	if !m.IsReply {
+		rt.talk[[2]string{m.Src, m.Dest}] = true
+	}
+	late = rt.weather.fate(l.faults, m.Src, m.Dest, rt.unit)
+	for i := range late {
+		late[i] += delay
+	}
+	return late, rt.weather.slowness(m.Src, m.Dest, rt.unit)
 }
 
 // linkRand holds the random streams of a directed link.

@@ -102,6 +102,23 @@ func TestHeadOfLine(t *testing.T) {
 	})
 }
 
+// The extra delay of a slow node does not hold up the messages of the others.
+func TestSlowNodeDelaysNoOtherLink(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		rt, sinks, end := wire(t, constantLatency(50))
+		rt.SetWeather(Weather{Slow: map[string]bool{"n2": true}})
+		post(t, rt, "n2", "n1", "slow")
+		time.Sleep(10 * time.Millisecond)
+		post(t, rt, "n0", "n1", "sound")
+		time.Sleep(time.Second)
+		if got := sinks["n1"].String(); got != "sound@60 slow@300" {
+			t.Error(got)
+		}
+		end()
+	})
+}
+
 // A partition applies when a message is dequeued, not when it is due.
 func TestPartitionAtPoll(t *testing.T) {
 	t.Parallel()

@@ -40,10 +40,7 @@ func (w Weather) Link(src, dest string) (loss float64, late time.Duration) {
 	case w.Loss:
 		loss = lossShare
 	}
-	if w.Slow[src] || w.Slow[dest] {
-		late = slowLatencies * leastUnit
-	}
-	return loss, late
+	return loss, w.slowness(src, dest, leastUnit)
 }
 
 // fate draws the effect of faults on a message between nodes. It returns the extra delay of each
@@ -62,10 +59,15 @@ func (w Weather) fate(r *rand.Rand, src, dest string, unit time.Duration) (late 
 		if w.Reorder && r.Float64() < reorderShare {
 			extra += time.Duration(r.Float64() * reorderLatencies * float64(unit))
 		}
-		if w.Slow[src] || w.Slow[dest] {
-			extra += slowLatencies * unit
-		}
-		late = append(late, extra)
+		late = append(late, extra+w.slowness(src, dest, unit))
 	}
 	return late
+}
+
+// slowness returns the extra delay of a message if its source or destination is slow.
+func (w Weather) slowness(src, dest string, unit time.Duration) time.Duration {
+	if w.Slow[src] || w.Slow[dest] {
+		return slowLatencies * unit
+	}
+	return 0
 }
