@@ -74,8 +74,8 @@ func (r *replica) watchLeader() {
 	}
 }
 
-// recordLeadersPace records whether the node is a voter whose leader needs long to reach its quorum.
-// The deviation counts too: behind a slow disk, only some of the replies wait for a whole sync.
+// recordLeadersPace records whether the node is a voter whose leader needs long to reach its
+// quorum. The deviation counts too: behind a slow disk, only some replies wait for a whole sync.
 func (r *replica) recordLeadersPace() {
 	s := &r.slowLeader.slowSpell
 	trip := r.timing.Mean + r.timing.Deviation

@@ -8,8 +8,8 @@ import (
 
 // Thrifty messaging: a majority is enough to decide, so the replies of the other voters are not
 // needed. A node requests replies from just enough voters, and prefers those whose last message is
-// the most recent, unless they are slow (slow.go). If one of them crashes, others outrank it after a
-// few heartbeats. When delays vary, the node asks half as many voters again. This affects only
+// the most recent, unless they are slow (slow.go). If one of them crashes, others outrank it after
+// a few heartbeats. When delays vary, the node asks half as many voters again. This affects only
 // which voters are likely to reply, not safety: every reply counts.
 
 // maxHeldBackBytes is how much of the log may accumulate for a spared follower before it is sent.
