@@ -22,6 +22,9 @@ func (d *lockedDir) acquire() (hasLog bool, err error) {
 	return owner.Node != "" || err != nil, nil // wal.Open explains a damaged log
 }
 
+// checkLog implements transport.Own.CheckLog.
+func (d *lockedDir) checkLog() error { return wal.Inspect(d, io.Discard, false) }
+
 // release releases the lock, if it is held.
 func (d *lockedDir) release() {
 	if d.held != nil {
@@ -31,3 +34,6 @@ func (d *lockedDir) release() {
 
 // Lock implements wal.FS. The lock is already held, and outlasts the node.
 func (d *lockedDir) Lock() (io.Closer, error) { return io.NopCloser(nil), nil }
+
+// Locked implements wal.FS. No other process has the lock.
+func (d *lockedDir) Locked() (bool, error) { return false, nil }

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -48,7 +49,8 @@ func (o Options) lockDirectory(own Own) (d directory, err error) {
 }
 
 // openDirectory completes the configuration from the node's directory. through is --join, and place
-// the node's index in --peers, or -1 without that flag.
+// the node's index in --peers, or -1 without that flag. A directory with a log stays unchanged
+// until that has been read; see member.beginRun.
 func (cfg *config) openDirectory(d directory, through []string, place int) (err error) {
 	defer func() { err = explainDamage(err) }()
 	// A node without a log that joins is a new incarnation, which no conflict concerns, or has lost
@@ -58,23 +60,32 @@ func (cfg *config) openDirectory(d directory, through []string, place int) (err 
 			return unusableError{err}
 		}
 	}
-	cfg.dir = d.path
-	if cfg.identity, err = mesh.OpenIdentity(d.path, join.RecordFile); err != nil {
+	if err := cfg.readFiles(d); err != nil {
 		return err
 	}
-	address := cfg.addresses[cfg.name]
-	if cfg.own.Start != nil {
-		if err := cfg.checkLog(d); err != nil {
-			return err
-		}
-		if err := cfg.openLineage(d, address); err != nil {
-			return err
-		}
+	if cfg.place = place; place < 0 {
+		cfg.place = cfg.identity.Place
 	}
-	if place < 0 {
-		place = cfg.identity.Place
+	if cfg.awaitsLog = d.hasLog && cfg.lineage != nil; cfg.awaitsLog {
+		return nil
 	}
-	return cfg.identity.SetLocation(address, place) // for a later start without --peers
+	return cfg.saveRun()
+}
+
+// readFiles reads and checks the files beside the log. It writes nothing.
+func (cfg *config) readFiles(d directory) (err error) {
+	cfg.dir = d.path
+	if cfg.identity, err = mesh.LoadIdentity(d.path, join.RecordFile); err != nil {
+		return err
+	}
+	if cfg.own.Start == nil {
+		return nil
+	}
+	if err := cfg.checkLog(d); err != nil {
+		return err
+	}
+	cfg.lineage, err = mesh.OpenLineage(cfg.identity, cfg.addresses[cfg.name], d.hasLog)
+	return err
 }
 
 // checkLog returns an error if an initial voter has lost its log, and with it its votes and
@@ -92,9 +103,23 @@ func lostLogError(name, dir string) error {
 		"%s has run as a member, and %s has no readable log (log-*): %s", name, dir, lostDataAdvice)}
 }
 
-// openLineage begins a run of an in-process node.
-func (cfg *config) openLineage(d directory, address string) (err error) {
-	if cfg.lineage, err = mesh.OpenLineage(cfg.identity, address, d.hasLog); err != nil {
+// saveRun stores the node's identity, its new run and its address.
+func (cfg *config) saveRun() error {
+	if err := cfg.identity.SaveIfNew(); err != nil {
+		return err
+	}
+	if cfg.lineage != nil {
+		if err := cfg.extendLineage(); err != nil {
+			return err
+		}
+	}
+	// A later start without --peers needs the location.
+	return cfg.identity.SetLocation(cfg.addresses[cfg.name], cfg.place)
+}
+
+// extendLineage stores a run of an in-process node, and whether it has moved.
+func (cfg *config) extendLineage() error {
+	if err := cfg.lineage.SaveMove(); err != nil {
 		return err
 	}
 	if err := cfg.lineage.StartRun(); err != nil {
@@ -104,6 +129,52 @@ func (cfg *config) openLineage(d directory, address string) (err error) {
 		cfg.log.Warn("this start could not be saved", "error", err)
 	}
 	return nil
+}
+
+// beginRun stores the run of a node whose log has proved sound, and allows its links. A peer that
+// has met this run refuses every other copy of the directory, so a damaged copy must have no link.
+func (m *member) beginRun() error {
+	if m.mayLink() {
+		return nil
+	}
+	if err := m.saveRun(); err != nil {
+		return err
+	}
+	close(m.begun)
+	return nil
+}
+
+// beginRunEarly is beginRun for a node that must meet its peers before it can open its log, as a
+// restored one must. It reads the log an extra time.
+func (m *member) beginRunEarly() error {
+	if m.mayLink() || m.mesh.KnowsCluster() {
+		return nil
+	}
+	if m.own.CheckLog != nil {
+		if err := m.own.CheckLog(); err != nil {
+			return fmt.Errorf("the node cannot start: %w", err)
+		}
+	}
+	return m.beginRun()
+}
+
+// mayLink reports whether the node's run has begun.
+func (m *member) mayLink() bool {
+	select {
+	case <-m.begun:
+		return true
+	default:
+		return false
+	}
+}
+
+// runLinks dials the peers from the beginning of the run until the context ends.
+func (m *member) runLinks(ctx context.Context) {
+	select {
+	case <-m.begun:
+		m.mesh.Run(ctx)
+	case <-ctx.Done():
+	}
 }
 
 // recordStart stores that the node has a log, and finds out whether it has moved alone. The node

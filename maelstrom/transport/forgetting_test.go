@@ -2,6 +2,7 @@ package transport
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -246,4 +247,28 @@ func TestLostEntriesAreAConflict(t *testing.T) {
 			c.Errorf("n1 has given up the write: %+v", after.Entries)
 		}
 	})
+}
+
+// A copy of n3 takes long to load its log, and then refuses it. The original is still a member.
+func TestRefusedCopyLeavesTheOriginal(t *testing.T) {
+	for name, address := range map[string]string{"same address": "", "new address": "new:4000"} {
+		t.Run(name, func(t *testing.T) {
+			inRecordedCluster(t, func(c *raftCluster) {
+				c.awaitMembers("n3", "n1 n2 n3")
+				original := c.end("n3")
+				damaged := &raftDisk{dir: filepath.Join(c.TempDir(), "n3"), voters: original.voters}
+				c.must(os.CopyFS(damaged.dir, os.DirFS(original.dir)))
+				refuse := func(backend.Cluster) (backend.Backend, error) {
+					time.Sleep(3 * time.Second) // of virtual time, in which the peers dial
+					return nil, errors.New("the log is damaged")
+				}
+				c.expectExit(c.start(launch{
+					name: "n3", address: address, peers: threeNodes, disk: damaged,
+					change: func(cfg *config) { cfg.own.Start = refuse },
+				}), "the log is damaged")
+
+				c.expectValue(c.start(launch{name: "n3", disk: original}), "first", "1")
+			})
+		})
+	}
 }

@@ -33,6 +33,8 @@ type config struct {
 	// The node is either own,
 	own       *Own
 	dir       string
+	place     int  // the node's index in --peers
+	awaitsLog bool // the run begins only when the log has been read
 	identity  *mesh.Identity
 	lineage   *mesh.Lineage // nil unless own runs in-process
 	unusable  error         // why the node of the services must not start, or nil
@@ -65,6 +67,7 @@ type member struct {
 	lines    *lineNode // nil if the node runs in-process
 	refusals *sockets.RefusalLog
 	faults   activeFaults
+	begun    chan struct{} // closed when the run is stored; the node has no link until then
 
 	running  atomic.Pointer[backend.Backend] // the in-process node, while it is up
 	starts   atomic.Int64
@@ -74,6 +77,10 @@ type member struct {
 func newMember(cfg config) *member {
 	cfg.registry = cmp.Or(cfg.registry, prometheus.NewRegistry())
 	m := &member{config: cfg, refusals: &sockets.RefusalLog{Log: cfg.log}}
+	m.begun = make(chan struct{})
+	if !cfg.awaitsLog {
+		close(m.begun)
+	}
 	links := mesh.Config{
 		Cluster: cfg.linkName, Name: cfg.name, Nodes: cfg.nodes, Addresses: cfg.addresses,
 		Dial: sockets.Hedged(cfg.credentials.Dial(cfg.dial)), Log: cfg.log, Refusals: m.refusals,
@@ -106,7 +113,7 @@ func (m *member) serve(ctx context.Context, l net.Listener, up func()) error {
 	server := m.newServer(alive)
 	defer m.serveMonitoring()()
 	var parts sync.WaitGroup
-	parts.Go(func() { m.mesh.Run(alive) })
+	parts.Go(func() { m.runLinks(alive) })
 	parts.Go(func() { m.supervise(alive, fail) })
 	parts.Go(func() {
 		if err := server.Serve(m.credentials.Listen(l)); err != nil {
@@ -115,7 +122,7 @@ func (m *member) serve(ctx context.Context, l net.Listener, up func()) error {
 	})
 	stopServices := func() {}
 	if m.services != nil {
-		parts.Go(func() { m.services.mesh.Run(alive) })
+		parts.Go(func() { m.services.runLinks(alive) })
 		stopServices = start(alive, m.services.run)
 	}
 	stopNode := start(alive, func(ctx context.Context) {
@@ -163,7 +170,10 @@ func (m *member) runNode(ctx context.Context, up func()) error {
 		LostEntries: m.mesh.StopForLostEntries,
 	}
 	if m.bootstrap {
-		var err error
+		err := m.beginRunEarly()
+		if err != nil {
+			return err
+		}
 		if cluster.Nodes, cluster.Voters, err = m.findCluster(ctx); err != nil {
 			return err
 		}
@@ -187,6 +197,9 @@ func (m *member) runInProcess(ctx context.Context, cluster backend.Cluster, up f
 		return fmt.Errorf("the node cannot start: %w", err)
 	}
 	defer node.Close()
+	if err := m.beginRun(); err != nil {
+		return err
+	}
 	m.mesh.ListenAfterRestore(ctx)
 	if err := m.recordStart(node); err != nil {
 		return err

@@ -110,15 +110,19 @@ func (m *member) serveWelcome(w http.ResponseWriter, _ *http.Request) {
 
 // serveLink accepts a link. Those of the services share the port of their program.
 func (m *member) serveLink(w http.ResponseWriter, r *http.Request) {
+	to := m
 	if m.services != nil && m.services.mesh.Serves(r) {
-		m.services.mesh.ServeHTTP(w, r)
+		to = m.services.member
+	}
+	if !to.mayLink() {
+		http.Error(w, m.name+" has not loaded its data", http.StatusServiceUnavailable)
 		return
 	}
 	if err := m.mesh.CheckOrigin(r); err != nil {
 		http.Error(w, err.Error(), http.StatusForbidden)
 		return
 	}
-	m.mesh.ServeHTTP(w, r)
+	to.mesh.ServeHTTP(w, r)
 }
 
 func (m *member) serveStatus(w http.ResponseWriter, r *http.Request) {

@@ -42,6 +42,9 @@ type Own struct {
 	// Lock locks the node's directory until Serve has returned, and reports whether it has a log.
 	// Serve calls it before it changes anything there. It may be nil.
 	Lock func() (hasLog bool, err error)
+	// CheckLog reads the whole log without changing it, and returns an error if it is damaged. Serve
+	// calls it if the node must meet its peers before it starts. It may be nil.
+	CheckLog func() error
 	// LinkName replaces the name of the cluster in the handshake between nodes, if it is set. Nodes
 	// with different ones refuse each other.
 	LinkName string
@@ -106,12 +109,13 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	if err := o.configureNode(&cfg); err != nil {
 		return err
 	}
-	if cfg.metricsListener, err = o.listenForMetrics(own, cfg.identity.Place, cfg.log); err != nil {
+	if cfg.metricsListener, err = o.listenForMetrics(own, cfg.place, cfg.log); err != nil {
 		return err
 	}
 	if o.Bin != "" {
 		cfg.services = newServices(cfg)
 		cfg.own, cfg.identity, cfg.lineage, cfg.bootstrap = nil, nil, nil, false
+		cfg.awaitsLog = false
 		cfg.program, cfg.node = filepath.Base(o.Bin), Program(o.Bin, o.programArgs())
 		cfg.restart, cfg.initTimeout = o.Restart, initTimeout
 	}

@@ -157,6 +157,9 @@ func (m *Mesh) Join(ctx context.Context) (nodes []string, voters int, err error)
 	return withRest(initial, m.cfg.Nodes), len(initial), nil
 }
 
+// KnowsCluster reports whether the node has the initial voters, so that Join needs no link.
+func (m *Mesh) KnowsCluster() bool { return m.initialVoters.Load() != nil }
+
 // Waiting returns what the node is waiting for, in Join or after a move, or "".
 func (m *Mesh) Waiting() string {
 	waiting, _ := m.waiting.Load().(string)

@@ -19,6 +19,7 @@ import (
 // nodes.
 type Identity struct {
 	dir         string   // empty if nothing is stored
+	isNew       bool     // the directory had none
 	isUnchecked bool     // the file has no checksum yet
 	companions  []string // the names that Files may have
 
@@ -42,10 +43,20 @@ type Identity struct {
 // identityFile is in the node's data directory, so that it is deleted together with the data.
 const identityFile = "identity.json"
 
-// OpenIdentity returns the Identity in a directory. It creates and stores one if there is none,
-// unless the directory has the lineage or one of some other files that are written after it. The
-// error is a *datadir.DamageError if the directory has lost the Identity, or one of its Files.
+// OpenIdentity is LoadIdentity, followed by SaveIfNew.
 func OpenIdentity(dir string, others ...string) (*Identity, error) {
+	i, err := LoadIdentity(dir, others...)
+	if err != nil {
+		return nil, err
+	}
+	return i, i.SaveIfNew()
+}
+
+// LoadIdentity returns the Identity in a directory, and writes nothing. It makes a new one if there
+// is none, unless the directory has the lineage or one of some other files that are written after
+// it. The error is a *datadir.DamageError if the directory has lost the Identity, or one of its
+// Files.
+func LoadIdentity(dir string, others ...string) (*Identity, error) {
 	i, err := ReadIdentity(dir)
 	if err != nil {
 		return nil, err
@@ -54,11 +65,18 @@ func OpenIdentity(dir string, others ...string) (*Identity, error) {
 	if name := i.missingFile(); name != "" {
 		return nil, &datadir.DamageError{Path: filepath.Join(dir, name)}
 	}
-	if i.ID != "" {
-		return i, nil
+	if i.ID == "" {
+		i.ID, i.isNew = strings.ToLower(rand.Text()), true
 	}
-	i.ID = strings.ToLower(rand.Text())
-	return i, i.save()
+	return i, nil
+}
+
+// SaveIfNew stores an Identity that LoadIdentity has made. It must precede any other file.
+func (i *Identity) SaveIfNew() error {
+	if !i.isNew {
+		return nil
+	}
+	return i.save()
 }
 
 // ReadIdentity returns the Identity in a directory, or one without an ID if there is none.

@@ -29,8 +29,9 @@ const (
 
 // Lineage is the history of a data directory, and what the node knows of its peers' histories.
 type Lineage struct {
-	dir  string
-	from *location // the contents of moveFile at the start, or nil
+	dir         string
+	from        *location // where the node has moved from, or nil
+	hasMoveFile bool      // at the start
 
 	saving sync.Mutex // orders the writes of the file
 	mu     sync.Mutex
@@ -56,8 +57,8 @@ type location struct {
 	Fork    string `json:"fork"`
 }
 
-// OpenLineage reads the Lineage in the directory of an identity, for a start at an address. It must
-// precede Identity.SetLocation, which overwrites the previous address.
+// OpenLineage reads the Lineage in the directory of an identity, for a start at an address. It
+// writes nothing.
 func OpenLineage(identity *Identity, address string, hasLog bool) (*Lineage, error) {
 	l := &Lineage{dir: identity.dir, isNew: !hasLog}
 	if _, err := datadir.Read(l.dir, lineageFile, &l.stored); err != nil {
@@ -73,14 +74,23 @@ func OpenLineage(identity *Identity, address string, hasLog bool) (*Lineage, err
 	}
 	// An unfinished move has exchanged no Raft message, so each start decides it anew.
 	l.stored.Fork = from.Fork
-	switch {
-	case hasLog && from.Address != "" && from.Address != address:
+	l.hasMoveFile = moveState != datadir.Missing
+	if hasLog && from.Address != "" && from.Address != address {
 		l.from = &from
-		return l, datadir.Write(l.dir, moveFile, from)
-	case moveState != datadir.Missing:
-		return l, l.finishMove()
 	}
 	return l, nil
+}
+
+// SaveMove stores that the node has moved, or that it is back at the address that its peers know.
+// It must precede Identity.SetLocation, which overwrites the previous address.
+func (l *Lineage) SaveMove() error {
+	switch {
+	case l.HasMoved():
+		return datadir.Write(l.dir, moveFile, l.from)
+	case l.hasMoveFile:
+		return l.finishMove()
+	}
+	return nil
 }
 
 // ReadFork returns the fork that a directory stores.
