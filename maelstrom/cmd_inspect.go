@@ -1,10 +1,13 @@
 package maelstrom
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 
+	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/internal/node/builtin"
 	"maelraft/raft/wal"
@@ -32,7 +35,24 @@ func (i Inspection) write(out io.Writer) error {
 	case i.State:
 		return writeState(dir, out)
 	}
-	return wal.Inspect(dir, printable.NewWriter(out), i.Entries)
+	return describeDir(dir, printable.NewWriter(out), i.Entries)
+}
+
+// describeDir describes the log, and then checks the other files.
+func describeDir(dir wal.FS, out io.Writer, withEntries bool) error {
+	owner, err := wal.Whose(dir)
+	if err != nil {
+		return cmp.Or(wal.Inspect(dir, out, withEntries), err)
+	}
+	refusal := checkServedFiles(dir.Path(""))
+	if owner.Node == "" && refusal != nil { // the directory is not empty, but has lost its log
+		return refusal
+	}
+	err = wal.Inspect(dir, out, withEntries)
+	if damage := (*datadir.DamageError)(nil); errors.As(refusal, &damage) {
+		fmt.Fprintf(out, "other files DAMAGED: %v\n", damage)
+	}
+	return errors.Join(err, refusal)
 }
 
 // writeState writes a node's keys and values as requests that recreate them in another cluster.

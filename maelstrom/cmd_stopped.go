@@ -1,6 +1,7 @@
 package maelstrom
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -33,7 +34,7 @@ func readStopped(dir wal.FS, allowRemoved bool, use func(stoppedNode) error) err
 		if _, err := wal.Read(wal.Options{FS: dir}); errors.Is(err, wal.ErrDeleted) {
 			return err
 		}
-		return notNodeDirError(dir.Path(""))
+		return cmp.Or(checkServedFiles(dir.Path("")), notNodeDirError(dir.Path("")))
 	}
 	if err := mesh.CheckConflict(dir.Path(""), nil); err != nil && !allowRemoved {
 		return fmt.Errorf("%w (backup --offline accepts the directory with --allow-removed)", err)

@@ -53,6 +53,11 @@ func checkServedLog(t transport.Options) error {
 	return checkOwnerReadable(t.OwnDir())
 }
 
+// checkServedFiles makes the checks of serve on the files beside the log, and on a missing log.
+func checkServedFiles(path string) error {
+	return transport.CheckFiles(path, ownerOf(path).Node, Founders(path))
+}
+
 // checkDirectories returns an error if a node that serve would run has its data in another place,
 // or has that of another service.
 func (c ServeCommand) checkDirectories(a app) error {

@@ -2,9 +2,13 @@ package maelstrom
 
 import (
 	"context"
+	"io"
 	"log/slog"
 	"maps"
+	"os"
+	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -63,4 +67,80 @@ func (s *site) remove(id string, names ...string) {
 		files[name] = nil
 	}
 	s.setFiles(s.path(id), files)
+}
+
+// inspect and backup --offline name a damaged or missing file as serve does.
+func TestCommandsNameTheFileAsServeDoes(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, nil, "n1")
+	s.start("n1")
+	s.want("n1", `{"type":"write","key":1,"value":2}`, "write_ok")
+	s.stop("n1")
+	dir, sound := s.path("n1"), s.filesOf(s.path("n1"))
+	s.must(Inspection{Dir: dir}.write(io.Discard))
+	for _, d := range []struct {
+		name     string
+		contents []byte
+	}{
+		{"identity.json", nil},
+		{"identity.json", []byte("{")},
+		{"lineage.json", nil},
+		{"lineage.json", []byte("{")},
+		{"move.json", []byte("{")},
+		{"conflict.json", []byte("{")},
+	} {
+		files := maps.Clone(sound)
+		files[d.name] = d.contents
+		s.setFiles(dir, files)
+		s.wantRefusal(s.options("n1"), d.name)
+		var out strings.Builder
+		s.mustFail(Inspection{Dir: dir}.write(&out), d.name)
+		text := out.String()
+		if !strings.Contains(text, d.name) || !strings.Contains(text, "term ") {
+			t.Errorf("inspect lacks %s or the log:\n%s", d.name, text)
+		}
+		s.must(s.command("backup", "--offline", "--allow-removed", dir, s.path("saved")))
+	}
+
+	maps.DeleteFunc(sound, func(name string, _ []byte) bool { return filepath.Ext(name) != ".json" })
+	s.setFiles(dir, sound)
+	s.wantRefusal(s.options("n1"), "no readable log (log-*)")
+	s.wantNamed("n1", "no readable log (log-*)")
+}
+
+func TestJoinedNodeWithOnlyItsLog(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, nil, "n1")
+	s.makeLog("n1", "n1@2105a0b1c2d3e4f5", defaultClusterName)
+	want := "join.json is missing, and so are identity.json and lineage.json"
+	s.wantRefusal(s.options("n1"), want)
+	s.mustFail(Inspection{Dir: s.path("n1")}.write(io.Discard), want)
+
+	s.makeLog("other", "n1@host", defaultClusterName) // a valid name under Maelstrom
+	s.must(Inspection{Dir: s.path("other")}.write(io.Discard))
+}
+
+// The services do not wait for n2, as those of an empty directory would.
+func TestProgramRunsWithoutTheLogOfItsServices(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, nil, "n1", "n2")
+	o, dir := s.options("n1"), filepath.Join("services", "n1")
+	o.Bin = s.path("program")
+	s.must(os.WriteFile(o.Bin, []byte(`#!/bin/sh
+read -r init
+echo "$init" | sed 's/.*"src":\("[^"]*"\).*"msg_id":\([0-9]*\).*/{"src":"n1","dest":\1,'\
+'"body":{"type":"init_ok","in_reply_to":\2}}/'
+cat >/dev/null
+`), 0o700))
+	s.makeLog(dir, "n1", defaultClusterName)
+	file := s.changeLog(dir, func(content []byte) []byte { content[40] ^= 1; return content })
+	before := s.filesOf(s.path(dir))
+	s.serve(o)
+	_ = s.await("n1", func(status transport.Status) bool {
+		return status.Up && strings.Contains(status.ServicesError, file+" is damaged")
+	}).Close()
+	s.stop("n1")
+	if !reflect.DeepEqual(before, s.filesOf(s.path(dir))) {
+		t.Error("the directory of the services has changed")
+	}
 }

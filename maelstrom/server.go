@@ -109,6 +109,7 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 	return transport.Serve(ctx, t, transport.Own{
 		Start: start, LinkName: a.clusterName(t.ClusterName), Founders: voters, Metrics: registry,
 		MetricsAddr: metricsAddr, Lock: locked.acquire, CheckLog: locked.checkLog,
+		Member: ownerOf(t.OwnDir()).Node,
 	}, out)
 }
 

@@ -1,9 +1,11 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/datadir"
@@ -17,6 +19,7 @@ import (
 type directory struct {
 	path   string
 	hasLog bool
+	member string // see Own.Member
 }
 
 // unusableError says that a directory must not serve as the member to which it has belonged.
@@ -41,7 +44,7 @@ func explainDamage(err error) error {
 
 // lockDirectory locks the directory of an Own. Nothing in it may be changed before that.
 func (o Options) lockDirectory(own Own) (d directory, err error) {
-	d = directory{path: o.OwnDir(), hasLog: len(own.Founders) > 0}
+	d = directory{path: o.OwnDir(), hasLog: len(own.Founders) > 0, member: own.Member}
 	if own.Lock != nil {
 		d.hasLog, err = own.Lock()
 	}
@@ -60,7 +63,12 @@ func (cfg *config) openDirectory(d directory, through []string, place int) (err 
 			return unusableError{err}
 		}
 	}
-	if err := cfg.readFiles(d); err != nil {
+	if cfg.dir = d.path; cfg.own.Start != nil {
+		err = cfg.readFiles(d)
+	} else { // a node that reads and writes lines has only an identity
+		cfg.identity, err = mesh.LoadIdentity(d.path, join.RecordFile)
+	}
+	if err != nil {
 		return err
 	}
 	if cfg.place = place; place < 0 {
@@ -74,17 +82,45 @@ func (cfg *config) openDirectory(d directory, through []string, place int) (err 
 
 // readFiles reads and checks the files beside the log. It writes nothing.
 func (cfg *config) readFiles(d directory) (err error) {
-	cfg.dir = d.path
 	if cfg.identity, err = mesh.LoadIdentity(d.path, join.RecordFile); err != nil {
 		return err
 	}
-	if cfg.own.Start == nil {
-		return nil
-	}
-	if err := cfg.checkLog(d); err != nil {
+	if err := cmp.Or(cfg.checkLog(d), cfg.checkRecord(d)); err != nil {
 		return err
 	}
 	cfg.lineage, err = mesh.OpenLineage(cfg.identity, cfg.addresses[cfg.name], d.hasLog)
+	return err
+}
+
+// CheckFiles returns an error if Serve would refuse a directory because a file beside the log is
+// damaged, or because any file is missing. member and founders are those of [Own], and are empty if
+// there is no log. It changes nothing, and accepts a directory that Serve has never used.
+func CheckFiles(path, member string, founders []string) error {
+	if err := mesh.CheckConflict(path, nil); errors.As(err, new(*datadir.DamageError)) {
+		return explainDamage(err)
+	}
+	cfg := config{name: "this node", addresses: map[string]string{}, own: &Own{Founders: founders}}
+	if err := cfg.readFiles(directory{path, member != "", member}); err != nil {
+		return explainDamage(err)
+	}
+	record, err := join.ReadRecord(path)
+	if record == nil {
+		return err
+	}
+	cfg.name, cfg.linkName = record.Name, record.Cluster
+	return cfg.resumeJoin(record, path)
+}
+
+// checkRecord returns an error if the log is that of a node that has joined, and the record of that
+// is missing.
+func (cfg *config) checkRecord(d directory) error {
+	if !join.HasJoined(d.member) || datadir.Exists(d.path, join.RecordFile) {
+		return nil
+	}
+	err := &datadir.DamageError{Path: filepath.Join(d.path, join.RecordFile)}
+	if cfg.identity.IsNew() {
+		return fmt.Errorf("%w, and so are identity.json and lineage.json", err)
+	}
 	return err
 }
 

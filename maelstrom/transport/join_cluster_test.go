@@ -110,7 +110,8 @@ func (c *raftCluster) start(l launch) *raftProcess {
 		cfg.addresses[l.name] = l.address
 	}
 	c.processes[l.name], c.all = p, append(c.all, p)
-	if p.err = cfg.openDirectory(directory{p.disk.dir, p.disk.voters != nil}, l.join, -1); p.err == nil {
+	dir := directory{path: p.disk.dir, hasLog: p.disk.voters != nil}
+	if p.err = cfg.openDirectory(dir, l.join, -1); p.err == nil {
 		p.err = cfg.prepareJoin(l.join, p.disk.dir)
 	}
 	if p.err != nil {

@@ -29,6 +29,8 @@ const ballast = 16 << 20
 type Own struct {
 	// Founders are the initial voters that the node's data records, or nil if it has no data yet.
 	Founders []string
+	// Member is the ID in Raft that the node's data records, or "" if it has no data yet.
+	Member string
 	// Node returns a node that reads and writes lines. The initial voters are the first founders
 	// nodes that init names, or all of them if founders is 0.
 	Node func(founders int) Node

@@ -178,7 +178,7 @@ func (c *contents) describeChecksums(out io.Writer, err error, inUse bool) {
 	case c.torn == "" && c.hasBadSeal:
 		fmt.Fprintf(out, "checksums   good, except for one of the two seals; no data is affected\n")
 	case c.torn == "":
-		fmt.Fprintf(out, "checksums   good, all of them\n")
+		fmt.Fprintf(out, "checksums   good in the whole log\n")
 	case inUse:
 		fmt.Fprintf(out, "checksums   good up to byte %d; the rest is being written, or torn (%s)\n", c.end, c.torn)
 	default:

@@ -91,3 +91,9 @@ func isIncarnation(s string) bool {
 	return len(s) == incarnationDigits && strings.Trim(s, "0123456789abcdef") == "" &&
 		s != backend.Reserved
 }
+
+// HasJoined reports whether a member ID is that of a node that has joined, and so has a Record.
+func HasJoined(member string) bool {
+	_, incarnation := backend.SplitID(member)
+	return isIncarnation(incarnation)
+}

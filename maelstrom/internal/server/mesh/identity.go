@@ -71,6 +71,9 @@ func LoadIdentity(dir string, others ...string) (*Identity, error) {
 	return i, nil
 }
 
+// IsNew reports whether LoadIdentity has made the Identity.
+func (i *Identity) IsNew() bool { return i.isNew }
+
 // SaveIfNew stores an Identity that LoadIdentity has made. It must precede any other file.
 func (i *Identity) SaveIfNew() error {
 	if !i.isNew {
@@ -91,6 +94,10 @@ func ReadIdentity(dir string) (*Identity, error) {
 		return nil, &datadir.DamageError{Path: filepath.Join(dir, identityFile), Err: cause}
 	}
 	i.isUnchecked = state == datadir.Unchecked
+	if i.isUnchecked && len(i.Files) > 0 { // no release has written Files without a checksum
+		cause := errors.New("it lacks its checksum")
+		return nil, &datadir.DamageError{Path: filepath.Join(dir, identityFile), Err: cause}
+	}
 	// A restored node has had a log from the beginning, and sets Started when it first serves.
 	i.Started = i.Started || i.isUnchecked && originOf(i.ID) == ""
 	return i, nil
