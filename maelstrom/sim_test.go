@@ -114,9 +114,10 @@ func digest(m driver.StateMachine[command, result]) uint64 {
 // all, and nodes that have applied as much have equal stores and remember the same requests. When a
 // quorum is healed, every client is served again.
 func TestExactlyOnceUnderFaults(t *testing.T) {
+	const faults = sim.AllFaults | sim.SlowFaults
 	total := 0
 	for seed := uint64(0); seed < 60; seed += short.Step { // neighbours have much in common
-		total += exactlyOnce(t, sim.Draw(seed, 10*time.Second, 0, 0))
+		total += exactlyOnce(t, sim.DrawFrom(faults, seed, 10*time.Second, 0, 0))
 	}
 	t.Logf("%d operations", total)
 	if total < 5000/short.Step {
@@ -139,7 +140,7 @@ func exactlyOnce(t *testing.T, s sim.Swarm) (total int) {
 	}
 	c.Weather(s)
 	_ = c.Run(s.Span)
-	c.Calm(s.Only(sim.AllFaults &^ sim.Wreckage))
+	c.Calm(s.Only(s.Faults &^ sim.Wreckage))
 	for _, ch := range chains {
 		before := ch.served
 		if !c.RunUntil(30*time.Second, func() bool { return ch.served > before }) {

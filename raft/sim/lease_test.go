@@ -74,7 +74,7 @@ func TestLeases(t *testing.T) {
 func TestLeasesBeyondTheBound(t *testing.T) {
 	found := 0
 	for seed := range uint64(10) {
-		w := newLeased(sim.Draw(seed, 5*time.Second, 0, 0))
+		w := newLeased(sim.DrawFrom(everyFault, seed, 5*time.Second, 0, 0))
 		w.stopped = true // no clients, and no further disruption
 		w.Network = sim.Network{Latency: time.Millisecond}
 		w.RunUntil(5*time.Second, func() bool { return w.Leader() != "" })

@@ -151,6 +151,25 @@ func TestDraw(t *testing.T) {
 	}
 }
 
+// Slow faults are drawn only on request, so the seeds of Draw keep their faults.
+func TestDrawFrom(t *testing.T) {
+	const kinds = AllFaults | SlowFaults
+	if f, err := ParseFaults(kinds.String()); err != nil || f != end-1 {
+		t.Errorf("the sets hold %v, %v; want every kind", f, err)
+	}
+	drawn := Faults(0)
+	for seed := range uint64(100) {
+		s := DrawFrom(kinds, seed, time.Second, 0, 0)
+		drawn |= s.Disciplined(0.1).Faults
+		if got, want := Draw(seed, time.Second, 0, 0), s.Only(^SlowFaults); got != want {
+			t.Errorf("seed %d: Draw returns %+v, want %+v", seed, got, want)
+		}
+	}
+	if drawn != kinds&^Stops {
+		t.Errorf("only %v are ever drawn", drawn)
+	}
+}
+
 // Shrink keeps exactly the faults and the time that a failure needs.
 func TestShrink(t *testing.T) {
 	s := Swarm{Span: time.Minute, Faults: AllFaults}

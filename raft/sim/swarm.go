@@ -50,8 +50,13 @@ var faultNames = strings.Fields(`loss duplicates reorder spikes oneway bridge ri
 	diskfull syncerrors drift stops wreckage transfers members replays busy mixed strandings rumours
 	delays thin slowdisks`)
 
-// AllFaults is the set of all fault kinds.
-const AllFaults = end - 1
+// Sets of fault kinds. Their values are part of the API, so a further kind needs a further set.
+const (
+	// AllFaults is the set that Draw chooses from: all kinds but SlowFaults.
+	AllFaults = Delays - 1
+	// SlowFaults are the kinds that make a node slow. DrawFrom can choose from them too.
+	SlowFaults = Delays | Thin | SlowDisks
+)
 
 // String returns the names of the faults, separated by commas.
 func (f Faults) String() string {
@@ -130,11 +135,16 @@ const (
 	streamNames
 )
 
-// Draw returns the fault configuration of a seed. The faults in with are always enabled, and those
-// in without never are.
+// Draw returns the fault configuration of a seed, with a random subset of AllFaults. The faults in
+// with are always enabled, and those in without never are.
 func Draw(seed uint64, span time.Duration, with, without Faults) Swarm {
+	return DrawFrom(AllFaults, seed, span, with, without)
+}
+
+// DrawFrom is like Draw, with a random subset of the given kinds.
+func DrawFrom(kinds Faults, seed uint64, span time.Duration, with, without Faults) Swarm {
 	rng := rand.New(rand.NewPCG(seed, streamDraw))
-	faults := Faults(rng.Uint64()) & AllFaults
+	faults := Faults(rng.Uint64()) & kinds
 	if few := Faults(rng.Uint64()); rng.IntN(2) == 0 {
 		faults &= few
 	}
@@ -185,7 +195,7 @@ func (s Swarm) Only(faults Faults) Swarm {
 // Disciplined returns a copy of s with bounded clock drift, which leases require: no clock runs
 // more than 1+maxDrift times as fast as another. Half of the rates are drawn at the bounds.
 func (s Swarm) Disciplined(maxDrift float64) Swarm {
-	s = s.Only(AllFaults &^ Stops)
+	s = s.Only(s.Faults &^ Stops)
 	s.MaxDrift = maxDrift
 	return s
 }

@@ -17,6 +17,9 @@ import (
 	"maelraft/scripts/short"
 )
 
+// everyFault is the set that the tests draw from.
+const everyFault = sim.AllFaults | sim.SlowFaults
+
 // defaultSeeds keeps make test short.
 var defaultSeeds = short.Runs[uint64](150)
 
@@ -68,12 +71,12 @@ func campaignOf(
 		start    = time.Now()
 	)
 	if *trace != "" {
-		writeTrace(t, build(sim.Draw(*first, span, on, off)), run)
+		writeTrace(t, build(sim.DrawFrom(everyFault, *first, span, on, off)), run)
 	}
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for n := next.Add(1); n <= seeds; n = next.Add(1) {
-				s := sim.Draw(*first+n-1, span, on, off)
+				s := sim.DrawFrom(everyFault, *first+n-1, span, on, off)
 				w := build(s)
 				err := run(w)
 				mu.Lock()
@@ -120,7 +123,7 @@ func explain(t *testing.T, s sim.Swarm, build func(sim.Swarm) *workload, run fun
 	err := run(w)
 	t.Logf("%v\nto replay: go test ./raft/sim -run '^%s$' -first %d -seeds 1 -span %v -with \"%v\" -without %v\nenabled faults: %v\n"+
 		"the last of %d events (all of them with -events FILE):\n%s", err, t.Name(), small.Seed, small.Span,
-		small.Faults, (sim.AllFaults &^ small.Faults), small.Faults, len(lines), strings.Join(lines[max(0, len(lines)-traceLines):], "\n"))
+		small.Faults, (everyFault &^ small.Faults), small.Faults, len(lines), strings.Join(lines[max(0, len(lines)-traceLines):], "\n"))
 }
 
 // writeTrace writes the full trace of a run to the file named by -events.

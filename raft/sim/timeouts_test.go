@@ -60,7 +60,7 @@ func (w *workload) runSafetyOnly() error {
 	w.start()
 	_ = w.Run(w.swarm.Span)
 	w.stopped = true
-	w.Calm(w.swarm.Only(sim.AllFaults &^ sim.Wreckage))
+	w.Calm(w.swarm.Only(everyFault &^ sim.Wreckage))
 	_ = w.Run(2 * time.Second)
 	w.checkMachines()
 	w.checkHistory()

@@ -200,7 +200,7 @@ func (w *workload) run() error {
 	w.recovery = w.Now() - calm
 	w.checkDurable(served, acked)
 
-	w.Calm(w.swarm.Only(sim.AllFaults &^ sim.Wreckage))
+	w.Calm(w.swarm.Only(everyFault &^ sim.Wreckage))
 	acked = maps.Clone(w.acked)
 	served = w.requireWrites("phase three: every healed node serves", w.IDs, catchUpLimit)
 	w.checkDurable(served, acked)
