@@ -10,6 +10,7 @@ import (
 	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/internal/node/builtin"
+	"maelraft/maelstrom/internal/server/mesh"
 	"maelraft/raft/wal"
 )
 
@@ -38,7 +39,7 @@ func (i Inspection) write(out io.Writer) error {
 	return describeDir(dir, printable.NewWriter(out), i.Entries)
 }
 
-// describeDir describes the log, and then checks the other files.
+// describeDir describes the log and any conflict, and then checks the other files.
 func describeDir(dir wal.FS, out io.Writer, withEntries bool) error {
 	owner, err := wal.Whose(dir)
 	if err != nil {
@@ -49,6 +50,9 @@ func describeDir(dir wal.FS, out io.Writer, withEntries bool) error {
 		return refusal
 	}
 	err = wal.Inspect(dir, out, withEntries)
+	if conflict, _ := mesh.ReadConflict(dir.Path("")); conflict != nil { // refusal has any damage
+		fmt.Fprintf(out, "conflict    recorded in %s: %s\n", mesh.ConflictFile, conflict.Reason)
+	}
 	if damage := (*datadir.DamageError)(nil); errors.As(refusal, &damage) {
 		fmt.Fprintf(out, "other files DAMAGED: %v\n", damage)
 	}

@@ -6,12 +6,15 @@ import (
 	"log/slog"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
 	"time"
 
+	"maelraft/maelstrom/internal/base/datadir"
+	"maelraft/maelstrom/internal/server/mesh"
 	"maelraft/maelstrom/transport"
 )
 
@@ -143,4 +146,60 @@ cat >/dev/null
 	if !reflect.DeepEqual(before, s.filesOf(s.path(dir))) {
 		t.Error("the directory of the services has changed")
 	}
+}
+
+// The log of such a directory is sound, so inspect does not fail.
+func TestInspectShowsAConflict(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, nil, "n1")
+	s.makeLog("n1", "n1", defaultClusterName)
+	inspect := func() string {
+		var out strings.Builder
+		s.must(Inspection{Dir: s.path("n1")}.write(&out))
+		return out.String()
+	}
+	before := inspect()
+	for _, c := range []mesh.Conflict{
+		{Reason: "lost writes"}, {Reason: "another cluster", Join: []string{"n2:4000"}},
+	} {
+		s.must(datadir.Write(s.path("n1"), mesh.ConflictFile, c))
+		want := before + "conflict    recorded in conflict.json: " + c.Reason + "\n"
+		if got := inspect(); got != want {
+			t.Errorf("got:\n%swant:\n%s", got, want)
+		}
+	}
+}
+
+// Without --peers, the validation of the flags reads identity.json for the node's address.
+func TestDamagedIdentityExitsWith255(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, nil, "n1", "n2")
+	s.makeLog("n1", "n1", defaultClusterName)
+	s.must(datadir.ReplaceFile(s.path("n1"), "identity.json", nil))
+	listen := "--listen=" + s.addresses["n1"]
+	for _, flags := range [][]string{nil, {listen}, {listen, "--join", s.addresses["n2"]}} {
+		args := append([]string{"serve", "--id", "n1", "--data-dir", s.path("")}, flags...)
+		cmd := exec.Command(programPath(), args...)
+		out, err := cmd.CombinedOutput()
+		isExplained := strings.Contains(string(out), "identity.json is damaged") &&
+			strings.Contains(string(out), "still reads the log")
+		if cmd.ProcessState.ExitCode() != 255 || !isExplained {
+			t.Errorf("%v: %v, %s", flags, err, out)
+		}
+	}
+}
+
+func TestBackupIsAdvisedOnlyWithALog(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, nil, "n1")
+	s.must(s.tryStart(s.options("n1")))
+	check := func(want string) {
+		t.Helper()
+		s.wantRefusal(s.options("n1"), want)
+		s.mustFail(Inspection{Dir: s.path("n1")}.write(io.Discard), want)
+	}
+	s.remove("n1", "identity.json")
+	check("still reads the log")
+	s.remove("n1", "log-0000000001", "README")
+	check("has no readable log (log-*)")
 }

@@ -77,7 +77,7 @@ func (o Options) ownAddress(inPeers string) (string, error) {
 	identity, err := mesh.ReadIdentity(o.OwnDir())
 	switch {
 	case err != nil:
-		return "", explainDamage(err)
+		return "", unusableError{err}
 	case isDialable(o.Listen):
 		return o.Listen, nil
 	case identity.Address != "":

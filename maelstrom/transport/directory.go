@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/datadir"
@@ -33,13 +34,17 @@ const lostDataAdvice = "if its data is lost, run 'maelraft member remove', " +
 
 // explainDamage adds the way back to the error for a damaged or missing file. It returns any other
 // error as it is.
-func explainDamage(err error) error {
+func explainDamage(err error, hasLog bool) error {
 	if !errors.As(err, new(*datadir.DamageError)) {
 		return err
 	}
+	rescue := "'maelraft backup --offline --allow-removed' still reads the log"
+	if !hasLog {
+		rescue = "restore a backup of another node: this directory has no readable log (log-*)"
+	}
 	return unusableError{fmt.Errorf("%w. This node must not run without that file: run 'maelraft "+
 		"member remove', and join with an empty directory. If the other members are no majority, "+
-		"'maelraft backup --offline --allow-removed' still reads the log", err)}
+		"%s", err, rescue)}
 }
 
 // lockDirectory locks the directory of an Own. Nothing in it may be changed before that.
@@ -55,7 +60,7 @@ func (o Options) lockDirectory(own Own) (d directory, err error) {
 // the node's index in --peers, or -1 without that flag. A directory with a log stays unchanged
 // until that has been read; see member.beginRun.
 func (cfg *config) openDirectory(d directory, through []string, place int) (err error) {
-	defer func() { err = explainDamage(err) }()
+	defer func() { err = explainDamage(err, d.hasLog) }()
 	// A node without a log that joins is a new incarnation, which no conflict concerns, or has lost
 	// its log and is refused for that.
 	if joinsAnew := !d.hasLog && len(through) > 0; !joinsAnew {
@@ -85,7 +90,7 @@ func (cfg *config) readFiles(d directory) (err error) {
 	if cfg.identity, err = mesh.LoadIdentity(d.path, join.RecordFile); err != nil {
 		return err
 	}
-	if err := cmp.Or(cfg.checkLog(d), cfg.checkRecord(d)); err != nil {
+	if err := cmp.Or(cfg.checkLog(d), cfg.checkRecord(d), cfg.checkRecordSum(d)); err != nil {
 		return err
 	}
 	cfg.lineage, err = mesh.OpenLineage(cfg.identity, cfg.addresses[cfg.name], d.hasLog)
@@ -96,12 +101,13 @@ func (cfg *config) readFiles(d directory) (err error) {
 // damaged, or because any file is missing. member and founders are those of [Own], and are empty if
 // there is no log. It changes nothing, and accepts a directory that Serve has never used.
 func CheckFiles(path, member string, founders []string) error {
+	d := directory{path, member != "", member}
 	if err := mesh.CheckConflict(path, nil); errors.As(err, new(*datadir.DamageError)) {
-		return explainDamage(err)
+		return explainDamage(err, d.hasLog)
 	}
 	cfg := config{name: "this node", addresses: map[string]string{}, own: &Own{Founders: founders}}
-	if err := cfg.readFiles(directory{path, member != "", member}); err != nil {
-		return explainDamage(err)
+	if err := cfg.readFiles(d); err != nil {
+		return explainDamage(err, d.hasLog)
 	}
 	record, err := join.ReadRecord(path)
 	if record == nil {
@@ -122,6 +128,20 @@ func (cfg *config) checkRecord(d directory) error {
 		return fmt.Errorf("%w, and so are identity.json and lineage.json", err)
 	}
 	return err
+}
+
+// checkRecordSum returns an error if the record of a join has lost its checksum. recordStart adds
+// that before the identity lists the file. The lineage has no such rule: a node runs even if it
+// cannot rewrite that file, and an earlier version rewrites it before it refuses the log.
+func (cfg *config) checkRecordSum(d directory) error {
+	if !slices.Contains(cfg.identity.Files, join.RecordFile) {
+		return nil
+	}
+	if record, err := join.ReadRecord(d.path); record == nil || record.HasChecksum() {
+		return err
+	}
+	path := filepath.Join(d.path, join.RecordFile)
+	return &datadir.DamageError{Path: path, Err: datadir.ErrNoChecksum}
 }
 
 // checkLog returns an error if an initial voter has lost its log, and with it its votes and

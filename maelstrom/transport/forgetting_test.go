@@ -40,20 +40,22 @@ func (c *raftCluster) writeWithoutN3() map[string]*raftDisk {
 // downgrade leaves a directory as release 31f9d817 has written it.
 func (c *raftCluster) downgrade(dir string) {
 	c.must(os.Remove(filepath.Join(dir, "lineage.json")))
-	for name, newer := range map[string][]string{
-		"identity.json": {"checksum", "started", "files"}, "join.json": {"checksum"},
-	} {
-		var members map[string]any
-		if state, err := datadir.Read(dir, name, &members); err != nil || state == datadir.Missing {
-			c.must(err)
-			continue
-		}
-		for _, member := range newer {
-			delete(members, member)
-		}
-		text, _ := json.Marshal(members)
-		c.must(datadir.ReplaceFile(dir, name, text))
+	c.dropMembers(dir, "identity.json", "checksum", "started", "files")
+	c.dropMembers(dir, "join.json", "checksum")
+}
+
+// dropMembers rewrites a JSON file, if it exists, without some of its members.
+func (c *raftCluster) dropMembers(dir, name string, dropped ...string) {
+	var members map[string]any
+	if state, err := datadir.Read(dir, name, &members); err != nil || state == datadir.Missing {
+		c.must(err)
+		return
 	}
+	for _, member := range dropped {
+		delete(members, member)
+	}
+	text, _ := json.Marshal(members)
+	c.must(datadir.ReplaceFile(dir, name, text))
 }
 
 // survival is a directory of n2 that has lost some of its files.
@@ -271,4 +273,14 @@ func TestRefusedCopyLeavesTheOriginal(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The record of an earlier release lacks a checksum too, but identity.json does not list it.
+func TestRecordWithoutItsChecksum(t *testing.T) {
+	inRecordedCluster(t, func(c *raftCluster) {
+		disk := survival{hasJoined: true}.prepare(c)["n2"]
+		c.dropMembers(disk.dir, "join.json", "checksum")
+		n2 := c.start(launch{name: "n2", disk: disk, peers: threeNodes})
+		c.expectExit(n2, "join.json is damaged: it lacks its checksum")
+	})
 }

@@ -115,6 +115,9 @@ func (o *Options) Validate() error {
 // validateNode checks the addresses and the certificate of the node that ID names.
 func (o *Options) validateNode() error {
 	_, peers, err := o.knownNodes()
+	if errors.As(err, new(unusableError)) {
+		return nil // the directory is at fault, not the options; Serve refuses it
+	}
 	if err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	}
 	nodes, addresses, err := o.knownNodes()
 	if err != nil {
-		return err
+		return explainDamage(err, len(own.Founders) > 0)
 	}
 	if len(o.Peers)+len(o.Join) == 0 && len(own.Founders) == 0 {
 		return errNoPeers

@@ -22,6 +22,9 @@ const (
 	headLength = len(checksumPrefix) + 8 + 1
 )
 
+// ErrNoChecksum is the damage of a file that lacks a checksum, and is not of an earlier release.
+var ErrNoChecksum = errors.New("it lacks its checksum")
+
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // head returns the start of a file that continues with rest.
@@ -51,8 +54,11 @@ func Decode(text []byte, value any) (State, error) {
 }
 
 func decodeUnchecked(text []byte, value any) error {
-	if !bytes.HasPrefix(text, []byte(`{"`)) || !json.Valid(text) {
-		return errors.New("it is not a JSON object with members")
+	if !json.Valid(text) {
+		return errors.New("it is not valid JSON")
+	}
+	if !bytes.HasPrefix(text, []byte(`{"`)) {
+		return errors.New("it is not in the form that a node writes, and may have been edited")
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -49,6 +50,13 @@ func TestEveryDamageIsDetected(t *testing.T) {
 				t.Errorf("%q is accepted", text)
 			}
 		}
+	}
+}
+
+func TestReformattedFile(t *testing.T) {
+	text, _ := json.MarshalIndent(json.RawMessage(sampleFile), "", "  ")
+	if _, err := Decode(text, &sample{}); err == nil || !strings.Contains(err.Error(), "edited") {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -44,6 +44,9 @@ func ReadRecord(dir string) (*Record, error) {
 	return r, nil
 }
 
+// HasChecksum reports whether the Record's file has a checksum.
+func (r *Record) HasChecksum() bool { return !r.isUnchecked }
+
 func (r *Record) validate() error {
 	if !isIncarnation(r.Incarnation) {
 		return fmt.Errorf("%q is not an incarnation", r.Incarnation)

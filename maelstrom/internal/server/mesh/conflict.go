@@ -64,12 +64,20 @@ func (m *Mesh) Conflict() error {
 // Stopped returns a channel that Stop closes.
 func (m *Mesh) Stopped() <-chan struct{} { return m.conflict.known }
 
+// ReadConflict returns the Conflict in a directory, or nil if there is none.
+func ReadConflict(dir string) (*Conflict, error) {
+	c := &Conflict{}
+	if state, err := datadir.Read(dir, ConflictFile, c); err != nil || state == datadir.Missing {
+		return nil, err
+	}
+	return c, nil
+}
+
 // CheckConflict returns an error if a directory has a Conflict that applies to a start with a
 // --join, which may be empty.
 func CheckConflict(dir string, join []string) error {
-	var c Conflict
-	state, err := datadir.Read(dir, ConflictFile, &c)
-	if err != nil || state == datadir.Missing {
+	c, err := ReadConflict(dir)
+	if c == nil {
 		return err
 	}
 	if len(c.Join) > 0 && !slices.Equal(sorted(c.Join), sorted(join)) {

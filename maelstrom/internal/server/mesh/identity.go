@@ -95,7 +95,7 @@ func ReadIdentity(dir string) (*Identity, error) {
 	}
 	i.isUnchecked = state == datadir.Unchecked
 	if i.isUnchecked && len(i.Files) > 0 { // no release has written Files without a checksum
-		cause := errors.New("it lacks its checksum")
+		cause := datadir.ErrNoChecksum
 		return nil, &datadir.DamageError{Path: filepath.Join(dir, identityFile), Err: cause}
 	}
 	// A restored node has had a log from the beginning, and sets Started when it first serves.
