@@ -182,7 +182,8 @@ func (c *contents) describeChecksums(out io.Writer, err error, inUse bool) {
 	case inUse:
 		fmt.Fprintf(out, "checksums   good up to byte %d; the rest is being written, or torn (%s)\n", c.end, c.torn)
 	default:
-		fmt.Fprintf(out, "checksums   good up to byte %d; the rest is a torn write (%s), which the next start cuts off\n", c.end, c.torn)
+		fmt.Fprintf(out, "checksums   good up to byte %d; the rest is incomplete or damaged (%s); "+
+			"the next start cuts it off\n", c.end, c.torn)
 	}
 }
 
@@ -206,7 +207,7 @@ func (c *contents) describe(out io.Writer, name string) {
 	}
 	fmt.Fprintf(out, "term        %d, vote for %s, life %d\n", c.saved.Term, vote, c.saved.Lives)
 	if c.torn != "" && c.rescued != c.state() {
-		fmt.Fprintf(out, "            recovered after the torn write: term %d, vote for %q, life %d\n",
+		fmt.Fprintf(out, "            recovered from later records: term %d, vote for %q, life %d\n",
 			c.rescued.Term, c.rescued.VotedFor, c.rescued.life)
 	}
 	if c.version > format8 {

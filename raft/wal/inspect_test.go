@@ -93,6 +93,8 @@ func TestInspectBesideANode(t *testing.T) {
 		t.Fatal("written")
 	}
 	inspect(t, &viewOnly{of: of}, "in use      by a running node", "the rest is being written, or torn")
+	_ = s.Close()
+	inspect(t, &viewOnly{of: of}, "the rest is incomplete or damaged")
 
 	path := filepath.Join(t.TempDir(), "data")
 	dir, err := wal.Dir(path)

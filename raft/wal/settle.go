@@ -15,7 +15,7 @@ import (
 // settle makes the contents of the newest generation durable, and continues from them.
 func (s *Storage) settle(c *contents, found files) error {
 	if c.torn != "" {
-		s.Log.Warn("CUT OFF A TORN END: the last write before the crash was incomplete and unacknowledged",
+		s.Log.Warn("CUT OFF A TORN END: the last batch of the log is incomplete or damaged",
 			"file", s.path(), "from byte", c.end, "bytes dropped", c.size-c.end, "because", c.torn,
 			"last entry kept", c.last(), "term", c.rescued.Term, "vote", c.rescued.VotedFor)
 	}
