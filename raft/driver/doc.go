@@ -79,6 +79,7 @@
 //     TestFullAndFailedStorageAreReported, TestHungSnapshotIsReported)
 //   - While the storage hangs, WaitForLeaderChange reports no leader, and Receive, Lost and Hears
 //     do not wait. (TestHungStorageIsReported, TestHungStorageDoesNotBlockTheTransport)
+//   - Even an idle node fails if a [Verifier] has lost data. (TestIdleNodeVerifiesItsStorage)
 //   - A snapshot that finds the storage full is tried again after a delay of one to eight seconds,
 //     or as long as it took. (TestFailedSnapshotIsReportedAndRetried)
 //

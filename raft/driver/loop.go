@@ -116,8 +116,13 @@ func (d *Driver[C, R]) refuse(m raft.Message, err error) {
 // If inputs have arrived meanwhile, they are handled before any timer fires. Otherwise a follower
 // with a slow disk would start an election while the leader's heartbeats wait in its inbox.
 func (d *Driver[C, R]) turn() time.Duration {
-	d.replica.Node.Tick(d.Now())
-	if err := d.replica.Drain(d.Now); err != nil && !errors.Is(err, ErrStopped) {
+	now := d.Now()
+	d.replica.Node.Tick(now)
+	err := d.replica.Drain(d.Now)
+	if err == nil {
+		err = d.replica.verifyStorage(now)
+	}
+	if err != nil && !errors.Is(err, ErrStopped) {
 		d.Log.Error("STORAGE FAILED: this node takes no further part in the cluster", "error", err)
 	}
 	if d.inbox.size() > 0 {

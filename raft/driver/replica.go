@@ -44,6 +44,7 @@ type Replica[C, R any] struct {
 	log      *slog.Logger
 	troubles *troubles
 	stored   *storedSnapshots // nil unless snapshots are streamed
+	verifyAt time.Duration    // see verifyStorage
 
 	plain     bool // see Codec.copiesByAssignment
 	skipKnown bool // the state machine's Known would bypass its Apply

@@ -19,6 +19,13 @@ type Storage interface {
 	Sync() error
 }
 
+// Verifier is a Storage that can notice the loss of its data while nothing is written.
+type Verifier interface {
+	// VerifyStored returns an error if synced data is gone, which fails the node. The driver calls
+	// it about once a second, between two batches, so it must be quick.
+	VerifyStored() error
+}
+
 // Stager is a Storage that can write a large snapshot in the background.
 type Stager interface {
 	// Stage writes a snapshot to where Write will need it, and may run concurrently with the other

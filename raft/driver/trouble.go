@@ -3,8 +3,10 @@ package driver
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync/atomic"
+	"time"
 )
 
 // TroubleKind says what is wrong with a storage.
@@ -53,6 +55,28 @@ func (d *Driver[C, R]) Trouble() Trouble {
 		return Trouble{SnapshotFailed, *err}
 	}
 	return Trouble{}
+}
+
+// verifyEvery is the time between two calls of a Verifier.
+const verifyEvery = time.Second
+
+// verifyStorage fails the node if its storage has lost data. An idle node syncs nothing, and would
+// otherwise count as sound until the cluster needs it.
+func (r *Replica[C, R]) verifyStorage(now time.Duration) error {
+	if now < r.verifyAt || r.ended() != nil {
+		return nil
+	}
+	r.verifyAt = now + verifyEvery
+	verifier, ok := r.Storage.(Verifier)
+	if !ok {
+		return nil
+	}
+	err := r.troubles.updates.run(verifier.VerifyStored)
+	if err != nil {
+		err = fmt.Errorf("%w: %w", ErrStorage, err)
+		r.fail(err)
+	}
+	return err
 }
 
 // troubles records the troubles of a storage that may pass, and logs the start and the end of each.

@@ -48,6 +48,8 @@ func (d *faultyDisk) Write(u raft.Update) error {
 
 func (d *faultyDisk) Sync() error { return errors.Join(d.call("Sync"), d.spooler.Sync()) }
 
+func (d *faultyDisk) VerifyStored() error { return d.call("VerifyStored") }
+
 func (d *faultyDisk) Stage(raft.Snapshot) error { return d.call("Stage") }
 
 func (d *faultyDisk) Spool(at raft.Snapshot) (raft.Spool, error) {
@@ -188,6 +190,19 @@ func TestHungStorageIsReported(t *testing.T) {
 			n.wantLogged("STORAGE HUNG", "has returned")
 		})
 	}
+}
+
+func TestIdleNodeVerifiesItsStorage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startWatched(t, alone)
+		n.wantAfter(time.Minute, "")
+		n.disk.fullIn.Store("VerifyStored") // any error will do
+		n.wantAfter(1100*time.Millisecond, driver.StorageFailed)
+		n.wantAfter(time.Minute, driver.StorageFailed)
+		if got := strings.Count(n.log.String(), "STORAGE FAILED"); got != 1 {
+			t.Errorf("the failure is logged %d times", got)
+		}
+	})
 }
 
 // Every sample finds a sync in progress, but not the same one for long.

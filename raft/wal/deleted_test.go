@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"maelraft/raft"
+	"maelraft/raft/driver"
 	"maelraft/raft/wal"
 	"maelraft/raft/wal/simfs"
 )
@@ -92,6 +93,23 @@ func TestCutWhileRunning(t *testing.T) {
 			_ = s.Write(update{Entries: c.after}) // Sync repeats its error
 		}
 		if err := s.Sync(); err == nil || !strings.Contains(err.Error(), file) {
+			t.Errorf("%s: %v", name, err)
+		}
+		_ = s.Close()
+	}
+}
+
+func TestLossIsNoticedWithoutAWrite(t *testing.T) {
+	empty := func(file string) error { return os.Truncate(file, 0) }
+	for name, lose := range map[string]func(string) error{"emptied": empty, "deleted": os.Remove} {
+		path, _, s := realDir(t)
+		file := filepath.Join(path, wal.NameOf(1))
+		verify := driver.Verifier(s).VerifyStored
+		err := errors.Join(s.Write(update{Entries: entries(1, 1, 1)}), s.Sync(), verify())
+		if err := errors.Join(err, lose(file)); err != nil {
+			t.Fatal(err)
+		}
+		if err := verify(); err == nil || !strings.Contains(err.Error(), file) {
 			t.Errorf("%s: %v", name, err)
 		}
 		_ = s.Close()

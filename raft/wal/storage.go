@@ -200,6 +200,17 @@ func (s *Storage) Sync() error {
 	return nil
 }
 
+// VerifyStored implements driver.Verifier. It fails if the log file in a Dir has been cut or
+// deleted. It reads none of the contents.
+func (s *Storage) VerifyStored() error {
+	if f, isReal := s.file.(*file); isReal && s.failed == nil {
+		if err := f.verify(); err != nil {
+			return s.fail(err)
+		}
+	}
+	return s.failed
+}
+
 // Size returns the length of the log file's data, in bytes.
 func (s *Storage) Size() int64 { return s.size }
 
