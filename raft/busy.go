@@ -91,6 +91,9 @@ func supersedes(later, m core.Message) bool {
 		next, _ := later.Body.(core.AppendReply)
 		return reply.Success && next.Success && next.Match >= reply.Match
 	case ReadReply:
+		if reply.Round <= maxPing {
+			return false // a ping needs its own reply (retransmit.go)
+		}
 		next, ok := later.Body.(ReadReply)
 		return ok && next.Round >= reply.Round // see handleReadReply
 	}

@@ -126,6 +126,7 @@ func TestBusyNodeStampsFewMessages(t *testing.T) {
 
 // Of the replies in one batch, a busy node sends only those that tell their receiver something new.
 func TestBusyNodeDropsSupersededReplies(t *testing.T) {
+	read := func(round uint64) any { return ReadReply{Round: maxPing + round} }
 	ack := func(match Index) any { return core.AppendReply{Success: true, Match: match} }
 	c := newCluster(t, 3, 3, Settings{})
 	r := c.nodes["n2"].r
@@ -142,9 +143,10 @@ func TestBusyNodeDropsSupersededReplies(t *testing.T) {
 		{"another term", ack(5), ack(6), "n1", 2, false},
 		{"before a rejection", ack(5), core.AppendReply{Match: 6}, "n1", 1, false},
 		{"a rejection", core.AppendReply{Match: 5}, ack(6), "n1", 1, false},
-		{"a later round", ReadReply{Round: 5}, ReadReply{Round: 6}, "n1", 1, true},
-		{"an earlier round", ReadReply{Round: 5}, ReadReply{Round: 4}, "n1", 1, false},
-		{"another type", ReadReply{}, ack(6), "n1", 1, false},
+		{"a later round", read(5), read(6), "n1", 1, true},
+		{"an earlier round", read(5), read(4), "n1", 1, false},
+		{"a ping", ReadReply{Round: maxPing}, read(6), "n1", 1, false},
+		{"another type", read(5), ack(6), "n1", 1, false},
 	} {
 		for _, isBusy := range []bool{false, true} {
 			batch := func() []core.Message {

@@ -112,7 +112,7 @@ func (r *replica) handlePreVote(m core.Message) {
 	}
 	switch body := m.Body.(type) {
 	case PreVoteRequest:
-		upToDate := r.Log.UpToDate(body.Vote.LastIndex, body.Vote.LastTerm) && !r.Config.Witness(m.From)
+		upToDate := r.mayBeUpToDate(body.Vote) && !r.Config.Witness(m.From)
 		granted := upToDate && !r.ignoresCandidates()
 		r.Send(m.From, PreVoteReply{body.BegunAt, granted})
 		switch {
@@ -130,6 +130,16 @@ func (r *replica) handlePreVote(m core.Message) {
 			r.countPreVote(m.From)
 		}
 	}
+}
+
+// mayBeUpToDate is the election restriction (§5.4.1) for a pre-vote. A leader that has been given
+// up still appends, so under load every request is out of date when it arrives. Any of its
+// followers may then start an election. That stops the logs from growing, and the votes check them.
+func (r *replica) mayBeUpToDate(vote core.VoteRequest) bool {
+	if r.slowLeader.isGivenUp && vote.LastTerm == r.Term {
+		return true
+	}
+	return r.Log.UpToDate(vote.LastIndex, vote.LastTerm)
 }
 
 // yieldTo abandons the node's own pre-vote in favor of a voter with a smaller ID. Otherwise two

@@ -16,29 +16,34 @@ const (
 	maxPing = ticketsPerLife - 1
 	// maxDoublings limits the backoff.
 	maxDoublings = 3
+	// A chunk is acknowledged on arrival, so one ping shows its loss. A command is acknowledged by
+	// its entry, which may leave the leader behind the reply to the first ping.
+	pingsForChunks, pingsForCommands = 1, 2
 )
 
 // retransmission is the state of data that awaits an acknowledgement. Progress replaces it.
 type retransmission struct {
 	since     time.Duration // the last progress, retransmission or ping
 	doublings int
-	ping      uint64 // the number of the ping; zero until the timeout
-	answered  bool
+	ping      uint64 // the number of the ping in flight, or zero
+	answered  int    // the pings that have been answered
 }
 
 // handleReply records the reply to a ping.
 func (t *retransmission) handleReply(m ReadReply) {
-	t.answered = t.answered || t.ping != 0 && m.Round == t.ping
+	if t.ping != 0 && m.Round == t.ping {
+		t.ping, t.answered = 0, t.answered+1
+	}
 }
 
 // isLost reports whether data must be sent to a peer again now. It pings the peer if the data has
-// not been acknowledged within a timeout.
-func (r *replica) isLost(t *retransmission, to NodeID, timeout time.Duration) bool {
+// not been acknowledged within a timeout, until so many pings in turn have been answered.
+func (r *replica) isLost(t *retransmission, to NodeID, timeout time.Duration, pings int) bool {
 	switch waited := r.Now - t.since; {
-	case t.answered:
+	case t.answered >= pings:
 		*t = retransmission{since: r.Now, doublings: min(t.doublings+1, maxDoublings)}
 		return true
-	case t.ping == 0 && waited >= timeout<<t.doublings:
+	case t.ping == 0 && (t.answered > 0 || waited >= timeout<<t.doublings):
 		r.lastPing = r.lastPing%maxPing + 1
 		t.since, t.ping = r.Now, r.lastPing
 		r.Send(to, ReadRequest{t.ping})

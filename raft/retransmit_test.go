@@ -54,6 +54,44 @@ func TestUncommittedCommandIsRepeatedWithBackoff(t *testing.T) {
 	}
 }
 
+// A large command is not sent again if it only takes long to reach the leader, to return as an
+// entry, and to be committed.
+func TestSlowCommandIsSentOnce(t *testing.T) {
+	c := newCluster(t, 5, 5, Settings{MinElectionTimeout: 5 * time.Second})
+	c.extra["n3"], c.extra["n4"], c.extra["n5"] = time.Second, time.Second, time.Second
+	var queued []Message
+	c.cut[[2]NodeID{"n2", "n1"}] = true
+	c.watch = func(m Message) {
+		if m.From == "n2" && m.To == "n1" {
+			queued = append(queued, m)
+		}
+	}
+	end := c.propose("n2", strings.Repeat("a", 5000), time.Minute)
+	c.until("n2 pings", func() bool { return c.nodes["n2"].r.proposals.retry.ping != 0 })
+	c.watch = nil
+	c.partition()
+	c.do("n1", func(n *Node) {
+		for _, m := range queued {
+			_ = n.Step(c.now, m)
+		}
+	})
+	c.want("the command", nil, end)
+	if n := c.sent["raft.ProposeRequest"]; n != 1 {
+		t.Errorf("it was sent %d times", n)
+	}
+}
+
+// The backoff towards one leader does not delay the retransmissions to the next.
+func TestBackoffEndsWithTheLeader(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	retry := &c.nodes["n2"].r.proposals.retry
+	retry.doublings = maxDoublings
+	c.want("a transfer", nil, c.change("n1", time.Second, Lead, "n3"))
+	if retry.doublings != 0 {
+		t.Errorf("the timeout is still doubled %d times", retry.doublings)
+	}
+}
+
 // The reply to a ping says nothing about reads, which may have started after it was sent.
 func TestPingConfirmsNoRead(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})

@@ -21,6 +21,8 @@ const (
 	minSpeedup = 2
 	// enoughSamples is how many round trips to a peer show that it is fast not just by chance.
 	enoughSamples = 4
+	// These bound the time between two probes of the other followers.
+	minProbeInterval, maxProbeInterval = 100 * time.Millisecond, 5 * time.Second
 	// A leader may be slow for firstGrace. That time is multiplied by graceFactor, up to maxGrace,
 	// for each slow leader that follows within twice maxGrace.
 	firstGrace, graceFactor, maxGrace = time.Second, 4, 5 * time.Minute
@@ -52,7 +54,7 @@ func (r *replica) watchLeader() {
 	s := &r.slowLeader
 	r.recordLeadersPace()
 	// The probes become rare in a cluster that is slow everywhere.
-	isDue := r.Now-s.probedAt >= max(minSlowRoundTrip/2, s.slowFor/4)
+	isDue := r.Now-s.probedAt >= min(max(minProbeInterval, s.slowFor/4), maxProbeInterval)
 	isSlowNow := s.slowAt > 0 && s.slowAt == r.Now
 	if !isDue || !isSlowNow && !s.isGivenUp {
 		return
@@ -68,8 +70,8 @@ func (r *replica) watchLeader() {
 		return
 	}
 	for _, id := range r.Config.Voters {
-		if id != r.ID && !r.follows(id) && r.mayOutpaceLeader(id) {
-			r.Send(id, ReadRequest{}) // round 0 confirms no read
+		if id != r.ID && !r.follows(id) {
+			r.probePeer(id)
 		}
 	}
 }
@@ -95,14 +97,21 @@ func (r *replica) recordLeadersPace() {
 	s.checkedAt = r.Now
 }
 
-// mayOutpaceLeader reports whether a peer is worth a probe: it is not known to be too slow.
-func (r *replica) mayOutpaceLeader(id NodeID) bool {
+// probePeer measures the round trip to another follower, unless that is known to be too long.
+func (r *replica) probePeer(id NodeID) {
 	p := r.timing.of(id)
-	if p == nil || p.samples < enoughSamples || r.Now-p.sampledAt > slowMemory {
-		return true
+	switch {
+	case p == nil || p.samples < enoughSamples || r.slowLeader.isOutpacedBy(p.Mean+p.Deviation):
+	case p.fastSamples >= enoughSamples:
+		p.samples = 0 // it has recovered, and the probes are too rare to outweigh its old samples
+	case p.fastSamples == 0 && r.Now-p.sampledAt <= slowMemory:
+		return
 	}
-	return minSpeedup*(p.Mean+p.Deviation) <= r.slowLeader.roundTrip
+	r.Send(id, ReadRequest{}) // round 0 confirms no read
 }
+
+// isOutpacedBy reports whether a round trip is much shorter than that of the slow leader.
+func (s *slowSpell) isOutpacedBy(trip time.Duration) bool { return minSpeedup*trip <= s.roundTrip }
 
 // hasFasterQuorum reports whether the peers that have answered the last probe, and are much nearer
 // to this node than the leader's quorum is to the leader, form a quorum with it.
@@ -117,7 +126,7 @@ func (r *replica) hasFasterQuorum() bool {
 		if r.follows(id) || p == nil || p.samples < enoughSamples || p.sampledAt < s.probedAt {
 			return false
 		}
-		if minSpeedup*(p.Mean+2*p.Deviation) > s.roundTrip {
+		if !s.isOutpacedBy(p.Mean + 2*p.Deviation) {
 			return false
 		}
 		if p.Mean > s.quorum.Mean {

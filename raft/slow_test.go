@@ -184,17 +184,39 @@ func TestTransferAvoidsSlowFollower(t *testing.T) {
 	}
 }
 
+// slowDownLeader raises the delay of n1 so gradually that no follower times out, until its round
+// trips are almost too long.
+func (c *cluster) slowDownLeader() {
+	c.Helper()
+	for c.extra["n1"] < minSlowRoundTrip/2-3*delay {
+		c.extra["n1"] += time.Millisecond
+		c.run(50 * time.Millisecond)
+	}
+	if c.leader() != "n1" {
+		c.Fatal("n1 has timed out")
+	}
+}
+
+// awaitSuccessor raises the delay of n1 further, and returns the time until another node leads. It
+// calls load several times during the delay of a message.
+func (c *cluster) awaitSuccessor(load func()) time.Duration {
+	const step, limit = delay / 2, time.Minute
+	start := c.now
+	for c.leader("n1") == "" && c.now < start+limit {
+		c.extra["n1"] = min(c.extra["n1"]+step/10, slowDelay)
+		load()
+		c.run(step)
+	}
+	return c.now - start
+}
+
 // The followers replace a slow leader, also if it holds a lease, and drop its long timeouts.
 func TestSlowLeader(t *testing.T) {
 	for _, settings := range []Settings{{}, {Leases: true}} {
 		c := newCluster(t, 3, 3, settings)
-		c.slowDown(slowDelay, "n1")
-		if !c.leads("n1") {
-			t.Fatal("n1 has timed out")
-		}
-		took := c.until("another node leads", func() bool { return c.leader("n1") != "" })
-		if took > 4*time.Second {
-			t.Errorf("leases %t: n1 is replaced after %v", settings.Leases, took)
+		c.slowDownLeader()
+		if took := c.awaitSuccessor(func() {}); took < firstGrace || took > 4*time.Second {
+			t.Fatalf("leases %t: n1 leads for %v", settings.Leases, took)
 		}
 		if got := c.nodes[c.leader("n1")].r.ElectionTimeout; got > slowDelay {
 			t.Errorf("leases %t: the election timeout is %v", settings.Leases, got)
@@ -202,6 +224,37 @@ func TestSlowLeader(t *testing.T) {
 		c.readEverywhere()
 		if took := c.slowestRequest("n2", "n3"); took > 2*oneTrip {
 			t.Errorf("leases %t: a request takes %v", settings.Leases, took)
+		}
+	}
+}
+
+// They also replace it if their logs grow while each request for a vote is in flight.
+func TestSlowLeaderUnderLoad(t *testing.T) {
+	for _, size := range []int{3, 5} {
+		c := newCluster(t, size, size, Settings{})
+		c.slowDownLeader()
+		took := c.awaitSuccessor(func() { c.propose("n2", "a", time.Second) })
+		if sent := c.sent["raft.PreVoteRequest"]; took > 3*time.Second || sent > 3*size*size {
+			t.Errorf("%d nodes: n1 leads for %v and %d pre-vote requests", size, took, sent)
+		}
+	}
+}
+
+// The round trips from a time when a follower was slow do not keep a slow leader in place.
+func TestSlowLeaderAfterSlowFollower(t *testing.T) {
+	const late = 2 * time.Second
+	for _, pause := range []time.Duration{0, late, 15 * time.Second} {
+		c := newCluster(t, 3, 3, Settings{MinElectionTimeout: time.Second})
+		c.extra["n3"] = late
+		c.readEverywhere()
+		c.run(3 * time.Second)
+		c.extra["n3"] = 0
+		c.run(pause)
+		c.extra["n1"] = slowDelay
+		took := c.awaitSuccessor(func() { c.propose("n1", "a", time.Second) })
+		stillLate := max(0, late-pause) // so long do the follower's delayed messages arrive
+		if took > stillLate+4*time.Second {
+			t.Errorf("after a pause of %v, n1 leads for %v", pause, took)
 		}
 	}
 }

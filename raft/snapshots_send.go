@@ -61,7 +61,7 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 		// The disk is the delay, and more reads would only add to it.
 		o.retry = retransmission{since: r.Now, doublings: o.retry.doublings}
 	}
-	if r.isLost(&o.retry, to.ID, r.resendAfter()) {
+	if r.isLost(&o.retry, to.ID, r.resendAfter(), pingsForChunks) {
 		o.next, o.probing = o.received, true
 	}
 	for o.hasRoom(maxChunks * r.settings.ChunkBytes) {

@@ -52,6 +52,8 @@ type peerTiming struct {
 	samples   int
 	sampledAt time.Duration
 	slowUntil time.Duration // see wasSlow
+	// fastSamples is how many of the latest samples in a row outpaced a slow leader (probePeer).
+	fastSamples int
 }
 
 // arrival describes the latest message from a peer. It is zero if the peer has been unresponsive
@@ -124,6 +126,11 @@ func (r *replica) recordRoundTrip(p *peerTiming, began time.Duration) {
 	}
 	p.add(began, r.Now, most)
 	p.samples, p.sampledAt = min(p.samples+1, settledSamples), r.Now
+	if r.slowLeader.isOutpacedBy(r.Now - began) {
+		p.fastSamples++
+	} else {
+		p.fastSamples = 0
+	}
 	if r.isSlow(p.id) {
 		r.recordSlowness(p)
 		return
