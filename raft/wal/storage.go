@@ -229,6 +229,7 @@ func (s *Storage) path() string { return s.FS.Path(nameOf(s.generation)) }
 // Close syncs the log and seals all of it, so that the next Open takes no damage for a torn write.
 // It then releases the directory. A storage that has failed is only released.
 func (s *Storage) Close() error {
+	s.discard(s.stage.close()) // waits for Stage, so that no other call uses the directory
 	if s.failed != nil {
 		return s.release()
 	}
@@ -241,10 +242,9 @@ func (s *Storage) Close() error {
 	return s.release()
 }
 
-// release releases the directory without syncing. It first waits for Stage and closes all spools
-// and stored states, so that no other process gets the lock while a draft is being written.
+// release releases the directory without syncing. It first closes all spools and stored states, so
+// that no other process gets the lock while a draft is being written.
 func (s *Storage) release() error {
-	s.discard(s.stage.close())
 	for _, st := range s.stage.allStored() {
 		_ = st.Close()
 	}
