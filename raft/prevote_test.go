@@ -156,6 +156,21 @@ func TestDifferentLogs(t *testing.T) {
 	}
 }
 
+// A request from a node with a shorter log does not cost a node the pre-votes that it has.
+func TestRetryKeepsPreVotes(t *testing.T) {
+	c := newCluster(t, 5, 5, Settings{})
+	c.partition("n2")
+	r := c.nodes["n2"].r
+	c.until("n2 starts a pre-vote", func() bool { return r.preVote.granted != nil })
+	grant := PreVoteReply{r.preVote.request.BegunAt, true}
+	c.inject("n3", "n2", 1, grant)
+	c.inject("n4", "n2", 1, PreVoteRequest{BegunAt: c.now})
+	c.inject("n4", "n2", 1, grant)
+	if r.Term != 2 {
+		t.Errorf("n2 is in term %d with the pre-votes %v", r.Term, r.preVote.granted)
+	}
+}
+
 // A false report of a lost leader changes nothing, because the other followers deny the pre-vote.
 func TestLeaderIsNotLost(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})

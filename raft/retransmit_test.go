@@ -40,6 +40,26 @@ func TestDroppedChunksAreRepeatedWithBackoff(t *testing.T) {
 	c.until("n3 has everything", func() bool { return len(c.machine["n3"]) == 25 })
 }
 
+// Chunks that wait for the leader's disk are not lost, although a ping would overtake them.
+func TestUnreadChunksAreNotRepeated(t *testing.T) {
+	c := newCluster(t, 3, 3, small)
+	c.partition("n3")
+	c.fill(25)
+	c.watch = func(m Message) {
+		_, isChunk := m.Body.(InstallSnapshot)
+		c.cut[[2]NodeID{"n1", "n3"}] = isChunk
+	}
+	c.partition()
+	transfers := c.nodes["n1"].r.snapshots.outgoing
+	c.until("the transfer starts", func() bool { return transfers["n3"] != nil })
+	transfers["n3"].reading = 1
+	clear(c.sent)
+	c.run(5 * time.Second)
+	if again := c.sent["raft.InstallSnapshot"]; again > 0 {
+		t.Errorf("%d chunks were sent again", again)
+	}
+}
+
 // A leader that has a large command and cannot commit it yet gets few copies.
 func TestUncommittedCommandIsRepeatedWithBackoff(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})

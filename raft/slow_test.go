@@ -64,6 +64,20 @@ func TestSlowFollower(t *testing.T) {
 	}
 }
 
+// A few fast round trips to one peer may be chance, and make no other peer slow.
+func TestFewSamplesMakeNoPeerSlow(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.slowDown(slowDelay, "n2")
+	r := c.nodes["n1"].r
+	if !r.isSlow("n2") {
+		t.Fatal("n2 is not slow")
+	}
+	r.timing.of("n3").samples = settledSamples - 1
+	if r.isSlow("n2") {
+		t.Error("n2 is slow beside a peer with few samples")
+	}
+}
+
 // When the quorum needs the slow follower, it sets the pace, and the leader stays.
 func TestSlowFollowerIsNeeded(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
@@ -256,6 +270,38 @@ func TestSlowLeaderAfterSlowFollower(t *testing.T) {
 		if took > stillLate+4*time.Second {
 			t.Errorf("after a pause of %v, n1 leads for %v", pause, took)
 		}
+	}
+}
+
+// Followers whose last round trips were slow measure each other anew when the leader becomes slow.
+func TestSlowLeaderAfterSlowSamples(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.slowDownLeader()
+	for _, pair := range [][2]NodeID{{"n2", "n3"}, {"n3", "n2"}} {
+		old := peerTiming{id: pair[1], samples: settledSamples, sampledAt: c.now - 2*time.Second}
+		old.Mean = time.Second
+		timing := &c.nodes[pair[0]].r.timing
+		timing.peers = append(timing.peers, old) // they have not heard each other yet
+	}
+	if took := c.awaitSuccessor(func() {}); took > 4*time.Second {
+		t.Errorf("n1 leads for %v", took)
+	}
+}
+
+// Followers that are near each other, but no majority, seldom measure each other in the long run.
+func TestFastMinorityProbesRarely(t *testing.T) {
+	c := newCluster(t, 5, 5, Settings{MinElectionTimeout: time.Second})
+	c.slowDown(slowDelay, "n1", "n4", "n5")
+	c.run(30 * time.Second)
+	pings := 0
+	c.watch = func(m Message) {
+		if _, ok := m.Body.(ReadRequest); ok && m.From == "n2" && m.To == "n3" {
+			pings++
+		}
+	}
+	c.run(2 * maxProbeInterval)
+	if pings < 1 || pings > 2 || c.leader() != "n1" {
+		t.Errorf("%d pings in two intervals, and %s leads", pings, c.leader())
 	}
 }
 
