@@ -1,36 +1,39 @@
 package proc
 
 import (
+	"reflect"
+	"strings"
 	"testing"
 	"time"
 )
 
-// The listing has the formats of macOS, where process 0 is its own parent, and of Linux.
-const listing = `    0     0      0   0:00.00
-   12    10      1   0:01.50
-   10     0   2048 125:02.25
-   13    12      3 1-02:03:04
-   14     0    999 00:00:07
+// psListing has the formats of macOS, where process 0 is its own parent, and of Linux.
+const psListing = `    0     0     0 Rs      0   0:00.00 kernel_task
+   12    10    10 T+      1 125:02.25 python3 node.py A=b MAELRAFT_NODE=/x C=d
+the second line of a variable
+   13    12    13 Z       3 1-02:03:04 [sh] <defunct>
 `
 
-func TestPSSumsDescendants(t *testing.T) {
+func TestParsePS(t *testing.T) {
 	t.Parallel()
-	table := &psTable{rows: parsePS(listing), listed: time.Now().Add(time.Hour)}
-	want := usage{2052 << 10, 28*time.Hour + 8*time.Minute + 7750*time.Millisecond}
-	if got := table.usage(10); got != want {
+	want := []entry{{}, {
+		pid: 12, parent: 10, group: 10, state: stopped, mark: "/x", memory: 1 << 10,
+		cpu: 125*time.Minute + 2250*time.Millisecond,
+	}, {
+		pid: 13, parent: 12, group: 13, state: exited, memory: 3 << 10,
+		cpu: 26*time.Hour + 3*time.Minute + 4*time.Second,
+	}}
+	if got := parsePS(psListing); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
 func FuzzParsePS(f *testing.F) {
-	f.Add(listing)
+	f.Add(psListing)
 	f.Fuzz(func(t *testing.T, text string) {
-		rows := parsePS(text)
-		for pid := range rows {
-			all := descendants(pid, func(id int) []int { return rows[id].children })
-			if len(all) > len(rows) {
-				t.Errorf("%d descendants among %d processes", len(all), len(rows))
-			}
+		members := family{Mark: "/x"}.members(parsePS(text))
+		if len(members) > 0 && !strings.Contains(text, markName+"=/x") {
+			t.Errorf("no process has the mark, and the family has %v", members)
 		}
 	})
 }

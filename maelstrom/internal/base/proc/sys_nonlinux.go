@@ -7,8 +7,14 @@ import (
 	"syscall"
 )
 
-// systemTable reads the output of ps, because macOS has no /proc.
-var systemTable processTable = &psTable{}
+// readOwn and readAll use ps, because macOS has no /proc.
+var readOwn, readAll = readPS, readPS
+
+// ownProgram returns a path by which a child can run this program, and the child's ExtraFiles.
+func ownProgram() (path string, files []*os.File) {
+	path, _ = os.Executable() // without it, the guard kills only its group
+	return path, nil
+}
 
 // killWithParent does nothing, because only Linux has a parent-death signal. The guard remains.
 func killWithParent(*syscall.SysProcAttr) {}

@@ -3,6 +3,7 @@
 package proc
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 )
@@ -13,12 +14,21 @@ import (
 // Supported reports whether this system can pause a process, measure it and find its descendants.
 const Supported = false
 
-func killAll(_ processTable, pid int, _ string) {
-	if p, err := os.FindProcess(pid); err == nil {
-		_ = p.Kill()
-	}
-}
+// LostReader reports whether a file is a pipe whose other end has been closed. That is unknown.
+func LostReader(*os.File) bool { return false }
 
-func isolate(*exec.Cmd)          {}
-func guard(int) (release func()) { return func() {} }
-func pauseGroup(int, bool)       {}
+func (family) kill(*table) error          { return nil }
+func (family) stop(*table) ([]int, error) { return nil, errors.ErrUnsupported }
+func resume([]int)                        {}
+
+func isolate(*exec.Cmd, int)     {}
+func inodes([]*os.File) []uint64 { return nil }
+func hasWriter(*os.File) bool    { return false }
+func isReadable(*os.File) bool   { return true }
+
+type guard struct{}
+
+func startGuard(string) guard { return guard{} }
+func (guard) pid() int        { return 0 }
+func (guard) watch(family)    {}
+func (guard) release()        {}

@@ -3,70 +3,61 @@
 package proc
 
 import (
+	"errors"
 	"os"
 	"os/exec"
-	"strconv"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // Supported reports whether this system can pause a process, measure it and find its descendants.
 const Supported = true
 
-// isolate puts a program into its own process group, so that Ctrl-C reaches only this process and
-// the program's children can be killed with it.
-func isolate(cmd *exec.Cmd) {
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+// isolate puts a program into a process group, or into a new one if group is 0, so that Ctrl-C
+// reaches only this process.
+func isolate(cmd *exec.Cmd, group int) {
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: group}
 	killWithParent(cmd.SysProcAttr)
 }
 
-// guard kills a program's process group if this process is killed. A shell waits for the end of a
-// pipe that only this process holds. Calling release dismisses the shell.
-func guard(pid int) (release func()) {
-	theirs, ours, err := os.Pipe()
-	if err != nil {
-		return func() {}
-	}
-	cmd := guardCommand(pid)
-	cmd.Stdin = theirs
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	err = cmd.Start()
-	_ = theirs.Close()
-	return func() {
-		if err == nil {
-			_, _ = ours.WriteString("\n")
-			_ = cmd.Wait()
+// inodes returns the inodes of open files.
+func inodes(files []*os.File) (all []uint64) {
+	for _, f := range files {
+		if info, err := f.Stat(); err == nil {
+			all = append(all, uint64(info.Sys().(*syscall.Stat_t).Ino))
 		}
-		_ = ours.Close()
 	}
+	return all
 }
 
-// guardCommand kills the process group pid unless it reads a line from stdin. The kill command has
-// no "--" before the negative number, because dash rejects that after a signal option.
-func guardCommand(pid int) *exec.Cmd {
-	return exec.Command("sh", "-c", "read called_off || kill -9 -"+strconv.Itoa(pid))
+// hasWriter reports whether a process holds the other end of a pipe that is open for reading.
+func hasWriter(pipe *os.File) bool {
+	return poll(pipe, unix.POLLIN)&(unix.POLLHUP|unix.POLLNVAL) == 0
 }
 
-// killAll kills a program, its group, and every other process that it has started. Those have its
-// mark in their environment, even if the program has exited long ago.
-func killAll(table processTable, pid int, mark string) {
-	_ = syscall.Kill(-pid, syscall.SIGKILL)
-	killed := map[int]bool{pid: true}
-	for more := true; more; { // they may start others meanwhile
-		more = false
-		for _, id := range table.marked(mark) {
-			if !killed[id] {
-				killed[id], more = true, true
-				_ = syscall.Kill(id, syscall.SIGKILL)
+// isReadable reports whether a read from a pipe would return at once.
+func isReadable(pipe *os.File) bool { return poll(pipe, unix.POLLIN) != 0 }
+
+// LostReader reports whether a file is a pipe or a socket whose other end has been closed.
+func LostReader(f *os.File) bool {
+	info, err := f.Stat()
+	if err != nil || info.Mode()&(os.ModeNamedPipe|os.ModeSocket) == 0 {
+		return false
+	}
+	return poll(f, unix.POLLOUT)&(unix.POLLERR|unix.POLLHUP) != 0
+}
+
+// poll returns the events of a file without waiting. A closed file has POLLNVAL.
+func poll(f *os.File, events int16) int16 {
+	request := []unix.PollFd{{Events: events, Revents: unix.POLLNVAL}}
+	if raw, err := f.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) {
+			request[0].Fd = int32(fd)
+			for err = unix.EINTR; errors.Is(err, unix.EINTR); {
+				_, err = unix.Poll(request, 0)
 			}
-		}
+		})
 	}
-}
-
-// pauseGroup stops or resumes a process group.
-func pauseGroup(pid int, paused bool) {
-	signal := syscall.SIGCONT
-	if paused {
-		signal = syscall.SIGSTOP
-	}
-	_ = syscall.Kill(-pid, signal)
+	return request[0].Revents
 }
