@@ -7,16 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
 	"reflect"
 	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/alecthomas/kong"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/internal/base/signals"
 	"maelraft/maelstrom/internal/base/suggest"
 	"maelraft/maelstrom/internal/base/version"
 )
@@ -110,12 +109,9 @@ func ErrorText(err error) string {
 	return strings.ReplaceAll(printable.Lines(err.Error()), "\n", "\n  ")
 }
 
-// SignalContext returns a context that ends at SIGINT or SIGTERM. A second signal ends the process.
-func SignalContext() (context.Context, context.CancelFunc) {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop)
-	return ctx, stop
-}
+// SignalContext returns a context that ends at SIGINT or SIGTERM. A second signal ends the process,
+// unless it follows within half a second.
+func SignalContext() (context.Context, context.CancelFunc) { return signals.Interrupt() }
 
 // explain improves the error for a command line. If that begins with no command, kong has parsed it
 // as arguments of the default command.

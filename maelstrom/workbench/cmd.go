@@ -13,6 +13,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"maelraft/maelstrom/cli"
+	"maelraft/maelstrom/internal/base/signals"
 )
 
 // TestCommand is the command line of maelraft test.
@@ -34,7 +35,7 @@ func (t TestCommand) Refused(err error) {
 
 // Run runs the tests that the command line selects. kong calls it.
 func (t TestCommand) Run(command *kong.Context) error {
-	ctx, stop := cli.SignalContext()
+	ctx, stop := signals.Attended()
 	defer stop()
 	text := os.Stdout
 	if t.JSON {

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"maelraft/maelstrom/cli"
+	"maelraft/maelstrom/internal/base/signals"
 	"maelraft/maelstrom/internal/base/suggest"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
@@ -46,7 +46,7 @@ func (c LearnCommand) Run() error {
 	if o.Bin, err = os.Executable(); err != nil {
 		return err
 	}
-	ctx, stop := cli.SignalContext()
+	ctx, stop := signals.Attended()
 	defer stop()
 	fmt.Fprintf(os.Stderr, "%s: running %d nodes for this lesson ...\n", lesson.Title, lessonNodes)
 	page, err := teach(ctx, lesson, o, Run, os.Stderr)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/cli"
+	"maelraft/maelstrom/internal/base/signals"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/protocol"
 )
@@ -81,7 +82,7 @@ func (t maelstromTest) Run() error {
 	if err != nil {
 		return err
 	}
-	ctx, stop := cli.SignalContext()
+	ctx, stop := signals.Attended()
 	defer stop()
 	results, err := runSequence(ctx, o, os.Stdout)
 	last := results[len(results)-1] // Validate requires at least one test
