@@ -61,6 +61,8 @@ type Config struct {
 	Fail   func(error)               // ends the test with a *CrashError or a *Violation
 	Note   func(*protocol.Violation) // records every violation, fatal or not
 	Warn   func(string)              // prints a warning that does not end the test
+	// LogFailed, if set, gets the error of a node's log that could not be written.
+	LogFailed func(node string, err error)
 }
 
 // Start starts all nodes in parallel and initialises them. The first line that each node reads is
@@ -100,11 +102,18 @@ func (c *Cluster) Restart(id string) error {
 	c.procs[id] = p
 	c.mu.Unlock()
 	p.workers.Go(func() { c.Net.Feed(p.ctx, id, c.Net.Inbox(id), p) })
-	p.workers.Go(func() { p.log.read(p.Stderr) })
+	p.workers.Go(func() { c.storeLog(p) })
 	p.workers.Go(func() { c.readNode(p) })
 	p.workers.Go(func() { p.watch(c.Fail) })
 	p.workers.Go(func() { c.watchMemory(p) })
 	return nil
+}
+
+// storeLog stores the stderr of a process.
+func (c *Cluster) storeLog(p *process) {
+	if err := p.log.read(p.Stderr); err != nil && c.LogFailed != nil {
+		c.LogFailed(p.id, err)
+	}
 }
 
 // service adapts one of Maelstrom's services to the network, and reports invalid requests as
@@ -156,6 +165,16 @@ func (c *Cluster) Pause(id string, paused bool) {
 	}
 }
 
+// Confirm returns an error if Kill, Pause or Stop has not taken effect on a node.
+func (c *Cluster) Confirm() error {
+	for _, id := range c.Nodes {
+		if err := c.process(id).err(); err != nil {
+			return fmt.Errorf("node %s is out of the bench's control: %w", id, err)
+		}
+	}
+	return nil
+}
+
 func (c *Cluster) process(id string) *process {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -166,12 +185,19 @@ func (c *Cluster) process(id string) *process {
 // not report CPU time.
 func (c *Cluster) Processor() map[string]time.Duration {
 	all := map[string]time.Duration{}
+	var nodes sync.WaitGroup // concurrent measurements share a listing of the processes
 	for _, id := range c.Nodes {
-		p := c.process(id)
 		c.mu.Lock()
-		all[id] = c.spent[id] + p.processor()
+		p, earlier := c.procs[id], c.spent[id]
 		c.mu.Unlock()
+		nodes.Go(func() {
+			spent := earlier + p.processor()
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			all[id] = spent
+		})
 	}
+	nodes.Wait()
 	return all
 }
 

@@ -56,7 +56,7 @@ type Running struct {
 	Stdout, Stderr io.ReadCloser
 	// Wait waits for the program to exit and returns its status. It is called once.
 	Wait func() string
-	// Kill kills the program and its children. It does not wait.
+	// Kill kills the program and its children. It is called once.
 	Kill func()
 	// Pause suspends or resumes the program.
 	Pause func(bool)
@@ -64,6 +64,9 @@ type Running struct {
 	Memory func() int64
 	// Processor returns the CPU time that the program has used, 0 if unknown.
 	Processor func() time.Duration
+	// Err, if set, returns the evidence that Kill or Pause has not taken effect, or nil. Without
+	// such evidence, Stderr must end after Kill.
+	Err func() error
 }
 
 // Launcher starts a node program.
@@ -75,9 +78,9 @@ type process struct {
 	id  string
 	log *errorLog
 	// ctx is canceled when the bench stops the process, but not when the process exits by itself.
-	ctx    context.Context
-	cancel context.CancelFunc
-	end    sync.Once
+	ctx         context.Context
+	cancel      context.CancelFunc
+	end, killed sync.Once
 	// workers are the goroutines that write to, read from and monitor the process. They return when
 	// ctx is canceled and the streams are closed.
 	workers sync.WaitGroup
@@ -151,17 +154,37 @@ func (p *process) Write(lines []byte) (int, error) {
 // it could consume a message for the node's next process. Closing the bench's ends of the pipes
 // unblocks the workers even if a grandchild keeps the other ends open. stop is idempotent.
 func (p *process) stop() {
-	p.end.Do(func() { // kill only once: the process ID may be reused
+	p.end.Do(func() {
 		p.cancel()
-		p.spent.Store(int64(p.Processor()))
-		p.Kill()
-		<-p.exited
-		waitBriefly(p.log.done) // closing stderr discards the lines that are still in the pipe
+		p.kill()
 		for _, f := range []io.Closer{p.Stdin, p.Stdout, p.Stderr} {
 			_ = f.Close()
 		}
 		p.workers.Wait()
 	})
+}
+
+// kill kills the node's processes, and reads its stderr to the end.
+func (p *process) kill() {
+	p.killed.Do(func() { // the process ID may be reused
+		p.spent.Store(int64(p.Processor()))
+		p.Kill()
+		if p.err() == nil { // otherwise it may never exit
+			<-p.exited
+		}
+		if confirmed := CanMeasure && p.Err != nil && p.Err() == nil; confirmed {
+			<-p.log.done
+		}
+		p.log.abandoned.Store(!waitBriefly(p.log.done))
+	})
+}
+
+// err returns the evidence that a kill or a pause has not taken effect, or nil.
+func (p *process) err() error {
+	if p.Err == nil {
+		return nil
+	}
+	return p.Err()
 }
 
 // statusStdinClosed is the Status of a node that still runs, but can get no more messages. Usually
@@ -179,7 +202,9 @@ func (p *process) watch(fail func(error)) {
 		e.Status = statusStdinClosed
 	}
 	if waitBriefly(p.exited) { // an exit closes stdin too
-		waitBriefly(p.log.done)
+		if !waitBriefly(p.log.done) { // a child such as tee may be passing on the last lines
+			p.kill()
+		}
 		e.Status, e.Tail = p.status, p.log.tail()
 	}
 	if p.ctx.Err() == nil {

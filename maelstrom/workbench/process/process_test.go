@@ -67,6 +67,7 @@ func launch(t *testing.T, script string) *Running {
 	if err != nil {
 		t.Skip(err)
 	}
+	t.Cleanup(r.Kill)
 	return r
 }
 
@@ -87,8 +88,15 @@ func TestChildrenEndWithTheirNode(t *testing.T) {
 		}
 	}
 	await(t, 3, mark)
-	if with, without := r.Memory(), lone.Memory(); with < without*3/2 || without == 0 {
-		t.Errorf("memory is %d bytes with children, and %d without", with, without)
+	// A figure may be from before the children had started.
+	for end := time.Now().Add(20 * time.Second); ; time.Sleep(5 * time.Millisecond) {
+		with, without := r.Memory(), lone.Memory()
+		if with >= without*3/2 && without > 0 {
+			break
+		}
+		if time.Now().After(end) {
+			t.Fatalf("memory is %d bytes with children, and %d without", with, without)
+		}
 	}
 	r.Kill()
 	r.Wait()
@@ -142,5 +150,23 @@ func TestCopiedStderrIsEscaped(t *testing.T) {
 	l.read(strings.NewReader("a\x1b[8m\rb\r\n"))
 	if got, want := terminal.String(), `n0: a\x1b[8m\rb`+"\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// The file has a long line whole. Its copy on the terminal says that it is cut.
+func TestLongLineOnStderr(t *testing.T) {
+	t.Parallel()
+	var terminal strings.Builder
+	path, line := filepath.Join(t.TempDir(), "n0.log"), strings.Repeat("x", 3*echoLimit)
+	l, err := openLog("n0", path, 1<<20, &terminal)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.read(strings.NewReader(line))
+	if text, _ := os.ReadFile(path); string(text) != line+"\n" {
+		t.Errorf("the file has %d of %d bytes", len(text), len(line)+1)
+	}
+	if !strings.HasSuffix(terminal.String(), "x (the line is cut here)\n") {
+		t.Error("the copy is not marked")
 	}
 }

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"io"
 	"os"
 
 	"maelraft/maelstrom/internal/base/proc"
@@ -26,9 +27,14 @@ func ProgramIn(dir, bin string, env ...string) Launcher {
 		if err != nil {
 			return nil, err
 		}
+		stdout := struct {
+			io.Reader
+			io.Closer
+		}{p, p.Stdout}
 		return &Running{
-			Stdin: p.Stdin, Stdout: p.Stdout, Stderr: p.Stderr,
+			Stdin: p.Stdin, Stdout: stdout, Stderr: p.Stderr,
 			Wait: p.Wait, Kill: p.Kill, Pause: p.Pause, Memory: p.Memory, Processor: p.ProcessorTime,
+			Err: p.Err,
 		}, nil
 	}
 }

@@ -4,21 +4,13 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
-	"os"
-	"sync"
 	"sync/atomic"
-
-	"maelraft/maelstrom/internal/base/printable"
-	"maelraft/maelstrom/workbench/internal/stderr"
 )
 
 const (
 	// lineBudget limits the memory for unterminated stdout lines of all nodes together, in bytes.
 	lineBudget = 128 << 20
-	// errLineLimit is how many bytes of a line on stderr are kept.
-	errLineLimit = 64 << 10
 	// readBatch is how many bytes of a stream are read at a time.
 	readBatch = 64 << 10
 )
@@ -86,66 +78,4 @@ func readStdout(r io.Reader, b *budget, handle func(line []byte)) {
 		taken = 0
 	})
 	b.release(taken)
-}
-
-// errorLog stores a node's stderr.
-type errorLog struct {
-	file  *os.File
-	limit int64     // bytes of the file
-	echo  io.Writer // gets a copy, or nil
-	node  string
-	done  chan struct{} // closed when stderr has been read to its end
-
-	mu      sync.Mutex
-	written int64
-	last    []string // lines
-}
-
-// openLog opens a node's log for appending, so that it spans restarts.
-func openLog(node, path string, limit int64, echo io.Writer) (*errorLog, error) {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	l := &errorLog{file: f, limit: limit, echo: echo, node: node, done: make(chan struct{})}
-	if info, err := f.Stat(); err == nil {
-		l.written = info.Size()
-	}
-	return l, nil
-}
-
-// read copies stderr until it ends.
-func (l *errorLog) read(r io.Reader) {
-	defer close(l.done)
-	defer l.file.Close()
-	keep := func(have, more int) int { return min(more, errLineLimit-have) }
-	if rest := readLines(r, keep, l.add); len(rest) > 0 {
-		l.add(rest)
-	}
-}
-
-func (l *errorLog) add(line []byte) {
-	line = bytes.TrimSuffix(line, []byte("\r"))
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.written <= l.limit {
-		if l.written += int64(len(line)) + 1; l.written > l.limit {
-			line = fmt.Appendf(nil, "(here the log reached its limit of %d bytes, --log-limit; the rest is missing)", l.limit)
-		}
-		_, _ = l.file.Write(append(line[:len(line):len(line)], '\n'))
-	}
-	if l.echo != nil {
-		_, _ = fmt.Fprintf(l.echo, "%s: %s\n", l.node, printable.Line(string(line)))
-	}
-	if len(l.last) == stderr.TailLines {
-		l.last = append(l.last[:0], l.last[1:]...)
-	}
-	l.last = append(l.last, stderr.Show(line))
-}
-
-// tail returns the last lines.
-func (l *errorLog) tail() []string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return append([]string(nil), l.last...)
 }

@@ -1,5 +1,5 @@
-// Package stderr says how the bench quotes the end of a node's stderr, on the wall clock and in
-// virtual time.
+// Package stderr says how the bench stores a node's stderr and quotes its end, on the wall clock
+// and in virtual time.
 package stderr
 
 import (

@@ -1,0 +1,62 @@
+package stderr
+
+import (
+	"fmt"
+	"io"
+)
+
+// Log stores a node's stderr as it comes, and says in the log where anything is missing. It is not
+// safe for concurrent use.
+type Log struct {
+	To io.Writer
+	// Limit is how many bytes are stored. Option names the flag that sets it, if there is one.
+	Limit  int64
+	Option string
+	// Size is how many bytes the log has. Above Limit, it already ends with the note on that.
+	Size int64
+	// Err is the first error of To, after which nothing is written.
+	Err error
+
+	inLine bool // the last line has no newline yet
+}
+
+// Write never fails, because a node blocks unless its stderr is read.
+func (l *Log) Write(text []byte) (int, error) {
+	switch room := l.Limit - l.Size; {
+	case room < 0:
+	case int64(len(text)) <= room:
+		l.put(text)
+	default:
+		l.put(text[:room])
+		limit := fmt.Sprintf("%d bytes", l.Limit)
+		if l.Option != "" {
+			limit += ", " + l.Option
+		}
+		l.Note("here the log reached its limit of " + limit + "; the rest is missing")
+	}
+	return len(text), nil
+}
+
+// Note adds a line of the bench's own.
+func (l *Log) Note(text string) {
+	if l.inLine {
+		l.put([]byte("\n"))
+	}
+	l.put([]byte("(" + text + ")\n"))
+}
+
+// EndLine ends an unfinished line, so that the node's next process starts a new one.
+func (l *Log) EndLine() {
+	if l.inLine {
+		_, _ = l.Write([]byte("\n"))
+	}
+}
+
+func (l *Log) put(text []byte) {
+	if len(text) == 0 || l.Err != nil {
+		return
+	}
+	_, l.Err = l.To.Write(text)
+	l.Size += int64(len(text))
+	l.inLine = text[len(text)-1] != '\n'
+}
