@@ -57,6 +57,9 @@ type Nemesis struct {
 	Askers   []*members.Asker // status clients; empty if the leader is not tracked
 	Patient  time.Duration    // timeout of a status request
 	Fail     func(error)
+	// Confirm, if not nil, returns an error if a kill or a pause has not taken effect. The test then
+	// fails, and the fault is not recorded.
+	Confirm func() error
 	// Test, if not nil, is the context for restarting nodes. It outlives the context of Run if the
 	// nodes are needed afterwards, because canceling an init would make the node reply to a closed
 	// client.
@@ -66,6 +69,7 @@ type Nemesis struct {
 	mu       sync.Mutex
 	active   []*episode // in the order of their start
 	starting []string   // restarted nodes that have not answered init yet
+	paused   []string   // nodes whose processes are stopped
 	phases   []Phase    // so far
 }
 
@@ -110,12 +114,29 @@ func (n *Nemesis) start(e *episode, leader string) {
 	for _, id := range e.Killed {
 		if !slices.Contains(already, id) {
 			n.Target.Kill(id)
+			n.paused = without(n.paused, id)
 		}
 	}
 	for _, id := range e.Paused {
 		n.pause(id)
 	}
-	n.change("start-"+e.Fault, e, leader)
+	if !n.confirm() {
+		n.active = without(n.active, e)
+		return
+	}
+	n.change("start-"+e.Fault, e, n.hit(e), leader)
+}
+
+// confirm reports whether all kills and pauses have taken effect, and otherwise fails the test.
+func (n *Nemesis) confirm() bool {
+	if n.Confirm == nil {
+		return true
+	}
+	err := n.Confirm()
+	if err != nil {
+		n.Fail(err)
+	}
+	return err == nil
 }
 
 // Kill kills a node now, outside any schedule. The result restarts the node, and returns when it has
@@ -151,25 +172,48 @@ func (n *Nemesis) End(ctx context.Context, e *episode) {
 	wg.Wait()
 }
 
-// started marks a restarted node as initialized, and applies any pause that was deferred.
+// started marks a restarted node as initialized. It applies and records a pause that was deferred.
 func (n *Nemesis) started(id string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.starting = slices.DeleteFunc(n.starting, func(other string) bool { return other == id })
-	n.pause(id)
+	n.starting = without(n.starting, id)
+	if e := n.pauseOf(id); e != nil && n.Recorder.Now() < n.Limit {
+		if n.pause(id); n.confirm() {
+			n.change("start-"+e.Fault, e, n.hit(e), "")
+		}
+	}
+}
+
+// pauseOf returns an active fault that pauses a node, or nil.
+func (n *Nemesis) pauseOf(id string) *episode {
+	for _, e := range n.active {
+		if slices.Contains(e.Paused, id) {
+			return e
+		}
+	}
+	return nil
 }
 
 // pause pauses or resumes a node according to the active faults. It does not pause a node that has
 // not answered init yet, because the init timeout would expire.
 func (n *Nemesis) pause(id string) {
-	n.Target.Pause(id, slices.Contains(n.paused(), id) && !slices.Contains(n.starting, id))
+	isUp := !slices.Contains(n.down(), id) && !slices.Contains(n.starting, id)
+	paused := isUp && n.pauseOf(id) != nil
+	n.Target.Pause(id, paused)
+	if n.paused = without(n.paused, id); paused {
+		n.paused = members.SortedSet(append(n.paused, id))
+	}
 }
 
 // lift ends a fault and returns the nodes that it has restarted.
 func (n *Nemesis) lift(e *episode) (revived []string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.active = slices.DeleteFunc(n.active, func(other *episode) bool { return other == e })
+	if !n.confirm() {
+		return nil // the test is over
+	}
+	hit := n.hit(e)
+	n.active = without(n.active, e)
 	killed := n.down()
 	for _, id := range e.Killed {
 		if slices.Contains(killed, id) {
@@ -185,7 +229,7 @@ func (n *Nemesis) lift(e *episode) (revived []string) {
 	for _, id := range e.Paused {
 		n.pause(id)
 	}
-	n.change("stop-"+e.Fault, e, "")
+	n.change("stop-"+e.Fault, e, hit, "")
 	return revived
 }
 
@@ -200,14 +244,21 @@ func (n *Nemesis) victims(of func(*episode) []string) (all []string) {
 // down lists the killed nodes.
 func (n *Nemesis) down() []string { return n.victims(func(e *episode) []string { return e.Killed }) }
 
-// paused lists the paused nodes.
-func (n *Nemesis) paused() []string { return n.victims(func(e *episode) []string { return e.Paused }) }
+// hit lists the nodes that an active fault has killed, paused or slowed down.
+func (n *Nemesis) hit(e *episode) []string {
+	deferred := func(id string) bool { return !slices.Contains(n.paused, id) }
+	return slices.Concat(e.Killed, slices.DeleteFunc(slices.Clone(e.Paused), deferred), e.Slow)
+}
 
-// change applies the active faults to the network and records a new phase. leader is set only when
-// a fault starts.
-func (n *Nemesis) change(event string, e *episode, leader string) {
-	w := network.Weather{Down: set(n.down()), Slow: set(n.victims(func(e *episode) []string { return e.Slow })), Paused: set(n.paused())}
-	p := Phase{Leader: leader, Nodes: n.victims((*episode).hit), Down: n.down(), Paused: n.paused(), Ends: strings.HasPrefix(event, "stop-")}
+// change applies the active faults to the network and records a new phase. hit lists the nodes of
+// the fault that starts or stops. leader is set only when a fault starts.
+func (n *Nemesis) change(event string, e *episode, hit []string, leader string) {
+	slow := n.victims(func(e *episode) []string { return e.Slow })
+	w := network.Weather{Down: set(n.down()), Slow: set(slow), Paused: set(n.paused)}
+	p := Phase{
+		Leader: leader, Nodes: n.victims(n.hit), Down: n.down(), Paused: n.paused,
+		Ends: strings.HasPrefix(event, "stop-"),
+	}
 	if !p.Ends {
 		p.Begun = e
 	}
@@ -218,14 +269,24 @@ func (n *Nemesis) change(event string, e *episode, leader string) {
 		kinds = append(kinds, e.Kind)
 	}
 	p.Kind = strings.Join(kinds, " + ")
-	p.Grudge = w.Grudge.Without(n.victims(func(e *episode) []string { return append(e.Killed, e.Paused...) }), n.Nodes)
+	p.Grudge = w.Grudge.Without(slices.Concat(p.Down, p.Paused), n.Nodes)
 	p.At = n.Recorder.Note(event, struct {
 		Kind   string              `json:"kind"`
 		Nodes  []string            `json:"nodes,omitempty"`
 		Grudge map[string][]string `json:"grudge,omitempty"`
 		Leader string              `json:"leader,omitempty"`
-	}{e.Kind, e.hit(), e.Grudge.Lists(), p.Leader}, func() { n.Target.SetWeather(w) }).Time
+	}{e.Kind, hit, e.Grudge.Lists(), p.Leader}, func() { n.Target.SetWeather(w) }).Time
 	n.phases = append(n.phases, p)
+}
+
+// without returns a copy of a list that lacks an element.
+func without[T comparable](list []T, element T) (rest []T) {
+	for _, other := range list {
+		if other != element {
+			rest = append(rest, other)
+		}
+	}
+	return rest
 }
 
 func set(ids []string) map[string]bool {

@@ -136,7 +136,12 @@ func checkStage(t *testing.T, n *Nemesis, s *fakeCluster) {
 		}
 	}
 	p := n.phases[len(n.phases)-1]
-	for _, id := range slices.Concat(killed, paused) {
+	for _, id := range n.Nodes {
+		if isPaused := s.running[id] && s.paused[id]; isPaused != slices.Contains(p.Paused, id) {
+			t.Errorf("%s is paused: %v, and the record has %v", id, isPaused, p.Paused)
+		}
+	}
+	for _, id := range slices.Concat(killed, p.Paused) {
 		if p.Grudge.Linked(id, id) || members.Reach(p.Grudge, n.Nodes, members.Configuration{Voters: n.Nodes}.Electorate())[id] {
 			t.Errorf("%s is down and counts as reachable", id)
 		}
@@ -216,4 +221,26 @@ func TestHeal(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The history lists a node as paused only when it is: not while it is down or starting.
+func TestDeferredPauseIsRecordedWhenItStarts(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var got []string
+		h := history.NewRecorder(func(e history.Event) { got = append(got, e.F+" "+string(e.Value)) })
+		n := &Nemesis{Target: &fakeCluster{}, Nodes: protocol.Names(2), Recorder: h, Limit: time.Hour}
+		restart := n.Kill(t.Context(), "n0")
+		n.start(&episode{Fault: Pause, Kind: "pause all", Paused: n.Nodes}, "")
+		restart()
+		want := []string{
+			`start-kill {"kind":"kill one","nodes":["n0"]}`,
+			`start-pause {"kind":"pause all","nodes":["n1"]}`,
+			`stop-kill {"kind":"kill one","nodes":["n0"]}`,
+			`start-pause {"kind":"pause all","nodes":["n0","n1"]}`,
+		}
+		if !slices.Equal(got, want) {
+			t.Error(strings.Join(got, "\n"))
+		}
+	})
 }

@@ -3,7 +3,6 @@ package faults
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"maelraft/maelstrom/workbench/clock"
@@ -57,9 +56,6 @@ type episode struct {
 	Duplicate            bool
 	Reorder              bool
 }
-
-// hit lists the nodes that the fault kills, pauses or slows down.
-func (e *episode) hit() []string { return slices.Concat(e.Killed, e.Paused, e.Slow) }
 
 // schedule draws the times and targets of one kind of fault. It has its own random stream, so they
 // depend only on the seed, except for the identity of the leader.
