@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/cli"
+	"maelraft/maelstrom/internal/base/signals"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/process"
@@ -62,7 +63,7 @@ type virtualCommand func(context.Context, *report.Printer, *virtualSummary) erro
 
 // run runs a command, prints its verdict, and returns what ends the process.
 func (o virtualOutput) run(command virtualCommand) error {
-	ctx, stop := cli.SignalContext()
+	ctx, stop := signals.Attended()
 	defer stop()
 	text := os.Stdout
 	if o.JSON {
@@ -147,8 +148,7 @@ func (s *virtualSummary) conclude(
 	s.Verdict, s.Reasons = result.Verdict, result.Reasons
 	out.Say("")
 	if err := r.store(root, &result, origin); err != nil {
-		out.Warn("WARN the run could not be stored: " + err.Error())
-		return
+		return // store has printed the warning
 	}
 	if r.cluster.Crashed() {
 		out.Say("Logs:   %s", filepath.Join(result.Store, logsDir))

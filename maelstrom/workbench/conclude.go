@@ -32,7 +32,7 @@ func (b *bench) conclude(ctx context.Context) (Result, error) {
 	if r.Verdict != checker.Valid && b.cluster != nil {
 		r.Stderr = b.cluster.LastWords() // a thread may have crashed while the process kept running
 	}
-	b.store(r, facts)
+	b.store(&r, facts)
 	if r.Busy != "" && r.Verdict != checker.Unknown { // otherwise it is among the reasons
 		b.out.Say("Note: %s", r.Busy)
 	}
@@ -61,7 +61,7 @@ func (b *bench) giveUp(err error) Result {
 		r.Raft = raft
 		b.out.ReportRaft(raft)
 	}
-	b.store(r, facts)
+	b.store(&r, facts)
 	for _, more := range r.Reasons[1:] {
 		b.out.Say("Note: %s", more)
 	}
@@ -88,9 +88,9 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 
 // store writes report.html and results.json. A write error is only a warning: it does not change
 // the verdict.
-func (b *bench) store(r Result, facts *figures.Facts) {
+func (b *bench) store(r *Result, facts *figures.Facts) {
 	if b.opts.behavior.jepsenStore {
-		b.storeJepsenFiles(r)
+		b.unstored.add("Maelstrom's files", jepsenstore.Write(b.dir, b.jepsenRun(*r)))
 	}
 	story := report.Story{
 		Facts: facts, Result: r.Result, Conditions: conditions(r.Options, b.threads), Command: r.command,
@@ -99,12 +99,8 @@ func (b *bench) store(r Result, facts *figures.Facts) {
 	if narrate := b.opts.caller.narrate; narrate != nil {
 		story = narrate(story)
 	}
-	if err := report.WritePage(b.dir, story); err != nil {
-		b.out.Warn("WARN " + report.PageFile + " could not be written: " + err.Error())
-	}
-	if err := writeResults(b.dir, r); err != nil {
-		b.out.Warn("WARN " + resultsFile + " could not be written: " + err.Error())
-	}
+	storeResult(r, story, b.unstored)
+	b.unstored.warn(b.out)
 }
 
 // facts collects the raw data of the load phase.

@@ -44,9 +44,9 @@ func (b *bench) drive(ctx context.Context) error {
 	if err := b.load.SetUp(ctx); err != nil {
 		return err
 	}
+	before := b.cluster.Processor()
 	b.recorder.Begin()
 	b.journal.Begin(b.clock.Now())
-	before := b.cluster.Processor()
 	if b.remote != nil {
 		b.remote.before = b.remote.countMessages()
 	}
@@ -65,6 +65,9 @@ func (b *bench) drive(ctx context.Context) error {
 	b.gauge.start(finishing)
 	stop()
 	wg.Wait()
+	if err == nil {
+		err = b.confirmFaults() // a pause may last until the end
+	}
 	ends := len(b.profile.Final()) == 0
 	if !ends || b.remote != nil {
 		b.net = b.messages()
@@ -112,7 +115,8 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 	limit, interval := seconds(b.opts.TimeLimit), seconds(b.opts.NemesisInterval)
 	b.nemesis = &faults.Nemesis{
 		Target: b.cluster, Nodes: b.nodes, Recorder: b.recorder, Limit: limit,
-		Board: b.board, Askers: askers, Patient: members.StatusLimit(b.opts.meanLatency()), Fail: b.cluster.Fail,
+		Board: b.board, Askers: askers, Patient: members.StatusLimit(b.opts.meanLatency()),
+		Fail: b.cluster.Fail, Confirm: b.confirmFaults,
 	}
 	if len(b.profile.Final()) > 0 {
 		b.nemesis.Test = ctx
@@ -131,6 +135,16 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 		}
 		wg.Go(func() { b.members.Run(side) })
 	}
+}
+
+// confirmFaults returns an *OptionError if a kill or a pause has not taken effect.
+func (b *bench) confirmFaults() error {
+	err := b.cluster.Confirm()
+	if err == nil {
+		return nil
+	}
+	why := "a kill or a pause has not taken effect, because " + err.Error()
+	return &OptionError{Option: "--bin " + b.opts.Bin, Why: why}
 }
 
 // progress returns the current progress of the test.

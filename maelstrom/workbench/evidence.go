@@ -31,6 +31,7 @@ type evidence struct {
 	scenarios  []report.Scenario
 	processor  map[string]time.Duration // CPU time of each node during the load
 	violations violationLog
+	missed     []missedFault
 }
 
 // judge fills in verdicts and reasons.
@@ -51,6 +52,7 @@ func (e *evidence) judge(ctx context.Context, r *report.Result, h *history.Histo
 		e.judgeStats(&j, h)
 	}
 	j.judgeScenarios(e.scenarios)
+	j.judgeMissedFaults(e.missed, h)
 	if e.stopped {
 		others := len(j.causes)
 		j.add(checker.Unknown, fmt.Sprintf("the test was stopped after %.1f s of load", e.end.Seconds()))

@@ -21,6 +21,8 @@ type plan struct {
 	out     *report.Printer
 	dir     string
 	journal *network.Journal
+
+	unstored *storeErrors
 }
 
 // newPlan validates the options and creates the test's directory in the store. It also returns the

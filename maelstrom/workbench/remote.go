@@ -2,18 +2,13 @@ package workbench
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"maelraft/maelstrom/transport"
-	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/process"
@@ -28,6 +23,8 @@ type remote struct {
 	weather chan network.Weather // the latest faults that have not been sent yet
 	renewal time.Duration        // interval at which the faults are renewed
 	before  []map[string]int     // messages that each node had sent before the test, by type
+	// missed is called if a node has not accepted its part of a fault since the given time.
+	missed func(node string, since time.Time, err error)
 }
 
 // remoteFaults are the faults that remote nodes can inject.
@@ -107,42 +104,6 @@ func findRunning(o *Options) (*remote, error) {
 	return r, err
 }
 
-// checkFaults verifies that every node accepts requests to inject faults.
-func (r *remote) checkFaults(nemesis string) error {
-	for _, n := range r.nodes {
-		if err := n.Cause(context.Background(), transport.Faults{}); err != nil {
-			return &OptionError{Option: "--nemesis " + nemesis, Why: n.Status.Node + ": " + err.Error()}
-		}
-	}
-	return nil
-}
-
-// SetWeather queues new network faults for run to send, because the caller must not block. They
-// replace any that are still queued.
-func (r *remote) SetWeather(w network.Weather) {
-	select {
-	case <-r.weather:
-	default:
-	}
-	r.weather <- w
-}
-
-// start starts sending faults to the nodes. The returned function stops that and clears all faults.
-func (r *remote) start(c *process.Cluster, warn func(string)) (end func()) {
-	r.Cluster = c
-	r.findFaults(warn)
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		r.run(ctx, warn)
-	}()
-	return func() {
-		cancel()
-		<-ended
-	}
-}
-
 // countMessages returns, for each node, the messages that it has sent to other nodes since it
 // started, by type. The entry is nil for a node that does not report them.
 func (r *remote) countMessages() []map[string]int {
@@ -166,85 +127,4 @@ func (r *remote) addMessages(s *network.Stats) {
 			s.Servers.Sent += n
 		}
 	}
-}
-
-// findFaults warns about faults that were already active before this test.
-func (r *remote) findFaults(warn func(string)) {
-	for _, n := range r.nodes {
-		f, err := n.Faults(context.Background())
-		if err == nil && !reflect.DeepEqual(f, transport.Faults{}) {
-			text, _ := json.Marshal(f)
-			warn(fmt.Sprintf("WARN %s has faults from before this test: %s; clear them with curl -d '{}' %s/faults",
-				n.Status.Node, text, n.Address))
-		}
-	}
-}
-
-// Nodes clear faults after faultTTL, so that the faults do not outlive a bench that is killed. The
-// bench renews them every faultRenewal.
-const faultTTL, faultRenewal = 10 * time.Second, 2 * time.Second
-
-func (r *remote) run(ctx context.Context, warn func(string)) {
-	var now network.Weather
-	for disturbed := false; ; {
-		round, cancel := context.WithTimeout(ctx, r.renewal)
-		if disturbed {
-			r.sendFaults(round, now)
-		}
-		select {
-		case now = <-r.weather:
-			disturbed = true
-		case <-round.Done():
-		}
-		cancel()
-		if ctx.Err() != nil {
-			if disturbed {
-				r.end(warn)
-			}
-			return
-		}
-	}
-}
-
-// end clears the faults on all nodes.
-func (r *remote) end(warn func(string)) {
-	ctx, cancel := context.WithTimeout(context.Background(), reachLimit)
-	defer cancel()
-	if !r.sendFaults(ctx, network.Weather{}) {
-		warn(fmt.Sprintf("WARN could not clear the faults of a node: they expire within %v", faultTTL))
-	}
-}
-
-// sendFaults sends w to all nodes, and retries until ctx is canceled or newer faults are queued. It
-// reports whether every node accepted them.
-func (r *remote) sendFaults(ctx context.Context, w network.Weather) bool {
-	var nodes sync.WaitGroup
-	var missed atomic.Bool
-	for _, n := range r.nodes {
-		nodes.Go(func() {
-			for n.Cause(ctx, r.faultsOf(n.Status.Node, w)) != nil {
-				if len(r.weather) > 0 || !clock.Sleep(ctx, reachPause) {
-					missed.Store(true)
-					return
-				}
-			}
-		})
-	}
-	nodes.Wait()
-	return !missed.Load()
-}
-
-// faultsOf returns the faults that a node must apply to its incoming messages.
-func (r *remote) faultsOf(node string, w network.Weather) (f transport.Faults) {
-	for _, n := range r.nodes {
-		other := n.Status.Node
-		loss, late := w.Link(other, node)
-		if fault := (transport.Fault{Loss: loss, DelayMS: int(late.Milliseconds())}); other != node && fault != (transport.Fault{}) {
-			if f.From == nil {
-				f = transport.Faults{From: map[string]transport.Fault{}, ForMS: int(faultTTL.Milliseconds())}
-			}
-			f.From[other] = fault
-		}
-	}
-	return f
 }

@@ -2,11 +2,14 @@ package workbench
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -18,12 +21,13 @@ import (
 
 // fakeCluster simulates the nodes n1, n2, ... of a running cluster, which share one store.
 type fakeCluster struct {
-	mu     sync.Mutex
-	values map[string]string
-	asked  int               // requests so far; each node reports two messages per request
-	most   int               // if not 0, the nodes disconnect after this many requests
-	faults chan string       // fault requests that the nodes received
-	left   map[string]string // faults that were active before the test
+	mu      sync.Mutex
+	values  map[string]string
+	asked   int               // requests so far; each node reports two messages per request
+	most    int               // if not 0, the nodes disconnect after this many requests
+	faults  chan string       // fault requests that the nodes received
+	left    map[string]string // faults that were active before the test
+	refuses bool              // the nodes inject no fault
 }
 
 func (m *fakeCluster) start(t *testing.T, n int) (addresses []string) {
@@ -45,6 +49,13 @@ func (m *fakeCluster) start(t *testing.T, n int) (addresses []string) {
 		})
 		mux.HandleFunc("POST /faults", func(w http.ResponseWriter, r *http.Request) {
 			text, _ := io.ReadAll(r.Body)
+			if m.refuses {
+				if string(text) != "{}" {
+					text = []byte(`{"text":"faults are off"}`)
+				}
+				w.Write(text)
+				return
+			}
 			m.faults <- name + " " + string(text)
 			fmt.Fprint(w, "{}")
 		})
@@ -160,6 +171,7 @@ func TestFaultsOfARunningCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	r.missed = func(string, time.Time, error) {} // a busy machine may miss a renewal
 	r.renewal = 50 * time.Millisecond
 	end := r.start(nil, func(why string) { t.Error(why) })
 	r.SetWeather(network.Weather{Grudge: network.OneWay([]string{"n1"}, []string{"n2"})})
@@ -194,5 +206,48 @@ func TestWarnsAboutExistingFaults(t *testing.T) {
 	r.start(nil, func(why string) { said = append(said, why) })()
 	if len(said) != 1 || !strings.Contains(said[0], `n2 has faults from before this test: {"cut":["n1"]}`) {
 		t.Errorf("said %q", said)
+	}
+}
+
+// The history says that a node has not injected a fault.
+func TestMissedFaultIsRecorded(t *testing.T) {
+	t.Parallel()
+	m := &fakeCluster{refuses: true}
+	o := toyOptions(t, 30)
+	o.Bin, o.Cluster, o.Nemesis, o.NemesisInterval = "", m.start(t, 3), "partition", 0.2
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	r, err := Run(ctx, o, onText{"has not injected a fault: faults are off", stop})
+	text, _ := os.ReadFile(filepath.Join(r.Store, historyFile))
+	if err != nil || !strings.Contains(string(text), missedFaultNote) {
+		t.Errorf("the history has no note: %v", err)
+	}
+}
+
+// onText is a writer that calls a function when it gets a text.
+type onText struct {
+	text string
+	call func()
+}
+
+func (w onText) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), w.text) {
+		w.call()
+	}
+	return len(line), nil
+}
+
+// A missed fault matters only if the node has served meanwhile.
+func TestMissedFaultOfServingNodeIsUnknown(t *testing.T) {
+	t.Parallel()
+	for m, want := range map[missedFault]checker.Verdict{
+		{Node: "n0", until: time.Second}:                   checker.Unknown,
+		{Node: "n9", until: time.Second}:                   checker.Valid,
+		{Node: "n0", Since: time.Minute, until: time.Hour}: checker.Valid,
+	} {
+		r, _, err := runIn(t, "none", toyOptions(t, 1), func(b *bench) { b.missed = []missedFault{m} })
+		if err != nil || r.Verdict != want {
+			t.Errorf("%+v: %s, %v", m, r.Verdict, err)
+		}
 	}
 }

@@ -51,6 +51,8 @@ type Result struct {
 	Options Options `json:"options"`
 	// Challenge names the challenge that the test belongs to, if any.
 	Challenge string `json:"challenge,omitempty"`
+	// StoreErrors says which files and links of the store could not be written.
+	StoreErrors []string `json:"store_errors,omitempty"`
 
 	// command repeats the test. Unlike Options, it has no values that the test has measured.
 	command string
@@ -139,13 +141,10 @@ func (b *bench) run(ctx context.Context) (Result, error) {
 	b.gauge.start(starting)
 	err = b.test(inner)
 	b.gauge.stop()
-	b.watch.Stop()                            // the history ends here
-	if err := b.journal.Close(); err != nil { // an incomplete journal does not fail the test
-		b.out.Warn("WARN " + network.MessagesFile + " is not complete: " + err.Error())
-	}
-	if err := file.close(); err != nil {
-		b.out.Warn("WARN " + historyFile + " is not complete: " + err.Error())
-	}
+	b.watch.Stop() // the history ends here
+	b.unstored.add(network.MessagesFile, b.journal.Close())
+	b.unstored.add(historyFile, file.close())
+	defer b.unstored.warn(b.out) // the report may have filled the disk, in jepsen.log
 	return b.finish(ctx, err)
 }
 
@@ -201,11 +200,20 @@ func (b *bench) test(ctx context.Context) error {
 		}
 		return err
 	}
-	defer b.cluster.Stop()
+	defer b.stopNodes()
 	if b.remote != nil {
-		defer b.remote.start(b.cluster, b.out.Warn)()
+		b.remote.missed = b.noteMissedFault
+		defer b.remote.start(b.cluster, b.out.Alert)()
 	}
 	return b.drive(ctx)
+}
+
+// stopNodes kills the nodes, and warns if a process may be left.
+func (b *bench) stopNodes() {
+	b.cluster.Stop()
+	if err := b.cluster.Confirm(); err != nil {
+		b.out.Alert("WARN a process may still be running, because " + err.Error())
+	}
 }
 
 func (b *bench) clusterConfig() process.Config {
@@ -220,5 +228,6 @@ func (b *bench) clusterConfig() process.Config {
 		RunFlag: b.opts.RunFlag, Run: filepath.Base(b.dir), MaxRSS: int64(b.opts.MaxRSS) << 20, NoServices: b.opts.NoServices,
 		MustRead: b.opts.Raft,
 		Fail:     func(err error) { b.fail(err) }, Note: b.note, Warn: b.out.Warn,
+		LogFailed: func(node string, err error) { b.unstored.add("the log of "+node, err) },
 	}
 }

@@ -373,9 +373,9 @@ func TestExitCodes(t *testing.T) {
 
 func TestStoreNamesAreUnique(t *testing.T) {
 	t.Parallel()
-	root, at := t.TempDir(), time.Now()
-	a, errA := newStore(root, "lin-kv", storeTime, at)
-	b, errB := newStore(root, "lin-kv", storeTime, at)
+	root := t.TempDir()
+	a, errA := newStore(root, "lin-kv", "same-time", &storeErrors{})
+	b, errB := newStore(root, "lin-kv", "same-time", &storeErrors{})
 	if errA != nil || errB != nil || a == b || !strings.HasPrefix(b, a) {
 		t.Error(a, b, errA, errB)
 	}

@@ -114,8 +114,10 @@ func (x *campaignRunner) test(ctx context.Context, seed uint64) (campaign.Outcom
 	if option := (*OptionError)(nil); err != nil && (r.Store == "" || errors.As(err, &option)) {
 		return campaign.Outcome{}, err // the store or an option is at fault, whatever the seed
 	}
-	// The verdict does not depend on this file, and results.json has the same findings.
-	_ = os.WriteFile(filepath.Join(r.Store, outputFile), output.Bytes(), 0o644)
+	var unstored storeErrors
+	unstored.add(outputFile, os.WriteFile(filepath.Join(r.Store, outputFile), output.Bytes(), 0o644))
+	unstored.warn(report.NewPrinter(os.Stderr, false))
+	r.StoreErrors = append(r.StoreErrors, unstored.list()...)
 	r.command = withProgram(r.command, os.Args[0])
 	grade := gradeTest(r)
 	o := campaign.Outcome{

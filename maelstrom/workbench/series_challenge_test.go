@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/report"
@@ -222,7 +221,7 @@ func TestChallengeBaselineComesFromStore(t *testing.T) {
 		r.Official, r.Strict, r.Verdict = checker.Valid, checker.Valid, checker.Valid
 		r.Figures.Operations.Total, r.Figures.ServersPerInvocation, r.Figures.OKShare = 1, needed, 1
 		var err error
-		if r.Store, err = newStore(o.Store, o.Workload, storeTime, time.Now()); err == nil {
+		if r.Store, err = newStore(o.Store, o.Workload, storeTime, &storeErrors{}); err == nil {
 			err = writeResults(r.Store, r)
 		}
 		return r, err

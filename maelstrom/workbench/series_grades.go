@@ -64,6 +64,8 @@ type testGrade struct {
 	Results  string          `json:"results"`
 	Store    string          `json:"store"`
 
+	StoreErrors []string `json:"store_errors,omitempty"`
+
 	name string // of a test of the Raft course
 }
 
@@ -130,7 +132,7 @@ func gradeTest(r Result) testGrade {
 	t := testGrade{
 		Verdict: r.Verdict, Seed: r.Seed, Reasons: append([]string{}, r.Reasons...),
 		Findings: []findingGrade{}, Command: r.command,
-		Official: r.Official, Strict: r.Strict, Busy: r.Busy, Store: dir,
+		Official: r.Official, Strict: r.Strict, Busy: r.Busy, Store: dir, StoreErrors: r.StoreErrors,
 		Report: filepath.Join(dir, report.PageFile), Results: filepath.Join(dir, resultsFile),
 	}
 	for _, v := range r.Violations {

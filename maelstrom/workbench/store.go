@@ -2,6 +2,8 @@ package workbench
 
 import (
 	"bufio"
+	"cmp"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,10 +11,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/report"
 )
 
 // Names inside the store.
@@ -30,21 +34,27 @@ const storeTime = "20060102T150405.000"
 
 // openStore makes the directory of the test.
 func (p *plan) openStore() (err error) {
+	p.unstored = &storeErrors{}
 	if p.opts.behavior.jepsenStore {
 		return p.openJepsenStore()
 	}
-	p.dir, err = newStore(p.opts.Store, p.opts.Workload, storeTime, time.Now())
+	p.dir, err = newStore(p.opts.Store, p.opts.Workload, storeTime, p.unstored)
 	return err
 }
 
+// linking orders the tests of a campaign, so that store/latest ends at the newest one.
+var linking sync.Mutex
+
 // newStore makes the directory of one test, store/<workload>/<time>, and
 // points store/latest to it. layout is the format of the time.
-func newStore(root, workload, layout string, at time.Time) (string, error) {
+func newStore(root, workload, layout string, unstored *storeErrors) (string, error) {
+	linking.Lock()
+	defer linking.Unlock()
 	parent := filepath.Join(root, workload)
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return "", err
 	}
-	stamp := at.Format(layout)
+	stamp := time.Now().Format(layout)
 	name := stamp
 	for i := 2; ; i++ {
 		err := os.Mkdir(filepath.Join(parent, name), 0o755)
@@ -56,18 +66,33 @@ func newStore(root, workload, layout string, at time.Time) (string, error) {
 		}
 		name = fmt.Sprintf("%s-%d", stamp, i) // two tests in one millisecond
 	}
-	link(root, latestLink, filepath.Join(workload, name))
+	link(root, latestLink, filepath.Join(workload, name), unstored)
 	return filepath.Join(parent, name), nil
 }
 
-// link replaces the link root/name atomically. It ignores errors, because a file system without
-// symbolic links must not fail a test.
-func link(root, name, target string) {
-	temp := filepath.Join(root, fmt.Sprintf(".latest-%d", os.Getpid()))
-	_ = os.Remove(temp)
-	if os.Symlink(target, temp) == nil {
-		_ = os.Rename(temp, filepath.Join(root, name))
+// link points the link root/name to a run. A file system without symbolic links must not fail a
+// test, so an error is only recorded.
+func link(root, name, run string, unstored *storeErrors) {
+	path := filepath.Join(root, name)
+	if err := replaceLink(path, run); err != nil {
+		err = fmt.Errorf("%w. This run is %s", err, filepath.Join(root, run))
+		unstored.add("the link "+path, err)
 	}
+}
+
+// replaceLink replaces a symbolic link atomically.
+func replaceLink(path, target string) error {
+	if info, err := os.Lstat(path); err == nil && info.IsDir() {
+		return errors.New("a directory has its name; move or delete that")
+	}
+	temp := filepath.Join(filepath.Dir(path), ".link-"+rand.Text())
+	if err := os.Symlink(target, temp); err != nil {
+		return errors.Unwrap(err) // without the temporary name
+	}
+	if err := os.Rename(temp, path); err != nil {
+		return errors.Join(errors.Unwrap(err), os.Remove(temp))
+	}
+	return nil
 }
 
 // historyWriter writes a history while the test runs.
@@ -90,7 +115,15 @@ func createHistory(dir string, h history.Header) (*historyWriter, error) {
 // close seals the history. No event may be written afterwards.
 func (w *historyWriter) close() error {
 	w.Seal()
-	return errors.Join(w.Err(), w.buffer.Flush(), w.file.Close())
+	return cmp.Or(w.Err(), w.buffer.Flush(), w.file.Close())
+}
+
+// storeResult writes the last two files of a run, and sets the StoreErrors of its result.
+func storeResult(r *Result, story report.Story, unstored *storeErrors) {
+	unstored.add(report.PageFile, report.WritePage(r.Store, story))
+	r.StoreErrors = unstored.list()
+	unstored.add(resultsFile, writeResults(r.Store, *r))
+	r.StoreErrors = unstored.list()
 }
 
 // writeResults writes results.json.

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/internal/jepsenstore"
@@ -16,35 +15,32 @@ import (
 // jepsen.log.
 func (p *plan) openJepsenStore() (err error) {
 	root, workload := p.opts.Store, p.opts.Workload
-	if p.dir, err = newStore(root, workload, storeTime+"Z0700", time.Now()); err != nil {
+	if p.dir, err = newStore(root, workload, storeTime+"Z0700", p.unstored); err != nil {
 		return err
 	}
 	name := filepath.Base(p.dir)
-	link(root, "current", filepath.Join(workload, name))
-	link(filepath.Dir(p.dir), latestLink, name)
-	log := appendingFile(filepath.Join(p.dir, "jepsen.log"))
+	link(root, "current", filepath.Join(workload, name), p.unstored)
+	link(filepath.Dir(p.dir), latestLink, name, p.unstored)
+	log := appendingFile{filepath.Join(p.dir, "jepsen.log"), p.unstored}
 	p.out.CopyTo(log)
 	_, err = log.Write([]byte(p.opts.caller.banner + "\n"))
 	return err
 }
 
-// appendingFile is the path of a file that is opened for each write, so it needs no closing.
-type appendingFile string
-
-func (path appendingFile) Write(text []byte) (int, error) {
-	f, err := os.OpenFile(string(path), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return 0, err
-	}
-	n, err := f.Write(text)
-	return n, errors.Join(err, f.Close())
+// appendingFile is a file of the store that is opened for each write, so it needs no closing.
+type appendingFile struct {
+	path     string
+	unstored *storeErrors
 }
 
-// storeJepsenFiles writes the files that users of Maelstrom expect. A write error is only a warning.
-func (b *bench) storeJepsenFiles(r Result) {
-	if err := jepsenstore.Write(b.dir, b.jepsenRun(r)); err != nil {
-		b.out.Warn("WARN " + err.Error())
+func (a appendingFile) Write(text []byte) (n int, err error) {
+	f, err := os.OpenFile(a.path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	if err == nil {
+		n, err = f.Write(text)
+		err = errors.Join(err, f.Close())
 	}
+	a.unstored.add(filepath.Base(a.path), err)
+	return n, err
 }
 
 // jepsenRun describes a finished test for jepsenstore.Write and jepsenstore.Results.

@@ -1,10 +1,14 @@
 package workbench
 
 import (
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
 
 	"maelraft/maelstrom/workbench/checker"
 )
@@ -22,6 +26,68 @@ func TestFullStore(t *testing.T) {
 	})
 	if err != nil || r.Verdict != checker.Valid || strings.Count(text, "could not be written") != 2 {
 		t.Errorf("%s %v", r.Verdict, err)
+	}
+}
+
+// Each failure to write the store is in the output and in results.json.
+func TestStoreErrorsAreReported(t *testing.T) {
+	t.Parallel()
+	const fullDisk = "/dev/full"
+	if _, err := os.Stat(fullDisk); err != nil {
+		t.Skip(err)
+	}
+	o := toyOptions(t, 0.2)
+	o.behavior.jepsenStore = true
+	copied := filepath.Join(o.Store, latestLink, "copied")
+	if err := os.MkdirAll(copied, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		b, err := newToyBench("none", o, &out)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.launch = launch(func(args []string, g *gate, in io.Reader, out io.WriteCloser, errs io.Writer) int {
+			io.WriteString(errs, "started\n")
+			return runToy("none", args, g, in, out, errs)
+		})
+		err = errors.Join(
+			os.Mkdir(filepath.Join(b.dir, logsDir), 0o700), os.Remove(filepath.Join(b.dir, "jepsen.log")))
+		for _, name := range []string{logsDir + "/n0.log", "jepsen.log", "results.edn"} {
+			err = errors.Join(err, os.Symlink(fullDisk, filepath.Join(b.dir, name)))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := b.run(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		results, _ := os.ReadFile(filepath.Join(b.dir, resultsFile))
+		for _, file := range []string{latestLink, "the log of n0", "jepsen.log", "Maelstrom's files"} {
+			want := file + " could not be written"
+			if !strings.Contains(out.String(), want) || !strings.Contains(string(results), want) {
+				t.Errorf("the output or %s lacks %q", resultsFile, want)
+			}
+		}
+	})
+	if _, err := os.Stat(copied); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestLatestIsNewestOfConcurrentTests(t *testing.T) {
+	t.Parallel()
+	root, unstored := t.TempDir(), &storeErrors{}
+	var tests sync.WaitGroup
+	for range 50 {
+		tests.Go(func() { newStore(root, "echo", "20060102T150405.000000000", unstored) })
+	}
+	tests.Wait()
+	runs, _ := filepath.Glob(filepath.Join(root, "echo", "*"))
+	latest, _ := os.Readlink(filepath.Join(root, latestLink))
+	if len(runs) != 50 || filepath.Join(root, latest) != runs[49] || len(unstored.list()) > 0 {
+		t.Errorf("latest is %s of %v; %v", latest, runs, unstored.list())
 	}
 }
 

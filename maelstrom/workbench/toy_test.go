@@ -15,6 +15,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/process"
 )
@@ -22,12 +23,21 @@ import (
 // toyVariable makes the test binary run as a toy node. Its value names a defect.
 const toyVariable = "WORKBENCH_TOY"
 
+// commandVariable makes the test binary run as maelraft, with the command test.
+const commandVariable = "WORKBENCH_COMMAND"
+
 func TestMain(m *testing.M) {
 	if defect, ok := os.LookupEnv(toyVariable); ok {
 		os.Exit(runToy(defect, os.Args, newGate(), os.Stdin, os.Stdout, os.Stderr))
 	}
 	if mark, ok := os.LookupEnv(benchVariable); ok {
 		os.Exit(runBench(mark))
+	}
+	if os.Getenv(commandVariable) != "" {
+		cli.Run(cli.NewParser("maelraft", &struct {
+			Test TestCommand `cmd:""`
+		}{}))
+		return
 	}
 	goleak.VerifyTestMain(m)
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -18,6 +17,7 @@ import (
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/internal/stderr"
 	"maelraft/maelstrom/workbench/internal/story"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/network"
@@ -37,29 +37,22 @@ type virtualRun struct {
 	cluster  *virtual.Cluster
 	checked  virtual.Result
 	story    []string // a sentence for each action that was played
-	logs     map[string]*nodeLog
-}
-
-// nodeLog keeps the start of a node's stderr.
-type nodeLog struct{ text []byte }
-
-func (l *nodeLog) Write(p []byte) (int, error) {
-	l.text = append(l.text, p[:min(len(p), maxVirtualLog-len(l.text))]...)
-	return len(p), nil
+	logs     map[string]*bytes.Buffer
 }
 
 // playSchedule plays a schedule on new processes. program.Stderr, if set, gets a copy of the logs.
 func playSchedule(
 	ctx context.Context, program virtual.Config, s virtual.Schedule,
 ) (*virtualRun, error) {
-	r := &virtualRun{program: program, schedule: s, logs: map[string]*nodeLog{}}
+	r := &virtualRun{program: program, schedule: s, logs: map[string]*bytes.Buffer{}}
 	program.RealRestarts = true
 	program.Stderr = func(node string) io.Writer {
-		r.logs[node] = &nodeLog{}
+		r.logs[node] = &bytes.Buffer{}
+		log := &stderr.Log{To: r.logs[node], Limit: maxVirtualLog}
 		if r.program.Stderr != nil {
-			return io.MultiWriter(r.logs[node], r.program.Stderr(node))
+			return io.MultiWriter(log, r.program.Stderr(node))
 		}
-		return r.logs[node]
+		return log
 	}
 	driver, err := virtual.New(ctx, program)
 	if err != nil {
@@ -159,25 +152,32 @@ func (r *virtualRun) facts() *figures.Facts {
 }
 
 // store writes the run into a new directory under root, and sets the Store and the command of its
-// result. origin says where the schedule comes from.
+// result. origin says where the schedule comes from. It warns on stderr of whatever it cannot
+// write, and returns an error if the run cannot be played again.
 func (r *virtualRun) store(root string, result *Result, origin string) error {
-	dir, err := newStore(root, linKV, storeTime, time.Now())
+	unstored := &storeErrors{}
+	defer unstored.warn(report.NewPrinter(os.Stderr, false))
+	dir, err := newStore(root, linKV, storeTime, unstored)
+	if err == nil {
+		err = os.WriteFile(filepath.Join(dir, scheduleFile), r.schedule.Encode(), 0o644)
+	}
 	if err != nil {
+		unstored.add("the run", err)
 		return err
 	}
 	result.Options.Store, result.Store = root, dir
 	result.command = programCommand("maelraft replay "+shellQuote(dir), r.program)
 	var history bytes.Buffer
-	err = errors.Join(r.cluster.WriteHistory(&history), os.Mkdir(filepath.Join(dir, logsDir), 0o755))
+	unstored.add(historyFile, r.cluster.WriteHistory(&history))
+	unstored.add(logsDir, os.Mkdir(filepath.Join(dir, logsDir), 0o755))
 	files := map[string][]byte{
-		scheduleFile: r.schedule.Encode(), network.MessagesFile: r.cluster.Journal(),
-		historyFile: history.Bytes(),
+		network.MessagesFile: r.cluster.Journal(), historyFile: history.Bytes(),
 	}
 	for node, log := range r.logs {
-		files[filepath.Join(logsDir, node+".log")] = log.text
+		files[filepath.Join(logsDir, node+".log")] = log.Bytes()
 	}
 	for name, text := range files {
-		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), text, 0o644))
+		unstored.add(name, os.WriteFile(filepath.Join(dir, name), text, 0o644))
 	}
 	page := report.Story{
 		Facts: r.facts(), Result: result.Result, Command: result.command,
@@ -188,7 +188,8 @@ func (r *virtualRun) store(root string, result *Result, origin string) error {
 				"whatever the nodes' clock says", virtual.Tick),
 		},
 	}
-	return errors.Join(err, report.WritePage(dir, page), writeResults(dir, *result))
+	storeResult(result, page, unstored)
+	return nil
 }
 
 // captions returns the story for the player. It pauses shortly after each action, when the node's

@@ -2,8 +2,8 @@ package network
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -154,7 +154,7 @@ func (j *Journal) write() {
 	}
 	last, _ := json.Marshal(j.summary()) // a string and integers always marshal
 	_, err := w.Write(append(last, '\n'))
-	j.failure = errors.Join(j.failure, err, w.Flush(), j.file.Close())
+	j.failure = cmp.Or(j.failure, err, w.Flush(), j.file.Close())
 }
 
 // take removes and returns the backlog, unless the origin of times is still unknown.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"sync"
 	"time"
 
@@ -47,6 +48,15 @@ func (p *Printer) Say(format string, args ...any) {
 
 // Warn prints a warning.
 func (p *Printer) Warn(text string) { p.Say("%s", text) }
+
+// Alert prints a warning that the user must see. If the printer is quiet, or writes elsewhere than
+// to this process's own output, as in a campaign, stderr gets the warning too.
+func (p *Printer) Alert(text string) {
+	p.Warn(text)
+	if ownOutput := p.w == os.Stdout || p.w == os.Stderr; p.quiet || !ownOutput {
+		NewPrinter(os.Stderr, false).Warn(text)
+	}
+}
 
 // line prints a line, even if the printer is quiet. Write errors are ignored: there is nowhere to
 // report them.

@@ -1,0 +1,34 @@
+package workbench
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/workbench/process"
+)
+
+// A kill or a pause that has not taken effect ends the test, and is not in its history.
+func TestFaultWithoutEffectIsNotRecorded(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"kill", "pause"} {
+		o := toyOptions(t, 3)
+		o.Nemesis, o.NemesisInterval, o.DataFlag = fault, 0.3, toyData
+		r, text, err := runIn(t, "none", o, func(b *bench) {
+			b.launch = func(id string, args []string) (*process.Running, error) {
+				node, err := launchToy("none")(id, args)
+				node.Err = func() error { return os.ErrPermission }
+				return node, err
+			}
+		})
+		if !errors.As(err, new(*OptionError)) || !strings.Contains(text, "may still be running") {
+			t.Errorf("%s: %v", fault, err)
+		}
+		events, err := os.ReadFile(filepath.Join(r.Store, historyFile))
+		if err != nil || strings.Contains(string(events), "-"+fault) {
+			t.Errorf("%s is in the history: %v", fault, err)
+		}
+	}
+}
