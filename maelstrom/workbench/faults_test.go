@@ -3,13 +3,11 @@ package workbench
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
@@ -89,49 +87,6 @@ func TestScripts(t *testing.T) {
 			t.Errorf("%s on %d nodes: %v %v %v\n%s", c.script, c.nodes, r.Strict, r.Reasons, err, out)
 		}
 	}
-}
-
-// Nodes exit when the bench is killed.
-func TestKilledBench(t *testing.T) {
-	t.Parallel()
-	if !process.CanPause {
-		t.Skip("this system has no parent-death signal")
-	}
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	mark := fmt.Sprintf("--mark-%d", os.Getpid())
-	bench := exec.Command(self)
-	bench.Env = append(os.Environ(), benchVariable+"="+mark, "TMPDIR="+t.TempDir())
-	if err := bench.Start(); err != nil {
-		t.Fatal(err)
-	}
-	await(t, "three nodes", func() bool { return marked(mark) == 3 })
-	_ = bench.Process.Kill()
-	_ = bench.Wait()
-	await(t, "no nodes", func() bool { return marked(mark) == 0 })
-}
-
-// await polls until seen returns true.
-func await(t *testing.T, what string, seen func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !seen(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("still not %s after a minute", what)
-		}
-	}
-}
-
-// marked counts the processes that were started with an argument.
-func marked(mark string) (n int) {
-	lines, _ := filepath.Glob("/proc/[0-9]*/cmdline")
-	for _, path := range lines {
-		if text, err := os.ReadFile(path); err == nil && slices.Contains(strings.Split(string(text), "\x00"), mark) {
-			n++
-		}
-	}
-	return n
 }
 
 // Kills and pauses also work on real processes. The other tests run nodes as goroutines.

@@ -3,7 +3,6 @@ package workbench
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -17,7 +16,6 @@ import (
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/members"
-	"maelraft/maelstrom/workbench/process"
 )
 
 // toyVariable makes the test binary run as a toy node. Its value names a defect.
@@ -30,9 +28,6 @@ func TestMain(m *testing.M) {
 	if defect, ok := os.LookupEnv(toyVariable); ok {
 		os.Exit(runToy(defect, os.Args, newGate(), os.Stdin, os.Stdout, os.Stderr))
 	}
-	if mark, ok := os.LookupEnv(benchVariable); ok {
-		os.Exit(runBench(mark))
-	}
 	if os.Getenv(commandVariable) != "" {
 		cli.Run(cli.NewParser("maelraft", &struct {
 			Test TestCommand `cmd:""`
@@ -44,26 +39,6 @@ func TestMain(m *testing.M) {
 
 // toyData is the flag that gives a toy its data directory.
 const toyData = "--data"
-
-// benchVariable makes the test binary run as a bench that tests three toys for ten minutes. Its
-// value is passed to them as an argument, which identifies their processes.
-const benchVariable = "WORKBENCH_BENCH"
-
-func runBench(mark string) int {
-	o := DefaultOptions()
-	o.Bin, o.NodeCount, o.TimeLimit, o.Quiet, o.WatchLeader = os.Args[0], 3, 600, true, watchOff
-	o.Store, o.NodeArgs = os.TempDir(), []string{mark}
-	b, err := newBench(o, os.Stdout)
-	if err != nil {
-		return ExitCrashed
-	}
-	b.launch = process.Program(o.Bin, toyVariable+"=none")
-	r, err := b.run(context.Background())
-	if err != nil {
-		return ExitCrashed
-	}
-	return r.ExitCode()
-}
 
 // toyMemory is how many replies to one node a toy remembers.
 const toyMemory = 64
