@@ -3,23 +3,10 @@ package proc
 import (
 	"os"
 	"syscall"
-	"unsafe"
 )
 
 // killWithParent makes the kernel kill the program, but not its children, if this process dies.
 func killWithParent(attr *syscall.SysProcAttr) { attr.Pdeathsig = syscall.SIGKILL }
-
-// Unread returns the number of bytes that are waiting in a pipe.
-func Unread(pipe *os.File) int {
-	var bytes int32
-	if raw, err := pipe.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) {
-			_, _, _ = syscall.Syscall(syscall.SYS_IOCTL, fd, syscall.TIOCINQ,
-				uintptr(unsafe.Pointer(&bytes)))
-		})
-	}
-	return int(bytes)
-}
 
 // ownProgram returns a path by which a child can run this program, and the child's ExtraFiles. The
 // open file works even after go run or a rebuild has deleted the program.
