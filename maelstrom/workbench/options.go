@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"maelraft/maelstrom/internal/base/proc"
 	"maelraft/maelstrom/internal/base/suggest"
 	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/faults"
@@ -352,7 +354,7 @@ func (o Options) validateBin() error {
 	if o.Bin == "" || o.behavior.maelstromLauncher {
 		return nil
 	}
-	return process.CheckBin(o.Bin)
+	return proc.CheckBinIn(os.TempDir(), o.Bin)
 }
 
 // errPartialBlock is the error for a number of threads that lin-kv cannot divide into blocks.

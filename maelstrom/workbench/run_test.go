@@ -342,7 +342,7 @@ func TestBadOptions(t *testing.T) {
 		"--watch-leader":        func(o *Options) { o.WatchLeader = "maybe" },
 		"--store":               func(o *Options) { o.Store = "" },
 		"no such file":          func(o *Options) { o.Bin = "/nowhere/node" },
-		"as in --bin ./good.py": func(o *Options) { o.Bin = "python3 good.py" },
+		"as in --bin ./good.py": func(o *Options) { o.Bin = "sh good.py" },
 		"name of a command":     func(o *Options) { o.Bin = "sh" },
 		"is a directory":        func(o *Options) { o.Bin = "/" },
 		"not executable":        func(o *Options) { o.Bin = "/etc/passwd" },

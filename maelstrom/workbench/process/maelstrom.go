@@ -1,7 +1,6 @@
 package process
 
 import (
-	"cmp"
 	"errors"
 	"os"
 	"path/filepath"
@@ -29,11 +28,20 @@ func MaelstromProgram(bin string) Launcher {
 	return func(id string, args []string) (*Running, error) {
 		p, err := ProgramIn(MaelstromDir(), bin)(id, args)
 		if errors.Is(err, proc.ErrFormat) {
-			p, err = ProgramIn(MaelstromDir(), "/bin/sh")(id, append([]string{bin}, args...))
+			return startWithShell(id, append([]string{bin}, args...), err)
 		}
-		if err != nil {
-			return nil, cmp.Or(CheckBin(bin), err)
-		}
-		return p, nil
+		return p, err
 	}
+}
+
+// startWithShell passes a file that the system has rejected to sh. Its exit status says so, because
+// the shell's complaints about a file in another language do not name the cause.
+func startWithShell(id string, args []string, rejection error) (*Running, error) {
+	p, err := ProgramIn(MaelstromDir(), "/bin/sh")(id, args)
+	if err != nil {
+		return nil, errors.Join(rejection, err)
+	}
+	wait := p.Wait
+	p.Wait = func() string { return wait() + "; sh ran it, because " + rejection.Error() }
+	return p, nil
 }

@@ -49,3 +49,20 @@ func TestMaelstromProgramExplainsFailure(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 }
+
+func TestMaelstromProgramSaysWhyShellRanIt(t *testing.T) {
+	script := filepath.Join(t.TempDir(), "node.py")
+	if err := os.WriteFile(script, []byte("\uFEFF#!/usr/bin/env python3\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	p, err := MaelstromProgram(script)("n0", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if status := p.Wait(); !strings.Contains(status, "byte order mark") {
+		t.Error(status)
+	}
+	for _, stream := range []io.Closer{p.Stdin, p.Stdout, p.Stderr} {
+		_ = stream.Close()
+	}
+}

@@ -1,100 +1,93 @@
 package proc
 
 import (
-	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
-	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
-	"strings"
+	"syscall"
 )
 
-// CheckBin returns an error with advice if the program that --bin names cannot be started.
-func CheckBin(bin string) error {
-	info, err := os.Stat(bin)
-	if err != nil {
-		return missingBin(bin, err)
-	}
-	if info.IsDir() {
-		return fmt.Errorf("--bin %s is a directory", bin)
-	}
-	sources := []string{".c", ".cc", ".cpp", ".cs", ".go", ".hs", ".java", ".kt", ".rs"}
-	if slices.Contains(sources, filepath.Ext(bin)) {
-		return fmt.Errorf("--bin %s is source code: compile it, "+
-			"and name the program that comes out", bin)
-	}
-	if os.PathSeparator == '/' && info.Mode()&0o111 == 0 {
-		return fmt.Errorf("--bin %s is not executable: chmod +x makes it so", bin)
-	}
-	if err := checkScript(bin, runtime.GOOS); err != nil {
-		return fmt.Errorf("--bin: %w", err)
-	}
-	return nil
-}
+// This file explains why a program does not start. The system decides whether it does: the inspect
+// functions only look for the reason, and return the rest of a sentence about the file, or "".
 
-// missingBin explains a program that does not exist. Authors of scripts often name the interpreter.
-func missingBin(bin string, err error) error {
-	const advice = "make the script executable and name it instead, as in --bin %s"
-	if words := strings.Fields(bin); len(words) > 1 {
-		return fmt.Errorf("--bin %q: it takes one file, without arguments; "+advice,
-			bin, "./"+filepath.Base(words[1]))
-	}
-	if _, notFound := exec.LookPath(bin); notFound == nil {
-		return fmt.Errorf("--bin %s: it takes the path of a file, not the name of a command; "+advice,
-			bin, "./node.py")
-	}
-	if known := (*os.PathError)(nil); errors.As(err, &known) {
-		err = known.Err
-	}
-	return fmt.Errorf("--bin %s: %w", bin, err)
-}
+// CheckBin is CheckBinIn for a program that runs in our own directory.
+func CheckBin(bin string) error { return CheckBinIn("", bin) }
 
-// checkScript detects the mistakes in a script for which the system's own error is misleading.
-func checkScript(bin, goos string) error {
-	f, err := os.Open(bin)
-	if err != nil {
-		return nil // it may be executable without being readable
+// CheckBinIn returns an error with advice if the program that --bin names cannot be started in dir.
+// It tries only a file that looks wrong, because an extra start can have side effects. Start
+// explains the failures that remain.
+func CheckBinIn(dir, bin string) error {
+	head := readHead(bin)
+	why := cmp.Or(inspectFile(bin), inspectScript(dir, bin, head, runtime.GOOS))
+	if why == "" || canStart(dir, bin) {
+		why = inspectEnv(head)
 	}
-	defer f.Close()
-	head := make([]byte, 256)
-	n, _ := io.ReadFull(f, head)
-	line, _, _ := strings.Cut(string(head[:n]), "\n")
-	interpreter, isScript := strings.CutPrefix(line, "#!")
-	words := strings.Fields(interpreter)
-	switch {
-	case !isScript && isText(head[:n]):
-		return fmt.Errorf("the first line of %s must say what runs it, as in %s", bin, shebang(bin))
-	case !isScript || len(words) == 0:
+	if why == "" {
 		return nil
-	case goos == "windows":
-		return fmt.Errorf("%s starts with #!, which Windows does not support: run maelraft under WSL", bin)
-	case strings.HasSuffix(line, "\r"):
-		return fmt.Errorf("%s has lines that end as on Windows, so that no interpreter can be found: "+
-			"save it with Unix line ends", bin)
 	}
-	if _, err := os.Stat(words[0]); err != nil {
-		return fmt.Errorf("the first line of %s names an interpreter that is not there: %s",
-			bin, words[0])
-	}
-	return nil
+	return fmt.Errorf("--bin %s %s", bin, why)
 }
 
-// isText reports whether head begins a text file. Executables have zeros in their first bytes.
-func isText(head []byte) bool {
-	return os.PathSeparator == '/' && len(head) > 0 && !bytes.ContainsRune(head, 0)
+// canStart reports whether the system starts a program, which it then kills. Linux can be
+// configured to run any kind of file (binfmt_misc).
+func canStart(dir, bin string) bool {
+	path, err := filepath.Abs(bin) // a plain name would be looked up in PATH
+	if err != nil {
+		return false
+	}
+	p, err := Start(dir, path, nil, nil)
+	if err != nil {
+		return false
+	}
+	p.Kill()
+	p.Wait()
+	closeAll([]*os.File{p.Stdin, p.Stdout, p.Stderr})
+	return true
 }
 
-// shebang returns the usual first line for a script of this name.
-func shebang(script string) string {
-	interpreter, ok := map[string]string{
-		".js": "node", ".pl": "perl", ".rb": "ruby", ".sh": "sh",
-	}[filepath.Ext(script)]
-	if !ok {
-		interpreter = "python3"
+// startError is the system's error with a text that names the cause.
+type startError struct {
+	text  string
+	cause error
+}
+
+func (e *startError) Error() string { return e.text }
+
+func (e *startError) Unwrap() error { return e.cause }
+
+// explainStart explains the error of a start. The system blames the program even if what is missing
+// is its interpreter, its loader or its working directory.
+func explainStart(dir, bin string, err error) error {
+	isFormat := errors.Is(err, syscall.ENOEXEC)
+	if isFormat {
+		err = fmt.Errorf("%s is %w", bin, ErrFormat)
 	}
-	return "#!/usr/bin/env " + interpreter
+	if why := inspectDir(dir); why != "" {
+		return &startError{"the working directory " + dir + " " + why, err}
+	}
+	if !isFormat && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
+		return err // such as a lack of memory, for which the file is not to blame
+	}
+	head := readHead(bin)
+	why := cmp.Or(inspectFile(bin), inspectScript(dir, bin, head, runtime.GOOS),
+		inspectBinary(bin, head, isFormat))
+	if why == "" {
+		return err
+	}
+	return &startError{bin + " " + why, err}
+}
+
+// explainExit returns the status of a process that has exited. An interpreter may reject a carriage
+// return in its argument, with a message in which that is invisible.
+func explainExit(cmd *exec.Cmd) string {
+	status := cmd.ProcessState.String()
+	if cmd.ProcessState.ExitCode() > 0 && parseShebang(readHead(cmd.Path)).endsInCR() {
+		status += "; " + cmd.Path + " " + hasCRLF
+	}
+	return status
 }

@@ -4,12 +4,10 @@ package proc
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 )
 
@@ -43,7 +41,7 @@ func Start(dir, bin string, args, env []string) (*Process, error) {
 	g := startGuard("/bin/sh")
 	f := family{Guard: g.pid(), Mark: newMark(), Pipes: inodes(ours)}
 	g.watch(f) // before there is a process that could outlive this one
-	cmd := exec.Command(bin, args...)
+	cmd := command(bin, args)
 	cmd.Env = append(append(os.Environ(), env...), markName+"="+f.Mark)
 	cmd.Dir = dir
 	isolate(cmd, g.pid())
@@ -51,13 +49,10 @@ func Start(dir, bin string, args, env []string) (*Process, error) {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = theirs[0], theirs[1], theirs[2]
 	err = cmd.Start()
 	closeAll(theirs)
-	if errors.Is(err, syscall.ENOEXEC) {
-		err = fmt.Errorf("%s is %w", bin, ErrFormat)
-	}
 	if err != nil {
 		g.release()
 		closeAll(ours)
-		return nil, err
+		return nil, explainStart(dir, bin, err)
 	}
 	f.PIDs = []int{cmd.Process.Pid}
 	g.watch(f)
@@ -72,7 +67,7 @@ func Start(dir, bin string, args, env []string) (*Process, error) {
 // called exactly once.
 func (p *Process) Wait() string {
 	_ = p.cmd.Wait() // its error repeats the state
-	return p.cmd.ProcessState.String()
+	return explainExit(p.cmd)
 }
 
 // PID returns the id of the process.
