@@ -15,6 +15,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"maelraft/maelstrom/internal/base/diagnose"
 	"maelraft/maelstrom/internal/base/jsonl"
 )
 
@@ -122,6 +123,10 @@ func readBody(body []byte) (kind string, isReply bool) {
 // what Maelstrom's parser tolerates: invalid UTF-8, control characters in strings, text after the
 // object, and a missing or empty body. The result does not alias line.
 func ParseLine(line []byte, quirks bool) (Message, *Fault) {
+	if encoding := diagnose.Encoding(line); encoding != "" {
+		why := "it " + encoding + "; print UTF-8 without a byte order mark"
+		return Message{}, &Fault{Why: why, Asks: AskLine}
+	}
 	if !utf8.Valid(line) {
 		if !quirks {
 			return Message{}, &Fault{Why: "it is not valid UTF-8", Asks: AskLine}
@@ -160,7 +165,9 @@ func parseObject(line []byte, quirks bool) (map[string]json.RawMessage, *Fault) 
 		return nil, &Fault{Why: "it is null and not an object", Asks: AskLine}
 	}
 	if rest := bytes.TrimSpace(line[dec.InputOffset():]); len(rest) > 0 && !quirks {
-		return nil, &Fault{Why: "something follows the JSON object (do two threads print at the same time?)", Asks: AskLine}
+		const why = "something follows the JSON object " +
+			"(is a newline missing, or do two threads print at the same time?)"
+		return nil, &Fault{Why: why, Asks: AskLine}
 	}
 	return fields, nil
 }

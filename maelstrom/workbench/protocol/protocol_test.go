@@ -85,3 +85,21 @@ func TestQuirksAcceptControlsAndEmptyBodies(t *testing.T) {
 		}
 	}
 }
+
+func TestInvisibleCausesAreNamed(t *testing.T) {
+	t.Parallel()
+	const message = `{"src":"n0","dest":"c1","body":{}}`
+	wide := strings.Join(strings.Split(message, ""), "\x00")
+	for line, want := range map[string]string{
+		"\uFEFF" + message:    "byte order mark (EF BB BF)",
+		"\xff\xfe" + wide:     "UTF-16",
+		"\xfe\xff\x00" + wide: "UTF-16",
+		wide:                  "UTF-16",
+		"\x00" + wide:         "UTF-16",
+		message + message:     "newline",
+	} {
+		if _, f := ParseLine([]byte(line), false); f == nil || !strings.Contains(f.Why, want) {
+			t.Errorf("%q: %+v", line, f)
+		}
+	}
+}
