@@ -6,11 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"time"
 
-	"maelraft/maelstrom/internal/base/proc"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/protocol"
@@ -101,7 +99,7 @@ func (c *Cluster) awaitInit(ctx context.Context, id string, client *network.Clie
 
 // diagnoseInit returns the most specific cause that it can find for a timeout of init.
 func (c *Cluster) diagnoseInit(p *process, client *network.Client, limit time.Duration) error {
-	if line := p.unended.initReply(); line != "" {
+	if line := p.unfinishedInitReply(); line != "" {
 		return &BufferError{Unterminated: line}
 	}
 	text := fmt.Sprintf("node %s did not answer init within %v", p.id, limit)
@@ -112,13 +110,14 @@ func (c *Cluster) diagnoseInit(p *process, client *network.Client, limit time.Du
 		cause.Mild = false                                       // Maelstrom does not tolerate it in the reply to init
 		return fmt.Errorf("%s, because %s", text, cause.Error()) // as in Maelstrom, there is no verdict
 	}
-	if pipe, ok := p.Stdin.(*os.File); !ok || proc.Unread(pipe) == 0 { // otherwise it is still starting
+	seen := p.silence() // before flush changes it
+	if !seen.ReadNothing() {
 		if err := c.flush(p, client); err != nil {
 			return err
 		}
-		text += ". If it has printed a reply, it must flush stdout"
 	}
-	return timeoutError(text + ". " + tailText(p.log.tail()))
+	why := seen.Explain("does not handle init")
+	return timeoutError(text + ". " + why + ".\n" + tailText(p.log.tail()))
 }
 
 // flush closes a node's stdin, and returns a *BufferError if the reply to init appears then. Most
@@ -132,7 +131,7 @@ func (c *Cluster) flush(p *process, client *network.Client) error {
 			return &BufferError{}
 		}
 	}
-	if line := p.unended.initReply(); line != "" {
+	if line := p.unfinishedInitReply(); line != "" {
 		return &BufferError{Unterminated: line}
 	}
 	return nil
@@ -145,7 +144,8 @@ func (s timeoutError) Error() string { return string(s) }
 
 func (s timeoutError) Unwrap() error { return context.DeadlineExceeded }
 
-// BufferError reports a node that answers init, but does not flush its stdout or end the line.
+// BufferError reports a node whose reply to init has no newline, or appears only after its stdin
+// is closed.
 type BufferError struct {
 	// Unterminated is the start of the reply, if it has no newline.
 	Unterminated string
@@ -157,37 +157,21 @@ func (e *BufferError) Error() string {
 		return "the node program printed its init_ok without a newline: it must end each message " +
 			"with \\n and then flush stdout. The unterminated line was: " + e.Unterminated
 	}
-	return "the node program answered init only when its stdin was closed: it buffers its output, " +
-		"and must flush stdout after each line (in Python: print(..., flush=True))"
+	return "the node program answered init only after its stdin was closed. Possible causes: " +
+		"it buffers its output, and must flush stdout after each line (in Python: " +
+		"print(..., flush=True)); it waits for the end of its input, and must read line by line; " +
+		"it was still starting until just then"
 }
 
-// maxLineStart is how many bytes of a line a lineStart keeps.
-const maxLineStart = 1024
-
-// lineStart is a writer that keeps the start of the current, unterminated line. It is safe for
-// concurrent use.
-type lineStart struct {
-	mu   sync.Mutex
-	text []byte
-}
-
-func (l *lineStart) Write(data []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	rest := data
-	if i := bytes.LastIndexAny(data, "\r\n"); i >= 0 {
-		l.text, rest = l.text[:0], data[i+1:]
+// unfinishedInitReply returns an excerpt of the unfinished line if that mentions init_ok, or "".
+func (p *process) unfinishedInitReply() string {
+	if line, _ := p.unended.Unfinished(); mentionsInitOK(line) {
+		return protocol.Excerpt(line)
 	}
-	l.text = append(l.text, rest[:min(len(rest), maxLineStart-len(l.text))]...)
-	return len(data), nil
+	return ""
 }
 
-// initReply returns an excerpt of the line if it mentions init_ok, and otherwise "".
-func (l *lineStart) initReply() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if !bytes.Contains(l.text, []byte(initOK)) {
-		return ""
-	}
-	return protocol.Excerpt(l.text)
+// mentionsInitOK reports whether a line contains init_ok, in UTF-8 or UTF-16.
+func mentionsInitOK(line []byte) bool {
+	return bytes.Contains(bytes.ReplaceAll(line, []byte{0}, nil), []byte(initOK))
 }

@@ -80,7 +80,12 @@ func TestInitTimeoutIsDiagnosed(t *testing.T) {
 		{"unflushed", "", reply + "\n", "it buffers its output"},
 		{"unflushed and unterminated", "", reply, "without a newline"},
 		{"not JSON", strings.ReplaceAll(reply, `"`, "'") + "\n", "", "it is not JSON"},
-		{"silent", "loading", "", "did not answer init within 10s. If it has printed a reply"},
+		{"reads all input", "", reply + "\n", "must read line by line"},
+		{"carriage return", reply + "\r", "", "without a newline"},
+		{"byte order mark", "\uFEFF" + reply + "\n", "", "byte order mark"},
+		{"UTF-16", strings.ReplaceAll(reply+"\n", "", "\x00"), "", "UTF-16"},
+		{"other output", "loading", "", "The unfinished line is: loading"},
+		{"silent", "", "", "did not answer init within 10s. Possible causes: it does not flush"},
 	} {
 		node := func(_ context.Context, in io.Reader, out, _ io.Writer) error {
 			fmt.Fprint(out, c.atOnce)

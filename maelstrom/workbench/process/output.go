@@ -1,7 +1,6 @@
 package process
 
 import (
-	"bytes"
 	"context"
 	"io"
 	"time"
@@ -46,7 +45,7 @@ func (c *Cluster) judgeLine(p *process, f *protocol.Fault, line []byte) {
 		return
 	}
 	c.Judge(p.ctx, v)
-	if silences := c.Network.Quirks && !f.Mild; silences || bytes.Contains(line, []byte(initOK)) {
+	if silences := c.Network.Quirks && !f.Mild; silences || mentionsInitOK(line) {
 		p.badInit.CompareAndSwap(nil, v)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"maelraft/maelstrom/internal/base/diagnose"
 	"maelraft/maelstrom/workbench/protocol"
 )
 
@@ -93,7 +94,9 @@ type process struct {
 	// last is the beginning of the last line that was written to stdin.
 	last atomic.Pointer[string]
 	// unended follows the line that the node has begun on stdout.
-	unended lineStart
+	unended diagnose.Output
+	// input counts what was written to stdin.
+	input diagnose.Input
 	// badInit is the first violation that explains a missing reply to init: its line mentions
 	// init_ok, or it has silenced the node.
 	badInit atomic.Pointer[protocol.Violation]
@@ -140,6 +143,7 @@ func (p *process) Write(lines []byte) (int, error) {
 	line = line[bytes.LastIndexByte(line, '\n')+1:]
 	last := string(line[:min(len(line), maxLast)])
 	p.last.Store(&last)
+	p.input.Add(len(lines))
 	n, err := p.Stdin.Write(lines)
 	if errors.Is(err, syscall.EPIPE) {
 		select {
