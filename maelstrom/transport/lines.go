@@ -18,6 +18,7 @@ import (
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/bounded"
+	"maelraft/maelstrom/internal/base/diagnose"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/mesh"
@@ -94,11 +95,13 @@ func (n *lineNode) runOnce(ctx context.Context, node Node, nodes []string, up fu
 		"type": "init", "msg_id": 1, "node_id": m.name, "node_ids": nodes,
 	})
 	stdin.Add(jsonl.AppendMessage(nil, initClient, m.name, init), mesh.MaxQueue)
+	var printed diagnose.Output
 	if m.initTimeout > 0 {
 		defer time.AfterFunc(m.initTimeout, func() {
 			if n.stdin.Load() == nil {
-				fail(fmt.Errorf("it has not answered init within %v; "+
-					"does it flush stdout after each line?", m.initTimeout))
+				line, _ := printed.Unfinished()
+				why := diagnose.Silence{Unfinished: line}.Explain("prints no valid init_ok")
+				fail(fmt.Errorf("it has not answered init within %v. %s", m.initTimeout, why))
 			}
 		}).Stop()
 	}
@@ -106,7 +109,7 @@ func (n *lineNode) runOnce(ctx context.Context, node Node, nodes []string, up fu
 	output, stdout := io.Pipe()
 	var reader sync.WaitGroup
 	reader.Go(func() {
-		n.readOutput(output, func(line []byte, message jsonl.Message) {
+		n.readOutput(io.TeeReader(output, &printed), func(line []byte, message jsonl.Message) {
 			switch {
 			case m.services.has(message.Dest):
 				m.services.handle(ctx, message, stdin)
@@ -149,6 +152,9 @@ func (n *lineNode) readOutput(output io.Reader, handle func(line []byte, m jsonl
 			message, err = jsonl.Parse(line)
 		}
 		if err != nil {
+			if encoding := diagnose.Encoding(line); encoding != "" {
+				err = errors.New("it " + encoding)
+			}
 			n.member.log.Warn("dropped a line from the node's stdout, which is only for messages",
 				"error", err, "line", jsonl.Excerpt(line))
 			continue

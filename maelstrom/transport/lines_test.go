@@ -72,6 +72,11 @@ func TestNodeThatFailsInit(t *testing.T) {
 			<-ctx.Done()
 			return nil
 		},
+		"unfinished line is: {}": func(ctx context.Context, _ io.Reader, out, _ io.Writer) error {
+			_, _ = io.WriteString(out, "{}")
+			<-ctx.Done()
+			return nil
+		},
 		`it answers init with {"type":"error"}`: func(ctx context.Context, _ io.Reader, out, _ io.Writer) error {
 			_, _ = io.WriteString(out, "hello\n"+`{"src":"n1","dest":"c0","body":{"type":"error"}}`+"\n")
 			<-ctx.Done()
@@ -83,6 +88,16 @@ func TestNodeThatFailsInit(t *testing.T) {
 				t.Errorf("%v, not %s", err, want)
 			}
 		})
+	}
+}
+
+func TestDroppedLineNamesItsEncoding(t *testing.T) {
+	t.Parallel()
+	var log strings.Builder
+	n := newLineNode(&member{config: config{log: slog.New(slog.NewTextHandler(&log, nil))}})
+	n.readOutput(strings.NewReader("\uFEFF{}\n"), nil)
+	if !strings.Contains(log.String(), "byte order mark") {
+		t.Error(log.String())
 	}
 }
 

@@ -1,11 +1,17 @@
 package virtual
 
 import (
+	"bufio"
 	"context"
 	"errors"
+	"io"
+	"os"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"time"
+
+	"maelraft/maelstrom/internal/base/proc"
 )
 
 func TestNodeErrors(t *testing.T) {
@@ -101,5 +107,23 @@ func TestExcerptsShowLateDifference(t *testing.T) {
 	a, b := excerpts([]byte(start+"one"), []byte(start+"other"))
 	if !strings.HasSuffix(a, "one") || !strings.HasSuffix(b, "other") {
 		t.Errorf("got %q and %q", a, b)
+	}
+}
+
+func TestHangShowsTheEvidence(t *testing.T) {
+	t.Parallel()
+	p, err := startProcess(t.Context(), "n0", []string{"sleep", "600"}, NoTimeout, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.stop()
+	p.stdout = bufio.NewReader(io.MultiReader(
+		strings.NewReader(`{"wake":5}`), iotest.ErrReader(os.ErrDeadlineExceeded)))
+	err = p.turn([]byte("{}\n"), nil)
+	if !Is(err, Hung) || !strings.Contains(err.Error(), `unfinished line is: {"wake":5}`) {
+		t.Fatal(err)
+	}
+	if strings.Contains(err.Error(), "has not read any") != proc.KnowsUnread {
+		t.Error(err)
 	}
 }

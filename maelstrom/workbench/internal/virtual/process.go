@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"maelraft/maelstrom/internal/base/diagnose"
 	"maelraft/maelstrom/internal/base/proc"
 	"maelraft/maelstrom/workbench/internal/stderr"
 	"maelraft/maelstrom/workbench/protocol"
@@ -32,6 +33,9 @@ type process struct {
 	timeout time.Duration
 	stdout  *bufio.Reader
 	unwatch func() bool // stops the kill on cancellation
+
+	sent     int64 // bytes written to stdin
+	answered bool  // it has printed a line
 
 	drained chan struct{} // closed at the end of stderr
 	tail    []byte        // of stderr; valid after drained
@@ -111,13 +115,15 @@ func (p *process) turn(input []byte, handle func(line []byte) (done bool, err er
 	if err := p.checkSilent(); err != nil {
 		return err
 	}
-	_, _ = p.Stdin.Write(input) // the read below fails for the same reason
+	n, _ := p.Stdin.Write(input) // the read below fails for the same reason
+	p.sent += int64(n)
 	budget := maxTurnBytes
 	for range maxTurnLines {
 		line, err := p.readLine(budget)
 		if err != nil {
-			return p.explain(err, input)
+			return p.explain(err, input, line)
 		}
+		p.answered = true
 		budget -= len(line)
 		switch done, err := handle(bytes.TrimRight(line, "\r\n")); {
 		case err != nil:
@@ -128,7 +134,7 @@ func (p *process) turn(input []byte, handle func(line []byte) (done bool, err er
 			return nil
 		}
 	}
-	return p.explain(errEndless, input)
+	return p.explain(errEndless, input, nil)
 }
 
 // checkSilent returns an error if the node has printed anything since the end of its last turn.
@@ -159,7 +165,7 @@ func (p *process) readLine(limit int) (line []byte, err error) {
 }
 
 // explain stops a process whose turn could not be read, and returns the reason.
-func (p *process) explain(cause error, input []byte) error {
+func (p *process) explain(cause error, input, unfinished []byte) error {
 	var e *NodeError
 	quoted := protocol.Excerpt(bytes.TrimSpace(input))
 	switch {
@@ -170,8 +176,9 @@ func (p *process) explain(cause error, input []byte) error {
 			"after the input %s", maxTurnLines, maxTurnBytes>>20, quoted)
 	case errors.Is(cause, os.ErrDeadlineExceeded):
 		e = nodeError(Hung, p.node, "did not end its turn within %v, after the input %s\n"+
-			`A node must answer each input with a line such as {"wake":150000}, and flush stdout.`,
-			p.timeout, quoted)
+			`A node must answer each input with a line such as {"wake":150000}.`+"\n%s",
+			p.timeout, quoted,
+			p.silence(unfinished).Explain(`prints no "wake"`, "is in an endless loop"))
 	default:
 		p.awaitStderr() // a kill now could cut off its last words, and replace its exit status
 		p.stop()
@@ -180,6 +187,15 @@ func (p *process) explain(cause error, input []byte) error {
 	p.stop()
 	e.Stderr = lastLines(p.tail)
 	return e
+}
+
+// silence returns the state of the streams of a node that has not ended its turn.
+func (p *process) silence(unfinished []byte) diagnose.Silence {
+	s := diagnose.Silence{Unfinished: unfinished, Started: p.answered}
+	if proc.KnowsUnread {
+		s.Sent, s.Unread = p.sent, int64(proc.Unread(p.Stdin))
+	}
+	return s
 }
 
 // lastLines returns the end of stderr, safe to print on a terminal.
