@@ -42,9 +42,10 @@ func (t *loadTarget) Heal(ctx context.Context) error {
 // drive runs set-up, load and final operations.
 func (b *bench) drive(ctx context.Context) error {
 	if err := b.load.SetUp(ctx); err != nil {
-		return err
+		return b.withStalls(err)
 	}
 	before := b.cluster.Processor()
+	defer func() { b.stalls = b.findStalls() }()
 	b.recorder.Begin()
 	b.journal.Begin(b.clock.Now())
 	if b.remote != nil {

@@ -30,6 +30,7 @@ type evidence struct {
 	finals     *load.Finals
 	scenarios  []report.Scenario
 	processor  map[string]time.Duration // CPU time of each node during the load
+	stalls     []string                 // see findStalls
 	violations violationLog
 	missed     []missedFault
 }
@@ -78,6 +79,9 @@ func (e *evidence) judge(ctx context.Context, r *report.Result, h *history.Histo
 	j.blameBusy(r.Busy, r.Quirks)
 	r.Checked, r.Excused = j.checked, j.excused
 	r.Conclude(j.causes)
+	if r.Strict != checker.Valid || r.Official != checker.Valid {
+		r.Stalls = e.stalls
+	}
 	return nil
 }
 

@@ -98,6 +98,7 @@ type page struct {
 	Findings      []finding
 	Advice        string
 	Violations    []protocol.Violation
+	Stalls        []string
 	Stderr        []string
 	Picture       string
 	PictureLarge  bool
@@ -218,6 +219,7 @@ func newPage(s Story) (page, error) {
 	}
 	p.Findings, p.Data.Cases = pictures(Counted(r.Checked, r.Quirks))
 	p.Data.Course = newCourse(r.Checked.Chart)
+	p.Stalls = r.Stalls
 	for _, id := range slices.Sorted(maps.Keys(r.Stderr)) {
 		p.Stderr = append(p.Stderr, id+": "+strings.Join(r.Stderr[id], "\n    "))
 	}

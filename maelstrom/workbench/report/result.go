@@ -39,6 +39,8 @@ type Result struct {
 	ViolationCount int                   `json:"violation_count"`
 	// Stderr has the last lines that nodes wrote to stderr, if the test is not valid.
 	Stderr map[string][]string `json:"stderr,omitempty"`
+	// Stalls describes nodes that left input unread or a line unfinished, if the test is not valid.
+	Stalls []string `json:"stalls,omitempty"`
 	// LeaderWatched reports whether nodes were polled for their status.
 	LeaderWatched bool `json:"leader_watched"`
 	// Saturated reports that the machine had no idle CPU time during the load.

@@ -258,6 +258,7 @@ func reportVerdict(b *strings.Builder, r Result) {
 	WriteChecked(b, r.Checked, r.Quirks)
 	WriteRaft(b, r.Raft)
 	r.causes().Write(b, r.Quirks, maelstrom)
+	reportStalls(b, r.Stalls)
 	reportStderr(b, r.Stderr)
 	verdicts := Verdicts(r.Official, r.Strict, r.Raft.OfficialLabel(), "as judged strictly")
 	printable.Fprintf(b, "Verdict: %s; seed %d\n", verdicts, r.Seed)
@@ -272,6 +273,12 @@ func Verdicts(official, strict checker.Verdict, officially, strictly string) str
 		return string(strict)
 	}
 	return fmt.Sprintf("%s %s, %s %s", official, officially, strict, strictly)
+}
+
+func reportStalls(b *strings.Builder, stalls []string) {
+	for _, stall := range stalls {
+		printable.Fprintf(b, "%s\n", stall)
+	}
 }
 
 // maxStderr is how many nodes' stderr is quoted.

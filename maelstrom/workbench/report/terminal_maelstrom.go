@@ -31,6 +31,7 @@ func (p *Printer) ReportMaelstrom(r Result, resultsMap string) {
 	if text := r.causes().passedBy(true, maelstrom); text != "" {
 		printable.Fprintf(b, "%s\n", text)
 	}
+	reportStalls(b, r.Stalls)
 	reportStderr(b, r.Stderr)
 	printable.Fprintf(b, "Report: %s\n", filepath.Join(r.Store, PageFile))
 	p.line(b.String() + "\n" + resultsMap + "\n")

@@ -19,6 +19,8 @@ type Grade struct {
 	// warnings has the first finding of each postponed rule that the nodes have broken.
 	// Those that may follow from a broken rule of the stage are in consequences instead.
 	warnings, consequences []report.RaftFinding
+	// stall describes the first node that left input unread or a line unfinished in a failed test.
+	stall string
 }
 
 // Check is the result for one requirement.
@@ -49,10 +51,13 @@ func Blocked(by string) Grade {
 	return Grade{Checks: []Check{{Name: "stage", Found: "not run", hint: "Pass " + by + " first."}}}
 }
 
-// Hints names the broken rules of later stages, which may be the cause of all else. It then says
-// what to do about a crash, each violation of the protocol, and the first other failed check.
-// Rules of later stages that may be broken only as a consequence come last.
+// Hints names a stalled node and the broken rules of later stages, which may be the cause of all
+// else. It then says what to do about a crash, each violation of the protocol, and the first other
+// failed check. Rules of later stages that may be broken only as a consequence come last.
 func (g Grade) Hints() (hints []string) {
+	if g.stall != "" {
+		hints = append(hints, g.stall)
+	}
 	for _, f := range g.warnings {
 		hints = append(hints, fmt.Sprintf(hintPostponed, f.Rule, stageOf(f.Rule).Name, f.Text))
 	}
@@ -92,6 +97,9 @@ func (g *Grade) Add(s Stage, t Test, r report.Result, failure error) {
 	}
 	if g.Passed() {
 		g.Checks = append(g.Checks, verdictChecks(t, r)...)
+	}
+	if !g.Passed() && len(r.Stalls) > 0 {
+		g.stall = cmp.Or(g.stall, r.Stalls[0])
 	}
 	g.addWarnings(s, r.Raft)
 }

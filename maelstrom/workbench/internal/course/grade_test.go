@@ -160,3 +160,12 @@ func TestFaultsJudgeSafetyOnly(t *testing.T) {
 		t.Errorf("nodes that broke a rule: %+v", unsafe)
 	}
 }
+
+func TestStallIsTheFirstHint(t *testing.T) {
+	t.Parallel()
+	var g Grade
+	g.Add(stageOf("one-vote-per-term"), Scenarios, report.Result{Stalls: []string{"seen"}}, nil)
+	if hints := g.Hints(); len(hints) < 2 || hints[0] != "seen" {
+		t.Error(hints)
+	}
+}

@@ -1,0 +1,33 @@
+package workbench
+
+import (
+	"fmt"
+	"slices"
+
+	"maelraft/maelstrom/workbench/faults"
+)
+
+// maxStalls is how many stalled nodes are described. They all run the same program.
+const maxStalls = 3
+
+// findStalls describes the nodes that have left input unread or a line unfinished. That may explain
+// missing replies, but has no effect on the verdict. The nodes must still be running.
+func (b *bench) findStalls() (all []string) {
+	if b.nemesis != nil && slices.Contains(b.opts.faults(), faults.Pause) {
+		return nil // the bench itself may have stalled them
+	}
+	for _, id := range b.nodes {
+		if seen := b.cluster.Stalled(id); seen != "" && len(all) < maxStalls {
+			all = append(all, fmt.Sprintf("Node %s at the end of the test: %s", id, seen))
+		}
+	}
+	return all
+}
+
+// withStalls adds the stalled nodes to an error that ends the test.
+func (b *bench) withStalls(err error) error {
+	for _, stall := range b.findStalls() {
+		err = fmt.Errorf("%w\n%s", err, stall)
+	}
+	return err
+}

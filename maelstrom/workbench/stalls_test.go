@@ -1,0 +1,73 @@
+package workbench
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"maelraft/maelstrom/workbench/process"
+	"maelraft/maelstrom/workbench/protocol"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// omitNewlines makes the nodes answer init after a delay, and end no other line.
+func omitNewlines(delay time.Duration) func(*bench) {
+	node := func(_ context.Context, in io.Reader, out, _ io.Writer) error {
+		for lines := bufio.NewScanner(in); lines.Scan(); {
+			m, _ := protocol.ParseLine(lines.Bytes(), false)
+			end := ""
+			if m.Kind == "init" {
+				time.Sleep(delay)
+				end = "\n"
+			}
+			fmt.Fprintf(out, `{"src":%q,"dest":%q,"body":{"type":"%s_ok","in_reply_to":1}}%s`,
+				m.Dest, m.Src, m.Kind, end)
+		}
+		return nil
+	}
+	return func(b *bench) { b.launch = process.Function(node) }
+}
+
+func TestUnfinishedReplyIsShown(t *testing.T) {
+	t.Parallel()
+	const want = "The unfinished line is: {"
+	for _, workload := range []string{"echo", "broadcast"} { // the second fails in its setup
+		for _, maelstrom := range []bool{false, true} {
+			o := toyOptions(t, 1)
+			o.Workload, o.behavior.maelstromReport = workload, maelstrom
+			r, text, err := runIn(t, "", o, omitNewlines(0))
+			page, _ := os.ReadFile(filepath.Join(r.Store, report.PageFile))
+			for i, output := range []string{fmt.Sprint(text, err), string(page)} {
+				if !strings.Contains(output, want) {
+					t.Errorf("%s, as Maelstrom %v: output %d lacks it", workload, maelstrom, i)
+				}
+			}
+		}
+	}
+}
+
+func TestPausedNodesAreNotCalledStalled(t *testing.T) {
+	t.Parallel()
+	o := toyOptions(t, 1)
+	o.Nemesis = "pause"
+	if r, _, err := runIn(t, "", o, omitNewlines(0)); err != nil || r.Stalls != nil {
+		t.Error(r.Stalls, err)
+	}
+}
+
+// The probe's first timeout, 2 s, is shorter than the one that counts. A reply just after it looks
+// like one that the end of the input has flushed.
+func TestProbeAcceptsSlowInit(t *testing.T) {
+	t.Parallel()
+	o := toyOptions(t, 0.1)
+	o.WatchLeader = watchAuto
+	if _, _, err := runIn(t, "", o, omitNewlines(2500*time.Millisecond)); err != nil {
+		t.Error(err)
+	}
+}
