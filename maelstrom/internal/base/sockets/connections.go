@@ -40,6 +40,9 @@ func (s *connectionSet) add(conn net.Conn) *trackedConn {
 	return tracked
 }
 
+// NetConn returns the underlying connection, as the method of tls.Conn does.
+func (c *trackedConn) NetConn() net.Conn { return c.Conn }
+
 func (c *trackedConn) Close() error {
 	c.set.open.Delete(c)
 	return c.Conn.Close()

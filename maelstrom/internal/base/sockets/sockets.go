@@ -19,10 +19,10 @@ import (
 const upgradeTimeout = 2 * time.Second
 
 // Listen returns a listener whose errors do not end an HTTP server, until it is closed. Its
-// connections are Direct.
+// connections are Direct and Lingering.
 func Listen(address *net.TCPAddr) (net.Listener, error) {
 	l, err := net.ListenTCP("tcp", address)
-	return persistentListener{l}, err
+	return Lingering(persistentListener{l}), err
 }
 
 // persistentListener marks every failure of Accept as temporary. An http.Server retries after

@@ -78,7 +78,7 @@ func newConnections(limit int) *connections {
 	return &connections{limit: limit, elements: map[net.Conn]*list.Element{}}
 }
 
-// attach makes a server report the state of its connections.
+// attach makes a server report the state of its connections, and close them in stages.
 func (c *connections) attach(s *http.Server) {
 	s.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
 		return context.WithValue(ctx, markBusyKey{}, func() { c.setState(conn, http.StateActive) })
@@ -89,6 +89,7 @@ func (c *connections) attach(s *http.Server) {
 		}
 		c.setState(conn, state)
 	}
+	sockets.CloseInStages(s)
 }
 
 // setState records the use of a connection. Only http.StateActive counts as busy.
@@ -96,12 +97,8 @@ func (c *connections) setState(conn net.Conn, state http.ConnState) {
 	if state == http.StateClosed { // not for StateNew: a single goroutine accepts all connections
 		runtime.Gosched() // see shareCapacity
 	}
-	victim := c.update(conn, state)
-	if secure, ok := victim.(interface{ NetConn() net.Conn }); ok {
-		victim = secure.NetConn() // closing TLS may block until the client reads
-	}
-	if victim != nil {
-		victim.Close() // before the next connection is accepted
+	if victim := c.update(conn, state); victim != nil {
+		sockets.Abort(victim) // before the next connection is accepted
 	}
 }
 

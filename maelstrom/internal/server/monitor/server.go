@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/httpapi"
 )
 
@@ -65,7 +66,7 @@ func Serve(l net.Listener, metrics prometheus.Gatherer, probes Probes) (stop fun
 	web.SetKeepAlivesEnabled(false)
 	httpapi.LimitConnections(web, httpapi.MonitoringLimit())
 	var serving sync.WaitGroup
-	serving.Go(func() { _ = web.Serve(l) })
+	serving.Go(func() { _ = web.Serve(sockets.Lingering(l)) })
 	return func() {
 		_ = web.Close()
 		serving.Wait()
