@@ -97,14 +97,21 @@ func (m *member) registerMetrics() {
 }
 
 // serveWelcome tells a user with a browser how to send a request.
-func (m *member) serveWelcome(w http.ResponseWriter, _ *http.Request) {
+func (m *member) serveWelcome(w http.ResponseWriter, r *http.Request) {
+	if httpapi.MayBeRedirectedPost(r) {
+		w.Header().Set("Allow", "HEAD, POST")
+		w.WriteHeader(http.StatusMethodNotAllowed)
+	}
 	curl := "curl"
 	if m.credentials != nil {
 		curl += " --cacert " + sockets.AuthorityFile + " --cert " + sockets.ClientFile
 	}
 	fmt.Fprintf(w, "This is %s, a node of the cluster %s. It takes requests by POST:\n\n"+
 		"  %s -d '{\"type\":\"read\",\"key\":\"x\"}' %s%s\n\n"+
-		"GET /status shows its state, and /metrics has metrics for Prometheus.\n",
+		"GET /status shows its state, and /metrics has metrics for Prometheus.\n"+
+		"Health checks use /livez and /readyz.\n\n"+
+		"GET / executes nothing. If you sent a POST, a redirect has changed its method:\n"+
+		"use the final URL, or redirect with status 307 or 308.\n",
 		m.name, m.cluster, curl, m.credentials.Scheme(), m.mesh.Address(m.name))
 }
 

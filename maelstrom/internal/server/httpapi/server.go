@@ -7,7 +7,7 @@
 //	post.go, stream.go  charge the reply, encode it and write it
 //
 // The Server around it limits the connections (connections.go), refuses foreign web pages
-// (browsers.go) and shows the metrics (metrics.go).
+// (browsers.go) and writes that are not POSTs (misdirected.go), and shows the metrics (metrics.go).
 package httpapi
 
 import (
@@ -74,8 +74,9 @@ func NewServer(ctx context.Context, cfg Config) *Server {
 	s.Routes.Handle("POST /{$}", cfg.Endpoint)
 	s.Routes.HandleFunc("GET /stream", s.serveStream)
 	s.Routes.Handle("GET /metrics", newMetricsPage(cfg.Metrics))
+	routes := refuseMisdirected(s.Routes)
 	s.http = &http.Server{
-		Handler:           s.shareCapacity(refuseForeignPages(cfg.IsNodeHost, s.Routes)),
+		Handler:           s.shareCapacity(refuseForeignPages(cfg.IsNodeHost, routes)),
 		BaseContext:       func(net.Listener) context.Context { return ctx },
 		ReadHeaderTimeout: HeaderTimeout,
 		ReadTimeout:       BodyTimeout,

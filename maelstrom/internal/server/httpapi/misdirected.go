@@ -1,0 +1,78 @@
+package httpapi
+
+import (
+	"io"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+)
+
+// A client takes status 200 to mean that its write was executed. This file keeps that status from
+// a write that arrives as a GET, by mistake or after a redirect with status 301, 302 or 303.
+
+// refuseMisdirected wraps the routes of a server.
+func refuseMisdirected(routes *http.ServeMux) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch given := r.URL.EscapedPath(); {
+		case cleanPath(given) != given: // the ServeMux of Go 1.25 would respond with 301
+			location := cleanPath(given)
+			if r.URL.RawQuery != "" {
+				location += "?" + r.URL.RawQuery
+			}
+			w.Header().Set("Location", location)
+			http.Error(w, "not executed: use the path "+location, http.StatusTemporaryRedirect)
+		case isMeantForPost(routes, r):
+			w.Header().Set("Allow", http.MethodPost)
+			http.Error(w, "not executed: a request with a body needs POST, not "+r.Method,
+				http.StatusMethodNotAllowed)
+		default:
+			routes.ServeHTTP(w, r)
+		}
+	})
+}
+
+// cleanPath returns the path to which a ServeMux would redirect.
+func cleanPath(given string) string {
+	clean := path.Join("/", given)
+	if clean != "/" && strings.HasSuffix(given, "/") {
+		clean += "/"
+	}
+	return clean
+}
+
+// isMeantForPost reports whether a request has another method, but a body and a path for POST.
+func isMeantForPost(routes *http.ServeMux, r *http.Request) bool {
+	if r.Method == http.MethodPost || r.ContentLength == 0 {
+		return false
+	}
+	post := *r
+	post.Method = http.MethodPost
+	if _, pattern := routes.Handler(&post); pattern == "" {
+		return false
+	}
+	if r.ContentLength > 0 {
+		return true
+	}
+	_, err := io.CopyN(io.Discard, r.Body, 1) // a chunked body may be empty
+	return err != io.EOF
+}
+
+// healthCheckers start the User-Agent of programs that may probe the path /, and send no writes.
+var healthCheckers = []string{
+	"kube-probe/", "ELB-HealthChecker/", "GoogleHC/", "Envoy/HC", "Consul Health Check",
+}
+
+// MayBeRedirectedPost reports whether a request may be what a redirect has left of a POST. Nothing
+// marks such a request, so this holds for each GET that is not clearly a health check.
+func MayBeRedirectedPost(r *http.Request) bool {
+	if r.Method != http.MethodGet {
+		return false
+	}
+	if r.Host == "" {
+		return false // a bare check in HTTP/1.0: a client that follows a URL names its host
+	}
+	return !slices.ContainsFunc(healthCheckers, func(prefix string) bool {
+		return strings.HasPrefix(r.UserAgent(), prefix)
+	})
+}

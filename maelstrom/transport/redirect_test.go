@@ -1,0 +1,44 @@
+package transport
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+)
+
+func TestDroppedWriteIsNoSuccess(t *testing.T) {
+	const (
+		header  = " HTTP/1.1\r\nHost: n1\r\nConnection: close\r\n"
+		body    = "Content-Length: 2\r\n\r\n{}"
+		chunked = "Transfer-Encoding: chunked\r\n\r\n"
+	)
+	inCluster(t, 1, nil, func(c *testCluster) {
+		for _, test := range []struct{ request, status, text string }{
+			{"GET /" + header + "\r\n", "405", "a redirect"},
+			{"GET /" + header + body, "405", "needs POST"},
+			{"PUT /" + header + body, "405", "needs POST"},
+			{"HEAD /" + header + body, "405", ""},
+			{"GET /faults" + header + body, "405", "needs POST"},
+			{"GET /faults" + header + chunked + "2\r\n{}\r\n0\r\n\r\n", "405", "needs POST"},
+			{"POST //?client=a" + header + body, "307", "Location: /?client=a\r\n"},
+			{"POST /x/../faults" + header + body, "307", "use the path /faults"},
+
+			{"GET /faults" + header + chunked + "0\r\n\r\n", "200", "{}"},
+			{"GET /livez" + header + body, "200", "alive"},
+			{"HEAD /" + header + "\r\n", "200", ""},
+			{"GET /" + header + "User-Agent: kube-probe/1.33\r\n\r\n", "200", "This is n1"},
+			{"GET / HTTP/1.0\r\n\r\n", "200", "This is n1"},
+		} {
+			conn, err := c.dial(c.Context(), "n1")
+			must(c.T, err)
+			fmt.Fprint(conn, test.request)
+			response, _ := io.ReadAll(conn)
+			conn.Close()
+			_, got, _ := strings.Cut(string(response), " ")
+			if !strings.HasPrefix(got, test.status) || !strings.Contains(got, test.text) {
+				c.Errorf("%q: got %q", test, got)
+			}
+		}
+	})
+}
