@@ -59,7 +59,7 @@ func findRemotes(
 	connect := func(ctx context.Context, _, address string) (net.Conn, error) {
 		return dial(ctx, address)
 	}
-	client := &http.Client{Transport: &http.Transport{
+	client := &http.Client{CheckRedirect: checkRedirect, Transport: &http.Transport{
 		MaxIdleConnsPerHost: httpapi.MaxConnections / 2, // or most requests would reconnect
 		DialContext:         connect,
 		DialTLSContext:      connect,
@@ -84,6 +84,20 @@ func findRemotes(
 		}
 	}
 	return remotes, fmt.Errorf("no node answers: %w", remotes[0].Err)
+}
+
+// checkRedirect refuses a redirect that would drop the body of a POST. The response to the GET in
+// its place would pass for a success.
+func checkRedirect(next *http.Request, earlier []*http.Request) error {
+	const maxRedirects = 10 // as in net/http
+	if method := earlier[0].Method; next.Method != method {
+		return fmt.Errorf("the redirect to %s (%s) would turn the %s into a %s: use that address",
+			next.URL, next.Response.Status, method, next.Method)
+	}
+	if len(earlier) >= maxRedirects {
+		return fmt.Errorf("stopped after %d redirects", maxRedirects)
+	}
+	return nil
 }
 
 // fetchStatus sets r.Status.
@@ -155,14 +169,8 @@ func (r *Remote) Cause(ctx context.Context, f Faults) error {
 	if err != nil {
 		return err
 	}
-	answer, err := r.do(ctx, http.MethodPost, "/faults", body)
-	if err != nil {
-		return err
-	}
-	if text, isError := split(answer).String("text"); isError {
-		return errors.New(text)
-	}
-	return nil
+	_, err = r.do(ctx, http.MethodPost, "/faults", body)
+	return err
 }
 
 // Faults returns the active faults of the node's links.
@@ -177,9 +185,12 @@ func (r *Remote) Faults(ctx context.Context) (f Faults, err error) {
 
 // Messages returns how many messages the node has sent to its peers since it started, by type.
 func (r *Remote) Messages(ctx context.Context) (map[string]int, error) {
-	answer, _, err := r.request(ctx, http.MethodGet, "/metrics", nil)
+	answer, status, err := r.request(ctx, http.MethodGet, "/metrics", nil)
 	if err != nil {
 		return nil, err
+	}
+	if !strings.HasPrefix(status, "200") {
+		return nil, responseError(r.url+"/metrics", status, answer)
 	}
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(bytes.NewReader(append(answer, '\n')))
@@ -201,8 +212,8 @@ func (r *Remote) do(ctx context.Context, method, path string, body []byte) ([]by
 	if err != nil {
 		return nil, err
 	}
-	if _, err := jsonl.ParseObject(answer); err != nil {
-		return nil, fmt.Errorf("%s is not a node: it responds with %s", r.url+path, status)
+	if _, err := jsonl.ParseObject(answer); err != nil || !strings.HasPrefix(status, "200") {
+		return nil, responseError(r.url+path, status, answer)
 	}
 	return answer, nil
 }
@@ -226,6 +237,16 @@ func (r *Remote) request(
 		err = sockets.ErrWantsTLS
 	}
 	return answer, response.Status, err
+}
+
+// responseError describes a response that is not a success. It may be a proxy's.
+func responseError(url, status string, body []byte) error {
+	if reply, err := jsonl.ParseObject(body); err == nil {
+		if text, ok := reply.String("text"); ok {
+			return errors.New(text)
+		}
+	}
+	return fmt.Errorf("%s is not a node: it responds with %s", url, status)
 }
 
 func (r *Remote) send(request *http.Request) (*http.Response, error) {

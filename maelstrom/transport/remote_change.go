@@ -12,6 +12,7 @@ import (
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 
@@ -43,5 +44,12 @@ func (r *Remote) post(ctx context.Context, body []byte) ([]byte, error) {
 		return nil, err
 	}
 	defer response.Body.Close()
-	return io.ReadAll(io.LimitReader(response.Body, mesh.MaxLine))
+	answer, err := io.ReadAll(io.LimitReader(response.Body, mesh.MaxLine))
+	if err != nil {
+		return nil, err
+	}
+	if reply, err := jsonl.ParseObject(answer); err != nil || reply.Type() == "" {
+		return nil, responseError(r.url, response.Status, answer)
+	}
+	return answer, nil
 }
