@@ -99,7 +99,7 @@ func (m *member) postFaults(w http.ResponseWriter, r *http.Request) {
 	var f Faults
 	decoder := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxFaultsBody))
 	decoder.DisallowUnknownFields()
-	err := decoder.Decode(&f)
+	err := httpapi.DecodeBody(decoder, &f)
 	if err == nil {
 		err = f.validate(m.mesh.IsPeer)
 	}

@@ -586,3 +586,31 @@ func TestNoFaultsWithoutTheFlag(t *testing.T) {
 		c.ask("n1/faults", `{}`, 403, "--faults")
 	})
 }
+
+func TestFaultsAreOneObject(t *testing.T) {
+	inCluster(t, 2, nil, func(c *testCluster) {
+		c.ask("n1/faults", "{}\n", 200, "{}")
+		c.ask("n1/faults", "", 400, "the body is empty")
+		c.ask("n1/faults", `{} {"cut":["n2"]}`, 400, "more than one JSON value")
+		c.ask("n1/faults", "{}"+strings.Repeat(" ", maxFaultsBody), 400, "longer than")
+	})
+}
+
+func TestEmptyStreamEnds(t *testing.T) {
+	inCluster(t, 1, nil, func(c *testCluster) {
+		for empty, want := range map[string]string{
+			"Content-Length: 0\r\nConnection: close": "HTTP/1.1 204",
+			"Transfer-Encoding: chunked\r\n\r\n0":    "HTTP/1.1 101",
+		} {
+			conn, err := c.dial(c.Context(), "n1")
+			must(c.T, err)
+			timeout := time.AfterFunc(time.Second, func() { conn.Close() })
+			fmt.Fprint(conn, "GET /stream HTTP/1.1\r\nHost: n1\r\nConnection: Upgrade\r\n"+
+				"Upgrade: maelstrom\r\n"+empty+"\r\n\r\n")
+			text, _ := io.ReadAll(conn)
+			if ended := timeout.Stop(); !ended || !strings.HasPrefix(string(text), want) {
+				c.Errorf("%q: got %q, ended: %v", empty, text, ended)
+			}
+		}
+	})
+}

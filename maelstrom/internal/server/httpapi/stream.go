@@ -59,6 +59,10 @@ func (s *Server) serveStream(w http.ResponseWriter, r *http.Request) {
 			". POST single requests to /", http.StatusUpgradeRequired)
 		return
 	}
+	if r.ContentLength == 0 && r.Header.Get("Content-Length") != "" {
+		w.WriteHeader(http.StatusNoContent) // curl fails if nothing follows an upgrade
+		return
+	}
 	s.streams.Add(1)
 	defer s.streams.Add(-1)
 	conn, in, err := sockets.Upgrade(w, StreamProtocol)

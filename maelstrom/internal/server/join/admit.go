@@ -15,6 +15,7 @@ import (
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/naming"
 	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/maelstrom/internal/server/httpapi"
 )
 
 // statusClusterRefuses is the status of a refusal that every member would give. Any other status
@@ -56,7 +57,7 @@ func (n *Node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // readRequest returns a well-formed request for this cluster, from the node that it names.
 func (n *Node) readRequest(w http.ResponseWriter, r *http.Request) (request Request, err error) {
-	err = json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody)).Decode(&request)
+	err = httpapi.DecodeBody(json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody)), &request)
 	if err = cmp.Or(err, request.validate()); err != nil {
 		return request, refuse(http.StatusBadRequest, "the request is malformed: %v", err)
 	}
