@@ -220,3 +220,23 @@ func TestIDsAreUniqueAcrossRestartsWithoutQuorum(t *testing.T) {
 		})
 	}
 }
+
+func TestAppliedRetryIsComparedByMeaning(t *testing.T) {
+	const value, respelled = `{"a":"/","b":1.5}`, `{ "b": 15e-1, "a": "\/" }`
+	for workload, request := range map[string]string{
+		"lin-kv":          `write "key":1,"value":%s`,
+		"broadcast":       `broadcast "message":%s`,
+		"g-set":           `add "element":%s`,
+		"kafka":           `send "key":"k","msg":%s`,
+		"txn-list-append": `txn "txn":[["append",1,%s]]`,
+	} {
+		withNode(t, workload, `["n1"]`, func(c *client) {
+			c.call(fmt.Sprintf(request, value))
+			retry := c.send(fmt.Sprintf(request, respelled))
+			other := c.send(fmt.Sprintf(request, "7"))
+			if strings.HasPrefix(retry, "error") || other != malformed {
+				c.t.Errorf("%s: a retry gets %q, and another write %q", workload, retry, other)
+			}
+		})
+	}
+}

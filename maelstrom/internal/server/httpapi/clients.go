@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"crypto/rand"
 	"errors"
 	"strconv"
@@ -61,7 +60,7 @@ func (e *Endpoint) submitNamed(r backend.Request, done func(backend.Reply)) {
 	e.inFlight.Add(1)
 	e.toNode(r, func(reply backend.Reply) {
 		e.inFlight.Add(-1)
-		for _, done := range e.named.finish(key) {
+		for _, done := range e.named.finish(key, reply) {
 			done(reply)
 		}
 	})
@@ -116,50 +115,4 @@ func (p *anonymousClients) put(c *anonymousClient) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.idle = append(p.idle, c)
-}
-
-// namedCalls are the requests of named clients that the node has not answered. A retry shares the
-// reply of the original. If the node got both, it could reject one and still execute the other.
-type namedCalls struct {
-	mu    sync.Mutex
-	calls map[callKey]*call
-}
-
-type callKey struct {
-	client string
-	id     int64
-}
-
-type call struct {
-	body    jsonl.Object
-	waiters []func(backend.Reply)
-}
-
-// join registers done for the reply to a request, and reports whether the request is new.
-func (n *namedCalls) join(key callKey, body jsonl.Object, done func(backend.Reply)) (isNew bool) {
-	n.mu.Lock()
-	c := n.calls[key]
-	isNew = c == nil
-	if isNew {
-		c = &call{body: body}
-		n.calls[key] = c
-	}
-	isSame := isNew || bytes.Equal(c.body.With("msg_id", nil), body.With("msg_id", nil))
-	if isSame {
-		c.waiters = append(c.waiters, done)
-	}
-	n.mu.Unlock()
-	if !isSame { // it may be the same request written differently, so the outcome is unknown
-		done(backend.NoReply)
-	}
-	return isNew
-}
-
-// finish removes a request, and returns the functions that wait for its reply.
-func (n *namedCalls) finish(key callKey) []func(backend.Reply) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	c := n.calls[key]
-	delete(n.calls, key)
-	return c.waiters
 }

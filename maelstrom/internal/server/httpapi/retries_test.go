@@ -1,0 +1,71 @@
+package httpapi
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"maelraft/maelstrom/internal/backend"
+)
+
+// Each row has the spellings of one value, and all rows differ. A ~ stands for a backslash and u.
+var spellings = [][]string{
+	{`{"a":1,"b":[2]}`, `{ "b" : [ 2 ], "a" : 1 }`, `{"a":0,"b":[2],"~0061":1}`},
+	{`"é/\n\"😀"`, `"~00E9\/~000a~0022~d83d~de00"`},
+	{`"~d800"`, `"~D800"`},
+	{`"~d801"`},
+	{`"~fffd"`},
+	{`1`},
+	{`"1"`},
+	{`1.0`, `1.00`, `10E-1`, `0.1e+1`},
+	{`-1.0`},
+	{`10.0`},
+	{`0`, `-0`},
+	{`0.0`, `-0e5`},
+	{`9007199254740992`},
+	{`9007199254740993`},
+	{`1e99999999998`},
+	{`1e99999999999`},
+	{`[1,2]`},
+	{`[2,1]`},
+	{`[]`},
+	{`{}`},
+	{`null`},
+	{`true`},
+	{`false`},
+}
+
+func TestRetryInFlightIsComparedByMeaning(t *testing.T) {
+	rows := map[string]int{}
+	for row, texts := range spellings {
+		for _, text := range texts {
+			rows[strings.ReplaceAll(text, "~", `\u`)] = row
+		}
+	}
+	e, node := newTestEndpoint(time.Minute)
+	for first := range rows {
+		for second := range rows {
+			var got backend.Reply
+			e.submit("a", parse(`{"type":"x","msg_id":1,"v":`+first+`}`), func(backend.Reply) {})
+			e.submit("a", parse(`{"v": `+second+`, "msg_id": 1, "type": "x"}`),
+				func(r backend.Reply) { got = r })
+			(<-node.calls).done(backend.OK("x", nil))
+			isSame := rows[first] == rows[second]
+			if len(node.calls) > 0 || isSame != (got.Type == "x_ok") || isSame == got.IsTimeout() {
+				t.Fatalf("%s, then %s: got %+v", first, second, got)
+			}
+		}
+	}
+}
+
+func TestReplyDuringComparison(t *testing.T) {
+	e, node := newTestEndpoint(time.Minute)
+	e.submit("a", parse(`{"type":"x","msg_id":1}`), func(backend.Reply) {})
+	original := e.named.calls[callKey{"a", 1}]
+	(<-node.calls).done(backend.OK("x", nil))
+	var got backend.Reply
+	e.named.share(original, func(r backend.Reply) { got = r })
+	if got.Type != "x_ok" {
+		t.Errorf("got %+v", got)
+	}
+}
