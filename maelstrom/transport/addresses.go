@@ -49,8 +49,11 @@ func (o Options) parsePeers() (nodes []string, peers map[string]string, err erro
 	for _, peer := range o.Peers {
 		name, address, _ := strings.Cut(strings.TrimSpace(peer), "=")
 		switch {
-		case !naming.Valid(name) || !sockets.IsAddress(address):
+		case !sockets.IsAddress(address):
 			return nil, nil, fmt.Errorf("--peers: %q is not like n1=10.0.0.1:4000", peer)
+		case !naming.Valid(name):
+			return nil, nil, fmt.Errorf("--peers: %q is not like n1=10.0.0.1:4000: %w",
+				peer, naming.Check(name))
 		case peers[name] != "":
 			return nil, nil, fmt.Errorf("--peers names %s twice", name)
 		case slices.Contains(slices.Collect(maps.Values(peers)), address):

@@ -95,8 +95,11 @@ func parseHosts(nodes []string) (ordered []string, hosts map[string][]string, er
 		if node == "" {
 			return nil, nil, errors.New("name at least one node, as in n1=10.0.0.1")
 		}
-		if !naming.Valid(name) || name[0] == 'c' || host == "" {
+		if name == "" || host == "" {
 			return nil, nil, fmt.Errorf("%q is not like n1=10.0.0.1", node)
+		}
+		if err := naming.CheckNode(name); err != nil {
+			return nil, nil, err
 		}
 		if hosts[name] == nil {
 			ordered = append(ordered, name)

@@ -614,3 +614,14 @@ func TestEmptyStreamEnds(t *testing.T) {
 		}
 	})
 }
+
+func TestRefusedNameGetsItsRule(t *testing.T) {
+	inCluster(t, 1, nil, func(c *testCluster) {
+		for name, rule := range map[string]string{
+			"-a": "begin with", ".a": "begin with", "a%2Fb": "only the characters",
+			maxLong: "at most 128", "n1": "of a node", "lin-kv": "of a service",
+		} {
+			c.ask("n1/?client="+name, `{"type":"echo","msg_id":1}`, 400, rule)
+		}
+	})
+}

@@ -87,8 +87,9 @@ func (n *Node) checkNodes(c changeRequest) error {
 		return nil
 	}
 	for _, node := range c.nodes {
-		if !naming.Valid(raft.NodeID(node).Name()) {
-			return fmt.Errorf("%q is not the name or the ID of a node", jsonl.Excerpt([]byte(node)))
+		if err := naming.Check(raft.NodeID(node).Name()); err != nil {
+			return fmt.Errorf("%q is not the name or the ID of a node: %w",
+				jsonl.Excerpt([]byte(node)), err)
 		}
 		if address, ok := c.addresses[node]; ok {
 			if err := backend.CheckAddress(address); err != nil {

@@ -3,6 +3,7 @@
 package naming
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 )
@@ -12,22 +13,39 @@ const MaxLength = 128
 
 // Valid reports whether the name of a node, a cluster or a client is safe in a header, a URL and a
 // path: it has letters, digits, '_', and after the first character also '.' and '-'.
-func Valid(name string) bool {
+func Valid(name string) bool { return Check(name) == nil }
+
+var (
+	errEmpty     = errors.New("a name must not be empty")
+	errFirst     = errors.New("a name must not begin with . or -")
+	errCharacter = errors.New("a name may have only the characters A-Z a-z 0-9 . _ -")
+	errLength    = fmt.Errorf("a name may have at most %d characters", MaxLength)
+)
+
+// Check returns the rule of Valid that a name breaks, or nil.
+func Check(name string) error {
+	if name == "" {
+		return errEmpty
+	}
 	for i := range len(name) {
 		switch c := name[i]; {
 		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9', c == '_':
-		case i > 0 && (c == '.' || c == '-'):
-		default:
-			return false
+		case c != '.' && c != '-':
+			return errCharacter
+		case i == 0:
+			return errFirst
 		}
 	}
-	return name != "" && len(name) <= MaxLength
+	if len(name) > MaxLength {
+		return errLength
+	}
+	return nil
 }
 
 // CheckNode returns an error unless a node may have the name.
 func CheckNode(name string) error {
-	if !Valid(name) {
-		return fmt.Errorf("a name has letters, digits, and . _ - between them; got %q", name)
+	if err := Check(name); err != nil {
+		return fmt.Errorf("%w; got %.80q", err, name)
 	}
 	if name[0] == 'c' {
 		return fmt.Errorf("%s would be taken for a client, because it starts with c", name)

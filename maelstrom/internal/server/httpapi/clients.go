@@ -3,6 +3,7 @@ package httpapi
 import (
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,8 +16,7 @@ import (
 var (
 	errNoMsgID = errors.New("a client with a name must number its requests: " +
 		"msg_id is missing, or no integer")
-	errBadName = errors.New("client is the name of a node or of a service, " +
-		"or has characters other than A-Z a-z 0-9 . _ -")
+	errReservedName = errors.New("client: the name is that of a node or of a service")
 )
 
 // submit passes a request to the node, and calls done once. A client that gives its name also
@@ -30,11 +30,14 @@ func (e *Endpoint) submit(client string, body jsonl.Object, done func(backend.Re
 		e.submitAnonymous(body, done)
 		return
 	}
+	nameErr := naming.Check(client)
 	switch id, ok := body.Int("msg_id"); {
 	case !ok:
 		done(replyFor(errNoMsgID))
-	case !naming.Valid(client) || e.IsReserved(client):
-		done(replyFor(errBadName))
+	case nameErr != nil:
+		done(replyFor(fmt.Errorf("client: %w", nameErr)))
+	case e.IsReserved(client):
+		done(replyFor(errReservedName))
 	default:
 		e.submitNamed(backend.Request{Client: client, ID: id, Body: body}, done)
 	}

@@ -86,8 +86,8 @@ func serviceRemedy(cluster, requested string) string {
 }
 
 func (r Request) validate() error {
-	if !naming.Valid(r.Name) || r.Name[0] == 'c' { // as the names of clients do
-		return fmt.Errorf("%.80q is not the name of a node", r.Name)
+	if err := naming.CheckNode(r.Name); err != nil {
+		return err
 	}
 	if err := backend.CheckAddress(r.Address); err != nil {
 		return err
