@@ -3,7 +3,6 @@ package httpapi
 import (
 	"net"
 	"net/http"
-	"strings"
 
 	"maelraft/maelstrom/internal/base/sockets"
 )
@@ -19,7 +18,8 @@ func refuseForeignPages(isNodeHost func(host string) bool, next http.Handler) ht
 		host := sockets.Host(r.Host)
 		if mayBePage(r) && host != "localhost" && net.ParseIP(host) == nil && !isNodeHost(host) {
 			reason := "a browser must use an IP address, localhost or the host name that a node " +
-				"advertises, not " + host
+				"advertises, not " + host + "; this client counts as a browser because of its " +
+				sockets.BrowserHeader(r) + " header"
 			http.Error(w, reason, http.StatusForbidden)
 			return
 		}
@@ -30,21 +30,9 @@ func refuseForeignPages(isNodeHost func(host string) bool, next http.Handler) ht
 
 // mayBePage reports whether a request has the headers of a browser.
 func mayBePage(r *http.Request) bool {
-	if r.Header.Get("Origin") != "" {
-		return true
-	}
-	if r.Method != http.MethodGet && r.Method != http.MethodHead {
-		return false // a browser sends Origin with every other method
-	}
-	if r.URL.Path == "/livez" || r.URL.Path == "/readyz" {
+	isProbe := r.URL.Path == "/livez" || r.URL.Path == "/readyz"
+	if isProbe && r.Header.Get("Origin") == "" {
 		return false // some health checkers imitate a browser, and these routes reveal no data
 	}
-	// A same-origin GET has no Origin, and over plain HTTP no Sec-Fetch-Site either. A page can
-	// change the value of Accept-Language, but cannot make the browser omit that header.
-	for _, header := range []string{"Accept-Language", "Sec-Fetch-Site", "Referer"} {
-		if _, present := r.Header[header]; present {
-			return true
-		}
-	}
-	return strings.HasPrefix(r.UserAgent(), "Mozilla/")
+	return sockets.BrowserHeader(r) != ""
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -41,6 +42,25 @@ func TestRefusalReachesSendingClient(t *testing.T) {
 		response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 		if err != nil || response.StatusCode != want {
 			t.Errorf("%.50q: got %v, %v, want status %d", start, response, err, want)
+		}
+	}
+}
+
+func TestFetchOfNodeIsNoBrowser(t *testing.T) {
+	handler := refuseForeignPages(func(string) bool { return false },
+		http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "served") }))
+	for want, header := range map[string]http.Header{
+		"served":              {"Sec-Fetch-Mode": {"cors"}},
+		"its Accept-Language": {}, // a page that imitates Node.js
+		"its Sec-Fetch-Site":  {"Sec-Fetch-Mode": {"cors"}, "Sec-Fetch-Site": {"same-origin"}},
+		"its Origin":          {"Sec-Fetch-Mode": {"cors"}, "Origin": {"http://other.test"}},
+	} {
+		r, w := httptest.NewRequest("GET", "http://other.test/backup", nil), httptest.NewRecorder()
+		r.Header = header
+		r.Header.Set("User-Agent", "node")
+		r.Header.Set("Accept-Language", "*")
+		if handler.ServeHTTP(w, r); !strings.Contains(w.Body.String(), want) {
+			t.Errorf("%v: got %q, want %q", header, w.Body, want)
 		}
 	}
 }
