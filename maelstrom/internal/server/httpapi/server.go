@@ -33,7 +33,7 @@ const (
 	BodyTimeout = 30 * time.Second
 	// IdleTimeout is how long a client may keep an HTTP connection that it does not use.
 	IdleTimeout = time.Minute
-	// MaxHeader is the size of the largest header, in bytes.
+	// MaxHeader limits a header, in bytes. Package http allows 4 KiB more.
 	MaxHeader = 4 << 10
 
 	// yieldEvery is the number of requests after which other goroutines run. Yielding after each
