@@ -218,6 +218,11 @@ func TestHostHeader(t *testing.T) {
 	} {
 		r, w := httptest.NewRequest(http.MethodGet, "/", nil), httptest.NewRecorder()
 		r.Host = host
+		if local.ServeHTTP(w, r); w.Code != http.StatusOK {
+			t.Errorf("%q: status %d for a client that is no browser", host, w.Code)
+		}
+		w = httptest.NewRecorder()
+		r.Header.Set("Accept-Language", "en")
 		local.ServeHTTP(w, r)
 		if got := w.Code == http.StatusOK; got != want || !public.acceptsHost(host) {
 			t.Errorf("%q: status %d", host, w.Code)

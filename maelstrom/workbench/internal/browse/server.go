@@ -13,6 +13,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"maelraft/maelstrom/internal/base/sockets"
 )
 
 // filesPrefix starts the URL of each file, as in Jepsen's web server.
@@ -39,8 +41,9 @@ func (s *Server) IsPublic() bool { return s.isPublic }
 // Serve handles requests until ctx ends.
 func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	server := &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute}
+	sockets.CloseInStages(server)
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })() // no request changes anything
-	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+	if err := server.Serve(sockets.Lingering(listener)); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil
@@ -52,9 +55,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cross-Origin-Resource-Policy", "same-origin")
 	w.Header().Set("Cache-Control", "no-cache") // latest changes, and a running test adds lines
-	switch {
-	case !s.acceptsHost(r.Host):
-		http.Error(w, "This server listens on loopback and accepts only requests for localhost. "+
+	switch header := sockets.BrowserHeader(r); {
+	case header != "" && !s.acceptsHost(r.Host):
+		http.Error(w, "A browser must use localhost, a loopback address or the name of --host. "+
+			"This client counts as a browser because of its "+header+" header. "+
 			"Use --host to serve other machines.", http.StatusForbidden)
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
 		w.Header().Set("Allow", "GET, HEAD")
@@ -64,7 +68,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// acceptsHost reports whether a request may have a Host header. A page of another site can reach a
+// acceptsHost reports whether a browser may send a Host header. A page of another site can reach a
 // loopback server by pointing its own name to 127.0.0.1 (DNS rebinding), but its requests then
 // carry that name. The port is ignored, because a tunnel may change it.
 func (s *Server) acceptsHost(header string) bool {
