@@ -62,13 +62,14 @@ type Server struct {
 	connections *connections
 	requests    atomic.Uint64
 	streams     atomic.Int64
+	running     context.Context // ends the streams
 	stopping    context.Context // ends when Shutdown begins
 }
 
 // NewServer returns a Server. Upgraded connections outlive Shutdown, and end with the context.
 func NewServer(ctx context.Context, cfg Config) *Server {
 	s := &Server{
-		Routes: http.NewServeMux(), endpoint: cfg.Endpoint,
+		Routes: http.NewServeMux(), endpoint: cfg.Endpoint, running: ctx,
 		connections: newConnections(cfg.MaxConnections),
 	}
 	s.Routes.Handle("POST /{$}", cfg.Endpoint)

@@ -139,6 +139,22 @@ func TestStreamDeliversLastReplies(t *testing.T) {
 	}
 }
 
+func TestStreamShutDownBeforeUpgrade(t *testing.T) {
+	l := listen(t)
+	s, _ := newTestServer(t)
+	s.Routes.HandleFunc("GET /late", func(w http.ResponseWriter, r *http.Request) {
+		<-r.Context().Done() // the server has seen the end of the input
+		s.serveStream(w, r)
+	})
+	conn := dial(t, l)
+	fmt.Fprint(conn, "GET /late HTTP/1.1\r\nHost: n1\r\nUpgrade: maelstrom\r\n\r\nmalformed\n")
+	_ = conn.CloseWrite()
+	go func() { _ = s.Serve(l) }()
+	if text, err := io.ReadAll(conn); !strings.Contains(string(text), `"code":12`) {
+		t.Errorf("got %q, %v", text, err)
+	}
+}
+
 func TestSameOriginGetUnderForeignName(t *testing.T) {
 	isNodeHost := func(host string) bool { return host == "peer.test" }
 	handler := refuseForeignPages(isNodeHost, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))

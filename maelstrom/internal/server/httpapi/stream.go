@@ -75,7 +75,8 @@ func (s *Server) serveStream(w http.ResponseWriter, r *http.Request) {
 	s.connections.setState(conn, http.StateIdle)
 	defer s.connections.setState(conn, http.StateClosed)
 
-	ctx, cancel := context.WithCancel(r.Context())
+	// The request's context has ended if the client shut down its end before the upgrade.
+	ctx, cancel := context.WithCancel(s.running)
 	defer cancel()
 	context.AfterFunc(ctx, func() { conn.Close() })
 	e := s.endpoint
