@@ -77,8 +77,8 @@ func (c RestoreCommand) serveOptions() transport.Options {
 
 // voters checks the options, and returns the voters with which the new cluster begins.
 func (c RestoreCommand) voters() (voters []raft.NodeID, err error) {
-	if !naming.Valid(c.ClusterName) {
-		return nil, fmt.Errorf("--cluster-name: %q is not a valid name", c.ClusterName)
+	if err := naming.Check(c.ClusterName); err != nil {
+		return nil, fmt.Errorf("--cluster-name: %q is not a valid name: %w", c.ClusterName, err)
 	}
 	peers, err := c.serveOptions().PeerNames()
 	if err != nil {

@@ -85,8 +85,7 @@ func (o *Options) Validate() error {
 		return fmt.Errorf("--client-timeout must be between 1 and %d ms, not %d",
 			maxTimeoutMS, o.ClientTimeout)
 	case !naming.Valid(o.ClusterName):
-		return fmt.Errorf("--cluster-name: a name has letters, digits, and . _ - between them; "+
-			"got %q", o.ClusterName)
+		return fmt.Errorf("--cluster-name: %w; got %q", naming.Check(o.ClusterName), o.ClusterName)
 	case o.TLS != "" && o.Insecure:
 		return errors.New("--insecure is for nodes without --tls: leave one of them out")
 	case o.DataFlag != "" && o.Bin == "":
