@@ -17,7 +17,8 @@ func TestDroppedWriteIsNoSuccess(t *testing.T) {
 	)
 	inCluster(t, 1, nil, func(c *testCluster) {
 		for _, test := range []struct{ request, status, text string }{
-			{"GET /" + header + "\r\n", "405", "a redirect"},
+			{"GET /?client=a" + header + "\r\n", "405", "a redirect"},
+			{"GET /" + header + "Content-Type: application/json\r\n\r\n", "405", "a redirect"},
 			{"GET /" + header + body, "405", "needs POST"},
 			{"PUT /" + header + body, "405", "needs POST"},
 			{"HEAD /" + header + body, "405", ""},
@@ -29,7 +30,7 @@ func TestDroppedWriteIsNoSuccess(t *testing.T) {
 			{"GET /faults" + header + chunked + "0\r\n\r\n", "200", "{}"},
 			{"GET /livez" + header + body, "200", "alive"},
 			{"HEAD /" + header + "\r\n", "200", ""},
-			{"GET /" + header + "User-Agent: kube-probe/1.33\r\n\r\n", "200", "This is n1"},
+			{"GET /" + header + "\r\n", "200", "This is n1"},
 			{"GET / HTTP/1.0\r\n\r\n", "200", "This is n1"},
 		} {
 			conn, err := c.dial(c.Context(), "n1")

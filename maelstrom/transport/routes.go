@@ -98,8 +98,8 @@ func (m *member) registerMetrics() {
 
 // serveWelcome tells a user with a browser how to send a request.
 func (m *member) serveWelcome(w http.ResponseWriter, r *http.Request) {
-	if httpapi.MayBeRedirectedPost(r) {
-		w.Header().Set("Allow", "HEAD, POST")
+	if httpapi.HasLostBody(r) {
+		w.Header().Set("Allow", http.MethodPost)
 		w.WriteHeader(http.StatusMethodNotAllowed)
 	}
 	curl := "curl"

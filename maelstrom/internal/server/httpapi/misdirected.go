@@ -4,7 +4,6 @@ import (
 	"io"
 	"net/http"
 	"path"
-	"slices"
 	"strings"
 )
 
@@ -58,21 +57,9 @@ func isMeantForPost(routes *http.ServeMux, r *http.Request) bool {
 	return err != io.EOF
 }
 
-// healthCheckers start the User-Agent of programs that may probe the path /, and send no writes.
-var healthCheckers = []string{
-	"kube-probe/", "ELB-HealthChecker/", "GoogleHC/", "Envoy/HC", "Consul Health Check",
-}
-
-// MayBeRedirectedPost reports whether a request may be what a redirect has left of a POST. Nothing
-// marks such a request, so this holds for each GET that is not clearly a health check.
-func MayBeRedirectedPost(r *http.Request) bool {
-	if r.Method != http.MethodGet {
-		return false
-	}
-	if r.Host == "" {
-		return false // a bare check in HTTP/1.0: a client that follows a URL names its host
-	}
-	return !slices.ContainsFunc(healthCheckers, func(prefix string) bool {
-		return strings.HasPrefix(r.UserAgent(), prefix)
-	})
+// HasLostBody reports whether a GET has what only a POST needs, so that a redirect must have changed
+// its method. Without such a trace it equals a health check of the path /, which has to succeed.
+func HasLostBody(r *http.Request) bool {
+	hasTrace := r.URL.Query().Has("client") || r.Header.Get("Content-Type") != ""
+	return r.Method == http.MethodGet && hasTrace
 }
