@@ -51,6 +51,7 @@ func (m *fakeCluster) start(t *testing.T, n int) (addresses []string) {
 			text, _ := io.ReadAll(r.Body)
 			if m.refuses {
 				if string(text) != "{}" {
+					w.WriteHeader(http.StatusForbidden)
 					text = []byte(`{"text":"faults are off"}`)
 				}
 				w.Write(text)
