@@ -162,9 +162,13 @@ func replyFor(err error) backend.Reply {
 	return backend.Error(official.MalformedRequest, err.Error())
 }
 
-// reject counts a request that has not reached the node, and returns its reply.
-func (e *Endpoint) reject(err error) backend.Reply {
+// reject counts a request that has not reached the node, and returns its reply. text is as much of
+// the request as has been read.
+func (e *Endpoint) reject(client string, text []byte, err error) backend.Reply {
 	reply := replyFor(err)
+	if _, ok := err.(unavailable); ok && e.named.mayInclude(client, text) {
+		reply = retryNotAdmitted
+	}
 	e.metrics.count("", reply)
 	return reply
 }

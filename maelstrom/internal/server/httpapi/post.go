@@ -41,9 +41,13 @@ const noRoomForReply = "the reply is large, and there is no memory for it"
 func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	client := e.Budget.NewClient()
 	defer client.FreeAll()
-	request, err := e.receive(w, r, client)
+	var request admitted
+	text, err := e.readBody(w, r, client)
+	if err == nil {
+		request, err = e.receive(r, client, text)
+	}
 	if err != nil {
-		reply := e.reject(err)
+		reply := e.reject(e.clientName(r), text, err)
 		status := statusOf(reply)
 		if errors.Is(err, errTooLong) {
 			status = http.StatusRequestEntityTooLarge
@@ -62,14 +66,8 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	e.respond(w, statusOf(reply), reply.Append(nil, request.body.Get("msg_id")))
 }
 
-// receive reads and admits a request, unless its client disconnects first.
-func (e *Endpoint) receive(
-	w http.ResponseWriter, r *http.Request, c *bounded.Client,
-) (admitted, error) {
-	text, err := e.readBody(w, r, c)
-	if err != nil {
-		return admitted{}, err
-	}
+// receive admits a request, unless its client disconnects first.
+func (e *Endpoint) receive(r *http.Request, c *bounded.Client, text []byte) (admitted, error) {
 	runtime.Gosched() // so that the server notices a closed connection
 	if r.Context().Err() != nil {
 		return admitted{}, errHungUp // work for clients that have left would crowd out the others

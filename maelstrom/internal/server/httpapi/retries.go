@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"bytes"
+	"strconv"
 	"sync"
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
@@ -12,6 +14,10 @@ import (
 // otherInFlight is not a definite error: the service may ignore the fields in which the two differ.
 var otherInFlight = backend.Error(official.Timeout, "a request with this msg_id but other fields "+
 	"is in progress; it may have been done or not")
+
+// retryNotAdmitted replaces code 11, which would deny that the original can still take effect.
+var retryNotAdmitted = backend.Error(official.Timeout, "this attempt was not admitted, and an "+
+	"earlier one may be in progress; it may have been done or not")
 
 // namedCalls are the requests of named clients that the node has not answered. A retry shares the
 // reply of the original. If the node got both, it could reject one and still execute the other.
@@ -46,6 +52,26 @@ func (n *namedCalls) join(key callKey, body jsonl.Object, done func(backend.Repl
 		n.share(c, done)
 	default:
 		done(otherInFlight)
+	}
+	return false
+}
+
+// mayInclude reports whether the start of an unparsed request may be that of a retry of a call.
+func (n *namedCalls) mayInclude(client string, text []byte) bool {
+	if client == "" {
+		return false
+	}
+	digits := peekID(text)
+	id, err := strconv.ParseInt(string(digits), 10, 64)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if mayBeCut := bytes.HasSuffix(text, digits); err == nil && !mayBeCut {
+		return n.calls[callKey{client, id}] != nil
+	}
+	for key := range n.calls {
+		if key.client == client {
+			return true
+		}
 	}
 	return false
 }

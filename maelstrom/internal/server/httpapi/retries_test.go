@@ -69,3 +69,25 @@ func TestReplyDuringComparison(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+// Overload is no definite error for a request whose original is in the node.
+func TestRejectedRetryIsNotDefinite(t *testing.T) {
+	e, node := newTestEndpoint(time.Minute)
+	e.submit("a", parse(`{"type":"x","msg_id":12}`), func(backend.Reply) {})
+	defer (<-node.calls).done(backend.OK("x", nil))
+	for _, c := range []struct {
+		client, text string
+		unknown      bool
+	}{
+		{"a", `{"msg_id": 12, "type": "x"}`, true},
+		{"a", `{"type":"x","v":"cut sho`, true},
+		{"a", `{"type":"x","msg_id":1`, true},
+		{"a", `{"type":"x","msg_id":2}`, false},
+		{"b", `{"type":"x","msg_id":12}`, false},
+		{"b", ``, false},
+	} {
+		if got := e.reject(c.client, []byte(c.text), errBusy); got.IsTimeout() != c.unknown {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}

@@ -182,7 +182,7 @@ func (s *stream) begin() bool {
 // rejectLine answers a line that is not parsed. The line is nil if the reader has skipped it.
 func (s *stream) rejectLine(line []byte, err error) {
 	if s.begin() {
-		s.send(s.reject(err), peekID(line))
+		s.send(s.reject(s.name, line, err), peekID(line))
 	}
 }
 
@@ -196,7 +196,7 @@ func (s *stream) handle(line []byte) {
 	request, err := s.admit(s.ctx, s.client, bytes.Clone(line), 0)
 	if err != nil {
 		s.client.Free(size)
-		s.send(s.reject(err), peekID(line))
+		s.send(s.reject(s.name, line, err), peekID(line))
 		return
 	}
 	s.execute(s.name, request, func(reply backend.Reply) {
