@@ -107,6 +107,9 @@ func (c *Client) read(typ string) (reply, error) {
 func (c *Client) currentConfiguration() (backend.Configuration, error) {
 	// Release 87d5c25 rejects a barrier as unknown, and is asked without it.
 	r := c.send(request{Type: backend.TypeBarrier})
+	if r.hasCode(official.Crash) { // the connection or the node has failed, not the quorum
+		return r.Configuration, refused(c.Node.Name+": "+r.Text, "Check the node and its address.")
+	}
 	if r.isError() && r.Code != official.NotSupported {
 		return r.Configuration, refused(
 			c.Node.Name+" cannot reach a majority of the voters: "+r.Text, c.checkQuorum())

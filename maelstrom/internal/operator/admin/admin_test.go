@@ -52,6 +52,9 @@ func TestRepliesAreExplained(t *testing.T) {
 			ExitRefused,
 			"n2 is not a member. The members are n1.\nIf it has been removed earlier, nothing is left",
 		},
+		"a failed connection is not a lost majority": {
+			remove, []string{`{"type":"error","code":13}`}, ExitRefused, "its address",
+		},
 		"unknown outcome": {
 			remove, []string{barrier, oldConfig, `{"type":"error","code":13}`}, ExitUnknown, "unknown",
 		},
@@ -80,7 +83,7 @@ func TestRepliesAreExplained(t *testing.T) {
 		},
 		"timeout":          {transfer, []string{`{"type":"error","code":0}`}, ExitUnknown, "unknown"},
 		"unreadable reply": {transfer, []string{`<html>`}, ExitUnknown, "unknown"},
-		"failed read":      {remove, []string{`{"type":"error","code":13}`}, ExitRefused, "majority"},
+		"failed read":      {remove, []string{`{"type":"error","code":11}`}, ExitRefused, "majority"},
 		"another change": {
 			transfer, []string{busy, busy, `{"type":"transfer_ok","leader":"n\u001b"}`}, 0, `n\x1b is`,
 		},
