@@ -88,6 +88,8 @@ func inspectScript(dir, bin, head, goos string) string {
 		return needsCompiler
 	case goos == "windows", !isText(head), hasShellLine(head):
 		return ""
+	case strings.HasPrefix(strings.TrimSpace(head), "#!/"):
+		return "has white space before its #! line, which must start at the first byte"
 	}
 	return "names no interpreter: its first line must say what runs it, as in #!/usr/bin/env " +
 		cmp.Or(interpreters[filepath.Ext(bin)], "python3")

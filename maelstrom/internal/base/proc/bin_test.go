@@ -70,6 +70,7 @@ func TestFailedStartNamesTheCause(t *testing.T) {
 		{script("#!/usr/bin/env sh\r\n"), "Unix line ends"},
 		{script("\uFEFF#!/bin/sh\n"), "byte order mark (EF BB BF)"},
 		{script("\xff\xfe#\x00!\x00"), "UTF-16"},
+		{script("\n#!/bin/sh\n"), "white space before its #! line"},
 		{script("import sys\n"), "as in #!/usr/bin/env python3"},
 		{writeProgram(t, "main.go", "package main", 0o600), "compile it"},
 		{writeProgram(t, "main.go", "// A node.\npackage main", 0o700), "compile it"},

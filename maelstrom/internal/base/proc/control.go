@@ -39,7 +39,7 @@ func (p *Process) Kill() {
 			return nil, nil
 		})
 	}
-	p.fail(err)
+	p.failure.Store(&err)
 }
 
 // Pause stops the node's processes and waits until none of them runs, or resumes them.
@@ -69,7 +69,7 @@ func (p *Process) Read(buffer []byte) (int, error) {
 	return n, err
 }
 
-// Err returns the first evidence that Kill or Pause has not taken effect, or nil.
+// Err returns the evidence that Kill, or before that a Pause, has not taken effect, or nil.
 func (p *Process) Err() error {
 	if err := p.failure.Load(); err != nil {
 		return *err

@@ -189,6 +189,10 @@ func TestProcessOutOfReachIsReported(t *testing.T) {
 	if !errors.Is(p.Err(), errNotPaused) {
 		t.Errorf("after Pause: %v", p.Err())
 	}
+	p.table, p.closeLimit = systemTable, closeLimit
+	if p.Kill(); p.Err() != nil {
+		t.Errorf("after a Kill that has taken effect: %v", p.Err())
+	}
 }
 
 func TestOutputFromBeforePauseIsNoEvidence(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -21,7 +22,7 @@ func readAll() ([]entry, error) { return readProcFS(0) }
 
 // readProcFS lists the processes that were started at or after a time, in ticks since the boot.
 func readProcFS(since int64) (listing []entry, err error) {
-	if self, _ := readStat("/proc/self"); self.pid != os.Getpid() {
+	if self, _ := os.Readlink("/proc/self"); self != strconv.Itoa(os.Getpid()) {
 		return nil, errors.New("cannot list processes: " +
 			"/proc is not mounted, or belongs to another PID namespace")
 	}
@@ -34,11 +35,15 @@ func readProcFS(since int64) (listing []entry, err error) {
 			continue
 		}
 		dir := "/proc/" + name.Name()
-		s, ok := readStat(dir)
-		if !ok || s.started < since {
+		s, err := readStat(dir)
+		if err != nil {
+			return nil, fmt.Errorf("cannot list processes: %w", err)
+		}
+		if s.pid == 0 || s.started < since {
 			continue
 		}
-		if s.state != running && s.threads > 1 {
+		// While a tracer is stopped, the other threads stop only at their next system call.
+		if s.state != running && s.threads > 1 && !s.traced {
 			s.state = stateOfThreads(dir)
 		}
 		environment, _ := os.ReadFile(dir + "/environ") // fails for another user's process
@@ -55,7 +60,7 @@ func stateOfThreads(dir string) state {
 	most := exited
 	threads, _ := os.ReadDir(dir + "/task") // the process may be gone
 	for _, thread := range threads {
-		if s, ok := readStat(dir + "/task/" + thread.Name()); ok {
+		if s, _ := readStat(dir + "/task/" + thread.Name()); s.pid != 0 {
 			most = min(most, s.state)
 		}
 	}
@@ -77,26 +82,30 @@ func pipesOf(dir string) (pipes []uint64) {
 // stat is the content of the file of that name in the directory of a process or a thread.
 type stat struct {
 	entry
+	traced  bool // a tracer such as strace has stopped it
 	threads int64
 	started int64 // in ticks since the boot
 }
 
-// readStat reports false if the process is gone.
-func readStat(dir string) (stat, bool) {
-	text, _ := os.ReadFile(dir + "/stat")
-	return parseStat(string(text))
+// readStat returns the zero stat for a process that is gone or hidden from this user.
+func readStat(dir string) (stat, error) {
+	text, err := os.ReadFile(dir + "/stat")
+	if os.IsNotExist(err) || os.IsPermission(err) || errors.Is(err, syscall.ESRCH) {
+		err = nil
+	}
+	return parseStat(string(text)), err
 }
 
 // tick is the unit of times in /proc, whatever the kernel's own tick is.
 const tick = 10 * time.Millisecond
 
 // parseStat numbers the fields as proc_pid_stat(5) does.
-func parseStat(text string) (s stat, ok bool) {
+func parseStat(text string) (s stat) {
 	const first, last = 3, 24
 	afterName := text[strings.LastIndexByte(text, ')')+1:] // the name may have spaces
 	fields := strings.Fields(afterName)
 	if len(fields) <= last-first {
-		return s, false
+		return s
 	}
 	field := func(number int) int64 {
 		value, _ := strconv.ParseInt(fields[number-first], 10, 64)
@@ -104,11 +113,11 @@ func parseStat(text string) (s stat, ok bool) {
 	}
 	pid, _, _ := strings.Cut(text, " ")
 	s.pid, _ = strconv.Atoi(pid)
-	s.state = parseState(fields[0][0])
+	s.state, s.traced = parseState(fields[0][0]), fields[0] == "t"
 	s.parent, s.group = int(field(4)), int(field(5))
 	own, reapedChildren := field(14)+field(15), field(16)+field(17)
 	s.cpu = time.Duration(own+reapedChildren) * tick
 	s.threads, s.started = field(20), field(22)
 	s.memory = field(24) * int64(os.Getpagesize())
-	return s, s.pid > 0
+	return s
 }

@@ -18,8 +18,19 @@ func FuzzParseStat(f *testing.F) {
 	}}
 	f.Fuzz(func(t *testing.T, name string) {
 		parseStat(name)
-		if got, ok := parseStat("42 (" + name + ")" + statTail); !ok || !reflect.DeepEqual(got, want) {
+		if got := parseStat("42 (" + name + ")" + statTail); !reflect.DeepEqual(got, want) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	})
+}
+
+// Only a missing file means that a process is gone.
+func TestUnreadableStatIsAnError(t *testing.T) {
+	t.Parallel()
+	if s, err := readStat(t.TempDir()); s.pid != 0 || err != nil {
+		t.Errorf("got %+v, %v", s, err)
+	}
+	if _, err := readStat(os.DevNull); err == nil {
+		t.Error("no error")
+	}
 }

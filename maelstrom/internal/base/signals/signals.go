@@ -32,7 +32,7 @@ func catch(ctx context.Context, received <-chan os.Signal, cancel context.Cancel
 	select {
 	case <-ctx.Done():
 	case s := <-received:
-		cancel(cause(s.String() + " signal received"))
+		cancel(cause("stopped by a signal: " + s.String()))
 		time.Sleep(duplicateWindow)
 	}
 }
@@ -53,10 +53,10 @@ func Attended() (context.Context, context.CancelFunc) {
 			select {
 			case <-ctx.Done():
 			case <-hangups:
-				cancel(cause("hangup signal received"))
+				cancel(cause("stopped by a signal: hangup"))
 			case <-brokenPipes: // the pipe may also be the stdin of a node that has been killed
 				if proc.LostReader(os.Stdout) || proc.LostReader(os.Stderr) {
-					cancel(cause("the reader of the output has exited"))
+					cancel(cause("stopped, because the reader of the output has exited"))
 				}
 			}
 		}
