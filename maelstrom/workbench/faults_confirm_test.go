@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"maelraft/maelstrom/workbench/process"
@@ -19,7 +20,19 @@ func TestFaultWithoutEffectIsNotRecorded(t *testing.T) {
 		r, text, err := runIn(t, "none", o, func(b *bench) {
 			b.launch = func(id string, args []string) (*process.Running, error) {
 				node, err := launchToy("none")(id, args)
-				node.Err = func() error { return os.ErrPermission }
+				var signaled atomic.Bool
+				kill := node.Kill
+				node.Pause = func(bool) { signaled.Store(true) }
+				node.Kill = func() {
+					signaled.Store(true)
+					kill()
+				}
+				node.Err = func() error {
+					if signaled.Load() {
+						return os.ErrPermission
+					}
+					return nil
+				}
 				return node, err
 			}
 		})

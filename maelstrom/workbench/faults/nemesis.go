@@ -44,7 +44,13 @@ type Phase struct {
 	// Ends reports that the phase began because a fault ended. Kind then names the remaining
 	// faults.
 	Ends bool
+
+	// uncounted is set for a partition that cuts no link, and for a pause that reaches one more node.
+	uncounted bool
 }
+
+// StartsFault reports whether the phase begins with a new fault that has an effect.
+func (p Phase) StartsFault() bool { return p.Kind != "" && !p.Ends && !p.uncounted }
 
 // Nemesis starts and stops faults. Several kinds can be active at once, each on its own schedule.
 // Their combined effect on the network is a network.Weather.
@@ -109,6 +115,9 @@ func (n *Nemesis) Run(ctx context.Context, d *schedule) {
 func (n *Nemesis) start(e *episode, leader string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if !n.confirm() { // a kill would remove the evidence against a pause
+		return
+	}
 	already := n.down()
 	n.active = append(n.active, e)
 	for _, id := range e.Killed {
@@ -124,7 +133,9 @@ func (n *Nemesis) start(e *episode, leader string) {
 		n.active = without(n.active, e)
 		return
 	}
-	n.change("start-"+e.Fault, e, n.hit(e), leader)
+	if deferred := len(e.Paused) > 0 && len(n.hit(e)) == 0; !deferred {
+		n.change("start-"+e.Fault, e, n.hit(e), leader)
+	}
 }
 
 // confirm reports whether all kills and pauses have taken effect, and otherwise fails the test.
@@ -226,10 +237,18 @@ func (n *Nemesis) lift(e *episode) (revived []string) {
 		revived = append(revived, id)
 	}
 	n.starting = append(n.starting, revived...)
+	// The record comes first, so that no reply of a resumed node lies within its pause.
+	for _, id := range e.Paused {
+		if n.pauseOf(id) == nil {
+			n.paused = without(n.paused, id)
+		}
+	}
+	if e.recorded {
+		n.change("stop-"+e.Fault, e, hit, "")
+	}
 	for _, id := range e.Paused {
 		n.pause(id)
 	}
-	n.change("stop-"+e.Fault, e, hit, "")
 	return revived
 }
 
@@ -260,13 +279,16 @@ func (n *Nemesis) change(event string, e *episode, hit []string, leader string) 
 		Ends: strings.HasPrefix(event, "stop-"),
 	}
 	if !p.Ends {
-		p.Begun = e
+		p.Begun, p.uncounted = e, e.recorded || e.isEmpty()
+		e.recorded = true
 	}
 	var kinds []string
 	for _, e := range n.active {
 		w.Grudge = w.Grudge.Union(e.Grudge)
 		w.Loss, w.Duplicate, w.Reorder = w.Loss || e.Loss, w.Duplicate || e.Duplicate, w.Reorder || e.Reorder
-		kinds = append(kinds, e.Kind)
+		if e.recorded {
+			kinds = append(kinds, e.Kind)
+		}
 	}
 	p.Kind = strings.Join(kinds, " + ")
 	p.Grudge = w.Grudge.Without(slices.Concat(p.Down, p.Paused), n.Nodes)

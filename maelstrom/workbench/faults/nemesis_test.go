@@ -146,7 +146,8 @@ func checkStage(t *testing.T, n *Nemesis, s *fakeCluster) {
 			t.Errorf("%s is down and counts as reachable", id)
 		}
 	}
-	if (p.Kind == "") != (len(n.active) == 0) {
+	inEffect := slices.ContainsFunc(n.active, func(e *episode) bool { return e.recorded })
+	if (p.Kind != "") != inEffect {
 		t.Errorf("phase %q with %d faults active", p.Kind, len(n.active))
 	}
 }
@@ -231,8 +232,14 @@ func TestDeferredPauseIsRecordedWhenItStarts(t *testing.T) {
 		h := history.NewRecorder(func(e history.Event) { got = append(got, e.F+" "+string(e.Value)) })
 		n := &Nemesis{Target: &fakeCluster{}, Nodes: protocol.Names(2), Recorder: h, Limit: time.Hour}
 		restart := n.Kill(t.Context(), "n0")
+		missed := &episode{Fault: Pause, Kind: "pause one", Paused: n.Nodes[:1]}
+		n.start(missed, "")
+		n.End(t.Context(), missed)
 		n.start(&episode{Fault: Pause, Kind: "pause all", Paused: n.Nodes}, "")
 		restart()
+		if phases := n.Record(); !phases[2].StartsFault() || phases[4].StartsFault() {
+			t.Errorf("the pause does not count once: %+v", phases)
+		}
 		want := []string{
 			`start-kill {"kind":"kill one","nodes":["n0"]}`,
 			`start-pause {"kind":"pause all","nodes":["n1"]}`,
@@ -243,4 +250,29 @@ func TestDeferredPauseIsRecordedWhenItStarts(t *testing.T) {
 			t.Error(strings.Join(got, "\n"))
 		}
 	})
+}
+
+func TestNodeIsPausedThroughoutItsRecord(t *testing.T) {
+	t.Parallel()
+	s := &fakeCluster{paused: map[string]bool{}}
+	h := history.NewRecorder(func(e history.Event) {
+		if !s.paused["n0"] {
+			t.Errorf("the node runs at %s", e.F)
+		}
+	})
+	n := &Nemesis{Target: s, Nodes: protocol.Names(1), Recorder: h}
+	n.start(&episode{Fault: Pause, Kind: "pause all", Paused: n.Nodes}, "")
+	n.Heal(t.Context())
+}
+
+func TestEmptyPartitionIsNotCounted(t *testing.T) {
+	t.Parallel()
+	for cutOff, want := range []bool{false, true} {
+		n := &Nemesis{Target: &fakeCluster{}, Nodes: protocol.Names(3), Recorder: history.NewRecorder()}
+		grudge := network.Split(n.Nodes[:cutOff], n.Nodes[cutOff:])
+		n.start(&episode{Fault: Partition, Kind: kindMinorityThird, Grudge: grudge}, "")
+		if n.Record()[1].StartsFault() != want {
+			t.Errorf("a partition of %d nodes counts: %v", cutOff, !want)
+		}
+	}
 }

@@ -55,6 +55,15 @@ type episode struct {
 	Loss                 bool
 	Duplicate            bool
 	Reorder              bool
+
+	recorded bool // the history has its start
+}
+
+// isEmpty reports whether the fault affects nothing. Like Maelstrom's, the partition
+// minority-third cuts off no node of three.
+func (e *episode) isEmpty() bool {
+	disturbsLinks := e.Loss || e.Duplicate || e.Reorder || len(e.Grudge.Lists()) > 0
+	return !disturbsLinks && len(e.Killed)+len(e.Paused)+len(e.Slow) == 0
 }
 
 // schedule draws the times and targets of one kind of fault. It has its own random stream, so they

@@ -46,7 +46,7 @@ func (m *Facts) measureOutages(mutations []*history.Op) Outages {
 	var out Outages
 	settle := settleLatencies*m.Latency + settleBase
 	for _, p := range m.Phases {
-		if p.Kind == "" || p.Ends {
+		if !p.StartsFault() {
 			continue
 		}
 		out.Cuts++

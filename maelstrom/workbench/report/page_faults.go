@@ -65,7 +65,7 @@ func faultRows(s Story) ([]faultRow, string) {
 		}
 		number++
 		row := faultRow{Number: number, Kind: p.Kind, From: p.At, To: s.phaseEnd(i), Leader: p.Leader, Who: clip(describeTargets(p, s.Nodes), maxWho)}
-		if !p.Ends && s.TakesLeader(p) && lost < len(outages) {
+		if p.StartsFault() && s.TakesLeader(p) && lost < len(outages) {
 			row.Outage = fmt.Sprintf("%.0f ms", outages[lost])
 			lost++
 		}
