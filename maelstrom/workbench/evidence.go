@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
@@ -33,6 +34,7 @@ type evidence struct {
 	stalls     []string                 // see findStalls
 	violations violationLog
 	missed     []missedFault
+	missedMu   sync.Mutex // held while the test runs and adds to missed
 }
 
 // judge fills in verdicts and reasons.

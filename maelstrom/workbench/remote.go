@@ -20,9 +20,9 @@ import (
 type remote struct {
 	*process.Cluster
 	nodes   []*transport.Remote
-	weather chan network.Weather // the latest faults that have not been sent yet
-	renewal time.Duration        // interval at which the faults are renewed
-	before  []map[string]int     // messages that each node had sent before the test, by type
+	queues  []chan transport.Faults // for each node, the latest faults that it has not been sent
+	renewal time.Duration           // interval at which the faults are renewed
+	before  []map[string]int        // messages that each node had sent before the test, by type
 	// missed is called if a node has not accepted its part of a fault since the given time.
 	missed func(node string, since time.Time, err error)
 }
@@ -97,7 +97,7 @@ func findRunning(o *Options) (*remote, error) {
 	if err != nil {
 		return nil, &OptionError{Option: "--cluster " + strings.Join(o.Cluster, ","), Why: err.Error()}
 	}
-	r := &remote{nodes: nodes, weather: make(chan network.Weather, 1), renewal: faultRenewal}
+	r := &remote{nodes: nodes, renewal: faultRenewal}
 	if len(o.faults()) > 0 {
 		err = r.checkFaults(o.Nemesis)
 	}

@@ -28,11 +28,13 @@ func (r *remote) checkFaults(nemesis string) error {
 // SetWeather queues new network faults for run to send, because the caller must not block. They
 // replace any that are still queued.
 func (r *remote) SetWeather(w network.Weather) {
-	select {
-	case <-r.weather:
-	default:
+	for i, queue := range r.queues {
+		select {
+		case <-queue:
+		default:
+		}
+		queue <- r.faultsOf(r.nodes[i].Status.Node, w)
 	}
-	r.weather <- w
 }
 
 // start starts sending faults to the nodes. The returned function stops that and clears all faults.
@@ -40,14 +42,19 @@ func (r *remote) start(c *process.Cluster, warn func(string)) (end func()) {
 	r.Cluster = c
 	r.findFaults(warn)
 	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		r.run(ctx, warn)
-	}()
+	var senders sync.WaitGroup // one for each node, so that a node that hangs delays no other
+	for _, n := range r.nodes {
+		queue := make(chan transport.Faults, 1)
+		r.queues = append(r.queues, queue)
+		senders.Go(func() {
+			if r.run(ctx, n, queue) {
+				clearFaults(n, warn)
+			}
+		})
+	}
 	return func() {
 		cancel()
-		<-ended
+		senders.Wait()
 	}
 }
 
@@ -57,8 +64,8 @@ func (r *remote) findFaults(warn func(string)) {
 		f, err := n.Faults(context.Background())
 		if err == nil && !reflect.DeepEqual(f, transport.Faults{}) {
 			text, _ := json.Marshal(f)
-			warn(fmt.Sprintf("WARN %s has faults from before this test: %s; clear them with curl -d '{}' %s/faults",
-				n.Status.Node, text, n.Address))
+			warn(fmt.Sprintf("WARN %s has faults from before this test: %s; "+
+				"clear them with curl -d '{}' %s/faults", n.Status.Node, text, n.Address))
 		}
 	}
 }
@@ -67,71 +74,49 @@ func (r *remote) findFaults(warn func(string)) {
 // bench renews them every faultRenewal.
 const faultTTL, faultRenewal = 10 * time.Second, 2 * time.Second
 
-func (r *remote) run(ctx context.Context, warn func(string)) {
-	var now network.Weather
-	for disturbed := false; ; {
+// run sends a node its faults and renews them, until ctx is canceled. It reports whether there have
+// been any.
+func (r *remote) run(ctx context.Context, n *transport.Remote, queue <-chan transport.Faults) bool {
+	var now transport.Faults
+	disturbed := false
+	for ctx.Err() == nil {
 		round, cancel := context.WithTimeout(ctx, r.renewal)
 		if disturbed {
-			r.inject(round, now)
+			begun := time.Now()
+			err := sendFaults(round, n, now, queue)
+			interrupted := errors.Is(err, context.Canceled) && time.Since(begun) < reachPause
+			if err != nil && now.From != nil && !interrupted {
+				r.missed(n.Status.Node, begun, err)
+			}
 		}
 		select {
-		case now = <-r.weather:
+		case now = <-queue:
 			disturbed = true
 		case <-round.Done():
 		}
 		cancel()
-		if ctx.Err() != nil {
-			if disturbed {
-				r.end(warn)
-			}
-			return
-		}
 	}
+	return disturbed
 }
 
-// inject sends w to all nodes, and reports those that have missed their part of it.
-func (r *remote) inject(ctx context.Context, w network.Weather) {
-	begun := time.Now()
-	for node, err := range r.sendFaults(ctx, w) {
-		if r.faultsOf(node, w).From != nil && !errors.Is(err, context.Canceled) {
-			r.missed(node, begun, err)
-		}
-	}
-}
-
-// end clears the faults on all nodes.
-func (r *remote) end(warn func(string)) {
+// clearFaults ends the faults of a node.
+func clearFaults(n *transport.Remote, warn func(string)) {
 	ctx, cancel := context.WithTimeout(context.Background(), reachLimit)
 	defer cancel()
-	if len(r.sendFaults(ctx, network.Weather{})) > 0 {
-		warn(fmt.Sprintf("WARN could not clear the faults of a node: they expire within %v", faultTTL))
+	if sendFaults(ctx, n, transport.Faults{}, nil) != nil {
+		warn(fmt.Sprintf("WARN could not clear the faults of %s: they expire within %v",
+			n.Status.Node, faultTTL))
 	}
 }
 
-// sendFaults sends w to all nodes. It returns the errors of those that have not accepted it.
-func (r *remote) sendFaults(ctx context.Context, w network.Weather) map[string]error {
-	var nodes sync.WaitGroup
-	var mu sync.Mutex
-	failed := map[string]error{}
-	for _, n := range r.nodes {
-		nodes.Go(func() {
-			if err := r.sendTo(ctx, n, r.faultsOf(n.Status.Node, w)); err != nil {
-				mu.Lock()
-				defer mu.Unlock()
-				failed[n.Status.Node] = err
-			}
-		})
-	}
-	nodes.Wait()
-	return failed
-}
-
-// sendTo sends a node its faults. It retries until ctx is canceled or newer faults are queued, and
-// then returns the first error.
-func (r *remote) sendTo(ctx context.Context, n *transport.Remote, f transport.Faults) error {
+// sendFaults sends a node its faults. It retries until ctx is canceled or newer faults are queued,
+// and then returns the first error.
+func sendFaults(
+	ctx context.Context, n *transport.Remote, f transport.Faults, newer <-chan transport.Faults,
+) error {
 	first := n.Cause(ctx, f)
 	for err := first; err != nil; err = n.Cause(ctx, f) {
-		if len(r.weather) > 0 || !clock.Sleep(ctx, reachPause) {
+		if len(newer) > 0 || !clock.Sleep(ctx, reachPause) {
 			return first
 		}
 	}
@@ -139,16 +124,18 @@ func (r *remote) sendTo(ctx context.Context, n *transport.Remote, f transport.Fa
 }
 
 // faultsOf returns the faults that a node must apply to its incoming messages.
-func (r *remote) faultsOf(node string, w network.Weather) (f transport.Faults) {
+func (r *remote) faultsOf(node string, w network.Weather) transport.Faults {
+	from := map[string]transport.Fault{}
 	for _, n := range r.nodes {
 		other := n.Status.Node
 		loss, late := w.Link(other, node)
-		if fault := (transport.Fault{Loss: loss, DelayMS: int(late.Milliseconds())}); other != node && fault != (transport.Fault{}) {
-			if f.From == nil {
-				f = transport.Faults{From: map[string]transport.Fault{}, ForMS: int(faultTTL.Milliseconds())}
-			}
-			f.From[other] = fault
+		fault := transport.Fault{Loss: loss, DelayMS: int(late.Milliseconds())}
+		if other != node && fault != (transport.Fault{}) {
+			from[other] = fault
 		}
 	}
-	return f
+	if len(from) == 0 {
+		return transport.Faults{}
+	}
+	return transport.Faults{From: from, ForMS: int(faultTTL.Milliseconds())}
 }

@@ -23,6 +23,8 @@ type missedFault struct {
 
 // noteMissedFault records a missedFault that ends now, and warns once for each node.
 func (b *bench) noteMissedFault(node string, since time.Time, err error) {
+	b.missedMu.Lock()
+	defer b.missedMu.Unlock()
 	if !slices.ContainsFunc(b.missed, func(m missedFault) bool { return m.Node == node }) {
 		b.out.Alert(fmt.Sprintf("WARN %s has not injected a fault: %v", node, err))
 	}

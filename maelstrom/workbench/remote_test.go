@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,6 +29,7 @@ type fakeCluster struct {
 	faults  chan string       // fault requests that the nodes received
 	left    map[string]string // faults that were active before the test
 	refuses bool              // the nodes inject no fault
+	hangs   string            // a node that answers no request to inject a fault
 }
 
 func (m *fakeCluster) start(t *testing.T, n int) (addresses []string) {
@@ -49,6 +51,10 @@ func (m *fakeCluster) start(t *testing.T, n int) (addresses []string) {
 		})
 		mux.HandleFunc("POST /faults", func(w http.ResponseWriter, r *http.Request) {
 			text, _ := io.ReadAll(r.Body)
+			if name == m.hangs && string(text) != "{}" {
+				<-r.Context().Done()
+				return
+			}
 			if m.refuses {
 				if string(text) != "{}" {
 					w.WriteHeader(http.StatusForbidden)
@@ -249,6 +255,26 @@ func TestMissedFaultOfServingNodeIsUnknown(t *testing.T) {
 		r, _, err := runIn(t, "none", toyOptions(t, 1), func(b *bench) { b.missed = []missedFault{m} })
 		if err != nil || r.Verdict != want {
 			t.Errorf("%+v: %s, %v", m, r.Verdict, err)
+		}
+	}
+}
+
+func TestHungNodeDelaysNoOtherFaults(t *testing.T) {
+	t.Parallel()
+	m := &fakeCluster{faults: make(chan string, 100), hangs: "n1"}
+	o := toyOptions(t, 0)
+	o.Bin, o.Cluster = "", m.start(t, 2)
+	r, err := findRunning(&o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var gaveUp atomic.Bool
+	r.renewal, r.missed = time.Hour, func(string, time.Time, error) { gaveUp.Store(true) }
+	defer r.start(nil, func(why string) { t.Error(why) })()
+	for range 3 {
+		r.SetWeather(network.Weather{Loss: true})
+		if got := <-m.faults; !strings.HasPrefix(got, `n2 {"from"`) || gaveUp.Load() {
+			t.Fatalf("got %s; after the timeout of n1: %v", got, gaveUp.Load())
 		}
 	}
 }
