@@ -115,3 +115,20 @@ func TestLastWords(t *testing.T) {
 		t.Error(words)
 	}
 }
+
+// A node that does not know its name yet may get requests only after a restart.
+func TestViolationNamesRestart(t *testing.T) {
+	t.Parallel()
+	c, seen := startShell(t, "true"), make(chan *protocol.Violation, 3)
+	c.Kill("n0")
+	c.Note = func(v *protocol.Violation) { seen <- v }
+	c.Args = []string{"-c", "echo early; echo init_ok; echo late; cat"}
+	if err := c.Restart("n0"); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []bool{true, true, false} {
+		if v := <-seen; strings.Contains(v.Why, "had been restarted") != want {
+			t.Error(v)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"time"
@@ -25,6 +26,7 @@ func (c *Cluster) readNode(p *process) {
 			silenced = c.Network.Quirks && !f.Mild
 			c.judgeLine(p, f, line)
 		}
+		p.restarting = p.restarting && !bytes.Contains(line, []byte(initOK))
 	})
 	t := time.NewTimer(drainLimit)
 	defer t.Stop()
@@ -40,6 +42,10 @@ func (c *Cluster) readNode(p *process) {
 // judgeLine handles the fault of a line that a process has printed.
 func (c *Cluster) judgeLine(p *process, f *protocol.Fault, line []byte) {
 	v := f.By(p.id, line)
+	if p.restarting {
+		v.Why += " (it had been restarted, and had not answered init yet: " +
+			"requests that arrive then must wait or be dropped)"
+	}
 	if f.Fatal {
 		c.abort(p.ctx, v)
 		return
