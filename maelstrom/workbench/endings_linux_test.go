@@ -94,6 +94,14 @@ func (j *job) signal(s syscall.Signal) { syscall.Kill(-j.Process.Pid, s) }
 func (j *job) finish(t *testing.T) {
 	rest, _ := io.ReadAll(j.output) // the test may have closed it
 	t.Logf("%s%v", rest, j.Wait())
+	if j.ProcessState.Exited() { // then it has not left the node to its guard
+		raw, _ := j.alive.SyscallConn()
+		raw.Control(func(fd uintptr) {
+			if _, err := syscall.Read(int(fd), make([]byte, 1)); err != nil {
+				t.Errorf("a process of the node has outlived the bench: %v", err)
+			}
+		})
+	}
 	j.alive.SetReadDeadline(time.Now().Add(20 * time.Second))
 	if _, err := io.ReadAll(j.alive); err != nil {
 		t.Fatalf("a process of the node is alive: %v", err)

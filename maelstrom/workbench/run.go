@@ -51,8 +51,6 @@ type Result struct {
 	Options Options `json:"options"`
 	// Challenge names the challenge that the test belongs to, if any.
 	Challenge string `json:"challenge,omitempty"`
-	// StoreErrors says which files and links of the store could not be written.
-	StoreErrors []string `json:"store_errors,omitempty"`
 
 	// command repeats the test. Unlike Options, it has no values that the test has measured.
 	command string

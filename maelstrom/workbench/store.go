@@ -120,10 +120,16 @@ func (w *historyWriter) close() error {
 
 // storeResult writes the last two files of a run, and sets the StoreErrors of its result.
 func storeResult(r *Result, story report.Story, unstored *storeErrors) {
-	unstored.add(report.PageFile, report.WritePage(r.Store, story))
-	r.StoreErrors = unstored.list()
-	unstored.add(resultsFile, writeResults(r.Store, *r))
-	r.StoreErrors = unstored.list()
+	written := func(file string, err error) {
+		if err != nil {
+			// A part of the file is of no use, and would keep check from reading the history.
+			_ = os.Remove(filepath.Join(r.Store, file)) // it may not have been created
+		}
+		unstored.add(file, err)
+		r.StoreErrors = unstored.list()
+	}
+	written(report.PageFile, report.WritePage(r.Store, story))
+	written(resultsFile, writeResults(r.Store, *r))
 }
 
 // writeResults writes results.json.

@@ -24,8 +24,11 @@ func TestFullStore(t *testing.T) {
 			}
 		}
 	})
-	if err != nil || r.Verdict != checker.Valid || strings.Count(text, "could not be written") != 2 {
-		t.Errorf("%s %v", r.Verdict, err)
+	if err != nil || r.Verdict != checker.Valid || strings.Count(text, "could not be written") != 3 {
+		t.Errorf("%s %v", r.Verdict, err) // two warnings, and the line for the report
+	}
+	if _, err := os.Stat(filepath.Join(r.Store, resultsFile)); err == nil {
+		t.Errorf("the failed %s is left", resultsFile)
 	}
 }
 
@@ -48,12 +51,13 @@ func TestStoreErrorsAreReported(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		b.launch = launch(func(args []string, g *gate, in io.Reader, out io.WriteCloser, errs io.Writer) int {
+		logs := func(args []string, g *gate, in io.Reader, out io.WriteCloser, errs io.Writer) int {
 			io.WriteString(errs, "started\n")
 			return runToy("none", args, g, in, out, errs)
-		})
-		err = errors.Join(
-			os.Mkdir(filepath.Join(b.dir, logsDir), 0o700), os.Remove(filepath.Join(b.dir, "jepsen.log")))
+		}
+		b.launch = launch(logs)
+		err = errors.Join(os.Mkdir(filepath.Join(b.dir, logsDir), 0o700),
+			os.Remove(filepath.Join(b.dir, "jepsen.log")))
 		for _, name := range []string{logsDir + "/n0.log", "jepsen.log", "results.edn"} {
 			err = errors.Join(err, os.Symlink(fullDisk, filepath.Join(b.dir, name)))
 		}

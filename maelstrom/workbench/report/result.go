@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -66,6 +67,19 @@ type Result struct {
 	Patience time.Duration `json:"patience_ns"`
 	// Store is the directory with history, logs and this result.
 	Store string `json:"store"`
+	// StoreErrors says which files and links of the store could not be written. Each text starts
+	// with the name of the file.
+	StoreErrors []string `json:"store_errors,omitempty"`
+}
+
+// page returns the path of the report, or why there is none.
+func (r Result) page() string {
+	for _, text := range r.StoreErrors {
+		if strings.HasPrefix(text, PageFile) {
+			return text
+		}
+	}
+	return filepath.Join(r.Store, PageFile)
 }
 
 // hasLeader reports whether the nodes are assumed to have a leader. Otherwise majorities and

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -263,7 +262,7 @@ func reportVerdict(b *strings.Builder, r Result) {
 	verdicts := Verdicts(r.Official, r.Strict, r.Raft.OfficialLabel(), "as judged strictly")
 	printable.Fprintf(b, "Verdict: %s; seed %d\n", verdicts, r.Seed)
 	printable.Fprintf(b, "Files: %s\n", r.Store)
-	printable.Fprintf(b, "Report: %s\n", filepath.Join(r.Store, PageFile))
+	printable.Fprintf(b, "Report: %s\n", r.page())
 }
 
 // Verdicts formats the official and the strict verdict. If they differ, it labels them with

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -33,7 +32,7 @@ func (p *Printer) ReportMaelstrom(r Result, resultsMap string) {
 	}
 	reportStalls(b, r.Stalls)
 	reportStderr(b, r.Stderr)
-	printable.Fprintf(b, "Report: %s\n", filepath.Join(r.Store, PageFile))
+	printable.Fprintf(b, "Report: %s\n", r.page())
 	p.line(b.String() + "\n" + resultsMap + "\n")
 	p.Verdict(r.Verdict)
 }

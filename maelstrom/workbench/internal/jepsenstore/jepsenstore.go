@@ -59,7 +59,7 @@ func Write(dir string, r Run) error {
 	for name, write := range files {
 		wg.Go(func() {
 			if err := writeFile(filepath.Join(dir, name), r, write); err != nil {
-				failures <- fmt.Errorf("%s could not be written: %w", name, err)
+				failures <- fmt.Errorf("%s: %w", name, err)
 			}
 		})
 	}
