@@ -21,8 +21,8 @@ func TestSlowChunksAreSentOnce(t *testing.T) {
 	}
 }
 
-// While a follower replies but takes no chunks, the leader repeats one at a time, with backoff.
-func TestDroppedChunksAreRepeatedWithBackoff(t *testing.T) {
+// newClusterDroppingChunks returns a cluster in which n3 needs a snapshot, and gets no chunk of it.
+func newClusterDroppingChunks(t *testing.T) *cluster {
 	c := newCluster(t, 3, 3, small)
 	c.partition("n3")
 	c.fill(25)
@@ -31,6 +31,12 @@ func TestDroppedChunksAreRepeatedWithBackoff(t *testing.T) {
 		c.cut[[2]NodeID{"n1", "n3"}] = isChunk
 	}
 	c.partition()
+	return c
+}
+
+// While a follower replies but takes no chunks, the leader repeats one at a time, with backoff.
+func TestDroppedChunksAreRepeatedWithBackoff(t *testing.T) {
+	c := newClusterDroppingChunks(t)
 	c.run(5 * time.Second)
 	if again := c.sent["raft.InstallSnapshot"] - c.state/small.ChunkBytes; again < 3 || again > 10 {
 		t.Errorf("%d chunks were sent again in five seconds", again)
@@ -42,14 +48,7 @@ func TestDroppedChunksAreRepeatedWithBackoff(t *testing.T) {
 
 // Chunks that wait for the leader's disk are not lost, although a ping would overtake them.
 func TestUnreadChunksAreNotRepeated(t *testing.T) {
-	c := newCluster(t, 3, 3, small)
-	c.partition("n3")
-	c.fill(25)
-	c.watch = func(m Message) {
-		_, isChunk := m.Body.(InstallSnapshot)
-		c.cut[[2]NodeID{"n1", "n3"}] = isChunk
-	}
-	c.partition()
+	c := newClusterDroppingChunks(t)
 	transfers := c.nodes["n1"].r.snapshots.outgoing
 	c.until("the transfer starts", func() bool { return transfers["n3"] != nil })
 	transfers["n3"].reading = 1
