@@ -1,7 +1,6 @@
 package process
 
 import (
-	"bytes"
 	"context"
 	"io"
 	"time"
@@ -26,7 +25,7 @@ func (c *Cluster) readNode(p *process) {
 			silenced = c.Network.Quirks && !f.Mild
 			c.judgeLine(p, f, line)
 		}
-		p.restarting = p.restarting && !bytes.Contains(line, []byte(initOK))
+		p.restarting = p.restarting && !mentionsInitOK(line)
 	})
 	t := time.NewTimer(drainLimit)
 	defer t.Stop()

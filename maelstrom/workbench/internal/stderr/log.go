@@ -22,12 +22,12 @@ type Log struct {
 
 // Write never fails, because a node blocks unless its stderr is read.
 func (l *Log) Write(text []byte) (int, error) {
-	switch room := l.Limit - l.Size; {
-	case room < 0:
-	case int64(len(text)) <= room:
+	switch capacity := l.Limit - l.Size; {
+	case capacity < 0:
+	case int64(len(text)) <= capacity:
 		l.put(text)
 	default:
-		l.put(text[:room])
+		l.put(text[:capacity])
 		limit := fmt.Sprintf("%d bytes", l.Limit)
 		if l.Option != "" {
 			limit += ", " + l.Option
