@@ -99,6 +99,7 @@ func (t *tree) build(ctx context.Context, verb string, args ...string) (string, 
 	}
 	cmd := exec.CommandContext(ctx, "go", append([]string{verb, "-overlay", overlay}, args...)...)
 	cmd.Dir = t.root
+	cmd.Env = append(os.Environ(), "GOGC=400") // the compiler is faster with fewer collections
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
