@@ -26,7 +26,8 @@
 // Support:
 //
 //   - rig runs nodes as processes.
-//   - internal/pages rewrites a section of a page in results/.
+//   - internal has what the measurements share: pages rewrites a section of a page in results/,
+//     stats has the median, and usage reads the CPU time and the memory of a process.
 //   - short tells a test whether to run its short form.
 //   - tools pins the linters, and has the API comparison and the checks of the report's player.
 //

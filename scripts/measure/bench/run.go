@@ -10,6 +10,8 @@ import (
 	"os/exec"
 	"strings"
 	"time"
+
+	"maelraft/scripts/internal/usage"
 )
 
 // testFigures is the part of a test's results.json that the rows use, and the nodes' CPU time.
@@ -88,25 +90,9 @@ func outputAndChildTime(program string, args ...string) ([]byte, time.Duration, 
 		return nil, 0, err
 	}
 	text, readErr := io.ReadAll(stdout) // ends when the program exits
-	cpu, statErr := childTime(command.Process.Pid)
+	_, cpu, statErr := usage.CPU(command.Process.Pid)
 	if err := errors.Join(command.Wait(), readErr, statErr); err != nil {
 		return nil, 0, fmt.Errorf("%v: %w\n%s", command, err, bytes.TrimSpace(stderr.Bytes()))
 	}
 	return text, cpu, nil
-}
-
-// childTime returns the CPU time of the children that a process has waited for.
-func childTime(pid int) (time.Duration, error) {
-	const (
-		tick   = time.Second / 100 // the unit of CPU time in /proc
-		cutime = 16                // the number of the field in proc(5); cstime follows it
-	)
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return 0, err
-	}
-	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')'):])) // from field 2 on
-	var user, system time.Duration
-	_, err = fmt.Sscan(strings.Join(fields[cutime-2:], " "), &user, &system)
-	return (user + system) * tick, err
 }

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"maelraft/scripts/measure/internal/stats"
+	"maelraft/scripts/internal/stats"
 )
 
 // result is a row with its pairs, or with the reason why it has none.

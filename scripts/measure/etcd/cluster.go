@@ -9,16 +9,15 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"maelraft/scripts/internal/usage"
 	"maelraft/scripts/rig"
 )
 
 const (
-	size         = 3                 // nodes per cluster
-	clockTick    = time.Second / 100 // the unit of CPU time in /proc
+	size         = 3 // nodes per cluster
 	startTimeout = 20 * time.Second
 	election     = 1000 // timeout in ms, etcd's default and ten heartbeat intervals
 )
@@ -147,18 +146,11 @@ func (c *cluster) leader() (i int, err error) {
 // cpuTime returns the total CPU time of all nodes since they started.
 func (c *cluster) cpuTime() (all time.Duration, err error) {
 	for _, p := range c.processes {
-		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID()))
+		own, _, err := usage.CPU(p.PID())
 		if err != nil {
 			return 0, err
 		}
-		fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')'):])) // from field 2 on
-		for _, f := range fields[12:14] {                                                 // utime and stime
-			ticks, err := strconv.Atoi(f)
-			if err != nil {
-				return 0, err
-			}
-			all += time.Duration(ticks) * clockTick
-		}
+		all += own
 	}
 	return all, nil
 }

@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+
+	"maelraft/scripts/internal/stats"
 )
 
 // The titles of the tables, in order.
@@ -92,6 +94,5 @@ func median(all []float64) float64 {
 	if len(all) == 0 {
 		return 0
 	}
-	slices.Sort(all)
-	return (all[(len(all)-1)/2] + all[len(all)/2]) / 2
+	return stats.Median(all)
 }

@@ -15,7 +15,7 @@ import (
 
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/workload/linkv"
-	"maelraft/scripts/measure/internal/stats"
+	"maelraft/scripts/internal/stats"
 )
 
 // run holds the figures of one Maelstrom test.

@@ -2,9 +2,10 @@ package main
 
 import (
 	"runtime"
-	"slices"
 	"syscall"
 	"time"
+
+	"maelraft/scripts/internal/stats"
 )
 
 // cost is the average cost of a commit, at all nodes together. Times are in nanoseconds.
@@ -47,8 +48,7 @@ func median(costs []cost) cost {
 		for _, c := range costs {
 			all = append(all, get(c))
 		}
-		slices.Sort(all)
-		return all[len(all)/2]
+		return stats.Median(all)
 	}
 	return cost{
 		elapsed:     of(func(c cost) float64 { return c.elapsed }),

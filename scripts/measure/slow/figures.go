@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/history"
-	"maelraft/scripts/measure/internal/stats"
+	"maelraft/scripts/internal/stats"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"maelraft/scripts/measure/internal/stats"
+	"maelraft/scripts/internal/stats"
 )
 
 // row is a line of the table. Its target is that our figure is no worse than the peer's.

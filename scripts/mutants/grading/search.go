@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"maelraft/scripts/internal/stats"
 )
 
 // search has the fields of maelraft search --json that this program needs.
@@ -102,9 +104,8 @@ func searchLine(bug string, runs []search) string {
 	if n == 0 {
 		return fmt.Sprintf("| %s | 0 of %d | | | | | |\n", bug, len(runs))
 	}
-	slices.Sort(toFind)
-	return fmt.Sprintf("| %s | %d of %d | %s | %.1f | %.1f | %.1f | %d |\n",
-		bug, n, len(runs), byFrequency(rules), toFind[n/2], toFind[n-1], longest, actions)
+	return fmt.Sprintf("| %s | %d of %d | %s | %.1f | %.1f | %.1f | %d |\n", bug, n, len(runs),
+		byFrequency(rules), stats.Median(toFind), slices.Max(toFind), longest, actions)
 }
 
 // byFrequency lists the names, the most frequent first, and with counts if there are several.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"maelraft/scripts/internal/stats"
 )
 
 // timeLimit is how long a run may take for its finding to count.
@@ -31,9 +33,9 @@ func table(rows []row) string {
 func (r row) line() string {
 	rule := r.bug.rule
 	var invalid, named, inTime, namedFirst int
-	var times []time.Duration
+	var seconds []float64
 	for _, run := range r.runs {
-		times = append(times, run.took)
+		seconds = append(seconds, run.took.Seconds())
 		if run.verdict == "invalid" {
 			invalid++
 		}
@@ -48,9 +50,7 @@ func (r row) line() string {
 			namedFirst++
 		}
 	}
-	slices.Sort(times)
-	n := len(r.runs)
 	return fmt.Sprintf("| %s | %s | %d of %d | %d | %d | %d | %.0f | %.0f |\n",
-		r.bug.name, rule, invalid, n, named, inTime, namedFirst,
-		times[n/2].Seconds(), times[n-1].Seconds())
+		r.bug.name, rule, invalid, len(r.runs), named, inTime, namedFirst,
+		stats.Median(seconds), slices.Max(seconds))
 }

@@ -50,6 +50,7 @@ func TestSearchLineCountsMissesButDoesNotTimeThem(t *testing.T) {
 		0: "| bug | not run | | | | | |\n",
 		1: "| bug | 0 of 1 | | | | | |\n",
 		2: "| bug | 1 of 2 | b | 3.0 | 3.0 | 4.0 | 7 |\n",
+		3: "| bug | 2 of 3 | a (1), b (1) | 2.0 | 3.0 | 9.0 | 12 |\n",
 		4: "| bug | 3 of 4 | b (2), a (1) | 2.0 | 3.0 | 9.0 | 12 |\n",
 	} {
 		if got := searchLine("bug", runs[:n]); got != want {

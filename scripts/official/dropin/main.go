@@ -21,6 +21,8 @@ import (
 	"time"
 
 	"maelraft/scripts/internal/pages"
+	"maelraft/scripts/internal/stats"
+	"maelraft/scripts/internal/usage"
 )
 
 var (
@@ -132,7 +134,7 @@ type figures struct {
 	rate    float64 // completed operations per second of the time limit
 }
 
-// medianOf runs a test an odd number of times, and returns the median of each figure.
+// medianOf runs a test several times, and returns the median of each figure.
 func medianOf(runs int, tool []string, options string, node []string) (figures, error) {
 	var outside, memory, rate []float64
 	for range runs {
@@ -143,8 +145,7 @@ func medianOf(runs int, tool []string, options string, node []string) (figures, 
 		log.Print(f)
 		outside, memory, rate = append(outside, f.outside), append(memory, f.memory), append(rate, f.rate)
 	}
-	median := func(values []float64) float64 { return slices.Sorted(slices.Values(values))[runs/2] }
-	return figures{median(outside), median(memory), median(rate)}, nil
+	return figures{stats.Median(outside), stats.Median(memory), stats.Median(rate)}, nil
 }
 
 // measure runs one test in a new directory. It keeps the directory only if the test fails.
@@ -174,7 +175,8 @@ func measure(tool []string, options string, node []string) (figures, error) {
 		return figures{}, fmt.Errorf("%w; the output is in %s", err, out.Name())
 	}
 	limit := float64(*seconds)
-	f := figures{took - limit, peakMiB(cmd.ProcessState), float64(operations) / limit}
+	peakMiB := usage.PeakMemory(cmd.ProcessState) / (1 << 20)
+	f := figures{took - limit, peakMiB, float64(operations) / limit}
 	return f, os.RemoveAll(dir)
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/scripts/internal/usage"
 )
 
 // The targets of the benchmark.
@@ -34,7 +35,7 @@ var exitCodes = map[checker.Verdict]int{checker.Valid: 0, checker.Invalid: 1, ch
 type measurement struct {
 	verdict checker.Verdict
 	time    time.Duration
-	mb      float64 // peak resident memory, or 0 if the system does not report it
+	mb      float64 // peak resident memory, or NaN if the system does not report it
 }
 
 // String formats the measurement as table cells.
@@ -103,7 +104,7 @@ func measure(name string, args ...string) (measurement, error) {
 	elapsed := time.Since(start)
 	for v, code := range exitCodes {
 		if cmd.ProcessState.ExitCode() == code {
-			return measurement{v, elapsed, peakMB(cmd.ProcessState)}, nil
+			return measurement{v, elapsed, usage.PeakMemory(cmd.ProcessState) / 1e6}, nil
 		}
 	}
 	return measurement{}, fmt.Errorf("%v: %w\n%s", cmd, err, output)
@@ -135,7 +136,7 @@ func printTargets(ours map[register]measurement, out io.Writer) bool {
 	row("Memory for 10 times the operations", growth,
 		fmt.Sprintf("%.1f times", memoryGrowth), memoryGrowth <= maxGrowth)
 	row("Memory for 100,000 operations", fmt.Sprintf("under %d MB", maxShortMB),
-		fmt.Sprintf("%.0f MB", ours[short].mb), ours[short].mb > 0 && ours[short].mb < maxShortMB)
+		fmt.Sprintf("%.0f MB", ours[short].mb), ours[short].mb < maxShortMB)
 	row("Time to show the stale read", fmt.Sprintf("at most %.0f s", maxStaleTime.Seconds()),
 		fmt.Sprintf("%.2f s", ours[stale].time.Seconds()), ours[stale].time <= maxStaleTime)
 	return all
