@@ -110,6 +110,7 @@ func TestCells(t *testing.T) {
 		{latency, 40, never, "40.0|failed||at most 1|yes"},
 		{latency, never, never, "failed|failed||at most 1|both fail"},
 		{share, 49.9, 50, "49.9|50.0|0.99|at least 1|no"},
+		{share, 99.97, 100, "99.9|100|0.99|at least 1|no"},
 		{share, 90, 0, "90.0|0.0||at least 1|yes"},
 	} {
 		if got := strings.Join(c.row.cells(c.ours, c.peer), "|"); got != c.want {

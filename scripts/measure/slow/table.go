@@ -74,6 +74,8 @@ func (r row) format(x float64) string {
 	switch {
 	case x == never:
 		return r.ifNever
+	case x < 100 && r.higherIsBetter: // a share with a failed request must not look like 100 %
+		return fmt.Sprintf("%.1f", math.Floor(10*x)/10)
 	case x < 100:
 		return fmt.Sprintf("%.1f", x)
 	default:
