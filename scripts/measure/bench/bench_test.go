@@ -50,6 +50,7 @@ func TestVerdicts(t *testing.T) {
 		{"node-rate", []pair{{50, 50, 0, 1}}, "| failed |"},
 		{"node-rate", []pair{{50, 50, 1, math.Inf(1)}}, "| failed |"},
 		{"node-rate", []pair{{50, 50, 1, math.NaN()}}, "| failed |"},
+		{"node-limit", []pair{{3, 2, 1, 2}}, "| 1.50 to 1.50 | 0.50 | none |  |"},
 		{"node-rate", nil, "| failed |"},
 		{"memory", []pair{{Ours: 399}}, "| none | 399 |  |  |  |  | under 400 | yes |"},
 		{"memory", []pair{{Ours: 400}}, "| under 400 | no |"},

@@ -21,6 +21,8 @@ const (
 	pagePath = "results/speed.md"
 	// comparisonNode is where make builds scripts/measure/etcd-raft-node.
 	comparisonNode = "bin/etcd-raft-node"
+	// mapNode is where this command builds scripts/measure/map-node.
+	mapNode = "bin/map-node"
 	// minPairs is the least number of pairs whose figures are published.
 	minPairs = 7
 )

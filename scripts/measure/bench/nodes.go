@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"slices"
 	"sync"
 )
 
@@ -16,7 +17,7 @@ const (
 )
 
 var (
-	saturation = &measurement{"both Maelstrom nodes at saturation", measureSaturation}
+	saturation = &measurement{"the Maelstrom nodes at saturation", measureSaturation}
 	partitions = &measurement{"both Maelstrom nodes under partitions", measurePartitions}
 )
 
@@ -25,6 +26,7 @@ const (
 	ourNode = iota
 	peerOnOneThread
 	peerOnTwoThreads
+	withoutRaft // only at saturation
 	contestants
 )
 
@@ -32,6 +34,9 @@ const (
 type round [contestants]testFigures
 
 func measureSaturation() (figures, error) {
+	if _, err := output("go", "build", "-o", mapNode, "./scripts/measure/map-node"); err != nil {
+		return nil, err
+	}
 	rounds := make([]round, *pairs)
 	for i := range rounds {
 		for turn := range contestants {
@@ -44,9 +49,14 @@ func measureSaturation() (figures, error) {
 	}
 	// The longest gap is the first election, which would weigh heavily in so short a test.
 	rate := func(f testFigures) float64 { return f.Operations.Served / (f.Seconds - f.GapMS/1000) }
+	limit := slices.Clone(rounds)
+	for i := range limit {
+		limit[i][ourNode] = limit[i][withoutRaft]
+	}
 	return figures{
-		"node-rate": againstBetter(rounds, rate, atLeast),
-		"node-cpu":  against(rounds, testFigures.cpuPerOperation, peerOnOneThread),
+		"node-limit": againstBetter(limit, rate, atLeast),
+		"node-rate":  againstBetter(rounds, rate, atLeast),
+		"node-cpu":   against(rounds, testFigures.cpuPerOperation, peerOnOneThread),
 	}, nil
 }
 
@@ -56,7 +66,7 @@ func measurePartitions() (figures, error) {
 		var failures [roundsAtOnce * contestants]error
 		var group sync.WaitGroup
 		for i := first; i < min(first+roundsAtOnce, len(rounds)); i++ {
-			for node := range contestants {
+			for _, node := range []int{ourNode, peerOnOneThread, peerOnTwoThreads} {
 				failure := &failures[(i-first)*contestants+node]
 				group.Go(func() { rounds[i][node], *failure = test(node, i+1, partitionsOptions) })
 			}

@@ -25,6 +25,7 @@ var rows = []row{
 	{"core-1", "ns per single commit in the core", "etcd/raft", target{atMost, 0.7}, core},
 	{"node-rate", "operations/s as a Maelstrom node", otherNode, target{atLeast, 1.25}, saturation},
 	{"node-cpu", "µs of the nodes' CPU per operation", otherNode, target{atMost, 0.9}, saturation},
+	{"node-limit", "operations/s without Raft", otherNode, target{relation: atLeast}, saturation},
 	{"p99-read", "read p99 under partitions, ms", otherNode, target{atMost, 1}, partitions},
 	{"p99-write", "write p99 under partitions, ms", otherNode, target{atMost, 1}, partitions},
 	{"memory", "peak MiB of a durable node, a million keys", "", target{under, 400}, memory},
@@ -66,7 +67,15 @@ func (r row) matches(name string) bool { return strings.HasPrefix(r.name+"-", na
 // target is a bound on a figure.
 type target struct {
 	relation string
-	bound    float64
+	bound    float64 // 0 for a row that is only a reference
+}
+
+// String formats the target for the table.
+func (t target) String() string {
+	if t.bound == 0 {
+		return "none"
+	}
+	return fmt.Sprintf("%s %g", t.relation, t.bound)
 }
 
 // The relations of a target. scripts/measure/plots.gnuplot matches these words.

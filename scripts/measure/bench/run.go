@@ -40,13 +40,15 @@ func test(node, seed int, options string) (none testFigures, _ error) {
 		"test", "--json", "--quiet", "--maelstrom-quirks", "--messages-limit", "0",
 		"--seed", fmt.Sprint(seed), "--store", store,
 	}, strings.Fields(options)...)
-	if node == ourNode {
-		args = append(args, "--bin", *bin)
-	} else { // through env, so that the workbench keeps its own threads
-		threads := fmt.Sprint("GOMAXPROCS=", node)
-		args = append(args, "--bin", "/usr/bin/env", "--", threads, *peerNode)
+	program, err := nodeArguments(node)
+	if err != nil {
+		return none, err
 	}
-	grades, cpu, err := outputAndChildTime(*bin, args...)
+	grades, cpu, err := outputAndChildTime(*bin, append(args, program...)...)
+	var exit *exec.ExitError
+	if node == withoutRaft && errors.As(err, &exit) && exit.ExitCode() == 1 {
+		err = nil // its history is not linearizable
+	}
 	if err != nil {
 		return none, err
 	}
@@ -54,6 +56,23 @@ func test(node, seed int, options string) (none testFigures, _ error) {
 	f, err := readFigures(grades)
 	f.cpu = cpu
 	return f, err
+}
+
+// nodeArguments returns the arguments of maelraft test that select a contestant.
+func nodeArguments(node int) ([]string, error) {
+	// The setting goes through env, so that the workbench keeps its own threads.
+	onThreads := func(n int, program string) []string {
+		return []string{"--bin", "/usr/bin/env", "--", fmt.Sprint("GOMAXPROCS=", n), program}
+	}
+	switch node {
+	case ourNode:
+		return []string{"--bin", *bin}, nil
+	case withoutRaft:
+		program, err := locate(mapNode)
+		return onThreads(1, program), err
+	default:
+		return onThreads(node, *peerNode), nil
+	}
 }
 
 // readFigures reads the results.json that the output of maelraft test --json names.
@@ -92,7 +111,7 @@ func outputAndChildTime(program string, args ...string) ([]byte, time.Duration, 
 	text, readErr := io.ReadAll(stdout) // ends when the program exits
 	_, cpu, statErr := usage.CPU(command.Process.Pid)
 	if err := errors.Join(command.Wait(), readErr, statErr); err != nil {
-		return nil, 0, fmt.Errorf("%v: %w\n%s", command, err, bytes.TrimSpace(stderr.Bytes()))
+		return text, cpu, fmt.Errorf("%v: %w\n%s", command, err, bytes.TrimSpace(stderr.Bytes()))
 	}
 	return text, cpu, nil
 }

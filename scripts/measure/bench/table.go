@@ -41,9 +41,9 @@ func table(results []result) string {
 		"| CPU, ours / peer | Target | Met |\n|---|---|---|--:|--:|--:|--:|--:|---|---|\n")
 	for _, r := range results {
 		c := r.cells()
-		fmt.Fprintf(b, "| `%s` | %s | %s | %s | %s | %s | %s | %s | %s %g | %s |\n",
+		fmt.Fprintf(b, "| `%s` | %s | %s | %s | %s | %s | %s | %s | %s | %s |\n",
 			r.name, r.figure, cmp.Or(r.peer, "none"), c.ours, c.peer, c.ratio, c.spread, c.cpu,
-			r.target.relation, r.target.bound, c.met)
+			r.target, c.met)
 	}
 	return b.String()
 }
@@ -78,6 +78,9 @@ func (r result) cells() cells {
 }
 
 func (r result) verdict(x float64) string {
+	if r.target.bound == 0 {
+		return ""
+	}
 	if r.target.metBy(x) {
 		return "yes"
 	}
