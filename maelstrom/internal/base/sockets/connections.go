@@ -68,15 +68,11 @@ func (c *trackedConn) verify(roots *x509.CertPool) error {
 	if last.roots == roots && !time.Now().After(last.until) {
 		return nil
 	}
-	chains, err := last.chain[0].Verify(x509.VerifyOptions{
-		Roots: roots, Intermediates: newPool(last.chain[1:]), KeyUsages: []x509.ExtKeyUsage{last.usage},
-	})
+	until, err := verifyChain(last.chain, roots, last.usage, "")
 	if err != nil {
 		return explain(err)
 	}
-	c.peer.Store(&verification{
-		chain: last.chain, usage: last.usage, roots: roots, until: firstExpiry(chains[0]),
-	})
+	c.peer.Store(&verification{chain: last.chain, usage: last.usage, roots: roots, until: until})
 	return nil
 }
 

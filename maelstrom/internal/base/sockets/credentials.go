@@ -185,13 +185,10 @@ func (c *Credentials) Check(name, address string) error {
 	if current == nil {
 		return err
 	}
-	own := current.chain[0]
-	_, err = own.Verify(x509.VerifyOptions{
-		Roots: current.config.RootCAs, Intermediates: newPool(current.chain[1:]),
-		DNSName: Host(address),
-	})
+	_, err = verifyChain(current.chain, current.config.RootCAs,
+		x509.ExtKeyUsageServerAuth, Host(address))
 	if err == nil {
-		err = checkOwner(own, name)
+		err = checkOwner(current.chain[0], name)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", c.certificate, explain(err))
@@ -209,10 +206,7 @@ func (c *Credentials) CheckAsCaller() error {
 	if current == nil {
 		return err
 	}
-	_, err = current.chain[0].Verify(x509.VerifyOptions{
-		Roots: current.config.RootCAs, Intermediates: newPool(current.chain[1:]),
-		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
-	})
+	_, err = verifyChain(current.chain, current.config.RootCAs, x509.ExtKeyUsageClientAuth, "")
 	if err != nil {
 		return fmt.Errorf("%s: peers require the extended key usage clientAuth: %w", c.certificate, err)
 	}
@@ -228,6 +222,21 @@ func (c *Credentials) Expiry() (own, authority time.Time) {
 	}
 	issuers := slices.Concat(current.chain[1:], current.authorities)
 	return current.chain[0].NotAfter, firstExpiry(issuers)
+}
+
+// verifyChain verifies a certificate, which its intermediates follow, as a handshake does. An empty
+// host is not checked. It returns the time until which the result holds.
+func verifyChain(
+	chain []*x509.Certificate, roots *x509.CertPool, usage x509.ExtKeyUsage, host string,
+) (until time.Time, err error) {
+	verified, err := chain[0].Verify(x509.VerifyOptions{
+		Roots: roots, Intermediates: newPool(chain[1:]),
+		KeyUsages: []x509.ExtKeyUsage{usage}, DNSName: host,
+	})
+	if err != nil {
+		return until, err
+	}
+	return firstExpiry(verified[0]), nil
 }
 
 // firstExpiry returns the earliest expiry in a list that is not empty.
