@@ -1,10 +1,13 @@
 package httpapi
 
 import (
+	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"maelraft/kv"
 	"maelraft/maelstrom/internal/backend"
 )
 
@@ -56,6 +59,26 @@ func TestRetryInFlightIsComparedByMeaning(t *testing.T) {
 			}
 		}
 	}
+}
+
+// A retry must be recognised by the same rules in flight and after it has been applied.
+func FuzzEqualJSON(f *testing.F) {
+	texts := slices.Concat(spellings...)
+	for i, text := range texts[1:] {
+		f.Add(strings.ReplaceAll(texts[i], "~", `\u`), strings.ReplaceAll(text, "~", `\u`))
+	}
+	f.Fuzz(func(t *testing.T, first, second string) {
+		a, b := []byte(first), []byte(second)
+		if !json.Valid(a) || !json.Valid(b) {
+			return
+		}
+		got := equalJSON(a, b)
+		v, errA := kv.ParseValue(a)
+		w, errB := kv.ParseValue(b)
+		if errA == nil && errB == nil && got != v.Equal(w) {
+			t.Errorf("%s and %s: equal is %v, but not in package kv", a, b, got)
+		}
+	})
 }
 
 func TestReplyDuringComparison(t *testing.T) {
