@@ -41,7 +41,8 @@ func parseReleases(text string) ([]Release, error) {
 		}
 		fields := releaseLine.FindStringSubmatch(line)
 		if fields == nil {
-			return nil, fmt.Errorf("releases.txt:%d: want COMMIT FORMAT [BACKUP], got %q", i+1, line)
+			return nil, fmt.Errorf("releases.txt:%d: want COMMIT FORMAT [BACKUP], got %q",
+				i+1, line)
 		}
 		commit := fields[1]
 		if slices.ContainsFunc(releases, func(r Release) bool { return r.Commit == commit }) {

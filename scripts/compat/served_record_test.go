@@ -121,7 +121,8 @@ func (s *site) finish(c *servedCluster) {
 func (s *site) recordRetry(c *servedCluster, i int) {
 	key := fmt.Sprintf(`"key":"%s/%d"`, c.Name, i)
 	s.ask(*c, `{"type":"write",`+key+`,"value":"old"}`)
-	cas := fmt.Sprintf(`{"type":"cas",%s,"from":"old","to":%d,"msg_id":%d}`, key, i, len(c.Answers)+1)
+	cas := fmt.Sprintf(`{"type":"cas",%s,"from":"old","to":%d,"msg_id":%d}`,
+		key, i, len(c.Answers)+1)
 	c.Answers = append(c.Answers, s.ask(*c, cas), s.ask(*c, `{"type":"read",`+key+`}`))
 }
 

@@ -90,7 +90,8 @@ func (s *site) start(c servedCluster, names ...string) {
 		if via := c.Joined[name]; via != "" {
 			flags = []string{"--listen", c.Addresses[name], "--join", via}
 		}
-		argv := slices.Concat([]string{s.program, "serve", "--id", name, "--data-dir", c.Name}, flags,
+		serve := []string{s.program, "serve", "--id", name, "--data-dir", c.Name}
+		argv := slices.Concat(serve, flags,
 			[]string{"--", "--workload", c.Service, "--snapshot-entries", snapshotEntries})
 		node, err := s.rig.Start(c.Name+"-"+name, s.rig.Command(argv...))
 		s.must(err)
@@ -108,7 +109,8 @@ func (s *site) stop(names ...string) {
 func (s *site) waitHealthy(c servedCluster) {
 	s.Helper()
 	s.must(s.client.WaitVoters(c.first(), c.names()...))
-	s.must(s.rig.Retry(slices.AppendSeq([]string{s.program, "status"}, maps.Values(c.Addresses))...))
+	status := slices.AppendSeq([]string{s.program, "status"}, maps.Values(c.Addresses))
+	s.must(s.rig.Retry(status...))
 }
 
 // restore restores a backup of a cluster to new nodes, and returns their cluster.

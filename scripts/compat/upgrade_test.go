@@ -76,7 +76,8 @@ func testRollingUpgrade(t *testing.T, release compat.Release) {
 func buildRelease(t *testing.T, release compat.Release) string {
 	const root = "../.."
 	if !release.InClone(root) {
-		skipOutsideCI(t, "this clone lacks commit %s; git fetch --unshallow gets it", release.Commit)
+		skipOutsideCI(t, "this clone lacks commit %s; git fetch --unshallow gets it",
+			release.Commit)
 	}
 	dir := t.TempDir()
 	if err := release.Unpack(root, dir); err != nil {

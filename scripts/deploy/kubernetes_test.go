@@ -49,7 +49,8 @@ func TestKubernetesAsInTheManual(t *testing.T) {
 			s.kubectl(strings.TrimSpace(line))
 		}
 		if section.heading == "Replacing a lost volume" { // a repeated removal spares the new pod
-			s.kubectl(regexp.MustCompile(`.* member remove .*`).FindString(commandsOf(t, section.heading)))
+			removal := regexp.MustCompile(`.* member remove .*`)
+			s.kubectl(removal.FindString(commandsOf(t, section.heading)))
 		}
 		check(section.heading, section.replicas)
 	}
@@ -119,7 +120,8 @@ func (s *statefulSet) kubectl(line string) {
 		s.scale(s.manifest.Spec.Replicas)
 	case is(`scale statefulset maelraft --replicas=(\d)`):
 		s.scale(number(m[1]))
-	case is(`wait --for=jsonpath='{.status.readyReplicas}'=(\d) --timeout=\w+ statefulset/maelraft`):
+	case is(`wait --for=jsonpath='{.status.readyReplicas}'=(\d) ` +
+		`--timeout=\w+ statefulset/maelraft`):
 		for i := range number(m[1]) {
 			s.waitFor(i, s.container.ReadinessProbe)
 		}

@@ -33,7 +33,8 @@ func main() {
 	verbose := flag.Bool("v", false, "also print the steps of seeds that pass")
 	flag.Parse()
 	if *seeds == 0 || *parallel < 1 || flag.NArg() > 0 {
-		fmt.Fprintln(os.Stderr, "mistakes: -seeds and -parallel must be positive; it takes only flags")
+		fmt.Fprintln(os.Stderr,
+			"mistakes: -seeds and -parallel must be positive; it takes only flags")
 		os.Exit(2)
 	}
 	program, err := filepath.Abs(*bin)
@@ -107,7 +108,8 @@ func (s *summary) runSeed(seed uint64) error {
 		}
 		return os.RemoveAll(dir)
 	}
-	fmt.Printf("seed %d: FAILED: %s\n%s", seed, strings.Join(site.steps, ", "), site.journal.String())
+	fmt.Printf("seed %d: FAILED: %s\n%s",
+		seed, strings.Join(site.steps, ", "), site.journal.String())
 	var verdicts []string
 	for _, f := range failures {
 		verdicts = append(verdicts, f.verdict)
@@ -115,6 +117,7 @@ func (s *summary) runSeed(seed uint64) error {
 	}
 	s.failed = append(s.failed, fmt.Sprintf("%d (%s)", seed, strings.Join(verdicts, ", ")))
 	fmt.Printf("  logs and data: %s\n", dir)
-	fmt.Printf("  to repeat: go run ./scripts/mistakes -bin %s -first %d -seeds 1\n", s.program, seed)
+	fmt.Printf("  to repeat: go run ./scripts/mistakes -bin %s -first %d -seeds 1\n",
+		s.program, seed)
 	return os.WriteFile(filepath.Join(dir, "steps.txt"), []byte(site.journal.String()), 0o644)
 }

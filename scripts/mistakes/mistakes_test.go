@@ -15,7 +15,8 @@ func TestExceptionsAreInTheManual(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !strings.Contains(strings.Join(strings.Fields(string(text)), " "), e.sentence) {
-			t.Errorf("%s does not say %q, on which the exception %q rests", e.page, e.sentence, e.name)
+			t.Errorf("%s does not say %q, on which the exception %q rests",
+				e.page, e.sentence, e.name)
 		}
 	}
 }

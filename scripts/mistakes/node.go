@@ -163,9 +163,8 @@ func (s *site) start(nodes ...*node) {
 
 // await gives started nodes the time to become ready or to exit. They need not do either.
 func (s *site) await(nodes ...*node) {
-	within(startTime, func() bool {
-		return !slices.ContainsFunc(nodes, func(n *node) bool { return n.isRunning() && !n.isReady() })
-	})
+	isStarting := func(n *node) bool { return n.isRunning() && !n.isReady() }
+	within(startTime, func() bool { return !slices.ContainsFunc(nodes, isStarting) })
 	for _, n := range nodes {
 		if !n.isRunning() {
 			s.note("%s has exited", n)

@@ -99,8 +99,11 @@ func (s *site) replace(old *node) {
 	s.note("member remove %s %s", via.address, old.name)
 	require("the removal of "+old.name, func() bool {
 		_, err := s.command("member", "remove", via.address, old.name)
+		if rig.IgnoreRemoved(err) == nil {
+			return true
+		}
 		// After a restart, a node no longer knows a name that was removed before.
-		return rig.IgnoreRemoved(err) == nil || old.removed && strings.Contains(err.Error(), "not a member")
+		return old.removed && strings.Contains(err.Error(), "not a member")
 	})
 	s.join(n)
 }

@@ -67,8 +67,8 @@ func (s *site) erase(n *node) {
 	n.fresh, n.excuse = true, nil
 }
 
-// excuseIfUnreached handles a node that is a cluster by itself. If no member can tell it of the real
-// one, the manual excuses its writes.
+// excuseIfUnreached handles a node that is a cluster by itself. If no member can tell it of the
+// real one, the manual excuses its writes.
 func (s *site) excuseIfUnreached(n *node) {
 	if n.removed || !slices.ContainsFunc(s.intact(), (*node).runsAsConfigured) {
 		n.excuse, s.met[loneFounder] = loneFounder, true
@@ -91,7 +91,9 @@ func (s *site) wipe() {
 	s.erase(n)
 	others := without(s.members, n)
 	flags := [][]string{
-		n.flags, n.flags, n.flags, {"--peers", peers(s.members...)}, n.listening(joinFlag(others...)...),
+		n.flags, n.flags, n.flags,
+		{"--peers", peers(s.members...)},
+		n.listening(joinFlag(others...)...),
 	}[s.random.IntN(5)]
 	s.startDamaged(n, flags)
 	if s.oneIn(2) {
@@ -306,7 +308,8 @@ func (s *site) repeat() {
 	flags := n.lastFlags
 	switch kind {
 	case 0:
-		s.attempt("restore", backupFile, "--id", n.name, "--peers", peers(n), "--data-dir", n.dataDir)
+		s.attempt("restore", backupFile,
+			"--id", n.name, "--peers", peers(n), "--data-dir", n.dataDir)
 		return
 	case 1:
 		flags = []string{"--listen", s.rig.Address()}

@@ -126,7 +126,8 @@ func TestPageKeepsItsMethod(t *testing.T) {
 		t.Errorf("want only the newest figures, their commit, and the method:\n%s", page)
 	}
 	for _, options := range []string{saturationOptions, partitionsOptions} {
-		if options, _, _ = strings.Cut(options, " --time-limit"); !strings.Contains(method, options) {
+		options, _, _ = strings.Cut(options, " --time-limit")
+		if !strings.Contains(method, options) {
 			t.Errorf("the method does not name %s", options)
 		}
 	}

@@ -34,7 +34,8 @@ func newResult(r row, pairs []pair, err error) result {
 	return result{r, pairs, err}
 }
 
-// table returns the results in Markdown. scripts/measure/plots.gnuplot depends on the order of the columns.
+// table returns the results in Markdown. scripts/measure/plots.gnuplot depends on the order of the
+// columns.
 func table(results []result) string {
 	b := &strings.Builder{}
 	b.WriteString("| Row | Figure | Peer | maelraft | Peer's figure | Ours / peer | Range " +

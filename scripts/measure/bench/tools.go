@@ -22,13 +22,14 @@ type pair struct{ Ours, Peer, OurCPU, PeerCPU float64 }
 
 var (
 	served = tool("maelraft serve and etcd", "scripts/measure/etcd", "-duration 1.5s")
-	core   = tool("the core and etcd/raft", "scripts/measure/peers", "-only core -bursts 1 -commits 200000")
+	core   = tool("the core and etcd/raft", "scripts/measure/peers",
+		"-only core -bursts 1 -commits 200000")
 	memory = &measurement{"memory", measureMemory}
 )
 
 func api(clients int) *measurement {
-	return tool(fmt.Sprintf("the library and hashicorp/raft (clients: %d)", clients), "scripts/measure/peers",
-		fmt.Sprint("-only api -duration 1s -clients ", clients))
+	return tool(fmt.Sprintf("the library and hashicorp/raft (clients: %d)", clients),
+		"scripts/measure/peers", fmt.Sprint("-only api -duration 1s -clients ", clients))
 }
 
 // tool is a measurement by a command of scripts/ that prints figures with -json.

@@ -25,7 +25,7 @@ import (
 )
 
 var (
-	bench    = flag.String("bench", "bin/maelraft", "the maelraft program whose bench grades the node")
+	bench    = flag.String("bench", "bin/maelraft", "the maelraft program that grades the node")
 	node     = flag.String("node", "python", "the node to plant the bugs in: python or maelraft")
 	bugs     = flag.String("bugs", "", "plant only these bugs; none is the correct node")
 	first    = flag.Int("first", 1, "the first seed")

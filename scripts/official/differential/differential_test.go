@@ -93,8 +93,9 @@ func TestHabits(t *testing.T) {
 		"string:echo":       reply(`"echo":["0",{}],"in_reply_to":7,"type":"echo_ok"`),
 		"drop:echo":         reply(`"in_reply_to":7,"type":"echo_ok"`),
 		"set:echo=1.0":      reply(`"echo":1.0,"in_reply_to":7,"type":"echo_ok"`),
-		"echo":              reply(`"echo":[0,{}],"in_reply_to":7,"msg_id":7,"type":"echo_ok","x":1`),
-		"error:code=13":     reply(`"code":13,"in_reply_to":7,"text":"a habit","type":"error"`),
+		"echo": reply(
+			`"echo":[0,{}],"in_reply_to":7,"msg_id":7,"type":"echo_ok","x":1`),
+		"error:code=13": reply(`"code":13,"in_reply_to":7,"text":"a habit","type":"error"`),
 	} {
 		var out, log bytes.Buffer
 		r := row{node: "echo", message: "echo_ok", habit: habit}

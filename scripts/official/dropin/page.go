@@ -15,10 +15,11 @@ type comparison struct {
 // heading is the heading of the section that the command rewrites.
 const heading = "## Beside the official Maelstrom"
 
-const introduction = `'make results-tester MAELSTROM=path/to/maelstrom' runs the same tests under the official tool and under
-'maelraft maelstrom', one after the other, and writes this section. The time limit is %d s, on %d
-cores. The first test gives the medians of three runs, and the others ran once. Both tools write their
-stores, with plots and diagrams. The JVM has its default options; a tuned one needs less memory.
+const introduction = `'make results-tester MAELSTROM=path/to/maelstrom' runs the same tests
+under the official tool and under 'maelraft maelstrom', one after the other, and writes this
+section. The time limit is %d s, on %d cores. The first test gives the medians of three runs, and
+the others ran once. Both tools write their stores, with plots and diagrams. The JVM has its default
+options; a tuned one needs less memory.
 
 | | Maelstrom | maelraft | Factor | Target | Met |
 |---|--:|--:|--:|--:|---|

@@ -1,5 +1,5 @@
-// Package printable makes text from a node or a file safe to print. Such text could otherwise move the
-// cursor, hide or reorder what follows, or start a line that looks like a verdict.
+// Package printable makes text from a node or a file safe to print. Such text could otherwise move
+// the cursor, hide or reorder what follows, or start a line that looks like a verdict.
 //
 // Control characters (C0, DEL, C1), bidirectional controls, line separators and invalid UTF-8 are
 // replaced by Go escape sequences such as \x1b. Tabs remain. Escaping twice changes nothing.

@@ -84,7 +84,8 @@ func (p *Process) fail(err error) {
 }
 
 // await repeats a step until nothing is pending or the step fails. After the limit, it returns what
-// is pending. Only its own sleeps count, so that Ctrl-Z or a busy machine does not use up the limit.
+// is pending. Only its own sleeps count, so that Ctrl-Z or a busy machine does not use up the
+// limit.
 func await(limit time.Duration, step func() (pending, err error)) error {
 	const shortest, longest = 100 * time.Microsecond, 50 * time.Millisecond
 	for sleep := shortest; ; sleep = min(2*sleep, longest) {

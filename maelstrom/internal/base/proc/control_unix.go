@@ -16,7 +16,8 @@ func (f family) kill(t *table) error {
 	f.PIDs = slices.Clone(f.PIDs)
 	return await(signalLimit, func() (pending, err error) {
 		listing, err := t.list(time.Now())
-		alive := slices.DeleteFunc(f.members(listing), func(e entry) bool { return e.state == exited })
+		hasExited := func(e entry) bool { return e.state == exited }
+		alive := slices.DeleteFunc(f.members(listing), hasExited)
 		for _, e := range alive {
 			// No process may react to the death of another, for example by saving its state.
 			_ = send(e.pid, syscall.SIGSTOP)

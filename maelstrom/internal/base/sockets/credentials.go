@@ -62,7 +62,9 @@ func NodeCredentials(dir, name string) *Credentials {
 		dir = filepath.Join(dir, name)
 	}
 	return NewCredentials(
-		filepath.Join(dir, AuthorityFile), filepath.Join(dir, NodeFile), filepath.Join(dir, NodeKeyFile),
+		filepath.Join(dir, AuthorityFile),
+		filepath.Join(dir, NodeFile),
+		filepath.Join(dir, NodeKeyFile),
 	)
 }
 
@@ -208,7 +210,8 @@ func (c *Credentials) CheckAsCaller() error {
 	}
 	_, err = verifyChain(current.chain, current.config.RootCAs, x509.ExtKeyUsageClientAuth, "")
 	if err != nil {
-		return fmt.Errorf("%s: peers require the extended key usage clientAuth: %w", c.certificate, err)
+		return fmt.Errorf("%s: peers require the extended key usage clientAuth: %w",
+			c.certificate, err)
 	}
 	return nil
 }

@@ -12,7 +12,8 @@ func TestRequestWorksWithDialFrom(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
 	address := server.Listener.Addr().String()
-	response, err := Request(t.Context(), DialFrom(&net.TCPAddr{}), http.MethodGet, address, "/", nil)
+	dial := DialFrom(&net.TCPAddr{})
+	response, err := Request(t.Context(), dial, http.MethodGet, address, "/", nil)
 	if err != nil {
 		t.Fatal(err)
 	}

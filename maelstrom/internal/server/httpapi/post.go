@@ -81,7 +81,9 @@ func (e *Endpoint) receive(r *http.Request, c *bounded.Client, text []byte) (adm
 }
 
 // readBody reads the body of a request, and charges a large one as it arrives.
-func (e *Endpoint) readBody(w http.ResponseWriter, r *http.Request, c *bounded.Client) ([]byte, error) {
+func (e *Endpoint) readBody(
+	w http.ResponseWriter, r *http.Request, c *bounded.Client,
+) ([]byte, error) {
 	var text []byte
 	var err error
 	switch {
