@@ -145,7 +145,9 @@ func TestCheckAgreesWithItself(t *testing.T) {
 			}
 			for _, file := range files {
 				for _, quirks := range []bool{false, true} {
-					opts := CheckOptions{Files: []string{file}, Workload: name, MaelstromQuirks: quirks}
+					opts := CheckOptions{
+						Files: []string{file}, Workload: name, MaelstromQuirks: quirks,
+					}
 					out := &strings.Builder{}
 					r, err := Check(t.Context(), opts, out)
 					if err != nil {
@@ -198,7 +200,8 @@ func TestAvailabilityIsRoundedLikeMaelstroms(t *testing.T) {
 		ops = append(ops, &history.Op{Operation: read, Outcome: history.OK})
 	}
 	j := judgement{}
-	if j.checkAvailability(ops, 0.9); j.official() != checker.Invalid || j.strict() != checker.Valid {
+	j.checkAvailability(ops, 0.9)
+	if j.official() != checker.Invalid || j.strict() != checker.Valid {
 		t.Errorf("%+v", j.causes)
 	}
 }

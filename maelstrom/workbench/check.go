@@ -239,7 +239,8 @@ func addFileRules(j *judgement, h *history.History) {
 // Text returns the report on a history.
 func (h CheckedHistory) Text(quirks bool) string {
 	var b strings.Builder
-	printable.Fprintf(&b, "%s: %s\n", h.File, printable.Count(h.Operations.Total, "operation", "operations"))
+	total := printable.Count(h.Operations.Total, "operation", "operations")
+	printable.Fprintf(&b, "%s: %s\n", h.File, total)
 	if h.Operations.Total > 0 {
 		report.WriteCounts(&b, h.Operations, h.ByFunction)
 	}
@@ -257,6 +258,7 @@ func (h CheckedHistory) Text(quirks bool) string {
 	if h.tool != "" {
 		officially = "as " + h.tool + " judges"
 	}
-	printable.Fprintf(&b, "Verdict: %s\n", report.Verdicts(h.Official, h.Strict, officially, "as judged strictly"))
+	verdicts := report.Verdicts(h.Official, h.Strict, officially, "as judged strictly")
+	printable.Fprintf(&b, "Verdict: %s\n", verdicts)
 	return b.String()
 }

@@ -196,5 +196,7 @@ func conventionsOf(h *history.History) conventions {
 		return conventions{tool: "Knossos", remark: "by Jepsen's conventions, a read of nil " +
 			"found the register empty, and no operation has to succeed"}
 	}
-	return conventions{tool: "Elle", remark: "by Jepsen's conventions, no transaction has to succeed"}
+	return conventions{
+		tool: "Elle", remark: "by Jepsen's conventions, no transaction has to succeed",
+	}
 }

@@ -194,7 +194,8 @@ func TestCheckReadsStandardInput(t *testing.T) {
 		t.Error("the standard input was read twice")
 	}
 	_, err := check(serialEDN(false, "lock; nil"), "-")
-	if got := fmt.Sprint(err); !strings.HasPrefix(got, "-: ") || !strings.Contains(got, "--workload") {
+	got := fmt.Sprint(err)
+	if !strings.HasPrefix(got, "-: ") || !strings.Contains(got, "--workload") {
 		t.Error(err)
 	}
 }

@@ -107,7 +107,8 @@ func (t recordedTest) remarks(opts CheckOptions, workload string) (remarks []str
 	}
 	add("--workload", opts.workload(), t.Workload, t.workloadFrom)
 	if isTransactional(workload) {
-		add("--consistency-models", opts.ConsistencyModels, strings.Join(t.Models, ","), t.optionsFrom)
+		models := strings.Join(t.Models, ",")
+		add("--consistency-models", opts.ConsistencyModels, models, t.optionsFrom)
 	}
 	return remarks
 }
@@ -142,7 +143,8 @@ func addJepsenRun(j *judgement, dir string, t recordedTest, h *history.History) 
 			len(h.Ops), jepsenResultsFile, stored.Operations))
 	case stored.Verdict != j.official():
 		remark := fmt.Sprintf("the verdict in %s is %s", jepsenResultsFile, stored.Verdict)
-		h.Remarks = append(h.Remarks, strings.Join(append([]string{remark}, stored.Reasons...), "; "))
+		parts := append([]string{remark}, stored.Reasons...)
+		h.Remarks = append(h.Remarks, strings.Join(parts, "; "))
 	}
 	return nil
 }

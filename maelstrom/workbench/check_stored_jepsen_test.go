@@ -60,10 +60,11 @@ func TestCheckUsesWhatJepsenRunRecords(t *testing.T) {
 			name: "model", history: stale, log: weak, want: valid,
 			says: "--consistency-models read-committed is taken from jepsen.log",
 		},
-		{name: "model beside the file", file: "history.edn", history: stale, log: weak, want: valid},
+		{name: "model beside a file", file: "history.edn", history: stale, log: weak, want: valid},
 		{
 			name: "model in the checked log", file: "jepsen.log", want: valid,
-			log:  weak + "jepsen.util: 0 :invoke :txn [[:w 1 1]]\njepsen.util: 0 :ok :txn [[:w 1 1]]\n",
+			log: weak + "jepsen.util: 0 :invoke :txn [[:w 1 1]]\n" +
+				"jepsen.util: 0 :ok :txn [[:w 1 1]]\n",
 			says: "read-committed is taken from the log",
 		},
 		{
@@ -153,7 +154,8 @@ func TestCheckTakesMissingPollsFromText(t *testing.T) {
 			0 :ok :poll [[:poll {"0" [[0 1]]}]]`,
 	})
 	r, err := Check(t.Context(), CheckOptions{Files: []string{dir}}, io.Discard)
-	if err != nil || r.Verdict != checker.Valid || filepath.Base(r.Histories[0].File) != jepsenTextFile {
+	if err != nil || r.Verdict != checker.Valid ||
+		filepath.Base(r.Histories[0].File) != jepsenTextFile {
 		t.Errorf("the directory: %+v, %v", r, err)
 	}
 	file := filepath.Join(dir, "history.edn")
@@ -165,16 +167,22 @@ func TestCheckTakesMissingPollsFromText(t *testing.T) {
 
 func TestCheckErrorsSpeakOfTheFile(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]string{
-		serialEDN(true, "add; 1; ok; 1"):                                   `do not identify a workload (their functions are "add")`,
-		serialEDN(true, "broadcast; {:a nil}"):                             "expected a whole number, got a map, in {a nil}",
-		serialEDN(true, "assign; [[0 1]]"):                                 "got a vector, in [[0 1]]",
-		`{"process":0,"type":"invoke","f":"broadcast","value":{"a":null}}`: `an object, in {"a":null}`,
+	for _, c := range []struct{ text, want string }{
+		{
+			serialEDN(true, "add; 1; ok; 1"),
+			`do not identify a workload (their functions are "add")`,
+		},
+		{serialEDN(true, "broadcast; {:a nil}"), "expected a whole number, got a map, in {a nil}"},
+		{serialEDN(true, "assign; [[0 1]]"), "got a vector, in [[0 1]]"},
+		{
+			`{"process":0,"type":"invoke","f":"broadcast","value":{"a":null}}`,
+			`an object, in {"a":null}`,
+		},
 	} {
 		var out strings.Builder
-		_, err := Check(t.Context(), CheckOptions{Files: []string{saveHistory(t, text)}}, &out)
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v, want %s", text, err, want)
+		_, err := Check(t.Context(), CheckOptions{Files: []string{saveHistory(t, c.text)}}, &out)
+		if err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got %v, want %s", c.text, err, c.want)
 		}
 	}
 }
@@ -183,9 +191,11 @@ func TestCheckRejectsImpossibleReadOfNamedKey(t *testing.T) {
 	t.Parallel()
 	file := saveHistory(t, serialEDN(true,
 		"txn; [[:w :a 10]]; ok; [[:w :a 10]]", "txn; [[:r :a nil]]; ok; [[:r :a 99]]"))
-	for quirks, want := range map[bool]checker.Verdict{false: checker.Invalid, true: checker.Valid} {
+	verdicts := map[bool]checker.Verdict{false: checker.Invalid, true: checker.Valid}
+	for quirks, want := range verdicts {
 		var out strings.Builder
-		r, err := Check(t.Context(), CheckOptions{Files: []string{file}, MaelstromQuirks: quirks}, &out)
+		opts := CheckOptions{Files: []string{file}, MaelstromQuirks: quirks}
+		r, err := Check(t.Context(), opts, &out)
 		if err != nil || r.Verdict != want {
 			t.Errorf("quirks %v: got %s, %v; want %s\n%s", quirks, r.Verdict, err, want, &out)
 		}

@@ -210,12 +210,14 @@ func TestCrashesDoNotCountAgainstAvailability(t *testing.T) {
 	for _, quirks := range []bool{false, true} {
 		j := judgement{}
 		j.checkAvailability(ops, 1)
-		if j.official() != checker.Invalid || j.strict() != checker.Valid || len(j.causes.Reasons(quirks)) != 1 {
+		if j.official() != checker.Invalid || j.strict() != checker.Valid ||
+			len(j.causes.Reasons(quirks)) != 1 {
 			t.Errorf("quirks %v: %+v", quirks, j)
 		}
 	}
 	j := judgement{}
-	j.checkAvailability(append(ops, &history.Op{Operation: &kafka.Poll{}, Outcome: history.Fail}), 1)
+	failed := &history.Op{Operation: &kafka.Poll{}, Outcome: history.Fail}
+	j.checkAvailability(append(ops, failed), 1)
 	if j.strict() != checker.Invalid || len(j.causes.Reasons(false)) != 1 {
 		t.Errorf("a poll failed: %+v", j)
 	}

@@ -54,7 +54,8 @@ func (b *bench) giveUp(err error) Result {
 	if b.excusesError(err) {
 		reasons = append(reasons, r.Busy)
 	} else if b.starved() && errors.Is(err, context.DeadlineExceeded) {
-		reasons = append(reasons, "this machine had no idle CPU time, so the program may not have been scheduled")
+		reasons = append(reasons,
+			"this machine had no idle CPU time, so the program may not have been scheduled")
 	}
 	r.Conclude(report.CausesOf(reasons, checker.Unknown, checker.Unknown))
 	if raft := b.checkRaft(&judgement{}, facts.Net); raft != nil && raft.Messages > 0 {

@@ -112,7 +112,8 @@ func readingCauses(r checker.Reading, h *history.History, who string) (all repor
 	}
 	for _, name := range r.Kinds() {
 		isNamed := func(a checker.Anomaly) bool { return a.Name == name }
-		a, text := r.Anomalies[slices.IndexFunc(r.Anomalies, isNamed)], anomalyReason(name, r.Counts[name])
+		a := r.Anomalies[slices.IndexFunc(r.Anomalies, isNamed)]
+		text := anomalyReason(name, r.Counts[name])
 		if a.Undecided {
 			add(checker.Unknown, name,
 				strings.TrimSpace(text+": "+strings.Join(a.Story, "; ")+". "+a.Meaning))

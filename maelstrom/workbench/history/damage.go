@@ -10,8 +10,8 @@ import (
 // in the middle, no verdict is possible and the Reader returns an error. If only the end is
 // missing, as after a killed test, the Reader returns the events and sets History.Incomplete.
 
-// ErrPollWithoutResult reports a successful poll whose messages are not in the file. Maelstrom 0.2.3
-// omits those of the final polls from history.edn, so that messages would seem to be lost.
+// ErrPollWithoutResult reports a successful poll whose messages are not in the file. Maelstrom
+// 0.2.3 omits those of the final polls from history.edn, so that messages would seem to be lost.
 var ErrPollWithoutResult = errors.New("the poll succeeded, but its messages are missing " +
 	"(Maelstrom 0.2.3 stores those of the final polls only in history.txt: check that file)")
 

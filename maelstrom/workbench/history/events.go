@@ -118,7 +118,8 @@ func (s *events) parse(text []byte, e *lineEvent) error {
 	if given.Final {
 		given.Phase = Final
 	}
-	e.setDetails(details{given.Node, cmp.Or(given.Error.text, given.Text), given.Client, given.Phase})
+	errorText := cmp.Or(given.Error.text, given.Text)
+	e.setDetails(details{given.Node, errorText, given.Client, given.Phase})
 	// The bench's format without a header has a key, and gives the number of a node's error.
 	fromBench := given.Key != nil && given.Number != nil
 	e.Code, e.maelstromError = given.Error.code, given.Error.maelstrom || fromBench

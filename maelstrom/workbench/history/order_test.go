@@ -13,7 +13,8 @@ import (
 func timedEDN(events ...string) (text string) {
 	for _, e := range events {
 		p := strings.Fields(e)
-		text += fmt.Sprintf("{:process %s :type :%s :time %s :f :write :value 1}\n", p[0], p[1], p[2])
+		text += fmt.Sprintf("{:process %s :type :%s :time %s :f :write :value 1}\n",
+			p[0], p[1], p[2])
 	}
 	return text
 }
@@ -31,7 +32,8 @@ func readAnything(text string) (*History, error) {
 func TestJoinedLogsFollowTheirTimes(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		events := []string{"9 invoke 1000", "9 ok 1001"} // later than all, so the lines are unsorted
+		// These are later than all others, so the lines are unsorted.
+		events := []string{"9 invoke 1000", "9 ok 1001"}
 		for process := range 3 {
 			times := rapid.SliceOfNDistinct(rapid.IntRange(0, 9), 4, 4, rapid.ID).Draw(t, "times")
 			slices.Sort(times)
@@ -63,7 +65,8 @@ func TestTimesThatGiveNoOrderAreRefused(t *testing.T) {
 	indexed := strings.NewReplacer(":time 5", ":index 0 :time 5", ":time 6", ":index 0 :time 6")
 	for want, text := range map[string]string{
 		"line 2: the time of process 0 is earlier than on line 1": timedEDN("0 invoke 5", "0 ok 4"),
-		"line 3: the event has no time":                           timedEDN("0 invoke 5", "1 invoke 4", "0 ok nil"),
+		"line 3: the event has no time": timedEDN(
+			"0 invoke 5", "1 invoke 4", "0 ok nil"),
 		"line 6: the invocation has the same time as the completion on line 2": timedEDN(
 			"0 invoke 3", "0 ok 5", "0 invoke 5", "1 invoke 1", "1 ok 5", "1 invoke 5"),
 		"line 2: index 0 follows index 0": indexed.Replace(timedEDN("0 invoke 6", "1 invoke 5")),

@@ -117,7 +117,8 @@ func (c *refusing) Connect(string) (string, workload.RoundTrip) {
 
 // With Quirks, a replaced client stays open until its successor starts an operation.
 func TestReplacedClientIsClosed(t *testing.T) {
-	for quirks, want := range map[bool]string{true: "[ask c1 close c1 ask c2]", false: "[ask c1 ask c2]"} {
+	logs := map[bool]string{true: "[ask c1 close c1 ask c2]", false: "[ask c1 ask c2]"}
+	for quirks, want := range logs {
 		synctest.Test(t, func(t *testing.T) {
 			c, o := &refusing{}, options
 			o.Operations, o.Threads, o.Quirks = 2, 1, quirks

@@ -19,7 +19,8 @@ type envelope struct {
 	server   bool // from a node
 	sent     time.Duration
 	deadline time.Duration
-	// heldUntil is when the extra delay of a slow node ends. Until then the message blocks no other.
+	// heldUntil is when the extra delay of a slow node ends. Until then the message blocks
+	// no other.
 	heldUntil time.Duration
 	seq       uint64
 }

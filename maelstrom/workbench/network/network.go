@@ -145,7 +145,8 @@ func messageLog(wanted bool, what string) func(protocol.Message) {
 		return func(protocol.Message) {}
 	}
 	return func(m protocol.Message) {
-		_, _ = os.Stderr.WriteString(printable.Sprintf("%s %s -> %s %s\n", what, m.Src, m.Dest, m.Body))
+		line := printable.Sprintf("%s %s -> %s %s\n", what, m.Src, m.Dest, m.Body)
+		_, _ = os.Stderr.WriteString(line)
 	}
 }
 

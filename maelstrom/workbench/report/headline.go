@@ -112,7 +112,8 @@ func violationProblem(v *protocol.Violation) problem {
 
 // write formats the headline for the terminal.
 func (h headline) write(b *strings.Builder) {
-	printable.Fprintf(b, "\nResult: %s\n", strings.TrimSpace(strings.ToUpper(string(h.Verdict))+" "+h.Scope))
+	verdict := strings.ToUpper(string(h.Verdict))
+	printable.Fprintf(b, "\nResult: %s\n", strings.TrimSpace(verdict+" "+h.Scope))
 	if h.Title != "" {
 		printable.Fprintf(b, "  %s: %s\n", h.Title, h.Text)
 	} else if h.Text != "" {

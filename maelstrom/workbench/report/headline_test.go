@@ -26,7 +26,9 @@ func TestOutputLeadsWithTheCause(t *testing.T) {
 	}
 	r.Checked.Official.Add(checker.Anomaly{Name: "other-reading"})
 	r.Violations = []*protocol.Violation{{Node: "n0", Mild: true}}
-	r.Conclude(Causes{{Text: "other-reading (1)", Official: checker.Invalid, Strict: checker.Valid}})
+	r.Conclude(Causes{
+		{Text: "other-reading (1)", Official: checker.Invalid, Strict: checker.Valid},
+	})
 	fail := func(reasons ...string) {
 		r.Conclude(append(r.Causes, CausesOf(reasons, checker.Invalid, checker.Invalid)...))
 	}

@@ -54,8 +54,9 @@ type markOperation struct {
 }
 
 // marks returns all marks in order of time, and the index of the one at which the player opens: a
-// narrated run's first caption, or else the first anomaly, or else the end of the first scenario that
-// was not reached, or else the first caption, or else the first fault or step of a scenario, or -1.
+// narrated run's first caption, or else the first anomaly, or else the end of the first scenario
+// that was not reached, or else the first caption, or else the first fault or step of a scenario,
+// or -1.
 func marks(s Story) (all []mark, opening int) {
 	all = []mark{}
 	r := s.Result

@@ -131,7 +131,9 @@ func failoverStory() Story {
 
 func lessonStory() Story {
 	s := raftStory()
-	s.Result.Scenarios[0].Cuts = []ScenarioCut{{Src: "n2", Dest: "n0", From: 100 * ms, To: 200 * ms}}
+	s.Result.Scenarios[0].Cuts = []ScenarioCut{
+		{Src: "n2", Dest: "n0", From: 100 * ms, To: 200 * ms},
+	}
 	s.Lesson = "An election"
 	s.Captions = []Caption{{100 * ms, "n0 campaigns.", "core.campaign"}, {200 * ms, "n0 leads.", ""}}
 	return s
@@ -198,8 +200,8 @@ func longStory() Story {
 	return s
 }
 
-// TestPlayerPages checks the pages that the browser tests of scripts/tools/player open, and writes them
-// if -player-pages names a directory.
+// TestPlayerPages checks the pages that the browser tests of scripts/tools/player open, and writes
+// them if -player-pages names a directory.
 func TestPlayerPages(t *testing.T) {
 	t.Parallel()
 	stories := map[string]Story{

@@ -20,8 +20,9 @@ type Scenario struct {
 	Skipped bool `json:"skipped,omitempty"`
 	// Why says why the scenario was skipped, or at which step it stopped.
 	Why string `json:"why,omitempty"`
-	// Unreadable is set, and equals Why, if the scenario was not reached and the bench could not read
-	// messages that it needs. It quotes one and names the missing field. The nodes may be correct.
+	// Unreadable is set, and equals Why, if the scenario was not reached and the bench could not
+	// read messages that it needs. It quotes one and names the missing field. The nodes may be
+	// correct.
 	Unreadable string `json:"unreadable,omitempty"`
 	// Attempts is how often the scenario was started.
 	Attempts int `json:"attempts"`

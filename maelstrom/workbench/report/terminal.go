@@ -64,16 +64,20 @@ func (p *Printer) Verdict(v checker.Verdict) {
 // table writes aligned rows; cells are separated by tabs.
 func table(b *strings.Builder, rows func(row func(format string, args ...any))) {
 	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
-	rows(func(format string, args ...any) { _, _ = fmt.Fprintf(w, "  %s\n", printable.Sprintf(format, args...)) })
+	rows(func(format string, args ...any) {
+		_, _ = fmt.Fprintf(w, "  %s\n", printable.Sprintf(format, args...))
+	})
 	_ = w.Flush() // writing to a strings.Builder cannot fail
 }
 
 func reportOperations(b *strings.Builder, r Result) {
 	f := r.Figures
-	printable.Fprintf(b, "\nOperations: %d in %.1f s (%.1f per second)\n", f.Operations.Total, f.Seconds, perSecond(f))
+	printable.Fprintf(b, "\nOperations: %d in %.1f s (%.1f per second)\n",
+		f.Operations.Total, f.Seconds, perSecond(f))
 	WriteCounts(b, f.Operations, f.ByFunction)
 	if r.hasLeader() {
-		printable.Fprintf(b, "Served (ok, or error 20 or 22): %s of all requests; %s of the %d that the faults allowed\n",
+		printable.Fprintf(b, "Served (ok, or error 20 or 22): %s of all requests; "+
+			"%s of the %d that the faults allowed\n",
 			percent(f.ServedShare), percent(f.ServableShare), f.Servable)
 	} else {
 		printable.Fprintf(b, "Served: %s of all requests\n", percent(f.ServedShare))
@@ -82,7 +86,8 @@ func reportOperations(b *strings.Builder, r Result) {
 	if f.UnansweredHalted > 0 {
 		halted = fmt.Sprintf(" (%d at nodes that were paused or killed)", f.UnansweredHalted)
 	}
-	printable.Fprintf(b, "  timed out after %v: %d%s; error 11 (unavailable): %d; error 13 (crash): %d; Maelstrom's ok-fraction: %.3f\n",
+	printable.Fprintf(b, "  timed out after %v: %d%s; error 11 (unavailable): %d; "+
+		"error 13 (crash): %d; Maelstrom's ok-fraction: %.3f\n",
 		r.Patience, f.Unanswered, halted, f.Code11, f.Code13, f.OKShare)
 	switch {
 	case f.Unanswered == 0 || f.Outages.Cuts > 0:
@@ -125,7 +130,8 @@ func percent(x float64) string { return fmt.Sprintf("%.2f %%", 100*x) }
 func reportFaults(b *strings.Builder, r Result) {
 	f := r.Figures
 	o := f.Outages
-	printable.Fprintf(b, "\nLongest time without a served write (any operation but a read): %.0f ms\n", f.LongestGapMS)
+	printable.Fprintf(b, "\nLongest time without a served write "+
+		"(any operation but a read): %.0f ms\n", f.LongestGapMS)
 	reportMembership(b, f.Membership)
 	if o.Cuts == 0 {
 		return
@@ -140,14 +146,18 @@ func reportFaults(b *strings.Builder, r Result) {
 	case o.LeaderKnown == 0:
 		fmt.Fprint(b, "; the leader is unknown, so outages are not measured\n")
 	case o.LeaderLost == 0:
-		printable.Fprintf(b, "; none of the %d with a known leader left a majority without a leader\n", o.LeaderKnown)
+		printable.Fprintf(b,
+			"; none of the %d with a known leader left a majority without a leader\n",
+			o.LeaderKnown)
 	default:
-		printable.Fprintf(b, "; %d separated the leader from the majority: writes stopped for %.0f ms (median), %.0f ms (longest), %d did not recover\n",
+		printable.Fprintf(b, "; %d separated the leader from the majority: "+
+			"writes stopped for %.0f ms (median), %.0f ms (longest), %d did not recover\n",
 			o.LeaderLost, o.MedianMS, o.LongestMS, o.Unended)
 	}
 	printable.Fprintf(b, "  writes with unknown outcome: %d", f.UnknownOutcomes)
 	if o.NodesCutFromLeader > 0 {
-		printable.Fprintf(b, ", %.2f for each of the %d times a node was cut off from the leader", f.UnknownPerNodeCut, o.NodesCutFromLeader)
+		printable.Fprintf(b, ", %.2f for each of the %d times a node was cut off from the leader",
+			f.UnknownPerNodeCut, o.NodesCutFromLeader)
 	}
 	fmt.Fprintln(b)
 	reportKills(b, f.Kills)
@@ -166,7 +176,8 @@ func reportMembership(b *strings.Builder, m *figures.Membership) {
 	if len(m.Moves) > 0 {
 		printable.Fprintf(b, "\n  done, by kind: %s", errorList(m.Moves))
 	}
-	printable.Fprintf(b, "\n  voter counts seen: %s; final voters: %s\n", strings.Trim(fmt.Sprint(m.Sizes), "[]"), strings.Join(m.Last, " "))
+	printable.Fprintf(b, "\n  voter counts seen: %s; final voters: %s\n",
+		strings.Trim(fmt.Sprint(m.Sizes), "[]"), strings.Join(m.Last, " "))
 }
 
 func reportLatency(b *strings.Builder, r Result) {
@@ -183,14 +194,16 @@ func reportLatency(b *strings.Builder, r Result) {
 func reportMessages(b *strings.Builder, r Result) {
 	f := r.Figures
 	if f.Messages.Uncounted {
-		printable.Fprintf(b, "\nMessages between nodes: unknown, because not all nodes report them\n")
+		printable.Fprintf(b,
+			"\nMessages between nodes: unknown, because not all nodes report them\n")
 		return
 	}
 	lost := ""
 	if f.Messages.Dropped > 0 {
 		lost = fmt.Sprintf(" (%d lost to partitions)", f.Messages.Dropped)
 	}
-	printable.Fprintf(b, "\nMessages between nodes: %d%s; per operation: %.2f invoked, %.2f ok, %.2f served\n",
+	printable.Fprintf(b, "\nMessages between nodes: %d%s; "+
+		"per operation: %.2f invoked, %.2f ok, %.2f served\n",
 		f.Messages.Servers.Sent, lost, f.ServersPerInvocation, f.ServersPerOK, f.ServersPerServed)
 	kinds := byCount(f.Messages.ServersByType)
 	var parts []string
@@ -201,29 +214,35 @@ func reportMessages(b *strings.Builder, r Result) {
 		printable.Fprintf(b, "  per served operation: %s\n", strings.Join(parts, ", "))
 	}
 	if n := f.Messages.ForeignReplies; n > 0 {
-		printable.Fprintf(b, "  note: %s came directly from a node other than the one asked; client links have no delay, so latencies are understated\n",
+		printable.Fprintf(b, "  note: %s came directly from a node other than the one asked; "+
+			"client links have no delay, so latencies are understated\n",
 			printable.Count(n, "reply", "replies"))
 	}
 	if n := f.Messages.SpoofedSources; n > 0 {
-		printable.Fprintf(b, "  note: %s had a src other than the sender's ID, so latencies and message counts may be understated\n",
+		printable.Fprintf(b, "  note: %s had a src other than the sender's ID, "+
+			"so latencies and message counts may be understated\n",
 			printable.Count(n, "message", "messages"))
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.Messages.Services)) {
 		if u := f.Messages.Services[name]; u.Requests > 0 {
 			printable.Fprintf(b, "  service %s: %s; %s stale, by up to %s\n", name,
-				printable.Count(u.Requests, "request", "requests"), printable.Count(u.Stale, "reply was", "replies were"),
+				printable.Count(u.Requests, "request", "requests"),
+				printable.Count(u.Stale, "reply was", "replies were"),
 				printable.Count(u.Oldest, "write", "writes"))
 		}
 	}
 	if f.RouterLateWorstMS > 0 {
-		printable.Fprintf(b, "  extra delay caused by the bench: mean %.2f ms, p99 %.1f ms, max %.1f ms\n",
+		printable.Fprintf(b,
+			"  extra delay caused by the bench: mean %.2f ms, p99 %.1f ms, max %.1f ms\n",
 			f.RouterLateMeanMS, f.RouterLateP99MS, f.RouterLateWorstMS)
 	}
 	if f.StoodStillMS > 0 {
-		printable.Fprintf(b, "  note: the bench was not scheduled for %.0f ms (busy machine?); this time does not count toward timeouts\n", f.StoodStillMS)
+		printable.Fprintf(b, "  note: the bench was not scheduled for %.0f ms (busy machine?); "+
+			"this time does not count toward timeouts\n", f.StoodStillMS)
 	}
 	if f.ProcessorSum > 0 {
-		printable.Fprintf(b, "CPU time per operation: %.2f ms (%s)\n", f.ProcessorSum, processorShares(f.Processor))
+		printable.Fprintf(b, "CPU time per operation: %.2f ms (%s)\n",
+			f.ProcessorSum, processorShares(f.Processor))
 	}
 }
 
@@ -379,7 +398,8 @@ func WriteReasons(b *strings.Builder, reasons []string, verdict checker.Verdict,
 // reportFinals writes the result of the final operations, if there were any.
 func reportFinals(b *strings.Builder, f *load.Finals) {
 	if f != nil {
-		printable.Fprintf(b, "Final operations: %d of %d answered within %.1f s after the last fault; they are part of the checked history\n",
+		printable.Fprintf(b, "Final operations: %d of %d answered within %.1f s "+
+			"after the last fault; they are part of the checked history\n",
 			f.Served, f.Asked, f.Seconds)
 	}
 }
@@ -395,7 +415,8 @@ func reportKills(b *strings.Builder, kills map[string]figures.Kills) {
 	}
 	if sum.Times > 0 {
 		printable.Fprintf(b, "Kills: %s in %s; processes (faults) by target: %s\n",
-			printable.Count(sum.Nodes, "process", "processes"), printable.Count(sum.Times, "fault", "faults"),
+			printable.Count(sum.Nodes, "process", "processes"),
+			printable.Count(sum.Times, "fault", "faults"),
 			strings.Join(parts, ", "))
 	}
 }

@@ -49,7 +49,8 @@ func TestOutcomes(t *testing.T) {
 		{&gset.Add{}, `{"type":"add_ok","msg_id":1.0}`, info, info, history.Malformed},
 		{&gset.Add{}, `{"type":"add_ok","msg_id":null}`, info, info, history.Malformed},
 	} {
-		for lenient, want := range map[bool]history.Outcome{false: test.strict, true: test.lenient} {
+		outcomes := map[bool]history.Outcome{false: test.strict, true: test.lenient}
+		for lenient, want := range outcomes {
 			op := perform(test.operation, test.reply, lenient)
 			if op.Outcome != want || op.Code != test.code {
 				t.Errorf("%T, lenient %v: %s gives %v and %v, want %v and %v",

@@ -176,7 +176,8 @@ func formatAccess(o *Access) string {
 		where = fmt.Sprintf(" at %-3s", o.Op.Node)
 	}
 	return fmt.Sprintf("%9.4f s to %9.4f s  process %-3d%s %s",
-		o.Op.Invoked.Time.Seconds(), o.Op.Returned.Time.Seconds(), o.Op.Process, where, o.describe())
+		o.Op.Invoked.Time.Seconds(), o.Op.Returned.Time.Seconds(),
+		o.Op.Process, where, o.describe())
 }
 
 // mention refers to an operation within a sentence.

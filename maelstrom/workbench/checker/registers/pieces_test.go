@@ -47,11 +47,14 @@ func TestPiecesAndProofsAgainstPlainSearch(t *testing.T) {
 			}
 			found := searchPieces(ops, rd, 1+draws.IntN(8), soon())
 			if found.gaveUp != nil || valid != (found.violation == nil) {
-				t.Fatalf("seed %d, %s: %s, but the plain search says %v", seed, rd, found.verdict(), valid)
+				t.Fatalf("seed %d, %s: %s, but the plain search says %v",
+					seed, rd, found.verdict(), valid)
 			}
 			if v := found.violation; v != nil {
-				if w := v.shrink(ops, soon()); w.problem(ops, rd).solve(soon()).culprit != v.culprit {
-					t.Fatalf("seed %d, %s: the example %+v does not show the violation", seed, rd, w)
+				w := v.shrink(ops, soon())
+				if w.problem(ops, rd).solve(soon()).culprit != v.culprit {
+					t.Fatalf("seed %d, %s: the example %+v does not show the violation",
+						seed, rd, w)
 				}
 			}
 		}
@@ -105,8 +108,8 @@ func TestManyDistinctUnknownWrites(t *testing.T) {
 	}
 }
 
-// On this key, the search from one checkpoint neither succeeds nor ends within the deadline, but the
-// search from an earlier one succeeds.
+// On this key, the search from one checkpoint neither succeeds nor ends within the deadline, but
+// the search from an earlier one succeeds.
 func TestSearchLeavesSlowDeadEnd(t *testing.T) {
 	t.Parallel()
 	const key = 45

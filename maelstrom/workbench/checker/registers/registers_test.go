@@ -41,7 +41,8 @@ func soon() time.Time { return time.Now().Add(limit) }
 
 // plainSearch searches the whole history at once, without an allowance.
 func plainSearch(ops []*Access, rd reading) outcome {
-	return everything.problem(ops, rd).attempt(math.MaxInt, budget{left: memoryLimit, deadline: soon()})
+	ample := budget{left: memoryLimit, deadline: soon()}
+	return everything.problem(ops, rd).attempt(math.MaxInt, ample)
 }
 
 // script builds a history of key 0 from lines such as "A write 1" and "A ok",
@@ -321,15 +322,16 @@ func TestSearchNamesItsLimit(t *testing.T) {
 func TestUnknownVerdictNamesCauseAndRemedy(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"A write 1;B write 2;A ok;B ok;A read;A ok 1": "3 operations, up to 2 at a time, and 0 updates " +
-			"of unknown outcome. Run the test with fewer clients per key",
+		"A write 1;B write 2;A ok;B ok;A read;A ok 1": "3 operations, up to 2 at a time, " +
+			"and 0 updates of unknown outcome. Run the test with fewer clients per key",
 		"A write 1;A info;B write 2;B info;C read;C ok 1": "fewer timeouts",
 	} {
 		r := checkKeys(map[int][]*Access{0: script(t, text)}, strict, time.Now())
 		if r.Verdict != checker.Unknown {
 			t.Fatal(r)
 		}
-		if got := r.Anomalies[0].Story[0]; !strings.Contains(got, "out of time") || !strings.Contains(got, want) {
+		got := r.Anomalies[0].Story[0]
+		if !strings.Contains(got, "out of time") || !strings.Contains(got, want) {
 			t.Errorf("%s: %s", text, got)
 		}
 	}
@@ -345,7 +347,8 @@ func TestExplanationIsShort(t *testing.T) {
 		text += fmt.Sprintf(";A write %d;A ok;B read;B ok %d", i%5, i%5)
 	}
 	e := check(script(t, text+";"+flipFlop+";A write 2;A ok")).Strict.Anomalies[0]
-	if len(e.Story) != 4 || !strings.Contains(e.Story[1], "read 2: ok") || !strings.Contains(e.Story[3], `explains "read 1: ok"`) {
+	if len(e.Story) != 4 || !strings.Contains(e.Story[1], "read 2: ok") ||
+		!strings.Contains(e.Story[3], `explains "read 1: ok"`) {
 		t.Errorf("%q", e.Story)
 	}
 	if !strings.Contains(e.Page, "read 2: ok") || len(e.Ops) != 2 {
@@ -365,7 +368,8 @@ func TestExampleShowsCulpritAfterDeadline(t *testing.T) {
 		strings.Repeat(";C read;C ok 2", 3*explainLines)+";B ok 1;A ok")
 	v := checkKey(ops, strict, soon()).violation
 	e := v.explain(0, ops, time.Now())
-	if v.culprit != ops[3] || !slices.Contains(e.Ops, ops[3].Op) || !slices.Contains(e.Story, formatAccess(ops[3])) {
+	if v.culprit != ops[3] || !slices.Contains(e.Ops, ops[3].Op) ||
+		!slices.Contains(e.Story, formatAccess(ops[3])) {
 		t.Errorf("%q", e.Story)
 	}
 }
@@ -385,7 +389,8 @@ func TestDirectProofs(t *testing.T) {
 	} {
 		r := checkKeys(map[int][]*Access{0: script(t, c.history)}, strict, time.Now())
 		e := r.Anomalies[0]
-		if e.Name != NotLinearizable || len(e.Ops) != c.shown || !strings.Contains(e.Story[len(e.Story)-1], c.reason) {
+		if e.Name != NotLinearizable || len(e.Ops) != c.shown ||
+			!strings.Contains(e.Story[len(e.Story)-1], c.reason) {
 			t.Errorf("%s: %s %q", c.history, e.Name, e.Story)
 		}
 	}
@@ -396,7 +401,8 @@ func TestPictureBlamesTheCulprit(t *testing.T) {
 	t.Parallel()
 	ops := script(t, "A write 1;A ok;A cas [1,2];A ok;A cas [2,3];A ok;A read;A ok 2")
 	page := check(ops).Strict.Anomalies[0].Page
-	if !strings.Contains(page, "read 2: ok") || strings.Contains(page, "cas 1 to 2") && !strings.Contains(page, "write 1: ok") {
+	loneCAS := strings.Contains(page, "cas 1 to 2") && !strings.Contains(page, "write 1: ok")
+	if !strings.Contains(page, "read 2: ok") || loneCAS {
 		t.Error("the picture lacks the read, or has a cas that cannot succeed")
 	}
 }

@@ -37,7 +37,8 @@ func TestHardJobsDoNotStarveOthers(t *testing.T) {
 			}
 			for i, need := range needs {
 				if finished[i] != (need != endless) {
-					t.Errorf("job %d of %d needs %v; finished: %t", i, len(needs), need, finished[i])
+					t.Errorf("job %d of %d needs %v; finished: %t",
+						i, len(needs), need, finished[i])
 				}
 			}
 		})

@@ -145,7 +145,10 @@ func TestStrictRules(t *testing.T) {
 		{"forgotten after a kill", func(p *parts) {
 			p.reads[1].Set, p.reads[3].Set, p.h.Notes = setOf(0, 1, 3), setOf(0, 1), []history.Note{kill}
 		}, ""},
-		{"no final reply", func(p *parts) { p.reads[3].Outcome = history.Fail }, checker.SilentNode + " [n1 was asked once and gave no result]"},
+		{
+			"no final reply", func(p *parts) { p.reads[3].Outcome = history.Fail },
+			checker.SilentNode + " [n1 was asked once and gave no result]",
+		},
 		{"the test stopped before the final reply", func(p *parts) { p.reads[3].Outcome, p.reads[3].Code = history.Fail, history.Stopped }, ""},
 		{"null", func(p *parts) { p.reads[0].Set = history.Set{} }, checker.MalformedReply + " [n0 answered a read with null: an empty list is []]"},
 	} {

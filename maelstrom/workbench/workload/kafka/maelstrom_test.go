@@ -116,6 +116,7 @@ func TestMaelstromVerdicts(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		return reply, nil
 	}
+	firstOnly := func(l [][2]any) [][2]any { return l[:1] }
 	for name, c := range map[string]struct {
 		habit
 		verdict checker.Verdict
@@ -125,7 +126,7 @@ func TestMaelstromVerdicts(t *testing.T) {
 		"null if empty":     {habit{"poll", nullIfEmpty}, checker.Valid, ""},
 		"refused listings":  {habit{"list_committed_offsets", refuse}, checker.Valid, ""},
 		"3 s for a request": {habit{"poll commit_offsets", slow}, checker.Valid, ""},
-		"one at a time":     {eachList(func(l [][2]any) [][2]any { return l[:1] }), checker.Valid, ""},
+		"one at a time":     {eachList(firstOnly), checker.Valid, ""},
 		"refused commits":   {habit{"commit_offsets", refuse}, checker.Invalid, logs.Unseen},
 		"echoed commits": {
 			habit{"commit_offsets", always(workload.Fields{"offsets": 1}, nil)},

@@ -43,7 +43,8 @@ func TestReplyMustMatchRequest(t *testing.T) {
 			client.Lenient = lenient
 			err := op.Invoke(t.Context(), client)
 			var malformed *workload.Malformed
-			if errors.As(err, &malformed) == (right || lenient && !strings.Contains(answer, "append")) {
+			tolerated := lenient && !strings.Contains(answer, "append")
+			if errors.As(err, &malformed) == (right || tolerated) {
 				t.Errorf("%s, lenient %v: %v", answer, lenient, err)
 			}
 		}

@@ -22,7 +22,9 @@ func checkReplies(t *testing.T, registers bool, answers ...string) (checker.Resu
 		client.Lenient = true
 		request := w.Empty("txn").(workload.Operation)
 		if i == 0 && !registers { // only the appends of a request matter to a lenient client
-			request.(*txn.Transaction).MicroOps = []isolation.MicroOp{{F: isolation.Append, Key: 1, Value: 1}}
+			request.(*txn.Transaction).MicroOps = []isolation.MicroOp{
+				{F: isolation.Append, Key: 1, Value: 1},
+			}
 		}
 		if err := request.Invoke(t.Context(), client); err != nil {
 			return checker.Result{}, err
@@ -55,7 +57,8 @@ func TestOfficialVerdictOnOddReplies(t *testing.T) {
 		{true, `null`, `[]`, checker.Valid},
 	} {
 		r, err := checkReplies(t, c.registers, c.write, c.read)
-		if r.Official.Verdict != c.want || (len(r.Official.Doubts) > 0) != (c.want == checker.Unknown) {
+		hasDoubts := len(r.Official.Doubts) > 0
+		if r.Official.Verdict != c.want || hasDoubts != (c.want == checker.Unknown) {
 			t.Errorf("%+v: %+v, %v", c, r.Official, err)
 		}
 	}
