@@ -98,7 +98,7 @@ func (t maelstromTest) options() (o Options, err error) {
 	o.KeyCount, o.MaxTxnLength, o.MaxWritesPerKey = t.KeyCount, t.MaxTxnLength, t.MaxWritesPerKey
 	o.Availability, o.Topology, o.TestCount = t.Availability, t.Topology, t.TestCount
 	o.LogNetSend, o.LogNetRecv, o.LogStderr = t.LogNetSend, t.LogNetRecv, t.LogStderr
-	if strings.HasPrefix(t.Workload, "txn-") { // other workloads accept any name
+	if isTransactional(t.Workload) { // other workloads accept any name
 		o.ConsistencyModels = t.ConsistencyModels
 	}
 	if t.Nemesis != "" {

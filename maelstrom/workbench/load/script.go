@@ -2,7 +2,6 @@ package load
 
 import (
 	"context"
-	"fmt"
 	"strconv"
 	"sync"
 	"time"
@@ -62,7 +61,7 @@ func (r *Run) countFinal(f *Finals, op *history.Op, sent bool) {
 	f.Asked++
 	if !sent || op.Served() {
 		f.Served++
-	} else if len(f.Unserved) < maxUnserved {
-		f.Unserved = append(f.Unserved, fmt.Sprintf("%v at %s", op, op.Node))
+	} else {
+		f.addUnserved(op)
 	}
 }
