@@ -63,11 +63,17 @@ func (r *Reader) dropIndexes() *FileError {
 	return nil
 }
 
+// Events of one time are sorted by rank. All other events have rank 0.
+const (
+	rankLeading = -2 // an invocation that is later than the previous event of its process
+	rankChained = -1 // a completion and the next invocation of its process, at one time
+)
+
 // sortByTime sorts events and keeps the order of each process. Operations that meet at one time
 // are concurrent, so an invocation precedes the completions of other processes at its time.
 func sortByTime(all []*lineEvent) *FileError {
 	last := map[Process]*lineEvent{}
-	leading := map[*lineEvent]bool{} // invocations that no event of their process ties with
+	ranks := map[*lineEvent]int{}
 	var now time.Duration
 	for _, e := range all {
 		before := last[e.Process]
@@ -81,25 +87,19 @@ func sortByTime(all []*lineEvent) *FileError {
 			return &FileError{Line: e.line, Err: fmt.Errorf(
 				"the time of process %d is earlier than on line %d", e.Process, before.line)}
 		case e.Type == Invocation && (before == nil || before.Time < e.Time):
-			leading[e] = true
+			ranks[e] = rankLeading
+		case e.Type == Invocation:
+			ranks[before], ranks[e] = rankChained, rankChained
 		}
 		last[e.Process], now = e, e.Time
 	}
-	slices.SortStableFunc(all, byTime(leading))
-	return checkTies(all)
-}
-
-// byTime compares events by time. Among those of one time, the leading ones come first.
-func byTime(leading map[*lineEvent]bool) func(a, b *lineEvent) int {
-	return func(a, b *lineEvent) int {
-		switch {
-		case a.Time != b.Time || leading[a] == leading[b]:
+	slices.SortStableFunc(all, func(a, b *lineEvent) int {
+		if a.Time != b.Time {
 			return cmp.Compare(a.Time, b.Time)
-		case leading[a]:
-			return -1
 		}
-		return 1
-	}
+		return cmp.Compare(ranks[a], ranks[b])
+	})
+	return checkTies(all)
 }
 
 // checkTies rejects sorted events whose positions order two operations that their times do not.

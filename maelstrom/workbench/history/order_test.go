@@ -60,6 +60,23 @@ func TestJoinedLogsFollowTheirTimes(t *testing.T) {
 	})
 }
 
+// Process 0 completes an operation and invokes the next at the time of another's completion.
+func TestTieIsReadInEitherOrderOfLogs(t *testing.T) {
+	t.Parallel()
+	chained := timedEDN("0 invoke 3", "0 ok 5", "0 invoke 5", "0 ok 6")
+	single := timedEDN("1 invoke 1", "1 ok 5")
+	for _, text := range []string{chained + single, single + chained} {
+		h, err := readAnything(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		other, first, second := h.Ops[0], h.Ops[1], h.Ops[2]
+		if !first.Before(second) || other.Before(second) {
+			t.Errorf("only process 0's first operation must precede its second:\n%s", text)
+		}
+	}
+}
+
 func TestTimesThatGiveNoOrderAreRefused(t *testing.T) {
 	t.Parallel()
 	indexed := strings.NewReplacer(":time 5", ":index 0 :time 5", ":time 6", ":index 0 :time 6")
