@@ -78,6 +78,16 @@ func TestSearchReturnsFromDeadEnd(t *testing.T) {
 	}
 }
 
+// A write of unknown outcome takes effect at most once, however many pieces follow.
+func TestCheckpointDropsSpentWrites(t *testing.T) {
+	t.Parallel()
+	use := ";A read;A ok 1" + strings.Repeat(";A write 0;A ok", 20)
+	ops := script(t, "U write 1;U info"+use+use)
+	if got := searchPieces(ops, strict, 4, soon()).verdict(); got != checker.Invalid {
+		t.Errorf("the verdict is %s", got)
+	}
+}
+
 // The clients overlap throughout, and some outcomes are unknown. A search of the whole history
 // would allocate n/8 bytes for each of the n operations.
 func TestLongKeyTakesLinearMemory(t *testing.T) {

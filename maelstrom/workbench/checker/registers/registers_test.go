@@ -319,6 +319,23 @@ func TestSearchNamesItsLimit(t *testing.T) {
 	}
 }
 
+// The search gives up on the many unknown writes, before it gets to the violation.
+func TestWindowsFollowAnAbandonedSearch(t *testing.T) {
+	t.Parallel()
+	const unknown = math.MaxUint8 + 1
+	text := "A write 0;A ok"
+	for i := range unknown {
+		text += fmt.Sprintf(";U%d write 7;U%d info", i, i)
+	}
+	text += strings.Repeat(";A read;A ok 7;A write 0;A ok", unknown)
+	if got := checkKey(script(t, text), strict, soon()); got.verdict() != checker.Unknown {
+		t.Fatalf("without a violation: %+v", got)
+	}
+	if got := checkKey(script(t, text+";"+flipFlop), strict, soon()); got.violation == nil {
+		t.Errorf("with a violation: %+v", got)
+	}
+}
+
 func TestUnknownVerdictNamesCauseAndRemedy(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{

@@ -64,6 +64,18 @@ func TestOfficialVerdictOnOddReplies(t *testing.T) {
 	}
 }
 
+// Without a dependency, Maelstrom rejects a history of registers and cannot judge one of lists.
+func TestOfficialVerdictWithoutDependencies(t *testing.T) {
+	r, err := checkReplies(t, true, `[["r",1,null]]`)
+	if err != nil || r.Official.Counts[isolation.EmptyGraph] != 1 {
+		t.Errorf("registers: %+v, %v", r.Official, err)
+	}
+	r, err = checkReplies(t, false, `[["append",1,1]]`)
+	if err != nil || r.Official.Verdict != checker.Unknown || len(r.Official.Doubts) != 1 {
+		t.Errorf("lists: %+v, %v", r.Official, err)
+	}
+}
+
 // A reply is either rejected, or gets verdicts that have a cause.
 func FuzzLenientReply(f *testing.F) {
 	for _, seed := range []string{`[["r","1",[1.0,2]]]`, `[["w",1e400,{}],null]`, `[["w",1,"2"]]`} {
