@@ -391,6 +391,16 @@ func TestExampleShowsCulpritAfterDeadline(t *testing.T) {
 	}
 }
 
+func TestShrinkingEndsAtTheDeadline(t *testing.T) {
+	t.Parallel()
+	ops := script(t, "A write 3;A ok;"+flipFlop)
+	v := checkKey(ops, strict, soon()).violation
+	late, inTime := v.shrink(ops, time.Now()), v.shrink(ops, soon())
+	if late.start != v.window.start || inTime.start <= late.start {
+		t.Errorf("%+v shrinks to %+v, and to %+v after the deadline", v.window, inTime, late)
+	}
+}
+
 // Direct proofs need no search, so they work after the deadline.
 func TestDirectProofs(t *testing.T) {
 	t.Parallel()
