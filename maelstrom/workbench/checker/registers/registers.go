@@ -220,8 +220,3 @@ func checkKey(ops []*Access, rd reading, deadline time.Time) finding {
 	}
 	return found
 }
-
-// String names the reading.
-func (rd reading) String() string {
-	return [...]string{"as Maelstrom reads it", "as read strictly", "as read leniently"}[rd]
-}

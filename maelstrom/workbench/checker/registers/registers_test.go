@@ -457,3 +457,8 @@ func TestWrongErrorCodeIsCalledThat(t *testing.T) {
 		}
 	}
 }
+
+// String names the reading.
+func (rd reading) String() string {
+	return [...]string{"as Maelstrom reads it", "as read strictly", "as read leniently"}[rd]
+}
