@@ -135,8 +135,16 @@ func TestReplayShowsABugAndItsFix(t *testing.T) {
 		t.Errorf("check --raft: exit code %d: %s", code, said)
 	}
 	fixed := runVirtual(t, "replay", append(args, "--debug", "n0")...)
-	fixed.expect(t, 0, "and refuses.", "one-vote-per-term held in what could be played",
-		"1 of the 6 actions could not be played")
+	fixed.expect(t, 2, "and refuses.", "1 of the 6 actions could not be played",
+		"common after a fix", "Inconclusive: the schedule could not be played as written")
+	var stored struct{ Verdict string }
+	if err := json.Unmarshal([]byte(readStored(t, fixed, "results.json")), &stored); err != nil {
+		t.Fatal(err)
+	}
+	if fixed.Verdict != "unknown" || stored.Verdict != "unknown" || fixed.Skipped != 1 {
+		t.Errorf("printed %s with %d skipped, and stored %s",
+			fixed.Verdict, fixed.Skipped, stored.Verdict)
+	}
 	if strings.Count(fixed.text, "n0 is process ") != 2 {
 		t.Errorf("--debug must wait at the start and at the restart:\n%s", fixed.text)
 	}
@@ -145,20 +153,28 @@ func TestReplayShowsABugAndItsFix(t *testing.T) {
 func TestReplaySaysWhatItDidNotPlay(t *testing.T) {
 	t.Parallel()
 	exact := secondVote[:strings.LastIndex(secondVote, ",\n")] + "]}"
-	for _, c := range []struct{ name, old, new, want string }{
-		{"exact", "", "", "Every action was played."},
+	for _, c := range []struct {
+		name, old, new string
+		code           int
+		want           string
+	}{
+		{"exact", "", "", 0, "Every action was played."},
 		{
-			"mistyped", `vote","cause":4`, `vot","cause":4`,
-			"played:\n  id 5: deliver request_vot from n2 to n0, cause 4\nEither the nodes or the file",
+			"mistyped", `vote","cause":4`, `vot","cause":4`, 2,
+			"played:\n  id 5: deliver request_vot from n2 to n0, cause 4\n" +
+				"Either the nodes or the file",
 		},
-		{"wrong cause", `"cause":4`, `"cause":99`, "cause 99; took the one with cause 4\nEither"},
+		{
+			"wrong cause", `"cause":4`, `"cause":99`, 2,
+			"cause 99; took the one with cause 4\nEither",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			file := writeTemp(t, "schedule.json", strings.Replace(exact, c.old, c.new, 1))
 			r := runVirtual(t, "replay", file, "--bin", pythonRaft(t), "--debug", "n0")
-			r.expect(t, 0, c.want)
-			for _, claim := range []string{"is gone", "Every action"} {
+			r.expect(t, c.code, c.want)
+			for _, claim := range []string{"is gone", "Every action", "Everything looks good"} {
 				if strings.Contains(r.text, claim) != (c.old == "") {
 					t.Errorf("%q is for an exact replay:\n%s", claim, r.text)
 				}

@@ -28,6 +28,12 @@ type ReplayCommand struct {
 	NodeArgs []string      `help:"Arguments for the nodes, after --." arg:"" optional:"" name:"node-args"`
 }
 
+// Help returns the details in the help of replay. kong calls it.
+func (ReplayCommand) Help() string {
+	return "A replay without a finding is unknown if it had to skip an action or deliver another " +
+		"message. That is common after a fix, and does not prove it: run a new search."
+}
+
 // Run plays a stored schedule. kong calls it.
 func (c ReplayCommand) Run() error { return c.Output.run(c.replay) }
 
@@ -62,13 +68,16 @@ func (c ReplayCommand) replay(ctx context.Context, out *report.Printer, s *virtu
 			return err
 		}
 	}
-	isPass := r.finding() == nil && len(doubts) == 0
-	if isPass && c.Debug == "" { // a pass of a random program says nothing about its next run
+	rulesHeld := r.finding() == nil && len(doubts) == 0
+	if rulesHeld && c.Debug == "" { // one run of a random program says nothing about the next
 		if err := virtual.CheckDeterminism(ctx, program, r.cluster.Schedule()); err != nil {
 			return err
 		}
 	}
-	sayChanges(out, r, isPass)
+	if r.finding() == nil && !r.isExact() {
+		doubts = append(doubts, doubtInexact)
+	}
+	sayChanges(out, r, rulesHeld)
 	s.conclude(out, r, doubts, c.Output.Store, "a replay of "+c.File)
 	return nil
 }

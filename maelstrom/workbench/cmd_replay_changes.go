@@ -2,6 +2,7 @@ package workbench
 
 import (
 	"fmt"
+	"slices"
 
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/report"
@@ -10,27 +11,38 @@ import (
 // maxNamedActions limits each list of actions that a replay did not play as written.
 const maxNamedActions = 10
 
-// sayChanges compares a replay with the run that its schedule was made from.
-func sayChanges(out *report.Printer, r *virtualRun, isPass bool) {
+// doubtInexact is the reason for the verdict on a replay that is not exact and has no finding.
+const doubtInexact = "the schedule could not be played as written, so it may have missed the bug"
+
+// isExact reports whether every action was played, each delivery with the message that it names.
+func (r *virtualRun) isExact() bool { return slices.Equal(r.cluster.Actions(), r.schedule.Actions) }
+
+// sayChanges compares a replay with the run that its schedule was made from. rulesHeld means that
+// the actions that were played gave neither a finding nor a doubt.
+func sayChanges(out *report.Printer, r *virtualRun, rulesHeld bool) {
 	out.Say("")
-	isExact := sayDeviations(out, r)
+	sayDeviations(out, r)
 	switch rule, f := r.schedule.Rule, r.finding(); {
 	case f != nil && f.Rule != rule && rule != "":
 		out.Say("The schedule was stored for another finding: %s.", rule)
-	case !isPass:
+	case !rulesHeld:
+	case !r.isExact():
+		out.Say("No rule is broken in what could be played. That is common after a fix, which")
+		out.Say("changes the nodes' messages, but it does not prove the fix: run a new search.")
 	case rule == "":
 		out.Say("No rule is broken in the actions that were played.")
-	case isExact:
+	default:
 		out.Say("The finding %s is gone: all rules hold in this schedule. "+
 			"Search again to try others.", rule)
-	default:
-		out.Say("The rule %s held in what could be played. That does not show that the bug "+
-			"is fixed: run a new search.", rule)
 	}
 }
 
-// sayDeviations names the actions that were not played as written, and reports whether all were.
-func sayDeviations(out *report.Printer, r *virtualRun) (isExact bool) {
+// sayDeviations names the actions that were not played as written.
+func sayDeviations(out *report.Printer, r *virtualRun) {
+	if r.isExact() {
+		out.Say("Every action was played.")
+		return
+	}
 	var skipped, replaced []string
 	played, afterCrash := r.cluster.Actions(), 0
 	for _, a := range r.schedule.Actions {
@@ -51,14 +63,10 @@ func sayDeviations(out *report.Printer, r *virtualRun) (isExact bool) {
 	sayActions(out, replaced, total, "delivered another message than the named one")
 	if len(skipped)+len(replaced) > 0 {
 		out.Say("Either the nodes or the file changed since the schedule was stored.")
-	} else if afterCrash == 0 {
-		out.Say("Every action was played.")
-		return true
 	}
 	if afterCrash > 0 {
 		out.Say("The crash left %d of the %d actions unplayed.", afterCrash, total)
 	}
-	return false
 }
 
 func sayActions(out *report.Printer, actions []string, total int, what string) {
