@@ -80,18 +80,32 @@ func TestStoreErrorsAreReported(t *testing.T) {
 	}
 }
 
+// store/latest never returns to an older run. The link is checked after each run, because its last
+// value is usually right by chance.
 func TestLatestIsNewestOfConcurrentTests(t *testing.T) {
 	t.Parallel()
 	root, unstored := t.TempDir(), &storeErrors{}
-	var tests sync.WaitGroup
-	for range 50 {
-		tests.Go(func() { newStore(root, "echo", "20060102T150405.000000000", unstored) })
+	var (
+		tests  sync.WaitGroup
+		mu     sync.Mutex
+		newest string
+	)
+	for range 200 {
+		tests.Go(func() {
+			dir, err := newStore(root, "echo", "20060102T150405.000000000", unstored)
+			mu.Lock()
+			defer mu.Unlock()
+			newest = max(newest, dir)
+			latest, _ := os.Readlink(filepath.Join(root, latestLink))
+			if err != nil || filepath.Join(root, latest) < newest {
+				t.Errorf("latest is %q after the start of %s: %v", latest, newest, err)
+			}
+		})
 	}
 	tests.Wait()
-	runs, _ := filepath.Glob(filepath.Join(root, "echo", "*"))
 	latest, _ := os.Readlink(filepath.Join(root, latestLink))
-	if len(runs) != 50 || filepath.Join(root, latest) != runs[49] || len(unstored.list()) > 0 {
-		t.Errorf("latest is %s of %v; %v", latest, runs, unstored.list())
+	if filepath.Join(root, latest) != newest || len(unstored.list()) > 0 {
+		t.Errorf("latest is %q, want %s; %v", latest, newest, unstored.list())
 	}
 }
 
