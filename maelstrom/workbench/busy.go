@@ -3,7 +3,6 @@ package workbench
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -94,12 +93,9 @@ func (e *evidence) excusesTiming(p testPhase) bool {
 	return e.stopped || e.starvedIn(p) && !e.opts.behavior.ignoresBusy
 }
 
-// excusesError reports whether starvation may have caused the error that ended the test. A node
-// that is slow to answer init can also look like one that does not flush its output.
+// excusesError reports whether starvation may have caused the error that ended the test.
 func (e *evidence) excusesError(err error) bool {
-	buffered := (*process.BufferError)(nil)
-	unflushed := errors.As(err, &buffered) && buffered.Unterminated == ""
-	return (unflushed || errors.Is(err, context.DeadlineExceeded)) && e.excusesTiming(e.gauge.phase)
+	return process.MayBeSlow(err) && e.excusesTiming(e.gauge.phase)
 }
 
 // concludeBusy ends a test after an error that excusesError accepts. The verdict is unknown, unless

@@ -48,10 +48,15 @@ func commandLine(o Options) string {
 		}
 		words = append(words, flagText(flagName(field), value.Field(i).Interface()))
 	}
-	if len(o.NodeArgs) > 0 {
+	return joinCommand(words, o.NodeArgs)
+}
+
+// joinCommand returns a command line: words that are already quoted, and the nodes' arguments.
+func joinCommand(words, nodeArgs []string) string {
+	if len(nodeArgs) > 0 {
 		words = append(words, "--")
 	}
-	for _, arg := range o.NodeArgs {
+	for _, arg := range nodeArgs {
 		words = append(words, shellQuote(arg))
 	}
 	return strings.Join(words, " ")

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
@@ -211,13 +210,7 @@ func programCommand(start string, program virtual.Config) string {
 	if program.DataFlag != "" {
 		words = append(words, flagText("--data-flag", program.DataFlag))
 	}
-	if len(program.Args) > 0 {
-		words = append(words, "--")
-	}
-	for _, arg := range program.Args {
-		words = append(words, shellQuote(arg))
-	}
-	return strings.Join(words, " ")
+	return joinCommand(words, program.Args)
 }
 
 // countActions returns how many of the actions are of the given kinds.

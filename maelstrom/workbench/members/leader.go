@@ -189,9 +189,7 @@ func probe(ctx context.Context, cfg process.Config, question func(*process.Clust
 	cfg.Fail, cfg.Note, cfg.Warn = fail, func(*protocol.Violation) {}, func(string) {}
 	cfg.InitLimit = probeInitLimit
 	c, err := process.Start(ctx, cfg)
-	buffered := (*process.BufferError)(nil)
-	late := errors.As(err, &buffered) && buffered.Unterminated == ""
-	if late || errors.Is(err, context.DeadlineExceeded) { // it may just be slow: allow more time
+	if process.MayBeSlow(err) { // allow more time
 		cfg.InitLimit = 0
 		c, err = process.Start(ctx, cfg)
 	}

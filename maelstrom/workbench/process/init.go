@@ -163,6 +163,14 @@ func (e *BufferError) Error() string {
 		"it was still starting until just then"
 }
 
+// MayBeSlow reports whether a node that is merely slow can have caused err. A reply to init that
+// comes just after the timeout looks like one that was not flushed.
+func MayBeSlow(err error) bool {
+	var buffered *BufferError
+	late := errors.As(err, &buffered) && buffered.Unterminated == ""
+	return late || errors.Is(err, context.DeadlineExceeded)
+}
+
 // unfinishedInitReply returns an excerpt of the unfinished line if that mentions init_ok, or "".
 func (p *process) unfinishedInitReply() string {
 	if line, _ := p.unended.Unfinished(); mentionsInitOK(line) {
