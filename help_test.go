@@ -103,13 +103,15 @@ func TestEveryCommandAndFlagIsInOneGroup(t *testing.T) {
 		}
 	}
 	help := helpOf(t, "test")
-	if !regexp.MustCompile(`(?s)Arguments:[^:]*\nUsual flags:\n +--bin=.*\nOutput:`).MatchString(help) {
+	usualFirst := regexp.MustCompile(`(?s)Arguments:[^:]*\nUsual flags:\n +--bin=.*\nOutput:`)
+	if !usualFirst.MatchString(help) {
 		t.Errorf("the usual flags are not first:\n%s", help)
 	}
 }
 
 func TestExamplesOfTestParse(t *testing.T) {
-	examples := regexp.MustCompile(`(?m)^ +maelraft (test .*)$`).FindAllStringSubmatch(helpOf(t, "test"), -1)
+	exampleLine := regexp.MustCompile(`(?m)^ +maelraft (test .*)$`)
+	examples := exampleLine.FindAllStringSubmatch(helpOf(t, "test"), -1)
 	if len(examples) != 3 {
 		t.Errorf("got %d examples", len(examples))
 	}

@@ -13,7 +13,8 @@ import (
 )
 
 // secondVote is a schedule in which n0 restarts between two requests for its vote.
-const secondVote = `{"version":1,"seed":1,"nodes":3,"disks":true,"rule":"one-vote-per-term","actions":[
+const secondVote = `{"version":1,"seed":1,"nodes":3,"disks":true,
+"rule":"one-vote-per-term","actions":[
 {"id":1,"do":"wake","node":"n1"},
 {"id":2,"do":"deliver","node":"n0","src":"n1","type":"request_vote","cause":1},
 {"id":3,"do":"restart","node":"n0"},
@@ -43,7 +44,8 @@ func runVirtual(t *testing.T, command string, args ...string) (r virtualResult) 
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)
 	}
-	if err := json.Unmarshal(document, &r); err != nil || r.ExitCode != cmd.ProcessState.ExitCode() {
+	err = json.Unmarshal(document, &r)
+	if err != nil || r.ExitCode != cmd.ProcessState.ExitCode() {
 		t.Fatalf("%v, %v; stdout: %s\nstderr: %s", err, cmd.ProcessState, document, &text)
 	}
 	r.text = text.String()
@@ -204,7 +206,8 @@ say() { echo "{\"src\":\"$n\",\"dest\":\"$1\",\"body\":{$2}}"; }
 say $c '"type":"init_ok","in_reply_to":1,"virtual_time":true'; echo '{"wake":1}'
 `
 	const onward = `while read -r l; do echo '{"wake":null}'; done`
-	const ask = `read -r l; say n0 '"type":"request_vote","term":1,"last_log_index":0,"last_log_term":0'
+	const ask = `read -r l
+say n0 '"type":"request_vote","term":1,"last_log_index":0,"last_log_term":0'
 echo '{"wake":null}'; `
 	plain := strings.Replace(optIn, `,"virtual_time":true`, "", 1)
 	schedule := writeTemp(t, "schedule.json", strings.NewReplacer(
@@ -219,7 +222,10 @@ echo '{"wake":null}'; `
 		{"only campaigns", optIn + ask + onward, 2, "the nodes elect no leader"},
 		{"no opt-in", plain + onward, 254, "does not support virtual time"},
 		{"exits at once", "echo oops >&2; exit 3", 255, "oops"},
-		{"crashes", optIn + "read -r l; echo oops >&2; exit 3", 1, "Crash: n1 exited (exit status 3)"},
+		{
+			"crashes", optIn + "read -r l; echo oops >&2; exit 3", 1,
+			"Crash: n1 exited (exit status 3)",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			script := writeTemp(t, "node.sh", c.script)
@@ -234,5 +240,6 @@ echo '{"wake":null}'; `
 	runVirtual(t, "search", "--bin", "/bin/sh", "--clusters=-1").expect(t, 254, "negative")
 	runVirtual(t, "replay", t.TempDir(), "--bin", "/bin/sh").expect(t, 254, "schedule.json: no")
 	runVirtual(t, "replay", "main.go", "--bin", "/bin/sh").expect(t, 254, "main.go: ")
-	runVirtual(t, "replay", schedule, "--bin", "/bin/sh", "--debug", "n7").expect(t, 254, "n0, n1, n2")
+	runVirtual(t, "replay", schedule, "--bin", "/bin/sh", "--debug", "n7").
+		expect(t, 254, "n0, n1, n2")
 }

@@ -63,7 +63,8 @@ func Run(parser *kong.Kong) { RunArgs(parser, os.Args[1:]) }
 
 // RunArgs is Run with other arguments than those of the process.
 func RunArgs(parser *kong.Kong, args []string) {
-	if len(args) == 2 && args[0] == "help" && slices.Contains(commandNames(parser.Model.Node), args[1]) {
+	asksForHelp := len(args) == 2 && args[0] == "help"
+	if asksForHelp && slices.Contains(commandNames(parser.Model.Node), args[1]) {
 		args = []string{args[1], "--help"}
 	}
 	command, err := parser.Parse(args)

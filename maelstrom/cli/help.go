@@ -88,7 +88,8 @@ func groupFlags(app *kong.Application, command *kong.Node, groups []FlagGroup) {
 	command.Flags = nil
 	for _, g := range groups {
 		for _, name := range g.Flags {
-			if i := slices.IndexFunc(rest, func(f *kong.Flag) bool { return f.Name == name }); i >= 0 {
+			isNamed := func(f *kong.Flag) bool { return f.Name == name }
+			if i := slices.IndexFunc(rest, isNamed); i >= 0 {
 				rest[i].Group = &kong.Group{Key: g.Title, Title: g.Title + ":"}
 				command.Flags = append(command.Flags, rest[i])
 				rest = slices.Delete(rest, i, i+1)

@@ -255,7 +255,10 @@ func TestUnknownVerdictHasReason(t *testing.T) {
 	h := &history.History{Ops: []*history.Op{
 		{Outcome: history.OK},
 		{Outcome: history.Info, Code: history.Timeout, Operation: &kafka.Poll{}},
-		{Outcome: history.Info, Code: history.Malformed, Text: "it is odd", Operation: &kafka.Poll{}},
+		{
+			Outcome: history.Info, Code: history.Malformed, Text: "it is odd",
+			Operation: &kafka.Poll{},
+		},
 	}}
 	j := judgement{}
 	j.checked.Official.Verdict, j.checked.Strict.Verdict = checker.Unknown, checker.Unknown

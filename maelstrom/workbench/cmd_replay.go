@@ -89,7 +89,8 @@ func readSchedule(file string) (virtual.Schedule, error) {
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {
-		err = fmt.Errorf("%w; maelraft search stores a schedule with each finding", errors.Unwrap(err))
+		err = fmt.Errorf("%w; maelraft search stores a schedule with each finding",
+			errors.Unwrap(err))
 		return virtual.Schedule{}, &FileError{File: file, Err: err}
 	}
 	schedule, err := virtual.ParseSchedule(text)

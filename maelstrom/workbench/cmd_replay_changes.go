@@ -53,7 +53,8 @@ func sayDeviations(out *report.Printer, r *virtualRun) {
 			skipped = append(skipped, describeAction(a))
 		default:
 			if m := played[0].Message; m != a.Message {
-				replaced = append(replaced, describeAction(a)+"; took the one with "+describeCause(m))
+				instead := "; took the one with " + describeCause(m)
+				replaced = append(replaced, describeAction(a)+instead)
 			}
 			played = played[1:]
 		}

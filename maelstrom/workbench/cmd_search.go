@@ -28,8 +28,9 @@ type SearchCommand struct {
 
 // Help returns the details in the help of search. kong calls it.
 func (SearchCommand) Help() string {
-	return fmt.Sprintf("A search usually plays %d clusters. The program must support virtual time, "+
-		"as the starters of 'maelraft new' do (docs/virtual-time.md). For example:\n\n"+
+	return fmt.Sprintf("A search usually plays %d clusters. The program must support "+
+		"virtual time, as the starters of 'maelraft new' do (docs/virtual-time.md). "+
+		"For example:\n\n"+
 		"  maelraft search --bin mine/node.py --data-flag=--data-dir", search.DefaultClusters)
 }
 
@@ -81,7 +82,9 @@ func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtu
 }
 
 // playFinding plays the schedule of a finding, to get its story and its logs.
-func playFinding(ctx context.Context, config search.Config, f *search.Finding) (*virtualRun, error) {
+func playFinding(
+	ctx context.Context, config search.Config, f *search.Finding,
+) (*virtualRun, error) {
 	r, err := playSchedule(ctx, config.Program, f.Schedule)
 	if err == nil && (r.finding() == nil || r.finding().Rule != f.Schedule.Rule) {
 		err = fmt.Errorf("the program is not deterministic: cluster %d broke the rule %s, "+

@@ -65,7 +65,9 @@ func (maelstromTest) FlagGroups() []cli.FlagGroup {
 		{Title: "Load", Flags: []string{
 			"concurrency", "topology", "key-count", "max-txn-length", "max-writes-per-key",
 		}},
-		{Title: "Network and faults", Flags: []string{"latency", "latency-dist", "nemesis-interval"}},
+		{Title: "Network and faults", Flags: []string{
+			"latency", "latency-dist", "nemesis-interval",
+		}},
 		{Title: "Verdict", Flags: []string{"consistency-models", "availability"}},
 		{Title: "Seeds and series", Flags: []string{"seed", "test-count"}},
 		{Title: "Output", Flags: []string{"log-stderr", "log-net-send", "log-net-recv"}},

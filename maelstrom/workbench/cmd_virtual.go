@@ -134,7 +134,9 @@ func (s *virtualSummary) tell(out *report.Printer, r *virtualRun) {
 		out.Say("  %s", line)
 	}
 	if f := r.finding(); f != nil {
-		s.Finding = &findingSummary{Rule: f.Rule, Text: f.Text, Actions: len(r.story), Story: r.story}
+		s.Finding = &findingSummary{
+			Rule: f.Rule, Text: f.Text, Actions: len(r.story), Story: r.story,
+		}
 	}
 }
 

@@ -25,7 +25,9 @@ func (t *loadTarget) Nodes() []string { return t.nodes }
 func (t *loadTarget) Connect(node string) (string, workload.RoundTrip) {
 	c := t.cluster.Net.AddClient()
 	t.clients.Store(c.ID, c)
-	return c.ID, func(ctx context.Context, request []byte) ([]byte, error) { return c.RoundTrip(ctx, node, request) }
+	return c.ID, func(ctx context.Context, request []byte) ([]byte, error) {
+		return c.RoundTrip(ctx, node, request)
+	}
 }
 
 func (t *loadTarget) Disconnect(id string) {
@@ -77,7 +79,8 @@ func (b *bench) drive(ctx context.Context) error {
 		return err
 	}
 	if b.profile.settle > 0 {
-		b.out.Say("Load finished. Healing faults and waiting %v for nodes to converge before the final operations ...", b.profile.settle)
+		b.out.Say("Load finished. Healing faults and waiting %v for nodes to converge "+
+			"before the final operations ...", b.profile.settle)
 	}
 	finals, err := b.load.Finish(ctx)
 	b.finals = &finals
@@ -130,8 +133,9 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 	}
 	if b.opts.changesMembers() {
 		b.members = &faults.Membership{
-			Client: b.cluster.Net.AddClient(), Nodes: b.nodes, Seed: b.opts.Seed, Interval: interval,
-			Recorder: b.recorder, Limit: limit, Patient: b.profile.replyTimeout, Pause: members.StatusLimit(b.opts.meanLatency()),
+			Client: b.cluster.Net.AddClient(), Nodes: b.nodes, Seed: b.opts.Seed,
+			Interval: interval, Recorder: b.recorder, Limit: limit, Patient: b.profile.replyTimeout,
+			Pause: members.StatusLimit(b.opts.meanLatency()),
 			Judge: func(v *protocol.Violation) { b.cluster.Judge(b.cluster.Ctx, v) },
 		}
 		wg.Go(func() { b.members.Run(side) })
@@ -151,9 +155,12 @@ func (b *bench) confirmFaults() error {
 // progress returns the current progress of the test.
 func (b *bench) progress() report.Progress {
 	invoked, ended := b.recorder.Counts()
-	p := report.Progress{At: b.recorder.Now(), Limit: seconds(b.opts.TimeLimit), Invoked: invoked, Ended: ended}
+	p := report.Progress{
+		At: b.recorder.Now(), Limit: seconds(b.opts.TimeLimit), Invoked: invoked, Ended: ended,
+	}
 	if b.remote == nil {
-		p.Messages = fmt.Sprintf(", %d messages between nodes", b.cluster.Net.Snapshot().Servers.Sent)
+		p.Messages = fmt.Sprintf(", %d messages between nodes",
+			b.cluster.Net.Snapshot().Servers.Sent)
 	}
 	return p
 }

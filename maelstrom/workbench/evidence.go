@@ -38,7 +38,9 @@ type evidence struct {
 }
 
 // judge fills in verdicts and reasons.
-func (e *evidence) judge(ctx context.Context, r *report.Result, h *history.History, f *figures.Facts) error {
+func (e *evidence) judge(
+	ctx context.Context, r *report.Result, h *history.History, f *figures.Facts,
+) error {
 	j, err := judge(ctx, e.profile, h)
 	if err != nil {
 		return err
@@ -58,7 +60,8 @@ func (e *evidence) judge(ctx context.Context, r *report.Result, h *history.Histo
 	j.judgeMissedFaults(e.missed, h)
 	if e.stopped {
 		others := len(j.causes)
-		j.add(checker.Unknown, fmt.Sprintf("the test was stopped after %.1f s of load", e.end.Seconds()))
+		j.add(checker.Unknown,
+			fmt.Sprintf("the test was stopped after %.1f s of load", e.end.Seconds()))
 		j.lead(others)
 	}
 	least, _ := e.opts.leastOK() // validated
@@ -70,11 +73,13 @@ func (e *evidence) judge(ctx context.Context, r *report.Result, h *history.Histo
 	e.judgeMute(&j, r, f)
 	e.judgeViolations(&j, r)
 	if since, found := f.FindAbsence(); found && e.remote != nil {
-		j.failStrictUnless(j.untimed, fmt.Sprintf("no node served anything for five client timeouts, starting at %.1f s: is the cluster still running?", since.Seconds()))
+		j.failStrictUnless(j.untimed, fmt.Sprintf("no node served anything for five client "+
+			"timeouts, starting at %.1f s: is the cluster still running?", since.Seconds()))
 	}
 	if n := r.Finals; n != nil && n.Served < n.Asked {
 		j.failStrictUnless(early, fmt.Sprintf(
-			"%d of %d final operations got no result, although all faults had ended; the first was %s",
+			"%d of %d final operations got no result, although all faults had ended; "+
+				"the first was %s",
 			n.Asked-n.Served, n.Asked, n.Unserved[0]))
 	}
 	r.Raft = e.checkRaft(&j, f.Net)
@@ -120,7 +125,8 @@ func (e *evidence) judgeMute(j *judgement, r *report.Result, f *figures.Facts) {
 	case e.starvedIn(loading):
 		j.failStrictUnless(j.untimed, fmt.Sprintf("node %s: %s", mute.Node, mute.Why))
 	case e.saturated:
-		j.addStrict(checker.Unknown, fmt.Sprintf("node %s: %s, but this machine had no idle CPU time: %s",
+		j.addStrict(checker.Unknown, fmt.Sprintf(
+			"node %s: %s, but this machine had no idle CPU time: %s",
 			mute.Node, mute.Why, e.opts.busyAdvice()))
 	default:
 		r.Violations = append(r.Violations, mute)

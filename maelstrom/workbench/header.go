@@ -19,7 +19,8 @@ func conditions(o Options, threads int) []string {
 	}
 	faults := "no faults"
 	if names := o.faults(); len(names) > 0 {
-		faults = fmt.Sprintf("%s, each starting or ending every %g s on average", strings.Join(names, ", "), o.NemesisInterval)
+		faults = fmt.Sprintf("%s, each starting or ending every %g s on average",
+			strings.Join(names, ", "), o.NemesisInterval)
 	}
 	form := "strict"
 	if o.behavior.fixedQuirks {
@@ -29,13 +30,16 @@ func conditions(o Options, threads int) []string {
 	}
 	lines := slices.Clone(o.caller.header)
 	if len(o.Cluster) > 0 && slices.Contains(keyless, o.Workload) {
-		lines = append(lines, "state    use a new cluster: data left by an earlier test is reported as an anomaly")
+		lines = append(lines,
+			"state    use a new cluster: data left by an earlier test is reported as an anomaly")
 	}
 	if o.Kills() && !o.hasDirectories() && len(o.Cluster) == 0 && o.Scenario == "" {
-		lines = append(lines, "state    a killed node restarts without its data, unless its arguments or --data-flag give it a directory")
+		lines = append(lines, "state    a killed node restarts without its data, "+
+			"unless its arguments or --data-flag give it a directory")
 	}
 	if o.Redeliver {
-		lines = append(lines, "restart  a restarted node receives the oldest ten messages that it missed")
+		lines = append(lines,
+			"restart  a restarted node receives the oldest ten messages that it missed")
 	}
 	clients := printable.Count(threads, "client thread", "client threads")
 	load := fmt.Sprintf("%s, %g operations/s for %g s", clients, o.Rate, o.TimeLimit)
@@ -73,7 +77,8 @@ func (p *plan) header() {
 		}
 		if _, err := os.Stat(arg); err == nil && !filepath.IsAbs(arg) {
 			full, _ := filepath.Abs(arg) // on error, the hint merely lacks the path
-			p.out.Warn(fmt.Sprintf("WARN nodes run in %s and will not find %s there: give its full path, %s", dir, arg, full))
+			p.out.Warn(fmt.Sprintf("WARN nodes run in %s and will not find %s there: "+
+				"give its full path, %s", dir, arg, full))
 		}
 	}
 }

@@ -28,7 +28,8 @@ func WriteTopics(w io.Writer) error {
 	listEntry(b, servicesTopic,
 		"Storage for nodes (lin-kv, seq-kv, lww-kv) and a timestamp oracle (lin-tso).")
 	listEntry(b, course.Name,
-		"A graded course in which you implement Raft, with a page for each stage, scenario and rule.")
+		"A graded course in which you implement Raft, "+
+			"with a page for each stage, scenario and rule.")
 	_, err := io.WriteString(w, b.String())
 	return err
 }

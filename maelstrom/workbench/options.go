@@ -175,7 +175,8 @@ func (o Options) Validate() error {
 func (o Options) validateScenarioNames() error {
 	names := scenario.Names()
 	for name := range strings.SplitSeq(o.Scenario, ",") {
-		if meant := suggest.DidYouMean(name, names); meant != "" && !slices.Contains(names, name) && name != "all" {
+		isKnown := slices.Contains(names, name) || name == "all"
+		if meant := suggest.DidYouMean(name, names); meant != "" && !isKnown {
 			return fmt.Errorf("--scenario: %q is unknown%s", name, meant)
 		}
 	}
@@ -197,7 +198,8 @@ func (o Options) validateChoices() error {
 	} {
 		if !slices.Contains(c.allowed, c.value) {
 			return fmt.Errorf("--%s must be one of %s, not %q%s",
-				c.name, strings.Join(c.allowed, ", "), c.value, suggest.DidYouMean(c.value, c.allowed))
+				c.name, strings.Join(c.allowed, ", "), c.value,
+				suggest.DidYouMean(c.value, c.allowed))
 		}
 	}
 	if o.FinalReads && o.Workload != linKV {
@@ -238,7 +240,8 @@ func (o Options) validateNemesis() error {
 		switch {
 		case !slices.Contains(faults.Names, fault):
 			return fmt.Errorf("--nemesis must be none or a list of %s, not %q%s",
-				strings.Join(faults.Names, ", "), o.Nemesis, suggest.DidYouMean(fault, faults.Names))
+				strings.Join(faults.Names, ", "), o.Nemesis,
+				suggest.DidYouMean(fault, faults.Names))
 		case slices.Contains(named[:i], fault):
 			return fmt.Errorf("--nemesis names %s twice", fault)
 		case fault == faults.Pause && !process.CanPause:
@@ -417,5 +420,7 @@ func (o Options) validateMaxRSS() error {
 
 // hasNodeArg reports whether an argument for the nodes contains part.
 func (o Options) hasNodeArg(part string) bool {
-	return slices.ContainsFunc(o.NodeArgs, func(arg string) bool { return strings.Contains(arg, part) })
+	return slices.ContainsFunc(o.NodeArgs, func(arg string) bool {
+		return strings.Contains(arg, part)
+	})
 }

@@ -44,5 +44,6 @@ func (p *plan) wantsLeader() bool {
 	if p.remote != nil && p.remote.nodes[0].Status.Program != "" {
 		return false // a user's program may crash on an unknown message type
 	}
-	return p.opts.Workload == linKV && !p.opts.MaelstromQuirks || slices.Contains(p.opts.faults(), faults.LeaderCut)
+	isStrictLinKV := p.opts.Workload == linKV && !p.opts.MaelstromQuirks
+	return isStrictLinKV || slices.Contains(p.opts.faults(), faults.LeaderCut)
 }

@@ -19,7 +19,8 @@ import (
 func (r *remote) checkFaults(nemesis string) error {
 	for _, n := range r.nodes {
 		if err := n.Cause(context.Background(), transport.Faults{}); err != nil {
-			return &OptionError{Option: "--nemesis " + nemesis, Why: n.Status.Node + ": " + err.Error()}
+			why := n.Status.Node + ": " + err.Error()
+			return &OptionError{Option: "--nemesis " + nemesis, Why: why}
 		}
 	}
 	return nil

@@ -37,7 +37,10 @@ func commandLine(o Options) string {
 	value, normal := reflect.ValueOf(o), reflect.ValueOf(base.defaults)
 	for i := range value.NumField() {
 		field := value.Type().Field(i)
-		if !field.IsExported() || field.Tag.Get("name") == "node-args" || reflect.DeepEqual(value.Field(i).Interface(), normal.Field(i).Interface()) {
+		if !field.IsExported() || field.Tag.Get("name") == "node-args" {
+			continue
+		}
+		if reflect.DeepEqual(value.Field(i).Interface(), normal.Field(i).Interface()) {
 			continue
 		}
 		if field.Name == "Bin" && isSelf(o.Bin) && !base.needsBin {
@@ -107,7 +110,8 @@ func kebab(name string) string {
 // shellQuote quotes a word for a POSIX shell if it needs that.
 func shellQuote(word string) string {
 	plain := func(r rune) bool {
-		return r < unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune("_-./:=,+@%", r))
+		isAlphanumeric := r < unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r))
+		return isAlphanumeric || strings.ContainsRune("_-./:=,+@%", r)
 	}
 	if word != "" && strings.IndexFunc(word, func(r rune) bool { return !plain(r) }) < 0 {
 		return word

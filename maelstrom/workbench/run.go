@@ -182,7 +182,8 @@ func (b *bench) test(ctx context.Context) error {
 	b.load = load.New(&loadTarget{bench: b}, b.loadWorkload(), load.Options{
 		Workload: b.opts.Workload, Seed: b.opts.Seed, TimeLimit: seconds(b.opts.TimeLimit), Threads: b.threads,
 		Gap: b.opts.gap(), Patience: b.profile.replyTimeout, Settle: b.profile.settle, Reusable: b.profile.reusable,
-		Quirks: b.opts.MaelstromQuirks, Watch: b.watch, FinalPerThread: b.opts.behavior.maelstromPhases,
+		Quirks: b.opts.MaelstromQuirks, Watch: b.watch,
+		FinalPerThread: b.opts.behavior.maelstromPhases,
 	}, b.recorder)
 	cfg := b.clusterConfig()
 	if err := b.probe(ctx, cfg); err != nil {

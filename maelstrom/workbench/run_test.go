@@ -303,7 +303,9 @@ func TestCancel(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		r, err := b.run(ctx)
-		if text := out.String(); err != nil || r.Verdict != checker.Unknown || !strings.Contains(text, " s of load") || !strings.Contains(text, r.Store) {
+		text := out.String()
+		isExplained := strings.Contains(text, " s of load") && strings.Contains(text, r.Store)
+		if err != nil || r.Verdict != checker.Unknown || !isExplained {
 			t.Error(r.Verdict, err, text)
 		}
 	})

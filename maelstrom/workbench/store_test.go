@@ -24,7 +24,8 @@ func TestFullStore(t *testing.T) {
 			}
 		}
 	})
-	if err != nil || r.Verdict != checker.Valid || strings.Count(text, "could not be written") != 3 {
+	mentions := strings.Count(text, "could not be written")
+	if err != nil || r.Verdict != checker.Valid || mentions != 3 {
 		t.Errorf("%s %v", r.Verdict, err) // two warnings, and the line for the report
 	}
 	if _, err := os.Stat(filepath.Join(r.Store, resultsFile)); err == nil {
@@ -68,7 +69,8 @@ func TestStoreErrorsAreReported(t *testing.T) {
 			t.Fatal(err)
 		}
 		results, _ := os.ReadFile(filepath.Join(b.dir, resultsFile))
-		for _, file := range []string{latestLink, "the log of n0", "jepsen.log", "Maelstrom's files"} {
+		failed := []string{latestLink, "the log of n0", "jepsen.log", "Maelstrom's files"}
+		for _, file := range failed {
 			want := file + " could not be written"
 			if !strings.Contains(out.String(), want) || !strings.Contains(string(results), want) {
 				t.Errorf("the output or %s lacks %q", resultsFile, want)

@@ -45,7 +45,8 @@ type Phase struct {
 	// faults.
 	Ends bool
 
-	// uncounted is set for a partition that cuts no link, and for a pause that reaches one more node.
+	// uncounted is set for a partition that cuts no link, and for a pause that reaches one more
+	// node.
 	uncounted bool
 }
 
@@ -63,8 +64,8 @@ type Nemesis struct {
 	Askers   []*members.Asker // status clients; empty if the leader is not tracked
 	Patient  time.Duration    // timeout of a status request
 	Fail     func(error)
-	// Confirm, if not nil, returns an error if a kill or a pause has not taken effect. The test then
-	// fails, and the fault is not recorded.
+	// Confirm, if not nil, returns an error if a kill or a pause has not taken effect. The test
+	// then fails, and the fault is not recorded.
 	Confirm func() error
 	// Test, if not nil, is the context for restarting nodes. It outlives the context of Run if the
 	// nodes are needed afterwards, because canceling an init would make the node reply to a closed

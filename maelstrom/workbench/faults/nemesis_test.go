@@ -229,8 +229,12 @@ func TestDeferredPauseIsRecordedWhenItStarts(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var got []string
-		h := history.NewRecorder(func(e history.Event) { got = append(got, e.F+" "+string(e.Value)) })
-		n := &Nemesis{Target: &fakeCluster{}, Nodes: protocol.Names(2), Recorder: h, Limit: time.Hour}
+		h := history.NewRecorder(func(e history.Event) {
+			got = append(got, e.F+" "+string(e.Value))
+		})
+		n := &Nemesis{
+			Target: &fakeCluster{}, Nodes: protocol.Names(2), Recorder: h, Limit: time.Hour,
+		}
 		restart := n.Kill(t.Context(), "n0")
 		missed := &episode{Fault: Pause, Kind: "pause one", Paused: n.Nodes[:1]}
 		n.start(missed, "")
@@ -268,7 +272,9 @@ func TestNodeIsPausedThroughoutItsRecord(t *testing.T) {
 func TestEmptyPartitionIsNotCounted(t *testing.T) {
 	t.Parallel()
 	for cutOff, want := range []bool{false, true} {
-		n := &Nemesis{Target: &fakeCluster{}, Nodes: protocol.Names(3), Recorder: history.NewRecorder()}
+		n := &Nemesis{
+			Target: &fakeCluster{}, Nodes: protocol.Names(3), Recorder: history.NewRecorder(),
+		}
 		grudge := network.Split(n.Nodes[:cutOff], n.Nodes[cutOff:])
 		n.start(&episode{Fault: Partition, Kind: kindMinorityThird, Grudge: grudge}, "")
 		if n.Record()[1].StartsFault() != want {

@@ -51,7 +51,8 @@ type Config struct {
 	RunFlag, Run      string
 	// NoServices makes every request to one of Maelstrom's services a violation.
 	NoServices bool
-	// MustRead makes it a crash if a node closes its stdin and keeps running. Maelstrom allows that.
+	// MustRead makes it a crash if a node closes its stdin and keeps running. Maelstrom allows
+	// that.
 	MustRead bool
 	// InitLimit is the timeout for init. 0 means Maelstrom's, 10 s.
 	InitLimit time.Duration

@@ -54,7 +54,9 @@ func TestErrorLogIsBounded(t *testing.T) {
 		if err != nil || len(log) > 100_200 {
 			t.Errorf("%d bytes, %v", len(log), err)
 		}
-		if tail := l.tail(); len(tail) > stderr.TailLines || strings.Contains(tail[len(tail)-1], "\x1b") || len(tail[0]) > 400 {
+		tail := l.tail()
+		hasEscape := strings.Contains(tail[len(tail)-1], "\x1b")
+		if len(tail) > stderr.TailLines || hasEscape || len(tail[0]) > 400 {
 			t.Errorf("%d lines, the last is %q", len(tail), tail[len(tail)-1])
 		}
 	}
