@@ -17,7 +17,6 @@ type Cluster struct {
 	now     int64            // in microseconds
 	timers  map[string]int64 // the latest wake of each node that has a timer
 	actions []Action
-	times   []int64 // of the actions
 	skipped int
 	crash   *Finding
 
@@ -60,9 +59,6 @@ func (c *Cluster) Message(name Name) *Message { return c.byName[name] }
 // Actions returns the actions that have been executed.
 func (c *Cluster) Actions() []Action { return slices.Clip(c.actions) }
 
-// Times returns the time on the shared clock at each of the Actions.
-func (c *Cluster) Times() []int64 { return slices.Clip(c.times) }
-
 // Skipped returns the number of actions that were not possible.
 func (c *Cluster) Skipped() int { return c.skipped }
 
@@ -101,7 +97,6 @@ func (c *Cluster) Do(a Action) (bool, error) {
 	}
 	c.actions = append(c.actions, a)
 	err := c.execute(a)
-	c.times = append(c.times, c.now)
 	if e := (*NodeError)(nil); errors.As(err, &e) && e.Problem == Exited {
 		c.crash = &Finding{
 			Rule: RuleCrash, Text: e.Node + " " + e.Text, After: len(c.actions), Proof: e.Stderr,

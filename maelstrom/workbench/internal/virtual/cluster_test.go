@@ -113,10 +113,16 @@ func TestEachInitHasItsOwnSeed(t *testing.T) {
 
 func TestNodesShareOneClock(t *testing.T) {
 	t.Parallel()
-	s := scheduleOf(2, do(Wake, "n0"), do(Wake, "n0"), do(Wake, "n1"))
-	c := play(t, newDriver(t, fake("")), s, Exact)
-	if at, _ := c.Timer("n1"); at != 3e6 || !slices.Equal(c.Times(), []int64{1e6, 2e6, 2e6}) {
-		t.Errorf("the actions were at %v, and n1 wakes at %d", c.Times(), at)
+	c := play(t, newDriver(t, fake("")), scheduleOf(2), Exact)
+	var times []int64
+	for _, node := range []string{"n0", "n0", "n1"} {
+		if _, err := c.Do(do(Wake, node)); err != nil {
+			t.Fatal(err)
+		}
+		times = append(times, c.Now())
+	}
+	if at, _ := c.Timer("n1"); at != 3e6 || !slices.Equal(times, []int64{1e6, 2e6, 2e6}) {
+		t.Errorf("the actions were at %v, and n1 wakes at %d", times, at)
 	}
 }
 
