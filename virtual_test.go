@@ -6,7 +6,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"maelraft/scripts/short"
@@ -21,6 +23,8 @@ const secondVote = `{"version":1,"seed":1,"nodes":3,"disks":true,
 {"id":4,"do":"wake","node":"n2"},
 {"id":5,"do":"deliver","node":"n0","src":"n2","type":"request_vote","cause":4},
 {"id":6,"do":"deliver","node":"n1","src":"n2","type":"append_entries","cause":5}]}`
+
+const raftFile = "maelstrom/workbench/testdata/raft/raft.py"
 
 // virtualResult is the outcome of search or replay with --json.
 type virtualResult struct {
@@ -61,13 +65,27 @@ func (r virtualResult) expect(t *testing.T, code int, texts ...string) {
 	}
 }
 
-// pythonRaft returns the path of the Python Raft.
-func pythonRaft(t *testing.T) string {
+// python returns the interpreter itself. The python3 in PATH may be a wrapper, such as pyenv's,
+// which takes several times as long to start.
+var python = sync.OnceValues(exec.Command("python3", "-c",
+	"import sys; print(sys.executable, end='')").Output)
+
+func findPython(t *testing.T) string {
 	t.Helper()
-	if _, err := exec.LookPath("python3"); err != nil {
+	bin, err := python()
+	if errors.Is(err, exec.ErrNotFound) {
 		t.Skip("python3 is not installed")
+	} else if err != nil {
+		t.Fatal(err)
 	}
-	return filepath.Join("maelstrom", "workbench", "testdata", "raft", "raft.py")
+	return string(bin)
+}
+
+// onPythonRaft appends the Python Raft to the arguments of a command. Its own arguments may follow.
+func onPythonRaft(t *testing.T, args ...string) []string {
+	t.Helper()
+	// Python starts faster without its site packages.
+	return slices.Concat(args, []string{"--bin", findPython(t), "--", "-S", raftFile})
 }
 
 func writeTemp(t *testing.T, name, text string) string {
@@ -93,7 +111,7 @@ func TestSearchStoresARepeatableFinding(t *testing.T) {
 		t.Skip("a search takes seconds")
 	}
 	t.Parallel()
-	program := []string{"--bin", pythonRaft(t), "--", "--bug", "two-votes-per-term"}
+	program := append(onPythonRaft(t), "--bug", "two-votes-per-term")
 	first := runVirtual(t, "search", append([]string{"--seed", "1"}, program...)...)
 	first.expect(t, 1, "1. n", "times out, and asks for votes", "Broken: one-", "maelraft replay ")
 	if f := first.Finding; f.Rule == "" || f.Cluster != first.Clusters ||
@@ -117,14 +135,14 @@ func TestSearchSaysWhatItLeftOut(t *testing.T) {
 		t.Skip("a search takes seconds")
 	}
 	t.Parallel()
-	r := runVirtual(t, "search", "--bin", pythonRaft(t), "--seed", "1", "--clusters", "4")
+	r := runVirtual(t, "search", onPythonRaft(t, "--seed", "1", "--clusters", "4")...)
 	r.expect(t, 0, "Played: 4 clusters", "Not searched: restarts")
 }
 
 func TestReplayShowsABugAndItsFix(t *testing.T) {
 	t.Parallel()
-	args := []string{writeTemp(t, "schedule.json", secondVote), "--bin", pythonRaft(t)}
-	broken := runVirtual(t, "replay", append(args, "--", "--bug", "vote-not-saved")...)
+	file := writeTemp(t, "schedule.json", secondVote)
+	broken := runVirtual(t, "replay", append(onPythonRaft(t, file), "--bug", "vote-not-saved")...)
 	broken.expect(t, 1, "In a cluster of 3 nodes:", "3. n0 crashes and restarts.",
 		"Broken: one-vote-per-term")
 	page := readStored(t, broken, "report.html")
@@ -136,7 +154,7 @@ func TestReplayShowsABugAndItsFix(t *testing.T) {
 	if code, said := run(os.Args[0], []string{"check", "--raft", broken.Store}); code != 1 {
 		t.Errorf("check --raft: exit code %d: %s", code, said)
 	}
-	fixed := runVirtual(t, "replay", append(args, "--debug", "n0")...)
+	fixed := runVirtual(t, "replay", onPythonRaft(t, file, "--debug", "n0")...)
 	fixed.expect(t, 2, "and refuses.", "1 of the 6 actions could not be played",
 		"common after a fix", "Inconclusive: the schedule could not be played as written")
 	var stored struct{ Verdict string }
@@ -174,7 +192,7 @@ func TestReplaySaysWhatItDidNotPlay(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			file := writeTemp(t, "schedule.json", strings.Replace(exact, c.old, c.new, 1))
-			r := runVirtual(t, "replay", file, "--bin", pythonRaft(t), "--debug", "n0")
+			r := runVirtual(t, "replay", onPythonRaft(t, file, "--debug", "n0")...)
 			r.expect(t, c.code, c.want)
 			for _, claim := range []string{"is gone", "Every action", "Everything looks good"} {
 				if strings.Contains(r.text, claim) != (c.old == "") {
@@ -191,11 +209,11 @@ func TestReplayRefusesARandomNode(t *testing.T) {
 	}
 	t.Parallel()
 	// Each process numbers its init_ok differently.
-	const random = `python3 "$@" | while IFS= read -r l; do case $l in
+	const random = `"$@" | while IFS= read -r l; do case $l in
 *'"init_ok"'*) printf '%s\n' "${l%%'"init_ok"'*}\"init_ok\",\"pid\":$$${l#*'"init_ok"'}";;
 *) printf '%s\n' "$l";; esac; done`
 	r := runVirtual(t, "replay", writeTemp(t, "schedule.json", secondVote),
-		"--bin", "/bin/sh", "--", writeTemp(t, "node.sh", random), pythonRaft(t))
+		"--bin", "/bin/sh", "--", writeTemp(t, "node.sh", random), findPython(t), "-S", raftFile)
 	r.expect(t, 255, "is not deterministic")
 }
 

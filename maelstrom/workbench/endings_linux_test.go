@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -168,9 +169,10 @@ func TestStartsAndEndings(t *testing.T) {
 		"SIGKILL":     func(j *job) { j.signal(syscall.SIGKILL) },
 		"closed pipe": func(j *job) { j.output.Close() },
 	}
-	for start, script := range starts {
-		for ending, end := range endings {
-			t.Run(start+"/"+ending, func(t *testing.T) {
+	for ending, end := range endings {
+		var jobs sync.WaitGroup // they mostly wait, so they run at once
+		for start, script := range starts {
+			test := func(t *testing.T) {
 				limit := "600"
 				if end == nil {
 					limit = "0.1"
@@ -183,8 +185,10 @@ func TestStartsAndEndings(t *testing.T) {
 				if j.finish(t); ending != "SIGKILL" {
 					j.checkStored(t, end != nil)
 				}
-			})
+			}
+			jobs.Go(func() { t.Run(start+"/"+ending, test) })
 		}
+		jobs.Wait()
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"maelraft/maelstrom/workbench/internal/virtual"
@@ -17,12 +18,20 @@ import (
 
 const raftFile = "../../testdata/raft/raft.py"
 
+// python returns the interpreter itself. The python3 in PATH may be a wrapper, such as pyenv's,
+// which takes several times as long to start.
+var python = sync.OnceValues(exec.Command("python3", "-c",
+	"import sys; print(sys.executable, end='')").Output)
+
 // raft returns the Raft in Python with a bug, or with none for "". Each pair of edits replaces a
 // text of its source.
 func raft(t *testing.T, bug string, edits ...string) virtual.Config {
 	t.Helper()
-	if _, err := exec.LookPath("python3"); err != nil {
+	bin, err := python()
+	if errors.Is(err, exec.ErrNotFound) {
 		t.Skip("python3 is not installed")
+	} else if err != nil {
+		t.Fatal(err)
 	}
 	data, err := os.ReadFile(raftFile)
 	if err != nil {
@@ -44,7 +53,7 @@ func raft(t *testing.T, bug string, edits ...string) virtual.Config {
 	if bug != "" {
 		args = append(args, "--bug", bug)
 	}
-	return virtual.Config{Bin: "python3", Args: args, DataFlag: virtual.DefaultDataFlag}
+	return virtual.Config{Bin: string(bin), Args: args, DataFlag: virtual.DefaultDataFlag}
 }
 
 func skipIfShort(t *testing.T) {
@@ -283,9 +292,10 @@ func TestChecksDeterminismFirst(t *testing.T) {
 
 func TestCancellationIsNoFinding(t *testing.T) {
 	skipIfShort(t)
+	program := raft(t, "two-votes-per-term") // a bug that is found soon
 	for _, whileShrinking := range []bool{false, true} {
 		ctx, cancel := context.WithCancel(t.Context())
-		o, err := Run(ctx, Config{Program: raft(t, "figure-8"), Progress: func(p Progress) {
+		o, err := Run(ctx, Config{Program: program, Progress: func(p Progress) {
 			if p.Shrinking == whileShrinking {
 				cancel()
 			}
