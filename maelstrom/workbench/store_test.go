@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/network"
 )
 
 // A failure to write the result files does not change the verdict.
@@ -33,10 +34,37 @@ func TestFullStore(t *testing.T) {
 	}
 }
 
+// fullDisk is a file to which every write fails.
+const fullDisk = "/dev/full"
+
+// The history and the journal are buffered, so their errors show only when they are closed.
+func TestErrorsOfHistoryAndJournalAreReported(t *testing.T) {
+	t.Parallel()
+	if _, err := os.Stat(fullDisk); err != nil {
+		t.Skip(err)
+	}
+	elsewhere := t.TempDir() // the bench reads its journal, and fullDisk has no end
+	_, text, err := runIn(t, "none", toyOptions(t, 0.1), func(b *bench) {
+		err := errors.Join(b.journal.Close(),
+			os.Symlink(fullDisk, filepath.Join(b.dir, historyFile)),
+			os.Symlink(fullDisk, filepath.Join(elsewhere, network.MessagesFile)))
+		if err == nil {
+			b.journal, err = network.OpenJournal(elsewhere, 1)
+		}
+		if err != nil {
+			t.Error(err)
+		}
+	})
+	for _, file := range []string{historyFile, network.MessagesFile} {
+		if err != nil || !strings.Contains(text, file+" could not be written") {
+			t.Errorf("no warning about %s: %v", file, err)
+		}
+	}
+}
+
 // Each failure to write the store is in the output and in results.json.
 func TestStoreErrorsAreReported(t *testing.T) {
 	t.Parallel()
-	const fullDisk = "/dev/full"
 	if _, err := os.Stat(fullDisk); err != nil {
 		t.Skip(err)
 	}
