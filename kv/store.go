@@ -44,13 +44,12 @@ func sizeOf(key string, v Value) int64 {
 func (s *Store) Apply(c Command) Result { return s.apply(c, s.limit) }
 
 func (s *Store) apply(c Command, limit int64) Result {
-	result, next, growth := s.decide(c, limit)
-	switch {
-	case result.Status != OK || c.Op == Read:
-	case c.Op == SetLimit:
-		s.limit, _ = parseLimit(c.Value.canon)
-	default:
-		s.values.set(c.Key.canon, next)
+	result, change, growth := s.decide(c, limit)
+	if change.limit > 0 {
+		s.limit = change.limit
+	}
+	if change.affectsKey() {
+		s.values.set(c.Key.canon, change.value) // a zero value deletes the key
 		s.size += growth
 	}
 	return result
@@ -63,45 +62,62 @@ func (s *Store) Query(c Command) Result {
 	return result
 }
 
-// decide returns the result of c. If c changes a key, it also returns the key's next value, which
-// is zero after a delete, and by how much the store grows.
-func (s *Store) decide(c Command, limit int64) (result Result, next Value, growth int64) {
-	if !c.complete() {
-		return Result{Status: Invalid}, Value{}, 0
-	}
-	present := s.values.get(c.Key.canon)
-	result, next = execute(c, present)
-	growth = sizeOf(c.Key.canon, next) - sizeOf(c.Key.canon, present)
-	if growth > 0 && s.size+growth > limit {
-		result = Result{Status: Full}
-	}
-	return result, next, growth
+// effect is what a command does to the store. At most one field is set, and the zero effect changes
+// nothing.
+type effect struct {
+	value   Value // the key's next value
+	deletes bool  // the key is deleted
+	limit   int64 // the store's next limit
 }
 
-// execute returns the result of a complete command, and the value that it stores, if any. The
-// present value of its key is borrowed, and zero if the key does not exist.
-//
-// A zero value to store deletes the key, so apply must list each operation that changes nothing.
-// An operation without a case here is treated as a cas.
-func execute(c Command, present Value) (Result, Value) {
+func (e effect) affectsKey() bool { return e.deletes || !e.value.IsZero() }
+
+// decide returns the result of c, its effect, and by how much that makes the store grow.
+func (s *Store) decide(c Command, limit int64) (result Result, change effect, growth int64) {
+	if !c.complete() {
+		return Result{Status: Invalid}, effect{}, 0
+	}
+	present := s.values.get(c.Key.canon)
+	result, change = execute(c, present)
+	if change.affectsKey() {
+		growth = sizeOf(c.Key.canon, change.value) - sizeOf(c.Key.canon, present)
+	}
+	if growth > 0 && s.size+growth > limit {
+		return Result{Status: Full}, effect{}, 0
+	}
+	return result, change, growth
+}
+
+// execute returns the result and the effect of a complete command. The present value of its key is
+// borrowed, and zero if the key does not exist.
+func execute(c Command, present Value) (Result, effect) {
 	exists := !present.IsZero()
-	switch {
-	case c.Op == SetLimit:
-		return Result{Status: OK}, Value{}
-	case c.Op == Write:
-		return Result{Status: OK}, c.Value
-	case c.Op == CAS && !exists && c.CreateIfNotExists:
-		return Result{Status: OK}, c.To
-	case !exists:
-		return Result{Status: KeyMissing}, Value{}
-	case c.Op == Read:
-		return Result{Status: OK, Value: own(present)}, Value{}
-	case c.Op == Delete:
-		return Result{Status: OK}, Value{}
-	case !present.Equal(c.From):
-		return Result{Status: Mismatch}, Value{}
+	switch c.Op {
+	case Read:
+		if !exists {
+			return Result{Status: KeyMissing}, effect{}
+		}
+		return Result{Status: OK, Value: own(present)}, effect{}
+	case Write:
+		return Result{Status: OK}, effect{value: c.Value}
+	case CAS:
+		if !exists && !c.CreateIfNotExists {
+			return Result{Status: KeyMissing}, effect{}
+		}
+		if exists && !present.Equal(c.From) {
+			return Result{Status: Mismatch}, effect{}
+		}
+		return Result{Status: OK}, effect{value: c.To}
+	case Delete:
+		if !exists {
+			return Result{Status: KeyMissing}, effect{}
+		}
+		return Result{Status: OK}, effect{deletes: true}
+	case SetLimit:
+		limit, _ := parseLimit(c.Value.canon)
+		return Result{Status: OK}, effect{limit: limit}
 	default:
-		return Result{Status: OK}, c.To
+		return Result{Status: Invalid}, effect{}
 	}
 }
 

@@ -178,3 +178,13 @@ func TestStoreIsBounded(t *testing.T) {
 		t.Errorf("without keys: size %d, %d keys", s.size, s.Len())
 	}
 }
+
+// An operation that has been added to complete, but not to execute, is not taken for another one.
+func TestOperationWithoutACase(t *testing.T) {
+	c := command(t, `{"op":"swap","key":1,"from":2,"to":3}`)
+	for _, present := range []Value{{}, c.From, c.To} {
+		if result, change := execute(c, present); result.Status != Invalid || change != (effect{}) {
+			t.Errorf("with the value %q: got %+v and the effect %+v", present, result, change)
+		}
+	}
+}

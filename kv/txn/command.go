@@ -47,13 +47,3 @@ type Result struct {
 	// Reads has a list for each Read, in order. The list is nil if the key does not exist.
 	Reads [][]kv.Value `json:"reads,omitzero"`
 }
-
-func (m MicroOp) isValid() bool {
-	switch m.Op {
-	case Read:
-		return !m.Key.IsZero()
-	case Write, Append:
-		return !m.Key.IsZero() && !m.Value.IsZero()
-	}
-	return false
-}

@@ -76,21 +76,42 @@ func (t *transaction) run(ops []MicroOp) Result {
 }
 
 func (t *transaction) step(op MicroOp) kv.Status {
-	if !op.isValid() {
+	if op.Key.IsZero() {
 		return kv.Invalid
 	}
-	present, exists := t.changed[op.Key.Canonical()]
-	if !exists {
-		present, exists = t.store.lists[op.Key.Canonical()]
+	switch op.Op {
+	case Read:
+		return t.read(op.Key)
+	case Write, Append:
+		return t.write(op)
+	default:
+		return kv.Invalid
 	}
-	if op.Op == Read {
-		if t.readBytes += present.size; t.readBytes > MaxReadBytes {
-			return ReadsTooLarge
-		}
-		t.reads = append(t.reads, slices.Clone(present.elements))
-		return kv.OK
-	}
+}
 
+// get returns the list of a key, with the changes of the transaction.
+func (t *transaction) get(key kv.Value) (present list, exists bool) {
+	if present, exists = t.changed[key.Canonical()]; !exists {
+		present, exists = t.store.lists[key.Canonical()]
+	}
+	return present, exists
+}
+
+func (t *transaction) read(key kv.Value) kv.Status {
+	present, _ := t.get(key)
+	if t.readBytes += present.size; t.readBytes > MaxReadBytes {
+		return ReadsTooLarge
+	}
+	t.reads = append(t.reads, slices.Clone(present.elements))
+	return kv.OK
+}
+
+// write executes a Write or an Append.
+func (t *transaction) write(op MicroOp) kv.Status {
+	if op.Value.IsZero() {
+		return kv.Invalid
+	}
+	present, exists := t.get(op.Key)
 	next := present
 	if op.Op == Write || !exists {
 		next = list{key: op.Key}
