@@ -131,6 +131,14 @@ func TestJSONAcceptsWhatItCarries(t *testing.T) {
 	}
 }
 
+func TestJSONDoesNotEscapeRawJSON(t *testing.T) {
+	const sent = `"<a&b>"`
+	got, err := driver.JSON[json.RawMessage]().Encode(json.RawMessage(sent))
+	if string(got) != sent {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
+
 func TestJSONUnknownFields(t *testing.T) {
 	type item struct{ N int }
 	type command struct {

@@ -135,3 +135,24 @@ type constant[R any] struct {
 
 func (c constant[R]) Apply(int) R { return c.result }
 func (c constant[R]) Query(int) R { return c.result }
+
+// redigested is a machine whose earlier version gave each command its own value as a digest.
+type redigested struct{ constant[int] }
+
+func (redigested) HadDigest(command int, digest uint64) bool { return digest == uint64(command) }
+
+func TestRetryAcrossAChangeOfTheDigest(t *testing.T) {
+	old, _ := New(constant[int]{result: 7}, func(n int) uint64 { return uint64(n) }, Limits{})
+	c := Command[int]{Client: "a", ID: 1, Op: 5}
+	old.Apply(1, c)
+	m, _ := New(redigested{}, func(n int) uint64 { return uint64(n) + 100 }, Limits{})
+	if err := m.Restore(old.Snapshot()); err != nil {
+		t.Fatal(err)
+	}
+	if got := m.Apply(2, c); got != (Result[int]{Executed, 7}) {
+		t.Errorf("the retry gets %+v", got)
+	}
+	if got := m.Apply(3, Command[int]{Client: "a", ID: 1, Op: 6}); got.Status != Reused {
+		t.Errorf("another command with its ID gets %+v", got)
+	}
+}
