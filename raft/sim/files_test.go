@@ -190,7 +190,7 @@ func (d *files) checkRecovered(saved raft.Saved) error {
 		states = append(states, cloned(states[len(states)-1]).With(c))
 	}
 	all := raft.Update{HardState: &saved.HardState, Lives: saved.Lives, Entries: saved.Entries}
-	all.Members, all.LeaseFree = saved.Members, &saved.LeaseFree
+	all.Members, all.LeaseFree, all.Commit = saved.Members, &saved.LeaseFree, saved.Commit
 	if saved.Snapshot.Index > 0 {
 		all.Snapshot = &saved.Snapshot
 	}
