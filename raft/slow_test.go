@@ -212,14 +212,18 @@ func (c *cluster) slowDownLeader() {
 }
 
 // awaitSuccessor raises the delay of n1 further, and returns the time until another node leads. It
-// calls load several times during the delay of a message.
-func (c *cluster) awaitSuccessor(load func()) time.Duration {
-	const step, limit = delay / 2, time.Minute
+// calls load several times during the delay of a message, and ends the test after limit.
+func (c *cluster) awaitSuccessor(limit time.Duration, load func()) time.Duration {
+	c.Helper()
+	const step = delay / 2
 	start := c.now
-	for c.leader("n1") == "" && c.now < start+limit {
+	for c.leader("n1") == "" {
 		c.extra["n1"] = min(c.extra["n1"]+step/10, slowDelay)
 		load()
-		c.run(step)
+		if c.run(step); c.now-start > limit {
+			c.Fatalf("n1 leads %d nodes for more than %v; leases %t",
+				len(c.ids), limit, c.config.Leases)
+		}
 	}
 	return c.now - start
 }
@@ -229,7 +233,7 @@ func TestSlowLeader(t *testing.T) {
 	for _, settings := range []Settings{{}, {Leases: true}} {
 		c := newCluster(t, 3, 3, settings)
 		c.slowDownLeader()
-		if took := c.awaitSuccessor(func() {}); took < firstGrace || took > 4*time.Second {
+		if took := c.awaitSuccessor(4*time.Second, func() {}); took < firstGrace {
 			t.Fatalf("leases %t: n1 leads for %v", settings.Leases, took)
 		}
 		if got := c.nodes[c.leader("n1")].r.ElectionTimeout; got > slowDelay {
@@ -247,8 +251,8 @@ func TestSlowLeaderUnderLoad(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		c := newCluster(t, size, size, Settings{})
 		c.slowDownLeader()
-		took := c.awaitSuccessor(func() { c.propose("n2", "a", time.Second) })
-		if sent := c.sent["raft.PreVoteRequest"]; took > 3*time.Second || sent > 3*size*size {
+		took := c.awaitSuccessor(3*time.Second, func() { c.propose("n2", "a", time.Second) })
+		if sent := c.sent["raft.PreVoteRequest"]; sent > 3*size*size {
 			t.Errorf("%d nodes: n1 leads for %v and %d pre-vote requests", size, took, sent)
 		}
 	}
@@ -265,11 +269,9 @@ func TestSlowLeaderAfterSlowFollower(t *testing.T) {
 		c.extra["n3"] = 0
 		c.run(pause)
 		c.extra["n1"] = slowDelay
-		took := c.awaitSuccessor(func() { c.propose("n1", "a", time.Second) })
 		stillLate := max(0, late-pause) // so long do the follower's delayed messages arrive
-		if took > stillLate+4*time.Second {
-			t.Errorf("after a pause of %v, n1 leads for %v", pause, took)
-		}
+		t.Logf("after a pause of %v", pause)
+		c.awaitSuccessor(stillLate+4*time.Second, func() { c.propose("n1", "a", time.Second) })
 	}
 }
 
@@ -283,9 +285,7 @@ func TestSlowLeaderAfterSlowSamples(t *testing.T) {
 		timing := &c.nodes[pair[0]].r.timing
 		timing.peers = append(timing.peers, old) // they have not heard each other yet
 	}
-	if took := c.awaitSuccessor(func() {}); took > 4*time.Second {
-		t.Errorf("n1 leads for %v", took)
-	}
+	c.awaitSuccessor(4*time.Second, func() {})
 }
 
 // Followers that are near each other, but no majority, seldom measure each other in the long run.
