@@ -131,7 +131,7 @@ func (s *Storage) next(b head) error {
 	if err != nil {
 		s.giveUp(d, spooled, err)
 		if errors.Is(err, raft.ErrFull) {
-			return fmt.Errorf("wal: %s: %w", s.FS.Path(name), err)
+			return withPath(s.FS.Path(name), err)
 		}
 		return s.failAt(name, err)
 	}

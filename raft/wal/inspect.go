@@ -107,7 +107,7 @@ func ReadStored(o Options, use func(raft.Saved) error) error {
 		err = ErrLocked
 	}
 	if err != nil {
-		return fmt.Errorf("wal: %s: %w", o.FS.Path(""), err)
+		return withPath(o.FS.Path(""), err)
 	}
 	files, f, err := viewNewest(o.FS)
 	switch {

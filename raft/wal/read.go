@@ -146,7 +146,7 @@ func (c *contents) classifyTail(f View, path string, why error) error {
 		return &DamageError{path, c.end, why.Error()}
 	}
 	if isPadding, err := onlyZeros(f, c.end, c.size); err != nil {
-		return fmt.Errorf("wal: %s: %w", path, err)
+		return withPath(path, err)
 	} else if isPadding {
 		return nil
 	}
@@ -169,7 +169,7 @@ func (c *contents) classifyTail(f View, path string, why error) error {
 		return &DamageError{path, c.end, fmt.Sprintf("%s, and %s", c.torn, err)}
 	}
 	if err != nil {
-		return fmt.Errorf("wal: %s: %w", path, err)
+		return withPath(path, err)
 	}
 	if proof >= 0 {
 		return &DamageError{path, c.end, fmt.Sprintf("%s, and the record at byte %d says that it was durable", c.torn, proof)}

@@ -30,7 +30,7 @@ func (s *Storage) settle(c *contents, found files) error {
 		return s.copyToNext(c, found)
 	}
 	if err := s.writeAgain(file, c); err != nil {
-		return fmt.Errorf("wal: %s: %w", s.path(), err)
+		return withPath(s.path(), err)
 	}
 	s.Identity, s.state = c.identity, c.state()
 	s.size, s.synced, s.seals = c.end, c.end, c.seals

@@ -2,7 +2,6 @@ package wal
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	"maelraft/raft"
@@ -26,7 +25,7 @@ func (s *Storage) Spool(at raft.Snapshot) (raft.Spool, error) {
 	}
 	if err != nil {
 		s.discard(d)
-		return nil, fmt.Errorf("wal: %s: %w", s.FS.Path(name), wrapFull(err))
+		return nil, withPath(s.FS.Path(name), wrapFull(err))
 	}
 	st.path, st.layout = s.FS.Path(name), layout{formatVersion, generation}
 	s.stage.register(st, generation)
@@ -64,7 +63,7 @@ func (st *stored) withDraft(f func(*draft) error) error {
 		return ErrClosed
 	}
 	if err := f(st.draft); err != nil {
-		return fmt.Errorf("wal: %s: %w", st.storage.FS.Path(st.draft.name), err)
+		return withPath(st.storage.FS.Path(st.draft.name), err)
 	}
 	return nil
 }

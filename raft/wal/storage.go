@@ -183,7 +183,7 @@ func (s *Storage) append(b []byte) error {
 		s.discard(d)
 		return s.append(b)
 	}
-	return fmt.Errorf("wal: %s: %w", s.path(), err)
+	return withPath(s.path(), err)
 }
 
 // Sync implements driver.Storage.
