@@ -2,7 +2,6 @@ package driver_test
 
 import (
 	"errors"
-	"log/slog"
 	"testing"
 	"testing/synctest"
 
@@ -14,14 +13,10 @@ import (
 // followerWithCommit starts a follower that knows entry 1 to be committed, and has not stored that.
 func followerWithCommit(t *testing.T, s driver.Storage) *driver.Driver[int, int] {
 	t.Helper()
-	d, err := driver.Start(driver.Options[int, int]{
+	d := start(t, options{
 		Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"b", "a", "c"}},
-		Machine:  &counter{}, Storage: s, Log: slog.New(slog.DiscardHandler),
+		Storage:  s,
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(d.Stop)
 	commitNoOp(d, "b", 1)
 	return d
 }

@@ -367,16 +367,7 @@ func start(t *testing.T, o options) *driver.Driver[int, int] {
 	if o.Settings.ID == "" {
 		o.Settings = alone
 	}
-	if o.Log == nil {
-		o.Log = quiet
-	}
-	o.Machine = &counter{}
-	d, err := driver.Start(o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(d.Stop)
-	return d
+	return startMachine(t, &counter{}, o)
 }
 
 func TestErrorsNameTheirCause(t *testing.T) {

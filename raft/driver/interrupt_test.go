@@ -74,7 +74,7 @@ func TestStopInterruptsASnapshot(t *testing.T) {
 
 func TestStopInterruptsARestore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		settings := raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b"}, StreamSnapshots: true}
+		settings := streamingFollower()
 		wantInterrupted(t, settings, func(d *driver.Driver[int, int]) {
 			d.Receive(fromPeer(raft.InstallSnapshot{
 				Index: 5, Term: 1, Config: raft.Configuration{Voters: settings.Members},

@@ -68,10 +68,7 @@ func restoreBackup[C, R any](
 		return saved, fmt.Errorf("%w from the backup: %w", ErrRestore, err)
 	}
 	update := raft.Update{Snapshot: &snapshot, HardState: &raft.HardState{Term: backupTerm}}
-	if err = s.Write(update); err == nil {
-		err = s.Sync()
-	}
-	if err != nil {
+	if err := writeAndSync(s, update); err != nil {
 		return saved, fmt.Errorf("%w: write the backup: %w", ErrStorage, err)
 	}
 	return saved.With(update), nil

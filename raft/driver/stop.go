@@ -92,11 +92,7 @@ func (d *Driver[C, R]) storeCommit() {
 	if u.Empty() {
 		return
 	}
-	err := d.Storage.Write(u)
-	if err == nil {
-		err = d.Storage.Sync()
-	}
-	if err != nil {
+	if err := writeAndSync(d.Storage, u); err != nil {
 		d.Log.Warn("the commit index could not be stored", "error", err)
 	}
 }

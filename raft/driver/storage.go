@@ -19,6 +19,14 @@ type Storage interface {
 	Sync() error
 }
 
+// writeAndSync makes an update durable that belongs to no batch.
+func writeAndSync(s Storage, u raft.Update) error {
+	if err := s.Write(u); err != nil {
+		return err
+	}
+	return s.Sync()
+}
+
 // Verifier is a Storage that can notice the loss of its data while nothing is written.
 type Verifier interface {
 	// VerifyStored returns an error if synced data is gone, which fails the node. The driver calls

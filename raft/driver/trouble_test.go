@@ -115,12 +115,7 @@ func (n *watchedNode) Write(line []byte) (int, error) {
 }
 
 // growLog commits a command, and lets a second pass.
-func (n *watchedNode) growLog() {
-	if _, err := n.Apply(n.t.Context(), 1); err != nil {
-		n.t.Fatal(err)
-	}
-	time.Sleep(time.Second)
-}
+func (n *watchedNode) growLog() { applyAll(n.t, n.Driver, 1) }
 
 // wantAfter lets time pass, and checks the node's trouble.
 func (n *watchedNode) wantAfter(wait time.Duration, want driver.TroubleKind) {
