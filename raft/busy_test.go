@@ -82,7 +82,8 @@ func TestBusyNodeRepeatsAfterFault(t *testing.T) {
 		before := r.needsRedundancy()
 		c.do(fault.to, func(n *Node) {
 			m := core.Message{From: fault.from, To: fault.to, Term: 1, Body: fault.body}
-			if err := n.Step(c.now, Message{Message: m, Stamp: fault.stamp, EarlyCommit: true}); err != nil {
+			stamped := Message{Message: m, Stamp: fault.stamp, EarlyCommit: true}
+			if err := n.Step(c.now, stamped); err != nil {
 				t.Errorf("%s: %v", fault.name, err)
 			}
 		})
@@ -150,7 +151,10 @@ func TestBusyNodeDropsSupersededReplies(t *testing.T) {
 	} {
 		for _, isBusy := range []bool{false, true} {
 			batch := func() []core.Message {
-				return []core.Message{{To: "n1", Term: 1, Body: v.first}, {To: v.to, Term: v.term, Body: v.later}}
+				return []core.Message{
+					{To: "n1", Term: 1, Body: v.first},
+					{To: v.to, Term: v.term, Body: v.later},
+				}
 			}
 			want := batch()
 			if r.traffic = (traffic{}); isBusy {

@@ -11,8 +11,8 @@
 // # A tour
 //
 // For each row, read the section and the file, and follow the rule in the scenario test
-// (testdata/README.md). The mutant in scripts/mutants/gallery shows what goes wrong without the rule.
-// "Thesis" is Diego Ongaro's dissertation, "Consensus: Bridging Theory and Practice".
+// (testdata/README.md). The mutant in scripts/mutants/gallery shows what goes wrong without the
+// rule. "Thesis" is Diego Ongaro's dissertation, "Consensus: Bridging Theory and Practice".
 //
 //	paper            file                   scenario        mutant
 //

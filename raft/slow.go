@@ -32,8 +32,8 @@ func (r *replica) isSlow(id NodeID) bool {
 		return false
 	}
 	if f := r.Following(); f != nil && r.Now-f.HeardAt < 4*r.ElectionTimeout {
-		// Followers seldom hear each other, but they have the estimate of the leader's quorum. After
-		// the loss of the leader, that holds until a pre-vote has shown which peers respond.
+		// Followers seldom hear each other, but they have the estimate of the leader's quorum.
+		// After the loss of the leader, that holds until a pre-vote has shown which peers respond.
 		return r.timing.outpaces(p.RoundTrip)
 	}
 	return r.Config.Quorum(func(voter NodeID) bool {

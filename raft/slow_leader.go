@@ -102,10 +102,11 @@ func (r *replica) probePeer(id NodeID) {
 	p := r.timing.of(id)
 	switch {
 	case p == nil || p.samples < enoughSamples || r.slowLeader.isOutpacedBy(p.Mean+p.Deviation):
+		// It is fast, or not known to be slow, and hasFasterQuorum needs a recent sample.
 	case p.fastSamples >= enoughSamples:
 		p.samples = 0 // it has recovered, and the probes are too rare to outweigh its old samples
 	case p.fastSamples == 0 && r.Now-p.sampledAt <= slowMemory:
-		return
+		return // it was slow when it was last measured, not long ago
 	}
 	r.Send(id, ReadRequest{}) // round 0 confirms no read
 }

@@ -156,7 +156,8 @@ func TestSlowFollowerRecovers(t *testing.T) {
 	}
 	leader, follower := c.nodes["n1"].r, c.nodes["n3"].r
 	if readFor(slowMemory / 2); !follower.isPreferred("n2") || !leader.wasSlow("n2") {
-		t.Errorf("n3 prefers n2: %t; n1 avoids it: %t", follower.isPreferred("n2"), leader.wasSlow("n2"))
+		t.Errorf("n3 prefers n2: %t; n1 avoids it: %t",
+			follower.isPreferred("n2"), leader.wasSlow("n2"))
 	}
 	if readFor(slowMemory); leader.wasSlow("n2") {
 		t.Error("the leader still avoids n2")
@@ -342,7 +343,8 @@ func TestSlowLeadersAreReplacedLessOften(t *testing.T) {
 		clear(c.extra)
 		c.run(2 * time.Second)
 		c.slowDown(slowDelay, leader)
-		lasted = append(lasted, c.until("it is replaced", func() bool { return c.leader() != leader }))
+		isReplaced := func() bool { return c.leader() != leader }
+		lasted = append(lasted, c.until("it is replaced", isReplaced))
 	}
 	if lasted[1] < lasted[0]+2*firstGrace {
 		t.Errorf("the leaders have lasted %v", lasted)

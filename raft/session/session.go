@@ -79,8 +79,8 @@ type Limits struct {
 	// ResultBytes limits the total size of the stored results, if they implement Sizer; 0 means no
 	// limit.
 	ResultBytes int
-	// RequireSeen declares that the program sets Command.Seen. Otherwise, once commands without Seen
-	// have filled half of a limit, the machine keeps the name and one ID of every client for good.
+	// RequireSeen declares that the program sets Command.Seen. Otherwise, once commands without
+	// Seen have filled half of a limit, the machine keeps every client's name and one ID for good.
 	RequireSeen bool
 
 	// Clients and AnswersPerClient are the limits with which release d6e2edc ran; 0 selects its

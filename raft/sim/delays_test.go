@@ -86,7 +86,8 @@ func TestRandomDelaysMakeNoPeerSlow(t *testing.T) {
 		c.Network = sim.Network{Latency: delay, Distribution: sim.Exponential}
 		rejections := 0
 		c.OnSend = func(m raft.Message) {
-			if reply, ok := m.Body.(core.AppendReply); ok && !reply.Success && c.Now() > 2*time.Second {
+			reply, isReply := m.Body.(core.AppendReply)
+			if isReply && !reply.Success && c.Now() > 2*time.Second {
 				rejections++
 			}
 		}
@@ -96,7 +97,8 @@ func TestRandomDelaysMakeNoPeerSlow(t *testing.T) {
 			t.Fatal(err)
 		}
 		if term := c.Node("n1").Status().Term; rejections > l.ops/50 || term != 1 {
-			t.Errorf("seed %d: %d rejections for %d requests, term %d", seed, rejections, l.ops, term)
+			t.Errorf("seed %d: %d rejections for %d requests, term %d",
+				seed, rejections, l.ops, term)
 		}
 	}
 }

@@ -72,7 +72,8 @@ func sizeOf(m raft.Message) int {
 // slownessOf returns the extra delay and the bandwidth of a link. Both of its ends contribute.
 func (c *Cluster[C, R]) slownessOf(l link) (delay time.Duration, bandwidth int) {
 	a, b := c.nodes[l.from].slow, c.nodes[l.to].slow
-	return a.Delay + b.Delay, min(cmp.Or(a.Bandwidth, b.Bandwidth), cmp.Or(b.Bandwidth, a.Bandwidth))
+	bandwidth = min(cmp.Or(a.Bandwidth, b.Bandwidth), cmp.Or(b.Bandwidth, a.Bandwidth))
+	return a.Delay + b.Delay, bandwidth
 }
 
 // transmit delivers a message after its time on the link and the given latency.

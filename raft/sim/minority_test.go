@@ -93,7 +93,8 @@ func reportVerdicts(t *testing.T, verdicts []verdict) {
 		}
 		if len(lines) > 0 {
 			failing++
-			t.Errorf("seed %d: %s\n%s\nto replay: go test ./raft/sim -run '^%s$' -first %d -seeds 1",
+			t.Errorf("seed %d: %s\n%s\n"+
+				"to replay: go test ./raft/sim -run '^%s$' -first %d -seeds 1",
 				seed, strings.Join(lines, "; "), v.report, t.Name(), seed)
 		} else if len(verdicts) == 1 {
 			t.Log(v.report)

@@ -193,8 +193,8 @@ func (d *divergingMachine) Apply(_ raft.Index, n int) int {
 	return 0
 }
 
-// The checks of states and reads detect violations. The mutants in scripts/mutants/gallery exercise the
-// checks of logs and terms.
+// The checks of states and reads detect violations. The mutants in scripts/mutants/gallery
+// exercise the checks of logs and terms.
 func TestChecksDetectViolations(t *testing.T) {
 	for _, c := range []struct {
 		rule    string

@@ -121,9 +121,10 @@ func explain(t *testing.T, s sim.Swarm, build func(sim.Swarm) *workload, run fun
 	w := build(small)
 	w.Trace = func(line string) { lines = append(lines, line) }
 	err := run(w)
+	lastEvents := strings.Join(lines[max(0, len(lines)-traceLines):], "\n")
 	t.Logf("%v\nto replay: go test ./raft/sim -run '^%s$' -first %d -seeds 1 -span %v -with \"%v\" -without %v\nenabled faults: %v\n"+
 		"the last of %d events (all of them with -events FILE):\n%s", err, t.Name(), small.Seed, small.Span,
-		small.Faults, (everyFault &^ small.Faults), small.Faults, len(lines), strings.Join(lines[max(0, len(lines)-traceLines):], "\n"))
+		small.Faults, everyFault&^small.Faults, small.Faults, len(lines), lastEvents)
 }
 
 // writeTrace writes the full trace of a run to the file named by -events.

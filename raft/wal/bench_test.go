@@ -171,7 +171,7 @@ func cluster(b *testing.B, delay time.Duration, n int) ([]*driver.Driver[string,
 		}
 		disk := &slow{FS: dir, delay: delay}
 		identity := wal.Identity{Node: string(id), Voters: ids}
-		s, err := wal.Open(wal.Options{FS: disk, Identity: identity, Log: slog.New(slog.DiscardHandler)})
+		s, err := wal.Open(wal.Options{FS: disk, Identity: identity, Log: quiet})
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -87,7 +87,8 @@ func damagesOf(random *rand.Rand, content []byte, block int) map[string][]byte {
 		all[fmt.Sprint("garbage from ", from)] = replaced(len(content), 0xa5)
 		all[fmt.Sprint("cut at ", from)] = content[:from]
 		all[fmt.Sprint("cut at ", at)] = content[:at]
-		all[fmt.Sprint("without the block at ", from)] = append(content[:from:from], content[to:]...)
+		shortened := append(content[:from:from], content[to:]...)
+		all[fmt.Sprint("without the block at ", from)] = shortened
 	}
 	for at := range content {
 		if bytes.HasPrefix(content[at:], []byte("MRL")) {

@@ -186,7 +186,8 @@ func (s *Storage) copyEntries(d *draft, b head) ([]location, error) {
 				return buffer, fmt.Errorf("%s: %w", s.path(), withoutPath(err))
 			}
 			if crc32.Checksum(buffer[at:], castagnoli) != kept[i].sum {
-				return buffer, fmt.Errorf("%s is damaged: the entry at byte %d has a wrong checksum",
+				return buffer, fmt.Errorf(
+					"%s is damaged: the entry at byte %d has a wrong checksum",
 					s.path(), kept[i].offset)
 			}
 			return buffer, nil

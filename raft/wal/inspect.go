@@ -207,7 +207,8 @@ func (c *contents) describe(out io.Writer, name string) {
 	}
 	fmt.Fprintf(out, "term        %d, vote for %s, life %d\n", c.saved.Term, vote, c.saved.Lives)
 	if c.torn != "" && c.rescued != c.state() {
-		fmt.Fprintf(out, "            recovered from later records: term %d, vote for %q, life %d\n",
+		fmt.Fprintf(out,
+			"            recovered from later records: term %d, vote for %q, life %d\n",
 			c.rescued.Term, c.rescued.VotedFor, c.rescued.life)
 	}
 	if c.version > format8 {

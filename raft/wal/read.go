@@ -231,7 +231,9 @@ func (c *contents) replayRecord(body []byte, offset int64) error {
 // locateState makes the snapshot's state readable, for as long as the file is open.
 func (c *contents) locateState(f View, path string) {
 	if c.pieces.size() > 0 {
-		c.saved.Snapshot.Stored = &stateReader{file: f, path: path, layout: c.layout, pieces: c.pieces}
+		c.saved.Snapshot.Stored = &stateReader{
+			file: f, path: path, layout: c.layout, pieces: c.pieces,
+		}
 	}
 }
 

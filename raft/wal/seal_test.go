@@ -111,7 +111,8 @@ func TestCommitAfterTornWrite(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = errors.Join(s.Write(update{Entries: entries(1, 1, 2)}), s.Write(update{Commit: 1}), s.Sync())
+	err = errors.Join(s.Write(update{Entries: entries(1, 1, 2)}), s.Write(update{Commit: 1}))
+	err = errors.Join(err, s.Sync())
 	torn := s.Size()
 	err = errors.Join(err, s.Write(update{Entries: entries(1, 3, 4)}), s.Write(update{Commit: 4}))
 	if err := errors.Join(err, s.Sync()); err != nil {
