@@ -68,7 +68,8 @@
 //     be executed later. Any other error means that it never will be. (TestErrorsNameTheirCause)
 //   - An error also matches its cause, if there is one: the context's error, [ErrStopped],
 //     [ErrStorage], raft.ErrFull, raft.ErrTooLarge, [ErrEncoding], [ErrUnreadable], [ErrRestore],
-//     [ErrPanic] or an [EntryError]. Use errors.Is, not ==. (TestErrorsNameTheirCause)
+//     [ErrPanic], an [EntryError] or a raft.ConflictError. Use errors.Is, not ==.
+//     (TestErrorsNameTheirCause, TestConflictFailsTheNode)
 //   - The node waits for a storage that is full. Any other storage error takes it out of the
 //     cluster until it is restarted. (TestFullDisk, TestStorageFailure)
 //
