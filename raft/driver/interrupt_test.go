@@ -43,8 +43,11 @@ func (s *slowStreamer) RestoreStream(r io.Reader) error {
 	}
 }
 
-// wantInterrupted stops a node while a slowStreamer runs, after the given input.
-func wantInterrupted(t *testing.T, settings raft.Settings, input func(*driver.Driver[int, int])) {
+// wantInterrupted stops a node while a slowStreamer runs, after the given input. It returns the
+// node's storage.
+func wantInterrupted(
+	t *testing.T, settings raft.Settings, input func(*driver.Driver[int, int]),
+) *spooler {
 	var log strings.Builder
 	machine, storage := &slowStreamer{}, &spooler{}
 	d := startMachine(t, machine, options{
@@ -62,13 +65,17 @@ func wantInterrupted(t *testing.T, settings raft.Settings, input func(*driver.Dr
 		t.Errorf("stored a snapshot at index %d, and logged:\n%s", saved.Snapshot.Index, &log)
 	}
 	wantError(t, "Err", d.Err(), driver.ErrStopped)
+	return storage
 }
 
 func TestStopInterruptsASnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		wantInterrupted(t, snapshotting(true), func(d *driver.Driver[int, int]) {
+		storage := wantInterrupted(t, snapshotting(true), func(d *driver.Driver[int, int]) {
 			applyAll(t, d, 1)
 		})
+		if storage.open.Load() > 0 {
+			t.Error("the spool with a part of the state was not discarded")
+		}
 	})
 }
 

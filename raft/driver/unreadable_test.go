@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -56,12 +57,19 @@ func TestFullQueueAdmitsNoUncheckedCommand(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer d.Stop()
+		var refused atomic.Int32
 		for range 200 {
 			d.Propose(5, time.Minute, func(_ int, err error) {
-				if !errors.Is(err, errFive) && !errors.Is(err, raft.ErrOverloaded) {
+				if errors.Is(err, raft.ErrOverloaded) {
+					refused.Add(1)
+				} else if !errors.Is(err, errFive) {
 					t.Errorf("got %v", err)
 				}
 			})
+		}
+		// The loop must not be left to refuse them, because the queue may have room by then.
+		if refused.Load() == 0 {
+			t.Error("no command was refused while the queue was full")
 		}
 		go d.Run(t.Context())
 		time.Sleep(time.Minute)
