@@ -143,7 +143,7 @@ func (n runningNode) Drain() {
 }
 
 // Close implements backend.Backend.
-func (n runningNode) Close() {
-	n.Node.Close()
-	n.stopMetrics()
+func (n runningNode) Close() error {
+	defer n.stopMetrics()
+	return n.Node.Close()
 }

@@ -260,11 +260,12 @@ func (n *lineNode) PeerChanged(peer string, event backend.PeerEvent) {
 func (n *lineNode) Drain() {}
 
 // Close implements backend.Backend.
-func (n *lineNode) Close() {
+func (n *lineNode) Close() error {
 	n.mu.Lock()
 	pending := maps.Clone(n.pending)
 	n.mu.Unlock()
 	for key := range pending {
 		n.finish(key, backend.NoReply)
 	}
+	return nil
 }

@@ -68,6 +68,7 @@ type member struct {
 	refusals *sockets.RefusalLog
 	faults   activeFaults
 	begun    chan struct{} // closed when the run is stored; the node has no link until then
+	closeErr error         // of the in-process node, once runNode has returned
 
 	running  atomic.Pointer[backend.Backend] // the in-process node, while it is up
 	starts   atomic.Int64
@@ -148,7 +149,10 @@ func (m *member) serve(ctx context.Context, l net.Listener, up func()) error {
 	fail(nil)
 	server.Close()
 	parts.Wait()
-	return err
+	if m.services != nil {
+		return cmp.Or(err, m.services.closeErr)
+	}
+	return cmp.Or(err, m.closeErr)
 }
 
 // start runs f in a goroutine. The result ends f's context, and waits for f to return.
@@ -196,7 +200,7 @@ func (m *member) runInProcess(ctx context.Context, cluster backend.Cluster, up f
 	if err != nil {
 		return fmt.Errorf("the node cannot start: %w", err)
 	}
-	defer node.Close()
+	defer func() { m.closeErr = node.Close() }()
 	if err := m.beginRun(); err != nil {
 		return err
 	}

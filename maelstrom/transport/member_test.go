@@ -1,12 +1,15 @@
 package transport
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
@@ -47,7 +50,10 @@ func (r recorder) Drain() {
 	fmt.Fprintln(r.log, "drain, can send:", r.cluster.Send("n2", []byte(`{}`)))
 }
 
-func (r recorder) Close() { fmt.Fprintln(r.log, "close") }
+func (r recorder) Close() error {
+	fmt.Fprintln(r.log, "close")
+	return nil
+}
 
 // inProcess gives each member a recorder. All write to one log.
 func inProcess(log *logText) func(*config) {
@@ -134,4 +140,27 @@ func TestLocalClusterDoesNotRecurse(t *testing.T) {
 	if err := Serve(t.Context(), o, Own{}, io.Discard); !errors.Is(err, errIgnoredArguments) {
 		t.Errorf("got %v", err)
 	}
+}
+
+// unclosable is a node whose log cannot be closed.
+type unclosable struct{ recorder }
+
+func (unclosable) Close() error { return io.ErrShortWrite }
+
+func TestFailedCloseFailsServe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMember(config{
+			name: "n1", nodes: []string{"n1"}, timeout: time.Second,
+			log: slog.New(slog.DiscardHandler),
+			own: &Own{Start: func(cluster backend.Cluster) (backend.Backend, error) {
+				return unclosable{recorder{cluster, &logText{}}}, nil
+			}},
+		})
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		err := m.serve(ctx, newFakeNetwork().listen("n1"), stop)
+		if !errors.Is(err, io.ErrShortWrite) {
+			t.Errorf("got %v", err)
+		}
+	})
 }

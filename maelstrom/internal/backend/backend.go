@@ -72,8 +72,9 @@ type Backend interface {
 	// Drain prepares a graceful shutdown. The node rejects new requests, transfers its leadership
 	// and waits a few seconds at most for pending requests. It still needs its peers meanwhile.
 	Drain()
-	// Close stops the node, and answers every request that is still pending.
-	Close()
+	// Close stops the node, and answers every request that is still pending. An error means that
+	// its data is left as after a crash.
+	Close() error
 }
 
 // Request is a client's request.

@@ -9,6 +9,7 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"sync"
@@ -128,13 +129,15 @@ func (n *Node) Drain() {
 }
 
 // Close implements backend.Backend.
-func (n *Node) Close() {
+func (n *Node) Close() error {
 	n.stopAccepting()
 	n.replica.Stop()
 	n.proxy.close()
 	if err := n.cfg.Storage.Close(); err != nil {
 		n.cfg.Log.Error("the data directory could not be closed", "error", err)
+		return fmt.Errorf("the data directory could not be closed: %w", err)
 	}
+	return nil
 }
 
 // Storage is the storage of a node. One that has a directory names it with a method Dir() string.

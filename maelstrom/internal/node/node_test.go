@@ -65,7 +65,7 @@ func newCounterNodeOn(
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(n.Close)
+	t.Cleanup(func() { _ = n.Close() })
 	return n
 }
 

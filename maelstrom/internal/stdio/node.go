@@ -211,5 +211,6 @@ func (s *server) stop(gracefully bool) {
 	if gracefully {
 		s.backend.Drain()
 	}
-	s.backend.Close()
+	// The node logs an error. Maelstrom would abort a test without a verdict if the process failed.
+	_ = s.backend.Close()
 }

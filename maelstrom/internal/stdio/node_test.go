@@ -41,7 +41,7 @@ func (n *fakeNode) Receive(src string, body jsonl.Object) {
 	n.viaRun = append(n.viaRun, src == markedClient)
 }
 
-func (n *fakeNode) Close() {}
+func (n *fakeNode) Close() error { return nil }
 
 // A marker between the gate and Run renames unmarkedClient. So a message from markedClient is one
 // that the official client has read, decoded and dispatched.

@@ -76,11 +76,12 @@ func New(cfg node.Config, options Options) (*Node, error) {
 func PeerTypes() []string { return append(node.PeerTypes(), backend.TypeRelay) }
 
 // Close implements backend.Backend.
-func (o *Node) Close() {
-	o.Node.Close()
+func (o *Node) Close() error {
+	err := o.Node.Close()
 	if o.queueDelay != nil {
 		o.queueDelay.stop()
 	}
+	return err
 }
 
 // Submit implements backend.Backend. It shortens the timeout by the time already spent in a queue.
