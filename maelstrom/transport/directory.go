@@ -68,7 +68,7 @@ func (cfg *config) openDirectory(d directory, through []string, place int) (err 
 			return unusableError{err}
 		}
 	}
-	if cfg.dir = d.path; cfg.own.Start != nil {
+	if cfg.own.Start != nil {
 		err = cfg.readFiles(d)
 	} else { // a node that reads and writes lines has only an identity
 		cfg.identity, err = mesh.LoadIdentity(d.path, join.RecordFile)
@@ -244,10 +244,8 @@ func (m *member) recordStart(node backend.Backend) error {
 	if m.lineage == nil {
 		return nil
 	}
-	if m.mesh.Conflict() == nil { // one that is left did not apply to this start
-		if err := mesh.ClearConflict(m.dir); err != nil {
-			return err
-		}
+	if err := m.mesh.ClearOldConflict(); err != nil {
+		return err
 	}
 	if err := m.identity.MarkStarted(); err != nil {
 		return fmt.Errorf("%s cannot store that it has started; the same command goes on: %w",

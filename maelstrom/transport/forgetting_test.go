@@ -196,10 +196,11 @@ func TestInterruptedFirstStart(t *testing.T) {
 			c.expectExit(c.start(l), "no space left")
 		},
 		"before it has stored that it has a log": func(c *raftCluster, l launch) {
+			l.disk = &raftDisk{dir: c.TempDir()}
 			l.change = func(cfg *config) {
 				start := cfg.own.Start
 				cfg.own.Start = func(cluster backend.Cluster) (backend.Backend, error) {
-					if err := block(cfg.dir); err != nil {
+					if err := block(l.disk.dir); err != nil {
 						return nil, err
 					}
 					return start(cluster)

@@ -32,7 +32,6 @@ type config struct {
 
 	// The node is either own,
 	own       *Own
-	dir       string
 	place     int  // the node's index in --peers
 	awaitsLog bool // the run begins only when the log has been read
 	identity  *mesh.Identity

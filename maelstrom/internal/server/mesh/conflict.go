@@ -35,6 +35,7 @@ type Conflict struct {
 // conflict is the first Conflict of a process.
 type conflict struct {
 	once  sync.Once
+	file  sync.Mutex // orders the write of ConflictFile and its removal
 	err   atomic.Pointer[error]
 	known chan struct{} // closed when the Conflict is stored
 }
@@ -45,6 +46,8 @@ func (m *Mesh) Stop(c Conflict) error {
 		err := errors.New(c.Reason)
 		m.conflict.err.Store(&err)
 		m.cfg.Log.Error("conflict: this node stops", "reason", c.Reason)
+		m.conflict.file.Lock()
+		defer m.conflict.file.Unlock()
 		if err := datadir.Write(m.cfg.Identity.dir, ConflictFile, c); err != nil {
 			m.cfg.Log.Error("the conflict could not be saved: do not start this node again", "error", err)
 		}
@@ -86,8 +89,16 @@ func CheckConflict(dir string, join []string) error {
 	return fmt.Errorf("%s records a conflict: %s", filepath.Join(dir, ConflictFile), c.Reason)
 }
 
-// ClearConflict removes the Conflict of a directory, if it has one.
-func ClearConflict(dir string) error { return datadir.Remove(dir, ConflictFile) }
+// ClearOldConflict removes a stored Conflict that did not apply to this start. It keeps that of
+// this process, which a link may find at any moment.
+func (m *Mesh) ClearOldConflict() error {
+	m.conflict.file.Lock()
+	defer m.conflict.file.Unlock()
+	if m.Conflict() == nil {
+		return datadir.Remove(m.cfg.Identity.dir, ConflictFile)
+	}
+	return nil
+}
 
 // replaceAdvice says how to replace a member whose data cannot be used.
 func replaceAdvice(name string) string {

@@ -1,0 +1,49 @@
+package mesh
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/internal/base/bounded"
+)
+
+// storedNode returns n1 with a directory. It has gone through the run "a", and knows n2 by "b".
+func storedNode(t *testing.T) *Mesh {
+	dir := t.TempDir()
+	return New(Config{
+		Name: "n1", Nodes: three, Log: slog.New(slog.DiscardHandler),
+		Identity: &Identity{dir: dir, ID: "id-of-n1", Peers: ids{}},
+		Lineage: &Lineage{dir: dir, stored: storedLineage{
+			Runs: []string{"a"}, Peers: map[string]peerRun{"n2": {"id-of-n2", "b"}},
+		}},
+		Receive: func(string, []byte) {},
+	})
+}
+
+func TestConflictDuringTheStartIsKept(t *testing.T) {
+	m := storedNode(t)
+	_ = m.Stop(Conflict{Reason: "why"})
+	if err := m.ClearOldConflict(); err != nil {
+		t.Fatal(err)
+	}
+	if c, err := ReadConflict(m.cfg.Identity.dir); c == nil || c.Reason != "why" {
+		t.Errorf("the directory has %v, %v", c, err)
+	}
+}
+
+func TestConflictMutesTheLinks(t *testing.T) {
+	for _, hasConflict := range []bool{false, true} {
+		m := storedNode(t)
+		if hasConflict {
+			_ = m.Stop(Conflict{Reason: "why"})
+		}
+		l := m.link("n2")
+		l.queue.Store(bounded.NewQueue())
+		l.receive(nil, nil, strings.NewReader("{}\n"))
+		sends, receives := l.enqueue([]byte("{}")), l.received.Load() > 0
+		if sends == hasConflict || receives == hasConflict {
+			t.Errorf("conflict: %t, sends: %t, receives: %t", hasConflict, sends, receives)
+		}
+	}
+}
