@@ -164,3 +164,23 @@ func TestFailedCloseFailsServe(t *testing.T) {
 		}
 	})
 }
+
+// A node serves nothing from the moment of a conflict, although it has yet to be stopped.
+func TestConflictEndsService(t *testing.T) {
+	m := newMember(config{
+		name: "n1", nodes: []string{"n1"}, log: slog.New(slog.DiscardHandler),
+		own: &Own{Start: failToStart},
+	})
+	var node backend.Backend = recorder{log: &logText{}}
+	m.running.Store(&node)
+	if m.backend() == nil {
+		t.Fatal("the node is down without a conflict")
+	}
+	_ = m.mesh.Stop(mesh.Conflict{Reason: "superseded"})
+	if m.backend() != nil {
+		t.Error("requests and backups still reach the node")
+	}
+	if got := (&raftProcess{member: m}).readiness(); !strings.Contains(got, "superseded") {
+		t.Errorf("readyz: %s", got)
+	}
+}

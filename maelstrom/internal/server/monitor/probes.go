@@ -26,7 +26,7 @@ type Probes struct {
 	IsUp func() bool
 	// IsStopping reports whether the node has begun to shut down.
 	IsStopping func() bool
-	// Conflict returns an error if the node seems to have started a second cluster. It may be nil.
+	// Conflict returns an error if the node knows that it must not serve. It may be nil.
 	Conflict func() error
 	// Certificate returns an error if clients must reject the node's certificate. It may be nil.
 	Certificate func() error
@@ -107,13 +107,13 @@ func (p Probes) checkReady(ctx context.Context) error {
 	if p.IsStopping() {
 		return errors.New("the node is shutting down")
 	}
-	if !p.IsUp() {
-		return errors.New("the node is not running yet")
-	}
 	if p.Conflict != nil {
 		if err := p.Conflict(); err != nil {
 			return err
 		}
+	}
+	if !p.IsUp() {
+		return errors.New("the node is not running yet")
 	}
 	if p.Certificate != nil {
 		if err := p.Certificate(); err != nil {
