@@ -29,6 +29,11 @@ func (s *site) wantRefusal(o transport.Options, want string) {
 	before := s.filesOf(o.NodeDir())
 	s.mustFail(a.runServer(ctx, o, cancelOnWrite(cancel)), want)
 	after := s.filesOf(o.NodeDir())
+	for name := range before {
+		if _, isKept := after[name]; !isKept {
+			s.t.Errorf("the refused start has removed %s", name)
+		}
+	}
 	maps.DeleteFunc(after, func(name string, text []byte) bool {
 		return reflect.DeepEqual(before[name], text)
 	})

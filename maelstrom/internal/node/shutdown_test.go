@@ -3,8 +3,10 @@ package node
 import (
 	"errors"
 	"io"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"maelraft/raft"
 )
@@ -21,6 +23,23 @@ func TestCloseReturnsTheErrorOfTheStorage(t *testing.T) {
 		n.Start()
 		if err := n.Close(); !errors.Is(err, io.ErrShortWrite) {
 			t.Errorf("got %v", err)
+		}
+	})
+}
+
+// The node has no peer that replies, so all of its messages are those of its own campaigns.
+func TestDrainedNodeDoesNotCampaign(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var sent atomic.Int64
+		n := newCounterNode(t, "n1", func(string, []byte) bool { return sent.Add(1) > 0 })
+		n.Start()
+		time.Sleep(10 * time.Second)
+		n.Drain()
+		synctest.Wait()
+		before := sent.Swap(0)
+		time.Sleep(10 * time.Second)
+		if before == 0 || sent.Load() > 0 {
+			t.Errorf("it has sent %d messages before Drain, and %d after it", before, sent.Load())
 		}
 	})
 }
