@@ -25,7 +25,16 @@ import (
 // programDir is a temporary directory for the program.
 var programDir string
 
-func TestMain(m *testing.M) { os.Exit(runTests(m)) }
+// asProgram is an environment variable that makes the test binary a user's program.
+const asProgram = "MAELRAFT_TEST_AS_PROGRAM"
+
+func TestMain(m *testing.M) {
+	if os.Getenv(asProgram) != "" {
+		Main(queueService())
+		return
+	}
+	os.Exit(runTests(m))
+}
 
 func runTests(m *testing.M) int {
 	var err error

@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"io"
 	"net"
+	"os"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -14,6 +15,73 @@ import (
 
 	"maelraft/maelstrom/transport"
 )
+
+// serveProcess is the command serve of the test binary, which needs no build.
+type serveProcess struct {
+	*site
+	*exec.Cmd
+	lines  *bufio.Scanner // of stdout and stderr
+	output string         // so far
+}
+
+// startServe returns once n1 is up. It fills in PROGRAM and PORT in the arguments.
+func startServe(t *testing.T, args string) *serveProcess {
+	for attempt := 1; ; attempt++ {
+		p := launchServe(newSite(t, nil, "n1"), args)
+		if p.prints("  pid ") {
+			return p
+		}
+		// Another test may have taken the port since it was found free.
+		if attempt == 3 || !strings.Contains(p.output, syscall.EADDRINUSE.Error()) {
+			t.Fatalf("serve has ended: %v\n%s", p.Wait(), p.output)
+		}
+	}
+}
+
+func launchServe(s *site, args string) *serveProcess {
+	program, err := os.Executable()
+	s.must(err)
+	certs := transport.Certificates{Dir: s.path("certs"), Nodes: []string{"n1=127.0.0.1"}}
+	s.must(certs.Make(io.Discard))
+	_, port, _ := net.SplitHostPort(s.addresses["n1"])
+	args = strings.NewReplacer("PROGRAM", program, "PORT", port).Replace(args)
+	cmd := exec.Command(program, strings.Fields("serve "+args)...)
+	cmd.Dir, cmd.Env = s.dir, append(os.Environ(), asProgram+"=1")
+	output, err := cmd.StdoutPipe()
+	s.must(err)
+	cmd.Stderr = cmd.Stdout
+	s.must(cmd.Start())
+	timeout := time.AfterFunc(longWait, func() { _ = cmd.Process.Kill() })
+	s.t.Cleanup(func() {
+		timeout.Stop()
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
+	return &serveProcess{site: s, Cmd: cmd, lines: bufio.NewScanner(output)}
+}
+
+// prints reads the output until it has a text, and reports whether that came before its end.
+func (p *serveProcess) prints(text string) bool {
+	for !strings.Contains(p.output, text) {
+		if !p.lines.Scan() {
+			return false
+		}
+		p.output += p.lines.Text() + "\n"
+	}
+	return true
+}
+
+// terminate sends SIGTERM, reads the rest of the output, and expects exit code 0.
+func (p *serveProcess) terminate() {
+	p.t.Helper()
+	p.must(p.Process.Signal(syscall.SIGTERM))
+	for p.lines.Scan() {
+		p.output += p.lines.Text() + "\n"
+	}
+	if err := p.Wait(); err != nil {
+		p.t.Fatalf("serve has ended: %v\n%s", err, p.output)
+	}
+}
 
 // SIGHUP comes before SIGTERM, so a process that dies of it does not exit with code 0.
 func TestHangupDoesNotEndServe(t *testing.T) {
@@ -26,46 +94,24 @@ func TestHangupDoesNotEndServe(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			check := func(err error) {
-				t.Helper()
-				if err != nil {
-					t.Fatal(err)
-				}
+			p := startServe(t, args)
+			p.must(p.Process.Signal(syscall.SIGHUP))
+			if name == "tls" && !p.prints("certificates reloaded") {
+				t.Errorf("the certificates are not reloaded:\n%s", p.output)
 			}
-			program := programPath()
-			free, err := net.Listen("tcp", "127.0.0.1:0")
-			check(err)
-			_, port, _ := net.SplitHostPort(free.Addr().String())
-			check(free.Close())
-			places := strings.NewReplacer("PROGRAM", program, "PORT", port)
-			serve := exec.Command(program, strings.Fields("serve "+places.Replace(args))...)
-			serve.Dir = t.TempDir()
-			certs := transport.Certificates{Dir: serve.Dir + "/certs", Nodes: []string{"n1=127.0.0.1"}}
-			check(certs.Make(io.Discard))
-			output, err := serve.StdoutPipe()
-			check(err)
-			serve.Stderr = serve.Stdout
-			check(serve.Start())
-			defer serve.Process.Kill()
-			defer time.AfterFunc(longWait, func() { _ = serve.Process.Kill() }).Stop()
-			lines := bufio.NewScanner(output)
-			await := func(text string) {
-				t.Helper()
-				for lines.Scan() {
-					if strings.Contains(lines.Text(), text) {
-						return
-					}
-				}
-				t.Fatalf("serve has ended without printing %q: %v", text, serve.Wait())
-			}
-
-			await("  pid ")
-			check(serve.Process.Signal(syscall.SIGHUP))
-			if name == "tls" {
-				await("certificates reloaded")
-			}
-			check(serve.Process.Signal(syscall.SIGTERM))
-			check(serve.Wait())
+			p.terminate()
 		})
+	}
+}
+
+func TestReplacedNodeFlagsAreReported(t *testing.T) {
+	t.Parallel()
+	p := startServe(t, "--id n1 --peers n1=127.0.0.1:PORT -- "+
+		"--data-dir other --cluster-name other --client-timeout 77")
+	p.terminate()
+	for _, flag := range []string{"--data-dir", "--cluster-name", "--client-timeout"} {
+		if !strings.Contains(p.output, flag+" has no effect after --") {
+			t.Errorf("there is no warning of %s:\n%s", flag, p.output)
+		}
 	}
 }
