@@ -206,7 +206,7 @@ func TestServedDirectoryUnderMaelstrom(t *testing.T) {
 	t.Parallel()
 	for want, prepare := range map[string]func(dir string) error{
 		"has had a log": func(dir string) error {
-			identity, err := mesh.OpenIdentity(dir)
+			identity, err := mesh.LoadIdentity(dir)
 			if err != nil {
 				return err
 			}

@@ -22,9 +22,7 @@ const writePrecious = `{"type":"write","key":"precious","value":7}`
 
 func (c *raftCluster) must(err error) {
 	c.Helper()
-	if err != nil {
-		c.Fatal(err)
-	}
+	must(c.T, err)
 }
 
 // writeWithoutN3 has n1 and n2 acknowledge a write that n3 lacks, and stops all three.

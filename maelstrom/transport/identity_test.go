@@ -37,10 +37,11 @@ func TestIdentityIsKeptWithTheData(t *testing.T) {
 	t.Parallel()
 	o := Options{Local: 2, DataDir: t.TempDir(), ID: "n2"}
 	open := func(name string) *mesh.Identity {
-		i, err := mesh.OpenIdentity(filepath.Join(o.DataDir, name))
+		i, err := mesh.LoadIdentity(filepath.Join(o.DataDir, name))
 		if err != nil {
 			t.Fatal(err)
 		}
+		must(t, i.SaveIfNew())
 		return i
 	}
 	first := open("n2")

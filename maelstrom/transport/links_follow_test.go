@@ -330,7 +330,7 @@ func TestOwnHostNameResolvesLate(t *testing.T) {
 func TestOwnAddress(t *testing.T) {
 	t.Parallel()
 	fresh, used := t.TempDir(), t.TempDir()
-	identity, err := mesh.OpenIdentity(Options{ID: "n1", DataDir: used}.OwnDir())
+	identity, err := mesh.LoadIdentity(Options{ID: "n1", DataDir: used}.OwnDir())
 	if err != nil || identity.SetLocation("last:1", 0) != nil {
 		t.Fatal(err)
 	}

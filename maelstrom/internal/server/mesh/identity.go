@@ -43,15 +43,6 @@ type Identity struct {
 // identityFile is in the node's data directory, so that it is deleted together with the data.
 const identityFile = "identity.json"
 
-// OpenIdentity is LoadIdentity, followed by SaveIfNew.
-func OpenIdentity(dir string, others ...string) (*Identity, error) {
-	i, err := LoadIdentity(dir, others...)
-	if err != nil {
-		return nil, err
-	}
-	return i, i.SaveIfNew()
-}
-
 // LoadIdentity returns the Identity in a directory, and writes nothing. It makes a new one if there
 // is none, unless the directory has the lineage or one of some other files that are written after
 // it. The error is a *datadir.DamageError if the directory has lost the Identity, or one of its
