@@ -65,8 +65,8 @@ func describeDir(dir wal.FS, out io.Writer, withEntries bool) error {
 func writeState(dir wal.FS, out io.Writer) error {
 	return readStopped(dir, false, func(n stoppedNode) error {
 		if !n.isLinKV {
-			return fmt.Errorf("%s belongs to the service %s: --state can only write the keys of lin-kv; "+
-				"use the command backup", dir.Path(""), n.service)
+			return fmt.Errorf("%s belongs to the service %s: --state can only write the keys of "+
+				"lin-kv; use the command backup", dir.Path(""), n.service)
 		}
 		return builtin.WriteDump(n.Saved, out)
 	})

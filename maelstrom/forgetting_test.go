@@ -184,6 +184,9 @@ func TestRescueOfLostWrites(t *testing.T) {
 	next.want("n1", readPrecious, `"value":7`)
 }
 
+// isOfLog reports whether a file of filesOf belongs to the log.
+func isOfLog(name string, _ []byte) bool { return filepath.Ext(name) != ".json" }
+
 // forgetEntries empties the log of a stopped node in a way that no check can notice.
 func (s *site) forgetEntries(id string) {
 	dir, err := wal.Dir(s.path(id))
@@ -192,7 +195,6 @@ func (s *site) forgetEntries(id string) {
 	saved, err := wal.Read(options)
 	s.must(err)
 	files := s.filesOf(s.path(id))
-	isOfLog := func(name string, _ []byte) bool { return filepath.Ext(name) != ".json" }
 	maps.DeleteFunc(files, isOfLog)
 	s.setFiles(s.path(id), files)
 	log, err := wal.Open(options)

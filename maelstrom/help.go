@@ -34,10 +34,16 @@ func (Options) Completions() map[string][]string {
 func (ServeCommand) FlagGroups() []cli.FlagGroup {
 	return []cli.FlagGroup{
 		{Title: "A cluster on this machine", Flags: []string{"local", "host", "port"}},
-		{Title: "One node of a cluster", Flags: []string{"id", "peers", "join", "listen", "advertise"}},
+		{Title: "One node of a cluster", Flags: []string{
+			"id", "peers", "join", "listen", "advertise",
+		}},
 		{Title: "Data", Flags: []string{"data-dir", "cluster-name"}},
 		{Title: "Security", Flags: []string{"tls", "insecure"}},
-		{Title: "The node's process", Flags: []string{"bin", "data-flag", "restart", "exit-on-failure"}},
-		{Title: "Clients and monitoring", Flags: []string{"client-timeout", "metrics-addr", "faults"}},
+		{Title: "The node's process", Flags: []string{
+			"bin", "data-flag", "restart", "exit-on-failure",
+		}},
+		{Title: "Clients and monitoring", Flags: []string{
+			"client-timeout", "metrics-addr", "faults",
+		}},
 	}
 }

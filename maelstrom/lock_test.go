@@ -36,12 +36,14 @@ func TestSecondProcessChangesNothing(t *testing.T) {
 	second.DataDir = o.DataDir
 	err := maelstrom.RunServer(t.Context(), ticketService("tickets"), second, io.Discard,
 		maelstrom.Options{LogLevel: slog.LevelError})
-	if after := read(); !errors.Is(err, wal.ErrLocked) || len(before) == 0 || !reflect.DeepEqual(before, after) {
+	after := read()
+	if !errors.Is(err, wal.ErrLocked) || len(before) == 0 || !reflect.DeepEqual(before, after) {
 		t.Errorf("got %v; the files were\n%v\nand are\n%v", err, before, after)
 	}
 }
 
-// A directory that records a conflict gives neither a node nor a backup, unless the operator insists.
+// A directory that records a conflict gives neither a node nor a backup, unless the operator
+// insists.
 func TestConflictGivesNoBackup(t *testing.T) {
 	t.Parallel()
 	o := serverOptions(t, "n1")
@@ -49,14 +51,19 @@ func TestConflictGivesNoBackup(t *testing.T) {
 	ended := make(chan error)
 	quiet := maelstrom.Options{LogLevel: slog.LevelError, ElectionTimeout: 50}
 	go func() { ended <- maelstrom.RunBuiltinServer(ctx, o, io.Discard, quiet) }()
-	awaitStatus(t, o, func(s transport.Status) bool { return strings.Contains(string(s.Own), `"role":"leader"`) })
+	awaitStatus(t, o, func(s transport.Status) bool {
+		return strings.Contains(string(s.Own), `"role":"leader"`)
+	})
 	stop()
-	if err := errors.Join(<-ended,
-		os.WriteFile(filepath.Join(o.NodeDir(), "conflict.json"), []byte(`{"reason":"why"}`), 0o600)); err != nil {
+	path, conflict := filepath.Join(o.NodeDir(), "conflict.json"), []byte(`{"reason":"why"}`)
+	if err := errors.Join(<-ended, os.WriteFile(path, conflict, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	backup := maelstrom.BackupCommand{Offline: true, Address: o.NodeDir(), File: filepath.Join(t.TempDir(), "b")}
-	for _, err := range []error{maelstrom.RunBuiltinServer(t.Context(), o, io.Discard, quiet), backup.Run()} {
+	backup := maelstrom.BackupCommand{
+		Offline: true, Address: o.NodeDir(), File: filepath.Join(t.TempDir(), "b"),
+	}
+	refusal := maelstrom.RunBuiltinServer(t.Context(), o, io.Discard, quiet)
+	for _, err := range []error{refusal, backup.Run()} {
 		if err == nil || !strings.Contains(err.Error(), "records a conflict: why") {
 			t.Errorf("got %v", err)
 		}

@@ -110,7 +110,7 @@ func TestCommandsNameTheFileAsServeDoes(t *testing.T) {
 		s.must(s.command("backup", "--offline", "--allow-removed", dir, s.path("saved")))
 	}
 
-	maps.DeleteFunc(sound, func(name string, _ []byte) bool { return filepath.Ext(name) != ".json" })
+	maps.DeleteFunc(sound, isOfLog)
 	s.setFiles(dir, sound)
 	s.wantRefusal(s.options("n1"), "no readable log (log-*)")
 	s.wantNamed("n1", "no readable log (log-*)")

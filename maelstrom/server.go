@@ -83,7 +83,8 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 	}
 	if t.Local > len(voters) && len(voters) > 0 {
 		fmt.Fprintf(os.Stderr, "This cluster began with %s. --local does not make the other nodes "+
-			"members: send {\"type\":\"add_voter\",\"node\":\"n%d\"} for each that is not one yet.\n",
+			"members: send {\"type\":\"add_voter\",\"node\":\"n%d\"} "+
+			"for each that is not one yet.\n",
 			strings.Join(voters, ", "), t.Local)
 	}
 	dir, err := wal.Dir(t.OwnDir())

@@ -35,7 +35,8 @@ func pickyQueue() service.Service[queueCommand, queueResult] {
 }
 
 func TestClientCannotCommitAnUnreadableCommand(t *testing.T) {
-	withService(t, pickyQueue(), Options{InitialVoters: 3}, five[:4], func(_ *testing.T, c *cluster) {
+	o := Options{InitialVoters: 3}
+	withService(t, pickyQueue(), o, five[:4], func(_ *testing.T, c *cluster) {
 		time.Sleep(2 * time.Second)
 		for _, id := range five[:4] {
 			c.want("12", id, "push", `"item":"bad"`)

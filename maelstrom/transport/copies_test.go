@@ -75,7 +75,8 @@ func TestCopyOfClusterIsFork(t *testing.T) {
 	inRecordedCluster(t, func(c *raftCluster) {
 		disks := c.endAll()
 		for _, name := range threeNodes[:2] {
-			c.start(launch{name: name, peers: threeNodes, site: "test-", disk: c.copyOf(disks[name])})
+			copied := c.copyOf(disks[name])
+			c.start(launch{name: name, peers: threeNodes, site: "test-", disk: copied})
 		}
 		copy1 := c.processes["n1"]
 		c.succeed("n1", `{"type":"write","key":"first","value":"copy"}`)
@@ -100,7 +101,8 @@ func TestUnfinishedForkIsUndone(t *testing.T) {
 		n1 := c.start(launch{name: "n1", peers: threeNodes, site: "wrong-", disk: disk})
 		c.awaitLog(n1, "for a peer that has moved with the same --peers")
 		c.end("n1")
-		c.expectValue(c.start(launch{name: "n1", peers: threeNodes, disk: disk}), "first", `"value":1`)
+		n1 = c.start(launch{name: "n1", peers: threeNodes, disk: disk})
+		c.expectValue(n1, "first", `"value":1`)
 	})
 }
 
@@ -125,8 +127,8 @@ func TestDirectoryLeftBehindIsSuperseded(t *testing.T) {
 	})
 }
 
-// While n3 does not know of a move, it could make a quorum with the old directory. So the moved node
-// does not vote until n3 returns, even after a restart, or until the operator vouches for it.
+// While n3 does not know of a move, it could make a quorum with the old directory. So the moved
+// node does not vote until n3 returns, even after a restart, or until the operator vouches for it.
 func TestMoveWaitsForHalfOfTheVoters(t *testing.T) {
 	for name, vouches := range map[string]bool{"n3 returns": false, "operator vouches": true} {
 		t.Run(name, func(t *testing.T) {
@@ -193,7 +195,8 @@ func TestRunsSpreadToNewMembers(t *testing.T) {
 		time.Sleep(time.Second)
 		c.end("n1")
 		c.end("n3")
-		c.awaitLog(c.start(launch{name: "n2", disk: old}), "n4 knows another copy of the directory of n2")
+		n2 := c.start(launch{name: "n2", disk: old})
+		c.awaitLog(n2, "n4 knows another copy of the directory of n2")
 		if got := c.processes["n4"].mesh.Status()["n2"]; got.Sends || got.Receives {
 			c.Errorf("n4 has a link with the old directory: %+v", got)
 		}
@@ -212,7 +215,8 @@ func TestCopyOfRunningNodeStops(t *testing.T) {
 		if err := os.CopyFS(live.dir, os.DirFS(disk.dir)); err != nil {
 			c.Fatal(err)
 		}
-		c.expectExit(c.start(launch{name: "n2", address: "new:4000", disk: live}), "which is running")
+		twin := c.start(launch{name: "n2", address: "new:4000", disk: live})
+		c.expectExit(twin, "which is running")
 		c.expectValue(original, "first", "1")
 	})
 }
@@ -268,7 +272,8 @@ func TestRefusedFounderStaysRefused(t *testing.T) {
 		c.expectExit(n1, "n1 has lost its data")
 		c.succeed("n2", `{"type":"remove","node":"n1"}`)
 		time.Sleep(time.Second)
-		c.expectExit(c.start(launch{name: "n1", peers: alone.peers, disk: n1.disk}), "has lost its data")
+		restarted := c.start(launch{name: "n1", peers: alone.peers, disk: n1.disk})
+		c.expectExit(restarted, "has lost its data")
 
 		c.start(launch{name: "n1", join: []string{"n2:4000"}, disk: n1.disk})
 		c.awaitMembers("n1", "n1 n2 n3")
@@ -309,7 +314,8 @@ func TestJoinerIgnoresForkThatDialsIt(t *testing.T) {
 	inRecordedCluster(t, func(c *raftCluster) {
 		disks := c.endAll()
 		for _, name := range threeNodes[1:] {
-			c.start(launch{name: name, peers: threeNodes, site: "test-", disk: c.copyOf(disks[name])})
+			copied := c.copyOf(disks[name])
+			c.start(launch{name: name, peers: threeNodes, site: "test-", disk: copied})
 		}
 		c.awaitMembers("n2", "n1 n2=test-n2:4000 n3=test-n3:4000")
 		n1 := c.start(launch{name: "n1", join: []string{"n2:4000"}, change: func(cfg *config) {
@@ -317,7 +323,8 @@ func TestJoinerIgnoresForkThatDialsIt(t *testing.T) {
 			c.network.cut("held", "n2:4000", true)
 		}})
 		time.Sleep(2 * time.Second)
-		n2, n3 := c.start(launch{name: "n2", disk: disks["n2"]}), c.start(launch{name: "n3", disk: disks["n3"]})
+		n2 := c.start(launch{name: "n2", disk: disks["n2"]})
+		n3 := c.start(launch{name: "n3", disk: disks["n3"]})
 		c.succeed("n2", `{"type":"remove","node":"n1"}`)
 		c.network.cut("held", "n2:4000", false)
 		for _, p := range []*raftProcess{n1, n2, n3} {
@@ -352,9 +359,8 @@ func TestRestoredNodeAtAddressOfMemberStops(t *testing.T) {
 				c.end("n1")
 				for _, name := range voters {
 					disk := &raftDisk{dir: c.TempDir(), voters: voters}
-					if err := datadir.ReplaceFile(disk.dir, mesh.RestoredIdentityFile, mesh.RestoredIdentity("o")); err != nil {
-						c.Fatal(err)
-					}
+					identity := mesh.RestoredIdentity("o")
+					c.must(datadir.ReplaceFile(disk.dir, mesh.RestoredIdentityFile, identity))
 					c.start(launch{name: name, peers: voters, disk: disk})
 				}
 				c.expectNoService("n1")
@@ -372,7 +378,9 @@ func TestRespeltPeersAreNoFork(t *testing.T) {
 				return c.network.dialFrom("n1")(ctx, strings.TrimPrefix(address, "dns-"))
 			}
 		}
-		n1 := c.start(launch{name: "n1", peers: threeNodes, site: "dns-", disk: c.end("n1"), change: alias})
+		n1 := c.start(launch{
+			name: "n1", peers: threeNodes, site: "dns-", disk: c.end("n1"), change: alias,
+		})
 		c.expectValue(n1, "first", "1")
 		if fork := n1.mesh.Fork(); fork != "" {
 			c.Errorf("n1 belongs to the fork %s", fork)

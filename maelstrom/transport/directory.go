@@ -155,8 +155,9 @@ func (cfg *config) checkLog(d directory) error {
 }
 
 func lostLogError(name, dir string) error {
-	return unusableError{fmt.Errorf(
-		"%s has run as a member, and %s has no readable log (log-*): %s", name, dir, lostDataAdvice)}
+	err := fmt.Errorf("%s has run as a member, and %s has no readable log (log-*): %s",
+		name, dir, lostDataAdvice)
+	return unusableError{err}
 }
 
 // saveRun stores the node's identity, its new run and its address.

@@ -13,6 +13,7 @@
 // [Serve] runs one node, or a whole cluster on this machine. [Remote] is a client of a running
 // node, [Attach] lets a test bench use a running cluster, and [Certificates] prepares TLS.
 //
-// To read the code, start with member.go. It connects the node with its peers (internal/server/mesh) and
-// its clients (internal/server/httpapi), and lines.go adapts a node that reads and writes lines.
+// To read the code, start with member.go. It connects the node with its peers
+// (internal/server/mesh) and its clients (internal/server/httpapi), and lines.go adapts a node that
+// reads and writes lines.
 package transport

@@ -181,7 +181,8 @@ func TestLargeRequestsAreLimited(t *testing.T) {
 		defer greedy.Close()
 		go fmt.Fprint(greedy, strings.Repeat(padded("silence", bounded.Small)+"\n", maxTiny))
 		synctest.Wait()
-		if waiting := c.members["n1"].endpoint.InFlight(); waiting > 3+httpapi.WorkLimit/(bounded.Small-100) {
+		most := 3 + httpapi.WorkLimit/(bounded.Small-100)
+		if waiting := c.members["n1"].endpoint.InFlight(); waiting > most {
 			t.Errorf("the node has %d small requests", waiting)
 		}
 		c.ask("n1", `{"type":"echo"}`, 200, `"by":"n1"`)

@@ -24,7 +24,10 @@ func (o Options) warnOfIgnoredFlags(log *slog.Logger) {
 // warnOfOtherPeers warns if a node with data is given nodes in --peers that are not its members.
 func (m *member) warnOfOtherPeers() {
 	members := m.mesh.Members()
-	isMember := func(name string) bool { _, found := backend.FindMember(members, name); return found }
+	isMember := func(name string) bool {
+		_, found := backend.FindMember(members, name)
+		return found
+	}
 	others := slices.DeleteFunc(slices.Sorted(maps.Keys(m.peers)), isMember)
 	if len(m.own.Founders) > 0 && len(members) > 0 && len(others) > 0 {
 		m.log.Warn("--peers does not change the members of a node that has data: "+

@@ -18,6 +18,7 @@ func TestIgnoredPortIsReported(t *testing.T) {
 
 func TestIgnoredPeersAreReported(t *testing.T) {
 	inRaftCluster(t, "n1", nil, func(c *raftCluster) {
-		c.awaitLog(c.start(launch{name: "n1", peers: threeNodes, disk: c.end("n1")}), "not_members=n2,n3")
+		n1 := c.start(launch{name: "n1", peers: threeNodes, disk: c.end("n1")})
+		c.awaitLog(n1, "not_members=n2,n3")
 	})
 }

@@ -46,8 +46,8 @@ func (m *member) checkJoin(ctx context.Context) (wait func()) {
 	if !m.mesh.IsOnlyMember() {
 		background.Go(func() { m.judgeJoin(ctx) })
 	} else if !m.judgeJoin(ctx) {
-		m.log.Warn("--join has no effect yet: this node has the data of a cluster of one, and serves "+
-			"that until an address answers", "join", strings.Join(j.through, ","))
+		m.log.Warn("--join has no effect yet: this node has the data of a cluster of one, "+
+			"and serves that until an address answers", "join", strings.Join(j.through, ","))
 		background.Go(func() {
 			for isDecided := false; !isDecided && ctx.Err() == nil; {
 				sockets.Sleep(ctx, joinCheckTimeout)
@@ -84,8 +84,9 @@ func (m *member) judgeJoin(ctx context.Context) bool {
 		return true
 	}
 	_ = m.mesh.Stop(mesh.Conflict{Join: j.flag, Reason: fmt.Sprintf("%s has the data of another "+
-		"cluster than that of --join %s. To join that cluster, start %[1]s with an empty directory. "+
-		"To keep this one, correct --join or leave it out", m.name, strings.Join(j.flag, ","))})
+		"cluster than that of --join %s. To join that cluster, start %[1]s with an empty "+
+		"directory. To keep this one, correct --join or leave it out",
+		m.name, strings.Join(j.flag, ","))})
 	return true
 }
 

@@ -31,7 +31,8 @@ func TestSlowProbeGetsItsReply(t *testing.T) {
 		for _, address := range []string{"n1", "side"} {
 			began := time.Now()
 			_, reason := c.get(address + "/readyz")
-			if took := time.Since(began); !strings.Contains(reason, "a read fails") || took < time.Minute {
+			took := time.Since(began)
+			if !strings.Contains(reason, "a read fails") || took < time.Minute {
 				c.Errorf("%s, after %v: %q", address, took, reason)
 			}
 		}
@@ -67,7 +68,8 @@ func TestIdleConnectionsDoNotDelayProbes(t *testing.T) {
 			}
 			status, _ := c.get(address + "/livez")
 			synctest.Wait()
-			if took := time.Since(began); status != http.StatusOK || took > 0 || len(closed) < limit {
+			took := time.Since(began)
+			if status != http.StatusOK || took > 0 || len(closed) < limit {
 				c.Errorf("%s: livez %d after %v, with %d connections closed",
 					address, status, took, len(closed))
 			}

@@ -44,8 +44,8 @@ type Own struct {
 	// Lock locks the node's directory until Serve has returned, and reports whether it has a log.
 	// Serve calls it before it changes anything there. It may be nil.
 	Lock func() (hasLog bool, err error)
-	// CheckLog reads the whole log without changing it, and returns an error if it is damaged. Serve
-	// calls it if the node must meet its peers before it starts. It may be nil.
+	// CheckLog reads the whole log without changing it, and returns an error if it is damaged.
+	// Serve calls it if the node must meet its peers before it starts. It may be nil.
 	CheckLog func() error
 	// LinkName replaces the name of the cluster in the handshake between nodes, if it is set. Nodes
 	// with different ones refuse each other.

@@ -46,7 +46,8 @@ func newServices(cfg config) *services {
 	cfg.linkName += " services" // which --cluster-name cannot contain
 	cfg.registry, cfg.log = nil, cfg.log.With("of", "services")
 	s := &services{
-		member: newMember(cfg), budget: bounded.NewBudget(serviceBudget), started: make(chan struct{}),
+		member: newMember(cfg), budget: bounded.NewBudget(serviceBudget),
+		started:       make(chan struct{}),
 		timestampLock: make(chan struct{}, 1), timestamp: -1,
 	}
 	s.disable(cfg.unusable)
@@ -76,7 +77,8 @@ func (s *services) disable(err error) {
 	s.mesh.Leave()
 	s.failure.Store(err.Error())
 	s.log.Error("the services are unavailable, and the program goes on. With --bin, a node cannot "+
-		"--join: a machine that has lost this data needs a new name, see docs/cluster.md", "error", err)
+		"--join: a machine that has lost this data needs a new name, see docs/cluster.md",
+		"error", err)
 }
 
 // whyUnavailable returns the error of disable, or "". The receiver may be nil.

@@ -46,7 +46,8 @@ func (m *member) watchForFailure(ctx context.Context, fail func(error)) {
 
 // checkCertificate returns an error if clients must reject the node's certificate.
 func (m *member) checkCertificate() error {
-	if err := m.credentials.Check(m.name, m.addresses[m.name]); err != nil || m.mesh.IsOnlyMember() {
+	err := m.credentials.Check(m.name, m.addresses[m.name])
+	if err != nil || m.mesh.IsOnlyMember() {
 		return err
 	}
 	return m.credentials.CheckAsCaller() // which only peers require

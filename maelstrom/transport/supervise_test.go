@@ -40,6 +40,9 @@ func issue(t *testing.T, dir, name string, from, until time.Duration) {
 		file{sockets.NodeKeyFile, key}, file{sockets.NodeFile, certificate}))
 }
 
+// credentialFiles are the files of a node with TLS.
+var credentialFiles = []string{sockets.NodeKeyFile, sockets.NodeFile, sockets.AuthorityFile}
+
 // secureCluster is a cluster with TLS. The log, the signals and the address "side" are n1's.
 type secureCluster struct {
 	*testCluster
@@ -101,7 +104,8 @@ func (c secureCluster) open(dir string) (works func() (stream, keepAlive bool)) 
 	}
 	stream, keepAlive := connect(), connect()
 	stream("GET /stream HTTP/1.1\r\nHost: n1\r\nUpgrade: maelstrom\r\n\r\n", "\r\n")
-	post := fmt.Sprintf("POST / HTTP/1.1\r\nHost: n1\r\nContent-Length: %d\r\n\r\n%s", len(echo), echo)
+	post := fmt.Sprintf("POST / HTTP/1.1\r\nHost: n1\r\nContent-Length: %d\r\n\r\n%s",
+		len(echo), echo)
 	works = func() (bool, bool) {
 		return stream(echo, `{"type":"echo_ok"`), keepAlive(post, `{"type":"echo_ok"`)
 	}
@@ -131,7 +135,7 @@ func TestReplacedAuthorityEndsConnections(t *testing.T) {
 		c.wantBoth("with both authorities, old connections", true)(old())
 		c.wantLogged(0, "connections closed")
 
-		for _, name := range []string{sockets.NodeKeyFile, sockets.NodeFile, sockets.AuthorityFile} {
+		for _, name := range credentialFiles {
 			c.write(name, read(c.T, filepath.Join(next, "n1"), name))
 		}
 		time.Sleep(2 * time.Second)
@@ -178,15 +182,22 @@ func TestNotReadyWithARejectedCertificate(t *testing.T) {
 			change func()
 			reason string
 		}{
-			{func() { issue(c.T, c.dir, "n1", -time.Hour, 2*time.Second) }, "n1 is valid only from"},
+			{
+				func() { issue(c.T, c.dir, "n1", -time.Hour, 2*time.Second) },
+				"n1 is valid only from",
+			},
 			{func() { issue(c.T, c.dir, "n1", time.Hour, 99*day) }, "n1 is valid only from"},
 			{func() { certify(c.T, c.dir, "n1=other") }, "valid for other, not n1"},
 			{
-				func() { c.write(sockets.AuthorityFile, read(c.T, foreign, sockets.AuthorityFile)) },
+				func() {
+					c.write(sockets.AuthorityFile, read(c.T, foreign, sockets.AuthorityFile))
+				},
 				"not signed by the authority",
 			},
 			{
-				func() { c.write(sockets.AuthorityFile, shortenAuthority(c.T, c.dir, time.Second)) },
+				func() {
+					c.write(sockets.AuthorityFile, shortenAuthority(c.T, c.dir, time.Second))
+				},
 				"maelraft is valid only from",
 			},
 		} {
@@ -194,7 +205,8 @@ func TestNotReadyWithARejectedCertificate(t *testing.T) {
 			time.Sleep(4 * time.Second)
 			live, _ := c.get("side/livez")
 			ready, reason := c.get("side/readyz")
-			if live != http.StatusOK || ready == http.StatusOK || !strings.Contains(reason, test.reason) {
+			isExplained := strings.Contains(reason, test.reason)
+			if live != http.StatusOK || ready == http.StatusOK || !isExplained {
 				c.Errorf("%s: livez %d, readyz %d %s", test.reason, live, ready, reason)
 			}
 			c.wantLogged(i+1, "must reject the node's certificate")
@@ -230,7 +242,8 @@ func TestExpiryIsAnnounced(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		_, page := c.get("side/metrics")
 		for name, d := range validity {
-			want := fmt.Sprintf("maelraft_certificate_expiry_timestamp_seconds{certificate=%q} %g\n",
+			want := fmt.Sprintf(
+				"maelraft_certificate_expiry_timestamp_seconds{certificate=%q} %g\n",
 				name, float64(began.Add(d).Unix()))
 			if !strings.Contains(page, want) {
 				c.Errorf("there is no %s", want)
@@ -240,15 +253,17 @@ func TestExpiryIsAnnounced(t *testing.T) {
 		time.Sleep(4 * time.Second)
 		c.wantLogged(1, "level=WARN")
 		time.Sleep(10 * time.Second)
-		c.wantLogged(1, `certificate must be renewed" reason="it is valid only until 2000-01-31T00:00:06Z`)
-		c.wantLogged(1, `authority must be replaced" reason="it is valid only until 2000-01-31T00:00:11Z`)
+		c.wantLogged(1,
+			`certificate must be renewed" reason="it is valid only until 2000-01-31T00:00:06Z`)
+		c.wantLogged(1,
+			`authority must be replaced" reason="it is valid only until 2000-01-31T00:00:11Z`)
 	})
 }
 
 func TestBadFilesKeepTheOldCertificates(t *testing.T) {
 	inSecureCluster(t, 1, func(c secureCluster) {
 		old := c.open(c.dir)
-		for i, name := range []string{sockets.NodeKeyFile, sockets.NodeFile, sockets.AuthorityFile} {
+		for i, name := range credentialFiles {
 			good := read(c.T, filepath.Join(c.dir, "n1"), name)
 			c.write(name, good[:len(good)/2])
 			time.Sleep(3 * time.Second)
@@ -289,9 +304,11 @@ func TestExitOnFailure(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct{ flag, failed bool }{{true, true}, {true, false}, {false, true}} {
 		synctest.Test(t, func(t *testing.T) {
+			status := fmt.Sprintf(`{"type":"status_ok","failed":%v}`, test.failed)
 			m := newMember(config{
-				name: "n1", nodes: []string{"n1"}, timeout: time.Second, log: slog.New(slog.DiscardHandler),
-				node:        scripted(fmt.Sprintf(`{"type":"status_ok","failed":%v}`, test.failed), ""),
+				name: "n1", nodes: []string{"n1"}, timeout: time.Second,
+				log:         slog.New(slog.DiscardHandler),
+				node:        scripted(status, ""),
 				supervision: supervision{exitOnFailure: test.flag},
 			})
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)

@@ -94,7 +94,8 @@ func (r Reply) IsError() bool { return r.Type == "error" }
 // IsServed reports whether the reply shows that the node has executed the request. That includes
 // the errors about a key and its value.
 func (r Reply) IsServed() bool {
-	return !r.IsError() || official.KeyDoesNotExist <= r.Code && r.Code <= official.PreconditionFailed
+	isAboutKey := official.KeyDoesNotExist <= r.Code && r.Code <= official.PreconditionFailed
+	return !r.IsError() || isAboutKey
 }
 
 // HasFields reports whether the reply is more than an acknowledgement or an error.

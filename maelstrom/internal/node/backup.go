@@ -99,7 +99,8 @@ func ApplyEntries[C, R any](
 			m.Apply(e.Index, command)
 		case !slices.Contains(skip, e.Index):
 			return fmt.Errorf("%w; use a version of the program that decodes it, or "+
-				"--skip-entries if no node has executed it", &driver.EntryError{Index: e.Index, Err: err})
+				"--skip-entries if no node has executed it",
+				&driver.EntryError{Index: e.Index, Err: err})
 		}
 	}
 	return nil

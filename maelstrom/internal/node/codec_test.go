@@ -22,7 +22,9 @@ func TestDefaultCodecAltersNoCommand(t *testing.T) {
 			t.Errorf("%+v is encoded as %s", altered, text)
 		}
 	}
-	for _, exact := range []op{{Text: "<\ufffd\x00"}, {Raw: []byte(`"<&\ud800\ufffd"`)}, {Any: 1.5}} {
+	for _, exact := range []op{
+		{Text: "<\ufffd\x00"}, {Raw: []byte(`"<&\ud800\ufffd"`)}, {Any: 1.5},
+	} {
 		sent := session.Command[op]{Client: "c", Op: exact}
 		text, err := codec.Encode(sent)
 		if got, _ := codec.Decode(text); err != nil || !reflect.DeepEqual(got, sent) {
@@ -55,7 +57,8 @@ func TestDefaultDecodeAltersNoRequest(t *testing.T) {
 		`{"text":"\ud83d\ude00\uFFFD","raw":"\ud800"}`:    true,
 		`{"msg_id":9007199254740993,"ignored":"\ud800"}`:  true,
 	} {
-		if got, err := decodeBody[op](service.Request{Body: []byte(body)}); (err == nil) != isExact {
+		got, err := decodeBody[op](service.Request{Body: []byte(body)})
+		if (err == nil) != isExact {
 			t.Errorf("%s: got %+v, %v", body, got, err)
 		}
 	}

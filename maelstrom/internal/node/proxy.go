@@ -98,7 +98,8 @@ func (r *proxiedRequest) inDoubt() bool {
 func (r *request) isIdempotent() bool { return r.kind != 0 || r.isReadOnly() }
 
 func (p *proxy) init(n *Node) {
-	p.node, p.nextFetch, p.fetches = n, bounded.NewBudget(bounded.Small), make(chan struct{}, maxFetches)
+	p.node = n
+	p.nextFetch, p.fetches = bounded.NewBudget(bounded.Small), make(chan struct{}, maxFetches)
 	p.requests, p.attempts = map[*proxiedRequest]bool{}, map[uint64]attempt{}
 	p.lives, p.sent = map[string]uint64{}, firstAttemptNumber(time.Now())
 }

@@ -50,13 +50,14 @@ func TestReplyNeverGetsAnAlteredResult(t *testing.T) {
 		for range 10 { // the order of a map varies
 			m, restored := newJudge(t, v, true), newJudge(t, verdict{}, true)
 			first := m.Apply(2, command).write.Result
-			if err := first.load(new(verdict)); err == nil || !strings.Contains(err.Error(), cause) {
+			err := first.load(new(verdict))
+			if err == nil || !strings.Contains(err.Error(), cause) {
 				t.Fatalf("got %v, want %q", err, cause)
 			}
 			if first.Size() != len(store(v)) {
 				t.Fatalf("%s has the size %d, want that of %s", first, first.Size(), store(v))
 			}
-			err := restored.Restore(m.Snapshot())
+			err = restored.Restore(m.Snapshot())
 			if retry := restored.Apply(3, command).write.Result; err != nil || retry != first {
 				t.Fatalf("a retry gets %s, want %s: %v", retry, first, err)
 			}

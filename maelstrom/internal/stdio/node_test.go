@@ -275,7 +275,8 @@ func TestRepliesKeepNumbersExact(t *testing.T) {
 			{"0", backend.Error(20, "x"), `"in_reply_to":0`},
 			{"1", backend.OKValue("read", "value", big), `"value":` + big},
 			{"2", backend.OKValue("read", "value", "not JSON"), `"code":13`},
-			{"3", backend.OKValue("read", "value", quote(2*bounded.Small)), `xxx"`}, // without a deadline
+			// A large reply without a deadline.
+			{"3", backend.OKValue("read", "value", quote(2*bounded.Small)), `xxx"`},
 		} {
 			h.send("c1", `{"type":"read","msg_id":`+c.id+`}`)
 			h.pending[i](c.reply)

@@ -59,7 +59,9 @@ func TestRepliesAreExplained(t *testing.T) {
 			remove, []string{barrier, oldConfig, `{"type":"error","code":13}`}, ExitUnknown, "unknown",
 		},
 		"an unknown removal is repeated by ID": {
-			remove, []string{barrier, replaced, `{"type":"error","code":13}`}, ExitUnknown, "--by-id n2@b'",
+			remove,
+			[]string{barrier, replaced, `{"type":"error","code":13}`},
+			ExitUnknown, "--by-id n2@b'",
 		},
 		"a name means its current member": {
 			remove, []string{barrier, replaced, removed}, 0, "has been removed",
@@ -83,7 +85,9 @@ func TestRepliesAreExplained(t *testing.T) {
 		},
 		"timeout":          {transfer, []string{`{"type":"error","code":0}`}, ExitUnknown, "unknown"},
 		"unreadable reply": {transfer, []string{`<html>`}, ExitUnknown, "unknown"},
-		"failed read":      {remove, []string{`{"type":"error","code":11}`}, ExitRefused, "majority"},
+		"failed read": {
+			remove, []string{`{"type":"error","code":11}`}, ExitRefused, "majority",
+		},
 		"another change": {
 			transfer, []string{busy, busy, `{"type":"transfer_ok","leader":"n\u001b"}`}, 0, `n\x1b is`,
 		},

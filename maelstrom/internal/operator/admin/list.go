@@ -42,7 +42,8 @@ func (c *Client) List(asJSON bool) error {
 		if m.IsReserved() {
 			role, id = "reserved", "-"
 		}
-		fmt.Fprintln(table, printable.Sprintf("%s\t%s\t%s\t%s", m.Name, cmp.Or(m.Address, "-"), role, id))
+		address := cmp.Or(m.Address, "-")
+		fmt.Fprintln(table, printable.Sprintf("%s\t%s\t%s\t%s", m.Name, address, role, id))
 	}
 	return table.Flush()
 }

@@ -130,8 +130,10 @@ func (s *survey) judgeMember(m backend.Member) Node {
 			n.judgeLink(peer.Name, o.diskHangs() || s.observationOf(peer).diskHangs())
 		}
 		// Copies of directories have the same IDs, so only their links show two clusters.
-		if seen := s.observationOf(peer); seen != nil && differ(seen.Process, o.PeerProcesses[peer.Name]) {
-			n.Problems = append(n.Problems, "hears another "+peer.Name+" than the one at "+seen.Address)
+		seen := s.observationOf(peer)
+		if seen != nil && differ(seen.Process, o.PeerProcesses[peer.Name]) {
+			n.Problems = append(n.Problems,
+				"hears another "+peer.Name+" than the one at "+seen.Address)
 		}
 	}
 	return n

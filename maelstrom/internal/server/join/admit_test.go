@@ -8,7 +8,8 @@ import (
 )
 
 func TestRefusalNamesTheWorkload(t *testing.T) {
-	if got := serviceRemedy("a of service kafka", "a"); !strings.HasSuffix(got, "--workload kafka") {
+	got := serviceRemedy("a of service kafka", "a")
+	if !strings.HasSuffix(got, "--workload kafka") {
 		t.Errorf("another service: %q", got)
 	}
 	if got := serviceRemedy("a of service kafka", "b of service kafka"); got != "" {

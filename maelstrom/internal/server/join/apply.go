@@ -107,7 +107,8 @@ func (a *Applicant) ask(ctx context.Context, address string, r Request) (Admissi
 	ctx, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
 	body, _ := json.Marshal(r) // marshalling strings cannot fail
-	response, err := sockets.Request(ctx, a.Dial, http.MethodPost, address, Path, bytes.NewReader(body))
+	response, err := sockets.Request(
+		ctx, a.Dial, http.MethodPost, address, Path, bytes.NewReader(body))
 	if op := (*net.OpError)(nil); errors.As(err, &op) {
 		return Admission{}, op.Err // without the local port, which differs for each attempt
 	}

@@ -117,7 +117,8 @@ func (m *Mesh) neededIDs(g *greeting) map[string]string {
 	}
 	needed := map[string]string{}
 	for member, id := range g.IDs {
-		if member != m.id && naming.Valid(id) && (m.IsPeer(member) || slices.Contains(voters, member)) {
+		isRelevant := m.IsPeer(member) || slices.Contains(voters, member)
+		if member != m.id && naming.Valid(id) && isRelevant {
 			needed[member] = id
 		}
 	}

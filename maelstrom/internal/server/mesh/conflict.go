@@ -28,7 +28,8 @@ const (
 type Conflict struct {
 	// Reason says what the node has learned, and how to resolve it.
 	Reason string `json:"reason"`
-	// Join is empty, or the --join that the directory contradicts. The Conflict ends with that flag.
+	// Join is empty, or the --join that the directory contradicts. The Conflict ends with that
+	// flag.
 	Join []string `json:"join,omitempty"`
 }
 
@@ -49,7 +50,8 @@ func (m *Mesh) Stop(c Conflict) error {
 		m.conflict.file.Lock()
 		defer m.conflict.file.Unlock()
 		if err := datadir.Write(m.cfg.Identity.dir, ConflictFile, c); err != nil {
-			m.cfg.Log.Error("the conflict could not be saved: do not start this node again", "error", err)
+			m.cfg.Log.Error("the conflict could not be saved: do not start this node again",
+				"error", err)
 		}
 		close(m.conflict.known)
 	})
@@ -102,8 +104,8 @@ func (m *Mesh) ClearOldConflict() error {
 
 // replaceAdvice says how to replace a member whose data cannot be used.
 func replaceAdvice(name string) string {
-	return fmt.Sprintf("run 'maelraft member remove' for %s, and start it with --join and an empty "+
-		"directory", name)
+	return fmt.Sprintf("run 'maelraft member remove' for %s, and start it with --join and an "+
+		"empty directory", name)
 }
 
 // StopForLostEntries is Stop for a node whose committed entries the leader lacks.
@@ -125,8 +127,8 @@ func (m *Mesh) listenBeforeFounding(ctx context.Context) {
 	}
 }
 
-// ListenAfterRestore is listenBeforeFounding for the first start of a restored node. Such a node has
-// a log, so it must have reported its members.
+// ListenAfterRestore is listenBeforeFounding for the first start of a restored node. Such a node
+// has a log, so it must have reported its members.
 func (m *Mesh) ListenAfterRestore(ctx context.Context) {
 	if m.isUnservedRestore.Load() {
 		sockets.Sleep(ctx, foundingDelay)
@@ -149,8 +151,8 @@ func (m *Mesh) IsOnlyMember() bool {
 
 // checkSecondCluster handles a peer that knows another node by this one's name. If that peer's
 // cluster has a member at this address, and this node has started a cluster alone or has just been
-// restored, then it has taken that member's place. A cluster of several that has served only refuses
-// the peer, so that a stray node cannot stop it.
+// restored, then it has taken that member's place. A cluster of several that has served only
+// refuses the peer, so that a stray node cannot stop it.
 func (m *Mesh) checkSecondCluster(peer string, h http.Header) {
 	initial := m.initialVoters.Load()
 	isAlone := initial != nil && slices.Equal(*initial, []string{m.id}) && m.IsOnlyMember()
@@ -160,6 +162,8 @@ func (m *Mesh) checkSecondCluster(peer string, h http.Header) {
 	}
 	_ = m.Stop(Conflict{Reason: fmt.Sprintf("%[1]s has started a second cluster, with an empty "+
 		"or restored directory: %[2]s belongs to one that has another %[1]s at this address. "+
-		"To return to that cluster, %[3]s. If that cluster is obsolete, stop its nodes and delete %[4]s",
-		m.cfg.Name, peer, replaceAdvice(m.cfg.Name), filepath.Join(m.cfg.Identity.dir, ConflictFile))})
+		"To return to that cluster, %[3]s. "+
+		"If that cluster is obsolete, stop its nodes and delete %[4]s",
+		m.cfg.Name, peer, replaceAdvice(m.cfg.Name),
+		filepath.Join(m.cfg.Identity.dir, ConflictFile))})
 }

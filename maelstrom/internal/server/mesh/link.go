@@ -22,7 +22,8 @@ type link struct {
 	out, in direction
 	close   func() // stops dialing; guarded by mesh.mu
 
-	hello          atomic.Pointer[hello]         // from the latest handshake in either direction, or nil
+	// hello is from the latest handshake in either direction, or nil.
+	hello          atomic.Pointer[hello]
 	queue          atomic.Pointer[bounded.Queue] // of the current outgoing connection
 	takesFrames    atomic.Bool                   // the peer has offered that on this connection
 	roundTrip      atomic.Int64                  // the latest, as a time.Duration

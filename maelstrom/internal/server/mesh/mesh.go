@@ -140,7 +140,8 @@ func New(cfg Config) *Mesh {
 		m.initialVoters.Store(&cfg.InitialVoters)
 	}
 	identity := cfg.Identity
-	m.isUnservedRestore.Store(originOf(identity.ID) != "" && !identity.Started && len(identity.Peers) == 0)
+	isRestored := originOf(identity.ID) != ""
+	m.isUnservedRestore.Store(isRestored && !identity.Started && len(identity.Peers) == 0)
 	m.conflict.known = make(chan struct{})
 	m.move.isPending.Store(cfg.Lineage != nil && cfg.Lineage.HasMoved())
 	m.links.Store(&map[string]*link{})

@@ -95,16 +95,19 @@ func (m *Mesh) Fork() string { return m.cfg.Lineage.current().Fork }
 
 // checkFork returns an error if a peer belongs to another fork.
 func (m *Mesh) checkFork(peer *hello) error {
-	if peer.fork == unknownFork && m.move.isPending.Load() { // so that no such link finishes the move
-		return fmt.Errorf("%s has no data yet, and cannot record that %s has moved", peer.name, m.cfg.Name)
+	// A link with a node that stores no runs yet must not finish the move.
+	if peer.fork == unknownFork && m.move.isPending.Load() {
+		return fmt.Errorf("%s has no data yet, and cannot record that %s has moved",
+			peer.name, m.cfg.Name)
 	}
 	fork, isKnown := m.cfg.Lineage.fork()
 	if !isKnown || peer.fork == unknownFork || peer.fork == fork {
 		return nil
 	}
-	refusal := detailedRefusal{header: http.Header{}, error: fmt.Errorf("%s and %s belong to different "+
-		"copies of a cluster: one was started with new addresses for all nodes in --peers, and the "+
-		"other was not, or with another list", m.cfg.Name, peer.name)}
+	err := fmt.Errorf("%s and %s belong to different copies of a cluster: one was started with "+
+		"new addresses for all nodes in --peers, and the other was not, or with another list",
+		m.cfg.Name, peer.name)
+	refusal := detailedRefusal{err, http.Header{}}
 	if !m.move.isPending.Load() {
 		refusal.header.Set(settledForkHeader, fork)
 	}
@@ -181,8 +184,8 @@ func (m *Mesh) Locate() error {
 		if err := m.cfg.Lineage.update(func(s *storedLineage) { s.Fork = fork }); err != nil {
 			return err
 		}
-		m.cfg.Log.Warn("all nodes have new addresses: this node is part of a fork, which refuses the "+
-			"nodes at the old ones", "fork", fork)
+		m.cfg.Log.Warn("all nodes have new addresses: this node is part of a fork, which "+
+			"refuses the nodes at the old ones", "fork", fork)
 	}
 	m.move.isLocated.Store(true)
 	m.checkMove()
@@ -228,8 +231,8 @@ func (m *Mesh) recordAcceptance(peer *hello) {
 		return
 	}
 	if peer.run == "" {
-		m.cfg.Log.Warn("a peer runs a release that cannot record this move, and would accept the old "+
-			"directory of this node", "peer", peer.name)
+		m.cfg.Log.Warn("a peer runs a release that cannot record this move, and would "+
+			"accept the old directory of this node", "peer", peer.name)
 	}
 	m.move.mu.Lock()
 	if m.checkFork(peer) != nil { // reconsiderFork has come in between
@@ -267,11 +270,12 @@ func (m *Mesh) checkMove() {
 		}
 	case previous != "":
 	case m.move.isFork.Load():
-		m.cfg.Log.Info("if only this node has moved, correct --peers or leave it out", "waiting", waiting)
+		m.cfg.Log.Info("if only this node has moved, correct --peers or leave it out",
+			"waiting", waiting)
 	default:
-		m.cfg.Log.Info("this node has a new address, and serves when its peers have recorded that. "+
-			"If they stay down and no copy of this directory exists, stop the node and delete "+
-			filepath.Join(m.cfg.Lineage.dir, moveFile), "waiting", waiting)
+		m.cfg.Log.Info("this node has a new address, and serves when its peers have "+
+			"recorded that. If they stay down and no copy of this directory exists, stop the "+
+			"node and delete "+filepath.Join(m.cfg.Lineage.dir, moveFile), "waiting", waiting)
 	}
 	m.waiting.Store(waiting)
 }
@@ -296,7 +300,8 @@ func (m *Mesh) moveObstacle() string {
 	half := (len(voters) + 1) / 2
 	others := slices.DeleteFunc(voters, func(name string) bool { return name == m.cfg.Name })
 	needed := min(half, len(others))
-	missing := slices.DeleteFunc(slices.Clone(others), func(v string) bool { return accepted[v] != nil })
+	hasAccepted := func(v string) bool { return accepted[v] != nil }
+	missing := slices.DeleteFunc(slices.Clone(others), hasAccepted)
 	if lacking := needed - (len(others) - len(missing)); lacking > 0 {
 		return fmt.Sprintf("for %d of %s to record its move", lacking, strings.Join(missing, ", "))
 	}
@@ -322,8 +327,8 @@ func (l *link) handleTwinRefusal(h http.Header) {
 	case l.twinSince.IsZero():
 		l.twinSince = time.Now()
 	case time.Since(l.twinSince) > twinTimeout:
-		_ = m.Stop(Conflict{Reason: fmt.Sprintf("this directory is a copy of that of %[1]s, which is "+
-			"running and connected to %[2]s. Delete this copy. To move %[1]s, stop it first, and then "+
-			"copy its directory", m.cfg.Name, l.peer)})
+		_ = m.Stop(Conflict{Reason: fmt.Sprintf("this directory is a copy of that of %[1]s, "+
+			"which is running and connected to %[2]s. Delete this copy. To move %[1]s, "+
+			"stop it first, and then copy its directory", m.cfg.Name, l.peer)})
 	}
 }

@@ -123,7 +123,8 @@ func (m *Mesh) storeRun(peer *hello) error {
 	return lineage.update(func(s *storedLineage) { s.Peers[peer.id] = run })
 }
 
-// storeConnectedRuns stores the runs of the peers that have connected before the node knew its fork.
+// storeConnectedRuns stores the runs of the peers that have connected before the node knew its
+// fork.
 func (m *Mesh) storeConnectedRuns() (err error) {
 	m.accepting.Lock()
 	defer m.accepting.Unlock()
@@ -146,9 +147,9 @@ func (l *link) handleRunRefusal(h http.Header) {
 	case !m.isForeignRun(known):
 		l.knownAs = known.Run
 	case h.Get(disputedHeader) == "":
-		_ = m.Stop(Conflict{Reason: fmt.Sprintf("this directory of %[1]s has been superseded: %[2]s "+
-			"has met another copy of it, which has been moved or started since. Start %[1]s from that "+
-			"copy, and delete this one. If that copy is lost, %[3]s",
+		_ = m.Stop(Conflict{Reason: fmt.Sprintf("this directory of %[1]s has been superseded: "+
+			"%[2]s has met another copy of it, which has been moved or started since. "+
+			"Start %[1]s from that copy, and delete this one. If that copy is lost, %[3]s",
 			m.cfg.Name, l.peer, replaceAdvice(m.cfg.Name))})
 	}
 }

@@ -37,7 +37,8 @@ type Probes struct {
 
 // Register adds /livez and /readyz to a server's routes.
 func (p Probes) Register(routes *http.ServeMux) {
-	routes.Handle("GET /livez", probe(p.CheckAlive, func(context.Context) string { return "alive" }))
+	aliveText := func(context.Context) string { return "alive" }
+	routes.Handle("GET /livez", probe(p.CheckAlive, aliveText))
 	routes.Handle("GET /readyz", probe(p.checkReady, p.readyText))
 }
 
