@@ -41,6 +41,7 @@ func (n *network) wantMembers(want, node, kind, what string) {
 
 // Every membership request works at voters, learners, witnesses and non-members.
 func TestMembershipRequests(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 3}, 10*time.Millisecond, five...)
 		defer c.close()
@@ -105,6 +106,7 @@ func TestMalformedMembershipRequests(t *testing.T) {
 }
 
 func TestFailedChangesAreAnsweredInTime(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 3}, 10*time.Millisecond, five...)
 		defer c.close()

@@ -350,6 +350,7 @@ func TestStdoutGone(t *testing.T) {
 
 // An invalid flag gets an error of one line, which names the flag or the alternative.
 func TestBadFlagsExitWith254(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ args, says string }{
 		{"--no-such-flag", "--no-such-flag"},
 		{"--log-level loud", "--log-level"},

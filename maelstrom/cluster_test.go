@@ -178,6 +178,7 @@ func TestEveryRequestIsAnsweredOnceAtEndOfInput(t *testing.T) {
 }
 
 func TestManyClientsUnderFlappingLeaders(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 5*time.Millisecond, three...)
 		defer c.close()

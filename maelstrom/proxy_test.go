@@ -51,6 +51,7 @@ func TestNonMemberFindsAMember(t *testing.T) {
 // A node that was removed while it was cut off learns that soon after its return, and forwards
 // requests.
 func TestRemovedWhileCutOff(t *testing.T) {
+	t.Parallel()
 	for _, latency := range short.Some([]time.Duration{5 * time.Millisecond, 50 * time.Millisecond}) {
 		synctest.Test(t, func(t *testing.T) {
 			c := startClusterWith(t, Options{Seed: 1}, latency, five...)
@@ -230,6 +231,7 @@ func proxyCases() []proxyCase {
 // The client's reply follows from the members' replies. The last of those repeats for all further
 // attempts.
 func TestProxyOutcomes(t *testing.T) {
+	t.Parallel()
 	for _, c := range proxyCases() {
 		synctest.Test(t, func(t *testing.T) {
 			o := startProxy(t)

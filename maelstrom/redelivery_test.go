@@ -41,6 +41,7 @@ func (n *network) record(id string) func() []string {
 // Everything that the old process received is delivered again: RPCs, their replies and relays,
 // with stamps and lease promises from a clock that was far ahead of the new process's.
 func TestOldPeerMessagesAfterRestart(t *testing.T) {
+	t.Parallel()
 	for role, victim := range map[string]string{"leader": "n1", "follower": "n2"} {
 		t.Run(role, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { testOldPeerMessages(t, role, victim) })

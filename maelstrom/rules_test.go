@@ -17,6 +17,7 @@ import (
 // directories. What this test hashes is the state after a long log in which much is forgotten and
 // refused. Formats 7 and 8 have the same rules.
 func TestRulesBelongToVersions(t *testing.T) {
+	t.Parallel()
 	const hashOfVersion7 = 7416347636740644124
 	machine, err := session.New(kv.New(), kv.Digest, session.Limits{})
 	if err != nil {

@@ -95,6 +95,7 @@ func (n *network) retry(want, node string, msgID int, typ, members string) {
 // A retry gets the first result at a member, through a proxy, at a node that has caught up by a
 // snapshot, and after a restart, although the memory of that result has changed since.
 func TestServiceExecutesRetriesOnce(t *testing.T) {
+	t.Parallel()
 	o := Options{InitialVoters: 3, SnapshotEntries: 5, DataDir: filepath.Join(t.TempDir(), "{node}")}
 	four := five[:4]
 	withService(t, queueService(), o, four, func(t *testing.T, c *cluster) {

@@ -114,6 +114,7 @@ func digest(m driver.StateMachine[command, result]) uint64 {
 // all, and nodes that have applied as much have equal stores and remember the same requests. When a
 // quorum is healed, every client is served again.
 func TestExactlyOnceUnderFaults(t *testing.T) {
+	t.Parallel()
 	const faults = sim.AllFaults | sim.SlowFaults
 	total := 0
 	for seed := uint64(0); seed < 60; seed += short.Step { // neighbours have much in common

@@ -89,6 +89,7 @@ func TestQueueDelayShortensTheTimeout(t *testing.T) {
 // before its client times out. Delays are capped at six times the mean: behind one of ten times the
 // mean, the client would time out before the node gets the request.
 func TestEveryRequestIsAnsweredInTime(t *testing.T) {
+	t.Parallel()
 	means := []time.Duration{50 * time.Millisecond, 100 * time.Millisecond, 300 * time.Millisecond}
 	for _, mean := range short.Some(means) {
 		synctest.Test(t, func(t *testing.T) {

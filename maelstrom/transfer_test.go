@@ -98,6 +98,7 @@ func (l *load) serve(node string, every time.Duration, until time.Time) (done ch
 // Under load, a leadership transfer fails no request, and pauses writes for only a few network
 // delays.
 func TestTransferUnderLoad(t *testing.T) {
+	t.Parallel()
 	cases := []struct {
 		ids     []string
 		latency time.Duration
