@@ -2,8 +2,11 @@ package mesh
 
 import (
 	"log/slog"
+	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"maelraft/maelstrom/internal/base/bounded"
 )
@@ -46,4 +49,18 @@ func TestConflictMutesTheLinks(t *testing.T) {
 			t.Errorf("conflict: %t, sends: %t, receives: %t", hasConflict, sends, receives)
 		}
 	}
+}
+
+// A member of an existing cluster dials only once in a PingInterval.
+func TestRestoredNodeWaitsToBeDialed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := storedNode(t)
+		m.isUnservedRestore.Store(true)
+		dial := func() { m.checkSecondCluster("n2", http.Header{expectedHeader: {"true"}}) }
+		defer time.AfterFunc(PingInterval, dial).Stop()
+		m.ListenAfterRestore(t.Context())
+		if m.Conflict() == nil {
+			t.Error("the node would serve at the address of a member")
+		}
+	})
 }
