@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
+	"maelraft/scripts/python"
 	"maelraft/scripts/short"
 )
 
@@ -65,27 +65,11 @@ func (r virtualResult) expect(t *testing.T, code int, texts ...string) {
 	}
 }
 
-// python returns the interpreter itself. The python3 in PATH may be a wrapper, such as pyenv's,
-// which takes several times as long to start.
-var python = sync.OnceValues(exec.Command("python3", "-c",
-	"import sys; print(sys.executable, end='')").Output)
-
-func findPython(t *testing.T) string {
-	t.Helper()
-	bin, err := python()
-	if errors.Is(err, exec.ErrNotFound) {
-		t.Skip("python3 is not installed")
-	} else if err != nil {
-		t.Fatal(err)
-	}
-	return string(bin)
-}
-
 // onPythonRaft appends the Python Raft to the arguments of a command. Its own arguments may follow.
 func onPythonRaft(t *testing.T, args ...string) []string {
 	t.Helper()
 	// Python starts faster without its site packages.
-	return slices.Concat(args, []string{"--bin", findPython(t), "--", "-S", raftFile})
+	return slices.Concat(args, []string{"--bin", python.Require(t), "--", "-S", raftFile})
 }
 
 func writeTemp(t *testing.T, name, text string) string {
@@ -213,7 +197,8 @@ func TestReplayRefusesARandomNode(t *testing.T) {
 *'"init_ok"'*) printf '%s\n' "${l%%'"init_ok"'*}\"init_ok\",\"pid\":$$${l#*'"init_ok"'}";;
 *) printf '%s\n' "$l";; esac; done`
 	r := runVirtual(t, "replay", writeTemp(t, "schedule.json", secondVote),
-		"--bin", "/bin/sh", "--", writeTemp(t, "node.sh", random), findPython(t), "-S", raftFile)
+		"--bin", "/bin/sh", "--", writeTemp(t, "node.sh", random),
+		python.Require(t), "-S", raftFile)
 	r.expect(t, 255, "is not deterministic")
 }
 

@@ -28,7 +28,7 @@
 //   - rig runs nodes as processes.
 //   - internal has what the measurements share: pages rewrites a section of a page in results/,
 //     stats has the median, and usage reads the CPU time and the memory of a process.
-//   - short tells a test whether to run its short form.
+//   - short tells a test whether to run its short form, and python finds its interpreter.
 //   - tools pins the linters, and has the API comparison and the checks of the report's player.
 //
 // See docs/contributing.md.

@@ -2,22 +2,20 @@ package workbench
 
 import (
 	"bytes"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/report"
+	"maelraft/scripts/python"
 	"maelraft/scripts/short"
 )
 
 // The scenarios and the rules together grade a node that is not ours, in real processes. Make
 // grading does this for all of the node's bugs.
 func TestGradePythonRaft(t *testing.T) {
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip("python3 is not installed")
-	}
+	python.Require(t)
 	if short.Step > 1 {
 		t.Skip("the elections take seconds")
 	}

@@ -4,35 +4,23 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"maelraft/maelstrom/workbench/internal/virtual"
+	"maelraft/scripts/python"
 	"maelraft/scripts/short"
 )
 
 const raftFile = "../../testdata/raft/raft.py"
 
-// python returns the interpreter itself. The python3 in PATH may be a wrapper, such as pyenv's,
-// which takes several times as long to start.
-var python = sync.OnceValues(exec.Command("python3", "-c",
-	"import sys; print(sys.executable, end='')").Output)
-
 // raft returns the Raft in Python with a bug, or with none for "". Each pair of edits replaces a
 // text of its source.
 func raft(t *testing.T, bug string, edits ...string) virtual.Config {
 	t.Helper()
-	bin, err := python()
-	if errors.Is(err, exec.ErrNotFound) {
-		t.Skip("python3 is not installed")
-	} else if err != nil {
-		t.Fatal(err)
-	}
 	data, err := os.ReadFile(raftFile)
 	if err != nil {
 		t.Fatal(err)
@@ -53,7 +41,7 @@ func raft(t *testing.T, bug string, edits ...string) virtual.Config {
 	if bug != "" {
 		args = append(args, "--bug", bug)
 	}
-	return virtual.Config{Bin: string(bin), Args: args, DataFlag: virtual.DefaultDataFlag}
+	return virtual.Config{Bin: python.Require(t), Args: args, DataFlag: virtual.DefaultDataFlag}
 }
 
 func skipIfShort(t *testing.T) {
