@@ -3,6 +3,7 @@ package workbench
 import (
 	"compress/gzip"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"html"
 	"io"
@@ -59,8 +60,11 @@ func checkRunAgrees(t *testing.T, r Result, text string) {
 	}
 	results, err := os.ReadFile(filepath.Join(r.Store, resultsFile))
 	page, pageErr := os.ReadFile(filepath.Join(r.Store, report.PageFile))
-	if err != nil || pageErr != nil {
-		return // some tests make the store unwritable
+	if err = errors.Join(err, pageErr); err != nil {
+		if len(r.StoreErrors) == 0 { // some tests make the store unwritable
+			t.Errorf("a file is missing, and the run does not say so: %v", err)
+		}
+		return
 	}
 	var stored struct {
 		Verdict checker.Verdict
