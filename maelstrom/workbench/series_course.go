@@ -129,6 +129,7 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 			g = gradeOfStage(s, course.Blocked(blockedBy), nil, nil)
 		}
 		if ctx.Err() != nil {
+			_, _ = io.WriteString(cards, stageReports(g)) // a stopped test is stored, but not graded
 			return all, context.Cause(ctx)
 		}
 		all = append(all, g)
@@ -202,10 +203,16 @@ func stageCard(g stageGrade) string {
 	if g.Note != "" {
 		labelled(b, "note", g.Note)
 	}
+	return b.String() + stageReports(g) + "\n"
+}
+
+// stageReports returns a line with the path of each report of a stage.
+func stageReports(g stageGrade) string {
+	b := &strings.Builder{}
 	for _, t := range slices.Backward(g.Tests) { // a failure is in the last test
 		printable.Fprintf(b, "  report  %-10s %s\n", t.name+":", t.Report)
 	}
-	return b.String() + "\n"
+	return b.String()
 }
 
 // labelled writes a text with a label in its margin. The text may quote a node, so it keeps its

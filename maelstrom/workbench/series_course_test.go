@@ -170,6 +170,7 @@ func TestCourseOnPythonRaft(t *testing.T) {
 		{"deleted-entries-return", "raft-persistence", nil, ": broken"},
 		{"read-before-commit", "raft-reads", nil, "not linearizable"},
 		{"followers refuse", "raft-replication", []string{"self.leader is None", "True"}, "passed."},
+		{"unknown vote", "raft-replication", []string{`"vote_granted"`, `"x"`}, "lacks vote_granted"},
 		{"unknown field", "raft-election", []string{`"success"`, `"x"`}, "lacks success"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -299,6 +300,22 @@ func TestCourseSkipsStagesThatCannotBePassed(t *testing.T) {
 	stages, err := x.grade(t.Context(), course.Name, io.Discard)
 	if err != nil || tests != 1 || len(stages) != len(course.Stages) || countPassed(stages) != 0 {
 		t.Errorf("%d tests: %+v, %v", tests, stages, err)
+	}
+}
+
+func TestStoppedCoursePrintsItsReport(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	dir, out := t.TempDir(), &bytes.Buffer{}
+	run := func(context.Context, Options, io.Writer) (r Result, _ error) {
+		stop()
+		r.Store = dir
+		return r, ctx.Err()
+	}
+	stages, err := challengeRunner{DefaultOptions(), nil, run}.grade(ctx, course.Name, out)
+	hasPath := strings.Contains(out.String(), filepath.Join(dir, report.PageFile))
+	if !errors.Is(err, context.Canceled) || len(stages) > 0 || !hasPath {
+		t.Errorf("%d grades, %v:\n%s", len(stages), err, out)
 	}
 }
 

@@ -17,7 +17,7 @@ type Stage struct {
 	Name, About string
 	// Scenarios must all be reached.
 	Scenarios []string
-	// Rules must all be checked. They must hold in this stage and in all later ones.
+	// Rules must all be checked and hold, in this stage and in all later ones.
 	Rules []string
 	// Clients reports that the nodes must serve lin-kv requests.
 	Clients bool
@@ -130,6 +130,18 @@ func (s Stage) Postponed() (rules []string) {
 	for _, later := range Stages[s.Number():] {
 		for _, rule := range later.Rules {
 			if stageOf(rule).Number() > s.Number() && !slices.Contains(rules, rule) {
+				rules = append(rules, rule)
+			}
+		}
+	}
+	return rules
+}
+
+// inherited returns the rules of the earlier stages that this stage does not list itself.
+func (s Stage) inherited() (rules []string) {
+	for _, earlier := range Stages[:s.Number()-1] {
+		for _, rule := range earlier.Rules {
+			if !slices.Contains(s.Rules, rule) && !slices.Contains(rules, rule) {
 				rules = append(rules, rule)
 			}
 		}

@@ -15,7 +15,7 @@ import (
 // evidence returns the result of a test that has all that a stage needs.
 func evidence(s Stage) report.Result {
 	r := report.Result{Verdict: checker.Valid, Raft: &report.Raft{Messages: 100}}
-	for _, name := range s.Rules {
+	for _, name := range slices.Concat(s.Rules, s.inherited()) {
 		r.Raft.Rules = append(r.Raft.Rules, report.RaftRule{Name: name, Checked: true})
 	}
 	for _, name := range s.Scenarios {

@@ -156,8 +156,9 @@ func (s Stage) messageChecks(t Test, r report.Result) []Check {
 	for _, scenario := range r.Scenarios {
 		found = cmp.Or(found, scenario.Unreadable)
 	}
+	needed := slices.Concat(s.inherited(), s.Rules)
 	for _, rule := range r.Raft.Rules {
-		if !rule.Checked && slices.Contains(s.Rules, rule.Name) && found == "" {
+		if !rule.Checked && slices.Contains(needed, rule.Name) && found == "" {
 			found = r.Raft.Unreadable
 		}
 	}
@@ -243,7 +244,12 @@ func (s Stage) evidenceChecks(t Test, r report.Result) (checks []Check) {
 	for _, name := range s.Scenarios {
 		checks = append(checks, scenarioCheck(name, r))
 	}
-	checks = append(checks, service...) // the scenarios send the requests, so they come first
+	checks = append(checks, service...)  // the scenarios send the requests, so they come first
+	for _, name := range s.inherited() { // listed only if they lack evidence, to keep the card short
+		if c := ruleCheck(name, *r.Raft); !c.Passed {
+			checks = append(checks, c)
+		}
+	}
 	for _, name := range s.Rules {
 		if !hasRule(r.Raft.Findings, name) {
 			checks = append(checks, ruleCheck(name, *r.Raft))

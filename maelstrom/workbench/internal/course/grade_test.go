@@ -144,6 +144,29 @@ func TestUnreadableMessagesBlockWithoutBlame(t *testing.T) {
 	}
 }
 
+// The later scenarios can be reached without a readable vote, because heartbeats show the leader.
+func TestNoStagePassesWithoutReadableVotes(t *testing.T) {
+	t.Parallel()
+	const why, example = "no reply has voteGranted", "a message lacks vote_granted"
+	unchecked := report.RaftRule{Name: "elected-by-majority", Why: why}
+	for _, s := range Stages {
+		for _, c := range []struct{ unreadable, found, hint string }{
+			{example, "messages: " + example, hintUnreadable},
+			{"", "rule elected-by-majority: could not be checked: " + why, hintUnchecked},
+		} {
+			r := evidence(s)
+			others := slices.DeleteFunc(r.Raft.Rules, func(rule report.RaftRule) bool {
+				return rule.Name == unchecked.Name
+			})
+			r.Raft.Rules, r.Raft.Unreadable = append(others, unchecked), c.unreadable
+			g := gradeBoth(s, r)
+			if failures(g) != c.found || !slices.Equal(g.Hints(), []string{c.hint}) {
+				t.Errorf("%s: got %q with the hints %q", s.Name, failures(g), g.Hints())
+			}
+		}
+	}
+}
+
 func TestFaultsJudgeSafetyOnly(t *testing.T) {
 	t.Parallel()
 	s := Find("raft-persistence")[0]
