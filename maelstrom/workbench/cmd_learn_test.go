@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
@@ -41,6 +42,23 @@ func TestLessonIsRepeatedUntilReached(t *testing.T) {
 		page, err := teach(t.Context(), lesson, lessonOptions(lesson), run, io.Discard)
 		if want := needed <= lessonTests; (err == nil) != want || (page != "") != want || tests != min(needed, lessonTests) {
 			t.Errorf("reached in test %d: got %q and %v after %d tests", needed, page, err, tests)
+		}
+	}
+}
+
+// Without pauses, the first two steps of the election would have the same virtual time.
+func TestLessonPausesAtEachStep(t *testing.T) {
+	lesson, _ := course.FindLesson("election")
+	o, toy := lessonOptions(lesson), toyOptions(t, 0)
+	o.Bin, o.Store, o.NodeArgs, o.Seed = toy.Bin, toy.Store, nil, 1
+	r := runScenarios(t, o, launchPlainRaft("", time.Second, 1))
+	captions, err := lesson.Captions(r.Scenarios)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, c := range captions[1:] {
+		if gap := c.At - captions[i].At; gap < course.Latency {
+			t.Errorf("only %v before %q", gap, c.Text)
 		}
 	}
 }

@@ -85,6 +85,9 @@ func (b *bench) runLoad(ctx context.Context) error {
 		if b.opts.hasDirectories() {
 			cfg.Kill = func(node string) func() { return b.nemesis.Kill(ctx, node) }
 		}
+		if b.opts.caller.narrate != nil {
+			cfg.Pause = time.Duration(b.opts.Latency) * time.Millisecond
+		}
 		if b.opts.Rate > 0 {
 			cfg.Client = scenarioClient{ctx, b, &sync.Mutex{}}
 		}

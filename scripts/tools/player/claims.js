@@ -12,6 +12,7 @@ import assert from 'node:assert/strict';
  * @property {number[]} numbers the terms, indexes and values in that sentence, in order
  * @property {(role: string) => DrawnNode[]} cast the nodes that have a role in the scenario
  * @property {(step: string) => Picture} earlier the picture at an earlier pause
+ * @property {number} untilNext milliseconds until the next pause
  * @property {(ms: number) => Promise<Picture>} ahead for what the caption says to watch
  */
 
@@ -109,7 +110,7 @@ const election = {
     const { named: [old], numbers: [term] } = pause;
     assertRole(old, 'leader', term);
     assert.deepEqual(pause.cuts, []);
-    assertMessage(pause, `AppendEntries reply n. → ${old.id} .*rejected`);
+    assertMessage(pause, `AppendEntries reply n. → ${old.id} .*rejected(?!.*dropped)`);
   },
   'stepped-down'({ named: [old], cast }) {
     assertRole(old, 'follower', cast('leader')[0].term);
@@ -148,12 +149,11 @@ const splitVote = {
     assert.equal(fifth.vote, a.id);
     assert.ok(!pause.messages.includes(`RequestVote reply ${fifth.id} → ${a.id} yes`), 'dropped');
   },
-  async 'second-request'(pause) {
+  'second-request'(pause) {
     assertTie(pause);
-    const messages = [...pause.messages, ...(await pause.ahead(LATENCY)).messages];
     for (const { id, vote } of pause.cast('voters')) {
       const other = pause.cast('candidates').find((node) => node.id !== vote).id;
-      assertMessage({ messages }, `RequestVote reply ${id} → ${other} no`);
+      assertMessage(pause, `RequestVote reply ${id} → ${other} no`);
     }
   },
   elected(pause) {
@@ -246,7 +246,10 @@ const logRepair = {
     assert.deepEqual(pause.cuts, []);
     assert.notEqual(old.log[index], term);
     assertMessage(pause, `AppendEntries reply ${old.id} → .*rejected`);
-    assert.ok((await pause.ahead(LATENCY)).nodes[old.id].next < old.next);
+    for (let ms = LATENCY; ms < pause.untilNext; ms += LATENCY) {
+      if ((await pause.ahead(ms)).nodes[old.id].next < old.next) return;
+    }
+    assert.fail('nextIndex does not fall before the next caption');
   },
   repaired({ named: [leader, old], earlier }) {
     assert.deepEqual(old.log, leader.log);
@@ -314,7 +317,7 @@ const staleRead = {
     const [old] = pause.named;
     const before = pause.earlier('second-write').nodes[old.id];
     assertCutOff(pause, [old]);
-    assert.deepEqual([old.last, old.commit], [before.last + 1, before.last]);
+    assert.deepEqual([old.commit, old.values], [before.last, before.values]);
     assert.ok(pause.operations.some((text) => text === '… read'), 'the client waits');
   },
   'stepped-down'({ named: [old], cast, cuts, operations }) {

@@ -18,10 +18,6 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const PROGRAM = process.env.MAELRAFT ?? path.join(ROOT, 'bin', 'maelraft');
 const OUTPUT = path.join(ROOT, 'build', 'player', 'lessons');
 
-// A lesson runs in real time. If the machine stalls the bench, a pause can come after the moment
-// that its caption describes. So a lesson fails only if this many runs in a row contradict it.
-const MAX_RUNS = 3;
-
 /** @type {(...args: string[]) => Promise<string>} */
 const learn = async (...args) => (await promisify(execFile)(PROGRAM, ['learn', ...args])).stdout;
 
@@ -74,6 +70,7 @@ async function contradictions(t, name, file) {
         numbers: (text.match(/\b\d+\b/g) ?? []).map(Number),
         cast: (role) => nodesOf(roles[role]),
         earlier: (step) => pictures[steps.findIndex((s) => s.key === step)],
+        untilNext: ((pictures[i + 1] ?? picture).time - picture.time) * 1000,
         ahead: (ms) => pictureAt(page, picture.time + ms / 1000),
       });
     } catch (error) {
@@ -86,7 +83,7 @@ async function contradictions(t, name, file) {
 rmSync(OUTPUT, { recursive: true, force: true });
 const names = [...(await learn()).matchAll(/^ {2}(\S+)/gm)].map((match) => match[1]);
 // The lessons mostly wait, so all run at once, and before the browser competes with them.
-const firstRuns = await Promise.all(names.map(record));
+const pages = await Promise.all(names.map(record));
 const browser = await launchBrowser();
 after(() => browser.close());
 
@@ -94,11 +91,7 @@ test('the claims cover all lessons', () => assert.deepEqual(Object.keys(CLAIMS),
 
 for (const [i, name] of names.entries()) {
   test(`the captions of ${name} are true of their pictures`, async (t) => {
-    let found = await contradictions(t, name, firstRuns[i]);
-    for (let run = 1; run < MAX_RUNS && found.length > 0; run++) {
-      t.diagnostic(`run ${run}: ${found.join('\n')}`);
-      found = await contradictions(t, name, await record(name));
-    }
+    const found = await contradictions(t, name, pages[i]);
     assert.equal(found.length, 0, found.join('\n'));
   });
 }

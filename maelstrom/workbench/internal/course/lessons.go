@@ -11,12 +11,8 @@ var Lessons = []Lesson{
 // Latency is how long a message of a lesson takes: long enough to be seen.
 const Latency = 40 * time.Millisecond
 
-// The delays of a pause.
-const (
-	inFlight  = Latency / 2            // the messages of the step are halfway
-	arrived   = Latency + inFlight     // they have arrived
-	heartbeat = 250 * time.Millisecond // a slow minimal leader has sent to every follower
-)
+// clientWaits is half of the time for which a minimal node lets a client wait.
+const clientWaits = 450 * time.Millisecond
 
 var electionLesson = Lesson{
 	Name: "election", Title: "How a leader is elected", Scenario: "election",
@@ -28,30 +24,30 @@ var electionLesson = Lesson{
 			Code: "raft/core/replication.go: HearLeader",
 		},
 		{
-			Step: "cut", Delay: arrived,
+			Step: "cut",
 			Text: "They stay stuck in the network, so nothing resets the followers' timers. Each " +
 				"follower has drawn a random timeout: watch the bold ring run out.",
 			Code: "raft/core/election.go: Tick",
 		},
 		{
-			Step: "candidate", Delay: inFlight,
+			Step: "candidate",
 			Text: "As a candidate, it votes for itself and sends RequestVote to all other nodes.",
 			Code: "raft/core/election.go: StartElection",
 		},
 		{
-			Step: "vote", Delay: inFlight,
+			Step: "vote",
 			Text: "A node has one vote in each term. It gives it to the first candidate whose " +
 				"log is at least as up to date as its own.",
 			Code: "raft/core/election.go: handleVoteRequest",
 		},
 		{
-			Step: "elected", Delay: inFlight,
+			Step: "elected",
 			Text: "Three of five votes are enough: any two majorities share a voter, so no other " +
 				"node can win this term. The winner's first request carries a no-op entry.",
 			Code: "raft/core/election.go: countVote",
 		},
 		{
-			Step: "healed", Delay: inFlight,
+			Step: "healed",
 			Text: "It still acts as a leader. The rejections are on their way: a node rejects " +
 				"every request of an earlier term, and answers with its own term.",
 			Code: "raft/core/core.go: Step",
@@ -69,7 +65,7 @@ var splitVoteLesson = Lesson{
 	Name: "split-vote", Title: "An election that no candidate wins", Scenario: "split-vote",
 	Notes: []Note{
 		{
-			Step: "cut", Delay: arrived,
+			Step: "cut",
 			Text: "The links are not cut. Watch these two timers run out. The bench will then " +
 				"hold back the RequestVotes, as a slow network might, so that neither node " +
 				"learns of the other.",
@@ -87,13 +83,13 @@ var splitVoteLesson = Lesson{
 			Code: "raft/core/election.go: countVote",
 		},
 		{
-			Step: "second-request", Delay: inFlight,
+			Step: "second-request",
 			Text: "Watch the refusals: votedFor is already set for this term. A " +
 				"second vote could give the term two leaders.",
 			Code: "raft/core/election.go: handleVoteRequest",
 		},
 		{
-			Step: "elected", Delay: inFlight,
+			Step: "elected",
 			Text: "The tied term never had a leader. Each node draws a new timeout for every " +
 				"election, so one of them usually starts well ahead of the others.",
 			Code: "raft/core/election.go: ResetElectionTimer",
@@ -119,7 +115,7 @@ var cutOffLesson = Lesson{
 			Code: "raft/core/replication.go: handleAppendReply",
 		},
 		{
-			Step: "elected", Delay: inFlight,
+			Step: "elected",
 			Text: "None of its voters has the uncommitted entry, so the new leader does not need " +
 				"it. There are now two leaders, in different terms.",
 			Code: "raft/core/election.go: countVote",
@@ -153,7 +149,7 @@ var logRepairLesson = Lesson{
 	Name: "log-repair", Title: "How a leader repairs a follower's log", Scenario: "diverging-logs",
 	Notes: []Note{
 		{
-			Step: "cut", Delay: inFlight,
+			Step: "cut",
 			Text: "Its log is now the longest, but it cannot commit the new entries.",
 			Code: "raft/core/replication.go: Append",
 		},
@@ -164,14 +160,14 @@ var logRepairLesson = Lesson{
 			Code: "raft/core/replication.go: CommitTo",
 		},
 		{
-			Step: "elected", Delay: inFlight,
+			Step: "elected",
 			Text: "It starts every matchIndex at 0, and every nextIndex just after its old log, " +
 				"where it appends a no-op. Each AppendEntries names the entry before nextIndex, " +
 				"in prevLogIndex and prevLogTerm.",
 			Code: "raft/core/replication.go: addPeers",
 		},
 		{
-			Step: "mismatch", Delay: inFlight,
+			Step: "mismatch",
 			Text: "This is the consistency check. The rejection also says how far back to go: " +
 				"watch the leader's nextIndex for this node fall.",
 			Code: "raft/core/replication.go: handleAppendRequest",
@@ -205,7 +201,7 @@ var figure8Lesson = Lesson{
 			Code: "raft/core/log.go: UpToDate",
 		},
 		{
-			Step: "c", Delay: arrived,
+			Step: "c",
 			Text: "matchIndex shows the majority, yet the commit index stays behind: a leader " +
 				"counts replicas only for entries of its own term, and the bench drops its no-op.",
 			Code: "raft/core/replication.go: CommitTo",
@@ -229,7 +225,7 @@ var staleReadLesson = Lesson{
 			Code: "maelstrom/minimal/minimal.go: apply",
 		},
 		{
-			Step: "cut", Delay: arrived,
+			Step: "cut",
 			Text: "No message tells it so, and a leader has no election timer. It remains the " +
 				"leader of its term.",
 			Code: "raft/core/election.go: ElectionIsDue",
@@ -241,10 +237,10 @@ var staleReadLesson = Lesson{
 			Code: "raft/core/replication.go: CommitTo",
 		},
 		{
-			// A leader sends a new entry to unresponsive followers only with its next heartbeat.
-			Step: "read", Delay: heartbeat + arrived,
-			Text: "This node appends a read to its log like a write, and replies only when that " +
-				"entry is committed. Without a majority it is not, so the client gets no value.",
+			// The picture may lack the entry: a leader sends none to unresponsive followers.
+			Step: "read", Delay: clientWaits,
+			Text: "This node answers a read only when it has committed it, like a write. Without " +
+				"a majority, its commit index cannot advance, so the client gets no value.",
 			Code: "maelstrom/minimal/minimal.go: serve",
 		},
 		{

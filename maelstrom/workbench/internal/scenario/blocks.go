@@ -60,11 +60,13 @@ func (s *Script) isReplicated(leader string, term int64) bool {
 // AwaitLeader waits until a node acts as the leader of the highest term, and returns both.
 func (s *Script) AwaitLeader() (leader string, term int64) {
 	var m *Message
-	current := func(m *Message) bool { return m.Term >= s.HighestTerm() }
 	s.require("a leader", electionTimeouts,
-		s.finder(&m, []Match{After(s.Mark()), AppendEntries, current}))
+		s.finder(&m, []Match{After(s.Mark()), AppendEntries, s.inHighestTerm}))
 	return m.From, m.Term
 }
+
+// inHighestTerm matches a message unless some node has revealed a later term.
+func (s *Script) inHighestTerm(m *Message) bool { return m.Term >= s.HighestTerm() }
 
 // Rules are several rules that are lifted together.
 type Rules []*Rule
@@ -113,7 +115,7 @@ func (s *Script) OnlyCampaign(id string, voters ...string) Rules {
 
 // announcesNewTerm reports whether a message is a RequestVote that tells a node the highest term.
 func (s *Script) announcesNewTerm(id string, m *Message) bool {
-	return m.To == id && RequestVote(m) && m.Term >= s.HighestTerm() && m.Term > s.Term(id)
+	return m.To == id && RequestVote(m) && s.inHighestTerm(m) && m.Term > s.Term(id)
 }
 
 // showsLaterTerm reports whether a message is a deposed leader's request, or a rejection of one.

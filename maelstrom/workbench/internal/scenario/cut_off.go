@@ -48,6 +48,7 @@ var leaderCutOff = Scenario{
 		index, _ := s.Append(old, few...)
 		s.Step("uncommitted", "%s appends entry %d, but cannot get it to a majority.", old, index)
 
+		s.pauseAt(AppendEntries, AfterTerm(term))
 		leader, next := s.awaitLeaderAfter(term, minority...)
 		s.Cast("leader", leader)
 		s.Step("elected", "The majority elects %s in term %d.", leader, next)
@@ -60,6 +61,7 @@ var leaderCutOff = Scenario{
 		s.replayOldTerm(old, term, index, majority)
 		s.announceCommitIndex(leader, old, index)
 
+		s.pauseAt(Leading)
 		s.Heal()
 		s.Step("healed", "The network is whole again.")
 		s.Await(old+" to follow "+leader, From(old), AppendReply, AfterTerm(term), Covers(index))
@@ -70,14 +72,14 @@ var leaderCutOff = Scenario{
 
 // replayOldTerm delivers a deposed leader's requests for an entry to nodes in a later term.
 func (s *Script) replayOldTerm(old string, term, index int64, nodes []string) {
+	s.Step("stale-append",
+		"The requests of term %d for entry %d arrive late, and must be rejected.", term, index)
 	since := s.Mark()
 	for _, id := range nodes {
 		if lost := s.Seen(From(old), To(id), AppendEntries, InTerm(term), Covers(index)); len(lost) > 0 {
 			s.Deliver(lost[0])
 		}
 	}
-	s.Step("stale-append", "The requests of term %d for entry %d arrive late, and must be rejected.",
-		term, index)
 	s.Watch(0.25, After(since), To(old), Not(Leading))
 }
 

@@ -8,21 +8,25 @@ var election = Scenario{
 		old, term := s.Leader()
 		s.Cast("old leader", old)
 		s.watchCommitIndex(old, term) // two heartbeats
+		s.pauseAt(AppendEntries)
 		s.Step("leader", "%s is the leader of term %d, and sends heartbeats.", old, term)
 
-		s.Isolate(old)
+		cut := s.Isolate(old)
 		late := s.Hold(From(old), AppendEntries)
 		s.Step("cut", "The bench cuts %s off, so its heartbeats no longer arrive.", old)
 
+		s.pauseAt(RequestVote)
 		request := s.Await("a follower to campaign", RequestVote, Not(From(old)), AfterTerm(term))
 		s.Cast("candidate", request.From)
 		s.Step("candidate", "%s times out, starts term %d and asks for votes.",
 			request.From, request.Term)
 
+		s.pauseAt(VoteReply, Granted)
 		vote := s.Await("a vote", VoteReply, Granted, AfterTerm(term))
 		s.Cast("voter", vote.From)
 		s.Step("vote", "%s votes for %s in term %d.", vote.From, vote.To, vote.Term)
 
+		s.pauseAt(AppendEntries, AfterTerm(term))
 		leader, next := s.awaitLeaderAfter(term, old)
 		s.Cast("leader", leader)
 		s.Step("elected", "%s has won the election, and sends heartbeats in term %d.", leader, next)
@@ -31,6 +35,8 @@ var election = Scenario{
 		for _, id := range s.Others(old, leader) {
 			s.Watch(0.25, From(id), To(leader), AppendReply, AfterTerm(term))
 		}
+		s.pauseAt(To(old))
+		cut.Lift() // first, or a prompt rejection would be dropped
 		late.Release()
 		s.Heal()
 		s.Step("healed", "%s is connected again, and its heartbeats of term %d arrive late.",
@@ -55,6 +61,7 @@ var splitVote = Scenario{
 		rivals := s.Others(old)[:2]
 		a, b := rivals[0], rivals[1]
 		s.Cast("candidates", a, b)
+		s.Drop(To(rivals...), Leading)
 		s.Step("cut", "The heartbeats of %s no longer reach %s.", old, rivals)
 		term, requests := s.Nominate(a, b)
 		s.Step("candidates", "%s are both candidates in term %d.", rivals, term)
@@ -72,12 +79,15 @@ var splitVote = Scenario{
 			a, forA, b, forB)
 
 		since := s.Mark()
+		s.pauseAt(VoteReply, Not(Granted))
 		requests.Release()
 		s.Step("second-request", "Each node now gets the other request, and must not vote again.")
+		s.forbidInLesson("a candidate timed out before the tie was complete", AfterTerm(term))
 		s.watchAnswer(After(since), From(voters...), VoteReply, InTerm(term))
 		s.Reached()
 		s.Watch(0.25, AppendEntries, InTerm(term))
 
+		s.pauseAt(AppendEntries, s.inHighestTerm)
 		s.Heal()
 		leader, next := s.AwaitLeader()
 		s.Cast("leader", leader)

@@ -32,11 +32,16 @@ var figure8 = Scenario{
 			return s.hasAcknowledged(m.To, m.Term, index)
 		}))
 		third := s.electNext(s1, followers[1:]...).Term
-		s.awaitAcknowledgements(voters, third, index)
+		acks := s.awaitAcknowledgements(voters, third, index)
+		if s.isLesson() {
+			s.awaitNextEntry(acks)
+		}
 		s.Step("c", "(c) %s is elected in term %d, and gets its entry of term %d to a majority. "+
 			"That alone does not commit it.", s1, third, term)
 		s.Reached()
-		s.watchCommitIndex(s1, third)
+		if !s.isLesson() { // a lesson has seen it, and the voters could time out meanwhile
+			s.watchCommitIndex(s1, third)
+		}
 
 		s.Drop()
 		if len(s.Seen(To(s1), AppendReply, InTerm(third), Covers(index+1))) > 0 {
@@ -45,6 +50,15 @@ var figure8 = Scenario{
 			electRival(s, s1, s5, index)
 		}
 	},
+}
+
+// awaitNextEntry waits until a leader has followed each acknowledgement with a later entry. That
+// request shows that it has counted the acknowledgement, and what it has committed.
+func (s *Script) awaitNextEntry(acks []*Message) {
+	for _, ack := range acks {
+		s.Await(ack.To+" to send its next entry",
+			After(ack.Seq), From(ack.To), To(ack.From), AppendEntries, Covers(ack.End()+1))
+	}
 }
 
 // electNext is Elect for nodes that are cut off from each other. Voters without pre-vote would time

@@ -33,18 +33,23 @@ var divergingLogs = Scenario{
 		// third leader starts at the end of its log.
 		leader := s.Await("a follower with the entries of "+second,
 			To(second), AppendReply, InTerm(next), Covers(s.End(second))).From
+		s.pauseAt(From(leader), AppendEntries, AfterTerm(next))
 		last := s.Elect(leader, s.Others(old, leader)...).Term
 		s.Cast("leader", leader)
-		s.Step("elected", "%s is elected in term %d, and assumes that all logs match its own.", leader, last)
+		s.Step("elected", "%s is elected in term %d, and assumes that all logs match its own.",
+			leader, last)
+		s.forbidInLesson("a heartbeat has advanced nextIndex",
+			AppendEntries, InTerm(last), Not(HasEntries))
 
 		// If the old leader has campaigned meanwhile, its term deposes this leader too.
 		since := s.Mark()
+		mismatch := All(After(since), From(old), AppendReply, func(m *Message) bool {
+			return m.Request != nil && m.Request.Term == m.Term && m.Request.PrevLogIndex.N > common
+		})
+		s.pauseAt(mismatch)
 		s.Heal()
 		s.Drop(From(old), Campaign)
-		reply := s.Await(old+" to answer a request that does not fit its log", After(since), From(old),
-			AppendReply, func(m *Message) bool {
-				return m.Request != nil && m.Request.Term == m.Term && m.Request.PrevLogIndex.N > common
-			})
+		reply := s.Await(old+" to answer a request that does not fit its log", mismatch)
 		s.Step("mismatch", "%s is connected again. It lacks entry %d of term %d, so it must reject "+
 			"the request.", old, reply.Request.PrevLogIndex.N, reply.Request.PrevLogTerm.N)
 		s.Reached()
@@ -114,7 +119,7 @@ func firstToEach() Match {
 }
 
 // awaitAcknowledgements waits until each of the nodes has acknowledged an entry in a term.
-func (s *Script) awaitAcknowledgements(nodes []string, term, index int64) {
-	s.AwaitEach(fmt.Sprintf("an acknowledgement of entry %d", index), nodes,
+func (s *Script) awaitAcknowledgements(nodes []string, term, index int64) []*Message {
+	return s.AwaitEach(fmt.Sprintf("an acknowledgement of entry %d", index), nodes,
 		AppendReply, InTerm(term), Covers(index))
 }

@@ -38,6 +38,9 @@ type Config struct {
 	// Now returns the time of the test, and Limit is how long all scenarios together may take.
 	Now   func() time.Duration
 	Limit time.Duration
+	// Pause, if not 0, makes the scenarios lessons: the network pauses for this long at each step.
+	// The nodes must then answer every request.
+	Pause time.Duration
 	// Done is called with the outcome of each attempt.
 	Done func(report.Scenario)
 	// Waiting, if not nil, is told what a long wait is for, and its limit.
@@ -157,6 +160,7 @@ func (s *Script) attempt(sc Scenario, r *report.Scenario) (obstacle string) {
 	case len(r.Steps) > 0:
 		r.Why = fmt.Sprintf("after the step %s, %s", r.Steps[len(r.Steps)-1].Key, r.Why)
 	}
+	s.cancelPause()
 	obstacle = s.try((*Script).Settle)
 	r.To, r.Cuts = s.cfg.Now(), append(r.Cuts, s.takeCuts()...)
 	if obstacle != "" && s.ctx.Err() == nil {

@@ -21,7 +21,8 @@ import (
 type fakeCluster struct {
 	mu     sync.Mutex
 	filter network.Filter
-	events []string // deliveries, discards, kills and restarts
+	events []string      // deliveries, discards, kills and restarts
+	pause  time.Duration // Config.Pause
 }
 
 func (c *fakeCluster) SetFilter(f network.Filter) {
@@ -70,7 +71,7 @@ func play(t *testing.T, c *fakeCluster, scripts ...func(*Script)) (results []rep
 		go c.beat(t.Context())
 		results = Run(t.Context(), Config{
 			Nodes: protocol.Names(3), Network: c, Kill: c.kill, Now: clock.New().Now, Limit: time.Hour,
-			Done: func(report.Scenario) {},
+			Done: func(report.Scenario) {}, Pause: c.pause,
 		}, scenarios)
 	})
 	return results

@@ -79,8 +79,9 @@ func (s *Script) Step(key, format string, args ...any) {
 			args[i] = enumerate(nodes)
 		}
 	}
+	at := s.pauseForStep()
 	s.result.Steps = append(s.result.Steps, report.ScenarioStep{
-		Key: key, At: s.cfg.Now(), Roles: maps.Clone(s.roles), Text: fmt.Sprintf(format, args...),
+		Key: key, At: at, Roles: maps.Clone(s.roles), Text: fmt.Sprintf(format, args...),
 	})
 }
 
@@ -128,6 +129,7 @@ func (s *Script) wait(limit func() time.Duration, done func() bool) bool {
 		if why := s.unreadable(unreadableLimit); why != "" {
 			s.Stop("%s", why)
 		}
+		s.resume()
 		if done() {
 			return true
 		}

@@ -26,6 +26,7 @@ type traffic struct {
 	reader  *reader
 	rules   []*Rule
 	cuts    cuts
+	pause   pause
 	seen    []*Message // in this attempt
 	last    Mark
 	stopped map[string]bool // nodes that are down, or have not answered init yet
@@ -54,7 +55,7 @@ func (t *traffic) filter(p *network.Packet) network.Action {
 	m.Seq = t.last
 	t.sent(m)
 	t.seen = append(t.seen, m)
-	action := t.decide(m)
+	action := t.pause.apply(m, t.decide(m))
 	if action == network.Pass {
 		t.delivered(m)
 	}

@@ -27,6 +27,7 @@ type view struct {
 	mu         sync.Mutex
 	nodes      map[string]*nodeView
 	requests   map[[2]string][]*Message // the latest that were delivered, by sender and receiver
+	unanswered map[[2]string]*Message   // the last of those, until it is answered
 	highest    int64                    // the highest term of any node
 	leader     string                   // of the highest term that had one
 	leaderTerm int64
@@ -55,7 +56,10 @@ type nodeView struct {
 }
 
 func newView(now func() time.Duration) *view {
-	return &view{now: now, nodes: map[string]*nodeView{}, requests: map[[2]string][]*Message{}}
+	return &view{
+		now: now, nodes: map[string]*nodeView{},
+		requests: map[[2]string][]*Message{}, unanswered: map[[2]string]*Message{},
+	}
 }
 
 // node returns the view of a node. The caller holds mu.
@@ -75,6 +79,9 @@ func (v *view) sent(m *Message) {
 	defer v.mu.Unlock()
 	from, to := v.node(m.From), v.node(m.To)
 	m.Request = v.requestOf(m)
+	if link := [2]string{m.To, m.From}; v.unanswered[link] == m.Request {
+		delete(v.unanswered, link)
+	}
 	isPreVote := m.Kind == raftmsg.PreVote || m.Kind == raftmsg.PreVoteReply
 	if m.Native || !isPreVote {
 		from.term, v.highest = m.Term, max(v.highest, m.Term) // others may name a future term
@@ -159,12 +166,20 @@ func (v *view) delivered(m *Message) {
 	link := [2]string{m.From, m.To}
 	requests := append(v.requests[link], m)
 	v.requests[link] = requests[max(len(requests)-maxRequests, 0):]
+	v.unanswered[link] = m
 	switch to := v.node(m.To); {
 	case Leading(m) && m.Term >= to.term:
 		to.heardAt, to.led, to.told = v.now(), true, max(to.told, m.Term)
 	case RequestVote(m):
 		to.heardAt, to.told = 0, max(to.told, m.Term)
 	}
+}
+
+// allAnswered reports whether the last request that was delivered on each link has been answered.
+func (v *view) allAnswered() bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return len(v.unanswered) == 0
 }
 
 // killed records that a node has lost its timers and its role.
