@@ -426,7 +426,8 @@ func TestOneEntrySendsAnOldEntryWithoutTheNoOp(t *testing.T) {
 		request = h.expect("n2", `{"prev_log_index":1,"entries":[{"term":2}]}`)
 		h.answer("n2", request, `"type":"append_entries_res","term":2,"prev_log_index":1`)
 		request = h.expect("n2", `{"prev_log_index":0,"entries":[{"term":1}]}`)
-		h.answer("n2", request, `"type":"append_entries_res","term":2,"success":true,"match_index":1`)
+		h.answer("n2", request,
+			`"type":"append_entries_res","term":2,"success":true,"match_index":1`)
 		h.expect("n2", `{"prev_log_index":1,"entries":[{"term":2}],"leader_commit":0}`)
 	})
 }

@@ -34,7 +34,8 @@ func TestLessonIsRepeatedUntilReached(t *testing.T) {
 			reached := tests == needed
 			r.Verdict, r.Store = checker.Valid, dir
 			r.Scenarios = []report.Scenario{{Name: "election", Reached: reached, Steps: make([]report.ScenarioStep, 1)}}
-			if story := o.caller.narrate(report.Story{Result: r.Result}); (story.Lesson != "") != reached || (story.Captions != nil) != reached {
+			story := o.caller.narrate(report.Story{Result: r.Result})
+			if (story.Lesson != "") != reached || (story.Captions != nil) != reached {
 				t.Errorf("reached is %v, but the page has %q and %v", reached, story.Lesson, story.Captions)
 			}
 			return r, nil

@@ -33,13 +33,14 @@ var scenarioTexts = map[string]string{
 	"stale-read": "A leader is cut off, a new leader commits a write, and a client then reads at " +
 		"the old leader.",
 	"restart-all": "After a committed write, all nodes are killed, and the followers restart.",
-	"late-rival": "One of two candidates wins a term. The other's requests reach the voters after " +
-		"the winner's heartbeat.",
-	"old-acknowledgement": "A follower's acknowledgement is delayed until its receiver leads again, " +
-		"and has other entries at those indexes.",
+	"late-rival": "One of two candidates wins a term. The other's requests reach the voters " +
+		"after the winner's heartbeat.",
+	"old-acknowledgement": "A follower's acknowledgement is delayed until its receiver leads " +
+		"again, and has other entries at those indexes.",
 	"early-read": "A client reads at a new leader that does not yet know that the last write is " +
 		"committed.",
-	"restart-after-conflict": "A node is killed and restarts after a leader has replaced its entries.",
+	"restart-after-conflict": "A node is killed and restarts after a leader has replaced " +
+		"its entries.",
 }
 
 // raftRules returns the rules that the bench checks. Even the result for no messages lists them.

@@ -36,11 +36,15 @@ func TestRaftFindingsCountOnlyWithTheFlag(t *testing.T) {
 		{twoLeaders, true, 1, checker.Invalid},
 		{oneLeader, true, 0, checker.Unknown}, // most rules cannot be checked
 	} {
-		p := &plan{opts: Options{Raft: c.raft}, dir: t.TempDir(), nodes: []string{"n0", "n1", "n2"}, journal: &network.Journal{}}
+		p := &plan{
+			opts: Options{Raft: c.raft}, dir: t.TempDir(),
+			nodes: []string{"n0", "n1", "n2"}, journal: &network.Journal{},
+		}
 		writeJournal(t, p.dir, c.journal)
 		j := judgement{}
 		r := p.checkRaft(&j, network.Stats{ServersByType: map[string]int{"append_entries": 2}})
-		if len(r.Findings) != c.findings || r.Counts != c.raft || j.strict() != c.want || j.official() != c.want {
+		wrongVerdict := j.strict() != c.want || j.official() != c.want
+		if len(r.Findings) != c.findings || r.Counts != c.raft || wrongVerdict {
 			t.Errorf("%+v: got %+v, %+v", c, r, j)
 		}
 	}
@@ -52,7 +56,8 @@ func TestRaftIsFoundByItsFields(t *testing.T) {
 		`"term":1,"log":[1],"commit":1`:         false,
 	} {
 		p := &plan{dir: t.TempDir(), nodes: []string{"n0", "n1", "n2"}, journal: &network.Journal{}}
-		writeJournal(t, p.dir, strings.ReplaceAll(twoLeaders, `"append_entries","term":1`, `"sync",`+fields))
+		journal := strings.ReplaceAll(twoLeaders, `"append_entries","term":1`, `"sync",`+fields)
+		writeJournal(t, p.dir, journal)
 		r := p.checkRaft(&judgement{}, network.Stats{ServersByType: map[string]int{"sync": 2}})
 		if (r != nil) != want {
 			t.Errorf("%s: got %+v", fields, r)

@@ -90,7 +90,8 @@ func TestScenariosAreReachedWithThePapersOptions(t *testing.T) {
 		}
 		forScenarioSeeds(t, option, func(t *testing.T, seed uint64) {
 			o := scenarioOptions(t, list, seed)
-			wantAllReached(t, o.NodeCount, runScenarios(t, o, launchPlainRaft(option, plainTimeout, seed)))
+			nodes := launchPlainRaft(option, plainTimeout, seed)
+			wantAllReached(t, o.NodeCount, runScenarios(t, o, nodes))
 		})
 	}
 }

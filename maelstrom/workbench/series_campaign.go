@@ -83,7 +83,8 @@ func (t TestCommand) runCampaign(
 	report.NewPrinter(text, false).Say("Testing %s with the seeds %v, %d at a time. Files: %s",
 		t.Workload, seeds, t.Parallel, t.Store)
 	summary, err := campaign.Campaign{
-		Seeds: seeds, Parallel: t.Parallel, Test: x.test, Progress: text, Terminal: printable.IsTerminal(text),
+		Seeds: seeds, Parallel: t.Parallel, Test: x.test,
+		Progress: text, Terminal: printable.IsTerminal(text),
 		BusyAdvice: x.opts.caller.busyAdvice,
 	}.Run(ctx)
 	if err == nil || len(summary.Outcomes) > 0 {
@@ -115,7 +116,8 @@ func (x *campaignRunner) test(ctx context.Context, seed uint64) (campaign.Outcom
 		return campaign.Outcome{}, err // the store or an option is at fault, whatever the seed
 	}
 	var unstored storeErrors
-	unstored.add(outputFile, os.WriteFile(filepath.Join(r.Store, outputFile), output.Bytes(), 0o644))
+	path := filepath.Join(r.Store, outputFile)
+	unstored.add(outputFile, os.WriteFile(path, output.Bytes(), 0o644))
 	unstored.warn(report.NewPrinter(os.Stderr, false))
 	r.StoreErrors = append(r.StoreErrors, unstored.list()...)
 	r.command = withProgram(r.command, os.Args[0])

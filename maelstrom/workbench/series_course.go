@@ -129,7 +129,8 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 			g = gradeOfStage(s, course.Blocked(blockedBy), nil, nil)
 		}
 		if ctx.Err() != nil {
-			_, _ = io.WriteString(cards, stageReports(g)) // a stopped test is stored, but not graded
+			// A stopped test is stored, but not graded.
+			_, _ = io.WriteString(cards, stageReports(g))
 			return all, context.Cause(ctx)
 		}
 		all = append(all, g)
@@ -280,8 +281,8 @@ func writeCourse(b *strings.Builder, stages []course.Stage) {
 				". The nodes may refuse requests meanwhile.")
 		}
 		if s.Clusters > 0 {
-			labelled(b, "also", fmt.Sprintf("keep those rules in %d clusters of 'maelraft search', "+
-				"if your nodes support virtual time. They need not.", s.Clusters))
+			labelled(b, "also", fmt.Sprintf("keep those rules in %d clusters of 'maelraft "+
+				"search', if your nodes support virtual time. They need not.", s.Clusters))
 		}
 	}
 	fmt.Fprintf(b, "\nTry it:\n  maelraft test --challenge %s --bin ./mine\n", name)

@@ -35,9 +35,18 @@ func TestCourseSearchFailsOnlyForABrokenRule(t *testing.T) {
 		want   string // in the card
 	}{
 		{"later bug", nil, []string{"--bug", "vote-not-saved"}, true, "ok search: no rule"},
-		{"bug", nil, []string{"--bug", "two-votes-per-term"}, false, "MISSED search: a rule is broken"},
+		{
+			"bug", nil,
+			[]string{"--bug", "two-votes-per-term"},
+			false, "MISSED search: a rule is broken",
+		},
 		{"crash", []string{`if "body" in message:`, `if message["body"]:`}, nil, true, "exited"},
-		{"no opt-in", []string{`reply["virtual_time"] = True`, "pass"}, nil, true, noteNoVirtualTime},
+		{
+			"no opt-in",
+			[]string{`reply["virtual_time"] = True`, "pass"},
+			nil,
+			true, noteNoVirtualTime,
+		},
 		{"random", []string{`body["virtual_time"]["seed"]`, ""}, nil, true, "is not deterministic"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

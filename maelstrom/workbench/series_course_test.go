@@ -30,9 +30,11 @@ func TestStageOptions(t *testing.T) {
 	o.DataFlag, o.TimeLimit = "--state", 7
 	for _, s := range course.Stages {
 		plain := challengeRunner{opts: DefaultOptions()}.stageTests(s)
-		own := challengeRunner{opts: o, given: []string{"--data-flag", "--time-limit"}}.stageTests(s)
+		flags := []string{"--data-flag", "--time-limit"}
+		own := challengeRunner{opts: o, given: flags}.stageTests(s)
 		for _, test := range plain {
-			if err := test.Validate(); err != nil || !test.Raft || !test.NoServices || (test.Rate > 0) != s.Clients {
+			err := test.Validate()
+			if err != nil || !test.Raft || !test.NoServices || (test.Rate > 0) != s.Clients {
 				t.Errorf("%s: %v, with %+v", s.Name, err, test)
 			}
 			if got := commandLine(test); got != "maelraft test --challenge "+s.Name {
@@ -43,7 +45,8 @@ func TestStageOptions(t *testing.T) {
 		if s.Durable {
 			want = [2]string{"--data-dir", "--state"}
 		}
-		if got := [2]string{plain[0].DataFlag, own[0].DataFlag}; got != want || plain[0].scenariosKill() != s.Durable {
+		got := [2]string{plain[0].DataFlag, own[0].DataFlag}
+		if got != want || plain[0].scenariosKill() != s.Durable {
 			t.Errorf("%s: the data flags are %q, want %q", s.Name, got, want)
 		}
 		if own[0].TimeLimit != 7 {
@@ -70,15 +73,30 @@ func TestStagesUnderFaults(t *testing.T) {
 	}
 }
 
+// messageLine takes a sender, a receiver and a body.
+const messageLine = `{"src":%q,"dest":%q,"body":%s}` + "\n"
+
+// acceptInit answers a line if it is init, and returns the node's name.
+func acceptInit(out io.Writer, line []byte) (node string, isInit bool) {
+	var m struct{ Src, Dest string }
+	if json.Unmarshal(line, &m) != nil || !bytes.Contains(line, []byte(`"init"`)) {
+		return "", false
+	}
+	_, _ = fmt.Fprintf(out, messageLine, m.Dest, m.Src, exampleInitOK)
+	return m.Dest, true
+}
+
 // afterInit returns a node that answers init, and calls handle with every other line. It exits with
 // the first status that is not 0.
 func afterInit(handle func(out, stderr io.Writer) int) process.Launcher {
-	return launch(func(_ []string, _ *gate, in io.Reader, out io.WriteCloser, stderr io.Writer) int {
+	return launch(func(
+		_ []string, _ *gate, in io.Reader, out io.WriteCloser, stderr io.Writer,
+	) int {
 		for lines := bufio.NewScanner(in); lines.Scan(); {
-			var m struct{ Src, Dest string }
-			if json.Unmarshal(lines.Bytes(), &m) == nil && bytes.Contains(lines.Bytes(), []byte(`"init"`)) {
-				_, _ = fmt.Fprintf(out, `{"src":%q,"dest":%q,"body":%s}`+"\n", m.Dest, m.Src, exampleInitOK)
-			} else if status := handle(out, stderr); status != 0 {
+			if _, isInit := acceptInit(out, lines.Bytes()); isInit {
+				continue
+			}
+			if status := handle(out, stderr); status != 0 {
 				return status
 			}
 		}
@@ -113,11 +131,12 @@ func TestCardShowsCrashAfterViolation(t *testing.T) {
 		_, _ = fmt.Fprintln(stderr, "planted-crash")
 		return 1
 	})
-	x := challengeRunner{toyOptions(t, 1), nil, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
+	run := func(_ context.Context, o Options, _ io.Writer) (Result, error) {
 		o.Scenario = "" // so that requests reach nodes that have no leader
 		r, _, err := runIn(t, "replaced", o, func(b *bench) { b.launch = crashing })
 		return r, err
-	}}
+	}
+	x := challengeRunner{toyOptions(t, 1), nil, run}
 	out := &bytes.Buffer{}
 	_, err := x.grade(t.Context(), "raft-safety", out)
 	for _, want := range []string{"MISSED  protocol", "MISSED  nodes", "planted-crash"} {
@@ -129,10 +148,11 @@ func TestCardShowsCrashAfterViolation(t *testing.T) {
 
 func TestCardOfAbortedStageHasRaftFindings(t *testing.T) {
 	found := report.RaftFinding{Rule: "log-matching", Section: "§5.3", Text: "why"}
-	x := challengeRunner{DefaultOptions(), nil, func(context.Context, Options, io.Writer) (Result, error) {
+	run := func(context.Context, Options, io.Writer) (Result, error) {
 		raft := &report.Raft{Messages: 1, Findings: []report.RaftFinding{found, found}}
 		return Result{Result: report.Result{Raft: raft}}, errors.New("crash")
-	}}
+	}
+	x := challengeRunner{DefaultOptions(), nil, run}
 	out := &bytes.Buffer{}
 	_, err := x.grade(t.Context(), "raft-safety", out)
 	if err != nil || strings.Count(out.String(), "rule log-matching: broken (§5.3): why") != 1 {
@@ -169,8 +189,16 @@ func TestCourseOnPythonRaft(t *testing.T) {
 		{"old-acknowledgement-counts", "raft-safety", nil, ": broken"},
 		{"deleted-entries-return", "raft-persistence", nil, ": broken"},
 		{"read-before-commit", "raft-reads", nil, "not linearizable"},
-		{"followers refuse", "raft-replication", []string{"self.leader is None", "True"}, "passed."},
-		{"unknown vote", "raft-replication", []string{`"vote_granted"`, `"x"`}, "lacks vote_granted"},
+		{
+			"followers refuse", "raft-replication",
+			[]string{"self.leader is None", "True"},
+			"passed.",
+		},
+		{
+			"unknown vote", "raft-replication",
+			[]string{`"vote_granted"`, `"x"`},
+			"lacks vote_granted",
+		},
 		{"unknown field", "raft-election", []string{`"success"`, `"x"`}, "lacks success"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -186,7 +214,8 @@ func TestCourseOnPythonRaft(t *testing.T) {
 			t.Parallel() // after the write: a file cannot be executed while a fork holds it open
 			out := &bytes.Buffer{}
 			_, err := challengeRunner{o, nil, Run}.grade(t.Context(), c.stage, out)
-			if err != nil || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), c.want) {
+			card := strings.Join(strings.Fields(out.String()), " ")
+			if err != nil || !strings.Contains(card, c.want) {
 				t.Errorf("want %q: %v\n%s", c.want, err, out)
 			}
 		})
@@ -194,13 +223,15 @@ func TestCourseOnPythonRaft(t *testing.T) {
 }
 
 func TestStagesNameKnownRules(t *testing.T) {
-	known, err := raftcheck.Check(strings.NewReader(""), raftcheck.Cluster{Nodes: []string{"n0", "n1"}})
+	cluster := raftcheck.Cluster{Nodes: []string{"n0", "n1"}}
+	known, err := raftcheck.Check(strings.NewReader(""), cluster)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, s := range course.Stages {
 		for _, name := range s.Rules {
-			if !slices.ContainsFunc(known.Rules, func(r report.RaftRule) bool { return r.Name == name }) {
+			hasName := func(r report.RaftRule) bool { return r.Name == name }
+			if !slices.ContainsFunc(known.Rules, hasName) {
 				t.Errorf("%s has the unknown rule %s", s.Name, name)
 			}
 		}
@@ -213,7 +244,8 @@ func TestPostponedRuleLeavesVerdictValid(t *testing.T) {
 	}}
 	for name, wantReasons := range map[string]int{"raft-replication": 0, "raft-safety": 1} {
 		var j judgement
-		j.addRaft(found, challengeRunner{opts: DefaultOptions()}.stageTests(course.Find(name)[0])[0].caller.postponed)
+		o := challengeRunner{opts: DefaultOptions()}.stageTests(course.Find(name)[0])[0]
+		j.addRaft(found, o.caller.postponed)
 		if len(j.causes.Reasons(false)) != wantReasons {
 			t.Errorf("%s: the reasons are %q", name, j.causes.Reasons(false))
 		}
@@ -240,7 +272,9 @@ func TestCoursePagesShowReadableMessages(t *testing.T) {
 				t.Errorf("%s: %v in %s", name, err, line)
 			}
 			_, isRaft := raftmsg.Decode(m.Src, m.Dest, m.Body)
-			if isRaft != (strings.Contains(line, `"request_vote`) || strings.Contains(line, `"append_entries`)) {
+			want := strings.Contains(line, `"request_vote`) ||
+				strings.Contains(line, `"append_entries`)
+			if isRaft != want {
 				t.Errorf("%s: Decode returns %v for %s", name, isRaft, line)
 			}
 			if isRaft {
@@ -256,21 +290,20 @@ func TestCoursePagesShowReadableMessages(t *testing.T) {
 // proxy is a node without Raft. It asks lin-kv for a value as soon as it is initialized.
 func proxy(_ []string, _ *gate, in io.Reader, out io.WriteCloser, _ io.Writer) int {
 	for lines := bufio.NewScanner(in); lines.Scan(); {
-		var m struct{ Src, Dest string }
-		if json.Unmarshal(lines.Bytes(), &m) == nil && bytes.Contains(lines.Bytes(), []byte(`"init"`)) {
-			const format = `{"src":%q,"dest":%q,"body":%s}` + "\n"
-			_, _ = fmt.Fprintf(out, format, m.Dest, m.Src, exampleInitOK)
-			_, _ = fmt.Fprintf(out, format, m.Dest, "lin-kv", `{"type":"read","key":0,"msg_id":1}`)
+		if node, isInit := acceptInit(out, lines.Bytes()); isInit {
+			const read = `{"type":"read","key":0,"msg_id":1}`
+			_, _ = fmt.Fprintf(out, messageLine, node, "lin-kv", read)
 		}
 	}
 	return 0
 }
 
 func TestCourseFailsProxyToService(t *testing.T) {
-	x := challengeRunner{toyOptions(t, 1), nil, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
+	run := func(_ context.Context, o Options, _ io.Writer) (Result, error) {
 		r, _, err := runIn(t, "replaced", o, func(b *bench) { b.launch = launch(proxy) })
 		return r, err
-	}}
+	}
+	x := challengeRunner{toyOptions(t, 1), nil, run}
 	out := &bytes.Buffer{}
 	stages, err := x.grade(t.Context(), course.Name, out)
 	doc := document(t, stages, err)
@@ -282,7 +315,8 @@ func TestCourseFailsProxyToService(t *testing.T) {
 		if i > 0 { // a node that sends no Raft message blocks the later stages
 			found, hint = "not run", "Pass raft-election first"
 		}
-		if s.Passed || !strings.Contains(s.Checks[0].Found, found) || !strings.Contains(s.Hints[0], hint) {
+		if s.Passed || !strings.Contains(s.Checks[0].Found, found) ||
+			!strings.Contains(s.Hints[0], hint) {
 			t.Errorf("%+v", s)
 		}
 	}
@@ -293,10 +327,11 @@ func TestCourseFailsProxyToService(t *testing.T) {
 
 func TestCourseSkipsStagesThatCannotBePassed(t *testing.T) {
 	tests := 0
-	x := challengeRunner{DefaultOptions(), nil, func(context.Context, Options, io.Writer) (Result, error) {
+	run := func(context.Context, Options, io.Writer) (Result, error) {
 		tests++
 		return Result{}, nil // no message of Raft
-	}}
+	}
+	x := challengeRunner{DefaultOptions(), nil, run}
 	stages, err := x.grade(t.Context(), course.Name, io.Discard)
 	if err != nil || tests != 1 || len(stages) != len(course.Stages) || countPassed(stages) != 0 {
 		t.Errorf("%d tests: %+v, %v", tests, stages, err)
@@ -327,16 +362,20 @@ func TestCourseRefusesOtherFaults(t *testing.T) {
 }
 
 func TestCourseStopsIfTheProgramCannotStart(t *testing.T) {
-	for last, want := range map[string]int{`{"node_ids":[]}`: 1, `{"type":"read"}`: len(course.Stages)} {
+	for last, want := range map[string]int{
+		`{"node_ids":[]}`: 1, `{"type":"read"}`: len(course.Stages),
+	} {
 		tests, out := 0, &bytes.Buffer{}
-		x := challengeRunner{DefaultOptions(), nil, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
+		run := func(_ context.Context, o Options, _ io.Writer) (Result, error) {
 			tests++
 			o.caller.waiting("for a leader")
 			return Result{}, &CrashError{Last: last, Tail: []string{"let x = ;", "        ^"}}
-		}}
+		}
+		x := challengeRunner{DefaultOptions(), nil, run}
 		_, _ = x.grade(t.Context(), course.Name, out) // the output shows the crash
 		text := out.String()
-		if tests != want || !strings.Contains(text, "let x = ;\n") || !strings.Contains(text, "waiting for a leader") {
+		if tests != want || !strings.Contains(text, "let x = ;\n") ||
+			!strings.Contains(text, "waiting for a leader") {
 			t.Errorf("%d tests, want %d:\n%s", tests, want, text)
 		}
 	}

@@ -132,7 +132,8 @@ func gradeTest(r Result) testGrade {
 	t := testGrade{
 		Verdict: r.Verdict, Seed: r.Seed, Reasons: append([]string{}, r.Reasons...),
 		Findings: []findingGrade{}, Command: r.command,
-		Official: r.Official, Strict: r.Strict, Busy: r.Busy, Store: dir, StoreErrors: r.StoreErrors,
+		Official: r.Official, Strict: r.Strict, Busy: r.Busy,
+		Store: dir, StoreErrors: r.StoreErrors,
 		Report: filepath.Join(dir, report.PageFile), Results: filepath.Join(dir, resultsFile),
 	}
 	for _, v := range r.Violations {

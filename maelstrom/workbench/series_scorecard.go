@@ -102,7 +102,8 @@ func (x challengeRunner) all(ctx context.Context, chosen []challenge, stdout io.
 			return stages, err
 		}
 		s := x.try(ctx, c, io.Discard)
-		if _, err := fmt.Fprintln(stdout, printable.Line(s.summary())); ctx.Err() != nil || err != nil {
+		_, err := fmt.Fprintln(stdout, printable.Line(s.summary()))
+		if ctx.Err() != nil || err != nil {
 			return stages, errors.Join(context.Cause(ctx), err)
 		}
 		stages = append(stages, s.grade())
@@ -354,8 +355,8 @@ func (s score) card() string {
 		printable.Fprintf(b, "  %-6s  %s: %s\n", state, r.what, r.found)
 	}
 	if stood := s.results[0].Figures.StoodStillMS; stood > 0 && len(s.targets) > 0 {
-		printable.Fprintf(b, "  note    the machine was too busy: the bench was paused for %.0f ms, "+
-			"which can increase latencies\n", stood)
+		printable.Fprintf(b, "  note    the machine was too busy: the bench was paused for %.0f "+
+			"ms, which can increase latencies\n", stood)
 	}
 	if r, found := s.strictly(); found {
 		printable.Fprintf(b, "  but     judged strictly: %s: %s\n", r.Strict, why(r))

@@ -119,7 +119,8 @@ func (f Figures) write(b *strings.Builder) {
 		fmt.Fprintf(b, "  %-20s %s\n", name, fmt.Sprintf(format, args...))
 	}
 	fmt.Fprintf(b, "\nFigures of %s with %s\n",
-		printable.Count(f.Tests, "test", "tests"), printable.Count(f.Operations, "operation", "operations"))
+		printable.Count(f.Tests, "test", "tests"),
+		printable.Count(f.Operations, "operation", "operations"))
 	row("protocol violations", "%d", f.Violations)
 	row("served", "least %.2f %%", 100*f.ServedShare.Least)
 	row("served of servable", "median %.2f %%, least %.2f %%",

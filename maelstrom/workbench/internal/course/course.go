@@ -85,7 +85,8 @@ var Stages = []Stage{
 		Clusters:  60,
 	},
 	{
-		Name: "raft-persistence", About: "survive crashes", Clients: true, Durable: true, Second: Faults,
+		Name: "raft-persistence", About: "survive crashes",
+		Clients: true, Durable: true, Second: Faults,
 		Scenarios: []string{"restart-after-vote", "restart-after-conflict", "restart-all"},
 		Rules:     []string{"one-vote-per-term", "terms-never-fall", "leader-completeness"},
 		Clusters:  60,

@@ -65,7 +65,9 @@ func TestStagePassesOnlyOnEvidence(t *testing.T) {
 		{"raft-reads", func(r *report.Result) { r.Checked.Strict.Verdict = checker.Invalid }, "not linearizable", "old values"},
 		{"raft-reads", func(r *report.Result) { delete(r.Figures.ByFunction, "cas") }, "no cas succeeded", hintUnserved},
 		{"raft-replication", func(r *report.Result) {
-			r.Violations = []*protocol.Violation{{Why: "it answered nothing", Asks: "a node answers every request"}}
+			r.Violations = []*protocol.Violation{
+				{Why: "it answered nothing", Asks: "a node answers every request"},
+			}
 		}, "answered nothing", hintMute},
 		{"raft-replication", breaks("entries-carry-commands"), "broken", "request into its entry"},
 		{"raft-replication", func(r *report.Result) {
@@ -117,7 +119,8 @@ func TestRuleOfLaterStageOnlyWarns(t *testing.T) {
 		t.Errorf("%+v, hints %q", g, g.Hints())
 	}
 	breaks("state-machine-safety")(&r)
-	if hints := gradeBoth(s, r).Hints(); len(hints) != 2 || !strings.Contains(hints[0], "raft-safety") {
+	hints := gradeBoth(s, r).Hints()
+	if len(hints) != 2 || !strings.Contains(hints[0], "raft-safety") {
 		t.Errorf("the likely cause does not come first: %q", hints)
 	}
 }

@@ -143,7 +143,8 @@ func (s Stage) failureChecks(failure error) []Check {
 	if failure == nil {
 		return nil
 	}
-	return []Check{{Name: "nodes", Found: failure.Error(), hint: s.abortHint(failure), separate: true}}
+	hint := s.abortHint(failure)
+	return []Check{{Name: "nodes", Found: failure.Error(), hint: hint, separate: true}}
 }
 
 // messageChecks returns a failed check if the bench could not read messages that the stage needs.
@@ -165,7 +166,9 @@ func (s Stage) messageChecks(t Test, r report.Result) []Check {
 	if found == "" {
 		return nil
 	}
-	return []Check{{Name: "messages", Found: found, hint: hintUnreadable, separate: true, basic: true}}
+	return []Check{{
+		Name: "messages", Found: found, hint: hintUnreadable, separate: true, basic: true,
+	}}
 }
 
 // brokenRules returns a failed check for each rule that was broken and is not postponed.
@@ -182,7 +185,8 @@ func (s Stage) brokenRules(t Test, raft report.Raft) (checks []Check) {
 			state += " under " + string(t)
 		}
 		found := fmt.Sprintf("%s (%s): %s", state, f.Section, f.Text)
-		checks = append(checks, Check{Name: "rule " + f.Rule, Found: found, hint: s.ruleHint(f.Rule)})
+		hint := s.ruleHint(f.Rule)
+		checks = append(checks, Check{Name: "rule " + f.Rule, Found: found, hint: hint})
 	}
 	return checks
 }
@@ -219,7 +223,8 @@ func verdictChecks(t Test, r report.Result) []Check {
 		return []Check{{Name: "messages", Found: r.Raft.Note, hint: hintIncomplete}}
 	case r.Verdict != checker.Valid:
 		found := string(r.Verdict)
-		if len(r.Reasons) > 0 { // the first decides the verdict; --maelstrom-quirks may excuse others
+		// The first decides the verdict; --maelstrom-quirks may excuse others.
+		if len(r.Reasons) > 0 {
 			found += ": " + r.Reasons[0]
 		}
 		return []Check{{Name: "verdict", Found: found, hint: hintVerdict}}
@@ -244,8 +249,9 @@ func (s Stage) evidenceChecks(t Test, r report.Result) (checks []Check) {
 	for _, name := range s.Scenarios {
 		checks = append(checks, scenarioCheck(name, r))
 	}
-	checks = append(checks, service...)  // the scenarios send the requests, so they come first
-	for _, name := range s.inherited() { // listed only if they lack evidence, to keep the card short
+	checks = append(checks, service...) // the scenarios send the requests, so they come first
+	// Inherited rules are listed only if they lack evidence, to keep the card short.
+	for _, name := range s.inherited() {
 		if c := ruleCheck(name, *r.Raft); !c.Passed {
 			checks = append(checks, c)
 		}
@@ -273,8 +279,8 @@ func ruleCheck(name string, raft report.Raft) Check {
 	return c
 }
 
-// tooFewNodes begins the reason for skipping a scenario whose situation cannot occur in a cluster of
-// the user's --node-count.
+// tooFewNodes begins the reason for skipping a scenario whose situation cannot occur in a cluster
+// of the user's --node-count.
 const tooFewNodes = "it needs at least"
 
 func scenarioCheck(name string, r report.Result) Check {
@@ -310,7 +316,8 @@ func serviceCheck(t Test, r report.Result) Check {
 	}
 	found := fmt.Sprintf("%d requests served, linearizably", all.Served)
 	if readingOf(r).Verdict == checker.Unknown {
-		found = fmt.Sprintf("%d requests served; the check of the replies was undecided", all.Served)
+		found = fmt.Sprintf("%d requests served; the check of the replies was undecided",
+			all.Served)
 	}
 	return Check{Name: name, Passed: true, Found: found}
 }

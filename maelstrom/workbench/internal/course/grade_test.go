@@ -61,13 +61,25 @@ func TestNoFaultHidesAnother(t *testing.T) {
 		add         func(*report.Result)
 		found, hint string
 	}{
-		{func(*report.Result) { crash = errors.New("stderr: planted") }, "stderr: planted", hintCrash},
-		{violates(protocol.Violation{Why: "its read_ok has null as its value"}), "null", "error 20"},
-		{violates(protocol.Violation{Why: "no JSON", Asks: protocol.AskLine}), "no JSON", hintProtocol},
+		{
+			func(*report.Result) { crash = errors.New("stderr: planted") },
+			"stderr: planted", hintCrash,
+		},
+		{
+			violates(protocol.Violation{Why: "its read_ok has null as its value"}),
+			"null", "error 20",
+		},
+		{
+			violates(protocol.Violation{Why: "no JSON", Asks: protocol.AskLine}),
+			"no JSON", hintProtocol,
+		},
 		{violates(protocol.Violation{Why: "twice", Mild: true}), "twice", "--maelstrom-quirks"},
 		{breaks("election-restriction"), "rule election-restriction: broken", "terms of the last"},
 		{breaks("leader-completeness"), "rule leader-completeness: broken", ""},
-		{func(r *report.Result) { r.Checked.Strict.Verdict = checker.Invalid }, "not linearizable", ""},
+		{
+			func(r *report.Result) { r.Checked.Strict.Verdict = checker.Invalid },
+			"not linearizable", "",
+		},
 	}
 	s := Find("raft-safety")[0]
 	for _, test := range s.Tests() {
@@ -84,8 +96,10 @@ func TestNoFaultHidesAnother(t *testing.T) {
 			listed, hints := failures(g), strings.Join(g.Hints(), "\n")
 			for i, f := range faults {
 				has := subset&(1<<i) != 0
-				if strings.Contains(listed, f.found) != has || has && !strings.Contains(hints, f.hint) {
-					t.Fatalf("%s, faults %b: wrong about %q:\n%s\n%s", test, subset, f.found, listed, hints)
+				lacksHint := has && !strings.Contains(hints, f.hint)
+				if strings.Contains(listed, f.found) != has || lacksHint {
+					t.Fatalf("%s, faults %b: wrong about %q:\n%s\n%s",
+						test, subset, f.found, listed, hints)
 				}
 			}
 		}
@@ -121,7 +135,9 @@ func TestUnreadableMessagesBlockWithoutBlame(t *testing.T) {
 	t.Parallel()
 	const message = `a message looks like a reply, and lacks term: {"type":"ballot"}`
 	for _, mark := range []func(*report.Result){
-		func(r *report.Result) { r.Scenarios[0].Reached, r.Scenarios[0].Unreadable = false, message },
+		func(r *report.Result) {
+			r.Scenarios[0].Reached, r.Scenarios[0].Unreadable = false, message
+		},
 		func(r *report.Result) { r.Raft.Rules[0].Checked, r.Raft.Unreadable = false, message },
 	} {
 		r := evidence(Stages[0])

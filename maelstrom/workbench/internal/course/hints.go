@@ -31,32 +31,33 @@ const (
 		"'maelraft help lin-kv' has examples."
 	hintNullRead = "Answer the read of a missing key with error 20. Maelstrom also accepts null " +
 		"as the value, and so does the bench with --maelstrom-quirks."
-	hintWrongReply = "A reply must have the type and the fields that 'maelraft help lin-kv' shows " +
-		"for its request. If yours has those of another request: " + hintReplaced
+	hintWrongReply = "A reply must have the type and the fields that 'maelraft help lin-kv' " +
+		"shows for its request. If yours has those of another request: " + hintReplaced
 	hintReplaced = "A later leader can replace an entry, so reply to a waiting client only if the " +
 		"applied entry has both the index and the term of that client's entry."
 	hintLoad = "This test has no faults. It adds cas, concurrent requests and requests at " +
-		"followers. A cas must compare from with the value when its entry is applied, and otherwise " +
-		"fail with error 22, or 20 for a missing key. A follower must forward or refuse reads too, " +
-		"and not answer them from its own state."
+		"followers. A cas must compare from with the value when its entry is applied, and " +
+		"otherwise fail with error 22, or 20 for a missing key. A follower must forward or " +
+		"refuse reads too, and not answer them from its own state."
 	hintNoMessages = "The nodes must elect a leader with the messages that 'maelraft help " +
 		"raft-election' shows. A node's election timer starts when it has answered init. " +
 		"messages.jsonl, beside the report, has all that the nodes sent."
 	hintUnreadable = "An unreadable message says nothing about your algorithm. Use the types and " +
 		"fields in 'maelraft help raft-election' and 'maelraft help raft-replication'."
-	hintUnchecked = "This does not mean that the rule is broken, but the bench passes a rule only " +
-		"if it can check it. Send the messages and fields that 'maelraft help raft-election' and " +
-		"'maelraft help raft-replication' show, with a msg_id in each request."
+	hintUnchecked = "This does not mean that the rule is broken, but the bench passes a rule " +
+		"only if it can check it. Send the messages and fields that 'maelraft help " +
+		"raft-election' and 'maelraft help raft-replication' show, with a msg_id in each request."
 	hintIncomplete = "The bench must see all messages. Send fewer or smaller ones, for example " +
 		"only the entries that a follower lacks, or raise --messages-limit."
 	hintUnserved = "The leader must append each request to its log, commit the entry when a " +
 		"majority has it, and reply when it applies the entry."
 	hintMute = "Answer each request of a client, at every node. A node that neither leads nor " +
 		"forwards the request replies with error 11."
-	hintCampaign = "A follower or candidate that hears from no leader for an election timeout must " +
-		"start the next term and send request_vote to all nodes. So must a former leader."
+	hintCampaign = "A follower or candidate that hears from no leader for an election timeout " +
+		"must start the next term and send request_vote to all nodes. So must a former leader."
 	hintRace = "That can happen to correct nodes: run the stage again. It is rare if election " +
-		"timeouts come from a wide range, such as 300 to 600 ms, and each heartbeat restarts the timer."
+		"timeouts come from a wide range, such as 300 to 600 ms, and each heartbeat restarts the " +
+		"timer."
 	hintUnseen  = "The bench cannot see why this did not happen."
 	hintLogs    = "The nodes' stderr is in node-logs, beside the report."
 	hintLimit   = "The test ran out of time. Shorten the nodes' timeouts or raise --time-limit."
@@ -124,15 +125,15 @@ var ruleHints = map[string]string{
 	"terms-never-fall": "Adopt the term of a message only if it is later than yours, and put your " +
 		"own current term into every message, replies included.",
 	"elected-by-majority": "A majority of n nodes is n/2 + 1, rounded down. Count each voter " +
-		"once, forget the votes when a new election starts, and ignore replies from earlier terms. " +
-		"Only the winner may send append_entries in a term, so a leader must stop when it adopts a " +
-		"later one.",
+		"once, forget the votes when a new election starts, and ignore replies from earlier " +
+		"terms. Only the winner may send append_entries in a term, so a leader must stop when it " +
+		"adopts a later one.",
 	"election-restriction": "Before you grant a vote, compare the terms of the last entries. " +
 		"Compare the lengths of the logs only if those terms are equal.",
 	"log-matching": hintAppend + " A leader never changes its own entries.",
-	"leader-completeness": "A leader lacked a committed entry. Either an earlier leader committed it " +
-		"too early, or the voters did not compare logs, or a follower deleted an entry that it had " +
-		"acknowledged.",
+	"leader-completeness": "A leader lacked a committed entry. Either an earlier leader " +
+		"committed it too early, or the voters did not compare logs, or a follower deleted an " +
+		"entry that it had acknowledged.",
 	"commit-by-majority": "Set a follower's match index from the request that it acknowledged, " +
 		"not from the leader's current log, and only if that request is of the current term. A " +
 		"follower commits no further than leader_commit and the last entry of that request.",
@@ -144,10 +145,11 @@ var ruleHints = map[string]string{
 		"too early, or a node without it won an election, or a follower deleted it.",
 	"state-machine-safety": "Reply to a client only after its entry is committed, which takes a " +
 		"majority for an entry of the leader's own term. Also, a follower may raise its commit " +
-		"index only to the lesser of leader_commit and the index of the request's last entry. The " +
-		"entries after that one may be left over from an earlier leader. " + hintReplaced,
+		"index only to the lesser of leader_commit and the index of the request's last entry. " +
+		"The entries after that one may be left over from an earlier leader. " + hintReplaced,
 	"entries-carry-commands": "Put the client's request into its entry, and let each node build " +
-		"its own store from the entries that it applies. The nodes must share nothing but messages.",
+		"its own store from the entries that it applies. The nodes must share nothing but " +
+		"messages.",
 	"acknowledged-entries-stay": "A follower may delete entries only from a conflict on: the same " +
 		"index with another term. A late or repeated append_entries must not shorten its log. " +
 		hintAppend,
@@ -201,14 +203,15 @@ var awaitedHints = []struct {
 }{
 	{[]string{"no node campaigned"}, hintCampaign},
 	{[]string{"for a vote"}, "The step needs a voter that still has its " +
-		"vote for the candidate's term, and grants it. A node has no vote left if it has campaigned " +
-		"itself, or has kept the vote of an earlier term. The report shows what the voter sent."},
+		"vote for the candidate's term, and grants it. A node has no vote left if it has " +
+		"campaigned itself, or has kept the vote of an earlier term. The report shows what the " +
+		"voter sent."},
 	{[]string{"to campaign", "to time out"}, hintCampaign},
 	{[]string{"to reject"}, "The step needs a reply to a request of an earlier term, with the " +
 		"node's own term and false."},
 	{[]string{"to step down"}, "A leader must adopt a later term from a reply too, and become a " +
-		"follower. The bench sees that only when the node sends a message of a later term, so the " +
-		"node must also restart its election timer, and campaign if it hears from no leader."},
+		"follower. The bench sees that only when the node sends a message of a later term, so " +
+		"the node must also restart its election timer, and campaign if it hears from no leader."},
 	{[]string{"that serves clients", "to succeed"}, hintUnserved},
 	{[]string{"for a leader", "for a new leader", "to win an election"}, "The nodes must be able " +
 		"to elect a leader in any term. That takes a free vote in each new term, a new random " +
@@ -224,10 +227,10 @@ var scenarioHints = map[string]string{
 		"the bench recognizes a leader by its append_entries.",
 	"split-vote": "After an election without a winner, each candidate must time out and campaign " +
 		"again in a later term. Draw a new random timeout each time.",
-	"late-rival": "Two followers must campaign when they hear from no leader. The winner must send " +
-		"heartbeats, and the voters must answer the rival's request_vote, also to refuse.",
-	"old-acknowledgement": "A deposed leader must accept the entries of its successor, and then be " +
-		"able to win another election and to send new entries.",
+	"late-rival": "Two followers must campaign when they hear from no leader. The winner must " +
+		"send heartbeats, and the voters must answer the rival's request_vote, also to refuse.",
+	"old-acknowledgement": "A deposed leader must accept the entries of its successor, and then " +
+		"be able to win another election and to send new entries.",
 	"restart-after-conflict": "A deposed leader must accept the entries of its successor. After " +
 		"its restart, it must answer append_entries, and campaign when it hears from no leader.",
 	"early-read": "A leader must reply to a write once a majority has acknowledged it, and the " +
@@ -269,8 +272,8 @@ func (s Stage) historyHint(t Test) string {
 const (
 	hintRead = "Before you answer a read, commit it through the log. Or else wait until an entry " +
 		"of your term is committed, and confirm your term with a majority."
-	hintFaults = "Under faults, clients also reach deposed leaders. " + hintRead + " Use error 11 " +
-		"only for a request that is in no log, and forward a request only once. " + hintReplaced
+	hintFaults = "Under faults, clients also reach deposed leaders. " + hintRead + " Use error " +
+		"11 only for a request that is in no log, and forward a request only once. " + hintReplaced
 )
 
 // historyHints say, by stage, what keeps replies linearizable in its scenarios.
@@ -278,8 +281,8 @@ var historyHints = map[string]string{
 	"raft-replication": "Apply only committed entries, each once and in order, and reply only " +
 		"then. A follower must not commit entries that it has not matched with the leader's. Use " +
 		"error 11 only for a request that is in no log.",
-	"raft-safety": "A completed write survives a change of leader only if voters compare logs, and " +
-		"a leader commits only by counting replies of its own term for an entry of that term.",
+	"raft-safety": "A completed write survives a change of leader only if voters compare logs, " +
+		"and a leader commits only by counting replies of its own term for an entry of that term.",
 	"raft-persistence": "After a restart, each completed write must be applied exactly once. " +
 		hintStoreLog,
 	"raft-reads": "A leader that has been cut off holds old values, and so may a new one. " +

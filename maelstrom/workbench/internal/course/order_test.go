@@ -16,7 +16,8 @@ func TestTheHintForTheCauseComesFirst(t *testing.T) {
 	} {
 		findings := []report.RaftFinding{{Rule: c.first}, {Rule: c.second}}
 		var g Grade
-		g.Add(stage, Scenarios, report.Result{Raft: &report.Raft{Messages: 1, Findings: findings}}, nil)
+		raft := &report.Raft{Messages: 1, Findings: findings}
+		g.Add(stage, Scenarios, report.Result{Raft: raft}, nil)
 		if hints := g.Hints(); len(hints) != 2 || !strings.HasPrefix(hints[0], c.want) {
 			t.Errorf("%s, then %s: %q", c.first, c.second, hints)
 		}

@@ -26,7 +26,8 @@ func (g *Grade) AddSearch(clusters int) {
 
 // AddFinding records a search that has broken a rule. story says how.
 func (g *Grade) AddFinding(s Stage, rule, story string) {
-	hint := "Follow the story in your code. Without any one of its steps, the problem does not occur."
+	hint := "Follow the story in your code. " +
+		"Without any one of its steps, the problem does not occur."
 	if ruleHints[rule] != "" {
 		hint = s.ruleHint(rule)
 	}

@@ -103,9 +103,9 @@ func (c *checker) whyUncommitted(p position) string {
 	for _, r := range slices.Backward(c.inOrder) {
 		term, ok := c.tree.termAt(r.tip, p.index)
 		if ok && term == p.term && r.term > p.term && c.onMajority(r) >= p.index {
-			return fmt.Sprintf("%s, the leader of term %d, knew that a majority had it. But a leader "+
-				"commits an entry of an earlier term only once a majority has one of its own term "+
-				"(§5.4.2, Figure 8).", r.node, r.term)
+			return fmt.Sprintf("%s, the leader of term %d, knew that a majority had it. But a "+
+				"leader commits an entry of an earlier term only once a majority has one of its "+
+				"own term (§5.4.2, Figure 8).", r.node, r.term)
 		}
 	}
 	return "no leader knew of a majority for it."

@@ -40,8 +40,10 @@ func (c *checker) checkCommands(j *journal) {
 		proof := []*message{first.reply, first.request, example}
 		c.violated(entriesCarryCommands, first.reply.From, proof,
 			"A client's %s was answered with %s, but no entry that was sent afterwards holds the "+
-				"value. The same goes for %d of %d acknowledged writes. Entries look like this: %.120s",
-			first.request.operation, first.reply.Type, len(missing), len(writes), example.EntriesJSON)
+				"value. The same goes for %d of %d acknowledged writes. "+
+				"Entries look like this: %.120s",
+			first.request.operation, first.reply.Type, len(missing), len(writes),
+			example.EntriesJSON)
 	}
 }
 

@@ -141,15 +141,16 @@ func (c *checker) checkCommit(n *node, r *reign, m *message) {
 		hint := ""
 		if old := r.outdated; old.by != nil && old.index >= index {
 			proof = append(proof, old.by)
-			hint = fmt.Sprintf(" A reply of term %d had reached it, which must not count in term %d.",
+			hint = fmt.Sprintf(
+				" A reply of term %d had reached it, which must not count in term %d.",
 				old.by.agreedTerm(), r.term)
 		}
 		c.violated(commitByMajority, n.name, proof,
 			"%s, the leader of term %d, sent leaderCommit %d when it knew of that entry on "+
 				"only %d of %d nodes (%s). A majority is %d. No earlier leader had told it that "+
 				"the entry is committed.%s",
-			n.name, r.term, index, len(holders), c.voters, strings.Join(holders, ", "), c.majority(),
-			hint)
+			n.name, r.term, index, len(holders), c.voters, strings.Join(holders, ", "),
+			c.majority(), hint)
 		return
 	}
 	term, _ := c.tree.termAt(r.tip, c.onMajority(r))

@@ -169,7 +169,8 @@ func inferCommit(messages []*message) convention {
 			continue
 		}
 		if isFirst {
-			start, end, lowest, isFirst = m.PrevLogIndex.N, m.PrevLogIndex.N, m.LeaderCommit.N, false
+			start, end, lowest = m.PrevLogIndex.N, m.PrevLogIndex.N, m.LeaderCommit.N
+			isFirst = false
 		}
 		start, end = min(start, m.PrevLogIndex.N), max(end, m.end().index)
 		lowest = min(lowest, m.LeaderCommit.N)

@@ -60,10 +60,14 @@ func TestCorrectRunInOtherDialects(t *testing.T) {
 	for name, change := range map[string]func(body){
 		"last_log_index is a length": shift(1, "last_log_index"),
 		"leader_commit is a length":  shift(1, "leader_commit"),
-		"indexes start at 0":         shift(-1, "last_log_index", "prev_log_index", "leader_commit"),
-		"only prev_log_index does":   shift(-1, "prev_log_index"),
-		"all have one type":          func(b body) { b["type"] = "raft" },
-		"replies name no request":    func(b body) { delete(b, "in_reply_to"); delete(b, "msg_id") },
+		"indexes start at 0": shift(-1,
+			"last_log_index", "prev_log_index", "leader_commit"),
+		"only prev_log_index does": shift(-1, "prev_log_index"),
+		"all have one type":        func(b body) { b["type"] = "raft" },
+		"replies name no request": func(b body) {
+			delete(b, "in_reply_to")
+			delete(b, "msg_id")
+		},
 	} {
 		if r := translate(t, twoTerms(), change); len(r.Findings) > 0 || len(r.Doubts) > 0 {
 			t.Errorf("%s: %+v, %q", name, r.Findings, r.Doubts)
@@ -74,7 +78,8 @@ func TestCorrectRunInOtherDialects(t *testing.T) {
 func TestStoriesInOtherDialects(t *testing.T) {
 	for name, change := range map[string]func(body){
 		"types have other names": func(b body) {
-			b["type"] = strings.NewReplacer("request_vote", "a", "append_entries", "b").Replace(b["type"].(string))
+			rename := strings.NewReplacer("request_vote", "a", "append_entries", "b")
+			b["type"] = rename.Replace(b["type"].(string))
 		},
 		"zeros are omitted": func(b body) {
 			maps.DeleteFunc(b, func(name string, v any) bool {
@@ -88,7 +93,8 @@ func TestStoriesInOtherDialects(t *testing.T) {
 			s.askVote("n2", "n3", 99, position{99, 99}) // shows that the fields exist
 			want := broken(s.check(t))
 			if r := translate(t, s, change); !slices.Equal(broken(r), want) {
-				t.Errorf("%s, %s: want %q, got %+v, %q", name, story.name, want, r.Findings, r.Doubts)
+				t.Errorf("%s, %s: want %q, got %+v, %q",
+					name, story.name, want, r.Findings, r.Doubts)
 			}
 		}
 	}
@@ -97,7 +103,8 @@ func TestStoriesInOtherDialects(t *testing.T) {
 func TestMatchIndexThatIsALength(t *testing.T) {
 	s := started()
 	acknowledge := func(request *packet, length int) {
-		s.deliver(s.send(request.dest, "n1", body{"type": "ack", "term": 1, "success": true, "ack": length}))
+		ack := body{"type": "ack", "term": 1, "success": true, "ack": length}
+		s.deliver(s.send(request.dest, "n1", ack))
 	}
 	acknowledge(s.deliver(s.offer("n1", "n3", 1, empty, 1, 1)), 2)
 	first := s.deliver(s.offer("n1", "n3", 1, position{1, 1}, 1, 1))
@@ -124,7 +131,8 @@ func TestUnconfirmedReadingIsADoubt(t *testing.T) {
 					p.body["leader_commit"] = 1
 				}
 			}
-			s.text = *bytes.NewBuffer(bytes.ReplaceAll(s.text.Bytes(), []byte(`commit":0`), []byte(`commit":1`)))
+			text := bytes.ReplaceAll(s.text.Bytes(), []byte(`commit":0`), []byte(`commit":1`))
+			s.text = *bytes.NewBuffer(text)
 		},
 		`looks like RequestVote reply, and lacks vote_granted: {`: func(s *script) {
 			s.reply(s.askVote("n2", "n3", 2, position{1, 1}), "_res", body{"yes": true})
@@ -150,7 +158,8 @@ func TestUncheckedRuleShowsTheUnreadableMessage(t *testing.T) {
 		}
 	})
 	why := r.Rules[slices.Index(rules, oneVotePerTerm)].Why
-	if !strings.Contains(r.Unreadable, `lacks term: {"in_reply_to":0`) || !strings.Contains(why, r.Unreadable) {
+	if !strings.Contains(r.Unreadable, `lacks term: {"in_reply_to":0`) ||
+		!strings.Contains(why, r.Unreadable) {
 		t.Errorf("%+v", r)
 	}
 }
@@ -192,7 +201,9 @@ func TestAcknowledgementOfAnEarlierTermDoesNotCount(t *testing.T) {
 	s := newScript(5)
 	s.elect("n1", 1, empty, "n2", "n3")
 	old := s.deliver(s.offer("n1", "n2", 1, empty, 0, 1, 1))
-	late := s.send("n2", "n1", body{"type": "append_entries_res", "term": 1, "success": true, "in_reply_to": old.body["msg_id"]})
+	late := s.send("n2", "n1", body{
+		"type": "append_entries_res", "term": 1, "success": true, "in_reply_to": old.body["msg_id"],
+	})
 	s.elect("n3", 2, empty, "n4", "n5")
 	s.accept(s.offer("n3", "n1", 2, empty, 0, 2))
 	s.elect("n1", 3, position{1, 2}, "n4", "n5")
@@ -200,8 +211,9 @@ func TestAcknowledgementOfAnEarlierTermDoesNotCount(t *testing.T) {
 	s.deliver(late)
 	s.offer("n1", "n4", 3, position{2, 3}, 2)
 	r := s.check(t)
+	hint := "A reply of term 1 had reached it, which must not count in term 3."
 	if !slices.Equal(broken(r), []string{"commit-by-majority"}) ||
-		!strings.HasSuffix(r.Findings[0].Text, "A reply of term 1 had reached it, which must not count in term 3.") {
+		!strings.HasSuffix(r.Findings[0].Text, hint) {
 		t.Errorf("%+v", r.Findings)
 	}
 }

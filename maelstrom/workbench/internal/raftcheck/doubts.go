@@ -37,8 +37,8 @@ func (c *checker) doubtConventions(j *journal, conventions []convention) {
 			for _, r := range rules {
 				if other.counts[r] == 0 {
 					c.withdraw(r, fmt.Sprintf("the run does not show whether %s counts like "+
-						"prevLogIndex or differs from it by one, as a length does, and the rule is "+
-						"broken in only one of these cases", v.field))
+						"prevLogIndex or differs from it by one, as a length does, and the rule "+
+						"is broken in only one of these cases", v.field))
 				}
 			}
 		}
@@ -80,8 +80,8 @@ func (c *checker) doubtVotes(j *journal) {
 			first = m
 		case m.Type != first.Type:
 			for _, r := range []*rule{termsNeverFall, staleTermsRejected, oneVotePerTerm} {
-				c.withdraw(r, fmt.Sprintf("both %.40q and %.40q look like RequestVote, and one may "+
-					"be a pre-vote, which needs pre_vote in its type", first.Type, m.Type))
+				c.withdraw(r, fmt.Sprintf("both %.40q and %.40q look like RequestVote, and one "+
+					"may be a pre-vote, which needs pre_vote in its type", first.Type, m.Type))
 			}
 			return
 		}

@@ -129,8 +129,8 @@ func (n *node) shortened(held claim) *message {
 func (n *node) lossHint(held claim) string {
 	hint := n.restartHint(held.by, "the log")
 	if request := held.by.asked(); request != nil && len(request.Entries) == 0 {
-		hint += " Or " + n.name + " never had the entry, and accepted a heartbeat without checking " +
-			"prevLogIndex and prevLogTerm."
+		hint += " Or " + n.name + " never had the entry, and accepted a heartbeat without " +
+			"checking prevLogIndex and prevLogTerm."
 	}
 	return hint
 }

@@ -79,6 +79,7 @@ var (
 // rules lists the rules in the order of the paper.
 var rules = []*rule{
 	termsNeverFall, staleTermsRejected, oneVotePerTerm, electedByMajority, oneLeaderPerTerm,
-	logMatching, acknowledgedEntriesStay, commitByMajority, entriesCarryCommands, electionRestriction,
-	commitInCurrentTerm, leaderCompleteness, committedEntriesStay, stateMachineSafety,
+	logMatching, acknowledgedEntriesStay, commitByMajority, entriesCarryCommands,
+	electionRestriction, commitInCurrentTerm, leaderCompleteness, committedEntriesStay,
+	stateMachineSafety,
 }

@@ -277,7 +277,8 @@ func TestLostEntryMayBeAnUncheckedHeartbeat(t *testing.T) {
 	s.deliver(s.offer("n1", "n3", 1, empty, 1, 1))
 	s.accept(s.offer("n1", "n3", 1, position{1, 1}, 1))
 	s.reject(s.offer("n1", "n3", 1, position{1, 1}, 1, 1))
-	if f := s.check(t).Findings; len(f) != 1 || !strings.Contains(f[0].Text, "Or n3 never had the entry") {
+	f := s.check(t).Findings
+	if len(f) != 1 || !strings.Contains(f[0].Text, "Or n3 never had the entry") {
 		t.Errorf("%+v", f)
 	}
 }

@@ -57,7 +57,8 @@ func (s *scan) text(text string) {
 	s.sawBinary = s.sawBinary || strings.ContainsFunc(text, func(r rune) bool {
 		return r == unicode.ReplacementChar || unicode.IsControl(r) && !unicode.IsSpace(r)
 	})
-	for digits := range strings.FieldsFuncSeq(text, func(r rune) bool { return r < '0' || r > '9' }) {
+	isSeparator := func(r rune) bool { return r < '0' || r > '9' }
+	for digits := range strings.FieldsFuncSeq(text, isSeparator) {
 		if n, err := strconv.ParseInt(digits, 10, 64); err == nil {
 			s.found(n)
 		}

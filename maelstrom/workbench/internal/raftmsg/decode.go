@@ -120,7 +120,8 @@ func (p *parsed) requestByFields() Kind {
 		return AppendEntries
 	case p.values[fieldCandidate].Str == p.head.From:
 		return RequestVote
-	case !p.number(fieldLastIndex, fieldLogIndex).Known, !p.number(fieldLastTerm, fieldLogTerm).Known:
+	case !p.number(fieldLastIndex, fieldLogIndex).Known,
+		!p.number(fieldLastTerm, fieldLogTerm).Known:
 		return 0
 	case p.has(fieldLeader) || p.has(fieldCommand):
 		return InstallSnapshot

@@ -19,7 +19,8 @@ func (m *Message) readEntries(list gjson.Result) {
 	}
 	list.ForEach(func(_, value gjson.Result) bool {
 		if value.IsArray() {
-			m.Entries = append(m.Entries, readTuple(value, m.PrevLogIndex.N+1+int64(len(m.Entries))))
+			index := m.PrevLogIndex.N + 1 + int64(len(m.Entries))
+			m.Entries = append(m.Entries, readTuple(value, index))
 		} else {
 			m.Entries = append(m.Entries, readObject(value))
 		}

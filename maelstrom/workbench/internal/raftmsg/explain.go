@@ -26,7 +26,8 @@ type Unreadable struct {
 // An error lacks no field: its own text says what is wrong.
 func (u *Unreadable) String() string {
 	if gjson.Get(u.Body, "type").Str == "error" {
-		return fmt.Sprintf("%s answered a message of %s with an error: %.300s", u.From, u.To, u.Body)
+		return fmt.Sprintf("%s answered a message of %s with an error: %.300s",
+			u.From, u.To, u.Body)
 	}
 	what := "is not like any message of Raft"
 	if u.Closest != 0 {

@@ -49,7 +49,8 @@ func (ms *members) collect(object gjson.Result, depth int) {
 	for _, w := range nested {
 		hadTerm, before := ms.has(fieldTerm), len(ms.names)
 		ms.names = append(ms.names, w.name)
-		if ms.collect(w.object, depth+1); hadTerm && lookUp(kinds, w.name) == 0 || !ms.has(fieldTerm) {
+		ms.collect(w.object, depth+1)
+		if hadTerm && lookUp(kinds, w.name) == 0 || !ms.has(fieldTerm) {
 			ms.names = ms.names[:before]
 		}
 	}

@@ -166,7 +166,8 @@ var fields = func() map[string]field {
 	)
 	add(fieldTag, "type kind tag t rpc method action variant msgtype messagetype rpctype", "-")
 	add(fieldTerm, "term", "- id number")
-	add(fieldRoleTerm, "current curr cur candidate candidates leader leaders voter follower", "term")
+	add(fieldRoleTerm, "current curr cur candidate candidates leader leaders voter follower",
+		"term")
 	add(fieldMsgID, "msgid", "-")
 	add(fieldInReplyTo, "inreplyto", "-")
 	add(fieldCandidate, "candidate", "- id name")

@@ -39,9 +39,12 @@ func TestAppendEntriesInEveryForm(t *testing.T) {
 		`{"type":"raft","payload":{"Replicate":{` + fields + `}}}`,
 		`{"type":"raft","rpc":{"t":"Replicate","c":{` + fields + `}}}`,
 		`{"type":"raft","data":"{` + strings.ReplaceAll(fields, `"`, `\"`) + `}"}`,
-		`{"type":"x","currentTerm":2,"prefixLen":5,"prefixTerm":1,"suffix":[[2,null]],"commitLength":4}`,
-		`{"type":"x","lTerm":2,"lPrefixLen":5,"lPrefixTerm":1,"lSuffix":[[{},2]],"lCommitLength":4}`,
-		`{"type":"x","leader_term":7,"term":2,"prev":{"index":5,"term":1},"entries":[{"Noop":{"term":2}}],"commit":4}`,
+		`{"type":"x","currentTerm":2,"prefixLen":5,"prefixTerm":1,` +
+			`"suffix":[[2,null]],"commitLength":4}`,
+		`{"type":"x","lTerm":2,"lPrefixLen":5,"lPrefixTerm":1,` +
+			`"lSuffix":[[{},2]],"lCommitLength":4}`,
+		`{"type":"x","leader_term":7,"term":2,"prev":{"index":5,"term":1},` +
+			`"entries":[{"Noop":{"term":2}}],"commit":4}`,
 	} {
 		got, u := converse(body)
 		got.Type, got.EntriesJSON = "", ""
@@ -71,7 +74,9 @@ func TestReaderKnowsRepliesByTheirRequests(t *testing.T) {
 		{0, []string{yes}},
 		{0, []string{push, `<{"type":"error","in_reply_to":2,"term":2}`}},
 		{0, []string{push, `<{"type":"forward_ok","in_reply_to":9,"term":2,"success":true}`}},
-		{0, []string{push, `{"type":"forward","msg_id":2}`, `<{"type":"c","in_reply_to":2,"term":2}`}},
+		{0, []string{
+			push, `{"type":"forward","msg_id":2}`, `<{"type":"c","in_reply_to":2,"term":2}`,
+		}},
 		{0, []string{`{"type":"forward","request":{"key":1,"value":` + push + `}}`}},
 		{0, []string{`{"type":"coordinator","term":2,"leader":"n1"}`}},
 		{0, []string{`{"type":"heartbeat","term":2,"leader":"n3"}`}},
@@ -132,7 +137,8 @@ func FuzzReader(f *testing.F) {
 }
 
 func TestNullIsNotMissing(t *testing.T) {
-	if _, u := converse(strings.Replace(push, `"prev_term":1`, `"prev_term":null,"other":1`, 1)); u != nil {
+	_, u := converse(strings.Replace(push, `"prev_term":1`, `"prev_term":null,"other":1`, 1))
+	if u != nil {
 		t.Error(u)
 	}
 }

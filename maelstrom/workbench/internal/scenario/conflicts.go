@@ -67,7 +67,8 @@ var restartAfterConflict = Scenario{
 		s.Reached()
 		s.Isolate(old)
 		s.Await(old+" to time out", After(s.Mark()), From(old), Campaign)
-		s.Step("candidate", "%s is cut off and campaigns. Its log must end with the new entries.", old)
+		s.Step("candidate",
+			"%s is cut off and campaigns. Its log must end with the new entries.", old)
 	},
 }
 
@@ -82,7 +83,7 @@ func (s *Script) fillLog(leader string, index int64) {
 // the successor, once the old leader has acknowledged the successor's whole log.
 func (s *Script) replaceEntries(old string, term int64) (successor string) {
 	s.Drop(From(old), Leading, InTerm(term))
-	// The old leader may only reply. Otherwise it could win, or forward the writes that it has lost.
+	// The old leader may only reply. Otherwise it could win, or forward its lost writes.
 	defer s.Drop(From(old), Not(Any(AppendReply, VoteReply, Rejection))).Lift()
 	s.awaitLeaderAfter(term, old)
 	successor, next := s.commitAtLeader("a write at the new leader to succeed")

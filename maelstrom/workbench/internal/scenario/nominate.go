@@ -76,7 +76,8 @@ func (s *Script) awaitVotes(voters []string, term int64) {
 	before := s.needsHeadStart
 	s.needsHeadStart = len(s.Seen(PreVote)) == 0
 	for _, id := range voters {
-		m := s.Await("a vote from "+id, From(id), InTerm(term), Any(All(VoteReply, Granted), RequestVote))
+		m := s.Await("a vote from "+id,
+			From(id), InTerm(term), Any(All(VoteReply, Granted), RequestVote))
 		if RequestVote(m) {
 			s.Stop("%s timed out and campaigned itself before it was asked", id)
 		}

@@ -65,7 +65,8 @@ func (r *reader) suffices(u *raftmsg.Unreadable) bool {
 	case !u.Partial:
 		return false
 	case u.Closest == raftmsg.AppendEntries && r.needsEntries:
-		return !slices.Contains(u.Missing, "prev_log_index") && !slices.Contains(u.Missing, "entries")
+		return !slices.Contains(u.Missing, "prev_log_index") &&
+			!slices.Contains(u.Missing, "entries")
 	}
 	return u.Closest != raftmsg.VoteReply && u.Closest != raftmsg.AppendReply
 }

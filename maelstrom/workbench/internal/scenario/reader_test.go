@@ -60,7 +60,8 @@ func TestUnreadableMessagesEndTheScenariosSoon(t *testing.T) {
 				cluster.send("", "n1", "n0", c.reply)
 			}
 		})
-		named := strings.Contains(r.Unreadable, "lacks "+c.missing) && strings.Contains(r.Unreadable, `{"type"`)
+		named := strings.Contains(r.Unreadable, "lacks "+c.missing) &&
+			strings.Contains(r.Unreadable, `{"type"`)
 		if !named || r.Why != r.Unreadable || took >= 10*time.Second {
 			t.Errorf("%s, %s: after %v: %+v", c.request, c.reply, took, r)
 		}

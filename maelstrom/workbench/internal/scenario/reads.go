@@ -22,7 +22,8 @@ var staleRead = Scenario{
 		s.Step("second-write", "%s commits the value %d.", leader, second.Value)
 
 		read := s.Read(old)
-		s.Step("read", "A client reads at %s, which must not answer with the value that it has.", old)
+		s.Step("read",
+			"A client reads at %s, which must not answer with the value that it has.", old)
 		s.Reached()
 		s.watchCall(1, read)
 
@@ -49,8 +50,8 @@ var earlyRead = Scenario{
 
 		leader, next := s.awaitLeaderAfter(term, old)
 		s.Cast("leader", leader)
-		s.Step("elected", "%s is elected in term %d. It has entry %d, but does not know that it is "+
-			"committed.", leader, next, index)
+		s.Step("elected", "%s is elected in term %d. It has entry %d, but does not know that it "+
+			"is committed.", leader, next, index)
 
 		read := s.Read(leader)
 		s.Step("read", "A client reads at %s, which must not answer without that entry.", leader)

@@ -138,7 +138,8 @@ func (s *Script) awaitFirstLeader() {
 			if since == 0 {
 				s.Stop("no node sent a RequestVote or an AppendEntries within %v", silenceLimit)
 			}
-			s.Stop("the bench waited for a leader, but no node campaigned again for %v", silenceLimit)
+			s.Stop("the bench waited for a leader, but no node campaigned again for %v",
+				silenceLimit)
 		}
 		since = m.Seq
 		s.notify() // the next request may have been sent already

@@ -93,7 +93,8 @@ func isCampaign(m *virtual.Message) bool {
 }
 
 // needsTimeout reports whether an action gives a node no reason to campaign, so that a campaign in
-// the same turn shows a timer that was due. A granted pre-vote or an unknown message may be a reason.
+// the same turn shows a timer that was due. A granted pre-vote or an unknown message may be
+// a reason.
 func needsTimeout(a virtual.Action, in *virtual.Message) bool {
 	if a.Do != virtual.Deliver {
 		return a.Do != virtual.Wake && a.Do != virtual.Restart

@@ -41,12 +41,14 @@ func TestTell(t *testing.T) {
 	do(virtual.Action{Do: virtual.Wake, Node: "n0"})
 	ask1, ask2 := send("n0", "n1", ask), send("n0", "n2", ask)
 	deliver(ask1)
-	deliver(send("n1", "n0", `{"type":"request_vote_ok","in_reply_to":1,"term":1,"vote_granted":true}`))
+	deliver(send("n1", "n0",
+		`{"type":"request_vote_ok","in_reply_to":1,"term":1,"vote_granted":true}`))
 	send("n0", "n1", beat)
 	send("n0", "n2", beat)
 	request("c1", virtual.Action{Do: virtual.Write, Node: "n0", Value: 3})
 	deliver(send("n0", "n1", entry))
-	deliver(send("n1", "n0", `{"type":"append_entries_ok","in_reply_to":2,"term":1,"success":true}`))
+	deliver(send("n1", "n0",
+		`{"type":"append_entries_ok","in_reply_to":2,"term":1,"success":true}`))
 	send("n0", "n1", news)
 	send("n0", "c1", `{"type":"write_ok"}`)
 	do(virtual.Action{Do: virtual.Restart, Node: "n2"})
@@ -76,7 +78,8 @@ func TestTell(t *testing.T) {
 			"and confirms the write of 3 to key 0.",
 		"n2 crashes and restarts.",
 		"n2 gets n0's request for a vote in term 1 (sent in step 1), and refuses.",
-		"n2 gets a client's read of key 0, and answers the read of key 0 with error 11 (unavailable).",
+		"n2 gets a client's read of key 0, " +
+			"and answers the read of key 0 with error 11 (unavailable).",
 		"n1 wakes up for a timer, and sends gossip to n2.",
 		"n1 gets n0's request for a vote in term 1 again.",
 		"n2 gets n0's request for a vote in term 1 again, refuses, times out, " +

@@ -35,7 +35,8 @@ func incoming(m *virtual.Message) string {
 	case raftmsg.RequestVote:
 		return fmt.Sprintf("%s's request for a vote in term %d", m.Src, r.Term)
 	case raftmsg.VoteReply:
-		return fmt.Sprintf("%s's %s in term %d", m.Src, either(r.Granted, "vote", "refusal"), r.Term)
+		what := either(r.Granted, "vote", "refusal")
+		return fmt.Sprintf("%s's %s in term %d", m.Src, what, r.Term)
 	case raftmsg.AppendEntries:
 		return fmt.Sprintf("%s from %s, the leader of term %d", entries(r), m.Src, r.Term)
 	case raftmsg.AppendReply:
