@@ -31,6 +31,9 @@ var figure8 = Scenario{
 		s.Drop(From(s1), AppendEntries, Covers(index+1), Sometimes(func(m *Message) bool {
 			return s.hasAcknowledged(m.To, m.Term, index)
 		}))
+		if s.isLesson() { // or those nodes time out, and their term deposes the rival in (d)
+			s.Pass(From(s1), To(few...), AppendEntries, Not(HasEntries), AfterTerm(second.Term))
+		}
 		third := s.electNext(s1, followers[1:]...).Term
 		acks := s.awaitAcknowledgements(voters, third, index)
 		if s.isLesson() {
