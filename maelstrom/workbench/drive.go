@@ -49,7 +49,7 @@ func (b *bench) drive(ctx context.Context) error {
 	before := b.cluster.Processor()
 	defer func() { b.stalls = b.findStalls() }()
 	b.recorder.Begin()
-	b.journal.Begin(b.clock.Now())
+	b.journal.Begin(b.clock.At(b.recorder.Begun())) // the same origin, even after a stall
 	if b.remote != nil {
 		b.remote.before = b.remote.countMessages()
 	}

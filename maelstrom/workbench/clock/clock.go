@@ -18,6 +18,9 @@ func New() Clock { return Clock{start: time.Now()} }
 // Now is the time since the clock was made.
 func (c Clock) Now() time.Duration { return time.Since(c.start) }
 
+// At returns what the clock showed at t.
+func (c Clock) At(t time.Time) time.Duration { return t.Sub(c.start) }
+
 // sleepTail is the last part of a sleep, which is left to a precise system call: the Go runtime
 // rounds idle waits up to whole milliseconds, which is a large error next to a delay of 10 ms.
 const sleepTail = 1500 * time.Microsecond
