@@ -123,7 +123,7 @@ func newBench(opts Options, stdout io.Writer) (*bench, error) {
 // run implements Run for validated options.
 func (b *bench) run(ctx context.Context) (Result, error) {
 	header := history.Header{Workload: b.opts.Workload, Nodes: b.nodes, Seed: b.opts.Seed}
-	if strings.HasPrefix(b.opts.Workload, "txn-") {
+	if isTransactional(b.opts.Workload) {
 		header.Models = strings.Split(b.opts.ConsistencyModels, ",")
 	}
 	file, err := createHistory(b.dir, header)

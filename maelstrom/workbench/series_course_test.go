@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,6 +21,7 @@ import (
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
+	"maelraft/scripts/python"
 	"maelraft/scripts/short"
 )
 
@@ -163,9 +163,7 @@ func TestCardOfAbortedStageHasRaftFindings(t *testing.T) {
 // pythonRaft returns the source of the Raft in Python, or skips a test that cannot run it.
 func pythonRaft(t *testing.T) []byte {
 	t.Helper()
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip("python3 is not installed")
-	}
+	python.Require(t)
 	if short.Step > 1 {
 		t.Skip("each run takes seconds")
 	}
