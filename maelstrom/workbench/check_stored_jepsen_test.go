@@ -119,7 +119,13 @@ func TestCheckUsesWhatJepsenRunRecords(t *testing.T) {
 
 func TestCheckReadsFormsOfStoredRuns(t *testing.T) {
 	t.Parallel()
+	const write = "write; 1; ok; 1 "
 	for _, steps := range [][]string{
+		{write + ":op' {:value' 1}"},
+		{write + ":share -1/2"},
+		{write + `:at #object[a.B 0x1f "c"]`},
+		{write + ":body {:0 1}"},
+		{write + ":data #:some.space{:a 1}"},
 		{"txn; [[:append :a 1] [:r :a]]; ok; [[:append :a 1] [:r :a [1]]]"},
 		{
 			`send; [[:send "0" 1]]; ok; [[:send "0" [0 1]]]`, "assign; [0]; ok; [0]",
