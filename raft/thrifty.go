@@ -104,7 +104,7 @@ func (r *replica) waivesReply(m core.Message) bool {
 
 // holdEntriesBack batches the entries for spared followers: they are sent with the next heartbeat,
 // or when enough have accumulated. A follower that commits early, or has sent a request since its
-// last reply, gets its entries at once.
+// last reply, gets its entries at once. Only a request with a stamp counts (busy.go).
 func (r *replica) holdEntriesBack() {
 	for _, p := range r.Peers() {
 		isSmall := p.Next > r.Log.Base && r.Log.Bytes(p.Next-1, r.Log.Last()) < maxHeldBackBytes

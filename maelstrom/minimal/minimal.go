@@ -303,7 +303,7 @@ func (n *node) reply(request maelstrom.Message, result kv.Result) error {
 	case kv.Full:
 		return malformed("the store is full")
 	default:
-		return malformed("a field of the request is missing, or the store has no case for it")
+		return malformed("the operation is incomplete or unknown")
 	}
 }
 

@@ -19,7 +19,7 @@ type Storage interface {
 	Sync() error
 }
 
-// writeAndSync makes an update durable that belongs to no batch.
+// writeAndSync stores an update that is not part of a batch.
 func writeAndSync(s Storage, u raft.Update) error {
 	if err := s.Write(u); err != nil {
 		return err

@@ -67,7 +67,7 @@ func TestFullQueueAdmitsNoUncheckedCommand(t *testing.T) {
 				}
 			})
 		}
-		// The loop must not be left to refuse them, because the queue may have room by then.
+		// The loop must not be left to refuse them, because the queue may have capacity by then.
 		if refused.Load() == 0 {
 			t.Error("no command was refused while the queue was full")
 		}

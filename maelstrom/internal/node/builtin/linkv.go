@@ -92,5 +92,5 @@ func replyKV(c kv.Command, r kv.Result) (any, error) {
 			"not executed: there is no room for more keys or larger values; delete some, or use set_limit")
 	}
 	return nil, service.NewError(service.MalformedRequest,
-		"not executed: the operation is incomplete, or the store has no case for it")
+		"not executed: the operation is incomplete or unknown")
 }
