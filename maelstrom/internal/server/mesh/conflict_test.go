@@ -36,17 +36,18 @@ func TestConflictDuringTheStartIsKept(t *testing.T) {
 }
 
 func TestConflictMutesTheLinks(t *testing.T) {
-	for _, hasConflict := range []bool{false, true} {
+	for _, cause := range []string{"none", "conflict", "move"} {
 		m := storedNode(t)
-		if hasConflict {
+		m.move.isPending.Store(cause == "move")
+		if cause == "conflict" {
 			_ = m.Stop(Conflict{Reason: "why"})
 		}
 		l := m.link("n2")
 		l.queue.Store(bounded.NewQueue())
 		l.receive(nil, nil, strings.NewReader("{}\n"))
 		sends, receives := l.enqueue([]byte("{}")), l.received.Load() > 0
-		if sends == hasConflict || receives == hasConflict {
-			t.Errorf("conflict: %t, sends: %t, receives: %t", hasConflict, sends, receives)
+		if isMuted := cause != "none"; sends == isMuted || receives == isMuted {
+			t.Errorf("cause: %s, sends: %t, receives: %t", cause, sends, receives)
 		}
 	}
 }

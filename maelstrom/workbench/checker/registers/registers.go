@@ -140,6 +140,14 @@ func (v *violation) name() string {
 	return NotLinearizable
 }
 
+// update replaces a finding with that of a later attempt. An attempt that gives up earlier does not
+// undo a violation.
+func (f *finding) update(later finding) {
+	if later.violation != nil || f.violation == nil {
+		*f = later
+	}
+}
+
 // checkKeys checks the keys in parallel. The operations of each are in order of invocation.
 func checkKeys(byKey map[int][]*Access, rd reading, deadline time.Time) checker.Reading {
 	keys := slices.Sorted(maps.Keys(byKey))
@@ -148,9 +156,7 @@ func checkKeys(byKey map[int][]*Access, rd reading, deadline time.Time) checker.
 	for i, key := range keys {
 		jobs[i] = func(until time.Time) bool {
 			found, finished := diagnose(byKey[key], rd, until)
-			if found.violation != nil || findings[i].violation == nil { // a proof is never dropped
-				findings[i] = found
-			}
+			findings[i].update(found)
 			return finished
 		}
 	}

@@ -65,3 +65,15 @@ func TestViolationPrecedesUndecidedKeys(t *testing.T) {
 		t.Errorf("the reason adds its own full stop to %q", story)
 	}
 }
+
+func TestLaterAttemptKeepsAViolation(t *testing.T) {
+	t.Parallel()
+	undecided := checkKey(script(t, flipFlop), strict, time.Now())
+	f := undecided
+	f.update(finding{violation: &violation{}})
+	f.update(undecided)
+	if undecided.verdict() != checker.Unknown || f.verdict() != checker.Invalid {
+		t.Errorf("a violation, and then an attempt that is %s, give %s",
+			undecided.verdict(), f.verdict())
+	}
+}
