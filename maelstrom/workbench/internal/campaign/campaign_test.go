@@ -158,7 +158,7 @@ Figures of 3 tests with 30 operations
   served of servable   median 50.00 %, least 25.00 %
   timed out            6 (3 at nodes that were paused or killed)
   unknown outcomes     0.50 per node cut off from the leader
-  outages              6, median 10 ms, longest 30 ms
+  outages              6, median 6 ms, longest 30 ms
   longest write gap    median 200 ms
   read latency         median 4.0 ms, at the leader 2.0, at followers 6.0
   messages per ok      median 2.0 between nodes

@@ -49,7 +49,8 @@ func spreadOf(values []float64) Spread {
 		return Spread{}
 	}
 	slices.Sort(values)
-	return Spread{n, values[0], values[n/2], values[n-1]}
+	median := (values[(n-1)/2] + values[n/2]) / 2
+	return Spread{n, values[0], median, values[n-1]}
 }
 
 // Latency is the latency of one function at all nodes and, if the leader is known, by role.
