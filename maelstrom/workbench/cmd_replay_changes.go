@@ -40,7 +40,9 @@ func sayChanges(out *report.Printer, r *virtualRun, rulesHeld bool) {
 // sayDeviations names the actions that were not played as written.
 func sayDeviations(out *report.Printer, r *virtualRun) {
 	if r.isExact() {
-		out.Say("Every action was played.")
+		if len(r.schedule.Actions) > 0 {
+			out.Say("Every action was played.")
+		}
 		return
 	}
 	var skipped, replaced []string

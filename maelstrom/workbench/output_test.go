@@ -23,7 +23,8 @@ func TestWarnsAboutRelativePaths(t *testing.T) {
 // before final operations where there is one.
 func TestOutputDependsOnWorkload(t *testing.T) {
 	t.Parallel()
-	const leaders, codes, waits = "the leader is unknown", "20 or 22", "waiting 10s for nodes to converge"
+	const leaders, codes = "known leader", "20 or 22"
+	const waits = "waiting 10s for nodes to converge"
 	for workload, words := range map[string]map[string]bool{
 		linKV:       {leaders: true, codes: true, waits: false},
 		"g-counter": {leaders: false, codes: false, waits: true},

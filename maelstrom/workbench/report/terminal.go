@@ -144,7 +144,7 @@ func reportFaults(b *strings.Builder, r Result) {
 	case !r.hasLeader():
 		fmt.Fprintln(b)
 	case o.LeaderKnown == 0:
-		fmt.Fprint(b, "; the leader is unknown, so outages are not measured\n")
+		fmt.Fprint(b, "; none began with a known leader, so outages are not measured\n")
 	case o.LeaderLost == 0:
 		printable.Fprintf(b,
 			"; none of the %d with a known leader left a majority without a leader\n",
