@@ -125,6 +125,9 @@ func tryAll(ctx context.Context, root string, bugs []bug) ([]verdict, error) {
 			defer t.remove()
 			for i := range next {
 				verdicts[i] = t.try(ctx, bugs[i])
+				if ctx.Err() != nil {
+					return // a test that was interrupted has no verdict
+				}
 				fmt.Fprintln(os.Stderr, verdicts[i].word, bugs[i].name) // progress
 			}
 		})
