@@ -83,7 +83,10 @@ func (s *Script) fillLog(leader string, index int64) {
 // the successor, once the old leader has acknowledged the successor's whole log.
 func (s *Script) replaceEntries(old string, term int64) (successor string) {
 	s.Drop(From(old), Leading, InTerm(term))
-	// The old leader may only reply. Otherwise it could win, or forward its lost writes.
+	// The old leader's lost writes stay lost. If it forwarded them, even after this step, the other
+	// logs could grow beyond its own.
+	s.Drop(From(old), Not(Any(Leading, AppendReply, Voting)))
+	// For now it may only reply. Otherwise it could win.
 	defer s.Drop(From(old), Not(Any(AppendReply, VoteReply, Rejection))).Lift()
 	s.awaitLeaderAfter(term, old)
 	successor, next := s.commitAtLeader("a write at the new leader to succeed")
