@@ -24,6 +24,9 @@ const (
 // lock is never called.
 func lock(*os.File, int) error { return noLocks }
 
+// unlock has no lock to release.
+func unlock(*os.File) {}
+
 // deleted is never called.
 func deleted(fs.FileInfo) bool { return false }
 

@@ -28,6 +28,15 @@ func lock(f *os.File, kind int) error {
 	return err
 }
 
+// unlock releases a file's lock before it is closed. Closing alone does not while the process
+// starts a program, because the child shares all descriptors between fork and exec. If unlock
+// fails, the lock still ends with the last descriptor.
+func unlock(f *os.File) {
+	if conn, err := f.SyscallConn(); err == nil {
+		_ = conn.Control(func(fd uintptr) { _ = syscall.Flock(int(fd), syscall.LOCK_UN) })
+	}
+}
+
 // deleted reports whether an open file has been unlinked.
 func deleted(info fs.FileInfo) bool {
 	stat, ok := info.Sys().(*syscall.Stat_t)
