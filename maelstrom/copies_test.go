@@ -1,12 +1,14 @@
 package maelstrom
 
 import (
+	"encoding/json"
 	"math/rand/v2"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"maelraft/raft"
 	"maelraft/scripts/short"
 )
 
@@ -26,24 +28,25 @@ func TestCopies(t *testing.T) {
 
 	t.Run("five nodes, exponential delays", func(t *testing.T) {
 		without, with := copiesTrial{five, both, exponential, 4}.compare(t)
-		if with.took > without.took*3/4 || with.messages > 2*without.messages {
+		if with.took > without.took*3/4 || len(with.lines) > 2*len(without.lines) {
 			t.Error("copies must save a quarter of the time, with at most twice the messages")
 		}
 	})
 	t.Run("five nodes, constant delays", func(t *testing.T) {
-		if with := (copiesTrial{five, both, constant, 1}).sum(t, true); with.sentTwice > 0 {
-			t.Errorf("%d messages are sent twice", with.sentTwice)
+		with := copiesTrial{five, both, constant, 1}.sum(t, true)
+		if copies := copiesAmong(t, with.lines); len(copies) > 0 {
+			t.Errorf("%d messages are sent twice, first %s", len(copies), copies[0])
 		}
 	})
 	t.Run("reads of three nodes, uniform delays", func(t *testing.T) {
 		without, with := copiesTrial{three, reads, uniform, 64}.compare(t)
-		if with.took > without.took*8/10 || with.messages > 2*without.messages {
+		if with.took > without.took*8/10 || len(with.lines) > 2*len(without.lines) {
 			t.Error("copies must save a fifth of the time, with at most twice the messages")
 		}
 	})
 	t.Run("reads of three nodes, exponential delays", func(t *testing.T) {
 		without, with := copiesTrial{three, reads, exponential, 16}.compare(t)
-		if with.messages > without.messages*3/2 {
+		if len(with.lines) > len(without.lines)*3/2 {
 			t.Error("copies must add at most half of the messages")
 		}
 	})
@@ -60,16 +63,16 @@ type copiesTrial struct {
 
 // copiesCost is the sum over the runs of a trial.
 type copiesCost struct {
-	startup             time.Duration // until the first write and read have succeeded
-	took                time.Duration // the load
-	messages, sentTwice int           // between nodes, during the load
+	startup time.Duration // until the first write and read have succeeded
+	took    time.Duration // the load
+	lines   []string      // between nodes, during the load
 }
 
 // compare runs the trial without copies and with them.
 func (trial copiesTrial) compare(t *testing.T) (without, with copiesCost) {
 	without, with = trial.sum(t, false), trial.sum(t, true)
 	t.Logf("without copies it takes %v and %d messages, with them %v and %d",
-		without.took, without.messages, with.took, with.messages)
+		without.took, len(without.lines), with.took, len(with.lines))
 	return without, with
 }
 
@@ -98,14 +101,7 @@ func (trial copiesTrial) run(t *testing.T, seed uint64, copies bool, total *copi
 	total.startup += time.Since(began)
 	time.Sleep(time.Minute) // until the nodes have measured the delays
 
-	sent := map[string]bool{}
-	c.watch(func(_ string, line []byte) {
-		total.messages++
-		if sent[string(line)] {
-			total.sentTwice++
-		}
-		sent[string(line)] = true
-	})
+	c.watch(func(_ string, line []byte) { total.lines = append(total.lines, string(line)) })
 	defer c.watch(nil)
 	began = time.Now()
 	var clients sync.WaitGroup
@@ -120,4 +116,41 @@ func (trial copiesTrial) run(t *testing.T, seed uint64, copies bool, total *copi
 	}
 	clients.Wait()
 	total.took += time.Since(began)
+}
+
+// copiesAmong returns the lines that repeat an earlier one. Virtual time stands still while a node
+// works, so two appends that differ only in their commit index can get equal replies, stamps
+// included. Such a reply is not a copy as long as it has a request of its own.
+func copiesAmong(t *testing.T, lines []string) (copies []string) {
+	type request struct {
+		from, to  string
+		sentAt    time.Duration
+		prevIndex uint64
+	}
+	requests, sent := map[request]int{}, map[string]int{}
+	for _, line := range lines {
+		var m struct {
+			Src, Dest string
+			Body      struct {
+				Type    string
+				Message struct{ PrevIndex uint64 }
+				Stamp   raft.Stamp
+			}
+		}
+		if err := json.Unmarshal([]byte(line), &m); err != nil {
+			t.Fatalf("%v in %s", err, line)
+		}
+		stamp, prevIndex := m.Body.Stamp, m.Body.Message.PrevIndex
+		originals := 1
+		switch m.Body.Type {
+		case "append_entries":
+			requests[request{m.Src, m.Dest, stamp.SentAt, prevIndex}]++
+		case "append_entries_ok":
+			originals = max(1, requests[request{m.Dest, m.Src, stamp.Echo, prevIndex}])
+		}
+		if sent[line]++; sent[line] > originals {
+			copies = append(copies, line)
+		}
+	}
+	return copies
 }
