@@ -46,7 +46,7 @@ type Options struct {
 
 	SnapshotEntries int `help:"Take a snapshot and compact the log after this many entries. 0 is 10000." default:"0" placeholder:"N"`
 
-	SkipEntries string `help:"Log indices, with commas, of commands to skip if they cannot be decoded. Use it only for commands that no node has executed, and on all nodes." placeholder:"LIST"`
+	SkipEntries string `help:"Log indices, with commas, of commands to skip if they cannot be decoded or make the service panic. Use it only for commands that no node has executed, and on all nodes." placeholder:"LIST"`
 
 	LogLevel    slog.Level `help:"Lowest level to log on stderr: debug, info, warn or error." default:"info" placeholder:"LEVEL"`
 	MetricsAddr string     `help:"Serve /metrics for Prometheus, /livez and /readyz on this address, such as :9100. The first node in init's list takes that port, the second one the next, and so on. Without a host, only this machine can connect." placeholder:"ADDRESS"`

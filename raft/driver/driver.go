@@ -27,9 +27,10 @@ type Options[C, R any] struct {
 	Refused func(raft.Message, error)
 	// Log receives failures and each change of role, term, leader and members. Nil is slog.Default.
 	Log *slog.Logger
-	// SkipEntries lists the log indices of commands that are skipped if they cannot be decoded,
-	// instead of failing the node with an [EntryError]. It is safe only for a command that no node
-	// has executed, and every node needs the same list.
+	// SkipEntries lists the log indices of commands that are skipped if they cannot be decoded or
+	// Apply panics, instead of failing the node with an [EntryError]. Restore undoes what Apply did
+	// before its panic, from a snapshot in memory. It is safe only for a command that no node has
+	// executed, and every node needs the same list. See also [Skipper].
 	SkipEntries []raft.Index
 }
 

@@ -28,21 +28,31 @@ var (
 	ErrUnreadable = errors.New("driver: not executed: the command cannot be read")
 )
 
-// EntryError means that the node cannot decode a committed command. Other nodes may have executed
-// the command, so this node has left the cluster instead of continuing with a different state.
+// EntryError means that the node cannot decode a committed command, or that Apply has panicked at
+// it; after a panic the error also matches ErrPanic. Other nodes may have executed the command, so
+// this node has left the cluster instead of continuing with a different state.
 type EntryError struct {
 	Index raft.Index
-	Err   error // of Codec.Decode
+	Err   error // of Codec.Decode, or the panic
 }
 
 // Error implements error.
 func (e *EntryError) Error() string {
-	return fmt.Sprintf("driver: cannot decode the committed command at index %d: %v",
-		e.Index, e.Err)
+	step := "decode"
+	if errors.As(e.Err, new(applyPanic)) {
+		step = "apply"
+	}
+	return fmt.Sprintf("driver: cannot %s the committed command at index %d: %v",
+		step, e.Index, e.Err)
 }
 
-// Unwrap returns the codec's error.
+// Unwrap returns the cause.
 func (e *EntryError) Unwrap() error { return e.Err }
+
+// applyPanic is the cause of an EntryError after a panic in Apply, as opposed to one in Decode.
+type applyPanic struct{ error }
+
+func (p applyPanic) Unwrap() error { return p.error }
 
 // errBlocked is the cause when the loop does not get to a request by its deadline.
 var errBlocked = fmt.Errorf("%w: the node is not running, or is blocked in user code or I/O",

@@ -160,6 +160,10 @@ func (d *Driver[C, R]) run(t *task[C, R], now func() time.Duration) {
 	switch {
 	case err == nil:
 		return
+	case errors.As(err, &entry) && errors.As(err, new(applyPanic)):
+		d.Log.Error("APPLY FAILED: this node takes no further part in the cluster; restart it "+
+			"with a version that applies the command, or skip the entry if no node has executed it",
+			"index", entry.Index, "error", entry.Err)
 	case errors.As(err, &entry):
 		d.Log.Error("UNREADABLE ENTRY: this node takes no further part in the cluster; restart it "+
 			"with a version that decodes the command, or skip the entry if no node has executed it",

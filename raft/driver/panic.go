@@ -39,9 +39,15 @@ func (d *Driver[C, R]) logPanic(p any) {
 // It must be deferred.
 func (r *Replica[C, R]) recoverAs(err *error, method string) {
 	if p := recover(); p != nil {
-		r.log.Error(method+" panicked", "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
-		*err = panicError(p)
+		*err = r.logPanicIn(method, p)
 	}
+}
+
+// logPanicIn logs a panic that its caller has recovered, and returns it as an error.
+func (r *Replica[C, R]) logPanicIn(method string, p any, attributes ...any) error {
+	r.log.Error(method+" panicked",
+		append(attributes, "panic", fmt.Sprint(p), "stack", string(debug.Stack()))...)
+	return panicError(p)
 }
 
 // callBack calls the callback of a request. A panic there cannot have damaged the node, and is only

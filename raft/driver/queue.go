@@ -1,8 +1,6 @@
 package driver
 
 import (
-	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -115,7 +113,7 @@ func (r *Replica[C, R]) Queued() int {
 func (r *Replica[C, R]) Executed() raft.Index { return r.queue.executed }
 
 // ExecuteNext executes the oldest task of the state machine, if there is one. That may give Drain
-// more to do. If the state machine rejects a snapshot or a command cannot be decoded, ExecuteNext
+// more to do. If the state machine rejects a snapshot or fails at a command, ExecuteNext
 // takes the node out of the cluster, ends its pending requests, and returns the error.
 func (r *Replica[C, R]) ExecuteNext(now func() time.Duration) error {
 	t := r.queue.first()
@@ -164,7 +162,7 @@ func (r *Replica[C, R]) run(t *task[C, R], now func() time.Duration) error {
 }
 
 // apply applies the entries of a task, and replies to its requests. At a command that cannot be
-// decoded, it halts the node and returns an EntryError.
+// decoded or applied, it halts the node and returns an EntryError.
 func (r *Replica[C, R]) apply(t *task[C, R]) (err error) {
 	results, replies := r.queue.results[:0], t.replies
 	for i := 0; i < len(t.entries) && r.ended() == nil; i++ {
@@ -208,30 +206,6 @@ func requestAt[C, R any](
 		}
 	}
 	return nil, requests
-}
-
-// execute applies the command of an entry, whose request is req or nil. A command that does not
-// decode here may do so at a node with another version of the program, so it is skipped only if
-// the operator has named it.
-func (r *Replica[C, R]) execute(
-	e *raft.Entry, req *request[C, R],
-) (outcome executed[R], err error) {
-	if e.Request.Node == "" || e.Config != nil { // a no-op, or a configuration
-		return outcome, nil
-	}
-	command, err := r.commandOf(e, req)
-	maySkip := slices.Contains(r.SkipEntries, e.Index)
-	switch {
-	case err != nil && !maySkip:
-		return outcome, &EntryError{e.Index, err}
-	case err != nil:
-		r.log.Warn("skipped a command that cannot be decoded", "index", e.Index, "error", err)
-		return executed[R]{err: fmt.Errorf("%w: %w", ErrUnreadable, err)}, nil
-	case maySkip:
-		r.log.Warn("an entry to be skipped can be decoded, and is applied", "index", e.Index)
-	}
-	outcome.result = r.Machine.Apply(e.Index, command)
-	return outcome, nil
 }
 
 // query answers a query from the current state. Query changes nothing, so a panic there fails only

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"slices"
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
@@ -49,7 +48,7 @@ func (s *serviceReplica[C, R]) capture(
 
 // Replay returns a function that writes the service's state after a snapshot and some log entries.
 // The snapshot's state is nil at the start of a log. Replay fails if the service rejects it.
-// See ApplyEntries for skip.
+// skip is driver.Options.SkipEntries.
 func (s Service) Replay(
 	state io.Reader, entries []raft.Entry, skip ...raft.Index,
 ) (write func(io.Writer) error, err error) {
@@ -85,35 +84,24 @@ func (s *serviceReplica[C, R]) replay(
 	return m.CaptureStream(), nil
 }
 
-// ApplyEntries applies the commands of a log as a replica does: it fails at one that cannot be
-// decoded, unless skip lists its index.
+// ApplyEntries applies the commands of a log as a replica does. It logs to stderr what it skips.
 func ApplyEntries[C, R any](
 	m driver.StateMachine[C, R], codec driver.Codec[C], entries []raft.Entry, skip []raft.Index,
 ) error {
-	for _, e := range entries {
-		if e.Request.Node == "" || e.Config != nil {
-			continue // a no-op, or a configuration
-		}
-		switch command, err := decodeEntry(codec, e); {
-		case err == nil:
-			m.Apply(e.Index, command)
-		case !slices.Contains(skip, e.Index):
-			return fmt.Errorf("%w; use a version of the program that decodes it, or "+
-				"--skip-entries if no node has executed it",
-				&driver.EntryError{Index: e.Index, Err: err})
-		}
+	err := driver.Replay(m, codec, entries, skip, slog.Default())
+	if entry := (*driver.EntryError)(nil); errors.As(err, &entry) {
+		return fmt.Errorf("%w; use a version of the program that executes it, or, if no node has "+
+			"executed it, 'backup --offline --skip-entries %s'", err, skipList(skip, entry.Index))
 	}
-	return nil
+	return err
 }
 
-// decodeEntry decodes the command of an entry. As in the driver, a panic counts as an error.
-func decodeEntry[C any](codec driver.Codec[C], e raft.Entry) (command C, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("panic in the codec: %v", p)
-		}
-	}()
-	return codec.Decode(e.Command)
+// skipList returns the value of --skip-entries that has one more index.
+func skipList(listed []raft.Index, index raft.Index) (list string) {
+	for _, earlier := range listed {
+		list += fmt.Sprintf("%d,", earlier)
+	}
+	return fmt.Sprintf("%s%d", list, index)
 }
 
 // noStorage is the Storage of a replica that never runs.

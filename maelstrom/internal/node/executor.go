@@ -92,6 +92,10 @@ func (s *executor[C, R]) written(r *request, op C, w session.Result[storedResult
 		return rejected(official.MalformedRequest,
 			"not executed: this msg_id has already been used for another operation")
 	}
+	if w.Result == skipped {
+		return rejected(official.MalformedRequest,
+			"not executed: the service panics at this request, and an operator has skipped it")
+	}
 	if s.usual != nil && w.Result == s.usualStored {
 		return outcome{reply: replyTo(r, s.reply(op, *s.usual))}
 	}

@@ -19,6 +19,8 @@ type machine[C, R any] struct {
 	*session.Machine[C, storedResult]
 	query func(C) backend.Reply
 	size  *stateSize
+	// skipping makes the sessions store the result skipped, in place of a call of the service.
+	skipping *bool
 }
 
 // result is what the driver returns for a write or a read. It shares no mutable memory with the
@@ -33,6 +35,7 @@ func newMachine[C, R any](
 ) (*machine[C, R], error) {
 	state := s.New()
 	storing := storingResults[C, R]{Machine: state, store: store, hasDefaultDigest: s.Digest == nil}
+	storing.skipping = new(bool)
 	storing.capturer, _ = driver.Optional[driver.Capturer](state)
 	storing.format2, _ = driver.Optional[session.Format2Inner[C, R]](state)
 	if storing.hasDefaultDigest {
@@ -47,7 +50,7 @@ func newMachine[C, R any](
 	query := func(op C) backend.Reply { return reply(op, state.Query(op)) }
 	size := &stateSize{}
 	size.watch(state)
-	return &machine[C, R]{sessions, query, size}, err
+	return &machine[C, R]{sessions, query, size, storing.skipping}, err
 }
 
 // Apply implements driver.StateMachine.
@@ -58,6 +61,14 @@ func (m *machine[C, R]) Apply(index raft.Index, c session.Command[C]) result {
 	write := m.Machine.Apply(index, c)
 	m.size.update()
 	return result{write: write}
+}
+
+// Skip implements driver.Skipper. The sessions then answer each retry of the command, also one that
+// is already in the log.
+func (m *machine[C, R]) Skip(index raft.Index, c session.Command[C]) result {
+	*m.skipping = true
+	defer func() { *m.skipping = false }()
+	return m.Apply(index, c)
 }
 
 // Known implements driver.Rememberer.
@@ -83,6 +94,7 @@ type storingResults[C, R any] struct {
 	service.Machine[C, R]
 	store            func(R) storedResult
 	hasDefaultDigest bool
+	skipping         *bool // see machine
 	// These are the Machine, or nil if driver.Optional does not allow that.
 	capturer driver.Capturer
 	format2  session.Format2Inner[C, R]
@@ -94,7 +106,12 @@ func (m storingResults[C, R]) HadDigest(op C, stored uint64) bool {
 }
 
 // Apply implements session.Inner.
-func (m storingResults[C, R]) Apply(op C) storedResult { return m.store(m.Machine.Apply(op)) }
+func (m storingResults[C, R]) Apply(op C) storedResult {
+	if *m.skipping {
+		return skipped
+	}
+	return m.store(m.Machine.Apply(op))
+}
 
 // Query implements session.Inner.
 func (m storingResults[C, R]) Query(op C) storedResult { return m.store(m.Machine.Query(op)) }

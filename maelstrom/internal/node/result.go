@@ -21,6 +21,8 @@ const (
 	// altered begins the stored form of a result that its JSON would alter. The size of that JSON
 	// and the cause follow. Release 31f9d817 takes it for an unencodable result.
 	altered = unencodable + "["
+	// skipped is stored for a command of --skip-entries at which the service has panicked.
+	skipped storedResult = unencodable + `"the command was skipped"}`
 )
 
 func store(result any) storedResult {

@@ -1,0 +1,68 @@
+package driver_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"maelraft/raft"
+	"maelraft/raft/driver"
+)
+
+// halfway is a counter that panics after it has added a 5.
+type halfway struct {
+	counter
+	restoreErr error
+}
+
+func (h *halfway) Apply(index raft.Index, n int) int {
+	if h.counter.Apply(index, n); n == 5 {
+		panic("five")
+	}
+	return h.sum
+}
+
+func (h *halfway) Restore(state []byte) error {
+	if h.restoreErr != nil {
+		return h.restoreErr
+	}
+	return h.counter.Restore(state)
+}
+
+func TestPanicInApplyNamesItsEntry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := startMachine(t, &halfway{}, options{Settings: alone, Storage: logWithFive(t)})
+		_, err := inTime(t, d.Read, 0)
+		wantError(t, "Read", err, raft.ErrUnknown, driver.ErrPanic)
+		var entry *driver.EntryError
+		if !errors.As(d.Err(), &entry) || entry.Index != 3 || !errors.Is(entry, driver.ErrPanic) ||
+			!strings.Contains(entry.Error(), "cannot apply the committed command at index 3") {
+			t.Errorf("Err is %v", d.Err())
+		}
+	})
+}
+
+// The skipped command leaves no trace, and the other listed ones are applied once.
+func TestSkippedPanicIsUndone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := startMachine(t, &halfway{}, options{
+			Settings: alone, Storage: logWithFive(t), SkipEntries: []raft.Index{2, 3, 4, 6},
+		})
+		_, err := inTime(t, d.Apply, 5) // at index 6
+		wantError(t, "Apply", err, driver.ErrPanic)
+		if sum, err := inTime(t, d.Read, 0); sum != 3 || err != nil {
+			t.Errorf("read %d, %v", sum, err)
+		}
+	})
+}
+
+func TestNodeFailsIfItCannotUndoAPanic(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := startMachine(t, &halfway{restoreErr: errFive}, options{
+			Settings: alone, Storage: logWithFive(t), SkipEntries: []raft.Index{3},
+		})
+		_, err := inTime(t, d.Read, 0)
+		wantError(t, "Read", err, raft.ErrUnknown, driver.ErrRestore, errFive)
+	})
+}
