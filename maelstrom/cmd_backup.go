@@ -26,8 +26,9 @@ type BackupCommand struct {
 	TLS          string        `name:"tls" help:"Directory made by the command certs, for a client certificate." placeholder:"DIR"`
 	Timeout      time.Duration `help:"Fail if the node sends nothing for this long." default:"1m"`
 	Offline      bool          `help:"Read the data directory of a stopped node, after the loss of a majority. The backup may lack acknowledged writes."`
+	Salvage      bool          `help:"With --offline, accept a damaged log: keep what precedes the damage, and say what is dropped."`
 	AllowRemoved bool          `help:"With --offline, accept the directory of a removed node, or one that records a conflict. It lacks the later writes of its cluster."`
-	SkipEntries  string        `help:"With --offline, log indices of commands to skip if they cannot be decoded, as for the node." placeholder:"LIST"`
+	SkipEntries  string        `help:"With --offline, log indices of commands to skip if they cannot be decoded or make the service panic, as for the node." placeholder:"LIST"`
 	program      *program
 }
 
@@ -36,6 +37,8 @@ func (c BackupCommand) Validate() error {
 	switch {
 	case c.Timeout <= 0:
 		return fmt.Errorf("--timeout must be positive, not %v", c.Timeout)
+	case c.Salvage && !c.Offline:
+		return errors.New("--salvage needs --offline")
 	case c.AllowRemoved && !c.Offline:
 		return errors.New("--allow-removed needs --offline")
 	case c.SkipEntries != "" && !c.Offline:
@@ -116,7 +119,11 @@ func (c BackupCommand) readDirectory(out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return readStopped(dir, c.AllowRemoved, func(n stoppedNode) error {
+	read := readStopped
+	if c.Salvage {
+		read = salvageStopped
+	}
+	return read(dir, c.AllowRemoved, func(n stoppedNode) error {
 		a, err := c.program.appFor(n.service)
 		if err != nil {
 			return err

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 
 	"maelraft/maelstrom/internal/base/naming"
+	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/internal/node/builtin"
 	"maelraft/maelstrom/internal/server/mesh"
 	"maelraft/raft"
@@ -31,33 +33,64 @@ func readStopped(dir wal.FS, allowRemoved bool, use func(stoppedNode) error) err
 		return err
 	}
 	if identity.Node == "" {
-		if _, err := wal.Read(wal.Options{FS: dir}); errors.Is(err, wal.ErrDeleted) {
-			return err
-		}
-		return cmp.Or(checkServedFiles(dir.Path("")), notNodeDirError(dir.Path("")))
+		return noLogError(dir)
 	}
-	if err := mesh.CheckConflict(dir.Path(""), nil); err != nil && !allowRemoved {
-		return fmt.Errorf("%w (backup --offline accepts the directory with --allow-removed)", err)
+	return explainLocked(dir, wal.ReadStored(readOptions(dir, identity), func(s raft.Saved) error {
+		return useStopped(dir, identity, s, allowRemoved, use)
+	}))
+}
+
+// salvageStopped is readStopped for the intact part of a log that may be damaged. It says on stderr
+// what it keeps and what it drops.
+func salvageStopped(dir wal.FS, allowRemoved bool, use func(stoppedNode) error) error {
+	err := wal.Salvage(readOptions(dir, wal.Identity{}), func(s wal.Salvaged) error {
+		fmt.Fprint(printable.NewWriter(os.Stderr), s.Report)
+		return useStopped(dir, s.Identity, s.Saved, allowRemoved, use)
+	})
+	if errors.Is(err, wal.ErrNoLog) {
+		return noLogError(dir)
 	}
-	n := stoppedNode{id: raft.NodeID(identity.Node), service: builtin.Default, isLinKV: true}
-	if name := naming.ServiceOf(identity.Cluster); name != "" {
-		n.service, n.isLinKV = name, false
+	return explainLocked(dir, err)
+}
+
+// noLogError returns the error for a directory without a log.
+func noLogError(dir wal.FS) error {
+	if _, err := wal.Read(wal.Options{FS: dir}); errors.Is(err, wal.ErrDeleted) {
+		return err
 	}
-	options := wal.Options{FS: dir, Identity: identity, Convert: func(old *wal.Format2) error {
+	return cmp.Or(checkServedFiles(dir.Path("")), notNodeDirError(dir.Path("")))
+}
+
+func readOptions(dir wal.FS, identity wal.Identity) wal.Options {
+	return wal.Options{FS: dir, Identity: identity, Convert: func(old *wal.Format2) error {
 		return builtin.ConvertFormat2(old, slog.New(slog.DiscardHandler))
 	}}
-	err = wal.ReadStored(options, func(saved raft.Saved) error {
-		n.Saved = saved
-		if reason := n.unusable(allowRemoved); reason != "" {
-			return fmt.Errorf("%s belongs to %s: use the directory of another node", dir.Path(""), reason)
-		}
-		return use(n)
-	})
+}
+
+func explainLocked(dir wal.FS, err error) error {
 	if errors.Is(err, wal.ErrLocked) {
 		return fmt.Errorf("%s is in use: stop the node first, or use the command backup "+
 			"with its address", dir.Path(""))
 	}
 	return err
+}
+
+// useStopped passes the contents of a directory to a function, unless they are no backup.
+func useStopped(
+	dir wal.FS, identity wal.Identity, saved raft.Saved, allowRemoved bool,
+	use func(stoppedNode) error,
+) error {
+	if err := mesh.CheckConflict(dir.Path(""), nil); err != nil && !allowRemoved {
+		return fmt.Errorf("%w (backup --offline accepts the directory with --allow-removed)", err)
+	}
+	n := stoppedNode{saved, raft.NodeID(identity.Node), builtin.Default, true}
+	if name := naming.ServiceOf(identity.Cluster); name != "" {
+		n.service, n.isLinKV = name, false
+	}
+	if reason := n.unusable(allowRemoved); reason != "" {
+		return fmt.Errorf("%s belongs to %s: use the directory of another node", dir.Path(""), reason)
+	}
+	return use(n)
 }
 
 // unusable says why the node's state is no backup, or returns "".

@@ -87,3 +87,27 @@ func TestDamagedFirstRecordIsNamed(t *testing.T) {
 	s.must(os.Remove(file))
 	s.wantNamed("n1", filepath.Join(s.path("n1"), "log-*"))
 }
+
+// The test follows the advice of the refusal, with a directory that has nothing but its log.
+func TestSalvage(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, nil, "n1")
+	fill(t, s.path("old"), `{"type":"write","key":1,"value":"kept"}`)
+	fill(t, s.path("old"), `{"type":"read","key":1}`, `{"type":"write","key":2,"value":"lost"}`)
+	s.must(os.Remove(filepath.Join(s.path("old"), "README")))
+	s.changeLog("old", func(log []byte) []byte { return log[:bytes.Index(log, []byte("lost"))] })
+	s.mustFail(s.command("backup", "--offline", s.path("old"), s.path("saved")), "--salvage")
+	s.mustFail(s.command("backup", "--salvage", s.path("old"), s.path("saved")), "needs --offline")
+	salvage := []string{"backup", "--offline", "--salvage", s.path("old"), s.path("saved")}
+	s.must(s.command(salvage...))
+	saved, err := os.ReadFile(s.path("saved"))
+	if !bytes.Contains(saved, []byte("kept")) {
+		t.Errorf("saved %q, %v", saved, err)
+	}
+	s.must(s.restore(s.path("saved"), "n1"))
+
+	file := s.changeLog("old", func(log []byte) []byte { return log[:40] })
+	s.mustFail(s.command(salvage...), "nothing can be rescued")
+	s.must(os.Remove(file))
+	s.mustFail(s.command(salvage...), "is not the data directory of a node")
+}

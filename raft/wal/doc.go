@@ -60,6 +60,7 @@
 //	fs.go         the file system interface
 //	dir.go        its implementation; lock_*.go and sync_*.go are specific to the system
 //	inspect.go    read-only access to a directory
+//	salvage.go    reading the intact part of a damaged log
 //	migrate.go    directories of earlier releases; format2.go has what only the oldest needs
 //
 // Package wal/simfs is a simulated file system for tests; raft/sim runs whole clusters on it.

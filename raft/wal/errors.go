@@ -17,10 +17,13 @@ func withPath(path string, err error) error {
 	return fmt.Errorf("wal: %s: %w", path, err)
 }
 
-// wayBack is the advice for a node whose log is damaged or missing.
-const wayBack = "remove this node from the cluster, and let a new one join with an empty " +
-	"directory. If the other nodes are no majority, build a new cluster from the directory of " +
-	"another node, or from a backup"
+// wayBack begins the advice for a node whose log is damaged or missing. Only a majority can remove
+// a member, and without one the directory may have the last copy of the data.
+const wayBack = "if the other nodes are a majority and sound, remove this node from the cluster, " +
+	"and let a new one join with an empty directory. Otherwise build a new cluster from "
+
+const wayBackFromDamage = wayBack + "the best directory or a backup, and keep this directory: " +
+	"'inspect' shows what 'backup --offline --salvage' can rescue from it"
 
 // DamageError reports corruption in a part of a file that no crash can have torn. The file is left
 // unchanged.
@@ -36,12 +39,12 @@ type DamageError struct {
 func (e *DamageError) Error() string {
 	return fmt.Sprintf("wal: %s is damaged at byte %d: %s. Nothing was changed. "+
 		"The data from there on was durable and may have been acknowledged to other nodes, "+
-		"so this node must not run without it: %s", e.File, e.Offset, e.Why, wayBack)
+		"so this node must not run without it: %s", e.File, e.Offset, e.Why, wayBackFromDamage)
 }
 
 // ErrDeleted means that a directory once had a log, and no longer has one.
 var ErrDeleted = errors.New("the log of this node has been deleted, including its vote and the " +
-	"entries that it acknowledged: " + wayBack)
+	"entries that it acknowledged: " + wayBack + "the directory of another node, or a backup")
 
 // deletedError returns ErrDeleted for a directory. The number of the missing file is not known.
 func deletedError(dir FS) error { return withPath(dir.Path(prefix+"*"), ErrDeleted) }

@@ -51,14 +51,17 @@ func Inspect(dir FS, out io.Writer, withEntries bool) error {
 	if inUse && c.hasGrown(f) {
 		err = nil
 	}
-	c.describe(out, name)
+	c.describe(out, name, err)
 	for _, e := range c.saved.Entries {
 		if withEntries || e.Config != nil {
 			fmt.Fprintf(out, "entry       %s\n", describeEntry(e))
 		}
 	}
-	files.describeOutdated(out, inUse)
+	files.describeOutdated(out, inUse, err)
 	c.describeChecksums(out, err, inUse)
+	if err != nil && !inUse {
+		describeSalvage(out, dir, files)
+	}
 	return errors.Join(err, f.Close())
 }
 
@@ -103,12 +106,8 @@ func Read(o Options) (saved raft.Saved, err error) {
 // function, which can read the state from Snapshot.Reader until it returns.
 func ReadStored(o Options, use func(raft.Saved) error) error {
 	o = o.withDefaults()
-	inUse, err := o.FS.Locked()
-	if inUse {
-		err = ErrLocked
-	}
-	if err != nil {
-		return withPath(o.FS.Path(""), err)
+	if err := checkUnused(o.FS); err != nil {
+		return err
 	}
 	files, f, err := viewNewest(o.FS)
 	switch {
@@ -132,6 +131,18 @@ func ReadStored(o Options, use func(raft.Saved) error) error {
 	return use(c.result())
 }
 
+// checkUnused returns ErrLocked if a node uses a directory.
+func checkUnused(dir FS) error {
+	inUse, err := dir.Locked()
+	if inUse {
+		err = ErrLocked
+	}
+	if err != nil {
+		return withPath(dir.Path(""), err)
+	}
+	return nil
+}
+
 // viewNewest opens the newest generation. It returns a nil View if there is none.
 func viewNewest(dir FS) (files, View, error) {
 	for try := 1; ; try++ {
@@ -149,23 +160,18 @@ func viewNewest(dir FS) (files, View, error) {
 	}
 }
 
-// describeOutdated lists the files beside the newest generation.
-func (f files) describeOutdated(out io.Writer, inUse bool) {
+// describeOutdated lists the files beside the newest generation, which has had this error.
+func (f files) describeOutdated(out io.Writer, inUse bool, err error) {
 	for _, old := range f.outdated() {
-		if inUse && strings.HasSuffix(old, suffix) {
+		switch {
+		case inUse && strings.HasSuffix(old, suffix):
 			fmt.Fprintf(out, "in progress %s, the next generation\n", old)
-			continue
+		case err != nil:
+			fmt.Fprintf(out, "left over   %s; keep it while the newest file cannot be read\n", old)
+		default:
+			fmt.Fprintf(out, "left over   %s, which the node removes once it has started\n", old)
 		}
-		fmt.Fprintf(out, "left over   %s, which %s removes\n", old, remover(inUse))
 	}
-}
-
-// remover describes what will remove an obsolete file.
-func remover(inUse bool) string {
-	if inUse {
-		return "the running node, or else the next start,"
-	}
-	return "the next start"
 }
 
 // describeChecksums writes the result of verifying the records.
@@ -184,20 +190,20 @@ func (c *contents) describeChecksums(out io.Writer, err error, inUse bool) {
 		fmt.Fprintf(out, "checksums   good up to byte %d; the rest is being written, or torn (%s)\n", c.end, c.torn)
 	default:
 		fmt.Fprintf(out, "checksums   good up to byte %d; the rest is incomplete or damaged (%s); "+
-			"the next start cuts it off\n", c.end, c.torn)
+			"a node that starts cuts it off\n", c.end, c.torn)
 	}
 }
 
 // describe writes a summary of the contents, as far as they could be read.
-func (c *contents) describe(out io.Writer, name string) {
+func (c *contents) describe(out io.Writer, name string, damage error) {
 	fmt.Fprintf(out, "node        %s of cluster %s", c.identity.Node, c.identity.Cluster)
 	if len(c.identity.Voters) > 0 {
 		fmt.Fprintf(out, ", which began with %s", &raft.Configuration{Voters: c.identity.Voters})
 	}
 	fmt.Fprintf(out, "\nfile        %s, %s in %d records, format %d\n",
 		name, size.Format(c.end), c.records, c.version)
-	if c.version != formatVersion {
-		fmt.Fprintf(out, "            the next start migrates it to format %d\n", formatVersion)
+	if c.version != formatVersion && damage == nil {
+		fmt.Fprintf(out, "            a node that starts migrates it to format %d\n", formatVersion)
 	}
 	if c.version > format8 && c.complete {
 		fmt.Fprintf(out, "            sealed up to byte %d\n", max(c.sealed, c.head))

@@ -28,6 +28,7 @@ type contents struct {
 	pieces    pieces     // of the snapshot's state
 	locations []location // of saved.Entries
 	records   int
+	hasBatch  bool // which follows the whole snapshot
 	complete  bool // the head has been read completely
 	// end is the end of the intact records, and size the length of the file. torn says why the
 	// bytes in between are not a record; it is empty if they are preallocated zeros.
@@ -245,6 +246,7 @@ func (c *contents) replayBatch(p *parser, offset int64) error {
 		return errors.New("its body is truncated")
 	}
 	c.setState(s)
+	c.hasBatch = true
 	if len(p.rest) == 0 {
 		return nil
 	}
