@@ -33,8 +33,8 @@ func TestApply(t *testing.T) {
 	}
 }
 
-func TestSnapshotRoundTrip(t *testing.T) {
-	machinetest.RoundTrip(t, New, func(random *rand.Rand) Command {
+func TestCopiesAgree(t *testing.T) {
+	machinetest.Check(t, New, func(random *rand.Rand) Command {
 		return Command{[]kv.Op{Add, Add, Read}[random.IntN(3)], int64(random.Uint64())}
 	})
 }

@@ -111,10 +111,10 @@ func TestRejectedCommandChangesNothing(t *testing.T) {
 	}
 }
 
-func TestSnapshotRoundTrip(t *testing.T) {
+func TestCopiesAgree(t *testing.T) {
 	keys := []string{"", "a", "<\u2028", "\x00\""}
 	small := func() *Store { return newStore(800) } // so that both must agree on what fits
-	machinetest.RoundTrip(t, small, func(random *rand.Rand) Command {
+	machinetest.Check(t, small, func(random *rand.Rand) Command {
 		key := keys[random.IntN(len(keys))]
 		return Command{
 			Op:  []kv.Op{Send, Send, Poll, Commit, ListCommitted}[random.IntN(5)],

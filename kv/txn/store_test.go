@@ -87,9 +87,9 @@ func TestResultSharesNothingWithStore(t *testing.T) {
 	}
 }
 
-func TestSnapshotRoundTrip(t *testing.T) {
+func TestCopiesAgree(t *testing.T) {
 	small := func() *Store { return newStore(1200) } // so that both must agree on what fits
-	machinetest.RoundTrip(t, small, func(random *rand.Rand) (c Command) {
+	machinetest.Check(t, small, func(random *rand.Rand) (c Command) {
 		for range random.IntN(4) {
 			c.Ops = append(c.Ops, MicroOp{
 				[]kv.Op{Read, Write, Append, Append}[random.IntN(4)],

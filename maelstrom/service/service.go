@@ -1,6 +1,6 @@
 // Package service describes a replicated service: a deterministic state machine, and the requests
 // that it answers. maelstrom.Main runs a Service as a Maelstrom node or as a durable cluster.
-// docs/services.md has a complete program.
+// docs/services.md has a complete program, and package servicetest tests a Service.
 package service
 
 import (
@@ -20,7 +20,8 @@ import (
 //	Restore(state []byte) error replaces the whole state
 //
 // It must be deterministic: every node applies the same commands in the same order, and must arrive
-// at the same state. The node calls one method at a time.
+// at the same state. The node calls one method at a time. If Snapshot fails, it panics with the
+// error; the node then keeps its log.
 //
 // A machine with a large state should also implement driver.Streamer. Its snapshots are then written
 // in the background, and are never whole in memory.

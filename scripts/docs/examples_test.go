@@ -21,6 +21,7 @@ func TestExamplesCompile(t *testing.T) {
 		compiled = append(compiled, withoutLayout(readFile(t, root, file)))
 	}
 	for _, file := range sourceFiles(t, root, ".md") {
+		var program string // the page's last one
 		for i, source := range parsePage(readFile(t, root, file)).blocks["go"] {
 			name := fmt.Sprintf("%s#%d", file, i+1)
 			if !packageClause.MatchString(source) {
@@ -28,6 +29,11 @@ func TestExamplesCompile(t *testing.T) {
 				continue
 			}
 			compiled = append(compiled, withoutLayout(source))
+			if strings.Contains(source, "(t *testing.T)") {
+				t.Run(name, func(t *testing.T) { runTest(t, program, source) })
+				continue
+			}
+			program = source
 			t.Run(name, func(t *testing.T) { build(t, source) })
 		}
 	}
@@ -41,15 +47,27 @@ func TestExamplesCompile(t *testing.T) {
 
 func withoutLayout(source string) string { return strings.Join(strings.Fields(source), " ") }
 
-// build compiles a file in a new module that uses this one through replace, as a user's does. It
-// returns the path of the output.
+// build compiles a program, and returns the path of the output.
 func build(t *testing.T, source string) string {
+	dir := runGo(t, map[string]string{"main.go": source}, "build", "-o", "example", ".")
+	return filepath.Join(dir, "example")
+}
+
+func runTest(t *testing.T, program, test string) {
+	runGo(t, map[string]string{"main.go": program, "main_test.go": test}, "test", ".")
+}
+
+// runGo runs the go command on files in a new module that uses this one through replace, as a
+// user's does. It returns the module's directory.
+func runGo(t *testing.T, files map[string]string, command ...string) string {
 	dir := t.TempDir()
 	repository, err := filepath.Abs(root)
 	if err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, filepath.Join(dir, "main.go"), source, 0o644)
+	for name, source := range files {
+		writeFile(t, filepath.Join(dir, name), source, 0o644)
+	}
 	// With the repository's checksums, the result does not depend on the checksum database.
 	sums, err := os.ReadFile(filepath.Join(repository, "go.sum"))
 	if err != nil {
@@ -60,7 +78,7 @@ func build(t *testing.T, source string) string {
 		{"mod", "init", "example"},
 		{"mod", "edit", "-replace", "maelraft=" + repository},
 		{"mod", "tidy"},
-		{"build", "-o", "example", "."},
+		command,
 	} {
 		cmd := exec.CommandContext(t.Context(), "go", args...)
 		cmd.Dir = dir
@@ -68,5 +86,5 @@ func build(t *testing.T, source string) string {
 			t.Fatalf("%s: %v\n%s", cmd, err, out)
 		}
 	}
-	return filepath.Join(dir, "example")
+	return dir
 }

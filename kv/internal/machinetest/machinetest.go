@@ -1,25 +1,21 @@
-// Package machinetest checks the contract that a replicated state machine has to keep, for the
-// tests of the packages under kv.
+// Package machinetest has the values and the checks that the tests of the packages under kv share.
 package machinetest
 
 import (
 	"bytes"
+	"encoding/json"
 	"math/rand/v2"
-	"reflect"
 	"strings"
 	"testing"
 
+	"maelraft/internal/machinecheck"
 	"maelraft/kv"
 	"maelraft/kv/internal/state"
+	"maelraft/scripts/short"
 )
 
 // Machine is a state machine with commands C and results R.
-type Machine[C, R any] interface {
-	Apply(C) R
-	Query(C) R
-	Snapshot() []byte
-	Restore([]byte) error
-}
+type Machine[C, R any] = machinecheck.Machine[C, R]
 
 // Value parses a JSON text, and panics if it is not one.
 func Value(text string) kv.Value {
@@ -45,30 +41,30 @@ func RandomValue(random *rand.Rand) kv.Value {
 	return Value(texts[random.IntN(len(texts))])
 }
 
-// RoundTrip applies seeded random commands to one machine, and to another that is restored from a
-// snapshot before each command. Both must have the same results and snapshots, and Query must
-// change nothing.
-func RoundTrip[C, R any, M Machine[C, R]](t *testing.T, empty func() M, draw func(*rand.Rand) C) {
+// Check runs machinecheck on seeded random commands. They go to Query and Apply in turn.
+func Check[C, R any, M Machine[C, R]](t *testing.T, empty func() M, draw func(*rand.Rand) C) {
 	t.Helper()
-	for seed := range uint64(20) {
+	subject := machinecheck.Subject[C, R]{
+		New: func() Machine[C, R] { return empty() },
+		Decode: func(entry []byte) (c C, err error) {
+			err = json.Unmarshal(entry, &c)
+			return c, err
+		},
+	}
+	for seed := range short.Runs(uint64(40)) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		original, restored := empty(), empty()
-		for step := range 30 {
-			snapshot := original.Snapshot()
-			restored.Apply(draw(random)) // Restore must replace whatever was there
-			if err := restored.Restore(snapshot); err != nil {
-				t.Fatalf("seed %d, step %d: Restore(%s): %v", seed, step, snapshot, err)
+		subject.Requests = nil
+		for i := range 60 {
+			entry, err := json.Marshal(draw(random))
+			if err != nil {
+				t.Fatal(err)
 			}
-			clear(snapshot) // Restore must not keep it
-			restored.Query(draw(random))
-
-			c := draw(random)
-			if got, want := restored.Apply(c), original.Apply(c); !reflect.DeepEqual(got, want) {
-				t.Fatalf("seed %d, step %d: Apply(%v) = %v, want %v", seed, step, c, got, want)
-			}
-			if got, want := restored.Snapshot(), original.Snapshot(); !bytes.Equal(got, want) {
-				t.Fatalf("seed %d, step %d: snapshot %s, want %s", seed, step, got, want)
-			}
+			subject.Requests = append(subject.Requests, machinecheck.Request{
+				Number: i + 1, Text: string(entry), IsRead: i%2 == 0, Entry: entry,
+			})
+		}
+		if err := machinecheck.Check(t, subject); err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
 		}
 	}
 }

@@ -1,0 +1,148 @@
+// Package machinecheck checks the contract of a replicated state machine, for tests.
+//
+// It executes some requests on a first copy of the machine, and records each result and snapshot.
+// Each further copy is treated differently in one respect, as a real node may be (variants.go). It
+// must arrive at the same results and snapshots, or else that respect is the likely cause. This is
+// the simulator's invariant "equal states at equal index", after every request.
+package machinecheck
+
+import (
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	"maelraft/raft/session"
+)
+
+// Machine is a state machine with commands C and results R.
+type Machine[C, R any] = session.Inner[C, R]
+
+// Request is a write, which goes to Apply, or a read, which goes to Query.
+type Request struct {
+	Number int    // for messages
+	Text   string // for messages
+	IsRead bool
+	Entry  []byte // the encoded command
+}
+
+// Subject is a state machine with its requests.
+type Subject[C, R any] struct {
+	New      func() Machine[C, R]
+	Decode   func(entry []byte) (C, error)
+	Digest   func(C) uint64 // may be nil
+	Requests []Request
+	// Shuffles is the number of further passes, each with every request twice, in a seeded order.
+	Shuffles int
+}
+
+// Check returns an error that describes the first violation of the contract, or nil. It must not be
+// called in a bubble of testing/synctest.
+func Check[C, R any](t *testing.T, s Subject[C, R]) error {
+	t.Helper()
+	if !slices.ContainsFunc(s.Requests, func(r Request) bool { return !r.IsRead }) {
+		return errors.New("nothing to check: none of the requests is a write")
+	}
+	random := rand.New(rand.NewPCG(0, 0))
+
+	// The very first copy is the only one that finds all global variables unused.
+	given := &pass[C, R]{Subject: s, order: s.Requests, random: random}
+	var err error
+	hasGoroutines := leavesGoroutines(func() { err = given.record() })
+	if err != nil {
+		return err
+	}
+	if hasGoroutines {
+		t.Log("the clock is not checked, because the machine runs goroutines of its own")
+	}
+
+	changesState := false
+	for i := range 1 + s.Shuffles {
+		p := &pass[C, R]{Subject: s, order: s.Requests, random: random, ownsClock: !hasGoroutines}
+		if i > 0 {
+			p.shuffle()
+		}
+		if err := p.checkIn(t); err != nil {
+			return err
+		}
+		changesState = changesState || p.changesState()
+	}
+	if err := given.compare(variant[C, R]{cause: causeGlobal}); err != nil {
+		return err
+	}
+	if !changesState {
+		return errors.New("nothing to check: no request changes the snapshot; either no write\n" +
+			"has an effect, or Snapshot omits it, as it may an unexported field")
+	}
+	return nil
+}
+
+// pass is one order of the requests, and what the first copy has made of it. A position in a pass
+// is the number of requests that have been executed.
+type pass[C, R any] struct {
+	Subject[C, R]
+	order      []Request
+	isShuffled bool
+	ownsClock  bool // the clock is virtual, and stands still unless a variant moves it
+	random     *rand.Rand
+	want       []observation // by position
+}
+
+func (p *pass[C, R]) shuffle() {
+	p.order, p.isShuffled = slices.Repeat(p.order, 2), true
+	p.random.Shuffle(len(p.order), func(i, j int) {
+		p.order[i], p.order[j] = p.order[j], p.order[i]
+	})
+}
+
+// checkIn runs the pass, on a virtual clock if it owns one.
+func (p *pass[C, R]) checkIn(t *testing.T) (err error) {
+	if !p.ownsClock {
+		return p.check()
+	}
+	synctest.Test(t, func(*testing.T) { err = p.check() })
+	return err
+}
+
+func (p *pass[C, R]) check() error {
+	if err := p.record(); err != nil {
+		return err
+	}
+	for _, group := range p.variants() {
+		if err := p.compare(group...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// record runs the first copy.
+func (p *pass[C, R]) record() error {
+	first := &replica[C, R]{pass: p}
+	if f := first.run(); f != nil {
+		return f
+	}
+	p.want = first.seen
+	return nil
+}
+
+// compare runs a copy for each variant, and returns the finding at the earliest position.
+func (p *pass[C, R]) compare(variants ...variant[C, R]) error {
+	var earliest *finding
+	for _, v := range variants {
+		f := (&replica[C, R]{pass: p, variant: v}).run()
+		if f != nil && (earliest == nil || f.position < earliest.position) {
+			earliest = f
+		}
+	}
+	if earliest == nil {
+		return nil
+	}
+	return earliest
+}
+
+func (p *pass[C, R]) changesState() bool {
+	differs := func(o observation) bool { return o.snapshot != p.want[0].snapshot }
+	return slices.ContainsFunc(p.want, differs)
+}

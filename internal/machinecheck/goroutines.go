@@ -1,0 +1,20 @@
+package machinecheck
+
+import (
+	"context"
+	"crypto/rand"
+	"runtime/pprof"
+	"strings"
+)
+
+// leavesGoroutines calls f, and reports whether goroutines that it has started are still running.
+// A virtual clock cannot serve such a machine: a ticker would fire for each simulated second, and
+// a bubble does not end before its goroutines.
+func leavesGoroutines(f func()) bool {
+	label := rand.Text() // goroutines inherit it
+	labels := pprof.Labels("machinecheck", label)
+	pprof.Do(context.Background(), labels, func(context.Context) { f() })
+	var profile strings.Builder
+	_ = pprof.Lookup("goroutine").WriteTo(&profile, 1) // writing to memory cannot fail
+	return strings.Contains(profile.String(), label)
+}

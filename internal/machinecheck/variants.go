@@ -1,0 +1,212 @@
+package machinecheck
+
+import (
+	"bytes"
+	"io"
+	"slices"
+	"testing/iotest"
+	"testing/synctest"
+	"time"
+
+	"maelraft/raft/driver"
+)
+
+// These limit the number of copies, so that a long list of requests stays quick.
+const (
+	repeatedRequests = 512 // executed by all plain copies of a pass together
+	restoredRequests = 128 // executed by all copies of a group that restore once
+	minCopies        = 3
+	maxCopies        = 64
+)
+
+// variant is the respect in which a copy is treated differently from the first one.
+type variant[C, R any] struct {
+	cause          string // of a difference
+	skipsReads     bool
+	skipsSnapshots bool // except for the last
+	comparesReads  bool
+	before         func()               // runs before New
+	then           func(*replica[C, R]) // runs at each position
+}
+
+// variants returns groups of variants. Each group is run only if those before it have found
+// nothing, which rules out their causes.
+func (p *pass[C, R]) variants() [][]variant[C, R] {
+	plain := variant[C, R]{cause: causeRandom}
+	if !p.ownsClock {
+		plain.cause = causeRandomOrClock
+	}
+	groups := [][]variant[C, R]{
+		slices.Repeat([]variant[C, R]{plain}, p.copies(repeatedRequests)),
+		{{cause: causeSnapshotWrites, skipsSnapshots: true}},
+		{{cause: causeCommandAliased, then: (*replica[C, R]).decodeAnother}},
+		{{cause: causeQuery, skipsReads: true}},
+	}
+	groups = append(groups, p.restoring(restoreBytes[C, R], "Restore", causeForgets)...)
+	groups = append(groups, p.restoringOnce(causeKeepsBytes, (*replica[C, R]).restoreAndClear))
+
+	machine := p.New()
+	if _, ok := driver.Optional[driver.Capturer](machine); ok {
+		groups = append(groups, p.capturing("Capture", capture[C, R]))
+	}
+	if _, ok := driver.Optional[driver.Streamer](machine); ok {
+		groups = append(groups, p.capturing("CaptureStream", captureStream[C, R]))
+		groups = append(groups, p.restoring(restoreStream[C, R], "RestoreStream", causeStream)...)
+	}
+	if p.ownsClock {
+		groups = append(groups, p.atOtherTimes()) // last, because the clock cannot go back
+	}
+	return groups
+}
+
+func (p *pass[C, R]) copies(requests int) int {
+	return min(max(requests/len(p.order), minCopies), maxCopies)
+}
+
+// decodeAnother decodes a command without executing it, as a node does with one that it proposes.
+func (r *replica[C, R]) decodeAnother() {
+	r.decode(r.order[r.position%len(r.order)])
+	r.compareSnapshot()
+}
+
+// atOtherTimes returns copies that start years later, and pause between requests. The virtual clock
+// starts in the year 2000, so the copies are on both sides of any date in a request.
+func (p *pass[C, R]) atOtherTimes() (variants []variant[C, R]) {
+	const year = 365 * 24 * time.Hour
+	sleep := func(least time.Duration) {
+		time.Sleep(least + time.Duration(p.random.Int64N(int64(least))))
+		synctest.Wait() // for the machine's timers
+	}
+	longest := year / time.Duration(len(p.order)+1)
+	for _, pause := range []time.Duration{time.Millisecond, time.Second, time.Hour, longest} {
+		variants = append(variants, variant[C, R]{
+			cause:  causeClock,
+			before: func() { sleep(25 * year) },
+			then:   func(*replica[C, R]) { sleep(min(pause, longest)) },
+		})
+	}
+	return variants
+}
+
+// restoreFunc is one of the two ways to restore a machine.
+type restoreFunc[C, R any] func(r *replica[C, R], snapshot []byte) error
+
+func restoreBytes[C, R any](r *replica[C, R], snapshot []byte) error {
+	return r.machine.Restore(snapshot)
+}
+
+func restoreStream[C, R any](r *replica[C, R], snapshot []byte) error {
+	return r.machine.(driver.Streamer).RestoreStream(iotest.HalfReader(bytes.NewReader(snapshot)))
+}
+
+// restore gives the machine the first copy's snapshot at the current position, and returns it.
+func (r *replica[C, R]) restore(restore restoreFunc[C, R], method string) []byte {
+	snapshot := []byte(r.want[r.position].snapshot)
+	r.calling = method
+	if err := restore(r, snapshot); err != nil {
+		panic(r.finding(method+" rejects the snapshot", "", clip(err.Error())))
+	}
+	r.compareSnapshot()
+	return snapshot
+}
+
+func (r *replica[C, R]) restoreAndClear() {
+	clear(r.restore(restoreBytes, "Restore"))
+	r.compareSnapshot()
+}
+
+// restoring returns two groups of copies: those that restore into a new machine, as after a
+// restart, and those that restore into one with another state, as when a node has fallen behind.
+func (p *pass[C, R]) restoring(
+	restore restoreFunc[C, R], method, cause string,
+) [][]variant[C, R] {
+	restart := func(r *replica[C, R]) {
+		r.renew()
+		r.restore(restore, method)
+	}
+	overwrite := func(r *replica[C, R], executed []Request) {
+		for _, request := range executed {
+			r.execute(request)
+		}
+		r.restore(restore, method)
+	}
+	oneAhead := func(r *replica[C, R]) {
+		overwrite(r, r.order[r.position:min(r.position+1, len(r.order))])
+	}
+	farAhead := func(r *replica[C, R]) { overwrite(r, r.order[r.position:]) }
+	behind := func(r *replica[C, R]) {
+		r.renew()
+		overwrite(r, r.order[:r.position/2])
+	}
+	merges := method + causeMerges
+	return [][]variant[C, R]{
+		append(p.restoringOnce(cause, restart), p.restored(cause, restart)),
+		slices.Concat(p.restoringOnce(merges, farAhead), p.restoringOnce(merges, behind),
+			[]variant[C, R]{p.restored(merges, oneAhead)}),
+	}
+}
+
+// restored returns a copy that calls restore at each position.
+func (p *pass[C, R]) restored(cause string, restore func(*replica[C, R])) variant[C, R] {
+	return variant[C, R]{cause: cause, then: restore, comparesReads: p.ownsClock}
+}
+
+// restoringOnce returns copies that call restore at one position each. One does so at the start.
+func (p *pass[C, R]) restoringOnce(
+	cause string, restore func(*replica[C, R]),
+) (variants []variant[C, R]) {
+	positions := []int{0}
+	for _, i := range p.random.Perm(len(p.order))[:min(len(p.order), p.copies(restoredRequests))] {
+		positions = append(positions, i+1)
+	}
+	for _, position := range positions {
+		variants = append(variants, p.restored(cause, func(r *replica[C, R]) {
+			if r.position == position {
+				restore(r)
+			}
+		}))
+	}
+	return variants
+}
+
+// captureFunc captures a machine's state in one of the two ways. Its result serializes that state.
+type captureFunc[C, R any] func(r *replica[C, R]) func(io.Writer) error
+
+func capture[C, R any](r *replica[C, R]) func(io.Writer) error {
+	const prefix = "sessions:" // a node passes its own part of the snapshot
+	appendTo := r.machine.(driver.Capturer).Capture()
+	return func(w io.Writer) error {
+		all := appendTo([]byte(prefix))
+		state, ok := bytes.CutPrefix(all, []byte(prefix))
+		if !ok {
+			panic(r.finding("Capture's function does not append to its argument", ""))
+		}
+		_, err := w.Write(state)
+		return err
+	}
+}
+
+func captureStream[C, R any](r *replica[C, R]) func(io.Writer) error {
+	return r.machine.(driver.Streamer).CaptureStream()
+}
+
+// capturing returns a copy that captures its state twice at each position. It serializes one
+// capture at once, and the other after the last request.
+func (p *pass[C, R]) capturing(method string, capture captureFunc[C, R]) []variant[C, R] {
+	then := func(r *replica[C, R]) {
+		check := func(write func(io.Writer) error, cause string) {
+			var got bytes.Buffer
+			r.calling = method
+			if err := write(&got); err != nil {
+				panic(r.finding(method+" fails", "", clip(err.Error())))
+			}
+			r.requireEqual(method+" disagrees with Snapshot", cause,
+				side{"Snapshot", r.want[r.position].snapshot}, side{method, got.String()})
+		}
+		r.calling = method
+		first, second := capture(r), capture(r)
+		check(first, causeCaptureEncoding)
+		r.later(func() { check(second, causeCaptureAliased) })
+	}
+	return []variant[C, R]{{cause: method + " changes the state.", then: then}}
+}

@@ -1,0 +1,73 @@
+// Package servicetest tests a service before it runs. It finds the mistakes with which the replicas
+// of a cluster would differ, or lose state. docs/services.md has an example.
+package servicetest
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"testing"
+
+	"maelraft/internal/machinecheck"
+	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/maelstrom/internal/node"
+	"maelraft/maelstrom/service"
+)
+
+// shuffles is the number of other orders in which the requests are executed.
+const shuffles = 3
+
+// Check executes requests on many copies of a service's machine, and fails the test if it finds
+//
+//   - an Apply that panics, or depends on the order of a map, the clock, random numbers or a
+//     variable outside the machine;
+//   - a Query or Snapshot that panics or changes the state;
+//   - a Snapshot that omits state, is empty, or gives other bytes for an equal state;
+//   - a Restore that keeps a part of the old state, or the bytes that it was given;
+//   - a driver.Capturer or driver.Streamer that disagrees with Snapshot, or shows later writes.
+//
+// The failure names the request, counted from 1, at which the copies first differ.
+//
+// Each request is a JSON body, as a client sends it, and passes through the service's Decode and
+// Codec. The requests run in the given order, and then repeated in other, seeded orders. Check
+// finds only what they bring out: use each type, several keys, and reads that show the whole state.
+// It fails if the service rejects a request in Decode, or if no request changes the state. It
+// ignores Local requests.
+//
+// All copies run in one process, so Check cannot find a dependence on the host or the environment.
+// It moves the clock with testing/synctest, so do not call it inside synctest.Test. If the machine
+// runs goroutines of its own, Check leaves the clock alone, and logs that.
+func Check[C, R any](t *testing.T, s service.Service[C, R], requests ...string) {
+	t.Helper()
+	if err := check(t, s, requests); err != nil {
+		t.Fatalf("service %q:\n%v", s.Name, err)
+	}
+}
+
+func check[C, R any](t *testing.T, s service.Service[C, R], requests []string) error {
+	t.Helper()
+	entries, err := node.NewEntries(s)
+	if err != nil {
+		return err
+	}
+	if len(requests) == 0 {
+		return errors.New("nothing to check: there are no requests")
+	}
+	subject := machinecheck.Subject[C, R]{
+		New: s.New, Decode: entries.Decode, Digest: s.Digest, Shuffles: shuffles,
+	}
+	for i, body := range requests {
+		kind, entry, err := entries.Encode([]byte(body), int64(i+1))
+		if err != nil {
+			return fmt.Errorf("cannot use request %d\n%s\n  %w",
+				i+1, jsonl.Excerpt([]byte(body)), err)
+		}
+		if kind != service.Local {
+			subject.Requests = append(subject.Requests, machinecheck.Request{
+				Number: i + 1, Text: body, IsRead: kind == service.Read,
+				Entry: bytes.Clone(entry), // Encode may reuse its memory
+			})
+		}
+	}
+	return machinecheck.Check(t, subject)
+}
