@@ -39,12 +39,14 @@ type queue[C, R any] struct {
 	tasks mailbox[task[C, R]]
 	// progressed is set after each entry, reply and task, and cleared when a throttled node is told.
 	progressed atomic.Bool
+	hashes     hashWaits
 
 	// These belong to the state machine's side.
 	taken    []task[C, R]
 	next     int           // the first of taken that has not been completed
 	results  []executed[R] // of the current task's entries
 	executed raft.Index
+	restored raft.Index // of the last snapshot that the state machine has restored
 }
 
 // executed is the result of a command or a query.
@@ -155,9 +157,10 @@ func (r *Replica[C, R]) run(t *task[C, R], now func() time.Duration) error {
 		if err := r.restore(t.offer); err != nil {
 			return err
 		}
-		r.queue.executed = t.offer.Index
+		r.queue.executed, r.queue.restored = t.offer.Index, t.offer.Index
 		r.Node.Restored(now())
 	}
+	r.captureHashes()
 	return nil
 }
 
@@ -176,6 +179,7 @@ func (r *Replica[C, R]) apply(t *task[C, R]) (err error) {
 		results = append(results, outcome)
 		r.queue.executed = t.entries[i].Index
 		r.queue.noteProgress()
+		r.captureHashes()
 	}
 	for _, req := range t.replies {
 		var outcome executed[R]

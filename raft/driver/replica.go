@@ -110,7 +110,7 @@ func loadReplica[C, R any](
 		r.skipKnown = !usable
 	}
 	r.queue.limit = cmp.Or(settings.MaxRequestBytes, raft.DefaultMaxRequestBytes)
-	r.queue.executed = saved.Snapshot.Index
+	r.queue.executed, r.queue.restored = saved.Snapshot.Index, saved.Snapshot.Index
 	r.attach(stored)
 	return r, nil
 }
