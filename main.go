@@ -31,7 +31,7 @@ type commands struct {
 	Maelstrom workbench.MaelstromCommand `cmd:"" group:"test" passthrough:"" help:"Replace the official Maelstrom, with its flags and verdict." detail:"For example: maelraft maelstrom test. A link named maelstrom does the same."`
 
 	Serve  maelstrom.ServeCommand  `cmd:"" group:"cluster" help:"Run nodes as a real cluster, on this machine or on several." detail:"Nodes use TCP, and clients HTTP." exit:"0 stopped by a signal, 254 bad arguments, 255 the node has failed"`
-	Status maelstrom.StatusCommand `cmd:"" group:"cluster" help:"Show the members of a cluster, and what is wrong with them." exit:"0 healthy, 1 something is wrong, 254 bad arguments"`
+	Status maelstrom.StatusCommand `cmd:"" group:"cluster" help:"Show the members of a cluster, and what is wrong with them." exit:"0 healthy, 1 something is wrong, 2 not compared (with --compare), 254 bad arguments"`
 	Member maelstrom.MemberCommand `cmd:"" group:"cluster" help:"List, add and remove members, or transfer the leadership." exit:"0 done, 1 refused, 2 the outcome is unknown, 254 bad arguments, 255 no node answers"`
 	Certs  maelstrom.CertsCommand  `cmd:"" group:"cluster" help:"Make TLS certificates for the nodes and clients of a cluster." exit:"0 made, 254 bad arguments, 255 failed"`
 	Attach maelstrom.AttachCommand `cmd:"" group:"cluster" help:"Run a Maelstrom node that forwards requests to a cluster." detail:"For example:\n\n  maelstrom test -w lin-kv --bin bin/maelraft -- attach ADDRESSES" exit:"0 end of stdin, 254 no node answers"`

@@ -1,8 +1,8 @@
 package maelstrom
 
 import (
-	"cmp"
 	"context"
+	"fmt"
 	"os"
 
 	"maelraft/maelstrom/cli"
@@ -14,17 +14,29 @@ type StatusCommand struct {
 	Addresses []string `arg:"" help:"Address of a node, as serve prints it, or of several. The other members are found from there."`
 	TLS       string   `name:"tls" help:"Directory made by the command certs, for a client certificate." placeholder:"DIR"`
 	JSON      bool     `name:"json" help:"Print JSON in place of the table."`
+	Compare   bool     `help:"Compare the members' states now. The leader also does so regularly, and status shows the last result."`
 }
 
-// Run prints the members of a cluster. The exit code is 1 if anything is wrong. kong calls it.
+// Run prints the members of a cluster. The exit code is 1 if anything is wrong, and otherwise 2 if
+// --compare has left out a member. kong calls it.
 func (c StatusCommand) Run() error {
 	remotes, err := findRemotes(c.Addresses, c.TLS)
 	if remotes == nil {
 		return err
 	}
-	healthy, err := transport.WriteHealth(context.Background(), os.Stdout, os.Stderr, remotes, c.JSON)
-	if !healthy {
-		return cmp.Or[error](err, &cli.ExitError{Code: 1})
+	ctx, same, notCompared := context.Background(), true, error(nil)
+	if c.Compare {
+		if same, notCompared = transport.CompareStates(ctx, remotes); notCompared != nil {
+			notCompared = fmt.Errorf("the states were not compared now: %w", notCompared)
+		}
 	}
-	return err
+	switch healthy, err := transport.WriteHealth(ctx, os.Stdout, os.Stderr, remotes, c.JSON); {
+	case err != nil:
+		return err
+	case !healthy:
+		return &cli.ExitError{Code: 1, Err: notCompared}
+	case !same:
+		return &cli.ExitError{Code: 2, Err: notCompared}
+	}
+	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"syscall"
 
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/operator/health"
 )
@@ -34,26 +34,32 @@ func WriteTable(out io.Writer, remotes []*Remote) (well bool, err error) {
 func WriteHealth(
 	ctx context.Context, out, summary io.Writer, remotes []*Remote, asJSON bool,
 ) (healthy bool, err error) {
-	given := make([]*health.Observation, len(remotes))
-	var probes sync.WaitGroup
-	for i, r := range remotes {
-		probes.Go(func() { given[i] = r.probe(ctx) })
-	}
-	probes.Wait()
-	report := health.Survey(given, func(address string) *health.Observation {
-		r := remotes[0].sibling(address)
-		r.Err = r.fetchStatus(ctx)
-		return r.probe(ctx)
-	})
+	report := survey(ctx, remotes)
 	if asJSON {
 		encoder := json.NewEncoder(out)
 		encoder.SetIndent("", "  ")
 		return report.Healthy, encoder.Encode(report)
 	}
 	if err = report.WriteTable(out); err == nil {
-		_, err = fmt.Fprintf(summary, "\n%s\n", report.Summary())
+		lines := append(report.StateSummary(), report.Summary())
+		err = printable.Print(summary, "\n"+strings.Join(lines, "\n")+"\n")
 	}
 	return report.Healthy, err
+}
+
+// survey judges the cluster of some nodes, and asks its other members for that.
+func survey(ctx context.Context, remotes []*Remote) health.Report {
+	given := make([]*health.Observation, len(remotes))
+	var probes sync.WaitGroup
+	for i, r := range remotes {
+		probes.Go(func() { given[i] = r.probe(ctx) })
+	}
+	probes.Wait()
+	return health.Survey(given, func(address string) *health.Observation {
+		r := remotes[0].sibling(address)
+		r.Err = r.fetchStatus(ctx)
+		return r.probe(ctx)
+	})
 }
 
 // sibling returns a Remote for another address, with the same credentials and no status yet.

@@ -58,6 +58,7 @@ func (m *member) newServer(ctx context.Context) *httpapi.Server {
 	s.Routes.HandleFunc("GET /status", m.serveStatus)
 	m.probes().Register(s.Routes)
 	s.Routes.Handle("GET /backup", httpapi.NewBackupHandler(m.endpoint))
+	s.Routes.Handle("POST /compare", httpapi.NewCompareHandler(m.endpoint))
 	s.Routes.HandleFunc("GET /faults", m.getFaults)
 	s.Routes.HandleFunc("POST /faults", m.postFaults)
 	if m.services != nil {

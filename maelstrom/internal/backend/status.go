@@ -15,9 +15,11 @@ type Status struct {
 	DataBytes     int64  `json:"data_bytes"`
 	StateBytes    *int64 `json:"state_bytes"`
 	StateLimit    *int64 `json:"state_limit_bytes"`
+	AtLimit       bool   `json:"at_limit"`
 	Failed        bool
 	Failure       string // why; empty in earlier releases
 	Full          bool
 	Disk          *Disk          // nil without trouble, and in earlier releases
 	Configuration *Configuration // nil if the node reports none
+	Comparison    *Comparison    // nil unless the node has led the last one
 }

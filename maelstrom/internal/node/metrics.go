@@ -32,6 +32,9 @@ var (
 		"1 for the candidate that this node voted for in the current term.", "peer")
 	proxiedDesc = desc("proxied_requests_in_flight",
 		"Requests forwarded to a member, because this node is a witness or not a member.")
+	comparedDesc = desc("compared_members",
+		"Members by verdict in this node's last comparison of states: same, differs or unknown.",
+		"verdict")
 	stateDesc    = desc("state_bytes", "Size of the state, as it counts towards the limit.")
 	limitDesc    = desc("state_limit_bytes", "Size beyond which writes that add data are refused.")
 	dataDesc     = desc("data_bytes", "Size of the log and the snapshot on disk. 0 in memory.")
@@ -78,6 +81,9 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 	if s.StateBytes != nil {
 		gauge(stateDesc, float64(*s.StateBytes))
 		gauge(limitDesc, float64(*s.StateLimit))
+	}
+	for _, verdict := range []backend.Verdict{backend.Same, backend.Differs, backend.Unknown} {
+		gauge(comparedDesc, float64(len(s.Comparison.With(verdict))), string(verdict))
 	}
 	gauge(proxiedDesc, float64(n.proxy.inFlight()))
 

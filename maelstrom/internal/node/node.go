@@ -4,7 +4,8 @@
 // (peers.go), and the node sends through Config.Send. executor.go, machine.go and replica.go
 // connect the service with the Raft driver. admin.go and changes.go serve operators, members.go
 // follows the membership, and proxy.go forwards the requests that reach a node which is not a
-// member. stepped.go has the node for virtual time.
+// member. comparison.go and hash.go compare the members' states. stepped.go has the node for
+// virtual time.
 package node
 
 import (
@@ -14,12 +15,14 @@ import (
 	"io"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
+	"maelraft/maelstrom/internal/node/compare"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 )
@@ -51,6 +54,10 @@ type Node struct {
 	life    uint64 // this run of the node; greater than all earlier ones with the same data
 	proxy   proxy
 
+	comparer     *compare.Comparer
+	hashRequests hashRequests
+	hashing      atomic.Bool // this node is hashing its state
+
 	mu       sync.Mutex
 	draining bool
 	peers    map[string]*peer // those that have forwarded requests, by ID
@@ -72,12 +79,23 @@ func New(cfg Config) (*Node, error) {
 	}
 	n.life = n.Status().Life
 	n.proxy.init(n)
+	n.hashRequests.init(n)
+	n.comparer = compare.New(&n.hashRequests, string(cfg.Settings.ID), cfg.Log)
 	n.reportMembers()
 	return n, nil
 }
 
 // Start runs the Raft driver until Close.
-func (n *Node) Start() { go n.replica.Run(context.Background()) }
+func (n *Node) Start() {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		defer cancel()
+		n.replica.Run(context.Background())
+	}()
+	if n.cfg.IsDynamic() { // under Maelstrom, nobody could ask for the result
+		go n.comparer.Run(ctx)
+	}
+}
 
 // Status returns the state of the Raft node.
 func (n *Node) Status() raft.Status { return n.replica.Status() }

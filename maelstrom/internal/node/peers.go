@@ -25,10 +25,14 @@ func (n *Node) Receive(from string, body jsonl.Object) {
 		return
 	}
 	var err error
-	switch body.Type() {
-	case typeProxy:
+	switch typ := body.Type(); {
+	case typ == typeProxy && body.Get(hashField) != nil:
+		err = n.serveHash(sender, body)
+	case typ == typeProxy:
 		err = n.serveProxied(sender, body)
-	case typeProxyOK:
+	case typ == typeProxyOK && isHashReply(body):
+		err = n.hashRequests.receive(sender, body)
+	case typ == typeProxyOK:
 		err = n.proxy.receive(sender, body)
 	default:
 		var m raft.Message

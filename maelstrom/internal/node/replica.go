@@ -7,6 +7,7 @@ import (
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
+	"maelraft/maelstrom/internal/node/compare"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/session"
@@ -18,6 +19,8 @@ type replica interface {
 	execute(r *request, done func(outcome))
 	barrier(r *request, done func(outcome))
 	local(r *request) backend.Reply
+	hash(r compare.Request, done func(driver.StateHash, error))
+	refusesWrites() bool
 
 	// The methods of driver.Driver:
 	Run(context.Context)

@@ -25,6 +25,8 @@ type status struct {
 	// StateBytes and StateLimit are absent unless the service's machine is service.Sized.
 	StateBytes *int64 `json:"state_bytes,omitempty"`
 	StateLimit *int64 `json:"state_limit_bytes,omitempty"`
+	// AtLimit says that the node has recently refused a write because of that limit.
+	AtLimit bool `json:"at_limit,omitempty"`
 	// ElectionTimeout is the top of the random range.
 	ElectionTimeout int64 `json:"election_timeout_ms"`
 	RoundTrip       int64 `json:"rtt_us"`           // 0 until it has been measured
@@ -34,6 +36,8 @@ type status struct {
 	Failure string `json:"failure,omitempty"`
 	// Disk is absent unless the node has trouble with its disk.
 	Disk *backend.Disk `json:"disk,omitempty"`
+	// Comparison is the last one that this node has run as the leader.
+	Comparison *backend.Comparison `json:"comparison,omitempty"`
 
 	Dropped map[drops.Reason]uint64 `json:"dropped,omitempty"`
 	Members backend.Configuration   `json:"configuration"` // the latest, committed or not
@@ -53,6 +57,7 @@ func (n *Node) describe(s raft.Status) status {
 		d.ID = string(s.ID)
 	}
 	d.StateBytes, d.StateLimit = n.size.load()
+	d.AtLimit, d.Comparison = n.replica.refusesWrites(), n.comparer.Last()
 	if err := n.failure(); err != nil {
 		d.Failed, d.Failure = true, err.Error()
 	}

@@ -37,11 +37,10 @@ func (n *notNull[T]) UnmarshalJSON(text []byte) error {
 
 // rejected returns the error for a command that the state machine has not executed.
 func rejected(status kv.Status) error {
-	reason := string(status)
 	if status == kv.Full {
-		reason = "the state has reached its size limit"
+		return service.LimitError("not executed: the state has reached its size limit")
 	}
-	return service.NewError(service.MalformedRequest, "not executed: "+reason)
+	return service.NewError(service.MalformedRequest, "not executed: "+string(status))
 }
 
 // digest is the Digest for commands that contain a kv.Value. It hashes their canonical form,

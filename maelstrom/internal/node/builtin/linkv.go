@@ -88,7 +88,7 @@ func replyKV(c kv.Command, r kv.Result) (any, error) {
 		return nil, service.NewError(service.PreconditionFailed,
 			"the present value is not the one given as from")
 	case kv.Full:
-		return nil, service.NewError(service.MalformedRequest,
+		return nil, service.LimitError(
 			"not executed: there is no room for more keys or larger values; delete some, or use set_limit")
 	}
 	return nil, service.NewError(service.MalformedRequest,

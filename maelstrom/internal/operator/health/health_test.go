@@ -251,7 +251,8 @@ func TestStrangerIsNoMember(t *testing.T) {
 func TestShapeOfJSON(t *testing.T) {
 	text, err := json.Marshal(cluster("n1", "n2@b").kill("n2@b").survey("n1"))
 	want := `{"cluster":"c","healthy":false,"leader":"n1",` +
-		`"quorum":{"voters":2,"available":1,"unknown":0,"needed":2,"failure_tolerance":0},"nodes":[` +
+		`"quorum":{"voters":2,"available":1,"unknown":0,"needed":2,"failure_tolerance":0},` +
+		`"comparison":null,"nodes":[` +
 		`{"name":"n1","id":"n1","address":"n1:1","membership":"voter","reachable":true,"version":"v1",` +
 		`"raft":{"role":"leader","term":2,"last_index":9,"applied_index":8,"data_bytes":0,` +
 		`"state_bytes":null,"state_limit_bytes":null},"problems":["does not hear n2"],` +

@@ -23,6 +23,8 @@ type Report struct {
 	Leader  string `json:"leader"`
 	// Quorum is nil if no node reports a membership.
 	Quorum *Quorum `json:"quorum"`
+	// Comparison is the latest one of the members' states, or nil.
+	Comparison *backend.Comparison `json:"comparison"`
 	// Nodes are those at the given addresses, in their order, and then the other members by name.
 	Nodes []Node `json:"nodes"`
 }
@@ -69,7 +71,7 @@ type Raft struct {
 }
 
 func (s *survey) report() Report {
-	r := Report{Leader: s.leader(), Nodes: []Node{}}
+	r := Report{Leader: s.leader(), Comparison: s.comparison(), Nodes: []Node{}}
 	var members []Node
 	for _, m := range s.members {
 		members = append(members, s.judgeMember(m))
@@ -124,6 +126,7 @@ func (s *survey) judgeMember(m backend.Member) Node {
 	if n.Disk != nil && !n.Disk.Suspends() { // the node serves, until its log has filled the disk
 		n.Problems = append(n.Problems, n.Disk.String())
 	}
+	n.judgeState(s.comparison())
 	n.deposed = s.isDeposed(o)
 	for _, peer := range s.members {
 		if peer.Name != m.Name && !peer.IsReserved() {

@@ -11,6 +11,8 @@ import (
 // been overwritten since it began.
 const maxBackups = 2
 
+const unreadableState = "this node is a program of --bin, whose state the server cannot read"
+
 // backups serves GET /backup.
 type backups struct {
 	endpoint *Endpoint
@@ -30,8 +32,7 @@ func (b *backups) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	source, ok := node.(backend.BackupSource)
 	if !ok {
-		http.Error(w, "this node is a program of --bin, whose state the server cannot read",
-			http.StatusNotImplemented)
+		http.Error(w, unreadableState, http.StatusNotImplemented)
 		return
 	}
 	select {

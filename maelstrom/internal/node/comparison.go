@@ -1,0 +1,133 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"sync"
+	"time"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/maelstrom/internal/node/compare"
+	"maelraft/raft"
+)
+
+// This file carries the messages of package compare. They are proxy messages with a field hash,
+// because a new type could be one that a service uses. The message is also a valid attempt for life
+// 0, to which a node of an earlier release replies without serving it, and without a hash.
+
+const hashField = "hash"
+
+type hashRequest struct {
+	proxyMessage
+	Hash compare.Request `json:"hash"`
+}
+
+type hashReply struct {
+	proxyReply
+	Hash *compare.Answer `json:"hash"`
+}
+
+var _ backend.Comparer = (*Node)(nil)
+
+// Compare implements backend.Comparer.
+func (n *Node) Compare(ctx context.Context) (*backend.Comparison, error) {
+	return n.comparer.Compare(ctx)
+}
+
+// hashRequests is a compare.Cluster. It has the requests that wait for a peer's answer.
+type hashRequests struct {
+	node *Node
+
+	mu      sync.Mutex
+	sent    uint64
+	waiting map[hashKey]func(compare.Answer)
+}
+
+type hashKey struct {
+	member string
+	number uint64
+}
+
+func (h *hashRequests) init(n *Node) {
+	h.node, h.waiting = n, map[hashKey]func(compare.Answer){}
+	h.sent = firstAttemptNumber(time.Now())
+}
+
+// isHashReply reports whether a message of the type proxy_ok belongs to a comparison. The numbers
+// of a proxy's attempts begin with the node's life, which is never 0.
+func isHashReply(message jsonl.Object) bool {
+	number, ok := message.Int("number")
+	return ok && number>>lifeShift == 0
+}
+
+// Lead implements compare.Cluster.
+func (h *hashRequests) Lead() (last uint64, members []backend.Member, ok bool) {
+	s := h.node.Status()
+	members = slices.DeleteFunc(h.node.membersOf(&s.Configuration), func(m backend.Member) bool {
+		return m.IsReserved() || s.Configuration.Witness(raft.NodeID(m.ID))
+	})
+	return uint64(s.Last), members, s.Role == raft.Leader && !s.Failed
+}
+
+// Ask implements compare.Cluster.
+func (h *hashRequests) Ask(
+	ctx context.Context, id string, r compare.Request, done func(compare.Answer),
+) {
+	if id == string(h.node.cfg.Settings.ID) {
+		h.node.hash(r, done)
+		return
+	}
+	h.mu.Lock()
+	h.sent++
+	key := hashKey{id, h.sent}
+	h.waiting[key] = done
+	h.mu.Unlock()
+	context.AfterFunc(ctx, func() { h.take(key) })
+	attempt := proxyMessage{
+		Type: typeProxy, Number: key.number, Client: h.node.cfg.ID,
+		Body: json.RawMessage(`{"type":"` + backend.TypeStatus + `","msg_id":0}`),
+	}
+	if !h.node.sendJSON(id, hashRequest{attempt, r}) {
+		h.take(key)(compare.Answer{Error: "the leader has no link to it"})
+	}
+}
+
+// take removes a request, and returns its callback, or one that does nothing.
+func (h *hashRequests) take(key hashKey) func(compare.Answer) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	done, isWaiting := h.waiting[key]
+	if !isWaiting {
+		return func(compare.Answer) {}
+	}
+	delete(h.waiting, key)
+	return done
+}
+
+// receive handles a member's answer.
+func (h *hashRequests) receive(from string, message jsonl.Object) error {
+	var reply hashReply
+	if err := json.Unmarshal(message.Text(), &reply); err != nil {
+		return err
+	}
+	if reply.Hash == nil {
+		reply.Hash = &compare.Answer{Error: "it runs an earlier release"}
+	}
+	h.take(hashKey{from, reply.Number})(*reply.Hash)
+	return nil
+}
+
+// serveHash handles the leader's request.
+func (n *Node) serveHash(from string, message jsonl.Object) error {
+	var r hashRequest
+	if err := json.Unmarshal(message.Text(), &r); err != nil {
+		return err
+	}
+	n.comparer.Forget()
+	n.hash(r.Hash, func(a compare.Answer) {
+		n.sendJSON(from, hashReply{proxyReply{Type: typeProxyOK, Number: r.Number}, &a})
+	})
+	return nil
+}

@@ -1,0 +1,245 @@
+package node
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/backend/drops"
+	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/maelstrom/service"
+	"maelraft/raft"
+)
+
+// flawed is a counter with the flaws that a test turns on.
+type flawed struct {
+	counter
+	inState, inResult int // added by each Apply
+	unstable          bool
+	snapshots         int
+}
+
+func (f *flawed) Apply(a addition) addition {
+	return addition{f.counter.Apply(addition{a.N + f.inState}).N + f.inResult}
+}
+
+func (f *flawed) Snapshot() []byte {
+	if f.unstable {
+		f.snapshots++
+	}
+	return append(f.counter.Snapshot(), strings.Repeat(" ", f.snapshots)...)
+}
+
+// servedNodes is three nodes behind a dynamic front end, with links that keep their order. n1 is
+// the first leader.
+type servedNodes struct {
+	t        *testing.T
+	storages map[string]*memory
+	nodes    sync.Map // of *Node, by name
+	earlier  atomic.Bool
+	requests atomic.Int64
+}
+
+func newServedNodes(t *testing.T, n3 *flawed) *servedNodes {
+	c := &servedNodes{t: t, storages: map[string]*memory{"n1": {}, "n2": {}, "n3": {}}}
+	c.start("n1", &flawed{})
+	c.start("n2", &flawed{})
+	c.start("n3", n3)
+	time.Sleep(time.Second)
+	return c
+}
+
+func (c *servedNodes) node(name string) *Node {
+	n, _ := c.nodes.Load(name)
+	node, _ := n.(*Node)
+	return node
+}
+
+// start starts or restarts a node.
+func (c *servedNodes) start(name string, machine *flawed) {
+	if old := c.node(name); old != nil {
+		_ = old.Close()
+	}
+	s, err := NewService(service.Service[addition, addition]{
+		Name: "counter", New: func() service.Machine[addition, addition] { return machine },
+		Ops: map[string]service.Kind{"add": service.Write},
+	})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	log := slog.New(slog.DiscardHandler)
+	n, err := New(Config{
+		Cluster: backend.Cluster{
+			ID: name, Nodes: three, Send: c.linksOf(name),
+			MembersChanged: func(backend.Position, []backend.Member) {},
+		},
+		Settings: raft.Settings{
+			ID: raft.NodeID(name), Members: []raft.NodeID{"n1", "n2", "n3"}, Seed: uint64(name[1]),
+			SnapshotEntries: 5,
+		},
+		Service: s, Storage: c.storages[name], Drops: drops.New(log), Log: log,
+	})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.t.Cleanup(func() { _ = n.Close() })
+	c.nodes.Store(name, n)
+	n.Start()
+}
+
+func (c *servedNodes) linksOf(from string) func(to string, body []byte) bool {
+	type message struct {
+		to   string
+		body []byte
+		at   time.Time
+	}
+	queue, ctx := make(chan message, 1000), c.t.Context()
+	go func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case m := <-queue:
+				time.Sleep(time.Until(m.at))
+				if m.to == "n3" && c.earlier.Load() { // an earlier release ignores the field
+					m.body = bytes.Replace(m.body, []byte(`"hash"`), []byte(`"other"`), 1)
+				}
+				body, _ := jsonl.ParseObject(m.body)
+				if to := c.node(m.to); to != nil {
+					to.Receive(from, body)
+				}
+			}
+		}
+	}()
+	return func(to string, body []byte) bool {
+		select {
+		case queue <- message{to, bytes.Clone(body), time.Now().Add(time.Millisecond)}:
+			return true
+		default:
+			return false
+		}
+	}
+}
+
+func (c *servedNodes) add(times int) {
+	for range times {
+		if r := submit(c.node("n1"), "c1", c.requests.Add(1), `{"type":"add","N":1}`); r.IsError() {
+			c.t.Errorf("got %+v", r)
+		}
+	}
+}
+
+// want compares, and checks the verdict and the reason of n3.
+func (c *servedNodes) want(want string) {
+	c.t.Helper()
+	result, err := c.node("n1").Compare(c.t.Context())
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	n3 := result.Members[2]
+	if got := fmt.Sprint(n3.Verdict, " ", n3.Reason); !strings.HasPrefix(got, want) ||
+		result.Members[0].Verdict != backend.Same {
+		c.t.Errorf("got %+v, want %q for n3", result, want)
+	}
+}
+
+// inServedNodes runs a test with some writes behind it.
+func inServedNodes(t *testing.T, n3 *flawed, test func(*servedNodes)) {
+	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(time.Second) }) // the links end after their last delay
+		c := newServedNodes(t, n3)
+		c.add(12)
+		test(c)
+	})
+}
+
+func TestComparisonFindsFlaws(t *testing.T) {
+	for want, machines := range map[string][]*flawed{
+		"same ":   {{}},
+		"differs": {{inState: 1}, {inResult: 1}},
+		"unknown its Snapshot gives different bytes": {{unstable: true}},
+	} {
+		for _, n3 := range machines {
+			inServedNodes(t, n3, func(c *servedNodes) { c.want(want) })
+		}
+	}
+}
+
+func TestComparisonUnderLoad(t *testing.T) {
+	inServedNodes(t, &flawed{}, func(c *servedNodes) {
+		var clients sync.WaitGroup
+		for range 8 {
+			clients.Go(func() { c.add(50) })
+		}
+		for range 20 {
+			c.want("same")
+		}
+		clients.Wait()
+	})
+}
+
+// The snapshot of n3 has the replies of an earlier version of the service.
+func TestComparisonSkipsInheritedReplies(t *testing.T) {
+	inServedNodes(t, &flawed{inResult: 1}, func(c *servedNodes) {
+		c.start("n3", &flawed{})
+		c.want("same without the stored replies up to index")
+		c.start("n3", &flawed{inResult: 1})
+		c.add(1)
+		c.want("differs")
+	})
+}
+
+func TestComparisonWithEarlierRelease(t *testing.T) {
+	inServedNodes(t, &flawed{inState: 1}, func(c *servedNodes) {
+		c.earlier.Store(true)
+		c.want("unknown it runs an earlier release")
+		for _, name := range three {
+			if dropped := c.node(name).cfg.Drops.Dropped(); len(dropped) > 0 {
+				t.Errorf("%s has dropped %v", name, dropped)
+			}
+		}
+	})
+}
+
+// The result is in the status of the leader, and leaves it when another leader compares.
+func TestLeaderComparesByItself(t *testing.T) {
+	inServedNodes(t, &flawed{inState: 1}, func(c *servedNodes) {
+		want := func(want string) {
+			t.Helper()
+			time.Sleep(6 * time.Second)
+			var got []string
+			for _, name := range three {
+				var s backend.Status
+				_ = json.Unmarshal(c.node(name).statusReply().Append(nil, nil), &s)
+				got = append(got, fmt.Sprint(s.Comparison.With(backend.Differs)))
+			}
+			if strings.Join(got, " ") != want {
+				t.Errorf("got %v, want %s", got, want)
+			}
+		}
+		want("[n3] [] []")
+		if r := submit(c.node("n1"), "c2", 1, `{"type":"transfer","node":"n2"}`); r.IsError() {
+			t.Fatalf("got %+v", r)
+		}
+		want("[] [n3] []")
+	})
+}
+
+func FuzzHashMessages(f *testing.F) {
+	f.Add(`{"type":"proxy","number":1,"hash":{"index":0,"thorough":true,"after":3}}`)
+	f.Add(`{"type":"proxy_ok","number":1,"hash":{"hash":"ab","took_ns":-1}}`)
+	f.Add(`{"type":"proxy_ok","number":1,"hash":null}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		if body, err := jsonl.ParseObject([]byte(text)); err == nil {
+			newCounterNode(t, "n1", func(string, []byte) bool { return true }).Receive("n2", body)
+		}
+	})
+}

@@ -1,0 +1,82 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"io"
+
+	"maelraft/maelstrom/internal/node/compare"
+	"maelraft/raft"
+	"maelraft/raft/driver"
+)
+
+// This file is a member's side of a comparison: it hashes the state.
+
+var errUnstable = errors.New("its Snapshot gives different bytes for one state")
+
+// hash answers a request for the hash of this node's state. It does not block.
+func (n *Node) hash(r compare.Request, done func(compare.Answer)) {
+	if !n.hashing.CompareAndSwap(false, true) { // each capture may hold a copy of the state
+		done(compare.Answer{Error: "it is busy with an earlier comparison"})
+		return
+	}
+	n.replica.hash(r, func(h driver.StateHash, err error) {
+		a := answerFor(r, h, err)
+		n.comparer.Rest(h.Took)
+		n.hashing.Store(false)
+		done(a)
+	})
+}
+
+func answerFor(r compare.Request, h driver.StateHash, err error) compare.Answer {
+	a := compare.Answer{Restored: uint64(h.Restored), Took: h.Took}
+	switch {
+	case errors.Is(err, driver.ErrPassed):
+		a.Error, a.Late = "the request has reached it too late", true
+	case errors.Is(err, context.DeadlineExceeded):
+		a.Error = "it is too far behind"
+	case errors.Is(err, driver.ErrStopped):
+		a.Error = "it is shutting down"
+	case err != nil:
+		a.Error = err.Error()
+	case r.Thorough && a.Restored > r.After:
+		a.Error, a.Late = "it has just received a snapshot", true
+	case r.Thorough:
+		a.Hash, a.Build = hex.EncodeToString(h.Sum[:]), compare.Build()
+	default:
+		a.Hash = hex.EncodeToString(h.Sum[:])
+	}
+	return a
+}
+
+func (s *serviceReplica[C, R]) hash(r compare.Request, done func(driver.StateHash, error)) {
+	if !r.Thorough {
+		s.Hash(raft.Index(r.Index), compare.Patience, done)
+		return
+	}
+	m, after := s.Machine.(*machine[C, R]), raft.Index(r.After)
+	capture := func() func(io.Writer) error {
+		return writeIfEqual(m.CaptureAfter(after), m.CaptureAfter(after))
+	}
+	s.HashWith(capture, raft.Index(r.Index), compare.Patience, done)
+}
+
+// writeIfEqual combines two captures of one state. The result fails if their bytes differ.
+func writeIfEqual(first, second func(io.Writer) error) func(io.Writer) error {
+	return func(w io.Writer) error {
+		a, b := sha256.New(), sha256.New()
+		if err := first(io.MultiWriter(w, a)); err != nil {
+			return err
+		}
+		if err := second(io.MultiWriter(w, b)); err != nil {
+			return err
+		}
+		if !bytes.Equal(a.Sum(nil), b.Sum(nil)) {
+			return errUnstable
+		}
+		return nil
+	}
+}

@@ -1,0 +1,84 @@
+package health
+
+import (
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/internal/backend"
+)
+
+// compared gives a node a comparison of some age. Each word is an ID, a verdict and a hash.
+func compared(age int64, verdict backend.Verdict, words string) func(*Observation) {
+	c := &backend.Comparison{Index: 7, Age: age, Verdict: verdict}
+	for word := range strings.FieldsSeq(words) {
+		f := strings.Split(word, ",")
+		name, _ := backend.SplitID(f[0])
+		m := backend.Compared{Name: name, ID: f[0], Verdict: backend.Verdict(f[1]), Hash: f[2]}
+		if m.Verdict == backend.Unknown {
+			m.Reason = "why"
+		}
+		c.Members = append(c.Members, m)
+	}
+	return func(o *Observation) { o.Status.Comparison = c }
+}
+
+func sized(bytes int64, atLimit bool) func(*Observation) {
+	limit := int64(100)
+	return func(o *Observation) {
+		o.Status.StateBytes, o.Status.StateLimit, o.Status.AtLimit = &bytes, &limit, atLimit
+	}
+}
+
+func TestStateIsJudged(t *testing.T) {
+	same := compared(2000, backend.Same, "n1,same,a n2,same,a n3,same,a")
+	differs := compared(9000, backend.Differs, "n1,same,a n2,differs,b n3,same,a")
+	const sound, notYet = "n1 voter, n2 voter, n3 voter, 3/3+1", "The members' states have not been"
+	for _, c := range []struct {
+		nodes         network
+		healthy       bool
+		rows, summary string
+	}{
+		{three(), true, sound, notYet},
+		{three().with("n1", same), true, sound, "n1, n2 and n3 had the same state at index 7, 2s ago."},
+		{
+			three().with("n3", differs), false, "n1 voter, n2 voter its state differs, n3 voter, 3/3+1",
+			"The states differed at index 7, 9s ago: n1 and n3 had hash a; n2 had hash b.\n" +
+				backend.DifferenceRemedy,
+		},
+		{three().with("n1", differs).with("n2", same), true, sound, "had the same state"},
+		{
+			three().with("n1", compared(0, backend.Unknown, "n1,same,a n2,same,a n3,unknown,")), true,
+			sound, "n1 and n2 had the same state at index 7, 0s ago.\n" +
+				"The state of n3 was not compared: why.",
+		},
+		{ // n2 has been replaced since
+			three().with("n1", compared(0, backend.Differs, "n1,same,a n2@b,differs,b n3,same,a")), true,
+			sound, "The states differed",
+		},
+		{three().with("n2", sized(79, false)), true, sound, notYet},
+		{
+			three().with("n2", sized(80, false)), true,
+			"n1 voter, n2 voter (the state is near its limit), n3 voter, 3/3+1",
+			"The state is near the limit at which writes are refused (80 bytes of 100 bytes).",
+		},
+		{
+			three().with("n2", sized(50, true)), false,
+			"n1 voter, n2 voter refuses writes for the state's limit, n3 voter, 3/3+1",
+			"Writes are refused for the state's limit (50 bytes of 100 bytes). Delete data",
+		},
+		{
+			three().with("n2", sized(100, false)), false,
+			"n1 voter, n2 voter refuses writes for the state's limit, n3 voter, 3/3+1",
+			"Writes are refused",
+		},
+	} {
+		check(t, []surveyCase{{c.summary, c.nodes, "n1", c.healthy, c.rows}})
+		got := strings.Join(c.nodes.survey("n1").StateSummary(), "\n")
+		if !strings.Contains(got, c.summary) {
+			t.Errorf("got %q, want %q", got, c.summary)
+		}
+	}
+	if got := cluster("n1").survey("n1").StateSummary(); got != nil {
+		t.Errorf("got %q for a single node", got)
+	}
+}
