@@ -50,6 +50,7 @@ func testRollingUpgrade(t *testing.T, release compat.Release) {
 
 	c.restart("n1", current, "n2") // a new node catches up with an old leader
 	c.restart("n3", old, "n1")     // and an old node with a new leader
+	c.wantComparison(current, "The state of n3 was not compared: it runs an earlier release.")
 	c.restart("n2", current, "n2") // the old leader itself stops
 	if release.Commit == "87d5c25" {
 		// That release cannot read a membership with addresses.
@@ -63,6 +64,7 @@ func testRollingUpgrade(t *testing.T, release compat.Release) {
 	c.load.Add(c.newAddress)
 	c.must(c.client.WaitVoters(c.newAddress, "n1", "n2", "n3", "n4"))
 	c.restart("n1", current, "n4") // its --peers still lacks n4
+	c.wantComparison(current, "n1, n2, n3 and n4 had the same state")
 
 	c.load.Stop()
 	for _, address := range c.addresses {
@@ -150,6 +152,22 @@ func (c *upgradeCluster) transfer(leader string) {
 	c.Helper()
 	c.must(rig.Until(func() error {
 		return c.client.Ask(c.addresses[leader], rig.Request{"type": "transfer", "node": leader}).Err()
+	}))
+}
+
+// wantComparison compares the members' states until the result has a text. A member that is behind
+// is not compared, but none may ever differ.
+func (c *upgradeCluster) wantComparison(program, want string) {
+	c.Helper()
+	c.must(rig.Until(func() error {
+		out, _ := c.rig.Run(program, "status", "--compare", c.addresses["n1"])
+		if strings.Contains(out, "differ") {
+			c.Fatalf("%s\n%s", out, c.rig.Logs())
+		}
+		if !strings.Contains(out, want) {
+			return fmt.Errorf("status lacks %q:\n%s", want, out)
+		}
+		return nil
 	}))
 }
 

@@ -1,9 +1,11 @@
 // Command memory measures a durable node of maelraft serve that holds many keys of 28 bytes with
 // values of 100 bytes: its peak resident memory, and how long it takes to restart. With -catch-up,
-// it also lets an empty follower catch up with a cluster under load. It needs Linux.
+// it also lets an empty follower catch up with a cluster under load. With -compare, it measures
+// the comparison of the members' states. It needs Linux.
 //
 //	go run ./scripts/measure/memory -keys 1000000
 //	go run ./scripts/measure/memory -keys 10000000 -prepare -catch-up
+//	go run ./scripts/measure/memory -keys 1000000 -single=false -compare
 package main
 
 import (
@@ -23,6 +25,7 @@ var (
 	prepared = flag.Bool("prepare", false,
 		"put the keys into the data directory through the library, which is faster than requests")
 	catchUp = flag.Bool("catch-up", false, "also let an empty follower catch up under load")
+	compare = flag.Bool("compare", false, "also measure the comparison of states in a cluster")
 	single  = flag.Bool("single", true, "measure a single node")
 	bin     = flag.String("bin", "", "the maelraft program; by default it is built")
 	limit   = flag.Duration("timeout", 10*time.Minute, "limit for each step")
@@ -59,6 +62,9 @@ func run() error {
 	}
 	if err == nil && *catchUp {
 		err = measureCatchUp(filepath.Join(dir, "cluster"))
+	}
+	if err == nil && *compare {
+		err = measureComparison(filepath.Join(dir, "comparison"))
 	}
 	return err
 }
@@ -126,7 +132,7 @@ func measureCatchUp(dir string) error {
 	if err != nil {
 		return err
 	}
-	leader, before, err := startMajority(nodes)
+	leader, before, err := startFull(nodes, 2)
 	if err != nil {
 		return err
 	}
@@ -151,18 +157,19 @@ func measureCatchUp(dir string) error {
 	return nil
 }
 
-// startMajority starts the first two nodes with all keys, and returns their leader.
-func startMajority(nodes []*node) (leader *node, s status, err error) {
-	if err := prepare(nodes, 2); err != nil {
+// startFull starts the first nodes of a cluster with all keys, and returns their leader.
+func startFull(nodes []*node, count int) (leader *node, s status, err error) {
+	if err := prepare(nodes, count); err != nil {
 		return nil, s, err
 	}
-	if err := errors.Join(nodes[0].start(), nodes[1].start()); err != nil {
-		return nil, s, err
+	for _, step := range []func(*node) error{(*node).start, (*node).waitForKeys} {
+		for _, n := range nodes[:count] {
+			if err := step(n); err != nil {
+				return nil, s, err
+			}
+		}
 	}
-	if err := errors.Join(nodes[0].waitForKeys(), nodes[1].waitForKeys()); err != nil {
-		return nil, s, err
-	}
-	for _, n := range nodes[:2] {
+	for _, n := range nodes[:count] {
 		if s, err = n.status(); err == nil && s.Role == "leader" {
 			return n, s, nil
 		}

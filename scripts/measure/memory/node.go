@@ -67,6 +67,10 @@ func (n *node) ask(request string, reply any) error {
 type status struct {
 	Role                 string
 	Term, Last, Snapshot uint64
+	Comparison           struct {
+		Index   uint64
+		Verdict string
+	}
 }
 
 func (n *node) status() (s status, err error) {
