@@ -7,6 +7,13 @@ import (
 	"maelraft/kv"
 )
 
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
 // Commands are read from JSON and applied in order; results are JSON again.
 func Example() {
 	store := kv.New()
@@ -21,7 +28,7 @@ func Example() {
 		if err := json.Unmarshal([]byte(text), &command); err != nil {
 			panic(err)
 		}
-		result, _ := json.Marshal(store.Apply(command))
+		result := must(json.Marshal(store.Apply(command)))
 		fmt.Println(string(result))
 	}
 	// Output:
@@ -34,12 +41,12 @@ func Example() {
 
 // A value keeps its spelling, but equality ignores it.
 func ExampleParseValue() {
-	a, _ := kv.ParseValue([]byte(`{"n": 1.50, "name": "\u0041"}`))
-	b, _ := kv.ParseValue([]byte(`{"name": "A", "n": 15e-1}`))
+	a := must(kv.ParseValue([]byte(`{"n": 1.50, "name": "\u0041"}`)))
+	b := must(kv.ParseValue([]byte(`{"name": "A", "n": 15e-1}`)))
 	fmt.Println(a, a.Canonical(), a.Equal(b))
 
-	integer, _ := kv.ParseValue([]byte(`1`))
-	decimal, _ := kv.ParseValue([]byte(`1.0`))
+	integer := must(kv.ParseValue([]byte(`1`)))
+	decimal := must(kv.ParseValue([]byte(`1.0`)))
 	fmt.Println(integer.Equal(decimal))
 	// Output:
 	// {"n":1.50,"name":"\u0041"} {"n":15e-1,"name":"A"} true
@@ -48,8 +55,8 @@ func ExampleParseValue() {
 
 // A snapshot carries the whole state to another store.
 func ExampleStore_Snapshot() {
-	key, _ := kv.ParseValue([]byte(`"k"`))
-	value, _ := kv.ParseValue([]byte(`[1, 2]`))
+	key := must(kv.ParseValue([]byte(`"k"`)))
+	value := must(kv.ParseValue([]byte(`[1, 2]`)))
 	store, copied := kv.New(), kv.New()
 	store.Apply(kv.Command{Op: kv.Write, Key: key, Value: value})
 

@@ -75,12 +75,9 @@ func (r *replica) logEmptySnapshot(s Snapshot) {
 		"index", s.Index)
 }
 
-// logBatch logs the snapshot that a batch stores or installs, and the membership changes that it
+// logBatch logs the snapshot that a batch installs, and the membership changes that it
 // commits.
 func (r *replica) logBatch(b *Batch) {
-	if b.Snapshot != nil {
-		r.logEmptySnapshot(*b.Snapshot)
-	}
 	if s := b.Restore; s != nil {
 		r.log(slog.LevelInfo, "snapshot installed",
 			"term", s.Term, "index", s.Index, "bytes", s.Size(), "voters", s.Config.Voters)

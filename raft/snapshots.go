@@ -152,6 +152,7 @@ func (n *Node) Captured(now time.Duration, s Snapshot) {
 // compact discards the entries that a durable snapshot covers, except for a tail that followers may
 // still need.
 func (r *replica) compact(s Snapshot) {
+	r.logEmptySnapshot(s)
 	r.snapshots.newest = s
 	r.snapshots.retry.delay, r.snapshots.retry.at = 0, 0
 	if s.Index <= r.Log.Base {

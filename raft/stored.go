@@ -175,6 +175,13 @@ func (s *snapshots) takeTransfers() *Transfers {
 	return t
 }
 
+// MaxStateBytes returns Settings.MaxStateBytes, or its default.
+func (n *Node) MaxStateBytes() int64 {
+	n.mu.Lock()
+	defer n.unlock()
+	return n.r.maxStateBytes()
+}
+
 // maxStateBytes returns the size of the largest snapshot that the node accepts.
 func (r *replica) maxStateBytes() int64 {
 	switch {

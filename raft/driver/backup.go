@@ -2,15 +2,11 @@ package driver
 
 import (
 	"bufio"
-	"errors"
 	"io"
 	"time"
 
 	"maelraft/raft"
 )
-
-// errNotCaptured is the result of a Backup whose state machine has panicked.
-var errNotCaptured = errors.New("driver: the state machine panicked while its state was captured")
 
 // Backup captures a state that includes every command acknowledged before the call. It is a read,
 // and fails as Query does; the result of the query is not used.
@@ -18,6 +14,8 @@ var errNotCaptured = errors.New("driver: the state machine panicked while its st
 // The state is that after the entry at index. The function write writes it as the state machine's
 // Snapshot would have returned it, and may be called once. The node continues meanwhile. Without
 // Settings.StreamSnapshots, the whole state is copied into memory.
+//
+// If the state machine fails, Backup or write returns an error that matches [ErrSnapshot].
 func (d *Driver[C, R]) Backup(
 	query C, limit time.Duration,
 ) (index raft.Index, write func(io.Writer) error, err error) {
@@ -28,25 +26,39 @@ func (d *Driver[C, R]) Backup(
 			return
 		}
 		// Only the state machine's goroutine reports a success, between two calls of the machine.
-		err = errNotCaptured
-		index, write = d.replica.queue.executed, d.replica.captureForBackup()
-		err = nil
+		err = ErrStopped // stays if the state machine calls runtime.Goexit
+		index = d.replica.queue.executed
+		write, err = d.replica.beginBackup()
 	})
 	<-ended
-	return index, write, err
+	if err != nil {
+		return 0, nil, err
+	}
+	return index, write, nil
 }
 
-// captureForBackup captures the state with the methods that the node uses for its snapshots.
+// captureForBackup captures the state with the methods that the node uses for its snapshots. If the
+// state machine fails, now or later, the result returns an error that matches ErrSnapshot.
 func (r *Replica[C, R]) captureForBackup() func(io.Writer) error {
-	if r.stored == nil {
-		return writerOf(captureBytes(r.Machine))
+	write, _ := r.beginBackup() // write repeats the error
+	return write
+}
+
+// beginBackup is captureForBackup, and also returns the error of a capture that fails at once. A
+// backup may exceed Settings.MaxStateBytes, because no peer has to accept it.
+func (r *Replica[C, R]) beginBackup() (func(io.Writer) error, error) {
+	write, err := r.checkedStream(0)
+	if err != nil {
+		r.troubles.backupEnded(err)
+		return write, err
 	}
-	write := r.stored.machine.CaptureStream()
 	return func(w io.Writer) error {
 		buffered := bufio.NewWriterSize(w, streamBuffer) // which a Streamer may rely on
-		if err := write(buffered); err != nil {
+		err := write(buffered)
+		r.troubles.backupEnded(err)
+		if err != nil {
 			return err
 		}
 		return buffered.Flush()
-	}
+	}, nil
 }

@@ -318,10 +318,13 @@ func TestRequestIsReadOnlyDuringTheCall(t *testing.T) {
 }
 
 func TestPanicInUserCode(t *testing.T) {
+	harmless := []string{
+		"Encode", "Decode", "Query", "Capture", "snapshot writer", "callback", "log",
+	}
 	inBubbles(t, append([]string{"Encode"}, allPoints...), func(t *testing.T, point string) {
 		p := startProgram(t, point, func(*program) { panic("a bug") })
 		_, err := inTime(t, p.Apply, 1)
-		if slices.Contains([]string{"Encode", "Decode", "Query", "callback", "log"}, point) {
+		if slices.Contains(harmless, point) {
 			wantError(t, "a later Apply", err)
 		} else {
 			wantError(t, "a later Apply", err, raft.ErrUnknown, driver.ErrPanic)

@@ -49,9 +49,9 @@
 //   - A command, query or change is read only during the call that submits it. The caller may
 //     reuse its memory afterwards. (TestRequestIsReadOnlyDuringTheCall)
 //   - A panic never ends the process once New has returned. A panic in Query or Encode fails that
-//     request, and one in Decode counts as its error. After a panic in a callback or the log
-//     handler, the node continues. Any other panic takes the node out of the cluster until it is
-//     restarted. (TestPanicInUserCode, TestPanicEndsItsRequest)
+//     request, one in Decode counts as its error, and one in a capture fails that snapshot. After
+//     a panic in a callback or the log handler, the node continues. Any other panic takes the node
+//     out of the cluster until it is restarted. (TestPanicInUserCode, TestPanicEndsItsRequest)
 //
 // A slow state machine causes no election.
 //
@@ -88,8 +88,6 @@
 //
 //   - With Settings.StreamSnapshots, a [Streamer] and a [Spooler], no snapshot is whole in memory,
 //     and its chunks are read and written beside the node's loop. (TestSlowStreamedTransfer)
-//   - If the state machine fails to write a snapshot, the node logs a warning, keeps its log, and
-//     tries again in the same way. (TestFailedCaptureIsTriedAgain)
 //   - Without that setting, the driver calls no method of either. (TestStreamingIsOptIn)
 //
 // Every node executes every committed command.
@@ -114,6 +112,17 @@
 //     TestStreamingIsOptIn)
 //   - [StartFromBackup] changes only a new storage, and only after the state machine has accepted
 //     the state. (TestStartFromBackup, TestStartFromBackupRefusals)
+//
+// A failed snapshot does not replace the log.
+//
+//   - A snapshot fails by the error of a [Streamer]'s function, or by a panic in Snapshot, Capture,
+//     CaptureStream or the functions that they return. Zero bytes are a failure too, unless the
+//     initial state has zero bytes. The node keeps its log, serves, and tries again as for a full
+//     storage. [Driver.SnapshotErr] has the cause, and the log has the first of a series.
+//     (TestFailedSnapshotKeepsTheLog, TestReplicaStoresNoFailedSnapshot)
+//   - A backup fails in the same cases, with [ErrSnapshot]. (TestFailedCaptureFailsTheBackup)
+//   - If another member stores the state, a snapshot also fails if it exceeds the node's own
+//     Settings.MaxStateBytes. (TestSnapshotThatPeersWouldRefuseFails)
 //
 // Stored membership wins.
 //

@@ -518,8 +518,8 @@ func (s *slow) Capture() func(to []byte) []byte {
 	}
 }
 
-// The node keeps serving while a snapshot is written. A panic in the snapshot writer fails the
-// node, not the process.
+// The node keeps serving while a snapshot is written. A panic in the snapshot writer fails only
+// that snapshot.
 func TestSnapshotsAreWrittenInTheBackground(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		machine, storage := &slow{gate: make(chan struct{})}, &stager{}
@@ -545,8 +545,8 @@ func TestSnapshotsAreWrittenInTheBackground(t *testing.T) {
 		}
 		close(machine.gate)
 		synctest.Wait()
-		if _, err := inTime(t, d.Apply, 1); !errors.Is(err, raft.ErrUnknown) || !d.Status().Failed {
-			t.Errorf("answered %v", err)
+		if _, err := inTime(t, d.Apply, 1); err != nil || !errors.Is(d.SnapshotErr(), driver.ErrPanic) {
+			t.Errorf("answered %v, and SnapshotErr is %v", err, d.SnapshotErr())
 		}
 		d.Stop()
 	})

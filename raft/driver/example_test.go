@@ -22,8 +22,11 @@ func (a *account) Apply(_ raft.Index, amount int) int {
 func (a *account) Query(int) int    { return a.balance }
 func (a *account) Snapshot() []byte { return strconv.AppendInt(nil, int64(a.balance), 10) }
 
-func (a *account) Restore(state []byte) (err error) {
-	a.balance, err = strconv.Atoi(string(state))
+func (a *account) Restore(state []byte) error {
+	balance, err := strconv.Atoi(string(state))
+	if err == nil {
+		a.balance = balance
+	}
 	return err
 }
 
@@ -64,8 +67,14 @@ func Example_cluster() {
 	}
 	for i, id := range ids {
 		settings := raft.Settings{ID: id, Members: ids, Seed: uint64(i)}
-		nodes[id], _ = driver.Start(driver.Options[int, int]{Settings: settings, Machine: &account{}, Send: send})
-		defer nodes[id].Stop()
+		options := driver.Options[int, int]{Settings: settings, Machine: &account{}, Send: send}
+		node, err := driver.Start(options)
+		if err != nil {
+			fmt.Println(err)
+			return
+		}
+		defer node.Stop()
+		nodes[id] = node
 	}
 	close(ready)
 	fmt.Println(nodes["b"].Apply(context.Background(), 100))

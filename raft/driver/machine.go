@@ -14,8 +14,9 @@ type StateMachine[C, R any] interface {
 	// Query answers a query without changing the state.
 	Query(query C) R
 	// Snapshot returns the whole state. Equal states give equal bytes, at most the peers'
-	// Settings.MaxStateBytes. The log is discarded in favor of a snapshot, so an empty one must
-	// mean an empty state; the node logs a warning when it meets one.
+	// Settings.MaxStateBytes. It reports an error by panic(err), which fails only this snapshot;
+	// see [ErrSnapshot]. So do zero bytes, unless the initial state has zero bytes too. To find that
+	// out, the driver takes a snapshot when it starts.
 	Snapshot() []byte
 	// Restore replaces the whole state with one that Snapshot returned, on this node or another.
 	// If it returns an error, the state must be unchanged.
@@ -26,7 +27,8 @@ type StateMachine[C, R any] interface {
 // state machine delays its node's requests for as long as Snapshot takes.
 type Capturer interface {
 	// Capture returns a function that appends what Snapshot would have returned now. Another
-	// goroutine calls that function while the state machine continues.
+	// goroutine calls that function while the state machine continues. Both may panic, as
+	// Snapshot may.
 	Capture() func(to []byte) []byte
 }
 

@@ -27,7 +27,8 @@ type Replica[C, R any] struct {
 	// Send hands messages to the network, which may lose them. It must not call the replica.
 	Send func([]raft.Message)
 	// Capture arranges for write to be called and its result to reach Node.Captured. If it is nil,
-	// the replica does both at once. With Settings.StreamSnapshots, Background takes its place.
+	// the replica does both at once. With Settings.StreamSnapshots, Background takes its place. If
+	// the state machine fails, write returns nil, and the replica does not store that snapshot.
 	Capture func(at raft.Snapshot, write func() []byte)
 	// Background arranges for work on a streamed snapshot to run beside the replica, and then for
 	// done to be called like any input. If it is nil, the replica does both at once.
@@ -45,6 +46,9 @@ type Replica[C, R any] struct {
 	troubles *troubles
 	stored   *storedSnapshots // nil unless snapshots are streamed
 	verifyAt time.Duration    // see verifyStorage
+
+	needsBytes    bool        // the snapshot of the initial state is not empty
+	captureFailed atomic.Bool // see dropFailedSnapshot
 
 	plain     bool // see Codec.copiesByAssignment
 	skipKnown bool // the state machine's Known would bypass its Apply
@@ -87,6 +91,7 @@ func loadReplica[C, R any](
 	if err != nil {
 		return nil, err
 	}
+	needsBytes := !hasEmptyState(m, stored)
 	if from != nil {
 		saved, err = restoreBackup(from, settings, s, m, saved, stored)
 	} else if err = restoreState(m, saved.Snapshot, settings.ID, stored); err != nil {
@@ -103,6 +108,7 @@ func loadReplica[C, R any](
 	r := &Replica[C, R]{
 		Node: node, Storage: s, Machine: m, Codec: c.withDefaults(), log: log, troubles: troubles,
 		plain: c.copiesByAssignment(), waiting: map[raft.Ticket]*request[C, R]{},
+		needsBytes: needsBytes,
 	}
 	r.owner = r
 	if _, hasKnown := m.(Rememberer[C, R]); hasKnown {
@@ -213,6 +219,7 @@ func (r *Replica[C, R]) Drain(now func() time.Duration) error {
 
 // persist makes an update durable with one sync, or none if it is empty: reads cost no disk access.
 func (r *Replica[C, R]) persist(b *raft.Batch) error {
+	r.dropFailedSnapshot(b)
 	if b.Update.Empty() {
 		return nil
 	}
@@ -228,6 +235,7 @@ func (r *Replica[C, R]) persist(b *raft.Batch) error {
 	}
 	if b.Snapshot != nil {
 		r.troubles.snapshotDone("a snapshot has been written again")
+		r.troubles.backup.Store(nil)
 	}
 	return nil
 }

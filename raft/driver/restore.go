@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -81,13 +80,12 @@ func (b *backup) snapshot(voter raft.NodeID, stored *storedSnapshots) (s raft.Sn
 		s.State, err = io.ReadAll(b.state)
 		return s, err
 	}
-	var copyErr error
 	spool, err := stored.fill(s, func(w io.Writer) error {
-		_, copyErr = io.Copy(w, b.state)
-		return copyErr
+		_, err := io.Copy(w, b.state)
+		return err
 	})
 	if err != nil {
-		return s, cmp.Or(copyErr, err) // fill would blame the state machine for a failed read
+		return s, err
 	}
 	s.Stored, stored.open = spool, append(stored.open, spool)
 	return s, nil

@@ -17,7 +17,8 @@ type Streamer interface {
 	// CaptureStream returns, in constant time, a function that writes the state as it is now.
 	// Another goroutine calls the function at most once, while the state machine continues. The
 	// function returns the first error of w. Writes to w are buffered, and fail once the driver is
-	// stopping. After an error of the function's own, the node tries again later.
+	// stopping. After an error of the function's own, or a panic, the node keeps its log and tries
+	// again later.
 	CaptureStream() func(w io.Writer) error
 	// RestoreStream replaces the state with the one that r holds, up to io.EOF. On an error,
 	// including one of r, the state is unchanged. Reads fail once the driver is stopping.
@@ -74,6 +75,15 @@ func captureBytes[C, R any](m StateMachine[C, R]) func() []byte {
 	return func() []byte { return state }
 }
 
+// captureStream captures the state with the methods that the node uses for its snapshots. Stored is
+// nil unless those are streamed.
+func captureStream[C, R any](m StateMachine[C, R], stored *storedSnapshots) func(io.Writer) error {
+	if stored != nil {
+		return stored.machine.CaptureStream()
+	}
+	return writerOf(captureBytes(m))
+}
+
 // writerOf adapts the result of captureBytes to that of Streamer.CaptureStream.
 func writerOf(state func() []byte) func(io.Writer) error {
 	return func(w io.Writer) error {
@@ -102,12 +112,16 @@ func restoreState[C, R any](
 	return m.Restore(s.State)
 }
 
-// hasEmptyState reports whether a snapshot of a state machine would have zero bytes.
-func hasEmptyState[C, R any](m StateMachine[C, R], stored *storedSnapshots) bool {
-	if stored != nil {
-		return stored.machine.CaptureStream()(noRoom{}) == nil
-	}
-	return len(m.Snapshot()) == 0
+// hasEmptyState reports whether a snapshot of a state machine would succeed, and have zero bytes.
+func hasEmptyState[C, R any](m StateMachine[C, R], stored *storedSnapshots) (is bool) {
+	_ = tryCapture(func() {
+		if stored != nil {
+			is = stored.machine.CaptureStream()(noRoom{}) == nil
+			return
+		}
+		is = len(m.Snapshot()) == 0
+	})
+	return is
 }
 
 // noRoom is a writer that fails at the first byte.
@@ -131,11 +145,21 @@ func (r *Replica[C, R]) restore(s *raft.Snapshot) error {
 
 // capture takes a snapshot of the current state.
 func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
+	limit := r.sizeLimit(&at.Config)
 	if s := r.stored; s != nil {
-		s.background(s.capture(at, s.machine.CaptureStream()))
+		write, _ := r.checkedStream(limit) // write repeats the error
+		s.background(s.capture(at, write))
 		return
 	}
-	write := captureBytes(r.Machine)
+	serialize := r.checkedBytes(limit)
+	write := func() []byte {
+		state, err := serialize()
+		r.captureFailed.Store(err != nil)
+		if err != nil {
+			r.troubles.snapshotFailed(err)
+		}
+		return state
+	}
 	if r.Capture != nil {
 		r.Capture(at, write)
 		return
@@ -144,11 +168,22 @@ func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
 	r.Node.Captured(now(), at)
 }
 
+// dropFailedSnapshot removes the node's own snapshot from a batch if its capture has failed. The
+// function of Replica.Capture has no error result, so such a snapshot reaches the node like any
+// other. The node then keeps its log, and requests another.
+func (r *Replica[C, R]) dropFailedSnapshot(b *raft.Batch) {
+	if b.Snapshot != nil && b.Restore == nil && r.captureFailed.Load() {
+		b.Snapshot = nil
+	}
+}
+
 // capture serializes and stages a snapshot in the background.
 func (d *Driver[C, R]) capture(at raft.Snapshot, write func() []byte) {
 	d.background(func() func(time.Duration) {
 		at.State = write()
-		d.stage(at)
+		if !d.replica.captureFailed.Load() {
+			d.stage(at)
+		}
 		return func(now time.Duration) { d.replica.Node.Captured(now, at) }
 	})
 }

@@ -84,9 +84,6 @@ func (r *Replica[C, R]) attach(s *storedSnapshots) {
 	}
 }
 
-// errCapture means that the state machine could not write its state. The storage is not at fault.
-var errCapture = errors.New("driver: the state machine failed to write its state")
-
 // capture returns the job that writes the node's own snapshot to a spool. It is not queued, because
 // transfers must not wait for it.
 func (s *storedSnapshots) capture(at raft.Snapshot, write func(io.Writer) error) job {
@@ -119,7 +116,7 @@ func (s *storedSnapshots) fill(at raft.Snapshot, write func(io.Writer) error) (r
 		err = ErrStopped // the state may be incomplete, even if write has returned no error
 	case err != nil:
 	case writeErr != nil:
-		err = fmt.Errorf("%w: %w", errCapture, writeErr)
+		err = writeErr
 	default:
 		err = watch.run(spool.Finish)
 	}
@@ -133,7 +130,7 @@ func (s *storedSnapshots) fill(at raft.Snapshot, write func(io.Writer) error) (r
 // adopt takes the result of writing a spool to its end. It returns the state to give the node, or
 // nil if there is none.
 func (s *storedSnapshots) adopt(spool raft.Spool, err error) raft.StoredState {
-	if errors.Is(err, raft.ErrFull) || errors.Is(err, errCapture) {
+	if errors.Is(err, raft.ErrFull) || errors.Is(err, ErrSnapshot) {
 		s.troubles.snapshotFailed(err) // the log still has the entries
 		return nil
 	}

@@ -51,7 +51,7 @@ func (d *Driver[C, R]) Trouble() Trouble {
 	if err := cmp.Or(t.captures.hung(), t.transfers.hung()); err != nil {
 		return Trouble{SnapshotFailed, err}
 	}
-	if err := t.snapshot.Load(); err != nil && !errors.Is(*err, errCapture) {
+	if err := t.snapshot.Load(); err != nil && !errors.Is(*err, ErrSnapshot) {
 		return Trouble{SnapshotFailed, *err}
 	}
 	return Trouble{}
@@ -89,6 +89,7 @@ type troubles struct {
 
 	full     atomic.Pointer[error] // why the log cannot be written
 	snapshot atomic.Pointer[error] // why the last snapshot was given up
+	backup   atomic.Pointer[error] // why the state machine failed in the last backup
 }
 
 // sample looks for calls that hang. It reports whether one has just suspended the node.
@@ -120,8 +121,23 @@ func (t *troubles) sampleSnapshots(w *callWatch, what string) {
 // and each that moves the fault between the state machine and the storage.
 func (t *troubles) snapshotFailed(err error) {
 	last := t.snapshot.Swap(&err)
-	if last == nil || errors.Is(*last, errCapture) != errors.Is(err, errCapture) {
-		t.log.Warn("a snapshot could not be written; the node will try again", "error", err)
+	if last == nil || errors.Is(*last, ErrSnapshot) != errors.Is(err, ErrSnapshot) {
+		t.log.Warn("a snapshot could not be written; the node will try again", withStack(err)...)
+	}
+}
+
+// backupEnded records the result of a capture for a backup, and logs the first of a series of
+// failures. An error of the backup's destination says nothing about the state machine.
+func (t *troubles) backupEnded(err error) {
+	if t == nil {
+		return // Replay has no node
+	}
+	if err == nil {
+		t.backup.Store(nil)
+		return
+	}
+	if errors.Is(err, ErrSnapshot) && t.backup.Swap(&err) == nil {
+		t.log.Warn("the state could not be captured", withStack(err)...)
 	}
 }
 

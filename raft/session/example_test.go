@@ -14,8 +14,11 @@ func (c *counter) Apply(n int) int { c.sum += n; return c.sum }
 func (c *counter) Query(int) int   { return c.sum }
 
 func (c *counter) Snapshot() []byte { return strconv.AppendInt(nil, int64(c.sum), 10) }
-func (c *counter) Restore(state []byte) (err error) {
-	c.sum, err = strconv.Atoi(string(state))
+func (c *counter) Restore(state []byte) error {
+	sum, err := strconv.Atoi(string(state))
+	if err == nil {
+		c.sum = sum
+	}
 	return err
 }
 

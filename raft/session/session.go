@@ -16,7 +16,8 @@ type Inner[C, R any] interface {
 	Apply(command C) R
 	// Query answers a command without changing the state.
 	Query(command C) R
-	// Snapshot returns the whole state. Equal states give equal bytes.
+	// Snapshot returns the whole state. Equal states give equal bytes. It reports an error by
+	// panic(err). Zero bytes count as an error, unless the state had zero bytes in New.
 	Snapshot() []byte
 	// Restore replaces the state with one that Snapshot returned, or returns an error and changes
 	// nothing. It does not retain the bytes.
@@ -109,6 +110,8 @@ type Machine[C any, R comparable] struct {
 	capturer driver.Capturer
 	streamer driver.Streamer
 	format2  Format2Inner[C, R]
+	// startsEmpty says that the snapshot of inner had zero bytes in New.
+	startsEmpty bool
 	memory[R]
 	old *oldTable[R] // nil unless the log began in format 2
 }
@@ -176,6 +179,7 @@ func New[C any, R comparable](inner Inner[C, R], digest func(C) uint64, limits L
 	m.capturer, _ = driver.Optional[driver.Capturer](inner)
 	m.streamer, _ = driver.Optional[driver.Streamer](inner)
 	m.format2, _ = driver.Optional[Format2Inner[C, R]](inner)
+	m.startsEmpty = m.innerIsEmpty()
 	return m, nil
 }
 

@@ -5,7 +5,9 @@ import (
 	"cmp"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 
 	"maelraft/raft"
@@ -34,19 +36,75 @@ const digestBytes = 8
 
 var _ driver.Capturer = (*Machine[int, int])(nil)
 
+// errEmpty fails a snapshot. The driver cannot see that the wrapped machine's part is missing.
+var errEmpty = errors.New("session: the wrapped machine's snapshot has zero bytes, " +
+	"unlike that of its initial state")
+
 // Snapshot implements driver.StateMachine. It returns the stored answers and the wrapped machine's
-// snapshot. Results must survive a round trip through JSON.
+// snapshot. Results must survive a round trip through JSON. It reports a failure by a panic, also
+// if the wrapped machine returns zero bytes and did not do so in New.
 func (m *Machine[C, R]) Snapshot() []byte { return m.Capture()(nil) }
 
 // Capture implements driver.Capturer. If the wrapped machine is not a Capturer, its snapshot is
 // serialized at once.
 func (m *Machine[C, R]) Capture() func(to []byte) []byte {
+	captured := m.capture()
+	return func(to []byte) []byte {
+		state, err := captured(to)
+		if err != nil {
+			panic(err)
+		}
+		return state
+	}
+}
+
+func (m *Machine[C, R]) capture() func(to []byte) ([]byte, error) {
 	inner, forgotten, answers := m.captureInner(), m.forgotten, m.answers()
 	floors, old := maps.Clone(m.floors), m.old.prefix()
-	return func(to []byte) []byte {
+	return func(to []byte) ([]byte, error) {
 		to = append(append(to, floors.prefix()...), old...)
-		return appendWithLength(append(to, encode(forgotten, answers)...), inner)
+		state, length := appendWithLength(append(to, encode(forgotten, answers)...), inner)
+		return state, m.checkLength(length)
 	}
+}
+
+// checkLength checks the length of the wrapped machine's snapshot.
+func (m *Machine[C, R]) checkLength(length uint64) error {
+	if length == 0 && !m.startsEmpty {
+		return errEmpty
+	}
+	return nil
+}
+
+// innerIsEmpty reports whether the wrapped machine's snapshot succeeds, and has zero bytes. The
+// program may not have turned streaming on, so Snapshot comes first. But in a Streamer, that may be
+// a stub.
+func (m *Machine[C, R]) innerIsEmpty() bool {
+	var state []byte
+	hasSnapshot := succeeds(func() bool { state = m.inner.Snapshot(); return true })
+	if len(state) > 0 {
+		return false
+	}
+	if m.streamer == nil {
+		return hasSnapshot
+	}
+	return succeeds(func() bool { return m.streamer.CaptureStream()(noRoom{}) == nil })
+}
+
+// noRoom is a writer that fails at the first byte.
+type noRoom struct{}
+
+func (noRoom) Write(p []byte) (int, error) {
+	if len(p) > 0 {
+		return 0, io.ErrShortWrite
+	}
+	return 0, nil
+}
+
+// succeeds returns the result of a function, or false if it panics.
+func succeeds(f func() bool) bool {
+	defer func() { _ = recover() }()
+	return f()
 }
 
 func (m *Machine[C, R]) captureInner() func(to []byte) []byte {
@@ -60,13 +118,14 @@ func (m *Machine[C, R]) captureInner() func(to []byte) []byte {
 // appendWithLength returns head, the length of a state, and the state. The state may be too large
 // to copy, so it is written first, after a gap, and the head is copied in front of it once the
 // length is known.
-func appendWithLength(head []byte, state func(to []byte) []byte) []byte {
+func appendWithLength(head []byte, state func(to []byte) []byte) (_ []byte, length uint64) {
 	room := len(head) + binary.MaxVarintLen64
 	out := state(make([]byte, room))
-	head = binary.AppendUvarint(head, uint64(len(out)-room))
+	length = uint64(len(out) - room)
+	head = binary.AppendUvarint(head, length)
 	out = out[room-len(head):]
 	copy(out, head)
-	return out
+	return out, length
 }
 
 // Restore implements driver.StateMachine. It accepts only what Snapshot returned on a machine with

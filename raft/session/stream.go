@@ -22,9 +22,12 @@ var _ driver.Streamer = (*Machine[int, int])(nil)
 // should be buffered.
 func (m *Machine[C, R]) CaptureStream() func(w io.Writer) error {
 	if m.streamer == nil {
-		captured := m.Capture()
+		captured := m.capture()
 		return func(w io.Writer) error {
-			_, err := w.Write(captured(nil))
+			state, err := captured(nil)
+			if err == nil {
+				_, err = w.Write(state)
+			}
 			return err
 		}
 	}
@@ -34,6 +37,9 @@ func (m *Machine[C, R]) CaptureStream() func(w io.Writer) error {
 	return func(w io.Writer) error {
 		measured, written := &counter{to: discarder{w}}, &counter{to: w}
 		if err := measure(measured); err != nil {
+			return err
+		}
+		if err := m.checkLength(measured.bytes); err != nil {
 			return err
 		}
 		head := slices.Concat(floors.prefix(), old, encode(forgotten, answers),

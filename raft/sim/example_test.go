@@ -13,6 +13,11 @@ import (
 func Example() {
 	c := sim.New(42, 3, raft.Settings{}, newRegisters)
 	c.Network = sim.Network{Latency: 10 * time.Millisecond}
+	run := func() {
+		if err := c.Run(time.Second); err != nil {
+			fmt.Println(err)
+		}
+	}
 	write := func(at raft.NodeID, value int) {
 		done := false
 		c.Propose(at, op{id: value, kind: "write", to: value}, time.Second, func(o sim.Outcome[result]) {
@@ -22,8 +27,14 @@ func Example() {
 		fmt.Printf("%s accepted %d: %v\n", at, value, done)
 	}
 	read := func(at raft.NodeID) {
-		c.Read(at, op{kind: "read"}, time.Second, func(o sim.Outcome[result]) { fmt.Printf("%s reads %d\n", at, o.Result.value) })
-		_ = c.Run(time.Second)
+		c.Read(at, op{kind: "read"}, time.Second, func(o sim.Outcome[result]) {
+			if o.Err != nil {
+				fmt.Println(o.Err)
+				return
+			}
+			fmt.Printf("%s reads %d\n", at, o.Result.value)
+		})
+		run()
 	}
 
 	write("n2", 7)
@@ -35,7 +46,7 @@ func Example() {
 	fmt.Println("n1 still leads:", c.Leader() == "n1")
 
 	c.Restart("n1")
-	_ = c.Run(time.Second)
+	run()
 	read("n1")
 	fmt.Println("violations:", c.Err())
 	// Output:
