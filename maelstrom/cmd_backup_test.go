@@ -36,6 +36,7 @@ type site struct {
 	stops     map[string]func()
 
 	snapshotEntries int
+	exitError       string // a part of the error with which nodes must end, or "" for none
 }
 
 // tallyProgram is a user's program. Its service is a counter.
@@ -120,8 +121,9 @@ func (s *site) serve(o transport.Options) {
 	ctx, cancel := context.WithCancel(s.t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {
-		if err := a.runServer(ctx, o, io.Discard); err != nil {
-			s.t.Error(err)
+		err := a.runServer(ctx, o, io.Discard)
+		if (err != nil) != (s.exitError != "") || !strings.Contains(fmt.Sprint(err), s.exitError) {
+			s.t.Errorf("%s has ended with %v, want %q", o.ID, err, s.exitError)
 		}
 	})
 	s.stops[o.ID] = func() {

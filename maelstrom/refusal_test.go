@@ -128,18 +128,24 @@ func TestJoinedNodeWithOnlyItsLog(t *testing.T) {
 	s.must(Inspection{Dir: s.path("other")}.write(io.Discard))
 }
 
-// The services do not wait for n2, as those of an empty directory would.
-func TestProgramRunsWithoutTheLogOfItsServices(t *testing.T) {
-	t.Parallel()
-	s := newSite(t, nil, "n1", "n2")
-	o, dir := s.options("n1"), filepath.Join("services", "n1")
-	o.Bin = s.path("program")
-	s.must(os.WriteFile(o.Bin, []byte(`#!/bin/sh
+// idleProgram writes a program for --bin that only answers init.
+func (s *site) idleProgram() string {
+	path := s.path("program")
+	s.must(os.WriteFile(path, []byte(`#!/bin/sh
 read -r init
 echo "$init" | sed 's/.*"src":\("[^"]*"\).*"msg_id":\([0-9]*\).*/{"src":"n1","dest":\1,'\
 '"body":{"type":"init_ok","in_reply_to":\2}}/'
 cat >/dev/null
 `), 0o700))
+	return path
+}
+
+// The services do not wait for n2, as those of an empty directory would.
+func TestProgramRunsWithoutTheLogOfItsServices(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, nil, "n1", "n2")
+	o, dir := s.options("n1"), filepath.Join("services", "n1")
+	o.Bin, s.exitError = s.idleProgram(), "the services were unavailable"
 	s.makeLog(dir, "n1", defaultClusterName)
 	file := s.changeLog(dir, func(content []byte) []byte { content[40] ^= 1; return content })
 	before := s.filesOf(s.path(dir))

@@ -28,23 +28,18 @@ type unusableError struct{ error }
 
 func (e unusableError) Unwrap() error { return e.error }
 
-// lostDataAdvice is the way back for a member whose directory is incomplete.
-const lostDataAdvice = "if its data is lost, run 'maelraft member remove', " +
-	"and join with an empty directory"
-
 // explainDamage adds the way back to the error for a damaged or missing file. It returns any other
 // error as it is.
 func explainDamage(err error, hasLog bool) error {
 	if !errors.As(err, new(*datadir.DamageError)) {
 		return err
 	}
-	rescue := "'maelraft backup --offline --allow-removed' still reads the log"
+	log := "'maelraft backup --offline --allow-removed' still reads the log"
 	if !hasLog {
-		rescue = "restore a backup of another node: this directory has no readable log (log-*)"
+		log = "This directory has no readable log (log-*)"
 	}
-	return unusableError{fmt.Errorf("%w. This node must not run without that file: run 'maelraft "+
-		"member remove', and join with an empty directory. If the other members are no majority, "+
-		"%s", err, rescue)}
+	return unusableError{fmt.Errorf("%w. This node must not run without that file: %s. %s",
+		err, backend.ReplaceAdvice("it"), log)}
 }
 
 // lockDirectory locks the directory of an Own. Nothing in it may be changed before that.
@@ -155,8 +150,8 @@ func (cfg *config) checkLog(d directory) error {
 }
 
 func lostLogError(name, dir string) error {
-	err := fmt.Errorf("%s has run as a member, and %s has no readable log (log-*): %s",
-		name, dir, lostDataAdvice)
+	err := fmt.Errorf("%s has run as a member, and %s has no readable log (log-*): "+
+		"if its data is lost, %s", name, dir, backend.ReplaceAdvice(name))
 	return unusableError{err}
 }
 

@@ -98,8 +98,8 @@ func (cfg *config) resumeJoin(r *join.Record, dir string) error {
 		return fmt.Errorf("%s belongs to %s of cluster %q, not to %s of cluster %q",
 			dir, r.Name, r.Cluster, cfg.name, cfg.linkName)
 	case r.Incarnation != join.Incarnation(cfg.identity.ID):
-		return fmt.Errorf("%s lacks the identity with which %s has joined: %s",
-			dir, r.Name, lostDataAdvice)
+		return fmt.Errorf("%s lacks the identity with which %s has joined: if that is lost, %s",
+			dir, r.Name, backend.ReplaceAdvice(r.Name))
 	case r.Started && len(cfg.own.Founders) == 0:
 		return lostLogError(r.Name, dir)
 	}

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/internal/base/sockets"
@@ -22,6 +23,12 @@ import (
 // childVariable is set in the environment of the nodes of a local cluster. A program that ignores
 // their command line, and always asks for a local cluster, would otherwise start itself for ever.
 const childVariable = "MAELRAFT_LOCAL_NODE"
+
+// childStopTimeout is how long the nodes of a local cluster may take to stop, before they are killed.
+const childStopTimeout = 5 * time.Second
+
+// errClusterStops is the cause with which the context of a node of a local cluster ends.
+var errClusterStops = errors.New("the local cluster stops")
 
 var errIgnoredArguments = errors.New("this program was started as one node of a local cluster, " +
 	"and asks for another cluster: it must take the options of serve from its command line")
@@ -37,7 +44,8 @@ func (o Options) serveLocal(ctx context.Context, out io.Writer) error {
 	var nodes sync.WaitGroup
 	defer nodes.Wait()
 	peers := o.localPeers()
-	for _, peer := range peers {
+	failures := make([]error, len(peers)) // the last one of each node
+	for i, peer := range peers {
 		o := o
 		o.ID, _, _ = strings.Cut(peer, "=")
 		up := make(chan struct{})
@@ -46,8 +54,8 @@ func (o Options) serveLocal(ctx context.Context, out io.Writer) error {
 			continue
 		}
 		nodes.Go(func() {
-			err := o.keepRunning(ctx, strings.Join(peers, ","), &firstLine{Writer: out, up: up})
-			if err != nil {
+			lines := &firstLine{Writer: out, up: up}
+			if err := o.keepRunning(ctx, strings.Join(peers, ","), lines, &failures[i]); err != nil {
 				fail(err)
 			}
 		})
@@ -65,7 +73,7 @@ func (o Options) serveLocal(ctx context.Context, out io.Writer) error {
 	if err := context.Cause(ctx); !errors.Is(err, context.Canceled) {
 		return err
 	}
-	return nil
+	return errors.Join(failures...)
 }
 
 // localPeers returns the list for --peers. Linux has a whole network of loopback addresses, and
@@ -90,14 +98,22 @@ func (o Options) peersOn(manyAddresses bool) (peers []string) {
 }
 
 // keepRunning runs the process of a node, and restarts it when it exits. A node that has never
-// taken requests is not restarted, since it would fail again.
-func (o Options) keepRunning(ctx context.Context, peers string, out *firstLine) error {
+// taken requests is not restarted, since it would fail again. It sets failure whenever the process
+// exits with an error.
+func (o Options) keepRunning(
+	ctx context.Context, peers string, out *firstLine, failure *error,
+) error {
 	if err := datadir.MakeDir(o.parentDir()); err != nil {
 		return err
 	}
 	log := &logFile{path: filepath.Join(o.parentDir(), o.ID+".log")}
 	for {
 		err := o.runChild(ctx, peers, out, log)
+		var why string
+		if isErrorExit(err) {
+			why = "\n  " + log.lastLine()
+			*failure = fmt.Errorf("%s has failed (%w); see %s%s", o.ID, err, log.path, why)
+		}
 		switch {
 		case ctx.Err() != nil:
 			return nil
@@ -105,16 +121,23 @@ func (o Options) keepRunning(ctx context.Context, peers string, out *firstLine) 
 			return fmt.Errorf("%s has ended (%w). The end of %s:\n%s",
 				o.ID, err, log.path, bytes.TrimSpace(log.tail))
 		case !o.Restart:
-			fmt.Fprintf(out, "%s has ended (%v), and stays down\n", o.ID, err)
+			fmt.Fprintf(out, "%s has ended (%v), and stays down%s\n", o.ID, err, why)
 			return nil
 		}
 		if err := o.checkChild(); err != nil {
 			fmt.Fprintln(out, err)
 			return nil
 		}
-		fmt.Fprintf(out, "%s has ended (%v), and is restarted\n", o.ID, err)
+		fmt.Fprintf(out, "%s has ended (%v), and is restarted%s\n", o.ID, err, why)
 		sockets.Sleep(ctx, restartDelay)
 	}
+}
+
+// isErrorExit reports whether the result of a Program is an exit code other than 0. A signal is no
+// failure of the node: users kill the nodes of a local cluster to see what happens.
+func isErrorExit(status error) bool {
+	code, exited := strings.CutPrefix(status.Error(), "exit status ")
+	return exited && code != "0"
 }
 
 // checkChild returns an error if this node of a local cluster must stay down.
@@ -143,26 +166,43 @@ func (o Options) lostDataWitness() string {
 	return ""
 }
 
-// runChild runs this program as one node. Its stdin stays open until this process exits.
-func (o Options) runChild(ctx context.Context, peers string, out, log io.Writer) error {
+// runChild runs this program as one node. When the context ends, it closes the node's stdin, and
+// gives the node time to close its log and to exit with its verdict on that.
+func (o Options) runChild(ctx context.Context, peers string, out *firstLine, log io.Writer) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
 	stdin, keepOpen := io.Pipe()
 	defer keepOpen.Close()
+	alive, kill := context.WithCancel(context.WithoutCancel(ctx))
+	defer kill()
+	defer context.AfterFunc(ctx, func() {
+		_ = keepOpen.Close()
+		sockets.Sleep(alive, childStopTimeout)
+		kill()
+	})()
 	child := programWithEnv(self, o.childArgs(peers), []string{childVariable + "=1"})
-	return child(ctx, stdin, out, log)
+	err = child(alive, stdin, out, log)
+	if alive.Err() != nil {
+		fmt.Fprintf(out.Writer, "%s has not stopped within %v, and has been killed: "+
+			"only its log says whether it had failed\n", o.ID, childStopTimeout)
+	}
+	return err
 }
 
-// runAsChild makes this process exit at the end of its stdin, which means that the parent has
-// exited. Nothing has to be saved first: what must survive is already on disk.
-func runAsChild() {
+// runAsChild returns a context that ends with stdin, which means that the parent stops or has
+// exited. In case no parent is left to kill this process, it exits some time after that.
+func runAsChild(ctx context.Context) context.Context {
 	_ = os.Unsetenv(childVariable) // a program of --bin may start a cluster of its own
+	ctx, stop := context.WithCancelCause(ctx)
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
-		os.Exit(0)
+		stop(errClusterStops)
+		time.Sleep(2 * childStopTimeout)
+		os.Exit(1)
 	}()
+	return ctx
 }
 
 // childArgs returns the command line of one node of a local cluster.

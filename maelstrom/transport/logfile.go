@@ -1,6 +1,9 @@
 package transport
 
-import "os"
+import (
+	"bytes"
+	"os"
+)
 
 // logFile is a log of bounded size. When it is full, it replaces the file with the suffix .old.
 type logFile struct {
@@ -27,6 +30,12 @@ func (l *logFile) Write(p []byte) (int, error) {
 	l.size += len(p)
 	_, _ = l.file.Write(p)
 	return len(p), nil
+}
+
+// lastLine returns the last line of the tail.
+func (l *logFile) lastLine() string {
+	tail := bytes.TrimSpace(l.tail)
+	return string(tail[bytes.LastIndexByte(tail, '\n')+1:])
 }
 
 // open appends to the file. If that fails the log is lost, and the node runs without it.

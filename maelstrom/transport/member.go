@@ -3,6 +3,7 @@ package transport
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -67,11 +68,13 @@ type member struct {
 	refusals *sockets.RefusalLog
 	faults   activeFaults
 	begun    chan struct{} // closed when the run is stored; the node has no link until then
-	closeErr error         // of the in-process node, once runNode has returned
+	// failure is why the in-process node has failed at any time, once runNode has returned.
+	failure error
 
 	running  atomic.Pointer[backend.Backend] // the in-process node, while it is up
 	starts   atomic.Int64
 	stopping atomic.Bool
+	allStop  atomic.Bool // the peers stop too, so a drain would wait for them in vain
 }
 
 func newMember(cfg config) *member {
@@ -136,6 +139,10 @@ func (m *member) serve(ctx context.Context, l net.Listener, up func()) error {
 	case <-ctx.Done():
 		m.stopping.Store(true)
 		m.mesh.Leave()
+		if errors.Is(context.Cause(ctx), errClusterStops) {
+			m.skipDrain()
+			break
+		}
 		pending, cancel := context.WithTimeout(alive, m.timeout)
 		server.Shutdown(pending)
 		cancel()
@@ -148,10 +155,15 @@ func (m *member) serve(ctx context.Context, l net.Listener, up func()) error {
 	fail(nil)
 	server.Close()
 	parts.Wait()
+	return cmp.Or(err, m.failure, m.services.finalError())
+}
+
+// skipDrain lets the node and the services stop without a transfer of their leadership.
+func (m *member) skipDrain() {
+	m.allStop.Store(true)
 	if m.services != nil {
-		return cmp.Or(err, m.services.closeErr)
+		m.services.allStop.Store(true)
 	}
-	return cmp.Or(err, m.closeErr)
 }
 
 // start runs f in a goroutine. The result ends f's context, and waits for f to return.
@@ -189,7 +201,9 @@ func (m *member) runNode(ctx context.Context, up func()) error {
 		return m.lines.run(ctx, node, cluster.Nodes, up)
 	}
 
-	return m.runInProcess(ctx, cluster, up)
+	err := m.runInProcess(ctx, cluster, up)
+	m.failure = cmp.Or(err, m.failure) // also if the stop has begun meanwhile
+	return err
 }
 
 // runInProcess runs an in-process node until the context ends, or the node learns of a conflict.
@@ -199,7 +213,7 @@ func (m *member) runInProcess(ctx context.Context, cluster backend.Cluster, up f
 	if err != nil {
 		return fmt.Errorf("the node cannot start: %w", err)
 	}
-	defer func() { m.closeErr = node.Close() }()
+	defer func() { m.failure = node.Close() }()
 	if err := m.beginRun(); err != nil {
 		return err
 	}
@@ -221,7 +235,9 @@ func (m *member) runInProcess(ctx context.Context, cluster backend.Cluster, up f
 	select {
 	case <-ctx.Done():
 		stopMaintenance()
-		node.Drain()
+		if !m.allStop.Load() {
+			node.Drain()
+		}
 		return nil
 	case <-m.mesh.Stopped():
 		stopMaintenance()

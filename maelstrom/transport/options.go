@@ -45,8 +45,8 @@ type Options struct {
 	DataFlag string `help:"Flag by which the program of --bin is given its data directory, as in --data-flag=--data-dir." placeholder:"FLAG"`
 	// Restart restarts a node that has exited.
 	Restart bool `help:"Restart a node that has exited. Use --no-restart for a program that keeps its votes and log in memory, as Maelstrom's Raft demos do." default:"true" negatable:""`
-	// ExitOnFailure ends Serve with an error when the node needs a restart.
-	ExitOnFailure bool `help:"Exit with code 255 when the node needs a restart, as after a failed write to its disk, so that systemd or Docker restarts it. Default: stay up, and fail /livez."`
+	// ExitOnFailure ends Serve with an error when the node has failed.
+	ExitOnFailure bool `help:"Exit with code 255 when the node has failed, as after a failed write to its disk, so that systemd or Docker restarts it. Default: stay up, and fail /livez."`
 	// ClientTimeout is how long clients wait, in milliseconds.
 	ClientTimeout int `help:"How long clients wait for a reply, in ms. The node replies before that, except to a membership change, which may take five times as long. Maelstrom's clients wait as long as the default." default:"1000" placeholder:"MS"`
 	// Faults lets clients cause faults.

@@ -54,7 +54,8 @@ type Own struct {
 
 // Serve serves one node, or a whole cluster on this machine, until the context ends. It prints the
 // address of each node to out as soon as that takes requests. It serves own unless o names a
-// program; then own provides Maelstrom's services to that program.
+// program; then own provides Maelstrom's services to that program. It returns an error if a node
+// has failed at any time.
 func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	stdout := logs.NewWriter(out) // which never blocks
 	defer stdout.Close()
@@ -62,7 +63,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 		return o.serveLocal(ctx, stdout)
 	}
 	if o.Child {
-		runAsChild()
+		ctx = runAsChild(ctx)
 	}
 	nodes, addresses, err := o.knownNodes()
 	if err != nil {

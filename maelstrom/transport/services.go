@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -35,7 +36,7 @@ type services struct {
 	*member
 	budget  *bounded.Budget
 	started chan struct{} // closed when the node runs, or has failed to start
-	failure atomic.Value  // a string that says why the node has stopped
+	reason  atomic.Value  // a string that says why the node has stopped
 
 	timestampLock chan struct{}
 	timestamp     int64 // the last one that this node knows
@@ -75,7 +76,7 @@ func (s *services) disable(err error) {
 		return
 	}
 	s.mesh.Leave()
-	s.failure.Store(err.Error())
+	s.reason.Store(err.Error())
 	s.log.Error("the services are unavailable, and the program goes on. With --bin, a node cannot "+
 		"--join: a machine that has lost this data needs a new name, see docs/cluster.md",
 		"error", err)
@@ -86,8 +87,20 @@ func (s *services) whyUnavailable() string {
 	if s == nil {
 		return ""
 	}
-	reason, _ := s.failure.Load().(string)
+	reason, _ := s.reason.Load().(string)
 	return reason
+}
+
+// finalError returns an error if the node has failed or could not start, once run has returned. The
+// receiver may be nil.
+func (s *services) finalError() error {
+	if reason := s.whyUnavailable(); reason != "" {
+		return errors.New("the services were unavailable: " + reason)
+	}
+	if s != nil && s.failure != nil {
+		return fmt.Errorf("the services: %w", s.failure)
+	}
+	return nil
 }
 
 // handle serves a request of the program. The reply goes to the stdin of the incarnation that has

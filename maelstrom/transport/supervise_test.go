@@ -314,7 +314,7 @@ func TestExitOnFailure(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
 			err := m.serve(ctx, newFakeNetwork().listen("n1"), func() {})
-			exited := err != nil && strings.Contains(err.Error(), "needs a restart")
+			exited := err != nil && strings.Contains(err.Error(), "has failed")
 			if exited != (test.flag && test.failed) {
 				t.Errorf("%+v: %v", test, err)
 			}

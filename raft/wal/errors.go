@@ -42,9 +42,15 @@ func (e *DamageError) Error() string {
 		"so this node must not run without it: %s", e.File, e.Offset, e.Why, wayBackFromDamage)
 }
 
-// ErrDeleted means that a directory once had a log, and no longer has one.
+// ErrDeleted means that a directory once had a log, and no longer has one. The error of an open
+// Storage matches it if the log has been deleted or cut, or the directory is gone.
 var ErrDeleted = errors.New("the log of this node has been deleted, including its vote and the " +
 	"entries that it acknowledged: " + wayBack + "the directory of another node, or a backup")
+
+// lostError is a failure of an open Storage that matches ErrDeleted.
+type lostError struct{ error }
+
+func (lostError) Is(target error) bool { return target == ErrDeleted }
 
 // deletedError returns ErrDeleted for a directory. The number of the missing file is not known.
 func deletedError(dir FS) error { return withPath(dir.Path(prefix+"*"), ErrDeleted) }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 
 	"maelraft/raft"
@@ -221,6 +222,9 @@ func (s *Storage) fail(err error) error { return s.failAt(nameOf(s.generation), 
 func (s *Storage) failAt(name string, err error) error {
 	// The cause is not wrapped, so that the caller cannot mistake it for a temporary raft.ErrFull.
 	s.failed = fmt.Errorf("wal: %s: %v; the storage accepts no more writes", s.FS.Path(name), err)
+	if f, isReal := s.file.(*file); errors.Is(err, fs.ErrNotExist) || isReal && f.isLost() {
+		s.failed = lostError{s.failed}
+	}
 	return s.failed
 }
 

@@ -23,7 +23,7 @@ func (d *Disk) String() string {
 	var what string
 	switch d.Trouble {
 	case DiskFailed:
-		what = "has failed, so the node needs a restart, or a replacement if it has lost data"
+		what = "has failed"
 	case DiskHung:
 		what = "hangs"
 	case DiskFull:

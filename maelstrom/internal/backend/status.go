@@ -18,6 +18,7 @@ type Status struct {
 	AtLimit       bool   `json:"at_limit"`
 	Failed        bool
 	Failure       string // why; empty in earlier releases
+	Remedy        string // what to do about that; empty in earlier releases
 	Full          bool
 	Disk          *Disk          // nil without trouble, and in earlier releases
 	Configuration *Configuration // nil if the node reports none

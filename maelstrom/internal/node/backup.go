@@ -28,7 +28,7 @@ func (n *Node) Backup(timeout time.Duration) (func(io.Writer) error, error) {
 	index, state, err := n.replica.(stateHolder).capture(timeout)
 	switch {
 	case err != nil && n.failure() != nil:
-		return nil, fmt.Errorf("this node has failed, so ask another: %w", n.failure())
+		return nil, fmt.Errorf("this node has failed: %w", n.withRemedy(n.failure()))
 	case errors.Is(err, raft.ErrNotServing):
 		return nil, errors.New("this node is a witness or not a member, and lacks the current state: " +
 			"ask another node")

@@ -4,11 +4,12 @@
 // (peers.go), and the node sends through Config.Send. executor.go, machine.go and replica.go
 // connect the service with the Raft driver. admin.go and changes.go serve operators, members.go
 // follows the membership, and proxy.go forwards the requests that reach a node which is not a
-// member. comparison.go and hash.go compare the members' states. stepped.go has the node for
-// virtual time.
+// member. comparison.go and hash.go compare the members' states. remedy.go explains failures.
+// stepped.go has the node for virtual time.
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,6 +54,7 @@ type Node struct {
 	size    *stateSize
 	life    uint64 // this run of the node; greater than all earlier ones with the same data
 	proxy   proxy
+	watcher sync.WaitGroup // of logFailure
 
 	comparer     *compare.Comparer
 	hashRequests hashRequests
@@ -74,7 +76,11 @@ func New(cfg Config) (*Node, error) {
 	n := &Node{cfg: cfg, peers: map[string]*peer{}}
 	n.roster.seen = map[string]bool{}
 	var err error
-	if n.replica, err = cfg.Service.newReplica(n); err != nil {
+	n.replica, err = cfg.Service.newReplica(n)
+	if errors.Is(err, driver.ErrRestore) {
+		return nil, n.withRemedy(err)
+	}
+	if err != nil {
 		return nil, err
 	}
 	n.life = n.Status().Life
@@ -95,6 +101,7 @@ func (n *Node) Start() {
 	if n.cfg.IsDynamic() { // under Maelstrom, nobody could ask for the result
 		go n.comparer.Run(ctx)
 	}
+	n.watcher.Go(n.logFailure)
 }
 
 // Status returns the state of the Raft node.
@@ -147,14 +154,19 @@ func (n *Node) Drain() {
 	<-ctx.Done()
 }
 
-// Close implements backend.Backend.
+// Close implements backend.Backend. It returns an error if the node has failed at any time.
 func (n *Node) Close() error {
 	n.stopAccepting()
+	failure := n.failure() // Stop replaces it
 	n.replica.Stop()
+	n.watcher.Wait()
 	n.proxy.close()
-	if err := n.cfg.Storage.Close(); err != nil {
+	if err := n.cfg.Storage.Close(); err != nil && !errors.Is(failure, driver.ErrStorage) {
 		n.cfg.Log.Error("the data directory could not be closed", "error", err)
-		return fmt.Errorf("the data directory could not be closed: %w", err)
+		failure = cmp.Or(failure, fmt.Errorf("%w: close: %w", driver.ErrStorage, err))
+	}
+	if failure != nil {
+		return fmt.Errorf("the node has failed: %w", n.withRemedy(failure))
 	}
 	return nil
 }

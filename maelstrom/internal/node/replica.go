@@ -35,6 +35,7 @@ type replica interface {
 	Full() bool
 	Trouble() driver.Trouble
 	Err() error
+	WaitForLeaderChange(context.Context, driver.Leadership) (driver.Leadership, error)
 }
 
 type serviceReplica[C, R any] struct {

@@ -30,10 +30,11 @@ type status struct {
 	// ElectionTimeout is the top of the random range.
 	ElectionTimeout int64 `json:"election_timeout_ms"`
 	RoundTrip       int64 `json:"rtt_us"`           // 0 until it has been measured
-	Failed          bool  `json:"failed,omitempty"` // the node needs a restart
+	Failed          bool  `json:"failed,omitempty"` // the node has left the cluster
 	Full            bool  `json:"full,omitempty"`   // the node waits for room on its disk
-	// Failure says why the node has failed.
+	// Failure says why the node has failed, and Remedy what to do.
 	Failure string `json:"failure,omitempty"`
+	Remedy  string `json:"remedy,omitempty"`
 	// Disk is absent unless the node has trouble with its disk.
 	Disk *backend.Disk `json:"disk,omitempty"`
 	// Comparison is the last one that this node has run as the leader.
@@ -59,7 +60,7 @@ func (n *Node) describe(s raft.Status) status {
 	d.StateBytes, d.StateLimit = n.size.load()
 	d.AtLimit, d.Comparison = n.replica.refusesWrites(), n.comparer.Last()
 	if err := n.failure(); err != nil {
-		d.Failed, d.Failure = true, err.Error()
+		d.Failed, d.Failure, d.Remedy = true, err.Error(), n.remedy(err)
 	}
 	if d.Failed || d.Full || d.Disk.Suspends() {
 		d.Role, d.Leader, d.HasLeader = "none", "", false

@@ -17,10 +17,9 @@ func withDisk(trouble string) network {
 
 func TestDiskTroubleIsNamed(t *testing.T) {
 	for trouble, want := range map[string]string{
-		"hung": "hangs: why, 2/3+0",
-		"full": "is full: why, 2/3+0",
-		"failed": "has failed, so the node needs a restart, or a replacement if it has lost " +
-			"data: why, 2/3+0",
+		"hung":     "hangs: why, 2/3+0",
+		"full":     "is full: why, 2/3+0",
+		"failed":   "has failed: why, 2/3+0",
 		"snapshot": "takes no snapshot, so the log grows: why, 3/3+1",
 		"later":    "has trouble (later): why, 2/3+0",
 	} {

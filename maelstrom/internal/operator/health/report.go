@@ -255,12 +255,10 @@ func (o *Observation) ownProblems() []string {
 	case o.IsProgram:
 	case o.Status == nil:
 		return []string{"does not answer"}
+	case o.Status.DescribeFailure() != "":
+		return []string{o.Status.DescribeFailure()}
 	case o.Status.Disk.Suspends():
 		return []string{o.Status.Disk.String()}
-	case o.Status.Failure != "":
-		return []string{"has failed and needs a restart: " + o.Status.Failure}
-	case o.Status.Failed:
-		return []string{"has failed and needs a restart"}
 	case o.Status.Full:
 		return []string{"its disk is full"}
 	case !o.Status.HasLeader:

@@ -115,7 +115,7 @@ func (n *Node) admit(ctx context.Context, r Request) ([]backend.Member, error) {
 		return members, nil
 	case r.Returning:
 		return nil, refuse(http.StatusGone, "this %s is not a member: it has been removed, or was "+
-			"never added. To add it, delete its data directory and start it with --join", r.Name)
+			"never added. To add it, move its data directory away and start it with --join", r.Name)
 	case belongsToOther, isMember && holder.Votes():
 		// Even with the member's own incarnation, a node without data has forgotten its votes.
 		return nil, refuse(statusClusterRefuses, "%s is already a member, and this node does not "+

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/naming"
 	"maelraft/maelstrom/internal/base/sockets"
 )
@@ -263,6 +264,6 @@ func sorted(nodes []string) []string { return slices.Sorted(slices.Values(nodes)
 
 // LostDataError is the error for a node without data whose name a peer already knows.
 func LostDataError(name, peer string) error {
-	return fmt.Errorf("%s has lost its data, including its votes and acknowledged entries: "+
-		"remove it, and start it with --join (%s knows another %s)", name, peer, name)
+	return fmt.Errorf("%s has lost its data, including its votes and acknowledged entries "+
+		"(%s knows another %s). Check --data-dir, or %s", name, peer, name, backend.ReplaceAdvice(name))
 }

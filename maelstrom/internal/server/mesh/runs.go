@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/naming"
 )
 
@@ -149,8 +150,9 @@ func (l *link) handleRunRefusal(h http.Header) {
 	case h.Get(disputedHeader) == "":
 		_ = m.Stop(Conflict{Reason: fmt.Sprintf("this directory of %[1]s has been superseded: "+
 			"%[2]s has met another copy of it, which has been moved or started since. "+
-			"Start %[1]s from that copy, and delete this one. If that copy is lost, %[3]s",
-			m.cfg.Name, l.peer, replaceAdvice(m.cfg.Name))})
+			"Start %[1]s from that copy, and delete this one once it serves. "+
+			"If that copy is lost, %[3]s",
+			m.cfg.Name, l.peer, backend.ReplaceAdvice(m.cfg.Name))})
 	}
 }
 

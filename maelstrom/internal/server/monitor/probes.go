@@ -87,9 +87,10 @@ func (p Probes) Status(ctx context.Context) (s backend.Status) {
 	return s
 }
 
-// CheckAlive fails only if the node says that it needs a restart. A restart does not help a node
-// that is loading its data or waits for its peers, or whose disk hangs or is full: that node
-// continues by itself when the disk does, and a new process would have to get past the same disk.
+// CheckAlive fails only if the node has left the cluster until its process is replaced. The error
+// says whether that is enough. A restart does not help a node that is loading its data or waits for
+// its peers, or whose disk hangs or is full: that node continues by itself when the disk does, and
+// a new process would have to get past the same disk.
 func (p Probes) CheckAlive(ctx context.Context) error { return checkFailure(p.Status(ctx)) }
 
 // readyText is the reply of a node that is ready. It names a disk that takes no snapshot. That does
@@ -158,7 +159,7 @@ func (p Probes) checkStatus(ctx context.Context) error {
 	if err := json.Unmarshal(reply.Append(nil, nil), &s); err != nil {
 		return fmt.Errorf("the node's status is malformed: %w", err)
 	}
-	if s.Disk.Suspends() {
+	if s.Disk.Suspends() && !s.Failed {
 		return errors.New(s.Disk.String())
 	}
 	return cmp.Or(checkFailure(s), checkMember(s, p.Name))

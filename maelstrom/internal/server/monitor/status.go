@@ -8,16 +8,12 @@ import (
 	"maelraft/maelstrom/internal/backend"
 )
 
-// checkFailure returns an error for a node that needs a restart.
+// checkFailure returns an error for a node that has failed.
 func checkFailure(s backend.Status) error {
-	if !s.Failed {
-		return nil
+	if text := s.DescribeFailure(); text != "" {
+		return errors.New(text)
 	}
-	if s.Disk != nil && s.Disk.Trouble == backend.DiskFailed {
-		return errors.New(s.Disk.String())
-	}
-	return errors.New("the node has failed and needs a restart: " +
-		cmp.Or(s.Failure, "its log says why"))
+	return nil
 }
 
 // checkMember returns an error for a node that may be able to serve a read, but is not ready: the

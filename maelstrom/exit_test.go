@@ -1,0 +1,88 @@
+package maelstrom
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/transport"
+)
+
+// wantRemedy waits until n1 has failed, and checks that its status and its probes have a remedy.
+func (s *site) wantRemedy(remedy string) {
+	s.t.Helper()
+	node := s.await("n1", func(s transport.Status) bool {
+		return strings.Contains(string(s.Own), `"failed":true`)
+	})
+	defer node.Close()
+	var table strings.Builder
+	_, err := transport.WriteHealth(s.t.Context(), &table, io.Discard, []*transport.Remote{node}, true)
+	s.must(err)
+	texts := []string{table.String()}
+	for _, path := range []string{"/livez", "/readyz"} {
+		response, err := http.Get("http://" + s.addresses["n1"] + path)
+		s.must(err)
+		text, _ := io.ReadAll(response.Body)
+		s.must(response.Body.Close())
+		texts = append(texts, string(text))
+	}
+	for _, text := range texts {
+		if !strings.Contains(text, remedy) {
+			s.t.Errorf("no %q in %s", remedy, text)
+		}
+	}
+}
+
+func TestServeFailsAfterItsLogIsLost(t *testing.T) {
+	t.Parallel()
+	const remedy = "A restart cannot bring the log back"
+	for name, lose := range map[string]func(*site){
+		"deleted just before the stop": func(s *site) { s.must(os.RemoveAll(s.path("n1"))) },
+		"cut long before the stop": func(s *site) {
+			s.changeLog("n1", func([]byte) []byte { return nil })
+			s.want("n1", `{"type":"write","key":1,"value":2}`, "error")
+			s.wantRemedy(remedy)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSite(t, nil, "n1")
+			s.exitError = remedy
+			s.start("n1")
+			s.want("n1", `{"type":"write","key":1,"value":1}`, "write_ok")
+			lose(s)
+			s.stop("n1")
+		})
+	}
+}
+
+func TestServeFailsAfterAPanic(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, &program{name: "queue", newApp: func(o Options) (app, error) {
+		return userApp(fragileService(), o)
+	}}, "n1")
+	s.exitError = "restart every node with --skip-entries "
+	s.start("n1")
+	s.want("n1", `{"type":"push","item":"bad"}`, "error")
+	s.wantRemedy(s.exitError)
+	s.stop("n1")
+}
+
+func TestServeFailsAfterTheLogOfItsServicesIsLost(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, nil, "n1")
+	s.exitError = "the services"
+	o := s.options("n1")
+	o.Bin = s.idleProgram()
+	s.serve(o)
+	dir := s.path(filepath.Join("services", "n1"))
+	_ = s.await("n1", func(transport.Status) bool {
+		identity, _ := os.ReadFile(filepath.Join(dir, "identity.json"))
+		return strings.Contains(string(identity), `"started"`)
+	}).Close()
+	s.must(os.RemoveAll(dir))
+	s.stop("n1")
+}

@@ -1,0 +1,30 @@
+package backend
+
+import (
+	"cmp"
+	"fmt"
+)
+
+// ReplaceAdvice is the way back for a member whose data cannot be used. Only a majority can remove
+// a member, and without one any directory may have the last copy of some writes.
+func ReplaceAdvice(name string) string {
+	return fmt.Sprintf("replace %s if the other members are a majority: run 'maelraft member "+
+		"remove', and start it with --join and an empty directory. Otherwise keep all directories, "+
+		"and build a new cluster from the best one or from a backup (docs/backup.md)", name)
+}
+
+// DescribeFailure says why a node has failed and what to do, or returns "" if it has not. An earlier
+// release names no remedy, and none is guessed for it.
+func (s Status) DescribeFailure() string {
+	if !s.Failed && s.Failure == "" {
+		return ""
+	}
+	text := "the node has failed: " + cmp.Or(s.Failure, "its log says why")
+	if s.Disk != nil && s.Disk.Trouble == DiskFailed {
+		text = s.Disk.String()
+	}
+	if s.Remedy != "" {
+		text += ". " + s.Remedy
+	}
+	return text
+}

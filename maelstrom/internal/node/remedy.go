@@ -1,0 +1,63 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/raft"
+	"maelraft/raft/driver"
+	"maelraft/raft/wal"
+)
+
+// remedy says what to do about the cause of a failure. The node's log, its status, its probes and
+// the error of its process all show this text. A supervisor may restart the node whatever the text
+// says, so it also says when that is of no use.
+func (n *Node) remedy(cause error) string {
+	var entry *driver.EntryError
+	switch {
+	case n.dataDir() == "":
+		return "This node has no data directory, so it must not return under its name after a restart"
+	case errors.As(cause, &entry):
+		return "A plain restart fails at the same entry. Use a version of the service that executes " +
+			"it; or, if no node has executed it, restart every node with --skip-entries " +
+			skipList(n.cfg.SkipEntries, entry.Index) + " (under serve, after --)"
+	case errors.As(cause, new(*raft.ConflictError)):
+		return "Do not restart the node, which may have the last copy of acknowledged writes: stop " +
+			"it, and run 'backup --offline --allow-removed' on its directory"
+	case errors.Is(cause, driver.ErrRestore):
+		return "A plain restart fails again. Keep the directory, and use a version of the service " +
+			"that can restore the snapshot"
+	case errors.Is(cause, driver.ErrStorage) && isLogLost(cause):
+		return "A restart cannot bring the log back, and ends the process that may hold its last " +
+			"copy (docs/storage.md). Instead, " + backend.ReplaceAdvice(n.cfg.ID)
+	case errors.Is(cause, driver.ErrStorage):
+		return "Repair the disk, and restart the node. If it then finds its log damaged, it names " +
+			"the way back"
+	}
+	return "The node's log has the stack. A restart loses nothing, but if the state causes the " +
+		"panic, only a corrected program gets past it"
+}
+
+func isLogLost(cause error) bool {
+	return errors.Is(cause, wal.ErrDeleted) || errors.Is(cause, fs.ErrNotExist)
+}
+
+// withRemedy adds the remedy to the cause of a failure.
+func (n *Node) withRemedy(cause error) error {
+	return fmt.Errorf("%w. %s", cause, n.remedy(cause))
+}
+
+// logFailure waits until the node has stopped, or logs the remedy when it fails.
+func (n *Node) logFailure() {
+	var known driver.Leadership
+	var err error
+	for err == nil {
+		known, err = n.replica.WaitForLeaderChange(context.Background(), known)
+	}
+	if !errors.Is(err, driver.ErrStopped) {
+		n.cfg.Log.Error("this node has failed", "error", err, "remedy", n.remedy(err))
+	}
+}

@@ -1,0 +1,72 @@
+package node
+
+import (
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maelraft/raft"
+	"maelraft/raft/driver"
+	"maelraft/raft/wal"
+)
+
+func TestRemedyFollowsFromTheCause(t *testing.T) {
+	n := &Node{cfg: Config{Storage: &hangingDisk{}, SkipEntries: []raft.Index{3}}}
+	storage := func(err error) error { return fmt.Errorf("%w: %w", driver.ErrStorage, err) }
+	for cause, want := range map[error]string{
+		&driver.EntryError{Index: 7, Err: driver.ErrPanic}: "--skip-entries 3,7 ",
+		&raft.ConflictError{}:                              "Do not restart",
+		driver.ErrRestore:                                  "can restore the snapshot",
+		driver.ErrPanic:                                    "corrected program",
+		storage(wal.ErrDeleted):                            "if the other members are a majority",
+		storage(fs.ErrNotExist):                            "A restart cannot",
+		storage(io.ErrShortWrite):                          "Repair the disk, and restart",
+	} {
+		if got := n.remedy(cause); !strings.Contains(got, want) {
+			t.Errorf("%v: %s", cause, got)
+		}
+	}
+	n.cfg.Storage = &unclosable{}
+	if got := n.remedy(driver.ErrPanic); !strings.Contains(got, "no data directory") {
+		t.Errorf("without a directory: %s", got)
+	}
+}
+
+// failingDisk is a storage whose syncs fail once fails is set.
+type failingDisk struct {
+	hangingDisk
+	fails atomic.Bool
+}
+
+func (d *failingDisk) Sync() error {
+	if d.fails.Load() {
+		return io.ErrShortWrite
+	}
+	return nil
+}
+
+func TestFailureIsLoggedAndReturnedWithItsRemedy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		disk, send := &failingDisk{}, func(string, []byte) bool { return true }
+		n := newCounterNodeOn(t, disk, []raft.NodeID{"n1"}, "n1", send)
+		n.cfg.Log = slog.New(slog.NewTextHandler(&log, nil))
+		n.Start()
+		time.Sleep(5 * time.Second)
+		disk.fails.Store(true)
+		submit(n, "c1", 1, `{"type":"add","N":1}`)
+		time.Sleep(time.Minute)
+		n.Drain()
+		for _, text := range []string{fmt.Sprint(n.Close()), log.String()} {
+			if !strings.Contains(text, "short write") || !strings.Contains(text, "Repair the disk") {
+				t.Errorf("got %s", text)
+			}
+		}
+	})
+}
