@@ -74,15 +74,18 @@ func TestServeFailsAfterAPanic(t *testing.T) {
 func TestServeFailsAfterTheLogOfItsServicesIsLost(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, nil, "n1")
-	s.exitError = "the services"
+	s.exitError = "the services: the node has failed"
 	o := s.options("n1")
 	o.Bin = s.idleProgram()
 	s.serve(o)
-	dir := s.path(filepath.Join("services", "n1"))
+	dir := filepath.Join("services", "n1")
 	_ = s.await("n1", func(transport.Status) bool {
-		identity, _ := os.ReadFile(filepath.Join(dir, "identity.json"))
+		identity, _ := os.ReadFile(filepath.Join(s.path(dir), "identity.json"))
 		return strings.Contains(string(identity), `"started"`)
 	}).Close()
-	s.must(os.RemoveAll(dir))
+	s.changeLog(dir, func([]byte) []byte { return nil })
+	_ = s.await("n1", func(status transport.Status) bool {
+		return strings.Contains(status.ServicesError, "add one with a new name")
+	}).Close()
 	s.stop("n1")
 }

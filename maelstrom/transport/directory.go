@@ -39,7 +39,7 @@ func explainDamage(err error, hasLog bool) error {
 		log = "This directory has no readable log (log-*)"
 	}
 	return unusableError{fmt.Errorf("%w. This node must not run without that file: %s. %s",
-		err, backend.ReplaceAdvice("it"), log)}
+		err, backend.ReplaceAdvice, log)}
 }
 
 // lockDirectory locks the directory of an Own. Nothing in it may be changed before that.
@@ -151,7 +151,7 @@ func (cfg *config) checkLog(d directory) error {
 
 func lostLogError(name, dir string) error {
 	err := fmt.Errorf("%s has run as a member, and %s has no readable log (log-*): "+
-		"if its data is lost, %s", name, dir, backend.ReplaceAdvice(name))
+		"if its data is lost, %s", name, dir, backend.ReplaceAdvice)
 	return unusableError{err}
 }
 

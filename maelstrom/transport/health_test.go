@@ -75,7 +75,10 @@ func TestProblems(t *testing.T) {
 		{&Remote{Status: Status{Waiting: "for n2"}}, "waits to start (for n2)"},
 		{&Remote{Status: Status{Up: true}}, "does not answer"},
 		{&Remote{Status: Status{Up: true, Program: "toy"}}, ""},
-		{&Remote{Status: Status{Up: true, Own: []byte(`{"failed":true,"has_leader":false}`)}}, "the node has failed: its log says why"},
+		{
+			&Remote{Status: Status{Up: true, Own: []byte(`{"failed":true,"has_leader":false}`)}},
+			"the node has failed: its log says why",
+		},
 		{&Remote{Status: Status{Up: true, Own: []byte(`{"full":true}`)}}, "its disk is full"},
 		{&Remote{Status: Status{Up: true, Own: []byte(`{"has_leader":false}`), Links: map[string]linkStatus{"n3": {}, "n2": {}}}}, "no leader; does not hear n2; does not hear n3"},
 		{&Remote{Status: Status{Up: true, Program: "toy", Links: map[string]linkStatus{"n2": {Error: "n2 knows another n1"}}}}, "does not hear n2: n2 knows another n1"},

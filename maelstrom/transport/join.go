@@ -99,7 +99,7 @@ func (cfg *config) resumeJoin(r *join.Record, dir string) error {
 			dir, r.Name, r.Cluster, cfg.name, cfg.linkName)
 	case r.Incarnation != join.Incarnation(cfg.identity.ID):
 		return fmt.Errorf("%s lacks the identity with which %s has joined: if that is lost, %s",
-			dir, r.Name, backend.ReplaceAdvice(r.Name))
+			dir, r.Name, backend.ReplaceAdvice)
 	case r.Started && len(cfg.own.Founders) == 0:
 		return lostLogError(r.Name, dir)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -76,16 +77,25 @@ func (s *services) disable(err error) {
 		return
 	}
 	s.mesh.Leave()
-	s.reason.Store(err.Error())
-	s.log.Error("the services are unavailable, and the program goes on. With --bin, a node cannot "+
-		"--join: a machine that has lost this data needs a new name, see docs/cluster.md",
-		"error", err)
+	reason := withoutJoin(err.Error())
+	s.reason.Store(reason)
+	s.log.Error("the services are unavailable, and the program goes on; see docs/cluster.md",
+		"error", reason)
 }
 
-// whyUnavailable returns the error of disable, or "". The receiver may be nil.
+// withoutJoin corrects the advice in a message of the services' node, which cannot use --join.
+func withoutJoin(message string) string {
+	return strings.ReplaceAll(message, backend.ReplaceAdvice, backend.NewNameAdvice)
+}
+
+// whyUnavailable returns the error of disable, or the failure of the running node, or "". The
+// receiver may be nil.
 func (s *services) whyUnavailable() string {
 	if s == nil {
 		return ""
+	}
+	if s.backend() != nil {
+		return withoutJoin(s.probes().Status(context.Background()).DescribeFailure())
 	}
 	reason, _ := s.reason.Load().(string)
 	return reason
@@ -98,9 +108,14 @@ func (s *services) finalError() error {
 		return errors.New("the services were unavailable: " + reason)
 	}
 	if s != nil && s.failure != nil {
-		return fmt.Errorf("the services: %w", s.failure)
+		return servicesError(s.failure)
 	}
 	return nil
+}
+
+// servicesError returns the error of serve for a failure of the services' node.
+func servicesError(failure error) error {
+	return errors.New("the services: " + withoutJoin(failure.Error()))
 }
 
 // handle serves a request of the program. The reply goes to the stdin of the incarnation that has

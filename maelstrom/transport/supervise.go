@@ -28,7 +28,8 @@ func (m *member) supervise(ctx context.Context, fail func(error)) {
 	if m.supervision.exitOnFailure {
 		watchers.Go(func() { m.watchForFailure(ctx, fail) })
 		if m.services != nil {
-			watchers.Go(func() { m.services.watchForFailure(ctx, fail) })
+			failServices := func(err error) { fail(servicesError(err)) }
+			watchers.Go(func() { m.services.watchForFailure(ctx, failServices) })
 		}
 	}
 	m.credentials.Watch(ctx, m.name, m.addresses[m.name], m.supervision.reload, m.log)

@@ -24,7 +24,7 @@ func TestRemedyFollowsFromTheCause(t *testing.T) {
 		&raft.ConflictError{}:                              "Do not restart",
 		driver.ErrRestore:                                  "can restore the snapshot",
 		driver.ErrPanic:                                    "corrected program",
-		storage(wal.ErrDeleted):                            "if the other members are a majority",
+		storage(wal.ErrDeleted):                            "a majority, and add one with a new name",
 		storage(fs.ErrNotExist):                            "A restart cannot",
 		storage(io.ErrShortWrite):                          "Repair the disk, and restart",
 	} {

@@ -265,5 +265,5 @@ func sorted(nodes []string) []string { return slices.Sorted(slices.Values(nodes)
 // LostDataError is the error for a node without data whose name a peer already knows.
 func LostDataError(name, peer string) error {
 	return fmt.Errorf("%s has lost its data, including its votes and acknowledged entries "+
-		"(%s knows another %s). Check --data-dir, or %s", name, peer, name, backend.ReplaceAdvice(name))
+		"(%s knows another %s). Check --data-dir, or %s", name, peer, name, backend.ReplaceAdvice)
 }
