@@ -164,7 +164,6 @@ const (
 	DefaultMaxElectionTimeout  = 3 * time.Second
 	DefaultCatchUp             = 10 * time.Second
 	DefaultSnapshotEntries     = 10_000
-	DefaultSnapshotBytes       = 16 << 20
 	DefaultTrailingEntries     = 1000
 	DefaultMaxAppendBytes      = 48 << 10
 	DefaultMaxInflight         = 128

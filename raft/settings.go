@@ -42,7 +42,8 @@ type Settings struct {
 	// SnapshotEntries and SnapshotBytes trigger a snapshot when the log has grown by either amount
 	// (snapshots.go): by default 10,000 entries or 16 MiB. The log must also have grown by an
 	// eighth of the state's size. TrailingBytes is how much of the log is kept for slow followers
-	// after a snapshot: by default 1 MiB, and at least an eighth of the state's size.
+	// after a snapshot: by default 1 MiB, and at least an eighth of the state's size. Package
+	// driver also takes a snapshot when the state has halved, if that frees SnapshotBytes/16.
 	SnapshotEntries int
 	SnapshotBytes   int
 	TrailingBytes   int
@@ -72,6 +73,9 @@ type Settings struct {
 // DefaultMinElectionTimeout allows for scheduling delays on a busy machine.
 const DefaultMinElectionTimeout = 100 * time.Millisecond
 
+// DefaultSnapshotBytes is the default of Settings.SnapshotBytes.
+const DefaultSnapshotBytes = 16 << 20
+
 // DefaultMaxRequestBytes is the default of Settings.MaxRequestBytes.
 const DefaultMaxRequestBytes = 64 << 20
 
@@ -84,7 +88,7 @@ func (s Settings) withDefaults() Settings {
 	s.MaxElectionTimeout = cmp.Or(s.MaxElectionTimeout, max(3*time.Second, s.MinElectionTimeout))
 	s.CatchUp = cmp.Or(s.CatchUp, 10*time.Second)
 	s.SnapshotEntries = cmp.Or(s.SnapshotEntries, 10_000)
-	s.SnapshotBytes = cmp.Or(s.SnapshotBytes, 16<<20)
+	s.SnapshotBytes = cmp.Or(s.SnapshotBytes, DefaultSnapshotBytes)
 	s.TrailingBytes = cmp.Or(s.TrailingBytes, 1<<20)
 	s.ChunkBytes = cmp.Or(s.ChunkBytes, 36<<10)
 	s.MaxRequestBytes = cmp.Or(s.MaxRequestBytes, DefaultMaxRequestBytes)

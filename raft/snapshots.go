@@ -41,6 +41,8 @@ type snapshots struct {
 	// requested and previous are the indices of the last two captures, written or not.
 	requested, previous Index
 	retry               snapshotRetry
+	wanted              Index // see RequestSnapshot
+	holdsLog            bool  // the last compaction kept more of the log, for a transfer
 
 	warnedOfEmpty bool // see logEmptySnapshot
 
@@ -109,23 +111,49 @@ func (r *replica) takeSnapshots(b *Batch) {
 		s.incoming = nil // the entries have arrived instead
 	}
 	b.Transfers = s.takeTransfers()
-	since := max(s.newest.Index, r.Log.Base)
-	if r.Now < s.retry.at {
-		since = max(since, s.requested) // only as much log again justifies an early attempt
+	if s.holdsLog && len(s.outgoing) == 0 {
+		r.trimLog()
 	}
-	if s.writing || s.incoming != nil || b.Snapshot != nil || r.Applied <= since {
+	if s.writing || s.incoming != nil || b.Snapshot != nil {
 		return
 	}
 	if r.isRestoring() {
 		return // the state machine is ahead of Applied
 	}
-	entries, bytes := int(r.Applied-since), r.Log.Bytes(since, r.Applied)
-	if bytes < s.newest.size()/stateShare || entries < r.settings.SnapshotEntries && bytes < r.settings.SnapshotBytes {
+	if !r.snapshotIsDue() {
 		return
 	}
 	s.writing, s.previous, s.requested = true, s.requested, r.Applied
 	s.retry.startedAt = r.Now
 	b.Capture = &Snapshot{Index: r.Applied, Term: r.AppliedTerm(), Config: *r.ConfigAt(r.Applied)}
+}
+
+// snapshotIsDue reports whether the caller has requested a snapshot, or the log has grown enough.
+func (r *replica) snapshotIsDue() bool {
+	s := &r.snapshots
+	since := max(s.newest.Index, r.Log.Base)
+	if r.Now < s.retry.at {
+		since = max(since, s.requested) // only as much log again justifies an early attempt
+	} else if s.wanted > since {
+		return true
+	}
+	if r.Applied <= since {
+		return false
+	}
+	entries, bytes := int(r.Applied-since), r.Log.Bytes(since, r.Applied)
+	if bytes < s.newest.size()/stateShare {
+		return false
+	}
+	return entries >= r.settings.SnapshotEntries || bytes >= r.settings.SnapshotBytes
+}
+
+// RequestSnapshot makes a snapshot due, however little the log has grown, until one is durable that
+// covers the entries handed over so far. The caller uses it when the state has shrunk, which the
+// node cannot see.
+func (n *Node) RequestSnapshot() {
+	n.mu.Lock()
+	defer n.unlock()
+	n.r.snapshots.wanted, n.idle = n.r.Applied, false
 }
 
 // snapshotBytes returns by how many bytes the log may grow before the next snapshot.
@@ -149,17 +177,24 @@ func (n *Node) Captured(now time.Duration, s Snapshot) {
 	}
 }
 
-// compact discards the entries that a durable snapshot covers, except for a tail that followers may
-// still need.
+// compact records a durable snapshot, and compacts the log.
 func (r *replica) compact(s Snapshot) {
 	r.logEmptySnapshot(s)
 	r.snapshots.newest = s
 	r.snapshots.retry.delay, r.snapshots.retry.at = 0, 0
+	r.trimLog()
+}
+
+// trimLog discards the entries that the newest snapshot covers, except for a tail that followers
+// may still need.
+func (r *replica) trimLog() {
+	s := &r.snapshots.newest
+	r.snapshots.holdsLog = len(r.snapshots.outgoing) > 0
 	if s.Index <= r.Log.Base {
 		return
 	}
 	bytes := max(r.settings.TrailingBytes, s.size()/stateShare) // large states restore slowly
-	if len(r.snapshots.outgoing) > 0 {
+	if r.snapshots.holdsLog {
 		bytes = max(bytes, maxHeld*r.snapshotBytes())
 	}
 	from := s.Index

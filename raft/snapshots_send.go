@@ -28,6 +28,12 @@ func (o *outgoing) hasRoom(window int) bool {
 	return !o.probing && o.next < o.size() && o.next-o.received < window
 }
 
+// isOutdatedBy reports whether the state has shrunk so much that it is faster to start over with a
+// newer snapshot. Each such start at least halves what is left to send, so the transfer ends.
+func (o *outgoing) isOutdatedBy(newest *Snapshot) bool {
+	return newest.size() < (o.size()-o.received)/2
+}
+
 // chunk returns the message with a part of the state.
 func (o *outgoing) chunk(offset int, data []byte) InstallSnapshot {
 	return InstallSnapshot{o.Index, o.Term, o.Config, o.size(), offset, data}
@@ -53,7 +59,7 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 		return
 	}
 	o := r.snapshots.outgoing[to.ID]
-	if o == nil || o.Index < r.Log.Base {
+	if o == nil || o.Index < r.Log.Base || o.isOutdatedBy(&r.snapshots.newest) {
 		o = &outgoing{Snapshot: r.snapshots.newest, retry: retransmission{since: r.Now}}
 		r.snapshots.outgoing[to.ID] = o
 	}

@@ -97,11 +97,14 @@
 //   - A node that cannot decode a committed command leaves the cluster. It applies nothing further,
 //     answers no read, gives no backup and takes no later snapshot. Its log, [Driver.Err] and the
 //     errors of its requests name the index and the cause. (TestUnreadableEntryStopsTheNode)
+//   - A panic in Apply has the same effect. Its [EntryError] names the entry, and matches
+//     [ErrPanic]. (TestPanicInApplyNamesItsEntry)
 //   - The default codec refuses with [ErrEncoding] what it would alter, gives Apply and Query the
 //     same value, and does not decode a command that sets an unknown field; see [JSON].
 //     (TestJSONRefusesWhatItWouldAlter, TestApplyAndQuerySeeTheSameValue, TestJSONUnknownFields)
 //   - The log gets the command that a [Preparer] returns. (TestPreparedCommandEntersTheLog)
-//   - Options.SkipEntries is the only way past a command that no version decodes. (TestSkipEntries)
+//   - Options.SkipEntries is the only way past a command that no version decodes or applies. A
+//     listed entry is skipped only if it fails. (TestSkipEntries, TestSkippedPanicIsUndone)
 //
 // Snapshots hold the whole state.
 //
@@ -123,6 +126,13 @@
 //   - A backup fails in the same cases, with [ErrSnapshot]. (TestFailedCaptureFailsTheBackup)
 //   - If another member stores the state, a snapshot also fails if it exceeds the node's own
 //     Settings.MaxStateBytes. (TestSnapshotThatPeersWouldRefuseFails)
+//
+// The storage follows a state that shrinks.
+//
+//   - Even an idle node takes a snapshot when its state has halved, if that frees a sixteenth of
+//     Settings.SnapshotBytes. It asks a [Sized] machine once a second, and measures any other in at
+//     most 1 % of the time. (TestIdleNodeStoresAStateThatHasShrunk,
+//     TestMeasuringTakesAHundredthOfTheTime)
 //
 // Stored membership wins.
 //

@@ -30,8 +30,9 @@ type Replica[C, R any] struct {
 	// the replica does both at once. With Settings.StreamSnapshots, Background takes its place. If
 	// the state machine fails, write returns nil, and the replica does not store that snapshot.
 	Capture func(at raft.Snapshot, write func() []byte)
-	// Background arranges for work on a streamed snapshot to run beside the replica, and then for
-	// done to be called like any input. If it is nil, the replica does both at once.
+	// Background arranges for work on a streamed snapshot, or a measurement of the state, to run
+	// beside the replica, and then for done to be called like any input. If it is nil, the replica
+	// does both at once.
 	Background func(work func() (done func(now time.Duration)))
 	// WaitForRoom is called with the error when the storage is full, and retries write until it
 	// succeeds. If it is nil, a full storage fails the node.
@@ -49,6 +50,7 @@ type Replica[C, R any] struct {
 
 	needsBytes    bool        // the snapshot of the initial state is not empty
 	captureFailed atomic.Bool // see dropFailedSnapshot
+	size          sizeWatch
 
 	plain     bool // see Codec.copiesByAssignment
 	skipKnown bool // the state machine's Known would bypass its Apply
@@ -117,6 +119,7 @@ func loadReplica[C, R any](
 	}
 	r.queue.limit = cmp.Or(settings.MaxRequestBytes, raft.DefaultMaxRequestBytes)
 	r.queue.executed, r.queue.restored = saved.Snapshot.Index, saved.Snapshot.Index
+	r.size.start(m, settings, saved.Snapshot.Size())
 	r.attach(stored)
 	return r, nil
 }
@@ -190,6 +193,10 @@ func (r *Replica[C, R]) reply(req *request[C, R], result R, err error) {
 // (Figure 2: "updated on stable storage before responding to RPCs"). If the storage or ExecuteNext
 // fails, Drain takes the node out of the cluster, ends all pending requests, and returns the error.
 func (r *Replica[C, R]) Drain(now func() time.Duration) error {
+	r.queueSizeCheck(now)
+	if err := r.executeNow(now); err != nil {
+		return err
+	}
 	for {
 		r.throttle()
 		b := r.Node.Take(now())
@@ -204,6 +211,7 @@ func (r *Replica[C, R]) Drain(now func() time.Duration) error {
 			return err
 		}
 		r.Node.Saved(b)
+		r.size.follow(&b)
 		if r.stored != nil {
 			r.stored.follow(&b)
 		}

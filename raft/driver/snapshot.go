@@ -140,11 +140,17 @@ func (r *Replica[C, R]) restore(s *raft.Snapshot) error {
 	if err := restoreState(r.Machine, *s, r.Node.Status().ID, r.stored); err != nil {
 		return fmt.Errorf("%w from the leader, at index %d: %w", ErrRestore, s.Index, err)
 	}
+	r.size.resetPeak()
 	return nil
 }
 
-// capture takes a snapshot of the current state.
+// capture takes a snapshot of the current state, or checks its size if at is sizeCheck.
 func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
+	if at.Index == sizeCheck.Index {
+		r.checkShrinkage(now)
+		return
+	}
+	r.size.resetPeak()
 	limit := r.sizeLimit(&at.Config)
 	if s := r.stored; s != nil {
 		write, _ := r.checkedStream(limit) // write repeats the error

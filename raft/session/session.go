@@ -302,6 +302,7 @@ func (m *memory[R]) track(a *answer[R]) {
 // takeOldest removes the first of the recent answers.
 func (m *memory[R]) takeOldest() *answer[R] {
 	oldest := m.recent[0]
+	m.recent[0] = nil // or the array would keep the result in memory
 	m.recent = m.recent[1:]
 	if m.recentCount[oldest.client]--; m.recentCount[oldest.client] == 0 {
 		delete(m.recentCount, oldest.client)

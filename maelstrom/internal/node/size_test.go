@@ -2,8 +2,12 @@ package node
 
 import (
 	"bytes"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"maelraft/raft/driver"
 	"maelraft/raft/session"
 )
 
@@ -31,4 +35,34 @@ func TestSizeFollowsTheMachine(t *testing.T) {
 	if size, limit := wrapMachine(t, &counter{}).size.load(); size != nil || limit != nil {
 		t.Error("a machine that is not Sized has a size")
 	}
+}
+
+func TestDriverLearnsTheSize(t *testing.T) {
+	m := wrapMachine(t, &sizedCounter{})
+	m.Apply(1, session.Command[addition]{Client: "c1", Op: addition{7}})
+	if sized, ok := driver.Optional[driver.Sized](m); !ok || sized.Charged() != 7 {
+		t.Error("the driver does not get the size of a Sized service")
+	}
+	if size := wrapMachine(t, &counter{}).Charged(); size >= 0 {
+		t.Errorf("a service that is not Sized reports %d bytes", size)
+	}
+}
+
+func TestMemoryIsReleasedAfterDeletes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var releases atomic.Int32
+		s := stateSize{releaseMemory: func() { releases.Add(1) }}
+		for _, step := range []struct {
+			mebibytes []int64
+			want      int32
+		}{{[]int64{10, 0, 500, 300}, 0}, {[]int64{200, 90, 0}, 1}, {[]int64{0, 100, 0}, 2}} {
+			for _, size := range step.mebibytes {
+				s.releaseIfHalved(size << 20)
+			}
+			time.Sleep(time.Minute)
+			if got := releases.Load(); got != step.want {
+				t.Errorf("%d releases after %+v", got, step)
+			}
+		}
+	})
 }

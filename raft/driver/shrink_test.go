@@ -1,0 +1,151 @@
+package driver_test
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maelraft/raft"
+	"maelraft/raft/driver"
+)
+
+// heap is a counter whose snapshot has as many bytes as its sum, and some more that it hides.
+type heap struct {
+	counter
+	hidden   int
+	takes    time.Duration // to write a capture
+	captures atomic.Int32
+}
+
+func (h *heap) Capture() func([]byte) []byte {
+	h.captures.Add(1)
+	sum := h.sum
+	return func(to []byte) []byte {
+		time.Sleep(h.takes)
+		return fmt.Append(to, sum, strings.Repeat(" ", sum+h.hidden))
+	}
+}
+
+func (h *heap) CaptureStream() func(io.Writer) error {
+	captured := h.Capture()
+	return func(w io.Writer) error { _, err := w.Write(captured(nil)); return err }
+}
+
+func (h *heap) Restore(state []byte) error { _, err := fmt.Sscan(string(state), &h.sum); return err }
+
+func (h *heap) RestoreStream(r io.Reader) error { _, err := fmt.Fscan(r, &h.sum); return err }
+
+// sizedHeap is a heap that reports its size.
+type sizedHeap struct{ heap }
+
+func (h *sizedHeap) Apply(i raft.Index, n int) int { return h.heap.Apply(i, n) }
+func (h *sizedHeap) Charged() int64                { return int64(h.sum) }
+
+const largeHeap = 1 << 20
+
+// startHeap starts a single node, and has it store a snapshot of a state of the given size. It
+// frees space from 1 KiB on.
+func startHeap(
+	t *testing.T, m driver.StateMachine[int, int], size int, streams bool,
+) (*driver.Driver[int, int], options) {
+	t.Helper()
+	o := options{Settings: alone, Storage: &keptSpooler{}}
+	o.Settings.SnapshotEntries, o.Settings.SnapshotBytes = 5, 16<<10
+	o.Settings.StreamSnapshots = streams
+	d := startMachine(t, m, o)
+	applyAll(t, d, size)
+	for d.Status().Snapshot == 0 {
+		applyAll(t, d, 0)
+	}
+	return d, o
+}
+
+func isCompacted(d *driver.Driver[int, int]) bool {
+	s := d.Status()
+	return s.Snapshot == s.Applied
+}
+
+func TestIdleNodeStoresAStateThatHasShrunk(t *testing.T) {
+	cases := []string{"sized", "measured", "sized, streamed", "measured, streamed"}
+	inBubbles(t, cases, func(t *testing.T, name string) {
+		var machine driver.StateMachine[int, int] = &heap{}
+		within := 11 * time.Second
+		if strings.HasPrefix(name, "sized") {
+			machine, within = &sizedHeap{}, time.Second
+		}
+		d, _ := startHeap(t, machine, largeHeap, strings.HasSuffix(name, "streamed"))
+		for _, step := range []struct {
+			change int
+			halves bool
+		}{{-largeHeap / 4, false}, {-largeHeap / 2, true}, {-largeHeap / 4, true}} {
+			applyAll(t, d, step.change)
+			time.Sleep(within)
+			if isCompacted(d) != step.halves {
+				t.Errorf("after %+v: %+v", step, d.Status())
+			}
+		}
+	})
+}
+
+func TestDeletesBeforeARestartCount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d, o := startHeap(t, &sizedHeap{}, largeHeap, true)
+		if _, err := d.Apply(t.Context(), -largeHeap); err != nil {
+			t.Fatal(err)
+		}
+		d.Stop()
+		if isCompacted(d) {
+			t.Fatal("the snapshot precedes the restart")
+		}
+		d = startMachine(t, &sizedHeap{}, o)
+		time.Sleep(5 * time.Second)
+		if s := d.Status(); !isCompacted(d) || s.Applied != s.Last {
+			t.Errorf("%+v", s)
+		}
+	})
+}
+
+// The values were written after the last snapshot, so only the log has them.
+func TestDeletedValuesLeaveTheLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d, _ := startHeap(t, &sizedHeap{}, 0, false)
+		for _, size := range []int{1000, 2000} {
+			applyAll(t, d, size)
+			time.Sleep(time.Second)
+			applyAll(t, d, -size)
+			time.Sleep(time.Second)
+			if isCompacted(d) != (size > 1<<10) {
+				t.Errorf("after %d bytes were deleted: %+v", size, d.Status())
+			}
+		}
+	})
+}
+
+func TestLargeSnapshotIsNotRewrittenToFreeLittle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		machine := &sizedHeap{heap{hidden: largeHeap}}
+		d, _ := startHeap(t, machine, 10_000, false)
+		applyAll(t, d, -10_000, 0, 0)
+		time.Sleep(time.Minute)
+		if n := machine.captures.Load(); n != 1 {
+			t.Errorf("%d captures", n)
+		}
+	})
+}
+
+func TestMeasuringTakesAHundredthOfTheTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		machine := &heap{takes: time.Second}
+		d, _ := startHeap(t, machine, largeHeap, false)
+		first := d.Status().Snapshot
+		applyAll(t, d, make([]int, 150)...)
+		time.Sleep(5 * time.Minute) // an idle state is measured once
+		if n, at := machine.captures.Load(), d.Status().Snapshot; n != 1+3 || at != first {
+			t.Errorf("%d captures, and the snapshot has moved from index %d to %d", n, first, at)
+		}
+	})
+}

@@ -1,0 +1,69 @@
+package raft
+
+import (
+	"testing"
+	"time"
+)
+
+func TestRequestedSnapshotIsRetriedUntilItIsDurable(t *testing.T) {
+	c := newCluster(t, 1, 1, Settings{})
+	n := c.nodes["n1"]
+	c.fill(1)
+	c.slow = true
+	c.do("n1", (*Node).RequestSnapshot)
+	if !n.r.snapshots.writing {
+		t.Fatal("the node has not asked for a capture")
+	}
+	c.do("n1", func(n *Node) { n.Captured(c.now, Snapshot{}) })
+	c.slow = false
+	isSaved := func() bool { return n.Status().Snapshot == n.Status().Applied }
+	if took := c.until("the snapshot", isSaved); took < minSnapshotRetry {
+		t.Errorf("the node has tried again after %v", took)
+	}
+	c.fill(1)
+	if c.run(time.Second); isSaved() {
+		t.Error("one request has caused two snapshots")
+	}
+}
+
+// stallTransfer makes n3 need a snapshot, and drops all chunks until c.watch is reset.
+func stallTransfer(c *cluster) {
+	c.partition("n3")
+	c.fill(35)
+	c.partition()
+	c.watch = func(m Message) {
+		_, c.cut[[2]NodeID{"n1", "n3"}] = m.Body.(InstallSnapshot)
+	}
+	c.until("a transfer", func() bool { return c.sent["raft.InstallSnapshot"] > 0 })
+}
+
+func TestTransferStartsOverWhenTheStateHasShrunk(t *testing.T) {
+	for size, startsOver := range map[int]bool{100: true, 2400: false} {
+		c := newCluster(t, 3, 3, small)
+		c.state = 4000
+		stallTransfer(c)
+		c.state = size
+		c.do("n1", (*Node).RequestSnapshot)
+		c.run(time.Second)
+		s := &c.nodes["n1"].r.snapshots
+		if sent := s.outgoing["n3"].size(); s.newest.size() != size || (sent == size) != startsOver {
+			t.Errorf("the leader has %d bytes, and sends %d", s.newest.size(), sent)
+		}
+	}
+}
+
+func TestIdleLeaderDropsTheLogThatItHeldForATransfer(t *testing.T) {
+	c := newCluster(t, 3, 3, small)
+	c.state = 10
+	stallTransfer(c)
+	c.fill(30)
+	held := c.nodes["n1"].Status()
+	c.watch = nil
+	c.partition()
+	c.until("n3 has everything", func() bool { return len(c.machine["n3"]) == 65 })
+	c.run(time.Second)
+	if s := c.nodes["n1"].Status(); held.Base == held.Snapshot || s.Base != s.Snapshot {
+		t.Errorf("the log started after %d, and now after %d; the snapshot is at %d",
+			held.Base, s.Base, s.Snapshot)
+	}
+}
