@@ -113,6 +113,8 @@
 //     TestEmbeddingMachineKeepsItsState)
 //   - [Driver.Backup] uses the same methods as a snapshot. (TestEmbeddingMachineKeepsItsState,
 //     TestStreamingIsOptIn)
+//   - [Driver.Hash] hashes the bytes of a backup, as they are after exactly the given entry.
+//     (TestHashIsOfTheStateAtItsIndex, TestHashOfAnIdleNodeIsThatOfItsBackup, TestHashFails)
 //   - [StartFromBackup] changes only a new storage, and only after the state machine has accepted
 //     the state. (TestStartFromBackup, TestStartFromBackupRefusals)
 //

@@ -16,6 +16,7 @@ type Status struct {
 	StateBytes    *int64 `json:"state_bytes"`
 	StateLimit    *int64 `json:"state_limit_bytes"`
 	AtLimit       bool   `json:"at_limit"`
+	SnapshotError string `json:"snapshot_error"`
 	Failed        bool
 	Failure       string // why; empty in earlier releases
 	Remedy        string // what to do about that; empty in earlier releases

@@ -87,10 +87,10 @@ func (h *hashRequests) Ask(
 	context.AfterFunc(ctx, func() { h.take(key) })
 	attempt := proxyMessage{
 		Type: typeProxy, Number: key.number, Client: h.node.cfg.ID,
-		Body: json.RawMessage(`{"type":"` + backend.TypeStatus + `","msg_id":0}`),
+		Body: json.RawMessage(`{"type":"read","msg_id":0}`), // a type that all releases forward
 	}
 	if !h.node.sendJSON(id, hashRequest{attempt, r}) {
-		h.take(key)(compare.Answer{Error: "the leader has no link to it"})
+		h.take(key)(compare.Answer{Error: "no link from the leader"})
 	}
 }
 
@@ -113,7 +113,7 @@ func (h *hashRequests) receive(from string, message jsonl.Object) error {
 		return err
 	}
 	if reply.Hash == nil {
-		reply.Hash = &compare.Answer{Error: "it runs an earlier release"}
+		reply.Hash = &compare.Answer{Error: "runs an earlier release"}
 	}
 	h.take(hashKey{from, reply.Number})(*reply.Hash)
 	return nil

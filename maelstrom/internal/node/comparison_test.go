@@ -23,7 +23,7 @@ import (
 type flawed struct {
 	counter
 	inState, inResult int // added by each Apply
-	unstable          bool
+	unstable, fails   bool
 	snapshots         int
 }
 
@@ -32,6 +32,9 @@ func (f *flawed) Apply(a addition) addition {
 }
 
 func (f *flawed) Snapshot() []byte {
+	if f.fails && f.sum > 0 {
+		panic("no bytes")
+	}
 	if f.unstable {
 		f.snapshots++
 	}
@@ -163,14 +166,24 @@ func inServedNodes(t *testing.T, n3 *flawed, test func(*servedNodes)) {
 
 func TestComparisonFindsFlaws(t *testing.T) {
 	for want, machines := range map[string][]*flawed{
-		"same ":   {{}},
-		"differs": {{inState: 1}, {inResult: 1}},
-		"unknown its Snapshot gives different bytes": {{unstable: true}},
+		"same ":                                  {{}},
+		"differs":                                {{inState: 1}, {inResult: 1}},
+		"unknown Snapshot gives different bytes": {{unstable: true}},
 	} {
 		for _, n3 := range machines {
 			inServedNodes(t, n3, func(c *servedNodes) { c.want(want) })
 		}
 	}
+}
+
+func TestStatusSaysWhySnapshotsFail(t *testing.T) {
+	inServedNodes(t, &flawed{fails: true}, func(c *servedNodes) {
+		c.want("unknown Snapshot fails")
+		n3 := c.node("n3")
+		if s := n3.describe(n3.Status()); !strings.HasSuffix(s.SnapshotError, "no bytes") {
+			t.Errorf("got %+v", s)
+		}
+	})
 }
 
 func TestComparisonUnderLoad(t *testing.T) {
@@ -200,7 +213,7 @@ func TestComparisonSkipsInheritedReplies(t *testing.T) {
 func TestComparisonWithEarlierRelease(t *testing.T) {
 	inServedNodes(t, &flawed{inState: 1}, func(c *servedNodes) {
 		c.earlier.Store(true)
-		c.want("unknown it runs an earlier release")
+		c.want("unknown runs an earlier release")
 		for _, name := range three {
 			if dropped := c.node(name).cfg.Drops.Dropped(); len(dropped) > 0 {
 				t.Errorf("%s has dropped %v", name, dropped)

@@ -15,12 +15,12 @@ import (
 
 // This file is a member's side of a comparison: it hashes the state.
 
-var errUnstable = errors.New("its Snapshot gives different bytes for one state")
+var errUnstable = errors.New("Snapshot gives different bytes for one state")
 
 // hash answers a request for the hash of this node's state. It does not block.
 func (n *Node) hash(r compare.Request, done func(compare.Answer)) {
 	if !n.hashing.CompareAndSwap(false, true) { // each capture may hold a copy of the state
-		done(compare.Answer{Error: "it is busy with an earlier comparison"})
+		done(compare.Answer{Error: "busy with an earlier comparison"})
 		return
 	}
 	n.replica.hash(r, func(h driver.StateHash, err error) {
@@ -35,15 +35,17 @@ func answerFor(r compare.Request, h driver.StateHash, err error) compare.Answer 
 	a := compare.Answer{Restored: uint64(h.Restored), Took: h.Took}
 	switch {
 	case errors.Is(err, driver.ErrPassed):
-		a.Error, a.Late = "the request has reached it too late", true
+		a.Error, a.Late = "the request came too late", true
 	case errors.Is(err, context.DeadlineExceeded):
-		a.Error = "it is too far behind"
+		a.Error = "too far behind"
 	case errors.Is(err, driver.ErrStopped):
-		a.Error = "it is shutting down"
+		a.Error = "shutting down"
+	case errors.Is(err, driver.ErrSnapshot):
+		a.Error = "Snapshot fails" // its status has the cause
 	case err != nil:
 		a.Error = err.Error()
 	case r.Thorough && a.Restored > r.After:
-		a.Error, a.Late = "it has just received a snapshot", true
+		a.Error, a.Late = "has just received a snapshot", true
 	case r.Thorough:
 		a.Hash, a.Build = hex.EncodeToString(h.Sum[:]), compare.Build()
 	default:

@@ -32,6 +32,8 @@ var (
 		"1 for the candidate that this node voted for in the current term.", "peer")
 	proxiedDesc = desc("proxied_requests_in_flight",
 		"Requests forwarded to a member, because this node is a witness or not a member.")
+	snapshotFailsDesc = desc("snapshot_failing",
+		"1 if the service has failed to write its last snapshot, else 0.")
 	comparedDesc = desc("compared_members",
 		"Members by verdict in this node's last comparison of states: same, differs or unknown.",
 		"verdict")
@@ -82,6 +84,7 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 		gauge(stateDesc, float64(*s.StateBytes))
 		gauge(limitDesc, float64(*s.StateLimit))
 	}
+	gauge(snapshotFailsDesc, oneIf(s.SnapshotError != ""))
 	for _, verdict := range []backend.Verdict{backend.Same, backend.Differs, backend.Unknown} {
 		gauge(comparedDesc, float64(len(s.Comparison.With(verdict))), string(verdict))
 	}

@@ -34,6 +34,7 @@ type replica interface {
 	Now() time.Duration
 	Full() bool
 	Trouble() driver.Trouble
+	SnapshotErr() error
 	Err() error
 	WaitForLeaderChange(context.Context, driver.Leadership) (driver.Leadership, error)
 }

@@ -37,6 +37,8 @@ type status struct {
 	Remedy  string `json:"remedy,omitempty"`
 	// Disk is absent unless the node has trouble with its disk.
 	Disk *backend.Disk `json:"disk,omitempty"`
+	// SnapshotError says why the service's last snapshot has failed.
+	SnapshotError string `json:"snapshot_error,omitempty"`
 	// Comparison is the last one that this node has run as the leader.
 	Comparison *backend.Comparison `json:"comparison,omitempty"`
 
@@ -59,6 +61,9 @@ func (n *Node) describe(s raft.Status) status {
 	}
 	d.StateBytes, d.StateLimit = n.size.load()
 	d.AtLimit, d.Comparison = n.replica.refusesWrites(), n.comparer.Last()
+	if err := n.replica.SnapshotErr(); err != nil {
+		d.SnapshotError = err.Error()
+	}
 	if err := n.failure(); err != nil {
 		d.Failed, d.Failure, d.Remedy = true, err.Error(), n.remedy(err)
 	}

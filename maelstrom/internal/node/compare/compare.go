@@ -144,7 +144,7 @@ func (c *Comparer) collect(ctx context.Context, request Request) (round, error) 
 	defer cancel()
 	r, answers := round{Request: request}, make(chan memberAnswer, len(members))
 	for _, m := range members {
-		r.answers = append(r.answers, memberAnswer{m, Answer{Error: "it has not answered in time"}})
+		r.answers = append(r.answers, memberAnswer{m, Answer{Error: "no answer in time"}})
 		c.cluster.Ask(ctx, m.ID, request, func(a Answer) { answers <- memberAnswer{m, a} })
 	}
 	var timeout <-chan time.Time // it starts with this node's answer, which shows the state's size

@@ -80,5 +80,5 @@ func (r round) judgeMember(a Answer) (verdict backend.Verdict, reason string) {
 	case r.count(func(b Answer) bool { return b.Hash != a.Hash && b.Build == a.Build }) > 0:
 		return backend.Differs, ""
 	}
-	return backend.Unknown, "it has another hash, but also runs another build of the program"
+	return backend.Unknown, "another hash, but also another build of the program"
 }

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -11,8 +12,8 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 )
 
-// This file judges the service's state: whether the members agree on it, and whether it has room.
-// A member with such a problem still serves, and counts as available.
+// This file judges the service's state: whether the members agree on it, can take a snapshot of
+// it, and have room for it. A member with such a problem still serves, and counts as available.
 
 // nearLimit is the share of its limit from which a state gets a warning.
 const nearLimit = 0.8
@@ -36,6 +37,9 @@ func (n *Node) judgeState(c *backend.Comparison) {
 	if c != nil && slices.ContainsFunc(c.Members, differs) {
 		n.Problems = append(n.Problems, "its state differs")
 	}
+	if cause := n.snapshotError(); cause != "" {
+		n.Problems = append(n.Problems, "takes no snapshot: "+cause)
+	}
 	switch {
 	case n.refusesWrites():
 		n.Problems = append(n.Problems, "refuses writes for the state's limit")
@@ -51,6 +55,14 @@ func (n Node) fullness() float64 {
 		return 0
 	}
 	return float64(*s.StateBytes) / float64(*s.StateLimit)
+}
+
+// snapshotError returns why the service's last snapshot has failed, or "".
+func (n Node) snapshotError() string {
+	if n.Raft == nil {
+		return ""
+	}
+	return n.source.Status.SnapshotError
 }
 
 func (n Node) refusesWrites() bool {
@@ -69,9 +81,7 @@ func (r Report) StateSummary() (lines []string) {
 	case len(members) > 1:
 		lines = []string{"The members' states have not been compared."}
 	}
-	if line := describeLimit(members); line != "" {
-		lines = append(lines, line)
-	}
+	lines = slices.Concat(lines, describeSnapshots(members), describeLimit(members))
 	for i := range lines {
 		lines[i] = printable.Line(lines[i])
 	}
@@ -88,10 +98,8 @@ func describeComparison(c *backend.Comparison) (lines []string) {
 		lines = append(lines, fmt.Sprintf("%s had the same state %s%s.",
 			printable.List(same), when, limitOfSame(c)))
 	}
-	for _, m := range c.Members {
-		if m.Verdict == backend.Unknown {
-			lines = append(lines, "The state of "+m.Name+" was not compared: "+m.Reason+".")
-		}
+	for reason, names := range groups(c, whyUnknown) {
+		lines = append(lines, "Not compared: "+names+" ("+reason+").")
 	}
 	if c.Verdict == backend.Differs {
 		lines = append(lines, backend.DifferenceRemedy)
@@ -109,24 +117,59 @@ func limitOfSame(c *backend.Comparison) string {
 	return ""
 }
 
-// describeHashes groups the members by their hashes.
-func describeHashes(c *backend.Comparison) string {
-	var hashes, groups []string
-	names := map[string][]string{}
-	for _, m := range c.Members {
-		if m.Hash != "" && names[m.Hash] == nil {
-			hashes = append(hashes, m.Hash)
-		}
-		names[m.Hash] = append(names[m.Hash], m.Name)
+func whyUnknown(m backend.Compared) string {
+	if m.Verdict != backend.Unknown {
+		return ""
 	}
-	for _, hash := range hashes {
-		groups = append(groups, fmt.Sprintf("%s had hash %.8s", printable.List(names[hash]), hash))
-	}
-	return strings.Join(groups, "; ")
+	return m.Reason
 }
 
-// describeLimit warns of a state that is near its limit or at it, and is otherwise empty.
-func describeLimit(members []Node) string {
+func describeHashes(c *backend.Comparison) string {
+	var parts []string
+	for hash, names := range groups(c, func(m backend.Compared) string { return m.Hash }) {
+		parts = append(parts, fmt.Sprintf("%s had hash %.8s", names, hash))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// groups yields each key that is not empty, with the list of the members that have it.
+func groups(c *backend.Comparison, key func(backend.Compared) string) iter.Seq2[string, string] {
+	var keys []string
+	names := map[string][]string{}
+	for _, m := range c.Members {
+		k := key(m)
+		if k != "" && names[k] == nil {
+			keys = append(keys, k)
+		}
+		names[k] = append(names[k], m.Name)
+	}
+	return func(yield func(string, string) bool) {
+		for _, k := range keys {
+			if !yield(k, printable.List(names[k])) {
+				return
+			}
+		}
+	}
+}
+
+// describeSnapshots gives the way back if the service takes no snapshot.
+func describeSnapshots(members []Node) []string {
+	var names []string
+	for _, n := range members {
+		if n.snapshotError() != "" {
+			names = append(names, n.Name)
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	return []string{"The service takes no snapshot at " + printable.List(names) + ", so the log " +
+		"grows and backup fails. No data is lost. Fix its Snapshot, and restart the members with " +
+		"that version, one at a time."}
+}
+
+// describeLimit warns of a state that is near its limit or at it.
+func describeLimit(members []Node) []string {
 	var fullest Node
 	for _, n := range members {
 		if n.Raft != nil && n.fullness() >= fullest.fullness() {
@@ -140,10 +183,10 @@ func describeLimit(members []Node) string {
 	case fullest.fullness() >= nearLimit:
 		what = "The state is near the limit at which writes are refused"
 	default:
-		return ""
+		return nil
 	}
 	if s := fullest.Raft; s.StateBytes != nil && s.StateLimit != nil {
 		what += fmt.Sprintf(" (%s of %s)", size.Format(*s.StateBytes), size.Format(*s.StateLimit))
 	}
-	return what + ". Delete data or raise the limit, if the service has a request for that."
+	return []string{what + ". Delete data or raise the limit, if the service has requests for that."}
 }

@@ -49,11 +49,16 @@ func TestStateIsJudged(t *testing.T) {
 		{
 			three().with("n1", compared(0, backend.Unknown, "n1,same,a n2,same,a n3,unknown,")), true,
 			sound, "n1 and n2 had the same state at index 7, 0s ago.\n" +
-				"The state of n3 was not compared: why.",
+				"Not compared: n3 (why).",
 		},
 		{ // n2 has been replaced since
 			three().with("n1", compared(0, backend.Differs, "n1,same,a n2@b,differs,b n3,same,a")), true,
 			sound, "The states differed",
+		},
+		{
+			three().with("n2", func(o *Observation) { o.Status.SnapshotError = "why" }), false,
+			"n1 voter, n2 voter takes no snapshot: why, n3 voter, 3/3+1",
+			"The service takes no snapshot at n2, so the log grows",
 		},
 		{three().with("n2", sized(79, false)), true, sound, notYet},
 		{

@@ -65,3 +65,11 @@ func TestDiskIsFoundHungDuringTheRead(t *testing.T) {
 		t.Errorf("%d %s", got.Code, got.Body)
 	}
 }
+
+func TestReadyWarnsOfFailingSnapshots(t *testing.T) {
+	status := backend.OK(backend.TypeStatus, []byte(`{"snapshot_error":"why"}`))
+	got := get("/readyz", func(bool) backend.Reply { return status })
+	if got.Code != 200 || got.Body.String() != "ready\nwarning: why\n" {
+		t.Errorf("%d %s", got.Code, got.Body)
+	}
+}

@@ -93,11 +93,14 @@ func (p Probes) Status(ctx context.Context) (s backend.Status) {
 // a new process would have to get past the same disk.
 func (p Probes) CheckAlive(ctx context.Context) error { return checkFailure(p.Status(ctx)) }
 
-// readyText is the reply of a node that is ready. It names a disk that takes no snapshot. That does
-// not fail the probe, because the node serves, and its peers' disks may be just as full.
+// readyText is the reply of a node that is ready. It names a disk or a service that takes no
+// snapshot. That does not fail the probe, because the node serves, and its peers may do no better.
 func (p Probes) readyText(ctx context.Context) string {
-	if disk := p.Status(ctx).Disk; disk != nil {
-		return "ready\nwarning: " + disk.String()
+	switch s := p.Status(ctx); {
+	case s.Disk != nil:
+		return "ready\nwarning: " + s.Disk.String()
+	case s.SnapshotError != "":
+		return "ready\nwarning: " + s.SnapshotError
 	}
 	return "ready"
 }
