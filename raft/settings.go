@@ -55,7 +55,7 @@ type Settings struct {
 	StreamSnapshots bool
 	// MaxStateBytes is the largest snapshot that the node accepts from a leader. The default is
 	// 64 GiB if snapshots are streamed to the storage, and otherwise the constant MaxStateBytes.
-	// Give all nodes the same value: package driver stores no larger snapshot if the node has peers.
+	// Give all nodes the same value: with peers, package driver stores no larger snapshot.
 	MaxStateBytes int64
 
 	// MaxRequestBytes, by default 64 MiB, limits the pending requests of a node, each counted as

@@ -46,7 +46,8 @@ func TestTransferStartsOverWhenTheStateHasShrunk(t *testing.T) {
 		c.do("n1", (*Node).RequestSnapshot)
 		c.run(time.Second)
 		s := &c.nodes["n1"].r.snapshots
-		if sent := s.outgoing["n3"].size(); s.newest.size() != size || (sent == size) != startsOver {
+		sent := s.outgoing["n3"].size()
+		if s.newest.size() != size || (sent == size) != startsOver {
 			t.Errorf("the leader has %d bytes, and sends %d", s.newest.size(), sent)
 		}
 	}

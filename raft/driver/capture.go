@@ -82,7 +82,8 @@ func (r *Replica[C, R]) checkSize(size, limit int64) error {
 	}
 	if limit > 0 && size > limit {
 		return captureError(fmt.Errorf(
-			"the snapshot has %d bytes, so peers would refuse it: MaxStateBytes is %d", size, limit))
+			"the snapshot has %d bytes, so peers would refuse it: MaxStateBytes is %d",
+			size, limit))
 	}
 	return nil
 }

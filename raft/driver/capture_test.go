@@ -74,7 +74,8 @@ func withEachCaptureFault(t *testing.T, test func(t *testing.T, fault string, st
 
 func wantCaptureError(t *testing.T, what string, err error, fault string) {
 	t.Helper()
-	if !errors.Is(err, driver.ErrSnapshot) || errors.Is(err, errInfinite) == (fault == "zero bytes") {
+	hasCause := fault != "zero bytes"
+	if !errors.Is(err, driver.ErrSnapshot) || errors.Is(err, errInfinite) != hasCause {
 		t.Errorf("%s: %v", what, err)
 	}
 }
@@ -99,7 +100,7 @@ func TestFailedSnapshotKeepsTheLog(t *testing.T) {
 		machine.fault.Store("")
 		time.Sleep(9 * time.Second)
 		if s := d.Status(); s.Snapshot != s.Applied || d.SnapshotErr() != nil {
-			t.Errorf("the snapshot is at index %d of %d: %v", s.Snapshot, s.Applied, d.SnapshotErr())
+			t.Errorf("snapshot at index %d of %d: %v", s.Snapshot, s.Applied, d.SnapshotErr())
 		}
 		d.Stop()
 		text := log.String()
@@ -115,7 +116,8 @@ func TestReplicaStoresNoFailedSnapshot(t *testing.T) {
 	withEachCaptureFault(t, func(t *testing.T, fault string, streams bool) {
 		for _, hasCapture := range []bool{false, true} {
 			machine, now := &flaky{}, time.Second
-			r, err := driver.NewReplica(snapshotting(streams), &spooler{}, machine, driver.Codec[int]{}, 0)
+			settings := snapshotting(streams)
+			r, err := driver.NewReplica(settings, &spooler{}, machine, driver.Codec[int]{}, 0)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -185,7 +187,8 @@ func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 func TestDestinationOfABackupIsNotBlamedOnTheMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		state := &register{text: strings.Repeat("x", 1<<17)} // more than any buffer
-		d, err := driver.Start(driver.Options[string, string]{Settings: alone, Machine: state, Log: quiet})
+		o := driver.Options[string, string]{Settings: alone, Machine: state, Log: quiet}
+		d, err := driver.Start(o)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -231,7 +234,8 @@ func TestSnapshotThatPeersWouldRefuseFails(t *testing.T) {
 				time.Sleep(time.Minute)
 				applyAll(t, d, 100, 1, 1)
 				s, err := d.Status(), d.SnapshotErr()
-				if hasPeer := len(members) > 1; (err != nil) != hasPeer || (s.Snapshot < 2) != hasPeer {
+				hasPeer := len(members) > 1
+				if (err != nil) != hasPeer || (s.Snapshot < 2) != hasPeer {
 					t.Errorf("%v: the snapshot is at index %d: %v", members, s.Snapshot, err)
 				}
 				if state := backupOf(t, d); state != "102" || d.SnapshotErr() != err {

@@ -545,7 +545,8 @@ func TestSnapshotsAreWrittenInTheBackground(t *testing.T) {
 		}
 		close(machine.gate)
 		synctest.Wait()
-		if _, err := inTime(t, d.Apply, 1); err != nil || !errors.Is(d.SnapshotErr(), driver.ErrPanic) {
+		_, err = inTime(t, d.Apply, 1)
+		if err != nil || !errors.Is(d.SnapshotErr(), driver.ErrPanic) {
 			t.Errorf("answered %v, and SnapshotErr is %v", err, d.SnapshotErr())
 		}
 		d.Stop()

@@ -15,8 +15,8 @@ type StateMachine[C, R any] interface {
 	Query(query C) R
 	// Snapshot returns the whole state. Equal states give equal bytes, at most the peers'
 	// Settings.MaxStateBytes. It reports an error by panic(err), which fails only this snapshot;
-	// see [ErrSnapshot]. So do zero bytes, unless the initial state has zero bytes too. To find that
-	// out, the driver takes a snapshot when it starts.
+	// see [ErrSnapshot]. So do zero bytes, unless the initial state has zero bytes too. To find
+	// that out, the driver takes a snapshot when it starts.
 	Snapshot() []byte
 	// Restore replaces the whole state with one that Snapshot returned, on this node or another.
 	// If it returns an error, the state must be unchanged.

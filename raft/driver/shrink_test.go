@@ -35,7 +35,10 @@ func (h *heap) CaptureStream() func(io.Writer) error {
 	return func(w io.Writer) error { _, err := w.Write(captured(nil)); return err }
 }
 
-func (h *heap) Restore(state []byte) error { _, err := fmt.Sscan(string(state), &h.sum); return err }
+func (h *heap) Restore(state []byte) error {
+	_, err := fmt.Sscan(string(state), &h.sum)
+	return err
+}
 
 func (h *heap) RestoreStream(r io.Reader) error { _, err := fmt.Fscan(r, &h.sum); return err }
 
