@@ -107,7 +107,8 @@ func serviceOf(newMachine func() service.Machine[command, result]) testService {
 	return testService{
 		Name: "pool", New: newMachine,
 		Ops: map[string]service.Kind{
-			"put": service.Write, "drop": service.Write, "list": service.Read, "ping": service.Local,
+			"put": service.Write, "drop": service.Write,
+			"list": service.Read, "ping": service.Local,
 		},
 		Local: func(service.Request) (any, error) { return nil, nil },
 	}
