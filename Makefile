@@ -158,8 +158,8 @@ cluster: build ## a served cluster under faults (Linux, root), then replaced nod
 	$(GO) run ./scripts/replace -bin $(BIN)
 
 PARALLEL ?= 16
-mistakes: SEEDS = 8
-mistakes: build ## an operator's mistakes under load [FIRST=0 SEEDS=8 PARALLEL=16]
+mistakes: SEEDS = 9
+mistakes: build ## mistakes and faulty services under load [FIRST=0 SEEDS=9 PARALLEL=16]
 	$(GO) run ./scripts/mistakes -bin $(BIN) -first $(FIRST) -seeds $(SEEDS) -parallel $(PARALLEL)
 
 maelstrom-series: ## the node under the official Maelstrom; writes build/series.md

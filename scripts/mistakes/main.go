@@ -1,11 +1,15 @@
 // Command mistakes runs clusters of `maelraft serve` under load, and makes the mistakes of an
 // operator. A seed draws the steps from the table in steps.go. After the steps, the test repairs
-// the cluster as the manual says, and reads everything back. A seed fails with these verdicts:
+// the cluster as the manual says, and reads everything back. The seed ends with one of the
+// incidents in incidents.go: a faulty service, an upgrade, or damage to all logs. The test then
+// follows the advice that the product prints. A seed fails with these verdicts:
 //
 //	lost     a write that was acknowledged at a member's address is missing
 //	foreign  the cluster has a write that was sent to another cluster
 //	status   `maelraft status` exits with 0 for addresses that serve different clusters
 //	stuck    a correct operation or the repair fails, although a majority's disks are intact
+//	differs  status or a log says that the states of a correct service differ
+//	silent   an incident is not reported, or not with the advice that the test knows
 //
 // exceptions.go lists the situations in which the manual allows a loss.
 //
@@ -17,6 +21,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -28,8 +33,9 @@ import (
 func main() {
 	bin := flag.String("bin", "bin/maelraft", "the `program` to test")
 	first := flag.Uint64("first", 0, "the first `seed`")
-	seeds := flag.Uint64("seeds", 8, "the `number` of seeds")
+	seeds := flag.Uint64("seeds", uint64(len(incidents)), "the `number` of seeds")
 	parallel := flag.Int("parallel", 16, "the `number` of seeds that run at once")
+	steps := flag.Uint("steps", 6, "the `number` of steps that a seed draws before its incident")
 	verbose := flag.Bool("v", false, "also print the steps of seeds that pass")
 	flag.Parse()
 	if *seeds == 0 || *parallel < 1 || flag.NArg() > 0 {
@@ -39,7 +45,10 @@ func main() {
 	}
 	program, err := filepath.Abs(*bin)
 	if err == nil {
-		s := summary{program: program, verbose: *verbose, met: counts{}, excused: counts{}}
+		s := summary{
+			program: program, steps: int(*steps), verbose: *verbose,
+			met: counts{}, excused: counts{},
+		}
 		err = s.run(*first, *seeds, *parallel)
 	}
 	if err != nil {
@@ -50,19 +59,30 @@ func main() {
 
 // summary runs seeds, and collects their results.
 type summary struct {
-	program string
-	verbose bool
+	program     string
+	versionsDir string
+	steps       int
+	verbose     bool
 
-	mu      sync.Mutex
-	failed  []string
-	writes  int
-	met     counts // seeds that were in the situation of an exception
-	excused counts // seeds that would have failed without the exception
+	mu         sync.Mutex
+	failed     []string
+	writes     int
+	agreements int64
+	met        counts // seeds that were in the situation of an exception
+	excused    counts // seeds that would have failed without the exception
 }
 
 type counts map[*exception]int
 
 func (s *summary) run(first, seeds uint64, parallel int) error {
+	var err error
+	if s.versionsDir, err = os.MkdirTemp("", "maelraft-mistakes-versions-"); err != nil {
+		return err
+	}
+	defer os.RemoveAll(s.versionsDir)
+	if err := buildVersions(s.versionsDir); err != nil {
+		return err
+	}
 	var all errgroup.Group
 	all.SetLimit(parallel)
 	for seed := first; seed < first+seeds; seed++ {
@@ -71,8 +91,8 @@ func (s *summary) run(first, seeds uint64, parallel int) error {
 	if err := all.Wait(); err != nil {
 		return err
 	}
-	fmt.Printf("%d of %d seeds passed, with %d acknowledged writes\n",
-		seeds-uint64(len(s.failed)), seeds, s.writes)
+	fmt.Printf("%d of %d seeds passed, with %d acknowledged writes and %d equal comparisons\n",
+		seeds-uint64(len(s.failed)), seeds, s.writes, s.agreements)
 	for _, e := range exceptions {
 		fmt.Printf("exception %q (%s): arose in %d seeds, excused %d\n",
 			e.name, e.page, s.met[e], s.excused[e])
@@ -83,33 +103,59 @@ func (s *summary) run(first, seeds uint64, parallel int) error {
 	return nil
 }
 
+// runSites runs the steps of a seed and its incident, which may have a site of its own.
+func (s *summary) runSites(dir string, seed uint64) ([]*site, []*failure) {
+	incident := incidents[seed%uint64(len(incidents))]
+	last := step{name: incident.name, run: incident.run}
+	builtIn := newSite(dir, rand.New(rand.NewPCG(seed, 0)))
+	builtIn.program, builtIn.isBuiltIn = s.program, true
+	failures := builtIn.run(func() {
+		builtIn.takeSteps(s.steps)
+		if incident.versions == nil {
+			builtIn.take(last)
+		} else if builtIn.oneIn(10) {
+			builtIn.take(step{name: "lose a majority", run: (*site).loseMajority})
+		}
+	})
+	if incident.versions == nil || len(failures) > 0 {
+		return []*site{builtIn}, failures
+	}
+
+	own := newSite(filepath.Join(dir, "service"), rand.New(rand.NewPCG(seed, 1)))
+	own.versionsDir = s.versionsDir
+	own.program = own.programOf(incident.versions[own.random.IntN(len(incident.versions))])
+	if err := os.Mkdir(own.rig.Dir, 0o755); err != nil {
+		return []*site{builtIn}, []*failure{{verdictSetup, err.Error()}}
+	}
+	return []*site{builtIn, own}, own.run(func() { own.take(last) })
+}
+
 // runSeed runs a seed and prints its result. It returns an error only if it cannot do that.
 func (s *summary) runSeed(seed uint64) error {
 	dir, err := os.MkdirTemp("", fmt.Sprintf("maelraft-mistakes-%d-", seed))
 	if err != nil {
 		return err
 	}
-	site := newSite(s.program, dir, seed)
-	failures := site.run()
+	sites, failures := s.runSites(dir, seed)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.writes += site.ledger.acknowledgedCount()
-	for e := range site.met {
-		s.met[e]++
+	var parts []string
+	var journal string
+	for _, site := range sites {
+		s.count(site)
+		parts = append(parts, strings.Join(site.steps, ", "))
+		journal += site.journal.String()
 	}
-	for e := range site.excused {
-		s.excused[e]++
-	}
+	steps := strings.Join(parts, "; ")
 	if len(failures) == 0 {
-		fmt.Printf("seed %d: ok: %s\n", seed, strings.Join(site.steps, ", "))
+		fmt.Printf("seed %d: ok: %s\n", seed, steps)
 		if s.verbose {
-			fmt.Print(site.journal.String())
+			fmt.Print(journal)
 		}
 		return os.RemoveAll(dir)
 	}
-	fmt.Printf("seed %d: FAILED: %s\n%s",
-		seed, strings.Join(site.steps, ", "), site.journal.String())
+	fmt.Printf("seed %d: FAILED: %s\n%s", seed, steps, journal)
 	var verdicts []string
 	for _, f := range failures {
 		verdicts = append(verdicts, f.verdict)
@@ -117,7 +163,18 @@ func (s *summary) runSeed(seed uint64) error {
 	}
 	s.failed = append(s.failed, fmt.Sprintf("%d (%s)", seed, strings.Join(verdicts, ", ")))
 	fmt.Printf("  logs and data: %s\n", dir)
-	fmt.Printf("  to repeat: go run ./scripts/mistakes -bin %s -first %d -seeds 1\n",
-		s.program, seed)
-	return os.WriteFile(filepath.Join(dir, "steps.txt"), []byte(site.journal.String()), 0o644)
+	fmt.Printf("  to repeat: go run ./scripts/mistakes -bin %s -steps %d -first %d -seeds 1\n",
+		s.program, s.steps, seed)
+	return os.WriteFile(filepath.Join(dir, "steps.txt"), []byte(journal), 0o644)
+}
+
+func (s *summary) count(site *site) {
+	s.writes += site.ledger.acknowledgedCount()
+	s.agreements += site.agreements.Load()
+	for e := range site.met {
+		s.met[e]++
+	}
+	for e := range site.excused {
+		s.excused[e]++
+	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -56,5 +57,17 @@ func TestLedgerVerdicts(t *testing.T) {
 		if f.verdict != c.verdict || slices.Contains(used, loneFounder) != c.isExcused {
 			t.Errorf("%s: got %+v and %d exceptions, want %q", c.name, f, len(used), c.verdict)
 		}
+	}
+}
+
+// CI runs the default seeds of the Makefile.
+func TestMakeMeetsEachIncident(t *testing.T) {
+	text, err := os.ReadFile(filepath.Join("..", "..", "Makefile"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := fmt.Sprintf("mistakes: SEEDS = %d\n", len(incidents))
+	if !strings.Contains(string(text), want) {
+		t.Errorf("the Makefile lacks %q", want)
 	}
 }

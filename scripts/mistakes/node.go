@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -15,13 +16,13 @@ import (
 // writeInterval is the pause between the writes to one node.
 const writeInterval = 100 * time.Millisecond
 
-// nodeArguments select a set as the service, because one read returns its whole state. The log is
-// short, so that nodes also exchange snapshots.
-var nodeArguments = []string{"--", "--workload", "g-set", "--snapshot-entries", "40"}
+// snapshotEntries keeps the log short, so that nodes also exchange snapshots.
+const snapshotEntries = 40
 
 // node is a data directory, with the address and the flags that an operator uses for it.
 type node struct {
 	name, address string
+	program       string
 	dataDir       string   // relative to the rig's directory
 	flags         []string // as configured
 	lastFlags     []string // of its last start, which may have been a mistake
@@ -101,7 +102,8 @@ func peers(nodes ...*node) string {
 
 // newNode returns a node whose directory does not exist yet. The kind names the directory.
 func (s *site) newNode(kind, name, address string) *node {
-	n := &node{name: name, address: address, dataDir: fmt.Sprint(kind, len(s.all))}
+	n := &node{name: name, address: address, program: s.program}
+	n.dataDir = fmt.Sprint(kind, len(s.all))
 	s.all = append(s.all, n)
 	return n
 }
@@ -126,12 +128,18 @@ func (s *site) copyDirectory(from, to *node) {
 
 // serve starts a process, whose log is named after the node's directory.
 func (s *site) serve(n *node, flags []string) *rig.Process {
-	s.note("serve %s %s", n, strings.Join(flags, " "))
-	argv := []string{s.program, "serve", "--id", n.name, "--data-dir", n.dataDir}
-	cmd := s.rig.Command(slices.Concat(argv, flags, nodeArguments)...)
+	s.note("%s serve %s %s", filepath.Base(n.program), n,
+		strings.Join(slices.Concat(flags, s.nodeFlags), " "))
+	argv := slices.Concat([]string{n.program, "serve", "--id", n.name, "--data-dir", n.dataDir},
+		flags, []string{"--", "--snapshot-entries", strconv.Itoa(snapshotEntries)}, s.nodeFlags)
+	if s.isBuiltIn {
+		argv = append(argv, "--workload", "g-set") // one read returns a set's whole state
+	}
+	cmd := s.rig.Command(argv...)
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1") // an idle node then needs less CPU time
 	process, err := s.rig.Start(n.dataDir+"-"+n.name, cmd)
 	must(err)
+	s.watched = append(s.watched, process)
 	return process
 }
 
@@ -141,6 +149,7 @@ func (s *site) startWith(n *node, flags []string) {
 	process, loaded := s.serve(n, flags), make(chan struct{})
 	o, address := &origin{n.String(), n.foreign, n.excuse}, n.address
 	n.process, n.origin, n.loaded, n.lastFlags, n.fresh = process, o, loaded, flags, false
+	go s.compareRegularly(address, process)
 	go func() {
 		defer close(loaded)
 		for {
@@ -148,10 +157,20 @@ func (s *site) startWith(n *node, flags []string) {
 			case <-process.Done():
 				return
 			case <-time.After(writeInterval):
+			}
+			if s.clients.TryRLock() {
 				s.write(address, o)
+				s.clients.RUnlock()
 			}
 		}
 	}()
+}
+
+// stopClients pauses the load, and waits for its last replies.
+func (s *site) stopClients() (resume func()) {
+	s.note("stop the clients")
+	s.clients.Lock()
+	return s.clients.Unlock
 }
 
 // start starts nodes with their configured flags.
@@ -193,6 +212,15 @@ func (s *site) write(address string, o *origin) (number int, acknowledged bool) 
 	}
 	s.ledger.acknowledge(number)
 	return number, true
+}
+
+// readEventually returns the set at a node that has to serve.
+func (s *site) readEventually(n *node) (state map[int]bool) {
+	require("a read at "+n.String(), func() bool {
+		state = s.read(n)
+		return state != nil
+	})
+	return state
 }
 
 // read returns the set at a node, or nil if the node does not serve.

@@ -11,8 +11,6 @@ import (
 
 // This file has what a careful operator does. All of it has to succeed.
 
-const backupFile = "first.backup"
-
 // refusalTime is how long a member may stay unready beside ready ones before it counts as refused.
 const refusalTime = 8 * time.Second
 
@@ -36,8 +34,13 @@ func (s *site) found() {
 	s.requireWhole()
 	s.firstPeers = peers(s.members...)
 	time.Sleep(exposure)
-	s.backedUp = s.ledger.acknowledgedCount()
-	s.insist("backup", s.members[0].address, backupFile)
+	s.takeBackup(s.members[0])
+}
+
+// takeBackup takes the backup from which later steps restore.
+func (s *site) takeBackup(n *node) {
+	s.backup, s.backedUp = "online.backup", s.ledger.acknowledgedCount()
+	s.insist("backup", n.address, s.backup)
 }
 
 // insist repeats a command until it succeeds.
@@ -95,6 +98,7 @@ func (s *site) supersede(old *node, address string) *node {
 // replace removes a member, and lets an empty node join with its name and address.
 func (s *site) replace(old *node) {
 	n := s.supersede(old, old.address)
+	n.program = old.program
 	via := without(s.members, n)[0]
 	s.note("member remove %s %s", via.address, old.name)
 	require("the removal of "+old.name, func() bool {
@@ -150,13 +154,18 @@ func (s *site) repair() {
 	s.requireHealthy()
 }
 
+// requireHealthy waits until status finds no problem, and the same state at all members.
 func (s *site) requireHealthy() {
-	s.insist(append([]string{"status"}, addresses(s.members)...)...)
+	s.note("status --compare")
+	require("status --compare to succeed", func() bool {
+		_, c, err := s.status(s.members, "--compare")
+		return err == nil && c.Verdict == "same"
+	})
 }
 
 // restore makes the directory of a node from the backup.
 func (s *site) restore(n *node, peerList string) {
-	s.insist("restore", backupFile, "--id", n.name, "--peers", peerList, "--data-dir", n.dataDir)
+	s.insist("restore", s.backup, "--id", n.name, "--peers", peerList, "--data-dir", n.dataDir)
 	n.flags, n.fresh = []string{"--peers", peerList}, true
 }
 

@@ -8,12 +8,7 @@ import (
 // checkWrites checks the state at each member against the first count acknowledged writes.
 func (s *site) checkWrites(count int) {
 	for _, n := range s.members {
-		var state map[int]bool
-		require("a read at "+n.String(), func() bool {
-			state = s.read(n)
-			return state != nil
-		})
-		used, f := s.ledger.check(state, count)
+		used, f := s.ledger.check(s.readEventually(n), count)
 		for _, e := range used {
 			s.excused[e] = true
 		}
@@ -37,7 +32,7 @@ func (s *site) checkStatus() {
 			return
 		}
 		var err error
-		if out, err = s.command(append([]string{"status"}, addresses(live)...)...); err != nil {
+		if out, _, err = s.status(live); err != nil {
 			return
 		}
 		if split = s.findSplit(live); split == "" {

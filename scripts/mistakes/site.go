@@ -5,14 +5,14 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"maelraft/scripts/rig"
 )
 
 const (
-	// stepsPerSeed is the number of steps that a seed draws.
-	stepsPerSeed = 6
 	// exposure is how long the load runs on a situation before the next change.
 	exposure = 400 * time.Millisecond
 	// startTime limits the wait for a node that may never become ready.
@@ -29,6 +29,8 @@ const (
 	verdictForeign = "foreign"
 	verdictStatus  = "status"
 	verdictStuck   = "stuck"
+	verdictDiffers = "differs"
+	verdictSilent  = "silent"
 	verdictSetup   = "setup" // the test itself has failed
 )
 
@@ -39,19 +41,28 @@ type failure struct{ verdict, text string }
 // site is the real cluster of a seed, and all else that runs beside it. The draws of a seed depend
 // only on its earlier draws, never on what the nodes do, so that it always takes the same steps.
 type site struct {
-	program string
-	rig     *rig.Rig
-	client  *rig.Client
-	random  *rand.Rand
-	ledger  ledger
+	program     string // for commands and new nodes
+	versionsDir string
+	isBuiltIn   bool // the program is maelraft, not a version of ./set
+	rig         *rig.Rig
+	client      *rig.Client
+	random      *rand.Rand
+	ledger      ledger
 
 	members      []*node // always n1, n2 and n3
 	leftovers    []*node // directories that a move or a replacement has superseded
 	all          []*node
-	neighbor     []*node // another cluster of the same name, once a step has needed it
-	firstPeers   string  // the members' addresses when the cluster was complete
-	backedUp     int     // the number of acknowledged writes before the backup
-	isRolledBack bool    // a member has run from an old copy since the last repair
+	neighbor     []*node  // another cluster of the same name, once a step has needed it
+	firstPeers   string   // the members' addresses when the cluster was complete
+	nodeFlags    []string // for the next start of each node, after "--"
+	backup       string   // the file
+	backedUp     int      // the number of acknowledged writes before the backup
+	isRolledBack bool     // a member has run from an old copy since the last repair
+
+	clients    sync.RWMutex   // each write of the load holds it for reading
+	mayDiffer  atomic.Bool    // a mistake may have made the members' states differ
+	agreements atomic.Int64   // comparisons with the verdict "same"
+	watched    []*rig.Process // whose logs are searched for differences
 
 	started      time.Time
 	steps        []string
@@ -60,16 +71,15 @@ type site struct {
 	met, excused map[*exception]bool
 }
 
-func newSite(program, dir string, seed uint64) *site {
+func newSite(dir string, random *rand.Rand) *site {
 	return &site{
-		program: program, rig: rig.New(dir), client: rig.NewClient(nil), started: time.Now(),
-		random: rand.New(rand.NewPCG(seed, 0)),
-		met:    map[*exception]bool{}, excused: map[*exception]bool{},
+		rig: rig.New(dir), client: rig.NewClient(nil), started: time.Now(), random: random,
+		met: map[*exception]bool{}, excused: map[*exception]bool{},
 	}
 }
 
-// run runs the seed, and returns its failures.
-func (s *site) run() (failures []*failure) {
+// run founds the cluster, calls a function, and returns the failures.
+func (s *site) run(then func()) (failures []*failure) {
 	defer func() {
 		cause := recover()
 		s.kill(s.all...)
@@ -77,7 +87,11 @@ func (s *site) run() (failures []*failure) {
 		if s.wrongStatus != nil {
 			failures = append(failures, s.wrongStatus)
 		}
-		switch f, isFailure := cause.(*failure); {
+		f, isFailure := cause.(*failure)
+		if w := s.falseWarning(); w != nil && (f == nil || f.verdict != verdictDiffers) {
+			failures = append(failures, w)
+		}
+		switch {
 		case cause == nil:
 		case !isFailure:
 			panic(cause)
@@ -88,14 +102,16 @@ func (s *site) run() (failures []*failure) {
 		}
 	}()
 	s.found()
-	for range stepsPerSeed {
+	then()
+	return nil
+}
+
+// takeSteps draws and takes the steps of a seed, and repairs the cluster.
+func (s *site) takeSteps(count int) {
+	for range count {
 		s.take(s.draw())
 	}
 	s.take(step{name: "repair", run: (*site).repair})
-	if s.oneIn(10) {
-		s.take(step{name: "lose a majority", run: (*site).loseMajority})
-	}
-	return nil
 }
 
 func (s *site) take(next step) {

@@ -308,7 +308,7 @@ func (s *site) repeat() {
 	flags := n.lastFlags
 	switch kind {
 	case 0:
-		s.attempt("restore", backupFile,
+		s.attempt("restore", s.backup,
 			"--id", n.name, "--peers", peers(n), "--data-dir", n.dataDir)
 		return
 	case 1:
