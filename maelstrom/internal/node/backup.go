@@ -29,6 +29,8 @@ func (n *Node) Backup(timeout time.Duration) (func(io.Writer) error, error) {
 	switch {
 	case err != nil && n.failure() != nil:
 		return nil, fmt.Errorf("this node has failed: %w", n.withRemedy(n.failure()))
+	case errors.Is(err, driver.ErrSnapshot):
+		return nil, err
 	case errors.Is(err, raft.ErrNotServing):
 		return nil, errors.New("this node is a witness or not a member, and lacks the current state: " +
 			"ask another node")
@@ -52,11 +54,7 @@ func (s *serviceReplica[C, R]) capture(
 func (s Service) Replay(
 	state io.Reader, entries []raft.Entry, skip ...raft.Index,
 ) (write func(io.Writer) error, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("panic in the service: %v", p)
-		}
-	}()
+	defer recoverService(&err)
 	// The replica never runs: it only provides a state machine and the codec.
 	const id = "offline"
 	r, err := s.newReplica(&Node{cfg: Config{
@@ -81,7 +79,18 @@ func (s *serviceReplica[C, R]) replay(
 	if err := ApplyEntries(m, s.service.Codec, entries, skip); err != nil {
 		return nil, err
 	}
-	return m.CaptureStream(), nil
+	write := m.CaptureStream()
+	return func(w io.Writer) (err error) {
+		defer recoverService(&err)
+		return write(w)
+	}, nil
+}
+
+// recoverService turns a panic into an error. It must be deferred.
+func recoverService(err *error) {
+	if p := recover(); p != nil {
+		*err = fmt.Errorf("panic in the service: %v", p)
+	}
 }
 
 // ApplyEntries applies the commands of a log as a replica does. It logs to stderr what it skips.

@@ -63,14 +63,15 @@ func (s Summary) String() string {
 }
 
 // Write writes a backup with the state that a function writes. If that fails, the output has no
-// trailer, so no reader accepts it.
+// trailer, so no reader accepts it. The header waits for the state's first chunk, so that a server
+// can still report an early failure in place of the backup.
 func Write(w io.Writer, h Header, state func(io.Writer) error) error {
 	header, err := json.Marshal(h)
 	if err != nil {
 		return err
 	}
-	sum := sha256.New()
-	summed := io.MultiWriter(w, sum)
+	out, sum := bufio.NewWriterSize(w, maxLine), sha256.New()
+	summed := io.MultiWriter(out, sum)
 	if _, err := fmt.Fprintf(summed, "%s%s\n%s\n", magic, version, header); err != nil {
 		return err
 	}
@@ -86,8 +87,10 @@ func Write(w io.Writer, h Header, state func(io.Writer) error) error {
 	if _, err := summed.Write(binary.BigEndian.AppendUint64(end, chunks.total)); err != nil {
 		return err
 	}
-	_, err = w.Write(sum.Sum(nil))
-	return err
+	if _, err := out.Write(sum.Sum(nil)); err != nil {
+		return err
+	}
+	return out.Flush()
 }
 
 // chunkWriter writes chunks, each after its length.

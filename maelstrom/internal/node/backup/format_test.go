@@ -88,6 +88,14 @@ func TestFailedStateLeavesNoTrailer(t *testing.T) {
 	}
 }
 
+func TestStateThatFailsAtOnceLeavesNoOutput(t *testing.T) {
+	var out bytes.Buffer
+	err := Write(&out, testHeader, func(io.Writer) error { return io.ErrClosedPipe })
+	if !errors.Is(err, io.ErrClosedPipe) || out.Len() > 0 {
+		t.Errorf("wrote %q: %v", &out, err)
+	}
+}
+
 func TestErrorsNameTheCause(t *testing.T) {
 	for text, want := range map[string]string{
 		"\x1f\x8b\x08":                                    "decompress it",

@@ -51,16 +51,26 @@ func (b *backups) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Cache-Control", "no-store")
-	if err := write(pacedResponse{w}); err != nil {
+	response := &pacedResponse{ResponseWriter: w}
+	err = write(response)
+	if err != nil && !response.begun {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	if err != nil {
 		b.endpoint.Log.Warn("a backup was not sent completely", "client", r.RemoteAddr, "error", err)
 		panic(http.ErrAbortHandler) // or the response would end as a complete one does
 	}
 }
 
 // pacedResponse gives each write BodyTimeout, in place of the server's limit for a whole response.
-type pacedResponse struct{ http.ResponseWriter }
+type pacedResponse struct {
+	http.ResponseWriter
+	begun bool
+}
 
-func (p pacedResponse) Write(b []byte) (int, error) {
+func (p *pacedResponse) Write(b []byte) (int, error) {
+	p.begun = true
 	control := http.NewResponseController(p.ResponseWriter)
 	_ = control.SetWriteDeadline(time.Now().Add(BodyTimeout))
 	n, err := p.ResponseWriter.Write(b)

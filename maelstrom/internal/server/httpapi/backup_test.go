@@ -125,6 +125,23 @@ func TestFailedBackupIsNoCompleteResponse(t *testing.T) {
 	})
 }
 
+// statelessNode fails before it has written anything of its backup.
+type statelessNode struct{ backend.Backend }
+
+func (statelessNode) Backup(time.Duration) (func(io.Writer) error, error) {
+	return func(io.Writer) error { return io.ErrShortWrite }, nil
+}
+
+func TestBackupThatFailsAtOnceNamesTheCause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		response, _ := serveBackups(t, statelessNode{})()
+		body, err := io.ReadAll(response.Body)
+		if response.StatusCode != http.StatusServiceUnavailable || string(body) != "short write\n" {
+			t.Errorf("got %s with %q: %v", response.Status, body, err)
+		}
+	})
+}
+
 // curl sends a pipe in chunks, which may end anywhere in a line, and does not shut down its end.
 func TestChunkedStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
