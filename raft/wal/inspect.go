@@ -11,7 +11,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"maelraft/internal/size"
 	"maelraft/raft"
 )
 
@@ -200,8 +199,8 @@ func (c *contents) describe(out io.Writer, name string, damage error) {
 	if len(c.identity.Voters) > 0 {
 		fmt.Fprintf(out, ", which began with %s", &raft.Configuration{Voters: c.identity.Voters})
 	}
-	fmt.Fprintf(out, "\nfile        %s, %s in %d records, format %d\n",
-		name, size.Format(c.end), c.records, c.version)
+	fmt.Fprintf(out, "\nfile        %s, %d bytes in %d records, format %d\n",
+		name, c.end, c.records, c.version)
 	if c.version != formatVersion && damage == nil {
 		fmt.Fprintf(out, "            a node that starts migrates it to format %d\n", formatVersion)
 	}
@@ -222,8 +221,8 @@ func (c *contents) describe(out io.Writer, name string, damage error) {
 		fmt.Fprintf(out, "commit      %d or later\n", c.saved.Commit)
 	}
 	if s := c.saved.Snapshot; s.Index > 0 {
-		fmt.Fprintf(out, "snapshot    up to entry %d of term %d, %s\n",
-			s.Index, s.Term, size.Format(s.Size()))
+		fmt.Fprintf(out, "snapshot    up to entry %d of term %d, %d bytes\n",
+			s.Index, s.Term, s.Size())
 		fmt.Fprintf(out, "            members since entry %d: %s\n", s.Config.Index, &s.Config)
 	} else {
 		fmt.Fprintln(out, "snapshot    none")
