@@ -148,8 +148,8 @@ func (r *replica) snapshotIsDue() bool {
 }
 
 // RequestSnapshot makes a snapshot due, however little the log has grown, until one is durable that
-// covers the entries handed over so far. The caller uses it when the state has shrunk, which the
-// node cannot see.
+// covers the entries handed over so far. The caller uses it for what the node cannot see, such as
+// a state that has shrunk.
 func (n *Node) RequestSnapshot() {
 	n.mu.Lock()
 	defer n.unlock()

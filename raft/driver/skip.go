@@ -97,6 +97,9 @@ func (r *Replica[C, R]) applyOrSkip(e *raft.Entry, command C) (outcome executed[
 		return outcome, err
 	}
 	r.log.Warn("skipped a command at which Apply panics", "index", e.Index)
+	if r.Node != nil { // Replay has none
+		r.Node.RequestSnapshot() // or a corrected Apply would execute the command after a restart
+	}
 	return outcome, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"maelraft/raft"
 	"maelraft/raft/driver"
@@ -52,6 +53,22 @@ func TestSkippedPanicIsUndone(t *testing.T) {
 		_, err := inTime(t, d.Apply, 5) // at index 6
 		wantError(t, "Apply", err, driver.ErrPanic)
 		if sum, err := inTime(t, d.Read, 0); sum != 3 || err != nil {
+			t.Errorf("read %d, %v", sum, err)
+		}
+	})
+}
+
+// Otherwise a node whose Apply has been corrected would differ from one that has skipped.
+func TestSkippedPanicIsNotReplayed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		storage := logWithFive(t)
+		d := startMachine(t, &halfway{}, options{
+			Settings: alone, Storage: storage, SkipEntries: []raft.Index{3},
+		})
+		time.Sleep(2 * time.Second)
+		d.Stop()
+		corrected := startMachine(t, &counter{}, options{Settings: alone, Storage: storage})
+		if sum, err := inTime(t, corrected.Read, 0); sum != 3 || err != nil {
 			t.Errorf("read %d, %v", sum, err)
 		}
 	})
