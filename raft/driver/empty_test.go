@@ -31,7 +31,7 @@ func (r *register) Restore(state []byte) error {
 	return nil
 }
 
-// streamingRegister is a register that can only stream its snapshots.
+// streamingRegister is a register that can only stream its snapshots, and drops the writer's error.
 type streamingRegister struct{ *register }
 
 func (streamingRegister) Snapshot() []byte     { panic("Snapshot was called") }
@@ -39,7 +39,7 @@ func (streamingRegister) Restore([]byte) error { panic("Restore was called") }
 
 func (r streamingRegister) CaptureStream() func(io.Writer) error {
 	text := r.text
-	return func(w io.Writer) error { _, err := io.WriteString(w, text); return err }
+	return func(w io.Writer) error { _, _ = io.WriteString(w, text); return nil }
 }
 
 func (r streamingRegister) RestoreStream(from io.Reader) error {

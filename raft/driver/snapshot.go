@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"maelraft/raft"
+	"maelraft/raft/internal/probe"
 )
 
 // Streamer is a StateMachine whose snapshots need not fit in memory beside its state. The bytes are
@@ -116,23 +117,12 @@ func restoreState[C, R any](
 func hasEmptyState[C, R any](m StateMachine[C, R], stored *storedSnapshots) (is bool) {
 	_ = tryCapture(func() {
 		if stored != nil {
-			is = stored.machine.CaptureStream()(noRoom{}) == nil
+			is = probe.WritesNothing(stored.machine.CaptureStream())
 			return
 		}
 		is = len(m.Snapshot()) == 0
 	})
 	return is
-}
-
-// noRoom is a writer that fails at the first byte.
-type noRoom struct{}
-
-// Write implements io.Writer.
-func (noRoom) Write(b []byte) (int, error) {
-	if len(b) > 0 {
-		return 0, io.ErrShortWrite
-	}
-	return 0, nil
 }
 
 // restore gives the state machine the leader's state.

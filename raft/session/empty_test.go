@@ -15,7 +15,7 @@ func (t *text) Query(string) string    { return t.state }
 func (t *text) Snapshot() []byte       { return []byte(t.state) }
 func (t *text) Restore(b []byte) error { t.state = string(b); return nil }
 
-// streamedText is a text whose Snapshot is a stub.
+// streamedText is a text whose Snapshot is a stub, and whose stream drops the writer's error.
 type streamedText struct{ text }
 
 func (*streamedText) Snapshot() []byte              { return nil }
@@ -23,7 +23,7 @@ func (*streamedText) RestoreStream(io.Reader) error { return nil }
 
 func (t *streamedText) CaptureStream() func(io.Writer) error {
 	state := t.state
-	return func(w io.Writer) error { _, err := io.WriteString(w, state); return err }
+	return func(w io.Writer) error { _, _ = io.WriteString(w, state); return nil }
 }
 
 func panics(f func()) (did bool) {

@@ -7,11 +7,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 
 	"maelraft/raft"
 	"maelraft/raft/driver"
+	"maelraft/raft/internal/probe"
 )
 
 // The snapshot format:
@@ -88,17 +88,7 @@ func (m *Machine[C, R]) innerIsEmpty() bool {
 	if m.streamer == nil {
 		return hasSnapshot
 	}
-	return succeeds(func() bool { return m.streamer.CaptureStream()(noRoom{}) == nil })
-}
-
-// noRoom is a writer that fails at the first byte.
-type noRoom struct{}
-
-func (noRoom) Write(p []byte) (int, error) {
-	if len(p) > 0 {
-		return 0, io.ErrShortWrite
-	}
-	return 0, nil
+	return succeeds(func() bool { return probe.WritesNothing(m.streamer.CaptureStream()) })
 }
 
 // succeeds returns the result of a function, or false if it panics.
