@@ -148,8 +148,8 @@ func (r *replica) snapshotIsDue() bool {
 }
 
 // RequestSnapshot makes a snapshot due, however little the log has grown, until one is durable that
-// covers the entries handed over so far. The caller uses it for what the node cannot see, such as
-// a state that has shrunk.
+// covers the entries handed over so far. The log then keeps none of those, not even for followers.
+// The caller uses it for what the node cannot see, such as a state that has shrunk.
 func (n *Node) RequestSnapshot() {
 	n.mu.Lock()
 	defer n.unlock()
@@ -198,7 +198,7 @@ func (r *replica) trimLog() {
 		bytes = max(bytes, maxHeld*r.snapshotBytes())
 	}
 	from := s.Index
-	for from > r.Log.Base && r.Log.Bytes(from-1, s.Index) <= bytes {
+	for from > max(r.Log.Base, r.snapshots.wanted) && r.Log.Bytes(from-1, s.Index) <= bytes {
 		from--
 	}
 	r.Log.Compact(from)

@@ -26,6 +26,17 @@ func TestRequestedSnapshotIsRetriedUntilItIsDurable(t *testing.T) {
 	}
 }
 
+// A new member would otherwise get a command that the others have skipped.
+func TestRequestedSnapshotKeepsNoEarlierEntries(t *testing.T) {
+	c := newCluster(t, 1, 1, Settings{})
+	c.fill(3)
+	c.do("n1", (*Node).RequestSnapshot)
+	c.run(time.Second)
+	if s := c.nodes["n1"].Status(); s.Base != s.Last {
+		t.Errorf("the log has the entries after %d, up to %d", s.Base, s.Last)
+	}
+}
+
 // stallTransfer makes n3 need a snapshot, and drops all chunks until c.watch is reset.
 func stallTransfer(c *cluster) {
 	c.partition("n3")
