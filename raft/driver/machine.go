@@ -28,7 +28,7 @@ type StateMachine[C, R any] interface {
 type Capturer interface {
 	// Capture returns a function that appends what Snapshot would have returned now. Another
 	// goroutine calls that function while the state machine continues. Both may panic, as
-	// Snapshot may. Several captures may be in progress at a time.
+	// Snapshot may. Only Backup and Hash begin a capture while another is in progress.
 	Capture() func(to []byte) []byte
 }
 

@@ -43,6 +43,9 @@ type sizeWatch struct {
 	stored   atomic.Int64 // the size of the newest snapshot in the storage
 	nextAt   atomic.Int64 // the earliest time of the next check
 	checking atomic.Bool
+	// A measurement and a snapshot exclude each other, because a machine whose user takes no backups
+	// may allow only one capture at a time.
+	measuring, snapshotting atomic.Bool
 
 	changed bool  // since the last check began; it belongs to the node's side
 	peak    int64 // the most that sized has reported since the last snapshot; the machine's side
@@ -121,6 +124,11 @@ func (r *Replica[C, R]) checkShrinkage(now func() time.Duration) {
 // the size is unknown, and the next snapshot reports the cause.
 func (r *Replica[C, R]) measure(now func() time.Duration) {
 	began := now()
+	if r.size.snapshotting.Load() {
+		r.endSizeCheck(false, began+measureEvery)
+		return
+	}
+	r.size.measuring.Store(true)
 	write, _ := r.checkedStream(0) // write repeats the error
 	counted := &stateWriter{to: io.Discard}
 	if r.stored != nil {
@@ -128,6 +136,7 @@ func (r *Replica[C, R]) measure(now func() time.Duration) {
 	}
 	work := func() func(time.Duration) {
 		err := write(counted)
+		r.size.measuring.Store(false)
 		return func(ended time.Duration) {
 			hasShrunk := err == nil && r.size.hasShrunk(r.size.stored.Load(), counted.bytes)
 			r.endSizeCheck(hasShrunk, ended+max(measureEvery, measurePause*(ended-began)))

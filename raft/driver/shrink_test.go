@@ -19,12 +19,18 @@ type heap struct {
 	hidden   int
 	takes    time.Duration // to write a capture
 	captures atomic.Int32
+
+	writing, overlapped atomic.Bool
 }
 
 func (h *heap) Capture() func([]byte) []byte {
 	h.captures.Add(1)
+	if h.writing.Swap(true) {
+		h.overlapped.Store(true)
+	}
 	sum := h.sum
 	return func(to []byte) []byte {
+		defer h.writing.Store(false)
 		time.Sleep(h.takes)
 		return fmt.Append(to, sum, strings.Repeat(" ", sum+h.hidden))
 	}
@@ -149,6 +155,22 @@ func TestMeasuringTakesAHundredthOfTheTime(t *testing.T) {
 		time.Sleep(5 * time.Minute) // an idle state is measured once
 		if n, at := machine.captures.Load(), d.Status().Snapshot; n != 1+3 || at != first {
 			t.Errorf("%d captures, and the snapshot has moved from index %d to %d", n, first, at)
+		}
+	})
+}
+
+func TestMeasurementsAndSnapshotsDoNotOverlap(t *testing.T) {
+	inBubbles(t, []string{"in memory", "streamed"}, func(t *testing.T, name string) {
+		for _, pause := range []time.Duration{10 * time.Millisecond, time.Second} {
+			machine := &heap{takes: 3 * time.Second}
+			d, _ := startHeap(t, machine, 2<<10, name == "streamed")
+			for range 400 {
+				applyAll(t, d, 0)
+				time.Sleep(pause)
+			}
+			if d.Stop(); machine.overlapped.Load() {
+				t.Errorf("two captures overlap, with a command every %v", pause)
+			}
 		}
 	})
 }

@@ -140,16 +140,25 @@ func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
 		r.checkShrinkage(now)
 		return
 	}
+	if r.size.measuring.Load() {
+		r.Node.Captured(now(), raft.Snapshot{}) // the node soon requests another
+		return
+	}
 	r.size.resetPeak()
+	r.size.snapshotting.Store(true)
 	limit := r.sizeLimit(&at.Config)
 	if s := r.stored; s != nil {
 		write, _ := r.checkedStream(limit) // write repeats the error
-		s.background(s.capture(at, write))
+		s.background(s.capture(at, func(w io.Writer) error {
+			defer r.size.snapshotting.Store(false)
+			return write(w)
+		}))
 		return
 	}
 	serialize := r.checkedBytes(limit)
 	write := func() []byte {
 		state, err := serialize()
+		r.size.snapshotting.Store(false)
 		r.captureFailed.Store(err != nil)
 		if err != nil {
 			r.troubles.snapshotFailed(err)
