@@ -52,11 +52,7 @@ func (r *Replica[C, R]) execute(
 		r.log.Warn("skipped a command that cannot be decoded", "index", e.Index, "error", err)
 		return executed[R]{err: fmt.Errorf("%w: %w", ErrUnreadable, err)}, nil
 	case maySkip:
-		if outcome, err = r.applyOrSkip(e, command); err != nil {
-			err = fmt.Errorf("%w that it needs to skip the command at index %d: %w",
-				ErrRestore, e.Index, err)
-		}
-		return outcome, err
+		return r.applyOrSkip(e, command)
 	case err == nil:
 		outcome.result, err = r.callApply(e.Index, command)
 	}
@@ -76,16 +72,17 @@ func (r *Replica[C, R]) callApply(index raft.Index, command C) (result R, err er
 	return r.Machine.Apply(index, command), nil
 }
 
-// applyOrSkip applies a listed command. If Apply panics, it restores the earlier state. The
-// error is that of the snapshot which this takes.
+// applyOrSkip applies a listed command. If Apply panics, it restores the earlier state. The error
+// says why it cannot.
 func (r *Replica[C, R]) applyOrSkip(e *raft.Entry, command C) (outcome executed[R], err error) {
 	undo, err := r.checkpoint(e.Index)
-	if err != nil {
-		return outcome, err
-	}
 	if outcome.result, outcome.err = r.callApply(e.Index, command); outcome.err == nil {
 		r.log.Warn("an entry to be skipped does not fail, and has been applied", "index", e.Index)
 		return outcome, nil
+	}
+	if err != nil {
+		return outcome, &EntryError{e.Index, fmt.Errorf("%w; to skip it takes a snapshot: %w",
+			outcome.err, err)}
 	}
 	err = undo()
 	if skipper, ok := Optional[Skipper[C, R]](r.Machine); ok && err == nil {
@@ -94,7 +91,8 @@ func (r *Replica[C, R]) applyOrSkip(e *raft.Entry, command C) (outcome executed[
 		}
 	}
 	if err != nil {
-		return outcome, err
+		return outcome, fmt.Errorf("%w that it needs to skip the command at index %d: %w",
+			ErrRestore, e.Index, err)
 	}
 	r.log.Warn("skipped a command at which Apply panics", "index", e.Index)
 	if r.Node != nil { // Replay has none
@@ -115,7 +113,6 @@ func (r *Replica[C, R]) callSkip(m Skipper[C, R], e *raft.Entry) (result R, err 
 
 // checkpoint copies the state before an entry into memory, and returns a function that restores it.
 func (r *Replica[C, R]) checkpoint(index raft.Index) (undo func() error, err error) {
-	defer r.recoverAs(&err, "Snapshot")
 	var state bytes.Buffer
 	if err := r.captureForBackup()(&state); err != nil {
 		return nil, err

@@ -83,3 +83,22 @@ func TestNodeFailsIfItCannotUndoAPanic(t *testing.T) {
 		wantError(t, "Read", err, raft.ErrUnknown, driver.ErrRestore, errFive)
 	})
 }
+
+// unwritable is a halfway whose snapshots fail.
+type unwritable struct{ halfway }
+
+func (*unwritable) Snapshot() []byte { panic("no snapshot") }
+
+// Entry 2 does not panic, and needs no snapshot.
+func TestPanicIsNotSkippedWithoutASnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := startMachine(t, &unwritable{}, options{
+			Settings: alone, Storage: logWithFive(t), SkipEntries: []raft.Index{2, 3},
+		})
+		_, err := inTime(t, d.Read, 0)
+		wantError(t, "Read", err, raft.ErrUnknown, driver.ErrPanic, driver.ErrSnapshot)
+		if entry := new(driver.EntryError); !errors.As(err, &entry) || entry.Index != 3 {
+			t.Errorf("got %v", err)
+		}
+	})
+}

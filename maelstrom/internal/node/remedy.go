@@ -20,6 +20,9 @@ func (n *Node) remedy(cause error) string {
 	switch {
 	case n.dataDir() == "":
 		return "This node has no data directory, so it must not return under its name after a restart"
+	case errors.Is(cause, driver.ErrSnapshot):
+		return "A plain restart fails at the same entry. Use a version of the service that executes " +
+			"it, or whose Snapshot works"
 	case errors.As(cause, &entry):
 		return "A plain restart fails at the same entry. Use a version of the service that executes " +
 			"it; or, if no node has executed it, restart every node with --skip-entries " +

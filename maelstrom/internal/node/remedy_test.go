@@ -20,13 +20,14 @@ func TestRemedyFollowsFromTheCause(t *testing.T) {
 	n := &Node{cfg: Config{Storage: &hangingDisk{}, SkipEntries: []raft.Index{3}}}
 	storage := func(err error) error { return fmt.Errorf("%w: %w", driver.ErrStorage, err) }
 	for cause, want := range map[error]string{
-		&driver.EntryError{Index: 7, Err: driver.ErrPanic}: "--skip-entries 3,7 ",
-		&raft.ConflictError{}:                              "Do not restart",
-		driver.ErrRestore:                                  "can restore the snapshot",
-		driver.ErrPanic:                                    "corrected program",
-		storage(wal.ErrDeleted):                            "a majority, and add one with a new name",
-		storage(fs.ErrNotExist):                            "A restart cannot",
-		storage(io.ErrShortWrite):                          "Repair the disk, and restart",
+		&driver.EntryError{Index: 7, Err: driver.ErrPanic}:    "--skip-entries 3,7 ",
+		&driver.EntryError{Index: 3, Err: driver.ErrSnapshot}: "whose Snapshot works",
+		&raft.ConflictError{}:                                 "Do not restart",
+		driver.ErrRestore:                                     "can restore the snapshot",
+		driver.ErrPanic:                                       "corrected program",
+		storage(wal.ErrDeleted):                               "a majority, and add one with a new name",
+		storage(fs.ErrNotExist):                               "A restart cannot",
+		storage(io.ErrShortWrite):                             "Repair the disk, and restart",
 	} {
 		if got := n.remedy(cause); !strings.Contains(got, want) {
 			t.Errorf("%v: %s", cause, got)
