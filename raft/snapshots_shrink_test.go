@@ -54,7 +54,7 @@ func TestTransferStartsOverWhenTheStateHasShrunk(t *testing.T) {
 		c.state = 4000
 		stallTransfer(c)
 		c.state = size
-		c.do("n1", (*Node).RequestSnapshot)
+		c.fill(30)
 		c.run(time.Second)
 		s := &c.nodes["n1"].r.snapshots
 		sent := s.outgoing["n3"].size()

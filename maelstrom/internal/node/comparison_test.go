@@ -23,7 +23,8 @@ import (
 type flawed struct {
 	counter
 	inState, inResult int // added by each Apply
-	unstable, fails   bool
+	fails             bool
+	oddSnapshot       int // the number of the one that has other bytes
 	snapshots         int
 }
 
@@ -35,10 +36,10 @@ func (f *flawed) Snapshot() []byte {
 	if f.fails && f.sum > 0 {
 		panic("no bytes")
 	}
-	if f.unstable {
-		f.snapshots++
+	if f.snapshots++; f.snapshots == f.oddSnapshot {
+		return append(f.counter.Snapshot(), ' ')
 	}
-	return append(f.counter.Snapshot(), strings.Repeat(" ", f.snapshots)...)
+	return f.counter.Snapshot()
 }
 
 // servedNodes is three nodes behind a dynamic front end, with links that keep their order. n1 is
@@ -166,14 +167,22 @@ func inServedNodes(t *testing.T, n3 *flawed, test func(*servedNodes)) {
 
 func TestComparisonFindsFlaws(t *testing.T) {
 	for want, machines := range map[string][]*flawed{
-		"same ":                                  {{}},
-		"differs":                                {{inState: 1}, {inResult: 1}},
-		"unknown Snapshot gives different bytes": {{unstable: true}},
+		"same ":   {{}},
+		"differs": {{inState: 1}, {inResult: 1}},
 	} {
 		for _, n3 := range machines {
 			inServedNodes(t, n3, func(c *servedNodes) { c.want(want) })
 		}
 	}
+}
+
+// Two captures in a row are equal here, and after the first comparison all are.
+func TestRarelyUnstableSnapshotIsNotADifference(t *testing.T) {
+	n3 := &flawed{inState: 1, oddSnapshot: 40}
+	inServedNodes(t, n3, func(c *servedNodes) {
+		c.want("unknown Snapshot gives different bytes")
+		c.want("unknown Snapshot gives different bytes")
+	})
 }
 
 func TestStatusSaysWhySnapshotsFail(t *testing.T) {

@@ -19,6 +19,10 @@ var errUnstable = errors.New("Snapshot gives different bytes for one state")
 
 // hash answers a request for the hash of this node's state. It does not block.
 func (n *Node) hash(r compare.Request, done func(compare.Answer)) {
+	if n.unstable.Load() { // another attempt could give equal bytes by chance
+		done(compare.Answer{Error: errUnstable.Error()})
+		return
+	}
 	if !n.hashing.CompareAndSwap(false, true) { // each capture may hold a copy of the state
 		done(compare.Answer{Error: "busy with an earlier comparison"})
 		return
@@ -26,6 +30,7 @@ func (n *Node) hash(r compare.Request, done func(compare.Answer)) {
 	n.replica.hash(r, func(h driver.StateHash, err error) {
 		a := answerFor(r, h, err)
 		n.comparer.Rest(h.Took)
+		n.unstable.Store(errors.Is(err, errUnstable))
 		n.hashing.Store(false)
 		done(a)
 	})
@@ -61,24 +66,27 @@ func (s *serviceReplica[C, R]) hash(r compare.Request, done func(driver.StateHas
 	}
 	m, after := s.Machine.(*machine[C, R]), raft.Index(r.After)
 	capture := func() func(io.Writer) error {
-		return writeIfEqual(m.CaptureAfter(after), m.CaptureAfter(after))
+		captures := make([]func(io.Writer) error, min(max(r.Captures, 2), compare.MaxCaptures))
+		for i := range captures {
+			captures[i] = m.CaptureAfter(after)
+		}
+		return func(w io.Writer) error { return writeIfEqual(w, captures) }
 	}
 	s.HashWith(capture, raft.Index(r.Index), compare.Patience, done)
 }
 
-// writeIfEqual combines two captures of one state. The result fails if their bytes differ.
-func writeIfEqual(first, second func(io.Writer) error) func(io.Writer) error {
-	return func(w io.Writer) error {
-		a, b := sha256.New(), sha256.New()
-		if err := first(io.MultiWriter(w, a)); err != nil {
+// writeIfEqual writes several captures of one state. It fails if their bytes differ.
+func writeIfEqual(w io.Writer, captures []func(io.Writer) error) error {
+	var last []byte
+	for _, write := range captures {
+		h := sha256.New()
+		if err := write(io.MultiWriter(w, h)); err != nil {
 			return err
 		}
-		if err := second(io.MultiWriter(w, b)); err != nil {
-			return err
-		}
-		if !bytes.Equal(a.Sum(nil), b.Sum(nil)) {
+		if last != nil && !bytes.Equal(h.Sum(nil), last) {
 			return errUnstable
 		}
-		return nil
+		last = h.Sum(nil)
 	}
+	return nil
 }

@@ -56,9 +56,13 @@ type Node struct {
 	proxy   proxy
 	watcher sync.WaitGroup // of logFailure
 
+	open    context.Context // ends at Close
+	endOpen context.CancelFunc
+
 	comparer     *compare.Comparer
 	hashRequests hashRequests
 	hashing      atomic.Bool // this node is hashing its state
+	unstable     atomic.Bool // it has seen errUnstable
 
 	mu       sync.Mutex
 	draining bool
@@ -84,6 +88,7 @@ func New(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n.life = n.Status().Life
+	n.open, n.endOpen = context.WithCancel(context.Background())
 	n.proxy.init(n)
 	n.hashRequests.init(n)
 	n.comparer = compare.New(&n.hashRequests, string(cfg.Settings.ID), cfg.Log)
@@ -93,13 +98,9 @@ func New(cfg Config) (*Node, error) {
 
 // Start runs the Raft driver until Close.
 func (n *Node) Start() {
-	ctx, cancel := context.WithCancel(context.Background())
-	go func() {
-		defer cancel()
-		n.replica.Run(context.Background())
-	}()
+	go n.replica.Run(context.Background())
 	if n.cfg.IsDynamic() { // under Maelstrom, nobody could ask for the result
-		go n.comparer.Run(ctx)
+		n.watcher.Go(func() { n.comparer.Run(n.open) })
 	}
 	n.watcher.Go(n.logFailure)
 }
@@ -159,7 +160,9 @@ func (n *Node) Close() error {
 	n.stopAccepting()
 	failure := n.failure() // Stop replaces it
 	n.replica.Stop()
+	n.endOpen()
 	n.watcher.Wait()
+	n.size.stop()
 	n.proxy.close()
 	if err := n.cfg.Storage.Close(); err != nil && !errors.Is(failure, driver.ErrStorage) {
 		n.cfg.Log.Error("the data directory could not be closed", "error", err)

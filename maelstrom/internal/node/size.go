@@ -59,6 +59,13 @@ func (s *stateSize) releaseIfHalved(bytes int64) {
 	s.release.Reset(releaseAfter)
 }
 
+// stop must be called when the machine no longer runs.
+func (s *stateSize) stop() {
+	if s.release != nil {
+		s.release.Stop()
+	}
+}
+
 // load returns the latest figures, or nil if the service has none.
 func (s *stateSize) load() (bytes, limit *int64) {
 	if s.machine == nil {

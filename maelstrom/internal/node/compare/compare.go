@@ -26,6 +26,11 @@ const (
 	// attempts limits the requests for one round, which is repeated if it reaches a member late.
 	attempts = 3
 
+	// A Snapshot that follows the order of a small map often gives the same bytes twice. So a
+	// thorough round takes as many captures as fit into captureTime, from 2 to MaxCaptures.
+	MaxCaptures = 64
+	captureTime = 50 * time.Millisecond
+
 	// minInterval is the shortest time between two comparisons that nobody has asked for. After a
 	// hash, a node also rests for restFactor times as long as that took, which keeps the cost at
 	// 0.5 % of one core.
@@ -39,11 +44,13 @@ var ErrNotLeader = errors.New("this node is not the leader")
 // Request asks a member for the hash of its state.
 type Request struct {
 	Index uint64 `json:"index"`
-	// Thorough is set in the second round, which follows a difference. It rules out three harmless
+	// Thorough is set in the rounds that follow a difference. They rule out three harmless
 	// causes: the member names its Build, checks that one state gives one hash, and leaves out the
 	// stored replies up to After, which an earlier build may have written.
 	Thorough bool   `json:"thorough,omitempty"`
 	After    uint64 `json:"after,omitempty"`
+	// Captures is how often the member captures its state for that check; see MaxCaptures.
+	Captures int `json:"captures,omitempty"`
 }
 
 // Answer is a member's reply to a Request.
@@ -94,7 +101,10 @@ func (c *Comparer) Run(ctx context.Context) {
 			return
 		case <-time.After(minInterval):
 		}
-		if _, members, leads := c.cluster.Lead(); leads && len(members) > 1 && c.isRested() {
+		switch _, members, leads := c.cluster.Lead(); {
+		case len(members) < 2:
+			c.Forget() // it is about former members
+		case leads && c.isRested():
 			_, _ = c.Compare(ctx) // it fails only at the end of the leadership or of the context
 		}
 	}
@@ -109,8 +119,13 @@ func (c *Comparer) Compare(ctx context.Context) (*backend.Comparison, error) {
 		return nil, ctx.Err()
 	}
 	r, err := c.round(ctx, Request{})
-	if err == nil && !r.agrees() {
-		r, err = c.round(ctx, Request{Thorough: true, After: r.restored()})
+	captures := min(captureTime/max(r.slowest(), 1), MaxCaptures)
+	thorough := Request{Thorough: true, Captures: int(captures)}
+	for range 2 { // a difference must show twice
+		if err == nil && !r.agrees() {
+			thorough.After = max(thorough.After, r.restored())
+			r, err = c.round(ctx, thorough)
+		}
 	}
 	if err != nil {
 		return nil, err
@@ -151,12 +166,11 @@ func (c *Comparer) collect(ctx context.Context, request Request) (round, error) 
 	if !slices.ContainsFunc(members, func(m backend.Member) bool { return m.ID == c.self }) {
 		timeout = time.After(2 * Patience) // the leader is being removed
 	}
-	var slowest time.Duration
-	defer func() { c.Rest(slowest) }()
+	defer func() { c.Rest(r.slowest()) }()
 	for range members {
 		select {
 		case a := <-answers:
-			r.answers[slices.Index(members, a.Member)], slowest = a, max(slowest, a.Took)
+			r.answers[slices.Index(members, a.Member)] = a
 			if a.ID == c.self {
 				timeout = time.After(Patience + time.Second + slowestMember*a.Took)
 			}
@@ -213,7 +227,7 @@ func (c *Comparer) Last() *backend.Comparison {
 	return &last
 }
 
-// Forget drops the last result, because another leader has begun a later comparison.
+// Forget drops the last result, as when another leader has begun a later comparison.
 func (c *Comparer) Forget() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -181,6 +181,35 @@ func TestOnlyALeaderOfSeveralCompares(t *testing.T) {
 	})
 }
 
+func TestDifferenceMustShowTwice(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := clusterOf("a a")
+		c.members = append(c.members, func(r Request) *Answer {
+			if r.Index < 12 {
+				return &Answer{Hash: "b"}
+			}
+			return &Answer{Error: "unstable"}
+		})
+		if got := verdicts(t, New(c, "n1", quiet)); got != "unknown: same same unknown" {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestLastMemberForgetsADifference(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := clusterOf("a1 b1")
+		comparer := New(c, "n1", quiet)
+		verdicts(t, comparer)
+		c.members = c.members[:1]
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if comparer.Run(ctx); comparer.Last() != nil {
+			t.Errorf("got %+v", comparer.Last())
+		}
+	})
+}
+
 func TestStartAndEndOfADifferenceAreLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer

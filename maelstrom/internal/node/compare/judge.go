@@ -3,6 +3,7 @@ package compare
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"maelraft/maelstrom/internal/backend"
 )
@@ -39,6 +40,14 @@ func (r round) agrees() bool {
 
 func (r round) hasLateAnswer() bool {
 	return slices.ContainsFunc(r.answers, func(a memberAnswer) bool { return a.Late })
+}
+
+// slowest returns the longest time that a member has taken for its hash.
+func (r round) slowest() (took time.Duration) {
+	for _, a := range r.answers {
+		took = max(took, a.Took)
+	}
+	return took
 }
 
 // restored returns the index after which every member has executed the commands itself.
