@@ -36,24 +36,39 @@ type Compared struct {
 	Verdict Verdict `json:"verdict"`
 	Hash    string  `json:"hash"`   // empty if the member has given none
 	Reason  string  `json:"reason"` // for Unknown, or a limit of Same
+	// Remedy is set for Differs, and for Unknown if the state may differ and another comparison
+	// will not tell.
+	Remedy string `json:"remedy"`
 }
 
 // With returns the names of the members that have a verdict. c may be nil.
-func (c *Comparison) With(v Verdict) (names []string) {
+func (c *Comparison) With(v Verdict) []string {
+	return c.names(func(m Compared) bool { return m.Verdict == v })
+}
+
+// InDoubt returns the names of the members whose state differs or may differ. c may be nil.
+func (c *Comparison) InDoubt() []string {
+	return c.names(func(m Compared) bool { return m.Remedy != "" })
+}
+
+func (c *Comparison) names(matches func(Compared) bool) (names []string) {
 	if c == nil {
 		return nil
 	}
 	for _, m := range c.Members {
-		if m.Verdict == v {
+		if matches(m) {
 			names = append(names, m.Name)
 		}
 	}
 	return names
 }
 
-// DifferenceRemedy is the way back from states that differ. To replace a member is not enough: the
-// new one replays the leader's log, and may differ again.
-const DifferenceRemedy = "The usual causes are an Apply that is not deterministic, a Snapshot " +
-	"that omits state, and a request that was sent before an upgrade was complete. The majority " +
-	"need not be right. Stop the clients, run backup with the address of the member whose state " +
-	"you keep, fix the service, and restore all members from that backup, into new directories."
+// Remedy returns that of a member that differs, or else of one that may, or "".
+func (c *Comparison) Remedy() (remedy string) {
+	for _, m := range c.Members {
+		if m.Verdict == Differs || remedy == "" {
+			remedy = m.Remedy
+		}
+	}
+	return remedy
+}

@@ -15,12 +15,12 @@ import (
 
 // This file is a member's side of a comparison: it hashes the state.
 
-var errUnstable = errors.New("Snapshot gives different bytes for one state")
+var errUnstable = errors.New("two captures of one state differ")
 
 // hash answers a request for the hash of this node's state. It does not block.
 func (n *Node) hash(r compare.Request, done func(compare.Answer)) {
 	if n.unstable.Load() { // another attempt could give equal bytes by chance
-		done(compare.Answer{Error: errUnstable.Error()})
+		done(compare.Answer{Unstable: true})
 		return
 	}
 	if !n.hashing.CompareAndSwap(false, true) { // each capture may hold a copy of the state
@@ -30,7 +30,7 @@ func (n *Node) hash(r compare.Request, done func(compare.Answer)) {
 	n.replica.hash(r, func(h driver.StateHash, err error) {
 		a := answerFor(r, h, err)
 		n.comparer.Rest(h.Took)
-		n.unstable.Store(errors.Is(err, errUnstable))
+		n.unstable.Store(a.Unstable)
 		n.hashing.Store(false)
 		done(a)
 	})
@@ -45,6 +45,8 @@ func answerFor(r compare.Request, h driver.StateHash, err error) compare.Answer 
 		a.Error = "too far behind"
 	case errors.Is(err, driver.ErrStopped):
 		a.Error = "shutting down"
+	case errors.Is(err, errUnstable):
+		a.Unstable = true
 	case errors.Is(err, driver.ErrSnapshot):
 		a.Error = "Snapshot fails" // its status has the cause
 	case err != nil:

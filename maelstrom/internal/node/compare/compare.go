@@ -57,6 +57,8 @@ type Request struct {
 type Answer struct {
 	Hash  string `json:"hash,omitempty"`
 	Error string `json:"error,omitempty"` // why there is no hash
+	// Unstable says that the member has got different bytes for one state, and gives no hash.
+	Unstable bool `json:"unstable,omitempty"`
 	// Late says that another request may succeed: the member has passed Index, or has restored a
 	// snapshot beyond After.
 	Late     bool          `json:"late,omitempty"`
@@ -199,18 +201,26 @@ func (c *Comparer) isRested() bool {
 	return !time.Now().Before(c.restUntil)
 }
 
-// record keeps a result, and logs the start and the end of a difference.
+// record keeps a result, and logs the start and the end of a difference or a doubt.
 func (c *Comparer) record(result *backend.Comparison) {
 	c.mu.Lock()
-	before := c.last.With(backend.Differs)
+	before := c.last
 	c.last, c.lastAt = result, time.Now()
 	c.mu.Unlock()
 
-	switch now := result.With(backend.Differs); {
-	case len(now) > 0 && !slices.Equal(now, before):
-		c.log.Warn("the states of the members differ", "members", now, "index", result.Index,
-			"remedy", backend.DifferenceRemedy)
-	case len(before) > 0 && result.Verdict == backend.Same:
+	warn := func(text string, members []string) {
+		c.log.Warn(text, "members", members, "index", result.Index, "remedy", result.Remedy())
+	}
+	switch differ, inDoubt := result.With(backend.Differs), result.InDoubt(); {
+	case len(differ) > 0:
+		if !slices.Equal(differ, before.With(backend.Differs)) {
+			warn("the states of the members differ", differ)
+		}
+	case len(inDoubt) > 0:
+		if !slices.Equal(inDoubt, before.InDoubt()) {
+			warn("the states of the members may differ", inDoubt)
+		}
+	case result.Verdict == backend.Same && len(before.InDoubt()) > 0:
 		c.log.Warn("the states of the members are the same again", "index", result.Index)
 	}
 }

@@ -215,13 +215,16 @@ func TestStartAndEndOfADifferenceAreLoggedOnce(t *testing.T) {
 		var log bytes.Buffer
 		c := &cluster{}
 		comparer := New(c, "n1", slog.New(slog.NewTextHandler(&log, nil)))
-		for _, words := range []string{"a1 a1 b2", "a1 a1 b1", "a1 a1 c1", "a1 a1 a1", "a1 a1 a1"} {
+		for _, words := range []string{
+			"a1 a1 -", "a1 a1 b2", "a1 a1 b2", "a1 a1 b1", "a1 a1 c1", "a1 a1 a1", "a1 a1 a1",
+		} {
 			c.members = clusterOf(words).members
 			verdicts(t, comparer)
 		}
 		lines := strings.Split(strings.TrimSpace(log.String()), "\n")
-		if len(lines) != 2 || !strings.Contains(lines[0], "differ\" members=[n3]") ||
-			!strings.Contains(lines[0], "backup") || !strings.Contains(lines[1], "the same again") {
+		if len(lines) != 3 || !strings.Contains(lines[0], "may differ\" members=[n3]") ||
+			!strings.Contains(lines[1], "members differ\" members=[n3]") ||
+			!strings.Contains(lines[1], "restore all") || !strings.Contains(lines[2], "same again") {
 			t.Errorf("got %s", &log)
 		}
 	})

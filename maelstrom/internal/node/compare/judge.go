@@ -8,6 +8,21 @@ import (
 	"maelraft/maelstrom/internal/backend"
 )
 
+const (
+	// To replace a member is no way back: the new one replays the leader's log, and may differ again.
+	differenceRemedy = "The usual causes are an Apply that is not deterministic, a request that " +
+		"was sent before an upgrade was complete, and a Snapshot that omits state, or that encodes " +
+		"equal states differently, as gob can. The majority need not be right. Stop the clients, " +
+		"run backup with the address of the member whose state you keep, fix the service, and " +
+		"restore all members from that backup, into new directories. The backup lacks what Snapshot " +
+		"omits, so read that first."
+	buildRemedy = "That is harmless if the builds encode the state differently. Otherwise the " +
+		"states differ. Compare reads at these members before you upgrade another, and take a " +
+		"backup at the one that is right. A comparison is certain only if all members run the " +
+		"same executable file."
+	unstableRemedy = "Make Snapshot give equal bytes for equal states: sort the keys of maps."
+)
+
 // round has the answers of all members to one request.
 type round struct {
 	Request
@@ -62,8 +77,7 @@ func (r round) restored() (index uint64) {
 func (r round) judge() *backend.Comparison {
 	c := &backend.Comparison{Index: r.Index, Verdict: backend.Same}
 	for _, a := range r.answers {
-		m := backend.Compared{Name: a.Name, ID: a.ID, Hash: a.Hash}
-		m.Verdict, m.Reason = r.judgeMember(a.Answer)
+		m := r.judgeMember(a)
 		if m.Verdict != backend.Same && c.Verdict != backend.Differs {
 			c.Verdict = m.Verdict
 		}
@@ -75,19 +89,24 @@ func (r round) judge() *backend.Comparison {
 // judgeMember calls a member the same if more than half of the hashes are equal to its own. Any
 // other member differs, but only a member of its own build can show that: two versions of a service
 // may encode equal states differently.
-func (r round) judgeMember(a Answer) (verdict backend.Verdict, reason string) {
+func (r round) judgeMember(a memberAnswer) backend.Compared {
+	m := backend.Compared{Name: a.Name, ID: a.ID, Hash: a.Hash, Verdict: backend.Unknown}
 	equal := r.count(func(b Answer) bool { return b.Hash == a.Hash })
 	switch {
+	case a.Unstable:
+		m.Reason, m.Remedy = "Snapshot gives different bytes for one state", unstableRemedy
 	case a.Hash == "":
-		return backend.Unknown, a.Error
+		m.Reason = a.Error
 	case r.hashes() == 1:
-		return backend.Unknown, "no other member has given a hash"
-	case 2*equal > r.hashes() && r.After > 0:
-		return backend.Same, fmt.Sprintf("without the stored replies up to index %d", r.After)
+		m.Reason = "no other member has given a hash"
 	case 2*equal > r.hashes():
-		return backend.Same, ""
+		if m.Verdict = backend.Same; r.After > 0 {
+			m.Reason = fmt.Sprintf("without the stored replies up to index %d", r.After)
+		}
 	case r.count(func(b Answer) bool { return b.Hash != a.Hash && b.Build == a.Build }) > 0:
-		return backend.Differs, ""
+		m.Verdict, m.Remedy = backend.Differs, differenceRemedy
+	default:
+		m.Reason, m.Remedy = "another hash, from another build of the program", buildRemedy
 	}
-	return backend.Unknown, "another hash, but also another build of the program"
+	return m
 }

@@ -94,6 +94,8 @@ func describeComparison(c *backend.Comparison) (lines []string) {
 	switch same := c.With(backend.Same); {
 	case c.Verdict == backend.Differs:
 		lines = append(lines, fmt.Sprintf("The states differed %s: %s.", when, describeHashes(c)))
+	case len(c.InDoubt()) > 0 && describeHashes(c) != "":
+		lines = append(lines, fmt.Sprintf("The states may differ; %s: %s.", when, describeHashes(c)))
 	case len(same) > 0:
 		lines = append(lines, fmt.Sprintf("%s had the same state %s%s.",
 			printable.List(same), when, limitOfSame(c)))
@@ -101,8 +103,8 @@ func describeComparison(c *backend.Comparison) (lines []string) {
 	for reason, names := range groups(c, whyUnknown) {
 		lines = append(lines, "Not compared: "+names+" ("+reason+").")
 	}
-	if c.Verdict == backend.Differs {
-		lines = append(lines, backend.DifferenceRemedy)
+	if remedy := c.Remedy(); remedy != "" {
+		lines = append(lines, remedy)
 	}
 	return lines
 }

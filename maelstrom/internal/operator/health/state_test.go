@@ -17,6 +17,9 @@ func compared(age int64, verdict backend.Verdict, words string) func(*Observatio
 		if m.Verdict == backend.Unknown {
 			m.Reason = "why"
 		}
+		if m.Verdict != backend.Same && m.Hash != "" {
+			m.Remedy = "Do this."
+		}
 		c.Members = append(c.Members, m)
 	}
 	return func(o *Observation) { o.Status.Comparison = c }
@@ -43,7 +46,7 @@ func TestStateIsJudged(t *testing.T) {
 		{
 			three().with("n3", differs), false, "n1 voter, n2 voter its state differs, n3 voter, 3/3+1",
 			"The states differed at index 7, 9s ago: n1 and n3 had hash a; n2 had hash b.\n" +
-				backend.DifferenceRemedy,
+				"Do this.",
 		},
 		{three().with("n1", differs).with("n2", same), true, sound, "had the same state"},
 		{
@@ -85,5 +88,16 @@ func TestStateIsJudged(t *testing.T) {
 	}
 	if got := cluster("n1").survey("n1").StateSummary(); got != nil {
 		t.Errorf("got %q for a single node", got)
+	}
+}
+
+func TestDoubtQualifiesTheVerdict(t *testing.T) {
+	doubt := compared(0, backend.Unknown, "n1,same,a n2,same,a n3,unknown,b")
+	r := three().with("n1", doubt).survey("n1")
+	got := strings.Join(append(r.StateSummary(), r.Summary()), "\n")
+	const want = "The states may differ; at index 7, 0s ago: n1 and n2 had hash a; n3 had hash b.\n" +
+		"Not compared: n3 (why).\nDo this.\nHealthy, but the states may differ. Voters"
+	if !r.Healthy || !strings.HasPrefix(got, want) {
+		t.Errorf("got %s", got)
 	}
 }

@@ -55,6 +55,9 @@ func (r Report) Summary() string {
 	if r.Healthy {
 		verdict = "Healthy"
 	}
+	if r.Healthy && len(r.Comparison.InDoubt()) > 0 {
+		verdict += ", but the states may differ"
+	}
 	if names := r.withDiskTrouble(); len(names) > 0 {
 		verdict += ". Disk trouble at " + strings.Join(names, ", ")
 	}
