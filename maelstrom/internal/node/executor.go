@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime/debug"
-	"sync/atomic"
 	"time"
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
@@ -27,8 +26,7 @@ type executor[C, R any] struct {
 
 	usual       *R // see Shortcuts.UsualResult; may be nil
 	usualStored storedResult
-
-	refusedAt atomic.Pointer[time.Time] // of the last service.LimitError
+	size        *stateSize // of the machine; nil in virtual time
 }
 
 // submitter passes commands to Raft, as driver.Driver does.
@@ -110,15 +108,6 @@ func (s *executor[C, R]) written(r *request, op C, w session.Result[storedResult
 	return outcome{reply: replyTo(r, s.reply(op, res))}
 }
 
-// refusalLasts is how long the status reports a write that the state's limit has refused.
-const refusalLasts = time.Minute
-
-// refusesWrites reports whether the state's limit has recently refused a write at this node.
-func (s *executor[C, R]) refusesWrites() bool {
-	at := s.refusedAt.Load()
-	return at != nil && time.Since(*at) < refusalLasts
-}
-
 // The next three methods call the service's functions. A panic in one of them fails only that
 // request.
 
@@ -130,9 +119,8 @@ func (s *executor[C, R]) decode(r *request) (op C, err error) {
 func (s *executor[C, R]) reply(op C, res R) (reply backend.Reply) {
 	defer s.onPanic(func(p error) { reply = errorReply(p, official.Crash) })
 	fields, err := s.service.Reply(op, res)
-	if err != nil && errors.As(err, new(service.LimitError)) {
-		now := time.Now()
-		s.refusedAt.Store(&now)
+	if err != nil && s.size != nil && errors.As(err, new(service.LimitError)) {
+		s.size.noteRefusal()
 	}
 	return encodeReply(fields, err)
 }

@@ -15,7 +15,7 @@ import (
 func TestStatusShowsWritesRefusedForTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := NewService(service.Service[addition, addition]{
-			Name: "counter", New: func() service.Machine[addition, addition] { return &counter{} },
+			Name: "counter", New: func() service.Machine[addition, addition] { return &sizedCounter{} },
 			Ops: map[string]service.Kind{"add": service.Write},
 			Reply: func(a, _ addition) (any, error) {
 				if a.N > 1 {
@@ -42,6 +42,10 @@ func TestStatusShowsWritesRefusedForTheLimit(t *testing.T) {
 				t.Errorf("%s: got %+v, and at_limit is %v", body, r, atLimit)
 			}
 		}
+		if submit(n, "c1", 2, `{"type":"add","N":-1}`); n.describe(n.Status()).AtLimit {
+			t.Error("the refusal is reported although the state has shrunk")
+		}
+		submit(n, "c1", 3, `{"type":"add","N":2}`)
 		if time.Sleep(refusalLasts); n.describe(n.Status()).AtLimit {
 			t.Error("the refusal is still reported")
 		}

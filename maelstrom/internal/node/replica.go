@@ -20,7 +20,6 @@ type replica interface {
 	barrier(r *request, done func(outcome))
 	local(r *request) backend.Reply
 	hash(r compare.Request, done func(driver.StateHash, error))
-	refusesWrites() bool
 
 	// The methods of driver.Driver:
 	Run(context.Context)
@@ -49,7 +48,7 @@ func newReplica[C, R any](e *executor[C, R], n *Node) (replica, error) {
 	if err != nil {
 		return nil, err
 	}
-	n.size = machine.size
+	n.size, e.size = machine.size, machine.size
 	settings := n.cfg.Settings
 	_, settings.StreamSnapshots = n.cfg.Storage.(driver.Spooler)
 	r := &serviceReplica[C, R]{executor: e}

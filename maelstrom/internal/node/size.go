@@ -14,6 +14,7 @@ import (
 type stateSize struct {
 	machine      service.Sized // nil if the service does not report a size
 	bytes, limit atomic.Int64
+	refused      atomic.Pointer[refusal] // the last one
 
 	peak          int64       // since the last release of memory was scheduled
 	release       *time.Timer // nil until then

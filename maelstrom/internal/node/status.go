@@ -60,7 +60,7 @@ func (n *Node) describe(s raft.Status) status {
 		d.ID = string(s.ID)
 	}
 	d.StateBytes, d.StateLimit = n.size.load()
-	d.AtLimit, d.Comparison = n.replica.refusesWrites(), n.comparer.Last()
+	d.AtLimit, d.Comparison = n.size.refusesWrites(), n.comparer.Last()
 	if err := n.replica.SnapshotErr(); err != nil {
 		d.SnapshotError = err.Error()
 	}

@@ -190,5 +190,5 @@ func describeLimit(members []Node) []string {
 	if s := fullest.Raft; s.StateBytes != nil && s.StateLimit != nil {
 		what += fmt.Sprintf(" (%s of %s)", size.Format(*s.StateBytes), size.Format(*s.StateLimit))
 	}
-	return []string{what + ". Delete data or raise the limit, if the service has requests for that."}
+	return []string{what + ". Delete data or raise the limit, as with lin-kv's set_limit."}
 }
