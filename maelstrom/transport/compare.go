@@ -27,6 +27,8 @@ func CompareStates(ctx context.Context, remotes []*Remote) (same bool, err error
 	switch {
 	case slices.ContainsFunc(remotes, func(r *Remote) bool { return r.Status.Program != "" }):
 		return false, errors.New("the server cannot read the state of a program of --bin")
+	case !slices.ContainsFunc(report.Nodes, func(n health.Node) bool { return n.Reachable }):
+		return false, errors.New("no node answers")
 	case report.Leader == "":
 		return false, errors.New("there is no leader")
 	case i < 0:

@@ -195,7 +195,11 @@ func (c *contents) describeChecksums(out io.Writer, err error, inUse bool) {
 
 // describe writes a summary of the contents, as far as they could be read.
 func (c *contents) describe(out io.Writer, name string, damage error) {
-	fmt.Fprintf(out, "node        %s of cluster %s", c.identity.Node, c.identity.Cluster)
+	if c.identity.Node == "" { // the first record is damaged
+		fmt.Fprint(out, "node        unknown")
+	} else {
+		fmt.Fprintf(out, "node        %s of cluster %s", c.identity.Node, c.identity.Cluster)
+	}
 	if len(c.identity.Voters) > 0 {
 		fmt.Fprintf(out, ", which began with %s", &raft.Configuration{Voters: c.identity.Voters})
 	}
