@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -41,7 +42,7 @@ func WriteHealth(
 		return report.Healthy, encoder.Encode(report)
 	}
 	if err = report.WriteTable(out); err == nil {
-		lines := append(report.StateSummary(), report.Summary())
+		lines := slices.Concat(report.StateSummary(), report.Remedies(), []string{report.Summary()})
 		err = printable.Print(summary, "\n"+strings.Join(lines, "\n")+"\n")
 	}
 	return report.Healthy, err

@@ -12,10 +12,14 @@ import (
 	"maelraft/raft"
 )
 
+type limitedCounter struct{ sizedCounter }
+
+func (*limitedCounter) Limit() int64 { return 100 }
+
 func TestStatusShowsWritesRefusedForTheLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := NewService(service.Service[addition, addition]{
-			Name: "counter", New: func() service.Machine[addition, addition] { return &sizedCounter{} },
+			Name: "counter", New: func() service.Machine[addition, addition] { return &limitedCounter{} },
 			Ops: map[string]service.Kind{"add": service.Write},
 			Reply: func(a, _ addition) (any, error) {
 				if a.N > 1 {

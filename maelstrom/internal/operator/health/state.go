@@ -2,7 +2,6 @@ package health
 
 import (
 	"fmt"
-	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -100,7 +99,7 @@ func describeComparison(c *backend.Comparison) (lines []string) {
 		lines = append(lines, fmt.Sprintf("%s had the same state %s%s.",
 			printable.List(same), when, limitOfSame(c)))
 	}
-	for reason, names := range groups(c, whyUnknown) {
+	for reason, names := range groups(c.Members, whyUnknown) {
 		lines = append(lines, "Not compared: "+names+" ("+reason+").")
 	}
 	if remedy := c.Remedy(); remedy != "" {
@@ -119,39 +118,20 @@ func limitOfSame(c *backend.Comparison) string {
 	return ""
 }
 
-func whyUnknown(m backend.Compared) string {
+func whyUnknown(m backend.Compared) (reason, name string) {
 	if m.Verdict != backend.Unknown {
-		return ""
+		return "", m.Name
 	}
-	return m.Reason
+	return m.Reason, m.Name
 }
 
 func describeHashes(c *backend.Comparison) string {
 	var parts []string
-	for hash, names := range groups(c, func(m backend.Compared) string { return m.Hash }) {
+	byHash := func(m backend.Compared) (hash, name string) { return m.Hash, m.Name }
+	for hash, names := range groups(c.Members, byHash) {
 		parts = append(parts, fmt.Sprintf("%s had hash %.8s", names, hash))
 	}
 	return strings.Join(parts, "; ")
-}
-
-// groups yields each key that is not empty, with the list of the members that have it.
-func groups(c *backend.Comparison, key func(backend.Compared) string) iter.Seq2[string, string] {
-	var keys []string
-	names := map[string][]string{}
-	for _, m := range c.Members {
-		k := key(m)
-		if k != "" && names[k] == nil {
-			keys = append(keys, k)
-		}
-		names[k] = append(names[k], m.Name)
-	}
-	return func(yield func(string, string) bool) {
-		for _, k := range keys {
-			if !yield(k, printable.List(names[k])) {
-				return
-			}
-		}
-	}
 }
 
 // describeSnapshots gives the way back if the service takes no snapshot.

@@ -101,3 +101,14 @@ func TestDoubtQualifiesTheVerdict(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestRemedyIsShownOnce(t *testing.T) {
+	fail := func(o *Observation) { o.Status.Failure, o.Status.Remedy = "why", "Do this" }
+	r := three().with("n1", fail).with("n3", fail).survey("n1")
+	var table strings.Builder
+	_ = r.WriteTable(&table)
+	if got := strings.Join(r.Remedies(), "\n"); got != "n1 and n3: Do this." ||
+		strings.Count(table.String(), "has failed: why\n") != 2 {
+		t.Errorf("got %s%s", &table, got)
+	}
+}

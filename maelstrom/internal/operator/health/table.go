@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"iter"
 	"regexp"
 	"slices"
 	"strings"
@@ -42,11 +43,52 @@ func (n Node) cells() []string {
 			stateSize = size.Format(*s.StateBytes) + " of " + size.Format(*s.StateLimit)
 		}
 	}
-	remarks := slices.Clone(n.Problems)
+	var remarks []string
+	for _, problem := range n.Problems {
+		remarks = append(remarks, strings.TrimSuffix(problem, ". "+n.remedy())) // see Remedies
+	}
 	if len(n.Notes) > 0 {
 		remarks = append(remarks, "("+strings.Join(n.Notes, "; ")+")")
 	}
 	return append(append(cells, raft...), string(n.Membership), stateSize, strings.Join(remarks, "; "))
+}
+
+// remedy returns what a node that has failed advises, or "".
+func (n Node) remedy() string {
+	if n.Raft == nil {
+		return ""
+	}
+	return n.source.Status.Remedy
+}
+
+// Remedies returns a line for each remedy that the table leaves out. It is often the same for all
+// nodes, and too long for a row.
+func (r Report) Remedies() (lines []string) {
+	byRemedy := func(n Node) (key, name string) { return n.remedy(), n.Name }
+	for remedy, names := range groups(r.Nodes, byRemedy) {
+		lines = append(lines, printable.Line(names+": "+remedy+"."))
+	}
+	return lines
+}
+
+// groups yields each key that is not empty, with the list of the names that have it.
+func groups[T any](items []T, describe func(T) (key, name string)) iter.Seq2[string, string] {
+	var keys []string
+	names := map[string][]string{}
+	for _, item := range items {
+		key, name := describe(item)
+		if key != "" && names[key] == nil {
+			keys = append(keys, key)
+		}
+		names[key] = append(names[key], name)
+	}
+	return func(yield func(string, string) bool) {
+		for _, key := range keys {
+			if !yield(key, printable.List(names[key])) {
+				return
+			}
+		}
+	}
 }
 
 // Summary returns the verdict in one line.
