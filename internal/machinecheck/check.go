@@ -2,8 +2,9 @@
 //
 // It executes some requests on a first copy of the machine, and records each result and snapshot.
 // Each further copy is treated differently in one respect, as a real node may be (variants.go). It
-// must arrive at the same results and snapshots, or else that respect is the likely cause. This is
-// the simulator's invariant "equal states at equal index", after every request.
+// must arrive at the same results and snapshots, or else that respect is the suspected cause, which
+// an experiment must confirm (cause.go). This is the simulator's invariant "equal states at equal
+// index", after every request.
 package machinecheck
 
 import (
@@ -48,10 +49,10 @@ func Check[C, R any](t *testing.T, s Subject[C, R]) error {
 
 	// The very first copy is the only one that finds all global variables unused.
 	given := &pass[C, R]{Subject: s, order: s.Requests, random: random}
-	var err error
-	hasGoroutines := leavesGoroutines(func() { err = given.record() })
-	if err != nil {
-		return err
+	var f *finding
+	hasGoroutines := leavesGoroutines(func() { f = given.record() })
+	if f != nil {
+		return f
 	}
 	if hasGoroutines {
 		t.Log("the clock is not checked, because the machine runs goroutines of its own")
@@ -63,13 +64,13 @@ func Check[C, R any](t *testing.T, s Subject[C, R]) error {
 		if i > 0 {
 			p.shuffle()
 		}
-		if err := p.checkIn(t); err != nil {
-			return err
+		if f := p.check(t); f != nil {
+			return f
 		}
 		changesState = changesState || p.changesState()
 	}
-	if err := given.compare(variant[C, R]{cause: causeGlobal}); err != nil {
-		return err
+	if f := given.run(variant[C, R]{cause: causeGlobal}); f != nil {
+		return f
 	}
 	if !changesState {
 		return errors.New("nothing to check: no request changes the snapshot; either no write\n" +
@@ -96,29 +97,36 @@ func (p *pass[C, R]) shuffle() {
 	})
 }
 
-// checkIn runs the pass, on a virtual clock if it owns one.
-func (p *pass[C, R]) checkIn(t *testing.T) (err error) {
+// onClock calls f, on a new virtual clock if the pass owns one.
+func (p *pass[C, R]) onClock(t *testing.T, f func()) {
 	if !p.ownsClock {
-		return p.check()
+		f()
+		return
 	}
-	synctest.Test(t, func(*testing.T) { err = p.check() })
-	return err
+	synctest.Test(t, func(*testing.T) { f() })
 }
 
-func (p *pass[C, R]) check() error {
-	if err := p.record(); err != nil {
-		return err
-	}
-	for _, group := range p.variants() {
-		if err := p.compare(group...); err != nil {
-			return err
+// check runs the pass, and returns its first finding.
+func (p *pass[C, R]) check(t *testing.T) (f *finding) {
+	var suspect variant[C, R]
+	p.onClock(t, func() {
+		if f = p.record(); f != nil {
+			return
 		}
+		for _, group := range p.variants() {
+			if f, suspect = p.compare(group); f != nil {
+				return
+			}
+		}
+	})
+	if f == nil || p.want == nil {
+		return f // the first copy has no variation to suspect
 	}
-	return nil
+	return p.confirm(t, f, suspect)
 }
 
 // record runs the first copy.
-func (p *pass[C, R]) record() error {
+func (p *pass[C, R]) record() *finding {
 	first := &replica[C, R]{pass: p}
 	if f := first.run(); f != nil {
 		return f
@@ -127,19 +135,20 @@ func (p *pass[C, R]) record() error {
 	return nil
 }
 
+// run runs a further copy.
+func (p *pass[C, R]) run(v variant[C, R]) *finding {
+	return (&replica[C, R]{pass: p, variant: v}).run()
+}
+
 // compare runs a copy for each variant, and returns the finding at the earliest position.
-func (p *pass[C, R]) compare(variants ...variant[C, R]) error {
-	var earliest *finding
+func (p *pass[C, R]) compare(variants []variant[C, R]) (earliest *finding, of variant[C, R]) {
 	for _, v := range variants {
-		f := (&replica[C, R]{pass: p, variant: v}).run()
+		f := p.run(v)
 		if f != nil && (earliest == nil || f.position < earliest.position) {
-			earliest = f
+			earliest, of = f, v
 		}
 	}
-	if earliest == nil {
-		return nil
-	}
-	return earliest
+	return earliest, of
 }
 
 func (p *pass[C, R]) changesState() bool {

@@ -16,7 +16,11 @@ const (
 	causeRandomOrClock = "Apply depends on the order of a map, on random numbers, on the\n" +
 		"clock, or on a variable outside the machine."
 	causeGlobal = "The machine depends on a variable outside it, which another copy\n" +
-		"has changed."
+		"has changed, or in rare cases on random numbers."
+	causeUnknown = "Unknown: the difference seldom repeats. Look for random numbers,\n" +
+		"the order of a map, or a variable outside the machine."
+	causeReadsServed = "Query changes the state, such as a counter or a cache: the other\n" +
+		"copy differs only if it serves reads."
 	causeClock = "The machine reads the clock: the other copy ran at a later time.\n" +
 		"Let Decode put the time into the command."
 	causeNew = "New does not always return the same empty machine: it shares\n" +
@@ -46,7 +50,7 @@ const (
 const (
 	lineRunes    = 66 // of a request or an error
 	excerptRunes = 48
-	excerptLead  = 16 // bytes before the first difference
+	excerptLead  = 16 // runes before the first difference
 	shownOrder   = 12 // requests
 )
 
@@ -57,6 +61,7 @@ type finding struct {
 	position    int
 	order       []Request
 	isShuffled  bool
+	isInRead    bool // only a read shows it
 }
 
 func (f *finding) Error() string {
@@ -100,8 +105,9 @@ func excerpts(a, b side) (lines []string) {
 		common++
 	}
 	start, dots := 0, ""
-	if max(len(a.text), len(b.text)) > excerptRunes && common > excerptLead+len("...") {
-		start, dots = common-excerptLead, "..."
+	isLong := max(columns(a.text), columns(b.text)) > excerptRunes
+	if isLong && columns(a.text[:common]) > excerptLead+len("...") {
+		start, dots = leadStart(a.text[:common]), "..."
 	}
 	width := max(len(a.label), len(b.label)) + len(":")
 	for _, s := range []side{a, b} {
@@ -113,6 +119,22 @@ func excerpts(a, b side) (lines []string) {
 	}
 	return lines
 }
+
+// leadStart returns the offset of the longest end of a text that takes at most excerptLead columns.
+func leadStart(text string) int {
+	start := len(text)
+	for start > 0 {
+		_, size := utf8.DecodeLastRuneInString(text[:start])
+		if columns(text[start-size:]) > excerptLead {
+			break
+		}
+		start -= size
+	}
+	return start
+}
+
+// columns returns the width of a text with its escapes. It stops counting beyond an excerpt's.
+func columns(text string) int { return utf8.RuneCountInString(shorten(text, excerptRunes)) }
 
 func clip(text string) string { return shorten(strings.Join(strings.Fields(text), " "), lineRunes) }
 

@@ -145,6 +145,9 @@ func (r *replica[C, R]) compareResult(got observation) {
 		return
 	}
 	want, request := r.want[r.position], r.order[r.position-1]
+	if request.IsRead && r.skipsReads {
+		return
+	}
 	if got.digest != want.digest {
 		panic(r.difference("digests", causeDigest, want.digest, got.digest))
 	}
@@ -209,5 +212,6 @@ func (r *replica[C, R]) finding(what, cause string, evidence ...string) *finding
 	return &finding{
 		what: what, cause: cause, evidence: evidence,
 		position: r.position, order: r.order, isShuffled: r.isShuffled,
+		isInRead: r.calling == "Query",
 	}
 }

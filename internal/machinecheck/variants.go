@@ -22,6 +22,7 @@ const (
 // variant is the respect in which a copy is treated differently from the first one.
 type variant[C, R any] struct {
 	cause          string // of a difference
+	isPlain        bool   // there is no variation
 	skipsReads     bool
 	skipsSnapshots bool // except for the last
 	comparesReads  bool
@@ -30,14 +31,10 @@ type variant[C, R any] struct {
 }
 
 // variants returns groups of variants. Each group is run only if those before it have found
-// nothing, which rules out their causes.
+// nothing, which makes their causes unlikely.
 func (p *pass[C, R]) variants() [][]variant[C, R] {
-	plain := variant[C, R]{cause: causeRandom}
-	if !p.ownsClock {
-		plain.cause = causeRandomOrClock
-	}
 	groups := [][]variant[C, R]{
-		slices.Repeat([]variant[C, R]{plain}, p.copies(repeatedRequests)),
+		slices.Repeat([]variant[C, R]{p.plain()}, p.copies(repeatedRequests)),
 		{{cause: causeSnapshotWrites, skipsSnapshots: true}},
 		{{cause: causeCommandAliased, then: (*replica[C, R]).decodeAnother}},
 		{{cause: causeQuery, skipsReads: true}},
@@ -59,6 +56,14 @@ func (p *pass[C, R]) variants() [][]variant[C, R] {
 	return groups
 }
 
+// plain returns a copy that is treated like the first one.
+func (p *pass[C, R]) plain() variant[C, R] {
+	if !p.ownsClock {
+		return variant[C, R]{cause: causeRandomOrClock, isPlain: true}
+	}
+	return variant[C, R]{cause: causeRandom, isPlain: true}
+}
+
 func (p *pass[C, R]) copies(requests int) int {
 	return min(max(requests/len(p.order), minCopies), maxCopies)
 }
@@ -71,18 +76,29 @@ func (r *replica[C, R]) decodeAnother() {
 
 // atOtherTimes returns copies that start years later, and pause between requests. The virtual clock
 // starts in the year 2000, so the copies are on both sides of any date in a request.
+// Each copy's times are fixed here, so that it can be repeated on a new clock.
 func (p *pass[C, R]) atOtherTimes() (variants []variant[C, R]) {
 	const year = 365 * 24 * time.Hour
-	sleep := func(least time.Duration) {
-		time.Sleep(least + time.Duration(p.random.Int64N(int64(least))))
+	now := time.Now()
+	advance := func(least time.Duration) time.Time {
+		now = now.Add(least + time.Duration(p.random.Int64N(int64(least))))
+		return now
+	}
+	sleepUntil := func(t time.Time) {
+		time.Sleep(time.Until(t))
 		synctest.Wait() // for the machine's timers
 	}
 	longest := year / time.Duration(len(p.order)+1)
 	for _, pause := range []time.Duration{time.Millisecond, time.Second, time.Hour, longest} {
+		start := advance(25 * year)
+		times := make([]time.Time, len(p.order)+1) // by position
+		for i := range times {
+			times[i] = advance(min(pause, longest))
+		}
 		variants = append(variants, variant[C, R]{
 			cause:  causeClock,
-			before: func() { sleep(25 * year) },
-			then:   func(*replica[C, R]) { sleep(min(pause, longest)) },
+			before: func() { sleepUntil(start) },
+			then:   func(r *replica[C, R]) { sleepUntil(times[r.position]) },
 		})
 	}
 	return variants

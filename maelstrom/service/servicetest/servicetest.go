@@ -26,7 +26,8 @@ const shuffles = 3
 //   - a Restore that keeps a part of the old state, or the bytes that it was given;
 //   - a driver.Capturer or driver.Streamer that disagrees with Snapshot, or shows later writes.
 //
-// The failure names the request, counted from 1, at which the copies first differ.
+// The failure names the request, counted from 1, at which the copies first differ. It blames a
+// treatment of a copy, such as a Restore, only if the difference repeats with it and never without.
 //
 // Each request is a JSON body, as a client sends it, and passes through the service's Decode and
 // Codec. The requests run in the given order, and then repeated in other, seeded orders. Check
@@ -34,9 +35,10 @@ const shuffles = 3
 // It fails if the service rejects a request in Decode, or if no request changes the state. It
 // ignores Local requests.
 //
-// All copies run in one process, so Check cannot find a dependence on the host or the environment.
-// It moves the clock with testing/synctest, so do not call it inside synctest.Test. If the machine
-// runs goroutines of its own, Check leaves the clock alone, and logs that.
+// All copies run in one process, so Check cannot find a dependence on the host, the environment or
+// the process, such as a maphash seed or the type numbers of encoding/gob. It moves the clock with
+// testing/synctest, so do not call it inside synctest.Test. If the machine runs goroutines of its
+// own, Check leaves the clock alone, and logs that.
 func Check[C, R any](t *testing.T, s service.Service[C, R], requests ...string) {
 	t.Helper()
 	if err := check(t, s, requests); err != nil {

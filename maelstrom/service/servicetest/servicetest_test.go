@@ -280,6 +280,61 @@ func TestQueryAndPanics(t *testing.T) {
 	})
 }
 
+// A rare event strikes whichever copy is running, and that copy's variation is not its cause.
+func TestRareEventIsNotBlamedOnAVariation(t *testing.T) {
+	// This is a machine whose Apply goes wrong in some calls, counted from the first Restore.
+	afterRestore := func(strikes func(call int) bool) testService {
+		calls, isCounting := 0, false
+		return with(hooks{
+			restore: func(p *pool, b []byte) error { isCounting = true; return p.replace(b) },
+			apply: func(_ *pool, _ command, r *result) {
+				if !isCounting {
+					return
+				}
+				if calls++; strikes(calls) {
+					r.N = 1
+				}
+			},
+		})
+	}
+	requireFindings(t, []faulty{
+		{
+			"a control shows it too", afterRestore(func(call int) bool { return call%101 == 1 }),
+			[]string{"Apply depends on", "random numbers"},
+		},
+		{
+			"it does not repeat", afterRestore(func(call int) bool { return call == 1 }),
+			[]string{"results of two copies differ", "Unknown"},
+		},
+	})
+}
+
+func TestQueryIsBlamedForWhatRestoreKeepsOfIt(t *testing.T) {
+	s := with(hooks{
+		query: func(p *pool, _ *result) { p.hidden++ },
+		apply: func(p *pool, _ command, r *result) { r.N = p.hidden },
+		restore: func(p *pool, b []byte) error {
+			defer func(hidden int64) { p.hidden = hidden }(p.hidden)
+			return p.replace(b)
+		},
+	})
+	// The read is last, so only a copy that runs ahead and is restored serves it before a write.
+	requireFinding(t, s, requests[:4], "Query changes the state")
+}
+
+func TestExcerptsShowTheDifference(t *testing.T) {
+	for _, common := range []string{"\x00", "\xff", "a", "a\x01"} {
+		for _, length := range []int{1, 5, 12, 15, 20, 100} {
+			end := "first"
+			s := with(hooks{snapshot: func(*pool) []byte {
+				defer func() { end = "later" }()
+				return []byte(strings.Repeat(common, length) + end)
+			}})
+			requireFinding(t, s, requests, "first\n", "later\n")
+		}
+	}
+}
+
 func TestUselessInputIsRefused(t *testing.T) {
 	for want, requests := range map[string][]string{
 		"no requests":                       nil,
