@@ -50,7 +50,7 @@ func testRollingUpgrade(t *testing.T, release compat.Release) {
 
 	c.restart("n1", current, "n2") // a new node catches up with an old leader
 	c.restart("n3", old, "n1")     // and an old node with a new leader
-	c.wantComparison(current, "Not compared: n3 (runs an earlier release).")
+	c.wantComparison(current, "Not compared: n2 and n3 (an earlier release).")
 	c.restart("n2", current, "n2") // the old leader itself stops
 	if release.Commit == "87d5c25" {
 		// That release cannot read a membership with addresses.

@@ -113,7 +113,7 @@ func (h *hashRequests) receive(from string, message jsonl.Object) error {
 		return err
 	}
 	if reply.Hash == nil {
-		reply.Hash = &compare.Answer{Error: "runs an earlier release"}
+		reply.Hash = &compare.Answer{Error: "an earlier release"}
 	}
 	h.take(hashKey{from, reply.Number})(*reply.Hash)
 	return nil

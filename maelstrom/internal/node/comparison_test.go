@@ -222,7 +222,7 @@ func TestComparisonSkipsInheritedReplies(t *testing.T) {
 func TestComparisonWithEarlierRelease(t *testing.T) {
 	inServedNodes(t, &flawed{inState: 1}, func(c *servedNodes) {
 		c.earlier.Store(true)
-		c.want("unknown runs an earlier release")
+		c.want("unknown an earlier release")
 		for _, name := range three {
 			if dropped := c.node(name).cfg.Drops.Dropped(); len(dropped) > 0 {
 				t.Errorf("%s has dropped %v", name, dropped)
