@@ -26,6 +26,7 @@ var (
 		"put the keys into the data directory through the library, which is faster than requests")
 	catchUp = flag.Bool("catch-up", false, "also let an empty follower catch up under load")
 	compare = flag.Bool("compare", false, "also measure the comparison of states in a cluster")
+	beside  = flag.String("beside", "", "also compare the rate of writes with this other program")
 	single  = flag.Bool("single", true, "measure a single node")
 	bin     = flag.String("bin", "", "the maelraft program; by default it is built")
 	limit   = flag.Duration("timeout", 10*time.Minute, "limit for each step")
@@ -65,6 +66,9 @@ func run() error {
 	}
 	if err == nil && *compare {
 		err = measureComparison(filepath.Join(dir, "comparison"))
+	}
+	if err == nil && *beside != "" {
+		err = measureBeside(dir, *beside)
 	}
 	return err
 }

@@ -15,6 +15,7 @@ import (
 // node is one process of maelraft serve.
 type node struct {
 	id, address, peers string
+	program            string
 	rig                *rig.Rig
 	process            *rig.Process
 }
@@ -23,7 +24,7 @@ type node struct {
 func newCluster(r *rig.Rig, size int) (nodes []*node, err error) {
 	var peers []string
 	for i := range size {
-		n := &node{id: fmt.Sprintf("n%d", i+1), address: r.Address(), rig: r}
+		n := &node{id: fmt.Sprintf("n%d", i+1), address: r.Address(), program: *bin, rig: r}
 		nodes, peers = append(nodes, n), append(peers, n.id+"="+n.address)
 	}
 	for _, n := range nodes {
@@ -33,7 +34,8 @@ func newCluster(r *rig.Rig, size int) (nodes []*node, err error) {
 }
 
 func (n *node) start() (err error) {
-	serve := exec.Command(*bin, "serve", "--id", n.id, "--peers", n.peers, "--data-dir", n.rig.Dir)
+	serve := exec.Command(n.program,
+		"serve", "--id", n.id, "--peers", n.peers, "--data-dir", n.rig.Dir)
 	n.process, err = n.rig.Start(n.id, serve)
 	return err
 }
