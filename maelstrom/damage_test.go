@@ -92,8 +92,8 @@ func TestDamagedFirstRecordIsNamed(t *testing.T) {
 func TestSalvage(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, nil, "n1")
-	fill(t, s.path("old"), `{"type":"write","key":1,"value":"kept"}`)
-	fill(t, s.path("old"), `{"type":"read","key":1}`, `{"type":"write","key":2,"value":"lost"}`)
+	fill(t, s.path("old"), // too few entries for a snapshot, which would hold both values
+		`{"type":"write","key":1,"value":"kept"}`, `{"type":"write","key":2,"value":"lost"}`)
 	s.must(os.Remove(filepath.Join(s.path("old"), "README")))
 	s.changeLog("old", func(log []byte) []byte { return log[:bytes.Index(log, []byte("lost"))] })
 	s.mustFail(s.command("backup", "--offline", s.path("old"), s.path("saved")), "--salvage")
