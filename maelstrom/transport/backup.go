@@ -39,14 +39,19 @@ func (r *Remote) Backup(ctx context.Context, w io.Writer, maxSilence time.Durati
 		return errors.New("the node runs a release without backups: upgrade it, " +
 			"or stop it and use --offline")
 	default:
-		reason, _ := io.ReadAll(io.LimitReader(response.Body, maxReason))
-		return errors.New(string(bytes.TrimSpace(reason)))
+		return refusalIn(response)
 	}
 	_, err = io.Copy(w, watchedReader{response.Body, silence, maxSilence})
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return errors.New("the connection ended before the backup did")
 	}
 	return err
+}
+
+// refusalIn returns the reason in the body of a response that is not a success.
+func refusalIn(response *http.Response) error {
+	reason, _ := io.ReadAll(io.LimitReader(response.Body, maxReason))
+	return errors.New(string(bytes.TrimSpace(reason)))
 }
 
 // watchedReader runs a timer only during its reads, so that a slow destination does not count.

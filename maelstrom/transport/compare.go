@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -67,6 +66,5 @@ func (r *Remote) compare(ctx context.Context) (c backend.Comparison, err error) 
 	case http.StatusNotFound:
 		return c, errors.New("the leader runs an earlier release, which cannot compare")
 	}
-	reason, _ := io.ReadAll(io.LimitReader(response.Body, maxReason))
-	return c, errors.New(string(bytes.TrimSpace(reason)))
+	return c, refusalIn(response)
 }
