@@ -24,7 +24,7 @@ import (
 // their command line, and always asks for a local cluster, would otherwise start itself for ever.
 const childVariable = "MAELRAFT_LOCAL_NODE"
 
-// childStopTimeout is how long the nodes of a local cluster may take to stop, before they are killed.
+// childStopTimeout is how long a node of a local cluster may take to stop, before it is killed.
 const childStopTimeout = 5 * time.Second
 
 // errClusterStops is the cause with which the context of a node of a local cluster ends.

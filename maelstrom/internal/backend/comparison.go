@@ -46,8 +46,8 @@ func (c *Comparison) With(v Verdict) []string {
 	return c.names(func(m Compared) bool { return m.Verdict == v })
 }
 
-// InDoubt returns the names of the members whose state differs or may differ. c may be nil.
-func (c *Comparison) InDoubt() []string {
+// MayDiffer returns the names of the members whose state differs or may differ. c may be nil.
+func (c *Comparison) MayDiffer() []string {
 	return c.names(func(m Compared) bool { return m.Remedy != "" })
 }
 

@@ -4,9 +4,9 @@ import "cmp"
 
 // ReplaceAdvice is the way back for a member whose data cannot be used. Only a majority can remove
 // a member, and without one any directory may have the last copy of some writes.
-const ReplaceAdvice = "replace the node if the other members are a majority: run 'maelraft member " +
-	"remove', and start it with --join and an empty directory. Otherwise keep all directories, " +
-	"and build a new cluster from the best one or from a backup (docs/backup.md)"
+const ReplaceAdvice = "replace the node if the other members are a majority: run 'maelraft " +
+	"member remove', and start it with --join and an empty directory. Otherwise keep all " +
+	"directories, and build a new cluster from the best one or from a backup (docs/backup.md)"
 
 // NewNameAdvice is ReplaceAdvice for a node that cannot use --join: one under Maelstrom, or that of
 // the services of --bin.
@@ -14,8 +14,8 @@ const NewNameAdvice = "remove the node if the other members are a majority, and 
 	"new name and an empty directory. Otherwise keep all directories, and build a new cluster " +
 	"from the best one or from a backup (docs/backup.md)"
 
-// DescribeFailure says why a node has failed and what to do, or returns "" if it has not. An earlier
-// release names no remedy, and none is guessed for it.
+// DescribeFailure says why a node has failed and what to do, or returns "" if it has not. An
+// earlier release names no remedy, and none is guessed for it.
 func (s Status) DescribeFailure() string {
 	if !s.Failed && s.Failure == "" {
 		return ""

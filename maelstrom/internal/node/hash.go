@@ -63,7 +63,7 @@ func answerFor(r compare.Request, h driver.StateHash, err error) compare.Answer 
 
 func (s *serviceReplica[C, R]) hash(r compare.Request, done func(driver.StateHash, error)) {
 	if !r.Thorough {
-		s.Hash(raft.Index(r.Index), compare.Patience, done)
+		s.Hash(raft.Index(r.Index), compare.ReachTimeout, done)
 		return
 	}
 	m, after := s.Machine.(*machine[C, R]), raft.Index(r.After)
@@ -74,7 +74,7 @@ func (s *serviceReplica[C, R]) hash(r compare.Request, done func(driver.StateHas
 		}
 		return func(w io.Writer) error { return writeIfEqual(w, captures) }
 	}
-	s.HashWith(capture, raft.Index(r.Index), compare.Patience, done)
+	s.HashWith(capture, raft.Index(r.Index), compare.ReachTimeout, done)
 }
 
 // writeIfEqual writes several captures of one state. It fails if their bytes differ.

@@ -54,7 +54,7 @@ type Node struct {
 	size    *stateSize
 	life    uint64 // this run of the node; greater than all earlier ones with the same data
 	proxy   proxy
-	watcher sync.WaitGroup // of logFailure
+	watcher sync.WaitGroup // of logFailure and the regular comparisons
 
 	open    context.Context // ends at Close
 	endOpen context.CancelFunc

@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// Patience is how long a member has to reach the entry. One that is further behind is not
-	// compared.
-	Patience = 3 * time.Second
+	// ReachTimeout is how long a member has to reach the entry. One that is further behind is
+	// not compared.
+	ReachTimeout = 3 * time.Second
 	// slowestMember is how many times longer than the leader a member may take to hash its state.
 	slowestMember = 5
 	// attempts limits the requests for one round, which is repeated if it reaches a member late.
@@ -166,7 +166,7 @@ func (c *Comparer) collect(ctx context.Context, request Request) (round, error) 
 	}
 	var timeout <-chan time.Time // it starts with this node's answer, which shows the state's size
 	if !slices.ContainsFunc(members, func(m backend.Member) bool { return m.ID == c.self }) {
-		timeout = time.After(2 * Patience) // the leader is being removed
+		timeout = time.After(2 * ReachTimeout) // the leader is being removed
 	}
 	defer func() { c.Rest(r.slowest()) }()
 	for range members {
@@ -174,7 +174,7 @@ func (c *Comparer) collect(ctx context.Context, request Request) (round, error) 
 		case a := <-answers:
 			r.answers[slices.Index(members, a.Member)] = a
 			if a.ID == c.self {
-				timeout = time.After(Patience + time.Second + slowestMember*a.Took)
+				timeout = time.After(ReachTimeout + time.Second + slowestMember*a.Took)
 			}
 		case <-timeout:
 			return r, nil
@@ -201,7 +201,7 @@ func (c *Comparer) isRested() bool {
 	return !time.Now().Before(c.restUntil)
 }
 
-// record keeps a result, and logs the start and the end of a difference or a doubt.
+// record keeps a result, and logs the start and the end of a certain or possible difference.
 func (c *Comparer) record(result *backend.Comparison) {
 	c.mu.Lock()
 	before := c.last
@@ -211,16 +211,16 @@ func (c *Comparer) record(result *backend.Comparison) {
 	warn := func(text string, members []string) {
 		c.log.Warn(text, "members", members, "index", result.Index, "remedy", result.Remedy())
 	}
-	switch differ, inDoubt := result.With(backend.Differs), result.InDoubt(); {
+	switch differ, mayDiffer := result.With(backend.Differs), result.MayDiffer(); {
 	case len(differ) > 0:
 		if !slices.Equal(differ, before.With(backend.Differs)) {
 			warn("the states of the members differ", differ)
 		}
-	case len(inDoubt) > 0:
-		if !slices.Equal(inDoubt, before.InDoubt()) {
-			warn("the states of the members may differ", inDoubt)
+	case len(mayDiffer) > 0:
+		if !slices.Equal(mayDiffer, before.MayDiffer()) {
+			warn("the states of the members may differ", mayDiffer)
 		}
-	case result.Verdict == backend.Same && len(before.InDoubt()) > 0:
+	case result.Verdict == backend.Same && len(before.MayDiffer()) > 0:
 		c.log.Warn("the states of the members are the same again", "index", result.Index)
 	}
 }

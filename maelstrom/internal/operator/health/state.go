@@ -93,7 +93,7 @@ func describeComparison(c *backend.Comparison) (lines []string) {
 	switch same := c.With(backend.Same); {
 	case c.Verdict == backend.Differs:
 		lines = append(lines, fmt.Sprintf("The states differed %s: %s.", when, describeHashes(c)))
-	case len(c.InDoubt()) > 0 && describeHashes(c) != "":
+	case len(c.MayDiffer()) > 0 && describeHashes(c) != "":
 		lines = append(lines, fmt.Sprintf("The states may differ; %s: %s.", when, describeHashes(c)))
 	case len(same) > 0:
 		lines = append(lines, fmt.Sprintf("%s had the same state %s%s.",

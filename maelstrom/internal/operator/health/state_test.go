@@ -91,9 +91,9 @@ func TestStateIsJudged(t *testing.T) {
 	}
 }
 
-func TestDoubtQualifiesTheVerdict(t *testing.T) {
-	doubt := compared(0, backend.Unknown, "n1,same,a n2,same,a n3,unknown,b")
-	r := three().with("n1", doubt).survey("n1")
+func TestPossibleDifferenceQualifiesTheVerdict(t *testing.T) {
+	otherBuild := compared(0, backend.Unknown, "n1,same,a n2,same,a n3,unknown,b")
+	r := three().with("n1", otherBuild).survey("n1")
 	got := strings.Join(append(r.StateSummary(), r.Summary()), "\n")
 	const want = "The states may differ; at index 7, 0s ago: n1 and n2 had hash a; n3 had hash b.\n" +
 		"Not compared: n3 (why).\nDo this.\nHealthy, but the states may differ. Voters"

@@ -97,7 +97,7 @@ func (r Report) Summary() string {
 	if r.Healthy {
 		verdict = "Healthy"
 	}
-	if r.Healthy && len(r.Comparison.InDoubt()) > 0 {
+	if r.Healthy && len(r.Comparison.MayDiffer()) > 0 {
 		verdict += ", but the states may differ"
 	}
 	if names := r.withDiskTrouble(); len(names) > 0 {
