@@ -41,7 +41,7 @@ func fill(t *testing.T, dir string, requests ...string) {
 	for i, r := range requests {
 		bodies = append(bodies, fmt.Sprintf(`{"msg_id":%d,%s`, i+2, r[1:]))
 	}
-	answers, _, err := converse(t, Options{DataDir: dir, SnapshotEntries: 4}, "n1", bodies...)
+	answers, _, err := converse(Options{DataDir: dir, SnapshotEntries: 4}, "n1", bodies...)
 	if all := strings.Join(answers, "\n"); err != nil || len(answers) != len(bodies) || strings.Contains(all, "error") {
 		t.Fatalf("%v\n%s", err, all)
 	}
@@ -110,4 +110,28 @@ func TestNoBackup(t *testing.T) {
 	wants("belongs to a witness")
 	dir = filepath.Join(dir, "nowhere")
 	wants("no such file or directory")
+}
+
+func TestBackupBeginsWithTheLimit(t *testing.T) {
+	const limit, write = `{"type":"set_limit","bytes":4000000000}`, `{"type":"write","key":1,"value":2}`
+	dir := t.TempDir()
+	fill(t, dir, limit, write, write, write, write, write)
+	if got, err := writtenState(t, dir); err != nil || strings.TrimSpace(got) != limit+"\n"+write {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
+
+func TestBackupOfStoreAboveItsLimitRestoresWhole(t *testing.T) {
+	const first, second = `{"type":"write","key":1,"value":2}`, `{"type":"write","key":2,"value":3}`
+	source, restored := t.TempDir(), t.TempDir()
+	fill(t, source, first, second, `{"type":"set_limit","bytes":1}`)
+	saved, err := writtenState(t, source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	fill(t, restored, strings.Fields(saved)...)
+	got, err := writtenState(t, restored)
+	if err != nil || !strings.Contains(got, first) || !strings.Contains(got, second) {
+		t.Errorf("got %s, %v", got, err)
+	}
 }

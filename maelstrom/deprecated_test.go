@@ -16,7 +16,7 @@ func TestRetiredFlagsWarnOnceAndTheNodeServes(t *testing.T) {
 		"--reads log":       {Reads: "log"},
 		"--early-commit":    {Reads: "lease", EarlyCommit: &yes},
 	} {
-		replies, log, err := converse(t, o, "n1", initOne, `{"type":"read","key":1,"msg_id":2}`)
+		replies, log, err := converse(o, "n1", initOne, `{"type":"read","key":1,"msg_id":2}`)
 		if err != nil || len(replies) != 2 || !strings.Contains(replies[1], `"code":20`) {
 			t.Errorf("%s: got %q, %v", flag, replies, err)
 		}
@@ -29,12 +29,12 @@ func TestRetiredFlagsWarnOnceAndTheNodeServes(t *testing.T) {
 func TestRunIDRefusesTheDirectoryOfAnotherRun(t *testing.T) {
 	dir := t.TempDir()
 	for range 2 {
-		_, _, err := converse(t, Options{DataDir: dir, RunID: "first"}, "n1", initOne)
+		_, _, err := converse(Options{DataDir: dir, RunID: "first"}, "n1", initOne)
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	_, _, err := converse(t, Options{DataDir: dir, RunID: "second"}, "n1", initOne)
+	_, _, err := converse(Options{DataDir: dir, RunID: "second"}, "n1", initOne)
 	if !errors.As(err, new(*wal.IdentityError)) {
 		t.Errorf("got %v, want an IdentityError", err)
 	}
@@ -43,7 +43,7 @@ func TestRunIDRefusesTheDirectoryOfAnotherRun(t *testing.T) {
 func TestDeprecatedInspect(t *testing.T) {
 	dir := t.TempDir()
 	const write = `{"type":"write","key":"x","value":1,"msg_id":2}`
-	if _, _, err := converse(t, Options{DataDir: dir}, "n1", initOne, write); err != nil {
+	if _, _, err := converse(Options{DataDir: dir}, "n1", initOne, write); err != nil {
 		t.Fatal(err)
 	}
 	for _, withEntries := range []bool{false, true} {

@@ -42,7 +42,7 @@ func TestFormat2Identity(t *testing.T) {
 func TestFormat2Commands(t *testing.T) {
 	wide := "[" + strings.Repeat("{},", kv.MaxMembers) + "{}]"
 	text := `{"client":"c1","id":2,"seen":3,"op":"write","key":1,"value":` + wide + `}`
-	if _, err := codec.Decode([]byte(text)); err == nil {
+	if _, err := builtin.LinKV().Codec.Decode([]byte(text)); err == nil {
 		t.Error("an unmarked command may exceed the limits")
 	}
 	old := wal.Format2{Entries: []raft.Entry{
@@ -52,7 +52,7 @@ func TestFormat2Commands(t *testing.T) {
 	if err := builtin.ConvertFormat2(&old, quiet); err != nil {
 		t.Fatal(err)
 	}
-	c, err := codec.Decode(old.Entries[1].Command)
+	c, err := builtin.LinKV().Codec.Decode(old.Entries[1].Command)
 	if err != nil || !c.IsFormat2() || c.ID != 2 || c.Op.Value.String() != wide {
 		t.Errorf("marked %t, id %d, %v", c.IsFormat2(), c.ID, err)
 	}

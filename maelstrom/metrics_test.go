@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"maps"
@@ -17,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/server/monitor"
 )
 
@@ -50,7 +50,7 @@ func TestMetricsWithoutAPort(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	answers, logs, err := converse(t, Options{Seed: 1, LogLevel: slog.LevelWarn, DataDir: t.TempDir(), MetricsAddr: l.Addr().String()}, "n1", initOne, `{"type":"write","key":1,"value":2,"msg_id":2}`)
+	answers, logs, err := converse(Options{Seed: 1, LogLevel: slog.LevelWarn, DataDir: t.TempDir(), MetricsAddr: l.Addr().String()}, "n1", initOne, `{"type":"write","key":1,"value":2,"msg_id":2}`)
 	if err != nil || len(answers) != 2 || !strings.Contains(answers[1], "write_ok") {
 		t.Errorf("%q, %v", answers, err)
 	}
@@ -61,26 +61,11 @@ func TestMetricsWithoutAPort(t *testing.T) {
 
 // nodeWithMetrics starts a node, has it serve a write, and returns the address of its metrics.
 func nodeWithMetrics(t *testing.T) (address string) {
-	stdin, toNode := io.Pipe()
-	fromNode, stdout := io.Pipe()
 	logs, log := io.Pipe()
-	ended := make(chan error, 1)
-	go func() {
-		ended <- Serve(stdin, stdout, log, Options{Seed: 1, MetricsAddr: "127.0.0.1:0", DataDir: t.TempDir()})
-		log.Close()
-		stdout.Close()
-	}()
-	replies := bufio.NewScanner(fromNode)
-	for _, body := range []string{initOne, `{"type":"write","key":1,"value":2,"msg_id":2}`} {
-		fmt.Fprintf(toNode, `{"src":"c1","dest":"n1","body":%s}`+"\n", body)
-		replies.Scan()
-	}
-	t.Cleanup(func() {
-		_ = toNode.Close()
-		if err := <-ended; err != nil {
-			t.Error(err)
-		}
-	})
+	n := startPiped("n1", log, Options{Seed: 1, MetricsAddr: "127.0.0.1:0", DataDir: t.TempDir()})
+	t.Cleanup(func() { must(t, errors.Join(n.stop(), log.Close())) })
+	n.ask(initOne)
+	n.ask(`{"type":"write","key":1,"value":2,"msg_id":2}`)
 	lines := bufio.NewScanner(logs)
 	for address == "" && lines.Scan() {
 		if m := regexp.MustCompile(`msg=metrics address=(\S+)`).FindStringSubmatch(lines.Text()); m != nil {
@@ -132,10 +117,10 @@ func TestMetricsOfANode(t *testing.T) {
 
 func TestRefusalsAreCountedInMetrics(t *testing.T) {
 	registry := prometheus.NewRegistry()
-	_, _, err := converse(t, Options{Metrics: registry}, "n1", initOne,
+	_, _, err := converse(Options{Metrics: registry}, "n1", initOne,
 		`{"type":"read","key":1,"msg_id":2,}`,
 		`{"type":"read","msg_id":3}`,
-		`{"type":"read","msg_id":4,"key":"`+strings.Repeat("x", maxRequest)+`"}`,
+		`{"type":"read","msg_id":4,"key":"`+strings.Repeat("x", backend.MaxRequest)+`"}`,
 		`{"type":"other","msg_id":5}`,
 		`{"type":"read","key":1}}`+"\n"+ // a line without a msg_id, which gets no reply
 			`{"src":"c1","dest":"n1","body":{"type":"read","key":1,"msg_id":6}`,

@@ -1,0 +1,137 @@
+package systemtest
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"maelraft/maelstrom"
+)
+
+// programDir is a temporary directory for the program.
+var programDir string
+
+// asProgram is an environment variable that makes the test binary a user's program.
+const asProgram = "MAELRAFT_TEST_AS_PROGRAM"
+
+func TestMain(m *testing.M) {
+	if os.Getenv(asProgram) != "" {
+		maelstrom.Main(queueService())
+		return
+	}
+	os.Exit(runTests(m))
+}
+
+func runTests(m *testing.M) int {
+	var err error
+	if programDir, err = os.MkdirTemp("", "maelraft"); err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(programDir)
+	code := m.Run()
+	if err := goleak.Find(); err != nil && code == 0 {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	return code
+}
+
+// programPath builds the program when the first test needs it.
+var programPath = sync.OnceValue(func() string {
+	path := filepath.Join(programDir, "maelraft")
+	args := []string{"build", "-ldflags=-s -w", "-o", path}
+	// If the tests use the race detector, so does the program. That checks the real processes too, and
+	// nothing is compiled twice.
+	race := debug.BuildSetting{Key: "-race", Value: "true"}
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, race) {
+		args = append(args, "-race")
+	}
+	if out, err := exec.Command("go", append(args, "maelraft")...).CombinedOutput(); err != nil {
+		panic(fmt.Sprintf("go build: %v\n%s", err, out))
+	}
+	return path
+})
+
+// queueProgram returns a command line of a user's program, whose service is the queue. That program
+// is the test binary, so it needs no build.
+func queueProgram(args ...string) *exec.Cmd {
+	path, err := os.Executable()
+	if err != nil {
+		panic(err)
+	}
+	cmd := exec.Command(path, args...)
+	cmd.Env = append(os.Environ(), asProgram+"=1")
+	return cmd
+}
+
+// longWait is how long a test waits for an event that must happen, however busy the machine is.
+const longWait = 2 * time.Minute
+
+// process is one node as a real process.
+type process struct {
+	*exec.Cmd
+	in  io.WriteCloser
+	log bytes.Buffer // its stderr
+}
+
+// processes is a network of real processes.
+type processes struct {
+	*network
+	nodes []*process
+	// allowedLog, if set, allows the lines on stderr that contain it.
+	allowedLog string
+}
+
+func startProcesses(t *testing.T, ids ...string) *processes {
+	p := &processes{network: newNetwork(t, 0, ids...)}
+	p.busy = longWait
+	for _, id := range ids {
+		node := &process{Cmd: exec.Command(programPath(), "--log-level", "error")}
+		node.Stdout, node.Stderr = p.stdout(id), &node.log
+		var err error
+		if node.in, err = node.StdinPipe(); err != nil {
+			t.Fatal(err)
+		}
+		if err := node.Start(); err != nil {
+			t.Fatal(err)
+		}
+		p.nodes = append(p.nodes, node)
+		p.attach(id, node.in)
+	}
+	return p
+}
+
+// end closes every stdin, and waits.
+func (p *processes) end() {
+	for _, node := range p.nodes {
+		_ = node.in.Close()
+	}
+	p.wait()
+}
+
+// wait checks that every process exits with 0, and has logged no unexpected error.
+func (p *processes) wait() {
+	for i, node := range p.nodes {
+		killer := time.AfterFunc(longWait, func() { _ = node.Process.Kill() })
+		if err := node.Wait(); err != nil {
+			p.t.Errorf("node %s ended with %v", p.ids[i], err)
+		}
+		killer.Stop()
+		for line := range strings.Lines(node.log.String()) {
+			if p.allowedLog == "" || !strings.Contains(line, p.allowedLog) {
+				p.t.Errorf("node %s logged: %s", p.ids[i], line)
+			}
+		}
+	}
+}

@@ -1,0 +1,74 @@
+package systemtest
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maelraft/maelstrom"
+	"maelraft/maelstrom/service"
+)
+
+// userQueue is a state machine as a user would write it. Its results alias its state, and a pop
+// changes that memory in place.
+type userQueue struct{ items []json.RawMessage }
+
+type queueCommand struct {
+	Type string
+	Item json.RawMessage `json:",omitempty"`
+}
+
+type queueResult struct {
+	Items []json.RawMessage `json:"value"`
+}
+
+func (q *userQueue) Apply(c queueCommand) queueResult {
+	if c.Type == "push" {
+		q.items = append(q.items, c.Item)
+	} else if len(q.items) > 0 {
+		q.items = slices.Delete(q.items, 0, 1)
+	}
+	return queueResult{q.items}
+}
+
+func (q *userQueue) Query(queueCommand) queueResult { return queueResult{q.items} }
+
+func (q *userQueue) Snapshot() []byte {
+	state, _ := json.Marshal(q.items)
+	return state
+}
+
+func (q *userQueue) Restore(state []byte) error { return json.Unmarshal(state, &q.items) }
+
+func queueService() service.Service[queueCommand, queueResult] {
+	return service.Service[queueCommand, queueResult]{
+		Name: "queue",
+		New: func() service.Machine[queueCommand, queueResult] {
+			return &userQueue{items: []json.RawMessage{}}
+		},
+		Ops: map[string]service.Kind{"push": service.Write, "pop": service.Write, "list": service.Read},
+	}
+}
+
+func runner[C, R any](s service.Service[C, R]) nodeFunc {
+	return func(ctx context.Context, in io.Reader, out, stderr io.Writer, o Options) error {
+		return maelstrom.RunNode(ctx, s, in, out, stderr, o)
+	}
+}
+
+// withService runs a test with a cluster of a service, in virtual time.
+func withService[C, R any](
+	t *testing.T, s service.Service[C, R], o Options, ids []string, test func(*testing.T, *cluster),
+) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &cluster{network: newNetwork(t, time.Millisecond, ids...), run: runner(s)}
+		o.Seed = 1
+		c.launch(o)
+		defer c.close()
+		test(t, c)
+	})
+}

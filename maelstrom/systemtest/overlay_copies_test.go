@@ -1,0 +1,156 @@
+package systemtest
+
+import (
+	"encoding/json"
+	"math/rand/v2"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maelraft/raft"
+	"maelraft/scripts/short"
+)
+
+// Copies reduce the latency where delays vary. With constant delays, nothing is sent twice.
+//
+// The order of goroutines decides which message draws which delay, so a seed does not fix a run.
+// Each comparison therefore judges the sum of several seeds. Three nodes need the most: few of
+// their messages are reordered, so some runs send hardly any copies.
+func TestCopies(t *testing.T) {
+	if short.Step > 1 {
+		t.Skip("a short run has too few requests to compare latencies")
+	}
+	exponential := (*rand.Rand).ExpFloat64
+	uniform := func(r *rand.Rand) float64 { return 2 * r.Float64() }
+	constant := func(*rand.Rand) float64 { return 1 }
+	reads, both := []string{"read"}, []string{"read", "write"}
+
+	t.Run("five nodes, exponential delays", func(t *testing.T) {
+		without, with := copiesTrial{five, both, exponential, 4}.compare(t)
+		if with.took > without.took*3/4 || len(with.lines) > 2*len(without.lines) {
+			t.Error("copies must save a quarter of the time, with at most twice the messages")
+		}
+	})
+	t.Run("five nodes, constant delays", func(t *testing.T) {
+		with := copiesTrial{five, both, constant, 1}.sum(t, true)
+		if copies := copiesAmong(t, with.lines); len(copies) > 0 {
+			t.Errorf("%d messages are sent twice, first %s", len(copies), copies[0])
+		}
+	})
+	t.Run("reads of three nodes, uniform delays", func(t *testing.T) {
+		without, with := copiesTrial{three, reads, uniform, 64}.compare(t)
+		if with.took > without.took*8/10 || len(with.lines) > 2*len(without.lines) {
+			t.Error("copies must save a fifth of the time, with at most twice the messages")
+		}
+	})
+	t.Run("reads of three nodes, exponential delays", func(t *testing.T) {
+		without, with := copiesTrial{three, reads, exponential, 16}.compare(t)
+		if len(with.lines) > len(without.lines)*3/2 {
+			t.Error("copies must add at most half of the messages")
+		}
+	})
+}
+
+// copiesTrial is a load on a cluster with random delays: one client at each node sends 40 requests
+// of each kind.
+type copiesTrial struct {
+	ids   []string
+	kinds []string
+	draw  func(*rand.Rand) float64 // a delay, as a multiple of the mean
+	seeds int
+}
+
+// copiesCost is the sum over the runs of a trial.
+type copiesCost struct {
+	startup time.Duration // until the first write and read have succeeded
+	took    time.Duration // the load
+	lines   []string      // between nodes, during the load
+}
+
+// compare runs the trial without copies and with them.
+func (trial copiesTrial) compare(t *testing.T) (without, with copiesCost) {
+	without, with = trial.sum(t, false), trial.sum(t, true)
+	t.Logf("without copies it takes %v and %d messages, with them %v and %d",
+		without.took, len(without.lines), with.took, len(with.lines))
+	return without, with
+}
+
+// sum runs every seed. It judges the startup by its mean, since a rare first election fails.
+func (trial copiesTrial) sum(t *testing.T, copies bool) (total copiesCost) {
+	for seed := range uint64(trial.seeds) {
+		synctest.Test(t, func(t *testing.T) { trial.run(t, seed, copies, &total) })
+	}
+	if mean := total.startup / time.Duration(trial.seeds); mean > 2*time.Second {
+		t.Errorf("copies %v: the cluster serves after %v on average", copies, mean)
+	}
+	return total
+}
+
+// run adds the cost of one run to total.
+func (trial copiesTrial) run(t *testing.T, seed uint64, copies bool, total *copiesCost) {
+	const mean = 50 * time.Millisecond
+	random := rand.New(rand.NewPCG(seed, 2))
+	c := &cluster{network: newNetwork(t, 0, trial.ids...)}
+	c.queued = func() time.Duration { return time.Duration(trial.draw(random) * float64(mean)) }
+	c.launch(Options{Seed: 1, Thrifty: true, Copies: copies})
+	defer c.close()
+
+	began := time.Now()
+	c.servesWithin(time.Minute, "n1")
+	total.startup += time.Since(began)
+	time.Sleep(time.Minute) // until the nodes have measured the delays
+
+	c.watch(func(_ string, line []byte) { total.lines = append(total.lines, string(line)) })
+	defer c.watch(nil)
+	began = time.Now()
+	var clients sync.WaitGroup
+	for _, id := range trial.ids {
+		clients.Go(func() {
+			for range 40 {
+				for _, kind := range trial.kinds {
+					c.ask(id, kind, `"key":1,"value":1`)
+				}
+			}
+		})
+	}
+	clients.Wait()
+	total.took += time.Since(began)
+}
+
+// copiesAmong returns the lines that repeat an earlier one. Virtual time stands still while a node
+// works, so two appends that differ only in their commit index can get equal replies, stamps
+// included. Such a reply is not a copy as long as it has a request of its own.
+func copiesAmong(t *testing.T, lines []string) (copies []string) {
+	type request struct {
+		from, to  string
+		sentAt    time.Duration
+		prevIndex uint64
+	}
+	requests, sent := map[request]int{}, map[string]int{}
+	for _, line := range lines {
+		var m struct {
+			Src, Dest string
+			Body      struct {
+				Type    string
+				Message struct{ PrevIndex uint64 }
+				Stamp   raft.Stamp
+			}
+		}
+		if err := json.Unmarshal([]byte(line), &m); err != nil {
+			t.Fatalf("%v in %s", err, line)
+		}
+		stamp, prevIndex := m.Body.Stamp, m.Body.Message.PrevIndex
+		originals := 1
+		switch m.Body.Type {
+		case "append_entries":
+			requests[request{m.Src, m.Dest, stamp.SentAt, prevIndex}]++
+		case "append_entries_ok":
+			originals = max(1, requests[request{m.Dest, m.Src, stamp.Echo, prevIndex}])
+		}
+		if sent[line]++; sent[line] > originals {
+			copies = append(copies, line)
+		}
+	}
+	return copies
+}

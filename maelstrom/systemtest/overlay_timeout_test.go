@@ -1,0 +1,224 @@
+package systemtest
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maelraft/scripts/short"
+)
+
+// timeToError returns how long a node without a quorum takes to reject a read, which arrives right
+// behind a peer's message that has ended a silence.
+func timeToError(t *testing.T, o Options, silentFor time.Duration) (took time.Duration) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &cluster{network: newNetwork(t, 0, "n1", "n2")}
+		defer c.close()
+		c.attach("n2", io.Discard)
+		c.launchNode("n1", o)
+		c.initNode("n1", c.ids)
+		time.Sleep(silentFor)
+		c.line("n1", `{"src":"n2","dest":"n1","body":{"type":"read_index","term":0,"message":{}}}`)
+		began := time.Now()
+		if got := c.await(c.start("n1", "read", `"key":1`), time.Hour); got != "11" {
+			t.Errorf("got %s, want 11", got)
+		}
+		took = time.Since(began)
+	})
+	return took
+}
+
+// --client-timeout holds, also if it is shorter than Maelstrom's timeout.
+func TestClientTimeoutOption(t *testing.T) {
+	for _, ms := range []int{300, 1000, 20_000} {
+		got, want := timeToError(t, Options{Seed: 1, ClientTimeout: ms}, 0), time.Duration(ms)*time.Millisecond*85/100
+		if (got - want).Abs() > 5*time.Millisecond {
+			t.Errorf("--client-timeout %d: the reply took %v, want %v", ms, got, want)
+		}
+	}
+}
+
+// A request right behind a peer's message may have been queued throughout the silence before that
+// message, so the node answers it that much earlier. A request that arrives alone has not waited.
+func TestQueueDelayShortensTheTimeout(t *testing.T) {
+	const ms = time.Millisecond
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, 10*ms, three...)
+		defer c.close()
+		c.want("write_ok", "n1", "write", `"key":1,"value":1`)
+		for _, id := range three {
+			c.isolate(id, true)
+		}
+		time.Sleep(time.Second)
+		late := func() { c.line("n1", `{"src":"n2","dest":"n1","body":{"type":"read_index","term":0,"message":{}}}`) }
+		for _, test := range []struct {
+			what   string
+			before func()
+			want   time.Duration
+		}{
+			{"by itself", func() {}, 850 * ms},
+			{"behind a message", late, 520 * ms},
+			{"behind a message that came soon after another", func() { late(); time.Sleep(5 * ms); late() }, 515 * ms},
+			{"behind another request", func() { c.status("n1") }, 850 * ms},
+			{"long after a message", func() { late(); time.Sleep(30 * ms) }, 850 * ms},
+			{"behind a message that came soon after a request", func() { c.status("n1"); time.Sleep(ms); late() }, 850 * ms},
+		} {
+			c.status("n1") // the silence begins
+			time.Sleep(400 * ms)
+			test.before()
+			began := time.Now()
+			if got := c.ask("n1", "read", `"key":1`); got != "11" {
+				t.Errorf("%s: got %q", test.what, got)
+			}
+			// The node looks at its deadlines every few milliseconds.
+			if took := time.Since(began); took < test.want-ms || took >= test.want+5*ms {
+				t.Errorf("%s: answered after %v, want %v", test.what, took, test.want)
+			}
+		}
+	})
+}
+
+// With Maelstrom's delivery, exponential delays and changing partitions, every request is answered
+// before its client times out. Delays are capped at six times the mean: behind one of ten times the
+// mean, the client would time out before the node gets the request.
+func TestEveryRequestIsAnsweredInTime(t *testing.T) {
+	t.Parallel()
+	means := []time.Duration{50 * time.Millisecond, 100 * time.Millisecond, 300 * time.Millisecond}
+	for _, mean := range short.Some(means) {
+		synctest.Test(t, func(t *testing.T) {
+			random := rand.New(rand.NewPCG(1, uint64(mean)))
+			c := &cluster{network: newNetwork(t, 0, five...)}
+			c.queued = func() time.Duration { return time.Duration(min(random.ExpFloat64(), 6) * float64(mean)) }
+			c.launch(Options{Seed: 1})
+			defer c.close()
+			limit := max(clientTimeout, 10*mean)
+			span := time.Duration(max(120/short.Step, 4)) * limit // as many cuts, however long the delays are
+			var clients sync.WaitGroup
+			var all tally
+			for i := range 2 * len(five) {
+				clients.Go(func() { c.client(i, limit, span, &all) })
+			}
+			for i := range int(span / limit) {
+				time.Sleep(limit)
+				c.cutAll(func(from, to int) bool { return i%2 == 0 && ((from+i/2)%5 < 2) != ((to+i/2)%5 < 2) })
+			}
+			clients.Wait()
+			t.Logf("delays of %v: %d requests, %d of them ok, the slowest took %v", mean, all.asked, all.ok, all.slowest)
+			if all.late > 0 || all.ok < all.asked/3 {
+				t.Errorf("delays of %v: %d of %d requests were not answered within %v, and %d were ok", mean, all.late, all.asked, limit, all.ok)
+			}
+		})
+	}
+}
+
+// tally counts the outcomes of requests.
+type tally struct {
+	mu              sync.Mutex
+	asked, ok, late int
+	slowest         time.Duration
+}
+
+// client sends one request after the other to the same node, for a span of time.
+func (c *cluster) client(i int, limit, span time.Duration, all *tally) {
+	end := time.Now().Add(span)
+	for n := 0; time.Now().Before(end); n++ {
+		time.Sleep(time.Duration(i+n%7) * 10 * time.Millisecond)
+		began := time.Now()
+		got := c.ask(c.ids[i%len(c.ids)], []string{"read", "write"}[i/len(c.ids)%2], fmt.Sprintf(`"key":1,"value":%d`, n))
+		took := time.Since(began)
+		all.mu.Lock()
+		all.asked++
+		all.slowest = max(all.slowest, took)
+		if strings.Contains(got, "ok") {
+			all.ok++
+		}
+		if took > limit {
+			all.late++
+		}
+		all.mu.Unlock()
+	}
+}
+
+// queue delivers messages to one node as Maelstrom does: it takes the one that is due first and
+// sleeps until it is due, while all later arrivals wait.
+type queue struct {
+	stdin io.Writer
+	delay func() time.Duration
+
+	mu     sync.Mutex
+	filled sync.Cond
+	parts  []parcel
+	closed bool
+}
+
+type parcel struct {
+	due  time.Time
+	text []byte
+}
+
+func newQueue(stdin io.Writer, delay func() time.Duration) *queue {
+	q := &queue{stdin: stdin, delay: delay}
+	q.filled.L = &q.mu
+	return q
+}
+
+func (q *queue) run() {
+	for {
+		q.mu.Lock()
+		for len(q.parts) == 0 && !q.closed {
+			q.filled.Wait()
+		}
+		if q.closed {
+			q.mu.Unlock()
+			return
+		}
+		first := q.parts[0]
+		q.parts = q.parts[1:]
+		q.mu.Unlock()
+		time.Sleep(time.Until(first.due))
+		_, _ = q.stdin.Write(first.text)
+	}
+}
+
+func (q *queue) put(text []byte, delay time.Duration) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	p := parcel{time.Now().Add(delay), text}
+	at, _ := slices.BinarySearchFunc(q.parts, p, func(a, b parcel) int {
+		return cmp.Or(a.due.Compare(b.due), -1) // behind its equals
+	})
+	q.parts = slices.Insert(q.parts, at, p)
+	q.filled.Signal()
+}
+
+// Write takes a client's line, which is due at once.
+func (q *queue) Write(text []byte) (int, error) {
+	q.put(slices.Clone(text), 0)
+	return len(text), nil
+}
+
+func (q *queue) Close() error {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.closed = true
+	q.filled.Signal()
+	return nil
+}
+
+// With Options.Prompt, the node does not assume that a request has waited in a queue.
+func TestPromptRequests(t *testing.T) {
+	const least, most = time.Second / 20, time.Second * 85 / 100
+	for prompt, want := range map[bool]time.Duration{false: least, true: most} {
+		got := timeToError(t, Options{Seed: 1, ClientTimeout: 1000, Prompt: prompt}, 2*time.Second)
+		if (got - want).Abs() > 5*time.Millisecond {
+			t.Errorf("Prompt %v: the reply took %v, want %v", prompt, got, want)
+		}
+	}
+}

@@ -1,0 +1,148 @@
+package systemtest
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maelraft/scripts/short"
+)
+
+// others returns the nodes that are not the given one.
+func others(ids []string, id string) []string {
+	return slices.DeleteFunc(slices.Clone(ids), func(other string) bool { return other == id })
+}
+
+// leaderOf returns the leader that a node knows, after a write has made sure that there is one.
+func (n *network) leaderOf(node string) string {
+	n.t.Helper()
+	n.want("write_ok", node, "write", `"key":"leader?","value":0`)
+	return string(n.status(node).Leader)
+}
+
+func TestTransferRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, 10*time.Millisecond, three...)
+		defer c.close()
+		leader := c.leaderOf("n1")
+		for _, to := range append(others(three, leader), leader, leader) { // the last one leads already
+			for i, at := range three { // all are told the same, also when it is done
+				body := <-c.start(at, "transfer", fmt.Sprintf(`"node":%q`, to))
+				if string(body["type"]) != `"transfer_ok"` || string(body["leader"]) != quote(to) {
+					t.Errorf("transfer to %s at %s: %s", to, at, body)
+				}
+				if i == 0 && c.status(to).Role != "leader" {
+					t.Errorf("%s does not lead", to)
+				}
+			}
+		}
+		body := <-c.start(leader, "transfer", "")
+		if got := string(body["leader"]); got == quote(leader) || got == "" {
+			t.Errorf("transfer from %s to any other node: %s", leader, body)
+		}
+	})
+}
+
+func TestTransferErrors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, 10*time.Millisecond, three...)
+		defer c.close()
+		leader := c.leaderOf("n1")
+		rest := others(three, leader)
+		for _, at := range three {
+			c.want("12", at, "transfer", `"node":"n9"`)
+			c.want("12", at, "transfer", `"node":""`)
+			c.want("12", at, "transfer", `"node":3`)
+		}
+		c.isolate(rest[0], true)
+		c.want("14", leader, "transfer", fmt.Sprintf(`"node":%q`, rest[0])) // it never campaigns
+		c.want("write_ok", rest[1], "write", `"key":1,"value":1`)
+		time.Sleep(time.Second)
+		c.want("14", rest[1], "transfer", fmt.Sprintf(`"node":%q`, rest[0])) // is not even tried
+		c.want("11", rest[0], "transfer", `"node":"n1"`)                     // knows of no leader
+	})
+}
+
+// load records the replies to continuous writes, and the longest gap between two successful ones.
+type load struct {
+	*network
+	answers map[string]int
+	last    time.Time
+	gap     time.Duration
+}
+
+func (l *load) serve(node string, every time.Duration, until time.Time) (done chan struct{}) {
+	done = make(chan struct{})
+	go func() {
+		defer close(done)
+		for i := 0; time.Now().Before(until); i++ {
+			got := l.await(l.start(node, "write", fmt.Sprintf(`"key":%q,"value":%d`, node, i)), 10*time.Second)
+			l.mu.Lock()
+			l.answers[got]++
+			if now := time.Now(); got == "write_ok" {
+				l.gap, l.last = max(l.gap, now.Sub(l.last)), now
+			}
+			l.mu.Unlock()
+			time.Sleep(every)
+		}
+	}()
+	return done
+}
+
+// Under load, a leadership transfer fails no request, and pauses writes for only a few network
+// delays.
+func TestTransferUnderLoad(t *testing.T) {
+	t.Parallel()
+	cases := []struct {
+		ids     []string
+		latency time.Duration
+		early   bool
+	}{
+		{three, 10 * time.Millisecond, true},
+		{three, 50 * time.Millisecond, false},
+		{three, 50 * time.Millisecond, true},
+		{[]string{"n1", "n2", "n3", "n4", "n5"}, 50 * time.Millisecond, true},
+	}
+	for _, of := range short.Some(cases) {
+		synctest.Test(t, func(t *testing.T) {
+			c := startClusterWith(t, Options{Seed: 1, EarlyCommit: &of.early}, of.latency, of.ids...)
+			defer c.close()
+			c.leaderOf("n1")
+			time.Sleep(2 * time.Second)
+			const transfers = max(10/short.Step, 1)
+			l := &load{network: c.network, answers: map[string]int{}, last: time.Now()}
+			end := time.Now().Add((transfers + 1) * time.Second)
+			var clients []chan struct{}
+			for range 4 {
+				for _, id := range of.ids {
+					clients = append(clients, l.serve(id, 3*time.Millisecond, end))
+				}
+			}
+			time.Sleep(500 * time.Millisecond)
+			l.mu.Lock()
+			usual := l.gap
+			l.gap = 0
+			l.mu.Unlock()
+			for range transfers {
+				if got := c.await(c.start("n2", "transfer", ""), 5*time.Second); got != "transfer_ok" {
+					t.Errorf("transfer: %s", got)
+				}
+				time.Sleep(time.Second)
+			}
+			for _, done := range clients {
+				<-done
+			}
+			t.Logf("%d nodes, %v, early commit %t: longest time between served writes %.2f L, without transfers %.2f L; answers %v",
+				len(of.ids), of.latency, of.early, float64(l.gap)/float64(of.latency), float64(usual)/float64(of.latency), l.answers)
+			if len(l.answers) != 1 {
+				t.Errorf("not all writes were served: %v", l.answers)
+			}
+			const most = 8 // network delays
+			if l.gap > most*of.latency {
+				t.Errorf("%v without a served write", l.gap)
+			}
+		})
+	}
+}
