@@ -9,6 +9,7 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -57,8 +58,8 @@ func (s score) missedTargets() (missed []string) {
 		return nil
 	}
 	for _, t := range s.targets {
-		if r := s.compare(t, s.results[0]); r.missed {
-			missed = append(missed, "Missed: "+r.what+": "+r.found)
+		if c := s.compare(t); !c.Passed {
+			missed = append(missed, "Missed: "+c.String())
 		}
 	}
 	return missed
@@ -77,7 +78,7 @@ func (x challengeRunner) stageAnswer(g stageGrade, results []Result) report.Answ
 			ofTest = r.FirstFinding()
 		}
 	}
-	i := slices.IndexFunc(g.Checks, func(c checkGrade) bool { return !c.Passed })
+	i := slices.IndexFunc(g.Checks, func(c course.Check) bool { return !c.Passed })
 	if i < 0 {
 		return a
 	}

@@ -121,16 +121,16 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 	for _, s := range stages {
 		title := fmt.Sprintf("Stage %d of %d, %s: %s", s.Number(), len(course.Stages), s.Name, s.About)
 		out.Doing("%s ...", title)
-		grade, results, err := course.Blocked(blockedBy), []Result(nil), error(nil)
-		var found *searchFinding
+		checks, results, err := course.Blocked(blockedBy), []Result(nil), error(nil)
 		if blockedBy == "" {
-			grade, results, err = x.runStage(ctx, s, out)
-			found = extra.check(ctx, s, x.stageTests(s)[0], &grade)
-			if grade.Blocks() || cannotStart(s, results, err) {
+			checks, results, err = x.runStage(ctx, s, out)
+			if checks.Blocks() || cannotStart(s, results, err) {
 				blockedBy = s.Name
 			}
 		}
-		g := gradeOfStage(s, grade, results, err)
+		g := gradeOfStage(s, checks, results, err)
+		found := extra.check(ctx, s, x.stageTests(s)[0], &g)
+		g.addHints(s, results)
 		if g.answer = x.stageAnswer(g, results); ctx.Err() != nil {
 			return all, x.stop(ctx, out, name, g.answer.Report) // the test is stored, but not graded
 		}
@@ -162,17 +162,18 @@ func printStage(out *report.Printer, title string, g stageGrade, brief bool) {
 // waits, because the verdict of a test is not the grade: a valid test may lack evidence.
 func (x challengeRunner) runStage(
 	ctx context.Context, s course.Stage, out *report.Printer,
-) (grade course.Grade, results []Result, err error) {
+) (checks course.Checks, results []Result, err error) {
 	for i, o := range x.stageTests(s) {
 		o.caller.waiting = func(text string) { out.Doing("  waiting %s", text) }
 		var r Result
 		r, err = x.run(ctx, o, io.Discard)
 		results = append(results, r)
-		if grade.Add(s, s.Tests()[i], r.Result, cmp.Or(err, r.failure)); !grade.Passed() {
+		checks = append(checks, s.Check(s.Tests()[i], r.Result, cmp.Or(err, r.failure))...)
+		if !checks.Passed() {
 			break
 		}
 	}
-	return grade, results, err
+	return checks, results, err
 }
 
 // cannotStart reports that a stage's first test ended before a node got any message but init. The
@@ -185,33 +186,33 @@ func cannotStart(s course.Stage, results []Result, err error) bool {
 	return !errors.As(err, &crash) || crash.Last == "" || strings.Contains(crash.Last, `"node_ids"`)
 }
 
-// gradeOfStage returns a grade as --json has it. err is why the last test has no verdict.
-func gradeOfStage(s course.Stage, grade course.Grade, results []Result, err error) stageGrade {
+// gradeOfStage returns the grade of a stage's tests. err is why the last one has no verdict.
+func gradeOfStage(s course.Stage, checks course.Checks, results []Result, err error) stageGrade {
 	verdict := failedVerdict(results)
-	if grade.Passed() {
+	if checks.Passed() {
 		verdict = checker.Valid
 	}
-	g := newStageGrade(s.Name, verdict, results, err)
-	g.Note = grade.Note
+	g := newStageGrade(s.Name, verdict, checks, results, err)
 	for i := range g.Tests { // only the last test can be missing
 		g.Tests[i].name = string(s.Tests()[i])
 	}
-	for _, c := range grade.Checks {
-		g.Checks = append(g.Checks, checkGrade{c.Name, c.Passed, c.Found})
-	}
-	g.Hints = append(g.Hints, grade.Hints()...)
 	return g
+}
+
+// addHints adds the hints for a stage of the course. It follows the search, which can replace them.
+func (g *stageGrade) addHints(s course.Stage, results []Result) {
+	var tests []report.Result
+	for _, r := range results {
+		tests = append(tests, r.Result)
+	}
+	g.Hints = append(g.Hints, s.Hints(g.Checks, tests...)...)
 }
 
 // stageCard returns a line for each check of a stage, its hints, and its reports.
 func stageCard(g stageGrade) string {
 	b := &strings.Builder{}
 	for _, c := range g.Checks {
-		state := "ok"
-		if !c.Passed {
-			state = "MISSED"
-		}
-		inMargin(b, state, c.Name+": "+c.Found)
+		inMargin(b, checkLabel(c), c.String())
 	}
 	for _, hint := range g.Hints {
 		inMargin(b, "hint", hint)
@@ -219,16 +220,18 @@ func stageCard(g stageGrade) string {
 	if g.Note != "" {
 		inMargin(b, "note", g.Note)
 	}
-	return b.String() + stageReports(g) + "\n"
+	for _, t := range slices.Backward(g.Tests) { // a failure is in the last test
+		inMargin(b, "report", printable.Sprintf("%-10s %s", t.name+":", t.Report))
+	}
+	return b.String() + "\n"
 }
 
-// stageReports returns a line with the path of each report of a stage.
-func stageReports(g stageGrade) string {
-	b := &strings.Builder{}
-	for _, t := range slices.Backward(g.Tests) { // a failure is in the last test
-		printable.Fprintf(b, "  report  %-10s %s\n", t.name+":", t.Report)
+// checkLabel returns the label of a check on a card.
+func checkLabel(c course.Check) string {
+	if c.Passed {
+		return "ok"
 	}
-	return b.String()
+	return "MISSED"
 }
 
 // margin is the indentation of a text that has a label.

@@ -67,9 +67,9 @@ func searchConfig(s course.Stage, o Options) search.Config {
 // check adds the search to the grade of a stage, unless that has a finding already. It returns the
 // search's finding, or nil.
 func (c *courseSearch) check(
-	ctx context.Context, s course.Stage, o Options, grade *course.Grade,
+	ctx context.Context, s course.Stage, o Options, grade *stageGrade,
 ) *searchFinding {
-	if !grade.NeedsSearch() {
+	if !grade.Checks.NeedsSearch() {
 		return nil
 	}
 	found, isChecked := c.run(ctx, s, o, grade)
@@ -83,7 +83,7 @@ func (c *courseSearch) check(
 // run adds the search's verdict to the grade, or a note that says why there is none. isChecked
 // reports that the search has failed the stage, or has seen the nodes make progress.
 func (c *courseSearch) run(
-	ctx context.Context, s course.Stage, o Options, grade *course.Grade,
+	ctx context.Context, s course.Stage, o Options, grade *stageGrade,
 ) (found *searchFinding, isChecked bool) {
 	if c.off {
 		grade.Note = noteOff
@@ -114,8 +114,9 @@ func (c *courseSearch) run(
 }
 
 // gradeCoverage adds a search without a finding to a grade, and reports whether it checked progress.
-func gradeCoverage(s course.Stage, clusters int, c search.Coverage, grade *course.Grade) bool {
-	grade.AddSearch(s, course.Searched{Clusters: clusters, Calm: c.CalmPassed, Coverage: c.Line()})
+func gradeCoverage(s course.Stage, clusters int, c search.Coverage, grade *stageGrade) bool {
+	searched := course.Searched{Clusters: clusters, Calm: c.CalmPassed, Coverage: c.Line()}
+	grade.Checks = append(grade.Checks, s.SearchChecks(searched)...)
 	if c.CalmPassed > 0 {
 		return true
 	}
@@ -158,7 +159,7 @@ func whyNoSearch(ctx context.Context, program virtual.Config, o Options) string 
 // gradeFinding stores the run of a finding, and fails the stage with its story. A crash is only
 // a warning, because its cause may be an input that exists only in virtual time.
 func gradeFinding(
-	s course.Stage, r *virtualRun, origin, root string, grade *course.Grade,
+	s course.Stage, r *virtualRun, origin, root string, grade *stageGrade,
 ) *searchFinding {
 	result := r.result(course.SearchSeed(s), s.Postponed(), nil)
 	result.Challenge = s.Name
@@ -175,7 +176,9 @@ func gradeFinding(
 	if r.stall() != nil {
 		what = "the nodes stall"
 	}
-	grade.AddFinding(what+" in "+origin+":\n"+strings.Join(lines, "\n"), advice)
+	story := what + " in " + origin + ":\n" + strings.Join(lines, "\n")
+	grade.Checks = append(grade.Checks, course.SearchFinding(story, advice))
+	grade.Passed, grade.verdict = false, checker.Invalid // however busy the machine was
 	return &searchFinding{result, storyAnswer(lines, len(r.ending(r.finding())), advice)}
 }
 
@@ -197,7 +200,6 @@ func (x challengeRunner) addSearch(g *stageGrade, f searchFinding) {
 		g.Tests = append(g.Tests, test)
 	}
 	if f.fails() {
-		g.verdict = checker.Invalid // however busy the machine was
 		g.answer = x.stageAnswer(*g, []Result{f.result})
 		g.answer.Finding, g.answer.DetailsAbove = f.answer, true
 	}

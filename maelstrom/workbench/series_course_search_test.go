@@ -35,10 +35,8 @@ func searchCard(t *testing.T, s course.Stage, program string, args ...string) (s
 	if err := os.WriteFile(o.Bin, []byte(program), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	var grade course.Grade
-	found := new(courseSearch).check(t.Context(), s, o, &grade)
-	g := gradeOfStage(s, grade, nil, nil)
-	if found != nil {
+	g := gradeOfStage(s, nil, nil, nil)
+	if found := new(courseSearch).check(t.Context(), s, o, &g); found != nil {
 		challengeRunner{}.addSearch(&g, *found)
 	}
 	return g, strings.Join(strings.Fields(stageCard(g)), " ")
@@ -137,9 +135,9 @@ func TestCourseClaimsOnlyWhatItsSearchCovered(t *testing.T) {
 		{"raft-replication", partly, "no majority stalls", "no rule"},
 		{"raft-replication", skipped, "the members changed", "ok "},
 	} {
-		s, grade := course.Find(c.stage)[0], course.Grade{}
+		s, grade := course.Find(c.stage)[0], stageGrade{}
 		isChecked := gradeCoverage(s, 13, c.coverage, &grade)
-		card := stageCard(gradeOfStage(s, grade, nil, nil))
+		card := stageCard(grade)
 		if isChecked != (c.coverage.CalmPassed > 0) || !strings.Contains(card, c.want) ||
 			strings.Contains(card, c.lack) {
 			t.Errorf("%s: want %q without %q, got %v and:\n%s",
@@ -152,7 +150,7 @@ func TestCourseClaimsOnlyWhatItsSearchCovered(t *testing.T) {
 func TestLastScreenSaysThatNoStageWasSearched(t *testing.T) {
 	extra := courseSearch{off: true}
 	for _, s := range course.Stages {
-		extra.check(t.Context(), s, Options{}, &course.Grade{})
+		extra.check(t.Context(), s, Options{}, &stageGrade{})
 	}
 	out, passed := &bytes.Buffer{}, []stageGrade{{verdict: checker.Valid}}
 	x := challengeRunner{opts: DefaultOptions()}

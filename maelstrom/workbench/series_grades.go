@@ -13,6 +13,7 @@ import (
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/campaign"
+	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -28,15 +29,15 @@ type grades struct {
 }
 
 // stageGrade is the result of a stage of the Raft course, of a Gossip Glomers challenge, or of the
-// plain tests of one command.
+// plain tests of one command. The exit code and the last screen follow from it.
 type stageGrade struct {
-	Name   string       `json:"name"`
-	Passed bool         `json:"passed"`
-	Error  string       `json:"error,omitempty"`
-	Checks []checkGrade `json:"checks"`
-	Hints  []string     `json:"hints"`
-	Tests  []testGrade  `json:"tests"`
-	Note   string       `json:"note,omitempty"`
+	Name   string        `json:"name"`
+	Passed bool          `json:"passed"`
+	Error  string        `json:"error,omitempty"`
+	Checks course.Checks `json:"checks"`
+	Hints  []string      `json:"hints"`
+	Tests  []testGrade   `json:"tests"`
+	Note   string        `json:"note,omitempty"`
 
 	verdict  checker.Verdict   // determines the exit code
 	campaign *campaign.Summary // nil without --seeds
@@ -44,13 +45,6 @@ type stageGrade struct {
 }
 
 func (g stageGrade) failed() bool { return g.verdict != checker.Valid }
-
-// checkGrade is the result for one requirement of a stage.
-type checkGrade struct {
-	Name   string `json:"name"`
-	Passed bool   `json:"passed"`
-	Found  string `json:"found"`
-}
 
 // testGrade summarizes one test. Its results.json has the rest.
 type testGrade struct {
@@ -82,11 +76,13 @@ type findingGrade struct {
 	Proof   []string      `json:"proof,omitempty"`
 }
 
-// newStageGrade returns a grade without checks and hints. err is why its last test has no verdict.
-func newStageGrade(name string, verdict checker.Verdict, results []Result, err error) stageGrade {
+// newStageGrade returns a grade without hints. err is why its last test has no verdict.
+func newStageGrade(
+	name string, verdict checker.Verdict, checks course.Checks, results []Result, err error,
+) stageGrade {
 	g := stageGrade{
-		Name: name, Passed: verdict == checker.Valid, verdict: verdict,
-		Checks: []checkGrade{}, Hints: []string{}, Tests: []testGrade{},
+		Name: name, Passed: checks.Passed(), verdict: verdict,
+		Checks: append(course.Checks{}, checks...), Hints: []string{}, Tests: []testGrade{},
 	}
 	if err != nil {
 		g.Error = err.Error()
@@ -108,23 +104,12 @@ func plainGrade(workload string, results []Result, err error) stageGrade {
 	for _, r := range results {
 		verdict = checker.Worse(verdict, cmp.Or(r.Verdict, checker.Unknown))
 	}
-	g := newStageGrade(workload, verdict, results, err)
-	g.Checks = append(g.Checks, checkGrade{"verdict", g.Passed, string(verdict)})
-	return g
+	return newStageGrade(workload, verdict, verdictChecks(verdict), results, err)
 }
 
-// grade returns the grade of a Gossip Glomers challenge.
-func (s score) grade() stageGrade {
-	results := s.results
-	if s.err != nil {
-		results = append(results[:len(results):len(results)], s.aborted)
-	}
-	g := newStageGrade(s.name, s.verdict(), results, s.err)
-	g.Passed = s.passed() // by Maelstrom's rules, while the exit code also follows the strict ones
-	for _, r := range s.rows() {
-		g.Checks = append(g.Checks, checkGrade{r.what, !r.missed, r.found})
-	}
-	return g
+// verdictChecks returns the one requirement of tests that belong to no challenge.
+func verdictChecks(v checker.Verdict) course.Checks {
+	return course.Checks{{Name: "verdict", Passed: v == checker.Valid, Found: string(v)}}
 }
 
 func gradeTest(r Result) testGrade {
@@ -155,7 +140,7 @@ func gradeTest(r Result) testGrade {
 // writeFailedSeeds writes the seed of the last test of each failed stage, and how to repeat it.
 func writeFailedSeeds(w io.Writer, stages []stageGrade) {
 	for _, s := range stages {
-		if s.Passed && s.verdict == checker.Valid || len(s.Tests) == 0 {
+		if s.Passed && !s.failed() || len(s.Tests) == 0 {
 			continue
 		}
 		last := s.Tests[len(s.Tests)-1]

@@ -199,9 +199,9 @@ func (s score) showMissed(page report.Story) report.Story {
 // agrees with the verdict of the challenge.
 func (s score) storeMissed() error {
 	var missed []string
-	for _, r := range s.rows() {
-		if r.missed {
-			missed = append(missed, fmt.Sprintf("--challenge %s: %s: %s", s.name, r.what, r.found))
+	for _, c := range s.checks() {
+		if !c.Passed {
+			missed = append(missed, fmt.Sprintf("--challenge %s: %s", s.name, c))
 		}
 	}
 	if len(missed) > 0 && s.verdict() == checker.Unknown {

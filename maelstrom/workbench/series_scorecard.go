@@ -8,6 +8,7 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -17,7 +18,7 @@ func accepted(r Result) bool {
 	return r.Official == checker.Valid || r.Official == checker.Unknown && r.Strict == checker.Valid
 }
 
-// score is the result of a challenge.
+// score has the tests of a challenge, from which its grade follows.
 type score struct {
 	challenge
 	results []Result // of its tests
@@ -26,70 +27,65 @@ type score struct {
 	aborted Result   // what that test has stored
 }
 
-// row is the result for one requirement of a challenge.
-type row struct {
-	what, found string
-	missed      bool
-	toBeat      bool // there is no fixed limit: users compare the value with their earlier programs
+// grade returns the grade of the challenge.
+func (s score) grade() stageGrade {
+	results := s.results
+	if s.err != nil {
+		results = append(slices.Clone(results), s.aborted)
+	}
+	g := newStageGrade(s.name, s.verdict(), s.checks(), results, s.err)
+	g.Passed = s.passed() // by Maelstrom's rules, while the exit code also follows the strict ones
+	return g
 }
 
-// rows returns the result for each requirement of the course, which uses Maelstrom's verdict.
-func (s score) rows() (rows []row) {
+// checks returns the result for each requirement of the course, which uses Maelstrom's verdict.
+func (s score) checks() (checks course.Checks) {
 	for i, r := range s.results {
-		what := "verdict"
+		verdict := course.Check{Name: "verdict", Passed: accepted(r), Found: string(r.Official)}
 		if i > 0 {
-			what = "verdict with --nemesis " + r.Options.Nemesis
+			verdict.Name += " with --nemesis " + r.Options.Nemesis
 		}
-		verdict := row{what: what, found: string(r.Official), missed: !accepted(r)}
 		switch {
-		case verdict.missed:
-			verdict.found += ": " + whyOfficially(r)
+		case !verdict.Passed:
+			verdict.Found += ": " + whyOfficially(r)
 		case r.Verdict != checker.Valid && r.Official == checker.Valid:
-			verdict.found += " by Maelstrom's rules"
+			verdict.Found += " by Maelstrom's rules"
 		case r.Official == checker.Unknown:
-			verdict.found = "valid, but Maelstrom's own analysis would give up on this history"
+			verdict.Found = "valid, but Maelstrom's own analysis would give up on this history"
 		}
-		rows = append(rows, verdict)
+		checks = append(checks, verdict)
 		if i == 0 {
 			for _, t := range s.targets {
-				rows = append(rows, s.compare(t, r))
+				checks = append(checks, s.compare(t))
 			}
 		}
 	}
-	return rows
+	return checks
 }
 
-// compare returns the row for a target, with the baseline's value if it is known.
-func (s score) compare(t target, r Result) row {
-	now := t.row(r)
-	if s.before == nil || !now.toBeat {
-		return now
-	}
-	figure, _ := t.figure(r)
-	before, _ := t.figure(*s.before)
-	now.missed = t.fewer && figure >= before
-	if t.fewer {
-		now.found = fmt.Sprintf("%s; the target is below the %s of %s",
-			t.beside(figure, before), t.beside(before, figure), s.baseline)
-	} else {
-		now.found += fmt.Sprintf(" (%s in %s)", t.text(before), s.baseline)
-	}
-	return now
-}
-
-func (t target) row(r Result) row {
-	figure, known := t.figure(r)
+// compare checks the first test against a target. A target without a limit has the baseline's value
+// beside it, if that is known.
+func (s score) compare(t target) course.Check {
+	figure, known := t.figure(s.results[0])
+	passed, found := true, t.text(figure)
 	switch {
 	case !known:
-		return row{what: t.name, found: "unknown", missed: true}
+		passed, found = false, "unknown"
 	case t.total:
-		return row{what: t.name, found: t.beside(figure, 1) + "; the target is 1", missed: figure < 1}
+		passed, found = figure >= 1, t.beside(figure, 1)+"; the target is 1"
 	case t.below > 0:
-		found := fmt.Sprintf("%s; the target is below %s", t.beside(figure, t.below), t.text(t.below))
-		return row{what: t.name, found: found, missed: figure >= t.below}
-	default:
-		return row{what: t.name, found: t.text(figure), toBeat: true}
+		passed = figure < t.below
+		found = t.beside(figure, t.below) + "; the target is below " + t.text(t.below)
+	case s.before != nil && t.fewer:
+		before, _ := t.figure(*s.before)
+		passed = figure < before
+		found = fmt.Sprintf("%s; the target is below the %s of %s",
+			t.beside(figure, before), t.beside(before, figure), s.baseline)
+	case s.before != nil:
+		before, _ := t.figure(*s.before)
+		found += fmt.Sprintf(" (%s in %s)", t.text(before), s.baseline)
 	}
+	return course.Check{Name: t.name, Passed: passed, Found: found}
 }
 
 // text formats a value with its unit, to four significant digits.
@@ -136,14 +132,7 @@ func whyOfficially(r Result) string {
 }
 
 // passed reports whether all requirements of the course are met.
-func (s score) passed() bool {
-	for _, r := range s.rows() {
-		if r.missed {
-			return false
-		}
-	}
-	return s.err == nil
-}
+func (s score) passed() bool { return s.err == nil && s.checks().Passed() }
 
 // strictly returns the first test that is valid by Maelstrom's rules but not by the strict ones.
 func (s score) strictly() (Result, bool) {
@@ -193,35 +182,29 @@ func (s score) headline() string {
 func (s score) card(brief bool) string {
 	b := &strings.Builder{}
 	b.WriteString("\n" + s.headline())
-	for _, r := range s.rows() {
-		state := "ok"
-		if r.missed {
-			state = "MISSED"
+	for _, c := range s.checks() {
+		if brief && !c.Passed && strings.HasPrefix(c.Name, "verdict") {
+			c.Found, _, _ = strings.Cut(c.Found, ": ")
 		}
-		found := r.found
-		if brief && r.missed && strings.HasPrefix(r.what, "verdict") {
-			found, _, _ = strings.Cut(found, ": ")
-		}
-		printable.Fprintf(b, "  %-6s  %s: %s\n", state, r.what, found)
+		inMargin(b, checkLabel(c), printable.Line(c.String()))
 	}
 	if r, found := s.strictly(); found {
-		state := "MISSED"
+		label, text := "MISSED", "verdict by the strict rules: "+string(r.Strict)
 		if r.Quirks {
-			state = "note"
+			label = "note"
 		}
-		found := string(r.Strict)
 		if !brief || r.Quirks {
-			found += ": " + whyStrictly(r)
+			text += ": " + whyStrictly(r)
 		}
-		printable.Fprintf(b, "  %-6s  verdict by the strict rules: %s\n", state, found)
+		inMargin(b, label, printable.Line(text))
 	}
 	if stood := s.results[0].Figures.StoodStillMS; stood > 0 && len(s.targets) > 0 {
-		printable.Fprintf(b, "  note    the machine was too busy: the bench was paused for %.0f "+
-			"ms, which can increase latencies\n", stood)
+		inMargin(b, "note", fmt.Sprintf("the machine was too busy: the bench was paused for %.0f "+
+			"ms, which can increase latencies", stood))
 	}
 	for _, r := range s.results {
 		if page := filepath.Join(r.Store, report.PageFile); !brief || page != s.answer().Report {
-			printable.Fprintf(b, "  report  %s\n", page)
+			inMargin(b, "report", printable.Line(page))
 		}
 	}
 	return b.String()
@@ -241,12 +224,14 @@ func (s score) summary() string {
 		return "NOT PASSED: " + report.Finding{Text: s.err.Error()}.Summary()
 	}
 	passed, missed := "passed", []string(nil)
-	for _, r := range s.rows() {
-		switch {
-		case r.missed:
-			missed = append(missed, strings.TrimSuffix(r.what+": "+r.found, "."))
-		case r.toBeat:
-			passed += "; " + r.what + ": " + r.found
+	for _, c := range s.checks() {
+		if !c.Passed {
+			missed = append(missed, strings.TrimSuffix(c.String(), "."))
+		}
+	}
+	for _, t := range s.targets {
+		if !t.total && t.below == 0 { // users compare the value with their earlier programs
+			passed += "; " + s.compare(t).String()
 		}
 	}
 	r, found := s.strictly()

@@ -72,22 +72,22 @@ func TestStagePassesOnlyOnEvidence(t *testing.T) {
 	} {
 		s := Find(c.stage)[0]
 		r := evidence(s)
-		if g := gradeBoth(s, r); !g.Passed() || len(g.Hints()) > 0 {
+		if g := gradeBoth(s, r); !g.Passed() || len(s.Hints(g, r)) > 0 {
 			t.Fatalf("%s is not passed with all evidence: %+v", c.stage, g)
 		}
 		c.change(&r)
 		g := gradeBoth(s, r)
-		i := slices.IndexFunc(g.Checks, func(c Check) bool { return !c.Passed })
-		if i < 0 || !strings.Contains(g.Checks[i].Found, c.found) {
+		i := slices.IndexFunc(g, func(c Check) bool { return !c.Passed })
+		if i < 0 || !strings.Contains(g[i].Found, c.found) {
 			t.Errorf("%s: want %q, got %+v", c.stage, c.found, g)
 		}
 	}
 }
 
-func gradeBoth(s Stage, r report.Result) (g Grade) {
+func gradeBoth(s Stage, r report.Result) (g Checks) {
 	for _, test := range s.Tests() {
 		if g.Passed() {
-			g.Add(s, test, r, nil)
+			g = append(g, s.Check(test, r, nil)...)
 		}
 	}
 	return g
@@ -111,11 +111,13 @@ func TestRuleOfLaterStageOnlyWarns(t *testing.T) {
 	s := Find("raft-replication")[0]
 	r := evidence(s)
 	breaks("election-restriction")(&r)
-	if g := gradeBoth(s, r); !g.Passed() || len(g.Hints()) != 1 || !strings.Contains(g.Hints()[0], "raft-safety") {
-		t.Errorf("%+v, hints %q", g, g.Hints())
+	g := gradeBoth(s, r)
+	hints := s.Hints(g, r, r)
+	if !g.Passed() || len(hints) != 1 || !strings.Contains(hints[0], "raft-safety") {
+		t.Errorf("%+v, hints %q", g, hints)
 	}
 	breaks("state-machine-safety")(&r)
-	hints := gradeBoth(s, r).Hints()
+	hints = s.Hints(gradeBoth(s, r), r)
 	if len(hints) != 2 || !strings.Contains(hints[0], "raft-safety") {
 		t.Errorf("the likely cause does not come first: %q", hints)
 	}
@@ -143,9 +145,8 @@ func TestInvalidLoadShowsItsAnomaly(t *testing.T) {
 	a := checker.Anomaly{Name: "nonlinearizable", Story: []string{"cas of key 3"}}
 	r.Checked.Strict.Add(a)
 	r.Findings = []report.Finding{{Anomaly: &a, Evidence: a.Story, Advice: "compare"}}
-	var g Grade
-	g.Add(s, Load, r, nil)
-	if !strings.Contains(g.Checks[0].Found, "cas of key 3") || g.Hints()[0] != "compare" {
+	g := s.Check(Load, r, nil)
+	if !strings.Contains(g[0].Found, "cas of key 3") || s.Hints(g, r)[0] != "compare" {
 		t.Errorf("%+v", g)
 	}
 }

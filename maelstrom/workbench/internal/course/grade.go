@@ -12,24 +12,12 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// Grade is the result of a stage.
-type Grade struct {
-	// Checks lists the requirements. Likely causes come before their consequences.
-	Checks []Check
-	// Note is a remark on the Search that does not affect the grade, or "".
-	Note string
-	// warnings has the first finding of each postponed rule that the nodes have broken.
-	// Those that may follow from a broken rule of the stage are in consequences instead.
-	warnings, consequences []report.RaftFinding
-	// stall describes the first node that left input unread or a line unfinished in a failed test.
-	stall string
-}
-
-// Check is the result for one requirement.
+// Check is the result for one requirement, as --json prints it. The challenges and the plain tests
+// use it too; only the checks of a stage have the private fields.
 type Check struct {
-	Name   string
-	Passed bool
-	Found  string
+	Name   string `json:"name"`
+	Passed bool   `json:"passed"`
+	Found  string `json:"found"`
 	hint   string
 	// separate marks a failure that is not about the algorithm. It always gets its hint.
 	separate bool
@@ -39,86 +27,50 @@ type Check struct {
 	unexplained bool
 }
 
+// String returns the requirement and what was found.
+func (c Check) String() string { return c.Name + ": " + c.Found }
+
+// Checks lists requirements. Likely causes come before their consequences.
+type Checks []Check
+
 // Passed reports whether all requirements are met.
-func (g Grade) Passed() bool {
-	return !slices.ContainsFunc(g.Checks, func(c Check) bool { return !c.Passed })
+func (checks Checks) Passed() bool {
+	return !slices.ContainsFunc(checks, func(c Check) bool { return !c.Passed })
 }
 
 // Blocks reports that the nodes lack what all later stages need: they send no message of Raft that
 // the bench can read, or they serve no request at all.
-func (g Grade) Blocks() bool {
-	return slices.ContainsFunc(g.Checks, func(c Check) bool { return c.basic })
+func (checks Checks) Blocks() bool {
+	return slices.ContainsFunc(checks, func(c Check) bool { return c.basic })
 }
 
-// Blocked returns the grade of a stage that is not run, because the grade of an earlier one Blocks.
-func Blocked(by string) Grade {
-	return Grade{Checks: []Check{{Name: "stage", Found: "not run", hint: "Pass " + by + " first."}}}
+// Blocked returns the checks of a stage that is not run, because an earlier one Blocks.
+func Blocked(by string) Checks {
+	return Checks{{Name: "stage", Found: "not run", hint: "Pass " + by + " first."}}
 }
 
-// Hints names a stalled node and the broken rules of later stages, which may be the cause of all
-// else. It then says what to do about a crash, each violation of the protocol, and the first other
-// failed check. Rules of later stages that may be broken only as a consequence come last.
-func (g Grade) Hints() (hints []string) {
-	if g.stall != "" {
-		hints = append(hints, g.stall)
-	}
-	for _, f := range g.warnings {
-		hints = append(hints, fmt.Sprintf(hintPostponed, f.Rule, stageOf(f.Rule).Name, f.Text))
-	}
-	explained := false // later failures of the algorithm may be consequences of the first
-	for _, c := range g.Checks {
-		if c.Passed || slices.Contains(hints, c.hint) {
-			continue
-		}
-		if c.hint != "" && (c.separate || !explained) {
-			hints = append(hints, c.hint)
-		}
-		explained = explained || !c.separate
-	}
-	for _, f := range g.consequences {
-		hints = append(hints, fmt.Sprintf(hintConsequence, f.Rule, stageOf(f.Rule).Name, f.Text))
-	}
-	return hints
-}
-
-// Add grades one test of a stage. failure is the error that ended the test early, such as a crash.
+// Check grades one test of a stage. failure is the error that ended it early, such as a crash.
 //
-// Add lists every fault that the bench saw, whichever came first. It demands evidence for the
+// Check lists every fault that the bench saw, whichever came first. It demands evidence for the
 // requirements only if the test ran its course: after a crash, a rejected line or an unreadable
 // message, a scenario that was not reached says nothing about the algorithm.
-func (g *Grade) Add(s Stage, t Test, r report.Result, failure error) {
+func (s Stage) Check(t Test, r report.Result, failure error) Checks {
 	if r.Raft == nil {
 		r.Raft = &report.Raft{}
 	}
 	obstacles := slices.Concat(
 		protocolChecks(r, false), failureChecks(failure, r), s.messageChecks(t, r))
-	g.Checks = slices.Concat(g.Checks, obstacles, s.brokenRules(t, r), historyChecks(t, r))
+	var checks Checks = slices.Concat(obstacles, s.brokenRules(t, r), historyChecks(t, r))
 	if len(obstacles) == 0 {
-		g.Checks = append(g.Checks, s.evidenceChecks(t, r)...)
+		checks = append(checks, s.evidenceChecks(t, r)...)
 	}
 	if !r.Quirks {
-		g.Checks = append(g.Checks, protocolChecks(r, true)...)
+		checks = append(checks, protocolChecks(r, true)...)
 	}
-	if g.Passed() {
-		g.Checks = append(g.Checks, verdictChecks(t, r)...)
+	if checks.Passed() {
+		checks = append(checks, verdictChecks(t, r)...)
 	}
-	if !g.Passed() && len(r.Stalls) > 0 {
-		g.stall = cmp.Or(g.stall, r.Stalls[0])
-	}
-	g.addWarnings(s, r.Raft)
-}
-
-// addWarnings records the postponed rules that the nodes have broken.
-func (g *Grade) addWarnings(s Stage, raft *report.Raft) {
-	list := &g.warnings
-	for _, f := range raft.CausesFirst() {
-		switch {
-		case !slices.Contains(s.Postponed(), f.Rule):
-			list = &g.consequences
-		case !hasRule(slices.Concat(g.warnings, g.consequences), f.Rule):
-			*list = append(*list, f)
-		}
-	}
+	return checks
 }
 
 func hasRule(findings []report.RaftFinding, rule string) bool {

@@ -16,13 +16,12 @@ import (
 // A violation that Maelstrom tolerates fails a stage, but does not hide its other checks.
 func TestMildViolationComesLast(t *testing.T) {
 	t.Parallel()
-	var g Grade
-	g.Add(stageOf("one-vote-per-term"), Scenarios, report.Result{
+	g := stageOf("one-vote-per-term").Check(Scenarios, report.Result{
 		Violations: []*protocol.Violation{{Mild: true}}, Raft: &report.Raft{Messages: 1},
 	}, nil)
-	at := slices.IndexFunc(g.Checks, func(c Check) bool { return c.Name == "protocol" && !c.Passed })
-	if at < 1 || at != len(g.Checks)-1 {
-		t.Errorf("%+v", g.Checks)
+	at := slices.IndexFunc(g, func(c Check) bool { return c.Name == "protocol" && !c.Passed })
+	if at < 1 || at != len(g)-1 {
+		t.Errorf("%+v", g)
 	}
 }
 
@@ -30,8 +29,7 @@ func TestMildViolationComesLast(t *testing.T) {
 func TestRejectedLinesWithoutRaftBlock(t *testing.T) {
 	t.Parallel()
 	for messages, want := range []bool{true, false} {
-		var g Grade
-		g.Add(stageOf("one-vote-per-term"), Scenarios, report.Result{
+		g := stageOf("one-vote-per-term").Check(Scenarios, report.Result{
 			Violations: []*protocol.Violation{{}}, Raft: &report.Raft{Messages: messages},
 		}, nil)
 		if g.Blocks() != want {
@@ -41,11 +39,11 @@ func TestRejectedLinesWithoutRaftBlock(t *testing.T) {
 }
 
 // failures returns the failed checks, one per line.
-func failures(g Grade) string {
+func failures(g Checks) string {
 	var lines []string
-	for _, c := range g.Checks {
+	for _, c := range g {
 		if !c.Passed {
-			lines = append(lines, c.Name+": "+c.Found)
+			lines = append(lines, c.String())
 		}
 	}
 	return strings.Join(lines, "\n")
@@ -95,9 +93,8 @@ func TestNoFaultHidesAnother(t *testing.T) {
 					f.add(&r)
 				}
 			}
-			var g Grade
-			g.Add(s, test, r, crash)
-			listed, hints := failures(g), strings.Join(g.Hints(), "\n")
+			g := s.Check(test, r, crash)
+			listed, hints := failures(g), strings.Join(s.Hints(g, r), "\n")
 			for i, f := range faults {
 				has := subset&(1<<i) != 0
 				lacksHint := has && !strings.Contains(hints, f.hint)
@@ -128,11 +125,10 @@ func TestHintsFollowWhatTheBenchSaw(t *testing.T) {
 		r.Findings = []report.Finding{
 			{Scenario: &r.Scenarios[0], Evidence: []string{"n0 sent nothing"}, Advice: c.advice},
 		}
-		var g Grade
-		g.Add(s, Scenarios, r, c.failure)
+		g := s.Check(Scenarios, r, c.failure)
 		isShown := strings.Contains(failures(g), "n0 sent nothing")
-		if !slices.Equal(g.Hints(), c.hints) || isShown != (c.failure == nil) {
-			t.Errorf("%+v: got %q with the hints %q", c, failures(g), g.Hints())
+		if !slices.Equal(s.Hints(g, r), c.hints) || isShown != (c.failure == nil) {
+			t.Errorf("%+v: got %q with the hints %q", c, failures(g), s.Hints(g, r))
 		}
 	}
 }
@@ -148,19 +144,17 @@ func TestUnreadableMessagesBlockWithoutBlame(t *testing.T) {
 	} {
 		r := evidence(Stages[0])
 		mark(&r)
-		var alone Grade
-		alone.Add(Stages[0], Scenarios, r, nil)
-		if !alone.Blocks() || !slices.Equal(alone.Hints(), []string{hintUnreadable}) {
+		alone := Stages[0].Check(Scenarios, r, nil)
+		if !alone.Blocks() || !slices.Equal(Stages[0].Hints(alone, r), []string{hintUnreadable}) {
 			t.Errorf("%+v", alone)
 		}
 		// A rule that the readable messages prove broken keeps its hint.
 		breaks("one-vote-per-term")(&r)
 		hints := []string{hintUnreadable, "keep one-vote-per-term"}
-		var g Grade
-		g.Add(Stages[0], Scenarios, r, nil)
+		g := Stages[0].Check(Scenarios, r, nil)
 		listed := failures(g)
 		if !strings.Contains(listed, message) || !strings.Contains(listed, "one-vote-per-term") ||
-			!g.Blocks() || !slices.Equal(g.Hints(), hints) {
+			!g.Blocks() || !slices.Equal(Stages[0].Hints(g, r), hints) {
 			t.Errorf("%+v", g)
 		}
 	}
@@ -182,8 +176,8 @@ func TestNoStagePassesWithoutReadableVotes(t *testing.T) {
 			})
 			r.Raft.Rules, r.Raft.Unreadable = append(others, unchecked), c.unreadable
 			g := gradeBoth(s, r)
-			if failures(g) != c.found || !slices.Equal(g.Hints(), []string{c.hint}) {
-				t.Errorf("%s: got %q with the hints %q", s.Name, failures(g), g.Hints())
+			if failures(g) != c.found || !slices.Equal(s.Hints(g, r), []string{c.hint}) {
+				t.Errorf("%s: got %q with the hints %q", s.Name, failures(g), s.Hints(g, r))
 			}
 		}
 	}
@@ -194,13 +188,12 @@ func TestFaultsJudgeSafetyOnly(t *testing.T) {
 	s := Find("raft-persistence")[0]
 	r := report.Result{Verdict: checker.Unknown, Raft: &report.Raft{Note: "the journal is cut"}}
 	r.Figures.Operations = figures.Counts{Total: 100}
-	var idle, unsafe Grade
-	idle.Add(s, Faults, r, nil)
-	if !idle.Passed() || !strings.HasPrefix(idle.Checks[0].Found, "0 requests served") {
+	idle := s.Check(Faults, r, nil)
+	if !idle.Passed() || !strings.HasPrefix(idle[0].Found, "0 requests served") {
 		t.Errorf("nodes that served nothing: %+v", idle)
 	}
 	breaks("log-matching")(&r)
-	unsafe.Add(s, Faults, r, nil)
+	unsafe := s.Check(Faults, r, nil)
 	if !strings.Contains(failures(unsafe), "rule log-matching: broken under faults") {
 		t.Errorf("nodes that broke a rule: %+v", unsafe)
 	}
@@ -208,9 +201,8 @@ func TestFaultsJudgeSafetyOnly(t *testing.T) {
 
 func TestStallIsTheFirstHint(t *testing.T) {
 	t.Parallel()
-	var g Grade
-	g.Add(stageOf("one-vote-per-term"), Scenarios, report.Result{Stalls: []string{"seen"}}, nil)
-	if hints := g.Hints(); len(hints) == 0 || hints[0] != "seen" {
+	s, r := stageOf("one-vote-per-term"), report.Result{Stalls: []string{"seen"}}
+	if hints := s.Hints(s.Check(Scenarios, r, nil), r); len(hints) == 0 || hints[0] != "seen" {
 		t.Error(hints)
 	}
 }
@@ -226,10 +218,9 @@ func TestBusyMachineExcusesATimeoutButNoCrash(t *testing.T) {
 		{context.DeadlineExceeded, "", 0},
 		{errors.New("n0 ended"), "busy", 0},
 	} {
-		var g Grade
-		g.Add(Stages[0], Scenarios, report.Result{Busy: c.busy}, c.failure)
-		if len(g.Hints()) != c.hints {
-			t.Errorf("%+v: the hints are %q", c, g.Hints())
+		g := Stages[0].Check(Scenarios, report.Result{Busy: c.busy}, c.failure)
+		if hints := Stages[0].Hints(g); len(hints) != c.hints {
+			t.Errorf("%+v: the hints are %q", c, hints)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package course
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -22,6 +23,55 @@ const (
 	hintConsequence = "After the faults above, the nodes also broke the rule %s, which counts " +
 		"from the stage %s on: %s"
 )
+
+// Hints advises on the checks of a stage, whose tests had the given results. It names a stalled
+// node and the broken rules of later stages, which may be the cause of all else. It then says what
+// to do about a crash, each violation of the protocol, and the first other failed check. Rules of
+// later stages that may be broken only as a consequence come last.
+func (s Stage) Hints(checks Checks, results ...report.Result) (hints []string) {
+	if n := len(checks); n > 0 && checks[n-1].isSearchFinding() {
+		// The finding is the same on every machine, so it replaces the guesses at why evidence was
+		// lacking.
+		checks = checks[n-1:]
+	} else if n := len(results); n > 0 && !checks.Passed() && len(results[n-1].Stalls) > 0 {
+		hints = append(hints, results[n-1].Stalls[0]) // a failure is in the last test
+	}
+	warnings, consequences := s.laterRules(results)
+	for _, f := range warnings {
+		hints = append(hints, fmt.Sprintf(hintPostponed, f.Rule, stageOf(f.Rule).Name, f.Text))
+	}
+	explained := false // later failures of the algorithm may be consequences of the first
+	for _, c := range checks {
+		if c.Passed || slices.Contains(hints, c.hint) {
+			continue
+		}
+		if c.hint != "" && (c.separate || !explained) {
+			hints = append(hints, c.hint)
+		}
+		explained = explained || !c.separate
+	}
+	for _, f := range consequences {
+		hints = append(hints, fmt.Sprintf(hintConsequence, f.Rule, stageOf(f.Rule).Name, f.Text))
+	}
+	return hints
+}
+
+// laterRules returns the first finding of each postponed rule that the nodes have broken.
+// Those that may follow from a broken rule of the stage are consequences; the others are warnings.
+func (s Stage) laterRules(results []report.Result) (warnings, consequences []report.RaftFinding) {
+	for _, r := range results {
+		list := &warnings
+		for _, f := range r.Raft.CausesFirst() {
+			switch {
+			case !slices.Contains(s.Postponed(), f.Rule):
+				list = &consequences
+			case !hasRule(slices.Concat(warnings, consequences), f.Rule):
+				*list = append(*list, f)
+			}
+		}
+	}
+	return warnings, consequences
+}
 
 // findingFor returns the first finding that matches, or the zero Finding.
 func findingFor(r report.Result, matches func(report.Finding) bool) report.Finding {

@@ -15,10 +15,9 @@ func TestTheHintForTheCauseComesFirst(t *testing.T) {
 		{later, own, "The nodes broke the rule " + later},
 	} {
 		findings := []report.RaftFinding{{Rule: c.first}, {Rule: c.second}}
-		var g Grade
-		raft := &report.Raft{Messages: 1, Findings: findings}
-		g.Add(stage, Scenarios, report.Result{Raft: raft}, nil)
-		if hints := g.Hints(); len(hints) != 2 || !strings.HasPrefix(hints[0], c.want) {
+		r := report.Result{Raft: &report.Raft{Messages: 1, Findings: findings}}
+		hints := stage.Hints(stage.Check(Scenarios, r, nil), r)
+		if len(hints) != 2 || !strings.HasPrefix(hints[0], c.want) {
 			t.Errorf("%s, then %s: %q", c.first, c.second, hints)
 		}
 	}

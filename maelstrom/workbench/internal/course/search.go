@@ -24,9 +24,9 @@ func (s Stage) Unsearched() []string {
 
 // NeedsSearch reports whether a search can change or explain the grade: the stage is passed so far,
 // or only waited in vain. Nodes that stall cause such a wait, but so does a busy machine.
-func (g Grade) NeedsSearch() bool {
+func (checks Checks) NeedsSearch() bool {
 	isFinding := func(c Check) bool { return !c.Passed && !c.unexplained }
-	return !slices.ContainsFunc(g.Checks, isFinding)
+	return !slices.ContainsFunc(checks, isFinding)
 }
 
 // Searched is what a search without a finding has covered.
@@ -37,8 +37,8 @@ type Searched struct {
 	Coverage string
 }
 
-// AddSearch records a search without a finding. It claims only what the search has checked.
-func (g *Grade) AddSearch(s Stage, searched Searched) {
+// SearchChecks returns the checks for a search without a finding. They claim only what it covered.
+func (s Stage) SearchChecks(searched Searched) Checks {
 	var held []string
 	if !s.StallsOnly {
 		held = append(held, fmt.Sprintf("no rule is broken in %d clusters", searched.Clusters))
@@ -47,20 +47,17 @@ func (g *Grade) AddSearch(s Stage, searched Searched) {
 		held = append(held, fmt.Sprintf("no majority stalls in the %d clusters with a calm phase",
 			searched.Calm))
 	}
-	if len(held) > 0 {
-		found := strings.Join(held, ", and ") + "\nSeen in virtual time: " + searched.Coverage + "."
-		g.Checks = append(g.Checks, Check{Name: string(Search), Passed: true, Found: found})
+	if len(held) == 0 {
+		return nil
 	}
+	found := strings.Join(held, ", and ") + "\nSeen in virtual time: " + searched.Coverage + "."
+	return Checks{{Name: string(Search), Passed: true, Found: found}}
 }
 
-// AddFinding records a search that has broken a rule. story says how, and advice may be "". The
-// finding is the same on every machine, so it replaces the guesses at why evidence was lacking.
-func (g *Grade) AddFinding(story, advice string) {
-	g.stall = ""
-	for i := range g.Checks {
-		g.Checks[i].hint = ""
-	}
-	g.Checks = append(g.Checks, Check{
-		Name: string(Search), Found: story, hint: advice, separate: true,
-	})
+// SearchFinding returns the check for a search that has broken a rule. story says how, and advice
+// may be "".
+func SearchFinding(story, advice string) Check {
+	return Check{Name: string(Search), Found: story, hint: advice}
 }
+
+func (c Check) isSearchFinding() bool { return c.Name == string(Search) && !c.Passed }

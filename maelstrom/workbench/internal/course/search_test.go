@@ -39,8 +39,8 @@ func TestFindingReplacesTheGuesses(t *testing.T) {
 	r := evidence(Stages[0])
 	r.Scenarios, r.Stalls = nil, []string{"n0 left input unread"}
 	r.Raft.Rules = nil
-	g := gradeBoth(Stages[0], r)
-	if g.AddFinding("story", "advice"); !slices.Equal(g.Hints(), []string{"advice"}) {
-		t.Errorf("the hints are %q", g.Hints())
+	checks := append(gradeBoth(Stages[0], r), SearchFinding("story", "advice"))
+	if hints := Stages[0].Hints(checks, r); !slices.Equal(hints, []string{"advice"}) {
+		t.Errorf("the hints are %q", hints)
 	}
 }
