@@ -229,7 +229,7 @@ func TestAdviceOnErrors(t *testing.T) {
 }
 
 // Slowness can make a node unavailable, but it cannot take away a handler or a key.
-func TestBusyMachineExcusesOnlySlowness(t *testing.T) {
+func TestBusyMachineDowngradesOnlySlowness(t *testing.T) {
 	t.Parallel()
 	for _, m := range []mistake{unsupported, missingKey, localSet, unavailable} {
 		r, _ := m.run(t, "echo", starveIn(loadPhase, finalPhase))

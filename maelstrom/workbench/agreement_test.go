@@ -172,7 +172,7 @@ func TestMalformedReplyIsTheFirstReason(t *testing.T) {
 	if err != nil || !strings.Contains(r.Reasons[0], `field "extra"`) {
 		t.Errorf("under the name maelstrom: %q, %v", r.Reasons, err)
 	}
-	j, violation := judgement{}, &protocol.Violation{Node: "n0", Why: "its reply has no value"}
+	j, violation := judgment{}, &protocol.Violation{Node: "n0", Why: "its reply has no value"}
 	j.add(checker.Invalid, "lost (1)")
 	(&evidence{}).judgeViolations(&j, &report.Result{Violations: []*protocol.Violation{violation}})
 	if reasons := j.causes.Reasons(false); reasons[0] != violation.Error() {
@@ -181,8 +181,8 @@ func TestMalformedReplyIsTheFirstReason(t *testing.T) {
 }
 
 // The part of a check that was not decided is no reason for an invalid verdict.
-func TestDoubtsAreNotAnomalies(t *testing.T) {
-	j := judgement{}
+func TestUndecidedChecksAreNotAnomalies(t *testing.T) {
+	j := judgment{}
 	j.checked.Official.GiveUp("it is too long")
 	j.checked.Strict.Doubt("undecided", "key 1 is too long")
 	j.checked.Strict.Report("lost", nil, "7 is lost")
@@ -203,7 +203,7 @@ func TestAvailabilityIsRoundedLikeMaelstroms(t *testing.T) {
 	for range 9 {
 		ops = append(ops, &history.Op{Operation: read, Outcome: history.OK})
 	}
-	j := judgement{}
+	j := judgment{}
 	j.checkAvailability(ops, 0.9)
 	if j.official() != checker.Invalid || j.strict() != checker.Valid {
 		t.Errorf("%+v", j.causes)

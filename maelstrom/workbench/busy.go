@@ -17,9 +17,9 @@ import (
 
 // This file keeps the bench from blaming a node for a machine that is too busy. Some rules hold
 // only if the nodes had time to answer and to converge. If they had not, a breach of these rules is
-// excused: it makes the verdict unknown. Any other breach makes it invalid on any machine. Each
-// such rule belongs to a phase, and only starvation that affects this phase excuses it. The excuse
-// is withdrawn if the diagnosis finds a cause that slowness cannot produce (see evidence.judge).
+// downgraded: it makes the verdict unknown. Any other breach makes it invalid on any machine. Each
+// such rule belongs to a phase, and only starvation that affects this phase downgrades it. It
+// counts in full if the diagnosis finds a cause that slowness cannot produce (see evidence.judge).
 
 // lateAnomalies are those that a correct node also has if the final operations come too early.
 var lateAnomalies = []string{
@@ -47,7 +47,7 @@ const (
 )
 
 // start ends the current phase and starts another. It discards the measurement of the start of the
-// nodes: many programs saturate the machine then, which excuses nothing that they do later.
+// nodes: many programs saturate the machine then, which explains nothing that they do later.
 func (g *gauge) start(p testPhase) {
 	if g.phase != starting {
 		g.stop()
@@ -88,19 +88,19 @@ func (e *evidence) starvedIn(p testPhase) bool {
 	return e.gauge.starved[p] != "" || p == finishing && !settled && e.starvedIn(loading)
 }
 
-// excusesTiming reports whether the rules of a phase that rest on timing are excused, because the
-// test was stopped or starved.
-func (e *evidence) excusesTiming(p testPhase) bool {
+// isUntimed reports whether breaches of the rules of a phase that rest on timing are downgraded,
+// because the test was stopped or starved.
+func (e *evidence) isUntimed(p testPhase) bool {
 	return e.stopped || e.starvedIn(p) && !e.opts.behavior.ignoresBusy && !e.slownessRuledOut
 }
 
-// excusesError reports whether starvation may have caused the error that ended the test.
-func (e *evidence) excusesError(err error) bool {
-	return process.MayBeSlow(err) && e.excusesTiming(e.gauge.phase)
+// mayBeStarvation reports whether starvation may have caused the error that ended the test.
+func (e *evidence) mayBeStarvation(err error) bool {
+	return process.MayBeSlow(err) && e.isUntimed(e.gauge.phase)
 }
 
-// concludeBusy ends a test after an error that excusesError accepts. The verdict is unknown, unless
-// the load has started and its history has a safety anomaly.
+// concludeBusy ends a test after an error that mayBeStarvation accepts. The verdict is unknown,
+// unless the load has started and its history has a safety anomaly.
 func (b *bench) concludeBusy(ctx context.Context, err error) (Result, error) {
 	if b.end > 0 {
 		b.failure = err
@@ -109,11 +109,11 @@ func (b *bench) concludeBusy(ctx context.Context, err error) (Result, error) {
 	return b.concludeUnstarted(err), nil
 }
 
-// distrustTiming excuses the anomalies that early final operations can cause, unless a safety
+// distrustTiming downgrades the anomalies that early final operations can cause, unless a safety
 // anomaly proves the nodes wrong. That of the strict check also counts for the official one, whose
 // names are coarser: its wrong-sum may be too low or too high. distrustTiming must be called before
 // any verdict is added to that of the checker.
-func (j *judgement) distrustTiming() {
+func (j *judgment) distrustTiming() {
 	onlyLate := func(r checker.Reading) bool {
 		isSafety := func(a checker.Anomaly) bool {
 			return !a.Undecided && !slices.Contains(lateAnomalies, a.Name)
@@ -123,31 +123,31 @@ func (j *judgement) distrustTiming() {
 	late := onlyLate(j.checked.Strict)
 	lateOfficially := late && onlyLate(j.checked.Official)
 	for i, c := range j.causes {
-		j.causes[i].Official = j.excuse(c.Official, lateOfficially)
-		j.causes[i].Strict = j.excuse(c.Strict, late)
+		j.causes[i].Official = j.downgrade(c.Official, lateOfficially)
+		j.causes[i].Strict = j.downgrade(c.Strict, late)
 	}
 }
 
-// excuse returns the verdict that counts, given that of a rule that rests on timing.
-func (j *judgement) excuse(v checker.Verdict, excused bool) checker.Verdict {
-	if v != checker.Invalid || !excused {
+// downgrade returns the verdict that counts, given that of a rule that rests on timing.
+func (j *judgment) downgrade(v checker.Verdict, untimed bool) checker.Verdict {
+	if v != checker.Invalid || !untimed {
 		return v
 	}
-	j.excused = true
+	j.downgraded = true
 	return checker.Unknown
 }
 
-// timed is excuse for a rule of the load phase.
-func (j *judgement) timed(v checker.Verdict) checker.Verdict { return j.excuse(v, j.untimed) }
+// timed is downgrade for a rule of the load phase.
+func (j *judgment) timed(v checker.Verdict) checker.Verdict { return j.downgrade(v, j.untimed) }
 
 // failStrictUnless is failStrict for a rule that rests on timing.
-func (j *judgement) failStrictUnless(excused bool, why string) {
-	j.addStrict(j.excuse(checker.Invalid, excused), why)
+func (j *judgment) failStrictUnless(untimed bool, why string) {
+	j.addStrict(j.downgrade(checker.Invalid, untimed), why)
 }
 
 // blameBusy adds the reason from busyReason to a verdict that is unknown. It comes first only if it
-// has excused a breach: otherwise the verdict has a cause of its own.
-func (j *judgement) blameBusy(busy string, quirks bool) {
+// has downgraded a breach: otherwise the verdict has a cause of its own.
+func (j *judgment) blameBusy(busy string, quirks bool) {
 	if busy == "" || j.causes.Verdict(quirks) != checker.Unknown {
 		return
 	}
@@ -158,7 +158,7 @@ func (j *judgement) blameBusy(busy string, quirks bool) {
 	if j.strict() == checker.Unknown {
 		j.addStrict(checker.Unknown, busy)
 	}
-	if j.excused {
+	if j.downgraded {
 		j.lead(others)
 	}
 }

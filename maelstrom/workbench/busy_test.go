@@ -41,7 +41,7 @@ func starveIn(starved ...int) func(*bench) {
 	}
 }
 
-func TestStarvationExcusesOnlyTiming(t *testing.T) {
+func TestStarvationDowngradesOnlyTiming(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		defect, availability string
@@ -113,14 +113,14 @@ func TestStarvedRestartKeepsAnomalies(t *testing.T) {
 }
 
 // The final reads of a starved cluster may come before it has converged.
-func TestStarvationExcusesLateAnomalies(t *testing.T) {
+func TestStarvationDowngradesLateAnomalies(t *testing.T) {
 	for names, want := range map[string]checker.Verdict{
 		sets.Lost + " " + checker.SilentNode:     checker.Unknown,
 		counters.Lost + " " + counters.Disagree:  checker.Unknown,
 		sets.Lost + " " + sets.Forgotten:         checker.Invalid,
 		counters.Twice + " " + counters.Disagree: checker.Invalid,
 	} {
-		j := judgement{}
+		j := judgment{}
 		for _, name := range strings.Fields(names) {
 			j.checked.Strict.Add(checker.Anomaly{Name: name})
 		}
@@ -133,8 +133,8 @@ func TestStarvationExcusesLateAnomalies(t *testing.T) {
 	}
 }
 
-// maelraft check excuses the anomalies that the test has excused.
-func TestCheckKeepsExcuse(t *testing.T) {
+// maelraft check downgrades the anomalies that the test has downgraded.
+func TestCheckKeepsDowngrade(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 0.2)
 	o.Workload, o.Rate, o.NodeCount = "g-counter", 20, 1
@@ -199,8 +199,8 @@ func TestViolationOutlastsError(t *testing.T) {
 	}
 }
 
-// Starvation excuses a final value only if it came in the final phase and the value is too low.
-func TestStarvationExcusesOnlyLateCounters(t *testing.T) {
+// Starvation explains a final value only if it came in the final phase and the value is too low.
+func TestStarvationDowngradesOnlyLateCounters(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		value, phase int
@@ -230,7 +230,7 @@ func TestStarvationExcusesOnlyLateCounters(t *testing.T) {
 }
 
 // maelraft check agrees with a challenge that missed a target while one of its tests was starved.
-func TestCheckKeepsExcuseOfChallenge(t *testing.T) {
+func TestCheckKeepsDowngradeOfChallenge(t *testing.T) {
 	t.Parallel()
 	chosen, _ := findChallenges("3d")
 	s := score{challenge: chosen[0]}
@@ -261,7 +261,7 @@ func TestUnknownVerdictHasReason(t *testing.T) {
 			Operation: &kafka.Poll{},
 		},
 	}}
-	j := judgement{}
+	j := judgment{}
 	j.checked.Official.Verdict, j.checked.Strict.Verdict = checker.Unknown, checker.Unknown
 	j.addChecked(h)
 	j.blameBusy("busy", false)

@@ -52,6 +52,6 @@ type behavior struct {
 	// fixedQuirks means that the user cannot turn off Options.MaelstromQuirks, so no message
 	// mentions its flag.
 	fixedQuirks bool
-	// ignoresBusy keeps a busy machine from excusing late or missing replies.
+	// ignoresBusy makes late or missing replies count in full on a busy machine.
 	ignoresBusy bool
 }

@@ -237,7 +237,7 @@ func (o CheckOptions) hasOtherModels(h *history.History) bool {
 }
 
 // addRules adds what the source shows besides the checker's result.
-func (s *source) addRules(j *judgement, in input, opts CheckOptions) error {
+func (s *source) addRules(j *judgment, in input, opts CheckOptions) error {
 	h := in.history
 	if s.run != nil {
 		j.addStoredRun(s.run, h, opts.hasOtherModels(h))
@@ -256,7 +256,7 @@ func (s *source) addRules(j *judgement, in input, opts CheckOptions) error {
 }
 
 // addFileRules applies the rules for a history that is checked without the results of its run.
-func addFileRules(j *judgement, h *history.History) {
+func addFileRules(j *judgment, h *history.History) {
 	switch {
 	case !h.Foreign, len(h.Ops) == 0 && len(h.Notes) == 0:
 		j.addHistoryRules(h)

@@ -115,13 +115,13 @@ func (r *storedRun) causes(otherModels bool) report.Causes {
 // addStoredRun merges the verdicts of the test into those of the checker. With otherModels, the
 // checker was asked a different question than in the test, so a test that failed for anomalies
 // alone does not count.
-func (j *judgement) addStoredRun(run *storedRun, h *history.History, otherModels bool) {
+func (j *judgment) addStoredRun(run *storedRun, h *history.History, otherModels bool) {
 	aborted := run.aborted() && len(run.reasonsBesideChecker()) > 0
 	if aborted {
 		// The test did not judge this history. It lacks the final phase that checkers expect.
 		for i, c := range j.causes {
-			j.causes[i].Official = j.excuse(c.Official, true)
-			j.causes[i].Strict = j.excuse(c.Strict, true)
+			j.causes[i].Official = j.downgrade(c.Official, true)
+			j.causes[i].Strict = j.downgrade(c.Strict, true)
 		}
 	}
 	others := len(j.causes)

@@ -117,7 +117,7 @@ func isTransactional(workload string) bool { return strings.HasPrefix(workload, 
 
 // addJepsenRun applies what the directory of Jepsen's run shows and its history does not. It does
 // not take over the verdict of results.edn, which also depends on whether gnuplot was installed.
-func addJepsenRun(j *judgement, dir string, t recordedTest, h *history.History) error {
+func addJepsenRun(j *judgment, dir string, t recordedTest, h *history.History) error {
 	log := filepath.Join(dir, jepsenLogFile)
 	if t.Availability != "" {
 		least, err := Options{Availability: t.Availability}.leastOK()

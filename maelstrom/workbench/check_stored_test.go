@@ -82,7 +82,7 @@ func TestCheckShowsTheFirstLineOfACrash(t *testing.T) {
 		Official: checker.Unknown, Strict: checker.Unknown,
 		Reasons: []string{"node n0 ended.\nIts last stderr lines:\n  oops"},
 	}}
-	var j judgement
+	var j judgment
 	j.addStoredRun(crashed, &history.History{}, false)
 	want := []string{"node n0 ended. (results.json has the details)"}
 	if got := j.causes.Reasons(false); !slices.Equal(got, want) {
@@ -172,7 +172,7 @@ func TestOtherModelsReplaceStoredAnomalies(t *testing.T) {
 		run.Checked.Strict = resultfile.Reading{
 			Verdict: checker.Invalid, Counts: map[string]int{"G2-item": 3},
 		}
-		j := judgement{}
+		j := judgment{}
 		if j.addStoredRun(run, &history.History{}, c.otherModels); j.strict() != c.want {
 			t.Errorf("%+v: %s", c, j.strict())
 		}

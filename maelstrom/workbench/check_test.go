@@ -209,14 +209,14 @@ func TestCrashesDoNotCountAgainstAvailability(t *testing.T) {
 		{Operation: &kafka.Poll{}, Outcome: history.OK}, {Operation: &kafka.Crash{}, Outcome: history.Info},
 	}
 	for _, quirks := range []bool{false, true} {
-		j := judgement{}
+		j := judgment{}
 		j.checkAvailability(ops, 1)
 		if j.official() != checker.Invalid || j.strict() != checker.Valid ||
 			len(j.causes.Reasons(quirks)) != 1 {
 			t.Errorf("quirks %v: %+v", quirks, j)
 		}
 	}
-	j := judgement{}
+	j := judgment{}
 	failed := &history.Op{Operation: &kafka.Poll{}, Outcome: history.Fail}
 	j.checkAvailability(append(ops, failed), 1)
 	if j.strict() != checker.Invalid || len(j.causes.Reasons(false)) != 1 {

@@ -63,23 +63,23 @@ func (c ReplayCommand) replay(ctx context.Context, out *report.Printer, s *virtu
 	s.Seed, s.Clusters, s.Served = schedule.Seed, 1, r.checked.Served
 	s.Actions, s.Skipped = len(r.played), r.cluster.Skipped()
 	s.tell(out, r)
-	var doubts []string
+	var inconclusive []string
 	if r.finding() == nil {
-		if doubts, err = replayDoubts(ctx, program, r); err != nil {
+		if inconclusive, err = whyInconclusive(ctx, program, r); err != nil {
 			return err
 		}
 	}
-	rulesHeld := r.finding() == nil && len(doubts) == 0
+	rulesHeld := r.finding() == nil && len(inconclusive) == 0
 	if rulesHeld && c.Debug == "" { // one run of a random program says nothing about the next
 		if err := virtual.CheckDeterminism(ctx, program, r.cluster.Schedule()); err != nil {
 			return err
 		}
 	}
 	if r.finding() == nil && !r.isExact() {
-		doubts = append(doubts, doubtInexact)
+		inconclusive = append(inconclusive, reasonInexact)
 	}
 	sayChanges(out, r, rulesHeld)
-	s.conclude(out, r, doubts, c.Output.Store, "a replay of "+c.File)
+	s.conclude(out, r, inconclusive, c.Output.Store, "a replay of "+c.File)
 	return nil
 }
 

@@ -11,14 +11,14 @@ import (
 // maxNamedActions limits each list of actions that a replay did not play as written.
 const maxNamedActions = 10
 
-// doubtInexact is the reason for the verdict on a replay that is not exact and has no finding.
-const doubtInexact = "the schedule could not be played as written, so it may have missed the bug"
+// reasonInexact is the reason for the verdict on a replay that is not exact and has no finding.
+const reasonInexact = "the schedule could not be played as written, so it may have missed the bug"
 
 // isExact reports whether every action was played, each delivery with the message that it names.
 func (r *virtualRun) isExact() bool { return slices.Equal(r.played, r.schedule.Actions) }
 
 // sayChanges compares a replay with the run that its schedule was made from. rulesHeld means that
-// the actions that were played gave neither a finding nor a doubt.
+// the actions that were played gave a conclusive result without a finding.
 func sayChanges(out *report.Printer, r *virtualRun, rulesHeld bool) {
 	out.Say("")
 	sayDeviations(out, r)

@@ -65,7 +65,7 @@ func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtu
 		coverage := outcome.Coverage(config)
 		s.Coverage = &coverage
 		sayCoverage(out, outcome, coverage)
-		if s.Reasons = outcome.Doubts; outcome.Valid() {
+		if s.Reasons = outcome.Inconclusive; outcome.Valid() {
 			s.Verdict = checker.Valid
 		}
 		return nil

@@ -25,7 +25,7 @@ func sayCoverage(out *report.Printer, o search.Outcome, c search.Coverage) {
 	out.Say("Seen: %s.", c.List())
 	out.Say("Checked: %s.", describeChecks(o, c))
 	for _, g := range c.Gaps[:min(len(c.Gaps), maxGaps)] {
-		if slices.Contains(o.Doubts, g.Why) { // its example follows there
+		if slices.Contains(o.Inconclusive, g.Why) { // its example follows there
 			g.Why = g.Reason()
 		}
 		out.Say("%s", describeGap(g, o.Clusters))
@@ -38,7 +38,7 @@ func sayCoverage(out *report.Printer, o search.Outcome, c search.Coverage) {
 		out.Say("Never happened: %s.", never)
 	}
 	out.Say("Not searched: a crash within a step, clock drift, and other seeds.")
-	sayDoubts(out, o.Doubts)
+	sayInconclusive(out, o.Inconclusive)
 }
 
 func describeChecks(o search.Outcome, c search.Coverage) string {

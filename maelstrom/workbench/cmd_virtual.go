@@ -172,13 +172,13 @@ func (s *virtualSummary) tell(out *report.Printer, r *virtualRun) {
 	}
 }
 
-// conclude prints the doubts about a run, stores it, and records its verdict. A write error is only
-// a warning, as in a test.
+// conclude says why a run is inconclusive, stores it, and records its verdict. A write error is
+// only a warning, as in a test.
 func (s *virtualSummary) conclude(
-	out *report.Printer, r *virtualRun, doubts []string, root, origin string,
+	out *report.Printer, r *virtualRun, inconclusive []string, root, origin string,
 ) {
-	sayDoubts(out, doubts)
-	result := r.result(s.Seed, nil, doubts)
+	sayInconclusive(out, inconclusive)
+	result := r.result(s.Seed, nil, inconclusive)
 	s.Verdict, s.Reasons = result.Verdict, result.Reasons
 	sayAdvice(out, r.advice(result))
 	out.Say("")
@@ -195,9 +195,9 @@ func (s *virtualSummary) conclude(
 	s.Schedule = filepath.Join(test.Store, scheduleFile)
 }
 
-func sayDoubts(out *report.Printer, doubts []string) {
-	for _, doubt := range doubts {
-		out.Say("Inconclusive: %s", doubt)
+func sayInconclusive(out *report.Printer, reasons []string) {
+	for _, why := range reasons {
+		out.Say("Inconclusive: %s", why)
 	}
 }
 

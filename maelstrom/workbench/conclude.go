@@ -55,14 +55,14 @@ func (b *bench) giveUp(err error) Result {
 	r.failure = err
 	r.Checked.Official.Verdict, r.Checked.Strict.Verdict = checker.Unknown, checker.Unknown
 	reasons := []string{err.Error()}
-	if b.excusesError(err) {
+	if b.mayBeStarvation(err) {
 		reasons = append(reasons, r.Busy)
 	} else if b.starved() && errors.Is(err, context.DeadlineExceeded) {
 		reasons = append(reasons,
 			"this machine had no idle CPU time, so the program may not have been scheduled")
 	}
 	r.Conclude(report.CausesOf(reasons, checker.Unknown, checker.Unknown))
-	if raft := b.checkRaft(&judgement{}, facts.Net); raft != nil && raft.Messages > 0 {
+	if raft := b.checkRaft(&judgment{}, facts.Net); raft != nil && raft.Messages > 0 {
 		r.Raft = raft
 		b.out.ReportRaft(raft)
 	}

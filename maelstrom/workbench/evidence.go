@@ -53,7 +53,7 @@ func (e *evidence) judge(
 	measured := *r
 	explain := func() (atAnySpeed bool) {
 		*r = measured
-		e.applyRules(judgement{checked: j.checked, causes: slices.Clone(j.causes)}, r, h, f)
+		e.applyRules(judgment{checked: j.checked, causes: slices.Clone(j.causes)}, r, h, f)
 		return diagnosis.Explain(r, e.toExplain(h, e.failure))
 	}
 	if explain() && r.Excused && r.Verdict == checker.Unknown {
@@ -73,10 +73,10 @@ func (e *evidence) toExplain(h *history.History, failure error) diagnosis.Run {
 	return run
 }
 
-// applyRules adds the rules of a test to the checker's judgement, and concludes the result.
-func (e *evidence) applyRules(j judgement, r *report.Result, h *history.History, f *figures.Facts) {
-	j.untimed = e.excusesTiming(loading)
-	early := e.excusesTiming(finishing) || e.failure != nil // the nodes had no time to converge
+// applyRules adds the rules of a test to the checker's judgment, and concludes the result.
+func (e *evidence) applyRules(j judgment, r *report.Result, h *history.History, f *figures.Facts) {
+	j.untimed = e.isUntimed(loading)
+	early := e.isUntimed(finishing) || e.failure != nil // the nodes had no time to converge
 	if early {
 		j.distrustTiming()
 	}
@@ -116,7 +116,7 @@ func (e *evidence) applyRules(j judgement, r *report.Result, h *history.History,
 	}
 	r.Raft = e.checkRaft(&j, f.Net)
 	j.blameBusy(r.Busy, r.Quirks)
-	r.Checked, r.Excused = j.checked, j.excused
+	r.Checked, r.Excused = j.checked, j.downgraded
 	r.Conclude(j.causes)
 	if r.Strict != checker.Valid || r.Official != checker.Valid {
 		r.Stalls = e.stalls
@@ -124,20 +124,20 @@ func (e *evidence) applyRules(j judgement, r *report.Result, h *history.History,
 }
 
 // judgeStats applies checkStats. A breach belongs to the load if the load alone shows one.
-func (e *evidence) judgeStats(j *judgement, h *history.History) {
+func (e *evidence) judgeStats(j *judgment, h *history.History) {
 	phase := finishing
 	if checkStats(inPhase(h.Ops, history.Load)).Strict == checker.Invalid {
 		phase = loading
 	}
 	c := checkStats(h.Ops)
-	c.Strict = j.excuse(c.Strict, e.excusesTiming(phase))
+	c.Strict = j.downgrade(c.Strict, e.isUntimed(phase))
 	c.Official = c.Strict
 	j.record(c)
 }
 
 // judgeViolations adds the protocol violations and the error that ended the test. If there is such
 // an error or a rejected line, these are the first reasons: they may have caused all the others.
-func (e *evidence) judgeViolations(j *judgement, r *report.Result) {
+func (e *evidence) judgeViolations(j *judgment, r *report.Result) {
 	others := len(j.causes)
 	for _, v := range firstOfEachRule(r.Violations) {
 		j.failStrict(v.Error())
@@ -151,7 +151,7 @@ func (e *evidence) judgeViolations(j *judgement, r *report.Result) {
 }
 
 // judgeMute reports a node that stopped answering although it could reach a majority.
-func (e *evidence) judgeMute(j *judgement, r *report.Result, f *figures.Facts) {
+func (e *evidence) judgeMute(j *judgment, r *report.Result, f *figures.Facts) {
 	mute := f.FindMute()
 	if mute == nil || e.opts.Scenario != "" { // scenarios block the cluster on purpose
 		return

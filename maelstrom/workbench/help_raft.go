@@ -62,10 +62,10 @@ func writeScenario(b *strings.Builder, name string) {
 	s := selected[0]
 	paragraph(b, "", name+": a scenario. "+scenarioTexts[name])
 	fmt.Fprintln(b)
-	labelled(b, "tests", fmt.Sprintf("%s (%s)", s.Rule, s.Section))
+	labeled(b, "tests", fmt.Sprintf("%s (%s)", s.Rule, s.Section))
 	for _, l := range course.Lessons {
 		if l.Scenario == name {
-			labelled(b, "watch", "maelraft learn "+l.Name)
+			labeled(b, "watch", "maelraft learn "+l.Name)
 		}
 	}
 	writeStages(b, name)
@@ -83,7 +83,7 @@ func writeRule(b *strings.Builder, name string) {
 	all, _ := scenario.Select("all") // always valid
 	for _, s := range all {
 		if s.Rule == name {
-			labelled(b, "test", "the scenario "+s.Name)
+			labeled(b, "test", "the scenario "+s.Name)
 		}
 	}
 	writeStages(b, name)
@@ -139,7 +139,7 @@ func requires(s course.Stage, name string) bool {
 func writeStages(b *strings.Builder, name string) {
 	for _, s := range course.Stages {
 		if requires(s, name) {
-			labelled(b, "stage", "maelraft help "+s.Name)
+			labeled(b, "stage", "maelraft help "+s.Name)
 		}
 	}
 }

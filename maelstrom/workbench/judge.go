@@ -15,19 +15,20 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 )
 
-// judgement accumulates the causes from which the verdicts and the reasons of a test are derived.
-type judgement struct {
+// judgment accumulates the causes from which the verdicts and the reasons of a test are derived.
+type judgment struct {
 	checked checker.Result
 	causes  report.Causes
-	// untimed means that breaches of rules that rest on timing are excused, and excused that one was.
-	untimed, excused bool
+	// untimed means that breaches of rules that rest on timing count only as unknown, and
+	// downgraded that one did.
+	untimed, downgraded bool
 }
 
 // judge runs the workload's checker on a history. If ctx is canceled, judge returns at once and the
 // checker finishes in the background.
-func judge(ctx context.Context, w workload.Workload, h *history.History) (judgement, error) {
+func judge(ctx context.Context, w workload.Workload, h *history.History) (judgment, error) {
 	if ctx.Err() != nil { // otherwise a fast checker could win the select below
-		return judgement{}, context.Cause(ctx)
+		return judgment{}, context.Cause(ctx)
 	}
 	found := make(chan checker.Result, 1)
 	go func() {
@@ -37,9 +38,9 @@ func judge(ctx context.Context, w workload.Workload, h *history.History) (judgem
 	}()
 	select {
 	case <-ctx.Done():
-		return judgement{}, context.Cause(ctx)
+		return judgment{}, context.Cause(ctx)
 	case r := <-found:
-		j := judgement{checked: r}
+		j := judgment{checked: r}
 		j.addChecked(h)
 		return j, nil
 	}
@@ -48,11 +49,11 @@ func judge(ctx context.Context, w workload.Workload, h *history.History) (judgem
 // anomalyReason formats the reason for all anomalies of one name.
 func anomalyReason(name string, count int) string { return fmt.Sprintf("%s (%d)", name, count) }
 
-func (j *judgement) official() checker.Verdict { return j.causes.Verdict(true) }
-func (j *judgement) strict() checker.Verdict   { return j.causes.Verdict(false) }
+func (j *judgment) official() checker.Verdict { return j.causes.Verdict(true) }
+func (j *judgment) strict() checker.Verdict   { return j.causes.Verdict(false) }
 
 // record adds a cause, unless it affects no verdict. Causes with the same text are merged.
-func (j *judgement) record(c report.Cause) {
+func (j *judgment) record(c report.Cause) {
 	i := slices.IndexFunc(j.causes, func(old report.Cause) bool { return old.Text == c.Text })
 	if i >= 0 {
 		old := &j.causes[i]
@@ -64,37 +65,37 @@ func (j *judgement) record(c report.Cause) {
 }
 
 // add applies the verdict of a rule to both verdicts.
-func (j *judgement) add(v checker.Verdict, why string) {
+func (j *judgment) add(v checker.Verdict, why string) {
 	j.record(report.Cause{Text: why, Official: v, Strict: v})
 }
 
 // addOfficial applies the verdict of a rule that only the official tool has.
-func (j *judgement) addOfficial(v checker.Verdict, why string) {
+func (j *judgment) addOfficial(v checker.Verdict, why string) {
 	j.record(report.Cause{Text: why, Official: v, Strict: checker.Valid})
 }
 
 // addStrict applies the verdict of a rule that the official tool does not have.
-func (j *judgement) addStrict(v checker.Verdict, why string) {
+func (j *judgment) addStrict(v checker.Verdict, why string) {
 	j.record(report.Cause{Text: why, Official: checker.Valid, Strict: v})
 }
 
 // showWith names the operation that shows the causes from index first on.
-func (j *judgement) showWith(op *history.Op, first int) {
+func (j *judgment) showWith(op *history.Op, first int) {
 	for i := range j.causes[first:] {
 		j.causes[first+i].Op = op
 	}
 }
 
 // failStrict makes the strict verdict invalid and leaves the official one unchanged.
-func (j *judgement) failStrict(why string) { j.addStrict(checker.Invalid, why) }
+func (j *judgment) failStrict(why string) { j.addStrict(checker.Invalid, why) }
 
 // lead moves the causes from index first on to the front, because they may explain the others.
-func (j *judgement) lead(first int) {
+func (j *judgment) lead(first int) {
 	j.causes = slices.Concat(j.causes[first:], j.causes[:first])
 }
 
 // addChecked records the causes of the checker's two verdicts.
-func (j *judgement) addChecked(h *history.History) {
+func (j *judgment) addChecked(h *history.History) {
 	for _, c := range readingCauses(j.checked.Strict, h, "the checker") {
 		c.Official = checker.Valid
 		j.record(c)
@@ -129,8 +130,8 @@ func readingCauses(r checker.Reading, h *history.History, who string) (all repor
 			add(checker.Invalid, name, text)
 		}
 	}
-	for _, doubt := range r.Doubts {
-		add(checker.Unknown, "", doubt)
+	for _, why := range r.Doubts {
+		add(checker.Unknown, "", why)
 	}
 	switch {
 	case all.Verdict(false) == r.Verdict:
@@ -190,7 +191,7 @@ func mostTelling(ops []*history.Op) (telling *history.Op) {
 }
 
 // addHistoryRules applies the rules of a test that need only its history.
-func (j *judgement) addHistoryRules(h *history.History) {
+func (j *judgment) addHistoryRules(h *history.History) {
 	if h.Incomplete == "" { // otherwise the successes may be in the missing part
 		j.record(checkStats(h.Ops))
 	}
@@ -243,7 +244,7 @@ const crash = "crash"
 // checkAvailability applies --availability, the minimum fraction of ok operations. Maelstrom
 // includes kafka's planned crashes in the total, so its fraction never reaches 1; the strict
 // verdict excludes them.
-func (j *judgement) checkAvailability(ops []*history.Op, least float64) {
+func (j *judgment) checkAvailability(ops []*history.Op, least float64) {
 	const missed = "%.4f of the operations were ok, less than --availability requires"
 	defer j.showWith(mostTelling(ops), len(j.causes))
 	planned := func(o *history.Op) bool { return o.Entry().F == crash }

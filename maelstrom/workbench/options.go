@@ -65,7 +65,7 @@ type Options struct {
 	Cluster []string `help:"Test a running cluster, at the addresses that 'maelraft serve' prints. Each test uses new keys. Broadcast, sets and counters have no keys and need a new cluster for each test." placeholder:"ADDRESSES"`
 	// TLS is the directory with the client certificate for Cluster.
 	TLS string `name:"tls" help:"With --cluster: connect with the client certificate in this directory, created by 'maelraft certs'." placeholder:"DIR"`
-	// Topology selects the neighbours of each node in broadcast.
+	// Topology selects the neighbors of each node in broadcast.
 	Topology string `help:"Topology for broadcast: line, grid, tree (or tree2, tree3, tree4) or total." default:"grid" placeholder:"NAME"`
 	// KeyCount, MaxTxnLength and MaxWritesPerKey configure the kafka and txn workloads.
 	KeyCount        int `help:"Number of keys in use at a time (kafka and txn workloads)." default:"10" placeholder:"N"`
@@ -119,7 +119,7 @@ type Options struct {
 	// it is sent and when it arrives.
 	LogNetSend bool `help:"Show every message on stderr when it is sent."`
 	LogNetRecv bool `help:"Show every message on stderr when it arrives."`
-	// MaelstromQuirks reproduces the behaviours of Maelstrom that can hide bugs, and makes the
+	// MaelstromQuirks reproduces the behaviors of Maelstrom that can hide bugs, and makes the
 	// official verdict count. docs/testing.md lists them.
 	MaelstromQuirks bool `help:"Use Maelstrom's rules instead of the strict ones, even where they hide bugs: for example, an invalid line silences a node instead of failing the test, reads of null pass, and errors 20 and 22 are not checked."`
 	// NoServices makes a message to one of Maelstrom's services a protocol violation.

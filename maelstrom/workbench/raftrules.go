@@ -75,7 +75,7 @@ func mayBeRaft(dir string, stats network.Stats) bool {
 
 // checkRaft checks the run's messages against the rules of Raft. With --raft, it adds the outcome to
 // the verdicts. Without, it returns nil for nodes that are not a Raft.
-func (p *plan) checkRaft(j *judgement, stats network.Stats) *report.Raft {
+func (p *plan) checkRaft(j *judgment, stats network.Stats) *report.Raft {
 	hasMessages := p.journal != nil && p.remote == nil
 	if !p.opts.Raft && (!hasMessages || p.opts.RaftNames == "" && !mayBeRaft(p.dir, stats)) {
 		return nil
@@ -96,7 +96,7 @@ func (p *plan) checkRaft(j *judgement, stats network.Stats) *report.Raft {
 
 // checkStoredRaft checks the messages of a stored run, if opts asks for it.
 func checkStoredRaft(
-	j *judgement, from source, nodes []string, opts CheckOptions,
+	j *judgment, from source, nodes []string, opts CheckOptions,
 ) (*report.Raft, error) {
 	if !opts.Raft {
 		return nil, nil
@@ -132,9 +132,9 @@ func checkJournal(dir string, nodes []string, o Options) (raftcheck.Result, erro
 // addRaft makes a run invalid if it breaks a rule of Raft or is no Raft at all, and unknown if its
 // messages lack what a rule needs. An early stage of the course postpones some rules: they do not
 // count, and the stage itself demands that its own rules were checked.
-func (j *judgement) addRaft(found raftcheck.Result, postponed []string) {
+func (j *judgment) addRaft(found raftcheck.Result, postponed []string) {
 	if found.Messages == 0 && found.Note == "" {
-		j.add(checker.Invalid, "--raft: "+found.Doubts[0])
+		j.add(checker.Invalid, "--raft: "+found.Inconclusive[0])
 		return
 	}
 	findings := found.CausesFirst()
@@ -148,8 +148,8 @@ func (j *judgement) addRaft(found raftcheck.Result, postponed []string) {
 		}
 	}
 	if len(found.Findings) == 0 && len(postponed) == 0 {
-		for _, doubt := range found.Doubts {
-			j.add(checker.Unknown, "--raft could not check everything: "+doubt)
+		for _, why := range found.Inconclusive {
+			j.add(checker.Unknown, "--raft could not check everything: "+why)
 		}
 	}
 }

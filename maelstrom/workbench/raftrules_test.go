@@ -41,7 +41,7 @@ func TestRaftFindingsCountOnlyWithTheFlag(t *testing.T) {
 			nodes: []string{"n0", "n1", "n2"}, journal: &network.Journal{},
 		}
 		writeJournal(t, p.dir, c.journal)
-		j := judgement{}
+		j := judgment{}
 		r := p.checkRaft(&j, network.Stats{ServersByType: map[string]int{"append_entries": 2}})
 		wrongVerdict := j.strict() != c.want || j.official() != c.want
 		if len(r.Findings) != c.findings || r.Counts != c.raft || wrongVerdict {
@@ -58,7 +58,7 @@ func TestRaftIsFoundByItsFields(t *testing.T) {
 		p := &plan{dir: t.TempDir(), nodes: []string{"n0", "n1", "n2"}, journal: &network.Journal{}}
 		journal := strings.ReplaceAll(twoLeaders, `"append_entries","term":1`, `"sync",`+fields)
 		writeJournal(t, p.dir, journal)
-		r := p.checkRaft(&judgement{}, network.Stats{ServersByType: map[string]int{"sync": 2}})
+		r := p.checkRaft(&judgment{}, network.Stats{ServersByType: map[string]int{"sync": 2}})
 		if (r != nil) != want {
 			t.Errorf("%s: got %+v", fields, r)
 		}
@@ -84,7 +84,7 @@ func TestNodeThatIsNoRaft(t *testing.T) {
 
 	o.Raft = true
 	r, text, err = run(t, "", o)
-	if err != nil || r.Verdict != checker.Invalid || !strings.Contains(text, "recognisable Raft message") {
+	if err != nil || r.Verdict != checker.Invalid || !strings.Contains(text, "recognizable Raft message") {
 		t.Error(err, text)
 	}
 }
@@ -127,7 +127,7 @@ func TestRaftNamesReachTheCheckAndTheReplay(t *testing.T) {
 		nodes: []string{"n0", "n1", "n2"}, journal: &network.Journal{},
 	}
 	writeJournal(t, p.dir, strings.ReplaceAll(twoLeaders, `"append_entries","term"`, `"push","epoch"`))
-	if r := p.checkRaft(&judgement{}, network.Stats{}); r == nil || len(r.Findings) != 1 || r.Names != names {
+	if r := p.checkRaft(&judgment{}, network.Stats{}); r == nil || len(r.Findings) != 1 || r.Names != names {
 		t.Errorf("got %+v", r)
 	}
 	program, err := virtualOutput{Store: "store"}.program("", "", names, nil)

@@ -35,7 +35,7 @@ func (b *bench) noteMissedFault(node string, since time.Time, err error) {
 
 // judgeMissedFaults makes the verdict unknown if a node has served a request without its fault. A
 // node that the user has killed misses faults too, and that does not make the test easier.
-func (j *judgement) judgeMissedFaults(missed []missedFault, h *history.History) {
+func (j *judgment) judgeMissedFaults(missed []missedFault, h *history.History) {
 	for _, m := range missed {
 		lastTry := m.until - reachPause // a node that returns after it has not been asked yet
 		served := func(o *history.Op) bool {

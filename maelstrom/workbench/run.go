@@ -164,7 +164,7 @@ func (b *bench) finish(ctx context.Context, err error) (Result, error) {
 		return b.abort(err)
 	case b.violated():
 		b.aborted, b.failure = true, err
-	case b.excusesError(err):
+	case b.mayBeStarvation(err):
 		return b.concludeBusy(context.WithoutCancel(ctx), err)
 	default:
 		return b.abort(err)

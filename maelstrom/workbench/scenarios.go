@@ -131,7 +131,7 @@ func (c scenarioClient) perform(node string, o workload.Operation) *history.Op {
 
 // judgeScenarios makes a test unknown if it has reached none of its scenarios: it has then tested
 // nothing.
-func (j *judgement) judgeScenarios(all []report.Scenario) {
+func (j *judgment) judgeScenarios(all []report.Scenario) {
 	reached := func(s report.Scenario) bool { return s.Reached }
 	if len(all) > 0 && !slices.ContainsFunc(all, reached) {
 		j.add(checker.Unknown, report.NoScenarioReached)

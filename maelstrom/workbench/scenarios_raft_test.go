@@ -41,7 +41,7 @@ var plainOptions = []string{
 
 // plainDisk is the state that survives a kill.
 type plainDisk struct {
-	lock     sync.Mutex // held by the running incarnation
+	lock     sync.Mutex // held by the current run of the node
 	term     int
 	votedFor string
 	log      []plainEntry // starts with a placeholder at index 0

@@ -244,8 +244,8 @@ func inMargin(b *strings.Builder, label, text string) {
 	fmt.Fprintf(b, "  %-8s%s\n", label, strings.ReplaceAll(text, "\n", "\n"+margin))
 }
 
-// labelled is inMargin for the help, whose paragraphs are always wrapped.
-func labelled(b *strings.Builder, label, text string) {
+// labeled is inMargin for the help, whose paragraphs are always wrapped.
+func labeled(b *strings.Builder, label, text string) {
 	wrapped := &strings.Builder{}
 	paragraph(wrapped, margin, text)
 	fmt.Fprintf(b, "  %-8s%s", label, strings.TrimPrefix(wrapped.String(), margin))
@@ -287,20 +287,20 @@ func writeCourse(b *strings.Builder, stages []course.Stage) {
 		name = s.Name
 		fmt.Fprintf(b, "%s: %s. Stage %d of the course; see 'maelraft help raft'.\n\n", name, s.About, s.Number())
 		fmt.Fprintf(b, "%s\nTo pass\n\n", course.Page(name))
-		labelled(b, "reach", "the scenarios "+strings.Join(s.Scenarios, ", "))
-		labelled(b, "keep", "the rules "+strings.Join(s.Rules, ", "))
-		labelled(b, "", "and every other rule of Raft that does not belong to a later stage")
+		labeled(b, "reach", "the scenarios "+strings.Join(s.Scenarios, ", "))
+		labeled(b, "keep", "the rules "+strings.Join(s.Rules, ", "))
+		labeled(b, "", "and every other rule of Raft that does not belong to a later stage")
 		if s.Clients {
-			labelled(b, "serve", "the reads and writes of the scenarios, linearizably")
+			labeled(b, "serve", "the reads and writes of the scenarios, linearizably")
 		}
 		switch s.Second {
 		case course.Load:
-			labelled(b, "", "and then, without faults, concurrent reads, writes and cas")
+			labeled(b, "", "and then, without faults, concurrent reads, writes and cas")
 		case course.Faults:
-			labelled(b, "stay", "safe under these random faults: "+stageFaults(s)+
+			labeled(b, "stay", "safe under these random faults: "+stageFaults(s)+
 				". The nodes may refuse requests meanwhile.")
 		}
-		labelled(b, "also", searchRequirement(s))
+		labeled(b, "also", searchRequirement(s))
 	}
 	writeTryIt(b, "test --challenge "+name)
 }

@@ -29,7 +29,7 @@ const (
 )
 
 // courseSearch is the course's extra check in virtual time. Only a broken rule or a stall fails a
-// stage: the course does not require virtual time, so any other trouble with it is a note.
+// stage: the course does not require virtual time, so any other problem with it is a note.
 type courseSearch struct {
 	// off is set once it is known that no stage can be searched.
 	off bool
@@ -106,7 +106,7 @@ func (c *courseSearch) run(
 		found = gradeFinding(s, r, findingOrigin(config, outcome.Finding), o.Store, grade)
 		return found, found.fails()
 	case !outcome.Valid():
-		grade.Note = noteNoVerdict + outcome.Doubts[0]
+		grade.Note = noteNoVerdict + outcome.Inconclusive[0]
 	default:
 		return nil, gradeCoverage(s, outcome.Clusters, outcome.Coverage(config), grade)
 	}

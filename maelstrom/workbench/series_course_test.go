@@ -241,7 +241,7 @@ func TestPostponedRuleLeavesVerdictValid(t *testing.T) {
 		Messages: 1, Rules: []report.RaftRule{{Name: "election-restriction", Violations: 1}},
 	}}
 	for name, wantReasons := range map[string]int{"raft-replication": 0, "raft-safety": 1} {
-		var j judgement
+		var j judgment
 		o := challengeRunner{opts: DefaultOptions()}.stageTests(course.Find(name)[0])[0]
 		j.addRaft(found, o.caller.postponed)
 		if len(j.causes.Reasons(false)) != wantReasons {

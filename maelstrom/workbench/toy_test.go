@@ -170,7 +170,7 @@ func (t *toy) send(src, dest string, body toyBody) {
 func (t *toy) handle(m toyMessage) {
 	b := m.Body
 	if t.nodes == nil && b.Type != "init" {
-		return // just started, and not initialised yet
+		return // just started, and not initialized yet
 	}
 	switch b.Type {
 	case "init":

@@ -122,9 +122,10 @@ func (r *virtualRun) lines() []string {
 	return all
 }
 
-// result judges the run. A postponed rule does not count, and each doubt makes the verdict unknown.
-func (r *virtualRun) result(seed uint64, postponed, doubts []string) Result {
-	j := judgement{checked: r.checked.Checked}
+// result judges the run. A postponed rule does not count, and each reason in inconclusive makes the
+// verdict unknown.
+func (r *virtualRun) result(seed uint64, postponed, inconclusive []string) Result {
+	j := judgment{checked: r.checked.Checked}
 	raft := r.checked.Raft
 	raft.Counts = true
 	if len(raft.Findings) > 0 {
@@ -138,8 +139,8 @@ func (r *virtualRun) result(seed uint64, postponed, doubts []string) Result {
 			j.add(checker.Invalid, f.Text)
 		}
 	}
-	for _, doubt := range doubts {
-		j.add(checker.Unknown, doubt)
+	for _, why := range inconclusive {
+		j.add(checker.Unknown, why)
 	}
 	o := with(DefaultOptions(), Options{
 		Bin: r.program.Bin, NodeArgs: r.program.Args, DataFlag: r.program.DataFlag,

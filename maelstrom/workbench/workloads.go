@@ -33,10 +33,10 @@ const (
 	// In lin-kv, clients wait timeoutLatencies mean latencies, but at least minReplyTimeout.
 	minReplyTimeout  = time.Second
 	timeoutLatencies = 10
-	// keyLife is the number of operations per lin-kv key. faultyKeyLife replaces it under faults,
-	// which leave many outcomes unknown.
-	keyLife       = 2000
-	faultyKeyLife = 200
+	// opsPerKey is the number of operations per lin-kv key. faultyOpsPerKey replaces it under
+	// faults, which leave many outcomes unknown.
+	opsPerKey       = 2000
+	faultyOpsPerKey = 200
 )
 
 // profile is a workload with the client settings that Maelstrom uses for it.
@@ -65,7 +65,7 @@ func newWorkload(o Options, threads int) profile {
 	case "kafka":
 		return usual(kafka.New(o.KeyCount, o.MaxWritesPerKey))
 	case linKV:
-		return profile{linkv.New(max(threads/(2*n), 1), o.keyLife(), o.FinalReads), o.linKVTimeout(), 0, true, false}
+		return profile{linkv.New(max(threads/(2*n), 1), o.opsPerKey(), o.FinalReads), o.linKVTimeout(), 0, true, false}
 	case "txn-list-append":
 		return endless(listappend.New(o.transactions()))
 	case "txn-rw-register":
@@ -81,12 +81,12 @@ func (o Options) transactions() txn.Options {
 	return txn.Options{Models: models, Keys: o.KeyCount, WritesPerKey: o.MaxWritesPerKey, MaxLength: o.MaxTxnLength}
 }
 
-// keyLife returns the number of operations per lin-kv key.
-func (o Options) keyLife() int {
+// opsPerKey returns the number of operations per lin-kv key.
+func (o Options) opsPerKey() int {
 	if len(o.faults()) > 0 {
-		return faultyKeyLife
+		return faultyOpsPerKey
 	}
-	return keyLife
+	return opsPerKey
 }
 
 func (o Options) linKVTimeout() time.Duration {

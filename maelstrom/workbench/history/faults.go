@@ -43,25 +43,25 @@ func (h *History) Kills(node string) (all []Moment) {
 	return all
 }
 
-// Lives groups operations by the incarnation that they were sent to. An incarnation is a node from
-// its start until it is killed. ops must be in order of invocation. The result holds indexes into
-// ops.
-func (h *History) Lives(ops []*Op) (lives [][]int) {
+// Lives groups operations by the run of the node that they were sent to. A run is one process,
+// from its start until it is killed. ops must be in order of invocation. The result holds indexes
+// into ops.
+func (h *History) Lives(ops []*Op) (runs [][]int) {
 	for _, node := range h.Nodes {
 		kills := h.Kills(node)
-		var incarnation []int
+		var run []int
 		for i, op := range ops {
 			if op.Node != node {
 				continue
 			}
 			for len(kills) > 0 && kills[0].Index < op.Invoked.Index {
-				lives, incarnation, kills = append(lives, incarnation), nil, kills[1:]
+				runs, run, kills = append(runs, run), nil, kills[1:]
 			}
-			incarnation = append(incarnation, i)
+			run = append(run, i)
 		}
-		lives = append(lives, incarnation)
+		runs = append(runs, run)
 	}
-	return lives
+	return runs
 }
 
 // Apart returns the nodes that were partitioned from node at the given moment, in either direction.

@@ -39,7 +39,7 @@ func TestApartReadsBothFormats(t *testing.T) {
 	}
 }
 
-// Each kill starts a new incarnation, which may have lost the state of the previous one.
+// Each kill starts a new run, which may have lost the state of the previous one.
 func TestLivesEndWithKills(t *testing.T) {
 	t.Parallel()
 	text := `{"workload":"any","nodes":["n0","n1"]}` + "\n"

@@ -355,8 +355,8 @@ func (r *Reader) dialectRemarks() (remarks []string) {
 	if r.Foreign && d.foreign != "" {
 		remarks = append(remarks, "the history is not Maelstrom's: "+d.foreign)
 	}
-	if !r.Foreign && d.foreign == "" && d.doubt != "" {
-		remarks = append(remarks, d.doubt)
+	if !r.Foreign && d.foreign == "" && d.ambiguity != "" {
+		remarks = append(remarks, d.ambiguity)
 	}
 	if r.Foreign && d.completionsOnly {
 		remarks = append(remarks, "the file has no invocations: all transactions are concurrent")

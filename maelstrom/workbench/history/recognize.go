@@ -32,8 +32,8 @@ type dialect struct {
 	mixed *FileError
 	// foreign is the evidence that Maelstrom did not write the file, or "".
 	foreign string
-	// doubt is a remark for a file whose origin is unclear and affects the verdict, or "".
-	doubt string
+	// ambiguity is a remark for a file whose origin is unclear and affects the verdict, or "".
+	ambiguity string
 }
 
 // recognize finds the dialect of all events of a file. Text lines never have times.
@@ -54,7 +54,7 @@ func (d *dialect) recognize(workload string, all []*lineEvent, isText bool) {
 	if !slices.ContainsFunc(all, func(e *lineEvent) bool { return e.maelstromError }) {
 		d.recognizeOutcomes(all)
 	}
-	d.doubtNilRead(all)
+	d.noteNilRead(all)
 }
 
 // addEvidence records that the file is foreign. It keeps the first evidence.
@@ -151,13 +151,13 @@ func (d *dialect) recognizeOutcomes(all []*lineEvent) {
 	}
 }
 
-// doubtNilRead remarks on the first read of nil, whose meaning depends on the origin of the file.
-func (d *dialect) doubtNilRead(all []*lineEvent) {
+// noteNilRead remarks on the first read of nil, whose meaning depends on the origin of the file.
+func (d *dialect) noteNilRead(all []*lineEvent) {
 	for _, e := range all {
 		if e.Process != Nemesis && Outcome(e.Type) == OK && e.F == "read" &&
 			bytes.HasSuffix(e.Value, []byte(",null]")) {
-			d.doubt = fmt.Sprintf("line %d reads nil, which Maelstrom's protocol does not allow; "+
-				"if another tool wrote the file and nil is an empty register, use "+
+			d.ambiguity = fmt.Sprintf("line %d reads nil, which Maelstrom's protocol does not "+
+				"allow; if another tool wrote the file and nil is an empty register, use "+
 				"--conventions jepsen", e.line)
 			return
 		}

@@ -169,7 +169,7 @@ func nthFree(among []*thread, n int) *thread {
 }
 
 // newPlanner returns Maelstrom's round-robin planner, because comparable latency figures depend on
-// it. For a Shared workload (lin-kv) that planner favours the first node, so it is used only with
+// it. For a Shared workload (lin-kv) that planner favors the first node, so it is used only with
 // Quirks.
 func newPlanner(r *Run) planner {
 	choice := clock.Stream(r.Seed, "dispatch", "")

@@ -105,7 +105,7 @@ func parseRecord(line string) (r JournalRecord, ok bool) {
 		name, value, _ := strings.Cut(rest, `":`) // without a value, the line is refused below
 		if name == "body" {
 			r.Body, ok = strings.CutSuffix(value, "}")
-			r.End = max(r.End, r.Sent) // the first release wrote no time for a lost message
+			r.End = max(r.End, r.Sent) // release 1 wrote no time for a lost message
 			return r, ok && r.Src != ""
 		}
 		n := valueLength(value)

@@ -66,7 +66,7 @@ type Config struct {
 	LogFailed func(node string, err error)
 }
 
-// Start starts all nodes in parallel and initialises them. The first line that each node reads is
+// Start starts all nodes in parallel and initializes them. The first line that each node reads is
 // its init. On an error nothing is left running.
 func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 	c := &Cluster{Config: cfg, Net: network.New(cfg.Network), procs: map[string]*process{}, spent: map[string]time.Duration{}}

@@ -7,7 +7,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 )
 
-// The reasons that decide the verdict come first, and each is labelled with its own effect.
+// The reasons that decide the verdict come first, and each is labeled with its own effect.
 func TestCausesGiveVerdictAndReasons(t *testing.T) {
 	t.Parallel()
 	all := Causes{

@@ -35,7 +35,7 @@ func TestOutputLeadsWithTheCause(t *testing.T) {
 	fail("no write succeeded")
 	check("no write succeeded")
 	r.Checked.Strict.Add(checker.Anomaly{Name: "lost", Meaning: "It is gone."})
-	check("no write succeeded") // the anomaly is excused
+	check("no write succeeded") // the anomaly is downgraded
 	fail("lost (1)")
 	check("lost: It is gone.")
 	r.Raft = &Raft{Findings: []RaftFinding{

@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// maxPoints is how many operations the scatter shows; up to maxTroubles of
+	// maxPoints is how many operations the scatter shows; up to maxFailures of
 	// them are failed or unknown ones, which are kept first.
 	maxPoints   = 12_000
-	maxTroubles = 4_000
+	maxFailures = 4_000
 	// stretches is the number of time intervals. In each, the slowest and the fastest operation of
 	// every function are always shown.
 	stretches = 500
@@ -94,14 +94,14 @@ func thin(ops []*history.Op, functions []string, end time.Duration) ([]*history.
 		return ops, fmt.Sprintf("All %d operations.", len(ops))
 	}
 	keep := make([]bool, len(ops))
-	var troubles []int
+	var failures []int
 	for i, o := range ops {
 		if e := endOf(o); e == endFailed || e == endUnknown {
-			troubles = append(troubles, i)
+			failures = append(failures, i)
 		}
 	}
-	kept := markEvenly(keep, troubles, maxTroubles)
-	note := fmt.Sprintf("%d of %d operations: %d of the %d unserved and unknown ones, ", maxPoints, len(ops), kept, len(troubles))
+	kept := markEvenly(keep, failures, maxFailures)
+	note := fmt.Sprintf("%d of %d operations: %d of the %d unserved and unknown ones, ", maxPoints, len(ops), kept, len(failures))
 	kept += markExtremes(keep, ops, len(functions), end)
 	var rest []int
 	for i := range ops {

@@ -111,7 +111,7 @@ func (r *recording) isBetweenNodes(l *network.JournalRecord) bool {
 	return slices.Contains(r.nodes, l.Src) && slices.Contains(r.nodes, l.Dest)
 }
 
-// decodeInOrder reads any dialect, in which a reply may be recognisable only by its request.
+// decodeInOrder reads any dialect, in which a reply may be recognizable only by its request.
 func (r *recording) decodeInOrder(lines []network.JournalRecord) {
 	for i := range lines {
 		if l := &lines[i]; r.isBetweenNodes(l) {

@@ -120,16 +120,16 @@ func (p *Printer) Alert(text string) {
 // report them.
 func (p *Printer) line(text string) { p.write("", p.screen().Fit(printable.Lines(text))) }
 
-// write prints escaped text as it is, and a newline. Only a terminal gets the colour.
-func (p *Printer) write(colour printable.Colour, text string) {
+// write prints escaped text as it is, and a newline. Only a terminal gets the color.
+func (p *Printer) write(color printable.Colour, text string) {
 	if !p.terminal || !printable.ColourAllowed() {
-		colour = ""
+		color = ""
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.progress.Erase(p.w)
 	p.rows += p.screen().Height(text + "\n")
-	_, _ = fmt.Fprintln(p.w, colour.Paint(text))
+	_, _ = fmt.Fprintln(p.w, color.Paint(text))
 	if p.log != nil {
 		_, _ = fmt.Fprintln(p.log, text)
 	}

@@ -8,7 +8,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 )
 
-func TestVerdictHasColourOnlyOnTheTerminal(t *testing.T) {
+func TestVerdictHasColorOnlyOnTheTerminal(t *testing.T) {
 	t.Setenv("TERM", "xterm")
 	t.Setenv("NO_COLOR", "")
 	for verdict, want := range map[checker.Verdict]string{
@@ -28,7 +28,7 @@ func TestVerdictHasColourOnlyOnTheTerminal(t *testing.T) {
 	}
 }
 
-func TestNoColorTurnsColourOff(t *testing.T) {
+func TestNoColorTurnsColorOff(t *testing.T) {
 	t.Setenv("TERM", "xterm")
 	t.Setenv("NO_COLOR", "1")
 	var terminal strings.Builder

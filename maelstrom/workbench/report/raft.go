@@ -9,7 +9,7 @@ import (
 type Raft struct {
 	// Counts reports that the findings are part of the verdict (--raft), and not only warnings.
 	Counts bool `json:"counts"`
-	// Messages is the number of Raft messages that were recognised.
+	// Messages is the number of Raft messages that were recognized.
 	Messages int `json:"messages"`
 	// Rules lists every rule, with whether it was checked.
 	Rules []RaftRule `json:"rules"`

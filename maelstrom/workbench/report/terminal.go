@@ -65,7 +65,7 @@ func (p *Printer) Details(r Result) {
 func (r Result) hasFigures() bool { return r.Figures.Operations.Total > 0 && len(r.Scenarios) == 0 }
 
 // Verdict prints the last line.
-func (p *Printer) Verdict(v checker.Verdict) { p.write(colourOf(v), closingLine(v)) }
+func (p *Printer) Verdict(v checker.Verdict) { p.write(colorOf(v), closingLine(v)) }
 
 func closingLine(v checker.Verdict) string {
 	switch v {
@@ -78,7 +78,7 @@ func closingLine(v checker.Verdict) string {
 	}
 }
 
-func colourOf(v checker.Verdict) printable.Colour {
+func colorOf(v checker.Verdict) printable.Colour {
 	switch v {
 	case checker.Valid:
 		return printable.Green

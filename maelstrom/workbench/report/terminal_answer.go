@@ -61,7 +61,7 @@ func (p *Printer) Answer(a Answer) {
 	if !p.quiet {
 		p.write("", "")
 		result, rest := a.layOut(p.screen())
-		p.write(colourOf(a.Verdict), result)
+		p.write(colorOf(a.Verdict), result)
 		if len(rest) > 0 {
 			p.write("", strings.Join(rest, "\n"))
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// baseline is the last release whose search had no calm phase.
+	// baseline is the commit of release 4, the last one whose search had no calm phase.
 	baseline = "287e0d9b"
 	// costRounds is how often each bench is measured, each time with another seed.
 	costRounds = 3

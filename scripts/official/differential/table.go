@@ -25,8 +25,8 @@ const (
 
 var exitCodes = []string{"0", "1", "2", "254", "255"}
 
-// excuses are the only grounds for a declared difference. Its reason starts with one of them.
-var excuses = []string{"crash:", "hang:", "chance:"}
+// grounds lists why a difference may be declared. Its reason starts with one of them.
+var grounds = []string{"crash:", "hang:", "chance:"}
 
 func parseTable(text string) ([]row, error) {
 	var rows []row
@@ -62,7 +62,7 @@ func parseRow(fields []string) (row, error) {
 	}
 	if rest := fields[4:]; len(rest) > 0 {
 		if !isDeclaration(rest) {
-			return r, fmt.Errorf("a difference needs an exit code, one of %q and a reason", excuses)
+			return r, fmt.Errorf("a difference needs an exit code, one of %q and a reason", grounds)
 		}
 		r.ours, r.reason = rest[0], strings.Join(rest[1:], " ")
 	}
@@ -74,7 +74,7 @@ func isDeclaration(words []string) bool {
 	if len(words) < 3 {
 		return false
 	}
-	return slices.Contains(exitCodes, words[0]) && slices.Contains(excuses, words[1])
+	return slices.Contains(exitCodes, words[0]) && slices.Contains(grounds, words[1])
 }
 
 func (r row) name() string { return r.node + " " + r.message + " " + r.habit }

@@ -169,16 +169,16 @@ func (s *strict) checkBounds() {
 	}
 }
 
-// checkGrowth requires that the reads of one incarnation of a node never decrease.
+// checkGrowth requires that the reads of one run of a node never decrease.
 func (s *strict) checkGrowth() {
 	for _, indexes := range s.Lives(history.Ops(s.reads)) {
-		var incarnation []Read
+		var run []Read
 		for _, index := range indexes {
-			incarnation = append(incarnation, s.reads[index])
+			run = append(run, s.reads[index])
 		}
 		var highest Read
-		ended := history.ByReturn(incarnation)
-		for _, r := range incarnation {
+		ended := history.ByReturn(run)
+		for _, r := range run {
 			for ; len(ended) > 0 && ended[0].Returned.Index < r.Invoked.Index; ended = ended[1:] {
 				if highest.Op == nil || ended[0].Value > highest.Value {
 					highest = ended[0]

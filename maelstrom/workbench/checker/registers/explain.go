@@ -22,8 +22,8 @@ const wrongCodeMeaning = "The values are linearizable, but an error code is wron
 	"of a key that does not exist must fail with error 20. A cas that finds another value must " +
 	"fail with error 22."
 
-// explainDoubt says why the search of a key gave up, and what makes the search easier.
-func explainDoubt(ops []*Access, cause error) string {
+// explainUndecided says why the search of a key gave up, and what makes the search easier.
+func explainUndecided(ops []*Access, cause error) string {
 	var returns []int
 	unknown := 0
 	for _, o := range ops {

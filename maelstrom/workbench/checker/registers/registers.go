@@ -174,7 +174,7 @@ func checkKeys(byKey map[int][]*Access, rd reading, q *quota) checker.Reading {
 	}
 	for i, key := range keys { // after the violations, which the user should read first
 		if cause := findings[i].gaveUp; cause != nil {
-			r.Doubt(Undecided, "key %d: %s", key, explainDoubt(byKey[key], cause))
+			r.Doubt(Undecided, "key %d: %s", key, explainUndecided(byKey[key], cause))
 		}
 	}
 	return r

@@ -25,11 +25,11 @@ func (s *strict) judge() checker.Reading {
 	s.found.Verdict = checker.Unknown
 	s.checkContents()
 	for _, indexes := range s.Lives(history.Ops(s.reads)) {
-		incarnation := make([]Read, len(indexes))
+		run := make([]Read, len(indexes))
 		for i, index := range indexes {
-			incarnation[i] = s.reads[index]
+			run[i] = s.reads[index]
 		}
-		s.checkMonotonic(incarnation)
+		s.checkMonotonic(run)
 	}
 	s.checkEnd()
 	return s.found
@@ -156,7 +156,7 @@ func (s *strict) phantom(r Read, element int) checker.Anomaly {
 		"%s returns %s %d, which no client added", r.Node, s.noun, element)}}
 }
 
-// checkMonotonic requires that each read of one incarnation of a node includes all elements of its
+// checkMonotonic requires that each read of one run of a node includes all elements of its
 // earlier reads.
 func (s *strict) checkMonotonic(reads []Read) {
 	var had history.Ranges

@@ -198,7 +198,7 @@ func verdictChecks(t Test, r report.Result) []Check {
 		return []Check{{Name: "messages", Found: r.Raft.Note}}
 	case r.Verdict != checker.Valid:
 		found := string(r.Verdict)
-		// The first decides the verdict; --maelstrom-quirks may excuse others.
+		// The first decides the verdict; --maelstrom-quirks may tolerate others.
 		if len(r.Reasons) > 0 {
 			found += ": " + r.Reasons[0]
 		}

@@ -207,7 +207,7 @@ func TestStallIsTheFirstHint(t *testing.T) {
 	}
 }
 
-func TestBusyMachineExcusesATimeoutButNoCrash(t *testing.T) {
+func TestBusyMachineExplainsATimeoutButNoCrash(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		failure error

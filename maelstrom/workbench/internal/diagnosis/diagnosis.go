@@ -59,7 +59,7 @@ type explanation struct {
 
 // Explain adds evidence and advice to the findings of a result that has been concluded, and moves
 // the finding that explains the others to the front. It reports whether that finding has a cause
-// that a busy machine cannot excuse.
+// that a busy machine cannot explain.
 func Explain(r *report.Result, from Run) (atAnySpeed bool) {
 	return explain(&run{
 		History: from.History, result: r, failure: from.Failure, stalls: from.Stalls,
@@ -87,7 +87,7 @@ func explain(r *run) (atAnySpeed bool) {
 	lead(r.result, first)
 	dropLaterAdvice(r.result.Findings)
 	r.showException()
-	showExcused(r.result)
+	showDowngraded(r.result)
 	return atAnySpeed
 }
 
@@ -196,13 +196,13 @@ func dropLaterAdvice(findings []report.Finding) {
 	}
 }
 
-// showExcused gives the finding that the machine was too busy the first one that this excuses as
-// its evidence.
-func showExcused(r *report.Result) {
+// showDowngraded gives the finding that the machine was too busy the first one that this downgrades
+// as its evidence.
+func showDowngraded(r *report.Result) {
 	if len(r.Findings) < 2 || r.Findings[0].Text != r.Busy {
 		return
 	}
-	excused := r.Findings[1]
-	seen := strings.TrimPrefix(excused.Name+": "+excused.Text, ": ")
-	r.Findings[0].Evidence = append([]string{seen}, excused.Evidence...)
+	downgraded := r.Findings[1]
+	seen := strings.TrimPrefix(downgraded.Name+": "+downgraded.Text, ": ")
+	r.Findings[0].Evidence = append([]string{seen}, downgraded.Evidence...)
 }

@@ -39,8 +39,8 @@ type Cluster struct {
 // Result is the outcome of a check.
 type Result struct {
 	report.Raft
-	// Doubts lists the reasons why a run without findings still cannot be called a correct Raft.
-	Doubts []string
+	// Inconclusive says why a run without findings still cannot be called a correct Raft.
+	Inconclusive []string
 	// Members is a sign of a change of members that the bench cannot follow.
 	Members Suspicion
 	// HidesSnapshots reports that snapshots may travel in messages that the bench cannot read.
@@ -55,11 +55,11 @@ func Check(messages io.Reader, cluster Cluster) (Result, error) {
 	}
 	conventions := inferConventions(j)
 	c := replay(j, takeSurvey(j, cluster))
-	c.doubtConventions(j, conventions)
+	c.withdrawByConvention(j, conventions)
 	c.checkCommands(j)
-	c.doubtUnreadable(j)
-	c.doubtVotes(j)
-	members := c.doubtMembers(j)
+	c.withdrawByUnreadable(j)
+	c.withdrawByVoteTypes(j)
+	members := c.suspectMembers(j)
 	r := c.result(j.note)
 	r.Names, r.Members, r.HidesSnapshots = cluster.Names.String(), members, c.hidesSnapshots
 	return r, nil
@@ -103,7 +103,7 @@ type checker struct {
 	counts    map[*rule]int
 	seen      map[fault]bool
 	findings  []report.RaftFinding
-	withdrawn map[*rule]string // why the findings of a rule are in doubt
+	withdrawn map[*rule]string // why the findings of a rule were withdrawn
 
 	refusesRivals bool // some node has refused a candidate in a term in which it had voted
 	keepsLogs     bool // some node has shown an entry from before its restart
@@ -269,7 +269,7 @@ func (c *checker) result(note string) Result {
 		Messages: c.messages, Findings: c.findings, Note: note, Unreadable: c.unreadable,
 	}}
 	if note != "" {
-		r.Doubts = []string{note}
+		r.Inconclusive = []string{note}
 	}
 	for _, rule := range rules {
 		why := cmp.Or(c.withdrawn[rule], c.whyUnchecked(rule))
@@ -277,9 +277,9 @@ func (c *checker) result(note string) Result {
 			Name: rule.name, Section: rule.section, Statement: rule.statement,
 			Checked: why == "", Why: why, Violations: c.counts[rule],
 		})
-		doubt := cmp.Or(c.withdrawn[rule], c.why(rule.needs&^optional))
-		if doubt != "" && !slices.Contains(r.Doubts, doubt) {
-			r.Doubts = append(r.Doubts, doubt)
+		reason := cmp.Or(c.withdrawn[rule], c.why(rule.needs&^optional))
+		if reason != "" && !slices.Contains(r.Inconclusive, reason) {
+			r.Inconclusive = append(r.Inconclusive, reason)
 		}
 	}
 	return r

@@ -69,8 +69,8 @@ func TestCorrectRunInOtherDialects(t *testing.T) {
 			delete(b, "msg_id")
 		},
 	} {
-		if r := translate(t, twoTerms(), change); len(r.Findings) > 0 || len(r.Doubts) > 0 {
-			t.Errorf("%s: %+v, %q", name, r.Findings, r.Doubts)
+		if r := translate(t, twoTerms(), change); len(r.Findings) > 0 || len(r.Inconclusive) > 0 {
+			t.Errorf("%s: %+v, %q", name, r.Findings, r.Inconclusive)
 		}
 	}
 }
@@ -94,7 +94,7 @@ func TestStoriesInOtherDialects(t *testing.T) {
 			want := broken(s.check(t))
 			if r := translate(t, s, change); !slices.Equal(broken(r), want) {
 				t.Errorf("%s, %s: want %q, got %+v, %q",
-					name, story.name, want, r.Findings, r.Doubts)
+					name, story.name, want, r.Findings, r.Inconclusive)
 			}
 		}
 	}
@@ -121,7 +121,7 @@ func TestMatchIndexThatIsALength(t *testing.T) {
 	}
 }
 
-func TestUnconfirmedReadingIsADoubt(t *testing.T) {
+func TestUnconfirmedReadingIsInconclusive(t *testing.T) {
 	for want, play := range map[string]func(*script){
 		"whether leaderCommit counts like prevLogIndex": func(s *script) {
 			s.accept(s.offer("n1", "n2", 1, position{1, 1}, 1, 1))
@@ -145,8 +145,9 @@ func TestUnconfirmedReadingIsADoubt(t *testing.T) {
 		s := started()
 		play(s)
 		r := s.check(t)
-		if len(r.Findings) > 0 || len(r.Doubts) != 1 || !strings.Contains(r.Doubts[0], want) {
-			t.Errorf("%s: %+v, %q", want, r.Findings, r.Doubts)
+		if len(r.Findings) > 0 || len(r.Inconclusive) != 1 ||
+			!strings.Contains(r.Inconclusive[0], want) {
+			t.Errorf("%s: %+v, %q", want, r.Findings, r.Inconclusive)
 		}
 	}
 }
@@ -191,7 +192,7 @@ func TestCommandsInOtherEncodings(t *testing.T) {
 		writeWith(s, c.command)
 		r := s.check(t)
 		rule := r.Rules[slices.Index(rules, entriesCarryCommands)]
-		if rule.Checked != c.isChecked || len(r.Findings) != c.findings || len(r.Doubts) > 0 {
+		if rule.Checked != c.isChecked || len(r.Findings) != c.findings || len(r.Inconclusive) > 0 {
 			t.Errorf("%s: %+v and the findings %v", name, rule, broken(r))
 		}
 	}
@@ -224,8 +225,8 @@ func TestReplyThatIsRecordedBeforeItsRequest(t *testing.T) {
 	slices.Reverse(lines)
 	s.text = *bytes.NewBuffer(bytes.Join(lines, nil))
 	r := translate(t, s, func(b body) { b["type"] = "raft" })
-	if len(r.Findings) > 0 || len(r.Doubts) > 0 {
-		t.Errorf("%+v, %q", r.Findings, r.Doubts)
+	if len(r.Findings) > 0 || len(r.Inconclusive) > 0 {
+		t.Errorf("%+v, %q", r.Findings, r.Inconclusive)
 	}
 }
 

@@ -120,7 +120,7 @@ func readJournal(r io.Reader, cluster Cluster) (*journal, error) {
 // window is how many lines readInOrder can move a line forward at least.
 const window = 256
 
-// readInOrder reads a journal with neighbouring lines in the order of sending. A line is written
+// readInOrder reads a journal with neighboring lines in the order of sending. A line is written
 // after the delivery, so a quick reply can precede its request.
 func readInOrder(r io.Reader, add func(network.JournalRecord)) (network.JournalSummary, error) {
 	var lines []*network.JournalRecord

@@ -65,8 +65,8 @@ func (j *journal) nonVoters() []string {
 	return others
 }
 
-// doubtMembers adds the run's suspicion to the findings that rest on a majority, and returns it.
-func (c *checker) doubtMembers(j *journal) Suspicion {
+// suspectMembers adds the run's suspicion to the findings that rest on a majority, and returns it.
+func (c *checker) suspectMembers(j *journal) Suspicion {
 	s := j.suspicion
 	if others := j.nonVoters(); len(others) > 0 && !s.IsStrong {
 		s.Sign = "no candidate has asked " + strings.Join(others, ", ") + " for a vote"

@@ -230,8 +230,8 @@ func BenchmarkCheck(b *testing.B) {
 	b.SetBytes(int64(len(journal)))
 	for b.Loop() {
 		r, err := Check(bytes.NewReader(journal), Cluster{Nodes: m.nodes})
-		if err != nil || len(r.Findings) > 0 || len(r.Doubts) > 0 {
-			b.Fatal(err, r.Findings, r.Doubts)
+		if err != nil || len(r.Findings) > 0 || len(r.Inconclusive) > 0 {
+			b.Fatal(err, r.Findings, r.Inconclusive)
 		}
 	}
 }

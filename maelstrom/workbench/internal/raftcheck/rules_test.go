@@ -198,8 +198,9 @@ func TestRules(t *testing.T) {
 		s := started()
 		story.play(s)
 		r := s.check(t)
-		if got := strings.Join(broken(r), " "); got != story.want || len(r.Doubts) > 0 {
-			t.Errorf("%s: want %q, got %+v, doubts %q", story.name, story.want, r.Findings, r.Doubts)
+		if got := strings.Join(broken(r), " "); got != story.want || len(r.Inconclusive) > 0 {
+			t.Errorf("%s: want %q, got %+v, inconclusive: %q",
+				story.name, story.want, r.Findings, r.Inconclusive)
 		}
 		covered = append(covered, broken(r)...)
 	}
@@ -225,9 +226,9 @@ func TestFindingNamesItsProof(t *testing.T) {
 
 func TestUncheckedRulesSayWhy(t *testing.T) {
 	for _, c := range []struct {
-		why     string
-		doubted bool
-		prepare func(s *script)
+		why          string
+		inconclusive bool
+		prepare      func(s *script)
 	}{
 		{"the membership changed", false, func(s *script) {
 			s.offer("n1", "n2", 1, position{1, 1}, 1).body["entries"] = []body{{"term": 1, "config": body{}}}
@@ -243,8 +244,9 @@ func TestUncheckedRulesSayWhy(t *testing.T) {
 		s.offer("n1", "n2", 1, position{1, 1}, 5) // breaks commit-by-majority
 		r := s.check(t)
 		rule := r.Rules[slices.Index(rules, commitByMajority)]
-		if rule.Checked || !strings.Contains(rule.Why, c.why) || len(r.Findings) > 0 || len(r.Doubts) > 0 != c.doubted {
-			t.Errorf("%s: %+v, %+v, %q", c.why, rule, r.Findings, r.Doubts)
+		if rule.Checked || !strings.Contains(rule.Why, c.why) || len(r.Findings) > 0 ||
+			len(r.Inconclusive) > 0 != c.inconclusive {
+			t.Errorf("%s: %+v, %+v, %q", c.why, rule, r.Findings, r.Inconclusive)
 		}
 	}
 }
@@ -263,7 +265,7 @@ func TestJournalThatEndsEarly(t *testing.T) {
 	s.now += 5 * time.Second
 	s.deliver(s.offer("n3", "n2", 2, position{1, 1}, 0)) // the votes are in the missing part
 	s.note = "the 7 messages from there on are missing"
-	if r := s.check(t); len(r.Findings) > 0 || !strings.Contains(r.Note, "first 4.0 s") || len(r.Doubts) != 1 {
+	if r := s.check(t); len(r.Findings) > 0 || !strings.Contains(r.Note, "first 4.0 s") || len(r.Inconclusive) != 1 {
 		t.Errorf("%+v", r)
 	}
 }

@@ -35,7 +35,7 @@ var lacks = []struct {
 	need need
 	why  string
 }{
-	{needMessages, "no message between nodes is a recognisable Raft message"},
+	{needMessages, "no message between nodes is a recognizable Raft message"},
 	{needWholeJournal, noteGaps},
 	{needVotes, "no reply to RequestVote has term and voteGranted"},
 	{needLeader, "no node sent AppendEntries"},
@@ -59,7 +59,7 @@ type survey struct {
 	voters   int
 	// sharesCommits reports that nodes may learn of commits in other ways than Figure 2's.
 	sharesCommits bool
-	// hidesSnapshots reports that nodes may receive snapshots in messages that are not recognised.
+	// hidesSnapshots reports that nodes may receive snapshots in messages that are not recognized.
 	hidesSnapshots bool
 	// examples has, for a need that is not met, a message that may have been meant to meet it.
 	examples map[need]string

@@ -9,7 +9,7 @@ import (
 )
 
 // This file tells the entries that change the members from the others. The paper gives them no
-// shape, so it recognises the usual ones, and says what any other entry or message may be for.
+// shape, so it recognizes the usual ones, and says what any other entry or message may be for.
 
 // changeNames has the folded names that mark a change of members, as a type or as a member.
 var changeNames = func() map[string]bool {
@@ -191,7 +191,7 @@ func (c *clues) addWords(text string) {
 }
 
 // OddestEntry returns the one of m's entries that is most likely to change the members without
-// being recognised as a change, and its purpose. nodes has the names of the nodes.
+// being recognized as a change, and its purpose. nodes has the names of the nodes.
 func (r *Reader) OddestEntry(m *Message, nodes []string) (entry string, purpose Purpose) {
 	if m.Native || m.isEtcd { // their entries say whether they change the members
 		return "", ForNothing

@@ -141,7 +141,7 @@ func isBatched(element gjson.Result) bool {
 	return isEncoded(element) || element.Get("term").Exists() && element.Get("to").Exists()
 }
 
-// closest returns the kind that an unrecognised message resembles, or 0. wasAsked reports that its
+// closest returns the kind that an unrecognized message resembles, or 0. wasAsked reports that its
 // receiver has sent its sender a request.
 func (p *parsed) closest(wasAsked bool) Kind {
 	h := hintOf(p.names)

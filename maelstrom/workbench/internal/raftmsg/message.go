@@ -1,7 +1,7 @@
 // Package raftmsg reads Raft messages as nodes in any language write them. It is the bench's only
 // reader of such messages.
 //
-// A request is recognised by its fields, at any depth and in the usual spellings, and a reply by
+// A request is recognized by its fields, at any depth and in the usual spellings, and a reply by
 // the request that it answers. The name of the type decides only if it is one of the paper's.
 // Maelraft's own messages are also read inside its relay and packed wrappers. A flat record, which
 // has the fields of all messages, is read only by its type: one of the paper's, one of etcd's
@@ -108,7 +108,7 @@ type Entry struct {
 	// Index is present only if the entry itself has the field.
 	Index, Term Number
 	// ID is a hash of the entry's command that ignores the order and spacing of its JSON. It is 0
-	// if no command was recognised.
+	// if no command was recognized.
 	ID uint64
 	// Command is the JSON of the command, or else of the client's request, or "".
 	Command string

@@ -7,7 +7,7 @@ const (
 	maxTypes = 256
 )
 
-// Reader reads the messages between the nodes of one run, and recognises replies by what they
+// Reader reads the messages between the nodes of one run, and recognizes replies by what they
 // answer. Its zero value is ready. It is not safe for concurrent use.
 type Reader struct {
 	// Names must be set before the first message.

@@ -85,7 +85,7 @@ func hasTermAndState(body gjson.Result) (hasState bool) {
 }
 
 // MayHideSnapshot reports whether a message may carry a snapshot, although it was read as another
-// kind. kind is 0 for a message that was not recognised.
+// kind. kind is 0 for a message that was not recognized.
 func MayHideSnapshot(kind Kind, body string) (mayHide bool) {
 	switch kind {
 	case 0:

@@ -21,12 +21,12 @@ type Run struct {
 	Quirks, Excused           bool
 
 	Reasons   []string
-	Causes    report.Causes // releases up to 31f9d817 have only Reasons
+	Causes    report.Causes // releases 1 to 3 have only Reasons
 	Checked   struct{ Official, Strict Reading }
 	Figures   figures.Figures
 	Finals    Finals
 	Challenge string
-	Lesson    string // the title; releases up to 287e0d9b do not store it
+	Lesson    string // the title; releases 1 to 4 do not store it
 	Seed      uint64
 	Options   Options
 }
@@ -53,7 +53,7 @@ type Options struct {
 
 // Parse decodes the text of a file. It does not check the verdicts; see IsVerdict.
 func Parse(text []byte) (Run, error) {
-	// Release d6e2edc has the seed and the quirks only among the options, and another name for
+	// Release 1 has the seed and the quirks only among the options, and another name for
 	// Finals.
 	var file struct {
 		Run

@@ -9,7 +9,7 @@ import (
 
 // formats holds one result in the form of each release.
 var formats = map[string]string{
-	"d6e2edc": `{"verdict": "valid", "final_reads": {"served": 3},
+	"release 1": `{"verdict": "valid", "final_reads": {"served": 3},
 		"options": {"Workload": "lin-kv", "Seed": 7, "MaelstromQuirks": true}}`,
 	"later": `{"verdict": "valid", "finals": {"served": 3}, "seed": 7, "quirks": true,
 		"options": {"Workload": "lin-kv"}}`,

@@ -100,7 +100,7 @@ func electRival(s *Script, s1, s5 string, index int64) {
 		s5, term, index)
 }
 
-// refuseRival is panel (e): an entry of the leader's own term, such as a no-op, has travelled with
+// refuseRival is panel (e): an entry of the leader's own term, such as a no-op, has traveled with
 // the old one, so the rival cannot win.
 func refuseRival(s *Script, s1, s5 string, index int64) {
 	s.Step("e", "(e) %s has also sent entry %d, of its own term. On a majority, that commits both.",

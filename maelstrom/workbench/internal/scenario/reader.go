@@ -24,12 +24,12 @@ type reader struct {
 	raftmsg.Reader
 	needsEntries bool // the scripts follow the log
 	understood   map[raftmsg.Kind]bool
-	doubts       map[raftmsg.Kind]doubt // of the kinds that are not understood
+	unread       map[raftmsg.Kind]unreadMessage // of the kinds that are not understood
 	draft        raftmsg.Draft
 }
 
-// doubt is the first message of a kind that could not be read.
-type doubt struct {
+// unreadMessage is the first message of a kind that could not be read.
+type unreadMessage struct {
 	*raftmsg.Unreadable
 	at time.Duration
 }
@@ -37,7 +37,7 @@ type doubt struct {
 func newReader(names raftmsg.Names, needsEntries bool) *reader {
 	return &reader{
 		Reader: raftmsg.Reader{Names: names}, needsEntries: needsEntries,
-		understood: map[raftmsg.Kind]bool{}, doubts: map[raftmsg.Kind]doubt{},
+		understood: map[raftmsg.Kind]bool{}, unread: map[raftmsg.Kind]unreadMessage{},
 	}
 }
 
@@ -45,7 +45,7 @@ func newReader(names raftmsg.Names, needsEntries bool) *reader {
 func (r *reader) read(p *network.Packet, now time.Duration) raftmsg.Message {
 	m, isRaft := r.Read(p.Src, p.Dest, p.Body)
 	if isRaft {
-		delete(r.doubts, 0) // as long as the nodes hold elections, other messages may be extras
+		delete(r.unread, 0) // as long as the nodes hold elections, other messages may be extras
 	} else {
 		m = raftmsg.Message{From: p.Src, To: p.Dest}
 	}
@@ -58,8 +58,8 @@ func (r *reader) read(p *network.Packet, now time.Duration) raftmsg.Message {
 		return m
 	}
 	r.draft.Add(u, r.Names)
-	if r.doubts[u.Closest].Unreadable == nil && !r.understood[u.Closest] {
-		r.doubts[u.Closest] = doubt{u, now}
+	if r.unread[u.Closest].Unreadable == nil && !r.understood[u.Closest] {
+		r.unread[u.Closest] = unreadMessage{u, now}
 	}
 	return m
 }
@@ -85,16 +85,16 @@ func (r *reader) understand(m raftmsg.Message) {
 		}
 	}
 	r.understood[m.Kind] = true
-	delete(r.doubts, m.Kind)
+	delete(r.unread, m.Kind)
 }
 
-// unreadable describes a needed kind of message that has been in doubt for at least the given time,
-// or returns "".
+// unreadable describes a needed kind of message that has been unreadable for at least the given
+// time, or returns "".
 func (t *traffic) unreadable(atLeast time.Duration) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, kind := range neededKinds {
-		if d, ok := t.reader.doubts[kind]; ok && t.now()-d.at >= atLeast {
+		if d, ok := t.reader.unread[kind]; ok && t.now()-d.at >= atLeast {
 			d.Draft = t.reader.draft.Text(t.reader.Names)
 			return "the bench cannot read the nodes' messages: " + d.String()
 		}

@@ -64,7 +64,8 @@ func TestNodeWithoutRaftMessagesIsToldEarly(t *testing.T) {
 	skipIfShort(t)
 	program := raft(t, "", "self.start_election()", "self.reset_election_timer()")
 	o := mustRun(t, Config{Program: program, Seed: 1, Clusters: 3 * maxBlind, Workers: 1})
-	if o.Clusters != maxBlind || len(o.Doubts) != 2 || !strings.Contains(o.Doubts[0], "Raft message") {
+	if o.Clusters != maxBlind || len(o.Inconclusive) != 2 ||
+		!strings.Contains(o.Inconclusive[0], "Raft message") {
 		t.Errorf("got %+v", o)
 	}
 }

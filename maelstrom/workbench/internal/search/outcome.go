@@ -15,9 +15,9 @@ type Outcome struct {
 	Served int
 	// Checked lists Raft's rules that the messages of at least one cluster allowed to check.
 	Checked []string
-	// Doubts says why a node without a finding still cannot be called valid.
-	Doubts  []string
-	Finding *Finding
+	// Inconclusive says why a node without a finding still cannot be called valid.
+	Inconclusive []string
+	Finding      *Finding
 
 	// fullest is the result of the first cluster that allowed to check the most rules.
 	fullest raftcheck.Result
@@ -28,20 +28,20 @@ type Outcome struct {
 	hasUnreadable, hidesSnapshots bool
 }
 
-// Valid reports whether the search has neither a finding nor a doubt.
-func (o Outcome) Valid() bool { return o.Finding == nil && len(o.Doubts) == 0 }
+// Valid reports whether the search is conclusive and has no finding.
+func (o Outcome) Valid() bool { return o.Finding == nil && len(o.Inconclusive) == 0 }
 
 const (
-	doubtNothingServed = "the nodes served no operation in any cluster"
-	// doubtBlind takes a number of clusters.
-	doubtBlind = "the search stopped after %d clusters, because it could judge none of them"
-	// doubtUnconfirmed takes the number of a cluster and a rule.
-	doubtUnconfirmed = "cluster %d broke the rule %s, but its schedule does not do so when each " +
+	reasonNothingServed = "the nodes served no operation in any cluster"
+	// reasonBlind takes a number of clusters.
+	reasonBlind = "the search stopped after %d clusters, because it could judge none of them"
+	// reasonUnconfirmed takes the number of a cluster and a rule.
+	reasonUnconfirmed = "cluster %d broke the rule %s, but its schedule does not do so when each " +
 		"restart is a new process. Each init must reset everything but the disk"
 )
 
 // A tally sums up the clusters of a search. One short cluster may lack what a rule needs, such as a
-// leader. That is a doubt only if all clusters lack it.
+// leader. That makes the search inconclusive only if all clusters lack it.
 type tally struct {
 	Outcome
 	// undecided is the first reason why a cluster may have broken a rule unnoticed.
@@ -115,27 +115,27 @@ func whyUndecided(r virtual.Result) string {
 	return ""
 }
 
-// doubts returns the reasons why the clusters do not show that the node is correct.
-func (t *tally) doubts(config Config) (doubts []string) {
-	add := func(doubt string) {
-		if doubt != "" && !slices.Contains(doubts, doubt) {
-			doubts = append(doubts, doubt)
+// inconclusive returns the reasons why the clusters do not show that the node is correct.
+func (t *tally) inconclusive(config Config) (reasons []string) {
+	add := func(why string) {
+		if why != "" && !slices.Contains(reasons, why) {
+			reasons = append(reasons, why)
 		}
 	}
-	if t.fullest.Messages == 0 && len(t.fullest.Doubts) > 0 { // all else follows from that
-		return t.fullest.Doubts[:1]
+	if t.fullest.Messages == 0 && len(t.fullest.Inconclusive) > 0 { // all else follows from that
+		return t.fullest.Inconclusive[:1]
 	}
 	if t.Served == 0 && !config.NoRequests {
-		add(doubtNothingServed)
+		add(reasonNothingServed)
 	}
 	for _, rule := range t.fullest.Rules {
 		if slices.Contains(t.Checked, rule.Name) || slices.Contains(config.Ignored, rule.Name) {
 			continue
 		}
-		if slices.Contains(t.fullest.Doubts, rule.Why) { // some rules are optional
+		if slices.Contains(t.fullest.Inconclusive, rule.Why) { // some rules are optional
 			add(rule.Why)
 		}
 	}
 	add(t.undecided)
-	return doubts
+	return reasons
 }

@@ -8,17 +8,17 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-func TestDoubtsOfSeveralClusters(t *testing.T) {
+func TestInconclusiveOverSeveralClusters(t *testing.T) {
 	// cluster returns a result in which a rule was checked, unless there is a reason why not.
 	cluster := func(served int, why string) virtual.Result {
 		r := virtual.Result{Served: served}
 		r.Raft.Rules = []report.RaftRule{{Name: "rule", Checked: why == "", Why: why}}
-		r.Raft.Doubts, r.Raft.Messages = []string{why}, 1
+		r.Raft.Inconclusive, r.Raft.Messages = []string{why}, 1
 		return r
 	}
 	good, leaderless := cluster(1, ""), cluster(1, "no leader")
 	optional, withdrawn, undecided := leaderless, cluster(1, "unreadable"), good
-	optional.Raft.Doubts = nil
+	optional.Raft.Inconclusive = nil
 	withdrawn.Raft.Unreadable = "unreadable"
 	undecided.Undecided = []string{"gave up"}
 	type results = []virtual.Result
@@ -31,7 +31,7 @@ func TestDoubtsOfSeveralClusters(t *testing.T) {
 		"never checked":     {Config{}, results{leaderless, leaderless}, []string{"no leader"}},
 		"ignored":           {Config{Ignored: []string{"rule"}}, results{leaderless}, nil},
 		"optional":          {Config{}, results{optional}, nil},
-		"nothing served":    {Config{}, results{cluster(0, "")}, []string{doubtNothingServed}},
+		"nothing served":    {Config{}, results{cluster(0, "")}, []string{reasonNothingServed}},
 		"nothing requested": {Config{NoRequests: true}, results{cluster(0, "")}, nil},
 		"finding withdrawn": {Config{}, results{good, withdrawn, good}, []string{"unreadable"}},
 		"checker gave up":   {Config{}, results{good, undecided, good}, []string{"gave up"}},
@@ -40,8 +40,8 @@ func TestDoubtsOfSeveralClusters(t *testing.T) {
 		for _, r := range c.clusters {
 			total.add(played{result: r})
 		}
-		if got := total.doubts(c.config); !slices.Equal(got, c.want) {
-			t.Errorf("%s: got the doubts %q, want %q", name, got, c.want)
+		if got := total.inconclusive(c.config); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got the reasons %q, want %q", name, got, c.want)
 		}
 	}
 }

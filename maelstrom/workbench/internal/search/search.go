@@ -69,12 +69,12 @@ type Finding struct {
 	Unshrunk  int
 	Schedule  virtual.Schedule
 	Violation virtual.Finding
-	// Interrupted reports that the search was cancelled while it was shrinking the schedule.
+	// Interrupted reports that the search was canceled while it was shrinking the schedule.
 	Interrupted bool
 }
 
 // Run searches until it has a readable finding or the budget is spent. It returns an error if,
-// before the first finding, ctx is cancelled or the node violates the protocol of virtual time.
+// before the first finding, ctx is canceled or the node violates the protocol of virtual time.
 func Run(ctx context.Context, config Config) (Outcome, error) {
 	if config.Clusters < 0 || config.Workers < 0 {
 		return Outcome{}, fmt.Errorf("the numbers of clusters and workers must not be negative, "+
@@ -87,7 +87,7 @@ func Run(ctx context.Context, config Config) (Outcome, error) {
 	defer s.close()
 	outcome, err := s.run(ctx)
 	if ctx.Err() != nil && outcome.Finding == nil {
-		outcome.Doubts = nil // cancellation kills the nodes, which looks like their fault
+		outcome.Inconclusive = nil // cancellation kills the nodes, which looks like their fault
 		return outcome, ctx.Err()
 	}
 	return outcome, err
@@ -174,7 +174,7 @@ func (s *search) findNext(ctx context.Context) (Outcome, error) {
 		}
 		s.total.add(p)
 		s.reportProgress()
-		if p.result.Raft.Messages == 0 || p.result.Calm.Doubtful {
+		if p.result.Raft.Messages == 0 || p.result.Calm.Inconclusive {
 			s.blind++
 		}
 		return s.violation(p.result) == nil && !s.isBlind()
@@ -185,9 +185,9 @@ func (s *search) findNext(ctx context.Context) (Outcome, error) {
 	case last.err != nil:
 		return outcome, last.err
 	case violation == nil:
-		outcome.Doubts = s.total.doubts(s.Config)
+		outcome.Inconclusive = s.total.inconclusive(s.Config)
 		if s.isBlind() && s.Clusters > maxBlind {
-			outcome.Doubts = append(outcome.Doubts, fmt.Sprintf(doubtBlind, maxBlind))
+			outcome.Inconclusive = append(outcome.Inconclusive, fmt.Sprintf(reasonBlind, maxBlind))
 		}
 		return outcome, nil
 	}
@@ -196,7 +196,8 @@ func (s *search) findNext(ctx context.Context) (Outcome, error) {
 		Cluster: outcome.Clusters, Unshrunk: violation.After, Schedule: last.schedule,
 	})
 	if outcome.Finding = finding; finding == nil && err == nil {
-		outcome.Doubts = []string{fmt.Sprintf(doubtUnconfirmed, outcome.Clusters, violation.Rule)}
+		why := fmt.Sprintf(reasonUnconfirmed, outcome.Clusters, violation.Rule)
+		outcome.Inconclusive = []string{why}
 	}
 	return outcome, err
 }

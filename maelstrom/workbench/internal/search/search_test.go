@@ -211,11 +211,11 @@ func TestCorrectRaftsAreValid(t *testing.T) {
 	}
 }
 
-func TestDoubts(t *testing.T) {
+func TestInconclusive(t *testing.T) {
 	skipIfShort(t)
 	for _, c := range []struct {
-		name, doubt string
-		edits       []string
+		name, reason string
+		edits        []string
 	}{
 		{"unreadable votes", "voteGranted", []string{`"vote_granted"`, `"xyzzy"`}},
 		{"breaks a rule only in a used process", "must reset everything but the disk", []string{
@@ -228,9 +228,9 @@ func TestDoubts(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			program := raft(t, "", c.edits...)
 			o := mustRun(t, Config{Program: program, Seed: 1, Clusters: 10, Workers: 1})
-			hasDoubt := strings.Contains(strings.Join(o.Doubts, "\n"), c.doubt)
-			if o.Valid() || o.Finding != nil || !hasDoubt {
-				t.Errorf("want no finding and the doubt %q, got %+v %+v", c.doubt, o, o.Finding)
+			hasReason := strings.Contains(strings.Join(o.Inconclusive, "\n"), c.reason)
+			if o.Valid() || o.Finding != nil || !hasReason {
+				t.Errorf("want no finding and the reason %q, got %+v %+v", c.reason, o, o.Finding)
 			}
 		})
 	}
@@ -270,7 +270,7 @@ func TestNoRequests(t *testing.T) {
 	skipIfShort(t)
 	program := raft(t, "", "self.on_operation(message)", "sys.exit(1)")
 	o := mustRun(t, Config{Program: program, Seed: 1, Clusters: 5, NoRequests: true})
-	if o.Finding != nil || slices.Contains(o.Doubts, doubtNothingServed) {
+	if o.Finding != nil || slices.Contains(o.Inconclusive, reasonNothingServed) {
 		t.Errorf("without requests: %+v %+v", o, o.Finding)
 	}
 	f := mustRun(t, Config{Program: program, Seed: 1, Clusters: 5}).Finding
@@ -290,7 +290,7 @@ func TestChecksDeterminismFirst(t *testing.T) {
 
 func TestCancellationKeepsOnlyARealFinding(t *testing.T) {
 	skipIfShort(t)
-	cancelled := func(bug string, whileShrinking bool) (Outcome, error) {
+	canceled := func(bug string, whileShrinking bool) (Outcome, error) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		return Run(ctx, Config{Program: raft(t, bug), Progress: func(p Progress) {
@@ -299,11 +299,11 @@ func TestCancellationKeepsOnlyARealFinding(t *testing.T) {
 			}
 		}})
 	}
-	o, err := cancelled("two-votes-per-term", true) // a bug that is found soon
+	o, err := canceled("two-votes-per-term", true) // a bug that is found soon
 	if f := o.Finding; err != nil || f == nil || !f.Interrupted || f.Violation.Rule == "" {
 		t.Errorf("while shrinking: got %+v and the error %v", f, err)
 	}
-	if o, err := cancelled("", false); !errors.Is(err, context.Canceled) || o.Finding != nil {
+	if o, err := canceled("", false); !errors.Is(err, context.Canceled) || o.Finding != nil {
 		t.Errorf("got %+v and the error %v", o, err)
 	}
 }

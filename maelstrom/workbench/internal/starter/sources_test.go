@@ -157,7 +157,7 @@ var probes = map[string]string{
         n.after(30, ask)
         n.after(10, lambda: n.send("c1", {"type": "first", "dir": n.data_dir}))
         n.after(20, lambda: doomed.cancel())
-        doomed = n.after(20, lambda: n.send("c1", {"type": "cancelled"}))
+        doomed = n.after(20, lambda: n.send("c1", {"type": "canceled"}))
         n.after(10, lambda: n.send("c1", {"type": "second"}))`,
 	"go": `
 	n, ms := r.node, time.Millisecond
@@ -170,7 +170,7 @@ var probes = map[string]string{
 	n.After(10*ms, func() { n.Send("c1", "first", map[string]any{"dir": n.DataDir}) })
 	var doomed *Timer
 	n.After(20*ms, func() { doomed.Cancel() })
-	doomed = n.After(20*ms, func() { n.Send("c1", "cancelled", nil) })
+	doomed = n.After(20*ms, func() { n.Send("c1", "canceled", nil) })
 	n.After(10*ms, func() { n.Send("c1", "second", nil) })`,
 	"javascript": `
     const n = this.node;
@@ -182,7 +182,7 @@ var probes = map[string]string{
     });
     n.after(10, () => n.send('c1', { type: 'first', dir: n.dataDir }));
     n.after(20, () => doomed.cancel());
-    const doomed = n.after(20, () => n.send('c1', { type: 'cancelled' }));
+    const doomed = n.after(20, () => n.send('c1', { type: 'canceled' }));
     n.after(10, () => n.send('c1', { type: 'second' }));`,
 }
 

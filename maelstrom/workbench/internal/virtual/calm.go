@@ -56,8 +56,8 @@ type CalmResult struct {
 	Passed bool
 	// Skipped says why the bench could not judge the phase.
 	Skipped string
-	// Doubtful reports that a skipped phase may hide a stall, so that the run is not valid.
-	Doubtful bool
+	// Inconclusive reports that a skipped phase may hide a stall, so that the run is not valid.
+	Inconclusive bool
 }
 
 // maxTimeout is a day. It keeps all times of a calm phase below maxTime.

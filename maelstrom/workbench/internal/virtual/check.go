@@ -102,7 +102,7 @@ func (c *Cluster) checkCalm(r *Result) {
 		}
 		r.Findings = []Finding{stall}
 	}
-	if r.Calm.Doubtful {
+	if r.Calm.Inconclusive {
 		r.Undecided = append(r.Undecided, "progress was not checked: "+r.Calm.Skipped)
 	}
 }

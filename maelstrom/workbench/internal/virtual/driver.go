@@ -66,7 +66,7 @@ type Driver struct {
 	current   *Cluster
 }
 
-// New returns a Driver, which the caller must close. Cancelling ctx kills its processes.
+// New returns a Driver, which the caller must close. Canceling ctx kills its processes.
 func New(ctx context.Context, config Config) (*Driver, error) {
 	dir, err := os.MkdirTemp("", "maelraft-virtual-")
 	if err != nil {

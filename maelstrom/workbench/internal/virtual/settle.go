@@ -109,7 +109,7 @@ func (s *settler) step(run *calmRun) (a Action, isOver bool) {
 	case s.changesMembers:
 		run.result.Skipped = skippedMembers
 	case s.Timeout == 0:
-		run.result = CalmResult{Skipped: skippedTimeout, Doubtful: true}
+		run.result = CalmResult{Skipped: skippedTimeout, Inconclusive: true}
 	case s.isSettled(leader, a.At):
 		run.result.Passed = true
 	case len(s.leaders) >= maxLeaders, a.At > maxTime,
@@ -117,7 +117,7 @@ func (s *settler) step(run *calmRun) (a Action, isOver bool) {
 		a.At > s.progressAt+bound*s.Timeout && s.net.isQuiet():
 		run.stall, run.result = s.judge(leader, bound)
 	case len(s.cluster.actions)-s.from >= maxCalmActions:
-		run.result = CalmResult{Doubtful: true, Skipped: fmt.Sprintf(
+		run.result = CalmResult{Inconclusive: true, Skipped: fmt.Sprintf(
 			"the nodes had neither finished nor stalled after %d actions", maxCalmActions)}
 	default:
 		return a, false

@@ -267,11 +267,11 @@ func TestCalmIsSkippedWhereTheBenchCannotKnow(t *testing.T) {
 	stalling, noTimeout := after(Calm{Running: bare}), after(Calm{})
 	noTimeout.Calm.Timeout = 0
 	for _, c := range []struct {
-		name, plant string
-		schedule    Schedule
-		edits       []string
-		why         string
-		doubtful    bool
+		name, plant  string
+		schedule     Schedule
+		edits        []string
+		why          string
+		inconclusive bool
 	}{
 		{"no timeout", "timeouts-not-random", noTimeout, nil, "no election timeout", true},
 		{
@@ -295,7 +295,7 @@ func TestCalmIsSkippedWhereTheBenchCannotKnow(t *testing.T) {
 			if r.First() != nil || r.Calm.Passed || !strings.Contains(r.Calm.Skipped, c.why) {
 				t.Fatalf("got %+v and %+v", r.First(), r.Calm)
 			}
-			if isUndecided := len(r.Undecided) > 0; isUndecided != c.doubtful {
+			if isUndecided := len(r.Undecided) > 0; isUndecided != c.inconclusive {
 				t.Errorf("undecided: %q", r.Undecided)
 			}
 		})

@@ -61,7 +61,7 @@ func (s *settler) describeError() string {
 // clusters that have the same reason, so what differs between them belongs in the example.
 func seemsToStall(reason, example string) CalmResult {
 	why := fmt.Sprintf("the nodes seem to stall, but %s (%s)", reason, example)
-	return CalmResult{Skipped: why, Doubtful: true}
+	return CalmResult{Skipped: why, Inconclusive: true}
 }
 
 // recent returns the messages of the calm phase since its last progress.

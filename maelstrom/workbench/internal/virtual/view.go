@@ -6,8 +6,8 @@ import (
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 )
 
-// view is what the messages of a cluster show of its terms, leaders and logs. Where they leave a
-// doubt, it assumes that a follower has more of the log, so that it accuses no correct node.
+// view is what the messages of a cluster show of its terms, leaders and logs. Where they are
+// ambiguous, it assumes that a follower has more of the log, so that it accuses no correct node.
 type view struct {
 	cluster *Cluster
 	terms   map[string]int64 // the highest that each node has shown

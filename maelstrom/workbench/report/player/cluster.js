@@ -27,7 +27,7 @@ const LEADING = 2;
 function drawLinks(root, ring, { cuts, run }) {
   const places = [...ring.places].slice(0, run.nodes.length);
   for (const service of run.services) {
-    const place = ring.places.get(service) ?? ring.centre;
+    const place = ring.places.get(service) ?? ring.center;
     for (const [, node] of places) addLine(root, node, place, 'link');
   }
   places.forEach(([from, a], i) => places.forEach(([to, b], j) => {
@@ -64,7 +64,7 @@ function drawTimer(group, radius, { timers, time }, id) {
  * @param {Ring} ring
  * @param {Playback} playback
  */
-function drawValues(root, { centre, radius, roomy, places }, { run, histories, time, phase }) {
+function drawValues(root, { center, radius, roomy, places }, { run, histories, time, phase }) {
   const most = roomy ? MAX_VALUES : 1;
   for (const [id, { x, y }] of places) {
     const node = histories.get(id);
@@ -73,13 +73,13 @@ function drawValues(root, { centre, radius, roomy, places }, { run, histories, t
     const shown = [...values].slice(-most).sort()
       .map(([key, value]) => `${shorten(key, 5)}: ${shorten(value, 5)}`);
     if (values.size > most || !complete) shown.push(values.size ? '…' : 'unknown');
-    const side = x < centre.x + 1 ? -1 : 1;
+    const side = x < center.x + 1 ? -1 : 1;
     // A node on the ring's axis has links below it, and no operations on its left.
-    const isOnAxis = Math.abs(x - centre.x) < 1;
+    const isOnAxis = Math.abs(x - center.x) < 1;
     const place = roomy ? {
       x: x + side * (radius + (isOnAxis ? 12 : 2)), y: y + (isOnAxis ? 0 : radius + 4),
       'text-anchor': side < 0 ? 'end' : 'start',
-    } : { x, y: y < centre.y ? y - radius - 11 : y + radius + 20, 'text-anchor': 'middle' };
+    } : { x, y: y < center.y ? y - radius - 11 : y + radius + 20, 'text-anchor': 'middle' };
     addSVG(root, 'text', { ...place, class: 'values', 'data-values': id }, `{${shown.join(', ')}}`);
   }
 }
@@ -92,8 +92,8 @@ function drawValues(root, { centre, radius, roomy, places }, { run, histories, t
  */
 function drawNode(root, ring, playback, id) {
   const { run, histories, time, phase, mark } = playback;
-  const { centre, radius, small } = ring;
-  const { x, y } = ring.places.get(id) ?? centre;
+  const { center, radius, small } = ring;
+  const { x, y } = ring.places.get(id) ?? center;
   const state = run.isRaft ? histories.get(id)?.stateAt(time) : undefined;
   const fault = phase.down?.includes(id) ? 'killed' : phase.paused?.includes(id) ? 'paused' : '';
   const role = state?.role ?? '';
@@ -118,7 +118,7 @@ function drawNode(root, ring, playback, id) {
   }, text));
   const side = phase.groups?.[run.nodes.indexOf(id)];
   if (!small && side !== undefined && !fault) {
-    const outside = towards({ x, y }, centre, -radius - 11);
+    const outside = towards({ x, y }, center, -radius - 11);
     const letter = String.fromCharCode(65 + side % 26);
     addSVG(group, 'text', { x: outside.x - x, y: outside.y - y + 6, class: 'side' }, letter);
   }
@@ -130,8 +130,8 @@ function drawNode(root, ring, playback, id) {
  * @param {Ring} ring
  * @param {string} id
  */
-function drawService(root, { centre, radius, small, places }, id) {
-  const { x, y } = places.get(id) ?? centre;
+function drawService(root, { center, radius, small, places }, id) {
+  const { x, y } = places.get(id) ?? center;
   const group = addSVG(root, 'g', {
     class: 'service', 'data-service': id, transform: `translate(${x} ${y})`,
   });
@@ -147,7 +147,7 @@ function drawService(root, { centre, radius, small, places }, id) {
  * @param {Ring} ring
  * @param {Playback} playback
  */
-function drawOperations(root, { centre, radius, places }, playback) {
+function drawOperations(root, { center, radius, places }, playback) {
   const operations = playback.visibleOperations();
   for (const [id, { x, y }] of places) {
     const own = operations.filter((operation) => operation.node === id).map((operation) => {
@@ -158,9 +158,9 @@ function drawOperations(root, { centre, radius, places }, playback) {
     if (own.length > MAX_OPERATIONS) {
       lines[0] = { text: `${own.length - MAX_OPERATIONS + 1} more`, outcome: 'more' };
     }
-    const side = x < centre.x - 1 ? -1 : 1;
+    const side = x < center.x - 1 ? -1 : 1;
     const start = x + side * (radius + 13);
-    const letters = Math.floor((side < 0 ? start : 2 * centre.x - start) / LETTER_WIDTH);
+    const letters = Math.floor((side < 0 ? start : 2 * center.x - start) / LETTER_WIDTH);
     lines.forEach(({ text, outcome }, i) => addSVG(root, 'text', {
       x: start, y: y + radius * 0.3 - LINE_HEIGHT * (lines.length - 1 - i),
       class: `operation ${outcome}`, 'text-anchor': side < 0 ? 'end' : 'start',

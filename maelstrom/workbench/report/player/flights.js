@@ -12,7 +12,7 @@ import { addLine, along, towards } from './ring.js';
 
 // Limits that keep a busy moment legible.
 const MAX_DRAWN = 250;
-const MAX_LABELLED = 14;
+const MAX_LABELED = 14;
 // The share of its way after which an undelivered message stops.
 const UNDELIVERED_SHARE = 0.42;
 
@@ -22,20 +22,20 @@ const UNDELIVERED_SHARE = 0.42;
  * @param {Message} message
  * @returns {[Point, Point] | undefined}
  */
-function routeOf({ centre, radius, small, roomy, places }, message) {
+function routeOf({ center, radius, small, roomy, places }, message) {
   const [from, to] = [places.get(message.from), places.get(message.to)];
   if (from && to && from !== to) {
     // In a large cluster, messages stay inside the ring, so that they cover no node.
-    if (!small) return [towards(from, centre, radius + 10), towards(to, centre, radius + 10)];
+    if (!small) return [towards(from, center, radius + 10), towards(to, center, radius + 10)];
     const rim = (radius + 11) / Math.hypot(to.x - from.x, to.y - from.y);
     return [along(from, to, rim, 7), along(from, to, 1 - rim, 7)];
   }
   const node = from ?? to;
   if (!node) return undefined;
-  const side = node.x < centre.x - 1 ? -1 : 1;
+  const side = node.x < center.x - 1 ? -1 : 1;
   const [inner, outer] = [radius + 6, radius + (roomy ? 60 : 16)].map((distance) => (roomy
     ? { x: node.x + side * distance, y: node.y + radius * 0.5 }
-    : towards(node, centre, -distance)));
+    : towards(node, center, -distance)));
   return from ? [inner, outer] : [outer, inner];
 }
 
@@ -56,11 +56,11 @@ function familyOf({ fields: { rpc, entries } }) {
 }
 
 /**
- * Returns how much of its way a message has travelled. On a cut link, it waits before the bar.
+ * Returns how much of its way a message has traveled. On a cut link, it waits before the bar.
  * @param {Playback} playback
  * @param {Message} message
  */
-function shareTravelled({ run, cuts, time }, { from, to, sent, end, fate }) {
+function shareTraveled({ run, cuts, time }, { from, to, sent, end, fate }) {
   const progress = time >= end ? 1 : Math.max(time - sent, 0) / (end - sent || 1);
   if (fate !== 'received') return progress * UNDELIVERED_SHARE;
   const waits = time < end && cuts.has(`${run.nodes.indexOf(from)},${run.nodes.indexOf(to)}`);
@@ -81,7 +81,7 @@ function drawMessage(root, ring, playback, message) {
   const [a, b] = route;
   const ended = time >= message.end;
   const undelivered = message.fate !== 'received';
-  const share = shareTravelled(playback, message);
+  const share = shareTraveled(playback, message);
   const head = along(a, b, share);
   const family = familyOf(message);
   const isSelected = message === selected;
@@ -122,7 +122,7 @@ export function drawFlights(root, ring, playback) {
     const isMinor = playback.run.isRaft && !message.fields.rpc && message !== selected;
     return label?.text && !isMinor ? [label] : [];
   });
-  if (labels.length > MAX_LABELLED) return;
+  if (labels.length > MAX_LABELED) return;
   for (const { x, y, text, family } of labels.reverse()) { // the most important first
     const group = addSVG(root, 'g', { class: `flight ${family}` });
     addSVG(group, 'text', { x, y: y + 5, class: 'label' }, text);

@@ -8,7 +8,7 @@ import { addSVG } from './dom.js';
 
 /**
  * @typedef {object} Ring
- * @property {Point} centre
+ * @property {Point} center
  * @property {number} radius of a node
  * @property {boolean} small whether the drawing has links, and details in each node
  * @property {boolean} roomy whether there is room for text beside the nodes
@@ -34,24 +34,24 @@ export function layOutRing({ nodes, services }, width, height) {
   const radius = small
     ? Math.min(Math.min(width, height) / Math.max(ids.length + 3.4, 7), 54)
     : Math.min((width + height) * 0.5 / ids.length, 32);
-  const centre = { x: width / 2, y: height / 2 };
-  const ry = centre.y - radius - (roomy ? 11 : 24);
+  const center = { x: width / 2, y: height / 2 };
+  const ry = center.y - radius - (roomy ? 11 : 24);
   const margin = roomy ? TEXT_WIDTH : small ? 11 : 22;
-  const rx = Math.max(Math.min(centre.x - radius - margin, ry * 2.2), radius);
+  const rx = Math.max(Math.min(center.x - radius - margin, ry * 2.2), radius);
   // An odd ring has one node at the top and two at the bottom, so it must be stretched to fit.
   const lowest = small && ids.length % 2 ? Math.cos(Math.PI / ids.length) : 1;
   const places = new Map(ids.map((id, i) => {
-    if (ids.length === 1) return [id, centre];
-    if (ids.length === 2) return [id, { x: centre.x + (i ? rx : -rx), y: centre.y }];
+    if (ids.length === 1) return [id, center];
+    if (ids.length === 2) return [id, { x: center.x + (i ? rx : -rx), y: center.y }];
     const angle = 2 * Math.PI * i / ids.length;
     // The correction spaces many nodes evenly along the ellipse.
     const even = small ? angle : angle - Math.sin(2 * angle) * (rx - ry) / (rx + ry) / 2;
     const down = (1 - Math.cos(even)) / (1 + lowest);
     // Few nodes are pushed outwards, which leaves more room for the messages between them.
     const across = Math.sign(Math.sin(even)) * Math.abs(Math.sin(even)) ** (small ? 0.6 : 1);
-    return [id, { x: centre.x + rx * across, y: centre.y - ry + 2 * ry * down }];
+    return [id, { x: center.x + rx * across, y: center.y - ry + 2 * ry * down }];
   }));
-  return { centre, radius, small, roomy, places };
+  return { center, radius, small, roomy, places };
 }
 
 /**

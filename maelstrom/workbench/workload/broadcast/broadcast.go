@@ -22,16 +22,16 @@ type Workload struct {
 
 // New returns the workload for a cluster. The topology is one of Topologies.
 func New(nodes []string, topology string) *Workload {
-	return &Workload{topology: Topology{topology, neighbours(topology, nodes)}}
+	return &Workload{topology: Topology{topology, neighbors(topology, nodes)}}
 }
 
-// Topology tells a node its neighbours. The node may ignore them.
+// Topology tells a node its neighbors. The node may ignore them.
 type Topology struct {
 	Name       string
 	Neighbours map[string][]string
 }
 
-// Entry records only the topology's name, because the neighbours follow from it.
+// Entry records only the topology's name, because the neighbors follow from it.
 func (t *Topology) Entry() history.Entry { return history.Entry{F: "topology", Value: &t.Name} }
 
 // Invoke implements workload.Operation.
@@ -109,13 +109,13 @@ func (w *Workload) Check(h *history.History) checker.Result {
 		}
 	}
 	result := sets.Check(h, "message", adds, reads)
-	nameNeighbours(h, result.Strict.Anomalies)
+	nameNeighbors(h, result.Strict.Anomalies)
 	return result.Explain(meanings)
 }
 
-// nameNeighbours adds the neighbours of the acknowledging node to the description of each lost
+// nameNeighbors adds the neighbors of the acknowledging node to the description of each lost
 // message.
-func nameNeighbours(h *history.History, anomalies []checker.Anomaly) {
+func nameNeighbors(h *history.History, anomalies []checker.Anomaly) {
 	i := slices.IndexFunc(h.Ops, func(op *history.Op) bool {
 		_, ok := op.Operation.(*Topology)
 		return ok
@@ -124,7 +124,7 @@ func nameNeighbours(h *history.History, anomalies []checker.Anomaly) {
 		return // Maelstrom's histories do not record the topology
 	}
 	name := h.Ops[i].Operation.(*Topology).Name
-	links, talk := neighbours(name, h.Nodes), h.Talk()
+	links, talk := neighbors(name, h.Nodes), h.Talk()
 	for i, a := range anomalies {
 		if a.Name != sets.Lost {
 			continue
@@ -134,7 +134,7 @@ func nameNeighbours(h *history.History, anomalies []checker.Anomaly) {
 			continue // the node lacks the message itself, so its links do not matter
 		}
 		a.Story = append(a.Story,
-			fmt.Sprintf("%s has these neighbours (--topology %s): %s",
+			fmt.Sprintf("%s has these neighbors (--topology %s): %s",
 				node, name, strings.Join(links[node], ", ")))
 		anomalies[i].Story = append(a.Story, unusedLinks(h.Nodes, links, talk, a.Ops[1:])...)
 	}
@@ -144,7 +144,7 @@ func nameNeighbours(h *history.History, anomalies []checker.Anomaly) {
 const maxUnusedLinks = 3
 
 // unusedLinks describes the links on which a node that has the message never sent a request to a
-// neighbour that lacks it. It returns nil if the nodes use a topology of their own.
+// neighbor that lacks it. It returns nil if the nodes use a topology of their own.
 func unusedLinks(
 	nodes []string, links, talk map[string][]string, lacking []*history.Op,
 ) (steps []string) {
@@ -163,7 +163,7 @@ func unusedLinks(
 			if len(talk) > 0 && len(steps) < maxUnusedLinks && !lacks(node) && lacks(other) &&
 				!slices.Contains(talk[node], other) {
 				steps = append(steps,
-					fmt.Sprintf("%s never sent its neighbour %s anything but replies", node, other))
+					fmt.Sprintf("%s never sent its neighbor %s anything but replies", node, other))
 			}
 		}
 	}
@@ -184,7 +184,7 @@ func (w *Workload) Help() workload.Help {
 	return workload.Help{
 		About: "Nodes forward messages until every node has all of them.",
 		Requests: []workload.Request{
-			{Type: "topology", Means: "Sent once, first: each node's neighbours. You may ignore it."},
+			{Type: "topology", Means: "Sent once, first: each node's neighbors. You may ignore it."},
 			{Type: "broadcast", Means: "Store the message and deliver it to all other nodes."},
 			{
 				Type:   "read",
@@ -193,8 +193,8 @@ func (w *Workload) Help() workload.Help {
 			},
 		},
 		Examples: []workload.Operation{
-			&Topology{Neighbours: neighbours("line", nodes)}, &Broadcast{Message: 1000}, &Read{},
+			&Topology{Neighbours: neighbors("line", nodes)}, &Broadcast{Message: 1000}, &Read{},
 		},
-		Options: "--topology tree4", // a tree has no redundant paths to hide a missed neighbour
+		Options: "--topology tree4", // a tree has no redundant paths to hide a missed neighbor
 	}
 }

@@ -25,10 +25,10 @@ type node struct {
 	*benchtest.Peer
 	defects
 
-	mu         sync.Mutex
-	has        []int
-	neighbours []string
-	rebuilt    time.Time // when its topology change completes
+	mu        sync.Mutex
+	has       []int
+	neighbors []string
+	rebuilt   time.Time // when its topology change completes
 }
 
 // defects are typical bugs of a node.
@@ -61,7 +61,7 @@ func (n *node) Answer(kind string, body []byte) (workload.Fields, error) {
 	case "topology":
 		var b struct{ Topology map[string][]string }
 		err := json.Unmarshal(body, &b)
-		n.neighbours, n.rebuilt = b.Topology[n.Name], time.Now().Add(time.Second)
+		n.neighbors, n.rebuilt = b.Topology[n.Name], time.Now().Add(time.Second)
 		return nil, err
 	case "broadcast":
 		var b struct{ Message int }
@@ -93,8 +93,8 @@ func (n *node) store(message int, passOn bool) {
 }
 
 func (n *node) gossip(messages []int) {
-	for _, neighbour := range n.neighbours {
-		n.Send(neighbour, messages)
+	for _, neighbor := range n.neighbors {
+		n.Send(neighbor, messages)
 	}
 }
 
@@ -168,14 +168,14 @@ func TestDefectsAreReported(t *testing.T) {
 	}
 }
 
-// Without faults, the description of a lost message names the neighbours instead of blaming the
+// Without faults, the description of a lost message names the neighbors instead of blaming the
 // network.
-func TestNeighboursAreNamed(t *testing.T) {
+func TestNeighborsAreNamed(t *testing.T) {
 	r := judge(t, defects{once: true, keeps: true}, noFaults, options, 1)
 	for _, a := range r.Strict.Anomalies {
 		story := strings.Join(a.Story, "\n")
 		if a.Name == sets.Lost &&
-			!strings.Contains(story, a.Ops[0].Node+" has these neighbours (--topology grid): n") {
+			!strings.Contains(story, a.Ops[0].Node+" has these neighbors (--topology grid): n") {
 			t.Errorf("%s\n%s", a.Meaning, story)
 		}
 	}
@@ -184,7 +184,7 @@ func TestNeighboursAreNamed(t *testing.T) {
 	}
 }
 
-// The description names a node that has the message but sent nothing to a neighbour that lacks it,
+// The description names a node that has the message but sent nothing to a neighbor that lacks it,
 // unless the nodes use a topology of their own.
 func TestUnusedLinksAreReported(t *testing.T) {
 	t.Parallel()
@@ -195,11 +195,11 @@ func TestUnusedLinksAreReported(t *testing.T) {
 {"process":0,"node":"n0","type":"ok","f":"broadcast","value":7}
 `
 	for talk, want := range map[string]string{
-		`{"n0":["n1"],"n1":["n0"]}`:                     "n1 never sent its neighbour n2 anything but replies",
-		`{"n0":["n1"],"n1":["n0","n2"]}`:                "n0 has these neighbours (--topology line): n1",
-		`{"n0":["n1","n3"],"n1":["n0"]}`:                "n0 has these neighbours (--topology line): n1",
-		`{"n0":["n1"],"n1":["n0"],"n2":["n1"],"n3":[]}`: "n1 never sent its neighbour n2 anything but replies",
-		`null`: "n0 has these neighbours (--topology line): n1",
+		`{"n0":["n1"],"n1":["n0"]}`:                     "n1 never sent its neighbor n2 anything but replies",
+		`{"n0":["n1"],"n1":["n0","n2"]}`:                "n0 has these neighbors (--topology line): n1",
+		`{"n0":["n1","n3"],"n1":["n0"]}`:                "n0 has these neighbors (--topology line): n1",
+		`{"n0":["n1"],"n1":["n0"],"n2":["n1"],"n3":[]}`: "n1 never sent its neighbor n2 anything but replies",
+		`null`: "n0 has these neighbors (--topology line): n1",
 	} {
 		text := events
 		for i, messages := range []string{"[7]", "[7]", "[]", "[]"} {

@@ -8,14 +8,14 @@ import (
 // Topologies are the names of all topologies. The number in a tree's name is its branching factor.
 var Topologies = []string{"grid", "line", "total", "tree", "tree2", "tree3", "tree4"}
 
-// neighbours returns the neighbours of each node. All links are bidirectional.
-func neighbours(topology string, nodes []string) map[string][]string {
+// neighbors returns the neighbors of each node. All links are bidirectional.
+func neighbors(topology string, nodes []string) map[string][]string {
 	links := map[string][]string{}
 	if topology == "line" && len(nodes) == 1 {
 		return links // Maelstrom omits the only node of a line
 	}
 	for i, node := range nodes {
-		links[node] = []string{} // encode no neighbours as [], not null
+		links[node] = []string{} // encode no neighbors as [], not null
 		for _, j := range linked(topology, len(nodes), i) {
 			if j >= 0 && j < len(nodes) && j != i {
 				links[node] = append(links[node], nodes[j])
@@ -25,7 +25,7 @@ func neighbours(topology string, nodes []string) map[string][]string {
 	return links
 }
 
-// linked returns the indexes of the neighbours of node i in a cluster of n nodes, in Maelstrom's
+// linked returns the indexes of the neighbors of node i in a cluster of n nodes, in Maelstrom's
 // order. It may include i itself and indexes outside the cluster.
 func linked(topology string, n, i int) (indexes []int) {
 	switch topology {

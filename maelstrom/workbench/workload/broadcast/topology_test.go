@@ -49,14 +49,14 @@ func TestTopologiesAreConnected(t *testing.T) {
 	t.Parallel()
 	for _, name := range broadcast.Topologies {
 		for nodes := 1; nodes <= 26; nodes++ {
-			var neighbours map[string][]string
-			if err := json.Unmarshal([]byte(links(name, nodes)), &neighbours); err != nil {
+			var neighbors map[string][]string
+			if err := json.Unmarshal([]byte(links(name, nodes)), &neighbors); err != nil {
 				t.Fatal(err)
 			}
 			reached := []string{"0"}
 			for i := 0; i < len(reached); i++ {
-				for _, other := range neighbours[reached[i]] {
-					if !slices.Contains(neighbours[other], reached[i]) {
+				for _, other := range neighbors[reached[i]] {
+					if !slices.Contains(neighbors[other], reached[i]) {
 						t.Errorf("%s of %d: %s does not know %s", name, nodes, other, reached[i])
 					}
 					if !slices.Contains(reached, other) {

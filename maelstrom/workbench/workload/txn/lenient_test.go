@@ -57,8 +57,8 @@ func TestOfficialVerdictOnOddReplies(t *testing.T) {
 		{true, `null`, `[]`, checker.Valid},
 	} {
 		r, err := checkReplies(t, c.registers, c.write, c.read)
-		hasDoubts := len(r.Official.Doubts) > 0
-		if r.Official.Verdict != c.want || hasDoubts != (c.want == checker.Unknown) {
+		isUndecided := len(r.Official.Doubts) > 0
+		if r.Official.Verdict != c.want || isUndecided != (c.want == checker.Unknown) {
 			t.Errorf("%+v: %+v, %v", c, r.Official, err)
 		}
 	}

@@ -135,10 +135,10 @@ const maxShown = 5
 
 // describe lists the nodes that returned an id, and any restart or partition between them.
 func describe(h *history.History, id string, ops []*history.Op) (story []string) {
-	incarnations := map[int]int{} // by index in ops
-	for incarnation, indexes := range h.Lives(ops) {
+	runs := map[int]int{} // by index in ops
+	for run, indexes := range h.Lives(ops) {
 		for _, index := range indexes {
-			incarnations[index] = incarnation
+			runs[index] = run
 		}
 	}
 	for i, op := range ops[:min(len(ops), maxShown)] {
@@ -146,7 +146,7 @@ func describe(h *history.History, id string, ops []*history.Op) (story []string)
 			op.Node, id, op.Returned.Time.Round(time.Millisecond))
 		switch first := ops[0]; {
 		case i == 0:
-		case op.Node == first.Node && incarnations[i] != incarnations[0]:
+		case op.Node == first.Node && runs[i] != runs[0]:
 			line += ", after it had been killed"
 		case slices.Contains(h.Apart(op.Node, op.Returned), first.Node):
 			line += ", while it was partitioned from " + first.Node

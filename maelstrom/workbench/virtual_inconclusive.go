@@ -9,23 +9,23 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// replayDoubts says why a replay without a finding is no pass. A program that does nothing breaks
-// no rule. But a shrunk schedule may end before a correct program has elected a leader, so the
-// evidence of work comes from its calm phase, or else from a second cluster.
-func replayDoubts(ctx context.Context, program virtual.Config, r *virtualRun) ([]string, error) {
-	doubts := slices.Clone(r.checked.Undecided)
+// whyInconclusive says why a replay without a finding is no pass. A program that does nothing
+// breaks no rule. But a shrunk schedule may end before a correct program has elected a leader, so
+// the evidence of work comes from its calm phase, or else from a second cluster.
+func whyInconclusive(ctx context.Context, program virtual.Config, r *virtualRun) ([]string, error) {
+	reasons := slices.Clone(r.checked.Undecided)
 	if unreadable := r.checked.Raft.Unreadable; unreadable != "" {
-		return append(doubts, unreadable), nil
+		return append(reasons, unreadable), nil
 	}
 	if len(r.story) == 0 {
-		return append(doubts, "no action was played"), nil
+		return append(reasons, "no action was played"), nil
 	}
 	if r.checked.Calm.Passed {
-		return doubts, nil
+		return reasons, nil
 	}
 	planned, played := r.schedule.Actions, r.played
 	if countActions(planned, virtual.Deliver) > 0 && countActions(played, virtual.Deliver) == 0 {
-		return append(doubts, "the nodes sent none of the messages that the schedule delivers"), nil
+		return append(reasons, "the nodes sent none of the messages that the schedule delivers"), nil
 	}
 	program.RealRestarts = true
 	driver, err := virtual.New(ctx, program)
@@ -39,9 +39,9 @@ func replayDoubts(ctx context.Context, program virtual.Config, r *virtualRun) ([
 	}
 	idle, err := findIdleness(driver, r.schedule, requests)
 	if idle != "" {
-		doubts = append(doubts, "even without faults, "+idle)
+		reasons = append(reasons, "even without faults, "+idle)
 	}
-	return doubts, err
+	return reasons, err
 }
 
 // findIdleness runs a new cluster like that of a schedule, without faults. It returns what the nodes

@@ -23,9 +23,9 @@ func (c *checker) withdraw(r *rule, reason string) bool {
 	return true
 }
 
-// doubtConventions replays the run under each convention that it leaves open, and withdraws the
-// findings of the rules that are then kept.
-func (c *checker) doubtConventions(j *journal, conventions []convention) {
+// withdrawByConvention replays the run under each convention that it leaves open, and withdraws
+// the findings of the rules that are then kept.
+func (c *checker) withdrawByConvention(j *journal, conventions []convention) {
 	for _, v := range conventions {
 		for _, offset := range v.others {
 			if len(c.findings) == 0 {
@@ -55,8 +55,8 @@ var restOnAbsence = map[raftmsg.Kind][]*rule{
 	},
 }
 
-// doubtUnreadable withdraws the findings that an unreadable message may refute.
-func (c *checker) doubtUnreadable(j *journal) {
+// withdrawByUnreadable withdraws the findings that an unreadable message may refute.
+func (c *checker) withdrawByUnreadable(j *journal) {
 	for _, u := range j.unreadable {
 		if u.Partial && u.Closest == raftmsg.AppendEntries {
 			continue // the survey covers the fields that a request lacks
@@ -69,9 +69,9 @@ func (c *checker) doubtUnreadable(j *journal) {
 	}
 }
 
-// doubtVotes withdraws the findings about votes if the requests for them have two types, because
-// one may be a pre-vote.
-func (c *checker) doubtVotes(j *journal) {
+// withdrawByVoteTypes withdraws the findings about votes if the requests for them have two types,
+// because one may be a pre-vote.
+func (c *checker) withdrawByVoteTypes(j *journal) {
 	var first *message
 	for _, m := range j.foreign {
 		switch {
