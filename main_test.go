@@ -367,6 +367,7 @@ func countInService() error {
 		stamp, err := n.SyncRPC(ctx, "lin-tso", map[string]string{"type": "ts"})
 		return cmp.Or(err, n.Reply(m, stamp.Body))
 	})
+	n.Handle("silence", func(official.Message) error { return nil })
 	return n.Run()
 }
 
@@ -392,6 +393,27 @@ func TestServices(t *testing.T) {
 	ask(t, first, `{"type":"read"}`, `{"type":"read_ok","value":7}`)
 	ask(t, third, `{"type":"ts"}`, `{"ts":2,"type":"ts_ok"}`)
 	ask(t, first+"/services", `{"type":"read","key":["seq-kv","sum"]}`, `{"type":"read_ok","value":7}`)
+	checkRetryWaits(t, third)
+}
+
+// checkRetryWaits checks that a retry with another spelling waits for the original's reply, which
+// never comes. So the first reply on a stream is that to the next request.
+func checkRetryWaits(t *testing.T, address string) {
+	t.Helper()
+	request, _ := http.NewRequest(http.MethodGet, address+"/stream?client=alice", nil)
+	request.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {"maelstrom"}}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil || response.StatusCode != http.StatusSwitchingProtocols {
+		t.Fatal(response, err)
+	}
+	defer response.Body.Close()
+	fmt.Fprint(response.Body.(io.Writer), `{"type":"silence","msg_id":1}
+{"msg_id":1,"type":"silence"}
+{"type":"read","msg_id":2}
+`)
+	if reply, _ := bufio.NewReader(response.Body).ReadString('\n'); !strings.Contains(reply, "read_ok") {
+		t.Errorf("the first reply is %s", reply)
+	}
 }
 
 // The bench can test a cluster that requires client certificates.

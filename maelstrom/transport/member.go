@@ -47,8 +47,9 @@ type config struct {
 	initTimeout time.Duration // for its reply to init; 0 is unlimited
 	services    *services
 
-	timeout        time.Duration // of clients
-	maxConnections int           // 0 is httpapi.MaxConnections
+	timeout        time.Duration          // of clients
+	maxConnections int                    // 0 is httpapi.MaxConnections
+	equalJSON      func(a, b []byte) bool // see Own.EqualJSON
 	allowFaults    bool
 	credentials    *sockets.Credentials // nil without TLS
 	dial           sockets.Dialer
@@ -101,7 +102,7 @@ func newMember(cfg config) *member {
 	m.mesh = mesh.New(links)
 	m.endpoint = httpapi.NewEndpoint(httpapi.EndpointConfig{
 		Node: m.backend, Timeout: cfg.timeout, Check: m.checkRequest, IsReserved: m.isReserved,
-		Log: cfg.log,
+		EqualJSON: cfg.equalJSON, Log: cfg.log,
 	})
 	if !inProcess {
 		m.lines = newLineNode(m)

@@ -50,6 +50,10 @@ type Own struct {
 	// LinkName replaces the name of the cluster in the handshake between nodes, if it is set. Nodes
 	// with different ones refuse each other.
 	LinkName string
+	// EqualJSON reports whether two valid texts are the same JSON value. It decides whether a named
+	// client's request is a retry of one in flight, also for a program of --bin. If it is nil, a
+	// retry that is spelled differently gets code 0 until the original has been answered.
+	EqualJSON func(a, b []byte) bool
 }
 
 // Serve serves one node, or a whole cluster on this machine, until the context ends. It prints the
@@ -100,7 +104,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	cfg := config{
 		cluster: o.ClusterName, linkName: cmp.Or(own.LinkName, o.ClusterName),
 		name: o.ID, nodes: nodes, addresses: addresses, peers: peers,
-		own: &own, registry: own.Metrics,
+		own: &own, registry: own.Metrics, equalJSON: own.EqualJSON,
 		// The parent of a local cluster has found the initial voters, and passes them as a flag.
 		bootstrap: !o.Child || o.Bin != "",
 		timeout:   o.timeout(), maxConnections: maxConnections, allowFaults: o.Faults,

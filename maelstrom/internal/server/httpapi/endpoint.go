@@ -30,6 +30,9 @@ type EndpointConfig struct {
 	Check func(body jsonl.Object) error
 	// IsReserved reports whether a name is that of a node or a service, which no client may use.
 	IsReserved func(name string) bool
+	// EqualJSON reports whether two valid texts that differ in their bytes are the same JSON value.
+	// If it is nil, they never are.
+	EqualJSON func(a, b []byte) bool
 	// Log takes warnings about clients' mistakes.
 	Log *slog.Logger
 }
@@ -52,7 +55,7 @@ func NewEndpoint(cfg EndpointConfig) *Endpoint {
 	e := &Endpoint{EndpointConfig: cfg, Budget: bounded.NewBudget(WorkLimit)}
 	e.anonymous.suffix = newSuffix()
 	e.metrics = newRequestMetrics()
-	e.named.calls = map[callKey]*call{}
+	e.named.calls, e.named.equalJSON = map[callKey]*call{}, cfg.EqualJSON
 	return e
 }
 

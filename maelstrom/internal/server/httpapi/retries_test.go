@@ -1,14 +1,13 @@
 package httpapi
 
 import (
-	"encoding/json"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"maelraft/kv"
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/node"
 )
 
 // Each row has the spellings of one value, and all rows differ. A ~ stands for a backslash and u.
@@ -45,40 +44,41 @@ func TestRetryInFlightIsComparedByMeaning(t *testing.T) {
 			rows[strings.ReplaceAll(text, "~", `\u`)] = row
 		}
 	}
-	e, node := newTestEndpoint(time.Minute)
+	check := retryChecker(t, node.EqualJSON)
 	for first := range rows {
 		for second := range rows {
-			var got backend.Reply
-			e.submit("a", parse(`{"type":"x","msg_id":1,"v":`+first+`}`), func(backend.Reply) {})
-			e.submit("a", parse(`{"v": `+second+`, "msg_id": 1, "type": "x"}`),
-				func(r backend.Reply) { got = r })
-			(<-node.calls).done(backend.OK("x", nil))
-			isSame := rows[first] == rows[second]
-			if len(node.calls) > 0 || isSame != (got.Type == "x_ok") || isSame == got.IsTimeout() {
-				t.Fatalf("%s, then %s: got %+v", first, second, got)
-			}
+			check(`{"type":"x","msg_id":1,"v":`+first+`}`,
+				`{"v": `+second+`, "msg_id": 1, "type": "x"}`, rows[first] == rows[second])
 		}
 	}
 }
 
-// A retry must be recognised by the same rules in flight and after it has been applied.
-func FuzzEqualJSON(f *testing.F) {
-	texts := slices.Concat(spellings...)
-	for i, text := range texts[1:] {
-		f.Add(strings.ReplaceAll(texts[i], "~", `\u`), strings.ReplaceAll(text, "~", `\u`))
+// Beyond the limits of a value, or without a function that compares values, only the bytes count.
+func TestRetryInFlightIsComparedByBytes(t *testing.T) {
+	request := `{"type":"x","msg_id":1,"v":` + strings.Repeat("1", kv.MaxDigits+1) + `}`
+	for _, equalJSON := range []func(a, b []byte) bool{node.EqualJSON, nil} {
+		check := retryChecker(t, equalJSON)
+		check(request, request, true)
+		check(request, strings.Replace(request, "11", "12", 1), false)
 	}
-	f.Fuzz(func(t *testing.T, first, second string) {
-		a, b := []byte(first), []byte(second)
-		if !json.Valid(a) || !json.Valid(b) {
-			return
+}
+
+// retryChecker returns a function that submits a second request while the first is in flight. It
+// checks that the second shares the reply if it is a retry, and otherwise gets a timeout.
+func retryChecker(
+	t *testing.T, equalJSON func(a, b []byte) bool,
+) func(first, second string, isRetry bool) {
+	e, node := newTestEndpoint(time.Minute)
+	e.named.equalJSON = equalJSON
+	return func(first, second string, isRetry bool) {
+		var got backend.Reply
+		e.submit("a", parse(first), func(backend.Reply) {})
+		e.submit("a", parse(second), func(r backend.Reply) { got = r })
+		(<-node.calls).done(backend.OK("x", nil))
+		if len(node.calls) > 0 || isRetry != (got.Type == "x_ok") || isRetry == got.IsTimeout() {
+			t.Fatalf("%s, then %s: got %+v", first, second, got)
 		}
-		got := equalJSON(a, b)
-		v, errA := kv.ParseValue(a)
-		w, errB := kv.ParseValue(b)
-		if errA == nil && errB == nil && got != v.Equal(w) {
-			t.Errorf("%s and %s: equal is %v, but not in package kv", a, b, got)
-		}
-	})
+	}
 }
 
 func TestReplyDuringComparison(t *testing.T) {
