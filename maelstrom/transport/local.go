@@ -135,9 +135,9 @@ func (o Options) keepRunning(
 
 // isErrorExit reports whether the result of a Program is an exit code other than 0. A signal is no
 // failure of the node: users kill the nodes of a local cluster to see what happens.
-func isErrorExit(status error) bool {
-	code, exited := strings.CutPrefix(status.Error(), "exit status ")
-	return exited && code != "0"
+func isErrorExit(err error) bool {
+	var exit *exitError
+	return errors.As(err, &exit) && exit.code > 0
 }
 
 // checkChild returns an error if this node of a local cluster must stay down.

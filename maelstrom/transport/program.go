@@ -2,7 +2,6 @@ package transport
 
 import (
 	"context"
-	"errors"
 	"io"
 	"path/filepath"
 	"sync"
@@ -40,6 +39,14 @@ func programWithEnv(bin string, args, env []string) Node {
 		for _, stream := range []io.Closer{p.Stdin, p.Stdout, p.Stderr} {
 			_ = stream.Close()
 		}
-		return errors.New(status)
+		return &exitError{status, p.ExitCode()}
 	}
 }
+
+// exitError is the result of a Program that has run, even if it has exited with code 0.
+type exitError struct {
+	status string
+	code   int // -1 if a signal has ended the program
+}
+
+func (e *exitError) Error() string { return e.status }

@@ -70,6 +70,9 @@ func (p *Process) Wait() string {
 	return explainExit(p.cmd)
 }
 
+// ExitCode returns the exit code after Wait, or -1 if a signal has ended the process.
+func (p *Process) ExitCode() int { return p.cmd.ProcessState.ExitCode() }
+
 // PID returns the id of the process.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 
