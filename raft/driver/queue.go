@@ -22,15 +22,16 @@ const (
 	requestOverhead = 1 << 10
 )
 
-// task is the state machine's share of a batch, or else a command to look up. It is executed in the
-// order of the fields.
+// task is the state machine's share of a batch, a command to look up, or a check of the state's
+// size. It is executed in the order of the fields.
 type task[C, R any] struct {
-	lookUp  *request[C, R]   // see lookup.go
-	entries []raft.Entry     // apply them
-	replies []*request[C, R] // they have succeeded, and get their results
-	capture *raft.Snapshot
-	offer   *raft.Snapshot // restore it
-	bytes   int
+	lookUp    *request[C, R]   // see lookup.go
+	entries   []raft.Entry     // apply them
+	replies   []*request[C, R] // they have succeeded, and get their results
+	checkSize bool             // see shrink.go
+	capture   *raft.Snapshot
+	offer     *raft.Snapshot // restore it
+	bytes     int
 }
 
 type queue[C, R any] struct {
@@ -149,6 +150,9 @@ func (r *Replica[C, R]) run(t *task[C, R], now func() time.Duration) error {
 	}
 	if err := r.apply(t); err != nil {
 		return err
+	}
+	if t.checkSize && r.ended() == nil {
+		r.checkShrinkage(now)
 	}
 	if t.capture != nil && r.ended() == nil {
 		r.capture(*t.capture, now)

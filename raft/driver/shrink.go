@@ -81,9 +81,6 @@ func (w *sizeWatch) hasShrunk(before, after int64) bool {
 	return before-after >= max(after, w.minFreed, w.stored.Load()/storedShare, 1)
 }
 
-// sizeCheck takes the place of a task's capture, to check the size between two commands.
-var sizeCheck = new(raft.Snapshot)
-
 // queueSizeCheck queues a check if one is due. It needs no timer: every node ticks at least once
 // per election timeout.
 func (r *Replica[C, R]) queueSizeCheck(now func() time.Duration) {
@@ -96,7 +93,7 @@ func (r *Replica[C, R]) queueSizeCheck(now func() time.Duration) {
 	}
 	w.changed = false
 	w.checking.Store(true)
-	r.queue.add(task[C, R]{capture: sizeCheck})
+	r.queue.add(task[C, R]{checkSize: true})
 }
 
 // shouldMeasure reports whether a measurement can lead to a snapshot, and would not block a user of

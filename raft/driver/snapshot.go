@@ -134,12 +134,8 @@ func (r *Replica[C, R]) restore(s *raft.Snapshot) error {
 	return nil
 }
 
-// capture takes a snapshot of the current state, or checks its size if at is sizeCheck.
+// capture takes a snapshot of the current state.
 func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
-	if at.Index == sizeCheck.Index {
-		r.checkShrinkage(now)
-		return
-	}
 	if r.size.measuring.Load() {
 		r.Node.Captured(now(), raft.Snapshot{}) // the node soon requests another
 		return
