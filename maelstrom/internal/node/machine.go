@@ -17,10 +17,9 @@ const maxResultBytes = 64 << 20
 // machine is the state machine that the driver runs: the service's own, inside client sessions.
 type machine[C, R any] struct {
 	*session.Machine[C, storedResult]
-	query func(C) backend.Reply
-	size  *stateSize
-	// skipping makes the sessions store the result skipped, in place of a call of the service.
-	skipping *bool
+	service *storingResults[C, R] // what the sessions call
+	query   func(C) backend.Reply
+	size    *stateSize
 }
 
 // result is what the driver returns for a write or a read. It shares no mutable memory with the
@@ -34,8 +33,7 @@ func newMachine[C, R any](
 	s service.Service[C, R], reply func(C, R) backend.Reply, store func(R) storedResult,
 ) (*machine[C, R], error) {
 	state := s.New()
-	storing := storingResults[C, R]{Machine: state, store: store, hasDefaultDigest: s.Digest == nil}
-	storing.skipping = new(bool)
+	storing := &storingResults[C, R]{Machine: state, store: store, hasDefaultDigest: s.Digest == nil}
 	storing.capturer, _ = driver.Optional[driver.Capturer](state)
 	storing.format2, _ = driver.Optional[session.Format2Inner[C, R]](state)
 	if storing.hasDefaultDigest {
@@ -50,7 +48,7 @@ func newMachine[C, R any](
 	query := func(op C) backend.Reply { return reply(op, state.Query(op)) }
 	size := &stateSize{}
 	size.watch(state)
-	return &machine[C, R]{sessions, query, size, storing.skipping}, err
+	return &machine[C, R]{sessions, storing, query, size}, err
 }
 
 // Apply implements driver.StateMachine.
@@ -66,8 +64,8 @@ func (m *machine[C, R]) Apply(index raft.Index, c session.Command[C]) result {
 // Skip implements driver.Skipper. The sessions then answer each retry of the command, also one that
 // is already in the log.
 func (m *machine[C, R]) Skip(index raft.Index, c session.Command[C]) result {
-	*m.skipping = true
-	defer func() { *m.skipping = false }()
+	m.service.skipping = true
+	defer func() { m.service.skipping = false }()
 	return m.Apply(index, c)
 }
 
@@ -94,30 +92,30 @@ type storingResults[C, R any] struct {
 	service.Machine[C, R]
 	store            func(R) storedResult
 	hasDefaultDigest bool
-	skipping         *bool // see machine
+	skipping         bool // Apply returns the result skipped, and does not call the Machine
 	// These are the Machine, or nil if driver.Optional does not allow that.
 	capturer driver.Capturer
 	format2  session.Format2Inner[C, R]
 }
 
 // HadDigest implements session.DigestMatcher.
-func (m storingResults[C, R]) HadDigest(op C, stored uint64) bool {
+func (m *storingResults[C, R]) HadDigest(op C, stored uint64) bool {
 	return m.hasDefaultDigest && hadDigest(op, stored)
 }
 
 // Apply implements session.Inner.
-func (m storingResults[C, R]) Apply(op C) storedResult {
-	if *m.skipping {
+func (m *storingResults[C, R]) Apply(op C) storedResult {
+	if m.skipping {
 		return skipped
 	}
 	return m.store(m.Machine.Apply(op))
 }
 
 // Query implements session.Inner.
-func (m storingResults[C, R]) Query(op C) storedResult { return m.store(m.Machine.Query(op)) }
+func (m *storingResults[C, R]) Query(op C) storedResult { return m.store(m.Machine.Query(op)) }
 
 // ApplyFormat2 implements session.Format2Inner, for a log that release d6e2edc began.
-func (m storingResults[C, R]) ApplyFormat2(op C) storedResult {
+func (m *storingResults[C, R]) ApplyFormat2(op C) storedResult {
 	if m.format2 != nil {
 		return m.store(m.format2.ApplyFormat2(op))
 	}
@@ -125,7 +123,7 @@ func (m storingResults[C, R]) ApplyFormat2(op C) storedResult {
 }
 
 // DigestFormat2 implements session.Format2Inner.
-func (m storingResults[C, R]) DigestFormat2(op C) uint64 {
+func (m *storingResults[C, R]) DigestFormat2(op C) uint64 {
 	if old, ok := m.Machine.(session.Format2Inner[C, R]); ok {
 		return old.DigestFormat2(op)
 	}
@@ -133,7 +131,7 @@ func (m storingResults[C, R]) DigestFormat2(op C) uint64 {
 }
 
 // Capture implements driver.Capturer, in the background if the service's machine can.
-func (m storingResults[C, R]) Capture() func(to []byte) []byte {
+func (m *storingResults[C, R]) Capture() func(to []byte) []byte {
 	if m.capturer != nil {
 		return m.capturer.Capture()
 	}
@@ -143,7 +141,7 @@ func (m storingResults[C, R]) Capture() func(to []byte) []byte {
 
 // streaming is storingResults for a service's machine that streams its snapshots.
 type streaming[C, R any] struct {
-	storingResults[C, R]
+	*storingResults[C, R]
 	streamer driver.Streamer // not embedded, or driver.Optional would refuse its methods
 }
 
