@@ -30,7 +30,7 @@ func (e unusableError) Unwrap() error { return e.error }
 
 // explainDamage adds the way back to the error for a damaged or missing file. It returns any other
 // error as it is.
-func explainDamage(err error, hasLog bool) error {
+func explainDamage(err error, hasLog, cannotJoin bool) error {
 	if !errors.As(err, new(*datadir.DamageError)) {
 		return err
 	}
@@ -39,7 +39,7 @@ func explainDamage(err error, hasLog bool) error {
 		log = "This directory has no readable log (log-*)"
 	}
 	return unusableError{fmt.Errorf("%w. This node must not run without that file: %s. %s",
-		err, backend.ReplaceAdvice, log)}
+		err, backend.Advice(cannotJoin), log)}
 }
 
 // lockDirectory locks the directory of an Own. Nothing in it may be changed before that.
@@ -55,7 +55,7 @@ func (o Options) lockDirectory(own Own) (d directory, err error) {
 // the node's index in --peers, or -1 without that flag. A directory with a log stays unchanged
 // until that has been read; see member.beginRun.
 func (cfg *config) openDirectory(d directory, through []string, place int) (err error) {
-	defer func() { err = explainDamage(err, d.hasLog) }()
+	defer func() { err = explainDamage(err, d.hasLog, cfg.cannotJoin) }()
 	// A node without a log that joins is a new incarnation, which no conflict concerns, or has lost
 	// its log and is refused for that.
 	if joinsAnew := !d.hasLog && len(through) > 0; !joinsAnew {
@@ -97,12 +97,12 @@ func (cfg *config) readFiles(d directory) (err error) {
 // there is no log. It changes nothing, and accepts a directory that Serve has never used.
 func CheckFiles(path, member string, founders []string) error {
 	d := directory{path, member != "", member}
-	if err := mesh.CheckConflict(path, nil); errors.As(err, new(*datadir.DamageError)) {
-		return explainDamage(err, d.hasLog)
-	}
 	cfg := config{name: "this node", addresses: map[string]string{}, own: &Own{Founders: founders}}
+	if err := mesh.CheckConflict(path, nil); errors.As(err, new(*datadir.DamageError)) {
+		return explainDamage(err, d.hasLog, cfg.cannotJoin)
+	}
 	if err := cfg.readFiles(d); err != nil {
-		return explainDamage(err, d.hasLog)
+		return explainDamage(err, d.hasLog, cfg.cannotJoin)
 	}
 	record, err := join.ReadRecord(path)
 	if record == nil {
@@ -144,14 +144,14 @@ func (cfg *config) checkRecordSum(d directory) error {
 func (cfg *config) checkLog(d directory) error {
 	record, err := join.ReadRecord(d.path)
 	if err == nil && record == nil && !d.hasLog && cfg.identity.HasHadLog() {
-		return lostLogError(cfg.name, d.path)
+		return cfg.lostLogError(d.path)
 	}
 	return err
 }
 
-func lostLogError(name, dir string) error {
+func (cfg *config) lostLogError(dir string) error {
 	err := fmt.Errorf("%s has run as a member, and %s has no readable log (log-*): "+
-		"if its data is lost, %s", name, dir, backend.ReplaceAdvice)
+		"if its data is lost, %s", cfg.name, dir, backend.Advice(cfg.cannotJoin))
 	return unusableError{err}
 }
 

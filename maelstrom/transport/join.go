@@ -101,7 +101,7 @@ func (cfg *config) resumeJoin(r *join.Record, dir string) error {
 		return fmt.Errorf("%s lacks the identity with which %s has joined: if that is lost, %s",
 			dir, r.Name, backend.ReplaceAdvice)
 	case r.Started && len(cfg.own.Founders) == 0:
-		return lostLogError(r.Name, dir)
+		return cfg.lostLogError(dir)
 	}
 	own := *cfg.own
 	own.Founders = r.InitialVoters

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/mesh"
@@ -143,7 +144,7 @@ func isErrorExit(err error) bool {
 // checkChild returns an error if this node of a local cluster must stay down.
 func (o Options) checkChild() error {
 	if peer := o.lostDataWitness(); peer != "" {
-		return mesh.LostDataError(o.ID, peer)
+		return mesh.LostDataError(o.ID, peer, backend.ReplaceAdvice)
 	}
 	if o.Bin != "" {
 		return nil // only its services stay down

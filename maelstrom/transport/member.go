@@ -32,14 +32,15 @@ type config struct {
 	incarnation string            // see backend.Cluster.Incarnation
 
 	// The node is either own,
-	own       *Own
-	place     int  // the node's index in --peers
-	awaitsLog bool // the run begins only when the log has been read
-	identity  *mesh.Identity
-	lineage   *mesh.Lineage // nil unless own runs in-process
-	unusable  error         // why the node of the services must not start, or nil
-	bootstrap bool          // own learns the initial voters from its peers
-	joining   *joining      // nil unless own follows the membership
+	own        *Own
+	place      int  // the node's index in --peers
+	awaitsLog  bool // the run begins only when the log has been read
+	identity   *mesh.Identity
+	lineage    *mesh.Lineage // nil unless own runs in-process
+	unusable   error         // why the node of the services must not start, or nil
+	bootstrap  bool          // own learns the initial voters from its peers
+	joining    *joining      // nil unless own follows the membership
+	cannotJoin bool          // own provides the services of a program; see backend.Advice
 	// or one that reads and writes lines.
 	node        Node
 	program     string        // the name of the program of --bin
@@ -90,6 +91,7 @@ func newMember(cfg config) *member {
 		Dial: sockets.Hedged(cfg.credentials.Dial(cfg.dial)), Log: cfg.log, Refusals: m.refusals,
 		Peers: cfg.peers, Identity: cfg.identity, Bootstrap: cfg.bootstrap,
 		Receive: m.receive, PeerChanged: m.peerChanged, HasLeader: m.hasLeader,
+		CannotJoin: cfg.cannotJoin,
 	}
 	if cfg.bootstrap {
 		links.InitialVoters = cfg.own.Founders
@@ -183,7 +185,7 @@ func (m *member) runNode(ctx context.Context, up func()) error {
 	cluster := backend.Cluster{
 		ID: m.name, Nodes: m.nodes, Send: m.mesh.Send, SendFrame: m.mesh.SendFrame,
 		Incarnation: m.incarnation, MembersChanged: m.mesh.SetMembers,
-		LostEntries: m.mesh.StopForLostEntries,
+		LostEntries: m.mesh.StopForLostEntries, CannotJoin: m.cannotJoin,
 	}
 	if m.bootstrap {
 		err := m.beginRunEarly()

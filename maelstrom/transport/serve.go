@@ -69,9 +69,10 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	if o.Child {
 		ctx = runAsChild(ctx)
 	}
+	cannotJoin := o.Bin != ""
 	nodes, addresses, err := o.knownNodes()
 	if err != nil {
-		return explainDamage(err, len(own.Founders) > 0)
+		return explainDamage(err, len(own.Founders) > 0, cannotJoin)
 	}
 	if len(o.Peers)+len(o.Join) == 0 && len(own.Founders) == 0 {
 		return errNoPeers
@@ -104,7 +105,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	cfg := config{
 		cluster: o.ClusterName, linkName: cmp.Or(own.LinkName, o.ClusterName),
 		name: o.ID, nodes: nodes, addresses: addresses, peers: peers,
-		own: &own, registry: own.Metrics, equalJSON: own.EqualJSON,
+		own: &own, registry: own.Metrics, equalJSON: own.EqualJSON, cannotJoin: cannotJoin,
 		// The parent of a local cluster has found the initial voters, and passes them as a flag.
 		bootstrap: !o.Child || o.Bin != "",
 		timeout:   o.timeout(), maxConnections: maxConnections, allowFaults: o.Faults,

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -77,15 +76,9 @@ func (s *services) disable(err error) {
 		return
 	}
 	s.mesh.Leave()
-	reason := withoutJoin(err.Error())
-	s.reason.Store(reason)
+	s.reason.Store(err.Error())
 	s.log.Error("the services are unavailable, and the program goes on; see docs/cluster.md",
-		"error", reason)
-}
-
-// withoutJoin corrects the advice in a message of the services' node, which cannot use --join.
-func withoutJoin(message string) string {
-	return strings.ReplaceAll(message, backend.ReplaceAdvice, backend.NewNameAdvice)
+		"error", err)
 }
 
 // whyUnavailable returns the error of disable, or the failure of the running node, or "". The
@@ -95,7 +88,7 @@ func (s *services) whyUnavailable() string {
 		return ""
 	}
 	if s.backend() != nil {
-		return withoutJoin(s.probes().Status(context.Background()).DescribeFailure())
+		return s.probes().Status(context.Background()).DescribeFailure()
 	}
 	reason, _ := s.reason.Load().(string)
 	return reason
@@ -115,7 +108,7 @@ func (s *services) finalError() error {
 
 // servicesError returns the error of serve for a failure of the services' node.
 func servicesError(failure error) error {
-	return errors.New("the services: " + withoutJoin(failure.Error()))
+	return errors.New("the services: " + failure.Error())
 }
 
 // handle serves a request of the program. The reply goes to the stdin of the incarnation that has

@@ -4,11 +4,14 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/bounded"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/base/sockets"
@@ -131,5 +134,29 @@ func TestServiceTimeoutHasCode13(t *testing.T) {
 				t.Errorf("%s: got %s", service, got)
 			}
 		})
+	}
+}
+
+// The node of the services cannot use --join, so no error about its directory recommends that.
+func TestServicesAreNotAdvisedToJoin(t *testing.T) {
+	t.Parallel()
+	d := directory{path: t.TempDir()}
+	cfg := config{
+		name: "n1", nodes: []string{"n1"}, own: &Own{}, cannotJoin: true,
+		log: slog.New(slog.DiscardHandler),
+	}
+	if err := cfg.openDirectory(d, nil, 0); err != nil {
+		t.Fatal(err)
+	}
+	s := newServices(cfg)
+	if err := os.WriteFile(filepath.Join(d.path, "identity.json"), []byte("{"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	damaged := cfg.openDirectory(d, nil, 0)
+	s.mesh.StopForLostEntries(io.EOF)
+	for _, err := range []error{damaged, cfg.lostLogError(d.path), s.mesh.Conflict()} {
+		if err == nil || !strings.Contains(err.Error(), backend.NewNameAdvice) {
+			t.Errorf("got %v", err)
+		}
 	}
 }

@@ -14,6 +14,14 @@ const NewNameAdvice = "remove the node if the other members are a majority, and 
 	"new name and an empty directory. Otherwise keep all directories, and build a new cluster " +
 	"from the best one or from a backup (docs/backup.md)"
 
+// Advice returns the way back for a member whose data cannot be used.
+func Advice(cannotJoin bool) string {
+	if cannotJoin {
+		return NewNameAdvice
+	}
+	return ReplaceAdvice
+}
+
 // DescribeFailure says why a node has failed and what to do, or returns "" if it has not. An
 // earlier release names no remedy, and none is guessed for it.
 func (s Status) DescribeFailure() string {

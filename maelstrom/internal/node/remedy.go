@@ -35,20 +35,13 @@ func (n *Node) remedy(cause error) string {
 			"that can restore the snapshot"
 	case errors.Is(cause, driver.ErrStorage) && isLogLost(cause):
 		return "A restart cannot bring the log back, and ends the process that may hold its last " +
-			"copy (docs/storage.md). Instead, " + n.replaceAdvice()
+			"copy (docs/storage.md). Instead, " + backend.Advice(n.cfg.CannotJoin || !n.cfg.IsDynamic())
 	case errors.Is(cause, driver.ErrStorage):
 		return "Repair the disk, and restart the node. If it then finds its log damaged, it names " +
 			"the way back"
 	}
 	return "The node's log has the stack. A restart loses nothing, but if the state causes the " +
 		"panic, only a corrected program gets past it"
-}
-
-func (n *Node) replaceAdvice() string {
-	if n.cfg.IsDynamic() {
-		return backend.ReplaceAdvice
-	}
-	return backend.NewNameAdvice
 }
 
 func isLogLost(cause error) bool {

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/naming"
 	"maelraft/maelstrom/internal/base/sockets"
 )
@@ -189,7 +188,7 @@ func (m *Mesh) tryToJoin() (waiting string, err error) {
 	if len(m.cfg.InitialVoters) > 0 {
 		find = m.findRestoredCluster // a peer that rejects the node may be of the old cluster
 	} else if peer := m.rejectedBy.Load(); peer != nil {
-		return "", m.Stop(Conflict{Reason: LostDataError(m.cfg.Name, *peer).Error()})
+		return "", m.Stop(Conflict{Reason: LostDataError(m.cfg.Name, *peer, m.advice()).Error()})
 	}
 	voters, members, waiting := find()
 	if waiting != "" {
@@ -263,7 +262,7 @@ func commonOrder(nodes []string, peers []*greeting) []string {
 func sorted(nodes []string) []string { return slices.Sorted(slices.Values(nodes)) }
 
 // LostDataError is the error for a node without data whose name a peer already knows.
-func LostDataError(name, peer string) error {
+func LostDataError(name, peer, advice string) error {
 	return fmt.Errorf("%s has lost its data, including its votes and acknowledged entries "+
-		"(%s knows another %s). Check --data-dir, or %s", name, peer, name, backend.ReplaceAdvice)
+		"(%s knows another %s). Check --data-dir, or %s", name, peer, name, advice)
 }

@@ -59,6 +59,9 @@ func (m *Mesh) Stop(c Conflict) error {
 	return m.Conflict()
 }
 
+// advice returns the way back for this node, if its data cannot be used.
+func (m *Mesh) advice() string { return backend.Advice(m.cfg.CannotJoin) }
+
 // Conflict returns the reason that was passed to Stop, or nil.
 func (m *Mesh) Conflict() error {
 	if err := m.conflict.err.Load(); err != nil {
@@ -108,7 +111,7 @@ func (m *Mesh) StopForLostEntries(cause error) {
 	_ = m.Stop(Conflict{Reason: fmt.Sprintf("the cluster has lost acknowledged writes, and %[1]s "+
 		"may have their last copy (%[2]v). To rescue them, run 'maelraft backup --offline "+
 		"--allow-removed %[3]s FILE', and restore a new cluster from that. To give them up, %[4]s",
-		m.cfg.Name, cause, m.cfg.Identity.dir, backend.ReplaceAdvice)})
+		m.cfg.Name, cause, m.cfg.Identity.dir, m.advice())})
 }
 
 // A node that is alone in its --peers has no peer to ask whether its cluster exists already. If it
@@ -159,6 +162,6 @@ func (m *Mesh) checkSecondCluster(peer string, h http.Header) {
 		"or restored directory: %[2]s belongs to one that has another %[1]s at this address. "+
 		"To return to that cluster, %[3]s. "+
 		"If that cluster is obsolete, stop its nodes and delete %[4]s",
-		m.cfg.Name, peer, backend.ReplaceAdvice,
+		m.cfg.Name, peer, m.advice(),
 		filepath.Join(m.cfg.Identity.dir, ConflictFile))})
 }

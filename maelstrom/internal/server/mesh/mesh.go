@@ -74,8 +74,9 @@ type Config struct {
 
 	// Dynamic says that the node calls SetMembers. Otherwise it has links with exactly Nodes.
 	Dynamic bool
-	// Incarnation is that of backend.Cluster.
+	// Incarnation and CannotJoin are those of backend.Cluster.
 	Incarnation string
+	CannotJoin  bool
 	// Identity is nil for a program, which may keep no data.
 	Identity *Identity
 	// Lineage is nil unless the node is Dynamic and has a directory.

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/naming"
 )
 
@@ -152,7 +151,7 @@ func (l *link) handleRunRefusal(h http.Header) {
 			"%[2]s has met another copy of it, which has been moved or started since. "+
 			"Start %[1]s from that copy, and delete this one once it serves. "+
 			"If that copy is lost, %[3]s",
-			m.cfg.Name, l.peer, backend.ReplaceAdvice)})
+			m.cfg.Name, l.peer, m.advice())})
 	}
 }
 
