@@ -43,26 +43,24 @@ var servedServices = map[string]struct{ write, read string }{
 //   - unstarted: the directories as restore leaves them;
 //   - one node of each service.
 func recordServed(t *testing.T, program, path string) {
-	s := newSite(t, program)
+	s := site{rig.NewTest(t), program}
 	grown := s.found("grown", "lin-kv", "n1")
 	s.join(&grown, "n2")
 	s.join(&grown, "n3")
 	s.finish(&grown)
 
 	replaced := s.found("replaced", "lin-kv", "n1", "n2", "n3")
-	s.stop("n3")
-	s.must(os.RemoveAll(filepath.Join(s.rig.Dir, replaced.Name, "n3")))
-	s.must(rig.Until(func() error {
-		_, err := s.rig.Run(program, "member", "remove", replaced.first(), "n3")
-		return rig.IgnoreRemoved(err)
-	}))
+	lost := replaced.nodes[2]
+	lost.Kill()
+	s.Must(os.RemoveAll(lost.Dir()))
+	replaced.nodes = replaced.nodes[:2]
+	s.Must(replaced.nodes[0].Remove(lost.Name))
 	s.join(&replaced, "n3")
 	s.finish(&replaced)
 
 	unstarted := s.restore(grown, grown.Backups[0], "unstarted", "r1", "r2", "r3")
 	restored := s.restore(grown, grown.Backups[0], "restored", "r1", "r2")
-	s.start(restored, restored.names()...)
-	s.waitHealthy(restored)
+	s.start(restored, restored.nodes...)
 	restored.Answers = slices.Clone(restored.Answers[:len(restored.Answers)-1]) // not the last read
 	s.join(&restored, "r3")
 	s.finish(&restored)
@@ -73,35 +71,33 @@ func recordServed(t *testing.T, program, path string) {
 		s.finish(&c)
 		clusters = append(clusters, c)
 	}
-	logs, _ := filepath.Glob(filepath.Join(s.rig.Dir, "*.log")) // the pattern is well formed
+	logs, _ := filepath.Glob(filepath.Join(s.Rig.Dir, "*.log")) // the pattern is well formed
 	for _, log := range logs {
-		s.must(os.Remove(log))
+		s.Must(os.Remove(log))
 	}
-	s.must(writeFixture(path, s.rig.Dir, clusters))
+	s.Must(writeFixture(path, s.Rig.Dir, clusters))
 }
 
-func (s *site) found(name, service string, nodes ...string) servedCluster {
-	c := servedCluster{Name: name, Service: service, Addresses: map[string]string{}}
-	for _, node := range nodes {
-		c.Addresses[node] = s.rig.Address()
-	}
-	s.start(c, nodes...)
-	s.waitHealthy(c)
+func (s site) found(name, service string, nodes ...string) servedCluster {
+	c := s.newCluster(name, service, nodes...)
+	s.start(c, c.nodes...)
 	return c
 }
 
-func (s *site) join(c *servedCluster, name string) {
+func (s site) join(c *servedCluster, name string) {
 	if c.Joined == nil {
 		c.Joined = map[string]string{}
 	}
-	c.Joined[name], c.Addresses[name] = c.first(), s.rig.Address()
-	s.start(*c, name)
-	s.waitHealthy(*c)
+	c.Joined[name], c.Addresses[name] = c.first(), s.Rig.Address()
+	n := s.Rig.NewNode(c.nodes[0].Config, name, c.Addresses[name])
+	n.Flags = n.JoinFlags(c.first())
+	c.nodes = append(c.nodes, n)
+	s.start(*c, n)
 }
 
 // finish writes to a running cluster, records its answers, takes both kinds of backup, and stops
 // the cluster.
-func (s *site) finish(c *servedCluster) {
+func (s site) finish(c *servedCluster) {
 	service := servedServices[c.Service]
 	for i := range servedWrites {
 		if c.Service == "lin-kv" {
@@ -113,12 +109,18 @@ func (s *site) finish(c *servedCluster) {
 	c.Members = s.members(*c)
 	c.Backups = []string{c.Name + ".backup", c.Name + ".offline.backup"}
 	s.run("backup", c.first(), c.Backups[0])
-	s.stop(c.names()...)
-	s.run("backup", "--offline", filepath.Join(c.Name, c.names()[0]), c.Backups[1])
+	c.nodes.Kill()
+	s.run("backup", "--offline", c.nodes[0].String(), c.Backups[1])
+}
+
+func (s site) run(args ...string) {
+	s.Helper()
+	_, err := s.Rig.Run(append([]string{s.program}, args...)...)
+	s.Must(err)
 }
 
 // recordRetry records a key, and a numbered cas that would fail if its retry were executed.
-func (s *site) recordRetry(c *servedCluster, i int) {
+func (s site) recordRetry(c *servedCluster, i int) {
 	key := fmt.Sprintf(`"key":"%s/%d"`, c.Name, i)
 	s.ask(*c, `{"type":"write",`+key+`,"value":"old"}`)
 	cas := fmt.Sprintf(`{"type":"cas",%s,"from":"old","to":%d,"msg_id":%d}`,
@@ -127,11 +129,11 @@ func (s *site) recordRetry(c *servedCluster, i int) {
 }
 
 // ask sends a request that has to succeed.
-func (s *site) ask(c servedCluster, body string) (a servedAnswer) {
+func (s site) ask(c servedCluster, body string) (a servedAnswer) {
 	s.Helper()
-	s.must(json.Unmarshal([]byte(body), &a.Request))
+	s.Must(json.Unmarshal([]byte(body), &a.Request))
 	reply := s.send(c.first(), a.Request)
-	s.must(reply.Err())
+	s.Must(reply.Err())
 	a.Reply = reply.Fields
 	return a
 }

@@ -32,6 +32,8 @@ type servedCluster struct {
 	Backups   []string          // files with the cluster's last state
 	Answers   []servedAnswer    // to requests that change nothing
 	Members   any               // from member list --json
+
+	nodes rig.Cluster // made by configure
 }
 
 type servedAnswer struct {
@@ -41,107 +43,70 @@ type servedAnswer struct {
 
 // site runs clusters with one program.
 type site struct {
-	*testing.T
-	rig     *rig.Rig
-	client  *rig.Client
+	rig.Test
 	program string
-	nodes   map[string]*rig.Process
 }
 
-func newSite(t *testing.T, program string) *site {
-	r := rig.New(t.TempDir())
-	t.Cleanup(r.Close)
-	return &site{t, r, rig.NewClient(nil), program, map[string]*rig.Process{}}
-}
+func (c servedCluster) first() string { return c.nodes[0].Address }
 
-func (s *site) must(err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatalf("%v\n%s", err, s.rig.Logs())
-	}
-}
-
-func (s *site) run(args ...string) string {
-	s.Helper()
-	out, err := s.rig.Run(append([]string{s.program}, args...)...)
-	s.must(err)
-	return out
-}
-
-func (c servedCluster) names() []string { return slices.Sorted(maps.Keys(c.Addresses)) }
-
-func (c servedCluster) first() string { return c.Addresses[c.names()[0]] }
-
-func (c servedCluster) peers() string {
-	var list []string
-	for _, name := range c.names() {
-		if c.Joined[name] == "" {
-			list = append(list, name+"="+c.Addresses[name])
-		}
-	}
-	return strings.Join(list, ",")
-}
-
-// start starts nodes with the flags that they had under the release.
-func (s *site) start(c servedCluster, names ...string) {
-	s.Helper()
-	for _, name := range names {
-		flags := []string{"--peers", c.peers()}
+// configure makes the nodes of a cluster, with the flags that they had under the release.
+func (s site) configure(c *servedCluster) {
+	flags := []string{"--workload", c.Service, "--snapshot-entries", snapshotEntries}
+	config := rig.Config{Program: s.program, DataDir: c.Name, NodeFlags: flags}
+	var founders rig.Cluster
+	for _, name := range slices.Sorted(maps.Keys(c.Addresses)) {
+		n := s.Rig.NewNode(config, name, c.Addresses[name])
 		if via := c.Joined[name]; via != "" {
-			flags = []string{"--listen", c.Addresses[name], "--join", via}
+			n.Flags = n.JoinFlags(via)
+		} else {
+			founders = append(founders, n)
 		}
-		serve := []string{s.program, "serve", "--id", name, "--data-dir", c.Name}
-		argv := slices.Concat(serve, flags,
-			[]string{"--", "--workload", c.Service, "--snapshot-entries", snapshotEntries})
-		node, err := s.rig.Start(c.Name+"-"+name, s.rig.Command(argv...))
-		s.must(err)
-		s.nodes[name] = node
+		c.nodes = append(c.nodes, n)
 	}
+	founders.SetPeers()
 }
 
-// stop kills nodes. After SIGTERM, the last leader would wait for a successor.
-func (s *site) stop(names ...string) {
+// newCluster returns a cluster at new addresses, which does not run yet.
+func (s site) newCluster(dataDir, service string, names ...string) servedCluster {
+	c := servedCluster{Name: dataDir, Service: service, Addresses: map[string]string{}}
 	for _, name := range names {
-		s.nodes[name].Kill()
+		c.Addresses[name] = s.Rig.Address()
 	}
+	s.configure(&c)
+	return c
 }
 
-func (s *site) waitHealthy(c servedCluster) {
+// start starts some nodes of a cluster, and waits until the whole cluster is healthy.
+func (s site) start(c servedCluster, nodes ...*rig.Node) {
 	s.Helper()
-	s.must(s.client.WaitVoters(c.first(), c.names()...))
-	status := slices.AppendSeq([]string{s.program, "status"}, maps.Values(c.Addresses))
-	s.must(s.rig.Retry(status...))
+	s.Must(rig.Cluster(nodes).Start())
+	s.Must(s.Rig.Client.WaitVoters(c.first(), c.nodes.Names()...))
+	s.Must(s.Rig.Retry(append([]string{s.program, "status"}, c.nodes.Addresses()...)...))
 }
 
 // restore restores a backup of a cluster to new nodes, and returns their cluster.
-func (s *site) restore(from servedCluster, file, dataDir string, names ...string) servedCluster {
+func (s site) restore(from servedCluster, file, dataDir string, names ...string) servedCluster {
 	s.Helper()
-	c := servedCluster{
-		Name: dataDir, Service: from.Service, Answers: from.Answers, Addresses: map[string]string{},
-	}
-	for _, name := range names {
-		c.Addresses[name] = s.rig.Address()
-	}
-	for _, name := range names {
-		s.run("restore", file, "--id", name, "--peers", c.peers(), "--data-dir", c.Name)
-	}
+	c := s.newCluster(dataDir, from.Service, names...)
+	c.Answers = from.Answers
+	s.Must(c.nodes.Restore(file))
 	return c
 }
 
 // send sends a request. One with a number comes from a named client, which has a session.
-func (s *site) send(address string, request rig.Request) rig.Reply {
+func (s site) send(address string, request rig.Request) rig.Reply {
 	if request["msg_id"] != nil {
 		address += "/?client=alice"
 	}
-	return s.client.Retry(address, request)
+	return s.Rig.Client.Retry(address, request)
 }
 
 // members returns the members, once the leader has recorded their addresses.
-func (s *site) members(c servedCluster) any {
+func (s site) members(c servedCluster) any {
 	s.Helper()
 	var list struct{ Members any }
-	s.must(rig.Until(func() error {
-		out, err := s.rig.Command(s.program, "member", "list", "--json", c.first()).Output()
+	s.Must(rig.Until(func() error {
+		out, err := s.Rig.Command(s.program, "member", "list", "--json", c.first()).Output()
 		if !strings.Contains(string(out), c.first()) {
 			return errors.Join(fmt.Errorf("no address in %s", out), err)
 		}
@@ -152,11 +117,10 @@ func (s *site) members(c servedCluster) any {
 
 // check starts a cluster, and checks that it is healthy and that each node gives the release's
 // answers.
-func (s *site) check(c servedCluster) {
+func (s site) check(c servedCluster) {
 	s.Helper()
-	s.start(c, c.names()...)
-	defer s.stop(c.names()...)
-	s.waitHealthy(c)
+	s.start(c, c.nodes...)
+	defer c.nodes.Kill() // after SIGTERM, the last leader would wait for a successor
 	for name, address := range c.Addresses {
 		for _, a := range c.Answers {
 			if got := s.send(address, a.Request); !reflect.DeepEqual(got.Fields, a.Reply) {
@@ -173,7 +137,7 @@ func (s *site) check(c servedCluster) {
 }
 
 // forEachServed runs a test on a fresh copy of each recorded cluster of each release.
-func forEachServed(t *testing.T, test func(*site, compat.Release, servedCluster)) {
+func forEachServed(t *testing.T, test func(site, compat.Release, servedCluster)) {
 	if *upgradeTo == "" {
 		t.Skip("make compat runs this test")
 	}
@@ -189,8 +153,9 @@ func forEachServed(t *testing.T, test func(*site, compat.Release, servedCluster)
 		for _, c := range clusters {
 			t.Run(release.Commit+"/"+c.Name, func(t *testing.T) {
 				t.Parallel()
-				s := newSite(t, *upgradeTo)
-				s.must(os.CopyFS(s.rig.Dir, files))
+				s := site{rig.NewTest(t), *upgradeTo}
+				s.configure(&c)
+				s.Must(os.CopyFS(s.Rig.Dir, files))
 				test(s, release, c)
 			})
 		}
@@ -213,9 +178,9 @@ func openServed(t *testing.T, release compat.Release) (files fs.FS, clusters []s
 // TestServedDirectoriesOpen starts each cluster twice with its old flags and addresses: to migrate,
 // and to read what the migration has written.
 func TestServedDirectoriesOpen(t *testing.T) {
-	forEachServed(t, func(s *site, _ compat.Release, c servedCluster) {
+	forEachServed(t, func(s site, _ compat.Release, c servedCluster) {
 		host, _, _ := net.SplitHostPort(c.first())
-		if s.rig.Host() == "127.0.0.1" {
+		if s.Rig.Host() == "127.0.0.1" {
 			skipOutsideCI(s, "this system lacks the loopback address %s", host)
 		}
 		s.check(c)
@@ -225,20 +190,18 @@ func TestServedDirectoriesOpen(t *testing.T) {
 
 // TestServedDirectoriesMove gives all nodes new addresses through --peers.
 func TestServedDirectoriesMove(t *testing.T) {
-	forEachServed(t, func(s *site, _ compat.Release, c servedCluster) {
-		c.Addresses, c.Joined, c.Members = maps.Clone(c.Addresses), nil, nil
-		for name := range c.Addresses {
-			c.Addresses[name] = s.rig.Address()
-		}
-		s.check(c)
+	forEachServed(t, func(s site, _ compat.Release, c servedCluster) {
+		moved := s.newCluster(c.Name, c.Service, c.nodes.Names()...)
+		moved.Answers = c.Answers
+		s.check(moved)
 	})
 }
 
 func TestServedBackupsRestore(t *testing.T) {
-	forEachServed(t, func(s *site, release compat.Release, c servedCluster) {
+	forEachServed(t, func(s site, release compat.Release, c servedCluster) {
 		for _, file := range c.Backups {
-			text, err := os.ReadFile(filepath.Join(s.rig.Dir, file))
-			s.must(err)
+			text, err := os.ReadFile(filepath.Join(s.Rig.Dir, file))
+			s.Must(err)
 			want := fmt.Sprintf("maelraft backup %d\n", release.Backup)
 			if !strings.HasPrefix(string(text), want) {
 				s.Errorf("%s does not start with %q", file, want)

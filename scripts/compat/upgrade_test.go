@@ -3,7 +3,6 @@ package compat_test
 import (
 	"flag"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,15 +19,11 @@ var upgradeTo = flag.String("upgrade-to", "", "absolute path of the `program` to
 // snapshotEntries is small, so that a node that was down needs a snapshot.
 const snapshotEntries = "40"
 
-// upgradeCluster is three nodes under load, which keep their flags whichever program runs them.
-type upgradeCluster struct {
-	*testing.T
-	rig        *rig.Rig
-	client     *rig.Client
-	load       *rig.Load
-	addresses  map[string]string
-	newAddress string // of n4, which joins
-	nodes      map[string]*rig.Process
+// upgrade is a test of nodes under load, which keep their flags whichever program runs them.
+type upgrade struct {
+	rig.Test
+	nodes rig.Cluster
+	load  *rig.Load
 }
 
 func TestRollingUpgrade(t *testing.T) {
@@ -46,31 +41,33 @@ func TestRollingUpgrade(t *testing.T) {
 
 func testRollingUpgrade(t *testing.T, release compat.Release) {
 	old, current := buildRelease(t, release), *upgradeTo
-	c := startUpgradeCluster(t, old)
+	c := startUpgrade(t, old)
+	n1, n2, n3 := c.nodes[0], c.nodes[1], c.nodes[2]
+	n4 := c.Rig.NewNode(n1.Config, "n4", c.Rig.Address())
+	n4.Program = current
 
-	c.restart("n1", current, "n2") // a new node catches up with an old leader
-	c.restart("n3", old, "n1")     // and an old node with a new leader
+	c.restart(n1, current, n2) // a new node catches up with an old leader
+	c.restart(n3, old, n1)     // and an old node with a new leader
 	c.wantComparison(current, "Not compared: n2 and n3 (an earlier release).")
-	c.restart("n2", current, "n2") // the old leader itself stops
+	c.restart(n2, current, n2) // the old leader itself stops
 	if release.Commit == "87d5c25" {
 		// That release cannot read a membership with addresses.
-		c.refuseJoin(current, "n1", "runs on n3")
-		c.refuseJoin(current, "n3", "runs an old release")
+		c.refuseJoin(n4, n1, "runs on n3")
+		c.refuseJoin(n4, n3, "runs an old release")
 	}
-	c.restart("n3", current, "n1")
+	c.restart(n3, current, n1)
 
-	c.start("n4", current, "--listen", c.newAddress, "--join", c.addresses["n3"])
-	c.addresses["n4"] = c.newAddress
-	c.load.Add(c.newAddress)
-	c.must(c.client.WaitVoters(c.newAddress, "n1", "n2", "n3", "n4"))
-	c.restart("n1", current, "n4") // its --peers still lacks n4
+	n4.Flags = n4.JoinFlags(n3.Address)
+	c.Must(n4.Start())
+	c.nodes = append(c.nodes, n4)
+	c.load.Add(n4.Address)
+	c.Must(c.Rig.Client.WaitVoters(n4.Address, c.nodes.Names()...))
+	c.restart(n1, current, n4) // its --peers still lacks n4
 	c.wantComparison(current, "n1, n2, n3 and n4 had the same state")
 
 	c.load.Stop()
-	for _, address := range c.addresses {
-		c.must(c.client.Verify(address, c.load.Acknowledged()))
-	}
-	c.must(c.load.CheckHistory(c.rig, current))
+	c.Must(c.nodes.Verify(c.load.Acknowledged()))
+	c.Must(c.load.CheckHistory(c.Rig, current))
 	t.Logf("all %d acknowledged writes are on every node", len(c.load.Acknowledged()))
 }
 
@@ -93,76 +90,42 @@ func buildRelease(t *testing.T, release compat.Release) string {
 	return program
 }
 
-func startUpgradeCluster(t *testing.T, program string) *upgradeCluster {
-	r := rig.New(t.TempDir())
-	t.Cleanup(r.Close)
-	c := &upgradeCluster{
-		T: t, rig: r, client: rig.NewClient(nil), nodes: map[string]*rig.Process{},
-		addresses:  map[string]string{"n1": r.Address(), "n2": r.Address(), "n3": r.Address()},
-		newAddress: r.Address(),
-	}
-	for name := range c.addresses {
-		c.start(name, program, "--peers", c.peers())
-	}
-	c.load = rig.StartLoad(c.client, slices.Collect(maps.Values(c.addresses))...)
+func startUpgrade(t *testing.T, program string) *upgrade {
+	c := &upgrade{Test: rig.NewTest(t)}
+	flags := []string{"--snapshot-entries", snapshotEntries}
+	config := rig.Config{Program: program, DataDir: "data", NodeFlags: flags}
+	c.nodes = c.Rig.NewCluster(config, "n1", "n2", "n3")
+	c.Must(c.nodes.Start())
+	c.load = rig.StartLoad(c.Rig.Client, c.nodes.Addresses()...)
 	t.Cleanup(c.load.Stop)
-	for _, address := range c.addresses {
-		c.must(c.load.WaitWrites(address, 20))
+	for _, n := range c.nodes {
+		c.Must(c.load.WaitWrites(n.Address, 20))
 	}
 	return c
 }
 
-func (c *upgradeCluster) must(err error) {
-	c.Helper()
-	if err != nil {
-		c.Fatalf("%v\n%s", err, c.rig.Logs())
-	}
-}
-
-func (c *upgradeCluster) peers() string {
-	var list []string
-	for _, name := range []string{"n1", "n2", "n3"} {
-		list = append(list, name+"="+c.addresses[name])
-	}
-	return strings.Join(list, ",")
-}
-
-func (c *upgradeCluster) start(name, program string, flags ...string) {
-	c.Helper()
-	argv := slices.Concat([]string{program, "serve", "--id", name}, flags,
-		[]string{"--", "--snapshot-entries", snapshotEntries})
-	node, err := c.rig.Start(name, c.rig.Command(argv...))
-	c.must(err)
-	c.nodes[name] = node
-}
-
 // restart transfers the leadership, stops a node while the others serve, and starts it again with
 // a program.
-func (c *upgradeCluster) restart(name, program, leader string) {
+func (c *upgrade) restart(n *rig.Node, program string, leader *rig.Node) {
 	c.Helper()
-	c.transfer(leader)
-	c.must(c.nodes[name].Stop())
-	other := map[string]string{"n1": "n2", "n2": "n3", "n3": "n1"}[name]
-	c.must(c.load.WaitWrites(c.addresses[other], 50))
-	c.start(name, program, "--peers", c.peers())
-	c.must(c.load.WaitWrites(c.addresses[name], 20))
-}
-
-func (c *upgradeCluster) transfer(leader string) {
-	c.Helper()
-	c.must(rig.Until(func() error {
-		return c.client.Ask(c.addresses[leader], rig.Request{"type": "transfer", "node": leader}).Err()
-	}))
+	transfer := rig.Request{"type": "transfer", "node": leader.Name}
+	c.Must(rig.Until(func() error { return c.Rig.Client.Ask(leader.Address, transfer).Err() }))
+	c.Must(n.Stop())
+	other := c.nodes[(slices.Index(c.nodes, n)+1)%3]
+	c.Must(c.load.WaitWrites(other.Address, 50))
+	n.Program = program
+	c.Must(n.Start())
+	c.Must(c.load.WaitWrites(n.Address, 20))
 }
 
 // wantComparison compares the members' states until the result has a text. A member that is behind
 // is not compared, but none may ever differ.
-func (c *upgradeCluster) wantComparison(program, want string) {
+func (c *upgrade) wantComparison(program, want string) {
 	c.Helper()
-	c.must(rig.Until(func() error {
-		out, _ := c.rig.Run(program, "status", "--compare", c.addresses["n1"])
+	c.Must(rig.Until(func() error {
+		out, _ := c.Rig.Run(program, "status", "--compare", c.nodes[0].Address)
 		if strings.Contains(out, "differ") {
-			c.Fatalf("%s\n%s", out, c.rig.Logs())
+			c.Fatalf("%s\n%s", out, c.Rig.Logs())
 		}
 		if !strings.Contains(out, want) {
 			return fmt.Errorf("status lacks %q:\n%s", want, out)
@@ -171,20 +134,19 @@ func (c *upgradeCluster) wantComparison(program, want string) {
 	}))
 }
 
-// refuseJoin checks that n4 cannot join through a member, and is told the reason. A member that has
-// just been upgraded counts as old until it has connected again, so the reason may name it too.
-func (c *upgradeCluster) refuseJoin(program, via, reason string) {
+// refuseJoin checks that a node cannot join through a member, and is told the reason. A member that
+// has just been upgraded counts as old until it has connected again, so the reason may name it too.
+func (c *upgrade) refuseJoin(n, via *rig.Node, reason string) {
 	c.Helper()
-	c.must(rig.Until(func() error {
-		out, err := c.rig.Run(program, "serve", "--id", "n4", "--listen", c.newAddress,
-			"--join", c.addresses[via])
+	c.Must(rig.Until(func() error {
+		out, err := c.Rig.Run(n.ServeCommand(n.JoinFlags(via.Address)...)...)
 		if err == nil || !strings.Contains(out, reason) {
 			return fmt.Errorf("joining through %s: got %v, want a failure with %q\n%s",
-				via, err, reason, out)
+				via.Name, err, reason, out)
 		}
 		return nil
 	}))
-	reply := c.client.Retry(c.addresses["n1"], rig.Request{"type": "configuration"})
+	reply := c.Rig.Client.Retry(c.nodes[0].Address, rig.Request{"type": "configuration"})
 	if got := reply.Configuration; len(got.Voters) != 3 || len(got.Learners) != 0 {
 		c.Fatalf("a refused join has changed the members: %+v", reply)
 	}

@@ -51,9 +51,9 @@ func TestImageHasWhatTheBuildNeeds(t *testing.T) {
 
 func TestImageServesAndKeepsItsData(t *testing.T) {
 	s := newSite(t)
-	host := s.rig.Host()
-	_, err := s.rig.Run(s.bin, "certs", "certs", "n1="+host)
-	s.must(err)
+	host := s.Rig.Host()
+	_, err := s.Rig.Run(s.bin, "certs", "certs", "n1="+host)
+	s.Must(err)
 	container := strings.NewReplacer("127.0.0.1", host, "0.0.0.0", host,
 		":4000", ":"+s.port, ":9400", ":"+s.metricsPort,
 		certsDir, s.path("certs", "n1"), readDockerfile(t)["VOLUME"][0], s.path("volume"))
@@ -65,17 +65,17 @@ func TestImageServesAndKeepsItsData(t *testing.T) {
 	client, values := s.client(), map[string]string{"key": "value"}
 
 	node := s.start("n1", argv)
-	s.must(client.Write(host+":"+s.port, values))
-	s.must(node.Stop())
+	s.Must(client.Write(host+":"+s.port, values))
+	s.Must(node.Stop())
 	node = s.start("n1", argv)
-	s.must(rig.Until(func() error { return probe(host+":"+s.metricsPort, "/readyz") }))
-	s.must(client.Verify(host+":"+s.port, values))
-	_, err = s.rig.Run(s.bin, "inspect", s.path("volume", "n1"))
-	s.must(err)
+	s.Must(rig.Until(func() error { return probe(host+":"+s.metricsPort, "/readyz") }))
+	s.Must(client.Verify(host+":"+s.port, values))
+	_, err = s.Rig.Run(s.bin, "inspect", s.path("volume", "n1"))
+	s.Must(err)
 
 	s.backup(host + ":" + s.port)
 	s.wantExitWithoutDisk(node, s.path("volume"), host+":"+s.port)
 	s.restore("Restoring under Docker", container)
 	s.start("n1", argv)
-	s.must(client.Verify(host+":"+s.port, values))
+	s.Must(client.Verify(host+":"+s.port, values))
 }

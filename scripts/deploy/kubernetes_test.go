@@ -16,21 +16,21 @@ import (
 func TestKubernetesAsInTheManual(t *testing.T) {
 	s := newStatefulSet(newSite(t))
 	script := "PATH=" + binDir + ":$PATH\n" + s.resolve(commandsOf(t, "Certificates"))
-	_, err := s.rig.Run("sh", "-ec", script)
-	s.must(err)
+	_, err := s.Rig.Run("sh", "-ec", script)
+	s.Must(err)
 	client, values := s.client(), map[string]string{}
 	check := func(step string, replicas int) {
 		t.Helper()
 		values[step] = "written"
-		s.must(client.Write(s.resolve("maelraft:4000"), map[string]string{step: values[step]}))
+		s.Must(client.Write(s.resolve("maelraft:4000"), map[string]string{step: values[step]}))
 		var names []string
 		for i := range replicas {
 			names = append(names, s.podName(i))
 		}
 		for i := range replicas {
-			s.must(client.WaitVoters(s.host(i)+":"+s.port, names...))
-			s.must(client.Verify(s.host(i)+":"+s.port, values))
-			s.must(s.probe(i, s.container.LivenessProbe))
+			s.Must(client.WaitVoters(s.host(i)+":"+s.port, names...))
+			s.Must(client.Verify(s.host(i)+":"+s.port, values))
+			s.Must(s.probe(i, s.container.LivenessProbe))
 		}
 	}
 	for _, section := range []struct {
@@ -135,16 +135,16 @@ func (s *statefulSet) kubectl(line string) {
 		s.deleted[m[1]] = true
 	case is(`delete pvc ([^-]\S* ?)+`):
 		for _, claim := range strings.Fields(line)[3:] {
-			s.must(os.Rename(s.path("volumes", claim), s.path("deleted-"+claim)))
+			s.Must(os.Rename(s.path("volumes", claim), s.path("deleted-"+claim)))
 		}
 	case is(`exec maelraft-(\d) -- ([^>]*)(.*)`):
 		argv := s.inPod(number(m[1]), strings.Fields(m[2]))
-		s.must(rig.Until(func() error { return rig.IgnoreRemoved(s.shell(argv, m[3])) }))
+		s.Must(rig.Until(func() error { return rig.IgnoreRemoved(s.shell(argv, m[3])) }))
 	case is(`apply -f scripts/deploy/(kubernetes-restore.yaml)`):
 		s.createRestorePod(readManifest(s.T, m[1]))
 	case is(`attach -i maelraft-restore (<.*)`):
 		argv := slices.Concat(dockerCommand(s.T, "ENTRYPOINT"), s.restorePod.Containers[0].Args)
-		s.must(s.shell(s.inPod(0, argv), m[1]))
+		s.Must(s.shell(s.inPod(0, argv), m[1]))
 	case is(`(wait .* pod/|delete pod )maelraft-restore`): // attach runs the whole pod
 	default:
 		s.Fatalf("the stand-in for kubectl does not know: %s", line)
@@ -153,7 +153,7 @@ func (s *statefulSet) kubectl(line string) {
 
 func (s *statefulSet) patchConfig(name, patch string) {
 	var configMap struct{ Data map[string]string }
-	s.must(json.Unmarshal([]byte(patch), &configMap))
+	s.Must(json.Unmarshal([]byte(patch), &configMap))
 	for key, value := range configMap.Data {
 		s.config[name+"/"+key] = value
 	}
@@ -164,13 +164,11 @@ func (s *statefulSet) recreatePod(i int) {
 	s.Helper()
 	s.stopPod(i)
 	s.pods[i] = s.startPod(i)
-	s.must(rig.Until(func() error {
-		select {
-		case <-s.pods[i].Done():
+	s.Must(rig.Until(func() error {
+		if !s.pods[i].IsRunning() {
 			return nil
-		default:
-			return s.probe(i, s.container.ReadinessProbe)
 		}
+		return s.probe(i, s.container.ReadinessProbe)
 	}))
 }
 
@@ -183,5 +181,5 @@ func (s *statefulSet) createRestorePod(objects map[string]object) {
 		s.restorePod.Containers[0].VolumeMounts[0] != s.container.VolumeMounts[0] {
 		s.Fatalf("the pod does not mount a new %s: %+v", s.claim(0), s.restorePod)
 	}
-	s.must(os.Mkdir(s.path("volumes", s.claim(0)), 0o755))
+	s.Must(os.Mkdir(s.path("volumes", s.claim(0)), 0o755))
 }

@@ -32,7 +32,7 @@ type statefulSet struct {
 
 func newStatefulSet(s *site) *statefulSet {
 	set := &statefulSet{
-		site: s, serviceHost: s.rig.Host(),
+		site: s, serviceHost: s.Rig.Host(),
 		manifest: readManifest(s.T, "kubernetes.yaml")["StatefulSet/maelraft"],
 		config:   map[string]string{}, secrets: map[string]string{}, deleted: map[string]bool{},
 	}
@@ -75,13 +75,13 @@ func (s *statefulSet) inPod(i int, argv []string) []string {
 // startPod mounts the volumes of pod i, and starts its container.
 func (s *statefulSet) startPod(i int) *rig.Process {
 	s.Helper()
-	s.must(os.MkdirAll(s.path("volumes", s.claim(i)), 0o755))
+	s.Must(os.MkdirAll(s.path("volumes", s.claim(i)), 0o755))
 	for _, volume := range s.manifest.Spec.Template.Spec.Volumes {
 		for _, item := range volume.Secret.Items {
 			content := readFile(s.T, s.path(s.secrets[volume.Secret.SecretName], item.Key))
 			file := s.path("volumes", volume.Name+"-"+s.podName(i), item.Path)
-			s.must(os.MkdirAll(filepath.Dir(file), 0o755))
-			s.must(os.WriteFile(file, []byte(content), 0o640))
+			s.Must(os.MkdirAll(filepath.Dir(file), 0o755))
+			s.Must(os.WriteFile(file, []byte(content), 0o640))
 		}
 	}
 	var variables []string
@@ -103,10 +103,10 @@ func (s *statefulSet) startPod(i int) *rig.Process {
 // stopPod stops pod i, and removes its claim if that has been deleted.
 func (s *statefulSet) stopPod(i int) {
 	s.Helper()
-	s.must(s.pods[i].Stop())
+	s.Must(s.pods[i].Stop())
 	if s.deleted[s.claim(i)] {
 		delete(s.deleted, s.claim(i))
-		s.must(os.RemoveAll(s.path("volumes", s.claim(i))))
+		s.Must(os.RemoveAll(s.path("volumes", s.claim(i))))
 	}
 }
 
@@ -127,11 +127,9 @@ func (s *statefulSet) scale(replicas int) {
 // waitFor waits until pod i passes a probe. It restarts a container that exits, as a kubelet does.
 func (s *statefulSet) waitFor(i int, p httpProbe) {
 	s.Helper()
-	s.must(rig.Until(func() error {
-		select {
-		case <-s.pods[i].Done():
+	s.Must(rig.Until(func() error {
+		if !s.pods[i].IsRunning() {
 			s.pods[i] = s.startPod(i)
-		default:
 		}
 		return s.probe(i, p)
 	}))
@@ -149,7 +147,7 @@ func (s *statefulSet) probe(i int, p httpProbe) error {
 // startService forwards the connections to the Service to the ready pods, in turn.
 func (s *statefulSet) startService() {
 	l, err := net.Listen("tcp", s.serviceHost+":"+s.port)
-	s.must(err)
+	s.Must(err)
 	var serving sync.WaitGroup
 	serving.Go(func() {
 		for turn := 0; ; turn++ {

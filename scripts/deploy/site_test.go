@@ -47,8 +47,7 @@ var build = sync.OnceValues(func() ([]byte, error) {
 
 // site stands for the machines of one deployment.
 type site struct {
-	*testing.T
-	rig               *rig.Rig
+	rig.Test
 	bin               string
 	port, metricsPort string // instead of 4000 and 9400
 }
@@ -64,69 +63,59 @@ func newSite(t *testing.T) *site {
 	if out, err := build(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
-	s := &site{T: t, rig: rig.New(t.TempDir()), bin: filepath.Join(binDir, "maelraft")}
-	t.Cleanup(s.rig.Close)
-	for host := s.rig.Host(); s.port == s.metricsPort; {
+	s := &site{Test: rig.NewTest(t), bin: filepath.Join(binDir, "maelraft")}
+	for host := s.Rig.Host(); s.port == s.metricsPort; {
 		s.port, s.metricsPort = rig.FreePort(host), rig.FreePort(host)
 	}
 	return s
 }
 
-func (s *site) must(err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatalf("%v\n%s", err, s.rig.Logs())
-	}
-}
-
 func (s *site) path(elements ...string) string {
-	return filepath.Join(s.rig.Dir, filepath.Join(elements...))
+	return filepath.Join(s.Rig.Dir, filepath.Join(elements...))
 }
 
 func (s *site) start(name string, argv []string) *rig.Process {
 	s.Helper()
-	process, err := s.rig.Start(name, s.rig.Command(argv...))
-	s.must(err)
+	process, err := s.Rig.Start(name, s.Rig.Command(argv...))
+	s.Must(err)
 	return process
 }
 
 // shell runs a command, followed by some text for the shell, such as a redirection.
 func (s *site) shell(argv []string, rest string) error {
-	_, err := s.rig.Run(append([]string{"sh", "-c", `"$@" ` + rest, "sh"}, argv...)...)
+	_, err := s.Rig.Run(append([]string{"sh", "-c", `"$@" ` + rest, "sh"}, argv...)...)
 	return err
 }
 
 // backup writes the file from which the manual restores.
 func (s *site) backup(address string) {
 	s.Helper()
-	s.must(s.rig.Retry(s.bin, "backup", "--tls", "certs", address, "saved.backup"))
+	s.Must(s.Rig.Retry(s.bin, "backup", "--tls", "certs", address, "saved.backup"))
 }
 
 // restore runs the restore command under a heading of the manual, after some replacements.
 func (s *site) restore(heading string, places *strings.Replacer) {
 	s.Helper()
 	arguments := regexp.MustCompile(` restore .*`).FindString(commandsOf(s.T, heading))
-	s.must(s.shell([]string{s.bin}, places.Replace(arguments)))
+	s.Must(s.shell([]string{s.bin}, places.Replace(arguments)))
 }
 
 // wantExitWithoutDisk deletes a node's data while the cluster at an address takes writes. The node
 // must exit, because neither systemd nor Docker restarts a process that runs.
 func (s *site) wantExitWithoutDisk(node *rig.Process, dir, address string) {
 	s.Helper()
-	s.must(os.RemoveAll(dir))
+	s.Must(os.RemoveAll(dir))
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: s.tlsConfig()}}
 	defer client.CloseIdleConnections()
-	s.must(rig.Until(func() error {
+	s.Must(rig.Until(func() error {
 		write := strings.NewReader(`{"type":"write","key":"lost","value":1}`)
 		if response, err := client.Post("https://"+address, "", write); err == nil {
 			response.Body.Close()
 		}
-		select {
-		case <-node.Done():
-			return nil
-		default:
+		if node.IsRunning() {
 			return errors.New("the node still runs without its data")
 		}
+		return nil
 	}))
 }
 
@@ -137,7 +126,7 @@ func (s *site) tlsConfig() *tls.Config {
 	s.Helper()
 	file := s.path("certs", "client.pem")
 	certificate, err := tls.LoadX509KeyPair(file, file)
-	s.must(err)
+	s.Must(err)
 	config := &tls.Config{Certificates: []tls.Certificate{certificate}, RootCAs: x509.NewCertPool()}
 	config.RootCAs.AppendCertsFromPEM([]byte(readFile(s.T, s.path("certs", "ca.pem"))))
 	return config

@@ -55,10 +55,10 @@ func TestUnitStartsRestartsJoinsAndRestores(t *testing.T) {
 	hosts := map[int]string{}
 	places := []string{":4000", ":" + s.port, ":9400", ":" + s.metricsPort}
 	for i := 1; i <= 4; i++ {
-		hosts[i] = s.rig.Host()
+		hosts[i] = s.Rig.Host()
 		places = append(places, fmt.Sprint("10.0.0.", i), hosts[i])
-		_, err := s.rig.Run(s.bin, "certs", "certs", fmt.Sprintf("n%d=%s", i, hosts[i]))
-		s.must(err)
+		_, err := s.Rig.Run(s.bin, "certs", "certs", fmt.Sprintf("n%d=%s", i, hosts[i]))
+		s.Must(err)
 	}
 	machine := func(i int) *strings.Replacer {
 		name := fmt.Sprint("n", i)
@@ -84,16 +84,16 @@ func TestUnitStartsRestartsJoinsAndRestores(t *testing.T) {
 	start(1, example["CLUSTER"])
 	start(2, example["CLUSTER"])
 	start(3, example["CLUSTER"])
-	s.must(client.Write(address(1), values))
+	s.Must(client.Write(address(1), values))
 
 	start(4, example["#CLUSTER"])
-	s.must(client.WaitVoters(address(4), "n1", "n2", "n3", "n4"))
-	s.must(nodes[1].Stop())
+	s.Must(client.WaitVoters(address(4), "n1", "n2", "n3", "n4"))
+	s.Must(nodes[1].Stop())
 	start(1, example["CLUSTER"])
-	s.must(client.WaitVoters(address(1), "n1", "n2", "n3", "n4"))
+	s.Must(client.WaitVoters(address(1), "n1", "n2", "n3", "n4"))
 	for i, host := range hosts {
-		s.must(rig.Until(func() error { return probe(host+":"+s.metricsPort, "/readyz") }))
-		s.must(client.Verify(address(i), values))
+		s.Must(rig.Until(func() error { return probe(host+":"+s.metricsPort, "/readyz") }))
+		s.Must(client.Verify(address(i), values))
 	}
 
 	s.backup(address(1))
@@ -101,10 +101,10 @@ func TestUnitStartsRestartsJoinsAndRestores(t *testing.T) {
 	for _, node := range nodes {
 		node.Kill()
 	}
-	s.must(os.RemoveAll(s.path("disk")))
+	s.Must(os.RemoveAll(s.path("disk")))
 	for i := 1; i <= 3; i++ {
 		s.restore("Restoring under systemd", machine(i))
 		start(i, example["CLUSTER"])
 	}
-	s.must(client.Verify(address(3), values))
+	s.Must(client.Verify(address(3), values))
 }

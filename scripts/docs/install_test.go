@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"maelraft/scripts/rig"
 )
 
 // The linker silently ignores -X for a variable that does not exist, so only a run shows a mistake.
@@ -26,7 +28,7 @@ func TestInstalledProgramKnowsItsVersion(t *testing.T) {
 		t.Errorf("--version printed %q, %v", out, err)
 	}
 
-	c := startCluster(t, program, t.TempDir())
+	c := startLocal(rig.NewTest(t), program)
 	defer c.killNodes()
 	response, err := http.Get(c.urls[0] + "/status")
 	if err != nil {

@@ -3,20 +3,18 @@
 package docs
 
 import (
-	"bufio"
-	"context"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
-	"os"
-	"os/exec"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"maelraft/scripts/rig"
 )
 
 // The queue of docs/services.md, built in another module, keeps its data when all nodes are killed.
@@ -27,84 +25,72 @@ func TestExampleServiceSurvivesKill(t *testing.T) {
 	if i < 0 {
 		t.Fatal("docs/services.md has no program that calls maelstrom.Main")
 	}
-	program, data := build(t, examples[i]), t.TempDir()
+	program, test := build(t, examples[i]), rig.NewTest(t)
 
-	c := startCluster(t, program, data)
+	c := startLocal(test, program)
 	c.expect(0, `{"type":"push","item":"a"}`, `{"type":"push_ok","size":1}`)
 	c.expect(1, `{"type":"push","item":"b"}`, `{"type":"push_ok","size":2}`)
 	c.expect(2, `{"type":"push","item":"c"}`, `{"type":"push_ok","size":3}`)
 	c.expect(0, `{"type":"pop"}`, `{"type":"pop_ok","item":"a","size":2}`)
 	c.killNodes()
 
-	c = startCluster(t, program, data)
+	c = startLocal(test, program)
 	c.expect(0, `{"type":"size"}`, `{"type":"size_ok","size":2}`)
 	c.expect(1, `{"type":"pop"}`, `{"type":"pop_ok","item":"b","size":1}`)
 	c.expect(2, `{"type":"pop"}`, `{"type":"pop_ok","item":"c","size":0}`)
 	c.killNodes()
 }
 
-// cluster is a running serve --local 3.
-type cluster struct {
-	t    *testing.T
-	cmd  *exec.Cmd
-	urls []string
-	pids []int
+// local is a running serve --local 3, which starts its nodes itself.
+type local struct {
+	rig.Test
+	serve *rig.Process
+	urls  []string
+	pids  []int
 }
 
-func startCluster(t *testing.T, program, data string) *cluster {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	t.Cleanup(cancel)
+// nodeLine is what serve prints for each node: its name, its URL and its process.
+var nodeLine = regexp.MustCompile(`(?m)^\S+ +(\S+) +pid (\d+)\n`)
+
+func startLocal(t rig.Test, program string) local {
 	// With this timeout, the first request waits for the election even on a busy machine.
-	c := &cluster{t: t, cmd: exec.CommandContext(ctx, program, "serve", "--local", "3", "--no-restart",
-		"--port", freePort(t), "--data-dir", data, "--client-timeout", "20000")}
-	c.cmd.Stderr = os.Stderr
-	stdout, err := c.cmd.StdoutPipe()
-	if err == nil {
-		err = c.cmd.Start()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	lines := bufio.NewReader(stdout)
-	for range 3 {
-		var name, url string
-		var pid int
-		if _, err := fmt.Fscanf(lines, "%s %s pid %d\n", &name, &url, &pid); err != nil {
-			t.Fatalf("reading the address of a node: %v", err)
+	serve, err := t.Rig.Start("serve", t.Rig.Command(program, "serve", "--local", "3",
+		"--no-restart", "--port", rig.FreePort("127.0.0.1"), "--client-timeout", "20000"))
+	t.Must(err)
+	var nodes [][]string
+	t.Must(rig.Until(func() error {
+		if nodes = nodeLine.FindAllStringSubmatch(serve.Output(), -1); len(nodes) != 3 {
+			return fmt.Errorf("serve has listed %d of 3 nodes", len(nodes))
 		}
-		c.urls, c.pids = append(c.urls, url), append(c.pids, pid)
+		return nil
+	}))
+	c := local{Test: t, serve: serve}
+	for _, node := range nodes {
+		pid, _ := strconv.Atoi(node[2]) // it has only digits
+		c.urls, c.pids = append(c.urls, node[1]), append(c.pids, pid)
 	}
 	return c
 }
 
-func freePort(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
-}
-
-func (c *cluster) expect(node int, request, want string) {
-	c.t.Helper()
+func (c local) expect(node int, request, want string) {
+	c.Helper()
 	response, err := http.Post(c.urls[node], "application/json", strings.NewReader(request))
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	c.Must(err)
 	defer response.Body.Close()
 	got, err := io.ReadAll(response.Body)
 	if err != nil || strings.TrimSpace(string(got)) != want {
-		c.t.Fatalf("%s: got %s (%v), want %s", request, got, err, want)
+		c.Fatalf("%s: got %s (%v), want %s", request, got, err, want)
 	}
 }
 
 // killNodes sends SIGKILL to every node, and waits for serve, which exits when none is left.
-func (c *cluster) killNodes() {
+func (c local) killNodes() {
 	for _, pid := range c.pids {
-		if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
-			c.t.Fatal(err)
-		}
+		c.Must(syscall.Kill(pid, syscall.SIGKILL))
 	}
-	_ = c.cmd.Wait()
+	select {
+	case <-c.serve.Done():
+	case <-time.After(rig.Timeout):
+		c.Fatal("serve still runs without its nodes")
+	}
 }

@@ -104,7 +104,7 @@ func (s *site) entryIndices(n *node) map[int]int {
 
 // damageLog cuts or zeroes a log from an offset in a range, or flips a bit there.
 func (s *site) damageLog(n *node, from, to int) {
-	path := filepath.Join(s.path(n), find(fileLine, s.inspect(n))[0])
+	path := filepath.Join(n.Dir(), find(fileLine, s.inspect(n))[0])
 	log, err := os.ReadFile(path)
 	must(err)
 	const margin = 0.9 // the last bytes of a record may be zeros already
@@ -130,10 +130,10 @@ func (s *site) salvage() int {
 	var bestEnd []int // the term and the index
 	var backup []string
 	for _, n := range s.members {
-		if !within(repairTime, func() bool { return !n.isRunning() }) {
+		if !within(repairTime, func() bool { return !n.IsRunning() }) {
 			panic(&failure{verdictSilent, n.String() + " runs with a damaged log"})
 		}
-		advice := find(salvageAdvice, unwrap(n.process.Output()))
+		advice := find(salvageAdvice, unwrap(n.Output()))
 		out, _ := s.command(advice[0], n.String()) // it fails for a damaged log
 		end := find(salvageLine, out)
 		s.note("%s can be salvaged up to entry %s of term %s", n, end[0], end[1])

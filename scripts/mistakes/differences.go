@@ -123,7 +123,7 @@ type rest struct{ tickets, issued, scale string }
 func (s *site) readRest(n *node) rest {
 	var reply rig.Reply
 	require("a read at "+n.String(), func() bool {
-		reply = s.client.Ask(n.address, rig.Request{"type": "read"})
+		reply = s.rig.Client.Ask(n.Address, rig.Request{"type": "read"})
 		return reply.Err() == nil
 	})
 	fields, ok := reply.Fields["rest"].(map[string]any)
@@ -153,7 +153,7 @@ func (s *site) outvoted() (names []string) {
 	}
 	for i, n := range s.members {
 		if votes[states[i]] <= len(s.members)/2 {
-			names = append(names, n.name)
+			names = append(names, n.Name)
 		}
 	}
 	return names
@@ -200,7 +200,7 @@ func (s *site) recoverFromDifference(fixed version) {
 	resume := s.stopClients()
 	kept := s.pick(s.members)
 	want := s.readRest(kept)
-	if kept.program == s.programOf(missingField) {
+	if kept.Program == s.programOf(missingField) {
 		want.issued = "0" // a backup is a snapshot, so it lacks that field too
 	}
 	s.takeBackup(kept)

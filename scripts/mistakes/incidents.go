@@ -43,7 +43,7 @@ var (
 // send repeats a request until a node has acknowledged it.
 func (s *site) send(n *node, request rig.Request) {
 	require(fmt.Sprintf("%s to execute %v", n, request), func() bool {
-		return s.client.Ask(n.address, request).Err() == nil
+		return s.rig.Client.Ask(n.Address, request).Err() == nil
 	})
 }
 
@@ -52,7 +52,7 @@ func (s *site) add(count int) {
 	for i := range count {
 		n := s.members[i%len(s.members)]
 		require("a write at "+n.String(), func() bool {
-			_, acknowledged := s.write(n.address, n.origin)
+			_, acknowledged := s.write(n.Address, n.origin)
 			return acknowledged
 		})
 	}
@@ -60,7 +60,7 @@ func (s *site) add(count int) {
 
 // index returns a field of a node's status_ok, or 0.
 func (s *site) index(n *node, field string) int {
-	index, _ := s.client.Ask(n.address, rig.Request{"type": "status"}).Fields[field].(float64)
+	index, _ := s.rig.Client.Ask(n.Address, rig.Request{"type": "status"}).Fields[field].(float64)
 	return int(index)
 }
 
@@ -81,7 +81,7 @@ func (s *site) awaitSnapshots() {
 // upgrade restarts members with a version, one at a time.
 func (s *site) upgrade(v version, nodes ...*node) {
 	for _, n := range nodes {
-		n.program = s.programOf(v)
+		n.Program = s.programOf(v)
 		s.start(n)
 		s.requireWhole()
 	}
@@ -133,7 +133,7 @@ func (s *site) upgradeCorrectly() {
 	}
 	for _, i := range s.random.Perm(len(s.members)) {
 		s.send(s.pick(s.members), issue)
-		s.begin("upgrade " + s.members[i].name)
+		s.begin("upgrade " + s.members[i].Name)
 		s.upgrade(secondVersion, s.members[i])
 		s.take(events[s.random.IntN(len(events))])
 		s.requireWhole()
@@ -158,7 +158,7 @@ func (s *site) failSnapshots() {
 		"Fix its Snapshot, and restart the members with that version, one at a time")
 
 	const file = "failed.backup"
-	out, err := s.command("backup", s.pick(s.members).address, file)
+	out, err := s.command("backup", s.pick(s.members).Address, file)
 	if _, missing := os.Stat(filepath.Join(s.rig.Dir, file)); err == nil || missing == nil {
 		panic(&failure{verdictSilent, "backup succeeds, or leaves a file: " + out})
 	}
@@ -172,7 +172,7 @@ func (s *site) failSnapshots() {
 
 	s.upgrade(firstVersion, s.some(3, s.members)...)
 	s.awaitSnapshots()
-	s.insist("backup", s.pick(s.members).address, file)
+	s.insist("backup", s.pick(s.members).Address, file)
 	s.repair()
 }
 
@@ -184,14 +184,14 @@ func (s *site) panicInApply() {
 	before := s.readRest(s.members[0])
 	var requests sync.WaitGroup
 	for _, n := range s.some(3, s.members)[:1+s.random.IntN(2)] {
-		requests.Go(func() { s.client.Ask(n.address, rig.Request{"type": "split"}) })
+		requests.Go(func() { s.rig.Client.Ask(n.Address, rig.Request{"type": "split"}) })
 	}
 	requests.Wait()
 	s.awaitReport("divide by zero", "Use a version of the service", "--skip-entries")
 	if s.oneIn(3) {
 		s.begin("fix the service")
 		for _, n := range s.members {
-			n.program = s.programOf(firstVersion)
+			n.Program = s.programOf(firstVersion)
 		}
 		s.start(s.members...)
 		s.repair()
@@ -212,7 +212,7 @@ func (s *site) skipAsAdvised() {
 	require("the advice to skip entries to work", func() bool {
 		out, err := s.command(append([]string{"status"}, addresses(s.members)...)...)
 		if err == nil {
-			_, acknowledged := s.write(s.members[0].address, s.members[0].origin)
+			_, acknowledged := s.write(s.members[0].Address, s.members[0].origin)
 			return acknowledged // so no command that panics is left in the log
 		}
 		advice := skipAdvice.FindStringSubmatch(unwrap(out))

@@ -124,9 +124,6 @@ func (s *summary) runSites(dir string, seed uint64) ([]*site, []*failure) {
 	own := newSite(filepath.Join(dir, "service"), rand.New(rand.NewPCG(seed, 1)))
 	own.versionsDir = s.versionsDir
 	own.program = own.programOf(incident.versions[own.random.IntN(len(incident.versions))])
-	if err := os.Mkdir(own.rig.Dir, 0o755); err != nil {
-		return []*site{builtIn}, []*failure{{verdictSetup, err.Error()}}
-	}
 	return []*site{builtIn, own}, own.run(func() { own.take(last) })
 }
 

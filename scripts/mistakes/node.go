@@ -21,11 +21,8 @@ const snapshotEntries = 40
 
 // node is a data directory, with the address and the flags that an operator uses for it.
 type node struct {
-	name, address string
-	program       string
-	dataDir       string   // relative to the rig's directory
-	flags         []string // as configured
-	lastFlags     []string // of its last start, which may have been a mistake
+	*rig.Node          // its Flags are the configured ones
+	lastFlags []string // of its last start, which may have been a mistake
 
 	foreign bool       // its clients know that it is not of the real cluster
 	damaged bool       // a mistake has changed the directory, so the member must be replaced
@@ -33,43 +30,26 @@ type node struct {
 	removed bool       // by member remove
 	excuse  *exception // why the writes that it acknowledges may be lost
 
-	process *rig.Process
-	origin  *origin
-	loaded  chan struct{} // closed when the load on the process has ended
-}
-
-func (n *node) String() string { return filepath.Join(n.dataDir, n.name) }
-
-func (n *node) isRunning() bool {
-	if n.process == nil {
-		return false
-	}
-	select {
-	case <-n.process.Done():
-		return false
-	default:
-		return true
-	}
+	origin *origin
+	loaded chan struct{} // closed when the load on the process has ended
 }
 
 func (n *node) runsAsConfigured() bool {
-	return n.isRunning() && slices.Equal(n.flags, n.lastFlags)
+	return n.IsRunning() && slices.Equal(n.Flags, n.lastFlags)
 }
 
 var prober = &http.Client{Transport: &http.Transport{}, Timeout: 2 * time.Second}
 
 func (n *node) isReady() bool {
-	if !n.isRunning() {
+	if !n.IsRunning() {
 		return false
 	}
-	response, err := prober.Get("http://" + n.address + "/readyz")
+	response, err := prober.Get("http://" + n.Address + "/readyz")
 	return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
 }
 
-// listening returns the node's --listen, followed by more flags.
-func (n *node) listening(flags ...string) []string {
-	return append([]string{"--listen", n.address}, flags...)
-}
+// listenFlags returns the flags of a node that needs neither --peers nor --join.
+func (n *node) listenFlags() []string { return []string{"--listen", n.Address} }
 
 func filter(nodes []*node, keep func(*node) bool) []*node {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return !keep(n) })
@@ -79,31 +59,28 @@ func without(nodes []*node, omit ...*node) []*node {
 	return filter(nodes, func(n *node) bool { return !slices.Contains(omit, n) })
 }
 
-func addresses(nodes []*node) (list []string) {
+func cluster(nodes []*node) (c rig.Cluster) {
 	for _, n := range nodes {
-		list = append(list, n.address)
+		c = append(c, n.Node)
 	}
-	return list
+	return c
 }
 
-// joinFlag returns a --join with the addresses of nodes.
-func joinFlag(nodes ...*node) []string {
-	return []string{"--join", strings.Join(addresses(nodes), ",")}
-}
+func addresses(nodes []*node) []string { return cluster(nodes).Addresses() }
 
 // peers returns the value of --peers for nodes.
-func peers(nodes ...*node) string {
-	var list []string
-	for _, n := range nodes {
-		list = append(list, n.name+"="+n.address)
-	}
-	return strings.Join(list, ",")
-}
+func peers(nodes ...*node) string { return cluster(nodes).Peers() }
 
 // newNode returns a node whose directory does not exist yet. The kind names the directory.
 func (s *site) newNode(kind, name, address string) *node {
-	n := &node{name: name, address: address, program: s.program}
-	n.dataDir = fmt.Sprint(kind, len(s.all))
+	config := rig.Config{
+		Program: s.program, DataDir: fmt.Sprint(kind, len(s.all)),
+		NodeFlags: []string{"--snapshot-entries", strconv.Itoa(snapshotEntries)},
+	}
+	if s.isBuiltIn { // one read returns a set's whole state
+		config.NodeFlags = append(config.NodeFlags, "--workload", "g-set")
+	}
+	n := &node{Node: s.rig.NewNode(config, name, address)}
 	s.all = append(s.all, n)
 	return n
 }
@@ -111,33 +88,26 @@ func (s *site) newNode(kind, name, address string) *node {
 // newCluster returns nodes at new addresses, which are configured with each other as --peers.
 func (s *site) newCluster(kind string, foreign bool, names ...string) (nodes []*node) {
 	for _, name := range names {
-		nodes = append(nodes, s.newNode(kind, name, s.rig.Address()))
+		n := s.newNode(kind, name, s.rig.Address())
+		n.foreign = foreign
+		nodes = append(nodes, n)
 	}
-	for _, n := range nodes {
-		n.flags, n.foreign = []string{"--peers", peers(nodes...)}, foreign
-	}
+	cluster(nodes).SetPeers()
 	return nodes
 }
 
-func (s *site) path(n *node) string { return filepath.Join(s.rig.Dir, n.String()) }
-
 func (s *site) copyDirectory(from, to *node) {
 	s.note("copy %s to %s", from, to)
-	must(os.CopyFS(s.path(to), os.DirFS(s.path(from))))
+	must(os.CopyFS(to.Dir(), os.DirFS(from.Dir())))
 }
 
 // serve starts a process, whose log is named after the node's directory.
 func (s *site) serve(n *node, flags []string) *rig.Process {
-	s.note("%s serve %s %s", filepath.Base(n.program), n,
+	s.note("%s serve %s %s", filepath.Base(n.Program), n,
 		strings.Join(slices.Concat(flags, s.nodeFlags), " "))
-	argv := slices.Concat([]string{n.program, "serve", "--id", n.name, "--data-dir", n.dataDir},
-		flags, []string{"--", "--snapshot-entries", strconv.Itoa(snapshotEntries)}, s.nodeFlags)
-	if s.isBuiltIn {
-		argv = append(argv, "--workload", "g-set") // one read returns a set's whole state
-	}
-	cmd := s.rig.Command(argv...)
+	cmd := s.rig.Command(append(n.ServeCommand(flags...), s.nodeFlags...)...)
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1") // an idle node then needs less CPU time
-	process, err := s.rig.Start(n.dataDir+"-"+n.name, cmd)
+	process, err := s.rig.Start(n.DataDir+"-"+n.Name, cmd)
 	must(err)
 	s.watched = append(s.watched, process)
 	return process
@@ -145,10 +115,10 @@ func (s *site) serve(n *node, flags []string) *rig.Process {
 
 // startWith starts a node and its load, in place of whatever runs at its address.
 func (s *site) startWith(n *node, flags []string) {
-	s.kill(filter(s.all, func(other *node) bool { return other.address == n.address })...)
+	s.kill(filter(s.all, func(other *node) bool { return other.Address == n.Address })...)
 	process, loaded := s.serve(n, flags), make(chan struct{})
-	o, address := &origin{n.String(), n.foreign, n.excuse}, n.address
-	n.process, n.origin, n.loaded, n.lastFlags, n.fresh = process, o, loaded, flags, false
+	o, address := &origin{n.String(), n.foreign, n.excuse}, n.Address
+	n.Process, n.origin, n.loaded, n.lastFlags, n.fresh = process, o, loaded, flags, false
 	go s.compareRegularly(address, process)
 	go func() {
 		defer close(loaded)
@@ -176,16 +146,16 @@ func (s *site) stopClients() (resume func()) {
 // start starts nodes with their configured flags.
 func (s *site) start(nodes ...*node) {
 	for _, n := range nodes {
-		s.startWith(n, n.flags)
+		s.startWith(n, n.Flags)
 	}
 }
 
 // await gives started nodes the time to become ready or to exit. They need not do either.
 func (s *site) await(nodes ...*node) {
-	isStarting := func(n *node) bool { return n.isRunning() && !n.isReady() }
+	isStarting := func(n *node) bool { return n.IsRunning() && !n.isReady() }
 	within(startTime, func() bool { return !slices.ContainsFunc(nodes, isStarting) })
 	for _, n := range nodes {
-		if !n.isRunning() {
+		if !n.IsRunning() {
 			s.note("%s has exited", n)
 		}
 	}
@@ -194,9 +164,9 @@ func (s *site) await(nodes ...*node) {
 // kill kills nodes, and waits for their load, so that no write reaches a later process.
 func (s *site) kill(nodes ...*node) {
 	for _, n := range nodes {
-		if n.isRunning() {
+		if n.IsRunning() {
 			s.note("kill %s", n)
-			n.process.Kill()
+			n.Kill()
 		}
 		if n.loaded != nil {
 			<-n.loaded
@@ -207,7 +177,7 @@ func (s *site) kill(nodes ...*node) {
 // write adds a new number to the set at an address, and reports whether that was acknowledged.
 func (s *site) write(address string, o *origin) (number int, acknowledged bool) {
 	number = s.ledger.next(o)
-	if s.client.Ask(address, rig.Request{"type": "add", "element": number}).Type != "add_ok" {
+	if s.rig.Client.Ask(address, rig.Request{"type": "add", "element": number}).Type != "add_ok" {
 		return number, false
 	}
 	s.ledger.acknowledge(number)
@@ -225,7 +195,7 @@ func (s *site) readEventually(n *node) (state map[int]bool) {
 
 // read returns the set at a node, or nil if the node does not serve.
 func (s *site) read(n *node) map[int]bool {
-	reply := s.client.Ask(n.address, rig.Request{"type": "read"})
+	reply := s.rig.Client.Ask(n.Address, rig.Request{"type": "read"})
 	if reply.Type != "read_ok" {
 		return nil
 	}

@@ -40,7 +40,7 @@ func (s *site) found() {
 // takeBackup takes the backup from which later steps restore.
 func (s *site) takeBackup(n *node) {
 	s.backup, s.backedUp = "online.backup", s.ledger.acknowledgedCount()
-	s.insist("backup", n.address, s.backup)
+	s.insist("backup", n.Address, s.backup)
 }
 
 // insist repeats a command until it succeeds.
@@ -56,7 +56,7 @@ func (s *site) insist(args ...string) {
 // membership returns the voters that a node knows, as a value of --peers.
 func (s *site) membership(n *node) string {
 	var voters []string
-	reply := s.client.Ask(n.address, rig.Request{"type": "configuration"})
+	reply := s.rig.Client.Ask(n.Address, rig.Request{"type": "configuration"})
 	if len(reply.Configuration.Outgoing) > 0 {
 		return "" // a change is in progress
 	}
@@ -82,7 +82,7 @@ func (s *site) requireWhole() {
 
 // join starts an empty member with --join.
 func (s *site) join(n *node) {
-	n.flags = n.listening(joinFlag(without(s.members, n)...)...)
+	n.Flags = n.JoinFlags(addresses(without(s.members, n))...)
 	s.start(n)
 	s.requireWhole()
 }
@@ -90,19 +90,19 @@ func (s *site) join(n *node) {
 // supersede puts a new node in the place of a member, which it kills.
 func (s *site) supersede(old *node, address string) *node {
 	s.kill(old)
-	n := s.newNode("data", old.name, address)
+	n := s.newNode("data", old.Name, address)
 	s.members[slices.Index(s.members, old)] = n
 	return n
 }
 
 // replace removes a member, and lets an empty node join with its name and address.
 func (s *site) replace(old *node) {
-	n := s.supersede(old, old.address)
-	n.program = old.program
+	n := s.supersede(old, old.Address)
+	n.Program = old.Program
 	via := without(s.members, n)[0]
-	s.note("member remove %s %s", via.address, old.name)
-	require("the removal of "+old.name, func() bool {
-		_, err := s.command("member", "remove", via.address, old.name)
+	s.note("member remove %s %s", via.Address, old.Name)
+	require("the removal of "+old.Name, func() bool {
+		_, err := s.command("member", "remove", via.Address, old.Name)
 		if rig.IgnoreRemoved(err) == nil {
 			return true
 		}
@@ -129,7 +129,7 @@ func (s *site) heal() {
 	}
 	if !within(refusalTime, allReady) {
 		for _, n := range without(intact, ready...) {
-			n.flags = n.listening() // dropping --join ends a conflict that it has caused
+			n.Flags = n.listenFlags() // dropping --join ends a conflict that it has caused
 			s.start(n)
 		}
 		require("a majority of the members to be ready", func() bool {
@@ -138,7 +138,7 @@ func (s *site) heal() {
 	}
 	for _, n := range without(s.members, ready...) {
 		if !n.damaged {
-			s.steps = append(s.steps, "(intact "+n.name+" was refused)")
+			s.steps = append(s.steps, "(intact "+n.Name+" was refused)")
 		}
 		s.replace(n)
 	}
@@ -165,8 +165,8 @@ func (s *site) requireHealthy() {
 
 // restore makes the directory of a node from the backup.
 func (s *site) restore(n *node, peerList string) {
-	s.insist("restore", s.backup, "--id", n.name, "--peers", peerList, "--data-dir", n.dataDir)
-	n.flags, n.fresh = []string{"--peers", peerList}, true
+	s.insist("restore", s.backup, "--id", n.Name, "--peers", peerList, "--data-dir", n.DataDir)
+	n.Flags, n.fresh = []string{"--peers", peerList}, true
 }
 
 // rebuild makes a new cluster from the backup at the members' addresses, and checks that it has the
@@ -174,7 +174,7 @@ func (s *site) restore(n *node, peerList string) {
 func (s *site) rebuild() {
 	s.kill(s.all...)
 	for _, n := range slices.Clone(s.members) {
-		s.restore(s.supersede(n, n.address), peers(s.members...))
+		s.restore(s.supersede(n, n.Address), peers(s.members...))
 	}
 	s.start(s.members...)
 	s.requireWhole()

@@ -27,7 +27,7 @@ func (s *site) checkStatus() {
 	}
 	var out, split string
 	for range 2 {
-		live := filter(s.all, (*node).isRunning)
+		live := filter(s.all, (*node).IsRunning)
 		if len(live) < 2 {
 			return
 		}
@@ -50,7 +50,7 @@ func (s *site) findSplit(nodes []*node) string {
 	states := make([]map[int]bool, len(nodes))
 	var requests sync.WaitGroup
 	for i, n := range nodes {
-		requests.Go(func() { numbers[i], acknowledged[i] = s.write(n.address, n.origin) })
+		requests.Go(func() { numbers[i], acknowledged[i] = s.write(n.Address, n.origin) })
 	}
 	requests.Wait()
 	for i, n := range nodes {

@@ -45,7 +45,6 @@ type site struct {
 	versionsDir string
 	isBuiltIn   bool // the program is maelraft, not a version of ./set
 	rig         *rig.Rig
-	client      *rig.Client
 	random      *rand.Rand
 	ledger      ledger
 
@@ -73,7 +72,7 @@ type site struct {
 
 func newSite(dir string, random *rand.Rand) *site {
 	return &site{
-		rig: rig.New(dir), client: rig.NewClient(nil), started: time.Now(), random: random,
+		rig: rig.New(dir), started: time.Now(), random: random,
 		met: map[*exception]bool{}, excused: map[*exception]bool{},
 	}
 }

@@ -63,7 +63,7 @@ func (s *site) damage(n *node) *node {
 func (s *site) erase(n *node) {
 	s.kill(n)
 	s.note("delete %s", n)
-	must(os.RemoveAll(s.path(n)))
+	must(os.RemoveAll(n.Dir()))
 	n.fresh, n.excuse = true, nil
 }
 
@@ -91,13 +91,13 @@ func (s *site) wipe() {
 	s.erase(n)
 	others := without(s.members, n)
 	flags := [][]string{
-		n.flags, n.flags, n.flags,
+		n.Flags, n.Flags, n.Flags,
 		{"--peers", peers(s.members...)},
-		n.listening(joinFlag(others...)...),
+		n.JoinFlags(addresses(others)...),
 	}[s.random.IntN(5)]
 	s.startDamaged(n, flags)
 	if s.oneIn(2) {
-		s.attempt("member", "remove", others[0].address, n.name)
+		s.attempt("member", "remove", others[0].Address, n.Name)
 		n.removed = true
 		time.Sleep(exposure)
 		s.startDamaged(n, flags)
@@ -108,11 +108,11 @@ func (s *site) wipe() {
 func (s *site) wipeLog() {
 	n := s.victim()
 	s.note("delete the log of %s", n)
-	files, _ := filepath.Glob(filepath.Join(s.path(n), "log-*")) // the pattern is well formed
+	files, _ := filepath.Glob(filepath.Join(n.Dir(), "log-*")) // the pattern is well formed
 	for _, file := range files {
 		must(os.Remove(file))
 	}
-	s.startDamaged(n, n.flags)
+	s.startDamaged(n, n.Flags)
 }
 
 // loseMajority deletes two or three directories, starts their nodes, and then rebuilds the cluster.
@@ -142,7 +142,7 @@ func (s *site) copyCluster() {
 	s.await(started...)
 	if len(started) > 1 && started[0].isReady() {
 		for i := range 6 {
-			s.attempt("member", "transfer", started[0].address, started[i%2].name)
+			s.attempt("member", "transfer", started[0].Address, started[i%2].Name)
 		}
 	}
 }
@@ -159,9 +159,9 @@ func (s *site) move() {
 	s.kill(down...)
 	n := s.supersede(old, s.rig.Address())
 	s.copyDirectory(old, n)
-	n.flags = n.listening()
+	n.Flags = n.listenFlags()
 	if s.oneIn(3) {
-		n.flags = []string{"--peers", peers(s.members...)}
+		n.Flags = []string{"--peers", peers(s.members...)}
 	}
 	s.start(n)
 	s.await(n)
@@ -199,7 +199,7 @@ func (s *site) rollBack() {
 		s.isRolledBack, s.met[rolledBack] = true, true
 	}
 	s.kill(down...)
-	old := s.newNode("rollback", n.name, n.address)
+	old := s.newNode("rollback", n.Name, n.Address)
 	s.copyDirectory(n, old)
 	s.start(n)
 	require(n.String()+" to be ready", n.isReady)
@@ -224,7 +224,7 @@ func (s *site) restoreOne() {
 	} else {
 		s.restore(n, peers(s.members...))
 	}
-	s.startDamaged(n, n.flags)
+	s.startDamaged(n, n.Flags)
 }
 
 // restoreElsewhere restores the backup at a test site. One address in its --peers may still be that
@@ -249,11 +249,11 @@ func (s *site) stalePeers() {
 	n := s.pick(s.members)
 	if !slices.Contains(strings.Split(s.firstPeers, ","), peers(n)) || n.damaged {
 		n = s.damage(n) // it may take itself for a node of a fork
-		_, rest, _ := strings.Cut(s.firstPeers, n.name+"=")
-		n.address, _, _ = strings.Cut(rest, ",")
-		n.flags = n.listening()
+		_, rest, _ := strings.Cut(s.firstPeers, n.Name+"=")
+		n.Address, _, _ = strings.Cut(rest, ",")
+		n.Flags = n.listenFlags()
 		// An old directory at the node's current address would be a rolled-back disk.
-		s.leftovers = filter(s.leftovers, func(old *node) bool { return old.address != n.address })
+		s.leftovers = filter(s.leftovers, func(old *node) bool { return old.Address != n.Address })
 	}
 	s.startWith(n, []string{"--peers", s.firstPeers})
 	s.await(n)
@@ -264,7 +264,7 @@ func (s *site) startNeighbor() []*node {
 	if s.neighbor == nil {
 		s.neighbor = s.newCluster("neighbor", true, memberNames[:1+s.random.IntN(3)]...)
 	}
-	s.start(filter(s.neighbor, func(n *node) bool { return !n.isRunning() })...)
+	s.start(filter(s.neighbor, func(n *node) bool { return !n.IsRunning() })...)
 	s.await(s.neighbor...)
 	return s.neighbor
 }
@@ -272,7 +272,7 @@ func (s *site) startNeighbor() []*node {
 // wrongPeers restarts a member with the addresses of another cluster for its peers.
 func (s *site) wrongPeers() {
 	n := s.pick(s.intact())
-	wrong := filter(s.startNeighbor(), func(other *node) bool { return other.name != n.name })
+	wrong := filter(s.startNeighbor(), func(other *node) bool { return other.Name != n.Name })
 	s.startWith(n, []string{"--peers", peers(append(wrong, n)...)})
 	s.await(n)
 }
@@ -280,7 +280,7 @@ func (s *site) wrongPeers() {
 // wrongJoin restarts a member with the addresses of another cluster in --join.
 func (s *site) wrongJoin() {
 	n := s.pick(s.intact())
-	s.startWith(n, n.listening(joinFlag(s.startNeighbor()...)...))
+	s.startWith(n, n.JoinFlags(addresses(s.startNeighbor())...))
 	s.await(n)
 }
 
@@ -294,7 +294,7 @@ func (s *site) joinWithData() {
 	time.Sleep(exposure)
 	s.checkStatus()
 	n.foreign = false
-	s.startWith(n, n.listening(joinFlag(s.members...)...))
+	s.startWith(n, n.JoinFlags(addresses(s.members)...))
 	s.await(n)
 }
 
@@ -309,7 +309,7 @@ func (s *site) repeat() {
 	switch kind {
 	case 0:
 		s.attempt("restore", s.backup,
-			"--id", n.name, "--peers", peers(n), "--data-dir", n.dataDir)
+			"--id", n.Name, "--peers", peers(n), "--data-dir", n.DataDir)
 		return
 	case 1:
 		flags = []string{"--listen", s.rig.Address()}

@@ -126,28 +126,17 @@ func (b *backup) take(address string) error {
 // checkRestore restores the backup to three new nodes. For the first one, a restore is killed and
 // another fills its disk before that.
 func (b *backup) checkRestore() error {
-	c := newCluster(b.rig, b.bin, "restored", "r1", "r2", "r3")
-	restore := func(name, file string) []string {
-		return []string{
-			b.bin, "restore", file, "--id", name, "--peers", c.peers(), "--data-dir", c.dataDir,
-		}
-	}
-	restoreAll := func() error {
-		for _, name := range c.names() {
-			if _, err := b.rig.Run(restore(name, backupFile)...); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
+	nodes := b.rig.NewCluster(b.config("restored"), "r1", "r2", "r3")
+	first := nodes[0]
 	err := inOrder(
-		func() error { return b.killRestore(restore("r1", "-")) },
-		func() error { return c.checkRefusesToStart("r1") },
-		func() error { return b.failWithFullDisk(restore("r1", backupFile)) },
-		func() error { return checkAbsent(filepath.Join(c.nodeDir("r1"), "*"), "a failed restore") },
-		restoreAll,
-		c.bootstrap,
-		func() error { return c.verify(b.before) },
+		func() error { return b.killRestore(first.RestoreCommand("-")) },
+		func() error { return b.checkRefusesToStart(first) },
+		func() error { return b.failWithFullDisk(first.RestoreCommand(backupFile)) },
+		func() error { return checkAbsent(filepath.Join(first.Dir(), "*"), "a failed restore") },
+		func() error { return nodes.Restore(backupFile) },
+		nodes.Start,
+		nodes.WaitReady,
+		func() error { return nodes.Verify(b.before) },
 	)
 	if err != nil {
 		return fmt.Errorf("restoring the backup: %w", err)
@@ -183,10 +172,10 @@ func (b *backup) killRestore(argv []string) error {
 }
 
 // checkRefusesToStart checks that a node does not serve from an unfinished restore.
-func (c *cluster) checkRefusesToStart(name string) error {
-	out, err := c.rig.Run(c.serve(name, "--peers", c.peers())...)
+func (c *cluster) checkRefusesToStart(n *rig.Node) error {
+	out, err := c.rig.Run(n.ServeCommand(n.Flags...)...)
 	if err == nil || !strings.Contains(out, "unfinished restore") {
-		return errors.Join(fmt.Errorf("%s does not refuse an unfinished restore", name), err)
+		return errors.Join(fmt.Errorf("%s does not refuse an unfinished restore", n.Name), err)
 	}
 	return nil
 }

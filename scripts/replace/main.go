@@ -39,7 +39,7 @@ func run(bin string) error {
 		return err
 	}
 	r := rig.New(dir)
-	err = replaceAll(newCluster(r, bin, "data", "n1", "n2", "n3"))
+	err = replaceAll(&cluster{rig: r, bin: bin})
 	r.Close()
 	if err != nil {
 		return fmt.Errorf("%w\nthe logs and the data are in %s", err, dir)
@@ -48,29 +48,28 @@ func run(bin string) error {
 }
 
 func replaceAll(c *cluster) error {
-	if err := c.bootstrap(); err != nil {
+	c.nodes = c.rig.NewCluster(c.config("data"), "n1", "n2", "n3")
+	if err := inOrder(c.nodes.Start, c.nodes.WaitReady, c.fill); err != nil {
 		return err
 	}
-	if err := c.fill(); err != nil {
-		return err
-	}
-	c.load = rig.StartLoad(c.client, c.addresses["n1"], c.addresses["n2"], c.addresses["n3"])
+	c.load = rig.StartLoad(c.rig.Client, c.nodes.Addresses()...)
 	defer c.load.Stop()
 
+	n1, n2, n3 := c.nodes[0], c.nodes[1], c.nodes[2]
+	n4 := c.rig.NewNode(n1.Config, "n4", c.rig.Address())
 	b := backup{cluster: c}
 	return inOrder(
-		func() error { return c.load.WaitWrites(c.addresses["n3"], writesPerStep) },
-		func() error { return c.replaceLostNode("n3", "n1") },
-		func() error { return b.interrupt(c.addresses["n3"]) },
+		func() error { return c.load.WaitWrites(n3.Address, writesPerStep) },
+		func() error { return c.replaceLostNode(n3, n1) },
+		func() error { return b.interrupt(n3.Address) },
 		func() error {
 			var both errgroup.Group
-			from := c.addresses["n3"]
-			both.Go(func() error { return b.take(from) })
-			return errors.Join(c.replaceByNewName("n2", "n4", "n3"), both.Wait())
+			both.Go(func() error { return b.take(n3.Address) })
+			return errors.Join(c.replaceByNewName(n2, n4, n3), both.Wait())
 		},
-		func() error { return c.replaceLeader("n1", "n4") },
+		func() error { return c.replaceLeader(n1, n4) },
 		c.checkLoad,
-		c.stop,
+		func() error { return c.nodes.Stop() }, // those that are members by then
 		b.checkRestore,
 	)
 }
@@ -79,7 +78,7 @@ func replaceAll(c *cluster) error {
 func (c *cluster) checkLoad() error {
 	c.load.Stop()
 	written := c.acknowledged()
-	if err := errors.Join(c.verify(written), c.load.CheckHistory(c.rig, c.bin)); err != nil {
+	if err := errors.Join(c.nodes.Verify(written), c.load.CheckHistory(c.rig, c.bin)); err != nil {
 		return err
 	}
 	fmt.Printf("The history is valid, and each new node serves all %d acknowledged writes\n",

@@ -18,8 +18,12 @@ type Process struct {
 	err       error // of Wait, once exited is closed
 }
 
-// Start starts a command, and appends its output to the file NAME.log in the rig's directory.
+// Start starts a command, and appends its output to the file NAME.log in the rig's directory,
+// which it creates if necessary.
 func (r *Rig) Start(name string, cmd *exec.Cmd) (*Process, error) {
+	if err := os.MkdirAll(r.Dir, 0o755); err != nil {
+		return nil, err
+	}
 	p := &Process{cmd: cmd, log: filepath.Join(r.Dir, name+".log"), exited: make(chan struct{})}
 	log, err := os.OpenFile(p.log, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
@@ -53,6 +57,19 @@ func (p *Process) PID() int { return p.cmd.Process.Pid }
 
 // Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} { return p.exited }
+
+// IsRunning reports whether the process has not exited yet. It is false for a nil process.
+func (p *Process) IsRunning() bool {
+	if p == nil {
+		return false
+	}
+	select {
+	case <-p.exited:
+		return false
+	default:
+		return true
+	}
+}
 
 // Kill sends SIGKILL, and waits for the process to exit.
 func (p *Process) Kill() {

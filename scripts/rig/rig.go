@@ -1,6 +1,9 @@
 // Package rig runs maelraft as an operator does: as processes on loopback addresses, with clients
 // that use HTTP. It needs no root. The checks of upgrades, replacements, deployments and
 // operators' mistakes share it, and so do the measurements of served clusters.
+//
+// A Rig is a directory with processes and their logs. A Cluster is the nodes of `maelraft serve` in
+// it, a Client sends them requests, and a Load does so until it is stopped.
 package rig
 
 import (
@@ -26,6 +29,7 @@ const pollInterval = 10 * time.Millisecond
 // Rig is a working directory with the processes that run in it.
 type Rig struct {
 	Dir       string
+	Client    *Client // without TLS
 	processes []*Process
 	network   string // the first three bytes of its addresses
 	hosts     int
@@ -34,7 +38,8 @@ type Rig struct {
 // New returns a rig that works in dir. Its addresses are in a random part of 127.0.0.0/8, so that
 // several rigs can run at once.
 func New(dir string) *Rig {
-	return &Rig{Dir: dir, network: fmt.Sprintf("127.%d.%d.", 16+rand.N(200), rand.N(256))}
+	network := fmt.Sprintf("127.%d.%d.", 16+rand.N(200), rand.N(256))
+	return &Rig{Dir: dir, Client: NewClient(nil), network: network}
 }
 
 // Host returns a new loopback host, or 127.0.0.1 on a system that has no other.
@@ -94,15 +99,6 @@ func (r *Rig) Retry(argv ...string) error {
 		_, err := r.Run(argv...)
 		return err
 	})
-}
-
-// IgnoreRemoved returns nil for the error with which `member remove` says that a node is no member.
-// A repeat gets it if an attempt has timed out and still taken effect.
-func IgnoreRemoved(err error) error {
-	if err != nil && strings.Contains(err.Error(), "is not a member: it has been removed, or") {
-		return nil
-	}
-	return err
 }
 
 // Close kills the processes that still run.

@@ -33,7 +33,7 @@ type clients [size]client
 
 func (d api) openAll(c *cluster) (all clients, _ error) {
 	for i := range size {
-		client, err := d.open(c.clients[i])
+		client, err := d.open(c.nodes[i].Address)
 		if err != nil {
 			return all, err
 		}

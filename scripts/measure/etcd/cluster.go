@@ -40,19 +40,17 @@ func build(dir string) error {
 // system describes how to run maelraft or etcd.
 type system struct {
 	name string
-	args func(dir, name string, clients, peers []string, i int) []string
+	// command returns the command line of node i.
+	command func(c *cluster, i int) []string
 	// isLeader queries a node's status.
 	isLeader func(address string) bool
 }
 
 var maelraft = system{
 	name: "maelraft",
-	args: func(dir, name string, clients, _ []string, _ int) []string {
-		return []string{
-			"serve", "--id", name, "--data-dir", dir, "--peers", list(clients, ""),
-			"--client-timeout", fmt.Sprint(requestTimeout.Milliseconds()), "--",
-			"--election-timeout", fmt.Sprint(election), "--heartbeat", fmt.Sprint(election / 10),
-		}
+	command: func(c *cluster, i int) []string {
+		return c.nodes[i].ServeCommand("--peers", c.nodes.Peers(),
+			"--client-timeout", fmt.Sprint(requestTimeout.Milliseconds()))
 	},
 	isLeader: func(address string) bool {
 		var status struct{ Role string }
@@ -63,13 +61,14 @@ var maelraft = system{
 
 var etcd = system{
 	name: "etcd",
-	args: func(dir, name string, clients, peers []string, i int) []string {
-		client, peer := "http://"+clients[i], "http://"+peers[i]
+	command: func(c *cluster, i int) []string {
+		n := c.nodes[i]
+		client, peer := "http://"+n.Address, "http://"+c.peers[i].Address
 		return []string{
-			"--name", name, "--data-dir", filepath.Join(dir, name), "--log-level", "error",
+			n.Program, "--name", n.Name, "--data-dir", n.Dir(), "--log-level", "error",
 			"--listen-client-urls", client, "--advertise-client-urls", client,
 			"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-			"--initial-cluster", list(peers, "http://"),
+			"--initial-cluster", strings.ReplaceAll(c.peers.Peers(), "=", "=http://"),
 			"--election-timeout", fmt.Sprint(election), "--heartbeat-interval", fmt.Sprint(election / 10),
 		}
 	},
@@ -85,31 +84,23 @@ var etcd = system{
 	},
 }
 
-// list formats addresses as the peer list of both systems.
-func list(addresses []string, prefix string) string {
-	var all []string
-	for i, a := range addresses {
-		all = append(all, fmt.Sprintf("n%d=%s%s", i+1, prefix, a))
-	}
-	return strings.Join(all, ",")
-}
-
 // cluster is the running processes of one system.
 type cluster struct {
 	system
-	rig            *rig.Rig
-	clients, peers []string // addresses
-	processes      [size]*rig.Process
+	rig   *rig.Rig
+	nodes rig.Cluster
+	peers rig.Cluster // only for the addresses on which the nodes of etcd reach each other
 }
 
 func (s system) start(dir string) (*cluster, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, err
+	config := rig.Config{
+		Program: filepath.Join(dir, "..", "..", s.name), DataDir: "data",
+		NodeFlags: []string{
+			"--election-timeout", fmt.Sprint(election), "--heartbeat", fmt.Sprint(election / 10),
+		},
 	}
-	c := &cluster{system: s, rig: rig.New(dir)}
-	for range size {
-		c.clients, c.peers = append(c.clients, c.rig.Address()), append(c.peers, c.rig.Address())
-	}
+	r, names := rig.New(dir), []string{"n1", "n2", "n3"}
+	c := &cluster{s, r, r.NewCluster(config, names...), r.NewCluster(config, names...)}
 	for i := range size {
 		if err := c.run(i); err != nil {
 			c.rig.Close()
@@ -124,18 +115,12 @@ func (s system) start(dir string) (*cluster, error) {
 }
 
 // run starts or restarts a node.
-func (c *cluster) run(i int) (err error) {
-	name, dir := fmt.Sprintf("n%d", i+1), c.rig.Dir
-	program := filepath.Join(dir, "..", "..", c.name)
-	server := exec.Command(program, c.args(dir, name, c.clients, c.peers, i)...)
-	c.processes[i], err = c.rig.Start(name, server)
-	return err
-}
+func (c *cluster) run(i int) error { return c.nodes[i].StartCommand(c.command(c, i)) }
 
 // leader waits until a node reports that it is the leader, and returns its index.
 func (c *cluster) leader() (i int, err error) {
 	err = rig.Until(func() error {
-		if i = slices.IndexFunc(c.clients, c.isLeader); i < 0 {
+		if i = slices.IndexFunc(c.nodes.Addresses(), c.isLeader); i < 0 {
 			return errors.New(c.name + " has no leader")
 		}
 		return nil
@@ -145,8 +130,8 @@ func (c *cluster) leader() (i int, err error) {
 
 // cpuTime returns the total CPU time of all nodes since they started.
 func (c *cluster) cpuTime() (all time.Duration, err error) {
-	for _, p := range c.processes {
-		own, _, err := usage.CPU(p.PID())
+	for _, n := range c.nodes {
+		own, _, err := usage.CPU(n.PID())
 		if err != nil {
 			return 0, err
 		}

@@ -39,7 +39,7 @@ var (
 
 // fill writes every key once, so that reads find a value.
 func fill(d api, c *cluster) error {
-	client, err := d.open(c.clients[0])
+	client, err := d.open(c.nodes[0].Address)
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func (f *figures) measureOutage(d api, c *cluster) error {
 	w := &writers{clients: clients}
 	start := time.Now()
 	w.until(start.Add(*duration / 4))
-	c.processes[leader].Kill()
+	c.nodes[leader].Kill()
 	w.killed = time.Now()
 	w.until(w.killed.Add(startTimeout))
 	w.all.Wait()
@@ -156,7 +156,7 @@ func (f *figures) measureOutage(d api, c *cluster) error {
 	if err := c.run(leader); err != nil {
 		return err
 	}
-	return awaitNode(d, c.clients[leader])
+	return awaitNode(d, c.nodes[leader].Address)
 }
 
 // writers is an open-loop workload: it starts writes at a fixed rate, whatever their latency.

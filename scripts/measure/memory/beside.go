@@ -35,16 +35,13 @@ func measureBeside(dir, peer string) error {
 // a shared machine changes by a tenth from one run to the next.
 func ratioOfRates(dir string, programs [2]string) (float64, error) {
 	defer os.RemoveAll(dir)
-	var leaders [2]*node
+	var leaders [2]node
 	for i, program := range programs {
 		r := rig.New(filepath.Join(dir, fmt.Sprint(i)))
 		defer r.Close()
-		nodes, err := newCluster(r, 3)
+		nodes, err := newCluster(r, program, 3)
 		if err != nil {
 			return 0, err
-		}
-		for _, n := range nodes {
-			n.program = program
 		}
 		if leaders[i], _, err = startFull(nodes, 3); err != nil {
 			return 0, err

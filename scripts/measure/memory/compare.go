@@ -24,7 +24,7 @@ const (
 func measureComparison(dir string) error {
 	r := rig.New(dir)
 	defer r.Close()
-	nodes, err := newCluster(r, 3)
+	nodes, err := newCluster(r, *bin, 3)
 	if err != nil {
 		return err
 	}
@@ -49,8 +49,8 @@ func measureComparison(dir string) error {
 	return nil
 }
 
-func measureIdleComparison(leader *node) error {
-	clearRefs := filepath.Join("/proc", fmt.Sprint(leader.process.PID()), "clear_refs")
+func measureIdleComparison(leader node) error {
+	clearRefs := filepath.Join("/proc", fmt.Sprint(leader.PID()), "clear_refs")
 	if err := os.WriteFile(clearRefs, []byte("5"), 0); err != nil { // resets the peak
 		return err
 	}
@@ -73,7 +73,7 @@ func measureIdleComparison(leader *node) error {
 
 // timeLostPerComparison returns, for several rounds, the seconds of writes that a comparison costs.
 // Regular comparisons cost less than the rate varies, so it measures them back to back.
-func timeLostPerComparison(leader *node) (lost []float64, err error) {
+func timeLostPerComparison(leader node) (lost []float64, err error) {
 	for range repeats {
 		alone, _, err := writeRate(leader, func() error { time.Sleep(window); return nil })
 		if err != nil {
@@ -89,7 +89,7 @@ func timeLostPerComparison(leader *node) (lost []float64, err error) {
 }
 
 // writeRate repeats a step for a window. It returns the writes per second, and the time of a step.
-func writeRate(leader *node, step func() error) (rate float64, each time.Duration, err error) {
+func writeRate(leader node, step func() error) (rate float64, each time.Duration, err error) {
 	began, steps := time.Now(), 0
 	writes, err := underLoad(leader, clientsWindow, func() (err error) {
 		for ; err == nil && time.Since(began) < window; steps++ {
@@ -102,7 +102,7 @@ func writeRate(leader *node, step func() error) (rate float64, each time.Duratio
 }
 
 // comparisonInterval returns the time between two regular comparisons under load.
-func comparisonInterval(leader *node) (interval time.Duration, err error) {
+func comparisonInterval(leader node) (interval time.Duration, err error) {
 	_, err = underLoad(leader, clientsWindow, func() error {
 		for range 2 {
 			last, err := leader.status()
@@ -120,8 +120,8 @@ func comparisonInterval(leader *node) (interval time.Duration, err error) {
 }
 
 // compare has the leader compare the members, and fails unless they are the same.
-func (n *node) compare() error {
-	response, err := client.Post("http://"+n.address+"/compare", "", http.NoBody)
+func (n node) compare() error {
+	response, err := client.Post("http://"+n.Address+"/compare", "", http.NoBody)
 	if err != nil {
 		return err
 	}

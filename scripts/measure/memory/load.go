@@ -40,7 +40,7 @@ func neededLimit() int64 {
 }
 
 // fill writes all keys, in random order. It repeats the writes that a busy node has rejected.
-func fill(n *node) error {
+func fill(n node) error {
 	if bytes := neededLimit(); bytes > 0 {
 		if err := n.ask(fmt.Sprintf(`{"type":"set_limit","bytes":%d}`, bytes), new(any)); err != nil {
 			return err
@@ -58,7 +58,7 @@ func fill(n *node) error {
 			return err
 		}
 		if done.ok == 0 {
-			return fmt.Errorf("%s rejects all writes", n.id)
+			return fmt.Errorf("%s rejects all writes", n.Name)
 		}
 		todo = done.retry
 	}
@@ -66,7 +66,7 @@ func fill(n *node) error {
 }
 
 // underLoad writes to random keys while a function runs.
-func underLoad(n *node, window int, during func() error) (outcomes, error) {
+func underLoad(n node, window int, during func() error) (outcomes, error) {
 	var finished atomic.Bool
 	result := make(chan error)
 	go func() {
@@ -85,8 +85,8 @@ type outcomes struct {
 }
 
 // write writes the keys that next returns over one stream, with a window of requests in flight.
-func write(n *node, window int, next func() (i int, more bool)) (done outcomes, err error) {
-	conn, err := net.Dial("tcp", n.address)
+func write(n node, window int, next func() (i int, more bool)) (done outcomes, err error) {
+	conn, err := net.Dial("tcp", n.Address)
 	if err != nil {
 		return done, err
 	}

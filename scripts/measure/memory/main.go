@@ -79,11 +79,11 @@ func measureNode(dir string) error {
 	r := rig.New(dir)
 	defer os.RemoveAll(dir)
 	defer r.Close()
-	nodes, err := newCluster(r, 1)
+	nodes, err := newCluster(r, *bin, 1)
 	if err != nil {
 		return err
 	}
-	n := nodes[0]
+	n := node{nodes[0]}
 	if err := startFilled(n); err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func measureNode(dir string) error {
 		return err
 	}
 	peak := n.peak()
-	n.process.Kill()
+	n.Kill()
 	began := time.Now()
 	if err := n.startWithKeys(); err != nil {
 		return err
@@ -112,14 +112,14 @@ func measureNode(dir string) error {
 }
 
 // startFilled starts a single node, and returns when it serves all keys.
-func startFilled(n *node) error {
+func startFilled(n node) error {
 	if *prepared {
-		if err := prepare([]*node{n}, 1); err != nil {
+		if err := prepare(rig.Cluster{n.Node}, 1); err != nil {
 			return err
 		}
 		return n.startWithKeys()
 	}
-	if err := n.start(); err != nil {
+	if err := n.Start(); err != nil {
 		return err
 	}
 	if err := n.waitFor("a leader", func(s status) bool { return s.Role == "leader" }); err != nil {
@@ -132,7 +132,7 @@ func startFilled(n *node) error {
 func measureCatchUp(dir string) error {
 	r := rig.New(dir)
 	defer r.Close()
-	nodes, err := newCluster(r, 3)
+	nodes, err := newCluster(r, *bin, 3)
 	if err != nil {
 		return err
 	}
@@ -140,7 +140,7 @@ func measureCatchUp(dir string) error {
 	if err != nil {
 		return err
 	}
-	empty, began := nodes[2], time.Now()
+	empty, began := node{nodes[2]}, time.Now()
 	// The node serves linearizable reads of the keys, so it has applied all earlier writes.
 	writes, err := underLoad(leader, clientsWindow, empty.startWithKeys)
 	if err != nil {
@@ -162,21 +162,23 @@ func measureCatchUp(dir string) error {
 }
 
 // startFull starts the first nodes of a cluster with all keys, and returns their leader.
-func startFull(nodes []*node, count int) (leader *node, s status, err error) {
+func startFull(nodes rig.Cluster, count int) (leader node, s status, err error) {
 	if err := prepare(nodes, count); err != nil {
-		return nil, s, err
+		return leader, s, err
 	}
-	for _, step := range []func(*node) error{(*node).start, (*node).waitForKeys} {
-		for _, n := range nodes[:count] {
-			if err := step(n); err != nil {
-				return nil, s, err
-			}
+	if err := nodes[:count].Start(); err != nil {
+		return leader, s, err
+	}
+	for _, n := range nodes[:count] {
+		if err := (node{n}).waitForKeys(); err != nil {
+			return leader, s, err
 		}
 	}
 	for _, n := range nodes[:count] {
-		if s, err = n.status(); err == nil && s.Role == "leader" {
-			return n, s, nil
+		leader = node{n}
+		if s, err = leader.status(); err == nil && s.Role == "leader" {
+			return leader, s, nil
 		}
 	}
-	return nil, s, errors.Join(errors.New("there is no leader"), err)
+	return leader, s, errors.Join(errors.New("there is no leader"), err)
 }

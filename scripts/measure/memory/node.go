@@ -6,47 +6,34 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"maelraft/scripts/rig"
 )
 
-// node is one process of maelraft serve.
-type node struct {
-	id, address, peers string
-	program            string
-	rig                *rig.Rig
-	process            *rig.Process
-}
+// node adds the requests and figures of this measurement to a node of the rig.
+type node struct{ *rig.Node }
 
-// newCluster returns nodes on unused loopback addresses. They are not running yet.
-func newCluster(r *rig.Rig, size int) (nodes []*node, err error) {
-	var peers []string
-	for i := range size {
-		n := &node{id: fmt.Sprintf("n%d", i+1), address: r.Address(), program: *bin, rig: r}
-		nodes, peers = append(nodes, n), append(peers, n.id+"="+n.address)
+// newCluster returns the first nodes of n1, n2 and n3. They are not running yet.
+func newCluster(r *rig.Rig, program string, size int) (rig.Cluster, error) {
+	program, err := exec.LookPath(program)
+	if err != nil {
+		return nil, err
 	}
-	for _, n := range nodes {
-		n.peers = strings.Join(peers, ",")
-	}
-	return nodes, os.MkdirAll(r.Dir, 0o700)
-}
-
-func (n *node) start() (err error) {
-	serve := exec.Command(n.program,
-		"serve", "--id", n.id, "--peers", n.peers, "--data-dir", n.rig.Dir)
-	n.process, err = n.rig.Start(n.id, serve)
-	return err
+	program, err = filepath.Abs(program)
+	names := []string{"n1", "n2", "n3"}[:size]
+	return r.NewCluster(rig.Config{Program: program, DataDir: "data"}, names...), err
 }
 
 // peak returns the most resident memory that the running process has had, in bytes.
-func (n *node) peak() int64 {
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.process.PID()))
+func (n node) peak() int64 {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.PID()))
 	_, rest, _ := strings.Cut(string(text), "VmHWM:")
 	var kib int64
 	if _, err := fmt.Sscan(rest, &kib); err != nil {
-		fmt.Fprintf(os.Stderr, "memory: the peak of %s is unknown: %v\n", n.id, err)
+		fmt.Fprintf(os.Stderr, "memory: the peak of %s is unknown: %v\n", n.Name, err)
 	}
 	return kib << 10
 }
@@ -54,8 +41,8 @@ func (n *node) peak() int64 {
 var client = &http.Client{Timeout: 10 * time.Second}
 
 // ask sends a request, and unmarshals a successful reply.
-func (n *node) ask(request string, reply any) error {
-	response, err := client.Post("http://"+n.address, "application/json", strings.NewReader(request))
+func (n node) ask(request string, reply any) error {
+	response, err := client.Post("http://"+n.Address, "application/json", strings.NewReader(request))
 	if err != nil {
 		return err
 	}
@@ -75,27 +62,27 @@ type status struct {
 	}
 }
 
-func (n *node) status() (s status, err error) {
+func (n node) status() (s status, err error) {
 	err = n.ask(`{"type":"status"}`, &s)
 	return s, err
 }
 
 // poll calls try until it succeeds, the process exits or the time limit has passed.
-func (n *node) poll(try func() error) error {
+func (n node) poll(try func() error) error {
 	deadline := time.After(*limit)
 	for err := try(); err != nil; err = try() {
 		select {
 		case <-time.After(10 * time.Millisecond):
 			continue
 		case <-deadline:
-		case <-n.process.Done():
+		case <-n.Done():
 		}
-		return fmt.Errorf("%s: %w\n%s", n.id, err, n.process.Output())
+		return fmt.Errorf("%s: %w\n%s", n.Name, err, n.Output())
 	}
 	return nil
 }
 
-func (n *node) waitFor(what string, done func(status) bool) error {
+func (n node) waitFor(what string, done func(status) bool) error {
 	return n.poll(func() error {
 		s, err := n.status()
 		if err == nil && !done(s) {
@@ -106,15 +93,15 @@ func (n *node) waitFor(what string, done func(status) bool) error {
 }
 
 // startWithKeys starts a node whose directory has all keys, and returns when it serves them.
-func (n *node) startWithKeys() error {
-	if err := n.start(); err != nil {
+func (n node) startWithKeys() error {
+	if err := n.Start(); err != nil {
 		return err
 	}
 	return n.waitForKeys()
 }
 
 // waitForKeys returns when the node has served a read of the first, a middle and the last key.
-func (n *node) waitForKeys() error {
+func (n node) waitForKeys() error {
 	return n.poll(func() error {
 		for _, i := range []int{0, *keys / 2, *keys - 1} {
 			var reply struct{ Value json.RawMessage }

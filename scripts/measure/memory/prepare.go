@@ -4,22 +4,22 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"runtime/debug"
 
 	"maelraft/kv"
 	"maelraft/raft"
 	"maelraft/raft/session"
 	"maelraft/raft/wal"
+	"maelraft/scripts/rig"
 )
 
 // prepare creates the data directories of the first nodes of a cluster, each with a snapshot that
 // holds all keys.
-func prepare(cluster []*node, filled int) error {
+func prepare(cluster rig.Cluster, filled int) error {
 	defer debug.FreeOSMemory()
 	var voters []raft.NodeID
 	for _, n := range cluster {
-		voters = append(voters, raft.NodeID(n.id))
+		voters = append(voters, raft.NodeID(n.Name))
 	}
 	machine, err := session.New(allKeys{kv.New()}, kv.Digest, session.Limits{})
 	if err != nil {
@@ -29,11 +29,11 @@ func prepare(cluster []*node, filled int) error {
 		Index: 1, Term: 1, Config: raft.Configuration{Voters: voters}, State: machine.Snapshot(),
 	}
 	for _, n := range cluster[:filled] {
-		dir, err := wal.Dir(filepath.Join(n.rig.Dir, n.id))
+		dir, err := wal.Dir(n.Dir())
 		if err != nil {
 			return err
 		}
-		identity := wal.Identity{Node: n.id, Cluster: "maelraft", Voters: voters}
+		identity := wal.Identity{Node: n.Name, Cluster: "maelraft", Voters: voters}
 		disk, err := wal.Open(wal.Options{FS: dir, Identity: identity})
 		if err != nil {
 			return err
