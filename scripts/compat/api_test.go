@@ -31,16 +31,16 @@ func TestGoAPIOfReleases(t *testing.T) {
 				continue // the library prints diagnostics of its own
 			}
 			if name, _, _ := strings.Cut(change, ": "); !r.Conflicts(name) {
-				t.Errorf("incompatible with %s: %s", r.Commit, strings.TrimSpace(change))
+				t.Errorf("incompatible with %s: %s", r, strings.TrimSpace(change))
 			}
 		}
 	}
 }
 
 func TestOnlyListedNamesOfTheFirstReleaseConflict(t *testing.T) {
-	first, second := Release{Commit: "d6e2edc"}, Release{Commit: "87d5c25"}
+	first, second := Release{Number: 1}, Release{Number: 2}
 	const name = "./raft.New"
 	if !first.Conflicts(name) || first.Conflicts("./raft.Ne") || second.Conflicts(name) {
-		t.Error("./raft.New must conflict, by its whole name, and only for d6e2edc")
+		t.Error("./raft.New must conflict, by its whole name, and only for release 1")
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -28,13 +27,12 @@ func TestRecordData(t *testing.T) {
 	if *recordData == "" {
 		t.Skip("no -record-data")
 	}
-	releases, err := compat.Releases()
-	i := slices.IndexFunc(releases, func(r compat.Release) bool { return r.Commit == *recordData })
-	if i < 0 {
-		t.Fatal(errors.Join(fmt.Errorf("%s is not in releases.txt", *recordData), err))
+	release, err := compat.Find(*recordData)
+	if err != nil {
+		t.Fatal(err)
 	}
-	binary, to := buildRelease(t, releases[i]), releases[i].Dir()
-	if releases[i].Backup != 0 {
+	binary, to := buildRelease(t, release), release.Dir()
+	if release.Backup != 0 {
 		recordServed(t, binary, filepath.Join(to, servedFixture))
 	}
 	recordFixture(t, binary, filepath.Join(to, singleFixture), []string{"n1"})
@@ -65,7 +63,7 @@ func recordFixture(t *testing.T, binary, path string, ids []string) {
 		r.stop("n4")
 	}
 	r.writeVaried("snapshot")
-	for id := 101; id <= 164; id++ { // fills the client's window in d6e2edc
+	for id := 101; id <= 164; id++ { // fills the client's window in release 1
 		r.retry("n1", dataRequest{"c2", id, writeBody(`"window"`, strconv.Itoa(id))})
 	}
 	if cluster {
@@ -73,7 +71,7 @@ func recordFixture(t *testing.T, binary, path string, ids []string) {
 		r.stop("n3")
 	}
 	r.writeVaried("tail")
-	// d6e2edc logs the second request but does not execute it, because the first has moved the
+	// Release 1 logs the second request but does not execute it, because the first has moved the
 	// window past its id. Later releases execute it.
 	r.retry("n1", dataRequest{"c2", 165, writeBody(`"window"`, "165")})
 	r.send("n1", dataRequest{"c2", 50, writeBody(`"window"`, "50")})
@@ -84,7 +82,7 @@ func recordFixture(t *testing.T, binary, path string, ids []string) {
 	r.Members = r.ask("n1", `"type":"configuration"`).Configuration
 	r.stopAll()
 	if backup, err := exec.Command(binary, "inspect", "--state", filepath.Join(dir, "n1")).Output(); err == nil {
-		r.Backup = string(backup) // d6e2edc has no backups
+		r.Backup = string(backup) // release 1 has no backups
 	}
 	if err := writeFixture(path, dir, r.dataManifest); err != nil {
 		t.Fatal(err)

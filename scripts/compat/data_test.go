@@ -54,7 +54,7 @@ func forEachFixture(t *testing.T, test func(*testing.T, dataFixture), names ...s
 	}
 	for _, release := range releases {
 		for _, name := range names {
-			t.Run(release.Commit+"/"+name, func(t *testing.T) {
+			t.Run(release.String()+"/"+name, func(t *testing.T) {
 				f := unpackFixture(t, release, name)
 				synctest.Test(t, func(t *testing.T) { test(t, f) })
 			})

@@ -45,8 +45,8 @@ func (r Release) Flags(packageDir string) ([]Flag, error) {
 	return flags, nil
 }
 
-// conflicts lists what 87d5c25 changed of d6e2edc and cannot be restored. No other release has
-// such a list.
+// conflicts lists what release 2 changed of release 1 and cannot be restored. No other release
+// has such a list.
 //
 //go:embed testdata/d6e2edc/conflicts.txt
 var conflicts string
@@ -54,5 +54,5 @@ var conflicts string
 // Conflicts reports whether a Go name or a flag's default is known to have changed since the
 // release.
 func (r Release) Conflicts(name string) bool {
-	return r.Commit == "d6e2edc" && strings.Contains(conflicts, "\n"+name+"\n")
+	return r.Number == 1 && strings.Contains(conflicts, "\n"+name+"\n")
 }

@@ -1,9 +1,20 @@
-// Package compat checks that the data, flags and Go API of every release still work. The releases
-// are listed in releases.txt, and what each one offered is recorded in testdata/COMMIT/, so these
-// checks need no git history. Only the test of a rolling upgrade builds a release.
+// Package compat checks that the data, backups, flags and Go API of every release still work. The
+// releases are listed in releases.txt, and what each one offered is recorded in testdata/COMMIT/,
+// so these checks need no git history.
+//
+// `make compat` runs all checks. It starts the recorded clusters of serve at their recorded
+// loopback addresses, so run only one at a time. It also builds each release from release 2 on, and
+// upgrades a cluster of it under load, unless the clone lacks that commit.
+//
+// To add a release:
+//
+//  1. Add its line to releases.txt, and its row to the table in docs/upgrading.md.
+//  2. Run `make compat-record COMMIT=...`, which records its data, backups, flags and Go API.
+//  3. Commit testdata/COMMIT/.
 package compat
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"path/filepath"
@@ -18,10 +29,14 @@ var releasesText string
 
 // Release is a version that users may depend on.
 type Release struct {
+	Number int    // from 1
 	Commit string // abbreviated hash
 	Format int    // of the data directories that the release writes
 	Backup int    // the format of its backups, or 0 if it has no command backup
 }
+
+// String returns the release's name, such as "release 2".
+func (r Release) String() string { return fmt.Sprint("release ", r.Number) }
 
 // Dir returns the directory of the release's fixtures, relative to this package.
 func (r Release) Dir() string { return filepath.Join("testdata", r.Commit) }
@@ -29,8 +44,19 @@ func (r Release) Dir() string { return filepath.Join("testdata", r.Commit) }
 // Releases returns the releases in releases.txt, oldest first.
 func Releases() ([]Release, error) { return parseReleases(releasesText) }
 
+// Find returns the release of a commit.
+func Find(commit string) (Release, error) {
+	releases, err := Releases()
+	for _, r := range releases {
+		if r.Commit == commit {
+			return r, nil
+		}
+	}
+	return Release{}, cmp.Or(err, fmt.Errorf("%q is not in scripts/compat/releases.txt", commit))
+}
+
 var releaseLine = regexp.MustCompile(
-	`^([0-9a-f]{7,40})\s+([1-9][0-9]{0,3})(?:\s+([1-9][0-9]{0,3}))?$`)
+	`^(\d+)\s+([0-9a-f]{7,40})\s+([1-9][0-9]{0,3})(?:\s+([1-9][0-9]{0,3}))?$`)
 
 func parseReleases(text string) ([]Release, error) {
 	var releases []Release
@@ -40,17 +66,18 @@ func parseReleases(text string) ([]Release, error) {
 			continue
 		}
 		fields := releaseLine.FindStringSubmatch(line)
-		if fields == nil {
-			return nil, fmt.Errorf("releases.txt:%d: want COMMIT FORMAT [BACKUP], got %q",
-				i+1, line)
+		number := len(releases) + 1
+		if fields == nil || fields[1] != strconv.Itoa(number) {
+			return nil, fmt.Errorf("releases.txt:%d: want %d COMMIT FORMAT [BACKUP], got %q",
+				i+1, number, line)
 		}
-		commit := fields[1]
+		commit := fields[2]
 		if slices.ContainsFunc(releases, func(r Release) bool { return r.Commit == commit }) {
 			return nil, fmt.Errorf("releases.txt:%d: %s is listed twice", i+1, commit)
 		}
-		format, _ := strconv.Atoi(fields[2]) // at most four digits
-		backup, _ := strconv.Atoi(fields[3]) // 0 if it is absent
-		releases = append(releases, Release{Commit: commit, Format: format, Backup: backup})
+		format, _ := strconv.Atoi(fields[3]) // at most four digits
+		backup, _ := strconv.Atoi(fields[4]) // 0 if it is absent
+		releases = append(releases, Release{number, commit, format, backup})
 	}
 	return releases, nil
 }

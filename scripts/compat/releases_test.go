@@ -10,15 +10,19 @@ import (
 // A release is never taken off the list.
 func TestReleasesBeginWithTheFirstFour(t *testing.T) {
 	releases, err := Releases()
-	want := []Release{{"d6e2edc", 2, 0}, {"87d5c25", 7, 0}, {"31f9d817", 8, 1}, {"287e0d9b", 9, 1}}
+	want := []Release{
+		{1, "d6e2edc", 2, 0}, {2, "87d5c25", 7, 0}, {3, "31f9d817", 8, 1}, {4, "287e0d9b", 9, 1},
+	}
 	if err != nil || len(releases) < len(want) || !slices.Equal(releases[:len(want)], want) {
-		t.Errorf("got %v, %v; want %v first", releases, err, want)
+		t.Errorf("got %#v, %v; want %#v first", releases, err, want)
 	}
 }
 
 func TestParseReleasesRejectsBadLines(t *testing.T) {
-	for _, line := range []string{"abcdef1", "abcdef1 x", "abcdef1 2 3 4", "../up 2", "1234567 3"} {
-		_, err := parseReleases("1234567 2 # comment\n" + line)
+	for _, line := range []string{
+		"2 abcdef1", "2 abcdef1 x", "2 abcdef1 2 3 4", "2 ../up 2", "2 1234567 3", "3 abcdef1 2",
+	} {
+		_, err := parseReleases("1 1234567 2 # comment\n" + line)
 		if err == nil || !strings.HasPrefix(err.Error(), "releases.txt:2: ") {
 			t.Errorf("%q: got %v, want an error for line 2", line, err)
 		}
@@ -31,12 +35,12 @@ func FuzzParseReleases(f *testing.F) {
 		releases, _ := parseReleases(text)
 		var written strings.Builder
 		for _, r := range releases {
-			line := fmt.Sprint(r.Commit, " ", r.Format, " ", r.Backup)
+			line := fmt.Sprint(r.Number, " ", r.Commit, " ", r.Format, " ", r.Backup)
 			fmt.Fprintln(&written, strings.TrimSuffix(line, " 0"))
 		}
 		again, err := parseReleases(written.String())
 		if err != nil || !slices.Equal(again, releases) {
-			t.Errorf("%v was read back as %v, %v", releases, again, err)
+			t.Errorf("%#v was read back as %#v, %v", releases, again, err)
 		}
 	})
 }

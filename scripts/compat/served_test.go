@@ -151,7 +151,7 @@ func forEachServed(t *testing.T, test func(site, compat.Release, servedCluster))
 		}
 		files, clusters := openServed(t, release)
 		for _, c := range clusters {
-			t.Run(release.Commit+"/"+c.Name, func(t *testing.T) {
+			t.Run(release.String()+"/"+c.Name, func(t *testing.T) {
 				t.Parallel()
 				s := site{rig.NewTest(t), *upgradeTo}
 				s.configure(&c)

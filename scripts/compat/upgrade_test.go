@@ -34,8 +34,8 @@ func TestRollingUpgrade(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, release := range releases[1:] { // d6e2edc has no rolling upgrade
-		t.Run(release.Commit, func(t *testing.T) { testRollingUpgrade(t, release) })
+	for _, release := range releases[1:] { // release 1 has no rolling upgrade
+		t.Run(release.String(), func(t *testing.T) { testRollingUpgrade(t, release) })
 	}
 }
 
@@ -50,7 +50,7 @@ func testRollingUpgrade(t *testing.T, release compat.Release) {
 	c.restart(n3, old, n1)     // and an old node with a new leader
 	c.wantComparison(current, "Not compared: n2 and n3 (an earlier release).")
 	c.restart(n2, current, n2) // the old leader itself stops
-	if release.Commit == "87d5c25" {
+	if release.Number == 2 {
 		// That release cannot read a membership with addresses.
 		c.refuseJoin(n4, n1, "runs on n3")
 		c.refuseJoin(n4, n3, "runs an old release")

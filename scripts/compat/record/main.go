@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 
 	"maelraft/scripts/compat"
 )
@@ -30,15 +29,11 @@ func main() {
 }
 
 func record(commit, apidiff string) error {
-	releases, err := compat.Releases()
+	release, err := compat.Find(commit)
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(releases, func(r compat.Release) bool { return r.Commit == commit })
-	if i < 0 {
-		return fmt.Errorf("commit %q is not in scripts/compat/releases.txt", commit)
-	}
-	fixtures, err := filepath.Abs(filepath.Join("scripts", "compat", releases[i].Dir()))
+	fixtures, err := filepath.Abs(filepath.Join("scripts", "compat", release.Dir()))
 	if err != nil {
 		return err
 	}
@@ -47,7 +42,7 @@ func record(commit, apidiff string) error {
 		return err
 	}
 	defer os.RemoveAll(source)
-	if err := errors.Join(releases[i].Unpack(".", source), os.MkdirAll(fixtures, 0o755)); err != nil {
+	if err := errors.Join(release.Unpack(".", source), os.MkdirAll(fixtures, 0o755)); err != nil {
 		return err
 	}
 	return errors.Join(
