@@ -78,9 +78,10 @@ func unpackFixture(t *testing.T, release compat.Release, name string) dataFixtur
 	return f
 }
 
-// start runs today's node on the fixture's directories.
-func (f dataFixture) start(t *testing.T, life int, o maelstrom.Options) *dataCluster {
-	return startDataCluster(t, f.Nodes, life*1000, func(id string, in io.Reader, out io.Writer) error {
+// start runs today's node on the fixture's directories. Each run needs a higher number, so that its
+// requests get new ids.
+func (f dataFixture) start(t *testing.T, run int, o maelstrom.Options) *dataCluster {
+	return startDataCluster(t, f.Nodes, run*1000, func(id string, in io.Reader, out io.Writer) error {
 		o := o
 		o.DataDir, o.ClusterName = filepath.Join(f.dir, id), "maelraft"
 		return maelstrom.Serve(in, out, io.Discard, o)

@@ -8,17 +8,17 @@ type exception struct {
 }
 
 var (
-	// majorityGone excuses the writes after the backup from which the cluster is rebuilt.
+	// majorityGone covers the writes after the backup from which the cluster is rebuilt.
 	majorityGone = &exception{
 		"a majority's disks are gone", "docs/backup.md",
 		"If their data is gone, build a new cluster",
 	}
-	// rolledBack excuses lost writes and a failed repair, until the next repair succeeds.
+	// rolledBack covers lost writes and a failed repair, until the next repair succeeds.
 	rolledBack = &exception{
 		"a rolled-back disk", "docs/membership.md",
 		"An old copy starts at the node's address, and reaches only peers that have been down",
 	}
-	// loneFounder excuses only the writes that the founder itself acknowledges.
+	// loneFounder covers only the writes that the founder itself acknowledges.
 	loneFounder = &exception{
 		"a new sole founder that no member reaches", "docs/membership.md",
 		"A sole founder without data [starts a second cluster]",

@@ -9,9 +9,9 @@ import (
 
 // origin is a process to which writes are sent.
 type origin struct {
-	label   string
-	foreign bool       // the clients know that it is not of the real cluster
-	excuse  *exception // why its acknowledged writes may be lost, or nil
+	label     string
+	foreign   bool       // the clients know that it is not of the real cluster
+	exception *exception // why its acknowledged writes may be lost, or nil
 }
 
 // ledger records all writes of a seed. A write adds a new number to the replicated set.
@@ -57,8 +57,8 @@ func (l *ledger) check(state map[int]bool, count int) (used []*exception, f *fai
 	for _, number := range l.acknowledged[:count] {
 		switch o := l.origins[number]; {
 		case o.foreign || state[number]:
-		case o.excuse != nil:
-			used = append(used, o.excuse)
+		case o.exception != nil:
+			used = append(used, o.exception)
 		default:
 			lost[o.label]++
 		}

@@ -1,20 +1,34 @@
-// Command mistakes runs clusters of `maelraft serve` under load, and makes the mistakes of an
-// operator. A seed draws the steps from the table in steps.go. After the steps, the test repairs
-// the cluster as the manual says, and reads everything back. The seed ends with one of the
-// incidents in incidents.go: a faulty service, an upgrade, or damage to all logs. The test then
-// follows the advice that the product prints. A seed fails with these verdicts:
+// Command mistakes runs clusters of three `maelraft serve` processes under write load, and makes
+// the mistakes of an operator. It uses only the command line and HTTP, on loopback addresses.
+//
+//	make mistakes                       # one seed for each incident
+//	make mistakes FIRST=9 SEEDS=200
+//	go run ./scripts/mistakes -steps 0  # only the incidents
+//
+// A seed draws six steps from the table in steps.go. They wipe, copy, move and restore directories,
+// start old ones again, pass a stale or wrong --peers or --join, repeat commands and kill nodes.
+// The test then repairs the cluster as the manual says, and reads everything back.
+//
+// The seed ends with the next of the incidents in incidents.go: a mistake that makes the replicas
+// of the service in ./set differ, a failing snapshot, a panic in Apply, a correct upgrade, or
+// damage to all logs. The test follows the advice that the product prints, with its flags and
+// indices, and checks which data is back. Throughout, leaders are asked to compare the replicas
+// twice a second, except while a difference is expected.
+//
+// A seed fails with these verdicts:
 //
 //	lost     a write that was acknowledged at a member's address is missing
-//	foreign  the cluster has a write that was sent to another cluster
+//	foreign  the cluster has a write that was sent to another cluster, such as a copy
 //	status   `maelraft status` exits with 0 for addresses that serve different clusters
 //	stuck    a correct operation or the repair fails, although a majority's disks are intact
-//	differs  status or a log says that the states of a correct service differ
-//	silent   an incident is not reported, or not with the advice that the test knows
+//	differs  status or a node's log says that the replicas of a correct service differ
+//	silent   an incident is not reported, or the report lacks the advice or names the wrong members
+//	setup    the test's own work with files or processes has failed
 //
-// exceptions.go lists the situations in which the manual allows a loss.
-//
-// The test uses only the command line and HTTP, on loopback addresses. A seed always takes the same
-// steps, but their timing varies. `make mistakes` runs it.
+// exceptions.go lists the situations in which the manual allows a loss, and the summary counts
+// them. A failed seed prints its steps and a command that repeats it, and keeps its logs and
+// directories. A seed always takes the same steps, but their timing varies, so a failure may need
+// several runs.
 package main
 
 import (
@@ -47,7 +61,7 @@ func main() {
 	if err == nil {
 		s := summary{
 			program: program, steps: int(*steps), verbose: *verbose,
-			met: counts{}, excused: counts{},
+			met: counts{}, needed: counts{},
 		}
 		err = s.run(*first, *seeds, *parallel)
 	}
@@ -69,7 +83,7 @@ type summary struct {
 	writes     int
 	agreements int64
 	met        counts // seeds that were in the situation of an exception
-	excused    counts // seeds that would have failed without the exception
+	needed     counts // seeds that would have failed without the exception
 }
 
 type counts map[*exception]int
@@ -94,8 +108,8 @@ func (s *summary) run(first, seeds uint64, parallel int) error {
 	fmt.Printf("%d of %d seeds passed, with %d acknowledged writes and %d equal comparisons\n",
 		seeds-uint64(len(s.failed)), seeds, s.writes, s.agreements)
 	for _, e := range exceptions {
-		fmt.Printf("exception %q (%s): arose in %d seeds, excused %d\n",
-			e.name, e.page, s.met[e], s.excused[e])
+		fmt.Printf("exception %q (%s): arose in %d seeds, was needed in %d\n",
+			e.name, e.page, s.met[e], s.needed[e])
 	}
 	if len(s.failed) > 0 {
 		return errors.New("failed seeds: " + strings.Join(s.failed, ", "))
@@ -171,7 +185,7 @@ func (s *summary) count(site *site) {
 	for e := range site.met {
 		s.met[e]++
 	}
-	for e := range site.excused {
-		s.excused[e]++
+	for e := range site.needed {
+		s.needed[e]++
 	}
 }

@@ -26,25 +26,25 @@ func TestLedgerVerdicts(t *testing.T) {
 	var l ledger
 	member, stray := &origin{label: "member"}, &origin{label: "copy", foreign: true}
 	kept, unanswered, foreign := l.next(member), l.next(member), l.next(stray)
-	excused, late := l.next(&origin{excuse: loneFounder}), l.next(member)
-	for _, number := range []int{kept, foreign, excused, late} {
+	allowed, late := l.next(&origin{exception: loneFounder}), l.next(member)
+	for _, number := range []int{kept, foreign, allowed, late} {
 		l.acknowledge(number)
 	}
 	for _, c := range []struct {
-		name      string
-		state     []int
-		count     int
-		verdict   string
-		isExcused bool
+		name          string
+		state         []int
+		count         int
+		verdict       string
+		usesException bool
 	}{
-		{"all writes", []int{kept, excused, late}, 4, "", false},
-		{"a write without a reply", []int{kept, unanswered, excused, late}, 4, "", false},
-		{"a lost write", []int{excused, late}, 4, verdictLost, false},
-		{"a write after the count", []int{kept, excused}, 3, "", false},
-		{"an excused loss", []int{kept, late}, 4, "", true},
-		{"a loss beside an excused one", []int{kept}, 4, verdictLost, true},
-		{"a foreign write", []int{kept, foreign, excused, late}, 4, verdictForeign, false},
-		{"a write that was never sent", []int{kept, excused, late, 99}, 4, verdictForeign, false},
+		{"all writes", []int{kept, allowed, late}, 4, "", false},
+		{"a write without a reply", []int{kept, unanswered, allowed, late}, 4, "", false},
+		{"a lost write", []int{allowed, late}, 4, verdictLost, false},
+		{"a write after the count", []int{kept, allowed}, 3, "", false},
+		{"an allowed loss", []int{kept, late}, 4, "", true},
+		{"a loss beside an allowed one", []int{kept}, 4, verdictLost, true},
+		{"a foreign write", []int{kept, foreign, allowed, late}, 4, verdictForeign, false},
+		{"a write that was never sent", []int{kept, allowed, late, 99}, 4, verdictForeign, false},
 	} {
 		state := map[int]bool{}
 		for _, number := range c.state {
@@ -54,7 +54,7 @@ func TestLedgerVerdicts(t *testing.T) {
 		if f == nil {
 			f = &failure{}
 		}
-		if f.verdict != c.verdict || slices.Contains(used, loneFounder) != c.isExcused {
+		if f.verdict != c.verdict || slices.Contains(used, loneFounder) != c.usesException {
 			t.Errorf("%s: got %+v and %d exceptions, want %q", c.name, f, len(used), c.verdict)
 		}
 	}

@@ -24,11 +24,11 @@ type node struct {
 	*rig.Node          // its Flags are the configured ones
 	lastFlags []string // of its last start, which may have been a mistake
 
-	foreign bool       // its clients know that it is not of the real cluster
-	damaged bool       // a mistake has changed the directory, so the member must be replaced
-	fresh   bool       // the directory is empty or restored, and no node has run in it
-	removed bool       // by member remove
-	excuse  *exception // why the writes that it acknowledges may be lost
+	foreign   bool       // its clients know that it is not of the real cluster
+	damaged   bool       // a mistake has changed the directory, so the member must be replaced
+	fresh     bool       // the directory is empty or restored, and no node has run in it
+	removed   bool       // by member remove
+	exception *exception // why the writes that it acknowledges may be lost
 
 	origin *origin
 	loaded chan struct{} // closed when the load on the process has ended
@@ -117,7 +117,7 @@ func (s *site) serve(n *node, flags []string) *rig.Process {
 func (s *site) startWith(n *node, flags []string) {
 	s.kill(filter(s.all, func(other *node) bool { return other.Address == n.Address })...)
 	process, loaded := s.serve(n, flags), make(chan struct{})
-	o, address := &origin{n.String(), n.foreign, n.excuse}, n.Address
+	o, address := &origin{n.String(), n.foreign, n.exception}, n.Address
 	n.Process, n.origin, n.loaded, n.lastFlags, n.fresh = process, o, loaded, flags, false
 	go s.compareRegularly(address, process)
 	go func() {

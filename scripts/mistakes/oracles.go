@@ -10,7 +10,7 @@ func (s *site) checkWrites(count int) {
 	for _, n := range s.members {
 		used, f := s.ledger.check(s.readEventually(n), count)
 		for _, e := range used {
-			s.excused[e] = true
+			s.needed[e] = true
 		}
 		if f != nil {
 			f.text = fmt.Sprintf("%s: %s", n, f.text)

@@ -31,7 +31,7 @@ const (
 	verdictStuck   = "stuck"
 	verdictDiffers = "differs"
 	verdictSilent  = "silent"
-	verdictSetup   = "setup" // the test itself has failed
+	verdictSetup   = "setup"
 )
 
 // failure is a fault that a seed has found. A step that cannot go on panics with it, and run
@@ -63,17 +63,18 @@ type site struct {
 	agreements atomic.Int64   // comparisons with the verdict "same"
 	watched    []*rig.Process // whose logs are searched for differences
 
-	started      time.Time
-	steps        []string
-	wrongStatus  *failure // the first one; the seed goes on, so that it hides no loss
-	journal      strings.Builder
-	met, excused map[*exception]bool
+	started     time.Time
+	steps       []string
+	wrongStatus *failure // the first one; the seed goes on, so that it hides no loss
+	journal     strings.Builder
+	met         map[*exception]bool // the situations that have arisen
+	needed      map[*exception]bool // the exceptions without which the seed would have failed
 }
 
 func newSite(dir string, random *rand.Rand) *site {
 	return &site{
 		rig: rig.New(dir), started: time.Now(), random: random,
-		met: map[*exception]bool{}, excused: map[*exception]bool{},
+		met: map[*exception]bool{}, needed: map[*exception]bool{},
 	}
 }
 
@@ -95,7 +96,7 @@ func (s *site) run(then func()) (failures []*failure) {
 		case !isFailure:
 			panic(cause)
 		case s.isRolledBack && (f.verdict == verdictLost || f.verdict == verdictStuck):
-			s.excused[rolledBack] = true
+			s.needed[rolledBack] = true
 		default:
 			failures = append(failures, f)
 		}

@@ -64,28 +64,28 @@ func (s *site) erase(n *node) {
 	s.kill(n)
 	s.note("delete %s", n)
 	must(os.RemoveAll(n.Dir()))
-	n.fresh, n.excuse = true, nil
+	n.fresh, n.exception = true, nil
 }
 
-// excuseIfUnreached handles a node that is a cluster by itself. If no member can tell it of the
-// real one, the manual excuses its writes.
-func (s *site) excuseIfUnreached(n *node) {
+// allowLossIfUnreached handles a node that is a cluster by itself. If no member can tell it of
+// the real one, the manual allows the loss of its writes.
+func (s *site) allowLossIfUnreached(n *node) {
 	if n.removed || !slices.ContainsFunc(s.intact(), (*node).runsAsConfigured) {
-		n.excuse, s.met[loneFounder] = loneFounder, true
+		n.exception, s.met[loneFounder] = loneFounder, true
 	}
 }
 
 // startDamaged starts a damaged member.
 func (s *site) startDamaged(n *node, flags []string) {
 	if n.fresh && slices.Contains(flags, peers(n)) {
-		s.excuseIfUnreached(n)
+		s.allowLossIfUnreached(n)
 	}
 	s.startWith(n, flags)
 	s.await(n)
 }
 
 // wipe deletes a member's directory, and starts the member without removing it first. The operator
-// may remove it afterwards, while a supervisor keeps starting it.
+// may remove it afterward, while a supervisor keeps starting it.
 func (s *site) wipe() {
 	n := s.victim()
 	s.erase(n)
@@ -117,7 +117,7 @@ func (s *site) wipeLog() {
 
 // loseMajority deletes two or three directories, starts their nodes, and then rebuilds the cluster.
 func (s *site) loseMajority() {
-	s.met[majorityGone], s.excused[majorityGone] = true, true
+	s.met[majorityGone], s.needed[majorityGone] = true, true
 	lost := s.some(2, s.members)
 	for _, n := range lost {
 		s.erase(n)
@@ -189,7 +189,7 @@ func (s *site) bringBack() {
 }
 
 // rollBack starts a member from an old copy of its directory, at the same address. The manual
-// excuses a loss only if a peer has been down since the copy was made.
+// allows a loss only if a peer has been down since the copy was made.
 func (s *site) rollBack() {
 	s.repair() // the exception must not hide an earlier loss
 	n := s.victim()
@@ -220,7 +220,7 @@ func (s *site) restoreOne() {
 	if s.oneIn(3) {
 		s.steps = append(s.steps, "(alone)")
 		s.restore(n, peers(n))
-		s.excuseIfUnreached(n)
+		s.allowLossIfUnreached(n)
 	} else {
 		s.restore(n, peers(s.members...))
 	}

@@ -96,7 +96,7 @@ func against(rounds []round, figure func(testFigures) float64, peer int) (all []
 }
 
 // againstBetter pairs our figures with the peer's on the number of threads that gives it the better
-// median. Choosing in each round instead would count noise in its favour.
+// median. Choosing in each round instead would count noise in its favor.
 func againstBetter(rounds []round, figure func(testFigures) float64, relation string) []pair {
 	one, two := against(rounds, figure, peerOnOneThread), against(rounds, figure, peerOnTwoThreads)
 	peer := func(p pair) float64 { return p.Peer }
