@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -49,8 +48,8 @@ func (s *site) damageAllLogs() {
 	state := s.readEventually(s.members[0])
 	for element, index := range indices {
 		if state[element] != (index <= kept) {
-			panic(&failure{verdictLost, fmt.Sprintf("backup has kept the entries up to %d, "+
-				"but whether the cluster has entry %d is %v", kept, index, state[element])})
+			fail(verdictLost, "backup has kept the entries up to %d, "+
+				"but whether the cluster has entry %d is %v", kept, index, state[element])
 		}
 	}
 	resume()
@@ -62,7 +61,7 @@ func (s *site) damageAllLogs() {
 func find(pattern *regexp.Regexp, message string) []string {
 	match := pattern.FindStringSubmatch(message)
 	if match == nil {
-		panic(&failure{verdictSilent, fmt.Sprintf("nothing matches %s in:\n%s", pattern, message)})
+		fail(verdictSilent, "nothing matches %s in:\n%s", pattern, message)
 	}
 	return match[1:]
 }
@@ -97,7 +96,7 @@ func (s *site) entryIndices(n *node) map[int]int {
 		indices[number(entry[2])] = number(entry[1])
 	}
 	if len(indices) < lastWrites {
-		panic(&failure{verdictSetup, "inspect does not list the last writes of " + n.String()})
+		fail(verdictSetup, "inspect does not list the last writes of %s", n)
 	}
 	return indices
 }
@@ -131,7 +130,7 @@ func (s *site) salvage() int {
 	var backup []string
 	for _, n := range s.members {
 		if !within(repairTime, func() bool { return !n.IsRunning() }) {
-			panic(&failure{verdictSilent, n.String() + " runs with a damaged log"})
+			fail(verdictSilent, "%s runs with a damaged log", n)
 		}
 		advice := find(salvageAdvice, unwrap(n.Output()))
 		out, _ := s.command(advice[0], n.String()) // it fails for a damaged log
@@ -142,16 +141,16 @@ func (s *site) salvage() int {
 		}
 	}
 	if out, err := s.command("backup", "--offline", best.String(), "plain.backup"); err == nil {
-		panic(&failure{verdictSilent, "backup --offline accepts a damaged log: " + out})
+		fail(verdictSilent, "backup --offline accepts a damaged log: %s", out)
 	}
 	out, err := s.command(append(backup, best.String(), salvagedFile)...)
 	if err != nil {
-		panic(&failure{verdictStuck, err.Error()})
+		fail(verdictStuck, "%v", err)
 	}
 	s.requireAdvice(strings.Join(backup, " "), out, "dropped")
 	kept := number(find(keptLine, out)[0])
 	if kept != bestEnd[1] {
-		panic(&failure{verdictLost, fmt.Sprintf("inspect has promised entry %d", bestEnd[1])})
+		fail(verdictLost, "inspect has promised entry %d", bestEnd[1])
 	}
 	return kept
 }

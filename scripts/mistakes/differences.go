@@ -2,10 +2,8 @@ package main
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
-	"os/exec"
 	"slices"
 	"strings"
 	"time"
@@ -38,27 +36,20 @@ func (c comparison) differing() (names []string) {
 	return names
 }
 
-// compareRegularly has a node compare the states while it leads, unless a difference is expected.
-// The node logs any that it finds.
-func (s *site) compareRegularly(address string, process *rig.Process) {
-	for {
-		select {
-		case <-process.Done():
-			return
-		case <-time.After(compareInterval):
-		}
-		if s.mayDiffer.Load() {
-			continue
-		}
-		response, err := comparer.Post("http://"+address+"/compare", "", nil)
-		if err != nil {
-			continue
-		}
-		var c comparison
-		if json.NewDecoder(response.Body).Decode(&c) == nil && c.Verdict == "same" {
-			s.agreements.Add(1)
-		}
-		_ = response.Body.Close() // it was only read
+// compare has a node compare the states if it leads, unless a difference is expected. The node logs
+// any that it finds.
+func (s *site) compare(address string) {
+	if s.mayDiffer.Load() {
+		return
+	}
+	response, err := comparer.Post("http://"+address+"/compare", "", nil)
+	if err != nil {
+		return
+	}
+	defer response.Body.Close()
+	var c comparison
+	if json.NewDecoder(response.Body).Decode(&c) == nil && c.Verdict == "same" {
+		s.agreements.Add(1)
 	}
 }
 
@@ -73,20 +64,9 @@ func (s *site) status(nodes []*node, flags ...string) (string, comparison, error
 		_ = json.NewDecoder(strings.NewReader(out[start:])).Decode(&report)
 	}
 	if report.Comparison.Verdict == "differs" && !s.mayDiffer.Load() {
-		panic(&failure{verdictDiffers, "status says so of a correct service:\n" + out})
+		fail(verdictDiffers, "status says so of a correct service:\n%s", out)
 	}
 	return out, report.Comparison, err
-}
-
-func exitCode(err error) int {
-	var exit *exec.ExitError
-	switch {
-	case err == nil:
-		return 0
-	case errors.As(err, &exit):
-		return exit.ExitCode()
-	}
-	return -1
 }
 
 // findWarning returns a line in which a watched process has logged a difference, or "".
@@ -128,7 +108,7 @@ func (s *site) readRest(n *node) rest {
 	})
 	fields, ok := reply.Fields["rest"].(map[string]any)
 	if !ok {
-		panic(&failure{verdictSetup, fmt.Sprintf("the read at %s gives %v", n, reply.Fields)})
+		fail(verdictSetup, "the read at %s gives %v", n, reply.Fields)
 	}
 	field := func(name string) string { return fmt.Sprint(fields[name]) }
 	return rest{field("Tickets"), field("Issued"), field("Scale")}
@@ -138,7 +118,7 @@ func (s *site) readRest(n *node) rest {
 func (s *site) requireRest(want rest) {
 	for _, n := range s.members {
 		if got := s.readRest(n); got != want {
-			panic(&failure{verdictLost, fmt.Sprintf("%s has %+v, want %+v", n, got, want)})
+			fail(verdictLost, "%s has %+v, want %+v", n, got, want)
 		}
 	}
 }
@@ -164,7 +144,7 @@ func (s *site) outvoted() (names []string) {
 func (s *site) awaitDifference() {
 	want := s.outvoted()
 	if len(want) == 0 {
-		panic(&failure{verdictSetup, "the mistake has not made the states differ"})
+		fail(verdictSetup, "the mistake has not made the states differ")
 	}
 	var flags []string
 	if s.oneIn(2) {
@@ -176,14 +156,15 @@ func (s *site) awaitDifference() {
 		out, c, _ = s.status(s.members, flags...)
 		return slices.Equal(c.differing(), want)
 	}
+	isLogged := func() bool { return s.findWarning() != "" }
 	if flags == nil { // the log is cheaper to watch
-		within(repairTime, func() bool { return s.findWarning() != "" })
+		within(repairTime, isLogged)
 	}
 	if !within(repairTime, isNamed) {
-		panic(&failure{verdictSilent, fmt.Sprintf("%v differ, but status says:\n%s", want, out)})
+		fail(verdictSilent, "%v differ, but status says:\n%s", want, out)
 	}
-	if !within(repairTime, func() bool { return s.findWarning() != "" }) {
-		panic(&failure{verdictSilent, "no node has logged the difference"})
+	if !within(repairTime, isLogged) {
+		fail(verdictSilent, "no node has logged the difference")
 	}
 }
 

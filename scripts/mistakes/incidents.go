@@ -1,8 +1,10 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -102,7 +104,7 @@ func (s *site) forgetField() {
 	s.send(s.pick(s.members), issue)
 	s.awaitSnapshots()
 	s.expectDifference()
-	s.upgrade(missingField, s.some(3, s.members)[:1+s.random.IntN(2)]...)
+	s.upgrade(missingField, s.oneOrTwoMembers()...)
 	s.send(s.pick(s.members), issue)
 	s.recoverFromDifference(firstVersion)
 }
@@ -113,7 +115,7 @@ func (s *site) setPointerTooEarly() { s.sendTooEarly(issueFirst) }
 
 // sendTooEarly sends a request of the second version while one or two members run the first.
 func (s *site) sendTooEarly(request rig.Request) {
-	order, upgraded := s.some(3, s.members), 1+s.random.IntN(2)
+	order, upgraded := s.shuffledMembers(), 1+s.random.IntN(2)
 	s.send(order[0], issue)
 	s.upgrade(secondVersion, order[:upgraded]...)
 	s.expectDifference()
@@ -160,7 +162,7 @@ func (s *site) failSnapshots() {
 	const file = "failed.backup"
 	out, err := s.command("backup", s.pick(s.members).Address, file)
 	if _, missing := os.Stat(filepath.Join(s.rig.Dir, file)); err == nil || missing == nil {
-		panic(&failure{verdictSilent, "backup succeeds, or leaves a file: " + out})
+		fail(verdictSilent, "backup succeeds, or leaves a file: %s", out)
 	}
 	s.requireAdvice("backup", out, cause)
 
@@ -170,7 +172,7 @@ func (s *site) failSnapshots() {
 	s.requireWhole()
 	s.checkWrites(s.ledger.acknowledgedCount())
 
-	s.upgrade(firstVersion, s.some(3, s.members)...)
+	s.upgrade(firstVersion, s.shuffledMembers()...)
 	s.awaitSnapshots()
 	s.insist("backup", s.pick(s.members).Address, file)
 	s.repair()
@@ -183,7 +185,7 @@ func (s *site) panicInApply() {
 	s.send(s.pick(s.members), issue)
 	before := s.readRest(s.members[0])
 	var requests sync.WaitGroup
-	for _, n := range s.some(3, s.members)[:1+s.random.IntN(2)] {
+	for _, n := range s.oneOrTwoMembers() {
 		requests.Go(func() { s.rig.Client.Ask(n.Address, rig.Request{"type": "split"}) })
 	}
 	requests.Wait()
@@ -210,7 +212,7 @@ func (s *site) panicInApply() {
 // skipAsAdvised restarts all members with the flag that status prints, until they are healthy.
 func (s *site) skipAsAdvised() {
 	require("the advice to skip entries to work", func() bool {
-		out, err := s.command(append([]string{"status"}, addresses(s.members)...)...)
+		out, err := s.report()
 		if err == nil {
 			_, acknowledged := s.write(s.members[0].Address, s.members[0].origin)
 			return acknowledged // so no command that panics is left in the log
@@ -224,16 +226,25 @@ func (s *site) skipAsAdvised() {
 	})
 }
 
-// awaitReport waits until status fails, and prints some phrases.
+// report runs status for the members, and returns the text that an operator reads.
+func (s *site) report() (string, error) {
+	return s.command(append([]string{"status"}, addresses(s.members)...)...)
+}
+
+// awaitReport waits until status exits with code 1, and prints some phrases.
 func (s *site) awaitReport(phrases ...string) {
 	var out string
 	var err error
+	hasFailed := func() bool {
+		var exit *exec.ExitError
+		return errors.As(err, &exit) && exit.ExitCode() == 1
+	}
 	within(repairTime, func() bool {
-		out, err = s.command(append([]string{"status"}, addresses(s.members)...)...)
-		return exitCode(err) == 1 && missingPhrase(out, phrases) == ""
+		out, err = s.report()
+		return hasFailed() && missingPhrase(out, phrases) == ""
 	})
-	if exitCode(err) != 1 {
-		panic(&failure{verdictSilent, fmt.Sprintf("status exits with %d:\n%s", exitCode(err), out)})
+	if !hasFailed() {
+		fail(verdictSilent, "status does not exit with 1 (error: %v):\n%s", errors.Unwrap(err), out)
 	}
 	s.requireAdvice("status", out, phrases...)
 }
@@ -242,7 +253,7 @@ func (s *site) awaitReport(phrases ...string) {
 func (s *site) requireAdvice(source, message string, phrases ...string) {
 	s.note("%s says:\n%s", source, message)
 	if phrase := missingPhrase(message, phrases); phrase != "" {
-		panic(&failure{verdictSilent, fmt.Sprintf("%s does not say %q", source, phrase)})
+		fail(verdictSilent, "%s does not say %q", source, phrase)
 	}
 }
 

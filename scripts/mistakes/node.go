@@ -119,21 +119,28 @@ func (s *site) startWith(n *node, flags []string) {
 	process, loaded := s.serve(n, flags), make(chan struct{})
 	o, address := &origin{n.String(), n.foreign, n.exception}, n.Address
 	n.Process, n.origin, n.loaded, n.lastFlags, n.fresh = process, o, loaded, flags, false
-	go s.compareRegularly(address, process)
+	go whileRunning(process, compareInterval, func() { s.compare(address) })
 	go func() {
 		defer close(loaded)
-		for {
-			select {
-			case <-process.Done():
-				return
-			case <-time.After(writeInterval):
-			}
+		whileRunning(process, writeInterval, func() {
 			if s.clients.TryRLock() {
 				s.write(address, o)
 				s.clients.RUnlock()
 			}
-		}
+		})
 	}()
+}
+
+// whileRunning calls f after each interval, until a process exits.
+func whileRunning(process *rig.Process, interval time.Duration, f func()) {
+	for {
+		select {
+		case <-process.Done():
+			return
+		case <-time.After(interval):
+			f()
+		}
+	}
 }
 
 // stopClients pauses the load, and waits for its last replies.

@@ -13,8 +13,7 @@ func (s *site) checkWrites(count int) {
 			s.needed[e] = true
 		}
 		if f != nil {
-			f.text = fmt.Sprintf("%s: %s", n, f.text)
-			panic(f)
+			fail(f.verdict, "%s: %s", n, f.text)
 		}
 	}
 }

@@ -34,9 +34,13 @@ const (
 	verdictSetup   = "setup"
 )
 
-// failure is a fault that a seed has found. A step that cannot go on panics with it, and run
-// recovers it.
+// failure is a fault that a seed has found.
 type failure struct{ verdict, text string }
+
+// fail ends the seed. It panics with a failure, which run recovers.
+func fail(verdict, format string, args ...any) {
+	panic(&failure{verdict, fmt.Sprintf(format, args...)})
+}
 
 // site is the real cluster of a seed, and all else that runs beside it. The draws of a seed depend
 // only on its earlier draws, never on what the nodes do, so that it always takes the same steps.
@@ -134,7 +138,7 @@ func (s *site) note(format string, args ...any) {
 // must fails the seed if the test's own work with files or processes has failed.
 func must(err error) {
 	if err != nil {
-		panic(&failure{verdictSetup, err.Error()})
+		fail(verdictSetup, "%v", err)
 	}
 }
 
@@ -151,7 +155,7 @@ func within(limit time.Duration, condition func() bool) bool {
 // require fails the seed unless a condition becomes true.
 func require(what string, condition func() bool) {
 	if !within(repairTime, condition) {
-		panic(&failure{verdictStuck, fmt.Sprintf("waited %v for %s", repairTime, what)})
+		fail(verdictStuck, "waited %v for %s", repairTime, what)
 	}
 }
 
@@ -165,6 +169,10 @@ func (s *site) some(least int, nodes []*node) []*node {
 	s.random.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	return nodes[:least+s.random.IntN(len(nodes)-least+1)]
 }
+
+func (s *site) shuffledMembers() []*node { return s.some(len(s.members), s.members) }
+
+func (s *site) oneOrTwoMembers() []*node { return s.shuffledMembers()[:1+s.random.IntN(2)] }
 
 // command runs a command of the program, and returns its output.
 func (s *site) command(args ...string) (string, error) {

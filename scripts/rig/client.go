@@ -37,8 +37,11 @@ type Reply struct {
 	Text          string
 	Value         any
 	Leader        string
-	Configuration struct{ Voters, Outgoing, Learners []string }
-	Fields        map[string]any `json:"-"` // the whole body
+	Configuration struct {
+		Voters, Outgoing, Learners []string
+		Members                    []struct{ Name, Address, Role string }
+	}
+	Fields map[string]any `json:"-"` // the whole body
 }
 
 // Err returns nil unless the reply is an error.
