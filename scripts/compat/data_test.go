@@ -81,11 +81,12 @@ func unpackFixture(t *testing.T, release compat.Release, name string) dataFixtur
 // start runs today's node on the fixture's directories. Each run needs a higher number, so that its
 // requests get new ids.
 func (f dataFixture) start(t *testing.T, run int, o maelstrom.Options) *dataCluster {
-	return startDataCluster(t, f.Nodes, run*1000, func(id string, in io.Reader, out io.Writer) error {
+	serve := func(id string, in io.Reader, out io.Writer) error {
 		o := o
 		o.DataDir, o.ClusterName = filepath.Join(f.dir, id), "maelraft"
 		return maelstrom.Serve(in, out, io.Discard, o)
-	})
+	}
+	return startDataCluster(t, f.Nodes, run*1000, serve)
 }
 
 func (f dataFixture) checkValues(t *testing.T, c *dataCluster, node string) {
