@@ -55,27 +55,29 @@ func forEachFixture(t *testing.T, test func(*testing.T, dataFixture), names ...s
 	for _, release := range releases {
 		for _, name := range names {
 			t.Run(release.String()+"/"+name, func(t *testing.T) {
-				f := unpackFixture(t, release, name)
+				f := dataFixture{release: release, dir: t.TempDir()}
+				err := os.CopyFS(f.dir, openFixture(t, release, name, &f.dataManifest))
+				if err != nil || len(f.Values) == 0 || len(f.Executed) == 0 {
+					t.Fatalf("an incomplete fixture: %v", err)
+				}
 				synctest.Test(t, func(t *testing.T) { test(t, f) })
 			})
 		}
 	}
 }
 
-func unpackFixture(t *testing.T, release compat.Release, name string) dataFixture {
+// openFixture returns the files of a fixture, and decodes its manifest.
+func openFixture(t *testing.T, release compat.Release, name string, manifest any) fs.FS {
 	packed, err := zip.OpenReader(filepath.Join(release.Dir(), name))
 	if err != nil {
-		t.Fatalf("%v; run: go test ./scripts/compat -run TestRecordData -record-data %s",
-			err, release.Commit)
+		t.Fatalf("%v; run: make compat-record COMMIT=%s", err, release.Commit)
 	}
-	defer packed.Close()
-	f := dataFixture{release: release, dir: t.TempDir()}
+	t.Cleanup(func() { _ = packed.Close() }) // it was only read
 	text, err := fs.ReadFile(packed, manifestName)
-	err = errors.Join(err, json.Unmarshal(text, &f.dataManifest), os.CopyFS(f.dir, packed))
-	if err != nil || len(f.Values) == 0 || len(f.Executed) == 0 {
-		t.Fatalf("an incomplete fixture: %v", err)
+	if err := errors.Join(err, json.Unmarshal(text, manifest)); err != nil {
+		t.Fatalf("%s of %s: %v", name, release, err)
 	}
-	return f
+	return packed
 }
 
 // start runs today's node on the fixture's directories. Each run needs a higher number, so that its

@@ -1,11 +1,9 @@
 package compat_test
 
 import (
-	"archive/zip"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"net"
 	"os"
@@ -149,7 +147,11 @@ func forEachServed(t *testing.T, test func(site, compat.Release, servedCluster))
 		if release.Backup == 0 {
 			continue
 		}
-		files, clusters := openServed(t, release)
+		var clusters []servedCluster
+		files := openFixture(t, release, servedFixture, &clusters)
+		if len(clusters) == 0 {
+			t.Fatalf("the fixture of %s has no clusters", release)
+		}
 		for _, c := range clusters {
 			t.Run(release.String()+"/"+c.Name, func(t *testing.T) {
 				t.Parallel()
@@ -160,19 +162,6 @@ func forEachServed(t *testing.T, test func(site, compat.Release, servedCluster))
 			})
 		}
 	}
-}
-
-func openServed(t *testing.T, release compat.Release) (files fs.FS, clusters []servedCluster) {
-	packed, err := zip.OpenReader(filepath.Join(release.Dir(), servedFixture))
-	if err != nil {
-		t.Fatalf("%v; run: make compat-record COMMIT=%s", err, release.Commit)
-	}
-	t.Cleanup(func() { _ = packed.Close() }) // it was only read
-	text, err := fs.ReadFile(packed, manifestName)
-	if err = errors.Join(err, json.Unmarshal(text, &clusters)); err != nil || len(clusters) == 0 {
-		t.Fatalf("an incomplete fixture: %v", err)
-	}
-	return packed, clusters
 }
 
 // TestServedDirectoriesOpen starts each cluster twice with its old flags and addresses: to migrate,

@@ -106,15 +106,6 @@ func (r Reply) isIndefinite() bool {
 	return r.Type == "error" && (r.Code == codeTimeout || r.Code == codeCrash)
 }
 
-// WaitReady waits until the node at an address serves a linearizable read.
-func (c *Client) WaitReady(address string) error {
-	reply := c.Retry(address, Request{"type": "read", "key": "never written"})
-	if reply.Code != codeNoKey {
-		return fmt.Errorf("%s does not serve reads: %+v", address, reply)
-	}
-	return nil
-}
-
 // WaitVoters waits until the node at an address reports exactly these voters, and no change in
 // progress.
 func (c *Client) WaitVoters(address string, want ...string) error {

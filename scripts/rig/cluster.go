@@ -1,6 +1,9 @@
 package rig
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+)
 
 // Cluster is a list of nodes. A caller may slice it, or append a node that joins.
 type Cluster []*Node
@@ -47,7 +50,13 @@ func (c Cluster) Kill() {
 
 // WaitReady waits until each node serves a linearizable read of lin-kv.
 func (c Cluster) WaitReady() error {
-	return c.each(func(n *Node) error { return n.rig.Client.WaitReady(n.Address) })
+	return c.each(func(n *Node) error {
+		reply := n.rig.Client.Retry(n.Address, Request{"type": "read", "key": "never written"})
+		if reply.Code != codeNoKey {
+			return fmt.Errorf("%s does not serve reads: %+v", n, reply)
+		}
+		return nil
+	})
 }
 
 // Verify checks that each node has these values by key.

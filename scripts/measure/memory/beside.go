@@ -39,11 +39,8 @@ func ratioOfRates(dir string, programs [2]string) (float64, error) {
 	for i, program := range programs {
 		r := rig.New(filepath.Join(dir, fmt.Sprint(i)))
 		defer r.Close()
-		nodes, err := newCluster(r, program, 3)
-		if err != nil {
-			return 0, err
-		}
-		if leaders[i], _, err = startFull(nodes, 3); err != nil {
+		var err error
+		if leaders[i], _, err = startFull(newCluster(r, program, 3), 3); err != nil {
 			return 0, err
 		}
 	}

@@ -24,11 +24,7 @@ const (
 func measureComparison(dir string) error {
 	r := rig.New(dir)
 	defer r.Close()
-	nodes, err := newCluster(r, *bin, 3)
-	if err != nil {
-		return err
-	}
-	leader, _, err := startFull(nodes, 3)
+	leader, _, err := startFull(newCluster(r, *bin, 3), 3)
 	if err != nil {
 		return err
 	}

@@ -79,11 +79,7 @@ func measureNode(dir string) error {
 	r := rig.New(dir)
 	defer os.RemoveAll(dir)
 	defer r.Close()
-	nodes, err := newCluster(r, *bin, 1)
-	if err != nil {
-		return err
-	}
-	n := node{nodes[0]}
+	n := node{newCluster(r, *bin, 1)[0]}
 	if err := startFilled(n); err != nil {
 		return err
 	}
@@ -132,10 +128,7 @@ func startFilled(n node) error {
 func measureCatchUp(dir string) error {
 	r := rig.New(dir)
 	defer r.Close()
-	nodes, err := newCluster(r, *bin, 3)
-	if err != nil {
-		return err
-	}
+	nodes := newCluster(r, *bin, 3)
 	leader, before, err := startFull(nodes, 2)
 	if err != nil {
 		return err

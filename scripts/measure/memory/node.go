@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
@@ -17,14 +16,12 @@ import (
 type node struct{ *rig.Node }
 
 // newCluster returns the first nodes of n1, n2 and n3. They are not running yet.
-func newCluster(r *rig.Rig, program string, size int) (rig.Cluster, error) {
-	program, err := exec.LookPath(program)
-	if err != nil {
-		return nil, err
+func newCluster(r *rig.Rig, program string, size int) rig.Cluster {
+	if strings.ContainsRune(program, filepath.Separator) { // or else it is in the PATH
+		program, _ = filepath.Abs(program) // an empty one fails to start
 	}
-	program, err = filepath.Abs(program)
 	names := []string{"n1", "n2", "n3"}[:size]
-	return r.NewCluster(rig.Config{Program: program, DataDir: "data"}, names...), err
+	return r.NewCluster(rig.Config{Program: program, DataDir: "data"}, names...)
 }
 
 // peak returns the most resident memory that the running process has had, in bytes.
