@@ -180,7 +180,7 @@ func (x *campaignRunner) test(ctx context.Context, seed uint64) (campaign.Outcom
 
 // grade returns the campaign as --json has it.
 func (x *campaignRunner) grade(s campaign.Summary) stageGrade {
-	g := newStageGrade(x.opts.Workload, s.Verdict(), verdictChecks(s.Verdict()), nil, nil)
+	g := newStageGrade(x.opts.Workload, s.Verdict(), plainChecks(s.Verdict()), nil, nil)
 	g.campaign = &s
 	for _, o := range s.Outcomes {
 		g.Tests = append(g.Tests, x.tests[o.Seed])

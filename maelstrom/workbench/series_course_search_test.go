@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -29,12 +27,9 @@ func TestCourseSearchAsksOnlyForItsStage(t *testing.T) {
 }
 
 // searchCard searches a program as a stage does, and returns the stage's card in one line.
-func searchCard(t *testing.T, s course.Stage, program string, args ...string) (stageGrade, string) {
+func searchCard(t *testing.T, s course.Stage, bin string, args ...string) (stageGrade, string) {
 	t.Helper()
-	o := Options{Store: t.TempDir(), Bin: filepath.Join(t.TempDir(), "raft.py"), NodeArgs: args}
-	if err := os.WriteFile(o.Bin, []byte(program), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	o := Options{Store: t.TempDir(), Bin: bin, NodeArgs: args}
 	g := gradeOfStage(s, nil, nil, nil)
 	if found := new(courseSearch).check(t.Context(), s, o, &g); found != nil {
 		challengeRunner{}.addSearch(&g, *found)
@@ -43,7 +38,6 @@ func searchCard(t *testing.T, s course.Stage, program string, args ...string) (s
 }
 
 func TestCourseSearchFailsOnlyForABrokenRule(t *testing.T) {
-	source := pythonRaft(t)
 	stage := course.Stages[0]
 	stage.Clusters = 10 // enough for a pass
 	for _, c := range []struct {
@@ -73,7 +67,7 @@ func TestCourseSearchFailsOnlyForABrokenRule(t *testing.T) {
 			if !c.passed {
 				s = course.Stages[0]
 			}
-			g, card := searchCard(t, s, strings.NewReplacer(c.edit...).Replace(string(source)), c.args...)
+			g, card := searchCard(t, s, pythonRaft(t, c.edit...), c.args...)
 			if g.Passed != c.passed || !strings.Contains(card, c.want) {
 				t.Errorf("passed is %v; want %v and %q in: %s", g.Passed, c.passed, c.want, card)
 			}
@@ -91,7 +85,7 @@ func TestCourseSearchFailsOnlyForABrokenRule(t *testing.T) {
 func TestReplicationIsSearchedOnlyForStalls(t *testing.T) {
 	s := course.Find("raft-replication")[0]
 	s.Clusters = 12
-	g, card := searchCard(t, s, string(pythonRaft(t)), "--bug", "vote-for-a-short-log")
+	g, card := searchCard(t, s, pythonRaft(t), "--bug", "vote-for-a-short-log")
 	if !g.Passed || !strings.Contains(card, "ok search: no majority stalls") {
 		t.Error(card)
 	}
@@ -100,11 +94,7 @@ func TestReplicationIsSearchedOnlyForStalls(t *testing.T) {
 // The scenario that a stall has kept from its end must not be blamed on the machine.
 func TestCourseTellsAStallOnABusyMachine(t *testing.T) {
 	o := DefaultOptions()
-	o.Store, o.Bin = t.TempDir(), filepath.Join(t.TempDir(), "raft.py")
-	program := strings.Replace(string(pythonRaft(t)), " * (1 + random.random())", "", 1)
-	if err := os.WriteFile(o.Bin, []byte(program), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	o.Store, o.Bin = t.TempDir(), pythonRaft(t, " * (1 + random.random())", "")
 	run := func(context.Context, Options, io.Writer) (r Result, _ error) {
 		r.Verdict, r.Busy = checker.Unknown, "the machine was busy"
 		return r, context.DeadlineExceeded

@@ -160,8 +160,9 @@ func TestCardOfAbortedStageHasRaftFindings(t *testing.T) {
 	}
 }
 
-// pythonRaft returns the source of the Raft in Python, or skips a test that cannot run it.
-func pythonRaft(t *testing.T) []byte {
+// pythonRaft returns the path of a copy of the Raft in Python, in which each pair of edits has
+// replaced a text. It skips a test that cannot run it.
+func pythonRaft(t *testing.T, edits ...string) string {
 	t.Helper()
 	python.Require(t)
 	if short.Step > 1 {
@@ -171,13 +172,17 @@ func pythonRaft(t *testing.T) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return source
+	bin := filepath.Join(t.TempDir(), "raft.py")
+	program := strings.NewReplacer(edits...).Replace(string(source))
+	if err := os.WriteFile(bin, []byte(program), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return bin
 }
 
 // The stages grade variants of a Raft that is not ours, in real processes. Make course does this
 // for all of its bugs.
 func TestCourseOnPythonRaft(t *testing.T) {
-	source := pythonRaft(t)
 	for _, c := range []struct {
 		name, stage string
 		edit        []string // an old and a new text of the program; without them, name is a --bug
@@ -201,13 +206,9 @@ func TestCourseOnPythonRaft(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			o := DefaultOptions()
-			o.Seed, o.Store, o.Bin = 1, t.TempDir(), filepath.Join(t.TempDir(), "raft.py")
+			o.Seed, o.Store, o.Bin = 1, t.TempDir(), pythonRaft(t, c.edit...)
 			if c.edit == nil {
 				o.NodeArgs = []string{"--bug", c.name}
-			}
-			program := strings.NewReplacer(c.edit...).Replace(string(source))
-			if err := os.WriteFile(o.Bin, []byte(program), 0o755); err != nil {
-				t.Fatal(err)
 			}
 			t.Parallel() // after the write: a file cannot be executed while a fork holds it open
 			out := &bytes.Buffer{}

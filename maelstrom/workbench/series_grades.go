@@ -104,11 +104,11 @@ func plainGrade(workload string, results []Result, err error) stageGrade {
 	for _, r := range results {
 		verdict = checker.Worse(verdict, cmp.Or(r.Verdict, checker.Unknown))
 	}
-	return newStageGrade(workload, verdict, verdictChecks(verdict), results, err)
+	return newStageGrade(workload, verdict, plainChecks(verdict), results, err)
 }
 
-// verdictChecks returns the one requirement of tests that belong to no challenge.
-func verdictChecks(v checker.Verdict) course.Checks {
+// plainChecks returns the one requirement of tests that belong to no challenge.
+func plainChecks(v checker.Verdict) course.Checks {
 	return course.Checks{{Name: "verdict", Passed: v == checker.Valid, Found: string(v)}}
 }
 

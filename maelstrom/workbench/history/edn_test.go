@@ -237,7 +237,7 @@ func TestClojureFormsAreRead(t *testing.T) {
 	t.Parallel()
 	for _, form := range []string{":op'", "-1/2", `#object[a.B 0x1f "c"]`, ":0", "#:a.b{:c 1}"} {
 		event := "{:process 0 :type :invoke :f :write :value 1 :extra " + form + "}\n"
-		if _, err := readAnything(event); err != nil {
+		if _, err := readText(event); err != nil {
 			t.Errorf("%s: %v", form, err)
 		}
 	}

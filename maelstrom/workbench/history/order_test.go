@@ -19,14 +19,6 @@ func timedEDN(events ...string) (text string) {
 	return text
 }
 
-func readAnything(text string) (*History, error) {
-	in, err := NewReader(strings.NewReader(text))
-	if err != nil {
-		return nil, err
-	}
-	return in.Read(newAnything)
-}
-
 // The logs of several clients are joined. One operation then precedes another exactly if their
 // times say so.
 func TestJoinedLogsFollowTheirTimes(t *testing.T) {
@@ -42,7 +34,7 @@ func TestJoinedLogsFollowTheirTimes(t *testing.T) {
 				events = append(events, fmt.Sprint(process, " ", kind, " ", at))
 			}
 		}
-		h, err := readAnything(timedEDN(events...))
+		h, err := readText(timedEDN(events...))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -66,7 +58,7 @@ func TestTieIsReadInEitherOrderOfLogs(t *testing.T) {
 	chained := timedEDN("0 invoke 3", "0 ok 5", "0 invoke 5", "0 ok 6")
 	single := timedEDN("1 invoke 1", "1 ok 5")
 	for _, text := range []string{chained + single, single + chained} {
-		h, err := readAnything(text)
+		h, err := readText(text)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +83,7 @@ func TestTimesThatGiveNoOrderAreRefused(t *testing.T) {
 			{"process":0,"type":"invoke","f":"write","time":5}
 			{"process":1,"type":"invoke","f":"write","time":4}` + "\n",
 	} {
-		if _, err := readAnything(text); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := readText(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", text, err, want)
 		}
 	}

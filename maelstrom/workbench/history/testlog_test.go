@@ -53,7 +53,7 @@ func TestReadTestOptions(t *testing.T) {
 
 func TestLogAssignsProcessesToItsNodes(t *testing.T) {
 	t.Parallel()
-	h, err := readAnything(testMap + logPrefix + "7 :invoke :write 1\n")
+	h, err := readText(testMap + logPrefix + "7 :invoke :write 1\n")
 	if err != nil || h.Ops[0].Node != "n1" {
 		t.Errorf("got %+v, %v; want process 7 at n1", h, err)
 	}

@@ -12,6 +12,18 @@ import (
 	"maelraft/maelstrom/workbench/protocol"
 )
 
+// printInitOK is the shell command with which n0 answers init.
+const printInitOK = `printf '{"src":"n0","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}\n'`
+
+// testConfig returns the Config of a cluster whose failures and warnings are ignored.
+func testConfig(t *testing.T, nodes int, launch Launcher, args ...string) Config {
+	return Config{
+		Nodes: protocol.Names(nodes), Launch: launch, Args: args, LogDir: t.TempDir(), LogLimit: 1000,
+		Network: network.Config{Clock: clock.New(), Sleep: clock.Sleep},
+		Fail:    func(error) {}, Note: func(*protocol.Violation) {}, Warn: func(string) {},
+	}
+}
+
 // startScripts starts three nodes that run a shell script, and returns the error of Start.
 func startScripts(t *testing.T, script string, limit time.Duration) error {
 	t.Helper()
@@ -20,11 +32,9 @@ func startScripts(t *testing.T, script string, limit time.Duration) error {
 
 func startAndFail(t *testing.T, script string, limit time.Duration, fail func(error)) error {
 	t.Helper()
-	c, err := Start(t.Context(), Config{
-		Nodes: protocol.Names(3), Launch: Program("/bin/sh"), Args: []string{"-c", script}, InitLimit: limit,
-		Network: network.Config{Clock: clock.New(), Sleep: clock.Sleep}, LogDir: t.TempDir(), LogLimit: 1000,
-		Fail: fail, Note: func(*protocol.Violation) {}, Warn: func(string) {},
-	})
+	config := testConfig(t, 3, Program("/bin/sh"), "-c", script)
+	config.InitLimit, config.Fail = limit, fail
+	c, err := Start(t.Context(), config)
 	if err == nil {
 		c.Stop()
 	}
@@ -75,12 +85,8 @@ func TestSlowNodeHasNotCrashed(t *testing.T) {
 // startShell starts one node: a shell that runs first and then answers init.
 func startShell(t *testing.T, first string) *Cluster {
 	t.Helper()
-	c, err := Start(t.Context(), Config{
-		Nodes: []string{"n0"}, Launch: Program("/bin/sh"),
-		Args:    []string{"-c", first + `; read init; printf '{"src":"n0","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}\n'; cat`},
-		Network: network.Config{Clock: clock.New(), Sleep: clock.Sleep}, LogDir: t.TempDir(), LogLimit: 1000,
-		Fail: func(error) {}, Note: func(*protocol.Violation) {}, Warn: func(string) {},
-	})
+	script := first + "; read init; " + printInitOK + "; cat"
+	c, err := Start(t.Context(), testConfig(t, 1, Program("/bin/sh"), "-c", script))
 	if err != nil {
 		t.Fatal(err)
 	}

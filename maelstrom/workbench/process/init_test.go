@@ -10,10 +10,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"maelraft/maelstrom/workbench/clock"
-	"maelraft/maelstrom/workbench/network"
-	"maelraft/maelstrom/workbench/protocol"
 )
 
 // startFunctions starts nodes in virtual time, stops them, and returns the error of Start.
@@ -26,12 +22,10 @@ func startFunctions(t *testing.T, nodes int, launch Launcher) error {
 func startWithQuirks(t *testing.T, nodes int, launch Launcher, quirks bool) (err error) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
+		config := testConfig(t, nodes, launch)
+		config.Network.Quirks = quirks
 		var c *Cluster
-		c, err = Start(t.Context(), Config{
-			Nodes: protocol.Names(nodes), Launch: launch, LogDir: t.TempDir(),
-			Network: network.Config{Clock: clock.New(), Sleep: clock.Sleep, Quirks: quirks},
-			Fail:    func(error) {}, Note: func(*protocol.Violation) {}, Warn: func(string) {},
-		})
+		c, err = Start(t.Context(), config)
 		if err == nil {
 			c.Stop()
 		}
