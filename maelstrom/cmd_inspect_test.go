@@ -67,15 +67,11 @@ func TestBackup(t *testing.T) {
 		t.Fatal(logs, err)
 	}
 	log, err := os.OpenFile(logs[0], os.O_WRONLY|os.O_APPEND, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if _, err := log.WriteString("torn"); err != nil || log.Close() != nil {
 		t.Fatal(err)
 	}
-	if err := os.Remove(filepath.Join(dir, "README")); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.Remove(filepath.Join(dir, "README")))
 	if again, err := writtenState(t, dir); err != nil || again != first {
 		t.Errorf("of a torn log: %v\n%s", err, again)
 	}
@@ -92,21 +88,13 @@ func TestNoBackup(t *testing.T) {
 	}
 	wants("is not the data directory of a node")
 	at, err := wal.Dir(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	disk, err := wal.Open(wal.Options{FS: at, Identity: wal.Identity{Node: "n3"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	witnesses := &raft.Configuration{Index: 1, Voters: []raft.NodeID{"n1", "n2", "n3"}, Witnesses: []raft.NodeID{"n3"}}
-	if err := disk.Write(raft.Update{Entries: []raft.Entry{{Index: 1, Term: 1, Config: witnesses}}}); err != nil {
-		t.Fatal(err)
-	}
+	must(t, disk.Write(raft.Update{Entries: []raft.Entry{{Index: 1, Term: 1, Config: witnesses}}}))
 	wants("stop the node first")
-	if err := disk.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, disk.Close())
 	wants("belongs to a witness")
 	dir = filepath.Join(dir, "nowhere")
 	wants("no such file or directory")
@@ -126,9 +114,7 @@ func TestBackupOfStoreAboveItsLimitRestoresWhole(t *testing.T) {
 	source, restored := t.TempDir(), t.TempDir()
 	fill(t, source, first, second, `{"type":"set_limit","bytes":1}`)
 	saved, err := writtenState(t, source)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	fill(t, restored, strings.Fields(saved)...)
 	got, err := writtenState(t, restored)
 	if err != nil || !strings.Contains(got, first) || !strings.Contains(got, second) {

@@ -30,9 +30,7 @@ func TestRunIDRefusesTheDirectoryOfAnotherRun(t *testing.T) {
 	dir := t.TempDir()
 	for range 2 {
 		_, _, err := converse(Options{DataDir: dir, RunID: "first"}, "n1", initOne)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 	}
 	_, _, err := converse(Options{DataDir: dir, RunID: "second"}, "n1", initOne)
 	if !errors.As(err, new(*wal.IdentityError)) {

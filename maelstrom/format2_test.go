@@ -49,9 +49,7 @@ func TestFormat2Commands(t *testing.T) {
 		{Index: 1}, {Index: 2, Request: core.RequestID{Node: "n1", Seq: 1}, Command: []byte(text)},
 	}}
 	quiet := slog.New(slog.DiscardHandler)
-	if err := builtin.ConvertFormat2(&old, quiet); err != nil {
-		t.Fatal(err)
-	}
+	must(t, builtin.ConvertFormat2(&old, quiet))
 	c, err := builtin.LinKV().Codec.Decode(old.Entries[1].Command)
 	if err != nil || !c.IsFormat2() || c.ID != 2 || c.Op.Value.String() != wide {
 		t.Errorf("marked %t, id %d, %v", c.IsFormat2(), c.ID, err)

@@ -46,9 +46,7 @@ func TestMetricsAddresses(t *testing.T) {
 // If the port is in use, the node runs without metrics.
 func TestMetricsWithoutAPort(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer l.Close()
 	answers, logs, err := converse(Options{Seed: 1, LogLevel: slog.LevelWarn, DataDir: t.TempDir(), MetricsAddr: l.Addr().String()}, "n1", initOne, `{"type":"write","key":1,"value":2,"msg_id":2}`)
 	if err != nil || len(answers) != 2 || !strings.Contains(answers[1], "write_ok") {
@@ -82,9 +80,7 @@ func TestMetricsOfANode(t *testing.T) {
 	address := nodeWithMetrics(t)
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	response, err := client.Get("http://" + address + "/metrics")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer response.Body.Close()
 	page, err := io.ReadAll(response.Body)
 	if err != nil {
@@ -158,9 +154,7 @@ func TestProbesOfANode(t *testing.T) {
 	address := nodeWithMetrics(t)
 	for _, path := range []string{"/livez", "/readyz"} {
 		response, err := http.Get("http://" + address + path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if response.Body.Close(); response.StatusCode != http.StatusOK {
 			t.Errorf("%s: %s", path, response.Status)
 		}

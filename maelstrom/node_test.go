@@ -72,7 +72,7 @@ func converse(o Options, id string, bodies ...string) (replies []string, logs st
 	return replies, log.String(), err
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

@@ -26,9 +26,7 @@ func TestLargestSnapshotIsAccepted(t *testing.T) {
 	const remembered = session.DefaultNameBytes + 50*session.DefaultAnswers
 	for size, ok := range map[int64]bool{kv.MaxBytes + remembered: true, 1 << 40: false} {
 		n, err := raft.New(Options{}.raftSettings("n1", []raft.NodeID{"n1", "n2"}), raft.Saved{}, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		err = n.Step(0, raft.Message{Message: core.Message{From: "n2", To: "n1", Term: 1, Body: raft.InstallSnapshot{
 			Index: 5, Term: 1, Size: int(size), Data: []byte("x"), Config: raft.Configuration{Voters: []raft.NodeID{"n1", "n2"}},
 		}}})

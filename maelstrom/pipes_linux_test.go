@@ -10,9 +10,7 @@ import (
 // A pipe that is opened again has deadlines, so it is polled, and it ends when its writer does.
 func TestPollablePipe(t *testing.T) {
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer r.Close()
 	_, _ = w.WriteString("a line\n")
 	_ = w.Close()
@@ -32,9 +30,7 @@ func TestPollablePipe(t *testing.T) {
 // The same holds for the end that the node writes to.
 func TestPollableOutput(t *testing.T) {
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer r.Close()
 	again := pollable(w, os.O_WRONLY)
 	_ = w.Close()

@@ -37,13 +37,13 @@ func BenchmarkRestart(b *testing.B) {
 				n.drain(b)
 			}
 			last := n.core.Node.Status().Applied
-			n.close(b)
+			must(b, n.disk.Close())
 			for b.Loop() {
 				n := a.startSingle(b, every, true)
 				if applied := n.core.Node.Status().Applied; applied <= last {
 					b.Fatalf("applied %d of %d", applied, last)
 				}
-				n.close(b)
+				must(b, n.disk.Close())
 			}
 		})
 	}
@@ -65,9 +65,7 @@ func (unsynced) Sync() error { return nil }
 func (a app) startSingle(b *testing.B, every int, sync bool) *singleNode {
 	b.Helper()
 	machine, err := session.New(kv.New(), kv.Digest, session.Limits{})
-	if err != nil {
-		b.Fatal(err)
-	}
+	must(b, err)
 	n := &singleNode{}
 	settings := a.raftSettings("n1", []raft.NodeID{"n1"})
 	if n.disk, err = a.openStorage(settings, slog.New(slog.DiscardHandler)); err != nil {
@@ -94,14 +92,5 @@ func (a app) startSingle(b *testing.B, every int, sync bool) *singleNode {
 func (n *singleNode) drain(b *testing.B) {
 	b.Helper()
 	n.core.Node.Tick(n.now)
-	if err := n.core.Drain(func() time.Duration { return n.now }); err != nil {
-		b.Fatal(err)
-	}
-}
-
-func (n *singleNode) close(b *testing.B) {
-	b.Helper()
-	if err := n.disk.Close(); err != nil {
-		b.Fatal(err)
-	}
+	must(b, n.core.Drain(func() time.Duration { return n.now }))
 }

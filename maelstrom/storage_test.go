@@ -25,12 +25,8 @@ import (
 // A node without a data directory has its log only once, in Raft.
 func TestMemoryStorageKeepsNoLog(t *testing.T) {
 	storage, err := app{}.openStorage(raft.Settings{}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := storage.Write(raft.Update{Entries: []raft.Entry{{Index: 1, Term: 1}}}); err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	must(t, storage.Write(raft.Update{Entries: []raft.Entry{{Index: 1, Term: 1}}}))
 	if saved, err := storage.Load(); len(saved.Entries) > 0 || err != nil {
 		t.Errorf("loaded %v, %v", saved.Entries, err)
 	}
@@ -40,9 +36,7 @@ func TestMemoryStorageKeepsNoLog(t *testing.T) {
 func TestCloseReturnsAnEarlierFailure(t *testing.T) {
 	fs := simfs.New(nil)
 	disk, err := wal.Open(wal.Options{FS: fs, Identity: wal.Identity{Node: "n1"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	fs.Fault = func(simfs.Op) (int, error) { return 0, io.ErrShortWrite }
 	if disk.Write(raft.Update{Lives: 1}) == nil || newMeteredDisk(disk).Close() == nil {
 		t.Error("the failure is hidden")
@@ -89,19 +83,13 @@ func TestDirectoriesOfOthers(t *testing.T) {
 		}
 	}
 	held, err := wal.Dir(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	lock, err := held.Lock()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if _, _, err := converse(o, "n1", initOne); !errors.Is(err, wal.ErrLocked) {
 		t.Errorf("a directory in use: %v", err)
 	}
-	if err := lock.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, lock.Close())
 }
 
 // A leader whose disk is full no longer reports itself as the leader. It recovers when there is
@@ -186,19 +174,11 @@ func TestFirstLogLineWarnsOfStateInMemory(t *testing.T) {
 
 // A node must not start empty beside its own data because "/{node}" was left out.
 func TestParentOfTheDataDirectoryIsRejected(t *testing.T) {
-	const init = `{"src":"c0","dest":"n1","body":` +
-		`{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}`
 	dir := t.TempDir()
-	run := func(dataDir string) error {
-		var out, log strings.Builder
-		return Serve(strings.NewReader(init), &out, &log, Options{DataDir: dataDir})
-	}
-	if err := run(dir + "/{node}"); err != nil {
-		t.Fatal(err)
-	}
-	if err := run(dir); err == nil || !strings.Contains(err.Error(), "{node}") {
-		t.Errorf("got %v, want an error that names the placeholder", err)
-	}
+	_, _, err := converse(Options{DataDir: dir + "/{node}"}, "n1", initOne)
+	must(t, err)
+	_, _, err = converse(Options{DataDir: dir}, "n1", initOne)
+	mustFail(t, err, "{node}")
 }
 
 // A node without serve heeds the files that serve has left in its directory.

@@ -32,9 +32,7 @@ const (
 func takeTurns(t *testing.T, o Options, input string) (string, error) {
 	t.Helper()
 	a, err := builtinApp(o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	var out bytes.Buffer
 	err = a.runVirtual(strings.NewReader(input), &out, io.Discard, nil)
 	return out.String(), err

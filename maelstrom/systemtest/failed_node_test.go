@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/maelstrom"
 	"maelraft/maelstrom/transport"
 )
 
@@ -93,12 +92,7 @@ func TestServeFailsAfterTheLogOfItsServicesIsLost(t *testing.T) {
 // A leader whose directory is removed no longer reports itself as the leader.
 func TestStatusOfAFailedNode(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
-	n := newNetwork(t, 0, "n1")
-	f := newFeed()
-	n.attach("n1", f)
-	done := make(chan error)
-	go func() { done <- maelstrom.Serve(f, n.stdout("n1"), io.Discard, Options{Seed: 1, DataDir: dir}) }()
-	n.init()
+	n := startClusterWith(t, Options{Seed: 1, DataDir: dir}, 0, "n1")
 	n.want("write_ok", "n1", "write", `"key":1,"value":1`)
 	if s := n.status("n1"); s.Role != "leader" || s.VotedFor != "n1" || s.LastTerm != s.Term {
 		t.Errorf("its role is %s", s.Role)
@@ -109,9 +103,5 @@ func TestStatusOfAFailedNode(t *testing.T) {
 	n.want("13", "n1", "write", `"key":1,"value":2`)
 	if s := n.status("n1"); s.Role != "none" || s.Leader != "" || !s.Failed {
 		t.Errorf("without a disk its role is %s, the leader is %q", s.Role, s.Leader)
-	}
-	_ = f.Close()
-	if err := <-done; err != nil {
-		t.Error(err)
 	}
 }

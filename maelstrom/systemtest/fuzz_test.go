@@ -88,11 +88,10 @@ func FuzzProxy(f *testing.F) {
 		}
 		synctest.Test(t, func(t *testing.T) {
 			o := startProxy(t)
-			defer o.close()
 			o.life = life >> 1
-			box := o.expect("c0", "2")
+			box := o.expect("c0", 2)
 			text := jsonl.OneLine(body.With("msg_id", []byte("2")))
-			o.line("n3", string(jsonl.AppendMessage(nil, "c0", "n3", text)))
+			o.send("c0", "n3", string(text))
 			for range 3 {
 				if attempt, ok := o.next(); ok {
 					o.reply(attempt, string(jsonl.OneLine(reply)))

@@ -3,13 +3,15 @@ package systemtest
 import (
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"maps"
 	"strings"
 	"testing"
+	"testing/synctest"
 )
 
 func TestNonsenseFromPeers(t *testing.T) {
-	withoutErrorLogs(t, three, func(c *cluster) {
+	withoutErrorLogs(t, func(c *cluster) {
 		c.serves("n1")
 		const every = 20
 		for kind, body := range sampleBodies() {
@@ -82,9 +84,6 @@ func sampleProxyOK() map[string]any {
 // not harm the other nodes either.
 func badRelays() []garbage {
 	const vote = `{"type":"pre_vote","term":1,"last_index":1,"last_term":1,"at_us":1}`
-	relay := func(from, to, heard, body string) string {
-		return fmt.Sprintf(`{"type":"relay","from":%q,"to":%q,"heard":%q,"body":%s}`, from, to, heard, body)
-	}
 	var all []garbage
 	add := func(name, src, body string) {
 		all = append(all, garbage{"relay: " + name, fmt.Sprintf(`{"src":%q,"dest":"n1","body":%s}`, src, body), ""})
@@ -137,11 +136,30 @@ func TestPlausibleLies(t *testing.T) {
 	} {
 		lies = append(lies, garbage{"a lie", `{"src":"n2","dest":"n1","body":` + body + `}`, ""})
 	}
-	withoutErrorLogs(t, three, func(c *cluster) {
+	withoutErrorLogs(t, func(c *cluster) {
 		c.serves("n1")
 		c.inject("n1", lies, 1)
 		if term := c.status("n1").Term; term < 1000 {
 			t.Errorf("the last lie was not believed: term %d", term)
 		}
 	})
+}
+
+// withoutErrorLogs runs a test with three nodes in this process, in virtual time. They must not log an
+// error.
+func withoutErrorLogs(t *testing.T, test func(c *cluster)) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 0, three...)
+		c.logs = failOnLog{t}
+		c.launch(Options{Seed: 1, LogLevel: slog.LevelError})
+		test(c)
+	})
+}
+
+// failOnLog is a writer that fails the test.
+type failOnLog struct{ t *testing.T }
+
+func (c failOnLog) Write(line []byte) (int, error) {
+	c.t.Errorf("a node logged: %s", line)
+	return len(line), nil
 }

@@ -1,13 +1,20 @@
 package systemtest
 
 import (
+	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
 	"log/slog"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
@@ -16,94 +23,128 @@ import (
 	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/internal/node/builtin"
 	"maelraft/maelstrom/internal/node/overlay"
-	"maelraft/maelstrom/internal/operator/admin"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 )
 
 const incarnationA, incarnationB = "00000000000000aa", "00000000000000bb"
 
-// dynamicCluster is a front end that follows the membership, on virtual time. It routes by name,
-// and checks no incarnations. The address of n4 is "n4:1".
+// dynamicCluster is a cluster whose front ends follow the membership, as that of serve does, but in
+// virtual time. They route by name, and check no incarnations. The address of n4 is "n4:1".
 type dynamicCluster struct {
-	t      *testing.T
-	frames bool
-
-	mu       sync.Mutex
-	nodes    map[string]*dynamicNode
-	isCut    func(from, to string) bool
-	withIDs  int // messages that have carried IDs
-	requests int64
+	*cluster
+	frames   bool
+	withIDs  atomic.Int64 // messages that have carried IDs
+	reported sync.Map     // by each running node, its members as a list of ID/address/role
 }
 
-type dynamicNode struct {
-	backend.Backend
-	drops   *drops.Counter
-	members []backend.Member // as last reported; guarded by the cluster's mutex
-}
-
-// newDynamicCluster starts n1, n2 and n3, and makes n1 the leader.
-func newDynamicCluster(t *testing.T, frames bool) *dynamicCluster {
-	c := &dynamicCluster{t: t, frames: frames, nodes: map[string]*dynamicNode{}}
-	c.cut(func(string, string) bool { return false })
-	for _, name := range []string{"n1", "n2", "n3"} {
-		c.start(name, "")
+// startDynamicCluster starts n1, n2 and n3, and makes n1 the leader.
+func startDynamicCluster(t *testing.T, frames bool) *dynamicCluster {
+	c := &dynamicCluster{cluster: newCluster(t, time.Millisecond, five...), frames: frames}
+	c.discard("n4", "n5")
+	for _, name := range three {
+		c.launchAs(name, "")
 	}
 	time.Sleep(2 * time.Second)
-	c.want("n1", `{"type":"transfer","node":"n1"}`, `"leader":"n1"`)
+	c.wantText("n1", `{"type":"transfer","node":"n1"}`, `"leader":"n1"`)
 	return c
 }
 
-// start starts an empty node, in place of any earlier one of its name.
-func (c *dynamicCluster) start(name, incarnation string) {
-	c.stop(name)
-	log := slog.New(slog.DiscardHandler)
-	n := &dynamicNode{drops: drops.New(log)}
-	cluster := backend.Cluster{
-		ID: name, Incarnation: incarnation, Nodes: []string{"n1", "n2", "n3"}, Voters: 3,
+// launchAs starts an empty node, in place of any earlier one of its name.
+func (c *dynamicCluster) launchAs(name, incarnation string) {
+	if c.isRunning(name) {
+		c.stop(name)
+	}
+	c.run = func(_ context.Context, in io.Reader, _, _ io.Writer, _ Options) error {
+		defer c.reported.Delete(name)
+		b, err := startBackend(c.viewOf(name, incarnation))
+		if err != nil {
+			return err
+		}
+		return errors.Join(c.serve(b, in), b.Close())
+	}
+	c.launchNode(name, Options{})
+	synctest.Wait()
+}
+
+func (c *dynamicCluster) isRunning(name string) bool {
+	_, ok := c.reported.Load(name)
+	return ok
+}
+
+// frameBody carries a binary frame on the network.
+type frameBody struct {
+	Frame []byte `json:"frame"`
+}
+
+// viewOf returns the cluster as a front end presents it to its node.
+func (c *dynamicCluster) viewOf(name, incarnation string) backend.Cluster {
+	send := func(to string, body []byte, hasIDs bool) bool {
+		if hasIDs {
+			c.withIDs.Add(1)
+		}
+		c.print(name, to, body)
+		return true
+	}
+	nodes := slices.Clone(three)
+	if !slices.Contains(nodes, name) {
+		nodes = append(nodes, name)
+	}
+	return backend.Cluster{
+		ID: name, Incarnation: incarnation, Nodes: nodes, Voters: 3,
 		Send: func(to string, body []byte) bool {
-			message, err := jsonl.ParseObject(bytes.Clone(body))
-			if err != nil {
-				c.t.Errorf("%s sent %s: %v", name, body, err)
-			}
-			return c.send(name, to, message.Get("to_id") != nil, func(b backend.Backend) {
-				b.Receive(name, message)
-			})
+			return send(to, body, jsonl.Peek(body, "to_id") != nil)
 		},
 		SendFrame: func(to, _ string, frame []byte) bool {
-			frame = bytes.Clone(frame)
-			return c.frames && c.send(name, to, frame[0] == '@', func(b backend.Backend) {
-				b.(backend.FrameReceiver).ReceiveFrame(name, frame)
-			})
+			body, _ := json.Marshal(frameBody{frame})
+			return c.frames && send(to, body, frame[0] == '@')
 		},
 		MembersChanged: func(_ backend.Position, members []backend.Member) {
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			n.members = members
+			var list []string
+			for _, m := range members {
+				list = append(list, m.ID+"/"+m.Address+"/"+string(m.Role))
+			}
+			c.reported.Store(name, strings.Join(list, " "))
 		},
 	}
-	if !slices.Contains(cluster.Nodes, name) {
-		cluster.Nodes = append(cluster.Nodes, name)
+}
+
+func (c *dynamicCluster) print(from, to string, body []byte) {
+	c.route(from, fmt.Appendf(nil, `{"src":%q,"dest":%q,"body":%s}`, from, to, body))
+}
+
+// serve passes the lines of a node's input to its backend.
+func (c *dynamicCluster) serve(b *overlay.Node, in io.Reader) error {
+	lines := bufio.NewScanner(in)
+	for lines.Scan() {
+		m, err := jsonl.Parse(bytes.Clone(lines.Bytes()))
+		if err != nil {
+			return err
+		}
+		var f frameBody
+		switch id, isRequest := m.Body.Int("msg_id"); {
+		case isRequest:
+			b.Submit(backend.Request{Client: m.Src, ID: id, Body: m.Body}, func(r backend.Reply) {
+				c.print(m.Dest, m.Src, r.Append(nil, fmt.Append(nil, id)))
+			})
+		case json.Unmarshal(m.Body.Text(), &f) == nil && f.Frame != nil:
+			b.ReceiveFrame(m.Src, f.Frame)
+		default:
+			b.Receive(m.Src, m.Body)
+		}
 	}
-	var err error
-	n.Backend, err = startBackend(cluster, n.drops, log)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	c.t.Cleanup(func() { c.stop(name) })
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.nodes[name] = n
+	return lines.Err()
 }
 
 // startBackend starts a lin-kv node in memory, without a front end.
-func startBackend(c backend.Cluster, counter *drops.Counter, log *slog.Logger) (*overlay.Node, error) {
+func startBackend(c backend.Cluster) (*overlay.Node, error) {
+	log := slog.New(slog.DiscardHandler)
 	linKV, err := builtin.Find(builtin.Default)
 	if err != nil {
 		return nil, err
 	}
 	n, err := overlay.New(node.Config{
-		Cluster: c, Service: linKV, Storage: &memoryStorage{}, Drops: counter, Log: log,
+		Cluster: c, Service: linKV, Storage: &memoryStorage{}, Drops: drops.New(log), Log: log,
 		Settings: raft.Settings{
 			ID: raft.NodeID(c.MemberID()), Members: []raft.NodeID{"n1", "n2", "n3"},
 			Seed: 1 + uint64(slices.Index(c.Nodes, c.ID)), NoThrift: true,
@@ -122,55 +163,18 @@ type memoryStorage struct{ driver.MemoryStorage }
 func (*memoryStorage) Close() error     { return nil }
 func (*memoryStorage) DataBytes() int64 { return 0 }
 
-func (c *dynamicCluster) stop(name string) {
-	c.mu.Lock()
-	n := c.nodes[name]
-	delete(c.nodes, name)
-	c.mu.Unlock()
-	if n != nil {
-		n.Close()
-	}
+// askText sends a request as JSON, and returns the JSON of its reply.
+func (c *dynamicCluster) askText(name, request string) string {
+	id := c.newID()
+	reply := c.expect("c1", id)
+	c.send("c1", name, fmt.Sprintf(`{"msg_id":%d,%s`, id, request[1:]))
+	return string((<-reply).Text())
 }
 
-func (c *dynamicCluster) node(name string) *dynamicNode {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.nodes[name]
-}
-
-func (c *dynamicCluster) cut(isCut func(from, to string) bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.isCut = isCut
-}
-
-func (c *dynamicCluster) send(from, to string, hasIDs bool, deliver func(backend.Backend)) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if hasIDs {
-		c.withIDs++
-	}
-	if n := c.nodes[to]; n != nil && !c.isCut(from, to) {
-		time.AfterFunc(time.Millisecond, func() { deliver(n.Backend) })
-	}
-	return true
-}
-
-func (c *dynamicCluster) ask(name, request string) string {
-	c.mu.Lock()
-	c.requests++
-	r := backend.Request{Client: "c1", ID: c.requests}
-	c.mu.Unlock()
-	r.Body, _ = jsonl.ParseObject([]byte(request))
-	replies := make(chan backend.Reply, 1)
-	c.node(name).Submit(r, func(reply backend.Reply) { replies <- reply })
-	return string((<-replies).Append(nil, nil))
-}
-
-// want checks that the reply to a request contains a text.
-func (c *dynamicCluster) want(name, request, text string) {
+// wantText checks that the reply to a request contains a text.
+func (c *dynamicCluster) wantText(name, request, text string) {
 	c.t.Helper()
-	if got := c.ask(name, request); !strings.Contains(got, text) {
+	if got := c.askText(name, request); !strings.Contains(got, text) {
 		c.t.Fatalf("%s at %s: got %s, want %s", request, name, got, text)
 	}
 }
@@ -178,39 +182,16 @@ func (c *dynamicCluster) want(name, request, text string) {
 // join starts a node with an incarnation, and adds it as a voter.
 func (c *dynamicCluster) join(name, incarnation string) {
 	c.t.Helper()
-	c.start(name, incarnation)
+	c.launchAs(name, incarnation)
 	id := backend.MemberID(name, incarnation)
-	c.want("n1", `{"type":"add_voter","node":"`+id+`","address":"`+name+`:1"}`, "add_voter_ok")
+	c.wantText("n1", `{"type":"add_voter","node":"`+id+`","address":"`+name+`:1"}`, "add_voter_ok")
 }
 
-// wantMembers checks what a node has reported, as a list of ID/address/role.
-func (c *dynamicCluster) wantMembers(name, want string) {
+// wantReported checks the members that a node has reported to its front end.
+func (c *dynamicCluster) wantReported(name, want string) {
 	c.t.Helper()
 	time.Sleep(200 * time.Millisecond)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	var got []string
-	for _, m := range c.nodes[name].members {
-		got = append(got, m.ID+"/"+m.Address+"/"+string(m.Role))
-	}
-	if strings.Join(got, " ") != want {
+	if got, _ := c.reported.Load(name); got != want {
 		c.t.Fatalf("%s has reported %q, want %s", name, got, want)
-	}
-}
-
-// admin returns the member commands for a node.
-func (c *dynamicCluster) admin(name string, out *strings.Builder) *admin.Client {
-	find := func(address string) (admin.Node, bool) {
-		name := strings.TrimSuffix(address, ":1")
-		if c.node(name) == nil {
-			return admin.Node{}, false
-		}
-		status := json.RawMessage(c.ask(name, `{"type":"status"}`))
-		return admin.Node{Address: address, Cluster: "test", Name: name, Status: status}, true
-	}
-	node, _ := find(name + ":1")
-	return &admin.Client{
-		Program: "maelraft", Node: node, Find: find, Out: out, Notes: out,
-		Ask: func(request []byte) []byte { return []byte(c.ask(name, string(request))) },
 	}
 }

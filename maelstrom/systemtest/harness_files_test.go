@@ -21,7 +21,6 @@ import (
 func (s *site) fill(dir string, writes ...string) {
 	synctest.Test(s.t, func(t *testing.T) {
 		c := startClusterWith(t, Options{DataDir: s.path(dir)}, 0, "n1")
-		defer c.close()
 		for _, members := range writes {
 			c.want("write_ok", "n1", "write", members)
 		}

@@ -2,19 +2,15 @@ package systemtest
 
 import (
 	"bytes"
-	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
-	"strings"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"maelraft/maelstrom"
 	"maelraft/maelstrom/internal/base/jsonl"
 )
 
@@ -29,12 +25,10 @@ type network struct {
 	mu      sync.Mutex
 	stdin   map[string]io.Writer
 	cut     map[[2]string]bool
-	waiting map[string]chan map[string]json.RawMessage // by client and msg_id
-	replies map[string]int                             // less the copies of the request
-	clients map[string]bool
-	relays  int // messages between nodes that are relays, cut or not
-	detours int // those of them that do not go straight from end to end
-	nextID  int
+	waiting map[string]pending // by client and msg_id
+	relays  int                // messages between nodes that are relays, cut or not
+	detours int                // those of them that do not go straight from end to end
+	lastID  atomic.Int64
 	asked   int // by serves
 	inits   int
 	// busy is extra time for each reply: none in virtual time, and much for real processes on a
@@ -49,8 +43,8 @@ type network struct {
 
 func newNetwork(t testing.TB, latency time.Duration, ids ...string) *network {
 	return &network{
-		t: t, latency: latency, ids: ids, stdin: map[string]io.Writer{}, cut: map[[2]string]bool{}, clients: map[string]bool{},
-		waiting: map[string]chan map[string]json.RawMessage{}, replies: map[string]int{},
+		t: t, latency: latency, ids: ids,
+		stdin: map[string]io.Writer{}, cut: map[[2]string]bool{}, waiting: map[string]pending{},
 	}
 }
 
@@ -83,34 +77,36 @@ func (n *network) route(from string, line []byte) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	stdin, isNode := n.stdin[m.Dest]
+	if !isNode || m.Dest == from {
+		n.deliverReply(m, line)
+		return
+	}
+	if n.seen != nil {
+		n.seen(from, line)
+	}
+	if string(m.Body.Get("type")) == `"relay"` {
+		n.relays++
+		if string(m.Body.Get("from")) != quote(from) || string(m.Body.Get("to")) != quote(m.Dest) {
+			n.detours++
+		}
+	}
+	if !n.cut[[2]string{from, m.Dest}] {
+		n.deliver(stdin, line)
+	}
+}
+
+// deliverReply ends a request. The network then forgets it, so a long run needs no more memory.
+func (n *network) deliverReply(m jsonl.Message, line []byte) {
+	key := m.Dest + " " + string(m.Body.Get("in_reply_to"))
+	reply := n.waiting[key]
+	delete(n.waiting, key)
 	switch {
-	case isNode && m.Dest != from:
-		if n.seen != nil {
-			n.seen(from, line)
-		}
-		if string(m.Body.Get("type")) == `"relay"` {
-			n.relays++
-			if string(m.Body.Get("from")) != quote(from) || string(m.Body.Get("to")) != quote(m.Dest) {
-				n.detours++
-			}
-		}
-		if !n.cut[[2]string{from, m.Dest}] {
-			n.deliver(stdin, line)
-		}
-	case n.clients[m.Dest]:
-		key := m.Dest + " " + string(m.Body.Get("in_reply_to"))
-		if n.replies[key]++; n.replies[key] > 1 {
-			n.t.Errorf("node %s replied twice to %s: %s", from, key, line)
-		}
-		if c := n.waiting[key]; c != nil {
-			var body map[string]json.RawMessage
-			if err := json.Unmarshal(m.Body.Text(), &body); err != nil {
-				n.t.Errorf("node %s printed a bad reply (%v): %s", from, err, line)
-			}
-			c <- body
-		}
+	case reply == nil:
+		n.t.Errorf("node %s replied twice, or wrote to no peer and to no request: %s", m.Src, line)
+	case !json.Valid(line):
+		n.t.Errorf("node %s printed a bad reply: %s", m.Src, line)
 	default:
-		n.t.Errorf("node %s wrote to %q, which does not exist: %s", from, m.Dest, line)
+		reply <- m.Body
 	}
 }
 
@@ -143,6 +139,22 @@ func (n *network) watch(seen func(from string, line []byte)) {
 	n.seen = seen
 }
 
+// record collects the lines that other nodes send to a node. The function returns those so far.
+func (n *network) record(id string) func() []string {
+	var lines []string
+	n.watch(func(_ string, line []byte) {
+		var m struct{ Dest string }
+		if json.Unmarshal(line, &m) == nil && m.Dest == id {
+			lines = append(lines, string(line))
+		}
+	})
+	return func() []string {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		return slices.Clone(lines)
+	}
+}
+
 // isolate cuts all links of a node, or heals them.
 func (n *network) isolate(id string, cut bool) {
 	n.mu.Lock()
@@ -168,6 +180,14 @@ func (n *network) cutAll(cut func(from, to int) bool) {
 	}
 }
 
+// none is the argument of cutAll that heals all links.
+func none(int, int) bool { return false }
+
+// others returns all nodes but one.
+func (n *network) others(id string) []string {
+	return slices.DeleteFunc(slices.Clone(n.ids), func(other string) bool { return other == id })
+}
+
 func quote(name string) string { return fmt.Sprintf("%q", name) }
 
 // relayed returns how many relays have been sent since its last call, and how many of them took a
@@ -180,298 +200,15 @@ func (n *network) relayed() (relays, detours int) {
 	return relays, detours
 }
 
+// send hands a node a message from a client or a peer, at once and across any cut.
+func (n *network) send(from, to, body string) {
+	n.line(to, fmt.Sprintf(`{"id":7,"src":%q,"dest":%q,"body":%s}`, from, to, body))
+}
+
 // line writes a line to a node's stdin.
 func (n *network) line(id, line string) {
 	n.mu.Lock()
 	stdin := n.stdin[id]
 	n.mu.Unlock()
 	_, _ = io.WriteString(stdin, line+"\n")
-}
-
-// expect returns a channel for the reply to a client's request.
-func (n *network) expect(client, msgID string) chan map[string]json.RawMessage {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	c := make(chan map[string]json.RawMessage, 2)
-	n.clients[client] = true
-	n.waiting[client+" "+msgID] = c
-	return c
-}
-
-// start sends a request with a new msg_id, and returns the channel for its reply.
-func (n *network) start(node, kind, members string) chan map[string]json.RawMessage {
-	n.mu.Lock()
-	n.nextID++
-	id := fmt.Sprint(n.nextID)
-	n.mu.Unlock()
-	c := n.expect("c1", id)
-	n.send(node, kind, id, members)
-	return c
-}
-
-func (n *network) send(node, kind, id, members string) {
-	if members != "" {
-		members = "," + members
-	}
-	n.line(node, fmt.Sprintf(`{"id":7,"src":"c1","dest":%q,"body":{"type":%q,"msg_id":%s%s}}`, node, kind, id, members))
-}
-
-// await returns a reply in short: its type, or its code if it is an error, and the value if there
-// is one.
-func (n *network) await(c chan map[string]json.RawMessage, limit time.Duration) string {
-	select {
-	case body := <-c:
-		short := strings.Trim(string(body["type"]), `"`)
-		if short == "error" {
-			short = string(body["code"])
-		}
-		if v := body["value"]; v != nil {
-			short += " " + string(v)
-		}
-		return short
-	case <-time.After(limit + n.busy):
-		return "nothing"
-	}
-}
-
-// ask sends a request and returns its reply in short.
-func (n *network) ask(node, kind, members string) string {
-	return n.await(n.start(node, kind, members), 5*time.Second)
-}
-
-// want sends a request and checks its reply.
-func (n *network) want(want, node, kind, members string) {
-	n.t.Helper()
-	if got := n.ask(node, kind, members); got != want {
-		n.t.Errorf("%s at %s %.200s: got %.200q, want %.200q", kind, node, members, got, want)
-	}
-}
-
-// serves checks that a write and a read succeed within two seconds, with retries.
-func (n *network) serves(node string) {
-	n.t.Helper()
-	n.servesWithin(2*time.Second, node)
-}
-
-// servesWithin is serves with another limit.
-func (n *network) servesWithin(limit time.Duration, node string) {
-	n.t.Helper()
-	end := time.Now().Add(limit + n.busy)
-	n.asked++
-	n.until(end, "write_ok", node, "write", fmt.Sprintf(`"key":"ok?","value":%d`, n.asked))
-	n.until(end, fmt.Sprintf("read_ok %d", n.asked), node, "read", `"key":"ok?"`)
-}
-
-// until repeats a request until it gets the expected reply, and fails the test at the deadline.
-func (n *network) until(end time.Time, want, node, kind, members string) {
-	n.t.Helper()
-	got := ""
-	for got != want && time.Now().Before(end) {
-		got = n.await(n.start(node, kind, members), time.Until(end))
-	}
-	if got != want {
-		n.t.Fatalf("%s at %s: got %.100q, want %.100q", kind, node, got, want)
-	}
-}
-
-// inject sends each line and checks its reply. After every few lines it checks that the node still
-// serves.
-func (n *network) inject(node string, lines []garbage, every int) {
-	for i, g := range lines {
-		client := fmt.Sprintf("c%d-%d", len(lines), i)
-		var box chan map[string]json.RawMessage
-		if g.want != "" {
-			box = n.expect(client, "5")
-		} // otherwise the client is unknown, and any reply fails the test
-		n.line(node, strings.ReplaceAll(g.line, "@", client))
-		if g.want != "" {
-			if got := n.await(box, 2*time.Second); got != g.want {
-				n.t.Errorf("%s: got %q, want %q", g.name, got, g.want)
-			}
-		}
-		if i%every == every-1 || i == len(lines)-1 {
-			n.serves(node)
-		}
-		if n.t.Failed() {
-			n.t.Fatalf("after %s, or one of the %d before: %.300s", g.name, every-1, g.line)
-		}
-	}
-}
-
-// status returns a node's status_ok.
-func (n *network) status(node string) (s statusOK) {
-	body := <-n.start(node, "status", "")
-	text, _ := json.Marshal(body)
-	if err := json.Unmarshal(text, &s); err != nil {
-		n.t.Errorf("status: %v in %s", err, text)
-	}
-	return s
-}
-
-// init starts the protocol at all nodes.
-func (n *network) init() {
-	for _, id := range n.ids {
-		n.initNode(id, n.ids)
-	}
-}
-
-// initNode tells a node its name, and those of all nodes.
-func (n *network) initNode(id string, ids []string) {
-	list, _ := json.Marshal(ids)
-	n.inits++
-	client := fmt.Sprintf("c%d", 100+n.inits)
-	c := n.expect(client, "1")
-	n.line(id, fmt.Sprintf(`{"id":1,"src":%q,"dest":%q,"body":{"type":"init","node_id":%q,"node_ids":%s,"msg_id":1}}`,
-		client, id, id, list))
-	if got := n.await(c, 10*time.Second); got != "init_ok" {
-		n.t.Fatalf("init at %s: %s", id, got)
-	}
-}
-
-// lineWriter cuts what is written into lines.
-type lineWriter struct {
-	take func(line []byte)
-	part []byte
-}
-
-func (w *lineWriter) Write(p []byte) (int, error) {
-	for rest := p; ; {
-		text, after, ended := bytes.Cut(rest, []byte{'\n'})
-		w.part = append(w.part, text...)
-		if !ended {
-			return len(p), nil
-		}
-		w.take(w.part)
-		w.part, rest = nil, after
-	}
-}
-
-// feed is a pipe of any capacity, whose reader waits in a way that testing/synctest understands.
-type feed struct {
-	mu     sync.Mutex
-	filled sync.Cond
-	buffer []byte
-	closed bool
-}
-
-func newFeed() *feed {
-	f := &feed{}
-	f.filled.L = &f.mu
-	return f
-}
-
-func (f *feed) Write(p []byte) (int, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.buffer = append(f.buffer, p...)
-	f.filled.Signal()
-	return len(p), nil
-}
-
-func (f *feed) Read(p []byte) (int, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for len(f.buffer) == 0 {
-		if f.closed {
-			return 0, io.EOF
-		}
-		f.filled.Wait()
-	}
-	n := copy(p, f.buffer)
-	f.buffer = f.buffer[n:]
-	return n, nil
-}
-
-func (f *feed) Close() error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.closed = true
-	f.filled.Signal()
-	return nil
-}
-
-// cluster is a network of nodes in this process. Close it before the end of the bubble.
-type cluster struct {
-	*network
-	queued   func() time.Duration // if set, draws the delays of a queue instead of the latency
-	logs     io.Writer            // nil discards them
-	run      nodeFunc             // nil: ServeUntil
-	ends     []io.Closer
-	shutdown map[string]func() // shuts a node down as a signal does, and waits
-	done     sync.WaitGroup
-}
-
-type nodeFunc func(ctx context.Context, in io.Reader, out, stderr io.Writer, o Options) error
-
-func startCluster(t testing.TB, latency time.Duration, ids ...string) *cluster {
-	return startClusterWith(t, Options{Seed: 1}, latency, ids...)
-}
-
-func startClusterWith(t testing.TB, o Options, latency time.Duration, ids ...string) *cluster {
-	c := &cluster{network: newNetwork(t, latency, ids...)}
-	c.launch(o)
-	return c
-}
-
-func (c *cluster) launch(o Options) {
-	for _, id := range c.ids {
-		c.launchNode(id, o)
-	}
-	c.init()
-}
-
-func (c *cluster) launchNode(id string, o Options) {
-	f := newFeed()
-	c.ends = append(c.ends, f)
-	c.attach(id, f)
-	if c.queued != nil {
-		q := newQueue(f, c.queued)
-		c.ends = append(c.ends, q)
-		c.attach(id, q)
-		c.done.Go(q.run)
-	}
-	ctx, end := context.WithCancel(context.Background())
-	run := c.run
-	if run == nil {
-		run = maelstrom.ServeUntil
-	}
-	ended := make(chan struct{})
-	if c.shutdown == nil {
-		c.shutdown = map[string]func(){}
-	}
-	c.shutdown[id] = func() { end(); <-ended }
-	c.done.Go(func() {
-		defer close(ended)
-		defer end()
-		if err := run(ctx, f, c.stdout(id), cmp.Or(c.logs, io.Discard), o); err != nil {
-			c.t.Errorf("node %s: %v", id, err)
-		}
-	})
-}
-
-// withoutErrorLogs runs a test with nodes in this process, in virtual time. They must not log an
-// error.
-func withoutErrorLogs(t *testing.T, ids []string, test func(c *cluster)) {
-	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{network: newNetwork(t, 0, ids...), logs: failOnLog{t}}
-		c.launch(Options{Seed: 1, LogLevel: slog.LevelError})
-		defer c.close()
-		test(c)
-	})
-}
-
-// failOnLog is a writer that fails the test.
-type failOnLog struct{ t *testing.T }
-
-func (c failOnLog) Write(line []byte) (int, error) {
-	c.t.Errorf("a node logged: %s", line)
-	return len(line), nil
-}
-
-// close stops all nodes, which first answer their pending requests.
-func (c *cluster) close() {
-	for _, end := range c.ends {
-		_ = end.Close()
-	}
-	c.done.Wait()
 }

@@ -3,7 +3,9 @@ package systemtest
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"os"
+	"strconv"
 	"time"
 
 	"maelraft/kv"
@@ -59,11 +61,28 @@ func value(text string) kv.Value {
 	return v
 }
 
+func number(i int) kv.Value { return value(strconv.Itoa(i)) }
+
+// replica is the machine of a lin-kv node, and the store inside it.
+type replica struct {
+	*session.Machine[kv.Command, kv.Result]
+	store *kv.Store
+}
+
+func newReplica(limits session.Limits) replica {
+	store := kv.New()
+	m, err := session.New(store, kv.Digest, limits)
+	if err != nil {
+		panic(err)
+	}
+	return replica{m, store}
+}
+
 type statusOK struct {
 	Role            string
 	Term            raft.Term
 	VotedFor        raft.NodeID `json:"voted_for"`
-	Leader          raft.NodeID
+	Leader          string
 	HasLeader       bool `json:"has_leader"`
 	Applied         raft.Index
 	LastTerm        raft.Term `json:"last_term"`
@@ -95,6 +114,12 @@ type proxyOKBody struct {
 	Body         any
 }
 
+// relay returns a message of the overlay that wraps another.
+func relay(from, to, heard, body string) string {
+	return fmt.Sprintf(`{"type":"relay","from":%q,"to":%q,"heard":%q,"body":%s}`,
+		from, to, heard, body)
+}
+
 // sampleBodies returns a Raft message of every type, all of term 1.
 func sampleBodies() map[string]map[string]any {
 	golden, err := os.ReadFile("../../raft/wire/testdata/87d5c25.jsonl")
@@ -112,16 +137,4 @@ func sampleBodies() map[string]map[string]any {
 		}
 	}
 	return all
-}
-
-// blockedWriter blocks every write until open is closed.
-type blockedWriter struct {
-	open   chan struct{}
-	writes []string
-}
-
-func (w *blockedWriter) Write(p []byte) (int, error) {
-	<-w.open
-	w.writes = append(w.writes, string(p))
-	return len(p), nil
 }

@@ -65,10 +65,9 @@ func withService[C, R any](
 	t *testing.T, s service.Service[C, R], o Options, ids []string, test func(*testing.T, *cluster),
 ) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{network: newNetwork(t, time.Millisecond, ids...), run: runner(s)}
-		o.Seed = 1
+		c := newCluster(t, time.Millisecond, ids...)
+		c.run, o.Seed = runner(s), 1
 		c.launch(o)
-		defer c.close()
 		test(t, c)
 	})
 }

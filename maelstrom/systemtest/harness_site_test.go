@@ -207,7 +207,7 @@ func (cancel cancelOnWrite) Write(p []byte) (int, error) {
 // tryStart serves a node until it takes requests, or has refused to start.
 func (s *site) tryStart(o transport.Options) error {
 	node := s.node
-	node.MinElectionTimeout, node.ElectionTimeout = 0, 10
+	node.MinElectionTimeout, node.ElectionTimeout, node.SnapshotEntries = 0, 10, 0
 	ctx, cancel := context.WithTimeout(s.t.Context(), longWait)
 	defer cancel()
 	return s.run(ctx, o, cancelOnWrite(cancel), node)

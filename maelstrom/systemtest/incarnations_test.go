@@ -18,33 +18,31 @@ const (
 func withAndWithoutFrames(t *testing.T, test func(*testing.T, *dynamicCluster)) {
 	for _, frames := range []bool{false, true} {
 		t.Run(fmt.Sprint("frames=", frames), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { test(t, newDynamicCluster(t, frames)) })
+			synctest.Test(t, func(t *testing.T) { test(t, startDynamicCluster(t, frames)) })
 		})
 	}
 }
 
 func TestNewIncarnationTakesARemovedName(t *testing.T) {
 	withAndWithoutFrames(t, func(t *testing.T, c *dynamicCluster) {
-		c.wantMembers("n2", "n1//voter n2//voter n3//voter")
-		c.want("n3", writeSeven, "write_ok")
+		c.wantReported("n2", "n1//voter n2//voter n3//voter")
+		c.wantText("n3", writeSeven, "write_ok")
 		c.stop("n3")
-		c.want("n2", `{"type":"add_voter","node":"n3@`+incarnationA+`"}`, `"code":21`)
-		c.want("n2", `{"type":"remove","node":"n3"}`, `"voters":["n1","n2"]`)
-		c.mu.Lock()
-		if c.withIDs > 0 {
-			t.Errorf("plain members have sent %d messages with IDs", c.withIDs)
+		c.wantText("n2", `{"type":"add_voter","node":"n3@`+incarnationA+`"}`, `"code":21`)
+		c.wantText("n2", `{"type":"remove","node":"n3"}`, `"voters":["n1","n2"]`)
+		if n := c.withIDs.Load(); n > 0 {
+			t.Errorf("plain members have sent %d messages with IDs", n)
 		}
-		c.mu.Unlock()
 
 		c.join("n3", incarnationA)
 		for _, name := range []string{"n1", "n2", "n3"} {
-			c.wantMembers(name, "n1//voter n2//voter n3@"+incarnationA+"/n3:1/voter")
+			c.wantReported(name, "n1//voter n2//voter n3@"+incarnationA+"/n3:1/voter")
 		}
-		c.want("n2", `{"type":"transfer","node":"n3"}`, `"leader":"n3",`)
+		c.wantText("n2", `{"type":"transfer","node":"n3"}`, `"leader":"n3",`)
 		c.stop("n1")
-		c.want("n2", readSeven, `"value":7`)
-		c.want("n3", `{"type":"status"}`, `"voted_for":"n3","leader":"n3"`)
-		c.want("n3", `{"type":"configuration"}`, `"voters":["n1","n2","n3"]`)
+		c.wantText("n2", readSeven, `"value":7`)
+		c.wantText("n3", `{"type":"status"}`, `"voted_for":"n3","leader":"n3"`)
+		c.wantText("n3", `{"type":"configuration"}`, `"voters":["n1","n2","n3"]`)
 	})
 }
 
@@ -61,15 +59,16 @@ func TestMessagesForAnotherIncarnationAreDropped(t *testing.T) {
 			{"n4", incarnationB, true},
 			{"n3", incarnationB, false},
 		} {
-			c.cut(func(from, to string) bool { return c2.relayed && from == "n1" && to == c2.name })
+			c.cutAll(none)
+			c.cutLink("n1", c2.name, c2.relayed)
 			if c2.name == "n3" {
-				c.want("n1", `{"type":"remove","node":"n4"}`, "remove_ok")
+				c.wantText("n1", `{"type":"remove","node":"n4"}`, "remove_ok")
 			}
-			c.start(c2.name, c2.incarnation)
-			c.want("n1", writeSeven, "write_ok")
+			c.launchAs(c2.name, c2.incarnation)
+			c.wantText("n1", writeSeven, "write_ok")
 			time.Sleep(3 * time.Second)
-			c.want(c2.name, `{"type":"status"}`, `"last":0,`)
-			if c.node(c2.name).drops.Dropped()[drops.WrongIncarnation] == 0 {
+			c.wantText(c2.name, `{"type":"status"}`, `"last":0,`)
+			if c.status(c2.name).Dropped[drops.WrongIncarnation] == 0 {
 				t.Errorf("%+v has dropped nothing", c2)
 			}
 		}
@@ -81,11 +80,11 @@ func TestJoinedNodeRelays(t *testing.T) {
 	withAndWithoutFrames(t, func(_ *testing.T, c *dynamicCluster) {
 		c.join("n4", incarnationA)
 		c.stop("n3")
-		c.want("n1", `{"type":"remove","node":"n3"}`, "remove_ok")
-		c.cut(func(from, to string) bool { return from != "n4" && to != "n4" })
+		c.wantText("n1", `{"type":"remove","node":"n3"}`, "remove_ok")
+		c.cutAll(func(from, to int) bool { return five[from] != "n4" && five[to] != "n4" })
 		time.Sleep(3 * time.Second)
-		c.want("n2", writeSeven, "write_ok")
-		c.want("n2", `{"type":"status"}`, `"leader":"n1","has_leader":true`)
+		c.wantText("n2", writeSeven, "write_ok")
+		c.wantText("n2", `{"type":"status"}`, `"leader":"n1","has_leader":true`)
 	})
 }
 
@@ -93,31 +92,31 @@ func TestJoinedNodeRelays(t *testing.T) {
 func TestRemovedNodeForwardsToJoinedMembers(t *testing.T) {
 	withAndWithoutFrames(t, func(_ *testing.T, c *dynamicCluster) {
 		c.join("n4", incarnationA)
-		c.want("n1", `{"type":"replace","voters":["n4"]}`, `"voters":["n4"]`)
-		c.want("n1", writeSeven, "write_ok")
-		c.want("n2", readSeven, `"value":7`)
-		c.want("n4", `{"type":"set_addresses","addresses":{"n4":"new:2"}}`, "set_addresses_ok")
-		c.wantMembers("n4", "n4@"+incarnationA+"/new:2/voter")
+		c.wantText("n1", `{"type":"replace","voters":["n4"]}`, `"voters":["n4"]`)
+		c.wantText("n1", writeSeven, "write_ok")
+		c.wantText("n2", readSeven, `"value":7`)
+		c.wantText("n4", `{"type":"set_addresses","addresses":{"n4":"new:2"}}`, "set_addresses_ok")
+		c.wantReported("n4", "n4@"+incarnationA+"/new:2/voter")
 	})
 }
 
 // n2 has missed the replacement of n3, and must not report the removal of the old one.
 func TestNameIsResolvedInTheCurrentConfiguration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newDynamicCluster(t, false)
+		c := startDynamicCluster(t, false)
 		c.join("n4", incarnationA)
 		c.join("n5", incarnationA)
-		c.cut(func(from, to string) bool { return from == "n2" || to == "n2" })
-		c.want("n1", `{"type":"remove","node":"n3"}`, "remove_ok")
+		c.isolate("n2", true)
+		c.wantText("n1", `{"type":"remove","node":"n3"}`, "remove_ok")
 		c.join("n3", incarnationB)
-		c.cut(func(string, string) bool { return false })
-		c.want("n2", `{"type":"remove","node":"n3"}`, `"voters":["n1","n2","n4","n5"]`)
+		c.isolate("n2", false)
+		c.wantText("n2", `{"type":"remove","node":"n3"}`, `"voters":["n1","n2","n4","n5"]`)
 	})
 }
 
 func TestRequestsWithIDsAndAddresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newDynamicCluster(t, false)
+		c := startDynamicCluster(t, false)
 		c.join("n4", incarnationA)
 		for _, step := range [][2]string{
 			{`{"type":"add_voter","node":"n4"}`, "add_voter_ok"},
@@ -141,36 +140,36 @@ func TestRequestsWithIDsAndAddresses(t *testing.T) {
 			{`{"type":"remove","node":"n4"}`, "remove_ok"},
 			{`{"type":"remove","node":"n9"}`, `"code":12`},
 		} {
-			c.want("n2", step[0], step[1])
+			c.wantText("n2", step[0], step[1])
 		}
-		c.wantMembers("n3", "n1//voter n2/[::1]:2/voter n3//voter")
+		c.wantReported("n3", "n1//voter n2/[::1]:2/voter n3//voter")
 	})
 }
 
 // A refused addition either keeps the reservation, or says that it has removed it.
 func TestRefusedAdditionAndReservation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newDynamicCluster(t, false)
+		c := startDynamicCluster(t, false)
 		const reserved = "n4@0000000000000000"
-		c.want("n1", `{"type":"replace","voters":["n1"]}`, "replace_ok")
-		c.want("n1", `{"type":"add_learner","node":"`+reserved+`","address":"n4:1"}`, "add_learner_ok")
-		c.want("n1", `{"type":"add_learner","node":"n4@x","address":"n4:1"}`, `"code":12`)
-		c.wantMembers("n1", "n1//voter "+reserved+"/n4:1/learner")
-		c.want("n1", `{"type":"add_witness","node":"n4@`+incarnationA+`","address":"n4:1"}`,
+		c.wantText("n1", `{"type":"replace","voters":["n1"]}`, "replace_ok")
+		c.wantText("n1", `{"type":"add_learner","node":"`+reserved+`","address":"n4:1"}`, "add_learner_ok")
+		c.wantText("n1", `{"type":"add_learner","node":"n4@x","address":"n4:1"}`, `"code":12`)
+		c.wantReported("n1", "n1//voter "+reserved+"/n4:1/learner")
+		c.wantText("n1", `{"type":"add_witness","node":"n4@`+incarnationA+`","address":"n4:1"}`,
 			"the reservation of n4 has been removed; otherwise, not changed: too few voters")
-		c.wantMembers("n1", "n1//voter")
+		c.wantReported("n1", "n1//voter")
 	})
 }
 
 // The leader has just crashed, and looks caught up to its successor.
 func TestRemovalAfterCrashOfLeaderKeepsQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newDynamicCluster(t, false)
-		c.want("n1", `{"type":"transfer","node":"n3"}`, `"leader":"n3"`)
-		c.cut(func(from, to string) bool { return from == "n3" || to == "n3" })
-		c.want("n1", `{"type":"remove","node":"n2"}`, `"type":"error"`)
+		c := startDynamicCluster(t, false)
+		c.wantText("n1", `{"type":"transfer","node":"n3"}`, `"leader":"n3"`)
+		c.isolate("n3", true)
+		c.wantText("n1", `{"type":"remove","node":"n2"}`, `"type":"error"`)
 		time.Sleep(10 * time.Second)
-		c.want("n1", writeSeven, "write_ok")
-		c.wantMembers("n1", "n1//voter n2//voter n3//voter")
+		c.wantText("n1", writeSeven, "write_ok")
+		c.wantReported("n1", "n1//voter n2//voter n3//voter")
 	})
 }

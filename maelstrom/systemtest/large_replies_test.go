@@ -1,7 +1,7 @@
 package systemtest
 
 import (
-	"encoding/json"
+	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -20,29 +20,24 @@ func (s slow) Write(p []byte) (int, error) {
 	return s.Writer.Write(p)
 }
 
-// inSlowNode runs a test with a node whose stdout is slow.
-func inSlowNode(t *testing.T, test func(t *testing.T, n *network)) {
-	synctest.Test(t, func(t *testing.T) {
-		n, f := newNetwork(t, 0, "n1"), newFeed()
-		n.attach("n1", f)
-		done := make(chan error)
-		go func() { done <- maelstrom.Serve(f, slow{n.stdout("n1")}, io.Discard, Options{Seed: 1}) }()
-		n.init()
-		test(t, n)
-		_ = f.Close()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
-	})
+// startSlowNode starts a node whose stdout is slow.
+func startSlowNode(t *testing.T) *cluster {
+	c := newCluster(t, 0, "n1")
+	c.run = func(ctx context.Context, in io.Reader, out, stderr io.Writer, o Options) error {
+		return maelstrom.ServeUntil(ctx, in, slow{out}, stderr, o)
+	}
+	c.launch(Options{Seed: 1})
+	return c
 }
 
 // Large replies wait for room, and small replies do not wait for them. A large reply that would be
 // too late becomes an error.
 func TestLargeRepliesDoNotDelaySmallOnes(t *testing.T) {
-	inSlowNode(t, func(t *testing.T, n *network) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startSlowNode(t)
 		n.want("write_ok", "n1", "write", `"key":1,"value":"`+strings.Repeat("x", 100_000)+`"`)
 		began := time.Now()
-		var large []chan map[string]json.RawMessage
+		var large []pending
 		for range 100 {
 			large = append(large, n.start("n1", "read", `"key":1`))
 		}
@@ -66,11 +61,12 @@ func TestLargeRepliesDoNotDelaySmallOnes(t *testing.T) {
 func TestLargeRepliesAreFairBySize(t *testing.T) {
 	for _, size := range []struct{ documents, others int }{{10_000, 100_000}, {100_000, 10_000}} {
 		t.Run(fmt.Sprint(size.documents), func(t *testing.T) {
-			inSlowNode(t, func(t *testing.T, n *network) {
+			synctest.Test(t, func(t *testing.T) {
+				n := startSlowNode(t)
 				for key, size := range []int{size.documents, size.others} {
 					n.want("write_ok", "n1", "write", fmt.Sprintf(`"key":%d,"value":"%s"`, key, strings.Repeat("x", size)))
 				}
-				read := func(key, bytes int) (boxes []chan map[string]json.RawMessage) {
+				read := func(key, bytes int) (boxes []pending) {
 					for range bytes / []int{size.documents, size.others}[key] {
 						boxes = append(boxes, n.start("n1", "read", fmt.Sprintf(`"key":%d`, key)))
 					}
@@ -93,7 +89,6 @@ func TestProxyFetchesFewLargeReplies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const latency, maxFetches = 10 * time.Millisecond, 4
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 2}, latency, three...)
-		defer c.close()
 		value := `"` + strings.Repeat("x", 2*maxSmallReply) + `"`
 		c.want("write_ok", "n3", "write", `"key":1,"value":`+value)
 		var came []time.Time
@@ -106,7 +101,7 @@ func TestProxyFetchesFewLargeReplies(t *testing.T) {
 			}
 			came = append(came, time.Now())
 		})
-		var boxes []chan map[string]json.RawMessage
+		var boxes []pending
 		for range 10 {
 			boxes = append(boxes, c.start("n3", "read", `"key":1`))
 		}

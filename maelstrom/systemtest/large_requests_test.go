@@ -23,7 +23,6 @@ func TestLargeRequests(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 2}, time.Millisecond, three...)
-		defer c.close()
 		large := strings.Repeat("<", maxLine/6+1)
 		c.want("write_ok", "n3", "write", `"key":1,"value":"`+large+`"`)
 		escaped, _ := json.Marshal(large) // as the official client sends it
@@ -35,9 +34,7 @@ func TestLargeRequests(t *testing.T) {
 				t.Errorf("%s could not read %d lines", id, n)
 			}
 		}
-		long := strings.Repeat("c", maxName+1)
-		box := c.expect(long, "5")
-		c.line("n1", strings.ReplaceAll(request(`{"type":"read","key":1,"msg_id":5}`), "@", long))
+		box := c.startAs(strings.Repeat("c", maxName+1), 5, "n1", "read", `"key":1`)
 		if got := c.await(box, time.Second); got != "12" {
 			t.Errorf("a client with a long name got %s", got)
 		}
@@ -52,7 +49,6 @@ func TestPendingRequestsAreBoundedInBytes(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 1}, time.Millisecond, "n1", "n2")
-		defer c.close()
 		time.Sleep(time.Second)
 		c.isolate("n1", true)
 		const size = maxRequest / 2
@@ -99,9 +95,9 @@ func TestAcceptedRequestsFitEverywhere(t *testing.T) {
 		requests []request
 	}{"lin-kv": {maelstrom.ServeUntil, requests}, "default codec": {runner(store), append(requests, growing)}} {
 		synctest.Test(t, func(t *testing.T) {
-			n := &cluster{network: newNetwork(t, time.Millisecond, ids...), run: c.run}
+			n := newCluster(t, time.Millisecond, ids...)
+			n.run = c.run
 			n.launch(Options{Seed: 1, InitialVoters: 3})
-			defer n.close()
 			leader, cutOff, proxy := ids[0], ids[1], ids[3]
 			end := time.Now().Add(5 * time.Second)
 			n.until(end, "transfer_ok", leader, "transfer", `"node":`+quote(leader))

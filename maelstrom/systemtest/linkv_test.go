@@ -1,21 +1,12 @@
 package systemtest
 
 import (
-	"encoding/json"
 	"fmt"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"maelraft/maelstrom"
-	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/scripts/short"
-)
-
-var (
-	three = []string{"n1", "n2", "n3"}
-	five  = []string{"n1", "n2", "n3", "n4", "n5"}
 )
 
 func TestServesLinKVAtEveryNode(t *testing.T) {
@@ -23,7 +14,6 @@ func TestServesLinKVAtEveryNode(t *testing.T) {
 		for _, latency := range []time.Duration{0, 10 * time.Millisecond, 100 * time.Millisecond} {
 			synctest.Test(t, func(t *testing.T) {
 				c := startCluster(t, latency, ids...)
-				defer c.close()
 				for i, id := range ids {
 					key := fmt.Sprintf(`"key":"k%d"`, i)
 					c.want("20", id, "read", key)
@@ -56,10 +46,9 @@ func TestReadLatencyDuringAWrite(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			n := startClusterWith(t, Options{Seed: 1, Reads: c.reads}, delay, three...)
-			defer n.close()
 			n.want("write_ok", "n2", "write", `"key":1,"value":1`)
 			time.Sleep(2 * time.Second)
-			leader := string(n.status("n1").Leader)
+			leader := n.status("n1").Leader
 			written := n.start(leader, "write", `"key":1,"value":2`)
 			time.Sleep(delay / 10)
 			began := time.Now()
@@ -90,10 +79,9 @@ func TestReadLatencyByMode(t *testing.T) {
 	}) {
 		synctest.Test(t, func(t *testing.T) {
 			n := startClusterWith(t, Options{Seed: 1, Reads: c.reads}, delay, c.ids...)
-			defer n.close()
 			n.want("write_ok", "n2", "write", `"key":1,"value":1`)
 			time.Sleep(2 * time.Second)
-			leader := string(n.status("n1").Leader)
+			leader := n.status("n1").Leader
 			for _, id := range c.ids {
 				want := c.follower
 				if id == leader {
@@ -113,30 +101,27 @@ func TestReadLatencyByMode(t *testing.T) {
 func TestFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 10*time.Millisecond, three...)
-		defer c.close()
 		c.want("write_ok", "n2", "write", `"key":1,"value":1`)
 		leader := c.status("n2").Leader
-		rest := slices.DeleteFunc(slices.Clone(three), func(id string) bool { return id == string(leader) })
+		rest := c.others(leader)
 
-		c.isolate(string(leader), true)
+		c.isolate(leader, true)
 		began := time.Now()
 		c.want("write_ok", rest[0], "write", `"key":1,"value":2`) // held until there is a new leader
 		t.Logf("outage: %v", time.Since(began))
 		c.want("read_ok 2", rest[1], "read", `"key":1`)
-		c.want("11", string(leader), "read", `"key":1`) // and not 1
+		c.want("11", leader, "read", `"key":1`) // and not 1
 
-		c.isolate(string(leader), false)
+		c.isolate(leader, false)
 		time.Sleep(2 * time.Second)
-		c.want("read_ok 2", string(leader), "read", `"key":1`)
+		c.want("read_ok 2", leader, "read", `"key":1`)
 	})
 }
 
 func TestHeldRequestsAreAnsweredAtTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 10*time.Millisecond, three...)
-		defer c.close()
-		c.want("write_ok", "n1", "write", `"key":1,"value":1`)
-		leader := string(c.status("n1").Leader)
+		leader := c.ready()
 		for _, id := range three {
 			c.isolate(id, true)
 		}
@@ -147,7 +132,7 @@ func TestHeldRequestsAreAnsweredAtTheDeadline(t *testing.T) {
 		late := c.start(leader, "write", `"key":1,"value":3`) // kept back: no follower has been heard
 		for _, want := range []struct {
 			reply string
-			from  chan map[string]json.RawMessage
+			from  pending
 		}{{"13", early}, {"11", read}, {"11", late}} {
 			if got := c.await(want.from, 5*time.Second); got != want.reply {
 				t.Errorf("got %q, want %q", got, want.reply)
@@ -162,7 +147,7 @@ func TestHeldRequestsAreAnsweredAtTheDeadline(t *testing.T) {
 func TestEveryRequestIsAnsweredOnceAtEndOfInput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 50*time.Millisecond, three...)
-		var boxes []chan map[string]json.RawMessage
+		var boxes []pending
 		for i := range 300 {
 			kind := []string{"read", "write"}[i%2]
 			boxes = append(boxes, c.start(three[i%3], kind, fmt.Sprintf(`"key":%d,"value":%d`, i%5, i)))
@@ -182,8 +167,7 @@ func TestManyClientsUnderFlappingLeaders(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 5*time.Millisecond, three...)
-		defer c.close()
-		var boxes []chan map[string]json.RawMessage
+		var boxes []pending
 		for i := range max(600/short.Step, 300) {
 			if i%100 == 50 {
 				c.isolate(three[i/100%3], true)
@@ -206,26 +190,15 @@ func TestManyClientsUnderFlappingLeaders(t *testing.T) {
 // Right after init, a node must not write to peers that may not exist yet.
 func TestSilenceAfterInit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newNetwork(t, 0, three...)
-		f := newFeed()
-		var first time.Duration
+		c := newCluster(t, 0, three...)
 		began := time.Now()
-		stdout := &lineWriter{take: func(line []byte) {
-			if m, err := jsonl.Parse(line); err == nil && m.Dest != "c9" && first == 0 {
-				first = time.Since(began)
-			}
-		}}
-		n.attach("n1", f)
-		done := make(chan error)
-		go func() { done <- maelstrom.Serve(f, stdout, t.Output(), Options{Seed: 1, ElectionTimeout: 20}) }()
-		n.line("n1", `{"src":"c9","dest":"n1","body":{"type":"init","node_id":"n1","node_ids":["n1","n2","n3"],"msg_id":1}}`)
+		var sent []time.Duration
+		c.watch(func(string, []byte) { sent = append(sent, time.Since(began)) })
+		c.launchAlone("n1", Options{Seed: 1, ElectionTimeout: 20})
 		time.Sleep(time.Second)
-		_ = f.Close()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
-		if first < silence {
-			t.Errorf("first message to a peer after %v", first)
+		c.close()
+		if len(sent) == 0 || sent[0] < silence {
+			t.Errorf("messages to peers after %v", sent)
 		}
 	})
 }
@@ -234,7 +207,6 @@ func TestSilenceAfterInit(t *testing.T) {
 func TestSetLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, time.Millisecond, three...)
-		defer c.close()
 		for _, invalid := range []string{`"byte":1`, `"bytes":0`, `"bytes":"1"`, `"bytes":1e3`} {
 			c.want("12", "n1", "set_limit", invalid)
 		}

@@ -2,28 +2,20 @@ package systemtest
 
 import (
 	"bytes"
+	"fmt"
+	"io"
+	"log/slog"
 	"math/rand/v2"
 	"regexp"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"maelraft/maelstrom"
+	"maelraft/maelstrom/logs"
 	"maelraft/scripts/short"
 )
-
-// syncBuffer is a writer that is safe for concurrent use.
-type syncBuffer struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (n *syncBuffer) Write(p []byte) (int, error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.text.Write(p)
-}
 
 var (
 	// leads matches the log line that names the leader of a term.
@@ -37,7 +29,8 @@ var (
 func TestLogsNameTheLeaderOfEachTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log, truth := &syncBuffer{}, map[string]string{}
-		c := &cluster{network: newNetwork(t, 5*time.Millisecond, five...), logs: log}
+		c := newCluster(t, 5*time.Millisecond, five...)
+		c.logs = log
 		c.seen = func(from string, line []byte) {
 			if m := appends.FindSubmatch(line); m != nil && !bytes.Contains(line, []byte(`"type":"relay"`)) {
 				truth[string(m[1])] += from + " "
@@ -62,5 +55,46 @@ func TestLogsNameTheLeaderOfEachTerm(t *testing.T) {
 			}
 		}
 		t.Logf("%d terms, %d lines", len(truth), strings.Count(log.text.String(), "\n"))
+	})
+}
+
+// A blocked stderr keeps a node neither from serving nor from exiting. Once it is read again, the
+// log reports the lost lines. Long values are truncated.
+func TestBlockedStderr(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stderr := &blockedWriter{open: make(chan struct{})}
+		n := newCluster(t, 0, "n1")
+		n.logs = stderr
+		n.launch(Options{Seed: 1, LogLevel: slog.LevelDebug})
+		long := strings.Repeat("x", 4*logs.MaxValue)
+		for range logs.MaxLines {
+			n.line("n1", fmt.Sprintf(`{"src":"%s","dest":"n2","body":{"type":"read","key":1}}`, long))
+			n.line("n1", "garbage")
+		}
+		n.want("write_ok", "n1", "write", `"key":1,"value":1`)
+		close(stderr.open)
+		time.Sleep(time.Second)
+		n.line("n1", "garbage")
+		time.Sleep(time.Second)
+		n.close()
+		all := strings.Join(stderr.writes, "")
+		if !strings.Contains(all, "log lines were lost") || len(stderr.writes) > 2*logs.MaxLines {
+			t.Errorf("%d lines, and no report of lost ones", len(stderr.writes))
+		}
+		for _, line := range stderr.writes {
+			if len(line) > 3*logs.MaxValue || strings.Count(line, "\n") > 2 {
+				t.Errorf("%d bytes in a line: %.200q", len(line), line)
+			}
+		}
+	})
+	synctest.Test(t, func(t *testing.T) {
+		stderr := &blockedWriter{open: make(chan struct{})}
+		defer close(stderr.open)
+		lines := strings.Repeat("garbage\n", 10*logs.MaxLines)
+		began := time.Now()
+		err := maelstrom.Serve(strings.NewReader(lines), io.Discard, stderr, Options{LogLevel: slog.LevelDebug})
+		if took := time.Since(began); err != nil || took > 3*logs.FlushLimit {
+			t.Errorf("ended after %v: %v", took, err)
+		}
 	})
 }

@@ -3,22 +3,16 @@
 package systemtest
 
 import (
-	"bytes"
-	"encoding/json"
 	"flag"
 	"fmt"
-	"io"
 	"runtime"
-	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"maelraft/maelstrom"
 	"maelraft/raft"
 	"maelraft/scripts/short"
 )
@@ -37,18 +31,13 @@ func TestCutFollowerCatchesUp(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			every := min(*entries/5, 10_000)
 			c := startClusterWith(t, Options{Seed: 1, SnapshotEntries: every}, latency, three...)
-			defer c.close()
-			c.want("write_ok", "n1", "write", `"key":0,"value":0`)
-			leader := string(c.status("n1").Leader)
-			away := "n3"
-			if leader == "n3" {
-				away = "n2"
-			}
+			leader := c.ready()
+			away := c.others(leader)[1]
 			c.isolate(away, true)
 			before := c.status(leader).Applied
 			text := strings.Repeat("x", *pad)
 			write := func(n int) {
-				var boxes []chan map[string]json.RawMessage
+				var boxes []pending
 				for i := range n {
 					boxes = append(boxes, c.start(leader, "write", fmt.Sprintf(`"key":%d,"value":"%d%s"`, i, i, text)))
 				}
@@ -87,96 +76,46 @@ func TestLongRun(t *testing.T) { synctest.Test(t, testLongRun) }
 
 func testLongRun(t *testing.T) {
 	const clients, tenths = 48, 10
-	l := startLongRun(t)
-	defer l.close()
+	c := startCluster(t, 0, three...)
+	c.want("write_ok", "n1", "write", `"key":0,"value":0`)
 	var heap [tenths]float64
 	for tenth := range tenths {
 		busy := processTime()
-		l.run(clients, tenth*(*ops)/tenths/clients, (tenth+1)*(*ops)/tenths/clients)
+		c.runOperations(clients, tenth*(*ops)/tenths/clients, (tenth+1)*(*ops)/tenths/clients)
 		runtime.GC()
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
 		heap[tenth] = float64(m.HeapAlloc) / 1e6
-		t.Logf("tenth %2d: %6.0f operations per second of CPU time, %5.1f MB of heap, snapshot at %s",
-			tenth+1, float64(*ops/tenths)/(processTime()-busy).Seconds(), heap[tenth], l.snapshot())
+		t.Logf("tenth %2d: %6.0f operations per second of CPU time, %5.1f MB of heap, snapshot at %d",
+			tenth+1, float64(*ops/tenths)/(processTime()-busy).Seconds(), heap[tenth], c.status("n1").Snapshot)
 	}
 	// After the second tenth of a long run everything has its size. A short one shows only that
 	// nothing is far out of proportion.
 	if heap[tenths-1] > 2*heap[1]+20 {
 		t.Errorf("the heap grew from %.1f to %.1f MB", heap[1], heap[tenths-1])
 	}
-	if bad := l.bad.Load(); bad > 0 {
-		t.Errorf("%d requests were not served", bad)
-	}
 }
 
-// longRun is a network that remembers nothing and looks at nothing but where a line goes.
-type longRun struct {
-	stdin   map[string]io.Writer
-	feeds   []*feed
-	done    sync.WaitGroup
-	replies []chan []byte // by client
-	bad     atomic.Int64
-}
-
-func startLongRun(t *testing.T) *longRun {
-	l := &longRun{stdin: map[string]io.Writer{}}
-	for range 100 {
-		l.replies = append(l.replies, make(chan []byte, 1))
-	}
-	for _, id := range three {
-		f := newFeed()
-		l.feeds = append(l.feeds, f)
-		l.stdin[id] = f
-	}
-	for i, id := range three {
-		l.done.Go(func() {
-			if err := maelstrom.Serve(l.feeds[i], &lineWriter{take: l.route}, io.Discard, Options{Seed: 1}); err != nil {
-				t.Errorf("node %s: %v", id, err)
-			}
-		})
-		l.ask(i, id, `"type":"init","node_id":"`+id+`","node_ids":["n1","n2","n3"],"msg_id":1`)
-	}
-	for id := 1; !served(l.ask(len(l.replies)-1, "n1", fmt.Sprintf(`"type":"write","key":0,"value":0,"msg_id":%d`, id))); id++ {
-		t.Log("no leader yet")
-	}
-	return l
-}
-
-func (l *longRun) route(line []byte) {
-	const mark = `"dest":"`
-	_, rest, _ := bytes.Cut(line, []byte(mark))
-	dest, _, _ := bytes.Cut(rest, []byte{'"'})
-	if dest[0] == 'n' {
-		_, _ = l.stdin[string(dest)].Write(append(bytes.Clone(line), '\n'))
-		return
-	}
-	client, _ := strconv.Atoi(string(dest[1:]))
-	l.replies[client] <- bytes.Clone(line)
-}
-
-func (l *longRun) ask(client int, node, body string) []byte {
-	_, _ = io.WriteString(l.stdin[node], fmt.Sprintf(`{"id":7,"src":"c%d","dest":%q,"body":{%s}}`+"\n", client, node, body))
-	return <-l.replies[client]
-}
-
-// run lets every client do the operations from a number to another, one after the other.
-func (l *longRun) run(clients, from, to int) {
+// runOperations lets every client do the operations from a number to another, one after the other.
+// Each must succeed, or be a cas that does not match.
+func (c *cluster) runOperations(clients, from, to int) {
 	var all sync.WaitGroup
 	for client := range clients {
 		all.Go(func() {
+			name, node := fmt.Sprint("client", client), three[client%len(three)]
 			for i := from; i < to; i++ {
-				key := (i + client) % 10
-				op := fmt.Sprintf(`"type":"write","key":%d,"value":%d`, key, i)
+				kind, members := "write", fmt.Sprintf(`,"value":%d`, i)
 				switch i % 3 {
 				case 1:
-					op = fmt.Sprintf(`"type":"cas","key":%d,"from":%d,"to":%d`, key, i, i+1)
+					kind, members = "cas", fmt.Sprintf(`,"from":%d,"to":%d`, i, i+1)
 				case 2:
-					op = fmt.Sprintf(`"type":"read","key":%d`, key)
+					kind, members = "read", ""
 				}
-				reply := l.ask(client, three[client%len(three)], fmt.Sprintf(`%s,"msg_id":%d`, op, i+10))
-				if !served(reply) {
-					l.bad.Add(1)
+				members = fmt.Sprintf(`"key":%d%s`, (i+client)%10, members)
+				got := c.await(c.startAs(name, i+1, node, kind, members), 5*time.Second)
+				if !strings.Contains(got, "_ok") && got != "22" {
+					c.t.Errorf("%s of %s: %s", kind, name, got)
+					return
 				}
 				time.Sleep(time.Millisecond) // heartbeats, too, are to be sent
 			}
@@ -185,27 +124,9 @@ func (l *longRun) run(clients, from, to int) {
 	all.Wait()
 }
 
-// served says whether a reply is ok, or that a cas did not match.
-func served(reply []byte) bool {
-	return bytes.Contains(reply, []byte("_ok")) || bytes.Contains(reply, []byte(`"code":22`))
-}
-
 // processTime is how long the processors have worked for this process.
 func processTime() time.Duration {
 	var r syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &r)
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
-}
-
-func (l *longRun) snapshot() string {
-	_, rest, _ := bytes.Cut(l.ask(0, "n1", `"type":"status","msg_id":2`), []byte(`"snapshot":`))
-	index, _, _ := bytes.Cut(rest, []byte{','})
-	return string(index)
-}
-
-func (l *longRun) close() {
-	for _, f := range l.feeds {
-		_ = f.Close()
-	}
-	l.done.Wait()
 }

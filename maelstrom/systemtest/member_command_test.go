@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"encoding/json"
 	"errors"
 	"strings"
 	"testing"
@@ -38,7 +39,7 @@ func (c *dynamicCluster) wantCommand(name, line string, code int, text string) {
 
 func TestMemberAddBeforeAndAfterTheStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newDynamicCluster(t, true)
+		c := startDynamicCluster(t, true)
 		for range 2 {
 			c.wantCommand("n2", "add n4 n4:1", 0, "serve --id n4 --listen n4:1 --join n2:1")
 		}
@@ -46,9 +47,9 @@ func TestMemberAddBeforeAndAfterTheStart(t *testing.T) {
 		c.join("n4", incarnationA) // in place of the reservation
 		c.wantCommand("n2", "add n4 n4:1", 0, "n4 is already a voter.")
 
-		c.start("n5", incarnationB)
+		c.launchAs("n5", incarnationB)
 		c.wantCommand("n2", "add n5 n5:1", 0, "n5 is a voter.")
-		c.wantMembers("n3", "n1//voter n2//voter n3//voter n4@"+incarnationA+"/n4:1/voter "+
+		c.wantReported("n3", "n1//voter n2//voter n3//voter n4@"+incarnationA+"/n4:1/voter "+
 			"n5@"+incarnationB+"/n5:1/voter")
 		c.wantCommand("n5", "list --json", 0,
 			`"leader":"n1","members":[{"name":"n1","id":"n1","role":"voter"},`)
@@ -58,13 +59,13 @@ func TestMemberAddBeforeAndAfterTheStart(t *testing.T) {
 func TestMemberCommandsExplainRefusals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const refused = admin.ExitRefused
-		c := newDynamicCluster(t, true)
+		c := startDynamicCluster(t, true)
 		c.wantCommand("n1", "add n2 other:1", refused, "first run 'maelraft member remove n1:1 n2'")
 		c.wantCommand("n1", "add n4 n2:1", refused, "the node at n2:1 is n2")
 		c.wantCommand("n1", "remove n9", refused, "The members are n1, n2, n3.")
 		c.wantCommand("n1", "transfer n9", refused, "'maelraft member list n1:1'")
 		c.wantCommand("n1", "transfer n9", refused, "n9 is not a member")
-		c.start("n3", incarnationA) // it has lost its data
+		c.launchAs("n3", incarnationA) // it has lost its data
 		c.wantCommand("n1", "add n3 n3:1", refused, "the name n3 is in use")
 		time.Sleep(2 * time.Second)
 		c.wantCommand("n1", "transfer n3", refused, "unreachable")
@@ -78,12 +79,12 @@ func TestMemberCommandsExplainRefusals(t *testing.T) {
 
 func TestRemovingTheLeaderFailsNoWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newDynamicCluster(t, true)
+		c := startDynamicCluster(t, true)
 		replies := make(chan string)
 		const writes = 60
 		for i := range writes {
 			time.AfterFunc(time.Duration(i)*time.Millisecond, func() {
-				replies <- c.ask([]string{"n1", "n2", "n3"}[i%3], writeSeven)
+				replies <- c.askText([]string{"n1", "n2", "n3"}[i%3], writeSeven)
 			})
 		}
 		c.wantCommand("n1", "remove n1", 0, "n1 has been removed")
@@ -97,4 +98,21 @@ func TestRemovingTheLeaderFailsNoWrite(t *testing.T) {
 		c.wantCommand("n3", "remove n2", 0, "n2 has been removed")
 		c.wantCommand("n3", "remove n3", admin.ExitRefused, "n3 is the only voter")
 	})
+}
+
+// admin returns the member commands for a node.
+func (c *dynamicCluster) admin(name string, out *strings.Builder) *admin.Client {
+	find := func(address string) (admin.Node, bool) {
+		name := strings.TrimSuffix(address, ":1")
+		if !c.isRunning(name) {
+			return admin.Node{}, false
+		}
+		status := json.RawMessage(c.askText(name, `{"type":"status"}`))
+		return admin.Node{Address: address, Cluster: "test", Name: name, Status: status}, true
+	}
+	node, _ := find(name + ":1")
+	return &admin.Client{
+		Program: "maelraft", Node: node, Find: find, Out: out, Notes: out,
+		Ask: func(request []byte) []byte { return []byte(c.askText(name, string(request))) },
+	}
 }

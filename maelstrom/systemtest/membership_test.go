@@ -3,7 +3,6 @@ package systemtest
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,12 +19,12 @@ import (
 func (n *network) members(node, kind, what string) string {
 	n.t.Helper()
 	body := <-n.start(node, kind, what)
-	if code := body["code"]; code != nil {
+	if code := body.Get("code"); code != nil {
 		return string(code)
 	}
 	var now membersBody
-	if err := json.Unmarshal(body["configuration"], &now); err != nil || string(body["type"]) != quote(kind+"_ok") {
-		n.t.Errorf("%s at %s: %s", kind, node, body)
+	if err := json.Unmarshal(body.Get("configuration"), &now); err != nil || string(body.Get("type")) != quote(kind+"_ok") {
+		n.t.Errorf("%s at %s: %s", kind, node, body.Text())
 	}
 	text := fmt.Sprint(now.Voters)
 	for name, ids := range map[string][]raft.NodeID{" outgoing ": now.Outgoing, " learners ": now.Learners, " witnesses ": now.Witnesses} {
@@ -48,7 +47,6 @@ func TestMembershipRequests(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 3}, 10*time.Millisecond, five...)
-		defer c.close()
 		c.want("write_ok", "n1", "write", `"key":1,"value":0`)
 		for _, at := range five {
 			c.wantMembers("n1 n2 n3", at, "configuration", "")
@@ -90,7 +88,6 @@ func TestMembershipRequests(t *testing.T) {
 func TestMalformedMembershipRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 2}, 0, three...)
-		defer c.close()
 		c.want("write_ok", "n1", "write", `"key":1,"value":0`)
 		for _, at := range three {
 			for _, kind := range []string{"add_learner", "add_voter", "add_witness", "promote", "remove"} {
@@ -101,8 +98,8 @@ func TestMalformedMembershipRequests(t *testing.T) {
 			for _, what := range []string{``, `"voters":[]`, `"voters":null`, `"voters":"n1"`, `"voters":["n1","n1"]`, `"voters":["n1",2]`, `"voters":["n9"]`, `"node":"n1"`} {
 				c.want("12", at, "replace", what)
 			}
-			if answer := <-c.start(at, "replace", `"voters":["n1","n1"]`); !strings.Contains(string(answer["text"]), "each node once") {
-				t.Errorf("a node twice: %s", answer["text"])
+			if answer := <-c.start(at, "replace", `"voters":["n1","n1"]`); !strings.Contains(string(answer.Get("text")), "each node once") {
+				t.Errorf("a node twice: %s", answer.Get("text"))
 			}
 			c.wantMembers("n1 n2", at, "configuration", "")
 		}
@@ -113,13 +110,12 @@ func TestFailedChangesAreAnsweredInTime(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 3}, 10*time.Millisecond, five...)
-		defer c.close()
-		leader := c.leaderOf("n1")
+		leader := c.ready()
 		const timeout = backend.ChangeTimeoutFactor * clientTimeout
 		c.isolate("n5", true)
 		slow := c.start(leader, "add_voter", `"node":"n5"`)
 		time.Sleep(500 * time.Millisecond)
-		c.want("30", others(three, leader)[0], "remove", `"node":"n2"`)
+		c.want("30", c.others(leader)[0], "remove", `"node":"n2"`)
 		if got := c.await(slow, timeout); got != "14" {
 			t.Errorf("a voter that does not catch up: %s", got)
 		}
@@ -134,7 +130,7 @@ func TestFailedChangesAreAnsweredInTime(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		c.want("30", leader, "remove", `"node":"n5"`)
 		never := c.start(leader, "promote", `"node":"n5"`) // its leader has stepped down
-		for i, box := range []chan map[string]json.RawMessage{begun, never} {
+		for i, box := range []pending{begun, never} {
 			if got, want := c.await(box, timeout), []string{"13", "11"}[i]; got != want {
 				t.Errorf("without a majority: %s, want %s", got, want)
 			}
@@ -146,10 +142,9 @@ func TestFailedChangesAreAnsweredInTime(t *testing.T) {
 // nodes, and the new one becomes a voter.
 func TestNewMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		four := append(slices.Clone(three), "n4")
-		c := &cluster{network: newNetwork(t, time.Millisecond, four...)}
-		defer c.close()
 		dir := t.TempDir()
+		four := append(slices.Clone(three), "n4")
+		c := newCluster(t, time.Millisecond, four...)
 		start := func(id string, ids []string) {
 			c.launchNode(id, Options{Seed: 1, DataDir: filepath.Join(dir, id)})
 			c.initNode(id, ids)
@@ -160,8 +155,7 @@ func TestNewMachine(t *testing.T) {
 		c.want("write_ok", "n1", "write", `"key":1,"value":1`)
 		start("n4", four)
 		for _, id := range three {
-			_ = c.stdin[id].(io.Closer).Close() // no transfer, which would log the voters
-			synctest.Wait()
+			c.stop(id) // no transfer, which would log the voters
 			start(id, four)
 			c.serves(id)
 			if names := maelstrom.Founders(filepath.Join(dir, id)); len(names) != 3 {

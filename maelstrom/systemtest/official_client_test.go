@@ -38,8 +38,7 @@ func TestOfficialClientCarriesEveryMessage(t *testing.T) {
 	clientLog := standardLog(t)
 	var stdin, stdout [3]bytes.Buffer
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{network: newNetwork(t, time.Millisecond, three...)}
-		defer c.close()
+		c := newCluster(t, time.Millisecond, three...)
 		for i, id := range three {
 			c.run = func(ctx context.Context, in io.Reader, out, stderr io.Writer, o Options) error {
 				in, out = io.TeeReader(in, &stdin[i]), io.MultiWriter(out, &stdout[i])

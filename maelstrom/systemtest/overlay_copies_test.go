@@ -91,10 +91,9 @@ func (trial copiesTrial) sum(t *testing.T, copies bool) (total copiesCost) {
 func (trial copiesTrial) run(t *testing.T, seed uint64, copies bool, total *copiesCost) {
 	const mean = 50 * time.Millisecond
 	random := rand.New(rand.NewPCG(seed, 2))
-	c := &cluster{network: newNetwork(t, 0, trial.ids...)}
+	c := newCluster(t, 0, trial.ids...)
 	c.queued = func() time.Duration { return time.Duration(trial.draw(random) * float64(mean)) }
 	c.launch(Options{Seed: 1, Thrifty: true, Copies: copies})
-	defer c.close()
 
 	began := time.Now()
 	c.servesWithin(time.Minute, "n1")

@@ -1,17 +1,13 @@
 package systemtest
 
 import (
-	"encoding/json"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"maelraft/maelstrom"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/scripts/short"
 )
@@ -24,18 +20,10 @@ func fleet(n int) (ids []string) {
 	return ids
 }
 
-func bubble(t *testing.T, latency time.Duration, n int, test func(*testing.T, *cluster)) {
-	synctest.Test(t, func(t *testing.T) {
-		c := startCluster(t, latency, fleet(n)...)
-		defer c.close()
-		test(t, c)
-	})
-}
-
 // pendingRequest is a request in flight.
 type pendingRequest struct {
 	node, want string
-	box        chan map[string]json.RawMessage
+	box        pending
 }
 
 // load sends a write and a read to each of the nodes five times a second, and checks that all
@@ -57,16 +45,6 @@ func (c *cluster) load(d time.Duration, nodes ...string) {
 			return
 		}
 	}
-}
-
-// ready writes the key that load reads, and returns the leader.
-func (c *cluster) ready() (leader string) {
-	c.want("write_ok", c.ids[0], "write", `"key":"fixed","value":1`)
-	return string(c.status(c.ids[0]).Leader)
-}
-
-func (c *cluster) others(id string) []string {
-	return slices.DeleteFunc(slices.Clone(c.ids), func(other string) bool { return other == id })
 }
 
 // serveUntil checks that every node serves within a limit.
@@ -93,8 +71,6 @@ func ring(n, step int) func(from, to int) bool {
 func neighbours(n int) func(from, to int) bool {
 	return func(from, to int) bool { return to != (from+1)%n && from != (to+1)%n }
 }
-
-func none(int, int) bool { return false }
 
 // healed heals all links, and checks that relays stop within a second and that the leader stays.
 func (c *cluster) healed() {
@@ -126,7 +102,8 @@ func TestRingsServeAtEveryNode(t *testing.T) {
 		{"both ways", 5, neighbours(5), false, 860},
 	}) {
 		t.Run(r.name, func(t *testing.T) {
-			bubble(t, 10*time.Millisecond, r.nodes, func(t *testing.T, c *cluster) {
+			synctest.Test(t, func(t *testing.T) {
+				c := startCluster(t, 10*time.Millisecond, fleet(r.nodes)...)
 				if !r.cold {
 					c.ready()
 					time.Sleep(500 * time.Millisecond)
@@ -154,7 +131,6 @@ func TestStartInARing(t *testing.T) {
 		for seed := range short.Runs[uint64](5) {
 			synctest.Test(t, func(t *testing.T) {
 				c := startClusterWith(t, Options{Seed: seed + 1}, 10*time.Millisecond, fleet(3)...)
-				defer c.close()
 				c.cutAll(ring(3, step))
 				time.Sleep(600 * time.Millisecond)
 				for _, id := range c.ids {
@@ -173,7 +149,6 @@ func TestRingWithQuickHeartbeats(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, ElectionTimeout: 1000, Heartbeat: 20}, 10*time.Millisecond, fleet(3)...)
-		defer c.close()
 		c.cutAll(ring(3, 1))
 		time.Sleep(5 * time.Second)
 		c.serveUntil(0)
@@ -187,7 +162,8 @@ func TestFollowerCutFromItsLeader(t *testing.T) {
 		way   string
 	}{{3, "to it"}, {3, "from it"}, {5, "both"}}) {
 		t.Run(fmt.Sprintf("%d nodes, %s", cut.nodes, cut.way), func(t *testing.T) {
-			bubble(t, 10*time.Millisecond, cut.nodes, func(t *testing.T, c *cluster) {
+			synctest.Test(t, func(t *testing.T) {
+				c := startCluster(t, 10*time.Millisecond, fleet(cut.nodes)...)
 				leader := c.ready()
 				follower := c.others(leader)[0]
 				term := c.status(leader).Term
@@ -197,7 +173,7 @@ func TestFollowerCutFromItsLeader(t *testing.T) {
 				time.Sleep(time.Second)
 				c.load(time.Second, c.ids...)
 				c.healed()
-				if s := c.status(follower); s.Term != term || string(s.Leader) != leader {
+				if s := c.status(follower); s.Term != term || s.Leader != leader {
 					t.Errorf("the leader was %s in term %d and is %s in term %d", leader, term, s.Leader, s.Term)
 				}
 			})
@@ -213,7 +189,8 @@ func TestIsolatedNode(t *testing.T) {
 	// messages are wrapped, but are not more numerous than before.
 	for _, c := range short.Some([]struct{ n, measured int }{{3, 4}, {5, 17}}) {
 		n, measured := c.n, c.measured
-		bubble(t, 10*time.Millisecond, n, func(t *testing.T, c *cluster) {
+		synctest.Test(t, func(t *testing.T) {
+			c := startCluster(t, 10*time.Millisecond, fleet(n)...)
 			leader := c.ready()
 			alone := c.others(leader)[0]
 			term := c.status(leader).Term
@@ -229,7 +206,7 @@ func TestIsolatedNode(t *testing.T) {
 			c.load(200*time.Millisecond, c.others(alone)...)
 			c.isolate(alone, false)
 			time.Sleep(time.Second)
-			if s := c.status(alone); s.Term != term || string(s.Leader) != leader {
+			if s := c.status(alone); s.Term != term || s.Leader != leader {
 				t.Errorf("the leader was %s in term %d and is %s in term %d", leader, term, s.Leader, s.Term)
 			}
 			c.relayed()
@@ -245,7 +222,8 @@ func TestIsolatedNode(t *testing.T) {
 func TestNothingIsRelayedWithoutNeed(t *testing.T) {
 	t.Parallel()
 	for _, latency := range short.Some([]time.Duration{0, 200 * time.Millisecond}) {
-		bubble(t, latency, 5, func(t *testing.T, c *cluster) {
+		synctest.Test(t, func(t *testing.T) {
+			c := startCluster(t, latency, fleet(5)...)
 			c.serveUntil(3 * time.Second)
 			c.load(time.Second, c.ids...)
 			time.Sleep(2 * time.Second)
@@ -260,7 +238,8 @@ func TestNothingIsRelayedWithoutNeed(t *testing.T) {
 // would overtake others, be rejected and be sent again.
 func TestSlowLinkIsNoCut(t *testing.T) {
 	t.Parallel()
-	bubble(t, 10*time.Millisecond, 3, func(t *testing.T, c *cluster) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, 10*time.Millisecond, fleet(3)...)
 		leader := c.ready()
 		slow := c.others(leader)[0]
 		time.Sleep(time.Second)
@@ -268,8 +247,8 @@ func TestSlowLinkIsNoCut(t *testing.T) {
 		c.isolate(slow, true) // nothing of what is under way has arrived
 		for range 20 {
 			for _, id := range c.others(slow) {
-				c.line(id, fmt.Sprintf(`{"src":%q,"dest":%q,"body":{"type":"linked"}}`, slow, id))
-				c.line(slow, fmt.Sprintf(`{"src":%q,"dest":%q,"body":{"type":"linked"}}`, id, slow))
+				c.send(slow, id, `{"type":"linked"}`)
+				c.send(id, slow, `{"type":"linked"}`)
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
@@ -282,17 +261,18 @@ func TestSlowLinkIsNoCut(t *testing.T) {
 // A follower does not start an election while a long message from the leader is arriving.
 func TestLongLineIsNoSilence(t *testing.T) {
 	t.Parallel()
-	bubble(t, 10*time.Millisecond, 3, func(t *testing.T, c *cluster) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, 10*time.Millisecond, fleet(3)...)
 		leader := c.ready()
 		others := c.others(leader)
 		c.isolate(leader, true)
 		for range 8 { // twice the election timeout
 			for _, id := range others {
-				c.line(id, fmt.Sprintf(`{"src":%q,"dest":%q,"body":{"type":"talks"}}`, leader, id))
+				c.send(leader, id, `{"type":"talks"}`)
 			}
 			time.Sleep(50 * time.Millisecond)
 		}
-		if s := c.status(others[0]); string(s.Leader) != leader || s.Term != 1 {
+		if s := c.status(others[0]); s.Leader != leader || s.Term != 1 {
 			t.Errorf("%q leads in term %d", s.Leader, s.Term)
 		}
 	})
@@ -302,7 +282,6 @@ func TestRelaysAroundAFailover(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, ElectionTimeout: 300}, 10*time.Millisecond, fleet(3)...)
-		defer c.close()
 		leader := c.ready()
 		c.lightLoad(short.Runs(29))
 		if relays, _ := c.relayed(); relays > 0 {
@@ -340,7 +319,7 @@ func (c *cluster) serveAfterFailover(old string) {
 	c.want("write_ok", rest[0], "write", `"key":"fixed","value":1`)
 	c.t.Logf("outage %v", time.Since(began))
 	time.Sleep(2*time.Second - time.Since(began))
-	if got := string(c.status(rest[0]).Leader); got == old {
+	if got := c.status(rest[0]).Leader; got == old {
 		c.t.Errorf("still led by %s", got)
 	}
 }
@@ -348,14 +327,15 @@ func (c *cluster) serveAfterFailover(old string) {
 // Relayed round trips are longer. Soon after healing, they must no longer delay a failover.
 func TestDetoursDoNotSlowLaterFailovers(t *testing.T) {
 	t.Parallel()
-	bubble(t, 50*time.Millisecond, 5, func(t *testing.T, c *cluster) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, 50*time.Millisecond, fleet(5)...)
 		c.ready()
 		time.Sleep(time.Second)
 		c.cutAll(neighbours(5))
 		time.Sleep(2 * time.Second)
 		c.cutAll(none)
 		time.Sleep(2 * time.Second)
-		leader := string(c.status(c.ids[0]).Leader)
+		leader := c.status(c.ids[0]).Leader
 		began := time.Now()
 		c.isolate(leader, true)
 		for c.ask(c.others(leader)[0], "write", `"key":1,"value":1`) != "write_ok" {
@@ -375,7 +355,8 @@ func TestNoRelayStorm(t *testing.T) {
 	t.Parallel()
 	for _, c := range short.Some([]struct{ nodes, measured int }{{7, 580}, {9, 1000}}) { // relays a second
 		n, measured := c.nodes, c.measured
-		bubble(t, 10*time.Millisecond, n, func(t *testing.T, c *cluster) {
+		synctest.Test(t, func(t *testing.T) {
+			c := startCluster(t, 10*time.Millisecond, fleet(n)...)
 			c.ready()
 			random := rand.New(rand.NewPCG(1, uint64(n)))
 			c.cutAll(func(int, int) bool { return random.IntN(2) == 0 })
@@ -400,35 +381,24 @@ func TestNoRelayStorm(t *testing.T) {
 
 // lone is n1 of three nodes, and the messages that it has sent to its peers, which the test plays.
 type lone struct {
-	*network
+	*cluster
 	printed []jsonl.Message
 }
 
 // alone runs a test with n1, which has received its init if joined is true.
 func alone(t *testing.T, joined bool, test func(*lone)) {
 	synctest.Test(t, func(t *testing.T) {
-		l := &lone{network: newNetwork(t, 0, "n1", "n2", "n3")}
-		f := newFeed()
-		l.attach("n1", f)
-		out := &lineWriter{take: func(line []byte) {
-			m, err := jsonl.Parse(slices.Clone(line))
-			if err == nil && strings.HasPrefix(m.Dest, "c") {
-				l.network.route("n1", line)
-				return
-			}
+		l := &lone{cluster: newCluster(t, 0, three...)}
+		l.watch(func(_ string, line []byte) {
+			m, _ := jsonl.Parse(line) // the network has checked it
 			l.printed = append(l.printed, m)
-		}}
-		done := make(chan error)
-		go func() { done <- maelstrom.Serve(f, out, io.Discard, Options{Seed: 1, ElectionTimeout: 10_000}) }()
+		})
+		l.discard("n2", "n3")
+		l.launchNode("n1", Options{Seed: 1, ElectionTimeout: 10_000})
 		if joined {
-			l.expect("c0", "1")
-			l.line("n1", `{"src":"c0","dest":"n1","body":{"type":"init","node_id":"n1","node_ids":["n3","n2","n1"],"msg_id":1}}`)
+			l.initNode("n1", []string{"n3", "n2", "n1"})
 		}
 		test(l)
-		_ = f.Close()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
 	})
 }
 
@@ -439,7 +409,7 @@ const preVote = `{"type":"pre_vote","term":1,` +
 func (l *lone) relays(src, from, to, heard string) (sent []string) {
 	synctest.Wait() // until n1 prints nothing any more
 	l.printed = nil
-	l.line("n1", fmt.Sprintf(`{"src":%q,"dest":"n1","body":{"type":"relay","from":%q,"to":%q,"heard":%q,"body":%s}}`, src, from, to, heard, preVote))
+	l.send(src, "n1", relay(from, to, heard, preVote))
 	synctest.Wait()
 	for _, m := range l.printed {
 		if m.Body.Type() == "relay" {
@@ -476,7 +446,7 @@ func TestWhatIsRelayed(t *testing.T) {
 			}
 		}
 		l.wantRelays("n3", "n3", "n2", "", "n3 to n2 at n2") // n2 has been heard
-		l.line("n1", `{"src":"n3","dest":"n1","body":`+preVote+`}`)
+		l.send("n3", "n1", preVote)
 		l.wantRelays("n2", "n2", "n3", "", "n2 to n3 at n3")
 	})
 	alone(t, true, func(l *lone) {

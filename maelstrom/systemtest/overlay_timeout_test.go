@@ -1,11 +1,8 @@
 package systemtest
 
 import (
-	"cmp"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -15,17 +12,17 @@ import (
 	"maelraft/scripts/short"
 )
 
+// readIndex is a peer's message that changes nothing.
+const readIndex = `{"type":"read_index","term":0,"message":{}}`
+
 // timeToError returns how long a node without a quorum takes to reject a read, which arrives right
 // behind a peer's message that has ended a silence.
 func timeToError(t *testing.T, o Options, silentFor time.Duration) (took time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{network: newNetwork(t, 0, "n1", "n2")}
-		defer c.close()
-		c.attach("n2", io.Discard)
-		c.launchNode("n1", o)
-		c.initNode("n1", c.ids)
+		c := newCluster(t, 0, "n1", "n2")
+		c.launchAlone("n1", o)
 		time.Sleep(silentFor)
-		c.line("n1", `{"src":"n2","dest":"n1","body":{"type":"read_index","term":0,"message":{}}}`)
+		c.send("n2", "n1", readIndex)
 		began := time.Now()
 		if got := c.await(c.start("n1", "read", `"key":1`), time.Hour); got != "11" {
 			t.Errorf("got %s, want 11", got)
@@ -51,13 +48,12 @@ func TestQueueDelayShortensTheTimeout(t *testing.T) {
 	const ms = time.Millisecond
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 10*ms, three...)
-		defer c.close()
 		c.want("write_ok", "n1", "write", `"key":1,"value":1`)
 		for _, id := range three {
 			c.isolate(id, true)
 		}
 		time.Sleep(time.Second)
-		late := func() { c.line("n1", `{"src":"n2","dest":"n1","body":{"type":"read_index","term":0,"message":{}}}`) }
+		late := func() { c.send("n2", "n1", readIndex) }
 		for _, test := range []struct {
 			what   string
 			before func()
@@ -94,10 +90,9 @@ func TestEveryRequestIsAnsweredInTime(t *testing.T) {
 	for _, mean := range short.Some(means) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(1, uint64(mean)))
-			c := &cluster{network: newNetwork(t, 0, five...)}
+			c := newCluster(t, 0, five...)
 			c.queued = func() time.Duration { return time.Duration(min(random.ExpFloat64(), 6) * float64(mean)) }
 			c.launch(Options{Seed: 1})
-			defer c.close()
 			limit := max(clientTimeout, 10*mean)
 			span := time.Duration(max(120/short.Step, 4)) * limit // as many cuts, however long the delays are
 			var clients sync.WaitGroup
@@ -144,72 +139,6 @@ func (c *cluster) client(i int, limit, span time.Duration, all *tally) {
 		}
 		all.mu.Unlock()
 	}
-}
-
-// queue delivers messages to one node as Maelstrom does: it takes the one that is due first and
-// sleeps until it is due, while all later arrivals wait.
-type queue struct {
-	stdin io.Writer
-	delay func() time.Duration
-
-	mu     sync.Mutex
-	filled sync.Cond
-	parts  []parcel
-	closed bool
-}
-
-type parcel struct {
-	due  time.Time
-	text []byte
-}
-
-func newQueue(stdin io.Writer, delay func() time.Duration) *queue {
-	q := &queue{stdin: stdin, delay: delay}
-	q.filled.L = &q.mu
-	return q
-}
-
-func (q *queue) run() {
-	for {
-		q.mu.Lock()
-		for len(q.parts) == 0 && !q.closed {
-			q.filled.Wait()
-		}
-		if q.closed {
-			q.mu.Unlock()
-			return
-		}
-		first := q.parts[0]
-		q.parts = q.parts[1:]
-		q.mu.Unlock()
-		time.Sleep(time.Until(first.due))
-		_, _ = q.stdin.Write(first.text)
-	}
-}
-
-func (q *queue) put(text []byte, delay time.Duration) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	p := parcel{time.Now().Add(delay), text}
-	at, _ := slices.BinarySearchFunc(q.parts, p, func(a, b parcel) int {
-		return cmp.Or(a.due.Compare(b.due), -1) // behind its equals
-	})
-	q.parts = slices.Insert(q.parts, at, p)
-	q.filled.Signal()
-}
-
-// Write takes a client's line, which is due at once.
-func (q *queue) Write(text []byte) (int, error) {
-	q.put(slices.Clone(text), 0)
-	return len(text), nil
-}
-
-func (q *queue) Close() error {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.closed = true
-	q.filled.Signal()
-	return nil
 }
 
 // With Options.Prompt, the node does not assume that a request has waited in a queue.

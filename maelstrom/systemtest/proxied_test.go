@@ -3,12 +3,9 @@ package systemtest
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"maelraft/maelstrom"
 )
 
 // testMember is a real node n1, the only member. The test plays n2, which forwards requests.
@@ -18,34 +15,28 @@ type testMember struct {
 }
 
 func startMember(t *testing.T) *testMember {
-	o := &testMember{cluster: &cluster{network: newNetwork(t, 0, "n1", "n2")}, replies: make(chan proxyOKBody, 100)}
-	f := newFeed()
-	o.ends = append(o.ends, f)
-	o.attach("n1", f)
-	o.attach("n2", &lineWriter{take: func(line []byte) {
+	o := &testMember{newCluster(t, 0, "n1", "n2"), make(chan proxyOKBody, 100)}
+	o.watch(func(_ string, line []byte) {
 		var m struct{ Body proxyOKBody }
 		if err := json.Unmarshal(line, &m); err == nil && m.Body.Type == "proxy_ok" {
 			o.replies <- m.Body
 		}
-	}})
-	o.done.Go(func() {
-		if err := maelstrom.Serve(f, o.stdout("n1"), io.Discard, Options{Seed: 1, InitialVoters: 1}); err != nil {
-			t.Error(err)
-		}
 	})
-	box := o.expect("c9", "1")
-	o.line("n1", `{"src":"c9","dest":"n1","body":{"type":"init","node_id":"n1","node_ids":["n1","n2"],"msg_id":1}}`)
-	if got := o.await(box, time.Second); got != "init_ok" {
-		t.Fatal(got)
-	}
+	o.launchAlone("n1", Options{Seed: 1, InitialVoters: 1})
 	time.Sleep(time.Second)
 	return o
+}
+
+// attempt returns a proxy's message with a request of the client c5.
+func attempt(number, life uint64, request string) string {
+	return fmt.Sprintf(`{"type":"proxy","number":%d,"life":%d,"patience_us":500000,"seen":0,`+
+		`"client":"c5","body":%s}`, number, life, request)
 }
 
 // pass sends an attempt, and returns the type or the code of its reply, "-" for a reply without a
 // body, or "" for no reply.
 func (o *testMember) pass(number, life uint64, body string) string {
-	o.line("n1", fmt.Sprintf(`{"src":"n2","dest":"n1","body":{"type":"proxy","number":%d,"life":%d,"patience_us":500000,"seen":0,"client":"c5","body":%s}}`, number, life, body))
+	o.send("n2", "n1", attempt(number, life, body))
 	select {
 	case r := <-o.replies:
 		reply, _ := r.Body.(map[string]any)
@@ -66,7 +57,6 @@ func (o *testMember) pass(number, life uint64, body string) string {
 func TestEachAttemptIsServedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := startMember(t)
-		defer o.close()
 		write := func(id int) string { return fmt.Sprintf(`{"type":"write","key":1,"value":%d,"msg_id":%d}`, id, id) }
 		for i, c := range []struct {
 			number, life uint64
@@ -112,7 +102,6 @@ func TestEachAttemptIsServedOnce(t *testing.T) {
 func TestFailedCASIsRememberedForRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := startMember(t)
-		defer o.close()
 		o.want("write_ok", "n1", "write", `"key":1,"value":0`)
 		const cas = `{"type":"cas","key":1,"from":1,"to":2,"msg_id":1}`
 		for number := range uint64(2) {
@@ -128,15 +117,11 @@ func TestFailedCASIsRememberedForRetries(t *testing.T) {
 func TestForwardedRequestIsNotForwardedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := startMember(t)
-		defer o.close()
 		o.wantMembers("n1 learners n2", "n1", "add_learner", `"node":"n2"`)
-		o.ends[0].Close()
-		o.done.Wait()
+		o.close()
 
 		out := startProxy(t)
-		defer out.close()
-		body := `{"type":"write","key":1,"value":1,"msg_id":1}`
-		out.line("n3", `{"src":"n1","dest":"n3","body":{"type":"proxy","number":1,"life":1,"patience_us":500000,"seen":0,"client":"c5","body":`+body+`}}`)
+		out.send("n1", "n3", attempt(1, 1, `{"type":"write","key":1,"value":1,"msg_id":1}`))
 		if p, more := out.next(); more {
 			t.Errorf("passed on: %+v", p)
 		}

@@ -3,13 +3,11 @@ package systemtest
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"maelraft/maelstrom"
 	"maelraft/raft"
 	"maelraft/scripts/short"
 )
@@ -19,7 +17,6 @@ func TestNonMemberFindsAMember(t *testing.T) {
 	for _, latency := range short.Some([]time.Duration{5 * time.Millisecond, 50 * time.Millisecond}) {
 		synctest.Test(t, func(t *testing.T) {
 			c := startClusterWith(t, Options{Seed: 1, InitialVoters: 3}, latency, five...)
-			defer c.close()
 			c.want("write_ok", "n5", "write", `"key":1,"value":0`)
 			for i, linked := range []string{"n1", "n2", "n3"} {
 				for _, other := range five {
@@ -56,7 +53,6 @@ func TestRemovedWhileCutOff(t *testing.T) {
 	for _, latency := range short.Some([]time.Duration{5 * time.Millisecond, 50 * time.Millisecond}) {
 		synctest.Test(t, func(t *testing.T) {
 			c := startClusterWith(t, Options{Seed: 1}, latency, five...)
-			defer c.close()
 			c.want("write_ok", "n2", "write", `"key":1,"value":0`)
 			time.Sleep(2 * time.Second)
 			c.isolate("n5", true)
@@ -81,7 +77,6 @@ func TestRemovedWhileCutOff(t *testing.T) {
 func TestAllReplacedWhileCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 3}, 5*time.Millisecond, five...)
-		defer c.close()
 		c.want("write_ok", "n2", "write", `"key":1,"value":0`)
 		c.isolate("n1", true)
 		time.Sleep(time.Second)
@@ -114,28 +109,20 @@ type testProxy struct {
 }
 
 func startProxy(t *testing.T) *testProxy {
-	o := &testProxy{cluster: &cluster{network: newNetwork(t, 0, three...)}, attempts: make(chan sentAttempt, 1<<17), life: 1, applied: 5}
-	f := newFeed()
-	o.ends = append(o.ends, f)
-	o.attach("n3", f)
-	for _, id := range three[:2] {
-		o.attach(id, &lineWriter{take: func(line []byte) {
-			var m struct{ Body proxyBody }
-			if err := json.Unmarshal(line, &m); err == nil && m.Body.Type == "proxy" {
-				o.attempts <- sentAttempt{m.Body, id}
-			}
-		}})
+	o := &testProxy{
+		cluster: newCluster(t, 0, three...), attempts: make(chan sentAttempt, 1<<17),
+		life: 1, applied: 5,
 	}
-	o.done.Go(func() {
-		if err := maelstrom.Serve(f, o.stdout("n3"), io.Discard, Options{Seed: 1, InitialVoters: 2}); err != nil {
-			t.Error(err)
+	o.watch(func(_ string, line []byte) {
+		var m struct {
+			Dest string
+			Body proxyBody
+		}
+		if err := json.Unmarshal(line, &m); err == nil && m.Body.Type == "proxy" {
+			o.attempts <- sentAttempt{m.Body, m.Dest}
 		}
 	})
-	box := o.expect("c9", "1")
-	o.line("n3", `{"src":"c9","dest":"n3","body":{"type":"init","node_id":"n3","node_ids":["n1","n2","n3"],"msg_id":1}}`)
-	if got := o.await(box, time.Second); got != "init_ok" {
-		t.Fatal(got)
-	}
+	o.launchAlone("n3", Options{Seed: 1, InitialVoters: 2})
 	time.Sleep(silence)
 	return o
 }
@@ -150,7 +137,13 @@ func (o *testProxy) reply(p sentAttempt, body string) {
 		_ = json.Unmarshal(p.Body, &asked)
 		body = `,"body":` + strings.ReplaceAll(body, "#", fmt.Sprint(asked.MsgID))
 	}
-	o.line("n3", fmt.Sprintf(`{"src":%q,"dest":"n3","body":{"type":"proxy_ok","number":%d,"life":%d,"applied":%d%s}}`, p.to, p.Number, o.life, o.applied, body))
+	o.replyWith(p, body)
+}
+
+// replyWith answers an attempt with further fields, each of which follows a comma.
+func (o *testProxy) replyWith(p sentAttempt, fields string) {
+	o.send(p.to, "n3", fmt.Sprintf(`{"type":"proxy_ok","number":%d,"life":%d,"applied":%d%s}`,
+		p.Number, o.life, o.applied, fields))
 }
 
 // next returns the next attempt that is meant for the members' current incarnation.
@@ -236,7 +229,6 @@ func TestProxyOutcomes(t *testing.T) {
 	for _, c := range proxyCases() {
 		synctest.Test(t, func(t *testing.T) {
 			o := startProxy(t)
-			defer o.close()
 			box := o.start("n3", c.kind, c.what)
 			for i := 0; ; i++ {
 				answer := c.answers[min(i, len(c.answers)-1)]
@@ -264,7 +256,6 @@ func TestMemberRestarts(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			o := startProxy(t)
-			defer o.close()
 			box := o.start("n3", "write", `"key":1,"value":1`)
 			if _, ok := o.next(); !ok { // is lost, or executed
 				t.Fatal("nothing is passed on")
@@ -280,7 +271,7 @@ func TestMemberRestarts(t *testing.T) {
 				}
 				o.reply(p, c.answer)
 			}
-			for _, box := range []chan map[string]json.RawMessage{box, again} {
+			for _, box := range []pending{box, again} {
 				if got := o.await(box, time.Millisecond); got != c.want {
 					t.Errorf("got %s, want %s", got, c.want)
 				}
@@ -294,7 +285,6 @@ func TestMemberRestarts(t *testing.T) {
 func TestAttemptsCarryTheSameSeenIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := startProxy(t)
-		defer o.close()
 		for range 2 {
 			o.start("n3", "write", `"key":1,"value":1`)
 			first, _ := o.next()
@@ -321,13 +311,11 @@ func TestAttemptsCarryTheSameSeenIndex(t *testing.T) {
 func TestNewRequestAfterAPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := startProxy(t)
-		defer o.close()
 		for i := range 2 {
 			box := o.start("n3", "write", `"key":1,"value":1`)
 			p, _ := o.next()
 			if i > 0 {
-				o.line("n3", fmt.Sprintf(`{"src":%q,"dest":"n3","body":{"type":"proxy_ok","number":%d,"life":%d,"applied":%d,"forgotten":true,`+
-					`"body":{"type":"error","code":13}}}`, p.to, p.Number, o.life, o.applied))
+				o.replyWith(p, `,"forgotten":true,"body":{"type":"error","code":13}`)
 				p, _ = o.next()
 			}
 			o.reply(p, okOf("write"))
@@ -344,7 +332,6 @@ func TestNewRequestAfterAPause(t *testing.T) {
 func TestProxyNeedsOneRoundTripAfterAPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 3}, 160*time.Millisecond, five...)
-		defer c.close()
 		time.Sleep(10 * time.Second)
 		for range 2 { // until it knows the members
 			c.await(c.start("n5", "read", `"key":1`), 2*time.Second)
@@ -361,7 +348,6 @@ func TestProxyNeedsOneRoundTripAfterAPause(t *testing.T) {
 func TestChangeFindsOneMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := startProxy(t)
-		defer o.close()
 		box := o.start("n3", "remove", `"node":"n1"`)
 		gone := <-o.attempts
 		p, _ := o.next()
@@ -381,7 +367,6 @@ func TestChangeFindsOneMember(t *testing.T) {
 func TestLargeRequestsHaveFewAttempts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := startProxy(t)
-		defer o.close()
 		o.start("n3", "write", `"key":1,"value":"`+strings.Repeat("x", maxSmallReply)+`"`)
 		copies := 0
 		for _, more := o.next(); more; _, more = o.next() {
@@ -397,7 +382,6 @@ func TestLargeRequestsHaveFewAttempts(t *testing.T) {
 func TestNoHedgingUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := startProxy(t)
-		defer o.close()
 		for i := range 20 {
 			value := strings.Repeat("x", 512)
 			asked := o.start("n3", "write", `"key":1,"value":"`+value+`"`)
@@ -424,7 +408,7 @@ func TestProxiedRequestsAreBoundedAndAnsweredAtExit(t *testing.T) {
 		p, _ := o.next()
 		o.reply(p, `{"type":"read_ok","value":1,"in_reply_to":#}`)
 		o.await(first, time.Millisecond)
-		var boxes []chan map[string]json.RawMessage
+		var boxes []pending
 		const fitting = maxPendingBytes / (32<<10 + 64) // each counts for 32 KiB and its length
 		for i := range fitting {
 			boxes = append(boxes, o.start("n3", []string{"write", "read"}[i%2], `"key":1,"value":1`))

@@ -4,39 +4,12 @@ package systemtest
 // one, before or after its init. These tests use only the node's stdin and stdout.
 
 import (
-	"encoding/json"
-	"fmt"
-	"io"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 )
-
-// restart ends a node's process without a handover and starts a new one, which has no init yet.
-func (c *cluster) restart(id string, o Options) {
-	_ = c.stdin[id].(io.Closer).Close()
-	synctest.Wait()
-	c.launchNode(id, o)
-}
-
-// record collects the lines that other nodes send to a node. The function returns those so far.
-func (n *network) record(id string) func() []string {
-	var lines []string
-	n.watch(func(_ string, line []byte) {
-		var m struct{ Dest string }
-		if json.Unmarshal(line, &m) == nil && m.Dest == id {
-			lines = append(lines, string(line))
-		}
-	})
-	return func() []string {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		return slices.Clone(lines)
-	}
-}
 
 // Everything that the old process received is delivered again: RPCs, their replies and relays,
 // with stamps and lease promises from a clock that was far ahead of the new process's.
@@ -51,8 +24,7 @@ func TestOldPeerMessagesAfterRestart(t *testing.T) {
 
 func testOldPeerMessages(t *testing.T, role, victim string) {
 	o := Options{Seed: 1, Reads: "lease", DataDir: filepath.Join(t.TempDir(), "{node}")}
-	c := &cluster{network: newNetwork(t, time.Millisecond, three...)}
-	defer c.close()
+	c := newCluster(t, time.Millisecond, three...)
 	recorded := c.record(victim)
 	c.launch(o)
 	time.Sleep(8 * time.Second)
@@ -107,29 +79,22 @@ func TestOldClientMessagesAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := Options{Seed: 1, DataDir: filepath.Join(t.TempDir(), "{node}")}
 		c := startClusterWith(t, o, 0, "n1")
-		defer c.close()
-		write := func(client string, value int) {
-			c.line("n1", fmt.Sprintf(
-				`{"src":%q,"dest":"n1","body":{"type":"write","key":1,"value":%d,"msg_id":1}}`, client, value))
-		}
 		writeOnce := func() {
 			t.Helper()
-			reply := c.expect("c2", "1")
-			write("c2", 1)
+			reply := c.startAs("c2", 1, "n1", "write", `"key":1,"value":1`)
 			if got := c.await(reply, 5*time.Second); got != "write_ok" {
 				t.Errorf("write: %s", got)
 			}
-			delete(c.replies, "c2 1") // each delivery gets a reply
 		}
 		writeOnce()
 		c.want("write_ok", "n1", "write", `"key":1,"value":2`)
 
 		c.restart("n1", o)
-		write("c3", 3) // the network knows no c3, so any reply fails the test
+		c.send("c3", "n1", `{"type":"write","key":1,"value":3,"msg_id":1}`) // any reply fails the test
 		c.initNode("n1", c.ids)
 		c.until(time.Now().Add(5*time.Second), "read_ok 2", "n1", "read", `"key":1`)
 		writeOnce()
-		c.line("n1", `{"src":"lin-kv","dest":"n1","body":{"type":"read_ok","value":4,"in_reply_to":1}}`)
+		c.send("lin-kv", "n1", `{"type":"read_ok","value":4,"in_reply_to":1}`)
 		c.initNode("n1", c.ids)
 		c.want("read_ok 2", "n1", "read", `"key":1`)
 	})
@@ -147,14 +112,8 @@ func TestOldProxyRepliesAfterRestart(t *testing.T) {
 					o.DataDir = filepath.Join(t.TempDir(), "{node}")
 				}
 				c := startClusterWith(t, o, time.Millisecond, "n1", "n2")
-				defer c.close()
 				recorded := c.record("n2")
-				read := func(client string) chan map[string]json.RawMessage {
-					reply := c.expect(client, "1")
-					c.line("n2", fmt.Sprintf(
-						`{"src":%q,"dest":"n2","body":{"type":"read","key":1,"msg_id":1}}`, client))
-					return reply
-				}
+				read := func(client string) pending { return c.startAs(client, 1, "n2", "read", `"key":1`) }
 				time.Sleep(time.Second)
 				c.want("write_ok", "n1", "write", `"key":1,"value":1`)
 				if got := c.await(read("c2"), time.Second); got != "read_ok 1" {
@@ -185,7 +144,6 @@ func TestOldProxiedRequestsAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := Options{Seed: 1, InitialVoters: 1, DataDir: filepath.Join(t.TempDir(), "{node}")}
 		c := startClusterWith(t, o, time.Millisecond, three...)
-		defer c.close()
 		recorded := c.record("n1")
 		time.Sleep(time.Second)
 		c.want("add_learner_ok", "n3", "add_learner", `"node":"n2"`)

@@ -33,14 +33,6 @@ type chain struct {
 // outcome is how a request to a simulated node has ended.
 type outcome = sim.Outcome[result]
 
-func number(i int) kv.Value {
-	v, err := kv.ParseValue([]byte(fmt.Sprint(i)))
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 // next sends the next operation, to a node that depends on nothing but the number of the request.
 func (c *chain) next() {
 	if *c.stopped {
@@ -87,21 +79,6 @@ func (c *chain) ended(op kv.Command, o outcome) {
 	}
 }
 
-// replica is the machine of a node, and the store inside it.
-type replica struct {
-	*session.Machine[kv.Command, kv.Result]
-	store *kv.Store
-}
-
-func newReplica() driver.StateMachine[command, result] {
-	store := kv.New()
-	m, err := session.New(store, kv.Digest, session.Limits{Answers: 8})
-	if err != nil {
-		panic(err)
-	}
-	return replica{m, store}
-}
-
 // digest tells apart states of the store or of what is remembered of requests.
 func digest(m driver.StateMachine[command, result]) uint64 {
 	h := fnv.New64a()
@@ -131,7 +108,9 @@ func exactlyOnce(t *testing.T, s sim.Swarm) (total int) {
 	t.Helper()
 	config := raft.Settings{FirstElection: silence, NoEarlyCommit: s.Seed%2 == 0, NoThrift: s.Seed%4 > 1}
 	config.StreamSnapshots = true
-	c := sim.New(s.Seed, s.Nodes, config, newReplica, codec)
+	c := sim.New(s.Seed, s.Nodes, config, func() driver.StateMachine[command, result] {
+		return newReplica(session.Limits{Answers: 8})
+	}, codec)
 	c.Digest = digest
 	stopped := false
 	var chains []*chain

@@ -76,9 +76,7 @@ func TestEveryCopyGetsTheFirstAnswer(t *testing.T) {
 	for seed := range uint64(max(4/short.Step, 2)) {
 		config := raft.Settings{NoEarlyCommit: seed%2 == 0, SnapshotEntries: 20, TrailingBytes: 300, ChunkBytes: 100}
 		c := &copies{t: t, Cluster: sim.New(seed, 3, config, func() driver.StateMachine[command, result] {
-			store := kv.New()
-			m, _ := session.New(store, kv.Digest, session.Limits{})
-			return replica{m, store}
+			return newReplica(session.Limits{})
 		}, codec)}
 		c.Digest = digest
 		c.Network = sim.Network{Latency: 5 * time.Millisecond}
@@ -135,25 +133,15 @@ func TestEveryCopyGetsTheFirstAnswer(t *testing.T) {
 func TestNumbersInAnyOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, time.Millisecond, three...)
-		defer c.close()
-		ask := func(id int, value int) string {
-			box := c.expect("c1", fmt.Sprint(id))
-			delete(c.replies, fmt.Sprint("c1 ", id)) // each number may be answered as often as it is used here
-			c.send(three[id%3], "write", fmt.Sprint(id), fmt.Sprintf(`"key":1,"value":%d`, value))
-			return c.await(box, time.Second)
+		write := func(want string, id, value int) {
+			t.Helper()
+			c.retry(want, three[id%3], id, "write", fmt.Sprintf(`"key":1,"value":%d`, value))
 		}
 		for i := range 200 {
-			id := (i*7919+13)%100_000 + 10
-			if got := ask(id, i); got != "write_ok" {
-				t.Fatalf("request %d, number %d: %s", i, id, got)
-			}
+			write("write_ok", (i*7919+13)%100_000+10, i)
 		}
-		if got := ask(13+10, -1); got != "12" {
-			t.Errorf("a number that was used for another operation: %s", got)
-		}
-		if got := ask(13+10, 0); got != "write_ok" {
-			t.Errorf("a copy: %s", got)
-		}
+		write("12", 13+10, -1)      // the first number, with another operation
+		write("write_ok", 13+10, 0) // a retry
 	})
 }
 
@@ -161,18 +149,9 @@ func TestNumbersInAnyOrder(t *testing.T) {
 func TestDeletesOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, time.Millisecond, three...)
-		defer c.close()
-		remove := func(node string) string {
-			box := c.expect("c1", "7")
-			delete(c.replies, "c1 7")
-			c.send(node, "delete", "7", `"key":1`)
-			return c.await(box, time.Second)
-		}
 		for i, node := range three {
 			c.want("write_ok", node, "write", fmt.Sprintf(`"key":1,"value":%d`, i))
-			if got := remove(node); got != "delete_ok" {
-				t.Errorf("copy %d: %s", i, got)
-			}
+			c.retry("delete_ok", node, 7, "delete", `"key":1`)
 			want := fmt.Sprint("read_ok ", i)
 			if i == 0 {
 				want = "20"

@@ -19,10 +19,7 @@ import (
 func TestRulesBelongToVersions(t *testing.T) {
 	t.Parallel()
 	const hashOfVersion7 = 7416347636740644124
-	machine, err := session.New(kv.New(), kv.Digest, session.Limits{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	machine := newReplica(session.Limits{})
 	results := fnv.New64a()
 	index := raft.Index(0)
 	apply := func(client string, id uint64, op kv.Command) kv.Status {

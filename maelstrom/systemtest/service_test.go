@@ -16,20 +16,6 @@ import (
 	"maelraft/raft/wal"
 )
 
-// retry sends a request with a given msg_id, which may have been used before, and checks the reply.
-func (n *network) retry(want, node string, msgID int, typ, members string) {
-	n.t.Helper()
-	id := fmt.Sprint(msgID)
-	reply := n.expect("c1", id)
-	n.mu.Lock()
-	delete(n.replies, "c1 "+id)
-	n.mu.Unlock()
-	n.send(node, typ, id, members)
-	if got := n.await(reply, 5*time.Second); got != want {
-		n.t.Errorf("%s %d at %s: got %q, want %q", typ, msgID, node, got, want)
-	}
-}
-
 // A retry gets the first result at a member, through a proxy, at a node that has caught up by a
 // snapshot, and after a restart, although the memory of that result has changed since.
 func TestServiceExecutesRetriesOnce(t *testing.T) {

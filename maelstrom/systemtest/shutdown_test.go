@@ -1,10 +1,9 @@
 package systemtest
 
 import (
-	"context"
-	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -17,10 +16,8 @@ import (
 func TestTermination(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, ElectionTimeout: 1000}, 5*time.Millisecond, three...) // without a transfer there is no leader for 1 s
-		defer c.close()
-		c.want("write_ok", "n1", "write", `"key":1,"value":1`)
-		leader := string(c.status("n1").Leader)
-		var boxes []chan map[string]json.RawMessage
+		leader := c.ready()
+		var boxes []pending
 		for k := range 50 {
 			boxes = append(boxes, c.start(leader, "write", fmt.Sprintf(`"key":%d,"value":1`, k)))
 		}
@@ -30,7 +27,7 @@ func TestTermination(t *testing.T) {
 				t.Errorf("a request was answered %s", got)
 			}
 		}
-		rest := others(three, leader)
+		rest := c.others(leader)
 		if a, b := c.status(rest[0]), c.status(rest[1]); a.Role != "leader" && b.Role != "leader" {
 			t.Errorf("%s is %s and %s is %s", rest[0], a.Role, rest[1], b.Role)
 		}
@@ -42,9 +39,7 @@ func TestTermination(t *testing.T) {
 func TestTerminationAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 5*time.Millisecond, three...)
-		defer c.close()
-		c.want("write_ok", "n1", "write", `"key":1,"value":1`)
-		leader := string(c.status("n1").Leader)
+		leader := c.ready()
 		c.isolate(leader, true)
 		box := c.start(leader, "write", `"key":1,"value":1`)
 		began := time.Now()
@@ -75,16 +70,10 @@ func TestSignals(t *testing.T) {
 func TestTerminationBeforeInit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, ids := range [][]string{nil, {"n1"}} {
-			ctx, end := context.WithCancel(t.Context())
-			n, f, done := newNetwork(t, 0, ids...), newFeed(), make(chan error)
-			n.attach("n1", f)
-			go func() { done <- maelstrom.ServeUntil(ctx, f, n.stdout("n1"), io.Discard, Options{Seed: 1}) }()
-			n.init()
-			end()
-			if err := <-done; err != nil {
-				t.Error(err)
-			}
-			_ = f.Close()
+			c := newCluster(t, 0, ids...)
+			c.launchNode("n1", Options{Seed: 1})
+			c.init()
+			c.shutdown["n1"]()
 		}
 	})
 }
@@ -92,20 +81,11 @@ func TestTerminationBeforeInit(t *testing.T) {
 // During a graceful shutdown, new requests are refused and pending ones are still answered.
 func TestRequestsDuringShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, end := context.WithCancel(t.Context())
-		n, f, done := newNetwork(t, 10*time.Millisecond, three...), newFeed(), make(chan error)
-		n.attach("n1", f)
-		n.attach("n2", io.Discard)
-		n.attach("n3", io.Discard)
-		go func() { done <- maelstrom.ServeUntil(ctx, f, n.stdout("n1"), io.Discard, Options{Seed: 1}) }()
-		c := n.expect("c7", "1")
-		n.line("n1", `{"id":1,"src":"c7","dest":"n1","body":{"type":"init","node_id":"n1","node_ids":["n1","n2","n3"],"msg_id":1}}`)
-		if got := n.await(c, time.Second); got != "init_ok" {
-			t.Fatal(got)
-		}
+		n := newCluster(t, 0, three...)
+		n.launchAlone("n1", Options{Seed: 1})
 		waits := n.start("n1", "write", `"key":1,"value":1`) // there is no leader, and none will come
 		synctest.Wait()
-		end()
+		go n.shutdown["n1"]()
 		synctest.Wait()
 		for _, kind := range []string{"write", "transfer"} {
 			if got := n.await(n.start("n1", kind, `"key":1,"value":1`), 100*time.Millisecond); got != "11" {
@@ -115,9 +95,34 @@ func TestRequestsDuringShutdown(t *testing.T) {
 		if got := n.await(waits, drainTimeout); got != "11" {
 			t.Errorf("the request that waited: %s", got)
 		}
+		n.shutdown["n1"]() // it ends although its stdin is open
+	})
+}
+
+// A blocked stdout does not keep the node from noticing the end of stdin.
+func TestBlockedStdout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stdout := &blockedWriter{open: make(chan struct{})}
+		defer close(stdout.open)
+		f := newFeed()
+		done := make(chan error)
+		go func() { done <- maelstrom.Serve(f, stdout, io.Discard, Options{}) }()
+		write := func(format string, args ...any) {
+			_, _ = fmt.Fprintf(f, `{"src":"c1","dest":"n1","body":`+format+"}\n", args...)
+		}
+		_, _ = io.WriteString(f, initLine)
+		write(`{"type":"write","msg_id":2,"key":1,"value":"%s"}`, strings.Repeat("x", maxRequest/2))
+		for i := range 20 {
+			write(`{"type":"read","msg_id":%d,"key":1}`, i+3)
+			time.Sleep(10 * time.Millisecond)
+		}
+		_ = f.Close()
+		began := time.Now()
 		if err := <-done; err != nil {
 			t.Error(err)
 		}
-		_ = f.Close()
+		if took := time.Since(began); took > 2*time.Second {
+			t.Errorf("Serve returned after %v", took)
+		}
 	})
 }

@@ -18,12 +18,8 @@ func TestSnapshotOverTheWire(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, SnapshotEntries: 20}, 5*time.Millisecond, three...)
-		defer c.close()
 		c.want("write_ok", "n1", "write", `"key":0,"value":0`)
-		away := "n3"
-		if c.status("n1").Leader == "n3" {
-			away = "n2"
-		}
+		away := c.others(c.status("n1").Leader)[1] // never n1
 		c.isolate(away, true)
 		large := strings.Repeat("x", 7<<10)
 		for i := range 50 {
@@ -42,14 +38,7 @@ func TestSnapshotOverTheWire(t *testing.T) {
 // The machine that the nodes replicate travels in a snapshot with all that it remembers: equal
 // states give equal bytes, and a command that is sent again after the snapshot has its answer.
 func TestMachineTravels(t *testing.T) {
-	machine := func() *session.Machine[kv.Command, kv.Result] {
-		m, err := session.New(kv.New(), kv.Digest, session.Limits{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return m
-	}
-	a, b := machine(), machine()
+	a, b := newReplica(session.Limits{}), newReplica(session.Limits{})
 	var sent []command
 	for i := range uint64(50) {
 		op := kv.Command{Op: kv.CAS, Key: value(fmt.Sprint(i % 7)), From: value(fmt.Sprint(i)), To: value(`"a\u0000<\u00e9"`), CreateIfNotExists: i%2 == 0}

@@ -26,7 +26,6 @@ func TestLongRequestsDoNotDelayOthers(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, time.Millisecond, three...)
-		defer c.close()
 		leader := c.ready()
 		value := `"` + strings.Repeat(`\"`, maxRequest/2-100) + `"` // escapes take longest
 		for _, id := range []string{leader, c.others(leader)[0]} {
@@ -100,12 +99,8 @@ func (p preloaded) Load() (raft.Saved, error) { return p.saved, nil }
 
 // full returns a machine that remembers so many clients, with so many answers each, and holds so
 // many keys; and the index of its last command.
-func full(tb testing.TB, clients, answers, keys int) (*session.Machine[kv.Command, kv.Result], raft.Index) {
-	tb.Helper()
-	m, err := session.New(kv.New(), kv.Digest, session.Limits{Answers: clients * answers})
-	if err != nil {
-		tb.Fatal(err)
-	}
+func full(clients, answers, keys int) (replica, raft.Index) {
+	m := newReplica(session.Limits{Answers: clients * answers})
 	index := raft.Index(0)
 	for i := range max(answers*clients, keys) {
 		index++
@@ -120,10 +115,10 @@ func full(tb testing.TB, clients, answers, keys int) (*session.Machine[kv.Comman
 
 func stall(b *testing.B, clients int, files, aside bool) {
 	const every, keys, answers = 2_000, 10_000, 64
-	old, index := full(b, clients, answers, keys)
+	old, index := full(clients, answers, keys)
 	state := old.Snapshot()
 	b.ReportMetric(float64(len(state))/1e6, "MB")
-	machine, _ := session.New(kv.New(), kv.Digest, session.Limits{Answers: clients * answers})
+	machine := newReplica(session.Limits{Answers: clients * answers}).Machine
 	disk := stored(b, files, raft.Snapshot{Index: index, Term: 1, Config: raft.Configuration{Voters: []raft.NodeID{"n1"}}, State: state})
 	config := raft.Settings{ID: "n1", Members: []raft.NodeID{"n1"}, SnapshotEntries: every}
 	node, err := driver.NewReplica(config, disk, machine, codec, 0)

@@ -2,7 +2,6 @@ package systemtest
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,28 +9,15 @@ import (
 	"maelraft/scripts/short"
 )
 
-// others returns the nodes that are not the given one.
-func others(ids []string, id string) []string {
-	return slices.DeleteFunc(slices.Clone(ids), func(other string) bool { return other == id })
-}
-
-// leaderOf returns the leader that a node knows, after a write has made sure that there is one.
-func (n *network) leaderOf(node string) string {
-	n.t.Helper()
-	n.want("write_ok", node, "write", `"key":"leader?","value":0`)
-	return string(n.status(node).Leader)
-}
-
 func TestTransferRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 10*time.Millisecond, three...)
-		defer c.close()
-		leader := c.leaderOf("n1")
-		for _, to := range append(others(three, leader), leader, leader) { // the last one leads already
+		leader := c.ready()
+		for _, to := range append(c.others(leader), leader, leader) { // the last one leads already
 			for i, at := range three { // all are told the same, also when it is done
 				body := <-c.start(at, "transfer", fmt.Sprintf(`"node":%q`, to))
-				if string(body["type"]) != `"transfer_ok"` || string(body["leader"]) != quote(to) {
-					t.Errorf("transfer to %s at %s: %s", to, at, body)
+				if string(body.Get("type")) != `"transfer_ok"` || string(body.Get("leader")) != quote(to) {
+					t.Errorf("transfer to %s at %s: %s", to, at, body.Text())
 				}
 				if i == 0 && c.status(to).Role != "leader" {
 					t.Errorf("%s does not lead", to)
@@ -39,8 +25,8 @@ func TestTransferRequest(t *testing.T) {
 			}
 		}
 		body := <-c.start(leader, "transfer", "")
-		if got := string(body["leader"]); got == quote(leader) || got == "" {
-			t.Errorf("transfer from %s to any other node: %s", leader, body)
+		if got := string(body.Get("leader")); got == quote(leader) || got == "" {
+			t.Errorf("transfer from %s to any other node: %s", leader, body.Text())
 		}
 	})
 }
@@ -48,9 +34,8 @@ func TestTransferRequest(t *testing.T) {
 func TestTransferErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 10*time.Millisecond, three...)
-		defer c.close()
-		leader := c.leaderOf("n1")
-		rest := others(three, leader)
+		leader := c.ready()
+		rest := c.others(leader)
 		for _, at := range three {
 			c.want("12", at, "transfer", `"node":"n9"`)
 			c.want("12", at, "transfer", `"node":""`)
@@ -108,8 +93,7 @@ func TestTransferUnderLoad(t *testing.T) {
 	for _, of := range short.Some(cases) {
 		synctest.Test(t, func(t *testing.T) {
 			c := startClusterWith(t, Options{Seed: 1, EarlyCommit: &of.early}, of.latency, of.ids...)
-			defer c.close()
-			c.leaderOf("n1")
+			c.ready()
 			time.Sleep(2 * time.Second)
 			const transfers = max(10/short.Step, 1)
 			l := &load{network: c.network, answers: map[string]int{}, last: time.Now()}
