@@ -77,18 +77,18 @@ func FuzzProxy(f *testing.F) {
 		`{"type":"write_ok","in_reply_to":2,"msg_id":"x","more":[1]}`,
 		`{"in_reply_to":2,"type":"write_ok","type":"init"}`,
 	} {
-		for _, life := range []uint64{0, 1} {
-			f.Add([]byte(`{"type":"write","key":1,"value":2}`), life, []byte(reply))
+		for _, run := range []uint64{0, 1} {
+			f.Add([]byte(`{"type":"write","key":1,"value":2}`), run, []byte(reply))
 		}
 	}
-	f.Fuzz(func(t *testing.T, request []byte, life uint64, reply []byte) {
+	f.Fuzz(func(t *testing.T, request []byte, run uint64, reply []byte) {
 		body, err := jsonl.ParseObject(request)
 		if err != nil || !json.Valid(reply) || (jsonl.Message{Body: body}).IsReply() {
 			return
 		}
 		synctest.Test(t, func(t *testing.T) {
 			o := startProxy(t)
-			o.life = life >> 1
+			o.memberRun = run >> 1
 			box := o.expect("c0", 2)
 			text := jsonl.OneLine(body.With("msg_id", []byte("2")))
 			o.send("c0", "n3", string(text))

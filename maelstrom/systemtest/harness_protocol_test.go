@@ -100,18 +100,20 @@ type membersBody struct {
 }
 
 type proxyBody struct {
-	Type         string
-	Number, Life uint64
-	Timeout      int64 `json:"patience_us"`
-	Seen         raft.Index
-	Client       string
-	Body         json.RawMessage
+	Type    string
+	Number  uint64
+	Run     uint64 `json:"life"` // of the member
+	Timeout int64  `json:"patience_us"`
+	Seen    raft.Index
+	Client  string
+	Body    json.RawMessage
 }
 
 type proxyOKBody struct {
-	Type         string
-	Number, Life uint64
-	Body         any
+	Type   string
+	Number uint64
+	Run    uint64 `json:"life"` // of the member
+	Body   any
 }
 
 // relay returns a message of the overlay that wraps another.

@@ -68,7 +68,7 @@ func ring(n, step int) func(from, to int) bool {
 	return func(from, to int) bool { return to != (from+step)%n }
 }
 
-func neighbours(n int) func(from, to int) bool {
+func neighbors(n int) func(from, to int) bool {
 	return func(from, to int) bool { return to != (from+1)%n && from != (to+1)%n }
 }
 
@@ -99,7 +99,7 @@ func TestRingsServeAtEveryNode(t *testing.T) {
 	}{
 		{"one way", 3, ring(3, 1), false, 540},
 		{"the other way", 3, ring(3, 2), true, 540},
-		{"both ways", 5, neighbours(5), false, 860},
+		{"both ways", 5, neighbors(5), false, 860},
 	}) {
 		t.Run(r.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -244,7 +244,7 @@ func TestSlowLinkIsNoCut(t *testing.T) {
 		slow := c.others(leader)[0]
 		time.Sleep(time.Second)
 		c.relayed()
-		c.isolate(slow, true) // nothing of what is under way has arrived
+		c.isolate(slow, true) // no message in flight has arrived
 		for range 20 {
 			for _, id := range c.others(slow) {
 				c.send(slow, id, `{"type":"linked"}`)
@@ -331,7 +331,7 @@ func TestDetoursDoNotSlowLaterFailovers(t *testing.T) {
 		c := startCluster(t, 50*time.Millisecond, fleet(5)...)
 		c.ready()
 		time.Sleep(time.Second)
-		c.cutAll(neighbours(5))
+		c.cutAll(neighbors(5))
 		time.Sleep(2 * time.Second)
 		c.cutAll(none)
 		time.Sleep(2 * time.Second)

@@ -28,20 +28,20 @@ func startMember(t *testing.T) *testMember {
 }
 
 // attempt returns a proxy's message with a request of the client c5.
-func attempt(number, life uint64, request string) string {
+func attempt(number, run uint64, request string) string {
 	return fmt.Sprintf(`{"type":"proxy","number":%d,"life":%d,"patience_us":500000,"seen":0,`+
-		`"client":"c5","body":%s}`, number, life, request)
+		`"client":"c5","body":%s}`, number, run, request)
 }
 
 // pass sends an attempt, and returns the type or the code of its reply, "-" for a reply without a
 // body, or "" for no reply.
-func (o *testMember) pass(number, life uint64, body string) string {
-	o.send("n2", "n1", attempt(number, life, body))
+func (o *testMember) pass(number, run uint64, body string) string {
+	o.send("n2", "n1", attempt(number, run, body))
 	select {
 	case r := <-o.replies:
 		reply, _ := r.Body.(map[string]any)
 		switch {
-		case r.Number != number || r.Life != 1:
+		case r.Number != number || r.Run != 1:
 			o.t.Errorf("%+v answers %d", r, number)
 		case r.Body == nil:
 			return "-"
@@ -59,11 +59,11 @@ func TestEachAttemptIsServedOnce(t *testing.T) {
 		o := startMember(t)
 		write := func(id int) string { return fmt.Sprintf(`{"type":"write","key":1,"value":%d,"msg_id":%d}`, id, id) }
 		for i, c := range []struct {
-			number, life uint64
-			body, want   string
+			number, run uint64
+			body, want  string
 		}{
-			{1, 0, write(1), "-"}, // for no incarnation
-			{1, 7, write(1), "-"}, // for another incarnation
+			{1, 0, write(1), "-"}, // for no run
+			{1, 7, write(1), "-"}, // for another run
 			{1, 1, write(1), "write_ok"},
 			{1, 1, write(1), ""},
 			{1, 1, write(2), ""},
@@ -82,7 +82,7 @@ func TestEachAttemptIsServedOnce(t *testing.T) {
 			{13, 1, `{"type":"write","key":1,"value":9}`, ""},
 			{14, 1, `[]`, ""},
 		} {
-			if got := o.pass(c.number, c.life, c.body); got != c.want {
+			if got := o.pass(c.number, c.run, c.body); got != c.want {
 				t.Errorf("%d, %+v: %q", i, c, got)
 			}
 			want := "20"

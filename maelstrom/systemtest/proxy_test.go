@@ -103,15 +103,15 @@ type sentAttempt struct {
 // latency.
 type testProxy struct {
 	*cluster
-	attempts chan sentAttempt
-	life     uint64     // of the members
-	applied  raft.Index // by them
+	attempts  chan sentAttempt
+	memberRun uint64     // the current run of both members
+	applied   raft.Index // by them
 }
 
 func startProxy(t *testing.T) *testProxy {
 	o := &testProxy{
 		cluster: newCluster(t, 0, three...), attempts: make(chan sentAttempt, 1<<17),
-		life: 1, applied: 5,
+		memberRun: 1, applied: 5,
 	}
 	o.watch(func(_ string, line []byte) {
 		var m struct {
@@ -143,15 +143,15 @@ func (o *testProxy) reply(p sentAttempt, body string) {
 // replyWith answers an attempt with further fields, each of which follows a comma.
 func (o *testProxy) replyWith(p sentAttempt, fields string) {
 	o.send(p.to, "n3", fmt.Sprintf(`{"type":"proxy_ok","number":%d,"life":%d,"applied":%d%s}`,
-		p.Number, o.life, o.applied, fields))
+		p.Number, o.memberRun, o.applied, fields))
 }
 
-// next returns the next attempt that is meant for the members' current incarnation.
+// next returns the next attempt that is meant for the members' current run.
 func (o *testProxy) next() (sentAttempt, bool) {
 	for {
 		select {
 		case p := <-o.attempts:
-			if p.Life == o.life {
+			if p.Run == o.memberRun {
 				return p, true
 			}
 			o.reply(p, "")
@@ -248,7 +248,7 @@ func TestProxyOutcomes(t *testing.T) {
 	}
 }
 
-// An attempt for an earlier incarnation of a member may have been executed by that incarnation.
+// An attempt for an earlier run of a member may have been executed by that run.
 func TestMemberRestarts(t *testing.T) {
 	for _, c := range []struct{ answer, want string }{
 		{`{"type":"write_ok","in_reply_to":#}`, "write_ok"},
@@ -262,7 +262,7 @@ func TestMemberRestarts(t *testing.T) {
 			}
 			again := o.start("n3", "write", `"key":1,"value":1`)
 			p, _ := o.next()
-			o.life = 2
+			o.memberRun = 2
 			o.reply(p, "")
 			for {
 				p, more := o.next()
@@ -404,7 +404,7 @@ func TestNoHedgingUnderLoad(t *testing.T) {
 func TestProxiedRequestsAreBoundedAndAnsweredAtExit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := startProxy(t)
-		first := o.start("n3", "read", `"key":1`) // the proxy learns the incarnations
+		first := o.start("n3", "read", `"key":1`) // the proxy learns the members' runs
 		p, _ := o.next()
 		o.reply(p, `{"type":"read_ok","value":1,"in_reply_to":#}`)
 		o.await(first, time.Millisecond)

@@ -26,7 +26,7 @@ type chain struct {
 	value   int  // what the key holds, if known
 	known   bool // false as long as nothing was written to the key
 	done    int
-	served  int // answers of any kind: with fewer answers remembered than commands under way, Forgotten is one
+	served  int // answers of any kind: with fewer answers remembered than commands in flight, Forgotten is one
 	stopped *bool
 }
 
@@ -94,7 +94,7 @@ func TestExactlyOnceUnderFaults(t *testing.T) {
 	t.Parallel()
 	const faults = sim.AllFaults | sim.SlowFaults
 	total := 0
-	for seed := uint64(0); seed < 60; seed += short.Step { // neighbours have much in common
+	for seed := uint64(0); seed < 60; seed += short.Step { // neighbors have much in common
 		total += exactlyOnce(t, sim.DrawFrom(faults, seed, 10*time.Second, 0, 0))
 	}
 	t.Logf("%d operations", total)

@@ -14,22 +14,22 @@ import (
 	"maelraft/scripts/short"
 )
 
-// copies is a cluster whose clients' requests arrive more than once.
-type copies struct {
+// retrying is a simulated cluster whose clients' requests arrive more than once.
+type retrying struct {
 	*sim.Cluster[command, result]
 	t  *testing.T
 	id uint64
 }
 
 // step is a cas that can succeed once only: the next one needs what it sets.
-func (c *copies) step() command {
+func (c *retrying) step() command {
 	c.id++
 	return command{Client: "c1", ID: c.id, Op: kv.Command{Op: kv.CAS, Key: number(0), From: number(int(c.id) - 1), To: number(int(c.id)), CreateIfNotExists: true}}
 }
 
 // send hands a copy of a request to a node, stamped there as a request of a client is, and returns
 // where its outcome will be.
-func (c *copies) send(node raft.NodeID, r command, fresh bool) *outcome {
+func (c *retrying) send(node raft.NodeID, r command, fresh bool) *outcome {
 	if fresh {
 		r.Seen = c.Node(node).Status().Applied
 	}
@@ -41,7 +41,7 @@ func (c *copies) send(node raft.NodeID, r command, fresh bool) *outcome {
 var errWaiting = fmt.Errorf("no answer yet")
 
 // want waits until all have been answered, each with the first answer.
-func (c *copies) want(when string, outcomes ...*outcome) {
+func (c *retrying) want(when string, outcomes ...*outcome) {
 	c.t.Helper()
 	first := result{Status: session.Executed, Result: kv.Result{Status: kv.OK}}
 	for i, o := range outcomes {
@@ -52,7 +52,7 @@ func (c *copies) want(when string, outcomes ...*outcome) {
 }
 
 // others returns the nodes that are not the leader.
-func (c *copies) others() (others []raft.NodeID) {
+func (c *retrying) others() (others []raft.NodeID) {
 	for _, id := range c.IDs {
 		if id != c.Leader() {
 			others = append(others, id)
@@ -62,7 +62,7 @@ func (c *copies) others() (others []raft.NodeID) {
 }
 
 // fill lets other clients write until every node has taken a few snapshots.
-func (c *copies) fill(at raft.NodeID) {
+func (c *retrying) fill(at raft.NodeID) {
 	for i := range 60 {
 		r := command{Client: fmt.Sprint("other", i%3), ID: uint64(1000*c.id) + uint64(i), Op: kv.Command{Op: kv.Write, Key: number(1), Value: number(i)}}
 		c.want("filling", c.send(at, r, true))
@@ -75,7 +75,7 @@ func (c *copies) fill(at raft.NodeID) {
 func TestEveryCopyGetsTheFirstAnswer(t *testing.T) {
 	for seed := range uint64(max(4/short.Step, 2)) {
 		config := raft.Settings{NoEarlyCommit: seed%2 == 0, SnapshotEntries: 20, TrailingBytes: 300, ChunkBytes: 100}
-		c := &copies{t: t, Cluster: sim.New(seed, 3, config, func() driver.StateMachine[command, result] {
+		c := &retrying{t: t, Cluster: sim.New(seed, 3, config, func() driver.StateMachine[command, result] {
 			return newReplica(session.Limits{})
 		}, codec)}
 		c.Digest = digest

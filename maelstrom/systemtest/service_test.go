@@ -110,7 +110,7 @@ func TestServiceFailuresAffectOneRequest(t *testing.T) {
 	})
 }
 
-// inverse is a state machine whose result for 0, infinity, cannot be marshalled.
+// inverse is a state machine whose result for 0, infinity, cannot be marshaled.
 type inverse struct{ userQueue }
 
 type operand struct {
