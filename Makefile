@@ -82,7 +82,7 @@ lint-shell:
 #
 # Packages that start no goroutine; scripts/alone_test.go checks that.
 ALONE := ./kv ./kv/counter ./kv/logs ./kv/set ./kv/txn ./scripts/... \
-	./raft ./raft/core ./raft/explore ./raft/session ./raft/sim ./raft/wire \
+	./raft ./raft/core ./raft/explore ./raft/internal/pace ./raft/session ./raft/sim ./raft/wire \
 	./maelstrom/internal/operator/admin ./maelstrom/internal/node/backup ./maelstrom/internal/node/frames ./maelstrom/internal/base/jsonl ./maelstrom/internal/base/printable \
 	$(addprefix ./maelstrom/workbench/,checker/counters checker/isolation checker/logs checker/sets figures history internal/course internal/raftcheck internal/raftmsg network/services protocol workload/...)
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maelraft/raft/core"
+	"maelraft/raft/internal/pace"
 )
 
 // repeatsUnderLoad submits commands at n2 for 100 ms, some in each millisecond, while the leader's
@@ -40,7 +41,7 @@ func (c *cluster) repeatsUnderLoad(perMillisecond int) (forwarded, appended int)
 				n.Propose(c.now, []byte("a"), c.now+time.Second)
 			}
 		})
-		c.nodes["n1"].r.timing.Deviation = 2 * delay
+		c.setRoundTrip("n1", 2*delay, 2*delay)
 		c.run(time.Millisecond)
 	}
 	return forwarded, appended
@@ -56,7 +57,7 @@ func TestBusyClusterDoesNotRepeat(t *testing.T) {
 	if forwarded, appended := c.repeatsUnderLoad(2); forwarded > 0 || appended > 0 {
 		t.Errorf("under load: %d forwarded again, %d appended again", forwarded, appended)
 	}
-	c.run(2 * busyInterval)
+	c.run(200 * time.Millisecond)
 	lost := c.propose("n2", "lost", time.Second)
 	c.network = nil
 	c.want("the next command", nil, c.propose("n2", "next", 3*delay))
@@ -79,7 +80,7 @@ func TestBusyNodeRepeatsAfterFault(t *testing.T) {
 		c := newCluster(t, 3, 3, Settings{})
 		c.repeatsUnderLoad(2)
 		r := c.nodes[fault.to].r
-		before := r.needsRedundancy()
+		before := r.pacing.NeedsRedundancy(r.Now)
 		c.do(fault.to, func(n *Node) {
 			m := core.Message{From: fault.from, To: fault.to, Term: 1, Body: fault.body}
 			stamped := Message{Message: m, Stamp: fault.stamp, EarlyCommit: true}
@@ -88,11 +89,11 @@ func TestBusyNodeRepeatsAfterFault(t *testing.T) {
 			}
 		})
 		c.repeatsUnderLoad(2)
-		after := r.needsRedundancy()
-		for end := c.now + faultMemory; c.now < end; {
+		after := r.pacing.NeedsRedundancy(r.Now)
+		for end := c.now + 2*time.Second; c.now < end; {
 			c.repeatsUnderLoad(2)
 		}
-		if later := r.needsRedundancy(); before || !after || later {
+		if later := r.pacing.NeedsRedundancy(r.Now); before || !after || later {
 			t.Errorf("%s: repeats before %t, after %t, later %t", fault.name, before, after, later)
 		}
 	}
@@ -111,13 +112,13 @@ func TestBusyNodeStampsFewMessages(t *testing.T) {
 			stamped++
 		}
 	}
-	c.nodes["n1"].r.timing.Mean = 4 * delay
+	c.setRoundTrip("n1", 4*delay, 0)
 	for range 100 {
 		c.propose("n1", "a", time.Second)
 		c.propose("n1", "b", time.Second)
 		c.run(time.Millisecond)
 	}
-	if want := int(100 * time.Millisecond / stampInterval); sent < 200 || stamped != want {
+	if want := 20; sent < 200 || stamped != want { // one in 5 ms
 		t.Errorf("%d of %d messages have a stamp, want %d", stamped, sent, want)
 	}
 	if trip := c.nodes["n1"].Status().RoundTrip.Mean; (trip - 2*delay).Abs() > time.Millisecond {
@@ -125,12 +126,21 @@ func TestBusyNodeStampsFewMessages(t *testing.T) {
 	}
 }
 
+// loadedPacer is told whether the cluster is busy.
+type loadedPacer struct {
+	pace.Pacer
+	isBusy bool
+}
+
+func (p loadedPacer) NeedsRedundancy(time.Duration) bool { return !p.isBusy }
+
 // Of the replies in one batch, a busy node sends only those that tell their receiver something new.
 func TestBusyNodeDropsSupersededReplies(t *testing.T) {
 	read := func(round uint64) any { return ReadReply{Round: maxPing + round} }
 	ack := func(match Index) any { return core.AppendReply{Success: true, Match: match} }
 	c := newCluster(t, 3, 3, Settings{})
 	r := c.nodes["n2"].r
+	pacer := r.pacing.Pacer
 	for _, v := range []struct {
 		name         string
 		first, later any
@@ -157,9 +167,7 @@ func TestBusyNodeDropsSupersededReplies(t *testing.T) {
 				}
 			}
 			want := batch()
-			if r.traffic = (traffic{}); isBusy {
-				r.traffic.busyUntil = r.Now + busyInterval
-			}
+			r.pacing.Pacer = loadedPacer{pacer, isBusy}
 			if isBusy && v.isDropped {
 				want = want[1:]
 			}

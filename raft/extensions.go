@@ -17,7 +17,6 @@ type replica struct {
 	settings    Settings
 	firstTicket Ticket // since the node started
 	lastTicket  Ticket
-	lastPing    uint64           // retransmit.go
 	requests    int              // the number of pending requests at this node
 	bytes       int              // their total size
 	expireAt    time.Duration    // no pending request has an earlier deadline
@@ -36,11 +35,9 @@ type replica struct {
 	snapshots   snapshots
 	backlog     backlog
 	preVote     preVote
-	timing      timing
-	traffic     traffic
+	pacing      pacing
 	lag         lag
 	transfer    transfer
-	slowLeader  slowLeader
 	retirement  retirement
 	lease       lease
 	earlyCommit earlyCommit
@@ -55,7 +52,7 @@ type Message struct {
 	EarlyCommit bool  // in an AppendRequest: the leader has enabled early commit (earlycommit.go)
 	Told        Index // how far the leader has synced the entries that it sent early
 	Wanted      bool  // the leader has requested this election (transfer.go)
-	Quiet       bool  // the receiver need not reply if the request succeeds (thrifty.go)
+	Quiet       bool  // the receiver need not reply if the request succeeds (pacing.go)
 	Retiring    bool  // the sender is shutting down (retire.go)
 }
 
@@ -66,7 +63,6 @@ func newReplica(settings Settings, saved Saved, now time.Duration) *replica {
 	r.Now = now
 	r.beginTickets(saved.Lives + 1)
 	r.Extension = r
-	r.timing.Mean = unmeasured
 	r.reads.last = uint64(r.lastTicket) // late replies to an earlier life match no round
 	r.lease.restore(saved, now)
 	r.committed.restore(saved)
@@ -80,7 +76,7 @@ func newReplica(settings Settings, saved Saved, now time.Duration) *replica {
 	r.Load(saved.Entries)
 
 	// The timer is drawn from the timeouts, and scheduleFirstElection adjusts it in a new cluster.
-	r.setTimeouts()
+	r.startPacing()
 	r.ResetElectionTimer()
 	r.scheduleFirstElection()
 
@@ -105,8 +101,7 @@ func (r *replica) initialVoters(saved Saved) []NodeID {
 func (r *replica) step(m *Message) {
 	// These act on messages of any term, even ignored ones: each measures a round trip, and a
 	// removed node sends nothing but vote requests, possibly of an old term.
-	r.observeTraffic(m)
-	r.measure(m)
+	r.observe(m)
 	r.recordResponse(m.From)
 	r.recordRetirement(m.From, m.Retiring)
 	r.handleNotMember(m.Message)
@@ -305,14 +300,14 @@ func (r *replica) next() time.Duration {
 func (r *replica) RoleChanged() {
 	r.changes = nil
 	r.proposals.sent, r.proposals.inFlight, r.proposals.taken = 0, 0, map[NodeID]uint64{}
-	r.proposals.retry = retransmission{since: r.proposals.retry.since}
+	r.proposals.retry.ChangeReceiver()
 	r.reads.awaited = map[NodeID]Index{}
 	r.membership.change = nil
 	r.snapshots.incoming, r.snapshots.outgoing = nil, map[NodeID]*outgoing{}
 	r.preVote.granted = nil
 	r.resetLag()
 	r.transfer = transfer{}
-	r.forgetSlowLeader()
+	r.resetPacing()
 	r.lease.given, r.lease.until = Promise{}, map[NodeID]time.Duration{}
 	r.startEarlyCommit()
 	r.logRole()
@@ -339,7 +334,7 @@ func (r *replica) mayCampaign() bool {
 func (r *replica) ignoresCandidates() bool { return r.supportsLeader() || r.lease.binds(r.Now) }
 
 // supportsLeader reports whether the node leads, or has a live leader that it has not given up.
-func (r *replica) supportsLeader() bool { return r.LeaderID() != "" && !r.slowLeader.isGivenUp }
+func (r *replica) supportsLeader() bool { return r.LeaderID() != "" && !r.hasGivenUpLeader() }
 
 // mayAppend reports whether the leader may append commands and changes: not during a transfer.
 func (r *replica) mayAppend() bool { return !r.transfer.inProgress() }
@@ -380,36 +375,9 @@ func (r *replica) reportedSynced() Index { return r.earlyCommit.told }
 // recordLogEnd records that a node has the leader's log up to an index.
 func (r *replica) recordLogEnd(id NodeID, i Index) { r.recordMatch(id, i) }
 
-// heardAt returns when the last stamped message from a node arrived (timing.go). It returns zero if
-// none has arrived, or none since markUnresponsive.
-func (r *replica) heardAt(id NodeID) time.Duration {
-	if a := r.timing.of(id); a != nil {
-		return max(0, a.at)
-	}
-	return 0
-}
-
-// markUnresponsive records that a node has not replied in time.
-func (r *replica) markUnresponsive(id NodeID) {
-	if p := r.timing.of(id); p != nil {
-		p.arrival = arrival{}
-	}
-}
-
-// isPreferred reports whether a node gets the first request when only a majority has to reply.
-func (r *replica) isPreferred(id NodeID) bool { return !r.isSpared(id) }
-
 // awaitsReplyFrom reports whether the change in progress has yet to learn that a peer is alive.
 func (r *replica) awaitsReplyFrom(p *core.Progress) bool {
 	return r.membership.change != nil && p.HeardAt < r.membership.change.startedAt
-}
-
-// replyTime returns an estimated upper bound for nearly all round trips.
-func (r *replica) replyTime() time.Duration { return min(r.ElectionTimeout, r.timing.upperBound()) }
-
-// delaysAreSteady reports whether all round trips take about the same time.
-func (r *replica) delaysAreSteady() bool {
-	return r.timing.Deviation <= max(r.timing.Mean/8, time.Millisecond)
 }
 
 // resignLeadership has a removed leader transfer its leadership, or step down if no node is ready.
@@ -436,7 +404,8 @@ func (r *replica) checkBody(m core.Message) error {
 // fillStatus sets the fields of a Status that belong to extensions.
 func (r *replica) fillStatus(s *Status) {
 	s.Snapshot = r.snapshots.newest.Index
-	s.RoundTrip, s.MeasuredAt = r.timing.RoundTrip, r.timing.measuredAt
+	network := r.pacing.Network()
+	s.RoundTrip, s.MeasuredAt = RoundTrip(network.RoundTrip), network.MeasuredAt
 }
 
 // fillView sets the fields of a View that belong to extensions.

@@ -364,14 +364,14 @@ func TestVaryingDelays(t *testing.T) {
 	n1 := c.nodes["n1"].r
 	asked := func() (n int) {
 		for _, id := range c.ids[1:] {
-			if n1.isPreferred(id) {
+			if !n1.isSpared(id) {
 				n++
 			}
 		}
 		return n
 	}
 	steady := asked()
-	n1.timing.Deviation = n1.timing.Mean
+	c.setRoundTrip("n1", 2*delay, 2*delay)
 	if varying := asked(); steady != 2 || varying != 3 {
 		t.Errorf("asked: %d, and with varying delays %d", steady, varying)
 	}
@@ -394,25 +394,18 @@ func TestTiming(t *testing.T) {
 		}
 	}
 	r := c.nodes["n1"].r
-	r.timing.Mean = 400 * time.Millisecond
+	c.setRoundTrip("n1", 400*time.Millisecond, 0)
 	if r.setTimeouts(); r.ElectionTimeout < 400*time.Millisecond || r.Heartbeat < 100*time.Millisecond {
-		t.Errorf("round trips of %v, and a timeout of %v", r.timing.Mean, r.ElectionTimeout)
+		t.Errorf("round trips of 400 ms, and a timeout of %v", r.ElectionTimeout)
 	}
-	r.timing.RoundTrip = RoundTrip{Mean: 2 * delay}
+	c.setRoundTrip("n1", 2*delay, 0)
 	for i := range 100 { // these messages were delayed by a process pause
 		late := Stamp{SentAt: 1, Echo: r.Now - 3*time.Second}
-		r.measure(&Message{Message: core.Message{From: c.ids[1+i%2], Term: 1}, Stamp: late})
+		r.observe(&Message{Message: core.Message{From: c.ids[1+i%2], Term: 1}, Stamp: late})
 		r.Now += time.Millisecond
 	}
 	if r.ElectionTimeout > 2*DefaultMinElectionTimeout {
 		t.Errorf("after messages that took three seconds, the timeout is %v", r.ElectionTimeout)
-	}
-	n := estimate{}
-	for range 100 {
-		n.sample(400 * time.Millisecond)
-	}
-	if n.Mean.Round(time.Millisecond) != 400*time.Millisecond || n.upperBound() > 500*time.Millisecond {
-		t.Errorf("%+v", n.RoundTrip)
 	}
 }
 

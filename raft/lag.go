@@ -26,7 +26,7 @@ func (r *replica) resetLag() {
 }
 
 // lagWindow returns how long a node may take to acknowledge an entry: the time for a reply, plus a
-// heartbeat, because not every node is asked to reply at once (thrifty.go).
+// heartbeat, because not every node is asked to reply at once (pacing.go).
 func (r *replica) lagWindow() time.Duration {
 	return max(r.ElectionTimeout, r.replyTimeout()) + r.Heartbeat
 }
@@ -41,6 +41,9 @@ func (r *replica) sampleLogEnd() {
 	l.required = max(l.required, l.samples[0])
 	l.samples = append(l.samples[1:], r.Log.Last())
 }
+
+// requiredIndex returns how much of the log a node that is caught up has acknowledged.
+func (r *replica) requiredIndex() Index { return r.lag.required }
 
 // isNewLeader reports whether the leader was elected too recently to have a reply from every node.
 func (r *replica) isNewLeader() bool { return r.Now-r.lag.roleSince < r.replyTimeout() }

@@ -56,13 +56,6 @@ func (r *replica) logIgnoredMembers(configured, stored []NodeID) {
 	}
 }
 
-// logSlowLeader warns that the node gives its leader up.
-func (r *replica) logSlowLeader() {
-	_, leader := r.role()
-	r.log(slog.LevelWarn, "the leader's links or disk are slow: this node votes for another",
-		"term", r.Term, "leader", leader, "round_trip", r.slowLeader.roundTrip)
-}
-
 // logEmptySnapshot warns, once, of a snapshot without a state. That is right for some state
 // machines, but more often their Snapshot method is unfinished, and compaction discards their data.
 func (r *replica) logEmptySnapshot(s Snapshot) {

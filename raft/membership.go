@@ -172,7 +172,7 @@ func (r *replica) recordResponse(from NodeID) {
 // they have had the time to receive it.
 func (r *replica) dropRemovedPeers() {
 	leader := r.Leading()
-	if leader == nil || min(r.Commit, r.lag.required) < r.Config.Index {
+	if leader == nil || min(r.Commit, r.requiredIndex()) < r.Config.Index {
 		return
 	}
 	isRemoved := func(p *core.Progress) bool { return !r.Config.Member(p.ID) }

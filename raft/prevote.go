@@ -136,7 +136,7 @@ func (r *replica) handlePreVote(m core.Message) {
 // up still appends, so under load every request is out of date when it arrives. Any of its
 // followers may then start an election. That stops the logs from growing, and the votes check them.
 func (r *replica) mayBeUpToDate(vote core.VoteRequest) bool {
-	if r.slowLeader.isGivenUp && vote.LastTerm == r.Term {
+	if r.hasGivenUpLeader() && vote.LastTerm == r.Term {
 		return true
 	}
 	return r.Log.UpToDate(vote.LastIndex, vote.LastTerm)

@@ -86,7 +86,7 @@ func TestSlowCommandIsSentOnce(t *testing.T) {
 		}
 	}
 	end := c.propose("n2", strings.Repeat("a", 5000), time.Minute)
-	c.until("n2 pings", func() bool { return c.nodes["n2"].r.proposals.retry.ping != 0 })
+	c.until("n2 pings", func() bool { return c.sent["raft.ReadRequest"] > 0 })
 	c.watch = nil
 	c.partition()
 	c.do("n1", func(n *Node) {
@@ -103,11 +103,19 @@ func TestSlowCommandIsSentOnce(t *testing.T) {
 // The backoff towards one leader does not delay the retransmissions to the next.
 func TestBackoffEndsWithTheLeader(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
-	retry := &c.nodes["n2"].r.proposals.retry
-	retry.doublings = maxDoublings
+	c.watch = func(m Message) {
+		request, _ := m.Body.(ProposeRequest)
+		c.cut[[2]NodeID{m.From, m.To}] = m.From == "n2" && len(request.Commands) > 0
+	}
+	large := strings.Repeat("a", 5000)
+	c.propose("n2", large, 3*time.Second)
+	c.run(4 * time.Second)
 	c.want("a transfer", nil, c.change("n1", time.Second, Lead, "n3"))
-	if retry.doublings != 0 {
-		t.Errorf("the timeout is still doubled %d times", retry.doublings)
+	clear(c.sent)
+	c.propose("n2", large, time.Second)
+	c.run(3 * DefaultMinElectionTimeout)
+	if n := c.sent["raft.ProposeRequest"]; n < 2 {
+		t.Errorf("the command was sent %d times in three timeouts", n)
 	}
 }
 

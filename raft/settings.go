@@ -24,11 +24,11 @@ type Settings struct {
 	Leases bool
 	// NoEarlyCommit keeps followers from committing entries by themselves (earlycommit.go).
 	NoEarlyCommit bool
-	// NoThrift requests replies from all voters, even where a majority suffices (thrifty.go).
+	// NoThrift requests replies from all voters, even where a majority suffices (pacing.go).
 	NoThrift bool
 
 	// MinElectionTimeout and MaxElectionTimeout bound the election timeout, which adapts to the
-	// measured round trips (timing.go). A node waits for a random time between one and two
+	// measured round trips (pacing.go). A node waits for a random time between one and two
 	// timeouts. The defaults are 100 ms and 3 s.
 	MinElectionTimeout time.Duration
 	MaxElectionTimeout time.Duration

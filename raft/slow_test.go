@@ -6,12 +6,21 @@ import (
 	"time"
 
 	"maelraft/raft/core"
+	"maelraft/raft/internal/pace"
 )
 
 const (
 	slowDelay = 300 * time.Millisecond
 	oneTrip   = 2*delay + time.Millisecond
+	// slowRoundTrip is the round trip from which a leader may be replaced.
+	slowRoundTrip = 200 * time.Millisecond
 )
+
+// setRoundTrip replaces a node's estimate, as a message from a leader would.
+func (c *cluster) setRoundTrip(id NodeID, mean, deviation time.Duration) {
+	stamp := pace.Stamp{RoundTrip: pace.RoundTrip{Mean: mean, Deviation: deviation}}
+	c.nodes[id].r.pacing.Receive(pace.Facts{}, pace.Message{Stamp: stamp, IsFromLeader: true})
+}
 
 // slowDown raises the delay of some nodes in steps that cause no election timeout.
 func (c *cluster) slowDown(to time.Duration, ids ...NodeID) {
@@ -61,20 +70,6 @@ func TestSlowFollower(t *testing.T) {
 				t.Errorf("the election timeout is %v", got)
 			}
 		})
-	}
-}
-
-// A few fast round trips to one peer may be chance, and make no other peer slow.
-func TestFewSamplesMakeNoPeerSlow(t *testing.T) {
-	c := newCluster(t, 3, 3, Settings{})
-	c.slowDown(slowDelay, "n2")
-	r := c.nodes["n1"].r
-	if !r.isSlow("n2") {
-		t.Fatal("n2 is not slow")
-	}
-	r.timing.of("n3").samples = settledSamples - 1
-	if r.isSlow("n2") {
-		t.Error("n2 is slow beside a peer with few samples")
 	}
 }
 
@@ -155,11 +150,11 @@ func TestSlowFollowerRecovers(t *testing.T) {
 		}
 	}
 	leader, follower := c.nodes["n1"].r, c.nodes["n3"].r
-	if readFor(slowMemory / 2); !follower.isPreferred("n2") || !leader.wasSlow("n2") {
+	if readFor(5 * time.Second); follower.isSpared("n2") || !leader.wasSlow("n2") {
 		t.Errorf("n3 prefers n2: %t; n1 avoids it: %t",
-			follower.isPreferred("n2"), leader.wasSlow("n2"))
+			!follower.isSpared("n2"), leader.wasSlow("n2"))
 	}
-	if readFor(slowMemory); leader.wasSlow("n2") {
+	if readFor(10 * time.Second); leader.wasSlow("n2") {
 		t.Error("the leader still avoids n2")
 	}
 }
@@ -174,7 +169,7 @@ func TestFailoverBesideSlowFollower(t *testing.T) {
 	c.run(DefaultMinElectionTimeout + delay)
 	for _, id := range c.ids[2:] { // a message from n2 arrives before any pre-vote has ended
 		late := Stamp{SentAt: c.now - time.Second, Echo: c.now - 2*time.Second}
-		c.nodes[id].r.measure(&Message{Message: core.Message{From: "n2", Term: 1}, Stamp: late})
+		c.nodes[id].r.observe(&Message{Message: core.Message{From: "n2", Term: 1}, Stamp: late})
 	}
 	took := c.until("another node leads", func() bool { return c.leader("n1") != "" })
 	if took > DefaultMinElectionTimeout+2*oneTrip {
@@ -203,7 +198,7 @@ func TestTransferAvoidsSlowFollower(t *testing.T) {
 // trips are almost too long.
 func (c *cluster) slowDownLeader() {
 	c.Helper()
-	for c.extra["n1"] < minSlowRoundTrip/2-3*delay {
+	for c.extra["n1"] < slowRoundTrip/2-3*delay {
 		c.extra["n1"] += time.Millisecond
 		c.run(50 * time.Millisecond)
 	}
@@ -234,7 +229,7 @@ func TestSlowLeader(t *testing.T) {
 	for _, settings := range []Settings{{}, {Leases: true}} {
 		c := newCluster(t, 3, 3, settings)
 		c.slowDownLeader()
-		if took := c.awaitSuccessor(4*time.Second, func() {}); took < firstGrace {
+		if took := c.awaitSuccessor(4*time.Second, func() {}); took < time.Second {
 			t.Fatalf("leases %t: n1 leads for %v", settings.Leases, took)
 		}
 		if got := c.nodes[c.leader("n1")].r.ElectionTimeout; got > slowDelay {
@@ -281,10 +276,14 @@ func TestSlowLeaderAfterSlowSamples(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	c.slowDownLeader()
 	for _, pair := range [][2]NodeID{{"n2", "n3"}, {"n3", "n2"}} {
-		old := peerTiming{id: pair[1], samples: settledSamples, sampledAt: c.now - 2*time.Second}
-		old.Mean = time.Second
-		timing := &c.nodes[pair[0]].r.timing
-		timing.peers = append(timing.peers, old) // they have not heard each other yet
+		r := c.nodes[pair[0]].r // they have not heard each other yet
+		old := r.facts()
+		for range 16 {
+			old.Now = c.now - 2*time.Second
+			old.LeaderHeardAt = old.Now
+			stamp := pace.Stamp{SentAt: 1, Echo: old.Now - time.Second}
+			r.pacing.Receive(old, pace.Message{From: pace.ID(pair[1]), Stamp: stamp})
+		}
 	}
 	c.awaitSuccessor(4*time.Second, func() {})
 }
@@ -300,7 +299,7 @@ func TestFastMinorityProbesRarely(t *testing.T) {
 			pings++
 		}
 	}
-	c.run(2 * maxProbeInterval)
+	c.run(10 * time.Second)
 	if pings < 1 || pings > 2 || c.leader() != "n1" {
 		t.Errorf("%d pings in two intervals, and %s leads", pings, c.leader())
 	}
@@ -309,7 +308,7 @@ func TestFastMinorityProbesRarely(t *testing.T) {
 // A leader stays if it is fast enough to serve, or if no other would be much faster.
 func TestTolerableLeaderStays(t *testing.T) {
 	for _, slow := range []map[NodeID]time.Duration{
-		{"n1": minSlowRoundTrip / 3},
+		{"n1": slowRoundTrip / 3},
 		{"n1": slowDelay / 2, "n2": slowDelay / 4, "n3": slowDelay / 4},
 	} {
 		c := newCluster(t, 3, 3, Settings{})
@@ -346,7 +345,7 @@ func TestSlowLeadersAreReplacedLessOften(t *testing.T) {
 		isReplaced := func() bool { return c.leader() != leader }
 		lasted = append(lasted, c.until("it is replaced", isReplaced))
 	}
-	if lasted[1] < lasted[0]+2*firstGrace {
+	if lasted[1] < lasted[0]+2*time.Second {
 		t.Errorf("the leaders have lasted %v", lasted)
 	}
 }

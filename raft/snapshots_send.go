@@ -14,7 +14,7 @@ type outgoing struct {
 	received int // the length of the prefix that the follower has acknowledged
 	next     int // the offset of the next chunk to send
 	reading  int // the ChunkReads that are outstanding
-	retry    retransmission
+	retry    retryTimer
 	// probing is set from a loss until the next progress. Meanwhile one chunk is in flight, because
 	// the follower may have buffered those after it.
 	probing bool
@@ -60,14 +60,14 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 	}
 	o := r.snapshots.outgoing[to.ID]
 	if o == nil || o.Index < r.Log.Base || o.isOutdatedBy(&r.snapshots.newest) {
-		o = &outgoing{Snapshot: r.snapshots.newest, retry: retransmission{since: r.Now}}
+		o = &outgoing{Snapshot: r.snapshots.newest}
+		o.retry.Reset(r.Now)
 		r.snapshots.outgoing[to.ID] = o
 	}
 	if o.reading > 0 {
-		// The disk is the delay, and more reads would only add to it.
-		o.retry = retransmission{since: r.Now, doublings: o.retry.doublings}
+		o.retry.Postpone(r.Now) // the disk is the delay, and more reads would only add to it
 	}
-	if r.isLost(&o.retry, to.ID, r.resendAfter(), pingsForChunks) {
+	if r.areChunksLost(&o.retry, to.ID) {
 		o.next, o.probing = o.received, true
 	}
 	for o.hasRoom(maxChunks * r.settings.ChunkBytes) {
@@ -85,7 +85,7 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 // handleSnapshotPing records a follower's reply to a ping of its transfer.
 func (r *replica) handleSnapshotPing(from NodeID, m ReadReply) {
 	if o := r.snapshots.outgoing[from]; o != nil {
-		o.retry.handleReply(m)
+		o.retry.RecordReply(m.Round)
 	}
 }
 
@@ -98,7 +98,8 @@ func (r *replica) handleChunkReply(from NodeID, m ChunkReply) {
 		p.HeardAt = r.Now
 	}
 	if m.Received > o.received {
-		o.retry, o.probing = retransmission{since: r.Now}, false
+		o.retry.Reset(r.Now)
+		o.probing = false
 	}
 	o.received, o.next = m.Received, max(o.next, m.Received)
 }

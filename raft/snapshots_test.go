@@ -331,7 +331,7 @@ func TestFollowerLosesItsEnd(t *testing.T) {
 	}
 }
 
-// The same holds when requests repeat unacknowledged entries (overtaken.go), although the leader
+// The same holds when requests repeat unacknowledged entries (pacing.go), although the leader
 // believes that only a few are missing.
 func TestFollowerLosesItsEndWhereDelaysVary(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
@@ -339,12 +339,11 @@ func TestFollowerLosesItsEndWhereDelaysVary(t *testing.T) {
 	c.fill(10)
 	c.disks["n3"] = &disk{saved: old}
 	c.start("n3")
-	timing := &c.nodes["n1"].r.timing
-	timing.Deviation = timing.Mean
+	c.setRoundTrip("n1", 2*delay, 2*delay)
 	c.propose("n1", "a", time.Second)
 	c.propose("n1", "b", time.Second)
 	c.until("n3 has everything again", func() bool {
-		timing.Deviation = timing.Mean
+		c.setRoundTrip("n1", 2*delay, 2*delay)
 		return len(c.machine["n3"]) == 12
 	})
 }

@@ -39,10 +39,6 @@ const perRequest = 4 << 10 // the bytes charged for each pending request on top 
 // fits a storage record with a 32-bit length.
 const maxCommandBytes = 1 << 30
 
-// maxRepeated limits the bytes that a message repeats in case earlier messages were lost. With more
-// than that in flight, the next message follows soon anyway.
-const maxRepeated = 2 << 10
-
 // AppliedTerm returns the term of the last entry that has been applied. If it is the current term,
 // the node has applied all that was committed in earlier ones (§8).
 func (r *replica) AppliedTerm() Term { term, _ := r.Log.Term(r.Applied); return term }
@@ -56,14 +52,13 @@ func (r *replica) follows(leader NodeID) bool {
 	return f != nil && f.Leader == leader
 }
 
-// hasOtherLeader reports whether the node is a follower that hears its leader.
-func (r *replica) hasOtherLeader() bool { return r.Following() != nil && r.LeaderID() != "" }
-
-// resendAfter returns the retransmission timeout for forwarded commands and snapshot chunks.
-func (r *replica) resendAfter() time.Duration { return max(3*r.replyTime(), r.ElectionTimeout) }
-
-// replyTimeout returns the time after which a missing reply is probably lost.
-func (r *replica) replyTimeout() time.Duration { return r.replyTime()*5/4 + time.Millisecond }
+// Stamp holds the timing fields of a message, from which nodes measure their round trips. The zero
+// Stamp is ignored.
+type Stamp struct {
+	SentAt    time.Duration // by the sender's clock
+	Echo      time.Duration // SentAt of the receiver's last message, plus the time since it arrived
+	RoundTrip RoundTrip     // the sender's estimate
+}
 
 // RoundTrip is an estimate of the round-trip time, computed as RFC 6298 does for TCP.
 type RoundTrip struct {

@@ -1,4 +1,4 @@
-package raft
+package pace
 
 import "time"
 
@@ -7,7 +7,7 @@ import "time"
 // while its round trips are long, they measure those between themselves.
 //
 // A follower that finds a much faster quorum gives the leader up. It still replicates, but it makes
-// no more promises (lease.go), grants votes, and starts pre-votes. So the leader is replaced if a
+// no more lease promises, grants votes, and starts pre-votes. So the leader is replaced if a
 // majority agrees, and nothing waits for the slow node, as a transfer would.
 //
 // The next leader may be as slow, because the cause is the load or all disks. So each further one
@@ -27,6 +27,13 @@ const (
 	// for each slow leader that follows within twice maxGrace.
 	firstGrace, graceFactor, maxGrace = time.Second, 4, 5 * time.Minute
 )
+
+// Verdict is what a follower should do about its leader. The zero Verdict is to do nothing.
+type Verdict struct {
+	Probe     []ID          // send these peers a request, to measure the round trips to them
+	Campaign  bool          // start a pre-vote, whose replies are measured too
+	RoundTrip time.Duration // the leader's
+}
 
 // slowLeader is what a follower has seen of slow leaders.
 type slowLeader struct {
@@ -48,67 +55,75 @@ type slowSpell struct {
 	quorum    RoundTrip // the longest round trip among the peers that outpace the leader
 }
 
-// watchLeader measures the other followers while the leader is slow, and campaigns if they are much
+func (p *pacer) HasGivenUpLeader() bool { return p.slowLeader.isGivenUp }
+
+// WatchLeader measures the other followers while the leader is slow, and campaigns if they are much
 // faster.
-func (r *replica) watchLeader() {
-	s := &r.slowLeader
-	r.recordLeadersPace()
+func (p *pacer) WatchLeader(f Facts) (v Verdict) {
+	s := &p.slowLeader
+	p.recordLeadersPace(&f)
 	// The probes become rare in a cluster that is slow everywhere.
-	isDue := r.Now-s.probedAt >= min(max(minProbeInterval, s.slowFor/4), maxProbeInterval)
-	isSlowNow := s.slowAt > 0 && s.slowAt == r.Now
+	isDue := f.Now-s.probedAt >= min(max(minProbeInterval, s.slowFor/4), maxProbeInterval)
+	isSlowNow := s.slowAt > 0 && s.slowAt == f.Now
 	if !isDue || !isSlowNow && !s.isGivenUp {
-		return
+		return v
 	}
-	wasGivenUp := s.isGivenUp
-	s.isGivenUp = s.slowFor >= s.graceAt(r.Now) && r.hasFasterQuorum()
-	s.probedAt = r.Now
+	s.isGivenUp = s.slowFor >= s.graceAt(f.Now) && p.hasFasterQuorum(&f)
+	s.probedAt = f.Now
 	if s.isGivenUp {
-		if !wasGivenUp {
-			r.logSlowLeader()
-		}
-		r.startPreVote() // whose replies are measured too
-		return
+		return Verdict{Campaign: true, RoundTrip: s.roundTrip}
 	}
-	for _, id := range r.Config.Voters {
-		if id != r.ID && !r.follows(id) {
-			r.probePeer(id)
+	for _, other := range f.Voters {
+		if other.ID != p.settings.ID && other.ID != f.Leader && p.needsProbe(f.Now, other.ID) {
+			v.Probe = append(v.Probe, other.ID)
 		}
 	}
+	return v
 }
 
 // recordLeadersPace records whether the node is a voter whose leader needs long to reach its
 // quorum. The deviation counts too: behind a slow disk, only some replies wait for a whole sync.
-func (r *replica) recordLeadersPace() {
-	s := &r.slowLeader.slowSpell
-	trip := r.timing.Mean + r.timing.Deviation
-	limit := max(minSlowRoundTrip, r.settings.MinElectionTimeout/2)
+func (p *pacer) recordLeadersPace(f *Facts) {
+	s := &p.slowLeader.slowSpell
+	trip := p.estimate.Mean + p.estimate.Deviation
+	limit := max(minSlowRoundTrip, p.settings.MinElectionTimeout/2)
 	switch {
-	case trip >= limit && r.hasOtherLeader() && r.Config.Votes(r.ID):
+	case trip >= limit && p.hasLeader(f) && f.votes(p.settings.ID):
 		if s.slowAt == 0 {
-			r.timing.forgetSamplesBefore(r.Now - firstGrace) // a peer may have recovered since
+			p.forgetSamplesBefore(f.Now - firstGrace) // a peer may have recovered since
 		} else if s.slowAt == s.checkedAt {
-			s.slowFor += r.Now - s.slowAt
+			s.slowFor += f.Now - s.slowAt
 		}
-		s.roundTrip, s.slowAt = trip, r.Now
-	case r.Now-s.slowAt > slowMemory:
+		s.roundTrip, s.slowAt = trip, f.Now
+	case f.Now-s.slowAt > slowMemory:
 		*s = slowSpell{}
 		return
 	}
-	s.checkedAt = r.Now
+	s.checkedAt = f.Now
 }
 
-// probePeer measures the round trip to another follower, unless that is known to be too long.
-func (r *replica) probePeer(id NodeID) {
-	p := r.timing.of(id)
-	switch {
-	case p == nil || p.samples < enoughSamples || r.slowLeader.isOutpacedBy(p.Mean+p.Deviation):
-		// It is fast, or not known to be slow, and hasFasterQuorum needs a recent sample.
-	case p.fastSamples >= enoughSamples:
-		p.samples = 0 // it has recovered, and the probes are too rare to outweigh its old samples
-	case p.fastSamples == 0 && r.Now-p.sampledAt <= slowMemory:
-		return // it was slow when it was last measured, not long ago
+// forgetSamplesBefore starts the estimates over that have had no sample since the given time.
+func (p *pacer) forgetSamplesBefore(at time.Duration) {
+	for i := range p.peers {
+		if other := &p.peers[i]; other.sampledAt < at {
+			other.samples = 0
+		}
 	}
-	r.Send(id, ReadRequest{}) // round 0 confirms no read
+}
+
+// needsProbe reports whether the round trip to another follower is not known to be too long.
+func (p *pacer) needsProbe(now time.Duration, id ID) bool {
+	other := p.peer(id)
+	if other == nil || other.samples < enoughSamples {
+		return true
+	}
+	if p.slowLeader.isOutpacedBy(other.Mean + other.Deviation) {
+		return true // it is fast, and hasFasterQuorum needs a recent sample
+	}
+	if other.fastSamples >= enoughSamples {
+		other.samples = 0 // it has recovered, and probes are too rare to outweigh its old samples
+	}
+	return other.fastSamples > 0 || now-other.sampledAt > slowMemory
 }
 
 // isOutpacedBy reports whether a round trip is much shorter than that of the slow leader.
@@ -116,22 +131,18 @@ func (s *slowSpell) isOutpacedBy(trip time.Duration) bool { return minSpeedup*tr
 
 // hasFasterQuorum reports whether the peers that have answered the last probe, and are much nearer
 // to this node than the leader's quorum is to the leader, form a quorum with it.
-func (r *replica) hasFasterQuorum() bool {
-	s := &r.slowLeader
+func (p *pacer) hasFasterQuorum(f *Facts) bool {
+	s := &p.slowLeader
 	s.quorum = RoundTrip{}
-	return r.Config.Quorum(func(id NodeID) bool {
-		if id == r.ID {
-			return true
-		}
-		p := r.timing.of(id)
-		if r.follows(id) || p == nil || p.samples < enoughSamples || p.sampledAt < s.probedAt {
+	return p.hasQuorum(f, func(other *peer) bool {
+		if other.id == f.Leader || other.samples < enoughSamples || other.sampledAt < s.probedAt {
 			return false
 		}
-		if !s.isOutpacedBy(p.Mean + 2*p.Deviation) {
+		if !s.isOutpacedBy(other.Mean + 2*other.Deviation) {
 			return false
 		}
-		if p.Mean > s.quorum.Mean {
-			s.quorum = p.RoundTrip
+		if other.Mean > s.quorum.Mean {
+			s.quorum = other.RoundTrip
 		}
 		return true
 	})
@@ -145,15 +156,15 @@ func (s *slowLeader) graceAt(now time.Duration) time.Duration {
 	return s.grace
 }
 
-// forgetSlowLeader starts over in a new role. If the node had given its leader up, the timeouts
-// that it has from that leader are too long for the quorum that now elects another.
-func (r *replica) forgetSlowLeader() {
-	s := &r.slowLeader
-	if s.isGivenUp {
-		s.grace, s.replacedAt = min(graceFactor*s.graceAt(r.Now), maxGrace), r.Now
-		r.timing.RoundTrip = s.quorum
-		r.setTimeouts()
-		r.ResetElectionTimer()
+// ChangeRole forgets a slow leader. If the node had given it up, the timeouts that the node has
+// from that leader are too long for the quorum that now elects another.
+func (p *pacer) ChangeRole(now time.Duration) bool {
+	s := &p.slowLeader
+	wasGivenUp := s.isGivenUp
+	if wasGivenUp {
+		s.grace, s.replacedAt = min(graceFactor*s.graceAt(now), maxGrace), now
+		p.estimate.RoundTrip = s.quorum
 	}
 	s.slowSpell = slowSpell{}
+	return wasGivenUp
 }

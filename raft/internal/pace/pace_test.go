@@ -1,0 +1,39 @@
+package pace
+
+import (
+	"testing"
+	"time"
+)
+
+// Package raft tests most guesses by their effects on a cluster.
+
+var settings = Settings{
+	ID: "n1", MinElectionTimeout: 100 * time.Millisecond, MaxElectionTimeout: 3 * time.Second,
+}
+
+// A few fast round trips to one peer may be chance, and make no other peer slow.
+func TestFewSamplesMakeNoPeerSlow(t *testing.T) {
+	p := New(settings)
+	f := Facts{Now: time.Minute, Role: Leader, Voters: []Voter{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}}
+	reply := func(from ID, trip time.Duration) {
+		p.Receive(f, Message{From: from, IsReply: true, Stamp: Stamp{SentAt: 1, Echo: f.Now - trip}})
+	}
+	for samples := 1; samples <= settledSamples; samples++ {
+		reply("n3", time.Millisecond)
+		reply("n2", 90*time.Millisecond)
+		if got, want := p.WasSlow("n2"), samples == settledSamples; got != want {
+			t.Errorf("after %d samples of n3, n2 is slow: %t", samples, got)
+		}
+	}
+}
+
+func TestEstimateConverges(t *testing.T) {
+	const trip = 400 * time.Millisecond
+	var e estimate
+	for range 100 {
+		e.sample(trip)
+	}
+	if e.Mean.Round(time.Millisecond) != trip || e.upperBound() > trip*5/4 {
+		t.Errorf("%+v", e.RoundTrip)
+	}
+}

@@ -1,0 +1,199 @@
+package pace
+
+import "time"
+
+// A message's stamp carries its send time, and echoes the send time of the latest stamp from its
+// receiver, plus the time since that stamp arrived. So every stamp measures a round trip, and a
+// node keeps no state for messages in flight. Every message has a stamp, unless the cluster is busy
+// (network.go).
+//
+// A slow minority must not set the pace, whether its links or its disks are slow. A round trip
+// includes both, because a message is stamped before the sync that precedes its sending. A peer is
+// slow if a quorum without it is clearly faster. Its round trips then do not count towards the
+// timeouts, it is asked last (rank.go), and it is not made the leader while another node can be.
+// When the quorum comes to need the peer, it is no longer slow.
+
+const (
+	// outlierFactor caps a sample at this multiple of the current upper bound, so that a process
+	// pause does not inflate the timeout and prolong the next outage. If the network has really
+	// slowed down, later samples will show it.
+	outlierFactor = 4
+	// jitter is a difference between round trips that is too small to matter.
+	jitter = 2 * time.Millisecond
+	// settledSamples is how many round trips to a peer it takes to know their deviation.
+	settledSamples = 16
+	// slowMemory is how long a leader avoids a peer after it was slow. A slow disk shows only
+	// while the peer writes and is asked to reply.
+	slowMemory = 10 * time.Second
+)
+
+// Stamp holds the timing fields of a message, as raft.Stamp does.
+type Stamp struct {
+	SentAt, Echo time.Duration
+	RoundTrip    RoundTrip
+}
+
+// Message is what a Pacer learns of a message.
+type Message struct {
+	From         ID
+	Stamp        Stamp
+	IsReply      bool // it shows that its sender receives messages
+	IsFromLeader bool // the node follows its sender, which still leads
+}
+
+// peer is what the stamps of one peer have shown.
+type peer struct {
+	id ID
+	arrival
+	estimate
+	aliveAt   time.Duration // its last reply; zero if it has been silent since
+	samples   int
+	sampledAt time.Duration
+	slowUntil time.Duration // see WasSlow
+	// fastSamples is how many of the latest samples in a row outpaced a slow leader (needsProbe).
+	fastSamples int
+}
+
+// arrival describes the latest message from a peer. It is zero if the peer has been unresponsive
+// since.
+type arrival struct {
+	sentAt, at time.Duration
+	echoedAt   time.Duration // when the peer was last sent a stamp
+}
+
+// peer returns the record of a peer, or nil if no stamp has arrived from it.
+func (p *pacer) peer(id ID) *peer {
+	for i := range p.peers {
+		if p.peers[i].id == id {
+			return &p.peers[i]
+		}
+	}
+	return nil
+}
+
+func (p *pacer) Receive(f Facts, m Message) {
+	from, s := p.peer(m.From), &m.Stamp
+	if from == nil {
+		p.peers = append(p.peers, peer{id: m.From})
+		from = &p.peers[len(p.peers)-1]
+	}
+	if s.SentAt < from.sentAt {
+		p.RecordLoss(f.Now) // the message was overtaken
+	}
+	from.sentAt, from.at = s.SentAt, f.Now
+	if m.IsReply {
+		from.aliveAt = f.Now // a peer that receives nothing still sends requests
+	}
+	if m.IsFromLeader {
+		p.estimate.RoundTrip, p.measuredAt = s.RoundTrip, f.Now
+	} else if s.Echo > 0 && s.Echo <= f.Now {
+		p.recordRoundTrip(&f, from, s.Echo)
+	}
+}
+
+// recordRoundTrip records a round trip to a peer that began at the given time, and ends now.
+func (p *pacer) recordRoundTrip(f *Facts, to *peer, began time.Duration) {
+	// A peer that has long been slow is no outlier when the quorum comes to need it.
+	usual := max(p.estimate.upperBound(), to.upperBound())
+	most := max(outlierFactor*usual, p.settings.MinElectionTimeout)
+	if to.samples == 0 {
+		to.Mean = min(f.Now-began, most)
+		to.Deviation = to.Mean / 2
+	}
+	to.add(began, f.Now, most)
+	to.samples, to.sampledAt = min(to.samples+1, settledSamples), f.Now
+	if p.slowLeader.isOutpacedBy(f.Now - began) {
+		to.fastSamples++
+	} else {
+		to.fastSamples = 0
+	}
+	if p.isOutpaced(f, to) {
+		to.recordSlowness(f)
+		return
+	}
+	if p.hasLeader(f) {
+		return // the node has the leader's estimate
+	}
+	p.estimate.add(began, f.Now, most)
+	p.measuredAt = f.Now
+}
+
+// isOutpaced reports whether the node has a quorum that is clearly faster than a peer.
+func (p *pacer) isOutpaced(f *Facts, slow *peer) bool {
+	timeout := p.electionTimeout()
+	if f.Role == Follower && f.Now-f.LeaderHeardAt < 4*timeout {
+		// Followers seldom hear each other, but they have the estimate of the leader's quorum.
+		// After the loss of the leader, that holds until a pre-vote has shown which peers respond.
+		return p.estimate.outpaces(slow.RoundTrip)
+	}
+	return p.hasQuorum(f, func(other *peer) bool {
+		if other.samples < settledSamples || other.aliveAt == 0 {
+			return false
+		}
+		return f.Now-other.aliveAt <= 2*timeout && other.outpaces(slow.RoundTrip)
+	})
+}
+
+// outpaces reports whether another round trip is longer than this one by more than chance.
+func (t RoundTrip) outpaces(other RoundTrip) bool {
+	return other.Mean > t.Mean+max(2*t.Deviation, t.Mean/4)+jitter
+}
+
+// recordSlowness records that a peer is slow now. Only a leader remembers that for long: a follower
+// has few samples, and is more often wrong.
+func (slow *peer) recordSlowness(f *Facts) {
+	slow.slowUntil = f.Now + 1
+	if f.Role == Leader && slow.samples == settledSamples {
+		slow.slowUntil = f.Now + slowMemory
+	}
+}
+
+func (p *pacer) IsSlow(f Facts, id ID) bool {
+	other := p.peer(id)
+	return other != nil && p.isOutpaced(&f, other)
+}
+
+func (p *pacer) WasSlow(id ID) bool {
+	other := p.peer(id)
+	return other != nil && other.sampledAt < other.slowUntil
+}
+
+func (p *pacer) NeedsMeasuring(now time.Duration, id ID) bool {
+	if !p.WasSlow(id) {
+		return false
+	}
+	slow := p.peer(id)
+	return slow.at != 0 && now-slow.echoedAt >= p.heartbeat()
+}
+
+func (p *pacer) HeardAt(id ID) time.Duration {
+	if other := p.peer(id); other != nil {
+		return max(0, other.at)
+	}
+	return 0
+}
+
+func (p *pacer) MarkUnresponsive(id ID) {
+	if other := p.peer(id); other != nil {
+		other.arrival = arrival{}
+	}
+}
+
+func (p *pacer) MarkSilent(id ID) {
+	if other := p.peer(id); other != nil {
+		other.arrival, other.aliveAt = arrival{}, 0
+	}
+}
+
+func (p *pacer) Stamp(now time.Duration, to ID) Stamp {
+	s := Stamp{SentAt: now, RoundTrip: p.estimate.RoundTrip}
+	other := p.peer(to)
+	if other == nil || other.at == 0 {
+		return s
+	}
+	if now-other.echoedAt < stampInterval && !p.NeedsRedundancy(now) {
+		return Stamp{}
+	}
+	s.Echo, other.echoedAt = other.sentAt+now-other.at, now
+	return s
+}

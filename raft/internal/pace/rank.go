@@ -1,0 +1,82 @@
+package pace
+
+import (
+	"slices"
+	"time"
+)
+
+// Thrifty messaging: a majority is enough to decide, so the replies of the other voters are not
+// needed. A node requests replies from just enough voters, and prefers those whose last message is
+// the most recent, unless they are slow (peers.go). If one of them crashes, others outrank it after
+// a few heartbeats. When delays vary, the node asks half as many voters again.
+
+func (p *pacer) IsSpared(f Facts, id ID) bool {
+	at := slices.IndexFunc(f.Voters, func(v Voter) bool { return v.ID == id })
+	if at < 0 || len(f.Outgoing) > 0 || !f.votes(p.settings.ID) {
+		return false
+	}
+	enough, before, rank := len(f.Voters)/2, 0, p.rank(&f, f.Voters[at])
+	if !p.delaysAreSteady() {
+		enough += enough / 2
+	}
+	for _, other := range f.Voters {
+		if other.ID == p.settings.ID || other.ID == id {
+			continue
+		}
+		if others := p.rank(&f, other); others > rank || others == rank && other.ID < id {
+			before++
+		}
+	}
+	return before >= enough
+}
+
+// The lowest ranks. Any other is the time of a voter's last message.
+const (
+	witnessRank time.Duration = iota - 1
+	unresponsiveRank
+	slowRank
+	leaderRank
+)
+
+// rank orders the voters: a higher rank is asked first.
+func (p *pacer) rank(f *Facts, v Voter) time.Duration {
+	if v.IsWitness {
+		return witnessRank
+	}
+	if f.Role == Leader {
+		return p.rankAtLeader(v)
+	}
+	return p.rankAtFollower(f, v.ID)
+}
+
+// rankAtLeader ranks a peer that is slow or behind as if its last message were older. So it moves
+// up if the others fall silent.
+func (p *pacer) rankAtLeader(v Voter) time.Duration {
+	var penalty time.Duration
+	switch {
+	case p.WasSlow(v.ID):
+		penalty = p.electionTimeout()
+	case v.IsBehind:
+		penalty = p.heartbeat()
+	}
+	heardAt := p.HeardAt(v.ID)
+	return min(heardAt, max(slowRank, heardAt-penalty))
+}
+
+// rankAtFollower ranks the leader below responsive followers that are not slow, because its log
+// ends with entries that no follower has acknowledged yet, and a read would have to wait for those.
+// If only the leader commits, it ranks first, because every read needs its reply.
+func (p *pacer) rankAtFollower(f *Facts, id ID) time.Duration {
+	isLeader := id == f.Leader && p.hasLeader(f)
+	switch {
+	case isLeader && f.FollowersCommit:
+		return leaderRank
+	case isLeader:
+		return f.Now + 1 // above all others
+	case p.HeardAt(id) == 0:
+		return unresponsiveRank
+	case p.WasSlow(id):
+		return slowRank
+	}
+	return p.HeardAt(id)
+}

@@ -1,0 +1,320 @@
+package raft
+
+import (
+	"log/slog"
+	"slices"
+	"time"
+
+	"maelraft/raft/core"
+	"maelraft/raft/internal/pace"
+)
+
+// This is the only file that talks to package pace. It passes facts to the pacer, and acts on its
+// guesses. Every action is safe at any moment, so the guesses decide only how fast the node is:
+//
+//   - It sets timeouts, starts a pre-vote, or lets the node vote although it has a leader. Raft is
+//     safe under any timing, and a lease rests on promises, which are kept in any case (lease.go).
+//   - It drops, delays or repeats a message, as the network may.
+//   - It starts an AppendRequest at an earlier index, as a leader does after a rejection.
+//   - It pings a peer, with a number that confirms no read (maxPing).
+
+const (
+	// maxPing bounds the numbers of pings, as their type in pace does. A ping is a ReadRequest,
+	// which every release answers without using its disk. The rounds of reads have higher numbers.
+	maxPing = ticketsPerLife - 1
+	// maxHeldBackBytes is how much of the log may accumulate for a spared follower.
+	maxHeldBackBytes = 16 << 10
+)
+
+type pacing struct {
+	pace.Pacer
+	replyTimeout time.Duration
+	voters       []pace.Voter // empty; facts reuses its capacity
+}
+
+// retryTimer is the state of data that awaits an acknowledgment.
+type retryTimer = pace.Timer
+
+// Facts and observations.
+
+// startPacing gives a new node its pacer.
+func (r *replica) startPacing() {
+	s := &r.settings
+	r.pacing.Pacer = pace.New(pace.Settings{
+		ID: pace.ID(s.ID), Heartbeat: s.Heartbeat,
+		MinElectionTimeout: s.MinElectionTimeout, MaxElectionTimeout: s.MaxElectionTimeout,
+	})
+	r.setTimeouts()
+}
+
+// facts returns what the pacer may know of the node.
+func (r *replica) facts() pace.Facts {
+	f := pace.Facts{Now: r.Now, Role: pace.Candidate, FollowersCommit: r.followersCommit()}
+	switch role := r.Role.(type) {
+	case *core.Leader:
+		f.Role = pace.Leader
+	case *core.Follower:
+		f.Role, f.Leader, f.LeaderHeardAt = pace.Follower, pace.ID(role.Leader), role.HeardAt
+	}
+	voters := r.pacing.voters
+	for _, half := range [][]NodeID{r.Config.Voters, r.Config.Outgoing} {
+		for _, id := range half {
+			v := pace.Voter{ID: pace.ID(id), IsWitness: r.Config.Witness(id)}
+			if p := r.Progress(id); p != nil {
+				// A peer that replies may still take no entries (backlog.go).
+				v.IsBehind = p.Next <= r.Log.Last() || p.Match < r.requiredIndex()
+			}
+			voters = append(voters, v)
+		}
+	}
+	r.pacing.voters = voters[:0]
+	f.Voters, f.Outgoing = voters[:len(r.Config.Voters)], voters[len(r.Config.Voters):]
+	return f
+}
+
+// observe shows the pacer a message, before it is handled.
+func (r *replica) observe(m *Message) {
+	r.pacing.RecordCommit(r.Now, uint64(r.Commit))
+	if r.revealsLoss(m.Message) {
+		r.pacing.RecordLoss(r.Now)
+	}
+	s := &m.Stamp
+	if s.SentAt == 0 {
+		return
+	}
+	_, hasSteppedDown := m.Body.(PreVoteRequest)
+	r.pacing.Receive(r.facts(), pace.Message{
+		From:         pace.ID(m.From),
+		Stamp:        pace.Stamp{SentAt: s.SentAt, Echo: s.Echo, RoundTrip: pace.RoundTrip(s.RoundTrip)},
+		IsReply:      isReply(m.Body),
+		IsFromLeader: r.follows(m.From) && m.Term == r.Term && !hasSteppedDown,
+	})
+	r.setTimeouts()
+}
+
+// revealsLoss reports whether a message shows that an earlier one is missing.
+func (r *replica) revealsLoss(m core.Message) bool {
+	switch body := m.Body.(type) {
+	case core.AppendRequest:
+		return body.PrevIndex > r.Log.Last()
+	case core.AppendReply:
+		return !body.Success
+	case ProposeRequest:
+		return r.lacksPredecessor(m.From, body)
+	}
+	return false
+}
+
+// isReply reports whether a message shows that its sender receives messages.
+func isReply(body any) bool {
+	switch body.(type) {
+	case core.AppendReply, core.VoteReply, core.StaleReply, PreVoteReply, ReadReply, ChunkReply:
+		return true
+	}
+	return false
+}
+
+// markUnresponsive records that a node has not replied in time.
+func (r *replica) markUnresponsive(id NodeID) { r.pacing.MarkUnresponsive(pace.ID(id)) }
+
+// markSilentPeers records at a leader which peers are unresponsive. They stay so when the timeouts
+// grow to suit the slower peers that remain.
+func (r *replica) markSilentPeers() {
+	for _, p := range r.Peers() {
+		if r.IsSilent(p) {
+			r.pacing.MarkSilent(pace.ID(p.ID))
+		}
+	}
+}
+
+// Timeouts and peers.
+
+// setTimeouts adopts the pacer's timeouts.
+func (r *replica) setTimeouts() {
+	t, before := r.pacing.Timeouts(), r.Heartbeat
+	r.ElectionTimeout, r.Heartbeat, r.pacing.replyTimeout = t.Election, t.Heartbeat, t.Reply
+	if r.Heartbeat > 2*before {
+		for _, p := range r.Peers() {
+			r.SendSoon(p) // or the followers would time out before they have the new estimate
+		}
+	}
+}
+
+// resetPacing starts over in a new role.
+func (r *replica) resetPacing() {
+	if r.pacing.ChangeRole(r.Now) {
+		r.setTimeouts()
+		r.ResetElectionTimer()
+	}
+}
+
+// watchLeader probes the other followers while the leader is slow, or campaigns against it.
+func (r *replica) watchLeader() {
+	wasGivenUp := r.hasGivenUpLeader()
+	verdict := r.pacing.WatchLeader(r.facts())
+	for _, id := range verdict.Probe {
+		r.Send(NodeID(id), ReadRequest{}) // round 0 confirms no read
+	}
+	if !verdict.Campaign {
+		return
+	}
+	if _, leader := r.role(); !wasGivenUp {
+		r.log(slog.LevelWarn, "the leader's links or disk are slow: this node votes for another",
+			"term", r.Term, "leader", leader, "round_trip", verdict.RoundTrip)
+	}
+	r.startPreVote()
+}
+
+// hasGivenUpLeader reports whether the node prefers any other leader to its slow one.
+func (r *replica) hasGivenUpLeader() bool { return r.pacing.HasGivenUpLeader() }
+
+// replyTimeout returns the time after which a missing reply is probably lost.
+func (r *replica) replyTimeout() time.Duration { return r.pacing.replyTimeout }
+
+// heardAt returns when the last stamped message from a responsive node arrived, or zero.
+func (r *replica) heardAt(id NodeID) time.Duration { return r.pacing.HeardAt(pace.ID(id)) }
+
+func (r *replica) isSlow(id NodeID) bool  { return r.pacing.IsSlow(r.facts(), pace.ID(id)) }
+func (r *replica) wasSlow(id NodeID) bool { return r.pacing.WasSlow(pace.ID(id)) }
+
+// Messages that are saved.
+
+// isSpared reports whether a voter need not reply, because a majority without it is asked.
+func (r *replica) isSpared(id NodeID) bool {
+	return !r.settings.NoThrift && r.pacing.IsSpared(r.facts(), pace.ID(id))
+}
+
+// isAskedFirst reports whether a voter gets the first request of a read.
+func (r *replica) isAskedFirst(id NodeID) bool {
+	return !r.isSpared(id) || r.Leading() == nil && r.pacing.NeedsMeasuring(r.Now, pace.ID(id))
+}
+
+// waivesReply reports whether the follower may omit its reply if a request succeeds: either it is
+// spared, or the request carries only the commit index. A reply is still required about once per
+// heartbeat interval, or the follower would be considered unresponsive.
+func (r *replica) waivesReply(m core.Message) bool {
+	request, ok := m.Body.(core.AppendRequest)
+	if !ok || r.settings.NoThrift {
+		return false
+	}
+	p := r.Progress(m.To)
+	if p == nil || p.Probing || p.Paused || r.awaitsReplyFrom(p) {
+		return false
+	}
+	silence := r.Now - p.HeardAt
+	isNews := len(request.Entries) > 0 || request.PrevIndex > p.Match && !r.decidesWith(m.To)
+	if silence < r.Heartbeat/2 && !isNews {
+		return true
+	}
+	return silence < r.Heartbeat && r.isSpared(m.To)
+}
+
+// suppressReply withdraws the reply to a successful AppendRequest if the leader has waived it.
+func (r *replica) suppressReply(m *Message) {
+	last := len(r.Outbox) - 1
+	if !m.Quiet || last < 0 {
+		return
+	}
+	if reply, ok := r.Outbox[last].Body.(core.AppendReply); ok && reply.Success {
+		r.Outbox = r.Outbox[:last]
+	}
+}
+
+// holdEntriesBack batches the entries for spared followers: they are sent with the next heartbeat,
+// or when enough have accumulated. A follower that commits early, or has sent a stamped request
+// since its last reply, gets its entries at once.
+func (r *replica) holdEntriesBack() {
+	mayHold := !r.followersCommit() && r.mayAppend()
+	for _, p := range r.Peers() {
+		isSmall := p.Next > r.Log.Base && r.Log.Bytes(p.Next-1, r.Log.Last()) < maxHeldBackBytes
+		p.Held = mayHold && isSmall && r.heardAt(p.ID) <= p.HeardAt && r.isSpared(p.ID)
+	}
+}
+
+// dropSuperseded removes each reply that a later one in the same batch makes unnecessary.
+func (r *replica) dropSuperseded(messages []core.Message) []core.Message {
+	if r.pacing.NeedsRedundancy(r.Now) {
+		return messages
+	}
+	kept := messages[:0]
+	for i, m := range messages {
+		replaces := func(later core.Message) bool { return supersedes(later, m) }
+		if !slices.ContainsFunc(messages[i+1:], replaces) {
+			kept = append(kept, m)
+		}
+	}
+	return kept
+}
+
+// supersedes reports whether the receiver of a reply learns as much from a later one.
+func supersedes(later, m core.Message) bool {
+	if later.To != m.To || later.Term != m.Term {
+		return false
+	}
+	switch reply := m.Body.(type) {
+	case core.AppendReply:
+		next, _ := later.Body.(core.AppendReply)
+		return reply.Success && next.Success && next.Match >= reply.Match
+	case ReadReply:
+		if reply.Round <= maxPing {
+			return false // a ping needs its own reply
+		}
+		next, ok := later.Body.(ReadReply)
+		return ok && next.Round >= reply.Round // see handleReadReply
+	}
+	return false
+}
+
+// stamp returns the stamp for a message that is sent to a peer now.
+func (r *replica) stamp(to NodeID) Stamp {
+	s := r.pacing.Stamp(r.Now, pace.ID(to))
+	return Stamp{SentAt: s.SentAt, Echo: s.Echo, RoundTrip: RoundTrip(s.RoundTrip)}
+}
+
+// Messages that are repeated.
+
+// repeatUnacknowledged extends a request back to the follower's matchIndex, unless that would add
+// too many bytes. The request then succeeds even if earlier ones are late or lost.
+func (r *replica) repeatUnacknowledged(messages []core.Message) {
+	for i, m := range messages {
+		request, ok := m.Body.(core.AppendRequest)
+		if !ok || len(request.Entries) == 0 || !r.pacing.RepeatsEntries(r.Now, pace.ID(m.To)) {
+			continue
+		}
+		p := r.Progress(m.To)
+		hasGap := p != nil && r.Log.Base < p.Match && p.Match < request.PrevIndex
+		if !hasGap || r.Log.Bytes(p.Match, request.PrevIndex) > pace.MaxRepeated {
+			continue
+		}
+		request.Entries = r.Log.Slice(p.Match, request.PrevIndex+Index(len(request.Entries)))
+		request.PrevIndex = p.Match
+		request.PrevTerm, _ = r.Log.Term(p.Match)
+		messages[i].Body = request
+	}
+}
+
+// repeatsProposals reports whether the pending commands accompany each new one.
+func (r *replica) repeatsProposals() bool {
+	return r.bytes <= pace.MaxRepeated && r.pacing.NeedsRedundancy(r.Now)
+}
+
+// areCommandsLost reports whether the forwarded commands in flight must be sent again now.
+func (r *replica) areCommandsLost(t *retryTimer, leader NodeID, bytes int) bool {
+	data := pace.Data{Kind: pace.Commands, Bytes: bytes, IsLocal: leader == r.ID}
+	isCheap := bytes <= pace.MaxRepeated || data.IsLocal
+	return r.isLost(t, leader, data) && (isCheap || !r.awaitsOwnEntry())
+}
+
+// areChunksLost reports whether the snapshot chunks in flight must be sent again now.
+func (r *replica) areChunksLost(t *retryTimer, to NodeID) bool {
+	return r.isLost(t, to, pace.Data{Kind: pace.Chunks})
+}
+
+// isLost reports whether data must be sent again now. It may ping the receiver to find that out.
+func (r *replica) isLost(t *retryTimer, to NodeID, data pace.Data) bool {
+	action := r.pacing.Retry(r.Now, t, data)
+	if action.Ping != 0 {
+		r.Send(to, ReadRequest{uint64(action.Ping)})
+	}
+	return action.Resend
+}
