@@ -46,7 +46,7 @@ func (n *Node) Throttle(on bool) {
 // replaceHungLeader starts a transfer if the state machine hangs. If no node can take over, the
 // leader stays and tries again later.
 func (r *replica) replaceHungLeader() {
-	if r.isThrottled() && r.Now-r.backlog.waitsSince >= hungAfter && !r.transfer.inProgress() {
+	if r.isThrottled() && r.Now-r.backlog.waitsSince >= hungAfter && r.mayAppend() {
 		r.backlog.waitsSince = r.Now
 		_ = r.startTransfer("")
 	}

@@ -53,6 +53,11 @@ type acceptedChange struct {
 	id core.RequestID
 }
 
+// acceptChange queues a change at the leader.
+func (r *replica) acceptChange(ch Change, id core.RequestID) {
+	r.changes = append(r.changes, acceptedChange{ch, id})
+}
+
 // startNextChange starts the oldest accepted change, if the leader is ready for it.
 func (r *replica) startNextChange() {
 	if len(r.changes) == 0 || !r.mayStartChange(r.changes[0].Change) {
@@ -85,12 +90,12 @@ func (r *replica) mayStartChange(ch Change) bool {
 }
 
 // appendStep appends a configuration that answers no request.
-func (r *replica) appendStep(config Configuration) { r.appendResult(config, core.RequestID{}, "") }
+func (r *replica) appendStep(config Configuration) { r.appendResult(config, acceptedChange{}, "") }
 
 // appendResult appends the configuration that answers a request, with the refusal if there is one.
-func (r *replica) appendResult(config Configuration, id core.RequestID, refused Refusal) {
+func (r *replica) appendResult(config Configuration, ch acceptedChange, refused Refusal) {
 	config.Index = r.Log.Last() + 1
-	r.Append(Entry{Config: &config, Request: id, Command: []byte(refused)})
+	r.Append(Entry{Config: &config, Request: ch.id, Command: []byte(refused)})
 }
 
 // first returns the first node that a change names, or the empty ID.

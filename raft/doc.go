@@ -3,10 +3,21 @@
 //
 // A [Node] has no goroutine, clock, disk or network. Its caller passes it inputs, each with the
 // current time, and processes the resulting [Batch] (node.go). Package driver is that caller in a
-// real program, and package sim for a whole cluster in virtual time. docs/library.md is the manual.
+// real program, and package sim for a whole cluster in virtual time. docs/library.md is the manual,
+// and docs/glossary.md explains the words.
 //
-// Package core does not depend on the extensions. Each extension is one file here, whose opening
-// comment says what it does and why it is safe. extensions.go connects them.
+// # What safety depends on
+//
+//	core/           must be true   the Raft of the paper, which depends on no extension
+//	this directory  must be true   the extensions, each in the files that start with its name
+//	internal/pace/  may be wrong   guesses about speed: timeouts, whom to ask, what to repeat
+//
+// An extension's opening comment says what it does and why it is safe. Extensions call each other,
+// but only two files use the fields of others: extensions.go fixes the order in which they act, and
+// pacing.go acts on the guesses. Package pace cannot reach the term, the vote or the log.
+//
+// A new timeout or other guess that follows the network belongs in package pace, whose comment says
+// where. A fixed limit is a constant of its extension, or a field in settings.go.
 //
 // # A tour
 //
@@ -36,26 +47,55 @@
 //	thesis §9.6      prevote.go             pre_vote        no-pre-vote
 //
 //	in neither       earlycommit.go         early_commit    early-commit-before-the-sync
-//	                 stored.go                              spooled-snapshot-rolls-back
 //	                 witness.go             witness         witness-gets-commands
-//	                 addresses.go                           address-outlives-its-member
-//	                 incarnations.go                        old-incarnation-deposes
-//	                 backlog.go                             slow-follower-takes-all
-//	                 busy.go                                busy-node-repeats-commands
-//	                 changes.go                             old-change-counts
-//	                 check.go                               two-leaders-accepted
-//	                 committed.go                           commit-index-is-forgotten
-//	                 lag.go                                 who-answers-has-the-log
-//	                 overtaken.go                           lost-requests-are-missed
-//	                 retire.go                              retiring-node-is-the-target
-//	                 retransmit.go                          timeout-is-a-loss
-//	                 rollback.go                            forgotten-request-counts
-//	                 slow.go                                slow-peer-sets-the-timeouts
-//	                 slow_leader.go                         slow-leader-stays
-//	                 snapshots_send.go                      window-is-repeated
-//	                 thrifty.go                             quiet-for-ever
-//	                 timing.go                              time-outs-stay-as-they-were
 //
 // "make bug BUG=name" runs a cluster with a mutant. DIVERGENCE.md lists the differences from the
-// paper.
+// paper. The remaining files have no scenario:
+//
+//	changes.go           orders the changes of membership and leader
+//	addresses.go         keeps the members' addresses in the configuration
+//	incarnations.go      lets a node on an empty disk take the name of a removed member
+//	lag.go               says which nodes are caught up
+//	retire.go            keeps a node that is shutting down from leading
+//	backlog.go           holds back for a slow state machine
+//	snapshots_send.go    sends a snapshot in chunks
+//	snapshots_stored.go  streams snapshots to and from the storage
+//	snapshots_retry.go   tries a failed snapshot again
+//	committed.go         protects committed entries from a voter that has lost its own
+//	rollback.go          notices a start from an old copy of the storage
+//	check.go             refuses messages and stored data that no correct node can have written
+//
+// The API is in node.go, settings.go, storage.go, status.go, types.go, errors.go, logging.go and
+// deprecated.go.
+//
+// # What can affect a commit
+//
+// The commit index advances in these places only:
+//
+//	core/replication.go  handleAppendReply    a majority has the entry (CommitTo)
+//	core/core.go         EntriesSaved         the leader's own copy completes that majority
+//	core/replication.go  handleAppendRequest  a follower learns the leader's commit index
+//	reads.go             handleReadReply      the same, from the reply to a read
+//	earlycommit.go       commitEarly          a follower counts the majority itself
+//	extensions.go        skipTo               a snapshot replaces the log (core's Restore)
+//
+// A copy counts when its node has acknowledged it, which happens here:
+//
+//	core/replication.go  handleAppendRequest     to the leader
+//	earlycommit.go       acknowledgeToProposers  to the follower that proposed the entry
+//	earlycommit.go       notifyProposers         the leader's own copy, to such a follower
+//	reads.go             readReply               the end of the log, to a reader
+//	snapshots.go         handleChunk             a snapshot
+//	backlog.go           Restored                a snapshot that the state machine had to accept
+//	prevote.go           Hears                   index 0 only, as a sign that the node is alive
+//
+// The other inputs of those rules are:
+//
+//   - The sync before an acknowledgement: the caller's duty ([Batch]), with one exception
+//     (canSendBeforeSync in earlycommit.go).
+//   - The voters that are counted: core/configuration.go, changed by membership.go.
+//   - The entries that a follower gets: core/flow.go, which also lowers matchIndex, witness.go,
+//     withoutData in backlog.go, and repeatUnacknowledged in pacing.go.
+//   - The node that leads: core/election.go and core/log.go decide. Extensions only start
+//     elections or withhold votes (prevote.go, transfer.go, lease.go, committed.go).
 package raft

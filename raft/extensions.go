@@ -9,7 +9,8 @@ import (
 )
 
 // This file connects the extensions to the Raft of package core, and fixes the order in which they
-// act. When one extension depends on the state of another, it calls a function of this file.
+// act. No extension uses the fields of another (TestExtensionsKeepTheirFields): it calls a function
+// of that extension, or one of this file.
 
 // replica is the Raft of the paper with all extensions. Nothing in it takes a lock.
 type replica struct {
@@ -323,7 +324,7 @@ func (r *replica) handle(m core.Message) {
 	r.handleTransfer(m)
 }
 
-// The functions below give one extension access to the state of the others.
+// The functions below combine the state of several extensions, or show it to the others.
 
 // mayCampaign reports whether the node may start an election that the leader has not asked for.
 func (r *replica) mayCampaign() bool {
@@ -372,6 +373,9 @@ func (r *replica) decidesWith(id NodeID) bool {
 // committed up to there before the leader has.
 func (r *replica) reportedSynced() Index { return r.earlyCommit.told }
 
+// snapshotIndex returns the last index of the newest snapshot on disk.
+func (r *replica) snapshotIndex() Index { return r.snapshots.newest.Index }
+
 // recordLogEnd records that a node has the leader's log up to an index.
 func (r *replica) recordLogEnd(id NodeID, i Index) { r.recordMatch(id, i) }
 
@@ -403,7 +407,7 @@ func (r *replica) checkBody(m core.Message) error {
 
 // fillStatus sets the fields of a Status that belong to extensions.
 func (r *replica) fillStatus(s *Status) {
-	s.Snapshot = r.snapshots.newest.Index
+	s.Snapshot = r.snapshotIndex()
 	network := r.pacing.Network()
 	s.RoundTrip, s.MeasuredAt = RoundTrip(network.RoundTrip), network.MeasuredAt
 }

@@ -56,18 +56,6 @@ func (r *replica) logIgnoredMembers(configured, stored []NodeID) {
 	}
 }
 
-// logEmptySnapshot warns, once, of a snapshot without a state. That is right for some state
-// machines, but more often their Snapshot method is unfinished, and compaction discards their data.
-func (r *replica) logEmptySnapshot(s Snapshot) {
-	if s.Size() > 0 || s.Config.Witness(r.ID) || r.snapshots.warnedOfEmpty {
-		return
-	}
-	r.snapshots.warnedOfEmpty = true
-	r.log(slog.LevelWarn, "the state machine's snapshot is empty: "+
-		"any state that it has from the commands up to this index is lost at a restart",
-		"index", s.Index)
-}
-
 // logBatch logs the snapshot that a batch installs, and the membership changes that it
 // commits.
 func (r *replica) logBatch(b *Batch) {

@@ -34,7 +34,7 @@ type membershipChange struct {
 // startMembershipChange starts a change, or rejects it if another one is in progress.
 func (r *replica) startMembershipChange(ch acceptedChange) {
 	if r.membership.change != nil {
-		r.appendResult(*r.Config, ch.id, ErrChanging)
+		r.appendResult(*r.Config, ch, ErrChanging)
 		return
 	}
 	r.membership.change = &membershipChange{
@@ -137,9 +137,9 @@ func (r *replica) waitForCatchUp(ch *membershipChange) {
 // finishMembershipChange appends the configuration that answers the change in progress. If that one
 // is joint, the proposer withholds the outcome until C' is committed too (proposals.go).
 func (r *replica) finishMembershipChange(config Configuration, refused Refusal) {
-	id := r.membership.change.id
+	ch := r.membership.change.acceptedChange
 	r.membership.change = nil
-	r.appendResult(config, id, refused)
+	r.appendResult(config, ch, refused)
 }
 
 // awaitsWitness reports whether the change adds a witness that has not responded yet. The
@@ -287,15 +287,6 @@ func checkTarget(target Configuration) Refusal {
 		return ErrTooFewVoters // the leader could commit the only copy of a command (witness.go)
 	}
 	return ""
-}
-
-// with returns the union of two lists.
-func with(ids, others []NodeID) []NodeID { return slices.Concat(ids, except(others, ids)) }
-
-// except returns the nodes of the first list that are not in the second.
-func except(ids, others []NodeID) []NodeID {
-	isOther := func(id NodeID) bool { return slices.Contains(others, id) }
-	return slices.DeleteFunc(slices.Clone(ids), isOther)
 }
 
 // electable reports whether the node may become the leader: it stores the state, and it votes in

@@ -152,8 +152,10 @@ func (r *replica) resetPacing() {
 func (r *replica) watchLeader() {
 	wasGivenUp := r.hasGivenUpLeader()
 	verdict := r.pacing.WatchLeader(r.facts())
-	for _, id := range verdict.Probe {
-		r.Send(NodeID(id), ReadRequest{}) // round 0 confirms no read
+	for _, id := range r.Config.Voters {
+		if id != r.ID && slices.Contains(verdict.Probe, pace.ID(id)) {
+			r.Send(id, ReadRequest{}) // round 0 confirms no read
+		}
 	}
 	if !verdict.Campaign {
 		return
@@ -313,7 +315,7 @@ func (r *replica) areChunksLost(t *retryTimer, to NodeID) bool {
 // isLost reports whether data must be sent again now. It may ping the receiver to find that out.
 func (r *replica) isLost(t *retryTimer, to NodeID, data pace.Data) bool {
 	action := r.pacing.Retry(r.Now, t, data)
-	if action.Ping != 0 {
+	if action.Ping != 0 && to != r.ID {
 		r.Send(to, ReadRequest{uint64(action.Ping)})
 	}
 	return action.Resend

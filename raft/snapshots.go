@@ -3,6 +3,7 @@ package raft
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"time"
 
@@ -46,7 +47,7 @@ type snapshots struct {
 
 	warnedOfEmpty bool // see logEmptySnapshot
 
-	spools bool        // received chunks go to the storage (stored.go)
+	spools bool        // received chunks go to the storage (snapshots_stored.go)
 	reads  []ChunkRead // for the next batch
 }
 
@@ -183,6 +184,18 @@ func (r *replica) compact(s Snapshot) {
 	r.snapshots.newest = s
 	r.snapshots.retry.delay, r.snapshots.retry.at = 0, 0
 	r.trimLog()
+}
+
+// logEmptySnapshot warns, once, of a snapshot without a state. That is right for some state
+// machines, but more often their Snapshot method is unfinished, and compaction discards their data.
+func (r *replica) logEmptySnapshot(s Snapshot) {
+	if s.Size() > 0 || s.Config.Witness(r.ID) || r.snapshots.warnedOfEmpty {
+		return
+	}
+	r.snapshots.warnedOfEmpty = true
+	r.log(slog.LevelWarn, "the state machine's snapshot is empty: "+
+		"any state that it has from the commands up to this index is lost at a restart",
+		"index", s.Index)
 }
 
 // trimLog discards the entries that the newest snapshot covers, except for a tail that followers

@@ -33,7 +33,7 @@ func (r *replica) startLeaderChange(ch acceptedChange) {
 		refused = r.startTransfer(ch.first())
 	}
 	if !r.transfer.inProgress() {
-		r.appendResult(*r.Config, ch.id, refused)
+		r.appendResult(*r.Config, ch, refused)
 	}
 }
 

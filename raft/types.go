@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"slices"
 	"time"
 
 	"maelraft/raft/core"
@@ -64,4 +65,13 @@ type Stamp struct {
 type RoundTrip struct {
 	Mean      time.Duration
 	Deviation time.Duration // the mean deviation from Mean
+}
+
+// with returns the union of two lists.
+func with(ids, others []NodeID) []NodeID { return slices.Concat(ids, except(others, ids)) }
+
+// except returns the nodes of the first list that are not in the second.
+func except(ids, others []NodeID) []NodeID {
+	isOther := func(id NodeID) bool { return slices.Contains(others, id) }
+	return slices.DeleteFunc(slices.Clone(ids), isOther)
 }

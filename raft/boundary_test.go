@@ -1,0 +1,137 @@
+package raft_test
+
+import (
+	"go/ast"
+	"go/build"
+	"go/importer"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// extensionOf returns the extension to which a file belongs: snapshots_send.go to "snapshots".
+func extensionOf(file string) string {
+	name, _, _ := strings.Cut(strings.TrimSuffix(file, ".go"), "_")
+	return name
+}
+
+// sourceFiles returns the paths of a package's files, without its tests.
+func sourceFiles(t *testing.T, dir string) (paths []string) {
+	p, err := build.ImportDir(dir, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range p.GoFiles {
+		paths = append(paths, filepath.Join(dir, name))
+	}
+	return paths
+}
+
+// An extension's private fields are used only in its own files and in the two connecting ones, and
+// only pacing.go imports package pace.
+func TestExtensionsKeepTheirFields(t *testing.T) {
+	connecting, shared := []string{"extensions", "pacing"}, []string{"extensions", "node"}
+	positions := token.NewFileSet()
+	var files []*ast.File
+	for _, name := range sourceFiles(t, ".") {
+		file, err := parser.ParseFile(positions, name, nil, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, file)
+	}
+	info := types.Info{Uses: map[*ast.Ident]types.Object{}}
+	checker := types.Config{Importer: importer.ForCompiler(positions, "gc", openExportData)}
+	if _, err := checker.Check("maelraft/raft", positions, files, &info); err != nil {
+		t.Fatal(err)
+	}
+	at := func(p token.Pos) string { return extensionOf(positions.Position(p).Filename) }
+	for use, object := range info.Uses {
+		user, where := at(use.Pos()), positions.Position(use.Pos())
+		if p, ok := object.(*types.PkgName); ok && p.Imported().Name() == "pace" && user != "pacing" {
+			t.Errorf("%v: only pacing.go may use package pace", where)
+		}
+		field, ok := object.(*types.Var)
+		if !ok || !field.IsField() || field.Exported() || slices.Contains(connecting, user) {
+			continue
+		}
+		owner := at(field.Pos())
+		if state := namedType(field.Type()); owner == "extensions" && state != nil {
+			owner = at(state.Pos()) // a field of replica that holds the state of an extension
+		}
+		if owner != user && !slices.Contains(shared, owner) {
+			t.Errorf("%v: the field %s belongs to %s.go", where, field.Name(), owner)
+		}
+	}
+}
+
+// openExportData opens a compiled package, which is much faster than checking its source.
+func openExportData(path string) (io.ReadCloser, error) {
+	file, err := exec.Command("go", "list", "-export", "-f", "{{.Export}}", path).Output()
+	if err != nil {
+		return nil, err
+	}
+	return os.Open(strings.TrimSpace(string(file)))
+}
+
+// namedType returns the private type of a field or of its elements, or nil if it has none.
+func namedType(t types.Type) *types.TypeName {
+	if slice, ok := t.(*types.Slice); ok {
+		t = slice.Elem()
+	}
+	if named, ok := t.(*types.Named); ok && !named.Obj().Exported() {
+		return named.Obj()
+	}
+	return nil
+}
+
+// packageComment returns the text of doc.go.
+func packageComment(t *testing.T) string {
+	doc, err := os.ReadFile("doc.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(doc)
+}
+
+// The package comment names every file of the package, and no file that does not exist.
+func TestTourNamesEveryFile(t *testing.T) {
+	named := regexp.MustCompile(`[a-z_/]+\.go\b`).FindAllString(packageComment(t), -1)
+	for _, file := range sourceFiles(t, ".") {
+		if file != "doc.go" && !slices.Contains(named, file) {
+			t.Errorf("doc.go does not name %s", file)
+		}
+	}
+	for _, file := range named {
+		if _, err := os.Stat(file); err != nil {
+			t.Errorf("doc.go: %v", err)
+		}
+	}
+}
+
+// The package comment names every function that advances the commit index, or acknowledges entries.
+func TestTourNamesEveryCommit(t *testing.T) {
+	_, section, _ := strings.Cut(packageComment(t), "# What can affect a commit")
+	affects := regexp.MustCompile(`\b[rc]\.(Commit = |Commit, c|CommitTo\(|Restore\()|Success: true`)
+	name := regexp.MustCompile(`^(?:\(.*?\) )?(\w+)`)
+	for _, file := range append(sourceFiles(t, "."), sourceFiles(t, "core")...) {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, function := range strings.Split(string(source), "\nfunc ")[1:] {
+			word := regexp.MustCompile(`\b` + name.FindStringSubmatch(function)[1] + `\b`)
+			if affects.MatchString(function) && !word.MatchString(section) {
+				t.Errorf("doc.go does not name %s of %s", word, file)
+			}
+		}
+	}
+}
