@@ -7,7 +7,7 @@ import (
 )
 
 // This file restores names of the release d6e2edc. The type parameters of the aliases are unused:
-// a command is now a byte slice. docs/upgrading.md lists the fields that differ.
+// a command is now a byte slice. scripts/compat/README.md lists the fields that differ.
 
 // Config holds the settings of a node.
 //
