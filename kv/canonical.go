@@ -44,7 +44,7 @@ type writer struct {
 	text    []byte
 	objects map[int]object // by the offset of the opening brace
 	out     []byte
-	format2 bool // write the canonical form of release d6e2edc
+	format2 bool // write the canonical form of release 1
 }
 
 // appendString appends the canonical form of a string literal.

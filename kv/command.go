@@ -16,7 +16,7 @@ const (
 
 // SetLimit makes Value, an integer from 1 to MaxLimit, the limit on the store's size in place of
 // MaxBytes. A store that exceeds the new limit keeps its keys. The limit is changed by a command so
-// that all replicas change it at the same point. Release 87d5c25 does not know the command and
+// that all replicas change it at the same point. Release 2 does not know the command and
 // would diverge, so it must never apply it. It refuses a snapshot that has another limit.
 const SetLimit Op = "set_limit"
 

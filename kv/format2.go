@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// Data of format 2, which release d6e2edc wrote, differs in three ways:
+// Data of format 2, which release 1 wrote, differs in three ways:
 //
 //   - Its canonical form wrote every control character as \u00xx. That changes the keys of a
 //     snapshot, their order, and digests.
@@ -17,7 +17,7 @@ import (
 //     could exceed MaxDigits.
 //   - A store was never full.
 
-// ParseFormat2 is ParseValue for a value that release d6e2edc has stored. It accepts values beyond
+// ParseFormat2 is ParseValue for a value that release 1 has stored. It accepts values beyond
 // MaxMembers and MaxDigits, so it is not for a client's input.
 func ParseFormat2(text []byte) (Value, error) {
 	v, err := ParseValue(text)
@@ -77,7 +77,7 @@ func (s *Store) ApplyFormat2(c Command) Result {
 	return s.apply(c, math.MaxInt64)
 }
 
-// DigestFormat2 returns what Digest returned in release d6e2edc.
+// DigestFormat2 returns what Digest returned in release 1.
 func (*Store) DigestFormat2(c Command) uint64 {
 	for _, v := range []*Value{&c.Key, &c.Value, &c.From, &c.To} {
 		v.canon = canonicalFormat2(*v)
@@ -85,7 +85,7 @@ func (*Store) DigestFormat2(c Command) uint64 {
 	return Digest(c)
 }
 
-// canonicalFormat2 returns the canonical form that a value had in release d6e2edc.
+// canonicalFormat2 returns the canonical form that a value had in release 1.
 func canonicalFormat2(v Value) string {
 	if !strings.Contains(v.canon, `\`) {
 		return v.canon

@@ -12,7 +12,7 @@ import (
 // defaultClusterName is the default of --cluster-name.
 const defaultClusterName = "maelraft"
 
-// adoptFormat2 checks that a data directory of release d6e2edc belongs to this cluster, and gives
+// adoptFormat2 checks that a data directory of release 1 belongs to this cluster, and gives
 // it the cluster's name. That release identified a cluster by the sorted list of its nodes.
 //
 // It did not store the initial voters, so the migration records those of this start. They must

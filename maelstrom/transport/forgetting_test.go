@@ -35,7 +35,7 @@ func (c *raftCluster) writeWithoutN3() map[string]*raftDisk {
 	return c.endAll()
 }
 
-// downgrade leaves a directory as release 31f9d817 has written it.
+// downgrade leaves a directory as release 3 has written it.
 func (c *raftCluster) downgrade(dir string) {
 	c.must(os.Remove(filepath.Join(dir, "lineage.json")))
 	c.dropMembers(dir, "identity.json", "checksum", "started", "files")

@@ -101,7 +101,7 @@ func (m *member) kinshipOf(ctx context.Context, address string) kinship {
 		return unknownCluster // the fork of an unfinished move is not final
 	case s.Cluster != m.cluster || s.Fork != m.mesh.Fork():
 		return otherCluster
-	case len(s.Identities) == 0: // release 87d5c25
+	case len(s.Identities) == 0: // release 2
 		return unknownCluster
 	case slices.ContainsFunc(m.mesh.Identities(), isShared):
 		return ownCluster

@@ -268,7 +268,7 @@ func TestMovedNodeUsesAddressesOfMembership(t *testing.T) {
 	}
 }
 
-// asOldRelease runs a node that speaks on its links as release 87d5c25 does, and has no /join.
+// asOldRelease runs a node that speaks on its links as release 2 does, and has no /join.
 func asOldRelease(name string) func(*config) {
 	return func(cfg *config) {
 		if cfg.name == name {

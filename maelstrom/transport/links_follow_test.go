@@ -254,7 +254,7 @@ func TestReleasesOfPeers(t *testing.T) {
 		defer n1.stop()
 		n1.report(1, "n1=n1", "n2", "n3=c", "n4=d")
 		n2.stop()
-		conn, _, _ := c.upgrade(nil) // as n2 of release 87d5c25
+		conn, _, _ := c.upgrade(nil) // as n2 of release 2
 		conn.Close()
 		time.Sleep(time.Second)
 		old, unknown := n1.mesh.MayDropAddresses([]string{"n1", "n2", "n3", "n4"})

@@ -292,7 +292,7 @@ func (m *member) isReserved(name string) bool {
 }
 
 // checkNewMembers rejects a membership change that a peer with fixed links could not follow. It is
-// for compatibility with release 87d5c25; see mesh.Mesh.CheckNewMembers.
+// for compatibility with release 2; see mesh.Mesh.CheckNewMembers.
 func (m *member) checkNewMembers(request jsonl.Object) error {
 	if !m.bootstrap || request.Get("address") != nil { // all peers learn such an address
 		return nil

@@ -28,7 +28,7 @@ type Status struct {
 	Timeout int64                 `json:"client_timeout_ms"` // within which nodes should answer
 	Own     json.RawMessage       `json:"own,omitempty"`     // the status_ok of an Own
 	Links   map[string]linkStatus `json:"links"`
-	// Addresses are those of the peers, by name. Release 87d5c25 has neither this nor Identities.
+	// Addresses are those of the peers, by name. Release 2 has neither this nor Identities.
 	Addresses map[string]string `json:"addresses,omitempty"`
 	// Identities are the random identities of the node and of all peers that it has known. They tell
 	// two clusters of one name apart.

@@ -48,7 +48,7 @@ func (m inMemory[C, R]) CaptureStream() func(io.Writer) error {
 	return writerOf(captureBytes(m.machine))
 }
 
-// RestoreStream implements Streamer. Release 31f9d817 wrote snapshots with the promoted
+// RestoreStream implements Streamer. Release 3 wrote snapshots with the promoted
 // CaptureStream, so the promoted RestoreStream gets a state that Restore rejects.
 func (m inMemory[C, R]) RestoreStream(r io.Reader) error {
 	state, err := io.ReadAll(r)

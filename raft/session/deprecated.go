@@ -1,6 +1,6 @@
 package session
 
-// The limits of the release d6e2edc.
+// The limits of release 1.
 //
 // Deprecated: [Limits] now bounds the answers of all clients together. Use [DefaultAnswers].
 const (

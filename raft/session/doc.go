@@ -4,7 +4,7 @@
 // Start with session.go: Command and Result are the input and output of a machine with sessions,
 // and Machine.Apply implements the rule below. snapshot.go has the snapshot format, and stream.go
 // passes it through piece by piece. floors.go serves commands without Seen. format2.go is needed
-// only for the data of release d6e2edc.
+// only for the data of release 1.
 //
 // # The rule
 //
@@ -29,7 +29,7 @@
 // A program may leave Seen zero, if each client's IDs increase. The driver then has Machine.Prepare
 // set it, unless an answer with that ID or a higher one has been evicted for that client. So a
 // retry gets its answer or Forgotten, however late it comes. That costs one name and ID for each
-// client that the machine has ever had. Release 31f9d817 did not record those IDs. For the answers
+// client that the machine has ever had. Release 3 did not record those IDs. For the answers
 // that it has evicted, the guarantee holds only if their IDs are below those that it still stores.
 // If it may have evicted all answers of a client, the program must set Seen.
 //

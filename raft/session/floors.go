@@ -74,7 +74,7 @@ func (m *memory[R]) startFloors(a *answer[R], limits Limits) {
 }
 
 // estimateFloors returns floors for a machine that has evicted answers without recording any, as
-// release 31f9d817 did. If a client's IDs increase, its stored answers have the highest. The result
+// release 3 did. If a client's IDs increase, its stored answers have the highest. The result
 // is nil if all answers of some client may be gone.
 func (m *Machine[C, R]) estimateFloors() floors {
 	if m.kept.Len() >= m.limits.Answers {

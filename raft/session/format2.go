@@ -9,7 +9,7 @@ import (
 	"maelraft/raft/internal/legacy"
 )
 
-// Release d6e2edc, whose data directories have format 2, deduplicated by other rules. It kept a
+// Release 1, whose data directories have format 2, deduplicated by other rules. It kept a
 // window of answers for each client, refused ids below that window, and evicted the client that had
 // been idle longest.
 //
@@ -91,7 +91,7 @@ func (c *oldClient[R]) find(id uint64) (at int, found bool) {
 	})
 }
 
-// applyFormat2 executes a marked command as release d6e2edc did.
+// applyFormat2 executes a marked command as release 1 did.
 func (m *Machine[C, R]) applyFormat2(index raft.Index, c Command[C]) Result[R] {
 	if m.old == nil {
 		m.old = newOldTable[R]()

@@ -17,7 +17,7 @@ import (
 //	clients   their count, then each: name (its length, the text), since, floor, last, answers
 //	answers   their count, then each: id, digest (eight bytes), the number of its result
 const (
-	// versionFormat2 is what release d6e2edc wrote. The table is followed by the wrapped machine's
+	// versionFormat2 is what release 1 wrote. The table is followed by the wrapped machine's
 	// snapshot: its length, the bytes.
 	versionFormat2 = 2
 	// versionMixed is what a machine with such a table writes. The table is followed by an ordinary

@@ -8,7 +8,7 @@ import (
 	"maelraft/raft"
 )
 
-// snapshotFormat2 returns the snapshot that release d6e2edc wrote after the same marked commands.
+// snapshotFormat2 returns the snapshot that release 1 wrote after the same marked commands.
 func snapshotFormat2(m *Machine[string, string]) []byte {
 	state := slices.Clone(m.old.prefix())
 	state[0] = versionFormat2
@@ -17,7 +17,7 @@ func snapshotFormat2(m *Machine[string, string]) []byte {
 
 var oldLimits = Limits{Answers: 2, Clients: 2, AnswersPerClient: 2}
 
-// oldLog is a log of format 2 with the results that release d6e2edc gives under oldLimits.
+// oldLog is a log of format 2 with the results that release 1 gives under oldLimits.
 var oldLog = []struct {
 	command Command[string]
 	want    Result[string]

@@ -84,7 +84,7 @@ type Limits struct {
 	// Seen have filled half of a limit, the machine keeps every client's name and one ID for good.
 	RequireSeen bool
 
-	// Clients and AnswersPerClient are the limits with which release d6e2edc ran; 0 selects its
+	// Clients and AnswersPerClient are the limits with which release 1 ran; 0 selects its
 	// defaults, 4096 and 64. They matter only for the data of that release (format2.go).
 	Clients, AnswersPerClient int
 }

@@ -60,7 +60,7 @@ func TestTooManyOpenFiles(t *testing.T) {
 	}
 }
 
-// A node of release d6e2edc locks only the file "lock". Its directory is in use all the same.
+// A node of release 1 locks only the file "lock". Its directory is in use all the same.
 func TestLockOfFormat2(t *testing.T) {
 	path := t.TempDir()
 	held, err := os.Create(filepath.Join(path, "lock"))

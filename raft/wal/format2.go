@@ -12,7 +12,7 @@ import (
 	"maelraft/raft/internal/legacy"
 )
 
-// This file reads format 2, the data format of the first release (d6e2edc). Its record headers are
+// This file reads format 2, the data format of release 1. Its record headers are
 // shorter, and it is locked through a separate file. Its start record has the value of the retired
 // flag --run-id, called the run, where later formats have the initial voters.
 
@@ -85,7 +85,7 @@ func parseHeader2(h []byte, generation uint64, offset int64) (header, error) {
 	}, nil
 }
 
-// lockFormat2 takes the lock that release d6e2edc uses, if the directory has its lock file. A node
+// lockFormat2 takes the lock that release 1 uses, if the directory has its lock file. A node
 // of that release holds no other lock, and its log must not be migrated while it runs.
 func (d *dir) lockFormat2(kind int) (locks, error) {
 	f, err := os.Open(d.Path(lockFile2))

@@ -4,9 +4,9 @@ import "fmt"
 
 // The formats of earlier releases. The other numbers below formatVersion were never released.
 const (
-	format2 = 2 // release d6e2edc; see format2.go
-	format7 = 7 // release 87d5c25; it also lacks the lease marker and addresses
-	format8 = 8 // release 31f9d817; it lacks the seals and the commit index
+	format2 = 2 // release 1; see format2.go
+	format7 = 7 // release 2; it also lacks the lease marker and addresses
+	format8 = 8 // release 3; it lacks the seals and the commit index
 )
 
 // layoutOf returns the layout that the first header of a file announces. If that is not one of an

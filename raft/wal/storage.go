@@ -24,7 +24,7 @@ type Options struct {
 	Slack int64
 	// Log receives warnings for the operator. Nil is slog.Default.
 	Log *slog.Logger
-	// Convert adapts the contents of a directory of format 2 (release d6e2edc) before they are
+	// Convert adapts the contents of a directory of format 2 (release 1) before they are
 	// checked against Identity and written in the current format. It must treat an entry the same
 	// way on every node. If it fails, the directory stays as it is. Most programs leave it nil; see
 	// Format2.

@@ -7,14 +7,14 @@ import (
 	"maelraft/raft/core"
 )
 
-// IsGuarded reports whether a command is one that release 87d5c25 must never receive, because it
+// IsGuarded reports whether a command is one that release 2 must never receive, because it
 // would skip the command and diverge. A codec marks such a command by making it a JSON array.
 //
 // With JSONCommands, a message that carries one has the member "guarded" in place of "message".
 // That release cannot read it, so its log ends before the command until the node is upgraded.
 func IsGuarded(command []byte) bool { return len(command) > 0 && command[0] == '[' }
 
-// isGuarded reports whether a message is hidden from release 87d5c25.
+// isGuarded reports whether a message is hidden from release 2.
 func isGuarded(body any, commands Commands) bool {
 	return hasAddresses(body) || commands == JSONCommands && hasGuarded(body)
 }

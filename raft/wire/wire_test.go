@@ -76,7 +76,7 @@ func sampleMessages() (messages []raft.Message) {
 	return messages
 }
 
-// The encoder of release 87d5c25 wrote the golden file. Do not regenerate it: nodes of different
+// The encoder of release 2 wrote the golden file. Do not regenerate it: nodes of different
 // releases exchange these bytes.
 func TestBodiesMatchRelease(t *testing.T) {
 	golden, err := os.ReadFile("testdata/87d5c25.jsonl")

@@ -136,8 +136,7 @@ type Configuration struct {
 	Outgoing  []string `json:"outgoing,omitempty"`
 	Learners  []string `json:"learners,omitempty"`
 	Witnesses []string `json:"witnesses,omitempty"` // only those that vote now
-	// Members is sorted by name. It is absent without Cluster.MembersChanged, and in release
-	// 87d5c25.
+	// Members is sorted by name. It is absent without Cluster.MembersChanged, and in release 2.
 	Members []Member `json:"members,omitempty"`
 }
 

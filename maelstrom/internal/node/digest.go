@@ -19,7 +19,7 @@ func digest[C any](command C) uint64 {
 	return hashTree(tree)
 }
 
-// hadDigest reports whether release 31f9d817, which hashed all fields, gave a command a digest. The
+// hadDigest reports whether release 3, which hashed all fields, gave a command a digest. The
 // command's type may have gained one field since then.
 func hadDigest[C any](command C, stored uint64) bool {
 	tree := jsonTree(command)

@@ -64,7 +64,7 @@ func newEcho[C any](t *testing.T, digest func(C) uint64) *machine[C, C] {
 	return m
 }
 
-// A snapshot has the digests of this release, or those of release 31f9d817.
+// A snapshot has the digests of this release, or those of release 3.
 func TestRetryAfterTheServiceGainsAField(t *testing.T) {
 	type before struct{ Type, Item string }
 	type after struct{ Type, Item, Note string }

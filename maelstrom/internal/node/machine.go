@@ -114,7 +114,7 @@ func (m *storingResults[C, R]) Apply(op C) storedResult {
 // Query implements session.Inner.
 func (m *storingResults[C, R]) Query(op C) storedResult { return m.store(m.Machine.Query(op)) }
 
-// ApplyFormat2 implements session.Format2Inner, for a log that release d6e2edc began.
+// ApplyFormat2 implements session.Format2Inner, for a log that release 1 began.
 func (m *storingResults[C, R]) ApplyFormat2(op C) storedResult {
 	if m.format2 != nil {
 		return m.store(m.format2.ApplyFormat2(op))

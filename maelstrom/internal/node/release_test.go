@@ -14,7 +14,7 @@ import (
 	"maelraft/maelstrom/service"
 )
 
-// Release 87d5c25 wrote the test data: requests, each followed by its command in the log, and the
+// Release 2 wrote the test data: requests, each followed by its command in the log, and the
 // snapshot after those commands. Do not regenerate it.
 func TestLinKVBytesMatchRelease(t *testing.T) {
 	text, err := os.ReadFile("testdata/87d5c25-commands.txt")

@@ -19,7 +19,7 @@ const (
 	// unencodable begins the stored form of a result that cannot be marshalled.
 	unencodable = `{"maelraft: unencodable result":`
 	// altered begins the stored form of a result that its JSON would alter. The size of that JSON
-	// and the cause follow. Release 31f9d817 takes it for an unencodable result.
+	// and the cause follow. Release 3 takes it for an unencodable result.
 	altered = unencodable + "["
 	// skipped is stored for a command of --skip-entries at which the service has panicked.
 	skipped storedResult = unencodable + `"the command was skipped"}`
@@ -112,7 +112,7 @@ func (s storedResult) alteration() (size int, cause string, ok bool) {
 	return size, cause, ok
 }
 
-// Size implements session.Sizer. An altered result counts as its JSON, which release 31f9d817
+// Size implements session.Sizer. An altered result counts as its JSON, which release 3
 // stores, so that both versions evict the same results.
 func (s storedResult) Size() int {
 	if size, _, isAltered := s.alteration(); isAltered {

@@ -1,4 +1,4 @@
-// Package legacy marks the session commands in a log of format 2 (release d6e2edc). Package wal
+// Package legacy marks the session commands in a log of format 2 (release 1). Package wal
 // marks them when it migrates the log, and package session executes marked commands by the rules of
 // that release.
 //

@@ -11,7 +11,7 @@ import (
 	"maelraft/raft/wal"
 )
 
-// ConvertFormat2 marks the lin-kv commands in a log of release d6e2edc, so that every replica
+// ConvertFormat2 marks the lin-kv commands in a log of release 1, so that every replica
 // executes them by that release's rules. It also checks that the snapshot and every command can be
 // read, because a failure after the migration would leave data that no release opens.
 func ConvertFormat2(old *wal.Format2, log *slog.Logger) error {

@@ -87,7 +87,7 @@ func TestLinKVRejectsInvalidCommands(t *testing.T) {
 	}
 }
 
-// Release 87d5c25 must not receive set_limit, and must receive everything else.
+// Release 2 must not receive set_limit, and must receive everything else.
 func TestOnlySetLimitIsGuarded(t *testing.T) {
 	one := linKVValue("1")
 	for _, op := range []kv.Command{{Op: kv.SetLimit, Value: one}, {Op: kv.Delete, Key: one}} {

@@ -13,7 +13,7 @@ import (
 const (
 	noBarrier = `{"type":"error","code":10}`
 	barrier   = `{"type":"barrier_ok"}`
-	// oldConfig is what release 87d5c25 replies.
+	// oldConfig is what release 2 replies.
 	oldConfig = `{"type":"configuration_ok","configuration":` +
 		`{"index":4,"voters":["n2","n1","n3"],"learners":["n4"],"witnesses":["n3"]}}`
 	learner = `{"type":"configuration_ok","configuration":{"members":[` +

@@ -21,7 +21,7 @@ func (c *Client) List(asJSON bool) error {
 	members, leader := r.Configuration.AllMembers(), ""
 	if status := c.Node.status(); status.HasLeader {
 		leader = status.Leader
-	} else if status.ID != "" { // release 87d5c25 reports neither its ID nor whether it has a leader
+	} else if status.ID != "" { // release 2 reports neither its ID nor whether it has a leader
 		fmt.Fprintln(c.Notes, printable.Sprintf(
 			"%s has no leader, so its list of the members may be out of date.", c.Node.Name))
 	}

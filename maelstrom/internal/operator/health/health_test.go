@@ -74,7 +74,7 @@ func (n network) stale(earlier network, id, at string) network {
 	return n
 }
 
-// old makes a node report what release 87d5c25 does.
+// old makes a node report what release 2 does.
 func old(o *Observation) {
 	o.Addresses, o.Identities, o.Status.ID = nil, nil, ""
 	o.Status.Configuration = &backend.Configuration{Voters: o.Status.Configuration.Voters}

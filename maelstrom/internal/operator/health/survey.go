@@ -30,13 +30,13 @@ type Observation struct {
 	Hears                  map[string]bool   // for each peer, whether its messages arrive
 	LinkErrors             map[string]string // for each peer, why connecting to it fails, or ""
 
-	// Release 87d5c25 reports neither of these.
+	// Release 2 reports neither of these.
 	Addresses  map[string]string // of the peers, by name
 	Identities []string          // the random identities of the node and its peers
 	// Waiting says why a node has not found its cluster yet, or has not finished its move.
 	Waiting string
 
-	// Release 31f9d817 reports none of these.
+	// Release 3 reports none of these.
 	ServicesError string            // why the services of a program are unavailable
 	Fork          string            // tells a cluster from its copies
 	Process       string            // tells the process from others of its name

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// This file is for compatibility with nodes that have fixed links: those of release 87d5c25, and
+// This file is for compatibility with nodes that have fixed links: those of release 2, and
 // those without Config.Dynamic. Such a node has links only with the nodes of its --peers, and a
 // link needs both ends. So a member that one of them does not list stays cut off from it. That goes
 // unnoticed until the cluster needs both for a majority. Other nodes need no such check.

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// A peer gets frames only on a connection on which it has offered to take them. Release 87d5c25
+// A peer gets frames only on a connection on which it has offered to take them. Release 2
 // never does, and may be back after any reconnection.
 func TestSendsFramesOnlyWhereOffered(t *testing.T) {
 	response, _ := transcript(t, "receiver.txt")

@@ -15,7 +15,7 @@ import (
 	"maelraft/maelstrom/internal/base/sockets"
 )
 
-// The headers that release 87d5c25 neither sends nor reads. The first five describe a node, in the
+// The headers that release 2 neither sends nor reads. The first five describe a node, in the
 // request and in the response. runs.go, move.go and conflict.go have more.
 const (
 	memberHeader       = "Link-Member"
@@ -47,7 +47,7 @@ type hello struct {
 	voters        string // their names in the node's latest configuration, with spaces between them
 }
 
-// writeHello describes this node. A node with fixed peers says no more than release 87d5c25.
+// writeHello describes this node. A node with fixed peers says no more than release 2.
 func (m *Mesh) writeHello(h http.Header) {
 	if !m.cfg.Dynamic {
 		return

@@ -10,7 +10,7 @@ import (
 	"maelraft/maelstrom/internal/backend"
 )
 
-// A node that follows the membership sends every header that release 87d5c25 reads, with the same
+// A node that follows the membership sends every header that release 2 reads, with the same
 // value, and accepts that release's handshake.
 func TestDynamicHandshakeExtendsRelease(t *testing.T) {
 	request, _ := transcript(t, "sender.txt")
@@ -36,7 +36,7 @@ func TestDynamicHandshakeExtendsRelease(t *testing.T) {
 	}
 }
 
-// Equal lists keep their order, because a node of release 87d5c25 starts with that order.
+// Equal lists keep their order, because a node of release 2 starts with that order.
 func TestEqualListsKeepTheirOrder(t *testing.T) {
 	nodes := []string{"n2", "n1"}
 	if got := commonOrder(nodes, []*greeting{{Nodes: nodes}}); !slices.Equal(got, nodes) {

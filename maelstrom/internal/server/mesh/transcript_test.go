@@ -24,8 +24,8 @@ import (
 	"maelraft/maelstrom/internal/base/sockets"
 )
 
-// A cluster is upgraded node by node, so links must speak exactly what the release speaks. This
-// directory has both directions of a connection from n2 to n1 between two new nodes of 87d5c25, with
+// A cluster is upgraded node by node, so links must speak exactly what release 2 speaks. This
+// directory has both directions of a connection from n2 to n1 between two new nodes of it, with
 // "\n" for the "\r\n" of HTTP, and their identity files afterwards.
 const release = "testdata/87d5c25"
 
