@@ -133,7 +133,7 @@ func (s *Store) Len() int { return s.values.len }
 // Limit returns the size beyond which the store refuses to grow.
 func (s *Store) Limit() int64 { return s.limit }
 
-// Charged returns the size that counts towards the limit. It is above a limit that was lowered
+// Charged returns the size that counts toward the limit. It is above a limit that was lowered
 // too far.
 func (s *Store) Charged() int64 { return s.size }
 

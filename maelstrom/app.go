@@ -78,7 +78,7 @@ func (a app) start(c backend.Cluster, counter *drops.Counter, log *slog.Logger) 
 	if err != nil {
 		return nil, errors.Join(err, storage.Close())
 	}
-	log.Info("node initialised", "node", c.ID, "nodes", c.Nodes, "service", a.service.Name,
+	log.Info("node initialized", "node", c.ID, "nodes", c.Nodes, "service", a.service.Name,
 		"voters", n.Status().Configuration.Voters)
 	n.Start()
 	if a.Metrics != nil {

@@ -57,7 +57,7 @@ func (v *virtualApp) start(init turns.Init) (*node.Stepped, error) {
 	if err != nil {
 		return nil, err
 	}
-	init.Log.Info("node initialised", "leases", settings.Leases,
+	init.Log.Info("node initialized", "leases", settings.Leases,
 		"snapshot_entries", settings.SnapshotEntries, "chunk_bytes", settings.ChunkBytes)
 	return node.NewStepped(node.Config{
 		Cluster: c, Service: a.service, Settings: settings, Storage: storage, Log: init.Log,

@@ -27,7 +27,7 @@ func newStore(limit int) *Store {
 	return &Store{logs: map[string][]kv.Value{}, committed: map[string]int64{}, limit: limit}
 }
 
-// Charged returns the size that counts towards the limit.
+// Charged returns the size that counts toward the limit.
 func (s *Store) Charged() int64 { return int64(s.size) }
 
 // Limit returns the size beyond which the store refuses to grow.

@@ -45,7 +45,7 @@ type Set struct {
 // New returns an empty set.
 func New() *Set { return &Set{elements: []kv.Value{}, contains: map[string]bool{}} }
 
-// Charged returns the size that counts towards the limit.
+// Charged returns the size that counts toward the limit.
 func (s *Set) Charged() int64 { return int64(s.size) }
 
 // Limit returns the size beyond which the set refuses to grow.

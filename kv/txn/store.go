@@ -30,7 +30,7 @@ func New() *Store { return newStore(MaxBytes) }
 
 func newStore(limit int) *Store { return &Store{lists: map[string]list{}, limit: limit} }
 
-// Charged returns the size that counts towards the limit.
+// Charged returns the size that counts toward the limit.
 func (s *Store) Charged() int64 { return int64(s.size) }
 
 // Limit returns the size beyond which the store refuses to grow.

@@ -30,7 +30,7 @@ type Machine[C, R any] = session.Inner[C, R]
 // Sized is a Machine that limits the size of its state. The node shows both figures in its status
 // and its metrics. It calls the methods after each command, so they must be fast.
 type Sized interface {
-	// Charged returns the size that counts towards the limit, in bytes.
+	// Charged returns the size that counts toward the limit, in bytes.
 	Charged() int64
 	// Limit returns the size beyond which the machine refuses to grow, in bytes.
 	Limit() int64

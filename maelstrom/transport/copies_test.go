@@ -371,7 +371,7 @@ func TestRestoredNodeAtAddressOfMemberStops(t *testing.T) {
 }
 
 // A node whose --peers has other addresses for the same nodes, such as host names, has moved alone.
-func TestRespeltPeersAreNoFork(t *testing.T) {
+func TestRespelledPeersAreNoFork(t *testing.T) {
 	inRecordedCluster(t, func(c *raftCluster) {
 		alias := func(cfg *config) {
 			cfg.dial = func(ctx context.Context, address string) (net.Conn, error) {
@@ -388,7 +388,7 @@ func TestRespeltPeersAreNoFork(t *testing.T) {
 	})
 }
 
-// A node that joins a local cluster learns its identities, by which status recognises it. A copy of
+// A node that joins a local cluster learns its identities, by which status recognizes it. A copy of
 // that cluster does not reach the node before it knows that it is a fork.
 func TestLocalClusterWithJoinedNode(t *testing.T) {
 	asLocal := func(cfg *config) { cfg.bootstrap = false }

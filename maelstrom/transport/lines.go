@@ -173,7 +173,7 @@ func (n *lineNode) fromNode(line []byte, message jsonl.Message) {
 		m.mesh.SendLine(dest, message.Body.Type(), line)
 	case n.deliver(message), m.endpoint.IsAnonymous(dest): // in the second case it has timed out
 	case message.Body.Get("in_reply_to") != nil:
-		// Some programs answer a client that has asked another node, which will recognise it.
+		// Some programs answer a client that has asked another node, which will recognize it.
 		m.mesh.Broadcast(line)
 	case message.Body.Get("msg_id") != nil:
 		reply := backend.Error(official.NotSupported, "there is no "+dest+" in this cluster")

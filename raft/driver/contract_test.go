@@ -45,7 +45,7 @@ func TestCallsReturnWhileUserCodeHangs(t *testing.T) {
 		ctx, cancel = context.WithCancel(t.Context())
 		time.AfterFunc(time.Second, cancel)
 		_, err := p.Apply(ctx, 1)
-		wantError(t, "cancelled Apply", err, raft.ErrUnknown, context.Canceled)
+		wantError(t, "canceled Apply", err, raft.ErrUnknown, context.Canceled)
 
 		release()
 		if sum, err := inTime(t, p.Read, 0); sum != 0 || err != nil {
@@ -78,7 +78,7 @@ func TestCallsReturnWhileInboxIsFull(t *testing.T) {
 		ctx, cancel = context.WithCancel(t.Context())
 		time.AfterFunc(time.Second, cancel)
 		_, err := p.Apply(ctx, 1)
-		wantError(t, "cancelled Apply", err, raft.ErrUnavailable, context.Canceled)
+		wantError(t, "canceled Apply", err, raft.ErrUnavailable, context.Canceled)
 
 		ends := callAll(t.Context(), p.Driver, time.Hour)
 		synctest.Wait()
@@ -375,7 +375,7 @@ func start(t *testing.T, o options) *driver.Driver[int, int] {
 
 func TestErrorsNameTheirCause(t *testing.T) {
 	three := raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b", "c"}}
-	inBubble(t, "cancelled before the call", func(t *testing.T) {
+	inBubble(t, "canceled before the call", func(t *testing.T) {
 		d := start(t, options{})
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()

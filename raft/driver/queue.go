@@ -16,7 +16,7 @@ import (
 // A task refers to its entries, which stay in the log. When the tasks reach the limit in bytes, the
 // node is throttled (raft.Node.Throttle), so only what it has accepted before can still be added.
 
-// What an entry and a request count towards the limit of the queue, on top of their size.
+// What an entry and a request count toward the limit of the queue, on top of their size.
 const (
 	entryOverhead   = 128
 	requestOverhead = 1 << 10

@@ -57,10 +57,10 @@ func (d *Driver[C, R]) await(ctx context.Context, req *request[C, R], body C) (R
 	}
 	req.finished = make(chan struct{})
 	d.submit(ctx, limit, req, body)
-	if cancelled := ctx.Done(); cancelled != nil {
+	if canceled := ctx.Done(); canceled != nil {
 		select {
 		case <-req.finished:
-		case <-cancelled:
+		case <-canceled:
 			d.fail(req, unknownOutcome(ctx.Err()))
 		}
 	}
@@ -128,7 +128,7 @@ func (d *Driver[C, R]) admit(req *request[C, R], _ func() time.Duration) {
 // begin passes a request from the inbox to the replica. It runs in the loop.
 func (d *Driver[C, R]) begin(now time.Duration, req *request[C, R]) {
 	if req.ended.Load() {
-		return // it was cancelled or expired in the inbox
+		return // it was canceled or expired in the inbox
 	}
 	if d.full.Load() {
 		d.fail(req, notExecuted(raft.ErrFull))

@@ -7,7 +7,7 @@ import (
 	"maelraft/raft"
 )
 
-// sized is a result that counts towards Limits.ResultBytes.
+// sized is a result that counts toward Limits.ResultBytes.
 type sized string
 
 func (s sized) Size() int { return len(s) }

@@ -89,7 +89,7 @@ type Limits struct {
 	Clients, AnswersPerClient int
 }
 
-// Sizer is a result that counts towards Limits.ResultBytes. Its size must be the same on every
+// Sizer is a result that counts toward Limits.ResultBytes. Its size must be the same on every
 // node, also after a round trip through JSON, and in every version of the program.
 type Sizer interface{ Size() int }
 

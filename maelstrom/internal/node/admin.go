@@ -72,7 +72,7 @@ func (n *Node) adminReply(typ string, status raft.Status) backend.Reply {
 		leader := n.name(status.Leader)
 		fields.Leader = &leader
 	}
-	text, _ := jsonl.Marshal(fields) // marshalling names and numbers cannot fail
+	text, _ := jsonl.Marshal(fields) // marshaling names and numbers cannot fail
 	return backend.OK(typ, text)
 }
 

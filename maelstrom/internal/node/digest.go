@@ -43,7 +43,7 @@ func hadDigest[C any](command C, stored uint64) bool {
 
 // jsonTree returns a command's JSON as maps, slices and scalars.
 func jsonTree(command any) (tree any) {
-	text, _ := json.Marshal(command) // it was marshalled for the log, so this cannot fail
+	text, _ := json.Marshal(command) // it was marshaled for the log, so this cannot fail
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	_ = decoder.Decode(&tree)

@@ -55,8 +55,8 @@ func TestStreamsReachTheMachineOfAService(t *testing.T) {
 	}
 }
 
-// labelled adds state to a machine that has all the optional methods.
-type labelled struct {
+// labeled adds state to a machine that has all the optional methods.
+type labeled struct {
 	capturingCounter
 	label int
 }
@@ -68,9 +68,9 @@ func (c *capturingCounter) Capture() func([]byte) []byte {
 	return func(to []byte) []byte { return fmt.Append(to, sum) }
 }
 
-func (l *labelled) Snapshot() []byte { return fmt.Append(nil, l.sum, l.label) }
+func (l *labeled) Snapshot() []byte { return fmt.Append(nil, l.sum, l.label) }
 
-func (l *labelled) Restore(state []byte) error {
+func (l *labeled) Restore(state []byte) error {
 	_, err := fmt.Sscan(string(state), &l.sum, &l.label)
 	return err
 }
@@ -83,14 +83,14 @@ type snapshotter interface {
 }
 
 func TestSnapshotsHoldTheStateOfAnEmbeddingMachine(t *testing.T) {
-	for name, wrap := range map[string]func(*labelled) snapshotter{
-		"the node": func(l *labelled) snapshotter { return wrapMachine(t, l) },
-		"the library": func(l *labelled) snapshotter {
+	for name, wrap := range map[string]func(*labeled) snapshotter{
+		"the node": func(l *labeled) snapshotter { return wrapMachine(t, l) },
+		"the library": func(l *labeled) snapshotter {
 			m, _ := session.New(l, nil, session.Limits{})
 			return m
 		},
 	} {
-		from := labelled{label: 3}
+		from := labeled{label: 3}
 		from.sum = 7
 		m := wrap(&from)
 		var streamed bytes.Buffer
@@ -98,7 +98,7 @@ func TestSnapshotsHoldTheStateOfAnEmbeddingMachine(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, state := range [][]byte{m.Snapshot(), m.Capture()(nil), streamed.Bytes()} {
-			var to labelled
+			var to labeled
 			if err := wrap(&to).RestoreStream(bytes.NewReader(state)); err != nil || to != from {
 				t.Errorf("%s restored %+v from %q: %v", name, to, state, err)
 			}

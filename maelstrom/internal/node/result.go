@@ -16,7 +16,7 @@ import (
 type storedResult string
 
 const (
-	// unencodable begins the stored form of a result that cannot be marshalled.
+	// unencodable begins the stored form of a result that cannot be marshaled.
 	unencodable = `{"maelraft: unencodable result":`
 	// altered begins the stored form of a result that its JSON would alter. The size of that JSON
 	// and the cause follow. Release 3 takes it for an unencodable result.

@@ -77,6 +77,6 @@ func (n *Node) describe(s raft.Status) status {
 }
 
 func (n *Node) statusReply() backend.Reply {
-	text, _ := jsonl.Marshal(n.describe(n.Status())) // marshalling names and numbers cannot fail
+	text, _ := jsonl.Marshal(n.describe(n.Status())) // marshaling names and numbers cannot fail
 	return backend.OK(backend.TypeStatus, text)
 }

@@ -180,7 +180,7 @@ func (g *gate) pass(line []byte) {
 	g.unread = g.buffer
 }
 
-// reject answers an invalid line, if it is recognisably a request to this node.
+// reject answers an invalid line, if it is recognizably a request to this node.
 func (g *gate) reject(from jsonl.Origin, reason error) {
 	g.deliver() // the replies to earlier lines come first
 	s := g.server

@@ -90,7 +90,7 @@ func (g *gate) initHandler(handle func() error) maelstrom.HandlerFunc {
 // beginInit passes a valid init to Run, without the members that could confuse it.
 func (g *gate) beginInit(m jsonl.Message) {
 	body, err := parseInit(m)
-	text, _ := json.Marshal(body) // marshalling names and numbers cannot fail
+	text, _ := json.Marshal(body) // marshaling names and numbers cannot fail
 	line := jsonl.AppendMessage(nil, m.Src, m.Dest, text)
 	if err == nil && len(line) >= bufio.MaxScanTokenSize-1 {
 		err = errors.New("node_ids is too long")

@@ -56,9 +56,9 @@ type lane struct {
 }
 
 type waiter struct {
-	size      int
-	admitted  chan struct{}
-	cancelled bool
+	size     int
+	admitted chan struct{}
+	canceled bool
 }
 
 // NewBudget returns a Budget with limit bytes in each lane.
@@ -127,7 +127,7 @@ func (b *Budget) acquire(ctx context.Context, l *lane, size int) bool {
 		return true
 	default:
 	}
-	w.cancelled = true
+	w.canceled = true
 	b.admit(l) // the waiter behind it may need less
 	return false
 }
@@ -143,7 +143,7 @@ func (b *Budget) fits(l *lane, size int) bool {
 // admit admits the waiters of a lane in their order while they fit.
 func (b *Budget) admit(l *lane) {
 	for l.waiting > 0 {
-		if _, ok := l.waiters.TakeLate(func(w *waiter) bool { return w.cancelled }); ok {
+		if _, ok := l.waiters.TakeLate(func(w *waiter) bool { return w.canceled }); ok {
 			l.waiting--
 			continue
 		}

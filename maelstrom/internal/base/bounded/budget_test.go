@@ -27,7 +27,7 @@ func TestBudgetAdmitsOversizeWorkAlone(t *testing.T) {
 	}
 }
 
-// However many large requests wait, one of another size is next. A cancelled waiter blocks none.
+// However many large requests wait, one of another size is next. A canceled waiter blocks none.
 func TestBudgetIsFairBySize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, served := NewBudget(limit), make(chan int, 9)

@@ -30,7 +30,7 @@ type Client struct {
 // NewClient returns a Client that has been charged nothing.
 func (b *Budget) NewClient() *Client { return &Client{budget: b, ended: make(chan struct{}, 1)} }
 
-// Buffered returns the bytes that count towards MaxBuffered.
+// Buffered returns the bytes that count toward MaxBuffered.
 func (b *Budget) Buffered() int { return int(b.buffered.Load()) }
 
 // Hold charges size bytes of buffers, unless the client would then hold more than it leaves free.
@@ -53,7 +53,7 @@ func (c *Client) Free(size int) { c.add(-size) }
 // FreeAll returns all bytes of buffers.
 func (c *Client) FreeAll() { c.add(-int(c.held.Load())) }
 
-// add returns how many of the client's bytes now count towards MaxBuffered, and how many more.
+// add returns how many of the client's bytes now count toward MaxBuffered, and how many more.
 func (c *Client) add(size int) (counted, more int64) {
 	held := c.held.Add(int64(size))
 	counted = max(held-Small, 0)

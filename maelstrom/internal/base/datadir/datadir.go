@@ -25,7 +25,7 @@ func IsTemplate(path string) bool {
 	return strings.Contains(path, Placeholder) && !holdsData(path)
 }
 
-// Check rejects a misspelt placeholder, with which all nodes would share one directory.
+// Check rejects a misspelled placeholder, with which all nodes would share one directory.
 func Check(path string) error {
 	for _, found := range braced.FindAllString(path, -1) {
 		if found != Placeholder && !holdsData(path) {

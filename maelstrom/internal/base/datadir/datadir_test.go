@@ -18,7 +18,7 @@ func TestExpand(t *testing.T) {
 	}
 }
 
-func TestCheckRejectsMisspeltPlaceholders(t *testing.T) {
+func TestCheckRejectsMisspelledPlaceholders(t *testing.T) {
 	for _, path := range []string{
 		"d/{id}", "d/{Node}", "d/{node_id}", "d/{ node }", "d/{}", "d/{node", "d/node}",
 		"d/{{node}}", "d/${node}", "{node}/{cluster}",

@@ -19,7 +19,7 @@ func Marshal(v any) ([]byte, error) {
 func AppendString(to []byte, s string) []byte {
 	for i := range len(s) {
 		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			text, _ := Marshal(s) // marshalling a string cannot fail
+			text, _ := Marshal(s) // marshaling a string cannot fail
 			return append(to, text...)
 		}
 	}

@@ -112,13 +112,13 @@ func isPath(word string) bool {
 // A line ends with a command if a label announces one, or if the program's name and flags stand on
 // their own or after a colon.
 var (
-	labelledCommand = regexp.MustCompile(`^ *(?:Repeat:|Replay:|repeat ) +([^ ].*)$`)
-	bareCommand     = regexp.MustCompile(`(?:^ *|: +)([^ ]*mael(?:raft|strom) [a-z]+ (?:[^ ]+ )?-.*[^.,:;])$`)
+	labeledCommand = regexp.MustCompile(`^ *(?:Repeat:|Replay:|repeat ) +([^ ].*)$`)
+	bareCommand    = regexp.MustCompile(`(?:^ *|: +)([^ ]*mael(?:raft|strom) [a-z]+ (?:[^ ]+ )?-.*[^.,:;])$`)
 )
 
 // commandStart returns the index of the command with which a line ends, or -1.
 func commandStart(line string) int {
-	for _, command := range []*regexp.Regexp{labelledCommand, bareCommand} {
+	for _, command := range []*regexp.Regexp{labeledCommand, bareCommand} {
 		if match := command.FindStringSubmatchIndex(line); match != nil {
 			return match[2]
 		}

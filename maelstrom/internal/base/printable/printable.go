@@ -5,7 +5,7 @@
 // replaced by Go escape sequences such as \x1b. Tabs remain. Escaping twice changes nothing.
 //
 // The package also has the program's own use of a terminal: its size, the fitting of text to that
-// size, a status line, and colour.
+// size, a status line, and color.
 package printable
 
 import (

@@ -25,17 +25,17 @@ func IsNullDevice(f *os.File) bool {
 	return err == nil && nullErr == nil && os.SameFile(info, null)
 }
 
-// Colour is the escape sequence that selects a colour on a terminal. The zero value selects none.
+// Colour is the escape sequence that selects a color on a terminal. The zero value selects none.
 type Colour string
 
-// The colours of verdicts, in bold.
+// The colors of verdicts, in bold.
 const (
 	Red    Colour = "\x1b[1;31m"
 	Green  Colour = "\x1b[1;32m"
 	Yellow Colour = "\x1b[1;33m"
 )
 
-// Paint returns text in the colour. It must follow any escaping, which would disarm the colour.
+// Paint returns text in the color. It must follow any escaping, which would disarm the color.
 func (c Colour) Paint(text string) string {
 	if c == "" {
 		return text
@@ -43,7 +43,7 @@ func (c Colour) Paint(text string) string {
 	return string(c) + text + "\x1b[0m"
 }
 
-// ColourAllowed reports whether the environment allows colour on a terminal: NO_COLOR is unset or
+// ColourAllowed reports whether the environment allows color on a terminal: NO_COLOR is unset or
 // empty, and TERM names a terminal that interprets escape sequences.
 func ColourAllowed() bool {
 	term := os.Getenv("TERM")

@@ -78,7 +78,7 @@ func DialDirect(dial Dialer) Dialer {
 
 // Hedged starts another attempt every redialInterval, and returns the result of the first that
 // ends. After a partition heals, the kernel may take seconds to retry an old attempt. The old ones
-// are not cancelled, because a distant node would then never be reached.
+// are not canceled, because a distant node would then never be reached.
 func Hedged(dial Dialer) Dialer {
 	type result struct {
 		conn net.Conn

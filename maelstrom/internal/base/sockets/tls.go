@@ -160,7 +160,7 @@ func explain(err error) error {
 // ErrWantsTLS says that a connection without TLS has reached a node that has it.
 var ErrWantsTLS = errors.New("the other end requires a certificate: say --tls DIR")
 
-// WantsTLS recognises the response of an HTTPS server to a plain HTTP request.
+// WantsTLS recognizes the response of an HTTPS server to a plain HTTP request.
 func WantsTLS(body []byte) bool {
 	return bytes.HasPrefix(body, []byte("Client sent an HTTP request to an HTTPS server"))
 }

@@ -33,7 +33,7 @@ type Target struct {
 	Identity wal.Identity
 	// CheckState returns an error unless the service accepts a state. It gets only verified bytes.
 	CheckState func(io.Reader) error
-	// IdentityFile is the name of the file by which peers recognise the node, and NewIdentity
+	// IdentityFile is the name of the file by which peers recognize the node, and NewIdentity
 	// returns its contents. The origin is the same for all nodes that are restored from one backup
 	// with the same voters.
 	IdentityFile string

@@ -39,7 +39,7 @@ func replyBroadcast(c set.Command, r set.Result) (any, error) {
 	return nil, nil
 }
 
-// acknowledgeTopology does not use the neighbours that Maelstrom suggests: the Raft leader sends to
+// acknowledgeTopology does not use the neighbors that Maelstrom suggests: the Raft leader sends to
 // every node.
 func acknowledgeTopology(r service.Request) (any, error) {
 	if _, err := field[map[string][]string](r, "topology"); err != nil {

@@ -46,7 +46,7 @@ func rejected(status kv.Status) error {
 // digest is the Digest for commands that contain a kv.Value. It hashes their canonical form,
 // because Maelstrom's network may reorder the members of an object on its way to another node.
 func digest[C any](command C) uint64 {
-	text, _ := json.Marshal(command) // the command was marshalled for the log, so this cannot fail
+	text, _ := json.Marshal(command) // the command was marshaled for the log, so this cannot fail
 	value, _ := kv.ParseValid(text)  // zero for all commands beyond the limits of one value
 	hash := fnv.New64a()
 	hash.Write([]byte(value.Canonical()))

@@ -78,7 +78,7 @@ func (c *Client) send(q request) reply {
 }
 
 func (c *Client) sendOnce(q request) (r reply) {
-	text, _ := json.Marshal(q) // marshalling strings cannot fail
+	text, _ := json.Marshal(q) // marshaling strings cannot fail
 	if err := json.Unmarshal(c.Ask(text), &r); err != nil || r.Type == "" {
 		return reply{Type: "error", Code: official.Crash, Text: "the reply is unreadable"}
 	}

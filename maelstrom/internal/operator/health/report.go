@@ -102,7 +102,7 @@ func (s *survey) duplicateOf(o *Observation) *Observation {
 	return s.observationOf(s.members[i])
 }
 
-// newNode returns the row for an observation, without a judgement.
+// newNode returns the row for an observation, without a judgment.
 func newNode(o *Observation, membership backend.Role) Node {
 	n := Node{
 		Name: o.Name, ID: o.id(), Address: o.Address, Membership: membership, Version: o.Version,
@@ -150,7 +150,7 @@ func (s *survey) isDeposed(o *Observation) bool {
 	})
 }
 
-// judgeLink judges the link of a node that has responded. If it fails only towards the peer, that
+// judgeLink judges the link of a node that has responded. If it fails only toward the peer, that
 // is the peer's problem, but only this node has the reason. A handshake may write to the disk, so a
 // disk that hangs at either end explains a failed link, and the other end is not blamed.
 func (n *Node) judgeLink(peer string, diskHangs bool) {

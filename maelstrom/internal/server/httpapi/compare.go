@@ -36,7 +36,7 @@ func NewCompareHandler(e *Endpoint) http.Handler {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
-		text, _ := json.Marshal(comparison) // marshalling names and numbers cannot fail
+		text, _ := json.Marshal(comparison) // marshaling names and numbers cannot fail
 		WriteJSON(w, http.StatusOK, text)
 	})
 }

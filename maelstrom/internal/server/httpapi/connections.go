@@ -53,7 +53,7 @@ func LimitConnections(s *http.Server, limit int) { newConnections(limit).attach(
 type markBusyKey struct{}
 
 // MarkBusy records that a request has arrived completely. Until its response has been written, its
-// connection is not closed in favour of an idle one.
+// connection is not closed in favor of an idle one.
 func MarkBusy(r *http.Request) {
 	if markBusy, ok := r.Context().Value(markBusyKey{}).(func()); ok {
 		markBusy()

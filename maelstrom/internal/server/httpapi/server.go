@@ -112,7 +112,7 @@ func (s *Server) Shutdown(ctx context.Context) {
 // Close closes the listener and all connections that have not been upgraded.
 func (s *Server) Close() { _ = s.http.Close() }
 
-// shareCapacity keeps a few clients from monopolising the CPU or the connections.
+// shareCapacity keeps a few clients from monopolizing the CPU or the connections.
 func (s *Server) shareCapacity(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// A client that pipelines requests would otherwise keep a CPU for a whole time slice, and

@@ -106,7 +106,7 @@ func IsPermanent(err error) bool {
 func (a *Applicant) ask(ctx context.Context, address string, r Request) (Admission, error) {
 	ctx, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
-	body, _ := json.Marshal(r) // marshalling strings cannot fail
+	body, _ := json.Marshal(r) // marshaling strings cannot fail
 	response, err := sockets.Request(
 		ctx, a.Dial, http.MethodPost, address, Path, bytes.NewReader(body))
 	if op := (*net.OpError)(nil); errors.As(err, &op) {

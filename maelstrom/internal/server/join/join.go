@@ -73,7 +73,7 @@ type Node struct {
 type object map[string]any
 
 func (n *Node) call(ctx context.Context, request object) backend.Reply {
-	text, _ := json.Marshal(request) // marshalling strings cannot fail
+	text, _ := json.Marshal(request) // marshaling strings cannot fail
 	return n.Call(ctx, text)
 }
 
@@ -82,7 +82,7 @@ func (n *Node) call(ctx context.Context, request object) backend.Reply {
 func (n *Node) status(ctx context.Context) backend.Status {
 	s := backend.Status{Configuration: new(backend.Configuration)}
 	if reply := n.call(ctx, object{"type": backend.TypeStatus}); !reply.IsError() {
-		_ = json.Unmarshal(reply.Append(nil, nil), &s) // the node has marshalled it
+		_ = json.Unmarshal(reply.Append(nil, nil), &s) // the node has marshaled it
 	}
 	return s
 }

@@ -28,7 +28,7 @@ type greeting struct {
 	InitialVoters []string `json:"founders"` // nil until the sender has joined a cluster
 	HasLeader     bool     `json:"led"`      // the sender hears the leader; told only to new nodes
 	// IDs are those of all nodes that the sender knows, itself included, by member ID. They spread,
-	// so that nodes which were added later, or were away, also recognise a node that has lost its
+	// so that nodes which were added later, or were away, also recognize a node that has lost its
 	// data.
 	IDs map[string]string `json:"ids"`
 	// Runs are the peers' runs that the sender has accepted. They spread as the IDs do.

@@ -184,7 +184,7 @@ func (i *Identity) save() error {
 	i.saving.Lock()
 	defer i.saving.Unlock()
 	i.mu.Lock()
-	text, _ := json.Marshal(i) // marshalling strings cannot fail
+	text, _ := json.Marshal(i) // marshaling strings cannot fail
 	i.mu.Unlock()
 	return datadir.Write(i.dir, identityFile, json.RawMessage(text))
 }

@@ -13,7 +13,7 @@
 // greetings, and faults.go drops and delays lines on request.
 //
 // Two groups of nodes that can commit independently never get a link, and neither does a directory
-// that has been superseded. identity.go recognises a node that has lost its data, lineage.go tells
+// that has been superseded. identity.go recognizes a node that has lost its data, lineage.go tells
 // a directory from its copies, and conflict.go stops a node that is on the wrong side.
 package mesh
 
