@@ -235,7 +235,7 @@ func TestKillsOutOfTheBox(t *testing.T) {
 		if err != nil || !strings.Contains(string(out), "cluster "+filepath.Base(run)) {
 			t.Errorf("inspect %s: %v\n%s", dir, err, out)
 		}
-		restarted = restarted || !strings.Contains(string(out), "life 1\n")
+		restarted = restarted || !strings.Contains(string(out), "run 1\n")
 	}
 	if !restarted {
 		t.Errorf("no node was killed and started again\n%s", told)

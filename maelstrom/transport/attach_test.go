@@ -97,7 +97,7 @@ func TestAttach(t *testing.T) {
 }
 
 // Only a request that was not sent gets a definite error.
-func TestAttachInTrouble(t *testing.T) {
+func TestAttachUnderFaults(t *testing.T) {
 	inCluster(t, 3, func(c *config) { c.restart = true }, func(c *testCluster) {
 		nodes := c.attach()
 		answer := nodes.ask("c", `{"type":"crash","msg_id":1}`)

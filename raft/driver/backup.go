@@ -49,13 +49,13 @@ func (r *Replica[C, R]) captureForBackup() func(io.Writer) error {
 func (r *Replica[C, R]) beginBackup() (func(io.Writer) error, error) {
 	write, err := r.checkedStream(0)
 	if err != nil {
-		r.troubles.backupEnded(err)
+		r.health.backupEnded(err)
 		return write, err
 	}
 	return func(w io.Writer) error {
 		buffered := bufio.NewWriterSize(w, streamBuffer) // which a Streamer may rely on
 		err := write(buffered)
-		r.troubles.backupEnded(err)
+		r.health.backupEnded(err)
 		if err != nil {
 			return err
 		}

@@ -27,11 +27,11 @@ var errEmpty = errors.New("the snapshot has zero bytes, unlike that of the initi
 // A Backup that fails in the state machine counts too, until a backup or a snapshot succeeds.
 // SnapshotErr takes no lock, and never waits for the state machine.
 func (d *Driver[C, R]) SnapshotErr() error {
-	t := d.replica.troubles
-	if err := t.snapshot.Load(); err != nil && errors.Is(*err, ErrSnapshot) {
+	h := d.replica.health
+	if err := h.snapshot.Load(); err != nil && errors.Is(*err, ErrSnapshot) {
 		return *err
 	}
-	if err := t.backup.Load(); err != nil {
+	if err := h.backup.Load(); err != nil {
 		return *err
 	}
 	return nil

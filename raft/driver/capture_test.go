@@ -94,7 +94,7 @@ func TestFailedSnapshotKeepsTheLog(t *testing.T) {
 		applyAll(t, d, 1)
 		wantCaptureError(t, "SnapshotErr", d.SnapshotErr(), fault)
 		if s := d.Status(); s.Snapshot > 0 || s.Base > 0 || d.Trouble().Kind != "" {
-			t.Errorf("status %+v, trouble %v", s, d.Trouble())
+			t.Errorf("status %+v, Trouble %v", s, d.Trouble())
 		}
 
 		machine.fault.Store("")

@@ -73,10 +73,10 @@
 //   - The node waits for a storage that is full. Any other storage error takes it out of the
 //     cluster until it is restarted. (TestFullDisk, TestStorageFailure)
 //
-// Trouble with the storage is reported.
+// Problems with the storage are reported.
 //
 //   - [Driver.Trouble] says whether the storage has failed, hangs, is full or takes no snapshot.
-//     The log has the start and the end of each trouble once. (TestHungStorageIsReported,
+//     The log has the start and the end of each problem once. (TestHungStorageIsReported,
 //     TestFullAndFailedStorageAreReported, TestHungSnapshotIsReported)
 //   - While the storage hangs, WaitForLeaderChange reports no leader, and Receive, Lost and Hears
 //     do not wait. (TestHungStorageIsReported, TestHungStorageDoesNotBlockTheTransport)

@@ -89,7 +89,7 @@ func newDriver[C, R any](o Options[C, R], from *backup) (*Driver[C, R], error) {
 		return nil, err
 	}
 	if o.StorageName != "" {
-		d.replica.troubles.log = o.Log.With("storage", o.StorageName)
+		d.replica.health.log = o.Log.With("storage", o.StorageName)
 	}
 	if d.replica.stored != nil {
 		d.replica.stored.stopping = d.stopping
@@ -182,7 +182,7 @@ func (d *Driver[C, R]) receive(in input[C, R]) {
 			d.inbox.put(in)
 			return
 		}
-		if d.replica.troubles.updates.hung() != nil {
+		if d.replica.health.updates.hung() != nil {
 			return
 		}
 		select {

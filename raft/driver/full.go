@@ -17,12 +17,12 @@ func (d *Driver[C, R]) Full() bool { return d.full.Load() }
 // Pending requests fail with an unknown outcome, new ones are refused, and messages from peers are
 // dropped.
 func (d *Driver[C, R]) waitForRoom(err error, write func() error) error {
-	troubles, first := d.replica.troubles, err
-	troubles.full.Store(&first)
-	defer troubles.full.Store(nil)
+	health, first := d.replica.health, err
+	health.full.Store(&first)
+	defer health.full.Store(nil)
 	d.full.Store(true)
 	defer d.full.Store(false)
-	troubles.log.Error("STORAGE FULL: this node takes no part in the cluster until there is room",
+	health.log.Error("STORAGE FULL: this node takes no part in the cluster until there is room",
 		"error", err)
 	d.replica.endAll(unknownOutcome(err))
 	d.announceLeader()
@@ -42,7 +42,7 @@ func (d *Driver[C, R]) waitForRoom(err error, write func() error) error {
 		}
 	}
 	if err == nil {
-		troubles.log.Error("there is room in the storage again: this node goes on")
+		health.log.Error("there is room in the storage again: this node goes on")
 	}
 	return err
 }

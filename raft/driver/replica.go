@@ -44,7 +44,7 @@ type Replica[C, R any] struct {
 	SkipEntries []raft.Index
 
 	log      *slog.Logger
-	troubles *troubles
+	health   *health
 	stored   *storedSnapshots // nil unless snapshots are streamed
 	verifyAt time.Duration    // see verifyStorage
 
@@ -88,8 +88,8 @@ func loadReplica[C, R any](
 		return nil, errors.New("driver: Storage must not be nil")
 	}
 	log := cmp.Or(settings.Log, slog.New(slog.DiscardHandler))
-	troubles := &troubles{log: log}
-	saved, stored, err := load(settings, s, m, troubles)
+	health := &health{log: log}
+	saved, stored, err := load(settings, s, m, health)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func loadReplica[C, R any](
 	}
 	node.OfferSnapshots()
 	r := &Replica[C, R]{
-		Node: node, Storage: s, Machine: m, Codec: c.withDefaults(), log: log, troubles: troubles,
+		Node: node, Storage: s, Machine: m, Codec: c.withDefaults(), log: log, health: health,
 		plain: c.copiesByAssignment(), waiting: map[raft.Ticket]*request[C, R]{},
 		needsBytes: needsBytes,
 	}
@@ -238,18 +238,18 @@ func (r *Replica[C, R]) persist(b *raft.Batch) error {
 	if err != nil {
 		return fmt.Errorf("%w: write: %w", ErrStorage, err)
 	}
-	if err := r.troubles.updates.run(r.Storage.Sync); err != nil {
+	if err := r.health.updates.run(r.Storage.Sync); err != nil {
 		return fmt.Errorf("%w: sync: %w", ErrStorage, err)
 	}
 	if b.Snapshot != nil {
-		r.troubles.snapshotDone("a snapshot has been written again")
-		r.troubles.backup.Store(nil)
+		r.health.snapshotDone("a snapshot has been written again")
+		r.health.backup.Store(nil)
 	}
 	return nil
 }
 
 func (r *Replica[C, R]) write(u *raft.Update) error {
-	return r.troubles.updates.run(func() error { return r.Storage.Write(*u) })
+	return r.health.updates.run(func() error { return r.Storage.Write(*u) })
 }
 
 // retryWhenFull retries a write that found the storage full. It first drops the node's own
@@ -263,7 +263,7 @@ func (r *Replica[C, R]) retryWhenFull(b *raft.Batch, err error) error {
 	update := b.Update // a copy, so that the batch does not escape to the heap
 	write := func() error { return r.write(&update) }
 	if dropsSnapshot {
-		r.troubles.snapshotFailed(err)
+		r.health.snapshotFailed(err)
 		b.Snapshot, update.Snapshot = nil, nil
 		err = write()
 	}

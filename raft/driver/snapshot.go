@@ -157,7 +157,7 @@ func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
 		r.size.snapshotting.Store(false)
 		r.captureFailed.Store(err != nil)
 		if err != nil {
-			r.troubles.snapshotFailed(err)
+			r.health.snapshotFailed(err)
 		}
 		return state
 	}
@@ -211,9 +211,9 @@ func (d *Driver[C, R]) stage(snapshot raft.Snapshot) {
 		return // the snapshot would never be used
 	}
 	if s, ok := d.Storage.(Stager); ok {
-		troubles := d.replica.troubles
-		if err := troubles.captures.run(func() error { return s.Stage(snapshot) }); err != nil {
-			troubles.snapshotFailed(err) // Write tries again
+		health := d.replica.health
+		if err := health.captures.run(func() error { return s.Stage(snapshot) }); err != nil {
+			health.snapshotFailed(err) // Write tries again
 		}
 	}
 }

@@ -26,7 +26,7 @@ type storedSnapshots struct {
 	node       *raft.Node
 	machine    Streamer
 	storage    Spooler
-	troubles   *troubles
+	health     *health
 	background func(job)
 	stopping   <-chan struct{} // closed when a Driver begins to stop; nil without one
 
@@ -46,7 +46,7 @@ type storedSnapshots struct {
 // load returns what a storage holds. If snapshots are streamed, it leaves the snapshot's state in
 // the storage, and returns the storedSnapshots to manage it.
 func load[C, R any](
-	settings raft.Settings, s Storage, machine StateMachine[C, R], t *troubles,
+	settings raft.Settings, s Storage, machine StateMachine[C, R], h *health,
 ) (raft.Saved, *storedSnapshots, error) {
 	if !settings.StreamSnapshots {
 		saved, err := s.Load()
@@ -61,7 +61,7 @@ func load[C, R any](
 		return raft.Saved{}, nil, fmt.Errorf(needs, "storage", s, "Spooler")
 	}
 	saved, err := spooler.LoadStored()
-	stored := &storedSnapshots{machine: streamerOf(machine, t.log), storage: spooler, troubles: t}
+	stored := &storedSnapshots{machine: streamerOf(machine, h.log), storage: spooler, health: h}
 	if saved.Snapshot.Stored != nil {
 		stored.open = append(stored.open, saved.Snapshot.Stored)
 	}
@@ -100,7 +100,7 @@ func (s *storedSnapshots) capture(at raft.Snapshot, write func(io.Writer) error)
 
 // fill writes a whole state to a new spool. It closes the spool if that fails.
 func (s *storedSnapshots) fill(at raft.Snapshot, write func(io.Writer) error) (raft.Spool, error) {
-	watch := &s.troubles.captures
+	watch := &s.health.captures
 	var spool raft.Spool
 	err := watch.run(func() (err error) {
 		spool, err = s.storage.Spool(at)
@@ -131,7 +131,7 @@ func (s *storedSnapshots) fill(at raft.Snapshot, write func(io.Writer) error) (r
 // nil if there is none.
 func (s *storedSnapshots) adopt(spool raft.Spool, err error) raft.StoredState {
 	if errors.Is(err, raft.ErrFull) || errors.Is(err, ErrSnapshot) {
-		s.troubles.snapshotFailed(err) // the log still has the entries
+		s.health.snapshotFailed(err) // the log still has the entries
 		return nil
 	}
 	if err != nil {
@@ -151,7 +151,7 @@ func (s *storedSnapshots) follow(b *raft.Batch) {
 	s.inFlux = s.inFlux || b.Snapshot != nil
 	if s.missed > 0 && s.node.Status().Commit >= s.missed {
 		s.missed = 0
-		s.troubles.snapshotDone("the entries have arrived in place of the leader's snapshot")
+		s.health.snapshotDone("the entries have arrived in place of the leader's snapshot")
 	}
 	t := b.Transfers
 	if t == nil {
@@ -265,7 +265,7 @@ func (s *storedSnapshots) runQueue() {
 	s.background(func() func(time.Duration) {
 		done := make([]func(time.Duration), len(jobs))
 		for i, work := range jobs {
-			_ = s.troubles.transfers.run(func() error {
+			_ = s.health.transfers.run(func() error {
 				done[i] = work()
 				return nil
 			})

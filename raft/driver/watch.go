@@ -92,7 +92,7 @@ func (d *Driver[C, R]) watchStorage() {
 			return
 		case <-ticker.C:
 		}
-		if d.replica.troubles.sample() {
+		if d.replica.health.sample() {
 			d.announceLeader()
 			d.inbox.release() // see receive
 		}

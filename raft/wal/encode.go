@@ -42,7 +42,7 @@ const (
 // state holds the fields that every batch record repeats.
 type state struct {
 	raft.HardState
-	life      uint64
+	run       uint64
 	leaseFree bool
 	commit    raft.Index
 }
@@ -53,7 +53,7 @@ func (s state) with(u raft.Update) state {
 		s.HardState = *u.HardState
 	}
 	if u.Lives > 0 {
-		s.life = u.Lives
+		s.run = u.Lives
 	}
 	if u.LeaseFree != nil {
 		s.leaseFree = *u.LeaseFree
@@ -65,7 +65,7 @@ func (s state) with(u raft.Update) state {
 // update returns the update that leads to this state.
 func (s state) update() raft.Update {
 	return raft.Update{
-		HardState: &s.HardState, Lives: s.life, LeaseFree: &s.leaseFree, Commit: s.commit,
+		HardState: &s.HardState, Lives: s.run, LeaseFree: &s.leaseFree, Commit: s.commit,
 	}
 }
 
@@ -75,7 +75,7 @@ func (s state) join(t state) state {
 	if t.Term > s.Term || t.Term == s.Term && s.VotedFor == "" {
 		s.HardState = t.HardState
 	}
-	s.life = max(s.life, t.life)
+	s.run = max(s.run, t.run)
 	s.leaseFree = s.leaseFree && t.leaseFree
 	return s
 }
@@ -121,7 +121,7 @@ func (c *composer) batch(s state, first raft.Index, n int, entry func(to []byte,
 	c.buffer = append(c.buffer, byte(kindBatch))
 	c.buffer = binary.AppendUvarint(c.buffer, uint64(s.Term))
 	c.buffer = appendText(c.buffer, string(s.VotedFor))
-	c.buffer = binary.AppendUvarint(c.buffer, s.life)
+	c.buffer = binary.AppendUvarint(c.buffer, s.run)
 	c.buffer = appendFlag(c.buffer, s.leaseFree)
 	c.buffer = binary.AppendUvarint(c.buffer, uint64(s.commit))
 	c.buffer = binary.AppendUvarint(c.buffer, uint64(first))
@@ -256,7 +256,7 @@ func (p *parser) kind() kind {
 // earlier format lacks.
 func (p *parser) state(version byte) state {
 	var s state
-	s.Term, s.VotedFor, s.life = raft.Term(p.uvarint()), raft.NodeID(p.text()), p.uvarint()
+	s.Term, s.VotedFor, s.run = raft.Term(p.uvarint()), raft.NodeID(p.text()), p.uvarint()
 	if version >= format8 {
 		s.leaseFree = p.uvarint() == 1
 	}

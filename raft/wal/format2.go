@@ -46,7 +46,7 @@ func (o Options) convert(c *contents) error {
 	if err != nil {
 		return err
 	}
-	old := Format2{c.identity.Node, c.identity.Cluster, c.run, snapshot, c.saved.Entries}
+	old := Format2{c.identity.Node, c.identity.Cluster, c.runName, snapshot, c.saved.Entries}
 	for i := range old.Entries {
 		e := &old.Entries[i]
 		e.Command = legacy.MarkJSON(e.Command)

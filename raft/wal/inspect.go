@@ -215,11 +215,11 @@ func (c *contents) describe(out io.Writer, name string, damage error) {
 	if vote == "" {
 		vote = "nobody"
 	}
-	fmt.Fprintf(out, "term        %d, vote for %s, life %d\n", c.saved.Term, vote, c.saved.Lives)
+	fmt.Fprintf(out, "term        %d, vote for %s, run %d\n", c.saved.Term, vote, c.saved.Lives)
 	if c.torn != "" && c.rescued != c.state() {
 		fmt.Fprintf(out,
-			"            recovered from later records: term %d, vote for %q, life %d\n",
-			c.rescued.Term, c.rescued.VotedFor, c.rescued.life)
+			"            recovered from later records: term %d, vote for %q, run %d\n",
+			c.rescued.Term, c.rescued.VotedFor, c.rescued.run)
 	}
 	if c.version > format8 {
 		fmt.Fprintf(out, "commit      %d or later\n", c.saved.Commit)

@@ -88,7 +88,7 @@ func drawUpdate(t *rapid.T, saved raft.Saved) update {
 		term += raft.Term(rapid.IntRange(0, 2).Draw(t, "terms"))
 		c.HardState = hard(term, raft.NodeID(rapid.SampledFrom([]string{"", "n1", "n2"}).Draw(t, "vote")))
 	}
-	if rapid.IntRange(0, 9).Draw(t, "life") == 0 {
+	if rapid.IntRange(0, 9).Draw(t, "run") == 0 {
 		c.Lives = saved.Lives + 1
 	}
 	if rapid.IntRange(0, 4).Draw(t, "marker") == 0 {
@@ -309,7 +309,7 @@ func TestWorkloadOnRealFiles(t *testing.T) {
 	if err := wal.Inspect(dir, &out, true); err != nil {
 		t.Fatal(err)
 	}
-	for _, line := range []string{"term        5, vote for n1, life 2", "snapshot    up to entry 20 of term 3", "members since entry 19: n1 n2 n3, outgoing n1 n2, learners n19.3, witnesses n2", "entries     21 to 25", "checksums   good"} {
+	for _, line := range []string{"term        5, vote for n1, run 2", "snapshot    up to entry 20 of term 3", "members since entry 19: n1 n2 n3, outgoing n1 n2, learners n19.3, witnesses n2", "entries     21 to 25", "checksums   good"} {
 		if !strings.Contains(out.String(), line) {
 			t.Errorf("no %q in:\n%s", line, out.String())
 		}

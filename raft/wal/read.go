@@ -23,7 +23,7 @@ const (
 type contents struct {
 	layout
 	identity  Identity
-	run       string // the name of the run, in format 2
+	runName   string // only in format 2
 	saved     raft.Saved
 	pieces    pieces     // of the snapshot's state
 	locations []location // of saved.Entries
@@ -50,7 +50,7 @@ func (c *contents) state() state {
 }
 
 func (c *contents) setState(s state) {
-	c.saved.HardState, c.saved.Lives, c.saved.LeaseFree = s.HardState, s.life, s.leaseFree
+	c.saved.HardState, c.saved.Lives, c.saved.LeaseFree = s.HardState, s.run, s.leaseFree
 	c.saved.Commit = s.commit
 }
 
@@ -207,7 +207,7 @@ func (c *contents) replayRecord(body []byte, offset int64) error {
 		p.uvarint() // the generation, which the header's checksum has already verified
 		c.identity = Identity{Node: p.text(), Cluster: p.text()}
 		if c.version == format2 {
-			c.run = p.text()
+			c.runName = p.text()
 		} else {
 			c.identity.Voters = p.nodes()
 		}

@@ -152,7 +152,7 @@ func same(a, b raft.Saved) bool {
 }
 
 // legal reports whether got is one of the model's states in [from, to]. Its term, vote and
-// life may come from a later state than its log.
+// run may come from a later state than its log.
 func legal(states []raft.Saved, from, to int, got raft.Saved) bool {
 	for i := from; i <= to; i++ {
 		if !simfs.SameLog(states[i], got) || states[i].Commit != got.Commit {

@@ -8,17 +8,17 @@ const (
 	DiskSnapshot = "snapshot"
 )
 
-// Disk is the field disk of status_ok, which a node reports while it has trouble with its disk.
+// Disk is the field disk of status_ok, which a node reports while its disk has a problem.
 type Disk struct {
 	Trouble string `json:"trouble"`
 	Dir     string `json:"dir"`   // the data directory
 	Cause   string `json:"cause"` // names the file, unless the disk hangs
 }
 
-// Suspends reports whether there is trouble that keeps the node from taking part in the cluster.
+// Suspends reports whether there is a problem that keeps the node from taking part in the cluster.
 func (d *Disk) Suspends() bool { return d != nil && d.Trouble != DiskSnapshot }
 
-// String describes the trouble for an operator, in one line.
+// String describes the problem for an operator, in one line.
 func (d *Disk) String() string {
 	var what string
 	switch d.Trouble {
@@ -31,7 +31,7 @@ func (d *Disk) String() string {
 	case DiskSnapshot:
 		what = "takes no snapshot, so the log grows"
 	default: // of a later release
-		what = "has trouble (" + d.Trouble + ")"
+		what = "has a problem (" + d.Trouble + ")"
 	}
 	if d.Dir != "" {
 		what = "of " + d.Dir + " " + what

@@ -21,7 +21,7 @@ type Status struct {
 	Failure       string // why; empty in earlier releases
 	Remedy        string // what to do about that; empty in earlier releases
 	Full          bool
-	Disk          *Disk          // nil without trouble, and in earlier releases
+	Disk          *Disk          // nil without a problem, and in earlier releases
 	Configuration *Configuration // nil if the node reports none
 	Comparison    *Comparison    // nil unless the node has led the last one
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // This file carries the messages of package compare. They are proxy messages with a field hash,
-// because a new type could be one that a service uses. The message is also a valid attempt for life
+// because a new type could be one that a service uses. The message is also a valid attempt for run
 // 0, to which a node of an earlier release replies without serving it, and without a hash.
 
 const hashField = "hash"
@@ -56,10 +56,10 @@ func (h *hashRequests) init(n *Node) {
 }
 
 // isHashReply reports whether a message of the type proxy_ok belongs to a comparison. The numbers
-// of a proxy's attempts begin with the node's life, which is never 0.
+// of a proxy's attempts begin with that of the node's run, which is never 0.
 func isHashReply(message jsonl.Object) bool {
 	number, ok := message.Int("number")
-	return ok && number>>lifeShift == 0
+	return ok && number>>runShift == 0
 }
 
 // Lead implements compare.Cluster.

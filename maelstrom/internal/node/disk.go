@@ -15,7 +15,7 @@ func (n *Node) dataDir() string {
 	return ""
 }
 
-// disk returns the trouble with the node's disk, or nil if there is none.
+// disk returns the problem with the node's disk, or nil if there is none.
 func (n *Node) disk() *backend.Disk {
 	t := n.replica.Trouble()
 	if t.Kind == "" {

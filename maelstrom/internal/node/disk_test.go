@@ -66,12 +66,12 @@ func TestLeaderWithHungDisk(t *testing.T) {
 	})
 }
 
-func TestTroublesHaveTheNamesOfTheDriver(t *testing.T) {
+func TestDiskProblemsHaveTheNamesOfTheDriver(t *testing.T) {
 	for i, kind := range []driver.TroubleKind{
 		driver.StorageFailed, driver.StorageHung, driver.StorageFull, driver.SnapshotFailed,
 	} {
-		if diskTroubles[i] != string(kind) {
-			t.Errorf("%q is not %q", diskTroubles[i], kind)
+		if diskProblems[i] != string(kind) {
+			t.Errorf("%q is not %q", diskProblems[i], kind)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func TestAttemptsOfTwoIncarnationsAreDistinct(t *testing.T) {
 		} {
 			message, _ := jsonl.ParseObject(fmt.Appendf(nil, `{"type":"proxy","number":7,"life":%d,`+
 				`"patience_us":1000,"seen":0,"client":"c1","body":{"type":"configuration","msg_id":1},`+
-				`"from_id":%q,"to_id":%q}`, n.life, ids[0], ids[1]))
+				`"from_id":%q,"to_id":%q}`, n.run, ids[0], ids[1]))
 			n.Receive("n4", message)
 		}
 		if !slices.Equal(answered, []string{a, b}) {

@@ -45,7 +45,7 @@ var (
 		"Malformed, oversized or excess requests that the node rejected, by error code.", "code")
 )
 
-var diskTroubles = []string{
+var diskProblems = []string{
 	backend.DiskFailed, backend.DiskHung, backend.DiskFull, backend.DiskSnapshot,
 }
 
@@ -77,8 +77,8 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 		gauge(voteDesc, 1, s.VotedFor)
 	}
 	gauge(dataDesc, float64(s.DataBytes))
-	for _, trouble := range diskTroubles {
-		gauge(diskDesc, oneIf(s.Disk != nil && s.Disk.Trouble == trouble), trouble)
+	for _, problem := range diskProblems {
+		gauge(diskDesc, oneIf(s.Disk != nil && s.Disk.Trouble == problem), problem)
 	}
 	if s.StateBytes != nil {
 		gauge(stateDesc, float64(*s.StateBytes))

@@ -52,7 +52,7 @@ type Node struct {
 	roster  roster
 	replica replica
 	size    *stateSize
-	life    uint64 // this run of the node; greater than all earlier ones with the same data
+	run     uint64 // the number of this run; greater than all earlier ones with the same data
 	proxy   proxy
 	watcher sync.WaitGroup // of logFailure and the regular comparisons
 
@@ -87,7 +87,7 @@ func New(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n.life = n.Status().Life
+	n.run = n.Status().Life
 	n.open, n.endOpen = context.WithCancel(context.Background())
 	n.proxy.init(n)
 	n.hashRequests.init(n)

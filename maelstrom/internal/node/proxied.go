@@ -29,9 +29,9 @@ type proxyMessage struct {
 	Type string `json:"type"`
 	// Number identifies the attempt. It is greater than all earlier ones of the sender.
 	Number uint64 `json:"number"`
-	// Life is the run of the receiver that may serve the attempt, or 0 if the sender does
+	// Run is the number of the receiver's run that may serve the attempt, or 0 if the sender does
 	// not know it yet. A restarted member has forgotten which attempts it has served.
-	Life    uint64 `json:"life"`
+	Run     uint64 `json:"life"`
 	Timeout int64  `json:"patience_us"`
 	// Small asks for only the size of the reply if the reply is large.
 	Small  bool            `json:"small,omitempty"`
@@ -40,12 +40,12 @@ type proxyMessage struct {
 	Body   json.RawMessage `json:"body"`
 }
 
-// proxyReply answers a proxyMessage. It has no Body if the attempt was meant for another Life, if
+// proxyReply answers a proxyMessage. It has no Body if the attempt was meant for another Run, if
 // the receiver does not serve either, or if Large is set.
 type proxyReply struct {
 	Type      string          `json:"type"`
 	Number    uint64          `json:"number"`
-	Life      uint64          `json:"life"`
+	Run       uint64          `json:"life"`
 	Applied   raft.Index      `json:"applied"`
 	Large     int             `json:"large,omitempty"`     // the size of the withheld reply
 	Forgotten bool            `json:"forgotten,omitempty"` // see session.Forgotten
@@ -85,7 +85,7 @@ func (p *peer) isFirstDelivery(number uint64) bool {
 // serveProxied serves a request that another node has forwarded. It is never forwarded again.
 func (n *Node) serveProxied(from string, message jsonl.Object) error {
 	f := jsonl.Fields{Object: message}
-	number, life := f.Uint("number"), f.Uint("life")
+	number, run := f.Uint("number"), f.Uint("life")
 	timeout := min(f.Uint("patience_us"), uint64(maxProxiedTimeout.Microseconds()))
 	r := n.newRequest(backend.Request{Client: f.Name("client"), Body: f.Nested("body").Clone()})
 	r.seen = raft.Index(f.Uint("seen"))
@@ -101,7 +101,7 @@ func (n *Node) serveProxied(from string, message jsonl.Object) error {
 	withholdLarge := message.IsTrue("small") && r.isReadOnly()
 	answer := func(o outcome) {
 		reply := proxyReply{
-			Type: typeProxyOK, Number: number, Life: n.life,
+			Type: typeProxyOK, Number: number, Run: n.run,
 			Applied: n.Status().Applied, Forgotten: o.forgotten,
 		}
 		switch {
@@ -114,7 +114,7 @@ func (n *Node) serveProxied(from string, message jsonl.Object) error {
 		n.sendJSON(from, reply)
 	}
 	switch {
-	case life != n.life:
+	case run != n.run:
 		answer(outcome{notServing: true})
 	case !n.peer(from).isFirstDelivery(number):
 		n.cfg.Drops.Add(drops.DuplicateProxy, "src", from, "number", number)

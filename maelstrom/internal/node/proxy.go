@@ -23,18 +23,18 @@ import (
 // A member that does not answer may be partitioned away, so the proxy hedges: it sends a further
 // attempt to another member. That is safe for the service's requests, since a read changes nothing
 // and sessions execute a write once. An operator's change has no session, and a second execution
-// could undo a later change, so at most one attempt of it may be in doubt at any time.
+// could undo a later change, so it is sent again only if no earlier attempt can have an effect.
 //
-// The proxy relays a definite error only if no attempt is in doubt: each has ended, and none with
-// an unknown outcome.
+// The proxy relays a definite error only if every attempt has ended, and none with an unknown
+// outcome.
 //
 // The proxy knows members by their IDs. A node that takes the name of a removed one counts its runs
 // from the beginning, and must not be taken for that one.
 
 const (
-	// lifeShift puts the node's life into the numbers of its attempts, so that they exceed
-	// those of all earlier runs.
-	lifeShift = 40
+	// runShift puts the number of the node's run into the numbers of its attempts, so that they
+	// exceed those of all earlier runs.
+	runShift = 40
 	// A further attempt follows after hedgeRoundTrips round trips, but no sooner than 1/hedgeParts
 	// of the timeout. Large attempts slow each other down, so they get only hedgePartsLarge.
 	hedgeRoundTrips, hedgeParts, hedgePartsLarge = 3, 8, 2
@@ -55,7 +55,7 @@ type proxy struct {
 	requests  map[*proxiedRequest]bool
 	attempts  map[uint64]attempt // those without a reply, by number
 	sent      uint64             // numbers the attempts of this run
-	lives     map[string]uint64  // the runs of members by ID, as they have reported them
+	runs      map[string]uint64  // the runs of members by ID, as they have reported them
 	preferred string             // the node that last acted as the leader, or last answered
 	latency   time.Duration      // how long members usually take to answer
 	seen      raft.Index         // the highest index that a member is known to have applied
@@ -80,12 +80,12 @@ type proxiedRequest struct {
 type attempt struct {
 	*proxiedRequest
 	member string
-	life   uint64
+	run    uint64
 	sentAt time.Time
 }
 
-// inDoubt reports whether a member may have executed the request, or may still do so.
-func (r *proxiedRequest) inDoubt() bool {
+// mayTakeEffect reports whether a member may have executed the request, or may still do so.
+func (r *proxiedRequest) mayTakeEffect() bool {
 	for _, mayBeServed := range r.open {
 		if mayBeServed {
 			return true
@@ -101,16 +101,16 @@ func (p *proxy) init(n *Node) {
 	p.node = n
 	p.nextFetch, p.fetches = bounded.NewBudget(bounded.Small), make(chan struct{}, maxFetches)
 	p.requests, p.attempts = map[*proxiedRequest]bool{}, map[uint64]attempt{}
-	p.lives, p.sent = map[string]uint64{}, firstAttemptNumber(time.Now())
+	p.runs, p.sent = map[string]uint64{}, firstAttemptNumber(time.Now())
 }
 
 // firstAttemptNumber returns the number after which a process starts counting its attempts. A node
-// without a data directory is always in its first life. If it reused numbers after a restart,
+// without a data directory is always in its first run. If it reused numbers after a restart,
 // a reply to the old process could answer a new request, and members would drop new attempts as
 // duplicates. The start therefore follows the wall clock, by 10,000 per second. It stays in the
-// lower half of a life's range, and wraps around after 636 days.
+// lower half of a run's range, and wraps around after 636 days.
 func firstAttemptNumber(now time.Time) uint64 {
-	return uint64(now.UnixMicro()/100) % (1 << (lifeShift - 1))
+	return uint64(now.UnixMicro()/100) % (1 << (runShift - 1))
 }
 
 func (p *proxy) inFlight() int {
@@ -215,19 +215,19 @@ func (p *proxy) hedgeDelay(r *proxiedRequest, status raft.Status) time.Duration 
 // send sends an attempt, unless there is no time for a reply or a further attempt is not safe.
 func (p *proxy) send(r *proxiedRequest, member string, status raft.Status) bool {
 	timeout := r.timeLeft() - status.RoundTrip.Mean
-	if timeout <= 0 || !r.isIdempotent() && r.inDoubt() {
+	if timeout <= 0 || !r.isIdempotent() && r.mayTakeEffect() {
 		return false
 	}
 	p.sent++
-	number, life := p.node.life<<lifeShift+p.sent, p.lives[member]
+	number, run := p.node.run<<runShift+p.sent, p.runs[member]
 	sent := p.node.sendJSON(member, proxyMessage{
-		Type: typeProxy, Number: number, Life: life, Timeout: timeout.Microseconds(),
+		Type: typeProxy, Number: number, Run: run, Timeout: timeout.Microseconds(),
 		Small: !r.fetching, Seen: r.seen, Client: r.Client,
 		Body: r.Body.With("msg_id", strconv.AppendInt(nil, r.ID, 10)),
 	})
 	if sent {
-		r.tried[member], r.open[number] = true, life != 0
-		p.attempts[number] = attempt{r, member, life, time.Now()}
+		r.tried[member], r.open[number] = true, run != 0
+		p.attempts[number] = attempt{r, member, run, time.Now()}
 	}
 	return sent
 }
@@ -235,7 +235,7 @@ func (p *proxy) send(r *proxiedRequest, member string, status raft.Status) bool 
 // receive handles a member's reply to an attempt.
 func (p *proxy) receive(from string, message jsonl.Object) error {
 	f := jsonl.Fields{Object: message}
-	number, life, applied := f.Uint("number"), f.Uint("life"), raft.Index(f.Uint("applied"))
+	number, run, applied := f.Uint("number"), f.Uint("life"), raft.Index(f.Uint("applied"))
 	if f.Err != nil {
 		return f.Err
 	}
@@ -249,15 +249,15 @@ func (p *proxy) receive(from string, message jsonl.Object) error {
 	r := a.proxiedRequest
 	delete(p.attempts, number)
 	delete(r.open, number)
-	p.lives[from], p.seen = max(p.lives[from], life), max(p.seen, applied)
+	p.runs[from], p.seen = max(p.runs[from], run), max(p.seen, applied)
 
 	size, isLarge := message.Int("large")
 	switch {
-	case life != a.life:
+	case run != a.run:
 		// This run has not served the attempt, but the one it was meant for may have.
-		r.unknown = r.unknown || a.life != 0
+		r.unknown = r.unknown || a.run != 0
 		p.resend(r, from)
-	case message.IsTrue("forgotten") && !r.inDoubt():
+	case message.IsTrue("forgotten") && !r.mayTakeEffect():
 		// This was the only attempt, and it was not executed: only its Seen was too old.
 		p.resend(r, from)
 	case isLarge:
@@ -272,9 +272,9 @@ func (p *proxy) receive(from string, message jsonl.Object) error {
 	return nil
 }
 
-// resend repeats an attempt. Seen may advance only while no attempt with the old value is in doubt.
+// resend repeats an attempt. Seen advances only if no attempt with the old value may take effect.
 func (p *proxy) resend(r *proxiedRequest, member string) {
-	if !r.inDoubt() {
+	if !r.mayTakeEffect() {
 		r.seen = max(r.seen, p.seen)
 	}
 	p.send(r, member, p.node.Status())
@@ -298,7 +298,7 @@ func (p *proxy) handleReply(r *proxiedRequest, member string, body jsonl.Object)
 		p.finish(r, reply)
 	default: // a rejected change
 		r.refusal = &reply
-		if !r.inDoubt() {
+		if !r.mayTakeEffect() {
 			p.finish(r, reply)
 		}
 	}
@@ -357,7 +357,7 @@ func (p *proxy) expire(r *proxiedRequest) {
 		"not executed: no member served the request in time")
 	switch {
 	case r.isReadOnly():
-	case r.inDoubt():
+	case r.mayTakeEffect():
 		reply = backend.Error(official.Crash,
 			"the outcome is unknown: a member may have executed the request, or may still")
 	case r.refusal != nil:

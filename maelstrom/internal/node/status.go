@@ -35,7 +35,7 @@ type status struct {
 	// Failure says why the node has failed, and Remedy what to do.
 	Failure string `json:"failure,omitempty"`
 	Remedy  string `json:"remedy,omitempty"`
-	// Disk is absent unless the node has trouble with its disk.
+	// Disk is absent unless the node's disk has a problem.
 	Disk *backend.Disk `json:"disk,omitempty"`
 	// SnapshotError says why the service's last snapshot has failed.
 	SnapshotError string `json:"snapshot_error,omitempty"`

@@ -7,27 +7,27 @@ import (
 	"maelraft/maelstrom/internal/backend"
 )
 
-// withDisk gives the disk of n3 a trouble.
-func withDisk(trouble string) network {
+// withDisk gives the disk of n3 a problem.
+func withDisk(problem string) network {
 	return three().with("n3", func(o *Observation) {
-		o.Status.Disk = &backend.Disk{Trouble: trouble, Dir: "/data", Cause: "why"}
-		o.Status.HasLeader = trouble == backend.DiskSnapshot
+		o.Status.Disk = &backend.Disk{Trouble: problem, Dir: "/data", Cause: "why"}
+		o.Status.HasLeader = problem == backend.DiskSnapshot
 	})
 }
 
-func TestDiskTroubleIsNamed(t *testing.T) {
-	for trouble, want := range map[string]string{
+func TestDiskProblemIsNamed(t *testing.T) {
+	for problem, want := range map[string]string{
 		"hung":     "hangs: why, 2/3+0",
 		"full":     "is full: why, 2/3+0",
 		"failed":   "has failed: why, 2/3+0",
 		"snapshot": "takes no snapshot, so the log grows: why, 3/3+1",
-		"later":    "has trouble (later): why, 2/3+0",
+		"later":    "has a problem (later): why, 2/3+0",
 	} {
 		want = "n1 voter, n2 voter, n3 voter the disk of /data " + want
-		check(t, []surveyCase{{trouble, withDisk(trouble), "n1", false, want}})
-		got := withDisk(trouble).survey("n1").Summary()
-		if !strings.HasPrefix(got, "Unhealthy. Disk trouble at n3. Voters") {
-			t.Errorf("%s: %s", trouble, got)
+		check(t, []surveyCase{{problem, withDisk(problem), "n1", false, want}})
+		got := withDisk(problem).survey("n1").Summary()
+		if !strings.HasPrefix(got, "Unhealthy. Disk problem at n3. Voters") {
+			t.Errorf("%s: %s", problem, got)
 		}
 	}
 }

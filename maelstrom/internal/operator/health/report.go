@@ -51,7 +51,7 @@ type Node struct {
 	Raft       *Raft         `json:"raft"`     // nil if the node has not reported it
 	Problems   []string      `json:"problems"` // make the cluster unhealthy
 	Notes      []string      `json:"notes"`    // do not
-	Disk       *backend.Disk `json:"disk"`     // nil unless the node reports trouble
+	Disk       *backend.Disk `json:"disk"`     // nil unless the node reports a problem
 
 	source    *Observation // the one that the row accounts for
 	available bool         // it has responded, and can take part in a quorum

@@ -100,8 +100,8 @@ func (r Report) Summary() string {
 	if r.Healthy && len(r.Comparison.MayDiffer()) > 0 {
 		verdict += ", but the states may differ"
 	}
-	if names := r.withDiskTrouble(); len(names) > 0 {
-		verdict += ". Disk trouble at " + strings.Join(names, ", ")
+	if names := r.withDiskProblem(); len(names) > 0 {
+		verdict += ". Disk problem at " + strings.Join(names, ", ")
 	}
 	q := r.Quorum
 	if q == nil {
@@ -125,9 +125,9 @@ func (r Report) Summary() string {
 	return fmt.Sprintf("%s. Voters available: %s. %s", verdict, count, margin)
 }
 
-// withDiskTrouble returns the members that report trouble with their disks. Without a quorum, the
+// withDiskProblem returns the members that report problems with their disks. Without a quorum, the
 // rows of sound members have problems too, so the summary says where to act.
-func (r Report) withDiskTrouble() (names []string) {
+func (r Report) withDiskProblem() (names []string) {
 	for _, n := range r.Nodes {
 		if n.Disk != nil && n.Membership != roleNone {
 			names = append(names, printable.Line(n.Name))

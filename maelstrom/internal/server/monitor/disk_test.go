@@ -11,10 +11,10 @@ import (
 	"maelraft/maelstrom/internal/backend"
 )
 
-func statusWith(trouble string) backend.Reply {
+func statusWith(problem string) backend.Reply {
 	return backend.OK("status", fmt.Appendf(nil,
 		`{"failed":%t,"disk":{"trouble":%q,"dir":"/data","cause":"why"}}`,
-		trouble == "failed", trouble))
+		problem == "failed", problem))
 }
 
 func get(path string, call func(isStatus bool) backend.Reply) *httptest.ResponseRecorder {
@@ -32,7 +32,7 @@ func get(path string, call func(isStatus bool) backend.Reply) *httptest.Response
 // A read would succeed here, so only the status can fail a probe.
 func TestProbesNameTheDisk(t *testing.T) {
 	for _, test := range []struct {
-		trouble, path string
+		problem, path string
 		code          int
 		want          string
 	}{
@@ -45,9 +45,9 @@ func TestProbesNameTheDisk(t *testing.T) {
 		{"snapshot", "/readyz", 200, "ready\nwarning: the disk of /data takes no snapshot"},
 		{"snapshot", "/livez", 200, "alive"},
 	} {
-		got := get(test.path, func(bool) backend.Reply { return statusWith(test.trouble) })
+		got := get(test.path, func(bool) backend.Reply { return statusWith(test.problem) })
 		if got.Code != test.code || !strings.HasPrefix(got.Body.String(), test.want) {
-			t.Errorf("%s, %s: %d %s", test.trouble, test.path, got.Code, got.Body)
+			t.Errorf("%s, %s: %d %s", test.problem, test.path, got.Code, got.Body)
 		}
 	}
 }

@@ -117,13 +117,13 @@ func (n *watchedNode) Write(line []byte) (int, error) {
 // growLog commits a command, and lets a second pass.
 func (n *watchedNode) growLog() { applyAll(n.t, n.Driver, 1) }
 
-// wantAfter lets time pass, and checks the node's trouble.
+// wantAfter lets time pass, and checks the node's Trouble.
 func (n *watchedNode) wantAfter(wait time.Duration, want driver.TroubleKind) {
 	n.t.Helper()
 	time.Sleep(wait)
 	synctest.Wait()
 	if got := n.Trouble(); got.Kind != want || (got.Err == nil) != (want == "") {
-		n.t.Errorf("the trouble is %v, want %q", got, want)
+		n.t.Errorf("Trouble is %v, want %q", got, want)
 	}
 }
 
@@ -201,7 +201,7 @@ func TestIdleNodeVerifiesItsStorage(t *testing.T) {
 }
 
 // Every sample finds a sync in progress, but not the same one for long.
-func TestBusyStorageIsNoTrouble(t *testing.T) {
+func TestBusyStorageIsHealthy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow := &disk{delay: 2 * time.Second}
 		d := startMachine(t, &counter{}, options{Settings: alone, Storage: slow})
@@ -334,8 +334,8 @@ func TestHungTransferIsReported(t *testing.T) {
 	})
 }
 
-// No later snapshot would end the trouble of a follower that has got the entries instead.
-func TestTroubleEndsWhenTheSnapshotIsNotNeeded(t *testing.T) {
+// No later snapshot would end the problem of a follower that has got the entries instead.
+func TestSnapshotFailureEndsWhenTheSnapshotIsNotNeeded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startWatched(t, streamingFollower())
 		n.disk.fullIn.Store("Spool")

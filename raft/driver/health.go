@@ -12,7 +12,7 @@ import (
 // TroubleKind says what is wrong with a storage.
 type TroubleKind string
 
-// The kinds of trouble, the most severe first. A node takes part in the cluster only with the last.
+// The kinds of problem, the most severe first. A node takes part in the cluster only with the last.
 const (
 	// StorageFailed lasts until the node is restarted; see [ErrStorage].
 	StorageFailed TroubleKind = "failed"
@@ -31,27 +31,27 @@ type Trouble struct {
 	Err  error // the storage's error, or which call hangs and for how long
 }
 
-// Suspends reports whether the trouble keeps the node from taking part in the cluster, whatever
+// Suspends reports whether the problem keeps the node from taking part in the cluster, whatever
 // role its Status shows.
 func (t Trouble) Suspends() bool { return t.Kind != "" && t.Kind != SnapshotFailed }
 
-// Trouble returns the most severe trouble that the storage has now. It takes no lock, and never
+// Trouble returns the most severe problem that the storage has now. It takes no lock, and never
 // waits for the storage.
 func (d *Driver[C, R]) Trouble() Trouble {
-	t := d.replica.troubles
+	h := d.replica.health
 	if err := d.Err(); errors.Is(err, ErrStorage) {
 		return Trouble{StorageFailed, err}
 	}
-	if err := t.updates.hung(); err != nil {
+	if err := h.updates.hung(); err != nil {
 		return Trouble{StorageHung, err}
 	}
-	if err := t.full.Load(); err != nil {
+	if err := h.full.Load(); err != nil {
 		return Trouble{StorageFull, *err}
 	}
-	if err := cmp.Or(t.captures.hung(), t.transfers.hung()); err != nil {
+	if err := cmp.Or(h.captures.hung(), h.transfers.hung()); err != nil {
 		return Trouble{SnapshotFailed, err}
 	}
-	if err := t.snapshot.Load(); err != nil && !errors.Is(*err, ErrSnapshot) {
+	if err := h.snapshot.Load(); err != nil && !errors.Is(*err, ErrSnapshot) {
 		return Trouble{SnapshotFailed, *err}
 	}
 	return Trouble{}
@@ -71,7 +71,7 @@ func (r *Replica[C, R]) verifyStorage(now time.Duration) error {
 	if !ok {
 		return nil
 	}
-	err := r.troubles.updates.run(verifier.VerifyStored)
+	err := r.health.updates.run(verifier.VerifyStored)
 	if err != nil {
 		err = fmt.Errorf("%w: %w", ErrStorage, err)
 		r.fail(err)
@@ -79,8 +79,8 @@ func (r *Replica[C, R]) verifyStorage(now time.Duration) error {
 	return err
 }
 
-// troubles records the troubles of a storage that may pass, and logs the start and the end of each.
-type troubles struct {
+// health records the temporary problems of a storage, and logs the start and the end of each.
+type health struct {
 	log *slog.Logger
 
 	// The calls that write the log, that write the node's own snapshot, and that read or write the
@@ -93,57 +93,57 @@ type troubles struct {
 }
 
 // sample looks for calls that hang. It reports whether one has just suspended the node.
-func (t *troubles) sample() (suspended bool) {
-	began, ended := t.updates.sample("a write or sync of the log", logHangsAfter)
+func (h *health) sample() (suspended bool) {
+	began, ended := h.updates.sample("a write or sync of the log", logHangsAfter)
 	if began {
-		t.log.Error("STORAGE HUNG: this node takes no part in the cluster until the disk responds",
-			"error", t.updates.found.Load().err)
+		h.log.Error("STORAGE HUNG: this node takes no part in the cluster until the disk responds",
+			"error", h.updates.found.Load().err)
 	}
 	if ended > 0 {
-		t.log.Error("the write or sync that hung has returned", "after", ended)
+		h.log.Error("the write or sync that hung has returned", "after", ended)
 	}
-	t.sampleSnapshots(&t.captures, "a write or sync of a snapshot")
-	t.sampleSnapshots(&t.transfers, "a read or write for the transfer of a snapshot")
+	h.sampleSnapshots(&h.captures, "a write or sync of a snapshot")
+	h.sampleSnapshots(&h.transfers, "a read or write for the transfer of a snapshot")
 	return began
 }
 
-func (t *troubles) sampleSnapshots(w *callWatch, what string) {
+func (h *health) sampleSnapshots(w *callWatch, what string) {
 	began, ended := w.sample(what, snapshotHangsAfter)
 	if began {
-		t.log.Warn("a snapshot waits for the disk", "error", w.found.Load().err)
+		h.log.Warn("a snapshot waits for the disk", "error", w.found.Load().err)
 	}
 	if ended > 0 {
-		t.log.Warn("a snapshot no longer waits for the disk", "after", ended)
+		h.log.Warn("a snapshot no longer waits for the disk", "after", ended)
 	}
 }
 
 // snapshotFailed records why a snapshot was given up. Of a series of failures, it logs the first,
 // and each that moves the fault between the state machine and the storage.
-func (t *troubles) snapshotFailed(err error) {
-	last := t.snapshot.Swap(&err)
+func (h *health) snapshotFailed(err error) {
+	last := h.snapshot.Swap(&err)
 	if last == nil || errors.Is(*last, ErrSnapshot) != errors.Is(err, ErrSnapshot) {
-		t.log.Warn("a snapshot could not be written; the node will try again", withStack(err)...)
+		h.log.Warn("a snapshot could not be written; the node will try again", withStack(err)...)
 	}
 }
 
 // backupEnded records the result of a capture for a backup, and logs the first of a series of
 // failures. An error of the backup's destination says nothing about the state machine.
-func (t *troubles) backupEnded(err error) {
-	if t == nil {
+func (h *health) backupEnded(err error) {
+	if h == nil {
 		return // Replay has no node
 	}
 	if err == nil {
-		t.backup.Store(nil)
+		h.backup.Store(nil)
 		return
 	}
-	if errors.Is(err, ErrSnapshot) && t.backup.Swap(&err) == nil {
-		t.log.Warn("the state could not be captured", withStack(err)...)
+	if errors.Is(err, ErrSnapshot) && h.backup.Swap(&err) == nil {
+		h.log.Warn("the state could not be captured", withStack(err)...)
 	}
 }
 
 // snapshotDone ends a series of failures, and logs how.
-func (t *troubles) snapshotDone(how string) {
-	if t.snapshot.Swap(nil) != nil {
-		t.log.Warn(how)
+func (h *health) snapshotDone(how string) {
+	if h.snapshot.Swap(nil) != nil {
+		h.log.Warn(how)
 	}
 }
