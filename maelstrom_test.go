@@ -14,10 +14,6 @@ import (
 // the exit codes are the official tool's.
 func TestMaelstromName(t *testing.T) {
 	t.Parallel()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, c := range []struct {
 		line, says string
 		code       int
@@ -31,9 +27,8 @@ func TestMaelstromName(t *testing.T) {
 		{"maelraft maelstrom --help", "--nodes-file", 0},
 		{"maelraft maelstrom test -w echo --bin absent -- --fast", "absent --fast", 255},
 	} {
-		cmd := exec.Command(self)
+		cmd := maelraft()
 		cmd.Args, cmd.Dir = strings.Fields(c.line), t.TempDir()
-		cmd.Env = append(os.Environ(), beMain+"=1")
 		out, _ := cmd.CombinedOutput()
 		if text := string(out); cmd.ProcessState.ExitCode() != c.code ||
 			!strings.HasPrefix(text, "This is maelraft, not Jepsen") || !strings.Contains(text, c.says) {
@@ -47,10 +42,6 @@ func TestOfficialScriptRefusesLink(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS == "windows" {
 		t.Skip("the script needs bash and symbolic links")
-	}
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
 	}
 	// A copy of the script runs, so that a failure cannot overwrite the results.
 	dir := t.TempDir()

@@ -31,6 +31,16 @@ import (
 // beMain makes this test program behave as the command.
 const beMain = "MAELRAFT_TEST_BE_MAIN"
 
+// self is the path of this test program.
+var self string
+
+// maelraft returns the command with some arguments.
+func maelraft(args ...string) *exec.Cmd {
+	cmd := exec.Command(self, args...)
+	cmd.Env = append(os.Environ(), beMain+"=1")
+	return cmd
+}
+
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == beCounter {
 		if err := countInService(); err != nil {
@@ -43,16 +53,16 @@ func TestMain(m *testing.M) {
 		main()
 		return
 	}
+	var err error
+	if self, err = os.Executable(); err != nil {
+		panic(err)
+	}
 	os.Exit(m.Run())
 }
 
 // Each verdict and each kind of error has its exit code, which is all that a script sees.
 func TestExitCodes(t *testing.T) {
 	t.Parallel()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
 	dir := t.TempDir()
 	file := func(name, text string) string {
 		path := filepath.Join(dir, name)
@@ -133,7 +143,7 @@ func TestExitCodes(t *testing.T) {
 		{[]string{"certs", dir, "n1"}, 254, "maelraft: certs: \"n1\" is not like n1=10.0.0.1"},
 		{[]string{"--version"}, 0, ""},
 	} {
-		code, stderr := run(self, c.args)
+		code, stderr := run(c.args)
 		if code != c.code || !strings.HasPrefix(stderr, c.stderr) || strings.Count(stderr, "\n") > 1 || (stderr != "") != (c.stderr != "") {
 			t.Errorf("maelraft %q: exit code %d, want %d; stderr: %s", c.args, code, c.code, stderr)
 		}
@@ -143,11 +153,7 @@ func TestExitCodes(t *testing.T) {
 // Started by hand, with a stdin that is not a pipe, the program says what it is.
 func TestNodeWithoutArguments(t *testing.T) {
 	t.Parallel()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	code, stderr := run(self, nil)
+	code, stderr := run(nil)
 	lines := strings.Split(strings.TrimSpace(stderr), "\n")
 	if code != 0 || len(lines) != 2 {
 		t.Fatalf("exit code %d; stderr: %s", code, stderr)
@@ -164,15 +170,11 @@ func TestLessons(t *testing.T) {
 		t.Skip("the lessons run in real time, for ten seconds")
 	}
 	t.Parallel()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
 	var lessons sync.WaitGroup // they mostly wait, so all run at once
 	for _, name := range []string{"election", "split-vote", "leader-cut-off", "log-repair", "figure-8", "stale-read"} {
-		cmd := exec.Command(self, "learn", name, "--store", t.TempDir())
+		cmd := maelraft("learn", name, "--store", t.TempDir())
 		var stderr strings.Builder
-		cmd.Env, cmd.Stderr = append(os.Environ(), beMain+"=1"), &stderr
+		cmd.Stderr = &stderr
 		lessons.Go(func() {
 			path, err := cmd.Output()
 			page, _ := os.ReadFile(strings.TrimSpace(string(path)))
@@ -185,9 +187,8 @@ func TestLessons(t *testing.T) {
 }
 
 // run runs the command, and returns its exit code and its stderr.
-func run(self string, args []string) (code int, said string) {
-	cmd := exec.Command(self, args...)
-	cmd.Env = append(os.Environ(), beMain+"=1")
+func run(args []string) (code int, said string) {
+	cmd := maelraft(args...)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	if exit := (*exec.ExitError)(nil); errors.As(cmd.Run(), &exit) {
@@ -199,17 +200,12 @@ func run(self string, args []string) (code int, said string) {
 // With the kill nemesis, the bench gives our own node a data directory by default.
 func TestKillsOutOfTheBox(t *testing.T) {
 	t.Parallel()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
 	at := t.TempDir()
 	store := filepath.Join(at, "store")
-	cmd := exec.Command(self, "test", "--node-count", "3", "--time-limit", "2", "--nemesis", "kill,partition", "--nemesis-interval", "0.4",
+	cmd := maelraft("test", "--node-count", "3", "--time-limit", "2", "--nemesis", "kill,partition", "--nemesis-interval", "0.4",
 		"--seed", "1", "--store", "store",
 		"--final-reads") // so it waits for the nodes that it has killed last
 	cmd.Dir = at // the nodes run elsewhere, and must find their data all the same
-	cmd.Env = append(os.Environ(), beMain+"=1")
 	// A busy machine may leave no time for an operation of each kind, which is not valid either.
 	told, err := cmd.CombinedOutput()
 	switch text := string(told); {
@@ -229,9 +225,7 @@ func TestKillsOutOfTheBox(t *testing.T) {
 	}
 	restarted := false
 	for _, dir := range dirs {
-		cmd := exec.Command(self, "inspect", dir)
-		cmd.Env = append(os.Environ(), beMain+"=1")
-		out, err := cmd.CombinedOutput()
+		out, err := maelraft("inspect", dir).CombinedOutput()
 		if err != nil || !strings.Contains(string(out), "cluster "+filepath.Base(run)) {
 			t.Errorf("inspect %s: %v\n%s", dir, err, out)
 		}
@@ -313,13 +307,8 @@ func TestKilledLeader(t *testing.T) {
 // serveThree starts a cluster. next reads the line that it prints for a node.
 func serveThree(t *testing.T, dir string, more ...string) (cmd *exec.Cmd, lines *bufio.Scanner, next func() (node, address string, pid int)) {
 	t.Helper()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
 	args := []string{"serve", "--local", "3", "--port", freePort(t), "--data-dir", dir, "--client-timeout", "20000"}
-	cmd = exec.Command(self, append(args, more...)...)
-	cmd.Env = append(os.Environ(), beMain+"=1")
+	cmd = maelraft(append(args, more...)...)
 	stdout, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -375,10 +364,6 @@ func countInService() error {
 // together with one of their three replicas.
 func TestServices(t *testing.T) {
 	t.Parallel()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
 	_, _, next := serveThree(t, t.TempDir(), "--bin", self, "--", beCounter)
 	_, first, pid := next()
 	_, second, _ := next()
@@ -419,14 +404,10 @@ func checkRetryWaits(t *testing.T, address string) {
 // The bench can test a cluster that requires client certificates.
 func TestServeWithCertificates(t *testing.T) {
 	t.Parallel()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
 	dir := t.TempDir()
 	command := func(args ...string) *exec.Cmd {
-		cmd := exec.Command(self, args...)
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), beMain+"=1")
+		cmd := maelraft(args...)
+		cmd.Dir = dir
 		return cmd
 	}
 	// Where there is only one loopback address, all nodes have that.
@@ -474,16 +455,15 @@ func freePort(t *testing.T) string {
 // A node keeps running when the reader of its stderr has exited.
 func TestClosedStderr(t *testing.T) {
 	t.Parallel()
-	self, selfErr := os.Executable()
 	r, w, pipeErr := os.Pipe()
 	peer, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
-	if err := errors.Join(selfErr, pipeErr, err); err != nil {
+	if err := errors.Join(pipeErr, err); err != nil {
 		t.Fatal(err)
 	}
 	defer peer.Close()
 	r.Close()
-	cmd := exec.Command(self, "serve", "--id", "n1", "--peers", "n1=127.0.0.1:0,n2="+peer.Addr().String(), "--data-dir", t.TempDir())
-	cmd.Env, cmd.Stderr = append(os.Environ(), beMain+"=1"), w
+	cmd := maelraft("serve", "--id", "n1", "--peers", "n1=127.0.0.1:0,n2="+peer.Addr().String(), "--data-dir", t.TempDir())
+	cmd.Stderr = w
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -503,10 +483,6 @@ func TestClosedStderr(t *testing.T) {
 // Nodes serve even if stdout is full, so that they cannot print their addresses.
 func TestFullStdout(t *testing.T) {
 	t.Parallel()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
 	port := freePort(t)
 	for _, args := range [][]string{
 		{"--id", "n1", "--peers", "n1=127.0.0.1:" + port},
@@ -519,8 +495,8 @@ func TestFullStdout(t *testing.T) {
 		defer r.Close()
 		_ = w.SetWriteDeadline(time.Now().Add(10 * time.Millisecond))
 		_, _ = w.Write(make([]byte, 1<<20)) // more than a pipe takes
-		cmd := exec.Command(self, append([]string{"serve", "--data-dir", t.TempDir()}, args...)...)
-		cmd.Env, cmd.Stdout = append(os.Environ(), beMain+"=1"), w
+		cmd := maelraft(append([]string{"serve", "--data-dir", t.TempDir()}, args...)...)
+		cmd.Stdout = w
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
@@ -653,12 +629,7 @@ func get(t *testing.T, url string) string {
 // attachTo acts as Maelstrom for one attach node, which forwards requests to a running cluster.
 func attachTo(t *testing.T, addresses string) {
 	t.Helper()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.Command(self, "attach", addresses)
-	cmd.Env = append(os.Environ(), beMain+"=1")
+	cmd := maelraft("attach", addresses)
 	stdin, inErr := cmd.StdinPipe()
 	stdout, outErr := cmd.StdoutPipe()
 	if err := errors.Join(inErr, outErr, cmd.Start()); err != nil {
@@ -801,13 +772,8 @@ func findFlag(app *kong.Application, commandName, name string) *kong.Flag {
 // With --json, stdout has a document even if the options are not valid.
 func TestJSONOfRefusedOptions(t *testing.T) {
 	t.Parallel()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, args := range []string{"--challenge raft --bin ./nope", "--latency-dist odd", "--bin="} {
-		cmd := exec.Command(self, strings.Fields("test --json "+args)...)
-		cmd.Env = append(os.Environ(), beMain+"=1")
+		cmd := maelraft(strings.Fields("test --json "+args)...)
 		if out, _ := cmd.Output(); !strings.Contains(string(out), `"exit_code": 254`) {
 			t.Errorf("%s: stdout is %q", args, out)
 		}

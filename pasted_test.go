@@ -40,7 +40,6 @@ func paste(t *testing.T, dir, text string) {
 	for _, quoted := range quotedHelp.FindAllString(text, -1) {
 		script += strings.Trim(quoted, "'") + "\n"
 	}
-	self, _ := os.Executable()
 	cmd := exec.Command("sh", "-c", pasteShell+script)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), beMain+"=1", "SELF="+self)
 	out, err := cmd.CombinedOutput()
@@ -75,9 +74,8 @@ func checkPasted(dir string, args []string) error {
 // printedIn returns what maelraft prints in dir.
 func printedIn(t *testing.T, dir string, args ...string) string {
 	t.Helper()
-	self, _ := os.Executable()
-	cmd := exec.Command(self, args...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), beMain+"=1")
+	cmd := maelraft(args...)
+	cmd.Dir = dir
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("%v: %v", args, err)

@@ -43,9 +43,9 @@ type virtualResult struct {
 func runVirtual(t *testing.T, command string, args ...string) (r virtualResult) {
 	t.Helper()
 	args = append([]string{command, "--json", "--store", t.TempDir()}, args...)
-	cmd := exec.Command(os.Args[0], args...)
+	cmd := maelraft(args...)
 	var text strings.Builder
-	cmd.Env, cmd.Stderr = append(os.Environ(), beMain+"=1"), &text
+	cmd.Stderr = &text
 	document, err := cmd.Output()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)
@@ -137,7 +137,7 @@ func TestReplayShowsABugAndItsFix(t *testing.T) {
 		t.Error("the report must have the story, and no latencies")
 	}
 	readStored(t, broken, filepath.Join("node-logs", "n0.log"))
-	if code, said := run(os.Args[0], []string{"check", "--raft", broken.Store}); code != 1 {
+	if code, said := run([]string{"check", "--raft", broken.Store}); code != 1 {
 		t.Errorf("check --raft: exit code %d: %s", code, said)
 	}
 	fixed := runVirtual(t, "replay", onPythonRaft(t, file, "--debug", "n0")...)
