@@ -564,7 +564,7 @@ func checkMetrics(t *testing.T, nodes ...string) {
 			t.Errorf("no node has what the dashboard asks for: %s", name)
 		}
 	}
-	manual, err := os.ReadFile("docs/monitoring.md")
+	manual, err := os.ReadFile("docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
