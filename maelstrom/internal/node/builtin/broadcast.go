@@ -1,7 +1,6 @@
 package builtin
 
 import (
-	"maelraft/kv"
 	"maelraft/kv/set"
 	"maelraft/maelstrom/service"
 )
@@ -14,29 +13,11 @@ func Broadcast() service.Service[set.Command, set.Result] {
 		Ops: map[string]service.Kind{
 			"broadcast": service.Write, "read": service.Read, "topology": service.Local,
 		},
-		Decode: decodeBroadcast,
-		Reply:  replyBroadcast,
+		Decode: decodeSet("message"),
+		Reply:  replySet("messages"),
 		Local:  acknowledgeTopology,
 		Digest: digest[set.Command],
 	}
-}
-
-func decodeBroadcast(r service.Request) (set.Command, error) {
-	if r.Type == "read" {
-		return set.Command{Op: set.Read}, nil
-	}
-	message, err := field[kv.Value](r, "message")
-	return set.Command{Op: set.Add, Element: message}, err
-}
-
-func replyBroadcast(c set.Command, r set.Result) (any, error) {
-	switch {
-	case r.Status != kv.OK:
-		return nil, rejected(r.Status)
-	case c.Op == set.Read:
-		return fields{"messages": r.Elements}, nil
-	}
-	return nil, nil
 }
 
 // acknowledgeTopology does not use the neighbors that Maelstrom suggests: the Raft leader sends to

@@ -12,26 +12,32 @@ func GSet() service.Service[set.Command, set.Result] {
 		Name:   "g-set",
 		New:    func() service.Machine[set.Command, set.Result] { return set.New() },
 		Ops:    map[string]service.Kind{"add": service.Write, "read": service.Read},
-		Decode: decodeSet,
-		Reply:  replySet,
+		Decode: decodeSet("element"),
+		Reply:  replySet("value"),
 		Digest: digest[set.Command],
 	}
 }
 
-func decodeSet(r service.Request) (set.Command, error) {
-	if r.Type == "read" {
-		return set.Command{Op: set.Read}, nil
+// decodeSet returns Decode for a set whose writes have the element in the field with a name.
+func decodeSet(name string) func(service.Request) (set.Command, error) {
+	return func(r service.Request) (set.Command, error) {
+		if r.Type == "read" {
+			return set.Command{Op: set.Read}, nil
+		}
+		element, err := field[kv.Value](r, name)
+		return set.Command{Op: set.Add, Element: element}, err
 	}
-	element, err := field[kv.Value](r, "element")
-	return set.Command{Op: set.Add, Element: element}, err
 }
 
-func replySet(c set.Command, r set.Result) (any, error) {
-	switch {
-	case r.Status != kv.OK:
-		return nil, rejected(r.Status)
-	case c.Op == set.Read:
-		return fields{"value": r.Elements}, nil
+// replySet returns Reply for a set whose reads return the elements in the field with a name.
+func replySet(name string) func(set.Command, set.Result) (any, error) {
+	return func(c set.Command, r set.Result) (any, error) {
+		switch {
+		case r.Status != kv.OK:
+			return nil, rejected(r.Status)
+		case c.Op == set.Read:
+			return fields{name: r.Elements}, nil
+		}
+		return nil, nil
 	}
-	return nil, nil
 }
