@@ -213,22 +213,17 @@ const preallocated = 100
 
 // Write implements wal.File.
 func (h *handle) Write(b []byte) (int, error) {
-	if h.d.down {
-		return 0, ErrCrash
-	}
-	n, err := h.d.step(Write)
-	if n = min(n, len(b)); err == nil || h.d.down {
-		n = len(b)
-	}
+	n, err := h.writeAt(b, len(h.now))
 	if n > 0 {
-		h.edit(edit{len(h.now), slices.Clone(b[:n])})
 		h.preallocated = preallocated
 	}
 	return n, err
 }
 
 // WriteAt implements io.WriterAt, for bytes that the file already has.
-func (h *handle) WriteAt(b []byte, at int64) (int, error) {
+func (h *handle) WriteAt(b []byte, at int64) (int, error) { return h.writeAt(b, int(at)) }
+
+func (h *handle) writeAt(b []byte, at int) (int, error) {
 	if h.d.down {
 		return 0, ErrCrash
 	}
@@ -237,7 +232,7 @@ func (h *handle) WriteAt(b []byte, at int64) (int, error) {
 		n = len(b)
 	}
 	if n > 0 {
-		h.edit(edit{int(at), slices.Clone(b[:n])})
+		h.edit(edit{at, slices.Clone(b[:n])})
 	}
 	return n, err
 }
