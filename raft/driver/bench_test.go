@@ -2,24 +2,13 @@ package driver_test
 
 import (
 	"context"
-	"log/slog"
 	"testing"
 	"time"
-
-	"maelraft/raft"
-	"maelraft/raft/driver"
 )
 
 // BenchmarkRequest measures the driver's own cost: one node in memory, one request at a time.
 func BenchmarkRequest(b *testing.B) {
-	d, err := driver.Start(driver.Options[int, int]{
-		Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a"}},
-		Machine:  &counter{}, Log: slog.New(slog.DiscardHandler),
-	})
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer d.Stop()
+	d := startMachine(b, &counter{}, options{Settings: alone})
 	ended := make(chan error, 1)
 	done := func(_ int, err error) { ended <- err }
 	for _, c := range []struct {

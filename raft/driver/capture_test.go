@@ -187,12 +187,7 @@ func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 func TestDestinationOfABackupIsNotBlamedOnTheMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		state := &register{text: strings.Repeat("x", 1<<17)} // more than any buffer
-		o := driver.Options[string, string]{Settings: alone, Machine: state, Log: quiet}
-		d, err := driver.Start(o)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer d.Stop()
+		d := startMachine(t, state, driver.Options[string, string]{Settings: alone})
 		backUp := func(w writerFunc) error {
 			_, write, err := d.Backup("", time.Minute)
 			if err != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strconv"
 	"sync"
@@ -247,7 +246,7 @@ func newCluster(t *testing.T, s driver.Storage, ids ...raft.NodeID) cluster {
 	for i, id := range ids {
 		d, err := driver.Start(driver.Options[int, int]{
 			Settings: raft.Settings{ID: id, Members: ids, Seed: uint64(i), SnapshotEntries: 50}, Machine: &counter{}, Storage: s,
-			Send: send, Log: slog.New(slog.DiscardHandler),
+			Send: send, Log: quiet,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -476,9 +475,9 @@ func TestNoSpaceForSnapshots(t *testing.T) {
 func TestBlockedFollowerHandlesMessagesFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var asked atomic.Int32
-		d, err := driver.Start(driver.Options[int, int]{
-			Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b", "c"}, FirstElection: time.Second}, Machine: &counter{},
-			Storage: &disk{delay: time.Second}, Log: slog.New(slog.DiscardHandler),
+		d := start(t, options{
+			Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b", "c"}, FirstElection: time.Second},
+			Storage:  &disk{delay: time.Second},
 			Send: func(messages []raft.Message) {
 				for _, m := range messages {
 					if _, ok := m.Body.(raft.PreVoteRequest); ok {
@@ -487,9 +486,6 @@ func TestBlockedFollowerHandlesMessagesFirst(t *testing.T) {
 				}
 			},
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
 		for i := range raft.Index(400) { // the leader writes every 50 ms, and each sync takes a second
 			m := core.AppendRequest{PrevIndex: i, PrevTerm: raft.Term(min(i, 1)), Entries: []raft.Entry{{Index: i + 1, Term: 1}}}
 			d.Receive(raft.Message{Message: core.Message{From: "b", To: "a", Term: 1, Body: m}})
@@ -498,7 +494,6 @@ func TestBlockedFollowerHandlesMessagesFirst(t *testing.T) {
 		if asked.Load() > 0 || d.Status().Leader != "b" {
 			t.Errorf("sent %d pre-vote requests despite a live leader, and follows %q", asked.Load(), d.Status().Leader)
 		}
-		d.Stop()
 	})
 }
 
@@ -523,13 +518,10 @@ func (s *slow) Capture() func(to []byte) []byte {
 func TestSnapshotsAreWrittenInTheBackground(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		machine, storage := &slow{gate: make(chan struct{})}, &stager{}
-		d, err := driver.Start(driver.Options[int, int]{
+		d := startMachine(t, machine, options{
 			Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a"}, SnapshotEntries: 5},
-			Machine:  machine, Storage: storage, Log: slog.New(slog.DiscardHandler),
+			Storage:  storage,
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
 		for i := range 50 {
 			if sum, err := inTime(t, d.Apply, 1); err != nil || sum != i+1 {
 				t.Fatalf("request %d: %d, %v", i, sum, err)
@@ -545,10 +537,9 @@ func TestSnapshotsAreWrittenInTheBackground(t *testing.T) {
 		}
 		close(machine.gate)
 		synctest.Wait()
-		_, err = inTime(t, d.Apply, 1)
+		_, err := inTime(t, d.Apply, 1)
 		if err != nil || !errors.Is(d.SnapshotErr(), driver.ErrPanic) {
 			t.Errorf("answered %v, and SnapshotErr is %v", err, d.SnapshotErr())
 		}
-		d.Stop()
 	})
 }

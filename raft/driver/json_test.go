@@ -201,13 +201,7 @@ func TestApplyAndQuerySeeTheSameValue(t *testing.T) {
 		Local string `json:"-"`
 	}
 	synctest.Test(t, func(t *testing.T) {
-		d, err := driver.Start(driver.Options[command, command]{
-			Settings: alone, Machine: echo[command]{}, Log: quiet,
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer d.Stop()
+		d := startMachine(t, echo[command]{}, driver.Options[command, command]{Settings: alone})
 		applied, _ := d.Apply(t.Context(), command{"k", "local"})
 		read, err := d.Read(t.Context(), command{"k", "local"})
 		if read != applied || read.Key != "k" {

@@ -137,9 +137,9 @@ func (a *audited) Restore(state []byte) error {
 }
 
 // startMachine starts a node with a machine, and stops it after the test.
-func startMachine(
-	t *testing.T, m driver.StateMachine[int, int], o options,
-) *driver.Driver[int, int] {
+func startMachine[C, R any](
+	t testing.TB, m driver.StateMachine[C, R], o driver.Options[C, R],
+) *driver.Driver[C, R] {
 	t.Helper()
 	o.Machine = m
 	if o.Log == nil {

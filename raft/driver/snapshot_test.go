@@ -231,13 +231,7 @@ func TestSpoolGivesWayToTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &spooler{}
 		settings := raft.Settings{ID: "a", Members: []raft.NodeID{"a", "b"}, StreamSnapshots: true}
-		d, err := driver.Start(options{
-			Settings: settings, Machine: &streamingCounter{}, Storage: s, Log: quiet,
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer d.Stop()
+		d := startMachine(t, &streamingCounter{}, options{Settings: settings, Storage: s})
 		chunk := raft.InstallSnapshot{Index: 5, Term: 1, Size: 2, Data: []byte("1")}
 		chunk.Config.Voters = settings.Members
 		d.Receive(fromPeer(chunk))
@@ -282,10 +276,7 @@ func TestStreamingIsOptIn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, settings := &spooler{}, alone
 		settings.SnapshotEntries = 1
-		d, err := driver.Start(options{Settings: settings, Machine: &embedding{}, Storage: s})
-		if err != nil {
-			t.Fatal(err)
-		}
+		d := startMachine(t, &embedding{}, options{Settings: settings, Storage: s})
 		time.Sleep(10 * time.Second)
 		if _, err := d.Apply(t.Context(), 1); err != nil {
 			t.Error(err)

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"testing"
 
-	"maelraft/maelstrom/service"
 	"maelraft/raft/session"
 )
 
@@ -55,13 +54,7 @@ func (echo[C]) Apply(c C) C { return c }
 
 func newEcho[C any](t *testing.T, digest func(C) uint64) *machine[C, C] {
 	t.Helper()
-	m, err := newMachine(service.Service[C, C]{
-		New: func() service.Machine[C, C] { return echo[C]{} }, Digest: digest,
-	}, nil, func(c C) storedResult { return store(c) })
-	if err != nil {
-		t.Fatal(err)
-	}
-	return m
+	return wrapMachine(t, echo[C]{}, digest)
 }
 
 // A snapshot has the digests of this release, or those of release 3.

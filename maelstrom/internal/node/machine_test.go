@@ -30,12 +30,14 @@ func (c *streamingCounter) RestoreStream(r io.Reader) error {
 	return err
 }
 
-// wrapMachine returns the node's machine around that of a service.
-func wrapMachine(t *testing.T, c service.Machine[addition, addition]) *machine[addition, addition] {
+// wrapMachine returns the node's machine around that of a service. The digest may be nil.
+func wrapMachine[C any](
+	t *testing.T, inner service.Machine[C, C], digest func(C) uint64,
+) *machine[C, C] {
 	t.Helper()
-	m, err := newMachine(service.Service[addition, addition]{
-		New: func() service.Machine[addition, addition] { return c },
-	}, nil, func(a addition) storedResult { return store(a) })
+	m, err := newMachine(service.Service[C, C]{
+		New: func() service.Machine[C, C] { return inner }, Digest: digest,
+	}, nil, func(c C) storedResult { return store(c) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,13 +46,13 @@ func wrapMachine(t *testing.T, c service.Machine[addition, addition]) *machine[a
 
 func TestStreamsReachTheMachineOfAService(t *testing.T) {
 	var from, to streamingCounter
-	m := wrapMachine(t, &from)
+	m := wrapMachine(t, &from, nil)
 	m.Apply(1, session.Command[addition]{Client: "c1", Op: addition{7}})
 	var snapshot bytes.Buffer
 	if err := driver.Streamer(m).CaptureStream()(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	if err := wrapMachine(t, &to).RestoreStream(&snapshot); err != nil || to.sum != 7 {
+	if err := wrapMachine(t, &to, nil).RestoreStream(&snapshot); err != nil || to.sum != 7 {
 		t.Errorf("restored %d, %v", to.sum, err)
 	}
 }
@@ -84,7 +86,7 @@ type snapshotter interface {
 
 func TestSnapshotsHoldTheStateOfAnEmbeddingMachine(t *testing.T) {
 	for name, wrap := range map[string]func(*labeled) snapshotter{
-		"the node": func(l *labeled) snapshotter { return wrapMachine(t, l) },
+		"the node": func(l *labeled) snapshotter { return wrapMachine(t, l, nil) },
 		"the library": func(l *labeled) snapshotter {
 			m, _ := session.New(l, nil, session.Limits{})
 			return m
@@ -108,7 +110,7 @@ func TestSnapshotsHoldTheStateOfAnEmbeddingMachine(t *testing.T) {
 
 // The node's wrappers must not cost a machine its optional methods.
 func TestDriverUsesTheOptionalMethodsOfTheNode(t *testing.T) {
-	m := wrapMachine(t, &streamingCounter{})
+	m := wrapMachine(t, &streamingCounter{}, nil)
 	_, streams := driver.Optional[driver.Streamer](m)
 	_, captures := driver.Optional[driver.Capturer](m)
 	_, remembers := driver.Optional[driver.Rememberer[session.Command[addition], result]](m)

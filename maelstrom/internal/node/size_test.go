@@ -24,26 +24,26 @@ func TestSizeFollowsTheMachine(t *testing.T) {
 			t.Errorf("%s: %d of %d, %v; want %d", when, *got, *limit, err, size)
 		}
 	}
-	m := wrapMachine(t, &sizedCounter{})
+	m := wrapMachine(t, &sizedCounter{}, nil)
 	want("at the start", m, nil, 0)
 	m.Apply(1, session.Command[addition]{Client: "c1", Op: addition{7}})
 	want("after Apply", m, nil, 7)
-	restored, streamed := wrapMachine(t, &sizedCounter{}), wrapMachine(t, &sizedCounter{})
+	restored, streamed := wrapMachine(t, &sizedCounter{}, nil), wrapMachine(t, &sizedCounter{}, nil)
 	want("after Restore", restored, restored.Restore(m.Snapshot()), 7)
 	want("after RestoreStream", streamed, streamed.RestoreStream(bytes.NewReader(m.Snapshot())), 7)
 
-	if size, limit := wrapMachine(t, &counter{}).size.load(); size != nil || limit != nil {
+	if size, limit := wrapMachine(t, &counter{}, nil).size.load(); size != nil || limit != nil {
 		t.Error("a machine that is not Sized has a size")
 	}
 }
 
 func TestDriverLearnsTheSize(t *testing.T) {
-	m := wrapMachine(t, &sizedCounter{})
+	m := wrapMachine(t, &sizedCounter{}, nil)
 	m.Apply(1, session.Command[addition]{Client: "c1", Op: addition{7}})
 	if sized, ok := driver.Optional[driver.Sized](m); !ok || sized.Charged() != 7 {
 		t.Error("the driver does not get the size of a Sized service")
 	}
-	if size := wrapMachine(t, &counter{}).Charged(); size >= 0 {
+	if size := wrapMachine(t, &counter{}, nil).Charged(); size >= 0 {
 		t.Errorf("a service that is not Sized reports %d bytes", size)
 	}
 }
