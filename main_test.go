@@ -396,7 +396,8 @@ func checkRetryWaits(t *testing.T, address string) {
 {"msg_id":1,"type":"silence"}
 {"type":"read","msg_id":2}
 `)
-	if reply, _ := bufio.NewReader(response.Body).ReadString('\n'); !strings.Contains(reply, "read_ok") {
+	reply, _ := bufio.NewReader(response.Body).ReadString('\n')
+	if !strings.Contains(reply, "read_ok") {
 		t.Errorf("the first reply is %s", reply)
 	}
 }

@@ -43,7 +43,7 @@ const (
 // lineNode adapts a Node to backend.Backend, and routes the lines that the Node writes.
 type lineNode struct {
 	member *member
-	stdin  atomic.Pointer[bounded.Queue] // of the current incarnation, once it has answered init
+	stdin  atomic.Pointer[bounded.Queue] // of the current run, once it has answered init
 
 	mu      sync.Mutex
 	pending map[requestKey]pendingRequest
@@ -83,7 +83,7 @@ func (n *lineNode) run(ctx context.Context, node Node, nodes []string, up func()
 	}
 }
 
-// runOnce runs one incarnation of a Node, from its init to its exit.
+// runOnce runs a Node once, from its init to its exit.
 func (n *lineNode) runOnce(ctx context.Context, node Node, nodes []string, up func()) error {
 	m := n.member
 	m.starts.Add(1)

@@ -111,8 +111,8 @@ func servicesError(failure error) error {
 	return errors.New("the services: " + failure.Error())
 }
 
-// handle serves a request of the program. The reply goes to the stdin of the incarnation that has
-// sent the request, because the next one reuses the msg_ids.
+// handle serves a request of the program. The reply goes to the stdin of the run that has sent
+// the request, because the next one reuses the msg_ids.
 func (s *services) handle(ctx context.Context, m jsonl.Message, stdin *bounded.Queue) {
 	body := m.Body.Clone()
 	send := func(reply backend.Reply) {

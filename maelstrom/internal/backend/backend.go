@@ -47,7 +47,7 @@ type Cluster struct {
 	// uncommitted, and a removed leader leads until it has committed it, so the front end must go
 	// on carrying the messages of a former member that is still connected.
 	MembersChanged func(at Position, members []Member)
-	// CannotJoin says that the front end has no --join although it follows the membership; see Advice.
+	// CannotJoin says that the front end has no --join, although it follows the membership.
 	CannotJoin bool
 	// LostEntries, if set, is called when the node has failed because the leader lacks entries that
 	// it knows to be committed. The front end must keep it from starting again: after a restart, a

@@ -33,7 +33,8 @@ func newMachine[C, R any](
 	s service.Service[C, R], reply func(C, R) backend.Reply, store func(R) storedResult,
 ) (*machine[C, R], error) {
 	state := s.New()
-	storing := &storingResults[C, R]{Machine: state, store: store, hasDefaultDigest: s.Digest == nil}
+	storing := &storingResults[C, R]{Machine: state, store: store}
+	storing.hasDefaultDigest = s.Digest == nil
 	storing.capturer, _ = driver.Optional[driver.Capturer](state)
 	storing.format2, _ = driver.Optional[session.Format2Inner[C, R]](state)
 	if storing.hasDefaultDigest {

@@ -28,8 +28,8 @@ type Shortcuts[R any] struct {
 	// ValidCommands says that Codec.Encode writes only valid JSON on one line, nested at most
 	// maxCommandDepth deep, so the node need not scan them.
 	ValidCommands bool
-	// UsualResult, if set, is the result of most writes. The node recognizes its stored form instead
-	// of decoding it. All requests share it, so Reply must not modify it.
+	// UsualResult, if set, is the result of most writes. The node recognizes its stored form
+	// instead of decoding it. All requests share it, so Reply must not modify it.
 	UsualResult *R
 	// ExactResults says that JSON carries every result, so the node need not check them.
 	ExactResults bool

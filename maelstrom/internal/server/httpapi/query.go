@@ -14,8 +14,9 @@ const warningInterval = time.Minute
 
 // clientName returns the name that a client has given in the query, or "".
 //
-// A misspelled parameter leaves the client without a name, so its retries are executed again. Clients
-// may add parameters of their own, and the request is therefore served, with a warning in the log.
+// A misspelled parameter leaves the client without a name, so its retries are executed again.
+// Clients may add parameters of their own, and the request is therefore served, with a warning in
+// the log.
 func (e *Endpoint) clientName(r *http.Request) string {
 	if r.URL.RawQuery == "" {
 		return ""
