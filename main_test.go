@@ -774,7 +774,7 @@ func findFlag(app *kong.Application, commandName, name string) *kong.Flag {
 func TestJSONOfRefusedOptions(t *testing.T) {
 	t.Parallel()
 	for _, args := range []string{"--challenge raft --bin ./nope", "--latency-dist odd", "--bin="} {
-		cmd := maelraft(strings.Fields("test --json "+args)...)
+		cmd := maelraft(strings.Fields("test --json " + args)...)
 		if out, _ := cmd.Output(); !strings.Contains(string(out), `"exit_code": 254`) {
 			t.Errorf("%s: stdout is %q", args, out)
 		}
