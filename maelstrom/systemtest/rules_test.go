@@ -11,11 +11,11 @@ import (
 	"maelraft/raft/session"
 )
 
-// Nodes that execute one log by different rules diverge silently.
-// So a change of a rule must give the format of the log another version, in raft/wal/record.go, and
-// that of links, in transport/link.go. Then nodes of both kinds refuse each other, and each other's
-// directories. What this test hashes is the state after a long log in which much is forgotten and
-// refused. Formats 7 and 8 have the same rules.
+// Nodes that execute one log by different rules diverge silently. So a change of a rule must give
+// the format of the log another version, in raft/wal/record.go, and that of links, mesh.Protocol.
+// Then nodes of both kinds refuse each other, and each other's directories. What this test hashes
+// is the state after a long log in which much is forgotten and refused. Formats 7 to 9 have the
+// same rules.
 func TestRulesBelongToVersions(t *testing.T) {
 	t.Parallel()
 	const hashOfVersion7 = 7416347636740644124
