@@ -122,7 +122,7 @@ func (r *replica) markUnresponsive(id NodeID) { r.pacing.MarkUnresponsive(pace.I
 func (r *replica) markSilentPeers() {
 	for _, p := range r.Peers() {
 		if r.IsSilent(p) {
-			r.pacing.MarkSilent(pace.ID(p.ID))
+			r.markUnresponsive(p.ID)
 		}
 	}
 }
@@ -176,19 +176,14 @@ func (r *replica) replyTimeout() time.Duration { return r.pacing.replyTimeout }
 // heardAt returns when the last stamped message from a responsive node arrived, or zero.
 func (r *replica) heardAt(id NodeID) time.Duration { return r.pacing.HeardAt(pace.ID(id)) }
 
-func (r *replica) isSlow(id NodeID) bool  { return r.pacing.IsSlow(r.facts(), pace.ID(id)) }
-func (r *replica) wasSlow(id NodeID) bool { return r.pacing.WasSlow(pace.ID(id)) }
+// isSlow reports whether a quorum without a peer is clearly faster.
+func (r *replica) isSlow(id NodeID) bool { return r.pacing.IsSlow(pace.ID(id)) }
 
 // Messages that are saved.
 
 // isSpared reports whether a voter need not reply, because a majority without it is asked.
 func (r *replica) isSpared(id NodeID) bool {
 	return !r.settings.NoThrift && r.pacing.IsSpared(r.facts(), pace.ID(id))
-}
-
-// isAskedFirst reports whether a voter gets the first request of a read.
-func (r *replica) isAskedFirst(id NodeID) bool {
-	return !r.isSpared(id) || r.Leading() == nil && r.pacing.NeedsMeasuring(r.Now, pace.ID(id))
 }
 
 // waivesReply reports whether the follower may omit its reply if a request succeeds: either it is

@@ -146,7 +146,7 @@ func (r *replica) mayBeUpToDate(vote core.VoteRequest) bool {
 // nodes that time out together would split the vote. It yields to each only once between two
 // leaders, because that voter may never receive its votes, and not at all to a slow one.
 func (r *replica) yieldTo(to NodeID) {
-	if r.wasSlow(to) || slices.Contains(r.preVote.yieldedTo, to) {
+	if r.isSlow(to) || slices.Contains(r.preVote.yieldedTo, to) {
 		return
 	}
 	if r.preVote.granted != nil && to < r.ID && slices.Contains(r.Config.Voters, to) {

@@ -105,7 +105,7 @@ func (r *replica) sendReadRound(q *readRound) {
 		}
 		if isRetry {
 			r.markUnresponsive(id)
-		} else if !r.isAskedFirst(id) {
+		} else if r.isSpared(id) {
 			continue
 		}
 		r.Send(id, ReadRequest{q.number})

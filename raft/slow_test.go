@@ -150,11 +150,11 @@ func TestSlowFollowerRecovers(t *testing.T) {
 		}
 	}
 	leader, follower := c.nodes["n1"].r, c.nodes["n3"].r
-	if readFor(5 * time.Second); follower.isSpared("n2") || !leader.wasSlow("n2") {
-		t.Errorf("n3 prefers n2: %t; n1 avoids it: %t",
-			!follower.isSpared("n2"), leader.wasSlow("n2"))
+	if readFor(5 * time.Second); follower.isSlow("n2") || !leader.isSlow("n2") {
+		t.Errorf("n3 avoids n2: %t; n1 avoids it: %t",
+			follower.isSlow("n2"), leader.isSlow("n2"))
 	}
-	if readFor(10 * time.Second); leader.wasSlow("n2") {
+	if readFor(10 * time.Second); leader.isSlow("n2") {
 		t.Error("the leader still avoids n2")
 	}
 }

@@ -83,9 +83,8 @@ func (p *arbitraryPacer) Receive(f pace.Facts, m pace.Message)     { p.real.Rece
 func (p *arbitraryPacer) RecordLoss(now time.Duration)             { p.real.RecordLoss(now) }
 func (p *arbitraryPacer) RecordCommit(now time.Duration, i uint64) { p.real.RecordCommit(now, i) }
 func (p *arbitraryPacer) MarkUnresponsive(id pace.ID)              { p.real.MarkUnresponsive(id) }
-func (p *arbitraryPacer) MarkSilent(id pace.ID)                    { p.real.MarkSilent(id) }
 func (p *arbitraryPacer) Network() pace.Network                    { return p.real.Network() } // for Status
-func (p *arbitraryPacer) WasSlow(id pace.ID) bool                  { return p.n.flip(p.real.WasSlow(id)) }
+func (p *arbitraryPacer) IsSlow(id pace.ID) bool                   { return p.n.flip(p.real.IsSlow(id)) }
 func (p *arbitraryPacer) HasGivenUpLeader() bool                   { return p.n.flip(p.real.HasGivenUpLeader()) }
 
 func (p *arbitraryPacer) ChangeRole(now time.Duration) bool {
@@ -114,16 +113,8 @@ func (p *arbitraryPacer) HeardAt(id pace.ID) time.Duration {
 	return or(p.n, p.real.HeardAt(id), time.Duration(p.n.IntN(2))*math.MaxInt64)
 }
 
-func (p *arbitraryPacer) IsSlow(f pace.Facts, id pace.ID) bool {
-	return p.n.flip(p.real.IsSlow(f, id))
-}
-
 func (p *arbitraryPacer) IsSpared(f pace.Facts, id pace.ID) bool {
 	return p.n.flip(p.real.IsSpared(f, id))
-}
-
-func (p *arbitraryPacer) NeedsMeasuring(now time.Duration, id pace.ID) bool {
-	return p.n.flip(p.real.NeedsMeasuring(now, id))
 }
 
 func (p *arbitraryPacer) NeedsRedundancy(now time.Duration) bool {

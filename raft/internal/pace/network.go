@@ -57,7 +57,7 @@ func (p *pacer) RepeatsEntries(now time.Duration, to ID) bool {
 	if p.delaysAreSteady() || !p.NeedsRedundancy(now) {
 		return false
 	}
-	return !p.WasSlow(to) // no client waits for a slow peer, and its link may be thin
+	return !p.IsSlow(to) // no client waits for a slow peer, and its link may be thin
 }
 
 // delaysAreSteady reports whether all round trips take about the same time.

@@ -34,8 +34,6 @@ type Pacer interface {
 	RecordCommit(now time.Duration, commit uint64)
 	// MarkUnresponsive records that a peer has not replied in time.
 	MarkUnresponsive(id ID)
-	// MarkSilent records that a peer has not replied to the leader for two election timeouts.
-	MarkSilent(id ID)
 	// ChangeRole starts over in a new role, and reports whether that has changed the timeouts.
 	ChangeRole(now time.Duration) bool
 
@@ -49,15 +47,11 @@ type Pacer interface {
 	// HeardAt returns when the last stamped message from a peer arrived. It returns zero if none
 	// has arrived since the peer was unresponsive.
 	HeardAt(id ID) time.Duration
-	// IsSlow reports whether the node has a quorum that is clearly faster than a peer.
-	IsSlow(f Facts, id ID) bool
-	// WasSlow reports whether a peer was slow when it was last measured, or not long before.
-	WasSlow(id ID) bool
+	// IsSlow reports whether a quorum without a peer was clearly faster when that peer was last
+	// measured, or not long before.
+	IsSlow(id ID) bool
 	// IsSpared reports whether a voter need not reply, because enough other voters outrank it.
 	IsSpared(f Facts, id ID) bool
-	// NeedsMeasuring reports whether a follower should send a request to a slow peer that it does
-	// not depend on. Otherwise it would never learn that the peer has recovered.
-	NeedsMeasuring(now time.Duration, id ID) bool
 
 	// NeedsRedundancy reports whether messages should allow for the loss of earlier ones.
 	NeedsRedundancy(now time.Duration) bool

@@ -21,7 +21,7 @@ func TestFewSamplesMakeNoPeerSlow(t *testing.T) {
 	for samples := 1; samples <= settledSamples; samples++ {
 		reply("n3", time.Millisecond)
 		reply("n2", 90*time.Millisecond)
-		if got, want := p.WasSlow("n2"), samples == settledSamples; got != want {
+		if got, want := p.IsSlow("n2"), samples == settledSamples; got != want {
 			t.Errorf("after %d samples of n3, n2 is slow: %t", samples, got)
 		}
 	}

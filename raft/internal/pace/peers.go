@@ -44,21 +44,21 @@ type Message struct {
 // peer is what the stamps of one peer have shown.
 type peer struct {
 	id ID
-	arrival
+	liveness
 	estimate
-	aliveAt   time.Duration // its last reply; zero if it has been silent since
 	samples   int
 	sampledAt time.Duration
-	slowUntil time.Duration // see WasSlow
+	slowUntil time.Duration // see IsSlow
 	// fastSamples is how many of the latest samples in a row outpaced a slow leader (needsProbe).
 	fastSamples int
 }
 
-// arrival describes the latest message from a peer. It is zero if the peer has been unresponsive
+// liveness describes the latest messages from a peer. It is zero if the peer has been unresponsive
 // since.
-type arrival struct {
-	sentAt, at time.Duration
-	echoedAt   time.Duration // when the peer was last sent a stamp
+type liveness struct {
+	sentAt, at time.Duration // of its last message, by its clock and by this node's
+	repliedAt  time.Duration // its last reply
+	echoedAt   time.Duration // when it was last sent a stamp
 }
 
 // peer returns the record of a peer, or nil if no stamp has arrived from it.
@@ -82,7 +82,7 @@ func (p *pacer) Receive(f Facts, m Message) {
 	}
 	from.sentAt, from.at = s.SentAt, f.Now
 	if m.IsReply {
-		from.aliveAt = f.Now // a peer that receives nothing still sends requests
+		from.repliedAt = f.Now // a peer that receives nothing still sends requests
 	}
 	if m.IsFromLeader {
 		p.estimate.RoundTrip, p.measuredAt = s.RoundTrip, f.Now
@@ -127,10 +127,10 @@ func (p *pacer) isOutpaced(f *Facts, slow *peer) bool {
 		return p.estimate.outpaces(slow.RoundTrip)
 	}
 	return p.hasQuorum(f, func(other *peer) bool {
-		if other.samples < settledSamples || other.aliveAt == 0 {
+		if other.samples < settledSamples || other.repliedAt == 0 {
 			return false
 		}
-		return f.Now-other.aliveAt <= 2*timeout && other.outpaces(slow.RoundTrip)
+		return f.Now-other.repliedAt <= 2*timeout && other.outpaces(slow.RoundTrip)
 	})
 }
 
@@ -148,22 +148,9 @@ func (slow *peer) recordSlowness(f *Facts) {
 	}
 }
 
-func (p *pacer) IsSlow(f Facts, id ID) bool {
-	other := p.peer(id)
-	return other != nil && p.isOutpaced(&f, other)
-}
-
-func (p *pacer) WasSlow(id ID) bool {
+func (p *pacer) IsSlow(id ID) bool {
 	other := p.peer(id)
 	return other != nil && other.sampledAt < other.slowUntil
-}
-
-func (p *pacer) NeedsMeasuring(now time.Duration, id ID) bool {
-	if !p.WasSlow(id) {
-		return false
-	}
-	slow := p.peer(id)
-	return slow.at != 0 && now-slow.echoedAt >= p.heartbeat()
 }
 
 func (p *pacer) HeardAt(id ID) time.Duration {
@@ -175,13 +162,7 @@ func (p *pacer) HeardAt(id ID) time.Duration {
 
 func (p *pacer) MarkUnresponsive(id ID) {
 	if other := p.peer(id); other != nil {
-		other.arrival = arrival{}
-	}
-}
-
-func (p *pacer) MarkSilent(id ID) {
-	if other := p.peer(id); other != nil {
-		other.arrival, other.aliveAt = arrival{}, 0
+		other.liveness = liveness{}
 	}
 }
 

@@ -15,6 +15,9 @@ func (p *pacer) IsSpared(f Facts, id ID) bool {
 	if at < 0 || len(f.Outgoing) > 0 || !f.votes(p.settings.ID) {
 		return false
 	}
+	if f.Role != Leader && p.needsMeasuring(f.Now, id) {
+		return false
+	}
 	enough, before, rank := len(f.Voters)/2, 0, p.rank(&f, f.Voters[at])
 	if !p.delaysAreSteady() {
 		enough += enough / 2
@@ -28,6 +31,16 @@ func (p *pacer) IsSpared(f Facts, id ID) bool {
 		}
 	}
 	return before >= enough
+}
+
+// needsMeasuring reports whether a follower should send a request to a slow peer that it does not
+// depend on. Otherwise it would never learn that the peer has recovered.
+func (p *pacer) needsMeasuring(now time.Duration, id ID) bool {
+	if !p.IsSlow(id) {
+		return false
+	}
+	slow := p.peer(id)
+	return slow.at != 0 && now-slow.echoedAt >= p.heartbeat()
 }
 
 // The lowest ranks. Any other is the time of a voter's last message.
@@ -54,7 +67,7 @@ func (p *pacer) rank(f *Facts, v Voter) time.Duration {
 func (p *pacer) rankAtLeader(v Voter) time.Duration {
 	var penalty time.Duration
 	switch {
-	case p.WasSlow(v.ID):
+	case p.IsSlow(v.ID):
 		penalty = p.electionTimeout()
 	case v.IsBehind:
 		penalty = p.heartbeat()
@@ -75,7 +88,7 @@ func (p *pacer) rankAtFollower(f *Facts, id ID) time.Duration {
 		return f.Now + 1 // above all others
 	case p.HeardAt(id) == 0:
 		return unresponsiveRank
-	case p.WasSlow(id):
+	case p.IsSlow(id):
 		return slowRank
 	}
 	return p.HeardAt(id)
