@@ -301,7 +301,6 @@ func (r *replica) next() time.Duration {
 func (r *replica) RoleChanged() {
 	r.changes = nil
 	r.proposals.sent, r.proposals.inFlight, r.proposals.taken = 0, 0, map[NodeID]uint64{}
-	r.proposals.retry.ChangeReceiver()
 	r.reads.awaited = map[NodeID]Index{}
 	r.membership.change = nil
 	r.snapshots.incoming, r.snapshots.outgoing = nil, map[NodeID]*outgoing{}

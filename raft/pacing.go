@@ -297,14 +297,17 @@ func (r *replica) repeatsProposals() bool {
 
 // areCommandsLost reports whether the forwarded commands in flight must be sent again now.
 func (r *replica) areCommandsLost(t *retryTimer, leader NodeID, bytes int) bool {
-	data := pace.Data{Kind: pace.Commands, Bytes: bytes, IsLocal: leader == r.ID}
-	isCheap := bytes <= pace.MaxRepeated || data.IsLocal
-	return r.isLost(t, leader, data) && (isCheap || !r.awaitsOwnEntry())
+	return r.isLost(t, leader, pace.Data{Kind: pace.Commands, Bytes: bytes, IsLocal: leader == r.ID})
 }
 
 // areChunksLost reports whether the snapshot chunks in flight must be sent again now.
 func (r *replica) areChunksLost(t *retryTimer, to NodeID) bool {
 	return r.isLost(t, to, pace.Data{Kind: pace.Chunks})
+}
+
+// areReadRequestsLost reports whether the voters that have not replied must be asked again now.
+func (r *replica) areReadRequestsLost(t *retryTimer) bool {
+	return r.pacing.Retry(r.Now, t, pace.Data{Kind: pace.Reads}).Resend
 }
 
 // isLost reports whether data must be sent again now. It may ping the receiver to find that out.

@@ -39,9 +39,7 @@ type readRound struct {
 	// The replies are valid only in the term in which they were requested.
 	term    Term             // zero until the requests are sent
 	indexes map[NodeID]Index // ReadReply.Index of each node that has confirmed the term
-
-	retryAt time.Duration // when the nodes that have not replied are asked again
-	backoff time.Duration // from then to the next retry
+	retry   retryTimer
 }
 
 // ReadRequest asks whether the receiver is in the sender's term, and where its log ends.
@@ -82,7 +80,7 @@ func (r *replica) sendReadRequests() {
 		return // it is not known yet what was committed in earlier terms (§8)
 	}
 	for _, round := range r.reads.rounds {
-		if round.term != r.Term || r.Now >= round.retryAt {
+		if round.term != r.Term || r.areReadRequestsLost(&round.retry) {
 			r.sendReadRound(round)
 		}
 	}
@@ -92,10 +90,10 @@ func (r *replica) sendReadRequests() {
 func (r *replica) sendReadRound(q *readRound) {
 	isRetry := q.term == r.Term
 	if !isRetry {
-		q.term, q.backoff = r.Term, r.replyTimeout()
+		q.term = r.Term
+		q.retry.Reset(r.Now)
 		q.indexes = map[NodeID]Index{r.ID: r.readReply(q.number).Index}
 	}
-	q.retryAt, q.backoff = r.Now+q.backoff, 2*q.backoff
 	if r.holdsLease() {
 		return
 	}

@@ -5,17 +5,21 @@ import (
 	"time"
 )
 
+// One timer decides when forwarded commands, snapshot chunks and the requests of a read are sent
+// again. A timeout is enough where a copy costs little.
+//
 // Bulk data, which is snapshot chunks and large forwarded commands, is sent again only on evidence
 // that it was lost. A timeout is no such evidence: on a thin link the data may still be on its way,
 // and copies would keep that link from ever draining. So after a timeout the sender pings the
 // receiver. The ping travels behind the data, and if its reply comes first, the data was lost or
-// dropped. The timeout doubles with each retransmission, in case the receiver is only slow.
+// dropped.
 //
-// Log entries need no ping, because each heartbeat is one (core/flow.go).
+// Log entries need no timer, because each heartbeat is a ping (core/flow.go).
 
 const (
-	// maxDoublings limits the backoff.
-	maxDoublings = 3
+	// The timeout doubles with each retransmission, in case the receiver is only slow. It stops at
+	// maxBackoff times that for bulk data. maxDoublings only prevents an overflow.
+	maxBackoff, maxDoublings = 8, 16
 	// A chunk is acknowledged on arrival, so one ping shows its loss. A command is acknowledged by
 	// its entry, which may leave the leader behind the reply to the first ping.
 	pingsForChunks, pingsForCommands = 1, 2
@@ -38,6 +42,7 @@ type Kind int
 const (
 	Commands Kind = iota // forwarded to the leader
 	Chunks               // of a snapshot
+	Reads                // the requests of one round
 )
 
 // Action is what to do about data that has not been acknowledged. The zero Action is to wait.
@@ -60,9 +65,6 @@ func (t *Timer) Reset(now time.Duration) { *t = Timer{since: now} }
 // Postpone starts the timer over, but keeps its backoff.
 func (t *Timer) Postpone(now time.Duration) { *t = Timer{since: now, doublings: t.doublings} }
 
-// ChangeReceiver forgets the backoff and the pings.
-func (t *Timer) ChangeReceiver() { t.Reset(t.since) }
-
 // RecordReply records the reply to a ping. It ignores any other number.
 func (t *Timer) RecordReply(number uint64) {
 	if t.ping != 0 && number == uint64(t.ping) {
@@ -70,24 +72,33 @@ func (t *Timer) RecordReply(number uint64) {
 	}
 }
 
-func (p *pacer) Retry(now time.Duration, t *Timer, data Data) Action {
-	if data.Kind == Chunks {
-		return p.retryBulk(now, t, p.resendAfter(), pingsForChunks)
+// retryPolicy returns the current timeout for data, and how many pings in turn must be answered
+// after it.
+func (p *pacer) retryPolicy(data Data, doublings int) (timeout time.Duration, pings int) {
+	bulk := p.resendAfter() + time.Duration(data.Bytes)*timePerByte
+	backoff := func(first time.Duration) time.Duration {
+		return min(first<<doublings, maxBackoff*bulk)
 	}
-	timeout := p.resendAfter() + time.Duration(data.Bytes)*timePerByte
-	if data.Bytes <= MaxRepeated || data.IsLocal {
-		return Action{Resend: now-t.since >= timeout} // a copy costs little
+	switch {
+	case data.Kind == Reads:
+		return backoff(p.replyTimeout()), 0
+	case data.Kind == Chunks:
+		return backoff(bulk), pingsForChunks
+	case data.Bytes > MaxRepeated && !data.IsLocal:
+		return backoff(bulk), pingsForCommands
 	}
-	return p.retryBulk(now, t, timeout, pingsForCommands)
+	return bulk, 0 // a client waits, and the leader ignores all later commands meanwhile
 }
 
-// retryBulk pings the receiver after a timeout, until so many pings in turn have been answered.
-func (p *pacer) retryBulk(now time.Duration, t *Timer, timeout time.Duration, pings int) Action {
-	switch waited := now - t.since; {
-	case t.answered >= pings:
+func (p *pacer) Retry(now time.Duration, t *Timer, data Data) Action {
+	timeout, pings := p.retryPolicy(data, t.doublings)
+	waited := now - t.since
+	isOverdue := waited >= timeout || t.answered > 0
+	switch {
+	case isOverdue && t.answered >= pings:
 		*t = Timer{since: now, doublings: min(t.doublings+1, maxDoublings)}
 		return Action{Resend: true}
-	case t.ping == 0 && (t.answered > 0 || waited >= timeout<<t.doublings):
+	case isOverdue && t.ping == 0:
 		p.lastPing = p.lastPing%math.MaxUint32 + 1
 		t.since, t.ping = now, p.lastPing
 		return Action{Ping: t.ping}
