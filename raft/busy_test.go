@@ -51,7 +51,7 @@ func (c *cluster) repeatsUnderLoad(perMillisecond int) (forwarded, appended int)
 // command is repeated with the next one again.
 func TestBusyClusterDoesNotRepeat(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
-	if forwarded, appended := c.repeatsUnderLoad(2); forwarded == 0 || appended == 0 {
+	if forwarded, appended := c.repeatsUnderLoad(2); forwarded == 0 || appended > 0 {
 		t.Errorf("as the load starts: %d forwarded again, %d appended again", forwarded, appended)
 	}
 	if forwarded, appended := c.repeatsUnderLoad(2); forwarded > 0 || appended > 0 {
@@ -62,6 +62,16 @@ func TestBusyClusterDoesNotRepeat(t *testing.T) {
 	c.network = nil
 	c.want("the next command", nil, c.propose("n2", "next", 3*delay))
 	c.want("the lost command", nil, lost)
+}
+
+// Even a busy leader repeats its entries if the network reorders messages.
+func TestBusyLeaderRepeatsAfterReordering(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.repeatsUnderLoad(2)
+	c.reorder("n1")
+	if _, appended := c.repeatsUnderLoad(2); appended == 0 {
+		t.Error("no entry was sent again")
+	}
 }
 
 // A busy node repeats commands for a while after any sign of a lost or reordered message.

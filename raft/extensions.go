@@ -409,6 +409,7 @@ func (r *replica) fillStatus(s *Status) {
 	s.Snapshot = r.snapshotIndex()
 	network := r.pacing.Network()
 	s.RoundTrip, s.MeasuredAt = RoundTrip(network.RoundTrip), network.MeasuredAt
+	s.Reorders = network.Reorders
 }
 
 // fillView sets the fields of a View that belong to extensions.

@@ -356,8 +356,8 @@ func TestCommitsNeedNoAnswer(t *testing.T) {
 	}
 }
 
-// When delays vary, half as many followers again are asked, and each request repeats the
-// unacknowledged entries.
+// When delays vary, half as many followers again are asked. When messages are reordered too, each
+// request repeats the unacknowledged entries.
 func TestVaryingDelays(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	c.run(time.Second)
@@ -375,6 +375,7 @@ func TestVaryingDelays(t *testing.T) {
 	if varying := asked(); steady != 2 || varying != 3 {
 		t.Errorf("asked: %d, and with varying delays %d", steady, varying)
 	}
+	c.reorder("n1")
 	lost := c.propose("n1", "a", time.Second)
 	c.network = nil
 	if took := c.want("the next command", nil, c.propose("n1", "b", time.Second)); took > 2*delay+time.Millisecond {

@@ -275,7 +275,7 @@ func (r *replica) stamp(to NodeID) Stamp {
 func (r *replica) repeatUnacknowledged(messages []core.Message) {
 	for i, m := range messages {
 		request, ok := m.Body.(core.AppendRequest)
-		if !ok || len(request.Entries) == 0 || !r.pacing.RepeatsEntries(r.Now, pace.ID(m.To)) {
+		if !ok || len(request.Entries) == 0 || !r.pacing.RepeatsEntries(pace.ID(m.To)) {
 			continue
 		}
 		p := r.Progress(m.To)

@@ -18,8 +18,15 @@ const (
 
 // setRoundTrip replaces a node's estimate, as a message from a leader would.
 func (c *cluster) setRoundTrip(id NodeID, mean, deviation time.Duration) {
-	stamp := pace.Stamp{RoundTrip: pace.RoundTrip{Mean: mean, Deviation: deviation}}
+	stamp := pace.Stamp{SentAt: c.now, RoundTrip: pace.RoundTrip{Mean: mean, Deviation: deviation}}
 	c.nodes[id].r.pacing.Receive(pace.Facts{}, pace.Message{Stamp: stamp, IsFromLeader: true})
+}
+
+// reorder shows a node enough overtaken messages to conclude that the network reorders.
+func (c *cluster) reorder(id NodeID) {
+	for sentAt := time.Duration(10); sentAt > 0; sentAt-- {
+		c.nodes[id].r.pacing.Receive(pace.Facts{}, pace.Message{Stamp: pace.Stamp{SentAt: sentAt}})
+	}
 }
 
 // slowDown raises the delay of some nodes in steps that cause no election timeout.

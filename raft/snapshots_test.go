@@ -339,11 +339,11 @@ func TestFollowerLosesItsEndWhereDelaysVary(t *testing.T) {
 	c.fill(10)
 	c.disks["n3"] = &disk{saved: old}
 	c.start("n3")
-	c.setRoundTrip("n1", 2*delay, 2*delay)
+	c.reorder("n1")
 	c.propose("n1", "a", time.Second)
 	c.propose("n1", "b", time.Second)
 	c.until("n3 has everything again", func() bool {
-		c.setRoundTrip("n1", 2*delay, 2*delay)
+		c.reorder("n1")
 		return len(c.machine["n3"]) == 12
 	})
 }

@@ -121,8 +121,8 @@ func (p *arbitraryPacer) NeedsRedundancy(now time.Duration) bool {
 	return p.n.flip(p.real.NeedsRedundancy(now))
 }
 
-func (p *arbitraryPacer) RepeatsEntries(now time.Duration, to pace.ID) bool {
-	return p.n.flip(p.real.RepeatsEntries(now, to))
+func (p *arbitraryPacer) RepeatsEntries(to pace.ID) bool {
+	return p.n.flip(p.real.RepeatsEntries(to))
 }
 
 func (p *arbitraryPacer) Retry(now time.Duration, t *pace.Timer, data pace.Data) pace.Action {

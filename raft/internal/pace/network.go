@@ -7,12 +7,17 @@ import "time"
 // cluster is busy: then the redundant bytes slow every node down. So a busy node sends them only if
 // it has recently seen the network lose or reorder a message. Round trips are no evidence of that,
 // because they also vary with the load.
+//
+// A message was overtaken if its stamp is older than that of its predecessor. This is the node's
+// only detector of reordering: the overlay reads its result in Status.
 
 const (
 	// A cluster is busy if it commits busyEntries entries within busyInterval.
 	busyEntries, busyInterval = 100, 100 * time.Millisecond
 	// faultMemory is how long the network counts as unreliable after a lost or reordered message.
 	faultMemory = 2 * time.Second
+	// The network reorders messages if minOvertaken of about the last window were overtaken.
+	minOvertaken, window = 3, 256
 	// stampInterval is the least time between two stamps to a peer, without redundancy.
 	stampInterval = 5 * time.Millisecond
 	// MaxRepeated limits the bytes that a message repeats in case earlier messages were lost. With
@@ -24,6 +29,7 @@ const (
 type Network struct {
 	RoundTrip  RoundTrip     // to the fastest quorum
 	MeasuredAt time.Duration // when RoundTrip was last updated; zero if never measured
+	Reorders   bool
 }
 
 // traffic is what a node has observed of the load and of the network's faults.
@@ -32,9 +38,23 @@ type traffic struct {
 	countedFrom     uint64        // the commit index at that time
 	busyUntil       time.Duration
 	unreliableUntil time.Duration
+	overtaken       float64 // of about the last window of stamped messages
 }
 
-func (p *pacer) Network() Network { return Network{p.estimate.RoundTrip, p.measuredAt} }
+func (p *pacer) Network() Network {
+	return Network{p.estimate.RoundTrip, p.measuredAt, p.reorders()}
+}
+
+func (p *pacer) reorders() bool { return p.traffic.overtaken >= minOvertaken }
+
+// recordOrder records whether a message has arrived after one that was sent later.
+func (p *pacer) recordOrder(now time.Duration, isOvertaken bool) {
+	p.traffic.overtaken -= p.traffic.overtaken / window
+	if isOvertaken {
+		p.traffic.overtaken++
+		p.RecordLoss(now) // the receiver has missed it for a while
+	}
+}
 
 func (p *pacer) RecordLoss(now time.Duration) { p.traffic.unreliableUntil = now + faultMemory }
 
@@ -51,16 +71,9 @@ func (p *pacer) NeedsRedundancy(now time.Duration) bool {
 	return now >= p.traffic.busyUntil || now < p.traffic.unreliableUntil
 }
 
-// RepeatsEntries is true when delays vary, because a follower rejects a request that overtakes its
-// predecessor. With Maelstrom's random delays, that cuts the latency of a write by a sixth.
-func (p *pacer) RepeatsEntries(now time.Duration, to ID) bool {
-	if p.delaysAreSteady() || !p.NeedsRedundancy(now) {
-		return false
-	}
-	return !p.IsSlow(to) // no client waits for a slow peer, and its link may be thin
-}
-
-// delaysAreSteady reports whether all round trips take about the same time.
-func (p *pacer) delaysAreSteady() bool {
-	return p.estimate.Deviation <= max(p.estimate.Mean/8, time.Millisecond)
+// RepeatsEntries is true if the network reorders messages, because a follower rejects a request
+// that overtakes its predecessor. With Maelstrom's random delays, that cuts the latency of a write
+// by a sixth.
+func (p *pacer) RepeatsEntries(to ID) bool {
+	return p.reorders() && !p.IsSlow(to) // no client waits for a slow peer, whose link may be thin
 }

@@ -56,7 +56,7 @@ type Pacer interface {
 	// NeedsRedundancy reports whether messages should allow for the loss of earlier ones.
 	NeedsRedundancy(now time.Duration) bool
 	// RepeatsEntries reports whether a leader's request should repeat the entries in flight.
-	RepeatsEntries(now time.Duration, to ID) bool
+	RepeatsEntries(to ID) bool
 	// Retry returns what to do now about data that has not been acknowledged.
 	Retry(now time.Duration, t *Timer, data Data) Action
 

@@ -1,6 +1,7 @@
 package pace
 
 import (
+	"math/rand/v2"
 	"testing"
 	"time"
 )
@@ -35,5 +36,28 @@ func TestEstimateConverges(t *testing.T) {
 	}
 	if e.Mean.Round(time.Millisecond) != trip || e.upperBound() > trip*5/4 {
 		t.Errorf("%+v", e.RoundTrip)
+	}
+}
+
+// The network reorders only while messages are overtaken. Two messages of one batch, and a peer's
+// restart, are not reordering.
+func TestReordering(t *testing.T) {
+	p, now, random := New(settings), time.Second, rand.New(rand.NewPCG(1, 1))
+	reorders := func(messages int, jitterMS int64) bool {
+		for range messages {
+			now += 10 * time.Millisecond
+			sentAt := now - time.Duration(random.Int64N(jitterMS+1))*time.Millisecond
+			p.Receive(Facts{}, Message{From: "n2", Stamp: Stamp{SentAt: sentAt}})
+			p.Receive(Facts{}, Message{From: "n2", Stamp: Stamp{SentAt: sentAt}})
+		}
+		return p.Network().Reorders
+	}
+	for _, jitter := range []int64{0, 50, 0} {
+		if got := reorders(1000, jitter); got != (jitter > 0) {
+			t.Errorf("with a jitter of %d ms, the network reorders: %t", jitter, got)
+		}
+	}
+	if now = 0; reorders(10, 0) {
+		t.Error("a restart was taken for reordering")
 	}
 }

@@ -77,9 +77,7 @@ func (p *pacer) Receive(f Facts, m Message) {
 		p.peers = append(p.peers, peer{id: m.From})
 		from = &p.peers[len(p.peers)-1]
 	}
-	if s.SentAt < from.sentAt {
-		p.RecordLoss(f.Now) // the message was overtaken
-	}
+	p.recordOrder(f.Now, s.SentAt < from.sentAt)
 	from.sentAt, from.at = s.SentAt, f.Now
 	if m.IsReply {
 		from.repliedAt = f.Now // a peer that receives nothing still sends requests

@@ -33,6 +33,11 @@ func (p *pacer) IsSpared(f Facts, id ID) bool {
 	return before >= enough
 }
 
+// delaysAreSteady reports whether all round trips take about the same time.
+func (p *pacer) delaysAreSteady() bool {
+	return p.estimate.Deviation <= max(p.estimate.Mean/8, time.Millisecond)
+}
+
 // needsMeasuring reports whether a follower should send a request to a slow peer that it does not
 // depend on. Otherwise it would never learn that the peer has recovered.
 func (p *pacer) needsMeasuring(now time.Duration, id ID) bool {

@@ -12,6 +12,7 @@ import (
 func TestBulkTakesOnePath(t *testing.T) {
 	data := make([]byte, bulkBytes)
 	small := raft.Message{Message: core.Message{Body: raft.ProposeRequest{}}}
+	status := &raft.Status{Leader: "n2", Reorders: true}
 	for _, body := range []any{
 		core.AppendRequest{Entries: []raft.Entry{{Command: data[1:]}, {Command: data[:1]}}},
 		raft.ProposeRequest{Commands: []raft.Command{{Command: data}}},
@@ -19,15 +20,14 @@ func TestBulkTakesOnePath(t *testing.T) {
 	} {
 		o, _ := relayingNode()
 		o.copies = newCopies()
-		o.copies.reordered = 1
 		l, now := o.links["n2"], time.Second
-		o.routeOf(small, nil, "n2", l, now, timeout)
+		o.routeOf(small, nil, status, l, now, timeout)
 		now += 2 * timeout // without a reply
 		large := raft.Message{Message: core.Message{Body: body}}
-		if r := o.routeOf(large, nil, "n2", l, now, timeout); r != directRoute {
+		if r := o.routeOf(large, nil, status, l, now, timeout); r != directRoute {
 			t.Errorf("a large %T takes %+v", body, r)
 		}
-		if r := o.routeOf(small, nil, "n2", l, now, timeout); !r.flood || r.copies == 0 {
+		if r := o.routeOf(small, nil, status, l, now, timeout); !r.flood || r.copies == 0 {
 			t.Errorf("the small message after a %T takes %+v", body, r)
 		}
 	}

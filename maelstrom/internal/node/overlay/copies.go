@@ -4,7 +4,6 @@ import (
 	"hash/maphash"
 	"slices"
 	"sync"
-	"time"
 
 	"maelraft/raft"
 	"maelraft/raft/core"
@@ -15,71 +14,35 @@ import (
 // less if they are uniform. The receiver drops the later copy. With three nodes a read waits for a
 // single reply, so a third copy pays off under uniform delays. See results/node.md.
 //
-// The node recognises such a network by reordered messages. Over TCP or with constant delays
-// nothing is reordered, and nothing is sent twice.
+// The node recognizes such a network by reordered messages (raft.Status.Reorders). Over TCP or with
+// constant delays nothing is reordered, and nothing is sent twice.
 
 const (
-	// window is the number of messages over which the statistics are averaged.
+	// window is the number of messages that are remembered, and over which the spread is averaged.
 	window = 256
-	// minReordered is the share of reordered messages from which on copies are sent.
-	minReordered = 3.0 / window
 	// uniformSpread lies between the spread of round trips under uniform delays, 0.6, and under
 	// exponential ones, 0.75.
 	uniformSpread = 0.67
-	// restartGap is how far a peer's clock must jump back to show a restart rather than reordering.
-	restartGap = 10 * time.Second
 )
 
-// copies decides when to send copies, and recognises those that arrive.
+// copies decides when to send copies, and recognizes those that arrive.
 type copies struct {
-	seed maphash.Seed
+	seed   maphash.Seed
+	spread float64 // the deviation of round trips over their mean; only the sender uses it
 
-	mu        sync.Mutex
-	newest    map[string]time.Duration // the latest send time from each peer
-	reordered float64                  // the share of messages that were overtaken
-	spread    float64                  // the deviation of round trips over their mean
-	recent    [window]uint64           // hashes of the last messages, a ring
-	next      int
+	mu     sync.Mutex
+	recent [window]uint64 // hashes of the last messages, a ring
+	next   int
 }
 
-func newCopies() *copies {
-	return &copies{newest: map[string]time.Duration{}, spread: 1, seed: maphash.MakeSeed()}
-}
-
-// admit records a message, and reports whether it is not a copy of an earlier one. Only send times
-// reveal reordering and copies, so a message without a stamp always passes.
-func (c *copies) admit(from string, stamp raft.Stamp, isDirect bool, body []byte) bool {
-	if stamp == (raft.Stamp{}) {
-		return true
-	}
-	if isDirect {
-		c.observe(from, stamp)
-	}
-	return !c.isDuplicate(from, body)
-}
-
-// observe updates the statistics from a message that has arrived directly.
-func (c *copies) observe(from string, stamp raft.Stamp) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if trip := stamp.RoundTrip; trip.Mean > 0 {
-		c.spread += (float64(trip.Deviation)/float64(trip.Mean) - c.spread) / window
-	}
-	if c.newest[from]-stamp.SentAt > restartGap {
-		delete(c.newest, from)
-	}
-	c.reordered -= c.reordered / window
-	if stamp.SentAt < c.newest[from] {
-		c.reordered += 1.0 / window
-	}
-	c.newest[from] = max(c.newest[from], stamp.SentAt)
-}
+func newCopies() *copies { return &copies{spread: 1, seed: maphash.MakeSeed()} }
 
 // extra returns how many copies should follow a message that a client waits for.
-func (c *copies) extra(m raft.Message, nodes int) int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.reordered < minReordered {
+func (c *copies) extra(m raft.Message, status *raft.Status, nodes int) int {
+	if trip := status.RoundTrip; trip.Mean > 0 {
+		c.spread += (float64(trip.Deviation)/float64(trip.Mean) - c.spread) / window
+	}
+	if !status.Reorders {
 		return 0
 	}
 	switch m.Body.(type) {
@@ -91,9 +54,12 @@ func (c *copies) extra(m raft.Message, nodes int) int {
 	return 1
 }
 
-// isDuplicate reports whether the same message has arrived recently. The message must carry its
-// send time, so that only copies are equal.
-func (c *copies) isDuplicate(from string, body []byte) bool {
+// isDuplicate reports whether the same message has arrived recently. Only its send time makes a
+// message differ from all but its copies, so one without a stamp is never a duplicate.
+func (c *copies) isDuplicate(from string, stamp raft.Stamp, body []byte) bool {
+	if stamp == (raft.Stamp{}) {
+		return false
+	}
 	hash := maphash.String(c.seed, from) ^ maphash.Bytes(c.seed, body)
 	c.mu.Lock()
 	defer c.mu.Unlock()

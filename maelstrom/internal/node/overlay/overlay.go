@@ -152,7 +152,7 @@ func (o *Node) deliver(lastHop string, r relay) error {
 		relayedBy, m.Stamp = lastHop, raft.Stamp{}
 	}
 	o.link(r.from).heard(o.Now(), relayedBy, r.heardVia)
-	if o.copies != nil && !o.copies.admit(r.from, stamp, relayedBy == "", r.body.Text()) {
+	if o.copies != nil && o.copies.isDuplicate(r.from, stamp, r.body.Text()) {
 		return nil
 	}
 	o.Step(sender, m)
@@ -179,7 +179,7 @@ func (o *Node) sendRaft(messages []raft.Message) {
 			o.drops.Add(drops.WrongNode, "dest", string(m.To))
 			continue
 		}
-		r := o.routeOf(m, messages, status.Leader, link, now, timeout)
+		r := o.routeOf(m, messages, &status, link, now, timeout)
 		if o.sendFrame(r, to, m) {
 			continue
 		}
@@ -191,18 +191,18 @@ func (o *Node) sendRaft(messages []raft.Message) {
 
 // routeOf returns the route of a message of a batch.
 func (o *Node) routeOf(
-	m raft.Message, batch []raft.Message, leader raft.NodeID, l *link, now, timeout time.Duration,
+	m raft.Message, batch []raft.Message, s *raft.Status, l *link, now, timeout time.Duration,
 ) (r route) {
 	switch {
 	case isBulk(m):
 		return l.knownRoute(now, timeout) // the small messages around it find a way
-	case isOptional(m, leader):
+	case isOptional(m, s.Leader):
 		r = l.knownRoute(now, timeout)
 	default:
 		r = l.route(now, timeout)
 	}
-	if o.copies != nil && isAwaited(m, batch, leader) {
-		r.copies = o.copies.extra(m, len(o.nodes()))
+	if o.copies != nil && isAwaited(m, batch, s.Leader) {
+		r.copies = o.copies.extra(m, s, len(o.nodes()))
 	}
 	return r
 }
