@@ -52,7 +52,7 @@ func (e *ConflictError) Error() string {
 		"log, which is committed up to entry %d", e.Index, e.Term, e.Leader, e.Commit)
 }
 
-// knownCommit returns the last index that the node has known to be committed, in any life.
+// knownCommit returns the last index that the node has known to be committed, in any run.
 func (r *replica) knownCommit() Index { return max(r.Commit, r.committed.stored) }
 
 // contradictsCommitted reports whether a log that has an entry must lack a committed one. Terms

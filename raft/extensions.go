@@ -24,7 +24,7 @@ type replica struct {
 	changes     []acceptedChange // at the leader: accepted and not started
 
 	// For the next batch:
-	life     uint64   // zero if it has not changed
+	run      uint64   // the number of this run; zero if it has not changed
 	members  []NodeID // the initial voters; nil if the storage has them
 	outcomes []Outcome
 
@@ -64,7 +64,7 @@ func newReplica(settings Settings, saved Saved, now time.Duration) *replica {
 	r.Now = now
 	r.beginTickets(saved.Lives + 1)
 	r.Extension = r
-	r.reads.last = uint64(r.lastTicket) // late replies to an earlier life match no round
+	r.reads.last = uint64(r.lastTicket) // late replies to an earlier run match no round
 	r.lease.restore(saved, now)
 	r.committed.restore(saved)
 
@@ -214,9 +214,9 @@ func (r *replica) take(batch *Batch) {
 
 	// The lease marker shares a batch with the promises that it covers.
 	batch.HardState, batch.Entries = b.HardState, b.Entries
-	batch.Lives, batch.Members, batch.LeaseFree = r.life, r.members, r.takeLeaseFree()
+	batch.Lives, batch.Members, batch.LeaseFree = r.run, r.members, r.takeLeaseFree()
 	batch.Messages = r.envelopes(r.dropSuperseded(b.Messages))
-	r.life, r.members, r.Outbox = 0, nil, b.Messages[:0] // they have been copied
+	r.run, r.members, r.Outbox = 0, nil, b.Messages[:0] // they have been copied
 
 	batch.SendFirst = r.canSendBeforeSync(batch) // needs the final messages and update
 	r.takeOffer(batch)

@@ -41,7 +41,7 @@ type lease struct {
 	marked, storedMark bool
 }
 
-// restore binds a restarted node for as long as a promise of its last incarnation can last. The
+// restore binds a restarted node for as long as a promise of its last run can last. The
 // settings do not matter: a follower promises whenever its leader asks. A node in term 0 has never
 // followed a leader.
 func (l *lease) restore(saved Saved, now time.Duration) {

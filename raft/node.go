@@ -162,9 +162,9 @@ func (n *Node) submit(now time.Duration, size int, invalid error, accept func(Ti
 	defer n.unlock()
 	r := n.r
 	r.lastTicket++
-	if r.lastTicket%ticketsPerLife == 0 {
-		// The tickets have run out. The next batch stores a new life before it sends any.
-		r.life = uint64(r.lastTicket / ticketsPerLife)
+	if r.lastTicket%ticketsPerRun == 0 {
+		// The tickets have run out. The next batch stores a new run before it sends any.
+		r.run = uint64(r.lastTicket / ticketsPerRun)
 	}
 	if err := cmp.Or(n.failed, invalid, r.refusal(size)); err != nil {
 		r.outcomes = append(r.outcomes, Outcome{Ticket: r.lastTicket, Err: err})

@@ -21,7 +21,7 @@ import (
 const (
 	// maxPing bounds the numbers of pings, as their type in pace does. A ping is a ReadRequest,
 	// which every release answers without using its disk. The rounds of reads have higher numbers.
-	maxPing = ticketsPerLife - 1
+	maxPing = ticketsPerRun - 1
 	// maxHeldBackBytes is how much of the log may accumulate for a spared follower.
 	maxHeldBackBytes = 16 << 10
 )

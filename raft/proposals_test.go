@@ -71,11 +71,11 @@ func TestExactlyOnce(t *testing.T) {
 	}
 }
 
-// A restarted node never reuses a ticket, even after it has exhausted a life's range.
+// A restarted node never reuses a ticket, even after it has exhausted a run's range.
 // Otherwise it would mistake an old request's result for that of a new one.
 func TestTicketsAreNeverReused(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
-	c.nodes["n2"].r.lastTicket = 2*ticketsPerLife - 1
+	c.nodes["n2"].r.lastTicket = 2*ticketsPerRun - 1
 	for _, command := range []string{"a", "b", "c"} {
 		c.want(command, nil, c.propose("n2", command, time.Second))
 	}

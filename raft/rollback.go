@@ -10,17 +10,17 @@ import (
 // range of tickets, and could take the entry of a forgotten request for the result of a new one. So
 // each start begins at a random place in its range, and notices the entries from another place.
 
-// beginTickets takes further tickets from the range of a life, which the next batch stores as used.
-func (r *replica) beginTickets(life uint64) {
-	place := rand.New(rand.NewPCG(r.settings.Seed, life)).Uint64N(ticketsPerLife / 2)
-	r.life, r.lastTicket = life, Ticket(life*ticketsPerLife+place)
+// beginTickets takes further tickets from the range of a run, which the next batch stores as used.
+func (r *replica) beginTickets(run uint64) {
+	place := rand.New(rand.NewPCG(r.settings.Seed, run)).Uint64N(ticketsPerRun / 2)
+	r.run, r.lastTicket = run, Ticket(run*ticketsPerRun+place)
 	r.firstTicket = r.lastTicket + 1
 }
 
 // isForgotten reports whether the node has used a ticket according to the log, but neither since it
-// started nor in a life that its storage knows of.
+// started nor in a run that its storage knows of.
 func (r *replica) isForgotten(t Ticket) bool {
-	isEarlier := t < r.firstTicket && t/ticketsPerLife == r.firstTicket/ticketsPerLife
+	isEarlier := t < r.firstTicket && t/ticketsPerRun == r.firstTicket/ticketsPerRun
 	return isEarlier || t > r.lastTicket && t < maxNumber
 }
 
@@ -30,5 +30,5 @@ func (r *replica) skipForgottenTickets(forgotten Ticket) {
 	r.log(slog.LevelWarn, "this node has started from an old copy of its data, and may have "+
 		"forgotten votes and acknowledgements: remove it from the cluster, and add an empty node")
 	r.endProposals(ErrUnavailable, func(proposal) bool { return true })
-	r.beginTickets(uint64(max(forgotten, r.lastTicket)/ticketsPerLife) + 1)
+	r.beginTickets(uint64(max(forgotten, r.lastTicket)/ticketsPerRun) + 1)
 }

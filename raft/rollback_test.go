@@ -18,7 +18,7 @@ func TestOldCopyOfTheStorage(t *testing.T) {
 		for i := range forgotten {
 			c.want("a forgotten command", nil, c.propose(node, fmt.Sprint(i), time.Second))
 		}
-		life := c.nodes[node].Status().Life
+		run := c.nodes[node].Status().Life
 		c.disks[node].saved = copied
 		c.start(node)
 		clear(c.outcomes) // they are listed by ticket
@@ -27,9 +27,9 @@ func TestOldCopyOfTheStorage(t *testing.T) {
 		if err == nil && !slices.Contains(c.machine[node], "new") {
 			t.Errorf("a command succeeded, but is not among %q", c.machine[node])
 		}
-		if now := c.nodes[node].Status().Life; now != life+1 {
-			t.Errorf("after %d forgotten commands in life %d, the node is in life %d",
-				forgotten, life, now)
+		if now := c.nodes[node].Status().Life; now != run+1 {
+			t.Errorf("after %d forgotten commands in run %d, the node is in run %d",
+				forgotten, run, now)
 		}
 	}
 }

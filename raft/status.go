@@ -49,7 +49,7 @@ func (n *Node) Status() Status {
 	defer n.mu.Unlock()
 	r := n.r
 	s := Status{
-		ID: r.ID, Life: uint64(r.lastTicket / ticketsPerLife), HardState: r.HardState,
+		ID: r.ID, Life: uint64(r.lastTicket / ticketsPerRun), HardState: r.HardState,
 		HasLeader: r.LeaderID() != "", Base: r.Log.Base, Last: r.Log.Last(), LastTerm: r.Log.LastTerm(), Commit: r.Commit,
 		Applied: r.Applied, Configuration: *r.Config, ElectionTimeout: 2 * r.ElectionTimeout, Heartbeat: r.Heartbeat,
 		Requests: r.requests, Failed: n.failed != nil,

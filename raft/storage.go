@@ -6,13 +6,13 @@ import "errors"
 // be retried.
 var ErrFull = errors.New("raft: no room in the storage")
 
-// Saved is what a storage holds from earlier lives of a node: Figure 2's persistent state,
-// and the snapshot. A life is one run of a node, from a start to the next stop or crash.
+// Saved is what a storage holds from earlier runs of a node: Figure 2's persistent state,
+// and the snapshot. A run lasts from a start of the node to its next stop or crash.
 type Saved struct {
 	HardState
 	Snapshot Snapshot
 	Entries  []Entry // from the index after the snapshot on
-	Lives    uint64  // the number of the last life; zero for a new storage
+	Lives    uint64  // the number of the last run; zero for a new storage
 
 	// Members are the initial voters, as the node was first given them. They take precedence over
 	// Settings.Members. They are nil if the storage is new, or has not recorded them.
@@ -42,7 +42,7 @@ type Update struct {
 	HardState *HardState // nil if it has not changed
 	Snapshot  *Snapshot  // nil if there is no new one; it comes before the entries
 	Entries   []Entry
-	Lives     uint64 // the number of the new life; zero if it has not changed
+	Lives     uint64 // the number of the new run; zero if it has not changed
 
 	Members   []NodeID // the initial voters; nil if the storage has them already
 	LeaseFree *bool    // the new value of Saved.LeaseFree; nil if it has not changed

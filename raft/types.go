@@ -20,10 +20,10 @@ type (
 // Ticket identifies a request at one node. It is never zero.
 type Ticket uint64
 
-// ticketsPerLife is the size of the range of tickets for each start of a node. The ranges are
+// ticketsPerRun is the size of the range of tickets for each start of a node. The ranges are
 // disjoint, or a restarted node could mistake the result of an old request for that of a new one. A
-// node that exhausts its range moves to the next life, as if it had restarted.
-const ticketsPerLife = 1 << 32
+// node that exhausts its range moves to the next run, as if it had restarted.
+const ticketsPerRun = 1 << 32
 
 // Outcome is the result of a request. Every request has exactly one outcome.
 type Outcome struct {

@@ -25,7 +25,7 @@ var (
 		"1 for the node's role, else 0. All are 0 while its disk hangs, is full or has failed.",
 		"role")
 	diskDesc = desc("disk_trouble",
-		"1 for the trouble that the disk has, else 0: failed, hung, full or snapshot.", "trouble")
+		"1 for the problem that the disk has, else 0: failed, hung, full or snapshot.", "trouble")
 	hasLeaderDesc = desc("raft_has_leader",
 		"1 if the node leads, or has heard the leader within an election timeout, else 0.")
 	voteDesc = desc("raft_voted_for",
@@ -37,7 +37,7 @@ var (
 	comparedDesc = desc("compared_members",
 		"Members by verdict in this node's last comparison of states: same, differs or unknown.",
 		"verdict")
-	stateDesc    = desc("state_bytes", "Size of the state, as it counts towards the limit.")
+	stateDesc    = desc("state_bytes", "Size of the state, as it counts toward the limit.")
 	limitDesc    = desc("state_limit_bytes", "Size beyond which writes that add data are refused.")
 	dataDesc     = desc("data_bytes", "Size of the log and the snapshot on disk. 0 in memory.")
 	droppedDesc  = desc("dropped_lines_total", "Messages dropped. The status has the reasons.")

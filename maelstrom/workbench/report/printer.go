@@ -121,8 +121,8 @@ func (p *Printer) Alert(text string) {
 func (p *Printer) line(text string) { p.write("", p.screen().Fit(printable.Lines(text))) }
 
 // write prints escaped text as it is, and a newline. Only a terminal gets the color.
-func (p *Printer) write(color printable.Colour, text string) {
-	if !p.terminal || !printable.ColourAllowed() {
+func (p *Printer) write(color printable.Color, text string) {
+	if !p.terminal || !printable.ColorAllowed() {
 		color = ""
 	}
 	p.mu.Lock()

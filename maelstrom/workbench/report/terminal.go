@@ -78,7 +78,7 @@ func closingLine(v checker.Verdict) string {
 	}
 }
 
-func colorOf(v checker.Verdict) printable.Colour {
+func colorOf(v checker.Verdict) printable.Color {
 	switch v {
 	case checker.Valid:
 		return printable.Green

@@ -25,27 +25,27 @@ func IsNullDevice(f *os.File) bool {
 	return err == nil && nullErr == nil && os.SameFile(info, null)
 }
 
-// Colour is the escape sequence that selects a color on a terminal. The zero value selects none.
-type Colour string
+// Color is the escape sequence that selects a color on a terminal. The zero value selects none.
+type Color string
 
 // The colors of verdicts, in bold.
 const (
-	Red    Colour = "\x1b[1;31m"
-	Green  Colour = "\x1b[1;32m"
-	Yellow Colour = "\x1b[1;33m"
+	Red    Color = "\x1b[1;31m"
+	Green  Color = "\x1b[1;32m"
+	Yellow Color = "\x1b[1;33m"
 )
 
 // Paint returns text in the color. It must follow any escaping, which would disarm the color.
-func (c Colour) Paint(text string) string {
+func (c Color) Paint(text string) string {
 	if c == "" {
 		return text
 	}
 	return string(c) + text + "\x1b[0m"
 }
 
-// ColourAllowed reports whether the environment allows color on a terminal: NO_COLOR is unset or
+// ColorAllowed reports whether the environment allows color on a terminal: NO_COLOR is unset or
 // empty, and TERM names a terminal that interprets escape sequences.
-func ColourAllowed() bool {
+func ColorAllowed() bool {
 	term := os.Getenv("TERM")
 	return os.Getenv("NO_COLOR") == "" && term != "" && term != "dumb"
 }

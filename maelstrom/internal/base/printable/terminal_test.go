@@ -26,14 +26,14 @@ func TestFilesAndPipesAreNotTerminals(t *testing.T) {
 	}
 }
 
-func TestColourAllowed(t *testing.T) {
+func TestColorAllowed(t *testing.T) {
 	for _, c := range []struct {
 		term, noColor string
 		want          bool
 	}{{"xterm", "", true}, {"xterm", "0", false}, {"dumb", "", false}, {"", "", false}} {
 		t.Setenv("TERM", c.term)
 		t.Setenv("NO_COLOR", c.noColor)
-		if got := ColourAllowed(); got != c.want {
+		if got := ColorAllowed(); got != c.want {
 			t.Errorf("TERM=%s NO_COLOR=%s: got %v", c.term, c.noColor, got)
 		}
 	}
