@@ -15,7 +15,7 @@ import (
 type Change struct {
 	Kind  ChangeKind
 	Nodes []NodeID // the nodes that the change is about
-	// Instead applies to Lead without Nodes: the node that must not be the leader afterwards. The
+	// Instead applies to Lead without Nodes: the node that must not be the leader afterward. The
 	// default is the leader that first receives the request.
 	Instead NodeID
 	// Addresses are recorded in the configuration, in place of earlier ones. SetAddresses takes

@@ -40,7 +40,7 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 		t.Error("the leader accepted a negative snapshot offset")
 	}
 	if v := c.nodes["n2"].View(); v.Term != before.Term || v.Applied != before.Applied || len(v.Log) != len(before.Log) {
-		t.Errorf("afterwards: %+v", v)
+		t.Errorf("afterward: %+v", v)
 	}
 }
 

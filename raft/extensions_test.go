@@ -655,7 +655,7 @@ func TestReadWithOneVoterLeft(t *testing.T) {
 	}
 }
 
-// A learner that was partitioned during its removal learns of it afterwards. It cannot campaign,
+// A learner that was partitioned during its removal learns of it afterward. It cannot campaign,
 // but it still sends pre-vote requests, and the replies tell it.
 func TestRemovedLearner(t *testing.T) {
 	c := newCluster(t, 4, 3, Settings{})

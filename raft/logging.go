@@ -16,7 +16,7 @@ type logLine struct {
 	args    []any
 }
 
-// log queues a line. The node must not modify the arguments afterwards.
+// log queues a line. The node must not modify the arguments afterward.
 func (r *replica) log(level slog.Level, message string, args ...any) {
 	r.logLines = append(r.logLines, logLine{level, message, args})
 }

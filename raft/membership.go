@@ -69,7 +69,7 @@ func (r *replica) leaveJointConfig() {
 }
 
 // advanceMembershipChange takes a step from the current configuration, which is committed and not
-// joint, towards the requested one.
+// joint, toward the requested one.
 func (r *replica) advanceMembershipChange(ch *membershipChange) {
 	current := r.Config
 	target, refused := applyChange(current, ch.Change)
@@ -143,7 +143,7 @@ func (r *replica) finishMembershipChange(config Configuration, refused Refusal) 
 }
 
 // awaitsWitness reports whether the change adds a witness that has not responded yet. The
-// configuration remembers a witness for ever, so a mistyped name must not get there. A witness
+// configuration remembers a witness forever, so a mistyped name must not get there. A witness
 // that comes with an address is not awaited: the transport cannot reach it until that is recorded.
 func (ch *membershipChange) awaitsWitness() bool {
 	return ch.Kind == AddWitness && !ch.responded && len(ch.Addresses) == 0
@@ -206,7 +206,7 @@ func (r *replica) notifyNonMember(m core.Message) {
 	}
 	switch m.Body.(type) {
 	case NotMember, core.StaleReply:
-		return // two nodes would reply to each other for ever
+		return // two nodes would reply to each other forever
 	}
 	r.Send(m.From, NotMember{})
 }

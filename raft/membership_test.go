@@ -317,7 +317,7 @@ func TestManyChangesAtOnce(t *testing.T) {
 	c.want("the first one", nil, first)
 }
 
-// A change that a node requested before its removal may still be executed afterwards.
+// A change that a node requested before its removal may still be executed afterward.
 func TestChangeOfRemovedNode(t *testing.T) {
 	c := newCluster(t, 5, 4, Settings{})
 	c.partition("n5")

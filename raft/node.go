@@ -126,7 +126,7 @@ func (n *Node) Take(now time.Duration) (b Batch) {
 }
 
 // Saved tells the node that the update of a batch is durable. Its own copy of the entries now
-// counts towards a majority.
+// counts toward a majority.
 func (n *Node) Saved(b Batch) {
 	n.mu.Lock()
 	defer n.unlock()

@@ -32,7 +32,7 @@ type pacing struct {
 	voters       []pace.Voter // empty; facts reuses its capacity
 }
 
-// retryTimer is the state of data that awaits an acknowledgment.
+// retryTimer is the state of data that awaits an acknowledgement.
 type retryTimer = pace.Timer
 
 // Facts and observations.

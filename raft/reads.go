@@ -201,7 +201,7 @@ func (r *replica) hasAppliedLeadersIndex(q *readRound) bool {
 	return index > 0 && index <= r.Applied
 }
 
-// confirms reports whether a node counts towards the quorum of a round.
+// confirms reports whether a node counts toward the quorum of a round.
 func (r *replica) confirms(q *readRound, id NodeID) bool {
 	index, replied := q.indexes[id]
 	if !replied {

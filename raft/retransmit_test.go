@@ -100,7 +100,7 @@ func TestSlowCommandIsSentOnce(t *testing.T) {
 	}
 }
 
-// The backoff towards one leader does not delay the retransmissions to the next.
+// The backoff toward one leader does not delay the retransmissions to the next.
 func TestBackoffEndsWithTheLeader(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	c.watch = func(m Message) {

@@ -22,7 +22,7 @@ import (
 )
 
 // childVariable is set in the environment of the nodes of a local cluster. A program that ignores
-// their command line, and always asks for a local cluster, would otherwise start itself for ever.
+// their command line, and always asks for a local cluster, would otherwise start itself forever.
 const childVariable = "MAELRAFT_LOCAL_NODE"
 
 // childStopTimeout is how long a node of a local cluster may take to stop, before it is killed.

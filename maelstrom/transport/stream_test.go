@@ -191,7 +191,7 @@ func TestStreamsShareTheBudget(t *testing.T) {
 	})
 }
 
-// A long line that is never finished does not hold its memory for ever.
+// A long line that is never finished does not hold its memory forever.
 func TestUnfinishedLine(t *testing.T) {
 	inCluster(t, 1, nil, func(c *testCluster) {
 		s, start := c.stream("/stream"), time.Now()

@@ -111,7 +111,7 @@ func createHistory(dir string, h history.Header) (*historyWriter, error) {
 	return &historyWriter{history.NewWriter(buffer, h), buffer, f}, nil
 }
 
-// close seals the history. No event may be written afterwards.
+// close seals the history. No event may be written afterward.
 func (w *historyWriter) close() error {
 	w.Seal()
 	return cmp.Or(w.Err(), w.buffer.Flush(), w.file.Close())

@@ -47,7 +47,7 @@
 //     Full and Stop, and submit requests with Propose, Query and Ask. It should not wait for their
 //     results, which may depend on its own return. (TestUserCodeMayCallTheDriver)
 //   - A command, query or change is read only during the call that submits it. The caller may
-//     reuse its memory afterwards. (TestRequestIsReadOnlyDuringTheCall)
+//     reuse its memory afterward. (TestRequestIsReadOnlyDuringTheCall)
 //   - A panic never ends the process once New has returned. A panic in Query or Encode fails that
 //     request, one in Decode counts as its error, and one in a capture fails that snapshot. After
 //     a panic in a callback or the log handler, the node continues. Any other panic takes the node

@@ -158,7 +158,7 @@ func (d *Driver[C, R]) Ask(what raft.Change, limit time.Duration, done func(erro
 	d.submit(context.Background(), limit, req, *new(C))
 }
 
-// Receive hands over a message from another node, which the caller must not modify afterwards. It
+// Receive hands over a message from another node, which the caller must not modify afterward. It
 // waits while the inbox is full, unless the storage hangs. Then, and after Stop, it discards the
 // message.
 func (d *Driver[C, R]) Receive(m raft.Message) { d.receive(input[C, R]{message: m}) }

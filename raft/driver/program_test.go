@@ -96,7 +96,7 @@ func startProgram(t *testing.T, point string, act func(*program)) *program {
 	return p
 }
 
-// stop stops the driver. Any user code that runs afterwards fails the test.
+// stop stops the driver. Any user code that runs afterward fails the test.
 func (p *program) stop() {
 	p.Stop()
 	p.ended.Store(true)

@@ -33,7 +33,7 @@ func StartFromBackup[C, R any](
 	}
 	if !slices.Equal(o.Settings.Members, []raft.NodeID{o.Settings.ID}) {
 		return nil, fmt.Errorf("driver: to restore a backup, Members must be only %q, got %q: "+
-			"add the other nodes afterwards", o.Settings.ID, o.Settings.Members)
+			"add the other nodes afterward", o.Settings.ID, o.Settings.Members)
 	}
 	if index == 0 || state == nil {
 		return nil, errors.New("driver: a backup needs the index and the state from Backup")
@@ -47,7 +47,7 @@ func StartFromBackup[C, R any](
 }
 
 // restoreBackup gives a backup to the state machine, and then to a storage that holds saved. It
-// returns what the storage holds afterwards.
+// returns what the storage holds afterward.
 func restoreBackup[C, R any](
 	b *backup, settings raft.Settings, s Storage, m StateMachine[C, R], saved raft.Saved,
 	stored *storedSnapshots,

@@ -13,7 +13,7 @@ type Storage interface {
 	Load() (raft.Saved, error)
 	// Write records an update, as raft.Saved.With does. A snapshot replaces all entries up to its
 	// index; later entries stay only if the log contained its last entry. Entries replace the log
-	// from the index of the first one on. The caller does not modify the slices afterwards.
+	// from the index of the first one on. The caller does not modify the slices afterward.
 	Write(raft.Update) error
 	// Sync makes all earlier writes durable.
 	Sync() error

@@ -161,7 +161,7 @@ var (
 	_ driver.Rememberer[Command[int], Result[int]]   = (*Machine[int, int])(nil)
 )
 
-// New wraps inner, which the caller must not use afterwards. The digest distinguishes two commands
+// New wraps inner, which the caller must not use afterward. The digest distinguishes two commands
 // with the same ID. It must be the same in all processes, and must not change for existing commands
 // when C gains a field. If it is nil, the ID alone identifies a command, and no result is ever
 // Reused. New fails only if a limit is negative.

@@ -9,7 +9,7 @@ import (
 )
 
 // Admin requests arrive during every step of other ones, while the new configuration is withheld
-// from some nodes. The cluster must elect a leader and serve afterwards.
+// from some nodes. The cluster must elect a leader and serve afterward.
 func TestOverlappingAdminRequests(t *testing.T) {
 	const faults = sim.Members | sim.Transfers | sim.OneWay
 	build := func(s sim.Swarm) *workload {

@@ -12,7 +12,7 @@ import (
 )
 
 // TestArbitraryPace shows that safety depends on no guess of package pace. While the faults last,
-// a share of its answers is random, up to all of them. Afterwards the cluster must serve again.
+// a share of its answers is random, up to all of them. Afterward the cluster must serve again.
 // Every other seed has leases under their worst conditions, because the verdict on a slow leader
 // affects promises and votes.
 func TestArbitraryPace(t *testing.T) {

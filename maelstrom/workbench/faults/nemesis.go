@@ -69,7 +69,7 @@ type Nemesis struct {
 	// then fails, and the fault is not recorded.
 	Confirm func() error
 	// Test, if not nil, is the context for restarting nodes. It outlives the context of Run if the
-	// nodes are needed afterwards, because canceling an init would make the node reply to a closed
+	// nodes are needed afterward, because canceling an init would make the node reply to a closed
 	// client.
 	Test context.Context
 

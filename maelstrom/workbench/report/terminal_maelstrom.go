@@ -8,7 +8,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 )
 
-// strictWarning starts each finding that does not count towards Maelstrom's verdict.
+// strictWarning starts each finding that does not count toward Maelstrom's verdict.
 const strictWarning = "WARN by maelraft's strict rules: "
 
 // ReportMaelstrom prints the final block of maelstrom test: the strict findings as warnings, the

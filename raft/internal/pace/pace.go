@@ -96,7 +96,7 @@ const (
 	Leader
 )
 
-// Voter is a node that counts towards a quorum.
+// Voter is a node that counts toward a quorum.
 type Voter struct {
 	ID        ID
 	IsWitness bool

@@ -9,7 +9,7 @@ import "time"
 //
 // A slow minority must not set the pace, whether its links or its disks are slow. A round trip
 // includes both, because a message is stamped before the sync that precedes its sending. A peer is
-// slow if a quorum without it is clearly faster. Its round trips then do not count towards the
+// slow if a quorum without it is clearly faster. Its round trips then do not count toward the
 // timeouts, it is asked last (rank.go), and it is not made the leader while another node can be.
 // When the quorum comes to need the peer, it is no longer slow.
 

@@ -28,7 +28,7 @@ const (
 	timePerByte = time.Microsecond
 )
 
-// Data describes what awaits an acknowledgment.
+// Data describes what awaits an acknowledgement.
 type Data struct {
 	Kind    Kind
 	Bytes   int  // of Commands
@@ -51,7 +51,7 @@ type Action struct {
 	Ping   uint32 // if not zero, ping the receiver with this number
 }
 
-// Timer is the state of data that awaits an acknowledgment.
+// Timer is the state of data that awaits an acknowledgement.
 type Timer struct {
 	since     time.Duration // the last progress, retransmission or ping
 	doublings int

@@ -97,7 +97,7 @@ func TestBudgetPausesAfterLateOversizeWork(t *testing.T) {
 		})
 		runLate("it waits although others are served on time")
 		time.Sleep(oversizePause + 1)
-		runLate("it waits for ever")
+		runLate("it waits forever")
 	})
 }
 

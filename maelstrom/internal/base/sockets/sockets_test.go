@@ -151,7 +151,7 @@ func TestFailedConnections(t *testing.T) {
 	})
 }
 
-// A client that is refused for ever new reasons does not fill the log.
+// A client that is refused forever new reasons does not fill the log.
 func TestRefusalsAreBounded(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

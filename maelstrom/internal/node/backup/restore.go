@@ -15,7 +15,7 @@ import (
 
 // A restore writes its files into the data directory itself, which may be a mount point, under
 // names that a node ignores. It then renames the identity, and last the log. So the directory has a
-// staged file for as long as the restore is unfinished, and a log only afterwards.
+// staged file for as long as the restore is unfinished, and a log only afterward.
 
 // stagePrefix begins the names of the files of an unfinished restore.
 const stagePrefix = "restore-"

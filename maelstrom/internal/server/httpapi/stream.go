@@ -90,7 +90,7 @@ func (s *Server) serveStream(w http.ResponseWriter, r *http.Request) {
 }
 
 // framedBody returns the input of a stream. If the client has announced a body, as curl does for a
-// file or a pipe, the input is that body: such a client does not shut down its end afterwards.
+// file or a pipe, the input is that body: such a client does not shut down its end afterward.
 func framedBody(r *http.Request, in io.Reader) io.Reader {
 	switch {
 	case len(r.TransferEncoding) > 0: // the server accepts only "chunked"

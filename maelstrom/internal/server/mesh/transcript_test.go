@@ -26,7 +26,7 @@ import (
 
 // A cluster is upgraded node by node, so links must speak exactly what release 2 speaks. This
 // directory has both directions of a connection from n2 to n1 between two new nodes of it, with
-// "\n" for the "\r\n" of HTTP, and their identity files afterwards.
+// "\n" for the "\r\n" of HTTP, and their identity files afterward.
 const release = "testdata/87d5c25"
 
 // transcript returns the HTTP header of one direction, and the lines after it.

@@ -94,7 +94,7 @@ func (a *analysis) describeEdge(e edge, m, n int) (why, name string) {
 		gap := a.transactions[e.to].Invoked.Time - a.transactions[e.from].Returned.Time
 		return fmt.Sprintf("it completed %v before T%d began", gap.Round(precision), n), "realtime"
 	case process:
-		return fmt.Sprintf("the same client invoked T%d afterwards", n), "process"
+		return fmt.Sprintf("the same client invoked T%d afterward", n), "process"
 	}
 	w, wrote := a.writes[e.write], "appended"
 	if a.registers {

@@ -64,7 +64,7 @@ func writeNotServed(i impasse) explanation {
 	switch {
 	case len(later) < repeated:
 	case len(carriers) == 0:
-		e.evidence = append(e.evidence, leader+" was the leader, and sent no entry afterwards")
+		e.evidence = append(e.evidence, leader+" was the leader, and sent no entry afterward")
 		e.advice = "The leader must append each request to its log and send the entry to the " +
 			"followers, as 'maelraft help raft-replication' shows."
 	case write.reply != nil || !i.t.isMajority(acknowledged.receivers()):

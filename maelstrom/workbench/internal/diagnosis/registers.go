@@ -106,7 +106,7 @@ func forgottenInRestart(r *run, a checker.Anomaly) explanation {
 		return explanation{}
 	}
 	return explanation{
-		evidence: []string{fmt.Sprintf("%s was killed at %s, and had lost the key afterwards",
+		evidence: []string{fmt.Sprintf("%s was killed at %s, and had lost the key afterward",
 			culprit.Node, seconds(killed.Time))},
 		advice: "The data does not survive a restart. Store it before you acknowledge it, and " +
 			"load it at the start; --data-flag gives each node a directory.",

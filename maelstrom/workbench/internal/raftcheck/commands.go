@@ -39,7 +39,7 @@ func (c *checker) checkCommands(j *journal) {
 		first := missing[0]
 		proof := []*message{first.reply, first.request, example}
 		c.violated(entriesCarryCommands, CommandMissing, first.reply.From, proof,
-			"A client's %s was answered with %s, but no entry that was sent afterwards holds the "+
+			"A client's %s was answered with %s, but no entry that was sent afterward holds the "+
 				"value. The same goes for %d of %d acknowledged writes. "+
 				"Entries look like this: %.120s",
 			first.request.operation, first.reply.Type, len(missing), len(writes),

@@ -70,7 +70,7 @@ func (c *checker) voted(n *node, m *message) {
 	// If n has cut its log after a short request, the vote itself was right.
 	if short := n.shortened(held); short != nil && !request.last().isBehind(short.end()) {
 		c.violated(acknowledgedEntriesStay, Undecided, n.name, append(proof, short),
-			"%s had %v, and then accepted a request that ended at index %d. Afterwards it "+
+			"%s had %v, and then accepted a request that ended at index %d. Afterward it "+
 				"voted for %s, whose log ended with %v. The messages do not show whether it "+
 				"still had its entry, in which case the vote breaks election-restriction instead.",
 			n.name, held.position, short.end().index, m.To, request.last())

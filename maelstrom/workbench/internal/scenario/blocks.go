@@ -128,7 +128,7 @@ func (s *Script) showsLaterTerm(leader string, m *Message) bool {
 
 // Elect makes a node the leader of a new term, with votes from the given voters only, or from all
 // nodes if none are given. The node's log must be up to date for a majority. The older rules decide
-// what becomes of the new leader's AppendEntries, and apply to everything again afterwards. Elect
+// what becomes of the new leader's AppendEntries, and apply to everything again afterward. Elect
 // returns the first AppendEntries of the new term. The node must not be the current leader.
 func (s *Script) Elect(id string, voters ...string) (first *Message) {
 	if len(voters) == 0 {

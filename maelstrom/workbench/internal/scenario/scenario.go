@@ -1,6 +1,6 @@
 // Package scenario steers a Raft cluster into the situations that its rules exist for. A scenario
 // is a short script that holds, drops, repeats and releases messages, and kills nodes, in reaction
-// to the messages that it sees. It judges nothing: the checkers do that afterwards.
+// to the messages that it sees. It judges nothing: the checkers do that afterward.
 //
 // The files are layered: reader.go reads messages, match.go selects them, view.go infers the state
 // of the nodes, traffic.go applies a script's rules, cuts.go records the links that they cut,

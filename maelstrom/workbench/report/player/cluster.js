@@ -3,7 +3,7 @@
 import { blameOf, describeOperation, shorten } from './describe.js';
 import { addSVG, part } from './dom.js';
 import { drawFlights } from './flights.js';
-import { addLine, along, layOutRing, towards } from './ring.js';
+import { addLine, along, layOutRing, toward } from './ring.js';
 import { storeAt } from './values.js';
 
 /** @import {Playback} from './playback.js' */
@@ -118,7 +118,7 @@ function drawNode(root, ring, playback, id) {
   }, text));
   const side = phase.groups?.[run.nodes.indexOf(id)];
   if (!small && side !== undefined && !fault) {
-    const outside = towards({ x, y }, center, -radius - 11);
+    const outside = toward({ x, y }, center, -radius - 11);
     const letter = String.fromCharCode(65 + side % 26);
     addSVG(group, 'text', { x: outside.x - x, y: outside.y - y + 6, class: 'side' }, letter);
   }

@@ -2,7 +2,7 @@
 
 import { messageLabel } from './describe.js';
 import { addSVG } from './dom.js';
-import { addLine, along, towards } from './ring.js';
+import { addLine, along, toward } from './ring.js';
 
 /** @import {Playback} from './playback.js' */
 /** @import {Message} from './recording.js' */
@@ -26,7 +26,7 @@ function routeOf({ center, radius, small, roomy, places }, message) {
   const [from, to] = [places.get(message.from), places.get(message.to)];
   if (from && to && from !== to) {
     // In a large cluster, messages stay inside the ring, so that they cover no node.
-    if (!small) return [towards(from, center, radius + 10), towards(to, center, radius + 10)];
+    if (!small) return [toward(from, center, radius + 10), toward(to, center, radius + 10)];
     const rim = (radius + 11) / Math.hypot(to.x - from.x, to.y - from.y);
     return [along(from, to, rim, 7), along(from, to, 1 - rim, 7)];
   }
@@ -35,7 +35,7 @@ function routeOf({ center, radius, small, roomy, places }, message) {
   const side = node.x < center.x - 1 ? -1 : 1;
   const [inner, outer] = [radius + 6, radius + (roomy ? 60 : 16)].map((distance) => (roomy
     ? { x: node.x + side * distance, y: node.y + radius * 0.5 }
-    : towards(node, center, -distance)));
+    : toward(node, center, -distance)));
   return from ? [inner, outer] : [outer, inner];
 }
 

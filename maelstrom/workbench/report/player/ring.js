@@ -73,7 +73,7 @@ export function along(a, b, share, offset = 0) {
  * @param {Point} b
  * @param {number} distance
  */
-export function towards(a, b, distance) {
+export function toward(a, b, distance) {
   return along(a, b, distance / (Math.hypot(b.x - a.x, b.y - a.y) || 1));
 }
 
