@@ -6,7 +6,7 @@ import (
 	"maelraft/raft/core"
 )
 
-// This file restores names of the release d6e2edc. The type parameters of the aliases are unused:
+// This file restores names of release 1. The type parameters of the aliases are unused:
 // a command is now a byte slice. scripts/compat/README.md lists the fields that differ.
 
 // Config holds the settings of a node.
@@ -157,7 +157,7 @@ var (
 	RefusedNoQuorum    = ErrBehind
 )
 
-// The defaults of the release d6e2edc.
+// The defaults of release 1.
 //
 // Deprecated: Leave a field of [Settings] zero to get its current default.
 const (

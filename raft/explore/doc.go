@@ -9,6 +9,9 @@
 // heartbeats, or receive a transfer or membership change. Equal states are visited once; clone.go
 // copies and fingerprints them.
 //
+// Each test starts from a scripted prefix, such as Figure 8 of the paper. `make explore STATES=N`
+// sets the limit per search.
+//
 // # Simplifications
 //
 // Apart from the first two simplifications, every explored run is one that a real cluster can have,

@@ -10,8 +10,7 @@
 // ([Cluster.Weather]) faults are injected and only safety is required. In phase two
 // ([Cluster.Calm]) a random quorum is healed, while the other nodes may stay broken. The quorum
 // must then serve every request and hold every acknowledged write. [Shrink] minimizes a failing
-// configuration, and Cluster.Trace logs the events. docs/contributing.md explains how to replay a
-// seed.
+// configuration, and Cluster.Trace logs the events. README.md explains how to replay a seed.
 //
 // [Cluster.Slow] gives a node long delays, thin links or a slow disk. TestFaultyMinority uses that,
 // and damage to files, to check that a faulty minority costs no more than a dead one.
