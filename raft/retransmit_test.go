@@ -130,6 +130,20 @@ func TestPingConfirmsNoRead(t *testing.T) {
 	}
 }
 
+// A read that waits behind the leader's long message does not make the follower miss that leader.
+func TestReadDuringLongMessage(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{NoEarlyCommit: true})
+	c.cut[[2]NodeID{"n1", "n2"}] = true
+	c.read("n2", time.Second)
+	for range 25 {
+		c.do("n2", func(n *Node) { n.Hears(c.now, "n1") })
+		c.run(DefaultMinElectionTimeout / 10)
+	}
+	if s := c.nodes["n2"].Status(); !s.HasLeader || c.sent["raft.PreVoteRequest"] > 0 {
+		t.Errorf("n2 has a leader: %t; %d pre-votes", s.HasLeader, c.sent["raft.PreVoteRequest"])
+	}
+}
+
 // A leader stays while a long message to or from the follower that it needs is in flight.
 func TestLongMessageKeepsTheLeader(t *testing.T) {
 	for _, link := range [][2]NodeID{{"n1", "n2"}, {"n2", "n1"}} {

@@ -11,7 +11,7 @@ import "time"
 // includes both, because a message is stamped before the sync that precedes its sending. A peer is
 // slow if a quorum without it is clearly faster. Its round trips then do not count toward the
 // timeouts, it is asked last (rank.go), and it is not made the leader while another node can be.
-// When the quorum comes to need the peer, it is no longer slow.
+// When the quorum comes to need the peer, its round trips count again at once.
 
 const (
 	// outlierFactor caps a sample at this multiple of the current upper bound, so that a process
@@ -44,21 +44,18 @@ type Message struct {
 // peer is what the stamps of one peer have shown.
 type peer struct {
 	id ID
-	liveness
 	estimate
+
+	sentAt, heardAt time.Duration // of its last message, by its clock and by this node's
+	repliedAt       time.Duration // its last reply; zero if it has been unresponsive since
+	echoedAt        time.Duration // when it was last sent a stamp
+	isUnresponsive  bool          // until its next message
+
 	samples   int
 	sampledAt time.Duration
 	slowUntil time.Duration // see IsSlow
 	// fastSamples is how many of the latest samples in a row outpaced a slow leader (needsProbe).
 	fastSamples int
-}
-
-// liveness describes the latest messages from a peer. It is zero if the peer has been unresponsive
-// since.
-type liveness struct {
-	sentAt, at time.Duration // of its last message, by its clock and by this node's
-	repliedAt  time.Duration // its last reply
-	echoedAt   time.Duration // when it was last sent a stamp
 }
 
 // peer returns the record of a peer, or nil if no stamp has arrived from it.
@@ -78,7 +75,7 @@ func (p *pacer) Receive(f Facts, m Message) {
 		from = &p.peers[len(p.peers)-1]
 	}
 	p.recordOrder(f.Now, s.SentAt < from.sentAt)
-	from.sentAt, from.at = s.SentAt, f.Now
+	from.sentAt, from.heardAt, from.isUnresponsive = s.SentAt, f.Now, false
 	if m.IsReply {
 		from.repliedAt = f.Now // a peer that receives nothing still sends requests
 	}
@@ -153,26 +150,26 @@ func (p *pacer) IsSlow(id ID) bool {
 
 func (p *pacer) HeardAt(id ID) time.Duration {
 	if other := p.peer(id); other != nil {
-		return max(0, other.at)
+		return other.heardAt
 	}
 	return 0
 }
 
 func (p *pacer) MarkUnresponsive(id ID) {
 	if other := p.peer(id); other != nil {
-		other.liveness = liveness{}
+		other.isUnresponsive, other.repliedAt, other.echoedAt = true, 0, 0
 	}
 }
 
 func (p *pacer) Stamp(now time.Duration, to ID) Stamp {
 	s := Stamp{SentAt: now, RoundTrip: p.estimate.RoundTrip}
 	other := p.peer(to)
-	if other == nil || other.at == 0 {
+	if other == nil || other.isUnresponsive {
 		return s
 	}
 	if now-other.echoedAt < stampInterval && !p.NeedsRedundancy(now) {
 		return Stamp{}
 	}
-	s.Echo, other.echoedAt = other.sentAt+now-other.at, now
+	s.Echo, other.echoedAt = other.sentAt+now-other.heardAt, now
 	return s
 }

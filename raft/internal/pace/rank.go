@@ -8,7 +8,7 @@ import (
 // Thrifty messaging: a majority is enough to decide, so the replies of the other voters are not
 // needed. A node requests replies from just enough voters, and prefers those whose last message is
 // the most recent, unless they are slow (peers.go). If one of them crashes, others outrank it after
-// a few heartbeats. When delays vary, the node asks half as many voters again.
+// a few heartbeats. When delays vary, the node asks half as many voters again, rounded down.
 
 func (p *pacer) IsSpared(f Facts, id ID) bool {
 	at := slices.IndexFunc(f.Voters, func(v Voter) bool { return v.ID == id })
@@ -45,7 +45,7 @@ func (p *pacer) needsMeasuring(now time.Duration, id ID) bool {
 		return false
 	}
 	slow := p.peer(id)
-	return slow.at != 0 && now-slow.echoedAt >= p.heartbeat()
+	return !slow.isUnresponsive && now-slow.echoedAt >= p.heartbeat()
 }
 
 // The lowest ranks. Any other is the time of a voter's last message.
@@ -61,40 +61,35 @@ func (p *pacer) rank(f *Facts, v Voter) time.Duration {
 	if v.IsWitness {
 		return witnessRank
 	}
-	if f.Role == Leader {
-		return p.rankAtLeader(v)
+	// A follower ranks the leader below responsive followers that are not slow, because its log
+	// ends with entries that no follower has acknowledged yet, and a read would have to wait for
+	// those. If only the leader commits, it ranks first, because every read needs its reply.
+	if v.ID == f.Leader && p.hasLeader(f) {
+		if f.FollowersCommit {
+			return leaderRank
+		}
+		return f.Now + 1
 	}
-	return p.rankAtFollower(f, v.ID)
-}
-
-// rankAtLeader ranks a peer that is slow or behind as if its last message were older. So it moves
-// up if the others fall silent.
-func (p *pacer) rankAtLeader(v Voter) time.Duration {
-	var penalty time.Duration
+	other := p.peer(v.ID)
 	switch {
-	case p.IsSlow(v.ID):
-		penalty = p.electionTimeout()
-	case v.IsBehind:
-		penalty = p.heartbeat()
-	}
-	heardAt := p.HeardAt(v.ID)
-	return min(heardAt, max(slowRank, heardAt-penalty))
-}
-
-// rankAtFollower ranks the leader below responsive followers that are not slow, because its log
-// ends with entries that no follower has acknowledged yet, and a read would have to wait for those.
-// If only the leader commits, it ranks first, because every read needs its reply.
-func (p *pacer) rankAtFollower(f *Facts, id ID) time.Duration {
-	isLeader := id == f.Leader && p.hasLeader(f)
-	switch {
-	case isLeader && f.FollowersCommit:
-		return leaderRank
-	case isLeader:
-		return f.Now + 1 // above all others
-	case p.HeardAt(id) == 0:
+	case other == nil || other.isUnresponsive:
 		return unresponsiveRank
-	case p.IsSlow(id):
+	case f.Role == Leader:
+		return max(slowRank, other.heardAt-p.penalty(v))
+	case p.IsSlow(v.ID):
 		return slowRank
 	}
-	return p.HeardAt(id)
+	return other.heardAt
+}
+
+// penalty makes a leader rank a peer that is slow or behind as if its last message were older. So
+// the peer moves up if the others fall silent.
+func (p *pacer) penalty(v Voter) time.Duration {
+	switch {
+	case p.IsSlow(v.ID):
+		return p.electionTimeout()
+	case v.IsBehind:
+		return p.heartbeat()
+	}
+	return 0
 }
