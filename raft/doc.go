@@ -11,13 +11,17 @@
 //	core/           must be true   the Raft of the paper, which depends on no extension
 //	this directory  must be true   the extensions, each in the files that start with its name
 //	internal/pace/  may be wrong   guesses about speed: timeouts, whom to ask, what to repeat
+//	driver/, wal/   must be true   the caller's part: the order of a batch, and durable storage
+//	wire/, session/ must be true   the encoding of messages; exactly-once for clients that retry
 //
-// An extension's opening comment says what it does and why it is safe. Extensions call each other,
-// but only two files use the fields of others: extensions.go fixes the order in which they act, and
-// pacing.go acts on the guesses. Package pace cannot reach the term, the vote or the log.
+// An extension's opening comment says what it does, and why it is safe or where the paper shows
+// that. Extensions call each other, but only two files use the fields of others: extensions.go
+// fixes the order in which they act, and pacing.go acts on the guesses. Package pace cannot reach
+// the term, the vote or the log.
 //
-// A new timeout or other guess that follows the network belongs in package pace, whose comment says
-// where. A fixed limit is a constant of its extension, or a field in settings.go.
+// A new timeout that is computed from round trips goes into internal/pace/timeouts.go, and reaches
+// its extension through pacing.go, as replyTimeout does. An extension may wait for a multiple of
+// such timeouts (lagWindow in lag.go). A fixed limit is a constant, or a field in settings.go.
 //
 // # A tour
 //
@@ -83,11 +87,15 @@
 //
 //	core/replication.go  handleAppendRequest     to the leader
 //	earlycommit.go       acknowledgeToProposers  to the follower that proposed the entry
-//	earlycommit.go       notifyProposers         the leader's own copy, to such a follower
-//	reads.go             readReply               the end of the log, to a reader
+//	earlycommit.go       notifyProposers         the leader's own copy, if it sends before it syncs
+//	reads.go             readReply               the end of the log, for a read or a ping
 //	snapshots.go         handleChunk             a snapshot
 //	backlog.go           Restored                a snapshot that the state machine had to accept
 //	prevote.go           Hears                   index 0 only, as a sign that the node is alive
+//
+// With early commit, the leader syncs before it sends, so an AppendRequest also stands for its
+// copy. A follower collects the acknowledgements and the leader's setting in handleEarlyCommit and
+// recordMatch (earlycommit.go); envelopes and decidesWith (extensions.go) are the leader's side.
 //
 // The other inputs of those rules are:
 //
@@ -95,7 +103,8 @@
 //     (canSendBeforeSync in earlycommit.go).
 //   - The voters that are counted: core/configuration.go, changed by membership.go.
 //   - The entries that a follower gets: core/flow.go, which also lowers matchIndex, witness.go,
-//     withoutData in backlog.go, and repeatUnacknowledged in pacing.go.
-//   - The node that leads: core/election.go and core/log.go decide. Extensions only start
-//     elections or withhold votes (prevote.go, transfer.go, lease.go, committed.go).
+//     withoutData in backlog.go, and pacing.go, which also omits acknowledgements.
+//   - The node that leads: core/election.go and core/log.go decide. Extensions start elections,
+//     withhold votes and make a leader step down (prevote.go, transfer.go, lease.go, committed.go).
+//     A witness must never lead (electable in membership.go, isEligibleTarget in transfer.go).
 package raft

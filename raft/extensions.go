@@ -407,9 +407,7 @@ func (r *replica) checkBody(m core.Message) error {
 // fillStatus sets the fields of a Status that belong to extensions.
 func (r *replica) fillStatus(s *Status) {
 	s.Snapshot = r.snapshotIndex()
-	network := r.pacing.Network()
-	s.RoundTrip, s.MeasuredAt = RoundTrip(network.RoundTrip), network.MeasuredAt
-	s.Reorders = network.Reorders
+	r.fillNetwork(s)
 }
 
 // fillView sets the fields of a View that belong to extensions.

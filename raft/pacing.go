@@ -9,18 +9,21 @@ import (
 	"maelraft/raft/internal/pace"
 )
 
-// This is the only file that talks to package pace. It passes facts to the pacer, and acts on its
-// guesses. Every action is safe at any moment, so the guesses decide only how fast the node is:
+// This is the only file that asks package pace. It passes facts to the pacer, and acts on its
+// guesses, or hands them to an extension. Each use of a guess is safe at any moment:
 //
-//   - It sets timeouts, starts a pre-vote, or lets the node vote although it has a leader. Raft is
-//     safe under any timing, and a lease rests on promises, which are kept in any case (lease.go).
-//   - It drops, delays or repeats a message, as the network may.
+//   - The node sets a timeout, starts or grants a pre-vote, votes although it has a leader, or makes
+//     no promise. Raft is safe under any timing, and a promise once made is kept (lease.go).
+//   - It drops, delays or repeats a message, as the network may. The leader filters repeated
+//     commands (proposals.go).
 //   - It starts an AppendRequest at an earlier index, as a leader does after a rejection.
 //   - It pings a peer, with a number that confirms no read (maxPing).
+//   - It judges a peer slow, or not caught up (lag.go). That picks the target of a transfer, delays
+//     a membership change, or lets a witness stand in for the peer (witness.go).
 
 const (
-	// maxPing bounds the numbers of pings, as their type in pace does. A ping is a ReadRequest,
-	// which every release answers without using its disk. The rounds of reads have higher numbers.
+	// maxPing bounds the numbers of pings. A ping is a ReadRequest, which every release answers
+	// without using its disk. The rounds of reads have higher numbers, so it confirms none of them.
 	maxPing = ticketsPerRun - 1
 	// maxHeldBackBytes is how much of the log may accumulate for a spared follower.
 	maxHeldBackBytes = 16 << 10
@@ -28,11 +31,11 @@ const (
 
 type pacing struct {
 	pace.Pacer
-	replyTimeout time.Duration
-	voters       []pace.Voter // empty; facts reuses its capacity
+	timeouts pace.Timeouts
+	voters   []pace.Voter // empty; facts reuses its capacity
 }
 
-// retryTimer is the state of data that awaits an acknowledgement.
+// retryTimer is the state of data that awaits an acknowledgement. Its owner reports progress to it.
 type retryTimer = pace.Timer
 
 // Facts and observations.
@@ -114,7 +117,7 @@ func isReply(body any) bool {
 	return false
 }
 
-// markUnresponsive records that a node has not replied in time.
+// markUnresponsive records that a node has not replied in time, or has exited.
 func (r *replica) markUnresponsive(id NodeID) { r.pacing.MarkUnresponsive(pace.ID(id)) }
 
 // markSilentPeers records at a leader which peers are unresponsive. They stay so when the timeouts
@@ -132,7 +135,8 @@ func (r *replica) markSilentPeers() {
 // setTimeouts adopts the pacer's timeouts.
 func (r *replica) setTimeouts() {
 	t, before := r.pacing.Timeouts(), r.Heartbeat
-	r.ElectionTimeout, r.Heartbeat, r.pacing.replyTimeout = t.Election, t.Heartbeat, t.Reply
+	r.pacing.timeouts = t
+	r.ElectionTimeout, r.Heartbeat = max(t.Election, 1), max(t.Heartbeat, 1) // the core needs both
 	if r.Heartbeat > 2*before {
 		for _, p := range r.Peers() {
 			r.SendSoon(p) // or the followers would time out before they have the new estimate
@@ -171,13 +175,19 @@ func (r *replica) watchLeader() {
 func (r *replica) hasGivenUpLeader() bool { return r.pacing.HasGivenUpLeader() }
 
 // replyTimeout returns the time after which a missing reply is probably lost.
-func (r *replica) replyTimeout() time.Duration { return r.pacing.replyTimeout }
+func (r *replica) replyTimeout() time.Duration { return r.pacing.timeouts.Reply }
 
-// heardAt returns when the last stamped message from a responsive node arrived, or zero.
+// heardAt returns when the last stamped message from a node arrived, or zero.
 func (r *replica) heardAt(id NodeID) time.Duration { return r.pacing.HeardAt(pace.ID(id)) }
 
 // isSlow reports whether a quorum without a peer is clearly faster.
 func (r *replica) isSlow(id NodeID) bool { return r.pacing.IsSlow(pace.ID(id)) }
+
+// fillNetwork sets the fields of a Status that describe the network.
+func (r *replica) fillNetwork(s *Status) {
+	n := r.pacing.Network()
+	s.RoundTrip, s.MeasuredAt, s.Reorders = RoundTrip(n.RoundTrip), n.MeasuredAt, n.Reorders
+}
 
 // Messages that are saved.
 
@@ -310,11 +320,12 @@ func (r *replica) areReadRequestsLost(t *retryTimer) bool {
 	return r.pacing.Retry(r.Now, t, pace.Data{Kind: pace.Reads}).Resend
 }
 
-// isLost reports whether data must be sent again now. It may ping the receiver to find that out.
+// isLost reports whether data must be sent again now, and then restarts its timer. It may ping the
+// receiver to find that out.
 func (r *replica) isLost(t *retryTimer, to NodeID, data pace.Data) bool {
 	action := r.pacing.Retry(r.Now, t, data)
 	if action.Ping != 0 && to != r.ID {
-		r.Send(to, ReadRequest{uint64(action.Ping)})
+		r.Send(to, ReadRequest{min(uint64(action.Ping), maxPing)})
 	}
 	return action.Resend
 }

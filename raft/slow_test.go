@@ -166,6 +166,20 @@ func TestSlowFollowerRecovers(t *testing.T) {
 	}
 }
 
+// timelessPacer gives timeouts of zero.
+type timelessPacer struct{ pace.Pacer }
+
+func (timelessPacer) Timeouts() pace.Timeouts { return pace.Timeouts{} }
+
+// With a timeout of zero, the core would panic or send heartbeats without end.
+func TestTimeoutsArePositive(t *testing.T) {
+	r := newCluster(t, 3, 3, Settings{}).nodes["n1"].r
+	r.pacing.Pacer = timelessPacer{r.pacing.Pacer}
+	if r.setTimeouts(); r.ElectionTimeout <= 0 || r.Heartbeat <= 0 {
+		t.Errorf("election timeout %v, heartbeat %v", r.ElectionTimeout, r.Heartbeat)
+	}
+}
+
 // The late messages of a slow follower do not delay the election of the next leader.
 func TestFailoverBesideSlowFollower(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})

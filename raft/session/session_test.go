@@ -272,8 +272,8 @@ func TestRestoreRefuses(t *testing.T) {
 	for name, bad := range map[string]string{
 		"nothing": "", "another JSON": "[]", "an empty object": "{}", "a space": good + " ", "half": good[:len(good)/2],
 		"more answers": string(larger.Snapshot()), "a damaged machine": string(damaged.Snapshot()),
-		"a request twice":      string(appendBytes(encode(0, []*answer[string]{a(1, 1), a(1, 2)}), nil)),
-		"an index twice":       string(appendBytes(encode(0, []*answer[string]{a(1, 1), a(2, 1)}), nil)),
+		"a request twice":     string(appendBytes(encode(0, []*answer[string]{a(1, 1), a(1, 2)}), nil)),
+		"an index twice":      string(appendBytes(encode(0, []*answer[string]{a(1, 1), a(2, 1)}), nil)),
 		"forgotten afterward": string(appendBytes(encode(1, []*answer[string]{a(1, 1)}), nil)),
 	} {
 		if err := l.m.Restore([]byte(bad)); err == nil {

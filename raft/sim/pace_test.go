@@ -94,10 +94,10 @@ func (p *arbitraryPacer) ChangeRole(now time.Duration) bool {
 func (p *arbitraryPacer) Timeouts() pace.Timeouts {
 	t := p.real.Timeouts()
 	if p.n.share == 0 || p.timeouts.Election == 0 || p.n.IntN(30) == 0 {
-		p.timeouts = pace.Timeouts{
-			Election: p.n.duration(t.Election), Heartbeat: p.n.duration(t.Heartbeat),
-			Reply: p.n.duration(t.Reply),
-		}
+		var random struct{ Election, Heartbeat, Reply time.Duration }
+		random.Election, random.Heartbeat = p.n.duration(t.Election), p.n.duration(t.Heartbeat)
+		random.Reply = p.n.duration(t.Reply)
+		p.timeouts = random // does not compile if a timeout is missing
 	}
 	return p.timeouts
 }

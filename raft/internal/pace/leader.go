@@ -111,7 +111,8 @@ func (p *pacer) forgetSamplesBefore(at time.Duration) {
 	}
 }
 
-// needsProbe reports whether the round trip to another follower is not known to be too long.
+// needsProbe reports whether the round trip to another follower is not known to be too long. If the
+// follower has recovered, its estimate starts over.
 func (p *pacer) needsProbe(now time.Duration, id ID) bool {
 	other := p.peer(id)
 	if other == nil || other.samples < enoughSamples {
@@ -121,7 +122,7 @@ func (p *pacer) needsProbe(now time.Duration, id ID) bool {
 		return true // it is fast, and hasFasterQuorum needs a recent sample
 	}
 	if other.fastSamples >= enoughSamples {
-		other.samples = 0 // it has recovered, and probes are too rare to outweigh its old samples
+		other.samples = 0 // the probes are too rare to outweigh its old samples
 	}
 	return other.fastSamples > 0 || now-other.sampledAt > slowMemory
 }

@@ -8,8 +8,8 @@ import "time"
 // it has recently seen the network lose or reorder a message. Round trips are no evidence of that,
 // because they also vary with the load.
 //
-// A message was overtaken if its stamp is older than that of its predecessor. This is the node's
-// only detector of reordering: the overlay reads its result in Status.
+// A message was overtaken if its stamp is older than that of its predecessor. This is the only
+// detector of reordering: a transport that needs the result reads raft.Status.Reorders.
 
 const (
 	// A cluster is busy if it commits busyEntries entries within busyInterval.

@@ -1,5 +1,5 @@
 // Package pace holds a node's guesses about what is fast: how long to wait, which peers to ask,
-// what to send again, and when a leader is too slow. A wrong guess costs time, but never safety.
+// what to send again, and when a leader is too slow. A wrong guess breaks no rule of Raft.
 //
 // The package cannot reach the term, the vote or the log, because it imports neither raft nor core.
 // Facts go in as arguments, answers come out, and raft/pacing.go acts on them.
@@ -12,7 +12,10 @@
 //	leader.go    when a leader is too slow
 //	retry.go     when data is sent again
 //
-// A new timeout that follows the network goes into [Timeouts], and any other guess into [Pacer].
+// A new timeout that follows the network is a field of [Timeouts], and any other guess a method of
+// [Pacer]. Extensions get it from a function of raft/pacing.go, such as replyTimeout. An idle
+// follower ticks only for its election timer (next in raft/extensions.go). TestArbitraryPace does
+// not compile until it gives the new answer too.
 package pace
 
 import (
@@ -34,7 +37,7 @@ type Pacer interface {
 	RecordCommit(now time.Duration, commit uint64)
 	// MarkUnresponsive records that a peer has not replied in time.
 	MarkUnresponsive(id ID)
-	// ChangeRole starts over in a new role, and reports whether that has changed the timeouts.
+	// ChangeRole records a new role or leader, and reports whether that has changed the timeouts.
 	ChangeRole(now time.Duration) bool
 
 	// Timeouts returns the current timeouts.
@@ -44,8 +47,7 @@ type Pacer interface {
 	// Stamp returns the stamp for a message that is sent to a peer now, or the zero Stamp.
 	Stamp(now time.Duration, to ID) Stamp
 
-	// HeardAt returns when the last stamped message from a peer arrived. It returns zero if none
-	// has arrived since the peer was unresponsive.
+	// HeardAt returns when the last stamped message from a peer arrived, or zero.
 	HeardAt(id ID) time.Duration
 	// IsSlow reports whether a quorum without a peer was clearly faster when that peer was last
 	// measured, or not long before.

@@ -17,8 +17,8 @@ import (
 // Log entries need no timer, because each heartbeat is a ping (core/flow.go).
 
 const (
-	// The timeout doubles with each retransmission, in case the receiver is only slow. It stops at
-	// maxBackoff times that for bulk data. maxDoublings only prevents an overflow.
+	// Except for small commands, the timeout doubles with each retransmission, in case the receiver
+	// is only slow. It grows to maxBackoff times resendAfter. maxDoublings prevents an overflow.
 	maxBackoff, maxDoublings = 8, 16
 	// A chunk is acknowledged on arrival, so one ping shows its loss. A command is acknowledged by
 	// its entry, which may leave the leader behind the reply to the first ping.
