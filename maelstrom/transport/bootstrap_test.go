@@ -35,10 +35,7 @@ func (b *bootstraps) own(c *config, founders []string) {
 			b.mu.Unlock()
 			input := &logText{}
 			b.inputs.Store(name, input)
-			return toy(ctx, struct {
-				io.Reader
-				io.Closer
-			}{io.TeeReader(in, input), in.(io.Closer)}, out, logs)
+			return watchedToy(input)(ctx, in, out, logs)
 		}
 	}}
 	c.dial = func(ctx context.Context, address string) (net.Conn, error) {

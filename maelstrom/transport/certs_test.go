@@ -2,7 +2,6 @@ package transport
 
 import (
 	"crypto/tls"
-	"io"
 	"path/filepath"
 	"testing"
 
@@ -13,9 +12,7 @@ import (
 func TestCertificatesSuitApple(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if err := (Certificates{Dir: dir, Nodes: []string{"n1=127.0.0.1"}}).Make(io.Discard); err != nil {
-		t.Fatal(err)
-	}
+	certify(t, dir, "n1=127.0.0.1")
 	pair, err := tls.LoadX509KeyPair(
 		filepath.Join(dir, "n1", sockets.NodeFile), filepath.Join(dir, "n1", sockets.NodeKeyFile))
 	if err != nil {

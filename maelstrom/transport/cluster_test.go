@@ -30,10 +30,11 @@ type testCluster struct {
 	client  *http.Client
 	dial    sockets.Dialer     // of the client
 	stop    context.CancelFunc // tells all members to end
+	stops   []func()           // each ends one member, and waits for it
 }
 
 // inCluster runs a test with the nodes n1 and so on, once their links are up. The function change
-// may edit the configuration of each.
+// may edit the configuration of each. The address "side" is the --metrics-addr of n1.
 func inCluster(t *testing.T, nodes int, change func(*config), test func(c *testCluster)) {
 	t.Helper()
 	t.Parallel()
@@ -59,45 +60,103 @@ func inCluster(t *testing.T, nodes int, change func(*config), test func(c *testC
 			listeners[name] = c.network.listen(name)
 		}
 		ctx, stop := context.WithCancel(t.Context())
+		c.stop = stop
+		defer c.stopAll()
 		for _, name := range names {
-			cfg := config{
-				cluster: "test", linkName: "test", name: name, nodes: names, addresses: peers,
-				node: toy, timeout: time.Second,
-				allowFaults: true, dial: c.network.dialFrom(name), log: slog.New(slog.DiscardHandler),
+			cfg := c.network.configOf(name, name)
+			cfg.nodes, cfg.addresses, cfg.node, cfg.allowFaults = names, peers, toy, true
+			if name == "n1" {
+				cfg.metricsListener = c.network.listen("side")
 			}
 			if change != nil {
 				change(&cfg)
 			}
 			member := newMember(cfg)
 			c.members[name] = member
-			ended := make(chan struct{})
-			go func() {
-				defer close(ended)
+			c.stops = append(c.stops, start(ctx, func(ctx context.Context) {
 				if err := member.serve(ctx, listeners[name], func() {}); err != nil {
 					t.Errorf("%s has ended: %v", name, err)
 				}
-			}()
-			defer func() { <-ended }()
+			}))
 		}
-		defer stop()
-		c.stop = stop
 		time.Sleep(time.Second)
 		test(c)
 	})
 }
 
+func (c *testCluster) stopAll() {
+	c.stop()
+	for _, stop := range c.stops {
+		stop()
+	}
+}
+
+// configOf returns the configuration of a member that has no peers and no node yet.
+func (n *fakeNetwork) configOf(name, address string) config {
+	return config{
+		cluster: "test", linkName: "test", name: name, nodes: []string{name},
+		addresses: map[string]string{name: address}, timeout: time.Second,
+		dial: n.dialFrom(address), log: slog.New(slog.DiscardHandler),
+	}
+}
+
+// newLoneMember returns n1 on a network of its own.
+func newLoneMember(change func(*config)) *member {
+	cfg := newFakeNetwork().configOf("n1", "n1")
+	change(&cfg)
+	return newMember(cfg)
+}
+
+// connect opens a client's connection to n1.
+func (c *testCluster) connect() net.Conn {
+	c.Helper()
+	conn, err := c.dial(c.Context(), "n1")
+	must(c.T, err)
+	return conn
+}
+
+// do sends a request, which change may edit first, and returns the status and text of the reply.
+func (c *testCluster) do(
+	method, url string, body io.Reader, change func(*http.Request),
+) (status int, text string) {
+	c.Helper()
+	request, err := http.NewRequest(method, "http://"+url, body)
+	must(c.T, err)
+	if change != nil {
+		change(request)
+	}
+	response, err := c.client.Do(request)
+	if err != nil {
+		c.Error(err) // not Fatal, because other goroutines send requests too
+		return 0, ""
+	}
+	defer response.Body.Close()
+	page, err := io.ReadAll(response.Body)
+	if err != nil {
+		c.Error(err)
+	}
+	return response.StatusCode, string(page)
+}
+
+func (c *testCluster) get(url string) (status int, text string) {
+	c.Helper()
+	return c.do(http.MethodGet, url, nil, nil)
+}
+
 // ask posts a request, and checks the status and a part of the reply.
 func (c *testCluster) ask(url, body string, status int, answer string) {
 	c.Helper()
-	response, err := c.client.Post("http://"+url, "", strings.NewReader(body))
-	if err != nil {
-		c.Error(err)
-		return
+	got, text := c.do(http.MethodPost, url, strings.NewReader(body), nil)
+	if got != status || !strings.Contains(text, answer) {
+		c.Errorf("%s: %.200s\ngot  %d %.300s\nwant %d %.300s", url, body, got, text, status, answer)
 	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if got := strings.TrimSuffix(string(text), "\n"); err != nil || response.StatusCode != status || !strings.Contains(got, answer) {
-		c.Errorf("%s: %.200s\ngot  %d %.300s, %v\nwant %d %.300s", url, body, response.StatusCode, got, err, status, answer)
+}
+
+// wantElapsed checks how much virtual time has passed.
+func (c *testCluster) wantElapsed(since time.Time, want time.Duration) {
+	c.Helper()
+	if took := time.Since(since); took != want {
+		c.Errorf("it took %v, want %v", took, want)
 	}
 }
 
@@ -119,6 +178,22 @@ func TestCluster(t *testing.T) {
 			c.ask(n, `{"msg_id":"mine","type":"echo"}`, 200, `{"type":"echo_ok","by":"`+n+`","in_reply_to":"mine"}`)
 		}
 	})
+}
+
+// silent is a node that reads nothing and writes nothing.
+func silent(ctx context.Context, _ io.Reader, _, _ io.Writer) error {
+	<-ctx.Done()
+	return nil
+}
+
+// watchedToy is a toy whose input is also written to a log.
+func watchedToy(input *logText) Node {
+	return func(ctx context.Context, in io.Reader, out, logs io.Writer) error {
+		return toy(ctx, struct {
+			io.Reader
+			io.Closer
+		}{io.TeeReader(in, input), in.(io.Closer)}, out, logs)
+	}
 }
 
 // toy is a node that answers each request with the request itself, and "later" after a second. With

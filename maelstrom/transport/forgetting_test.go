@@ -257,8 +257,7 @@ func TestRefusedCopyLeavesTheOriginal(t *testing.T) {
 			inRecordedCluster(t, func(c *raftCluster) {
 				c.awaitMembers("n3", "n1 n2 n3")
 				original := c.end("n3")
-				damaged := &raftDisk{dir: filepath.Join(c.TempDir(), "n3"), voters: original.voters}
-				c.must(os.CopyFS(damaged.dir, os.DirFS(original.dir)))
+				damaged := c.copyOf(original)
 				refuse := func(backend.Cluster) (backend.Backend, error) {
 					time.Sleep(3 * time.Second) // of virtual time, in which the peers dial
 					return nil, errors.New("the log is damaged")

@@ -1,8 +1,6 @@
 package transport
 
 import (
-	"context"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -124,19 +122,7 @@ func TestHealthFindsTheMembers(t *testing.T) {
 
 // The address of --metrics-addr has the probes before the node runs, and takes no requests.
 func TestProbesOnMetricsAddress(t *testing.T) {
-	var side *fakeNetwork
-	waiting := func(c *config) {
-		side = newFakeNetwork()
-		c.metricsListener = side.listen("side")
-		c.node = func(ctx context.Context, _ io.Reader, _, _ io.Writer) error {
-			<-ctx.Done()
-			return nil
-		}
-	}
-	inCluster(t, 1, waiting, func(c *testCluster) {
-		c.dial = func(ctx context.Context, _ string) (net.Conn, error) {
-			return side.dialFrom("client")(ctx, "side")
-		}
+	inCluster(t, 1, func(c *config) { c.node = silent }, func(c *testCluster) {
 		for path, want := range map[string]int{
 			"livez": http.StatusOK, "readyz": http.StatusServiceUnavailable, "metrics": http.StatusOK,
 			"status": http.StatusNotFound, "stream": http.StatusNotFound, "backup": http.StatusNotFound,
@@ -158,20 +144,14 @@ func TestMetricsPortsOfLocalNodes(t *testing.T) {
 
 // A node that waits for its last request is alive, but no longer ready.
 func TestNotReadyDuringShutdown(t *testing.T) {
-	var side *fakeNetwork
-	inCluster(t, 1, func(c *config) {
-		side = newFakeNetwork()
-		c.metricsListener, c.program, c.timeout = side.listen("side"), "toy", 2*time.Second
-	}, func(c *testCluster) {
+	program := func(c *config) { c.program, c.timeout = "toy", 2*time.Second }
+	inCluster(t, 1, program, func(c *testCluster) {
 		answered := make(chan struct{})
 		go func() {
 			defer close(answered)
 			c.ask("n1", `{"type":"later"}`, http.StatusOK, "later_ok")
 		}()
-		synctest.Wait() // until the request is at the node, and no longer uses c.dial
-		c.dial = func(ctx context.Context, _ string) (net.Conn, error) {
-			return side.dialFrom("client")(ctx, "side")
-		}
+		synctest.Wait() // until the request is at the node
 		before, _ := c.get("side/readyz")
 		c.stop()
 		time.Sleep(time.Second / 4)
@@ -206,7 +186,7 @@ func TestRestartWithoutPeers(t *testing.T) {
 }
 
 func TestBrowsersMayUseTheHostsOfMembers(t *testing.T) {
-	m := newMember(config{name: "n1", nodes: []string{"n1"}, log: slog.New(slog.DiscardHandler)})
+	m := newLoneMember(func(*config) {})
 	m.mesh.SetMembers(backend.Position{Index: 1}, []backend.Member{{Name: "n1", ID: "n1", Address: "db1.test:1"}})
 	if !m.isNodeHost("db1.test") {
 		t.Error("the address in the membership is refused")

@@ -3,7 +3,6 @@ package transport
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -52,18 +51,10 @@ func TestHugeBodies(t *testing.T) {
 	inCluster(t, 1, nil, func(c *testCluster) {
 		for _, length := range []int64{1 << 30, -1} {
 			body := &endless{}
-			r, err := http.NewRequest(http.MethodPost, "http://n1", body)
-			if err != nil {
-				t.Fatal(err)
-			}
-			r.ContentLength = length
-			response, err := c.client.Do(r)
-			if err != nil {
-				t.Fatal(err)
-			}
-			response.Body.Close()
-			if response.StatusCode != http.StatusRequestEntityTooLarge || body.read.Load() > 2*backend.MaxRequest {
-				t.Errorf("length %d: status %d after %d bytes", length, response.StatusCode, body.read.Load())
+			announce := func(r *http.Request) { r.ContentLength = length }
+			status, _ := c.do(http.MethodPost, "n1", body, announce)
+			if status != http.StatusRequestEntityTooLarge || body.read.Load() > 2*backend.MaxRequest {
+				t.Errorf("length %d: status %d after %d bytes", length, status, body.read.Load())
 			}
 		}
 		c.holdsNothing()
@@ -83,11 +74,7 @@ func TestStalledRequests(t *testing.T) {
 		for _, size := range []int{backend.MaxRequest * 3 / 4, backend.MaxRequest * 3 / 8} {
 			begun := strings.Repeat("x", size)
 			fmt.Fprint(c.stream("/stream"), begun)
-			conn, err := c.dial(c.Context(), "n1")
-			if err != nil {
-				t.Fatal(err)
-			}
-			fmt.Fprint(conn, post+"Content-Length: 1000000\r\n\r\n", begun)
+			fmt.Fprint(c.connect(), post+"Content-Length: 1000000\r\n\r\n", begun)
 		}
 		time.Sleep(3 * time.Second)
 		c.ask("n1", `{"type":"echo","x":"`+strings.Repeat("x", backend.MaxRequest/2)+`"}`, 200, "echo_ok")
@@ -101,11 +88,7 @@ func TestUnreadRepliesFreeMemory(t *testing.T) {
 		large := `{"type":"echo","x":"` + strings.Repeat("x", backend.MaxRequest*3/4) + `"}`
 		for c.members["n1"].endpoint.Budget.Buffered() < bounded.MaxBuffered-2*backend.MaxRequest {
 			fmt.Fprintln(c.stream("/stream"), large)
-			conn, err := c.dial(c.Context(), "n1")
-			if err != nil {
-				t.Fatal(err)
-			}
-			fmt.Fprintf(conn, post+"Content-Length: %d\r\n\r\n%s", len(large), large)
+			fmt.Fprintf(c.connect(), post+"Content-Length: %d\r\n\r\n%s", len(large), large)
 			synctest.Wait()
 		}
 		time.Sleep(4 * time.Second)
@@ -131,15 +114,7 @@ func TestSteadyClients(t *testing.T) {
 // Requests do not pile up in front of a busy program, which would answer them long after their
 // clients have timed out. A large one is accepted if nothing else waits.
 func TestBusyProgram(t *testing.T) {
-	busy := func(c *config) {
-		c.program = "slow"
-		c.node = func(ctx context.Context, in io.Reader, out, _ io.Writer) error {
-			_, _ = in.Read(make([]byte, 1000))
-			fmt.Fprintln(out, `{"src":"n1","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}`)
-			<-ctx.Done()
-			return errors.New("it has not read any more")
-		}
-	}
+	busy := func(c *config) { c.program, c.node = "slow", deaf }
 	inCluster(t, 1, busy, func(c *testCluster) {
 		for _, size := range []int{2 * maxUnread, 10} {
 			answer := make(chan backend.Reply, 1)
@@ -186,13 +161,9 @@ func TestLargeRequestsAreLimited(t *testing.T) {
 			t.Errorf("the node has %d small requests", waiting)
 		}
 		c.ask("n1", `{"type":"echo"}`, 200, `"by":"n1"`)
-		if took := time.Since(start); took > 0 {
-			t.Errorf("small requests took %v", took)
-		}
+		c.wantElapsed(start, 0)
 		s.wants(`"code":11`, `"in_reply_to":1`)
-		if took := time.Since(start); took != c.members["n1"].timeout/2 {
-			t.Errorf("a large one was refused after %v", took)
-		}
+		c.wantElapsed(start, c.members["n1"].timeout/2)
 		answers.Wait()
 		c.ask("n1", strings.Replace(large, "silence", "echo", 1), 200, `"by":"n1"`)
 	})
@@ -211,9 +182,7 @@ func TestWritesDoNotWaitForReads(t *testing.T) {
 		synctest.Wait()
 		start := time.Now()
 		c.ask("n1", `{"type":"write`+padding(httpapi.WorkLimit), 200, "write_ok")
-		if took := time.Since(start); took > 0 {
-			t.Errorf("a write took %v", took)
-		}
+		c.wantElapsed(start, 0)
 		answers.Wait()
 	})
 }
@@ -234,10 +203,7 @@ func TestManyRequests(t *testing.T) {
 		var last sync.WaitGroup
 		last.Go(func() { c.ask("n1", `{"type":"silence"}`, 504, `"code":0`) })
 		synctest.Wait()
-		conn, err := c.dial(c.Context(), "n1")
-		if err != nil {
-			t.Fatal(err)
-		}
+		conn := c.connect()
 		fmt.Fprint(conn, post+"Content-Length: 18\r\n\r\n"+`{"type":"silence"}`)
 		synctest.Wait()
 		conn.Close()
@@ -250,9 +216,7 @@ func TestManyRequests(t *testing.T) {
 		admitOther()
 		start := time.Now()
 		c.ask("n1", `{"type":"echo"}`, 503, `"code":11,"text":"too many requests are waiting"`)
-		if took := time.Since(start); took != node.timeout {
-			t.Errorf("it was refused after %v", took)
-		}
+		c.wantElapsed(start, node.timeout)
 		last.Wait()
 		c.ask("n1", `{"type":"echo"}`, 200, "echo_ok")
 	})
@@ -281,9 +245,7 @@ func TestIdleConnections(t *testing.T) {
 				t.Fatalf("connection %d was closed after %v, %v", i, time.Since(full), err)
 			}
 		}
-		c.network.cut("n1", "n2", true)
-		time.Sleep(time.Second)
-		c.network.cut("n1", "n2", false)
+		c.network.cutFor("n1", "n2", time.Second)
 		time.Sleep(time.Second)
 		c.ask("n1", `{"type":"echo","via":"n2"}`, 200, `"by":"n2"`)
 	})
@@ -299,11 +261,7 @@ func TestBusyConnections(t *testing.T) {
 		defer s.Close()
 		flood := func(request string) {
 			for range 3 * most {
-				conn, err := c.dial(c.Context(), "n1")
-				if err != nil {
-					t.Fatal(err)
-				}
-				fmt.Fprint(conn, request)
+				fmt.Fprint(c.connect(), request)
 				synctest.Wait()
 			}
 		}
@@ -338,7 +296,7 @@ func TestManyClients(t *testing.T) {
 		for range 3 {
 			for i, conn := range conns {
 				if conn == nil {
-					conn, _ = c.dial(c.Context(), "n1")
+					conn = c.connect()
 				}
 				fmt.Fprint(conn, post+"Content-Length: 15\r\n\r\n"+`{"type":"echo"}`)
 				answer, err := http.ReadResponse(bufio.NewReader(conn), nil)
@@ -378,10 +336,7 @@ func TestSlowClients(t *testing.T) {
 				}
 			}
 			inCluster(t, 1, secure, func(c *testCluster) {
-				conn, err := c.dial(c.Context(), "n1")
-				if err != nil {
-					t.Fatal(err)
-				}
+				conn := c.connect()
 				start := time.Now()
 				fmt.Fprint(conn, test.request)
 				_, _ = io.Copy(io.Discard, conn) // until the other end closes it
@@ -478,9 +433,7 @@ func TestCopiesOfRequests(t *testing.T) {
 		c.ask("n1/?client=alice", `{"type":"echo","msg_id":1}`, 504, "it may have been done or not")
 		start := time.Now()
 		c.ask("n1/?client=alice", later, 200, `"by":"n1"`)
-		if took := time.Since(start); took != time.Second/2 {
-			t.Errorf("the second copy was answered after %v", took)
-		}
+		c.wantElapsed(start, time.Second/2)
 		// So an answer from a node that was not asked does not count either.
 		c.ask("n1/?client=alice", `{"type":"echo","via":"n2","msg_id":2}`, 504, `"code":0`)
 	})
@@ -503,21 +456,15 @@ func TestOtherOrigins(t *testing.T) {
 			{"localhost", "http://localhost", 200},
 			{"n1", "http://n1", 200},
 		} {
-			r, err := http.NewRequest(http.MethodPost, "http://n1", strings.NewReader(`{"type":"echo"}`))
-			if err != nil {
-				t.Fatal(err)
-			}
-			r.Host = test.host
-			if test.origin != "" {
-				r.Header.Set("Origin", test.origin)
-			}
-			response, err := c.client.Do(r)
-			if err != nil {
-				t.Fatal(err)
-			}
-			response.Body.Close()
-			if response.StatusCode != test.status {
-				t.Errorf("%+v: status %d", test, response.StatusCode)
+			echo := strings.NewReader(`{"type":"echo"}`)
+			status, _ := c.do(http.MethodPost, "n1", echo, func(r *http.Request) {
+				r.Host = test.host
+				if test.origin != "" {
+					r.Header.Set("Origin", test.origin)
+				}
+			})
+			if status != test.status {
+				t.Errorf("%+v: status %d", test, status)
 			}
 		}
 	})
@@ -534,17 +481,13 @@ func TestFaults(t *testing.T) {
 		c.ask("n1/faults", `{"to":{"n2":{"delay_ms":2000}}}`, 200, "")
 		start := time.Now()
 		c.ask("n1", viaN2, 200, `"by":"n2"`)
-		if took := time.Since(start); took != 2*time.Second {
-			t.Errorf("a delay of %v", took)
-		}
+		c.wantElapsed(start, 2*time.Second)
 		c.ask("n1/faults", `{"to":{"n2":{"delay_ms":60000}}}`, 200, "")
 		c.ask("n1", viaN2, 504, `"code":0`)
 		c.ask("n1/faults", `{}`, 200, "{}") // and what comes next does not wait for what was late
 		start = time.Now()
 		c.ask("n1", viaN2, 200, `"by":"n2"`)
-		if took := time.Since(start); took != 0 {
-			t.Errorf("a delay of %v", took)
-		}
+		c.wantElapsed(start, 0)
 		for _, bad := range []string{
 			`{"cut":["n1"]}`, `{"to":{"n3":{}}}`, `{"to":{"n2":{"loss":2}}}`, `{"from":{"n2":{"delay_ms":-1}}}`, `{"for_ms":-1}`, `{"kill":["n2"]}`, "",
 		} {
@@ -559,14 +502,9 @@ func TestFaultsEnd(t *testing.T) {
 		present := func(after time.Duration, want string) {
 			t.Helper()
 			time.Sleep(after)
-			response, err := c.client.Get("http://n1/faults")
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer response.Body.Close()
-			text, _ := io.ReadAll(response.Body)
+			_, text := c.get("n1/faults")
 			sends, _ := c.up("n1", "n2")
-			if got := strings.TrimSpace(string(text)); got != want || sends != (want == "{}") {
+			if got := strings.TrimSpace(text); got != want || sends != (want == "{}") {
 				t.Errorf("%s, and n1 sends: %v; not %s", got, sends, want)
 			}
 		}
@@ -603,8 +541,7 @@ func TestEmptyStreamEnds(t *testing.T) {
 			"Content-Length: 0\r\nConnection: close": "HTTP/1.1 204",
 			"Transfer-Encoding: chunked\r\n\r\n0":    "HTTP/1.1 101",
 		} {
-			conn, err := c.dial(c.Context(), "n1")
-			must(c.T, err)
+			conn := c.connect()
 			timeout := time.AfterFunc(time.Second, func() { conn.Close() })
 			fmt.Fprint(conn, "GET /stream HTTP/1.1\r\nHost: n1\r\nConnection: Upgrade\r\n"+
 				"Upgrade: maelstrom\r\n"+empty+"\r\n\r\n")

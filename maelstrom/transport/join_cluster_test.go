@@ -93,13 +93,9 @@ func (c *raftCluster) start(l launch) *raftProcess {
 	if p.disk == nil {
 		p.disk = &raftDisk{dir: filepath.Join(c.TempDir(), l.name)}
 	}
-	cfg := config{
-		cluster: "test", linkName: "test", name: l.name, nodes: []string{l.name},
-		addresses: map[string]string{l.name: addressOf(l.name)}, bootstrap: !l.isLocal,
-		own:     &Own{Founders: p.disk.voters, Start: p.startNode},
-		timeout: time.Second, dial: c.network.dialFrom(l.name),
-		log: slog.New(slog.NewTextHandler(p.logs, nil)),
-	}
+	cfg := c.network.configOf(l.name, addressOf(l.name))
+	cfg.own, cfg.bootstrap = &Own{Founders: p.disk.voters, Start: p.startNode}, !l.isLocal
+	cfg.dial, cfg.log = c.network.dialFrom(l.name), slog.New(slog.NewTextHandler(p.logs, nil))
 	for _, peer := range l.peers {
 		cfg.nodes, cfg.addresses[peer] = l.peers, l.site+addressOf(peer)
 	}

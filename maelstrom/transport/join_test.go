@@ -25,16 +25,14 @@ const (
 	removeN3  = `{"type":"remove","node":"n3"}`
 )
 
-var three = []string{"n1", "n2", "n3"}
-
 // The new node skips addresses that do not answer. Old command lines need not mention it.
 func TestJoinAddsVoter(t *testing.T) {
 	inRaftCluster(t, "n1 n2 n3", nil, func(c *raftCluster) {
 		c.join("n4", "n9", "n4", "n2")
 		c.awaitMembers("n1", "n1 n2 n3 n4")
 		c.end("n3")
-		for _, name := range three[:2] {
-			c.start(launch{name: name, peers: three, disk: c.end(name)})
+		for _, name := range threeNodes[:2] {
+			c.start(launch{name: name, peers: threeNodes, disk: c.end(name)})
 		}
 		c.succeed("n4", readFirst)
 	})
@@ -71,8 +69,8 @@ func TestJoinWaitsForMajority(t *testing.T) {
 // All initial voters are replaced under their names, and the data survives.
 func TestJoinTakesRemovedName(t *testing.T) {
 	inRaftCluster(t, "n1 n2 n3", nil, func(c *raftCluster) {
-		for i, name := range three {
-			other := three[(i+1)%3]
+		for i, name := range threeNodes {
+			other := threeNodes[(i+1)%3]
 			c.end(name)
 			c.expectExit(c.join(name, other), "first run 'maelraft member remove")
 			c.succeed(other, `{"type":"remove","node":"`+name+`"}`)
@@ -247,7 +245,7 @@ func TestNodeChangesAddress(t *testing.T) {
 		c.start(launch{name: "n1", address: "new:1", disk: c.end("n1")})
 		c.awaitMembers("n2", "n1=new:1 n2 n3")
 		c.end("n3")
-		c.start(launch{name: "n2", peers: three, disk: c.end("n2")}) // with the old address of n1
+		c.start(launch{name: "n2", peers: threeNodes, disk: c.end("n2")}) // with the old address of n1
 		c.succeed("n2", readFirst)
 		c.awaitMembers("n2", "n1=new:1 n2 n3")
 	})
@@ -289,7 +287,7 @@ func TestJoinIsRefusedWithOldRelease(t *testing.T) {
 		time.Sleep(time.Second)
 		c.awaitMembers("n1", "n1= n2= n3=")
 
-		c.start(launch{name: "n3", peers: three, disk: c.end("n3")})
+		c.start(launch{name: "n3", peers: threeNodes, disk: c.end("n3")})
 		c.awaitMembers("n1", "n1 n2 n3")
 		c.join("n4", "n2")
 		c.awaitMembers("n1", "n1 n2 n3 n4")
@@ -300,8 +298,8 @@ func TestJoinIsRefusedWithOldRelease(t *testing.T) {
 func TestJoinWaitsForMemberOfUnknownRelease(t *testing.T) {
 	inRaftCluster(t, "n1 n2 n3", asOldRelease("n3"), func(c *raftCluster) {
 		c.end("n3")
-		for _, name := range three[:2] {
-			c.start(launch{name: name, peers: three, disk: c.end(name)})
+		for _, name := range threeNodes[:2] {
+			c.start(launch{name: name, peers: threeNodes, disk: c.end(name)})
 		}
 		c.awaitLog(c.join("n4", "n2"), "no link with n3, which may run an old release")
 		reply := c.call("n1", `{"type":"add_learner","node":"n5","address":"n5:4000"}`)
@@ -318,8 +316,8 @@ func TestJoinWhileUpgradedMemberIsDown(t *testing.T) {
 	inRaftCluster(t, "n1 n2 n3", nil, func(c *raftCluster) {
 		c.awaitMembers("n2", "n1 n2 n3")
 		c.end("n3")
-		for _, name := range three[:2] {
-			c.start(launch{name: name, peers: three, disk: c.end(name)})
+		for _, name := range threeNodes[:2] {
+			c.start(launch{name: name, peers: threeNodes, disk: c.end(name)})
 		}
 		c.join("n4", "n2")
 		c.awaitMembers("n1", "n1 n2 n3 n4")

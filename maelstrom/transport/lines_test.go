@@ -54,11 +54,10 @@ func TestLoadLeavesRoom(t *testing.T) {
 // runAlone runs a node and returns why it has ended.
 func runAlone(t *testing.T, node Node) error {
 	t.Helper()
-	network := newFakeNetwork()
-	return newMember(config{
-		name: "n1", nodes: []string{"n1"}, addresses: map[string]string{"n1": "n1"}, node: node, restart: true,
-		initTimeout: initTimeout, timeout: time.Second, dial: network.dialFrom("n1"), log: slog.New(slog.DiscardHandler),
-	}).serve(t.Context(), network.listen("n1"), func() { t.Error("it is up") })
+	m := newLoneMember(func(c *config) {
+		c.node, c.restart, c.initTimeout = node, true, initTimeout
+	})
+	return m.serve(t.Context(), newFakeNetwork().listen("n1"), func() { t.Error("it is up") })
 }
 
 // A node that fails before init_ok is not restarted, and the error says why.
@@ -68,10 +67,7 @@ func TestNodeThatFailsInit(t *testing.T) {
 		"no module named x": func(context.Context, io.Reader, io.Writer, io.Writer) error {
 			return errors.New("no module named x")
 		},
-		"it has not answered init within 10s": func(ctx context.Context, _ io.Reader, _, _ io.Writer) error {
-			<-ctx.Done()
-			return nil
-		},
+		"it has not answered init within 10s": silent,
 		"unfinished line is: {}": func(ctx context.Context, _ io.Reader, out, _ io.Writer) error {
 			_, _ = io.WriteString(out, "{}")
 			<-ctx.Done()
@@ -122,9 +118,7 @@ func TestShutdownAnswersPendingRequests(t *testing.T) {
 		start := time.Now()
 		time.AfterFunc(time.Second/2, c.stop)
 		c.ask("n1", `{"type":"later"}`, 200, `"by":"n1"`)
-		if took := time.Since(start); took != time.Second {
-			t.Errorf("the answer took %v", took)
-		}
+		c.wantElapsed(start, time.Second)
 	})
 }
 
@@ -134,8 +128,6 @@ func TestProgramsAnswerInTime(t *testing.T) {
 		start := time.Now()
 		c.ask("n1", `{"type":"echo","via":"nobody"}`, 501, "")
 		c.ask("n1", `{"type":"silence"}`, 504, `"code":0`)
-		if took := time.Since(start); took != time.Second {
-			t.Errorf("the answers took %v", took)
-		}
+		c.wantElapsed(start, time.Second)
 	})
 }

@@ -2,8 +2,6 @@ package transport
 
 import (
 	"bufio"
-	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -12,7 +10,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -64,9 +61,7 @@ func TestDistantNodes(t *testing.T) {
 						}
 						time.Sleep(mesh.PingInterval)
 					}
-					c.network.cut("n1", "n2", true)
-					time.Sleep(20 * time.Second)
-					c.network.cut("n1", "n2", false)
+					c.network.cutFor("n1", "n2", 20*time.Second)
 				}
 			})
 		})
@@ -80,9 +75,7 @@ func TestLostWhileDown(t *testing.T) {
 		time.Sleep(time.Second)
 		start := time.Now()
 		c.ask("n1", viaN2, 504, `{"type":"error","code":0,`)
-		if took := time.Since(start); took != backend.ChangeTimeoutFactor*time.Second {
-			t.Errorf("the answer took %v", took)
-		}
+		c.wantElapsed(start, backend.ChangeTimeoutFactor*time.Second)
 		c.ask("n1", `{"type":"echo"}`, 200, `"by":"n1"`)
 		if dropped := c.members["n1"].mesh.Status()["n2"].Dropped; dropped != 1 {
 			t.Errorf("%d messages were dropped", dropped)
@@ -94,9 +87,7 @@ func TestLostWhileDown(t *testing.T) {
 func TestLeavingNodeMakesNoLinks(t *testing.T) {
 	inCluster(t, 3, nil, func(c *testCluster) {
 		c.members["n1"].mesh.Leave()
-		c.network.cut("n1", "n2", true)
-		time.Sleep(time.Second)
-		c.network.cut("n1", "n2", false)
+		c.network.cutFor("n1", "n2", time.Second)
 		time.Sleep(time.Second)
 		toN2, fromN2 := c.up("n1", "n2")
 		if toN3, _ := c.up("n1", "n3"); toN2 || !fromN2 || !toN3 {
@@ -213,13 +204,9 @@ func TestRefusedLinks(t *testing.T) {
 		fmt.Fprint(second, "ping 0\n")
 		start := time.Now()
 		_, _ = io.Copy(io.Discard, first)
-		if took := time.Since(start); took != 0 {
-			t.Errorf("the first connection lived on for %v", took)
-		}
+		c.wantElapsed(start, 0)
 		_, _ = io.Copy(io.Discard, second)
-		if took := time.Since(start); took != mesh.MaxSilence {
-			t.Errorf("the second connection was silent for %v", took)
-		}
+		c.wantElapsed(start, mesh.MaxSilence)
 		_, status, _ = c.upgrade(map[string]string{"Link-Life": "b"}) // now it is the only one
 		if status != http.StatusSwitchingProtocols {
 			t.Error(status)
@@ -237,9 +224,7 @@ func TestLinksAreLogged(t *testing.T) {
 		}
 	}
 	inCluster(t, 2, change, func(c *testCluster) {
-		c.network.cut("n1", "n2", true)
-		time.Sleep(20 * time.Second)
-		c.network.cut("n1", "n2", false)
+		c.network.cutFor("n1", "n2", 20*time.Second)
 		time.Sleep(time.Second)
 		var told []string
 		for line := range strings.Lines(log.String()) {
@@ -262,46 +247,31 @@ func TestLinksAreLogged(t *testing.T) {
 // told while a long one arrives.
 func TestLinkedPeers(t *testing.T) {
 	const fromN2 = `{"src":"n2","dest":"n1","body":`
-	var told, talks atomic.Int64
+	input := &logText{}
 	change := func(c *config) {
-		if c.name != "n1" {
-			return
-		}
-		c.node = func(ctx context.Context, in io.Reader, out, logs io.Writer) error {
-			context.AfterFunc(ctx, func() { in.(io.Closer).Close() })
-			seen, end := io.Pipe()
-			defer end.Close()
-			go func() { _ = toy(ctx, seen, out, logs) }()
-			for lines := bufio.NewScanner(in); lines.Scan(); {
-				if strings.Contains(lines.Text(), fromN2+`{"type":"linked"}}`) {
-					told.Add(1)
-				}
-				if strings.Contains(lines.Text(), fromN2+`{"type":"talks"}}`) {
-					talks.Add(1)
-				}
-				fmt.Fprintln(end, lines.Text())
-			}
-			return errors.New("closed")
+		if c.name == "n1" {
+			c.node = watchedToy(input)
 		}
 	}
 	inCluster(t, 2, change, func(c *testCluster) {
-		second := func(when string, least, most int64) {
+		second := func(when string, least, most int) (talks int) {
 			t.Helper()
 			time.Sleep(mesh.MaxSilence + mesh.PingInterval)
-			told.Store(0)
-			talks.Store(0)
+			before := len(input.String())
 			time.Sleep(time.Second)
-			if n := told.Load(); n < least || n > most {
+			told := input.String()[before:]
+			if n := strings.Count(told, fromN2+`{"type":"linked"}}`); n < least || n > most {
 				t.Errorf("%s: told %d times in a second", when, n)
 			}
+			return strings.Count(told, fromN2+`{"type":"talks"}}`)
 		}
 		second("at first", 9, 11)
 		long := []byte(strings.Repeat("x", 200_000))
 		for from, to := range map[string]string{"n1": "n2", "n2": "n1"} {
 			c.network.slow.Store(true)
 			c.members[from].mesh.SendLine(to, "", long)
-			second("while "+from+" sends a long line", 6, 11) // each write takes 50 ms, too
-			if n := talks.Load(); (n > 5) != (from == "n2") {
+			n := second("while "+from+" sends a long line", 6, 11) // each write takes 50 ms, too
+			if (n > 5) != (from == "n2") {
 				t.Errorf("%s sends a long line: told %d times that n2 talks", from, n)
 			}
 			c.network.slow.Store(false)

@@ -26,14 +26,11 @@ type linkedNode struct {
 func inNetwork(t *testing.T, test func(c *testCluster)) { inCluster(t, 0, nil, test) }
 
 // startAt starts the node with a member ID at an address. It has data of a cluster that began with
-// n1 and n2, and no --peers. The caller stops it.
+// n1 and n2, and no --peers.
 func (c *testCluster) startAt(id, address string, changes ...func(*config)) linkedNode {
 	name, incarnation := backend.SplitID(id)
-	cfg := config{
-		cluster: "test", linkName: "test", name: name, incarnation: incarnation, timeout: time.Second,
-		nodes: []string{name}, addresses: map[string]string{name: address},
-		dial: c.network.dialFrom(address), log: slog.New(slog.DiscardHandler),
-	}
+	cfg := c.network.configOf(name, address)
+	cfg.incarnation = incarnation
 	n := linkedNode{calls: &logText{}}
 	inProcess(n.calls)(&cfg)
 	cfg.identity.ID, cfg.own.Founders = "id-of-"+strings.ReplaceAll(id, "@", "-"), []string{"n1", "n2"}
@@ -43,6 +40,7 @@ func (c *testCluster) startAt(id, address string, changes ...func(*config)) link
 	n.member = newMember(cfg)
 	l := c.network.listen(address)
 	n.stop = start(c.Context(), func(ctx context.Context) { _ = n.serve(ctx, l, func() {}) })
+	c.stops = append(c.stops, n.stop)
 	time.Sleep(time.Millisecond)
 	return n
 }
@@ -107,7 +105,6 @@ func withPeers(addresses map[string]string) func(*config) {
 func TestLinksFollowMembership(t *testing.T) {
 	inNetwork(t, func(c *testCluster) {
 		n1 := c.startAt("n1", "a", withPeers(map[string]string{"n2": "b"}))
-		defer n1.stop()
 		n3 := c.startAt("n3@x", "c")
 		n1.report(1, "n1=a", "n2", "n3@x=c")
 		c.wantLinked(n1, n3, true)
@@ -122,7 +119,6 @@ func TestLinksFollowMembership(t *testing.T) {
 		c.wantPeers(n1, "n2") // of --peers, because a recorder has no leader
 
 		n3 = c.startAt("n3@x", "c")
-		defer n3.stop()
 		n3.report(1, "n1=a", "n3@x=c")
 		c.wantLinked(n1, n3, true)
 	})
@@ -134,8 +130,6 @@ func TestNodeThatIsBehindAnswers(t *testing.T) {
 		t.Run(id, func(t *testing.T) {
 			inNetwork(t, func(c *testCluster) {
 				n1, n2 := c.startAt("n1", "a"), c.startAt(id, "new")
-				defer n1.stop()
-				defer n2.stop()
 				c.network.cut("a", "old", true)
 				n1.report(1, "n1=a", "n2=old")
 				n2.report(5, "n1=a", id+"=new")
@@ -153,8 +147,6 @@ func TestOldIncarnationLosesItsLink(t *testing.T) {
 			inNetwork(t, func(c *testCluster) {
 				n1 := c.startAt("n1", "a", withPeers(map[string]string{"n2": "old"}))
 				old := c.startAt("n2", "old")
-				defer n1.stop()
-				defer old.stop()
 				n1.report(1, "n1=a", "n2=old")
 				old.report(1, "n1=a", "n2=old")
 				c.wantLinked(n1, old, true)
@@ -164,7 +156,6 @@ func TestOldIncarnationLosesItsLink(t *testing.T) {
 					c.wantLinkError(old, "n1", "n2 is not a member: n1 knows another n2, n2@x")
 				}
 				current := c.startAt("n2@x", "new")
-				defer current.stop()
 				current.report(5, "n1=a", "n2@x=new")
 				c.wantLinked(n1, current, true)
 				c.wantLinked(n1, old, false)
@@ -179,9 +170,6 @@ func TestOldIncarnationLosesItsLink(t *testing.T) {
 func TestUncommittedConfigurationLocksNoMemberOut(t *testing.T) {
 	inNetwork(t, func(c *testCluster) {
 		n1, old, current := c.startAt("n1", "a"), c.startAt("n2", "old"), c.startAt("n2@x", "new")
-		defer n1.stop()
-		defer old.stop()
-		defer current.stop()
 		n1.reportAt(backend.Position{Term: 1, Index: 1100}, "n1=a", "n2=old")
 		old.reportAt(backend.Position{Term: 1, Index: 1100}, "n1=a", "n2=old")
 		current.reportAt(backend.Position{Term: 2, Index: 1005}, "n1=a", "n2@x=new")
@@ -198,11 +186,9 @@ func TestJoinedNodeOfAnotherClusterIsRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inNetwork(t, func(c *testCluster) {
 				n1, ours := c.startAt("n1", "a"), c.startAt("n3@x", "c")
-				defer ours.stop()
 				n1.report(1, "n1=a", "n3@x=c")
 				n1.stop() // n3 remembers it
 				theirs := c.startAt("n4@y", "d", change)
-				defer theirs.stop()
 				theirs.report(9, "n3@z=c", "n4@y=d")
 				c.wantLinked(ours, theirs, false)
 				c.wantLinkError(theirs, "n3", "another cluster of the same name")
@@ -217,12 +203,9 @@ func TestMovedClusterPrefersCommandLine(t *testing.T) {
 	inNetwork(t, func(c *testCluster) {
 		peers := withPeers(map[string]string{"n1": "new1", "n2": "new2"})
 		n1, original := c.startAt("n1", "new1", peers), c.startAt("n2", "old2")
-		defer n1.stop()
-		defer original.stop()
 		n1.report(1, "n1=old1", "n2=old2")
 		c.wantPeers(original)
 		n2 := c.startAt("n2", "new2", peers)
-		defer n2.stop()
 		time.Sleep(time.Second)
 		c.wantLinked(n1, n2, true)
 		c.wantPeers(original)
@@ -234,11 +217,9 @@ func TestMovedClusterPrefersCommandLine(t *testing.T) {
 func TestRemovedNodeWithoutDataIsTold(t *testing.T) {
 	inNetwork(t, func(c *testCluster) {
 		n1 := c.startAt("n1", "a", func(c *config) { c.identity.Peers["n2"] = "another-n2" })
-		defer n1.stop()
 		n1.report(2, "n1=a")
 		n2 := c.startAt("n2", "b", withPeers(map[string]string{"n1": "a"}),
 			func(c *config) { c.own.Founders = nil })
-		defer n2.stop()
 		ctx, cancel := context.WithTimeout(c.Context(), time.Second)
 		defer cancel()
 		if _, _, err := n2.mesh.Join(ctx); err == nil || !strings.Contains(err.Error(), "--join") {
@@ -251,7 +232,6 @@ func TestRemovedNodeWithoutDataIsTold(t *testing.T) {
 func TestReleasesOfPeers(t *testing.T) {
 	inNetwork(t, func(c *testCluster) {
 		n1, n2 := c.startAt("n1", "n1"), c.startAt("n3", "c")
-		defer n1.stop()
 		n1.report(1, "n1=n1", "n2", "n3=c", "n4=d")
 		n2.stop()
 		conn, _, _ := c.upgrade(nil) // as n2 of release 2
@@ -275,8 +255,6 @@ func TestUnknownNodeNeedsItsCertificate(t *testing.T) {
 	inNetwork(t, func(c *testCluster) {
 		certify(c.T, dir, "n1=n1", "n3=n3") // in virtual time
 		n1, n4 := c.startAt("n1", "n1", as("n1")), c.startAt("n4@x", "n4", as("n3"))
-		defer n1.stop()
-		defer n4.stop()
 		n4.report(1, "n1=n1", "n4@x=n4")
 		c.wantLinkError(n4, "n1", "the certificate belongs to n3, not to n4")
 		c.wantPeers(n1)

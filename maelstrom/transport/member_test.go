@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
@@ -149,12 +148,10 @@ func (unclosable) Close() error { return io.ErrShortWrite }
 
 func TestFailedCloseFailsServe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := newMember(config{
-			name: "n1", nodes: []string{"n1"}, timeout: time.Second,
-			log: slog.New(slog.DiscardHandler),
-			own: &Own{Start: func(cluster backend.Cluster) (backend.Backend, error) {
+		m := newLoneMember(func(c *config) {
+			c.own = &Own{Start: func(cluster backend.Cluster) (backend.Backend, error) {
 				return unclosable{recorder{cluster, &logText{}}}, nil
-			}},
+			}}
 		})
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
@@ -167,10 +164,7 @@ func TestFailedCloseFailsServe(t *testing.T) {
 
 // A node serves nothing from the moment of a conflict, although it has yet to be stopped.
 func TestConflictEndsService(t *testing.T) {
-	m := newMember(config{
-		name: "n1", nodes: []string{"n1"}, log: slog.New(slog.DiscardHandler),
-		own: &Own{Start: failToStart},
-	})
+	m := newLoneMember(func(c *config) { c.own = &Own{Start: failToStart} })
 	var node backend.Backend = recorder{log: &logText{}}
 	m.running.Store(&node)
 	if m.backend() == nil {

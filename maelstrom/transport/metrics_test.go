@@ -13,21 +13,6 @@ import (
 	"maelraft/maelstrom/internal/server/mesh"
 )
 
-// get returns the status and the text of a page.
-func (c *testCluster) get(url string) (status int, text string) {
-	c.Helper()
-	response, err := c.client.Get("http://" + url)
-	if err != nil {
-		c.Fatal(err)
-	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	if err != nil {
-		c.Fatal(err)
-	}
-	return response.StatusCode, string(body)
-}
-
 // A tester can read how many messages the nodes have sent to each other.
 func TestRemoteMessages(t *testing.T) {
 	inCluster(t, 3, nil, func(c *testCluster) {
@@ -132,10 +117,6 @@ func TestHealth(t *testing.T) {
 
 // A node that is still waiting for its peers is alive, and not ready.
 func TestHealthBeforeStart(t *testing.T) {
-	silent := func(ctx context.Context, _ io.Reader, _, _ io.Writer) error {
-		<-ctx.Done()
-		return nil
-	}
 	inCluster(t, 1, func(c *config) { c.node = silent }, func(c *testCluster) {
 		live, _ := c.get("n1/livez")
 		if ready, _ := c.get("n1/readyz"); live != http.StatusOK || ready != http.StatusServiceUnavailable {

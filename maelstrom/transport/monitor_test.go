@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,16 +15,10 @@ import (
 // withoutQuorum runs a test with a node whose reads fail only at the client timeout. It has the
 // probes at the addresses n1 and side.
 func withoutQuorum(t *testing.T, timeout time.Duration, test func(c *testCluster)) {
-	side := newFakeNetwork()
 	inCluster(t, 1, func(c *config) {
 		c.node, c.timeout = scripted(`{"type":"status_ok"}`, ""), timeout
-		c.metricsListener, c.maxConnections = side.listen("side"), httpapi.MonitoringLimit()
-	}, func(c *testCluster) {
-		c.network.mu.Lock()
-		c.network.listeners["side"] = side.listeners["side"]
-		c.network.mu.Unlock()
-		test(c)
-	})
+		c.maxConnections = httpapi.MonitoringLimit()
+	}, test)
 }
 
 func TestSlowProbeGetsItsReply(t *testing.T) {
@@ -45,14 +40,8 @@ func TestIdleConnectionsDoNotDelayProbes(t *testing.T) {
 	withoutQuorum(t, time.Second, func(c *testCluster) {
 		for _, address := range []string{"n1", "side"} {
 			c.client.CloseIdleConnections() // the client would repeat a request on a reused one
-			inProgress := make(chan error)
-			go func() {
-				response, err := c.client.Get("http://" + address + "/readyz")
-				if err == nil {
-					response.Body.Close()
-				}
-				inProgress <- err
-			}()
+			var inProgress sync.WaitGroup
+			inProgress.Go(func() { c.get(address + "/readyz") }) // fails if its connection ends
 			synctest.Wait()
 
 			began, limit := time.Now(), httpapi.MonitoringLimit()
@@ -73,9 +62,7 @@ func TestIdleConnectionsDoNotDelayProbes(t *testing.T) {
 				c.Errorf("%s: livez %d after %v, with %d connections closed",
 					address, status, took, len(closed))
 			}
-			if err := <-inProgress; err != nil {
-				c.Errorf("%s: %v", address, err)
-			}
+			inProgress.Wait()
 		}
 	})
 }

@@ -63,6 +63,13 @@ func (n *fakeNetwork) cut(a, b string, cut bool) {
 	n.cuts[[2]string{a, b}], n.cuts[[2]string{b, a}] = cut, cut
 }
 
+// cutFor cuts the link between two machines, and heals it after some time.
+func (n *fakeNetwork) cutFor(a, b string, d time.Duration) {
+	n.cut(a, b, true)
+	time.Sleep(d)
+	n.cut(a, b, false)
+}
+
 func (n *fakeNetwork) isCut(a, b string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -110,6 +117,28 @@ func distant(dial sockets.Dialer, trip time.Duration) sockets.Dialer {
 		return here, nil
 	}
 }
+
+// buffered is a connection whose writes do not wait for the reader. In a TLS handshake, both ends
+// may write at once.
+type buffered struct {
+	net.Conn
+	queue net.Conn
+}
+
+func buffer(dial sockets.Dialer) sockets.Dialer {
+	return func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := dial(ctx, address)
+		if err != nil {
+			return nil, err
+		}
+		queue, end := net.Pipe()
+		go carry(end, conn, 0)
+		return buffered{conn, queue}, nil
+	}
+}
+
+func (b buffered) Write(p []byte) (int, error) { return b.queue.Write(p) }
+func (b buffered) Close() error                { return b.queue.Close() }
 
 // carry copies from one connection to another, with a delay.
 func carry(from, to net.Conn, late time.Duration) {

@@ -33,8 +33,7 @@ func TestDroppedWriteIsNoSuccess(t *testing.T) {
 			{"GET /" + header + "\r\n", "200", "This is n1"},
 			{"GET / HTTP/1.0\r\n\r\n", "200", "This is n1"},
 		} {
-			conn, err := c.dial(c.Context(), "n1")
-			must(c.T, err)
+			conn := c.connect()
 			fmt.Fprint(conn, test.request)
 			response, _ := io.ReadAll(conn)
 			conn.Close()

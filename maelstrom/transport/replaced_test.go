@@ -15,7 +15,6 @@ func loggingTo(text *logText) func(*config) {
 func TestReplacedNodeSaysSo(t *testing.T) {
 	inNetwork(t, func(c *testCluster) {
 		n1 := c.startAt("n1", "a")
-		defer n1.stop()
 		n1.report(5, "n1=a", "n3@x=c")
 		for id, errors := range map[string]int{"n3": 1, "n3@y": 0} {
 			log := &logText{}

@@ -43,7 +43,6 @@ func TestServices(t *testing.T) {
 
 // slowServices returns services whose node takes some time to start, and a queue for their replies.
 func slowServices(t *testing.T, late time.Duration) (*services, *bounded.Queue) {
-	ctx, stop := context.WithCancel(t.Context())
 	s := newServices(config{
 		name: "n1", nodes: []string{"n1"}, bootstrap: true, timeout: time.Second, log: slog.New(slog.DiscardHandler),
 		own: &Own{Node: func(int) Node {
@@ -53,15 +52,7 @@ func slowServices(t *testing.T, late time.Duration) (*services, *bounded.Queue) 
 			}
 		}},
 	})
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		s.run(ctx)
-	}()
-	t.Cleanup(func() {
-		stop()
-		<-ended
-	})
+	t.Cleanup(start(t.Context(), s.run))
 	return s, bounded.NewQueue()
 }
 

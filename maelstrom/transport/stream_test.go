@@ -33,10 +33,7 @@ func (c *testCluster) stream(url string) *testStream {
 // streamWith begins a stream with another header.
 func (c *testCluster) streamWith(url, header string) *testStream {
 	c.Helper()
-	conn, err := c.dial(c.Context(), "n1")
-	if err != nil {
-		c.Fatal(err)
-	}
+	conn := c.connect()
 	fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: n1\r\nConnection: Upgrade\r\nUpgrade: maelstrom\r\n%s\r\n", url, header)
 	s := &testStream{c.T, conn, bufio.NewReader(conn)}
 	if response, err := http.ReadResponse(s.in, nil); err != nil || response.StatusCode != http.StatusSwitchingProtocols {
@@ -121,9 +118,7 @@ func TestStreamsWithNames(t *testing.T) {
 		start := time.Now()
 		s.wants(`"in_reply_to":7`)
 		s.wants(`"in_reply_to":7`)
-		if took := time.Since(start); took != time.Second {
-			t.Errorf("both took %v, and not as long as one", took)
-		}
+		c.wantElapsed(start, time.Second)
 	})
 }
 
@@ -179,9 +174,7 @@ func TestStreamsShareTheBudget(t *testing.T) {
 			t.Errorf("the node has %d requests", waiting)
 		}
 		c.ask("n1", `{"type":"echo"}`, 200, "echo_ok")
-		if took := time.Since(start); took > 0 {
-			t.Errorf("a client with one request waited for %v", took)
-		}
+		c.wantElapsed(start, 0)
 		fmt.Fprint(other, `{"type":"later"}`+"\n"+`{"type":"echo"}`+"\n")
 		other.wants("later_ok")
 		other.wants("echo_ok")
@@ -240,18 +233,11 @@ func TestShutdownAnswersStreams(t *testing.T) {
 func TestPagesHaveNoStreams(t *testing.T) {
 	inCluster(t, 1, nil, func(c *testCluster) {
 		for _, protocol := range []string{"", "websocket"} {
-			r, err := http.NewRequest(http.MethodGet, "http://n1/stream", nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			r.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {protocol}}
-			response, err := c.client.Do(r)
-			if err != nil {
-				t.Fatal(err)
-			}
-			response.Body.Close()
-			if response.StatusCode != http.StatusUpgradeRequired {
-				t.Errorf("%q: status %d", protocol, response.StatusCode)
+			status, _ := c.do(http.MethodGet, "n1/stream", nil, func(r *http.Request) {
+				r.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {protocol}}
+			})
+			if status != http.StatusUpgradeRequired {
+				t.Errorf("%q: status %d", protocol, status)
 			}
 		}
 	})

@@ -53,7 +53,6 @@ type secureCluster struct {
 
 func inSecureCluster(t *testing.T, nodes int, test func(c secureCluster)) {
 	s := secureCluster{dir: t.TempDir(), log: &logText{}}
-	side := newFakeNetwork()
 	inCluster(t, nodes, func(c *config) {
 		certify(t, s.dir, c.name+"="+c.name)
 		c.credentials, c.dial = sockets.NodeCredentials(s.dir, c.name), distant(c.dial, 0)
@@ -61,10 +60,9 @@ func inSecureCluster(t *testing.T, nodes int, test func(c secureCluster)) {
 		if c.name == "n1" {
 			s.reload = make(chan os.Signal)
 			c.log, c.supervision.reload = slog.New(slog.NewTextHandler(s.log, nil)), s.reload
-			c.metricsListener = side.listen("side:80")
 		}
 	}, func(c *testCluster) {
-		s.testCluster, c.dial = c, side.dialFrom("client")
+		s.testCluster = c
 		test(s)
 	})
 }
@@ -88,7 +86,7 @@ func (c secureCluster) wantLogged(count int, text string) {
 // still served on the stream, and on the HTTP connection.
 func (c secureCluster) open(dir string) (works func() (stream, keepAlive bool)) {
 	const echo = `{"type":"echo"}` + "\n"
-	dial := sockets.ClientCredentials(dir).Dial(distant(c.network.dialFrom("client"), 0))
+	dial := sockets.ClientCredentials(dir).Dial(distant(c.dial, 0))
 	connect := func() (exchange func(request, end string) bool) {
 		conn, err := dial(c.Context(), "n1")
 		must(c.T, err)
@@ -163,9 +161,7 @@ func TestExpiryEndsConnections(t *testing.T) {
 func TestLinksOutliveARenewedCertificate(t *testing.T) {
 	inSecureCluster(t, 2, func(c secureCluster) {
 		issue(c.T, c.dir, "n2", -time.Hour, 10*time.Second)
-		c.network.cut("n1", "n2", true) // so that the next links have that certificate
-		time.Sleep(2 * time.Second)
-		c.network.cut("n1", "n2", false)
+		c.network.cutFor("n1", "n2", 2*time.Second) // so that the next links have that certificate
 		time.Sleep(3 * time.Second)
 		certify(c.T, c.dir, "n2=n2")
 		time.Sleep(8 * time.Second)
@@ -305,11 +301,8 @@ func TestExitOnFailure(t *testing.T) {
 	for _, test := range []struct{ flag, failed bool }{{true, true}, {true, false}, {false, true}} {
 		synctest.Test(t, func(t *testing.T) {
 			status := fmt.Sprintf(`{"type":"status_ok","failed":%v}`, test.failed)
-			m := newMember(config{
-				name: "n1", nodes: []string{"n1"}, timeout: time.Second,
-				log:         slog.New(slog.DiscardHandler),
-				node:        scripted(status, ""),
-				supervision: supervision{exitOnFailure: test.flag},
+			m := newLoneMember(func(c *config) {
+				c.node, c.supervision.exitOnFailure = scripted(status, ""), test.flag
 			})
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()

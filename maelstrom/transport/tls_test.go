@@ -2,11 +2,9 @@ package transport
 
 import (
 	"bytes"
-	"context"
 	"io"
 	"io/fs"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -53,9 +51,7 @@ func TestTLS(t *testing.T) {
 			c.ask("n1", viaN2, 200, `"by":"n2"`)
 			c.ask("n3", viaN2, 200, `"by":"n2"`)
 			certify(t, dir, "n1=n1", "n2=n2", "n3=n3")
-			c.network.cut("n1", "n2", true)
-			time.Sleep(20 * time.Second)
-			c.network.cut("n1", "n2", false)
+			c.network.cutFor("n1", "n2", 20*time.Second)
 			time.Sleep(time.Second)
 		}
 	})
@@ -77,50 +73,6 @@ func (l *logText) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.bytes.String()
-}
-
-// buffered is a connection in memory whose writes do not wait for the reader. In a TLS handshake,
-// both ends may write at once.
-type buffered struct {
-	net.Conn
-	sent   chan []byte
-	closed chan struct{}
-	once   *sync.Once
-}
-
-func buffer(dial sockets.Dialer) sockets.Dialer {
-	return func(ctx context.Context, address string) (net.Conn, error) {
-		conn, err := dial(ctx, address)
-		if err != nil {
-			return nil, err
-		}
-		b := buffered{conn, make(chan []byte, 100), make(chan struct{}), &sync.Once{}}
-		go func() {
-			for {
-				select {
-				case p := <-b.sent:
-					_, _ = conn.Write(p)
-				case <-b.closed:
-					for len(b.sent) > 0 {
-						_, _ = conn.Write(<-b.sent)
-					}
-					conn.Close()
-					return
-				}
-			}
-		}()
-		return b, nil
-	}
-}
-
-func (b buffered) Write(p []byte) (int, error) {
-	b.sent <- bytes.Clone(p)
-	return len(p), nil
-}
-
-func (b buffered) Close() error {
-	b.once.Do(func() { close(b.closed) })
-	return nil
 }
 
 // A node with a wrong certificate gets no link. Both ends log the reason once for their own
