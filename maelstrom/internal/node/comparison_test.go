@@ -2,9 +2,7 @@ package node
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
-	"log/slog"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,9 +11,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/backend/drops"
 	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/maelstrom/service"
 	"maelraft/raft"
 )
 
@@ -72,29 +68,11 @@ func (c *servedNodes) start(name string, machine *flawed) {
 	if old := c.node(name); old != nil {
 		_ = old.Close()
 	}
-	s, err := NewService(service.Service[addition, addition]{
-		Name: "counter", New: func() service.Machine[addition, addition] { return machine },
-		Ops: map[string]service.Kind{"add": service.Write},
+	n := newTestNode(c.t, name, counterService(machine), func(cfg *Config) {
+		cfg.Send, cfg.Storage = c.linksOf(name), c.storages[name]
+		cfg.MembersChanged = func(backend.Position, []backend.Member) {}
+		cfg.Settings.Members, cfg.Settings.SnapshotEntries = []raft.NodeID{"n1", "n2", "n3"}, 5
 	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	log := slog.New(slog.DiscardHandler)
-	n, err := New(Config{
-		Cluster: backend.Cluster{
-			ID: name, Nodes: three, Send: c.linksOf(name),
-			MembersChanged: func(backend.Position, []backend.Member) {},
-		},
-		Settings: raft.Settings{
-			ID: raft.NodeID(name), Members: []raft.NodeID{"n1", "n2", "n3"}, Seed: uint64(name[1]),
-			SnapshotEntries: 5,
-		},
-		Service: s, Storage: c.storages[name], Drops: drops.New(log), Log: log,
-	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	c.t.Cleanup(func() { _ = n.Close() })
 	c.nodes.Store(name, n)
 	n.Start()
 }
@@ -239,9 +217,7 @@ func TestLeaderComparesByItself(t *testing.T) {
 			time.Sleep(6 * time.Second)
 			var got []string
 			for _, name := range three {
-				var s backend.Status
-				_ = json.Unmarshal(c.node(name).statusReply().Append(nil, nil), &s)
-				got = append(got, fmt.Sprint(s.Comparison.With(backend.Differs)))
+				got = append(got, fmt.Sprint(statusOf(c.node(name)).Comparison.With(backend.Differs)))
 			}
 			if strings.Join(got, " ") != want {
 				t.Errorf("got %v, want %s", got, want)
@@ -261,7 +237,7 @@ func FuzzHashMessages(f *testing.F) {
 	f.Add(`{"type":"proxy_ok","number":1,"hash":null}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		if body, err := jsonl.ParseObject([]byte(text)); err == nil {
-			newCounterNode(t, "n1", func(string, []byte) bool { return true }).Receive("n2", body)
+			newCounterNode(t, "n1", lose).Receive("n2", body)
 		}
 	})
 }

@@ -1,14 +1,12 @@
 package node
 
 import (
-	"encoding/json"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/raft"
 	"maelraft/raft/driver"
 )
 
@@ -30,20 +28,15 @@ func (d *hangingDisk) Sync() error {
 func TestLeaderWithHungDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := &hangingDisk{}
-		send := func(string, []byte) bool { return true }
-		n := newCounterNodeOn(t, disk, []raft.NodeID{"n1"}, "n1", send)
+		n := newSoleMember(t, counterService(&counter{}), disk)
 		n.Start()
-		status := func() (s backend.Status) {
-			_ = json.Unmarshal(n.statusReply().Append(nil, nil), &s)
-			return s
-		}
 		time.Sleep(5 * time.Second)
 		disk.hangs.Store(true)
 		if got := submit(n, "c1", 1, `{"type":"add","N":1}`); got.Code != 13 {
 			t.Errorf("the write that hangs gets %+v", got)
 		}
 		time.Sleep(3 * time.Second)
-		s := status()
+		s := statusOf(n)
 		if s.Role != "none" || s.HasLeader || s.Failed {
 			t.Errorf("the status is %+v", s)
 		}
@@ -56,7 +49,7 @@ func TestLeaderWithHungDisk(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Minute)
-		if s := status(); s.Role != "leader" || s.Disk != nil {
+		if s := statusOf(n); s.Role != "leader" || s.Disk != nil {
 			t.Errorf("after the recovery, the status is %+v", s)
 		}
 		got := submit(n, "c1", 3, `{"type":"get"}`).Append(nil, nil)

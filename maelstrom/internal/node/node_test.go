@@ -38,35 +38,57 @@ func (*memory) DataBytes() int64 { return 0 }
 
 var three = []string{"n1", "n2", "n3"}
 
-// newCounterNode returns one of three nodes, of which n1 and n2 are members.
-func newCounterNode(t *testing.T, id string, send func(to string, body []byte) bool) *Node {
-	return newCounterNodeOn(t, &memory{}, []raft.NodeID{"n1", "n2"}, id, send)
+// counterService replicates a machine.
+func counterService(m service.Machine[addition, addition]) service.Service[addition, addition] {
+	return service.Service[addition, addition]{
+		Name: "counter", New: func() service.Machine[addition, addition] { return m },
+		Ops: map[string]service.Kind{"add": service.Write, "get": service.Read},
+	}
 }
 
-func newCounterNodeOn(
-	t *testing.T, storage Storage, members []raft.NodeID, id string,
-	send func(to string, body []byte) bool,
+// newTestNode returns one of three nodes, of which n1 and n2 are members. Its messages are lost.
+// The function change edits that configuration.
+func newTestNode(
+	t *testing.T, id string, of service.Service[addition, addition], change func(*Config),
 ) *Node {
-	s, err := NewService(service.Service[addition, addition]{
-		Name: "counter", New: func() service.Machine[addition, addition] { return &counter{} },
-		Ops: map[string]service.Kind{"add": service.Write, "get": service.Read},
-	})
+	s, err := NewService(of)
 	if err != nil {
 		t.Fatal(err)
 	}
 	log := slog.New(slog.DiscardHandler)
-	n, err := New(Config{
-		Cluster: backend.Cluster{ID: id, Nodes: three, Send: send},
+	cfg := Config{
+		Cluster: backend.Cluster{ID: id, Nodes: three, Send: lose},
 		Settings: raft.Settings{
-			ID: raft.NodeID(id), Members: members, Seed: uint64(id[1]),
+			ID: raft.NodeID(id), Members: []raft.NodeID{"n1", "n2"}, Seed: uint64(id[1]),
 		},
-		Service: s, Storage: storage, Drops: drops.New(log), Log: log,
-	})
+		Service: s, Storage: &memory{}, Drops: drops.New(log), Log: log,
+	}
+	change(&cfg)
+	n, err := New(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = n.Close() })
 	return n
+}
+
+func lose(string, []byte) bool { return true }
+
+func newCounterNode(t *testing.T, id string, send func(to string, body []byte) bool) *Node {
+	return newTestNode(t, id, counterService(&counter{}), func(c *Config) { c.Send = send })
+}
+
+// newSoleMember returns n1 as the only member of its cluster.
+func newSoleMember(t *testing.T, of service.Service[addition, addition], storage Storage) *Node {
+	return newTestNode(t, "n1", of, func(c *Config) {
+		c.Storage, c.Settings.Members = storage, []raft.NodeID{"n1"}
+	})
+}
+
+// statusOf returns the reply to a status request.
+func statusOf(n *Node) (s backend.Status) {
+	_ = json.Unmarshal(n.statusReply().Append(nil, nil), &s)
+	return s
 }
 
 func submit(n *Node, client string, id int64, body string) backend.Reply {
@@ -115,7 +137,7 @@ func TestClusterWorksWithoutOverlay(t *testing.T) {
 
 func TestRejectedRequestsAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newCounterNode(t, "n3", func(string, []byte) bool { return true })
+		n := newCounterNode(t, "n3", lose)
 		n.Start()
 		const depth = maxForwardedDepth // and one more for the body
 		tooDeep := strings.Repeat("[", depth) + strings.Repeat("]", depth)
@@ -145,7 +167,7 @@ func TestRejectedRequestsAreCounted(t *testing.T) {
 // The pre-vote for a non-member has no echo, which is a reading of another node's clock: the
 // receiver would take the difference of two clocks for a round trip.
 func TestPreVoteGoesToNonMembers(t *testing.T) {
-	n := newCounterNode(t, "n1", func(string, []byte) bool { return true })
+	n := newCounterNode(t, "n1", lose)
 	preVote := raft.Message{Stamp: raft.Stamp{SentAt: 7, Echo: 5}}
 	preVote.To, preVote.Body = "n2", raft.PreVoteRequest{}
 	extra := preVote

@@ -55,8 +55,8 @@ func (d *failingDisk) Sync() error {
 func TestFailureIsLoggedAndReturnedWithItsRemedy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
-		disk, send := &failingDisk{}, func(string, []byte) bool { return true }
-		n := newCounterNodeOn(t, disk, []raft.NodeID{"n1"}, "n1", send)
+		disk := &failingDisk{}
+		n := newSoleMember(t, counterService(&counter{}), disk)
 		n.cfg.Log = slog.New(slog.NewTextHandler(&log, nil))
 		n.Start()
 		time.Sleep(5 * time.Second)

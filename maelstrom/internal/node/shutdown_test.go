@@ -7,8 +7,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"maelraft/raft"
 )
 
 // unclosable is a storage that cannot be closed.
@@ -18,8 +16,7 @@ func (*unclosable) Close() error { return io.ErrShortWrite }
 
 func TestCloseReturnsTheErrorOfTheStorage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		send := func(string, []byte) bool { return true }
-		n := newCounterNodeOn(t, &unclosable{}, []raft.NodeID{"n1"}, "n1", send)
+		n := newSoleMember(t, counterService(&counter{}), &unclosable{})
 		n.Start()
 		if err := n.Close(); !errors.Is(err, io.ErrShortWrite) {
 			t.Errorf("got %v", err)

@@ -3,7 +3,6 @@ package builtin
 import (
 	"testing"
 
-	"maelraft/kv"
 	"maelraft/kv/logs"
 	"maelraft/kv/set"
 	"maelraft/kv/txn"
@@ -12,11 +11,7 @@ import (
 
 func TestDigestIgnoresSpelling(t *testing.T) {
 	of := func(text string) uint64 {
-		element, err := kv.ParseValue([]byte(text))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return GSet().Digest(set.Command{Op: set.Add, Element: element})
+		return GSet().Digest(set.Command{Op: set.Add, Element: linKVValue(text)})
 	}
 	if of(`{"a":1.5,"b":"<"}`) != of(`{"b":"\u003c","a":1.50}`) {
 		t.Error("two spellings of one element have different digests")
