@@ -24,9 +24,7 @@ type attachedNodes struct {
 // remotes finds all nodes.
 func (c *testCluster) remotes() []*Remote {
 	remotes, err := findRemotes(c.Context(), []string{"n1:80", "http://n2:80/", "n3:80"}, nil, c.dial)
-	if err != nil {
-		c.Fatal(err)
-	}
+	must(c.T, err)
 	c.Cleanup(func() {
 		for _, r := range remotes {
 			r.Close()
@@ -130,9 +128,7 @@ func TestDistantRemotes(t *testing.T) {
 			return dial(ctx, address)
 		}
 		remotes, err := findRemotes(c.Context(), []string{"n1:80"}, nil, far)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		remotes[0].Close() // so that it needs another connection
 		defer remotes[0].Close()
 		answer := string(remotes[0].Ask(c.Context(), []byte(`{"type":"echo"}`)))

@@ -15,9 +15,7 @@ func TestCertificatesSuitApple(t *testing.T) {
 	certify(t, dir, "n1=127.0.0.1")
 	pair, err := tls.LoadX509KeyPair(
 		filepath.Join(dir, "n1", sockets.NodeFile), filepath.Join(dir, "n1", sockets.NodeKeyFile))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if validity := pair.Leaf.NotAfter.Sub(pair.Leaf.NotBefore); validity > 825*day {
 		t.Errorf("the certificate is valid for %d days", validity/day)
 	}

@@ -23,12 +23,8 @@ func (c *raftCluster) copyOf(disk *raftDisk) *raftDisk {
 	copied := &raftDisk{dir: filepath.Join(c.TempDir(), "copy"), voters: disk.voters}
 	saved, _ := disk.log.Load()
 	update := raft.Update{HardState: &saved.HardState, Entries: saved.Entries}
-	if err := copied.log.Write(update); err != nil {
-		c.Fatal(err)
-	}
-	if err := os.CopyFS(copied.dir, os.DirFS(disk.dir)); err != nil {
-		c.Fatal(err)
-	}
+	c.must(copied.log.Write(update))
+	c.must(os.CopyFS(copied.dir, os.DirFS(disk.dir)))
 	return copied
 }
 
@@ -212,9 +208,7 @@ func TestCopyOfRunningNodeStops(t *testing.T) {
 		c.expectValue(original, "first", "1")
 		time.Sleep(time.Second)
 		live.dir = filepath.Join(c.TempDir(), "live")
-		if err := os.CopyFS(live.dir, os.DirFS(disk.dir)); err != nil {
-			c.Fatal(err)
-		}
+		c.must(os.CopyFS(live.dir, os.DirFS(disk.dir)))
 		twin := c.start(launch{name: "n2", address: "new:4000", disk: live})
 		c.expectExit(twin, "which is running")
 		c.expectValue(original, "first", "1")
@@ -235,9 +229,7 @@ func TestSecondClusterStops(t *testing.T) {
 		c.end("n2")
 		c.expectExit(c.start(launch{name: "n1", disk: n1.disk}), "started a second cluster")
 
-		if err := os.Remove(filepath.Join(n1.disk.dir, mesh.ConflictFile)); err != nil {
-			c.Fatal(err)
-		}
+		c.must(os.Remove(filepath.Join(n1.disk.dir, mesh.ConflictFile)))
 		n1 = c.start(launch{name: "n1", disk: n1.disk})
 		c.grow("n1 n3", "n3") // a cluster of several only refuses a stray node
 		c.start(launch{name: "n2", disk: disk})

@@ -18,13 +18,3 @@ func TestDataDirLayout(t *testing.T) {
 		}
 	}
 }
-
-func TestDataDirRejectsUnknownPlaceholder(t *testing.T) {
-	o := Options{Local: 1, Port: 4000, ClientTimeout: 1000, ClusterName: "a", DataDir: "d/{node}"}
-	if err := o.Validate(); err != nil {
-		t.Fatal(err)
-	}
-	if o.DataDir = "d/{id}"; o.Validate() == nil {
-		t.Error("{id} was accepted")
-	}
-}

@@ -120,14 +120,16 @@ func TestHealthFindsTheMembers(t *testing.T) {
 	})
 }
 
-// The address of --metrics-addr has the probes before the node runs, and takes no requests.
+// A node that is still waiting for its peers is alive, and not ready. The address of --metrics-addr
+// has those probes too, and takes no requests.
 func TestProbesOnMetricsAddress(t *testing.T) {
 	inCluster(t, 1, func(c *config) { c.node = silent }, func(c *testCluster) {
 		for path, want := range map[string]int{
-			"livez": http.StatusOK, "readyz": http.StatusServiceUnavailable, "metrics": http.StatusOK,
-			"status": http.StatusNotFound, "stream": http.StatusNotFound, "backup": http.StatusNotFound,
+			"n1/livez": 200, "n1/readyz": 503,
+			"side/livez": 200, "side/readyz": 503, "side/metrics": 200,
+			"side/status": 404, "side/stream": 404, "side/backup": 404,
 		} {
-			if status, text := c.get("side/" + path); status != want {
+			if status, text := c.get(path); status != want {
 				t.Errorf("%s: %d %s", path, status, text)
 			}
 		}
@@ -169,9 +171,7 @@ func TestRestartWithoutPeers(t *testing.T) {
 	o := Options{ID: "n2", DataDir: t.TempDir()}
 	for _, o.Peers = range [][]string{{"n1=db1.test:1", "n2=db2.test:1"}, nil, nil} {
 		nodes, addresses, err := o.knownNodes()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		cfg := config{name: o.ID, addresses: addresses, own: &Own{}}
 		if err := o.configureNode(&cfg); err != nil || cfg.identity.Place != 1 {
 			t.Fatalf("--peers %q: %+v, %v", o.Peers, cfg.identity, err)

@@ -53,7 +53,7 @@ func TestHugeBodies(t *testing.T) {
 			body := &endless{}
 			announce := func(r *http.Request) { r.ContentLength = length }
 			status, _ := c.do(http.MethodPost, "n1", body, announce)
-			if status != http.StatusRequestEntityTooLarge || body.read.Load() > 2*backend.MaxRequest {
+			if status != 413 || body.read.Load() > 2*backend.MaxRequest {
 				t.Errorf("length %d: status %d after %d bytes", length, status, body.read.Load())
 			}
 		}
@@ -231,9 +231,7 @@ func TestIdleConnections(t *testing.T) {
 		var conns []net.Conn
 		for i := range 1000 {
 			conn, err := dial(c.Context(), "n1")
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			if i%10 == 0 {
 				fmt.Fprint(conn, "GET /link HTTP/1.1\r\nUpgrade: mael")
 			}

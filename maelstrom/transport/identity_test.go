@@ -38,22 +38,16 @@ func TestIdentityIsKeptWithTheData(t *testing.T) {
 	o := Options{Local: 2, DataDir: t.TempDir(), ID: "n2"}
 	open := func(name string) *mesh.Identity {
 		i, err := mesh.LoadIdentity(filepath.Join(o.DataDir, name))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		must(t, i.SaveIfNew())
 		return i
 	}
 	first := open("n2")
-	if err := open("n1").AddPeers(map[string]string{"n2": first.ID}); err != nil {
-		t.Fatal(err)
-	}
+	must(t, open("n1").AddPeers(map[string]string{"n2": first.ID}))
 	if again := open("n2"); again.ID != first.ID || open("n1").PeerID("n2") != first.ID || o.lostDataWitness() != "" {
 		t.Errorf("%v has become %v", first, again)
 	}
-	if err := os.RemoveAll(o.NodeDir()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.RemoveAll(o.NodeDir()))
 	if peer := o.lostDataWitness(); peer != "n1" {
 		t.Errorf("n2 has lost its data, and the witness is %q", peer)
 	}

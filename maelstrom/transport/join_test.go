@@ -130,9 +130,7 @@ func TestJoinRefusesVoterWithoutLog(t *testing.T) {
 		}
 		c.expectExit(restart(), "has no readable log")
 		c.expectExit(c.start(launch{name: "n4", disk: &raftDisk{dir: dir}}), "belongs to n3")
-		if err := os.Remove(filepath.Join(dir, join.RecordFile)); err != nil {
-			c.Fatal(err)
-		}
+		c.must(os.Remove(filepath.Join(dir, join.RecordFile)))
 		c.expectExit(restart(), "join.json is missing")
 	})
 }
@@ -245,7 +243,7 @@ func TestNodeChangesAddress(t *testing.T) {
 		c.start(launch{name: "n1", address: "new:1", disk: c.end("n1")})
 		c.awaitMembers("n2", "n1=new:1 n2 n3")
 		c.end("n3")
-		c.start(launch{name: "n2", peers: threeNodes, disk: c.end("n2")}) // with the old address of n1
+		c.start(launch{name: "n2", peers: threeNodes, disk: c.end("n2")}) // with n1's old address
 		c.succeed("n2", readFirst)
 		c.awaitMembers("n2", "n1=new:1 n2 n3")
 	})

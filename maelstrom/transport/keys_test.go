@@ -1,11 +1,9 @@
 package transport
 
 import (
-	"encoding/json"
-	"reflect"
 	"testing"
 
-	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/maelstrom/internal/node"
 )
 
 // Each workload has its keys in another place. They reach the cluster with the test's prefix, and
@@ -25,13 +23,9 @@ func TestKeysOfATest(t *testing.T) {
 		`{"type":"list_committed_offsets","keys":["1","2"]}`: `{"type":"list_committed_offsets","keys":["991","992"]}`,
 	} {
 		sent := renameKeys(split([]byte(here)), toCluster("99"))
-		if !sameJSON(sent, there) || !sameJSON(renameKeys(sent, fromCluster("99")), here) {
-			t.Errorf("%s becomes %s, and then %s", here, sent.Text(), renameKeys(sent, fromCluster("99")).Text())
+		back := renameKeys(sent, fromCluster("99")).Text()
+		if !node.EqualJSON(sent.Text(), []byte(there)) || !node.EqualJSON(back, []byte(here)) {
+			t.Errorf("%s becomes %s, and then %s", here, sent.Text(), back)
 		}
 	}
-}
-
-func sameJSON(a jsonl.Object, b string) bool {
-	var x, y any
-	return json.Unmarshal(a.Text(), &x) == nil && json.Unmarshal([]byte(b), &y) == nil && reflect.DeepEqual(x, y)
 }

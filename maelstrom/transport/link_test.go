@@ -144,10 +144,7 @@ func TestPeerNeverReads(t *testing.T) {
 // upgrade sends the handshake of a link, and returns the response.
 func (c *testCluster) upgrade(header map[string]string) (conn net.Conn, status int, text string) {
 	c.Helper()
-	conn, err := c.network.dialFrom("outsider")(c.Context(), "n1")
-	if err != nil {
-		c.Fatal(err)
-	}
+	conn = c.connect()
 	all := map[string]string{
 		"Connection": "Upgrade", "Upgrade": mesh.Protocol, "Link-Cluster": "test",
 		"Link-From": "n2", "Link-To": "n1", "Link-Life": "a",
@@ -159,9 +156,7 @@ func (c *testCluster) upgrade(header map[string]string) (conn net.Conn, status i
 	}
 	fmt.Fprint(conn, "\r\n")
 	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
-	if err != nil {
-		c.Fatal(err)
-	}
+	must(c.T, err)
 	if response.StatusCode != http.StatusSwitchingProtocols {
 		body, _ := io.ReadAll(response.Body)
 		text = string(body)

@@ -293,9 +293,7 @@ func TestOwnHostNameResolvesLate(t *testing.T) {
 			ID: "n1", Peers: []string{"n1=db1:4000"}, ClusterName: "test", ClientTimeout: 1000,
 			resolver: &lateResolver{},
 		}
-		if err := o.Validate(); err != nil {
-			c.Fatal(err)
-		}
+		must(c.T, o.Validate())
 		addresses := map[string]string{"n1": "db1:4000"}
 		got, err := o.awaitListenAddress(c.Context(), addresses, slog.New(slog.DiscardHandler))
 		if err != nil || got.Port != 4000 {

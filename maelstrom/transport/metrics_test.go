@@ -3,7 +3,6 @@ package transport
 import (
 	"context"
 	"io"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -113,14 +112,4 @@ func TestHealth(t *testing.T) {
 			})
 		})
 	}
-}
-
-// A node that is still waiting for its peers is alive, and not ready.
-func TestHealthBeforeStart(t *testing.T) {
-	inCluster(t, 1, func(c *config) { c.node = silent }, func(c *testCluster) {
-		live, _ := c.get("n1/livez")
-		if ready, _ := c.get("n1/readyz"); live != http.StatusOK || ready != http.StatusServiceUnavailable {
-			t.Errorf("livez %d, readyz %d", live, ready)
-		}
-	})
 }

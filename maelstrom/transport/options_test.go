@@ -33,6 +33,8 @@ func TestValidate(t *testing.T) {
 		{one(func(o *Options) { o.ID, o.Local, o.Peers, o.Port = "", 3, nil, 65535 }), "out of range"},
 		{one(func(o *Options) { o.ClientTimeout = 0 }), "--client-timeout"},
 		{one(func(o *Options) { o.ClusterName = "../x" }), "--cluster-name"},
+		{one(func(o *Options) { o.DataDir = "d/{node}" }), ""},
+		{one(func(o *Options) { o.DataDir = "d/{id}" }), "{id}"},
 		{one(func(o *Options) { o.DataFlag = "--dir" }), "--data-flag"},
 		{one(func(o *Options) { o.Bin = "nowhere" }), "--bin"},
 		{one(func(o *Options) { o.Host = "127.0.0.1" }), "--host needs --local"},
@@ -72,9 +74,7 @@ func TestOwnAddressIsLookedUpOnce(t *testing.T) {
 	o := Options{
 		ID: "n1", Peers: []string{"n1=localhost:4000"}, ClusterName: "test", ClientTimeout: 1000,
 	}
-	if err := o.Validate(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, o.Validate())
 	if a, err := o.listenAddress(nil); err != nil || a.Port != 4000 { // from the cache
 		t.Error(a, err)
 	}

@@ -136,13 +136,9 @@ func TestServicesAreNotAdvisedToJoin(t *testing.T) {
 		name: "n1", nodes: []string{"n1"}, own: &Own{}, cannotJoin: true,
 		log: slog.New(slog.DiscardHandler),
 	}
-	if err := cfg.openDirectory(d, nil, 0); err != nil {
-		t.Fatal(err)
-	}
+	must(t, cfg.openDirectory(d, nil, 0))
 	s := newServices(cfg)
-	if err := os.WriteFile(filepath.Join(d.path, "identity.json"), []byte("{"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(filepath.Join(d.path, "identity.json"), []byte("{"), 0o600))
 	damaged := cfg.openDirectory(d, nil, 0)
 	s.mesh.StopForLostEntries(io.EOF)
 	for _, err := range []error{damaged, cfg.lostLogError(d.path), s.mesh.Conflict()} {

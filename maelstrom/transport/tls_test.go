@@ -20,9 +20,7 @@ import (
 // certify makes certificates in a directory. In these tests a node's name is its address, too.
 func certify(t *testing.T, dir string, nodes ...string) {
 	t.Helper()
-	if err := (Certificates{dir, nodes}).Make(io.Discard); err != nil {
-		t.Fatal(err)
-	}
+	must(t, Certificates{dir, nodes}.Make(io.Discard))
 }
 
 // With TLS, a cluster works as without, also after a partition, and refuses clients without a
@@ -38,9 +36,7 @@ func TestTLS(t *testing.T) {
 	inCluster(t, 3, secure, func(c *testCluster) {
 		c.ask("n1", `{"type":"echo"}`, 400, "HTTPS")
 		remotes, err := findRemotes(c.Context(), []string{"n1:80"}, sockets.ClientCredentials(dir), c.dial)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		defer remotes[0].Close()
 		if answer := string(remotes[0].Ask(c.Context(), []byte(viaN2))); !strings.Contains(answer, `"by":"n2"`) {
 			t.Error(answer)
@@ -161,9 +157,7 @@ func TestClientCertificates(t *testing.T) {
 	expired := filepath.Join(dir, "expired.pem")
 	secure := func(c *config) {
 		certify(t, dir, "n1=n1")
-		if err := os.Rename(filepath.Join(dir, sockets.ClientFile), expired); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.Rename(filepath.Join(dir, sockets.ClientFile), expired))
 		time.Sleep(certificateValidity + time.Second)
 		certify(t, dir, "n1=n1")
 		certify(t, dir+"/foreign", "n1=n1")
@@ -210,9 +204,7 @@ func TestCheckCredentials(t *testing.T) {
 	certify(t, dir, "n1=10.0.0.1", "n1=db1.example.org", "n2=10.0.0.2")
 	broken := filepath.Join(dir, "n3")
 	certify(t, dir, "n3=10.0.0.3")
-	if err := os.Remove(filepath.Join(broken, sockets.AuthorityFile)); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.Remove(filepath.Join(broken, sockets.AuthorityFile)))
 	for _, test := range []struct{ dir, name, address, why string }{
 		{dir, "n1", "10.0.0.1:4000", ""},
 		{dir + "/n1", "n1", "db1.example.org:4000", ""},
@@ -283,8 +275,6 @@ func TestMoreCertificates(t *testing.T) {
 func read(t *testing.T, dir, name string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(dir, name))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return string(text)
 }
