@@ -217,7 +217,8 @@ func TestLeaderComparesByItself(t *testing.T) {
 			time.Sleep(6 * time.Second)
 			var got []string
 			for _, name := range three {
-				got = append(got, fmt.Sprint(statusOf(c.node(name)).Comparison.With(backend.Differs)))
+				s := statusOf(c.node(name))
+				got = append(got, fmt.Sprint(s.Comparison.With(backend.Differs)))
 			}
 			if strings.Join(got, " ") != want {
 				t.Errorf("got %v, want %s", got, want)

@@ -34,7 +34,7 @@ func TestQueueTryWrite(t *testing.T) {
 		}{
 			{100, "a", 0},
 			{100, "b,c", 2},    // c comes too soon
-			{3, "defgh", 3},    // the connection takes the slowServices
+			{3, "defgh", 3},    // the connection takes the beginning
 			{0, "i", 2},        // or nothing
 			{100, "j,k,l", 4},  // and goes on as before
 			{100, "m,n,-o", 4}, // o comes while WriteTo still writes

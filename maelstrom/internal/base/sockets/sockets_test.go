@@ -95,16 +95,7 @@ func TestHedged(t *testing.T) {
 
 // A connection that is not read takes what fits into its buffers, and never blocks.
 func TestNonBlockingWriter(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	conn, err := net.Dial("tcp", l.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
+	conn, _ := tcpPair(t)
 	write := NonBlockingWriter(conn)
 	if write == nil {
 		t.Skip("not on this system")

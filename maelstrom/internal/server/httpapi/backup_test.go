@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/base/sockets"
 )
 
 // backupNode sends a backup of backupParts parts, and then ends with an error, which may be nil.
@@ -51,16 +50,12 @@ func (l pipeListener) Accept() (net.Conn, error) {
 
 // serveBackups returns a function that requests a backup of a node on a new connection.
 func serveBackups(t *testing.T, node backend.Backend) func() (*http.Response, net.Conn) {
-	log, l := slog.New(slog.DiscardHandler), make(pipeListener)
-	e := NewEndpoint(EndpointConfig{
-		Node: func() backend.Backend { return node }, Timeout: time.Second, Log: log,
-	})
-	s := NewServer(t.Context(), Config{
-		Endpoint: e, MaxConnections: MaxConnections, Refusals: &sockets.RefusalLog{Log: log},
-	})
-	s.Routes.Handle("GET /backup", NewBackupHandler(e))
+	s, _ := newTestServer(t)
+	s.endpoint.Node = func() backend.Backend { return node }
+	s.endpoint.Log = slog.New(slog.DiscardHandler)
+	s.Routes.Handle("GET /backup", NewBackupHandler(s.endpoint))
+	l := make(pipeListener)
 	go func() { _ = s.Serve(l) }()
-	t.Cleanup(s.Close)
 	return func() (*http.Response, net.Conn) {
 		client, server := net.Pipe()
 		l <- server

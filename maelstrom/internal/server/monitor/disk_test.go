@@ -17,10 +17,11 @@ func statusWith(problem string) backend.Reply {
 		problem == "failed", problem))
 }
 
+// get requests a probe of n3, which runs, and whose replies come from a function.
 func get(path string, call func(isStatus bool) backend.Reply) *httptest.ResponseRecorder {
 	routes, response := http.NewServeMux(), httptest.NewRecorder()
 	Probes{
-		IsUp: func() bool { return true }, IsStopping: func() bool { return false },
+		Name: "n3", IsUp: func() bool { return true }, IsStopping: func() bool { return false },
 		Call: func(_ context.Context, request []byte) backend.Reply {
 			return call(strings.Contains(string(request), backend.TypeStatus))
 		},

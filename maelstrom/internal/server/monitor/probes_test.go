@@ -1,9 +1,7 @@
 package monitor
 
 import (
-	"context"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -28,16 +26,9 @@ func TestOnlyMembersAreReady(t *testing.T) {
 		{"joined", `"id":"n3@a",` + members("n3@a", "voter"), "ready"},
 		{"replaced", `"id":"n3@a",` + members("n3@b", "voter"), "not a member"},
 	} {
-		routes := http.NewServeMux()
-		Probes{
-			Name: "n3", IsUp: func() bool { return true }, IsStopping: func() bool { return false },
-			Call: func(context.Context, []byte) backend.Reply {
-				return backend.OK("status", []byte("{"+test.status+"}"))
-			},
-		}.Register(routes)
-		ready, live := httptest.NewRecorder(), httptest.NewRecorder()
-		routes.ServeHTTP(ready, httptest.NewRequest(http.MethodGet, "/readyz", nil))
-		routes.ServeHTTP(live, httptest.NewRequest(http.MethodGet, "/livez", nil))
+		status := backend.OK("status", []byte("{"+test.status+"}"))
+		reply := func(bool) backend.Reply { return status }
+		ready, live := get("/readyz", reply), get("/livez", reply)
 		isReady := ready.Code == http.StatusOK
 		if isReady != (test.want == "ready") || !strings.Contains(ready.Body.String(), test.want) {
 			t.Errorf("%s: %d %s", test.name, ready.Code, ready.Body)
@@ -59,17 +50,14 @@ func TestNotReadyWithoutStatus(t *testing.T) {
 		{backend.OK("status", []byte(`{"configuration":7}`)), false},
 		{backend.Reply{Type: "error", Code: official.NotSupported}, true},
 	} {
-		err := Probes{
-			IsUp: func() bool { return true }, IsStopping: func() bool { return false },
-			Call: func(_ context.Context, request []byte) backend.Reply {
-				if strings.Contains(string(request), backend.TypeStatus) {
-					return test.status
-				}
-				return backend.OK(backend.TypeBarrier, nil)
-			},
-		}.checkReady(t.Context())
-		if (err == nil) != test.ready {
-			t.Errorf("%+v: %v", test, err)
+		got := get("/readyz", func(isStatus bool) backend.Reply {
+			if isStatus {
+				return test.status
+			}
+			return backend.OK(backend.TypeBarrier, nil)
+		})
+		if (got.Code == http.StatusOK) != test.ready {
+			t.Errorf("%+v: %d %s", test, got.Code, got.Body)
 		}
 	}
 }
