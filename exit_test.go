@@ -10,19 +10,14 @@ import (
 func TestLocalClusterFailsAfterALogIsLost(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	cmd, lines, next := serveThree(t, dir)
+	c := serveThree(t, dir, "--data-dir", dir)
 	for range 3 {
-		next()
+		c.next()
 	}
 	if err := os.RemoveAll(filepath.Join(dir, "n2")); err != nil {
 		t.Fatal(err)
 	}
-	if err := cmd.Process.Signal(os.Interrupt); err != nil {
-		t.Fatal(err)
-	}
-	for lines.Scan() { // until every node has closed the pipe
-	}
-	if err := cmd.Wait(); cmd.ProcessState.ExitCode() != 255 {
-		t.Errorf("serve has ended with %v", err)
+	if code := c.interrupt(); code != 255 {
+		t.Errorf("serve has exited with %d", code)
 	}
 }

@@ -25,6 +25,7 @@ import (
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
 	"maelraft/scripts/compat"
+	"maelraft/scripts/rig"
 	"maelraft/scripts/short"
 )
 
@@ -38,6 +39,13 @@ var self string
 func maelraft(args ...string) *exec.Cmd {
 	cmd := exec.Command(self, args...)
 	cmd.Env = append(os.Environ(), beMain+"=1")
+	return cmd
+}
+
+// maelraftIn returns the command with a working directory.
+func maelraftIn(dir string, args ...string) *exec.Cmd {
+	cmd := maelraft(args...)
+	cmd.Dir = dir
 	return cmd
 }
 
@@ -202,10 +210,10 @@ func TestKillsOutOfTheBox(t *testing.T) {
 	t.Parallel()
 	at := t.TempDir()
 	store := filepath.Join(at, "store")
-	cmd := maelraft("test", "--node-count", "3", "--time-limit", "2", "--nemesis", "kill,partition", "--nemesis-interval", "0.4",
-		"--seed", "1", "--store", "store",
+	// The nodes run elsewhere, and must find their data all the same.
+	cmd := maelraftIn(at, "test", "--node-count", "3", "--time-limit", "2",
+		"--nemesis", "kill,partition", "--nemesis-interval", "0.4", "--seed", "1", "--store", "store",
 		"--final-reads") // so it waits for the nodes that it has killed last
-	cmd.Dir = at // the nodes run elsewhere, and must find their data all the same
 	// A busy machine may leave no time for an operation of each kind, which is not valid either.
 	told, err := cmd.CombinedOutput()
 	switch text := string(told); {
@@ -240,15 +248,15 @@ func TestKillsOutOfTheBox(t *testing.T) {
 func TestServe(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	cmd, lines, next := serveThree(t, dir)
-	_, first, pid := next()
-	_, second, _ := next()
-	_, _, third := next()
+	c := serveThree(t, dir, "--data-dir", dir)
+	_, first, pid := c.next()
+	_, second, _ := c.next()
+	_, _, third := c.next()
 	ask(t, first, `{"type":"write","key":"x","value":7}`, `{"type":"write_ok"}`)
 	kill(t, pid)
 	ask(t, second, `{"type":"cas","key":"x","from":7,"to":8}`, `{"type":"cas_ok"}`)
-	next() // n1 has ended
-	if node, _, again := next(); node != "n1" || again == pid {
+	c.next() // n1 has ended
+	if node, _, again := c.next(); node != "n1" || again == pid {
 		t.Errorf("%s is up with pid %d", node, again)
 	}
 	ask(t, first, `{"type":"read","key":"x"}`, `{"type":"read_ok","value":8}`)
@@ -264,16 +272,11 @@ func TestServe(t *testing.T) {
 		t.Fatal(err)
 	}
 	kill(t, third)
-	if next(); !strings.Contains(lines.Text(), "n3 has lost its data") {
-		t.Error(lines.Text())
+	if c.next(); !strings.Contains(c.lines.Text(), "n3 has lost its data") {
+		t.Error(c.lines.Text())
 	}
-	if err := cmd.Process.Signal(os.Interrupt); err != nil {
-		t.Fatal(err)
-	}
-	for lines.Scan() { // until every node has closed the pipe
-	}
-	if err := cmd.Wait(); err != nil {
-		t.Error(err)
+	if code := c.interrupt(); code != 0 {
+		t.Errorf("serve has exited with %d", code)
 	}
 }
 
@@ -281,10 +284,10 @@ func TestServe(t *testing.T) {
 func TestKilledLeader(t *testing.T) {
 	t.Parallel()
 	const timeout = 6 * time.Second
-	_, _, next := serveThree(t, t.TempDir(), "--", "--election-timeout", fmt.Sprint(timeout.Milliseconds()))
+	c := serveThree(t, t.TempDir(), "--", "--election-timeout", fmt.Sprint(timeout.Milliseconds()))
 	pids, addresses := map[string]int{}, map[string]string{}
 	for range 3 {
-		node, address, pid := next()
+		node, address, pid := c.next()
 		pids[node], addresses[node] = pid, address
 	}
 	// The first election waits for the startup silence.
@@ -304,27 +307,45 @@ func TestKilledLeader(t *testing.T) {
 	}
 }
 
-// serveThree starts a cluster. next reads the line that it prints for a node.
-func serveThree(t *testing.T, dir string, more ...string) (cmd *exec.Cmd, lines *bufio.Scanner, next func() (node, address string, pid int)) {
+// localCluster is a running serve --local 3, and the lines of its stdout.
+type localCluster struct {
+	t     *testing.T
+	cmd   *exec.Cmd
+	lines *bufio.Scanner
+}
+
+// serveThree starts a cluster in a working directory.
+func serveThree(t *testing.T, dir string, more ...string) localCluster {
 	t.Helper()
-	args := []string{"serve", "--local", "3", "--port", freePort(t), "--data-dir", dir, "--client-timeout", "20000"}
-	cmd = maelraft(append(args, more...)...)
+	port := rig.FreePort("127.0.0.1")
+	args := []string{"serve", "--local", "3", "--port", port, "--client-timeout", "20000"}
+	cmd := maelraftIn(dir, append(args, more...)...)
 	stdout, err := cmd.StdoutPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
+	if err := errors.Join(err, cmd.Start()); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Process.Kill() })
-	lines = bufio.NewScanner(stdout)
-	return cmd, lines, func() (node, address string, pid int) {
-		if !lines.Scan() {
-			t.Fatal("there is no further line")
-		}
-		_, _ = fmt.Sscanf(lines.Text(), "%s %s pid %d", &node, &address, &pid)
-		return node, address, pid
+	return localCluster{t, cmd, bufio.NewScanner(stdout)}
+}
+
+// next reads the line that the cluster prints for a node.
+func (c localCluster) next() (node, address string, pid int) {
+	if !c.lines.Scan() {
+		c.t.Fatal("there is no further line")
 	}
+	_, _ = fmt.Sscanf(c.lines.Text(), "%s %s pid %d", &node, &address, &pid)
+	return node, address, pid
+}
+
+// interrupt stops the cluster as Ctrl-C does, and returns its exit code.
+func (c localCluster) interrupt() int {
+	if err := c.cmd.Process.Signal(os.Interrupt); err != nil {
+		c.t.Fatal(err)
+	}
+	for c.lines.Scan() { // until every node has closed the pipe
+	}
+	_ = c.cmd.Wait() // the error is the exit code
+	return c.cmd.ProcessState.ExitCode()
 }
 
 // beCounter is the argument with which this test program is a node that counts as solutions of the
@@ -364,17 +385,17 @@ func countInService() error {
 // together with one of their three replicas.
 func TestServices(t *testing.T) {
 	t.Parallel()
-	_, _, next := serveThree(t, t.TempDir(), "--bin", self, "--", beCounter)
-	_, first, pid := next()
-	_, second, _ := next()
-	_, third, _ := next()
+	c := serveThree(t, t.TempDir(), "--bin", self, "--", beCounter)
+	_, first, pid := c.next()
+	_, second, _ := c.next()
+	_, third, _ := c.next()
 	ask(t, first, `{"type":"add","delta":5}`, `{"type":"add_ok"}`)
 	ask(t, first, `{"type":"ts"}`, `{"ts":0,"type":"ts_ok"}`)
 	kill(t, pid)
 	ask(t, second, `{"type":"add","delta":2}`, `{"type":"add_ok"}`)
 	ask(t, second, `{"type":"ts"}`, `{"ts":1,"type":"ts_ok"}`)
-	next() // n1 has ended
-	next()
+	c.next() // n1 has ended
+	c.next()
 	ask(t, first, `{"type":"read"}`, `{"type":"read_ok","value":7}`)
 	ask(t, third, `{"type":"ts"}`, `{"ts":2,"type":"ts_ok"}`)
 	ask(t, first+"/services", `{"type":"read","key":["seq-kv","sum"]}`, `{"type":"read_ok","value":7}`)
@@ -406,51 +427,24 @@ func checkRetryWaits(t *testing.T, address string) {
 func TestServeWithCertificates(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	command := func(args ...string) *exec.Cmd {
-		cmd := maelraft(args...)
-		cmd.Dir = dir
-		return cmd
-	}
 	// Where there is only one loopback address, all nodes have that.
 	hosts := []string{"n1=127.0.0.11", "n2=127.0.0.12", "n3=127.0.0.13", "n1=127.0.0.1", "n2=127.0.0.1", "n3=127.0.0.1"}
-	if out, err := command(append([]string{"certs", "certs"}, hosts...)...).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	printedIn(t, dir, append([]string{"certs", "certs"}, hosts...)...)
+	c := serveThree(t, dir, "--tls", "certs")
+	defer c.interrupt()
+	var addresses [3]string
+	for i := range addresses {
+		_, addresses[i], _ = c.next()
 	}
-	cluster := command("serve", "--local", "3", "--port", freePort(t), "--tls", "certs", "--client-timeout", "20000")
-	stdout, err := cluster.StdoutPipe()
-	if err == nil {
-		err = cluster.Start()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		_ = cluster.Process.Signal(os.Interrupt)
-		_ = cluster.Wait()
-	}()
-	var addresses []string
-	for lines := bufio.NewScanner(stdout); len(addresses) < 3 && lines.Scan(); {
-		addresses = append(addresses, strings.Fields(lines.Text())[1])
-	}
-	out, err := command("test", "--cluster", strings.Join(addresses, ","), "--tls", "certs", "--time-limit", "2", "--rate", "100").CombinedOutput()
+	out, err := maelraftIn(dir, "test", "--cluster", strings.Join(addresses[:], ","), "--tls", "certs",
+		"--time-limit", "2", "--rate", "100").CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "Everything looks good!") {
 		t.Errorf("%v: %s", err, out)
 	}
-	if out, err := command("status", addresses[0]).CombinedOutput(); err == nil || !strings.Contains(string(out), "say --tls DIR") {
+	out, err = maelraftIn(dir, "status", addresses[0]).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "say --tls DIR") {
 		t.Errorf("without a certificate: %v, %s", err, out)
 	}
-}
-
-// freePort returns a port that is not in use.
-func freePort(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	return port
 }
 
 // A node keeps running when the reader of its stderr has exited.
@@ -484,7 +478,7 @@ func TestClosedStderr(t *testing.T) {
 // Nodes serve even if stdout is full, so that they cannot print their addresses.
 func TestFullStdout(t *testing.T) {
 	t.Parallel()
-	port := freePort(t)
+	port := rig.FreePort("127.0.0.1")
 	for _, args := range [][]string{
 		{"--id", "n1", "--peers", "n1=127.0.0.1:" + port},
 		{"--local", "2", "--port", port}, // of which one alone does not serve
@@ -501,24 +495,14 @@ func TestFullStdout(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		serves := func() bool {
-			for _, host := range []string{"127.0.0.1:", "127.0.0.11:"} {
-				body := strings.NewReader(`{"type":"write","key":"x","value":1}`)
-				response, err := http.Post("http://"+host+port, "", body)
-				if err == nil {
-					response.Body.Close()
-				}
-				if err == nil && response.StatusCode == http.StatusOK {
-					return true
-				}
+		write, client := rig.Request{"type": "write", "key": "x", "value": 1}, rig.NewClient(nil)
+		if err := rig.Until(func() error {
+			if client.Ask("127.0.0.1:"+port, write).Err() == nil {
+				return nil
 			}
-			return false
-		}
-		for deadline := time.Now().Add(10 * time.Second); !serves(); {
-			if time.Now().After(deadline) {
-				t.Errorf("%v does not serve", args)
-				break
-			}
+			return client.Ask("127.0.0.11:"+port, write).Err()
+		}); err != nil {
+			t.Errorf("%v does not serve: %v", args, err)
 		}
 		go io.Copy(io.Discard, r) // else it would wait a second for that
 		_ = cmd.Process.Signal(os.Interrupt)
@@ -565,11 +549,8 @@ func checkMetrics(t *testing.T, nodes ...string) {
 			t.Errorf("no node has what the dashboard asks for: %s", name)
 		}
 	}
-	manual, err := os.ReadFile("docs/reference/metrics.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, row := range regexp.MustCompile("(?m)^\\| `(maelraft_\\w+)` \\| (.*) \\|$").FindAllStringSubmatch(string(manual), -1) {
+	manual := readFile(t, "docs/reference/metrics.md")
+	for _, row := range regexp.MustCompile("(?m)^\\| `(maelraft_\\w+)` \\| (.*) \\|$").FindAllStringSubmatch(manual, -1) {
 		if shown[row[1]] != row[2] {
 			t.Errorf("%s: the manual says %q, and a node %q", row[1], row[2], shown[row[1]])
 		}
@@ -582,21 +563,26 @@ func checkMetrics(t *testing.T, nodes ...string) {
 	}
 }
 
+type dashboardVariable struct{ Name, Query, AllValue string }
+
+type dashboard struct {
+	Panels     []struct{ Targets []struct{ Expr string } }
+	Templating struct{ List []dashboardVariable }
+}
+
+func readDashboard(t *testing.T) (d dashboard) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(readFile(t, "scripts/grafana.json")), &d); err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
 // dashboardMetrics returns the names in the queries of the dashboard. make cluster checks
 // the queries against Prometheus.
 func dashboardMetrics(t *testing.T) (names []string) {
 	t.Helper()
-	text, err := os.ReadFile("scripts/grafana.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var dashboard struct {
-		Panels []struct{ Targets []struct{ Expr string } }
-	}
-	if err := json.Unmarshal(text, &dashboard); err != nil {
-		t.Fatal(err)
-	}
-	for _, panel := range dashboard.Panels {
+	for _, panel := range readDashboard(t).Panels {
 		for _, target := range panel.Targets {
 			found := regexp.MustCompile(`\b(maelraft|process|go)_\w+`).FindAllString(target.Expr, -1)
 			if len(found) == 0 {
@@ -611,6 +597,15 @@ func dashboardMetrics(t *testing.T) (names []string) {
 		t.Error("the dashboard asks for nothing")
 	}
 	return names
+}
+
+func readFile(t *testing.T, path ...string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(path...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
 }
 
 func get(t *testing.T, url string) string {
@@ -656,18 +651,9 @@ func attachTo(t *testing.T, addresses string) {
 // The dashboard also shows metrics that every Go program has, so "All" must stand for the jobs
 // that have nodes. Grafana takes those from the variable's query, unless allValue replaces them.
 func TestDashboardSelectsOnlyJobsWithNodes(t *testing.T) {
-	text, err := os.ReadFile("scripts/grafana.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	type variable struct{ Name, Query, AllValue string }
-	var dashboard struct{ Templating struct{ List []variable } }
-	if err := json.Unmarshal(text, &dashboard); err != nil {
-		t.Fatal(err)
-	}
-	want := variable{Name: "job", Query: "label_values(maelraft_node_up, job)"}
-	if !slices.Contains(dashboard.Templating.List, want) {
-		t.Errorf("got the variables %+v, want %+v", dashboard.Templating.List, want)
+	want := dashboardVariable{Name: "job", Query: "label_values(maelraft_node_up, job)"}
+	if got := readDashboard(t).Templating.List; !slices.Contains(got, want) {
+		t.Errorf("got the variables %+v, want %+v", got, want)
 	}
 }
 
@@ -699,11 +685,11 @@ func TestFlagsOfReleases(t *testing.T) {
 	for _, release := range releases {
 		flags, err := release.Flags("scripts/compat")
 		if err != nil || len(flags) == 0 {
-			t.Fatalf("%s has no recorded flags (%v): run make compat-record", release.Commit, err)
+			t.Fatalf("%s has no recorded flags (%v): run make compat-record", release, err)
 		}
 		for _, old := range flags {
 			if err := checkReleasedFlag(parser, release, old); err != nil {
-				t.Errorf("%s --%s of %s: %v", old.Command, old.Name, release.Commit, err)
+				t.Errorf("%s --%s of %s: %v", old.Command, old.Name, release, err)
 			}
 		}
 	}

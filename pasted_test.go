@@ -74,9 +74,7 @@ func checkPasted(dir string, args []string) error {
 // printedIn returns what maelraft prints in dir.
 func printedIn(t *testing.T, dir string, args ...string) string {
 	t.Helper()
-	cmd := maelraft(args...)
-	cmd.Dir = dir
-	out, err := cmd.Output()
+	out, err := maelraftIn(dir, args...).Output()
 	if err != nil {
 		t.Fatalf("%v: %v", args, err)
 	}
@@ -114,11 +112,7 @@ func TestCommandsOfAStarterCanBePasted(t *testing.T) {
 			parent := t.TempDir()
 			paste(t, parent, printedIn(t, parent, "new", "--", language, name))
 			dir := filepath.Join(parent, name)
-			readme, err := os.ReadFile(filepath.Join(dir, "README.md"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			paste(t, dir, string(readme))
+			paste(t, dir, readFile(t, dir, "README.md"))
 			paste(t, dir, printedIn(t, dir, "help", "raft-election"))
 			printedIn(t, parent, "new", language, "mine")
 			paste(t, parent, printedIn(t, parent, "help", "raft-election"))

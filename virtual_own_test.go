@@ -22,7 +22,7 @@ func TestReplayDefaultsToTheBuiltInNode(t *testing.T) {
 {"id":3,"do":"restart","node":"n1"}]}`)
 	r := runVirtual(t, "replay", file, "--", "--reads", "lease")
 	r.expect(t, 0, "3. n1 crashes and restarts", " replay "+r.Store+" -- --reads lease\n")
-	if log := readStored(t, r, "node-logs/n1.log"); strings.Count(log, "leases=true") != 2 {
+	if log := readFile(t, r.Store, "node-logs/n1.log"); strings.Count(log, "leases=true") != 2 {
 		t.Errorf("the flag must reach both starts of the node:\n%s", log)
 	}
 }

@@ -83,15 +83,6 @@ func writeTemp(t *testing.T, name, text string) string {
 	return path
 }
 
-func readStored(t *testing.T, r virtualResult, name string) string {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(r.Store, name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
-
 func TestSearchStoresARepeatableFinding(t *testing.T) {
 	if short.Step > 1 {
 		t.Skip("a search takes seconds")
@@ -109,7 +100,7 @@ func TestSearchStoresARepeatableFinding(t *testing.T) {
 		runVirtual(t, "replay", append([]string{first.Store}, program...)...),
 	} {
 		for _, name := range []string{"messages.jsonl", "history.jsonl", "schedule.json"} {
-			if readStored(t, first, name) != readStored(t, again, name) {
+			if readFile(t, first.Store, name) != readFile(t, again.Store, name) {
 				t.Errorf("%s differs after:\n%s", name, again.text)
 			}
 		}
@@ -131,12 +122,12 @@ func TestReplayShowsABugAndItsFix(t *testing.T) {
 	broken := runVirtual(t, "replay", append(onPythonRaft(t, file), "--bug", "vote-not-saved")...)
 	broken.expect(t, 1, "In a cluster of 3 nodes:", "3. n0 crashes and restarts.",
 		"Broken: one-vote-per-term", "Advice: The vote did not survive")
-	page := readStored(t, broken, "report.html")
+	page := readFile(t, broken.Store, "report.html")
 	if !strings.Contains(page, "n0 crashes and restarts.</a>") ||
 		strings.Contains(page, `<section id="latency">`) {
 		t.Error("the report must have the story, and no latencies")
 	}
-	readStored(t, broken, filepath.Join("node-logs", "n0.log"))
+	readFile(t, broken.Store, "node-logs", "n0.log")
 	if code, said := run([]string{"check", "--raft", broken.Store}); code != 1 {
 		t.Errorf("check --raft: exit code %d: %s", code, said)
 	}
@@ -144,7 +135,7 @@ func TestReplayShowsABugAndItsFix(t *testing.T) {
 	fixed.expect(t, 2, "and refuses.", "1 of the 6 actions could not be played",
 		"common after a fix", "Inconclusive: the schedule could not be played as written")
 	var stored struct{ Verdict string }
-	if err := json.Unmarshal([]byte(readStored(t, fixed, "results.json")), &stored); err != nil {
+	if err := json.Unmarshal([]byte(readFile(t, fixed.Store, "results.json")), &stored); err != nil {
 		t.Fatal(err)
 	}
 	if fixed.Verdict != "unknown" || stored.Verdict != "unknown" || fixed.Skipped != 1 {
@@ -169,7 +160,7 @@ func TestReplayShowsAStallAndItsFix(t *testing.T) {
 	stalled.expect(t, 1, "1. From here on, the majority n0 n1 runs on a sound network, without n2.",
 		"Stalled: no-service. For 30 election timeouts", "2 of 3 nodes have them",
 		"Advice: The nodes that run are just a majority")
-	page := readStored(t, stalled, "report.html")
+	page := readFile(t, stalled.Store, "report.html")
 	for _, text := range []string{"without n2.</a>", " actions later, ", "2 of 3 nodes have them"} {
 		if !strings.Contains(page, text) {
 			t.Errorf("the report lacks %q", text)
