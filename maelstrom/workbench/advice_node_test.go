@@ -2,6 +2,7 @@ package workbench
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"io"
 	"maps"
@@ -18,8 +19,8 @@ import (
 	"maelraft/scripts/short"
 )
 
-// This file is the harness of the tests of advice: small nodes with one mistake each, which run on
-// the bench in virtual time. scripts/explain has such nodes as real programs, in a terminal.
+// This file is the harness of small nodes, which run on the bench in virtual time. In the tests of
+// advice, each has one mistake. scripts/explain has such nodes as real programs, in a terminal.
 
 type fields = map[string]any
 
@@ -47,11 +48,12 @@ type sketch struct {
 	neighbors []string
 	on        map[string]func(letter) // by type; a type without a handler is ignored
 	deaf      bool                    // the node ignores all input, as if it were blocked
+	status    int                     // a handler sets it to make the node exit
 
+	stdout  io.Writer
 	stderr  io.Writer
-	out     *json.Encoder
 	events  chan func()
-	ended   chan struct{}
+	ended   <-chan struct{}
 	lastID  int
 	waiting map[int]func(letter)
 }
@@ -59,7 +61,8 @@ type sketch struct {
 func (n *sketch) send(dest, kind string, body fields) {
 	all := fields{"type": kind}
 	maps.Copy(all, body)
-	_ = n.out.Encode(fields{"src": n.id, "dest": dest, "body": all}) // fails only after a kill
+	message := fields{"src": n.id, "dest": dest, "body": all}
+	_ = json.NewEncoder(n.stdout).Encode(message) // fails only after a kill
 }
 
 func (n *sketch) answer(to letter, kind string, body fields) {
@@ -146,19 +149,21 @@ func (n *sketch) receive(m letter, start func(*sketch)) {
 // launchSketch starts nodes whose handlers start installs.
 func launchSketch(start func(*sketch)) process.Launcher {
 	return launch(func(_ []string, _ *gate, in io.Reader, out io.WriteCloser, log io.Writer) int {
+		ctx, exit := context.WithCancel(context.Background())
+		defer exit()
 		n := &sketch{
-			on: map[string]func(letter){}, waiting: map[int]func(letter){}, stderr: log,
-			out: json.NewEncoder(out), events: make(chan func()), ended: make(chan struct{}),
+			on: map[string]func(letter){}, waiting: map[int]func(letter){},
+			stdout: out, stderr: log, events: make(chan func()), ended: ctx.Done(),
 		}
 		go func() {
-			defer close(n.ended)
+			defer exit()
 			lines := bufio.NewScanner(in)
 			for lines.Buffer(nil, 1<<20); lines.Scan(); {
 				line := gjson.Parse(lines.Text())
 				n.post(func() { n.receive(letter{line.Get("src").Str, line.Get("body")}, start) })
 			}
 		}()
-		for {
+		for n.status == 0 {
 			select {
 			case event := <-n.events:
 				event()
@@ -166,6 +171,7 @@ func launchSketch(start func(*sketch)) process.Launcher {
 				return 0
 			}
 		}
+		return n.status
 	})
 }
 
@@ -189,12 +195,8 @@ var (
 func (m mistake) run(t *testing.T, workload string, prepare ...func(*bench)) (Result, string) {
 	t.Helper()
 	o := with(toyOptions(t, 2), Options{Workload: workload, Rate: 50, Latency: 10})
-	r, text, _ := runIn(t, m.name, with(o, m.options), func(b *bench) { // r describes any error
-		b.launch = launchSketch(m.node)
-		for _, step := range prepare {
-			step(b)
-		}
-	})
+	prepare = slices.Insert(prepare, 0, using(launchSketch(m.node)))
+	r, text, _ := run(t, m.name, with(o, m.options), prepare...) // r describes any error
 	return r, text
 }
 

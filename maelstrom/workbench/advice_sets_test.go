@@ -143,14 +143,12 @@ func TestAdviceOnSets(t *testing.T) {
 				}
 			}
 		}), ``, `did not have it`},
-		{"forwards what it has seen", Options{Rate: 10, TimeLimit: 1}, flooding(func(s *setNode) {
-			next := map[string]string{"n0": "n1", "n1": "n2", "n2": "n0"}[s.id]
-			s.spread = func(int, string) {}
-			for _, kind := range []string{"broadcast", "gossip"} {
-				store := s.on[kind]
-				s.on[kind] = func(m letter) { store(m); s.gossip(m.int("message"), next) }
-			}
-		}), `already seen`, `and received it \d+ times`},
+		{
+			"forwards what it has seen",
+			Options{Rate: 10, TimeLimit: 1},
+			ring(true),
+			`already seen`, `and received it \d+ times`,
+		},
 		{"answers replies", Options{Rate: 10, TimeLimit: 1}, flooding(func(s *setNode) {
 			store := s.on["gossip"]
 			s.on["gossip"] = func(m letter) { store(m); s.ok(m, nil) }

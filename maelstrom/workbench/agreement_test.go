@@ -52,7 +52,7 @@ func checkTextAgrees(t *testing.T, verdict checker.Verdict, text string) {
 }
 
 // checkRunAgrees requires that the terminal, results.json and report.html give the same verdict for
-// the same reason. runIn applies it to each toy run.
+// the same reason. run applies it to each toy run.
 func checkRunAgrees(t *testing.T, r Result, text string) {
 	t.Helper()
 	if !r.Options.Quiet && !r.Options.caller.answers {

@@ -1,8 +1,8 @@
 package workbench
 
 import (
+	"bufio"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +16,8 @@ import (
 	"maelraft/maelstrom/workbench/checker/sets"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/process"
+	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/workload/kafka"
 )
 
@@ -61,7 +63,7 @@ func TestStarvationDowngradesOnlyTiming(t *testing.T) {
 	} {
 		o := toyOptions(t, 1)
 		o.Availability, o.Rate, o.MessagesLimit = c.availability, 100, 0
-		r, text, err := runIn(t, c.defect, o, starveIn(c.phase))
+		r, text, err := run(t, c.defect, o, starveIn(c.phase))
 		if err != nil || r.Verdict != c.want {
 			t.Errorf("%+v: %s, %v", c, r.Verdict, err)
 			continue
@@ -82,12 +84,12 @@ func TestStarvationDowngradesOnlyTiming(t *testing.T) {
 func TestStarvationKeepsMaelstromsVerdict(t *testing.T) {
 	t.Parallel()
 	const flags = "-n n0 -n n1 --concurrency 2n --rate 100 --time-limit 1 --seed 7"
-	r, text, err := runIn(t, "mute", maelstromOptions(t, flags), starveIn(loadPhase))
+	r, text, err := run(t, "mute", maelstromOptions(t, flags), starveIn(loadPhase))
 	if err != nil || r.Verdict != checker.Invalid ||
 		!strings.Contains(text, "Note: the machine was too busy") {
 		t.Errorf("a mute node is %s, %v\n%s", r.Verdict, err, text)
 	}
-	_, _, err = runIn(t, "late-init", maelstromOptions(t, flags), starveIn(startPhase))
+	_, _, err = run(t, "late-init", maelstromOptions(t, flags), starveIn(startPhase))
 	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("a late init_ok must leave no verdict, but the error is %v", err)
 	}
@@ -101,8 +103,7 @@ func TestStarvedRestartKeepsAnomalies(t *testing.T) {
 	} {
 		o := toyOptions(t, 2)
 		o.Rate, o.MessagesLimit = 100, 0
-		r, _, err := runIn(t, defect, o, func(b *bench) {
-			starveIn(loadPhase)(b)
+		r, _, err := run(t, defect, o, starveIn(loadPhase), func(b *bench) {
 			time.AfterFunc(time.Second, func() { b.fail(context.DeadlineExceeded) })
 		})
 		if err != nil || r.Verdict != want ||
@@ -138,7 +139,7 @@ func TestCheckKeepsDowngrade(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 0.2)
 	o.Workload, o.Rate, o.NodeCount = "g-counter", 20, 1
-	r, _, err := runIn(t, "mute", o, starveIn(loadPhase, finalPhase))
+	r, _, err := run(t, "mute", o, starveIn(loadPhase, finalPhase))
 	if err != nil || r.Verdict != checker.Unknown || r.Checked.Strict.Verdict != checker.Invalid {
 		t.Fatalf("%s, %+v, %v", r.Verdict, r.Checked.Strict, err)
 	}
@@ -150,25 +151,17 @@ func TestCheckKeepsDowngrade(t *testing.T) {
 
 // scripted makes each node reply with the line that answer returns, unless that is empty. answer
 // gets the type of the request, and the start of a reply that lacks the two closing braces.
-func scripted(b *bench, answer func(kind, reply string) string) {
-	b.launch = launch(func(_ []string, _ *gate, in io.Reader, out io.WriteCloser, _ io.Writer) int {
-		for requests := json.NewDecoder(in); ; {
-			var m struct {
-				Src, Dest string
-				Body      struct {
-					Type string
-					ID   int `json:"msg_id"`
-				}
-			}
-			if requests.Decode(&m) != nil {
-				return 0
-			}
-			reply := fmt.Sprintf(`{"src":%q,"dest":%q,"body":{"type":"%s_ok","in_reply_to":%d`,
-				m.Dest, m.Src, m.Body.Type, m.Body.ID)
-			if line := answer(m.Body.Type, reply); line != "" {
+func scripted(answer func(kind, reply string) string) process.Launcher {
+	return launch(func(_ []string, _ *gate, in io.Reader, out io.WriteCloser, _ io.Writer) int {
+		for lines := bufio.NewScanner(in); lines.Scan(); {
+			m, _ := protocol.ParseLine(lines.Bytes(), false)
+			reply := fmt.Sprintf(`{"src":%q,"dest":%q,"body":{"type":"%s_ok","in_reply_to":%s`,
+				m.Dest, m.Src, m.Kind, protocol.Field(m.Body, "msg_id"))
+			if line := answer(m.Kind, reply); line != "" {
 				_, _ = fmt.Fprintln(out, line)
 			}
 		}
+		return 0
 	})
 }
 
@@ -187,10 +180,7 @@ func TestViolationOutlastsError(t *testing.T) {
 		for _, starved := range [][]int{nil, {startPhase}} {
 			o := toyOptions(t, 1)
 			o.Workload, o.NodeCount = "broadcast", 1
-			r, _, err := runIn(t, "none", o, func(b *bench) {
-				starveIn(starved...)(b)
-				scripted(b, answer)
-			})
+			r, _, err := run(t, "none", o, starveIn(starved...), using(scripted(answer)))
 			if err != nil || r.Verdict != checker.Invalid || len(r.Reasons) < 2 ||
 				r.Reasons[0] != r.Violations[0].Error() {
 				t.Errorf("%s, starved in %v: %s, %q, %v", name, starved, r.Verdict, r.Reasons, err)
@@ -213,15 +203,13 @@ func TestStarvationDowngradesOnlyLateCounters(t *testing.T) {
 		for _, quirks := range []bool{false, true} {
 			o := toyOptions(t, 1)
 			o.Workload, o.Rate, o.NodeCount, o.MaelstromQuirks = "g-counter", 20, 1, quirks
-			r, _, err := runIn(t, "none", o, func(b *bench) {
-				starveIn(c.phase)(b)
-				scripted(b, func(kind, reply string) string {
-					if kind == "read" {
-						reply += fmt.Sprintf(`,"value":%d`, c.value)
-					}
-					return reply + "}}"
-				})
+			stuck := scripted(func(kind, reply string) string {
+				if kind == "read" {
+					reply += fmt.Sprintf(`,"value":%d`, c.value)
+				}
+				return reply + "}}"
 			})
+			r, _, err := run(t, "none", o, starveIn(c.phase), using(stuck))
 			if err != nil || r.Verdict != c.want {
 				t.Errorf("%+v, quirks %v: %s, %q, %v", c, quirks, r.Verdict, r.Reasons, err)
 			}
@@ -235,10 +223,7 @@ func TestCheckKeepsDowngradeOfChallenge(t *testing.T) {
 	chosen, _ := findChallenges("3d")
 	s := score{challenge: chosen[0]}
 	for _, starved := range [][]int{nil, {loadPhase}} {
-		r, _, err := runIn(t, "none", toyOptions(t, 0.2), starveIn(starved...))
-		if err != nil {
-			t.Fatal(err)
-		}
+		r, _ := mustRun(t, "none", toyOptions(t, 0.2), starveIn(starved...))
 		s.results = append(s.results, r)
 	}
 	if err := s.storeMissed(); err != nil || s.verdict() != checker.Unknown {

@@ -72,9 +72,7 @@ func TestMaelstromFinalReads(t *testing.T) {
 	t.Parallel()
 	o := maelstromOptions(t, "-w g-counter --node-count 2 --concurrency 3 --rate 0 --time-limit 1")
 	var b *bench
-	if _, _, err := runIn(t, "mute", o, func(running *bench) { b = running }); err != nil {
-		t.Fatal(err)
-	}
+	mustRun(t, "mute", o, func(running *bench) { b = running })
 	reads := map[string]int{}
 	for _, op := range inPhase(b.load.History().Ops, history.Final) {
 		reads[op.Node]++
@@ -89,9 +87,7 @@ func TestMaelstromFinalOperations(t *testing.T) {
 	for _, name := range []string{"txn-list-append", "txn-rw-register", "kafka", "lin-kv"} {
 		o := maelstromOptions(t, "--node-count 1 --concurrency 2 --time-limit 1 --seed 7 -w "+name)
 		var w workload.Workload
-		if _, _, err := runIn(t, "mute", o, func(b *bench) { w = b.loadWorkload() }); err != nil {
-			t.Fatal(err)
-		}
+		mustRun(t, "mute", o, func(b *bench) { w = b.loadWorkload() })
 		_, scripted := w.(load.Scripted)
 		_, shared := w.(load.Shared)
 		hasFinals := len(w.Final()) > 0

@@ -1,10 +1,7 @@
 package workbench
 
 import (
-	"bufio"
-	"encoding/json"
 	"errors"
-	"io"
 	"strings"
 	"testing"
 
@@ -27,34 +24,16 @@ func checkEscaped(t *testing.T, what, text string) {
 	}
 }
 
-// forger answers every request with an error whose text is the forgery.
-func forger(_ []string, _ *gate, in io.Reader, out io.WriteCloser, _ io.Writer) int {
-	for lines := bufio.NewScanner(in); lines.Scan(); {
-		var m struct {
-			Src, Dest string
-			Body      map[string]any
-		}
-		if err := json.Unmarshal(lines.Bytes(), &m); err != nil {
-			return 1
-		}
-		reply := map[string]any{"type": "error", "code": 11, "text": forgery}
-		if m.Body["type"] == "init" {
-			reply = map[string]any{"type": "init_ok"}
-		}
-		reply["in_reply_to"] = m.Body["msg_id"]
-		_ = json.NewEncoder(out).Encode(map[string]any{"src": m.Dest, "dest": m.Src, "body": reply})
-	}
-	return 0
+// forger answers each echo with an error whose text is the forgery.
+func forger(n *sketch) {
+	n.on["echo"] = func(m letter) { n.answer(m, "error", fields{"code": 11, "text": forgery}) }
 }
 
 func TestNodeTextIsEscaped(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 1)
 	o.Workload, o.NodeCount, o.Rate = "echo", 1, 10
-	r, text, err := runIn(t, "none", o, func(b *bench) { b.launch = launch(forger) })
-	if err != nil {
-		t.Fatal(err)
-	}
+	r, text := mustRun(t, "none", o, using(launchSketch(forger)))
 	checkEscaped(t, "the output of test", text)
 
 	var out strings.Builder

@@ -17,7 +17,7 @@ func TestFaultWithoutEffectIsNotRecorded(t *testing.T) {
 	for _, fault := range []string{"kill", "pause"} {
 		o := toyOptions(t, 3)
 		o.Nemesis, o.NemesisInterval, o.DataFlag = fault, 0.3, toyData
-		r, text, err := runIn(t, "none", o, func(b *bench) {
+		r, text, err := run(t, "none", o, func(b *bench) {
 			b.launch = func(id string, args []string) (*process.Running, error) {
 				node, err := launchToy("none")(id, args)
 				var signaled atomic.Bool

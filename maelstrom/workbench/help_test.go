@@ -12,11 +12,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/network/services"
 	"maelraft/maelstrom/workbench/process"
+	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/workload"
 	"maelraft/maelstrom/workbench/workload/echo"
 	"maelraft/scripts/short"
@@ -64,33 +64,17 @@ func TestHelpOnInit(t *testing.T) {
 	var got []string
 	o := toyOptions(t, 0.1)
 	o.Workload, o.Rate = "echo", 0
-	_, _, err := runIn(t, "replaced", o, func(b *bench) {
-		b.launch = func(string, []string) (*process.Running, error) {
-			in, stdin := io.Pipe()
-			stdout, out := io.Pipe()
-			ended := make(chan struct{})
-			go func() {
-				defer close(ended)
-				for lines := bufio.NewScanner(in); lines.Scan(); {
-					var m struct {
-						Src, Dest string
-						Body      json.RawMessage
-					}
-					_ = json.Unmarshal(lines.Bytes(), &m)
-					mu.Lock()
-					got = append(got, workload.Readable(m.Body))
-					mu.Unlock()
-					_, _ = fmt.Fprintf(out, `{"src":%q,"dest":%q,"body":%s}`+"\n", m.Dest, m.Src, exampleInitOK)
-				}
-			}()
-			end := func() { _, _ = in.Close(), out.Close() }
-			return &process.Running{
-				Stdin: stdin, Stdout: stdout, Stderr: io.NopCloser(strings.NewReader("")),
-				Wait: func() string { <-ended; return "" }, Kill: end, Memory: func() int64 { return 0 },
-				Processor: func() time.Duration { return 0 },
-			}, nil
+	node := func(_ context.Context, in io.Reader, out, _ io.Writer) error {
+		for lines := bufio.NewScanner(in); lines.Scan(); {
+			m, _ := protocol.ParseLine(lines.Bytes(), false)
+			mu.Lock()
+			got = append(got, workload.Readable(m.Body))
+			mu.Unlock()
+			_, _ = fmt.Fprintf(out, `{"src":%q,"dest":%q,"body":%s}`+"\n", m.Dest, m.Src, exampleInitOK)
 		}
-	})
+		return nil
+	}
+	_, _, err := run(t, "replaced", o, using(process.Function(node)))
 	if err != nil || !slices.Contains(got, exampleInit) {
 		t.Errorf("nodes got %q and not %s, and the test ended with %v", got, exampleInit, err)
 	}

@@ -119,10 +119,7 @@ func TestMembershipChangesDependOnSeed(t *testing.T) {
 	moves := func(seed uint64) string {
 		o := memberOptions(t, seed)
 		o.TimeLimit, o.Rate = 5, 5
-		r, _, err := run(t, "none", o)
-		if err != nil {
-			t.Fatal(err)
-		}
+		r, _ := mustRun(t, "none", o)
 		lines, err := os.ReadFile(filepath.Join(r.Store, historyFile))
 		if err != nil {
 			t.Fatal(err)

@@ -7,13 +7,12 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"testing/synctest"
 
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/network"
+	"maelraft/maelstrom/workbench/process"
 	"maelraft/scripts/short"
 )
 
@@ -63,31 +62,33 @@ func TestOwnNode(t *testing.T) {
 	}
 }
 
-func runOwnNode(t *testing.T, o Options) (f ownFigures) {
-	synctest.Test(t, func(t *testing.T) {
-		b, err := newBench(o, io.Discard)
-		if err != nil {
-			t.Fatal(err)
+// launchOwnNode starts maelraft's own nodes. The last argument, if any, is their data directory.
+func launchOwnNode(seed uint64) process.Launcher {
+	return launch(func(args []string, _ *gate, in io.Reader, out io.WriteCloser, errs io.Writer) int {
+		options := maelstrom.Options{Seed: seed, Thrifty: true, Copies: true}
+		if len(args) > 0 {
+			options.DataDir = args[len(args)-1]
 		}
-		b.launch = launch(func(_ []string, _ *gate, in io.Reader, out io.WriteCloser, errs io.Writer) int {
-			if err := maelstrom.Serve(in, out, errs, maelstrom.Options{Seed: o.Seed, Thrifty: true, Copies: true}); err != nil {
-				return 1
-			}
-			return 0
-		})
-		b.sleep, b.busy = clock.Sleep, func() func() bool { return func() bool { return false } }
-		r, err := b.run(t.Context())
-		if err != nil || r.Verdict != checker.Valid {
-			t.Errorf("seed %d: %v, %v", o.Seed, r.Verdict, err)
+		if err := maelstrom.Serve(in, out, errs, options); err != nil {
+			return 1
 		}
-		var cas []float64 // latencies of successful cas operations
-		for _, op := range b.recorder.History(history.Header{}).Ops {
-			if op.Entry().F == "cas" && op.Outcome == history.OK {
-				cas = append(cas, float64((op.Returned.Time-op.Invoked.Time).Microseconds())/1e3)
-			}
-		}
-		slices.Sort(cas)
-		f = ownFigures{r.Figures.Latency["read"].P50, r.Figures.Latency["write"].P50, cas[len(cas)*99/100], r.Figures.ServersPerOK}
+		return 0
 	})
-	return f
+}
+
+func runOwnNode(t *testing.T, o Options) ownFigures {
+	var b *bench
+	r, _ := mustRun(t, "own", o, using(launchOwnNode(o.Seed)), func(ran *bench) { b = ran })
+	if r.Verdict != checker.Valid {
+		t.Errorf("seed %d: %v", o.Seed, r.Verdict)
+	}
+	var cas []float64 // latencies of successful cas operations
+	for _, op := range b.recorder.History(history.Header{}).Ops {
+		if op.Entry().F == "cas" && op.Outcome == history.OK {
+			cas = append(cas, float64((op.Returned.Time-op.Invoked.Time).Microseconds())/1e3)
+		}
+	}
+	slices.Sort(cas)
+	f := r.Figures
+	return ownFigures{f.Latency["read"].P50, f.Latency["write"].P50, cas[len(cas)*99/100], f.ServersPerOK}
 }

@@ -106,9 +106,7 @@ func TestRaftNeedsMessages(t *testing.T) {
 func TestAbortedTestKeepsRaftFindings(t *testing.T) {
 	o := toyOptions(t, 0.01)
 	var ran *bench
-	if _, text, err := runIn(t, "", o, func(b *bench) { ran = b }); err != nil {
-		t.Fatal(err, text)
-	}
+	mustRun(t, "", o, func(b *bench) { ran = b })
 	var out strings.Builder
 	ran.opts.Raft, ran.nodes, ran.out = true, []string{"n0", "n1", "n2"}, report.NewPrinter(&out, false)
 	writeJournal(t, ran.dir, twoLeaders)

@@ -53,7 +53,7 @@ func TestRestartWithRedelivery(t *testing.T) {
 		o.Workload, o.NodeCount, o.Concurrency, o.Rate = "echo", 1, "30", 50
 		o.Nemesis, o.NemesisInterval, o.Redeliver = "kill", 0.5, redeliver
 		log := &restartLog{initClients: map[string]int{}}
-		r, _, err := runIn(t, "none", o, func(b *bench) { b.launch = launch(log.node) })
+		r, _, err := run(t, "none", o, using(launch(log.node)))
 		if err != nil || r.ViolationCount > 0 {
 			t.Fatalf("redeliver %t: %v %v", redeliver, err, r.Reasons)
 		}

@@ -252,7 +252,7 @@ func TestMissedFaultOfServingNodeIsUnknown(t *testing.T) {
 		{Node: "n9", until: time.Second}:                   checker.Valid,
 		{Node: "n0", Since: time.Minute, until: time.Hour}: checker.Valid,
 	} {
-		r, _, err := runIn(t, "none", toyOptions(t, 1), func(b *bench) {
+		r, _, err := run(t, "none", toyOptions(t, 1), func(b *bench) {
 			b.missed = []missedFault{m}
 		})
 		if err != nil || r.Verdict != want {

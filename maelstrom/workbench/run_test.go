@@ -52,10 +52,7 @@ func TestToys(t *testing.T) {
 					t.Parallel()
 					o := toyOptions(t, 1)
 					o.MaelstromQuirks, o.Seed = quirks, seed+1
-					r, text, err := run(t, c.defect, o)
-					if err != nil {
-						t.Fatal(err)
-					}
+					r, text := mustRun(t, c.defect, o)
 					want := c.strict
 					if quirks {
 						want = c.official
@@ -491,10 +488,7 @@ func checkReportFile(t *testing.T, r Result) string {
 // TestReportOfInvalidToy checks the report of a real failed test.
 func TestReportOfInvalidToy(t *testing.T) {
 	t.Parallel()
-	r, out, err := run(t, "double-reply", toyOptions(t, 1))
-	if err != nil {
-		t.Fatal(err)
-	}
+	r, out := mustRun(t, "double-reply", toyOptions(t, 1))
 	checkMessagesFile(t, r)
 	text := checkReportFile(t, r)
 	if !strings.Contains(text, "a second time") || !strings.Contains(text, "around the first violation") || !strings.Contains(out, report.PageFile) {

@@ -3,13 +3,11 @@ package workbench
 import (
 	"flag"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"maelraft/maelstrom"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
@@ -32,10 +30,7 @@ func scenarioOptions(t *testing.T, list string, seed uint64) Options {
 
 func runScenarios(t *testing.T, o Options, nodes process.Launcher) Result {
 	t.Helper()
-	r, _, err := runIn(t, "scenarios", o, func(b *bench) { b.launch = nodes })
-	if err != nil {
-		t.Fatal(err)
-	}
+	r, _ := mustRun(t, "scenarios", o, using(nodes))
 	return r
 }
 
@@ -105,14 +100,7 @@ func TestScenariosAreReachedWithOwnNode(t *testing.T) {
 		forScenarioSeeds(t, fmt.Sprint(nodes, " nodes"), func(t *testing.T, seed uint64) {
 			o := scenarioOptions(t, "all", seed)
 			o.NodeCount = nodes
-			own := launch(func(args []string, _ *gate, in io.Reader, out io.WriteCloser, errs io.Writer) int {
-				options := maelstrom.Options{Seed: seed, Thrifty: true, Copies: true, DataDir: args[1]}
-				if err := maelstrom.Serve(in, out, errs, options); err != nil {
-					return 1
-				}
-				return 0
-			})
-			wantAllReached(t, o.NodeCount, runScenarios(t, o, own))
+			wantAllReached(t, o.NodeCount, runScenarios(t, o, launchOwnNode(seed)))
 		})
 	}
 }

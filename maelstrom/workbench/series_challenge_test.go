@@ -71,10 +71,7 @@ func TestChallengeCommandLine(t *testing.T) {
 func TestReportCard(t *testing.T) {
 	o := toyOptions(t, 1)
 	o.Rate = 50
-	x := challengeRunner{o, []string{"--time-limit", "--node-count", "--rate"}, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
-		r, _, err := run(t, "none", o)
-		return r, err
-	}}
+	x := toyRunner(t, o, []string{"--time-limit", "--node-count", "--rate"})
 	out := &bytes.Buffer{}
 	code, err := x.runChallenges(t.Context(), allChallenges, out)
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")

@@ -1,7 +1,6 @@
 package workbench
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
@@ -19,7 +18,6 @@ import (
 	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
-	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/scripts/python"
 	"maelraft/scripts/short"
@@ -73,47 +71,16 @@ func TestStagesUnderFaults(t *testing.T) {
 	}
 }
 
-// messageLine takes a sender, a receiver and a body.
-const messageLine = `{"src":%q,"dest":%q,"body":%s}` + "\n"
-
-// acceptInit answers a line if it is init, and returns the node's name.
-func acceptInit(out io.Writer, line []byte) (node string, isInit bool) {
-	var m struct{ Src, Dest string }
-	if json.Unmarshal(line, &m) != nil || !bytes.Contains(line, []byte(`"init"`)) {
-		return "", false
-	}
-	_, _ = fmt.Fprintf(out, messageLine, m.Dest, m.Src, exampleInitOK)
-	return m.Dest, true
-}
-
-// afterInit returns a node that answers init, and calls handle with every other line. It exits with
-// the first status that is not 0.
-func afterInit(handle func(out, stderr io.Writer) int) process.Launcher {
-	return launch(func(
-		_ []string, _ *gate, in io.Reader, out io.WriteCloser, stderr io.Writer,
-	) int {
-		for lines := bufio.NewScanner(in); lines.Scan(); {
-			if _, isInit := acceptInit(out, lines.Bytes()); isInit {
-				continue
-			}
-			if status := handle(out, stderr); status != 0 {
-				return status
-			}
-		}
-		return 0
-	})
-}
-
 // Nodes that never answer fail the test without faults, and nothing in the test under faults.
 func TestFaultsDemandNoService(t *testing.T) {
-	silent := afterInit(func(_, _ io.Writer) int { return 0 })
+	silent := launchSketch(func(*sketch) {})
 	for name, wantReasons := range map[string]bool{"raft-replication": true, "raft-safety": false} {
 		o := challengeRunner{opts: toyOptions(t, 1)}.stageTests(course.Find(name)[0])[1]
 		o.Raft, o.NemesisInterval = false, 1000
 		if !wantReasons {
 			o.Nemesis = faults.Reorder // so that the nodes could serve
 		}
-		r, text, err := runIn(t, "replaced", o, func(b *bench) { b.launch = silent })
+		r, text, err := run(t, "replaced", o, using(silent))
 		reasons := strings.Join(r.Reasons, "\n")
 		for _, reason := range []string{"answered nothing", "operation succeeded"} {
 			if err != nil || strings.Contains(reasons, reason) != wantReasons {
@@ -125,18 +92,21 @@ func TestFaultsDemandNoService(t *testing.T) {
 
 // A crash after a violation of the protocol is no error of Run. The card must still show it.
 func TestCardShowsCrashAfterViolation(t *testing.T) {
-	crashing := afterInit(func(out, stderr io.Writer) int {
-		_, _ = fmt.Fprintln(out, "no JSON")
-		time.Sleep(time.Second) // virtual time: the bench reads the line first
-		_, _ = fmt.Fprintln(stderr, "planted-crash")
-		return 1
+	crashing := launchSketch(func(n *sketch) {
+		crash := func(letter) {
+			_, _ = fmt.Fprintln(n.stdout, "no JSON")
+			time.Sleep(time.Second) // virtual time: the bench reads the line first
+			_, _ = fmt.Fprintln(n.stderr, "planted-crash")
+			n.status = 1
+		}
+		n.on["read"], n.on["write"], n.on["cas"] = crash, crash, crash
 	})
-	run := func(_ context.Context, o Options, _ io.Writer) (Result, error) {
+	withoutScenarios := func(_ context.Context, o Options, _ io.Writer) (Result, error) {
 		o.Scenario = "" // so that requests reach nodes that have no leader
-		r, _, err := runIn(t, "replaced", o, func(b *bench) { b.launch = crashing })
+		r, _, err := run(t, "replaced", o, using(crashing))
 		return r, err
 	}
-	x := challengeRunner{toyOptions(t, 1), nil, run}
+	x := challengeRunner{toyOptions(t, 1), nil, withoutScenarios}
 	out := &bytes.Buffer{}
 	_, err := x.grade(t.Context(), "raft-safety", out)
 	for _, want := range []string{"MISSED  protocol", "MISSED  nodes", "planted-crash"} {
@@ -288,22 +258,12 @@ func TestCoursePagesShowReadableMessages(t *testing.T) {
 }
 
 // proxy is a node without Raft. It asks lin-kv for a value as soon as it is initialized.
-func proxy(_ []string, _ *gate, in io.Reader, out io.WriteCloser, _ io.Writer) int {
-	for lines := bufio.NewScanner(in); lines.Scan(); {
-		if node, isInit := acceptInit(out, lines.Bytes()); isInit {
-			const read = `{"type":"read","key":0,"msg_id":1}`
-			_, _ = fmt.Fprintf(out, messageLine, node, "lin-kv", read)
-		}
-	}
-	return 0
+func proxy(n *sketch) {
+	n.after(0, func() { n.call("lin-kv", "read", fields{"key": 0}, nil) })
 }
 
 func TestCourseFailsProxyToService(t *testing.T) {
-	run := func(_ context.Context, o Options, _ io.Writer) (Result, error) {
-		r, _, err := runIn(t, "replaced", o, func(b *bench) { b.launch = launch(proxy) })
-		return r, err
-	}
-	x := challengeRunner{toyOptions(t, 1), nil, run}
+	x := toyRunner(t, toyOptions(t, 1), nil, using(launchSketch(proxy)))
 	out := &bytes.Buffer{}
 	stages, err := x.grade(t.Context(), course.Name, out)
 	doc := document(t, stages, err)

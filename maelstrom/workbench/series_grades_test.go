@@ -2,7 +2,6 @@ package workbench
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -27,10 +26,7 @@ func document(t *testing.T, stages []stageGrade, err error) grades {
 
 func TestJSONOfChallenge(t *testing.T) {
 	for name, wantCode := range map[string]int{"1": ExitValid, "3a": ExitInvalid} {
-		x := challengeRunner{toyOptions(t, 0.1), []string{"--time-limit"}, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
-			r, _, err := run(t, "none", o)
-			return r, err
-		}}
+		x := toyRunner(t, toyOptions(t, 0.1), []string{"--time-limit"})
 		stages, err := x.grade(t.Context(), name, io.Discard)
 		doc := document(t, stages, err)
 		if passed := wantCode == ExitValid; doc.Passed != passed || len(doc.Stages) != 1 || doc.Stages[0].Passed != passed {

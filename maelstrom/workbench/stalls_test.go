@@ -41,7 +41,7 @@ func TestUnfinishedReplyIsShown(t *testing.T) {
 		for _, maelstrom := range []bool{false, true} {
 			o := toyOptions(t, 1)
 			o.Workload, o.behavior.maelstromReport = workload, maelstrom
-			r, text, err := runIn(t, "", o, omitNewlines(0))
+			r, text, err := run(t, "", o, omitNewlines(0))
 			page, _ := os.ReadFile(filepath.Join(r.Store, report.PageFile))
 			for i, output := range []string{fmt.Sprint(text, err), string(page)} {
 				if !want.MatchString(output) {
@@ -56,7 +56,7 @@ func TestPausedNodesAreNotCalledStalled(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 1)
 	o.Nemesis = "pause"
-	if r, _, err := runIn(t, "", o, omitNewlines(0)); err != nil || r.Stalls != nil {
+	if r, _, err := run(t, "", o, omitNewlines(0)); err != nil || r.Stalls != nil {
 		t.Error(r.Stalls, err)
 	}
 }
@@ -67,7 +67,5 @@ func TestProbeAcceptsSlowInit(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 0.1)
 	o.WatchLeader = watchAuto
-	if _, _, err := runIn(t, "", o, omitNewlines(2500*time.Millisecond)); err != nil {
-		t.Error(err)
-	}
+	mustRun(t, "", o, omitNewlines(2500*time.Millisecond))
 }

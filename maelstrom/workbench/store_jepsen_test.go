@@ -12,10 +12,7 @@ import (
 func TestMaelstromStore(t *testing.T) {
 	t.Parallel()
 	o := maelstromOptions(t, "--node-count 1 --concurrency 2n --rate 50 --time-limit 1 --seed 7")
-	r, text, err := run(t, "none", o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r, text := mustRun(t, "none", o)
 	read := func(link, name string) string {
 		content, err := os.ReadFile(filepath.Join(r.Store, "..", "..", link, name))
 		if err != nil {

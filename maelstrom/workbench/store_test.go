@@ -18,7 +18,7 @@ import (
 func TestFullStore(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 1)
-	r, text, err := runIn(t, "none", o, func(b *bench) {
+	r, text, err := run(t, "none", o, func(b *bench) {
 		for _, name := range []string{resultsFile, "report.html"} { // a directory in its place makes the write fail
 			if err := os.Mkdir(filepath.Join(b.dir, name), 0o700); err != nil {
 				t.Fatal(err)
@@ -44,7 +44,7 @@ func TestErrorsOfHistoryAndJournalAreReported(t *testing.T) {
 		t.Skip(err)
 	}
 	elsewhere := t.TempDir() // the bench reads its journal, and fullDisk has no end
-	_, text, err := runIn(t, "none", toyOptions(t, 0.1), func(b *bench) {
+	_, text, err := run(t, "none", toyOptions(t, 0.1), func(b *bench) {
 		err := errors.Join(b.journal.Close(),
 			os.Symlink(fullDisk, filepath.Join(b.dir, historyFile)),
 			os.Symlink(fullDisk, filepath.Join(elsewhere, network.MessagesFile)))
@@ -144,17 +144,14 @@ func TestBusyMachine(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 6.5)
 	o.Rate = 50
-	r, said, err := runIn(t, "hang", o, func(b *bench) {
-		b.busy = func() func() bool { return func() bool { return true } }
-	})
+	saturated := func(b *bench) { b.busy = func() func() bool { return func() bool { return true } } }
+	r, said, err := run(t, "hang", o, saturated)
 	if err != nil || r.Verdict != checker.Unknown || r.ViolationCount > 0 || !strings.Contains(r.Reasons[0], "fewer nodes") ||
 		!strings.Contains(said, "this machine had no idle CPU time") {
 		t.Errorf("%s %v %v", r.Verdict, r.Reasons, err)
 	}
 	// A node that exited was scheduled, so a crash gets no such note.
-	_, text, err := runIn(t, "exit-0", o, func(b *bench) {
-		b.busy = func() func() bool { return func() bool { return true } }
-	})
+	_, text, err := run(t, "exit-0", o, saturated)
 	if err == nil || strings.Contains(text, "may not have been scheduled") {
 		t.Errorf("%v\n%s", err, text)
 	}

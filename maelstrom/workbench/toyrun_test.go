@@ -30,13 +30,10 @@ func toyOptions(t *testing.T, seconds float64) Options {
 }
 
 // run tests in-process toys in virtual time, so sleeps are free and machine load has no effect.
-func run(t *testing.T, defect string, o Options) (r Result, text string, err error) {
-	t.Helper()
-	return runIn(t, defect, o, func(*bench) {})
-}
-
-// runIn is like run, but lets the caller modify the bench before it starts.
-func runIn(t *testing.T, defect string, o Options, prepare func(*bench)) (r Result, text string, err error) {
+// Each step of prepare may modify the bench before it starts.
+func run(
+	t *testing.T, defect string, o Options, prepare ...func(*bench),
+) (r Result, text string, err error) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		out := &bytes.Buffer{}
@@ -44,7 +41,9 @@ func runIn(t *testing.T, defect string, o Options, prepare func(*bench)) (r Resu
 		if b, err = newToyBench(defect, o, out); err != nil {
 			return
 		}
-		prepare(b)
+		for _, step := range prepare {
+			step(b)
+		}
 		start := time.Now()
 		r, err = b.run(t.Context())
 		t.Logf("%s took %v:\n%s", defect, time.Since(start), out)
@@ -54,6 +53,27 @@ func runIn(t *testing.T, defect string, o Options, prepare func(*bench)) (r Resu
 		}
 	})
 	return r, text, err
+}
+
+// mustRun is like run, but ends the test after an error.
+func mustRun(t *testing.T, defect string, o Options, prepare ...func(*bench)) (Result, string) {
+	t.Helper()
+	r, text, err := run(t, defect, o, prepare...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r, text
+}
+
+// using replaces the toys with other nodes.
+func using(nodes process.Launcher) func(*bench) { return func(b *bench) { b.launch = nodes } }
+
+// toyRunner returns a runner of challenges whose tests run in virtual time.
+func toyRunner(t *testing.T, o Options, given []string, prepare ...func(*bench)) challengeRunner {
+	return challengeRunner{o, given, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
+		r, _, err := run(t, "none", o, prepare...)
+		return r, err
+	}}
 }
 
 // newToyBench returns a bench on virtual time.

@@ -66,7 +66,7 @@ func TestExtraNodeIsAnnounced(t *testing.T) {
 		o := toyOptions(t, 0.05)
 		o.Workload, o.NodeCount, o.WatchLeader = workload, 1, watchAuto
 		var started []string
-		_, text, _ := runIn(t, "none", o, func(b *bench) {
+		_, text, _ := run(t, "none", o, func(b *bench) {
 			b.launch = func(id string, args []string) (*process.Running, error) {
 				started = append(started, id)
 				return launchToy("none")(id, args)
