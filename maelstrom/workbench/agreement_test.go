@@ -2,7 +2,6 @@ package workbench
 
 import (
 	"compress/gzip"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"html"
@@ -71,9 +70,7 @@ func checkRunAgrees(t *testing.T, r Result, text string) {
 		Reasons []string
 		Causes  report.Causes
 	}
-	if err := json.Unmarshal(results, &stored); err != nil {
-		t.Fatal(err)
-	}
+	decode(t, string(results), &stored)
 	if stored.Verdict != r.Verdict || stored.Causes.Verdict(r.Quirks) != r.Verdict ||
 		!slices.Equal(stored.Reasons, stored.Causes.Reasons(r.Quirks)) {
 		t.Errorf("the verdict is %s, but %s has %+v", r.Verdict, resultsFile, stored)
@@ -123,12 +120,8 @@ func prefixes(t *testing.T, path string) (files []string) {
 	}
 	lines, dir := strings.SplitAfter(string(text), "\n"), t.TempDir()
 	for _, n := range []int{1, 2, 8, 40} {
-		name := filepath.Join(dir, fmt.Sprintf("first-%d.edn", n))
 		prefix := strings.Join(lines[:min(n, len(lines))], "")
-		if err := os.WriteFile(name, []byte(prefix), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		files = append(files, name)
+		files = append(files, writeFile(t, dir, fmt.Sprintf("first-%d.edn", n), prefix))
 	}
 	return files
 }
@@ -149,15 +142,8 @@ func TestCheckAgreesWithItself(t *testing.T) {
 			}
 			for _, file := range files {
 				for _, quirks := range []bool{false, true} {
-					opts := CheckOptions{
-						Files: []string{file}, Workload: name, MaelstromQuirks: quirks,
-					}
-					out := &strings.Builder{}
-					r, err := Check(t.Context(), opts, out)
-					if err != nil {
-						t.Fatal(err)
-					}
-					checkTextAgrees(t, r.Verdict, out.String())
+					r, text := mustCheck(t, CheckOptions{Workload: name, MaelstromQuirks: quirks}, file)
+					checkTextAgrees(t, r.Verdict, text)
 				}
 			}
 		})

@@ -143,9 +143,8 @@ func TestCheckKeepsDowngrade(t *testing.T) {
 	if err != nil || r.Verdict != checker.Unknown || r.Checked.Strict.Verdict != checker.Invalid {
 		t.Fatalf("%s, %+v, %v", r.Verdict, r.Checked.Strict, err)
 	}
-	checked, err := Check(t.Context(), CheckOptions{Files: []string{r.Store}}, io.Discard)
-	if err != nil || checked.ExitCode() != ExitUnknown {
-		t.Errorf("%+v, %v", checked, err)
+	if checked := checkPath(t, r.Store); checked.ExitCode() != ExitUnknown {
+		t.Errorf("%+v", checked)
 	}
 }
 
@@ -230,9 +229,8 @@ func TestCheckKeepsDowngradeOfChallenge(t *testing.T) {
 		t.Fatalf("%s, %v", s.verdict(), err)
 	}
 	for _, r := range s.results {
-		checked, err := Check(t.Context(), CheckOptions{Files: []string{r.Store}}, io.Discard)
-		if err != nil || checked.ExitCode() != ExitUnknown {
-			t.Errorf("exit code %d, %v", checked.ExitCode(), err)
+		if code := checkPath(t, r.Store).ExitCode(); code != ExitUnknown {
+			t.Errorf("exit code %d", code)
 		}
 	}
 }

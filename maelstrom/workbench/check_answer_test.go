@@ -3,7 +3,6 @@ package workbench
 import (
 	"bytes"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -54,9 +53,7 @@ func TestCheckRepeatsTheFindingOfAStoredRun(t *testing.T) {
 		resultsFile: `{"verdict":"invalid","official":"invalid","strict":"invalid","reasons":["x"],` +
 			`"findings":[{"text":"What was seen.","advice":"What to do.","verdict":"invalid"}]}`,
 	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		writeFile(t, dir, name, text)
 	}
 	if screen := lastScreenOfCheck(t, dir); !strings.Contains(screen, "What to do.") {
 		t.Error(screen)

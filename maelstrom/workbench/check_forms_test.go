@@ -40,7 +40,11 @@ func checkForms(t *testing.T, cases []formCase) {
 		c.opts.Files = []string{saveHistory(t, c.text)}
 		r, err := Check(t.Context(), c.opts, &out)
 		said := fmt.Sprint(&out, err)
-		if r.Verdict != c.want || !strings.Contains(said, c.says) ||
+		answer := out.String()
+		if err != nil {
+			answer = err.Error()
+		}
+		if r.Verdict != c.want || (err != nil) != (c.want == "") || !strings.Contains(answer, c.says) ||
 			c.not != "" && strings.Contains(said, c.not) {
 			t.Errorf("%s: %q; want %q with %q and without %q\n%s",
 				c.name, r.Verdict, c.want, c.says, c.not, said)

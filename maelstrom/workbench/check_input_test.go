@@ -1,11 +1,9 @@
 package workbench
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -36,11 +34,7 @@ func serialEDN(timed bool, steps ...string) (text string) {
 
 func saveHistory(t *testing.T, text string) string {
 	t.Helper()
-	file := filepath.Join(t.TempDir(), "history")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return file
+	return writeFile(t, t.TempDir(), "history", text)
 }
 
 func TestCheckAppliesConventionsOfOrigin(t *testing.T) {
@@ -54,12 +48,7 @@ func TestCheckAppliesConventionsOfOrigin(t *testing.T) {
 		readBoth                 = "txn; [[:r :x nil] [:r 0 nil]]; ok; "
 	)
 	timed := func(steps ...string) string { return serialEDN(true, steps...) }
-	for _, c := range []struct {
-		name, text string
-		opts       CheckOptions
-		want       checker.Verdict
-		says       string
-	}{
+	checkForms(t, []formCase{
 		{name: "empty register", text: timed(readNil, write), want: valid, says: "have no keys"},
 		{name: "nil after a write", text: timed(write, readNil), want: invalid, says: "read null"},
 		{
@@ -151,27 +140,17 @@ func TestCheckAppliesConventionsOfOrigin(t *testing.T) {
 			text: "0 :invoke :add 1\n0 :ok :add 1\n0 :invoke :read nil\n0 :ok :read 0\n",
 			opts: CheckOptions{MaelstromQuirks: true},
 		},
-	} {
-		var out bytes.Buffer
-		c.opts.Files = []string{saveHistory(t, c.text)}
-		r, err := Check(t.Context(), c.opts, &out)
-		if err != nil || r.Verdict != c.want || !strings.Contains(out.String(), c.says) {
-			t.Errorf("%s: %s, %v; want %s and %q\n%s", c.name, r.Verdict, err, c.want, c.says, &out)
-		}
-	}
+	})
 }
 
 // Reads alone could belong to a register, a set or a counter.
 func TestCheckDoesNotGuessFromReads(t *testing.T) {
 	t.Parallel()
-	opts := CheckOptions{Files: []string{saveHistory(t, serialEDN(false, "read; nil; ok; 2"))}}
-	if _, err := Check(t.Context(), opts, io.Discard); !strings.Contains(fmt.Sprint(err), "--workload") {
-		t.Error(err)
-	}
-	opts.Workload = "register"
-	if r, err := Check(t.Context(), opts, io.Discard); err != nil || r.Verdict != checker.Invalid {
-		t.Error(r.Verdict, err)
-	}
+	reads := serialEDN(false, "read; nil; ok; 2")
+	checkForms(t, []formCase{
+		{name: "no workload", text: reads, says: "--workload"},
+		{name: "given", text: reads, opts: CheckOptions{Workload: "register"}, want: checker.Invalid},
+	})
 }
 
 // The test is not parallel, because it replaces os.Stdin.
@@ -206,10 +185,7 @@ func TestOtherFilesOfARunPointToItsDirectory(t *testing.T) {
 		"results.edn": "{:valid? true}", "results.json": "{\n\"valid\": true\n}",
 		"messages.jsonl": `{"src":"n1","dest":"n2","body":{}}`,
 	} {
-		file := filepath.Join(dir, name)
-		if err := os.WriteFile(file, []byte(text+"\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		file := writeFile(t, dir, name, text+"\n")
 		_, _, err := readHistory(file, CheckOptions{})
 		if err == nil || !strings.Contains(err.Error(), "not its history: check the directory "+dir) {
 			t.Errorf("%s: %v", name, err)

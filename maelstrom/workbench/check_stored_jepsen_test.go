@@ -21,11 +21,8 @@ func saveJepsenRun(t *testing.T, name string, files map[string]string) string {
 		t.Fatal(err)
 	}
 	for file, text := range files {
-		if text == "" {
-			continue
-		}
-		if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
+		if text != "" {
+			writeFile(t, dir, file, text)
 		}
 	}
 	link := filepath.Join(store, latestLink)
@@ -106,12 +103,10 @@ func TestCheckUsesWhatJepsenRunRecords(t *testing.T) {
 			dir := saveJepsenRun(t, c.dir, map[string]string{
 				"history.edn": c.history, jepsenLogFile: c.log, jepsenResultsFile: c.results,
 			})
-			c.opts.Files = []string{filepath.Join(dir, c.file)}
-			var out strings.Builder
-			r, err := Check(t.Context(), c.opts, &out)
-			text := strings.Join(strings.Fields(out.String()), " ")
-			if err != nil || r.Verdict != c.want || !strings.Contains(text, c.says) {
-				t.Errorf("got %s, %v; want %s and %q in\n%s", r.Verdict, err, c.want, c.says, &out)
+			r, out := mustCheck(t, c.opts, filepath.Join(dir, c.file))
+			text := strings.Join(strings.Fields(out), " ")
+			if r.Verdict != c.want || !strings.Contains(text, c.says) {
+				t.Errorf("got %s; want %s and %q in\n%s", r.Verdict, c.want, c.says, out)
 			}
 		})
 	}
@@ -132,12 +127,8 @@ func TestCheckReadsFormsOfStoredRuns(t *testing.T) {
 			`poll; [[:poll]]; ok; [[:poll {"0" [[0 1]]}]]`,
 		},
 	} {
-		var out strings.Builder
 		text := strings.ReplaceAll(serialEDN(true, steps...), ":process 2", ":process 1")
-		opts := CheckOptions{Files: []string{saveHistory(t, text)}}
-		if r, err := Check(t.Context(), opts, &out); err != nil || r.Verdict != checker.Valid {
-			t.Errorf("%s: %v\n%s", steps, err, &out)
-		}
+		checkForms(t, []formCase{{name: steps[0], text: text, want: checker.Valid}})
 	}
 }
 
@@ -179,25 +170,16 @@ func TestCheckErrorsSpeakOfTheFile(t *testing.T) {
 			`an object, in {"a":null}`,
 		},
 	} {
-		var out strings.Builder
-		_, err := Check(t.Context(), CheckOptions{Files: []string{saveHistory(t, c.text)}}, &out)
-		if err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: got %v, want %s", c.text, err, c.want)
-		}
+		checkForms(t, []formCase{{name: c.text, text: c.text, says: c.want}})
 	}
 }
 
 func TestCheckRejectsImpossibleReadOfNamedKey(t *testing.T) {
 	t.Parallel()
-	file := saveHistory(t, serialEDN(true,
-		"txn; [[:w :a 10]]; ok; [[:w :a 10]]", "txn; [[:r :a nil]]; ok; [[:r :a 99]]"))
-	verdicts := map[bool]checker.Verdict{false: checker.Invalid, true: checker.Valid}
-	for quirks, want := range verdicts {
-		var out strings.Builder
-		opts := CheckOptions{Files: []string{file}, MaelstromQuirks: quirks}
-		r, err := Check(t.Context(), opts, &out)
-		if err != nil || r.Verdict != want {
-			t.Errorf("quirks %v: got %s, %v; want %s\n%s", quirks, r.Verdict, err, want, &out)
-		}
-	}
+	text := serialEDN(true,
+		"txn; [[:w :a 10]]; ok; [[:w :a 10]]", "txn; [[:r :a nil]]; ok; [[:r :a 99]]")
+	checkForms(t, []formCase{
+		{name: "strict", text: text, want: checker.Invalid},
+		{name: "quirks", text: text, opts: CheckOptions{MaelstromQuirks: true}, want: checker.Valid},
+	})
 }

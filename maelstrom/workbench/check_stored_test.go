@@ -14,12 +14,21 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
+// mustCheck checks a file or a run, and returns the result and the output.
+func mustCheck(t *testing.T, opts CheckOptions, path string) (CheckResult, string) {
+	t.Helper()
+	var out strings.Builder
+	opts.Files = []string{path}
+	r, err := Check(t.Context(), opts, &out)
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", path, err, &out)
+	}
+	return r, out.String()
+}
+
 func checkPath(t *testing.T, path string) CheckResult {
 	t.Helper()
-	r, err := Check(t.Context(), CheckOptions{Files: []string{path}}, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r, _ := mustCheck(t, CheckOptions{}, path)
 	return r
 }
 
@@ -32,17 +41,6 @@ func copyRun(t *testing.T, release, name string) string {
 		t.Fatal(err)
 	}
 	return dir
-}
-
-func rewrite(t *testing.T, file string, change func(string) string) {
-	t.Helper()
-	text, err := os.ReadFile(file)
-	if err == nil {
-		err = os.WriteFile(file, []byte(change(string(text))), 0o600)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestCheckAgreesWithTest(t *testing.T) {
@@ -98,10 +96,8 @@ func TestRunsOfReleases(t *testing.T) {
 		if r.Verdict != checker.Valid || r.Histories[0].Operations.Total != operations {
 			t.Errorf("%s: %+v", release, r)
 		}
-		rewrite(t, filepath.Join(dir, historyFile), func(text string) string {
-			lines := slices.Collect(strings.Lines(text))
-			return strings.Join(lines[:len(lines)-2], "")
-		})
+		lines := slices.Collect(strings.Lines(readFile(t, dir, historyFile)))
+		writeFile(t, dir, historyFile, strings.Join(lines[:len(lines)-2], ""))
 		if r := checkPath(t, dir); r.Verdict != checker.Unknown {
 			t.Errorf("%s, without the last operation: %s", release, r.Verdict)
 		}
@@ -119,14 +115,13 @@ func TestRunsOfReleases(t *testing.T) {
 func TestRunWithoutResultsIsNotValid(t *testing.T) {
 	t.Parallel()
 	dir := copyRun(t, "87d5c25", "valid")
-	results := filepath.Join(dir, resultsFile)
 	for _, damaged := range []string{"", "{", "{}"} {
-		rewrite(t, results, func(string) string { return damaged })
+		writeFile(t, dir, resultsFile, damaged)
 		if _, err := Check(t.Context(), CheckOptions{Files: []string{dir}}, io.Discard); err == nil {
 			t.Errorf("the results %q are accepted", damaged)
 		}
 	}
-	if err := os.Remove(results); err != nil {
+	if err := os.Remove(filepath.Join(dir, resultsFile)); err != nil {
 		t.Fatal(err)
 	}
 	if r := checkPath(t, dir); r.Verdict != checker.Valid {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -42,13 +41,9 @@ func TestOfficialHistories(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			file := filepath.Join("workload", "linkv", "testdata", "lin-kv-"+c.name+".edn.gz")
-			var out bytes.Buffer
 			start := time.Now()
-			got, err := Check(t.Context(), CheckOptions{Files: []string{file}}, &out)
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Logf("%v\n%s", time.Since(start), out.String())
+			got, text := mustCheck(t, CheckOptions{}, file)
+			t.Logf("%v\n%s", time.Since(start), text)
 			if got.Official != c.official || got.Strict != c.strict || got.Verdict != c.strict {
 				t.Errorf("official %s, strict %s; want %s, %s", got.Official, got.Strict, c.official, c.strict)
 			}
@@ -85,11 +80,7 @@ func script(t *testing.T, text string) string {
 		}
 		fmt.Fprintf(&lines, `{"index":%d,"time":%d,"process":%d,"type":%q,"f":%q,"key":0,"value":%s%s}`+"\n", i, i, who[0], kind, o.f, o.value, code)
 	}
-	path := filepath.Join(t.TempDir(), historyFile)
-	if err := os.WriteFile(path, []byte(lines.String()), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
+	return writeFile(t, t.TempDir(), historyFile, lines.String())
 }
 
 func TestCheckReports(t *testing.T) {
@@ -98,10 +89,7 @@ func TestCheckReports(t *testing.T) {
 	lie := file("A write 1;A ok;A read;A ok 1;A read;A 20")
 	stale := file("A write 1;A ok;A write 2;A ok;A read;A ok 1")
 	useless := file("A write 1;A ok;A cas [3,4];A 22")
-	empty := file("A write 1;A ok")
-	if err := os.Truncate(empty, 0); err != nil {
-		t.Fatal(err)
-	}
+	empty := writeFile(t, t.TempDir(), historyFile, "")
 	for _, c := range []struct {
 		name  string
 		opts  CheckOptions
@@ -169,10 +157,7 @@ func TestLateTransactionsAreJudged(t *testing.T) {
 		"[:r 4 [1 2]]": checker.Valid, "[:r 4 [1]]": checker.Invalid,
 	} {
 		for _, mark := range []string{"", ":final? true"} {
-			file := filepath.Join(t.TempDir(), "history.edn")
-			if err := os.WriteFile(file, []byte(load+txn(24, read, mark)), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			file := writeFile(t, t.TempDir(), "history.edn", load+txn(24, read, mark))
 			if r := checkPath(t, file); r.Official != want || r.Strict != want {
 				t.Errorf("%s %s: %s, %s; want %s", read, mark, r.Official, r.Strict, want)
 			}
@@ -226,15 +211,12 @@ func TestCrashesDoNotCountAgainstAvailability(t *testing.T) {
 
 func TestCheckNamesCountAndUnknownWorkload(t *testing.T) {
 	t.Parallel()
-	opts := CheckOptions{Files: []string{script(t, "A write 1;A ok")}}
-	var out bytes.Buffer
-	_, err := Check(t.Context(), opts, &out)
-	if err != nil || !strings.Contains(out.String(), ": 1 operation\n") {
-		t.Errorf("%v\n%s", err, out.String())
-	}
-	opts.Workload = "linkv"
-	_, err = Check(t.Context(), opts, io.Discard)
-	if err == nil || !strings.Contains(err.Error(), `unknown workload "linkv"`) {
-		t.Errorf("the error does not name the workload: %v", err)
-	}
+	write := ownHistory(both("write", "'key':0,'value':1"))
+	checkForms(t, []formCase{
+		{name: "count", text: write, want: checker.Valid, says: ": 1 operation\n"},
+		{
+			name: "workload", text: write, opts: CheckOptions{Workload: "linkv"},
+			says: `unknown workload "linkv"`,
+		},
+	})
 }

@@ -34,10 +34,7 @@ func TestServeHasMaelstromsFlags(t *testing.T) {
 func TestBrowseRefusesBadOptions(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	file := filepath.Join(dir, "file")
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := writeFile(t, dir, "file", "")
 	for want, c := range map[string]BrowseCommand{
 		"is not a directory": {"127.0.0.1", 0, file},
 		"--store":            {"127.0.0.1", 0, ""},

@@ -3,8 +3,6 @@ package workbench
 import (
 	"context"
 	"io"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -24,9 +22,7 @@ func TestLessonOptionsAreValid(t *testing.T) {
 func TestLessonIsRepeatedUntilReached(t *testing.T) {
 	lesson := course.Lesson{Title: "Title", Scenario: "election", Notes: []course.Note{{}}}
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, report.PageFile), nil, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, dir, report.PageFile, "")
 	for _, needed := range []int{1, lessonTests, lessonTests + 1} {
 		tests := 0
 		run := func(_ context.Context, o Options, _ io.Writer) (r Result, _ error) {

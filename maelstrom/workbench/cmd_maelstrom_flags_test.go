@@ -2,8 +2,6 @@ package workbench
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -49,10 +47,7 @@ func TestMaelstromDefaults(t *testing.T) {
 }
 
 func TestMaelstromNodesAndArguments(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "names")
-	if err := os.WriteFile(file, []byte("east\r\nwest\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := writeFile(t, t.TempDir(), "names", "east\r\nwest\n")
 	for _, c := range []struct{ line, nodes, args string }{
 		{"--node-count 2", "n0 n1", ""},
 		{"-n a --node b -nd", "a b d", ""},

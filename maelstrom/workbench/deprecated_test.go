@@ -1,9 +1,6 @@
 package workbench
 
 import (
-	"io"
-	"os"
-	"path/filepath"
 	"testing"
 )
 
@@ -23,13 +20,8 @@ func TestDeprecatedVerdictsMatchThoseOfCheck(t *testing.T) {
 		"{:type :ok :process 0 :f :read :value [0 2]}\n"
 	histories := map[Verdict]string{Valid: write, Invalid: write + wrongRead, Unknown: ""}
 	for want, text := range histories {
-		file := filepath.Join(t.TempDir(), "history.edn")
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		result, err := Check(t.Context(), CheckOptions{Files: []string{file}}, io.Discard)
-		if err != nil || result.Verdict != want {
-			t.Errorf("got %s, %v; want %s", result.Verdict, err, want)
+		if got := checkPath(t, writeFile(t, t.TempDir(), "history.edn", text)).Verdict; got != want {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }

@@ -2,9 +2,7 @@ package workbench
 
 import (
 	"bufio"
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -112,31 +110,22 @@ func (j *job) finish(t *testing.T) {
 // checkStored checks that each file of the run has its end, and that the exit code is the verdict.
 func (j *job) checkStored(t *testing.T, stopped bool) {
 	dir := filepath.Join(j.store, latestLink)
-	read := func(name string) []byte {
-		text, err := os.ReadFile(filepath.Join(dir, name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return text
-	}
 	var r struct {
 		Verdict checker.Verdict
 		Reasons []string
 	}
-	if err := json.Unmarshal(read(resultsFile), &r); err != nil {
-		t.Fatal(err)
-	}
+	decode(t, readFile(t, dir, resultsFile), &r)
 	if strings.Contains(fmt.Sprint(r.Reasons), "was stopped") != stopped ||
 		r.Verdict == checker.Invalid || j.ProcessState.ExitCode() != exitCode(r.Verdict) {
 		t.Errorf("%v with the result %v", j.ProcessState, r)
 	}
-	answered := bytes.Count(read(historyFile), []byte(`"type":"ok"`))
+	answered := strings.Count(readFile(t, dir, historyFile), `"type":"ok"`)
 	for name, end := range map[string]string{
 		report.PageFile:      "</html>",
 		network.MessagesFile: `{"note":`,
 		logsDir + "/n0.log":  fmt.Sprintf("handled %d\n", answered),
 	} {
-		if !bytes.Contains(read(name), []byte(end)) {
+		if !strings.Contains(readFile(t, dir, name), end) {
 			t.Errorf("%s lacks %q", name, end)
 		}
 	}

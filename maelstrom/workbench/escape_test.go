@@ -35,11 +35,7 @@ func TestNodeTextIsEscaped(t *testing.T) {
 	o.Workload, o.NodeCount, o.Rate = "echo", 1, 10
 	r, text := mustRun(t, "none", o, using(launchSketch(forger)))
 	checkEscaped(t, "the output of test", text)
-
-	var out strings.Builder
-	if _, err := Check(t.Context(), CheckOptions{Files: []string{r.Store}}, &out); err != nil {
-		t.Fatal(err)
-	}
-	checkEscaped(t, "the output of check", out.String())
+	_, text = mustCheck(t, CheckOptions{}, r.Store)
+	checkEscaped(t, "the output of check", text)
 	checkEscaped(t, "an error", cli.ErrorText(errors.New(forgery)))
 }

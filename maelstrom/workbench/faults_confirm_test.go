@@ -3,7 +3,6 @@ package workbench
 import (
 	"errors"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -39,9 +38,8 @@ func TestFaultWithoutEffectIsNotRecorded(t *testing.T) {
 		if !errors.As(err, new(*OptionError)) || !strings.Contains(text, "may still be running") {
 			t.Errorf("%s: %v", fault, err)
 		}
-		events, err := os.ReadFile(filepath.Join(r.Store, historyFile))
-		if err != nil || strings.Contains(string(events), "-"+fault) {
-			t.Errorf("%s is in the history: %v", fault, err)
+		if strings.Contains(readFile(t, r.Store, historyFile), "-"+fault) {
+			t.Errorf("%s is in the history", fault)
 		}
 	}
 }

@@ -1,8 +1,6 @@
 package workbench
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -38,11 +36,8 @@ func TestFinalReads(t *testing.T) {
 			if f == nil || f.Asked == 0 || f.Asked%3 != 0 || (f.Served == f.Asked) == (c.defect == "mute") || !strings.Contains(text, "Final operations: ") {
 				t.Fatalf("%+v", f)
 			}
-			events, err := os.ReadFile(filepath.Join(r.Store, "history.jsonl"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			invoked := strings.Count(string(events), `"invoke"`)
+			events := readFile(t, r.Store, "history.jsonl")
+			invoked := strings.Count(events, `"invoke"`)
 			if tries := invoked - r.Figures.Operations.Total; tries < f.Served {
 				t.Errorf("%d operations, %d in the figures, and %d final reads", invoked, r.Figures.Operations.Total, f.Served)
 			}
@@ -50,14 +45,9 @@ func TestFinalReads(t *testing.T) {
 			for _, k := range r.Figures.Kills {
 				times, nodes = times+k.Times, nodes+k.Nodes
 			}
-			if struck := strings.Count(string(events), `"start-kill"`); times != struck || nodes < times || (times > 0) != strings.Contains(text, "Kills: ") {
+			if struck := strings.Count(events, `"start-kill"`); times != struck || nodes < times || (times > 0) != strings.Contains(text, "Kills: ") {
 				t.Errorf("%+v, and %d kills", r.Figures.Kills, struck)
 			}
 		})
-	}
-	o := DefaultOptions()
-	o.Workload, o.FinalReads = "echo", true
-	if o.Validate() == nil {
-		t.Error("--final-reads was accepted for echo")
 	}
 }

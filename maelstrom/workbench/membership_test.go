@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -89,11 +87,8 @@ func checkMembership(t *testing.T, r Result, calm bool) {
 			t.Errorf("%d of %d could be served, %d were", f.Servable, f.Operations.Total, f.ServableServed)
 		}
 	}
-	lines, err := os.ReadFile(filepath.Join(r.Store, historyFile))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if n := strings.Count(string(lines), `"start-membership"`); n != m.Asked || strings.Count(string(lines), `"stop-membership"`) != n {
+	lines := readFile(t, r.Store, historyFile)
+	if n := strings.Count(lines, `"start-membership"`); n != m.Asked || strings.Count(lines, `"stop-membership"`) != n {
 		t.Errorf("%d changes are in the history, not %d", n, m.Asked)
 	}
 }
@@ -120,12 +115,9 @@ func TestMembershipChangesDependOnSeed(t *testing.T) {
 		o := memberOptions(t, seed)
 		o.TimeLimit, o.Rate = 5, 5
 		r, _ := mustRun(t, "none", o)
-		lines, err := os.ReadFile(filepath.Join(r.Store, historyFile))
-		if err != nil {
-			t.Fatal(err)
-		}
+		lines := readFile(t, r.Store, historyFile)
 		var out []string
-		for line := range strings.Lines(string(lines)) {
+		for line := range strings.Lines(lines) {
 			var e history.Event
 			if strings.Contains(line, `"start-membership"`) && json.Unmarshal([]byte(line), &e) == nil {
 				out = append(out, fmt.Sprint(e.Time.Round(10*time.Millisecond), string(e.Value)))

@@ -17,11 +17,13 @@ const twoLeaders = `{"id":1,"src":"n0","dest":"n2","sent_ns":1,"body":{"type":"a
 {"note":"2 messages"}
 `
 
-func writeJournal(t *testing.T, dir, text string) {
-	t.Helper()
-	if err := os.WriteFile(filepath.Join(dir, network.MessagesFile), []byte(text), 0o600); err != nil {
-		t.Fatal(err)
+// planWithJournal returns the plan of a test of three nodes that has stored a journal.
+func planWithJournal(t *testing.T, o Options, journal string) *plan {
+	p := &plan{
+		opts: o, dir: t.TempDir(), nodes: []string{"n0", "n1", "n2"}, journal: &network.Journal{},
 	}
+	writeFile(t, p.dir, network.MessagesFile, journal)
+	return p
 }
 
 func TestRaftFindingsCountOnlyWithTheFlag(t *testing.T) {
@@ -36,12 +38,7 @@ func TestRaftFindingsCountOnlyWithTheFlag(t *testing.T) {
 		{twoLeaders, true, 1, checker.Invalid},
 		{oneLeader, true, 0, checker.Unknown}, // most rules cannot be checked
 	} {
-		p := &plan{
-			opts: Options{Raft: c.raft}, dir: t.TempDir(),
-			nodes: []string{"n0", "n1", "n2"}, journal: &network.Journal{},
-		}
-		writeJournal(t, p.dir, c.journal)
-		j := judgment{}
+		p, j := planWithJournal(t, Options{Raft: c.raft}, c.journal), judgment{}
 		r := p.checkRaft(&j, network.Stats{ServersByType: map[string]int{"append_entries": 2}})
 		wrongVerdict := j.strict() != c.want || j.official() != c.want
 		if len(r.Findings) != c.findings || r.Counts != c.raft || wrongVerdict {
@@ -55,9 +52,8 @@ func TestRaftIsFoundByItsFields(t *testing.T) {
 		`"term":1,"prev_index":0,"prev_term":0`: true,
 		`"term":1,"log":[1],"commit":1`:         false,
 	} {
-		p := &plan{dir: t.TempDir(), nodes: []string{"n0", "n1", "n2"}, journal: &network.Journal{}}
 		journal := strings.ReplaceAll(twoLeaders, `"append_entries","term":1`, `"sync",`+fields)
-		writeJournal(t, p.dir, journal)
+		p := planWithJournal(t, Options{}, journal)
 		r := p.checkRaft(&judgment{}, network.Stats{ServersByType: map[string]int{"sync": 2}})
 		if (r != nil) != want {
 			t.Errorf("%s: got %+v", fields, r)
@@ -71,11 +67,10 @@ func TestNodeThatIsNoRaft(t *testing.T) {
 	if err != nil || r.Verdict != checker.Valid || r.Raft != nil || strings.Contains(text, "Raft:") {
 		t.Fatal(err, text)
 	}
-	writeJournal(t, r.Store, twoLeaders)
-	var out strings.Builder
-	checked, err := Check(t.Context(), CheckOptions{Files: []string{r.Store}, Raft: true}, &out)
-	if err != nil || checked.Verdict != checker.Invalid || !strings.Contains(out.String(), "one-leader-per-term (§5.2)") {
-		t.Error(err, out.String())
+	writeFile(t, r.Store, network.MessagesFile, twoLeaders)
+	checked, text := mustCheck(t, CheckOptions{Raft: true}, r.Store)
+	if checked.Verdict != checker.Invalid || !strings.Contains(text, "one-leader-per-term (§5.2)") {
+		t.Error(text)
 	}
 	onlyHistory := CheckOptions{Files: []string{filepath.Join(r.Store, historyFile)}, Raft: true}
 	if _, err := Check(t.Context(), onlyHistory, io.Discard); err == nil {
@@ -109,7 +104,7 @@ func TestAbortedTestKeepsRaftFindings(t *testing.T) {
 	mustRun(t, "", o, func(b *bench) { ran = b })
 	var out strings.Builder
 	ran.opts.Raft, ran.nodes, ran.out = true, []string{"n0", "n1", "n2"}, report.NewPrinter(&out, false)
-	writeJournal(t, ran.dir, twoLeaders)
+	writeFile(t, ran.dir, network.MessagesFile, twoLeaders)
 	r := ran.giveUp(io.ErrUnexpectedEOF)
 	stored, _ := os.ReadFile(filepath.Join(ran.dir, resultsFile))
 	const finding = "one-leader-per-term"
@@ -120,11 +115,8 @@ func TestAbortedTestKeepsRaftFindings(t *testing.T) {
 
 func TestRaftNamesReachTheCheckAndTheReplay(t *testing.T) {
 	const names = "push=append_entries,epoch=term"
-	p := &plan{
-		opts: Options{RaftNames: names}, dir: t.TempDir(),
-		nodes: []string{"n0", "n1", "n2"}, journal: &network.Journal{},
-	}
-	writeJournal(t, p.dir, strings.ReplaceAll(twoLeaders, `"append_entries","term"`, `"push","epoch"`))
+	journal := strings.ReplaceAll(twoLeaders, `"append_entries","term"`, `"push","epoch"`)
+	p := planWithJournal(t, Options{RaftNames: names}, journal)
 	if r := p.checkRaft(&judgment{}, network.Stats{}); r == nil || len(r.Findings) != 1 || r.Names != names {
 		t.Errorf("got %+v", r)
 	}

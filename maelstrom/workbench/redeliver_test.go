@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"strings"
 	"sync"
 	"testing"
 )
@@ -66,14 +65,5 @@ func TestRestartWithRedelivery(t *testing.T) {
 				t.Errorf("redeliver %t: %s sent %d inits", redeliver, client, inits)
 			}
 		}
-	}
-}
-
-func TestRedeliverNeedsKills(t *testing.T) {
-	t.Parallel()
-	o := DefaultOptions()
-	o.Redeliver = true
-	if err := o.Validate(); err == nil || !strings.Contains(err.Error(), "--nemesis kill") {
-		t.Error(err)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/network"
 )
 
@@ -72,6 +73,17 @@ func (m *fakeCluster) start(t *testing.T, n int) (addresses []string) {
 		addresses = append(addresses, s.URL)
 	}
 	return addresses
+}
+
+// connect starts two nodes, and returns the bench's handle on them.
+func (m *fakeCluster) connect(t *testing.T, nemesis string) *remote {
+	o := toyOptions(t, 0)
+	o.Bin, o.Cluster, o.Nemesis = "", m.start(t, 2), nemesis
+	r, err := findRunning(&o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
 }
 
 // handleStream answers requests until the client disconnects.
@@ -172,12 +184,7 @@ func TestRunningClusterStopsAnswering(t *testing.T) {
 func TestFaultsOfARunningCluster(t *testing.T) {
 	t.Parallel()
 	m := &fakeCluster{faults: make(chan string, 100)}
-	o := toyOptions(t, 0)
-	o.Bin, o.Cluster, o.Nemesis = "", m.start(t, 2), "partition"
-	r, err := findRunning(&o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := m.connect(t, faults.Partition)
 	r.missed = func(string, time.Time, error) {} // a busy machine may miss a renewal
 	r.renewal = 50 * time.Millisecond
 	end := r.start(nil, func(why string) { t.Error(why) })
@@ -203,12 +210,7 @@ func TestFaultsOfARunningCluster(t *testing.T) {
 func TestWarnsAboutExistingFaults(t *testing.T) {
 	t.Parallel()
 	m := &fakeCluster{left: map[string]string{"n2": `{"cut":["n1"]}`}}
-	o := toyOptions(t, 0.1)
-	o.Bin, o.Cluster = "", m.start(t, 2)
-	r, err := findRunning(&o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := m.connect(t, faults.None)
 	var said []string
 	r.start(nil, func(why string) { said = append(said, why) })()
 	if len(said) != 1 || !strings.Contains(said[0], `n2 has faults from before this test: {"cut":["n1"]}`) {
@@ -264,12 +266,7 @@ func TestMissedFaultOfServingNodeIsUnknown(t *testing.T) {
 func TestHungNodeDelaysNoOtherFaults(t *testing.T) {
 	t.Parallel()
 	m := &fakeCluster{faults: make(chan string, 100), hangs: "n1"}
-	o := toyOptions(t, 0)
-	o.Bin, o.Cluster = "", m.start(t, 2)
-	r, err := findRunning(&o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := m.connect(t, faults.None)
 	var gaveUp atomic.Bool
 	r.renewal, r.missed = time.Hour, func(string, time.Time, error) { gaveUp.Store(true) }
 	defer r.start(nil, func(why string) { t.Error(why) })()

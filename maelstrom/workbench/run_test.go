@@ -63,7 +63,7 @@ func TestToys(t *testing.T) {
 					if !quirks && !strings.Contains(strings.Join(r.Reasons, "\n"), c.says) {
 						t.Errorf("reasons %q do not say %q", r.Reasons, c.says)
 					}
-					last := map[checker.Verdict]string{checker.Valid: report.LineValid, checker.Invalid: report.LineInvalid, checker.Unknown: report.LineUnknown}[want]
+					last := closingLines[want]
 					if !strings.HasSuffix(text, "\n"+last+"\n") {
 						t.Errorf("the last line is not %q", last)
 					}
@@ -110,9 +110,8 @@ func TestCrashes(t *testing.T) {
 				if !strings.Contains(text, "\nResult: NO VERDICT\n") {
 					t.Error(text)
 				}
-				page, err := os.ReadFile(filepath.Join(r.Store, report.PageFile))
-				if err != nil || !strings.Contains(string(page), says) {
-					t.Errorf("the page does not say %q: %v", says, err)
+				if !strings.Contains(readFile(t, r.Store, report.PageFile), says) {
+					t.Errorf("the page does not say %q", says)
 				}
 				if _, err := os.Stat(filepath.Join(r.Store, historyFile)); err != nil {
 					t.Error(err)
@@ -151,14 +150,8 @@ func TestPartitionedToy(t *testing.T) {
 // checkStore verifies the files that a test stored.
 func checkStore(t *testing.T, r Result) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(r.Store, resultsFile))
-	if err != nil {
-		t.Fatal(err)
-	}
 	var back Result
-	if err := json.Unmarshal(text, &back); err != nil {
-		t.Fatal(err)
-	}
+	decode(t, readFile(t, r.Store, resultsFile), &back)
 	if back.Figures.Operations.Total != r.Figures.Operations.Total || back.Options.Seed != r.Options.Seed || back.Begun.IsZero() {
 		t.Error("results.json does not hold the result")
 	}
@@ -334,6 +327,8 @@ func TestBadOptions(t *testing.T) {
 		"letters, digits":       func(o *Options) { o.Nodes = []string{"a", `b"`} },
 		"at least 2 nodes":      func(o *Options) { o.Nemesis, o.NodeCount = faults.Members, 1 },
 		"got \"\"":              func(o *Options) { o.Nodes = []string{"a", ""} },
+		"--nemesis kill":        func(o *Options) { o.Redeliver = true },
+		"--final-reads":         func(o *Options) { o.Workload, o.FinalReads = "echo", true },
 		"--max-rss":             func(o *Options) { o.MaxRSS = -1 },
 		"--nemesis-interval":    func(o *Options) { o.NemesisInterval = 0 },
 		"--messages-limit":      func(o *Options) { o.MessagesLimit = -1 },
@@ -387,13 +382,10 @@ func TestStoreNamesAreUnique(t *testing.T) {
 // counted outcome.
 func checkMessagesFile(t *testing.T, r Result) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(r.Store, network.MessagesFile))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := readFile(t, r.Store, network.MessagesFile)
 	seen := map[int]bool{}
 	received, dropped := 0, 0
-	lines := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
+	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	for _, line := range lines[:len(lines)-1] {
 		l := struct {
 			ID *int
@@ -426,32 +418,22 @@ func checkMessagesFile(t *testing.T, r Result) {
 // messages.jsonl.
 func checkFilesAgree(t *testing.T, r Result) {
 	t.Helper()
-	messages, err := os.ReadFile(filepath.Join(r.Store, network.MessagesFile))
-	if err != nil {
-		t.Fatal(err)
-	}
+	messages := readFile(t, r.Store, network.MessagesFile)
 	asked := map[string]string{} // types of requests, by client and msg_id
-	for line := range strings.Lines(string(messages)) {
+	for line := range strings.Lines(messages) {
 		var l struct {
 			Src, Type string
 			Body      struct {
 				ID int `json:"msg_id"`
 			}
 		}
-		if err := json.Unmarshal([]byte(line), &l); err != nil {
-			t.Fatal(err)
-		}
+		decode(t, line, &l)
 		asked[fmt.Sprint(l.Src, " ", l.Body.ID)] = l.Type
 	}
-	events, err := os.ReadFile(filepath.Join(r.Store, historyFile))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(events)) {
+	events := readFile(t, r.Store, historyFile)
+	for line := range strings.Lines(events) {
 		var e history.Event
-		if err := json.Unmarshal([]byte(line), &e); err != nil {
-			t.Fatal(err)
-		}
+		decode(t, line, &e)
 		if begins := e.Type == history.Invocation; begins && asked[fmt.Sprint(e.Client, " ", e.MsgID)] != e.F {
 			t.Fatalf("no such message: %s", line)
 		}
@@ -461,11 +443,8 @@ func checkFilesAgree(t *testing.T, r Result) {
 // checkReportFile verifies the report.html of a test and returns it.
 func checkReportFile(t *testing.T, r Result) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(r.Store, report.PageFile))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, rest, _ := strings.Cut(string(text), `<script type="application/json" id="data">`)
+	text := readFile(t, r.Store, report.PageFile)
+	_, rest, _ := strings.Cut(text, `<script type="application/json" id="data">`)
 	raw, _, _ := strings.Cut(rest, "</script>")
 	var d struct {
 		Points  struct{ At []float64 }
@@ -473,16 +452,14 @@ func checkReportFile(t *testing.T, r Result) string {
 		Windows []any
 		Faults  []any
 	}
-	if err := json.Unmarshal([]byte(raw), &d); err != nil {
-		t.Fatal(err)
-	}
+	decode(t, raw, &d)
 	if len(d.Points.At) != r.Figures.Operations.Total || len(d.Nodes) != r.Options.NodeCount || len(d.Windows) == 0 {
 		t.Errorf("the page shows %d operations at %d nodes and %d windows", len(d.Points.At), len(d.Nodes), len(d.Windows))
 	}
 	if len(d.Faults) != r.Figures.Outages.Cuts {
 		t.Errorf("the page shows %d faults of %d", len(d.Faults), r.Figures.Outages.Cuts)
 	}
-	return string(text)
+	return text
 }
 
 // TestReportOfInvalidToy checks the report of a real failed test.

@@ -138,12 +138,9 @@ func pythonRaft(t *testing.T, edits ...string) string {
 	if short.Step > 1 {
 		t.Skip("each run takes seconds")
 	}
-	source, err := os.ReadFile(filepath.Join("testdata", "raft", "raft.py"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	source := readFile(t, filepath.Join("testdata", "raft"), "raft.py")
 	bin := filepath.Join(t.TempDir(), "raft.py")
-	program := strings.NewReplacer(edits...).Replace(string(source))
+	program := strings.NewReplacer(edits...).Replace(source)
 	if err := os.WriteFile(bin, []byte(program), 0o755); err != nil {
 		t.Fatal(err)
 	}

@@ -2,8 +2,6 @@ package workbench
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -13,13 +11,7 @@ func TestMaelstromStore(t *testing.T) {
 	t.Parallel()
 	o := maelstromOptions(t, "--node-count 1 --concurrency 2n --rate 50 --time-limit 1 --seed 7")
 	r, text := mustRun(t, "none", o)
-	read := func(link, name string) string {
-		content, err := os.ReadFile(filepath.Join(r.Store, "..", "..", link, name))
-		if err != nil {
-			t.Error(err)
-		}
-		return string(content)
-	}
+	read := func(link, name string) string { return readFile(t, r.Store, "../../"+link+"/"+name) }
 	if log := read("current", "jepsen.log"); log != maelstromBanner+"\n"+text {
 		t.Errorf("jepsen.log is not a copy of the output:\n%s", log)
 	}
