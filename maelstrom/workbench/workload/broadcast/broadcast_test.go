@@ -3,8 +3,6 @@ package broadcast_test
 import (
 	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -14,10 +12,8 @@ import (
 	"maelraft/maelstrom/workbench/benchtest"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/sets"
-	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/load"
 	"maelraft/maelstrom/workbench/workload"
-	"maelraft/maelstrom/workbench/workload/broadcast"
 )
 
 // node forwards new messages at once, and periodically resends all its messages.
@@ -208,21 +204,8 @@ func TestUnusedLinksAreReported(t *testing.T) {
 			}
 		}
 		text += fmt.Sprintf(`{"process":"nemesis","type":"info","f":"talk","value":%s}`+"\n", talk)
-		w := broadcast.New(nil, "line")
-		file := filepath.Join(t.TempDir(), "history.jsonl")
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		r, err := history.Open(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		h, err := r.Read(w.Empty)
-		_ = r.Close()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if story := w.Check(h).Strict.Anomalies[0].Story; story[len(story)-1] != want {
+		r := benchtest.Read(t, strings.NewReader(text), create)
+		if story := r.Strict.Anomalies[0].Story; story[len(story)-1] != want {
 			t.Errorf("%s: %q", talk, story)
 		}
 	}

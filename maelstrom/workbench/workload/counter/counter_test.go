@@ -27,7 +27,7 @@ type gossiper struct {
 	gossipDefects
 }
 
-// sloppy holds typical bugs of a gossiping counter.
+// gossipDefects holds typical bugs of a gossiping counter.
 type gossipDefects struct {
 	signed bool // increments and decrements share one count, merged by maximum
 	addsUp bool // a peer's count is added instead of merged
@@ -92,7 +92,7 @@ func (g *gossiper) Receive(from string, message any) {
 	}
 }
 
-// keeper keeps the sum in seq-kv. A correct keeper updates it with cas, and writes a fresh value
+// storeNode keeps the sum in seq-kv. A correct one updates it with cas, and writes a fresh value
 // before each read, because seq-kv may otherwise return a stale one.
 type storeNode struct {
 	*benchtest.Peer
@@ -102,7 +102,7 @@ type storeNode struct {
 	after int // the sum after the last add here
 }
 
-// careless holds typical bugs of a counter that is kept in a store.
+// storeDefects holds typical bugs of a counter that is kept in a store.
 type storeDefects struct {
 	writes  bool // the new sum is written without cas
 	retries bool // a slow add is repeated
@@ -260,7 +260,6 @@ func TestCounterFallsOnlyWithQuirksOfSeqKV(t *testing.T) {
 			w := benchtest.Weather{Delay: time.Millisecond, Quirks: quirks}
 			// With this many nodes, each one writes rarely.
 			cluster := benchtest.NewCluster(80, w, storeDefects{trusts: true}.start)
-			create := func([]string) workload.Workload { return counter.New(false) }
 			r := benchtest.Judge(t, cluster, create, load.Options{
 				Workload: "g-counter", Seed: seed, Operations: 1000, Threads: 80, Gap: 10 * time.Millisecond,
 				Patience: time.Second, Settle: 10 * time.Second,

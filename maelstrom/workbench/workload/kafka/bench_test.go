@@ -2,6 +2,7 @@ package kafka_test
 
 import (
 	"encoding/json"
+	"maps"
 	"sync"
 	"testing"
 	"time"
@@ -20,7 +21,7 @@ type memory struct {
 	forgets bool
 	mu      sync.Mutex
 	logs    map[string][]json.RawMessage
-	commits map[string]int64
+	commits map[string]int64 // nil if the node discards them
 }
 
 func (m *memory) serve(kind string, body []byte) (workload.Fields, error) {
@@ -55,8 +56,8 @@ func (m *memory) serve(kind string, body []byte) (workload.Fields, error) {
 		}
 		return workload.Fields{"offsets": offsets}, nil
 	}
-	for key, offset := range r.Offsets {
-		m.commits[key] = offset
+	if m.commits != nil {
+		maps.Copy(m.commits, r.Offsets)
 	}
 	return nil, nil
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -28,37 +27,13 @@ type habit struct {
 
 // memoryNode returns a node that keeps its logs in memory, and is correct apart from a habit.
 func memoryNode(h habit) benchtest.Node {
-	var mu sync.Mutex
-	stored := map[string][][2]any{}
-	answer := func(kind string, r request) workload.Fields {
-		mu.Lock()
-		defer mu.Unlock()
-		switch kind {
-		case "send":
-			stored[r.Key] = append(stored[r.Key], [2]any{len(stored[r.Key]), r.Msg})
-			return workload.Fields{"offset": len(stored[r.Key]) - 1}
-		case "poll":
-			msgs := map[string][][2]any{}
-			for key, from := range r.Offsets {
-				if int(from) < len(stored[key]) {
-					msgs[key] = stored[key][from:]
-				}
-			}
-			return workload.Fields{"msgs": msgs}
-		case "list_committed_offsets":
-			return workload.Fields{"offsets": map[string]int{}}
-		}
-		return nil
-	}
+	m := &memory{logs: map[string][]json.RawMessage{}}
 	return func(kind string, body []byte) (workload.Fields, error) {
-		var r request
-		if err := json.Unmarshal(body, &r); err != nil {
-			return nil, err
+		reply, err := m.serve(kind, body)
+		if err == nil && h.change != nil && strings.Contains(h.kind, kind) {
+			return h.change(reply)
 		}
-		if h.change != nil && strings.Contains(h.kind, kind) {
-			return h.change(answer(kind, r))
-		}
-		return answer(kind, r), nil
+		return reply, err
 	}
 }
 

@@ -6,10 +6,14 @@ import (
 	"maelraft/maelstrom/workbench/benchtest"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/isolation"
+	"maelraft/maelstrom/workbench/workload"
+	"maelraft/maelstrom/workbench/workload/listappend"
+	"maelraft/maelstrom/workbench/workload/txn"
 )
 
 func TestOfficialHistories(t *testing.T) {
 	t.Parallel()
+	create := func([]string) workload.Workload { return listappend.New(txn.Defaults()) }
 	benchtest.Agree(t, create, []benchtest.Official{
 		{File: "txn-list-append-right.edn.gz", Verdict: checker.Valid},
 		{

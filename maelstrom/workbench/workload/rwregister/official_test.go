@@ -6,11 +6,17 @@ import (
 	"maelraft/maelstrom/workbench/benchtest"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/isolation"
+	"maelraft/maelstrom/workbench/workload"
+	"maelraft/maelstrom/workbench/workload/rwregister"
+	"maelraft/maelstrom/workbench/workload/txn"
 )
 
 func TestOfficialHistories(t *testing.T) {
 	t.Parallel()
-	benchtest.Agree(t, withModel(isolation.ReadCommitted), []benchtest.Official{
+	o := txn.Defaults()
+	o.Models = []isolation.Model{isolation.ReadCommitted}
+	create := func([]string) workload.Workload { return rwregister.New(o) }
+	benchtest.Agree(t, create, []benchtest.Official{
 		{File: "txn-rw-register-gossip.edn.gz", Verdict: checker.Valid},
 		{
 			File: "txn-rw-register-one-by-one.edn.gz", Verdict: checker.Invalid,
