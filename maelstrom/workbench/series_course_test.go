@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -138,13 +137,7 @@ func pythonRaft(t *testing.T, edits ...string) string {
 	if short.Step > 1 {
 		t.Skip("each run takes seconds")
 	}
-	source := readFile(t, filepath.Join("testdata", "raft"), "raft.py")
-	bin := filepath.Join(t.TempDir(), "raft.py")
-	program := strings.NewReplacer(edits...).Replace(source)
-	if err := os.WriteFile(bin, []byte(program), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	return bin
+	return python.Edit(t, filepath.Join("testdata", "raft", "raft.py"), edits...)
 }
 
 // The stages grade variants of a Raft that is not ours, in real processes. Make course does this

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -22,23 +21,8 @@ const raftFile = "../../testdata/raft/raft.py"
 // text of its source.
 func raft(t *testing.T, bug string, edits ...string) virtual.Config {
 	t.Helper()
-	data, err := os.ReadFile(raftFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-	source := string(data)
-	for edit := range slices.Chunk(edits, 2) {
-		if !strings.Contains(source, edit[0]) {
-			t.Fatalf("%s does not contain %q", raftFile, edit[0])
-		}
-		source = strings.ReplaceAll(source, edit[0], edit[1])
-	}
-	file := filepath.Join(t.TempDir(), "raft.py")
-	if err := os.WriteFile(file, []byte(source), 0o600); err != nil {
-		t.Fatal(err)
-	}
 	// Python starts faster without its site packages.
-	args := []string{"-S", file}
+	args := []string{"-S", python.Edit(t, raftFile, edits...)}
 	if bug != "" {
 		args = append(args, "--bug", bug)
 	}

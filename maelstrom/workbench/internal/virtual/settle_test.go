@@ -21,16 +21,11 @@ func plantDriver(t *testing.T, name string, edits ...string) *Driver {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for edit := range slices.Chunk(edits, 2) {
-		if !strings.Contains(plant.Program, edit[0]) {
-			t.Fatalf("%s does not contain %q", name, edit[0])
-		}
-		plant.Program = strings.ReplaceAll(plant.Program, edit[0], edit[1])
-	}
 	file, err := plant.Write(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
+	file = python.Edit(t, file, edits...)
 	return newDriver(t, Config{Bin: python.Require(t), Args: []string{"-S", file}})
 }
 

@@ -1,9 +1,6 @@
 package virtual
 
 import (
-	"os"
-	"path/filepath"
-	"strings"
 	"testing"
 
 	"maelraft/scripts/python"
@@ -14,19 +11,7 @@ import (
 // snapshot after each entry.
 func snapshotsDriver(t *testing.T, old, replacement string) *Driver {
 	t.Helper()
-	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS(plantsDir)); err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(dir, "snapshots.py")
-	source, err := os.ReadFile(file)
-	if err != nil || !strings.Contains(string(source), old) {
-		t.Fatalf("snapshots.py does not contain %q: %v", old, err)
-	}
-	edited := strings.Replace(string(source), old, replacement, 1)
-	if err := os.WriteFile(file, []byte(edited), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := python.Edit(t, plantsDir+"/snapshots.py", old, replacement)
 	args := []string{"-S", file, "--snapshot-entries", "1"}
 	return newDriver(t, Config{Bin: python.Require(t), Args: args})
 }
