@@ -45,8 +45,8 @@ func (r *recorder) String() string {
 	return strings.Join(r.got, " ")
 }
 
-// wire builds a router with nodes n0, n1 and n2 in a synctest bubble. Call end
-// before the bubble ends.
+// wire builds a router with nodes n0, n1 and n2 in a synctest bubble. The nodes stop
+// with the test, or earlier if it calls end.
 func wire(t *testing.T, cfg Config) (rt *Network, sinks map[string]*recorder, end func()) {
 	t.Helper()
 	rt = New(cfg)
@@ -59,6 +59,7 @@ func wire(t *testing.T, cfg Config) (rt *Network, sinks map[string]*recorder, en
 		ib := rt.AddNode(id)
 		wg.Go(func() { rt.Feed(ctx, id, ib, sink) })
 	}
+	t.Cleanup(wg.Wait)
 	return rt, sinks, func() { cancel(); wg.Wait() }
 }
 
@@ -78,7 +79,7 @@ func constantLatency(ms int) Config {
 func TestHeadOfLine(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		rt, sinks, end := wire(t, constantLatency(100))
+		rt, sinks, _ := wire(t, constantLatency(100))
 		c := rt.AddClient()
 		post(t, rt, "n0", "n1", "a")
 		synctest.Wait() // the feeder has taken a and sleeps on it
@@ -98,7 +99,6 @@ func TestHeadOfLine(t *testing.T) {
 		if s.Servers.Sent != 3 || s.Clients.Sent != 2 || s.All.Sent != 5 || s.All.Received != 5 || s.Servers.Received != 3 || s.ServersByType["self"] != 1 {
 			t.Errorf("%+v", s)
 		}
-		end()
 	})
 }
 
@@ -106,7 +106,7 @@ func TestHeadOfLine(t *testing.T) {
 func TestSlowNodeDelaysNoOtherLink(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		rt, sinks, end := wire(t, constantLatency(50))
+		rt, sinks, _ := wire(t, constantLatency(50))
 		rt.SetWeather(Weather{Slow: map[string]bool{"n2": true}})
 		post(t, rt, "n2", "n1", "slow")
 		time.Sleep(10 * time.Millisecond)
@@ -115,7 +115,6 @@ func TestSlowNodeDelaysNoOtherLink(t *testing.T) {
 		if got := sinks["n1"].String(); got != "sound@60 slow@300" {
 			t.Error(got)
 		}
-		end()
 	})
 }
 
@@ -123,7 +122,7 @@ func TestSlowNodeDelaysNoOtherLink(t *testing.T) {
 func TestPartitionAtPoll(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		rt, sinks, end := wire(t, constantLatency(100))
+		rt, sinks, _ := wire(t, constantLatency(100))
 		post(t, rt, "n0", "n1", "taken-before")
 		synctest.Wait()
 		rt.SetWeather(Weather{Grudge: Split([]string{"n0"}, []string{"n1", "n2"})})
@@ -143,7 +142,6 @@ func TestPartitionAtPoll(t *testing.T) {
 		if s := rt.Snapshot(); s.Dropped != 1 || s.Servers.Sent != 4 || s.Servers.Received != 3 {
 			t.Errorf("%+v", s)
 		}
-		end()
 	})
 }
 
@@ -151,7 +149,7 @@ func TestPartitionAtPoll(t *testing.T) {
 func TestOneWayGrudge(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		rt, sinks, end := wire(t, constantLatency(0))
+		rt, sinks, _ := wire(t, constantLatency(0))
 		g := Grudge{}
 		g.Cut("n0", "n1")
 		rt.SetWeather(Weather{Grudge: g})
@@ -162,7 +160,6 @@ func TestOneWayGrudge(t *testing.T) {
 		if sinks["n1"].String() != "self@0" || sinks["n0"].String() != "yes@0" {
 			t.Error(sinks["n0"], sinks["n1"])
 		}
-		end()
 	})
 }
 
@@ -173,7 +170,7 @@ func TestQuirkTruncates(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			o := constantLatency(10)
 			o.Quirks = quirks
-			rt, sinks, end := wire(t, o)
+			rt, sinks, _ := wire(t, o)
 			post(t, rt, "n0", "n1", "a")
 			synctest.Wait()
 			time.Sleep(9900 * time.Microsecond)
@@ -182,7 +179,6 @@ func TestQuirkTruncates(t *testing.T) {
 			if got := sinks["n1"].String(); got != want {
 				t.Errorf("quirks %v: %s", quirks, got)
 			}
-			end()
 		})
 	}
 }
@@ -198,7 +194,7 @@ func (s stuck) Write([]byte) (int, error) {
 func TestStuckNodeBlocksNoOther(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		rt, sinks, end := wire(t, constantLatency(0))
+		rt, sinks, _ := wire(t, constantLatency(0))
 		ctx, cancel := context.WithCancel(t.Context())
 		s := stuck{make(chan struct{})}
 		ib := rt.AddNode("n3")
@@ -216,7 +212,6 @@ func TestStuckNodeBlocksNoOther(t *testing.T) {
 		synctest.Wait()
 		cancel()
 		<-done
-		end()
 	})
 }
 
@@ -276,7 +271,7 @@ func TestDelaysDependOnSeedAlone(t *testing.T) {
 func TestClientTimesOutAndDiscardsLateReplies(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		rt, sinks, end := wire(t, constantLatency(0))
+		rt, sinks, _ := wire(t, constantLatency(0))
 		c := rt.AddClient()
 		answer := func(from string, id int) *protocol.Fault {
 			return rt.SendFromNode(from, protocol.Message{Src: from, Dest: c.ID, Body: fmt.Appendf(nil, `{"type":"r","in_reply_to":%d}`, id)})
@@ -309,7 +304,6 @@ func TestClientTimesOutAndDiscardsLateReplies(t *testing.T) {
 		if sinks["n0"].String() != "q@0 q@1000" {
 			t.Error(sinks["n0"])
 		}
-		end()
 	})
 }
 
@@ -461,7 +455,7 @@ func TestOddMessagesAreBounded(t *testing.T) {
 func TestTalk(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		rt, _, end := wire(t, constantLatency(0))
+		rt, _, _ := wire(t, constantLatency(0))
 		c := rt.AddClient()
 		rt.sendFromClient(protocol.Message{Src: c.ID, Dest: "n1", Body: []byte(`{}`)})
 		for _, line := range []string{
@@ -479,6 +473,5 @@ func TestTalk(t *testing.T) {
 		if got := fmt.Sprint(rt.Talk()); got != "map[n0:[n1 n2]]" {
 			t.Error(got)
 		}
-		end()
 	})
 }
