@@ -142,7 +142,8 @@ func TestCheckAgreesWithItself(t *testing.T) {
 			}
 			for _, file := range files {
 				for _, quirks := range []bool{false, true} {
-					r, text := mustCheck(t, CheckOptions{Workload: name, MaelstromQuirks: quirks}, file)
+					opts := CheckOptions{Workload: name, MaelstromQuirks: quirks}
+					r, text := mustCheck(t, opts, file)
 					checkTextAgrees(t, r.Verdict, text)
 				}
 			}

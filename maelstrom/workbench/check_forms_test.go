@@ -44,8 +44,8 @@ func checkForms(t *testing.T, cases []formCase) {
 		if err != nil {
 			answer = err.Error()
 		}
-		if r.Verdict != c.want || (err != nil) != (c.want == "") || !strings.Contains(answer, c.says) ||
-			c.not != "" && strings.Contains(said, c.not) {
+		if r.Verdict != c.want || (err != nil) != (c.want == "") ||
+			!strings.Contains(answer, c.says) || c.not != "" && strings.Contains(said, c.not) {
 			t.Errorf("%s: %q; want %q with %q and without %q\n%s",
 				c.name, r.Verdict, c.want, c.says, c.not, said)
 		}

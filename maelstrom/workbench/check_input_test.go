@@ -149,7 +149,7 @@ func TestCheckDoesNotGuessFromReads(t *testing.T) {
 	reads := serialEDN(false, "read; nil; ok; 2")
 	checkForms(t, []formCase{
 		{name: "no workload", text: reads, says: "--workload"},
-		{name: "given", text: reads, opts: CheckOptions{Workload: "register"}, want: checker.Invalid},
+		{name: "flag", text: reads, opts: CheckOptions{Workload: "register"}, want: checker.Invalid},
 	})
 }
 

@@ -45,7 +45,8 @@ func TestFinalReads(t *testing.T) {
 			for _, k := range r.Figures.Kills {
 				times, nodes = times+k.Times, nodes+k.Nodes
 			}
-			if struck := strings.Count(events, `"start-kill"`); times != struck || nodes < times || (times > 0) != strings.Contains(text, "Kills: ") {
+			if struck := strings.Count(events, `"start-kill"`); times != struck || nodes < times ||
+				(times > 0) != strings.Contains(text, "Kills: ") {
 				t.Errorf("%+v, and %d kills", r.Figures.Kills, struck)
 			}
 		})

@@ -70,7 +70,8 @@ func TestHelpOnInit(t *testing.T) {
 			mu.Lock()
 			got = append(got, workload.Readable(m.Body))
 			mu.Unlock()
-			_, _ = fmt.Fprintf(out, `{"src":%q,"dest":%q,"body":%s}`+"\n", m.Dest, m.Src, exampleInitOK)
+			_, _ = fmt.Fprintf(out, `{"src":%q,"dest":%q,"body":%s}`+"\n",
+				m.Dest, m.Src, exampleInitOK)
 		}
 		return nil
 	}

@@ -88,7 +88,8 @@ func checkMembership(t *testing.T, r Result, calm bool) {
 		}
 	}
 	lines := readFile(t, r.Store, historyFile)
-	if n := strings.Count(lines, `"start-membership"`); n != m.Asked || strings.Count(lines, `"stop-membership"`) != n {
+	if n := strings.Count(lines, `"start-membership"`); n != m.Asked ||
+		strings.Count(lines, `"stop-membership"`) != n {
 		t.Errorf("%d changes are in the history, not %d", n, m.Asked)
 	}
 }

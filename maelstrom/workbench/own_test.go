@@ -64,12 +64,12 @@ func TestOwnNode(t *testing.T) {
 
 // launchOwnNode starts maelraft's own nodes. The last argument, if any, is their data directory.
 func launchOwnNode(seed uint64) process.Launcher {
-	return launch(func(args []string, _ *gate, in io.Reader, out io.WriteCloser, errs io.Writer) int {
+	return launch(func(args []string, _ *gate, in io.Reader, out io.WriteCloser, log io.Writer) int {
 		options := maelstrom.Options{Seed: seed, Thrifty: true, Copies: true}
 		if len(args) > 0 {
 			options.DataDir = args[len(args)-1]
 		}
-		if err := maelstrom.Serve(in, out, errs, options); err != nil {
+		if err := maelstrom.Serve(in, out, log, options); err != nil {
 			return 1
 		}
 		return 0
@@ -89,6 +89,6 @@ func runOwnNode(t *testing.T, o Options) ownFigures {
 		}
 	}
 	slices.Sort(cas)
-	f := r.Figures
-	return ownFigures{f.Latency["read"].P50, f.Latency["write"].P50, cas[len(cas)*99/100], f.ServersPerOK}
+	f, casP99 := r.Figures, cas[len(cas)*99/100]
+	return ownFigures{f.Latency["read"].P50, f.Latency["write"].P50, casP99, f.ServersPerOK}
 }

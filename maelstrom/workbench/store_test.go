@@ -144,7 +144,9 @@ func TestBusyMachine(t *testing.T) {
 	t.Parallel()
 	o := toyOptions(t, 6.5)
 	o.Rate = 50
-	saturated := func(b *bench) { b.busy = func() func() bool { return func() bool { return true } } }
+	saturated := func(b *bench) {
+		b.busy = func() func() bool { return func() bool { return true } }
+	}
 	r, said, err := run(t, "hang", o, saturated)
 	if err != nil || r.Verdict != checker.Unknown || r.ViolationCount > 0 || !strings.Contains(r.Reasons[0], "fewer nodes") ||
 		!strings.Contains(said, "this machine had no idle CPU time") {

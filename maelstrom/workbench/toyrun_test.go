@@ -70,10 +70,11 @@ func using(nodes process.Launcher) func(*bench) { return func(b *bench) { b.laun
 
 // toyRunner returns a runner of challenges whose tests run in virtual time.
 func toyRunner(t *testing.T, o Options, given []string, prepare ...func(*bench)) challengeRunner {
-	return challengeRunner{o, given, func(_ context.Context, o Options, _ io.Writer) (Result, error) {
+	runToys := func(_ context.Context, o Options, _ io.Writer) (Result, error) {
 		r, _, err := run(t, "none", o, prepare...)
 		return r, err
-	}}
+	}
+	return challengeRunner{o, given, runToys}
 }
 
 // newToyBench returns a bench on virtual time.
