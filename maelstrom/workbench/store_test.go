@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/network"
@@ -74,37 +73,27 @@ func TestStoreErrorsAreReported(t *testing.T) {
 	if err := os.MkdirAll(copied, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	synctest.Test(t, func(t *testing.T) {
-		var out strings.Builder
-		b, err := newToyBench("none", o, &out)
-		if err != nil {
-			t.Fatal(err)
-		}
-		logs := func(args []string, g *gate, in io.Reader, out io.WriteCloser, errs io.Writer) int {
-			io.WriteString(errs, "started\n")
-			return runToy("none", args, g, in, out, errs)
-		}
-		b.launch = launch(logs)
-		err = errors.Join(os.Mkdir(filepath.Join(b.dir, logsDir), 0o700),
+	logs := func(args []string, g *gate, in io.Reader, out io.WriteCloser, errs io.Writer) int {
+		io.WriteString(errs, "started\n")
+		return runToy("none", args, g, in, out, errs)
+	}
+	r, text := mustRun(t, "none", o, using(launch(logs)), func(b *bench) {
+		err := errors.Join(os.Mkdir(filepath.Join(b.dir, logsDir), 0o700),
 			os.Remove(filepath.Join(b.dir, "jepsen.log")))
 		for _, name := range []string{logsDir + "/n0.log", "jepsen.log", "results.edn"} {
 			err = errors.Join(err, os.Symlink(fullDisk, filepath.Join(b.dir, name)))
 		}
 		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := b.run(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		results, _ := os.ReadFile(filepath.Join(b.dir, resultsFile))
-		failed := []string{latestLink, "the log of n0", "jepsen.log", "Maelstrom's files"}
-		for _, file := range failed {
-			want := file + " could not be written"
-			if !strings.Contains(out.String(), want) || !strings.Contains(string(results), want) {
-				t.Errorf("the output or %s lacks %q", resultsFile, want)
-			}
+			t.Error(err)
 		}
 	})
+	results := readFile(t, r.Store, resultsFile)
+	for _, file := range []string{latestLink, "the log of n0", "jepsen.log", "Maelstrom's files"} {
+		want := file + " could not be written"
+		if !strings.Contains(text, want) || !strings.Contains(results, want) {
+			t.Errorf("the output or %s lacks %q", resultsFile, want)
+		}
+	}
 	if _, err := os.Stat(copied); err != nil {
 		t.Error(err)
 	}
