@@ -131,6 +131,9 @@ func (c *testCluster) do(
 		return 0, ""
 	}
 	defer response.Body.Close()
+	if response.StatusCode == http.StatusSwitchingProtocols { // whose body has no end
+		return response.StatusCode, ""
+	}
 	page, err := io.ReadAll(response.Body)
 	if err != nil {
 		c.Error(err)
