@@ -56,7 +56,7 @@ func TestExtensionsKeepTheirFields(t *testing.T) {
 	at := func(p token.Pos) string { return extensionOf(positions.Position(p).Filename) }
 	for use, object := range info.Uses {
 		user, where := at(use.Pos()), positions.Position(use.Pos())
-		if p, ok := object.(*types.PkgName); ok && p.Imported().Name() == "pace" && user != "pacing" {
+		if _, ok := object.(*types.PkgName); ok && object.Name() == "pace" && user != "pacing" {
 			t.Errorf("%v: only pacing.go may use package pace", where)
 		}
 		field, ok := object.(*types.Var)

@@ -87,7 +87,7 @@
 //
 //	core/replication.go  handleAppendRequest     to the leader
 //	earlycommit.go       acknowledgeToProposers  to the follower that proposed the entry
-//	earlycommit.go       notifyProposers         the leader's own copy, if it sends before it syncs
+//	earlycommit.go       notifyProposers         the leader's own copy, without early commit
 //	reads.go             readReply               the end of the log, for a read or a ping
 //	snapshots.go         handleChunk             a snapshot
 //	backlog.go           Restored                a snapshot that the state machine had to accept

@@ -12,8 +12,8 @@ import (
 // This is the only file that asks package pace. It passes facts to the pacer, and acts on its
 // guesses, or hands them to an extension. Each use of a guess is safe at any moment:
 //
-//   - The node sets a timeout, starts or grants a pre-vote, votes although it has a leader, or makes
-//     no promise. Raft is safe under any timing, and a promise once made is kept (lease.go).
+//   - The node sets a timeout, starts or grants a pre-vote, votes although it has a leader, or
+//     makes no promise. Raft is safe under any timing, and a promise once made is kept (lease.go).
 //   - It drops, delays or repeats a message, as the network may. The leader filters repeated
 //     commands (proposals.go).
 //   - It starts an AppendRequest at an earlier index, as a leader does after a rejection.
@@ -81,14 +81,14 @@ func (r *replica) observe(m *Message) {
 	if r.revealsLoss(m.Message) {
 		r.pacing.RecordLoss(r.Now)
 	}
-	s := &m.Stamp
+	s, trip := &m.Stamp, pace.RoundTrip(m.Stamp.RoundTrip)
 	if s.SentAt == 0 {
 		return
 	}
 	_, hasSteppedDown := m.Body.(PreVoteRequest)
 	r.pacing.Receive(r.facts(), pace.Message{
 		From:         pace.ID(m.From),
-		Stamp:        pace.Stamp{SentAt: s.SentAt, Echo: s.Echo, RoundTrip: pace.RoundTrip(s.RoundTrip)},
+		Stamp:        pace.Stamp{SentAt: s.SentAt, Echo: s.Echo, RoundTrip: trip},
 		IsReply:      isReply(m.Body),
 		IsFromLeader: r.follows(m.From) && m.Term == r.Term && !hasSteppedDown,
 	})
@@ -307,7 +307,8 @@ func (r *replica) repeatsProposals() bool {
 
 // areCommandsLost reports whether the forwarded commands in flight must be sent again now.
 func (r *replica) areCommandsLost(t *retryTimer, leader NodeID, bytes int) bool {
-	return r.isLost(t, leader, pace.Data{Kind: pace.Commands, Bytes: bytes, IsLocal: leader == r.ID})
+	data := pace.Data{Kind: pace.Commands, Bytes: bytes, IsLocal: leader == r.ID}
+	return r.isLost(t, leader, data)
 }
 
 // areChunksLost reports whether the snapshot chunks in flight must be sent again now.

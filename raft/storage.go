@@ -32,8 +32,8 @@ type Snapshot struct {
 	Term   Term  // lastIncludedTerm
 	Config Configuration
 	State  []byte // empty at a witness
-	// Stored, if set, takes the place of State (snapshots_stored.go). It is set only if the node's caller has
-	// put it there.
+	// Stored, if set, takes the place of State (snapshots_stored.go). It is set only if the node's
+	// caller has put it there.
 	Stored StoredState
 }
 

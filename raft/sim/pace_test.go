@@ -83,9 +83,12 @@ func (p *arbitraryPacer) Receive(f pace.Facts, m pace.Message)     { p.real.Rece
 func (p *arbitraryPacer) RecordLoss(now time.Duration)             { p.real.RecordLoss(now) }
 func (p *arbitraryPacer) RecordCommit(now time.Duration, i uint64) { p.real.RecordCommit(now, i) }
 func (p *arbitraryPacer) MarkUnresponsive(id pace.ID)              { p.real.MarkUnresponsive(id) }
-func (p *arbitraryPacer) Network() pace.Network                    { return p.real.Network() } // for Status
-func (p *arbitraryPacer) IsSlow(id pace.ID) bool                   { return p.n.flip(p.real.IsSlow(id)) }
-func (p *arbitraryPacer) HasGivenUpLeader() bool                   { return p.n.flip(p.real.HasGivenUpLeader()) }
+
+// Network is only shown in Status.
+func (p *arbitraryPacer) Network() pace.Network { return p.real.Network() }
+
+func (p *arbitraryPacer) IsSlow(id pace.ID) bool { return p.n.flip(p.real.IsSlow(id)) }
+func (p *arbitraryPacer) HasGivenUpLeader() bool { return p.n.flip(p.real.HasGivenUpLeader()) }
 
 func (p *arbitraryPacer) ChangeRole(now time.Duration) bool {
 	return p.n.flip(p.real.ChangeRole(now))
