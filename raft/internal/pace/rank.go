@@ -33,7 +33,8 @@ func (p *pacer) IsSpared(f Facts, id ID) bool {
 	return before >= enough
 }
 
-// delaysAreSteady reports whether all round trips take about the same time.
+// delaysAreSteady reports whether all round trips take about the same time. They can vary without
+// any reordering: over TCP, or when messages are rare.
 func (p *pacer) delaysAreSteady() bool {
 	return p.estimate.Deviation <= max(p.estimate.Mean/8, time.Millisecond)
 }
