@@ -26,7 +26,7 @@ type Status struct {
 
 	RoundTrip       RoundTrip
 	MeasuredAt      time.Duration // when RoundTrip was last updated; zero if never measured
-	Reorders        bool          // about one in a hundred recent messages was overtaken, or more
+	Reorders        bool          // the network reorders: several recent messages were overtaken
 	ElectionTimeout time.Duration // the upper end of the randomized timeout
 	Heartbeat       time.Duration
 	Requests        int  // pending at this node

@@ -16,8 +16,10 @@ const (
 	busyEntries, busyInterval = 100, 100 * time.Millisecond
 	// faultMemory is how long the network counts as unreliable after a lost or reordered message.
 	faultMemory = 2 * time.Second
-	// The network reorders messages if minOvertaken of about the last window were overtaken.
-	minOvertaken, window = 3, 256
+	// The network reorders messages once manyOvertaken of about the last window were overtaken, and
+	// until only fewOvertaken were. The two differ because a transport may react by sending copies,
+	// the first of which is overtaken less often.
+	manyOvertaken, fewOvertaken, window = 2, 0.25, 256
 	// stampInterval is the least time between two stamps to a peer, without redundancy.
 	stampInterval = 5 * time.Millisecond
 	// MaxRepeated limits the bytes that a message repeats in case earlier messages were lost. With
@@ -39,21 +41,22 @@ type traffic struct {
 	busyUntil       time.Duration
 	unreliableUntil time.Duration
 	overtaken       float64 // of about the last window of stamped messages
+	reorders        bool
 }
 
 func (p *pacer) Network() Network {
-	return Network{p.estimate.RoundTrip, p.measuredAt, p.reorders()}
+	return Network{p.estimate.RoundTrip, p.measuredAt, p.traffic.reorders}
 }
-
-func (p *pacer) reorders() bool { return p.traffic.overtaken >= minOvertaken }
 
 // recordOrder records whether a message has arrived after one that was sent later.
 func (p *pacer) recordOrder(now time.Duration, isOvertaken bool) {
-	p.traffic.overtaken -= p.traffic.overtaken / window
+	t := &p.traffic
+	t.overtaken -= t.overtaken / window
 	if isOvertaken {
-		p.traffic.overtaken++
+		t.overtaken++
 		p.RecordLoss(now) // the receiver has missed it for a while
 	}
+	t.reorders = t.overtaken >= manyOvertaken || t.reorders && t.overtaken > fewOvertaken
 }
 
 func (p *pacer) RecordLoss(now time.Duration) { p.traffic.unreliableUntil = now + faultMemory }
@@ -75,5 +78,5 @@ func (p *pacer) NeedsRedundancy(now time.Duration) bool {
 // that overtakes its predecessor. With Maelstrom's random delays, that cuts the latency of a write
 // by a sixth.
 func (p *pacer) RepeatsEntries(to ID) bool {
-	return p.reorders() && !p.IsSlow(to) // no client waits for a slow peer, whose link may be thin
+	return p.traffic.reorders && !p.IsSlow(to) // no client waits for a slow peer, whose link may be thin
 }

@@ -37,11 +37,16 @@ type copies struct {
 
 func newCopies() *copies { return &copies{spread: 1, seed: maphash.MakeSeed()} }
 
-// extra returns how many copies should follow a message that a client waits for.
-func (c *copies) extra(m raft.Message, status *raft.Status, nodes int) int {
-	if trip := status.RoundTrip; trip.Mean > 0 {
+// observe updates the spread for each message that is sent, so that it is known before the first
+// client's request.
+func (c *copies) observe(trip raft.RoundTrip) {
+	if trip.Mean > 0 {
 		c.spread += (float64(trip.Deviation)/float64(trip.Mean) - c.spread) / window
 	}
+}
+
+// extra returns how many copies should follow a message that a client waits for.
+func (c *copies) extra(m raft.Message, status *raft.Status, nodes int) int {
 	if !status.Reorders {
 		return 0
 	}

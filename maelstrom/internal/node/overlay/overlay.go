@@ -201,7 +201,11 @@ func (o *Node) routeOf(
 	default:
 		r = l.route(now, timeout)
 	}
-	if o.copies != nil && isAwaited(m, batch, s.Leader) {
+	if o.copies == nil {
+		return r
+	}
+	o.copies.observe(s.RoundTrip)
+	if isAwaited(m, batch, s.Leader) {
 		r.copies = o.copies.extra(m, s, len(o.nodes()))
 	}
 	return r
