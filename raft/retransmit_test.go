@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -86,7 +87,8 @@ func TestSlowCommandIsSentOnce(t *testing.T) {
 		}
 	}
 	end := c.propose("n2", strings.Repeat("a", 5000), time.Minute)
-	c.until("n2 pings", func() bool { return c.sent["raft.ReadRequest"] > 0 })
+	isPing := func(m Message) bool { request, _ := m.Body.(ReadRequest); return request.Round != 0 }
+	c.until("n2 pings", func() bool { return slices.ContainsFunc(queued, isPing) })
 	c.watch = nil
 	c.partition()
 	c.do("n1", func(n *Node) {
