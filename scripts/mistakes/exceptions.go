@@ -21,7 +21,7 @@ var (
 	// loneFounder covers only the writes that the founder itself acknowledges.
 	loneFounder = &exception{
 		"a new sole founder that no member reaches", "docs/membership.md",
-		"A sole founder without data [starts a second cluster]",
+		"The first node of a grown cluster loses its data and [starts a second cluster]",
 	}
 
 	exceptions = []*exception{majorityGone, rolledBack, loneFounder}
