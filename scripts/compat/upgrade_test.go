@@ -67,7 +67,7 @@ func testRollingUpgrade(t *testing.T, release compat.Release) {
 
 	c.load.Stop()
 	c.Must(c.nodes.Verify(c.load.Acknowledged()))
-	c.Must(c.load.CheckHistory(current))
+	c.Must(c.load.CheckHistory(c.Rig, current))
 	t.Logf("all %d acknowledged writes are on every node", len(c.load.Acknowledged()))
 }
 
@@ -96,7 +96,7 @@ func startUpgrade(t *testing.T, program string) *upgrade {
 	config := rig.Config{Program: program, DataDir: "data", NodeFlags: flags}
 	c.nodes = c.Rig.NewCluster(config, "n1", "n2", "n3")
 	c.Must(c.nodes.Start())
-	c.load = c.Rig.StartLoad(c.nodes)
+	c.load = rig.StartLoad(c.Rig.Client, c.nodes.Addresses()...)
 	t.Cleanup(c.load.Stop)
 	for _, n := range c.nodes {
 		c.Must(c.load.WaitWrites(n.Address, 20))

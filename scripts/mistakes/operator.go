@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -59,9 +60,11 @@ func (s *site) membership(n *node) string {
 	if len(reply.Configuration.Outgoing) > 0 {
 		return "" // a change is in progress
 	}
-	for _, m := range reply.Configuration.Members {
-		if m.Role == "voter" {
-			voters = append(voters, m.Name+"="+m.Address)
+	configuration, _ := reply.Fields["configuration"].(map[string]any) // nil after an error
+	members, _ := configuration["members"].([]any)
+	for _, member := range members {
+		if m, _ := member.(map[string]any); m["role"] == "voter" {
+			voters = append(voters, fmt.Sprint(m["name"], "=", m["address"]))
 		}
 	}
 	slices.Sort(voters)

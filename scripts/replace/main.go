@@ -52,7 +52,7 @@ func replaceAll(c *cluster) error {
 	if err := inOrder(c.nodes.Start, c.nodes.WaitReady, c.fill); err != nil {
 		return err
 	}
-	c.load = c.rig.StartLoad(c.nodes)
+	c.load = rig.StartLoad(c.rig.Client, c.nodes.Addresses()...)
 	defer c.load.Stop()
 
 	n1, n2, n3 := c.nodes[0], c.nodes[1], c.nodes[2]
@@ -78,7 +78,7 @@ func replaceAll(c *cluster) error {
 func (c *cluster) checkLoad() error {
 	c.load.Stop()
 	written := c.acknowledged()
-	if err := errors.Join(c.nodes.Verify(written), c.load.CheckHistory(c.bin)); err != nil {
+	if err := errors.Join(c.nodes.Verify(written), c.load.CheckHistory(c.rig, c.bin)); err != nil {
 		return err
 	}
 	fmt.Printf("The history is valid, and each new node serves all %d acknowledged writes\n",

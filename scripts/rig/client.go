@@ -37,11 +37,8 @@ type Reply struct {
 	Text          string
 	Value         any
 	Leader        string
-	Configuration struct {
-		Voters, Outgoing, Learners []string
-		Members                    []struct{ Name, Address, Role string }
-	}
-	Fields map[string]any `json:"-"` // the whole body
+	Configuration struct{ Voters, Outgoing, Learners []string }
+	Fields        map[string]any `json:"-"` // the whole body
 }
 
 // Err returns nil unless the reply is an error.
@@ -104,6 +101,15 @@ func (c *Client) Retry(address string, request Request) (reply Reply) {
 
 func (r Reply) isIndefinite() bool {
 	return r.Type == "error" && (r.Code == codeTimeout || r.Code == codeCrash)
+}
+
+// WaitReady waits until the node at an address serves a linearizable read.
+func (c *Client) WaitReady(address string) error {
+	reply := c.Retry(address, Request{"type": "read", "key": "never written"})
+	if reply.Code != codeNoKey {
+		return fmt.Errorf("%s does not serve reads: %+v", address, reply)
+	}
+	return nil
 }
 
 // WaitVoters waits until the node at an address reports exactly these voters, and no change in

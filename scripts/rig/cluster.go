@@ -1,7 +1,6 @@
 package rig
 
 import (
-	"fmt"
 	"strings"
 )
 
@@ -50,13 +49,7 @@ func (c Cluster) Kill() {
 
 // WaitReady waits until each node serves a linearizable read of lin-kv.
 func (c Cluster) WaitReady() error {
-	return c.each(func(n *Node) error {
-		reply := n.rig.Client.Retry(n.Address, Request{"type": "read", "key": "never written"})
-		if reply.Code != codeNoKey {
-			return fmt.Errorf("%s does not serve reads: %+v", n, reply)
-		}
-		return nil
-	})
+	return c.each(func(n *Node) error { return n.rig.Client.WaitReady(n.Address) })
 }
 
 // Verify checks that each node has these values by key.

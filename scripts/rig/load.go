@@ -25,7 +25,7 @@ const (
 // Load has two clients for each node. One writes a new key each time, so that any lost write
 // shows. The other reads, writes and compares shared registers, and records a history.
 type Load struct {
-	rig     *Rig
+	client  *Client
 	ctx     context.Context
 	cancel  context.CancelFunc
 	clients sync.WaitGroup
@@ -40,15 +40,15 @@ type Load struct {
 	operations   int
 }
 
-// StartLoad starts clients for the nodes of a cluster.
-func (r *Rig) StartLoad(c Cluster) *Load {
+// StartLoad starts clients for the nodes at some addresses.
+func StartLoad(client *Client, addresses ...string) *Load {
 	l := &Load{
-		rig: r, started: time.Now(), lastWrite: time.Now(),
+		client: client, started: time.Now(), lastWrite: time.Now(),
 		acknowledged: map[string]string{}, writesAt: map[string]int{},
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
-	for _, n := range c {
-		l.Add(n.Address)
+	for _, address := range addresses {
+		l.Add(address)
 	}
 	return l
 }
@@ -76,7 +76,7 @@ func (l *Load) Stop() {
 
 func (l *Load) writeNewKey(address string, n int) {
 	key, value := fmt.Sprintf("%s/%d", address, n), fmt.Sprintf("<value %d & é>", n)
-	reply := l.rig.Client.Ask(address, Request{"type": "write", "key": key, "value": value})
+	reply := l.client.Ask(address, Request{"type": "write", "key": key, "value": value})
 	if reply.Type != "write_ok" {
 		return
 	}
@@ -144,7 +144,7 @@ func (l *Load) useRegister(address string) {
 		request["from"], request["to"], e.Value[1] = from, to, []int{from, to}
 	}
 	l.record(e)
-	switch reply := l.rig.Client.Ask(address, request); {
+	switch reply := l.client.Ask(address, request); {
 	case e.F == "read" && (reply.Err() == nil || reply.Code == codeNoKey):
 		e.Type, e.Value[1] = "ok", reply.Value
 	case reply.Err() == nil:
@@ -165,11 +165,11 @@ func (l *Load) record(e event) {
 }
 
 // CheckHistory has the program bin check that the history of a stopped load is linearizable.
-func (l *Load) CheckHistory(bin string) error {
+func (l *Load) CheckHistory(r *Rig, bin string) error {
 	const file = "history.json"
-	if err := os.WriteFile(filepath.Join(l.rig.Dir, file), l.history.Bytes(), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(r.Dir, file), l.history.Bytes(), 0o644); err != nil {
 		return err
 	}
-	_, err := l.rig.Run(bin, "check", "--workload", "lin-kv", "--conventions", "jepsen", file)
+	_, err := r.Run(bin, "check", "--workload", "lin-kv", "--conventions", "jepsen", file)
 	return err
 }
