@@ -31,8 +31,7 @@ const (
 
 type pacing struct {
 	pace.Pacer
-	timeouts pace.Timeouts
-	voters   []pace.Voter // empty; facts reuses its capacity
+	voters []pace.Voter // empty; facts reuses its capacity
 }
 
 // retryTimer is the state of data that awaits an acknowledgement. Its owner reports progress to it.
@@ -135,7 +134,6 @@ func (r *replica) markSilentPeers() {
 // setTimeouts adopts the pacer's timeouts.
 func (r *replica) setTimeouts() {
 	t, before := r.pacing.Timeouts(), r.Heartbeat
-	r.pacing.timeouts = t
 	r.ElectionTimeout, r.Heartbeat = max(t.Election, 1), max(t.Heartbeat, 1) // the core needs both
 	if r.Heartbeat > 2*before {
 		for _, p := range r.Peers() {
@@ -175,7 +173,7 @@ func (r *replica) watchLeader() {
 func (r *replica) hasGivenUpLeader() bool { return r.pacing.HasGivenUpLeader() }
 
 // replyTimeout returns the time after which a missing reply is probably lost.
-func (r *replica) replyTimeout() time.Duration { return r.pacing.timeouts.Reply }
+func (r *replica) replyTimeout() time.Duration { return r.pacing.Timeouts().Reply }
 
 // heardAt returns when the last stamped message from a node arrived, or zero.
 func (r *replica) heardAt(id NodeID) time.Duration { return r.pacing.HeardAt(pace.ID(id)) }
