@@ -324,7 +324,7 @@ func (r *replica) areReadRequestsLost(t *retryTimer) bool {
 func (r *replica) isLost(t *retryTimer, to NodeID, data pace.Data) bool {
 	action := r.pacing.Retry(r.Now, t, data)
 	if action.Ping != 0 && to != r.ID {
-		r.Send(to, ReadRequest{min(uint64(action.Ping), maxPing)})
+		r.Send(to, ReadRequest{min(action.Ping, maxPing)})
 	}
 	return action.Resend
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maelraft/raft/core"
+	"maelraft/raft/internal/pace"
 )
 
 // Chunks that are merely slow are not sent again.
@@ -129,6 +130,24 @@ func TestPingConfirmsNoRead(t *testing.T) {
 	c.inject("n3", "n2", 1, ReadReply{Round: maxPing})
 	if _, ended := end(); ended {
 		t.Error("the read has ended")
+	}
+}
+
+// pingingPacer always asks for a ping, with the number of a round of reads.
+type pingingPacer struct{ pace.Pacer }
+
+func (pingingPacer) Retry(time.Duration, *pace.Timer, pace.Data) pace.Action {
+	return pace.Action{Ping: maxPing + 1}
+}
+
+// The node bounds the number of a ping itself, because safety must not depend on the pacer.
+func TestPingIsBounded(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	r := c.nodes["n2"].r
+	r.pacing.Pacer = pingingPacer{r.pacing.Pacer}
+	c.propose("n2", "a", time.Second)
+	if ping := last[ReadRequest](c, "n2"); ping.Round == 0 || ping.Round > maxPing {
+		t.Errorf("the ping has the number %d", ping.Round)
 	}
 }
 

@@ -133,7 +133,7 @@ func (p *arbitraryPacer) Retry(now time.Duration, t *pace.Timer, data pace.Data)
 	if p.n.IntN(8) > 0 {
 		return or(p.n, a, pace.Action{})
 	}
-	return pace.Action{Resend: p.n.flip(a.Resend), Ping: or(p.n, a.Ping, p.n.Uint32())}
+	return pace.Action{Resend: p.n.flip(a.Resend), Ping: or(p.n, a.Ping, p.n.Uint64())}
 }
 
 func (p *arbitraryPacer) WatchLeader(f pace.Facts) pace.Verdict {

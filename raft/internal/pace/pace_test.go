@@ -60,4 +60,12 @@ func TestReordering(t *testing.T) {
 	if now = 0; reorders(10, 0) {
 		t.Error("a restart was taken for reordering")
 	}
+	// With copies, only a rare message is overtaken. That must not end them.
+	reorders(1000, 50)
+	for range 20 {
+		now -= time.Second
+		if !reorders(150, 0) {
+			t.Fatal("one overtaken message in 300 has ended the reordering")
+		}
+	}
 }

@@ -48,7 +48,7 @@ const (
 // Action is what to do about data that has not been acknowledged. The zero Action is to wait.
 type Action struct {
 	Resend bool
-	Ping   uint32 // if not zero, ping the receiver with this number
+	Ping   uint64 // if not zero, ping the receiver with this number
 }
 
 // Timer is the state of data that awaits an acknowledgement.
@@ -101,10 +101,10 @@ func (p *pacer) Retry(now time.Duration, t *Timer, data Data) Action {
 	case isOverdue && t.ping == 0:
 		p.lastPing = p.lastPing%math.MaxUint32 + 1
 		t.since, t.ping = now, p.lastPing
-		return Action{Ping: t.ping}
+		return Action{Ping: uint64(t.ping)}
 	case t.ping != 0 && waited >= p.resendAfter(): // the ping may be lost too
 		t.since = now
-		return Action{Ping: t.ping}
+		return Action{Ping: uint64(t.ping)}
 	}
 	return Action{}
 }
