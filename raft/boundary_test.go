@@ -120,7 +120,8 @@ func TestTourNamesEveryFile(t *testing.T) {
 // The package comment names every function that advances the commit index, or acknowledges entries.
 func TestTourNamesEveryCommit(t *testing.T) {
 	_, section, _ := strings.Cut(packageComment(t), "# What can affect a commit")
-	affects := regexp.MustCompile(`\b[rc]\.(Commit = |Commit, c|CommitTo\(|Restore\()|Success: true`)
+	affects := regexp.MustCompile(
+		`\b[rc]\.(Commit = |Commit, c|CommitTo\(|Restore\()|Success: true`)
 	name := regexp.MustCompile(`^(?:\(.*?\) )?(\w+)`)
 	for _, file := range append(sourceFiles(t, "."), sourceFiles(t, "core")...) {
 		source, err := os.ReadFile(file)

@@ -187,7 +187,7 @@ func (r *replica) fillNetwork(s *Status) {
 	s.RoundTrip, s.MeasuredAt, s.Reorders = RoundTrip(n.RoundTrip), n.MeasuredAt, n.Reorders
 }
 
-// Messages that are saved.
+// Messages that are omitted or delayed.
 
 // isSpared reports whether a voter need not reply, because a majority without it is asked.
 func (r *replica) isSpared(id NodeID) bool {

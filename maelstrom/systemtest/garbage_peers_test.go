@@ -145,8 +145,8 @@ func TestPlausibleLies(t *testing.T) {
 	})
 }
 
-// withoutErrorLogs runs a test with three nodes in this process, in virtual time. They must not log an
-// error.
+// withoutErrorLogs runs a test with three nodes in this process, in virtual time. They must not
+// log an error.
 func withoutErrorLogs(t *testing.T, test func(c *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 0, three...)

@@ -148,7 +148,8 @@ func startBackend(c backend.Cluster) (*overlay.Node, error) {
 		Settings: raft.Settings{
 			ID: raft.NodeID(c.MemberID()), Members: []raft.NodeID{"n1", "n2", "n3"},
 			Seed: 1 + uint64(slices.Index(c.Nodes, c.ID)), NoThrift: true,
-			FirstElection: silence, MinElectionTimeout: 300 * time.Millisecond, CatchUp: 3 * time.Second,
+			FirstElection: silence, MinElectionTimeout: 300 * time.Millisecond,
+			CatchUp: 3 * time.Second,
 		},
 	}, overlay.Options{ClientTimeout: time.Second})
 	if err == nil {

@@ -51,8 +51,8 @@ func runTests(m *testing.M) int {
 var programPath = sync.OnceValue(func() string {
 	path := filepath.Join(programDir, "maelraft")
 	args := []string{"build", "-ldflags=-s -w", "-o", path}
-	// If the tests use the race detector, so does the program. That checks the real processes too, and
-	// nothing is compiled twice.
+	// If the tests use the race detector, so does the program. That checks the real processes too,
+	// and nothing is compiled twice.
 	race := debug.BuildSetting{Key: "-race", Value: "true"}
 	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, race) {
 		args = append(args, "-race")

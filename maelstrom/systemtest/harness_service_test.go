@@ -50,7 +50,9 @@ func queueService() service.Service[queueCommand, queueResult] {
 		New: func() service.Machine[queueCommand, queueResult] {
 			return &userQueue{items: []json.RawMessage{}}
 		},
-		Ops: map[string]service.Kind{"push": service.Write, "pop": service.Write, "list": service.Read},
+		Ops: map[string]service.Kind{
+			"push": service.Write, "pop": service.Write, "list": service.Read,
+		},
 	}
 }
 

@@ -22,7 +22,7 @@
 //	status   `maelraft status` exits with 0 for addresses that serve different clusters
 //	stuck    a correct operation or the repair fails, although a majority's disks are intact
 //	differs  status or a node's log says that the replicas of a correct service differ
-//	silent   an incident is not reported, or the report lacks the advice or names the wrong members
+//	silent   an incident is not reported, or its report lacks the advice or names wrong members
 //	setup    the test's own work with files or processes has failed
 //
 // exceptions.go lists the situations in which the manual allows a loss, and the summary counts

@@ -31,13 +31,13 @@ func TestReachOfMembers(t *testing.T) {
 		"a voter that is down":                 {[]Configuration{voters("n3")}, network.Grudge(nil).Without(words("n3"), nodes), ""},
 		"a learner does not count":             {[]Configuration{{Voters: words("n0 n1"), Learners: words("n2 n3 n4")}}, network.Split(nodes[:1], nodes[1:]), ""},
 		"a witness counts":                     {[]Configuration{{Voters: words("n0 n1 n2"), Witnesses: words("n2")}}, network.Split(nodes[:1], nodes[1:]), "n1 n2 n3 n4"},
-		"a witness leads nobody":               {[]Configuration{{Voters: words("n0 n1 n2"), Witnesses: words("n2")}}, network.Split(nodes[:1], words("n1")).Union(network.Split(words("n0 n1"), words("n3 n4"))), "n0 n1 n2"},
+		"a witness never leads":                {[]Configuration{{Voters: words("n0 n1 n2"), Witnesses: words("n2")}}, network.Split(nodes[:1], words("n1")).Union(network.Split(words("n0 n1"), words("n3 n4"))), "n0 n1 n2"},
 		"joint: the new ones alone":            {[]Configuration{{Voters: words("n2 n3 n4"), Outgoing: words("n0 n1")}}, network.Split(nodes[:2], nodes[2:]), ""},
 		"joint: both halves":                   {[]Configuration{{Voters: words("n2 n3 n4"), Outgoing: words("n0 n1 n2")}}, network.Split(nodes[:1], nodes[1:]), "n1 n2 n3 n4"},
 		"joint: a witness that is leaving":     {[]Configuration{{Voters: words("n3"), Outgoing: words("n0 n1 n2"), Witnesses: words("n2")}}, network.Split(words("n0 n1"), words("n2 n3 n4")), ""},
 		"ambiguous, both have a majority":      {[]Configuration{voters("n0 n1 n2"), voters("n2 n3 n4")}, network.Split(nodes[:1], nodes[1:]), "n1 n2 n3 n4"},
 		"ambiguous, one has none":              {[]Configuration{voters("n0 n1 n2"), voters("n0")}, network.Split(nodes[:1], nodes[1:]), ""},
-		"ambiguous, nobody votes in both":      {[]Configuration{voters("n0"), voters("n4")}, nil, "n0 n1 n2 n3 n4"},
+		"ambiguous, no node votes in both":     {[]Configuration{voters("n0"), voters("n4")}, nil, "n0 n1 n2 n3 n4"},
 		"ambiguous, and between them is a cut": {[]Configuration{voters("n0"), voters("n4")}, network.Split(nodes[:1], nodes[1:]), ""},
 	} {
 		e := c.members[0].Electorate()

@@ -54,7 +54,7 @@ func (p *pacer) recordOrder(now time.Duration, isOvertaken bool) {
 	t.overtaken -= t.overtaken / window
 	if isOvertaken {
 		t.overtaken++
-		p.RecordLoss(now) // the receiver has missed it for a while
+		p.RecordLoss(now) // it was missing when its successor arrived
 	}
 	t.reorders = t.overtaken >= manyOvertaken || t.reorders && t.overtaken > fewOvertaken
 }
@@ -78,5 +78,6 @@ func (p *pacer) NeedsRedundancy(now time.Duration) bool {
 // that overtakes its predecessor. With Maelstrom's random delays, that cuts the latency of a write
 // by a sixth.
 func (p *pacer) RepeatsEntries(to ID) bool {
-	return p.traffic.reorders && !p.IsSlow(to) // no client waits for a slow peer, whose link may be thin
+	// No client waits for a slow peer, and its link may be thin.
+	return p.traffic.reorders && !p.IsSlow(to)
 }

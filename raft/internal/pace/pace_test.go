@@ -17,7 +17,8 @@ func TestFewSamplesMakeNoPeerSlow(t *testing.T) {
 	p := New(settings)
 	f := Facts{Now: time.Minute, Role: Leader, Voters: []Voter{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}}
 	reply := func(from ID, trip time.Duration) {
-		p.Receive(f, Message{From: from, IsReply: true, Stamp: Stamp{SentAt: 1, Echo: f.Now - trip}})
+		stamp := Stamp{SentAt: 1, Echo: f.Now - trip}
+		p.Receive(f, Message{From: from, IsReply: true, Stamp: stamp})
 	}
 	for samples := 1; samples <= settledSamples; samples++ {
 		reply("n3", time.Millisecond)

@@ -39,7 +39,8 @@ var client = &http.Client{Timeout: 10 * time.Second}
 
 // ask sends a request, and unmarshals a successful reply.
 func (n node) ask(request string, reply any) error {
-	response, err := client.Post("http://"+n.Address, "application/json", strings.NewReader(request))
+	url := "http://" + n.Address
+	response, err := client.Post(url, "application/json", strings.NewReader(request))
 	if err != nil {
 		return err
 	}
