@@ -39,6 +39,7 @@ type Driver[C, R any] struct {
 	Options[C, R]
 	replica *Replica[C, R] // belongs to the loop, except for its queue, Node and encode
 	epoch   time.Time
+	now     func() time.Duration // Now; a method value for each turn would be an allocation
 	inbox   mailbox[input[C, R]]
 	inputs  []input[C, R] // what the loop has last taken from the inbox
 	full    atomic.Bool   // the storage is full
@@ -82,6 +83,7 @@ func newDriver[C, R any](o Options[C, R], from *backup) (*Driver[C, R], error) {
 		stopped:  make(chan struct{}),
 		failed:   make(chan struct{}),
 	}
+	d.now = d.Now
 	d.leadership.Store(&announcement{replaced: make(chan struct{})})
 	var err error
 	d.replica, err = loadReplica(o.Settings, o.Storage, o.Machine, o.Codec, 0, from)

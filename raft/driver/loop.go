@@ -118,7 +118,7 @@ func (d *Driver[C, R]) refuse(m raft.Message, err error) {
 func (d *Driver[C, R]) turn() time.Duration {
 	now := d.Now()
 	d.replica.Node.Tick(now)
-	err := d.replica.Drain(d.Now)
+	err := d.replica.Drain(d.now)
 	if err == nil {
 		err = d.replica.verifyStorage(now)
 	}
@@ -135,7 +135,6 @@ func (d *Driver[C, R]) turn() time.Duration {
 func (d *Driver[C, R]) execute() {
 	defer d.beginStop() // in case user code calls runtime.Goexit
 	queue := &d.replica.queue
-	now := d.Now // a method value for each task would be an allocation
 	for !d.isStopping() {
 		t := queue.first()
 		if t == nil {
@@ -146,7 +145,7 @@ func (d *Driver[C, R]) execute() {
 			// Let other callers submit first, so that they share the wake-up of the loop.
 			runtime.Gosched()
 		}
-		d.guard(func() { d.run(t, now) })
+		d.guard(func() { d.run(t) })
 		// The node has work if it is no longer throttled, or can install a snapshot.
 		if hasOffer := t.offer != nil; queue.remove() || hasOffer {
 			d.inbox.wake()
@@ -154,12 +153,16 @@ func (d *Driver[C, R]) execute() {
 	}
 }
 
-func (d *Driver[C, R]) run(t *task[C, R], now func() time.Duration) {
-	err := d.replica.run(t, now)
+func (d *Driver[C, R]) run(t *task[C, R]) {
+	if err := d.replica.run(t, d.now); err != nil {
+		d.failTask(err)
+	}
+}
+
+// failTask logs why the state machine cannot go on, and takes the node out of the cluster.
+func (d *Driver[C, R]) failTask(err error) {
 	var entry *EntryError
 	switch {
-	case err == nil:
-		return
 	case errors.As(err, &entry) && errors.As(err, new(applyPanic)):
 		d.Log.Error("APPLY FAILED: this node takes no further part in the cluster; restart it "+
 			"with a version that applies the command, or skip the entry if no node has executed it",
