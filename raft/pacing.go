@@ -152,6 +152,9 @@ func (r *replica) resetPacing() {
 
 // watchLeader probes the other followers while the leader is slow, or campaigns against it.
 func (r *replica) watchLeader() {
+	if r.Following() == nil {
+		return
+	}
 	wasGivenUp := r.hasGivenUpLeader()
 	verdict := r.pacing.WatchLeader(r.facts())
 	for _, id := range r.Config.Voters {

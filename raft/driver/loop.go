@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"runtime"
 	"time"
 
 	"maelraft/raft"
@@ -63,25 +62,25 @@ func (d *Driver[C, R]) loop() {
 	defer timer.Stop()
 	var timerAt time.Duration
 	for !d.isStopping() {
-		<-d.inbox.ready
-		runtime.Gosched() // a caller that has just got its result may have the next request ready
+		d.inbox.wait()
 		if d.isStopping() {
 			return
 		}
-		d.guard(d.takeAll)
+		var now time.Duration
 		next := time.Duration(math.MaxInt64)
-		d.guard(func() { next = d.turn() })
+		d.guard(func() { now = d.takeAll() })
+		d.guard(func() { next = d.turn(now) })
 		d.announceLeader()
 		// A turn that comes too early does no harm, so a running timer is only ever moved forward.
-		if now := d.Now(); next < timerAt || timerAt <= now {
+		if now = d.Now(); next < timerAt || timerAt <= now {
 			timerAt = next
 			timer.Reset(next - now)
 		}
 	}
 }
 
-// takeAll hands the node the inputs that are in the inbox now.
-func (d *Driver[C, R]) takeAll() {
+// takeAll hands the node the inputs that are in the inbox now, and returns the time.
+func (d *Driver[C, R]) takeAll() time.Duration {
 	d.inputs = d.inbox.take(d.inputs)
 	now := d.Now()
 	for i := range d.inputs {
@@ -96,6 +95,7 @@ func (d *Driver[C, R]) takeAll() {
 			}
 		}
 	}
+	return now
 }
 
 // refuse reports a message that the node has refused. After a conflict the node has failed.
@@ -113,11 +113,10 @@ func (d *Driver[C, R]) refuse(m raft.Message, err error) {
 // turn fires the node's timers, carries out its batches, and returns the time of the next turn,
 // unless an input comes first.
 //
-// If inputs have arrived meanwhile, they are handled before any timer fires. Otherwise a follower
-// with a slow disk would start an election while the leader's heartbeats wait in its inbox.
-func (d *Driver[C, R]) turn() time.Duration {
-	now := d.Now()
-	d.replica.Node.Tick(now)
+// The timers fire only right after the inbox has been emptied. Otherwise a follower with a slow disk
+// would start an election while the leader's heartbeats wait in its inbox.
+func (d *Driver[C, R]) turn(now time.Duration) time.Duration {
+	next := d.replica.Node.Tick(now)
 	err := d.replica.Drain(d.now)
 	if err == nil {
 		err = d.replica.verifyStorage(now)
@@ -125,10 +124,7 @@ func (d *Driver[C, R]) turn() time.Duration {
 	if err != nil && !errors.Is(err, ErrStopped) {
 		d.Log.Error("STORAGE FAILED: this node takes no further part in the cluster", "error", err)
 	}
-	if d.inbox.size() > 0 {
-		return math.MaxInt64 // the next turn follows at once
-	}
-	return d.replica.Node.Tick(d.Now())
+	return next
 }
 
 // execute runs the state machine until the stop begins.
@@ -138,12 +134,8 @@ func (d *Driver[C, R]) execute() {
 	for !d.isStopping() {
 		t := queue.first()
 		if t == nil {
-			<-queue.tasks.ready
+			queue.tasks.wait()
 			continue
-		}
-		if t.lookUp != nil && queue.next == 0 {
-			// Let other callers submit first, so that they share the wake-up of the loop.
-			runtime.Gosched()
 		}
 		d.guard(func() { d.run(t) })
 		// The node has work if it is no longer throttled, or can install a snapshot.

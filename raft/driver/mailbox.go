@@ -1,11 +1,18 @@
 package driver
 
-import "sync"
+import (
+	"runtime"
+	"sync"
+)
+
+// yieldMemory is how many items in a row must come alone before the receiver stops yielding.
+const yieldMemory = 16
 
 // mailbox passes items from any number of goroutines to one, in order. Unlike a channel, it hands
 // over all waiting items at once, and never makes a sender wait.
 type mailbox[T any] struct {
 	ready chan struct{} // holds a token when there may be something to do; nil if nothing waits
+	alone int           // how many of the last items came alone; it belongs to the receiver
 
 	mu    sync.Mutex
 	items []T
@@ -31,6 +38,15 @@ func (m *mailbox[T]) wake() {
 	}
 }
 
+// wait waits for a token. Under load it then yields, so that the senders which are about to add an
+// item share one take. A single sender would only lose time by that.
+func (m *mailbox[T]) wait() {
+	<-m.ready
+	if m.alone < yieldMemory {
+		runtime.Gosched()
+	}
+}
+
 // take removes and returns all items. The mailbox reuses the memory of an earlier result.
 func (m *mailbox[T]) take(earlier []T) []T {
 	clear(earlier)
@@ -39,6 +55,11 @@ func (m *mailbox[T]) take(earlier []T) []T {
 	items := m.items
 	m.items = earlier[:0]
 	m.releaseLocked()
+	if len(items) > 1 {
+		m.alone = 0
+	} else if m.alone < yieldMemory {
+		m.alone += len(items)
+	}
 	return items
 }
 
