@@ -47,17 +47,25 @@ func (c *Core) Restore(last Index, lastTerm Term, config *Configuration) {
 	c.updateConfig(last)
 }
 
+// maxUnfreed limits the bytes of discarded entries that a log keeps in memory.
+const maxUnfreed = 4 << 20
+
 // Compact discards the entries up to last, which must have been applied and be covered by a
-// snapshot. It copies the remaining entries to free the memory, and leaves capacity for a few more
-// new entries than it discards, so that the log is not copied again before the next snapshot.
+// snapshot. Slices that the log has returned share its memory, so only a copy of the remaining
+// entries frees the others. A copy leaves room for the entries up to the next snapshot, or up to
+// the fourth if they are small, and the calls in between copy nothing.
 func (l *Log) Compact(last Index) {
-	if last > l.Base {
-		n := last - l.Base
-		term, _ := l.Term(last)
-		capacity := len(l.sizes) + int(n)/4
-		l.entries = append(make([]Entry, 0, capacity), l.entries[n:]...)
-		l.sizes = append(make([]int, 0, capacity), l.sizes[n:]...)
-		l.Base, l.BaseTerm = last, term
+	if last <= l.Base {
+		return
+	}
+	n, bytes := int(last-l.Base), l.Bytes(l.Base, last)
+	l.BaseTerm, _ = l.Term(last)
+	l.Base, l.entries, l.sizes = last, l.entries[n:], l.sizes[n:]
+	room := n + n/4
+	if l.unfreed += bytes; l.unfreed > maxUnfreed || cap(l.entries)-len(l.entries) < room {
+		capacity := len(l.sizes) + room + n*min(3, maxUnfreed/bytes)
+		l.entries = append(make([]Entry, 0, capacity), l.entries...)
+		l.sizes, l.unfreed = append(make([]int, 0, capacity), l.sizes...), 0
 	}
 }
 

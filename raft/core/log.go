@@ -9,6 +9,7 @@ type Log struct {
 	batched  Index // the last index handed to the caller in a batch
 	entries  []Entry
 	sizes    []int // sizes[i] is the cumulative size up to index Base+i; only differences matter
+	unfreed  int   // the size of the compacted entries that are still in memory
 }
 
 func newLog(base Index, baseTerm Term) Log {
