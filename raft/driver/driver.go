@@ -50,6 +50,7 @@ type Driver[C, R any] struct {
 
 	mu      sync.Mutex
 	pending pending[C, R] // guarded by mu
+	spare   sync.Pool     // of requests; see reuse
 
 	launch   sync.Once      // starts the loop
 	stopping chan struct{}  // closed, under mu, when the stop begins
@@ -127,17 +128,21 @@ func (o Options[C, R]) withDefaults() Options[C, R] {
 // raft.ErrUnknown, the command may have been executed or may be executed later. After any other
 // error it never will be.
 func (d *Driver[C, R]) Apply(ctx context.Context, command C) (R, error) {
-	return d.await(ctx, &request[C, R]{}, command)
+	return d.await(ctx, d.newAwaited(), command)
 }
 
 // Read answers a query from a state that includes every command acknowledged before the call.
 func (d *Driver[C, R]) Read(ctx context.Context, query C) (R, error) {
-	return d.await(ctx, &request[C, R]{isRead: true}, query)
+	req := d.newAwaited()
+	req.isRead = true
+	return d.await(ctx, req, query)
 }
 
 // Change requests another membership or another leader, and returns when that is in effect.
 func (d *Driver[C, R]) Change(ctx context.Context, what raft.Change) error {
-	_, err := d.await(ctx, &request[C, R]{change: &what}, *new(C))
+	req := d.newAwaited()
+	req.change = &what
+	_, err := d.await(ctx, req, *new(C))
 	return err
 }
 

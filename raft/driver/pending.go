@@ -25,6 +25,7 @@ func (d *Driver[C, R]) register(req *request[C, R]) bool {
 		return false
 	}
 	d.work.Add(1)
+	req.ended.Store(false) // see reuse
 	p := &d.pending
 	if req.older = p.newest; req.older == nil {
 		p.oldest = req
