@@ -16,7 +16,14 @@ var ErrEnvelope = errors.New("the line is not an object with the string dest and
 // Parse reads a message. Body and Envelope refer to line. Src is empty if the line has none that is
 // a string; unknown members of the envelope are ignored.
 func Parse(line []byte) (Message, error) {
-	envelope, err := ParseObject(line)
+	if m, ok := parseUsual(line); ok {
+		return m, nil
+	}
+	return parseAny(line)
+}
+
+func parseAny(line []byte) (Message, error) {
+	envelope, err := parseAnyObject(line)
 	if errors.Is(err, ErrNotObject) {
 		return Message{}, ErrEnvelope
 	}

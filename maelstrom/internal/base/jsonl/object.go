@@ -3,7 +3,7 @@
 //
 // The parser uses gjson rather than encoding/json, which would take "SRC" for "src", take a missing
 // number for 0 and copy every value. Names match exactly, values stay raw, and of duplicate names
-// the last one counts, as in Maelstrom's own parser.
+// the last one counts, as in Maelstrom's own parser. Most lines take a shorter way (usual.go).
 package jsonl
 
 import (
@@ -12,7 +12,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"slices"
 	"strconv"
 	"unicode/utf8"
 	"unsafe"
@@ -42,6 +41,13 @@ var (
 type Object struct {
 	text   []byte
 	fields []field
+	typ    string // see Type; each layer of a node asks for it
+}
+
+func newObject(text []byte, fields []field) Object {
+	o := Object{text: text, fields: fields}
+	o.typ, _ = o.String("type")
+	return o
 }
 
 // field locates a member by its offsets, so it also applies to a copy of the text.
@@ -54,7 +60,7 @@ type span struct{ start, end int }
 
 func spanOf(r gjson.Result) span { return span{r.Index, r.Index + len(r.Raw)} }
 
-func (o Object) name(f field) string {
+func (o *Object) name(f *field) string {
 	quoted := view(o.text[f.name.start:f.name.end])
 	if f.isEscaped {
 		return gjson.Parse(quoted).Str
@@ -62,7 +68,7 @@ func (o Object) name(f field) string {
 	return quoted[1 : len(quoted)-1]
 }
 
-func (o Object) value(f field) []byte { return o.text[f.value.start:f.value.end:f.value.end] }
+func (o *Object) value(f *field) []byte { return o.text[f.value.start:f.value.end:f.value.end] }
 
 // Validate checks that text is one JSON value in UTF-8, nested at most maxDepth deep.
 func Validate(text []byte, maxDepth int) error {
@@ -79,6 +85,13 @@ func Validate(text []byte, maxDepth int) error {
 
 // ParseObject validates text and splits it.
 func ParseObject(text []byte) (Object, error) {
+	if o, ok := parseUsualObject(text); ok {
+		return o, nil
+	}
+	return parseAnyObject(text)
+}
+
+func parseAnyObject(text []byte) (Object, error) {
 	if err := Validate(text, MaxDepth); err != nil {
 		return Object{}, err
 	}
@@ -91,16 +104,16 @@ func Split(valid []byte) (Object, error) {
 	if len(valid) == 0 || valid[0] != '{' {
 		return Object{}, ErrNotObject
 	}
-	o := Object{text: valid, fields: make([]field, 0, 6)}
+	fields := make([]field, 0, usualBody)
 	gjson.Parse(view(valid)).ForEach(func(name, value gjson.Result) bool {
 		isEscaped := len(name.Str) != len(name.Raw)-len(`""`)
-		o.fields = append(o.fields, field{spanOf(name), spanOf(value), isEscaped})
-		return len(o.fields) <= MaxFields
+		fields = append(fields, field{spanOf(name), spanOf(value), isEscaped})
+		return len(fields) <= MaxFields
 	})
-	if len(o.fields) > MaxFields {
+	if len(fields) > MaxFields {
 		return Object{}, ErrTooManyFields
 	}
-	return o, nil
+	return newObject(valid, fields), nil
 }
 
 // Members iterates over the names and raw values of a validated text, in order and with duplicates.
@@ -138,12 +151,12 @@ func (o Object) Text() []byte { return o.text }
 func (o Object) Clone() Object { return o.In(bytes.Clone(o.text)) }
 
 // In returns the object that refers to another text, which must be equal to its own.
-func (o Object) In(text []byte) Object { return Object{text, o.fields} }
+func (o Object) In(text []byte) Object { return Object{text, o.fields, o.typ} }
 
 // All iterates over the names and raw values of the members, in order and with duplicates.
 func (o Object) All(yield func(name string, value []byte) bool) {
-	for _, f := range o.fields {
-		if !yield(o.name(f), o.value(f)) {
+	for i := range o.fields {
+		if f := &o.fields[i]; !yield(o.name(f), o.value(f)) {
 			return
 		}
 	}
@@ -151,8 +164,8 @@ func (o Object) All(yield func(name string, value []byte) bool) {
 
 // Get returns the raw value of a member, or nil if it is missing.
 func (o Object) Get(name string) []byte {
-	for _, f := range slices.Backward(o.fields) {
-		if o.name(f) == name {
+	for i := len(o.fields) - 1; i >= 0; i-- {
+		if f := &o.fields[i]; o.name(f) == name {
 			return o.value(f)
 		}
 	}
@@ -176,10 +189,7 @@ func (o Object) Int(name string) (n int64, ok bool) {
 func (o Object) IsTrue(name string) bool { return string(o.Get(name)) == "true" }
 
 // Type returns the type of a message body, or "" if it has none that is a string.
-func (o Object) Type() string {
-	typ, _ := o.String("type")
-	return typ
-}
+func (o Object) Type() string { return o.typ }
 
 // With returns the JSON of the object with one member set to a raw value, or removed if value is
 // nil. The other members keep their order and their values as written.
@@ -210,6 +220,7 @@ func Unquote(value []byte) (s string, ok bool) {
 	if bytes.IndexByte(value, '\\') < 0 {
 		return string(value[1 : len(value)-1]), true
 	}
-	err := json.Unmarshal(value, &s)
-	return s, err == nil
+	var unescaped string // not s, which would then be allocated in every call
+	err := json.Unmarshal(value, &unescaped)
+	return unescaped, err == nil
 }
