@@ -22,6 +22,9 @@ type coder struct {
 
 	members []member // of the objects being decoded, the innermost last
 	start   int      // where the members of the innermost object begin
+
+	ordered bool   // it decodes without splitting objects; see ordered.go
+	rest    string // what it has not read yet
 }
 
 type member struct{ name, raw string }
@@ -39,8 +42,13 @@ func (c *coder) reject(name, want string) {
 	c.fail(fmt.Errorf("wire: %s is missing, or is not %s", name, want))
 }
 
-// get returns the raw value of a member of the current object, or "". The last duplicate counts.
+// get returns the raw value of a member of the current object, or "". The last duplicate counts. A
+// field may get its member only once.
 func (c *coder) get(name string) string {
+	if c.ordered {
+		c.enter(name)
+		return c.takeValue()
+	}
 	for _, m := range slices.Backward(c.members[c.start:]) {
 		if m.name == name {
 			return m.raw
@@ -80,13 +88,21 @@ func (c *coder) decodeObject(name string, value gjson.Result, fields func()) {
 
 // optional reports whether a field is to be coded: if it is set, or if the input has it.
 func optional(c *coder, name string, isSet bool) bool {
-	if c.decoding {
+	switch {
+	case c.ordered:
+		return c.isNext(name)
+	case c.decoding:
 		return c.get(name) != ""
 	}
 	return isSet
 }
 
 func object(c *coder, name string, fields func()) {
+	if c.ordered {
+		c.enter(name)
+		c.orderedObject(fields)
+		return
+	}
 	if c.decoding {
 		c.decodeObject(name, gjson.Parse(c.get(name)), fields)
 		return
@@ -96,6 +112,11 @@ func object(c *coder, name string, fields func()) {
 }
 
 func list[T any](c *coder, name string, values *[]T, fields func(*coder, *T)) {
+	if c.ordered {
+		c.enter(name)
+		orderedList(c, values, fields)
+		return
+	}
 	if c.decoding {
 		array := gjson.Parse(c.get(name))
 		if !array.IsArray() {
@@ -174,11 +195,7 @@ func text[T ~string](c *coder, name string, value *T) {
 // standard codes a field with encoding/json, which is slower but suits rare, structured fields.
 func standard[T any](c *coder, name string, value *T) {
 	if c.decoding {
-		var decoded T
-		if err := json.Unmarshal([]byte(c.get(name)), &decoded); err != nil {
-			c.fail(fmt.Errorf("wire: %s: %w", name, err))
-		}
-		*value = decoded
+		*value = unmarshal[T](c, name, c.get(name))
 		return
 	}
 	encoded, err := json.Marshal(*value)
@@ -187,14 +204,25 @@ func standard[T any](c *coder, name string, value *T) {
 	c.out = append(c.out, encoded...)
 }
 
+func unmarshal[T any](c *coder, name, raw string) (value T) {
+	if err := json.Unmarshal([]byte(raw), &value); err != nil {
+		c.fail(fmt.Errorf("wire: %s: %w", name, err))
+	}
+	return value
+}
+
 // command codes a command, if there is one: as embedded JSON, or as a string in base64.
 func command(c *coder, value *[]byte) {
 	const name = "Command"
 	switch {
 	case !optional(c, name, len(*value) > 0):
-	case c.decoding && c.get(name)[0] == '{':
-		*value = []byte(c.get(name))
-	case !c.decoding && c.commands == JSONCommands && (*value)[0] == '{':
+	case c.decoding:
+		if raw := c.get(name); strings.HasPrefix(raw, "{") {
+			*value = []byte(raw)
+		} else {
+			*value = unmarshal[[]byte](c, name, raw)
+		}
+	case c.commands == JSONCommands && (*value)[0] == '{':
 		c.key(name)
 		c.out = append(c.out, *value...)
 	default:

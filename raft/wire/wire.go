@@ -68,9 +68,22 @@ func Types() []string { return slices.Sorted(maps.Keys(formsByName)) }
 func IsType(name string) bool { return formsByName[name] != nil }
 
 func decode(data []byte, fields func(*coder, *raft.Message)) (raft.Message, error) {
+	text := unsafe.String(unsafe.SliceData(data), len(data)) // gjson.ParseBytes would copy it
+	if m, ok := decodeOrdered(text, fields); ok {
+		return m, nil
+	}
+	return decodeAny(text, fields)
+}
+
+func decodeOrdered(text string, fields func(*coder, *raft.Message)) (m raft.Message, ok bool) {
+	c := &coder{decoding: true, ordered: true, rest: text}
+	c.orderedObject(func() { fields(c, &m) })
+	return m, c.err == nil
+}
+
+func decodeAny(text string, fields func(*coder, *raft.Message)) (raft.Message, error) {
 	var m raft.Message
 	c := &coder{decoding: true, members: make([]member, 0, usualMembers)}
-	text := unsafe.String(unsafe.SliceData(data), len(data)) // gjson.ParseBytes would copy it
 	c.decodeObject("the message", gjson.Parse(text), func() { fields(c, &m) })
 	if c.err != nil {
 		return raft.Message{}, c.err

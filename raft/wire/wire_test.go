@@ -232,15 +232,22 @@ func BenchmarkAppend(b *testing.B) {
 		}
 		var m raft.Message
 		m.Body = core.AppendRequest{Entries: slices.Repeat([]raft.Entry{entry}, c.entries)}
-		body, _ := AppendBody(nil, m, JSONCommands)
+		text, _ := AppendBody(nil, m, JSONCommands)
 		b.Run(fmt.Sprintf("encode/%dx%d", c.entries, c.size), func(b *testing.B) {
 			for b.Loop() {
-				body, _ = AppendBody(body[:0], m, JSONCommands)
+				text, _ = AppendBody(text[:0], m, JSONCommands)
 			}
 		})
-		b.Run(fmt.Sprintf("decode/%dx%d", c.entries, c.size), func(b *testing.B) {
+		b.Run(fmt.Sprintf("decode/%dx%d/plain", c.entries, c.size), func(b *testing.B) {
+			for text := string(text); b.Loop(); {
+				if _, err := decodeAny(text, body); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+		b.Run(fmt.Sprintf("decode/%dx%d/fast", c.entries, c.size), func(b *testing.B) {
 			for b.Loop() {
-				if _, err := ParseBody(body); err != nil {
+				if _, err := ParseBody(text); err != nil {
 					b.Fatal(err)
 				}
 			}
