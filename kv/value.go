@@ -53,6 +53,10 @@ func ParseValue(text []byte) (Value, error) {
 	if isPlain(text) {
 		return plain(text), nil
 	}
+	return parseAny(text)
+}
+
+func parseAny(text []byte) (Value, error) {
 	seen, err := scan(text)
 	switch {
 	case err != nil:
@@ -156,7 +160,7 @@ func (v *Value) UnmarshalJSON(text []byte) error {
 
 // isPlain is the fast path for the most common values: non-negative integers of up to 18 digits,
 // and printable ASCII strings without escapes. Such a text is valid, within the limits, and
-// canonical.
+// canonical. BenchmarkParseValue and FuzzParseValue compare it with parseAny.
 func isPlain(text []byte) bool {
 	if n := len(text); n >= 2 && text[0] == '"' && text[n-1] == '"' {
 		return !slices.ContainsFunc(text[1:n-1], func(c byte) bool { return c < ' ' || c > '~' || c == '"' || c == '\\' })

@@ -201,11 +201,15 @@ func TestStringIsReadAgain(t *testing.T) {
 
 func BenchmarkParseValue(b *testing.B) {
 	for _, text := range []string{`3`, `-1.50e3`, `"key"`, `{"b":[1,2,3],"a":"\u0041"}`} {
-		b.Run(text, func(b *testing.B) {
-			b.ReportAllocs()
-			for b.Loop() {
-				_, _ = ParseValue([]byte(text))
-			}
-		})
+		run := func(path string, parse func([]byte) (Value, error)) {
+			b.Run(text+"/"+path, func(b *testing.B) {
+				b.ReportAllocs()
+				for text := []byte(text); b.Loop(); {
+					_, _ = parse(text)
+				}
+			})
+		}
+		run("plain", parseAny)
+		run("fast", ParseValue)
 	}
 }

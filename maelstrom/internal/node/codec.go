@@ -83,9 +83,7 @@ func replacements(text []byte) int {
 
 // checkedCodec completes a service's codec, and enforces the limits of commands. A command without
 // a client is a barrier, which has no encoding.
-func checkedCodec[C any](
-	codec driver.Codec[session.Command[C]], isValid bool,
-) driver.Codec[session.Command[C]] {
+func checkedCodec[C any](codec driver.Codec[session.Command[C]]) driver.Codec[session.Command[C]] {
 	type command = session.Command[C]
 	completed := withJSON(codec)
 	encode, decode := completed.Encode, completed.Decode
@@ -99,8 +97,6 @@ func checkedCodec[C any](
 			return nil, err
 		case len(text) > maxCommandBytes:
 			return nil, raft.ErrTooLarge
-		case isValid:
-			return text, nil
 		}
 		if err := checkCommand(text); err != nil {
 			return nil, err

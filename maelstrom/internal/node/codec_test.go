@@ -16,7 +16,7 @@ func TestDefaultCodecAltersNoCommand(t *testing.T) {
 		Any  any
 		Raw  json.RawMessage `json:",omitempty"`
 	}
-	codec := checkedCodec(driver.Codec[session.Command[op]]{}, false)
+	codec := checkedCodec(driver.Codec[session.Command[op]]{})
 	for _, altered := range []op{{Text: "\xff"}, {Any: int64(1<<53 + 1)}, {Any: []any{"\xc3"}}} {
 		if text, err := codec.Encode(session.Command[op]{Client: "c", Op: altered}); err == nil {
 			t.Errorf("%+v is encoded as %s", altered, text)
@@ -31,7 +31,7 @@ func TestDefaultCodecAltersNoCommand(t *testing.T) {
 			t.Errorf("%+v is decoded as %+v: %v", sent, got, err)
 		}
 	}
-	ownDecode := checkedCodec(driver.Codec[session.Command[op]]{Decode: codec.Decode}, false)
+	ownDecode := checkedCodec(driver.Codec[session.Command[op]]{Decode: codec.Decode})
 	binary := session.Command[op]{Client: "c", Op: op{Text: "\xff"}}
 	if text, err := ownDecode.Encode(binary); err == nil {
 		t.Errorf("with the service's own Decode, a string is altered: %s", text)

@@ -23,7 +23,7 @@ func NewEntries[C, R any](s service.Service[C, R]) (Entries[C, R], error) {
 		return Entries[C, R]{}, err
 	}
 	s = withDefaults(s)
-	s.Codec = checkedCodec(s.Codec, false)
+	s.Codec = checkedCodec(s.Codec)
 	return Entries[C, R]{s}, nil
 }
 

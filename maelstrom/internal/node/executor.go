@@ -19,14 +19,11 @@ import (
 // executor turns requests into commands of a service, and their results into replies.
 type executor[C, R any] struct {
 	service service.Service[C, R]
-	store   func(R) storedResult
+	results *results[R]
 	raft    submitter[C]
 	name    string // of the node
 	log     *slog.Logger
-
-	usual       *R // see Shortcuts.UsualResult; may be nil
-	usualStored storedResult
-	size        *stateSize // of the machine; nil in virtual time
+	size    *stateSize // of the machine; nil in virtual time
 }
 
 // submitter passes commands to Raft, as driver.Driver does.
@@ -37,13 +34,9 @@ type submitter[C any] interface {
 
 // newExecutor returns an executor without its submitter, which needs the executor's reply.
 func newExecutor[C, R any](
-	s service.Service[C, R], store func(R) storedResult, usual *R, cfg Config,
+	s service.Service[C, R], results *results[R], cfg Config,
 ) *executor[C, R] {
-	e := &executor[C, R]{service: s, store: store, name: cfg.ID, log: cfg.Log, usual: usual}
-	if usual != nil {
-		e.usualStored = store(*usual)
-	}
-	return e
+	return &executor[C, R]{service: s, results: results, name: cfg.ID, log: cfg.Log}
 }
 
 // execute decodes a request, and has Raft commit it if it is a write, or confirm it if a read.
@@ -97,11 +90,8 @@ func (s *executor[C, R]) written(r *request, op C, w session.Result[storedResult
 		return rejected(official.MalformedRequest,
 			"not executed: the service panics at this request, and an operator has skipped it")
 	}
-	if s.usual != nil && w.Result == s.usualStored {
-		return outcome{reply: replyTo(r, s.reply(op, *s.usual))}
-	}
-	var res R
-	if err := w.Result.load(&res); err != nil {
+	res, err := s.results.load(w.Result)
+	if err != nil {
 		s.log.Error("JSON cannot carry the result of a write", "type", r.typ, "error", err)
 		return rejected(official.Crash, "executed, but JSON cannot carry the result: "+err.Error())
 	}

@@ -44,7 +44,7 @@ type serviceReplica[C, R any] struct {
 }
 
 func newReplica[C, R any](e *executor[C, R], n *Node) (replica, error) {
-	machine, err := newMachine(e.service, e.reply, e.store)
+	machine, err := newMachine(e.service, e.reply, e.results.store)
 	if err != nil {
 		return nil, err
 	}

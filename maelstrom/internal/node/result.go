@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -60,6 +61,39 @@ func storeFor[C, R any](s service.Service[C, R], shortcuts Shortcuts[R]) func(R)
 	}
 }
 
+// results converts between the results of a service and their stored form.
+type results[R any] struct {
+	encode func(R) storedResult
+	usual  []R            // see Shortcuts.UsualResults
+	stored []storedResult // the forms of those
+}
+
+func newResults[R any](encode func(R) storedResult, usual []R) *results[R] {
+	r := &results[R]{encode: encode, usual: usual}
+	for _, result := range usual {
+		r.stored = append(r.stored, encode(result))
+	}
+	return r
+}
+
+func (r *results[R]) store(result R) storedResult {
+	for i, usual := range r.usual {
+		if any(result) == any(usual) {
+			return r.stored[i]
+		}
+	}
+	return r.encode(result)
+}
+
+func (r *results[R]) load(s storedResult) (R, error) {
+	if i := slices.Index(r.stored, s); i >= 0 {
+		return r.usual[i], nil
+	}
+	var result R
+	err := s.load(&result)
+	return result, err
+}
+
 // omittedField returns the name of a field in v that is set and has the tag json:"-", or "". Of
 // several names it returns the greatest, so that the order of a map does not matter.
 func omittedField(v reflect.Value) (name string) {
@@ -108,8 +142,9 @@ func (s storedResult) alteration() (size int, cause string, ok bool) {
 	}
 	number, quoted, _ := strings.Cut(strings.TrimSuffix(rest, "]}"), ",")
 	size, err := strconv.Atoi(number)
-	ok = err == nil && size >= 0 && json.Unmarshal([]byte(quoted), &cause) == nil
-	return size, cause, ok
+	var text string // not cause, which would then be allocated in every call
+	ok = err == nil && size >= 0 && json.Unmarshal([]byte(quoted), &text) == nil
+	return size, text, ok
 }
 
 // Size implements session.Sizer. An altered result counts as its JSON, which release 3

@@ -24,13 +24,11 @@ type Service struct {
 }
 
 // Shortcuts are facts about a built-in service that save the node work on each request.
+// BenchmarkResults and TestShortcutsChangeNoResult compare each with the plain way.
 type Shortcuts[R any] struct {
-	// ValidCommands says that Codec.Encode writes only valid JSON on one line, nested at most
-	// maxCommandDepth deep, so the node need not scan them.
-	ValidCommands bool
-	// UsualResult, if set, is the result of most writes. The node recognizes its stored form
-	// instead of decoding it. All requests share it, so Reply must not modify it.
-	UsualResult *R
+	// UsualResults are the results of most writes, for an R that is comparable. The node encodes
+	// each once, and recognizes its stored form instead of decoding it.
+	UsualResults []R
 	// ExactResults says that JSON carries every result, so the node need not check them.
 	ExactResults bool
 }
@@ -45,16 +43,16 @@ func NewServiceWith[C, R any](s service.Service[C, R], shortcuts Shortcuts[R]) (
 	if err := validate(s); err != nil {
 		return Service{}, fmt.Errorf("service %q: %w", s.Name, err)
 	}
-	store := storeFor(s, shortcuts)
+	results := newResults(storeFor(s, shortcuts), shortcuts.UsualResults)
 	s = withDefaults(s)
-	s.Codec = checkedCodec(s.Codec, shortcuts.ValidCommands)
+	s.Codec = checkedCodec(s.Codec)
 	return Service{
 		Name: s.Name, ops: maps.Clone(s.Ops),
 		newReplica: func(n *Node) (replica, error) {
-			return newReplica(newExecutor(s, store, shortcuts.UsualResult, n.cfg), n)
+			return newReplica(newExecutor(s, results, n.cfg), n)
 		},
 		newStepper: func(n *Stepped) (stepper, error) {
-			return newStepper(newExecutor(s, store, shortcuts.UsualResult, n.cfg), n)
+			return newStepper(newExecutor(s, results, n.cfg), n)
 		},
 	}, nil
 }

@@ -101,7 +101,7 @@ type steppedReplica[C, R any] struct {
 }
 
 func newStepper[C, R any](e *executor[C, R], n *Stepped) (stepper, error) {
-	machine, err := newMachine(e.service, e.reply, e.store)
+	machine, err := newMachine(e.service, e.reply, e.results.store)
 	if err != nil {
 		return nil, err
 	}

@@ -102,6 +102,10 @@ func (o *output) whenRoomFor(r backend.Reply, send func(backend.Reply)) {
 		send(r)
 		return
 	}
+	o.sendLarge(r, send)
+}
+
+func (o *output) sendLarge(r backend.Reply, send func(backend.Reply)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.closing {

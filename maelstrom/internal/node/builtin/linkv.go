@@ -29,9 +29,8 @@ func LinKV() service.Service[kv.Command, kv.Result] {
 	}
 }
 
-// A kv.Value is compact JSON, at most kv.MaxDepth deep, so encodeCommand writes only valid commands.
 var linKVShortcuts = node.Shortcuts[kv.Result]{
-	ValidCommands: true, UsualResult: &kv.Result{Status: kv.OK},
+	UsualResults: []kv.Result{{Status: kv.OK}, {Status: kv.Mismatch}, {Status: kv.KeyMissing}},
 }
 
 // parseOperation reads the fields that an operation needs, from a request or from the log.

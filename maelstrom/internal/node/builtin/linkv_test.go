@@ -68,7 +68,7 @@ func TestLinKVCommandsSurviveARoundTrip(t *testing.T) {
 		}
 		text, _ := encodeCommand(c)
 		if err := jsonl.Validate(text, kv.MaxDepth+1); err != nil || bytes.ContainsAny(text, "\r\n") {
-			t.Fatalf("the node does not check commands, but %q is invalid: %v", text, err)
+			t.Fatalf("the node would refuse %q: %v", text, err)
 		}
 		if got, err := decodeCommand(text); err != nil || got != c {
 			t.Fatalf("wrote %+v\nread  %+v, %v", c, got, err)
@@ -136,4 +136,19 @@ func FuzzDecodeUsual(f *testing.F) {
 			t.Fatalf("%q is read as %+v, want %+v, %v", text, got, want, err)
 		}
 	})
+}
+
+func BenchmarkDecodeCommand(b *testing.B) {
+	text := []byte(`{"client":"c42","id":280,"seen":8447,"op":"cas","key":2,"from":0,"to":3}`)
+	run := func(path string, decode func([]byte) (kvCommand, error)) {
+		b.Run(path, func(b *testing.B) {
+			for b.Loop() {
+				if _, err := decode(text); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+	run("plain", decodeAny)
+	run("fast", decodeCommand)
 }

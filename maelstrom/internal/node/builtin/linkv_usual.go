@@ -12,6 +12,7 @@ import (
 // Every node decodes every command, and nearly all are exactly as encodeCommand has written them,
 // with strings and numbers as values. decodeUsual reads those in one pass. It accepts only texts
 // that decodeAny reads as the same command, and leaves all others to that function.
+// BenchmarkDecodeCommand and FuzzDecodeUsual compare the two.
 func decodeUsual(text []byte) (c kvCommand, ok bool) {
 	in := cursor{rest: text}
 	c.Client = string(in.until(`{"client":"`, '"'))

@@ -2,6 +2,7 @@ package frames
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -134,6 +135,33 @@ func FuzzParse(f *testing.F) {
 		}
 		if got, err := Parse(again); err != nil || !reflect.DeepEqual(got, m) {
 			t.Fatalf("wrote %+v\nread  %+v, %v", m, got, err)
+		}
+	})
+}
+
+// BenchmarkFrames encodes and decodes an append of 16 entries, as JSON and as a frame.
+func BenchmarkFrames(b *testing.B) {
+	entry := raft.Entry{
+		Index: 8457, Term: 1, Request: core.RequestID{Node: "n1", Seq: 1 << 32},
+		Command: []byte(`{"client":"c42","id":280,"seen":8447,"op":"write","key":2,"value":0}`),
+	}
+	var m raft.Message
+	m.Body = core.AppendRequest{Entries: slices.Repeat([]raft.Entry{entry}, 16)}
+	var text []byte
+	b.Run("plain", func(b *testing.B) {
+		for b.Loop() {
+			text, _ = wire.AppendBody(text[:0], m, wire.JSONCommands)
+			if _, err := wire.ParseBody(text); err != nil {
+				b.Fatal(err)
+			}
+		}
+	})
+	b.Run("fast", func(b *testing.B) {
+		for b.Loop() {
+			text, _ = Append(text[:0], m)
+			if _, err := Parse(text); err != nil {
+				b.Fatal(err)
+			}
 		}
 	})
 }

@@ -1,0 +1,69 @@
+package node
+
+import (
+	"testing"
+
+	"maelraft/kv"
+	"maelraft/maelstrom/service"
+)
+
+// resultPaths are the ways in which a node may store the results of kv.
+var resultPaths = []struct {
+	name      string
+	shortcuts Shortcuts[kv.Result]
+}{
+	{"plain", Shortcuts[kv.Result]{}},
+	{"exact", Shortcuts[kv.Result]{ExactResults: true}},
+	{"usual", Shortcuts[kv.Result]{UsualResults: []kv.Result{{Status: kv.OK}, {Status: kv.Mismatch}}}},
+}
+
+func resultsWith(shortcuts Shortcuts[kv.Result]) *results[kv.Result] {
+	s := service.Service[kv.Command, kv.Result]{
+		Reply: func(kv.Command, kv.Result) (any, error) { return nil, nil },
+	}
+	return newResults(storeFor(s, shortcuts), shortcuts.UsualResults)
+}
+
+// The stored forms are part of snapshots, so they must be the same in every release.
+func TestShortcutsChangeNoResult(t *testing.T) {
+	value, err := kv.ParseValue([]byte(`{"a":1.50}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	plain := resultsWith(Shortcuts[kv.Result]{})
+	for _, path := range resultPaths {
+		r := resultsWith(path.shortcuts)
+		for _, result := range []kv.Result{
+			{Status: kv.OK}, {Status: kv.Mismatch}, {Status: kv.Full}, {Status: kv.OK, Value: value},
+		} {
+			stored := r.store(result)
+			if want := plain.store(result); stored != want {
+				t.Errorf("%s: %+v is stored as %s, want %s", path.name, result, stored, want)
+			}
+			if got, err := r.load(stored); err != nil || got != result {
+				t.Errorf("%s: %s is loaded as %+v, %v", path.name, stored, got, err)
+			}
+		}
+		if got, err := r.load(skipped); err == nil {
+			t.Errorf("%s: a skipped command has the result %+v", path.name, got)
+		}
+	}
+}
+
+// BenchmarkResults stores a result at three nodes, and loads it at one.
+func BenchmarkResults(b *testing.B) {
+	for _, path := range resultPaths {
+		b.Run(path.name, func(b *testing.B) {
+			r := resultsWith(path.shortcuts)
+			for b.Loop() {
+				var stored storedResult
+				for range 3 {
+					stored = r.store(kv.Result{Status: kv.Mismatch})
+				}
+				if _, err := r.load(stored); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
