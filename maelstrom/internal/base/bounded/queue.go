@@ -20,7 +20,7 @@ const (
 type Queue struct {
 	// TryWrite is optional, and is set before the first line. It writes as much of a text to the
 	// destination as is possible without blocking. A line that arrives alone takes that way, which
-	// is faster than waking the goroutine in WriteTo.
+	// is faster than waking the goroutine in WriteTo (BenchmarkDirect in package sockets).
 	TryWrite func(text []byte) int
 
 	wake chan struct{}

@@ -19,6 +19,7 @@ const maxDirect = 64 << 10
 // directConn reads and writes without telling Go's scheduler that a system call begins. A socket of
 // package net never blocks in the kernel, so the scheduler has nothing to do. But each ordinary call
 // in an idle process wakes the runtime's monitor thread, and a node is idle between any two batches.
+// BenchmarkDirect measures that.
 //
 // The race detector learns from the ordinary calls that a write precedes its read, so it gets those.
 type directConn struct {
@@ -53,7 +54,8 @@ func (c *directConn) Write(p []byte) (int, error) {
 }
 
 // DirectPipe is Direct for a pipe in non-blocking mode. Any other file is returned unchanged,
-// because a direct call that blocks would stop the other goroutines.
+// because a direct call that blocks would stop the other goroutines. For the same reason, no other
+// process may share the descriptor, and with it the mode.
 func DirectPipe(f *os.File) io.ReadWriter {
 	raw, err := f.SyscallConn()
 	if err != nil || f.SetDeadline(time.Time{}) != nil { // only polled files have deadlines

@@ -10,7 +10,7 @@ import (
 )
 
 // tcpPair returns the two ends of a connection.
-func tcpPair(t *testing.T) (ours net.Conn, theirs *net.TCPConn) {
+func tcpPair(t testing.TB) (ours net.Conn, theirs *net.TCPConn) {
 	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-func newPipe(t *testing.T) (r, w *os.File) {
+func newPipe(t testing.TB) (r, w *os.File) {
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
