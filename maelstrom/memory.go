@@ -39,6 +39,6 @@ func garbagePercent(live, withPointers uint64) int {
 		least       = 32 << 20 // bytes, so that a small heap is not collected all the time
 		mostPercent = 400      // Go multiplies its smallest heap, 4 MiB, by the percentage too
 	)
-	garbage := max(least, withPointers, live/4)
+	garbage := max(least, withPointers, live/8)
 	return int(min(100*garbage/max(live, 1), mostPercent))
 }

@@ -12,7 +12,7 @@ func TestGarbagePercent(t *testing.T) {
 	}{
 		{0, 0, 400},
 		{32 * mib, mib, 100},
-		{1000 * mib, 50 * mib, 25},
+		{1000 * mib, 50 * mib, 12},
 		{1000 * mib, 1000 * mib, 100},
 	} {
 		if got := garbagePercent(c.live, c.withPointers); got != c.want {
