@@ -46,7 +46,7 @@ func (m *Machine[C, R]) Prepare(c Command[C]) (prepared Command[C], differs bool
 
 // mayHaveExecuted reports whether a request has an answer, or may have had one.
 func (m *Machine[C, R]) mayHaveExecuted(c Command[C]) bool {
-	if m.byRequest[request{c.Client, c.ID}] != nil {
+	if m.byRequest.find(request{c.Client, c.ID}) != nil {
 		return true
 	}
 	if floor, has := m.floors[c.Client]; has && c.ID <= floor {
@@ -84,8 +84,8 @@ func (m *Machine[C, R]) estimateFloors() floors {
 		return nil // the limits in bytes also evict a client's last answer
 	}
 	estimate := floors{}
-	for r := range m.byRequest {
-		estimate.raise(r)
+	for _, a := range m.answers() {
+		estimate.raise(a.request)
 	}
 	return estimate
 }

@@ -128,7 +128,7 @@ type memory[R any] struct {
 	kept        *list.List               // of *answer[R]
 	recentCount map[string]int           // the number of each client's answers in recent
 	keptOf      map[string]*list.Element // each client's element of kept
-	byRequest   map[request]*answer[R]
+	byRequest   index[R]
 	nameBytes   int
 	// resultBytes is the size of all remembered results.
 	resultBytes int
@@ -138,7 +138,7 @@ type memory[R any] struct {
 func newMemory[R any]() memory[R] {
 	return memory[R]{
 		kept: list.New(), recentCount: map[string]int{}, keptOf: map[string]*list.Element{},
-		byRequest: map[request]*answer[R]{},
+		byRequest: newIndex[R](),
 	}
 }
 
@@ -219,7 +219,8 @@ func (m *Machine[C, R]) past(c Command[C]) (result Result[R], is bool) {
 	if result, is := m.pastFormat2(c); is {
 		return result, true
 	}
-	answer, known := m.byRequest[request{c.Client, c.ID}]
+	answer := m.byRequest.find(request{c.Client, c.ID})
+	known := answer != nil
 	switch {
 	case known && answer.digest != m.digest(c.Op):
 		if inner, ok := m.inner.(DigestMatcher[C]); ok && inner.HadDigest(c.Op, answer.digest) {
@@ -286,7 +287,7 @@ func (m *memory[R]) drop(kept *list.Element) {
 
 // answers returns all stored answers, in log order.
 func (m *memory[R]) answers() []*answer[R] {
-	all := make([]*answer[R], 0, len(m.byRequest))
+	all := make([]*answer[R], 0, m.byRequest.len)
 	for e := m.kept.Front(); e != nil; e = e.Next() {
 		all = append(all, e.Value.(*answer[R]))
 	}
@@ -294,7 +295,7 @@ func (m *memory[R]) answers() []*answer[R] {
 }
 
 func (m *memory[R]) track(a *answer[R]) {
-	m.byRequest[a.request] = a
+	m.byRequest.add(a)
 	m.nameBytes += len(a.client)
 	m.resultBytes += a.resultSize()
 }
@@ -315,7 +316,7 @@ func (m *memory[R]) forget(a *answer[R]) {
 	m.resultBytes -= a.resultSize()
 	m.forgotten = max(m.forgotten, a.index)
 	m.floors.raise(a.request)
-	delete(m.byRequest, a.request)
+	m.byRequest.remove(a)
 }
 
 // Query implements driver.StateMachine. Its results are not stored, because a query is idempotent.
@@ -325,4 +326,4 @@ func (m *Machine[C, R]) Query(c Command[C]) Result[R] {
 
 // Len is the number of answers remembered, never more than twice Limits.Answers. Answers from a
 // log of format 2 are not counted.
-func (m *Machine[C, R]) Len() int { return len(m.byRequest) }
+func (m *Machine[C, R]) Len() int { return m.byRequest.len }

@@ -189,7 +189,7 @@ func rebuild[R any](forgotten raft.Index, answers []*answer[R], limits Limits) (
 	recent := max(0, len(answers)-limits.Answers) // the answers before this one belong to kept
 	last := raft.Index(0)
 	for i, a := range answers {
-		_, twice := restored.byRequest[a.request]
+		twice := restored.byRequest.find(a.request) != nil
 		if twice || a.index <= last || a.index <= forgotten && i >= recent {
 			return restored, fmt.Errorf("request %d of client %q is out of order", a.id, a.client)
 		}
