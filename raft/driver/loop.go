@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"runtime"
 	"time"
 
 	"maelraft/raft"
@@ -63,6 +64,9 @@ func (d *Driver[C, R]) loop() {
 	var timerAt time.Duration
 	for !d.isStopping() {
 		d.inbox.wait()
+		if d.inbox.isBusy() && !d.replica.queue.isEmpty() {
+			runtime.Gosched() // the state machine's goroutine has yielded too, and may admit commands
+		}
 		if d.isStopping() {
 			return
 		}

@@ -42,10 +42,13 @@ func (m *mailbox[T]) wake() {
 // item share one take. A single sender would only lose time by that.
 func (m *mailbox[T]) wait() {
 	<-m.ready
-	if m.alone < yieldMemory {
+	if m.isBusy() {
 		runtime.Gosched()
 	}
 }
+
+// isBusy reports to the receiver whether several items have recently come together.
+func (m *mailbox[T]) isBusy() bool { return m.alone < yieldMemory }
 
 // take removes and returns all items. The mailbox reuses the memory of an earlier result.
 func (m *mailbox[T]) take(earlier []T) []T {
@@ -57,7 +60,7 @@ func (m *mailbox[T]) take(earlier []T) []T {
 	m.releaseLocked()
 	if len(items) > 1 {
 		m.alone = 0
-	} else if m.alone < yieldMemory {
+	} else if m.isBusy() {
 		m.alone += len(items)
 	}
 	return items
