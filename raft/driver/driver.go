@@ -56,7 +56,7 @@ type Driver[C, R any] struct {
 	stopping chan struct{}  // closed, under mu, when the stop begins
 	stopped  chan struct{}  // closed when no user code runs any more
 	executor sync.WaitGroup // the state machine's goroutine
-	work     sync.WaitGroup // pending requests, snapshot writers and the storage's watch
+	work     sync.WaitGroup // callbacks, snapshot writers and the storage's watch
 	own      goroutineSet   // the goroutines that Stop waits for
 }
 

@@ -40,6 +40,8 @@ type request[C, R any] struct {
 	expired      bool           // a goroutine is about to end it
 }
 
+func (q *request[C, R]) isAwaited() bool { return q.finished != nil }
+
 // withoutResult adapts the callback of a change.
 func withoutResult[R any](done func(error)) func(R, error) {
 	if done == nil {
@@ -78,7 +80,7 @@ func (d *Driver[C, R]) await(ctx context.Context, req *request[C, R], body C) (R
 	if hasDeadline {
 		limit = time.Until(deadline)
 	}
-	d.submit(ctx, limit, req, body)
+	isRegistered := d.submit(ctx, limit, req, body)
 	if canceled := ctx.Done(); canceled == nil {
 		<-req.finished // a select would take longer
 	} else {
@@ -89,6 +91,9 @@ func (d *Driver[C, R]) await(ctx context.Context, req *request[C, R], body C) (R
 			<-req.finished
 		}
 	}
+	if isRegistered {
+		d.unregister(req) // not in the state machine's goroutine, for which all other callers wait
+	}
 	outcome := req.outcome
 	d.reuse(req)
 	if outcome.err != nil && hasDeadline && time.Until(deadline) <= 0 {
@@ -98,10 +103,11 @@ func (d *Driver[C, R]) await(ctx context.Context, req *request[C, R], body C) (R
 	return outcome.result, outcome.err
 }
 
-// submit starts a request, and guarantees that it ends once.
+// submit starts a request, and guarantees that it ends once. It reports whether the request has
+// been registered.
 func (d *Driver[C, R]) submit(
 	ctx context.Context, limit time.Duration, req *request[C, R], body C,
-) {
+) bool {
 	req.deadline = maxLimit // a request without a limit need not read the clock
 	if limit < maxLimit {
 		req.deadline = d.Now() + max(limit, 0)
@@ -109,17 +115,16 @@ func (d *Driver[C, R]) submit(
 	if err := d.prepare(ctx, req, body); err != nil {
 		req.ended.Store(true)
 		d.deliver(req, *new(R), err)
-		return
+		return false
 	}
 	if err := d.waitForInbox(ctx, req.deadline); err != nil {
 		d.own.run(func() { d.fail(req, notExecuted(err)) })
-		return
-	}
-	if !d.replica.needsLookUp(req) {
+	} else if !d.replica.needsLookUp(req) {
 		d.admit(req, nil)
 	} else if !d.replica.queueLookUp(req) {
 		d.own.run(func() { d.fail(req, raft.ErrOverloaded) })
 	}
+	return true
 }
 
 // prepare copies the caller's arguments and registers a request, or returns why it is refused.
@@ -174,14 +179,16 @@ func (d *Driver[C, R]) end(req *request[C, R], result R, err error) {
 	if !req.ended.CompareAndSwap(false, true) {
 		return
 	}
-	defer d.work.Done()
-	d.unregister(req)
+	if !req.isAwaited() {
+		defer d.work.Done()
+		d.unregister(req)
+	}
 	d.deliver(req, result, err)
 }
 
 // deliver hands the outcome of a request to its caller.
 func (d *Driver[C, R]) deliver(req *request[C, R], result R, err error) {
-	if req.finished == nil {
+	if !req.isAwaited() {
 		d.callBack(req.done, result, err)
 		return
 	}
