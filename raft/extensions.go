@@ -288,7 +288,8 @@ func (r *replica) endAll(err error) {
 	r.endReads(err, func(read) bool { return true })
 }
 
-// next returns the time by which tick must be called again.
+// next returns the time by which tick must be called again. Nothing in take or saved may bring it
+// forward, because the driver asks before it takes a batch (TestBatchesStartNoTimer).
 func (r *replica) next() time.Duration {
 	if r.Leading() != nil || r.requests > 0 {
 		return r.Now + min(r.Heartbeat/8, 10*time.Millisecond) // bounds how late a deadline fires

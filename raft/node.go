@@ -103,6 +103,7 @@ func (n *Node) Step(now time.Duration, m Message) error {
 }
 
 // Tick fires the expired timers, and returns the time of the next call if no input comes first.
+// Take and Saved do not bring that time forward.
 func (n *Node) Tick(now time.Duration) time.Duration {
 	n.lockAt(now)
 	defer n.unlock()

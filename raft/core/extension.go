@@ -47,13 +47,14 @@ func (c *Core) Restore(last Index, lastTerm Term, config *Configuration) {
 	c.updateConfig(last)
 }
 
-// maxUnfreed limits the bytes of discarded entries that a log keeps in memory.
-const maxUnfreed = 4 << 20
+// A log keeps discarded entries in memory: up to maxUnfreed bytes, from up to maxUncopied
+// compactions.
+const maxUnfreed, maxUncopied = 4 << 20, 3
 
 // Compact discards the entries up to last, which must have been applied and be covered by a
 // snapshot. Slices that the log has returned share its memory, so only a copy of the remaining
-// entries frees the others. A copy leaves room for the entries up to the next snapshot, or up to
-// the fourth if they are small, and the calls in between copy nothing.
+// entries frees the others. A copy leaves room for the entries up to the next snapshot, and for as
+// many further ones as may pass without a copy.
 func (l *Log) Compact(last Index) {
 	if last <= l.Base {
 		return
@@ -63,7 +64,7 @@ func (l *Log) Compact(last Index) {
 	l.Base, l.entries, l.sizes = last, l.entries[n:], l.sizes[n:]
 	room := n + n/4
 	if l.unfreed += bytes; l.unfreed > maxUnfreed || cap(l.entries)-len(l.entries) < room {
-		capacity := len(l.sizes) + room + n*min(3, maxUnfreed/bytes)
+		capacity := len(l.sizes) + room + n*min(maxUncopied, maxUnfreed/bytes)
 		l.entries = append(make([]Entry, 0, capacity), l.entries...)
 		l.sizes, l.unfreed = append(make([]int, 0, capacity), l.sizes...), 0
 	}

@@ -63,9 +63,8 @@ func (d *Driver[C, R]) loop() {
 	defer timer.Stop()
 	var timerAt time.Duration
 	for !d.isStopping() {
-		d.inbox.wait()
-		if d.inbox.isBusy() && !d.replica.queue.isEmpty() {
-			runtime.Gosched() // the state machine's goroutine has yielded too, and may admit commands
+		if d.inbox.wait() && d.replica.queue.tasks.yields.Load() {
+			runtime.Gosched() // the state machine's goroutine is next, and may admit commands
 		}
 		if d.isStopping() {
 			return
@@ -118,7 +117,8 @@ func (d *Driver[C, R]) refuse(m raft.Message, err error) {
 // unless an input comes first.
 //
 // The timers fire only right after the inbox has been emptied. Otherwise a follower with a slow disk
-// would start an election while the leader's heartbeats wait in its inbox.
+// would start an election while the leader's heartbeats wait in its inbox. A batch starts no
+// timer (raft.Node.Tick), so the time that Tick returns still holds after Drain.
 func (d *Driver[C, R]) turn(now time.Duration) time.Duration {
 	next := d.replica.Node.Tick(now)
 	err := d.replica.Drain(d.now)
@@ -155,7 +155,8 @@ func (d *Driver[C, R]) run(t *task[C, R]) {
 	}
 }
 
-// failTask logs why the state machine cannot go on, and takes the node out of the cluster.
+// failTask logs why the state machine cannot go on, and takes the node out of the cluster. As
+// a part of run, it would allocate its variable for each task.
 func (d *Driver[C, R]) failTask(err error) {
 	var entry *EntryError
 	switch {

@@ -3,16 +3,18 @@ package driver
 import (
 	"runtime"
 	"sync"
+	"sync/atomic"
 )
 
-// yieldMemory is how many items in a row must come alone before the receiver stops yielding.
-const yieldMemory = 16
+// calmItems is how many items in a row must come alone before the receiver stops yielding.
+const calmItems = 16
 
 // mailbox passes items from any number of goroutines to one, in order. Unlike a channel, it hands
 // over all waiting items at once, and never makes a sender wait.
 type mailbox[T any] struct {
-	ready chan struct{} // holds a token when there may be something to do; nil if nothing waits
-	alone int           // how many of the last items came alone; it belongs to the receiver
+	ready  chan struct{} // holds a token when there may be something to do; nil if nothing waits
+	alone  int           // how many of the last items came alone; it belongs to the receiver
+	yields atomic.Bool   // the receiver has work, and lets the senders go first
 
 	mu    sync.Mutex
 	items []T
@@ -38,17 +40,18 @@ func (m *mailbox[T]) wake() {
 	}
 }
 
-// wait waits for a token. Under load it then yields, so that the senders which are about to add an
-// item share one take. A single sender would only lose time by that.
-func (m *mailbox[T]) wait() {
+// wait waits for a token. If senders have competed, it then yields, so that those which are about to
+// add an item share one take. A single sender would only lose time by that.
+func (m *mailbox[T]) wait() (hasYielded bool) {
 	<-m.ready
-	if m.isBusy() {
-		runtime.Gosched()
+	if m.alone == calmItems {
+		return false
 	}
+	m.yields.Store(true)
+	runtime.Gosched()
+	m.yields.Store(false)
+	return true
 }
-
-// isBusy reports to the receiver whether several items have recently come together.
-func (m *mailbox[T]) isBusy() bool { return m.alone < yieldMemory }
 
 // take removes and returns all items. The mailbox reuses the memory of an earlier result.
 func (m *mailbox[T]) take(earlier []T) []T {
@@ -60,8 +63,8 @@ func (m *mailbox[T]) take(earlier []T) []T {
 	m.releaseLocked()
 	if len(items) > 1 {
 		m.alone = 0
-	} else if m.isBusy() {
-		m.alone += len(items)
+	} else {
+		m.alone = min(m.alone+len(items), calmItems)
 	}
 	return items
 }

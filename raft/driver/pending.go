@@ -81,6 +81,9 @@ func (d *Driver[C, R]) expire(by time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for req := d.pending.oldest; req != nil; req = req.newer {
+		if req.ended.Load() {
+			continue // it must not start the timer again after Stop
+		}
 		if at := req.deadline + grace; at > by {
 			next = min(next, at)
 		} else if !req.expired {

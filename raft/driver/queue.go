@@ -70,8 +70,6 @@ func (q *queue[C, R]) add(t task[C, R]) {
 
 func (q *queue[C, R]) isFull() bool { return q.bytes.Load() >= int64(q.limit) }
 
-func (q *queue[C, R]) isEmpty() bool { return q.bytes.Load() == 0 }
-
 // noteProgress records that the state machine does not hang. It seldom has to write.
 func (q *queue[C, R]) noteProgress() {
 	if !q.progressed.Load() {
@@ -90,7 +88,7 @@ func (r *Replica[C, R]) throttle() {
 // first returns the oldest task, or nil. The task stays in the queue until remove is called, so
 // that its requests can be found after a panic.
 func (q *queue[C, R]) first() *task[C, R] {
-	if q.next == len(q.taken) && !q.isEmpty() {
+	if q.next == len(q.taken) && q.bytes.Load() > 0 {
 		q.taken, q.next = q.tasks.take(q.taken), 0
 	}
 	if q.next == len(q.taken) {

@@ -43,7 +43,7 @@ func (c *coder) reject(name, want string) {
 }
 
 // get returns the raw value of a member of the current object, or "". The last duplicate counts. A
-// field may get its member only once.
+// field may get its member only once, because an ordered coder consumes it.
 func (c *coder) get(name string) string {
 	if c.ordered {
 		c.enter(name)

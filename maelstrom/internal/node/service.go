@@ -43,6 +43,9 @@ func NewServiceWith[C, R any](s service.Service[C, R], shortcuts Shortcuts[R]) (
 	if err := validate(s); err != nil {
 		return Service{}, fmt.Errorf("service %q: %w", s.Name, err)
 	}
+	if len(shortcuts.UsualResults) > 0 && !reflect.TypeFor[R]().Comparable() {
+		return Service{}, fmt.Errorf("service %q: its usual results cannot be compared", s.Name)
+	}
 	results := newResults(storeFor(s, shortcuts), shortcuts.UsualResults)
 	s = withDefaults(s)
 	s.Codec = checkedCodec(s.Codec)

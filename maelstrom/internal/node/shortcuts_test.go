@@ -50,6 +50,20 @@ func TestShortcutsChangeNoResult(t *testing.T) {
 	}
 }
 
+// Comparing them would panic in Apply, at every node.
+func TestUsualResultsMustBeComparable(t *testing.T) {
+	s := service.Service[int, []int]{
+		Name: "lists", Ops: map[string]service.Kind{"add": service.Write},
+		New: func() service.Machine[int, []int] { return stateless[int, []int]{} },
+	}
+	if _, err := NewServiceWith(s, Shortcuts[[]int]{}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := NewServiceWith(s, Shortcuts[[]int]{UsualResults: [][]int{nil}}); err == nil {
+		t.Error("a slice is accepted as a usual result")
+	}
+}
+
 // BenchmarkResults stores a result at three nodes, and loads it at one.
 func BenchmarkResults(b *testing.B) {
 	for _, path := range resultPaths {

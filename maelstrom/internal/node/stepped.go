@@ -74,7 +74,7 @@ func (n *Stepped) Receive(now time.Duration, from string, body jsonl.Object) err
 // timer, or math.MaxInt64 if there is none.
 func (n *Stepped) Finish(now time.Duration) (next time.Duration, err error) {
 	n.now = now
-	for range 2 { // the work of the first round may start a timer
+	for range 2 { // the first round may end the requests that need a timer
 		next = n.raft.Tick(now)
 		if err := n.stepper.Drain(func() time.Duration { return now }); err != nil {
 			return 0, err

@@ -105,6 +105,7 @@ func (o *output) whenRoomFor(r backend.Reply, send func(backend.Reply)) {
 	o.sendLarge(r, send)
 }
 
+// sendLarge is a function of its own, so that only a large reply escapes to the heap.
 func (o *output) sendLarge(r backend.Reply, send func(backend.Reply)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
