@@ -25,6 +25,9 @@ type cluster struct {
 	nodes rig.Cluster       // those that are members, or about to be
 	large map[string]string // written before the load
 	load  *rig.Load
+
+	syncs      syncWatch
+	watchSyncs func(address string) // until the end of the run
 }
 
 // config returns the configuration of nodes whose directories are in dataDir.

@@ -8,6 +8,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -54,6 +55,12 @@ func replaceAll(c *cluster) error {
 	}
 	c.load = rig.StartLoad(c.rig.Client, c.nodes.Addresses()...)
 	defer c.load.Stop()
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	c.watchSyncs = func(address string) { go c.syncs.watch(ctx, address) }
+	for _, address := range c.nodes.Addresses() {
+		c.watchSyncs(address)
+	}
 
 	n1, n2, n3 := c.nodes[0], c.nodes[1], c.nodes[2]
 	n4 := c.rig.NewNode(n1.Config, "n4", c.rig.Address())
@@ -77,6 +84,7 @@ func replaceAll(c *cluster) error {
 // checkLoad stops the load, and checks what its clients saw.
 func (c *cluster) checkLoad() error {
 	c.load.Stop()
+	slowestSync := c.syncs.String()
 	written := c.acknowledged()
 	if err := errors.Join(c.nodes.Verify(written), c.load.CheckHistory(c.rig, c.bin)); err != nil {
 		return err
@@ -85,6 +93,7 @@ func (c *cluster) checkLoad() error {
 		len(written))
 	fmt.Printf("Longest time without a successful write: %d ms\n",
 		c.load.LongestGap()/time.Millisecond)
+	fmt.Printf("Slowest sync of a node's log: %s\n", slowestSync)
 	return nil
 }
 

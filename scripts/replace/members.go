@@ -108,6 +108,7 @@ func (c *cluster) add(n, via *rig.Node) {
 	n.Flags = n.JoinFlags(via.Address)
 	c.nodes = append(c.nodes, n)
 	c.load.Add(n.Address)
+	c.watchSyncs(n.Address)
 }
 
 // retire removes a running member, stops it, and deletes its data.
