@@ -36,14 +36,14 @@ func TestVerdicts(t *testing.T) {
 		pairs []pair
 		want  string
 	}{
-		{"api-1", []pair{{300, 100, 1, 2}}, "| 3.0 | 3.0 to 3.0 | 0.50 | at least 3 | yes |"},
-		{"api-1", []pair{{299, 100, 1, 2}}, "| 2.9 | 2.9 to 2.9 | 0.50 | at least 3 | no |"},
+		{"api-64", []pair{{300, 100, 1, 2}}, "| 3.0 | 3.0 to 3.0 | 0.50 | at least 3 | yes |"},
+		{"api-64", []pair{{299, 100, 1, 2}}, "| 2.9 | 2.9 to 2.9 | 0.50 | at least 3 | no |"},
 		{ // the median of the ratios, which is not the ratio of the medians
 			"node-rate",
 			[]pair{{12345, 12345, 1, 4}, {3000, 2000, 3, 4}, {4000, 1000, 9, 4}},
-			"| 4000 | 2000 | 1.50 | 1.00 to 4.0 | 0.75 | at least 1.25 | yes |",
+			"| 4000 | 2000 | 1.50 | 1.00 to 4.0 | 0.75 | at least 1.2 | yes |",
 		},
-		{"node-cpu", []pair{{901, 1000, 901, 1000}}, "| 0.91 to 0.91 | 0.91 | at most 0.9 | no |"},
+		{"node-cpu", []pair{{1001, 1000, 1001, 1000}}, "| 1.01 to 1.01 | 1.01 | at most 1 | no |"},
 		{"p99-read", []pair{{50, 50, 1, 1}}, "| 1.00 | 1.00 to 1.00 | 1.00 | at most 1 | yes |"},
 		{"p99-read", []pair{{50, 50, 1, 1}, {0, 50, 1, 1}}, "| failed |"},
 		{"node-rate", []pair{{50, 0, 1, 1}}, "| failed |"},
@@ -52,8 +52,8 @@ func TestVerdicts(t *testing.T) {
 		{"node-rate", []pair{{50, 50, 1, math.NaN()}}, "| failed |"},
 		{"node-limit", []pair{{3, 2, 1, 2}}, "| 1.50 to 1.50 | 0.50 | none |  |"},
 		{"node-rate", nil, "| failed |"},
-		{"memory", []pair{{Ours: 399}}, "| none | 399 |  |  |  |  | under 400 | yes |"},
-		{"memory", []pair{{Ours: 400}}, "| under 400 | no |"},
+		{"memory", []pair{{Ours: 349}}, "| none | 349 |  |  |  |  | under 350 | yes |"},
+		{"memory", []pair{{Ours: 350}}, "| under 350 | no |"},
 	} {
 		selected, _ := selectRows(c.row)
 		got := table([]result{newResult(selected[0], c.pairs, nil)})

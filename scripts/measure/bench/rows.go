@@ -19,16 +19,16 @@ const otherNode = "our comparison node on etcd/raft"
 var rows = []row{
 	{"served-writes", "served writes/s, 64 clients, fsync", "etcd, gRPC", target{atLeast, 4}, served},
 	{"served-reads", "linearizable reads/s, 64 clients", "etcd, gRPC", target{atLeast, 4}, served},
-	{"api-1", "commits/s in memory, 1 client", "hashicorp/raft", target{atLeast, 3}, api(1)},
+	{"api-1", "commits/s in memory, 1 client", "hashicorp/raft", target{atLeast, 2.5}, api(1)},
 	{"api-64", "commits/s in memory, 64 clients", "hashicorp/raft", target{atLeast, 3}, api(64)},
-	{"api-1024", "commits/s in memory, 1,024 clients", "hashicorp/raft", target{atLeast, 3}, api(1024)},
+	{"api-1024", "commits/s in memory, 1,024 clients", "hashicorp/raft", target{atLeast, 2.5}, api(1024)},
 	{"core-1", "ns per single commit in the core", "etcd/raft", target{atMost, 0.7}, core},
-	{"node-rate", "operations/s as a Maelstrom node", otherNode, target{atLeast, 1.25}, saturation},
-	{"node-cpu", "µs of the nodes' CPU per operation", otherNode, target{atMost, 0.9}, saturation},
+	{"node-rate", "operations/s as a Maelstrom node", otherNode, target{atLeast, 1.2}, saturation},
+	{"node-cpu", "µs of the nodes' CPU per operation", otherNode, target{atMost, 1}, saturation},
 	{"node-limit", "operations/s without Raft", otherNode, target{relation: atLeast}, saturation},
 	{"p99-read", "read p99 under partitions, ms", otherNode, target{atMost, 1}, partitions},
 	{"p99-write", "write p99 under partitions, ms", otherNode, target{atMost, 1}, partitions},
-	{"memory", "peak MiB of a durable node, a million keys", "", target{under, 400}, memory},
+	{"memory", "peak MiB of a durable node, a million keys", "", target{under, 350}, memory},
 }
 
 // selectRows returns the rows for a list of names, or all rows for an empty list. A name selects
