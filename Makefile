@@ -87,7 +87,9 @@ ALONE := ./kv ./kv/counter ./kv/logs ./kv/set ./kv/txn ./scripts/... \
 	$(addprefix ./maelstrom/workbench/,checker/counters checker/isolation checker/logs checker/sets figures history internal/course internal/raftcheck internal/raftmsg network/services protocol workload/...)
 
 # Packages whose tests run whole clusters, or go through megabytes of data.
-HEAVY := . ./maelstrom ./maelstrom/systemtest ./maelstrom/transport ./maelstrom/workbench ./raft/wal ./maelstrom/workbench/checker/registers ./maelstrom/workbench/report
+HEAVY := . ./maelstrom ./maelstrom/systemtest ./maelstrom/transport ./maelstrom/workbench ./raft/wal \
+	./maelstrom/service/servicetest ./maelstrom/internal/node/builtin \
+	$(addprefix ./maelstrom/workbench/,checker/registers internal/search internal/virtual report)
 
 # The two halves run side by side, because many tests mostly wait. With -cpu 1 a package needs a
 # fifth less CPU time. Make lint vets.

@@ -148,6 +148,9 @@ func TestReplayShowsABugAndItsFix(t *testing.T) {
 }
 
 func TestReplayShowsAStallAndItsFix(t *testing.T) {
+	if short.Step > 1 {
+		t.Skip("the calm phase gives Python nodes thousands of turns")
+	}
 	t.Parallel()
 	plant, err := plants.Find(plants.Dir, "leader-does-not-count-itself")
 	if err != nil {

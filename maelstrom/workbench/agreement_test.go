@@ -18,6 +18,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
+	"maelraft/scripts/short"
 )
 
 var (
@@ -128,7 +129,7 @@ func prefixes(t *testing.T, path string) (files []string) {
 
 func TestCheckAgreesWithItself(t *testing.T) {
 	t.Parallel()
-	for _, path := range historyFixtures(t) {
+	for _, path := range short.Some(historyFixtures(t)) {
 		t.Run(path, func(t *testing.T) {
 			t.Parallel()
 			files, name := []string{path, filepath.Dir(path)}, ""

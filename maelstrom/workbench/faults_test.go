@@ -70,11 +70,15 @@ func TestFaultsOnToys(t *testing.T) {
 // TestScripts tests nodes that are not in Go.
 func TestScripts(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
+	for _, c := range short.Some([]struct {
 		script, needs string
 		nodes         int
 		strict        checker.Verdict
-	}{{"alone.sh", "sh", 1, checker.Valid}, {"alone.sh", "sh", 2, checker.Invalid}, {"gossip.py", "python3", 3, checker.Invalid}} {
+	}{
+		{"alone.sh", "sh", 1, checker.Valid},
+		{"alone.sh", "sh", 2, checker.Invalid},
+		{"gossip.py", "python3", 3, checker.Invalid},
+	}) {
 		if _, err := exec.LookPath(c.needs); err != nil {
 			t.Logf("no %s: %s is not tested", c.needs, c.script)
 			continue

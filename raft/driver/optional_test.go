@@ -164,9 +164,17 @@ func applyAll(t *testing.T, d *driver.Driver[int, int], commands ...int) {
 	}
 }
 
+// patient returns the settings of a single node that ticks as seldom as a leader can. Its ticks are
+// most of the work of a test that lets minutes pass.
+func patient() raft.Settings {
+	settings := alone
+	settings.MinElectionTimeout = 240 * time.Millisecond
+	return settings
+}
+
 // snapshotting returns the settings of a single node that takes a snapshot after every entry.
 func snapshotting(streams bool) raft.Settings {
-	settings := alone
+	settings := patient()
 	settings.SnapshotEntries, settings.StreamSnapshots = 1, streams
 	return settings
 }

@@ -11,6 +11,7 @@ import (
 
 	"maelraft/raft"
 	"maelraft/raft/driver"
+	"maelraft/scripts/short"
 )
 
 // heap is a counter whose snapshot has as many bytes as its sum, and some more that it hides.
@@ -62,7 +63,7 @@ func startHeap(
 	t *testing.T, m driver.StateMachine[int, int], size int, streams bool,
 ) (*driver.Driver[int, int], options) {
 	t.Helper()
-	o := options{Settings: alone, Storage: &keptSpooler{}}
+	o := options{Settings: patient(), Storage: &keptSpooler{}}
 	o.Settings.SnapshotEntries, o.Settings.SnapshotBytes = 5, 16<<10
 	o.Settings.StreamSnapshots = streams
 	d := startMachine(t, m, o)
@@ -161,7 +162,7 @@ func TestMeasuringTakesAHundredthOfTheTime(t *testing.T) {
 
 func TestMeasurementsAndSnapshotsDoNotOverlap(t *testing.T) {
 	inBubbles(t, []string{"in memory", "streamed"}, func(t *testing.T, name string) {
-		for _, pause := range []time.Duration{10 * time.Millisecond, time.Second} {
+		for _, pause := range short.Some([]time.Duration{10 * time.Millisecond, time.Second}) {
 			machine := &heap{takes: 3 * time.Second}
 			d, _ := startHeap(t, machine, 2<<10, name == "streamed")
 			for range 400 {

@@ -46,7 +46,9 @@ func mustRun(t *testing.T, config Config) Outcome {
 }
 
 // One of these bugs needs a restart, and the other the clients' history.
-func TestFindsAndShrinksTwoBugs(t *testing.T) { findAndShrink(t, "vote-not-saved", "stale-read") }
+func TestFindsAndShrinksTwoBugs(t *testing.T) {
+	findAndShrink(t, short.Some([]string{"vote-not-saved", "stale-read"})...)
+}
 
 func TestFindsAndShrinksOtherBugs(t *testing.T) {
 	skipIfShort(t)

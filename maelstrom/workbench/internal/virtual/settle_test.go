@@ -116,7 +116,7 @@ var stalls = []stall{
 }
 
 func TestStallsAreFoundAndExplained(t *testing.T) {
-	for _, c := range stalls {
+	for _, c := range short.Some(stalls) {
 		t.Run(c.plant, func(t *testing.T) {
 			t.Parallel()
 			c.check(t, plantDriver(t, c.plant))
