@@ -94,7 +94,7 @@ HEAVY := . ./maelstrom ./maelstrom/systemtest ./maelstrom/transport ./maelstrom/
 # The two halves run side by side, because many tests mostly wait. With -cpu 1 a package needs a
 # fifth less CPU time. Make lint vets.
 QUICK := -vet=off -cpu 1 -tags short
-test: ## all tests in their short forms, in about a minute
+test: ## all tests in their short forms, in 1 to 3 minutes on two cores
 	@$(MAKE) --no-print-directory -j2 test-plain test-raced
 
 test-plain:
