@@ -43,7 +43,7 @@ func BenchmarkDirect(b *testing.B) {
 }
 
 func roundTrips(b *testing.B, in io.Reader, out *bounded.Queue) {
-	line, began := []byte(strings.Repeat("x", 99) + "\n"), cpuTime(b)
+	line, began := []byte(strings.Repeat("x", 99)+"\n"), cpuTime(b)
 	for b.Loop() {
 		out.Add(line[:len(line)-1], math.MaxInt)
 		if _, err := io.ReadFull(in, line); err != nil {
