@@ -5,11 +5,12 @@ import (
 	"testing"
 )
 
-// compactions appends and discards 100 entries of a size, again and again. It returns how often the
-// log was copied, and the most bytes of discarded entries that it has kept.
-func compactions(t *testing.T, times, size int) (copies, kept int) {
-	l, command, unfreed := newLog(0, 0), make([]byte, size), 0
-	for range times {
+// compactions appends and discards 100 entries of each size in turn. It returns how often the log
+// was copied, and the most bytes of discarded entries that it has kept.
+func compactions(t *testing.T, sizes []int) (copies, kept int) {
+	l, unfreed := newLog(0, 0), 0
+	for _, size := range sizes {
+		command := make([]byte, size)
 		for range 100 {
 			l.append([]Entry{{Index: l.Last() + 1, Term: 1, Command: command}})
 		}
@@ -33,15 +34,19 @@ func compactions(t *testing.T, times, size int) (copies, kept int) {
 }
 
 func TestCompactSeldomCopiesSmallEntries(t *testing.T) {
-	if copies, _ := compactions(t, 40, 64); copies < 8 || copies > 11 {
+	if copies, _ := compactions(t, slices.Repeat([]int{64}, 40)); copies < 8 || copies > 11 {
 		t.Errorf("%d of 40 compactions have copied the log, want about every fourth", copies)
 	}
 }
 
+// After small entries the log has room for several compactions, so only the bound forces a copy.
 func TestCompactFreesLargeEntries(t *testing.T) {
 	for _, size := range []int{15 << 10, 30 << 10, 1 << 20} {
-		if _, kept := compactions(t, 10, size); kept > maxUnfreed {
-			t.Errorf("with commands of %d bytes, %d discarded bytes stay in memory", size, kept)
+		large := slices.Repeat([]int{size}, 10)
+		for _, sizes := range [][]int{large, append([]int{64}, large...)} {
+			if _, kept := compactions(t, sizes); kept > maxUnfreed {
+				t.Errorf("with commands of %v bytes, %d discarded bytes stay", sizes, kept)
+			}
 		}
 	}
 }
