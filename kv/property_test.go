@@ -248,7 +248,8 @@ func throughJSON[T comparable](t *rapid.T, x T) T {
 // FuzzParseValue: ParseValue accepts exactly the valid JSON in UTF-8 that is within the limits.
 func FuzzParseValue(f *testing.F) {
 	for _, seed := range []string{
-		"0", "100", strings.Repeat("9", 18), "1" + strings.Repeat("0", 30), `"a <b>"`, `"a"b"`, "\"\t\"",
+		"0", "100", strings.Repeat("9", 18), "1" + strings.Repeat("0", 30),
+		`"a <b>"`, `"a"b"`, "\"\t\"",
 		"", "-0", "1.50e-1", `"\ud83d\ude00\ud83d"`, `{"b":[1,{}],"a":"\u0041","a":null}`, "[[[", "01", "\"\xff\"", " [ 1 , 2 ] ", `{"a":}`,
 		strings.Repeat("[", MaxDepth+1) + strings.Repeat("]", MaxDepth+1), strings.Repeat("1", MaxDigits+1), "1e" + strings.Repeat("9", MaxDigits-1),
 	} {

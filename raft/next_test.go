@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// The driver sets its timer by the Tick that precedes a turn's batches. Nodes get random inputs here,
-// among them the changes that make a leader step down in a batch.
+// The driver sets its timer by the Tick that precedes a turn's batches. Nodes get random inputs
+// here, among them the changes that make a leader step down in a batch.
 func TestBatchesStartNoTimer(t *testing.T) {
 	ids := []NodeID{"a", "b", "c", "d"}
 	succeeded := 0
@@ -16,7 +16,9 @@ func TestBatchesStartNoTimer(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		nodes := map[NodeID]*Node{}
 		for i, id := range ids {
-			settings := Settings{ID: id, Members: ids, Seed: 10*seed + uint64(i), Leases: seed%2 == 0}
+			settings := Settings{
+				ID: id, Members: ids, Seed: 10*seed + uint64(i), Leases: seed%2 == 0,
+			}
 			n, err := New(settings, Saved{}, 0)
 			if err != nil {
 				t.Fatal(err)
@@ -38,7 +40,8 @@ func TestBatchesStartNoTimer(t *testing.T) {
 			for b := n.Take(now); !b.Empty(); b = n.Take(now) {
 				n.Saved(b)
 				network = append(network, b.Messages...)
-				succeeded += len(slices.DeleteFunc(b.Outcomes, func(o Outcome) bool { return o.Err != nil }))
+				hasFailed := func(o Outcome) bool { return o.Err != nil }
+				succeeded += len(slices.DeleteFunc(b.Outcomes, hasFailed))
 			}
 			if after := n.r.next(); after < next {
 				t.Fatalf("seed %d, at %v: a batch has moved the next tick from %v to %v",

@@ -29,7 +29,8 @@ func TestStdinTurnsBlocking(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			theirs, ours := os.NewFile(uintptr(ends[0]), "stdin"), os.NewFile(uintptr(ends[1]), "in")
+			theirs := os.NewFile(uintptr(ends[0]), "stdin")
+			ours := os.NewFile(uintptr(ends[1]), "in")
 			defer theirs.Close()
 			defer ours.Close()
 			setNonblock(t, ends[0], true)
@@ -50,7 +51,8 @@ func TestStdinTurnsBlocking(t *testing.T) {
 			ask(initLine)
 			setNonblock(t, ends[0], false)
 			for id := 2; id < 5; id++ {
-				ask(fmt.Sprintf(`{"src":"c1","dest":"n1","body":{"type":"status","msg_id":%d}}`+"\n", id))
+				const status = `{"src":"c1","dest":"n1","body":{"type":"status","msg_id":%d}}`
+				ask(fmt.Sprintf(status+"\n", id))
 			}
 			_ = node.Process.Signal(syscall.SIGTERM)
 			if err := node.Wait(); err != nil {

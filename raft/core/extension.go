@@ -47,8 +47,8 @@ func (c *Core) Restore(last Index, lastTerm Term, config *Configuration) {
 	c.updateConfig(last)
 }
 
-// A log keeps discarded entries in memory: up to maxUnfreed bytes, from up to maxUncopied
-// compactions.
+// A log keeps up to maxUnfreed bytes of discarded entries in memory. A copy leaves room for
+// maxUncopied further compactions of the same size.
 const maxUnfreed, maxUncopied = 4 << 20, 3
 
 // Compact discards the entries up to last, which must have been applied and be covered by a

@@ -116,8 +116,8 @@ func (d *Driver[C, R]) refuse(m raft.Message, err error) {
 // turn fires the node's timers, carries out its batches, and returns the time of the next turn,
 // unless an input comes first.
 //
-// The timers fire only right after the inbox has been emptied. Otherwise a follower with a slow disk
-// would start an election while the leader's heartbeats wait in its inbox. A batch starts no
+// The timers fire only right after the inbox has been emptied. Otherwise a follower with a slow
+// disk would start an election while the leader's heartbeats wait in its inbox. A batch starts no
 // timer (raft.Node.Tick), so the time that Tick returns still holds after Drain.
 func (d *Driver[C, R]) turn(now time.Duration) time.Duration {
 	next := d.replica.Node.Tick(now)

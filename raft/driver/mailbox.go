@@ -40,8 +40,8 @@ func (m *mailbox[T]) wake() {
 	}
 }
 
-// wait waits for a token. If senders have competed, it then yields, so that those which are about to
-// add an item share one take. A single sender would only lose time by that.
+// wait waits for a token. If senders have competed, it then yields, so that those which are about
+// to add an item share one take. A single sender would only lose time by that.
 func (m *mailbox[T]) wait() (hasYielded bool) {
 	<-m.ready
 	if m.alone == calmItems {

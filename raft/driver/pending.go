@@ -9,9 +9,9 @@ import (
 // this chance because only the node can tell that a command will never be executed.
 const grace = 50 * time.Millisecond
 
-// pending lists the requests that have not ended, or whose waiting caller has not seen that yet. They
-// share one timer, which fires no later than the first of them expires. It is not stopped when that
-// request ends, so it is rarely touched.
+// pending lists the requests that have not ended, or whose waiting caller has not seen that yet.
+// They share one timer, which fires no later than the first of them expires. It is not stopped when
+// that request ends, so it is rarely touched.
 type pending[C, R any] struct {
 	oldest, newest *request[C, R]
 	timer          *time.Timer

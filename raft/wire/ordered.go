@@ -6,9 +6,9 @@ import (
 )
 
 // Nearly all messages arrive as they were written: without white space, and with their members in
-// the order of their form. A coder reads those in one pass, where splitting each object would scan a
-// command five times. At any surprise it gives up, and the message is decoded again by splitting.
-// BenchmarkAppend and FuzzOrdered compare the two.
+// the order of their form. A coder reads those in one pass, where splitting each object would scan
+// a command five times. At the first difference it gives up, and the message is decoded again by
+// splitting. BenchmarkAppend and FuzzOrdered compare the two.
 
 var errNotOrdered = errors.New("wire: the message is not spelled as it was written")
 

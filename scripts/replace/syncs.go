@@ -65,7 +65,8 @@ func (w *syncWatch) String() string {
 
 // scrapeSyncs returns how many of a node's syncs have fallen into each bucket.
 func scrapeSyncs(ctx context.Context, address string) (map[bucket]uint64, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/metrics", nil)
+	url := "http://" + address + "/metrics"
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, err
 	}

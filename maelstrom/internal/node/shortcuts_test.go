@@ -14,7 +14,9 @@ var resultPaths = []struct {
 }{
 	{"plain", Shortcuts[kv.Result]{}},
 	{"exact", Shortcuts[kv.Result]{ExactResults: true}},
-	{"usual", Shortcuts[kv.Result]{UsualResults: []kv.Result{{Status: kv.OK}, {Status: kv.Mismatch}}}},
+	{"usual", Shortcuts[kv.Result]{
+		UsualResults: []kv.Result{{Status: kv.OK}, {Status: kv.Mismatch}},
+	}},
 }
 
 func resultsWith(shortcuts Shortcuts[kv.Result]) *results[kv.Result] {
@@ -34,7 +36,10 @@ func TestShortcutsChangeNoResult(t *testing.T) {
 	for _, path := range resultPaths {
 		r := resultsWith(path.shortcuts)
 		for _, result := range []kv.Result{
-			{Status: kv.OK}, {Status: kv.Mismatch}, {Status: kv.Full}, {Status: kv.OK, Value: value},
+			{Status: kv.OK},
+			{Status: kv.Mismatch},
+			{Status: kv.Full},
+			{Status: kv.OK, Value: value},
 		} {
 			stored := r.store(result)
 			if want := plain.store(result); stored != want {

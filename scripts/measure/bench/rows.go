@@ -21,7 +21,11 @@ var rows = []row{
 	{"served-reads", "linearizable reads/s, 64 clients", "etcd, gRPC", target{atLeast, 4}, served},
 	{"api-1", "commits/s in memory, 1 client", "hashicorp/raft", target{atLeast, 2.5}, api(1)},
 	{"api-64", "commits/s in memory, 64 clients", "hashicorp/raft", target{atLeast, 3}, api(64)},
-	{"api-1024", "commits/s in memory, 1,024 clients", "hashicorp/raft", target{atLeast, 2.5}, api(1024)},
+	{
+		"api-1024", "commits/s in memory, 1,024 clients", "hashicorp/raft",
+		target{atLeast, 2.5},
+		api(1024),
+	},
 	{"core-1", "ns per single commit in the core", "etcd/raft", target{atMost, 0.7}, core},
 	{"node-rate", "operations/s as a Maelstrom node", otherNode, target{atLeast, 1.2}, saturation},
 	{"node-cpu", "µs of the nodes' CPU per operation", otherNode, target{atMost, 1}, saturation},

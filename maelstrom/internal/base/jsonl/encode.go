@@ -18,7 +18,7 @@ func Marshal(v any) ([]byte, error) {
 // AppendString appends s as a JSON string.
 func AppendString(to []byte, s string) []byte {
 	for i := range len(s) {
-		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
+		if !isPlain[s[i]] {
 			text, _ := Marshal(s) // marshaling a string cannot fail
 			return append(to, text...)
 		}

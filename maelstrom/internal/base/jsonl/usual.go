@@ -149,7 +149,7 @@ func endOfString(text []byte, i int) int {
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// isPlain says which bytes stand for themselves in a usual string.
+// isPlain says which bytes are printable ASCII, and need no escape in a string.
 var isPlain = func() (is [256]bool) {
 	for c := ' '; c <= '~'; c++ {
 		is[c] = c != '"' && c != '\\'
