@@ -49,6 +49,23 @@ func (s Screen) Wrap(line string) []string {
 	return wrapProse(line, margin, columns)
 }
 
+// WrapAll wraps each line and ends it with a newline. Unlike Wrap, it also breaks a path.
+func (s Screen) WrapAll(lines []string) string {
+	var text strings.Builder
+	columns := max(s.Columns, minColumns)
+	for _, line := range lines {
+		for _, row := range s.Wrap(line) {
+			for s.IsTerminal() && Width(row) > columns {
+				fits, rest := cut(row, columns)
+				text.WriteString(fits + "\n")
+				row = "  " + rest
+			}
+			text.WriteString(row + "\n")
+		}
+	}
+	return text.String()
+}
+
 // itemNumber matches the start of an item in a numbered list.
 var itemNumber = regexp.MustCompile(`^\d+\. `)
 

@@ -38,6 +38,11 @@ func (s Screen) size() Screen { return s }
 // IsTerminal reports whether s is not the zero Screen.
 func (s Screen) IsTerminal() bool { return s.Columns > 0 }
 
+// Holds reports whether no line of text is wider than the screen.
+func (s Screen) Holds(text string) bool {
+	return !s.IsTerminal() || maxWidth(strings.Split(text, "\n")) <= s.Columns
+}
+
 // Height returns how many rows text takes, if the terminal itself breaks the lines that are too wide.
 func (s Screen) Height(text string) (rows int) {
 	for line := range strings.Lines(text) {

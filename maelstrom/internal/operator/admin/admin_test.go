@@ -3,11 +3,13 @@ package admin
 import (
 	"encoding/json"
 	"errors"
+	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
 
 	"maelraft/maelstrom/cli"
+	"maelraft/maelstrom/internal/base/printable"
 )
 
 const (
@@ -41,6 +43,18 @@ func TestRepliesAreExplained(t *testing.T) {
 			[]string{oldConfig},
 			0,
 			"n2    -        voter    n2\nn3    -        witness  n3\nn4    -        learner  n4\n",
+		},
+		"list on a narrow terminal": {
+			func(c *Client) error {
+				c.Out = struct {
+					io.Writer
+					printable.Screen
+				}{c.Out, printable.Screen{Columns: 30}}
+				return c.List(false)
+			},
+			[]string{learner},
+			0,
+			"NAME  ADDRESS  ROLE\nn4    h:4      learner\n\nNAME  ID\nn4    n4@00000000000000aa\n",
 		},
 		"add to an old release": {add, []string{noBarrier, oldConfig}, ExitRefused, "Upgrade all"},
 		"remove from an old release": {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/printable"
@@ -32,8 +31,7 @@ func (c *Client) List(asJSON bool) error {
 			Members []backend.Member `json:"members"`
 		}{r.Configuration.Index, leader, members})
 	}
-	table := tabwriter.NewWriter(c.Out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "NAME\tADDRESS\tROLE\tID")
+	rows := [][]string{{"NAME", "ADDRESS", "ROLE", "ID"}}
 	for _, m := range members {
 		role, id := string(m.Role), m.ID
 		if m.Name == leader {
@@ -42,10 +40,10 @@ func (c *Client) List(asJSON bool) error {
 		if m.IsReserved() {
 			role, id = "reserved", "-"
 		}
-		address := cmp.Or(m.Address, "-")
-		fmt.Fprintln(table, printable.Sprintf("%s\t%s\t%s\t%s", m.Name, address, role, id))
+		rows = append(rows, []string{m.Name, cmp.Or(m.Address, "-"), role, id})
 	}
-	return table.Flush()
+	_, err = fmt.Fprint(c.Out, printable.ScreenOf(c.Out).FitTable(printable.Table(rows)))
+	return err
 }
 
 // hasMember reports whether a configuration has a member with a name or an ID.

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"maelraft/internal/size"
 	"maelraft/maelstrom/internal/backend"
@@ -16,15 +15,21 @@ import (
 )
 
 // WriteTable writes a row for each node. The columns are those of "etcdctl endpoint status", with
-// two more before the last.
+// two more before the last. A terminal that is too narrow for them gets another layout.
 func (r Report) WriteTable(out io.Writer) error {
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "ENDPOINT\tID\tVERSION\tDB SIZE\tIS LEADER\tIS LEARNER\t"+
-		"RAFT TERM\tRAFT INDEX\tRAFT APPLIED INDEX\tMEMBERSHIP\tSTATE SIZE\tERRORS")
+	rows := [][]string{{
+		"ENDPOINT", "ID", "VERSION", "DB SIZE", "IS LEADER", "IS LEARNER",
+		"RAFT TERM", "RAFT INDEX", "RAFT APPLIED INDEX", "MEMBERSHIP", "STATE SIZE", "ERRORS",
+	}}
 	for _, n := range r.Nodes {
-		fmt.Fprintln(table, printable.Line(strings.Join(n.cells(), "\t")))
+		rows = append(rows, n.cells())
 	}
-	return table.Flush()
+	table := printable.Table(rows)
+	if screen := printable.ScreenOf(out); !screen.Holds(table) {
+		table = r.narrowTable(screen)
+	}
+	_, err := io.WriteString(out, table)
+	return err
 }
 
 func (n Node) cells() []string {
@@ -35,22 +40,36 @@ func (n Node) cells() []string {
 	if s := n.Raft; s != nil {
 		raft = []string{
 			size.Format(s.DataBytes),
-			fmt.Sprint(s.Role == "leader" && !n.deposed),
+			fmt.Sprint(n.leads()),
 			fmt.Sprint(n.Membership == backend.RoleLearner),
 			fmt.Sprint(s.Term), fmt.Sprint(s.Last), fmt.Sprint(s.Applied),
 		}
-		if s.StateBytes != nil && s.StateLimit != nil && n.Membership != backend.RoleWitness {
+		if n.hasStateSize() {
 			stateSize = size.Format(*s.StateBytes) + " of " + size.Format(*s.StateLimit)
 		}
 	}
-	var remarks []string
+	remarks := strings.Join(n.remarks(), "; ")
+	return append(append(cells, raft...), string(n.Membership), stateSize, remarks)
+}
+
+func (n Node) leads() bool { return n.Raft != nil && n.Raft.Role == "leader" && !n.deposed }
+
+func (n Node) hasStateSize() bool {
+	if n.Raft == nil || n.Membership == backend.RoleWitness {
+		return false
+	}
+	return n.Raft.StateBytes != nil && n.Raft.StateLimit != nil
+}
+
+// remarks returns the node's problems, and then its notes in parentheses.
+func (n Node) remarks() (remarks []string) {
 	for _, problem := range n.Problems {
 		remarks = append(remarks, strings.TrimSuffix(problem, ". "+n.remedy())) // see Remedies
 	}
 	if len(n.Notes) > 0 {
 		remarks = append(remarks, "("+strings.Join(n.Notes, "; ")+")")
 	}
-	return append(append(cells, raft...), string(n.Membership), stateSize, strings.Join(remarks, "; "))
+	return remarks
 }
 
 // remedy returns what a node that has failed advises, or "".

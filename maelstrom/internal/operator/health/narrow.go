@@ -1,0 +1,73 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"maelraft/internal/size"
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/base/printable"
+)
+
+// narrowTable returns the table with fewer and shorter columns, and the remarks below it. Columns
+// that still do not fit continue in another table.
+func (r Report) narrowTable(screen printable.Screen) string {
+	rows := [][]string{{
+		"ID", "ENDPOINT", "ROLE", "TERM", "INDEX", "APPLIED", "VERSION", "DB SIZE", "STATE",
+	}}
+	var remarks []string
+	for _, n := range r.Nodes {
+		rows = append(rows, n.narrowCells())
+		for _, remark := range n.remarks() {
+			remarks = append(remarks, printable.Line(r.label(n)+": "+remark))
+		}
+	}
+	table := screen.FitTable(printable.Table(rows))
+	if len(remarks) == 0 {
+		return table
+	}
+	return table + "\n" + screen.WrapAll(remarks)
+}
+
+func (n Node) narrowCells() []string {
+	var term, last, applied, dataSize, stateSize string
+	if s := n.Raft; s != nil {
+		term, last, applied = fmt.Sprint(s.Term), fmt.Sprint(s.Last), fmt.Sprint(s.Applied)
+		dataSize = size.Format(s.DataBytes)
+	}
+	if n.hasStateSize() {
+		stateSize = size.Format(*n.Raft.StateBytes)
+	}
+	cells := []string{
+		n.Name, n.Address, n.role(), term, last, applied, shortVersion(n.Version),
+		dataSize, stateSize,
+	}
+	for i := range cells {
+		cells[i] = cmp.Or(cells[i], "-")
+	}
+	return cells
+}
+
+// role combines the columns IS LEADER, IS LEARNER and MEMBERSHIP.
+func (n Node) role() string {
+	switch {
+	case !n.leads():
+		return string(n.Membership)
+	case n.Membership == backend.RoleVoter:
+		return "leader"
+	}
+	return string(n.Membership) + " (leader)"
+}
+
+// label identifies a node's row: by its name, with its address if the name is missing or ambiguous.
+func (r Report) label(n Node) string {
+	isNamesake := func(other Node) bool { return other.Name == n.Name && other.Address != n.Address }
+	switch {
+	case n.Name == "":
+		return n.Address
+	case n.Address != "" && slices.ContainsFunc(r.Nodes, isNamesake):
+		return n.Name + " at " + n.Address
+	}
+	return n.Name
+}
