@@ -16,7 +16,6 @@ import (
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
-	"maelraft/maelstrom/internal/node"
 	"maelraft/maelstrom/internal/node/builtin"
 	"maelraft/maelstrom/logs"
 	"maelraft/maelstrom/service"
@@ -111,7 +110,7 @@ func (a app) runServer(ctx context.Context, t transport.Options, out io.Writer) 
 	return transport.Serve(ctx, t, transport.Own{
 		Start: start, LinkName: a.clusterName(t.ClusterName), Founders: voters, Metrics: registry,
 		MetricsAddr: metricsAddr, Lock: locked.acquire, CheckLog: locked.checkLog,
-		Member: ownerOf(t.OwnDir()).Node, EqualJSON: node.EqualJSON,
+		Member: ownerOf(t.OwnDir()).Node,
 	}, out)
 }
 

@@ -3,7 +3,7 @@ package transport
 import (
 	"testing"
 
-	"maelraft/maelstrom/internal/node"
+	"maelraft/kv"
 )
 
 // Each workload has its keys in another place. They reach the cluster with the test's prefix, and
@@ -24,8 +24,14 @@ func TestKeysOfATest(t *testing.T) {
 	} {
 		sent := renameKeys(split([]byte(here)), toCluster("99"))
 		back := renameKeys(sent, fromCluster("99")).Text()
-		if !node.EqualJSON(sent.Text(), []byte(there)) || !node.EqualJSON(back, []byte(here)) {
+		if !isValue(sent.Text(), there) || !isValue(back, here) {
 			t.Errorf("%s becomes %s, and then %s", here, sent.Text(), back)
 		}
 	}
+}
+
+func isValue(text []byte, want string) bool {
+	got, errGot := kv.ParseValue(text)
+	wanted, errWanted := kv.ParseValue([]byte(want))
+	return errGot == nil && errWanted == nil && got.Equal(wanted)
 }

@@ -51,8 +51,8 @@ type Own struct {
 	// with different ones refuse each other.
 	LinkName string
 	// EqualJSON reports whether two valid texts are the same JSON value. It decides whether a named
-	// client's request is a retry of one in flight, also for a program of --bin. If it is nil, a
-	// retry that is spelled differently gets code 0 until the original has been answered.
+	// client's request is a retry of one in flight, also for a program of --bin. If it is nil, the
+	// rules of kv.Value apply: white space, escapes and the order of fields do not matter.
 	EqualJSON func(a, b []byte) bool
 }
 

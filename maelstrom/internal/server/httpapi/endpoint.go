@@ -31,7 +31,7 @@ type EndpointConfig struct {
 	// IsReserved reports whether a name is that of a node or a service, which no client may use.
 	IsReserved func(name string) bool
 	// EqualJSON reports whether two valid texts that differ in their bytes are the same JSON value.
-	// If it is nil, they never are.
+	// Nil is equalJSON.
 	EqualJSON func(a, b []byte) bool
 	// Log takes warnings about clients' mistakes.
 	Log *slog.Logger
@@ -56,6 +56,9 @@ func NewEndpoint(cfg EndpointConfig) *Endpoint {
 	e.anonymous.suffix = newSuffix()
 	e.metrics = newRequestMetrics()
 	e.named.calls, e.named.equalJSON = map[callKey]*call{}, cfg.EqualJSON
+	if cfg.EqualJSON == nil {
+		e.named.equalJSON = equalJSON
+	}
 	return e
 }
 

@@ -1,13 +1,14 @@
 package httpapi
 
 import (
+	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"maelraft/kv"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/maelstrom/internal/node"
 )
 
 // Each row has the spellings of one value, and all rows differ. A ~ stands for a backslash and u.
@@ -44,7 +45,7 @@ func TestRetryInFlightIsComparedByMeaning(t *testing.T) {
 			rows[strings.ReplaceAll(text, "~", `\u`)] = row
 		}
 	}
-	check := retryChecker(t, node.EqualJSON)
+	check := retryChecker(t, nil)
 	for first := range rows {
 		for second := range rows {
 			check(`{"type":"x","msg_id":1,"v":`+first+`}`,
@@ -53,14 +54,40 @@ func TestRetryInFlightIsComparedByMeaning(t *testing.T) {
 	}
 }
 
-// Beyond the limits of a value, or without a function that compares values, only the bytes count.
-func TestRetryInFlightIsComparedByBytes(t *testing.T) {
+// A service or a program of --bin may take requests that are no kv.Value.
+func TestRetryInFlightBeyondLimitsOfValue(t *testing.T) {
 	request := `{"type":"x","msg_id":1,"v":` + strings.Repeat("1", kv.MaxDigits+1) + `}`
-	for _, equalJSON := range []func(a, b []byte) bool{node.EqualJSON, nil} {
-		check := retryChecker(t, equalJSON)
-		check(request, request, true)
-		check(request, strings.Replace(request, "11", "12", 1), false)
+	check := retryChecker(t, nil)
+	check(request, request, true)
+	check(request, strings.Replace(request, `"x"`, `"\u0078"`, 1), true)
+	check(request, strings.Replace(request, "11", "12", 1), false)
+}
+
+func TestRetryInFlightWithOwnComparison(t *testing.T) {
+	const request = `{"type":"x","msg_id":1}`
+	check := retryChecker(t, func(_, _ []byte) bool { return false })
+	check(request, request, true)
+	check(request, `{"msg_id":1,"type":"x"}`, false)
+}
+
+// A retry must be recognized by the same rules in flight and after it has been applied.
+func FuzzEqualJSON(f *testing.F) {
+	texts := slices.Concat(spellings...)
+	for i, text := range texts[1:] {
+		f.Add(strings.ReplaceAll(texts[i], "~", `\u`), strings.ReplaceAll(text, "~", `\u`))
 	}
+	f.Fuzz(func(t *testing.T, first, second string) {
+		a, b := []byte(first), []byte(second)
+		if !json.Valid(a) || !json.Valid(b) {
+			return
+		}
+		got := equalJSON(a, b)
+		v, errA := kv.ParseValue(a)
+		w, errB := kv.ParseValue(b)
+		if errA == nil && errB == nil && got != v.Equal(w) {
+			t.Errorf("%s and %s: equal is %v, but not in package kv", a, b, got)
+		}
+	})
 }
 
 // retryChecker returns a function that submits a second request while the first is in flight. It
@@ -69,7 +96,9 @@ func retryChecker(
 	t *testing.T, equalJSON func(a, b []byte) bool,
 ) func(first, second string, isRetry bool) {
 	e, node := newTestEndpoint(time.Minute)
-	e.named.equalJSON = equalJSON
+	cfg := e.EndpointConfig
+	cfg.EqualJSON = equalJSON
+	e = NewEndpoint(cfg)
 	return func(first, second string, isRetry bool) {
 		var got backend.Reply
 		e.submit("a", parse(first), func(backend.Reply) {})
