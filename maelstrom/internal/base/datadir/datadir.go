@@ -20,15 +20,20 @@ const Placeholder = "{node}"
 // doubled brace, or a shell variable that was not expanded.
 var braced = regexp.MustCompile(`\$?\{+[^{}/]*\}*|[^{}/]*\}+`)
 
+// meansNode matches text in braces that is empty, or has only words for a node's id.
+var meansNode = regexp.MustCompile(`(?i)^([${} _.-]|nodes?|id|name)*$`)
+
 // IsTemplate reports whether Expand gives each node its own directory.
 func IsTemplate(path string) bool {
 	return strings.Contains(path, Placeholder) && !holdsData(path)
 }
 
-// Check rejects a misspelled placeholder, with which all nodes would share one directory.
+// Check rejects a misspelled placeholder, with which all nodes would share one directory. In a path
+// without the placeholder, any other text in braces is part of a name, as in releases 1 and 2.
 func Check(path string) error {
 	for _, found := range braced.FindAllString(path, -1) {
-		if found != Placeholder && !holdsData(path) {
+		isPlaceholder := meansNode.MatchString(found) || strings.Contains(path, Placeholder)
+		if isPlaceholder && found != Placeholder && !holdsData(path) {
 			return fmt.Errorf("--data-dir: unknown placeholder %q: the only one is %s",
 				found, Placeholder)
 		}

@@ -9,6 +9,8 @@ import (
 func TestExpand(t *testing.T) {
 	for path, want := range map[string]string{
 		"data":                   "data",
+		"data/{blue}":            "data/{blue}",
+		"jobs/{3f2a-77}/data":    "jobs/{3f2a-77}/data",
 		"data/{node}":            "data/n1",
 		"disk-{node}/raft{node}": "disk-n1/raftn1",
 	} {
@@ -30,7 +32,7 @@ func TestCheckRejectsMisspelledPlaceholders(t *testing.T) {
 }
 
 func TestDirectoryWithDataIsTakenLiterally(t *testing.T) {
-	for _, name := range []string{"{node}", "{old}"} {
+	for _, name := range []string{"{node}", "{id}"} {
 		path := filepath.Join(t.TempDir(), name)
 		if err := os.Mkdir(path, 0o700); err != nil {
 			t.Fatal(err)
