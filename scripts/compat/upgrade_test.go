@@ -48,7 +48,11 @@ func testRollingUpgrade(t *testing.T, release compat.Release) {
 
 	c.restart(n1, current, n2) // a new node catches up with an old leader
 	c.restart(n3, old, n1)     // and an old node with a new leader
-	c.wantComparison(current, "Not compared: n2 and n3 (an earlier release).")
+	if release.Number < 5 {
+		c.wantComparison(current, "Not compared: n2 and n3 (an earlier release).")
+	} else {
+		c.wantComparison(current, "n1, n2 and n3 had the same state")
+	}
 	c.restart(n2, current, n2) // the old leader itself stops
 	if release.Number == 2 {
 		// That release cannot read a membership with addresses.
