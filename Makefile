@@ -263,7 +263,7 @@ tutorial: build ## SOURCE=checkout: print the exit codes of Maelstrom's tutorial
 	$(GO) run ./scripts/official/tutorial -bench $(BIN) -source "$(SOURCE)" -official "$(OFFICIAL)"
 
 ##@ Release
-.PHONY: cross compat compat-record apidiff release
+.PHONY: cross compat compat-behavior compat-record apidiff release
 
 # Nothing runs this code, so the compiler need not optimize it.
 UNOPTIMIZED := '-gcflags=all=-N -l -dwarf=false'
@@ -276,11 +276,15 @@ APIDIFF := $(abspath $(TOOLS))/apidiff
 apidiff:
 	@$(GO) build -C scripts/tools/apidiff -o $(APIDIFF) .
 
-compat: apidiff build ## check the data, flags, Go API and rolling upgrade of every release
+compat: apidiff build compat-behavior ## check the behavior, data, flags, Go API and rolling upgrade of every release
 	$(GO) test -count 1 -run TestFlagsOfReleases .
 	$(GO) test -count 1 ./scripts/compat -apidiff $(APIDIFF)
 	$(GO) test -count 1 ./scripts/compat -run TestServed -parallel 4 -upgrade-to $(abspath $(BIN))
 	$(GO) test -count 1 -v ./scripts/compat -run TestRollingUpgrade -upgrade-to $(abspath $(BIN))
+
+compat-behavior: ## run each release's black-box tests against today's code [RELEASE=number]
+	$(GO) test -count 1 -v ./scripts/compat -behavior \
+		-run 'TestBehavior$(if $(RELEASE),OfReleases/_$(RELEASE)$$)'
 
 compat-record: apidiff ## COMMIT=hash: record a release that scripts/compat/releases.txt lists
 	$(GO) run ./scripts/compat/record -apidiff $(APIDIFF) $(COMMIT)

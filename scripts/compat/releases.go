@@ -4,13 +4,15 @@
 //
 // `make compat` runs all checks. It starts the recorded clusters of serve at their recorded
 // loopback addresses, so run only one at a time. It also builds each release from release 2 on, and
-// upgrades a cluster of it under load, unless the clone lacks that commit.
+// upgrades a cluster of it under load, and it runs each release's black-box tests against today's
+// code (see README.md). Outside CI, both are skipped if the clone lacks the commit.
 //
 // To add a release:
 //
 //  1. Add its line to releases.txt, and its row to the table in docs/upgrading.md.
 //  2. Run `make compat-record COMMIT=...`, which records its data, backups, flags and Go API.
-//  3. Commit testdata/COMMIT/.
+//  3. Run `make compat-behavior RELEASE=...`, and list its tests of internals as exceptions.
+//  4. Commit testdata/COMMIT/.
 package compat
 
 import (

@@ -11,7 +11,10 @@ import (
 func TestReleasesBeginWithTheFirstFive(t *testing.T) {
 	releases, err := Releases()
 	want := []Release{
-		{1, "d6e2edc", 2, 0}, {2, "87d5c25", 7, 0}, {3, "31f9d817", 8, 1}, {4, "287e0d9b", 9, 1},
+		{1, "d6e2edc", 2, 0},
+		{2, "87d5c25", 7, 0},
+		{3, "31f9d817", 8, 1},
+		{4, "287e0d9b", 9, 1},
 		{5, "e26bd8bd", 9, 1},
 	}
 	if err != nil || len(releases) < len(want) || !slices.Equal(releases[:len(want)], want) {

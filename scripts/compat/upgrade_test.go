@@ -4,8 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -73,25 +71,6 @@ func testRollingUpgrade(t *testing.T, release compat.Release) {
 	c.Must(c.nodes.Verify(c.load.Acknowledged()))
 	c.Must(c.load.CheckHistory(c.Rig, current))
 	t.Logf("all %d acknowledged writes are on every node", len(c.load.Acknowledged()))
-}
-
-// buildRelease builds a release from the history of this clone, and returns the program.
-func buildRelease(t *testing.T, release compat.Release) string {
-	const root = "../.."
-	if !release.InClone(root) {
-		skipOutsideCI(t, "this clone lacks commit %s; git fetch --unshallow gets it",
-			release.Commit)
-	}
-	dir := t.TempDir()
-	if err := release.Unpack(root, dir); err != nil {
-		t.Fatal(err)
-	}
-	program := filepath.Join(dir, "maelraft")
-	build := exec.Command("go", "build", "-C", dir, "-buildvcs=false", "-o", program, ".")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v\n%s", build, err, out)
-	}
-	return program
 }
 
 func startUpgrade(t *testing.T, program string) *upgrade {

@@ -1,0 +1,3 @@
+package suite_test
+
+var _ = removed
