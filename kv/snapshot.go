@@ -9,6 +9,8 @@ import (
 	"io"
 	"math"
 	"strconv"
+
+	"maelraft/internal/capture"
 )
 
 // bufferBytes is how much of a snapshot is written or read at a time.
@@ -39,6 +41,10 @@ func (s *Store) Capture() func(to []byte) []byte {
 // CaptureStream is Capture for a state that is too large to copy: its function writes the snapshot
 // piece by piece.
 func (s *Store) CaptureStream() func(w io.Writer) error { return s.capture().write }
+
+// WrappedSource tells the packages of this module that the captures of a Store may overlap. Other
+// programs have no use for it.
+func (*Store) WrappedSource() *capture.Source { return nil }
 
 func (s *Store) capture() *Store { return &Store{values: s.values.capture(), limit: s.limit} }
 

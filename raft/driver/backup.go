@@ -5,6 +5,7 @@ import (
 	"io"
 	"time"
 
+	"maelraft/internal/capture"
 	"maelraft/raft"
 )
 
@@ -13,52 +14,81 @@ import (
 //
 // The state is that after the entry at index. The function write writes it as the state machine's
 // Snapshot would have returned it, and may be called once. The node continues meanwhile. Without
-// Settings.StreamSnapshots, the whole state is copied into memory.
+// Settings.StreamSnapshots, the whole state is copied into memory. With it, the state passes
+// through a temporary file, unless it is small or that of a kv.Store, so that a slow or missing
+// call of write delays no snapshot.
+//
+// If another capture is being serialized, Backup waits for it, and then reads again.
 //
 // If the state machine fails, Backup or write returns an error that matches [ErrSnapshot].
 func (d *Driver[C, R]) Backup(
 	query C, limit time.Duration,
 ) (index raft.Index, write func(io.Writer) error, err error) {
-	ended := make(chan struct{})
+	b, err := d.tryBackup(query, limit)
+	if b.blocker != nil {
+		d.replica.captures.backups.Add(1)
+		defer d.replica.captures.backups.Add(-1)
+	}
+	for b.blocker != nil {
+		d.goUnlessStopping(b.blocker.Detach) // its reader may never come
+		select {
+		case <-b.blocker.Ended():
+		case <-d.stopping:
+		case <-d.failed:
+		}
+		b, err = d.tryBackup(query, limit)
+	}
+	if err != nil {
+		return 0, nil, err
+	}
+	detach := func() {}
+	if b.alive != nil {
+		detach = b.alive.Detach
+		d.goUnlessStopping(detach)
+	}
+	return b.index, func(w io.Writer) error {
+		detach()
+		return d.replica.writeBackup(w, b.state)
+	}, nil
+}
+
+// backupAttempt is a captured state, or else the capture that was in its way.
+type backupAttempt struct {
+	index   raft.Index
+	state   *capture.State
+	alive   *capture.State // the part of state that the user's machine has yet to serialize, or nil
+	blocker *capture.State
+}
+
+func (d *Driver[C, R]) tryBackup(query C, limit time.Duration) (b backupAttempt, err error) {
+	r, ended := d.replica, make(chan struct{})
 	d.Query(query, limit, func(_ R, queryErr error) {
 		defer close(ended)
 		if err = queryErr; err != nil {
 			return
 		}
 		// Only the state machine's goroutine reports a success, between two calls of the machine.
+		if b.blocker = r.source().Alive(); b.blocker != nil {
+			return
+		}
+		defer r.health.machine.enter(inSnapshot).leave()
 		err = ErrStopped // stays if the state machine calls runtime.Goexit
-		index = d.replica.queue.executed
-		write, err = d.replica.beginBackup()
+		b.index, b.state = r.Executed(), r.beginCapture()
+		b.alive = r.source().Alive()
+		if err = checkCapture(b.state.Err(), 0, noLimit); err != nil {
+			r.health.backupEnded(err)
+		}
 	})
 	<-ended
-	if err != nil {
-		return 0, nil, err
-	}
-	return index, write, nil
+	return b, err
 }
 
-// captureForBackup captures the state with the methods that the node uses for its snapshots. If the
-// state machine fails, now or later, the result returns an error that matches ErrSnapshot.
-func (r *Replica[C, R]) captureForBackup() func(io.Writer) error {
-	write, _ := r.beginBackup() // write repeats the error
-	return write
-}
-
-// beginBackup is captureForBackup, and also returns the error of a capture that fails at once. A
-// backup may exceed Settings.MaxStateBytes, because no peer has to accept it.
-func (r *Replica[C, R]) beginBackup() (func(io.Writer) error, error) {
-	write, err := r.checkedStream(0)
+func (r *Replica[C, R]) writeBackup(w io.Writer, state *capture.State) error {
+	buffered := bufio.NewWriterSize(w, streamBuffer) // which a Streamer may rely on
+	err := writeState(buffered, state, noLimit)
+	r.health.backupEnded(err)
 	if err != nil {
-		r.health.backupEnded(err)
-		return write, err
+		return err
 	}
-	return func(w io.Writer) error {
-		buffered := bufio.NewWriterSize(w, streamBuffer) // which a Streamer may rely on
-		err := write(buffered)
-		r.health.backupEnded(err)
-		if err != nil {
-			return err
-		}
-		return buffered.Flush()
-	}, nil
+	return buffered.Flush()
 }

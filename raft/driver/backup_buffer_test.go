@@ -7,7 +7,9 @@ import (
 )
 
 // prober is a Streamer that makes many empty writes before its state, as package session does.
-type prober struct{ Streamer }
+type prober struct{ StateMachine[int, int] }
+
+func (prober) RestoreStream(io.Reader) error { return nil }
 
 func (prober) CaptureStream() func(io.Writer) error {
 	return func(w io.Writer) error {
@@ -23,10 +25,10 @@ func (prober) CaptureStream() func(io.Writer) error {
 
 // A pipe turns each empty write into an empty read, and bufio gives up after 100 of those.
 func TestAStreamedBackupCanBeReadFromAPipe(t *testing.T) {
-	replica := &Replica[int, int]{stored: &storedSnapshots{machine: prober{}}}
+	replica := &Replica[int, int]{Machine: prober{}, stored: &storedSnapshots{}, health: &health{}}
 	r, w := io.Pipe()
 	defer r.Close()
-	go func() { w.CloseWithError(replica.captureForBackup()(w)) }()
+	go func() { w.CloseWithError(replica.writeBackup(w, replica.beginCapture())) }()
 	if got, err := bufio.NewReader(r).ReadString('\n'); got != "state\n" || err != nil {
 		t.Errorf("read %q: %v", got, err)
 	}

@@ -4,22 +4,25 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime/debug"
 	"slices"
+	"sync/atomic"
+	"time"
 
+	"maelraft/internal/capture"
 	"maelraft/raft"
 )
 
-// A snapshot replaces the log, so the node must not store one that cannot be restored. Every
-// capture of the state, for a snapshot or a backup, passes the checks in this file. A capture does
-// not change the state, so a failure there, even a panic, leaves the node running.
+// Every capture of the state, for a snapshot, a backup, a hash or a measurement, begins in this
+// file, and package capture calls the state machine. A capture does not change the state, so a
+// failure there, even a panic, leaves the node running.
+//
+// A user's machine has one capture at a time. A snapshot, a measurement and a backup that meet
+// another one come back later, so that commands need not wait. Only a hash and the checkpoint of a
+// skipped entry cannot, because they belong to one index.
 
 // ErrSnapshot means that the state machine could not write its state: it returned an error,
-// panicked, or wrote zero bytes or too many. The error also wraps the cause. The storage is not at
-// fault.
+// panicked, or wrote too many bytes. The error also wraps the cause. The storage is not at fault.
 var ErrSnapshot = errors.New("driver: the state machine failed to write its state")
-
-var errEmpty = errors.New("the snapshot has zero bytes, unlike that of the initial state")
 
 // SnapshotErr returns why the state machine's last snapshot failed, or nil. The error matches
 // [ErrSnapshot]. The node keeps its log and tries again, until a snapshot succeeds.
@@ -37,59 +40,98 @@ func (d *Driver[C, R]) SnapshotErr() error {
 	return nil
 }
 
-// capturePanic is a panic in a capture. Snapshot has no other way to report an error.
-type capturePanic struct {
-	value any
-	stack []byte
+// captures is what a replica knows of the captures of its state.
+type captures struct {
+	source capture.Source // belongs to the state machine's side
+	// backups counts those that wait for another capture. They are next, because under load a slow
+	// snapshot is followed at once by another.
+	backups atomic.Int32
+	// isBrief says that the last snapshot or measurement has blocked the state machine for at most
+	// briefCapture.
+	isBrief atomic.Bool
+	failed  atomic.Bool // see dropFailedSnapshot
 }
 
-func (p *capturePanic) Error() string { return fmt.Sprintf("panic: %v", p.value) }
+// briefCapture is a delay that fails no request: a tenth of the usual timeout of a client.
+const briefCapture = 100 * time.Millisecond
 
-func (p *capturePanic) Unwrap() []error {
-	if cause, ok := p.value.(error); ok {
-		return []error{ErrPanic, cause}
+// source returns the source of Machine, which a replica's user may have replaced.
+func (r *Replica[C, R]) source() *capture.Source {
+	r.captures.source.Bind(r.Machine)
+	return &r.captures.source
+}
+
+// beginCapture captures the state with the methods that the node uses for its snapshots. It waits
+// for a capture that is alive.
+func (r *Replica[C, R]) beginCapture() *capture.State { return r.source().Begin(r.stored != nil) }
+
+// tryCapture is beginCapture for a caller that can come back later. It returns nil if another
+// capture is alive or next.
+func (r *Replica[C, R]) tryCapture(now func() time.Duration) *capture.State {
+	if alive := r.source().Alive(); alive != nil {
+		r.inBackground(func() func(time.Duration) {
+			alive.Detach() // its reader may never come
+			return func(time.Duration) {}
+		}, now)
+		return nil
 	}
-	return []error{ErrPanic}
+	if r.captures.backups.Load() > 0 {
+		return nil
+	}
+	defer r.health.machine.enter(inSnapshot).leave()
+	began := now()
+	state := r.beginCapture()
+	r.captures.isBrief.Store(now()-began <= briefCapture)
+	return state
 }
 
-// captureError blames the state machine for a cause.
-func captureError(cause error) error { return fmt.Errorf("%w: %w", ErrSnapshot, cause) }
+// inBackground passes a job to Background, or does it at once if that is nil.
+func (r *Replica[C, R]) inBackground(work job, now func() time.Duration) {
+	if r.Background != nil {
+		r.Background(work)
+		return
+	}
+	done := work()
+	done(now())
+}
 
-// tryCapture makes a call of the state machine, and returns a panic there as an error.
-func tryCapture(call func()) (err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = captureError(&capturePanic{p, debug.Stack()})
-		}
-	}()
-	call()
+// writeState writes a captured state of at most limit bytes. Its error is that of w, or else
+// matches ErrSnapshot.
+func writeState(w io.Writer, state *capture.State, limit int64) error {
+	out := &capture.Writer{To: w}
+	err := state.Write(out)
+	if out.Err != nil {
+		return out.Err
+	}
+	return checkCapture(err, out.Bytes, limit)
+}
+
+// noLimit is the limit of a state that no peer has to accept.
+const noLimit = 0
+
+// checkCapture blames the state machine for the error of a capture, or for its size.
+func checkCapture(err error, size, limit int64) error {
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrSnapshot, err)
+	}
+	if limit != noLimit && size > limit {
+		return fmt.Errorf("%w: the snapshot has %d bytes, so peers would refuse it: "+
+			"MaxStateBytes is %d", ErrSnapshot, size, limit)
+	}
 	return nil
 }
 
-// withStack returns the log attributes for an error, which include the stack of a capturePanic.
+// withStack returns the log attributes for an error, with the stack of a panic in a capture.
 func withStack(err error) []any {
-	var p *capturePanic
+	var p *capture.Panic
 	if errors.As(err, &p) {
-		return []any{"error", err, "stack", string(p.stack)}
+		return []any{"error", err, "stack", string(p.Stack)}
 	}
 	return []any{"error", err}
 }
 
-// checkSize returns an error if a state of that size must not be stored. A limit of zero is none.
-func (r *Replica[C, R]) checkSize(size, limit int64) error {
-	if size == 0 && r.needsBytes {
-		return captureError(errEmpty)
-	}
-	if limit > 0 && size > limit {
-		return captureError(fmt.Errorf(
-			"the snapshot has %d bytes, so peers would refuse it: MaxStateBytes is %d",
-			size, limit))
-	}
-	return nil
-}
-
-// sizeLimit returns the size of the largest snapshot that the node's peers accept, or zero if none
-// of them stores the state. A node cannot know their setting, so it assumes its own.
+// sizeLimit returns the size of the largest snapshot that the node's peers accept, or noLimit if
+// none of them stores the state. A node cannot know their setting, so it assumes its own.
 func (r *Replica[C, R]) sizeLimit(members *raft.Configuration) int64 {
 	self := r.Node.Status().ID
 	for _, id := range slices.Concat(members.Voters, members.Outgoing, members.Learners) {
@@ -97,78 +139,5 @@ func (r *Replica[C, R]) sizeLimit(members *raft.Configuration) int64 {
 			return r.Node.MaxStateBytes()
 		}
 	}
-	return 0
-}
-
-// checkedBytes captures the state for a snapshot in memory. Any goroutine may call the result.
-func (r *Replica[C, R]) checkedBytes(limit int64) func() ([]byte, error) {
-	var serialize func() []byte
-	err := tryCapture(func() { serialize = captureBytes(r.Machine) })
-	return func() (state []byte, _ error) {
-		if err != nil {
-			return nil, err
-		}
-		if err := tryCapture(func() { state = serialize() }); err != nil {
-			return nil, err
-		}
-		if err := r.checkSize(int64(len(state)), limit); err != nil {
-			return nil, err
-		}
-		return state, nil
-	}
-}
-
-// checkedStream captures the state with the methods that the node uses for its snapshots. Any
-// goroutine may call write. Its error is that of the writer, or else matches ErrSnapshot. If the
-// capture fails at once, write returns err too.
-func (r *Replica[C, R]) checkedStream(limit int64) (write func(io.Writer) error, err error) {
-	var unchecked func(io.Writer) error
-	if err := tryCapture(func() { unchecked = captureStream(r.Machine, r.stored) }); err != nil {
-		return func(io.Writer) error { return err }, err
-	}
-	return func(w io.Writer) error {
-		out := &stateWriter{to: w}
-		err := out.receive(unchecked)
-		if out.err != nil {
-			return out.err
-		}
-		if err != nil {
-			return captureError(err)
-		}
-		return r.checkSize(out.bytes, limit)
-	}, nil
-}
-
-// stateWriter counts the bytes of a state, and distinguishes the failures of their destination from
-// those of the state machine.
-type stateWriter struct {
-	to      io.Writer
-	bytes   int64
-	err     error // the first one of to
-	writing bool  // stays set if to panics
-}
-
-// Write implements io.Writer.
-func (w *stateWriter) Write(b []byte) (int, error) {
-	if w.err != nil {
-		return 0, w.err
-	}
-	w.writing = true
-	n, err := w.to.Write(b)
-	w.bytes, w.err, w.writing = w.bytes+int64(n), err, false
-	return n, err
-}
-
-// receive calls the function of a capture, and returns its error or its panic. It does not recover
-// from a panic of the destination.
-func (w *stateWriter) receive(write func(io.Writer) error) (err error) {
-	defer func() {
-		if w.writing {
-			return
-		}
-		if p := recover(); p != nil {
-			err = &capturePanic{p, debug.Stack()}
-		}
-	}()
-	return write(w)
+	return noLimit
 }

@@ -18,7 +18,7 @@ import (
 var errInfinite = errors.New("unsupported value: +Inf")
 
 // The ways in which a flaky machine fails. The last one needs streaming.
-var captureFaults = []string{"early panic", "late panic", "zero bytes", "error"}
+var captureFaults = []string{"early panic", "late panic", "error"}
 
 // flaky is a counter whose captures fail while it has a fault.
 type flaky struct {
@@ -32,11 +32,8 @@ func (f *flaky) Capture() func([]byte) []byte {
 		panic(errInfinite)
 	}
 	return func(to []byte) []byte {
-		switch fault {
-		case "late panic":
+		if fault == "late panic" {
 			panic(errInfinite)
-		case "zero bytes":
-			return to
 		}
 		return append(to, state...)
 	}
@@ -72,10 +69,9 @@ func withEachCaptureFault(t *testing.T, test func(t *testing.T, fault string, st
 	}
 }
 
-func wantCaptureError(t *testing.T, what string, err error, fault string) {
+func wantCaptureError(t *testing.T, what string, err error) {
 	t.Helper()
-	hasCause := fault != "zero bytes"
-	if !errors.Is(err, driver.ErrSnapshot) || errors.Is(err, errInfinite) != hasCause {
+	if !errors.Is(err, driver.ErrSnapshot) || !errors.Is(err, errInfinite) {
 		t.Errorf("%s: %v", what, err)
 	}
 }
@@ -92,7 +88,7 @@ func TestFailedSnapshotKeepsTheLog(t *testing.T) {
 		applyAll(t, d, 1, 1, 1)
 		time.Sleep(time.Minute)
 		applyAll(t, d, 1)
-		wantCaptureError(t, "SnapshotErr", d.SnapshotErr(), fault)
+		wantCaptureError(t, "SnapshotErr", d.SnapshotErr())
 		if s := d.Status(); s.Snapshot > 0 || s.Base > 0 || d.Trouble().Kind != "" {
 			t.Errorf("status %+v, Trouble %v", s, d.Trouble())
 		}
@@ -153,8 +149,8 @@ func TestFailedCaptureFailsTheBackup(t *testing.T) {
 		if err == nil {
 			err = write(io.Discard)
 		}
-		wantCaptureError(t, "Backup", err, fault)
-		wantCaptureError(t, "SnapshotErr", d.SnapshotErr(), fault)
+		wantCaptureError(t, "Backup", err)
+		wantCaptureError(t, "SnapshotErr", d.SnapshotErr())
 
 		machine.fault.Store("")
 		if state := backupOf(t, d); state != "5" || d.SnapshotErr() != nil {
@@ -170,7 +166,7 @@ func TestSnapshotEndsTheErrorOfABackup(t *testing.T) {
 		applyAll(t, d, 1)
 		machine.fault.Store("early panic")
 		_, _, err := d.Backup(0, time.Minute)
-		wantCaptureError(t, "Backup", err, "early panic")
+		wantCaptureError(t, "Backup", err)
 		machine.fault.Store("")
 		applyAll(t, d, 1, 1)
 		if err := d.SnapshotErr(); err != nil {

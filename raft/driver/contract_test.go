@@ -345,7 +345,7 @@ func TestPanicEndsItsRequest(t *testing.T) {
 		call, outcome := p.Apply, raft.ErrUnknown
 		switch point {
 		case "Query":
-			call, outcome = p.Read, driver.ErrPanic
+			call = p.Read
 		case "Decode":
 			outcome = driver.ErrUnreadable
 		case "Encode":

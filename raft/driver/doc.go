@@ -61,6 +61,7 @@
 //   - When the state machine is Settings.MaxRequestBytes behind, its node refuses requests with
 //     raft.ErrOverloaded, and adds no commands to its log until it has caught up.
 //     (TestSlowLeaderIsThrottled, TestSlowFollowerIsThrottled)
+//   - [Driver.Hung] and the log name a call that does not return. (TestHungMachineIsNamed)
 //
 // Errors name their cause.
 //
@@ -118,13 +119,26 @@
 //   - [StartFromBackup] changes only a new storage, and only after the state machine has accepted
 //     the state. (TestStartFromBackup, TestStartFromBackupRefusals)
 //
+// A capture does not harm the state machine.
+//
+//   - One capture is alive at a time, whether for a snapshot, a backup, a hash or a measurement.
+//     (TestOneCaptureIsAliveAtATime, TestMeasurementsAndSnapshotsDoNotOverlap)
+//   - No capture waits for the reader of a backup. (TestUnreadBackupDelaysNoSnapshot)
+//   - Snapshot may return the machine's own bytes, and Restore may keep those that it gets.
+//     (TestMachineMayKeepTheBytesOfASnapshot)
+//   - Zero bytes are a state, and cause one warning. Before it restores them, the driver captures
+//     the state to see whether that is empty already. (TestDrainedStateHasSnapshotsAndBackups,
+//     TestEmptySnapshotIsReported, TestEmptySnapshotIsRestored)
+//   - Otherwise the start captures nothing. With a Settings.SnapshotEntries of a million or more,
+//     nor does the node until a snapshot is due, unless the program asks for it.
+//     (TestStartCallsNoSnapshot, TestSnapshotsThatAreOffAreNotTaken)
+//
 // A failed snapshot does not replace the log.
 //
 //   - A snapshot fails by the error of a [Streamer]'s function, or by a panic in Snapshot, Capture,
-//     CaptureStream or the functions that they return. Zero bytes are a failure too, unless the
-//     initial state has zero bytes. The node keeps its log, serves, and tries again as for a full
-//     storage. [Driver.SnapshotErr] has the cause, and the log has the first of a series.
-//     (TestFailedSnapshotKeepsTheLog, TestReplicaStoresNoFailedSnapshot)
+//     CaptureStream or the functions that they return. The node keeps its log, serves, and tries
+//     again as for a full storage. [Driver.SnapshotErr] has the cause, and the log has the first of
+//     a series. (TestFailedSnapshotKeepsTheLog, TestReplicaStoresNoFailedSnapshot)
 //   - A backup fails in the same cases, with [ErrSnapshot]. (TestFailedCaptureFailsTheBackup)
 //   - If another member stores the state, a snapshot also fails if it exceeds the node's own
 //     Settings.MaxStateBytes. (TestSnapshotThatPeersWouldRefuseFails)
@@ -135,6 +149,8 @@
 //     Settings.SnapshotBytes. It asks a [Sized] machine once a second, and measures any other in at
 //     most 1 % of the time. (TestIdleNodeStoresAStateThatHasShrunk,
 //     TestMeasuringTakesAHundredthOfTheTime)
+//   - A measurement that may block requests waits until the node is idle.
+//     (TestSlowStateIsMeasuredOnlyWhenIdle)
 //
 // Stored membership wins.
 //

@@ -52,12 +52,12 @@ type Driver[C, R any] struct {
 	pending pending[C, R] // guarded by mu
 	spare   sync.Pool     // of requests; see reuse
 
-	launch   sync.Once      // starts the loop
-	stopping chan struct{}  // closed, under mu, when the stop begins
-	stopped  chan struct{}  // closed when no user code runs any more
-	executor sync.WaitGroup // the state machine's goroutine
-	work     sync.WaitGroup // callbacks, snapshot writers and the storage's watch
-	own      goroutineSet   // the goroutines that Stop waits for
+	launch        sync.Once      // starts the loop
+	stopping      chan struct{}  // closed, under mu, when the stop begins
+	stopped       chan struct{}  // closed when no user code runs any more
+	executorEnded chan struct{}  // closed by the state machine's goroutine
+	work          sync.WaitGroup // callbacks, snapshot writers and watchCalls
+	own           goroutineSet   // the goroutines that Stop waits for
 }
 
 // Start starts a node from its storage, and runs it until Stop.
@@ -78,11 +78,12 @@ func New[C, R any](o Options[C, R]) (*Driver[C, R], error) { return newDriver(o,
 func newDriver[C, R any](o Options[C, R], from *backup) (*Driver[C, R], error) {
 	o = o.withDefaults()
 	d := &Driver[C, R]{
-		Options:  o,
-		epoch:    time.Now(),
-		stopping: make(chan struct{}),
-		stopped:  make(chan struct{}),
-		failed:   make(chan struct{}),
+		Options:       o,
+		epoch:         time.Now(),
+		stopping:      make(chan struct{}),
+		stopped:       make(chan struct{}),
+		executorEnded: make(chan struct{}),
+		failed:        make(chan struct{}),
 	}
 	d.now = d.Now
 	d.leadership.Store(&announcement{replaced: make(chan struct{})})
@@ -201,6 +202,10 @@ func (d *Driver[C, R]) receive(in input[C, R]) {
 
 // Status returns the node's current state. It never waits for the storage or for user code.
 func (d *Driver[C, R]) Status() raft.Status { return d.replica.Node.Status() }
+
+// Executed returns the index of the last entry that the state machine has completed.
+// Status().Applied also counts those that wait for it.
+func (d *Driver[C, R]) Executed() raft.Index { return d.replica.Executed() }
 
 // Err returns why the node takes no part in the cluster any more, or nil while it does. The error
 // is an [EntryError] or a [raft.ConflictError], or matches [ErrStopped], [ErrStorage], [ErrRestore]

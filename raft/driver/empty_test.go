@@ -109,3 +109,27 @@ func TestEmptySnapshotIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestDrainedStateHasSnapshotsAndBackups(t *testing.T) {
+	inBubbles(t, []string{"in memory", "streamed"}, func(t *testing.T, name string) {
+		settings := snapshotting(name == "streamed")
+		o := driver.Options[string, string]{Settings: settings, Storage: &keptSpooler{}}
+		start := func() *driver.Driver[string, string] {
+			if settings.StreamSnapshots {
+				return startMachine(t, streamingRegister{&register{text: "initial"}}, o)
+			}
+			return startMachine(t, &register{text: "initial"}, o)
+		}
+		d := start()
+		_, _ = d.Apply(t.Context(), "")
+		time.Sleep(5 * time.Second)
+		_, write, err := d.Backup("", time.Minute)
+		if s := d.Status(); err != nil || write(io.Discard) != nil || s.Snapshot != s.Applied {
+			t.Errorf("%v, %v, %+v", err, d.SnapshotErr(), s)
+		}
+		d.Stop()
+		if got, err := start().Read(t.Context(), ""); got != "" || err != nil {
+			t.Errorf("after a restart: %q, %v", got, err)
+		}
+	})
+}

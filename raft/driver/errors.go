@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"maelraft/internal/capture"
 	"maelraft/raft"
 )
 
@@ -19,7 +20,7 @@ var (
 	// ErrRestore means that the state machine rejected a snapshot. The error also wraps its reason.
 	ErrRestore = errors.New("driver: the state machine rejected a snapshot")
 	// ErrPanic means that user code panicked, or that the node found an invariant broken.
-	ErrPanic = errors.New("driver: panic")
+	ErrPanic = capture.ErrPanic
 	// ErrEncoding means that Codec.Encode failed, as the default does for a value that it would
 	// alter. The error also wraps the codec's own.
 	ErrEncoding = errors.New("driver: not executed: encoding failed")
@@ -53,6 +54,11 @@ func (e *EntryError) Unwrap() error { return e.Err }
 type applyPanic struct{ error }
 
 func (p applyPanic) Unwrap() error { return p.error }
+
+// queryPanic is the error of a read whose Query has panicked.
+type queryPanic struct{ error }
+
+func (p queryPanic) Unwrap() []error { return []error{raft.ErrUnknown, p.error} }
 
 // errBlocked is the cause when the loop does not get to a request by its deadline.
 var errBlocked = fmt.Errorf("%w: the node is not running, or is blocked in user code or I/O",

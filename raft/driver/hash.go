@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"maelraft/internal/capture"
 	"maelraft/raft"
 )
 
@@ -41,13 +42,15 @@ type StateHash struct {
 // Hash does not block. It calls done once, from another goroutine unless the driver is stopping.
 // It fails with [ErrPassed] if it comes too late, and with context.DeadlineExceeded if the state
 // machine does not reach the index within limit. The hashing itself has no limit, and needs as much
-// memory as a snapshot.
+// memory as a snapshot. If another capture is being serialized at that index, the state machine
+// waits for it.
 func (d *Driver[C, R]) Hash(index raft.Index, limit time.Duration, done func(StateHash, error)) {
-	d.HashWith(d.replica.captureForBackup, index, limit, done)
+	d.HashWith(nil, index, limit, done)
 }
 
-// HashWith is Hash for another form of the state. It calls capture between two calls of the state
-// machine, like Streamer.CaptureStream.
+// HashWith is Hash for another form of the state. It calls capture, unless that is nil, between two
+// calls of the state machine, like Streamer.CaptureStream. An error that matches [ErrSnapshot]
+// counts for [Driver.SnapshotErr].
 func (d *Driver[C, R]) HashWith(
 	capture func() func(io.Writer) error, index raft.Index, limit time.Duration,
 	done func(StateHash, error),
@@ -101,14 +104,14 @@ func (d *Driver[C, R]) awaitHash(w *hashWait, limit time.Duration) (StateHash, e
 }
 
 // sum completes the hash of a captured state.
-func (d *Driver[C, R]) sum(c captured) (hash StateHash, err error) {
+func (d *Driver[C, R]) sum(c captured) (StateHash, error) {
 	if c.err != nil {
 		return StateHash{}, c.err
 	}
-	defer d.replica.recoverAs(&err, "a capture of the state")
 	start, h := time.Now(), sha256.New()
 	w := bufio.NewWriterSize(h, streamBuffer)
-	if err := cmp.Or(c.write(stoppableWriter{w, d.stopping}), w.Flush()); err != nil {
+	err := cmp.Or(c.write(stoppableWriter{w, d.stopping}), w.Flush())
+	if d.replica.health.backupEnded(err); err != nil {
 		return StateHash{}, err
 	}
 	if d.isStopping() {
@@ -167,7 +170,7 @@ func (r *Replica[C, R]) captureHashes() {
 	if !r.queue.hashes.any.Load() || r.ended() != nil {
 		return
 	}
-	for _, w := range r.queue.hashes.takeDue(r.queue.executed) {
+	for _, w := range r.queue.hashes.takeDue(r.Executed()) {
 		r.captureHash(w)
 	}
 }
@@ -175,11 +178,18 @@ func (r *Replica[C, R]) captureHashes() {
 func (r *Replica[C, R]) captureHash(w *hashWait) {
 	c := captured{err: ErrPassed}
 	defer func() { w.result <- c }()
-	if w.index < r.queue.executed {
+	if w.index < r.Executed() {
 		return
 	}
-	defer r.recoverAs(&c.err, "a capture of the state")
+	defer r.health.machine.enter(inSnapshot).leave()
 	start := time.Now()
-	c.write, c.err = w.capture(), nil
+	if w.capture == nil {
+		state := r.beginCapture()
+		c.write = func(to io.Writer) error { return writeState(to, state, noLimit) }
+	} else {
+		state := r.source().BeginWith(w.capture)
+		c.write = func(to io.Writer) error { return state.Write(&capture.Writer{To: to}) }
+	}
+	c.err = nil
 	c.StateHash = StateHash{Index: w.index, Restored: r.queue.restored, Took: time.Since(start)}
 }

@@ -79,13 +79,15 @@ func (r *Replica[C, R]) verifyStorage(now time.Duration) error {
 	return err
 }
 
-// health records the temporary problems of a storage, and logs the start and the end of each.
+// health records the temporary problems of the storage and the state machine, and logs the start
+// and the end of each.
 type health struct {
 	log *slog.Logger
 
 	// The calls that write the log, that write the node's own snapshot, and that read or write the
 	// chunks of a transfer.
 	updates, captures, transfers callWatch
+	machine                      machineWatch
 
 	full     atomic.Pointer[error] // why the log cannot be written
 	snapshot atomic.Pointer[error] // why the last snapshot was given up
@@ -94,7 +96,7 @@ type health struct {
 
 // sample looks for calls that hang. It reports whether one has just suspended the node.
 func (h *health) sample() (suspended bool) {
-	began, ended := h.updates.sample("a write or sync of the log", logHangsAfter)
+	began, ended := h.updates.sample("a write or sync of the log", callHangsAfter)
 	if began {
 		h.log.Error("STORAGE HUNG: this node takes no part in the cluster until the disk responds",
 			"error", h.updates.found.Load().err)
@@ -129,9 +131,6 @@ func (h *health) snapshotFailed(err error) {
 // backupEnded records the result of a capture for a backup, and logs the first of a series of
 // failures. An error of the backup's destination says nothing about the state machine.
 func (h *health) backupEnded(err error) {
-	if h == nil {
-		return // Replay has no node
-	}
 	if err == nil {
 		h.backup.Store(nil)
 		return

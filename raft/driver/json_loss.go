@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"maelraft/internal/optional"
 )
 
 // The default codec finds what JSON loses by decoding each value and comparing it with the
@@ -69,10 +71,10 @@ func encodingOf(t reflect.Type) ownEncoding {
 	var own ownEncoding
 	methods := []string{"MarshalJSON", "MarshalText", "UnmarshalJSON", "UnmarshalText"}
 	for _, method := range methods {
-		if t.Kind() == reflect.Interface || !hasMethod(t, method) {
+		if t.Kind() == reflect.Interface || !optional.HasMethod(t, method) {
 			continue
 		}
-		if field, _ := promotedFrom(t, method, nil); field >= 0 {
+		if field, _ := optional.PromotedFrom(t, method, nil); field >= 0 {
 			own.promoted = true
 			continue
 		}

@@ -1,6 +1,9 @@
 package driver
 
-import "maelraft/raft"
+import (
+	"maelraft/internal/optional"
+	"maelraft/raft"
+)
 
 // StateMachine is what a cluster replicates: it turns commands C into results R. The driver calls
 // its methods one at a time, in a goroutine beside the node's loop: a slow call delays the requests
@@ -15,8 +18,8 @@ type StateMachine[C, R any] interface {
 	Query(query C) R
 	// Snapshot returns the whole state. Equal states give equal bytes, at most the peers'
 	// Settings.MaxStateBytes. It reports an error by panic(err), which fails only this snapshot;
-	// see [ErrSnapshot]. So do zero bytes, unless the initial state has zero bytes too. To find
-	// that out, the driver takes a snapshot when it starts.
+	// see [ErrSnapshot]. The driver copies the bytes before its next call. They replace the log, so
+	// zero bytes must mean an empty state; the node logs a warning when it meets them.
 	Snapshot() []byte
 	// Restore replaces the whole state with one that Snapshot returned, on this node or another.
 	// If it returns an error, the state must be unchanged.
@@ -28,7 +31,7 @@ type StateMachine[C, R any] interface {
 type Capturer interface {
 	// Capture returns a function that appends what Snapshot would have returned now. Another
 	// goroutine calls that function while the state machine continues. Both may panic, as
-	// Snapshot may. Only Backup and Hash begin a capture while another is in progress.
+	// Snapshot may. No other capture begins until the function has returned.
 	Capture() func(to []byte) []byte
 }
 
@@ -46,3 +49,16 @@ type Preparer[C any] interface {
 	// is called for each command that is not Known, and must not change what Apply or Query return.
 	Prepare(command C) (prepared C, differs bool)
 }
+
+// Optional is the type assertion machine.(I) for an optional interface of a state machine, such as
+// [Capturer], [Streamer] or [Rememberer]. It fails if a method of I is promoted from an embedded
+// field, and the method that it stands in for is not promoted from the same field:
+//
+//	Capture         stands in for Snapshot
+//	CaptureStream   stands in for Snapshot and Capture
+//	RestoreStream   stands in for Restore
+//	any other       stands in for Apply
+//
+// The caller then uses the required methods. The driver decides in this way, and a state machine
+// that wraps another should do so too. Optional uses reflection: do not call it for each command.
+func Optional[I any](machine any) (I, bool) { return optional.As[I](machine) }

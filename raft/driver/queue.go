@@ -41,13 +41,13 @@ type queue[C, R any] struct {
 	// progressed is set after each entry, reply and task, and cleared when a throttled node is told.
 	progressed atomic.Bool
 	hashes     hashWaits
+	executed   atomic.Uint64 // see Replica.Executed
 
 	// These belong to the state machine's side.
 	taken    []task[C, R]
 	next     int           // the first of taken that has not been completed
 	results  []executed[R] // of the current task's entries
-	executed raft.Index
-	restored raft.Index // of the last snapshot that the state machine has restored
+	restored raft.Index    // of the last snapshot that the state machine has restored
 }
 
 // executed is the result of a command or a query.
@@ -75,6 +75,12 @@ func (q *queue[C, R]) noteProgress() {
 	if !q.progressed.Load() {
 		q.progressed.Store(true)
 	}
+}
+
+// noteRestored records that the state is that of the snapshot at an index.
+func (q *queue[C, R]) noteRestored(index raft.Index) {
+	q.executed.Store(uint64(index))
+	q.restored = index
 }
 
 // throttle tells the node whether the queue is full, and repeats that after any progress.
@@ -113,7 +119,7 @@ func (r *Replica[C, R]) Queued() int {
 }
 
 // Executed returns the index of the last entry that the state machine's state includes.
-func (r *Replica[C, R]) Executed() raft.Index { return r.queue.executed }
+func (r *Replica[C, R]) Executed() raft.Index { return raft.Index(r.queue.executed.Load()) }
 
 // ExecuteNext executes the oldest task of the state machine, if there is one. That may give Drain
 // more to do. If the state machine rejects a snapshot or fails at a command, ExecuteNext
@@ -148,6 +154,9 @@ func (r *Replica[C, R]) run(t *task[C, R], now func() time.Duration) error {
 		r.lookUp(t.lookUp, now)
 		return nil
 	}
+	if r.size.needsPeak && r.ended() == nil {
+		r.size.resetPeak()
+	}
 	if err := r.apply(t); err != nil {
 		return err
 	}
@@ -161,7 +170,7 @@ func (r *Replica[C, R]) run(t *task[C, R], now func() time.Duration) error {
 		if err := r.restore(t.offer); err != nil {
 			return err
 		}
-		r.queue.executed, r.queue.restored = t.offer.Index, t.offer.Index
+		r.queue.noteRestored(t.offer.Index)
 		r.Node.Restored(now())
 	}
 	r.captureHashes()
@@ -176,19 +185,19 @@ func (r *Replica[C, R]) apply(t *task[C, R]) (err error) {
 		var outcome executed[R]
 		var req *request[C, R]
 		req, replies = requestAt(t.entries[i].Index, replies)
-		if outcome, err = r.execute(&t.entries[i], req); err != nil {
+		if outcome, err = r.executeWatched(&t.entries[i], req); err != nil {
 			r.halt(err)
 			break
 		}
 		results = append(results, outcome)
-		r.queue.executed = t.entries[i].Index
+		r.queue.executed.Store(uint64(t.entries[i].Index))
 		r.queue.noteProgress()
 		r.captureHashes()
 	}
 	for _, req := range t.replies {
 		var outcome executed[R]
 		switch {
-		case req.index > 0 && req.index <= r.queue.executed:
+		case req.index > 0 && req.index <= r.Executed():
 			outcome = results[req.index-t.entries[0].Index]
 		case r.ended() != nil:
 			outcome.err = raft.ErrUnknown
@@ -201,6 +210,11 @@ func (r *Replica[C, R]) apply(t *task[C, R]) (err error) {
 	clear(results)
 	r.queue.results = results
 	return err
+}
+
+func (r *Replica[C, R]) executeWatched(e *raft.Entry, req *request[C, R]) (executed[R], error) {
+	defer r.health.machine.enter(inApply).leave()
+	return r.execute(e, req)
 }
 
 // requestAt returns the request that was committed at an index, or nil, and the requests that may
@@ -217,13 +231,18 @@ func requestAt[C, R any](
 }
 
 // query answers a query from the current state. Query changes nothing, so a panic there fails only
-// its request.
+// its request. That error matches raft.ErrUnknown, like that of any other panic.
 func (r *Replica[C, R]) query(body encoded[C]) (result R, err error) {
+	defer r.health.machine.enter(inQuery).leave()
 	query, err := r.decode(body)
 	if err != nil {
 		return result, err
 	}
-	defer r.recoverAs(&err, "Query")
+	defer func() {
+		if p := recover(); p != nil {
+			err = queryPanic{r.logPanicIn("Query", p)}
+		}
+	}()
 	return r.Machine.Query(query), nil
 }
 

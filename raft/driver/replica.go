@@ -48,9 +48,8 @@ type Replica[C, R any] struct {
 	stored   *storedSnapshots // nil unless snapshots are streamed
 	verifyAt time.Duration    // see verifyStorage
 
-	needsBytes    bool        // the snapshot of the initial state is not empty
-	captureFailed atomic.Bool // see dropFailedSnapshot
-	size          sizeWatch
+	captures captures
+	size     sizeWatch
 
 	plain     bool // see Codec.copiesByAssignment
 	skipKnown bool // the state machine's Known would bypass its Apply
@@ -93,33 +92,31 @@ func loadReplica[C, R any](
 	if err != nil {
 		return nil, err
 	}
-	needsBytes := !hasEmptyState(m, stored)
+	r := &Replica[C, R]{
+		Storage: s, Machine: m, Codec: c.withDefaults(), log: log, health: health, stored: stored,
+		plain: c.copiesByAssignment(), waiting: map[raft.Ticket]*request[C, R]{},
+	}
 	if from != nil {
-		saved, err = restoreBackup(from, settings, s, m, saved, stored)
-	} else if err = restoreState(m, saved.Snapshot, settings.ID, stored); err != nil {
+		saved, err = r.restoreBackup(from, settings.ID, saved)
+	} else if err = r.restoreState(saved.Snapshot, settings.ID); err != nil {
 		err = fmt.Errorf("%w from the storage: %w", ErrRestore, err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	node, err := raft.New(settings, saved, now)
-	if err != nil {
+	if r.Node, err = raft.New(settings, saved, now); err != nil {
 		return nil, err
 	}
-	node.OfferSnapshots()
-	r := &Replica[C, R]{
-		Node: node, Storage: s, Machine: m, Codec: c.withDefaults(), log: log, health: health,
-		plain: c.copiesByAssignment(), waiting: map[raft.Ticket]*request[C, R]{},
-		needsBytes: needsBytes,
-	}
+	r.Node.OfferSnapshots()
+	r.source().Innermost().Log = log
 	r.owner = r
 	if _, hasKnown := m.(Rememberer[C, R]); hasKnown {
 		_, usable := Optional[Rememberer[C, R]](m)
 		r.skipKnown = !usable
 	}
 	r.queue.limit = cmp.Or(settings.MaxRequestBytes, raft.DefaultMaxRequestBytes)
-	r.queue.executed, r.queue.restored = saved.Snapshot.Index, saved.Snapshot.Index
-	r.size.start(m, settings, saved.Snapshot.Size())
+	r.queue.noteRestored(saved.Snapshot.Index)
+	r.watchSize(settings, saved.Snapshot.Size())
 	r.attach(stored)
 	return r, nil
 }

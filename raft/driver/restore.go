@@ -48,26 +48,25 @@ func StartFromBackup[C, R any](
 
 // restoreBackup gives a backup to the state machine, and then to a storage that holds saved. It
 // returns what the storage holds afterward.
-func restoreBackup[C, R any](
-	b *backup, settings raft.Settings, s Storage, m StateMachine[C, R], saved raft.Saved,
-	stored *storedSnapshots,
+func (r *Replica[C, R]) restoreBackup(
+	b *backup, node raft.NodeID, saved raft.Saved,
 ) (raft.Saved, error) {
 	if saved.Lives > 0 || saved.Term > 0 || saved.Snapshot.Index > 0 {
 		return saved, errors.New("driver: a backup is restored only into a new storage, " +
 			"but this one has been used")
 	}
-	snapshot, err := b.snapshot(settings.ID, stored)
+	snapshot, err := b.snapshot(node, r.stored)
 	if err != nil {
 		return saved, fmt.Errorf("driver: copy the backup: %w", err)
 	}
-	if err := restoreState(m, snapshot, settings.ID, stored); err != nil {
+	if err := r.restoreState(snapshot, node); err != nil {
 		if snapshot.Stored != nil {
 			_ = snapshot.Stored.Close()
 		}
 		return saved, fmt.Errorf("%w from the backup: %w", ErrRestore, err)
 	}
 	update := raft.Update{Snapshot: &snapshot, HardState: &raft.HardState{Term: backupTerm}}
-	if err := writeAndSync(s, update); err != nil {
+	if err := writeAndSync(r.Storage, update); err != nil {
 		return saved, fmt.Errorf("%w: write the backup: %w", ErrStorage, err)
 	}
 	return saved.With(update), nil

@@ -3,9 +3,11 @@ package driver
 import (
 	"cmp"
 	"io"
+	"slices"
 	"sync/atomic"
 	"time"
 
+	"maelraft/internal/capture"
 	"maelraft/raft"
 )
 
@@ -16,7 +18,8 @@ import (
 // that does not shrink causes none.
 
 // Sized is a StateMachine that knows the size of its state. The driver measures the state of any
-// other machine by a capture whose bytes it only counts, in at most 1 % of the time.
+// other machine by a capture whose bytes it only counts, in at most 1 % of the time. Unless a
+// capture is known to be brief, it waits until the node is idle.
 type Sized interface {
 	// Charged returns the size of the state in bytes, or a negative number if it never knows. An
 	// estimate will do. It must be fast.
@@ -38,33 +41,40 @@ const (
 
 // sizeWatch follows the size of the state.
 type sizeWatch struct {
-	sized    Sized // nil if the state must be measured
+	sized    Sized       // nil if the machine is not
+	knows    atomic.Bool // sized has reported a size; otherwise the state must be measured
 	minFreed int64
 	stored   atomic.Int64 // the size of the newest snapshot in the storage
 	nextAt   atomic.Int64 // the earliest time of the next check
 	checking atomic.Bool
-	// A measurement and a snapshot exclude each other, because a machine whose user takes no backups
-	// may allow only one capture at a time.
-	measuring, snapshotting atomic.Bool
+	missed   atomic.Bool // the last check has met another capture, and must be repeated
 
-	changed bool  // since the last check began; it belongs to the node's side
-	peak    int64 // the most that sized has reported since the last snapshot; the machine's side
+	// These belong to the node's side.
+	isOff    bool // see capture.Source.SnapshotsAreOff
+	changed  bool // since the last check began
+	served   bool // there was an entry or a request since servedAt was set
+	servedAt time.Duration
+
+	// These belong to the machine's side.
+	peak      int64 // the most that sized has reported since the last snapshot
+	needsPeak bool  // before the first task: the start calls no method but Restore
 }
 
-// start begins to watch a machine that has the state of a snapshot of the given size.
-func (w *sizeWatch) start(machine any, settings raft.Settings, stored int64) {
-	if sized, ok := Optional[Sized](machine); ok && sized.Charged() >= 0 {
-		w.sized = sized
-	}
+// watchSize begins to watch a machine that has the state of a snapshot of the given size.
+func (r *Replica[C, R]) watchSize(settings raft.Settings, stored int64) {
+	w := &r.size
+	w.sized, _ = Optional[Sized](r.Machine)
 	w.minFreed = int64(cmp.Or(settings.SnapshotBytes, raft.DefaultSnapshotBytes) / freedShare)
 	w.stored.Store(stored)
-	w.resetPeak()
+	w.isOff = r.source().SnapshotsAreOff(settings.SnapshotEntries)
+	w.needsPeak = !w.isOff
 }
 
 // resetPeak must be called when the state is that of a snapshot.
 func (w *sizeWatch) resetPeak() {
-	if w.sized != nil {
+	if w.needsPeak = false; w.sized != nil {
 		w.peak = w.sized.Charged()
+		w.knows.Store(w.peak >= 0)
 	}
 }
 
@@ -72,7 +82,9 @@ func (w *sizeWatch) resetPeak() {
 func (w *sizeWatch) follow(b *raft.Batch) {
 	if b.Snapshot != nil {
 		w.stored.Store(b.Snapshot.Size())
+		w.isOff = false
 	}
+	w.served = w.served || len(b.Committed) > 0 || len(b.Outcomes) > 0
 	w.changed = w.changed || len(b.Committed) > 0 || b.Snapshot != nil
 }
 
@@ -85,30 +97,51 @@ func (w *sizeWatch) hasShrunk(before, after int64) bool {
 // per election timeout.
 func (r *Replica[C, R]) queueSizeCheck(now func() time.Duration) {
 	w := &r.size
-	if !w.changed || w.checking.Load() || w.sized == nil && !r.shouldMeasure() {
+	isOutdated := w.changed || w.missed.Load()
+	if w.isOff || !isOutdated || w.checking.Load() {
+		return
+	}
+	if !w.knows.Load() && !r.shouldMeasure(now) {
 		return
 	}
 	if now() < time.Duration(w.nextAt.Load()) {
 		return
 	}
 	w.changed = false
+	w.missed.Store(false)
 	w.checking.Store(true)
 	r.queue.add(task[C, R]{checkSize: true})
 }
 
-// shouldMeasure reports whether a measurement can lead to a snapshot, and would not block a user of
-// the replica that writes its snapshots in the background.
-func (r *Replica[C, R]) shouldMeasure() bool {
+// shouldMeasure reports whether a measurement can lead to a snapshot, and would block neither
+// requests nor a user of the replica that writes its snapshots in the background.
+func (r *Replica[C, R]) shouldMeasure(now func() time.Duration) bool {
 	if r.Capture != nil && r.Background == nil {
 		return false
 	}
-	return r.size.stored.Load() > r.size.minFreed
+	if r.size.stored.Load() <= r.size.minFreed {
+		return false
+	}
+	return r.captures.isBrief.Load() || r.isIdle(now())
+}
+
+// isIdle reports whether the node has had no entry and no request for a while. That time differs
+// between the voters, so that they are not all blocked when the next request arrives.
+func (r *Replica[C, R]) isIdle(now time.Duration) bool {
+	w := &r.size
+	if w.served {
+		w.served, w.servedAt = false, now
+		return false
+	}
+	s := r.Node.Status()
+	place := max(slices.Index(s.Configuration.Voters, s.ID), 0)
+	return now-w.servedAt >= time.Duration(1+place)*measureEvery
 }
 
 // checkShrinkage requests a snapshot if the state has shrunk. It runs on the state machine's side.
 func (r *Replica[C, R]) checkShrinkage(now func() time.Duration) {
 	w := &r.size
-	if w.sized == nil {
+	if !w.knows.Load() {
 		r.measure(now)
 		return
 	}
@@ -121,30 +154,24 @@ func (r *Replica[C, R]) checkShrinkage(now func() time.Duration) {
 // the size is unknown, and the next snapshot reports the cause.
 func (r *Replica[C, R]) measure(now func() time.Duration) {
 	began := now()
-	if r.size.snapshotting.Load() {
+	state := r.tryCapture(now)
+	if state == nil {
+		r.size.missed.Store(true)
 		r.endSizeCheck(false, began+measureEvery)
 		return
 	}
-	r.size.measuring.Store(true)
-	write, _ := r.checkedStream(0) // write repeats the error
-	counted := &stateWriter{to: io.Discard}
+	counted := &capture.Writer{To: io.Discard}
 	if r.stored != nil {
-		counted.to = stoppableWriter{io.Discard, r.stored.stopping}
+		counted.To = stoppableWriter{io.Discard, r.stored.stopping}
 	}
 	work := func() func(time.Duration) {
-		err := write(counted)
-		r.size.measuring.Store(false)
+		err := state.Write(counted)
 		return func(ended time.Duration) {
-			hasShrunk := err == nil && r.size.hasShrunk(r.size.stored.Load(), counted.bytes)
+			hasShrunk := err == nil && r.size.hasShrunk(r.size.stored.Load(), counted.Bytes)
 			r.endSizeCheck(hasShrunk, ended+max(measureEvery, measurePause*(ended-began)))
 		}
 	}
-	if r.Background != nil {
-		r.Background(work)
-		return
-	}
-	done := work()
-	done(now())
+	r.inBackground(work, now)
 }
 
 func (r *Replica[C, R]) endSizeCheck(hasShrunk bool, nextAt time.Duration) {

@@ -175,3 +175,69 @@ func TestMeasurementsAndSnapshotsDoNotOverlap(t *testing.T) {
 		}
 	})
 }
+
+// blockingHeap is a heap with only the four methods, so its Snapshot blocks requests.
+type blockingHeap struct {
+	driver.StateMachine[int, int]
+	heap *heap
+}
+
+func (b blockingHeap) Snapshot() []byte { return b.heap.Capture()(nil) }
+
+func TestSlowStateIsMeasuredOnlyWhenIdle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := &heap{takes: 2 * time.Second}
+		d, _ := startHeap(t, blockingHeap{h, h}, largeHeap, false)
+		applyAll(t, d, -largeHeap)
+		for range 30 {
+			_, _ = d.Read(t.Context(), 0)
+			time.Sleep(time.Second)
+		}
+		if n := h.captures.Load(); n != 1 {
+			t.Errorf("%d captures while clients read", n)
+		}
+		if time.Sleep(20 * time.Second); !isCompacted(d) {
+			t.Errorf("the idle node has not compacted: %+v", d.Status())
+		}
+	})
+}
+
+func TestMeasurementThatMeetsABackupIsRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d, _ := startHeap(t, &heap{takes: 2 * time.Second}, largeHeap, false)
+		time.Sleep(10 * time.Minute)
+		_, _, _ = d.Backup(0, time.Minute)
+		applyAll(t, d, -largeHeap)
+		if time.Sleep(20 * time.Second); !isCompacted(d) {
+			t.Errorf("%+v", d.Status())
+		}
+	})
+}
+
+// unfinished is a heap whose user has turned snapshots off.
+type unfinished struct {
+	driver.StateMachine[int, int]
+	t *testing.T
+}
+
+func (u unfinished) Snapshot() []byte { u.t.Error("Snapshot was called"); return nil }
+func (u unfinished) Charged() int64   { u.t.Error("Charged was called"); return 0 }
+
+func TestSnapshotsThatAreOffAreNotTaken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d, o := startHeap(t, &heap{}, largeHeap, false)
+		d.Stop()
+		o.Settings.SnapshotEntries = 1 << 30
+		applyAll(t, startMachine(t, unfinished{&heap{}, t}, o), -largeHeap)
+		time.Sleep(time.Minute)
+	})
+}
+
+// The caller may hold a mutex that those methods need.
+func TestStartCallsNoSnapshot(t *testing.T) {
+	d, err := driver.New(options{Settings: alone, Machine: unfinished{&heap{}, t}, Log: quiet})
+	if err != nil {
+		t.Fatal(err)
+	}
+	d.Stop()
+}

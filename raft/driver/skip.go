@@ -114,12 +114,11 @@ func (r *Replica[C, R]) callSkip(m Skipper[C, R], e *raft.Entry) (result R, err 
 // checkpoint copies the state before an entry into memory, and returns a function that restores it.
 func (r *Replica[C, R]) checkpoint(index raft.Index) (undo func() error, err error) {
 	var state bytes.Buffer
-	if err := r.captureForBackup()(&state); err != nil {
+	if err := writeState(&state, r.beginCapture(), noLimit); err != nil {
 		return nil, err
 	}
 	return func() (err error) {
 		defer r.recoverAs(&err, "Restore")
-		s := raft.Snapshot{Index: index, State: bytes.Clone(state.Bytes())} // Restore may keep it
-		return restoreState(r.Machine, s, "", r.stored)
+		return r.restoreState(raft.Snapshot{Index: index, State: state.Bytes()}, "")
 	}, nil
 }

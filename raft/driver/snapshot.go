@@ -8,8 +8,8 @@ import (
 	"log/slog"
 	"time"
 
+	"maelraft/internal/capture"
 	"maelraft/raft"
-	"maelraft/raft/internal/probe"
 )
 
 // Streamer is a StateMachine whose snapshots need not fit in memory beside its state. The bytes are
@@ -19,15 +19,18 @@ type Streamer interface {
 	// Another goroutine calls the function at most once, while the state machine continues. The
 	// function returns the first error of w. Writes to w are buffered, and fail once the driver is
 	// stopping. After an error of the function's own, or a panic, the node keeps its log and tries
-	// again later.
+	// again later. No other capture begins until the function has returned.
 	CaptureStream() func(w io.Writer) error
 	// RestoreStream replaces the state with the one that r holds, up to io.EOF. On an error,
 	// including one of r, the state is unchanged. Reads fail once the driver is stopping.
 	RestoreStream(r io.Reader) error
 }
 
-// streamerOf returns what streams the snapshots of a machine that has the methods of a Streamer.
-func streamerOf[C, R any](m StateMachine[C, R], log *slog.Logger) Streamer {
+// streamRestorer is the half of a Streamer that package capture does not call.
+type streamRestorer interface{ RestoreStream(r io.Reader) error }
+
+// restorerOf returns what restores the streams of a machine that has the methods of a Streamer.
+func restorerOf[C, R any](m StateMachine[C, R], log *slog.Logger) streamRestorer {
 	if streamer, ok := Optional[Streamer](m); ok {
 		return streamer
 	}
@@ -36,19 +39,14 @@ func streamerOf[C, R any](m StateMachine[C, R], log *slog.Logger) Streamer {
 	return inMemory[C, R]{m, log}
 }
 
-// inMemory is a Streamer for a machine whose own streaming methods would bypass a part of its
+// inMemory is a streamRestorer for a machine whose own streaming methods would bypass a part of its
 // state.
 type inMemory[C, R any] struct {
 	machine StateMachine[C, R]
 	log     *slog.Logger
 }
 
-// CaptureStream implements Streamer.
-func (m inMemory[C, R]) CaptureStream() func(io.Writer) error {
-	return writerOf(captureBytes(m.machine))
-}
-
-// RestoreStream implements Streamer. Release 3 wrote snapshots with the promoted
+// RestoreStream implements streamRestorer. Release 3 wrote snapshots with the promoted
 // CaptureStream, so the promoted RestoreStream gets a state that Restore rejects.
 func (m inMemory[C, R]) RestoreStream(r io.Reader) error {
 	state, err := io.ReadAll(r)
@@ -66,68 +64,27 @@ func (m inMemory[C, R]) RestoreStream(r io.Reader) error {
 	return nil
 }
 
-// captureBytes captures the state, and returns a function that any goroutine may call to get it.
-func captureBytes[C, R any](m StateMachine[C, R]) func() []byte {
-	if capturer, ok := Optional[Capturer](m); ok {
-		captured := capturer.Capture()
-		return func() []byte { return captured(nil) }
-	}
-	state := m.Snapshot()
-	return func() []byte { return state }
-}
-
-// captureStream captures the state with the methods that the node uses for its snapshots. Stored is
-// nil unless those are streamed.
-func captureStream[C, R any](m StateMachine[C, R], stored *storedSnapshots) func(io.Writer) error {
-	if stored != nil {
-		return stored.machine.CaptureStream()
-	}
-	return writerOf(captureBytes(m))
-}
-
-// writerOf adapts the result of captureBytes to that of Streamer.CaptureStream.
-func writerOf(state func() []byte) func(io.Writer) error {
-	return func(w io.Writer) error {
-		_, err := w.Write(state())
-		return err
-	}
-}
-
-// restoreState gives a state machine the state of a snapshot, if the snapshot has one for the node.
-// Stored is nil unless snapshots are streamed.
-func restoreState[C, R any](
-	m StateMachine[C, R], s raft.Snapshot, node raft.NodeID, stored *storedSnapshots,
-) error {
+// restoreState gives the state machine the state of a snapshot, if that has one for the node.
+func (r *Replica[C, R]) restoreState(s raft.Snapshot, node raft.NodeID) error {
 	if s.Size() == 0 {
 		if s.Index == 0 || s.Config.Witness(node) {
 			return nil // there is no snapshot, or the node stores no state
 		}
-		if hasEmptyState(m, stored) {
+		if r.beginCapture().IsEmpty() {
 			return nil // nothing would change, and the state machine may not expect zero bytes
 		}
 	}
-	if stored != nil && (s.Stored != nil || s.Size() == 0) {
+	if stored := r.stored; stored != nil && (s.Stored != nil || s.Size() == 0) {
 		state := bufio.NewReaderSize(s.Reader(), streamBuffer)
 		return stored.machine.RestoreStream(stoppableReader{state, stored.stopping})
 	}
-	return m.Restore(s.State)
-}
-
-// hasEmptyState reports whether a snapshot of a state machine would succeed, and have zero bytes.
-func hasEmptyState[C, R any](m StateMachine[C, R], stored *storedSnapshots) (is bool) {
-	_ = tryCapture(func() {
-		if stored != nil {
-			is = probe.WritesNothing(stored.machine.CaptureStream())
-			return
-		}
-		is = len(m.Snapshot()) == 0
-	})
-	return is
+	return r.Machine.Restore(bytes.Clone(s.State)) // which may keep the bytes, and change them
 }
 
 // restore gives the state machine the leader's state.
 func (r *Replica[C, R]) restore(s *raft.Snapshot) error {
-	if err := restoreState(r.Machine, *s, r.Node.Status().ID, r.stored); err != nil {
+	defer r.health.machine.enter(inRestore).leave()
+	if err := r.restoreState(*s, r.Node.Status().ID); err != nil {
 		return fmt.Errorf("%w from the leader, at index %d: %w", ErrRestore, s.Index, err)
 	}
 	r.size.resetPeak()
@@ -136,31 +93,18 @@ func (r *Replica[C, R]) restore(s *raft.Snapshot) error {
 
 // capture takes a snapshot of the current state.
 func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
-	if r.size.measuring.Load() {
+	captured := r.tryCapture(now)
+	if captured == nil {
 		r.Node.Captured(now(), raft.Snapshot{}) // the node soon requests another
 		return
 	}
 	r.size.resetPeak()
-	r.size.snapshotting.Store(true)
 	limit := r.sizeLimit(&at.Config)
 	if s := r.stored; s != nil {
-		write, _ := r.checkedStream(limit) // write repeats the error
-		s.background(s.capture(at, func(w io.Writer) error {
-			defer r.size.snapshotting.Store(false)
-			return write(w)
-		}))
+		s.background(s.capture(at, func(w io.Writer) error { return writeState(w, captured, limit) }))
 		return
 	}
-	serialize := r.checkedBytes(limit)
-	write := func() []byte {
-		state, err := serialize()
-		r.size.snapshotting.Store(false)
-		r.captureFailed.Store(err != nil)
-		if err != nil {
-			r.health.snapshotFailed(err)
-		}
-		return state
-	}
+	write := func() []byte { return r.serialize(captured, limit) }
 	if r.Capture != nil {
 		r.Capture(at, write)
 		return
@@ -169,11 +113,23 @@ func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
 	r.Node.Captured(now(), at)
 }
 
+// serialize returns the state of a snapshot in memory, or nil if that has failed.
+func (r *Replica[C, R]) serialize(captured *capture.State, limit int64) []byte {
+	state, err := captured.Append(nil)
+	err = checkCapture(err, int64(len(state)), limit)
+	r.captures.failed.Store(err != nil)
+	if err != nil {
+		r.health.snapshotFailed(err)
+		return nil
+	}
+	return state
+}
+
 // dropFailedSnapshot removes the node's own snapshot from a batch if its capture has failed. The
 // function of Replica.Capture has no error result, so such a snapshot reaches the node like any
 // other. The node then keeps its log, and requests another.
 func (r *Replica[C, R]) dropFailedSnapshot(b *raft.Batch) {
-	if b.Snapshot != nil && b.Restore == nil && r.captureFailed.Load() {
+	if b.Snapshot != nil && b.Restore == nil && r.captures.failed.Load() {
 		b.Snapshot = nil
 	}
 }
@@ -182,7 +138,7 @@ func (r *Replica[C, R]) dropFailedSnapshot(b *raft.Batch) {
 func (d *Driver[C, R]) capture(at raft.Snapshot, write func() []byte) {
 	d.background(func() func(time.Duration) {
 		at.State = write()
-		if !d.replica.captureFailed.Load() {
+		if !d.replica.captures.failed.Load() {
 			d.stage(at)
 		}
 		return func(now time.Duration) { d.replica.Node.Captured(now, at) }

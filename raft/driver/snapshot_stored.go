@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"maelraft/internal/capture"
 	"maelraft/raft"
 )
 
@@ -24,7 +25,7 @@ type job = func() (done func(now time.Duration))
 // no longer uses them. It belongs to the goroutine that uses the replica.
 type storedSnapshots struct {
 	node       *raft.Node
-	machine    Streamer
+	machine    streamRestorer
 	storage    Spooler
 	health     *health
 	background func(job)
@@ -61,7 +62,7 @@ func load[C, R any](
 		return raft.Saved{}, nil, fmt.Errorf(needs, "storage", s, "Spooler")
 	}
 	saved, err := spooler.LoadStored()
-	stored := &storedSnapshots{machine: streamerOf(machine, h.log), storage: spooler, health: h}
+	stored := &storedSnapshots{machine: restorerOf(machine, h.log), storage: spooler, health: h}
 	if saved.Snapshot.Stored != nil {
 		stored.open = append(stored.open, saved.Snapshot.Stored)
 	}
@@ -73,14 +74,10 @@ func (r *Replica[C, R]) attach(s *storedSnapshots) {
 	if s == nil {
 		return
 	}
-	r.stored, s.node = s, r.Node
+	s.node = r.Node
 	r.Node.SpoolSnapshots()
 	s.background = func(work job) {
-		if r.Background == nil {
-			work()(0) // the node's clock never goes back
-			return
-		}
-		r.Background(work)
+		r.inBackground(work, func() time.Duration { return 0 }) // the node's clock never goes back
 	}
 }
 
@@ -107,6 +104,7 @@ func (s *storedSnapshots) fill(at raft.Snapshot, write func(io.Writer) error) (r
 		return err
 	})
 	if err != nil {
+		_ = write(&capture.Writer{Err: err}) // a capture is alive until its function has returned
 		return nil, err
 	}
 	w := bufio.NewWriterSize(watchedWriter{spool, watch}, streamBuffer)

@@ -44,8 +44,11 @@ func (d *Driver[C, R]) Shutdown(ctx context.Context) error {
 
 func (d *Driver[C, R]) startLoop() {
 	d.launch.Do(func() {
-		d.executor.Go(func() { d.own.run(d.execute) })
-		d.work.Go(func() { d.own.run(d.watchStorage) })
+		go func() {
+			defer close(d.executorEnded)
+			d.own.run(d.execute)
+		}()
+		d.work.Go(func() { d.own.run(d.watchCalls) })
 		go d.own.run(func() {
 			defer d.completeStop() // deferred, in case user code calls runtime.Goexit
 			d.loop()
@@ -76,7 +79,7 @@ func (d *Driver[C, R]) completeStop() {
 	// After runtime.Goexit, the requests of the interrupted batch are left in the replica.
 	d.replica.endAll(unknownOutcome(ErrStopped))
 	d.replica.queue.tasks.wake()
-	d.executor.Wait()
+	<-d.executorEnded
 	d.replica.abandonQueue()
 	// The remaining requests have never reached the node.
 	d.failAll(notExecuted(ErrStopped))

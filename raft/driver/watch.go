@@ -7,19 +7,20 @@ import (
 	"time"
 )
 
-// A call of the storage that hangs cannot report that itself. Callers only count their calls, which
-// takes no lock and no clock, and a goroutine samples the counters. It measures time in samples, so
-// a pause of the whole process is not blamed on the storage.
+// A call of the storage or the state machine that hangs cannot report that itself. Callers only
+// count their calls, which takes no lock and no clock, and a goroutine samples the counters. It
+// measures time in samples, so a pause of the whole process is not blamed on the call.
 
 const (
 	sampleEvery = 500 * time.Millisecond
-	// logHangsAfter is how long a write or sync of the log may take. The node is silent meanwhile.
-	logHangsAfter = 3 * time.Second
+	// callHangsAfter is how long a write or sync of the log, Apply or Query may take. The node
+	// answers no request meanwhile.
+	callHangsAfter = 3 * time.Second
 	// snapshotHangsAfter is longer, because a sound disk may take seconds to sync a large state.
 	snapshotHangsAfter = 30 * time.Second
 )
 
-// callWatch watches calls of the storage that are made one at a time.
+// callWatch watches calls that are made one at a time.
 type callWatch struct {
 	count atomic.Uint64 // odd during a call
 	found atomic.Pointer[hang]
@@ -37,10 +38,17 @@ type hang struct {
 
 // run makes a call.
 func (w *callWatch) run(call func() error) error {
-	w.count.Add(1)
-	defer w.count.Add(1)
+	defer w.enter().leave()
 	return call()
 }
+
+// enter precedes a call, and leave follows it.
+func (w *callWatch) enter() *callWatch {
+	w.count.Add(1)
+	return w
+}
+
+func (w *callWatch) leave() { w.count.Add(1) }
 
 // hung returns an error if the call in progress hangs.
 func (w *callWatch) hung() error {
@@ -82,17 +90,20 @@ func (w watchedWriter) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// watchStorage samples the calls of the storage until the stop begins.
-func (d *Driver[C, R]) watchStorage() {
+// watchCalls samples the calls until the state machine's goroutine has ended, so that a caller of
+// Shutdown can find out what it waits for.
+func (d *Driver[C, R]) watchCalls() {
 	ticker := time.NewTicker(sampleEvery)
 	defer ticker.Stop()
+	health := d.replica.health
 	for {
 		select {
-		case <-d.stopping:
+		case <-d.executorEnded:
 			return
 		case <-ticker.C:
 		}
-		if d.replica.health.sample() {
+		health.machine.sample(d.Log, d.Executed())
+		if !d.isStopping() && health.sample() {
 			d.announceLeader()
 			d.inbox.release() // see receive
 		}

@@ -2,8 +2,12 @@ package session_test
 
 import (
 	"io"
+	"log/slog"
+	"strings"
 	"testing"
 
+	"maelraft/raft"
+	"maelraft/raft/driver"
 	"maelraft/raft/session"
 )
 
@@ -26,29 +30,24 @@ func (t *streamedText) CaptureStream() func(io.Writer) error {
 	return func(w io.Writer) error { _, _ = io.WriteString(w, state); return nil }
 }
 
-func panics(f func()) (did bool) {
-	defer func() { did = recover() != nil }()
-	f()
-	return false
-}
-
-func TestZeroBytesFailUnlessTheMachineStartsEmpty(t *testing.T) {
-	for _, initial := range []string{"", "{}"} {
-		for _, inner := range []session.Inner[string, string]{
-			&text{initial}, &streamedText{text{initial}},
-		} {
-			m, err := session.New(inner, nil, session.Limits{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			m.Apply(1, session.Command[string]{Client: "c", ID: 1, Op: ""})
-			wantFailure := initial != ""
-			if err := m.CaptureStream()(io.Discard); (err != nil) != wantFailure {
-				t.Errorf("%T from %q: the stream returned %v", inner, initial, err)
-			}
-			if panics(func() { m.Snapshot() }) != wantFailure {
-				t.Errorf("%T from %q: Snapshot should panic: %t", inner, initial, wantFailure)
-			}
+// The library cannot make a second machine to try the bytes on.
+func TestZeroBytesOnlyWarn(t *testing.T) {
+	for _, inner := range []session.Inner[string, string]{&text{"{}"}, &streamedText{text{"{}"}}} {
+		var log strings.Builder
+		settings := raft.Settings{
+			ID: "a", Members: []raft.NodeID{"a"}, Log: slog.New(slog.NewTextHandler(&log, nil)),
+		}
+		m, _ := session.New(inner, nil, session.Limits{})
+		codec := driver.Codec[session.Command[string]]{}
+		if _, err := driver.NewReplica(settings, &driver.MemoryStorage{}, m, codec, 0); err != nil {
+			t.Fatal(err)
+		}
+		m.Apply(1, session.Command[string]{Client: "c", ID: 1, Op: ""})
+		if err := m.CaptureStream()(io.Discard); err != nil || m.Restore(m.Snapshot()) != nil {
+			t.Errorf("%T: %v", inner, err)
+		}
+		if strings.Count(log.String(), "snapshot is empty") != 1 {
+			t.Errorf("%T: want one warning, got:\n%s", inner, &log)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"container/list"
 	"fmt"
 
+	"maelraft/internal/capture"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 )
@@ -17,7 +18,7 @@ type Inner[C, R any] interface {
 	// Query answers a command without changing the state.
 	Query(command C) R
 	// Snapshot returns the whole state. Equal states give equal bytes. It reports an error by
-	// panic(err). Zero bytes count as an error, unless the state had zero bytes in New.
+	// panic(err). The bytes are copied before the next call. Zero bytes must mean an empty state.
 	Snapshot() []byte
 	// Restore replaces the state with one that Snapshot returned, or returns an error and changes
 	// nothing. It does not retain the bytes.
@@ -103,15 +104,11 @@ type DigestMatcher[C any] interface {
 // Machine wraps a state machine with sessions. It implements driver.StateMachine and is, like it,
 // called one call at a time. Apply takes constant time on top of the wrapped machine's.
 type Machine[C any, R comparable] struct {
-	inner  Inner[C, R]
-	digest func(C) uint64
-	limits Limits
-	// capturer, streamer and format2 are inner, or nil if driver.Optional does not allow that.
-	capturer driver.Capturer
-	streamer driver.Streamer
-	format2  Format2Inner[C, R]
-	// startsEmpty says that the snapshot of inner had zero bytes in New.
-	startsEmpty bool
+	inner   Inner[C, R]
+	digest  func(C) uint64
+	limits  Limits
+	source  *capture.Source    // of inner
+	format2 Format2Inner[C, R] // inner, or nil if driver.Optional does not allow that
 	memory[R]
 	old *oldTable[R] // nil unless the log began in format 2
 }
@@ -176,10 +173,10 @@ func New[C any, R comparable](inner Inner[C, R], digest func(C) uint64, limits L
 		digest = func(C) uint64 { return 0 }
 	}
 	m := &Machine[C, R]{inner: inner, digest: digest, limits: limits, memory: newMemory[R]()}
-	m.capturer, _ = driver.Optional[driver.Capturer](inner)
-	m.streamer, _ = driver.Optional[driver.Streamer](inner)
 	m.format2, _ = driver.Optional[Format2Inner[C, R]](inner)
-	m.startsEmpty = m.innerIsEmpty()
+	if m.source = capture.Of(inner); m.source.CheckEmpty == nil {
+		m.source.CheckEmpty = m.source.WarnOfEmpty // the driver cannot see that this part is empty
+	}
 	return m, nil
 }
 

@@ -5,13 +5,13 @@ import (
 	"cmp"
 	"encoding/binary"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
+	"slices"
 
+	"maelraft/internal/capture"
 	"maelraft/raft"
 	"maelraft/raft/driver"
-	"maelraft/raft/internal/probe"
 )
 
 // The snapshot format:
@@ -36,21 +36,21 @@ const digestBytes = 8
 
 var _ driver.Capturer = (*Machine[int, int])(nil)
 
-// errEmpty fails a snapshot. The driver cannot see that the wrapped machine's part is missing.
-var errEmpty = errors.New("session: the wrapped machine's snapshot has zero bytes, " +
-	"unlike that of its initial state")
+// WrappedSource gives package driver access to the captures of the wrapped machine. Other programs
+// have no use for it.
+func (m *Machine[C, R]) WrappedSource() *capture.Source { return m.source }
 
 // Snapshot implements driver.StateMachine. It returns the stored answers and the wrapped machine's
-// snapshot. Results must survive a round trip through JSON. It reports a failure by a panic, also
-// if the wrapped machine returns zero bytes and did not do so in New.
+// snapshot. Results must survive a round trip through JSON. It reports a failure by a panic.
 func (m *Machine[C, R]) Snapshot() []byte { return m.Capture()(nil) }
 
 // Capture implements driver.Capturer. If the wrapped machine is not a Capturer, its snapshot is
 // serialized at once.
 func (m *Machine[C, R]) Capture() func(to []byte) []byte {
-	captured := m.capture()
+	inner, sessions := m.source.Begin(false), m.captureSessions()
 	return func(to []byte) []byte {
-		state, err := captured(to)
+		defer inner.Detach() // in case sessions panics
+		state, err := appendWithLength(append(to, sessions()...), inner)
 		if err != nil {
 			panic(err)
 		}
@@ -58,64 +58,25 @@ func (m *Machine[C, R]) Capture() func(to []byte) []byte {
 	}
 }
 
-func (m *Machine[C, R]) capture() func(to []byte) ([]byte, error) {
-	inner, forgotten, answers := m.captureInner(), m.forgotten, m.answers()
-	floors, old := maps.Clone(m.floors), m.old.prefix()
-	return func(to []byte) ([]byte, error) {
-		to = append(append(to, floors.prefix()...), old...)
-		state, length := appendWithLength(append(to, encode(forgotten, answers)...), inner)
-		return state, m.checkLength(length)
-	}
-}
-
-// checkLength checks the length of the wrapped machine's snapshot.
-func (m *Machine[C, R]) checkLength(length uint64) error {
-	if length == 0 && !m.startsEmpty {
-		return errEmpty
-	}
-	return nil
-}
-
-// innerIsEmpty reports whether the wrapped machine's snapshot succeeds, and has zero bytes. The
-// program may not have turned streaming on, so Snapshot comes first. But in a Streamer, that may be
-// a stub.
-func (m *Machine[C, R]) innerIsEmpty() bool {
-	var state []byte
-	hasSnapshot := succeeds(func() bool { state = m.inner.Snapshot(); return true })
-	if len(state) > 0 {
-		return false
-	}
-	if m.streamer == nil {
-		return hasSnapshot
-	}
-	return succeeds(func() bool { return probe.WritesNothing(m.streamer.CaptureStream()) })
-}
-
-// succeeds returns the result of a function, or false if it panics.
-func succeeds(f func() bool) bool {
-	defer func() { _ = recover() }()
-	return f()
-}
-
-func (m *Machine[C, R]) captureInner() func(to []byte) []byte {
-	if m.capturer != nil {
-		return m.capturer.Capture()
-	}
-	state := m.inner.Snapshot()
-	return func(to []byte) []byte { return append(to, state...) }
+// captureSessions returns a function that encodes what precedes the wrapped machine's part.
+func (m *Machine[C, R]) captureSessions() func() []byte {
+	floors, old, forgotten, answers := maps.Clone(m.floors), m.old.prefix(), m.forgotten, m.answers()
+	return func() []byte { return slices.Concat(floors.prefix(), old, encode(forgotten, answers)) }
 }
 
 // appendWithLength returns head, the length of a state, and the state. The state may be too large
 // to copy, so it is written first, after a gap, and the head is copied in front of it once the
 // length is known.
-func appendWithLength(head []byte, state func(to []byte) []byte) (_ []byte, length uint64) {
+func appendWithLength(head []byte, state *capture.State) ([]byte, error) {
 	room := len(head) + binary.MaxVarintLen64
-	out := state(make([]byte, room))
-	length = uint64(len(out) - room)
-	head = binary.AppendUvarint(head, length)
+	out, err := state.Append(make([]byte, room))
+	if err != nil {
+		return nil, err
+	}
+	head = binary.AppendUvarint(head, uint64(len(out)-room))
 	out = out[room-len(head):]
 	copy(out, head)
-	return out, length
+	return out, nil
 }
 
 // Restore implements driver.StateMachine. It accepts only what Snapshot returned on a machine with

@@ -4,11 +4,9 @@ import (
 	"bufio"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
-	"maps"
-	"slices"
 
+	"maelraft/internal/capture"
 	"maelraft/raft/driver"
 )
 
@@ -17,68 +15,21 @@ var _ driver.Streamer = (*Machine[int, int])(nil)
 // CaptureStream implements driver.Streamer. If the wrapped machine is not a Streamer, its snapshot
 // is whole in memory while it is written.
 //
-// The length of that snapshot precedes it. So a wrapped Streamer is captured twice in a row, and
-// the first capture is written only to count its bytes. Meanwhile w gets empty writes, so it
+// The length of that snapshot precedes it. So the stream of a wrapped Streamer passes through a
+// temporary file, unless it is small or that of a kv.Store. Meanwhile w gets empty writes, so it
 // should be buffered.
 func (m *Machine[C, R]) CaptureStream() func(w io.Writer) error {
-	if m.streamer == nil {
-		captured := m.capture()
-		return func(w io.Writer) error {
-			state, err := captured(nil)
-			if err == nil {
-				_, err = w.Write(state)
-			}
-			return err
-		}
-	}
-	measure, write := m.streamer.CaptureStream(), m.streamer.CaptureStream()
-	old, forgotten, answers := m.old.prefix(), m.forgotten, m.answers()
-	floors := maps.Clone(m.floors)
+	inner, measure := m.source.BeginSized()
+	sessions := m.captureSessions()
 	return func(w io.Writer) error {
-		measured, written := &counter{to: discarder{w}}, &counter{to: w}
-		if err := measure(measured); err != nil {
+		length, err := measure(w)
+		if err != nil {
 			return err
 		}
-		if err := m.checkLength(measured.bytes); err != nil {
-			return err
-		}
-		head := slices.Concat(floors.prefix(), old, encode(forgotten, answers),
-			binary.AppendUvarint(nil, measured.bytes))
-		if _, err := w.Write(head); err != nil {
-			return err
-		}
-		if err := write(written); err != nil {
-			return err
-		}
-		if written.bytes != measured.bytes {
-			return fmt.Errorf("session: the wrapped machine wrote one state as %d and as %d bytes",
-				measured.bytes, written.bytes)
-		}
-		return nil
+		out := &capture.Writer{To: w}
+		_, _ = out.Write(binary.AppendUvarint(sessions(), uint64(length))) // out repeats the error
+		return inner.Write(out)
 	}
-}
-
-// counter counts the bytes that pass through it.
-type counter struct {
-	to    io.Writer
-	bytes uint64
-}
-
-func (c *counter) Write(p []byte) (int, error) {
-	n, err := c.to.Write(p)
-	c.bytes += uint64(n)
-	return n, err
-}
-
-// discarder is io.Discard, but fails when an empty write to another writer does. That is how the
-// driver's Stop interrupts the counting.
-type discarder struct{ probed io.Writer }
-
-func (d discarder) Write(p []byte) (int, error) {
-	if _, err := d.probed.Write(nil); err != nil {
-		return 0, err
-	}
-	return len(p), nil
 }
 
 // RestoreStream implements driver.Streamer. It accepts what Restore accepts.
@@ -86,8 +37,8 @@ func (m *Machine[C, R]) RestoreStream(r io.Reader) error {
 	from := bufio.NewReader(r)
 	return m.restore(from, func(length uint64) error {
 		rest := &remainder{from, length}
-		if m.streamer != nil {
-			return m.streamer.RestoreStream(rest)
+		if streamer := m.source.Streamer(); streamer != nil {
+			return streamer.RestoreStream(rest)
 		}
 		state, err := io.ReadAll(rest)
 		if err != nil {

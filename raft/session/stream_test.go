@@ -13,7 +13,7 @@ import (
 // streamingRecorder is a recorder that refuses to take or give a whole snapshot.
 type streamingRecorder struct {
 	recorder
-	padding *int // if set, each capture is one byte longer than the last
+	captures *int // may be nil
 }
 
 func (*streamingRecorder) Snapshot() []byte     { panic("not streamed") }
@@ -21,9 +21,8 @@ func (*streamingRecorder) Restore([]byte) error { panic("not streamed") }
 
 func (r *streamingRecorder) CaptureStream() func(io.Writer) error {
 	state := r.recorder.Snapshot()
-	if r.padding != nil {
-		*r.padding++
-		state = append(state, make([]byte, *r.padding)...)
+	if r.captures != nil {
+		*r.captures++
 	}
 	return func(w io.Writer) error {
 		_, err := w.Write(state)
@@ -75,10 +74,11 @@ func TestRestoreStreamReturnsTheErrorOfTheStream(t *testing.T) {
 	}
 }
 
-func TestStreamOfAnotherLengthThanAnnouncedFails(t *testing.T) {
-	m, _ := New(&streamingRecorder{padding: new(int)}, digest, Limits{})
-	if m.CaptureStream()(io.Discard) == nil {
-		t.Error("a snapshot that cannot be restored was written")
+func TestWrappedStreamerIsCapturedOnce(t *testing.T) {
+	var captures int
+	m, _ := New(&streamingRecorder{captures: &captures}, digest, Limits{})
+	if err := m.CaptureStream()(io.Discard); err != nil || captures != 1 {
+		t.Errorf("%d captures: %v", captures, err)
 	}
 }
 

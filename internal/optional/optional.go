@@ -1,4 +1,9 @@
-package driver
+// Package optional decides whether an optional method of a state machine may be used.
+//
+// Such a method is a faster form of a required one. Go promotes the methods of an embedded field,
+// so a machine that embeds another and overrides Snapshot still has the inner machine's Capture,
+// which knows nothing of the outer state.
+package optional
 
 import (
 	"reflect"
@@ -6,22 +11,8 @@ import (
 	"slices"
 )
 
-// An optional method of a state machine is a faster form of a required one. Go promotes the methods
-// of an embedded field, so a machine that embeds another and overrides Snapshot still has the inner
-// machine's Capture, which knows nothing of the outer state. Optional detects that.
-
-// Optional is the type assertion machine.(I) for an optional interface of a state machine, such as
-// [Capturer], [Streamer] or [Rememberer]. It fails if a method of I is promoted from an embedded
-// field, and the method that it stands in for is not promoted from the same field:
-//
-//	Capture         stands in for Snapshot
-//	CaptureStream   stands in for Snapshot and Capture
-//	RestoreStream   stands in for Restore
-//	any other       stands in for Apply
-//
-// The caller then uses the required methods. The driver decides in this way, and a state machine
-// that wraps another should do so too. Optional uses reflection: do not call it for each command.
-func Optional[I any](machine any) (I, bool) {
+// As is driver.Optional, whose comment has the rules.
+func As[I any](machine any) (I, bool) {
 	var none I
 	optional, ok := machine.(I)
 	if !ok {
@@ -45,6 +36,8 @@ func standsInFor(method string) []string {
 		return []string{"Snapshot"}
 	case "CaptureStream":
 		return []string{"Snapshot", "Capture"}
+	case "WrappedSource": // see capture.Ours
+		return []string{"Snapshot", "Capture", "CaptureStream"}
 	case "RestoreStream":
 		return []string{"Restore"}
 	}
@@ -57,23 +50,23 @@ func bypasses(v reflect.Value, optional, replaced string) bool {
 	for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
 		v = v.Elem()
 	}
-	if !v.IsValid() || !hasMethod(v.Type(), replaced) {
+	if !v.IsValid() || !HasMethod(v.Type(), replaced) {
 		return false
 	}
-	field, _ := promotedFrom(v.Type(), optional, nil)
+	field, _ := PromotedFrom(v.Type(), optional, nil)
 	if field < 0 {
 		return false
 	}
-	if other, _ := promotedFrom(v.Type(), replaced, nil); other != field {
+	if other, _ := PromotedFrom(v.Type(), replaced, nil); other != field {
 		return true
 	}
 	return bypasses(v.Field(field), optional, replaced)
 }
 
-// promotedFrom returns the number of the embedded field that provides a method of a type, and how
+// PromotedFrom returns the number of the embedded field that provides a method of a type, and how
 // many levels down the method is declared. The field is -1 if the type declares the method itself.
 // Outer lists the types that embed this one, because a type may embed a pointer to itself.
-func promotedFrom(t reflect.Type, method string, outer []reflect.Type) (field, depth int) {
+func PromotedFrom(t reflect.Type, method string, outer []reflect.Type) (field, depth int) {
 	field = -1
 	if t.Kind() != reflect.Struct {
 		return field, 0
@@ -84,10 +77,10 @@ func promotedFrom(t reflect.Type, method string, outer []reflect.Type) (field, d
 		if f.Type.Kind() == reflect.Pointer {
 			f.Type = f.Type.Elem()
 		}
-		if !f.Anonymous || slices.Contains(outer, f.Type) || !hasMethod(f.Type, method) {
+		if !f.Anonymous || slices.Contains(outer, f.Type) || !HasMethod(f.Type, method) {
 			continue
 		}
-		if _, below := promotedFrom(f.Type, method, outer); field < 0 || below+1 < depth {
+		if _, below := PromotedFrom(f.Type, method, outer); field < 0 || below+1 < depth {
 			field, depth = i, below+1 // the shallowest declaration wins
 		}
 	}
@@ -97,8 +90,8 @@ func promotedFrom(t reflect.Type, method string, outer []reflect.Type) (field, d
 	return field, depth
 }
 
-// hasMethod reports whether a type, or a pointer to it, has a method.
-func hasMethod(t reflect.Type, method string) bool {
+// HasMethod reports whether a type, or a pointer to it, has a method.
+func HasMethod(t reflect.Type, method string) bool {
 	if t.Kind() != reflect.Interface {
 		t = reflect.PointerTo(t)
 	}

@@ -1,0 +1,180 @@
+// Package capture is the one place that captures the state of a state machine, for snapshots,
+// backups, hashes and measurements. It gives a user's machine three guarantees:
+//
+//   - At most one capture is alive at a time, so the machine may reuse a buffer. A capture is alive
+//     from the call of Capture or CaptureStream until its function has returned.
+//   - The bytes that the machine returns are copied at once, so it may return its own slice.
+//   - A panic fails only that capture.
+//
+// A [Source] begins a capture, and its [State] writes the bytes. empty.go decides whether zero
+// bytes are a state, and spill.go keeps a stream that cannot be written yet.
+package capture
+
+import (
+	"bytes"
+	"io"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"maelraft/internal/optional"
+)
+
+// Machine has the methods of driver.StateMachine that concern snapshots.
+type Machine interface {
+	Snapshot() []byte
+	Restore(state []byte) error
+}
+
+// Capturer is driver.Capturer.
+type Capturer interface {
+	Capture() func(to []byte) []byte
+}
+
+// Streamer is driver.Streamer.
+type Streamer interface {
+	CaptureStream() func(w io.Writer) error
+	RestoreStream(r io.Reader) error
+}
+
+// Ours is a machine of this module. Its captures may overlap, and their bytes need no copy.
+type Ours interface {
+	// WrappedSource returns the Source of the machine that this one wraps, or nil if there is none.
+	WrappedSource() *Source
+}
+
+// Adapter is a machine that has no state but that of another.
+type Adapter interface {
+	// AdaptedSource returns the Source of that other machine.
+	AdaptedSource() *Source
+}
+
+// Source captures the state of one machine. Its fields must be set before the first capture, and
+// Bind and the three forms of Begin called only where the methods of the machine may be.
+type Source struct {
+	// Dir is where a large stream is spilled. The default is the system's temporary directory.
+	Dir string
+	// CheckEmpty is called for each capture of zero bytes, and its error fails that. It may be nil.
+	CheckEmpty func() error
+	// Log gets the warning of WarnOfEmpty. It may be nil.
+	Log *slog.Logger
+
+	machine  Machine
+	capturer Capturer // nil unless package optional allows it, like streamer
+	streamer Streamer
+	isOurs   bool
+	wrapped  *Source
+
+	alive   atomic.Pointer[State] // nil if the machine is ours
+	blocked atomic.Int64          // see Blocked
+	warned  atomic.Bool
+}
+
+// Of returns a Source for a machine, which must have no other.
+func Of(m Machine) *Source {
+	if adapter, ok := m.(Adapter); ok {
+		return adapter.AdaptedSource()
+	}
+	s := &Source{}
+	s.Bind(m)
+	return s
+}
+
+// Bind sets the machine of a Source.
+func (s *Source) Bind(m Machine) {
+	s.machine, s.isOurs, s.wrapped = m, false, nil
+	s.capturer, _ = optional.As[Capturer](m)
+	s.streamer, _ = optional.As[Streamer](m)
+	if ours, ok := optional.As[Ours](m); ok {
+		s.isOurs, s.wrapped = true, ours.WrappedSource()
+	}
+}
+
+// Innermost returns the Source of the machine inside all of our wrappers.
+func (s *Source) Innermost() *Source {
+	if s.wrapped != nil {
+		return s.wrapped.Innermost()
+	}
+	return s
+}
+
+// Streamer returns the machine if its streaming methods may be used, or else nil.
+func (s *Source) Streamer() Streamer { return s.streamer }
+
+// IsOurs reports whether a capture runs no code of a user.
+func (s *Source) IsOurs() bool { return s.Innermost().isOurs }
+
+// IsExclusive reports whether a capture has to wait until the previous one has been serialized.
+func (s *Source) IsExclusive() bool {
+	s = s.Innermost()
+	return !s.isOurs && (s.capturer != nil || s.streamer != nil)
+}
+
+// offEntries is the least Settings.SnapshotEntries that is taken to mean "never". The settings have
+// no switch, so programs turn snapshots off with a threshold that they do not expect to reach.
+const offEntries = 1_000_000
+
+// SnapshotsAreOff reports whether a user with this Settings.SnapshotEntries expects no call of
+// Snapshot, which may then be a stub. That holds until the node has a new snapshot after all.
+func (s *Source) SnapshotsAreOff(snapshotEntries int) bool {
+	return !s.IsOurs() && snapshotEntries >= offEntries
+}
+
+// Alive returns the capture for which Begin would wait, or nil.
+func (s *Source) Alive() *State { return s.Innermost().alive.Load() }
+
+// Blocked returns for how long the last Begin has called the machine, or 0 if there was none.
+func (s *Source) Blocked() time.Duration { return time.Duration(s.blocked.Load()) }
+
+// Begin captures the current state, with the methods of a Streamer only if mayStream is set. It
+// first ends a capture that is alive, which may take long: a caller that can come back later checks
+// Alive.
+func (s *Source) Begin(mayStream bool) *State {
+	return s.begin(func(c *State) {
+		switch {
+		case mayStream && s.streamer != nil:
+			c.stream = s.streamer.CaptureStream()
+		case s.capturer != nil:
+			c.appendTo = s.capturer.Capture()
+		default:
+			c.bytes = bytes.Clone(s.machine.Snapshot())
+			c.err = c.checkSize(int64(len(c.bytes)))
+		}
+	})
+}
+
+// BeginSized is Begin with streaming, for a caller that writes the size before the bytes. The
+// function measure returns that size, and gives up when an empty write to w fails.
+func (s *Source) BeginSized() (c *State, measure func(w io.Writer) (int64, error)) {
+	c = s.Begin(true)
+	if !s.IsOurs() || s.streamer == nil {
+		return c, c.keepAndMeasure
+	}
+	twin := s.Begin(true) // it has the same bytes, so the state need not be kept
+	return c, func(w io.Writer) (int64, error) {
+		counted := &Writer{To: probing{io.Discard, w}}
+		err := twin.Write(counted)
+		return counted.Bytes, err
+	}
+}
+
+// BeginWith is Begin with another function in place of the machine's CaptureStream.
+func (s *Source) BeginWith(captureStream func() func(io.Writer) error) *State {
+	return s.begin(func(c *State) { c.stream = captureStream() })
+}
+
+func (s *Source) begin(callMachine func(*State)) *State {
+	if previous := s.alive.Load(); previous != nil {
+		previous.Detach()
+	}
+	c := &State{source: s, isOurs: s.isOurs, ended: make(chan struct{})}
+	start := time.Now()
+	if err := try(func() { callMachine(c) }); err != nil {
+		c.err = err
+	}
+	s.blocked.Store(int64(time.Since(start)))
+	if !s.isOurs && (c.stream != nil || c.appendTo != nil) {
+		s.alive.Store(c)
+	}
+	return c
+}

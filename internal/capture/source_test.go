@@ -1,0 +1,53 @@
+package capture_test
+
+import (
+	"io"
+	"testing"
+
+	"maelraft/internal/capture"
+	"maelraft/kv"
+	"maelraft/raft/session"
+)
+
+type (
+	embeds          struct{ *kv.Store }
+	ownSnapshot     struct{ *kv.Store }
+	ownStream       struct{ *kv.Store }
+	reusesItsResult struct {
+		*kv.Store
+		buffer []byte
+	}
+)
+
+func (ownSnapshot) Snapshot() []byte                   { return nil }
+func (ownStream) CaptureStream() func(io.Writer) error { return nil }
+
+func (r reusesItsResult) Capture() func([]byte) []byte {
+	r.buffer[0]++
+	return func([]byte) []byte { return r.buffer }
+}
+
+func TestAMachineIsOursIfAllItsCapturesAre(t *testing.T) {
+	store := kv.New()
+	for m, want := range map[session.Inner[kv.Command, kv.Result]]bool{
+		store: true, embeds{store}: true,
+		ownSnapshot{store}: false, ownStream{store}: false, &reusesItsResult{Store: store}: false,
+	} {
+		wrapped, _ := session.New(m, nil, session.Limits{})
+		if capture.Of(m).IsOurs() != want || capture.Of(wrapped).IsOurs() != want {
+			t.Errorf("%T: want %t", m, want)
+		}
+	}
+}
+
+func TestACaptureEndsBeforeTheNextBegins(t *testing.T) {
+	source := capture.Of(reusesItsResult{buffer: []byte{0}})
+	for i, state := range []*capture.State{source.Begin(false), source.Begin(false)} {
+		if got, err := state.Append(nil); err != nil || int(got[0]) != i+1 {
+			t.Errorf("capture %d has %v: %v", i+1, got, err)
+		}
+	}
+	if source.Alive() != nil {
+		t.Error("a capture is still alive")
+	}
+}

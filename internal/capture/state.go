@@ -1,0 +1,145 @@
+package capture
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"sync/atomic"
+)
+
+// errExited stays the error of a capture whose function calls runtime.Goexit.
+var errExited = errors.New("the function of the capture has not returned")
+
+// State is a captured state. One goroutine reads it once, with Append or Write. Any other may call
+// Detach and Ended.
+type State struct {
+	source *Source
+	isOurs bool
+
+	// The first goroutine to claim the capture calls the machine's function, and then closes ended.
+	// The others use the fields below only after that.
+	claimed atomic.Bool
+	ended   chan struct{}
+
+	// One of these has the state: a function of the machine, or a copy.
+	stream   func(io.Writer) error
+	appendTo func([]byte) []byte
+	spill    *spill
+	bytes    []byte
+	err      error
+}
+
+// Err returns the error of a capture that has failed at once. It must be called right after Begin.
+// The other methods repeat that error.
+func (c *State) Err() error { return c.err }
+
+// Ended is closed when a capture that Source.Alive has returned is no longer alive.
+func (c *State) Ended() <-chan struct{} { return c.ended }
+
+// claim calls serialize unless the capture has been claimed, and reports whether it did. In both
+// cases the capture has ended afterward.
+func (c *State) claim(serialize func()) bool {
+	if c.claimed.Swap(true) {
+		<-c.ended
+		return false
+	}
+	defer close(c.ended)
+	defer c.source.alive.CompareAndSwap(c, nil)
+	serialize()
+	return true
+}
+
+// Detach ends the capture: it waits for a reader that has begun, or else copies the state for it.
+func (c *State) Detach() { c.claim(func() { c.keep(io.Discard) }) }
+
+// keepAndMeasure detaches the capture, and returns the number of its bytes.
+func (c *State) keepAndMeasure(probed io.Writer) (int64, error) {
+	c.claim(func() { c.keep(probed) })
+	if c.spill != nil {
+		return c.spill.size, c.err
+	}
+	return int64(len(c.bytes)), c.err
+}
+
+// keep replaces the machine's function by a copy of its bytes.
+func (c *State) keep(probed io.Writer) {
+	stream, appendTo := c.stream, c.appendTo
+	c.stream, c.appendTo = nil, nil
+	switch {
+	case stream != nil:
+		c.spill, c.err = &spill{dir: c.source.Dir}, errExited
+		if c.err = c.callStream(stream, &Writer{To: probing{c.spill, probed}}); c.err != nil {
+			c.spill.close()
+		}
+	case appendTo != nil:
+		c.err = errExited
+		c.bytes, c.err = c.callAppend(appendTo, nil)
+	}
+}
+
+// Append appends a state that was captured without streaming. The caller owns the result.
+func (c *State) Append(to []byte) (state []byte, err error) {
+	read := func() {
+		switch {
+		case c.err != nil:
+			err = c.err
+		case c.appendTo != nil:
+			state, err = c.callAppend(c.appendTo, to)
+		case to == nil:
+			state = c.bytes
+		default:
+			state = append(to, c.bytes...)
+		}
+	}
+	if !c.claim(read) {
+		read()
+	}
+	return state, err
+}
+
+// Write writes the state. Its error is w.Err, or else that of the machine.
+func (c *State) Write(w *Writer) (err error) {
+	var isWritten bool
+	c.claim(func() {
+		if isWritten = c.stream != nil; isWritten {
+			err = c.callStream(c.stream, w)
+		} else {
+			c.keep(w)
+		}
+	})
+	switch {
+	case isWritten:
+	case c.err != nil:
+		err = c.err
+	case c.spill != nil:
+		err = c.spill.drain(w)
+	default:
+		_, err = w.Write(c.bytes)
+	}
+	return err
+}
+
+func (c *State) callStream(stream func(io.Writer) error, w *Writer) error {
+	before := w.Bytes
+	if err := w.receive(stream); err != nil {
+		return err
+	}
+	return c.checkSize(w.Bytes - before)
+}
+
+func (c *State) callAppend(appendTo func([]byte) []byte, to []byte) (state []byte, err error) {
+	if err := try(func() { state = appendTo(to) }); err != nil {
+		return nil, err
+	}
+	if !c.isOurs {
+		state = bytes.Clone(state) // the next capture may reuse it
+	}
+	return state, c.checkSize(int64(len(state) - len(to)))
+}
+
+func (c *State) checkSize(size int64) error {
+	if size == 0 && c.source.CheckEmpty != nil {
+		return c.source.CheckEmpty()
+	}
+	return nil
+}
