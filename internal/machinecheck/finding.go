@@ -33,9 +33,8 @@ const (
 	causeSnapshotWrites = "Snapshot changes the state: the other copy took no snapshots."
 	causeSnapshotVaries = "Snapshot gives other bytes for the same state, for example in the\n" +
 		"order of a map."
-	causeSnapshotAliased = "Snapshot returns memory that the machine goes on using. Copy it."
-	causeEmpty           = "Snapshot drops an error. A new machine's snapshot is not empty, so\n" +
-		"a node takes this one for a failure."
+	causeEmpty = "Restore rejects zero bytes, so a node takes this snapshot for a\n" +
+		"failure. Snapshot may have dropped an error."
 	causeForgets = "Snapshot or Restore omits a part of the state, such as an unexported\n" +
 		"field: the other copy was restored from a snapshot."
 	causeMerges = " keeps a part of the old state: the other copy had one.\n" +

@@ -21,11 +21,12 @@ type observation struct {
 type replica[C, R any] struct {
 	*pass[C, R]
 	variant[C, R]
-	machine  Machine[C, R]
-	position int
-	calling  string        // the subject's function that was called last
-	seen     []observation // by position
-	deferred []func()      // checks to run after the last request
+	machine       Machine[C, R]
+	position      int
+	calling       string        // the subject's function that was called last
+	seen          []observation // by position
+	finishCapture func()        // of the one that is alive, or nil
+	deferred      []func()      // checks to run after the last request
 }
 
 // run executes all requests, and compares the copy with the first one, if there is one yet.
@@ -102,6 +103,10 @@ func resultText(result any) string {
 }
 
 func (r *replica[C, R]) snapshot() []byte {
+	if finish := r.finishCapture; finish != nil {
+		r.finishCapture = nil
+		finish()
+	}
 	r.calling = "Snapshot"
 	return r.machine.Snapshot()
 }
@@ -122,16 +127,16 @@ func (r *replica[C, R]) observe(o observation) {
 }
 
 func (r *replica[C, R]) recordSnapshot(o observation) {
-	snapshot := r.snapshot()
-	o.snapshot = string(snapshot)
+	o.snapshot = string(r.snapshot())
 	r.seen = append(r.seen, o)
-	if o.snapshot == "" && r.seen[0].snapshot != "" {
-		panic(r.finding("Snapshot returns no bytes", causeEmpty))
+	if o.snapshot == "" {
+		r.later(func() {
+			r.renew()
+			if r.calling = "Restore"; r.machine.Restore([]byte{}) != nil {
+				panic(r.finding("Snapshot returns no bytes", causeEmpty))
+			}
+		})
 	}
-	r.later(func() { // a node stores the bytes while Apply continues
-		r.requireEqual("later calls change the snapshot", causeSnapshotAliased,
-			side{"as returned", o.snapshot}, side{"later", string(snapshot)})
-	})
 	if r.position == 0 {
 		r.later(func() {
 			r.renew()

@@ -40,7 +40,7 @@ func (p *pass[C, R]) variants() [][]variant[C, R] {
 		{{cause: causeQuery, skipsReads: true}},
 	}
 	groups = append(groups, p.restoring(restoreBytes[C, R], "Restore", causeForgets)...)
-	groups = append(groups, p.restoringOnce(causeKeepsBytes, (*replica[C, R]).restoreAndClear))
+	groups = append(groups, p.atOnePosition(causeKeepsBytes, (*replica[C, R]).restoreAndClear))
 
 	machine := p.New()
 	if _, ok := driver.Optional[driver.Capturer](machine); ok {
@@ -156,8 +156,8 @@ func (p *pass[C, R]) restoring(
 	}
 	merges := method + causeMerges
 	return [][]variant[C, R]{
-		append(p.restoringOnce(cause, restart), p.restored(cause, restart)),
-		slices.Concat(p.restoringOnce(merges, farAhead), p.restoringOnce(merges, behind),
+		append(p.atOnePosition(cause, restart), p.restored(cause, restart)),
+		slices.Concat(p.atOnePosition(merges, farAhead), p.atOnePosition(merges, behind),
 			[]variant[C, R]{p.restored(merges, oneAhead)}),
 	}
 }
@@ -167,9 +167,9 @@ func (p *pass[C, R]) restored(cause string, restore func(*replica[C, R])) varian
 	return variant[C, R]{cause: cause, then: restore, comparesReads: p.ownsClock}
 }
 
-// restoringOnce returns copies that call restore at one position each. One does so at the start.
-func (p *pass[C, R]) restoringOnce(
-	cause string, restore func(*replica[C, R]),
+// atOnePosition returns copies that call then at one position each. One does so at the start.
+func (p *pass[C, R]) atOnePosition(
+	cause string, then func(*replica[C, R]),
 ) (variants []variant[C, R]) {
 	positions := []int{0}
 	for _, i := range p.random.Perm(len(p.order))[:min(len(p.order), p.copies(restoredRequests))] {
@@ -178,7 +178,7 @@ func (p *pass[C, R]) restoringOnce(
 	for _, position := range positions {
 		variants = append(variants, p.restored(cause, func(r *replica[C, R]) {
 			if r.position == position {
-				restore(r)
+				then(r)
 			}
 		}))
 	}
@@ -206,23 +206,34 @@ func captureStream[C, R any](r *replica[C, R]) func(io.Writer) error {
 	return r.machine.(driver.Streamer).CaptureStream()
 }
 
-// capturing returns a copy that captures its state twice at each position. It serializes one
-// capture at once, and the other after the last request.
+// capturing returns copies that capture their state. The first serializes each capture at once, and
+// the others after the next or the last request. As in a node, no other capture or snapshot begins
+// meanwhile.
 func (p *pass[C, R]) capturing(method string, capture captureFunc[C, R]) []variant[C, R] {
-	then := func(r *replica[C, R]) {
-		check := func(write func(io.Writer) error, cause string) {
+	begin := func(r *replica[C, R], cause string) (finish func()) {
+		r.calling = method
+		write, want := capture(r), r.want[r.position].snapshot
+		return func() {
 			var got bytes.Buffer
 			r.calling = method
 			if err := write(&got); err != nil {
 				panic(r.finding(method+" fails", "", clip(err.Error())))
 			}
 			r.requireEqual(method+" disagrees with Snapshot", cause,
-				side{"Snapshot", r.want[r.position].snapshot}, side{method, got.String()})
+				side{"Snapshot", want}, side{method, got.String()})
 		}
-		r.calling = method
-		first, second := capture(r), capture(r)
-		check(first, causeCaptureEncoding)
-		r.later(func() { check(second, causeCaptureAliased) })
 	}
-	return []variant[C, R]{{cause: method + " changes the state.", then: then}}
+	cause := method + " changes the state."
+	atOnce := func(r *replica[C, R]) { begin(r, causeCaptureEncoding)() }
+	untilSnapshot := func(r *replica[C, R]) {
+		if r.position < len(r.order) {
+			r.finishCapture = begin(r, causeCaptureAliased)
+		}
+	}
+	variants := []variant[C, R]{{cause: cause, then: atOnce}, {cause: cause, then: untilSnapshot}}
+	for _, once := range p.atOnePosition(cause, untilSnapshot) {
+		once.skipsSnapshots, once.comparesReads = true, false
+		variants = append(variants, once)
+	}
+	return variants
 }

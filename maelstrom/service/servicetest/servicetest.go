@@ -22,7 +22,7 @@ const shuffles = 3
 //   - an Apply that panics, or depends on the order of a map, the clock, random numbers or a
 //     variable outside the machine;
 //   - a Query or Snapshot that panics or changes the state;
-//   - a Snapshot that omits state, is empty, or gives other bytes for an equal state;
+//   - a Snapshot that omits state, is rejected by Restore, or gives other bytes for an equal state;
 //   - a Restore that keeps a part of the old state, or the bytes that it was given;
 //   - a driver.Capturer or driver.Streamer that disagrees with Snapshot, or shows later writes.
 //

@@ -185,10 +185,6 @@ func TestSnapshotIsWrong(t *testing.T) {
 		{"map order", with(hooks{snapshot: func(p *pool) []byte {
 			return marshal(slices.Collect(maps.Keys(p.Items)))
 		}}), []string{"other bytes for the same state"}},
-		{"reused buffer", with(hooks{snapshot: func(p *pool) []byte {
-			p.raw = append(slices.Grow(p.raw[:0], 100), marshal(p)...)
-			return p.raw
-		}}), []string{"later calls change the snapshot"}},
 		{"changes the state", with(hooks{
 			snapshot: func(p *pool) []byte { p.hidden = 1; return marshal(p) },
 			apply:    func(p *pool, _ command, r *result) { r.N = p.hidden },
@@ -393,6 +389,20 @@ func TestCorrectServicesPass(t *testing.T) {
 			return func(to []byte) []byte { return append(to, marshal(frozen)...) }
 		}),
 		"streams": withStream(freezeCopy, restoreAll),
+		"Snapshot reuses a buffer": with(hooks{snapshot: func(p *pool) []byte {
+			p.raw = append(slices.Grow(p.raw[:0], 100), marshal(p)...)
+			return p.raw
+		}}),
+		"Capture reuses a buffer": withCapture(func(p *pool) func([]byte) []byte {
+			p.raw = append(p.raw[:0], marshal(p)...)
+			return func(to []byte) []byte { return append(to, p.raw...) }
+		}),
+		"zero bytes are a state": with(hooks{
+			new:      func(p *pool) { p.Count = 1 },
+			apply:    func(p *pool, _ command, _ *result) { p.Count = 0; clear(p.Items) },
+			snapshot: func(p *pool) []byte { return make([]byte, p.Count) },
+			restore:  func(p *pool, b []byte) error { p.Count = int64(len(b)); return nil },
+		}),
 	} {
 		t.Run(name, func(t *testing.T) { Check(t, s, requests...) })
 	}
