@@ -71,7 +71,8 @@ func (a app) start(c backend.Cluster, counter *drops.Counter, log *slog.Logger) 
 	}
 	n, err := overlay.New(node.Config{
 		Cluster: c, Service: a.service, Settings: settings, Storage: storage, Drops: counter, Log: log,
-		SkipEntries: skip,
+		SkipEntries:   skip,
+		ClientTimeout: milliseconds(a.ClientTimeout),
 	}, overlay.Options{
 		Copies: a.Copies, ClientTimeout: milliseconds(a.ClientTimeout), QueuedRequests: !a.Prompt,
 	})

@@ -14,7 +14,7 @@ type StatusCommand struct {
 	Addresses []string `arg:"" help:"Address of a node, as serve prints it, or of several. The other members are found from there."`
 	TLS       string   `name:"tls" help:"Directory made by the command certs, for a client certificate." placeholder:"DIR"`
 	JSON      bool     `name:"json" help:"Print JSON in place of the table."`
-	Compare   bool     `help:"Compare the members' states now. The leader also does so regularly, and status shows the last result."`
+	Compare   bool     `help:"Compare the members' states now. Each member's requests wait for its snapshot. The leader also compares regularly if that is quick, and status shows the last result."`
 }
 
 // Run prints the members of a cluster. The exit code is 1 if anything is wrong, and otherwise 2 if

@@ -33,12 +33,37 @@ type Comparison struct {
 type Compared struct {
 	Name    string  `json:"name"`
 	ID      string  `json:"id"`
+	Run     uint64  `json:"run"` // it grows with each start of the member; 0 if unknown
 	Verdict Verdict `json:"verdict"`
 	Hash    string  `json:"hash"`   // empty if the member has given none
 	Reason  string  `json:"reason"` // for Unknown, or a limit of Same
 	// Remedy is set for Differs, and for Unknown if the state may differ and another comparison
 	// will not tell.
 	Remedy string `json:"remedy"`
+}
+
+// Add adds a member to a comparison that has begun with the verdict Same.
+func (c *Comparison) Add(m Compared) {
+	if m.Verdict != Same && c.Verdict != Differs {
+		c.Verdict = m.Verdict
+	}
+	c.Members = append(c.Members, m)
+}
+
+// WithoutRestarted returns a copy that has no verdict on the members that have restarted since
+// their hash: the new process has built its state anew. c may be nil.
+func (c *Comparison) WithoutRestarted(hasRestarted func(Compared) bool) *Comparison {
+	if c == nil {
+		return nil
+	}
+	current := &Comparison{Index: c.Index, Age: c.Age, Verdict: Same}
+	for _, m := range c.Members {
+		if m.Hash != "" && hasRestarted(m) {
+			m = Compared{Name: m.Name, ID: m.ID, Verdict: Unknown, Reason: "restarted since"}
+		}
+		current.Add(m)
+	}
+	return current
 }
 
 // With returns the names of the members that have a verdict. c may be nil.

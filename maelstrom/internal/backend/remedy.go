@@ -37,3 +37,11 @@ func (s Status) DescribeFailure() string {
 	}
 	return text
 }
+
+// DescribeHang says which call of the service hangs and what to do, or returns "" if none does.
+func (s Status) DescribeHang() string {
+	if s.Hung == "" {
+		return ""
+	}
+	return "the service hangs: " + s.Hung + ". " + s.Remedy
+}

@@ -12,16 +12,27 @@ type Status struct {
 	Last          uint64
 	LastTerm      uint64 `json:"last_term"`
 	Applied       uint64
-	DataBytes     int64  `json:"data_bytes"`
-	StateBytes    *int64 `json:"state_bytes"`
-	StateLimit    *int64 `json:"state_limit_bytes"`
-	AtLimit       bool   `json:"at_limit"`
-	SnapshotError string `json:"snapshot_error"`
+	Executed      *uint64 // nil in earlier releases
+	DataBytes     int64   `json:"data_bytes"`
+	StateBytes    *int64  `json:"state_bytes"`
+	StateLimit    *int64  `json:"state_limit_bytes"`
+	AtLimit       bool    `json:"at_limit"`
+	SnapshotError string  `json:"snapshot_error"`
 	Failed        bool
 	Failure       string // why; empty in earlier releases
-	Remedy        string // what to do about that; empty in earlier releases
+	Hung          string // the call of the service that has not returned
+	Remedy        string // what to do about either; empty in earlier releases
 	Full          bool
 	Disk          *Disk          // nil without a problem, and in earlier releases
 	Configuration *Configuration // nil if the node reports none
 	Comparison    *Comparison    // nil unless the node has led the last one
+	ComparedRun   *uint64        `json:"compared_run"` // 0 until this run gives a hash; nil in earlier releases
+}
+
+// HasRestartedSince reports whether the node is known not to be the process that was compared.
+func (s Status) HasRestartedSince(m Compared) bool {
+	if s.ComparedRun == nil {
+		return false
+	}
+	return *s.ComparedRun == 0 || m.Run != 0 && m.Run < *s.ComparedRun
 }

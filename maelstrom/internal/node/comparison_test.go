@@ -12,6 +12,7 @@ import (
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/maelstrom/service"
 	"maelraft/raft"
 )
 
@@ -20,8 +21,8 @@ type flawed struct {
 	counter
 	inState, inResult int // added by each Apply
 	fails             bool
-	oddSnapshot       int // the number of the one that has other bytes
-	snapshots         int
+	oddSnapshot       int          // the number of the one that has other bytes
+	snapshots, takes  atomic.Int64 // their number, and the time for each
 }
 
 func (f *flawed) Apply(a addition) addition {
@@ -32,7 +33,8 @@ func (f *flawed) Snapshot() []byte {
 	if f.fails && f.sum > 0 {
 		panic("no bytes")
 	}
-	if f.snapshots++; f.snapshots == f.oddSnapshot {
+	time.Sleep(time.Duration(f.takes.Load()))
+	if int(f.snapshots.Add(1)) == f.oddSnapshot {
 		return append(f.counter.Snapshot(), ' ')
 	}
 	return f.counter.Snapshot()
@@ -41,18 +43,23 @@ func (f *flawed) Snapshot() []byte {
 // servedNodes is three nodes behind a dynamic front end, with links that keep their order. n1 is
 // the first leader.
 type servedNodes struct {
-	t        *testing.T
-	storages map[string]*memory
-	nodes    sync.Map // of *Node, by name
-	earlier  atomic.Bool
-	requests atomic.Int64
+	t         *testing.T
+	configure func(*Config) // sets the storage, and may change the rest
+	nodes     sync.Map      // of *Node, by name
+	earlier   atomic.Bool
+	requests  atomic.Int64
 }
 
-func newServedNodes(t *testing.T, n3 *flawed) *servedNodes {
-	c := &servedNodes{t: t, storages: map[string]*memory{"n1": {}, "n2": {}, "n3": {}}}
-	c.start("n1", &flawed{})
-	c.start("n2", &flawed{})
-	c.start("n3", n3)
+// newServedNodes starts a node for each machine.
+func newServedNodes(t *testing.T, snapshotEntries int, machines ...*flawed) *servedNodes {
+	t.Cleanup(func() { time.Sleep(time.Second) }) // the links end after their last delay
+	storages := map[string]*memory{"n1": {}, "n2": {}, "n3": {}}
+	c := &servedNodes{t: t, configure: func(cfg *Config) {
+		cfg.Storage, cfg.Settings.SnapshotEntries = storages[cfg.ID], snapshotEntries
+	}}
+	for i, m := range machines {
+		c.start(three[i], m)
+	}
 	time.Sleep(time.Second)
 	return c
 }
@@ -64,14 +71,17 @@ func (c *servedNodes) node(name string) *Node {
 }
 
 // start starts or restarts a node.
-func (c *servedNodes) start(name string, machine *flawed) {
+func (c *servedNodes) start(name string, machine *flawed) { c.run(name, counterService(machine)) }
+
+func (c *servedNodes) run(name string, s service.Service[addition, addition]) {
 	if old := c.node(name); old != nil {
 		_ = old.Close()
 	}
-	n := newTestNode(c.t, name, counterService(machine), func(cfg *Config) {
-		cfg.Send, cfg.Storage = c.linksOf(name), c.storages[name]
+	n := newTestNode(c.t, name, s, func(cfg *Config) {
+		cfg.Send, cfg.Settings.Members = c.linksOf(name), []raft.NodeID{"n1", "n2", "n3"}
 		cfg.MembersChanged = func(backend.Position, []backend.Member) {}
-		cfg.Settings.Members, cfg.Settings.SnapshotEntries = []raft.NodeID{"n1", "n2", "n3"}, 5
+		cfg.Settings.MinElectionTimeout = 240 * time.Millisecond // heartbeats are most of the work
+		c.configure(cfg)
 	})
 	c.nodes.Store(name, n)
 	n.Start()
@@ -136,8 +146,7 @@ func (c *servedNodes) want(want string) {
 // inServedNodes runs a test with some writes behind it.
 func inServedNodes(t *testing.T, n3 *flawed, test func(*servedNodes)) {
 	synctest.Test(t, func(t *testing.T) {
-		t.Cleanup(func() { time.Sleep(time.Second) }) // the links end after their last delay
-		c := newServedNodes(t, n3)
+		c := newServedNodes(t, 5, &flawed{}, &flawed{}, n3)
 		c.add(12)
 		test(c)
 	})
@@ -235,6 +244,7 @@ func TestLeaderComparesByItself(t *testing.T) {
 func FuzzHashMessages(f *testing.F) {
 	f.Add(`{"type":"proxy","number":1,"hash":{"index":0,"thorough":true,"after":3}}`)
 	f.Add(`{"type":"proxy_ok","number":1,"hash":{"hash":"ab","took_ns":-1}}`)
+	f.Add(`{"type":"proxy","number":1,"hash":{"poll":true}}`)
 	f.Add(`{"type":"proxy_ok","number":1,"hash":null}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		if body, err := jsonl.ParseObject([]byte(text)); err == nil {

@@ -13,6 +13,8 @@ import (
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/service"
+	"maelraft/raft"
+	"maelraft/raft/driver"
 	"maelraft/raft/session"
 )
 
@@ -66,11 +68,14 @@ func (s *executor[C, R]) barrier(r *request, done func(outcome)) {
 
 func (s *executor[C, R]) read(r *request, query session.Command[C], done func(outcome)) {
 	s.raft.Query(query, r.timeLeft(), func(res result, err error) {
-		if err != nil {
+		switch {
+		case errors.Is(err, driver.ErrPanic) && errors.Is(err, raft.ErrUnknown):
+			done(rejected(official.Crash, "the service has failed to answer: "+err.Error()))
+		case err != nil:
 			done(failed(err))
-			return
+		default:
+			done(outcome{reply: replyTo(r, res.read)})
 		}
-		done(outcome{reply: replyTo(r, res.read)})
 	})
 }
 

@@ -6,7 +6,9 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
+	"sync/atomic"
 
 	"maelraft/maelstrom/internal/node/compare"
 	"maelraft/raft"
@@ -15,25 +17,55 @@ import (
 
 // This file is a member's side of a comparison: it hashes the state.
 
-var errUnstable = errors.New("two captures of one state differ")
+var (
+	errUnstable  = errors.New("two captures of one state differ")
+	errCapturing = errors.New("busy with a snapshot or a backup")
+)
 
-// hash answers a request for the hash of this node's state. It does not block.
+// hasher is what a member remembers of its hashes.
+type hasher struct {
+	firstSnapshot raft.Index    // the one from which the node has started
+	busy          atomic.Bool   // the node is hashing its state
+	unstable      atomic.Bool   // it has seen errUnstable
+	comparedRun   atomic.Uint64 // see status
+}
+
+// hash answers a request of a comparison. It does not block.
 func (n *Node) hash(r compare.Request, done func(compare.Answer)) {
-	if n.unstable.Load() { // another attempt could give equal bytes by chance
-		done(compare.Answer{Unstable: true})
-		return
-	}
-	if !n.hashing.CompareAndSwap(false, true) { // each capture may hold a copy of the state
-		done(compare.Answer{Error: "busy with an earlier comparison"})
-		return
-	}
-	n.replica.hash(r, func(h driver.StateHash, err error) {
-		a := answerFor(r, h, err)
-		n.comparer.Rest(h.Took)
-		n.unstable.Store(a.Unstable)
-		n.hashing.Store(false)
+	answer := func(a compare.Answer) {
+		a.Condition = n.condition()
 		done(a)
-	})
+	}
+	switch {
+	case r.Poll, n.hasher.unstable.Load(): // another attempt could give equal bytes by chance
+		answer(compare.Answer{})
+	case !n.hasher.busy.CompareAndSwap(false, true): // each capture may hold a copy of the state
+		answer(compare.Answer{Error: "busy with an earlier comparison"})
+	default:
+		n.replica.hash(r, func(h driver.StateHash, err error) {
+			if err == nil {
+				n.hasher.comparedRun.Store(n.run)
+			}
+			n.comparer.Rest(h.Took)
+			n.hasher.unstable.Store(errors.Is(err, errUnstable))
+			n.hasher.busy.Store(false)
+			answer(answerFor(r, h, err))
+		})
+	}
+}
+
+// condition tells the leader what a hash would cost. It does not call the state machine.
+func (n *Node) condition() compare.Condition {
+	c := compare.Condition{
+		Run: n.run, Busy: n.hasher.busy.Load(), Unstable: n.hasher.unstable.Load(),
+	}
+	if n.source.IsOurs() {
+		return c // its captures take constant time
+	}
+	c.MayBlock, c.Blocked, c.Exclusive = true, n.source.Blocked(), n.source.IsExclusive()
+	c.SnapshotsOff = n.source.SnapshotsAreOff(n.cfg.Settings.SnapshotEntries) &&
+		n.Status().Snapshot == n.hasher.firstSnapshot
+	return c
 }
 
 func answerFor(r compare.Request, h driver.StateHash, err error) compare.Answer {
@@ -45,10 +77,10 @@ func answerFor(r compare.Request, h driver.StateHash, err error) compare.Answer 
 		a.Error = "too far behind"
 	case errors.Is(err, driver.ErrStopped):
 		a.Error = "shutting down"
-	case errors.Is(err, errUnstable):
-		a.Unstable = true
+	case errors.Is(err, errCapturing):
+		a.Error, a.Late = err.Error(), true
 	case errors.Is(err, driver.ErrSnapshot):
-		a.Error = "Snapshot fails" // its status has the cause
+		a.Error = compare.SnapshotFails // its status has the cause
 	case err != nil:
 		a.Error = err.Error()
 	case r.Thorough && a.Restored > r.After:
@@ -62,19 +94,40 @@ func answerFor(r compare.Request, h driver.StateHash, err error) compare.Answer 
 }
 
 func (s *serviceReplica[C, R]) hash(r compare.Request, done func(driver.StateHash, error)) {
-	if !r.Thorough {
-		s.Hash(raft.Index(r.Index), compare.ReachTimeout, done)
-		return
-	}
-	m, after := s.Machine.(*machine[C, R]), raft.Index(r.After)
-	capture := func() func(io.Writer) error {
-		captures := make([]func(io.Writer) error, min(max(r.Captures, 2), compare.MaxCaptures))
-		for i := range captures {
-			captures[i] = m.CaptureAfter(after)
-		}
-		return func(w io.Writer) error { return writeIfEqual(w, captures) }
-	}
+	m := s.Machine.(*machine[C, R])
+	capture := func() func(io.Writer) error { return m.captureFor(r) }
 	s.HashWith(capture, raft.Index(r.Index), compare.ReachTimeout, done)
+}
+
+// captureFor captures the state for a comparison, unless requests would have to wait for another
+// capture.
+func (m *machine[C, R]) captureFor(r compare.Request) func(io.Writer) error {
+	if alive := m.service.source.Alive(); alive != nil {
+		return func(io.Writer) error {
+			alive.Detach() // so that the leader's next attempt finds it ended
+			return errCapturing
+		}
+	}
+	if !r.Thorough {
+		return blamingService(m.CaptureStream())
+	}
+	captures := make([]func(io.Writer) error, min(max(r.Captures, 2), compare.MaxCaptures))
+	for i := range captures {
+		captures[i] = blamingService(m.CaptureAfter(raft.Index(r.After)))
+	}
+	return func(w io.Writer) error { return writeIfEqual(w, captures) }
+}
+
+// blamingService makes the errors of a capture match driver.ErrSnapshot, so that the node's status
+// shows them. A hash takes any bytes until the node stops.
+func blamingService(write func(io.Writer) error) func(io.Writer) error {
+	return func(w io.Writer) error {
+		err := write(w)
+		if err == nil || errors.Is(err, driver.ErrStopped) {
+			return err
+		}
+		return fmt.Errorf("%w: %w", driver.ErrSnapshot, err)
+	}
 }
 
 // writeIfEqual writes several captures of one state. It fails if their bytes differ.

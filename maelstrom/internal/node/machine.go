@@ -2,7 +2,10 @@ package node
 
 import (
 	"io"
+	"sync"
+	"sync/atomic"
 
+	"maelraft/internal/capture"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
@@ -35,17 +38,13 @@ func newMachine[C, R any](
 	state := s.New()
 	storing := &storingResults[C, R]{Machine: state, store: store}
 	storing.hasDefaultDigest = s.Digest == nil
-	storing.capturer, _ = driver.Optional[driver.Capturer](state)
+	storing.initSource(s.New)
 	storing.format2, _ = driver.Optional[session.Format2Inner[C, R]](state)
 	if storing.hasDefaultDigest {
 		s.Digest = digest[C]
 	}
-	var inner session.Inner[C, storedResult] = storing
-	if streamer, ok := driver.Optional[driver.Streamer](state); ok {
-		inner = streaming[C, R]{storing, streamer}
-	}
 	limits := session.Limits{ResultBytes: maxResultBytes, RequireSeen: true}
-	sessions, err := session.New(inner, s.Digest, limits)
+	sessions, err := session.New[C, storedResult](storing, s.Digest, limits)
 	query := func(op C) backend.Reply { return reply(op, state.Query(op)) }
 	size := &stateSize{}
 	size.watch(state)
@@ -58,8 +57,28 @@ func (m *machine[C, R]) Apply(index raft.Index, c session.Command[C]) result {
 		return result{}
 	}
 	write := m.Machine.Apply(index, c)
-	m.size.update()
+	m.noteChange()
 	return result{write: write}
+}
+
+// Restore implements driver.StateMachine.
+func (m *machine[C, R]) Restore(state []byte) error {
+	defer m.noteChange()
+	return m.Machine.Restore(state)
+}
+
+// RestoreStream implements driver.Streamer.
+func (m *machine[C, R]) RestoreStream(r io.Reader) error {
+	defer m.noteChange()
+	return m.Machine.RestoreStream(r)
+}
+
+// noteChange follows each call that may have changed the state.
+func (m *machine[C, R]) noteChange() {
+	m.size.update()
+	if !m.service.hasChanged.Load() { // a store would take longer
+		m.service.hasChanged.Store(true)
+	}
 }
 
 // Skip implements driver.Skipper. The sessions then answer each retry of the command, also one that
@@ -93,10 +112,10 @@ type storingResults[C, R any] struct {
 	service.Machine[C, R]
 	store            func(R) storedResult
 	hasDefaultDigest bool
-	skipping         bool // Apply returns the result skipped, and does not call the Machine
-	// These are the Machine, or nil if driver.Optional does not allow that.
-	capturer driver.Capturer
-	format2  session.Format2Inner[C, R]
+	skipping         bool                       // Apply returns the result skipped, and does not call the Machine
+	format2          session.Format2Inner[C, R] // the Machine, or nil if driver.Optional does not allow that
+	source           *capture.Source            // of the Machine
+	hasChanged       atomic.Bool                // by a command or a restore
 }
 
 // HadDigest implements session.DigestMatcher.
@@ -131,23 +150,20 @@ func (m *storingResults[C, R]) DigestFormat2(op C) uint64 {
 	return 0
 }
 
-// Capture implements driver.Capturer, in the background if the service's machine can.
-func (m *storingResults[C, R]) Capture() func(to []byte) []byte {
-	if m.capturer != nil {
-		return m.capturer.Capture()
+// AdaptedSource implements capture.Adapter.
+func (m *storingResults[C, R]) AdaptedSource() *capture.Source { return m.source }
+
+// initSource makes a source that accepts zero bytes if a new machine restores them. It makes at
+// most one such machine, and none for the initial state, which has nothing to lose.
+func (m *storingResults[C, R]) initSource(newMachine func() service.Machine[C, R]) {
+	m.source = capture.Of(m.Machine)
+	restoreEmpty := sync.OnceValue(func() error {
+		return m.source.RestoreEmpty(func() capture.Machine { return newMachine() })
+	})
+	m.source.CheckEmpty = func() error {
+		if m.hasChanged.Load() {
+			return restoreEmpty()
+		}
+		return nil
 	}
-	state := m.Snapshot()
-	return func(to []byte) []byte { return append(to, state...) }
 }
-
-// streaming is storingResults for a service's machine that streams its snapshots.
-type streaming[C, R any] struct {
-	*storingResults[C, R]
-	streamer driver.Streamer // not embedded, or driver.Optional would refuse its methods
-}
-
-// CaptureStream implements driver.Streamer.
-func (m streaming[C, R]) CaptureStream() func(io.Writer) error { return m.streamer.CaptureStream() }
-
-// RestoreStream implements driver.Streamer.
-func (m streaming[C, R]) RestoreStream(r io.Reader) error { return m.streamer.RestoreStream(r) }

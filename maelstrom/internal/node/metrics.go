@@ -65,7 +65,7 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 	gauge(termDesc, float64(s.Term))
 	gauge(lastDesc, float64(s.Last))
 	gauge(commitDesc, float64(s.Commit))
-	gauge(appliedDesc, float64(s.Applied))
+	gauge(appliedDesc, float64(s.Executed))
 	gauge(snapshotDesc, float64(s.Snapshot))
 	gauge(entriesDesc, float64(s.Last-raftStatus.Base))
 	gauge(inFlightDesc, float64(raftStatus.Requests))

@@ -16,11 +16,11 @@ import (
 	"io"
 	"log/slog"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"maelraft/internal/capture"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/backend/drops"
 	"maelraft/maelstrom/internal/node/compare"
@@ -28,8 +28,9 @@ import (
 	"maelraft/raft/driver"
 )
 
-// drainTimeout limits a graceful shutdown. Process managers usually wait ten seconds.
-const drainTimeout = 5 * time.Second
+// drainTimeout limits a graceful shutdown, and stopTimeout the wait for a service that hangs.
+// Process managers usually wait ten seconds.
+const drainTimeout, stopTimeout = 5 * time.Second, 4 * time.Second
 
 // Config is what a Node is made of.
 type Config struct {
@@ -40,6 +41,8 @@ type Config struct {
 	Storage Storage
 	// SkipEntries is driver.Options.SkipEntries.
 	SkipEntries []raft.Index
+	// ClientTimeout is how long clients wait for a reply; 0 selects the default for requests.
+	ClientTimeout time.Duration
 	// SendRaft, if set, takes the Raft messages in place of Send. It must not block.
 	SendRaft func([]raft.Message)
 	Drops    *drops.Counter
@@ -52,7 +55,8 @@ type Node struct {
 	roster  roster
 	replica replica
 	size    *stateSize
-	run     uint64 // the number of this run; greater than all earlier ones with the same data
+	source  *capture.Source // of the service's machine
+	run     uint64          // the number of this run; greater than all earlier ones with the same data
 	proxy   proxy
 	watcher sync.WaitGroup // of logFailure and the regular comparisons
 
@@ -61,8 +65,7 @@ type Node struct {
 
 	comparer     *compare.Comparer
 	hashRequests hashRequests
-	hashing      atomic.Bool // this node is hashing its state
-	unstable     atomic.Bool // it has seen errUnstable
+	hasher       hasher
 
 	mu       sync.Mutex
 	draining bool
@@ -91,7 +94,9 @@ func New(cfg Config) (*Node, error) {
 	n.open, n.endOpen = context.WithCancel(context.Background())
 	n.proxy.init(n)
 	n.hashRequests.init(n)
-	n.comparer = compare.New(&n.hashRequests, string(cfg.Settings.ID), cfg.Log)
+	n.hasher.firstSnapshot = n.Status().Snapshot
+	timeout := cmp.Or(cfg.ClientTimeout, defaultTimeout)
+	n.comparer = compare.New(&n.hashRequests, string(cfg.Settings.ID), timeout, cfg.Log)
 	n.reportMembers()
 	return n, nil
 }
@@ -158,12 +163,15 @@ func (n *Node) Drain() {
 // Close implements backend.Backend. It returns an error if the node has failed at any time.
 func (n *Node) Close() error {
 	n.stopAccepting()
-	failure := n.failure() // Stop replaces it
-	n.replica.Stop()
+	failure := n.failure() // the stop replaces it
+	hung := n.stopReplica()
 	n.endOpen()
 	n.watcher.Wait()
-	n.size.stop()
 	n.proxy.close()
+	if hung != nil { // the driver still owns the storage, which is left as after a crash
+		return fmt.Errorf("the service hangs: %w. %s", hung, hungRemedy)
+	}
+	n.size.stop()
 	if err := n.cfg.Storage.Close(); err != nil && !errors.Is(failure, driver.ErrStorage) {
 		n.cfg.Log.Error("the data directory could not be closed", "error", err)
 		failure = cmp.Or(failure, fmt.Errorf("%w: close: %w", driver.ErrStorage, err))
@@ -172,6 +180,19 @@ func (n *Node) Close() error {
 		return fmt.Errorf("the node has failed: %w", n.withRemedy(failure))
 	}
 	return nil
+}
+
+// stopReplica stops the driver, or gives up and returns the call of the service that hangs.
+func (n *Node) stopReplica() (hung error) {
+	for hung == nil {
+		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+		err := n.replica.Shutdown(ctx)
+		if cancel(); err == nil {
+			return nil
+		}
+		hung = n.replica.Hung()
+	}
+	return hung
 }
 
 // Storage is the storage of a node. One that has a directory names it with a method Dir() string.

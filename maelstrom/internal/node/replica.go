@@ -23,7 +23,7 @@ type replica interface {
 
 	// The methods of driver.Driver:
 	Run(context.Context)
-	Stop()
+	Shutdown(context.Context) error
 	Receive(raft.Message)
 	Lost(raft.NodeID)
 	Hears(raft.NodeID)
@@ -34,6 +34,8 @@ type replica interface {
 	Full() bool
 	Trouble() driver.Trouble
 	SnapshotErr() error
+	Hung() error
+	Executed() raft.Index
 	Err() error
 	WaitForLeaderChange(context.Context, driver.Leadership) (driver.Leadership, error)
 }
@@ -49,6 +51,8 @@ func newReplica[C, R any](e *executor[C, R], n *Node) (replica, error) {
 		return nil, err
 	}
 	n.size, e.size = machine.size, machine.size
+	n.source = machine.service.source
+	n.source.Dir = n.dataDir()
 	settings := n.cfg.Settings
 	_, settings.StreamSnapshots = n.cfg.Storage.(driver.Spooler)
 	r := &serviceReplica[C, R]{executor: e}

@@ -162,8 +162,6 @@ func failed(err error) outcome {
 		return rejected(official.MalformedRequest, "not executed: the command is too large")
 	case errors.Is(err, driver.ErrEncoding), errors.Is(err, driver.ErrUnreadable):
 		return rejected(official.MalformedRequest, err.Error())
-	case errors.Is(err, driver.ErrPanic): // in Query
-		return rejected(official.Crash, "the service has failed to answer: "+err.Error())
 	}
 	return rejected(official.Crash, "the outcome is unknown: the request may still take effect")
 }

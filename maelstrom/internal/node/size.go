@@ -1,7 +1,6 @@
 package node
 
 import (
-	"io"
 	"runtime/debug"
 	"sync/atomic"
 	"time"
@@ -82,16 +81,4 @@ func (m *machine[C, R]) Charged() int64 {
 		return -1
 	}
 	return m.size.machine.Charged()
-}
-
-// Restore implements driver.StateMachine.
-func (m *machine[C, R]) Restore(state []byte) error {
-	defer m.size.update()
-	return m.Machine.Restore(state)
-}
-
-// RestoreStream implements driver.Streamer.
-func (m *machine[C, R]) RestoreStream(r io.Reader) error {
-	defer m.size.update()
-	return m.Machine.RestoreStream(r)
 }

@@ -17,7 +17,8 @@ type status struct {
 	Leader    string     `json:"leader"`
 	HasLeader bool       `json:"has_leader"` // it leads, or has heard the leader recently
 	Commit    raft.Index `json:"commit"`
-	Applied   raft.Index `json:"applied"`
+	Applied   raft.Index `json:"applied"`  // handed to the state machine
+	Executed  raft.Index `json:"executed"` // completed by it
 	Last      raft.Index `json:"last"`
 	LastTerm  raft.Term  `json:"last_term"`
 	Snapshot  raft.Index `json:"snapshot"`
@@ -32,8 +33,10 @@ type status struct {
 	RoundTrip       int64 `json:"rtt_us"`           // 0 until it has been measured
 	Failed          bool  `json:"failed,omitempty"` // the node has left the cluster
 	Full            bool  `json:"full,omitempty"`   // the node waits for room on its disk
-	// Failure says why the node has failed, and Remedy what to do.
+	// Failure says why the node has failed, Hung which call of the service has not returned, and
+	// Remedy what to do.
 	Failure string `json:"failure,omitempty"`
+	Hung    string `json:"hung,omitempty"`
 	Remedy  string `json:"remedy,omitempty"`
 	// Disk is absent unless the node's disk has a problem.
 	Disk *backend.Disk `json:"disk,omitempty"`
@@ -41,6 +44,9 @@ type status struct {
 	SnapshotError string `json:"snapshot_error,omitempty"`
 	// Comparison is the last one that this node has run as the leader.
 	Comparison *backend.Comparison `json:"comparison,omitempty"`
+	// ComparedRun is the number of this run if it has given a hash, and otherwise 0. It is absent
+	// unless the front end is dynamic.
+	ComparedRun *uint64 `json:"compared_run,omitempty"`
 
 	Dropped map[drops.Reason]uint64 `json:"dropped,omitempty"`
 	Members backend.Configuration   `json:"configuration"` // the latest, committed or not
@@ -57,7 +63,12 @@ func (n *Node) describe(s raft.Status) status {
 		Dropped: n.cfg.Drops.Dropped(), Members: n.describeMembers(&s.Configuration),
 	}
 	if n.cfg.IsDynamic() {
-		d.ID = string(s.ID)
+		run := n.hasher.comparedRun.Load()
+		d.ID, d.ComparedRun = string(s.ID), &run
+	}
+	d.Executed = min(n.replica.Executed(), s.Applied) // s is older
+	if err := n.replica.Hung(); err != nil {
+		d.Hung, d.Remedy = err.Error(), hungRemedy
 	}
 	d.StateBytes, d.StateLimit = n.size.load()
 	d.AtLimit, d.Comparison = n.size.refusesWrites(), n.comparer.Last()

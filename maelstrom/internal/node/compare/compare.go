@@ -2,8 +2,8 @@
 // each for the hash of its state after the last entry in the leader's log. The request travels
 // ahead of later entries, so no member has passed that one, and all reach it without a new write.
 //
-// compare.go collects the hashes, judge.go draws the conclusion, and build.go identifies the
-// program. Package node carries the messages.
+// compare.go collects the hashes, judge.go draws the conclusion, regular.go decides when the leader
+// compares by itself, and build.go identifies the program. Package node carries the messages.
 package compare
 
 import (
@@ -30,42 +30,10 @@ const (
 	// thorough round takes as many captures as fit into captureTime, from 2 to MaxCaptures.
 	MaxCaptures = 64
 	captureTime = 50 * time.Millisecond
-
-	// minInterval is the shortest time between two comparisons that nobody has asked for. After a
-	// hash, a node also rests for restFactor times as long as that took, which keeps the cost at
-	// 0.5 % of one core.
-	minInterval = 5 * time.Second
-	restFactor  = 200
 )
 
 // ErrNotLeader is the result of Compare at any other node.
 var ErrNotLeader = errors.New("this node is not the leader")
-
-// Request asks a member for the hash of its state.
-type Request struct {
-	Index uint64 `json:"index"`
-	// Thorough is set in the rounds that follow a difference. They rule out three harmless
-	// causes: the member names its Build, checks that one state gives one hash, and leaves out the
-	// stored replies up to After, which an earlier build may have written.
-	Thorough bool   `json:"thorough,omitempty"`
-	After    uint64 `json:"after,omitempty"`
-	// Captures is how often the member captures its state for that check; see MaxCaptures.
-	Captures int `json:"captures,omitempty"`
-}
-
-// Answer is a member's reply to a Request.
-type Answer struct {
-	Hash  string `json:"hash,omitempty"`
-	Error string `json:"error,omitempty"` // why there is no hash
-	// Unstable says that the member has got different bytes for one state, and gives no hash.
-	Unstable bool `json:"unstable,omitempty"`
-	// Late says that another request may succeed: the member has passed Index, or has restored a
-	// snapshot beyond After.
-	Late     bool          `json:"late,omitempty"`
-	Restored uint64        `json:"restored,omitempty"` // see driver.StateHash
-	Took     time.Duration `json:"took_ns,omitempty"`
-	Build    string        `json:"build,omitempty"`
-}
 
 // Cluster is what a Comparer needs from its node.
 type Cluster interface {
@@ -80,9 +48,11 @@ type Cluster interface {
 // Comparer runs the comparisons of one node, and keeps the last result.
 type Comparer struct {
 	cluster Cluster
-	self    string // the node's ID
+	self    string        // the node's ID
+	timeout time.Duration // of clients
 	log     *slog.Logger
 	running chan struct{} // holds a token during a comparison
+	trials  int           // see timeCapture
 
 	mu        sync.Mutex
 	last      *backend.Comparison // nil if there is none, or another leader has begun a later one
@@ -91,24 +61,10 @@ type Comparer struct {
 }
 
 // New returns the Comparer of the node with an ID.
-func New(cluster Cluster, self string, log *slog.Logger) *Comparer {
-	return &Comparer{cluster: cluster, self: self, log: log, running: make(chan struct{}, 1)}
-}
-
-// Run compares the members regularly while the node leads, until the context ends.
-func (c *Comparer) Run(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(minInterval):
-		}
-		switch _, members, leads := c.cluster.Lead(); {
-		case len(members) < 2:
-			c.Forget() // it is about former members
-		case leads && c.isRested():
-			_, _ = c.Compare(ctx) // it fails only at the end of the leadership or of the context
-		}
+func New(cluster Cluster, self string, clientTimeout time.Duration, log *slog.Logger) *Comparer {
+	return &Comparer{
+		cluster: cluster, self: self, timeout: clientTimeout, log: log,
+		running: make(chan struct{}, 1),
 	}
 }
 
@@ -120,13 +76,21 @@ func (c *Comparer) Compare(ctx context.Context) (*backend.Comparison, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	r, err := c.round(ctx, Request{})
-	captures := min(captureTime/max(r.slowest(), 1), MaxCaptures)
+	r, err := c.round(ctx, Request{}, everyMember)
+	if err != nil {
+		return nil, err
+	}
+	return c.conclude(ctx, r)
+}
+
+// conclude looks closer if the hashes of the first round differ, and records the result.
+func (c *Comparer) conclude(ctx context.Context, r round) (_ *backend.Comparison, err error) {
+	captures := min(min(captureTime, c.budget())/max(r.slowest(), 1), MaxCaptures)
 	thorough := Request{Thorough: true, Captures: int(captures)}
 	for range 2 { // a difference must show twice
 		if err == nil && !r.agrees() {
 			thorough.After = max(thorough.After, r.restored())
-			r, err = c.round(ctx, thorough)
+			r, err = c.round(ctx, thorough, everyMember)
 		}
 	}
 	if err != nil {
@@ -137,10 +101,13 @@ func (c *Comparer) Compare(ctx context.Context) (*backend.Comparison, error) {
 	return result, nil
 }
 
+// everyMember stands in place of the ID of the only member to ask.
+const everyMember = ""
+
 // round collects the answers at one index. It tries a later one if the request was too late.
-func (c *Comparer) round(ctx context.Context, request Request) (r round, err error) {
+func (c *Comparer) round(ctx context.Context, request Request, only string) (r round, err error) {
 	for range attempts {
-		if r, err = c.collect(ctx, request); err != nil || !r.hasLateAnswer() {
+		if r, err = c.collect(ctx, request, only); err != nil || !r.hasLateAnswer() {
 			break
 		}
 		if request.Thorough {
@@ -150,23 +117,29 @@ func (c *Comparer) round(ctx context.Context, request Request) (r round, err err
 	return r, err
 }
 
-// collect asks all members once, and waits for their answers.
-func (c *Comparer) collect(ctx context.Context, request Request) (round, error) {
+// collect asks the members once, and waits for their answers.
+func (c *Comparer) collect(ctx context.Context, request Request, only string) (round, error) {
 	last, members, leads := c.cluster.Lead()
 	if !leads {
 		return round{}, ErrNotLeader
+	}
+	if only != everyMember {
+		members = slices.DeleteFunc(members, func(m backend.Member) bool { return m.ID != only })
 	}
 	request.Index = last
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	r, answers := round{Request: request}, make(chan memberAnswer, len(members))
+	if request.Poll {
+		request.Index = 0
+	}
 	for _, m := range members {
 		r.answers = append(r.answers, memberAnswer{m, Answer{Error: "no answer in time"}})
 		c.cluster.Ask(ctx, m.ID, request, func(a Answer) { answers <- memberAnswer{m, a} })
 	}
 	var timeout <-chan time.Time // it starts with this node's answer, which shows the state's size
 	if !slices.ContainsFunc(members, func(m backend.Member) bool { return m.ID == c.self }) {
-		timeout = time.After(2 * ReachTimeout) // the leader is being removed
+		timeout = time.After(2 * ReachTimeout) // the leader is not asked, or is being removed
 	}
 	defer func() { c.Rest(r.slowest()) }()
 	for range members {
@@ -183,22 +156,6 @@ func (c *Comparer) collect(ctx context.Context, request Request) (round, error) 
 		}
 	}
 	return r, nil
-}
-
-// Rest delays the next regular comparison for a hash that has taken some time. Every member does
-// so, or each election would start a comparison.
-func (c *Comparer) Rest(took time.Duration) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if until := time.Now().Add(restFactor * took); until.After(c.restUntil) {
-		c.restUntil = until
-	}
-}
-
-func (c *Comparer) isRested() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return !time.Now().Before(c.restUntil)
 }
 
 // record keeps a result, and logs the start and the end of a certain or possible difference.

@@ -36,6 +36,10 @@ func (c *cluster) Lead() (last uint64, members []backend.Member, ok bool) {
 func (c *cluster) Ask(_ context.Context, id string, r Request, done func(Answer)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if r.Poll {
+		done(Answer{})
+		return
+	}
 	if id == "n1" {
 		c.requests = append(c.requests, r)
 	}
@@ -51,6 +55,7 @@ func (c *cluster) rounds() int {
 }
 
 // clusterOf takes a word for each member: its hash and its build, or "-" if it does not answer.
+// The hash "?" is unstable.
 func clusterOf(words string) *cluster {
 	c := &cluster{}
 	for word := range strings.FieldsSeq(words) {
@@ -58,6 +63,8 @@ func clusterOf(words string) *cluster {
 			switch {
 			case word == "-":
 				return nil
+			case r.Thorough && word[0] == '?':
+				return &Answer{Condition: Condition{Unstable: true}}
 			case r.Thorough:
 				return &Answer{Hash: word[:1], Build: word[1:]}
 			}
@@ -99,11 +106,12 @@ func TestVerdicts(t *testing.T) {
 		"a1":             "unknown: unknown",
 		"a1 a1 b2":       "unknown: same same unknown",
 		"a1 b2 -":        "unknown: unknown unknown unknown",
+		"a1 b1 ?1":       "unknown: unknown unknown unknown",
 		"a1 a2 b2":       "differs: same same differs",
 		"a1 a1 a1 b2 b2": "unknown: same same same unknown unknown",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			if got := verdicts(t, New(clusterOf(words), "n1", quiet)); got != want {
+			if got := verdicts(t, New(clusterOf(words), "n1", time.Second, quiet)); got != want {
 				t.Errorf("%s: got %q, want %q", words, got, want)
 			}
 		})
@@ -122,7 +130,7 @@ func TestLateRequestIsRepeated(t *testing.T) {
 				}
 				return &Answer{Hash: "a"}
 			})
-			if got := verdicts(t, New(c, "n1", quiet)); got != want {
+			if got := verdicts(t, New(c, "n1", time.Second, quiet)); got != want {
 				t.Errorf("late until %d: got %q, want %q", lateUntil, got, want)
 			}
 		})
@@ -136,7 +144,7 @@ func TestSlowMemberIsAwaited(t *testing.T) {
 		for _, took := range []time.Duration{time.Minute, 4 * time.Minute, time.Hour} {
 			c.members = append(c.members, func(Request) *Answer { return &Answer{Hash: "a", Took: took} })
 		}
-		if got := verdicts(t, New(c, "n1", quiet)); got != "unknown: same same unknown" {
+		if got := verdicts(t, New(c, "n1", time.Second, quiet)); got != "unknown: same same unknown" {
 			t.Errorf("got %q", got)
 		}
 	})
@@ -156,7 +164,7 @@ func TestRegularComparisonsAreRare(t *testing.T) {
 			c.members[1] = func(Request) *Answer { return &Answer{Hash: "a", Took: test.took} }
 			ctx, cancel := context.WithTimeout(t.Context(), hour)
 			defer cancel()
-			New(c, "n1", quiet).Run(ctx)
+			New(c, "n1", time.Second, quiet).Run(ctx)
 			if got := c.rounds(); got < test.least || got > test.most {
 				t.Errorf("%d comparisons of %v in an hour", got, test.took)
 			}
@@ -170,12 +178,12 @@ func TestOnlyALeaderOfSeveralCompares(t *testing.T) {
 		follower.follows = true
 		for _, c := range []*cluster{follower, clusterOf("a1")} {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			New(c, "n1", quiet).Run(ctx)
+			New(c, "n1", time.Second, quiet).Run(ctx)
 			if cancel(); c.rounds() > 0 {
 				t.Errorf("%d comparisons", c.rounds())
 			}
 		}
-		if _, err := New(follower, "n1", quiet).Compare(t.Context()); !errors.Is(err, ErrNotLeader) {
+		if _, err := New(follower, "n1", time.Second, quiet).Compare(t.Context()); !errors.Is(err, ErrNotLeader) {
 			t.Errorf("got %v", err)
 		}
 	})
@@ -190,7 +198,7 @@ func TestDifferenceMustShowTwice(t *testing.T) {
 			}
 			return &Answer{Error: "unstable"}
 		})
-		if got := verdicts(t, New(c, "n1", quiet)); got != "unknown: same same unknown" {
+		if got := verdicts(t, New(c, "n1", time.Second, quiet)); got != "unknown: same same unknown" {
 			t.Errorf("got %q", got)
 		}
 	})
@@ -199,7 +207,7 @@ func TestDifferenceMustShowTwice(t *testing.T) {
 func TestLastMemberForgetsADifference(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clusterOf("a1 b1")
-		comparer := New(c, "n1", quiet)
+		comparer := New(c, "n1", time.Second, quiet)
 		verdicts(t, comparer)
 		c.members = c.members[:1]
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -214,7 +222,7 @@ func TestStartAndEndOfADifferenceAreLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		c := &cluster{}
-		comparer := New(c, "n1", slog.New(slog.NewTextHandler(&log, nil)))
+		comparer := New(c, "n1", time.Second, slog.New(slog.NewTextHandler(&log, nil)))
 		for _, words := range []string{
 			"a1 a1 -", "a1 a1 b2", "a1 a1 b2", "a1 a1 b1", "a1 a1 c1", "a1 a1 a1", "a1 a1 a1",
 		} {
@@ -234,4 +242,20 @@ func TestBuildIsTheHashOfTheProgram(t *testing.T) {
 	if got := Build(); len(got) != 64 {
 		t.Errorf("got %q", got)
 	}
+}
+
+// A thorough round would wait for one capture before it begins the next.
+func TestRegularComparisonRepeatsNoSlowCapture(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := clusterOf("a1 a1")
+		c.members = append(c.members, func(Request) *Answer {
+			return &Answer{Hash: "b", Took: time.Second, Condition: Condition{Exclusive: true}}
+		})
+		comparer := New(c, "n1", time.Second, quiet)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if comparer.Run(ctx); c.rounds() != 1 || len(comparer.Last().With(backend.Unknown)) != 3 {
+			t.Errorf("got %+v after %d rounds", comparer.Last(), c.rounds())
+		}
+	})
 }

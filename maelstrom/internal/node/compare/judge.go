@@ -20,7 +20,7 @@ const (
 		"states differ. Compare reads at these members before you upgrade another, and take a " +
 		"backup at the one that is right. A comparison is certain only if all members run the " +
 		"same executable file."
-	unstableRemedy = "Make Snapshot give equal bytes for equal states: sort the keys of maps."
+	unstableReason = "Snapshot gives different bytes for one state; sort the keys of maps"
 )
 
 // round has the answers of all members to one request.
@@ -32,6 +32,11 @@ type round struct {
 type memberAnswer struct {
 	backend.Member
 	Answer
+}
+
+// has reports whether any answer matches.
+func (r round) has(matches func(memberAnswer) bool) bool {
+	return slices.ContainsFunc(r.answers, matches)
 }
 
 // count returns how many members have given a hash, and match.
@@ -48,13 +53,13 @@ func (r round) hashes() int { return r.count(func(Answer) bool { return true }) 
 
 // agrees reports whether no two hashes differ.
 func (r round) agrees() bool {
-	return !slices.ContainsFunc(r.answers, func(a memberAnswer) bool {
+	return !r.has(func(a memberAnswer) bool {
 		return a.Hash != "" && r.count(func(b Answer) bool { return b.Hash != a.Hash }) > 0
 	})
 }
 
 func (r round) hasLateAnswer() bool {
-	return slices.ContainsFunc(r.answers, func(a memberAnswer) bool { return a.Late })
+	return r.has(func(a memberAnswer) bool { return a.Late })
 }
 
 // slowest returns the longest time that a member has taken for its hash.
@@ -77,11 +82,7 @@ func (r round) restored() (index uint64) {
 func (r round) judge() *backend.Comparison {
 	c := &backend.Comparison{Index: r.Index, Verdict: backend.Same}
 	for _, a := range r.answers {
-		m := r.judgeMember(a)
-		if m.Verdict != backend.Same && c.Verdict != backend.Differs {
-			c.Verdict = m.Verdict
-		}
-		c.Members = append(c.Members, m)
+		c.Add(r.judgeMember(a))
 	}
 	return c
 }
@@ -90,16 +91,20 @@ func (r round) judge() *backend.Comparison {
 // other member differs, but only a member of its own build can show that: two versions of a service
 // may encode equal states differently.
 func (r round) judgeMember(a memberAnswer) backend.Compared {
-	m := backend.Compared{Name: a.Name, ID: a.ID, Hash: a.Hash, Verdict: backend.Unknown}
+	m := backend.Compared{Name: a.Name, ID: a.ID, Run: a.Run, Hash: a.Hash, Verdict: backend.Unknown}
 	equal := r.count(func(b Answer) bool { return b.Hash == a.Hash })
+	isMajority := equal > 1 && 2*equal > r.hashes()
+	isUnstable := func(b memberAnswer) bool { return b.Unstable }
 	switch {
 	case a.Unstable:
-		m.Reason, m.Remedy = "Snapshot gives different bytes for one state", unstableRemedy
+		m.Reason = unstableReason
 	case a.Hash == "":
 		m.Reason = a.Error
+	case !isMajority && r.has(isUnstable):
+		m.Reason = unstableReason // its own captures may have been equal by chance
 	case r.hashes() == 1:
 		m.Reason = "no other member has given a hash"
-	case 2*equal > r.hashes():
+	case isMajority:
 		if m.Verdict = backend.Same; r.After > 0 {
 			m.Reason = fmt.Sprintf("without the stored replies up to index %d", r.After)
 		}

@@ -110,6 +110,9 @@ func newNode(o *Observation, membership backend.Role) Node {
 	}
 	if s := o.Status; s != nil {
 		n.Raft = &Raft{s.Role, s.Term, s.Last, s.Applied, s.DataBytes, s.StateBytes, s.StateLimit}
+		if s.Executed != nil {
+			n.Raft.Applied = *s.Executed
+		}
 		n.Disk = s.Disk
 	}
 	return n
@@ -261,6 +264,8 @@ func (o *Observation) ownProblems() []string {
 		return []string{o.Status.Disk.String()}
 	case o.Status.Full:
 		return []string{"its disk is full"}
+	case o.Status.Hung != "":
+		return []string{o.Status.DescribeHang()}
 	case !o.Status.HasLeader:
 		return []string{"no leader"}
 	case o.NotReady != "":

@@ -23,11 +23,31 @@ func (s *survey) comparison() (latest *backend.Comparison) {
 		if o.Status == nil || o.Status.Comparison == nil {
 			continue
 		}
-		if c := o.Status.Comparison; latest == nil || c.Age < latest.Age {
+		if c := o.Status.Comparison.WithoutRestarted(s.hasRestarted); latest == nil || supersedes(c, latest) {
 			latest = c
 		}
 	}
 	return latest
+}
+
+// supersedes reports whether one comparison counts in place of another. The later one does, but a
+// new leader that has declined to compare does not hide a difference.
+func supersedes(c, other *backend.Comparison) bool {
+	hides := func(a, b *backend.Comparison) bool {
+		return describeHashes(a) == "" && len(b.MayDiffer()) > 0
+	}
+	if c.Age < other.Age {
+		return !hides(c, other)
+	}
+	return hides(other, c)
+}
+
+// hasRestarted reports whether a member is another process than the one that was compared. The
+// leader learns that only seconds later.
+func (s *survey) hasRestarted(m backend.Compared) bool {
+	return slices.ContainsFunc(s.related, func(o *Observation) bool {
+		return o.Status != nil && o.id() == m.ID && o.Status.HasRestartedSince(m)
+	})
 }
 
 // judgeState adds the problems with the state of a member that has responded. c may be nil.
@@ -104,6 +124,8 @@ func describeComparison(c *backend.Comparison) (lines []string) {
 	}
 	if remedy := c.Remedy(); remedy != "" {
 		lines = append(lines, remedy)
+	} else if c.Verdict == backend.Unknown && len(c.Members) > 1 {
+		lines = append(lines, "status --compare starts a new comparison.")
 	}
 	return lines
 }

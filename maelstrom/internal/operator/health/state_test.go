@@ -112,3 +112,44 @@ func TestRemedyIsShownOnce(t *testing.T) {
 		t.Errorf("got %s%s", &table, got)
 	}
 }
+
+func TestVerdictOfARestartedMemberIsDropped(t *testing.T) {
+	for _, c := range []struct {
+		then, now uint64 // a leader of release 5 records no run
+		holds     bool
+	}{{4, 4, true}, {4, 0, false}, {4, 5, false}, {0, 0, false}, {0, 5, true}} {
+		nodes := three().with("n1", compared(0, backend.Same, "n1,same,a n2,same,a n3,same,a"))
+		nodes["n1:1"].Status.Comparison.Members[2].Run = c.then
+		nodes["n3:1"].Status.ComparedRun = &c.now
+		r := nodes.survey("n1")
+		got := strings.Join(r.StateSummary(), "\n")
+		isDropped := strings.Contains(got, "Not compared: n3 (restarted since).\nstatus --compare")
+		if isDropped == c.holds || (r.Comparison.Verdict == backend.Same) != c.holds {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+func TestDeclinedComparisonHidesNoDifference(t *testing.T) {
+	for _, leaders := range [][]string{{"n1", "n3"}, {"n3", "n1"}} {
+		r := three().
+			with(leaders[0], compared(9000, backend.Differs, "n1,same,a n2,differs,b n3,same,a")).
+			with(leaders[1], compared(0, backend.Unknown, "n1,unknown, n2,unknown, n3,unknown,")).
+			survey("n1")
+		if r.Healthy {
+			t.Errorf("%v: got %+v", leaders, r.Comparison)
+		}
+	}
+}
+
+func TestHungServiceIsNoLostQuorum(t *testing.T) {
+	executed := uint64(6)
+	hang := func(o *Observation) {
+		o.Status.Hung, o.Status.Remedy, o.Status.Executed = "Apply of entry 7", "Do this", &executed
+	}
+	r := three().with("n1", hang).with("n2", hang).survey("n1")
+	if n := r.Nodes[0]; r.Summary() != "Unhealthy. The service hangs at n1, n2." ||
+		n.Raft.Applied != 6 || !strings.Contains(n.Problems[0], "Apply of entry 7") {
+		t.Errorf("got %s and %+v", r.Summary(), n)
+	}
+}

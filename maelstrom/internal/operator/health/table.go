@@ -119,8 +119,12 @@ func (r Report) Summary() string {
 	if r.Healthy && len(r.Comparison.MayDiffer()) > 0 {
 		verdict += ", but the states may differ"
 	}
-	if names := r.withDiskProblem(); len(names) > 0 {
+	if names := r.membersWith(Node.hasDiskProblem); len(names) > 0 {
 		verdict += ". Disk problem at " + strings.Join(names, ", ")
+	}
+	if names := r.membersWith(Node.hangs); len(names) > 0 {
+		// They serve no request, but they vote, so a count of voters would point to the network.
+		return verdict + ". The service hangs at " + strings.Join(names, ", ") + "."
 	}
 	q := r.Quorum
 	if q == nil {
@@ -144,11 +148,14 @@ func (r Report) Summary() string {
 	return fmt.Sprintf("%s. Voters available: %s. %s", verdict, count, margin)
 }
 
-// withDiskProblem returns the members that report problems with their disks. Without a quorum, the
-// rows of sound members have problems too, so the summary says where to act.
-func (r Report) withDiskProblem() (names []string) {
+func (n Node) hasDiskProblem() bool { return n.Disk != nil }
+func (n Node) hangs() bool          { return n.Raft != nil && n.source.Status.Hung != "" }
+
+// membersWith returns the members that have a problem. Without a quorum, the rows of sound members
+// have problems too, so the summary says where to act.
+func (r Report) membersWith(problem func(Node) bool) (names []string) {
 	for _, n := range r.Nodes {
-		if n.Disk != nil && n.Membership != roleNone {
+		if problem(n) && n.Membership != roleNone {
 			names = append(names, printable.Line(n.Name))
 		}
 	}

@@ -43,18 +43,20 @@ func (b *backups) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	MarkBusy(r)
+	// A slow snapshot takes longer than the server allows, and an expired deadline stays expired.
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{})
 	// As long as a membership change, so that an election does not fail a scheduled backup.
 	write, err := source.Backup(backend.ChangeTimeoutFactor * b.endpoint.Timeout)
+	response := &pacedResponse{ResponseWriter: w}
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		http.Error(response, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Cache-Control", "no-store")
-	response := &pacedResponse{ResponseWriter: w}
 	err = write(response)
 	if err != nil && !response.begun {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		http.Error(response, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
 	if err != nil {

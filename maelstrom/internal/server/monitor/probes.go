@@ -37,8 +37,7 @@ type Probes struct {
 
 // Register adds /livez and /readyz to a server's routes.
 func (p Probes) Register(routes *http.ServeMux) {
-	aliveText := func(context.Context) string { return "alive" }
-	routes.Handle("GET /livez", probe(p.CheckAlive, aliveText))
+	routes.Handle("GET /livez", probe(p.CheckAlive, p.aliveText))
 	routes.Handle("GET /readyz", probe(p.checkReady, p.readyText))
 }
 
@@ -92,6 +91,15 @@ func (p Probes) Status(ctx context.Context) (s backend.Status) {
 // its peers, or whose disk hangs or is full: that node continues by itself when the disk does, and
 // a new process would have to get past the same disk.
 func (p Probes) CheckAlive(ctx context.Context) error { return checkFailure(p.Status(ctx)) }
+
+// aliveText is the reply of a node that is alive. It names a call of the service that hangs. That
+// does not fail the probe, because the call may only be slow, and a restart would repeat it.
+func (p Probes) aliveText(ctx context.Context) string {
+	if hang := p.Status(ctx).DescribeHang(); hang != "" {
+		return "alive\nwarning: " + hang
+	}
+	return "alive"
+}
 
 // readyText is the reply of a node that is ready. It names a disk or a service that takes no
 // snapshot. That does not fail the probe, because the node serves, and its peers may do no better.
@@ -164,6 +172,9 @@ func (p Probes) checkStatus(ctx context.Context) error {
 	}
 	if s.Disk.Suspends() && !s.Failed {
 		return errors.New(s.Disk.String())
+	}
+	if s.Hung != "" && !s.Failed {
+		return errors.New(s.DescribeHang())
 	}
 	return cmp.Or(checkFailure(s), checkMember(s, p.Name))
 }

@@ -61,3 +61,14 @@ func TestNotReadyWithoutStatus(t *testing.T) {
 		}
 	}
 }
+
+// A supervisor would restart a node that is not alive, and so repeat a slow call for ever.
+func TestProbesNameAHungService(t *testing.T) {
+	status := backend.OK(backend.TypeStatus, []byte(`{"hung":"Apply of entry 7"}`))
+	for path, code := range map[string]int{"/livez": 200, "/readyz": 503} {
+		got := get(path, func(bool) backend.Reply { return status })
+		if got.Code != code || !strings.Contains(got.Body.String(), "hangs: Apply of entry 7") {
+			t.Errorf("%s: %d %s", path, got.Code, got.Body)
+		}
+	}
+}

@@ -1,0 +1,212 @@
+package node
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/node/backup"
+	"maelraft/maelstrom/service"
+	"maelraft/raft/wal"
+	"maelraft/raft/wal/simfs"
+	"maelraft/scripts/short"
+)
+
+// Each seed shuffles writes, comparisons, backups, restarts, pauses and a join. Every value must be
+// right, and no node may raise an alarm.
+func TestAwkwardMachines(t *testing.T) {
+	for name, newMachine := range awkwardMachines {
+		for seed := range short.Runs(uint64(10)) {
+			for _, streams := range []bool{false, true} {
+				t.Run(fmt.Sprintf("%s, seed %d, streamed %t", name, seed, streams), func(t *testing.T) {
+					synctest.Test(t, func(t *testing.T) {
+						newAwkwardCluster(t, newMachine, seed, streams).play()
+					})
+				})
+			}
+		}
+	}
+}
+
+type awkwardCluster struct {
+	servedNodes
+	service service.Service[addition, addition]
+	random  *rand.Rand
+	members []string
+	sum     int
+	pending sync.WaitGroup // comparisons and the transfers of backups, which run beside the steps
+}
+
+// streamedDisk is a storage that streams its snapshots.
+type streamedDisk struct{ *wal.Storage }
+
+func (streamedDisk) DataBytes() int64 { return 0 }
+
+// alarms fails a test for each warning about the state.
+type alarms struct{ t *testing.T }
+
+func (a alarms) Write(line []byte) (int, error) {
+	if bytes.Contains(line, []byte("state")) || bytes.Contains(line, []byte("snapshot")) {
+		a.t.Errorf("false alarm: %s", line)
+	}
+	return len(line), nil
+}
+
+func newAwkwardCluster(
+	t *testing.T, newMachine func(*testing.T) counterMachine, seed uint64, streams bool,
+) *awkwardCluster {
+	t.Cleanup(func() { time.Sleep(time.Second) }) // the links end after their last delay
+	c := &awkwardCluster{
+		service: counterService(nil), random: rand.New(rand.NewPCG(seed, 0)),
+		members: slices.Clone(three),
+	}
+	c.t, c.service.New = t, func() counterMachine { return newMachine(t) }
+	memories, disks := map[string]*memory{}, map[string]*simfs.FS{}
+	c.configure = func(cfg *Config) {
+		if memories[cfg.ID] == nil {
+			memories[cfg.ID], disks[cfg.ID] = &memory{}, simfs.New(nil)
+		}
+		cfg.Nodes, cfg.Storage = []string{"n1", "n2", "n3", "n4"}, memories[cfg.ID]
+		cfg.Settings.SnapshotEntries, cfg.Settings.TrailingBytes = 7, 1
+		cfg.Log = slog.New(slog.NewTextHandler(alarms{t}, &slog.HandlerOptions{Level: slog.LevelWarn}))
+		if streams {
+			disk, err := wal.Open(wal.Options{FS: disks[cfg.ID], Identity: wal.Identity{Node: cfg.ID}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			cfg.Storage = streamedDisk{disk}
+		}
+	}
+	for _, name := range c.members {
+		c.run(name, c.service)
+	}
+	return c
+}
+
+func (c *awkwardCluster) play() {
+	steps := slices.Repeat([]func(){c.write, c.write, c.compare, c.backUp, c.restart, c.pause}, 3)
+	steps = append(steps, c.join)
+	c.random.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
+	for _, step := range steps {
+		step()
+	}
+	c.pending.Wait()
+	time.Sleep(10 * time.Second)
+	c.checkFinalComparison()
+	for _, name := range c.members {
+		if s := c.node(name).Status(); s.Snapshot == 0 {
+			c.t.Errorf("%s has no snapshot", name)
+		}
+		c.run(name, c.service)
+		c.wantSum(name, `{"type":"get"}`)
+	}
+}
+
+func (c *awkwardCluster) anyMember() string { return c.members[c.random.IntN(len(c.members))] }
+
+// request retries a request, which an election or a slow snapshot may fail.
+func (c *awkwardCluster) request(name, body string) (reply backend.Reply) {
+	id := c.requests.Add(1)
+	for range 30 {
+		if reply = submit(c.node(name), "c1", id, body); !reply.IsError() {
+			return reply
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+	c.t.Errorf("%s at %s: %+v", body, name, reply)
+	return reply
+}
+
+func (c *awkwardCluster) wantSum(name, body string) {
+	var got addition
+	if _ = json.Unmarshal(c.request(name, body).Append(nil, nil), &got); got.N != c.sum {
+		c.t.Errorf("%s at %s: got %d, want %d", body, name, got.N, c.sum)
+	}
+}
+
+func (c *awkwardCluster) write() {
+	for range 3 + c.random.IntN(8) {
+		n := 1 + c.random.IntN(9)
+		if c.random.IntN(2) == 0 {
+			n = drained - c.sum
+		}
+		c.sum += n
+		c.wantSum(c.anyMember(), fmt.Sprintf(`{"type":"add","N":%d}`, n))
+	}
+}
+
+func (c *awkwardCluster) pause() { time.Sleep(time.Duration(c.random.IntN(6000)) * time.Millisecond) }
+
+func (c *awkwardCluster) restart() {
+	name := c.anyMember()
+	c.run(name, c.service)
+	c.wantSum(name, `{"type":"get"}`)
+}
+
+func (c *awkwardCluster) join() {
+	c.run("n4", c.service)
+	c.request(c.anyMember(), `{"type":"add_voter","node":"n4","address":"n4:1"}`)
+	c.members = append(c.members, "n4")
+	c.wantSum("n4", `{"type":"get"}`)
+}
+
+// compare asks all members, of which only the leader compares. It logs any difference.
+func (c *awkwardCluster) compare() {
+	for _, name := range c.members {
+		n := c.node(name)
+		c.pending.Go(func() { _, _ = n.Compare(n.open) })
+	}
+}
+
+func (c *awkwardCluster) checkFinalComparison() {
+	_, isUnstable := c.service.New().(*unstable)
+	var result *backend.Comparison
+	for i := 0; result == nil && i < len(c.members); i++ {
+		result, _ = c.node(c.members[i]).Compare(c.t.Context())
+	}
+	if result == nil || result.Verdict != backend.Same && !isUnstable {
+		c.t.Errorf("the comparison is %+v", result)
+	}
+}
+
+// backUp begins a backup, whose client reads it only later.
+func (c *awkwardCluster) backUp() {
+	write, err := c.node(c.anyMember()).Backup(time.Minute)
+	if err != nil {
+		c.t.Error(err)
+		return
+	}
+	want, delay := c.sum, time.Duration(c.random.IntN(4))*time.Second
+	c.pending.Go(func() {
+		time.Sleep(delay)
+		var file bytes.Buffer
+		if err := write(&file); err != nil {
+			c.t.Error(err)
+		}
+		if got, err := c.sumIn(&file); got != want || err != nil {
+			c.t.Errorf("the backup has %d, want %d: %v", got, want, err)
+		}
+	})
+}
+
+func (c *awkwardCluster) sumIn(file *bytes.Buffer) (int, error) {
+	var state bytes.Buffer
+	reader, err := backup.NewReader(file)
+	if err != nil {
+		return 0, err
+	}
+	if _, err := reader.CopyState(&state); err != nil {
+		return 0, err
+	}
+	restored := c.service.New()
+	err = wrapMachine(c.t, restored, nil).RestoreStream(&state)
+	return restored.Query(addition{}).N, err
+}
