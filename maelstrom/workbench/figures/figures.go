@@ -93,7 +93,7 @@ func (c Counts) Refused() int { return c.Served - c.OK }
 
 // Unserved counts the other operations that had no effect: they got any other definite error, or
 // they are reads without a reply.
-func (c Counts) Unserved() int { return c.Fail - c.Refused() }
+func (c Counts) Unserved() int { return max(c.Fail-c.Refused(), 0) }
 
 func (c *Counts) add(o *history.Op) {
 	c.Total++

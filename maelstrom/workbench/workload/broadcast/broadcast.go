@@ -34,6 +34,9 @@ type Topology struct {
 // Entry records only the topology's name, because the neighbors follow from it.
 func (t *Topology) Entry() history.Entry { return history.Entry{F: "topology", Value: &t.Name} }
 
+// Refuses implements history.Refuser: no error is a result.
+func (*Topology) Refuses(history.Code) bool { return false }
+
 // Invoke implements workload.Operation.
 func (t *Topology) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Call(ctx, "topology", workload.Fields{"topology": t.Neighbours}, nil)
@@ -47,6 +50,9 @@ func (b *Broadcast) Entry() history.Entry {
 	return history.Entry{F: "broadcast", Value: &b.Message}
 }
 
+// Refuses implements history.Refuser: no error is a result.
+func (*Broadcast) Refuses(history.Code) bool { return false }
+
 // Invoke implements workload.Operation.
 func (b *Broadcast) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Call(ctx, "broadcast", workload.Fields{"message": b.Message}, nil)
@@ -59,6 +65,9 @@ type Read struct{ Messages history.Set }
 func (r *Read) Entry() history.Entry {
 	return history.Entry{F: "read", Value: (*history.Compact)(&r.Messages), ReadOnly: true}
 }
+
+// Refuses implements history.Refuser: no error is a result.
+func (*Read) Refuses(history.Code) bool { return false }
 
 // Invoke implements workload.Operation.
 func (r *Read) Invoke(ctx context.Context, client *workload.Client) error {

@@ -23,6 +23,9 @@ type Add struct{ Delta int }
 // Entry implements history.Operation.
 func (a *Add) Entry() history.Entry { return history.Entry{F: "add", Value: &a.Delta} }
 
+// Refuses implements history.Refuser: no error is a result.
+func (*Add) Refuses(history.Code) bool { return false }
+
 // Invoke implements workload.Operation.
 func (a *Add) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Uncaught(client.Call(ctx, "add", workload.Fields{"delta": a.Delta}, nil))
@@ -35,6 +38,9 @@ type Read struct{ Value *int }
 func (r *Read) Entry() history.Entry {
 	return history.Entry{F: "read", Value: &r.Value, ReadOnly: true}
 }
+
+// Refuses implements history.Refuser: no error is a result.
+func (*Read) Refuses(history.Code) bool { return false }
 
 // Invoke implements workload.Operation.
 func (r *Read) Invoke(ctx context.Context, client *workload.Client) error {

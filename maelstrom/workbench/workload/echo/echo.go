@@ -54,6 +54,9 @@ func (t *Texts) UnmarshalJSON(text []byte) error {
 
 func (e *Echo) Entry() history.Entry { return history.Entry{F: "echo", Value: &e.Texts} }
 
+// Refuses implements history.Refuser: no error is a result.
+func (*Echo) Refuses(history.Code) bool { return false }
+
 func (e *Echo) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Call(ctx, "echo",
 		workload.Fields{"echo": e.Sent}, workload.Fields{"echo": &e.Back})

@@ -27,6 +27,9 @@ type Add struct{ Element int }
 // Entry implements history.Operation.
 func (a *Add) Entry() history.Entry { return history.Entry{F: "add", Value: &a.Element} }
 
+// Refuses implements history.Refuser: no error is a result.
+func (*Add) Refuses(history.Code) bool { return false }
+
 // Invoke implements workload.Operation.
 func (a *Add) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Uncaught(client.Call(ctx, "add", workload.Fields{"element": a.Element}, nil))
@@ -39,6 +42,9 @@ type Read struct{ Elements history.Set }
 func (r *Read) Entry() history.Entry {
 	return history.Entry{F: "read", Value: (*history.Compact)(&r.Elements), ReadOnly: true}
 }
+
+// Refuses implements history.Refuser: no error is a result.
+func (*Read) Refuses(history.Code) bool { return false }
 
 // Invoke implements workload.Operation.
 func (r *Read) Invoke(ctx context.Context, client *workload.Client) error {

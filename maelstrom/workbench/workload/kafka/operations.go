@@ -19,6 +19,9 @@ type Send struct {
 // Entry implements history.Operation.
 func (s *Send) Entry() history.Entry { return history.Entry{F: "send", Value: s} }
 
+// Refuses implements history.Refuser: no error is a result.
+func (*Send) Refuses(history.Code) bool { return false }
+
 // Invoke implements workload.Operation.
 func (s *Send) Invoke(ctx context.Context, client *workload.Client) error {
 	var at offset
@@ -39,6 +42,9 @@ type Poll struct {
 // Entry implements history.Operation.
 func (p *Poll) Entry() history.Entry { return history.Entry{F: "poll", Value: p} }
 
+// Refuses implements history.Refuser: no error is a result.
+func (*Poll) Refuses(history.Code) bool { return false }
+
 // Invoke implements workload.Operation.
 func (p *Poll) Invoke(ctx context.Context, client *workload.Client) (err error) {
 	if p.Messages, err = poll(ctx, client); err != nil || p.Messages.count() == 0 {
@@ -54,6 +60,9 @@ type Assign struct{ Keys []string }
 func (a *Assign) Entry() history.Entry {
 	return history.Entry{F: "assign", Value: &a.Keys, ReadOnly: true}
 }
+
+// Refuses implements history.Refuser: no error is a result.
+func (*Assign) Refuses(history.Code) bool { return false }
 
 // Invoke keeps the client's position in keys that it already had. As in Maelstrom, the client
 // starts other keys at offset 0 rather than at the committed offset, so that it observes more.
@@ -76,6 +85,9 @@ type Crash struct{ nothing any }
 // Entry implements history.Operation.
 func (c *Crash) Entry() history.Entry { return history.Entry{F: "crash", Value: &c.nothing} }
 
+// Refuses implements history.Refuser: no error is a result.
+func (*Crash) Refuses(history.Code) bool { return false }
+
 var errCrash = errors.New("the client crashed, as planned")
 
 // Invoke sends nothing.
@@ -93,6 +105,9 @@ type ReadToEnd struct {
 func (r *ReadToEnd) Entry() history.Entry {
 	return history.Entry{F: "read-to-end", Value: r, ReadOnly: true}
 }
+
+// Refuses implements history.Refuser: no error is a result.
+func (*ReadToEnd) Refuses(history.Code) bool { return false }
 
 // Invoke stops early if a node returns more messages than can exist.
 func (r *ReadToEnd) Invoke(ctx context.Context, client *workload.Client) error {
@@ -121,6 +136,9 @@ type ListCommitted struct {
 func (l *ListCommitted) Entry() history.Entry {
 	return history.Entry{F: "list-committed", Value: l, ReadOnly: true}
 }
+
+// Refuses implements history.Refuser: no error is a result.
+func (*ListCommitted) Refuses(history.Code) bool { return false }
 
 // Invoke implements workload.Operation.
 func (l *ListCommitted) Invoke(ctx context.Context, client *workload.Client) (err error) {

@@ -9,3 +9,6 @@ func (*Read) Refuses(code history.Code) bool { return code == history.NotFound }
 func (*CAS) Refuses(code history.Code) bool {
 	return code == history.NotFound || code == history.Precondition
 }
+
+// Refuses implements history.Refuser: no error is a result of a write.
+func (*Write) Refuses(history.Code) bool { return false }

@@ -7,7 +7,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// other is an operation of a workload that defines no error as a result.
+// other is an operation that is no history.Refuser.
 type other struct{}
 
 func (other) Entry() history.Entry { return history.Entry{F: "read"} }
@@ -24,7 +24,9 @@ func TestOnlyDefinedErrorsAreServed(t *testing.T) {
 		{&CAS{}, history.Unavailable, false},
 		{&Read{}, history.Precondition, false},
 		{&Write{}, history.NotFound, false},
-		{other{}, history.NotFound, false},
+		{other{}, history.NotFound, true},
+		{other{}, history.Precondition, true},
+		{other{}, history.Unavailable, false},
 	} {
 		op := history.Op{Operation: c.operation, Outcome: history.Fail, Code: c.code}
 		if op.Served() != c.want {

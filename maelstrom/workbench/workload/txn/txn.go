@@ -100,6 +100,9 @@ type Transaction struct {
 // Entry implements history.Operation.
 func (t *Transaction) Entry() history.Entry { return history.Entry{F: "txn", Value: &t.MicroOps} }
 
+// Refuses implements history.Refuser: no error is a result.
+func (*Transaction) Refuses(history.Code) bool { return false }
+
 // Invoke sends the transaction and requires that the reply matches it. A lenient client accepts any
 // micro-operations of the workload, as Maelstrom does.
 func (t *Transaction) Invoke(ctx context.Context, client *workload.Client) error {

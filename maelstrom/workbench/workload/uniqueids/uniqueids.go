@@ -27,6 +27,9 @@ type Generate struct{ ID json.RawMessage }
 
 func (g *Generate) Entry() history.Entry { return history.Entry{F: "generate", Value: &g.ID} }
 
+// Refuses implements history.Refuser: no error is a result.
+func (*Generate) Refuses(history.Code) bool { return false }
+
 func (g *Generate) Invoke(ctx context.Context, client *workload.Client) error {
 	return client.Call(ctx, "generate", nil, workload.Fields{"id": &g.ID})
 }

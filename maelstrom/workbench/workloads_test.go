@@ -1,0 +1,29 @@
+package workbench
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"maelraft/maelstrom/workbench/history"
+)
+
+func TestOnlyLinKVIsServedByErrors(t *testing.T) {
+	t.Parallel()
+	for _, name := range workloadNames {
+		if name == linKV {
+			continue
+		}
+		w := newWorkload(with(DefaultOptions(), Options{Workload: name}), 1)
+		all, random := w.Setup(), rand.New(rand.NewPCG(1, 1))
+		for range 2000 {
+			all = append(all, w.Next(random))
+		}
+		for _, o := range slices.Concat(all, w.Final()) {
+			op := history.Op{Operation: o, Outcome: history.Fail, Code: history.NotFound}
+			if op.Served() {
+				t.Fatalf("%s: %T is served by error 20", name, o)
+			}
+		}
+	}
+}
