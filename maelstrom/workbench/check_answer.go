@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/report"
@@ -44,6 +45,11 @@ func (r CheckResult) answer() report.Answer {
 	if !h.Quirks && r.Verdict != checker.Valid && h.Official == checker.Valid {
 		a.Notes = []string{fmt.Sprintf("%s's rules accept this history. With --maelstrom-quirks, "+
 			"they determine the verdict and the exit code.", cmp.Or(h.tool, "Maelstrom"))}
+	}
+	for _, note := range h.Notes { // a wrong choice of the key may be the whole cause
+		if r.Verdict != checker.Valid && strings.Contains(note, "--key-field") {
+			a.Notes = append(a.Notes, "Check the key: "+note+".")
+		}
 	}
 	return a
 }

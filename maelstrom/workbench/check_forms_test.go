@@ -127,7 +127,7 @@ func TestCheckReadsFormsThatPeopleWrite(t *testing.T) {
 	})
 }
 
-func TestCheckNeverIgnoresAPossibleKey(t *testing.T) {
+func TestCheckNamesAPossibleKey(t *testing.T) {
 	t.Parallel()
 	const valid, invalid = checker.Valid, checker.Invalid
 	// crossed is valid as one register, and invalid as two.
@@ -135,6 +135,7 @@ func TestCheckNeverIgnoresAPossibleKey(t *testing.T) {
 		return ownHistory(both("write", "'"+field+"':'a','value':1"),
 			"read; '"+field+"':'b'; 'value':1")
 	}
+	byK := CheckOptions{KeyField: "k"}
 	var numbered []string
 	for i := range 30 {
 		numbered = append(numbered, both("write", fmt.Sprintf("'id':%d,'value':1", i)))
@@ -143,7 +144,7 @@ func TestCheckNeverIgnoresAPossibleKey(t *testing.T) {
 		{name: "key", text: crossed("key"), want: invalid, says: `"b" is key 1`},
 		{name: "k", text: crossed("k"), want: invalid, says: `in the field "k"`},
 		{name: "k and v", text: strings.ReplaceAll(crossed("k"), `"value"`, `"v"`), want: invalid},
-		{name: "another field", text: crossed("reg"), says: `line 1: the field "reg" may be a key`},
+		{name: "another field", text: crossed("reg"), want: valid, says: `if "reg" is a key`},
 		{name: "named", text: crossed("Reg"), opts: CheckOptions{KeyField: "Reg"}, want: invalid},
 		{name: "none", text: crossed("reg"), opts: CheckOptions{KeyField: "none"}, want: valid},
 		{
@@ -159,7 +160,7 @@ func TestCheckNeverIgnoresAPossibleKey(t *testing.T) {
 			text: ownHistory("write; 'at':1,'value':1; 'at':2,'value':1", "read; 'at':3; 'value':1"),
 		},
 		{
-			name: "omitted if zero", says: `"slot" may be a key`,
+			name: "omitted if zero", want: valid, says: `if "slot" is a key`,
 			text: ownHistory(both("write", "'value':1"), "read; 'slot':1; 'value':1"),
 		},
 		{
@@ -168,21 +169,81 @@ func TestCheckNeverIgnoresAPossibleKey(t *testing.T) {
 				both("cas", "'key':1,'value':[1,5,6]")),
 		},
 		{
-			name: "two keys", says: "another in its value",
+			name: "two keys", opts: byK, says: "another in its value",
 			text: ownHistory(both("write", "'k':'a','value':[1,5]"),
 				both("read", "'k':'a','value':[1,5]")),
 		},
 		{
-			name: "changed key", says: "another key than its invocation",
+			name: "changed key", opts: byK, says: "another key than its invocation",
 			text: ownHistory("write; 'k':'a','value':1; 'k':'b','value':1"),
 		},
 		{
-			name: "only the completion has it", says: "unlike its invocation",
+			name: "only the completion has it", opts: byK, says: "unlike its invocation",
 			text: ownHistory("write; 'value':1; 'k':'b','value':1"),
 		},
 		{
-			name: "counters", says: "a file of their own",
+			name: "counters", want: checker.Unknown, says: "a file of their own",
 			text: ownHistory(both("add", "'k':'a','value':1"), "read; 'k':'b'; 'value':0"),
+		},
+	})
+}
+
+func TestCheckJudgesHistoriesWithFurtherFields(t *testing.T) {
+	t.Parallel()
+	const valid, invalid, asks = checker.Valid, checker.Invalid, "Check the key"
+	// labeled writes and reads one register. The field counts the operations, modulo period.
+	labeled := func(field string, period int, more ...string) string {
+		var steps []string
+		for i := range 12 {
+			fields := fmt.Sprintf("'%s':%d,'value':%d", field, i%period, i/2)
+			steps = append(steps, both([]string{"write", "read"}[i%2], fields))
+		}
+		return ownHistory(append(steps, more...)...)
+	}
+	checkForms(t, []formCase{
+		{name: "replica", text: labeled("replica", 3), want: valid, says: `"replica"`, not: asks},
+		{name: "id", text: labeled("id", 100), want: valid},
+		{
+			name: "stale read", text: labeled("replica", 3, both("read", "'replica':0,'value':0")),
+			want: invalid, says: asks,
+		},
+		{name: "k counts", text: labeled("k", 100), want: valid, says: `if "k" is a key`},
+		{name: "k repeats", text: labeled("k", 3), want: invalid, says: "--key-field none."},
+		{
+			name: "k changes", want: valid, says: `if "k" is a key`,
+			text: ownHistory("write; 'k':1,'value':1; 'k':2,'value':1"),
+		},
+		{
+			name: "k of completions", want: valid, says: `if "k" is a key`,
+			text: ownHistory("write; 'value':1; 'k':2,'value':1"),
+		},
+		{
+			name: "k beside keys", want: valid, says: `if "k" is a key`,
+			text: ownHistory(both("write", "'k':2,'value':[1,5]"),
+				both("read", "'k':3,'value':[1,5]")),
+		},
+		{
+			name: "v is a version", want: valid,
+			text: ownHistory(both("read", "'v':2"), both("write", "'v':2,'value':1")),
+		},
+		{
+			name: "empty reads omit the value", want: valid,
+			text: ownHistory(both("read", "'zone':1"), both("write", "'zone':2,'value':1")),
+		},
+		{
+			name: "only completions have values", want: valid,
+			text: ownHistory("write; 'zone':1; 'value':1", "read; 'zone':2; 'value':1"),
+		},
+		{
+			name: "nothing to judge", says: `no write has the field "value"`,
+			text: ownHistory("write; 'data':1; 'value':null", both("read", "'data':2")),
+		},
+		{
+			name: "EDN", want: valid, says: `if "zone" is a key`,
+			text: `{:process 0 :type :invoke :f :write :value 1 :zone :a}
+				{:process 0 :type :ok :f :write :value 1 :zone :a}
+				{:process 0 :type :invoke :f :read :value nil :zone :b}
+				{:process 0 :type :ok :f :read :value 1 :zone :b}`,
 		},
 	})
 }

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -120,7 +121,11 @@ func (r *Reader) requireValues() *FileError {
 			continue
 		}
 		var others []string
+		uses := fieldUses(r.ahead)
 		e.eachField(func(name, _ string) {
+			if e.F == "read" && uses[name].isLabel() {
+				return // it was known before the result
+			}
 			if !slices.Contains(keys, name) && !notAKey.MatchString(name) {
 				others = append(others, name)
 			}
@@ -135,11 +140,14 @@ func (r *Reader) requireValues() *FileError {
 }
 
 // firstIfNoneHasValue returns the first event of a function and a type, or nil if any such event
-// has a value.
+// has a value, or a successful completion supplies one.
 func firstIfNoneHasValue(all []*lineEvent, f, eventType string) (first *lineEvent) {
 	for _, e := range all {
 		switch {
-		case e.Process == Nemesis || e.F != f || e.Type != eventType:
+		case e.Process == Nemesis || e.F != f:
+		case e.Type == string(OK) && !isNull(e.Value):
+			return nil
+		case e.Type != eventType:
 		case e.hasValue:
 			return nil
 		case first == nil:
@@ -147,4 +155,9 @@ func firstIfNoneHasValue(all []*lineEvent, f, eventType string) (first *lineEven
 		}
 	}
 	return first
+}
+
+// isNull reports whether a compact value is null, with or without a key.
+func isNull(value []byte) bool {
+	return string(value) == "null" || bytes.HasSuffix(value, []byte(",null]"))
 }

@@ -101,7 +101,6 @@ func (s *events) parse(text []byte, e *lineEvent) error {
 		Time    json.RawMessage `json:"time"`
 		Process json.RawMessage `json:"process"`
 		Key     json.RawMessage `json:"key"`
-		V       json.RawMessage `json:"v"`
 		Node    label           `json:"node"`
 		Client  label           `json:"client"`
 		Phase   label           `json:"phase"`
@@ -114,9 +113,6 @@ func (s *events) parse(text []byte, e *lineEvent) error {
 		return notAnEvent(err)
 	}
 	e.Type, e.F, e.Value = plainName(given.Type), given.F, given.Value
-	if e.Value == nil {
-		e.Value = given.V
-	}
 	if e.hasValue = e.Value != nil; !e.hasValue {
 		e.Value = json.RawMessage("null")
 	}

@@ -11,14 +11,14 @@ import (
 )
 
 // This file handles the fields of an event that Jepsen does not define. One of them may be the key.
-// To ignore it would merge all keys into one, which can give either wrong verdict.
+// To ignore it merges all keys into one, which can give either wrong verdict, so it gets a remark.
 
 // noKeyField is the Reader.KeyField that declares that no field is the key.
 const noKeyField = "none"
 
 // definedFields are those that the Reader decodes, and those that Jepsen adds to an error.
 var definedFields = []string{
-	"index", "time", "process", "type", "f", "value", "v", "error", "code", "text", "node", "phase",
+	"index", "time", "process", "type", "f", "value", "error", "code", "text", "node", "phase",
 	"client", "msg_id", "final?", "exception",
 }
 
@@ -68,6 +68,20 @@ func hasField(all []*lineEvent, name string) bool {
 	})
 }
 
+// takeShortValues takes the values from the field v. If an event has it beside a value, it means
+// something else, such as a version.
+func takeShortValues(all []*lineEvent) {
+	hasBoth := func(e *lineEvent) bool { return e.hasValue && e.field("v") != "" }
+	if slices.ContainsFunc(all, hasBoth) {
+		return
+	}
+	for _, e := range all {
+		if v := e.field("v"); v != "" {
+			e.Value, e.hasValue = json.RawMessage(v), true
+		}
+	}
+}
+
 // takeKeys turns each value into [key, value], with the key from the named field. A completion may
 // omit the field.
 func takeKeys(all []*lineEvent, name string) *FileError {
@@ -111,58 +125,63 @@ var notAKey = regexp.MustCompile(`(^|[-_])(time|timestamp|ts|start|end|latency|d
 	`([-_]?(id|ns|us|ms))?$`)
 
 // minSerial is the number of operations from which a field that never repeats is a serial number.
-const minSerial = 20
+const minSerial = 8
 
 // fieldUse is what the operations do with one of the other fields.
 type fieldUse struct {
-	name   string
-	line   int             // of the first invocation that has it
 	calls  int             // the invocations that have it
+	always bool            // all invocations have it
 	values map[string]bool // on invocations
-	// changes is set if a completion has another value than its invocation.
+	// changes is set if a successful completion has another value than its invocation.
 	changes bool
 }
 
-// mayBeKey reports whether the field may divide that many operations among several keys.
-func (u *fieldUse) mayBeKey(calls int) bool {
-	constant := len(u.values) == 1 && u.calls == calls
-	serial := len(u.values) == calls && calls >= minSerial
-	return !constant && !serial && !u.changes && !notAKey.MatchString(u.name)
+// isLabel reports whether each operation has one value of the field throughout. u may be nil.
+func (u *fieldUse) isLabel() bool { return u != nil && u.always && !u.changes }
+
+func (u *fieldUse) isSerial() bool {
+	return u.always && len(u.values) == u.calls && u.calls >= minSerial
 }
 
-// findPossibleKey returns the first of the other fields that may be the key, or nil.
-func findPossibleKey(all []*lineEvent) *fieldUse {
-	var uses []*fieldUse
-	byName, open, calls := map[string]*fieldUse{}, map[Process]*lineEvent{}, 0
-	for _, e := range all {
-		if !e.isCall() {
-			continue
-		}
-		calls++
-		e.eachField(func(name, value string) {
-			if byName[name] == nil {
-				byName[name] = &fieldUse{name: name, line: e.line, values: map[string]bool{}}
-				uses = append(uses, byName[name])
-			}
-			byName[name].calls++
-			byName[name].values[value] = true
-		})
-	}
+// divides reports whether the field may divide the operations among several keys.
+func (u *fieldUse) divides() bool {
+	constant := u.always && len(u.values) == 1
+	return !constant && !u.isSerial() && !u.changes
+}
+
+// fieldUses describes the other fields of the invocations, by name.
+func fieldUses(all []*lineEvent) map[string]*fieldUse {
+	uses, open, calls := map[string]*fieldUse{}, map[Process]*lineEvent{}, 0
 	for _, e := range all {
 		if e.isCall() {
+			calls++
 			open[e.Process] = e
-		} else if call := open[e.Process]; call != nil && call.fields != e.fields {
-			markChanges(call, e, byName)
+			countFields(e, uses)
+		} else if call := open[e.Process]; call != nil && e.Type == string(OK) {
+			markChanges(call, e, uses)
 		}
 	}
-	if i := slices.IndexFunc(uses, func(u *fieldUse) bool { return u.mayBeKey(calls) }); i >= 0 {
-		return uses[i]
+	for _, u := range uses {
+		u.always = u.calls == calls
 	}
-	return nil
+	return uses
+}
+
+func countFields(call *lineEvent, uses map[string]*fieldUse) {
+	call.eachField(func(name, value string) {
+		if uses[name] == nil {
+			uses[name] = &fieldUse{values: map[string]bool{}}
+		}
+		uses[name].calls++
+		uses[name].values[value] = true
+	})
 }
 
 // markChanges marks the fields to which a completion gives a new value.
 func markChanges(call, completion *lineEvent, uses map[string]*fieldUse) {
+	if call.fields == completion.fields {
+		return
+	}
 	before := map[string]string{}
 	call.eachField(func(name, value string) { before[name] = value })
 	completion.eachField(func(name, value string) {
@@ -176,17 +195,20 @@ func markChanges(call, completion *lineEvent, uses map[string]*fieldUse) {
 var keylessWorkloads = []string{"broadcast", "g-set", "g-counter", "pn-counter"}
 
 // applyKeyField takes the keys of registers from Reader.KeyField, or from the field k. Otherwise it
-// rejects a history without keys in which some field may be the key.
+// remarks on the fields that may be the key.
 func (r *Reader) applyKeyField() *FileError {
 	name, isRegisters := strings.ToLower(r.KeyField), r.Workload == registers
-	if name == "" && isRegisters && hasField(r.ahead, "k") {
+	if name == "" && isRegisters && r.isKeyedByK() {
 		name = "k"
+		r.remarks = append(r.remarks,
+			`the field "k" is taken as the key; if it is not, use --key-field `+noKeyField)
 	}
 	switch {
 	case name == noKeyField:
 		return nil
 	case name == "":
-		return r.rejectPossibleKey()
+		r.remarkOnPossibleKeys()
+		return nil
 	case !isRegisters:
 		return &FileError{Err: fmt.Errorf("--key-field applies to registers, not to %s", r.Workload)}
 	case !hasField(r.ahead, name):
@@ -202,20 +224,50 @@ func (r *Reader) applyKeyField() *FileError {
 	return nil
 }
 
-func (r *Reader) rejectPossibleKey() *FileError {
-	oneRegister := r.Workload == registers && r.dialect.keyless && r.dialect.mixed == nil
-	if !oneRegister && !slices.Contains(keylessWorkloads, r.Workload) {
-		return nil
+// isKeyedByK reports whether the registers lack keys, and the field k is used like one.
+func (r *Reader) isKeyedByK() bool {
+	if !r.dialect.keyless || !hasField(r.ahead, "k") {
+		return false
 	}
-	u := findPossibleKey(r.ahead)
-	if u == nil {
-		return nil
+	if r.dialect.mixed != nil {
+		return true // the history cannot be read without it
 	}
-	ifSo := "check the operations of each key in a file of their own"
+	u := fieldUses(r.ahead)["k"]
+	return u.isLabel() && !u.isSerial()
+}
+
+// maxListedFields limits the fields that a remark names.
+const maxListedFields = 5
+
+// possibleKeys returns the quoted names of the ignored fields that may be a key.
+func (r *Reader) possibleKeys(oneObject bool) (names []string) {
+	if hasField(r.ahead, "k") && !repeatsKeys(r.ahead, "k") {
+		names = append(names, `"k"`)
+	}
+	if !oneObject {
+		return names
+	}
+	for name, u := range fieldUses(r.ahead) {
+		isKnown := name == "k" || name == "v" || notAKey.MatchString(name)
+		if u.divides() && !isKnown {
+			names = append(names, fmt.Sprintf("%.40q", name))
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func (r *Reader) remarkOnPossibleKeys() {
+	oneRegister := r.Workload == registers && r.dialect.keyless
+	names := r.possibleKeys(oneRegister || slices.Contains(keylessWorkloads, r.Workload))
+	if len(names) == 0 {
+		return
+	}
+	ifSo := "check each key's operations in a file of their own (if not, use --key-field none)"
 	if oneRegister {
 		ifSo = "name it with --key-field"
 	}
-	return &FileError{Line: u.line, Err: fmt.Errorf(
-		"the field %.40q may be a key: if it is, %s; if not, use --key-field %s",
-		u.name, ifSo, noKeyField)}
+	r.remarks = append(r.remarks, fmt.Sprintf(
+		"further fields are ignored; if %s is a key, the verdict does not hold: %s",
+		strings.Join(names[:min(len(names), maxListedFields)], " or "), ifSo))
 }

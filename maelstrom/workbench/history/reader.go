@@ -26,8 +26,8 @@ type Reader struct {
 	// before Read, which uses the nodes and the concurrency.
 	Test TestOptions
 	// KeyField names the field that holds the key of a register, or is "none" if no field does. By
-	// default that is key or k, and Read fails if another field may be the key. The caller may set
-	// it before Read.
+	// default that is key or k, and a remark names other fields that may be the key. The caller may
+	// set it before Read.
 	KeyField string
 
 	file      *os.File // nil unless Open created the Reader
@@ -151,6 +151,7 @@ func (r *Reader) readHeader(from io.Reader) error {
 
 // recognize finds the workload and the dialect of a file without a header.
 func (r *Reader) recognize() error {
+	takeShortValues(r.ahead)
 	r.dialect.renameFunctions(r.ahead)
 	if err := takeKeys(r.ahead, "key"); err != nil {
 		return r.fail(err.Line, err.Err)
