@@ -110,20 +110,39 @@ type file struct {
 	mode       fs.FileMode
 }
 
-func (s Starter) files() ([]file, error) {
+func (s Starter) files(dir string) ([]file, error) {
 	source, err := sources.ReadFile(path.Join("sources", s.Language, s.Source))
 	readme := file{readmeFile, s.readme(), 0o666}
 	if s.module == "" {
 		return []file{{s.Source, string(source), 0o777}, readme}, err
 	}
+	files := []file{{s.Source, string(source), 0o666}, readme}
+	if isInModule(dir) {
+		return files, err
+	}
 	// A go.mod among the sources would take main.go out of this module, and so out of its checks.
-	return []file{{s.Source, string(source), 0o666}, {"go.mod", s.module, 0o666}, readme}, err
+	return append(files, file{moduleFile, s.module, 0o666}), err
+}
+
+const moduleFile = "go.mod"
+
+// isInModule reports whether dir or a directory above it has a go.mod. Another one would hide the
+// starter from that module's builds, and that module's packages from the starter.
+func isInModule(dir string) bool {
+	if absolute, err := filepath.Abs(dir); err == nil {
+		dir = absolute
+	}
+	if _, err := os.Stat(filepath.Join(dir, moduleFile)); err == nil {
+		return true
+	}
+	parent := filepath.Dir(dir)
+	return parent != dir && isInModule(parent)
 }
 
 // Write creates the starter's files in dir, and dir itself if necessary. After an error it leaves
 // none of them behind. If one of them exists, the error is fs.ErrExist.
 func (s Starter) Write(dir string) error {
-	files, err := s.files()
+	files, err := s.files(dir)
 	if err != nil {
 		return err
 	}

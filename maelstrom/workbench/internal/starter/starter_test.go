@@ -81,3 +81,20 @@ func TestStartersHaveTheMessagesOfTheCourse(t *testing.T) {
 		}
 	}
 }
+
+func TestGoStarterJoinsAnExistingModule(t *testing.T) {
+	s, _ := Find("go")
+	for _, dir := range []string{".", "cmd/mine"} {
+		root, module := t.TempDir(), "module course\n"
+		if err := os.WriteFile(filepath.Join(root, moduleFile), []byte(module), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Write(filepath.Join(root, dir)); err != nil {
+			t.Fatal(err)
+		}
+		_, err := os.Stat(filepath.Join(root, dir, moduleFile))
+		if (err == nil) != (dir == ".") || readFile(t, root, moduleFile) != module {
+			t.Errorf("%s: wrong or changed go.mod: %v", dir, err)
+		}
+	}
+}
