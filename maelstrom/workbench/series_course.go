@@ -137,7 +137,7 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 		if found != nil {
 			x.addSearch(&g, *found)
 		}
-		all = append(all, g)
+		all = append(all, g.withSomeHint())
 		printStage(out, title, g, brief)
 	}
 	return all, x.conclude(stdout, name, all, courseSummary(all), extra.caveats()...)
@@ -206,6 +206,17 @@ func (g *stageGrade) addHints(s course.Stage, results []Result) {
 		tests = append(tests, r.Result)
 	}
 	g.Hints = append(g.Hints, s.Hints(g.Checks, tests...)...)
+}
+
+// withSomeHint returns the grade for --json, where a failed stage always has a hint. If no cause is
+// known, the hint repeats the first missed check, which the card already shows.
+func (g stageGrade) withSomeHint() stageGrade {
+	i := slices.IndexFunc(g.Checks, func(c course.Check) bool { return !c.Passed })
+	if i >= 0 && len(g.Hints) == 0 {
+		missed, _, _ := strings.Cut(g.Checks[i].String(), "\n")
+		g.Hints = []string{"Start with the first missed check: " + missed}
+	}
+	return g
 }
 
 // stageCard returns a line for each check of a stage, its hints, and its reports.

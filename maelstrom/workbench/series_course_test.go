@@ -330,3 +330,13 @@ func TestCourseStopsIfTheProgramCannotStart(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedStageAlwaysHasAHint(t *testing.T) {
+	crash := func(n *sketch) { n.after(time.Millisecond, func() { n.status = 1 }) }
+	x := toyRunner(t, toyOptions(t, 1), nil, using(launchSketch(crash)))
+	stages, err := x.grade(t.Context(), course.Stages[0].Name, io.Discard)
+	s := document(t, stages, err).Stages[0]
+	if len(s.Hints) != 1 || !strings.Contains(s.Hints[0], "first missed check") {
+		t.Errorf("%+v", s)
+	}
+}
