@@ -32,6 +32,8 @@ var (
 	saysRules   = regexp.MustCompile(`(?m)^ *Passed by .* rules`)
 )
 
+const saysLenient = "Maelstrom's verdict may differ"
+
 // checkTextAgrees requires that the reasons and the closing line of an output fit its verdict.
 func checkTextAgrees(t *testing.T, verdict checker.Verdict, text string) {
 	t.Helper()
@@ -43,7 +45,7 @@ func checkTextAgrees(t *testing.T, verdict checker.Verdict, text string) {
 		"a rejection without cause": strings.Contains(text, "names no anomaly"),
 		"a wrong 'Passed by'":       verdict != checker.Valid && saysRules.MatchString(text),
 		"a pass without its rules": verdict == checker.Valid && saysFinding.MatchString(text) &&
-			!saysRules.MatchString(text),
+			!saysRules.MatchString(text) && !strings.Contains(text, saysLenient),
 	} {
 		if found {
 			t.Errorf("the verdict is %s, but the output has %s:\n%s", verdict, fault, text)
@@ -78,7 +80,7 @@ func checkRunAgrees(t *testing.T, r Result, text string) {
 	}
 	_, header, _ := strings.Cut(html.UnescapeString(string(page)), `<header class="verdict `)
 	header, _, _ = strings.Cut(header, "</header>")
-	passedByOne := r.Verdict == checker.Valid && r.Official != r.Strict
+	passedByOne := r.Verdict == checker.Valid && r.gradedVerdict() != r.Strict
 	if !strings.HasPrefix(header, string(r.Verdict)+`"`) ||
 		strings.Contains(header, `class="first"`) == (r.Verdict == checker.Valid) ||
 		strings.Contains(header, "Passed by") != passedByOne {

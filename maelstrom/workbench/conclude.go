@@ -23,6 +23,9 @@ func (b *bench) conclude(ctx context.Context) (Result, error) {
 	h := b.load.History()
 	b.out.Doing("Checking %s ...", printable.Count(len(h.Ops), "operation", "operations"))
 	r, facts := b.measure(h)
+	if b.cluster != nil {
+		b.allMessages = b.cluster.Net.Snapshot()
+	}
 	judged := facts
 	if b.opts.judgesSafetyOnly() { // the rules on availability get no operations to look at
 		judged = &figures.Facts{Net: facts.Net}

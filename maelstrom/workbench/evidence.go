@@ -38,6 +38,8 @@ type evidence struct {
 	missed     []missedFault
 	missedMu   sync.Mutex // held while the test runs and adds to missed
 
+	// allMessages counts the messages of all phases.
+	allMessages network.Stats
 	// slownessRuledOut reports that the first finding has a cause that slowness cannot produce.
 	slownessRuledOut bool
 }
@@ -117,10 +119,11 @@ func (e *evidence) applyRules(j judgment, r *report.Result, h *history.History, 
 	r.Raft = e.checkRaft(&j, f.Net)
 	j.blameBusy(r.Busy, r.Quirks)
 	r.Checked, r.Excused = j.checked, j.downgraded
-	r.Conclude(j.causes)
-	if r.Strict != checker.Valid || r.Official != checker.Valid {
+	if j.strict() != checker.Valid || j.official() != checker.Valid {
 		r.Stalls = e.stalls
 	}
+	e.judgeLeniencies(&j, h)
+	r.Conclude(j.causes)
 }
 
 // judgeStats applies checkStats. A breach belongs to the load if the load alone shows one.

@@ -18,6 +18,7 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/campaign"
+	"maelraft/maelstrom/workbench/internal/leniency"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -125,7 +126,7 @@ func (x *campaignRunner) answer(s campaign.Summary, command string) report.Answe
 		a = x.answers[o.Seed]
 		a.Scope = strings.TrimSpace(fmt.Sprintf("with seed %d %s", o.Seed, a.Scope))
 	} else if n := len(s.Outcomes); n > 0 {
-		a.Report = s.Outcomes[n-1].Report
+		a.Report, a.Notes = s.Outcomes[n-1].Report, firstLeniency(s.Outcomes)
 	}
 	a.Notes = append(a.Notes, s.Counts()...)
 	return a
@@ -186,4 +187,14 @@ func (x *campaignRunner) grade(s campaign.Summary) stageGrade {
 		g.Tests = append(g.Tests, x.tests[o.Seed])
 	}
 	return g
+}
+
+// firstLeniency returns a note on the first test in which the bench was lenient, or nil.
+func firstLeniency(all []campaign.Outcome) []string {
+	for _, o := range all {
+		if note := leniency.Note(o.Reasons); note != "" {
+			return []string{fmt.Sprintf("With seed %d, %s", o.Seed, note)}
+		}
+	}
+	return nil
 }

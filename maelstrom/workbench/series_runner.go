@@ -153,7 +153,10 @@ func (x challengeRunner) latest(c challenge) *Result {
 			continue
 		}
 		r, err := resultfile.Parse(text)
-		if err == nil && r.Challenge == c.name && r.Official == checker.Valid {
+		if err != nil || r.Challenge != c.name {
+			continue
+		}
+		if gradedVerdict(r.Official, r.Causes) == checker.Valid {
 			return &Result{Result: report.Result{Figures: r.Figures}}
 		}
 	}

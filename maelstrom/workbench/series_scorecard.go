@@ -9,13 +9,15 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/leniency"
 	"maelraft/maelstrom/workbench/report"
 )
 
 // accepted reports whether a test passes by Maelstrom's rules. It includes correct histories on
 // which Maelstrom's analysis gives up.
 func accepted(r Result) bool {
-	return r.Official == checker.Valid || r.Official == checker.Unknown && r.Strict == checker.Valid
+	official := r.gradedVerdict()
+	return official == checker.Valid || official == checker.Unknown && r.Strict == checker.Valid
 }
 
 // score has the tests of a challenge, from which its grade follows.
@@ -48,6 +50,8 @@ func (s score) checks() (checks course.Checks) {
 		switch {
 		case !verdict.Passed:
 			verdict.Found += ": " + whyOfficially(r)
+		case r.gradedVerdict() != r.Official:
+			verdict.Found = "valid in this run. " + leniency.Note(r.Reasons)
 		case r.Verdict != checker.Valid && r.Official == checker.Valid:
 			verdict.Found += " by Maelstrom's rules"
 		case r.Official == checker.Unknown:
@@ -137,7 +141,7 @@ func (s score) passed() bool { return s.err == nil && s.checks().Passed() }
 // strictly returns the first test that is valid by Maelstrom's rules but not by the strict ones.
 func (s score) strictly() (Result, bool) {
 	for _, r := range s.results {
-		if r.Official == checker.Valid && r.Strict != checker.Valid {
+		if r.gradedVerdict() == checker.Valid && r.Strict != checker.Valid {
 			return r, true
 		}
 	}

@@ -13,7 +13,7 @@ func (rt *Network) HoldPeers(id string) {
 func (rt *Network) AdmitPeers(id string) {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
-	rt.nodes[id].admitPeers()
+	rt.admitPeers(rt.nodes[id])
 }
 
 // isBetweenNodes reports whether both ends of a message are nodes. The caller holds mu.
@@ -32,9 +32,12 @@ func (ib *inbox) pushFromPeer(p *envelope) {
 	ib.waiting.Add(p.cost())
 }
 
-// admitPeers queues the messages that were set aside. The caller holds the network's lock.
-func (ib *inbox) admitPeers() {
+// admitPeers queues the messages that were set aside. The caller holds mu.
+func (rt *Network) admitPeers(ib *inbox) {
 	for _, p := range ib.early {
+		if p.deadline < rt.Clock.Now() {
+			rt.stats.HeldUntilInit++
+		}
 		ib.waiting.Add(-p.cost())
 		ib.push(p)
 	}

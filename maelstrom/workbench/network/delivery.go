@@ -102,7 +102,7 @@ func (rt *Network) Abandon() {
 // their number. The caller holds mu.
 func (rt *Network) lose(ib *inbox, keep int) (lost int) {
 	now := rt.Clock.Now()
-	ib.admitPeers()
+	rt.admitPeers(ib)
 	for _, p := range ib.trim(keep) {
 		rt.Journal.add(p.entry(now, FateLost))
 		lost++

@@ -70,6 +70,8 @@ type Stats struct {
 	SpoofedSources int `json:"spoofed_sources"`
 	// SilencedLines counts lines of silenced nodes (with quirks only).
 	SilencedLines int `json:"silenced_lines"`
+	// HeldUntilInit counts messages that HoldPeers kept beyond their time of delivery.
+	HeldUntilInit int `json:"held_until_init,omitempty"`
 }
 
 // Traffic counts messages of one class. Bytes are those of bodies sent.
@@ -338,7 +340,7 @@ func (rt *Network) post(m protocol.Message) {
 	}
 	push := ib.push
 	if rt.isBetweenNodes(m.Src, m.Dest) {
-		rt.nodes[m.Src].admitPeers()
+		rt.admitPeers(rt.nodes[m.Src])
 		push = ib.pushFromPeer
 	}
 	if server && rt.intercept(id, m) {

@@ -7,6 +7,7 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/leniency"
 )
 
 // Cause is one reason why a verdict is not valid.
@@ -42,6 +43,11 @@ func (all Causes) Verdict(quirks bool) checker.Verdict {
 		verdict = checker.Worse(verdict, c.Verdict(quirks))
 	}
 	return verdict
+}
+
+// aboutNodes returns the causes that are not leniencies of the bench.
+func (all Causes) aboutNodes() Causes {
+	return slices.DeleteFunc(slices.Clone(all), func(c Cause) bool { return leniency.Is(c.Text) })
 }
 
 // listed returns the causes to show, those that decide the verdict first. If the rules that count

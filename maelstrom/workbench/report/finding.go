@@ -50,7 +50,7 @@ func (r Result) allFindings() []Finding {
 // listFindings returns a finding for each cause, and then for the broken rules of Raft and the
 // scenarios that do not affect the verdict. It gives no advice, which needs the messages.
 func (r Result) listFindings() (all []Finding) {
-	for _, c := range r.causes().listed(r.Quirks) {
+	for _, c := range r.causes().aboutNodes().listed(r.Quirks) {
 		f := r.findingOf(c)
 		f.Verdict = c.Verdict(r.Quirks)
 		all = append(all, f)

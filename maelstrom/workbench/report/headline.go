@@ -1,6 +1,11 @@
 package report
 
-import "maelraft/maelstrom/workbench/checker"
+import (
+	"strings"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/leniency"
+)
 
 // maxHeadlineProof is how many lines of a proof a headline has.
 const maxHeadlineProof = 16
@@ -15,9 +20,17 @@ type headline struct {
 }
 
 func (r Result) headline() headline {
+	h := r.headlineAboutNodes()
+	if r.Official != checker.Invalid {
+		h.Hint = strings.TrimSpace(leniency.Note(r.Reasons) + " " + h.Hint)
+	}
+	return h
+}
+
+func (r Result) headlineAboutNodes() headline {
 	h := headline{Verdict: r.Verdict}
 	if r.Verdict == checker.Valid {
-		if h.Hint = r.causes().passedBy(r.Quirks, maelstrom); h.Hint != "" {
+		if h.Hint = r.causes().aboutNodes().passedBy(r.Quirks, maelstrom); h.Hint != "" {
 			h.Hint += " The reason: " + clip(r.causes().Reasons(r.Quirks)[0], maxShownText)
 		}
 		return h

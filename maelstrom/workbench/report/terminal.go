@@ -327,10 +327,13 @@ func reportOtherAdvice(b *strings.Builder, r Result) {
 	}
 }
 
+// isOnlyLenient reports whether leniencies are all that there is to say against a test.
+func (r Result) isOnlyLenient() bool { return len(r.Causes) > 0 && len(r.Causes.aboutNodes()) == 0 }
+
 // countingVerdict returns the verdict, and names its rules if the other rules have another one.
 func (r Result) countingVerdict() string {
 	switch {
-	case r.Official == r.Strict:
+	case r.Official == r.Strict, r.isOnlyLenient():
 		return string(r.Verdict)
 	case r.Quirks:
 		return string(r.Verdict) + " " + r.Raft.OfficialLabel()

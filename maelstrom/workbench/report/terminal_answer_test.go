@@ -9,6 +9,7 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/internal/leniency"
 )
 
 // fakeTerminal records what is written to a terminal of some size.
@@ -108,6 +109,24 @@ func TestValidTestFitsOneScreen(t *testing.T) {
 	}
 	if text := pipe.String(); strings.Count(text, "fault ") != 50 || !strings.Contains(text, "ok-fraction") {
 		t.Error(text)
+	}
+}
+
+func TestLenientTestFitsOneScreen(t *testing.T) {
+	r := Result{Store: "store"}
+	r.Figures.Operations = figures.Counts{Total: 10, OK: 10, Served: 10}
+	r.Conclude(CausesOf([]string{leniency.HeldMessage}, checker.Unknown, checker.Valid))
+	a := r.Answer()
+	a.Repeat = longAnswer().Repeat
+	terminal := newFakeTerminal(t, 80, 24)
+	p := NewPrinter(terminal, false)
+	for i := range 50 {
+		p.Event("fault %d", i)
+	}
+	p.Conclude(r, a)
+	rows := terminal.kept()
+	if len(rows)+promptRows > 24 || !slices.Contains(rows, "  "+leniency.Note(r.Reasons)) {
+		t.Error(strings.Join(rows, "\n"))
 	}
 }
 

@@ -29,7 +29,11 @@ func (p *Printer) summarize(r Result, a Answer) {
 			lines = append(lines, line)
 		}
 	}
-	p.line("\n" + strings.Join(append(lines, last...), "\n"))
+	text := strings.Join(append(lines, last...), "\n")
+	if r.Verdict != checker.Valid || p.fits("\n"+text, a.height(p.screen())) {
+		text = "\n" + text // otherwise a note in the answer needs this row
+	}
+	p.line(text)
 }
 
 // outcomes has the names of the columns of WriteCounts.

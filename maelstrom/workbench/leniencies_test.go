@@ -1,0 +1,114 @@
+package workbench
+
+import (
+	"html"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/leniency"
+	"maelraft/maelstrom/workbench/report"
+)
+
+func echoAtOnce(n *sketch) { n.on["echo"] = func(m letter) { n.ok(m, payloadOf(m)) } }
+
+// greetEarly makes n0 greet its peers 100 ms of virtual time before they answer init.
+func greetEarly(n *sketch) {
+	echoAtOnce(n)
+	if n.id == "n0" {
+		n.tellPeers("hello", nil)
+	} else {
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+func echoOnceLate(n *sketch) {
+	n.on["echo"] = func(m letter) {
+		n.after(replyTimeout+time.Second, func() { n.ok(m, payloadOf(m)) })
+		echoAtOnce(n)
+	}
+}
+
+func readLWW(n *sketch) {
+	echoAtOnce(n)
+	n.call("lww-kv", "read", fields{"key": 1}, func(letter) {})
+}
+
+func failFirstFinalRead(n *sketch) {
+	sum, fails := 0, false
+	n.after(settle, func() { fails = true })
+	n.on["add"] = func(m letter) {
+		sum += m.int("delta")
+		n.ok(m, nil)
+	}
+	n.on["read"] = func(m letter) {
+		if fails {
+			n.fail(m, 11)
+		} else {
+			n.ok(m, fields{"value": sum})
+		}
+		fails = false
+	}
+}
+
+func TestLeniencyWithholdsOnlyTheOfficialVerdict(t *testing.T) {
+	t.Parallel()
+	counter := Options{Workload: "g-counter", NodeCount: 1}
+	for reason, m := range map[string]mistake{
+		leniency.HeldMessage:    {node: greetEarly},
+		leniency.LateReply:      {node: echoOnceLate, options: Options{TimeLimit: 8}},
+		leniency.RetriedFinal:   {node: failFirstFinalRead, options: counter},
+		leniency.MergedReplicas: {node: readLWW},
+	} {
+		r, text := m.run(t, "echo")
+		if r.ExitCode() != 0 || r.Official != checker.Unknown || len(r.Findings) > 0 {
+			t.Errorf("%s: %s, officially %s, with %v", reason, r.Verdict, r.Official, r.Findings)
+		}
+		if !slices.Equal(r.Reasons, []string{reason}) {
+			t.Errorf("%s: the reasons are %q", reason, r.Reasons)
+		}
+		page, err := os.ReadFile(filepath.Join(r.Store, report.PageFile))
+		note := leniency.Note(r.Reasons)
+		if err != nil || !strings.Contains(html.UnescapeString(string(page)), note) {
+			t.Errorf("the page lacks %q: %v", note, err)
+		}
+		if !strings.Contains(text, note) || !strings.Contains(text, "\nVerdict: valid; seed") {
+			t.Errorf("the output lacks %q or its verdict", note)
+		}
+		if len("  "+note) > 80 {
+			t.Errorf("%q needs two rows", note)
+		}
+		again, err := Check(t.Context(), CheckOptions{Files: []string{r.Store}}, io.Discard)
+		if err != nil || again.ExitCode() != 0 || again.Official != checker.Unknown {
+			t.Errorf("%s: check says %s and %s: %v", reason, again.Verdict, again.Official, err)
+		}
+	}
+}
+
+func TestMessageDeliveredOnTimeIsNoLeniency(t *testing.T) {
+	t.Parallel()
+	for _, o := range []Options{{Latency: 200}, {MaelstromQuirks: true}} {
+		r, _ := mistake{node: greetEarly, options: o}.run(t, "echo")
+		if r.Official != checker.Valid {
+			t.Errorf("officially %s: %q", r.Official, r.Reasons)
+		}
+	}
+}
+
+func TestLeniencyChangesNoGrade(t *testing.T) {
+	t.Parallel()
+	c := challenge{name: "greeting", options: Options{Workload: "echo"}}
+	x := toyRunner(t, toyOptions(t, 1), nil, using(launchSketch(greetEarly)))
+	s := x.try(t.Context(), c, io.Discard)
+	if s.verdict() != checker.Valid || !strings.Contains(s.card(false), saysLenient) {
+		t.Errorf("%s: %s", s.verdict(), s.card(false))
+	}
+	if x.latest(c) == nil {
+		t.Error("the test is no baseline for the next challenge")
+	}
+}
