@@ -125,9 +125,7 @@ func (n *Node) serveHash(from string, message jsonl.Object) error {
 	if err := json.Unmarshal(message.Text(), &r); err != nil {
 		return err
 	}
-	if !r.Hash.Poll {
-		n.comparer.Forget()
-	}
+	n.comparer.YieldTo(r.Hash)
 	n.hash(r.Hash, func(a compare.Answer) {
 		n.sendJSON(from, hashReply{proxyReply{Type: typeProxyOK, Number: r.Number}, &a})
 	})

@@ -52,10 +52,10 @@ type Comparer struct {
 	timeout time.Duration // of clients
 	log     *slog.Logger
 	running chan struct{} // holds a token during a comparison
-	trials  int           // see timeCapture
+	regular regular       // guarded by that token
 
 	mu        sync.Mutex
-	last      *backend.Comparison // nil if there is none, or another leader has begun a later one
+	last      *backend.Comparison // nil if there is none, or after YieldTo
 	lastAt    time.Time
 	restUntil time.Time
 }
@@ -139,7 +139,8 @@ func (c *Comparer) collect(ctx context.Context, request Request, only string) (r
 	}
 	var timeout <-chan time.Time // it starts with this node's answer, which shows the state's size
 	if !slices.ContainsFunc(members, func(m backend.Member) bool { return m.ID == c.self }) {
-		timeout = time.After(2 * ReachTimeout) // the leader is not asked, or is being removed
+		// The leader is not asked, or is being removed.
+		timeout = time.After(2*ReachTimeout + slowestMember*c.regular.lastTook)
 	}
 	defer func() { c.Rest(r.slowest()) }()
 	for range members {
@@ -194,8 +195,16 @@ func (c *Comparer) Last() *backend.Comparison {
 	return &last
 }
 
-// Forget drops the last result, as when another leader has begun a later comparison.
-func (c *Comparer) Forget() {
+// YieldTo drops the last result at a request of another leader. A difference stays until that
+// leader's result replaces it, because it may decline to compare.
+func (c *Comparer) YieldTo(r Request) {
+	isHarmless := len(c.Last().MayDiffer()) == 0
+	if r.Thorough || r.Concluded || isHarmless && !r.Poll {
+		c.forget()
+	}
+}
+
+func (c *Comparer) forget() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.last = nil

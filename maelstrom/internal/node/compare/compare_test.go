@@ -18,9 +18,11 @@ import (
 type cluster struct {
 	members []func(Request) *Answer
 
-	mu       sync.Mutex
-	follows  bool
-	requests []Request // those for n1
+	mu        sync.Mutex
+	follows   bool
+	isIdle    bool      // otherwise each round has a new index
+	condition Condition // of all members, in a poll
+	requests  []Request // those for n1
 }
 
 func (c *cluster) Lead() (last uint64, members []backend.Member, ok bool) {
@@ -30,6 +32,9 @@ func (c *cluster) Lead() (last uint64, members []backend.Member, ok bool) {
 		name := "n" + string(rune('1'+i))
 		members = append(members, backend.Member{Name: name, ID: name})
 	}
+	if c.isIdle {
+		return 10, members, !c.follows
+	}
 	return uint64(10 + len(c.requests)), members, !c.follows
 }
 
@@ -37,7 +42,7 @@ func (c *cluster) Ask(_ context.Context, id string, r Request, done func(Answer)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if r.Poll {
-		done(Answer{})
+		done(Answer{Condition: c.condition})
 		return
 	}
 	if id == "n1" {
@@ -258,4 +263,50 @@ func TestRegularComparisonRepeatsNoSlowCapture(t *testing.T) {
 			t.Errorf("got %+v after %d rounds", comparer.Last(), c.rounds())
 		}
 	})
+}
+
+// runWith lets a leader of two compare an unchanged state for an hour. Both members give an answer.
+func runWith(t *testing.T, a Answer) (hashes int, last *backend.Comparison) {
+	c := &cluster{isIdle: true, condition: Condition{MayBlock: true}}
+	member := func(Request) *Answer {
+		hashes++
+		c.condition.LastTook = a.Took
+		return &a
+	}
+	c.members = append(c.members, member, member)
+	comparer := New(c, "n1", time.Second, quiet)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+	defer cancel()
+	comparer.Run(ctx)
+	return hashes, comparer.Last()
+}
+
+func TestLongTrialIsAwaitedTheSecondTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hashes, last := runWith(t, Answer{Hash: "a", Took: 7 * time.Second})
+		if hashes != 2+2 || len(last.With(backend.Same)) != 2 {
+			t.Errorf("%d hashes: %+v", hashes, last)
+		}
+	})
+}
+
+func TestUnchangedStateIsTriedEverMoreRarely(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slow := Answer{Hash: "a", Condition: Condition{Blocked: 300 * time.Millisecond}}
+		if hashes, _ := runWith(t, slow); hashes < 2 || hashes > 6 {
+			t.Errorf("%d hashes", hashes)
+		}
+	})
+}
+
+func TestDifferenceStaysUntilAnotherLeaderConcludes(t *testing.T) {
+	for r, stays := range map[Request]bool{
+		{Poll: true}: true, {}: true, {Thorough: true}: false, {Poll: true, Concluded: true}: false,
+	} {
+		comparer := New(clusterOf("a1 b1"), "n1", time.Second, quiet)
+		verdicts(t, comparer)
+		if comparer.YieldTo(r); (comparer.Last() != nil) != stays {
+			t.Errorf("after %+v: %+v", r, comparer.Last())
+		}
+	}
 }

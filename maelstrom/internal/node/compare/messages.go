@@ -7,6 +7,8 @@ type Request struct {
 	Index uint64 `json:"index"`
 	// Poll asks only for the Condition. Index is then 0, so release 5 answers Late.
 	Poll bool `json:"poll,omitempty"`
+	// Concluded is set in the polls of a leader whose last comparison has reached a verdict.
+	Concluded bool `json:"concluded,omitempty"`
 	// Thorough is set in the rounds that follow a difference. They rule out three harmless
 	// causes: the member names its Build, checks that one state gives one hash, and leaves out the
 	// stored replies up to After, which an earlier build may have written.
@@ -36,6 +38,8 @@ const SnapshotFails = "Snapshot fails"
 type Condition struct {
 	Run  uint64 `json:"run,omitempty"`  // it grows with each start of the member
 	Busy bool   `json:"busy,omitempty"` // with an earlier request
+	// LastTook is the Took of its last hash, even if the leader has not waited for that.
+	LastTook time.Duration `json:"last_took_ns,omitempty"`
 	// Unstable says that the member has got different bytes for one state, and gives no hash.
 	Unstable     bool `json:"unstable,omitempty"`
 	SnapshotsOff bool `json:"snapshots_off,omitempty"`

@@ -19,6 +19,8 @@ const (
 	// one core.
 	minInterval = 5 * time.Second
 	restFactor  = 200
+	// backOff is the factor by which the pause between attempts at an unchanged state grows.
+	backOff = 4
 
 	// budgetShare is the part of the clients' timeout for which a capture may block all members.
 	budgetShare = 10
@@ -26,6 +28,35 @@ const (
 	// Only a snapshot, a backup or a requested comparison times a slower one again.
 	trialShare = 2
 )
+
+// regular is what the leader remembers between its regular comparisons.
+type regular struct {
+	trials   int           // see timeCapture
+	lastTook time.Duration // the longest time of a hash in the last poll
+
+	subject string // the index and the processes of the last attempt
+	retryAt time.Time
+	pause   time.Duration
+}
+
+// admit reports whether an attempt may begin. One that has left out a member is repeated, since
+// the cause may pass, but ever more rarely while the state and the processes stay the same.
+func (r *regular) admit(poll round) bool {
+	subject := fmt.Sprint(poll.Index)
+	r.lastTook = 0
+	for _, a := range poll.answers {
+		subject += fmt.Sprint(" ", a.Run)
+		r.lastTook = max(r.lastTook, a.LastTook)
+	}
+	switch {
+	case subject != r.subject:
+		r.subject, r.pause = subject, minInterval
+	case time.Now().Before(r.retryAt):
+		return false
+	}
+	r.retryAt, r.pause = time.Now().Add(r.pause), backOff*r.pause
+	return true
+}
 
 func (c *Comparer) budget() time.Duration { return c.timeout / budgetShare }
 
@@ -38,12 +69,18 @@ func (c *Comparer) Run(ctx context.Context) {
 		case <-time.After(minInterval):
 		}
 		if _, members, _ := c.cluster.Lead(); len(members) < 2 {
-			c.Forget() // it is about former members
-		} else if poll, err := c.collect(ctx, Request{Poll: true}, everyMember); err == nil {
+			c.forget() // it is about former members
+		} else if poll, err := c.poll(ctx); err == nil {
 			c.dropRestarted(poll)
 			c.compareIfDue(ctx, poll)
 		}
 	}
+}
+
+func (c *Comparer) poll(ctx context.Context) (round, error) {
+	last := c.Last()
+	concluded := last != nil && last.Verdict != backend.Unknown
+	return c.collect(ctx, Request{Poll: true, Concluded: concluded}, everyMember)
 }
 
 // dropRestarted drops the verdicts on processes that have ended.
@@ -71,7 +108,7 @@ func (c *Comparer) compareIfDue(ctx context.Context, poll round) {
 		c.decline(poll, reason)
 		return
 	}
-	if !c.isRested() || !c.timeCapture(ctx, poll) {
+	if !c.isRested() || !c.regular.admit(poll) || !c.timeCapture(ctx, poll) {
 		return
 	}
 	switch r, err := c.round(ctx, Request{}, everyMember); {
@@ -117,6 +154,10 @@ func (c *Comparer) obstacle(poll round) string {
 			return slowReason(a.Blocked)
 		}
 	}
+	canHash := func(a memberAnswer) bool { return a.ID != c.self && (a.Error == "" || a.Late) }
+	if !poll.has(canHash) {
+		return "the other members are unreachable, or run release 4 or earlier"
+	}
 	return ""
 }
 
@@ -134,8 +175,8 @@ func (c *Comparer) timeCapture(ctx context.Context, poll round) bool {
 		return !a.MayBlock || a.ID == c.self
 	})
 	member := c.self
-	if c.trials++; len(followers) > 0 {
-		member = followers[c.trials%len(followers)].ID
+	if c.regular.trials++; len(followers) > 0 {
+		member = followers[c.regular.trials%len(followers)].ID
 	}
 	trial, err := c.round(ctx, Request{}, member)
 	if err != nil || len(trial.answers) == 0 {

@@ -17,6 +17,8 @@ import (
 // nearLimit is the share of its limit from which a state gets a warning.
 const nearLimit = 0.8
 
+const compareHint = "status --compare starts a new comparison."
+
 // comparison returns the latest comparison of states that a node reports, or nil.
 func (s *survey) comparison() (latest *backend.Comparison) {
 	for _, o := range s.related {
@@ -98,7 +100,7 @@ func (r Report) StateSummary() (lines []string) {
 	case r.Comparison != nil:
 		lines = describeComparison(r.Comparison)
 	case len(members) > 1:
-		lines = []string{"The members' states have not been compared."}
+		lines = []string{"The members' states have not been compared.", compareHint}
 	}
 	lines = slices.Concat(lines, describeSnapshots(members), describeLimit(members))
 	for i := range lines {
@@ -125,7 +127,7 @@ func describeComparison(c *backend.Comparison) (lines []string) {
 	if remedy := c.Remedy(); remedy != "" {
 		lines = append(lines, remedy)
 	} else if c.Verdict == backend.Unknown && len(c.Members) > 1 {
-		lines = append(lines, "status --compare starts a new comparison.")
+		lines = append(lines, compareHint)
 	}
 	return lines
 }
