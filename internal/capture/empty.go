@@ -3,20 +3,69 @@ package capture
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"reflect"
+	"sync/atomic"
 )
 
 // Zero bytes may be an empty state, or come from a Snapshot that has dropped an error. A snapshot
 // replaces the log, so what matters is whether a node could start from it.
 
-// RestoreEmpty returns an error if a new machine does not restore zero bytes. If newMachine gives
-// no second machine, it only warns. Any goroutine may call it.
-func (s *Source) RestoreEmpty(newMachine func() Machine) error {
+// ErrRepeat means that a capture has zero bytes, and the next one will tell whether those are
+// valid. It is no failure of the machine.
+var ErrRepeat = errors.New("the capture has zero bytes, and must be repeated to check them")
+
+// EmptyCheck accepts zero bytes if a new machine restores them. It makes at most one such machine.
+//
+// The new machine may share its state with the running one, such as a database. So it is made only
+// inside Begin, when the state is known to be empty, and a Restore of zero bytes changes nothing.
+type EmptyCheck struct {
+	// New makes a machine. If it is nil or gives no second one, zero bytes only cause a warning.
+	New func() Machine
+	// Log gets that warning. It may be nil.
+	Log *slog.Logger
+
+	hasChanged atomic.Bool
+	isExpected atomic.Bool // the next Begin serializes the state at once
+	verdict    atomic.Pointer[error]
+	warned     atomic.Bool
+}
+
+// NoteChange follows each change of the state. The initial state has nothing to lose, and needs no
+// new machine.
+func (e *EmptyCheck) NoteChange() {
+	if !e.hasChanged.Load() { // a store would take longer
+		e.hasChanged.Store(true)
+	}
+}
+
+func (e *EmptyCheck) check(running Machine, isCurrent bool) error {
+	switch verdict := e.verdict.Load(); {
+	case e.New == nil:
+		e.warn()
+		return nil
+	case verdict != nil:
+		return *verdict
+	case !e.hasChanged.Load():
+		return nil
+	case !isCurrent:
+		e.isExpected.Store(true)
+		return ErrRepeat
+	}
+	err := e.restoreNew(running)
+	e.verdict.Store(&err)
+	return err
+}
+
+// restoreNew returns an error if a new machine does not restore zero bytes.
+func (e *EmptyCheck) restoreNew(running Machine) error {
 	var fresh Machine
-	if try(func() { fresh = newMachine() }) != nil || fresh == nil || isSame(fresh, s.machine) {
-		return s.WarnOfEmpty()
+	if try(func() { fresh = e.New() }) != nil || fresh == nil || isSame(fresh, running) {
+		e.warn()
+		return nil
 	}
 	// A node calls one of the two methods, so the other may be a stub.
 	err := restoreError(func() error {
@@ -46,13 +95,11 @@ func isSame(a, b Machine) bool {
 	return x.Comparable() && x.Equal(y)
 }
 
-// WarnOfEmpty is a CheckEmpty that accepts zero bytes, with one warning.
-func (s *Source) WarnOfEmpty() error {
-	if s.Log != nil && !s.warned.Swap(true) {
-		s.Log.Warn("the state machine's snapshot is empty: " +
+func (e *EmptyCheck) warn() {
+	if e.Log != nil && !e.warned.Swap(true) {
+		e.Log.Warn("the state machine's snapshot is empty: " +
 			"any state that it has now is lost at a restart")
 	}
-	return nil
 }
 
 // IsEmpty reports whether the capture succeeds with zero bytes. It stops a stream at its first.

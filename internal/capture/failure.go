@@ -84,14 +84,3 @@ func (w *Writer) receive(stream func(io.Writer) error) (err error) {
 	}()
 	return stream(w)
 }
-
-// probing is a writer that fails when an empty write to probed does. That is how the
-// driver's Stop interrupts a stream whose bytes do not reach the driver yet.
-type probing struct{ to, probed io.Writer }
-
-func (p probing) Write(b []byte) (int, error) {
-	if _, err := p.probed.Write(nil); err != nil {
-		return 0, err
-	}
-	return p.to.Write(b)
-}

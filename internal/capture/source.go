@@ -13,7 +13,6 @@ package capture
 import (
 	"bytes"
 	"io"
-	"log/slog"
 	"sync/atomic"
 	"time"
 
@@ -54,10 +53,10 @@ type Adapter interface {
 type Source struct {
 	// Dir is where a large stream is spilled. The default is the system's temporary directory.
 	Dir string
-	// CheckEmpty is called for each capture of zero bytes, and its error fails that. It may be nil.
-	CheckEmpty func() error
-	// Log gets the warning of WarnOfEmpty. It may be nil.
-	Log *slog.Logger
+	// Stopping, once it is closed, interrupts a stream that is being detached. It may be nil.
+	Stopping <-chan struct{}
+	// Empty decides on captures of zero bytes. If it is nil, they are valid.
+	Empty *EmptyCheck
 
 	machine  Machine
 	capturer Capturer // nil unless package optional allows it, like streamer
@@ -67,7 +66,6 @@ type Source struct {
 
 	alive   atomic.Pointer[State] // nil if the machine is ours
 	blocked atomic.Int64          // see Blocked
-	warned  atomic.Bool
 }
 
 // Of returns a Source for a machine, which must have no other.
@@ -133,9 +131,11 @@ func (s *Source) Begin(mayStream bool) *State {
 	return s.begin(func(c *State) {
 		switch {
 		case mayStream && s.streamer != nil:
-			c.stream = s.streamer.CaptureStream()
+			c.setStream(s.streamer.CaptureStream())
 		case s.capturer != nil:
-			c.appendTo = s.capturer.Capture()
+			if c.appendTo = s.capturer.Capture(); c.appendTo == nil {
+				c.err = errNoFunction
+			}
 		default:
 			c.bytes = bytes.Clone(s.machine.Snapshot())
 			c.err = c.checkSize(int64(len(c.bytes)))
@@ -160,18 +160,22 @@ func (s *Source) BeginSized() (c *State, measure func(w io.Writer) (int64, error
 
 // BeginWith is Begin with another function in place of the machine's CaptureStream.
 func (s *Source) BeginWith(captureStream func() func(io.Writer) error) *State {
-	return s.begin(func(c *State) { c.stream = captureStream() })
+	return s.begin(func(c *State) { c.setStream(captureStream()) })
 }
 
 func (s *Source) begin(callMachine func(*State)) *State {
 	if previous := s.alive.Load(); previous != nil {
 		previous.Detach()
 	}
-	c := &State{source: s, isOurs: s.isOurs, ended: make(chan struct{})}
+	c := &State{source: s, isOurs: s.isOurs, isCurrent: true, ended: make(chan struct{})}
 	start := time.Now()
 	if err := try(func() { callMachine(c) }); err != nil {
 		c.err = err
 	}
+	if s.Empty != nil && s.Empty.isExpected.Swap(false) {
+		c.Detach()
+	}
+	c.isCurrent = false
 	s.blocked.Store(int64(time.Since(start)))
 	if !s.isOurs && (c.stream != nil || c.appendTo != nil) {
 		s.alive.Store(c)

@@ -51,3 +51,20 @@ func TestACaptureEndsBeforeTheNextBegins(t *testing.T) {
 		t.Error("a capture is still alive")
 	}
 }
+
+func TestNilFunctionIsNoEmptyState(t *testing.T) {
+	if capture.Of(ownStream{}).Begin(true).IsEmpty() {
+		t.Error("the capture has succeeded")
+	}
+}
+
+func TestStopInterruptsADetachedStream(t *testing.T) {
+	source, stopping := capture.Of(kv.New()), make(chan struct{})
+	source.Stopping = stopping
+	state := source.Begin(true)
+	close(stopping)
+	state.Detach()
+	if err := state.Write(&capture.Writer{To: io.Discard}); err != capture.ErrStopped {
+		t.Errorf("got %v", err)
+	}
+}

@@ -51,10 +51,20 @@ func (s *spill) flush() error {
 	}
 	f := s.files[len(s.files)-1]
 	if _, err := f.Write(s.tail); err != nil {
+		s.takeBack(f) // the log may be waiting for that space
 		return err
 	}
 	f.size, s.tail = f.size+int64(len(s.tail)), s.tail[:0]
 	return nil
+}
+
+// takeBack moves the last file into memory, if it can be read.
+func (s *spill) takeBack(last *spillFile) {
+	head := make([]byte, last.size)
+	if _, err := last.ReadAt(head, 0); err == nil {
+		last.close()
+		s.files, s.tail = s.files[:len(s.files)-1], append(head, s.tail...)
+	}
 }
 
 // drain writes the stream, and frees it.

@@ -35,3 +35,17 @@ func TestSpillReturnsItsStream(t *testing.T) {
 		}
 	}
 }
+
+func TestFullDiskGetsItsSpaceBack(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "full")
+	_ = os.WriteFile(path, []byte("first"), 0o600)
+	readOnly, err := os.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &spill{files: []*spillFile{{File: readOnly, size: 5}}}
+	_, _ = s.Write(make([]byte, spillBuffer))
+	if len(s.files) > 0 || len(s.tail) != 5+spillBuffer || string(s.tail[:5]) != "first" {
+		t.Errorf("%d files, and %d bytes in memory", len(s.files), len(s.tail))
+	}
+}

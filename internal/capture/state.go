@@ -7,14 +7,18 @@ import (
 	"sync/atomic"
 )
 
-// errExited stays the error of a capture whose function calls runtime.Goexit.
-var errExited = errors.New("the function of the capture has not returned")
+var (
+	errNoFunction = errors.New("the capture has returned a nil function")
+	// errExited stays the error of a capture whose function calls runtime.Goexit.
+	errExited = errors.New("the function of the capture has not returned")
+)
 
 // State is a captured state. One goroutine reads it once, with Append or Write. Any other may call
 // Detach and Ended.
 type State struct {
-	source *Source
-	isOurs bool
+	source    *Source
+	isOurs    bool
+	isCurrent bool // Begin has not returned, so the machine still has this state
 
 	// The first goroutine to claim the capture calls the machine's function, and then closes ended.
 	// The others use the fields below only after that.
@@ -27,6 +31,12 @@ type State struct {
 	spill    *spill
 	bytes    []byte
 	err      error
+}
+
+func (c *State) setStream(stream func(io.Writer) error) {
+	if c.stream = stream; stream == nil {
+		c.err = errNoFunction
+	}
 }
 
 // Err returns the error of a capture that has failed at once. It must be called right after Begin.
@@ -50,7 +60,9 @@ func (c *State) claim(serialize func()) bool {
 }
 
 // Detach ends the capture: it waits for a reader that has begun, or else copies the state for it.
-func (c *State) Detach() { c.claim(func() { c.keep(io.Discard) }) }
+func (c *State) Detach() {
+	c.claim(func() { c.keep(Stoppable(io.Discard, c.source.Stopping)) })
+}
 
 // keepAndMeasure detaches the capture, and returns the number of its bytes.
 func (c *State) keepAndMeasure(probed io.Writer) (int64, error) {
@@ -138,8 +150,8 @@ func (c *State) callAppend(appendTo func([]byte) []byte, to []byte) (state []byt
 }
 
 func (c *State) checkSize(size int64) error {
-	if size == 0 && c.source.CheckEmpty != nil {
-		return c.source.CheckEmpty()
+	if size == 0 && c.source.Empty != nil {
+		return c.source.Empty.check(c.source.machine, c.isCurrent)
 	}
 	return nil
 }

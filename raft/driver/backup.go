@@ -18,24 +18,20 @@ import (
 // through a temporary file, unless it is small or that of a kv.Store, so that a slow or missing
 // call of write delays no snapshot.
 //
-// If another capture is being serialized, Backup waits for it, and then reads again.
+// If another capture is being serialized, Backup waits for it, and then reads again: limit bounds
+// only the reads. Stop waits until the state has been serialized, so write also works afterward.
 //
 // If the state machine fails, Backup or write returns an error that matches [ErrSnapshot].
 func (d *Driver[C, R]) Backup(
 	query C, limit time.Duration,
 ) (index raft.Index, write func(io.Writer) error, err error) {
 	b, err := d.tryBackup(query, limit)
-	if b.blocker != nil {
+	if b.mustWait {
 		d.replica.captures.backups.Add(1)
 		defer d.replica.captures.backups.Add(-1)
 	}
-	for b.blocker != nil {
-		d.goUnlessStopping(b.blocker.Detach) // its reader may never come
-		select {
-		case <-b.blocker.Ended():
-		case <-d.stopping:
-		case <-d.failed:
-		}
+	for b.mustWait {
+		d.waitForTurn(b.alive)
 		b, err = d.tryBackup(query, limit)
 	}
 	if err != nil {
@@ -52,12 +48,30 @@ func (d *Driver[C, R]) Backup(
 	}, nil
 }
 
-// backupAttempt is a captured state, or else the capture that was in its way.
+// backupAttempt is a captured state, unless the backup must wait.
 type backupAttempt struct {
-	index   raft.Index
-	state   *capture.State
-	alive   *capture.State // the part of state that the user's machine has yet to serialize, or nil
-	blocker *capture.State
+	mustWait bool
+	index    raft.Index
+	state    *capture.State
+	alive    *capture.State // what the user's machine has yet to serialize, or nil
+}
+
+// waitForTurn waits until a capture has ended, or for a moment if that is nil.
+func (d *Driver[C, R]) waitForTurn(alive *capture.State) {
+	var ended <-chan struct{}
+	var retry <-chan time.Time
+	if alive != nil {
+		d.goUnlessStopping(alive.Detach) // its reader may never come
+		ended = alive.Ended()
+	} else {
+		retry = time.After(sampleEvery)
+	}
+	select {
+	case <-ended:
+	case <-retry:
+	case <-d.stopping:
+	case <-d.failed:
+	}
 }
 
 func (d *Driver[C, R]) tryBackup(query C, limit time.Duration) (b backupAttempt, err error) {
@@ -68,7 +82,8 @@ func (d *Driver[C, R]) tryBackup(query C, limit time.Duration) (b backupAttempt,
 			return
 		}
 		// Only the state machine's goroutine reports a success, between two calls of the machine.
-		if b.blocker = r.source().Alive(); b.blocker != nil {
+		b.alive = r.source().Alive()
+		if b.mustWait = b.alive != nil || r.captures.isSnapshotsTurn(d.Now()); b.mustWait {
 			return
 		}
 		defer r.health.machine.enter(inSnapshot).leave()

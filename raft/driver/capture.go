@@ -43,9 +43,10 @@ func (d *Driver[C, R]) SnapshotErr() error {
 // captures is what a replica knows of the captures of its state.
 type captures struct {
 	source capture.Source // belongs to the state machine's side
-	// backups counts those that wait for another capture. They are next, because under load a slow
-	// snapshot is followed at once by another.
-	backups atomic.Int32
+	// backups counts those that wait for another capture. Backups and snapshots take turns, because
+	// either may be followed at once by another of its kind.
+	backups  atomic.Int32
+	turnEnds atomic.Int64 // see snapshotTurn
 	// isBrief says that the last snapshot or measurement has blocked the state machine for at most
 	// briefCapture.
 	isBrief atomic.Bool
@@ -54,6 +55,23 @@ type captures struct {
 
 // briefCapture is a delay that fails no request: a tenth of the usual timeout of a client.
 const briefCapture = 100 * time.Millisecond
+
+// snapshotTurn is how long backups wait for a snapshot that has met another capture. The node
+// requests it again within that time, unless it no longer needs one.
+const snapshotTurn = 10 * time.Second
+
+// isSnapshotsTurn reports whether such a snapshot is next.
+func (c *captures) isSnapshotsTurn(now time.Duration) bool {
+	return now < time.Duration(c.turnEnds.Load())
+}
+
+func (r *Replica[C, R]) initCaptures() {
+	inner := r.source().Innermost()
+	if inner.Empty != nil {
+		inner.Empty.Log = r.log
+	}
+	r.captures.isBrief.Store(inner.IsOurs() || inner.IsExclusive()) // both serialize later
+}
 
 // source returns the source of Machine, which a replica's user may have replaced.
 func (r *Replica[C, R]) source() *capture.Source {
@@ -75,7 +93,7 @@ func (r *Replica[C, R]) tryCapture(now func() time.Duration) *capture.State {
 		}, now)
 		return nil
 	}
-	if r.captures.backups.Load() > 0 {
+	if r.captures.backups.Load() > 0 && !r.captures.isSnapshotsTurn(now()) {
 		return nil
 	}
 	defer r.health.machine.enter(inSnapshot).leave()

@@ -123,6 +123,7 @@
 //
 //   - One capture is alive at a time, whether for a snapshot, a backup, a hash or a measurement.
 //     (TestOneCaptureIsAliveAtATime, TestMeasurementsAndSnapshotsDoNotOverlap)
+//   - Backups and snapshots take turns. (TestBackupsDoNotStarveSnapshots)
 //   - No capture waits for the reader of a backup. (TestUnreadBackupDelaysNoSnapshot)
 //   - Snapshot may return the machine's own bytes, and Restore may keep those that it gets.
 //     (TestMachineMayKeepTheBytesOfASnapshot)

@@ -13,7 +13,7 @@ import (
 // have been if the error also matches raft.ErrUnknown, and otherwise it never will be.
 var (
 	// ErrStopped means that the driver was stopped.
-	ErrStopped = errors.New("driver: stopped")
+	ErrStopped = capture.ErrStopped
 	// ErrStorage means that a write or a sync failed, which took the node out of the cluster. The
 	// error also wraps the storage's own.
 	ErrStorage = errors.New("driver: storage failed")

@@ -23,9 +23,9 @@ func TestOneCaptureIsAliveAtATime(t *testing.T) {
 			go func() { backups <- backupOf(t, d) }()
 		}
 		began := time.Now()
-		applyAll(t, d, make([]int, 12)...)
-		if took := time.Since(began); took > 13*time.Second || len(backups) < 2 {
-			t.Errorf("12 commands took %v, and %d backups have ended", took, len(backups))
+		applyAll(t, d, make([]int, 20)...)
+		if took := time.Since(began); took > 21*time.Second || len(backups) < 2 {
+			t.Errorf("20 commands took %v, and %d backups have ended", took, len(backups))
 		}
 		h := <-startHash(d, d.Status().Last)
 		if state := <-backups; state != "1 " || h.Sum != sha256.Sum256([]byte(<-backups)) {
@@ -33,6 +33,21 @@ func TestOneCaptureIsAliveAtATime(t *testing.T) {
 		}
 		if machine.overlapped.Load() {
 			t.Error("two captures overlap")
+		}
+	})
+}
+
+func TestBackupsDoNotStarveSnapshots(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d, _ := startHeap(t, &heap{takes: 2345 * time.Millisecond}, 1, false)
+		go func() {
+			for err := error(nil); err == nil; {
+				_, _, err = d.Backup(0, time.Minute)
+			}
+		}()
+		applyAll(t, d, make([]int, 40)...)
+		if s := d.Status(); s.Snapshot+20 < s.Applied {
+			t.Errorf("%+v", s)
 		}
 	})
 }

@@ -110,7 +110,7 @@ func (d *Driver[C, R]) sum(c captured) (StateHash, error) {
 	}
 	start, h := time.Now(), sha256.New()
 	w := bufio.NewWriterSize(h, streamBuffer)
-	err := cmp.Or(c.write(stoppableWriter{w, d.stopping}), w.Flush())
+	err := cmp.Or(c.write(capture.Stoppable(w, d.stopping)), w.Flush())
 	if d.replica.health.backupEnded(err); err != nil {
 		return StateHash{}, err
 	}

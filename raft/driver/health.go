@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"sync/atomic"
 	"time"
+
+	"maelraft/internal/capture"
 )
 
 // TroubleKind says what is wrong with a storage.
@@ -122,6 +124,9 @@ func (h *health) sampleSnapshots(w *callWatch, what string) {
 // snapshotFailed records why a snapshot was given up. Of a series of failures, it logs the first,
 // and each that moves the fault between the state machine and the storage.
 func (h *health) snapshotFailed(err error) {
+	if errors.Is(err, capture.ErrRepeat) {
+		return
+	}
 	last := h.snapshot.Swap(&err)
 	if last == nil || errors.Is(*last, ErrSnapshot) != errors.Is(err, ErrSnapshot) {
 		h.log.Warn("a snapshot could not be written; the node will try again", withStack(err)...)
@@ -133,6 +138,9 @@ func (h *health) snapshotFailed(err error) {
 func (h *health) backupEnded(err error) {
 	if err == nil {
 		h.backup.Store(nil)
+		return
+	}
+	if errors.Is(err, capture.ErrRepeat) || errors.Is(err, ErrStopped) {
 		return
 	}
 	if errors.Is(err, ErrSnapshot) && h.backup.Swap(&err) == nil {

@@ -4,20 +4,7 @@ import "io"
 
 // A large state takes long to write or read. Stop interrupts that by failing the Streamer's writer
 // or reader. Both check before their buffer, so a state machine that makes small calls notices too.
-
-// stoppableWriter fails with ErrStopped once stopping is closed, even for a write of zero bytes.
-type stoppableWriter struct {
-	to       io.Writer
-	stopping <-chan struct{}
-}
-
-// Write implements io.Writer.
-func (w stoppableWriter) Write(b []byte) (int, error) {
-	if isClosed(w.stopping) {
-		return 0, ErrStopped
-	}
-	return w.to.Write(b)
-}
+// The writer is capture.Stoppable.
 
 // stoppableReader fails with ErrStopped once stopping is closed.
 type stoppableReader struct {

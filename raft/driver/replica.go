@@ -108,7 +108,7 @@ func loadReplica[C, R any](
 		return nil, err
 	}
 	r.Node.OfferSnapshots()
-	r.source().Innermost().Log = log
+	r.initCaptures()
 	r.owner = r
 	if _, hasKnown := m.(Rememberer[C, R]); hasKnown {
 		_, usable := Optional[Rememberer[C, R]](m)

@@ -2,6 +2,7 @@ package driver
 
 import (
 	"cmp"
+	"errors"
 	"io"
 	"slices"
 	"sync/atomic"
@@ -162,12 +163,13 @@ func (r *Replica[C, R]) measure(now func() time.Duration) {
 	}
 	counted := &capture.Writer{To: io.Discard}
 	if r.stored != nil {
-		counted.To = stoppableWriter{io.Discard, r.stored.stopping}
+		counted.To = capture.Stoppable(io.Discard, r.stored.stopping)
 	}
 	work := func() func(time.Duration) {
 		err := state.Write(counted)
 		return func(ended time.Duration) {
-			hasShrunk := err == nil && r.size.hasShrunk(r.size.stored.Load(), counted.Bytes)
+			isMeasured := err == nil || errors.Is(err, capture.ErrRepeat)
+			hasShrunk := isMeasured && r.size.hasShrunk(r.size.stored.Load(), counted.Bytes)
 			r.endSizeCheck(hasShrunk, ended+max(measureEvery, measurePause*(ended-began)))
 		}
 	}

@@ -2,10 +2,12 @@ package driver
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
 
+	"maelraft/internal/capture"
 	"maelraft/raft"
 )
 
@@ -114,7 +116,11 @@ func (r *Replica[C, R]) callSkip(m Skipper[C, R], e *raft.Entry) (result R, err 
 // checkpoint copies the state before an entry into memory, and returns a function that restores it.
 func (r *Replica[C, R]) checkpoint(index raft.Index) (undo func() error, err error) {
 	var state bytes.Buffer
-	if err := writeState(&state, r.beginCapture(), noLimit); err != nil {
+	err = writeState(&state, r.beginCapture(), noLimit)
+	if errors.Is(err, capture.ErrRepeat) {
+		err = writeState(&state, r.beginCapture(), noLimit)
+	}
+	if err != nil {
 		return nil, err
 	}
 	return func() (err error) {

@@ -93,11 +93,15 @@ func (r *Replica[C, R]) restore(s *raft.Snapshot) error {
 
 // capture takes a snapshot of the current state.
 func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
+	if r.source().Alive() != nil {
+		r.captures.turnEnds.Store(int64(now() + snapshotTurn))
+	}
 	captured := r.tryCapture(now)
 	if captured == nil {
 		r.Node.Captured(now(), raft.Snapshot{}) // the node soon requests another
 		return
 	}
+	r.captures.turnEnds.Store(0)
 	r.size.resetPeak()
 	limit := r.sizeLimit(&at.Config)
 	if s := r.stored; s != nil {

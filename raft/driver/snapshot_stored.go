@@ -108,7 +108,7 @@ func (s *storedSnapshots) fill(at raft.Snapshot, write func(io.Writer) error) (r
 		return nil, err
 	}
 	w := bufio.NewWriterSize(watchedWriter{spool, watch}, streamBuffer)
-	writeErr := write(stoppableWriter{w, s.stopping})
+	writeErr := write(capture.Stoppable(w, s.stopping))
 	switch err = w.Flush(); { // Flush repeats any error of the spool
 	case isClosed(s.stopping):
 		err = ErrStopped // the state may be incomplete, even if write has returned no error

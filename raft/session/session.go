@@ -174,8 +174,8 @@ func New[C any, R comparable](inner Inner[C, R], digest func(C) uint64, limits L
 	}
 	m := &Machine[C, R]{inner: inner, digest: digest, limits: limits, memory: newMemory[R]()}
 	m.format2, _ = driver.Optional[Format2Inner[C, R]](inner)
-	if m.source = capture.Of(inner); m.source.CheckEmpty == nil {
-		m.source.CheckEmpty = m.source.WarnOfEmpty // the driver cannot see that this part is empty
+	if m.source = capture.Of(inner); m.source.Empty == nil {
+		m.source.Empty = &capture.EmptyCheck{} // the driver cannot see that this part is empty
 	}
 	return m, nil
 }

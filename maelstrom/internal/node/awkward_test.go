@@ -53,6 +53,10 @@ func (streamedDisk) DataBytes() int64 { return 0 }
 // alarms fails a test for each warning about the state.
 type alarms struct{ t *testing.T }
 
+func alarmLog(t *testing.T) *slog.Logger {
+	return slog.New(slog.NewTextHandler(alarms{t}, &slog.HandlerOptions{Level: slog.LevelWarn}))
+}
+
 func (a alarms) Write(line []byte) (int, error) {
 	if bytes.Contains(line, []byte("state")) || bytes.Contains(line, []byte("snapshot")) {
 		a.t.Errorf("false alarm: %s", line)
@@ -76,7 +80,7 @@ func newAwkwardCluster(
 		}
 		cfg.Nodes, cfg.Storage = []string{"n1", "n2", "n3", "n4"}, memories[cfg.ID]
 		cfg.Settings.SnapshotEntries, cfg.Settings.TrailingBytes = 7, 1
-		cfg.Log = slog.New(slog.NewTextHandler(alarms{t}, &slog.HandlerOptions{Level: slog.LevelWarn}))
+		cfg.Log = alarmLog(t)
 		if streams {
 			disk, err := wal.Open(wal.Options{FS: disks[cfg.ID], Identity: wal.Identity{Node: cfg.ID}})
 			if err != nil {
@@ -179,7 +183,8 @@ func (c *awkwardCluster) checkFinalComparison() {
 
 // backUp begins a backup, whose client reads it only later.
 func (c *awkwardCluster) backUp() {
-	write, err := c.node(c.anyMember()).Backup(time.Minute)
+	n := c.node(c.anyMember())
+	write, err := n.Backup(time.Minute)
 	if err != nil {
 		c.t.Error(err)
 		return
@@ -188,8 +193,8 @@ func (c *awkwardCluster) backUp() {
 	c.pending.Go(func() {
 		time.Sleep(delay)
 		var file bytes.Buffer
-		if err := write(&file); err != nil {
-			c.t.Error(err)
+		if write(&file) != nil && n.open.Err() != nil {
+			return // a restart has interrupted it
 		}
 		if got, err := c.sumIn(&file); got != want || err != nil {
 			c.t.Errorf("the backup has %d, want %d: %v", got, want, err)

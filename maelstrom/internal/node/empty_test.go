@@ -1,13 +1,16 @@
 package node
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"maelraft/maelstrom/internal/node/backup"
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
 )
@@ -58,4 +61,61 @@ func TestZeroBytesAreAStateIfANewMachineRestoresThem(t *testing.T) {
 			}
 		})
 	}
+}
+
+// handle is a machine whose state is outside it, like a database. It serializes slowly, and has
+// zero bytes for the sum 0.
+type handle struct{ *counter }
+
+func (h *handle) Restore(b []byte) error { h.sum = len(b); return nil }
+
+func (h *handle) Capture() func([]byte) []byte {
+	sum := h.sum
+	return func(to []byte) []byte {
+		time.Sleep(500 * time.Millisecond)
+		return append(to, make([]byte, sum)...)
+	}
+}
+
+func TestNewMachineDoesNotEraseASharedState(t *testing.T) {
+	for _, later := range []int{0, 7} {
+		synctest.Test(t, func(t *testing.T) {
+			shared, s := &counter{}, counterService(nil)
+			s.New = func() service.Machine[addition, addition] { return &handle{shared} }
+			n := newTestNode(t, "n1", s, func(c *Config) {
+				c.Settings.Members, c.Settings.SnapshotEntries = []raft.NodeID{"n1"}, 2
+				c.Log = alarmLog(t)
+			})
+			n.Start()
+			submit(n, "c1", 1, `{"type":"add","N":0}`)
+			submit(n, "c1", 2, fmt.Sprintf(`{"type":"add","N":%d}`, later))
+			time.Sleep(5 * time.Second)
+			if _ = n.Close(); shared.sum != later || n.Status().Snapshot == 0 {
+				t.Errorf("the sum is %d, want %d; %+v", shared.sum, later, n.Status())
+			}
+		})
+	}
+}
+
+func TestBackupRepeatsACaptureOfZeroBytes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := counterService(nil)
+		s.New = func() service.Machine[addition, addition] { return &handle{&counter{}} }
+		n := newSoleMember(t, s, &memory{})
+		n.Start()
+		submit(n, "c1", 1, `{"type":"add","N":0}`)
+		var file, state bytes.Buffer
+		write, _ := n.Backup(time.Second)
+		if err := write(&file); err != nil {
+			t.Fatal(err)
+		}
+		reader, _ := backup.NewReader(&file)
+		if _, err := reader.CopyState(&state); err != nil {
+			t.Fatal(err)
+		}
+		offline, _ := n.cfg.Service.Replay(&state, nil)
+		if err := offline(io.Discard); err != nil {
+			t.Error(err)
+		}
+	})
 }

@@ -9,7 +9,9 @@ import (
 	"fmt"
 	"io"
 	"sync/atomic"
+	"time"
 
+	"maelraft/internal/capture"
 	"maelraft/maelstrom/internal/node/compare"
 	"maelraft/raft"
 	"maelraft/raft/driver"
@@ -28,6 +30,7 @@ type hasher struct {
 	busy          atomic.Bool   // the node is hashing its state
 	unstable      atomic.Bool   // it has seen errUnstable
 	comparedRun   atomic.Uint64 // see status
+	took          atomic.Int64  // the time of the last hash
 }
 
 // hash answers a request of a comparison. It does not block.
@@ -45,6 +48,7 @@ func (n *Node) hash(r compare.Request, done func(compare.Answer)) {
 		n.replica.hash(r, func(h driver.StateHash, err error) {
 			if err == nil {
 				n.hasher.comparedRun.Store(n.run)
+				n.hasher.took.Store(int64(h.Took))
 			}
 			n.comparer.Rest(h.Took)
 			n.hasher.unstable.Store(errors.Is(err, errUnstable))
@@ -58,6 +62,7 @@ func (n *Node) hash(r compare.Request, done func(compare.Answer)) {
 func (n *Node) condition() compare.Condition {
 	c := compare.Condition{
 		Run: n.run, Busy: n.hasher.busy.Load(), Unstable: n.hasher.unstable.Load(),
+		LastTook: time.Duration(n.hasher.took.Load()),
 	}
 	if n.source.IsOurs() {
 		return c // its captures take constant time
@@ -77,7 +82,7 @@ func answerFor(r compare.Request, h driver.StateHash, err error) compare.Answer 
 		a.Error = "too far behind"
 	case errors.Is(err, driver.ErrStopped):
 		a.Error = "shutting down"
-	case errors.Is(err, errCapturing):
+	case errors.Is(err, errCapturing), errors.Is(err, capture.ErrRepeat):
 		a.Error, a.Late = err.Error(), true
 	case errors.Is(err, driver.ErrSnapshot):
 		a.Error = compare.SnapshotFails // its status has the cause
@@ -95,8 +100,8 @@ func answerFor(r compare.Request, h driver.StateHash, err error) compare.Answer 
 
 func (s *serviceReplica[C, R]) hash(r compare.Request, done func(driver.StateHash, error)) {
 	m := s.Machine.(*machine[C, R])
-	capture := func() func(io.Writer) error { return m.captureFor(r) }
-	s.HashWith(capture, raft.Index(r.Index), compare.ReachTimeout, done)
+	begin := func() func(io.Writer) error { return m.captureFor(r) }
+	s.HashWith(begin, raft.Index(r.Index), compare.ReachTimeout, done)
 }
 
 // captureFor captures the state for a comparison, unless requests would have to wait for another
@@ -115,7 +120,13 @@ func (m *machine[C, R]) captureFor(r compare.Request) func(io.Writer) error {
 	for i := range captures {
 		captures[i] = blamingService(m.CaptureAfter(raft.Index(r.After)))
 	}
-	return func(w io.Writer) error { return writeIfEqual(w, captures) }
+	last := m.service.source.Alive()
+	return func(w io.Writer) error {
+		if last != nil {
+			defer last.Detach() // an error leaves it unread
+		}
+		return writeIfEqual(w, captures)
+	}
 }
 
 // blamingService makes the errors of a capture match driver.ErrSnapshot, so that the node's status

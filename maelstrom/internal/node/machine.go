@@ -2,8 +2,6 @@ package node
 
 import (
 	"io"
-	"sync"
-	"sync/atomic"
 
 	"maelraft/internal/capture"
 	"maelraft/maelstrom/internal/backend"
@@ -38,7 +36,8 @@ func newMachine[C, R any](
 	state := s.New()
 	storing := &storingResults[C, R]{Machine: state, store: store}
 	storing.hasDefaultDigest = s.Digest == nil
-	storing.initSource(s.New)
+	storing.source = capture.Of(state)
+	storing.source.Empty = &capture.EmptyCheck{New: func() capture.Machine { return s.New() }}
 	storing.format2, _ = driver.Optional[session.Format2Inner[C, R]](state)
 	if storing.hasDefaultDigest {
 		s.Digest = digest[C]
@@ -76,9 +75,7 @@ func (m *machine[C, R]) RestoreStream(r io.Reader) error {
 // noteChange follows each call that may have changed the state.
 func (m *machine[C, R]) noteChange() {
 	m.size.update()
-	if !m.service.hasChanged.Load() { // a store would take longer
-		m.service.hasChanged.Store(true)
-	}
+	m.service.source.Empty.NoteChange()
 }
 
 // Skip implements driver.Skipper. The sessions then answer each retry of the command, also one that
@@ -115,7 +112,6 @@ type storingResults[C, R any] struct {
 	skipping         bool                       // Apply returns the result skipped, and does not call the Machine
 	format2          session.Format2Inner[C, R] // the Machine, or nil if driver.Optional does not allow that
 	source           *capture.Source            // of the Machine
-	hasChanged       atomic.Bool                // by a command or a restore
 }
 
 // HadDigest implements session.DigestMatcher.
@@ -152,18 +148,3 @@ func (m *storingResults[C, R]) DigestFormat2(op C) uint64 {
 
 // AdaptedSource implements capture.Adapter.
 func (m *storingResults[C, R]) AdaptedSource() *capture.Source { return m.source }
-
-// initSource makes a source that accepts zero bytes if a new machine restores them. It makes at
-// most one such machine, and none for the initial state, which has nothing to lose.
-func (m *storingResults[C, R]) initSource(newMachine func() service.Machine[C, R]) {
-	m.source = capture.Of(m.Machine)
-	restoreEmpty := sync.OnceValue(func() error {
-		return m.source.RestoreEmpty(func() capture.Machine { return newMachine() })
-	})
-	m.source.CheckEmpty = func() error {
-		if m.hasChanged.Load() {
-			return restoreEmpty()
-		}
-		return nil
-	}
-}

@@ -92,6 +92,7 @@ func New(cfg Config) (*Node, error) {
 	}
 	n.run = n.Status().Life
 	n.open, n.endOpen = context.WithCancel(context.Background())
+	n.source.Stopping = n.open.Done()
 	n.proxy.init(n)
 	n.hashRequests.init(n)
 	n.hasher.firstSnapshot = n.Status().Snapshot
@@ -164,8 +165,8 @@ func (n *Node) Drain() {
 func (n *Node) Close() error {
 	n.stopAccepting()
 	failure := n.failure() // the stop replaces it
-	hung := n.stopReplica()
 	n.endOpen()
+	hung := n.stopReplica()
 	n.watcher.Wait()
 	n.proxy.close()
 	if hung != nil { // the driver still owns the storage, which is left as after a crash
