@@ -114,6 +114,7 @@ func TestHealthFindsTheMembers(t *testing.T) {
 		if healthy || err != nil || len(rows) != 5 || !strings.Contains(rows[2], "learner") ||
 			!strings.HasSuffix(rows[3], "not ready: a read fails: too late") ||
 			summary.String() != "\nThe members' states have not been compared.\n"+
+				"status --compare starts a new comparison.\n"+
 				"Unhealthy. Voters available: 1 of 2. There is no quorum, which takes 2.\n" {
 			t.Errorf("%t, %v:\n%s%s", healthy, err, &out, &summary)
 		}

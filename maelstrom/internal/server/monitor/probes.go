@@ -37,13 +37,11 @@ type Probes struct {
 
 // Register adds /livez and /readyz to a server's routes.
 func (p Probes) Register(routes *http.ServeMux) {
-	routes.Handle("GET /livez", probe(p.CheckAlive, p.aliveText))
-	routes.Handle("GET /readyz", probe(p.checkReady, p.readyText))
+	routes.Handle("GET /livez", probe(p.alive))
+	routes.Handle("GET /readyz", probe(p.ready))
 }
 
-func probe(
-	check func(context.Context) error, success func(context.Context) string,
-) http.HandlerFunc {
+func probe(check func(context.Context) (reply string, err error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength == 0 { // a body may never arrive
 			httpapi.MarkBusy(r)
@@ -52,13 +50,13 @@ func probe(
 		// client timeout. An expired deadline cannot be extended, so it is cleared first.
 		response := http.NewResponseController(w)
 		_ = response.SetWriteDeadline(time.Time{})
-		err := check(r.Context())
+		reply, err := check(r.Context())
 		_ = response.SetWriteDeadline(time.Now().Add(writeTimeout))
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
-		fmt.Fprintln(w, success(r.Context()))
+		fmt.Fprintln(w, reply)
 	}
 }
 
@@ -92,13 +90,21 @@ func (p Probes) Status(ctx context.Context) (s backend.Status) {
 // a new process would have to get past the same disk.
 func (p Probes) CheckAlive(ctx context.Context) error { return checkFailure(p.Status(ctx)) }
 
-// aliveText is the reply of a node that is alive. It names a call of the service that hangs. That
-// does not fail the probe, because the call may only be slow, and a restart would repeat it.
-func (p Probes) aliveText(ctx context.Context) string {
-	if hang := p.Status(ctx).DescribeHang(); hang != "" {
-		return "alive\nwarning: " + hang
+// alive is CheckAlive with a reply, which names a call of the service that hangs. That does not
+// fail the probe, because the call may only be slow, and a restart would repeat it.
+func (p Probes) alive(ctx context.Context) (string, error) {
+	s, reply := p.Status(ctx), "alive"
+	if hang := s.DescribeHang(); hang != "" {
+		reply += "\nwarning: " + hang
 	}
-	return "alive"
+	return reply, checkFailure(s)
+}
+
+func (p Probes) ready(ctx context.Context) (string, error) {
+	if err := p.checkReady(ctx); err != nil {
+		return "", err
+	}
+	return p.readyText(ctx), nil
 }
 
 // readyText is the reply of a node that is ready. It names a disk or a service that takes no
