@@ -68,7 +68,8 @@ func TestUnreadBackupDelaysNoSnapshot(t *testing.T) {
 		d.Stop()
 		var first strings.Builder
 		second, _ := io.ReadAll(r)
-		if err := late(&first); err != nil || first.Len() < size || first.String() != string(second) {
+		if err := late(&first); err != nil || first.Len() < size ||
+			first.String() != string(second) {
 			t.Errorf("the backups have %d and %d bytes: %v", first.Len(), len(second), err)
 		}
 	})

@@ -105,7 +105,8 @@ func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
 	r.size.resetPeak()
 	limit := r.sizeLimit(&at.Config)
 	if s := r.stored; s != nil {
-		s.background(s.capture(at, func(w io.Writer) error { return writeState(w, captured, limit) }))
+		write := func(w io.Writer) error { return writeState(w, captured, limit) }
+		s.background(s.capture(at, write))
 		return
 	}
 	write := func() []byte { return r.serialize(captured, limit) }

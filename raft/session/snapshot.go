@@ -60,7 +60,8 @@ func (m *Machine[C, R]) Capture() func(to []byte) []byte {
 
 // captureSessions returns a function that encodes what precedes the wrapped machine's part.
 func (m *Machine[C, R]) captureSessions() func() []byte {
-	floors, old, forgotten, answers := maps.Clone(m.floors), m.old.prefix(), m.forgotten, m.answers()
+	floors, old := maps.Clone(m.floors), m.old.prefix()
+	forgotten, answers := m.forgotten, m.answers()
 	return func() []byte { return slices.Concat(floors.prefix(), old, encode(forgotten, answers)) }
 }
 

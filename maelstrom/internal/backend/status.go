@@ -26,7 +26,7 @@ type Status struct {
 	Disk          *Disk          // nil without a problem, and in earlier releases
 	Configuration *Configuration // nil if the node reports none
 	Comparison    *Comparison    // nil unless the node has led the last one
-	ComparedRun   *uint64        `json:"compared_run"` // 0 until this run gives a hash; nil in earlier releases
+	ComparedRun   *uint64        `json:"compared_run"` // 0 before a hash; nil up to release 5
 }
 
 // HasRestartedSince reports whether the node is known not to be the process that was compared.

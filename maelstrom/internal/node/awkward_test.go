@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -16,7 +17,6 @@ import (
 	"maelraft/maelstrom/internal/node/backup"
 	"maelraft/maelstrom/service"
 	"maelraft/raft/wal"
-	"maelraft/raft/wal/simfs"
 	"maelraft/scripts/short"
 )
 
@@ -26,7 +26,8 @@ func TestAwkwardMachines(t *testing.T) {
 	for name, newMachine := range awkwardMachines {
 		for seed := range short.Runs(uint64(10)) {
 			for _, streams := range []bool{false, true} {
-				t.Run(fmt.Sprintf("%s, seed %d, streamed %t", name, seed, streams), func(t *testing.T) {
+				name := fmt.Sprintf("%s, seed %d, streamed %t", name, seed, streams)
+				t.Run(name, func(t *testing.T) {
 					synctest.Test(t, func(t *testing.T) {
 						newAwkwardCluster(t, newMachine, seed, streams).play()
 					})
@@ -49,6 +50,18 @@ type awkwardCluster struct {
 type streamedDisk struct{ *wal.Storage }
 
 func (streamedDisk) DataBytes() int64 { return 0 }
+
+func openStreamedDisk(t *testing.T, root, node string) streamedDisk {
+	dir, err := wal.Dir(filepath.Join(root, node))
+	if err != nil {
+		t.Fatal(err)
+	}
+	disk, err := wal.Open(wal.Options{FS: dir, Identity: wal.Identity{Node: node}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return streamedDisk{disk}
+}
 
 // alarms fails a test for each warning about the state.
 type alarms struct{ t *testing.T }
@@ -73,20 +86,16 @@ func newAwkwardCluster(
 		members: slices.Clone(three),
 	}
 	c.t, c.service.New = t, func() counterMachine { return newMachine(t) }
-	memories, disks := map[string]*memory{}, map[string]*simfs.FS{}
+	memories, root := map[string]*memory{}, t.TempDir()
 	c.configure = func(cfg *Config) {
 		if memories[cfg.ID] == nil {
-			memories[cfg.ID], disks[cfg.ID] = &memory{}, simfs.New(nil)
+			memories[cfg.ID] = &memory{}
 		}
 		cfg.Nodes, cfg.Storage = []string{"n1", "n2", "n3", "n4"}, memories[cfg.ID]
 		cfg.Settings.SnapshotEntries, cfg.Settings.TrailingBytes = 7, 1
 		cfg.Log = alarmLog(t)
 		if streams {
-			disk, err := wal.Open(wal.Options{FS: disks[cfg.ID], Identity: wal.Identity{Node: cfg.ID}})
-			if err != nil {
-				t.Fatal(err)
-			}
-			cfg.Storage = streamedDisk{disk}
+			cfg.Storage = openStreamedDisk(t, root, cfg.ID)
 		}
 	}
 	for _, name := range c.members {
@@ -147,7 +156,9 @@ func (c *awkwardCluster) write() {
 	}
 }
 
-func (c *awkwardCluster) pause() { time.Sleep(time.Duration(c.random.IntN(6000)) * time.Millisecond) }
+func (c *awkwardCluster) pause() {
+	time.Sleep(time.Duration(c.random.IntN(6000)) * time.Millisecond)
+}
 
 func (c *awkwardCluster) restart() {
 	name := c.anyMember()

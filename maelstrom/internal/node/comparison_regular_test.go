@@ -62,7 +62,8 @@ func TestSlowSnapshotIsTimedAtOneMember(t *testing.T) {
 		inRegularNodes(t, 0, &flawed{}, func(c regularNodes) {
 			c.after(6, "same")
 			c.grow(takes)
-			if n := c.after(45, fmt.Sprint("unknown a snapshot blocks requests for ", takes)); n != 1 {
+			want := fmt.Sprint("unknown a snapshot blocks requests for ", takes)
+			if n := c.after(45, want); n != 1 {
 				c.t.Errorf("%d snapshots of %v", n, takes)
 			}
 			c.want("same")

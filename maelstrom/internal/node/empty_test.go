@@ -57,7 +57,8 @@ func TestZeroBytesAreAStateIfANewMachineRestoresThem(t *testing.T) {
 			cause, isCompacted := statusOf(n).SnapshotError, n.Status().Snapshot > 0
 			if (err == nil) != test.isValid || isCompacted != test.isValid ||
 				strings.Contains(cause, "zero bytes") == test.isValid || made != 2 {
-				t.Errorf("%s: %v, compacted %t, %q, %d machines", name, err, isCompacted, cause, made)
+				t.Errorf("%s: %v, compacted %t, %q, %d machines",
+					name, err, isCompacted, cause, made)
 			}
 		})
 	}

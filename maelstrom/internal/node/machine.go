@@ -109,9 +109,11 @@ type storingResults[C, R any] struct {
 	service.Machine[C, R]
 	store            func(R) storedResult
 	hasDefaultDigest bool
-	skipping         bool                       // Apply returns the result skipped, and does not call the Machine
-	format2          session.Format2Inner[C, R] // the Machine, or nil if driver.Optional does not allow that
-	source           *capture.Source            // of the Machine
+	// skipping makes Apply return the result skipped, without a call of the Machine.
+	skipping bool
+	// format2 is the Machine, or nil if driver.Optional does not allow that.
+	format2 session.Format2Inner[C, R]
+	source  *capture.Source // of the Machine
 }
 
 // HadDigest implements session.DigestMatcher.

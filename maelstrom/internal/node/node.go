@@ -56,7 +56,7 @@ type Node struct {
 	replica replica
 	size    *stateSize
 	source  *capture.Source // of the service's machine
-	run     uint64          // the number of this run; greater than all earlier ones with the same data
+	run     uint64          // this run's number; above all earlier ones with the same data
 	proxy   proxy
 	watcher sync.WaitGroup // of logFailure and the regular comparisons
 

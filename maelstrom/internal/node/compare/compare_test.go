@@ -149,7 +149,8 @@ func TestSlowMemberIsAwaited(t *testing.T) {
 		for _, took := range []time.Duration{time.Minute, 4 * time.Minute, time.Hour} {
 			c.members = append(c.members, func(Request) *Answer { return &Answer{Hash: "a", Took: took} })
 		}
-		if got := verdicts(t, New(c, "n1", time.Second, quiet)); got != "unknown: same same unknown" {
+		got := verdicts(t, New(c, "n1", time.Second, quiet))
+		if got != "unknown: same same unknown" {
 			t.Errorf("got %q", got)
 		}
 	})
@@ -188,7 +189,8 @@ func TestOnlyALeaderOfSeveralCompares(t *testing.T) {
 				t.Errorf("%d comparisons", c.rounds())
 			}
 		}
-		if _, err := New(follower, "n1", time.Second, quiet).Compare(t.Context()); !errors.Is(err, ErrNotLeader) {
+		_, err := New(follower, "n1", time.Second, quiet).Compare(t.Context())
+		if !errors.Is(err, ErrNotLeader) {
 			t.Errorf("got %v", err)
 		}
 	})
@@ -203,7 +205,8 @@ func TestDifferenceMustShowTwice(t *testing.T) {
 			}
 			return &Answer{Error: "unstable"}
 		})
-		if got := verdicts(t, New(c, "n1", time.Second, quiet)); got != "unknown: same same unknown" {
+		got := verdicts(t, New(c, "n1", time.Second, quiet))
+		if got != "unknown: same same unknown" {
 			t.Errorf("got %q", got)
 		}
 	})

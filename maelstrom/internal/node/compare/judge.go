@@ -91,7 +91,9 @@ func (r round) judge() *backend.Comparison {
 // other member differs, but only a member of its own build can show that: two versions of a service
 // may encode equal states differently.
 func (r round) judgeMember(a memberAnswer) backend.Compared {
-	m := backend.Compared{Name: a.Name, ID: a.ID, Run: a.Run, Hash: a.Hash, Verdict: backend.Unknown}
+	m := backend.Compared{
+		Name: a.Name, ID: a.ID, Run: a.Run, Hash: a.Hash, Verdict: backend.Unknown,
+	}
 	equal := r.count(func(b Answer) bool { return b.Hash == a.Hash })
 	isMajority := equal > 1 && 2*equal > r.hashes()
 	isUnstable := func(b memberAnswer) bool { return b.Unstable }

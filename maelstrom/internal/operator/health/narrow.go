@@ -62,7 +62,9 @@ func (n Node) role() string {
 
 // label identifies a node's row: by its name, with its address if the name is missing or ambiguous.
 func (r Report) label(n Node) string {
-	isNamesake := func(other Node) bool { return other.Name == n.Name && other.Address != n.Address }
+	isNamesake := func(other Node) bool {
+		return other.Name == n.Name && other.Address != n.Address
+	}
 	switch {
 	case n.Name == "":
 		return n.Address

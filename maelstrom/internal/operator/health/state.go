@@ -25,7 +25,8 @@ func (s *survey) comparison() (latest *backend.Comparison) {
 		if o.Status == nil || o.Status.Comparison == nil {
 			continue
 		}
-		if c := o.Status.Comparison.WithoutRestarted(s.hasRestarted); latest == nil || supersedes(c, latest) {
+		c := o.Status.Comparison.WithoutRestarted(s.hasRestarted)
+		if latest == nil || supersedes(c, latest) {
 			latest = c
 		}
 	}
