@@ -25,7 +25,7 @@ var ErrRepeat = errors.New("the capture has zero bytes, and must be repeated to 
 type EmptyCheck struct {
 	// New makes a machine. If it is nil or gives no second one, zero bytes only cause a warning.
 	New func() Machine
-	// Log gets that warning. It may be nil.
+	// Log gets that warning, or a note on the acceptance. It may be nil.
 	Log *slog.Logger
 
 	hasChanged atomic.Bool
@@ -76,6 +76,9 @@ func (e *EmptyCheck) restoreNew(running Machine) error {
 	})
 	if err != nil {
 		return fmt.Errorf("the snapshot has zero bytes, which Restore rejects: %w", err)
+	}
+	if e.Log != nil {
+		e.Log.Info("the service's snapshot has zero bytes, which Restore accepts as an empty state")
 	}
 	return nil
 }

@@ -47,7 +47,12 @@ type awkwardCluster struct {
 }
 
 // streamedDisk is a storage that streams its snapshots.
-type streamedDisk struct{ *wal.Storage }
+type streamedDisk struct {
+	*wal.Storage
+	closeOnce func() error // the test's cleanup closes a restarted node again
+}
+
+func (d streamedDisk) Close() error { return d.closeOnce() }
 
 func (streamedDisk) DataBytes() int64 { return 0 }
 
@@ -60,7 +65,7 @@ func openStreamedDisk(t *testing.T, root, node string) streamedDisk {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return streamedDisk{disk}
+	return streamedDisk{disk, sync.OnceValue(disk.Close)}
 }
 
 // alarms fails a test for each warning about the state.

@@ -27,9 +27,11 @@ type stateHolder interface {
 // Backup implements backend.BackupSource.
 func (n *Node) Backup(timeout time.Duration) (func(io.Writer) error, error) {
 	index, state, err := n.replica.(stateHolder).capture(timeout)
-	switch {
+	switch hung := n.replica.Hung(); {
 	case err != nil && n.failure() != nil:
 		return nil, fmt.Errorf("this node has failed: %w", n.withRemedy(n.failure()))
+	case err != nil && hung != nil:
+		return nil, fmt.Errorf("the service hangs: %w", hung)
 	case errors.Is(err, driver.ErrSnapshot):
 		return nil, err
 	case errors.Is(err, raft.ErrNotServing):

@@ -103,3 +103,12 @@ func TestRestartedMemberIsComparedAgain(t *testing.T) {
 		c.after(6, "differs")
 	})
 }
+
+func TestStubSnapshotFailsOnlyTheComparison(t *testing.T) {
+	inRegularNodes(t, 1<<30, &flawed{fails: true}, func(c regularNodes) {
+		c.want("unknown panic: no bytes")
+		if cause := statusOf(c.node("n3")).SnapshotError; cause != "" {
+			c.t.Error(cause)
+		}
+	})
+}

@@ -42,10 +42,12 @@ func (n *Node) hash(r compare.Request, done func(compare.Answer)) {
 	switch {
 	case r.Poll, n.hasher.unstable.Load(): // another attempt could give equal bytes by chance
 		answer(compare.Answer{})
+	case n.replica.Hung() != nil:
+		answer(compare.Answer{Error: "the service hangs"})
 	case !n.hasher.busy.CompareAndSwap(false, true): // each capture may hold a copy of the state
 		answer(compare.Answer{Error: "busy with an earlier comparison"})
 	default:
-		n.replica.hash(r, func(h driver.StateHash, err error) {
+		n.replica.hash(r, n.condition().SnapshotsOff, func(h driver.StateHash, err error) {
 			if err == nil {
 				n.hasher.comparedRun.Store(n.run)
 				n.hasher.took.Store(int64(h.Took))
@@ -98,9 +100,16 @@ func answerFor(r compare.Request, h driver.StateHash, err error) compare.Answer 
 	return a
 }
 
-func (s *serviceReplica[C, R]) hash(r compare.Request, done func(driver.StateHash, error)) {
+func (s *serviceReplica[C, R]) hash(
+	r compare.Request, snapshotsOff bool, done func(driver.StateHash, error),
+) {
 	m := s.Machine.(*machine[C, R])
-	begin := func() func(io.Writer) error { return m.captureFor(r) }
+	begin := func() func(io.Writer) error {
+		if snapshotsOff { // Snapshot may be a stub, whose failure says nothing about the node
+			return m.captureFor(r)
+		}
+		return blamingService(m.captureFor(r))
+	}
 	s.HashWith(begin, raft.Index(r.Index), compare.ReachTimeout, done)
 }
 
@@ -114,11 +123,11 @@ func (m *machine[C, R]) captureFor(r compare.Request) func(io.Writer) error {
 		}
 	}
 	if !r.Thorough {
-		return blamingService(m.CaptureStream())
+		return m.CaptureStream()
 	}
 	captures := make([]func(io.Writer) error, min(max(r.Captures, 2), compare.MaxCaptures))
 	for i := range captures {
-		captures[i] = blamingService(m.CaptureAfter(raft.Index(r.After)))
+		captures[i] = m.CaptureAfter(raft.Index(r.After))
 	}
 	last := m.service.source.Alive()
 	return func(w io.Writer) error {
@@ -134,7 +143,8 @@ func (m *machine[C, R]) captureFor(r compare.Request) func(io.Writer) error {
 func blamingService(write func(io.Writer) error) func(io.Writer) error {
 	return func(w io.Writer) error {
 		err := write(w)
-		if err == nil || errors.Is(err, driver.ErrStopped) {
+		if err == nil || errors.Is(err, driver.ErrStopped) ||
+			errors.Is(err, errCapturing) || errors.Is(err, errUnstable) {
 			return err
 		}
 		return fmt.Errorf("%w: %w", driver.ErrSnapshot, err)

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maelraft/raft"
 )
 
 // sleeper is a counter whose Apply takes N seconds.
@@ -40,4 +42,42 @@ func TestHungApplyIsNamedAndDoesNotPreventTheStop(t *testing.T) {
 			time.Sleep(time.Minute)
 		})
 	}
+}
+
+func TestBackupAndComparisonNameAHungService(t *testing.T) {
+	inRegularNodes(t, 1<<30, &flawed{}, func(c regularNodes) {
+		c.run("n3", counterService(&sleeper{}))
+		submit(c.node("n1"), "c2", 1, `{"type":"add","N":10}`)
+		time.Sleep(6 * time.Second)
+		c.want("unknown the service hangs")
+		if _, err := c.node("n3").Backup(time.Second); !strings.Contains(fmt.Sprint(err), "hangs") {
+			c.t.Errorf("the backup's error is %v", err)
+		}
+		time.Sleep(10 * time.Second)
+	})
+}
+
+// lateCapturer is a counter that takes two minutes to serialize its state.
+type lateCapturer struct{ counter }
+
+func (*lateCapturer) Capture() func([]byte) []byte {
+	return func(to []byte) []byte {
+		time.Sleep(2 * time.Minute)
+		return append(to, '0')
+	}
+}
+
+func TestHungCaptureDoesNotPreventTheStop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newTestNode(t, "n1", counterService(&lateCapturer{}), func(c *Config) {
+			c.Settings.Members, c.Settings.SnapshotEntries = []raft.NodeID{"n1"}, 2
+		})
+		n.Start()
+		submit(n, "c1", 1, `{"type":"add","N":1}`)
+		time.Sleep(time.Second)
+		if err := n.Close(); !strings.Contains(fmt.Sprint(err), "Capture") {
+			t.Errorf("Close returned %v", err)
+		}
+		time.Sleep(2 * time.Minute)
+	})
 }

@@ -32,6 +32,9 @@ import (
 // Process managers usually wait ten seconds.
 const drainTimeout, stopTimeout = 5 * time.Second, 4 * time.Second
 
+// captureStopTimeout limits the wait for a capture's function, which the driver does not watch.
+const captureStopTimeout = 30 * time.Second
+
 // Config is what a Node is made of.
 type Config struct {
 	backend.Cluster
@@ -185,11 +188,14 @@ func (n *Node) Close() error {
 
 // stopReplica stops the driver, or gives up and returns the call of the service that hangs.
 func (n *Node) stopReplica() (hung error) {
-	for hung == nil {
+	for began := time.Now(); hung == nil; {
 		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 		err := n.replica.Shutdown(ctx)
 		if cancel(); err == nil {
 			return nil
+		}
+		if n.source.Alive() != nil && time.Since(began) > captureStopTimeout {
+			return errors.New("the function that Capture or CaptureStream returns has not ended")
 		}
 		hung = n.replica.Hung()
 	}

@@ -47,8 +47,7 @@ func (n *Node) remedy(cause error) string {
 
 // hungRemedy says what to do about a call of the service that has not returned.
 const hungRemedy = "If the call is not merely slow, restart the node with a corrected version of " +
-	"the service: the same version would apply the same entries. SIGQUIT ends the node, and " +
-	"prints where the call is"
+	"the service. SIGQUIT ends the node, and prints where the call is"
 
 func isLogLost(cause error) bool {
 	return errors.Is(cause, wal.ErrDeleted) || errors.Is(cause, fs.ErrNotExist)

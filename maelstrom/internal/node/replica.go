@@ -19,7 +19,7 @@ type replica interface {
 	execute(r *request, done func(outcome))
 	barrier(r *request, done func(outcome))
 	local(r *request) backend.Reply
-	hash(r compare.Request, done func(driver.StateHash, error))
+	hash(r compare.Request, snapshotsOff bool, done func(driver.StateHash, error))
 
 	// The methods of driver.Driver:
 	Run(context.Context)
