@@ -1,4 +1,4 @@
-package main
+package peer
 
 import (
 	"bytes"
@@ -39,7 +39,7 @@ type readBatch struct {
 
 // accept queues a client's read, write or cas, or rejects it.
 func (n *node) accept(client string, b *inBody) {
-	r := &request{client: client, msgID: b.MsgID, deadline: time.Now().Add(*hold)}
+	r := &request{client: client, msgID: b.MsgID, deadline: time.Now().Add(n.cfg.Hold)}
 	r.op = command{Node: n.id, Op: b.Type, Key: canonical(b.Key), Value: canonical(b.Value)}
 	if b.Type == "cas" {
 		r.op.From, r.op.Value = canonical(b.From), canonical(b.To)
@@ -49,7 +49,7 @@ func (n *node) accept(client string, b *inBody) {
 	switch {
 	case r.op.Key == nil || lacksValue || lacksFrom:
 		n.fail(r, maelstrom.MalformedRequest, "missing field")
-	case *hold == 0 && n.leader == raft.None:
+	case n.cfg.Hold == 0 && n.leader == raft.None:
 		n.fail(r, maelstrom.TemporarilyUnavailable, "no leader")
 	case b.Type == "read":
 		n.newReads = append(n.newReads, r)
@@ -100,7 +100,7 @@ func (n *node) requestReads() {
 	}
 	now := time.Now()
 	for seq, b := range n.unconf {
-		if b.sent.IsZero() || now.Sub(b.sent) >= *readRetry {
+		if b.sent.IsZero() || now.Sub(b.sent) >= n.cfg.ReadRetry {
 			b.sent = now
 			n.rn.ReadIndex(binary.BigEndian.AppendUint64(nil, seq))
 		}

@@ -1,4 +1,4 @@
-package main
+package peer
 
 import (
 	"encoding/json"
@@ -13,13 +13,14 @@ import (
 )
 
 type node struct {
+	*State
+	cfg   Config
 	mn    *maelstrom.Node
 	out   *lineWriter
 	inbox chan event
 
 	id      uint64
 	rn      *raft.RawNode
-	storage *raft.MemoryStorage
 	conf    *pb.ConfState
 	started bool          // the quiet time is over
 	early   []*pb.Message // from peers, before started
@@ -29,7 +30,6 @@ type node struct {
 	snapped uint64
 
 	kv        map[string]json.RawMessage
-	seq       uint64
 	queued    []*request            // writes not proposed yet
 	proposed  map[uint64]*request   // by seq; outcome unknown until applied
 	newReads  []*request            // reads not in a batch yet
@@ -37,8 +37,8 @@ type node struct {
 	confirmed []*readBatch          // waiting for applied >= index
 }
 
-// loop handles a batch of messages or a tick, and then whatever Raft has ready.
-func (n *node) loop() {
+// loop handles a batch of messages or a tick, and then whatever Raft has ready, until done closes.
+func (n *node) loop(done <-chan struct{}) {
 	var ticks, start <-chan time.Time
 	for {
 		select {
@@ -48,16 +48,18 @@ func (n *node) loop() {
 				n.handle(<-n.inbox)
 			}
 			if n.rn != nil && start == nil {
-				start = time.After(*quiet)
+				start = time.After(n.cfg.Quiet)
 			}
+		case <-done:
+			return
 		case <-start:
 			n.started = true
-			ticks = time.NewTicker(*tick).C
+			ticks = time.NewTicker(n.cfg.Tick).C
 			for _, m := range n.early {
 				n.step(m)
 			}
 			n.early = nil
-			if *first && n.id == 1 && n.leader == raft.None {
+			if n.cfg.FirstCampaigns && n.id == 1 && n.leader == raft.None {
 				_ = n.rn.Campaign()
 			}
 		case <-ticks:
@@ -116,24 +118,39 @@ func (n *node) init(id string, ids []string) {
 		n.conf.Voters = append(n.conf.Voters, uint64(i+1))
 	}
 	n.id = uint64(slices.Index(ids, id) + 1)
-	// Every node starts from the same snapshot at index 1, term 1.
-	n.storage = raft.NewMemoryStorage()
-	metadata := &pb.SnapshotMetadata{Index: new(uint64(1)), Term: new(uint64(1)), ConfState: n.conf}
-	must(n.storage.ApplySnapshot(&pb.Snapshot{Metadata: metadata}))
-	must(n.storage.SetHardState(&pb.HardState{Term: new(uint64(1)), Commit: new(uint64(1))}))
-	n.applied, n.snapped = 1, 1
+	if n.storage == nil {
+		n.bootstrap()
+	}
+	snapshot, err := n.storage.Snapshot()
+	must(err)
+	n.restore(snapshot)
 	cfg := &raft.Config{
-		ID: n.id, ElectionTick: *election, HeartbeatTick: *heartbeat,
-		Storage: n.storage, Applied: 1,
+		ID: n.id, ElectionTick: n.cfg.Election, HeartbeatTick: n.cfg.Heartbeat,
+		Storage: n.storage, Applied: n.applied,
 		MaxSizePerMsg: maxMsgSize, MaxCommittedSizePerReady: 1 << 20, MaxInflightMsgs: 256,
 		CheckQuorum: true, PreVote: true,
 	}
-	if *lease {
+	if n.cfg.Lease {
 		cfg.ReadOnlyOption = raft.ReadOnlyLeaseBased
 	}
-	var err error
 	n.rn, err = raft.NewRawNode(cfg)
 	must(err)
+}
+
+// bootstrap gives a new node the snapshot that all nodes start from, at index 1 and term 1.
+func (n *node) bootstrap() {
+	n.storage = raft.NewMemoryStorage()
+	metadata := &pb.SnapshotMetadata{Index: new(uint64(1)), Term: new(uint64(1)), ConfState: n.conf}
+	must(n.storage.ApplySnapshot(&pb.Snapshot{Data: []byte("{}"), Metadata: metadata}))
+	must(n.storage.SetHardState(&pb.HardState{Term: new(uint64(1)), Commit: new(uint64(1))}))
+}
+
+// restore replaces the state machine with a snapshot.
+func (n *node) restore(s *pb.Snapshot) {
+	n.kv = map[string]json.RawMessage{}
+	must(json.Unmarshal(s.GetData(), &n.kv))
+	n.applied = s.GetMetadata().GetIndex()
+	n.snapped = n.applied
 }
 
 // status tells the test bench the node's role, so that it can aim a fault at the leader.
@@ -168,10 +185,7 @@ func (n *node) ready(rd raft.Ready) {
 	}
 	if !raft.IsEmptySnap(rd.Snapshot) {
 		must(n.storage.ApplySnapshot(rd.Snapshot))
-		kv := map[string]json.RawMessage{}
-		must(json.Unmarshal(rd.Snapshot.GetData(), &kv))
-		n.kv, n.applied = kv, rd.Snapshot.GetMetadata().GetIndex()
-		n.snapped = n.applied
+		n.restore(rd.Snapshot)
 	}
 	must(n.storage.Append(rd.Entries))
 	for _, m := range rd.Messages {
@@ -189,7 +203,7 @@ func (n *node) ready(rd raft.Ready) {
 		n.applied = e.GetIndex()
 	}
 	n.serveReads(rd.ReadStates)
-	if n.applied-n.snapped >= *compact {
+	if n.applied-n.snapped >= n.cfg.Compact {
 		n.snapshot()
 	}
 	n.rn.Advance(rd)

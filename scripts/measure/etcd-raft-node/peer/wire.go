@@ -1,4 +1,4 @@
-package main
+package peer
 
 import (
 	"bufio"
@@ -60,7 +60,7 @@ func readLines(in io.Reader, inbox chan<- event) {
 	for {
 		line, err := r.ReadBytes('\n')
 		if err != nil {
-			select {} // a node that exits aborts the test
+			return
 		}
 		var ev event
 		if json.Unmarshal(line, &ev.msg) != nil || json.Unmarshal(ev.msg.Body, &ev.body) != nil {
