@@ -1,0 +1,69 @@
+package availability
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"maelraft/maelstrom/workbench/history"
+)
+
+// never is the time of an event that did not happen. It sorts after every other time.
+var never = math.Inf(1)
+
+// outcome is what the clients saw in one test. Times are in milliseconds, and a cas is a write.
+type outcome struct {
+	served, messages int
+	due, missed      int
+	reads, writes    []float64 // the latencies of the due requests that were served
+	firstWrite       float64   // from the start, or from a script's strike
+	longestGap       float64   // after the first write: the time with a majority until the next
+	invalid          error
+}
+
+func newOutcome(s scenario, ops []*history.Op, t timeline) outcome {
+	o := outcome{firstWrite: never, longestGap: never}
+	var start time.Duration
+	var slow string
+	if s.script != nil {
+		start, slow = strikeAt, s.script.slow
+	}
+	var written []time.Duration
+	for _, op := range ops {
+		at := op.Invoked.Time
+		if op.Node != slow && t.alwaysConnected(op.Node, at, at+s.timeout) {
+			o.addDue(op)
+		}
+		if !op.Served() {
+			continue
+		}
+		o.served++
+		if !op.Entry().ReadOnly && at >= start {
+			written = append(written, op.Returned.Time)
+		}
+	}
+	if len(written) == 0 {
+		return o
+	}
+	slices.Sort(written)
+	o.firstWrite, o.longestGap = millis(written[0]-start), 0
+	for i, next := range append(written[1:], s.duration) {
+		o.longestGap = max(o.longestGap, millis(t.withMajority(written[i], next)))
+	}
+	return o
+}
+
+// addDue records a request that the faults allowed its node to serve.
+func (o *outcome) addDue(op *history.Op) {
+	o.due++
+	switch took := millis(op.Returned.Time - op.Invoked.Time); {
+	case !op.Served():
+		o.missed++
+	case op.Entry().ReadOnly:
+		o.reads = append(o.reads, took)
+	default:
+		o.writes = append(o.writes, took)
+	}
+}
+
+func millis(d time.Duration) float64 { return float64(d) / float64(ms) }

@@ -1,0 +1,72 @@
+package availability
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/network"
+)
+
+// timeline says which nodes the faults of a test allowed to serve, and when.
+type timeline []span
+
+type span struct {
+	from, to  time.Duration
+	connected map[string]bool
+}
+
+func newTimeline(nodes []string, phases []faults.Phase) (t timeline) {
+	for i, p := range phases {
+		s := span{p.At, math.MaxInt64, connected(nodes, p.Grudge)}
+		if i+1 < len(phases) {
+			s.to = phases[i+1].At
+		}
+		t = append(t, s)
+	}
+	return t
+}
+
+// connected returns the nodes that have a majority: they are near a node that could lead, because
+// it is near a majority. Two nodes are near if messages pass both ways by at most one relay.
+func connected(nodes []string, g network.Grudge) map[string]bool {
+	reaches := func(src, dest string) bool {
+		return slices.ContainsFunc(nodes, func(relay string) bool {
+			return !g.Cuts(src, relay) && !g.Cuts(relay, dest)
+		})
+	}
+	all := map[string]bool{}
+	for _, candidate := range nodes {
+		near := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool {
+			return !reaches(candidate, node) || !reaches(node, candidate)
+		})
+		if 2*len(near) > len(nodes) {
+			for _, node := range near {
+				all[node] = true
+			}
+		}
+	}
+	return all
+}
+
+func (s span) overlap(from, to time.Duration) time.Duration {
+	return max(0, min(s.to, to)-max(s.from, from))
+}
+
+// alwaysConnected reports whether a node had a majority for the whole interval.
+func (t timeline) alwaysConnected(node string, from, to time.Duration) bool {
+	return !slices.ContainsFunc(t, func(s span) bool {
+		return s.overlap(from, to) > 0 && !s.connected[node]
+	})
+}
+
+// withMajority returns for how much of the interval any node had a majority.
+func (t timeline) withMajority(from, to time.Duration) (sum time.Duration) {
+	for _, s := range t {
+		if len(s.connected) > 0 {
+			sum += s.overlap(from, to)
+		}
+	}
+	return sum
+}
