@@ -53,15 +53,8 @@ func (n *node) loop(done <-chan struct{}) {
 		case <-done:
 			return
 		case <-start:
-			n.started = true
 			ticks = time.NewTicker(n.cfg.Tick).C
-			for _, m := range n.early {
-				n.step(m)
-			}
-			n.early = nil
-			if n.cfg.FirstCampaigns && n.id == 1 && n.leader == raft.None {
-				_ = n.rn.Campaign()
-			}
+			n.start()
 		case <-ticks:
 			n.rn.Tick()
 			n.expire(time.Now())
@@ -74,6 +67,18 @@ func (n *node) loop(done <-chan struct{}) {
 			}
 			n.flush()
 		}
+	}
+}
+
+// start ends the quiet time.
+func (n *node) start() {
+	n.started = true
+	for _, m := range n.early {
+		n.step(m)
+	}
+	n.early = nil
+	if n.cfg.FirstCampaigns && n.id == 1 && n.leader == raft.None {
+		_ = n.rn.Campaign()
 	}
 }
 
