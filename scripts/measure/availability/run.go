@@ -79,7 +79,10 @@ func (t *test) run(ctx context.Context, node contestant) (outcome, error) {
 	o := newOutcome(t.scenario, h.Ops, newTimeline(t.Nodes(), phases))
 	o.messages = t.cluster.Net.Snapshot().Servers.Sent
 	if result := work.Check(h).Strict; result.Verdict != checker.Valid {
-		o.invalid = fmt.Errorf("the history is %v: %+v", result.Verdict, result.Anomalies)
+		o.invalid = fmt.Errorf("the history is %v", result.Verdict)
+		for _, a := range result.Anomalies {
+			o.invalid = fmt.Errorf("%w\n%s: %s", o.invalid, a.Name, a.Meaning)
+		}
 	}
 	return o, context.Cause(ctx)
 }
