@@ -115,6 +115,7 @@ func (r *replica) takeSnapshots(b *Batch) {
 	if s.holdsLog && len(s.outgoing) == 0 {
 		r.trimLog()
 	}
+	r.finishRequestedCompaction()
 	if s.writing || s.incoming != nil || b.Snapshot != nil {
 		return
 	}
@@ -149,8 +150,9 @@ func (r *replica) snapshotIsDue() bool {
 }
 
 // RequestSnapshot makes a snapshot due, however little the log has grown, until one is durable that
-// covers the entries handed over so far. The log then keeps none of those, not even for followers.
-// The caller uses it for what the node cannot see, such as a state that has shrunk.
+// covers the entries handed over so far. The log then keeps none of those, except that a leader
+// keeps its usual tail (Settings.TrailingBytes) for as long as a responsive follower needs it. The
+// caller uses it for what the node cannot see, such as a state that has shrunk.
 func (n *Node) RequestSnapshot() {
 	n.mu.Lock()
 	defer n.unlock()
@@ -210,11 +212,32 @@ func (r *replica) trimLog() {
 	if r.snapshots.holdsLog {
 		bytes = max(bytes, maxHeld*r.snapshotBytes())
 	}
-	from := s.Index
-	for from > max(r.Log.Base, r.snapshots.wanted) && r.Log.Bytes(from-1, s.Index) <= bytes {
+	from, unneeded := s.Index, max(r.Log.Base, r.replicatedUpTo(r.snapshots.wanted))
+	for from > unneeded && r.Log.Bytes(from-1, s.Index) <= bytes {
 		from--
 	}
 	r.Log.Compact(from)
+}
+
+// finishRequestedCompaction discards the tail that a requested snapshot has left for followers,
+// once none needs it. An idle node takes no further snapshot that would do so.
+func (r *replica) finishRequestedCompaction() {
+	s := &r.snapshots
+	hasTail := r.Log.Base < s.wanted && s.wanted <= s.newest.Index
+	if hasTail && r.replicatedUpTo(s.wanted) == s.wanted {
+		r.trimLog()
+	}
+}
+
+// replicatedUpTo returns the highest index, up to limit, that all responsive followers have
+// acknowledged. It ignores those that need a snapshot anyway.
+func (r *replica) replicatedUpTo(limit Index) Index {
+	for _, p := range r.Peers() {
+		if !r.IsSilent(p) && p.Next > r.Log.Base {
+			limit = min(limit, p.Match)
+		}
+	}
+	return limit
 }
 
 // logIsFull reports whether the node must refuse commands because a snapshot is still being written

@@ -37,6 +37,53 @@ func TestRequestedSnapshotKeepsNoEarlierEntries(t *testing.T) {
 	}
 }
 
+// requestSnapshotAheadOfFollower makes n1 take a snapshot of 20 entries that n3 lacks. Until c.watch
+// is reset, n3 counts as responsive, although it receives nothing.
+func requestSnapshotAheadOfFollower(t *testing.T, settings Settings) (*cluster, *Node) {
+	c := newCluster(t, 3, 3, settings)
+	c.fill(3)
+	c.run(time.Second)
+	c.partition("n3")
+	c.watch = func(Message) {
+		p := c.nodes["n1"].r.Progress("n3")
+		p.HeardAt, p.Next, p.Probing = c.now, p.Match+1, true // as after a rejection
+	}
+	c.fill(20)
+	c.do("n1", (*Node).RequestSnapshot)
+	c.run(5 * time.Second)
+	return c, c.nodes["n1"]
+}
+
+func TestRequestedSnapshotKeepsEntriesUntilFollowersHaveThem(t *testing.T) {
+	c, leader := requestSnapshotAheadOfFollower(t, Settings{})
+	if s, has := leader.Status(), c.nodes["n3"].Status().Last; s.Base != has || s.Snapshot != s.Last {
+		t.Errorf("n3 has the entries up to %d, and the leader is at %+v", has, s)
+	}
+	c.watch = nil
+	c.partition()
+	c.until("n3 has everything", func() bool { return len(c.machine["n3"]) == 23 })
+	c.until("the log is empty", func() bool { return leader.Status().Base == leader.Status().Last })
+	if chunks := c.sent["raft.InstallSnapshot"]; chunks > 0 {
+		t.Errorf("the leader has sent %d chunks", chunks)
+	}
+}
+
+func TestRequestedSnapshotKeepsNothingAcrossAPartition(t *testing.T) {
+	for _, isolated := range []NodeID{"n3", "n1"} { // the follower dies, or the leader steps down
+		c, n := requestSnapshotAheadOfFollower(t, Settings{})
+		c.watch = nil
+		c.partition(isolated)
+		c.until("the log is empty", func() bool { return n.Status().Base == n.Status().Last })
+	}
+}
+
+func TestRequestedSnapshotKeepsNothingForAFollowerBeyondTheTail(t *testing.T) {
+	_, leader := requestSnapshotAheadOfFollower(t, Settings{TrailingBytes: 500})
+	if s := leader.Status(); s.Base != s.Last {
+		t.Errorf("the log has the entries after %d, up to %d", s.Base, s.Last)
+	}
+}
+
 // stallTransfer makes n3 need a snapshot, and drops all chunks until c.watch is reset.
 func stallTransfer(c *cluster) {
 	c.partition("n3")
