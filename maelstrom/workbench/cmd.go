@@ -89,13 +89,8 @@ func (t TestCommand) grade(ctx context.Context, given []string, text io.Writer) 
 	if err := cmp.Or(refuseStray(t.NodeArgs), t.validateCampaign(given)); err != nil {
 		return nil, err
 	}
-	if t.Challenge == "" {
-		t.useScenarioDefaults(given)
-	}
-	if t.Bin == "" && len(t.Cluster) == 0 {
-		if err := t.useOwnNode(); err != nil {
-			return nil, err
-		}
+	if err := t.useDefaults(given); err != nil {
+		return nil, err
 	}
 	if t.Challenge != "" {
 		return challengeRunner{t.Options, given, Run}.grade(ctx, t.Challenge, text)
@@ -108,21 +103,37 @@ func (t TestCommand) grade(ctx context.Context, given []string, text io.Writer) 
 	return []stageGrade{plainGrade(t.Workload, results, err)}, err
 }
 
-// useOwnNode makes this program the node under test, with the service for the workload.
+// useDefaults fills in the options whose defaults depend on other options.
+func (t *TestCommand) useDefaults(given []string) error {
+	if t.Challenge == "" {
+		t.useScenarioDefaults(given)
+	}
+	if t.Bin == "" && len(t.Cluster) == 0 {
+		return t.useOwnNode()
+	}
+	return nil
+}
+
+// useOwnNode makes this program the node under test.
 func (t *TestCommand) useOwnNode() (err error) {
-	if t.Workload != linKV && !t.hasNodeArg("--workload") {
-		t.NodeArgs = append([]string{"--workload", t.Workload}, t.NodeArgs...)
+	t.configureOwnNode()
+	t.Bin, err = os.Executable()
+	return err
+}
+
+// configureOwnNode gives this program's node the service for the workload, and a place for its data.
+func (o *Options) configureOwnNode() {
+	if o.Workload != linKV && !o.hasNodeArg("--workload") {
+		o.NodeArgs = append([]string{"--workload", o.Workload}, o.NodeArgs...)
 	}
 	// A node that is killed needs a data directory. The cluster is named after the run, so that a
 	// node refuses the data of an earlier run.
-	if t.Kills() && t.DataFlag == "" {
-		t.RunFlag = "--cluster-name"
-		if !t.hasNodeArg("{node}") {
-			t.DataFlag = "--data-dir"
+	if o.Kills() && o.DataFlag == "" {
+		o.RunFlag = "--cluster-name"
+		if !o.hasNodeArg("{node}") {
+			o.DataFlag = "--data-dir"
 		}
 	}
-	t.Bin, err = os.Executable()
-	return err
 }
 
 // nameWorkload tells a user who has named no workload which one runs.

@@ -147,7 +147,7 @@ func describeProgram(program virtual.Config) string {
 // maelraft as the user has, because the built-in node of another build may differ.
 func programCommand(command string, program virtual.Config) string {
 	words, usualFlag := []string{command}, virtual.DefaultDataFlag
-	if !isSelf(program.Bin) {
+	if !isSelf(program.Bin) || program.DataFlag == "" { // without --bin, nodes get directories
 		words, usualFlag = append(words, flagText("--bin", program.Bin)), ""
 	}
 	if program.DataFlag != usualFlag {

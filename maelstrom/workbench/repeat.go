@@ -16,8 +16,10 @@ type baseCommand struct {
 	defaults Options // the options of the test if no flag follows
 	needsBin bool    // --bin has no default; otherwise it is the running executable
 	// given lists flags that are repeated even with their default, because they override the
-	// options of a series.
+	// options of a series. Their values are those in typed: one test may ignore a flag that matters
+	// to the others, and the command runs them all.
 	given []string
+	typed Options
 }
 
 // baseCommand returns the caller's base for the command that repeats the test, or maelraft test.
@@ -43,20 +45,42 @@ func commandLine(o Options) string {
 		if !field.IsExported() || field.Tag.Get("name") == "node-args" {
 			continue
 		}
-		isDefault := reflect.DeepEqual(value.Field(i).Interface(), normal.Field(i).Interface())
-		overrides := slices.Contains(base.given, flagName(field)) && field.Type.Kind() != reflect.Bool
-		if isDefault && !overrides {
+		option := value.Field(i).Interface()
+		if base.isOverridden(field) {
+			option = reflect.ValueOf(base.typed).Field(i).Interface()
+		} else if reflect.DeepEqual(option, normal.Field(i).Interface()) {
 			continue
 		}
-		if field.Name == "Bin" && isSelf(o.Bin) && !base.needsBin {
-			continue // the default of the command line
+		if field.Name == "Bin" && !base.needsBin && o.hasDefaultNode() {
+			continue
 		}
 		if field.Name == "Nodes" && len(o.Cluster) > 0 {
 			continue // a running cluster reports its own node names
 		}
-		words = append(words, flagText(flagName(field), value.Field(i).Interface()))
+		words = append(words, flagText(flagName(field), option))
 	}
 	return joinCommand(words, o.NodeArgs)
+}
+
+// isOverridden reports whether an option is repeated as the user has typed it. The seed is always
+// the test's own, because --seed 0 draws one.
+func (b baseCommand) isOverridden(field reflect.StructField) bool {
+	if field.Name == "Seed" || field.Type.Kind() == reflect.Bool {
+		return false
+	}
+	return slices.Contains(b.given, flagName(field))
+}
+
+// hasDefaultNode reports whether the test is the same without --bin. That takes more than the same
+// executable, because the default node also gets a workload and data directories.
+func (o Options) hasDefaultNode() bool {
+	if !isSelf(o.Bin) {
+		return false
+	}
+	o.caller = caller{} // its functions are never equal
+	without := o
+	without.configureOwnNode()
+	return reflect.DeepEqual(without, o)
 }
 
 // programName returns the words that start the program again, given its name on the command line.

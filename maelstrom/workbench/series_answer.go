@@ -130,7 +130,6 @@ func (x challengeRunner) stop(ctx context.Context, out *report.Printer, name, pa
 // command returns the command that repeats the series with the given name.
 func (x challengeRunner) command(name string) string {
 	o := x.opts
-	o.caller = o.caller.ofChallenge(name, DefaultOptions())
-	o.caller.repeat.given = x.given
+	o.caller = o.ofChallenge(name, x.given, DefaultOptions())
 	return o.caller.pasteable(commandLine(o))
 }

@@ -150,12 +150,15 @@ func findChallenges(name string) ([]challenge, error) {
 }
 
 // ofChallenge returns the caller of a test that belongs to a challenge or to a stage of the
-// course. defaults are the options of the test if the user gives no flags.
-func (c caller) ofChallenge(name string, defaults Options, header ...string) caller {
+// course. o has the user's flags, which given lists, and defaults are the options of the test
+// without them.
+func (o Options) ofChallenge(name string, given []string, defaults Options, header ...string) caller {
 	words := []string{"maelraft", "test", "--challenge", name}
 	return caller{
-		repeat:    &baseCommand{words: words, defaults: defaults, needsBin: true},
-		challenge: name, header: header, program: c.program,
+		repeat: &baseCommand{
+			words: words, defaults: defaults, needsBin: true, given: given, typed: o,
+		},
+		challenge: name, header: header, program: o.caller.program,
 	}
 }
 
@@ -164,7 +167,7 @@ func (c caller) ofChallenge(name string, defaults Options, header ...string) cal
 func (c challenge) tests(o Options, given []string) []Options {
 	all, defaults := c.apply(o, given), c.apply(DefaultOptions(), nil)
 	for i := range all {
-		all[i].caller = o.caller.ofChallenge(c.name, defaults[i], c.describe(i, all)...)
+		all[i].caller = o.ofChallenge(c.name, given, defaults[i], c.describe(i, all)...)
 	}
 	return all
 }

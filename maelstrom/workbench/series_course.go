@@ -84,7 +84,7 @@ func (x challengeRunner) stageTests(s course.Stage) []Options {
 	all, defaults := stageOptions(s, x.opts, x.given), stageOptions(s, DefaultOptions(), nil)
 	for i := range all {
 		line := fmt.Sprintf("task     test %d of %d of --challenge %s: %s", i+1, len(all), s.Name, s.About)
-		all[i].caller = x.opts.caller.ofChallenge(s.Name, defaults[i], line)
+		all[i].caller = x.opts.ofChallenge(s.Name, x.given, defaults[i], line)
 		all[i].caller.postponed = s.Postponed()
 	}
 	return all
