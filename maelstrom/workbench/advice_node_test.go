@@ -195,6 +195,7 @@ var (
 func (m mistake) run(t *testing.T, workload string, prepare ...func(*bench)) (Result, string) {
 	t.Helper()
 	o := with(toyOptions(t, 2), Options{Workload: workload, Rate: 50, Latency: 10})
+	o.Bin = otherProgram(t) // maelraft's own node gets other advice
 	prepare = slices.Insert(prepare, 0, using(launchSketch(m.node)))
 	r, text, _ := run(t, m.name, with(o, m.options), prepare...) // r describes any error
 	return r, text

@@ -3,6 +3,7 @@ package workbench
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -71,8 +72,28 @@ func (e *evidence) toExplain(h *history.History, failure error) diagnosis.Run {
 	run := diagnosis.Run{History: h, Failure: failure, Stalls: e.stalls, Stopped: e.stopped}
 	if e.remote == nil {
 		run.Dir, run.LogDir = e.dir, filepath.Join(e.dir, logsDir)
+		run.Storage = e.opts.storage()
 	}
 	return run
+}
+
+// storage returns what the options reveal about where the nodes keep their data.
+func (o Options) storage() diagnosis.Storage {
+	switch {
+	case o.hasDirectories() || o.hasNodeArg("--data-dir"):
+		return diagnosis.InDirectories
+	case isOwnProgram(o.Bin):
+		return diagnosis.InMemory
+	}
+	return diagnosis.UnknownStorage
+}
+
+// isOwnProgram reports whether bin is the running executable, by any path or link.
+func isOwnProgram(bin string) bool {
+	self, _ := os.Executable() // after an error, SameFile gets nil and reports false
+	one, _ := os.Stat(self)
+	other, _ := os.Stat(bin)
+	return os.SameFile(one, other)
 }
 
 // applyRules adds the rules of a test to the checker's judgment, and concludes the result.

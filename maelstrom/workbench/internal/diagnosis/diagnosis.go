@@ -26,6 +26,8 @@ type Run struct {
 	Stalls []string
 	// Stopped reports that the user has interrupted the test.
 	Stopped bool
+	// Storage says where the nodes keep their data.
+	Storage Storage
 }
 
 // run is what the rules look at.
@@ -36,6 +38,7 @@ type run struct {
 	stalls  []string
 	stopped bool
 	logDir  string
+	storage Storage
 	// traffic reads the messages on its first call, because most tests have no finding.
 	traffic func() *traffic
 }
@@ -63,7 +66,7 @@ type explanation struct {
 func Explain(r *report.Result, from Run) (atAnySpeed bool) {
 	return explain(&run{
 		History: from.History, result: r, failure: from.Failure, stalls: from.Stalls,
-		stopped: from.Stopped, logDir: from.LogDir,
+		stopped: from.Stopped, logDir: from.LogDir, storage: from.Storage,
 		traffic: sync.OnceValue(func() *traffic {
 			t := openTraffic(from.Dir, from.History)
 			if r.Raft != nil {

@@ -42,9 +42,9 @@ func idRepeated(r *run, a checker.Anomaly) explanation {
 	case one.Node != other.Node && !r.repeatsWithinNode():
 		return explanation{advice: "No node repeats an id of its own, but nodes choose the same " +
 			"ones. Put the node's name from init into each id."}
-	case one.Node == other.Node && r.killedBetween(one, other):
-		return explanation{advice: fmt.Sprintf("%s starts its ids again after a restart. Store "+
-			"the counter, or add a random number that is drawn at each start.", one.Node)}
+	case one.Node == other.Node && len(r.killsBetween(one, other)) > 0:
+		return explanation{advice: r.restartAdvice(one.Node + " starts its ids again after a " +
+			"restart. Store the counter, or add a random number that is drawn at each start.")}
 	case one.Node == other.Node && !one.Before(other) && !other.Before(one):
 		return explanation{advice: fmt.Sprintf("%s handled both requests at the same time. Read "+
 			"and increment the counter in one step, under a lock.", one.Node)}
@@ -101,10 +101,4 @@ func (r *run) repeatsWithinNode() bool {
 		seen[id] = true
 	}
 	return false
-}
-
-func (r *run) killedBetween(one, other *history.Op) bool {
-	return slices.ContainsFunc(r.Kills(one.Node), func(kill history.Moment) bool {
-		return one.Invoked.Index < kill.Index && kill.Index < other.Returned.Index
-	})
 }

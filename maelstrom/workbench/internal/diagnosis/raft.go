@@ -129,6 +129,11 @@ func brokenRule(r *run, f report.Finding) explanation {
 		}
 	}
 	e := explanation{advice: raftAdvice[basic.Circumstance], atAnySpeed: true}
+	switch basic.Circumstance {
+	case raftcheck.TermLost, raftcheck.VoteLost, raftcheck.LogLost, raftcheck.RepairedLogLost,
+		raftcheck.SnapshotLost:
+		e.advice = r.restartAdvice(e.advice)
+	}
 	if basic.Circumstance != f.Raft.Circumstance {
 		e.advice = "The rule was also broken at " + seconds(basic.At) + ": " + basic.Text + " " +
 			e.advice

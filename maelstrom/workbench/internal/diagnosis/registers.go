@@ -89,30 +89,6 @@ func refusedAfterForwarding(r *run, a checker.Anomaly) explanation {
 	return explanation{}
 }
 
-// forgottenInRestart finds a key that has vanished when nodes were killed.
-func forgottenInRestart(r *run, a checker.Anomaly) explanation {
-	culprit := last(a.Ops)
-	if culprit == nil || culprit.Code != history.NotFound {
-		return explanation{}
-	}
-	stored := last(where(r.Ops, func(op *history.Op) bool {
-		return succeeded(op) && keyOf(op) == keyOf(culprit) && op.Before(culprit)
-	}))
-	killed := find(r.Kills(culprit.Node), func(kill history.Moment) bool {
-		return stored != nil && stored.Returned.Index < kill.Index &&
-			kill.Index < culprit.Returned.Index
-	})
-	if killed.Index == 0 {
-		return explanation{}
-	}
-	return explanation{
-		evidence: []string{fmt.Sprintf("%s was killed at %s, and had lost the key afterward",
-			culprit.Node, seconds(killed.Time))},
-		advice: "The data does not survive a restart. Store it before you acknowledge it, and " +
-			"load it at the start; --data-flag gives each node a directory.",
-	}
-}
-
 // servedAlone finds that the impossible result came from a node's own copy, or that the update
 // which it misses was acknowledged before any other node had it.
 func servedAlone(r *run, a checker.Anomaly) explanation {

@@ -52,6 +52,7 @@ var workloadRules = []rule{
 	onAnomaly(unlessException(elementNotSpread), sets.Lost),
 
 	onAnomaly(deltaMisread, wrongCounts...),
+	onAnomaly(countedFromRestart, wrongCounts...),
 	onAnomaly(counterReplaced, wrongCounts...),
 	onAnomaly(deltasDropped, wrongCounts...),
 	onAnomaly(unlessException(peersIgnored), wrongCounts...),
@@ -80,6 +81,10 @@ var workloadRules = []rule{
 	onAnomaly(servedAlone, registers.NotLinearizable),
 
 	onAnomaly(idRepeated, uniqueids.Duplicate),
+
+	// A kill may fall between two operations by chance, so every other cause comes first.
+	onAnomaly(contradictedAfterRestart, contradictions...),
+	onAnomaly(missingAfterRestart, missingAtEnd...),
 }
 
 // rules lists all rules. A cause that can explain other findings precedes their causes.
@@ -111,6 +116,13 @@ var (
 		sets.Lost, logs.InconsistentOffsets, logs.LostWrite, logs.Unseen, logs.NonmonotonicSend,
 		uniqueids.Duplicate,
 	})
+	// contradictions can follow if the nodes start over with an empty state.
+	contradictions = slices.Concat(staleStates, []string{
+		logs.InconsistentOffsets, logs.NonmonotonicSend, logs.LostCommit, uniqueids.Duplicate,
+	})
+	// missingAtEnd show only at the end of a test, although their operation is the earlier update.
+	// Transactions have a lost write of the same name.
+	missingAtEnd = []string{logs.LostWrite, logs.Unseen}
 	// lostUpdates can follow if an update of a service undoes another.
 	lostUpdates = slices.Concat(missedUpdates, dirtyStates, []string{sets.Forgotten})
 	// divergence can follow if nodes have different states.

@@ -100,7 +100,7 @@ func elementNotSpread(r *run, a checker.Anomaly) explanation {
 	for _, read := range a.Ops[1:] {
 		u.lacking = append(u.lacking, read.Node)
 	}
-	if e := r.lostInRestart(u); e.advice != "" {
+	if e := r.lostInRestart(u); e.advice != "" && !r.failedBeforeKills() {
 		return e
 	}
 	carriers := t.carriers(u)
@@ -134,9 +134,9 @@ func (r *run) lostInRestart(u update) explanation {
 	if kill.Index <= u.op.Returned.Index || !slices.Contains(u.lacking, u.op.Node) {
 		return explanation{}
 	}
-	return explanation{advice: fmt.Sprintf("%s lost %s when it was killed. Store an update on "+
-		"disk or at other nodes before you acknowledge it, and load it at the start.",
-		u.op.Node, u.name)}
+	remedy := fmt.Sprintf("%s lost %s when it was killed. Store an update on disk or at other "+
+		"nodes before you acknowledge it, and load it at the start.", u.op.Node, u.name)
+	return explanation{advice: r.restartAdvice(remedy)}
 }
 
 // receivedButMissing explains an element that a node lacks although it has received it.

@@ -1,0 +1,164 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/workload/counter"
+)
+
+// This file explains acknowledged updates that killed nodes have forgotten.
+
+// Storage is what the bench knows about where the nodes keep their data.
+type Storage int
+
+const (
+	// InDirectories means that the nodes were given data directories.
+	InDirectories Storage = iota
+	// InMemory means that the nodes are maelraft's own, and were given none.
+	InMemory
+	// UnknownStorage means that the nodes were given none that the bench recognizes. They may choose
+	// their own.
+	UnknownStorage
+)
+
+const adviceStore = "The data does not survive a restart. Store it before you acknowledge it, " +
+	"and load it at the start."
+
+// restartAdvice returns the advice for data that a kill has destroyed. The remedy is for the
+// node's author, and cannot work unless the node has a place for its data.
+func (r *run) restartAdvice(remedy string) string {
+	switch r.storage {
+	case InMemory:
+		return "The killed nodes had no data directory, so they forgot what they had " +
+			"acknowledged. Add --data-flag=--data-dir to give each node one."
+	case UnknownStorage:
+		return remedy + " The bench gave the nodes no data directory, and cannot tell whether " +
+			"they have their own. --data-flag=--data-dir passes one; name your node's flag."
+	}
+	return remedy
+}
+
+// failedBeforeKills reports whether an anomaly precedes every kill. Its cause is not a restart, and
+// may explain the later anomalies too.
+func (r *run) failedBeforeKills() bool {
+	precedesKills := func(op *history.Op) bool {
+		return every(r.Nodes, func(node string) bool {
+			kills := r.Kills(node)
+			return len(kills) == 0 || op.Returned.Index < kills[0].Index
+		})
+	}
+	return slices.ContainsFunc(r.result.Checked.Strict.Anomalies, func(a checker.Anomaly) bool {
+		if slices.Contains(missingAtEnd, a.Name) {
+			return false
+		}
+		return every(a.Ops, precedesKills)
+	})
+}
+
+// killsBetween returns the kills of the later operation's node since the earlier operation. They
+// count from its invocation, because a reply may still be in flight when its sender is killed.
+func (r *run) killsBetween(earlier, later *history.Op) []history.Moment {
+	return where(r.Kills(later.Node), func(kill history.Moment) bool {
+		return earlier.Invoked.Index < kill.Index && kill.Index < later.Returned.Index
+	})
+}
+
+// forgottenInRestart finds a key that has vanished when nodes were killed.
+func forgottenInRestart(r *run, a checker.Anomaly) explanation {
+	culprit := last(a.Ops)
+	if culprit == nil || culprit.Code != history.NotFound || r.failedBeforeKills() {
+		return explanation{}
+	}
+	stored := last(where(r.Ops, func(op *history.Op) bool {
+		return succeeded(op) && keyOf(op) == keyOf(culprit) && op.Before(culprit)
+	}))
+	if stored == nil {
+		return explanation{}
+	}
+	kills := r.killsBetween(stored, culprit)
+	if len(kills) == 0 {
+		return explanation{}
+	}
+	return explanation{
+		evidence: []string{fmt.Sprintf("%s was killed at %s, and had lost the key afterward",
+			culprit.Node, seconds(kills[0].Time))},
+		advice: r.restartAdvice(adviceStore),
+	}
+}
+
+// contradictedAfterRestart finds that a majority was killed between the first and the last of the
+// operations that contradict each other.
+func contradictedAfterRestart(r *run, a checker.Anomaly) explanation {
+	ops := slices.SortedFunc(slices.Values(where(a.Ops, succeeded)), func(a, b *history.Op) int {
+		return cmp.Compare(a.Returned.Index, b.Returned.Index)
+	})
+	if len(ops) < 2 {
+		return explanation{}
+	}
+	return r.lostWithMajority(r.killsBetween(ops[0], last(ops)))
+}
+
+// missingAfterRestart finds that a majority was killed after an update that is missing at the end.
+func missingAfterRestart(r *run, a checker.Anomaly) explanation {
+	update := first(a.Ops)
+	if update == nil {
+		return explanation{}
+	}
+	isLater := func(kill history.Moment) bool { return update.Invoked.Index < kill.Index }
+	return r.lostWithMajority(where(r.Kills(update.Node), isLater))
+}
+
+// countedFromRestart finds a counter whose value is the sum of the adds since a kill.
+func countedFromRestart(r *run, a checker.Anomaly) explanation {
+	op := last(a.Ops)
+	if op == nil {
+		return explanation{}
+	}
+	read, ok := op.Operation.(*counter.Read)
+	if !ok || read.Value == nil {
+		return explanation{}
+	}
+	return r.lostWithMajority(where(r.killsBetween(r.Ops[0], op), func(kill history.Moment) bool {
+		low, high := r.sumsSince(kill, op)
+		return low <= *read.Value && *read.Value <= high
+	}))
+}
+
+// sumsSince returns the bounds of what a read returns if the counter was zero at a kill.
+func (r *run) sumsSince(kill history.Moment, read *history.Op) (low, high int) {
+	for _, op := range r.Ops {
+		add, ok := op.Operation.(*counter.Add)
+		switch {
+		case !ok, op.Outcome == history.Fail, op.Returned.Index < kill.Index, read.Before(op):
+		case succeeded(op) && kill.Index < op.Invoked.Index && op.Before(read):
+			low, high = low+add.Delta, high+add.Delta
+		default: // it may or may not count
+			low, high = low+min(add.Delta, 0), high+max(add.Delta, 0)
+		}
+	}
+	return low, high
+}
+
+// lostWithMajority blames the first of some kills that hit a majority at once, if the nodes had no
+// other place for their data than their memory. No replication protects against that.
+func (r *run) lostWithMajority(kills []history.Moment) explanation {
+	if r.storage == InDirectories || r.failedBeforeKills() {
+		return explanation{}
+	}
+	for _, kill := range kills {
+		hit := where(r.Nodes, func(n string) bool { return slices.Contains(r.Kills(n), kill) })
+		if 2*len(hit) > len(r.Nodes) && !r.traffic().usesServices() {
+			return explanation{
+				evidence: []string{
+					fmt.Sprintf("the bench killed %s at %s", listNodes(hit), seconds(kill.Time)),
+				},
+				advice: r.restartAdvice(adviceStore),
+			}
+		}
+	}
+	return explanation{}
+}

@@ -1,0 +1,64 @@
+package diagnosis
+
+import (
+	"testing"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/report"
+)
+
+const killIndex, majority = 10, `["n0","n1"]`
+
+// runWithKill returns a run of three nodes in memory, of which some are killed at killIndex.
+func runWithKill(nodes string) *run {
+	kill := history.Note{F: "start-kill", Value: []byte(`{"nodes":` + nodes + `}`)}
+	kill.Index = killIndex
+	h := &history.History{Notes: []history.Note{kill}}
+	h.Nodes = []string{"n0", "n1", "n2"}
+	r := &run{History: h, result: &report.Result{}, storage: InMemory}
+	r.traffic = func() *traffic { return openTraffic("", h) }
+	return r
+}
+
+// anomalyAt returns an anomaly of operations at n0 that are invoked at the given indexes.
+func anomalyAt(indexes ...int) (a checker.Anomaly) {
+	for _, index := range indexes {
+		op := &history.Op{Node: "n0", Outcome: history.OK}
+		op.Invoked.Index, op.Returned.Index = index, index+1
+		a.Ops = append(a.Ops, op)
+	}
+	return a
+}
+
+func TestContradictionIsBlamedOnlyOnAKillThatExplainsIt(t *testing.T) {
+	for _, c := range []struct {
+		name, killed   string
+		anomaly, other checker.Anomaly
+		isBlamed       bool
+	}{
+		{name: "a majority", killed: majority, anomaly: anomalyAt(20, 1), isBlamed: true},
+		{name: "a minority", killed: `["n0"]`, anomaly: anomalyAt(1, 20)},
+		{name: "other nodes", killed: `["n1","n2"]`, anomaly: anomalyAt(1, 20)},
+		{name: "before the kill", killed: majority, anomaly: anomalyAt(1, 5)},
+		{name: "after the kill", killed: majority, anomaly: anomalyAt(15, 20)},
+		{name: "earlier anomaly", killed: majority, anomaly: anomalyAt(1, 20), other: anomalyAt(3, 5)},
+	} {
+		r := runWithKill(c.killed)
+		r.result.Checked.Strict.Anomalies = []checker.Anomaly{c.anomaly, c.other}
+		if got := contradictedAfterRestart(r, c.anomaly).advice; (got != "") != c.isBlamed {
+			t.Errorf("%s: the advice is %q", c.name, got)
+		}
+	}
+}
+
+func TestMissingUpdateIsBlamedOnlyOnALaterKill(t *testing.T) {
+	for index, isBlamed := range map[int]bool{1: true, 20: false} {
+		r, a := runWithKill(majority), anomalyAt(index)
+		a.Name = "lost-write"
+		r.result.Checked.Strict.Anomalies = []checker.Anomaly{a}
+		if got := missingAfterRestart(r, a).advice; (got != "") != isBlamed {
+			t.Errorf("the advice for an update at %d is %q", index, got)
+		}
+	}
+}
