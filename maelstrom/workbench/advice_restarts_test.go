@@ -99,14 +99,16 @@ func TestRestartIsNotBlamedForOtherMistakes(t *testing.T) {
 			n.on["write"] = func(m letter) { n.ok(m, nil) }
 		},
 		"kafka": logging(func(l *logNode) {
-			once.Do(func() { // only before the first kill
-				l.pairs = func(all [][]int) {
-					for _, pair := range all {
-						pair[1] += 1000
-					}
+			l.on["send"] = func(m letter) { l.ok(m, fields{"offset": l.store(m) / 2}) }
+		}),
+		"txn-list-append": func(n *sketch) {
+			forgetful["txn-list-append"](n)
+			once.Do(func() {
+				n.on["txn"] = func(m letter) {
+					n.ok(m, fields{"txn": lists{}.execute(m.body.Get("txn").Array(), nil, false)})
 				}
 			})
-		}),
+		},
 	} {
 		if got := adviceAfterKills(t, workload, node, Options{Seed: 2}); strings.Contains(got, "restart") {
 			t.Errorf("%s: %q", workload, got)

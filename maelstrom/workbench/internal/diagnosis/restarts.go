@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/checker/logs"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/workload/counter"
 )
@@ -96,6 +97,9 @@ func contradictedAfterRestart(r *run, a checker.Anomaly) explanation {
 	ops := slices.SortedFunc(slices.Values(where(a.Ops, succeeded)), func(a, b *history.Op) int {
 		return cmp.Compare(a.Returned.Index, b.Returned.Index)
 	})
+	if a.Name == logs.InconsistentOffsets {
+		ops = where(ops, isAcknowledgedSend) // a later poll only repeats the contradiction
+	}
 	if len(ops) < 2 {
 		return explanation{}
 	}

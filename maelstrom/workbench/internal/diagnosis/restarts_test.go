@@ -1,11 +1,14 @@
 package diagnosis
 
 import (
+	"strings"
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/report"
+	"maelraft/maelstrom/workbench/workload/kafka"
 )
 
 const killIndex, majority = 10, `["n0","n1"]`
@@ -52,6 +55,17 @@ func TestContradictionIsBlamedOnlyOnAKillThatExplainsIt(t *testing.T) {
 	}
 }
 
+func TestPollAfterAKillDoesNotBlameIt(t *testing.T) {
+	a := anomalyAt(1, 3, 20)
+	a.Name = "inconsistent-offsets"
+	for i, operation := range []history.Operation{&kafka.Send{}, &kafka.Send{}, &kafka.Poll{}} {
+		a.Ops[i].Operation = operation
+	}
+	if got := contradictedAfterRestart(runWithKill(majority), a).advice; got != "" {
+		t.Errorf("both sends precede the kill, but the advice is %q", got)
+	}
+}
+
 func TestMissingUpdateIsBlamedOnlyOnALaterKill(t *testing.T) {
 	for index, isBlamed := range map[int]bool{1: true, 20: false} {
 		r, a := runWithKill(majority), anomalyAt(index)
@@ -59,6 +73,19 @@ func TestMissingUpdateIsBlamedOnlyOnALaterKill(t *testing.T) {
 		r.result.Checked.Strict.Anomalies = []checker.Anomaly{a}
 		if got := missingAfterRestart(r, a).advice; (got != "") != isBlamed {
 			t.Errorf("the advice for an update at %d is %q", index, got)
+		}
+	}
+}
+
+func TestOnlyLostRaftStateIsBlamedOnMemory(t *testing.T) {
+	for how, isBlamed := range map[raftcheck.Circumstance]bool{
+		raftcheck.LogLost: true, raftcheck.SecondVote: false,
+	} {
+		r := runWithKill(majority)
+		r.result.Raft = &report.Raft{}
+		got := brokenRule(r, report.Finding{Raft: &report.RaftFinding{Circumstance: how}}).advice
+		if strings.Contains(got, "--data-flag") != isBlamed {
+			t.Errorf("the advice for %v is %q", how, got)
 		}
 	}
 }
