@@ -1,0 +1,193 @@
+package maelstrom
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/node/overlay"
+	"maelraft/raft"
+)
+
+// Progress is checked only while the network does not change, and loses messages only on cut links.
+// The limits are in hops (swarm.hop). With -v, the test prints how much of each limit it has used.
+const (
+	startHops     = 200 // for a new cluster
+	partitionHops = 200 // for a cluster that had settled before links were cut
+	recoveryHops  = 200 // after random faults or a jump of the latency, on top of recoveryTime
+
+	// recoveryTime allows for timeouts that the faults have driven to their upper bounds.
+	recoveryTime = 15 * time.Second
+	// settledHops bounds the election timeout of a cluster whose estimates have converged.
+	settledHops = 8
+	// servedInARow is how many requests of a type a node must serve, so that one lucky request
+	// does not pass the check.
+	servedInARow = 3
+)
+
+// hop returns the time for a message and a sync. On a fast network the timers set the pace instead.
+func (s *swarm) hop() time.Duration {
+	return max(s.latency.Load()+s.SyncTime, raft.DefaultMinElectionTimeout/2)
+}
+
+func (s *swarm) recoveryLimit() time.Duration { return recoveryTime + recoveryHops*s.hop() }
+
+// checkStart checks a new cluster, whose nodes have measured nothing. It leaves some seeds to hold
+// their first election under the random faults.
+func (s *swarm) checkStart(r *swarmRand) {
+	if r.oneIn(4) {
+		return
+	}
+	config := raft.Configuration{Voters: nodeIDs(s.names[:s.Voters])}
+	name, isCut, nodes := s.drawPartition(r, config, s.names[0])
+	defer s.cut(isCut)()
+	s.checkServes("from the start with "+name, config, nodes, startHops*s.hop())
+}
+
+// checkRecovery checks that the nodes serve after the random faults, and have the same state. It
+// reads every key, so that a lost write shows in the history.
+func (s *swarm) checkRecovery(*swarmRand) {
+	s.checkServes("after the faults", s.settle(), s.names, s.recoveryLimit())
+	s.eventually("the members' states are equal", func() bool {
+		c, err := s.leader().node.Load().Compare(context.Background())
+		return err == nil && (c.Verdict == backend.Same || len(c.Members) == 1)
+	})
+	var reads sync.WaitGroup
+	for _, key := range slices.Sorted(maps.Keys(s.history)) {
+		reads.Go(func() {
+			s.eventually("the final read of "+key+" is served", func() bool {
+				return isServed(s.execute("final", swarmOp{typ: "read", key: key}, s.leader().name))
+			})
+		})
+	}
+	reads.Wait()
+}
+
+func (s *swarm) checkPartition(r *swarmRand) {
+	config := s.settle()
+	if s.hasFailed() {
+		return
+	}
+	name, isCut, nodes := s.drawPartition(r, config, s.leader().name)
+	defer s.cut(isCut)()
+	s.checkServes("with "+name, config, nodes, partitionHops*s.hop())
+}
+
+func (s *swarm) checkLatencyJump(*swarmRand) {
+	config := s.settle()
+	s.setLatency(s.FinalLatency)
+	s.checkServes("after a jump of the latency", config, s.names, s.recoveryLimit())
+}
+
+// drawPartition returns a partition, and the nodes that must serve in it. These include a quorum,
+// and one member among them, the hub, is linked to all. So they need at most one relay.
+func (s *swarm) drawPartition(
+	r *swarmRand, config raft.Configuration, leader string,
+) (name string, isCut grudge, nodes []string) {
+	others := slices.DeleteFunc(slices.Clone(s.names), func(n string) bool { return n == leader })
+	followers := slices.DeleteFunc(slices.Clone(others), func(n string) bool { return isProxy(config, n) })
+	isFollower := func(id raft.NodeID) bool { return slices.Contains(followers, id.Name()) }
+	node, hub := oneOf(r, others...), oneOf(r, append(followers, leader)...)
+	spare := func(hub string, isCut grudge) grudge {
+		return func(from, to string) bool { return from != hub && to != hub && isCut(from, to) }
+	}
+	switch kind := r.below(6); {
+	case kind == 0:
+		return "a node linked only to the leader", spare(leader, isolate(node)), s.names
+	case kind == 1 && len(followers) > 1:
+		return "one link of the leader cut", separate(leader, node), s.names
+	case kind == 2:
+		return "a star", spare(hub, func(_, _ string) bool { return true }), s.names
+	case kind == 3:
+		return "random links cut", spare(hub, func(_, _ string) bool { return !r.oneIn(3) }), s.names
+	case kind == 4 && config.Quorum(isFollower):
+		return "the leader isolated", isolate(leader), others
+	}
+	return "no link cut", func(_, _ string) bool { return false }, s.names
+}
+
+func isProxy(config raft.Configuration, name string) bool {
+	return !config.Member(raft.NodeID(name)) || config.Witness(raft.NodeID(name))
+}
+
+// settle waits until the members follow one leader, have its log, and have timeouts that fit the
+// latency. It returns their configuration.
+func (s *swarm) settle() (config raft.Configuration) {
+	s.eventually("the members have one leader, its log, and timeouts that fit the latency", func() bool {
+		leader := s.leader().status()
+		config = leader.Configuration
+		members := config.Members()
+		return leader.Role == raft.Leader && !slices.ContainsFunc(members, func(id raft.NodeID) bool {
+			member := s.process(id.Name()).status()
+			if member.Leader != leader.ID || member.Commit < leader.Last {
+				return true
+			}
+			return len(config.Voters) > 1 && member.ElectionTimeout > settledHops*s.hop()
+		})
+	})
+	return config
+}
+
+func (s *swarm) eventually(condition string, holds func() bool) {
+	limit := 2 * s.recoveryLimit() // an estimate falls more slowly than it rises
+	for start := s.now(); !s.hasFailed() && !holds(); time.Sleep(s.hop()) {
+		if s.now()-start > limit {
+			s.failProgress("not true within %v: %s", limit, condition)
+		}
+	}
+}
+
+// checkServes checks that each of the nodes begins to serve reads and writes within limit.
+func (s *swarm) checkServes(when string, config raft.Configuration, nodes []string, limit time.Duration) {
+	s.record("CHECK that %v serve %s within %v", nodes, when, limit)
+	var probes sync.WaitGroup
+	for _, node := range nodes {
+		limit := limit
+		if isProxy(config, node) {
+			// A proxy has no estimate of the clients' timeout that covers its longer path.
+			if s.ClientTimeout == 0 && 16*s.hop() > overlay.MinClientTimeout {
+				continue
+			}
+			// It may spend half of a request's time on each node that it cannot reach.
+			limit += time.Duration(s.Nodes) * max(s.ClientTimeout, overlay.MinClientTimeout) / 2
+		}
+		for _, typ := range []string{"read", "write"} {
+			probes.Go(func() {
+				took := s.timeToServe(node, typ, limit)
+				if took > limit {
+					s.failProgress("%s does not serve %ss %s within %v", node, typ, when, limit)
+				}
+			})
+		}
+	}
+	probes.Wait()
+}
+
+// timeToServe returns the time until the reply to the first of servedInARow served requests. It
+// gives up when that must exceed limit.
+func (s *swarm) timeToServe(node, typ string, limit time.Duration) (took time.Duration) {
+	start := s.now()
+	for served := 0; served < servedInARow && took <= limit; time.Sleep(s.hop()) {
+		reply := s.execute("probe", swarmOp{typ: typ, key: s.newKey(), to: "once"}, node)
+		if served++; !isServed(reply) {
+			served = 0
+		}
+		if served <= 1 {
+			took = s.now() - start
+		}
+	}
+	return took
+}
+
+func (s *swarm) failProgress(format string, args ...any) {
+	for _, name := range s.names {
+		n := s.process(name).status()
+		s.record("STATUS %s %v term=%d leader=%s last=%d commit=%d timeout=%v trip=%v members=%v", name,
+			n.Role, n.Term, n.Leader, n.Last, n.Commit, n.ElectionTimeout, n.RoundTrip, n.Configuration)
+	}
+	s.fail("no progress: %s", fmt.Sprintf(format, args...))
+}
