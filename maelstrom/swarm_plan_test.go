@@ -43,7 +43,7 @@ func drawPlan(r *swarmRand, without []string) swarmPlan {
 	}
 	unit := max(100*ms, p.Latency)
 	p.ThinkTime = oneOf(r, unit, 4*unit)
-	p.FaultSpan, p.FaultInterval = 150*unit, oneOf(r, 3*unit, 10*unit, 30*unit)
+	p.FaultSpan, p.FaultInterval = 100*unit, oneOf(r, 3*unit, 10*unit, 30*unit)
 	for _, f := range swarmFaults {
 		if r.oneIn(2) && !slices.Contains(without, f.name) {
 			p.Faults = append(p.Faults, f.name)

@@ -14,11 +14,11 @@ import (
 )
 
 // Progress is checked only while the network does not change, and loses messages only on cut links.
-// The limits are in hops (swarm.hop). With -v, the test prints how much of each limit it has used.
+// The limits are in hops (swarm.hop). They leave room for a few split votes, which can always occur.
 const (
-	startHops     = 200 // for a new cluster
-	partitionHops = 200 // for a cluster that had settled before links were cut
-	recoveryHops  = 200 // after random faults or a jump of the latency, on top of recoveryTime
+	startHops     = 30 // for a new cluster
+	partitionHops = 40 // for a cluster that had settled before links were cut
+	recoveryHops  = 60 // after random faults or a jump of the latency, on top of recoveryTime
 
 	// recoveryTime allows for timeouts that the faults have driven to their upper bounds.
 	recoveryTime = 15 * time.Second
@@ -35,6 +35,12 @@ func (s *swarm) hop() time.Duration {
 }
 
 func (s *swarm) recoveryLimit() time.Duration { return recoveryTime + recoveryHops*s.hop() }
+
+// hasTightTimeouts reports whether a request may get as few as 6.8 hops, which is what a node makes
+// of Maelstrom's timeout. That is enough for one relay each way, but not for two, or for a proxy.
+func (s *swarm) hasTightTimeouts() bool {
+	return s.ClientTimeout == 0 && 16*s.hop() > overlay.MinClientTimeout
+}
 
 // checkStart checks a new cluster, whose nodes have measured nothing. It leaves some seeds to hold
 // their first election under the random faults.
@@ -83,8 +89,8 @@ func (s *swarm) checkLatencyJump(*swarmRand) {
 	s.checkServes("after a jump of the latency", config, s.names, s.recoveryLimit())
 }
 
-// drawPartition returns a partition, and the nodes that must serve in it. These include a quorum,
-// and one member among them, the hub, is linked to all. So they need at most one relay.
+// drawPartition returns a partition, and the nodes that must serve in it. One member, the hub, is
+// linked to these and to a quorum, so each reaches any other by at most one relay.
 func (s *swarm) drawPartition(
 	r *swarmRand, config raft.Configuration, leader string,
 ) (name string, isCut grudge, nodes []string) {
@@ -95,15 +101,19 @@ func (s *swarm) drawPartition(
 	spare := func(hub string, isCut grudge) grudge {
 		return func(from, to string) bool { return from != hub && to != hub && isCut(from, to) }
 	}
+	aroundHub := s.names
+	if hub != leader && s.hasTightTimeouts() { // the leader may stay, with its quorum behind the hub
+		aroundHub = []string{hub}
+	}
 	switch kind := r.below(6); {
 	case kind == 0:
 		return "a node linked only to the leader", spare(leader, isolate(node)), s.names
 	case kind == 1 && len(followers) > 1:
 		return "one link of the leader cut", separate(leader, node), s.names
 	case kind == 2:
-		return "a star", spare(hub, func(_, _ string) bool { return true }), s.names
+		return "a star", spare(hub, func(_, _ string) bool { return true }), aroundHub
 	case kind == 3:
-		return "random links cut", spare(hub, func(_, _ string) bool { return !r.oneIn(3) }), s.names
+		return "random links cut", spare(hub, func(_, _ string) bool { return !r.oneIn(3) }), aroundHub
 	case kind == 4 && config.Quorum(isFollower):
 		return "the leader isolated", isolate(leader), others
 	}
@@ -133,7 +143,7 @@ func (s *swarm) settle() (config raft.Configuration) {
 }
 
 func (s *swarm) eventually(condition string, holds func() bool) {
-	limit := 2 * s.recoveryLimit() // an estimate falls more slowly than it rises
+	limit := 4 * s.recoveryLimit() // an estimate falls more slowly than it rises
 	for start := s.now(); !s.hasFailed() && !holds(); time.Sleep(s.hop()) {
 		if s.now()-start > limit {
 			s.failProgress("not true within %v: %s", limit, condition)
@@ -148,12 +158,11 @@ func (s *swarm) checkServes(when string, config raft.Configuration, nodes []stri
 	for _, node := range nodes {
 		limit := limit
 		if isProxy(config, node) {
-			// A proxy has no estimate of the clients' timeout that covers its longer path.
-			if s.ClientTimeout == 0 && 16*s.hop() > overlay.MinClientTimeout {
+			if s.hasTightTimeouts() {
 				continue
 			}
-			// It may spend half of a request's time on each node that it cannot reach.
-			limit += time.Duration(s.Nodes) * max(s.ClientTimeout, overlay.MinClientTimeout) / 2
+			// A proxy may spend one request on each node that it cannot reach.
+			limit += time.Duration(s.Nodes) * max(s.ClientTimeout, overlay.MinClientTimeout)
 		}
 		for _, typ := range []string{"read", "write"} {
 			probes.Go(func() {
