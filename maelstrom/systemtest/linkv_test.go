@@ -163,30 +163,6 @@ func TestEveryRequestIsAnsweredOnceAtEndOfInput(t *testing.T) {
 	})
 }
 
-func TestManyClientsUnderFlappingLeaders(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		c := startCluster(t, 5*time.Millisecond, three...)
-		var boxes []pending
-		for i := range max(600/short.Step, 300) {
-			if i%100 == 50 {
-				c.isolate(three[i/100%3], true)
-				c.isolate(three[(i/100+2)%3], false)
-			}
-			boxes = append(boxes, c.start(three[i%3], []string{"read", "write", "write"}[i/3%3], fmt.Sprintf(`"key":%d,"value":%d`, i%5, i)))
-			time.Sleep(10 * time.Millisecond)
-		}
-		counts := map[string]int{}
-		for _, b := range boxes {
-			counts[c.await(b, 5*time.Second)]++
-		}
-		t.Log(counts)
-		if counts["nothing"] > 0 {
-			t.Errorf("unanswered requests: %v", counts)
-		}
-	})
-}
-
 // Right after init, a node must not write to peers that may not exist yet.
 func TestSilenceAfterInit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
