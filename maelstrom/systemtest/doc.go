@@ -38,6 +38,7 @@
 //	rules              a log always gives the same state  node/builtin, with raft/session
 //	snapshot           catching up by a snapshot          node/replica.go
 //	proxy              a non-member forwards requests     node/proxy.go
+//	proxy_estimates    its stale estimates are corrected  node/proxy.go
 //	proxied            a member serves those              node/proxied.go
 //	membership         requests that change the members   node/admin.go, node/changes.go
 //	incarnations       names that are used again          node/incarnations.go, node/members.go

@@ -108,7 +108,9 @@ type testProxy struct {
 	applied   raft.Index // by them
 }
 
-func startProxy(t *testing.T) *testProxy {
+func startProxy(t *testing.T) *testProxy { return startProxyWith(t, Options{}) }
+
+func startProxyWith(t *testing.T, options Options) *testProxy {
 	o := &testProxy{
 		cluster: newCluster(t, 0, three...), attempts: make(chan sentAttempt, 1<<17),
 		memberRun: 1, applied: 5,
@@ -122,7 +124,8 @@ func startProxy(t *testing.T) *testProxy {
 			o.attempts <- sentAttempt{m.Body, m.Dest}
 		}
 	})
-	o.launchAlone("n3", Options{Seed: 1, InitialVoters: 2})
+	options.Seed, options.InitialVoters = 1, 2
+	o.launchAlone("n3", options)
 	time.Sleep(silence)
 	return o
 }
@@ -378,7 +381,8 @@ func TestLargeRequestsHaveFewAttempts(t *testing.T) {
 	})
 }
 
-// If members are usually slow, the proxy waits longer before a second attempt.
+// If members are usually slow, the proxy waits longer before a second attempt. The first answer
+// is enough to show that.
 func TestNoHedgingUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := startProxy(t)
@@ -387,7 +391,7 @@ func TestNoHedgingUnderLoad(t *testing.T) {
 			asked := o.start("n3", "write", `"key":1,"value":"`+value+`"`)
 			first, _ := o.next()
 			time.Sleep(clientTimeout / 4)
-			if i > 10 && len(o.attempts) > 0 {
+			if i > 0 && len(o.attempts) > 0 {
 				t.Errorf("request %d has another copy", i)
 			}
 			o.reply(first, okOf("write"))

@@ -48,7 +48,7 @@ func (n *Node) Receive(from string, body jsonl.Object) {
 // Step hands a decoded message to Raft. from is an ID that Sender or CheckIDs has accepted.
 func (n *Node) Step(from string, m raft.Message) {
 	if _, fromLeader := m.Body.(core.AppendRequest); fromLeader {
-		n.proxy.prefer(from)
+		n.proxy.preferLeader(from)
 	}
 	m.From, m.To = raft.NodeID(from), n.cfg.Settings.ID
 	n.replica.Receive(m)
