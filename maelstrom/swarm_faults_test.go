@@ -207,7 +207,8 @@ func (p *swarmProcess) fillDisk(r *swarmRand) {
 	p.disk.locked(func() { p.disk.isFull = false })
 }
 
-// diskFailure lets one of the disk's next operations fail. A failed node stays up, so a kill follows.
+// diskFailure lets one of the disk's next operations fail. A failed node does not exit, so a kill
+// follows.
 func diskFailure(err error) func(*swarmProcess, *swarmRand) {
 	return func(p *swarmProcess, r *swarmRand) {
 		p.mayFail.Store(true)

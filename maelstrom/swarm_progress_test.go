@@ -14,7 +14,7 @@ import (
 )
 
 // Progress is checked only while the network does not change, and loses messages only on cut links.
-// The limits are in hops (swarm.hop). They leave room for a few split votes, which can always occur.
+// The limits are in hops (swarm.hop). They allow for a split vote, but not for a series of them.
 const (
 	startHops     = 30 // for a new cluster
 	partitionHops = 40 // for a cluster that had settled before links were cut
@@ -36,8 +36,8 @@ func (s *swarm) hop() time.Duration {
 
 func (s *swarm) recoveryLimit() time.Duration { return recoveryTime + recoveryHops*s.hop() }
 
-// hasTightTimeouts reports whether a request may get as few as 6.8 hops, which is what a node makes
-// of Maelstrom's timeout. That is enough for one relay each way, but not for two, or for a proxy.
+// hasTightTimeouts reports whether a request may get only a part of Maelstrom's ten latencies. That
+// is enough for one relay each way, but not always for two, or for a proxy.
 func (s *swarm) hasTightTimeouts() bool {
 	return s.ClientTimeout == 0 && 16*s.hop() > overlay.MinClientTimeout
 }
@@ -166,8 +166,7 @@ func (s *swarm) checkServes(when string, config raft.Configuration, nodes []stri
 		}
 		for _, typ := range []string{"read", "write"} {
 			probes.Go(func() {
-				took := s.timeToServe(node, typ, limit)
-				if took > limit {
+				if s.timeToServe(node, typ, limit) > limit {
 					s.failProgress("%s does not serve %ss %s within %v", node, typ, when, limit)
 				}
 			})
