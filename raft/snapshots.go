@@ -42,7 +42,8 @@ type snapshots struct {
 	// requested and previous are the indices of the last two captures, written or not.
 	requested, previous Index
 	retry               snapshotRetry
-	wanted              Index // see RequestSnapshot
+	wanted              Index // see RequestSnapshot and RequestCompaction
+	discarded           Index // no entry up to this one is kept for followers
 	holdsLog            bool  // the last compaction kept more of the log, for a transfer
 
 	warnedOfEmpty bool // see logEmptySnapshot
@@ -150,10 +151,18 @@ func (r *replica) snapshotIsDue() bool {
 }
 
 // RequestSnapshot makes a snapshot due, however little the log has grown, until one is durable that
-// covers the entries handed over so far. The log then keeps none of those, except that a leader
-// keeps its usual tail (Settings.TrailingBytes) for as long as a responsive follower needs it. The
-// caller uses it for what the node cannot see, such as a state that has shrunk.
+// covers the entries handed over so far. The log then keeps none of those, not even for followers.
+// The caller uses it for what the node cannot see, such as an entry that must not be applied again.
 func (n *Node) RequestSnapshot() {
+	n.mu.Lock()
+	defer n.unlock()
+	n.r.snapshots.wanted, n.r.snapshots.discarded, n.idle = n.r.Applied, n.r.Applied, false
+}
+
+// RequestCompaction is like RequestSnapshot, but a leader keeps its usual tail of the log
+// (Settings.TrailingBytes) for as long as a responsive follower needs it. The caller uses it when
+// the state has shrunk.
+func (n *Node) RequestCompaction() {
 	n.mu.Lock()
 	defer n.unlock()
 	n.r.snapshots.wanted, n.idle = n.r.Applied, false
@@ -212,7 +221,8 @@ func (r *replica) trimLog() {
 	if r.snapshots.holdsLog {
 		bytes = max(bytes, maxHeld*r.snapshotBytes())
 	}
-	from, unneeded := s.Index, max(r.Log.Base, r.replicatedUpTo(r.snapshots.wanted))
+	from := s.Index
+	unneeded := max(r.Log.Base, r.snapshots.discarded, r.replicatedUpTo(r.snapshots.wanted))
 	for from > unneeded && r.Log.Bytes(from-1, s.Index) <= bytes {
 		from--
 	}

@@ -39,7 +39,9 @@ func TestRequestedSnapshotKeepsNoEarlierEntries(t *testing.T) {
 
 // requestSnapshotAheadOfFollower makes n1 take a snapshot of 20 entries that n3 lacks. Until c.watch
 // is reset, n3 counts as responsive, although it receives nothing.
-func requestSnapshotAheadOfFollower(t *testing.T, settings Settings) (*cluster, *Node) {
+func requestSnapshotAheadOfFollower(
+	t *testing.T, settings Settings, request func(*Node),
+) (*cluster, *Node) {
 	c := newCluster(t, 3, 3, settings)
 	c.fill(3)
 	c.run(time.Second)
@@ -49,13 +51,20 @@ func requestSnapshotAheadOfFollower(t *testing.T, settings Settings) (*cluster, 
 		p.HeardAt, p.Next, p.Probing = c.now, p.Match+1, true // as after a rejection
 	}
 	c.fill(20)
-	c.do("n1", (*Node).RequestSnapshot)
+	c.do("n1", request)
 	c.run(5 * time.Second)
 	return c, c.nodes["n1"]
 }
 
-func TestRequestedSnapshotKeepsEntriesUntilFollowersHaveThem(t *testing.T) {
-	c, leader := requestSnapshotAheadOfFollower(t, Settings{})
+func TestRequestedSnapshotKeepsNothingForFollowers(t *testing.T) {
+	_, leader := requestSnapshotAheadOfFollower(t, Settings{}, (*Node).RequestSnapshot)
+	if s := leader.Status(); s.Base != s.Last {
+		t.Errorf("the log has the entries after %d, up to %d", s.Base, s.Last)
+	}
+}
+
+func TestCompactionKeepsEntriesUntilFollowersHaveThem(t *testing.T) {
+	c, leader := requestSnapshotAheadOfFollower(t, Settings{}, (*Node).RequestCompaction)
 	if s, has := leader.Status(), c.nodes["n3"].Status().Last; s.Base != has || s.Snapshot != s.Last {
 		t.Errorf("n3 has the entries up to %d, and the leader is at %+v", has, s)
 	}
@@ -68,17 +77,17 @@ func TestRequestedSnapshotKeepsEntriesUntilFollowersHaveThem(t *testing.T) {
 	}
 }
 
-func TestRequestedSnapshotKeepsNothingAcrossAPartition(t *testing.T) {
+func TestCompactionKeepsNothingAcrossAPartition(t *testing.T) {
 	for _, isolated := range []NodeID{"n3", "n1"} { // the follower dies, or the leader steps down
-		c, n := requestSnapshotAheadOfFollower(t, Settings{})
+		c, n := requestSnapshotAheadOfFollower(t, Settings{}, (*Node).RequestCompaction)
 		c.watch = nil
 		c.partition(isolated)
 		c.until("the log is empty", func() bool { return n.Status().Base == n.Status().Last })
 	}
 }
 
-func TestRequestedSnapshotKeepsNothingForAFollowerBeyondTheTail(t *testing.T) {
-	_, leader := requestSnapshotAheadOfFollower(t, Settings{TrailingBytes: 500})
+func TestCompactionKeepsNothingForAFollowerBeyondTheTail(t *testing.T) {
+	_, leader := requestSnapshotAheadOfFollower(t, Settings{TrailingBytes: 500}, (*Node).RequestCompaction)
 	if s := leader.Status(); s.Base != s.Last {
 		t.Errorf("the log has the entries after %d, up to %d", s.Base, s.Last)
 	}

@@ -178,7 +178,7 @@ func (r *Replica[C, R]) measure(now func() time.Duration) {
 
 func (r *Replica[C, R]) endSizeCheck(hasShrunk bool, nextAt time.Duration) {
 	if hasShrunk {
-		r.Node.RequestSnapshot()
+		r.Node.RequestCompaction()
 	}
 	r.size.nextAt.Store(int64(nextAt))
 	r.size.checking.Store(false)
