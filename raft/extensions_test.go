@@ -335,11 +335,14 @@ func TestSparedFollowerGetsBatches(t *testing.T) {
 		c.want("a command", nil, c.propose("n1", "a", time.Second))
 	}
 	c.partition("n1")
-	n2, n3 := c.nodes["n2"].r, c.nodes["n3"].r
-	c.run(n3.ElectionTimeout)
-	n2.ElectionAt, n3.ElectionAt = c.now+time.Hour, c.now
-	if took := c.until("n2 leads", func() bool { return c.leads("n2") }); took > 6*delay {
-		t.Errorf("n2 leads after %v", took)
+	asked, spared := c.nodes["n2"].r, c.nodes["n3"].r
+	if asked.Log.Last() < spared.Log.Last() {
+		asked, spared = spared, asked // the ranks may change while the cluster is idle
+	}
+	c.run(spared.ElectionTimeout)
+	asked.ElectionAt, spared.ElectionAt = c.now+time.Hour, c.now
+	if took := c.until("the other leads", func() bool { return c.leads(asked.ID) }); took > 6*delay {
+		t.Errorf("%s leads after %v", asked.ID, took)
 	}
 }
 

@@ -44,15 +44,14 @@ func TestCheckQuorum(t *testing.T) {
 	}
 }
 
-// A granted pre-vote counts only for the attempt that requested it, and not after the node has
-// found a leader.
+// A granted pre-vote counts once, and only if the node has had no leader since it asked.
 func TestOldPreVotes(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	c.partition("n5")
 	c.run(2 * time.Second)
 	begunAt := c.nodes["n5"].r.preVote.request.BegunAt
 	for _, from := range []NodeID{"n2", "n3", "n4"} {
-		c.inject(from, "n5", 1, PreVoteReply{begunAt - 1, true})
+		c.inject(from, "n5", 1, PreVoteReply{c.nodes["n5"].r.preVote.since - 1, true})
 	}
 	for range 3 {
 		c.inject("n2", "n5", 1, PreVoteReply{begunAt, true})
@@ -239,5 +238,100 @@ func TestPreVoteTieBreak(t *testing.T) {
 	}
 	if c.inject("n2", "n3", 1, request); c.nodes["n3"].r.preVote.granted != nil {
 		t.Error("n3 does not yield to n2")
+	}
+}
+
+// leaderless returns a cluster without links, in which every node has started a pre-vote.
+func leaderless(t *testing.T, size int) *cluster {
+	c := newCluster(t, size, size, Settings{})
+	for _, from := range c.ids {
+		for _, to := range c.ids {
+			c.cut[[2]NodeID{from, to}] = true
+		}
+	}
+	c.run(time.Second)
+	return c
+}
+
+// sameLog is the request of a candidate in such a cluster.
+var sameLog = core.VoteRequest{LastIndex: 1, LastTerm: 1}
+
+// A pre-vote counts even if its round trip has taken several election timeouts.
+func TestLatePreVotesCount(t *testing.T) {
+	c := leaderless(t, 3)
+	begunAt := c.nodes["n3"].r.preVote.request.BegunAt
+	c.run(time.Second)
+	c.inject("n2", "n3", 1, PreVoteReply{begunAt, true})
+	if s := c.nodes["n3"].Status(); s.Role != Candidate {
+		t.Errorf("n3 is a %s in term %d", s.Role, s.Term)
+	}
+}
+
+func TestNodeYieldsOncePerTerm(t *testing.T) {
+	c := leaderless(t, 3)
+	for term := Term(1); term <= 3; term++ {
+		c.inject("n2", "n3", term, core.StaleReply{})
+		for _, want := range []bool{true, false} {
+			c.run(time.Second)
+			c.inject("n2", "n3", term, PreVoteRequest{1, sameLog})
+			if yields := c.nodes["n3"].r.preVote.granted == nil; yields != want {
+				t.Errorf("in term %d n3 yields: %t, want %t", term, yields, want)
+			}
+		}
+	}
+}
+
+// For an election timeout after its vote, a node helps no rival to depose the probable winner.
+func TestVoterAwaitsTheResult(t *testing.T) {
+	c := leaderless(t, 5)
+	grants := func(id, to NodeID, vote core.VoteRequest) (granted bool) {
+		c.watch = func(m Message) { granted = granted || m.Body == PreVoteReply{1, true} }
+		c.inject(to, id, 2, PreVoteRequest{1, vote})
+		c.watch = nil
+		return granted
+	}
+	for _, from := range []NodeID{"n3", "n4"} {
+		c.inject(from, "n2", 1, PreVoteReply{c.nodes["n2"].r.preVote.request.BegunAt, true})
+	}
+	c.inject("n2", "n3", 2, sameLog)
+	if grants("n2", "n5", sameLog) || grants("n3", "n5", sameLog) {
+		t.Error("a rival has got a pre-vote during the election")
+	}
+	if !grants("n2", "n5", core.VoteRequest{LastIndex: 2, LastTerm: 1}) {
+		t.Error("the candidate does not make way for a longer log")
+	}
+	c.run(DefaultMinElectionTimeout)
+	if !grants("n2", "n5", sameLog) || !grants("n3", "n5", sameLog) {
+		t.Error("a rival gets no pre-vote after the election")
+	}
+}
+
+func TestCandidateWithAnOldLogPromptsAPreVote(t *testing.T) {
+	c := leaderless(t, 3)
+	before := c.sent["raft.PreVoteRequest"]
+	c.inject("n2", "n3", 2, core.VoteRequest{})
+	if c.sent["raft.PreVoteRequest"] == before {
+		t.Error("n3 waits for its election timeout")
+	}
+}
+
+func TestLongerTimeoutRevivesNoLeader(t *testing.T) {
+	c := leaderless(t, 3)
+	c.setRoundTrip("n2", 2*time.Second, 0)
+	if c.nodes["n2"].r.setTimeouts(); c.nodes["n2"].Status().HasLeader {
+		t.Error("n2 has a leader again")
+	}
+}
+
+// On a slow network, the first reply around a cut link takes up to four round trips.
+func TestLeaderWaitsForADetour(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.partition("n1")
+	c.network = nil
+	c.setRoundTrip("n1", time.Second, 0)
+	c.nodes["n1"].r.setTimeouts()
+	took := c.until("n1 steps down", func() bool { return !c.leads("n1") })
+	if took.Round(time.Second) != 4*time.Second {
+		t.Errorf("n1 has stepped down after %v", took)
 	}
 }

@@ -249,3 +249,14 @@ func TestCommandAfterSkippedOne(t *testing.T) {
 		t.Errorf("the command was executed %d times", n)
 	}
 }
+
+// A proposer that hears no other follower learns of the commit without waiting for a heartbeat.
+func TestLeaderAnnouncesCommitToProposer(t *testing.T) {
+	c := newCluster(t, 5, 5, Settings{})
+	for _, from := range c.ids[2:] {
+		c.cut[[2]NodeID{from, "n2"}] = true
+	}
+	if took := c.want("a command", nil, c.propose("n2", "a", time.Second)); took > 2*oneTrip {
+		t.Errorf("the command took %v", took)
+	}
+}

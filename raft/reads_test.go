@@ -237,3 +237,33 @@ func TestReadAtFormerVoter(t *testing.T) {
 	c.partition()
 	c.want("a read", ErrNotServing, end)
 }
+
+// A read that would expire before its retry does not rely on the preferred voters alone.
+func TestUrgentReadAsksAllVoters(t *testing.T) {
+	for _, dead := range []NodeID{"n2", "n3"} {
+		c := newCluster(t, 3, 3, Settings{})
+		c.partition(dead)
+		c.want("a read without "+string(dead), nil, c.read("n1", 3*delay))
+	}
+}
+
+// A new leader confirms its term while it commits its no-op, and serves no read before that.
+func TestReadOverlapsTheFirstCommit(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.partition("n1")
+	c.until("another node leads", func() bool { return c.leader("n1") != "" })
+	if took := c.want("a read", nil, c.read(c.leader("n1"), time.Second)); took > oneTrip {
+		t.Errorf("the read took %v", took)
+	}
+}
+
+// Logs that end in an earlier term name no index, so their replies alone must not complete a read.
+func TestReadWaitsForTheFirstCommit(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.partition("n3")
+	c.want("a command", nil, c.propose("n1", "a", time.Second))
+	c.inject("n2", "n3", 2, core.AppendRequest{PrevIndex: 3, PrevTerm: 2})
+	read := c.read("n3", time.Second)
+	c.inject("n1", "n3", 2, ReadReply{Round: c.nodes["n3"].r.reads.last})
+	c.want("a read at a node that lacks the command", ErrUnavailable, read)
+}

@@ -19,7 +19,7 @@ const (
 // setRoundTrip replaces a node's estimate, as a message from a leader would.
 func (c *cluster) setRoundTrip(id NodeID, mean, deviation time.Duration) {
 	stamp := pace.Stamp{SentAt: c.now, RoundTrip: pace.RoundTrip{Mean: mean, Deviation: deviation}}
-	c.nodes[id].r.pacing.Receive(pace.Facts{}, pace.Message{Stamp: stamp, IsFromLeader: true})
+	c.nodes[id].r.pacing.Receive(pace.Facts{Now: c.now}, pace.Message{Stamp: stamp, IsFromLeader: true})
 }
 
 // reorder shows a node enough overtaken messages to conclude that the network reorders.
@@ -77,6 +77,21 @@ func TestSlowFollower(t *testing.T) {
 				t.Errorf("the election timeout is %v", got)
 			}
 		})
+	}
+}
+
+// A slow follower is asked to reply at regular intervals. Otherwise it would seem unresponsive for
+// a round trip at a time, and lack entries when the quorum comes to need it.
+func TestSlowFollowerStaysResponsive(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.slowDown(slowDelay, "n2")
+	c.run(2 * time.Second)
+	leader := c.nodes["n1"].r
+	for range 300 {
+		c.propose("n1", "a", time.Second)
+		if c.run(10 * time.Millisecond); leader.IsSilent(leader.Progress("n2")) {
+			t.Fatalf("n2 is unresponsive at %v", c.now)
+		}
 	}
 }
 

@@ -120,6 +120,7 @@ type pacer struct {
 	settings   Settings
 	estimate   estimate      // of the round trips to the fastest quorum
 	measuredAt time.Duration // zero if that never was
+	unsettled  int           // how many further samples may refute the first (restartEstimate)
 	peers      []peer        // searching a few is faster than hashing the ID
 	traffic    traffic
 	slowLeader slowLeader

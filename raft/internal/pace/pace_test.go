@@ -2,6 +2,7 @@ package pace
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 )
@@ -67,6 +68,61 @@ func TestReordering(t *testing.T) {
 		now -= time.Second
 		if !reorders(150, 0) {
 			t.Fatal("one overtaken message in 300 has ended the reordering")
+		}
+	}
+}
+
+// afterRoundTrips returns the pacer of a leader that has measured round trips to n2.
+func afterRoundTrips(voters []Voter, trips ...time.Duration) Pacer {
+	p, f := New(settings), Facts{Now: time.Minute, Role: Leader, Voters: voters}
+	for _, trip := range trips {
+		f.Now += trip
+		p.Receive(f, Message{From: "n2", IsReply: true, Stamp: Stamp{SentAt: 1, Echo: f.Now - trip}})
+	}
+	return p
+}
+
+var twoVoters = []Voter{{ID: "n1"}, {ID: "n2"}}
+
+func TestFirstSampleReplacesTheGuess(t *testing.T) {
+	if got := afterRoundTrips(twoVoters, time.Second).Timeouts().Election; got < time.Second {
+		t.Errorf("the election timeout is %v", got)
+	}
+}
+
+func TestFirstSampleIsRefuted(t *testing.T) {
+	p := afterRoundTrips(twoVoters, 5*time.Second, time.Millisecond)
+	if got := p.Timeouts().Election; got != settings.MinElectionTimeout {
+		t.Errorf("the election timeout is %v", got)
+	}
+	settled := slices.Repeat([]time.Duration{time.Second}, settledSamples+1)
+	p = afterRoundTrips(twoVoters, append(settled, time.Millisecond)...)
+	if got := p.Timeouts().Election; got < time.Second {
+		t.Errorf("one short sample has lowered a settled election timeout to %v", got)
+	}
+}
+
+func TestSingleVoterMeasuresItsLearner(t *testing.T) {
+	trips := slices.Repeat([]time.Duration{time.Second}, 50)
+	trips[0] = 20 * time.Millisecond
+	if got := afterRoundTrips(twoVoters[:1], trips...).Timeouts().Election; got < time.Second {
+		t.Errorf("the election timeout is %v", got)
+	}
+}
+
+// A client waits for five round trips of a slow network, of which a request gets about four.
+func TestRetriesFitIntoAClientsTimeout(t *testing.T) {
+	p := afterRoundTrips(twoVoters, slices.Repeat([]time.Duration{time.Second}, 100)...)
+	for _, kind := range []Kind{Reads, Commands} {
+		var timer Timer
+		retries := 0
+		for now := time.Duration(0); now < 3*time.Second; now += 10 * time.Millisecond {
+			if p.Retry(now, &timer, Data{Kind: kind}).Resend {
+				retries++
+			}
+		}
+		if retries != 2 {
+			t.Errorf("kind %d: %d retries in three round trips, want 2", kind, retries)
 		}
 	}
 }

@@ -18,8 +18,12 @@ import (
 
 const (
 	// Except for small commands, the timeout doubles with each retransmission, in case the receiver
-	// is only slow. It grows to maxBackoff times resendAfter. maxDoublings prevents an overflow.
+	// is only slow. For bulk data it grows to maxBackoff times resendAfter. maxDoublings prevents an
+	// overflow.
 	maxBackoff, maxDoublings = 8, 16
+	// maxReadBackoff keeps the retries of a read within its client's timeout. A transport needs them
+	// to find a way around a cut link.
+	maxReadBackoff = 200 * time.Millisecond
 	// A chunk is acknowledged on arrival, so one ping shows its loss. A command is acknowledged by
 	// its entry, which may leave the leader behind the reply to the first ping.
 	pingsForChunks, pingsForCommands = 1, 2
@@ -75,19 +79,21 @@ func (t *Timer) RecordReply(number uint64) {
 // retryPolicy returns the current timeout for data, and how many pings in turn must be answered
 // after it.
 func (p *pacer) retryPolicy(data Data, doublings int) (timeout time.Duration, pings int) {
-	bulk := p.resendAfter() + time.Duration(data.Bytes)*timePerByte
+	transfer := time.Duration(data.Bytes) * timePerByte
+	bulk := p.resendAfter() + transfer
 	backoff := func(first time.Duration) time.Duration {
 		return min(first<<doublings, maxBackoff*bulk)
 	}
 	switch {
 	case data.Kind == Reads:
-		return backoff(p.replyTimeout()), 0
+		return min(backoff(p.replyTimeout()), max(maxReadBackoff, p.replyTimeout())), 0
 	case data.Kind == Chunks:
 		return backoff(bulk), pingsForChunks
 	case data.Bytes > MaxRepeated && !data.IsLocal:
 		return backoff(bulk), pingsForCommands
 	}
-	return bulk, 0 // a client waits, and the leader ignores all later commands meanwhile
+	// A client waits, and the leader ignores all later commands meanwhile.
+	return max(p.replyTimeout(), p.electionTimeout()) + transfer, 0
 }
 
 func (p *pacer) Retry(now time.Duration, t *Timer, data Data) Action {

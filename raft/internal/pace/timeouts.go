@@ -39,7 +39,7 @@ func (p *pacer) replyTime() time.Duration {
 
 func (p *pacer) replyTimeout() time.Duration { return p.replyTime()*5/4 + time.Millisecond }
 
-// resendAfter returns the retransmission timeout for forwarded commands and snapshot chunks.
+// resendAfter returns the retransmission timeout for large commands and snapshot chunks.
 func (p *pacer) resendAfter() time.Duration { return max(3*p.replyTime(), p.electionTimeout()) }
 
 // RoundTrip is an estimate of the round-trip time, computed as RFC 6298 does for TCP.
