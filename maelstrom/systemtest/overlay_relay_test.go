@@ -472,3 +472,35 @@ func TestWhatIsRelayed(t *testing.T) {
 		}
 	})
 }
+
+func TestFollowerThatReachesOnlyItsLeaderReads(t *testing.T) {
+	t.Parallel()
+	for _, minTimeout := range []int{100, 500} { // as under Maelstrom, and under serve
+		synctest.Test(t, func(t *testing.T) {
+			o := Options{Seed: 1, Thrifty: true, MinElectionTimeout: minTimeout}
+			c := startClusterWith(t, o, time.Millisecond, five...)
+			followers := c.others(c.ready())
+			c.serveUntil(0)
+			for _, other := range followers[1:] {
+				c.cutLink(followers[0], other, true)
+				c.cutLink(other, followers[0], true)
+			}
+			for pause := range time.Duration(5) {
+				time.Sleep(pause * time.Second)
+				c.want("read_ok 1", followers[0], "read", `"key":"fixed"`)
+			}
+		})
+	}
+}
+
+// In a ring of three, every round trip takes a detour.
+func TestSlowRingServesFromTheStart(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, 500*time.Millisecond, fleet(3)...)
+		c.cutAll(ring(3, 1))
+		time.Sleep(15 * time.Second)
+		c.serveUntil(0)
+		c.load(5*time.Second, c.ids...)
+	})
+}

@@ -15,6 +15,10 @@ import (
 // readIndex is a peer's message that changes nothing.
 const readIndex = `{"type":"read_index","term":0,"message":{}}`
 
+// delayedReadIndex is one whose stamp shows a long round trip.
+const delayedReadIndex = `{"type":"read_index","term":0,"message":{"Round":0},` +
+	`"stamp":{"SentAt":1,"Echo":1,"RoundTrip":{"Mean":0,"Deviation":0}}}`
+
 // timeToError returns how long a node without a quorum takes to reject a read, which arrives right
 // behind a peer's message that has ended a silence.
 func timeToError(t *testing.T, o Options, silentFor time.Duration) (took time.Duration) {
@@ -47,19 +51,21 @@ func TestClientTimeoutOption(t *testing.T) {
 func TestQueueDelayShortensTheTimeout(t *testing.T) {
 	const ms = time.Millisecond
 	synctest.Test(t, func(t *testing.T) {
-		c := startCluster(t, 10*ms, three...)
+		c := startClusterWith(t, Options{Seed: 1, ElectionTimeout: 100}, 10*ms, three...)
 		c.want("write_ok", "n1", "write", `"key":1,"value":1`)
 		for _, id := range three {
 			c.isolate(id, true)
 		}
 		time.Sleep(time.Second)
-		late := func() { c.send("n2", "n1", readIndex) }
+		late := func() { c.send("n2", "n1", delayedReadIndex) }
+		timely := func() { c.send("n2", "n1", readIndex) }
 		for _, test := range []struct {
 			what   string
 			before func()
 			want   time.Duration
 		}{
 			{"by itself", func() {}, 850 * ms},
+			{"behind the first message after a partition", timely, 850 * ms},
 			{"behind a message", late, 520 * ms},
 			{"behind a message that came soon after another", func() { late(); time.Sleep(5 * ms); late() }, 515 * ms},
 			{"behind another request", func() { c.status("n1") }, 850 * ms},
@@ -150,4 +156,39 @@ func TestPromptRequests(t *testing.T) {
 			t.Errorf("Prompt %v: the reply took %v, want %v", prompt, got, want)
 		}
 	}
+}
+
+// Requests that arrive before any peer's message get the timeout of the slow network all the same.
+func TestFirstRequestsOnASlowNetwork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, 500*time.Millisecond, three...)
+		var writes []pending
+		for _, id := range three {
+			writes = append(writes, c.start(id, "write", `"key":1,"value":1`))
+		}
+		for i, write := range writes {
+			if got := c.await(write, 5*time.Second); got != "write_ok" {
+				t.Errorf("%s: got %s", three[i], got)
+			}
+		}
+	})
+}
+
+// A write is in the log of an isolated leader when its timeout is extended. The retry is never
+// appended, but the first attempt may still be committed.
+func TestExtendedWriteKeepsItsUnknownOutcome(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startClusterWith(t, Options{Seed: 1, ElectionTimeout: 100}, time.Millisecond, three...)
+		leader := c.ready()
+		c.isolate(leader, true)
+		began := time.Now()
+		write := c.start(leader, "write", `"key":1,"value":1`)
+		time.Sleep(700 * time.Millisecond)
+		for range 32 {
+			c.send(c.others(leader)[0], leader, delayedReadIndex)
+		}
+		if got := c.await(write, time.Minute); got != "13" || time.Since(began) < time.Second {
+			t.Errorf("got %s after %v, want 13 after more than a second", got, time.Since(began))
+		}
+	})
 }

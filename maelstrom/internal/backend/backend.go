@@ -88,6 +88,9 @@ type Request struct {
 	Body jsonl.Object
 	// Timeout is how long the Backend may take for an operation; 0 selects its default.
 	Timeout time.Duration
+	// Reestimate is set if Timeout is an estimate, and returns its current value. An operation that
+	// times out gets the difference.
+	Reestimate func() time.Duration
 }
 
 // PeerEvent is an observation about a peer. Its value is the type of the message that carries it to

@@ -55,6 +55,7 @@ func (s *executor[C, R]) execute(r *request, done func(outcome)) {
 	}
 	s.raft.Propose(command, r.timeLeft(), func(res result, err error) {
 		if err != nil {
+			r.decoded = op
 			done(failed(err))
 			return
 		}
@@ -72,6 +73,7 @@ func (s *executor[C, R]) read(r *request, query session.Command[C], done func(ou
 		case errors.Is(err, driver.ErrPanic) && errors.Is(err, raft.ErrUnknown):
 			done(rejected(official.Crash, "the service has failed to answer: "+err.Error()))
 		case err != nil:
+			r.decoded = query.Op
 			done(failed(err))
 		default:
 			done(outcome{reply: replyTo(r, res.read)})
@@ -107,6 +109,9 @@ func (s *executor[C, R]) written(r *request, op C, w session.Result[storedResult
 // request.
 
 func (s *executor[C, R]) decode(r *request) (op C, err error) {
+	if op, ok := r.decoded.(C); ok {
+		return op, nil
+	}
 	defer s.onPanic(func(p error) { err = p })
 	return s.service.Decode(s.serviceRequest(r))
 }

@@ -32,9 +32,23 @@ type request struct {
 	kind     service.Kind // zero unless the type is one of the service's
 	seen     raft.Index   // see session.Command
 	deadline time.Time
+	// mayBeExecuted says that an earlier attempt has timed out with an unknown outcome.
+	mayBeExecuted bool
+	// decoded is the operation of a failed attempt, so that the service decodes a request only once.
+	decoded any
 }
 
 func (r *request) timeLeft() time.Duration { return time.Until(r.deadline) }
+
+// extendDeadline adopts a new estimate of the timeout, and reports whether that leaves time.
+func (r *request) extendDeadline() bool {
+	if r.Reestimate == nil {
+		return false
+	}
+	more := max(r.Reestimate()-r.Timeout, 0)
+	r.Timeout, r.deadline = r.Timeout+more, r.deadline.Add(more)
+	return r.timeLeft() > 0
+}
 
 // isReadOnly reports whether it does not matter if the request is executed.
 func (r *request) isReadOnly() bool {
@@ -83,21 +97,44 @@ func (n *Node) Submit(from backend.Request, done func(backend.Reply)) {
 	case !n.accept():
 		reply(shuttingDown)
 	default:
-		finish := func(r backend.Reply) {
+		n.serveOrForward(r, func(r backend.Reply) {
 			reply(r)
 			n.pending.Done()
-		}
-		n.serve(r, func(o outcome) {
-			if o.notServing {
-				n.proxy.forward(r, finish)
-				return
-			}
-			if o.overloaded {
-				n.cfg.Drops.Reject(o.reply.Code)
-			}
-			finish(o.reply)
 		})
 	}
+}
+
+// serveOrForward has this node or a member execute a request, and calls done exactly once.
+func (n *Node) serveOrForward(r *request, done func(backend.Reply)) {
+	n.serve(r, func(o outcome) {
+		if o.notServing {
+			n.proxy.forward(r, func(reply backend.Reply) { n.replyOrRetry(r, reply, done) })
+			return
+		}
+		if o.overloaded {
+			n.cfg.Drops.Reject(o.reply.Code)
+		}
+		n.replyOrRetry(r, o.reply, done)
+	})
+}
+
+// replyOrRetry passes a reply to done, unless the operation has timed out on an estimate that has
+// grown since. That happens to the requests that arrive before the latency is known. A retry is
+// safe, because a read changes nothing and sessions execute a write once.
+func (n *Node) replyOrRetry(r *request, reply backend.Reply, done func(backend.Reply)) {
+	isUnserved := reply.Code == official.TemporarilyUnavailable || reply.Code == official.Crash
+	if isUnserved && r.kind != 0 && r.timeLeft() <= 0 && r.extendDeadline() {
+		r.mayBeExecuted = r.mayBeExecuted || reply.Code == official.Crash
+		go n.serveOrForward(r, done) // the driver and the proxy must not be called from their callbacks
+		return
+	}
+	switch reply.Code {
+	case official.TemporarilyUnavailable, official.MalformedRequest, official.NotSupported:
+		if r.mayBeExecuted { // these errors concern only the last attempt
+			reply = failed(raft.ErrUnknown).reply
+		}
+	}
+	done(reply)
 }
 
 var shuttingDown = backend.Error(official.TemporarilyUnavailable,

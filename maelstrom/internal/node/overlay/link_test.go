@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	timeout   = 120 * time.Millisecond // three heartbeats and a round trip of 20 ms
+	timeout   = 120 * time.Millisecond
 	heartbeat = 33 * time.Millisecond
 )
 
@@ -145,8 +145,41 @@ func TestDetourThatFails(t *testing.T) {
 			flooded = w.now - began
 		}
 	}
-	if flooded <= timeout || flooded > timeout+2*heartbeat {
+	if onDetour := timeout * 3 / 2; flooded <= onDetour || flooded > onDetour+2*heartbeat {
 		t.Errorf("a relay failed, and that was noticed after %v", flooded)
+	}
+}
+
+// A detour may only be slow, so the messages between two floods still take it.
+func TestSilentDetourIsKept(t *testing.T) {
+	w := newTestLink(t)
+	w.hears("n3", "n3")
+	for end := w.now + 4*timeout; w.now < end; w.now += heartbeat {
+		if r := w.route(w.now, timeout); !r.flood && r.through != "n3" {
+			t.Fatalf("at %v: %+v", w.now, r)
+		}
+	}
+}
+
+func TestReplyReturnsByTheDetourOfItsRequest(t *testing.T) {
+	w := newTestLink(t)
+	w.hears("n3", "")
+	for _, probes := range []bool{true, false} {
+		want := route{direct: probes, through: "n3", heardVia: "n3"}
+		if got := w.replyRoute(w.now, timeout); got != want {
+			t.Errorf("%+v, want %+v", got, want)
+		}
+	}
+}
+
+// A pause that was chosen on a slow network ends when the network has become fast.
+func TestFloodBackoffShrinksWithTheTimeout(t *testing.T) {
+	w := newTestLink(t)
+	for !w.route(w.now, 100*timeout).flood {
+		w.now += heartbeat
+	}
+	if len(w.silence(2*timeout)) == 0 {
+		t.Error("no flood")
 	}
 }
 
@@ -154,8 +187,11 @@ func TestDetourThatFails(t *testing.T) {
 func TestOneWayLink(t *testing.T) {
 	w := newTestLink(t)
 	w.hears("", "")
-	w.sends(route{direct: true, flood: true, heardVia: "n2"})
-	w.sends(route{direct: true, heardVia: "n2"}) // not so soon again
+	for i := range eagerFloods {
+		w.sends(route{direct: true, flood: true, floods: i, heardVia: "n2"})
+		w.hears("", "")
+	}
+	w.sends(route{direct: true, heardVia: "n2"}) // the peer may hear no node at all
 	w.now += heartbeat
 	w.hears("", "n3") // by now one of the copies has reached it
 	w.sends(route{direct: true, through: "n3", heardVia: "n2"})
@@ -166,6 +202,8 @@ func TestOneWayLink(t *testing.T) {
 	w.sends(route{direct: true, heardVia: "n3"})
 	w.hears("n3", "n1")
 	w.now += timeout + 1
+	w.sends(route{direct: true, heardVia: "n3"})
+	w.now += reportTimeouts * timeout
 	w.sends(directRoute) // the information has expired
 }
 
@@ -177,13 +215,14 @@ func TestLinkTimeout(t *testing.T) {
 		guessed time.Duration
 		want    time.Duration
 	}{
-		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt, MeasuredAt: 1}, 100 * ms, 140 * ms},
-		{raft.Status{Heartbeat: 10 * ms, ElectionTimeout: 2000 * ms, RoundTrip: rtt, MeasuredAt: 1}, 0, 1020 * ms},
-		{raft.Status{Heartbeat: 100 * ms, ElectionTimeout: 300 * ms, RoundTrip: rtt, MeasuredAt: 1}, 0, 320 * ms},
+		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt, MeasuredAt: 1}, 100 * ms, 120 * ms},
+		{raft.Status{Heartbeat: 10 * ms, ElectionTimeout: 2000 * ms, RoundTrip: rtt, MeasuredAt: 1}, 0, 1000 * ms},
+		{raft.Status{Heartbeat: 100 * ms, ElectionTimeout: 300 * ms, RoundTrip: rtt, MeasuredAt: 1}, 0, 300 * ms},
 		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 0, 500 * ms},
-		{raft.Status{Heartbeat: 400 * ms, ElectionTimeout: 2400 * ms, RoundTrip: rtt}, 0, 1220 * ms},
-		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 10 * ms, 160 * ms},
-		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 200 * ms, 500 * ms},
+		{raft.Status{Heartbeat: 400 * ms, ElectionTimeout: 2400 * ms, RoundTrip: rtt}, 0, 1200 * ms},
+		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 10 * ms, 140 * ms},
+		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 200 * ms, 520 * ms},
+		{raft.Status{Heartbeat: 6 * ms, ElectionTimeout: 40 * ms, RoundTrip: rtt, MeasuredAt: 1}, 0, 23 * ms},
 	} {
 		if got := linkTimeout(c.s, c.guessed); got != c.want {
 			t.Errorf("%+v, guessed %v: %v, want %v", c.s, c.guessed, got, c.want)

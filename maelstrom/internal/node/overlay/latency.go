@@ -1,0 +1,106 @@
+package overlay
+
+import (
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"maelraft/raft"
+)
+
+// Maelstrom derives its clients' timeout from the latency of one hop. Raft's round trip does not
+// tell that: it includes detours, and a follower has the leader's. So the overlay divides each
+// round trip by its hops, and takes the lower quartile of the latest results. That follows the
+// first sample at once, and is not moved by a pause or by a slow minority.
+
+const (
+	// The estimate rests on maxSamples samples. Once it has that many, it takes one per
+	// sampleInterval or half the latency, so that the messages of one backlog count once.
+	maxSamples, sampleInterval = 32, 20 * time.Millisecond
+	// spreadDiscount is the least factor for samples that vary.
+	spreadDiscount = 0.75
+	// A few samples may all be long by chance. The factor for one is sampleDiscount, and each further
+	// one adds sampleWeight.
+	sampleDiscount, sampleWeight = 0.4, 0.1
+	// No factor applies if there are agreeingSamples, and the shortest has this share of the longest.
+	agreeingSamples, agreement = 3, 0.95
+	// maxGuess bounds the error of a guess if the nodes have not started together.
+	maxGuess = time.Second
+)
+
+// hops counts the links of a round trip, from this node to a peer and back.
+type hops struct{ out, back time.Duration }
+
+// latency estimates the delay of a message between two nodes.
+type latency struct {
+	mu         sync.Mutex
+	samples    []time.Duration // oldest first
+	sampledAt  time.Duration
+	isMeasured bool // the samples are from round trips, and not guessed
+	value      time.Duration
+	longest    time.Duration // of the samples
+}
+
+// estimate returns the latency, or zero if no message has arrived.
+func (l *latency) estimate() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.value
+}
+
+// upperBound returns a delay that a message hardly ever exceeds. A sample is the mean of up to four
+// hops, of which one may have had all of the excess.
+func (l *latency) upperBound() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.isMeasured {
+		return math.MaxInt64
+	}
+	return l.value + 4*(l.longest-l.value)
+}
+
+// observe samples a message that has just arrived.
+func (l *latency) observe(now time.Duration, m raft.Message, trip hops) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch s := m.Stamp; {
+	case 0 < s.Echo && s.Echo <= now:
+		if !l.isMeasured {
+			l.samples, l.isMeasured = nil, true
+		}
+		l.add(now, (now-s.Echo)/(trip.out+trip.back))
+	case s.SentAt > 0 && !l.isMeasured:
+		// In a new cluster the clocks are comparable, because all began at init. After a restart this
+		// node's clock is behind, but the sender has measured round trips.
+		byClocks, bySender := (now-s.SentAt)/trip.back, s.RoundTrip.Mean/2
+		l.add(now, min(max(byClocks, bySender), maxGuess))
+	}
+}
+
+func (l *latency) add(now, sample time.Duration) {
+	if len(l.samples) == maxSamples {
+		if now-l.sampledAt < max(sampleInterval, l.value/2) {
+			l.longest = max(l.longest, sample)
+			return
+		}
+		l.samples = slices.Delete(l.samples, 0, 1)
+	}
+	l.samples, l.sampledAt = append(l.samples, sample), now
+	sorted := slices.Clone(l.samples)
+	slices.Sort(sorted)
+	l.value, l.longest = cautiousLatency(sorted), sorted[len(sorted)-1]
+}
+
+// cautiousLatency returns the lower quartile of sorted samples, and less if they are few or vary.
+// An estimate that is too small answers early; one that is too large answers too late.
+func cautiousLatency(sorted []time.Duration) time.Duration {
+	n := len(sorted)
+	quartile, median := sorted[n/4], sorted[n/2]
+	if n >= agreeingSamples && sorted[0] >= share(agreement, sorted[n-1]) {
+		return quartile // the delays are constant
+	}
+	forSpread := max(spreadDiscount, float64(quartile)/float64(max(median, 1)))
+	forNumber := min(1, sampleDiscount+sampleWeight*float64(n-1))
+	return share(forSpread*forNumber, quartile)
+}
