@@ -107,10 +107,10 @@ test-raced:
 check: lint cross test compat long ## lint, cross, test, compat and long; .ci/run lists what CI runs
 
 ##@ Test: longer runs
-.PHONY: long full full-rest race smoke search sim explore kills fuzz cluster mistakes maelstrom-series docs-check
+.PHONY: long full full-rest race smoke search sim explore swarm fuzz cluster mistakes maelstrom-series docs-check
 
-long: ## full, race, smoke, search, explore, toys, explain, sim and gallery
-	$(MAKE) full race smoke search explore toys explain sim gallery
+long: ## full, race, smoke, search, explore, toys, explain, sim, swarm and gallery
+	$(MAKE) full race smoke search explore toys explain sim swarm gallery
 
 full: ## all tests in their long forms
 	$(GO) test -timeout 20m ./...
@@ -124,10 +124,8 @@ race: ## the short tests that run whole clusters, with the race detector
 	@$(NEED_RACE)
 	GORACE=atexit_sleep_ms=20 $(GO) test -timeout 20m $(QUICK) $(RACE) $(HEAVY)
 
-smoke: build ## four runs of the test bench on the full and the minimal node, under faults
+smoke: build ## the test bench on the full and the minimal node, under partitions
 	$(BIN) test --node-count 3 --time-limit 12 --rate 100 --latency 10 --nemesis partition --nemesis-interval 2
-	$(BIN) test --node-count 5 --time-limit 12 --rate 100 --latency 10 --latency-dist exponential --nemesis partition --nemesis-interval 2
-	$(BIN) test --node-count 5 --time-limit 15 --rate 200 --latency 5 --nemesis partition,pause,loss,duplicate,reorder,slow --nemesis-interval 1
 	$(BIN) test -w lin-kv --bin $(BIN) --node-count 5 --concurrency 2n --rate 100 --time-limit 5 --nemesis partition --nemesis-interval 1 --seed 1 -- minimal
 
 SEED     ?= 1
@@ -145,10 +143,8 @@ STATES ?= 150000
 explore: ## the exhaustive search, in under a gigabyte [STATES=150000]
 	$(GO) test ./raft/explore -v -deep $(STATES) -timeout 60m
 
-kills: build ## 40 runs that kill and partition nodes, then read every key
-	status=0; for nodes in 3 5; do \
-		$(BIN) test --seeds 1..20 --parallel 2 --node-count $$nodes --latency 5 --time-limit 15 --nemesis kill,partition \
-			--nemesis-interval 1 --final-reads -- --snapshot-entries 100 || status=$$?; done; exit $$status
+swarm: ## whole nodes under faults, in virtual time [FIRST=0 SEEDS=2000]
+	$(GO) test ./maelstrom -count 1 -cpu 1 -run TestSwarm -first $(FIRST) -seeds $(SEEDS) -timeout 60m
 
 FUZZTIME ?= 30s
 fuzz: ## every fuzz target in turn [FUZZTIME=30s]
@@ -228,11 +224,14 @@ report-browser: ## screenshots of several reports, in build/report/
 	scripts/report_browser.sh
 
 ##@ Measure: each target rewrites one section of its page in results/
-.PHONY: results-speed results-tester results-raft-rules results-search results-course plots comparison-node slow-node etcd tutorial
+.PHONY: results-availability results-speed results-tester results-raft-rules results-search results-course plots comparison-node availability-test etcd tutorial
 
 COMPARISON_NODE := bin/etcd-raft-node
 results-speed: build $(if $(PEER_NODE),,comparison-node) ## speed and memory beside peers [PEER_NODE=program]; ROWS=core,api only prints
 	$(GO) run ./scripts/measure/bench -bin $(BIN) -rows "$(ROWS)" -peer-node "$(or $(PEER_NODE),$(COMPARISON_NODE))"
+
+results-availability: ## the node under faults, beside its peer [RANGE=201-216]; ROWS=regexp only prints
+	GOGC=400 $(GO) test -C scripts/measure/availability -timeout 1h -run TestMeasure -measure -rows '$(ROWS)' $(if $(RANGE),-seeds $(RANGE))
 
 results-tester: build ## time, memory and rate beside the official Maelstrom [MAELSTROM=path]
 	$(GO) run ./scripts/official/dropin -bench $(BIN) -o results/tester.md
@@ -253,8 +252,8 @@ plots: ## redraw the plot of results/speed.md from its table, with gnuplot
 comparison-node: ## build our comparison node on etcd/raft into bin/
 	$(GO) build -C scripts/measure/etcd-raft-node -o $(abspath $(COMPARISON_NODE)) .
 
-slow-node: build comparison-node ## print the cost of a slow node [OUR_NODE=program]
-	$(GO) run ./scripts/measure/slow -bin "$(or $(OUR_NODE),$(BIN))" -peer-node $(COMPARISON_NODE)
+availability-test: ## the tests of the benchmark of availability; needs Go 1.26
+	$(GO) test -C scripts/measure/availability -vet=off .
 
 etcd: ## print all loads of maelraft serve beside etcd, in five minutes
 	$(GO) run -C scripts/measure/etcd .
