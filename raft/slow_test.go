@@ -84,9 +84,10 @@ func TestSlowFollower(t *testing.T) {
 // a round trip at a time, and lack entries when the quorum comes to need it.
 func TestSlowFollowerStaysResponsive(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
-	c.slowDown(slowDelay, "n2")
-	c.run(2 * time.Second)
+	c.extra["n2"] = slowDelay
+	c.run(2*slowDelay + 2*oneTrip)
 	leader := c.nodes["n1"].r
+	c.until("n2 replies", func() bool { return !leader.IsSilent(leader.Progress("n2")) })
 	for range 300 {
 		c.propose("n1", "a", time.Second)
 		if c.run(10 * time.Millisecond); leader.IsSilent(leader.Progress("n2")) {

@@ -1,5 +1,6 @@
 // Package pace holds a node's guesses about what is fast: how long to wait, which peers to ask,
 // what to send again, and when a leader is too slow. A wrong guess breaks no rule of Raft.
+// It may delay a message, but must never prevent the one that would correct it.
 //
 // The package cannot reach the term, the vote or the log, because it imports neither raft nor core.
 // Facts go in as arguments, answers come out, and raft/pacing.go acts on them.
