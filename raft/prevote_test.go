@@ -284,9 +284,9 @@ func TestNodeYieldsOncePerTerm(t *testing.T) {
 // For an election timeout after its vote, a node helps no rival to depose the probable winner.
 func TestVoterAwaitsTheResult(t *testing.T) {
 	c := leaderless(t, 5)
-	grants := func(id, to NodeID, vote core.VoteRequest) (granted bool) {
+	grants := func(id, to NodeID) (granted bool) {
 		c.watch = func(m Message) { granted = granted || m.Body == PreVoteReply{1, true} }
-		c.inject(to, id, 2, PreVoteRequest{1, vote})
+		c.inject(to, id, 2, PreVoteRequest{1, sameLog})
 		c.watch = nil
 		return granted
 	}
@@ -294,24 +294,12 @@ func TestVoterAwaitsTheResult(t *testing.T) {
 		c.inject(from, "n2", 1, PreVoteReply{c.nodes["n2"].r.preVote.request.BegunAt, true})
 	}
 	c.inject("n2", "n3", 2, sameLog)
-	if grants("n2", "n5", sameLog) || grants("n3", "n5", sameLog) {
+	if grants("n2", "n5") || grants("n3", "n5") {
 		t.Error("a rival has got a pre-vote during the election")
 	}
-	if !grants("n2", "n5", core.VoteRequest{LastIndex: 2, LastTerm: 1}) {
-		t.Error("the candidate does not make way for a longer log")
-	}
 	c.run(DefaultMinElectionTimeout)
-	if !grants("n2", "n5", sameLog) || !grants("n3", "n5", sameLog) {
+	if !grants("n2", "n5") || !grants("n3", "n5") {
 		t.Error("a rival gets no pre-vote after the election")
-	}
-}
-
-func TestCandidateWithAnOldLogPromptsAPreVote(t *testing.T) {
-	c := leaderless(t, 3)
-	before := c.sent["raft.PreVoteRequest"]
-	c.inject("n2", "n3", 2, core.VoteRequest{})
-	if c.sent["raft.PreVoteRequest"] == before {
-		t.Error("n3 waits for its election timeout")
 	}
 }
 

@@ -267,3 +267,17 @@ func TestReadWaitsForTheFirstCommit(t *testing.T) {
 	c.inject("n1", "n3", 2, ReadReply{Round: c.nodes["n3"].r.reads.last})
 	c.want("a read at a node that lacks the command", ErrUnavailable, read)
 }
+
+// The retries of an isolated node do not multiply with its pending reads.
+func TestReadsShareTheirRetries(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.partition("n3")
+	for range 100 {
+		c.read("n3", 5*time.Second)
+		c.run(time.Millisecond)
+	}
+	c.run(5 * time.Second)
+	if sent := c.sent["raft.ReadRequest"]; sent > 1000 {
+		t.Errorf("%d requests for 100 reads", sent)
+	}
+}

@@ -126,3 +126,21 @@ func TestRetriesFitIntoAClientsTimeout(t *testing.T) {
 		}
 	}
 }
+
+// When a partition moves, all peers have recently been slow. The leader asks those that are not now.
+func TestRecoveredPeerOutranksSlowPeer(t *testing.T) {
+	p := New(settings)
+	f := Facts{Now: time.Minute, Role: Leader, Voters: []Voter{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}}
+	for _, order := range [][]ID{{"n2", "n3"}, {"n3", "n2"}} { // the fast peer, and the slow one
+		for range 100 {
+			for i, from := range order {
+				f.Now += time.Millisecond
+				stamp := Stamp{SentAt: 1, Echo: f.Now - time.Duration(20+20*i)*time.Millisecond}
+				p.Receive(f, Message{From: from, IsReply: true, Stamp: stamp})
+			}
+		}
+		if p.IsSpared(f, order[0]) {
+			t.Errorf("the leader prefers the slow %s", order[1])
+		}
+	}
+}

@@ -87,6 +87,8 @@ func (p *pacer) rank(f *Facts, v Voter) time.Duration {
 // the peer moves up if the others fall silent.
 func (p *pacer) penalty(v Voter) time.Duration {
 	switch {
+	case p.peer(v.ID).isOutpaced: // it ranks below those that were slow, and may have recovered
+		return p.electionTimeout() * 3 / 2
 	case p.IsSlow(v.ID):
 		return p.electionTimeout()
 	case v.IsBehind:
