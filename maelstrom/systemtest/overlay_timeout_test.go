@@ -183,12 +183,27 @@ func TestExtendedWriteKeepsItsUnknownOutcome(t *testing.T) {
 		c.isolate(leader, true)
 		began := time.Now()
 		write := c.start(leader, "write", `"key":1,"value":1`)
-		time.Sleep(700 * time.Millisecond)
-		for range 32 {
+		time.Sleep(200 * time.Millisecond)
+		for range 30 {
+			time.Sleep(21 * time.Millisecond)
 			c.send(c.others(leader)[0], leader, delayedReadIndex)
 		}
 		if got := c.await(write, time.Minute); got != "13" || time.Since(began) < time.Second {
 			t.Errorf("got %s after %v, want 13 after more than a second", got, time.Since(began))
 		}
+	})
+}
+
+// A spare node has missed the first election, and is sent no Raft message afterward.
+func TestNonMemberLearnsTheLatency(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 3}, 500*time.Millisecond, five...)
+		c.isolate("n5", true)
+		time.Sleep(10 * time.Second)
+		c.isolate("n5", false)
+		for range 3 {
+			c.ask("n5", "read", `"key":1`)
+		}
+		c.want("write_ok", "n5", "write", `"key":1,"value":1`)
 	})
 }

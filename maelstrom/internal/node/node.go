@@ -74,6 +74,7 @@ type Node struct {
 	draining bool
 	peers    map[string]*peer // those that have forwarded requests, by ID
 	pending  sync.WaitGroup   // requests that have been accepted and not answered
+	retries  sync.WaitGroup   // see startRetry
 }
 
 var (
@@ -138,6 +139,16 @@ func (n *Node) accept() bool {
 	return !n.draining
 }
 
+// startRetry submits a pending request again in the background, unless the node is shutting down.
+func (n *Node) startRetry(submit func()) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if !n.draining {
+		n.retries.Go(submit)
+	}
+	return !n.draining
+}
+
 func (n *Node) stopAccepting() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -171,6 +182,7 @@ func (n *Node) Close() error {
 	n.endOpen()
 	hung := n.stopReplica()
 	n.watcher.Wait()
+	n.retries.Wait()
 	n.proxy.close()
 	if hung != nil { // the driver still owns the storage, which is left as after a crash
 		return fmt.Errorf("the service hangs: %w. %s", hung, hungRemedy)

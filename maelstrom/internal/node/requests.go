@@ -123,10 +123,13 @@ func (n *Node) serveOrForward(r *request, done func(backend.Reply)) {
 // safe, because a read changes nothing and sessions execute a write once.
 func (n *Node) replyOrRetry(r *request, reply backend.Reply, done func(backend.Reply)) {
 	isUnserved := reply.Code == official.TemporarilyUnavailable || reply.Code == official.Crash
-	if isUnserved && r.kind != 0 && r.timeLeft() <= 0 && r.extendDeadline() {
+	isReplicated := r.kind == service.Read || r.kind == service.Write
+	if isUnserved && isReplicated && r.timeLeft() <= 0 && r.extendDeadline() {
 		r.mayBeExecuted = r.mayBeExecuted || reply.Code == official.Crash
-		go n.serveOrForward(r, done) // the driver and the proxy must not be called from their callbacks
-		return
+		// The driver and the proxy must not be called from their callbacks.
+		if n.startRetry(func() { n.serveOrForward(r, done) }) {
+			return
+		}
 	}
 	switch reply.Code {
 	case official.TemporarilyUnavailable, official.MalformedRequest, official.NotSupported:

@@ -11,13 +11,16 @@ import (
 
 // Maelstrom derives its clients' timeout from the latency of one hop. Raft's round trip does not
 // tell that: it includes detours, and a follower has the leader's. So the overlay divides each
-// round trip by its hops, and takes the lower quartile of the latest results. That follows the
-// first sample at once, and is not moved by a pause or by a slow minority.
+// round trip by its hops, and takes the lower quartile of the latest results, which a pause or a
+// slow minority does not move.
 
 const (
 	// The estimate rests on maxSamples samples. Once it has that many, it takes one per
-	// sampleInterval or half the latency, so that the messages of one backlog count once.
-	maxSamples, sampleInterval = 32, 20 * time.Millisecond
+	// sampleInterval or half the latency, so that the messages of one backlog count once. Before,
+	// that holds only for samples that are outlierFactor times the estimate.
+	maxSamples, sampleInterval, outlierFactor = 32, 20 * time.Millisecond, 16
+	// After staleAfter without a sample, one that is refutingFactor times shorter replaces all others.
+	staleAfter, refutingFactor = time.Second, 4
 	// spreadDiscount is the least factor for samples that vary.
 	spreadDiscount = 0.75
 	// A few samples may all be long by chance. The factor for one is sampleDiscount, and each further
@@ -25,18 +28,19 @@ const (
 	sampleDiscount, sampleWeight = 0.4, 0.1
 	// No factor applies if there are agreeingSamples, and the shortest has this share of the longest.
 	agreeingSamples, agreement = 3, 0.95
-	// maxGuess bounds the error of a guess if the nodes have not started together.
-	maxGuess = time.Second
+	// If the clocks show a longer delay than maxGuess, the nodes have not started together.
+	maxGuess = 3 * time.Second
 )
 
 // hops counts the links of a round trip, from this node to a peer and back.
-type hops struct{ out, back time.Duration }
+type hops struct{ out, back int }
 
 // latency estimates the delay of a message between two nodes.
 type latency struct {
 	mu         sync.Mutex
 	samples    []time.Duration // oldest first
 	sampledAt  time.Duration
+	pingedAt   time.Duration
 	isMeasured bool // the samples are from round trips, and not guessed
 	value      time.Duration
 	longest    time.Duration // of the samples
@@ -60,30 +64,46 @@ func (l *latency) upperBound() time.Duration {
 	return l.value + 4*(l.longest-l.value)
 }
 
+// needsPing reports, once per staleAfter, that the estimate is stale.
+func (l *latency) needsPing(now time.Duration) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if now-max(l.sampledAt, l.pingedAt) <= staleAfter {
+		return false
+	}
+	l.pingedAt = now
+	return true
+}
+
 // observe samples a message that has just arrived.
 func (l *latency) observe(now time.Duration, m raft.Message, trip hops) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch s := m.Stamp; {
 	case 0 < s.Echo && s.Echo <= now:
-		if !l.isMeasured {
+		sample := (now - s.Echo) / time.Duration(trip.out+trip.back)
+		if !l.isMeasured || now-l.sampledAt > staleAfter && sample < l.value/refutingFactor {
 			l.samples, l.isMeasured = nil, true
 		}
-		l.add(now, (now-s.Echo)/(trip.out+trip.back))
+		l.add(now, sample)
 	case s.SentAt > 0 && !l.isMeasured:
-		// In a new cluster the clocks are comparable, because all began at init. After a restart this
-		// node's clock is behind, but the sender has measured round trips.
-		byClocks, bySender := (now-s.SentAt)/trip.back, s.RoundTrip.Mean/2
-		l.add(now, min(max(byClocks, bySender), maxGuess))
+		// In a new cluster the clocks are comparable, because all began at init. If this node has
+		// restarted, its clock is behind, but the sender has measured round trips.
+		byClocks, bySender := (now-s.SentAt)/time.Duration(trip.back), s.RoundTrip.Mean/2
+		if guess := max(byClocks, bySender, 0); guess <= maxGuess {
+			l.add(now, guess)
+		}
 	}
 }
 
 func (l *latency) add(now, sample time.Duration) {
+	interval := max(sampleInterval, min(l.value, outlierFactor*sample)/2)
+	isOutlier := len(l.samples) >= agreeingSamples && sample > outlierFactor*l.value
+	if (len(l.samples) == maxSamples || isOutlier) && now-l.sampledAt < interval {
+		l.longest = max(l.longest, sample)
+		return
+	}
 	if len(l.samples) == maxSamples {
-		if now-l.sampledAt < max(sampleInterval, l.value/2) {
-			l.longest = max(l.longest, sample)
-			return
-		}
 		l.samples = slices.Delete(l.samples, 0, 1)
 	}
 	l.samples, l.sampledAt = append(l.samples, sample), now

@@ -40,10 +40,12 @@ func TestLatencyFollowsRoundTrips(t *testing.T) {
 	}{
 		{"the first sample", 1, hop, 2 * hop, directTrip, hop * 2 / 5},
 		{"a few samples", 2, hop, 2 * hop, directTrip, hop},
+		{"an early backlog", 1000, 0, 40 * hop, directTrip, hop},
 		{"detours", 100, hop, 4 * hop, relayedTrip, hop},
 		{"the backlog of a pause", 1000, 0, 20 * hop, directTrip, hop},
 		{"a slower network", maxSamples, hop, 4 * hop, directTrip, 2 * hop},
-		{"a faster network", maxSamples/2 + 1, hop, hop / 5, directTrip, hop / 10},
+		{"a faster network", maxSamples/2 + 1, hop * 4 / 5, hop / 5, directTrip, hop / 10},
+		{"a faster one, much later", 1, time.Minute, hop / 50, directTrip, hop / 250},
 	} {
 		l.measure(step.n, step.interval, step.took, step.trip)
 		if got := l.estimate(); got != step.want {
@@ -73,7 +75,8 @@ func TestLatencyIsGuessedUntilItIsMeasured(t *testing.T) {
 	}{
 		{"a new cluster", 2 * hop, hop, raft.Stamp{SentAt: hop}},
 		{"a restart", 1, hop, raft.Stamp{SentAt: time.Hour, RoundTrip: raft.RoundTrip{Mean: 2 * hop}}},
-		{"a peer that starts late", time.Minute, maxGuess, raft.Stamp{SentAt: 1}},
+		{"a peer that starts late", time.Minute, 0, raft.Stamp{SentAt: 1}},
+		{"nonsense", 1, 0, raft.Stamp{SentAt: 9e18, RoundTrip: raft.RoundTrip{Mean: -8e18}}},
 	} {
 		var l testLatency
 		for range maxSamples {

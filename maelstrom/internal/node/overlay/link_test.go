@@ -101,7 +101,7 @@ func TestFloodsBackOff(t *testing.T) {
 
 func TestDetour(t *testing.T) {
 	w := newTestLink(t)
-	w.silence(3 * timeout)
+	w.silence(timeout + 2*heartbeat)
 	w.hears("n3", "") // it does not hear us either, but n3 hears it
 	w.sends(route{direct: true, through: "n3", heardVia: "n3"})
 	w.hears("n3", "n3")
@@ -161,13 +161,22 @@ func TestSilentDetourIsKept(t *testing.T) {
 	}
 }
 
-func TestReplyReturnsByTheDetourOfItsRequest(t *testing.T) {
+// The way by which a request has come may not lead back, and the direct link may have healed.
+func TestRepliesTryOtherWays(t *testing.T) {
 	w := newTestLink(t)
-	w.hears("n3", "")
-	for _, probes := range []bool{true, false} {
-		want := route{direct: probes, through: "n3", heardVia: "n3"}
-		if got := w.replyRoute(w.now, timeout); got != want {
-			t.Errorf("%+v, want %+v", got, want)
+	for i, step := range []struct {
+		hearsUsVia string
+		want       route
+	}{
+		{"", route{direct: true, flood: true}},
+		{"", route{direct: true, through: "n3"}},
+		{"n4", route{direct: true, through: "n4"}},
+		{"n4", route{through: "n4"}},
+	} {
+		w.hears("n3", step.hearsUsVia)
+		step.want.heardVia = "n3"
+		if got := w.replyRoute(w.now, timeout); got != step.want {
+			t.Errorf("reply %d: %+v, want %+v", i, got, step.want)
 		}
 	}
 }
