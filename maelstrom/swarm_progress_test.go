@@ -49,9 +49,34 @@ func (s *swarm) checkStart(r *swarmRand) {
 		return
 	}
 	config := raft.Configuration{Voters: nodeIDs(s.names[:s.Voters])}
-	name, isCut, nodes := s.drawPartition(r, config, s.names[0])
-	defer s.cut(isCut)()
-	s.checkServes("from the start with "+name, config, nodes, startHops*s.hop())
+	p := s.drawPartition(r, config, s.names[0])
+	defer s.cut(p.isCut)()
+	if p.name == noCut {
+		s.checkFirstWrite(oneOf(r, s.names[:s.Voters]...))
+	}
+	s.checkServes("from the start with "+p.name, config, p.nodes, startHops*p.hop)
+	s.checkMeasured(config, p.nodes)
+}
+
+// checkFirstWrite checks that a request which arrives before any peer's message waits for the first
+// election. At longer latencies it times out before the node can know of them.
+func (s *swarm) checkFirstWrite(node string) {
+	if s.Latency > 200*time.Millisecond || s.SyncTime > 0 {
+		return
+	}
+	if !isServed(s.execute("first", swarmOp{typ: "write", key: s.newKey(), to: "once"}, node)) {
+		s.failProgress("%s does not serve its first request", node)
+	}
+}
+
+// checkMeasured checks that the voters which serve have measured the network, through a relay too.
+func (s *swarm) checkMeasured(config raft.Configuration, nodes []string) {
+	for _, node := range nodes {
+		status := s.process(node).status()
+		if len(config.Voters) > 1 && config.Votes(status.ID) && status.MeasuredAt == 0 {
+			s.failProgress("%s has measured no round trip", node)
+		}
+	}
 }
 
 // checkRecovery checks that the nodes serve after the random faults, and have the same state. It
@@ -78,9 +103,9 @@ func (s *swarm) checkPartition(r *swarmRand) {
 	if s.hasFailed() {
 		return
 	}
-	name, isCut, nodes := s.drawPartition(r, config, s.leader().name)
-	defer s.cut(isCut)()
-	s.checkServes("with "+name, config, nodes, partitionHops*s.hop())
+	p := s.drawPartition(r, config, s.leader().name)
+	defer s.cut(p.isCut)()
+	s.checkServes("with "+p.name, config, p.nodes, partitionHops*p.hop)
 }
 
 func (s *swarm) checkLatencyJump(*swarmRand) {
@@ -89,11 +114,21 @@ func (s *swarm) checkLatencyJump(*swarmRand) {
 	s.checkServes("after a jump of the latency", config, s.names, s.recoveryLimit())
 }
 
-// drawPartition returns a partition, and the nodes that must serve in it. One member, the hub, is
-// linked to these and to a quorum, so each reaches any other by at most one relay.
+// lastingPartition is a partition in which progress is checked.
+type lastingPartition struct {
+	name  string
+	isCut grudge
+	nodes []string      // those that must serve
+	hop   time.Duration // between a leader and its quorum
+}
+
+const noCut = "no link cut"
+
+// drawPartition returns a partition in which one member, the hub, is linked to a quorum and to the
+// nodes that must serve. So each reaches any other by at most one relay.
 func (s *swarm) drawPartition(
 	r *swarmRand, config raft.Configuration, leader string,
-) (name string, isCut grudge, nodes []string) {
+) lastingPartition {
 	others := slices.DeleteFunc(slices.Clone(s.names), func(n string) bool { return n == leader })
 	followers := slices.DeleteFunc(slices.Clone(others), func(n string) bool { return isProxy(config, n) })
 	isFollower := func(id raft.NodeID) bool { return slices.Contains(followers, id.Name()) }
@@ -101,23 +136,32 @@ func (s *swarm) drawPartition(
 	spare := func(hub string, isCut grudge) grudge {
 		return func(from, to string) bool { return from != hub && to != hub && isCut(from, to) }
 	}
-	aroundHub := s.names
-	if hub != leader && s.hasTightTimeouts() { // the leader may stay, with its quorum behind the hub
-		aroundHub = []string{hub}
+	direct := func(name string, isCut grudge, nodes []string) lastingPartition {
+		return lastingPartition{name, isCut, nodes, s.hop()}
+	}
+	aroundHub := func(name string, isCut grudge) lastingPartition {
+		p := direct(name, spare(hub, isCut), s.names)
+		if hub != leader { // the leader may stay, with its quorum behind the hub
+			p.hop *= 2
+			if s.hasTightTimeouts() {
+				p.nodes = []string{hub}
+			}
+		}
+		return p
 	}
 	switch kind := r.below(6); {
 	case kind == 0:
-		return "a node linked only to the leader", spare(leader, isolate(node)), s.names
+		return direct("a node linked only to the leader", spare(leader, isolate(node)), s.names)
 	case kind == 1 && len(followers) > 1:
-		return "one link of the leader cut", separate(leader, node), s.names
+		return direct("one link of the leader cut", separate(leader, node), s.names)
 	case kind == 2:
-		return "a star", spare(hub, func(_, _ string) bool { return true }), aroundHub
+		return aroundHub("a star", func(_, _ string) bool { return true })
 	case kind == 3:
-		return "random links cut", spare(hub, func(_, _ string) bool { return !r.oneIn(3) }), aroundHub
+		return aroundHub("random links cut", func(_, _ string) bool { return !r.oneIn(3) })
 	case kind == 4 && config.Quorum(isFollower):
-		return "the leader isolated", isolate(leader), others
+		return direct("the leader isolated", isolate(leader), others)
 	}
-	return "no link cut", func(_, _ string) bool { return false }, s.names
+	return direct(noCut, func(_, _ string) bool { return false }, s.names)
 }
 
 func isProxy(config raft.Configuration, name string) bool {
