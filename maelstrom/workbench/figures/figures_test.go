@@ -185,6 +185,17 @@ func TestOutages(t *testing.T) {
 	}
 }
 
+func TestFaultAfterTheLoadIsNoOutage(t *testing.T) {
+	t.Parallel()
+	nodes := protocol.Names(3)
+	cut := network.Split(nodes[:1], nodes[1:])
+	late := faults.Phase{At: 15 * sec, Kind: "one", Grudge: cut, Leader: "n0"}
+	got := conclude(nodes, usual, faults.Phase{}, late).measureOutages(nil)
+	if len(got.Each) > 0 || got.Cuts != 0 || got.LeaderLost != 0 || got.Unended != 0 {
+		t.Errorf("%+v", got)
+	}
+}
+
 func TestLeadership(t *testing.T) {
 	t.Parallel()
 	l := newLeadership([]members.Sample{

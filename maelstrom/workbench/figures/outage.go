@@ -23,6 +23,8 @@ const (
 // to a node that has a majority. An operation that was in flight at the fault ends the outage only
 // if it completes at least four mean latencies plus 20 ms later. An earlier one may have been
 // committed by the old leader.
+//
+// On a busy machine a fault may start after the load has ended. It stops no write, and is left out.
 type Outages struct {
 	// Cuts counts the faults that started, LeaderKnown those with a known leader, and LeaderLost
 	// those that separated that leader from the majority.
@@ -46,7 +48,7 @@ func (m *Facts) measureOutages(mutations []*history.Op) Outages {
 	var out Outages
 	settle := settleLatencies*m.Latency + settleBase
 	for _, p := range m.Phases {
-		if !p.StartsFault() {
+		if !p.StartsFault() || p.At > m.End {
 			continue
 		}
 		out.Cuts++
