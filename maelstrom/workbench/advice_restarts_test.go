@@ -68,6 +68,9 @@ func TestRestartWithoutDirectoryNamesTheFlag(t *testing.T) {
 			if !strings.Contains(got, want) || !strings.Contains(got, "--data-flag=--data-dir") {
 				t.Errorf("%s: got %q, want %q and the flag", workload, got, want)
 			}
+			if strings.Contains(got, "before --") != (len(o.NodeArgs) > 0) {
+				t.Errorf("%s with the arguments %q: %q", workload, o.NodeArgs, got)
+			}
 		}
 	}
 }
@@ -114,4 +117,19 @@ func TestRestartIsNotBlamedForOtherMistakes(t *testing.T) {
 			t.Errorf("%s: %q", workload, got)
 		}
 	}
+}
+
+func TestIgnoredDirectoryStillNamesTheKill(t *testing.T) {
+	o := with(killedOften, Options{NodeCount: 1, Rate: 20, DataFlag: "--state"})
+	testAdvice(t, "pn-counter", []mistake{
+		{"in memory", o, summing(0), ``, `(?s)the bench killed n0.*started again from 0`},
+	})
+}
+
+func TestRestartOfAReceiverNamesTheKillAndTheFlag(t *testing.T) {
+	o := with(killedOften, Options{NodeCount: 3, TimeLimit: 8, Rate: 20, Seed: 1})
+	testAdvice(t, "broadcast", []mistake{{
+		"in memory", o, forgetful["broadcast"],
+		`back after a restart.*--data-flag`, `last returned it at .* was killed at`,
+	}})
 }

@@ -72,7 +72,7 @@ func (e *evidence) toExplain(h *history.History, failure error) diagnosis.Run {
 	run := diagnosis.Run{History: h, Failure: failure, Stalls: e.stalls, Stopped: e.stopped}
 	if e.remote == nil {
 		run.Dir, run.LogDir = e.dir, filepath.Join(e.dir, logsDir)
-		run.Storage = e.opts.storage()
+		run.Storage, run.HasNodeArgs = e.opts.storage(), len(e.opts.NodeArgs) > 0
 	}
 	return run
 }

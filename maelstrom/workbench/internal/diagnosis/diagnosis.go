@@ -28,6 +28,8 @@ type Run struct {
 	Stopped bool
 	// Storage says where the nodes keep their data.
 	Storage Storage
+	// HasNodeArgs reports that the command ends with arguments for the nodes.
+	HasNodeArgs bool
 }
 
 // run is what the rules look at.
@@ -39,6 +41,8 @@ type run struct {
 	stopped bool
 	logDir  string
 	storage Storage
+	// hasNodeArgs reports that a flag at the end of the command would go to the nodes.
+	hasNodeArgs bool
 	// traffic reads the messages on its first call, because most tests have no finding.
 	traffic func() *traffic
 }
@@ -67,6 +71,7 @@ func Explain(r *report.Result, from Run) (atAnySpeed bool) {
 	return explain(&run{
 		History: from.History, result: r, failure: from.Failure, stalls: from.Stalls,
 		stopped: from.Stopped, logDir: from.LogDir, storage: from.Storage,
+		hasNodeArgs: from.HasNodeArgs,
 		traffic: sync.OnceValue(func() *traffic {
 			t := openTraffic(from.Dir, from.History)
 			if r.Raft != nil {

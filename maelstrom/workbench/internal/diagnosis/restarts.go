@@ -7,6 +7,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/logs"
+	"maelraft/maelstrom/workbench/checker/sets"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/workload/counter"
 )
@@ -32,13 +33,17 @@ const adviceStore = "The data does not survive a restart. Store it before you ac
 // restartAdvice returns the advice for data that a kill has destroyed. The remedy is for the
 // node's author, and cannot work unless the node has a place for its data.
 func (r *run) restartAdvice(remedy string) string {
+	place := ""
+	if r.hasNodeArgs {
+		place = " It goes before -- and the node's arguments."
+	}
 	switch r.storage {
 	case InMemory:
 		return "The killed nodes had no data directory, so they forgot what they had " +
-			"acknowledged. Add --data-flag=--data-dir to give each node one."
+			"acknowledged. Add --data-flag=--data-dir to give each node one." + place
 	case UnknownStorage:
 		return remedy + " The bench gave the nodes no data directory, and cannot tell whether " +
-			"they have their own. --data-flag=--data-dir passes one; name your node's flag."
+			"they have their own. --data-flag=--data-dir passes one; name your node's flag." + place
 	}
 	return remedy
 }
@@ -91,6 +96,32 @@ func forgottenInRestart(r *run, a checker.Anomaly) explanation {
 	}
 }
 
+// elementGoneAfterRestart finds a node that returned a lost element until it was killed. A node
+// that also forgets while it runs has another mistake.
+func elementGoneAfterRestart(r *run, a checker.Anomaly) explanation {
+	if r.strictExample(sets.Forgotten).Name != "" || r.failedBeforeKills() {
+		return explanation{}
+	}
+	element, name, _ := added(a.Ops[0])
+	for _, final := range a.Ops[1:] {
+		had := last(where(r.Ops, func(op *history.Op) bool {
+			return op.Node == final.Node && succeeded(op) && setOf(op).Elements.Has(element)
+		}))
+		if had == nil {
+			continue
+		}
+		if kills := r.killsBetween(had, final); len(kills) > 0 {
+			return explanation{
+				evidence: []string{fmt.Sprintf("%s last returned it at %s, and was killed at %s",
+					had.Node, seconds(had.Returned.Time), seconds(kills[0].Time))},
+				advice: r.restartAdvice(fmt.Sprintf("%s did not get %s back after a restart. Load "+
+					"the data from disk or from other nodes at the start.", had.Node, name)),
+			}
+		}
+	}
+	return explanation{}
+}
+
 // contradictedAfterRestart finds that a majority was killed between the first and the last of the
 // operations that contradict each other.
 func contradictedAfterRestart(r *run, a checker.Anomaly) explanation {
@@ -126,10 +157,15 @@ func countedFromRestart(r *run, a checker.Anomaly) explanation {
 	if !ok || read.Value == nil {
 		return explanation{}
 	}
-	return r.lostWithMajority(where(r.killsBetween(r.Ops[0], op), func(kill history.Moment) bool {
+	e := r.lostWithMajority(where(r.killsBetween(r.Ops[0], op), func(kill history.Moment) bool {
 		low, high := r.sumsSince(kill, op)
 		return low <= *read.Value && *read.Value <= high
 	}))
+	if len(e.evidence) > 0 {
+		e.evidence = append(e.evidence,
+			fmt.Sprintf("%d fits a counter that started again from 0 then", *read.Value))
+	}
+	return e
 }
 
 // sumsSince returns the bounds of what a read returns if the counter was zero at a kill.
@@ -147,22 +183,25 @@ func (r *run) sumsSince(kill history.Moment, read *history.Op) (low, high int) {
 	return low, high
 }
 
-// lostWithMajority blames the first of some kills that hit a majority at once, if the nodes had no
-// other place for their data than their memory. No replication protects against that.
+// lostWithMajority names the first of some kills that hit a majority at once. It blames the kill
+// only if the nodes had no directories: no replication protects data in memory against that.
 func (r *run) lostWithMajority(kills []history.Moment) explanation {
-	if r.storage == InDirectories || r.failedBeforeKills() {
+	if r.failedBeforeKills() {
 		return explanation{}
 	}
 	for _, kill := range kills {
 		hit := where(r.Nodes, func(n string) bool { return slices.Contains(r.Kills(n), kill) })
 		if 2*len(hit) > len(r.Nodes) && !r.traffic().usesServices() {
-			return explanation{
-				evidence: []string{
-					fmt.Sprintf("the bench killed %s at %s", listNodes(hit), seconds(kill.Time)),
-				},
-				advice: r.restartAdvice(adviceStore),
+			e := explanation{evidence: []string{killLine(kill, hit...)}}
+			if r.storage != InDirectories {
+				e.advice = r.restartAdvice(adviceStore)
 			}
+			return e
 		}
 	}
 	return explanation{}
+}
+
+func killLine(kill history.Moment, nodes ...string) string {
+	return fmt.Sprintf("the bench killed %s at %s", listNodes(nodes), seconds(kill.Time))
 }

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/checker/sets"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/report"
+	"maelraft/maelstrom/workbench/workload/broadcast"
 	"maelraft/maelstrom/workbench/workload/kafka"
 )
 
@@ -87,5 +89,38 @@ func TestOnlyLostRaftStateIsBlamedOnMemory(t *testing.T) {
 		if strings.Contains(got, "--data-flag") != isBlamed {
 			t.Errorf("the advice for %v is %q", how, got)
 		}
+	}
+}
+
+func TestLostElementIsBlamedOnlyOnAKillSinceItWasRead(t *testing.T) {
+	for _, c := range []struct {
+		name, killed, other string
+		readAt, element     int
+		isBlamed            bool
+	}{
+		{name: "read before the kill", killed: `["n0"]`, readAt: 5, element: 7, isBlamed: true},
+		{name: "read after the kill", killed: `["n0"]`, readAt: 15, element: 7},
+		{name: "never read", killed: `["n0"]`, readAt: 5, element: 8},
+		{name: "another node", killed: `["n1"]`, readAt: 5, element: 7},
+		{name: "forgets anyway", killed: `["n0"]`, readAt: 5, element: 7, other: sets.Forgotten},
+	} {
+		r, a := runWithKill(c.killed), anomalyAt(1, 20)
+		a.Ops[0].Operation = &broadcast.Broadcast{Message: 7}
+		elements, _ := history.NewRanges(c.element)
+		r.Ops = anomalyAt(c.readAt).Ops
+		r.Ops[0].Operation = &broadcast.Read{Messages: history.Set{Elements: elements}}
+		r.result.Checked.Strict.Anomalies = []checker.Anomaly{{Name: c.other}}
+		if got := elementGoneAfterRestart(r, a).advice; (got != "") != c.isBlamed {
+			t.Errorf("%s: the advice is %q", c.name, got)
+		}
+	}
+}
+
+func TestKillAfterReceiptIsNamedButNotBlamed(t *testing.T) {
+	r, received := runWithKill(majority), &message{}
+	r.Notes[0].Time, received.Dest = 1, "n0"
+	e := r.receivedButMissing(received, "message 7")
+	if !strings.Contains(first(e.evidence), "killed n0") || e.advice != "" {
+		t.Errorf("%+v", e)
 	}
 }

@@ -103,6 +103,9 @@ func elementNotSpread(r *run, a checker.Anomaly) explanation {
 	if e := r.lostInRestart(u); e.advice != "" && !r.failedBeforeKills() {
 		return e
 	}
+	if e := elementGoneAfterRestart(r, a); e.advice != "" {
+		return e
+	}
 	carriers := t.carriers(u)
 	received := find(carriers, func(m *message) bool { return m.delivered() && u.isNeeded(m) })
 	switch {
@@ -143,7 +146,9 @@ func (r *run) lostInRestart(u update) explanation {
 func (r *run) receivedButMissing(received *message, name string) explanation {
 	node := received.Dest
 	e := explanation{evidence: lines(received, received.reply)}
-	if last(r.Kills(node)).Time > received.End {
+	isLater := func(kill history.Moment) bool { return kill.Time > received.End }
+	if kills := where(r.Kills(node), isLater); len(kills) > 0 {
+		e.evidence = slices.Insert(e.evidence, 0, killLine(kills[0], node))
 		return e
 	}
 	own := map[int]bool{}
