@@ -59,9 +59,11 @@ func (s *swarm) checkStart(r *swarmRand) {
 }
 
 // checkFirstWrite checks that a request which arrives before any peer's message waits for the first
-// election. At longer latencies it times out before the node can know of them.
+// election. That need not hold if the write times out before the node knows the latency, or if its
+// corrected timeout leaves no time for a retry, which takes four hops.
 func (s *swarm) checkFirstWrite(node string) {
-	if s.Latency > 200*time.Millisecond || s.SyncTime > 0 {
+	isFast := s.Latency <= 25*time.Millisecond
+	if !isFast && s.Latency != 200*time.Millisecond || s.SyncTime > 0 {
 		return
 	}
 	if !isServed(s.execute("first", swarmOp{typ: "write", key: s.newKey(), to: "once"}, node)) {

@@ -37,8 +37,8 @@ func TestRequestedSnapshotKeepsNoEarlierEntries(t *testing.T) {
 	}
 }
 
-// requestSnapshotAheadOfFollower makes n1 take a snapshot of 20 entries that n3 lacks. Until c.watch
-// is reset, n3 counts as responsive, although it receives nothing.
+// requestSnapshotAheadOfFollower makes n1 take a snapshot of 20 entries that n3 lacks. Until
+// c.watch is reset, n3 counts as responsive, although it receives nothing.
 func requestSnapshotAheadOfFollower(
 	t *testing.T, settings Settings, request func(*Node),
 ) (*cluster, *Node) {

@@ -121,7 +121,8 @@ func (t *TestCommand) useOwnNode() (err error) {
 	return err
 }
 
-// configureOwnNode gives this program's node the service for the workload, and a place for its data.
+// configureOwnNode gives this program's node the service for the workload, and a place for its
+// data.
 func (o *Options) configureOwnNode() {
 	if o.Workload != linKV && !o.hasNodeArg("--workload") {
 		o.NodeArgs = append([]string{"--workload", o.Workload}, o.NodeArgs...)

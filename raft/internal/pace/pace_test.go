@@ -127,20 +127,56 @@ func TestRetriesFitIntoAClientsTimeout(t *testing.T) {
 	}
 }
 
-// When a partition moves, all peers have recently been slow. The leader asks those that are not now.
+// testLeader is the pacer of n1, which leads n2 and n3.
+type testLeader struct {
+	Pacer
+	Facts
+}
+
+func newTestLeader() *testLeader {
+	voters := []Voter{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}
+	return &testLeader{New(settings), Facts{Now: time.Minute, Role: Leader, Voters: voters}}
+}
+
+// measure shows the leader many round trips to two peers in turn. Those to the first take 20 ms.
+func (l *testLeader) measure(first, second Message, secondTrip time.Duration) {
+	receive := func(m Message, trip time.Duration) {
+		l.Now += time.Millisecond
+		m.Stamp = Stamp{SentAt: 1, Echo: l.Now - trip}
+		l.Receive(l.Facts, m)
+	}
+	for range 100 {
+		receive(first, 20*time.Millisecond)
+		receive(second, secondTrip)
+	}
+}
+
+func replyOf(id ID) Message { return Message{From: id, IsReply: true} }
+
+// When a partition moves, all peers have recently been slow.
 func TestRecoveredPeerOutranksSlowPeer(t *testing.T) {
-	p := New(settings)
-	f := Facts{Now: time.Minute, Role: Leader, Voters: []Voter{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}}
-	for _, order := range [][]ID{{"n2", "n3"}, {"n3", "n2"}} { // the fast peer, and the slow one
-		for range 100 {
-			for i, from := range order {
-				f.Now += time.Millisecond
-				stamp := Stamp{SentAt: 1, Echo: f.Now - time.Duration(20+20*i)*time.Millisecond}
-				p.Receive(f, Message{From: from, IsReply: true, Stamp: stamp})
-			}
-		}
-		if p.IsSpared(f, order[0]) {
-			t.Errorf("the leader prefers the slow %s", order[1])
-		}
+	l := newTestLeader()
+	l.measure(replyOf("n2"), replyOf("n3"), 40*time.Millisecond)
+	l.measure(replyOf("n3"), replyOf("n2"), 40*time.Millisecond)
+	if l.IsSpared(l.Facts, "n3") {
+		t.Error("the leader prefers the slow n2")
+	}
+}
+
+// A slow disk shows only now and then.
+func TestLeaderRemembersASlowPeer(t *testing.T) {
+	l := newTestLeader()
+	l.measure(replyOf("n2"), replyOf("n3"), 40*time.Millisecond)
+	l.measure(replyOf("n2"), replyOf("n3"), 20*time.Millisecond)
+	if l.IsSpared(l.Facts, "n2") {
+		t.Error("the leader prefers n3, which has just been slow")
+	}
+}
+
+func TestDeafPeerOutpacesNoOther(t *testing.T) {
+	l := newTestLeader()
+	l.measure(Message{From: "n2"}, replyOf("n3"), 40*time.Millisecond)
+	if l.IsSlow("n3") {
+		t.Error("n3 is slow beside a peer that sends only requests")
 	}
 }

@@ -63,7 +63,8 @@ func TestMeasure(t *testing.T) {
 	}
 }
 
-// measure runs a scenario with both nodes and each seed, as many tests at a time as -parallel allows.
+// measure runs a scenario with both nodes and each seed, as many tests at a time as -parallel
+// allows.
 func measure(t *testing.T, s scenario, first, last uint64) result {
 	count := last - first + 1
 	r := result{s, make([]outcome, count), make([]outcome, count)}
