@@ -84,7 +84,11 @@ func (s *swarm) transmit(from, to string, text []byte, receive func(*swarmProces
 	deliver := func() { receive(s.process(to)) }
 	time.AfterFunc(delay, deliver)
 	if isOn("duplicate") && l.rand.oneIn(s.MessageOdds) {
-		time.AfterFunc(l.rand.upTo(oneOf(l.rand, 3*latency, 3*time.Second)), deliver)
+		time.AfterFunc(l.rand.upTo(oneOf(l.rand, 3*latency, 3*time.Second)), func() {
+			if isOn("duplicate") { // a late copy would extend the fault into the checks of progress
+				deliver()
+			}
+		})
 	}
 }
 

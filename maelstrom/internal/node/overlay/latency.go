@@ -41,7 +41,7 @@ type latency struct {
 	samples    []time.Duration // oldest first
 	sampledAt  time.Duration
 	pingedAt   time.Duration
-	isMeasured bool // the samples are from round trips, and not guessed
+	isMeasured bool // the samples are from round trips, or agree with one
 	value      time.Duration
 	longest    time.Duration // of the samples
 }
@@ -83,7 +83,8 @@ func (l *latency) observe(now time.Duration, m raft.Message, trip hops) {
 	case 0 < s.Echo && s.Echo <= now:
 		sample := (now - s.Echo) / time.Duration(trip.out+trip.back)
 		if !l.isMeasured || now-l.sampledAt > staleAfter && sample < l.value/refutingFactor {
-			l.samples, l.isMeasured = nil, true
+			isRefuted := func(old time.Duration) bool { return !agree(old, sample) }
+			l.samples, l.isMeasured = slices.DeleteFunc(l.samples, isRefuted), true
 		}
 		l.add(now, sample)
 	case s.SentAt > 0 && !l.isMeasured:
@@ -117,10 +118,12 @@ func (l *latency) add(now, sample time.Duration) {
 func cautiousLatency(sorted []time.Duration) time.Duration {
 	n := len(sorted)
 	quartile, median := sorted[n/4], sorted[n/2]
-	if n >= agreeingSamples && sorted[0] >= share(agreement, sorted[n-1]) {
+	if n >= agreeingSamples && agree(sorted[0], sorted[n-1]) {
 		return quartile // the delays are constant
 	}
 	forSpread := max(spreadDiscount, float64(quartile)/float64(max(median, 1)))
 	forNumber := min(1, sampleDiscount+sampleWeight*float64(n-1))
 	return share(forSpread*forNumber, quartile)
 }
+
+func agree(a, b time.Duration) bool { return min(a, b) >= share(agreement, max(a, b)) }

@@ -90,3 +90,13 @@ func TestLatencyIsGuessedUntilItIsMeasured(t *testing.T) {
 		}
 	}
 }
+
+func TestRoundTripConfirmsTheGuesses(t *testing.T) {
+	var l testLatency
+	for range agreeingSamples {
+		l.observe(2*hop, raft.Message{Stamp: raft.Stamp{SentAt: hop}}, directTrip)
+	}
+	if l.measure(1, 0, 2*hop, directTrip); l.estimate() != hop {
+		t.Errorf("the estimate is %v", l.estimate())
+	}
+}
