@@ -46,7 +46,11 @@ func (p *pacer) needsMeasuring(now time.Duration, id ID) bool {
 		return false
 	}
 	slow := p.peer(id)
-	return !slow.isUnresponsive && now-slow.echoedAt >= p.heartbeat()
+	interval := 4 * p.electionTimeout()
+	if slow.isRecovering {
+		interval = p.heartbeat()
+	}
+	return !slow.isUnresponsive && now-slow.echoedAt >= interval
 }
 
 // The lowest ranks. Any other is the time of a voter's last message.
