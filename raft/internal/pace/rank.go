@@ -47,7 +47,8 @@ func (p *pacer) needsMeasuring(now time.Duration, id ID) bool {
 	}
 	slow := p.peer(id)
 	interval := 4 * p.electionTimeout()
-	if slow.isRecovering {
+	// A peer that would stretch the timeouts must be well known by the time the quorum needs it.
+	if slow.isRecovering || slow.upperBound() > p.settings.MinElectionTimeout {
 		interval = p.heartbeat()
 	}
 	return !slow.isUnresponsive && now-slow.echoedAt >= interval
