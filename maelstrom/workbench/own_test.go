@@ -43,10 +43,13 @@ func TestOwnNode(t *testing.T) {
 			var runs []ownFigures
 			for seed := range *ownSeeds {
 				o := DefaultOptions()
-				o.Store, o.Bin, o.Seed, o.WatchLeader, o.MaelstromQuirks = t.TempDir(), os.Args[0], seed+1, watchOff, true
+				o.Bin, o.Seed, o.WatchLeader, o.MaelstromQuirks = os.Args[0], seed+1, watchOff, true
 				o.NodeCount, o.TimeLimit, o.Latency, o.LatencyDist = c.nodes, *ownSpan, c.latency, c.dist
 				o.Nemesis, o.NemesisInterval = "partition", 4
-				runs = append(runs, runOwnNode(t, o))
+				for range 3 { // the order of goroutines moves the figures by about 1 %
+					o.Store = t.TempDir()
+					runs = append(runs, runOwnNode(t, o))
+				}
 			}
 			median := func(of func(ownFigures) float64) float64 {
 				slices.SortFunc(runs, func(a, b ownFigures) int { return int(1e3 * (of(a) - of(b))) })
