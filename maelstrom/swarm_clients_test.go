@@ -52,7 +52,7 @@ func (s *swarm) deliverReply(from *swarmProcess, m jsonl.Message) {
 	if reply, ok := s.calls.LoadAndDelete(swarmCall{from, m.Dest, id}); ok {
 		reply.(chan jsonl.Object) <- m.Body
 	} else {
-		s.fail("%s has sent a reply that nobody awaits: %.200s", from.name, m.Body.Text())
+		s.fail("%s has sent a reply that no client awaits: %.200s", from.name, m.Body.Text())
 	}
 }
 
@@ -134,7 +134,8 @@ func (s *swarm) newKey() string { return fmt.Sprint("unique", s.sequence.Add(1))
 // checkLinearizability must run outside synctest, because its timeout is in real time.
 func (s *swarm) checkLinearizability() {
 	for key, ops := range s.history {
-		if result := porcupine.CheckOperationsTimeout(register, ops, time.Minute); result != porcupine.Ok {
+		result := porcupine.CheckOperationsTimeout(register, ops, time.Minute)
+		if result != porcupine.Ok {
 			s.fail("the linearizability of key %s is %s: %v", key, result, ops)
 		}
 	}

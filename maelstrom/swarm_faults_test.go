@@ -25,7 +25,8 @@ var swarmFaults = []swarmFault{
 	{name: "slow", cluster: (*swarm).slowDown},
 	{name: "kill-all", cluster: (*swarm).killAll},
 	{name: "burst", cluster: (*swarm).burst},
-	{name: "members", cluster: adminRequest("add_voter", "add_learner", "promote", "remove", "replace")},
+	{name: "members", cluster: adminRequest(
+		"add_voter", "add_learner", "promote", "remove", "replace")},
 	{name: "witness", cluster: adminRequest("add_witness")},
 	{name: "transfer", cluster: adminRequest("transfer")},
 

@@ -17,6 +17,7 @@ const swarmPipeDelay = 100 * time.Microsecond
 type swarmLink struct {
 	rand        *swarmRand
 	cuts        atomic.Int32 // the number of faults that cut it
+	extraDelay  atomicDuration
 	lastArrival atomicDuration
 }
 
@@ -35,6 +36,17 @@ func (s *swarm) setLatency(latency time.Duration) {
 	s.latency.Store(latency)
 }
 
+// delay slows down the links of one node.
+func (s *swarm) delay(node string, extra time.Duration) (heal func()) {
+	s.record("FAULT delay %s %v", node, extra)
+	for ends, l := range s.links {
+		if ends[0] == node || ends[1] == node {
+			l.extraDelay.Store(extra)
+		}
+	}
+	return func() { s.delay(node, 0) }
+}
+
 // A grudge reports whether a link is cut, as in Jepsen.
 type grudge = func(from, to string) bool
 
@@ -44,6 +56,11 @@ func isolate(node string) grudge {
 
 func separate(a, b string) grudge {
 	return func(from, to string) bool { return from == a && to == b || from == b && to == a }
+}
+
+// spare exempts the links of one node from a grudge.
+func spare(hub string, isCut grudge) grudge {
+	return func(from, to string) bool { return from != hub && to != hub && isCut(from, to) }
 }
 
 func (s *swarm) cut(isCut grudge) (heal func()) {
@@ -75,7 +92,7 @@ func (s *swarm) transmit(from, to string, text []byte, receive func(*swarmProces
 	if *swarmMessages {
 		s.record("%s -> %s %.400s", from, to, text)
 	}
-	latency := s.latency.Load() + swarmPipeDelay
+	latency := s.latency.Load() + l.extraDelay.Load() + swarmPipeDelay
 	delay := max(latency, l.lastArrival.Load()+1-s.now()) // keeps the order
 	l.lastArrival.Store(s.now() + delay)
 	if isOn("reorder") {

@@ -51,7 +51,8 @@ func (s *swarm) start(name string, fs *simfs.FS, r *swarmRand) {
 	fs.Reopen()
 	fs.Fault = p.disk.fault
 	ids, _ := json.Marshal(s.names)
-	p.enqueue("init", fmt.Appendf(nil, `{"type":"init","msg_id":1,"node_id":%q,"node_ids":%s}`, name, ids))
+	p.enqueue("init", fmt.Appendf(nil,
+		`{"type":"init","msg_id":1,"node_id":%q,"node_ids":%s}`, name, ids))
 	s.processes.Store(name, p)
 	go p.serve(signal, p.drawApp(r))
 }

@@ -51,11 +51,17 @@ func (s *swarm) checkStart(r *swarmRand) {
 	config := raft.Configuration{Voters: nodeIDs(s.names[:s.Voters])}
 	p := s.drawPartition(r, config, s.names[0])
 	defer s.cut(p.isCut)()
+	var watchers sync.WaitGroup
+	defer watchers.Wait()
+	for _, node := range p.nodes {
+		if s.Voters > 1 && config.Votes(raft.NodeID(node)) {
+			watchers.Go(func() { s.checkFirstEstimate(node) })
+		}
+	}
 	if p.name == noCut {
 		s.checkFirstWrite(oneOf(r, s.names[:s.Voters]...))
 	}
 	s.checkServes("from the start with "+p.name, config, p.nodes, startHops*p.hop)
-	s.checkMeasured(config, p.nodes)
 }
 
 // checkFirstWrite checks that a request which arrives before any peer's message waits for the first
@@ -66,18 +72,18 @@ func (s *swarm) checkFirstWrite(node string) {
 	if !isFast && s.Latency != 200*time.Millisecond || s.SyncTime > 0 {
 		return
 	}
-	if !isServed(s.execute("first", swarmOp{typ: "write", key: s.newKey(), to: "once"}, node)) {
+	if !s.serves(node, "write") {
 		s.failProgress("%s does not serve its first request", node)
 	}
 }
 
-// checkMeasured checks that the voters which serve have measured the network, through a relay too.
-func (s *swarm) checkMeasured(config raft.Configuration, nodes []string) {
-	for _, node := range nodes {
-		status := s.process(node).status()
-		if len(config.Voters) > 1 && config.Votes(status.ID) && status.MeasuredAt == 0 {
-			s.failProgress("%s has measured no round trip", node)
-		}
+// checkFirstEstimate checks that a voter measures the network, through a relay too, and that its
+// estimate starts from that evidence.
+func (s *swarm) checkFirstEstimate(node string) {
+	p := s.process(node)
+	s.eventually(node+" has measured a round trip", func() bool { return p.status().MeasuredAt > 0 })
+	if trip := p.status().RoundTrip.Mean; !s.hasFailed() && trip < s.Latency {
+		s.failProgress("%s estimates a round trip at %v, which is less than one hop", node, trip)
 	}
 }
 
@@ -132,12 +138,11 @@ func (s *swarm) drawPartition(
 	r *swarmRand, config raft.Configuration, leader string,
 ) lastingPartition {
 	others := slices.DeleteFunc(slices.Clone(s.names), func(n string) bool { return n == leader })
-	followers := slices.DeleteFunc(slices.Clone(others), func(n string) bool { return isProxy(config, n) })
+	followers := slices.DeleteFunc(slices.Clone(others), func(n string) bool {
+		return isProxy(config, n)
+	})
 	isFollower := func(id raft.NodeID) bool { return slices.Contains(followers, id.Name()) }
 	node, hub := oneOf(r, others...), oneOf(r, append(followers, leader)...)
-	spare := func(hub string, isCut grudge) grudge {
-		return func(from, to string) bool { return from != hub && to != hub && isCut(from, to) }
-	}
 	direct := func(name string, isCut grudge, nodes []string) lastingPartition {
 		return lastingPartition{name, isCut, nodes, s.hop()}
 	}
@@ -173,7 +178,7 @@ func isProxy(config raft.Configuration, name string) bool {
 // settle waits until the members follow one leader, have its log, and have timeouts that fit the
 // latency. It returns their configuration.
 func (s *swarm) settle() (config raft.Configuration) {
-	s.eventually("the members have one leader, its log, and timeouts that fit the latency", func() bool {
+	s.eventually("the members have one leader, its log, and fitting timeouts", func() bool {
 		leader := s.leader().status()
 		config = leader.Configuration
 		members := config.Members()
@@ -198,7 +203,9 @@ func (s *swarm) eventually(condition string, holds func() bool) {
 }
 
 // checkServes checks that each of the nodes begins to serve reads and writes within limit.
-func (s *swarm) checkServes(when string, config raft.Configuration, nodes []string, limit time.Duration) {
+func (s *swarm) checkServes(
+	when string, config raft.Configuration, nodes []string, limit time.Duration,
+) {
 	s.record("CHECK that %v serve %s within %v", nodes, when, limit)
 	var probes sync.WaitGroup
 	for _, node := range nodes {
@@ -226,8 +233,7 @@ func (s *swarm) checkServes(when string, config raft.Configuration, nodes []stri
 func (s *swarm) timeToServe(node, typ string, limit time.Duration) (took time.Duration) {
 	start := s.now()
 	for served := 0; served < servedInARow && took <= limit; time.Sleep(s.hop()) {
-		reply := s.execute("probe", swarmOp{typ: typ, key: s.newKey(), to: "once"}, node)
-		if served++; !isServed(reply) {
+		if served++; !s.serves(node, typ) {
 			served = 0
 		}
 		if served <= 1 {
@@ -235,6 +241,11 @@ func (s *swarm) timeToServe(node, typ string, limit time.Duration) (took time.Du
 		}
 	}
 	return took
+}
+
+// serves sends one request for a new key.
+func (s *swarm) serves(node, typ string) bool {
+	return isServed(s.execute("probe", swarmOp{typ: typ, key: s.newKey(), to: "once"}, node))
 }
 
 func (s *swarm) failProgress(format string, args ...any) {
