@@ -19,7 +19,8 @@ const (
 // setRoundTrip replaces a node's estimate, as a message from a leader would.
 func (c *cluster) setRoundTrip(id NodeID, mean, deviation time.Duration) {
 	stamp := pace.Stamp{SentAt: c.now, RoundTrip: pace.RoundTrip{Mean: mean, Deviation: deviation}}
-	c.nodes[id].r.pacing.Receive(pace.Facts{Now: c.now}, pace.Message{Stamp: stamp, IsFromLeader: true})
+	fromLeader := pace.Message{Stamp: stamp, IsFromLeader: true}
+	c.nodes[id].r.pacing.Receive(pace.Facts{Now: c.now}, fromLeader)
 }
 
 // reorder shows a node enough overtaken messages to conclude that the network reorders.

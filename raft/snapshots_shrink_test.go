@@ -87,7 +87,8 @@ func TestCompactionKeepsNothingAcrossAPartition(t *testing.T) {
 }
 
 func TestCompactionKeepsNothingForAFollowerBeyondTheTail(t *testing.T) {
-	_, leader := requestSnapshotAheadOfFollower(t, Settings{TrailingBytes: 500}, (*Node).RequestCompaction)
+	settings := Settings{TrailingBytes: 500}
+	_, leader := requestSnapshotAheadOfFollower(t, settings, (*Node).RequestCompaction)
 	if s := leader.Status(); s.Base != s.Last {
 		t.Errorf("the log has the entries after %d, up to %d", s.Base, s.Last)
 	}

@@ -5,10 +5,12 @@ import (
 	"math/rand/v2"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"maelraft/maelstrom/service"
 	"maelraft/scripts/short"
 )
 
@@ -170,6 +172,29 @@ func TestFirstRequestsOnASlowNetwork(t *testing.T) {
 			if got := c.await(write, 5*time.Second); got != "write_ok" {
 				t.Errorf("%s: got %s", three[i], got)
 			}
+		}
+	})
+}
+
+// The first requests on a slow network are retried. A service must not notice that.
+func TestRetriedRequestIsDecodedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var calls atomic.Int32
+		s := queueService()
+		s.Decode = func(r service.Request) (queueCommand, error) {
+			calls.Add(1)
+			return queueCommand{r.Type, r.Field("item")}, nil
+		}
+		c := newCluster(t, 500*time.Millisecond, three...)
+		c.run = runner(s)
+		c.launch(Options{Seed: 1})
+		for _, request := range []pending{c.start("n1", "push", `"item":1`), c.start("n2", "list", "")} {
+			if got := c.await(request, 5*time.Second); !strings.Contains(got, "_ok") {
+				t.Errorf("got %s", got)
+			}
+		}
+		if got := calls.Load(); got != 2 {
+			t.Errorf("Decode was called %d times for two requests", got)
 		}
 	})
 }

@@ -42,7 +42,24 @@ func TestProxyWithStaleRoundTrip(t *testing.T) {
 		stale := o.wantThrough("n2", "write_ok", "write", `"key":1,"value":1`)
 		renewed := o.wantThrough("n2", "write_ok", "write", `"key":1,"value":2`)
 		if renewed.Timeout < stale.Timeout*5/4 {
-			t.Errorf("a member gets %d µs after a fast answer, and %d µs before", renewed.Timeout, stale.Timeout)
+			t.Errorf("a member gets %d µs after a fast answer, and %d µs before",
+				renewed.Timeout, stale.Timeout)
+		}
+	})
+}
+
+// Two of the members may be unreachable.
+func TestProxyOnSlowNetworkMakesThreeAttempts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := startProxyWith(t, Options{ClientTimeout: 1000, Prompt: true})
+		for range 2 {
+			o.heartbeat(200 * time.Millisecond)
+		}
+		o.start("n3", "write", `"key":1,"value":1`)
+		for i := range 3 {
+			if _, ok := o.next(); !ok {
+				t.Fatalf("the proxy has made %d attempts", i)
+			}
 		}
 	})
 }

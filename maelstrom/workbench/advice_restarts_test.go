@@ -113,7 +113,8 @@ func TestRestartIsNotBlamedForOtherMistakes(t *testing.T) {
 			})
 		},
 	} {
-		if got := adviceAfterKills(t, workload, node, Options{Seed: 2}); strings.Contains(got, "restart") {
+		got := adviceAfterKills(t, workload, node, Options{Seed: 2})
+		if strings.Contains(got, "restart") {
 			t.Errorf("%s: %q", workload, got)
 		}
 	}

@@ -152,7 +152,9 @@ func findChallenges(name string) ([]challenge, error) {
 // ofChallenge returns the caller of a test that belongs to a challenge or to a stage of the
 // course. o has the user's flags, which given lists, and defaults are the options of the test
 // without them.
-func (o Options) ofChallenge(name string, given []string, defaults Options, header ...string) caller {
+func (o Options) ofChallenge(
+	name string, given []string, defaults Options, header ...string,
+) caller {
 	words := []string{"maelraft", "test", "--challenge", name}
 	return caller{
 		repeat: &baseCommand{

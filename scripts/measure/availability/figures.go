@@ -15,7 +15,9 @@ type figure struct {
 }
 
 var (
-	missed   = figure{"missed, %", 2, ratio(func(o outcome) (int, int) { return 100 * o.missed, o.due })}
+	missed = figure{"missed, %", 2, ratio(func(o outcome) (int, int) {
+		return 100 * o.missed, o.due
+	})}
 	messages = figure{"messages", 1, ratio(func(o outcome) (int, int) { return o.messages, o.served })}
 
 	readMedian       = figure{"read, median, ms", 0, quantile(reads, 0.5)}

@@ -54,7 +54,8 @@ func TestMeasure(t *testing.T) {
 	if len(results) == 0 {
 		t.Fatalf("-rows %q matches no scenario; %s has their names", *filter, page)
 	}
-	section := fmt.Sprintf("%s, with the seeds %d to %d.\n%s", provenance, first, last, tables(results))
+	section := fmt.Sprintf("%s, with the seeds %d to %d.\n%s",
+		provenance, first, last, tables(results))
 	fmt.Print("\n", section, "\n")
 	if *filter == "" {
 		if err := pages.Rewrite(page, heading, section); err != nil {

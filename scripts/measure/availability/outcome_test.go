@@ -74,7 +74,8 @@ func TestDueNeedsAMajorityForTheWholeTimeout(t *testing.T) {
 
 func TestGapCountsOnlyTimeWithAMajority(t *testing.T) {
 	ops := []*history.Op{
-		write.op("n2", 4480, history.OK), read.op("n2", 9080, history.OK), write.op("n2", 9280, history.OK),
+		write.op("n2", 4480, history.OK), read.op("n2", 9080, history.OK),
+		write.op("n2", 9280, history.OK),
 	}
 	for _, c := range []struct {
 		down     []string
@@ -93,7 +94,8 @@ func TestGapCountsOnlyTimeWithAMajority(t *testing.T) {
 }
 
 func TestFailoverEndsWithAWriteSentAfterTheStrike(t *testing.T) {
-	s, cuts := scenario{script: slowFailover}.withDefaults(), newTimeline(three, slowFailover.phases(three))
+	s := scenario{script: slowFailover}.withDefaults()
+	cuts := newTimeline(three, slowFailover.phases(three))
 	ops := []*history.Op{
 		write.op("n1", 4990, history.OK),
 		write.op(leader, 5100, history.Info), write.op(follower, 5100, history.Info), // not due

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"maelraft/raft"
+	"maelraft/raft/core"
 )
 
 const (
@@ -219,22 +220,47 @@ func TestOneWayLink(t *testing.T) {
 func TestLinkTimeout(t *testing.T) {
 	const ms = time.Millisecond
 	rtt := raft.RoundTrip{Mean: 20 * ms}
+	measured := func(heartbeat, election time.Duration) raft.Status {
+		return raft.Status{Heartbeat: heartbeat, ElectionTimeout: election, RoundTrip: rtt, MeasuredAt: 1}
+	}
 	for _, c := range []struct {
 		s       raft.Status
 		guessed time.Duration
 		want    time.Duration
 	}{
-		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt, MeasuredAt: 1}, 100 * ms, 120 * ms},
-		{raft.Status{Heartbeat: 10 * ms, ElectionTimeout: 2000 * ms, RoundTrip: rtt, MeasuredAt: 1}, 0, 1000 * ms},
-		{raft.Status{Heartbeat: 100 * ms, ElectionTimeout: 300 * ms, RoundTrip: rtt, MeasuredAt: 1}, 0, 300 * ms},
+		{measured(40*ms, 240*ms), 100 * ms, 120 * ms},
+		{measured(10*ms, 2000*ms), 0, 1000 * ms},
+		{measured(100*ms, 300*ms), 0, 300 * ms},
 		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 0, 500 * ms},
 		{raft.Status{Heartbeat: 400 * ms, ElectionTimeout: 2400 * ms, RoundTrip: rtt}, 0, 1200 * ms},
 		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 10 * ms, 140 * ms},
 		{raft.Status{Heartbeat: 40 * ms, ElectionTimeout: 240 * ms, RoundTrip: rtt}, 200 * ms, 520 * ms},
-		{raft.Status{Heartbeat: 6 * ms, ElectionTimeout: 40 * ms, RoundTrip: rtt, MeasuredAt: 1}, 0, 23 * ms},
+		{measured(6*ms, 40*ms), 0, 23 * ms},
 	} {
 		if got := linkTimeout(c.s, c.guessed); got != c.want {
 			t.Errorf("%+v, guessed %v: %v, want %v", c.s, c.guessed, got, c.want)
+		}
+	}
+}
+
+// Through a relay, a follower's acknowledgement reaches a proposer no sooner than the leader's
+// announcement of the commit. The leader makes none where the network reorders.
+func TestAcknowledgementTakesNoDetour(t *testing.T) {
+	for _, test := range []struct {
+		body     any
+		reorders bool
+		through  string
+	}{
+		{core.AppendReply{}, false, ""},
+		{core.AppendReply{}, true, "n3"},
+		{raft.ReadReply{}, false, "n3"},
+	} {
+		l := newTestLink(t)
+		l.heard(l.now, "n3", "n3")
+		m := raft.Message{Message: core.Message{From: "n1", To: "n2", Body: test.body}}
+		status := raft.Status{Leader: "n3", Reorders: test.reorders}
+		if r := new(Node).routeOf(m, nil, &status, l.link, l.now, timeout); r.through != test.through {
+			t.Errorf("%#v has the route %+v", test, r)
 		}
 	}
 }
