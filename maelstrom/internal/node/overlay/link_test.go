@@ -264,3 +264,17 @@ func TestAcknowledgementTakesNoDetour(t *testing.T) {
 		}
 	}
 }
+
+// The first round trip through a relay lengthens the timeout. If the node then reported the direct
+// link as working, the peer would send its next messages there.
+func TestLongerTimeoutRevivesNoLink(t *testing.T) {
+	l := newTestLink(t)
+	l.hears("", "n1")
+	l.silence(2 * timeout)
+	l.hears("n3", "n3")
+	if r := l.route(l.now, 4*timeout); r.heardVia != "n3" {
+		t.Errorf("n1 reports that it hears n2 through %q", r.heardVia)
+	}
+	l.hears("", "n1")
+	l.sends(directRoute)
+}
