@@ -22,9 +22,9 @@ const (
 	trials = 6
 )
 
-// usually fails the seed if a condition holds in none of several trials, each in a settled cluster.
+// tryFor fails the seed if a condition holds in none of several trials, each in a settled cluster.
 // A trial gets the leader, and one of the other voters.
-func (s *swarm) usually(r *swarmRand, condition string, holds func(leader, follower string) bool) {
+func (s *swarm) tryFor(r *swarmRand, condition string, holds func(leader, follower string) bool) {
 	for range trials {
 		config, leader := s.settle(), s.leader().name
 		if s.hasFailed() || holds(leader, oneOf(r, s.votersExcept(config, leader)...)) {
@@ -62,7 +62,7 @@ func (s *swarm) checkGuesses(r *swarmRand) {
 // checkLeaderFindsDetour leaves the leader one link. On a fast network an election may be quicker
 // than the search for a relay.
 func (s *swarm) checkLeaderFindsDetour(r *swarmRand) {
-	s.usually(r, "a leader with a relay to its quorum stays", func(leader, relay string) bool {
+	s.tryFor(r, "a leader with a relay to its quorum stays", func(leader, relay string) bool {
 		before := s.process(leader).status()
 		defer s.cut(spare(relay, func(_, _ string) bool { return true }))()
 		time.Sleep(partitionHops * s.hop())
@@ -78,7 +78,7 @@ func (s *swarm) checkLoneProposer(r *swarmRand) {
 	s.eventually("the leader has noticed that messages arrive in order", func() bool {
 		return !s.leader().status().Reorders
 	})
-	s.usually(r, "a node linked only to the leader writes at once", func(leader, node string) bool {
+	s.tryFor(r, "a node linked only to the leader writes at once", func(leader, node string) bool {
 		defer s.cut(spare(leader, isolate(node)))()
 		time.Sleep(r.upTo(s.hop()))
 		limit := s.now() + writeHops*(s.SyncTime+swarmPipeDelay)
@@ -88,7 +88,7 @@ func (s *swarm) checkLoneProposer(r *swarmRand) {
 
 // checkSlowFailover isolates the leader, so that the quorum suddenly needs a slow follower.
 func (s *swarm) checkSlowFailover(r *swarmRand) {
-	s.usually(r, "a failover with a slow follower takes one election", func(leader, slow string) bool {
+	s.tryFor(r, "a failover with a slow follower takes one election", func(leader, slow string) bool {
 		defer s.delay(slow, slowDelay)()
 		time.Sleep(5*slowDelay + r.upTo(5*slowDelay))
 		defer s.cut(isolate(leader))()

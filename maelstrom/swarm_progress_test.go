@@ -62,6 +62,7 @@ func (s *swarm) checkStart(r *swarmRand) {
 		s.checkFirstWrite(oneOf(r, s.names[:s.Voters]...))
 	}
 	s.checkServes("from the start with "+p.name, config, p.nodes, startHops*p.hop)
+	s.checkMeasured(config, p.nodes)
 }
 
 // checkFirstWrite checks that a request which arrives before any peer's message waits for the first
@@ -77,8 +78,17 @@ func (s *swarm) checkFirstWrite(node string) {
 	}
 }
 
-// checkFirstEstimate checks that a voter measures the network, through a relay too, and that its
-// estimate starts from that evidence.
+// checkMeasured checks that the voters which serve have measured the network, through a relay too.
+func (s *swarm) checkMeasured(config raft.Configuration, nodes []string) {
+	for _, node := range nodes {
+		status := s.process(node).status()
+		if len(config.Voters) > 1 && config.Votes(status.ID) && status.MeasuredAt == 0 {
+			s.failProgress("%s has measured no round trip", node)
+		}
+	}
+}
+
+// checkFirstEstimate checks that a voter's estimate starts from its first round trip.
 func (s *swarm) checkFirstEstimate(node string) {
 	p := s.process(node)
 	s.eventually(node+" has measured a round trip", func() bool { return p.status().MeasuredAt > 0 })
