@@ -109,8 +109,8 @@ func (c *Cluster) awaitInit(ctx context.Context, id string, client *network.Clie
 	c.Net.CloseClient(client)
 	c.Net.AdmitPeers(id)
 	if kind, _ := protocol.AsString(r.Fields["type"]); kind != initOK {
-		return fmt.Errorf(`node %s answered init with %s instead of "init_ok". %s`,
-			id, protocol.Excerpt(r.Line), tailText(p.log.tail()))
+		return fmt.Errorf(`node %s answered init with %s instead of "init_ok".`+"\n%s",
+			id, protocol.Excerpt(r.Line), quoteText(p.log.quote()))
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ func (c *Cluster) diagnoseInit(p *process, client *network.Client, limit time.Du
 	if spent := p.processor(); spent >= limit/10 {
 		text += fmt.Sprintf(". It has used %.1f s of CPU time", spent.Seconds())
 	}
-	return timeoutError(text + ".\n" + tailText(p.log.tail()))
+	return timeoutError(text + ".\n" + quoteText(p.log.quote()))
 }
 
 // lostInitReply returns the error for a violation that, by Maelstrom's rules, has cost a node its

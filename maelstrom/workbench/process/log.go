@@ -27,7 +27,7 @@ type errorLog struct {
 	abandoned atomic.Bool
 
 	mu   sync.Mutex
-	last []string // lines
+	last stderr.Tail
 }
 
 // openLog opens a node's log for appending, so that it spans restarts.
@@ -71,15 +71,19 @@ func (l *errorLog) add(line []byte) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.last) == stderr.TailLines {
-		l.last = append(l.last[:0], l.last[1:]...)
-	}
-	l.last = append(l.last, stderr.Show(line))
+	l.last.Add(line)
 }
 
 // tail returns the last lines.
 func (l *errorLog) tail() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return append([]string(nil), l.last...)
+	return l.last.Lines()
+}
+
+// quote returns the lines that an error shows.
+func (l *errorLog) quote() []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.last.Quote()
 }

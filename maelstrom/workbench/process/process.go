@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/base/diagnose"
+	"maelraft/maelstrom/workbench/internal/stderr"
 	"maelraft/maelstrom/workbench/protocol"
 )
 
@@ -35,19 +36,24 @@ type CrashError struct {
 	Last string
 	// Tail holds its last stderr lines.
 	Tail []string
+
+	quote []string // of stderr; it may start before Tail
 }
 
-// Error returns the node, its exit status, its last message and the end of its stderr.
+// Error returns the node, its exit status, its last message, and its stderr: from the last
+// exception on, or else the end.
 func (e *CrashError) Error() string {
-	return fmt.Sprintf("node %s ended (%s) while the test was running; a node must stay up until it is killed.\n"+
-		"The last message sent to it: %s\n%s", e.Node, e.Status, cmp.Or(e.Last, "none"), tailText(e.Tail))
+	quote := e.quote
+	if quote == nil {
+		quote = stderr.QuoteLines(e.Tail)
+	}
+	return fmt.Sprintf("node %s ended (%s) while the test was running; a node must stay up until "+
+		"it is killed.\nThe last message sent to it: %s\n%s",
+		e.Node, e.Status, cmp.Or(e.Last, "none"), quoteText(quote))
 }
 
-func tailText(lines []string) string {
-	if len(lines) == 0 {
-		return "It wrote nothing to stderr"
-	}
-	return "Its last stderr lines:\n  " + strings.Join(lines, "\n  ")
+func quoteText(lines []string) string {
+	return cmp.Or(strings.Join(lines, "\n"), "It wrote nothing to stderr")
 }
 
 // Running is a started node: its three streams and functions to control it. It is either an
@@ -207,13 +213,13 @@ func (p *process) watch(fail func(error)) {
 		return
 	case <-p.exited:
 	case e.Tail = <-p.stdinClosed:
-		e.Status = statusStdinClosed
+		e.Status, e.quote = statusStdinClosed, p.log.quote()
 	}
 	if waitBriefly(p.exited) { // an exit closes stdin too
 		if !waitBriefly(p.log.done) { // a child such as tee may be passing on the last lines
 			p.kill()
 		}
-		e.Status, e.Tail = p.status, p.log.tail()
+		e.Status, e.Tail, e.quote = p.status, p.log.tail(), p.log.quote()
 	}
 	if p.ctx.Err() == nil {
 		if last := p.last.Load(); last != nil {

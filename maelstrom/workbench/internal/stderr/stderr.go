@@ -1,4 +1,4 @@
-// Package stderr says how the bench stores a node's stderr and quotes its end, on the wall clock
+// Package stderr says how the bench stores a node's stderr and quotes it, on the wall clock
 // and in virtual time.
 package stderr
 

@@ -27,14 +27,14 @@ type NodeError struct {
 	Node    string
 	// Text completes a sentence whose subject is the node.
 	Text string
-	// Stderr has the node's last lines, if they may explain the problem.
+	// Stderr quotes the node's stderr, if that may explain the problem.
 	Stderr []string
 }
 
 func (e *NodeError) Error() string {
 	text := "node " + e.Node + " " + e.Text
 	if len(e.Stderr) > 0 {
-		text += "\nIts last lines on stderr:\n  " + strings.Join(e.Stderr, "\n  ")
+		text += "\n" + strings.Join(e.Stderr, "\n")
 	}
 	return text
 }

@@ -94,14 +94,6 @@ func TestCheckDeterminism(t *testing.T) {
 	}
 }
 
-func TestLastLinesKeepAStackTrace(t *testing.T) {
-	trace := "TypeError: x\n" + strings.Repeat("\tat f\n", 29) + "\nNode.js"
-	got := strings.Join(lastLines([]byte("earlier\n"+trace+"\n")), "\n")
-	if want := strings.ReplaceAll(trace, "\t", "    "); got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
-	}
-}
-
 func TestExcerptsShowLateDifference(t *testing.T) {
 	start := strings.Repeat("x", 5000)
 	a, b := excerpts([]byte(start+"one"), []byte(start+"other"))

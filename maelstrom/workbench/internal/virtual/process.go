@@ -19,8 +19,6 @@ const (
 	// maxTurnLines and maxTurnBytes limit the output of one turn.
 	maxTurnLines = 10_000
 	maxTurnBytes = 16 << 20
-	// tailBytes limits the stderr that an error quotes.
-	tailBytes = 16 << 10
 	// exitGrace is how long a process that is ending may take to close its stderr.
 	exitGrace = time.Second
 )
@@ -38,7 +36,7 @@ type process struct {
 	lines int64 // that it has printed
 
 	drained chan struct{} // closed at the end of stderr
-	tail    []byte        // of stderr; valid after drained
+	tail    stderr.Tail   // valid after drained
 	status  string        // set by stop
 }
 
@@ -74,9 +72,9 @@ func (p *process) drain(whole io.Writer) {
 		if whole != nil {
 			_, _ = whole.Write(buffer[:n]) // the writer's owner learns of its errors
 		}
-		p.tail = append(p.tail, buffer[:n]...)
-		p.tail = p.tail[max(len(p.tail)-tailBytes, 0):]
+		_, _ = p.tail.Write(buffer[:n])
 		if err != nil {
+			p.tail.Flush()
 			return
 		}
 	}
@@ -185,7 +183,7 @@ func (p *process) explain(cause error, input, unfinished []byte) error {
 		e = nodeError(Exited, p.node, "exited (%s) after the input %s", p.status, quoted)
 	}
 	p.stop()
-	e.Stderr = lastLines(p.tail)
+	e.Stderr = p.tail.Quote()
 	return e
 }
 
@@ -196,12 +194,4 @@ func (p *process) silence(unfinished []byte) diagnose.Silence {
 		s.Sent, s.Unread = p.sent, int64(proc.Unread(p.Stdin))
 	}
 	return s
-}
-
-// lastLines returns the end of stderr, safe to print on a terminal.
-func lastLines(text []byte) (lines []string) {
-	for line := range bytes.Lines(bytes.TrimRight(text, "\r\n")) {
-		lines = append(lines, stderr.Show(bytes.TrimRight(line, "\r\n")))
-	}
-	return lines[max(len(lines)-stderr.TailLines, 0):]
 }

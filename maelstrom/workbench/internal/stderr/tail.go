@@ -1,0 +1,138 @@
+package stderr
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/internal/base/printable"
+)
+
+const (
+	// maxLine is how many bytes of a line a Tail keeps.
+	maxLine = 4 << 10
+	// endLines is how many of the last lines follow the start of a long trace.
+	endLines = 4
+)
+
+// The headings of a quotation.
+const (
+	lastException  = "Its last exception"
+	firstException = "Its first exception"
+	fromException  = "Its stderr from the last exception on:"
+	lastLines      = "Its last stderr lines:"
+)
+
+// Tail keeps what is worth quoting of a process's stderr: the last lines, and the first and the
+// last exception. It reads all lines as they come, because a Go program that crashes may print
+// thousands after the cause. The zero value is ready to use.
+type Tail struct {
+	lines       []string
+	first, last *exception
+	exceptions  int
+	unfinished  []byte
+}
+
+// Add reads a line, which has no newline.
+func (t *Tail) Add(text []byte) {
+	line := strings.TrimSuffix(string(text[:min(len(text), maxLine)]), "\r")
+	if len(t.lines) == TailLines {
+		t.lines = slices.Delete(t.lines, 0, 1)
+	}
+	t.lines = append(t.lines, line)
+	if startsException(line, t.last) {
+		t.last = &exception{}
+		if t.exceptions++; t.first == nil {
+			t.first = t.last
+		}
+	}
+	if t.last != nil {
+		t.last.add(line)
+	}
+}
+
+// Write reads any part of stderr. It never fails.
+func (t *Tail) Write(text []byte) (int, error) {
+	for part := range bytes.Lines(text) {
+		part, ends := bytes.CutSuffix(part, []byte("\n"))
+		t.unfinished = append(t.unfinished, part[:min(len(part), maxLine-len(t.unfinished))]...)
+		if ends {
+			t.Add(t.unfinished)
+			t.unfinished = t.unfinished[:0]
+		}
+	}
+	return len(text), nil
+}
+
+// Flush reads a last line that Write has got without a newline.
+func (t *Tail) Flush() {
+	if len(t.unfinished) > 0 {
+		t.Add(t.unfinished)
+		t.unfinished = nil
+	}
+}
+
+// Lines returns the last lines, safe to print.
+func (t *Tail) Lines() []string { return showAll("", t.lines) }
+
+// Exceptions returns the first exception in one line, or "", and the number of all.
+func (t *Tail) Exceptions() (first string, count int) {
+	if t.first == nil {
+		return "", 0
+	}
+	return t.first.String(), t.exceptions
+}
+
+// Quote returns the lines that an error shows of a node's stderr, or nil if that is empty. They
+// start with the last exception if there is one, and end with the last line.
+func (t *Tail) Quote() []string {
+	e := t.last
+	if e == nil {
+		return QuoteLines(t.Lines())
+	}
+	heading := lastException
+	if e.hasEnded() { // it may have been caught
+		heading += fmt.Sprintf(" (%d lines before the end)", e.gap)
+	}
+	all := []string{heading + ": " + e.String()}
+	if t.first.String() != e.String() { // one thread's panic often causes another's
+		all = append(all, firstException+": "+t.first.String())
+	}
+	all = slices.Concat(all, []string{fromException}, showAll("  ", e.lines))
+	rest := e.length - len(e.lines)
+	if rest > endLines {
+		all = append(all, "  ("+printable.Count(rest-endLines, "line", "lines")+" left out)")
+	}
+	return append(all, showAll("  ", t.lines[len(t.lines)-min(rest, endLines):])...)
+}
+
+// QuoteLines returns the quotation of last lines that are safe to print, or nil if there are none.
+func QuoteLines(lines []string) []string {
+	if len(lines) == 0 {
+		return nil
+	}
+	all := []string{lastLines}
+	for _, line := range lines {
+		all = append(all, "  "+line)
+	}
+	return all
+}
+
+// Gist returns the most telling line of a text that ends with a quotation: the exception that has
+// ended the process, or else the last line.
+func Gist(lines []string) (gist string) {
+	for _, gist = range lines {
+		if e, found := strings.CutPrefix(gist, lastException+": "); found {
+			return e
+		}
+	}
+	return strings.TrimSpace(gist)
+}
+
+func showAll(indent string, lines []string) (all []string) {
+	for _, line := range lines {
+		all = append(all, indent+Show([]byte(line)))
+	}
+	return all
+}
