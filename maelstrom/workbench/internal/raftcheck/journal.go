@@ -171,10 +171,9 @@ func (j *journal) decode(l network.JournalRecord) *message {
 		j.explain(src, dest, l.Body)
 	}
 	if !decoded.Native && decoded.Kind != raftmsg.AppendEntries {
-		text := strings.ToLower(l.Body)
-		j.mentionsCommits = j.mentionsCommits || strings.Contains(text, "commit")
+		j.mentionsCommits = j.mentionsCommits || j.reader.MentionsCommit(l.Body)
 	}
-	if !j.mentionsSnapshots && raftmsg.MayHideSnapshot(decoded.Kind, l.Body) {
+	if !j.mentionsSnapshots && j.reader.MayHideSnapshot(decoded.Kind, l.Body) {
 		j.mentionsSnapshots = !j.reader.IsUnrelated([]byte(l.Body))
 	}
 	j.suspectEntries(&decoded)

@@ -91,3 +91,12 @@ func TestSnapshots(t *testing.T) {
 		})
 	}
 }
+
+func TestForwardedRequestSwitchesNoRuleOff(t *testing.T) {
+	s := started()
+	s.deliver(s.request("n2", "n1", body{"type": "read", "key": 0, "snapshot": false}))
+	s.accept(s.offer("n1", "n3", 1, position{1, 1}, 1)) // n3 has never received that entry
+	if r := s.check(t); r.HidesSnapshots || strings.Join(broken(r), " ") != "log-matching" {
+		t.Errorf("got %+v", r)
+	}
+}

@@ -61,7 +61,8 @@ func (n *Names) isChange(name string, f field, value gjson.Result) bool {
 
 // hasChange reports whether a command is an object that changes the members.
 func (n *Names) hasChange(command gjson.Result) bool {
-	if !command.IsObject() || command.Get("key").Exists() {
+	isOperation := command.Get("key").Exists() || n.clientPartOf(command) == clientRequest
+	if !command.IsObject() || isOperation {
 		return false
 	}
 	for name, value := range command.ForEach {
@@ -147,10 +148,14 @@ func (n *Names) purposeOf(v gjson.Result, nodes []string) Purpose {
 
 func (c *clues) addValue(v gjson.Result, depth int) {
 	switch {
+	case c.given.clientPartOf(gjson.Parse(v.Str)) != clientNone:
+		c.addValue(gjson.Parse(v.Str), depth)
 	case v.Type == gjson.String:
 		c.addText(v.Str)
 	case v.Type != gjson.JSON:
 		c.hasContent, c.hasNumber = true, c.hasNumber || v.Type == gjson.Number
+	case c.given.clientPartOf(v) != clientNone && v.Get("type").Str != "error":
+		c.says[ForClient] = true // an error may also answer a change of members
 	case depth < maxDepth:
 		for name, member := range v.ForEach {
 			f := c.given.entryField(name.Str)

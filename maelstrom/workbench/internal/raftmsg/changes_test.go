@@ -16,6 +16,7 @@ func TestEntriesThatChangeTheMembers(t *testing.T) {
 		`{"term":1,"config":null}`:                          {purpose: ForNothing},
 		`{"term":1,"op":{"type":"noop","by":"n1"}}`:         {purpose: ForNothing},
 		`{"term":1,"op":{"key":1,"value":{"members":[1]}}}`: {purpose: ForClient},
+		`{"term":1,"op":{"type":"read","members":[1]}}`:     {purpose: ForClient},
 		`{"term":1,"op":"AAECAw=="}`:                        {purpose: ForUnknown},
 		`{"term":1,"op":{"type":"join","id":3}}`:            {purpose: ForMembers},
 		`{"term":1,"drop":"n2"}`:                            {purpose: ForMembers},

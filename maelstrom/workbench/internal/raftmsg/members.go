@@ -72,11 +72,12 @@ func (ms *members) collect(object gjson.Result, depth int) {
 
 // addMembers adds the members of one object, and returns those that may have members themselves.
 func (ms *members) addMembers(object gjson.Result) (nested []wrapper) {
-	if len(ms.given.fields) > 0 {
+	part := ms.given.clientPartOf(object)
+	if len(ms.given.fields) > 0 && part != clientRequest {
 		object.ForEach(ms.addGiven)
 	}
 	object.ForEach(func(name, value gjson.Result) bool {
-		if _, isGiven := ms.given.fields[name.Str]; isGiven {
+		if _, isGiven := ms.given.fields[name.Str]; isGiven || part.isClientData(name.Str) {
 			return true
 		}
 		f := fieldOf(name.Str)

@@ -19,6 +19,9 @@ var (
 	snapshotHeads = strings.Fields("snapshot snap meta metadata snapshotmeta")
 )
 
+// snapshotWords suggest a snapshot in a message that is not recognized.
+var snapshotWords = []string{"snap", "checkpoint", "install", "included"}
+
 // locateSnapshot supplies the last entry of a snapshot whose fields do not have Figure 13's names.
 func (p *parsed) locateSnapshot(body gjson.Result) {
 	if p.has(fieldLastIndex) || hintOf(p.names) != (hint{request: InstallSnapshot}) {
@@ -72,9 +75,12 @@ func (m *Message) IsChunk(body []byte) bool {
 }
 
 // hasTermAndState reports whether a message has a term, and a member that may be a state machine.
-func hasTermAndState(body gjson.Result) (hasState bool) {
+func (n *Names) hasTermAndState(body gjson.Result) (hasState bool) {
 	hasTerm := false
 	body.ForEach(func(name, value gjson.Result) bool {
+		if inner, _ := embedded(value); n.isForClient(inner) {
+			return true
+		}
 		f := fieldOf(name.Str)
 		hasTerm = hasTerm || f == fieldTerm
 		hasState = hasState || value.IsObject() || strings.EqualFold(name.Str, "data") ||
@@ -86,14 +92,16 @@ func hasTermAndState(body gjson.Result) (hasState bool) {
 
 // MayHideSnapshot reports whether a message may carry a snapshot, although it was read as another
 // kind. kind is 0 for a message that was not recognized.
-func MayHideSnapshot(kind Kind, body string) (mayHide bool) {
+func (r *Reader) MayHideSnapshot(kind Kind, body string) (mayHide bool) {
 	switch kind {
 	case 0:
-		text := strings.ToLower(body)
-		mentions := func(word string) bool { return strings.Contains(text, word) }
-		words := []string{"snap", "checkpoint", "install", "included"}
-		return slices.ContainsFunc(words, mentions) ||
-			!mentions(`"key"`) && hasTermAndState(gjson.Parse(body))
+		message := gjson.Parse(body)
+		if r.Names.isForClient(message) {
+			return false
+		}
+		skip := func(object gjson.Result, _ string) bool { return r.Names.isForClient(object) }
+		return mentions(message, snapshotWords, skip, 0) ||
+			!hasWord(body, []string{`"key"`}) && r.Names.hasTermAndState(message)
 	case AppendEntries:
 		if !strings.Contains(body, "napshot") { // most have none, and parsing them again is slow
 			return false

@@ -51,6 +51,12 @@ func TestMayHideSnapshot(t *testing.T) {
 		`{"type":"checkpoint","term":2,"upto":9}`:                         true,
 		`{"type":"sync","term":2,"upto":9,"store":{"0":1}}`:               true,
 		`{"type":"forward","term":2,"op":{"key":0}}`:                      false,
+		`{"type":"forward","snapshot":null,"op":{"key":0}}`:               false,
+		`{"type":"done","term":2,"reply":{"type":"write_ok"}}`:            false,
+		`{"type":"error","code":11,"text":"installing a snapshot"}`:       false,
+		`{"type":"forward_snapshot","upto":9}`:                            true,
+		`{"type":"sync","snapshot":[{"type":"write","key":0}]}`:           true,
+		`{"type":"sync","term":2,"replies":{"c1":{"type":"cas_ok"}}}`:     true,
 		`{"type":"timeout_now","term":2}`:                                 false,
 		`{"type":"append_entries","term":2,"snapshot":{"index":9}}`:       true,
 		`{"type":"append_entries","term":2,"snapshot":{"index":0}}`:       false,
@@ -58,7 +64,7 @@ func TestMayHideSnapshot(t *testing.T) {
 		snapshotShapes[0]: false,
 	} {
 		m, _ := Decode("n1", "n2", []byte(body))
-		if got := MayHideSnapshot(m.Kind, body); got != want {
+		if got := new(Reader).MayHideSnapshot(m.Kind, body); got != want {
 			t.Errorf("%s: got %v", body, got)
 		}
 	}
@@ -70,7 +76,7 @@ func FuzzSnapshot(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, body string) {
 		m, _ := Decode("n1", "n2", []byte(body))
-		if MayHideSnapshot(m.Kind, body) && m.Kind == InstallSnapshot {
+		if new(Reader).MayHideSnapshot(m.Kind, body) && m.Kind == InstallSnapshot {
 			t.Errorf("%+v is both read and hidden", m)
 		}
 	})
