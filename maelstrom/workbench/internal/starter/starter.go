@@ -96,12 +96,13 @@ Fill in the handlers at the top of %s. You need %s or later, and no library.
     %s
 
 A failed stage prints what the bench saw, and a report's path. The first of these commands grades
-all stages. The second looks for rare bugs, once the third stage is passed.
+all stages. The second looks for rare bugs, once the fourth stage is passed. It restarts nodes;
+without --data-flag it does not, and can be used after the third stage.
 
     %s
     %s
 `, "`"+s.Source+"`", s.needs, s.Command(".", "test --challenge raft-election"),
-		s.Command(".", "test --challenge raft"), s.Command(".", "search"))
+		s.Command(".", "test --challenge raft"), s.Command(".", "search --data-flag=--data-dir"))
 }
 
 // file is a file of a starter.

@@ -2,6 +2,7 @@ package starter
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"maelraft/maelstrom/workbench/internal/virtual"
@@ -102,4 +103,14 @@ func TestVirtualTime(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// TestVirtualTime shows that each starter can be restarted with this flag.
+func TestSearchCommandRestartsNodes(t *testing.T) {
+	want := "maelraft search --data-flag=" + virtual.DefaultDataFlag + " "
+	for _, s := range starters {
+		if !strings.Contains(s.readme(), want) {
+			t.Errorf("%s: the README lacks %q", s.Language, want)
+		}
+	}
 }
