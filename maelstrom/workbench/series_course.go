@@ -323,5 +323,6 @@ func searchRequirement(s course.Stage) string {
 		what = "never stall"
 	}
 	return fmt.Sprintf("%s in %d clusters of 'maelraft search', if your nodes support virtual "+
-		"time. They need not. "+noteUnchecked, what, s.Clusters, s.Searched)
+		"time. They need not, but nodes that opt in and cannot be searched do not pass. "+
+		noteUnchecked, what, s.Clusters, s.Searched)
 }

@@ -2,6 +2,7 @@ package workbench
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,13 +15,11 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// What the course says about a search that does not count.
+// What the course says about what it has not searched.
 const (
 	noteNoVirtualTime = "the optional search did not run: the nodes do not support virtual time"
-	noteQuirks        = "the optional search did not run: it has only the strict rules"
-	noteNoVerdict     = "warning: the optional search in virtual time has no verdict: "
 	noteOff           = "the optional search did not run, as in the stage before"
-	noteNoCalm        = "warning: the optional search could not check progress: "
+	noteQuirks        = "the search did not judge the replies to clients: it has only the strict rules"
 	// noteUnchecked takes a stage's Searched.
 	noteUnchecked = "Not checked without the search in virtual time: %s."
 	// searchedInCourse stands for the Searched of several stages.
@@ -28,24 +27,23 @@ const (
 		"'maelraft help STAGE' names the points"
 )
 
-// courseSearch is the course's extra check in virtual time. Only a broken rule or a stall fails a
-// stage: the course does not require virtual time, so any other problem with it is a note.
+// courseSearch is the course's extra check in virtual time. The course does not require virtual
+// time, but nodes that opt in must pass the search. Otherwise a mistake that prevents the search
+// would hide those that it finds.
 type courseSearch struct {
-	// off is set once it is known that no stage can be searched.
-	off bool
-	// missed has the stages in which no search has checked progress.
+	optedIn bool
+	// declined says why the nodes have not opted in, once that is known.
+	declined string
+	// missed has the stages that were not searched for that reason.
 	missed []course.Stage
 }
 
 // searchFinding is the finding of a stage's search.
 type searchFinding struct {
 	result Result
-	// answer is the finding for the last screen. It is zero if the finding is only a warning.
+	// answer is the finding for the last screen.
 	answer report.Finding
 }
-
-// fails reports whether the finding fails its stage.
-func (f searchFinding) fails() bool { return f.answer.Text != "" }
 
 // searchConfig returns the search of a stage, whose first test has the options o.
 func searchConfig(s course.Stage, o Options) search.Config {
@@ -61,6 +59,9 @@ func searchConfig(s course.Stage, o Options) search.Config {
 		config.Ignored = slices.Concat(
 			config.Ignored, ruleNames(), []string{search.Linearizability, virtual.RuleCrash})
 	}
+	if o.MaelstromQuirks { // the search judges replies only by the strict rules
+		config.Ignored = append(config.Ignored, search.Linearizability)
+	}
 	return config
 }
 
@@ -70,63 +71,108 @@ func (c *courseSearch) check(
 	ctx context.Context, s course.Stage, o Options, grade *stageGrade,
 ) *searchFinding {
 	if !grade.Checks.NeedsSearch() {
+		grade.Search = searchGrade{searchSkipped, "the stage had already failed"}
 		return nil
 	}
-	found, isChecked := c.run(ctx, s, o, grade)
-	if !isChecked {
-		c.missed = append(c.missed, s)
-		grade.Note += "\n" + fmt.Sprintf(noteUnchecked, s.Searched)
+	config := searchConfig(s, o)
+	if err := c.askOnce(ctx, config.Program); err != nil {
+		grade.failUnsearched(err)
+		return nil
+	}
+	if !c.optedIn {
+		c.excuse(s, grade)
+		return nil
+	}
+	found, err := searchStage(ctx, s, config, o.Store, grade)
+	switch {
+	case err != nil:
+		grade.failUnsearched(err)
+	case found == nil && o.MaelstromQuirks && s.Clients:
+		grade.Note = noteQuirks
 	}
 	return found
 }
 
-// run adds the search's verdict to the grade, or a note that says why there is none. isChecked
-// reports that the search has failed the stage, or has seen the nodes make progress.
-func (c *courseSearch) run(
-	ctx context.Context, s course.Stage, o Options, grade *stageGrade,
-) (found *searchFinding, isChecked bool) {
-	if c.off {
-		grade.Note = noteOff
-		return nil, false
+// askOnce finds out whether the nodes opt in. It returns an error if the bench could not ask them.
+func (c *courseSearch) askOnce(ctx context.Context, program virtual.Config) error {
+	if c.optedIn || c.declined != "" {
+		return nil
 	}
-	config := searchConfig(s, o)
-	if note := whyNoSearch(ctx, config.Program, o); note != "" {
-		c.off, grade.Note = true, note
-		return nil, false
+	err := virtual.CheckOptIn(ctx, program)
+	if errors.As(err, new(*virtual.NodeError)) { // a node may also crash on the unknown fields
+		c.declined = err.Error()
+		return nil
 	}
-	outcome, err := search.Run(ctx, config)
-	var r *virtualRun
-	if err == nil && outcome.Finding != nil {
-		r, err = playFinding(ctx, config, outcome.Finding)
-	}
-	switch {
-	case err != nil:
-		c.off, grade.Note = true, noteNoVerdict+err.Error()
-	case r != nil:
-		found = gradeFinding(s, r, findingOrigin(config, outcome.Finding), o.Store, grade)
-		return found, found.fails()
-	case !outcome.Valid():
-		grade.Note = noteNoVerdict + outcome.Inconclusive[0]
-	default:
-		return nil, gradeCoverage(s, outcome.Clusters, outcome.Coverage(config), grade)
-	}
-	return nil, false
+	c.optedIn = err == nil
+	return err
 }
 
-// gradeCoverage adds a search without a finding to a grade, and reports whether it checked progress.
-func gradeCoverage(s course.Stage, clusters int, c search.Coverage, grade *stageGrade) bool {
-	searched := course.Searched{Clusters: clusters, Calm: c.CalmPassed, Coverage: c.Line()}
-	grade.Checks = append(grade.Checks, s.SearchChecks(searched)...)
-	if c.CalmPassed > 0 {
-		return true
+// excuse records that a stage is graded without a search, because the nodes have not opted in.
+func (c *courseSearch) excuse(s course.Stage, grade *stageGrade) {
+	note := noteNoVirtualTime
+	if len(c.missed) > 0 {
+		note = noteOff
 	}
-	why := "no cluster reached its calm phase"
-	isProgress := func(g search.Gap) bool { return slices.Contains(g.Rules, search.GapProgress) }
-	if i := slices.IndexFunc(c.Gaps, isProgress); i >= 0 {
-		why = c.Gaps[i].Why
+	c.missed = append(c.missed, s)
+	grade.Note = note + "\n" + fmt.Sprintf(noteUnchecked, s.Searched)
+	grade.Search = searchGrade{searchNotOptedIn, c.declined}
+}
+
+// failUnsearched fails a stage whose search has no verdict.
+func (g *stageGrade) failUnsearched(why error) {
+	g.Checks = append(g.Checks, course.SearchWithoutVerdict(why.Error()))
+	g.Passed, g.Search = false, searchGrade{searchNoVerdict, why.Error()}
+	// The limit of a turn is the only part of a search that depends on the machine.
+	if mayBeBusy := g.verdict == checker.Unknown && virtual.Is(why, virtual.Hung); !mayBeBusy {
+		g.verdict = checker.Invalid
 	}
-	grade.Note = noteNoCalm + why
-	return false
+}
+
+// searchStage adds the search's verdict to the grade, or returns why there is none.
+func searchStage(
+	ctx context.Context, s course.Stage, config search.Config, root string, grade *stageGrade,
+) (*searchFinding, error) {
+	outcome, err := search.Run(ctx, config)
+	if err != nil {
+		return nil, err
+	}
+	if outcome.Finding == nil {
+		return nil, gradeCoverage(s, outcome, outcome.Coverage(config), grade)
+	}
+	r, err := playFinding(ctx, config, outcome.Finding)
+	if err != nil {
+		return nil, err
+	}
+	return gradeFinding(s, r, findingOrigin(config, outcome.Finding), root, grade), nil
+}
+
+// gradeCoverage passes a search without a finding, or returns what it could not check.
+func gradeCoverage(s course.Stage, o search.Outcome, c search.Coverage, grade *stageGrade) error {
+	if !o.Valid() {
+		return errors.New(o.Inconclusive[0])
+	}
+	if c.CalmPassed == 0 {
+		return uncheckedError(search.GapProgress, c.Gaps)
+	}
+	for _, rule := range s.SearchedRules() {
+		if !slices.Contains(o.Checked, rule) {
+			return uncheckedError(rule, c.Gaps)
+		}
+	}
+	searched := course.Searched{Clusters: o.Clusters, Calm: c.CalmPassed, Coverage: c.Line()}
+	grade.Checks = append(grade.Checks, s.SearchCheck(searched))
+	grade.Search = searchGrade{Status: searchPassed}
+	return nil
+}
+
+// uncheckedError says why no cluster allowed to check a rule, or progress.
+func uncheckedError(rule string, gaps []search.Gap) error {
+	why := "no cluster got that far"
+	hasRule := func(g search.Gap) bool { return slices.Contains(g.Rules, rule) }
+	if i := slices.IndexFunc(gaps, hasRule); i >= 0 {
+		why = gaps[i].Why
+	}
+	return fmt.Errorf("%s could not be checked: %s", rule, why)
 }
 
 // caveats returns what a pass does not cover because a search is missing, for the last screen.
@@ -140,24 +186,7 @@ func (c *courseSearch) caveats() []string {
 	return []string{fmt.Sprintf(noteUnchecked, searchedInCourse)}
 }
 
-// whyNoSearch returns a note if the program cannot be searched, and otherwise "".
-func whyNoSearch(ctx context.Context, program virtual.Config, o Options) string {
-	driver, err := virtual.New(ctx, program)
-	if err != nil {
-		return noteNoVerdict + err.Error()
-	}
-	defer driver.Close()
-	if _, err := driver.Start(0, 2); err != nil { // a node may also crash on the unknown fields
-		return noteNoVirtualTime
-	}
-	if o.MaelstromQuirks {
-		return noteQuirks
-	}
-	return ""
-}
-
-// gradeFinding stores the run of a finding, and fails the stage with its story. A crash is only
-// a warning, because its cause may be an input that exists only in virtual time.
+// gradeFinding stores the run of a finding, and fails the stage with its story.
 func gradeFinding(
 	s course.Stage, r *virtualRun, origin, root string, grade *stageGrade,
 ) *searchFinding {
@@ -168,17 +197,17 @@ func gradeFinding(
 	} else {
 		grade.Note = "to play the search's finding again: " + result.command
 	}
-	if r.schedule.Rule == virtual.RuleCrash {
-		grade.Note = noteNoVerdict + r.finding().Text + "\n" + grade.Note
-		return &searchFinding{result: result}
-	}
 	what, lines, advice := "a rule is broken", r.lines(), r.advice(result)
-	if r.stall() != nil {
+	switch {
+	case r.stall() != nil:
 		what = "the nodes stall"
+	case r.schedule.Rule == virtual.RuleCrash:
+		what = "a node crashes"
 	}
 	story := what + " in " + origin + ":\n" + strings.Join(lines, "\n")
 	grade.Checks = append(grade.Checks, course.SearchFinding(story, advice))
 	grade.Passed, grade.verdict = false, checker.Invalid // however busy the machine was
+	grade.Search = searchGrade{searchFailed, r.schedule.Rule}
 	return &searchFinding{result, storyAnswer(lines, len(r.ending(r.finding())), advice)}
 }
 
@@ -199,8 +228,6 @@ func (x challengeRunner) addSearch(g *stageGrade, f searchFinding) {
 		test.name = string(course.Search)
 		g.Tests = append(g.Tests, test)
 	}
-	if f.fails() {
-		g.answer = x.stageAnswer(*g, []Result{f.result})
-		g.answer.Finding, g.answer.DetailsAbove = f.answer, true
-	}
+	g.answer = x.stageAnswer(*g, []Result{f.result})
+	g.answer.Finding, g.answer.DetailsAbove = f.answer, true
 }

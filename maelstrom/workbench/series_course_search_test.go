@@ -37,47 +37,90 @@ func searchCard(t *testing.T, s course.Stage, bin string, args ...string) (stage
 	return g, strings.Join(strings.Fields(stageCard(g)), " ")
 }
 
-func TestCourseSearchFailsOnlyForABrokenRule(t *testing.T) {
-	stage := course.Stages[0]
-	stage.Clusters = 10 // enough for a pass
+func TestNodesThatOptInMustPassTheSearch(t *testing.T) {
+	const (
+		optIn  = `reply["virtual_time"] = True`
+		answer = "self.net.reply(message, reply)"
+	)
 	for _, c := range []struct {
-		name   string
-		edit   []string // an old and a new text of the program
-		args   []string
-		passed bool
-		want   string // in the card
+		name, old, new string // without a text of the program to replace, name is a --bug
+		status         searchStatus
+		want           string // in the card
 	}{
-		{"later bug", nil, []string{"--bug", "vote-not-saved"}, true, "ok search: no rule"},
-		{
-			"bug", nil,
-			[]string{"--bug", "two-votes-per-term"},
-			false, "MISSED search: a rule is broken",
-		},
-		{"crash", []string{`if "body" in message:`, `if message["body"]:`}, nil, true, "exited"},
-		{
-			"no opt-in",
-			[]string{`reply["virtual_time"] = True`, "pass"},
-			nil,
-			true, noteNoVirtualTime,
-		},
-		{"random", []string{`body["virtual_time"]["seed"]`, ""}, nil, true, "is not deterministic"},
+		{"vote-not-saved", "", "", searchPassed, "ok search: no rule"},
+		{"two-votes-per-term", "", "", searchFailed, "MISSED search: a rule is broken"},
+		{"crash", `if "body" in message:`, `if message["body"]:`, searchFailed, "a node crashes"},
+		{"no opt-in", optIn, "pass", searchNotOptedIn, noteNoVirtualTime},
+		{"unknown fields", optIn, "sys.exit(1)", searchNotOptedIn, noteNoVirtualTime},
+		{"random", `body["virtual_time"]["seed"]`, "", searchNoVerdict, "is not deterministic"},
+		{"exit", answer, answer + "; self.net.flush(); sys.exit(1)", searchNoVerdict, "exited"},
+		{"stray line", optIn, optIn + `; print("hello")`, searchNoVerdict, "invalid line"},
+		{"bad wake", "int(delay * 1e6) + 1", "0.5", searchNoVerdict, "whole number"},
+		{"stuck timer", "int(delay * 1e6) + 1", "0", searchNoVerdict, "times in a row"},
+		{"no timer", "{self.virtual_now + int(delay * 1e6) + 1}", "null", searchNoVerdict, "Raft"},
+		{"only n0", optIn, optIn + ` and body["node_id"] == "n0"`, searchNoVerdict, "n1 does not"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := stage
-			if !c.passed {
-				s = course.Stages[0]
+			s, edit, args := course.Stages[0], []string{c.old, c.new}, []string(nil)
+			if c.old == "" {
+				edit, args = nil, []string{"--bug", c.name}
 			}
-			g, card := searchCard(t, s, pythonRaft(t, c.edit...), c.args...)
-			if g.Passed != c.passed || !strings.Contains(card, c.want) {
-				t.Errorf("passed is %v; want %v and %q in: %s", g.Passed, c.passed, c.want, card)
+			if c.status == searchPassed {
+				s.Clusters = 10
 			}
-			if !c.passed && g.Tests[0].Verdict != checker.Invalid {
+			g, card := searchCard(t, s, pythonRaft(t, edit...), args...)
+			doc := document(t, []stageGrade{g}, nil)
+			if got := doc.Stages[0].Search; got.Status != c.status || !strings.Contains(card, c.want) {
+				t.Fatalf("got %+v; want %s and %q in: %s", got, c.status, c.want, card)
+			}
+			isExcused := c.status == searchNotOptedIn
+			passes := isExcused || c.status == searchPassed
+			if doc.Passed != passes || (doc.ExitCode == ExitValid) != passes {
+				t.Errorf("passed is %v, with exit code %d", doc.Passed, doc.ExitCode)
+			}
+			if c.status == searchFailed && g.Tests[0].Verdict != checker.Invalid {
 				t.Errorf("the stored run is %s", g.Tests[0].Verdict)
 			}
-			if isUnchecked := c.edit != nil; strings.Contains(card, s.Searched) != isUnchecked {
+			if strings.Contains(card, s.Searched) != isExcused {
 				t.Errorf("the card is wrong about what was not checked: %s", card)
 			}
 		})
+	}
+}
+
+func TestNeitherQuirksNorAnEarlierStageExcuseTheSearch(t *testing.T) {
+	o := Options{Bin: pythonRaft(t, "int(delay * 1e6) + 1", "0.5"), MaelstromQuirks: true}
+	var extra courseSearch
+	for _, s := range course.Stages[:2] {
+		g := gradeOfStage(s, nil, nil, nil)
+		if extra.check(t.Context(), s, o, &g); g.Passed || g.Search.Status != searchNoVerdict {
+			t.Errorf("%+v", g)
+		}
+	}
+}
+
+func TestSearchToleratesQuirks(t *testing.T) {
+	bin := pythonRaft(t, "if key not in self.values:",
+		`if key not in self.values and op["type"] != "read":`,
+		`"value": self.values[key]`, `"value": self.values.get(key)`)
+	s := course.Find("raft-safety")[0]
+	s.Clusters = 6
+	g := gradeOfStage(s, nil, nil, nil)
+	o := Options{Bin: bin, Store: t.TempDir(), MaelstromQuirks: true}
+	if new(courseSearch).check(t.Context(), s, o, &g); !g.Passed || g.Note != noteQuirks {
+		t.Errorf("%+v", g)
+	}
+}
+
+func TestStagesThatAreNotSearchedHaveAStatus(t *testing.T) {
+	noRaft := func(context.Context, Options, io.Writer) (Result, error) { return Result{}, nil }
+	x := challengeRunner{DefaultOptions(), nil, noRaft}
+	stages, err := x.grade(t.Context(), course.Name, io.Discard)
+	doc := document(t, stages, err)
+	for i := range course.Stages {
+		if got := doc.Stages[i].Search; got.Status != searchSkipped || got.Reason == "" {
+			t.Errorf("stage %d: %+v", i+1, got)
+		}
 	}
 }
 
@@ -121,12 +164,16 @@ func TestCourseClaimsOnlyWhatItsSearchCovered(t *testing.T) {
 	}{
 		{"raft-safety", partly, "no majority stalls in the 4 clusters", "warning"},
 		{"raft-safety", partly, partly.Line(), "warning"},
-		{"raft-safety", skipped, "no rule is broken in 13 clusters", "stalls"},
+		{"raft-safety", skipped, "progress could not be checked", "ok "},
 		{"raft-replication", partly, "no majority stalls", "no rule"},
 		{"raft-replication", skipped, "the members changed", "ok "},
 	} {
 		s, grade := course.Find(c.stage)[0], stageGrade{}
-		isChecked := gradeCoverage(s, 13, c.coverage, &grade)
+		outcome := search.Outcome{Clusters: 13, Checked: ruleNames()}
+		if err := gradeCoverage(s, outcome, c.coverage, &grade); err != nil {
+			grade.failUnsearched(err)
+		}
+		isChecked := grade.Search.Status == searchPassed
 		card := stageCard(grade)
 		if isChecked != (c.coverage.CalmPassed > 0) || !strings.Contains(card, c.want) ||
 			strings.Contains(card, c.lack) {
@@ -136,9 +183,17 @@ func TestCourseClaimsOnlyWhatItsSearchCovered(t *testing.T) {
 	}
 }
 
+func TestSearchMustCheckTheRulesOfItsStage(t *testing.T) {
+	s := course.Find("raft-safety")[0]
+	outcome := search.Outcome{Checked: s.Rules} // but not those of the earlier stages
+	if gradeCoverage(s, outcome, search.Coverage{CalmPassed: 1}, &stageGrade{}) == nil {
+		t.Error("the search is passed")
+	}
+}
+
 // On a terminal, a whole course prints no card of a stage that is passed.
 func TestLastScreenSaysThatNoStageWasSearched(t *testing.T) {
-	extra := courseSearch{off: true}
+	extra := courseSearch{declined: "no opt-in"}
 	for _, s := range course.Stages {
 		extra.check(t.Context(), s, Options{}, &stageGrade{})
 	}

@@ -38,6 +38,8 @@ type stageGrade struct {
 	Hints  []string      `json:"hints"`
 	Tests  []testGrade   `json:"tests"`
 	Note   string        `json:"note,omitempty"`
+	// Search is set for every stage of the Raft course, and for nothing else.
+	Search searchGrade `json:"search,omitzero"`
 
 	verdict  checker.Verdict   // determines the exit code
 	campaign *campaign.Summary // nil without --seeds
@@ -45,6 +47,23 @@ type stageGrade struct {
 }
 
 func (g stageGrade) failed() bool { return g.verdict != checker.Valid }
+
+// searchGrade says what became of a stage's search.
+type searchGrade struct {
+	Status searchStatus `json:"status"`
+	// Reason says why the search is not passed.
+	Reason string `json:"reason,omitempty"`
+}
+
+type searchStatus string
+
+const (
+	searchPassed     searchStatus = "passed"
+	searchFailed     searchStatus = "failed"
+	searchNoVerdict  searchStatus = "no-verdict"
+	searchNotOptedIn searchStatus = "not-opted-in"
+	searchSkipped    searchStatus = "skipped"
+)
 
 // testGrade summarizes one test. Its results.json has the rest.
 type testGrade struct {

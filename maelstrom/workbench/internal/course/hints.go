@@ -17,6 +17,8 @@ const (
 	hintUnchecked = "This does not mean that the rule is broken, but the bench passes a rule " +
 		"only if it can check it. 'maelraft help raft-election' and " +
 		"'maelraft help raft-replication' show the messages that it needs."
+	hintUnsearched = "Nodes that opt into virtual time pass a stage only if they pass its " +
+		"search. docs/virtual-time.md says what that needs."
 	// hintPostponed takes a rule, its stage and the finding.
 	hintPostponed = "The nodes broke the rule %s, which counts from the stage %s on: %s"
 	// hintConsequence takes the same.

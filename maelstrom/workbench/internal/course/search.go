@@ -3,7 +3,6 @@ package course
 import (
 	"fmt"
 	"slices"
-	"strings"
 )
 
 // Search is the extra check in virtual time. It follows a stage's Tests if the nodes support that.
@@ -37,21 +36,29 @@ type Searched struct {
 	Coverage string
 }
 
-// SearchChecks returns the checks for a search without a finding. They claim only what it covered.
-func (s Stage) SearchChecks(searched Searched) Checks {
-	var held []string
+// SearchCheck returns the check for a search that is passed. It claims only what that covered.
+func (s Stage) SearchCheck(searched Searched) Check {
+	found := fmt.Sprintf("no majority stalls in the %d clusters with a calm phase", searched.Calm)
 	if !s.StallsOnly {
-		held = append(held, fmt.Sprintf("no rule is broken in %d clusters", searched.Clusters))
+		found = fmt.Sprintf("no rule is broken in %d clusters, and %s", searched.Clusters, found)
 	}
-	if searched.Calm > 0 {
-		held = append(held, fmt.Sprintf("no majority stalls in the %d clusters with a calm phase",
-			searched.Calm))
-	}
-	if len(held) == 0 {
+	found += "\nSeen in virtual time: " + searched.Coverage + "."
+	return Check{Name: string(Search), Passed: true, Found: found}
+}
+
+// SearchedRules returns the rules that a stage's search must be able to check.
+func (s Stage) SearchedRules() []string {
+	if s.StallsOnly {
 		return nil
 	}
-	found := strings.Join(held, ", and ") + "\nSeen in virtual time: " + searched.Coverage + "."
-	return Checks{{Name: string(Search), Passed: true, Found: found}}
+	return slices.Concat(s.inherited(), s.Rules)
+}
+
+// SearchWithoutVerdict returns the check for nodes that opt in, but cannot be searched.
+func SearchWithoutVerdict(why string) Check {
+	return Check{
+		Name: string(Search), Found: "no verdict: " + why, hint: hintUnsearched, separate: true,
+	}
 }
 
 // SearchFinding returns the check for a search that has broken a rule. story says how, and advice
@@ -60,4 +67,6 @@ func SearchFinding(story, advice string) Check {
 	return Check{Name: string(Search), Found: story, hint: advice}
 }
 
-func (c Check) isSearchFinding() bool { return c.Name == string(Search) && !c.Passed }
+func (c Check) isSearchFinding() bool {
+	return c.Name == string(Search) && !c.Passed && !c.separate
+}
