@@ -134,6 +134,19 @@ func TestReplicationIsSearchedOnlyForStalls(t *testing.T) {
 	}
 }
 
+func TestReplicationLeavesError11ToTheNextSearch(t *testing.T) {
+	_, unchecked, _ := strings.Cut(course.Page("raft-replication"), "\nNot checked\n")
+	if !strings.Contains(unchecked, "error 11") {
+		t.Error("the assignment does not say that error 11 is unchecked")
+	}
+	const stepDown = "self.role, self.leader = FOLLOWER, None"
+	bin := pythonRaft(t, stepDown, stepDown+`
+            while self.waiting: self.net.reply(self.waiting.popitem()[1], error(11, "deposed"))`)
+	if g, card := searchCard(t, course.Find("raft-safety")[0], bin); g.Search.Status != searchFailed {
+		t.Error(card)
+	}
+}
+
 // The scenario that a stall has kept from its end must not be blamed on the machine.
 func TestCourseTellsAStallOnABusyMachine(t *testing.T) {
 	o := DefaultOptions()
