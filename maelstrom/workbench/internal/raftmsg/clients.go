@@ -69,7 +69,8 @@ func (n *Names) isForClient(v gjson.Result) bool {
 // MentionsCommit reports whether a message speaks of a commit, other than in a client's data.
 func (r *Reader) MentionsCommit(body string) bool {
 	isClientData := func(object gjson.Result, name string) bool {
-		return r.Names.clientPartOf(object).isClientData(name)
+		part := r.Names.clientPartOf(object)
+		return part == clientRequest || part.isClientData(name)
 	}
 	return mentions(gjson.Parse(body), []string{"commit"}, isClientData, 0)
 }

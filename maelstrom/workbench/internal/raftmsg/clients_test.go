@@ -26,6 +26,7 @@ func forwarded(fields string) (bodies []string) {
 		`{"type":"write","key":0,"value":1,%s}`,
 		`{"type":"read",%s}`, // the encoder has omitted key 0
 		`{"type":"cas","key":0,"from":1,"to":{%s}}`,
+		`{"type":"read","key":{%s}}`,
 		`{"type":"read_ok","value":{%s}}`,
 	} {
 		op := fmt.Sprintf(format, fields)

@@ -88,6 +88,8 @@ func (ms *members) addMembers(object gjson.Result) (nested []wrapper) {
 			value = gjson.Parse(value.Str)
 		}
 		switch {
+		case part == clientRequest: // its key may be any JSON, too
+			ms.add(f, value)
 		case strings.HasPrefix(value.Str, "eyJ") && f != fieldEntries:
 			ms.add(f, value)
 			nested = append(nested, wrapper{name.Str, value})
