@@ -19,7 +19,7 @@ import (
 const (
 	noteNoVirtualTime = "the optional search did not run: the nodes do not support virtual time"
 	noteOff           = "the optional search did not run, as in the stage before"
-	noteQuirks        = "the search did not judge the replies to clients: it has only the strict rules"
+	noteQuirks        = "the search did not judge the replies: it has only the strict rules"
 	// noteUnchecked takes a stage's Searched.
 	noteUnchecked = "Not checked without the search in virtual time: %s."
 	// searchedInCourse stands for the Searched of several stages.

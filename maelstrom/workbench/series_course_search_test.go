@@ -70,7 +70,8 @@ func TestNodesThatOptInMustPassTheSearch(t *testing.T) {
 			}
 			g, card := searchCard(t, s, pythonRaft(t, edit...), args...)
 			doc := document(t, []stageGrade{g}, nil)
-			if got := doc.Stages[0].Search; got.Status != c.status || !strings.Contains(card, c.want) {
+			got := doc.Stages[0].Search
+			if got.Status != c.status || !strings.Contains(card, c.want) {
 				t.Fatalf("got %+v; want %s and %q in: %s", got, c.status, c.want, card)
 			}
 			isExcused := c.status == searchNotOptedIn
@@ -142,7 +143,8 @@ func TestReplicationLeavesError11ToTheNextSearch(t *testing.T) {
 	const stepDown = "self.role, self.leader = FOLLOWER, None"
 	bin := pythonRaft(t, stepDown, stepDown+`
             while self.waiting: self.net.reply(self.waiting.popitem()[1], error(11, "deposed"))`)
-	if g, card := searchCard(t, course.Find("raft-safety")[0], bin); g.Search.Status != searchFailed {
+	g, card := searchCard(t, course.Find("raft-safety")[0], bin)
+	if g.Search.Status != searchFailed {
 		t.Error(card)
 	}
 }
