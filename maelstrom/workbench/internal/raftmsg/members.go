@@ -72,11 +72,12 @@ func (ms *members) collect(object gjson.Result, depth int) {
 
 // addMembers adds the members of one object, and returns those that may have members themselves.
 func (ms *members) addMembers(object gjson.Result) (nested []wrapper) {
-	if len(ms.given.fields) > 0 {
+	part := ms.given.clientPartOf(object)
+	if len(ms.given.fields) > 0 && part != clientRequest {
 		object.ForEach(ms.addGiven)
 	}
 	object.ForEach(func(name, value gjson.Result) bool {
-		if _, isGiven := ms.given.fields[name.Str]; isGiven {
+		if _, isGiven := ms.given.fields[name.Str]; isGiven || part.isClientData(name.Str) {
 			return true
 		}
 		f := fieldOf(name.Str)
@@ -87,6 +88,8 @@ func (ms *members) addMembers(object gjson.Result) (nested []wrapper) {
 			value = gjson.Parse(value.Str)
 		}
 		switch {
+		case part == clientRequest: // its key may be any JSON, too
+			ms.add(f, value)
 		case strings.HasPrefix(value.Str, "eyJ") && f != fieldEntries:
 			ms.add(f, value)
 			nested = append(nested, wrapper{name.Str, value})
