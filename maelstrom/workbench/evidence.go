@@ -163,7 +163,7 @@ func (e *evidence) judgeStats(j *judgment, h *history.History) {
 // an error or a rejected line, these are the first reasons: they may have caused all the others.
 func (e *evidence) judgeViolations(j *judgment, r *report.Result) {
 	others := len(j.causes)
-	for _, v := range firstOfEachRule(r.Violations) {
+	for _, v := range e.violations.firstOfEachRule(r.Violations) {
 		j.failStrict(v.Error())
 	}
 	if e.failure != nil {

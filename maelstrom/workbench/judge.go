@@ -196,9 +196,9 @@ func (j *judgment) addHistoryRules(h *history.History) {
 		j.record(checkStats(h.Ops))
 	}
 	for _, o := range h.Ops {
-		if o.Code == history.Malformed {
+		if text, found := o.Violation(); found {
 			others := len(j.causes)
-			j.failStrict(fmt.Sprintf("node %s broke the protocol: %s", o.Node, o.Text))
+			j.failStrict(fmt.Sprintf("node %s broke the protocol: %s", o.Node, text))
 			j.lead(others)
 			return
 		}

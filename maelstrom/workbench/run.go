@@ -175,9 +175,8 @@ func (b *bench) finish(ctx context.Context, err error) (Result, error) {
 // violated reports whether a node has committed a protocol violation that counts for the verdict.
 func (b *bench) violated() bool {
 	_, count := b.violations.all()
-	malformed := func(o *history.Op) bool { return o.Code == history.Malformed }
 	return !b.opts.MaelstromQuirks &&
-		(count > 0 || slices.ContainsFunc(b.load.History().Ops, malformed))
+		(count > 0 || slices.ContainsFunc(b.load.History().Ops, hasViolation))
 }
 
 // test runs the nodes, the clients and the nemesis. Everything it starts has

@@ -17,31 +17,52 @@ const maxViolations = 5
 type protocolRule struct {
 	asks string
 	mild bool
+	// The rules for the replies to clients have no Asks. There is one for each function, and one
+	// for its nulls.
+	function string
+	null     bool
 }
 
-func ruleOf(v *protocol.Violation) protocolRule { return protocolRule{v.Asks, v.Mild} }
+func ruleOf(v *protocol.Violation, op *history.Op) protocolRule {
+	rule := protocolRule{asks: v.Asks, mild: v.Mild}
+	if op != nil {
+		rule.function, rule.null = op.Entry().F, op.NullReply != nil
+	}
+	return rule
+}
 
 // violationLog counts violations and keeps the first of each rule. It is safe for concurrent use.
 type violationLog struct {
 	mu     sync.Mutex
 	kept   []*protocol.Violation
+	ops    map[*protocol.Violation]*history.Op // of those kept that are about a reply to a client
 	byRule map[protocolRule]int
 	count  int
 }
 
 // add records a violation, and reports whether it is the first of its rule.
-func (l *violationLog) add(v *protocol.Violation) (first bool) {
+func (l *violationLog) add(v *protocol.Violation) (first bool) { return l.addFor(nil, v) }
+
+// addFor is add for a violation in a reply to op, which may be nil.
+func (l *violationLog) addFor(op *history.Op, v *protocol.Violation) (first bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.byRule == nil {
-		l.byRule = map[protocolRule]int{}
+		l.byRule, l.ops = map[protocolRule]int{}, map[*protocol.Violation]*history.Op{}
 	}
-	rule := ruleOf(v)
+	rule := ruleOf(v, op)
 	l.count++
 	if l.byRule[rule]++; l.byRule[rule] <= maxViolations {
-		l.kept = append(l.kept, v)
+		l.kept, l.ops[v] = append(l.kept, v), op
 	}
 	return l.byRule[rule] == 1
+}
+
+// opOf returns the operation whose reply is the violation, or nil.
+func (l *violationLog) opOf(v *protocol.Violation) *history.Op {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.ops[v]
 }
 
 // all returns the violations that were kept, earliest first, and the number of all violations.
@@ -53,11 +74,11 @@ func (l *violationLog) all() ([]*protocol.Violation, int) {
 }
 
 // firstOfEachRule returns the first violation of each rule.
-func firstOfEachRule(all []*protocol.Violation) (first []*protocol.Violation) {
+func (l *violationLog) firstOfEachRule(all []*protocol.Violation) (first []*protocol.Violation) {
 	seen := map[protocolRule]bool{}
 	for _, v := range all {
-		if !seen[ruleOf(v)] {
-			seen[ruleOf(v)] = true
+		if rule := ruleOf(v, l.opOf(v)); !seen[rule] {
+			seen[rule] = true
 			first = append(first, v)
 		}
 	}
@@ -76,10 +97,18 @@ func (b *bench) note(v *protocol.Violation) {
 // noteMalformed records each malformed reply as a protocol violation.
 func (e *evidence) noteMalformed(h *history.History) {
 	for _, o := range h.Ops {
-		if o.Code == history.Malformed {
-			e.violations.add(&protocol.Violation{Node: o.Node, Why: o.Text, At: o.Returned.Time})
+		if text, found := o.Violation(); found {
+			e.violations.addFor(o, &protocol.Violation{
+				Node: o.Node, Why: text, At: o.Returned.Time,
+				Mild: o.NullReply != nil && o.NullReply.Mild,
+			})
 		}
 	}
+}
+
+func hasViolation(o *history.Op) bool {
+	_, found := o.Violation()
+	return found
 }
 
 // departsFromMaelstrom reports whether the strict rules have changed the course of the test, so

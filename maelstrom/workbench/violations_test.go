@@ -41,7 +41,7 @@ func TestFrequentViolationDoesNotHideARareOne(t *testing.T) {
 	huge := protocol.Fault{Why: strings.Repeat("x", 1<<16), Asks: protocol.AskDest}
 	log.add(huge.By("n0", []byte(huge.Why)))
 	kept, count := log.all()
-	first := firstOfEachRule(kept)
+	first := log.firstOfEachRule(kept)
 	if count != 1001 || len(kept) != maxViolations+1 || len(first) != 2 {
 		t.Fatalf("%d of %d violations kept, of %d rules", len(kept), count, len(first))
 	}

@@ -51,6 +51,7 @@ type lineEvent struct {
 type details struct {
 	Node, Text, Client string
 	Phase              Phase
+	NullReply          *NullReply
 	fields             string // see otherFields
 }
 
@@ -124,7 +125,7 @@ func (s *events) parse(text []byte, e *lineEvent) error {
 	}
 	d := details{
 		Node: string(given.Node), Text: cmp.Or(given.Error.text, given.Text),
-		Client: string(given.Client), Phase: Phase(given.Phase),
+		Client: string(given.Client), Phase: Phase(given.Phase), NullReply: given.NullReply,
 	}
 	if given.Final {
 		d.Phase = Final

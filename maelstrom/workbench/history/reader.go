@@ -311,6 +311,7 @@ func (r *Reader) complete(e lineEvent) error {
 		return fmt.Errorf("the completion has no value, unlike its invocation on line %d", o.line)
 	}
 	o.Outcome, o.Code, o.Text, o.Returned = Outcome(e.Type), e.Code, e.Text, r.last
+	o.NullReply = e.NullReply
 	delete(r.open, e.Process)
 	if e.Value == nil {
 		return nil

@@ -34,6 +34,8 @@ type Client struct {
 
 	roundTrip RoundTrip
 	lastID    int
+	lastReply []byte
+	null      *history.NullReply // see TakeNullReply
 }
 
 // NewClient returns a client of a node.
@@ -43,6 +45,9 @@ func NewClient(node string, roundTrip RoundTrip) *Client {
 
 // NextID returns the msg_id of the next request.
 func (c *Client) NextID() int { return c.lastID + 1 }
+
+// LastReply returns the body of the latest reply, for a Malformed error to quote.
+func (c *Client) LastReply() []byte { return c.lastReply }
 
 // Fields are the fields of a message body other than type, msg_id and in_reply_to. For a request
 // they hold values; for a reply, pointers to decode into.
@@ -60,6 +65,7 @@ func (c *Client) Call(ctx context.Context, kind string, request, wanted Fields) 
 	if err != nil {
 		return err
 	}
+	c.lastReply = reply
 	return c.read(reply, kind, wanted)
 }
 
@@ -144,7 +150,9 @@ func (c *Client) readOK(reply []byte, got map[string][]byte, kind string, wanted
 		case !given:
 			return malformed(reply, kind, wanted, "its %s_ok has no %s", kind, name)
 		case string(text) == "null" && !c.Lenient:
-			return wrongType(reply, kind, name, text, place)
+			if err := c.readNull(wrongType(reply, kind, name, text, place), place); err != nil {
+				return err
+			}
 		case decode(text, place) != nil:
 			return wrongType(reply, kind, name, text, place)
 		}
@@ -182,7 +190,7 @@ func malformed(reply []byte, kind string, wanted Fields, why string, args ...any
 }
 
 // wrongType returns the error for a field whose value does not fit the place to decode it into.
-func wrongType(reply []byte, kind, name string, value []byte, place any) error {
+func wrongType(reply []byte, kind, name string, value []byte, place any) *Malformed {
 	target := reflect.TypeOf(place)
 	for target.Kind() == reflect.Pointer {
 		target = target.Elem()

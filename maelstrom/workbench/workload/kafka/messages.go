@@ -94,10 +94,12 @@ func poll(ctx context.Context, client *workload.Client) (got messages, err error
 	}
 	for key, list := range got {
 		if list == nil && !client.Lenient {
-			return nil, &workload.Malformed{
-				Why:  fmt.Sprintf("its poll_ok has null as the messages of key %.50q", key),
-				Asks: `"msgs" has a list for each key, or omits the key`,
-			}
+			got[key] = []logs.Message{}
+			client.RecordNullList(&workload.Malformed{
+				Why:   fmt.Sprintf("its poll_ok has null as the messages of key %.50q", key),
+				Asks:  `"msgs" has a list for each key, or omits the key`,
+				Reply: client.LastReply(),
+			})
 		}
 		end := next[key]
 		for _, one := range list {

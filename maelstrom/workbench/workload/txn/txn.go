@@ -4,7 +4,6 @@ package txn
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 
@@ -116,12 +115,7 @@ func (t *Transaction) Invoke(ctx context.Context, client *workload.Client) error
 		return err
 	}
 	if why := mismatch(answer); why != "" {
-		text, _ := json.Marshal(answer) // cannot fail: answer was decoded from JSON
-		return &workload.Malformed{
-			Why:   why,
-			Asks:  repeatsTxn,
-			Reply: text,
-		}
+		return &workload.Malformed{Why: why, Asks: repeatsTxn, Reply: client.LastReply()}
 	}
 	t.differs, t.dropsAppend, t.MicroOps = t.mismatch(answer), t.lacksAppend(answer), answer
 	return nil
