@@ -18,6 +18,15 @@ import (
 type loadTarget struct {
 	*bench
 	clients sync.Map // *network.Client by id
+
+	mu       sync.Mutex
+	timeouts map[connection]int
+}
+
+// connection is a client and its node.
+type connection struct {
+	client *network.Client
+	node   string
 }
 
 func (t *loadTarget) Nodes() []string { return t.nodes }
@@ -26,8 +35,30 @@ func (t *loadTarget) Connect(node string) (string, workload.RoundTrip) {
 	c := t.cluster.Net.AddClient()
 	t.clients.Store(c.ID, c)
 	return c.ID, func(ctx context.Context, request []byte) ([]byte, error) {
-		return c.RoundTrip(ctx, node, request)
+		reply, err := c.RoundTrip(ctx, node, request)
+		if err != nil {
+			t.mu.Lock()
+			defer t.mu.Unlock()
+			t.timeouts[connection{c, node}]++
+		}
+		return reply, err
 	}
+}
+
+// mayBeSlow implements load.Options.MayBeSlow. A node that has replied after a timeout is slow, and
+// so may be any on a starved machine. A running cluster can have faults that the bench cannot see.
+func (t *loadTarget) mayBeSlow(node string) bool {
+	if t.remote != nil || t.starvedIn(loading) {
+		return true
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for c, timeouts := range t.timeouts {
+		if c.node == node && c.client.Owed() < timeouts {
+			return true
+		}
+	}
+	return false
 }
 
 func (t *loadTarget) Disconnect(id string) {

@@ -183,11 +183,12 @@ func (b *bench) violated() bool {
 // ended when it returns.
 func (b *bench) test(ctx context.Context) error {
 	b.header()
-	b.load = load.New(&loadTarget{bench: b}, b.loadWorkload(), load.Options{
+	target := &loadTarget{bench: b, timeouts: map[connection]int{}}
+	b.load = load.New(target, b.loadWorkload(), load.Options{
 		Workload: b.opts.Workload, Seed: b.opts.Seed, TimeLimit: seconds(b.opts.TimeLimit), Threads: b.threads,
 		Gap: b.opts.gap(), Patience: b.profile.replyTimeout, Settle: b.profile.settle, Reusable: b.profile.reusable,
 		Quirks: b.opts.MaelstromQuirks, Watch: b.watch,
-		FinalPerThread: b.opts.behavior.maelstromPhases,
+		FinalPerThread: b.opts.behavior.maelstromPhases, MayBeSlow: target.mayBeSlow,
 	}, b.recorder)
 	cfg := b.clusterConfig()
 	if err := b.probe(ctx, cfg); err != nil {

@@ -21,7 +21,7 @@ type Workload interface {
 	// earlier calls, never on replies or time, so that a seed determines the sequence.
 	Next(draws *rand.Rand) Operation
 	// Final returns the operations that each node receives after all faults have healed. Each is
-	// retried until the node serves it.
+	// retried until the node serves it, unless waiting cannot help.
 	Final() []Operation
 	// Empty returns a new operation for the function f, into which a history file is decoded. It
 	// returns nil if the workload has no such function.
