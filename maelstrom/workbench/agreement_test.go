@@ -164,7 +164,8 @@ func TestMalformedReplyIsTheFirstReason(t *testing.T) {
 	}
 	j, violation := judgment{}, &protocol.Violation{Node: "n0", Why: "its reply has no value"}
 	j.add(checker.Invalid, "lost (1)")
-	(&evidence{}).judgeViolations(&j, &report.Result{Violations: []*protocol.Violation{violation}})
+	violated := &report.Result{Violations: []*protocol.Violation{violation}}
+	(&evidence{}).judgeViolations(&j, violated, &history.History{})
 	if reasons := j.causes.Reasons(false); reasons[0] != violation.Error() {
 		t.Errorf("%q", reasons)
 	}

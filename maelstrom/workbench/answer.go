@@ -2,13 +2,20 @@ package workbench
 
 import (
 	"path/filepath"
+	"slices"
 
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/report"
 )
 
 // answer returns the block that ends the output of a test with a verdict.
 func (r Result) answer() report.Answer {
 	a := r.Answer()
+	if r.Verdict != checker.Valid {
+		a.Notes = append(r.Causes.Besides(r.FirstFinding(), r.Quirks), a.Notes...)
+	}
 	a.Repeat = r.Options.caller.pasteable(r.command)
 	return a
 }
@@ -22,4 +29,31 @@ func (r Result) answerWithoutVerdict() report.Answer {
 	}
 	a.Notes = append(a.Notes, "Node logs (stderr): "+filepath.Join(r.Store, logsDir))
 	return a
+}
+
+// worst returns the first element whose finding no other outranks. all must not be empty.
+func worst[T any](all []T, finding func(T) report.Finding) T {
+	found := all[0]
+	for _, one := range all[1:] {
+		if finding(one).Outranks(finding(found)) {
+			found = one
+		}
+	}
+	return found
+}
+
+// countUnserved counts the requests that the nodes did not serve. It leaves out the operations that
+// the bench itself has ended.
+func countUnserved(h *history.History) figures.Unserved {
+	return figures.CountUnserved(slices.DeleteFunc(slices.Clone(h.Ops), func(o *history.Op) bool {
+		return o.Entry().F == crash || o.Code == history.Stopped
+	}))
+}
+
+// unservedOf returns the sum over several tests.
+func unservedOf(results []Result) (sum figures.Unserved) {
+	for _, r := range results {
+		sum.Add(r.Unserved)
+	}
+	return sum
 }

@@ -20,7 +20,8 @@ func TestOutputTellsFaultsAndEndsWithTheAnswer(t *testing.T) {
 	o.caller.program = programName("bin/maelraft")
 	_, text, err := run(t, "none", o)
 	want := regexp.MustCompile(`(?s) is the new leader.* s  cut n\d \(the leader\) off.* s  healed` +
-		`.*\nResult: VALID\nReport: \S+\nRepeat: bin/maelraft test [^\n]*--seed 7[^\n]*\nEverything`)
+		`.*\nResult: VALID\n  \d+ of \d+ requests were not served; [^\n]*` +
+		`\nReport: \S+\nRepeat: bin/maelraft test [^\n]*--seed 7[^\n]*\nEverything`)
 	if err != nil || !want.MatchString(text) {
 		t.Errorf("%v\n%s", err, text)
 	}

@@ -114,18 +114,20 @@ func (b *bench) concludeBusy(ctx context.Context, err error) (Result, error) {
 // names are coarser: its wrong-sum may be too low or too high. distrustTiming must be called before
 // any verdict is added to that of the checker.
 func (j *judgment) distrustTiming() {
-	onlyLate := func(r checker.Reading) bool {
-		isSafety := func(a checker.Anomaly) bool {
-			return !a.Undecided && !slices.Contains(lateAnomalies, a.Name)
-		}
-		return r.Verdict != checker.Invalid || !slices.ContainsFunc(r.Anomalies, isSafety)
-	}
-	late := onlyLate(j.checked.Strict)
-	lateOfficially := late && onlyLate(j.checked.Official)
+	late := hasOnlyLate(j.checked.Strict)
+	lateOfficially := late && hasOnlyLate(j.checked.Official)
 	for i, c := range j.causes {
 		j.causes[i].Official = j.downgrade(c.Official, lateOfficially)
 		j.causes[i].Strict = j.downgrade(c.Strict, late)
 	}
+}
+
+// hasOnlyLate reports whether a reading has no anomaly besides the lateAnomalies.
+func hasOnlyLate(r checker.Reading) bool {
+	isSafety := func(a checker.Anomaly) bool {
+		return !a.Undecided && !slices.Contains(lateAnomalies, a.Name)
+	}
+	return r.Verdict != checker.Invalid || !slices.ContainsFunc(r.Anomalies, isSafety)
 }
 
 // downgrade returns the verdict that counts, given that of a rule that rests on timing.

@@ -78,8 +78,9 @@ type CheckedHistory struct {
 	// Raft is the result for the messages, or nil without CheckOptions.Raft.
 	Raft *report.Raft
 
-	tool    string         // whose verdict the official one is, if not Maelstrom's
-	finding report.Finding // the one to start with
+	tool     string         // whose verdict the official one is, if not Maelstrom's
+	finding  report.Finding // the one to start with
+	unserved figures.Unserved
 }
 
 // verdict returns the verdict that counts.
@@ -220,6 +221,9 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 		Notes: h.Remarks, Checked: j.checked, Raft: raft, tool: rules.tool,
 	}
 	out.Operations, out.ByFunction = figures.Count(h.Ops)
+	if !h.Foreign { // in other tests, a failure without an error may be a result
+		out.unserved = countUnserved(h)
+	}
 	out.finding = out.firstFinding()
 	if from.run != nil && !opts.Raft && !opts.hasOtherModels(h) {
 		out.finding = from.run.explained(out.finding)

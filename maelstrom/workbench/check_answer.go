@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -28,14 +29,17 @@ func (r *storedRun) explained(f report.Finding) report.Finding {
 	return f
 }
 
-// answer returns the answer for the first history that has the verdict of the whole check.
+// answer returns the answer for the worst history that has the verdict of the whole check.
 func (r CheckResult) answer() report.Answer {
 	a := report.Answer{Verdict: r.Verdict, DetailsAbove: true}
 	alike := slices.DeleteFunc(slices.Clone(r.Histories), func(h CheckedHistory) bool {
 		return h.verdict(h.Quirks) != r.Verdict
 	})
-	h := alike[0]
-	a.Finding = h.finding
+	h := worst(alike, CheckedHistory.firstFinding)
+	a.Finding, a.Notes = h.finding, r.unserved().Notes()
+	if r.Verdict != checker.Valid {
+		a.Notes = h.Causes.Besides(h.finding, h.Quirks)
+	}
 	if len(r.Histories) > 1 {
 		a.Scope = fmt.Sprintf("for %d of %d histories", len(alike), len(r.Histories))
 		if r.Verdict != checker.Valid {
@@ -43,8 +47,9 @@ func (r CheckResult) answer() report.Answer {
 		}
 	}
 	if !h.Quirks && r.Verdict != checker.Valid && h.Official == checker.Valid {
-		a.Notes = []string{fmt.Sprintf("%s's rules accept this history. With --maelstrom-quirks, "+
-			"they determine the verdict and the exit code.", cmp.Or(h.tool, "Maelstrom"))}
+		a.Notes = append(a.Notes, fmt.Sprintf(
+			"%s's rules accept this history. With --maelstrom-quirks, "+
+				"they determine the verdict and the exit code.", cmp.Or(h.tool, "Maelstrom")))
 	}
 	for _, note := range h.Notes { // a wrong choice of the key may be the whole cause
 		if r.Verdict != checker.Valid && strings.Contains(note, "--key-field") {
@@ -52,4 +57,11 @@ func (r CheckResult) answer() report.Answer {
 		}
 	}
 	return a
+}
+
+func (r CheckResult) unserved() (sum figures.Unserved) {
+	for _, h := range r.Histories {
+		sum.Add(h.unserved)
+	}
+	return sum
 }

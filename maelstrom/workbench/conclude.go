@@ -57,14 +57,15 @@ func (b *bench) giveUp(err error) Result {
 	r, facts := b.measure(b.load.History())
 	r.failure = err
 	r.Checked.Official.Verdict, r.Checked.Strict.Verdict = checker.Unknown, checker.Unknown
-	reasons := []string{err.Error()}
+	var reasons []string
 	if b.mayBeStarvation(err) {
 		reasons = append(reasons, r.Busy)
 	} else if b.starved() && errors.Is(err, context.DeadlineExceeded) {
 		reasons = append(reasons,
 			"this machine had no idle CPU time, so the program may not have been scheduled")
 	}
-	r.Conclude(report.CausesOf(reasons, checker.Unknown, checker.Unknown))
+	others := report.CausesOf(reasons, checker.Unknown, checker.Unknown)
+	r.Conclude(slices.Insert(others, 0, failureCause(err)))
 	if raft := b.checkRaft(&judgment{}, facts.Net); raft != nil && raft.Messages > 0 {
 		r.Raft = raft
 		b.out.ReportRaft(raft)
@@ -118,6 +119,7 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 		Begun: b.recorder.Begun(), Workload: b.opts.Workload, Seed: b.opts.Seed, Patience: b.profile.replyTimeout, Store: b.dir,
 	}}
 	r.Scenarios, r.Busy = b.scenarios, b.busyReason()
+	r.Unserved = countUnserved(h)
 	b.noteMalformed(h)
 	r.Violations, r.ViolationCount = b.violations.all()
 	r.command, r.failure = commandLine(b.opts), b.failure

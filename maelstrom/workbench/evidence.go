@@ -15,6 +15,7 @@ import (
 	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/load"
 	"maelraft/maelstrom/workbench/network"
+	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -106,7 +107,8 @@ func (e *evidence) applyRules(j judgment, r *report.Result, h *history.History, 
 	if e.departsFromMaelstrom(r.Violations) {
 		j.addOfficial(checker.Unknown, "the strict rules changed the course of the test; "+
 			"add --maelstrom-quirks to get Maelstrom's verdict")
-	} else if e.opts.needsSuccess(h) {
+	}
+	if e.opts.needsSuccess(h) && !e.distortsStats(r.Violations, h) {
 		e.judgeStats(&j, h)
 	}
 	j.judgeScenarios(e.scenarios)
@@ -124,7 +126,7 @@ func (e *evidence) applyRules(j judgment, r *report.Result, h *history.History, 
 		j.checkAvailability(f.Ops, least)
 	}
 	e.judgeMute(&j, r, f)
-	e.judgeViolations(&j, r)
+	e.judgeViolations(&j, r, h)
 	if since, found := f.FindAbsence(); found && e.remote != nil {
 		j.failStrictUnless(j.untimed, fmt.Sprintf("no node served anything for five client "+
 			"timeouts, starting at %.1f s", since.Seconds()))
@@ -147,6 +149,22 @@ func (e *evidence) applyRules(j judgment, r *report.Result, h *history.History, 
 	r.Conclude(j.causes)
 }
 
+// distortsStats reports whether the strict rules may be why a function never succeeded. A malformed
+// reply makes only its own operation fail.
+func (e *evidence) distortsStats(violations []*protocol.Violation, h *history.History) bool {
+	if !e.departsFromMaelstrom(violations) {
+		return false
+	}
+	isSkippedLine := func(v *protocol.Violation) bool {
+		return isRejected(v) && e.violations.opOf(v) == nil
+	}
+	if e.aborted || slices.ContainsFunc(violations, isSkippedLine) {
+		return true
+	}
+	op := checkStats(h.Ops).Op
+	return op == nil || op.Code == history.Malformed
+}
+
 // judgeStats applies checkStats. A breach belongs to the load if the load alone shows one.
 func (e *evidence) judgeStats(j *judgment, h *history.History) {
 	phase := finishing
@@ -160,14 +178,18 @@ func (e *evidence) judgeStats(j *judgment, h *history.History) {
 }
 
 // judgeViolations adds the protocol violations and the error that ended the test. If there is such
-// an error or a rejected line, these are the first reasons: they may have caused all the others.
-func (e *evidence) judgeViolations(j *judgment, r *report.Result) {
+// an error or a rejected line, these precede the reasons of their severity, which they may explain.
+func (e *evidence) judgeViolations(j *judgment, r *report.Result, h *history.History) {
 	others := len(j.causes)
 	for _, v := range e.violations.firstOfEachRule(r.Violations) {
-		j.failStrict(v.Error())
+		op := e.violations.opOf(v)
+		j.record(report.Cause{
+			Text: v.Error(), Official: checker.Valid, Strict: checker.Invalid, Op: op,
+			Blocking: isRejected(v) && (op == nil || j.isBlockedBy(op, h)),
+		})
 	}
 	if e.failure != nil {
-		j.add(checker.Unknown, e.failure.Error())
+		j.record(failureCause(e.failure))
 	}
 	if e.failure != nil || slices.ContainsFunc(r.Violations, isRejected) {
 		j.lead(others)

@@ -3,6 +3,7 @@ package workbench
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
@@ -50,5 +51,45 @@ func TestFinalReads(t *testing.T) {
 				t.Errorf("%+v, and %d kills", r.Figures.Kills, struck)
 			}
 		})
+	}
+}
+
+func TestFinalReadIsRetriedOnlyIfThatCanHelp(t *testing.T) {
+	t.Parallel()
+	deafFrom := func(from time.Duration) func(*sketch) {
+		return func(n *sketch) {
+			newSetNode(n)
+			n.after(from, func() { n.deaf = true })
+		}
+	}
+	malformed := func(n *sketch) { newSetNode(n).on["read"] = func(m letter) { n.ok(m, nil) } }
+	slow := func(n *sketch) {
+		newSetNode(n)
+		var delay time.Duration
+		n.after(time.Second, func() { delay = 2 * replyTimeout })
+		n.after(25*time.Second, func() { delay = 0 })
+		for kind, handle := range n.on {
+			n.on[kind] = func(m letter) { n.after(delay, func() { handle(m) }) }
+		}
+	}
+	one := Options{NodeCount: 1}
+	for _, c := range []struct {
+		name    string
+		node    func(*sketch)
+		options Options
+		retried bool
+		want    checker.Verdict
+	}{
+		{"malformed", malformed, one, false, checker.Invalid},
+		{"silent since the load", deafFrom(time.Second), one, false, checker.Invalid},
+		{"silent after a fault", deafFrom(time.Second), cutOften, true, checker.Invalid},
+		{"served the whole load", deafFrom(settle), one, true, checker.Invalid},
+		{"slow", slow, one, true, checker.Valid},
+	} {
+		r, _ := mistake{node: c.node, options: c.options}.run(t, "broadcast")
+		retried := seconds(r.Finals.Seconds) > settle+replyTimeout+time.Second
+		if retried != c.retried || r.Verdict != c.want {
+			t.Errorf("%s: %s after %.1f s", c.name, r.Verdict, r.Finals.Seconds)
+		}
 	}
 }

@@ -3,6 +3,7 @@ package workbench
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -34,6 +35,7 @@ func judge(ctx context.Context, w workload.Workload, h *history.History) (judgme
 	go func() {
 		r := w.Check(h)
 		r.Strict.ReportFloods(h)
+		sharedFirst(r.Strict.Anomalies, r.Official)
 		found <- r
 	}()
 	select {
@@ -44,6 +46,13 @@ func judge(ctx context.Context, w workload.Workload, h *history.History) (judgme
 		j.addChecked(h)
 		return j, nil
 	}
+}
+
+// sharedFirst moves the anomalies that Maelstrom's check also reports to the front.
+func sharedFirst(strict []checker.Anomaly, official checker.Reading) {
+	slices.SortStableFunc(strict, func(a, b checker.Anomaly) int {
+		return min(official.Counts[b.Name], 1) - min(official.Counts[a.Name], 1)
+	})
 }
 
 // anomalyReason formats the reason for all anomalies of one name.
@@ -195,13 +204,33 @@ func (j *judgment) addHistoryRules(h *history.History) {
 	if h.Incomplete == "" { // otherwise the successes may be in the missing part
 		j.record(checkStats(h.Ops))
 	}
+	var e evidence
+	e.noteMalformed(h)
+	violations, _ := e.violations.all()
+	e.judgeViolations(j, &report.Result{Violations: violations}, h)
+}
+
+// isBlockedBy reports whether malformed replies like that to op can explain why Maelstrom rejects
+// a history: no such operation succeeded, or a final one failed and results are only missing.
+func (j *judgment) isBlockedBy(op *history.Op, h *history.History) bool {
+	if op.Code != history.Malformed {
+		return false
+	}
+	succeeded, failedFinal := false, false
 	for _, o := range h.Ops {
-		if text, found := o.Violation(); found {
-			others := len(j.causes)
-			j.failStrict(fmt.Sprintf("node %s broke the protocol: %s", o.Node, text))
-			j.lead(others)
-			return
+		if o.Entry().F == op.Entry().F {
+			succeeded = succeeded || o.Outcome == history.OK
+			failedFinal = failedFinal || o.Phase == history.Final && o.Code == history.Malformed
 		}
+	}
+	return !succeeded || failedFinal && hasOnlyLate(j.checked.Official)
+}
+
+// failureCause returns the cause for the error that ended a test early.
+func failureCause(err error) report.Cause {
+	return report.Cause{
+		Text: err.Error(), Official: checker.Unknown, Strict: checker.Unknown,
+		Crash: errors.As(err, new(*CrashError)),
 	}
 }
 

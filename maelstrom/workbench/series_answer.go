@@ -26,6 +26,7 @@ func (s score) answer() report.Answer {
 		return a
 	}
 	r := s.decisive()
+	r.Unserved = unservedOf(s.results)
 	a, missed := r.answer(), s.missedTargets()
 	switch {
 	case r.Verdict != checker.Valid:
@@ -80,6 +81,7 @@ func (x challengeRunner) stageAnswer(g stageGrade, results []Result) report.Answ
 	}
 	i := slices.IndexFunc(g.Checks, func(c course.Check) bool { return !c.Passed })
 	if i < 0 {
+		a.Notes = unservedOf(results).Notes()
 		return a
 	}
 	a.Finding = report.Finding{
@@ -94,8 +96,8 @@ func (x challengeRunner) stageAnswer(g stageGrade, results []Result) report.Answ
 }
 
 // conclude ends the output of the series with the given name. The answer is that of the first stage
-// with the worst verdict. With --quiet, it prints only the count of the stages that are passed.
-// The caveats qualify a pass.
+// with the worst verdict and finding. With --quiet, it prints only the count of the stages that are
+// passed. The caveats qualify a pass.
 func (x challengeRunner) conclude(
 	stdout io.Writer, name string, stages []stageGrade, count string, caveats ...string,
 ) error {
@@ -104,16 +106,32 @@ func (x challengeRunner) conclude(
 	}
 	verdict := worstOf(stages)
 	a := report.Answer{
-		Notes: caveats, Report: stages[len(stages)-1].answer.Report, Repeat: x.command(name),
+		Notes:  append(notesOf(stages), caveats...),
+		Report: stages[len(stages)-1].answer.Report, Repeat: x.command(name),
 	}
 	if verdict != checker.Valid {
-		g := stages[slices.IndexFunc(stages, func(g stageGrade) bool { return g.verdict == verdict })]
+		differs := func(g stageGrade) bool { return g.verdict != verdict }
+		g := worst(slices.DeleteFunc(slices.Clone(stages), differs),
+			func(g stageGrade) report.Finding { return g.answer.Finding })
 		a = g.answer
 		a.Scope = strings.TrimSpace("in --challenge " + g.Name + " " + a.Scope)
 	}
 	a.Verdict, a.Notes = verdict, slices.Concat(a.Notes, strings.Split(count, "\n"))
 	report.NewPrinter(stdout, false).Answer(a)
 	return nil
+}
+
+// notesOf returns the notes of the stages. Each names its stage, if there are several.
+func notesOf(stages []stageGrade) (notes []string) {
+	for _, g := range stages {
+		for _, note := range g.answer.Notes {
+			if len(stages) > 1 {
+				note = g.Name + ": " + note
+			}
+			notes = append(notes, note)
+		}
+	}
+	return notes
 }
 
 // stop ends the output of a series that the user has interrupted, and returns the cause. page is

@@ -17,6 +17,7 @@ import (
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/campaign"
 	"maelraft/maelstrom/workbench/internal/leniency"
 	"maelraft/maelstrom/workbench/report"
@@ -63,9 +64,10 @@ type campaignRunner struct {
 	opts Options
 	run  func(context.Context, Options, io.Writer) (Result, error)
 
-	mu      sync.Mutex
-	tests   map[uint64]testGrade     // by seed
-	answers map[uint64]report.Answer // likewise
+	mu       sync.Mutex
+	tests    map[uint64]testGrade     // by seed
+	answers  map[uint64]report.Answer // likewise
+	unserved figures.Unserved         // of all tests
 }
 
 // runCampaign runs a test for each seed, and prints the progress and the summary on text.
@@ -118,17 +120,36 @@ func (t TestCommand) campaignCommand() string {
 	return t.caller.pasteable(commandLine(t.Options))
 }
 
-// answer returns the answer of the first test that decides the campaign's verdict, with the counts.
-// If there is none, it has the last test's report and the campaign's command.
+// answer returns the answer of the first test with the worst finding, with the counts. If all tests
+// are valid, it has the last test's report and the campaign's command.
 func (x *campaignRunner) answer(s campaign.Summary, command string) report.Answer {
 	a := report.Answer{Verdict: s.Verdict(), Repeat: command}
 	if o, found := s.Decisive(); found {
-		a = x.answers[o.Seed]
-		a.Scope = strings.TrimSpace(fmt.Sprintf("with seed %d %s", o.Seed, a.Scope))
+		a = x.worstAnswer(s, o)
 	} else if n := len(s.Outcomes); n > 0 {
 		a.Report, a.Notes = s.Outcomes[n-1].Report, firstLeniency(s.Outcomes)
+		a.Notes = append(x.unserved.Notes(), a.Notes...)
 	}
 	a.Notes = append(a.Notes, s.Counts()...)
+	return a
+}
+
+// worstAnswer returns the answer of the decisive test, unless another has a crash, or is invalid
+// with a worse finding. The verdict remains that of the exit code.
+func (x *campaignRunner) worstAnswer(s campaign.Summary, decisive campaign.Outcome) report.Answer {
+	seeds := []uint64{decisive.Seed}
+	for _, o := range s.Outcomes {
+		if o.Crashed || o.Verdict == checker.Invalid {
+			seeds = append(seeds, o.Seed)
+		}
+	}
+	seed := worst(seeds, func(seed uint64) report.Finding { return x.answers[seed].Finding })
+	a := x.answers[seed]
+	a.Scope = strings.TrimSpace(fmt.Sprintf("with seed %d %s", seed, a.Scope))
+	if verdict := x.answers[decisive.Seed].Verdict; verdict != a.Verdict {
+		a.Verdict = verdict
+		a.Scope = fmt.Sprintf("with seed %d, and a node crashed with seed %d", decisive.Seed, seed)
+	}
 	return a
 }
 
@@ -159,13 +180,13 @@ func (x *campaignRunner) test(ctx context.Context, seed uint64) (campaign.Outcom
 	if err != nil {
 		answer = r.answerWithoutVerdict()
 	}
-	f := answer.Finding // its other fields would keep the history of each failed test in memory
-	answer.Finding = report.Finding{Name: f.Name, Text: f.Text, Evidence: f.Evidence, Advice: f.Advice}
+	f := &answer.Finding // these fields would keep the history of each failed test in memory
+	f.Wrong, f.Anomaly, f.Raft, f.Scenario = nil, nil, nil, nil
 	grade := gradeTest(r)
 	o := campaign.Outcome{
 		Seed: seed, Verdict: cmp.Or(r.Verdict, checker.Unknown), Aborted: err != nil, Busy: r.Busy != "",
 		Finding: f.Summary(), Reasons: r.Reasons, Command: r.command, Report: filepath.Join(r.Store, report.PageFile),
-		Violations: r.ViolationCount, Figures: r.Figures,
+		Violations: r.ViolationCount, Figures: r.Figures, Crashed: errors.As(err, new(*CrashError)),
 	}
 	if err != nil {
 		grade.Error = err.Error()
@@ -176,6 +197,7 @@ func (x *campaignRunner) test(ctx context.Context, seed uint64) (campaign.Outcom
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.tests[seed], x.answers[seed] = grade, answer
+	x.unserved.Add(r.Unserved)
 	return o, nil
 }
 

@@ -85,6 +85,9 @@ func TestReportCard(t *testing.T) {
 	}
 	for i, c := range challenges {
 		ends := strings.HasSuffix(lines[i], " passed")
+		if c.name == "4" { // the toy does not answer during a partition
+			ends = strings.Contains(lines[i], " passed; ") && strings.HasSuffix(lines[i], "timed out.")
+		}
 		if can := slices.Contains([]string{"1", "2", "4"}, c.name); !strings.HasPrefix(lines[i], c.name+" ") || ends != can || !can && !strings.Contains(lines[i], "NOT PASSED: ") {
 			t.Errorf("%s", lines[i])
 		}

@@ -113,7 +113,12 @@ func (x challengeRunner) all(ctx context.Context, chosen []challenge, stdout io.
 		if ctx.Err() != nil {
 			return stages, x.stop(ctx, out, allChallenges, s.answer().Report)
 		}
+		unserved := unservedOf(s.results).Notes()
 		switch {
+		case s.verdict() == checker.Valid && unserved != nil && out.Brief():
+			out.Say("%s %s\n      %s", name, s.state(), unserved[0])
+		case s.verdict() == checker.Valid && unserved != nil:
+			out.Say("%s %s; %s", name, s.summary(), unserved[0])
 		case !out.Brief():
 			out.Say("%s %s", name, s.summary())
 		case s.verdict() == checker.Valid:
@@ -122,7 +127,9 @@ func (x challengeRunner) all(ctx context.Context, chosen []challenge, stdout io.
 			out.Say("%s %s\n      %s", name, s.state(), s.answer().Finding.Summary())
 		}
 		g := s.grade()
-		g.answer = s.answer()
+		if g.answer = s.answer(); !g.failed() {
+			g.answer.Notes = nil // the answer for all challenges has no room for them
+		}
 		stages = append(stages, g)
 	}
 	passed := slices.DeleteFunc(slices.Clone(stages), stageGrade.failed)

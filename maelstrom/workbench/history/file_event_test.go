@@ -7,7 +7,10 @@ import (
 )
 
 func TestAppendEventWritesWhatMarshalWrites(t *testing.T) {
-	full := Event{1, 2, 3, "n0", Load, "fail", "cas", []byte(`[0,1]`), NotFound, "é\"\n", "c1", 4}
+	full := Event{
+		1, 2, 3, "n0", Load, "fail", "cas", []byte(`[0,1]`), NotFound, "é\"\n", "c1", 4,
+		&NullReply{"it is null", true},
+	}
 	for i := range reflect.TypeOf(full).NumField() {
 		if reflect.ValueOf(full).Field(i).IsZero() {
 			t.Errorf("field %d is not covered", i)

@@ -20,7 +20,13 @@ type Cause struct {
 	Checker bool `json:"checker,omitempty"`
 	// Anomaly is the name of the checker's anomalies that Text counts, or "".
 	Anomaly string `json:"anomaly,omitempty"`
-	// Op is set if the cause is that operations were not served. It is the one to look at.
+	// Crash reports that a node exited.
+	Crash bool `json:"crash,omitempty"`
+	// Blocking marks a violation that Maelstrom does not tolerate either, and that can explain what
+	// the checker has found.
+	Blocking bool `json:"blocking,omitempty"`
+	// Op is the operation to look at, if the cause is a malformed reply or that operations were not
+	// served.
 	Op *history.Op `json:"-"`
 }
 
@@ -50,24 +56,19 @@ func (all Causes) aboutNodes() Causes {
 	return slices.DeleteFunc(slices.Clone(all), func(c Cause) bool { return leniency.Is(c.Text) })
 }
 
-// listed returns the causes to show, those that decide the verdict first. If the rules that count
-// find anomalies, it omits the names that the other rules have for them.
-func (all Causes) listed(quirks bool) (listed Causes) {
+// listed returns the causes to show: a crash, and then those that decide the verdict, the worst
+// first. If the rules that count find anomalies, it omits the other rules' names for them.
+func (all Causes) listed(quirks bool) Causes {
 	named := slices.ContainsFunc(all, func(c Cause) bool {
 		return c.Anomaly != "" && c.Verdict(quirks) != checker.Valid
 	})
-	for _, v := range []checker.Verdict{checker.Invalid, checker.Unknown, checker.Valid} {
-		for _, c := range all {
-			otherName := named && c.Anomaly != "" && v == checker.Valid
-			if c.Verdict(quirks) == v && !otherName {
-				listed = append(listed, c)
-			}
-		}
-	}
-	return listed
+	return slices.DeleteFunc(all.worstFirst(quirks), func(c Cause) bool {
+		return named && c.Anomaly != "" && c.Verdict(quirks) == checker.Valid
+	})
 }
 
-// Reasons returns the texts of the causes. The first decides the verdict, unless that is valid.
+// Reasons returns the texts of the causes. The first is a crash or decides the verdict, unless
+// that is valid.
 func (all Causes) Reasons(quirks bool) (reasons []string) {
 	for _, c := range all.listed(quirks) {
 		reasons = append(reasons, c.Text)
@@ -122,7 +123,7 @@ func (all Causes) passedBy(quirks bool, tool string) string {
 // Conclude derives the verdicts, the reasons and the findings from their causes. Quirks must have
 // been set, and so must the parts of the result that the causes are about.
 func (r *Result) Conclude(all Causes) {
-	r.Causes, r.Reasons, r.OfficialReasons = all, all.Reasons(r.Quirks), nil
+	r.Causes, r.Reasons, r.OfficialReasons = all.worstFirst(r.Quirks), all.Reasons(r.Quirks), nil
 	r.Verdict, r.Official, r.Strict = all.Verdict(r.Quirks), all.Verdict(true), all.Verdict(false)
 	for _, c := range all.listed(true) {
 		if c.Official != checker.Valid && c.Anomaly == "" {

@@ -33,10 +33,12 @@ type Finding struct {
 	Violation *protocol.Violation `json:"-"`
 	Raft      *RaftFinding        `json:"-"`
 	Scenario  *Scenario           `json:"-"`
+
+	severity severity
 }
 
-// FirstFinding returns the finding to start with: the one that decides the verdict and may explain
-// the others. It returns the zero Finding for a valid test.
+// FirstFinding returns the finding to start with: a crash, or the worst that decides the verdict.
+// It returns the zero Finding for a valid test.
 func (r Result) FirstFinding() Finding { return r.headline().Finding }
 
 // allFindings returns Findings, or their equivalent for a Result that was built without Conclude.
@@ -52,10 +54,12 @@ func (r Result) allFindings() []Finding {
 func (r Result) listFindings() (all []Finding) {
 	for _, c := range r.causes().aboutNodes().listed(r.Quirks) {
 		f := r.findingOf(c)
-		f.Verdict = c.Verdict(r.Quirks)
+		f.Verdict, f.severity = c.Verdict(r.Quirks), r.causes().severityOf(c)
 		all = append(all, f)
 	}
-	slices.SortStableFunc(all, func(a, b Finding) int { return r.rank(a) - r.rank(b) })
+	slices.SortStableFunc(all, func(a, b Finding) int {
+		return slices.Compare(r.rank(a), r.rank(b))
+	})
 	for _, broken := range r.Raft.CausesFirst() {
 		isListed := func(f Finding) bool { return f.Raft != nil && f.Raft.Rule == broken.Rule }
 		if !slices.ContainsFunc(all, isListed) {
@@ -72,15 +76,24 @@ func (r Result) listFindings() (all []Finding) {
 	return all
 }
 
-// rank orders the findings that make a test invalid. A rejected line can explain a broken rule of
-// Raft, and both can explain an anomaly in the history.
-func (r Result) rank(f Finding) int {
+// rank returns the key by which findings are sorted. Those that do not make the test invalid come
+// last and keep their order, except for a crash and a blocking violation.
+func (r Result) rank(f Finding) []int {
+	// Maelstrom silences a node that prints a blocking line, so it leads even if it does not count.
+	leads := f.severity == crashed || f.severity == blocking && r.Verdict == checker.Invalid
+	if f.Verdict != checker.Invalid && !leads {
+		return []int{int(strictOnly) + 1}
+	}
+	return []int{int(f.severity), f.causalRank()}
+}
+
+// causalRank orders findings of one severity. A rejected line can explain a broken rule of Raft,
+// and both can explain an anomaly in the history.
+func (f Finding) causalRank() int {
 	anomalies := len(consequences) + 2
 	switch {
-	case r.Verdict == checker.Invalid && f.Violation != nil && !f.Violation.Mild:
-		return 0 // even if it does not count: Maelstrom silences a node that prints such a line
-	case f.Verdict != checker.Invalid:
-		return anomalies + 2
+	case f.Violation != nil && !f.Violation.Mild && !slices.ContainsFunc(f.Wrong, hasNullReply):
+		return 0
 	case f.Raft != nil:
 		return 2 + slices.Index(consequences, f.Raft.Rule)
 	case f.Anomaly != nil:
@@ -89,10 +102,17 @@ func (r Result) rank(f Finding) int {
 	return anomalies + 1
 }
 
+func hasNullReply(o *history.Op) bool { return o.NullReply != nil }
+
 // findingOf returns the finding that describes a cause.
 func (r Result) findingOf(c Cause) Finding {
 	if c.Op != nil {
-		return Finding{Text: c.Text, Wrong: []*history.Op{c.Op}}
+		f := Finding{Text: c.Text}
+		if _, found := c.Op.Violation(); found {
+			f = r.findingOf(Cause{Text: c.Text})
+		}
+		f.Wrong = []*history.Op{c.Op}
+		return f
 	}
 	for _, v := range r.Violations {
 		if c.Text == v.Error() {

@@ -16,13 +16,19 @@ type headline struct {
 	Verdict checker.Verdict
 	Scope   string // qualifies the verdict, or ""
 	Finding        // zero if the test is valid
-	Hint    string // what the other rules say, or how to get their verdict, or ""
+	Hint    string // what the other rules say, and what a valid test left unserved, or ""
 }
 
 func (r Result) headline() headline {
 	h := r.headlineAboutNodes()
 	if r.Official != checker.Invalid {
 		h.Hint = strings.TrimSpace(leniency.Note(r.Reasons) + " " + h.Hint)
+	}
+	if notes := r.Unserved.Notes(); r.Verdict == checker.Valid && notes != nil {
+		if h.Hint != "" {
+			h.Hint = strings.TrimSuffix(h.Hint, ".") + ". "
+		}
+		h.Hint += notes[0]
 	}
 	return h
 }

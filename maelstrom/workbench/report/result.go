@@ -55,6 +55,8 @@ type Result struct {
 	Excused bool `json:"excused,omitempty"`
 	// Figures are the measurements.
 	Figures figures.Figures `json:"figures"`
+	// Unserved covers all phases, whereas Figures cover the load.
+	Unserved figures.Unserved `json:"unserved,omitzero"`
 	// Finals is the result of the final operations after all faults were healed, or nil if there
 	// were none.
 	Finals *load.Finals `json:"finals,omitempty"`

@@ -30,6 +30,11 @@ func (p *Printer) ReportMaelstrom(r Result, resultsMap string) {
 	if text := r.causes().passedBy(true, maelstrom); text != "" {
 		printable.Fprintf(b, "%s\n", text)
 	}
+	if r.Verdict == checker.Valid {
+		for _, note := range r.Unserved.Notes() {
+			printable.Fprintf(b, "Note: %s\n", note)
+		}
+	}
 	reportStalls(b, r.Stalls)
 	reportStderr(b, r.Stderr)
 	printable.Fprintf(b, "Report: %s\n", r.page())

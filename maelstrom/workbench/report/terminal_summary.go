@@ -29,7 +29,11 @@ func (p *Printer) summarize(r Result, a Answer) {
 			lines = append(lines, line)
 		}
 	}
-	text := strings.Join(append(lines, last...), "\n")
+	text := strings.Join(slices.Concat(lines, last), "\n")
+	if r.Verdict == checker.Valid && r.Unserved.Count > 0 && !p.fits(text, a.height(p.screen())) {
+		// The answer's note on the unserved requests takes the place of the outcomes.
+		text = strings.Join(slices.Concat(lines[:min(len(lines), 1)], last), "\n")
+	}
 	if r.Verdict != checker.Valid || p.fits("\n"+text, a.height(p.screen())) {
 		text = "\n" + text // otherwise a note in the answer needs this row
 	}

@@ -31,11 +31,13 @@ type Client struct {
 	// Lenient makes the client behave like Maelstrom's: it accepts null for an empty list or a
 	// missing value, and some errors leave the outcome unknown (see Uncaught).
 	Lenient bool
+	// OnNull, if set, makes a client that is not Lenient read null as an empty list or object. It
+	// gets each such violation.
+	OnNull func(history.NullReply)
 
 	roundTrip RoundTrip
 	lastID    int
 	lastReply []byte
-	null      *history.NullReply // see TakeNullReply
 }
 
 // NewClient returns a client of a node.

@@ -16,27 +16,22 @@ func (c *Client) readNull(violation *Malformed, place any) error {
 	_, isAnyValue := place.(*json.RawMessage)
 	_, isSet := place.(*history.Set)
 	switch kind := reflect.Indirect(reflect.ValueOf(place)).Kind(); {
-	case isAnyValue:
+	case isAnyValue, c.OnNull == nil:
 	case (isSet || kind == reflect.Slice) && decode([]byte("[]"), place) == nil:
-		c.RecordNullList(violation)
-		return nil
+		return c.NullList(violation)
 	case kind == reflect.Map && decode([]byte("{}"), place) == nil:
-		c.null = &history.NullReply{Text: violation.Error()} // Maelstrom rejects this one
+		c.OnNull(history.NullReply{Text: violation.Error()}) // Maelstrom rejects this one
 		return nil
 	}
 	return violation
 }
 
-// RecordNullList records a null that the current operation has read as an empty list. Call does so
-// for the fields of a reply, but not for the values within them.
-func (c *Client) RecordNullList(violation *Malformed) {
-	if c.null == nil {
-		c.null = &history.NullReply{Text: violation.Error(), Mild: true}
+// NullList passes a null in place of an empty list to OnNull. If that is not set, it returns the
+// violation. Call does this for the fields of a reply, but not for the values within them.
+func (c *Client) NullList(violation *Malformed) error {
+	if c.OnNull == nil {
+		return violation
 	}
-}
-
-// TakeNullReply returns the null that was read as empty since the last call, or nil.
-func (c *Client) TakeNullReply() (null *history.NullReply) {
-	null, c.null = c.null, nil
-	return null
+	c.OnNull(history.NullReply{Text: violation.Error(), Mild: true})
+	return nil
 }

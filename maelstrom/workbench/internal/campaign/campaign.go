@@ -21,6 +21,8 @@ type Outcome struct {
 	// Aborted reports that an error, such as the crash of a node, ended the test. Verdict is then
 	// unknown.
 	Aborted bool
+	// Crashed reports that this error was a crash.
+	Crashed bool
 	// Busy reports that the machine was too busy during the test.
 	Busy bool
 	// Finding is the first finding of a test that is not valid, in one line.

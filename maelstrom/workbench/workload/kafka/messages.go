@@ -95,11 +95,14 @@ func poll(ctx context.Context, client *workload.Client) (got messages, err error
 	for key, list := range got {
 		if list == nil && !client.Lenient {
 			got[key] = []logs.Message{}
-			client.RecordNullList(&workload.Malformed{
+			err := client.NullList(&workload.Malformed{
 				Why:   fmt.Sprintf("its poll_ok has null as the messages of key %.50q", key),
 				Asks:  `"msgs" has a list for each key, or omits the key`,
 				Reply: client.LastReply(),
 			})
+			if err != nil {
+				return nil, err
+			}
 		}
 		end := next[key]
 		for _, one := range list {

@@ -1,0 +1,136 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/checker"
+)
+
+// severity orders causes and findings, the worst first.
+type severity int
+
+const (
+	crashed  severity = iota - 2
+	blocking          // see Cause.Blocking
+	ordinary          // both sets of rules reject it, or it only leaves a verdict unknown
+	strictOnly
+)
+
+// Outranks reports whether f is worse than other, and must precede it: a crash comes first, then
+// what both sets of rules reject, and then what only the strict rules reject.
+func (f Finding) Outranks(other Finding) bool { return f.severity < other.severity }
+
+func (all Causes) severityOf(c Cause) severity {
+	switch {
+	case c.Crash:
+		return crashed
+	case c.Blocking:
+		return blocking
+	case c.Strict != checker.Invalid, c.Official == checker.Invalid, all.isRenamed(c):
+		return ordinary
+	}
+	return strictOnly
+}
+
+// beyondMaelstrom are the anomalies of any workload for which Maelstrom has no check.
+var beyondMaelstrom = []string{checker.MalformedReply, checker.SilentNode, checker.Flood}
+
+// isRenamed reports whether an anomaly of the strict check stands for those of Maelstrom's: both
+// checks reject the history, and share no name. A lost add, for example, is a wrong sum there.
+func (all Causes) isRenamed(c Cause) bool {
+	if c.Anomaly == "" || slices.Contains(beyondMaelstrom, c.Anomaly) {
+		return false
+	}
+	official := map[string]bool{}
+	for _, other := range all {
+		if other.Anomaly != "" && other.Official == checker.Invalid {
+			official[other.Anomaly] = true
+		}
+	}
+	if official[c.Anomaly] {
+		return true // only their counts differ
+	}
+	isShared := func(other Cause) bool {
+		return official[other.Anomaly] && other.Strict == checker.Invalid
+	}
+	return len(official) > 0 && !slices.ContainsFunc(all, isShared)
+}
+
+// worstFirst sorts a copy of the causes: a crash, and then by the verdict that counts and severity.
+func (all Causes) worstFirst(quirks bool) Causes {
+	verdicts := []checker.Verdict{checker.Invalid, checker.Unknown, checker.Valid}
+	key := func(c Cause) []int {
+		if c.Crash {
+			return nil
+		}
+		return []int{slices.Index(verdicts, c.Verdict(quirks)), int(all.severityOf(c))}
+	}
+	sorted := slices.Clone(all)
+	slices.SortStableFunc(sorted, func(a, b Cause) int { return slices.Compare(key(a), key(b)) })
+	return sorted
+}
+
+// Besides returns the notes on what a test has found besides its first finding: one row for the
+// anomalies that a violation precedes, and one for what only the strict rules reject.
+func (all Causes) Besides(first Finding, quirks bool) (notes []string) {
+	var anomalies, violations, others []string
+	for _, c := range all.listed(quirks) {
+		name, isViolation := c.shortName()
+		switch {
+		case c.Text == first.Text, c.Text == first.Summary(), name == first.Name:
+		case isViolation && strings.HasPrefix(first.Text, name):
+		case isViolation:
+			violations = append(violations, name)
+		case all.severityOf(c) == strictOnly:
+			others = append(others, name)
+		case c.Anomaly != "" && strings.Contains(first.Summary(), brokeProtocol):
+			anomalies = append(anomalies, name)
+		}
+	}
+	label := "Only the strict rules reject: "
+	if slices.ContainsFunc(all, func(c Cause) bool { return c.Blocking }) {
+		label = "The strict rules also reject: " // Maelstrom might not have got this far
+	}
+	// Violations come first in their row, because the others may follow from the first finding.
+	return slices.Concat(
+		listRow("Check again after that: ", anomalies), listRow(label, append(violations, others...)))
+}
+
+// brokeProtocol follows the name of the node in the text of a violation.
+const brokeProtocol = " broke the protocol: "
+
+// shortName returns the name of a cause's anomaly, or else the first clause of its text.
+func (c Cause) shortName() (name string, isViolation bool) {
+	name = cmp.Or(c.Anomaly, c.Text)
+	if _, why, found := strings.Cut(name, brokeProtocol); found && c.Official == checker.Valid {
+		name, isViolation = why, true
+	}
+	for _, end := range []string{". ", ", "} {
+		name, _, _ = strings.Cut(name, end)
+	}
+	return name, isViolation
+}
+
+// noteColumns is the room for a note in one row of a standard terminal.
+const noteColumns = 78
+
+// listRow returns one row with the items that fit and the number of the rest, or nil without items.
+func listRow(label string, items []string) []string {
+	for n := len(items); n > 0; n-- {
+		row, more := label+strings.Join(items[:n], "; "), ""
+		if n < len(items) {
+			more = fmt.Sprintf(" (+%d)", len(items)-n)
+		}
+		if printable.Width(row+more) <= noteColumns {
+			return []string{row + more}
+		}
+		if n == 1 {
+			return []string{printable.Shorten(row, noteColumns-len("..."+more), "...") + more}
+		}
+	}
+	return nil
+}
