@@ -45,6 +45,9 @@ func worst[T any](all []T, finding func(T) report.Finding) T {
 // countUnserved counts the requests that the nodes did not serve. It leaves out the operations that
 // the bench itself has ended.
 func countUnserved(h *history.History) figures.Unserved {
+	if h.Foreign { // in other tests, a failure without an error may be a result
+		return figures.Unserved{}
+	}
 	return figures.CountUnserved(slices.DeleteFunc(slices.Clone(h.Ops), func(o *history.Op) bool {
 		return o.Entry().F == crash || o.Code == history.Stopped
 	}))

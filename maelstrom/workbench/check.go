@@ -221,9 +221,7 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 		Notes: h.Remarks, Checked: j.checked, Raft: raft, tool: rules.tool,
 	}
 	out.Operations, out.ByFunction = figures.Count(h.Ops)
-	if !h.Foreign { // in other tests, a failure without an error may be a result
-		out.unserved = countUnserved(h)
-	}
+	out.unserved = countUnserved(h)
 	out.finding = out.firstFinding()
 	if from.run != nil && !opts.Raft && !opts.hasOtherModels(h) {
 		out.finding = from.run.explained(out.finding)

@@ -3,6 +3,7 @@ package workbench
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	"maelraft/maelstrom/workbench/faults"
@@ -45,12 +46,27 @@ func (t *loadTarget) Connect(node string) (string, workload.RoundTrip) {
 	}
 }
 
-// mayBeSlow implements load.Options.MayBeSlow. A node that has replied after a timeout is slow, and
-// so may be any on a starved machine. A running cluster can have faults that the bench cannot see.
-func (t *loadTarget) mayBeSlow(node string) bool {
-	if t.remote != nil || t.starvedIn(loading) {
+// mayRecover implements load.Options.MayRecover.
+func (t *loadTarget) mayRecover(since *history.Op) bool {
+	if t.remote != nil { // a running cluster can have faults that the bench cannot see
 		return true
 	}
+	return t.starvedIn(loading) || t.hasRepliedLate(since.Node) || t.faultExplains(since)
+}
+
+// faultExplains reports whether a fault can explain the silence that began with an operation. A
+// node may take long to recover, so a fault counts even if it has ended.
+func (t *loadTarget) faultExplains(since *history.Op) bool {
+	h, dropped := t.load.History(), t.cluster.Net.Snapshot().Dropped
+	precedes := func(n history.Note) bool {
+		harmless := n.F == "start-"+faults.Partition && dropped == 0
+		return n.BeginsFault() && !harmless && n.Index < since.Returned.Index
+	}
+	return slices.ContainsFunc(h.Notes, precedes) || len(h.Kills(since.Node)) > 0
+}
+
+// hasRepliedLate reports whether a node has answered a request after its timeout.
+func (t *loadTarget) hasRepliedLate(node string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for c, timeouts := range t.timeouts {

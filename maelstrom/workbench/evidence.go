@@ -185,7 +185,7 @@ func (e *evidence) judgeViolations(j *judgment, r *report.Result, h *history.His
 		op := e.violations.opOf(v)
 		j.record(report.Cause{
 			Text: v.Error(), Official: checker.Valid, Strict: checker.Invalid, Op: op,
-			Blocking: isRejected(v) && (op == nil || j.isBlockedBy(op, h)),
+			Blocking: isRejected(v) && !isSurplus(v, r) && (op == nil || j.isBlockedBy(op, h)),
 		})
 	}
 	if e.failure != nil {

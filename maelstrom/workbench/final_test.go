@@ -62,6 +62,10 @@ func TestFinalReadIsRetriedOnlyIfThatCanHelp(t *testing.T) {
 			n.after(from, func() { n.deaf = true })
 		}
 	}
+	gossiping := func(n *sketch) {
+		deafFrom(time.Second)(n)
+		n.every(100*time.Millisecond, func() { n.tellPeers("hello", nil) })
+	}
 	malformed := func(n *sketch) { newSetNode(n).on["read"] = func(m letter) { n.ok(m, nil) } }
 	slow := func(n *sketch) {
 		newSetNode(n)
@@ -82,7 +86,8 @@ func TestFinalReadIsRetriedOnlyIfThatCanHelp(t *testing.T) {
 	}{
 		{"malformed", malformed, one, false, checker.Invalid},
 		{"silent since the load", deafFrom(time.Second), one, false, checker.Invalid},
-		{"silent after a fault", deafFrom(time.Second), cutOften, true, checker.Invalid},
+		{"silent after a fault", gossiping, cutOften, true, checker.Invalid},
+		{"partition without effect", deafFrom(time.Second), cutOften, false, checker.Invalid},
 		{"served the whole load", deafFrom(settle), one, true, checker.Invalid},
 		{"slow", slow, one, true, checker.Valid},
 	} {

@@ -218,9 +218,9 @@ func (j *judgment) isBlockedBy(op *history.Op, h *history.History) bool {
 	}
 	succeeded, failedFinal := false, false
 	for _, o := range h.Ops {
-		if o.Entry().F == op.Entry().F {
-			succeeded = succeeded || o.Outcome == history.OK
-			failedFinal = failedFinal || o.Phase == history.Final && o.Code == history.Malformed
+		succeeded = succeeded || o.Outcome == history.OK && o.Entry().F == op.Entry().F
+		if o.Phase == history.Final && o.Code == history.Malformed {
+			failedFinal = failedFinal || requirementOf(o.Text) == requirementOf(op.Text)
 		}
 	}
 	return !succeeded || failedFinal && hasOnlyLate(j.checked.Official)

@@ -95,6 +95,9 @@ func TestWorstFindingComesFirst(t *testing.T) {
 		read := n.on["read"]
 		n.on["read"] = func(m letter) { n.ok(m, nil); n.on["read"] = read }
 	}
+	surplus := func(n *sketch) {
+		newSetNode(n).after(time.Second, func() { n.send("c999", "init_ok", nil) })
+	}
 	noSend := func(n *sketch) {
 		forgetfulLog(nil)(n)
 		n.on["send"] = func(m letter) { n.fail(m, 11) }
@@ -105,6 +108,7 @@ func TestWorstFindingComesFirst(t *testing.T) {
 		first, lesser string
 	}{
 		{"broadcast", nilSet("messages"), "lost-element", "read_ok has null"},
+		{"broadcast", surplus, "lost-element", `dest "c999"`},
 		{"g-set", nilSet("value"), "lost-element", "read_ok has null"},
 		{"broadcast", oneBadRead, "lost-element", "read_ok has no messages"},
 		{"kafka", forgetfulLog(nil), "inconsistent-offsets", "poll_ok has null"},
@@ -115,7 +119,7 @@ func TestWorstFindingComesFirst(t *testing.T) {
 		t.Run(c.workload+"/"+c.first, func(t *testing.T) {
 			r, text := mistake{node: c.node, options: Options{NodeCount: 5}}.run(t, c.workload)
 			outputs := []string{text, outputOfCheck(t, r.Store)}
-			if r.failure == nil { // a history does not record a crash
+			if r.failure == nil && r.Violations[0].Line == "" { // a history records neither
 				outputs = append(outputs, outputOfCheck(t, filepath.Join(r.Store, historyFile)))
 			}
 			for _, text := range outputs {
@@ -200,4 +204,14 @@ func TestSeriesShowsItsWorstFinding(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantInAnswer(t, out.String(), "different-echo")
+}
+
+// Polls and final reads are different functions, but send the same request.
+func TestOneMalformedReplyIsOneFinding(t *testing.T) {
+	t.Parallel()
+	r, _ := mistake{node: forgetfulLog(7)}.run(t, "kafka")
+	isViolation := func(f report.Finding) bool { return f.Violation != nil }
+	if !isViolation(r.Findings[0]) || slices.ContainsFunc(r.Findings[1:], isViolation) {
+		t.Errorf("%q", r.Reasons)
+	}
 }

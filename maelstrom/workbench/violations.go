@@ -2,11 +2,14 @@ package workbench
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
+	"strings"
 	"sync"
 
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/protocol"
+	"maelraft/maelstrom/workbench/report"
 )
 
 // maxViolations is how many violations of each rule are kept. The limit is per rule, so that a
@@ -17,18 +20,22 @@ const maxViolations = 5
 type protocolRule struct {
 	asks string
 	mild bool
-	// The rules for the replies to clients have no Asks. There is one for each function, and one
-	// for its nulls.
-	function string
-	null     bool
+	null bool // it was read as empty
 }
 
 func ruleOf(v *protocol.Violation, op *history.Op) protocolRule {
 	rule := protocolRule{asks: v.Asks, mild: v.Mild}
 	if op != nil {
-		rule.function, rule.null = op.Entry().F, op.NullReply != nil
+		rule.asks, rule.null = requirementOf(v.Why), op.NullReply != nil
 	}
 	return rule
+}
+
+// requirementOf returns the rule in the text of a malformed reply, which is all that a history has.
+func requirementOf(text string) string {
+	_, text, _ = strings.Cut(text, "The protocol requires: ")
+	text, _, _ = strings.Cut(text, "The reply was: ")
+	return text
 }
 
 // violationLog counts violations and keeps the first of each rule. It is safe for concurrent use.
@@ -120,3 +127,13 @@ func (e *evidence) departsFromMaelstrom(violations []*protocol.Violation) bool {
 
 // isRejected reports whether the bench has discarded the line that broke the protocol.
 func isRejected(v *protocol.Violation) bool { return !v.Mild }
+
+// isSurplus reports whether a skipped line went to a client although no client lacked a reply. It
+// then explains no other finding. With quirks, it has silenced its node.
+func isSurplus(v *protocol.Violation, r *report.Result) bool {
+	var m struct{ Dest string }
+	if r.Quirks || r.Unserved.Count > 0 || json.Unmarshal([]byte(v.Line), &m) != nil {
+		return false
+	}
+	return strings.TrimRight(m.Dest, "0123456789") == "c"
+}

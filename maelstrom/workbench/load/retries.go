@@ -1,7 +1,6 @@
 package load
 
 import (
-	"slices"
 	"time"
 
 	"maelraft/maelstrom/workbench/history"
@@ -46,13 +45,5 @@ func (r *Run) isStuck(node string) bool {
 	if r.Recorder.Now()-since.Invoked.Time < minSilence {
 		return false
 	}
-	if r.MayBeSlow == nil || r.MayBeSlow(node) {
-		return false
-	}
-	// A node may take long to recover, so a fault counts even if it has ended.
-	precedes := func(n history.Note) bool {
-		return n.BeginsFault() && n.Index < since.Returned.Index
-	}
-	h := r.History()
-	return !slices.ContainsFunc(h.Notes, precedes) && len(h.Kills(node)) == 0
+	return r.MayRecover != nil && !r.MayRecover(since)
 }

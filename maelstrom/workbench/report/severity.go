@@ -123,7 +123,7 @@ func listRow(label string, items []string) []string {
 	for n := len(items); n > 0; n-- {
 		row, more := label+strings.Join(items[:n], "; "), ""
 		if n < len(items) {
-			more = fmt.Sprintf(" (+%d)", len(items)-n)
+			more = fmt.Sprintf(" (+%d more)", len(items)-n)
 		}
 		if printable.Width(row+more) <= noteColumns {
 			return []string{row + more}
