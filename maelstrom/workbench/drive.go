@@ -3,6 +3,7 @@ package workbench
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	"maelraft/maelstrom/workbench/faults"
@@ -18,6 +19,15 @@ import (
 type loadTarget struct {
 	*bench
 	clients sync.Map // *network.Client by id
+
+	mu       sync.Mutex
+	timeouts map[connection]int
+}
+
+// connection is a client and its node.
+type connection struct {
+	client *network.Client
+	node   string
 }
 
 func (t *loadTarget) Nodes() []string { return t.nodes }
@@ -26,8 +36,45 @@ func (t *loadTarget) Connect(node string) (string, workload.RoundTrip) {
 	c := t.cluster.Net.AddClient()
 	t.clients.Store(c.ID, c)
 	return c.ID, func(ctx context.Context, request []byte) ([]byte, error) {
-		return c.RoundTrip(ctx, node, request)
+		reply, err := c.RoundTrip(ctx, node, request)
+		if err != nil {
+			t.mu.Lock()
+			defer t.mu.Unlock()
+			t.timeouts[connection{c, node}]++
+		}
+		return reply, err
 	}
+}
+
+// mayRecover implements load.Options.MayRecover.
+func (t *loadTarget) mayRecover(since *history.Op) bool {
+	if t.remote != nil { // a running cluster can have faults that the bench cannot see
+		return true
+	}
+	return t.starvedIn(loading) || t.hasRepliedLate(since.Node) || t.faultExplains(since)
+}
+
+// faultExplains reports whether a fault can explain the silence that began with an operation. A
+// node may take long to recover, so a fault counts even if it has ended.
+func (t *loadTarget) faultExplains(since *history.Op) bool {
+	h, dropped := t.load.History(), t.cluster.Net.Snapshot().Dropped
+	precedes := func(n history.Note) bool {
+		harmless := n.F == "start-"+faults.Partition && dropped == 0
+		return n.BeginsFault() && !harmless && n.Index < since.Returned.Index
+	}
+	return slices.ContainsFunc(h.Notes, precedes) || len(h.Kills(since.Node)) > 0
+}
+
+// hasRepliedLate reports whether a node has answered a request after its timeout.
+func (t *loadTarget) hasRepliedLate(node string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for c, timeouts := range t.timeouts {
+		if c.node == node && c.client.Owed() < timeouts {
+			return true
+		}
+	}
+	return false
 }
 
 func (t *loadTarget) Disconnect(id string) {
