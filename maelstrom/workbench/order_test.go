@@ -133,6 +133,9 @@ func TestWorstFindingComesFirst(t *testing.T) {
 			if err := json.Unmarshal([]byte(readFile(t, r.Store, resultsFile)), &stored); err != nil {
 				t.Fatal(err)
 			}
+			if got := gradeTest(r).Findings[0].Name; r.Findings[0].Anomaly != nil && got != c.first {
+				t.Errorf("--json starts with %s", got)
+			}
 			_, page, _ := strings.Cut(readFile(t, r.Store, report.PageFile), `<p class="meaning">`)
 			page, _, _ = strings.Cut(page, "</p>")
 			for _, got := range []string{

@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/campaign"
 	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/report"
@@ -80,7 +82,8 @@ type testGrade struct {
 	Results  string          `json:"results"`
 	Store    string          `json:"store"`
 
-	StoreErrors []string `json:"store_errors,omitempty"`
+	StoreErrors []string         `json:"store_errors,omitempty"`
+	Unserved    figures.Unserved `json:"unserved,omitzero"`
 
 	name string // of a test of the Raft course
 }
@@ -140,7 +143,7 @@ func gradeTest(r Result) testGrade {
 		Verdict: r.Verdict, Seed: r.Seed, Reasons: append([]string{}, r.Reasons...),
 		Findings: []findingGrade{}, Command: r.command,
 		Official: r.Official, Strict: r.Strict, Busy: r.Busy,
-		Store: dir, StoreErrors: r.StoreErrors,
+		Store: dir, StoreErrors: r.StoreErrors, Unserved: r.Unserved,
 		Report: filepath.Join(dir, report.PageFile), Results: filepath.Join(dir, resultsFile),
 	}
 	for _, v := range r.Violations {
@@ -153,6 +156,17 @@ func gradeTest(r Result) testGrade {
 		text := cmp.Or(a.Meaning, strings.Join(a.Story, "; "))
 		t.Findings = append(t.Findings, findingGrade{Kind: "history", Name: a.Name, Text: text, Proof: a.Story})
 	}
+	place := func(g findingGrade) int { // in the order of the test's own findings
+		for i, f := range r.Findings {
+			switch {
+			case f.Name == g.Name, f.Raft != nil && f.Raft.Rule == g.Name,
+				f.Violation != nil && f.Violation.Error() == g.Text:
+				return i
+			}
+		}
+		return len(r.Findings)
+	}
+	slices.SortStableFunc(t.Findings, func(a, b findingGrade) int { return place(a) - place(b) })
 	return t
 }
 

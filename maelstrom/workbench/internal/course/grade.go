@@ -60,6 +60,10 @@ func (s Stage) Check(t Test, r report.Result, failure error) Checks {
 	}
 	obstacles := slices.Concat(
 		protocolChecks(r, false), failureChecks(failure, r), s.messageChecks(t, r))
+	if len(r.Causes) > 0 && r.Causes[0].Crash {
+		obstacles = slices.Concat(
+			failureChecks(failure, r), protocolChecks(r, false), s.messageChecks(t, r))
+	}
 	var checks Checks = slices.Concat(obstacles, s.brokenRules(t, r), historyChecks(t, r))
 	if len(obstacles) == 0 {
 		checks = append(checks, s.evidenceChecks(t, r)...)
