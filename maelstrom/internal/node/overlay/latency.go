@@ -15,17 +15,20 @@ import (
 // slow minority does not move.
 
 const (
-	// The estimate rests on maxSamples samples. Once it has that many, it takes one per
+	// The estimate rests on recentSamples samples. Once it has that many, it takes one per
 	// sampleInterval or half the latency, so that the messages of one backlog count once. Before,
-	// that holds only for samples that are outlierFactor times the estimate.
-	maxSamples, sampleInterval, outlierFactor = 32, 20 * time.Millisecond, 16
+	// a backlog gives agreeingSamples, but only one that is outlierFactor times the estimate.
+	recentSamples, sampleInterval, outlierFactor = 32, 20 * time.Millisecond, 16
+	// Where delays are random, recentSamples in a row may be long by chance. The estimate then
+	// rests on keptSamples.
+	keptSamples = 4 * recentSamples
 	// After staleAfter without a sample, one that is refutingFactor times shorter replaces all others.
 	staleAfter, refutingFactor = time.Second, 4
 	// spreadDiscount is the least factor for samples that vary.
 	spreadDiscount = 0.75
 	// A few samples may all be long by chance. The factor for one is sampleDiscount, and each further
 	// one adds sampleWeight.
-	sampleDiscount, sampleWeight = 0.4, 0.1
+	sampleDiscount, sampleWeight = 0.4, 0.05
 	// No factor applies if there are agreeingSamples, and the shortest has this share of the longest.
 	agreeingSamples, agreement = 3, 0.95
 	// If the clocks show a longer delay than maxGuess, the nodes have not started together.
@@ -40,10 +43,11 @@ type latency struct {
 	mu         sync.Mutex
 	samples    []time.Duration // oldest first
 	sampledAt  time.Duration
+	together   int // how many of the latest samples have arrived together
 	pingedAt   time.Duration
 	isMeasured bool // the samples are from round trips, or agree with one
 	value      time.Duration
-	longest    time.Duration // of the samples
+	longest    time.Duration // of the latest samples
 }
 
 // estimate returns the latency, or zero if no message has arrived.
@@ -100,28 +104,36 @@ func (l *latency) observe(now time.Duration, m raft.Message, trip hops) {
 func (l *latency) add(now, sample time.Duration) {
 	interval := max(sampleInterval, min(l.value, outlierFactor*sample)/2)
 	isOutlier := len(l.samples) >= agreeingSamples && sample > outlierFactor*l.value
-	if (len(l.samples) == maxSamples || isOutlier) && now-l.sampledAt < interval {
+	if now-l.sampledAt >= sampleInterval {
+		l.together = 0
+	}
+	isBacklog := min(l.together, len(l.samples)) >= agreeingSamples
+	if (len(l.samples) >= recentSamples || isOutlier || isBacklog) && now-l.sampledAt < interval {
 		l.longest = max(l.longest, sample)
 		return
 	}
-	if len(l.samples) == maxSamples {
+	if len(l.samples) == keptSamples {
 		l.samples = slices.Delete(l.samples, 0, 1)
 	}
-	l.samples, l.sampledAt = append(l.samples, sample), now
-	sorted := slices.Clone(l.samples)
-	slices.Sort(sorted)
-	l.value, l.longest = cautiousLatency(sorted), sorted[len(sorted)-1]
+	l.samples, l.sampledAt, l.together = append(l.samples, sample), now, l.together+1
+	n := min(len(l.samples), recentSamples)
+	latest := slices.Sorted(slices.Values(l.samples[len(l.samples)-n:]))
+	if agree(latest[n/8], latest[n/2]) { // the delays are not random
+		l.samples = slices.Delete(l.samples, 0, len(l.samples)-n)
+	}
+	all := slices.Sorted(slices.Values(l.samples))
+	l.value, l.longest = min(cautiousLatency(all), latest[n/4]), latest[n-1]
 }
 
 // cautiousLatency returns the lower quartile of sorted samples, and less if they are few or vary.
 // An estimate that is too small answers early; one that is too large answers too late.
 func cautiousLatency(sorted []time.Duration) time.Duration {
 	n := len(sorted)
-	quartile, median := sorted[n/4], sorted[n/2]
+	octile, quartile, median := sorted[n/8], sorted[n/4], sorted[n/2]
 	if n >= agreeingSamples && agree(sorted[0], sorted[n-1]) {
 		return quartile // the delays are constant
 	}
-	forSpread := max(spreadDiscount, float64(quartile)/float64(max(median, 1)))
+	forSpread := max(spreadDiscount, float64(octile)/float64(max(median, 1)))
 	forNumber := min(1, sampleDiscount+sampleWeight*float64(n-1))
 	return share(forSpread*forNumber, quartile)
 }

@@ -43,8 +43,8 @@ func TestLatencyFollowsRoundTrips(t *testing.T) {
 		{"an early backlog", 1000, 0, 40 * hop, directTrip, hop},
 		{"detours", 100, hop, 4 * hop, relayedTrip, hop},
 		{"the backlog of a pause", 1000, 0, 20 * hop, directTrip, hop},
-		{"a slower network", maxSamples, hop, 4 * hop, directTrip, 2 * hop},
-		{"a faster network", maxSamples/2 + 1, hop * 4 / 5, hop / 5, directTrip, hop / 10},
+		{"a slower network", recentSamples, hop, 4 * hop, directTrip, 2 * hop},
+		{"a faster network", recentSamples/2 + 1, hop * 4 / 5, hop / 5, directTrip, hop / 10},
 		{"a faster one, much later", 1, time.Minute, hop / 50, directTrip, hop / 250},
 	} {
 		l.measure(step.n, step.interval, step.took, step.trip)
@@ -61,9 +61,32 @@ func TestLatencyOfRandomDelays(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for i := range 2000 {
 		l.measure(1, hop, share(1.5*(random.ExpFloat64()+random.ExpFloat64()), hop), directTrip)
-		if got := l.estimate(); i > maxSamples && (got < hop/5 || share(latestShare, got) > hop) {
+		if got := l.estimate(); i > recentSamples && (got < hop/5 || share(latestShare, got) > hop) {
 			t.Fatalf("after %d samples: %v", i, got)
 		}
+	}
+}
+
+func TestLatencyIgnoresAStreakOfLongDelays(t *testing.T) {
+	var l testLatency
+	random := rand.New(rand.NewPCG(1, 1))
+	for range keptSamples {
+		l.measure(1, hop, share(random.ExpFloat64()+random.ExpFloat64(), hop), directTrip)
+	}
+	for range recentSamples {
+		l.measure(1, hop, share(3+random.ExpFloat64(), hop), directTrip)
+	}
+	if got := l.estimate(); got > hop {
+		t.Errorf("the estimate is %v", got)
+	}
+}
+
+// One long delay holds up all messages behind it.
+func TestLatencyIgnoresAFirstBacklog(t *testing.T) {
+	var l testLatency
+	l.measure(agreeingSamples, hop, 2*hop, directTrip)
+	if l.measure(recentSamples, 0, 6*hop, directTrip); l.estimate() > hop {
+		t.Errorf("the estimate is %v", l.estimate())
 	}
 }
 
@@ -79,7 +102,7 @@ func TestLatencyIsGuessedUntilItIsMeasured(t *testing.T) {
 		{"nonsense", 1, 0, raft.Stamp{SentAt: 9e18, RoundTrip: raft.RoundTrip{Mean: -8e18}}},
 	} {
 		var l testLatency
-		for range maxSamples {
+		for range recentSamples {
 			l.observe(c.now, raft.Message{Stamp: c.stamp}, directTrip)
 		}
 		if got := l.estimate(); got != c.want {
