@@ -111,18 +111,18 @@ func TestAdviceOnStoredCounters(t *testing.T) {
 					}
 				})
 			}
-		}), `did not answer the client after error 22`, `as many requests unanswered`},
+		}), ``, `cas.* => error: code 22.*\n.*sent no reply`},
 		{"current cache, but a surplus", Options{}, inService("lin-kv", func(c *storedCounter) {
 			cached := 0
 			c.every(time.Second, func() { c.read(func(value int) { cached = value }) })
 			c.on["read"] = func(m letter) { c.ok(m, fields{"value": cached + 1}) }
 		}), ``, `too high`},
-		{"add repeated", Options{NodeCount: 1}, inService("lin-kv", func(c *storedCounter) {
+		{"add repeated", oneClient, inService("lin-kv", func(c *storedCounter) {
 			write := c.write
 			c.write = func(m letter, from int) {
 				c.cas(m, from, func(letter) { write(m, from+m.int("delta")) })
 			}
-		}), `more than once`, `cas requests changed the counter`},
+		}), ``, `add: delta(?s:.*)cas_ok\n.*cas_ok\n.*add_ok`},
 	})
 }
 
@@ -210,8 +210,8 @@ func TestAdviceOnGossipedCounters(t *testing.T) {
 			"ignores peers",
 			Options{},
 			gossiped(ignore, same),
-			`a read does not include them`,
-			`its own`,
+			``,
+			`last data that was sent to n0.*\n.*-> n0  counts`,
 		},
 		{"maximum of totals", Options{}, oneTotal(higher, true), `single total`, `all nodes agree`},
 		{

@@ -82,42 +82,42 @@ func TestAdviceOnLogs(t *testing.T) {
 			one,
 			logging(func(l *logNode) { l.from = func(o int) int { return o + 1 } }),
 			`Include that offset`,
-			`and none returned it`,
+			`offset 0\n.*poll: offsets {"\d":0.*\n.*\[\[1,2\]`,
 		},
 		{
 			"early poll",
 			one,
 			logging(func(l *logNode) { l.from = func(o int) int { return o - 1 } }),
-			`one before the requested`,
-			`one offset early`,
+			``,
+			`instead of \d+(?s:.*)poll: offsets.*\n.*poll_ok`,
 		},
 		{
 			"poll from the start",
 			one,
 			logging(func(l *logNode) { l.from = func(int) int { return 0 } }),
-			`ignore the requested offset`,
-			`too early`,
+			``,
+			`poll: offsets {"\d":[1-9].*\n.*\[\[0,1\]`,
 		},
 		{"send counts from 1", one, logging(func(l *logNode) {
 			l.on["send"] = func(m letter) { l.ok(m, fields{"offset": l.store(m) + 1}) }
-		}), `count offsets differently`, `one offset away`},
+		}), ``, `msg 1\n.*offset 1\n.*\n.*\[\[0,1\]`},
 		{"positions as offsets", one, logging(func(l *logNode) {
 			l.pairs = func(all [][]int) {
 				for i := range all {
 					all[i][0] = i
 				}
 			}
-		}), `positions in the reply`, `from 0`},
+		}), ``, `poll: offsets {"\d":[1-9].*\n.*\[\[0,`},
 		{"swapped pairs", one, logging(func(l *logNode) {
 			l.pairs = func(all [][]int) {
 				for _, pair := range all {
 					slices.Reverse(pair)
 				}
 			}
-		}), `wrong way round`, `poll_ok`},
+		}), ``, `send_ok.*\n.*\n.*\[\[1,0\]`},
 		{
 			"unsorted", one, logging(func(l *logNode) { l.pairs = slices.Reverse }),
-			`^Sort the messages`, `these offsets`,
+			``, `\[1,2\],\[0,1\]`,
 		},
 		{"sorted as text", one, logging(func(l *logNode) {
 			l.pairs = func(all [][]int) {
@@ -125,7 +125,7 @@ func TestAdviceOnLogs(t *testing.T) {
 					return strings.Compare(fmt.Sprint(a[0]), fmt.Sprint(b[0]))
 				})
 			}
-		}), `sorted as strings`, `these offsets`},
+		}), ``, `\[10,11\].*\[9,10\]`},
 		{"no lock", with(one, Options{Concurrency: "4"}), logging(func(l *logNode) {
 			l.on["send"] = func(m letter) {
 				offset := len(l.logs[m.body.Get("key").Str])
@@ -135,7 +135,7 @@ func TestAdviceOnLogs(t *testing.T) {
 				)
 			}
 		}), `under one lock`, `send_ok`},
-		{"failed cas ignored", with(two, Options{Concurrency: "2"}), logging(func(l *logNode) {
+		{"claims offsets, and stores nothing", with(two, Options{Concurrency: "2"}), logging(func(l *logNode) {
 			l.on["send"] = func(m letter) {
 				key := m.body.Get("key").Str
 				l.call("lin-kv", "read", fields{"key": key}, func(got letter) {
@@ -158,7 +158,7 @@ func TestAdviceOnLogs(t *testing.T) {
 					})
 				})
 			}
-		}), `used the offset although its cas failed`, `send_ok`},
+		}), ``, `cas.* => (?s:.*)send_ok(?s:.*)poll_ok: msgs {}`},
 		{"own offsets", two, logging(func(l *logNode) {
 			l.on["copy"] = func(m letter) { l.store(m) }
 			send := l.on["send"]
@@ -179,7 +179,7 @@ func TestAdviceOnLogs(t *testing.T) {
 				}
 				l.poll(m)
 			}
-		}), `Omit the keys`, `offset 0`},
+		}), ``, `list_committed_offsets_ok: offsets {"\d":0`},
 		{"copies sent once", with(two, cutOften), logging(func(l *logNode) {
 			l.on["copy"] = func(m letter) { l.store(m) }
 			send := l.on["send"]
@@ -229,6 +229,17 @@ func TestAdviceOnIDs(t *testing.T) {
 				return fmt.Sprint(n.id, "-", start, "-", count%7)
 			})(n)
 		}, ``, `returned`},
+		{"rounded", Options{Concurrency: "2n"}, generating(func(n *sketch, _ letter, count int) any {
+			return float64(1<<60 | int64(n.id[1])<<30 | int64(count))
+		}), `above 2\^53.*as a string\.`, `generate_ok: id 1152`},
+		{"large, but exact", Options{}, generating(func(n *sketch, _ letter, count int) any {
+			return 1<<60 | int64(n.id[1])<<30 | int64(count%7)
+		}), ``, `generate_ok: id 1152`},
+		{"constant", Options{NodeCount: 1, Concurrency: "4"}, func(n *sketch) {
+			n.on["generate"] = func(m letter) {
+				n.after(100*time.Millisecond, func() { n.ok(m, fields{"id": 0}) })
+			}
+		}, ``, `generate_ok: id 0`},
 		{"restart", killedOften, named, `after a restart`, `had been killed`},
 		{"wraps around", Options{}, generating(func(n *sketch, _ letter, count int) any {
 			return fmt.Sprint(n.id, "-", count%7)

@@ -71,7 +71,7 @@ func TestAdviceOnTimeouts(t *testing.T) {
 			onEcho(func(n *sketch, m letter) {
 				n.after(10*time.Millisecond, func() { n.call(n.peers[0], "ping", nil, nil) })
 				n.deaf = true
-			}), `deadlock: n\d and n\d wait for each other`, `n0 -> n1  ping(?s:.*)neither`,
+			}), `deadlock: n\d and n\d wait for each other`, `n1 -> n0  ping(?s:.*)ping => no answer`,
 		},
 		{
 			"waits on the thread that reads", twoRounds,
@@ -83,12 +83,12 @@ func TestAdviceOnTimeouts(t *testing.T) {
 		{
 			"no reply after an error", twoRounds,
 			onEcho(func(n *sketch, m letter) { n.call("lin-kv", "read", fields{"key": 1}, nil) }),
-			`did not answer the client after error 20.*initial value`, `code 20`,
+			``, `=> error: code 20.*\n.*sent no reply`,
 		},
 		{
 			"no reply after a success", twoRounds,
 			onEcho(func(n *sketch, m letter) { n.call(n.peers[0], "ping", nil, nil) }),
-			``, `ping_ok\n.*never answered the echo`,
+			``, `ping_ok.*\n.*sent no reply`,
 		},
 		{
 			"retries the same cas", with(twoRounds, Options{Latency: 100}),
@@ -96,10 +96,10 @@ func TestAdviceOnTimeouts(t *testing.T) {
 				var try func(letter)
 				try = func(letter) { n.call("lin-kv", "cas", fields{"key": 1, "from": 0, "to": 1}, try) }
 				try(m)
-			}), `sent this same cas \d+ times.*create_if_not_exists`, `code 20`,
+			}), ``, `cas.* => error: code 20.*\(\d\d times\)`,
 		},
 		{
-			"waits beyond a partition", with(cutOften, total),
+			"waits beyond a partition", with(with(cutOften, total), Options{TimeLimit: 20, Rate: 5}),
 			onEcho(func(n *sketch, m letter) {
 				n.call(n.peers[0], "ping", nil, func(letter) { echoBack(n, m) })
 			}), `that the network has dropped`, `\(dropped\)`,
@@ -129,8 +129,8 @@ func TestAdviceOnTimeouts(t *testing.T) {
 				}
 				try()
 			}),
-			`Answer the client without waiting`,
-			`\(dropped\)`,
+			``,
+			`ping \(dropped\) \(\d+ times\)(?s:.*)echo_ok.*\(after`,
 		},
 		{
 			"late for no visible reason",
@@ -139,7 +139,7 @@ func TestAdviceOnTimeouts(t *testing.T) {
 				func(n *sketch, m letter) { n.after(5100*time.Millisecond, func() { echoBack(n, m) }) },
 			),
 			``,
-			`answered after 5.1`,
+			`echo_ok.*\(after 5.1`,
 		},
 		{
 			"stops answering", with(twoRounds, total),
@@ -162,7 +162,7 @@ func TestAdviceOnTimeouts(t *testing.T) {
 						)
 					}
 				}
-			}, `discards the requests`, `while their node waited`,
+			}, ``, `came while n\d awaited the reply`,
 		},
 	})
 }
@@ -186,7 +186,7 @@ var (
 		Options{},
 		onEcho(func(n *sketch, m letter) {
 			n.call("seq-kv", "read", fields{"key": 1}, func(letter) { n.fail(m, 20) })
-		}), `after error 20 from seq-kv.*initial value`, `seq-kv -> n\d  error`,
+		}), `after error 20 from seq-kv.*initial value`, `seq-kv  read: key 1 => error`,
 	}
 )
 
@@ -201,7 +201,7 @@ func TestAdviceOnErrors(t *testing.T) {
 					n.call(n.peers[0], "copy", nil, func(letter) { n.fail(m, 10) })
 				}
 				n.on["copy"] = func(m letter) { n.fail(m, 10) }
-			}, `Add a handler for copy messages from other nodes`, `n\d -> n\d  error`,
+			}, `Add a handler for copy messages from other nodes`, `copy => error`,
 		},
 		{
 			"gives up beyond a partition", with(cutOften, total),
@@ -213,7 +213,7 @@ func TestAdviceOnErrors(t *testing.T) {
 						n.fail(m, 13)
 					}
 				})
-			}), `Answer the client without waiting`, `\(dropped\)`,
+			}), ``, `\(dropped\).*\n.*code 13`,
 		},
 		{
 			"no topology",

@@ -163,7 +163,7 @@ func TestAdviceOnSets(t *testing.T) {
 				}
 				store(m)
 			}
-		}), `stored each copy`, `more than once`},
+		}), ``, `more than once(?s:.*)read_ok: messages`},
 		{"replaces its set", Options{}, func(n *sketch) {
 			s := newSetNode(n)
 			n.every(300*time.Millisecond, func() { n.tellPeers("state", fields{"all": s.has}) })
@@ -173,7 +173,7 @@ func TestAdviceOnSets(t *testing.T) {
 			s.on["gossip"] = func(m letter) { s.has = append(s.has, m.int("message")) }
 			read := s.on["read"]
 			s.on["read"] = func(m letter) { read(m); s.has = []int{} }
-		}), `remove nothing`, `none of \d+ reads`},
+		}), ``, `read_ok: messages \[0\]\n.*\n.*read_ok`},
 		{"strings", Options{NodeCount: 1}, flooding(func(s *setNode) {
 			s.on["read"] = func(m letter) {
 				texts := []string{}
@@ -182,7 +182,7 @@ func TestAdviceOnSets(t *testing.T) {
 				}
 				s.ok(m, fields{"messages": texts})
 			}
-		}), `number into a string`, `a string`},
+		}), ``, `read_ok: messages \["0"`},
 		{
 			"no disk", with(killedOften, Options{NodeCount: 1}), flooding(func(*setNode) {}),
 			`when it was killed`, `was killed at`,

@@ -65,7 +65,7 @@ func TestAdviceOnRegisters(t *testing.T) {
 					}
 				})
 			}
-		}, `Send the service one cas`, `write`},
+		}, ``, `cas: from(?s:.*)lin-kv  read(?s:.*)lin-kv  write(?s:.*)cas_ok`},
 		{"cas without comparison", Options{}, func(n *sketch) {
 			viaService("lin-kv")(n)
 			n.on["cas"] = func(m letter) {
@@ -75,13 +75,13 @@ func TestAdviceOnRegisters(t *testing.T) {
 		}, `must compare`, `none failed with error 22`},
 		{"asynchronous copies", busy, func(n *sketch) {
 			ownRegisters(n, func(update fields) { n.tellPeers("copy", update) })
-		}, `before the others have them`, `without waiting`},
+		}, ``, `copy: key.*\n.*-> c\d+  \w+_ok`},
 		{"local reads", busy, func(n *sketch) {
 			ownRegisters(n, func(update fields) {
 				n.after(50*time.Millisecond, func() { n.tellPeers("copy", update) })
 			})
 			n.atLeader("write", "cas")
-		}, `its local copy`, `answered the read without waiting`},
+		}, ``, `read: key \d+\n.*n\d -> c\d+`},
 		{"a primary with a race", busy, func(n *sketch) {
 			ownRegisters(n, func(fields) {})
 			n.on["write"] = func(m letter) {
@@ -100,7 +100,7 @@ func TestAdviceOnRegisters(t *testing.T) {
 				n.call("lin-kv", "write", payloadOf(m), nil)
 				n.fail(m, 11)
 			}
-		}, `error 13 when the outcome is unknown`, `code 11`},
+		}, ``, `=> write_ok(?s:.*)code 11`},
 		{"no disk", with(killedOften, Options{NodeCount: 1}), func(n *sketch) {
 			ownRegisters(n, func(fields) {})
 		}, `does not survive a restart`, `was killed`},
@@ -238,7 +238,7 @@ func TestAdviceOnTransactions(t *testing.T) {
 			n.on["txn"] = func(m letter) {
 				n.ok(m, fields{"txn": l.execute(m.body.Get("txn").Array(), maps.Clone(l), false)})
 			}
-		}, `earlier writes of its own`, `none of the \d+ reads`},
+		}, ``, `its own earlier operations(?s:.*)txn_ok`},
 		{"reads the state after", one, func(n *sketch) {
 			l := lists{}
 			n.on["txn"] = func(m letter) {
@@ -246,7 +246,7 @@ func TestAdviceOnTransactions(t *testing.T) {
 				l.execute(txn, l, false)
 				n.ok(m, fields{"txn": lists{}.execute(txn, l, false)})
 			}
-		}, `as it is after the transaction`, `precede a write`},
+		}, ``, `txn: txn.*\n.*txn_ok`},
 		{"abort keeps the writes", one, func(n *sketch) {
 			l := lists{}
 			n.on["txn"] = func(m letter) {
@@ -256,7 +256,7 @@ func TestAdviceOnTransactions(t *testing.T) {
 					n.ok(m, fields{"txn": done})
 				}
 			}
-		}, `Error 30 promises`, `code 30`},
+		}, ``, `code 30`},
 		{"no cas", Options{}, inOneKey(func(n *sketch, _ any, to lists, then func(letter)) {
 			n.call("lin-kv", "write", fields{"key": "root", "value": to}, then)
 		}), `Write with cas from`, `write: key "root"`},
@@ -268,13 +268,13 @@ func TestAdviceOnTransactions(t *testing.T) {
 				n.call("lin-kv", "cas", cas, then)
 			}), `although its cas failed`, `code 22`,
 		},
-		{"key by key", Options{KeyCount: 3}, keyByKey, `key by key`, `cas.*\n.*cas`},
+		{"key by key", Options{KeyCount: 3}, keyByKey, ``, `lin-kv  \w+: .*key \d(?s:.*)txn_ok`},
 		{
 			"local copies",
 			Options{},
 			replicated(false, shareWhole),
-			`run on a local copy`,
-			`without waiting`,
+			``,
+			`copy: txn.*\n.*txn_ok`,
 		},
 		{
 			"copies sent once",
@@ -298,7 +298,7 @@ func TestAdviceOnTransactions(t *testing.T) {
 					shareWhole(n, txn[i:i+1])
 				}
 			}),
-			`each write by itself|different orders`,
+			`^$|different orders`,
 			`copy: txn`,
 		},
 	})

@@ -17,6 +17,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/internal/transcript"
 	"maelraft/maelstrom/workbench/network"
 )
 
@@ -404,13 +405,13 @@ func clip(text string, n int) string {
 	return fmt.Sprintf("%s... (%d bytes)", strings.ToValidUTF8(text[:n], ""), len(text))
 }
 
-// clipAll clips the texts of a list and the list itself.
-func clipAll(texts []string, n int) []string {
-	var out []string
-	for i, text := range texts {
-		if i == n {
-			return append(out, fmt.Sprintf("... and %d more", len(texts)-n))
-		}
+// clipAll clips the texts of a list and the list itself. Transcripts are short, and stay whole.
+func clipAll(texts []string, n int) (out []string) {
+	texts, transcripts := transcript.Split(texts)
+	if len(texts) > n {
+		texts = append(texts[:n], fmt.Sprintf("... and %d more", len(texts)-n))
+	}
+	for _, text := range append(texts, transcript.Join(transcripts)...) {
 		out = append(out, clip(text, maxShownText))
 	}
 	return out

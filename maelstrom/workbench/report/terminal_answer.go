@@ -8,6 +8,7 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/transcript"
 )
 
 // Answer is the block that ends the output of a test or of a series of tests. On a terminal it is
@@ -121,17 +122,49 @@ type evidence struct {
 // maxEvidenceRows is how many rows one line of evidence keeps if not all the evidence fits.
 const maxEvidenceRows = 3
 
-// rows returns the evidence in at most room rows of a terminal. If it must cut, it says so.
+// evidenceIndent sets the evidence off from the finding's text.
+const evidenceIndent = "    "
+
+// rows returns the evidence in at most room rows of a terminal. The messages of the operations come
+// last, and leave the other lines a part of the room.
 func (e evidence) rows(room int) []string {
-	const indent = "    "
-	all := wrapAll(e.screen, indent, e.lines...)
+	const minStoryRows = 5
+	story, all := transcript.Split(e.lines)
+	needed := heightOf(e.screen, wrapAll(e.screen, evidenceIndent, story...))
+	messages := e.messageRows(all, room-min(needed, max(room/2, minStoryRows)))
+	e.lines = story
+	return append(e.storyRows(room-heightOf(e.screen, messages)), messages...)
+}
+
+// messageRows returns the longest excerpts of transcripts that fit. If none do, it omits the first
+// transcript, because the last has the wrong result.
+func (e evidence) messageRows(all []transcript.Transcript, room int) []string {
+	if !e.screen.IsTerminal() || len(all) == 0 {
+		return wrapAll(e.screen, evidenceIndent, transcript.Join(all)...)
+	}
+	for n := max(room, transcript.MinLines); n >= transcript.MinLines; n-- {
+		var excerpts []transcript.Transcript
+		for _, t := range all {
+			excerpts = append(excerpts, t.Excerpt(n))
+		}
+		rows := wrapAll(e.screen, evidenceIndent, transcript.Join(excerpts)...)
+		if heightOf(e.screen, rows) <= room {
+			return rows
+		}
+	}
+	return e.messageRows(all[1:], room)
+}
+
+// storyRows returns the lines in at most room rows. If it must cut, it says so.
+func (e evidence) storyRows(room int) []string {
+	all := wrapAll(e.screen, evidenceIndent, e.lines...)
 	if !e.screen.IsTerminal() || len(all) == 0 || heightOf(e.screen, all) <= room {
 		return all
 	}
 	var first, last []string
 	room-- // for the line about the cut
 	take := func(line string) ([]string, bool) {
-		rows := e.shortened(wrapAll(e.screen, indent, line))
+		rows := e.shortened(wrapAll(e.screen, evidenceIndent, line))
 		room -= heightOf(e.screen, rows)
 		return rows, room >= 0
 	}
@@ -151,7 +184,7 @@ func (e evidence) rows(room int) []string {
 	if len(lines) > 0 {
 		cut = fmt.Sprintf("(%s %s)", printable.Count(len(lines), "more line", "more lines"), e.whole)
 	}
-	return slices.Concat(first, []string{indent + cut}, last)
+	return slices.Concat(first, []string{evidenceIndent + cut}, last)
 }
 
 // shortened returns the first rows of a line of evidence, and marks a cut.

@@ -10,6 +10,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/leniency"
+	"maelraft/maelstrom/workbench/internal/transcript"
 )
 
 // fakeTerminal records what is written to a terminal of some size.
@@ -59,6 +60,23 @@ func TestAnswerFitsTheScreen(t *testing.T) {
 			if !strings.Contains(text, want) {
 				t.Errorf("%v: %q is not in\n%s", size, want, text)
 			}
+		}
+	}
+}
+
+// Neither a long story nor many calls push a request or its reply off the screen.
+func TestAnswerKeepsTheOperationsMessages(t *testing.T) {
+	f := longAnswer().Finding
+	calls := slices.Repeat([]string{transcript.Own + "n0 -> n1  ping => ping_ok"}, 10)
+	f.Evidence = slices.Concat(f.Evidence, f.Evidence,
+		[]string{"1.000 s  c1 -> n0  add"}, calls, []string{transcript.Own + "n0 -> c1  add_ok"},
+		[]string{"2.000 s  c1 -> n0  read"}, calls, []string{transcript.Own + "n0 sent no reply"})
+	terminal := newFakeTerminal(t, 80, 24)
+	r := Result{Verdict: checker.Invalid, Findings: []Finding{f}}
+	NewPrinter(terminal, false).Answer(r.Answer())
+	for _, want := range []string{"step0", "n0  add", "ping", "add_ok", "n0  read", "no reply"} {
+		if len(terminal.kept()) > 24 || !strings.Contains(terminal.String(), want) {
+			t.Errorf("want %q on one screen:\n%s", want, terminal.String())
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -39,8 +40,8 @@ func valueOf(op *history.Op) int {
 
 func (c tally) allows(value int) bool { return c.least <= value && value <= c.most }
 
-// tally returns the final state of the counter. It is empty for other workloads.
-func (r *run) tally() (c tally) {
+// tally returns the final state of the counter. The wrong reads of the anomaly come first.
+func (r *run) tally(a checker.Anomaly) (c tally) {
 	if !r.isCounter() {
 		return c
 	}
@@ -62,6 +63,7 @@ func (r *run) tally() (c tally) {
 			c.wrong = append(c.wrong, read)
 		}
 	}
+	toFront(c.wrong, func(read *history.Op) bool { return slices.Contains(a.Ops, read) })
 	s := r.traffic().store
 	for key, update := range s.latest {
 		if s.read[key] {
@@ -107,43 +109,41 @@ func sum(value gjson.Result) (total int) {
 }
 
 // staleCounter explains a wrong final read while the service has the whole sum.
-func staleCounter(r *run, _ checker.Anomaly) explanation {
-	t, c := r.traffic(), r.tally()
-	if !c.serviceIsRight || len(c.wrong) == 0 {
+func staleCounter(r *run, a checker.Anomaly) explanation {
+	t, c := r.traffic(), r.tally(a)
+	if !c.serviceIsRight || !r.mayLackAdds(c) {
 		return explanation{}
 	}
 	op := c.wrong[0]
-	outdated := t.outdatedRead(op)
+	outdated, lacking := t.outdatedRead(op)
 	whole := fmt.Sprintf("No add is lost: the service holds the whole sum, %d.", c.stored)
 	if len(c.right) > 0 {
 		whole = fmt.Sprintf("No add is lost: %s ended with the whole sum, %d.",
 			listNodes(nodesOf(c.right)), valueOf(c.right[0]))
 	}
 	switch {
-	case outdated != nil && outdated.reply.stale:
+	case outdated != nil && (len(c.right) > 0 || c.allows(valueOf(op)+lacking)):
 		return explanation{
 			text: fmt.Sprintf("%s ended with a stale value that it read from %s. %s",
 				op.Node, outdated.service, whole),
-			evidence: lines(outdated.before.message, outdated.message, outdated.reply),
+			evidence: lines(outdated.before.message),
 			advice:   t.readCurrent(op, outdated),
 		}
 	case len(t.accessesFor(op)) == 0 && len(t.betweenNodes()) == 0 && !t.knowsFinalState(op):
-		e := explanation{
+		return explanation{
 			text: fmt.Sprintf("%s ended with a stale value from its own memory. %s",
 				op.Node, whole),
 			advice: fmt.Sprintf("%s answers reads from a cached value, without asking the "+
 				"service. Read the service for each read, or refresh the cache periodically.",
 				op.Node),
 		}
-		e.evidence = append(t.exchangeOf(op), op.Node+" sent no request for this read")
-		return e
 	}
 	return explanation{}
 }
 
-// outdatedRead returns the last read of a key that a node made before it answered an operation, if
-// that has not returned the key's final value. Otherwise it returns nil.
-func (t *traffic) outdatedRead(op *history.Op) *access {
+// outdatedRead looks at a node's last read of each key before it answered an operation. It returns
+// a stale one or nil, and by how much the stale ones fall short of the final values.
+func (t *traffic) outdatedRead(op *history.Op) (stale *access, lacking int) {
 	seen := map[slot]bool{}
 	for _, a := range slices.Backward(t.store.accesses) {
 		if a.Src != op.Node || a.reply.Sent > op.Returned.Time || seen[a.slot] {
@@ -151,11 +151,11 @@ func (t *traffic) outdatedRead(op *history.Op) *access {
 		}
 		seen[a.slot] = true
 		final := t.store.latest[a.slot]
-		if a.Type == "read" && final != nil && a.value != final.value {
-			return a
+		if a.reply.stale && a.value != final.value {
+			stale, lacking = cmp.Or(stale, a), lacking+final.total()-a.total()
 		}
 	}
-	return nil
+	return stale, lacking
 }
 
 // knowsFinalState reports whether a node has read from a service after the last update there, and
@@ -194,9 +194,9 @@ func nodesOf(ops []*history.Op) (nodes []string) {
 }
 
 // overwrittenCounter finds the write through which a service has lost an add.
-func overwrittenCounter(r *run, _ checker.Anomaly) explanation {
-	t, c := r.traffic(), r.tally()
-	if c.serviceIsRight || len(c.wrong) == 0 || !t.complete {
+func overwrittenCounter(r *run, a checker.Anomaly) explanation {
+	t, c := r.traffic(), r.tally(a)
+	if !r.serviceLacksAdds(c) {
 		return explanation{}
 	}
 	unread := map[slot]int{} // updates less reads
@@ -220,27 +220,45 @@ func overwrittenCounter(r *run, _ checker.Anomaly) explanation {
 	return r.explainOverwrite(write)
 }
 
-// addRepeated finds that a service has applied more updates than there were adds.
-func addRepeated(r *run, _ checker.Anomaly) explanation {
-	t, c := r.traffic(), r.tally()
-	applied := where(t.store.accesses, func(a *access) bool {
-		return a.Type == "cas" && a.changes() && a.before != nil && t.store.read[a.slot]
-	})
-	adds := where(c.adds, func(op *history.Op) bool { return deltaOf(op) != 0 })
-	if c.serviceIsRight || len(c.wrong) == 0 || len(applied) <= len(adds) ||
-		c.allows(c.stored) || !r.endsTooHigh(c) {
-		return explanation{}
-	}
-	return explanation{
-		evidence: []string{fmt.Sprintf("%d cas requests changed the counter, for %d adds other "+
-			"than 0", len(applied), len(adds))},
-		advice: "The nodes apply an add more than once. Retry a cas only after an error from the " +
-			"service: one that timed out may have succeeded.",
-	}
+// mayLackAdds reports whether missing adds can explain the first wrong read. With negative deltas,
+// they can explain any value.
+func (r *run) mayLackAdds(c tally) bool {
+	return len(c.wrong) > 0 && (r.Workload == "pn-counter" || valueOf(c.wrong[0]) < c.least)
 }
 
-// endsTooHigh reports whether a final value may include an add twice. With negative deltas, any
-// wrong value may.
-func (r *run) endsTooHigh(c tally) bool {
-	return r.Workload == "pn-counter" || valueOf(c.wrong[0]) > c.most
+// serviceLacksAdds reports whether the first wrong read has returned what a service holds, and lost
+// updates can explain that value. They cannot if the nodes apply each add several times.
+func (r *run) serviceLacksAdds(c tally) bool {
+	t := r.traffic()
+	if c.serviceIsRight || !r.mayLackAdds(c) || !t.complete {
+		return false
+	}
+	changes := where(t.store.accesses, func(a *access) bool {
+		return a.changes() && t.store.read[a.slot]
+	})
+	_, lacking := t.outdatedRead(c.wrong[0])
+	return valueOf(c.wrong[0])+lacking == c.stored && len(changes) <= len(c.adds)+len(r.Nodes)
+}
+
+// addBehind returns an add to show beside a wrong sum, or nil. A sum does not tell which add it
+// lacks, so this prefers one that has not changed a service by its delta or that has lost a call,
+// and then one at another node than the read. Among these, it prefers one that
+// overlaps no other.
+func (r *run) addBehind(read *history.Op) *history.Op {
+	t := r.traffic()
+	adds := where(r.Ops, func(op *history.Op) bool { return op.Entry().F == "add" && isUpdate(op) })
+	isOdd := func(add *history.Op) bool {
+		accesses := t.accessesFor(add)
+		isApplied := slices.ContainsFunc(accesses, func(a *access) bool {
+			return a.updates() && a.total()-a.before.total() == deltaOf(add)
+		})
+		return len(accesses) > 0 && isApplied != succeeded(add) ||
+			slices.ContainsFunc(t.callsFor(add), isCutOff)
+	}
+	isElsewhere := func(add *history.Op) bool { return add.Node != read.Node }
+	slices.Reverse(adds) // the first adds meet an empty counter, and show less
+	toFront(adds, func(add *history.Op) bool {
+		return every(t.callsFor(add), func(call *message) bool { return len(call.during) == 1 })
+	})
+	return cmp.Or(find(adds, isOdd), find(adds, isElsewhere), first(adds))
 }

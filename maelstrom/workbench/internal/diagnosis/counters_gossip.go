@@ -54,8 +54,8 @@ func (r *run) readsFit(of func(delta int) int) bool {
 }
 
 // deltaMisread finds nodes that add something else than the delta.
-func deltaMisread(r *run, _ checker.Anomaly) explanation {
-	c := r.tally()
+func deltaMisread(r *run, a checker.Anomaly) explanation {
+	c := r.tally(a)
 	for _, mistake := range []struct {
 		of           func(delta int) int
 		seen, advice string
@@ -93,24 +93,10 @@ func (r *run) gossip() []*message {
 	return where(t.betweenNodes(), func(m *message) bool { return len(m.numbers()) > 0 })
 }
 
-// peersIgnored finds nodes that end with their own adds, although they have received others.
-func peersIgnored(r *run, _ checker.Anomaly) explanation {
-	c, received := r.tally(), last(where(r.gossip(), (*message).delivered))
-	if received == nil || !c.allEndWith(func(node string) int { return c.total(node, unchanged) }) {
-		return explanation{}
-	}
-	return explanation{
-		evidence: append(lines(received, received.reply),
-			"every node ends with the sum of the adds of its own clients"),
-		advice: fmt.Sprintf("The nodes receive each other's %s messages, but a read does not "+
-			"include them. Handle them, and return the sum over all nodes.", received.kind()),
-	}
-}
-
 // counterReplaced finds that a node's value has fallen to that in a message from a peer.
-func counterReplaced(r *run, _ checker.Anomaly) explanation {
+func counterReplaced(r *run, a checker.Anomaly) explanation {
 	fell := r.strictExample(counters.Fell)
-	if fell.Name == "" || r.gossip() == nil {
+	if fell.Name == "" || r.gossip() == nil || a.Name != fell.Name && !r.mayLackAdds(r.tally(a)) {
 		return explanation{}
 	}
 	t, earlier, later := r.traffic(), fell.Ops[0], fell.Ops[1]
@@ -120,7 +106,7 @@ func counterReplaced(r *run, _ checker.Anomaly) explanation {
 		for _, n := range m.leaves() {
 			value += n
 		}
-		for _, add := range r.tally().adds {
+		for _, add := range r.tally(a).adds {
 			if add.Node == later.Node && add.Invoked.Time >= m.End && add.Before(later) {
 				value += deltaOf(add)
 			}
@@ -158,41 +144,49 @@ func (m *message) leaves() map[string]int {
 }
 
 // deltasDropped finds a node that lacks exactly what the network has dropped on the way to it.
-func deltasDropped(r *run, _ checker.Anomaly) explanation {
-	c, gossip := r.tally(), r.gossip()
-	for _, read := range c.wrong {
-		sent := where(gossip, func(m *message) bool { return m.Dest == read.Node && !m.isReply() })
-		dropped := where(sent, func(m *message) bool { return !m.delivered() })
-		missing := map[string]int{}
-		for _, m := range dropped {
-			for path, n := range m.leaves() {
-				missing[path] += n
-			}
+func deltasDropped(r *run, a checker.Anomaly) explanation {
+	c := r.tally(a)
+	if !r.mayLackAdds(c) {
+		return explanation{}
+	}
+	read, missing := c.wrong[0], map[string]int{}
+	dropped := where(r.gossip(), func(m *message) bool {
+		return m.Dest == read.Node && !m.isReply() && !m.delivered()
+	})
+	for _, m := range dropped {
+		for path, n := range m.leaves() {
+			missing[path] += n
 		}
-		seen := ""
-		if r.Workload == "g-counter" && valueOf(read) > c.most {
-			continue // no loss makes a sum of positive deltas higher
-		}
-		for _, n := range missing {
-			if c.allows(valueOf(read) + n) {
-				seen = fmt.Sprintf("%s lacks the sum of the %d messages to it that were dropped",
-					read.Node, len(dropped))
-			}
-		}
-		if m := last(dropped); seen == "" && m != nil && m.Sent < read.Invoked.Time-settled &&
-			m == last(where(sent, func(other *message) bool { return other.Src == m.Src })) {
-			seen = fmt.Sprintf("%s sent nothing to %s after that", m.Src, m.Dest)
-		}
-		if seen != "" {
-			return explanation{evidence: append(lines(last(dropped)), seen), advice: resend}
+	}
+	for _, n := range missing {
+		if c.allows(valueOf(read) + n) {
+			seen := fmt.Sprintf("%s lacks the sum of the %d messages to it that were dropped",
+				read.Node, len(dropped))
+			return explanation{evidence: []string{seen}, advice: resend}
 		}
 	}
 	return explanation{}
 }
 
+// lastGossip shows what the wrong read of a counter rests on, if that has awaited no answer.
+func lastGossip(r *run, a checker.Anomaly) explanation {
+	t, read := r.traffic(), last(r.requestsFor(a))
+	if read == nil || !t.answeredAlone(read.op) {
+		return explanation{}
+	}
+	m := last(where(between(t.to[read.Dest], -forever, read.Sent), func(m *message) bool {
+		return !t.isClient(m.Src) && m.payload() != ""
+	}))
+	if m == nil {
+		return explanation{}
+	}
+	seen := []string{"the last data that was sent to " + read.Dest + " before its read:"}
+	return explanation{evidence: append(seen, lines(m.request, m)...)}
+}
+
 // maximumOfTotals finds nodes that exchange one total, and agree on one that is too low.
-func maximumOfTotals(r *run, _ checker.Anomaly) explanation {
-	c, gossip := r.tally(), r.gossip()
+func maximumOfTotals(r *run, a checker.Anomaly) explanation {
+	c, gossip := r.tally(a), r.gossip()
 	m := last(gossip)
 	hasOneNumber := func(m *message) bool { return len(m.leaves()) == 1 }
 	if r.strictExample(counters.Fell).Name != "" || !every(gossip, hasOneNumber) {
@@ -213,8 +207,8 @@ func maximumOfTotals(r *run, _ checker.Anomaly) explanation {
 
 // maximumOfSignedCounts finds counts that fall in the messages, while the nodes end as if they
 // had kept the highest.
-func maximumOfSignedCounts(r *run, _ checker.Anomaly) explanation {
-	c, highest := r.tally(), 0
+func maximumOfSignedCounts(r *run, a checker.Anomaly) explanation {
+	c, highest := r.tally(a), 0
 	for _, node := range r.Nodes {
 		count, peak := 0, 0
 		for _, add := range c.adds {
@@ -269,10 +263,10 @@ func (m *message) ownCount() (count int, ok bool) {
 }
 
 // repeatsAdded finds a node that ends too high, with the sum of all numbers that it has received.
-func repeatsAdded(r *run, _ checker.Anomaly) explanation {
-	c := r.tally()
-	read := find(c.wrong, func(read *history.Op) bool { return valueOf(read) > c.most })
-	if read == nil {
+func repeatsAdded(r *run, a checker.Anomaly) explanation {
+	c := r.tally(a)
+	read := first(c.wrong)
+	if read == nil || valueOf(read) <= c.most {
 		return explanation{}
 	}
 	foreign := valueOf(read) - c.total(read.Node, unchanged)

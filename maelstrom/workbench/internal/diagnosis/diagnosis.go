@@ -57,8 +57,6 @@ type explanation struct {
 	advice   string   // the cause and the remedy, or "" if the evidence does not decide
 	// leads reports that the finding explains the others, even if there is no advice.
 	leads bool
-	// example is the anomaly that the evidence is about, if that may not be the finding's own.
-	example *checker.Anomaly
 	// atAnySpeed reports that slowness cannot produce the evidence, and that more time would not
 	// have mended the finding.
 	atAnySpeed bool
@@ -111,7 +109,7 @@ func (r *run) apply(f report.Finding) (found explanation, by int) {
 			return e, i
 		}
 		if len(found.evidence) == 0 {
-			found = explanation{evidence: e.evidence, example: e.example}
+			found = explanation{evidence: e.evidence}
 		}
 	}
 	return found, len(rules)
@@ -121,15 +119,19 @@ func (r *run) apply(f report.Finding) (found explanation, by int) {
 // A longer one would push the rule's evidence off the screen.
 const shortStory = 4
 
-// amend adds an explanation to a finding, and to the anomaly that it is about.
+// amend adds an explanation and the messages of its operations to a finding. It also updates the
+// anomaly that the finding is about.
 func (r *run) amend(f *report.Finding, e explanation) {
-	if e.example != nil && len(e.evidence) > 0 {
-		f.Evidence, f.Wrong = e.example.Story, e.example.Ops
+	if f.Anomaly != nil {
+		a := r.example(*f)
+		f.Evidence, f.Wrong = a.Story, a.Ops
 	}
+	messages := r.transcripts(*f)
+	e.evidence = where(e.evidence, func(line string) bool { return !slices.Contains(messages, line) })
 	if len(f.Evidence) <= shortStory {
-		f.Evidence = slices.Concat(f.Evidence, e.evidence)
+		f.Evidence = slices.Concat(f.Evidence, e.evidence, messages)
 	} else {
-		f.Evidence = slices.Concat(e.evidence, f.Evidence)
+		f.Evidence = slices.Concat(e.evidence, f.Evidence, messages)
 	}
 	f.Advice = e.advice
 	if f.Anomaly != nil && e.text != "" {

@@ -17,7 +17,7 @@ import (
 func onUnserved(explain func(*run, *history.Op) explanation) rule {
 	return func(r *run, f report.Finding) explanation {
 		op := r.unserved(f)
-		if op == nil || op.Code == history.Malformed || op.Code == history.Stopped {
+		if op == nil || succeeded(op) || op.Code == history.Malformed || op.Code == history.Stopped {
 			return explanation{}
 		}
 		return explain(r, r.startOfSilence(op))
@@ -116,18 +116,24 @@ func errorPassedOn(r *run, op *history.Op) explanation {
 		return explanation{}
 	}
 	failedCall := func(o *history.Op) *message {
-		return last(where(t.callsFor(o), func(call *message) bool {
-			return call.reply.code() != 0 && call.reply.Sent <= o.Returned.Time
+		// A node that goes on after an error has handled it.
+		calls := t.callsFor(o)
+		return last(where(calls, func(call *message) bool {
+			goesOn := func(next *message) bool { return next.ID > call.reply.ID && len(next.during) == 1 }
+			return call.reply.code() != 0 && call.reply.Sent <= o.Returned.Time &&
+				!slices.ContainsFunc(calls, goesOn)
 		}))
 	}
 	call := failedCall(op)
-	if call == nil || !every(sample(r.failedLike(op)),
+	if call == nil || t.unprompted[call.habit()] && call.reply.code() != op.Code {
+		return explanation{}
+	}
+	if !every(sample(r.failedLike(op)),
 		func(o *history.Op) bool { return failedCall(o) != nil }) {
 		return explanation{}
 	}
 	request := t.lastRequest(op)
 	return explanation{
-		evidence: lines(request, call, call.reply, request.reply),
 		advice: fmt.Sprintf("%s fails the %s after error %d from %s. %s",
 			op.Node, request.kind(), call.reply.code(), call.Dest, handleError(call)),
 		atAnySpeed: r.neverSucceeds(op) && t.failsAtAnySpeed(call),
@@ -159,31 +165,15 @@ func ownError(r *run, op *history.Op) explanation {
 	if op.Code == history.Timeout {
 		return explanation{}
 	}
-	t, kind := r.traffic(), r.typeOf(op)
-	e := explanation{evidence: t.exchangeOf(op)}
-	e.atAnySpeed = rejectsRequest(op.Code) && r.neverSucceeds(op)
-	switch dropped := find(t.callsFor(op), isCutOff); {
+	e := explanation{atAnySpeed: rejectsRequest(op.Code) && r.neverSucceeds(op)}
+	switch {
 	case op.Code == history.NotSupported && r.neverSucceeds(op):
 		e.advice = fmt.Sprintf("Error 10 says that the node does not support %s: add a handler "+
-			"for it. 'maelraft help %s' describes the request.", kind, r.Workload)
+			"for it. 'maelraft help %s' describes the request.", r.typeOf(op), r.Workload)
 	case isRefusal(op) && !r.neverSucceeds(op) && every(r.Ops, (*history.Op).Served):
 		e.atAnySpeed = true
 		e.advice = "Errors 20 and 22 are correct answers in lin-kv, but --availability counts " +
 			"only operations that succeed. Lower it."
-	case dropped != nil && every(sample(r.failedLike(op)),
-		func(o *history.Op) bool { return slices.ContainsFunc(t.callsFor(o), isCutOff) }):
-		e.evidence = lines(t.lastRequest(op), dropped, dropped.reply, t.replyTo(op))
-		e.advice = r.answerFirst(op.Node, dropped.Dest)
 	}
 	return e
-}
-
-// answerFirst returns the advice for a node that needs a peer beyond a partition to serve a
-// request. It is "" for the workloads that cannot be served without other nodes.
-func (r *run) answerFirst(node, peer string) string {
-	if r.Workload == "lin-kv" || r.Workload == "txn-list-append" || r.Workload == "kafka" {
-		return ""
-	}
-	return fmt.Sprintf("%s waits for %s, which a fault has cut off. Answer the client "+
-		"without waiting for other nodes, and send to them in the background.", node, peer)
 }

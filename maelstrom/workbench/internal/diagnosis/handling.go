@@ -1,38 +1,148 @@
 package diagnosis
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"strconv"
-	"strings"
 	"time"
 
 	"maelraft/maelstrom/workbench/history"
 )
 
 // This file finds the messages that belong to an operation. A node does not say for which request
-// it sends a message, so the time decides. A node that handles several requests at once has the
-// messages of all of them in that time, and the rules must allow for that.
+// it sends a message, so the time and the keys decide. A node that handles several requests at once
+// has the messages of all of them in that time, and the rules must allow for that.
 
-func (t *traffic) firstRequest(op *history.Op) *message {
-	return t.requests[exchange{op.Client, op.Node, strconv.Itoa(op.MsgID)}]
+// reaction is the time within which a node sends what a message has prompted.
+const reaction = 25 * time.Millisecond
+
+// habit is a type of call from a node to a destination.
+type habit struct{ src, dest, kind string }
+
+func (m *message) habit() habit { return habit{m.Src, m.Dest, m.Type} }
+
+// attribute records for each call what its node was handling.
+func (t *traffic) attribute() {
+	t.unprompted = map[habit]bool{}
+	current := map[string]*history.Op{} // by client
+	open, servesPeer := map[string][]*message{}, map[string]time.Duration{}
+	for _, m := range t.all {
+		switch {
+		case m.isReply() || t.isClient(m.Dest):
+		case t.isClient(m.Src):
+			m.op = cmp.Or(m.op, current[m.Src])
+			if current[m.Src] = m.op; m.op != nil {
+				open[m.Dest] = append(open[m.Dest], m)
+			}
+		default:
+			open[m.Src] = where(open[m.Src], func(request *message) bool { return request.spans(m) })
+			until, wasCalled := servesPeer[m.Src]
+			m.during, m.mayServePeer = open[m.Src], wasCalled && m.Sent <= until
+			if len(m.during) == 0 && !m.mayServePeer {
+				t.unprompted[m.habit()] = true
+			}
+			if m.reply != nil {
+				servesPeer[m.Dest] = max(servesPeer[m.Dest], m.reply.Sent)
+			} else if m.delivered() {
+				servesPeer[m.Dest] = max(servesPeer[m.Dest], m.End+reaction)
+			}
+		}
+	}
 }
 
-// requestsOf returns the requests that the client of an operation sent for it.
-func (t *traffic) requestsOf(op *history.Op) (all []*message) {
-	first := t.firstRequest(op)
-	if first == nil {
-		return nil
+// closed returns when a client's request got its reply, or else when the client gave up.
+func (m *message) closed() time.Duration {
+	if m.reply != nil {
+		return m.reply.Sent
 	}
-	for _, m := range between(t.from[op.Client], first.Sent, forever) {
-		if m.ID > first.ID && m.op != nil {
-			break
+	return m.op.Returned.Time
+}
+
+// spans reports whether a call was sent while a client's request was open. Times can be equal.
+func (m *message) spans(call *message) bool {
+	return m.ID < call.ID && call.Sent <= m.closed() && (m.reply == nil || call.ID < m.reply.ID)
+}
+
+// timedOut reports whether the client has given up on its request.
+func (m *message) timedOut() bool { return m.reply == nil || m.reply.Sent > m.op.Returned.Time }
+
+// subjects returns the numbers of the keys or the element that a message names in the workloads'
+// own fields. Nodes tend to keep these in what they forward, and in the keys of a service.
+func (m *message) subjects() []string {
+	return number.FindAllString(m.field("[key,keys,message,element,offsets.@keys,txn.#.1]").Raw, -1)
+}
+
+func (m *message) isAbout(subjects ...string) bool {
+	isWanted := func(subject string) bool { return slices.Contains(subjects, subject) }
+	return slices.ContainsFunc(m.subjects(), isWanted)
+}
+
+// callsOf returns the calls that a node made while a client's request was open, except those that
+// fit another request better: by their subject, or because that came and went while this one hung.
+func (t *traffic) callsOf(request *message) []*message {
+	own := request.subjects()
+	return where(t.calls(request.Dest, request.Sent, request.closed()), func(call *message) bool {
+		fitsBetter := func(other *message) bool {
+			overtakes := request.timedOut() && !other.timedOut() && other.Sent > request.End+reaction
+			return other != request && (overtakes || call.isAbout(other.subjects()...))
 		}
-		if m.ID >= first.ID {
-			all = append(all, m)
+		return request.spans(call) &&
+			(!slices.ContainsFunc(call.during, fitsBetter) || call.isAbout(own...))
+	})
+}
+
+// promptedBy returns those calls of a request that closely follow it or the answer to such a call,
+// and their retries.
+func (t *traffic) promptedBy(request *message) (all []*message) {
+	periodic, sent := t.periodicTypes(request.Dest), map[string]bool{}
+	prompted := request.End
+	for _, call := range t.callsOf(request) {
+		content := call.Type + call.payload()
+		if periodic[call.Type] || call.Sent > prompted+reaction && !sent[content] {
+			continue
+		}
+		all, sent[content] = append(all, call), true
+		if call.reply != nil {
+			prompted = max(prompted, call.reply.End)
 		}
 	}
 	return all
+}
+
+// callsAfter returns the calls with which a node may have passed an update on after its reply:
+// those that have its element, or else those that precede the next request.
+func (t *traffic) callsAfter(request *message) []*message {
+	if request.reply == nil || !isUpdate(request.op) {
+		return nil
+	}
+	later := where(t.calls(request.Dest, request.closed(), forever), func(call *message) bool {
+		return call.ID > request.reply.ID
+	})
+	if element, _, ok := added(request.op); ok {
+		return where(later, func(call *message) bool { return slices.Contains(call.numbers(), element) })
+	}
+	next := first(t.clientRequests(request.Dest, request.closed()+1))
+	return where(between(later, -forever, request.closed()+reaction), func(call *message) bool {
+		return len(call.during) == 0 && (next == nil || call.ID < next.ID)
+	})
+}
+
+func (t *traffic) firstRequest(op *history.Op) *message {
+	if op == nil {
+		return nil
+	}
+	return t.requests[exchange{op.Client, op.Node, strconv.Itoa(op.MsgID)}]
+}
+
+// requestsOf returns the requests that the client of an operation sent for it. op may be nil.
+func (t *traffic) requestsOf(op *history.Op) []*message {
+	opening := t.firstRequest(op)
+	if opening == nil || opening.op == nil {
+		return nil
+	}
+	sent := between(t.from[op.Client], opening.Sent, op.Returned.Time)
+	return where(sent, func(m *message) bool { return m.op == opening.op })
 }
 
 // lastRequest returns the request that decided the outcome of an operation, or nil.
@@ -56,21 +166,15 @@ func (t *traffic) calls(node string, from, to time.Duration) []*message {
 	})
 }
 
-// callsFor returns the calls that a node made between the first request of an operation and its
-// last reply. It returns nil if the operation has no reply.
-func (t *traffic) callsFor(op *history.Op) []*message {
-	requests := t.requestsOf(op)
-	if len(requests) == 0 || last(requests).reply == nil {
+// callsFor returns the calls for the answered requests of an operation.
+func (t *traffic) callsFor(op *history.Op) (all []*message) {
+	if t.replyTo(op) == nil {
 		return nil
 	}
-	return t.callsBetween(requests[0], last(requests).reply)
-}
-
-// callsBetween returns the calls that a node made after a request and before a reply of its own.
-func (t *traffic) callsBetween(request, reply *message) []*message {
-	return where(t.calls(request.Dest, request.Sent, reply.Sent), func(call *message) bool {
-		return request.ID < call.ID && call.ID < reply.ID // the times can be equal
-	})
+	for _, request := range t.requestsOf(op) {
+		all = append(all, t.callsOf(request)...)
+	}
+	return all
 }
 
 // answeredAlone reports whether a node answered an operation without a reply from a peer or a
@@ -86,17 +190,6 @@ func (t *traffic) answeredAlone(op *history.Op) bool {
 				return m.Dest == op.Node && m.delivered() && m.End <= request.reply.Sent
 			})
 	})
-}
-
-// forwardedTo matches the operations whose own request one of the given nodes has served for the
-// node that was asked.
-func (t *traffic) forwardedTo(servers ...string) func(*history.Op) bool {
-	return func(op *history.Op) bool {
-		return slices.ContainsFunc(t.callsFor(op), func(call *message) bool {
-			return slices.Contains(servers, call.Dest) && call.reply != nil &&
-				strings.Contains(call.payload(), t.lastRequest(op).payload())
-		})
-	}
 }
 
 // betweenNodes returns the messages from a node to another.
@@ -121,14 +214,6 @@ func (t *traffic) usesServices() bool {
 func (t *traffic) replyTo(op *history.Op) *message {
 	if request := t.lastRequest(op); request != nil {
 		return request.reply
-	}
-	return nil
-}
-
-// exchangeOf returns the last request of an operation and its reply, as lines of evidence.
-func (t *traffic) exchangeOf(op *history.Op) []string {
-	if request := t.lastRequest(op); request != nil {
-		return lines(request, request.reply)
 	}
 	return nil
 }
@@ -160,11 +245,6 @@ func find[T any](all []T, matches func(T) bool) (one T) {
 // every reports whether there are elements and all of them match.
 func every[T any](all []T, matches func(T) bool) bool {
 	return len(all) > 0 && !slices.ContainsFunc(all, func(one T) bool { return !matches(one) })
-}
-
-// mostly reports whether there are elements and at least three in four match.
-func mostly[T any](all []T, matches func(T) bool) bool {
-	return len(all) > 0 && 4*len(where(all, matches)) >= 3*len(all)
 }
 
 // maxSample limits the operations whose messages a rule compares.

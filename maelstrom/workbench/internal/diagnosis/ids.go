@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"regexp"
@@ -17,6 +18,37 @@ func idOf(op *history.Op) string { return string(op.Operation.(*uniqueids.Genera
 
 var number = regexp.MustCompile(`\d+(\.\d+)?`)
 
+// maxExact is the number up to which a float64 holds every integer.
+const maxExact = 1 << 53
+
+func isLargeID(op *history.Op) bool {
+	n, err := strconv.ParseFloat(idOf(op), 64)
+	return err == nil && math.Abs(n) >= maxExact
+}
+
+// isDouble reports whether an id is written as a float64 is: exactly, or with the fewest digits.
+func isDouble(op *history.Op) bool {
+	id := idOf(op)
+	n, _ := strconv.ParseFloat(id, 64) // the caller has checked isLargeID
+	return id == strconv.FormatFloat(n, 'f', 0, 64) || id == strconv.FormatFloat(n, 'f', -1, 64) ||
+		strings.ContainsAny(id, ".eE")
+}
+
+// idRounded finds that the duplicate is too large for a float64, and that all such ids have the
+// precision of one.
+func idRounded(r *run, a checker.Anomaly) explanation {
+	if !isLargeID(a.Ops[0]) || !every(where(where(r.Ops, succeeded), isLargeID), isDouble) {
+		return explanation{}
+	}
+	advice := "The ids are above 2^53 and have only the precision of a float64, so close ones " +
+		"become equal. Reply of Maelstrom's Go library rounds every number in this way, as does " +
+		"JavaScript. Send the id as a string"
+	if len(nodesOf(a.Ops)) > 1 {
+		advice += ", with the node's name in it"
+	}
+	return explanation{advice: advice + "."}
+}
+
 // idRepeated explains a duplicate id by what the ids are made of, and by where it was returned.
 func idRepeated(r *run, a checker.Anomaly) explanation {
 	if r.traffic().usesServices() {
@@ -29,6 +61,7 @@ func idRepeated(r *run, a checker.Anomaly) explanation {
 	if named {
 		remedy = "Beside the node's name, use a counter that the node increments for each id."
 	}
+	repeats, inTurn := r.repeatsWithinNode()
 	switch {
 	case every(all, r.differsOnlyByTime(all)):
 		return explanation{advice: "The ids come from the clock, but even a single node can " +
@@ -39,13 +72,13 @@ func idRepeated(r *run, a checker.Anomaly) explanation {
 	case one.Node != other.Node && named:
 		return explanation{advice: "The node's name and the number run together, so that n1 " +
 			"with 11 equals n11 with 1. Put a separator between them."}
-	case one.Node != other.Node && !r.repeatsWithinNode():
+	case one.Node != other.Node && !repeats:
 		return explanation{advice: "No node repeats an id of its own, but nodes choose the same " +
 			"ones. Put the node's name from init into each id."}
 	case one.Node == other.Node && len(r.killsBetween(one, other)) > 0:
 		return explanation{advice: r.restartAdvice(one.Node + " starts its ids again after a " +
 			"restart. Store the counter, or add a random number that is drawn at each start.")}
-	case one.Node == other.Node && !one.Before(other) && !other.Before(one):
+	case one.Node == other.Node && !inTurn && every(all, r.isCounted):
 		return explanation{advice: fmt.Sprintf("%s handled both requests at the same time. Read "+
 			"and increment the counter in one step, under a lock.", one.Node)}
 	}
@@ -91,14 +124,24 @@ func isLaterClient(all []*history.Op) func(*history.Op) bool {
 	}
 }
 
-func (r *run) repeatsWithinNode() bool {
-	seen := map[[2]string]bool{}
+// isCounted reports whether the numbers in an id are small enough to come from a counter.
+func (r *run) isCounted(op *history.Op) bool {
+	return every(number.FindAllString(idOf(op), -1), func(text string) bool {
+		n, err := strconv.Atoi(text)
+		return err == nil && n <= len(r.Ops)*len(r.Nodes)
+	})
+}
+
+// repeatsWithinNode reports whether a node has returned an id twice, and whether it has done so for
+// requests that did not overlap.
+func (r *run) repeatsWithinNode() (repeats, inTurn bool) {
+	seen := map[[2]string]*history.Op{}
 	for _, op := range where(r.Ops, succeeded) {
 		id := [2]string{op.Node, idOf(op)}
-		if seen[id] {
-			return true
+		if earlier := seen[id]; earlier != nil {
+			repeats, inTurn = true, inTurn || earlier.Before(op)
 		}
-		seen[id] = true
+		seen[id] = cmp.Or(seen[id], op)
 	}
-	return false
+	return repeats, inTurn
 }

@@ -29,6 +29,10 @@ func sameRequestRejected(i impasse) explanation {
 			slices.ContainsFunc(requests, goesBack) {
 			continue
 		}
+		// A leader cannot go back past its snapshot, which may have been lost or not installed.
+		if len(i.all.of(raftmsg.InstallSnapshot)) > 0 {
+			continue
+		}
 		return explanation{
 			evidence: []string{fmt.Sprintf("%s rejected %d requests of %s, which never lowered "+
 				"prev_log_index", follower, len(replies), latest.Src)},

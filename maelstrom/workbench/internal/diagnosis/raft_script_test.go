@@ -154,6 +154,7 @@ func (s *raftScript) explain(t *testing.T, causes ...report.Cause) (evidence, ad
 		t.Fatal("there is no finding")
 	}
 	h := &history.History{Header: history.Header{Nodes: s.nodes}}
+	h.Ops = first(s.result.Checked.Strict.Anomalies).Ops
 	Explain(&s.result, Run{History: h, Dir: dir})
 	var given []string
 	for _, f := range s.result.Findings {

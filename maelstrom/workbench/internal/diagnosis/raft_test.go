@@ -307,6 +307,16 @@ var raftImpasses = []struct {
 			s.refuse(s.offer("n1", "n2", 2, raftEntry{2, 1}, 0))
 		}
 	}, "n2 rejected 3 requests", "lower the follower's next index"},
+	{"a snapshot is lost", "", func(s *raftScript) {
+		s.elect("n1", 2, raftEntry{2, 1}, "n3")
+		s.send("n1", "n2", raftBody{
+			"type": "install_snapshot", "term": 2, "last_included_index": 2, "last_included_term": 1,
+		})
+		s.now += 9 * time.Second
+		for range repeated + 1 {
+			s.refuse(s.offer("n1", "n2", 2, raftEntry{2, 1}, 0))
+		}
+	}, "n2 sent 4 append_entries_res", ""},
 	{"writes are not appended", "", func(s *raftScript) {
 		stallWrite(s, 0)
 	}, "no entry", "must append"},

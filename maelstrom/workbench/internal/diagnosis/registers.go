@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -21,36 +22,16 @@ func keyOf(op *history.Op) int {
 	return -1
 }
 
-// casInTwoSteps finds nodes that serve a cas with a read and a plain write of a service.
-func casInTwoSteps(r *run, _ checker.Anomaly) explanation {
-	t := r.traffic()
-	if slices.ContainsFunc(t.store.accesses, func(a *access) bool { return a.Type == "cas" }) {
-		return explanation{}
-	}
-	for _, op := range where(where(r.Ops, isCAS), succeeded) {
-		accesses := t.accessesFor(op)
-		for _, write := range accesses {
-			if write.undoes() && slices.Contains(accesses, write.basis) &&
-				!write.basis.reply.stale {
-				e := r.explainOverwrite(write)
-				e.advice = fmt.Sprintf("%s serves a cas with a read and a write, and another "+
-					"update came between the two. Send the service one cas.", op.Node)
-				return e
-			}
-		}
-	}
-	return explanation{}
-}
-
 // minUnchecked is how many cas operations must succeed in a row to rule out chance.
 const minUnchecked = 10
 
 // casNeverFails finds nodes that do not compare.
-func casNeverFails(r *run, _ checker.Anomaly) explanation {
+func casNeverFails(r *run, a checker.Anomaly) explanation {
 	all := where(r.Ops, isCAS)
 	done := where(all, succeeded)
 	foundOther := func(op *history.Op) bool { return op.Code == history.Precondition }
-	if len(done) < minUnchecked || slices.ContainsFunc(all, foundOther) {
+	if len(done) < minUnchecked || slices.ContainsFunc(all, foundOther) ||
+		!slices.Contains(done, last(a.Ops)) {
 		return explanation{}
 	}
 	return explanation{
@@ -61,63 +42,19 @@ func casNeverFails(r *run, _ checker.Anomaly) explanation {
 	}
 }
 
-// refusedAfterForwarding finds an update that a node rejected while another could still apply it,
-// and whose value the impossible operation has seen.
-func refusedAfterForwarding(r *run, a checker.Anomaly) explanation {
+// updateBehind returns the update to show beside the impossible operation, or nil. It prefers one
+// that was rejected in the meantime, although a peer or a service has accepted it.
+func (r *run) updateBehind(a checker.Anomaly) *history.Op {
 	t, culprit := r.traffic(), last(a.Ops)
-	if culprit == nil {
-		return explanation{}
+	isOther := func(op *history.Op) bool {
+		return isUpdate(op) && !isRefusal(op) && op != culprit && keyOf(op) == keyOf(culprit)
 	}
-	for _, op := range slices.Backward(r.Ops) {
-		if op.Outcome != history.Fail || op.Entry().ReadOnly || isRefusal(op) ||
-			keyOf(op) != keyOf(culprit) || op.Invoked.Index > culprit.Returned.Index {
-			continue
-		}
-		request := t.lastRequest(op)
-		pending := find(t.callsFor(op), func(call *message) bool {
-			return call.delivered() && call.Type == request.Type &&
-				call.payload() == request.payload() &&
-				(call.reply == nil || call.reply.code() == 0)
-		})
-		if pending != nil {
-			return explanation{
-				evidence: lines(request, pending, request.reply, pending.reply),
-				advice:   unknownOutcome(op, pending),
-			}
-		}
-	}
-	return explanation{}
-}
-
-// servedAlone finds that the impossible result came from a node's own copy, or that the update
-// which it misses was acknowledged before any other node had it.
-func servedAlone(r *run, a checker.Anomaly) explanation {
-	t, culprit := r.traffic(), last(a.Ops)
-	if culprit == nil || len(r.Nodes) < 2 {
-		return explanation{}
-	}
-	missed := last(where(a.Ops, func(op *history.Op) bool {
-		return succeeded(op) && !op.Entry().ReadOnly && op != culprit
-	}))
-	if missed == nil || missed.Node == culprit.Node && t.answeredAlone(missed) {
-		return explanation{}
-	}
-	if !t.answeredAlone(culprit) || t.forwardedTo(culprit.Node)(missed) {
-		return explanation{}
-	}
-	kind := culprit.Entry().F
-	e := explanation{evidence: []string{fmt.Sprintf(
-		"%s answered the %s without waiting for another node or a service", culprit.Node, kind)}}
-	updates := sample(where(r.Ops, func(op *history.Op) bool {
-		return succeeded(op) && !op.Entry().ReadOnly
-	}))
-	if every(updates, t.answeredAlone) {
-		e.advice = "The nodes acknowledge updates before the others have them, and answer from " +
-			"their own copies. Send all requests through one leader or one replicated log."
-	} else {
-		e.advice = fmt.Sprintf("%s answered from its local copy, which was stale. Serve a %s like "+
-			"a write: through the leader, which must confirm that it still leads, or the log.",
-			culprit.Node, kind)
-	}
-	return e
+	rejected := where(where(r.Ops, isOther), func(op *history.Op) bool {
+		isRecent := !op.Before(a.Ops[0]) && !culprit.Before(op)
+		return op.Outcome == history.Fail && isRecent &&
+			slices.ContainsFunc(t.callsFor(op), func(call *message) bool {
+				return call.reply != nil && call.reply.Type == op.Entry().F+"_ok"
+			})
+	})
+	return cmp.Or(last(rejected), last(where(a.Ops, isOther)))
 }

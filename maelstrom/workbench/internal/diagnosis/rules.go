@@ -18,16 +18,12 @@ import (
 // workloadRules explain what clients saw.
 var workloadRules = []rule{
 	// A node that forgets makes its peers send again, so this precedes a flood.
-	onAnomaly(setEmptiedByRead, sets.Forgotten),
 	onAnomaly(setReplaced, sets.Forgotten),
 
 	// An overloaded or blocked node, or one that serves nothing, explains lost updates.
 	onAnomaly(forwardingLoop, checker.Flood),
 	onUnserved(errorPassedOn),
 	onUnserved(ownError),
-	onUnserved(lateReply),
-	onUnserved(silentAfterError),
-	onUnserved(discardedWhileWaiting),
 	onUnserved(waitForReply),
 	onUnserved(handlerFailed),
 	onUnserved(noReply),
@@ -42,44 +38,30 @@ var workloadRules = []rule{
 	onAnomaly(overwrittenCounter, wrongCounts...),
 	onAnomaly(overwritten, lostUpdates...),
 	onAnomaly(failedCASAcknowledged, slices.Concat(wrongCounts, lostUpdates)...),
-	onAnomaly(casInTwoSteps, registers.NotLinearizable),
 	onAnomaly(staleService, divergence...),
-	onAnomaly(committedKeyByKey, slices.Concat(dirtyStates, staleStates)...),
-	onAnomaly(addRepeated, wrongCounts...),
 
-	onAnomaly(elementAsString, sets.Phantom),
-	onAnomaly(elementStoredTwice, sets.Duplicate),
 	onAnomaly(unlessException(elementNotSpread), sets.Lost),
 
 	onAnomaly(deltaMisread, wrongCounts...),
-	onAnomaly(countedFromRestart, wrongCounts...),
-	onAnomaly(counterReplaced, wrongCounts...),
+	onAnomaly(countedFromRestart, wrongReads...),
+	onAnomaly(counterReplaced, wrongReads...),
 	onAnomaly(deltasDropped, wrongCounts...),
-	onAnomaly(unlessException(peersIgnored), wrongCounts...),
 	onAnomaly(maximumOfTotals, wrongCounts...),
 	onAnomaly(maximumOfSignedCounts, wrongCounts...),
 	onAnomaly(repeatsAdded, wrongCounts...),
+	onAnomaly(lastGossip, wrongReads...),
 
-	onAnomaly(pairSwapped, logs.Phantom),
-	onAnomaly(pollStartsWrong, wrongPolls...),
-	onAnomaly(pollUnsorted, logs.IntNonmonotonicPoll),
-	onAnomaly(offsetOfFailedCAS, logs.InconsistentOffsets),
+	onAnomaly(pollExcludesOffset, logs.PollSkip, logs.LostWrite, logs.Unseen),
 	onAnomaly(offsetAssignedAlone, logs.InconsistentOffsets),
 	onAnomaly(commitKeptLocally, logs.LostCommit),
-	onAnomaly(commitOfZero, logs.PhantomCommit),
 	onAnomaly(sendNotSpread, logs.Unseen, logs.PollSkip, logs.IntPollSkip),
 
-	onAnomaly(definiteErrorTookEffect, logs.AbortedRead, isolation.DirtyUpdate, sets.Phantom),
-	onAnomaly(readsOutOfOrder, isolation.Internal, isolation.FutureRead),
-	onAnomaly(intermediateWriteSent, isolation.IntermediateRead),
 	onAnomaly(writeNotSpread, txn.Disagree),
-	onAnomaly(transactionRanAlone, staleStates...),
 
 	onAnomaly(casNeverFails, registers.NotLinearizable),
-	onAnomaly(refusedAfterForwarding, registers.NotLinearizable),
 	onAnomaly(forgottenInRestart, registers.NotLinearizable),
-	onAnomaly(servedAlone, registers.NotLinearizable),
 
+	onAnomaly(idRounded, uniqueids.Duplicate),
 	onAnomaly(idRepeated, uniqueids.Duplicate),
 
 	// A kill may fall between two operations by chance, so every other cause comes first.
@@ -92,14 +74,9 @@ var rules = slices.Concat(startRules, raftRules, workloadRules)
 
 // Groups of anomalies. A name stands for its process and realtime variants too.
 var (
-	wrongCounts = []string{
-		counters.Lost, counters.Twice, counters.WrongSum, counters.OutOfReach, counters.Fell,
-		counters.Disagree,
-	}
-	wrongPolls = []string{
-		logs.PollSkip, logs.NonmonotonicPoll, logs.LostWrite, logs.Unseen, logs.Duplicate,
-		logs.InconsistentOffsets,
-	}
+	// wrongCounts are about the final reads of a counter, and wrongReads about any.
+	wrongCounts = []string{counters.Lost, counters.Twice, counters.WrongSum, counters.Disagree}
+	wrongReads  = slices.Concat(wrongCounts, []string{counters.OutOfReach, counters.Fell})
 	// dirtyStates are what transactions show if they see or overwrite unfinished ones. Nodes can
 	// avoid them without waiting for each other.
 	dirtyStates = []string{
@@ -132,8 +109,7 @@ var (
 	})
 )
 
-// onAnomaly returns a rule for the anomalies of the given names. It looks at the strict check's
-// example if there is one, because only that names the nodes and the operations involved.
+// onAnomaly returns a rule for the anomalies of the given names.
 func onAnomaly(explain func(*run, checker.Anomaly) explanation, names ...string) rule {
 	return func(r *run, f report.Finding) explanation {
 		if f.Anomaly == nil {
@@ -143,13 +119,17 @@ func onAnomaly(explain func(*run, checker.Anomaly) explanation, names ...string)
 		if !slices.Contains(names, strings.TrimSuffix(name, isolation.Realtime)) {
 			return explanation{}
 		}
-		if a := r.strictExample(f.Anomaly.Name); a.Name != "" {
-			e := explain(r, a)
-			e.example = &a
-			return e
-		}
-		return explain(r, *f.Anomaly)
+		return explain(r, r.example(f))
 	}
+}
+
+// example returns the anomaly to explain for a finding. It prefers that of the strict check,
+// because only that names the nodes and the operations involved.
+func (r *run) example(f report.Finding) checker.Anomaly {
+	if a := r.strictExample(f.Anomaly.Name); a.Name != "" {
+		return a
+	}
+	return *f.Anomaly
 }
 
 // strictExample returns the strict check's first anomaly of a name, or the zero Anomaly.

@@ -15,7 +15,7 @@ import (
 func isUpdate(op *history.Op) bool {
 	switch op.Entry().F {
 	case "txn":
-		return len(writtenKeys(op)) > 0
+		return slices.ContainsFunc(microOps(op), isWrite)
 	case "poll": // its commit does not change the log
 		return false
 	}
@@ -31,28 +31,22 @@ func (a *access) undoes() bool {
 	return a.Type == "write" && a.before != nil && (a.basis == nil || a.basis.value != a.stored())
 }
 
-// overwritten finds a read and a write for one of the anomaly's operations, between which another
-// update was stored.
+// overwritten finds a read and a write between which another update was stored. One of the two
+// updates must be for an operation of the anomaly.
 func overwritten(r *run, a checker.Anomaly) explanation {
 	t := r.traffic()
-	// The write that undoes an update belongs to another operation, which the anomaly may lack.
-	for _, op := range slices.Concat(where(a.Ops, isUpdate), where(r.Ops, isUpdate)) {
-		accesses := t.accessesFor(op)
-		for _, write := range accesses {
-			if write.undoes() && slices.Contains(accesses, write.basis) && r.concerns(write, a) {
-				return r.explainOverwrite(write)
-			}
+	var own []*access
+	for _, op := range where(a.Ops, isUpdate) {
+		own = append(own, t.accessesFor(op)...)
+	}
+	for _, write := range where(t.store.accesses, (*access).undoes) {
+		isInvolved := slices.Contains(own, write) || slices.Contains(own, write.before)
+		hasRead := func(request *message) bool { return request.spans(write.basis.message) }
+		if isInvolved && write.basis != nil && slices.ContainsFunc(write.during, hasRead) {
+			return r.explainOverwrite(write)
 		}
 	}
 	return explanation{}
-}
-
-// concerns reports whether an access is to a key that one of the anomaly's updates has written.
-func (r *run) concerns(to *access, a checker.Anomaly) bool {
-	return slices.ContainsFunc(a.Ops, func(op *history.Op) bool {
-		return isUpdate(op) && slices.ContainsFunc(r.traffic().accessesFor(op),
-			func(other *access) bool { return other.slot == to.slot && other.updates() })
-	})
 }
 
 // explainOverwrite describes a write that undoes an update.
@@ -87,10 +81,11 @@ func (r *run) explainOverwrite(write *access) explanation {
 // failedCASAcknowledged finds an update that was acknowledged although its only cas failed.
 func failedCASAcknowledged(r *run, a checker.Anomaly) explanation {
 	t := r.traffic()
-	if r.tally().serviceIsRight {
+	if r.isCounter() && !r.serviceLacksAdds(r.tally(a)) {
 		return explanation{}
 	}
-	for _, op := range slices.Concat(a.Ops, r.Ops) {
+	for _, request := range r.requestsFor(a) {
+		op := request.op
 		if !succeeded(op) || !isUpdate(op) {
 			continue
 		}
@@ -99,9 +94,7 @@ func failedCASAcknowledged(r *run, a checker.Anomaly) explanation {
 		if failed == nil || slices.ContainsFunc(accesses, (*access).updates) {
 			continue
 		}
-		request := t.lastRequest(op)
 		return explanation{
-			evidence: lines(request, failed.message, failed.reply, request.reply),
 			advice: fmt.Sprintf("%s acknowledged the %s although its cas failed. %s",
 				op.Node, request.kind(), handleError(failed.message)),
 		}
@@ -130,36 +123,10 @@ func staleService(r *run, a checker.Anomaly) explanation {
 	for _, op := range slices.Backward(a.Ops) {
 		if read := t.staleReadFor(op); read != nil && !r.isCounter() {
 			return explanation{
-				evidence: lines(read.before.message, read.message, read.reply),
+				evidence: lines(read.before.message),
 				advice: fmt.Sprintf("%s answered from a stale read: %s may return an old value. "+
 					"Keep this key in lin-kv, whose reads are current.", op.Node, read.service),
 			}
-		}
-	}
-	return explanation{}
-}
-
-// committedKeyByKey finds a transaction that has changed several shared keys of a service in turn.
-// Keys that are written only once do not count: a later cas of a root may publish them atomically.
-func committedKeyByKey(r *run, a checker.Anomaly) explanation {
-	t := r.traffic()
-	if !r.isTransactional() {
-		return explanation{}
-	}
-	isShared := func(a *access) bool {
-		return a.updates() && (a.before != nil || t.store.latest[a.slot] != a)
-	}
-	for _, op := range slices.Concat(a.Ops, sample(r.Ops)) {
-		updates := where(t.accessesFor(op), isShared)
-		other := find(updates, func(a *access) bool { return a.slot != updates[0].slot })
-		if other == nil || len(writtenKeys(op)) < 2 {
-			continue
-		}
-		return explanation{
-			evidence: lines(t.lastRequest(op), updates[0].message, other.message),
-			advice: fmt.Sprintf("%s commits a transaction key by key, so others see or change a "+
-				"part of it. Commit it in one step, such as one cas of a key that holds or points "+
-				"to the whole database.", op.Node),
 		}
 	}
 	return explanation{}

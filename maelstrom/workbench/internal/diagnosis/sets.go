@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"fmt"
 	"slices"
-	"strconv"
+	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/sets"
@@ -74,7 +74,6 @@ func (r *run) notForwarded(u update, carriers []*message) explanation {
 	}))
 	switch {
 	case len(holders) > 1 && !r.passesOn():
-		e.evidence = append(lines(carriers[0]), e.evidence...)
 		e.advice = fmt.Sprintf("Only %s sent it, and its receivers did not pass it on. Forward "+
 			"what comes from another node too, the first time that it arrives.", u.op.Node)
 	case other != nil:
@@ -173,62 +172,12 @@ func setReplaced(r *run, a checker.Anomaly) explanation {
 	for _, m := range slices.Backward(
 		r.traffic().fromPeers(later.Node, earlier.Invoked.Time, later.Returned.Time)) {
 		numbers := m.numbers()
-		if m.payload() != "" && !slices.ContainsFunc(numbers, gone.Has) &&
+		if strings.Contains(m.payload(), "[") && !slices.ContainsFunc(numbers, gone.Has) &&
 			(len(numbers) == 0 || every(numbers, setOf(later).Elements.Has)) {
 			return explanation{
-				evidence: lines(r.traffic().replyTo(earlier), m, r.traffic().replyTo(later)),
+				evidence: lines(m),
 				advice: fmt.Sprintf("%s replaced its set with that of %s. Merge the two instead: "+
 					"take their union.", m.Dest, m.Src),
-			}
-		}
-	}
-	return explanation{}
-}
-
-// setEmptiedByRead finds a node that returns no element twice.
-func setEmptiedByRead(r *run, a checker.Anomaly) explanation {
-	node := a.Ops[0].Node
-	reads := where(r.Ops, func(op *history.Op) bool { return op.Node == node && isRead(op) })
-	for i := 1; i < len(reads); i++ {
-		before := setOf(reads[i-1]).Elements
-		if before.Minus(setOf(reads[i]).Elements).Len() != before.Len() {
-			return explanation{}
-		}
-	}
-	return explanation{
-		evidence: []string{fmt.Sprintf("none of %d reads at %s has anything of the read before it",
-			len(reads), node)},
-		advice: "A read must return everything that the node has, and remove nothing.",
-	}
-}
-
-// elementAsString finds an added number that a node returns in quotes.
-func elementAsString(_ *run, a checker.Anomaly) explanation {
-	text, err := strconv.Unquote(first(setOf(last(a.Ops)).Foreign))
-	if _, notNumber := strconv.Atoi(text); err != nil || notNumber != nil {
-		return explanation{}
-	}
-	return explanation{advice: "The node has turned a number into a string, as the keys of a " +
-		"JSON object do. Store and send the numbers in a list."}
-}
-
-// elementStoredTwice finds that an element which a node returns twice has reached it twice.
-func elementStoredTwice(r *run, a checker.Anomaly) explanation {
-	read := first(a.Ops)
-	if read == nil {
-		return explanation{}
-	}
-	for element := range setOf(read).Twice.First().All() {
-		arrivals := where(r.traffic().to[read.Node], func(m *message) bool {
-			return m.delivered() && m.End <= read.Returned.Time && m.Type != "topology" &&
-				slices.Contains(m.numbers(), element)
-		})
-		if len(arrivals) > 1 {
-			return explanation{
-				evidence: lines(arrivals[0], arrivals[1]),
-				advice: fmt.Sprintf("%d reached %s more than once, and the node stored each copy. "+
-					"Keep a set instead of a list, or skip what the node already has.",
-					element, read.Node),
 			}
 		}
 	}

@@ -16,10 +16,10 @@ import (
 // This file explains updates that have not spread from one node to the others.
 
 // keptLocally finds nodes that never communicate.
-func keptLocally(r *run, _ checker.Anomaly) explanation {
+func keptLocally(r *run, a checker.Anomaly) explanation {
 	t := r.traffic()
 	if !t.complete || len(r.Nodes) < 2 || r.Workload == "unique-ids" ||
-		len(t.betweenNodes()) > 0 || t.usesServices() {
+		len(t.betweenNodes()) > 0 || t.usesServices() || !r.needsPeers(a) {
 		return explanation{}
 	}
 	return explanation{
@@ -28,6 +28,16 @@ func keptLocally(r *run, _ checker.Anomaly) explanation {
 			"the state in a service ('maelraft help services').",
 		atAnySpeed: r.servedFor() >= idleLimit,
 	}
+}
+
+// needsPeers reports whether a lack of communication can explain an anomaly. It cannot explain a
+// node that contradicts itself, or a sum that is too high.
+func (r *run) needsPeers(a checker.Anomaly) bool {
+	if r.isCounter() {
+		return r.mayLackAdds(r.tally(a))
+	}
+	return len(nodesOf(a.Ops)) > 1 || slices.ContainsFunc(r.requestsFor(a),
+		func(m *message) bool { return m.Dest != a.Ops[0].Node })
 }
 
 // idleLimit is how long nodes that answer clients must have sent nothing else to rule out that
@@ -49,14 +59,14 @@ func (r *run) servedFor() time.Duration {
 }
 
 // rejectedByPeers finds nodes that answer all messages of their peers with error 10.
-func rejectedByPeers(r *run, _ checker.Anomaly) explanation {
+func rejectedByPeers(r *run, a checker.Anomaly) explanation {
 	t := r.traffic()
 	sent := where(t.betweenNodes(), func(m *message) bool {
 		return !m.isReply() && m.Type != "error" && m.delivered()
 	})
 	answered := where(sent, func(m *message) bool { return m.reply != nil })
 	isRejected := func(m *message) bool { return m.reply.code() == history.NotSupported }
-	if 2*len(answered) <= len(sent) || !every(answered, isRejected) {
+	if 2*len(answered) <= len(sent) || !every(answered, isRejected) || !r.needsPeers(a) {
 		return explanation{}
 	}
 	return explanation{
@@ -116,9 +126,6 @@ func (u update) isNeeded(m *message) bool { return slices.Contains(u.lacking, m.
 const resend = "A message that a partition or another fault drops is not delivered later. " +
 	"Resend each update until its receiver acknowledges it, or send the whole state periodically."
 
-// settled is how long a node must have sent nothing to count as not retrying.
-const settled = 5 * time.Second
-
 // notResent explains an update of which the network has dropped every copy to a node that lacks it.
 func (r *run) notResent(u update, carriers []*message) explanation {
 	for _, node := range u.lacking {
@@ -169,6 +176,9 @@ func listNodes(nodes []string) string {
 	return printable.List(nodes)
 }
 
+// minRounds is how often a message must be repeated to count as an endless loop.
+const minRounds = 10
+
 // forwardingLoop finds a payload that keeps coming back to the node that sends it.
 func forwardingLoop(r *run, _ checker.Anomaly) explanation {
 	type passage struct{ src, dest, kind, payload string }
@@ -186,7 +196,7 @@ func forwardingLoop(r *run, _ checker.Anomaly) explanation {
 	}
 	sent := copies[most]
 	back := received[passage{dest: most.src, kind: most.kind, payload: most.payload}]
-	if len(sent) < minRetries {
+	if len(sent) < minRounds {
 		return explanation{}
 	}
 	e := explanation{evidence: append(lines(sent[0], last(sent)), fmt.Sprintf(

@@ -26,8 +26,12 @@ type message struct {
 	network.JournalRecord
 	msgID, inReplyTo string // as JSON, or ""
 	reply, request   *message
-	op               *history.Op // the operation that begins with this request, or nil
+	op               *history.Op // the operation of a client's request, or nil
 	stale            bool        // a service has answered from an outdated state
+	// during has the requests of clients that the sender of a call was handling. mayServePeer
+	// reports that it was handling a peer's message too.
+	during       []*message
+	mayServePeer bool
 }
 
 func (m *message) field(name string) gjson.Result { return gjson.Get(m.Body, name) }
@@ -48,15 +52,21 @@ func (m *message) code() history.Code {
 }
 
 // payload returns the members of the body other than its type and its IDs.
-func (m *message) payload() string {
-	var members []string
+func (m *message) payload() string { return strings.Join(m.members(""), ", ") }
+
+// members returns the parts of the payload. If key is not "", an object that has it shows no other.
+func (m *message) members(key string) (all []string) {
 	gjson.Parse(m.Body).ForEach(func(name, value gjson.Result) bool {
+		text := value.Get("@ugly").Raw
+		if key != "" && value.Get(key).Exists() && len(value.Map()) > 1 {
+			text = fmt.Sprintf("{%q:%s,...}", key, value.Get(key+"|@ugly").Raw)
+		}
 		if !isEnvelope(name.Str) {
-			members = append(members, name.Str+" "+value.Get("@ugly").Raw)
+			all = append(all, name.Str+" "+text)
 		}
 		return true
 	})
-	return strings.Join(members, ", ")
+	return all
 }
 
 func isEnvelope(name string) bool {
@@ -68,26 +78,47 @@ const maxPayload = 60
 
 // String returns the message as a line of evidence.
 func (m *message) String() string {
-	text := fmt.Sprintf("%s  %s -> %s  %s", seconds(m.Sent), m.Src, m.Dest, m.kind())
-	if payload := m.payload(); payload != "" {
-		text += ": " + printable.Shorten(payload, maxPayload, "...")
-	}
-	switch {
-	case m.Fate == network.FateDropped:
-		text += " (dropped)"
-	case m.Fate == network.FateLost:
-		text += " (not delivered)"
-	case m.stale:
-		text += " (stale)"
-	}
-	return text
+	return seconds(m.Sent) + "  " + m.route() + m.text(maxPayload, "")
 }
 
-// maxType is how many characters of a type are quoted.
-const maxType = 40
+func (m *message) route() string { return m.Src + " -> " + shortName(m.Dest) + "  " }
+
+// text returns the type, about limit characters of the payload, and the fate of a message. A long
+// member loses its middle, because a list tends to change at its end.
+func (m *message) text(limit int, key string) string {
+	const minShare = len("create_if_not_exists false")
+	members := m.members(key)
+	long := where(members, func(member string) bool { return len(member) > minShare })
+	share := max(limit/max(len(long), 1), minShare)
+	for i, member := range members {
+		if letters := []rune(member); len(letters) > share+len("...") {
+			members[i] = string(letters[:share-share/3]) + "..." +
+				string(letters[len(letters)-share/3:])
+		}
+	}
+	payload := printable.Shorten(strings.Join(members, ", "), 2*limit, "...")
+	return strings.TrimSuffix(m.kind()+": "+payload, ": ") + m.remark()
+}
+
+func (m *message) remark() string {
+	switch {
+	case m.Fate == network.FateDropped:
+		return " (dropped)"
+	case m.Fate == network.FateLost:
+		return " (not delivered)"
+	case m.stale:
+		return " (stale)"
+	}
+	return ""
+}
+
+// maxName is how many characters of a type or a destination are quoted.
+const maxName = 40
+
+func shortName(name string) string { return printable.Shorten(name, maxName, "...") }
 
 // kind returns the type of the message for a text.
-func (m *message) kind() string { return printable.Shorten(m.Type, maxType, "...") }
+func (m *message) kind() string { return shortName(m.Type) }
 
 func seconds(at time.Duration) string { return fmt.Sprintf("%.3f s", at.Seconds()) }
 
@@ -101,6 +132,8 @@ type traffic struct {
 	requests map[exchange]*message
 	nodes    []string
 	store    store
+	// unprompted has the calls that nodes also make while no client waits for them.
+	unprompted map[habit]bool
 	// complete reports that no message is missing. Only then does the lack of a message prove
 	// anything.
 	complete bool
@@ -145,6 +178,7 @@ func readTraffic(journal io.Reader, h *history.History) *traffic {
 			m.op = op
 		}
 	}
+	t.attribute()
 	if !summary.HasGaps() {
 		t.store = replayServices(t.all)
 	}
@@ -182,10 +216,15 @@ func inOrderOfSending(a, b *message) int {
 
 // lines returns messages as lines of evidence, in the order of sending. It skips nil.
 func lines(messages ...*message) (all []string) {
-	messages = where(messages, func(m *message) bool { return m != nil })
+	messages = present(messages...)
 	slices.SortStableFunc(messages, inOrderOfSending)
 	for _, m := range slices.Compact(messages) {
 		all = append(all, m.String())
 	}
 	return all
+}
+
+// present returns the messages that are not nil, without immediate repeats.
+func present(messages ...*message) []*message {
+	return slices.Compact(where(messages, func(m *message) bool { return m != nil }))
 }

@@ -60,7 +60,7 @@ func FuzzRules(f *testing.F) {
 			&kafka.Poll{},
 		},
 	}
-	names := slices.Concat(divergence, lostUpdates, wrongCounts, wrongPolls, []string{
+	names := slices.Concat(divergence, lostUpdates, wrongReads, []string{
 		checker.Flood, checker.SilentNode, sets.Phantom, sets.Duplicate, logs.Phantom,
 	})
 	f.Fuzz(func(_ *testing.T, journal string) {
@@ -88,9 +88,10 @@ func FuzzRules(f *testing.F) {
 				}
 				for _, name := range names {
 					if name != "duplicate-id" { // only unique-ids has it
-						r.apply(report.Finding{
-							Anomaly: &checker.Anomaly{Name: name, Ops: h.Ops}, Wrong: h.Ops[1:],
-						})
+						a := checker.Anomaly{Name: name, Ops: h.Ops, Story: []string{"key 1 offset 0"}}
+						finding := report.Finding{Anomaly: &a, Wrong: h.Ops[1:]}
+						found, _ := r.apply(finding)
+						r.amend(&finding, found)
 					}
 				}
 			}

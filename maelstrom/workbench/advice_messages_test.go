@@ -1,0 +1,121 @@
+package workbench
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"maelraft/maelstrom/workbench/report"
+)
+
+var oneClient = Options{NodeCount: 1, Concurrency: "1"}
+
+// countingUp writes to lin-kv 20 times for each echo, and then fails.
+var countingUp = mistake{"similar calls", oneClient, onEcho(func(n *sketch, m letter) {
+	var write func(value int)
+	write = func(value int) {
+		if value == 20 {
+			n.fail(m, 13)
+			return
+		}
+		n.call("lin-kv", "write", fields{"key": 1, "value": value}, func(letter) { write(value + 1) })
+	}
+	write(0)
+}), ``, `-> n0  echo.*\n  \| .*value 0 => write_ok\n.*19 => write_ok \(19 like it\)\n.*code 13$`}
+
+// askThenFail makes one call for each echo.
+var askThenFail = onEcho(func(n *sketch, m letter) {
+	n.call("lin-tso", "ts", nil, func(letter) { n.fail(m, 13) })
+})
+
+func TestEvidenceHasTheOperationsMessages(t *testing.T) {
+	testAdvice(t, "echo", []mistake{
+		countingUp,
+		{"sole request", oneClient, askThenFail, ``, `\| n0 -> lin-tso  ts => ts_ok.*\n.*code 13$`},
+		{
+			"overlapping requests", with(oneClient, Options{Concurrency: "2", Latency: 100}),
+			askThenFail, ``, `\? n0 -> lin-tso  ts => ts_ok: ts 1(?s:.*)another request`,
+		},
+		{"timer", oneClient, func(n *sketch) {
+			askThenFail(n)
+			n.every(7*time.Millisecond, func() { n.call("lin-kv", "read", fields{"key": 1}, nil) })
+		}, ``, `\| n0 -> lin-tso.*\n  \? n0 -> lin-kv`},
+		{
+			"requests for other elements",
+			Options{Workload: "broadcast", NodeCount: 1, Concurrency: "8", Latency: 200},
+			flooding(func(s *setNode) {
+				s.on["broadcast"] = func(m letter) {
+					write := fields{"key": m.int("message"), "value": 1}
+					s.call("lin-kv", "write", write, func(letter) { s.fail(m, 13) })
+				}
+			}), ``, `broadcast: message 0\n.*key 0, value 1 => write_ok\n.*code 13`,
+		},
+		{
+			"calls after the reply",
+			Options{Workload: "broadcast"},
+			flooding(func(s *setNode) {
+				s.on["gossip"] = func(letter) {}
+				s.spread = func(message int, _ string) {
+					s.after(time.Second, func() { s.gossip(message, s.peers...) })
+				}
+			}), `own clients`, `broadcast_ok\n  \? n\d -> n\d and n\d  gossip: message 0\n`,
+		},
+	})
+}
+
+func TestEvidenceHasTheReadThatLacksAnUpdate(t *testing.T) {
+	testAdvice(t, "kafka", []mistake{
+		{"poll", oneClient, logging(func(l *logNode) {
+			l.on["poll"] = func(m letter) { l.ok(m, fields{"msgs": fields{}}) }
+		}), ``, `send: key "\d+".*\n.*offset 0\n.*poll: offsets {"\d+":0,...}\n.*poll_ok: msgs {}`},
+		{"read", with(oneClient, Options{Workload: "broadcast"}), flooding(func(s *setNode) {
+			s.on["broadcast"] = func(m letter) { s.ok(m, nil) }
+		}), ``, `broadcast: message 0\n.*\n1\d.\d+ s .* read\n.*messages \[\]`},
+		{"transaction", with(oneClient, Options{
+			Workload: "txn-rw-register", ConsistencyModels: "read-uncommitted",
+		}), func(n *sketch) {
+			n.on["txn"] = func(m letter) {
+				l := lists{}
+				n.ok(m, fields{"txn": l.execute(m.body.Get("txn").Array(), l, true)})
+			}
+		}, ``, `no node has it(?s:.*)\n1\d.\d+ s .* txn.*\n.*txn_ok`},
+	})
+}
+
+func TestReportAndAnswerHaveTheMessages(t *testing.T) {
+	t.Parallel()
+	r, output := countingUp.run(t, "echo")
+	page, err := os.ReadFile(filepath.Join(r.Store, report.PageFile))
+	const want = "write_ok (19 like it)"
+	if err != nil || !strings.Contains(string(page), want) || !strings.Contains(output, want) {
+		t.Errorf("the report or the output lacks %q; error: %v", want, err)
+	}
+}
+
+// Each node has a mistake that a rule knows, and another that causes the finding.
+func TestAdviceAccountsForTheOperation(t *testing.T) {
+	testAdvice(t, "g-counter", []mistake{
+		{"overwrites, but too high", Options{}, inService("lin-kv", func(c *storedCounter) {
+			c.write = func(m letter, from int) { c.writePlainly(m, from+10) }
+		}), ``, `too high`},
+		{"overwrites, but returns 0", Options{}, inService("lin-kv", func(c *storedCounter) {
+			c.write = c.writePlainly
+			c.on["read"] = func(m letter) { c.read(func(int) { c.ok(m, fields{"value": 0}) }) }
+		}), ``, `=> read_ok: value [1-9].*\n.*read_ok: value 0`},
+		{"ignores a failed cas, but too high", Options{}, inService("lin-kv", func(c *storedCounter) {
+			c.write = func(m letter, from int) { c.cas(m, from, func(letter) { c.ok(m, nil) }) }
+			c.on["read"] = func(m letter) { c.ok(m, fields{"value": 1000}) }
+		}), ``, `too high`},
+		{"sends nothing, but too high", Options{}, summing(1000), ``, `too high`},
+		{
+			"handles an error, and fails later", with(oneClient, Options{Workload: "echo"}),
+			onEcho(func(n *sketch, m letter) {
+				n.call("lin-kv", "read", fields{"key": 1}, func(letter) {
+					n.call("lin-tso", "ts", nil, func(letter) { n.fail(m, 13) })
+				})
+			}), ``, `code 20.*\n.*ts_ok.*\n.*code 13`,
+		},
+	})
+}

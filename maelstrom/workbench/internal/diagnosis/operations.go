@@ -1,0 +1,101 @@
+package diagnosis
+
+import (
+	"cmp"
+	"errors"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/checker/isolation"
+	"maelraft/maelstrom/workbench/checker/registers"
+	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/transcript"
+	"maelraft/maelstrom/workbench/process"
+	"maelraft/maelstrom/workbench/report"
+	"maelraft/maelstrom/workbench/workload/txn"
+)
+
+// This file chooses the operations whose messages a finding shows.
+
+// transcripts returns the messages of a finding's operations as lines of evidence.
+func (r *run) transcripts(f report.Finding) []string {
+	var requests []*message
+	key := ""
+	if failed := r.failedRequest(f); failed != nil {
+		requests = append(requests, failed)
+	} else if f.Anomaly != nil {
+		a := r.example(f)
+		if requests = r.requestsFor(a); r.Workload == "kafka" {
+			key = placeOf(a).key
+		}
+	}
+	var all []transcript.Transcript
+	for _, request := range present(requests...) {
+		all = append(all, r.traffic().transcribe(request, key))
+	}
+	return transcript.Join(all)
+}
+
+// failedRequest returns the request without a proper reply that a finding is about, or nil.
+func (r *run) failedRequest(f report.Finding) *message {
+	var crash *process.CrashError
+	op := r.unserved(f)
+	if op == nil || errors.As(r.failure, &crash) && f.Text == r.failure.Error() {
+		return nil // the evidence of a crash is the node's stderr
+	}
+	requests := r.traffic().requestsOf(r.startOfSilence(op))
+	// A client goes on after a null, so that reply need not be its last.
+	hasNull := func(m *message) bool {
+		return f.Violation != nil && m.reply != nil && strings.Contains(m.reply.payload(), "null")
+	}
+	return cmp.Or(find(requests, hasNull), last(requests))
+}
+
+// requestsFor returns up to two requests that show an anomaly. The last has the wrong result, or
+// should have returned what is missing.
+func (r *run) requestsFor(a checker.Anomaly) []*message {
+	if len(a.Ops) == 0 {
+		return nil
+	}
+	one, other := a.Ops[0], a.Ops[min(1, len(a.Ops)-1)]
+	switch {
+	case r.Workload == "kafka":
+		return r.logRequestsFor(a)
+	case r.isCounter() && slices.Contains(wrongCounts, a.Name):
+		other = cmp.Or(first(r.tally(a).wrong), other)
+		one = r.addBehind(other)
+	case a.Name == registers.NotLinearizable:
+		one, other = r.updateBehind(a), last(a.Ops)
+	case a.Name == txn.LostWrite:
+		key := placeOf(a).key
+		hasKey := func(m isolation.MicroOp) bool { return strconv.Itoa(m.Key) == key }
+		other = find(where(r.Ops, succeeded), func(op *history.Op) bool {
+			return op.Phase == history.Final && slices.ContainsFunc(microOps(op), hasKey)
+		})
+	}
+	return present(r.traffic().lastRequest(one), r.traffic().lastRequest(other))
+}
+
+// place is a key, with an offset if it is that of a log.
+type place struct {
+	key    string
+	offset int
+}
+
+var (
+	namedKey    = regexp.MustCompile(`\bkey (\d+)`)
+	namedOffset = regexp.MustCompile(`\boffsets? (\d+)`)
+)
+
+// placeOf returns the key and the offset that an anomaly's story names first, or "" and -1. Its
+// operations do not tell, because each has several.
+func placeOf(a checker.Anomaly) place {
+	offset, err := strconv.Atoi(last(namedOffset.FindStringSubmatch(first(a.Story))))
+	if err != nil {
+		offset = -1
+	}
+	return place{last(namedKey.FindStringSubmatch(first(a.Story))), offset}
+}

@@ -1,0 +1,121 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/workbench/internal/transcript"
+)
+
+// This file writes the messages of a request as evidence.
+
+const (
+	// maxTranscript is how many lines the transcript of a request has.
+	maxTranscript = 12
+	// fewCalls is the number of lines up to which only equal calls are folded.
+	fewCalls = 5
+	// The payloads of a client's message and of a call are shortened so that a line fits two rows.
+	clientPayload, callPayload = 100, 46
+)
+
+// transcribe returns a client's request, its calls and its reply. If key is not "", it leaves out
+// what is about the request's other keys.
+func (t *traffic) transcribe(request *message, key string) transcript.Transcript {
+	calls := where(t.callsOf(request), func(call *message) bool {
+		return key == "" || call.isAbout(key) || !call.isAbout(request.subjects()...)
+	})
+	isOwn := map[*message]bool{}
+	for _, call := range t.promptedBy(request) {
+		isOwn[call] = len(call.during) == 1 && !call.mayServePeer && !t.unprompted[call.habit()]
+	}
+	return transcript.Transcript(slices.Concat(
+		[]string{seconds(request.Sent) + "  " + request.route() + request.text(clientPayload, key)},
+		fold(calls, isOwn, key),
+		[]string{transcript.Own + t.describeReply(request, key)},
+		fold(t.callsAfter(request), nil, key),
+	)).Excerpt(maxTranscript)
+}
+
+func (t *traffic) describeReply(request *message, key string) string {
+	reply := request.reply
+	switch {
+	case reply == nil && t.complete:
+		return request.Dest + " sent no reply"
+	case reply == nil:
+		return request.Dest + " sent no reply in the part of the run that was recorded"
+	case request.timedOut():
+		return fmt.Sprintf("%s%s (after %s)", reply.route(), reply.text(clientPayload, key),
+			seconds(reply.Sent-request.Sent))
+	}
+	return reply.route() + reply.text(clientPayload, key)
+}
+
+// withAnswer describes a call and what became of it.
+func withAnswer(call *message, describe func(*message) string) string {
+	switch {
+	case call.reply != nil:
+		return describe(call) + " => " + describe(call.reply)
+	case call.isRequest() && call.delivered():
+		return describe(call) + " => no answer"
+	}
+	return describe(call)
+}
+
+// fold returns a line for each set of equal calls. If these are many, it keeps only the first and
+// the last of those that differ just in their values, as the rounds of a retry loop do.
+func fold(calls []*message, isOwn map[*message]bool, key string) (all []string) {
+	shapeOf := func(call *message) string { return withAnswer(call, (*message).shape) }
+	var sets [][]*message
+	index, lastSet, total := map[string]int{}, map[string]int{}, map[string]int{}
+	for _, call := range calls {
+		shape := shapeOf(call)
+		content := shape + withAnswer(call, (*message).payload)
+		if _, seen := index[content]; !seen {
+			index[content], lastSet[shape] = len(sets), len(sets)
+			sets = append(sets, nil)
+		}
+		sets[index[content]] = append(sets[index[content]], call)
+		total[shape]++
+	}
+	shown := map[string]int{}
+	for i, set := range sets {
+		shape := shapeOf(set[0])
+		if len(sets) > fewCalls && shown[shape] > 0 && i != lastSet[shape] {
+			continue
+		}
+		shown[shape] += len(set)
+		line := describeEqual(set, key)
+		if i == lastSet[shape] && shown[shape] < total[shape] {
+			line += fmt.Sprintf(" (%d like it)", total[shape]-len(set))
+		}
+		mark := transcript.Unsure
+		if every(set, func(call *message) bool { return isOwn[call] }) {
+			mark = transcript.Own
+		}
+		all = append(all, mark+line)
+	}
+	return all
+}
+
+// describeEqual describes calls that differ at most in their destinations.
+func describeEqual(calls []*message, key string) string {
+	var dests []string
+	for _, call := range calls {
+		if dest := shortName(call.Dest); !slices.Contains(dests, dest) {
+			dests = append(dests, dest)
+		}
+	}
+	line := calls[0].Src + " -> " + listNodes(dests) + "  " +
+		withAnswer(calls[0], func(m *message) string { return m.text(callPayload, key) })
+	if len(calls) > len(dests) {
+		line += fmt.Sprintf(" (%d times)", len(calls))
+	}
+	return line
+}
+
+// shape returns what a message has in common with those that differ only in their values.
+func (m *message) shape() string {
+	target := number.ReplaceAllString(m.Dest+m.field("key").Raw, "")
+	return strings.Join([]string{m.Type, target, m.field("code").Raw, m.remark()}, " ")
+}

@@ -1,0 +1,101 @@
+// Package transcript lays out the messages of one request as lines of a finding's evidence:
+//
+//	1.204 s  c4 -> n0  add: delta 3
+//	  | n0 -> lin-kv  read: key "sum" => read_ok: value 7
+//	  ? n0 -> n1 and n2  gossip: value 7 (dropped) (4 times)
+//	  | n0 -> c4  add_ok
+//
+// Evidence is stored and passed on as plain lines, so a display finds the transcripts with Split.
+package transcript
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const (
+	// Own starts the line of a message that belongs to the request, and Unsure that of one that may.
+	Own, Unsure = "  | ", "  ? "
+
+	legend  = "  (? may belong to another request or to a timer)"
+	omitted = Own + "(%d more lines)"
+)
+
+var (
+	requestLine = regexp.MustCompile(`^-?\d+\.\d+ s  `)
+	replyLine   = regexp.MustCompile(`^  \| \S+ (-> c\d+  |sent no reply)`)
+)
+
+// Transcript has the line of a request, and the lines that follow from it.
+type Transcript []string
+
+func isUnsure(line string) bool { return strings.HasPrefix(line, Unsure) }
+
+func continues(line string) bool { return strings.HasPrefix(line, Own) || isUnsure(line) }
+
+// Join returns the lines of transcripts, and a legend if they need one.
+func Join(all []Transcript) []string {
+	lines := slices.Concat(all...)
+	if slices.ContainsFunc(lines, isUnsure) {
+		return append(lines, legend)
+	}
+	return lines
+}
+
+// Split separates the transcripts from the other lines of evidence.
+func Split(evidence []string) (others []string, all []Transcript) {
+	for len(evidence) > 0 {
+		n := 1
+		for requestLine.MatchString(evidence[0]) && n < len(evidence) && continues(evidence[n]) {
+			n++
+		}
+		if n > 1 {
+			all = append(all, evidence[:n:n])
+		} else if evidence[0] != legend {
+			others = append(others, evidence[0])
+		}
+		evidence = evidence[n:]
+	}
+	return others, all
+}
+
+// MinLines is the length of the shortest excerpt: the request, a count of lines, and the reply.
+const MinLines = 3
+
+// Excerpt returns at most n lines, but no fewer than MinLines. It omits unsure calls before the
+// others, and those in the middle before the first and the last.
+func (t Transcript) Excerpt(n int) Transcript {
+	if n = max(n, MinLines); len(t) <= n {
+		return t
+	}
+	kept, gap, count := slices.Clone(t), len(t), 0
+	for len(kept) >= n {
+		i, lines := kept.leastNeeded(), 1
+		_, _ = fmt.Sscanf(kept[i], omitted, &lines) // any other line counts as one
+		kept, gap, count = slices.Delete(kept, i, i+1), min(gap, i), count+lines
+	}
+	return slices.Insert(kept, gap, fmt.Sprintf(omitted, count))
+}
+
+// leastNeeded returns the index of the line to omit next.
+func (t Transcript) leastNeeded() int {
+	var calls, unsure []int
+	reply := slices.IndexFunc(t, replyLine.MatchString)
+	for i, line := range t {
+		switch {
+		case i == 0, i == reply:
+		case strings.HasPrefix(line, Own+"("): // the count of an earlier excerpt
+			return i
+		case isUnsure(line):
+			unsure = append(unsure, i)
+		default:
+			calls = append(calls, i)
+		}
+	}
+	if len(unsure) > 0 {
+		calls = unsure
+	}
+	return calls[len(calls)/2]
+}
