@@ -80,7 +80,7 @@ func TestEvidenceHasTheReadThatLacksAnUpdate(t *testing.T) {
 				l := lists{}
 				n.ok(m, fields{"txn": l.execute(m.body.Get("txn").Array(), l, true)})
 			}
-		}, ``, `no node has it(?s:.*)\n1\d.\d+ s .* txn.*\n.*txn_ok`},
+		}, ``, `no node has it(?s:.*)\n1\d.\d+ s .* txn.*\n.*txn_ok: txn \[\["r",\d+,null\]`},
 	})
 }
 

@@ -207,7 +207,8 @@ func overwrittenCounter(r *run, a checker.Anomaly) explanation {
 			unread[a.slot]++
 		}
 	}
-	write := find(t.store.accesses, func(a *access) bool {
+	shown := t.accessesFor(r.addBehind(c.wrong[0]))
+	write := find(append(shown, t.store.accesses...), func(a *access) bool {
 		if !a.undoes() || !t.store.read[a.slot] || a.before.total() == a.basis.total() {
 			return false
 		}
@@ -257,8 +258,6 @@ func (r *run) addBehind(read *history.Op) *history.Op {
 	}
 	isElsewhere := func(add *history.Op) bool { return add.Node != read.Node }
 	slices.Reverse(adds) // the first adds meet an empty counter, and show less
-	toFront(adds, func(add *history.Op) bool {
-		return every(t.callsFor(add), func(call *message) bool { return len(call.during) == 1 })
-	})
+	toFront(adds, func(add *history.Op) bool { return every(t.callsFor(add), hasOneClient) })
 	return cmp.Or(find(adds, isOdd), find(adds, isElsewhere), first(adds))
 }

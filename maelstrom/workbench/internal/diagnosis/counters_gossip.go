@@ -171,7 +171,8 @@ func deltasDropped(r *run, a checker.Anomaly) explanation {
 // lastGossip shows what the wrong read of a counter rests on, if that has awaited no answer.
 func lastGossip(r *run, a checker.Anomaly) explanation {
 	t, read := r.traffic(), last(r.requestsFor(a))
-	if read == nil || !t.answeredAlone(read.op) {
+	isAwaited := func(call *message) bool { return call.reply != nil && read.spans(call.reply) }
+	if read == nil || slices.ContainsFunc(t.callsOf(read), isAwaited) {
 		return explanation{}
 	}
 	m := last(where(between(t.to[read.Dest], -forever, read.Sent), func(m *message) bool {

@@ -118,10 +118,10 @@ func errorPassedOn(r *run, op *history.Op) explanation {
 	failedCall := func(o *history.Op) *message {
 		// A node that goes on after an error has handled it.
 		calls := t.callsFor(o)
+		latest := last(where(calls, hasOneClient))
 		return last(where(calls, func(call *message) bool {
-			goesOn := func(next *message) bool { return next.ID > call.reply.ID && len(next.during) == 1 }
 			return call.reply.code() != 0 && call.reply.Sent <= o.Returned.Time &&
-				!slices.ContainsFunc(calls, goesOn)
+				(latest == nil || latest.ID < call.reply.ID)
 		}))
 	}
 	call := failedCall(op)

@@ -39,7 +39,7 @@ func (t *traffic) attribute() {
 			open[m.Src] = where(open[m.Src], func(request *message) bool { return request.spans(m) })
 			until, wasCalled := servesPeer[m.Src]
 			m.during, m.mayServePeer = open[m.Src], wasCalled && m.Sent <= until
-			if len(m.during) == 0 && !m.mayServePeer {
+			if len(m.during) == 0 && !m.mayServePeer && m.Sent > 0 { // init prompts the earlier ones
 				t.unprompted[m.habit()] = true
 			}
 			if m.reply != nil {
@@ -50,6 +50,9 @@ func (t *traffic) attribute() {
 		}
 	}
 }
+
+// hasOneClient reports whether a call was sent while its node had a single request of a client.
+func hasOneClient(call *message) bool { return len(call.during) == 1 }
 
 // closed returns when a client's request got its reply, or else when the client gave up.
 func (m *message) closed() time.Duration {
@@ -70,7 +73,11 @@ func (m *message) timedOut() bool { return m.reply == nil || m.reply.Sent > m.op
 // subjects returns the numbers of the keys or the element that a message names in the workloads'
 // own fields. Nodes tend to keep these in what they forward, and in the keys of a service.
 func (m *message) subjects() []string {
-	return number.FindAllString(m.field("[key,keys,message,element,offsets.@keys,txn.#.1]").Raw, -1)
+	if m.named == nil {
+		fields := m.field("[key,keys,message,element,offsets.@keys,txn.#.1]")
+		m.named = append([]string{}, number.FindAllString(fields.Raw, -1)...)
+	}
+	return m.named
 }
 
 func (m *message) isAbout(subjects ...string) bool {

@@ -70,7 +70,12 @@ func (r *run) logRequestsFor(a checker.Anomaly) []*message {
 	}
 	isPoll := func(op *history.Op) bool { return op.Entry().F != "send" }
 	requests := t.requestsOf(cmp.Or(last(where(a.Ops, isPoll)), culprit))
-	return present(send, cmp.Or(pollFor(at, requests), first(requests)))
+	poll := cmp.Or(pollFor(at, requests), first(requests))
+	if from, _, ok := poll.polled(at.key); ok && (send == nil || send.ID > poll.reply.ID) {
+		// A later send says less about the poll than the one that it has asked for.
+		send = cmp.Or(t.lastRequest(r.acknowledged()[place{at.key, from}]), send)
+	}
+	return present(send, poll)
 }
 
 func offsetOf(send *history.Op) int64 { return *send.Operation.(*kafka.Send).Offset }

@@ -28,7 +28,8 @@ func (r *run) transcripts(f report.Finding) []string {
 		requests = append(requests, failed)
 	} else if f.Anomaly != nil {
 		a := r.example(f)
-		if requests = r.requestsFor(a); r.Workload == "kafka" {
+		requests = r.requestsFor(a)
+		if r.Workload == "kafka" || a.Name == txn.LostWrite || a.Name == txn.Disagree {
 			key = placeOf(a).key
 		}
 	}
@@ -69,11 +70,13 @@ func (r *run) requestsFor(a checker.Anomaly) []*message {
 		one = r.addBehind(other)
 	case a.Name == registers.NotLinearizable:
 		one, other = r.updateBehind(a), last(a.Ops)
+	case a.Name == txn.Disagree:
+		if u := first(r.disputedWrites(a)); u.op != nil {
+			one, other = u.op, find(a.Ops, func(op *history.Op) bool { return op.Node == u.lacking[0] })
+		}
 	case a.Name == txn.LostWrite:
-		key := placeOf(a).key
-		hasKey := func(m isolation.MicroOp) bool { return strconv.Itoa(m.Key) == key }
 		other = find(where(r.Ops, succeeded), func(op *history.Op) bool {
-			return op.Phase == history.Final && slices.ContainsFunc(microOps(op), hasKey)
+			return op.Phase == history.Final && slices.ContainsFunc(microOps(op), placeOf(a).isKeyOf)
 		})
 	}
 	return present(r.traffic().lastRequest(one), r.traffic().lastRequest(other))
@@ -84,6 +87,8 @@ type place struct {
 	key    string
 	offset int
 }
+
+func (p place) isKeyOf(m isolation.MicroOp) bool { return strconv.Itoa(m.Key) == p.key }
 
 var (
 	namedKey    = regexp.MustCompile(`\bkey (\d+)`)

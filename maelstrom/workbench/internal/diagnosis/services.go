@@ -57,9 +57,6 @@ func (r *run) explainOverwrite(write *access) explanation {
 	e.atAnySpeed = slices.ContainsFunc(r.Ops, func(op *history.Op) bool {
 		return isUpdate(op) && op.Returned.Time >= t.store.latest[write.slot].Sent
 	})
-	if write.basis != nil {
-		e.evidence = lines(write.basis.reply, write.before.message, write.message)
-	}
 	usesCAS := slices.ContainsFunc(t.store.accesses, func(a *access) bool {
 		return a.slot == write.slot && a.Type == "cas"
 	})

@@ -32,6 +32,7 @@ type message struct {
 	// reports that it was handling a peer's message too.
 	during       []*message
 	mayServePeer bool
+	named        []string // caches subjects
 }
 
 func (m *message) field(name string) gjson.Result { return gjson.Get(m.Body, name) }
@@ -54,12 +55,15 @@ func (m *message) code() history.Code {
 // payload returns the members of the body other than its type and its IDs.
 func (m *message) payload() string { return strings.Join(m.members(""), ", ") }
 
-// members returns the parts of the payload. If key is not "", an object that has it shows no other.
+// members returns the parts of the payload. If key is not "", an object or a long transaction
+// shows no other key.
 func (m *message) members(key string) (all []string) {
 	gjson.Parse(m.Body).ForEach(func(name, value gjson.Result) bool {
 		text := value.Get("@ugly").Raw
 		if key != "" && value.Get(key).Exists() && len(value.Map()) > 1 {
 			text = fmt.Sprintf("{%q:%s,...}", key, value.Get(key+"|@ugly").Raw)
+		} else if key != "" && name.Str == "txn" && len(text) > clientPayload {
+			text = strings.TrimSuffix(value.Get("#(1=="+key+")#|@ugly").Raw, "]") + ",...]"
 		}
 		if !isEnvelope(name.Str) {
 			all = append(all, name.Str+" "+text)

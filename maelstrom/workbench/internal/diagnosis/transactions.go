@@ -57,7 +57,7 @@ func writeNotSpread(r *run, a checker.Anomaly) explanation {
 		return explanation{}
 	}
 	var arrivals []*message
-	for _, u := range r.disputedWrites(a.Ops[0], a.Ops[1]) {
+	for _, u := range r.disputedWrites(a) {
 		carriers := t.carriers(u)
 		if e := r.notResent(u, carriers); e.advice != "" {
 			return e
@@ -81,28 +81,23 @@ func writeNotSpread(r *run, a checker.Anomaly) explanation {
 	}
 }
 
-// disputedWrites returns the writes that one of two final reads has and the other lacks, for the
-// first key in which they differ.
-func (r *run) disputedWrites(one, other *history.Op) (all []update) {
-	for _, read := range microOps(one) {
-		rival := find(microOps(other), func(m isolation.MicroOp) bool { return m.Key == read.Key })
-		if rival.F == "" || slices.Equal(valuesOf(read), valuesOf(rival)) {
-			continue
-		}
-		for _, op := range r.Ops {
-			for _, m := range where(microOps(op), isWrite) {
-				value := first(valuesOf(m))
-				switch inOne, inOther := slices.Contains(valuesOf(read), value),
-					slices.Contains(valuesOf(rival), value); {
-				case m.Key != read.Key || inOne == inOther:
-				case inOne:
-					all = append(all, writeOf(op, m, other.Node))
-				default:
-					all = append(all, writeOf(op, m, one.Node))
-				}
+// disputedWrites returns the writes to an anomaly's key that one of its two final reads has and the
+// other lacks.
+func (r *run) disputedWrites(a checker.Anomaly) (all []update) {
+	one, other, isKey := first(a.Ops), last(a.Ops), placeOf(a).isKeyOf
+	has := func(read *history.Op, write isolation.MicroOp) bool {
+		return slices.Contains(valuesOf(find(microOps(read), isKey)), first(valuesOf(write)))
+	}
+	for _, op := range r.Ops {
+		for _, write := range where(microOps(op), isWrite) {
+			switch {
+			case !isKey(write) || has(one, write) == has(other, write):
+			case has(one, write):
+				all = append(all, writeOf(op, write, other.Node))
+			default:
+				all = append(all, writeOf(op, write, one.Node))
 			}
 		}
-		break
 	}
 	return all
 }

@@ -27,7 +27,7 @@ func (t *traffic) transcribe(request *message, key string) transcript.Transcript
 	})
 	isOwn := map[*message]bool{}
 	for _, call := range t.promptedBy(request) {
-		isOwn[call] = len(call.during) == 1 && !call.mayServePeer && !t.unprompted[call.habit()]
+		isOwn[call] = hasOneClient(call) && !call.mayServePeer && !t.unprompted[call.habit()]
 	}
 	return transcript.Transcript(slices.Concat(
 		[]string{seconds(request.Sent) + "  " + request.route() + request.text(clientPayload, key)},
