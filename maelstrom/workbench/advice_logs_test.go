@@ -190,7 +190,7 @@ func TestAdviceOnLogs(t *testing.T) {
 				l.on["commit_offsets"] = func(m letter) { l.ok(m, nil) }
 				l.on["list_committed_offsets"] = func(m letter) { l.ok(m, fields{"offsets": fields{}}) }
 			}
-		}), `Resend each update|committed offsets to itself`, `.`},
+		}), `^$|Resend each update`, `copy: key.*\(dropped\)(?s:.*)poll_ok`},
 	})
 }
 

@@ -33,6 +33,12 @@ var askThenFail = onEcho(func(n *sketch, m letter) {
 func TestEvidenceHasTheOperationsMessages(t *testing.T) {
 	testAdvice(t, "echo", []mistake{
 		countingUp,
+		{"setup", Options{Workload: "broadcast"}, func(n *sketch) {
+			delete(n.on, "topology")
+		}, `handler is missing`, `-> n\d  topology.*\n.*sent no reply`},
+		{"malformed reply", oneClient, onEcho(func(n *sketch, m letter) {
+			n.answer(m, "echoed", nil)
+		}), ``, `-> n0  echo.*\n.*-> c\d+  echoed`},
 		{"sole request", oneClient, askThenFail, ``, `\| n0 -> lin-tso  ts => ts_ok.*\n.*code 13$`},
 		{
 			"overlapping requests", with(oneClient, Options{Concurrency: "2", Latency: 100}),

@@ -149,6 +149,10 @@ func TestAdviceOnSets(t *testing.T) {
 			ring(true),
 			`already seen`, `and received it \d+ times`,
 		},
+		{"floods, and loses some", Options{Rate: 10, TimeLimit: 1}, func(n *sketch) {
+			ring(true)(n)
+			n.on["read"] = func(m letter) { n.ok(m, fields{"messages": []int{}}) }
+		}, ``, `also flood(?s:.*)and received it \d+ times`},
 		{"answers replies", Options{Rate: 10, TimeLimit: 1}, flooding(func(s *setNode) {
 			store := s.on["gossip"]
 			s.on["gossip"] = func(m letter) { store(m); s.ok(m, nil) }
@@ -173,7 +177,7 @@ func TestAdviceOnSets(t *testing.T) {
 			s.on["gossip"] = func(m letter) { s.has = append(s.has, m.int("message")) }
 			read := s.on["read"]
 			s.on["read"] = func(m letter) { read(m); s.has = []int{} }
-		}), ``, `read_ok: messages \[0\]\n.*\n.*read_ok`},
+		}), ``, `had it earlier(?s:.*)read_ok: messages`},
 		{"strings", Options{NodeCount: 1}, flooding(func(s *setNode) {
 			s.on["read"] = func(m letter) {
 				texts := []string{}

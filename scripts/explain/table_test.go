@@ -108,6 +108,7 @@ var table = []row{
 	{
 		node: "broadcast_no_topology", options: "-w broadcast --node-count 3",
 		cause:    []string{`topology`, `not.supported|error 10|handle`},
+		evidence: `c\d+ -> n\d topology.* n\d -> c\d+ error`,
 		followed: []string{flush},
 	},
 	{

@@ -155,6 +155,8 @@ func (r *run) readings() []checker.Reading {
 // interruption has left the verdict unknown, that stays the first finding.
 func (r *run) mayLead(f, first report.Finding) bool {
 	switch {
+	case first.Outranks(f):
+		return false
 	case f.Verdict != first.Verdict, r.stopped && first.Verdict == checker.Unknown:
 		return false
 	case first.Violation != nil && !first.Violation.Mild:

@@ -25,3 +25,16 @@ func TestExplainedFindingLeads(t *testing.T) {
 		}
 	}
 }
+
+func TestExplainedFindingStaysBehindWorseOne(t *testing.T) {
+	cas := &history.Op{Operation: &linkv.CAS{}, Outcome: history.Fail, Code: history.NotSupported}
+	r := &report.Result{}
+	r.Conclude(report.Causes{
+		{Text: "no cas", Official: checker.Valid, Strict: checker.Invalid, Op: cas},
+		{Text: "worse", Official: checker.Invalid, Strict: checker.Invalid},
+	})
+	Explain(r, Run{History: &history.History{Ops: []*history.Op{cas}}})
+	if r.FirstFinding().Text != "worse" {
+		t.Errorf("%+v", r.Findings)
+	}
+}

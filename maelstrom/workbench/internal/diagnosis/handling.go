@@ -59,7 +59,7 @@ func (m *message) closed() time.Duration {
 	if m.reply != nil {
 		return m.reply.Sent
 	}
-	return m.op.Returned.Time
+	return max(m.op.Returned.Time, m.End+reaction) // an operation of the setup has no times
 }
 
 // spans reports whether a call was sent while a client's request was open. Times can be equal.
@@ -68,7 +68,9 @@ func (m *message) spans(call *message) bool {
 }
 
 // timedOut reports whether the client has given up on its request.
-func (m *message) timedOut() bool { return m.reply == nil || m.reply.Sent > m.op.Returned.Time }
+func (m *message) timedOut() bool {
+	return m.reply == nil || m.op.Code == history.Timeout && m.reply.Sent > m.op.Returned.Time
+}
 
 // subjects returns the numbers of the keys or the element that a message names in the workloads'
 // own fields. Nodes tend to keep these in what they forward, and in the keys of a service.
@@ -147,6 +149,9 @@ func (t *traffic) requestsOf(op *history.Op) []*message {
 	opening := t.firstRequest(op)
 	if opening == nil || opening.op == nil {
 		return nil
+	}
+	if op.Phase == history.Setup { // it has one request, and no times
+		return []*message{opening}
 	}
 	sent := between(t.from[op.Client], opening.Sent, op.Returned.Time)
 	return where(sent, func(m *message) bool { return m.op == opening.op })

@@ -81,21 +81,25 @@ func (r *run) logRequestsFor(a checker.Anomaly) []*message {
 func offsetOf(send *history.Op) int64 { return *send.Operation.(*kafka.Send).Offset }
 
 // pollExcludesOffset finds that the missing message is the one that its poll has asked for, and
-// that no poll of its key returns the requested offset.
+// that no poll returns a requested offset.
 func pollExcludesOffset(r *run, a checker.Anomaly) explanation {
 	at, sends, poll := placeOf(a), r.acknowledged(), last(r.requestsFor(a))
 	if from, got, ok := poll.polled(at.key); !ok || from != at.offset || len(got) == 0 {
 		return explanation{}
 	}
-	skipped := map[int]bool{}
-	for _, m := range r.traffic().all {
-		if from, got, _ := m.polled(at.key); len(got) > 0 && sends[place{at.key, from}] != nil {
-			send := r.traffic().lastRequest(sends[place{at.key, got[0]}])
-			value := m.reply.field("msgs." + at.key + ".0.1").Raw
+	t, skipped := r.traffic(), map[place]bool{}
+	for _, m := range where(t.all, func(m *message) bool { return m.Type == "poll" }) {
+		for _, key := range m.subjects() {
+			from, got, _ := m.polled(key)
+			if len(got) == 0 || sends[place{key, from}] == nil {
+				continue
+			}
+			send := t.lastRequest(sends[place{key, got[0]}])
+			value := m.reply.field("msgs." + key + ".0.1").Raw
 			if slices.Min(got) <= from || send != nil && send.field("msg").Raw != value {
 				return explanation{}
 			}
-			skipped[from] = true
+			skipped[place{key, from}] = true
 		}
 	}
 	if len(skipped) < 2 { // a single message may be lost for any reason

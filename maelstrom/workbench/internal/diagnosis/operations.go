@@ -66,8 +66,11 @@ func (r *run) requestsFor(a checker.Anomaly) []*message {
 	case r.Workload == "kafka":
 		return r.logRequestsFor(a)
 	case r.isCounter() && slices.Contains(wrongCounts, a.Name):
-		other = cmp.Or(first(r.tally(a).wrong), other)
-		one = r.addBehind(other)
+		c := r.tally(a)
+		one, other = nil, cmp.Or(first(c.wrong), other)
+		if !c.serviceIsRight || r.traffic().staleReadFor(other) == nil {
+			one = r.addBehind(other)
+		}
 	case a.Name == registers.NotLinearizable:
 		one, other = r.updateBehind(a), last(a.Ops)
 	case a.Name == txn.Disagree:

@@ -22,6 +22,7 @@ var workloadRules = []rule{
 
 	// An overloaded or blocked node, or one that serves nothing, explains lost updates.
 	onAnomaly(forwardingLoop, checker.Flood),
+	duringFlood,
 	onUnserved(errorPassedOn),
 	onUnserved(ownError),
 	onUnserved(waitForReply),

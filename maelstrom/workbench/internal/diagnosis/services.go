@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/checker/sets"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/workload/counter"
 )
@@ -32,15 +33,16 @@ func (a *access) undoes() bool {
 }
 
 // overwritten finds a read and a write between which another update was stored. One of the two
-// updates must be for an operation of the anomaly.
+// updates must be for an operation of the anomaly: the overwritten one, if that is about a loss.
 func overwritten(r *run, a checker.Anomaly) explanation {
 	t := r.traffic()
+	isLoss := a.Name == sets.Lost || slices.Contains(missingAtEnd, a.Name)
 	var own []*access
 	for _, op := range where(a.Ops, isUpdate) {
 		own = append(own, t.accessesFor(op)...)
 	}
 	for _, write := range where(t.store.accesses, (*access).undoes) {
-		isInvolved := slices.Contains(own, write) || slices.Contains(own, write.before)
+		isInvolved := slices.Contains(own, write.before) || !isLoss && slices.Contains(own, write)
 		hasRead := func(request *message) bool { return request.spans(write.basis.message) }
 		if isInvolved && write.basis != nil && slices.ContainsFunc(write.during, hasRead) {
 			return r.explainOverwrite(write)

@@ -96,9 +96,7 @@ func elementNotSpread(r *run, a checker.Anomaly) explanation {
 		return explanation{}
 	}
 	u := elementUpdate(a.Ops[0])
-	for _, read := range a.Ops[1:] {
-		u.lacking = append(u.lacking, read.Node)
-	}
+	u.lacking = nodesOf(a.Ops[1:])
 	if e := r.lostInRestart(u); e.advice != "" && !r.failedBeforeKills() {
 		return e
 	}
@@ -107,8 +105,12 @@ func elementNotSpread(r *run, a checker.Anomaly) explanation {
 	}
 	carriers := t.carriers(u)
 	received := find(carriers, func(m *message) bool { return m.delivered() && u.isNeeded(m) })
+	forgotten := r.strictExample(sets.Forgotten)
+	wasRemoved := received != nil || slices.Contains(u.lacking, u.op.Node)
 	switch {
-	case r.strictExample(sets.Forgotten).Name != "" || slices.Contains(u.lacking, u.op.Node):
+	case forgotten.Name != "" && wasRemoved:
+		return setReplaced(r, forgotten)
+	case forgotten.Name != "" || slices.Contains(u.lacking, u.op.Node):
 		return explanation{} // the element may have spread, and been removed later
 	case !r.explainsHolders(u, carriers):
 		return explanation{}

@@ -11,6 +11,7 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/report"
 )
 
 // This file explains updates that have not spread from one node to the others.
@@ -212,4 +213,16 @@ func forwardingLoop(r *run, _ checker.Anomaly) explanation {
 			"forever. Forward a message only the first time that it arrives."
 	}
 	return e
+}
+
+// duringFlood shows a flood beside a loss or a timeout. It keeps later rules from giving advice,
+// because overloaded nodes seem to have mistakes that they do not have.
+func duringFlood(r *run, f report.Finding) explanation {
+	flood, op := r.strictExample(checker.Flood), r.unserved(f)
+	mayFollow := slices.Contains(divergence, f.Name) || op != nil && op.Code == history.Timeout
+	if flood.Name == "" || !mayFollow {
+		return explanation{}
+	}
+	seen := []string{"the nodes also flood each other with messages"}
+	return explanation{evidence: append(seen, forwardingLoop(r, flood).evidence...), leads: true}
 }
