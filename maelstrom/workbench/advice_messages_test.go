@@ -114,6 +114,10 @@ func TestAdviceAccountsForTheOperation(t *testing.T) {
 			c.write = func(m letter, from int) { c.cas(m, from, func(letter) { c.ok(m, nil) }) }
 			c.on["read"] = func(m letter) { c.ok(m, fields{"value": 1000}) }
 		}), ``, `too high`},
+		{"undelivered, but only late", Options{Workload: "broadcast", Latency: 1000}, func(n *sketch) {
+			s := newSetNode(n)
+			n.after(11500*time.Millisecond, func() { n.tellPeers("state", fields{"all": s.has}) })
+		}, ``, `came too late`},
 		{"sends nothing, but too high", Options{}, summing(1000), ``, `too high`},
 		{
 			"handles an error, and fails later", with(oneClient, Options{Workload: "echo"}),

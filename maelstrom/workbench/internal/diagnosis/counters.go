@@ -256,8 +256,11 @@ func (r *run) addBehind(read *history.Op) *history.Op {
 		return len(accesses) > 0 && isApplied != succeeded(add) ||
 			slices.ContainsFunc(t.callsFor(add), isCutOff)
 	}
+	isUnstored := func(add *history.Op) bool {
+		return isOdd(add) && !slices.ContainsFunc(t.accessesFor(add), t.store.isVisible)
+	}
 	isElsewhere := func(add *history.Op) bool { return add.Node != read.Node }
 	slices.Reverse(adds) // the first adds meet an empty counter, and show less
 	toFront(adds, func(add *history.Op) bool { return every(t.callsFor(add), hasOneClient) })
-	return cmp.Or(find(adds, isOdd), find(adds, isElsewhere), first(adds))
+	return cmp.Or(find(adds, isUnstored), find(adds, isOdd), find(adds, isElsewhere), first(adds))
 }

@@ -5,9 +5,10 @@ import (
 	"slices"
 
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/checker/sets"
+	"maelraft/maelstrom/workbench/checker/logs"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/workload/counter"
+	"maelraft/maelstrom/workbench/workload/uniqueids"
 )
 
 // This file explains anomalies of nodes that keep their state in a key-value service.
@@ -32,19 +33,26 @@ func (a *access) undoes() bool {
 	return a.Type == "write" && a.before != nil && (a.basis == nil || a.basis.value != a.stored())
 }
 
-// overwritten finds a read and a write between which another update was stored. One of the two
-// updates must be for an operation of the anomaly: the overwritten one, if that is about a loss.
+// overwritten finds a read and a write between which another update was stored. That update must be
+// for an operation of the anomaly. If two got one offset or id, both must have read the same value.
 func overwritten(r *run, a checker.Anomaly) explanation {
 	t := r.traffic()
-	isLoss := a.Name == sets.Lost || slices.Contains(missingAtEnd, a.Name)
+	collides := len(where(a.Ops, isUpdate)) > 1 &&
+		(a.Name == logs.InconsistentOffsets || a.Name == uniqueids.Duplicate)
 	var own []*access
 	for _, op := range where(a.Ops, isUpdate) {
 		own = append(own, t.accessesFor(op)...)
 	}
 	for _, write := range where(t.store.accesses, (*access).undoes) {
-		isInvolved := slices.Contains(own, write.before) || !isLoss && slices.Contains(own, write)
 		hasRead := func(request *message) bool { return request.spans(write.basis.message) }
-		if isInvolved && write.basis != nil && slices.ContainsFunc(write.during, hasRead) {
+		if write.basis == nil || !slices.ContainsFunc(write.during, hasRead) {
+			continue
+		}
+		races := slices.Contains(own, write) && slices.ContainsFunc(own, func(other *access) bool {
+			return other != write && other.slot == write.slot && other.basis != nil &&
+				other.basis.value == write.basis.value
+		})
+		if races || !collides && slices.Contains(own, write.before) {
 			return r.explainOverwrite(write)
 		}
 	}
@@ -90,7 +98,7 @@ func failedCASAcknowledged(r *run, a checker.Anomaly) explanation {
 		}
 		accesses := t.accessesFor(op)
 		failed := last(where(accesses, func(a *access) bool { return a.Type == "cas" }))
-		if failed == nil || slices.ContainsFunc(accesses, (*access).updates) {
+		if failed == nil || failed.updates() || slices.ContainsFunc(accesses, t.store.isVisible) {
 			continue
 		}
 		return explanation{

@@ -86,7 +86,7 @@ func (r *run) notForwarded(u update, carriers []*message) explanation {
 	return e
 }
 
-// elementNotSpread follows a lost element through the messages.
+// elementNotSpread explains a lost element.
 func elementNotSpread(r *run, a checker.Anomaly) explanation {
 	t := r.traffic()
 	if len(a.Ops) < 2 || !t.complete || t.usesServices() {
@@ -103,9 +103,14 @@ func elementNotSpread(r *run, a checker.Anomaly) explanation {
 	if e := elementGoneAfterRestart(r, a); e.advice != "" {
 		return e
 	}
-	carriers := t.carriers(u)
+	return r.followElement(u, a.Ops[1])
+}
+
+// followElement explains an element that a final read lacks by the messages that have carried it.
+func (r *run) followElement(u update, read *history.Op) explanation {
+	carriers := r.traffic().carriers(u)
 	received := find(carriers, func(m *message) bool { return m.delivered() && u.isNeeded(m) })
-	forgotten := r.strictExample(sets.Forgotten)
+	earliest, forgotten := find(carriers, u.isNeeded), r.strictExample(sets.Forgotten)
 	wasRemoved := received != nil || slices.Contains(u.lacking, u.op.Node)
 	switch {
 	case forgotten.Name != "" && wasRemoved:
@@ -114,6 +119,9 @@ func elementNotSpread(r *run, a checker.Anomaly) explanation {
 		return explanation{} // the element may have spread, and been removed later
 	case !r.explainsHolders(u, carriers):
 		return explanation{}
+	case earliest != nil && earliest.End > read.Invoked.Time:
+		return explanation{evidence: append(lines(earliest),
+			"this first copy for "+earliest.Dest+" came too late for the final reads")}
 	case received != nil:
 		return r.receivedButMissing(received, u.name)
 	}

@@ -129,9 +129,14 @@ const resend = "A message that a partition or another fault drops is not deliver
 
 // notResent explains an update of which the network has dropped every copy to a node that lacks it.
 func (r *run) notResent(u update, carriers []*message) explanation {
+	// No fault is active from the first final operation on: a later copy was only too late.
+	final := find(r.Ops, func(op *history.Op) bool { return op.Phase == history.Final })
+	isDropped := func(m *message) bool {
+		return !m.delivered() && (final == nil || m.End < final.Invoked.Time)
+	}
 	for _, node := range u.lacking {
 		copies := where(carriers, func(m *message) bool { return m.Dest == node })
-		if !every(copies, func(m *message) bool { return !m.delivered() }) {
+		if !every(copies, isDropped) {
 			continue
 		}
 		sender := last(copies).Src

@@ -45,6 +45,9 @@ type store struct {
 	read     map[slot]bool    // the keys that any node has read
 }
 
+// isVisible reports whether an access has updated a key that some node reads.
+func (s store) isVisible(a *access) bool { return a.updates() && s.read[a.slot] }
+
 // replayServices follows the values of the services' keys, and marks the stale replies. It returns
 // an empty store if the messages do not determine the values.
 func replayServices(all []*message) store {
@@ -75,7 +78,9 @@ func replayServices(all []*message) store {
 		case "cas":
 			a.value, a.basis = canonical(a.field("to")), answeredBefore(reads[by], a)
 		}
-		if a.updates() {
+		// seq-kv may apply a cas that changes nothing to an old state.
+		isIdle := a.Type == "cas" && a.before != nil && a.value == canonical(a.field("from"))
+		if a.updates() && !isIdle {
 			s.latest[a.slot] = a
 		}
 		s.accesses, s.by[a.message] = append(s.accesses, a), a

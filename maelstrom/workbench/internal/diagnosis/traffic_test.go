@@ -46,6 +46,17 @@ func TestStaleNeedsEveryWrite(t *testing.T) {
 	}
 }
 
+func TestIdleCASStoresNothing(t *testing.T) {
+	journal := strings.NewReplacer(
+		`"type":"read","sent_ns":4`, `"type":"cas","sent_ns":4`, `"error"`, `"cas_ok"`,
+		`"msg_id":7,`, `"msg_id":7,"from":3,"to":3,`,
+	).Replace(staleJournal)
+	s := readTraffic(strings.NewReader(journal), &history.History{Header: twoNodes}).store
+	if got := s.latest[slot{"seq-kv", `"k"`}].value; got != "5" {
+		t.Errorf("the key has %s, want 5", got)
+	}
+}
+
 // No message of a node makes a rule panic.
 func FuzzRules(f *testing.F) {
 	f.Add(staleJournal)
