@@ -218,7 +218,7 @@ func TestAdviceOnGossipedCounters(t *testing.T) {
 			"replaces its total",
 			Options{},
 			oneTotal(replace, true),
-			`replaced its state`,
+			``,
 			`update: value`,
 		},
 		{

@@ -135,7 +135,7 @@ func TestAdviceOnLogs(t *testing.T) {
 				)
 			}
 		}), `under one lock`, `send_ok`},
-		{"claims offsets, and stores nothing", with(two, Options{Concurrency: "2"}), logging(func(l *logNode) {
+		{"failed cas ignored", with(two, Options{Concurrency: "2"}), logging(func(l *logNode) {
 			l.on["send"] = func(m letter) {
 				key := m.body.Get("key").Str
 				l.call("lin-kv", "read", fields{"key": key}, func(got letter) {
@@ -158,7 +158,7 @@ func TestAdviceOnLogs(t *testing.T) {
 					})
 				})
 			}
-		}), ``, `cas.* => (?s:.*)send_ok(?s:.*)poll_ok: msgs {}`},
+		}), `although its cas failed`, `code 22(?s:.*)send_ok`},
 		{"own offsets", two, logging(func(l *logNode) {
 			l.on["copy"] = func(m letter) { l.store(m) }
 			send := l.on["send"]

@@ -130,7 +130,7 @@ func TestAdviceOnTimeouts(t *testing.T) {
 				try()
 			}),
 			``,
-			`ping \(dropped\) \(\d+ times\)(?s:.*)echo_ok.*\(after`,
+			`ping.* \(dropped\) \(\d+ times\)(?s:.*)echo_ok.*\(after`,
 		},
 		{
 			"late for no visible reason",

@@ -98,7 +98,7 @@ func TestAdviceOnSets(t *testing.T) {
 					s.after(delay*time.Second, func() { s.gossip(message, s.neighbors...) })
 				}
 			}
-		}), `limit the delay|gave up`, `all were dropped`},
+		}), `limit the delay`, `all were dropped`},
 		{"skips a node", Options{NodeCount: 4, Topology: "line"}, flooding(func(s *setNode) {
 			s.spread = func(message int, _ string) {
 				s.gossip(
@@ -122,7 +122,7 @@ func TestAdviceOnSets(t *testing.T) {
 					s.after(try*time.Millisecond, func() { s.gossip(message, s.neighbors...) })
 				}
 			}
-		}), `gave up after`, `3 times, and all were dropped`},
+		}), `Keep sending until`, `3 times, and all were dropped`},
 		{
 			"gossip ignored",
 			Options{Topology: "total"},

@@ -93,36 +93,6 @@ func (r *run) gossip() []*message {
 	return where(t.betweenNodes(), func(m *message) bool { return len(m.numbers()) > 0 })
 }
 
-// counterReplaced finds that a node's value has fallen to that in a message from a peer.
-func counterReplaced(r *run, a checker.Anomaly) explanation {
-	fell := r.strictExample(counters.Fell)
-	if fell.Name == "" || r.gossip() == nil || a.Name != fell.Name && !r.mayLackAdds(r.tally(a)) {
-		return explanation{}
-	}
-	t, earlier, later := r.traffic(), fell.Ops[0], fell.Ops[1]
-	received := t.fromPeers(later.Node, earlier.Invoked.Time, later.Returned.Time)
-	for _, m := range slices.Backward(received) {
-		value := 0
-		for _, n := range m.leaves() {
-			value += n
-		}
-		for _, add := range r.tally(a).adds {
-			if add.Node == later.Node && add.Invoked.Time >= m.End && add.Before(later) {
-				value += deltaOf(add)
-			}
-		}
-		if len(m.leaves()) > 0 && value == valueOf(later) {
-			return explanation{
-				evidence: lines(t.replyTo(earlier), m, t.replyTo(later)),
-				advice: fmt.Sprintf("%s replaced its state with the older one of %s. Keep a count "+
-					"for each node, merge by the maximum of each count, and read their sum.",
-					m.Dest, m.Src),
-			}
-		}
-	}
-	return explanation{}
-}
-
 // leaves returns the numbers of a message's payload by their paths.
 func (m *message) leaves() map[string]int {
 	all := map[string]int{}

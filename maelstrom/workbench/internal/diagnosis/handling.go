@@ -129,7 +129,7 @@ func (t *traffic) callsAfter(request *message) []*message {
 		return call.ID > request.reply.ID
 	})
 	if element, _, ok := added(request.op); ok {
-		return where(later, func(call *message) bool { return slices.Contains(call.numbers(), element) })
+		return where(later, func(m *message) bool { return slices.Contains(m.numbers(), element) })
 	}
 	next := first(t.clientRequests(request.Dest, request.closed()+1))
 	return where(between(later, -forever, request.closed()+reaction), func(call *message) bool {

@@ -45,7 +45,6 @@ var workloadRules = []rule{
 
 	onAnomaly(deltaMisread, wrongCounts...),
 	onAnomaly(countedFromRestart, wrongReads...),
-	onAnomaly(counterReplaced, wrongReads...),
 	onAnomaly(deltasDropped, wrongCounts...),
 	onAnomaly(maximumOfTotals, wrongCounts...),
 	onAnomaly(maximumOfSignedCounts, wrongCounts...),

@@ -141,34 +141,16 @@ func (r *run) notResent(u update, carriers []*message) explanation {
 		}
 		sender := last(copies).Src
 		tries := where(copies, func(m *message) bool { return m.Src == sender })
-		if len(tries) == 1 {
-			return explanation{
-				evidence: append(lines(tries[0]),
-					fmt.Sprintf("%s never sent %s to %s again", sender, u.name, node)),
-				advice: resend,
-			}
+		seen, advice := fmt.Sprintf("%s never sent %s to %s again", sender, u.name, node), resend
+		if len(tries) > 1 {
+			seen = fmt.Sprintf("%s sent %s to %s %d times, and all were dropped",
+				sender, u.name, node, len(tries))
+			advice = sender + " made no attempt after the fault had ended. Keep sending until the " +
+				"receiver acknowledges, and limit the delay to about a second."
 		}
-		return explanation{
-			evidence: append(lines(tries[0], last(tries)), fmt.Sprintf(
-				"%s sent %s to %s %d times, and all were dropped",
-				sender, u.name, node, len(tries))),
-			advice: r.keepTrying(tries),
-		}
+		return explanation{evidence: append(lines(last(tries)), seen), advice: advice}
 	}
 	return explanation{}
-}
-
-// keepTrying returns the advice for a node whose last attempt to send an update was dropped.
-func (r *run) keepTrying(tries []*message) string {
-	const maxBackoff = 4 // by which a delay may grow from one attempt to the next
-	final := last(tries)
-	delay := final.Sent - tries[len(tries)-2].Sent
-	if last(r.Ops).Invoked.Time-final.Sent <= maxBackoff*delay {
-		return fmt.Sprintf("%s waited %s before its last attempt, and made no other in time. "+
-			"Keep sending, and limit the delay to about a second.", final.Src, seconds(delay))
-	}
-	return fmt.Sprintf("%s gave up after %s, before the fault had ended. Keep sending until the "+
-		"receiver acknowledges, without a limit.", final.Src, seconds(final.Sent-tries[0].Sent))
 }
 
 // maxListed is how many nodes a sentence names.

@@ -159,7 +159,7 @@ func (r *run) waitForPeer(request, call *message) explanation {
 	return e
 }
 
-// neverUsesReplies reports whether a call precedes a node's first reply, and the node is then stuck.
+// neverUsesReplies reports whether a node is stuck after a call that precedes its first reply.
 func (r *run) neverUsesReplies(node string, call *message) bool {
 	t := r.traffic()
 	earliest := find(t.calls(node, -forever, call.Sent), (*message).isRequest)
