@@ -38,6 +38,7 @@ func sayCoverage(out *report.Printer, o search.Outcome, c search.Coverage) {
 		out.Say("Never happened: %s.", never)
 	}
 	out.Say("Not searched: a crash within a step, clock drift, and other seeds.")
+	out.Say("Nor were changes of members, or clusters of fewer than 3 or more than 5 nodes.")
 	sayInconclusive(out, o.Inconclusive)
 }
 

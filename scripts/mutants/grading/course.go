@@ -22,6 +22,9 @@ type attempt struct {
 
 const passed = "passed"
 
+// notLinearizable stands for a finding of the search, unless a test's clients have one before it.
+const notLinearizable = "not-linearizable"
+
 func correctRafts() []attempt {
 	return []attempt{
 		{"our node", "raft", []string{"--bin", *bench}, passed},
@@ -30,7 +33,7 @@ func correctRafts() []attempt {
 	}
 }
 
-// attempts writes the programs of the stalls to a directory.
+// attempts writes the programs of the plants to a directory.
 func attempts(dir string) ([]attempt, error) {
 	all := correctRafts()
 	for _, bug := range plantedBugs {
@@ -55,13 +58,20 @@ func attempts(dir string) ([]attempt, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, attempt{p.Name, p.Stage, []string{"--bin", program}, bySearch})
+		want := bySearch
+		if p.Rule == notLinearizable {
+			want = notLinearizable
+		}
+		all = append(all, attempt{p.Name, p.Stage, []string{"--bin", program}, want})
 	}
 	return all, nil
 }
 
 // wants reports whether an outcome is the expected one.
 func (a attempt) wants(outcome string) bool {
+	if a.want == notLinearizable {
+		return slices.Contains([]string{bySearch, "clients", "load", "faults"}, outcome)
+	}
 	if a.want == bySearch && strings.HasPrefix(outcome, "rule ") {
 		return true
 	}

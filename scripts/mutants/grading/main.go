@@ -38,7 +38,7 @@ var (
 	correct  = flag.Bool("correct", false, "count the course's findings in the correct Rafts")
 	searches = flag.Bool("search", false, "measure maelraft search")
 	tables   = flag.String("tables", "", "with -search, measure only these of "+
-		"safety,stalls,snapshots,correct,variants,cost")
+		"safety,stalls,snapshots,clients,correct,variants,cost")
 	clusters = flag.Int("clusters", 0, "with -search, the clusters of each search; 0 is usual")
 	limit    = flag.Duration("limit", 0, "with -search, start no further seed of a table after this time")
 )

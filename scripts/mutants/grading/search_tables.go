@@ -46,7 +46,7 @@ type searchTable struct {
 
 // searchTables returns all tables. It writes the programs of the plants to a directory.
 func searchTables(dir string) ([]searchTable, error) {
-	var bugs, stalls, snapshots, variants []subject
+	var bugs, stalls, snapshots, clients, variants []subject
 	for _, bug := range plantedBugs {
 		bugs = append(bugs, inPython(bug.name, pythonRaft, 0, "--", "--bug", bug.name))
 	}
@@ -62,12 +62,17 @@ func searchTables(dir string) ([]searchTable, error) {
 		if err != nil {
 			return nil, err
 		}
-		if p.Rule == "" {
+		switch {
+		case p.Rule == "":
 			variants = append(variants, inPython(p.Name, program, variantClusters))
-		} else {
+		case p.IsStall():
 			stalls = append(stalls, inPython(p.Name, program, 0))
+		default:
+			clients = append(clients, inPython(p.Name, program, 0))
 		}
 	}
+	const newerData = "snapshot-newer-than-index"
+	clients = append(clients, inPython(newerData, snapshotRaft, 0, "--", "--bug", newerData))
 	correct := []subject{
 		inPython("raft.py", pythonRaft, raftClusters),
 		inPython("snapshots.py", snapshotRaft, raftClusters),
@@ -77,6 +82,7 @@ func searchTables(dir string) ([]searchTable, error) {
 		{"safety", "#### Bugs of safety", bugs, measureFindings},
 		{"stalls", "#### Stalls", stalls, measureFindings},
 		{"snapshots", "#### Bugs in snapshots", snapshots, measureFindings},
+		{"clients", "#### Bugs that need clients or four nodes", clients, measureFindings},
 		{"correct", "#### Correct Rafts", correct, measureNoFindings},
 		{"variants", "#### Correct variants", variants, measureNoFindings},
 		{"cost", "#### CPU time", correct[:1], measureCost},

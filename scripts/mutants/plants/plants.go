@@ -1,5 +1,5 @@
 // Package plants applies the edits of plants.txt to the Raft in Python, which is beside that file
-// in maelstrom/workbench/testdata/raft. A plant is a stall or a correct variant. The file has a
+// in maelstrom/workbench/testdata/raft. A plant is a bug or a correct variant. The file has a
 // block of lines for each, and blank lines between blocks:
 //
 //	refused-vote-resets-timer
@@ -10,7 +10,7 @@
 //	-             self.reset_election_timer()
 //	+         self.reset_election_timer()
 //
-// Only a stall has "Rule:" and "Stage:". "Source:" is the address of a public report, and "From:"
+// Only a bug has "Rule:" and "Stage:". "Source:" is the address of a public report, and "From:"
 // names a plant that is applied first. An edit keeps its "=" lines, removes its "-" lines and adds
 // its "+" lines. Its "=" and "-" lines must occur exactly once, as consecutive whole lines. "@"
 // starts another edit.
@@ -31,8 +31,8 @@ const Dir = "maelstrom/workbench/testdata/raft"
 type Plant struct {
 	Name        string
 	Description string
-	Rule        string // the rule that the stall breaks; "" for a correct variant
-	Stage       string // a stage of the course that the stall must fail
+	Rule        string // the rule that the bug breaks; "" for a correct variant
+	Stage       string // a stage of the course that the bug must fail
 	Report      string // the address of a public report, if there is one
 	Program     string // the Python source
 
@@ -64,6 +64,9 @@ func Find(dir, name string) (Plant, error) {
 	}
 	return named(all, name)
 }
+
+// IsStall reports whether the plant breaks a rule of progress, such as no-leader.
+func (p Plant) IsStall() bool { return strings.HasPrefix(p.Rule, "no-") }
 
 // Write stores the program in a directory as an executable file, and returns its path.
 func (p Plant) Write(dir string) (string, error) {

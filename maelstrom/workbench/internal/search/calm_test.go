@@ -10,7 +10,7 @@ import (
 	"maelraft/scripts/python"
 )
 
-func stalling(t *testing.T, name string) virtual.Config {
+func planted(t *testing.T, name string) virtual.Config {
 	t.Helper()
 	plant, err := plants.Find(filepath.Dir(raftFile), name)
 	if err != nil {
@@ -38,7 +38,7 @@ func TestFindsAndShrinksStalls(t *testing.T) {
 		{"refused-vote-resets-timer", virtual.RuleNoLeader, 10, false, true},
 	} {
 		t.Run(c.plant, func(t *testing.T) {
-			f := mustRun(t, Config{Program: stalling(t, c.plant), Seed: 2, Clusters: 100}).Finding
+			f := mustRun(t, Config{Program: planted(t, c.plant), Seed: 2, Clusters: 100}).Finding
 			if f == nil || f.Violation.Rule != c.rule {
 				t.Fatalf("got %+v", f)
 			}

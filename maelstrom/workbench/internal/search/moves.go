@@ -89,7 +89,8 @@ func (s *scheduler) repartition() {
 	}
 }
 
-// cutOff replaces the partition with one that leaves a node in a minority.
+// cutOff replaces the partition with one that leaves a node in a minority. It splits an even
+// cluster into halves, so that neither side may elect or commit.
 func (s *scheduler) cutOff(node string) {
 	s.network.heal()
 	if s.chance(s.rates.oneWay) {

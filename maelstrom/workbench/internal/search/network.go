@@ -18,6 +18,8 @@ type network struct {
 	held     []*virtual.Message
 	minority []string // the nodes that are partitioned from the others
 	deaf     string   // a node that can send, but whose incoming messages are held back
+	// delays, if a script has set it, selects new messages to hold back.
+	delays func(*virtual.Message) bool
 }
 
 func (n *network) chance(p float64) bool { return n.random.Float64() < p }
@@ -31,6 +33,8 @@ func (n *network) heal() { n.minority, n.deaf = nil, "" }
 // send loses a new message, holds it back, or puts it in flight.
 func (n *network) send(m *virtual.Message) {
 	switch {
+	case n.delays != nil && n.delays(m):
+		n.held = append(n.held, m)
 	case n.chance(n.rates.drop):
 	case n.chance(n.rates.hold), isReply(m) && n.chance(n.rates.holdReply):
 		n.held = append(n.held, m)
@@ -66,6 +70,11 @@ func (n *network) next() *virtual.Message {
 func isReply(m *virtual.Message) bool {
 	kind := m.Raft.Kind
 	return kind == raftmsg.VoteReply || kind == raftmsg.AppendReply || kind == raftmsg.SnapshotReply
+}
+
+// holds reports whether any such message is held back.
+func (n *network) holds(is func(*virtual.Message) bool) bool {
+	return slices.ContainsFunc(n.held, is)
 }
 
 // holdFrom holds back the messages of a node that are in flight.

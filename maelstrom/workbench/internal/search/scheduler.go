@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math/rand/v2"
 	"slices"
@@ -52,10 +53,8 @@ func explore(
 	binary.LittleEndian.PutUint64(key[8:], uint64(number))
 	random := rand.New(rand.NewChaCha8(key))
 	rates := drawProfile(random)
-	isSteered := hasClients && number%steeredEvery == 0
-	if isSteered {
-		rates.nodes = 3 // the fewest messages for each entry
-	}
+	opening := openingOf(number, hasClients)
+	rates.nodes = cmp.Or(opening.nodes, rates.nodes)
 	cluster, err := d.Start(uint64(random.Uint32()), rates.nodes)
 	if err != nil {
 		return nil, err
@@ -65,7 +64,7 @@ func explore(
 		rates: rates, leaders: newLeaders(),
 	}
 	s.network = network{random: random, rates: &s.rates}
-	if !isSteered || s.steer() {
+	if opening.script == nil || s.steer(opening.script) {
 		s.play()
 	}
 	return cluster, s.err

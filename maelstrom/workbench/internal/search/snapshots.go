@@ -11,48 +11,31 @@ import (
 // a follower misses a burst of writes. If it then gets a snapshot, the script disturbs it, makes it
 // the leader, and reads its state. The script knows neither the nodes' threshold nor their timers.
 
-const (
-	// steeredEvery is the distance between the clusters that begin with the script.
-	steeredEvery = 8
-	// writesPerKey is small, so that later writes do not hide the loss of earlier ones.
-	writesPerKey = 4
-	// maxRounds limits the timers that the script fires while it waits for one result.
-	maxRounds = 8
-)
+// writesPerKey is small, so that later writes do not hide the loss of earlier ones.
+const writesPerKey = 4
 
 // bursts has the numbers of writes in a burst. Most are close to a threshold of 10 entries, so that
 // the last write often leaves the log empty. The long ones are for nodes that keep some of the
 // entries that a snapshot covers.
 var bursts = []int{8, 9, 9, 10, 10, 10, 11, 11, 12, 14, 20, 26}
 
-// A script steers the beginning of a cluster. Only while the laggard catches up are there faults
-// besides the script's own.
-type script struct {
-	*scheduler
-	drawn   profile // the rates of the cluster
-	laggard string  // the follower that falls behind
-}
-
-// steer plays the script, and reports whether the cluster should go on with random moves.
-func (s *scheduler) steer() bool {
-	sc := &script{scheduler: s, drawn: s.rates, laggard: s.pick(anyNode)}
-	s.rates = profile{}
-	defer func() { s.rates = sc.drawn }()
-
-	sc.prepare()
-	sc.fallBehind()
+// playSnapshots reports whether the cluster should go on with random moves. Only while the laggard
+// catches up are there faults besides the script's own.
+func (s *script) playSnapshots() bool {
+	s.prepare()
+	s.fallBehind()
 	switch s.random.IntN(5) {
 	case 0:
 		return false // the leader must bring the laggard up to date in the calm phase
 	case 1, 2:
-		sc.challenge()
+		s.challenge()
 	}
-	sc.catchUp()
-	if len(sc.snapshots()) == 0 {
+	s.catchUp(s.drawn)
+	if len(s.snapshots()) == 0 {
 		return true
 	}
-	sc.disturb()
-	sc.inspect()
+	s.disturb()
+	s.inspect()
 	return true
 }
 
@@ -61,7 +44,7 @@ func (s *scheduler) steer() bool {
 func (s *script) prepare() {
 	switch s.random.IntN(4) {
 	case 0:
-		s.commit(1 + s.random.IntN(2))
+		s.commit(s.write, 1+s.random.IntN(2))
 	case 1:
 		s.promote(s.laggard)
 		s.network.minority = []string{s.laggard}
@@ -73,7 +56,7 @@ func (s *script) prepare() {
 // fallBehind commits a burst without the laggard.
 func (s *script) fallBehind() {
 	s.network.minority = []string{s.laggard}
-	s.commit(s.burst())
+	s.commit(s.write, s.burst())
 }
 
 // challenge holds an election while the others may just have compacted their logs. The candidate is
@@ -89,12 +72,12 @@ func (s *script) challenge() {
 }
 
 // catchUp heals the network, and lets the leader work until it has nothing more for the laggard.
-func (s *script) catchUp() {
+func (s *script) catchUp(faults profile) {
 	s.network.heal()
 	for range maxRounds {
 		leader, before := s.leader(), len(s.cluster.Messages())
 		s.wake(leader)
-		s.rates = s.drawn
+		s.rates = faults
 		s.settle()
 		s.rates = profile{}
 		if s.showsLaggardLevel(s.cluster.Messages()[before:]) {
@@ -122,12 +105,12 @@ func (s *script) showsLaggardLevel(messages []*virtual.Message) (isLevel bool) {
 func (s *script) disturb() {
 	switch s.random.IntN(6) {
 	case 0, 1:
-		s.commit(1 + s.random.IntN(3))
+		s.commit(s.write, 1+s.random.IntN(3))
 	case 2: // the laggard takes a newer snapshot of its own
-		s.commit(s.burst())
+		s.commit(s.write, s.burst())
 	case 3: // it installs a newer one
 		s.fallBehind()
-		s.catchUp()
+		s.catchUp(s.drawn)
 	}
 	if s.chance(0.75) {
 		s.deliverLate()
@@ -136,7 +119,7 @@ func (s *script) disturb() {
 		s.restart(s.laggard)
 	}
 	if s.chance(0.3) {
-		s.catchUp()
+		s.catchUp(s.drawn)
 	}
 }
 
@@ -166,7 +149,7 @@ func (s *script) inspect() {
 	s.promote(s.laggard)
 	answered := s.answers + s.keys
 	for key := range s.keys {
-		s.act(virtual.Action{Do: virtual.Read, Node: s.laggard, Key: key + 1})
+		s.act(newRead(s.laggard, key+1))
 	}
 	s.await(s.laggard, answered)
 }
@@ -191,15 +174,14 @@ func (s *script) sentToLaggard(kind raftmsg.Kind) (sent []*virtual.Message) {
 
 func (s *script) burst() int { return bursts[s.random.IntN(len(bursts))] }
 
-// commit has the leader commit some writes, and tell its followers so.
-func (s *script) commit(count int) {
+// commit has the leader commit the requests that send makes, and tell its followers so.
+func (s *script) commit(send func(node string, count int), count int) {
 	leader := s.leader()
 	answered := s.answers + count
-	s.write(leader, count)
+	send(leader, count)
 	s.await(leader, answered)
 	for range 2 { // one of the timers may concern only the laggard
-		s.wake(leader)
-		s.settle()
+		s.heartbeat(leader)
 	}
 }
 
@@ -209,50 +191,6 @@ func (s *script) write(node string, count int) {
 		if i%writesPerKey == 0 {
 			s.keys++
 		}
-		s.written++
-		s.act(virtual.Action{Do: virtual.Write, Node: node, Key: s.keys, Value: s.written})
-	}
-}
-
-// await lets a leader work until the clients have a number of answers.
-func (s *script) await(leader string, answers int) {
-	s.settle()
-	for round := 0; round < maxRounds && s.answers < answers && s.leaders.leads(leader); round++ {
-		s.wake(leader)
-		s.settle()
-	}
-}
-
-// leader returns a leader other than the laggard, which it elects if there is none.
-func (s *script) leader() string {
-	if s.hasLeader() && s.leaders.latest != s.laggard {
-		return s.leaders.latest
-	}
-	isLaggard := func(node string) bool { return node == s.laggard }
-	others := slices.DeleteFunc(slices.Clone(s.nodes), isLaggard)
-	candidate := others[s.random.IntN(len(others))]
-	s.promote(candidate)
-	return candidate
-}
-
-// promote lets a node campaign until it leads. It gives up soon, as the node's log may be behind.
-func (s *script) promote(node string) {
-	for attempt := 0; attempt < 3 && !s.leaders.leads(node); attempt++ {
-		s.wake(node)
-		s.settle()
-	}
-}
-
-// settle delivers messages, and reacts to them, until none is in flight.
-func (s *script) settle() {
-	for s.observe(); !s.isOver(); s.observe() {
-		switch {
-		case len(s.reactions) > 0:
-			s.react()
-		case s.network.isBusy():
-			s.deliver()
-		default:
-			return
-		}
+		s.act(s.newWrite(node, s.keys))
 	}
 }

@@ -7,32 +7,22 @@ import (
 	"maelraft/scripts/python"
 )
 
+func withSnapshots(t *testing.T, args ...string) virtual.Config {
+	t.Helper()
+	return virtual.Config{
+		Bin: python.Require(t), DataFlag: virtual.DefaultDataFlag,
+		Args: append([]string{"-S", "-B", "../../testdata/raft/snapshots.py"}, args...),
+	}
+}
+
 // playSteered plays the first steered clusters of the Raft with snapshots, until one breaks a rule.
 func playSteered(t *testing.T, count int, args ...string) (Events, *virtual.Finding) {
 	t.Helper()
-	s, err := newSearch(t.Context(), Config{Seed: 1, Workers: 1, Program: virtual.Config{
-		Bin: python.Require(t), DataFlag: virtual.DefaultDataFlag,
-		Args: append([]string{"-S", "-B", "../../testdata/raft/snapshots.py"}, args...),
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer s.close()
-	if s.timeout, err = s.drivers[0].ElectionTimeout(); err != nil {
-		t.Fatal(err)
-	}
-	var events Events
+	var numbers []int
 	for i := range count {
-		p := s.play(s.drivers[0], (i+1)*steeredEvery)
-		if p.err != nil {
-			t.Fatal(p.err)
-		}
-		events.add(p.events)
-		if f := p.result.First(); f != nil {
-			return events, f
-		}
+		numbers = append(numbers, (i+1)*steeredEvery)
 	}
-	return events, nil
+	return playClusters(t, withSnapshots(t, args...), numbers...)
 }
 
 func TestSteeringFindsBugsOfSnapshots(t *testing.T) {

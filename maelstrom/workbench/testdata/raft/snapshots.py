@@ -16,6 +16,7 @@ BUGS = {
     "old-snapshot-rolls-back": "a follower installs a snapshot that is older than its state",
     "empty-log-has-term-0": "in elections, a log that compaction has emptied ends with term 0",
     "snapshot-reply-ignored": "a leader does not advance next_index after a snapshot",
+    "snapshot-newer-than-index": "a leader sends its current state with the index of its snapshot",
 }
 
 Json = dict[str, Any]
@@ -137,6 +138,8 @@ class Raft(raft.Raft):
 
     def install_snapshot(self, peer: str) -> None:
         term, snapshot = self.store.term, self.store.snapshot
+        if self.bug == "snapshot-newer-than-index":
+            snapshot = {**snapshot, "values": self.registers.values}
 
         def on_reply(reply: Json) -> None:
             self.observe_term(reply["term"])

@@ -1,0 +1,60 @@
+package search
+
+import (
+	"maelraft/maelstrom/workbench/internal/raftmsg"
+	"maelraft/maelstrom/workbench/internal/virtual"
+)
+
+// If a snapshot's data is newer than its index, a node applies some entries twice. Writes hide
+// that, because they leave the same state again. So some clusters begin with a script in which the
+// entries around a snapshot increment a counter.
+
+// minIncrements is the number of entries that reaches the highest recommended threshold.
+const minIncrements = 10
+
+// playCounter reads the counter from a node that has restored it from a snapshot. It reports that
+// the cluster should go on with random moves.
+func (s *script) playCounter() bool {
+	s.network.minority = []string{s.laggard}
+	s.commit(s.write, 1+s.random.IntN(2)) // so that a snapshot may end at either half of a pair
+	s.commit(s.increment, max(minIncrements, s.burst()/2*2))
+	s.outrunSnapshot()
+	s.catchUp(profile{})
+	if s.cluster.HasDisks() && s.chance(0.5) { // it restores a snapshot of its own
+		s.commit(s.increment, minIncrements)
+		s.restart(s.laggard)
+	}
+	s.inspect()
+	return true
+}
+
+// increment sends a node an even number of cas requests for the latest key. The first of each pair
+// fails, because it expects the value that the second stores. If it is applied again, it stores a
+// value that no client may see, and that no later pair replaces.
+func (s *script) increment(node string, count int) {
+	for range count / 2 {
+		current, forbidden, next := s.written, s.written+1, s.written+2
+		s.written = next
+		s.act(virtual.Action{Do: virtual.CAS, Node: node, Key: s.keys, From: next, Value: forbidden})
+		s.act(virtual.Action{Do: virtual.CAS, Node: node, Key: s.keys, From: current, Value: next})
+	}
+}
+
+// outrunSnapshot commits an increment that the leader's snapshot does not cover, so that the
+// laggard must apply it to the snapshot's data. With a low threshold, that takes several attempts.
+func (s *script) outrunSnapshot() {
+	for range 3 {
+		before := s.snapshotIndex()
+		if s.commit(s.increment, 2); s.snapshotIndex() == before {
+			return
+		}
+	}
+}
+
+// snapshotIndex returns the highest index of the snapshots that were sent to the laggard, or 0.
+func (s *script) snapshotIndex() (index int64) {
+	for _, m := range s.sentToLaggard(raftmsg.InstallSnapshot) {
+		index = max(index, m.Raft.LastLogIndex.N)
+	}
+	return index
+}

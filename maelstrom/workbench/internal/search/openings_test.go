@@ -1,0 +1,86 @@
+package search
+
+import (
+	"testing"
+
+	"maelraft/maelstrom/workbench/internal/virtual"
+)
+
+// The first cluster of each opening.
+const (
+	firstForClients = 4
+	firstEven       = 6
+	firstCounter    = 14
+)
+
+// playClusters plays the clusters of some numbers, until one breaks a rule.
+func playClusters(t *testing.T, program virtual.Config, numbers ...int) (Events, *virtual.Finding) {
+	t.Helper()
+	s, err := newSearch(t.Context(), Config{Seed: 1, Workers: 1, Program: program})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.close()
+	if s.timeout, err = s.drivers[0].ElectionTimeout(); err != nil {
+		t.Fatal(err)
+	}
+	var events Events
+	for _, number := range numbers {
+		p := s.play(s.drivers[0], number)
+		if p.err != nil {
+			t.Fatal(p.err)
+		}
+		events.add(p.events)
+		if f := p.result.First(); f != nil {
+			return events, f
+		}
+	}
+	return events, nil
+}
+
+// checkOpening checks that one cluster tells a bug from the correct Raft in which it is planted.
+func checkOpening(t *testing.T, number int, faulty, correct virtual.Config) {
+	t.Helper()
+	_, f := playClusters(t, faulty, number)
+	if f == nil || f.Rule == virtual.RuleCrash || virtual.IsStall(f.Rule) {
+		t.Errorf("with the bug: want a finding of safety, got %+v", f)
+	}
+	if _, f := playClusters(t, correct, number); f != nil {
+		t.Errorf("without the bug: got %+v", f)
+	}
+}
+
+func TestClientsSeeStaleReadsAndRepeatedWrites(t *testing.T) {
+	skipIfShort(t)
+	for bug, correct := range map[string]string{
+		"late-reply-confirms-read":    "read-rounds",
+		"followers-vote-during-lease": "lease",
+		"write-forwarded-twice":       "read-forwarded-twice",
+	} {
+		t.Run(bug, func(t *testing.T) {
+			checkOpening(t, firstForClients, planted(t, bug), planted(t, correct))
+		})
+	}
+}
+
+func TestCounterShowsEntriesAppliedTwice(t *testing.T) {
+	skipIfShort(t)
+	for _, threshold := range []string{"--snapshot-entries=3", "--snapshot-entries=10"} {
+		t.Run(threshold, func(t *testing.T) {
+			faulty := withSnapshots(t, threshold, "--bug", "snapshot-newer-than-index")
+			checkOpening(t, firstCounter, faulty, withSnapshots(t, threshold))
+		})
+	}
+}
+
+func TestHalfOfFourNodesIsNoMajority(t *testing.T) {
+	checkOpening(t, firstEven, planted(t, "upper-median-commits"), raft(t, ""))
+}
+
+func TestNoScriptWithoutClients(t *testing.T) {
+	for number := 1; number <= 2*steeredEvery; number++ {
+		if o := openingOf(number, false); o.script != nil || (o.nodes == 4) != (number == firstEven) {
+			t.Errorf("cluster %d has the opening %+v", number, o)
+		}
+	}
+}
