@@ -175,20 +175,20 @@ func (b *bench) finish(ctx context.Context, err error) (Result, error) {
 // violated reports whether a node has committed a protocol violation that counts for the verdict.
 func (b *bench) violated() bool {
 	_, count := b.violations.all()
-	malformed := func(o *history.Op) bool { return o.Code == history.Malformed }
 	return !b.opts.MaelstromQuirks &&
-		(count > 0 || slices.ContainsFunc(b.load.History().Ops, malformed))
+		(count > 0 || slices.ContainsFunc(b.load.History().Ops, hasViolation))
 }
 
 // test runs the nodes, the clients and the nemesis. Everything it starts has
 // ended when it returns.
 func (b *bench) test(ctx context.Context) error {
 	b.header()
-	b.load = load.New(&loadTarget{bench: b}, b.loadWorkload(), load.Options{
+	target := &loadTarget{bench: b, timeouts: map[connection]int{}}
+	b.load = load.New(target, b.loadWorkload(), load.Options{
 		Workload: b.opts.Workload, Seed: b.opts.Seed, TimeLimit: seconds(b.opts.TimeLimit), Threads: b.threads,
 		Gap: b.opts.gap(), Patience: b.profile.replyTimeout, Settle: b.profile.settle, Reusable: b.profile.reusable,
 		Quirks: b.opts.MaelstromQuirks, Watch: b.watch,
-		FinalPerThread: b.opts.behavior.maelstromPhases,
+		FinalPerThread: b.opts.behavior.maelstromPhases, MayRecover: target.mayRecover,
 	}, b.recorder)
 	cfg := b.clusterConfig()
 	if err := b.probe(ctx, cfg); err != nil {
