@@ -32,11 +32,14 @@ func (s *script) playCounter() bool {
 // fails, because it expects the value that the second stores. If it is applied again, it stores a
 // value that no client may see, and that no later pair replaces.
 func (s *script) increment(node string, count int) {
+	cas := func(from, to int) {
+		s.act(virtual.Action{Do: virtual.CAS, Node: node, Key: s.keys, From: from, Value: to})
+	}
 	for range count / 2 {
 		current, forbidden, next := s.written, s.written+1, s.written+2
 		s.written = next
-		s.act(virtual.Action{Do: virtual.CAS, Node: node, Key: s.keys, From: next, Value: forbidden})
-		s.act(virtual.Action{Do: virtual.CAS, Node: node, Key: s.keys, From: current, Value: next})
+		cas(next, forbidden)
+		cas(current, next)
 	}
 }
 

@@ -79,7 +79,8 @@ func TestHalfOfFourNodesIsNoMajority(t *testing.T) {
 
 func TestNoScriptWithoutClients(t *testing.T) {
 	for number := 1; number <= 2*steeredEvery; number++ {
-		if o := openingOf(number, false); o.script != nil || (o.nodes == 4) != (number == firstEven) {
+		o := openingOf(number, false)
+		if o.script != nil || (o.nodes == 4) != (number == firstEven) {
 			t.Errorf("cluster %d has the opening %+v", number, o)
 		}
 	}
