@@ -33,7 +33,8 @@
 //	virtual      the driver for nodes in virtual time, and its schedules
 //	search       the scheduler of maelraft search, and the shrinking of a finding
 //	story        a schedule told as numbered steps
-//	stderr       how the end of a node's stderr is quoted
+//	stderr       storing and quoting a node's stderr; stack traces
+//	transcript   the messages of one operation, as lines of evidence
 //	jepsenstore  the files that Maelstrom stores: EDN, plots and diagrams
 //	resultfile   reading the results.json of any release
 //	campaign     running the tests of --seeds; their progress and summary

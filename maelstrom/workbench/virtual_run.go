@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
@@ -135,7 +136,12 @@ func (r *virtualRun) result(seed uint64, postponed, inconclusive []string) Resul
 		j.addChecked(r.cluster.History())
 	}
 	for _, f := range r.checked.Findings {
-		if f.Rule == virtual.RuleCrash || virtual.IsStall(f.Rule) {
+		if f.Rule == virtual.RuleCrash {
+			j.record(report.Cause{
+				Text:     strings.Join(append([]string{f.Text}, f.Proof...), "\n"),
+				Official: checker.Invalid, Strict: checker.Invalid, Crash: true,
+			})
+		} else if virtual.IsStall(f.Rule) {
 			j.add(checker.Invalid, f.Text)
 		}
 	}

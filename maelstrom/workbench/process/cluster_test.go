@@ -41,6 +41,15 @@ func startAndFail(t *testing.T, script string, limit time.Duration, fail func(er
 	return err
 }
 
+func TestCrashQuotesAnExceptionBeforeTheTail(t *testing.T) {
+	t.Parallel()
+	script := `read init; printf 'panic: no\n\t/app/main.go:15\n' >&2; seq 100 >&2; exit 2`
+	err := startScripts(t, script, time.Minute)
+	if err == nil || !strings.Contains(err.Error(), "main.go:15: panic: no") {
+		t.Error(err)
+	}
+}
+
 // A startup failure is reported promptly, and only once for all nodes.
 func TestStartupErrors(t *testing.T) {
 	t.Parallel()

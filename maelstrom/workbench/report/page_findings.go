@@ -3,13 +3,18 @@ package report
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/stderr"
 )
 
 // maxFindings is how many findings the page has.
 const maxFindings = 50
+
+// maxQuoted is enough lines for an error with its quotation of stderr.
+const maxQuoted = 2 * stderr.TailLines
 
 // shownFinding is a finding as the page shows it. Its texts are of bounded size.
 type shownFinding struct {
@@ -36,8 +41,10 @@ func shownFindings(r Result) (all []shownFinding) {
 		for _, earlier := range complete[:i] {
 			f = f.without(earlier)
 		}
-		f.Name, f.Text = clip(f.Name, maxMarkText), clip(f.Text, maxShownText)
-		f.Evidence, f.Advice = clipAll(f.Evidence, maxWords), clip(f.Advice, maxShownText)
+		text := strings.Split(strings.TrimSpace(f.Text), "\n") // further lines quote a node
+		f.Name, f.Text = clip(f.Name, maxMarkText), clip(text[0], maxShownText)
+		f.Evidence = append(clipAll(text[1:], maxQuoted), clipAll(f.Evidence, maxWords)...)
+		f.Advice = clip(f.Advice, maxShownText)
 		all = append(all, shownFinding{
 			Finding: f, Remarks: remarks(r, f), Case: -1, Mark: -1,
 			blamed: history.ByReturn(f.offendersGiven(complete)),

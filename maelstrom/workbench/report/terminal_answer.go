@@ -8,6 +8,7 @@ import (
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/stderr"
 	"maelraft/maelstrom/workbench/internal/transcript"
 )
 
@@ -39,11 +40,11 @@ func (r Result) Answer() Answer {
 }
 
 // Summary returns the name and the text of a finding in one line. Of an error that quotes a node, it
-// keeps the first and the last line: the cause, and the end of the node's stderr.
+// keeps the first line, and the exception or the last line of the node's stderr.
 func (f Finding) Summary() string {
 	lines := strings.Split(strings.TrimSpace(f.Text), "\n")
 	if len(lines) > 1 {
-		lines[0] += " " + strings.TrimSpace(lines[len(lines)-1])
+		lines[0] += " " + stderr.Gist(lines)
 	}
 	return f.named(lines[0])
 }
@@ -168,17 +169,26 @@ func (e evidence) storyRows(room int) []string {
 		room -= heightOf(e.screen, rows)
 		return rows, room >= 0
 	}
-	lines := e.lines
+	lines, isLog := e.lines, false
 	// The last line stays: a story ends with its conclusion, and a traceback with its error.
-	if rows, fits := take(lines[len(lines)-1]); fits {
-		last, lines = rows, lines[:len(lines)-1]
+	if end := lines[len(lines)-1]; !stderr.IsLibraryFrame(end) {
+		if rows, fits := take(end); fits {
+			last, lines = rows, lines[:len(lines)-1]
+		}
 	}
-	for ; len(lines) > 0; lines = lines[1:] {
+	for ; len(lines) > 0 && !isLog; lines = lines[1:] {
 		rows, fits := take(lines[0])
 		if !fits {
 			break
 		}
-		first = append(first, rows...)
+		first, isLog = append(first, rows...), lines[0] == stderr.LastLines
+	}
+	for ; len(lines) > 0 && isLog; lines = lines[:len(lines)-1] { // a log keeps its latest lines
+		rows, fits := take(lines[len(lines)-1])
+		if !fits {
+			break
+		}
+		last = append(rows, last...)
 	}
 	cut := "(the whole lines are " + e.whole + ")"
 	if len(lines) > 0 {

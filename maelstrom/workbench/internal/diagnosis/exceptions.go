@@ -1,74 +1,65 @@
 package diagnosis
 
 import (
-	"bufio"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
+	"slices"
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/stderr"
-	"maelraft/maelstrom/workbench/process"
 )
-
-// exception matches the line with which a runtime reports an uncaught exception or a panic: those
-// of Python, JavaScript and Java, of Ruby, of Go, and of Rust.
-var exception = regexp.MustCompile(
-	`^(Exception in thread ".*" )?[\w.]*(Error|Exception)(: |$)|UnhandledPromiseRejection: |` +
-		`\(\w+Error\)$|^panic: |panicked at`)
 
 // maxLogRead is how many bytes of a node's log are searched for exceptions.
 const maxLogRead = 16 << 20
 
-// exceptions returns the lines of a node's log that report an exception.
-func (r *run) exceptions(node string) (all []string) {
+// exceptions returns a line of evidence with the first exception in a node's log, or "", and the
+// number of all.
+func (r *run) exceptions(node string) (first string, count int) {
 	if r.logDir == "" {
-		return nil
+		return "", 0
 	}
 	file, err := os.Open(filepath.Join(r.logDir, node+".log"))
 	if err != nil {
-		return nil
+		return "", 0
 	}
 	defer func() { _ = file.Close() }() // it was only read
-	lines := bufio.NewScanner(io.LimitReader(file, maxLogRead))
-	for lines.Buffer(nil, maxLogRead); lines.Scan(); {
-		if exception.Match(lines.Bytes()) {
-			all = append(all, stderr.Show(lines.Bytes()))
-		}
+	var log stderr.Tail
+	_, _ = io.CopyN(&log, file, maxLogRead) // a part of the log is evidence too
+	if first, count = log.Exceptions(); count > 0 {
+		first = node + " printed on stderr: " + first
 	}
-	return all
+	return first, count
 }
 
-// firstException returns a line of evidence with the first exception of the first node that has
-// one, or "".
-func (r *run) firstException() string {
-	for _, node := range r.Nodes {
-		if all := r.exceptions(node); len(all) > 0 {
-			return fmt.Sprintf("%s printed on stderr: %s", node, all[0])
+// firstException returns that line for the first of the nodes that has an exception, or "".
+func (r *run) firstException(nodes ...string) string {
+	for _, node := range nodes {
+		if first, count := r.exceptions(node); count > 0 {
+			return first
 		}
 	}
 	return ""
 }
 
-// showException adds an exception to the evidence of a first finding that has no advice. For a
-// crash, that is the node's last exception, which its last lines on stderr may lack.
+// showException adds an exception to the evidence of a first finding about operations, unless that
+// has advice. The nodes of those operations come first.
 func (r *run) showException() {
-	findings := r.result.Findings
-	if len(findings) == 0 || findings[0].Advice != "" {
+	if len(r.result.Findings) == 0 {
 		return
 	}
-	f := &findings[0]
-	var crash *process.CrashError
-	if errors.As(r.failure, &crash) && f.Text == r.failure.Error() {
-		if line := last(r.exceptions(crash.Node)); line != "" && line != last(crash.Tail) {
-			f.Evidence = append(f.Evidence, "its last exception: "+line)
-		}
-	} else if line := r.firstException(); f.Anomaly != nil && line != "" {
+	f := &r.result.Findings[0]
+	if f.Advice != "" || f.Anomaly == nil && len(f.Wrong) == 0 {
+		return
+	}
+	nodes := slices.Clone(r.Nodes)
+	toFront(nodes, func(node string) bool {
+		return slices.ContainsFunc(f.Wrong, func(op *history.Op) bool { return op.Node == node })
+	})
+	if line := r.firstException(nodes...); line != "" && !slices.Contains(f.Evidence, line) {
 		f.Evidence = append(f.Evidence, line)
 	}
 }
@@ -80,7 +71,7 @@ func unlessException(
 ) func(*run, checker.Anomaly) explanation {
 	return func(r *run, a checker.Anomaly) explanation {
 		e := explain(r, a)
-		if e.advice != "" && e.advice != resend && r.firstException() != "" {
+		if e.advice != "" && e.advice != resend && r.firstException(r.Nodes...) != "" {
 			return explanation{evidence: e.evidence}
 		}
 		return e
@@ -93,17 +84,18 @@ func handlerFailed(r *run, op *history.Op) explanation {
 	if request == nil || request.reply != nil {
 		return explanation{}
 	}
-	failures := r.exceptions(op.Node)
-	if len(failures) == 0 {
+	first, failures := r.exceptions(op.Node)
+	if failures == 0 {
 		return explanation{}
 	}
 	unanswered := where(r.traffic().clientRequests(op.Node, -forever), isUnanswered)
-	e := explanation{evidence: append(lines(request),
-		fmt.Sprintf("%s printed on stderr: %s", op.Node, failures[0]),
+	e := explanation{evidence: []string{
+		first,
 		fmt.Sprintf("%s reported %s, and left %s unanswered", op.Node,
-			printable.Count(len(failures), "exception", "exceptions"),
-			printable.Count(len(unanswered), "request", "requests")))}
-	if len(failures) == len(unanswered) {
+			printable.Count(failures, "exception", "exceptions"),
+			printable.Count(len(unanswered), "request", "requests")),
+	}}
+	if failures == len(unanswered) {
 		e.advice = fmt.Sprintf("The handler ends with this exception before it replies. Its stack "+
 			"trace is in node-logs/%s.log, beside the report.", op.Node)
 	}

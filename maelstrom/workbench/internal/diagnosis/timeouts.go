@@ -170,7 +170,7 @@ func (r *run) neverUsesReplies(node string, call *message) bool {
 func noReply(r *run, op *history.Op) explanation {
 	request := r.timedOut(op)
 	if request == nil || request.reply != nil || len(r.callsBecauseOf(request)) > 0 ||
-		len(r.exceptions(op.Node)) > 0 {
+		r.firstException(op.Node) != "" {
 		return explanation{}
 	}
 	t, node, kind := r.traffic(), op.Node, request.kind()

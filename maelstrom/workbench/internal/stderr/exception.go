@@ -47,6 +47,11 @@ func anyOf(patterns ...string) *regexp.Regexp {
 	return regexp.MustCompile(strings.Join(patterns, "|"))
 }
 
+// IsLibraryFrame reports whether a line is a frame of a stack trace outside the user's code.
+func IsLibraryFrame(line string) bool {
+	return otherFrame.MatchString(line) && libraryFrame.MatchString(line)
+}
+
 // mayStart spares most lines of a log the patterns.
 func mayStart(line string) bool {
 	has := func(part string) bool { return strings.Contains(line, part) }

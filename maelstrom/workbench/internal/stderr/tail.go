@@ -21,7 +21,8 @@ const (
 	lastException  = "Its last exception"
 	firstException = "Its first exception"
 	fromException  = "Its stderr from the last exception on:"
-	lastLines      = "Its last stderr lines:"
+	// LastLines precedes a log without an exception, whose end matters most.
+	LastLines = "Its last stderr lines:"
 )
 
 // Tail keeps what is worth quoting of a process's stderr: the last lines, and the first and the
@@ -112,7 +113,7 @@ func QuoteLines(lines []string) []string {
 	if len(lines) == 0 {
 		return nil
 	}
-	all := []string{lastLines}
+	all := []string{LastLines}
 	for _, line := range lines {
 		all = append(all, "  "+line)
 	}

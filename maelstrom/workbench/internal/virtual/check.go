@@ -23,7 +23,7 @@ type Finding struct {
 	Text          string
 	// After is the number of actions that it took to break the rule.
 	After int
-	// Proof has the proving messages or operations, the last lines of a crashed node's stderr, or
+	// Proof has the proving messages or operations, the quotation of a crashed node's stderr, or
 	// the figures of a stall.
 	Proof []string
 	// Messages has the IDs of the proving messages, for one of Raft's rules.
