@@ -12,9 +12,6 @@ import (
 const (
 	adviceSnapshotReply = "When a follower has answered InstallSnapshot, the leader must move " +
 		"its nextIndex and matchIndex past the snapshot (§7)."
-	adviceSnapshotInstall = "A follower that answers InstallSnapshot must have stored it, and " +
-		"must then accept the entries after its last index and term, whatever its log held " +
-		"before (Figure 13). Check that the leader sends the term of that last entry."
 	adviceBackUp = "After a rejection, the leader must lower nextIndex for good, until it " +
 		"reaches an entry that the follower has (§5.3)."
 	adviceResend = "Any request or reply may be lost. A leader must send entries again until the " +
@@ -85,7 +82,27 @@ func (s *settler) describeLink(r *reign, node string) (lines []string, advice st
 	} else if l.acknowledged.Known {
 		last = fmt.Sprintf("%s has acknowledged the log up to index %d.", node, l.acknowledged.N)
 	}
-	return append(lines, last), l.advise(all)
+	advice = l.advise(all)
+	// A snapshot may have been lost on its way or in a restart, been ignored, or had a wrong term.
+	// The messages decide only if the follower answers it again and again, and rejects nothing.
+	rejects := slices.ContainsFunc(all, func(e *exchange) bool { return e.rejected > 0 })
+	if m := s.lastSnapshotTo(node); m != nil && (rejects || advice != adviceSnapshotReply) {
+		advice = ""
+		if l.snapshot == nil {
+			lines = append(lines, fmt.Sprintf("%s has sent %s %s.", m.Src, node, describeRequest(m)))
+		}
+	}
+	return append(lines, last), advice
+}
+
+// lastSnapshotTo returns the last InstallSnapshot that was sent to a node, or nil.
+func (s *settler) lastSnapshotTo(node string) *Message {
+	for _, m := range slices.Backward(s.cluster.messages) {
+		if m.Raft.Kind == raftmsg.InstallSnapshot && m.Raft.To == node {
+			return m
+		}
+	}
+	return nil
 }
 
 // advise returns the advice for the exchanges that repeat on a link, or "".
@@ -98,7 +115,7 @@ func (l *link) advise(exchanges []*exchange) string {
 	for _, e := range repeated {
 		advice = append(advice, l.adviseOn(e))
 	}
-	for _, likeliest := range []string{adviceSnapshotInstall, adviceSnapshotReply, adviceBackUp} {
+	for _, likeliest := range []string{adviceSnapshotReply, adviceBackUp} {
 		if slices.Contains(advice, likeliest) {
 			return likeliest
 		}
@@ -122,8 +139,6 @@ func (l *link) adviseOn(e *exchange) string {
 		if isHeartbeat(request) {
 			return adviceResend
 		}
-	case l.snapshot != nil && request.PrevLogIndex == l.acknowledged:
-		return adviceSnapshotInstall
 	case !wasMatched && request.PrevLogTerm.N > 0: // the leader could go further back
 		return adviceBackUp
 	}

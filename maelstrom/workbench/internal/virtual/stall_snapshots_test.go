@@ -34,7 +34,7 @@ func TestStallsAtSnapshotsAreExplained(t *testing.T) {
 			"", behind, RuleNoCatchUp, "n2 answers", adviceSnapshotReply,
 		}},
 		{"not installed", isNew, "if", stall{
-			"", behind, RuleNoCatchUp, "n2 has answered a snapshot", adviceSnapshotInstall,
+			"", behind, RuleNoCatchUp, "n2 has answered a snapshot", "",
 		}},
 		{"no handler", isHandled, `self.net.reply(message, {"type": "error", "term": 0})`, stall{
 			"", behind, RuleNoCatchUp, "n2 answers InstallSnapshot with an error", "",
