@@ -46,7 +46,7 @@ func (t *loadTarget) Connect(node string) (string, workload.RoundTrip) {
 	}
 }
 
-// mayRecover implements load.Options.MayRecover.
+// mayRecover implements load.Run.MayRecover.
 func (t *loadTarget) mayRecover(since *history.Op) bool {
 	if t.remote != nil { // a running cluster can have faults that the bench cannot see
 		return true

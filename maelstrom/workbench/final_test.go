@@ -98,3 +98,17 @@ func TestFinalReadIsRetriedOnlyIfThatCanHelp(t *testing.T) {
 		}
 	}
 }
+
+// With quirks, a malformed reply fails no test. It must not hide the result of the next read.
+func TestQuirksRetryAMalformedFinalReadOnce(t *testing.T) {
+	t.Parallel()
+	reads := 0
+	node := func(n *sketch) {
+		newSetNode(n)
+		n.after(settle, func() { n.on["read"] = func(m letter) { reads++; n.ok(m, nil) } })
+	}
+	mistake{node: node, options: Options{NodeCount: 1, MaelstromQuirks: true}}.run(t, "broadcast")
+	if reads != 2 {
+		t.Errorf("the node got %d final reads", reads)
+	}
+}

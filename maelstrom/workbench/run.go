@@ -188,8 +188,9 @@ func (b *bench) test(ctx context.Context) error {
 		Workload: b.opts.Workload, Seed: b.opts.Seed, TimeLimit: seconds(b.opts.TimeLimit), Threads: b.threads,
 		Gap: b.opts.gap(), Patience: b.profile.replyTimeout, Settle: b.profile.settle, Reusable: b.profile.reusable,
 		Quirks: b.opts.MaelstromQuirks, Watch: b.watch,
-		FinalPerThread: b.opts.behavior.maelstromPhases, MayRecover: target.mayRecover,
+		FinalPerThread: b.opts.behavior.maelstromPhases,
 	}, b.recorder)
+	b.load.MayRecover = target.mayRecover
 	cfg := b.clusterConfig()
 	if err := b.probe(ctx, cfg); err != nil {
 		return err

@@ -11,10 +11,13 @@ import (
 const minSilence = 15 * time.Second
 
 // isRetryPointless reports whether waiting cannot help a final operation that was not served.
-func (r *Run) isRetryPointless(op *history.Op) bool {
+// previous is the error of the attempt before it.
+func (r *Run) isRetryPointless(op *history.Op, previous history.Code) bool {
 	switch op.Code {
-	case history.NotSupported, history.Malformed:
+	case history.NotSupported:
 		return true
+	case history.Malformed: // with quirks it does not decide the verdict, but the next reply may
+		return !r.Quirks || previous == history.Malformed
 	case history.Timeout:
 		return r.isStuck(op.Node)
 	}
