@@ -63,7 +63,7 @@ func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtu
 	f := outcome.Finding
 	if f == nil {
 		coverage := outcome.Coverage(config)
-		s.Coverage = &coverage
+		s.Coverage, s.Unserved = &coverage, outcome.Unserved
 		sayCoverage(out, outcome, coverage)
 		if s.Reasons = outcome.Inconclusive; outcome.Valid() {
 			s.Verdict = checker.Valid

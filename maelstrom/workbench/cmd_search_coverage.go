@@ -12,7 +12,7 @@ import (
 
 // These limits keep the summary on a screen of 24 rows.
 const (
-	maxGaps     = 3
+	maxGaps     = 2
 	maxGapRules = 5
 )
 
@@ -22,6 +22,9 @@ func sayCoverage(out *report.Printer, o search.Outcome, c search.Coverage) {
 	out.Say("Played: %s with %s and %s.", printable.Count(o.Clusters, "cluster", "clusters"),
 		printable.Count(o.Actions, "action", "actions"),
 		printable.Count(o.Served, "served request", "served requests"))
+	for _, note := range o.Unserved.Notes() {
+		out.Say("%s", note)
+	}
 	out.Say("Seen: %s.", c.List())
 	out.Say("Checked: %s.", describeChecks(o, c))
 	for _, g := range c.Gaps[:min(len(c.Gaps), maxGaps)] {

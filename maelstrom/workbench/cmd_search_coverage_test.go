@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/search"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -13,6 +14,9 @@ func TestCoverageFitsTheScreen(t *testing.T) {
 	o := search.Outcome{
 		Clusters: 2000, Actions: 1_000_000, Served: 20_000,
 		Events: search.Events{Elections: 10_000, Commits: 20_000},
+	}
+	o.Unserved = figures.Unserved{
+		Count: 9000, Of: 29_000, Errors: []figures.ErrorCount{{Code: 11, Count: 8000}},
 	}
 	c := o.Coverage(search.Config{})
 	c.CalmPassed = 1000
@@ -28,7 +32,9 @@ func TestCoverageFitsTheScreen(t *testing.T) {
 	if screen.Height(summary)+verdictAndPrompt > screen.Rows {
 		t.Errorf("the summary is too long:\n%s", summary)
 	}
-	for _, want := range []string{"Not checked in 1000 of 2000 clusters: ", why, "more reasons"} {
+	for _, want := range []string{
+		"Not checked in 1000 of 2000 clusters: ", why, "more reasons", "8000 got error 11",
+	} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("%q is missing:\n%s", want, summary)
 		}

@@ -13,6 +13,7 @@ import (
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/internal/base/signals"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/search"
 	"maelraft/maelstrom/workbench/internal/virtual"
@@ -43,6 +44,7 @@ type virtualSummary struct {
 	Finding  *findingSummary `json:"finding,omitempty"`
 
 	Coverage *search.Coverage `json:"coverage,omitempty"` // only of a search without a finding
+	Unserved figures.Unserved `json:"unserved,omitzero"`  // likewise
 
 	SecondsToFind float64 `json:"seconds_to_find,omitempty"`
 	Seconds       float64 `json:"seconds"`

@@ -2,6 +2,7 @@ package search
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -118,6 +119,9 @@ func (o Outcome) never(config Config) []string {
 	}
 	if o.Commits == 0 {
 		return append(never, "no entry was announced as committed")
+	}
+	for _, f := range slices.Sorted(maps.Keys(o.isServed)) {
+		add(!o.isServed[f], "no "+f+" was served")
 	}
 	add(o.Truncations == 0, "no log was truncated"+playMore)
 	add(o.Snapshots == 0 && o.sentSnapshots,

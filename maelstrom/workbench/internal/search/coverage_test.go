@@ -6,9 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/report"
+	"maelraft/maelstrom/workbench/workload/linkv"
 )
 
 // withRules returns a cluster in which the rules a and b were checked, unless there is a reason why
@@ -86,6 +88,19 @@ func TestCoverageSaysWhatNeverHappened(t *testing.T) {
 		if len(never) != min(len(c.want), 1) || !strings.Contains(strings.Join(never, ""), c.want) {
 			t.Errorf("%s: got %q, want %q", c.events.List(), never, c.want)
 		}
+	}
+}
+
+func TestCoverageNamesAFunctionThatWasNeverServed(t *testing.T) {
+	var total tally
+	total.add(played{events: Events{1, 1, 1, 1, 1, true}, result: virtual.Result{Ops: []*history.Op{
+		{Operation: &linkv.Read{}, Outcome: history.OK},
+		{Operation: &linkv.Read{}, Outcome: history.Info, Code: history.Timeout},
+		{Operation: &linkv.CAS{}, Outcome: history.Fail, Code: history.NotSupported},
+	}}})
+	never := total.Coverage(Config{Program: virtual.Config{DataFlag: virtual.DefaultDataFlag}}).Never
+	if !reflect.DeepEqual(never, []string{"no cas was served"}) || total.Unserved.Count != 2 {
+		t.Errorf("got %q and %+v", never, total.Unserved)
 	}
 }
 

@@ -3,6 +3,8 @@ package search
 import (
 	"slices"
 
+	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/virtual"
 )
@@ -13,12 +15,16 @@ type Outcome struct {
 	Events
 	// Served counts the operations that the nodes have executed.
 	Served int
+	// Unserved counts the others.
+	Unserved figures.Unserved
 	// Checked lists Raft's rules that the messages of at least one cluster allowed to check.
 	Checked []string
 	// Inconclusive says why a node without a finding still cannot be called valid.
 	Inconclusive []string
 	Finding      *Finding
 
+	// isServed says for each function that was requested whether a node has ever served it.
+	isServed map[string]bool
 	// fullest is the result of the first cluster that allowed to check the most rules.
 	fullest raftcheck.Result
 	// off has the rules that were switched off in a cluster, although it may have broken them.
@@ -52,6 +58,7 @@ func (t *tally) add(p played) {
 	t.Clusters++
 	t.Actions += len(p.schedule.Actions)
 	t.Served += p.result.Served
+	t.addOperations(p.result.Ops)
 	t.Events.add(p.events)
 	t.hasUnreadable = t.hasUnreadable || p.result.Raft.Unreadable != ""
 	t.hidesSnapshots = t.hidesSnapshots || p.result.Raft.HidesSnapshots
@@ -68,6 +75,17 @@ func (t *tally) add(p played) {
 	}
 	if t.undecided == "" {
 		t.undecided = whyUndecided(p.result)
+	}
+}
+
+func (t *tally) addOperations(ops []*history.Op) {
+	t.Unserved.Add(figures.CountUnserved(ops))
+	if t.isServed == nil {
+		t.isServed = map[string]bool{}
+	}
+	for _, op := range ops {
+		f := op.Entry().F
+		t.isServed[f] = t.isServed[f] || op.Served()
 	}
 }
 

@@ -36,6 +36,8 @@ type Finding struct {
 type Result struct {
 	// Findings are ordered by After, and then causes before their consequences.
 	Findings []Finding
+	// Ops are the operations of the clients.
+	Ops []*history.Op
 	// Served counts the operations that a node has executed.
 	Served int
 	// Raft says which rules the messages allowed to check, and which messages were unreadable.
@@ -133,7 +135,7 @@ func (c *Cluster) checkHistory(r *Result) {
 			replies = append(replies, int(op.Returned.Time/Tick))
 		}
 	}
-	r.Checked = checkOperations(h)
+	r.Ops, r.Checked = h.Ops, checkOperations(h)
 	r.Undecided = append(r.Undecided, r.Checked.Strict.Doubts...)
 	if r.Checked.Strict.Verdict != checker.Invalid {
 		return
