@@ -44,7 +44,8 @@ func (r Result) headlineAboutNodes() headline {
 	if all := r.allFindings(); len(all) > 0 {
 		h.Finding = all[0]
 	}
-	h.Text, h.Evidence = clip(h.Text, maxShownText), clipAll(h.Evidence, maxHeadlineProof)
+	h.Text = strings.Join(clipAll(strings.Split(h.Text, "\n"), maxQuoted), "\n")
+	h.Evidence = clipAll(h.Evidence, maxHeadlineProof)
 	switch {
 	case r.Quirks:
 	case r.Official == checker.Valid:

@@ -97,7 +97,7 @@ func (all Causes) Besides(first Finding, quirks bool) (notes []string) {
 	}
 	// Violations come first in their row, because the others may follow from the first finding.
 	return slices.Concat(
-		listRow("Check again after that: ", anomalies), listRow(label, append(violations, others...)))
+		listRow("Possibly caused by that: ", anomalies), listRow(label, append(violations, others...)))
 }
 
 // brokeProtocol follows the name of the node in the text of a violation.
@@ -129,6 +129,7 @@ func listRow(label string, items []string) []string {
 			return []string{row + more}
 		}
 		if n == 1 {
+			row = label + strings.TrimPrefix(items[0], "its ") // the fault follows a reply's type
 			return []string{printable.Shorten(row, noteColumns-len("..."+more), "...") + more}
 		}
 	}

@@ -41,7 +41,7 @@ func TestBlockingViolationDoesNotHideAnomalies(t *testing.T) {
 		{Text: "node n0" + brokeProtocol + "it is odd", Strict: checker.Invalid, Blocking: true},
 	})
 	notes := r.Causes.Besides(r.FirstFinding(), false)
-	if !slices.Equal(notes, []string{"Check again after that: lost"}) {
+	if !slices.Equal(notes, []string{"Possibly caused by that: lost"}) {
 		t.Error(notes)
 	}
 }

@@ -170,12 +170,17 @@ func (e evidence) storyRows(room int) []string {
 		return rows, room >= 0
 	}
 	lines, isLog := e.lines, false
-	// The last line stays: a story ends with its conclusion, and a traceback with its error.
-	if end := lines[len(lines)-1]; !stderr.IsLibraryFrame(end) {
-		if rows, fits := take(end); fits {
-			last, lines = rows, lines[:len(lines)-1]
+	takeFromEnd := func(wanted func(line string) bool) {
+		for ; len(lines) > 0 && wanted(lines[len(lines)-1]); lines = lines[:len(lines)-1] {
+			rows, fits := take(lines[len(lines)-1])
+			if !fits {
+				return
+			}
+			last = append(rows, last...)
 		}
 	}
+	// The end stays: a story ends with its conclusion, and a stack trace with its summary.
+	takeFromEnd(func(line string) bool { return last == nil || stderr.IsSummary(line) })
 	for ; len(lines) > 0 && !isLog; lines = lines[1:] {
 		rows, fits := take(lines[0])
 		if !fits {
@@ -183,13 +188,7 @@ func (e evidence) storyRows(room int) []string {
 		}
 		first, isLog = append(first, rows...), lines[0] == stderr.LastLines
 	}
-	for ; len(lines) > 0 && isLog; lines = lines[:len(lines)-1] { // a log keeps its latest lines
-		rows, fits := take(lines[len(lines)-1])
-		if !fits {
-			break
-		}
-		last = append(rows, last...)
-	}
+	takeFromEnd(func(string) bool { return isLog }) // a log keeps its latest lines
 	cut := "(the whole lines are " + e.whole + ")"
 	if len(lines) > 0 {
 		cut = fmt.Sprintf("(%s %s)", printable.Count(len(lines), "more line", "more lines"), e.whole)

@@ -27,6 +27,7 @@ func (p *Printer) ReportMaelstrom(r Result, resultsMap string) {
 			printable.Fprintf(b, "%s: %s\n", c.label(true, maelstrom), c.Text)
 		}
 	}
+	reportEvidence(b, r.FirstFinding())
 	if text := r.causes().passedBy(true, maelstrom); text != "" {
 		printable.Fprintf(b, "%s\n", text)
 	}
@@ -40,6 +41,15 @@ func (p *Printer) ReportMaelstrom(r Result, resultsMap string) {
 	printable.Fprintf(b, "Report: %s\n", r.page())
 	p.line(b.String() + "\n" + resultsMap + "\n")
 	p.Verdict(r.Verdict)
+}
+
+// reportEvidence writes the evidence of a finding that the story of its anomaly lacks.
+func reportEvidence(b *strings.Builder, f Finding) {
+	for _, line := range f.Evidence {
+		if f.Anomaly == nil || !slices.Contains(f.Anomaly.Story, line) {
+			printable.Fprintf(b, "%s%s\n", evidenceIndent, line)
+		}
+	}
 }
 
 // reportStrict writes a warning for each finding that only the strict rules report.

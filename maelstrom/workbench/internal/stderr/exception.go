@@ -21,7 +21,9 @@ var (
 		`Traceback \(most recent call last\):$`, `^  File ".*", line \d+$`,
 		`^(/|file:|\w:\\).*\.[cm]?[jt]s:\d+$`)
 	// laterMessage is that message. A user's exception can have any name.
-	laterMessage = regexp.MustCompile(`^[A-Za-z_][\w.]*(: |$)`)
+	laterMessage = regexp.MustCompile(`^(\w+\.)*[A-Z]+[a-z]\w*(: |$)`)
+	// groupMargin precedes each line of a group of exceptions in Python.
+	groupMargin = regexp.MustCompile(`^ +[|+] `)
 
 	// The two groups of these patterns are a file's name and a line.
 	pythonFrame = regexp.MustCompile(`File "(?:.*[/\\])?(.*)", line (\d+)`)
@@ -47,11 +49,6 @@ func anyOf(patterns ...string) *regexp.Regexp {
 	return regexp.MustCompile(strings.Join(patterns, "|"))
 }
 
-// IsLibraryFrame reports whether a line is a frame of a stack trace outside the user's code.
-func IsLibraryFrame(line string) bool {
-	return otherFrame.MatchString(line) && libraryFrame.MatchString(line)
-}
-
 // mayStart spares most lines of a log the patterns.
 func mayStart(line string) bool {
 	has := func(part string) bool { return strings.Contains(line, part) }
@@ -65,8 +62,10 @@ const (
 	// that the user has copied.
 	maxPlaces = 3
 	// maxGap is the number of lines without a frame that ends a trace. Other threads may log while
-	// it is printed.
-	maxGap = 12
+	// it is printed. One that still lacks its message ends after maxWait lines.
+	maxGap, maxWait = 12, 1000
+	// messageGap is the distance from Python's last frame to the message: source and marker.
+	messageGap = 3
 )
 
 // exception is an exception or a panic, as far as its trace has been read.
@@ -83,13 +82,17 @@ type exception struct {
 
 // startsException reports whether a line starts another exception than e, which may be nil.
 func startsException(line string, e *exception) bool {
-	if !mayStart(line) || e != nil && e.awaitsMessage() {
+	if !mayStart(line) || e != nil && e.awaitsMessage() && !strings.Contains(line, "Traceback") {
 		return false
 	}
+	line = groupMargin.ReplaceAllString(line, "")
 	return messageLine.MatchString(line) || openingLine.MatchString(line)
 }
 
-func (e *exception) hasEnded() bool { return e.gap > maxGap }
+func (e *exception) hasEnded() bool { return e.gap > maxWait || e.gap > maxGap && e.message != "" }
+
+// hasTrace tells an exception from a line of the log that only starts like one.
+func (e *exception) hasTrace() bool { return e.gap < e.length }
 
 func (e *exception) awaitsMessage() bool {
 	isRustHeading := strings.Contains(e.message, "panicked at") && strings.HasSuffix(e.message, ":")
@@ -104,7 +107,7 @@ func (e *exception) add(line string) {
 		e.lines = append(e.lines, line)
 	}
 	if !e.hasEnded() {
-		e.readMessage(line)
+		e.readMessage(groupMargin.ReplaceAllString(line, ""))
 		e.readFrame(line)
 		e.previous = line
 	}
@@ -115,7 +118,7 @@ func (e *exception) readMessage(line string) {
 	case !e.awaitsMessage(), openingLine.MatchString(line):
 	case e.message != "": // the line after Rust's heading
 		e.message = "panic: " + line
-	case messageLine.MatchString(line), laterMessage.MatchString(line):
+	case messageLine.MatchString(line), e.gap <= messageGap && laterMessage.MatchString(line):
 		e.message = line
 	}
 }

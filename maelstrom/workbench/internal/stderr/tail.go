@@ -9,17 +9,14 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 )
 
-const (
-	// maxLine is how many bytes of a line a Tail keeps.
-	maxLine = 4 << 10
-	// endLines is how many of the last lines follow the start of a long trace.
-	endLines = 4
-)
+// maxLine is how many bytes of a line a Tail keeps.
+const maxLine = 4 << 10
 
 // The headings of a quotation.
 const (
 	lastException  = "Its last exception"
 	firstException = "Its first exception"
+	lastLine       = "Its last line: "
 	fromException  = "Its stderr from the last exception on:"
 	// LastLines precedes a log without an exception, whose end matters most.
 	LastLines = "Its last stderr lines:"
@@ -29,10 +26,12 @@ const (
 // last exception. It reads all lines as they come, because a Go program that crashes may print
 // thousands after the cause. The zero value is ready to use.
 type Tail struct {
-	lines       []string
-	first, last *exception
-	exceptions  int
-	unfinished  []byte
+	lines      []string
+	current    *exception // the one that began last
+	last       *exception // the last with a trace
+	first      *exception // the first with a trace, or else the first
+	exceptions int
+	unfinished []byte
 }
 
 // Add reads a line, which has no newline.
@@ -42,13 +41,22 @@ func (t *Tail) Add(text []byte) {
 		t.lines = slices.Delete(t.lines, 0, 1)
 	}
 	t.lines = append(t.lines, line)
-	if startsException(line, t.last) {
-		t.last = &exception{}
-		if t.exceptions++; t.first == nil {
-			t.first = t.last
+	if startsException(line, t.current) {
+		t.current = &exception{}
+		if t.exceptions++; t.exceptions == 1 {
+			t.first = t.current
 		}
 	}
-	if t.last != nil {
+	if t.current == nil {
+		return
+	}
+	t.current.add(line)
+	switch {
+	case t.current.hasTrace() && t.last == nil:
+		t.first, t.last = t.current, t.current
+	case t.current.hasTrace():
+		t.last = t.current
+	case t.last != nil:
 		t.last.add(line)
 	}
 }
@@ -86,26 +94,35 @@ func (t *Tail) Exceptions() (first string, count int) {
 }
 
 // Quote returns the lines that an error shows of a node's stderr, or nil if that is empty. They
-// start with the last exception if there is one, and end with the last line.
+// start with the last exception if there is one, and then end with a summary, which stays on the
+// screen however long the trace is.
 func (t *Tail) Quote() []string {
 	e := t.last
 	if e == nil {
 		return QuoteLines(t.Lines())
 	}
+	all := append([]string{fromException}, showAll("  ", e.lines)...)
+	if rest := e.length - len(e.lines); rest > 0 {
+		all = append(all, "  ("+printable.Count(rest, "line follows", "lines follow")+")")
+	}
+	end := t.lines[len(t.lines)-1]
+	if e.gap > 0 && end != e.message && end != "" && end == strings.TrimLeft(end, " \t") {
+		all = append(all, lastLine+Show([]byte(end)))
+	}
+	if t.first.String() != e.String() { // one thread's panic often causes another's
+		all = append(all, firstException+": "+t.first.String())
+	}
 	heading := lastException
 	if e.hasEnded() { // it may have been caught
 		heading += fmt.Sprintf(" (%d lines before the end)", e.gap)
 	}
-	all := []string{heading + ": " + e.String()}
-	if t.first.String() != e.String() { // one thread's panic often causes another's
-		all = append(all, firstException+": "+t.first.String())
-	}
-	all = slices.Concat(all, []string{fromException}, showAll("  ", e.lines))
-	rest := e.length - len(e.lines)
-	if rest > endLines {
-		all = append(all, "  ("+printable.Count(rest-endLines, "line", "lines")+" left out)")
-	}
-	return append(all, showAll("  ", t.lines[len(t.lines)-min(rest, endLines):])...)
+	return append(all, heading+": "+e.String())
+}
+
+// IsSummary reports whether a line belongs to the summary that ends a quotation.
+func IsSummary(line string) bool {
+	return strings.HasPrefix(line, lastLine) || strings.HasPrefix(line, firstException) ||
+		strings.HasPrefix(line, lastException)
 }
 
 // QuoteLines returns the quotation of last lines that are safe to print, or nil if there are none.
@@ -122,13 +139,15 @@ func QuoteLines(lines []string) []string {
 
 // Gist returns the most telling line of a text that ends with a quotation: the exception that has
 // ended the process, or else the last line.
-func Gist(lines []string) (gist string) {
-	for _, gist = range lines {
-		if e, found := strings.CutPrefix(gist, lastException+": "); found {
-			return e
+func Gist(lines []string) string {
+	for _, line := range slices.Backward(lines) {
+		for _, heading := range []string{lastException + ": ", lastLine} {
+			if gist, found := strings.CutPrefix(line, heading); found {
+				return gist
+			}
 		}
 	}
-	return strings.TrimSpace(gist)
+	return strings.TrimSpace(lines[len(lines)-1])
 }
 
 func showAll(indent string, lines []string) (all []string) {

@@ -37,12 +37,17 @@ node/store.(*Set).Add(...)
 	"node.py:4, called from client.py:9: Refused: no": `Traceback (most recent call last):
   File "/app/client.py", line 9, in run
     handle(m)
-` + logLine + `  File "/app/node.py", line 4, in handle
+` + strings.Repeat(logLine, 100) + `  File "/app/node.py", line 4, in handle
     json.loads(m[a:1])
   File "/usr/lib/python3.11/json/decoder.py", line 353, in raw_decode
     scan()
 Refused: no
 ` + logLine,
+	"group.py:9: KeyError: 1": `    | Traceback (most recent call last):
+    |   File "/app/group.py", line 9, in task
+    | KeyError: 1
+    +-----
+`,
 	"node.py:1: SyntaxError: bad": "  File \"node.py\", line 1\n    x = (\n    ^\nSyntaxError: bad\n",
 	"node.js:2, called from node.js:3: TypeError [ERR_X]: no": `/app/node.js:2
   return m.a.b
@@ -83,14 +88,14 @@ func quote(text string, size int) []string {
 func TestQuoteStartsAtTheException(t *testing.T) {
 	for want, trace := range traces {
 		got := quote(strings.Repeat(logLine, 100)+trace, 7)
-		if start, _, _ := strings.Cut(trace, "\n"); Gist(got) != want || got[2] != "  "+start {
+		if start, _, _ := strings.Cut(trace, "\n"); Gist(got) != want || got[1] != "  "+start {
 			t.Errorf("want %s, got\n%s", want, strings.Join(got, "\n"))
 		}
 	}
 }
 
 func TestQuoteWithoutException(t *testing.T) {
-	got := quote(strings.Repeat(logLine, 100)+"no handler", 100)
+	got := quote(strings.Repeat(logLine, 100)+"Error: will retry\nno handler", 100)
 	if len(got) != 1+TailLines || Gist(got) != "no handler" || quote("", 1) != nil {
 		t.Errorf("got %q", got)
 	}
@@ -98,7 +103,8 @@ func TestQuoteWithoutException(t *testing.T) {
 
 func TestCaughtExceptionIsNotTheGist(t *testing.T) {
 	got := quote(goPanic+strings.Repeat(logLine, 100)+"no handler\n", 100)
-	if Gist(got) != "no handler" || !strings.Contains(got[0], "(101 lines before the end): main.go") {
+	last := got[len(got)-1]
+	if Gist(got) != "no handler" || !strings.Contains(last, "(101 lines before the end): main.go") {
 		t.Errorf("got %q", got)
 	}
 }
@@ -106,7 +112,7 @@ func TestCaughtExceptionIsNotTheGist(t *testing.T) {
 func TestQuoteHasTheFirstExceptionToo(t *testing.T) {
 	got := quote("thread 'a' panicked at a.rs:1:2:\nno key\n"+logLine+
 		"thread 'main' panicked at a.rs:9:2:\nPoisonError\n", 100)
-	if got[1] != firstException+": a.rs:1: panic: no key" {
+	if got[len(got)-2] != firstException+": a.rs:1: panic: no key" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -117,7 +123,7 @@ func FuzzTail(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		got := quote(text, 1)
-		if !slices.Equal(got, quote(text, 1<<20)) || len(got) > TailLines+endLines+4 ||
+		if !slices.Equal(got, quote(text, 1<<20)) || len(got) > TailLines+5 ||
 			strings.ContainsFunc(strings.Join(got, ""), unicode.IsControl) {
 			t.Errorf("got %q", got)
 		}

@@ -341,7 +341,7 @@ func readStdin(inputs chan<- input) {
 	}
 }
 
-// must stops the node after an error. The bench then shows the end of its stderr.
+// must stops the node after an error. The bench then quotes its stderr.
 func must(err error) {
 	if err != nil {
 		panic(err)
