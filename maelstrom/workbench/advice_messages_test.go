@@ -23,7 +23,7 @@ var countingUp = mistake{"similar calls", oneClient, onEcho(func(n *sketch, m le
 		n.call("lin-kv", "write", fields{"key": 1, "value": value}, func(letter) { write(value + 1) })
 	}
 	write(0)
-}), ``, `-> n0  echo.*\n  \| .*value 0 => write_ok\n.*19 => write_ok \(19 like it\)\n.*code 13$`}
+}), ``, `-> n0  echo.*\n  \| .*value 0 => write_ok\n.*19 => write_ok \(and 19 like it\)\n.*code 13$`}
 
 // askThenFail makes one call for each echo.
 var askThenFail = onEcho(func(n *sketch, m letter) {
@@ -94,7 +94,7 @@ func TestReportAndAnswerHaveTheMessages(t *testing.T) {
 	t.Parallel()
 	r, output := countingUp.run(t, "echo")
 	page, err := os.ReadFile(filepath.Join(r.Store, report.PageFile))
-	const want = "write_ok (19 like it)"
+	const want = "write_ok (and 19 like it)"
 	if err != nil || !strings.Contains(string(page), want) || !strings.Contains(output, want) {
 		t.Errorf("the report or the output lacks %q; error: %v", want, err)
 	}

@@ -71,7 +71,7 @@ func (c *courseSearch) check(
 	ctx context.Context, s course.Stage, o Options, grade *stageGrade,
 ) *searchFinding {
 	if !grade.Checks.NeedsSearch() {
-		grade.Search = searchGrade{searchSkipped, "the stage had already failed"}
+		grade.Search = searchGrade{searchSkipped, "the stage failed or did not run"}
 		return nil
 	}
 	config := searchConfig(s, o)

@@ -36,7 +36,10 @@ func (t *traffic) attribute() {
 				open[m.Dest] = append(open[m.Dest], m)
 			}
 		default:
-			open[m.Src] = where(open[m.Src], func(request *message) bool { return request.spans(m) })
+			isOpen := func(request *message) bool { return request.spans(m) }
+			if !every(open[m.Src], isOpen) { // otherwise the calls share one list
+				open[m.Src] = where(open[m.Src], isOpen)
+			}
 			until, wasCalled := servesPeer[m.Src]
 			m.during, m.mayServePeer = open[m.Src], wasCalled && m.Sent <= until
 			if len(m.during) == 0 && !m.mayServePeer && m.Sent > 0 { // init prompts the earlier ones

@@ -26,23 +26,34 @@ func isLargeID(op *history.Op) bool {
 	return err == nil && math.Abs(n) >= maxExact
 }
 
+// isRounded reports whether an id is not the exact value of the nearest float64.
+func isRounded(op *history.Op) bool {
+	n, _ := strconv.ParseFloat(idOf(op), 64) // the caller has checked isLargeID
+	return idOf(op) != strconv.FormatFloat(n, 'f', 0, 64)
+}
+
 // isDouble reports whether an id is written as a float64 is: exactly, or with the fewest digits.
 func isDouble(op *history.Op) bool {
 	id := idOf(op)
 	n, _ := strconv.ParseFloat(id, 64) // the caller has checked isLargeID
-	return id == strconv.FormatFloat(n, 'f', 0, 64) || id == strconv.FormatFloat(n, 'f', -1, 64) ||
+	return !isRounded(op) || id == strconv.FormatFloat(n, 'f', -1, 64) ||
 		strings.ContainsAny(id, ".eE")
 }
 
 // idRounded finds that the duplicate is too large for a float64, and that all such ids have the
 // precision of one.
 func idRounded(r *run, a checker.Anomaly) explanation {
-	if !isLargeID(a.Ops[0]) || !every(where(where(r.Ops, succeeded), isLargeID), isDouble) {
+	large := where(where(r.Ops, succeeded), isLargeID)
+	if !isLargeID(a.Ops[0]) || !every(large, isDouble) {
 		return explanation{}
 	}
+	if !slices.ContainsFunc(large, isRounded) { // the node may never have set the lowest bits
+		return explanation{leads: true, evidence: []string{"the ids are above 2^53, and their " +
+			"lowest bits are all 0, as they would be if a float64 had rounded them"}}
+	}
 	advice := "The ids are above 2^53 and have only the precision of a float64, so close ones " +
-		"become equal. Reply of Maelstrom's Go library rounds every number in this way, as does " +
-		"JavaScript. Send the id as a string"
+		"become equal. Node.Reply in Maelstrom's Go library rounds every number in this way, as " +
+		"does JavaScript. Send the id as a string"
 	if len(nodesOf(a.Ops)) > 1 {
 		advice += ", with the node's name in it"
 	}

@@ -87,7 +87,7 @@ func fold(calls []*message, isOwn map[*message]bool, key string) (all []string) 
 		shown[shape] += len(set)
 		line := describeEqual(set, key)
 		if i == lastSet[shape] && shown[shape] < total[shape] {
-			line += fmt.Sprintf(" (%d like it)", total[shape]-len(set))
+			line += fmt.Sprintf(" (and %d like it)", total[shape]-len(set))
 		}
 		mark := transcript.Unsure
 		if every(set, func(call *message) bool { return isOwn[call] }) {

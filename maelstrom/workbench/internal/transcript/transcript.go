@@ -70,32 +70,47 @@ func (t Transcript) Excerpt(n int) Transcript {
 	if n = max(n, MinLines); len(t) <= n {
 		return t
 	}
-	kept, gap, count := slices.Clone(t), len(t), 0
-	for len(kept) >= n {
-		i, lines := kept.leastNeeded(), 1
-		_, _ = fmt.Sscanf(kept[i], omitted, &lines) // any other line counts as one
-		kept, gap, count = slices.Delete(kept, i, i+1), min(gap, i), count+lines
+	left := t.leastNeededFirst()[:len(t)-n+1]
+	slices.Sort(left)
+	var kept Transcript
+	count := 0
+	for i, line := range t {
+		if _, isLeft := slices.BinarySearch(left, i); !isLeft {
+			kept = append(kept, line)
+			continue
+		}
+		lines := 1
+		_, _ = fmt.Sscanf(line, omitted, &lines) // any other line counts as one
+		count += lines
 	}
-	return slices.Insert(kept, gap, fmt.Sprintf(omitted, count))
+	return slices.Insert(kept, left[0], fmt.Sprintf(omitted, count))
 }
 
-// leastNeeded returns the index of the line to omit next.
-func (t Transcript) leastNeeded() int {
-	var calls, unsure []int
+// leastNeededFirst returns the indexes of all lines but the request and the reply, in the order in
+// which to omit them.
+func (t Transcript) leastNeededFirst() []int {
+	var counts, calls, unsure []int
 	reply := slices.IndexFunc(t, replyLine.MatchString)
 	for i, line := range t {
 		switch {
 		case i == 0, i == reply:
 		case strings.HasPrefix(line, Own+"("): // the count of an earlier excerpt
-			return i
+			counts = append(counts, i)
 		case isUnsure(line):
 			unsure = append(unsure, i)
 		default:
 			calls = append(calls, i)
 		}
 	}
-	if len(unsure) > 0 {
-		calls = unsure
+	return slices.Concat(counts, middleFirst(unsure), middleFirst(calls))
+}
+
+// middleFirst reorders a list so that it ends with its last and its first element.
+func middleFirst(all []int) (ordered []int) {
+	for i := range all {
+		ordered = append(ordered, all[i], all[len(all)-1-i])
 	}
-	return calls[len(calls)/2]
+	ordered = ordered[:len(all)]
+	slices.Reverse(ordered)
+	return ordered
 }
