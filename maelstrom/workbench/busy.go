@@ -71,11 +71,20 @@ const defaultBusyAdvice = "stop other programs, or use fewer nodes or a lower --
 // busyAdvice tells the user how to relieve a machine that is too busy.
 func (o Options) busyAdvice() string { return cmp.Or(o.caller.busyAdvice, defaultBusyAdvice) }
 
+// Nodes that send this many messages, in all and for each message of a client, can overload a
+// machine by themselves.
+const heavyTraffic, heavyTrafficPerClient = 20_000, 100
+
 // busyReason returns the reason for a verdict that is unknown because of starvation, or "".
 func (e *evidence) busyReason() string {
 	starved := cmp.Or(e.gauge.starved[:]...)
 	if starved == "" {
 		return ""
+	}
+	nodes, clients := e.allMessages.Servers.Sent, e.allMessages.Clients.Sent
+	if nodes >= max(heavyTraffic, heavyTrafficPerClient*clients) {
+		return fmt.Sprintf("the machine was too busy (%s), perhaps because of the nodes: they "+
+			"sent %d messages, beside %d to and from clients", starved, nodes, clients)
 	}
 	return fmt.Sprintf("the machine was too busy (%s), so late or missing replies may not be the "+
 		"nodes' fault: %s", starved, e.opts.busyAdvice())

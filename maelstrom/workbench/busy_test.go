@@ -254,3 +254,14 @@ func TestUnknownVerdictHasReason(t *testing.T) {
 		t.Errorf("%q", reasons)
 	}
 }
+
+func TestHeavyTrafficBlamesNoOtherProgram(t *testing.T) {
+	for clients, want := range map[int]string{100: "sent 50000 messages", 1000: defaultBusyAdvice} {
+		var e evidence
+		e.gauge.starved[loading] = "it had no idle CPU time"
+		e.allMessages.Servers.Sent, e.allMessages.Clients.Sent = 50_000, clients
+		if got := e.busyReason(); !strings.Contains(got, want) {
+			t.Errorf("%d messages of clients: %s", clients, got)
+		}
+	}
+}

@@ -22,10 +22,10 @@ import (
 func (b *bench) conclude(ctx context.Context) (Result, error) {
 	h := b.load.History()
 	b.out.Doing("Checking %s ...", printable.Count(len(h.Ops), "operation", "operations"))
-	r, facts := b.measure(h)
 	if b.cluster != nil {
 		b.allMessages = b.cluster.Net.Snapshot()
 	}
+	r, facts := b.measure(h)
 	judged := facts
 	if b.opts.judgesSafetyOnly() { // the rules on availability get no operations to look at
 		judged = &figures.Facts{Net: facts.Net}
@@ -58,9 +58,10 @@ func (b *bench) giveUp(err error) Result {
 	r.failure = err
 	r.Checked.Official.Verdict, r.Checked.Strict.Verdict = checker.Unknown, checker.Unknown
 	var reasons []string
+	hasRun := facts.Net.Servers.Sent > 0
 	if b.mayBeStarvation(err) {
 		reasons = append(reasons, r.Busy)
-	} else if b.starved() && errors.Is(err, context.DeadlineExceeded) {
+	} else if b.starved() && errors.Is(err, context.DeadlineExceeded) && !hasRun {
 		reasons = append(reasons,
 			"this machine had no idle CPU time, so the program may not have been scheduled")
 	}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"slices"
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
@@ -54,6 +55,9 @@ func (r Result) headlineAboutNodes() headline {
 			"they determine the verdict and the exit code."
 	case r.Official == checker.Unknown && r.Verdict == checker.Invalid:
 		h.Scope = "by the strict rules"
+		if slices.ContainsFunc(r.causes(), func(c Cause) bool { return c.Crash }) {
+			break // Maelstrom gives no verdict after a crash
+		}
 		h.Hint = "This run does not show how Maelstrom's rules judge the nodes. " +
 			"To find out, add --maelstrom-quirks."
 	}

@@ -78,6 +78,7 @@ type exception struct {
 	gap        int // the number of lines since its last frame
 	previous   string
 	goroutines int
+	locks      bool // the places are those of a goroutine that waits for a mutex
 }
 
 // startsException reports whether a line starts another exception than e, which may be nil.
@@ -125,7 +126,7 @@ func (e *exception) readMessage(line string) {
 
 func (e *exception) readFrame(line string) {
 	if strings.HasPrefix(line, "goroutine ") {
-		e.goroutines++
+		e.startGoroutine(line)
 	}
 	frame, at := pythonFrame.FindStringSubmatch(line), 0 // Python prints the innermost frame last
 	if frame == nil && frameLine.MatchString(line) {
@@ -137,11 +138,20 @@ func (e *exception) readFrame(line string) {
 	e.gap = 0
 	isLibrary := libraryFrame.MatchString(line) ||
 		strings.HasPrefix(line, "\t") && e.message != e.previous && goLibraryCall.MatchString(e.previous)
-	if isLibrary || e.goroutines > 1 { // only the first goroutine has failed
+	if isLibrary || e.goroutines > 1 {
 		return
 	}
 	e.places = slices.Compact(slices.Insert(e.places, at, frame[1]+":"+frame[2]))
 	e.places = e.places[:min(len(e.places), maxPlaces)]
+}
+
+// startGoroutine reads the heading of a goroutine. The first is the one that has failed. After a
+// deadlock it is main, and one that waits for a mutex says more.
+func (e *exception) startGoroutine(heading string) {
+	e.goroutines++
+	if strings.HasSuffix(e.message, "deadlock!") && strings.Contains(heading, "Mutex") && !e.locks {
+		e.goroutines, e.places, e.locks = 1, nil, true
+	}
 }
 
 // String returns the exception in one line. The places come first, because a long line is cut.

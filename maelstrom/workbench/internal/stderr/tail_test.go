@@ -26,6 +26,8 @@ const idleGoroutine = "\ngoroutine 9 [select]:\nmain.gossip()\n\t/app/gossip.go:
 // traces maps the gist of a trace to the trace.
 var traces = map[string]string{
 	"main.go:15: panic: runtime error: invalid memory address": goPanic,
+	"raft.go:3: fatal error: deadlock!": "fatal error: deadlock!\n" + idleGoroutine +
+		"\ngoroutine 4 [sync.Mutex.Lock]:\nmain.vote()\n\t/app/raft.go:3\n" + idleGoroutine,
 	"set.go:5: fatal error: concurrent map writes": `fatal error: concurrent map writes
 
 goroutine 1 [running]:
