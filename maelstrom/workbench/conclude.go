@@ -58,10 +58,9 @@ func (b *bench) giveUp(err error) Result {
 	r.failure = err
 	r.Checked.Official.Verdict, r.Checked.Strict.Verdict = checker.Unknown, checker.Unknown
 	var reasons []string
-	hasRun := facts.Net.Servers.Sent > 0
 	if b.mayBeStarvation(err) {
 		reasons = append(reasons, r.Busy)
-	} else if b.starved() && errors.Is(err, context.DeadlineExceeded) && !hasRun {
+	} else if b.starved() && errors.Is(err, context.DeadlineExceeded) && r.Busy != "" {
 		reasons = append(reasons,
 			"this machine had no idle CPU time, so the program may not have been scheduled")
 	}

@@ -123,7 +123,7 @@ func TestWorstFindingComesFirst(t *testing.T) {
 				outputs = append(outputs, outputOfCheck(t, filepath.Join(r.Store, historyFile)))
 			}
 			for _, text := range outputs {
-				wantInAnswer(t, text, "INVALID", c.first, "Only the strict rules reject: its "+c.lesser)
+				wantInAnswer(t, text, "INVALID", c.first, "Only the strict rules reject: "+c.lesser)
 			}
 			var stored struct {
 				Findings []report.Finding

@@ -84,7 +84,7 @@ func (all Causes) Besides(first Finding, quirks bool) (notes []string) {
 		case c.Text == first.Text, c.Text == first.Summary(), name == first.Name:
 		case isViolation && strings.HasPrefix(first.Text, name):
 		case isViolation:
-			violations = append(violations, name)
+			violations = append(violations, strings.TrimPrefix(name, "its "))
 		case all.severityOf(c) == strictOnly:
 			others = append(others, name)
 		case c.Anomaly != "" && strings.Contains(first.Summary(), brokeProtocol):
@@ -129,7 +129,6 @@ func listRow(label string, items []string) []string {
 			return []string{row + more}
 		}
 		if n == 1 {
-			row = label + strings.TrimPrefix(items[0], "its ") // the fault follows a reply's type
 			return []string{printable.Shorten(row, noteColumns-len("..."+more), "...") + more}
 		}
 	}
