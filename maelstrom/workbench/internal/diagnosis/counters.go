@@ -199,6 +199,18 @@ func overwrittenCounter(r *run, a checker.Anomaly) explanation {
 	if !r.serviceLacksAdds(c) {
 		return explanation{}
 	}
+	lowers := func(a *access) bool {
+		return r.Workload == "g-counter" && t.store.isVisible(a) && a.total() < a.before.total()
+	}
+	if len(t.betweenNodes()) > 0 { // a value may come from a peer, and a cas would store it too
+		if write := last(where(t.store.accesses, lowers)); write != nil {
+			seen := fmt.Sprintf("%s lowered the value of key %s:", write.Src, shortName(write.key))
+			return explanation{
+				evidence: append([]string{seen}, lines(write.before.message, write.message)...),
+			}
+		}
+		return explanation{}
+	}
 	unread := map[slot]int{} // updates less reads
 	for _, a := range t.store.accesses {
 		if a.Type == "read" {

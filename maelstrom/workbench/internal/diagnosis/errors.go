@@ -132,6 +132,11 @@ func errorPassedOn(r *run, op *history.Op) explanation {
 		func(o *history.Op) bool { return failedCall(o) != nil }) {
 		return explanation{}
 	}
+	if slices.ContainsFunc(t.callsFor(op), func(m *message) bool {
+		return m.ID < call.ID && hasOneClient(m) && m.reply.code() == history.Precondition
+	}) {
+		return explanation{} // the node does retry
+	}
 	request := t.lastRequest(op)
 	return explanation{
 		advice: fmt.Sprintf("%s fails the %s after error %d from %s. %s",

@@ -123,7 +123,7 @@ func offsetAssignedAlone(r *run, a checker.Anomaly) explanation {
 	one, other := sends[0], sends[1]
 	var e explanation
 	switch {
-	case !every(sends, t.answeredAlone):
+	case !every(sends, t.answeredAlone), r.repeatsOffsetInTurn(one.Node):
 	case one.Node != other.Node:
 		e.advice = fmt.Sprintf("%s and %s each chose the offset without waiting for another node "+
 			"or a service. Let one node own each key, or take offsets from lin-kv with cas.",
@@ -135,10 +135,29 @@ func offsetAssignedAlone(r *run, a checker.Anomaly) explanation {
 	return e
 }
 
+// repeatsOffsetInTurn reports whether a node gave one offset to two sends that did not overlap.
+// Neither a lock nor agreement with other nodes mends that.
+func (r *run) repeatsOffsetInTurn(node string) bool {
+	seen := map[place]*history.Op{}
+	for _, op := range r.Ops {
+		if s, ok := op.Operation.(*kafka.Send); ok && s.Offset != nil && op.Node == node {
+			at := place{s.Key, int(*s.Offset)}
+			if seen[at] = cmp.Or(seen[at], op); seen[at].Before(op) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // commitKeptLocally finds a committed offset that its node has told nobody else.
 func commitKeptLocally(r *run, a checker.Anomaly) explanation {
 	t, commit, list := r.traffic(), a.Ops[0], a.Ops[1]
-	if commit.Node == list.Node || !t.complete {
+	listsKey := func(m *message) bool {
+		return m.Type == "list_committed_offsets_ok" && m.field("offsets."+placeOf(a).key).Exists()
+	}
+	if commit.Node == list.Node || !t.complete ||
+		!slices.ContainsFunc(t.from[commit.Node], listsKey) {
 		return explanation{}
 	}
 	isAlone := func(m *message) bool { return m != nil && len(t.callsOf(m)) == 0 }

@@ -61,7 +61,7 @@ func (r *run) requestsFor(a checker.Anomaly) []*message {
 	if len(a.Ops) == 0 {
 		return nil
 	}
-	one, other := a.Ops[0], a.Ops[min(1, len(a.Ops)-1)]
+	one, other := a.Ops[0], cmp.Or(r.ownReadWithout(a), a.Ops[min(1, len(a.Ops)-1)])
 	switch {
 	case r.Workload == "kafka":
 		return r.logRequestsFor(a)

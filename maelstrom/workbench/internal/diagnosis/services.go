@@ -93,7 +93,10 @@ func failedCASAcknowledged(r *run, a checker.Anomaly) explanation {
 	}
 	for _, request := range r.requestsFor(a) {
 		op := request.op
-		if !succeeded(op) || !isUpdate(op) {
+		// A peer may store the update instead, and a retry would then apply it twice.
+		isShared := slices.ContainsFunc(append(t.callsOf(request), t.callsAfter(request)...),
+			func(call *message) bool { return t.isNode(call.Dest) })
+		if !succeeded(op) || !isUpdate(op) || isShared {
 			continue
 		}
 		accesses := t.accessesFor(op)
@@ -128,7 +131,8 @@ func (t *traffic) staleReadFor(op *history.Op) *access {
 func staleService(r *run, a checker.Anomaly) explanation {
 	t := r.traffic()
 	for _, op := range slices.Backward(a.Ops) {
-		if read := t.staleReadFor(op); read != nil && !r.isCounter() {
+		read := t.staleReadFor(op)
+		if read != nil && !r.isCounter() && (r.Workload != "kafka" || read.isAbout(placeOf(a).key)) {
 			return explanation{
 				evidence: lines(read.before.message),
 				advice: fmt.Sprintf("%s answered from a stale read: %s may return an old value. "+

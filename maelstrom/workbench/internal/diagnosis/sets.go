@@ -45,6 +45,18 @@ func elementUpdate(op *history.Op) update {
 	return update{op: op, name: name, isIn: isIn}
 }
 
+// ownReadWithout returns the final read of the node that has acknowledged a lost element, if that
+// lacks it too, or else nil.
+func (r *run) ownReadWithout(a checker.Anomaly) *history.Op {
+	if a.Name != sets.Lost || len(a.Ops) == 0 {
+		return nil
+	}
+	element, _, ok := added(a.Ops[0])
+	return find(r.finalReads(), func(read *history.Op) bool {
+		return ok && read.Node == a.Ops[0].Node && !setOf(read).Elements.Has(element)
+	})
+}
+
 // maxTraced is how many elements are followed to see whether the nodes pass any on.
 const maxTraced = 8
 
@@ -55,6 +67,27 @@ func (r *run) passesOn() bool {
 	return slices.ContainsFunc(adds[max(len(adds)-maxTraced, 0):], func(op *history.Op) bool {
 		secondHand := func(m *message) bool { return m.Src != op.Node }
 		return slices.ContainsFunc(t.carriers(elementUpdate(op)), secondHand)
+	})
+}
+
+// origins returns the node at which each element was added.
+func (r *run) origins() map[int]string {
+	all := map[int]string{}
+	for _, op := range r.Ops {
+		if element, _, ok := added(op); ok {
+			all[element] = op.Node
+		}
+	}
+	return all
+}
+
+// sendsOnlyOwn reports whether each call with numbers has an element of its sender's own clients.
+// Any other may be an attempt to forward, with the wrong value.
+func (r *run) sendsOnlyOwn() bool {
+	origins := r.origins()
+	return every(r.traffic().betweenNodes(), func(m *message) bool {
+		isOwn := func(element int) bool { return origins[element] == m.Src }
+		return m.isReply() || len(m.numbers()) == 0 || slices.ContainsFunc(m.numbers(), isOwn)
 	})
 }
 
@@ -72,8 +105,11 @@ func (r *run) notForwarded(u update, carriers []*message) explanation {
 	other := last(where(r.traffic().betweenNodes(), func(m *message) bool {
 		return slices.Contains(holders, m.Src) && u.isNeeded(m) && !m.isReply()
 	}))
+	isLinked := slices.ContainsFunc(r.traffic().betweenNodes(), func(m *message) bool {
+		return u.isNeeded(m) && !m.isReply()
+	})
 	switch {
-	case len(holders) > 1 && !r.passesOn():
+	case len(holders) > 1 && isLinked && !r.passesOn() && r.sendsOnlyOwn():
 		e.advice = fmt.Sprintf("Only %s sent it, and its receivers did not pass it on. Forward "+
 			"what comes from another node too, the first time that it arrives.", u.op.Node)
 	case other != nil:
@@ -143,7 +179,9 @@ func (r *run) explainsHolders(u update, carriers []*message) bool {
 // lostInRestart explains an update that a node lacks which was killed after it had acknowledged it.
 func (r *run) lostInRestart(u update) explanation {
 	kill := last(r.Kills(u.op.Node))
-	if kill.Index <= u.op.Returned.Index || !slices.Contains(u.lacking, u.op.Node) {
+	hasElements := func(op *history.Op) bool { return setOf(op).Elements.Len() > 0 }
+	if kill.Index <= u.op.Returned.Index || !slices.Contains(u.lacking, u.op.Node) ||
+		!slices.ContainsFunc(r.Ops, hasElements) {
 		return explanation{}
 	}
 	remedy := fmt.Sprintf("%s lost %s when it was killed. Store an update on disk or at other "+
@@ -160,19 +198,30 @@ func (r *run) receivedButMissing(received *message, name string) explanation {
 		e.evidence = slices.Insert(e.evidence, 0, killLine(kills[0], node))
 		return e
 	}
-	own := map[int]bool{}
-	for _, op := range r.Ops {
-		if element, _, ok := added(op); ok && op.Node == node {
-			own[element] = true
-		}
-	}
+	origins := r.origins()
+	isForeign := func(element int) bool { return origins[element] != node }
 	final := last(where(r.Ops, func(op *history.Op) bool { return op.Node == node && isRead(op) }))
-	if every(slices.Collect(setOf(final).Elements.All()), func(e int) bool { return own[e] }) ||
-		setOf(final).Elements.Len() == 0 {
+	if !slices.ContainsFunc(slices.Collect(setOf(final).Elements.All()), isForeign) {
 		e.advice = fmt.Sprintf("%s received %s, but it returns only what its own clients gave it. "+
 			"Handle %s from other nodes, and store what it carries.", node, name, received.kind())
 	}
 	return e
+}
+
+// keepsLatest reports whether each read of a node has the elements of the latest message like m.
+// Otherwise the node removes elements on another occasion, such as when it sends them.
+func (r *run) keepsLatest(m *message) bool {
+	all := where(r.traffic().fromPeers(m.Dest, -forever, forever),
+		func(other *message) bool { return other.Type == m.Type })
+	reads := where(r.Ops, func(op *history.Op) bool { return op.Node == m.Dest && isRead(op) })
+	return every(sample(reads), func(read *history.Op) bool {
+		isMissing := func(element int) bool { return !setOf(read).Elements.Has(element) }
+		latest := last(where(all, func(m *message) bool { return m.End < read.Invoked.Time-reaction }))
+		return latest == nil || slices.ContainsFunc(all, func(m *message) bool {
+			mayBeLatest := latest.End-reaction <= m.End && m.End <= read.Returned.Time
+			return mayBeLatest && !slices.ContainsFunc(m.numbers(), isMissing)
+		})
+	})
 }
 
 // setReplaced finds that a node's set has shrunk to that in a message from a peer.
@@ -184,6 +233,9 @@ func setReplaced(r *run, a checker.Anomaly) explanation {
 		numbers := m.numbers()
 		if strings.Contains(m.payload(), "[") && !slices.ContainsFunc(numbers, gone.Has) &&
 			(len(numbers) == 0 || every(numbers, setOf(later).Elements.Has)) {
+			if !r.keepsLatest(m) {
+				break
+			}
 			return explanation{
 				evidence: lines(m),
 				advice: fmt.Sprintf("%s replaced its set with that of %s. Merge the two instead: "+

@@ -25,17 +25,21 @@ func keptLocally(r *run, a checker.Anomaly) explanation {
 	}
 	return explanation{
 		evidence: []string{"the nodes sent no message to each other or to a service"},
-		advice: "Each node keeps only its own state. Send updates to the other nodes, or keep " +
-			"the state in a service ('maelraft help services').",
+		advice: "Each node keeps only its own state. Updates must reach the other nodes or a " +
+			"service. If the code sends them, check that it runs and has destinations.",
 		atAnySpeed: r.servedFor() >= idleLimit,
 	}
 }
 
 // needsPeers reports whether a lack of communication can explain an anomaly. It cannot explain a
-// node that contradicts itself, or a sum that is too high.
+// node that contradicts itself or lacks its own updates.
 func (r *run) needsPeers(a checker.Anomaly) bool {
 	if r.isCounter() {
-		return r.mayLackAdds(r.tally(a))
+		c := r.tally(a)
+		return r.mayLackAdds(c) && valueOf(c.wrong[0]) == c.total(c.wrong[0].Node, unchanged)
+	}
+	if r.ownReadWithout(a) != nil {
+		return false
 	}
 	return len(nodesOf(a.Ops)) > 1 || slices.ContainsFunc(r.requestsFor(a),
 		func(m *message) bool { return m.Dest != a.Ops[0].Node })
@@ -172,10 +176,15 @@ func forwardingLoop(r *run, _ checker.Anomaly) explanation {
 	type passage struct{ src, dest, kind, payload string }
 	copies, received := map[passage][]*message{}, map[passage]int{}
 	var most passage
-	for _, m := range r.traffic().betweenNodes() {
+	all := r.traffic().betweenNodes()
+	// Each request may have a reply, even if it has no msg_id to link the two.
+	if calls := where(all, func(m *message) bool { return !m.isReply() }); len(all) <= 4*len(calls) {
+		all = calls
+	}
+	for _, m := range all {
 		p := passage{m.Src, m.Dest, m.Type, m.payload()}
 		if m.isReply() && m.request != nil && !m.request.isReply() {
-			continue // each request may have a reply
+			continue
 		}
 		if copies[p] = append(copies[p], m); len(copies[p]) > len(copies[most]) {
 			most = p
@@ -196,8 +205,8 @@ func forwardingLoop(r *run, _ checker.Anomaly) explanation {
 		e.advice = "The nodes answer each other's replies, without end. Never reply to a " +
 			"message that has in_reply_to."
 	case len(sent[0].numbers()) > 0:
-		e.advice = "The nodes forward messages that they have already seen, so these circulate " +
-			"forever. Forward a message only the first time that it arrives."
+		e.advice = "The nodes send on, or send back, messages that they have already seen, so " +
+			"these circulate forever. Do so only the first time that a message arrives."
 	}
 	return e
 }

@@ -111,7 +111,12 @@ func waitForReply(r *run, op *history.Op) explanation {
 		return explanation{}
 	}
 	call := cmp.Or(find(calls, isCutOff), find(calls, isUnanswered), last(calls))
+	isRetry := func(m *message) bool {
+		return m.ID > call.ID && m.habit() == call.habit() && m.payload() == call.payload() &&
+			hasOneClient(m) && !m.mayServePeer
+	}
 	switch {
+	case isCutOff(call) && slices.ContainsFunc(calls, isRetry):
 	case isCutOff(call) && r.neverSucceeds(op): // it fails without a fault too
 	case isCutOff(call):
 		return explanation{advice: fmt.Sprintf("%s waits for a reply from %s that the network has "+

@@ -92,16 +92,39 @@ func (m *message) route() string { return m.Src + " -> " + shortName(m.Dest) + "
 func (m *message) text(limit int, key string) string {
 	const minShare = len("create_if_not_exists false")
 	members := m.members(key)
+	if isService(m.Src) && m.code() == history.NotFound {
+		members = []string{"code 20 (no such key)"} // the service's text would take another row
+	}
 	long := where(members, func(member string) bool { return len(member) > minShare })
 	share := max(limit/max(len(long), 1), minShare)
 	for i, member := range members {
-		if letters := []rune(member); len(letters) > share+len("...") {
-			members[i] = string(letters[:share-share/3]) + "..." +
-				string(letters[len(letters)-share/3:])
+		members[i] = elide(member, share-share/3, share/3)
+	}
+	payload := elide(strings.Join(members, ", "), 2*limit, 0)
+	return strings.TrimSuffix(m.kind()+": "+payload, ": ") + m.remark()
+}
+
+// elide keeps at most so many characters at the start and at the end of a long text. It cuts at
+// commas if there are any, and in a list of lists between those.
+func elide(text string, start, end int) string {
+	letters := []rune(text)
+	if len(letters) <= start+end+len("...") {
+		return text
+	}
+	head, tail := string(letters[:start]), string(letters[len(letters)-end:])
+	for _, separator := range []string{", ", "],", ","} {
+		if i := strings.LastIndex(head, separator); i >= 0 {
+			head = head[:i+len(separator)]
+			break
 		}
 	}
-	payload := printable.Shorten(strings.Join(members, ", "), 2*limit, "...")
-	return strings.TrimSuffix(m.kind()+": "+payload, ": ") + m.remark()
+	for _, separator := range []string{",[", ","} {
+		if i := strings.Index(tail, separator); i >= 0 {
+			tail = tail[i:]
+			break
+		}
+	}
+	return head + "..." + tail
 }
 
 func (m *message) remark() string {
@@ -122,7 +145,12 @@ const maxName = 40
 func shortName(name string) string { return printable.Shorten(name, maxName, "...") }
 
 // kind returns the type of the message for a text.
-func (m *message) kind() string { return shortName(m.Type) }
+func (m *message) kind() string {
+	if m.Type == "?" { // the journal's placeholder
+		return "(no type)"
+	}
+	return shortName(m.Type)
+}
 
 func seconds(at time.Duration) string { return fmt.Sprintf("%.3f s", at.Seconds()) }
 

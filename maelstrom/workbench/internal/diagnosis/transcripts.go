@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -22,9 +23,11 @@ const (
 // transcribe returns a client's request, its calls and its reply. If key is not "", it leaves out
 // what is about the request's other keys.
 func (t *traffic) transcribe(request *message, key string) transcript.Transcript {
-	calls := where(t.callsOf(request), func(call *message) bool {
-		return key == "" || call.isAbout(key) || !call.isAbout(request.subjects()...)
-	})
+	calls, later := t.callsOf(request), t.callsAfter(request)
+	if key != "" {
+		calls = callsForKey(calls, key, request.subjects())
+		later = where(later, func(m *message) bool { return m.isAbout(key) || len(m.subjects()) == 0 })
+	}
 	isOwn := map[*message]bool{}
 	for _, call := range t.promptedBy(request) {
 		isOwn[call] = hasOneClient(call) && !call.mayServePeer && !t.unprompted[call.habit()]
@@ -33,8 +36,29 @@ func (t *traffic) transcribe(request *message, key string) transcript.Transcript
 		[]string{seconds(request.Sent) + "  " + request.route() + request.text(clientPayload, key)},
 		fold(calls, isOwn, key),
 		[]string{transcript.Own + t.describeReply(request, key)},
-		fold(t.callsAfter(request), nil, key),
+		fold(later, nil, key),
 	)).Excerpt(maxTranscript)
+}
+
+var quotedNumber = regexp.MustCompile(`"\d+"`)
+
+// callsForKey leaves out the calls that are about the other keys of a request.
+func callsForKey(calls []*message, key string, keys []string) []*message {
+	// In a service's key such as "log-3-0", the later numbers tend to be offsets.
+	startsWithKey := func(call *message) bool { return first(call.subjects()) == key }
+	keyIsFirst := slices.ContainsFunc(calls, startsWithKey)
+	return where(calls, func(call *message) bool {
+		named := call.subjects()
+		if len(named) == 0 { // the node has chosen its own name for the field
+			for _, quoted := range quotedNumber.FindAllString(call.payload(), -1) {
+				named = append(named, strings.Trim(quoted, `"`))
+			}
+		} else if keyIsFirst && isService(call.Dest) {
+			named = named[:1]
+		}
+		isRequested := func(name string) bool { return slices.Contains(keys, name) }
+		return slices.Contains(named, key) || !slices.ContainsFunc(named, isRequested)
+	})
 }
 
 func (t *traffic) describeReply(request *message, key string) string {
@@ -85,9 +109,11 @@ func fold(calls []*message, isOwn map[*message]bool, key string) (all []string) 
 			continue
 		}
 		shown[shape] += len(set)
-		line := describeEqual(set, key)
+		line, dests := describeEqual(set, key)
 		if i == lastSet[shape] && shown[shape] < total[shape] {
-			line += fmt.Sprintf(" (and %d like it)", total[shape]-len(set))
+			line += fmt.Sprintf(" (and %d like it)", total[shape]-dests)
+		} else if len(set) > dests {
+			line += fmt.Sprintf(" (%d times)", len(set))
 		}
 		mark := transcript.Unsure
 		if every(set, func(call *message) bool { return isOwn[call] }) {
@@ -98,8 +124,8 @@ func fold(calls []*message, isOwn map[*message]bool, key string) (all []string) 
 	return all
 }
 
-// describeEqual describes calls that differ at most in their destinations.
-func describeEqual(calls []*message, key string) string {
+// describeEqual describes calls that differ at most in their destinations, and counts these.
+func describeEqual(calls []*message, key string) (string, int) {
 	var dests []string
 	for _, call := range calls {
 		if dest := shortName(call.Dest); !slices.Contains(dests, dest) {
@@ -108,10 +134,7 @@ func describeEqual(calls []*message, key string) string {
 	}
 	line := calls[0].Src + " -> " + listNodes(dests) + "  " +
 		withAnswer(calls[0], func(m *message) string { return m.text(callPayload, key) })
-	if len(calls) > len(dests) {
-		line += fmt.Sprintf(" (%d times)", len(calls))
-	}
-	return line
+	return line, len(dests)
 }
 
 // shape returns what a message has in common with those that differ only in their values.
