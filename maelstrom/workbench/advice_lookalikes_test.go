@@ -18,7 +18,7 @@ func TestAdviceOnLookalikeCounters(t *testing.T) {
 				c.cas(m, cached, func(letter) { c.tellPeers("copy", payloadOf(m)); c.ok(m, nil) })
 				cached += m.int("delta")
 			}
-		}), ``, `code 22(?s:.*)copy`},
+		}), ``, `code 22(?s:.*)copy.*\(dropped\)`},
 		{"stores old gossip", Options{}, inService("lin-kv", func(c *storedCounter) {
 			c.write = c.writePlainly
 			c.after(time.Second, func() { c.tellPeers("copy", fields{"delta": 1}) })
@@ -43,7 +43,7 @@ func TestAdviceOnLookalikeSets(t *testing.T) {
 			}
 		}, ``, `n2 -> c\d+  read_ok: messages \[\]`},
 		{"killed while empty", with(killedOften, Options{NodeCount: 1}), storesNothing, ``, `\[\]`},
-		{"sends gossip back", Options{Rate: 10, TimeLimit: 1}, flooding(func(s *setNode) {
+		{"sends gossip back", Options{NodeCount: 2, Rate: 10, TimeLimit: 1}, flooding(func(s *setNode) {
 			store := s.on["gossip"]
 			s.on["gossip"] = func(m letter) { store(m); s.gossip(m.int("message"), m.src); s.ok(m, nil) }
 		}), `send back`, `gossip: message`},
@@ -62,11 +62,13 @@ func TestAdviceOnLookalikeSets(t *testing.T) {
 			s.peers = slices.DeleteFunc(s.peers, func(id string) bool { return id == "n2" })
 			s.spread = func(message int, _ string) { s.gossip(message, s.peers...) }
 		}, `never send anything to n2`, `to n2`},
-		{"clears what it has sent", Options{NodeCount: 2, Rate: 10, TimeLimit: 9}, func(n *sketch) {
+		{"clears what it has sent", Options{NodeCount: 2, Rate: 5, TimeLimit: 60}, func(n *sketch) {
 			s := newSetNode(n)
+			var batch []int
+			s.spread = func(message int, _ string) { batch = append(batch, message) }
 			n.every(time.Duration(n.id[1]-'0'+2)*100*time.Millisecond, func() {
-				n.tellPeers("batch", fields{"all": s.has})
-				s.has = []int{}
+				n.tellPeers("batch", fields{"all": append([]int{}, batch...)})
+				s.has, batch = []int{}, nil
 			})
 			n.on["batch"] = func(m letter) { s.has = append(s.has, m.ints("all")...) }
 		}, ``, `read_ok`},
@@ -74,7 +76,7 @@ func TestAdviceOnLookalikeSets(t *testing.T) {
 }
 
 func TestAdviceOnOtherLookalikes(t *testing.T) {
-	echo := with(total, Options{Workload: "echo"})
+	echo := with(total, Options{Workload: "echo", Concurrency: "1"})
 	crowded := Options{NodeCount: 1, Concurrency: "8", KeyCount: 1}
 	registers := Options{
 		Workload: "txn-rw-register", NodeCount: 2, KeyCount: 3, ConsistencyModels: "read-uncommitted",
@@ -120,8 +122,13 @@ func TestAdviceOnOtherLookalikes(t *testing.T) {
 		{"retries, but ignores the reply", with(echo, cutOften), func(n *sketch) {
 			n.on["ask"] = func(m letter) { n.ok(m, nil) }
 			n.on["echo"] = func(m letter) {
-				n.call(n.peers[0], "ask", nil, func(letter) { n.ok(m, payloadOf(m)) })
-				n.after(time.Second, func() { n.call(n.peers[0], "ask", nil, nil) })
+				done := false
+				n.call(n.peers[0], "ask", nil, func(letter) { done = true; n.ok(m, payloadOf(m)) })
+				n.after(time.Second, func() {
+					if !done {
+						n.call(n.peers[0], "ask", nil, nil)
+					}
+				})
 			}
 		}, ``, `ask \(dropped\)`},
 	})

@@ -153,11 +153,10 @@ func (r *run) repeatsOffsetInTurn(node string) bool {
 // commitKeptLocally finds a committed offset that its node has told nobody else.
 func commitKeptLocally(r *run, a checker.Anomaly) explanation {
 	t, commit, list := r.traffic(), a.Ops[0], a.Ops[1]
-	listsKey := func(m *message) bool {
-		return m.Type == "list_committed_offsets_ok" && m.field("offsets."+placeOf(a).key).Exists()
+	listsSome := func(m *message) bool {
+		return m.Type == "list_committed_offsets_ok" && len(m.field("offsets").Map()) > 0
 	}
-	if commit.Node == list.Node || !t.complete ||
-		!slices.ContainsFunc(t.from[commit.Node], listsKey) {
+	if commit.Node == list.Node || !t.complete || !slices.ContainsFunc(t.all, listsSome) {
 		return explanation{}
 	}
 	isAlone := func(m *message) bool { return m != nil && len(t.callsOf(m)) == 0 }
