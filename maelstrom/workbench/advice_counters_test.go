@@ -177,20 +177,15 @@ func TestAdviceOnGossipedCounters(t *testing.T) {
 			"counts requests",
 			Options{},
 			gossiped(higher, func(int) int { return 1 }),
-			`adds 1 for each`, `the number of adds`,
+			``, `too low(?s:.*)counts: n`,
 		},
-		{"ends with the number of adds by chance", Options{}, func(n *sketch) {
-			gossiped(higher, func(int) int { return 1 })(n)
-			read := n.on["read"]
-			n.on["read"] = func(m letter) { n.ok(m, fields{"value": 20}); n.on["read"] = read }
-		}, ``, `too low`},
 		{
 			"ignores decrements", signed, gossiped(higher, func(d int) int { return max(d, 0) }),
-			`ignores negative`, `positive deltas`,
+			``, `counts: n`,
 		},
 		{
 			"drops the sign", signed, gossiped(higher, func(d int) int { return max(d, -d) }),
-			`Check their sign`, `without signs`,
+			``, `counts: n`,
 		},
 		{
 			"maximum of signed counts",
@@ -225,7 +220,7 @@ func TestAdviceOnGossipedCounters(t *testing.T) {
 			"sends each delta once",
 			cutOften,
 			oneTotal(plus, false),
-			`Resend each update`,
+			``,
 			`\(dropped\)`,
 		},
 		{

@@ -32,6 +32,7 @@ func TestAdviceOnLookalikeCounters(t *testing.T) {
 }
 
 func TestAdviceOnLookalikeSets(t *testing.T) {
+	brief := Options{NodeCount: 2, Rate: 10, TimeLimit: 1}
 	storesNothing := flooding(func(s *setNode) {
 		s.on["broadcast"] = func(m letter) { s.ok(m, nil) }
 	})
@@ -43,9 +44,13 @@ func TestAdviceOnLookalikeSets(t *testing.T) {
 			}
 		}, ``, `n2 -> c\d+  read_ok: messages \[\]`},
 		{"killed while empty", with(killedOften, Options{NodeCount: 1}), storesNothing, ``, `\[\]`},
-		{"sends gossip back", Options{NodeCount: 2, Rate: 10, TimeLimit: 1}, flooding(func(s *setNode) {
+		{"sends gossip back", brief, flooding(func(s *setNode) {
 			store := s.on["gossip"]
-			s.on["gossip"] = func(m letter) { store(m); s.gossip(m.int("message"), m.src); s.ok(m, nil) }
+			s.on["gossip"] = func(m letter) {
+				store(m)
+				s.gossip(m.int("message"), m.src)
+				s.ok(m, nil)
+			}
 		}), `send back`, `gossip: message`},
 		{"forwards the wrong field", Options{Topology: "line"}, flooding(func(s *setNode) {
 			spread := s.spread
@@ -79,7 +84,8 @@ func TestAdviceOnOtherLookalikes(t *testing.T) {
 	echo := with(total, Options{Workload: "echo", Concurrency: "1"})
 	crowded := Options{NodeCount: 1, Concurrency: "8", KeyCount: 1}
 	registers := Options{
-		Workload: "txn-rw-register", NodeCount: 2, KeyCount: 3, ConsistencyModels: "read-uncommitted",
+		Workload: "txn-rw-register", NodeCount: 2, KeyCount: 3,
+		ConsistencyModels: "read-uncommitted",
 	}
 	testAdvice(t, "kafka", []mistake{
 		{"constant offset", crowded, logging(func(l *logNode) {

@@ -66,7 +66,7 @@ func TestEvidenceHasTheOperationsMessages(t *testing.T) {
 				s.spread = func(message int, _ string) {
 					s.after(time.Second, func() { s.gossip(message, s.peers...) })
 				}
-			}), `own clients`, `broadcast_ok\n  \? n\d -> n\d and n\d  gossip: message 0\n`,
+			}), ``, `broadcast_ok\n  \? n\d -> n\d and n\d  gossip: message 0\n`,
 		},
 	})
 }

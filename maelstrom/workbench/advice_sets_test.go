@@ -127,7 +127,7 @@ func TestAdviceOnSets(t *testing.T) {
 			"gossip ignored",
 			Options{Topology: "total"},
 			flooding(func(s *setNode) { delete(s.on, "gossip") }),
-			`only what its own clients gave it`, `gossip: message`,
+			``, `gossip: message`,
 		},
 		{"gossip rejected", Options{}, flooding(func(s *setNode) {
 			s.on["gossip"] = func(m letter) { s.fail(m, 10) }

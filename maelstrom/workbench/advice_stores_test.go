@@ -287,7 +287,7 @@ func TestAdviceOnTransactions(t *testing.T) {
 			"order of arrival",
 			with(weak, Options{Latency: 100, ConsistencyModels: "read-uncommitted"}),
 			replicated(true, shareWhole),
-			`different orders`,
+			``,
 			`copy: txn`,
 		},
 		{
@@ -298,7 +298,7 @@ func TestAdviceOnTransactions(t *testing.T) {
 					shareWhole(n, txn[i:i+1])
 				}
 			}),
-			`^$|different orders`,
+			``,
 			`copy: txn`,
 		},
 	})

@@ -274,6 +274,8 @@ func (r *run) addBehind(read *history.Op) *history.Op {
 	isElsewhere := func(add *history.Op) bool { return add.Node != read.Node }
 	slices.Reverse(adds) // the first adds meet an empty counter, and show less
 	toFront(adds, func(add *history.Op) bool { return every(t.callsFor(add), hasOneClient) })
-	toFront(adds, func(add *history.Op) bool { return slices.ContainsFunc(t.callsFor(add), isCutOff) })
+	toFront(adds, func(add *history.Op) bool {
+		return slices.ContainsFunc(t.callsFor(add), isCutOff)
+	})
 	return cmp.Or(find(adds, isUnstored), find(adds, isOdd), find(adds, isElsewhere), first(adds))
 }

@@ -18,69 +18,14 @@ import (
 // This file explains the anomalies of counters whose nodes send them to each other. Most rules
 // compute what the nodes would end with if they made a certain mistake, and compare.
 
-// total adds a function of the adds that were made at a node, or at all nodes if node is "".
-func (c tally) total(node string, of func(delta int) int) (total int) {
+// addedAt returns the sum of the adds that were made at a node.
+func (c tally) addedAt(node string) (total int) {
 	for _, op := range c.adds {
-		if node == "" || op.Node == node {
-			total += of(deltaOf(op))
+		if op.Node == node {
+			total += deltaOf(op)
 		}
 	}
 	return total
-}
-
-func unchanged(delta int) int { return delta }
-
-// allEndWith reports whether every node has a wrong final value, which is the predicted one.
-func (c tally) allEndWith(predicted func(node string) int) bool {
-	return len(c.right) == 0 &&
-		every(c.wrong, func(read *history.Op) bool { return valueOf(read) == predicted(read.Node) })
-}
-
-// readsFit reports whether no read is higher than a function of the adds before it adds up to. A
-// final value alone may fit a mistake by chance.
-func (r *run) readsFit(of func(delta int) int) bool {
-	var began []int // the Index of each add's invocation
-	sums := []int{0}
-	for _, op := range r.Ops {
-		if op.Entry().F == "add" {
-			sums = append(sums, sums[len(began)]+of(deltaOf(op)))
-			began = append(began, op.Invoked.Index)
-		}
-	}
-	return every(r.Ops, func(op *history.Op) bool {
-		before, _ := slices.BinarySearch(began, op.Returned.Index)
-		return valueOf(op) <= sums[before]
-	})
-}
-
-// deltaMisread finds nodes that add something else than the delta.
-func deltaMisread(r *run, a checker.Anomaly) explanation {
-	c := r.tally(a)
-	for _, mistake := range []struct {
-		of           func(delta int) int
-		seen, advice string
-	}{
-		{
-			func(int) int { return 1 }, "the number of adds",
-			"The node adds 1 for each request. Add the request's delta instead.",
-		},
-		{
-			func(delta int) int { return max(delta, 0) }, "the sum of the positive deltas",
-			"The node ignores negative deltas. Count decrements too, and subtract them in a read.",
-		},
-		{
-			func(delta int) int { return max(delta, -delta) },
-			"the sum of the deltas without signs",
-			"The node adds decrements instead of subtracting them. Check their sign.",
-		},
-	} {
-		predicted := c.total("", mistake.of)
-		if c.allEndWith(func(string) int { return predicted }) && r.readsFit(mistake.of) {
-			seen := fmt.Sprintf("every node ends with %d, %s", predicted, mistake.seen)
-			return explanation{evidence: []string{seen}, advice: mistake.advice, atAnySpeed: true}
-		}
-	}
-	return explanation{}
 }
 
 // gossip returns the messages in which the nodes of a counter send each other numbers. It returns
@@ -113,31 +58,6 @@ func (m *message) leaves() map[string]int {
 	return all
 }
 
-// deltasDropped finds a node that lacks exactly what the network has dropped on the way to it.
-func deltasDropped(r *run, a checker.Anomaly) explanation {
-	c := r.tally(a)
-	if !r.mayLackAdds(c) {
-		return explanation{}
-	}
-	read, missing := c.wrong[0], map[string]int{}
-	dropped := where(r.gossip(), func(m *message) bool {
-		return m.Dest == read.Node && !m.isReply() && !m.delivered()
-	})
-	for _, m := range dropped {
-		for path, n := range m.leaves() {
-			missing[path] += n
-		}
-	}
-	for _, n := range missing {
-		if c.allows(valueOf(read) + n) {
-			seen := fmt.Sprintf("%s lacks the sum of the %d messages to it that were dropped",
-				read.Node, len(dropped))
-			return explanation{evidence: []string{seen}, advice: resend}
-		}
-	}
-	return explanation{}
-}
-
 // lastGossip shows what the wrong read of a counter rests on, if that has awaited no answer.
 func lastGossip(r *run, a checker.Anomaly) explanation {
 	t, read := r.traffic(), last(r.requestsFor(a))
@@ -164,7 +84,8 @@ func maximumOfTotals(r *run, a checker.Anomaly) explanation {
 		return explanation{}
 	}
 	total := last(m.numbers())
-	if total >= c.least || !c.allEndWith(func(string) int { return total }) {
+	agrees := func(read *history.Op) bool { return valueOf(read) == total }
+	if total >= c.least || !every(r.finalReads(), agrees) {
 		return explanation{}
 	}
 	return explanation{
@@ -240,7 +161,7 @@ func repeatsAdded(r *run, a checker.Anomaly) explanation {
 	if read == nil || valueOf(read) <= c.most {
 		return explanation{}
 	}
-	foreign := valueOf(read) - c.total(read.Node, unchanged)
+	foreign := valueOf(read) - c.addedAt(read.Node)
 	received := where(r.gossip(), func(m *message) bool {
 		return m.Dest == read.Node && m.delivered()
 	})

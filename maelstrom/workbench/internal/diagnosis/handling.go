@@ -192,21 +192,6 @@ func (t *traffic) callsFor(op *history.Op) (all []*message) {
 	return all
 }
 
-// answeredAlone reports whether a node answered an operation without a reply from a peer or a
-// service to anything that it sent in the meantime.
-func (t *traffic) answeredAlone(op *history.Op) bool {
-	request := t.lastRequest(op)
-	if !t.complete || request == nil || request.reply == nil {
-		return false
-	}
-	return !slices.ContainsFunc(t.callsFor(op), func(call *message) bool {
-		return slices.ContainsFunc(between(t.from[call.Dest], call.Sent, request.reply.Sent),
-			func(m *message) bool {
-				return m.Dest == op.Node && m.delivered() && m.End <= request.reply.Sent
-			})
-	})
-}
-
 // betweenNodes returns the messages from a node to another.
 func (t *traffic) betweenNodes() []*message {
 	return where(t.all, func(m *message) bool {

@@ -80,13 +80,7 @@ func idRepeated(r *run, a checker.Anomaly) explanation {
 	case every(all, hasMsgID) && slices.ContainsFunc(all, isLaterClient(all)):
 		return explanation{advice: "The ids come from the request's msg_id, but every client " +
 			"counts from 1. " + remedy}
-	case one.Node != other.Node && named:
-		if !strings.HasPrefix(max(one.Node, other.Node), min(one.Node, other.Node)) {
-			break
-		}
-		return explanation{advice: "The node's name and the number run together, so that n1 " +
-			"with 11 equals n11 with 1. Put a separator between them."}
-	case one.Node != other.Node && !repeats:
+	case one.Node != other.Node && !repeats && !named:
 		return explanation{advice: "No node repeats an id of its own, but nodes choose the same " +
 			"ones. Put the node's name from init into each id."}
 	case one.Node == other.Node && len(r.killsBetween(one, other)) > 0:

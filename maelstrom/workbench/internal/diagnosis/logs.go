@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -112,43 +111,6 @@ func pollExcludesOffset(r *run, a checker.Anomaly) explanation {
 }
 
 func isAcknowledgedSend(op *history.Op) bool { return op.Entry().F == "send" && succeeded(op) }
-
-// offsetAssignedAlone finds two sends that got the same offset from nodes that asked no other.
-func offsetAssignedAlone(r *run, a checker.Anomaly) explanation {
-	t := r.traffic()
-	sends := where(a.Ops, isAcknowledgedSend)
-	if len(sends) != 2 || offsetOf(sends[0]) != offsetOf(sends[1]) {
-		return explanation{}
-	}
-	one, other := sends[0], sends[1]
-	var e explanation
-	switch {
-	case !every(sends, t.answeredAlone), r.repeatsOffsetInTurn(one.Node):
-	case one.Node != other.Node:
-		e.advice = fmt.Sprintf("%s and %s each chose the offset without waiting for another node "+
-			"or a service. Let one node own each key, or take offsets from lin-kv with cas.",
-			one.Node, other.Node)
-	case !one.Before(other) && !other.Before(one):
-		e.advice = fmt.Sprintf("%s handled both sends at the same time. Choose the offset and "+
-			"append the message under one lock.", one.Node)
-	}
-	return e
-}
-
-// repeatsOffsetInTurn reports whether a node gave one offset to two sends that did not overlap.
-// Neither a lock nor agreement with other nodes mends that.
-func (r *run) repeatsOffsetInTurn(node string) bool {
-	seen := map[place]*history.Op{}
-	for _, op := range r.Ops {
-		if s, ok := op.Operation.(*kafka.Send); ok && s.Offset != nil && op.Node == node {
-			at := place{s.Key, int(*s.Offset)}
-			if seen[at] = cmp.Or(seen[at], op); seen[at].Before(op) {
-				return true
-			}
-		}
-	}
-	return false
-}
 
 // commitKeptLocally finds a committed offset that its node has told nobody else.
 func commitKeptLocally(r *run, a checker.Anomaly) explanation {

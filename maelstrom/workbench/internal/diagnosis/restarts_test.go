@@ -119,7 +119,7 @@ func TestLostElementIsBlamedOnlyOnAKillSinceItWasRead(t *testing.T) {
 func TestKillAfterReceiptIsNamedButNotBlamed(t *testing.T) {
 	r, received := runWithKill(majority), &message{}
 	r.Notes[0].Time, received.Dest = 1, "n0"
-	e := r.receivedButMissing(received, "message 7")
+	e := r.receivedButMissing(received)
 	if !strings.Contains(first(e.evidence), "killed n0") || e.advice != "" {
 		t.Errorf("%+v", e)
 	}

@@ -43,16 +43,13 @@ var workloadRules = []rule{
 
 	onAnomaly(unlessException(elementNotSpread), sets.Lost),
 
-	onAnomaly(deltaMisread, wrongCounts...),
 	onAnomaly(countedFromRestart, wrongReads...),
-	onAnomaly(deltasDropped, wrongCounts...),
 	onAnomaly(maximumOfTotals, wrongCounts...),
 	onAnomaly(maximumOfSignedCounts, wrongCounts...),
 	onAnomaly(repeatsAdded, wrongCounts...),
 	onAnomaly(lastGossip, wrongReads...),
 
 	onAnomaly(pollExcludesOffset, logs.PollSkip, logs.LostWrite, logs.Unseen),
-	onAnomaly(offsetAssignedAlone, logs.InconsistentOffsets),
 	onAnomaly(commitKeptLocally, logs.LostCommit),
 	onAnomaly(sendNotSpread, logs.Unseen, logs.PollSkip, logs.IntPollSkip),
 

@@ -132,7 +132,8 @@ func staleService(r *run, a checker.Anomaly) explanation {
 	t := r.traffic()
 	for _, op := range slices.Backward(a.Ops) {
 		read := t.staleReadFor(op)
-		if read != nil && !r.isCounter() && (r.Workload != "kafka" || read.isAbout(placeOf(a).key)) {
+		if read != nil && !r.isCounter() &&
+			(r.Workload != "kafka" || read.isAbout(placeOf(a).key)) {
 			return explanation{
 				evidence: lines(read.before.message),
 				advice: fmt.Sprintf("%s answered from a stale read: %s may return an old value. "+

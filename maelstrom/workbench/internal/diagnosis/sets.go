@@ -70,21 +70,15 @@ func (r *run) passesOn() bool {
 	})
 }
 
-// origins returns the node at which each element was added.
-func (r *run) origins() map[int]string {
-	all := map[int]string{}
-	for _, op := range r.Ops {
-		if element, _, ok := added(op); ok {
-			all[element] = op.Node
-		}
-	}
-	return all
-}
-
 // sendsOnlyOwn reports whether each call with numbers has an element of its sender's own clients.
 // Any other may be an attempt to forward, with the wrong value.
 func (r *run) sendsOnlyOwn() bool {
-	origins := r.origins()
+	origins := map[int]string{}
+	for _, op := range where(r.Ops, isUpdate) {
+		if element, _, ok := added(op); ok {
+			origins[element] = op.Node
+		}
+	}
 	return every(r.traffic().betweenNodes(), func(m *message) bool {
 		isOwn := func(element int) bool { return origins[element] == m.Src }
 		return m.isReply() || len(m.numbers()) == 0 || slices.ContainsFunc(m.numbers(), isOwn)
@@ -159,7 +153,7 @@ func (r *run) followElement(u update, read *history.Op) explanation {
 		return explanation{evidence: append(lines(earliest),
 			"this first copy for "+earliest.Dest+" came too late for the final reads")}
 	case received != nil:
-		return r.receivedButMissing(received, u.name)
+		return r.receivedButMissing(received)
 	}
 	if e := r.notResent(u, carriers); e.advice != "" {
 		return e
@@ -189,21 +183,13 @@ func (r *run) lostInRestart(u update) explanation {
 	return explanation{advice: r.restartAdvice(remedy)}
 }
 
-// receivedButMissing explains an element that a node lacks although it has received it.
-func (r *run) receivedButMissing(received *message, name string) explanation {
+// receivedButMissing shows an element that a node lacks although it has received it.
+func (r *run) receivedButMissing(received *message) explanation {
 	node := received.Dest
 	e := explanation{evidence: lines(received, received.reply)}
 	isLater := func(kill history.Moment) bool { return kill.Time > received.End }
 	if kills := where(r.Kills(node), isLater); len(kills) > 0 {
 		e.evidence = slices.Insert(e.evidence, 0, killLine(kills[0], node))
-		return e
-	}
-	origins := r.origins()
-	isForeign := func(element int) bool { return origins[element] != node }
-	final := last(where(r.Ops, func(op *history.Op) bool { return op.Node == node && isRead(op) }))
-	if !slices.ContainsFunc(slices.Collect(setOf(final).Elements.All()), isForeign) {
-		e.advice = fmt.Sprintf("%s received %s, but it returns only what its own clients gave it. "+
-			"Handle %s from other nodes, and store what it carries.", node, name, received.kind())
 	}
 	return e
 }
@@ -216,7 +202,8 @@ func (r *run) keepsLatest(m *message) bool {
 	reads := where(r.Ops, func(op *history.Op) bool { return op.Node == m.Dest && isRead(op) })
 	return every(sample(reads), func(read *history.Op) bool {
 		isMissing := func(element int) bool { return !setOf(read).Elements.Has(element) }
-		latest := last(where(all, func(m *message) bool { return m.End < read.Invoked.Time-reaction }))
+		latest := last(where(all,
+			func(m *message) bool { return m.End < read.Invoked.Time-reaction }))
 		return latest == nil || slices.ContainsFunc(all, func(m *message) bool {
 			mayBeLatest := latest.End-reaction <= m.End && m.End <= read.Returned.Time
 			return mayBeLatest && !slices.ContainsFunc(m.numbers(), isMissing)

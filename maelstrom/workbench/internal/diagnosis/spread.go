@@ -36,7 +36,7 @@ func keptLocally(r *run, a checker.Anomaly) explanation {
 func (r *run) needsPeers(a checker.Anomaly) bool {
 	if r.isCounter() {
 		c := r.tally(a)
-		return r.mayLackAdds(c) && valueOf(c.wrong[0]) == c.total(c.wrong[0].Node, unchanged)
+		return r.mayLackAdds(c) && valueOf(c.wrong[0]) == c.addedAt(c.wrong[0].Node)
 	}
 	if r.ownReadWithout(a) != nil {
 		return false
@@ -178,7 +178,8 @@ func forwardingLoop(r *run, _ checker.Anomaly) explanation {
 	var most passage
 	all := r.traffic().betweenNodes()
 	// Each request may have a reply, even if it has no msg_id to link the two.
-	if calls := where(all, func(m *message) bool { return !m.isReply() }); len(all) <= 4*len(calls) {
+	calls := where(all, func(m *message) bool { return !m.isReply() })
+	if len(all) <= 4*len(calls) {
 		all = calls
 	}
 	for _, m := range all {

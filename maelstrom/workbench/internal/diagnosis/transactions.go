@@ -70,35 +70,7 @@ func writeNotSpread(r *run, a checker.Anomaly) explanation {
 			arrivals = append(arrivals, arrived)
 		}
 	}
-	if len(arrivals) != 2 {
-		return explanation{}
-	}
-	if !r.readsForeignWrites() {
-		return explanation{evidence: lines(arrivals...)}
-	}
-	return explanation{
-		evidence: lines(arrivals...),
-		advice: "Both writes reached both nodes, which applied them in different orders. Give " +
-			"each transaction a version, such as a logical time and the node's name, and let " +
-			"the highest win.",
-	}
-}
-
-// readsForeignWrites reports whether any node has returned a value that another has written.
-func (r *run) readsForeignWrites() bool {
-	writers := map[[2]int]string{} // by key and value
-	for _, op := range r.Ops {
-		for _, m := range microOps(op) {
-			for _, value := range valuesOf(m) {
-				if at := [2]int{m.Key, value}; isWrite(m) {
-					writers[at] = op.Node
-				} else if writers[at] != "" && writers[at] != op.Node {
-					return true
-				}
-			}
-		}
-	}
-	return false
+	return explanation{evidence: lines(arrivals[:min(len(arrivals), 2)]...)}
 }
 
 // disputedWrites returns the writes to an anomaly's key that one of its two final reads has and the

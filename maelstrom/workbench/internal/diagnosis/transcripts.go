@@ -26,7 +26,8 @@ func (t *traffic) transcribe(request *message, key string) transcript.Transcript
 	calls, later := t.callsOf(request), t.callsAfter(request)
 	if key != "" {
 		calls = callsForKey(calls, key, request.subjects())
-		later = where(later, func(m *message) bool { return m.isAbout(key) || len(m.subjects()) == 0 })
+		later = where(later,
+			func(m *message) bool { return m.isAbout(key) || len(m.subjects()) == 0 })
 	}
 	isOwn := map[*message]bool{}
 	for _, call := range t.promptedBy(request) {
