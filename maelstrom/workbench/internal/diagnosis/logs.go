@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -113,32 +112,13 @@ func pollExcludesOffset(r *run, a checker.Anomaly) explanation {
 
 func isAcknowledgedSend(op *history.Op) bool { return op.Entry().F == "send" && succeeded(op) }
 
-// offsetAssignedAlone finds two sends that got the same offset from nodes that asked no other.
-func offsetAssignedAlone(r *run, a checker.Anomaly) explanation {
-	t := r.traffic()
-	sends := where(a.Ops, isAcknowledgedSend)
-	if len(sends) != 2 || offsetOf(sends[0]) != offsetOf(sends[1]) {
-		return explanation{}
-	}
-	one, other := sends[0], sends[1]
-	var e explanation
-	switch {
-	case !every(sends, t.answeredAlone):
-	case one.Node != other.Node:
-		e.advice = fmt.Sprintf("%s and %s each chose the offset without waiting for another node "+
-			"or a service. Let one node own each key, or take offsets from lin-kv with cas.",
-			one.Node, other.Node)
-	case !one.Before(other) && !other.Before(one):
-		e.advice = fmt.Sprintf("%s handled both sends at the same time. Choose the offset and "+
-			"append the message under one lock.", one.Node)
-	}
-	return e
-}
-
 // commitKeptLocally finds a committed offset that its node has told nobody else.
 func commitKeptLocally(r *run, a checker.Anomaly) explanation {
 	t, commit, list := r.traffic(), a.Ops[0], a.Ops[1]
-	if commit.Node == list.Node || !t.complete {
+	listsSome := func(m *message) bool {
+		return m.Type == "list_committed_offsets_ok" && len(m.field("offsets").Map()) > 0
+	}
+	if commit.Node == list.Node || !t.complete || !slices.ContainsFunc(t.all, listsSome) {
 		return explanation{}
 	}
 	isAlone := func(m *message) bool { return m != nil && len(t.callsOf(m)) == 0 }

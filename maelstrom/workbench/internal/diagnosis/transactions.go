@@ -70,15 +70,7 @@ func writeNotSpread(r *run, a checker.Anomaly) explanation {
 			arrivals = append(arrivals, arrived)
 		}
 	}
-	if len(arrivals) != 2 {
-		return explanation{}
-	}
-	return explanation{
-		evidence: lines(arrivals...),
-		advice: "Both writes reached both nodes, which applied them in different orders. Give " +
-			"each transaction a version, such as a logical time and the node's name, and let " +
-			"the highest win.",
-	}
+	return explanation{evidence: lines(arrivals[:min(len(arrivals), 2)]...)}
 }
 
 // disputedWrites returns the writes to an anomaly's key that one of its two final reads has and the
