@@ -39,6 +39,10 @@ func TestEvidenceHasTheOperationsMessages(t *testing.T) {
 		{"malformed reply", oneClient, onEcho(func(n *sketch, m letter) {
 			n.answer(m, "echoed", nil)
 		}), ``, `-> n0  echo.*\n.*-> c\d+  echoed`},
+		{"does not wait", oneClient, onEcho(func(n *sketch, m letter) {
+			n.call("lin-tso", "ts", nil, func(letter) {})
+			n.fail(m, 13)
+		}), ``, `code 13 \(before any answer\)$`},
 		{"sole request", oneClient, askThenFail, ``, `\| n0 -> lin-tso  ts => ts_ok.*\n.*code 13$`},
 		{
 			"overlapping requests", with(oneClient, Options{Concurrency: "2", Latency: 100}),

@@ -43,6 +43,9 @@ func shownFindings(r Result) (all []shownFinding) {
 		}
 		text := strings.Split(strings.TrimSpace(f.Text), "\n") // further lines quote a node
 		f.Name, f.Text = clip(f.Name, maxMarkText), clip(text[0], maxShownText)
+		if len(text) > 1 { // the quotation's summary may be out of sight
+			f.Text += "\n" + clip(strings.TrimSpace(text[len(text)-1]), maxShownText)
+		}
 		f.Evidence = append(clipAll(text[1:], maxQuoted), clipAll(f.Evidence, maxWords)...)
 		f.Advice = clip(f.Advice, maxShownText)
 		all = append(all, shownFinding{

@@ -134,6 +134,9 @@ func (c *Client) read(reply []byte, kind string, wanted Fields) error {
 
 // readOK validates a reply that is not an error, and decodes the wanted fields from its members.
 func (c *Client) readOK(reply []byte, got map[string][]byte, kind string, wanted Fields) error {
+	if got["type"] == nil {
+		return malformed(reply, kind, wanted, "it answers %s without a type", kind)
+	}
 	if replyType, _ := jsonl.Unquote(got["type"]); replyType != kind+"_ok" {
 		return malformed(reply, kind, wanted, "it answers %s with type %.50s", kind, got["type"])
 	}

@@ -34,8 +34,13 @@ func (a *access) stored() string {
 // updates reports whether the access is a write or a cas that has succeeded.
 func (a *access) updates() bool { return a.Type != "read" && a.reply.code() == 0 }
 
+// isIdle reports a cas from a value to the same, which seq-kv may apply to an old state.
+func (a *access) isIdle() bool {
+	return a.Type == "cas" && a.before != nil && a.value == canonical(a.field("from"))
+}
+
 // changes reports whether the access has stored another value than the key had.
-func (a *access) changes() bool { return a.updates() && a.value != a.stored() }
+func (a *access) changes() bool { return a.updates() && !a.isIdle() && a.value != a.stored() }
 
 // store is what the key-value services have done.
 type store struct {
@@ -46,7 +51,7 @@ type store struct {
 }
 
 // isVisible reports whether an access has updated a key that some node reads.
-func (s store) isVisible(a *access) bool { return a.updates() && s.read[a.slot] }
+func (s store) isVisible(a *access) bool { return a.updates() && !a.isIdle() && s.read[a.slot] }
 
 // replayServices follows the values of the services' keys, and marks the stale replies. It returns
 // an empty store if the messages do not determine the values.
@@ -78,9 +83,7 @@ func replayServices(all []*message) store {
 		case "cas":
 			a.value, a.basis = canonical(a.field("to")), answeredBefore(reads[by], a)
 		}
-		// seq-kv may apply a cas that changes nothing to an old state.
-		isIdle := a.Type == "cas" && a.before != nil && a.value == canonical(a.field("from"))
-		if a.updates() && !isIdle {
+		if a.updates() && !a.isIdle() {
 			s.latest[a.slot] = a
 		}
 		s.accesses, s.by[a.message] = append(s.accesses, a), a

@@ -64,6 +64,9 @@ func callsForKey(calls []*message, key string, keys []string) []*message {
 
 func (t *traffic) describeReply(request *message, key string) string {
 	reply := request.reply
+	isPending := func(call *message) bool {
+		return hasOneClient(call) && call.reply != nil && call.reply.End > reply.Sent
+	}
 	switch {
 	case reply == nil && t.complete:
 		return request.Dest + " sent no reply"
@@ -72,6 +75,8 @@ func (t *traffic) describeReply(request *message, key string) string {
 	case request.timedOut():
 		return fmt.Sprintf("%s%s (after %s)", reply.route(), reply.text(clientPayload, key),
 			seconds(reply.Sent-request.Sent))
+	case every(t.promptedBy(request), isPending):
+		return reply.route() + reply.text(clientPayload, key) + " (before any answer)"
 	}
 	return reply.route() + reply.text(clientPayload, key)
 }

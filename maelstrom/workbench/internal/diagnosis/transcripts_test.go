@@ -49,3 +49,12 @@ func TestCallsForOtherKeysAreLeftOut(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestIdleCASIsNoVisibleUpdate(t *testing.T) {
+	cas := sentBy("n0", "seq-kv", "cas", `{"from":1,"to":1}`)
+	cas.reply = sentBy("seq-kv", "n0", "cas_ok", `{}`)
+	a := &access{message: cas, value: "1", before: &access{value: "2"}}
+	if a.changes() || (store{read: map[slot]bool{{}: true}}).isVisible(a) {
+		t.Error("a cas on an old state has lowered the value")
+	}
+}

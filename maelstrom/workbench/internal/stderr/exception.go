@@ -137,7 +137,7 @@ func (e *exception) readFrame(line string) {
 	}
 	e.gap = 0
 	isLibrary := libraryFrame.MatchString(line) ||
-		strings.HasPrefix(line, "\t") && e.message != e.previous && goLibraryCall.MatchString(e.previous)
+		e.goroutines > 0 && goLibraryCall.MatchString(e.previous)
 	if isLibrary || e.goroutines > 1 {
 		return
 	}
