@@ -28,7 +28,7 @@ const (
 	spreadDiscount = 0.75
 	// A few samples may all be long by chance. The factor for one is sampleDiscount, and each further
 	// one adds sampleWeight.
-	sampleDiscount, sampleWeight = 0.4, 0.05
+	sampleDiscount, sampleWeight = 0.4, 0.1
 	// No factor applies if there are agreeingSamples, and the shortest has this share of the longest.
 	agreeingSamples, agreement = 3, 0.95
 	// If the clocks show a longer delay than maxGuess, the nodes have not started together.
@@ -129,11 +129,11 @@ func (l *latency) add(now, sample time.Duration) {
 // An estimate that is too small answers early; one that is too large answers too late.
 func cautiousLatency(sorted []time.Duration) time.Duration {
 	n := len(sorted)
-	octile, quartile, median := sorted[n/8], sorted[n/4], sorted[n/2]
+	quartile, median := sorted[n/4], sorted[n/2]
 	if n >= agreeingSamples && agree(sorted[0], sorted[n-1]) {
 		return quartile // the delays are constant
 	}
-	forSpread := max(spreadDiscount, float64(octile)/float64(max(median, 1)))
+	forSpread := max(spreadDiscount, float64(quartile)/float64(max(median, 1)))
 	forNumber := min(1, sampleDiscount+sampleWeight*float64(n-1))
 	return share(forSpread*forNumber, quartile)
 }
