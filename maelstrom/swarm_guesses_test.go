@@ -73,7 +73,8 @@ func (s *swarm) checkLeaderFindsDetour(r *swarmRand) {
 
 // checkLoneProposer writes at a follower that gets no acknowledgements from the others.
 func (s *swarm) checkLoneProposer(r *swarmRand) {
-	s.setLatency(0) // so that a wait for the next heartbeat shows
+	s.setLatency(0)       // so that a wait for the next heartbeat shows
+	time.Sleep(slowDelay) // that lets new messages overtake those in flight
 	// Where messages overtake each other, as they do beside a detour, that wait is intended.
 	s.eventually("the leader has noticed that messages arrive in order", func() bool {
 		return !s.leader().status().Reorders
