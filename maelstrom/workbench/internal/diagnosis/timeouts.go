@@ -111,12 +111,8 @@ func waitForReply(r *run, op *history.Op) explanation {
 		return explanation{}
 	}
 	call := cmp.Or(find(calls, isCutOff), find(calls, isUnanswered), last(calls))
-	isRetry := func(m *message) bool {
-		return m.ID > call.ID && m.habit() == call.habit() && m.payload() == call.payload() &&
-			hasOneClient(m) && !m.mayServePeer
-	}
 	switch {
-	case isCutOff(call) && slices.ContainsFunc(calls, isRetry):
+	case isCutOff(call) && slices.ContainsFunc(calls, call.isRetriedBy):
 	case isCutOff(call) && r.neverSucceeds(op): // it fails without a fault too
 	case isCutOff(call):
 		return explanation{advice: fmt.Sprintf("%s waits for a reply from %s that the network has "+
@@ -130,6 +126,11 @@ func waitForReply(r *run, op *history.Op) explanation {
 			"or while it holds a lock that the reply needs.", op.Node)}
 	}
 	return explanation{}
+}
+
+func (m *message) isRetriedBy(later *message) bool {
+	return later.ID > m.ID && later.habit() == m.habit() && later.payload() == m.payload() &&
+		hasOneClient(later) && !later.mayServePeer
 }
 
 // waitForPeer explains a call that a peer received and never answered.
