@@ -43,6 +43,9 @@ func TestUnfinishedReplyIsShown(t *testing.T) {
 			o.Workload, o.behavior.maelstromReport = workload, maelstrom
 			r, text, err := run(t, "", o, omitNewlines(0))
 			page, _ := os.ReadFile(filepath.Join(r.Store, report.PageFile))
+			if err == nil && !want.MatchString(fmt.Sprint(r.Stalls)) {
+				t.Errorf("%s, as Maelstrom %v: the stalls are %q", workload, maelstrom, r.Stalls)
+			}
 			for i, output := range []string{fmt.Sprint(text, err), string(page)} {
 				if !want.MatchString(output) {
 					t.Errorf("%s, as Maelstrom %v: output %d lacks it", workload, maelstrom, i)
