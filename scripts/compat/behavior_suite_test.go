@@ -102,9 +102,9 @@ func (s *suite) compile(files []string) error {
 
 var progressLine = regexp.MustCompile(`(?m)^ *(=== |--- PASS: ).*\n`)
 
-// run runs the compiled tests on one core, as make test does.
+// run runs the compiled tests in their short forms, on one core.
 func (s *suite) run(flags ...string) (passed int, err error) {
-	cmd := exec.Command(s.program(), append(flags, "-test.v", "-test.timeout=3m")...)
+	cmd := exec.Command(s.program(), append(flags, "-test.v", "-test.short", "-test.timeout=3m")...)
 	cmd.Dir, cmd.Env = s.work, append(os.Environ(), "GOMAXPROCS=1")
 	out, err := cmd.CombinedOutput()
 	if err != nil {

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"maelraft/internal/machinecheck"
+	"maelraft/internal/short"
 	"maelraft/kv"
 	"maelraft/kv/internal/state"
-	"maelraft/scripts/short"
 )
 
 // Machine is a state machine with commands C and results R.

@@ -7,7 +7,6 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/workload"
-	"maelraft/scripts/short"
 )
 
 // Official is a history that the official Maelstrom wrote, with Maelstrom's results.
@@ -24,7 +23,7 @@ type Official struct {
 // Agree verifies that a workload reproduces Maelstrom's verdicts and figures.
 func Agree(t *testing.T, create func(nodes []string) workload.Workload, all []Official) {
 	t.Helper()
-	for _, o := range short.Some(all) {
+	for _, o := range all {
 		t.Run(o.File, func(t *testing.T) {
 			file, err := os.Open("testdata/" + o.File)
 			if err != nil {
