@@ -13,11 +13,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/node/backup"
 	"maelraft/maelstrom/service"
 	"maelraft/raft/wal"
-	"maelraft/scripts/short"
 )
 
 // Each seed shuffles writes, comparisons, backups, restarts, pauses and a join. Every value must be

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"regexp"
 	"strings"
 	"unicode/utf8"
@@ -14,7 +15,6 @@ import (
 	"maelraft/maelstrom/service"
 	"maelraft/raft"
 	"maelraft/raft/driver"
-	"maelraft/raft/session"
 	"maelraft/raft/wire"
 )
 
@@ -25,37 +25,50 @@ const (
 	maxCommandDepth = jsonl.MaxDepth - 6 // envelope, relay, body, message, entries, entry
 )
 
+// valueType is the type of a service's commands, or that of its results.
+type valueType struct {
+	reflect.Type
+	// encodeExactly is the Encode of driver.JSON, which refuses a value that JSON would alter.
+	encodeExactly func(value any) ([]byte, error)
+}
+
+// unmarshal is json.Unmarshal into a new value of the type.
+func (t valueType) unmarshal(text []byte) (any, error) {
+	value := reflect.New(t.Type)
+	err := json.Unmarshal(text, value.Interface())
+	return value.Elem().Interface(), err
+}
+
 // mayBeAltered matches a body that encoding/json may alter: it has an integer that may be beyond a
 // float64, or the escape of a surrogate.
 var mayBeAltered = regexp.MustCompile(`\d{16}|\\u[dD]`)
 
 // decodeBody is the default Service.Decode. It is json.Unmarshal, but fails where that would round
 // an integer in an interface, or replace half a surrogate pair, or replace the request's type.
-func decodeBody[C any](r service.Request) (c C, err error) {
-	if err = json.Unmarshal(r.Body, &c); err != nil {
+func (t valueType) decodeBody(r service.Request) (c any, err error) {
+	if c, err = t.unmarshal(r.Body); err != nil {
 		return c, err
 	}
-	if err = checkType[C](r); err != nil || !mayBeAltered.Match(r.Body) {
+	if err = t.checkType(r); err != nil || !mayBeAltered.Match(r.Body) {
 		return c, err
 	}
-	var exact C
+	exact := reflect.New(t.Type)
 	decoder := json.NewDecoder(bytes.NewReader(r.Body))
 	decoder.UseNumber()
-	_ = decoder.Decode(&exact) // it has been decoded once
-	encode := driver.JSON[C]().Encode
-	if _, err := encode(c); err != nil {
+	_ = decoder.Decode(exact.Interface()) // it has been decoded once
+	if _, err := t.encodeExactly(c); err != nil {
 		return c, nil // the service's codec decides
 	}
-	text, err := encode(exact)
+	text, err := t.encodeExactly(exact.Elem().Interface())
 	if err == nil && replacements(text) > replacements(r.Body) {
 		err = errors.New("a string has half a surrogate pair")
 	}
 	return c, err
 }
 
-// checkType returns an error if another member of a body competes with its type for a field of C.
+// checkType returns an error if another member of a body competes with its type for a field of t.
 // json.Unmarshal matches names in any case, and keeps the last value.
-func checkType[C any](r service.Request) error {
+func (t valueType) checkType(r service.Request) error {
 	for name, value := range jsonl.Members(r.Body) {
 		if !strings.EqualFold(name, "type") {
 			continue
@@ -65,9 +78,9 @@ func checkType[C any](r service.Request) error {
 		}
 		routed := jsonl.AppendString([]byte(`"type":`), r.Type)
 		other := fmt.Appendf(nil, `"%s":%s`, name, value)
-		var first, last C // they differ only if the order matters
-		_ = json.Unmarshal(fmt.Appendf(nil, "{%s,%s}", routed, other), &first)
-		_ = json.Unmarshal(fmt.Appendf(nil, "{%s,%s}", other, routed), &last)
+		// The two commands differ only if the order matters.
+		first, _ := t.unmarshal(fmt.Appendf(nil, "{%s,%s}", routed, other))
+		last, _ := t.unmarshal(fmt.Appendf(nil, "{%s,%s}", other, routed))
 		if digest(first) != digest(last) {
 			return fmt.Errorf("the field %q contradicts the type %q", name, r.Type)
 		}
@@ -81,14 +94,11 @@ func replacements(text []byte) int {
 	return escaped + bytes.Count(text, []byte(string(utf8.RuneError)))
 }
 
-// checkedCodec completes a service's codec, and enforces the limits of commands. A command without
-// a client is a barrier, which has no encoding.
-func checkedCodec[C any](codec driver.Codec[session.Command[C]]) driver.Codec[session.Command[C]] {
-	type command = session.Command[C]
-	completed := withJSON(codec)
-	encode, decode := completed.Encode, completed.Decode
+// checkedCodec adds the limits of commands to a service's codec. A barrier has no encoding.
+func checkedCodec(codec driver.Codec[command]) driver.Codec[command] {
+	encode, decode := codec.Encode, codec.Decode
 	codec.Encode = func(c command) ([]byte, error) {
-		if c.Client == "" {
+		if isBarrier(c) {
 			return nil, nil
 		}
 		text, err := encode(c)
@@ -108,29 +118,6 @@ func checkedCodec[C any](codec driver.Codec[session.Command[C]]) driver.Codec[se
 			return command{}, nil
 		}
 		return decode(text)
-	}
-	return codec
-}
-
-// withJSON fills in the functions that a codec lacks. The default is driver.JSON, which refuses a
-// command that JSON would alter.
-func withJSON[C any](codec driver.Codec[C]) driver.Codec[C] {
-	switch standard := driver.JSON[C](); {
-	case codec.Encode == nil && codec.Decode == nil:
-		return standard
-	case codec.Encode == nil: // the service's Decode may recover what JSON alone would lose
-		codec.Encode = func(c C) ([]byte, error) {
-			text, err := jsonl.Marshal(c)
-			if err == nil && bytes.Contains(text, []byte(`\ufffd`)) { // perhaps not UTF-8
-				_, err = standard.Encode(c)
-			}
-			return text, err
-		}
-	case codec.Decode == nil:
-		codec.Decode = func(text []byte) (c C, err error) {
-			err = json.Unmarshal(text, &c)
-			return c, err
-		}
 	}
 	return codec
 }

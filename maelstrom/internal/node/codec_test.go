@@ -16,23 +16,25 @@ func TestDefaultCodecAltersNoCommand(t *testing.T) {
 		Any  any
 		Raw  json.RawMessage `json:",omitempty"`
 	}
-	codec := checkedCodec(driver.Codec[session.Command[op]]{})
+	var s service.Service[op, int]
+	codec := serviceOf(s, Shortcuts{}).codec
 	for _, altered := range []op{{Text: "\xff"}, {Any: int64(1<<53 + 1)}, {Any: []any{"\xc3"}}} {
-		if text, err := codec.Encode(session.Command[op]{Client: "c", Op: altered}); err == nil {
+		if text, err := codec.Encode(command{Client: "c", Op: altered}); err == nil {
 			t.Errorf("%+v is encoded as %s", altered, text)
 		}
 	}
 	for _, exact := range []op{
 		{Text: "<\ufffd\x00"}, {Raw: []byte(`"<&\ud800\ufffd"`)}, {Any: 1.5},
 	} {
-		sent := session.Command[op]{Client: "c", Op: exact}
+		sent := command{Client: "c", ID: 2, Seen: 3, Op: exact}
 		text, err := codec.Encode(sent)
 		if got, _ := codec.Decode(text); err != nil || !reflect.DeepEqual(got, sent) {
 			t.Errorf("%+v is decoded as %+v: %v", sent, got, err)
 		}
 	}
-	ownDecode := checkedCodec(driver.Codec[session.Command[op]]{Decode: codec.Decode})
-	binary := session.Command[op]{Client: "c", Op: op{Text: "\xff"}}
+	s.Codec.Decode = driver.JSON[session.Command[op]]().Decode
+	ownDecode := serviceOf(s, Shortcuts{}).codec
+	binary := command{Client: "c", Op: op{Text: "\xff"}}
 	if text, err := ownDecode.Encode(binary); err == nil {
 		t.Errorf("with the service's own Decode, a string is altered: %s", text)
 	}
@@ -57,7 +59,7 @@ func TestDefaultDecodeAltersNoRequest(t *testing.T) {
 		`{"text":"\ud83d\ude00\uFFFD","raw":"\ud800"}`:    true,
 		`{"msg_id":9007199254740993,"ignored":"\ud800"}`:  true,
 	} {
-		got, err := decodeBody[op](service.Request{Body: []byte(body)})
+		got, err := typeOf[op]().decodeBody(service.Request{Body: []byte(body)})
 		if (err == nil) != isExact {
 			t.Errorf("%s: got %+v, %v", body, got, err)
 		}
@@ -72,7 +74,7 @@ func TestDefaultDecodeKeepsTheRoutedType(t *testing.T) {
 		`{"type":"put","Type":"put"}`:      true,
 	} {
 		r := service.Request{Type: "put", Body: []byte(body)}
-		if got, err := decodeBody[struct{ Type string }](r); (err == nil) != isValid {
+		if got, err := typeOf[struct{ Type string }]().decodeBody(r); (err == nil) != isValid {
 			t.Errorf("%s: got %+v, %v", body, got, err)
 		}
 	}
@@ -81,7 +83,7 @@ func TestDefaultDecodeKeepsTheRoutedType(t *testing.T) {
 		Kind string `json:"Type"`
 	}
 	r := service.Request{Type: "put", Body: []byte(`{"type":"put","Type":"file"}`)}
-	if got, err := decodeBody[separate](r); err != nil || got != (separate{"put", "file"}) {
+	if got, err := typeOf[separate]().decodeBody(r); err != nil || got != (separate{"put", "file"}) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }

@@ -5,7 +5,7 @@
 // connect the service with the Raft driver. admin.go and changes.go serve operators, members.go
 // follows the membership, and proxy.go forwards the requests that reach a node which is not a
 // member. comparison.go and hash.go compare the members' states. remedy.go explains failures.
-// stepped.go has the node for virtual time.
+// stepped.go has the node for virtual time. A service's type parameters end in typed.go.
 package node
 
 import (
@@ -87,7 +87,7 @@ func New(cfg Config) (*Node, error) {
 	n := &Node{cfg: cfg, peers: map[string]*peer{}}
 	n.roster.seen = map[string]bool{}
 	var err error
-	n.replica, err = cfg.Service.newReplica(n)
+	n.replica, err = newReplica(n)
 	if errors.Is(err, driver.ErrRestore) {
 		return nil, n.withRemedy(err)
 	}

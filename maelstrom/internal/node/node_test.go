@@ -48,8 +48,8 @@ func counterService(m service.Machine[addition, addition]) service.Service[addit
 
 // newTestNode returns one of three nodes, of which n1 and n2 are members. Its messages are lost.
 // The function change edits that configuration.
-func newTestNode(
-	t *testing.T, id string, of service.Service[addition, addition], change func(*Config),
+func newTestNode[C any](
+	t *testing.T, id string, of service.Service[C, C], change func(*Config),
 ) *Node {
 	s, err := NewService(of)
 	if err != nil {
@@ -79,7 +79,7 @@ func newCounterNode(t *testing.T, id string, send func(to string, body []byte) b
 }
 
 // newSoleMember returns n1 as the only member of its cluster.
-func newSoleMember(t *testing.T, of service.Service[addition, addition], storage Storage) *Node {
+func newSoleMember[C any](t *testing.T, of service.Service[C, C], storage Storage) *Node {
 	return newTestNode(t, "n1", of, func(c *Config) {
 		c.Storage, c.Settings.Members = storage, []raft.NodeID{"n1"}
 	})

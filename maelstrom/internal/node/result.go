@@ -8,9 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"maelraft/maelstrom/service"
-	"maelraft/raft/driver"
 )
 
 // storedResult is the JSON of a result, exactly as json.Marshal writes it into a snapshot.
@@ -35,63 +32,59 @@ func store(result any) storedResult {
 	return storedResult(text)
 }
 
-// storeFor returns the function that stores the results of a service whose defaults are not filled
-// in. It stores the cause in place of a result that its JSON would alter, unless the service has no
-// Reply: the JSON is then the reply itself.
-func storeFor[C, R any](s service.Service[C, R], shortcuts Shortcuts[R]) func(R) storedResult {
-	if s.Reply == nil || shortcuts.ExactResults {
-		return func(result R) storedResult { return store(result) }
-	}
-	encode := driver.JSON[R]().Encode
-	return func(result R) storedResult {
-		stored := store(result)
-		if strings.HasPrefix(string(stored), unencodable) {
-			return stored
-		}
-		_, err := encode(result)
-		if err == nil {
-			name := omittedField(reflect.ValueOf(result))
-			if name == "" {
-				return stored
-			}
-			err = fmt.Errorf(`field %s is set, but has the tag json:"-"`, name)
-		}
-		cause, _ := json.Marshal(fmt.Sprintf("%.200s", err))
-		return storedResult(fmt.Sprintf("%s%d,%s]}", altered, len(stored), cause))
-	}
-}
-
 // results converts between the results of a service and their stored form.
-type results[R any] struct {
-	encode func(R) storedResult
-	usual  []R            // see Shortcuts.UsualResults
-	stored []storedResult // the forms of those
+type results struct {
+	valueType
+	needsCheck bool           // whether JSON alters a result
+	usual      []any          // see Shortcuts.UsualResults
+	stored     []storedResult // the forms of those
 }
 
-func newResults[R any](encode func(R) storedResult, usual []R) *results[R] {
-	r := &results[R]{encode: encode, usual: usual}
-	for _, result := range usual {
-		r.stored = append(r.stored, encode(result))
+func newResults(t valueType, hasReply bool, shortcuts Shortcuts) *results {
+	r := &results{valueType: t, usual: shortcuts.UsualResults}
+	r.needsCheck = hasReply && !shortcuts.ExactResults // without Reply, the JSON is the reply
+	for _, result := range r.usual {
+		r.stored = append(r.stored, r.encode(result))
 	}
 	return r
 }
 
-func (r *results[R]) store(result R) storedResult {
-	for i, usual := range r.usual {
-		if any(result) == any(usual) {
-			return r.stored[i]
-		}
+func (r *results) store(result any) storedResult {
+	if i := slices.Index(r.usual, result); i >= 0 {
+		return r.stored[i]
 	}
 	return r.encode(result)
 }
 
-func (r *results[R]) load(s storedResult) (R, error) {
+// encode returns the JSON of a result, or the cause if Reply would get another result from it.
+func (r *results) encode(result any) storedResult {
+	stored := store(result)
+	if !r.needsCheck || strings.HasPrefix(string(stored), unencodable) {
+		return stored
+	}
+	_, err := r.encodeExactly(result)
+	if err == nil {
+		name := omittedField(reflect.ValueOf(result))
+		if name == "" {
+			return stored
+		}
+		err = fmt.Errorf(`field %s is set, but has the tag json:"-"`, name)
+	}
+	cause, _ := json.Marshal(fmt.Sprintf("%.200s", err))
+	return storedResult(fmt.Sprintf("%s%d,%s]}", altered, len(stored), cause))
+}
+
+func (r *results) load(s storedResult) (any, error) {
 	if i := slices.Index(r.stored, s); i >= 0 {
 		return r.usual[i], nil
 	}
-	var result R
-	err := s.load(&result)
-	return result, err
+	if _, cause, isAltered := s.alteration(); isAltered {
+		return nil, errors.New(cause)
+	}
+	if reason, failed := strings.CutPrefix(string(s), unencodable); failed {
+		return nil, errors.New(strings.TrimSuffix(reason, "}"))
+	}
+	return r.unmarshal([]byte(s))
 }
 
 // omittedField returns the name of a field in v that is set and has the tag json:"-", or "". Of
@@ -122,16 +115,6 @@ func omittedField(v reflect.Value) (name string) {
 		}
 	}
 	return name
-}
-
-func (s storedResult) load(result any) error {
-	if _, cause, isAltered := s.alteration(); isAltered {
-		return errors.New(cause)
-	}
-	if reason, failed := strings.CutPrefix(string(s), unencodable); failed {
-		return errors.New(strings.TrimSuffix(reason, "}"))
-	}
-	return json.Unmarshal([]byte(s), result)
 }
 
 // alteration returns what is stored for a result that its JSON would alter.

@@ -10,20 +10,17 @@ import (
 // resultPaths are the ways in which a node may store the results of kv.
 var resultPaths = []struct {
 	name      string
-	shortcuts Shortcuts[kv.Result]
+	shortcuts Shortcuts
 }{
-	{"plain", Shortcuts[kv.Result]{}},
-	{"exact", Shortcuts[kv.Result]{ExactResults: true}},
-	{"usual", Shortcuts[kv.Result]{
-		UsualResults: []kv.Result{{Status: kv.OK}, {Status: kv.Mismatch}},
+	{"plain", Shortcuts{}},
+	{"exact", Shortcuts{ExactResults: true}},
+	{"usual", Shortcuts{
+		UsualResults: []any{kv.Result{Status: kv.OK}, kv.Result{Status: kv.Mismatch}},
 	}},
 }
 
-func resultsWith(shortcuts Shortcuts[kv.Result]) *results[kv.Result] {
-	s := service.Service[kv.Command, kv.Result]{
-		Reply: func(kv.Command, kv.Result) (any, error) { return nil, nil },
-	}
-	return newResults(storeFor(s, shortcuts), shortcuts.UsualResults)
+func resultsWith(shortcuts Shortcuts) *results {
+	return newResults(typeOf[kv.Result](), true, shortcuts)
 }
 
 // The stored forms are part of snapshots, so they must be the same in every release.
@@ -32,7 +29,7 @@ func TestShortcutsChangeNoResult(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plain := resultsWith(Shortcuts[kv.Result]{})
+	plain := resultsWith(Shortcuts{})
 	for _, path := range resultPaths {
 		r := resultsWith(path.shortcuts)
 		for _, result := range []kv.Result{
@@ -61,10 +58,10 @@ func TestUsualResultsMustBeComparable(t *testing.T) {
 		Name: "lists", Ops: map[string]service.Kind{"add": service.Write},
 		New: func() service.Machine[int, []int] { return stateless[int, []int]{} },
 	}
-	if _, err := NewServiceWith(s, Shortcuts[[]int]{}); err != nil {
+	if _, err := NewServiceWith(s, Shortcuts{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := NewServiceWith(s, Shortcuts[[]int]{UsualResults: [][]int{nil}}); err == nil {
+	if _, err := NewServiceWith(s, Shortcuts{UsualResults: []any{[]int{}}}); err == nil {
 		t.Error("a slice is accepted as a usual result")
 	}
 }

@@ -48,18 +48,23 @@ func Check[C, R any](t *testing.T, s service.Service[C, R], requests ...string) 
 
 func check[C, R any](t *testing.T, s service.Service[C, R], requests []string) error {
 	t.Helper()
-	entries, err := node.NewEntries(s)
+	valid, err := node.NewService(s)
 	if err != nil {
 		return err
 	}
 	if len(requests) == 0 {
 		return errors.New("nothing to check: there are no requests")
 	}
+	decode := func(entry []byte) (C, error) {
+		op, err := valid.DecodeEntry(entry)
+		command, _ := op.(C) // nil if C is an interface
+		return command, err
+	}
 	subject := machinecheck.Subject[C, R]{
-		New: s.New, Decode: entries.Decode, Digest: s.Digest, Shuffles: shuffles,
+		New: s.New, Decode: decode, Digest: s.Digest, Shuffles: shuffles,
 	}
 	for i, body := range requests {
-		kind, entry, err := entries.Encode([]byte(body), int64(i+1))
+		kind, entry, err := valid.EncodeEntry([]byte(body), int64(i+1))
 		if err != nil {
 			return fmt.Errorf("cannot use request %d\n%s\n  %w",
 				i+1, jsonl.Excerpt([]byte(body)), err)

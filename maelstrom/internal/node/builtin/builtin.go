@@ -43,10 +43,10 @@ func Find(name string) (node.Service, error) {
 }
 
 func checked[C, R any](s service.Service[C, R]) node.Service {
-	return checkedWith(s, node.Shortcuts[R]{})
+	return checkedWith(s, node.Shortcuts{})
 }
 
-func checkedWith[C, R any](s service.Service[C, R], shortcuts node.Shortcuts[R]) node.Service {
+func checkedWith[C, R any](s service.Service[C, R], shortcuts node.Shortcuts) node.Service {
 	shortcuts.ExactResults = true
 	valid, err := node.NewServiceWith(s, shortcuts)
 	if err != nil {

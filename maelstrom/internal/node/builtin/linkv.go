@@ -29,8 +29,10 @@ func LinKV() service.Service[kv.Command, kv.Result] {
 	}
 }
 
-var linKVShortcuts = node.Shortcuts[kv.Result]{
-	UsualResults: []kv.Result{{Status: kv.OK}, {Status: kv.Mismatch}, {Status: kv.KeyMissing}},
+var linKVShortcuts = node.Shortcuts{
+	UsualResults: []any{
+		kv.Result{Status: kv.OK}, kv.Result{Status: kv.Mismatch}, kv.Result{Status: kv.KeyMissing},
+	},
 }
 
 // parseOperation reads the fields that an operation needs, from a request or from the log.

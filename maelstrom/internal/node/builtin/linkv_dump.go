@@ -32,15 +32,18 @@ func WriteDump(saved raft.Saved, out io.Writer) error {
 
 // replay returns the store after a node's snapshot and all of its log.
 func replay(saved raft.Saved) (*kv.Store, error) {
-	store := kv.New()
-	machine, err := session.New(store, kv.Digest, session.Limits{})
-	if err == nil && saved.Snapshot.Size() > 0 {
-		err = machine.RestoreStream(saved.Snapshot.Reader())
-	}
+	store, linKV := kv.New(), LinKV()
+	linKV.New = func() service.Machine[kv.Command, kv.Result] { return store }
+	valid, err := node.NewServiceWith(linKV, linKVShortcuts)
 	if err != nil {
 		return nil, err
 	}
-	return store, node.ApplyEntries(machine, LinKV().Codec, saved.Entries, nil)
+	var state io.Reader
+	if saved.Snapshot.Size() > 0 {
+		state = saved.Snapshot.Reader()
+	}
+	_, err = valid.Replay(state, saved.Entries)
+	return store, err
 }
 
 // writeRequests writes one request for each key of a store, after one for its limit if that is not
