@@ -13,7 +13,6 @@ STAMP   = -ldflags "-X maelraft/maelstrom/internal/base/version.stamp=$(VERSION)
 
 # $(call without,WHAT) says that a check lacks something. In CI that is a failure.
 without = { echo "not checked: $(1)"; test "$$CI" != true; }
-NEED_RACE = test -n "$(RACE)" || $(call without,data races; the detector needs a C compiler)
 
 .PHONY: help
 help:
@@ -43,7 +42,7 @@ clean: ## remove everything that was built
 	rm -rf bin build dist .tools
 
 ##@ Test: before a commit
-.PHONY: lint lint-go lint-python lint-shell tools test test-plain test-raced check
+.PHONY: lint lint-go lint-python lint-shell tools test race full check
 
 lint: lint-shell lint-python lint-go ## shellcheck, flake8, mypy, gofumpt, vet and staticcheck
 
@@ -77,52 +76,31 @@ lint-shell:
 		shellcheck $$(git ls-files .ci/run '*.sh' '*.bash' $(UNLINTED)); \
 	else $(call without,shell scripts; shellcheck is missing); fi
 
-# The race detector makes tests five to ten times slower, so make test leaves it out for two groups
-# of packages. Make race, a part of make long, runs the second group with it.
-#
-# Packages that start no goroutine; scripts/alone_test.go checks that.
-ALONE := ./kv ./kv/counter ./kv/logs ./kv/set ./kv/txn ./scripts/... \
-	./raft ./raft/core ./raft/explore ./raft/internal/pace ./raft/session ./raft/sim ./raft/wire \
-	./maelstrom/internal/operator/admin ./maelstrom/internal/node/backup ./maelstrom/internal/node/frames ./maelstrom/internal/base/jsonl ./maelstrom/internal/base/printable \
-	$(addprefix ./maelstrom/workbench/,checker/counters checker/isolation checker/logs checker/sets figures history internal/course internal/raftcheck internal/raftmsg network/services protocol workload/...)
+# Make lint vets. Many tests mostly wait, so twice as many packages run at once as there are cores.
+TESTFLAGS ?=
+TEST = $(GO) test -vet=off -timeout 20m $(TESTFLAGS)
 
-# Packages whose tests run whole clusters, or go through megabytes of data.
-HEAVY := . ./maelstrom ./maelstrom/systemtest ./maelstrom/transport ./maelstrom/workbench ./raft/wal \
-	./maelstrom/service/servicetest ./maelstrom/internal/node/builtin \
-	$(addprefix ./maelstrom/workbench/,checker/registers internal/search internal/virtual report)
+test: ## go test -short: fewer seeds, and no slow tests [TESTFLAGS=-v]
+	$(TEST) -short ./...
+	@echo "Slow tests were skipped. TESTFLAGS=-v names them, and make full runs them."
 
-# The two halves run side by side, because many tests mostly wait. With -cpu 1 a package needs a
-# fifth less CPU time. Make lint vets.
-QUICK := -vet=off -cpu 1 -tags short
-test: ## all tests in their short forms, in 1 to 3 minutes on two cores
-	@$(MAKE) --no-print-directory -j2 test-plain test-raced
+# By default, a program with the detector sleeps for a second before it exits.
+race: export GORACE = atexit_sleep_ms=20
+race: ## the same with the race detector, and the slow tests of restore and rescue
+	@test -n "$(RACE)" || $(call without,data races; the detector needs a C compiler)
+	$(TEST) $(RACE) -short ./...
+	$(TEST) $(RACE) -run 'Restore|Rescue' ./maelstrom/systemtest
 
-test-plain:
-	$(GO) test $(QUICK) $(HEAVY) $(ALONE)
-
-test-raced:
-	@$(NEED_RACE)
-	GORACE=atexit_sleep_ms=20 $(GO) test $(QUICK) $(RACE) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(HEAVY) $(ALONE))")
+full: ## go test: all tests, with all their seeds
+	$(TEST) ./...
 
 check: lint cross test compat long ## lint, cross, test, compat and long; .ci/run lists what CI runs
 
 ##@ Test: longer runs
-.PHONY: long full full-rest race smoke search sim explore swarm fuzz cluster mistakes maelstrom-series docs-check
+.PHONY: long smoke search sim explore swarm fuzz cluster mistakes maelstrom-series docs-check
 
 long: ## full, race, smoke, search, explore, toys, explain, sim, swarm and gallery
 	$(MAKE) full race smoke search explore toys explain sim swarm gallery
-
-full: ## all tests in their long forms
-	$(GO) test -timeout 20m ./...
-
-# For CI: full, without the packages that toys, compat, docs-check and explain run whole. With -v
-# the output names each skipped test.
-full-rest:
-	$(GO) test -v -vet=off -timeout 20m $$($(GO) list ./... | grep -vxF "$$($(GO) list $(WORKLOADS) $(ISOLATION) ./scripts/compat ./scripts/docs ./scripts/explain)")
-
-race: ## the short tests that run whole clusters, with the race detector
-	@$(NEED_RACE)
-	GORACE=atexit_sleep_ms=20 $(GO) test -timeout 20m $(QUICK) $(RACE) $(HEAVY)
 
 smoke: build ## the test bench on the full and the minimal node, under partitions
 	$(BIN) test --node-count 3 --time-limit 12 --rate 100 --latency 10 --nemesis partition --nemesis-interval 2
@@ -186,12 +164,10 @@ grading: build ## print the rules that the bench names for ten planted bugs [GRA
 course: build ## check that correct Rafts pass the course, and that each bug fails its stage
 	$(GO) run ./scripts/mutants/grading -bench $(BIN) -course
 
-WORKLOADS := $(wildcard ./maelstrom/workbench/workload/*/)
-ISOLATION := ./maelstrom/workbench/checker/isolation
 toys: ## check that the bench rejects its faulty toy nodes and accepts the correct ones
 	$(GO) test ./maelstrom/workbench -run 'TestToys|TestFaultsOnToys|TestEcho|TestScript' -toy-seeds 20 -timeout 30m
-	$(GO) test $(WORKLOADS) -all-seeds -timeout 30m
-	$(GO) test $(ISOLATION) -histories 10000 -transactions 100000 -timeout 30m
+	$(GO) test ./maelstrom/workbench/workload/*/ -all-seeds -timeout 30m
+	$(GO) test ./maelstrom/workbench/checker/isolation -histories 10000 -transactions 100000 -timeout 30m
 
 explain: build ## check that the last screen names the mistake of each small node [ROWS=regexp]
 	$(GO) test -count 1 -v ./scripts/explain -run '/($(ROWS))' -bin $(abspath $(BIN))
@@ -295,7 +271,10 @@ release: ## build archives for Linux and macOS into dist/, with GoReleaser
 	VERSION=$(VERSION) $(GORELEASER) release --snapshot --clean --config scripts/goreleaser.yaml
 
 # Other names of some targets, which make help does not list.
-.PHONY: short bench-check maelstrom bench dropin docs
+.PHONY: short bench-check maelstrom bench dropin docs test-plain test-raced full-rest
+test-plain: test
+test-raced: race
+full-rest: full
 short: smoke
 bench-check: toys
 maelstrom: maelstrom-series

@@ -29,7 +29,7 @@
 //   - rig runs nodes as processes.
 //   - internal has what the measurements share: pages rewrites a section of a page in results/,
 //     stats has the median, and usage reads the CPU time and the memory of a process.
-//   - short tells a test whether to run its short form, and python finds its interpreter.
+//   - python finds the tests' interpreter. Short is deprecated; the tests use internal/short.
 //   - tools pins the linters, and has the API comparison and the checks of the report's player.
 //
 // See docs/contributing.md.

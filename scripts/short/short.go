@@ -1,6 +1,7 @@
-// Package short scales down long tests. With the build tag "short", as in `make test`, a test
-// performs one in Step of its iterations. The same holds with the race detector, which makes tests
-// up to ten times slower. With neither, as in `make long`, it performs all of them.
+// Package short scales down long tests. With the build tag "short" or the race detector, a test
+// performs one in Step of its iterations.
+//
+// Deprecated: Use [testing.Short]. Some leaves out the rows of a table without reporting a skip.
 package short
 
 // Runs returns how many of all iterations a test should perform.
