@@ -10,11 +10,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/protocol"
-	"maelraft/scripts/short"
 )
 
 // stage is a fake cluster that records the nemesis's actions.
