@@ -12,37 +12,42 @@ import (
 // changed nothing.
 func (p Phase) Event() string { return p.event }
 
-// describe returns the text of Phase.Event. hit lists the nodes that the fault has killed, paused or
-// slowed down. leader is the node that led when the fault started, or "".
+// event is the start or the end of an episode.
+type event struct {
+	*episode
+	nodes  []string // the whole cluster
+	hit    []string // the nodes that the fault has killed, paused or slowed down
+	leader string   // the node that led when the fault started, or ""
+}
+
+// eventText words an event.
+type eventText func(event) string
+
+// describe returns the text of Phase.Event.
 func (e *episode) describe(ends bool, nodes, hit []string, leader string) string {
 	if e.isEmpty() {
 		return ""
 	}
-	start, end := "", ""
-	switch who := nameAll(hit, leader); e.Fault {
-	case Kill:
-		start, end = "killed "+who, "restarted "+who
-	case Pause:
-		start, end = "paused "+who, "resumed "+who
-	case Slow:
-		start, end = "slowed down "+who, "no longer slowing down "+who
-	case Loss:
-		start, end = "messages get lost", "messages no longer get lost"
-	case Duplicate:
-		start, end = "messages are duplicated", "messages are no longer duplicated"
-	case Reorder:
-		start, end = "messages are reordered", "messages are no longer reordered"
-	default:
-		start, end = e.describeCut(nodes, leader), "healed the cut"
-	}
+	fault, what := lookup(e.Fault), event{e, nodes, hit, leader}
 	if ends {
-		return end
+		return fault.end(what)
 	}
-	return start
+	return fault.start(what)
 }
 
+// fixed returns a text that is the same for every event.
+func fixed(text string) eventText { return func(event) string { return text } }
+
+// withTargets returns a text in which the nodes that were hit follow a verb.
+func withTargets(verb string) eventText {
+	return func(e event) string { return verb + " " + nameAll(e.hit, e.leader) }
+}
+
+var healedCut = fixed("healed the cut")
+
 // describeCut names the smaller side of a partition into two sides, and otherwise its kind.
-func (e *episode) describeCut(nodes []string, leader string) string {
+func describeCut(e event) string {
+	nodes, leader := e.nodes, e.leader
 	unheard := e.Grudge.Lists()
 	far := members.SortedSet(unheard[nodes[0]])
 	near := members.SortedSet(members.Without(nodes, far))

@@ -1,5 +1,5 @@
 // Package faults implements the nemesis. It draws the time and the targets of each fault, injects
-// it, and records which faults were active when.
+// it, and records which faults were active when. table.go defines the faults.
 package faults
 
 import (

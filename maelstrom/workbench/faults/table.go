@@ -1,0 +1,140 @@
+package faults
+
+import (
+	"strings"
+
+	"maelraft/maelstrom/workbench/members"
+	"maelraft/maelstrom/workbench/network"
+)
+
+// Names of the faults in --nemesis. Several can be active at once.
+const (
+	None      = "none"
+	Partition = "partition"
+	OneWay    = "one-way"
+	Bridge    = "bridge"
+	LeaderCut = "leader-cut"
+	Kill      = "kill"
+	Pause     = "pause"
+	Loss      = "loss"
+	Duplicate = "duplicate"
+	Reorder   = "reorder"
+	Slow      = "slow"
+	// Members changes the cluster's membership instead of breaking anything; see Membership.
+	Members = "membership"
+)
+
+// definition is a row of the table of faults.
+type definition struct {
+	name string // in --nemesis, and after "start-" and "stop-" in the history
+	help string // its item in the help of --nemesis, which starts with the name
+	// draw sets the effects of e, and may name a variant in e.Kind. leader is "" if it is unknown.
+	// It must not change how many numbers are drawn, or a seed would not fix the later faults.
+	draw       func(d *schedule, e *episode, leader string)
+	start, end eventText // printed during the run
+
+	startsAtOnce bool // otherwise the first fault starts after a gap
+	periodic     bool // each gap is the interval, instead of uniform in [0, 2*interval]
+	// unnamedStream keeps the schedules that releases have drawn for a seed. The faults that set it
+	// draw the same numbers, so they cannot be combined.
+	unnamedStream bool
+}
+
+// table defines the faults, in the order of the help. docs/contributing.md says how to add one.
+var table = []definition{
+	{
+		name: Partition, help: "partition (Maelstrom's four kinds)",
+		draw: func(d *schedule, e *episode, _ string) {
+			e.Kind, e.Grudge = drawPartition(d.draws, d.nodes)
+		},
+		start: describeCut, end: healedCut,
+		startsAtOnce:  true, // as in Maelstrom
+		unnamedStream: true,
+	},
+	{
+		name: OneWay, help: "one-way (a node cannot receive, or cannot send)",
+		draw: func(d *schedule, e *episode, _ string) {
+			e.Kind = []string{kindDeaf, kindMute}[d.draws.IntN(2)]
+			e.Grudge = partition(d.draws, e.Kind, d.nodes)
+		},
+		start: describeCut, end: healedCut,
+	},
+	{
+		name: Bridge, help: "bridge (two halves share one node)",
+		draw: func(d *schedule, e *episode, _ string) {
+			e.Grudge = partition(d.draws, kindBridge, d.nodes)
+		},
+		start: describeCut, end: healedCut,
+	},
+	{
+		name: LeaderCut, help: "leader-cut (isolate the leader)",
+		draw: func(d *schedule, e *episode, leader string) {
+			if leader == "" {
+				e.Kind += " (random node: no leader known)"
+			}
+			victim := []string{d.oneOr(leader)}
+			e.Grudge = network.Split(victim, members.Without(d.nodes, victim))
+		},
+		start: describeCut, end: healedCut,
+		periodic:      true, // leaves time for an election, and 20 cuts take 40 intervals
+		unnamedStream: true,
+	},
+	{
+		name: Kill, help: "kill (and restart)",
+		draw:  func(d *schedule, e *episode, leader string) { e.Killed = d.victims(e, leader) },
+		start: withTargets("killed"), end: withTargets("restarted"),
+	},
+	{
+		name: Pause, help: "pause",
+		draw:  func(d *schedule, e *episode, leader string) { e.Paused = d.victims(e, leader) },
+		start: withTargets("paused"), end: withTargets("resumed"),
+	},
+	{
+		name: Loss, help: "loss",
+		draw:  func(_ *schedule, e *episode, _ string) { e.Loss = true },
+		start: fixed("messages get lost"), end: fixed("messages no longer get lost"),
+	},
+	{
+		name: Duplicate, help: "duplicate",
+		draw:  func(_ *schedule, e *episode, _ string) { e.Duplicate = true },
+		start: fixed("messages are duplicated"), end: fixed("messages are no longer duplicated"),
+	},
+	{
+		name: Reorder, help: "reorder",
+		draw:  func(_ *schedule, e *episode, _ string) { e.Reorder = true },
+		start: fixed("messages are reordered"), end: fixed("messages are no longer reordered"),
+	},
+	{
+		name: Slow, help: "slow",
+		draw:  func(d *schedule, e *episode, _ string) { e.Slow = []string{d.oneOr("")} },
+		start: withTargets("slowed down"), end: withTargets("no longer slowing down"),
+	},
+	// This one has no episodes: Membership draws and records its own moves.
+	{name: Members, help: "membership (add and remove nodes; needs the admin protocol)"},
+}
+
+// Names lists the faults in the order of the help.
+var Names = column(func(f definition) string { return f.name })
+
+// Help returns the list of faults for the help of --nemesis.
+func Help() string {
+	return strings.Join(column(func(f definition) string { return f.help }), ", ")
+}
+
+func column(of func(definition) string) []string {
+	values := make([]string, len(table))
+	for i, f := range table {
+		values[i] = of(f)
+	}
+	return values
+}
+
+// lookup returns the definition of a fault. A fault with an unknown name has no effect.
+func lookup(name string) definition {
+	for _, f := range table {
+		if f.name == name {
+			return f
+		}
+	}
+	return definition{name: name, draw: func(*schedule, *episode, string) {}}
+}
