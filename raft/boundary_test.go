@@ -1,21 +1,21 @@
-package raft_test
+package raft
 
 import (
-	"go/ast"
 	"go/build"
-	"go/importer"
-	"go/parser"
 	"go/token"
 	"go/types"
-	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"maelraft/internal/typecheck"
 )
+
+// These tests read the source. They are not in package raft_test, whose files scripts/compat runs
+// against the code of later releases.
 
 // extensionOf returns the extension to which a file belongs: snapshots_send.go to "snapshots".
 func extensionOf(file string) string {
@@ -39,23 +39,10 @@ func sourceFiles(t *testing.T, dir string) (paths []string) {
 // only pacing.go imports package pace.
 func TestExtensionsKeepTheirFields(t *testing.T) {
 	connecting, shared := []string{"extensions", "pacing"}, []string{"extensions", "node"}
-	positions := token.NewFileSet()
-	var files []*ast.File
-	for _, name := range sourceFiles(t, ".") {
-		file, err := parser.ParseFile(positions, name, nil, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		files = append(files, file)
-	}
-	info := types.Info{Uses: map[*ast.Ident]types.Object{}}
-	checker := types.Config{Importer: importer.ForCompiler(positions, "gc", openExportData)}
-	if _, err := checker.Check("maelraft/raft", positions, files, &info); err != nil {
-		t.Fatal(err)
-	}
-	at := func(p token.Pos) string { return extensionOf(positions.Position(p).Filename) }
-	for use, object := range info.Uses {
-		user, where := at(use.Pos()), positions.Position(use.Pos())
+	pkg := typecheck.Load(t)
+	at := func(p token.Pos) string { return extensionOf(pkg.Positions.Position(p).Filename) }
+	for use, object := range pkg.Uses {
+		user, where := at(use.Pos()), pkg.Positions.Position(use.Pos())
 		if _, ok := object.(*types.PkgName); ok && object.Name() == "pace" && user != "pacing" {
 			t.Errorf("%v: only pacing.go may use package pace", where)
 		}
@@ -71,15 +58,6 @@ func TestExtensionsKeepTheirFields(t *testing.T) {
 			t.Errorf("%v: the field %s belongs to %s.go", where, field.Name(), owner)
 		}
 	}
-}
-
-// openExportData opens a compiled package, which is much faster than checking its source.
-func openExportData(path string) (io.ReadCloser, error) {
-	file, err := exec.Command("go", "list", "-export", "-f", "{{.Export}}", path).Output()
-	if err != nil {
-		return nil, err
-	}
-	return os.Open(strings.TrimSpace(string(file)))
 }
 
 // namedType returns the private type of a field or of its elements, or nil if it has none.
