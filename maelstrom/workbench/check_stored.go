@@ -1,6 +1,7 @@
 package workbench
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -139,4 +141,28 @@ func (j *judgment) addStoredRun(run *storedRun, h *history.History, otherModels 
 		j.add(checker.Unknown, fmt.Sprintf("the history is incomplete: it has %d operations, "+
 			"and %s counts %d", len(h.Ops), resultsFile, want))
 	}
+}
+
+// checkStoredRaft checks the messages of a stored run, if opts asks for it.
+func checkStoredRaft(
+	j *judgment, from source, nodes []string, opts CheckOptions,
+) (*report.Raft, error) {
+	if !opts.Raft {
+		return nil, nil
+	}
+	if from.run == nil {
+		err := errors.New("--raft needs the directory of a run of maelraft test")
+		return nil, &FileError{File: from.file, Err: err}
+	}
+	dir := filepath.Dir(from.file)
+	found, err := checkJournal(dir, nodes, Options{
+		Nemesis: from.run.Options.Nemesis, RaftNames: from.run.Options.RaftNames,
+	})
+	if err != nil {
+		file := filepath.Join(dir, network.MessagesFile)
+		return nil, &FileError{File: file, Err: cmp.Or(errors.Unwrap(err), err)}
+	}
+	found.Counts = true
+	j.addRaft(found, nil)
+	return &found.Raft, nil
 }

@@ -113,8 +113,6 @@ func (t recordedTest) remarks(opts CheckOptions, workload string) (remarks []str
 	return remarks
 }
 
-func isTransactional(workload string) bool { return strings.HasPrefix(workload, "txn-") }
-
 // addJepsenRun applies what the directory of Jepsen's run shows and its history does not. It does
 // not take over the verdict of results.edn, which also depends on whether gnuplot was installed.
 func addJepsenRun(j *judgment, dir string, t recordedTest, h *history.History) error {

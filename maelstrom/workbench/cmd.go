@@ -121,22 +121,6 @@ func (t *TestCommand) useOwnNode() (err error) {
 	return err
 }
 
-// configureOwnNode gives this program's node the service for the workload, and a place for its
-// data.
-func (o *Options) configureOwnNode() {
-	if o.Workload != linKV && !o.hasNodeArg("--workload") {
-		o.NodeArgs = append([]string{"--workload", o.Workload}, o.NodeArgs...)
-	}
-	// A node that is killed needs a data directory. The cluster is named after the run, so that a
-	// node refuses the data of an earlier run.
-	if o.Kills() && o.DataFlag == "" {
-		o.RunFlag = "--cluster-name"
-		if !o.hasNodeArg("{node}") {
-			o.DataFlag = "--data-dir"
-		}
-	}
-}
-
 // nameWorkload tells a user who has named no workload which one runs.
 func (t TestCommand) nameWorkload(given []string, text io.Writer) {
 	if slices.Contains(given, "--bin") && !slices.Contains(given, "--workload") && !t.Quiet && t.Scenario == "" {

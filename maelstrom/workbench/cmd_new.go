@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/internal/base/printable"
@@ -37,12 +36,4 @@ Read the first assignment, fill in the handlers, and grade them:
   maelraft help raft-election
   %s
 `, filepath.Join(c.Dir, s.Source), pathArgument(c.Dir), grade)))
-}
-
-// pathArgument returns a path as an argument in a shell, where it must not look like an option.
-func pathArgument(path string) string {
-	if strings.HasPrefix(path, "-") {
-		path = "./" + path
-	}
-	return shellQuote(path)
 }

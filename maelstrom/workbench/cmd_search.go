@@ -82,19 +82,6 @@ func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtu
 	return nil
 }
 
-// playFinding plays the schedule of a finding, to get its story and its logs. It does so also
-// after a cancellation, which must not lose the finding.
-func playFinding(
-	ctx context.Context, config search.Config, f *search.Finding,
-) (*virtualRun, error) {
-	r, err := playSchedule(context.WithoutCancel(ctx), config.Program, f.Schedule.Sealed())
-	if err == nil && (r.finding() == nil || r.finding().Rule != f.Schedule.Rule) {
-		err = fmt.Errorf("the program is not deterministic: cluster %d broke the rule %s, "+
-			"and the same inputs do not break it again", f.Cluster, f.Schedule.Rule)
-	}
-	return r, err
-}
-
 // describeShrinking returns the line before the story of a finding.
 func describeShrinking(f *search.Finding) string {
 	what, how := "broke a rule", "Shrunk"
@@ -109,11 +96,6 @@ func describeShrinking(f *search.Finding) string {
 	}
 	return fmt.Sprintf("Cluster %d %s after %d actions. %s, it takes %d:",
 		f.Cluster, what, f.Unshrunk, how, len(f.Schedule.Actions))
-}
-
-func findingOrigin(config search.Config, f *search.Finding) string {
-	return fmt.Sprintf("cluster %d of a search with seed %d, shrunk from %d actions",
-		f.Cluster, config.Seed, f.Unshrunk)
 }
 
 // The time between two lines of progress.

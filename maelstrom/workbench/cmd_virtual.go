@@ -14,7 +14,6 @@ import (
 	"maelraft/maelstrom/internal/base/signals"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
-	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/search"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/process"
@@ -128,14 +127,6 @@ func (o virtualOutput) program(bin, dataFlag, names string, args []string) (virt
 	return program, nil
 }
 
-// localPath returns a path that names a file, and is not looked up in PATH.
-func localPath(bin string) string {
-	if filepath.Base(bin) == bin {
-		return "." + string(filepath.Separator) + bin
-	}
-	return bin
-}
-
 // describeProgram returns a program with its arguments.
 func describeProgram(program virtual.Config) string {
 	name := program.Bin
@@ -143,22 +134,6 @@ func describeProgram(program virtual.Config) string {
 		name = "the built-in node"
 	}
 	return strings.Join(append([]string{name}, program.Args...), " ")
-}
-
-// programCommand returns a command line that runs a command of maelraft on the program. It names
-// maelraft as the user has, because the built-in node of another build may differ.
-func programCommand(command string, program virtual.Config) string {
-	words, usualFlag := []string{command}, virtual.DefaultDataFlag
-	if !isSelf(program.Bin) || program.DataFlag == "" { // without --bin, nodes get directories
-		words, usualFlag = append(words, flagText("--bin", program.Bin)), ""
-	}
-	if program.DataFlag != usualFlag {
-		words = append(words, flagText("--data-flag", program.DataFlag))
-	}
-	if names := program.Names.String(); names != "" {
-		words = append(words, flagText(raftmsg.NamesFlag, names))
-	}
-	return caller{program: programName(os.Args[0])}.pasteable(joinCommand(words, program.Args))
 }
 
 // tell prints the story of a run, and records its finding.

@@ -42,18 +42,33 @@
 //	starter      the files that maelraft new writes
 //	browse       the web server that lists the stored runs
 //
-// The files of this package do five jobs:
+// # Layers
 //
-//	cmd*.go, help*.go  the commands
-//	series_*.go        series of tests: challenges, the course, campaigns, and their grades
-//	check*.go          checking stored histories
-//	virtual_*.go       what search and replay share
-//	the others         one test
+// The files of this package form five layers, listed from the highest down. A file uses only what
+// its own layer and the lower ones declare. layers_test.go checks the code against this table:
 //
-// One test is a plan (plan.go), which a bench runs (run.go, drive.go) to collect evidence, from
-// which the verdict follows (evidence.go, judge.go). A command or a series adapts a test only
-// through Options and the two values in caller.go. The bench can also test a cluster that is
-// already running; see remote.go.
+//	commands             cmd*.go help*.go
+//	series of runs       series*.go
+//	one run              run*.go remote*.go virtual*.go
+//	judging and storing  judge*.go check*.go store*.go result*.go plan.go deprecated.go
+//	options              options*.go workloads*.go doc.go
+//
+// A command turns its flags into a series, a run or a check. A series is a challenge, the course or
+// a campaign: it starts runs and grades them. Both adapt a run only through Options and the two
+// values in options_caller.go.
+//
+// In one run, a bench (run.go, run_drive.go) follows a plan and collects evidence. It starts the
+// nodes, or tests a cluster that is already running (remote.go). Search and replay instead play a
+// schedule in virtual time (virtual_run.go).
+//
+// Judging and storing have no access to the nodes. The verdict follows from the history and the
+// evidence (judge.go, judge_evidence.go), or from stored files (check.go). The plan says where the
+// result is printed and stored.
+//
+// The options describe a test to all other layers. Their layer validates them, selects the
+// workload, and derives the command line that repeats the test.
+//
+// # Workloads and seeds
 //
 // To add a workload, copy the most similar package in workload/ and register it in workloads.go.
 // `maelraft help` prints what its Help method returns.

@@ -156,6 +156,13 @@ func line(b *strings.Builder, src, dest, body string) {
 // paragraph writes text wrapped at helpWidth.
 func paragraph(b *strings.Builder, indent, text string) { wrap(b, indent, text, helpWidth) }
 
+// labeled is inMargin for the help, whose paragraphs are always wrapped.
+func labeled(b *strings.Builder, label, text string) {
+	wrapped := &strings.Builder{}
+	paragraph(wrapped, margin, text)
+	fmt.Fprintf(b, "  %-8s%s", label, strings.TrimPrefix(wrapped.String(), margin))
+}
+
 // unbroken matches what wrap keeps on one line: a quoted command, so that it can be pasted, or else
 // a word.
 var unbroken = regexp.MustCompile(`'maelraft [^'\n]{1,50}'\S*|\S+`)

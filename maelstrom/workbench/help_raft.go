@@ -6,10 +6,8 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/internal/course"
-	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/scenario"
 	"maelraft/maelstrom/workbench/internal/starter"
-	"maelraft/maelstrom/workbench/report"
 )
 
 // scenarioTexts says what the bench does in each scenario.
@@ -42,19 +40,6 @@ var scenarioTexts = map[string]string{
 		"committed.",
 	"restart-after-conflict": "A node is killed and restarts after a leader has replaced " +
 		"its entries.",
-}
-
-// raftRules returns the rules that the bench checks. Even the result for no messages lists them.
-func raftRules() []report.RaftRule {
-	found, _ := raftcheck.Check(strings.NewReader(""), raftcheck.Cluster{}) // reading cannot fail
-	return found.Rules
-}
-
-func ruleNames() (names []string) {
-	for _, r := range raftRules() {
-		names = append(names, r.Name)
-	}
-	return names
 }
 
 func writeScenario(b *strings.Builder, name string) {

@@ -12,6 +12,7 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/maelstrom/workbench/workload"
 )
@@ -232,6 +233,21 @@ func failureCause(err error) report.Cause {
 		Text: err.Error(), Official: checker.Unknown, Strict: checker.Unknown,
 		Crash: errors.As(err, new(*CrashError)),
 	}
+}
+
+// judgeScenarios makes a test unknown if it has reached none of its scenarios: it has then tested
+// nothing.
+func (j *judgment) judgeScenarios(all []report.Scenario) {
+	reached := func(s report.Scenario) bool { return s.Reached }
+	if len(all) > 0 && !slices.ContainsFunc(all, reached) {
+		j.add(checker.Unknown, report.NoScenarioReached)
+	}
+}
+
+// judgesSafetyOnly reports whether this is a test of the course under faults. Whether the nodes
+// serve requests then depends on their timeouts, which are the student's choice.
+func (o Options) judgesSafetyOnly() bool {
+	return len(course.Find(o.caller.challenge)) > 0 && len(o.faults()) > 0
 }
 
 // needsSuccess reports whether checkStats applies to a test. Scenarios and the course's faults

@@ -2,7 +2,6 @@ package workbench
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 
@@ -62,9 +61,6 @@ func (g *gauge) stop() {
 	}
 }
 
-// strain starts to measure the strain on the machine.
-func (b *bench) strain() func() clock.Strain { return b.watch.Strain(b.busy) }
-
 // defaultBusyAdvice tells the user how to relieve a machine that runs one test at a time.
 const defaultBusyAdvice = "stop other programs, or use fewer nodes or a lower --rate"
 
@@ -106,16 +102,6 @@ func (e *evidence) isUntimed(p testPhase) bool {
 // mayBeStarvation reports whether starvation may have caused the error that ended the test.
 func (e *evidence) mayBeStarvation(err error) bool {
 	return process.MayBeSlow(err) && e.isUntimed(e.gauge.phase)
-}
-
-// concludeBusy ends a test after an error that mayBeStarvation accepts. The verdict is unknown,
-// unless the load has started and its history has a safety anomaly.
-func (b *bench) concludeBusy(ctx context.Context, err error) (Result, error) {
-	if b.end > 0 {
-		b.failure = err
-		return b.conclude(ctx)
-	}
-	return b.concludeUnstarted(err), nil
 }
 
 // distrustTiming downgrades the anomalies that early final operations can cause, unless a safety

@@ -71,7 +71,7 @@ func (e *evidence) judge(
 // it, because that lacks the messages between the nodes.
 func (e *evidence) toExplain(h *history.History, failure error) diagnosis.Run {
 	run := diagnosis.Run{History: h, Failure: failure, Stalls: e.stalls, Stopped: e.stopped}
-	if e.remote == nil {
+	if len(e.opts.Cluster) == 0 {
 		run.Dir, run.LogDir = e.dir, filepath.Join(e.dir, logsDir)
 		run.Storage, run.HasNodeArgs = e.opts.storage(), len(e.opts.NodeArgs) > 0
 	}
@@ -127,7 +127,7 @@ func (e *evidence) applyRules(j judgment, r *report.Result, h *history.History, 
 	}
 	e.judgeMute(&j, r, f)
 	e.judgeViolations(&j, r, h)
-	if since, found := f.FindAbsence(); found && e.remote != nil {
+	if since, found := f.FindAbsence(); found && len(e.opts.Cluster) > 0 {
 		j.failStrictUnless(j.untimed, fmt.Sprintf("no node served anything for five client "+
 			"timeouts, starting at %.1f s", since.Seconds()))
 	}
@@ -222,4 +222,8 @@ func (e *evidence) judgeMute(j *judgment, r *report.Result, f *figures.Facts) {
 
 func unserved(ops []*history.Op) []*history.Op {
 	return slices.DeleteFunc(slices.Clone(ops), (*history.Op).Served)
+}
+
+func inPhase(ops []*history.Op, phases ...history.Phase) []*history.Op {
+	return slices.DeleteFunc(slices.Clone(ops), func(o *history.Op) bool { return !slices.Contains(phases, o.Phase) })
 }

@@ -9,37 +9,21 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// missedFaultNote is the name of a missedFault in the history.
-const missedFaultNote = "missed-fault"
-
 // missedFault is a period in which a node of a running cluster did not accept its part of a fault.
 // The bench sends faults in the background, so the history already has the fault's start.
 type missedFault struct {
 	Node  string        `json:"node"`
 	Since time.Duration `json:"since_ns"`
 	Error string        `json:"error"`
-	until time.Duration
-}
-
-// noteMissedFault records a missedFault that ends now, and warns once for each node.
-func (b *bench) noteMissedFault(node string, since time.Time, err error) {
-	b.missedMu.Lock()
-	defer b.missedMu.Unlock()
-	if !slices.ContainsFunc(b.missed, func(m missedFault) bool { return m.Node == node }) {
-		b.out.Alert(fmt.Sprintf("WARN %s has not injected a fault: %v", node, err))
-	}
-	m := missedFault{Node: node, Since: b.recorder.Since(since), Error: err.Error()}
-	m.until = b.recorder.Note(missedFaultNote, m, nil).Time
-	b.missed = append(b.missed, m)
+	until time.Duration // the last attempt that failed
 }
 
 // judgeMissedFaults makes the verdict unknown if a node has served a request without its fault. A
 // node that the user has killed misses faults too, and that does not make the test easier.
 func (j *judgment) judgeMissedFaults(missed []missedFault, h *history.History) {
 	for _, m := range missed {
-		lastTry := m.until - reachPause // a node that returns after it has not been asked yet
 		served := func(o *history.Op) bool {
-			meanwhile := o.Invoked.Time > m.Since && o.Returned.Time < lastTry
+			meanwhile := o.Invoked.Time > m.Since && o.Returned.Time < m.until
 			return meanwhile && o.Node == m.Node && o.Outcome == history.OK
 		}
 		if slices.ContainsFunc(h.Ops, served) {

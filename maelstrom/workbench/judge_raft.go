@@ -1,9 +1,6 @@
 package workbench
 
 import (
-	"cmp"
-	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -17,31 +14,17 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// parseRaftNames reads the value of --raft-names.
-func parseRaftNames(text string) (raftmsg.Names, error) {
-	names, err := raftmsg.ParseNames(text)
-	if err != nil {
-		return names, fmt.Errorf("%s: %w", raftmsg.NamesFlag, err)
-	}
-	return names, nil
+// raftRules returns the rules that the bench checks. Even the result for no messages lists them.
+func raftRules() []report.RaftRule {
+	found, _ := raftcheck.Check(strings.NewReader(""), raftcheck.Cluster{}) // reading cannot fail
+	return found.Rules
 }
 
-// validateRaft rejects invalid names, and --raft where the bench would see no node's messages.
-func (o Options) validateRaft() error {
-	if _, err := parseRaftNames(o.RaftNames); err != nil {
-		return err
+func ruleNames() (names []string) {
+	for _, r := range raftRules() {
+		names = append(names, r.Name)
 	}
-	switch {
-	case !o.Raft:
-		return nil
-	case len(o.Cluster) > 0:
-		return errors.New("--raft cannot see the messages between the nodes of a --cluster")
-	case o.MessagesLimit == 0:
-		return errors.New("--raft checks the messages, so --messages-limit must not be 0")
-	case len(o.nodeNames()) < 2:
-		return errors.New("--raft checks the messages between nodes, so it needs at least 2 nodes")
-	}
-	return nil
+	return names
 }
 
 // raftSample is how many bytes of a journal are searched for Raft messages of unusual types. A Raft
@@ -76,7 +59,7 @@ func mayBeRaft(dir string, stats network.Stats) bool {
 // checkRaft checks the run's messages against the rules of Raft. With --raft, it adds the outcome to
 // the verdicts. Without, it returns nil for nodes that are not a Raft.
 func (p *plan) checkRaft(j *judgment, stats network.Stats) *report.Raft {
-	hasMessages := p.journal != nil && p.remote == nil
+	hasMessages := p.journal != nil && len(p.opts.Cluster) == 0
 	if !p.opts.Raft && (!hasMessages || p.opts.RaftNames == "" && !mayBeRaft(p.dir, stats)) {
 		return nil
 	}
@@ -92,30 +75,6 @@ func (p *plan) checkRaft(j *judgment, stats network.Stats) *report.Raft {
 		return nil
 	}
 	return &found.Raft
-}
-
-// checkStoredRaft checks the messages of a stored run, if opts asks for it.
-func checkStoredRaft(
-	j *judgment, from source, nodes []string, opts CheckOptions,
-) (*report.Raft, error) {
-	if !opts.Raft {
-		return nil, nil
-	}
-	if from.run == nil {
-		err := errors.New("--raft needs the directory of a run of maelraft test")
-		return nil, &FileError{File: from.file, Err: err}
-	}
-	dir := filepath.Dir(from.file)
-	found, err := checkJournal(dir, nodes, Options{
-		Nemesis: from.run.Options.Nemesis, RaftNames: from.run.Options.RaftNames,
-	})
-	if err != nil {
-		file := filepath.Join(dir, network.MessagesFile)
-		return nil, &FileError{File: file, Err: cmp.Or(errors.Unwrap(err), err)}
-	}
-	found.Counts = true
-	j.addRaft(found, nil)
-	return &found.Raft, nil
 }
 
 func checkJournal(dir string, nodes []string, o Options) (raftcheck.Result, error) {

@@ -92,15 +92,6 @@ func (l *violationLog) firstOfEachRule(all []*protocol.Violation) (first []*prot
 	return first
 }
 
-// note records a violation that happens now. It prints the first of each rule at once, so that the
-// user need not wait for the end of the test.
-func (b *bench) note(v *protocol.Violation) {
-	v.At = b.recorder.Now()
-	if b.violations.add(v) && !b.opts.MaelstromQuirks {
-		b.out.Warn("WARN " + v.Error())
-	}
-}
-
 // noteMalformed records each malformed reply as a protocol violation.
 func (e *evidence) noteMalformed(h *history.History) {
 	for _, o := range h.Ops {

@@ -3,47 +3,16 @@ package workbench
 import (
 	"errors"
 	"fmt"
-	"math"
 	"math/rand/v2"
-	"os"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"maelraft/maelstrom/internal/base/proc"
-	"maelraft/maelstrom/internal/base/suggest"
-	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/faults"
-	"maelraft/maelstrom/workbench/internal/course"
-	"maelraft/maelstrom/workbench/internal/scenario"
 	"maelraft/maelstrom/workbench/network"
-	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
-	"maelraft/maelstrom/workbench/workload/broadcast"
-)
-
-// Limits of the options.
-const (
-	// quirkMaxNodes is the largest cluster on which Maelstrom can run lin-kv. With more nodes it
-	// hangs, because the threads that share a key exceed its limit of processes per key.
-	quirkMaxNodes = 10
-	// maxNodes bounds --node-count; each node costs a process and pipes.
-	maxNodes = 100
-	// maxThreads bounds --concurrency.
-	maxThreads = 10_000
-	// maxLatencyMS bounds --latency and maxElectionTimeoutMS --election-timeout, in milliseconds.
-	maxLatencyMS         = 60_000
-	maxElectionTimeoutMS = 600_000
-	// maxRate bounds --rate, in operations per second.
-	maxRate = 1_000_000
-	// maxSeconds bounds --time-limit and --nemesis-interval, in seconds.
-	maxSeconds = 7 * 24 * 3600
-	// defaultMessagesMiB and maxMessagesMiB bound messages.jsonl and each log, in MiB.
-	defaultMessagesMiB = 64
-	maxMessagesMiB     = 1 << 20
-	// maxCount bounds --key-count, --max-txn-length and --max-writes-per-key.
-	maxCount = 10_000
 )
 
 // Values of --watch-leader.
@@ -158,74 +127,15 @@ func DefaultOptions() Options {
 	}
 }
 
-// Validate returns a one-line error for the first invalid option. It checks Bin only if it is set.
-func (o Options) Validate() error {
-	for _, check := range []func() error{
-		o.validateChoices, o.validateNodes, o.validateSize, o.validateTimes, o.validateMaxRSS, o.validateTransactions, o.validateBin, o.validateCluster,
-		o.validateRaft,
-		o.validateScenarioNames,
-		o.validateScenario,
-	} {
-		if err := check(); err != nil {
-			return err
+// with returns o with every non-zero field of more copied over it, except for the flags in keep.
+func with(o, more Options, keep ...string) Options {
+	to, from := reflect.ValueOf(&o).Elem(), reflect.ValueOf(more)
+	for i := range from.NumField() {
+		if !from.Field(i).IsZero() && !slices.Contains(keep, flagName(from.Type().Field(i))) {
+			to.Field(i).Set(from.Field(i))
 		}
 	}
-	return nil
-}
-
-// validateScenarioNames suggests a name for a misspelled scenario.
-func (o Options) validateScenarioNames() error {
-	names := scenario.Names()
-	for name := range strings.SplitSeq(o.Scenario, ",") {
-		isKnown := slices.Contains(names, name) || name == "all"
-		if meant := suggest.DidYouMean(name, names); meant != "" && !isKnown {
-			return fmt.Errorf("--scenario: %q is unknown%s", name, meant)
-		}
-	}
-	return nil
-}
-
-func (o Options) validateChoices() error {
-	if len(course.Find(o.Workload)) > 0 {
-		return fmt.Errorf("--workload: %[1]s is not a workload; use --challenge %[1]s", o.Workload)
-	}
-	for _, c := range []struct {
-		name, value string
-		allowed     []string
-	}{
-		{"workload", o.Workload, workloadNames},
-		{"latency-dist", o.LatencyDist, []string{network.DistConstant, network.DistUniform, network.DistExponential}},
-		{"topology", o.Topology, broadcast.Topologies},
-		{"watch-leader", o.WatchLeader, []string{watchAuto, watchOn, watchOff}},
-	} {
-		if !slices.Contains(c.allowed, c.value) {
-			return fmt.Errorf("--%s must be one of %s, not %q%s",
-				c.name, strings.Join(c.allowed, ", "), c.value,
-				suggest.DidYouMean(c.value, c.allowed))
-		}
-	}
-	if o.FinalReads && o.Workload != linKV {
-		return errors.New("--final-reads requires --workload lin-kv")
-	}
-	if o.Redeliver && !slices.Contains(o.faults(), faults.Kill) {
-		return errors.New("--redeliver needs --nemesis kill: no other fault restarts nodes")
-	}
-	return o.validateNemesis()
-}
-
-func (o Options) validateTransactions() error {
-	for _, n := range []struct {
-		name  string
-		value int
-	}{{"key-count", o.KeyCount}, {"max-txn-length", o.MaxTxnLength}, {"max-writes-per-key", o.MaxWritesPerKey}} {
-		if n.value < 1 || n.value > maxCount {
-			return fmt.Errorf("--%s must be between 1 and %d, not %d", n.name, maxCount, n.value)
-		}
-	}
-	if _, err := isolation.ParseModels(o.ConsistencyModels); err != nil {
-		return fmt.Errorf("--consistency-models: %w", err)
-	}
-	return nil
+	return o
 }
 
 // faults returns the fault names in Nemesis.
@@ -234,45 +144,6 @@ func (o Options) faults() []string {
 		return nil
 	}
 	return strings.Split(o.Nemesis, ",")
-}
-
-func (o Options) validateNemesis() error {
-	named := o.faults()
-	for i, fault := range named {
-		switch {
-		case !slices.Contains(faults.Names, fault):
-			return fmt.Errorf("--nemesis must be none or a list of %s, not %q%s",
-				strings.Join(faults.Names, ", "), o.Nemesis,
-				suggest.DidYouMean(fault, faults.Names))
-		case slices.Contains(named[:i], fault):
-			return fmt.Errorf("--nemesis names %s twice", fault)
-		case fault == faults.Pause && !process.CanPause:
-			return errors.New("--nemesis pause: this operating system cannot pause processes")
-		}
-	}
-	if n := len(o.nodeNames()); slices.Contains(named, faults.Members) && n < 2 {
-		return fmt.Errorf("--nemesis %s needs at least 2 nodes, got %d", faults.Members, n)
-	}
-	if slices.Contains(named, faults.Partition) && slices.Contains(named, faults.LeaderCut) {
-		return errors.New("--nemesis: partition and leader-cut cannot be combined")
-	}
-	return nil
-}
-
-// validateNodes requires names that need no escaping in JSON or in a file name, and that Maelstrom
-// does not treat as client IDs.
-func (o Options) validateNodes() error {
-	for i, name := range o.Nodes {
-		switch {
-		case strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz0123456789_-") != "" || name == "":
-			return fmt.Errorf("--nodes: a name must consist of letters, digits, - and _, got %q", name)
-		case name[0] == 'c':
-			return fmt.Errorf("--nodes: %q starts with c, which is reserved for clients", name)
-		case slices.Contains(o.Nodes[:i], name):
-			return fmt.Errorf("--nodes names %s twice", name)
-		}
-	}
-	return nil
 }
 
 // changesMembers reports whether the membership nemesis is enabled.
@@ -292,51 +163,6 @@ func (o Options) nodeNames() []string {
 	return protocol.Names(o.NodeCount)
 }
 
-func (o Options) validateSize() error {
-	n := len(o.nodeNames())
-	if n < 1 || n > maxNodes {
-		return fmt.Errorf("--node-count must be between 1 and %d, not %d", maxNodes, n)
-	}
-	if o.MaelstromQuirks && n > quirkMaxNodes && o.usesBlocks() {
-		remedy := "drop --maelstrom-quirks"
-		if o.behavior.fixedQuirks {
-			remedy = "use maelraft test"
-		}
-		return fmt.Errorf("--node-count %d: Maelstrom hangs on lin-kv with more than %d nodes; "+
-			"use fewer nodes, or %s", n, quirkMaxNodes, remedy)
-	}
-	if _, err := o.leastOK(); err != nil {
-		return err
-	}
-	if o.TestCount < 1 {
-		return fmt.Errorf("--test-count must be at least 1, not %d", o.TestCount)
-	}
-	_, err := o.threads()
-	return err
-}
-
-func (o Options) validateTimes() error {
-	switch {
-	case !within(o.Rate, 0, maxRate):
-		return fmt.Errorf("--rate must be between 0 and %d operations per second, not %v", maxRate, o.Rate)
-	case !within(o.TimeLimit, math.SmallestNonzeroFloat64, maxSeconds):
-		return fmt.Errorf("--time-limit must be more than 0 and at most %d seconds, not %v", maxSeconds, o.TimeLimit)
-	case o.Latency < 0 || o.Latency > maxLatencyMS:
-		return fmt.Errorf("--latency must be between 0 and %d milliseconds, not %d", maxLatencyMS, o.Latency)
-	case !within(o.NemesisInterval, 0.001, maxSeconds):
-		return fmt.Errorf("--nemesis-interval must be between 0.001 and %d seconds, not %v", maxSeconds, o.NemesisInterval)
-	case o.ElectionTimeout < 0 || o.ElectionTimeout > maxElectionTimeoutMS:
-		return fmt.Errorf("--election-timeout must be between 0 and %d milliseconds, not %d", maxElectionTimeoutMS, o.ElectionTimeout)
-	case o.MessagesLimit < 0 || o.MessagesLimit > maxMessagesMiB:
-		return fmt.Errorf("--messages-limit must be between 0 and %d MiB, not %d", maxMessagesMiB, o.MessagesLimit)
-	case o.LogLimit < 0 || o.LogLimit > maxMessagesMiB:
-		return fmt.Errorf("--log-limit must be between 0 and %d MiB, not %d", maxMessagesMiB, o.LogLimit)
-	case o.Store == "":
-		return errors.New("--store must name a directory")
-	}
-	return nil
-}
-
 // leastOK returns the fraction of ok operations that Availability requires, or 0 if it is unset.
 func (o Options) leastOK() (float64, error) {
 	switch o.Availability {
@@ -350,16 +176,6 @@ func (o Options) leastOK() (float64, error) {
 		return 0, fmt.Errorf("--availability must be total or a fraction between 0 and 1, not %q", o.Availability)
 	}
 	return share, nil
-}
-
-// within reports whether low <= x <= high. It is false for NaN.
-func within(x, low, high float64) bool { return x >= low && x <= high }
-
-func (o Options) validateBin() error {
-	if o.Bin == "" || o.behavior.maelstromLauncher {
-		return nil
-	}
-	return proc.CheckBinIn(os.TempDir(), o.Bin)
 }
 
 // errPartialBlock is the error for a number of threads that lin-kv cannot divide into blocks.
@@ -409,20 +225,28 @@ func drawSeed() uint64 { return 1 + uint64(rand.Uint32()) }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-// validateMaxRSS rejects a limit that the user has chosen and that the bench could not enforce.
-func (o Options) validateMaxRSS() error {
-	switch {
-	case o.MaxRSS < 0:
-		return fmt.Errorf("--max-rss must not be negative, but is %d", o.MaxRSS)
-	case o.MaxRSS > 0 && o.MaxRSS != DefaultOptions().MaxRSS && !process.CanMeasure:
-		return errors.New("--max-rss: this system cannot measure a node's memory; on Windows, use WSL")
-	}
-	return nil
-}
-
 // hasNodeArg reports whether an argument for the nodes contains part.
 func (o Options) hasNodeArg(part string) bool {
 	return slices.ContainsFunc(o.NodeArgs, func(arg string) bool {
 		return strings.Contains(arg, part)
 	})
+}
+
+// hasDirectories reports whether each node is given a place of its own for its data.
+func (o Options) hasDirectories() bool { return o.DataFlag != "" || o.hasNodeArg("{node}") }
+
+// configureOwnNode gives this program's node the service for the workload, and a place for its
+// data.
+func (o *Options) configureOwnNode() {
+	if o.Workload != linKV && !o.hasNodeArg("--workload") {
+		o.NodeArgs = append([]string{"--workload", o.Workload}, o.NodeArgs...)
+	}
+	// A node that is killed needs a data directory. The cluster is named after the run, so that a
+	// node refuses the data of an earlier run.
+	if o.Kills() && o.DataFlag == "" {
+		o.RunFlag = "--cluster-name"
+		if !o.hasNodeArg("{node}") {
+			o.DataFlag = "--data-dir"
+		}
+	}
 }

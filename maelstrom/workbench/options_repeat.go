@@ -1,7 +1,6 @@
 package workbench
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -83,52 +82,12 @@ func (o Options) hasDefaultNode() bool {
 	return reflect.DeepEqual(without, o)
 }
 
-// programName returns the words that start the program again, given its name on the command line.
-// That may not be in PATH, and by default the program is also the node under test. The executable
-// of "go run" does not outlast the command.
-func programName(typed string) string {
-	switch {
-	case !strings.Contains(typed, "go-build"):
-		return shellQuote(typed)
-	case strings.TrimSuffix(filepath.Base(typed), ".exe") == "maelraft":
-		return "go run maelraft"
-	}
-	return "maelraft"
-}
-
 // pasteable returns a command of maelraft with the program named as the user has named it.
 func (c caller) pasteable(command string) string {
 	if arguments, ok := strings.CutPrefix(command, "maelraft "); ok && c.program != "" {
 		return c.program + " " + arguments
 	}
 	return command
-}
-
-// joinCommand returns a command line: words that are already quoted, and the nodes' arguments.
-func joinCommand(words, nodeArgs []string) string {
-	if len(nodeArgs) > 0 {
-		words = append(words, "--")
-	}
-	for _, arg := range nodeArgs {
-		words = append(words, shellQuote(arg))
-	}
-	return strings.Join(words, " ")
-}
-
-// flagText returns a flag with its value, quoted for a shell. A value that begins with a dash is
-// joined to the flag, because the parser would take it for another flag.
-func flagText(name string, value any) string {
-	text := fmt.Sprint(value)
-	switch value := value.(type) {
-	case bool:
-		return name
-	case []string:
-		text = strings.Join(value, ",")
-	}
-	if strings.HasPrefix(text, "-") {
-		return name + "=" + shellQuote(text)
-	}
-	return name + " " + shellQuote(text)
 }
 
 // isSelf reports whether bin is the running executable.
@@ -155,16 +114,4 @@ func kebab(name string) string {
 		b.WriteRune(unicode.ToLower(r))
 	}
 	return b.String()
-}
-
-// shellQuote quotes a word for a POSIX shell if it needs that.
-func shellQuote(word string) string {
-	plain := func(r rune) bool {
-		isAlphanumeric := r < unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r))
-		return isAlphanumeric || strings.ContainsRune("_-./:=,+@%", r)
-	}
-	if word != "" && strings.IndexFunc(word, func(r rune) bool { return !plain(r) }) < 0 {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

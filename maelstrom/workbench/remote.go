@@ -2,14 +2,12 @@ package workbench
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"maelraft/maelstrom/transport"
-	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/process"
 )
@@ -27,42 +25,12 @@ type remote struct {
 	missed func(node string, since time.Time, err error)
 }
 
-// remoteFaults are the faults that remote nodes can inject.
-var remoteFaults = []string{
-	faults.Partition, faults.OneWay, faults.Bridge, faults.LeaderCut, faults.Loss, faults.Slow,
-}
-
-// keyless lists the workloads without keys, which see the data of earlier tests.
-var keyless = []string{"broadcast", "g-counter", "g-set", "pn-counter"}
-
 // reachLimit is how long the bench tries to clear a node's faults, and reachPause is the delay
 // between attempts.
 const reachLimit, reachPause = 5 * time.Second, 100 * time.Millisecond
 
 // restartLimit is how long the bench waits for an unreachable node at the start of a test.
 const restartLimit = 3 * time.Second
-
-func (o Options) validateCluster() error {
-	switch {
-	case len(o.Cluster) == 0 && o.TLS != "":
-		return errors.New("--tls requires --cluster")
-	case len(o.Cluster) == 0:
-		return nil
-	case len(o.NodeArgs) > 0:
-		return fmt.Errorf("--cluster: unexpected argument %q: separate addresses with commas; running nodes take no arguments", o.NodeArgs[0])
-	case o.Bin != "":
-		return errors.New("--cluster cannot be combined with --bin")
-	case len(o.Nodes) > 0:
-		return errors.New("--cluster cannot be combined with --nodes: running nodes already have names")
-	}
-	for _, fault := range o.faults() {
-		if !slices.Contains(remoteFaults, fault) {
-			return fmt.Errorf("--nemesis %s is not available with --cluster, which supports %s",
-				fault, strings.Join(remoteFaults, ", "))
-		}
-	}
-	return nil
-}
 
 // findAll contacts the nodes at all addresses. It retries until restartLimit, because a node may be
 // restarting.

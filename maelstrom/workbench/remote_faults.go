@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
 
@@ -139,4 +140,20 @@ func (r *remote) faultsOf(node string, w network.Weather) transport.Faults {
 		return transport.Faults{}
 	}
 	return transport.Faults{From: from, ForMS: int(faultTTL.Milliseconds())}
+}
+
+// missedFaultNote is the name of a missedFault in the history.
+const missedFaultNote = "missed-fault"
+
+// noteMissedFault records a missedFault that ends now, and warns once for each node.
+func (b *bench) noteMissedFault(node string, since time.Time, err error) {
+	b.missedMu.Lock()
+	defer b.missedMu.Unlock()
+	if !slices.ContainsFunc(b.missed, func(m missedFault) bool { return m.Node == node }) {
+		b.out.Alert(fmt.Sprintf("WARN %s has not injected a fault: %v", node, err))
+	}
+	m := missedFault{Node: node, Since: b.recorder.Since(since), Error: err.Error()}
+	// A node that has returned during the last pause has not been asked yet.
+	m.until = b.recorder.Note(missedFaultNote, m, nil).Time - reachPause
+	b.missed = append(b.missed, m)
 }

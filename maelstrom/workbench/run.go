@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/transport"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
@@ -20,61 +20,8 @@ import (
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
-	"maelraft/maelstrom/workbench/report"
 	"maelraft/maelstrom/workbench/workload"
 )
-
-// Exit codes, the same as Maelstrom's.
-const (
-	// ExitValid, ExitInvalid and ExitUnknown are those of Result.ExitCode.
-	ExitValid   = 0
-	ExitInvalid = 1
-	ExitUnknown = 2
-	// ExitBadArguments is for options that Options.Validate refuses.
-	ExitBadArguments = 254
-	// ExitCrashed is for an error that Run returns.
-	ExitCrashed = 255
-)
-
-// Errors of Run that callers can distinguish with errors.As.
-type (
-	// OptionError reports an option that is invalid or that the program under test does not
-	// support. The command exits with ExitBadArguments.
-	OptionError = members.OptionError
-	// CrashError reports that a node exited before the end of the test.
-	CrashError = process.CrashError
-)
-
-// Result is the outcome of one test.
-type Result struct {
-	report.Result
-	// Options are those of the test, with the seed that was used.
-	Options Options `json:"options"`
-	// Challenge names the challenge that the test belongs to, if any.
-	Challenge string `json:"challenge,omitempty"`
-	// Lesson is the title of the lesson that the test's page shows, if any.
-	Lesson string `json:"lesson,omitempty"`
-
-	// command repeats the test. Unlike Options, it has no values that the test has measured.
-	command string
-	// failure is the error that ended the test early. Run does not return it if the test still has
-	// a verdict.
-	failure error
-}
-
-// ExitCode is 0 for valid, 1 for invalid and 2 for unknown.
-func (r Result) ExitCode() int { return exitCode(r.Verdict) }
-
-func exitCode(v checker.Verdict) int {
-	switch v {
-	case checker.Valid:
-		return ExitValid
-	case checker.Invalid:
-		return ExitInvalid
-	default:
-		return ExitUnknown
-	}
-}
 
 // bench runs one test. It holds the parts that are running, and collects the evidence.
 type bench struct {
@@ -91,6 +38,7 @@ type bench struct {
 	watch    *clock.Watch
 	recorder *history.Recorder
 	cluster  *process.Cluster
+	remote   *remote // nil if the bench starts the nodes
 	load     *load.Run
 	board    *members.Board
 	nemesis  *faults.Nemesis
@@ -112,16 +60,44 @@ func Run(ctx context.Context, opts Options, stdout io.Writer) (Result, error) {
 }
 
 func newBench(opts Options, stdout io.Writer) (*bench, error) {
-	p, launch, err := newPlan(opts, stdout)
+	if err := opts.Validate(); err != nil {
+		return nil, err
+	}
+	launch, remote, err := opts.findNodes()
+	if err != nil {
+		return nil, err
+	}
+	p, err := newPlan(opts, stdout)
 	if err != nil {
 		return nil, err
 	}
 	b := &bench{
-		evidence: evidence{plan: p},
-		clock:    clock.New(), launch: launch, sleep: clock.SleepExactly, busy: clock.Saturation,
+		evidence: evidence{plan: p}, remote: remote,
+		clock: clock.New(), launch: launch, sleep: clock.SleepExactly, busy: clock.Saturation,
 	}
 	b.gauge.measure = b.strain
 	return b, nil
+}
+
+// findNodes returns the launcher for the nodes. With --cluster, it launches local proxies for the
+// remote nodes.
+func (o *Options) findNodes() (process.Launcher, *remote, error) {
+	if len(o.Cluster) > 0 {
+		remote, err := findRunning(o)
+		if err != nil {
+			return nil, nil, err
+		}
+		return process.Function(transport.Attach(remote.nodes, transport.NewTest())), remote, nil
+	}
+	if o.Bin == "" {
+		return nil, nil, errors.New("no node program was given")
+	}
+	bin, err := filepath.Abs(o.Bin) // nodes run in another directory
+	o.Bin = bin
+	if o.behavior.maelstromLauncher {
+		return process.MaelstromProgram(bin), nil, err
+	}
+	return process.Program(bin), nil, err
 }
 
 // run implements Run for validated options.
@@ -237,5 +213,17 @@ func (b *bench) clusterConfig() process.Config {
 		MustRead: b.opts.Raft,
 		Fail:     func(err error) { b.fail(err) }, Note: b.note, Warn: b.out.Warn,
 		LogFailed: func(node string, err error) { b.unstored.add("the log of "+node, err) },
+	}
+}
+
+// strain starts to measure the strain on the machine.
+func (b *bench) strain() func() clock.Strain { return b.watch.Strain(b.busy) }
+
+// note records a violation that happens now. It prints the first of each rule at once, so that the
+// user need not wait for the end of the test.
+func (b *bench) note(v *protocol.Violation) {
+	v.At = b.recorder.Now()
+	if b.violations.add(v) && !b.opts.MaelstromQuirks {
+		b.out.Warn("WARN " + v.Error())
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/internal/jepsenstore"
+	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -93,6 +94,16 @@ func (b *bench) abort(err error) (Result, error) {
 	return r, err
 }
 
+// concludeBusy ends a test after an error that mayBeStarvation accepts. The verdict is unknown,
+// unless the load has started and its history has a safety anomaly.
+func (b *bench) concludeBusy(ctx context.Context, err error) (Result, error) {
+	if b.end > 0 {
+		b.failure = err
+		return b.conclude(ctx)
+	}
+	return b.concludeUnstarted(err), nil
+}
+
 // concludeUnstarted ends a test whose nodes did not start on a machine that was too busy. The
 // verdict is unknown.
 func (b *bench) concludeUnstarted(err error) Result {
@@ -145,6 +156,21 @@ func (b *bench) store(r *Result, facts *figures.Facts) {
 	b.unstored.warn(b.out)
 }
 
+// jepsenRun describes a finished test for jepsenstore.Write and jepsenstore.Results.
+func (b *bench) jepsenRun(r Result) jepsenstore.Run {
+	least, _ := b.opts.leastOK() // validated
+	run := jepsenstore.Run{
+		History: b.load.History(), HistoryFile: filepath.Join(b.dir, historyFile),
+		MessagesFile: filepath.Join(b.dir, network.MessagesFile),
+		LeastOK:      least, Checked: r.Checked, Verdict: r.Verdict,
+	}
+	run.Not, run.AlsoNot = ruledOutModels(r.Checked.Official.Kinds())
+	if b.cluster != nil { // it may have failed to start
+		run.Net = b.cluster.Net.Snapshot()
+	}
+	return run
+}
+
 // facts collects the raw data of the load phase.
 func (b *bench) facts(h *history.History) *figures.Facts {
 	f := &figures.Facts{
@@ -173,8 +199,4 @@ func (b *bench) facts(h *history.History) *figures.Facts {
 	}
 	f.Conclude()
 	return f
-}
-
-func inPhase(ops []*history.Op, phases ...history.Phase) []*history.Op {
-	return slices.DeleteFunc(slices.Clone(ops), func(o *history.Op) bool { return !slices.Contains(phases, o.Phase) })
 }

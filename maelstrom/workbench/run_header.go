@@ -73,7 +73,7 @@ func (p *plan) header() {
 		bin = filepath.Base(bin)
 	}
 	of := strings.Join(append([]string{bin}, p.opts.NodeArgs...), " ")
-	if p.remote != nil {
+	if len(p.opts.Cluster) > 0 {
 		of = "the cluster at " + strings.Join(p.opts.Cluster, ", ")
 	}
 	nodes := printable.Count(len(p.nodes), "node", "nodes")

@@ -27,23 +27,23 @@ func (b *bench) probe(ctx context.Context, cfg process.Config) (err error) {
 }
 
 // announceProbe tells the user that the program is about to be started once more than requested.
-func (p *plan) announceProbe(request string) {
-	if p.remote == nil {
-		p.out.Doing("  probe    an extra node, probe0, runs first and is asked for its %s", request)
+func (b *bench) announceProbe(request string) {
+	if b.remote == nil {
+		b.out.Doing("  probe    an extra node, probe0, runs first and is asked for its %s", request)
 	}
 }
 
 // wantsLeader reports whether the test needs to poll nodes for their status.
-func (p *plan) wantsLeader() bool {
-	switch p.opts.WatchLeader {
+func (b *bench) wantsLeader() bool {
+	switch b.opts.WatchLeader {
 	case watchOn:
 		return true
 	case watchOff:
 		return false
 	}
-	if p.remote != nil && p.remote.nodes[0].Status.Program != "" {
+	if b.remote != nil && b.remote.nodes[0].Status.Program != "" {
 		return false // a user's program may crash on an unknown message type
 	}
-	isStrictLinKV := p.opts.Workload == linKV && !p.opts.MaelstromQuirks
-	return isStrictLinKV || slices.Contains(p.opts.faults(), faults.LeaderCut)
+	isStrictLinKV := b.opts.Workload == linKV && !b.opts.MaelstromQuirks
+	return isStrictLinKV || slices.Contains(b.opts.faults(), faults.LeaderCut)
 }

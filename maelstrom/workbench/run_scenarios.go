@@ -2,14 +2,11 @@ package workbench
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
 
-	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/scenario"
@@ -17,58 +14,6 @@ import (
 	"maelraft/maelstrom/workbench/workload"
 	"maelraft/maelstrom/workbench/workload/linkv"
 )
-
-// Defaults of the command line with --scenario.
-const (
-	// scenarioNodes is even, because only then can a candidate have exactly half of the votes. Its
-	// minority is as large as that of the paper's five nodes.
-	scenarioNodes = 6
-	// scenarioSeconds leaves time to start the nodes and to check the run within one minute.
-	scenarioSeconds = 55
-)
-
-// useScenarioDefaults adapts the options that the user has not given to --scenario.
-func (o *Options) useScenarioDefaults(given []string) {
-	if o.Scenario == "" {
-		return
-	}
-	if !slices.Contains(given, "--node-count") {
-		o.NodeCount = scenarioNodes
-	}
-	if !slices.Contains(given, "--time-limit") {
-		o.TimeLimit = scenarioSeconds
-	}
-}
-
-func (o Options) validateScenario() error {
-	if o.Scenario == "" {
-		return nil
-	}
-	_, err := scenario.Select(o.Scenario)
-	switch {
-	case err != nil:
-		return fmt.Errorf("--scenario: %w", err)
-	case o.Workload != linKV:
-		return errors.New("--scenario requires --workload lin-kv")
-	case len(o.Cluster) > 0:
-		return errors.New("--scenario cannot control the messages of a running --cluster")
-	case len(o.faults()) > 0:
-		return errors.New("--scenario and --nemesis cannot be combined")
-	case len(o.nodeNames()) < scenario.MinNodes:
-		return fmt.Errorf("--scenario needs at least %d nodes, got %d",
-			scenario.MinNodes, len(o.nodeNames()))
-	}
-	return nil
-}
-
-// scenariosKill reports whether a selected scenario kills nodes.
-func (o Options) scenariosKill() bool {
-	selected, _ := scenario.Select(o.Scenario) // Validate reports the error
-	return slices.ContainsFunc(selected, func(s scenario.Scenario) bool { return s.Kills })
-}
-
-// hasDirectories reports whether each node is given a place of its own for its data.
-func (o Options) hasDirectories() bool { return o.DataFlag != "" || o.hasNodeArg("{node}") }
 
 // runLoad runs the scenarios if there are any, and otherwise the workload's random operations.
 func (b *bench) runLoad(ctx context.Context) error {
@@ -127,13 +72,4 @@ func (c scenarioClient) Read(node string, key int) bool {
 
 func (c scenarioClient) perform(node string, o workload.Operation) *history.Op {
 	return c.load.Perform(c.ctx, node, o)
-}
-
-// judgeScenarios makes a test unknown if it has reached none of its scenarios: it has then tested
-// nothing.
-func (j *judgment) judgeScenarios(all []report.Scenario) {
-	reached := func(s report.Scenario) bool { return s.Reached }
-	if len(all) > 0 && !slices.ContainsFunc(all, reached) {
-		j.add(checker.Unknown, report.NoScenarioReached)
-	}
 }

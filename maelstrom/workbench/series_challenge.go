@@ -211,14 +211,3 @@ func (t target) String() string {
 	}
 	return t.name + ": better than before"
 }
-
-// with returns o with every non-zero field of more copied over it, except for the flags in keep.
-func with(o, more Options, keep ...string) Options {
-	to, from := reflect.ValueOf(&o).Elem(), reflect.ValueOf(more)
-	for i := range from.NumField() {
-		if !from.Field(i).IsZero() && !slices.Contains(keep, flagName(from.Type().Field(i))) {
-			to.Field(i).Set(from.Field(i))
-		}
-	}
-	return o
-}

@@ -7,8 +7,6 @@ import (
 	"slices"
 
 	"maelraft/maelstrom/workbench/checker/isolation"
-	"maelraft/maelstrom/workbench/internal/jepsenstore"
-	"maelraft/maelstrom/workbench/network"
 )
 
 // openJepsenStore makes the directory of the test with Jepsen's name and links, and starts
@@ -41,21 +39,6 @@ func (a appendingFile) Write(text []byte) (n int, err error) {
 	}
 	a.unstored.add(filepath.Base(a.path), err)
 	return n, err
-}
-
-// jepsenRun describes a finished test for jepsenstore.Write and jepsenstore.Results.
-func (b *bench) jepsenRun(r Result) jepsenstore.Run {
-	least, _ := b.opts.leastOK() // validated
-	run := jepsenstore.Run{
-		History: b.load.History(), HistoryFile: filepath.Join(b.dir, historyFile),
-		MessagesFile: filepath.Join(b.dir, network.MessagesFile),
-		LeastOK:      least, Checked: r.Checked, Verdict: r.Verdict,
-	}
-	run.Not, run.AlsoNot = ruledOutModels(r.Checked.Official.Kinds())
-	if b.cluster != nil { // it may have failed to start
-		run.Net = b.cluster.Net.Snapshot()
-	}
-	return run
 }
 
 // ruledOutModels returns Elle's names of the weakest consistency models that forbid one of the

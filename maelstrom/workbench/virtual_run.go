@@ -18,6 +18,7 @@ import (
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/diagnosis"
+	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/stderr"
 	"maelraft/maelstrom/workbench/internal/story"
 	"maelraft/maelstrom/workbench/internal/virtual"
@@ -242,6 +243,22 @@ func (r *virtualRun) store(root string, result *Result, origin string) error {
 	}
 	storeResult(result, page, unstored)
 	return nil
+}
+
+// programCommand returns a command line that runs a command of maelraft on the program. It names
+// maelraft as the user has, because the built-in node of another build may differ.
+func programCommand(command string, program virtual.Config) string {
+	words, usualFlag := []string{command}, virtual.DefaultDataFlag
+	if !isSelf(program.Bin) || program.DataFlag == "" { // without --bin, nodes get directories
+		words, usualFlag = append(words, flagText("--bin", program.Bin)), ""
+	}
+	if program.DataFlag != usualFlag {
+		words = append(words, flagText("--data-flag", program.DataFlag))
+	}
+	if names := program.Names.String(); names != "" {
+		words = append(words, flagText(raftmsg.NamesFlag, names))
+	}
+	return caller{program: programName(os.Args[0])}.pasteable(joinCommand(words, program.Args))
 }
 
 // calmCaptions is how many actions at each end of a calm phase the player tells. The first ones

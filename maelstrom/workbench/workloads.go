@@ -1,6 +1,7 @@
 package workbench
 
 import (
+	"strings"
 	"time"
 
 	"maelraft/maelstrom/workbench/checker/isolation"
@@ -25,6 +26,11 @@ var workloadNames = []string{
 	"broadcast", "echo", "g-counter", "g-set", "kafka", linKV, "pn-counter",
 	"txn-list-append", "txn-rw-register", "unique-ids",
 }
+
+// keyless lists the workloads without keys, which see the data of earlier tests.
+var keyless = []string{"broadcast", "g-counter", "g-set", "pn-counter"}
+
+func isTransactional(workload string) bool { return strings.HasPrefix(workload, "txn-") }
 
 // Timeouts and sizes of workloads. replyTimeout and settle apply unless a workload sets its own.
 const (

@@ -20,12 +20,3 @@ func withMaelstromPhases(o Options, threads int, p profile) profile {
 type withoutFinals struct{ workload.Workload }
 
 func (withoutFinals) Final() []workload.Operation { return nil }
-
-// loadWorkload returns the workload for package load. A profile hides the optional interfaces
-// load.Shared and load.Scripted, with which a workload is scheduled as in Maelstrom.
-func (p *plan) loadWorkload() workload.Workload {
-	if p.opts.behavior.maelstromPhases {
-		return p.profile.Workload
-	}
-	return p.profile
-}

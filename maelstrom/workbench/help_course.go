@@ -1,0 +1,51 @@
+package workbench
+
+import (
+	"fmt"
+	"strings"
+
+	"maelraft/maelstrom/workbench/internal/course"
+)
+
+// writeCourse writes the help page of the course, or of one stage.
+func writeCourse(b *strings.Builder, stages []course.Stage) {
+	name := course.Name
+	if len(stages) > 1 {
+		fmt.Fprintf(b, "%s: a graded course in %d stages. 'maelraft help STAGE' has each assignment.\n\n", name, len(stages))
+		for _, s := range stages {
+			fmt.Fprintf(b, "  %-16s  %s\n", s.Name, s.About)
+		}
+		fmt.Fprintf(b, "\n%s", course.Page(name))
+	} else {
+		s := stages[0]
+		name = s.Name
+		fmt.Fprintf(b, "%s: %s. Stage %d of the course; see 'maelraft help raft'.\n\n", name, s.About, s.Number())
+		fmt.Fprintf(b, "%s\nTo pass\n\n", course.Page(name))
+		labeled(b, "reach", "the scenarios "+strings.Join(s.Scenarios, ", "))
+		labeled(b, "keep", "the rules "+strings.Join(s.Rules, ", "))
+		labeled(b, "", "and every other rule of Raft that does not belong to a later stage")
+		if s.Clients {
+			labeled(b, "serve", "the reads and writes of the scenarios, linearizably")
+		}
+		switch s.Second {
+		case course.Load:
+			labeled(b, "", "and then, without faults, concurrent reads, writes and cas")
+		case course.Faults:
+			labeled(b, "stay", "safe under these random faults: "+stageFaults(s)+
+				". The nodes may refuse requests meanwhile.")
+		}
+		labeled(b, "also", searchRequirement(s))
+	}
+	writeTryIt(b, "test --challenge "+name)
+}
+
+// searchRequirement describes the search of a stage for its help page.
+func searchRequirement(s course.Stage) string {
+	what := "keep those rules and never stall"
+	if s.StallsOnly {
+		what = "never stall"
+	}
+	return fmt.Sprintf("%s in %d clusters of 'maelraft search', if your nodes support virtual "+
+		"time. They need not, but nodes that opt in and cannot be searched do not pass. "+
+		noteUnchecked, what, s.Clusters, s.Searched)
+}

@@ -1,0 +1,72 @@
+package workbench
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/internal/base/suggest"
+	"maelraft/maelstrom/workbench/internal/scenario"
+)
+
+// Defaults of the command line with --scenario.
+const (
+	// scenarioNodes is even, because only then can a candidate have exactly half of the votes. Its
+	// minority is as large as that of the paper's five nodes.
+	scenarioNodes = 6
+	// scenarioSeconds leaves time to start the nodes and to check the run within one minute.
+	scenarioSeconds = 55
+)
+
+// useScenarioDefaults adapts the options that the user has not given to --scenario.
+func (o *Options) useScenarioDefaults(given []string) {
+	if o.Scenario == "" {
+		return
+	}
+	if !slices.Contains(given, "--node-count") {
+		o.NodeCount = scenarioNodes
+	}
+	if !slices.Contains(given, "--time-limit") {
+		o.TimeLimit = scenarioSeconds
+	}
+}
+
+// validateScenarioNames suggests a name for a misspelled scenario.
+func (o Options) validateScenarioNames() error {
+	names := scenario.Names()
+	for name := range strings.SplitSeq(o.Scenario, ",") {
+		isKnown := slices.Contains(names, name) || name == "all"
+		if meant := suggest.DidYouMean(name, names); meant != "" && !isKnown {
+			return fmt.Errorf("--scenario: %q is unknown%s", name, meant)
+		}
+	}
+	return nil
+}
+
+func (o Options) validateScenario() error {
+	if o.Scenario == "" {
+		return nil
+	}
+	_, err := scenario.Select(o.Scenario)
+	switch {
+	case err != nil:
+		return fmt.Errorf("--scenario: %w", err)
+	case o.Workload != linKV:
+		return errors.New("--scenario requires --workload lin-kv")
+	case len(o.Cluster) > 0:
+		return errors.New("--scenario cannot control the messages of a running --cluster")
+	case len(o.faults()) > 0:
+		return errors.New("--scenario and --nemesis cannot be combined")
+	case len(o.nodeNames()) < scenario.MinNodes:
+		return fmt.Errorf("--scenario needs at least %d nodes, got %d",
+			scenario.MinNodes, len(o.nodeNames()))
+	}
+	return nil
+}
+
+// scenariosKill reports whether a selected scenario kills nodes.
+func (o Options) scenariosKill() bool {
+	selected, _ := scenario.Select(o.Scenario) // Validate reports the error
+	return slices.ContainsFunc(selected, func(s scenario.Scenario) bool { return s.Kills })
+}

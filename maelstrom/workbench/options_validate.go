@@ -1,0 +1,265 @@
+package workbench
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/internal/base/proc"
+	"maelraft/maelstrom/internal/base/suggest"
+	"maelraft/maelstrom/workbench/checker/isolation"
+	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/raftmsg"
+	"maelraft/maelstrom/workbench/members"
+	"maelraft/maelstrom/workbench/network"
+	"maelraft/maelstrom/workbench/process"
+	"maelraft/maelstrom/workbench/workload/broadcast"
+)
+
+// Limits of the options.
+const (
+	// quirkMaxNodes is the largest cluster on which Maelstrom can run lin-kv. With more nodes it
+	// hangs, because the threads that share a key exceed its limit of processes per key.
+	quirkMaxNodes = 10
+	// maxNodes bounds --node-count; each node costs a process and pipes.
+	maxNodes = 100
+	// maxThreads bounds --concurrency.
+	maxThreads = 10_000
+	// maxLatencyMS bounds --latency and maxElectionTimeoutMS --election-timeout, in milliseconds.
+	maxLatencyMS         = 60_000
+	maxElectionTimeoutMS = 600_000
+	// maxRate bounds --rate, in operations per second.
+	maxRate = 1_000_000
+	// maxSeconds bounds --time-limit and --nemesis-interval, in seconds.
+	maxSeconds = 7 * 24 * 3600
+	// defaultMessagesMiB and maxMessagesMiB bound messages.jsonl and each log, in MiB.
+	defaultMessagesMiB = 64
+	maxMessagesMiB     = 1 << 20
+	// maxCount bounds --key-count, --max-txn-length and --max-writes-per-key.
+	maxCount = 10_000
+)
+
+// OptionError reports an option that is invalid or that the program under test does not support.
+// Callers of Run can detect it with errors.As. The command exits with ExitBadArguments.
+type OptionError = members.OptionError
+
+// Validate returns a one-line error for the first invalid option. It checks Bin only if it is set.
+func (o Options) Validate() error {
+	for _, check := range []func() error{
+		o.validateChoices, o.validateNodes, o.validateSize, o.validateTimes, o.validateMaxRSS, o.validateTransactions, o.validateBin, o.validateCluster,
+		o.validateRaft,
+		o.validateScenarioNames,
+		o.validateScenario,
+	} {
+		if err := check(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (o Options) validateChoices() error {
+	if len(course.Find(o.Workload)) > 0 {
+		return fmt.Errorf("--workload: %[1]s is not a workload; use --challenge %[1]s", o.Workload)
+	}
+	for _, c := range []struct {
+		name, value string
+		allowed     []string
+	}{
+		{"workload", o.Workload, workloadNames},
+		{"latency-dist", o.LatencyDist, []string{network.DistConstant, network.DistUniform, network.DistExponential}},
+		{"topology", o.Topology, broadcast.Topologies},
+		{"watch-leader", o.WatchLeader, []string{watchAuto, watchOn, watchOff}},
+	} {
+		if !slices.Contains(c.allowed, c.value) {
+			return fmt.Errorf("--%s must be one of %s, not %q%s",
+				c.name, strings.Join(c.allowed, ", "), c.value,
+				suggest.DidYouMean(c.value, c.allowed))
+		}
+	}
+	if o.FinalReads && o.Workload != linKV {
+		return errors.New("--final-reads requires --workload lin-kv")
+	}
+	if o.Redeliver && !slices.Contains(o.faults(), faults.Kill) {
+		return errors.New("--redeliver needs --nemesis kill: no other fault restarts nodes")
+	}
+	return o.validateNemesis()
+}
+
+func (o Options) validateNemesis() error {
+	named := o.faults()
+	for i, fault := range named {
+		switch {
+		case !slices.Contains(faults.Names, fault):
+			return fmt.Errorf("--nemesis must be none or a list of %s, not %q%s",
+				strings.Join(faults.Names, ", "), o.Nemesis,
+				suggest.DidYouMean(fault, faults.Names))
+		case slices.Contains(named[:i], fault):
+			return fmt.Errorf("--nemesis names %s twice", fault)
+		case fault == faults.Pause && !process.CanPause:
+			return errors.New("--nemesis pause: this operating system cannot pause processes")
+		}
+	}
+	if n := len(o.nodeNames()); slices.Contains(named, faults.Members) && n < 2 {
+		return fmt.Errorf("--nemesis %s needs at least 2 nodes, got %d", faults.Members, n)
+	}
+	if slices.Contains(named, faults.Partition) && slices.Contains(named, faults.LeaderCut) {
+		return errors.New("--nemesis: partition and leader-cut cannot be combined")
+	}
+	return nil
+}
+
+// validateNodes requires names that need no escaping in JSON or in a file name, and that Maelstrom
+// does not treat as client IDs.
+func (o Options) validateNodes() error {
+	for i, name := range o.Nodes {
+		switch {
+		case strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz0123456789_-") != "" || name == "":
+			return fmt.Errorf("--nodes: a name must consist of letters, digits, - and _, got %q", name)
+		case name[0] == 'c':
+			return fmt.Errorf("--nodes: %q starts with c, which is reserved for clients", name)
+		case slices.Contains(o.Nodes[:i], name):
+			return fmt.Errorf("--nodes names %s twice", name)
+		}
+	}
+	return nil
+}
+
+func (o Options) validateSize() error {
+	n := len(o.nodeNames())
+	if n < 1 || n > maxNodes {
+		return fmt.Errorf("--node-count must be between 1 and %d, not %d", maxNodes, n)
+	}
+	if o.MaelstromQuirks && n > quirkMaxNodes && o.usesBlocks() {
+		remedy := "drop --maelstrom-quirks"
+		if o.behavior.fixedQuirks {
+			remedy = "use maelraft test"
+		}
+		return fmt.Errorf("--node-count %d: Maelstrom hangs on lin-kv with more than %d nodes; "+
+			"use fewer nodes, or %s", n, quirkMaxNodes, remedy)
+	}
+	if _, err := o.leastOK(); err != nil {
+		return err
+	}
+	if o.TestCount < 1 {
+		return fmt.Errorf("--test-count must be at least 1, not %d", o.TestCount)
+	}
+	_, err := o.threads()
+	return err
+}
+
+func (o Options) validateTimes() error {
+	switch {
+	case !within(o.Rate, 0, maxRate):
+		return fmt.Errorf("--rate must be between 0 and %d operations per second, not %v", maxRate, o.Rate)
+	case !within(o.TimeLimit, math.SmallestNonzeroFloat64, maxSeconds):
+		return fmt.Errorf("--time-limit must be more than 0 and at most %d seconds, not %v", maxSeconds, o.TimeLimit)
+	case o.Latency < 0 || o.Latency > maxLatencyMS:
+		return fmt.Errorf("--latency must be between 0 and %d milliseconds, not %d", maxLatencyMS, o.Latency)
+	case !within(o.NemesisInterval, 0.001, maxSeconds):
+		return fmt.Errorf("--nemesis-interval must be between 0.001 and %d seconds, not %v", maxSeconds, o.NemesisInterval)
+	case o.ElectionTimeout < 0 || o.ElectionTimeout > maxElectionTimeoutMS:
+		return fmt.Errorf("--election-timeout must be between 0 and %d milliseconds, not %d", maxElectionTimeoutMS, o.ElectionTimeout)
+	case o.MessagesLimit < 0 || o.MessagesLimit > maxMessagesMiB:
+		return fmt.Errorf("--messages-limit must be between 0 and %d MiB, not %d", maxMessagesMiB, o.MessagesLimit)
+	case o.LogLimit < 0 || o.LogLimit > maxMessagesMiB:
+		return fmt.Errorf("--log-limit must be between 0 and %d MiB, not %d", maxMessagesMiB, o.LogLimit)
+	case o.Store == "":
+		return errors.New("--store must name a directory")
+	}
+	return nil
+}
+
+// validateMaxRSS rejects a limit that the user has chosen and that the bench could not enforce.
+func (o Options) validateMaxRSS() error {
+	switch {
+	case o.MaxRSS < 0:
+		return fmt.Errorf("--max-rss must not be negative, but is %d", o.MaxRSS)
+	case o.MaxRSS > 0 && o.MaxRSS != DefaultOptions().MaxRSS && !process.CanMeasure:
+		return errors.New("--max-rss: this system cannot measure a node's memory; on Windows, use WSL")
+	}
+	return nil
+}
+
+func (o Options) validateTransactions() error {
+	for _, n := range []struct {
+		name  string
+		value int
+	}{{"key-count", o.KeyCount}, {"max-txn-length", o.MaxTxnLength}, {"max-writes-per-key", o.MaxWritesPerKey}} {
+		if n.value < 1 || n.value > maxCount {
+			return fmt.Errorf("--%s must be between 1 and %d, not %d", n.name, maxCount, n.value)
+		}
+	}
+	if _, err := isolation.ParseModels(o.ConsistencyModels); err != nil {
+		return fmt.Errorf("--consistency-models: %w", err)
+	}
+	return nil
+}
+
+func (o Options) validateBin() error {
+	if o.Bin == "" || o.behavior.maelstromLauncher {
+		return nil
+	}
+	return proc.CheckBinIn(os.TempDir(), o.Bin)
+}
+
+// remoteFaults are the faults that remote nodes can inject.
+var remoteFaults = []string{
+	faults.Partition, faults.OneWay, faults.Bridge, faults.LeaderCut, faults.Loss, faults.Slow,
+}
+
+func (o Options) validateCluster() error {
+	switch {
+	case len(o.Cluster) == 0 && o.TLS != "":
+		return errors.New("--tls requires --cluster")
+	case len(o.Cluster) == 0:
+		return nil
+	case len(o.NodeArgs) > 0:
+		return fmt.Errorf("--cluster: unexpected argument %q: separate addresses with commas; running nodes take no arguments", o.NodeArgs[0])
+	case o.Bin != "":
+		return errors.New("--cluster cannot be combined with --bin")
+	case len(o.Nodes) > 0:
+		return errors.New("--cluster cannot be combined with --nodes: running nodes already have names")
+	}
+	for _, fault := range o.faults() {
+		if !slices.Contains(remoteFaults, fault) {
+			return fmt.Errorf("--nemesis %s is not available with --cluster, which supports %s",
+				fault, strings.Join(remoteFaults, ", "))
+		}
+	}
+	return nil
+}
+
+// parseRaftNames reads the value of --raft-names.
+func parseRaftNames(text string) (raftmsg.Names, error) {
+	names, err := raftmsg.ParseNames(text)
+	if err != nil {
+		return names, fmt.Errorf("%s: %w", raftmsg.NamesFlag, err)
+	}
+	return names, nil
+}
+
+// validateRaft rejects invalid names, and --raft where the bench would see no node's messages.
+func (o Options) validateRaft() error {
+	if _, err := parseRaftNames(o.RaftNames); err != nil {
+		return err
+	}
+	switch {
+	case !o.Raft:
+		return nil
+	case len(o.Cluster) > 0:
+		return errors.New("--raft cannot see the messages between the nodes of a --cluster")
+	case o.MessagesLimit == 0:
+		return errors.New("--raft checks the messages, so --messages-limit must not be 0")
+	case len(o.nodeNames()) < 2:
+		return errors.New("--raft checks the messages between nodes, so it needs at least 2 nodes")
+	}
+	return nil
+}
+
+// within reports whether low <= x <= high. It is false for NaN.
+func within(x, low, high float64) bool { return x >= low && x <= high }

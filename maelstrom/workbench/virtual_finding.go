@@ -1,0 +1,26 @@
+package workbench
+
+import (
+	"context"
+	"fmt"
+
+	"maelraft/maelstrom/workbench/internal/search"
+)
+
+// playFinding plays the schedule of a finding, to get its story and its logs. It does so also
+// after a cancellation, which must not lose the finding.
+func playFinding(
+	ctx context.Context, config search.Config, f *search.Finding,
+) (*virtualRun, error) {
+	r, err := playSchedule(context.WithoutCancel(ctx), config.Program, f.Schedule.Sealed())
+	if err == nil && (r.finding() == nil || r.finding().Rule != f.Schedule.Rule) {
+		err = fmt.Errorf("the program is not deterministic: cluster %d broke the rule %s, "+
+			"and the same inputs do not break it again", f.Cluster, f.Schedule.Rule)
+	}
+	return r, err
+}
+
+func findingOrigin(config search.Config, f *search.Finding) string {
+	return fmt.Sprintf("cluster %d of a search with seed %d, shrunk from %d actions",
+		f.Cluster, config.Seed, f.Unshrunk)
+}
