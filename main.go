@@ -11,6 +11,7 @@ import (
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/minimal"
 	"maelraft/maelstrom/workbench"
+	"maelraft/maelstrom/workbench/faults"
 )
 
 // commands is the command line. Maelstrom starts a node without arguments, so that is the default.
@@ -56,7 +57,8 @@ const description = "A Raft node for Jepsen's Maelstrom. It also tests Maelstrom
 	"language without a JVM, and runs them as real clusters."
 
 func newParser(c *commands) *kong.Kong {
-	return cli.NewParser("maelraft", c, groups, kong.Description(description))
+	return cli.NewParser("maelraft", c, groups, kong.Description(description),
+		kong.Vars{"faults": faults.Help()})
 }
 
 func main() {
