@@ -14,9 +14,9 @@ import (
 
 	"go.uber.org/goleak"
 
+	"maelraft/internal/short"
 	"maelraft/kv"
 	"maelraft/maelstrom/internal/backend"
-	"maelraft/scripts/short"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -125,7 +125,7 @@ func allocated(f func()) uint64 {
 // A request of the maximum size allocates less than 32 MB, whatever it consists of.
 func TestLargeRequestsAreCheap(t *testing.T) {
 	elements := []string{`{}`, `0`, `1.5`, `[]`, `{"a":0}`, `"\\\n\u0041"`, " 0 "}
-	for _, element := range short.Some(elements) {
+	for _, element := range elements {
 		times := backend.MaxRequest/(len(element)+1) - 100
 		if members := strings.Count(element, "{") + strings.Count(element, ":"); members > 0 {
 			times = kv.MaxMembers / members
@@ -156,7 +156,7 @@ func TestInitWithTooManyNodes(t *testing.T) {
 		return list.String()
 	}
 	tooLong := `,"` + strings.Repeat("x", backend.MaxName+1) + `"`
-	for _, names := range []string{numbered(200_000 / short.Step), numbered(2000), tooLong} {
+	for _, names := range []string{numbered(200_000 / short.Step()), numbered(2000), tooLong} {
 		line := `{"src":"c0","dest":"n1","body":` +
 			`{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"` + names + `]}}`
 		var out bytes.Buffer

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft/core"
-	"maelraft/scripts/short"
 )
 
 // A command succeeds, fails definitely, or has an unknown outcome. A node reports a definite

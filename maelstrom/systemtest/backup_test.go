@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/internal/node/backup"
 	"maelraft/maelstrom/transport"
@@ -27,8 +28,8 @@ func runQueueProgram(args ...string) ([]byte, error) {
 }
 
 // The test follows "After the loss of a majority" in docs/backup.md, with a user's service.
-func TestWayBackFromTheLossOfAMajority(t *testing.T) {
-	skipIfShort(t)
+func TestRestoreAfterTheLossOfAMajority(t *testing.T) {
+	short.Skip(t, "runs several clusters in real time")
 	t.Parallel()
 	const push, list = `{"type":"push","item":1}`, `{"type":"list"}`
 	items := func(n int) string { return `"value":[1` + strings.Repeat(",1", n-1) + `]` }
@@ -73,7 +74,7 @@ func TestWayBackFromTheLossOfAMajority(t *testing.T) {
 
 // The other nodes may join a cluster that was restored with one node. No log entry has the state.
 func TestJoinAfterRestore(t *testing.T) {
-	skipIfShort(t)
+	short.Skip(t, "runs several clusters in real time")
 	t.Parallel()
 	s := newSite(t, "n1", "n2")
 	s.peers = s.peers[:1]
@@ -89,7 +90,7 @@ func TestJoinAfterRestore(t *testing.T) {
 }
 
 func TestRestoredClusterIsANewCluster(t *testing.T) {
-	skipIfShort(t)
+	short.Skip(t, "runs several clusters in real time")
 	t.Parallel()
 	s := newSite(t, "n1", "n2")
 	s.start("n1", "n2")

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/transport"
 	"maelraft/raft"
 	"maelraft/raft/wal"
-	"maelraft/scripts/short"
 )
 
 // damageBlock is the unit of damage, in bytes. It is small, so that a short log has many.
@@ -25,11 +25,12 @@ type damage struct {
 }
 
 // damagesOf returns the ways to damage a file. It leaves out the preallocated zeros after the last
-// block with data, which comes first.
+// block with data, which comes first. A short run damages only the last blocks.
 func damagesOf(file []byte) []damage {
 	all := []damage{{"deleted", nil}}
 	last := len(bytes.TrimRight(file, "\x00")) - 1
-	for start := last / damageBlock * damageBlock; start >= 0; start -= damageBlock {
+	first := (last - last/short.Step()) / damageBlock * damageBlock
+	for start := last / damageBlock * damageBlock; start >= first; start -= damageBlock {
 		end := min(start+damageBlock, len(file))
 		flipped, zeroed := bytes.Clone(file), bytes.Clone(file)
 		at := (start + min(end, last)) / 2
@@ -61,8 +62,7 @@ func TestDamagedDirectory(t *testing.T) {
 		}
 		sound := s.filesOf(o.NodeDir())
 		for name, contents := range sound {
-			damages := damagesOf(contents)
-			for _, d := range damages[:max(4, short.Runs(len(damages)))] {
+			for _, d := range damagesOf(contents) {
 				files := maps.Clone(sound)
 				files[name] = d.contents
 				s.setFiles(o.NodeDir(), files)
@@ -97,7 +97,7 @@ func (s *site) judgeStart(o transport.Options, name string, d damage, state stri
 
 // The test follows "Lost writes" in docs/membership.md.
 func TestRescueOfLostWrites(t *testing.T) {
-	skipIfShort(t)
+	short.Skip(t, "runs several clusters in real time")
 	t.Parallel()
 	const precious, readPrecious = `{"type":"write","key":1,"value":7}`, `{"type":"read","key":1}`
 	s := newSite(t, "n1", "n2", "n3")

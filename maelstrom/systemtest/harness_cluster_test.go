@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom"
 )
 
@@ -111,4 +112,14 @@ func (c *cluster) close() {
 		_ = end.Close()
 	}
 	c.done.Wait()
+}
+
+// runRow runs a row of a table as a subtest in virtual time. A short run skips a slow row.
+func runRow(t *testing.T, name string, slow bool, test func(*testing.T)) {
+	t.Run(name, func(t *testing.T) {
+		if slow {
+			short.Skip(t, "the cluster exchanges many messages")
+		}
+		synctest.Test(t, test)
+	})
 }

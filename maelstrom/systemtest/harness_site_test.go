@@ -17,7 +17,6 @@ import (
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/service"
 	"maelraft/maelstrom/transport"
-	"maelraft/scripts/short"
 )
 
 // site is a served cluster: nodes in this process, on free ports and in real time.
@@ -186,13 +185,6 @@ func (s *site) want(id, request, want string) {
 	defer node.Close()
 	if got := string(node.Ask(s.t.Context(), []byte(request))); !strings.Contains(got, want) {
 		s.t.Fatalf("%s at %s: got %s, want %s", request, id, got, want)
-	}
-}
-
-// skipIfShort leaves a test that waits for elections and links in real time to make long.
-func skipIfShort(t *testing.T) {
-	if short.Step > 1 {
-		t.Skip("runs several clusters in real time")
 	}
 }
 

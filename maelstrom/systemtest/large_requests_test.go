@@ -8,19 +8,17 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/kv"
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/internal/backend/drops"
 	"maelraft/maelstrom/service"
-	"maelraft/scripts/short"
 )
 
 // A write full of characters that the official client escapes reaches all nodes, through a
 // non-member too. A request or a client name that is too long gets error 12.
 func TestLargeRequests(t *testing.T) {
-	if short.Step > 1 {
-		t.Skip("megabytes of one letter, and no race")
-	}
+	short.Skip(t, "sends megabytes")
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 2}, time.Millisecond, three...)
 		large := strings.Repeat("<", maxLine/6+1)
@@ -44,9 +42,7 @@ func TestLargeRequests(t *testing.T) {
 // The bytes of pending requests are bounded, also at a non-member that reaches no member. Further
 // requests are refused at once.
 func TestPendingRequestsAreBoundedInBytes(t *testing.T) {
-	if short.Step > 1 {
-		t.Skip("a hundred megabytes of one letter, and no race")
-	}
+	short.Skip(t, "sends a hundred megabytes")
 	synctest.Test(t, func(t *testing.T) {
 		c := startClusterWith(t, Options{Seed: 1, InitialVoters: 1}, time.Millisecond, "n1", "n2")
 		time.Sleep(time.Second)
@@ -75,7 +71,7 @@ func TestAcceptedRequestsFitEverywhere(t *testing.T) {
 	requests := []request{
 		{"the deepest", nested(kv.MaxDepth), "ok"},
 		{"too deep", nested(kv.MaxDepth + 1), "12"},
-		{"the longest", `"` + strings.Repeat("<", (maxRequest-100)/short.Step) + `"`, "ok"},
+		{"the longest", `"` + strings.Repeat("<", (maxRequest-100)/short.Step()) + `"`, "ok"},
 	}
 	// The default codec writes U+2028 as six bytes, but only from a string that it has decoded.
 	type text struct{ Value any }

@@ -5,12 +5,10 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"maelraft/scripts/short"
 )
 
 func TestServesLinKVAtEveryNode(t *testing.T) {
-	for _, ids := range short.Some([][]string{three, {"n1"}, {"a", "b"}, {"n0", "n1", "n2", "n3", "n4"}}) {
+	for _, ids := range [][]string{three, {"n1"}, {"a", "b"}, {"n0", "n1", "n2", "n3", "n4"}} {
 		for _, latency := range []time.Duration{0, 10 * time.Millisecond, 100 * time.Millisecond} {
 			synctest.Test(t, func(t *testing.T) {
 				c := startCluster(t, latency, ids...)
@@ -67,17 +65,18 @@ func TestReadLatencyDuringAWrite(t *testing.T) {
 // follower.
 func TestReadLatencyByMode(t *testing.T) {
 	const delay = 50 * time.Millisecond
-	for _, c := range short.Some([]struct {
+	for _, c := range []struct {
 		reads            string
 		ids              []string
 		leader, follower time.Duration
+		slow             bool
 	}{
-		{"readindex", three, 2 * delay, 2 * delay},
-		{"readindex", five, 2 * delay, 2 * delay},
-		{"lease", three, 0, 2 * delay},
-		{"lease", five, 0, 2 * delay},
-	}) {
-		synctest.Test(t, func(t *testing.T) {
+		{"readindex", three, 2 * delay, 2 * delay, false},
+		{"readindex", five, 2 * delay, 2 * delay, true},
+		{"lease", three, 0, 2 * delay, false},
+		{"lease", five, 0, 2 * delay, true},
+	} {
+		runRow(t, fmt.Sprintf("%s, %d nodes", c.reads, len(c.ids)), c.slow, func(t *testing.T) {
 			n := startClusterWith(t, Options{Seed: 1, Reads: c.reads}, delay, c.ids...)
 			n.want("write_ok", "n2", "write", `"key":1,"value":1`)
 			time.Sleep(2 * time.Second)

@@ -12,9 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/logs"
-	"maelraft/scripts/short"
 )
 
 var (
@@ -38,7 +38,7 @@ func TestLogsNameTheLeaderOfEachTerm(t *testing.T) {
 		}
 		c.launch(Options{Seed: 1, MinElectionTimeout: 500}) // as on real machines
 		random := rand.New(rand.NewPCG(1, 1))
-		for range max(30/short.Step, 5) {
+		for range max(30/short.Step(), 5) {
 			group := random.Perm(5)
 			c.cutAll(func(from, to int) bool { return group[from] < 2 != (group[to] < 2) })
 			time.Sleep(2 * time.Second)

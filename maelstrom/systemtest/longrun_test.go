@@ -3,6 +3,7 @@
 package systemtest
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"runtime"
@@ -13,23 +14,25 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
-	"maelraft/scripts/short"
 )
 
 // The long forms of these tests say what a node costs over time.
 var (
-	ops     = flag.Int("ops", 20_000/short.Step, "operations of TestLongRun")
-	entries = flag.Int("entries", max(2_000/short.Step, 500), "entries that pass in TestCutFollowerCatchesUp while a follower is cut off")
-	pad     = flag.Int("pad", 0, "bytes that each value in TestCutFollowerCatchesUp has besides")
+	ops     = flag.Int("ops", 0, "operations of TestLongRun; 0 means 20000, or fewer with -short")
+	entries = flag.Int("entries", 0,
+		"entries missed in TestCutFollowerCatchesUp; 0 means 2000, or fewer with -short")
+	pad = flag.Int("pad", 0, "bytes that each value in TestCutFollowerCatchesUp has besides")
 )
 
 // A follower that was cut off is back level within 3 s of healing, by a snapshot, while writes go
 // on. In virtual time, over the real wire.
 func TestCutFollowerCatchesUp(t *testing.T) {
-	for _, latency := range short.Some([]time.Duration{10 * time.Millisecond, 50 * time.Millisecond}) {
+	missed := cmp.Or(*entries, max(short.Runs(2_000), 500))
+	for _, latency := range []time.Duration{10 * time.Millisecond, 50 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
-			every := min(*entries/5, 10_000)
+			every := min(missed/5, 10_000)
 			c := startClusterWith(t, Options{Seed: 1, SnapshotEntries: every}, latency, three...)
 			leader := c.ready()
 			away := c.others(leader)[1]
@@ -48,7 +51,7 @@ func TestCutFollowerCatchesUp(t *testing.T) {
 				}
 			}
 			const burst = 500
-			for c.status(leader).Applied < before+raft.Index(*entries) {
+			for c.status(leader).Applied < before+raft.Index(missed) {
 				write(burst)
 			}
 			lag := c.status(leader).Applied - c.status(away).Applied
@@ -62,7 +65,7 @@ func TestCutFollowerCatchesUp(t *testing.T) {
 				}
 			}
 			t.Logf("latency %v: %d entries behind, level %v after the cut was healed", latency, lag, time.Since(healed))
-			if s := c.status(away); int(s.Snapshot) < *entries/2 {
+			if s := c.status(away); int(s.Snapshot) < missed/2 {
 				t.Errorf("not by a snapshot: the newest is at %d", s.Snapshot)
 			}
 		})
@@ -76,18 +79,19 @@ func TestLongRun(t *testing.T) { synctest.Test(t, testLongRun) }
 
 func testLongRun(t *testing.T) {
 	const clients, tenths = 48, 10
+	total := cmp.Or(*ops, short.Runs(20_000))
 	c := startCluster(t, 0, three...)
 	c.want("write_ok", "n1", "write", `"key":0,"value":0`)
 	var heap [tenths]float64
 	for tenth := range tenths {
 		busy := processTime()
-		c.runOperations(clients, tenth*(*ops)/tenths/clients, (tenth+1)*(*ops)/tenths/clients)
+		c.runOperations(clients, tenth*total/tenths/clients, (tenth+1)*total/tenths/clients)
 		runtime.GC()
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
 		heap[tenth] = float64(m.HeapAlloc) / 1e6
 		t.Logf("tenth %2d: %6.0f operations per second of CPU time, %5.1f MB of heap, snapshot at %d",
-			tenth+1, float64(*ops/tenths)/(processTime()-busy).Seconds(), heap[tenth], c.status("n1").Snapshot)
+			tenth+1, float64(total/tenths)/(processTime()-busy).Seconds(), heap[tenth], c.status("n1").Snapshot)
 	}
 	// After the second tenth of a long run everything has its size. A short one shows only that
 	// nothing is far out of proportion.

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
-	"maelraft/scripts/short"
 )
 
 // Copies reduce the latency where delays vary. With constant delays, nothing is sent twice.
@@ -18,9 +18,7 @@ import (
 // Each comparison therefore judges the sum of several seeds. Three nodes need the most: few of
 // their messages are reordered, so some runs send hardly any copies.
 func TestCopies(t *testing.T) {
-	if short.Step > 1 {
-		t.Skip("a short run has too few requests to compare latencies")
-	}
+	short.Skip(t, "needs many requests to compare latencies")
 	exponential := (*rand.Rand).ExpFloat64
 	uniform := func(r *rand.Rand) float64 { return 2 * r.Float64() }
 	constant := func(*rand.Rand) float64 { return 1 }

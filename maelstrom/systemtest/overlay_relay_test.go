@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/internal/base/jsonl"
-	"maelraft/scripts/short"
 )
 
 // fleet returns n names.
@@ -90,35 +90,34 @@ func (c *cluster) healed() {
 
 func TestRingsServeAtEveryNode(t *testing.T) {
 	t.Parallel()
-	for _, r := range short.Some([]struct {
+	for _, r := range []struct {
 		name  string
 		nodes int
 		cut   func(from, to int) bool
 		cold  bool
 		most  int // relays a second, with 10 requests a second at each node: twice of what was measured
+		slow  bool
 	}{
-		{"one way", 3, ring(3, 1), false, 540},
-		{"the other way", 3, ring(3, 2), true, 540},
-		{"both ways", 5, neighbors(5), false, 860},
-	}) {
-		t.Run(r.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := startCluster(t, 10*time.Millisecond, fleet(r.nodes)...)
-				if !r.cold {
-					c.ready()
-					time.Sleep(500 * time.Millisecond)
-				}
-				c.cutAll(r.cut)
-				c.serveUntil(1200 * time.Millisecond)
-				c.relayed()
-				c.load(time.Second, c.ids...)
-				relays, detours := c.relayed()
-				t.Logf("%d relays a second, %d of them on a detour", relays, detours)
-				if relays > r.most || detours == 0 {
-					t.Errorf("%d relays a second", relays)
-				}
-				c.healed()
-			})
+		{"one way", 3, ring(3, 1), false, 540, false},
+		{"the other way", 3, ring(3, 2), true, 540, false},
+		{"both ways", 5, neighbors(5), false, 860, true},
+	} {
+		runRow(t, r.name, r.slow, func(t *testing.T) {
+			c := startCluster(t, 10*time.Millisecond, fleet(r.nodes)...)
+			if !r.cold {
+				c.ready()
+				time.Sleep(500 * time.Millisecond)
+			}
+			c.cutAll(r.cut)
+			c.serveUntil(1200 * time.Millisecond)
+			c.relayed()
+			c.load(time.Second, c.ids...)
+			relays, detours := c.relayed()
+			t.Logf("%d relays a second, %d of them on a detour", relays, detours)
+			if relays > r.most || detours == 0 {
+				t.Errorf("%d relays a second", relays)
+			}
+			c.healed()
 		})
 	}
 }
@@ -157,26 +156,25 @@ func TestRingWithQuickHeartbeats(t *testing.T) {
 
 func TestFollowerCutFromItsLeader(t *testing.T) {
 	t.Parallel()
-	for _, cut := range short.Some([]struct {
+	for _, cut := range []struct {
 		nodes int
 		way   string
-	}{{3, "to it"}, {3, "from it"}, {5, "both"}}) {
-		t.Run(fmt.Sprintf("%d nodes, %s", cut.nodes, cut.way), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := startCluster(t, 10*time.Millisecond, fleet(cut.nodes)...)
-				leader := c.ready()
-				follower := c.others(leader)[0]
-				term := c.status(leader).Term
-				time.Sleep(500 * time.Millisecond)
-				c.cutLink(leader, follower, cut.way != "from it")
-				c.cutLink(follower, leader, cut.way != "to it")
-				time.Sleep(time.Second)
-				c.load(time.Second, c.ids...)
-				c.healed()
-				if s := c.status(follower); s.Term != term || s.Leader != leader {
-					t.Errorf("the leader was %s in term %d and is %s in term %d", leader, term, s.Leader, s.Term)
-				}
-			})
+		slow  bool
+	}{{3, "to it", false}, {3, "from it", false}, {5, "both", true}} {
+		runRow(t, fmt.Sprintf("%d nodes, %s", cut.nodes, cut.way), cut.slow, func(t *testing.T) {
+			c := startCluster(t, 10*time.Millisecond, fleet(cut.nodes)...)
+			leader := c.ready()
+			follower := c.others(leader)[0]
+			term := c.status(leader).Term
+			time.Sleep(500 * time.Millisecond)
+			c.cutLink(leader, follower, cut.way != "from it")
+			c.cutLink(follower, leader, cut.way != "to it")
+			time.Sleep(time.Second)
+			c.load(time.Second, c.ids...)
+			c.healed()
+			if s := c.status(follower); s.Term != term || s.Leader != leader {
+				t.Errorf("the leader was %s in term %d and is %s in term %d", leader, term, s.Leader, s.Term)
+			}
 		})
 	}
 }
@@ -187,9 +185,12 @@ func TestIsolatedNode(t *testing.T) {
 	// Detours per second, as measured (55 with nine nodes). Once in eight link timeouts, the leader
 	// floods through n-2 nodes, and the isolated node through n-2 nodes to each of n-1. Their other
 	// messages are wrapped, but are not more numerous than before.
-	for _, c := range short.Some([]struct{ n, measured int }{{3, 4}, {5, 17}}) {
+	for _, c := range []struct {
+		n, measured int
+		slow        bool
+	}{{3, 4, false}, {5, 17, true}} {
 		n, measured := c.n, c.measured
-		synctest.Test(t, func(t *testing.T) {
+		runRow(t, fmt.Sprint(n, " nodes"), c.slow, func(t *testing.T) {
 			c := startCluster(t, 10*time.Millisecond, fleet(n)...)
 			leader := c.ready()
 			alone := c.others(leader)[0]
@@ -221,7 +222,7 @@ func TestIsolatedNode(t *testing.T) {
 // If no link is cut, nothing is relayed, from the first message on and at any latency.
 func TestNothingIsRelayedWithoutNeed(t *testing.T) {
 	t.Parallel()
-	for _, latency := range short.Some([]time.Duration{0, 200 * time.Millisecond}) {
+	for _, latency := range []time.Duration{0, 200 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
 			c := startCluster(t, latency, fleet(5)...)
 			c.serveUntil(3 * time.Second)
@@ -353,9 +354,13 @@ func TestDetoursDoNotSlowLaterFailovers(t *testing.T) {
 // healing.
 func TestNoRelayStorm(t *testing.T) {
 	t.Parallel()
-	for _, c := range short.Some([]struct{ nodes, measured int }{{7, 580}, {9, 1000}}) { // relays a second
+	for _, c := range []struct {
+		nodes    int
+		measured int // relays a second
+		slow     bool
+	}{{7, 580, false}, {9, 1000, true}} {
 		n, measured := c.nodes, c.measured
-		synctest.Test(t, func(t *testing.T) {
+		runRow(t, fmt.Sprint(n, " nodes"), c.slow, func(t *testing.T) {
 			c := startCluster(t, 10*time.Millisecond, fleet(n)...)
 			c.ready()
 			random := rand.New(rand.NewPCG(1, uint64(n)))

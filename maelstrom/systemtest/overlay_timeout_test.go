@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/service"
-	"maelraft/scripts/short"
 )
 
 // readIndex is a peer's message that changes nothing.
@@ -94,15 +94,22 @@ func TestQueueDelayShortensTheTimeout(t *testing.T) {
 // mean, the client would time out before the node gets the request.
 func TestEveryRequestIsAnsweredInTime(t *testing.T) {
 	t.Parallel()
-	means := []time.Duration{50 * time.Millisecond, 100 * time.Millisecond, 300 * time.Millisecond}
-	for _, mean := range short.Some(means) {
-		synctest.Test(t, func(t *testing.T) {
+	for _, row := range []struct {
+		mean time.Duration
+		slow bool // needs the full span: in a short one, it may fail by chance
+	}{
+		{50 * time.Millisecond, false},
+		{100 * time.Millisecond, true},
+		{300 * time.Millisecond, true},
+	} {
+		mean := row.mean
+		runRow(t, mean.String(), row.slow, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(1, uint64(mean)))
 			c := newCluster(t, 0, five...)
 			c.queued = func() time.Duration { return time.Duration(min(random.ExpFloat64(), 6) * float64(mean)) }
 			c.launch(Options{Seed: 1})
 			limit := max(clientTimeout, 10*mean)
-			span := time.Duration(max(120/short.Step, 4)) * limit // as many cuts, however long the delays are
+			span := time.Duration(max(120/short.Step(), 4)) * limit // as many cuts, however long the delays are
 			var clients sync.WaitGroup
 			var all tally
 			for i := range 2 * len(five) {

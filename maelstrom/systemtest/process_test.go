@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/scripts/short"
+	"maelraft/internal/short"
 )
 
 func TestLargeValues(t *testing.T) {
 	p := startProcesses(t, three...)
 	p.init()
-	for i, size := range []int{60 << 10, 64 << 10, (maxRequest - 1<<10) / short.Step} {
+	for i, size := range []int{60 << 10, 64 << 10, (maxRequest - 1<<10) / short.Step()} {
 		value := `"` + strings.Repeat("x", size) + `"`
 		end := time.Now().Add(longWait)
 		p.until(end, "write_ok", three[i%3], "write", `"key":1,"value":`+value)

@@ -9,12 +9,11 @@ import (
 	"time"
 
 	"maelraft/raft"
-	"maelraft/scripts/short"
 )
 
 // A non-member serves in time as long as it reaches any member.
 func TestNonMemberFindsAMember(t *testing.T) {
-	for _, latency := range short.Some([]time.Duration{5 * time.Millisecond, 50 * time.Millisecond}) {
+	for _, latency := range []time.Duration{5 * time.Millisecond, 50 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
 			c := startClusterWith(t, Options{Seed: 1, InitialVoters: 3}, latency, five...)
 			c.want("write_ok", "n5", "write", `"key":1,"value":0`)
@@ -50,7 +49,7 @@ func TestNonMemberFindsAMember(t *testing.T) {
 // requests.
 func TestRemovedWhileCutOff(t *testing.T) {
 	t.Parallel()
-	for _, latency := range short.Some([]time.Duration{5 * time.Millisecond, 50 * time.Millisecond}) {
+	for _, latency := range []time.Duration{5 * time.Millisecond, 50 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
 			c := startClusterWith(t, Options{Seed: 1}, latency, five...)
 			c.want("write_ok", "n2", "write", `"key":1,"value":0`)

@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/kv"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/session"
 	"maelraft/raft/sim"
-	"maelraft/scripts/short"
 )
 
 // chain is a client that alone writes to its keys: it writes a number, then adds one by one with
@@ -94,11 +94,11 @@ func TestExactlyOnceUnderFaults(t *testing.T) {
 	t.Parallel()
 	const faults = sim.AllFaults | sim.SlowFaults
 	total := 0
-	for seed := uint64(0); seed < 60; seed += short.Step { // neighbors have much in common
+	for seed := uint64(0); seed < 60; seed += uint64(short.Step()) { // neighbors have much in common
 		total += exactlyOnce(t, sim.DrawFrom(faults, seed, 10*time.Second, 0, 0))
 	}
 	t.Logf("%d operations", total)
-	if total < 5000/short.Step {
+	if total < 5000/short.Step() {
 		t.Errorf("only %d operations were executed", total)
 	}
 }

@@ -6,12 +6,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/kv"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/session"
 	"maelraft/raft/sim"
-	"maelraft/scripts/short"
 )
 
 // retrying is a simulated cluster whose clients' requests arrive more than once.
@@ -73,7 +73,7 @@ func (c *retrying) fill(at raft.NodeID) {
 // before and after its commit, at the leader, at followers, at an old and at a new leader, at a
 // node that knows of it by a snapshot only, and after a restart from one.
 func TestEveryCopyGetsTheFirstAnswer(t *testing.T) {
-	for seed := range uint64(max(4/short.Step, 2)) {
+	for seed := range uint64(max(4/short.Step(), 2)) {
 		config := raft.Settings{NoEarlyCommit: seed%2 == 0, SnapshotEntries: 20, TrailingBytes: 300, ChunkBytes: 100}
 		c := &retrying{t: t, Cluster: sim.New(seed, 3, config, func() driver.StateMachine[command, result] {
 			return newReplica(session.Limits{})

@@ -10,20 +10,18 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/kv"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/session"
 	"maelraft/raft/wal"
-	"maelraft/scripts/short"
 )
 
 // The longest request takes all three nodes, and the test's network, less than 400 ms of processor
 // time together. So it delays no client, at any node, by more than 200 ms on two cores.
 func TestLongRequestsDoNotDelayOthers(t *testing.T) {
-	if short.Step > 1 {
-		t.Skip("the race detector makes it slow")
-	}
+	short.Skip(t, "bounds CPU time, which the race detector multiplies")
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, time.Millisecond, three...)
 		leader := c.ready()

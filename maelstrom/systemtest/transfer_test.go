@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/scripts/short"
+	"maelraft/internal/short"
 )
 
 func TestTransferRequest(t *testing.T) {
@@ -84,20 +84,22 @@ func TestTransferUnderLoad(t *testing.T) {
 		ids     []string
 		latency time.Duration
 		early   bool
+		slow    bool
 	}{
-		{three, 10 * time.Millisecond, true},
-		{three, 50 * time.Millisecond, false},
-		{three, 50 * time.Millisecond, true},
-		{[]string{"n1", "n2", "n3", "n4", "n5"}, 50 * time.Millisecond, true},
+		{three, 10 * time.Millisecond, true, false},
+		{three, 50 * time.Millisecond, false, false},
+		{three, 50 * time.Millisecond, true, false},
+		{[]string{"n1", "n2", "n3", "n4", "n5"}, 50 * time.Millisecond, true, true},
 	}
-	for _, of := range short.Some(cases) {
-		synctest.Test(t, func(t *testing.T) {
+	for _, of := range cases {
+		name := fmt.Sprintf("%d nodes, %v, early commit %t", len(of.ids), of.latency, of.early)
+		runRow(t, name, of.slow, func(t *testing.T) {
 			c := startClusterWith(t, Options{Seed: 1, EarlyCommit: &of.early}, of.latency, of.ids...)
 			c.ready()
 			time.Sleep(2 * time.Second)
-			const transfers = max(10/short.Step, 1)
+			transfers := short.Runs(10)
 			l := &load{network: c.network, answers: map[string]int{}, last: time.Now()}
-			end := time.Now().Add((transfers + 1) * time.Second)
+			end := time.Now().Add(time.Duration(transfers+1) * time.Second)
 			var clients []chan struct{}
 			for range 4 {
 				for _, id := range of.ids {

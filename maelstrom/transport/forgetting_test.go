@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/datadir"
 	"maelraft/raft"
 	"maelraft/raft/driver"
-	"maelraft/scripts/short"
 )
 
 const writePrecious = `{"type":"write","key":"precious","value":7}`
@@ -89,6 +89,12 @@ func survivals() (all []survival) {
 	return all
 }
 
+// isSlow reports whether a short run skips the subset. It keeps the most dangerous ones, in which
+// n2 has its identity and has lost its log.
+func (s survival) isSlow() bool {
+	return slices.Contains(s.lost, "identity.json") || slices.Contains(s.kept, "log")
+}
+
 // prepare returns the stopped nodes of writeWithoutN3, after n2 has lost its files.
 func (s survival) prepare(c *raftCluster) map[string]*raftDisk {
 	if s.hasJoined {
@@ -135,12 +141,12 @@ func (s survival) refusal() string {
 // n2 has acknowledged a write that n3 lacks, and starts before n1, with --join and with --peers. It
 // makes a majority with n3 only if it has all of its files.
 func TestSurvivingFiles(t *testing.T) {
-	for i, s := range survivals() {
-		if i%min(short.Step, 8) != 1%short.Step { // a short run keeps the first subset with a file
-			continue
-		}
+	for _, s := range survivals() {
 		name := fmt.Sprintf("joined=%v,release=%v,%s", s.hasJoined, s.isOfRelease, s.kept)
 		t.Run(name, func(t *testing.T) {
+			if s.isSlow() {
+				short.Skip(t, "starts a cluster for each subset of the files")
+			}
 			inRecordedCluster(t, func(c *raftCluster) {
 				disks := s.prepare(c)
 				c.start(launch{name: "n3", disk: disks["n3"]})

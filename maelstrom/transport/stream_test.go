@@ -12,10 +12,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/bounded"
 	"maelraft/maelstrom/internal/server/httpapi"
-	"maelraft/scripts/short"
 )
 
 // testStream is a client's end, with lines as a person would type them.
@@ -125,33 +125,44 @@ func TestStreamsWithNames(t *testing.T) {
 // The node soon stops reading from a client that does not read its replies, and later closes the
 // connection. The window depends on how many requests the client has completed.
 func TestUnreadStreams(t *testing.T) {
-	inCluster(t, 1, nil, func(c *testCluster) {
-		open := map[int]int{0: bounded.InitialWindow, 800: bounded.InitialWindow + 100}
-		if short.Step == 1 { // reaching the upper limit takes many thousands of requests
-			open[8*bounded.MaxWindow] = bounded.MaxWindow
+	for _, row := range []struct {
+		read, most int
+		slow       bool
+	}{
+		{0, bounded.InitialWindow, false},
+		{800, bounded.InitialWindow + 100, false},
+		{8 * bounded.MaxWindow, bounded.MaxWindow, true},
+	} {
+		t.Run(fmt.Sprint(row.read, " replies read"), func(t *testing.T) {
+			if row.slow {
+				short.Skip(t, "reaching the upper limit takes many thousands of requests")
+			}
+			inCluster(t, 1, nil, func(c *testCluster) { checkUnreadStream(c, row.read, row.most) })
+		})
+	}
+}
+
+// checkUnreadStream completes some requests, stops reading, and expects a window of about most.
+func checkUnreadStream(c *testCluster, read, most int) {
+	s := c.stream("/stream")
+	line := []byte(`{"type":"echo","x":"` + strings.Repeat("x", 200) + `"}` + "\n")
+	for range read {
+		_, _ = s.Write(line)
+		s.wants("echo_ok")
+		fmt.Fprintln(s, "x")
+		s.wants(`"code":12`)
+	}
+	start, sent := time.Now(), 0
+	for {
+		if _, err := s.Write(line); err != nil {
+			break
 		}
-		for read, most := range open {
-			s := c.stream("/stream")
-			line := []byte(`{"type":"echo","x":"` + strings.Repeat("x", 200) + `"}` + "\n")
-			for range read {
-				_, _ = s.Write(line)
-				s.wants("echo_ok")
-				fmt.Fprintln(s, "x")
-				s.wants(`"code":12`)
-			}
-			start, sent := time.Now(), 0
-			for {
-				if _, err := s.Write(line); err != nil {
-					break
-				}
-				sent++
-			}
-			if took := time.Since(start); sent < most || sent > most+100 || took != httpapi.BodyTimeout {
-				t.Errorf("%d requests were read, and %v later it ended", sent, took)
-			}
-			c.holdsNothing()
-		}
-	})
+		sent++
+	}
+	if took := time.Since(start); sent < most || sent > most+100 || took != httpapi.BodyTimeout {
+		c.Errorf("%d requests were read, and %v later it ended", sent, took)
+	}
+	c.holdsNothing()
 }
 
 // The requests of all streams together are limited. The others wait, and no stream starves another.

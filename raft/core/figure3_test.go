@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/scripts/short"
+	"maelraft/internal/short"
 )
 
 // The safety properties of Figure 3 hold on a network that loses, duplicates and reorders, and with
@@ -24,7 +24,7 @@ func TestFigure3(t *testing.T) {
 		}
 		total += len(c.committed)
 	}
-	if total < 5_000/short.Step {
+	if total < 5_000/short.Step() {
 		t.Errorf("only %d entries were committed", total)
 	}
 }

@@ -11,7 +11,6 @@ import (
 
 	"maelraft/raft"
 	"maelraft/raft/driver"
-	"maelraft/scripts/short"
 )
 
 // heap is a counter whose snapshot has as many bytes as its sum, and some more that it hides.
@@ -161,19 +160,27 @@ func TestMeasuringTakesAHundredthOfTheTime(t *testing.T) {
 }
 
 func TestMeasurementsAndSnapshotsDoNotOverlap(t *testing.T) {
-	inBubbles(t, []string{"in memory", "streamed"}, func(t *testing.T, name string) {
-		for _, pause := range short.Some([]time.Duration{10 * time.Millisecond, time.Second}) {
-			machine := &heap{takes: 3 * time.Second}
-			d, _ := startHeap(t, machine, 2<<10, name == "streamed")
-			for range 400 {
-				applyAll(t, d, 0)
-				time.Sleep(pause)
+	for _, c := range []struct {
+		pause time.Duration
+		slow  bool
+	}{{10 * time.Millisecond, false}, {time.Second, true}} {
+		t.Run(c.pause.String(), func(t *testing.T) {
+			if c.slow && testing.Short() {
+				t.Skip("runs without -short: ticks through minutes of virtual time")
 			}
-			if d.Stop(); machine.overlapped.Load() {
-				t.Errorf("two captures overlap, with a command every %v", pause)
-			}
-		}
-	})
+			inBubbles(t, []string{"in memory", "streamed"}, func(t *testing.T, name string) {
+				machine := &heap{takes: 3 * time.Second}
+				d, _ := startHeap(t, machine, 2<<10, name == "streamed")
+				for range 400 {
+					applyAll(t, d, 0)
+					time.Sleep(c.pause)
+				}
+				if d.Stop(); machine.overlapped.Load() {
+					t.Errorf("two captures overlap, with a command every %v", c.pause)
+				}
+			})
+		})
+	}
 }
 
 // blockingHeap is a heap with only the four methods, so its Snapshot blocks requests.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
-	"maelraft/scripts/short"
 )
 
 // shortStates limits the states of a search without the -deep flag.
@@ -41,7 +41,7 @@ const (
 // explore searches to depth, or to long with the -deep flag.
 func explore(t *testing.T, b Bounds, depth, long int) {
 	t.Helper()
-	b.Nodes, b.Depth, b.States = cmp.Or(b.Nodes, 3), depth, shortStates/short.Step
+	b.Nodes, b.Depth, b.States = cmp.Or(b.Nodes, 3), depth, shortStates/short.Step()
 	if *deep > 0 {
 		b.Depth, b.States = long, *deep
 	}

@@ -18,7 +18,7 @@ func TestOverlappingAdminRequests(t *testing.T) {
 		s.Nodes, s.Spare = 2+s.Nodes%2, max(s.Spare, 1)
 		return newWorkload(s)
 	}
-	campaignOf(t, faults, everyFault&^faults, (*seeds+1)/2, min(*span, 10*time.Second),
+	campaignOf(t, faults, everyFault&^faults, (seedCount()+1)/2, min(*span, 10*time.Second),
 		build, (*workload).run)
 }
 
@@ -31,6 +31,6 @@ func TestSettingsDiffer(t *testing.T) {
 		s.Nodes, s.Network.Latency = 3, s.Network.Latency/8 // an election ends before a lease does
 		return newWorkload(s.Disciplined(raft.MaxDrift - 1))
 	}
-	campaignOf(t, faults, everyFault&^faults, (*seeds+1)/2, min(*span, 10*time.Second),
+	campaignOf(t, faults, everyFault&^faults, (seedCount()+1)/2, min(*span, 10*time.Second),
 		build, (*workload).run)
 }

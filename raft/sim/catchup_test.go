@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/sim"
-	"maelraft/scripts/short"
 )
 
 // A responsive node is not necessarily caught up. In these tests a node rejoins far behind and

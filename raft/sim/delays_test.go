@@ -1,15 +1,16 @@
 package sim_test
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/sim"
-	"maelraft/scripts/short"
 )
 
 // delay is the one-way latency in TestDelays.
@@ -51,30 +52,43 @@ func TestDelays(t *testing.T) {
 		leases, early        bool
 		atLeader, atFollower float64 // read latency limits
 		messages             float64 // limit per request
+		slow                 bool
 	}{
-		{3, false, true, 2, 2, 4.2},
-		{3, false, false, 2, 2, 4.6},
-		{3, true, false, 0, 2, 4},
-		{5, false, true, 2, 3.6, 9.8},
-		{5, false, false, 2, 2, 9.2},
-		{5, true, false, 0, 2, 6.9},
+		{3, false, true, 2, 2, 4.2, false},
+		{3, false, false, 2, 2, 4.6, true},
+		{3, true, false, 0, 2, 4, true},
+		{5, false, true, 2, 3.6, 9.8, true},
+		{5, false, false, 2, 2, 9.2, true},
+		{5, true, false, 0, 2, 6.9, true},
 	}
-	for _, c := range short.Some(cases) {
-		settings := raft.Settings{FirstElection: delay, Leases: c.leases, NoEarlyCommit: !c.early}
-		l := &load{sim.New(1, c.nodes, settings, newRegisters), rand.New(rand.NewPCG(1, 1)), map[string][]time.Duration{}, 0}
-		l.Network.Latency = delay
-		_ = l.Run(5 * time.Second)
-		before := l.Sent
-		l.next()
-		if err := l.Run(10 * time.Second); err != nil {
-			t.Fatal(err)
-		}
-		leader, follower, messages := l.median("read at the leader"), l.median("read"), float64(l.Sent-before)/float64(l.ops)
-		t.Logf("%d nodes, leases %t, early commit %t: reads %v at the leader, %v elsewhere; writes %v and %v; %.1f messages each",
-			c.nodes, c.leases, c.early, leader, follower, l.median("write at the leader"), l.median("write"), messages)
-		if float64(leader) > c.atLeader*float64(delay) || float64(follower) > c.atFollower*float64(delay) || messages > c.messages {
-			t.Errorf("want %v and %v delays, %v messages", c.atLeader, c.atFollower, c.messages)
-		}
+	for _, c := range cases {
+		name := fmt.Sprintf("%d nodes, leases %t, early commit %t", c.nodes, c.leases, c.early)
+		t.Run(name, func(t *testing.T) {
+			if c.slow {
+				short.Skip(t, "simulates ten seconds of load")
+			}
+			settings := raft.Settings{
+				FirstElection: delay, Leases: c.leases, NoEarlyCommit: !c.early,
+			}
+			cluster := sim.New(1, c.nodes, settings, newRegisters)
+			l := &load{cluster, rand.New(rand.NewPCG(1, 1)), map[string][]time.Duration{}, 0}
+			l.Network.Latency = delay
+			_ = l.Run(5 * time.Second)
+			before := l.Sent
+			l.next()
+			if err := l.Run(10 * time.Second); err != nil {
+				t.Fatal(err)
+			}
+			leader, follower := l.median("read at the leader"), l.median("read")
+			messages := float64(l.Sent-before) / float64(l.ops)
+			t.Logf("reads %v at the leader, %v elsewhere; writes %v and %v; %.1f messages each",
+				leader, follower, l.median("write at the leader"), l.median("write"), messages)
+			isLate := float64(leader) > c.atLeader*float64(delay) ||
+				float64(follower) > c.atFollower*float64(delay)
+			if isLate || messages > c.messages {
+				t.Errorf("want %v and %v delays, %v messages", c.atLeader, c.atFollower, c.messages)
+			}
+		})
 	}
 }
 

@@ -1,6 +1,7 @@
 package sim_test
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"log/slog"
@@ -8,11 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/sim"
 	"maelraft/raft/wal"
 	"maelraft/raft/wal/simfs"
-	"maelraft/scripts/short"
 )
 
 // files is a sim.Disk that runs the real storage, raft/wal, on a simulated file system. It can
@@ -208,10 +209,7 @@ func (d *files) checkRecovered(saved raft.Saved) error {
 
 // TestSwarmOnFiles is TestSwarm over the real storage, with crashes at any file system operation.
 func TestSwarmOnFiles(t *testing.T) {
-	n := *seeds
-	if n == defaultSeeds {
-		n = 2 * defaultSeeds
-	}
+	n := cmp.Or(*seeds, 2*seedCount())
 	campaign(t, n, min(*span, 5*time.Second), func(s sim.Swarm) *workload {
 		return newWorkloadOn(s, func(id raft.NodeID, h sim.Hazards) sim.Disk { return newFiles(id, h) })
 	}, (*workload).run)
@@ -302,11 +300,15 @@ func TestEveryCrashPoint(t *testing.T) {
 	if d := baseline.disks; d["n1"].spools+d["n2"].spools+d["n3"].spools == 0 {
 		t.Error("no node streams its snapshots")
 	}
-	for _, id := range short.Some(baseline.IDs) {
+	slow := map[raft.NodeID]bool{"n2": true, "n3": true}
+	for _, id := range baseline.IDs {
 		t.Run(string(id), func(t *testing.T) {
+			if slow[id] {
+				short.Skip(t, "runs the cluster once for each crash point")
+			}
 			t.Parallel()
 			points := 0
-			for step := 1; step <= baseline.steps[id]; step += short.Step {
+			for step := 1; step <= baseline.steps[id]; step += short.Step() {
 				for outcome, left := 0, 1; outcome < left; outcome++ {
 					y, err := runCrashScenario(id, step, outcome)
 					if err != nil {
@@ -317,7 +319,7 @@ func TestEveryCrashPoint(t *testing.T) {
 				}
 			}
 			t.Logf("%d steps, %d crash points", baseline.steps[id], points)
-			if points < 300/short.Step {
+			if points < 300/short.Step() {
 				t.Errorf("only %d crash points", points)
 			}
 		})

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/sim"
-	"maelraft/scripts/short"
 )
 
 // All three nodes lose their disks in turn, and empty nodes take their names. Then the old disks

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/sim"
-	"maelraft/scripts/short"
 )
 
 // leaseDrift is the bound on clock drift in these tests.
@@ -66,7 +66,7 @@ func (w *workload) disruptLeaders(every time.Duration, drift float64) {
 
 // Within the drift bound, no lease overlaps with a later leader, and no read is stale.
 func TestLeases(t *testing.T) {
-	campaign(t, (*seeds+2)/3, min(*span, 5*time.Second), newLeased, (*workload).runSafetyOnly)
+	campaign(t, (seedCount()+2)/3, min(*span, 5*time.Second), newLeased, (*workload).runSafetyOnly)
 }
 
 // The simulator detects the lease violation when drift exceeds the bound. The leader's clock runs
@@ -137,7 +137,7 @@ func outage(t *testing.T, seed uint64, nodes int, latency time.Duration, leases 
 // A lease promise no longer than the minimum election timeout does not delay failover. With long
 // round trips the promise is longer, and delays it slightly.
 func TestLeaseAndOutage(t *testing.T) {
-	const each = max(24/short.Step, 2) + 1
+	each := max(24/short.Step(), 2) + 1
 	cases := []struct {
 		latency time.Duration
 		most    float64 // limit, as a multiple of the outage without leases
@@ -147,7 +147,7 @@ func TestLeaseAndOutage(t *testing.T) {
 		{50 * time.Millisecond, 1.4},
 		{100 * time.Millisecond, 1.4},
 	}
-	for _, c := range short.Some(cases) {
+	for _, c := range cases {
 		t.Run(c.latency.String(), func(t *testing.T) {
 			t.Parallel()
 			median := func(leases bool) time.Duration {

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/sim"
-	"maelraft/scripts/short"
 )
 
 // clusterWithSpares returns a cluster with the given number of voters and as many spare nodes. It

@@ -2,6 +2,7 @@ package sim_test
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -56,10 +57,7 @@ func judge(seed uint64, c condition) (v verdict) {
 // judgeSeeds judges many seeds in parallel. Unless -seeds asks for another number, it runs one in
 // share of the default seeds.
 func judgeSeeds(t *testing.T, c condition, share uint64) {
-	n := *seeds
-	if n == defaultSeeds {
-		n = (n + share - 1) / share
-	}
+	n := cmp.Or(*seeds, (seedCount()+share-1)/share)
 	if *trace != "" {
 		var out bytes.Buffer
 		runTrial(drawPlan(*first), c, func(line string) { fmt.Fprintln(&out, line) })

@@ -1,14 +1,15 @@
 package sim_test
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft/internal/pace"
 	"maelraft/raft/sim"
-	"maelraft/scripts/short"
 )
 
 // TestArbitraryPace shows that safety depends on no guess of package pace. While the faults last,
@@ -25,10 +26,7 @@ func TestArbitraryPace(t *testing.T) {
 		w.After(s.Span, func() { n.share = 0 })
 		return w
 	}
-	runs := *seeds
-	if runs == defaultSeeds {
-		runs = short.Runs[uint64](60)
-	}
+	runs := cmp.Or(*seeds, short.Runs[uint64](60))
 	var total tally
 	for seed := *first; seed < *first+runs; seed++ { // in turn, because Intercept is global
 		s := sim.DrawFrom(everyFault, seed, min(*span, 5*time.Second), 0, 0)

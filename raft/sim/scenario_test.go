@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/sim"
-	"maelraft/scripts/short"
 )
 
 // stableCluster returns a cluster without faults that has elected a leader.
@@ -41,28 +41,30 @@ func untilWritten(t *testing.T, c *sim.Cluster[op, result], at raft.NodeID) time
 // The default settings work at latencies from zero to 500 ms: the first election and failover are
 // fast, and without faults the leader rarely or never changes.
 func TestTimingFitsTheNetwork(t *testing.T) {
-	const (
-		ms   = time.Millisecond
-		each = max(10/short.Step, 2) + 1
-	)
+	const ms = time.Millisecond
+	each := max(10/short.Step(), 2) + 1
 	cases := []struct {
 		network    sim.Network
 		start      time.Duration // until the first leader is known
 		outage     time.Duration // median time from isolating the leader to a successful write
 		unexpected int           // leader changes allowed without faults
+		slow       bool
 	}{
-		{sim.Network{}, 155 * ms, 250 * ms, 0},
-		{sim.Network{Latency: 10 * ms}, 190 * ms, 300 * ms, 0},
-		{sim.Network{Latency: 50 * ms}, 260 * ms, 650 * ms, 0},
-		{sim.Network{Latency: 100 * ms}, 360 * ms, 1200 * ms, 0},
-		{sim.Network{Latency: 500 * ms}, 1200 * ms, 6000 * ms, 0},
-		{sim.Network{Latency: 10 * ms, Distribution: sim.Exponential}, 300 * ms, 450 * ms, 0},
-		{sim.Network{Latency: 50 * ms, Distribution: sim.Exponential}, 900 * ms, 1200 * ms, 1},
-		{sim.Network{Latency: 100 * ms, Distribution: sim.Exponential}, 1800 * ms, 2500 * ms, 1},
+		{sim.Network{}, 155 * ms, 250 * ms, 0, false},
+		{sim.Network{Latency: 10 * ms}, 190 * ms, 300 * ms, 0, true},
+		{sim.Network{Latency: 50 * ms}, 260 * ms, 650 * ms, 0, true},
+		{sim.Network{Latency: 100 * ms}, 360 * ms, 1200 * ms, 0, false},
+		{sim.Network{Latency: 500 * ms}, 1200 * ms, 6000 * ms, 0, false},
+		{sim.Network{Latency: 10 * ms, Distribution: sim.Exponential}, 300 * ms, 450 * ms, 0, true},
+		{sim.Network{Latency: 50 * ms, Distribution: sim.Exponential}, 900 * ms, 1200 * ms, 1, false},
+		{sim.Network{Latency: 100 * ms, Distribution: sim.Exponential}, 1800 * ms, 2500 * ms, 1, false},
 	}
-	for _, c := range short.Some(cases) {
+	for _, c := range cases {
 		for _, nodes := range []int{3, 5} {
 			t.Run(fmt.Sprintf("%v-%d/%d", c.network.Latency, c.network.Distribution, nodes), func(t *testing.T) {
+				if c.slow {
+					short.Skip(t, "simulates many heartbeats")
+				}
 				t.Parallel()
 				var starts, outages []time.Duration
 				changes := 0
@@ -97,7 +99,7 @@ func failover(t *testing.T, seed uint64, nodes int, network sim.Network) (first,
 		t.Fatal(err)
 	}
 	term := c.Node(c.Leader()).Status().Term
-	if err := c.Run(time.Minute / short.Step); err != nil {
+	if err := c.Run(short.Runs(time.Minute)); err != nil {
 		t.Fatal(err)
 	}
 	changes = int(c.Node(c.Leader()).Status().Term - term)
@@ -173,7 +175,7 @@ func TestSameSeedSameTrace(t *testing.T) {
 		}
 		total += len(a)
 	}
-	if total < 1<<19/short.Step {
+	if total < 1<<19/short.Step() {
 		t.Errorf("hardly anything happened in any run: %d bytes of traces", total)
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/sim"
-	"maelraft/scripts/short"
 )
 
 // A follower that needs entries which the leader has compacted catches up from a snapshot, even if

@@ -2,6 +2,7 @@ package sim_test
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -13,18 +14,15 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft/sim"
-	"maelraft/scripts/short"
 )
 
 // everyFault is the set that the tests draw from.
 const everyFault = sim.AllFaults | sim.SlowFaults
 
-// defaultSeeds keeps make test short.
-var defaultSeeds = short.Runs[uint64](150)
-
 var (
-	seeds   = flag.Uint64("seeds", defaultSeeds, "number of seeds to run")
+	seeds   = flag.Uint64("seeds", 0, "number of seeds; 0 means each test's own, fewer with -short")
 	first   = flag.Uint64("first", 0, "first seed")
 	span    = flag.Duration("span", 20*time.Second, "duration of the fault phase, in virtual time")
 	with    = flag.String("with", "", "comma-separated faults to enable in every run")
@@ -32,9 +30,12 @@ var (
 	trace   = flag.String("events", "", "file to write the first seed's full trace to")
 )
 
+// seedCount returns the number of seeds of TestSwarm. Other tests derive theirs from it.
+func seedCount() uint64 { return cmp.Or(*seeds, short.Runs[uint64](150)) }
+
 // TestSwarm runs many seeds, each with its own set of faults.
 func TestSwarm(t *testing.T) {
-	campaign(t, *seeds, *span, newWorkload, (*workload).run)
+	campaign(t, seedCount(), *span, newWorkload, (*workload).run)
 }
 
 // A campaign shrinks and explains the first maxExplained failing seeds, and only lists the others.

@@ -69,5 +69,5 @@ func (w *workload) runSafetyOnly() error {
 }
 
 func TestShortTimeouts(t *testing.T) {
-	campaign(t, (*seeds+2)/3, min(*span, 4*time.Second), newShortTimeouts, (*workload).runSafetyOnly)
+	campaign(t, (seedCount()+2)/3, min(*span, 4*time.Second), newShortTimeouts, (*workload).runSafetyOnly)
 }

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/sim"
-	"maelraft/scripts/short"
 )
 
 // Every request succeeds while leadership is transferred repeatedly under load.

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/wal"
 	"maelraft/raft/wal/simfs"
-	"maelraft/scripts/short"
 )
 
 var quiet = slog.New(slog.DiscardHandler)
@@ -174,10 +174,10 @@ func TestDamageAfterACrash(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			states := h.states()
-			for n := len(h.updates) - 1; n > 2; n -= short.Step {
+			for n := len(h.updates) - 1; n > 2; n -= short.Step() {
 				fs, s := h.run(t, n)
 				images := fs.Left()
-				if short.Step == 1 && n%3 == 0 {
+				if n%3 == 0 {
 					_ = s.Write(h.updates[n])
 					images = fs.Left()
 				}

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/session"
 	"maelraft/raft/wal"
 	"maelraft/raft/wal/simfs"
-	"maelraft/scripts/short"
 )
 
 // forEachOldFormat runs a test on the script's directory in each released format, with the state
@@ -61,10 +61,14 @@ func TestMigration(t *testing.T) {
 }
 
 // TestMigrationSurvivesCrashes cuts the power at every step, and again at every step of the next
-// start. The short form omits the second crash.
+// start.
 func TestMigrationSurvivesCrashes(t *testing.T) {
 	forEachOldFormat(t, func(t *testing.T, image map[string][]byte, want raft.Saved) {
-		crashWhileOpening(t, image, want, short.Runs(2))
+		t.Run("once", func(t *testing.T) { crashWhileOpening(t, image, want, 1) })
+		t.Run("twice", func(t *testing.T) {
+			short.Skip(t, "tries every pair of crash points")
+			crashWhileOpening(t, image, want, 2)
+		})
 	})
 }
 

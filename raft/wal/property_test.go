@@ -13,12 +13,12 @@ import (
 
 	"pgregory.net/rapid"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
 	"maelraft/raft/wal/simfs"
-	"maelraft/scripts/short"
 )
 
 // TestLikeMemory: after a reopen at any time, or a power cut directly after a sync, the storage has
@@ -221,7 +221,7 @@ func TestVoteAfterTornWrite(t *testing.T) {
 	last := states[len(states)-1]
 	name := wal.NameOf(4)
 	found := 0
-	for bit := 0; bit < 8*len(image[name]); bit += short.Step {
+	for bit := 0; bit < 8*len(image[name]); bit += short.Step() {
 		damaged := map[string][]byte{name: slices.Clone(image[name])}
 		damaged[name][bit/8] ^= 1 << (bit % 8)
 		_, saved, err := open(simfs.New(damaged), io.Discard)
@@ -241,7 +241,7 @@ func TestVoteAfterTornWrite(t *testing.T) {
 // TestRealFiles opens, on the real file system, every state that a sample of crashes can leave.
 func TestRealFiles(t *testing.T) {
 	states := model()
-	for at := 1; ; at += 7 * min(short.Step, 2) { // a sample: real syncs take their time
+	for at := 1; ; at += 7 * min(short.Step(), 2) { // a sample: real syncs take their time
 		fs := simfs.New(nil)
 		fs.CrashAt(at)
 		s, _, err := open(fs, io.Discard)

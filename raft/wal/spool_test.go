@@ -11,11 +11,11 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
 	"maelraft/raft/wal/simfs"
-	"maelraft/scripts/short"
 )
 
 var _ driver.Spooler = (*wal.Storage)(nil)
@@ -100,11 +100,15 @@ func TestSpoolCrashPoints(t *testing.T) {
 	large := []update{
 		{Entries: entries(1, 1, 2)}, {HardState: hard(2, "n2")}, {Snapshot: noisy(9, 1100<<10)},
 	}
-	for _, c := range short.Some([]struct {
+	for _, c := range []struct {
 		script       []update
 		ahead, least int
-	}{{all, 4, 1500}, {all, 0, 1500}, {large, 2, 200}}) {
+		slow         bool
+	}{{all, 4, 1500, false}, {all, 0, 1500, false}, {large, 2, 200, true}} {
 		t.Run(fmt.Sprintf("%d updates, %d ahead", len(c.script), c.ahead), func(t *testing.T) {
+			if c.slow {
+				short.Skip(t, "writes a megabyte for each crash point")
+			}
 			t.Parallel()
 			run := func(_ *simfs.FS, s *wal.Storage) (begun, acknowledged int, err error) {
 				return runSpooled(s, c.script, c.ahead)

@@ -12,11 +12,11 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
 	"maelraft/raft/wal/simfs"
-	"maelraft/scripts/short"
 )
 
 // counting is a directory that counts the bytes written to its files, and can block writes.

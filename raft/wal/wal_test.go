@@ -12,11 +12,11 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/driver"
 	"maelraft/raft/wal"
 	"maelraft/raft/wal/simfs"
-	"maelraft/scripts/short"
 )
 
 var (
@@ -90,7 +90,7 @@ func everyCrash(t *testing.T, states []raft.Saved, slack int64, least int,
 ) *simfs.FS {
 	t.Helper()
 	points := 0
-	for at := 1; ; at += short.Step {
+	for at := 1; ; at += short.Step() {
 		fs := simfs.New(nil)
 		fs.CrashAt(at)
 		begun, acknowledged := 0, 0
@@ -106,7 +106,7 @@ func everyCrash(t *testing.T, states []raft.Saved, slack int64, least int,
 		}
 		if err == nil {
 			t.Logf("%d crash points", points)
-			if short.Step == 1 && points < least { // with a larger step, the count depends on the sample
+			if !testing.Short() && points < least { // with a larger step, the count depends on the sample
 				t.Errorf("only %d crash points", points)
 			}
 			return fs
@@ -237,7 +237,7 @@ func TestFaults(t *testing.T) {
 func faults(t *testing.T, fault error, slack int64, ahead int) {
 	t.Helper()
 	states := model()
-	for at, done := 1, false; !done; at += short.Step {
+	for at, done := 1, false; !done; at += short.Step() {
 		fs := simfs.New(nil)
 		fs.Fault = func(simfs.Op) (int, error) {
 			if fs.Steps == at {

@@ -15,8 +15,8 @@ import (
 	"sync"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/scripts/rig"
-	"maelraft/scripts/short"
 )
 
 // root is the top of the repository.
@@ -53,9 +53,7 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	if short.Step > 1 {
-		t.Skip("make full runs this test")
-	}
+	short.Skip(t, "builds the program, and runs it in real time")
 	if runtime.GOOS != "linux" {
 		t.Skip("this test needs many loopback addresses")
 	}
