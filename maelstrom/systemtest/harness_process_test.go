@@ -16,6 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"maelraft/internal/testcache"
 	"maelraft/maelstrom"
 )
 
@@ -51,11 +52,16 @@ func runTests(m *testing.M) int {
 var programPath = sync.OnceValue(func() string {
 	path := filepath.Join(programDir, "maelraft")
 	args := []string{"build", "-ldflags=-s -w", "-o", path}
-	// If the tests use the race detector, so does the program. That checks the real processes too,
-	// and nothing is compiled twice.
-	race := debug.BuildSetting{Key: "-race", Value: "true"}
-	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, race) {
-		args = append(args, "-race")
+	// With the flags of the tests nothing is compiled twice, and the race detector checks the real
+	// processes too.
+	info, ok := debug.ReadBuildInfo()
+	for _, name := range []string{"-race", "-trimpath"} {
+		if ok && slices.Contains(info.Settings, debug.BuildSetting{Key: name, Value: "true"}) {
+			args = append(args, name)
+		}
+	}
+	if err := testcache.DependOn("maelraft"); err != nil {
+		panic(err)
 	}
 	if out, err := exec.Command("go", append(args, "maelraft")...).CombinedOutput(); err != nil {
 		panic(fmt.Sprintf("go build: %v\n%s", err, out))

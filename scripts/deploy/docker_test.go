@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/testcache"
 	"maelraft/scripts/rig"
 )
 
@@ -35,6 +36,9 @@ func TestImageHasWhatTheBuildNeeds(t *testing.T) {
 	version := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(module)
 	if from := instructions["FROM"][0]; !strings.HasPrefix(from, "golang:"+version[1]+" ") {
 		t.Errorf("FROM %s, but go.mod says %s", from, version[0])
+	}
+	if err := testcache.DependOn("maelraft"); err != nil {
+		t.Fatal(err)
 	}
 	packages, err := exec.Command("go", "list", "-deps", "maelraft").Output()
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"maelraft/internal/short"
+	"maelraft/internal/testcache"
 	"maelraft/scripts/rig"
 )
 
@@ -41,6 +42,9 @@ func TestMain(m *testing.M) {
 }
 
 var build = sync.OnceValues(func() ([]byte, error) {
+	if err := testcache.DependOn("maelraft"); err != nil {
+		return nil, err
+	}
 	program := filepath.Join(binDir, "maelraft")
 	return exec.Command("go", "build", "-C", root, "-o", program, ".").CombinedOutput()
 })
