@@ -27,6 +27,8 @@ func runQueueProgram(args ...string) ([]byte, error) {
 	return out, err
 }
 
+// Name a test of restore or rescue with that word: make race selects them by it, without -short.
+
 // The test follows "After the loss of a majority" in docs/backup.md, with a user's service.
 func TestRestoreAfterTheLossOfAMajority(t *testing.T) {
 	short.Skip(t, "runs several clusters in real time")

@@ -91,7 +91,8 @@ func testLongRun(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		heap[tenth] = float64(m.HeapAlloc) / 1e6
 		t.Logf("tenth %2d: %6.0f operations per second of CPU time, %5.1f MB of heap, snapshot at %d",
-			tenth+1, float64(total/tenths)/(processTime()-busy).Seconds(), heap[tenth], c.status("n1").Snapshot)
+			tenth+1, float64(total/tenths)/(processTime()-busy).Seconds(),
+			heap[tenth], c.status("n1").Snapshot)
 	}
 	// After the second tenth of a long run everything has its size. A short one shows only that
 	// nothing is far out of proportion.

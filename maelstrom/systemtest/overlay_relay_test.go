@@ -173,7 +173,8 @@ func TestFollowerCutFromItsLeader(t *testing.T) {
 			c.load(time.Second, c.ids...)
 			c.healed()
 			if s := c.status(follower); s.Term != term || s.Leader != leader {
-				t.Errorf("the leader was %s in term %d and is %s in term %d", leader, term, s.Leader, s.Term)
+				t.Errorf("the leader was %s in term %d and is %s in term %d",
+					leader, term, s.Leader, s.Term)
 			}
 		})
 	}

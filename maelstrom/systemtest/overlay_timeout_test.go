@@ -109,7 +109,7 @@ func TestEveryRequestIsAnsweredInTime(t *testing.T) {
 			c.queued = func() time.Duration { return time.Duration(min(random.ExpFloat64(), 6) * float64(mean)) }
 			c.launch(Options{Seed: 1})
 			limit := max(clientTimeout, 10*mean)
-			span := time.Duration(max(120/short.Step(), 4)) * limit // as many cuts, however long the delays are
+			span := time.Duration(short.Runs(120)) * limit // as many cuts with any delay
 			var clients sync.WaitGroup
 			var all tally
 			for i := range 2 * len(five) {

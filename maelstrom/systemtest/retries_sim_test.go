@@ -94,8 +94,8 @@ func TestExactlyOnceUnderFaults(t *testing.T) {
 	t.Parallel()
 	const faults = sim.AllFaults | sim.SlowFaults
 	total := 0
-	for seed := uint64(0); seed < 60; seed += uint64(short.Step()) { // neighbors have much in common
-		total += exactlyOnce(t, sim.DrawFrom(faults, seed, 10*time.Second, 0, 0))
+	for seed := 0; seed < 60; seed += short.Step() { // neighbors have much in common
+		total += exactlyOnce(t, sim.DrawFrom(faults, uint64(seed), 10*time.Second, 0, 0))
 	}
 	t.Logf("%d operations", total)
 	if total < 5000/short.Step() {

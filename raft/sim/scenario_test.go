@@ -41,7 +41,7 @@ func untilWritten(t *testing.T, c *sim.Cluster[op, result], at raft.NodeID) time
 // The default settings work at latencies from zero to 500 ms: the first election and failover are
 // fast, and without faults the leader rarely or never changes.
 func TestTimingFitsTheNetwork(t *testing.T) {
-	const ms = time.Millisecond
+	const ms, exponential = time.Millisecond, sim.Exponential
 	each := max(10/short.Step(), 2) + 1
 	cases := []struct {
 		network    sim.Network
@@ -55,9 +55,9 @@ func TestTimingFitsTheNetwork(t *testing.T) {
 		{sim.Network{Latency: 50 * ms}, 260 * ms, 650 * ms, 0, true},
 		{sim.Network{Latency: 100 * ms}, 360 * ms, 1200 * ms, 0, false},
 		{sim.Network{Latency: 500 * ms}, 1200 * ms, 6000 * ms, 0, false},
-		{sim.Network{Latency: 10 * ms, Distribution: sim.Exponential}, 300 * ms, 450 * ms, 0, true},
-		{sim.Network{Latency: 50 * ms, Distribution: sim.Exponential}, 900 * ms, 1200 * ms, 1, false},
-		{sim.Network{Latency: 100 * ms, Distribution: sim.Exponential}, 1800 * ms, 2500 * ms, 1, false},
+		{sim.Network{Latency: 10 * ms, Distribution: exponential}, 300 * ms, 450 * ms, 0, true},
+		{sim.Network{Latency: 50 * ms, Distribution: exponential}, 900 * ms, 1200 * ms, 1, false},
+		{sim.Network{Latency: 100 * ms, Distribution: exponential}, 1800 * ms, 2500 * ms, 1, false},
 	}
 	for _, c := range cases {
 		for _, nodes := range []int{3, 5} {

@@ -69,5 +69,6 @@ func (w *workload) runSafetyOnly() error {
 }
 
 func TestShortTimeouts(t *testing.T) {
-	campaign(t, (seedCount()+2)/3, min(*span, 4*time.Second), newShortTimeouts, (*workload).runSafetyOnly)
+	campaign(t, (seedCount()+2)/3, min(*span, 4*time.Second),
+		newShortTimeouts, (*workload).runSafetyOnly)
 }

@@ -106,7 +106,7 @@ func everyCrash(t *testing.T, states []raft.Saved, slack int64, least int,
 		}
 		if err == nil {
 			t.Logf("%d crash points", points)
-			if !testing.Short() && points < least { // with a larger step, the count depends on the sample
+			if !testing.Short() && points < least { // a short run's count depends on its sample
 				t.Errorf("only %d crash points", points)
 			}
 			return fs
