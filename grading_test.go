@@ -8,13 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"maelraft/scripts/short"
+	"maelraft/internal/short"
 )
 
 func TestManualsGradeBySearchRepeats(t *testing.T) {
-	if short.Step > 1 {
-		t.Skip("each search takes seconds")
-	}
+	short.Skip(t, "each search takes seconds")
 	manual, err := os.ReadFile("docs/course.md")
 	recipe := regexp.MustCompile(`(?m)^maelraft (search .*) --bin `).FindSubmatch(manual)
 	if err != nil || recipe == nil {

@@ -24,9 +24,9 @@ import (
 	"github.com/alecthomas/kong"
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
+	"maelraft/internal/short"
 	"maelraft/scripts/compat"
 	"maelraft/scripts/rig"
-	"maelraft/scripts/short"
 )
 
 // beMain makes this test program behave as the command.
@@ -174,9 +174,7 @@ func TestNodeWithoutArguments(t *testing.T) {
 
 // Each lesson's scenario takes, on our node, all the steps that its captions describe.
 func TestLessons(t *testing.T) {
-	if short.Step > 1 {
-		t.Skip("the lessons run in real time, for ten seconds")
-	}
+	short.Skip(t, "the lessons run in real time, for ten seconds")
 	t.Parallel()
 	var lessons sync.WaitGroup // they mostly wait, so all run at once
 	for _, name := range []string{"election", "split-vote", "leader-cut-off", "log-repair", "figure-8", "stale-read"} {

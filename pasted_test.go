@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/process"
-	"maelraft/scripts/short"
 )
 
 var (
@@ -86,15 +86,14 @@ func TestCommandsOfTheHelpCanBePasted(t *testing.T) {
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("the starter needs python3")
 	}
-	for i, topic := range (workbench.HelpCommand{}).Completions()["topic"] {
-		if short.Step > 1 && i%4 != 0 && topic != "raft" {
-			continue
-		}
-		var page strings.Builder
-		if err := workbench.WriteHelp(&page, topic); err != nil {
-			t.Fatal(err)
-		}
-		paste(t, t.TempDir(), page.String())
+	for _, topic := range (workbench.HelpCommand{}).Completions()["topic"] {
+		t.Run(topic, func(t *testing.T) {
+			var page strings.Builder
+			if err := workbench.WriteHelp(&page, topic); err != nil {
+				t.Fatal(err)
+			}
+			paste(t, t.TempDir(), page.String())
+		})
 	}
 }
 
@@ -104,8 +103,11 @@ func TestCommandsOfAStarterCanBePasted(t *testing.T) {
 		"python": "python3", "go": "go", "javascript": "node",
 	} {
 		t.Run(language, func(t *testing.T) {
-			if _, err := exec.LookPath(tool); err != nil || language == "go" && short.Step > 1 {
-				t.Skip("it needs " + tool + ", and a compiler is slow")
+			if _, err := exec.LookPath(tool); err != nil {
+				t.Skip("it needs " + tool)
+			}
+			if language == "go" {
+				short.Skip(t, "it compiles the starter")
 			}
 			t.Parallel()
 			const name = "-it's my raft"

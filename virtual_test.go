@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/scripts/mutants/plants"
 	"maelraft/scripts/python"
-	"maelraft/scripts/short"
 )
 
 // secondVote is a schedule in which n0 restarts between two requests for its vote.
@@ -84,9 +84,7 @@ func writeTemp(t *testing.T, name, text string) string {
 }
 
 func TestSearchStoresARepeatableFinding(t *testing.T) {
-	if short.Step > 1 {
-		t.Skip("a search takes seconds")
-	}
+	short.Skip(t, "a search takes seconds")
 	t.Parallel()
 	program := append(onPythonRaft(t), "--bug", "two-votes-per-term")
 	first := runVirtual(t, "search", append([]string{"--seed", "1"}, program...)...)
@@ -108,9 +106,7 @@ func TestSearchStoresARepeatableFinding(t *testing.T) {
 }
 
 func TestSearchSaysWhatItLeftOut(t *testing.T) {
-	if short.Step > 1 {
-		t.Skip("a search takes seconds")
-	}
+	short.Skip(t, "a search takes seconds")
 	t.Parallel()
 	r := runVirtual(t, "search", onPythonRaft(t, "--seed", "1", "--clusters", "4")...)
 	r.expect(t, 0, "Played: 4 clusters", "no node was restarted: pass --data-flag")
@@ -148,9 +144,7 @@ func TestReplayShowsABugAndItsFix(t *testing.T) {
 }
 
 func TestReplayShowsAStallAndItsFix(t *testing.T) {
-	if short.Step > 1 {
-		t.Skip("the calm phase gives Python nodes thousands of turns")
-	}
+	short.Skip(t, "the calm phase gives Python nodes thousands of turns")
 	t.Parallel()
 	plant, err := plants.Find(plants.Dir, "leader-does-not-count-itself")
 	if err != nil {
@@ -206,9 +200,7 @@ func TestReplaySaysWhatItDidNotPlay(t *testing.T) {
 }
 
 func TestReplayRefusesARandomNode(t *testing.T) {
-	if short.Step > 1 {
-		t.Skip("it starts many processes")
-	}
+	short.Skip(t, "it starts many processes")
 	t.Parallel()
 	// Each process numbers its init_ok differently.
 	const random = `"$@" | while IFS= read -r l; do case $l in

@@ -16,7 +16,6 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/process"
-	"maelraft/scripts/short"
 )
 
 // This file is the harness of small nodes, which run on the bench in virtual time. In the tests of
@@ -203,7 +202,7 @@ func (m mistake) run(t *testing.T, workload string, prepare ...func(*bench)) (Re
 
 func testAdvice(t *testing.T, workload string, all []mistake) {
 	t.Parallel()
-	for _, m := range short.Some(all) {
+	for _, m := range all {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
 			r, _ := m.run(t, workload)

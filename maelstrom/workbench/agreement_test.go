@@ -14,11 +14,11 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
-	"maelraft/scripts/short"
 )
 
 var (
@@ -78,8 +78,9 @@ func checkRunAgrees(t *testing.T, r Result, text string) {
 		!slices.Equal(stored.Reasons, stored.Causes.Reasons(r.Quirks)) {
 		t.Errorf("the verdict is %s, but %s has %+v", r.Verdict, resultsFile, stored)
 	}
-	_, header, _ := strings.Cut(html.UnescapeString(string(page)), `<header class="verdict `)
+	_, header, _ := strings.Cut(string(page), `<header class="verdict `)
 	header, _, _ = strings.Cut(header, "</header>")
+	header = html.UnescapeString(header)
 	passedByOne := r.Verdict == checker.Valid && r.gradedVerdict() != r.Strict
 	if !strings.HasPrefix(header, string(r.Verdict)+`"`) ||
 		strings.Contains(header, `class="first"`) == (r.Verdict == checker.Valid) ||
@@ -131,8 +132,11 @@ func prefixes(t *testing.T, path string) (files []string) {
 
 func TestCheckAgreesWithItself(t *testing.T) {
 	t.Parallel()
-	for _, path := range short.Some(historyFixtures(t)) {
+	for _, path := range historyFixtures(t) {
 		t.Run(path, func(t *testing.T) {
+			if strings.HasSuffix(path, ".gz") {
+				short.Skip(t, "a gzipped history is long, and is checked ten times")
+			}
 			t.Parallel()
 			files, name := []string{path, filepath.Dir(path)}, ""
 			if strings.HasSuffix(path, ".gz") {

@@ -16,7 +16,6 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/maelstrom/workbench/workload/kafka"
-	"maelraft/scripts/short"
 )
 
 // TestOfficialHistories compares our verdicts with those of the official
@@ -24,7 +23,7 @@ import (
 // history, for a node with the behavior that its name gives.
 func TestOfficialHistories(t *testing.T) {
 	t.Parallel()
-	for _, c := range short.Some([]struct {
+	for _, c := range []struct {
 		name             string
 		official, strict checker.Verdict
 	}{
@@ -37,7 +36,7 @@ func TestOfficialHistories(t *testing.T) {
 		{"stale-missing", checker.Valid, checker.Invalid},
 		{"spurious-22", checker.Valid, checker.Invalid},
 		{"null-read", checker.Valid, checker.Invalid},
-	}) {
+	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			file := filepath.Join("workload", "linkv", "testdata", "lin-kv-"+c.name+".edn.gz")

@@ -9,32 +9,37 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
-	"maelraft/scripts/short"
 )
 
 // The toy node stays correct under every fault that it is designed to tolerate.
 func TestFaultsOnToys(t *testing.T) {
 	t.Parallel()
-	for _, c := range short.Some([]struct {
+	const all = "partition,one-way,bridge,kill,pause,loss,duplicate,reorder,slow"
+	for _, c := range []struct {
 		workload, nemesis, defect, flag string
 		strict                          checker.Verdict
+		slow                            bool
 	}{
-		{linKV, "partition,one-way,bridge,kill,pause,loss,duplicate,reorder,slow", "none", toyData, checker.Valid},
-		{linKV, "one-way,bridge,loss,reorder,slow,pause", "none", "", checker.Valid},
-		{linKV, "duplicate", "none", "", checker.Valid},
-		{linKV, "duplicate,reorder", "none", "", checker.Valid},
-		{"g-counter", "duplicate", "none", "", checker.Valid},
+		{linKV, all, "none", toyData, checker.Valid, false},
+		{linKV, "one-way,bridge,loss,reorder,slow,pause", "none", "", checker.Valid, true},
+		{linKV, "duplicate", "none", "", checker.Valid, true},
+		{linKV, "duplicate,reorder", "none", "", checker.Valid, true},
+		{"g-counter", "duplicate", "none", "", checker.Valid, true},
 		// A duplicated write is rarely visible in a register, but always in a counter.
-		{"g-counter", "duplicate", "double-apply", "", checker.Invalid},
-		{linKV, "kill", "none", toyData, checker.Valid},
-		{linKV, "kill", "none", "", checker.Invalid}, // state in memory is lost with the process
-	}) {
-		for seed := range *toySeeds {
+		{"g-counter", "duplicate", "double-apply", "", checker.Invalid, true},
+		{linKV, "kill", "none", toyData, checker.Valid, true},
+		{linKV, "kill", "none", "", checker.Invalid, true}, // state in memory is lost
+	} {
+		for seed := range toySeeds() {
 			t.Run(fmt.Sprintf("%s/%s/%s%s/%d", c.workload, c.nemesis, c.defect, c.flag, seed), func(t *testing.T) {
+				if c.slow {
+					short.Skip(t, "it has eight virtual seconds of load")
+				}
 				t.Parallel()
 				o := toyOptions(t, 8)
 				o.Nemesis, o.NemesisInterval, o.DataFlag, o.Seed = c.nemesis, 0.3, c.flag, seed+1
@@ -70,26 +75,32 @@ func TestFaultsOnToys(t *testing.T) {
 // TestScripts tests nodes that are not in Go.
 func TestScripts(t *testing.T) {
 	t.Parallel()
-	for _, c := range short.Some([]struct {
+	for _, c := range []struct {
 		script, needs string
 		nodes         int
 		strict        checker.Verdict
+		slow          bool
 	}{
-		{"alone.sh", "sh", 1, checker.Valid},
-		{"alone.sh", "sh", 2, checker.Invalid},
-		{"gossip.py", "python3", 3, checker.Invalid},
-	}) {
-		if _, err := exec.LookPath(c.needs); err != nil {
-			t.Logf("no %s: %s is not tested", c.needs, c.script)
-			continue
-		}
-		o := toyOptions(t, 2)
-		o.Bin, o.NodeCount, o.Rate, o.Latency = filepath.Join("testdata", c.script), c.nodes, 200, 50
-		out := &bytes.Buffer{}
-		r, err := Run(t.Context(), o, out)
-		if err != nil || r.Strict != c.strict || r.ViolationCount > 0 {
-			t.Errorf("%s on %d nodes: %v %v %v\n%s", c.script, c.nodes, r.Strict, r.Reasons, err, out)
-		}
+		{"alone.sh", "sh", 1, checker.Valid, false},
+		{"alone.sh", "sh", 2, checker.Invalid, true},
+		{"gossip.py", "python3", 3, checker.Invalid, true},
+	} {
+		t.Run(fmt.Sprintf("%s/%d nodes", c.script, c.nodes), func(t *testing.T) {
+			if c.slow {
+				short.Skip(t, "it runs for two seconds of real time")
+			}
+			if _, err := exec.LookPath(c.needs); err != nil {
+				t.Skipf("%s is not installed", c.needs)
+			}
+			o := toyOptions(t, 2)
+			o.Bin = filepath.Join("testdata", c.script)
+			o.NodeCount, o.Rate, o.Latency = c.nodes, 200, 50
+			out := &bytes.Buffer{}
+			r, err := Run(t.Context(), o, out)
+			if err != nil || r.Strict != c.strict || r.ViolationCount > 0 {
+				t.Errorf("%v %v %v\n%s", r.Strict, r.Reasons, err, out)
+			}
+		})
 	}
 }
 

@@ -5,24 +5,28 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
-	"maelraft/scripts/short"
 )
 
 // Final reads heal all faults and read every key at every node. The statistics exclude them.
 func TestFinalReads(t *testing.T) {
 	t.Parallel()
-	for _, c := range short.Some([]struct {
+	for _, c := range []struct {
 		defect, flag string
 		strict       checker.Verdict
 		says         string
+		slow         bool
 	}{
-		{"none", toyData, checker.Valid, ""},
-		{"lost-write", toyData, checker.Invalid, "not-linearizable"},
-		{"mute", toyData, checker.Invalid, "final operations got no result"},
-	}) {
+		{"none", toyData, checker.Valid, "", false},
+		{"lost-write", toyData, checker.Invalid, "not-linearizable", true},
+		{"mute", toyData, checker.Invalid, "final operations got no result", false},
+	} {
 		t.Run(c.defect+c.flag, func(t *testing.T) {
+			if c.slow {
+				short.Skip(t, "it has five virtual seconds of load")
+			}
 			t.Parallel()
 			o := toyOptions(t, 5)
 			o.Nemesis, o.NemesisInterval, o.DataFlag, o.FinalReads, o.Rate = "kill,partition", 0.7, c.flag, true, 50

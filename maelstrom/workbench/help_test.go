@@ -13,13 +13,13 @@ import (
 	"sync"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/network/services"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/workload"
 	"maelraft/maelstrom/workbench/workload/echo"
-	"maelraft/scripts/short"
 )
 
 // The help documents exactly the request types that clients send, and clients accept its example

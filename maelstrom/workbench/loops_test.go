@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/scripts/short"
 )
 
 // ring returns a broadcast node that forwards messages around a ring of three. With echoes, it also
@@ -36,7 +35,7 @@ func ring(echoes bool) func(*sketch) {
 // A forwarding loop is invalid although all replies are correct. Frequent periodic messages are
 // valid.
 func TestForwardingLoopIsDetected(t *testing.T) {
-	for _, echoes := range short.Some([]bool{true, false}) {
+	for _, echoes := range []bool{true, false} {
 		o := toyOptions(t, 1)
 		o.Workload, o.Topology, o.Rate, o.Latency = "broadcast", "grid", 10, 10
 		r, _, err := run(t, "echoes", o, using(launchSketch(ring(echoes))))

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/protocol"
-	"maelraft/scripts/short"
 )
 
 func memberOptions(t *testing.T, seed uint64) Options {
@@ -26,17 +26,21 @@ func memberOptions(t *testing.T, seed uint64) Options {
 // TestMembership runs membership changes on toy nodes, alone and with other faults.
 func TestMembership(t *testing.T) {
 	t.Parallel()
-	for _, c := range short.Some([]struct {
+	for _, c := range []struct {
 		nemesis, defect, says string
 		strict                checker.Verdict
+		slow                  bool
 	}{
-		{"membership,partition,kill", "none", "", checker.Valid},
-		{"membership", "none", "", checker.Valid},
-		{"membership", "old-values", "not-linearizable", checker.Invalid},
-		{"membership", "odd-member", `names "n99"`, checker.Invalid},
-	}) {
-		for seed := range *toySeeds {
+		{"membership,partition,kill", "none", "", checker.Valid, false},
+		{"membership", "none", "", checker.Valid, true},
+		{"membership", "old-values", "not-linearizable", checker.Invalid, true},
+		{"membership", "odd-member", `names "n99"`, checker.Invalid, true},
+	} {
+		for seed := range toySeeds() {
 			t.Run(fmt.Sprintf("%s/%s/%d", c.nemesis, c.defect, seed), func(t *testing.T) {
+				if c.slow {
+					short.Skip(t, "the changes need a long run")
+				}
 				t.Parallel()
 				o := memberOptions(t, seed+1)
 				o.Nemesis = c.nemesis

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/process"
-	"maelraft/scripts/short"
 )
 
 var (
@@ -27,8 +27,8 @@ type ownFigures struct{ read, write, casP99, perOK float64 }
 // TestOwnNode tests maelraft's own node under partitions. It runs in virtual time, so its
 // measurements do not depend on the machine.
 func TestOwnNode(t *testing.T) {
-	if short.Step > 1 && *ownSeeds == 1 {
-		t.Skip("slow under the race detector, and adds no coverage there")
+	if *ownSeeds == 1 {
+		short.Skip(t, "each row runs three whole clusters")
 	}
 	for _, c := range []struct {
 		nodes, latency int

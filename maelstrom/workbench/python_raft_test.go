@@ -6,19 +6,17 @@ import (
 	"slices"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/scripts/python"
-	"maelraft/scripts/short"
 )
 
 // The scenarios and the rules together grade a node that is not ours, in real processes. Make
 // grading does this for all of the node's bugs.
 func TestGradePythonRaft(t *testing.T) {
 	python.Require(t)
-	if short.Step > 1 {
-		t.Skip("the elections take seconds")
-	}
+	short.Skip(t, "the elections take seconds")
 	t.Parallel()
 	for _, c := range []struct{ name, scenarios, rule string }{
 		{"correct", "leader-cut-off,diverging-logs,late-append,figure-8", ""},

@@ -1,6 +1,7 @@
 package workbench
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,12 +14,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/report"
-	"maelraft/scripts/short"
 )
 
 // TestToys runs nodes with one defect each and expects the right verdict,
@@ -46,8 +47,8 @@ func TestToys(t *testing.T) {
 		{"mute", checker.Invalid, checker.Invalid, "operation succeeded ("},
 		{"spoof", checker.Invalid, checker.Valid, "the node's own id. Maelstrom tolerates this"},
 	} {
-		for _, quirks := range short.Some([]bool{false, true}) {
-			for seed := range *toySeeds {
+		for _, quirks := range []bool{false, true} {
+			for seed := range toySeeds() {
 				t.Run(fmt.Sprintf("%s/quirks=%v/%d", c.defect, quirks, seed), func(t *testing.T) {
 					t.Parallel()
 					o := toyOptions(t, 1)
@@ -73,8 +74,11 @@ func TestToys(t *testing.T) {
 	}
 }
 
-// toySeeds is how many seeds each defect is tested with.
-var toySeeds = flag.Uint64("toy-seeds", short.Runs[uint64](3), "how many seeds TestToys runs each toy with")
+var toySeedsFlag = flag.Uint64("toy-seeds", 0,
+	"how many seeds each toy runs with; 0 means 3, or 1 with -short")
+
+// toySeeds returns how many seeds each defect is tested with.
+func toySeeds() uint64 { return cmp.Or(*toySeedsFlag, short.Runs[uint64](3)) }
 
 func TestHangIsInvalid(t *testing.T) {
 	t.Parallel()
@@ -199,31 +203,39 @@ func TestLeaderCut(t *testing.T) {
 // TestEcho runs a workload other than lin-kv end to end.
 func TestEcho(t *testing.T) {
 	t.Parallel()
-	for _, c := range short.Some([]struct {
+	for _, c := range []struct {
 		defect string
 		strict checker.Verdict
 		says   string
+		slow   bool
 	}{
-		{"none", checker.Valid, ""},
-		{"mumble", checker.Invalid, "different-echo"},
-		{"extra-field", checker.Invalid, `malformed field "extra"`},
-		{"mute", checker.Invalid, `did not answer {"type":"echo","echo":`},
-		{"shy", checker.Valid, "refused-echo"},
-	}) {
-		for _, quirks := range short.Some([]bool{false, true}) {
-			o := toyOptions(t, 2)
-			o.Workload, o.Concurrency, o.MaelstromQuirks, o.NodeCount = "echo", "1n", quirks, 25
-			o.Latency, o.Nemesis, o.NemesisInterval = 5, faults.Partition, 0.3 // none of this affects echo
-			r, text, err := run(t, c.defect, o)
-			if err != nil || r.Strict != c.strict || !strings.Contains(text, c.says) {
-				t.Errorf("%s: %v %v %v", c.defect, r.Strict, r.Reasons, err)
-			}
-			if (r.Official != checker.Valid) != (len(r.Reasons) > 0) {
-				t.Errorf("%s: %s, because of %q", c.defect, r.Official, r.Reasons)
-			}
-			if n := r.Figures.Operations; c.defect == "none" && (n.OK != n.Total || n.Total < 400) {
-				t.Errorf("%+v", n)
-			}
+		{"none", checker.Valid, "", false},
+		{"mumble", checker.Invalid, "different-echo", true},
+		{"extra-field", checker.Invalid, `malformed field "extra"`, true},
+		{"mute", checker.Invalid, `did not answer {"type":"echo","echo":`, false},
+		{"shy", checker.Valid, "refused-echo", true},
+	} {
+		for _, quirks := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s/quirks=%v", c.defect, quirks), func(t *testing.T) {
+				if c.slow {
+					short.Skip(t, "it runs 25 nodes")
+				}
+				o := toyOptions(t, 2)
+				o.Workload, o.Concurrency, o.MaelstromQuirks, o.NodeCount = "echo", "1n", quirks, 25
+				// None of this affects echo.
+				o.Latency, o.Nemesis, o.NemesisInterval = 5, faults.Partition, 0.3
+				r, text, err := run(t, c.defect, o)
+				if err != nil || r.Strict != c.strict || !strings.Contains(text, c.says) {
+					t.Errorf("%s: %v %v %v", c.defect, r.Strict, r.Reasons, err)
+				}
+				if (r.Official != checker.Valid) != (len(r.Reasons) > 0) {
+					t.Errorf("%s: %s, because of %q", c.defect, r.Official, r.Reasons)
+				}
+				n := r.Figures.Operations
+				if c.defect == "none" && (n.OK != n.Total || n.Total < 400) {
+					t.Errorf("%+v", n)
+				}
+			})
 		}
 	}
 }
@@ -247,10 +259,15 @@ func TestServices(t *testing.T) {
 // TestAvailability checks --availability, with custom node names.
 func TestAvailability(t *testing.T) {
 	t.Parallel()
-	for _, c := range short.Some([]struct {
+	for _, c := range []struct {
 		share string
 		want  checker.Verdict
-	}{{"0.99", checker.Invalid}, {"total", checker.Invalid}, {"0.5", checker.Valid}, {"", checker.Valid}}) {
+	}{
+		{"0.99", checker.Invalid},
+		{"total", checker.Invalid},
+		{"0.5", checker.Valid},
+		{"", checker.Valid},
+	} {
 		for _, quirks := range []bool{false, true} {
 			o := toyOptions(t, 1)
 			o.Nodes, o.Availability, o.MaelstromQuirks = []string{"a", "b", "x-1", "z"}, c.share, quirks

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
-	"maelraft/scripts/short"
 )
 
 var scenarioSeeds = flag.Uint64("scenario-seeds", 1, "how many seeds each test of scenarios runs")
@@ -57,18 +57,22 @@ func wantAllReached(t *testing.T, nodes int, r Result) {
 }
 
 func TestScenariosAreReachedWithAPlainRaft(t *testing.T) {
-	type setting struct {
+	for _, c := range []struct {
 		nodes, latency int
 		timeout        time.Duration
-	}
-	settings := []setting{{6, 0, plainTimeout}}
-	if short.Step == 1 {
-		settings = append(settings,
-			setting{3, 0, plainTimeout}, setting{4, 0, plainTimeout}, setting{5, 10, plainTimeout},
-			setting{6, 0, 2 * time.Second})
-	}
-	for _, c := range settings {
-		forScenarioSeeds(t, fmt.Sprint(c), func(t *testing.T, seed uint64) {
+		slow           bool
+	}{
+		{nodes: 6, timeout: plainTimeout},
+		{nodes: 3, timeout: plainTimeout, slow: true},
+		{nodes: 4, timeout: plainTimeout, slow: true},
+		{nodes: 5, latency: 10, timeout: plainTimeout, slow: true},
+		{nodes: 6, timeout: 2 * time.Second, slow: true},
+	} {
+		name := fmt.Sprintf("%d nodes, %d ms, timeout %v", c.nodes, c.latency, c.timeout)
+		forScenarioSeeds(t, name, func(t *testing.T, seed uint64) {
+			if c.slow {
+				short.Skip(t, "it plays all scenarios")
+			}
 			o := scenarioOptions(t, "all", seed)
 			o.NodeCount, o.Latency = c.nodes, c.latency
 			o.TimeLimit *= float64(c.timeout / plainTimeout)
@@ -79,23 +83,22 @@ func TestScenariosAreReachedWithAPlainRaft(t *testing.T) {
 
 func TestScenariosAreReachedWithThePapersOptions(t *testing.T) {
 	for _, option := range plainOptions {
-		list := "all"
-		if short.Step > 1 {
-			list = "early-read,restart-all"
+		for _, list := range []string{"early-read,restart-all", "all"} {
+			forScenarioSeeds(t, option+"/"+list, func(t *testing.T, seed uint64) {
+				if list == "all" {
+					short.Skip(t, "it plays all scenarios")
+				}
+				o := scenarioOptions(t, list, seed)
+				nodes := launchPlainRaft(option, plainTimeout, seed)
+				wantAllReached(t, o.NodeCount, runScenarios(t, o, nodes))
+			})
 		}
-		forScenarioSeeds(t, option, func(t *testing.T, seed uint64) {
-			o := scenarioOptions(t, list, seed)
-			nodes := launchPlainRaft(option, plainTimeout, seed)
-			wantAllReached(t, o.NodeCount, runScenarios(t, o, nodes))
-		})
 	}
 }
 
 // Our node has pre-vote, sticky votes, check-quorum and relays.
 func TestScenariosAreReachedWithOwnNode(t *testing.T) {
-	if short.Step > 1 {
-		t.Skip("the nodes sync their files")
-	}
+	short.Skip(t, "the nodes sync their files")
 	for _, nodes := range []int{3, 4, 5, 6} {
 		forScenarioSeeds(t, fmt.Sprint(nodes, " nodes"), func(t *testing.T, seed uint64) {
 			o := scenarioOptions(t, "all", seed)

@@ -13,13 +13,13 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/scripts/python"
-	"maelraft/scripts/short"
 )
 
 func TestStageOptions(t *testing.T) {
@@ -134,9 +134,7 @@ func TestCardOfAbortedStageHasRaftFindings(t *testing.T) {
 func pythonRaft(t *testing.T, edits ...string) string {
 	t.Helper()
 	python.Require(t)
-	if short.Step > 1 {
-		t.Skip("each run takes seconds")
-	}
+	short.Skip(t, "each run takes seconds")
 	return python.Edit(t, filepath.Join("testdata", "raft", "raft.py"), edits...)
 }
 

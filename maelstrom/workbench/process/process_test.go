@@ -11,8 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/scripts/short"
-
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/internal/stderr"
 )
 

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/faults"
@@ -23,7 +24,6 @@ import (
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/protocol"
-	"maelraft/scripts/short"
 )
 
 // hostile ends a script and starts another wherever it is not escaped.
@@ -201,7 +201,7 @@ func pageData(t *testing.T, text string) chartData {
 // The page for 100,000 operations stays below 8 MB and still shows every extreme.
 func TestPageIsBounded(t *testing.T) {
 	t.Parallel()
-	n := max(100_000/short.Step, 2*maxPoints)
+	n := max(short.Runs(100_000), 2*maxPoints)
 	s := fakeStory(n)
 	slow := s.Ops[n*7/9]
 	slow.Returned.Time = slow.Invoked.Time + 9*time.Second

@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/protocol"
-	"maelraft/scripts/short"
 )
 
 var playerPages = flag.String("player-pages", "", "write the pages for scripts/tools/player here")
@@ -362,9 +362,7 @@ func busyStory() (Story, string) {
 
 func TestPageOfManyMessages(t *testing.T) {
 	t.Parallel()
-	if short.Step > 1 {
-		t.Skip("a long test")
-	}
+	short.Skip(t, "the run has 100,000 messages")
 	s, messages := busyStory()
 	s.messages = strings.NewReader(messages)
 	text := pageText(t, s)

@@ -3,18 +3,20 @@
 package isolation_test
 
 import (
+	"cmp"
 	"flag"
 	"runtime"
 	"syscall"
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/isolation"
-	"maelraft/scripts/short"
 )
 
-var size = flag.Int("transactions", short.Runs(20_000), "how many transactions a large history has")
+var sizeFlag = flag.Int("transactions", 0,
+	"how many transactions a large history has; 0 means 20,000, or fewer with -short")
 
 // sizes describes large histories. The first four resemble those of Maelstrom's generator. In the
 // last two, all transactions use one key and read nothing, so each has an rw edge to every other.
@@ -38,12 +40,13 @@ func large(
 ) (all transactions, c isolation.Checker) {
 	c.Models = []isolation.Model{isolation.StrictSerializable}
 	s := newStore(model, registers, 1)
+	size := cmp.Or(*sizeFlag, short.Runs(20_000))
 	if !blind {
 		s.keys, s.writes = 10, 16
-		all, c.Last = s.run(*size)
+		all, c.Last = s.run(size)
 		return all, c
 	}
-	for i := range *size {
+	for i := range size {
 		write := map[bool]isolation.MicroOp{false: app(1, i), true: w(1, i)}[registers]
 		all = append(all, txn(2*i, 2*i+9, r(1), write))
 	}

@@ -1,6 +1,7 @@
 package isolation_test
 
 import (
+	"cmp"
 	"flag"
 	"maps"
 	"math/rand/v2"
@@ -8,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/history"
-	"maelraft/scripts/short"
 )
 
 // store simulates a store that satisfies one consistency model and no stronger one. Each step picks
@@ -246,7 +247,8 @@ func (s *store) stepDirty(j *job) history.Outcome {
 	return history.OK
 }
 
-var histories = flag.Uint64("histories", short.Runs[uint64](200), "how many histories of each simulated store are judged")
+var historiesFlag = flag.Uint64("histories", 0,
+	"how many histories of each simulated store are judged; 0 means 200, or fewer with -short")
 
 // There are no false positives: each store satisfies its own model. A minimum share of its
 // histories must violate the next stronger model; registers reveal less than lists.
@@ -273,8 +275,9 @@ func TestSimulatedStores(t *testing.T) {
 
 func judgeStores(t *testing.T, model, next isolation.Model, registers bool, share float64) {
 	t.Parallel()
+	histories := cmp.Or(*historiesFlag, short.Runs[uint64](200))
 	broken := 0
-	for seed := range *histories {
+	for seed := range histories {
 		all, last := newStore(model, registers, seed).run(60)
 		c := isolation.Checker{Models: []isolation.Model{model}, Last: last}
 		if got := c.Check(all); model != "" && got.Verdict != checker.Valid {
@@ -292,8 +295,8 @@ func judgeStores(t *testing.T, model, next isolation.Model, registers bool, shar
 			}
 		}
 	}
-	t.Logf("%s is violated in %d of %d histories", next, broken, *histories)
-	if float64(broken) < share*float64(*histories) {
-		t.Errorf("%s is violated in %d of %d histories", next, broken, *histories)
+	t.Logf("%s is violated in %d of %d histories", next, broken, histories)
+	if float64(broken) < share*float64(histories) {
+		t.Errorf("%s is violated in %d of %d histories", next, broken, histories)
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/scripts/python"
-	"maelraft/scripts/short"
 )
 
 const raftFile = "../../testdata/raft/raft.py"
@@ -31,9 +31,7 @@ func raft(t *testing.T, bug string, edits ...string) virtual.Config {
 
 func skipIfShort(t *testing.T) {
 	t.Helper()
-	if short.Step > 1 {
-		t.Skip("each search starts dozens of Python processes")
-	}
+	short.Skip(t, "each search starts dozens of Python processes")
 }
 
 func mustRun(t *testing.T, config Config) Outcome {
@@ -47,7 +45,11 @@ func mustRun(t *testing.T, config Config) Outcome {
 
 // One of these bugs needs a restart, and the other the clients' history.
 func TestFindsAndShrinksTwoBugs(t *testing.T) {
-	findAndShrink(t, short.Some([]string{"vote-not-saved", "stale-read"})...)
+	t.Run("restart", func(t *testing.T) { findAndShrink(t, "vote-not-saved") })
+	t.Run("history", func(t *testing.T) {
+		skipIfShort(t)
+		findAndShrink(t, "stale-read")
+	})
 }
 
 func TestFindsAndShrinksOtherBugs(t *testing.T) {

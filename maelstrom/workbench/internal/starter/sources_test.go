@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"maelraft/scripts/short"
+	"maelraft/internal/short"
 )
 
 // running is a starter's process, after its init as n0 of two nodes.
@@ -123,8 +123,13 @@ func (r *running) expectEnd() {
 }
 
 func forEachStarter(t *testing.T, test func(*testing.T, Starter)) {
-	for _, s := range short.Some(starters) {
-		t.Run(s.Language, func(t *testing.T) { test(t, s) })
+	for _, s := range starters {
+		t.Run(s.Language, func(t *testing.T) {
+			if s.Language == "go" || s.Language == "javascript" {
+				short.Skip(t, "the compiler or the runtime starts slowly")
+			}
+			test(t, s)
+		})
 	}
 }
 

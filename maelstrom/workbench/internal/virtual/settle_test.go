@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/scripts/mutants/plants"
 	"maelraft/scripts/python"
-	"maelraft/scripts/short"
 )
 
 const plantsDir = "../../testdata/raft"
@@ -74,50 +74,54 @@ type stall struct {
 	rule     string
 	figure   string
 	advice   string
+	slow     bool
 }
 
 var stalls = []stall{
 	{
 		"candidate-never-retries", after(Calm{}, twoLosses...),
-		RuleNoLeader, "n0, in term 1, never campaigns again", adviceNoCampaign,
+		RuleNoLeader, "n0, in term 1, never campaigns again", adviceNoCampaign, false,
 	},
 	{
 		"timeouts-not-random", after(Calm{}),
-		RuleNoLeader, "several nodes campaign at the same moment", adviceSplitVotes,
+		RuleNoLeader, "several nodes campaign at the same moment", adviceSplitVotes, true,
 	},
 	{
 		"refused-vote-resets-timer", after(Calm{Running: bare, Repeat: OutdatedVotes}, refusals...),
-		RuleNoLeader, "Votes: grants 0, refuses", adviceRefusedVotes,
+		RuleNoLeader, "Votes: grants 0, refuses", adviceRefusedVotes, true,
 	},
 	{
 		"vote-outlives-its-term", after(Calm{Running: bare}, twoLosses...),
-		RuleNoLeader, "gets 1 of the 2 votes", adviceGrant,
+		RuleNoLeader, "gets 1 of the 2 votes", adviceGrant, true,
 	},
 	{
 		"heartbeat-does-not-reset-timer", after(Calm{Idle: true}),
-		RuleNoSteadyLeader, "A leader is elected 6 times", adviceHeartbeats,
+		RuleNoSteadyLeader, "A leader is elected 6 times", adviceHeartbeats, true,
 	},
 	{
 		"lost-request-keeps-its-slot", after(Calm{}, outage...),
-		RuleNoCatchUp, "n1 has acknowledged the log up to index 1", adviceResend,
+		RuleNoCatchUp, "n1 has acknowledged the log up to index 1", adviceResend, true,
 	},
 	{
 		"commit-stops-at-old-term", after(Calm{Running: bare}, oldEntry...),
-		RuleNoService, "The first uncommitted one, 2, is of term 1", adviceOldEntry,
+		RuleNoService, "The first uncommitted one, 2, is of term 1", adviceOldEntry, true,
 	},
 	{
 		"leader-does-not-count-itself", after(Calm{Running: bare}),
-		RuleNoService, "2 of 3 nodes have them", adviceBareMajority,
+		RuleNoService, "2 of 3 nodes have them", adviceBareMajority, true,
 	},
 	{
 		"read-waits-for-a-write", after(Calm{Requests: []Kind{Read, Write}}),
-		RuleNoService, "no read is served", adviceReadWaits,
+		RuleNoService, "no read is served", adviceReadWaits, true,
 	},
 }
 
 func TestStallsAreFoundAndExplained(t *testing.T) {
-	for _, c := range short.Some(stalls) {
+	for _, c := range stalls {
 		t.Run(c.plant, func(t *testing.T) {
+			if c.slow {
+				short.Skip(t, "the calm phase gives Python nodes many turns")
+			}
 			t.Parallel()
 			c.check(t, plantDriver(t, c.plant))
 		})
@@ -141,52 +145,54 @@ func TestOtherStallsAreExplained(t *testing.T) {
 	}{
 		{"no own vote", []string{"self.votes = {self.net.node_id}", "self.votes = set()"}, stall{
 			"no-proxy", after(Calm{Running: bare}),
-			RuleNoLeader, "gets 2 of the 2 votes", adviceMajority,
+			RuleNoLeader, "gets 2 of the 2 votes", adviceMajority, false,
 		}},
 		{"same term again", []string{"term + 1,", "term + (self.role != CANDIDATE),"}, stall{
 			"no-proxy", after(Calm{Running: bare}, twoLosses...),
-			RuleNoLeader, "n0 campaigns only in term 1.", adviceTerms,
+			RuleNoLeader, "n0 campaigns only in term 1.", adviceTerms, true,
 		}},
 		{"terms are ignored", []string{"if term > self.store.term:", "if False:"}, stall{
 			"no-proxy", after(Calm{Running: bare}, slices.Repeat(twoLosses[:1], 30)...),
-			RuleNoLeader, "after it has heard of term", adviceTerms,
+			RuleNoLeader, "after it has heard of term", adviceTerms, true,
 		}},
 		{"old term restarts the timer", []string{acceptEntries, acceptEntries + resetTimer}, stall{
 			"no-proxy", after(Calm{Running: []string{"n1", "n2"}, Repeat: OutdatedAppends},
 				withLeader(do(Wake, "n2"), do(Wake, "n2"), do(Wake, "n1"))...),
-			RuleNoLeader, "never campaigns again", adviceStaleAppends,
+			RuleNoLeader, "never campaigns again", adviceStaleAppends, true,
 		}},
 		{"votes arrive after a later term", nil, stall{
 			"refused-vote-resets-timer", lateVotes,
-			RuleNoLeader, "gets 2 of the 3 votes", adviceRefusedVotes,
+			RuleNoLeader, "gets 2 of the 3 votes", adviceRefusedVotes, true,
 		}},
 		{"rare heartbeats", []string{"now + HEARTBEAT_INTERVAL", "now + 100"}, stall{
 			"no-proxy", after(Calm{Idle: true}),
-			RuleNoSteadyLeader, "after the last AppendEntries", adviceRareHeartbeats,
+			RuleNoSteadyLeader, "after the last AppendEntries", adviceRareHeartbeats, true,
 		}},
 		{"leader campaigns", []string{"self.role != LEADER and self.net", "self.net"}, stall{
 			"no-proxy", after(Calm{Idle: true}),
-			RuleNoSteadyLeader, "it campaigns itself", adviceLeaderCampaigns,
+			RuleNoSteadyLeader, "it campaigns itself", adviceLeaderCampaigns, true,
 		}},
 		{"no backup", neverBacksUp, stall{
 			"no-proxy", after(Calm{Running: bare}, newLeader...),
-			RuleNoCatchUp, "rejects", adviceBackUp,
+			RuleNoCatchUp, "rejects", adviceBackUp, true,
 		}},
 		{"no backup, and false is omitted", neverBacksUp, stall{
 			"omitted-flags", after(Calm{Running: bare},
 				withLeader(delivery("n0", "n1", "append_entries", 3), write("n0", 1),
 					do(Wake, "n1"), delivery("n1", "n0", "request_vote", 6))...),
-			RuleNoCatchUp, "rejects", adviceBackUp,
+			RuleNoCatchUp, "rejects", adviceBackUp, true,
 		}},
 		{"endless loop", nil, stall{
 			"sending-undoes-the-backup",
 			after(Calm{Running: bare}, withLeader(write("n0", 1), write("n0", 2), do(Wake, "n1"))...),
-			RuleNoCatchUp, "in a loop, which the bench breaks off", adviceBackUp,
+			RuleNoCatchUp, "in a loop, which the bench breaks off", adviceBackUp, true,
 		}},
 	}
-	for i := 0; i < len(cases); i += short.Step {
-		c := cases[i]
+	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
+			if c.slow {
+				short.Skip(t, "the calm phase gives Python nodes many turns")
+			}
 			t.Parallel()
 			c.check(t, plantDriver(t, c.plant, c.edits...))
 		})
@@ -223,10 +229,13 @@ func TestCorrectRaftsPassTheSchedulesOfStalls(t *testing.T) {
 	for _, c := range stalls {
 		schedules[c.plant] = c.schedule
 	}
-	for i := 0; i < len(all); i += short.Step {
-		t.Run(all[i].Name, func(t *testing.T) {
+	for _, plant := range all {
+		t.Run(plant.Name, func(t *testing.T) {
+			if plant.Name != "no-op" && plant.Name != "omitted-flags" {
+				short.Skip(t, "each variant plays all schedules in Python")
+			}
 			t.Parallel()
-			d := plantDriver(t, all[i].Name)
+			d := plantDriver(t, plant.Name)
 			timeout, err := d.ElectionTimeout()
 			if err != nil {
 				t.Fatal(err)

@@ -3,8 +3,8 @@ package virtual
 import (
 	"testing"
 
+	"maelraft/internal/short"
 	"maelraft/scripts/python"
-	"maelraft/scripts/short"
 )
 
 // snapshotsDriver runs the Raft with snapshots, in which a text has been replaced. It takes a
@@ -31,23 +31,25 @@ func TestStallsAtSnapshotsAreExplained(t *testing.T) {
 		stall
 	}{
 		{"reply ignored", isIgnored, "True", stall{
-			"", behind, RuleNoCatchUp, "n2 answers", adviceSnapshotReply,
+			"", behind, RuleNoCatchUp, "n2 answers", adviceSnapshotReply, false,
 		}},
 		{"not installed", isNew, "if", stall{
-			"", behind, RuleNoCatchUp, "n2 has answered a snapshot", "",
+			"", behind, RuleNoCatchUp, "n2 has answered a snapshot", "", true,
 		}},
 		{"no handler", isHandled, `self.net.reply(message, {"type": "error", "term": 0})`, stall{
-			"", behind, RuleNoCatchUp, "n2 answers InstallSnapshot with an error", "",
+			"", behind, RuleNoCatchUp, "n2 answers InstallSnapshot with an error", "", true,
 		}},
 		{"last chunk never sent", `"data": snapshot["values"],
         }, on_reply)`, `"data": snapshot["values"], "done": False,
         }, lambda reply: None)`, stall{
-			"", behind, RuleNoCatchUp, "a chunk of a snapshot up to index 2", "",
+			"", behind, RuleNoCatchUp, "a chunk of a snapshot up to index 2", "", true,
 		}},
 	}
-	for i := 0; i < len(cases); i += short.Step {
-		c := cases[i]
+	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
+			if c.slow {
+				short.Skip(t, "the calm phase gives Python nodes many turns")
+			}
 			t.Parallel()
 			c.check(t, snapshotsDriver(t, c.old, c.replacement))
 		})

@@ -10,8 +10,8 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/network/services"
-	"maelraft/scripts/short"
 )
 
 // call is a request in flight. It takes effect at some point between its invocation and its return.

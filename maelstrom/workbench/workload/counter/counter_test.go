@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/benchtest"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/counters"
 	"maelraft/maelstrom/workbench/load"
 	"maelraft/maelstrom/workbench/workload"
 	"maelraft/maelstrom/workbench/workload/counter"
-	"maelraft/scripts/short"
 )
 
 // gossiper is a CRDT counter. It counts its own increments and decrements separately, and
@@ -201,7 +201,7 @@ func TestCorrectNodesAreValid(t *testing.T) {
 
 // Both checks find each defect in every run.
 func TestDefectsAreReported(t *testing.T) {
-	for _, test := range short.Some([]struct {
+	for _, test := range []struct {
 		name    string
 		falls   bool
 		program benchtest.Program
@@ -212,7 +212,7 @@ func TestDefectsAreReported(t *testing.T) {
 		{"signed sums", true, gossipDefects{signed: true}.start, counters.WrongSum},
 		{"replicas added up", false, gossipDefects{addsUp: true}.start, counters.Twice},
 		{"replicas added up all the time", false, gossipDefects{addsUp: true}.start, counters.OutOfReach},
-	}) {
+	} {
 		t.Run(test.name, func(t *testing.T) {
 			for seed := range benchtest.Seeds(20) {
 				r := judge(t, test.falls, test.program, noFaults, seed)

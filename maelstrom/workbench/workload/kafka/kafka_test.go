@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/benchtest"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/logs"
 	"maelraft/maelstrom/workbench/load"
 	"maelraft/maelstrom/workbench/workload"
 	"maelraft/maelstrom/workbench/workload/kafka"
-	"maelraft/scripts/short"
 )
 
 func create([]string) workload.Workload {
@@ -54,17 +54,21 @@ func TestCorrectNodesAreValid(t *testing.T) {
 
 func TestDefectsAreReported(t *testing.T) {
 	t.Parallel()
-	for _, test := range short.Some([]struct {
+	for _, test := range []struct {
 		name     string
 		defects  defects
 		anomaly  string
 		official checker.Verdict
+		slow     bool
 	}{
-		{"no cas", defects{noCAS: true}, logs.InconsistentOffsets, checker.Invalid},
-		{"resends", defects{resends: true}, logs.Duplicate, checker.Invalid},
-		{"polls behind the offset", defects{pollsBehind: true}, logs.PollSkip, checker.Invalid},
-	}) {
+		{"no cas", defects{noCAS: true}, logs.InconsistentOffsets, checker.Invalid, false},
+		{"resends", defects{resends: true}, logs.Duplicate, checker.Invalid, true},
+		{"polls behind", defects{pollsBehind: true}, logs.PollSkip, checker.Invalid, true},
+	} {
 		t.Run(test.name, func(t *testing.T) {
+			if test.slow {
+				short.Skip(t, "it runs a busy cluster")
+			}
 			for seed := range benchtest.Seeds(20) {
 				r := judge(t, test.defects, busy(seed))
 				if r.Strict.Counts[test.anomaly] == 0 || r.Official.Verdict != test.official {
@@ -79,9 +83,7 @@ func TestDefectsAreReported(t *testing.T) {
 // Few polls return messages, so commits are rare. Maelstrom does not check them.
 func TestLocalCommitsAreReported(t *testing.T) {
 	t.Parallel()
-	if short.Step > 1 {
-		t.Skip("needs long runs, and covers no additional concurrency")
-	}
+	short.Skip(t, "the defect shows only in long runs")
 	for seed := range benchtest.Seeds(20) {
 		r := judge(t, defects{localCommits: true}, long(seed))
 		if r.Strict.Counts[logs.LostCommit] == 0 || r.Official.Verdict != checker.Valid {
@@ -93,9 +95,7 @@ func TestLocalCommitsAreReported(t *testing.T) {
 // A message that becomes visible after its successor is detected if a client polls in between.
 func TestEarlyOffsetsAreReported(t *testing.T) {
 	t.Parallel()
-	if short.Step > 1 {
-		t.Skip("needs long runs, and covers no additional concurrency")
-	}
+	short.Skip(t, "the defect shows only in long runs")
 	official, strict, seeds := 0, 0, benchtest.Seeds(20)
 	for seed := range seeds {
 		r := judge(t, defects{earlyOffset: true}, long(seed))
@@ -129,7 +129,7 @@ func TestEmptyListsAreFine(t *testing.T) {
 func TestNullMapsAndLists(t *testing.T) {
 	o := busy(1)
 	o.Operations = 200
-	for _, d := range short.Some([]defects{{nullMaps: true}, {nullLists: true}}) {
+	for _, d := range []defects{{nullMaps: true}, {nullLists: true}} {
 		o.Quirks = false
 		if r := judge(t, d, o); r.Strict.Counts[checker.MalformedReply] == 0 {
 			t.Errorf("%+v: %+v", d, r)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/benchtest"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/isolation"
@@ -13,7 +14,6 @@ import (
 	"maelraft/maelstrom/workbench/workload/listappend"
 	"maelraft/maelstrom/workbench/workload/rwregister"
 	"maelraft/maelstrom/workbench/workload/txn"
-	"maelraft/scripts/short"
 )
 
 func options(seed uint64, operations int, gap time.Duration) load.Options {
@@ -79,6 +79,7 @@ type trial struct {
 	registers bool
 	official  checker.Verdict
 	want      []string
+	slow      bool
 }
 
 func (s trial) judge(t *testing.T, seed uint64) {
@@ -97,60 +98,74 @@ func (s trial) judge(t *testing.T, seed uint64) {
 // The strict check reports typical bugs, whether or not Maelstrom finds them. Anomalies that the
 // model allows are not reported.
 func TestDefectsAreReported(t *testing.T) {
-	for _, test := range short.Some([]trial{
-		{"right lists", defects{}, isolation.StrictSerializable, false, checker.Valid, nil},
-		{"right registers", defects{}, isolation.StrictSerializable, true, checker.Valid, nil},
+	for _, test := range []trial{
+		{"right lists", defects{}, isolation.StrictSerializable, false, checker.Valid, nil, false},
+		{"right registers", defects{}, isolation.StrictSerializable, true, checker.Valid, nil, true},
 		{
 			"alone",
 			defects{alone: true},
 			isolation.ReadCommitted, true, checker.Valid,
 			[]string{txn.Disagree},
+			true,
 		},
 		{
 			"alone, strict",
 			defects{alone: true},
 			isolation.StrictSerializable, true, checker.Invalid,
 			[]string{txn.Disagree},
+			true,
 		},
 		{
 			"piecemeal",
 			defects{interleaves: true},
 			isolation.ReadCommitted, true, checker.Invalid,
 			[]string{isolation.IntermediateRead},
+			true,
 		},
 		{
 			"keeps writes",
 			defects{keepsAbortedWrites: true},
 			isolation.ReadCommitted, true, checker.Invalid,
 			[]string{isolation.AbortedRead},
+			true,
 		},
 		{
 			"writes back",
 			defects{rewritesLists: true},
 			isolation.StrictSerializable, false, checker.Invalid,
 			[]string{isolation.LostUpdate, isolation.IncompatibleOrder},
+			true,
 		},
 		{
 			"lags",
 			defects{lags: true},
 			isolation.StrictSerializable, false, checker.Invalid,
 			[]string{isolation.ReadSkew + isolation.Realtime},
+			true,
 		},
-		{"lags, as the model allows", defects{lags: true}, isolation.Serializable, false, checker.Valid, nil},
+		{
+			"lags, as the model allows",
+			defects{lags: true},
+			isolation.Serializable, false, checker.Valid, nil, true,
+		},
 		{
 			"snapshots",
 			defects{snapshots: true},
 			isolation.Serializable, false, checker.Invalid,
 			[]string{isolation.WriteSkew},
+			true,
 		},
 		{
 			"snapshots, as the model allows",
 			defects{snapshots: true},
 			isolation.SnapshotIsolation, false,
-			checker.Valid, nil,
+			checker.Valid, nil, true,
 		},
-	}) {
+	} {
 		t.Run(test.name, func(t *testing.T) {
+			if test.slow {
+				short.Skip(t, "it runs 500 transactions")
+			}
 			t.Parallel()
 			for seed := range benchtest.Seeds(20) {
 				test.judge(t, seed)
@@ -163,9 +178,7 @@ func TestDefectsAreReported(t *testing.T) {
 // last writes to expose interleaved writes.
 func TestDirtyWritesAreReported(t *testing.T) {
 	t.Parallel()
-	if short.Step > 1 {
-		t.Skip("needs long runs, and covers no additional concurrency")
-	}
+	short.Skip(t, "the defect shows only in long runs")
 	for seed := range benchtest.Seeds(20) {
 		r := benchtest.Judge(t, newCluster(defects{appliesOneByOne: true}, true),
 			withModel(isolation.ReadUncommitted, true, 4), options(seed, 2000, time.Millisecond/2))
