@@ -89,7 +89,7 @@ race: export GORACE = atexit_sleep_ms=20
 race: ## the same with the race detector, and the slow tests of restore and rescue
 	@test -n "$(RACE)" || $(call without,data races; the detector needs a C compiler)
 	$(TEST) $(RACE) -short ./...
-	$(TEST) $(RACE) -run 'Restore|Rescue' ./maelstrom/systemtest
+	$(TEST) $(RACE) -run 'Restor|Rescu' ./maelstrom/systemtest
 
 full: ## go test: all tests, with all their seeds
 	$(TEST) ./...
