@@ -76,19 +76,21 @@ lint-shell:
 		shellcheck $$(git ls-files .ci/run '*.sh' '*.bash' $(UNLINTED)); \
 	else $(call without,shell scripts; shellcheck is missing); fi
 
-# Make lint vets. Many tests mostly wait, so twice as many packages run at once as there are cores.
+# Make lint vets. The compiler is faster with fewer collections.
 TESTFLAGS ?=
-TEST = $(GO) test -vet=off -timeout 20m $(TESTFLAGS)
+TEST  = $(GO) test -vet=off -toolexec 'env GOGC=400' -timeout 20m $(TESTFLAGS)
+# With -cpu 1, a package needs less CPU time. Many tests wait, so two packages run for each core.
+SHORT = -short -cpu 1 -p $(shell echo $$((2 * $$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN))))
 
 test: ## go test -short: fewer seeds, and no slow tests [TESTFLAGS=-v]
-	$(TEST) -short ./...
+	$(TEST) $(SHORT) ./...
 	@echo "Slow tests were skipped. TESTFLAGS=-v names them, and make full runs them."
 
 # By default, a program with the detector sleeps for a second before it exits.
 race: export GORACE = atexit_sleep_ms=20
 race: ## the same with the race detector, and the slow tests of restore and rescue
 	@test -n "$(RACE)" || $(call without,data races; the detector needs a C compiler)
-	$(TEST) $(RACE) -short ./...
+	$(TEST) $(RACE) $(SHORT) ./...
 	$(TEST) $(RACE) -run 'Restor|Rescu' ./maelstrom/systemtest
 
 full: ## go test: all tests, with all their seeds

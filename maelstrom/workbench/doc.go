@@ -41,6 +41,7 @@
 //	course       the texts and the grading of the Raft course and of the lessons
 //	starter      the files that maelraft new writes
 //	browse       the web server that lists the stored runs
+//	inprocess    for tests: the bench on nodes that are functions
 //
 // # Layers
 //

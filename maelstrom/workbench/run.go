@@ -14,6 +14,7 @@ import (
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/inprocess"
 	"maelraft/maelstrom/workbench/internal/scenario"
 	"maelraft/maelstrom/workbench/load"
 	"maelraft/maelstrom/workbench/members"
@@ -27,7 +28,7 @@ import (
 type bench struct {
 	evidence
 
-	// The bench's access to the machine, which tests of this package replace.
+	// The bench's access to the machine, which tests replace.
 	clock  clock.Clock
 	launch process.Launcher
 	sleep  clock.Sleeper
@@ -56,7 +57,17 @@ func Run(ctx context.Context, opts Options, stdout io.Writer) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+	if nodes := inprocess.Nodes(ctx); nodes != nil {
+		b.useFunctions(nodes)
+	}
 	return b.run(ctx)
+}
+
+// useFunctions prepares a bench for nodes that are functions under testing/synctest, where the
+// machine's load has no effect.
+func (b *bench) useFunctions(nodes process.Launcher) {
+	b.launch, b.sleep = nodes, clock.Sleep
+	b.busy = func() func() bool { return func() bool { return false } }
 }
 
 func newBench(opts Options, stdout io.Writer) (*bench, error) {

@@ -96,18 +96,6 @@ func TestScenariosAreReachedWithThePapersOptions(t *testing.T) {
 	}
 }
 
-// Our node has pre-vote, sticky votes, check-quorum and relays.
-func TestScenariosAreReachedWithOwnNode(t *testing.T) {
-	short.Skip(t, "the nodes sync their files")
-	for _, nodes := range []int{3, 4, 5, 6} {
-		forScenarioSeeds(t, fmt.Sprint(nodes, " nodes"), func(t *testing.T, seed uint64) {
-			o := scenarioOptions(t, "all", seed)
-			o.NodeCount = nodes
-			wantAllReached(t, o.NodeCount, runScenarios(t, o, launchOwnNode(seed)))
-		})
-	}
-}
-
 func TestScenariosExposeBugs(t *testing.T) {
 	for _, c := range []struct{ bug, scenario, rule string }{
 		{"two-votes-per-term", "split-vote", "one-vote-per-term"},

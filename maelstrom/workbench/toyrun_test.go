@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/process"
 )
 
@@ -83,8 +82,7 @@ func newToyBench(defect string, o Options, out io.Writer) (*bench, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.launch, b.sleep = launchToy(defect), clock.Sleep
-	b.busy = func() func() bool { return func() bool { return false } } // machine load is irrelevant in virtual time
+	b.useFunctions(launchToy(defect))
 	return b, nil
 }
 

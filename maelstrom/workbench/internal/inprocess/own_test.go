@@ -1,24 +1,30 @@
-package workbench
+package inprocess_test
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"io"
 	"os"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"maelraft/internal/short"
 	"maelraft/maelstrom"
+	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/inprocess"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/process"
+	"maelraft/maelstrom/workbench/report"
 )
 
 var (
 	ownSeeds = flag.Uint64("own-seeds", 1, "how many seeds TestOwnNode runs; its figures are the medians")
 	ownSpan  = flag.Float64("own-seconds", 10, "for how many virtual seconds")
+
+	scenarioSeeds = flag.Uint64("scenario-seeds", 1, "how many seeds each test of scenarios runs")
 )
 
 // ownFigures are the latencies and the message cost of one run.
@@ -42,13 +48,15 @@ func TestOwnNode(t *testing.T) {
 		t.Run(fmt.Sprintf("%d nodes, %d ms, %s", c.nodes, c.latency, c.dist), func(t *testing.T) {
 			var runs []ownFigures
 			for seed := range *ownSeeds {
-				o := DefaultOptions()
-				o.Bin, o.Seed, o.WatchLeader, o.MaelstromQuirks = os.Args[0], seed+1, watchOff, true
+				o := workbench.DefaultOptions()
+				o.Seed, o.MaelstromQuirks = seed+1, true
 				o.NodeCount, o.TimeLimit, o.Latency, o.LatencyDist = c.nodes, *ownSpan, c.latency, c.dist
 				o.Nemesis, o.NemesisInterval = "partition", 4
 				for range 3 { // the order of goroutines moves the figures by about 1 %
-					o.Store = t.TempDir()
-					runs = append(runs, runOwnNode(t, o))
+					f := runOwnNode(t, o).Figures
+					l := f.Latency
+					runs = append(runs,
+						ownFigures{l["read"].P50, l["write"].P50, l["cas"].P99, f.ServersPerOK})
 				}
 			}
 			median := func(of func(ownFigures) float64) float64 {
@@ -65,33 +73,51 @@ func TestOwnNode(t *testing.T) {
 	}
 }
 
+// Our node has pre-vote, sticky votes, check-quorum and relays.
+func TestScenariosAreReachedWithOwnNode(t *testing.T) {
+	short.Skip(t, "the nodes sync their files")
+	byTime := func(a, b report.ScenarioStep) int { return int(a.At - b.At) }
+	for _, nodes := range []int{3, 4, 5, 6} {
+		for seed := range *scenarioSeeds {
+			t.Run(fmt.Sprintf("%d nodes/seed %d", nodes, seed+1), func(t *testing.T) {
+				o := workbench.DefaultOptions()
+				o.NodeCount, o.Rate, o.TimeLimit, o.Seed = nodes, 300, 55, seed+1
+				o.Scenario, o.DataFlag, o.Raft = "all", "--data-dir", true
+				for _, s := range runOwnNode(t, o).Scenarios {
+					if s.Name == "old-acknowledgement" && s.Skipped && nodes < 5 {
+						continue
+					}
+					if !s.Reached || len(s.Steps) == 0 || !slices.IsSortedFunc(s.Steps, byTime) {
+						t.Errorf("%s: %s; steps: %v", s.Name, s.Outcome(), s.Steps)
+					}
+				}
+			})
+		}
+	}
+}
+
 // launchOwnNode starts maelraft's own nodes. The last argument, if any, is their data directory.
 func launchOwnNode(seed uint64) process.Launcher {
-	return launch(func(args []string, _ *gate, in io.Reader, out io.WriteCloser, log io.Writer) int {
+	return func(dir string, args []string) (*process.Running, error) {
 		options := maelstrom.Options{Seed: seed, Thrifty: true, Copies: true}
 		if len(args) > 0 {
 			options.DataDir = args[len(args)-1]
 		}
-		if err := maelstrom.Serve(in, out, log, options); err != nil {
-			return 1
-		}
-		return 0
-	})
+		return process.Function(func(_ context.Context, in io.Reader, out, log io.Writer) error {
+			return maelstrom.Serve(in, out, log, options)
+		})(dir, args)
+	}
 }
 
-func runOwnNode(t *testing.T, o Options) ownFigures {
-	var b *bench
-	r, _ := mustRun(t, "own", o, using(launchOwnNode(o.Seed)), func(ran *bench) { b = ran })
-	if r.Verdict != checker.Valid {
-		t.Errorf("seed %d: %v", o.Seed, r.Verdict)
-	}
-	var cas []float64 // latencies of successful cas operations
-	for _, op := range b.recorder.History(history.Header{}).Ops {
-		if op.Entry().F == "cas" && op.Outcome == history.OK {
-			cas = append(cas, float64((op.Returned.Time-op.Invoked.Time).Microseconds())/1e3)
+// runOwnNode runs a test in virtual time, which must be valid.
+func runOwnNode(t *testing.T, o workbench.Options) (r workbench.Result) {
+	o.Bin, o.Store, o.WatchLeader = os.Args[0], t.TempDir(), "off"
+	synctest.Test(t, func(t *testing.T) {
+		ctx := inprocess.WithNodes(t.Context(), launchOwnNode(o.Seed))
+		var err error
+		if r, err = workbench.Run(ctx, o, t.Output()); err != nil || r.Verdict != checker.Valid {
+			t.Fatalf("seed %d: %s, %v: %v", o.Seed, r.Verdict, r.Reasons, err)
 		}
-	}
-	slices.Sort(cas)
-	f, casP99 := r.Figures, cas[len(cas)*99/100]
-	return ownFigures{f.Latency["read"].P50, f.Latency["write"].P50, casP99, f.ServersPerOK}
+	})
+	return r
 }
