@@ -1,4 +1,4 @@
-package builtin_test
+package maelstrom_test
 
 import (
 	"bufio"
