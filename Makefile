@@ -76,12 +76,15 @@ lint-shell:
 		shellcheck $$(git ls-files .ci/run '*.sh' '*.bash' $(UNLINTED)); \
 	else $(call without,shell scripts; shellcheck is missing); fi
 
-# Make lint vets. The compiler is faster with fewer collections.
 TESTFLAGS ?=
-TEST  = $(GO) test -vet=off -toolexec 'env GOGC=400' -timeout 20m $(TESTFLAGS)
+# Make lint vets.
+TEST  = $(GO) test -vet=off -timeout 20m $(TESTFLAGS)
 # With -cpu 1, a package needs less CPU time. Many tests wait, so two packages run for each core.
 SHORT = -short -cpu 1 -p $(shell echo $$((2 * $$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN))))
 
+# The compiler and the tests are faster with fewer collections. A node obeys GOGC instead of pacing
+# its collector, so the other two targets do not set it.
+test: export GOGC ?= 400
 test: ## go test -short: fewer seeds, and no slow tests [TESTFLAGS=-v]
 	$(TEST) $(SHORT) ./...
 	@echo "Slow tests were skipped. TESTFLAGS=-v names them, and make full runs them."
