@@ -48,9 +48,12 @@ func ownRegisters(n *sketch, changed func(update fields)) {
 
 func TestAdviceOnRegisters(t *testing.T) {
 	busy := Options{Rate: 200, Concurrency: "2n"}
+	// Busy clients send at the same instants, and the order of goroutines then decides which
+	// operations the evidence shows. Here requests overlap, but a client is always free.
+	withoutTies := Options{Rate: 100, Concurrency: "10n", Latency: 30}
 	testAdvice(t, "lin-kv", []mistake{
 		{"seq-kv", busy, viaService("seq-kv"), `Keep this key in lin-kv`, `\(stale\)`},
-		{"cas in two steps", busy, func(n *sketch) {
+		{"cas in two steps", withoutTies, func(n *sketch) {
 			viaService("lin-kv")(n)
 			n.on["cas"] = func(m letter) {
 				n.call("lin-kv", "read", fields{"key": m.int("key")}, func(got letter) {
