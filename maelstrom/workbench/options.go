@@ -56,9 +56,10 @@ type Options struct {
 	Latency int `help:"Mean one-way delay between nodes in milliseconds. Client messages are not delayed." default:"0"`
 	// LatencyDist is the distribution of that delay.
 	LatencyDist string `help:"Distribution of the delay: constant, uniform or exponential." default:"constant" enum:"constant,uniform,exponential"`
-	// Nemesis is a comma-separated list of the faults to inject. Its help lists them if the
-	// parser sets the variable "faults" to [faults.Help].
-	Nemesis string `help:"Faults to inject, for example kill,partition: ${faults=see docs/testing.md}. Default: none." default:"none" placeholder:"LIST"`
+	// Nemesis is a comma-separated list of the faults to inject. Its help lists the parser's
+	// variable "faults", which maelraft sets to [faults.Help]. A program that does not set it keeps
+	// the released text, so a new fault needs no change here.
+	Nemesis string `help:"Faults to inject, for example kill,partition: ${faults=partition (Maelstrom's four kinds), one-way (a node cannot receive, or cannot send), bridge (two halves share one node), leader-cut (isolate the leader), kill (and restart), pause, loss, duplicate, reorder, slow, membership (add and remove nodes; needs the admin protocol)}. Default: none." default:"none" placeholder:"LIST"`
 	// NemesisInterval is the mean time between fault events, in seconds.
 	NemesisInterval float64 `help:"Mean duration of a fault, and of the gap between faults, in seconds (decimals allowed)." default:"10"`
 	// Scenario is a comma-separated list of scenarios, or "all". They replace the random load.
