@@ -48,15 +48,20 @@ func runTests(m *testing.M) int {
 	return code
 }
 
+// isBuiltWith reports whether the tests were built with a flag, such as -race.
+func isBuiltWith(flag string) bool {
+	info, ok := debug.ReadBuildInfo()
+	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: flag, Value: "true"})
+}
+
 // programPath builds the program when the first test needs it.
 var programPath = sync.OnceValue(func() string {
 	path := filepath.Join(programDir, "maelraft")
 	args := []string{"build", "-ldflags=-s -w", "-o", path}
 	// With the flags of the tests nothing is compiled twice, and the race detector checks the real
 	// processes too.
-	info, ok := debug.ReadBuildInfo()
 	for _, name := range []string{"-race", "-trimpath"} {
-		if ok && slices.Contains(info.Settings, debug.BuildSetting{Key: name, Value: "true"}) {
+		if isBuiltWith(name) {
 			args = append(args, name)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"maelraft/raft"
 )
 
-// The long forms of these tests say what a node costs over time.
+// Without -short, these tests say what a node costs over time.
 var (
 	ops     = flag.Int("ops", 0, "operations of TestLongRun; 0 means 20000, or fewer with -short")
 	entries = flag.Int("entries", 0,

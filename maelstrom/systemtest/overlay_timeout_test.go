@@ -96,7 +96,7 @@ func TestEveryRequestIsAnsweredInTime(t *testing.T) {
 	t.Parallel()
 	for _, row := range []struct {
 		mean time.Duration
-		slow bool // needs the full span: in a short one, it may fail by chance
+		slow bool // its share of served requests needs the full span
 	}{
 		{50 * time.Millisecond, false},
 		{100 * time.Millisecond, true},

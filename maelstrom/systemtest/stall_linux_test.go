@@ -21,7 +21,10 @@ import (
 // The longest request takes all three nodes, and the test's network, less than 400 ms of processor
 // time together. So it delays no client, at any node, by more than 200 ms on two cores.
 func TestLongRequestsDoNotDelayOthers(t *testing.T) {
-	short.Skip(t, "bounds CPU time, which the race detector multiplies")
+	short.Skip(t, "replicates many requests of a megabyte")
+	if isBuiltWith("-race") {
+		t.Skip("the test bounds CPU time, which the race detector multiplies")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, time.Millisecond, three...)
 		leader := c.ready()

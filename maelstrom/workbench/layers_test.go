@@ -61,7 +61,7 @@ func TestLayersUseNothingAbove(t *testing.T) {
 		}
 		used, declared := pkg.Positions.Position(use.Pos()), pkg.Positions.Position(object.Pos())
 		user, owner := layers[used.Filename], layers[declared.Filename]
-		if owner.depth < user.depth {
+		if owner.name != "" && owner.depth < user.depth {
 			t.Errorf("%v: the layer %q uses %s of %s, which is in the higher layer %q",
 				used, user.name, object.Name(), declared.Filename, owner.name)
 		}

@@ -35,7 +35,7 @@ func store(result any) storedResult {
 // results converts between the results of a service and their stored form.
 type results struct {
 	valueType
-	needsCheck bool           // whether JSON alters a result
+	needsCheck bool           // encode must check that JSON does not alter a result
 	usual      []any          // see Shortcuts.UsualResults
 	stored     []storedResult // the forms of those
 }

@@ -5,8 +5,7 @@ import (
 	"testing"
 
 	"maelraft/internal/short"
-	//lint:ignore SA1019 users' tests rely on its build tags, through Seeds
-	tagged "maelraft/scripts/short"
+	tagged "maelraft/scripts/short" // users' tests may rely on its build tags
 )
 
 var allSeeds = flag.Bool("all-seeds", false, "test workloads with all seeds, not with one in ten")

@@ -29,7 +29,7 @@ type definition struct {
 	name string // in --nemesis, and after "start-" and "stop-" in the history
 	help string // its item in the help of --nemesis, which starts with the name
 	// draw sets the effects of e, and may name a variant in e.Kind. leader is "" if it is unknown.
-	// It must not change how many numbers are drawn, or a seed would not fix the later faults.
+	// draw must take equally many numbers in both cases, or a seed would not fix the later faults.
 	draw       func(d *schedule, e *episode, leader string)
 	start, end eventText // printed during the run
 

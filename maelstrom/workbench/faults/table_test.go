@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"log"
 	"os"
 	"regexp"
 	"slices"
@@ -10,6 +11,16 @@ import (
 
 	"maelraft/maelstrom/workbench/protocol"
 )
+
+// TestMain rejects an incomplete row first, because most tests would panic at it.
+func TestMain(m *testing.M) {
+	for _, f := range table {
+		if f.name != Members && (f.draw == nil || f.start == nil || f.end == nil) {
+			log.Fatalf("table.go: the row %q needs draw, start and end", f.name)
+		}
+	}
+	m.Run()
+}
 
 func TestTableRows(t *testing.T) {
 	t.Parallel()
@@ -30,10 +41,8 @@ func TestTableRows(t *testing.T) {
 			if f.name == Members {
 				return // it has no episodes
 			}
-			if f.draw == nil || f.start == nil || f.end == nil {
-				t.Fatal("the row needs draw, start and end")
-			}
 			checkDraws(t, f.name)
+			checkSmallClusters(t, f.name)
 		})
 	}
 }
@@ -51,6 +60,30 @@ func checkDraws(t *testing.T, name string) {
 	}
 }
 
+// checkSmallClusters draws for clusters in which a fault may have no effect, but must not panic.
+func checkSmallClusters(t *testing.T, name string) {
+	t.Helper()
+	for count := 1; count < 5; count++ {
+		d := NewDisturbances([]string{name}, protocol.Names(count), time.Second, 1)[0]
+		for range 20 {
+			checkTargets(t, d.begin(""), d.nodes)
+			checkTargets(t, d.begin("n0"), d.nodes)
+		}
+	}
+}
+
+// checkTargets returns the nodes that an episode hits, which must exist.
+func checkTargets(t *testing.T, e *episode, nodes []string) []string {
+	t.Helper()
+	hit := slices.Concat(e.Killed, e.Paused, e.Slow)
+	for _, node := range hit {
+		if !slices.Contains(nodes, node) {
+			t.Fatalf("draw selects %q, which is not in %v; the leader may be unknown", node, nodes)
+		}
+	}
+	return hit
+}
+
 func checkEpisode(t *testing.T, e *episode, nodes []string) {
 	t.Helper()
 	if e.isEmpty() {
@@ -59,7 +92,7 @@ func checkEpisode(t *testing.T, e *episode, nodes []string) {
 	if (len(e.Killed) > 0) != (e.Fault == Kill) || (len(e.Paused) > 0) != (e.Fault == Pause) {
 		t.Fatal("the bench recognizes kills and pauses only by the names kill and pause")
 	}
-	hit := slices.Concat(e.Killed, e.Paused, e.Slow)
+	hit := checkTargets(t, e, nodes)
 	start, end := e.describe(false, nodes, hit, ""), e.describe(true, nodes, hit, "")
 	// A text that does not fit the effect has a gap in place of its nodes.
 	if start == end || slices.Contains(strings.Split(start+" "+end, " "), "") {

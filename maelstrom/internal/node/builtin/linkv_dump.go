@@ -30,7 +30,8 @@ func WriteDump(saved raft.Saved, out io.Writer) error {
 	return writeRequests(store, out)
 }
 
-// replay returns the store after a node's snapshot and all of its log.
+// replay returns the store after a node's snapshot and all of its log. Replay creates only one
+// machine unless its snapshot is written, so New can return the store.
 func replay(saved raft.Saved) (*kv.Store, error) {
 	store, linKV := kv.New(), LinKV()
 	linKV.New = func() service.Machine[kv.Command, kv.Result] { return store }

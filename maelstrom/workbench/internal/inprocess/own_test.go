@@ -6,9 +6,14 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
+
+	"github.com/tidwall/gjson"
 
 	"maelraft/internal/short"
 	"maelraft/maelstrom"
@@ -112,12 +117,31 @@ func launchOwnNode(seed uint64) process.Launcher {
 // runOwnNode runs a test in virtual time, which must be valid.
 func runOwnNode(t *testing.T, o workbench.Options) (r workbench.Result) {
 	o.Bin, o.Store, o.WatchLeader = os.Args[0], t.TempDir(), "off"
+	var text strings.Builder
 	synctest.Test(t, func(t *testing.T) {
 		ctx := inprocess.WithNodes(t.Context(), launchOwnNode(o.Seed))
 		var err error
-		if r, err = workbench.Run(ctx, o, t.Output()); err != nil || r.Verdict != checker.Valid {
-			t.Fatalf("seed %d: %s, %v: %v", o.Seed, r.Verdict, r.Reasons, err)
+		if r, err = workbench.Run(ctx, o, &text); err != nil || r.Verdict != checker.Valid {
+			t.Fatalf("seed %d: %s, %v\n%s", o.Seed, r.Verdict, err, &text)
 		}
 	})
+	checkOutputSaysValid(t, text.String(), r.Store)
 	return r
+}
+
+// checkOutputSaysValid requires that the terminal, results.json and report.html agree on a pass.
+func checkOutputSaysValid(t *testing.T, text, store string) {
+	t.Helper()
+	objects := regexp.MustCompile(`(?m)^(Not valid|Inconclusive):`).MatchString(text)
+	if objects || !strings.Contains(text, "Everything looks good!") {
+		t.Errorf("the output does not say that the test is valid:\n%s", text)
+	}
+	results, err := os.ReadFile(filepath.Join(store, "results.json"))
+	if verdict := gjson.GetBytes(results, "verdict").Str; verdict != string(checker.Valid) {
+		t.Errorf("results.json has the verdict %q: %v", verdict, err)
+	}
+	page, err := os.ReadFile(filepath.Join(store, report.PageFile))
+	if !strings.Contains(string(page), `<header class="verdict valid"`) {
+		t.Errorf("the page does not say that the test is valid: %v", err)
+	}
 }
