@@ -17,7 +17,12 @@ without = { echo "not checked: $(1)"; test "$$CI" != true; }
 .PHONY: help
 help:
 	@awk -F ':.*## ' '/^##@ / { print gap substr($$0, 5); gap = "\n" } \
-		/^[a-z-]+:.*## / { printf "  %-20s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+		/^[a-z-]+:.*## / { \
+			line = sprintf("  %-20s", $$1); count = split($$2, words, " "); \
+			for (i = 1; i <= count; i++) { \
+				if (length(line " " words[i]) > 80) { print line; line = sprintf("%22s", "") } \
+				line = line " " words[i] } \
+			print line }' $(MAKEFILE_LIST)
 
 ##@ Use
 .PHONY: demo build install api-docs clean
@@ -96,7 +101,7 @@ race: ## the same with the race detector, and the slow tests of restore and resc
 	$(TEST) $(RACE) $(SHORT) ./...
 	$(TEST) $(RACE) -run 'Restor|Rescu' ./maelstrom/systemtest
 
-full: ## go test: all tests, with all their seeds
+full: ## go test: the slow tests too, and more seeds
 	$(TEST) ./...
 
 check: lint cross test compat long ## lint, cross, test, compat and long; .ci/run lists what CI runs
