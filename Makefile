@@ -47,7 +47,7 @@ clean: ## remove everything that was built
 	rm -rf bin build dist .tools
 
 ##@ Test: before a commit
-.PHONY: lint lint-go lint-python lint-shell tools test race full check
+.PHONY: lint lint-go lint-python lint-shell tools test race race-compile full check
 
 lint: lint-shell lint-python lint-go ## shellcheck, flake8, mypy, gofumpt, vet and staticcheck
 
@@ -100,6 +100,10 @@ race: ## the same with the race detector, and the slow tests of restore and resc
 	@test -n "$(RACE)" || $(call without,data races; the detector needs a C compiler)
 	$(TEST) $(RACE) $(SHORT) ./...
 	$(TEST) $(RACE) -run 'Restor|Rescu' ./maelstrom/systemtest
+
+# For CI: fills the build cache for make race, while other tests wait.
+race-compile:
+	$(GO) list $(RACE) -test -export ./...
 
 full: ## go test: the slow tests too, and more seeds
 	$(TEST) ./...
