@@ -1,5 +1,6 @@
 // Package typecheck resolves the names in a package's source. It serves the tests that keep
-// boundaries between the files of one package, which the compiler does not know.
+// boundaries between the files of one package, which the compiler does not know, and the test that
+// every mutant compiles.
 package typecheck
 
 import (
@@ -40,8 +41,7 @@ func Load(t testing.TB) Package {
 		}
 		files = append(files, file)
 	}
-	imports := importer.ForCompiler(p.Positions, "gc", exportData(t, source.Imports))
-	checker := types.Config{Importer: imports}
+	checker := types.Config{Importer: Importer(t, p.Positions, source.Imports)}
 	p.Types, err = checker.Check(source.Name, p.Positions, files, &types.Info{Uses: p.Uses})
 	if err != nil {
 		t.Fatal(err)
@@ -49,8 +49,9 @@ func Load(t testing.TB) Package {
 	return p
 }
 
-// exportData finds compiled packages. Reading them is much faster than checking their source.
-func exportData(t testing.TB, paths []string) importer.Lookup {
+// Importer imports the listed packages in their compiled form, which is much faster than checking
+// their source.
+func Importer(t testing.TB, positions *token.FileSet, paths []string) types.Importer {
 	t.Helper()
 	list := exec.Command("go", "list", "-export", "-f", "{{.ImportPath}} {{.Export}}")
 	list.Args, list.Stderr = append(list.Args, paths...), t.Output()
@@ -63,5 +64,6 @@ func exportData(t testing.TB, paths []string) importer.Lookup {
 		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
 		files[path] = file
 	}
-	return func(path string) (io.ReadCloser, error) { return os.Open(files[path]) }
+	open := func(path string) (io.ReadCloser, error) { return os.Open(files[path]) }
+	return importer.ForCompiler(positions, "gc", open)
 }
