@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"testing"
 )
@@ -14,9 +13,7 @@ func TestLocalClusterFailsAfterALogIsLost(t *testing.T) {
 	for range 3 {
 		c.next()
 	}
-	if err := os.RemoveAll(filepath.Join(dir, "n2")); err != nil {
-		t.Fatal(err)
-	}
+	removeInUse(t, filepath.Join(dir, "n2"))
 	if code := c.interrupt(); code != 255 {
 		t.Errorf("serve has exited with %d", code)
 	}

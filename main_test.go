@@ -253,10 +253,7 @@ func TestServe(t *testing.T) {
 	ask(t, first, `{"type":"write","key":"x","value":7}`, `{"type":"write_ok"}`)
 	kill(t, pid)
 	ask(t, second, `{"type":"cas","key":"x","from":7,"to":8}`, `{"type":"cas_ok"}`)
-	c.next() // n1 has ended
-	if node, _, again := c.next(); node != "n1" || again == pid {
-		t.Errorf("%s is up with pid %d", node, again)
-	}
+	c.awaitRestart(first, pid)
 	ask(t, first, `{"type":"read","key":"x"}`, `{"type":"read_ok","value":8}`)
 	attachTo(t, first+","+second)
 	checkMetrics(t, first, second)
@@ -266,9 +263,7 @@ func TestServe(t *testing.T) {
 	}
 
 	// The peers reject a node that has lost its data.
-	if err := os.RemoveAll(filepath.Join(dir, "n3")); err != nil {
-		t.Fatal(err)
-	}
+	removeInUse(t, filepath.Join(dir, "n3"))
 	kill(t, third)
 	if c.next(); !strings.Contains(c.lines.Text(), "n3 has lost its data") {
 		t.Error(c.lines.Text())
@@ -335,6 +330,15 @@ func (c localCluster) next() (node, address string, pid int) {
 	return node, address, pid
 }
 
+// awaitRestart reads the lines about a killed node, and checks that it is up at its address again.
+func (c localCluster) awaitRestart(address string, killed int) {
+	c.t.Helper()
+	c.next() // it has ended
+	if _, again, pid := c.next(); again != address || pid == killed {
+		c.t.Fatalf("%s was not restarted: %s", address, c.lines.Text())
+	}
+}
+
 // interrupt stops the cluster as Ctrl-C does, and returns its exit code.
 func (c localCluster) interrupt() int {
 	if err := c.cmd.Process.Signal(os.Interrupt); err != nil {
@@ -392,8 +396,7 @@ func TestServices(t *testing.T) {
 	kill(t, pid)
 	ask(t, second, `{"type":"add","delta":2}`, `{"type":"add_ok"}`)
 	ask(t, second, `{"type":"ts"}`, `{"ts":1,"type":"ts_ok"}`)
-	c.next() // n1 has ended
-	c.next()
+	c.awaitRestart(first, pid)
 	ask(t, first, `{"type":"read"}`, `{"type":"read_ok","value":7}`)
 	ask(t, third, `{"type":"ts"}`, `{"ts":2,"type":"ts_ok"}`)
 	ask(t, first+"/services", `{"type":"read","key":["seq-kv","sum"]}`, `{"type":"read_ok","value":7}`)
@@ -505,6 +508,14 @@ func TestFullStdout(t *testing.T) {
 		go io.Copy(io.Discard, r) // else it would wait a second for that
 		_ = cmd.Process.Signal(os.Interrupt)
 		_ = cmd.Wait()
+	}
+}
+
+// removeInUse removes the directory of a running node. An attempt fails if the node adds a file.
+func removeInUse(t *testing.T, dir string) {
+	t.Helper()
+	if err := rig.Until(func() error { return os.RemoveAll(dir) }); err != nil {
+		t.Fatal(err)
 	}
 }
 

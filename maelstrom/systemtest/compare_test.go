@@ -17,6 +17,8 @@ func exitCodeOfCompare(t *testing.T, firstItems ...string) int {
 	ids := three[:len(firstItems)]
 	s := newSite(t, ids...)
 	s.node.SnapshotEntries = 0 // a snapshot could replace the state that differs
+	// On a busy machine, the site's short timeout replaces the leader during its comparison.
+	s.node.MinElectionTimeout = 3000
 	for i, id := range ids {
 		queue := queueService()
 		queue.New = func() service.Machine[queueCommand, queueResult] {

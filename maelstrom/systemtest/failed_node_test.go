@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"maelraft/maelstrom/transport"
+	"maelraft/scripts/rig"
 )
 
 // wantRemedy waits until n1 has failed, and checks that its status and its probes have a remedy.
@@ -40,7 +41,10 @@ func TestServeFailsAfterItsLogIsLost(t *testing.T) {
 	t.Parallel()
 	const remedy = "A restart cannot bring the log back"
 	for name, lose := range map[string]func(*site){
-		"deleted just before the stop": func(s *site) { s.must(os.RemoveAll(s.path("n1"))) },
+		"deleted just before the stop": func(s *site) {
+			// An attempt fails if the node adds a file meanwhile.
+			s.must(rig.Until(func() error { return os.RemoveAll(s.path("n1")) }))
+		},
 		"cut long before the stop": func(s *site) {
 			s.changeLog("n1", func([]byte) []byte { return nil })
 			s.want("n1", `{"type":"write","key":1,"value":2}`, "error")
