@@ -21,7 +21,7 @@ import (
 // toyVariable makes the test binary run as a toy node. Its value names a defect.
 const toyVariable = "WORKBENCH_TOY"
 
-// commandVariable makes the test binary run as maelraft, with the command test.
+// commandVariable makes the test binary run as maelraft, with some commands of the bench.
 const commandVariable = "WORKBENCH_COMMAND"
 
 func TestMain(m *testing.M) {
@@ -30,7 +30,10 @@ func TestMain(m *testing.M) {
 	}
 	if os.Getenv(commandVariable) != "" {
 		cli.Run(cli.NewParser("maelraft", &struct {
-			Test TestCommand `cmd:""`
+			Test   TestCommand   `cmd:""`
+			Search SearchCommand `cmd:""`
+			Replay ReplayCommand `cmd:""`
+			Check  CheckCommand  `cmd:""`
 		}{}))
 		return
 	}

@@ -1,4 +1,4 @@
-package main
+package workbench
 
 import (
 	"encoding/json"
@@ -13,14 +13,14 @@ import (
 
 func TestManualsGradeBySearchRepeats(t *testing.T) {
 	short.Skip(t, "each search takes seconds")
-	manual, err := os.ReadFile("docs/course.md")
+	manual, err := os.ReadFile("../../docs/course.md")
 	recipe := regexp.MustCompile(`(?m)^maelraft (search .*) --bin `).FindSubmatch(manual)
 	if err != nil || recipe == nil {
 		t.Fatalf("the manual has no recipe: %v", err)
 	}
 	grade := func(cores string) (document map[string]any) {
 		args := append(strings.Fields(string(recipe[1])), "--store", t.TempDir())
-		cmd := maelraft(append(onPythonRaft(t, args...), "--bug", "half-is-a-majority")...)
+		cmd := benchCommand(t, append(onPythonRaft(t, args...), "--bug", "half-is-a-majority")...)
 		cmd.Env = append(cmd.Env, "GOMAXPROCS="+cores)
 		out, _ := cmd.Output() // the document has the exit code
 		if err := json.Unmarshal(out, &document); err != nil {
