@@ -17,13 +17,14 @@ func setFlag(t *testing.T, name, value string) {
 	}
 }
 
-func TestSeedsFollowsTheFlags(t *testing.T) {
+// The tests of users get as many seeds with -short as in the releases.
+func TestSeedsFollowsOnlyItsOwnFlag(t *testing.T) {
 	for _, c := range []struct {
 		name, short, all string
 		want             uint64
 	}{
 		{"no flag, as in a declaration", "false", "false", declaredSeeds},
-		{"short", "true", "false", 10},
+		{"short", "true", "false", declaredSeeds},
 		{"all seeds", "true", "true", 2000},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/benchtest"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/sets"
@@ -118,7 +119,7 @@ func judge(t *testing.T, d defects, w benchtest.Weather, o load.Options, seed ui
 }
 
 func TestCorrectNodesAreValid(t *testing.T) {
-	for seed := range benchtest.Seeds(100) {
+	for seed := range benchtest.Seeds(short.Runs[uint64](100)) {
 		r := judge(t, defects{}, faulty, options, seed)
 		if r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
 			t.Fatalf("seed %d: %+v", seed, r)
@@ -151,7 +152,7 @@ func TestDefectsAreReported(t *testing.T) {
 		{"a new topology", defects{rebuilds: true}, faulty, options, sets.Lost, checker.Invalid},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			for seed := range benchtest.Seeds(20) {
+			for seed := range benchtest.Seeds(short.Runs[uint64](20)) {
 				r := judge(t, test.defects, test.faults, test.options, seed)
 				if r.Strict.Counts[test.want] == 0 || r.Strict.Verdict != checker.Invalid {
 					t.Errorf("seed %d: the strict check finds %v", seed, r.Strict.Counts)

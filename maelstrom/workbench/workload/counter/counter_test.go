@@ -190,7 +190,7 @@ func TestCorrectNodesAreValid(t *testing.T) {
 	}{
 		"gossip": {gossipDefects{}.start, faulty}, "seq-kv": {storeDefects{}.start, withKills},
 	} {
-		for seed := range benchtest.Seeds(100) {
+		for seed := range benchtest.Seeds(short.Runs[uint64](100)) {
 			r := judge(t, seed%2 == 0, test.program, test.faults, seed)
 			if r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
 				t.Fatalf("%s, seed %d: %+v", name, seed, r)
@@ -214,7 +214,7 @@ func TestDefectsAreReported(t *testing.T) {
 		{"replicas added up all the time", false, gossipDefects{addsUp: true}.start, counters.OutOfReach},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			for seed := range benchtest.Seeds(20) {
+			for seed := range benchtest.Seeds(short.Runs[uint64](20)) {
 				r := judge(t, test.falls, test.program, noFaults, seed)
 				if r.Strict.Counts[test.want] == 0 || r.Strict.Verdict != checker.Invalid {
 					t.Errorf("seed %d: the strict check finds %v", seed, r.Strict.Counts)
@@ -232,7 +232,7 @@ func TestDefectsAreReported(t *testing.T) {
 func TestStaleFinalReadsAreReported(t *testing.T) {
 	for name, c := range map[string]storeDefects{"a cache": {caches: true}, "seq-kv's past": {trusts: true}} {
 		runs, shown := 0, 0
-		for seed := range benchtest.Seeds(20) {
+		for seed := range benchtest.Seeds(short.Runs[uint64](20)) {
 			r := judge(t, false, c.start, noFaults, seed)
 			runs++
 			stale := r.Official.Counts[counters.WrongSum]

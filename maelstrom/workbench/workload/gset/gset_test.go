@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/benchtest"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/sets"
@@ -104,7 +105,7 @@ func judge(t *testing.T, d defects, seed uint64) checker.Result {
 }
 
 func TestCorrectNodesAreValid(t *testing.T) {
-	for seed := range benchtest.Seeds(100) {
+	for seed := range benchtest.Seeds(short.Runs[uint64](100)) {
 		r := judge(t, defects{}, seed)
 		if r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
 			t.Fatalf("seed %d: %+v", seed, r)
@@ -124,7 +125,7 @@ func TestDefectsAreReported(t *testing.T) {
 		{"no disk", defects{forgets: true}, sets.Lost},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			for seed := range benchtest.Seeds(20) {
+			for seed := range benchtest.Seeds(short.Runs[uint64](20)) {
 				r := judge(t, test.defects, seed)
 				if r.Strict.Counts[test.want] == 0 || r.Strict.Verdict != checker.Invalid {
 					t.Errorf("seed %d: the strict check finds %v", seed, r.Strict.Counts)

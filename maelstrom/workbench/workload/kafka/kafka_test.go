@@ -44,7 +44,7 @@ func judge(t *testing.T, d defects, o load.Options) checker.Result {
 
 func TestCorrectNodesAreValid(t *testing.T) {
 	t.Parallel()
-	for seed := range benchtest.Seeds(100) {
+	for seed := range benchtest.Seeds(short.Runs[uint64](100)) {
 		r := judge(t, defects{}, busy(seed))
 		if r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
 			t.Fatalf("seed %d: %+v", seed, r)
@@ -69,7 +69,7 @@ func TestDefectsAreReported(t *testing.T) {
 			if test.slow {
 				short.Skip(t, "it runs a busy cluster")
 			}
-			for seed := range benchtest.Seeds(20) {
+			for seed := range benchtest.Seeds(short.Runs[uint64](20)) {
 				r := judge(t, test.defects, busy(seed))
 				if r.Strict.Counts[test.anomaly] == 0 || r.Official.Verdict != test.official {
 					t.Errorf("seed %d: official %v %v, strict %v",
@@ -84,7 +84,7 @@ func TestDefectsAreReported(t *testing.T) {
 func TestLocalCommitsAreReported(t *testing.T) {
 	t.Parallel()
 	short.Skip(t, "the defect shows only in long runs")
-	for seed := range benchtest.Seeds(20) {
+	for seed := range benchtest.Seeds(short.Runs[uint64](20)) {
 		r := judge(t, defects{localCommits: true}, long(seed))
 		if r.Strict.Counts[logs.LostCommit] == 0 || r.Official.Verdict != checker.Valid {
 			t.Errorf("seed %d: %+v", seed, r)
@@ -96,7 +96,7 @@ func TestLocalCommitsAreReported(t *testing.T) {
 func TestEarlyOffsetsAreReported(t *testing.T) {
 	t.Parallel()
 	short.Skip(t, "the defect shows only in long runs")
-	official, strict, seeds := 0, 0, benchtest.Seeds(20)
+	official, strict, seeds := 0, 0, benchtest.Seeds(short.Runs[uint64](20))
 	for seed := range seeds {
 		r := judge(t, defects{earlyOffset: true}, long(seed))
 		if r.Official.Verdict == checker.Invalid {
@@ -116,7 +116,7 @@ func TestEarlyOffsetsAreReported(t *testing.T) {
 // A poll may return an empty list for a key. Maelstrom's analysis fails if that key never has any
 // messages.
 func TestEmptyListsAreFine(t *testing.T) {
-	for seed := range benchtest.Seeds(20) {
+	for seed := range benchtest.Seeds(short.Runs[uint64](20)) {
 		r := judge(t, defects{emptyLists: true}, busy(seed))
 		if r.Official.Verdict == checker.Invalid || r.Strict.Verdict != checker.Valid {
 			t.Errorf("seed %d: %+v", seed, r)

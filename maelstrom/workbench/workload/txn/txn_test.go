@@ -59,7 +59,7 @@ func TestCorrectNodesAreValid(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			for seed := range benchtest.Seeds(100) {
+			for seed := range benchtest.Seeds(short.Runs[uint64](100)) {
 				c := benchtest.NewCluster(3, test.faults, test.program)
 				r := benchtest.Judge(t, c, withModel(test.model, test.registers, 4),
 					options(seed, 150, 10*time.Millisecond))
@@ -167,7 +167,7 @@ func TestDefectsAreReported(t *testing.T) {
 				short.Skip(t, "it runs 500 transactions")
 			}
 			t.Parallel()
-			for seed := range benchtest.Seeds(20) {
+			for seed := range benchtest.Seeds(short.Runs[uint64](20)) {
 				test.judge(t, seed)
 			}
 		})
@@ -179,7 +179,7 @@ func TestDefectsAreReported(t *testing.T) {
 func TestDirtyWritesAreReported(t *testing.T) {
 	t.Parallel()
 	short.Skip(t, "the defect shows only in long runs")
-	for seed := range benchtest.Seeds(20) {
+	for seed := range benchtest.Seeds(short.Runs[uint64](20)) {
 		r := benchtest.Judge(t, newCluster(defects{appliesOneByOne: true}, true),
 			withModel(isolation.ReadUncommitted, true, 4), options(seed, 2000, time.Millisecond/2))
 		if r.Strict.Counts[isolation.DirtyWrite] == 0 || r.Official.Verdict != checker.Valid {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/benchtest"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/load"
@@ -55,7 +56,7 @@ func judge(t *testing.T, m maker, seed uint64, quirks bool) checker.Result {
 }
 
 func TestCorrectNodesAreValid(t *testing.T) {
-	for seed := range benchtest.Seeds(100) {
+	for seed := range benchtest.Seeds(short.Runs[uint64](100)) {
 		r := judge(t, correct, seed, false)
 		if r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
 			t.Fatalf("seed %d: %+v", seed, r)
@@ -88,7 +89,7 @@ func TestDefectsAreReported(t *testing.T) {
 		{"a count that starts anew", func(node string, count int) any { return fmt.Sprint(node, count) }, "killed"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			for seed := range benchtest.Seeds(20) {
+			for seed := range benchtest.Seeds(short.Runs[uint64](20)) {
 				r := judge(t, test.makeID, seed, false)
 				if r.Strict.Counts[uniqueids.Duplicate] == 0 || r.Official.Verdict != checker.Invalid ||
 					!strings.Contains(fmt.Sprint(r.Strict.Anomalies), test.says) {
