@@ -158,8 +158,9 @@ func TestAdminRequestsWaitForCatchUp(t *testing.T) {
 // both when idle and under load.
 func TestNewVotersCatchUpAtAnyDelay(t *testing.T) {
 	latencies := []time.Duration{60, 100, 200, 300, 500}
-	for seed := range short.Runs[uint64](50) {
-		latency := latencies[seed%5]
+	rows := uint64(len(latencies))
+	for seed := range rows * short.Runs[uint64](10) {
+		latency := latencies[seed%rows]
 		c := clusterWithSpares(t, seed, 3, nil)
 		c.Network = sim.Network{Latency: latency * time.Millisecond, Spikes: 1, Spike: 2 * time.Millisecond}
 		ops := 1 << 20
