@@ -2,6 +2,8 @@ package inprocess_test
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -12,8 +14,6 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-
-	"github.com/tidwall/gjson"
 
 	"maelraft/internal/short"
 	"maelraft/maelstrom"
@@ -125,23 +125,34 @@ func runOwnNode(t *testing.T, o workbench.Options) (r workbench.Result) {
 			t.Fatalf("seed %d: %s, %v\n%s", o.Seed, r.Verdict, err, &text)
 		}
 	})
-	checkOutputSaysValid(t, text.String(), r.Store)
+	checkOutputSaysValid(t, text.String(), r)
 	return r
 }
 
 // checkOutputSaysValid requires that the terminal, results.json and report.html agree on a pass.
-func checkOutputSaysValid(t *testing.T, text, store string) {
+func checkOutputSaysValid(t *testing.T, text string, r workbench.Result) {
 	t.Helper()
 	objects := regexp.MustCompile(`(?m)^(Not valid|Inconclusive):`).MatchString(text)
 	if objects || !strings.Contains(text, "Everything looks good!") {
 		t.Errorf("the output does not say that the test is valid:\n%s", text)
 	}
-	results, err := os.ReadFile(filepath.Join(store, "results.json"))
-	if verdict := gjson.GetBytes(results, "verdict").Str; verdict != string(checker.Valid) {
-		t.Errorf("results.json has the verdict %q: %v", verdict, err)
+	var stored struct {
+		Verdict checker.Verdict
+		Reasons []string
+		Causes  report.Causes
 	}
-	page, err := os.ReadFile(filepath.Join(store, report.PageFile))
-	if !strings.Contains(string(page), `<header class="verdict valid"`) {
-		t.Errorf("the page does not say that the test is valid: %v", err)
+	results, err := os.ReadFile(filepath.Join(r.Store, "results.json"))
+	if err := errors.Join(err, json.Unmarshal(results, &stored)); err != nil {
+		t.Fatal(err)
+	}
+	if stored.Verdict != checker.Valid || stored.Causes.Verdict(r.Quirks) != checker.Valid ||
+		!slices.Equal(stored.Reasons, stored.Causes.Reasons(r.Quirks)) {
+		t.Errorf("results.json has %+v", stored)
+	}
+	page, err := os.ReadFile(filepath.Join(r.Store, report.PageFile))
+	_, header, valid := strings.Cut(string(page), `<header class="verdict valid"`)
+	header, _, _ = strings.Cut(header, "</header>")
+	if !valid || strings.Contains(header, `class="first"`) || strings.Contains(header, "Passed by") {
+		t.Errorf("the page does not say that both verdicts are valid: %v\n%s", err, header)
 	}
 }
