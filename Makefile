@@ -46,7 +46,7 @@ api-docs: ## write the API documentation as text into build/docs/
 clean: ## remove everything that was built
 	rm -rf bin build dist .tools
 
-##@ Test: before a commit
+##@ Test: while you work
 .PHONY: lint lint-go lint-python lint-shell tools test race race-compile full check
 
 lint: lint-shell lint-python lint-go ## shellcheck, flake8, mypy, gofumpt, vet and staticcheck
