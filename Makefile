@@ -214,14 +214,29 @@ report-browser: ## screenshots of several reports, in build/report/
 	scripts/report_browser.sh
 
 ##@ Measure: each target rewrites one section of its page in results/
-.PHONY: results-availability results-speed results-tester results-raft-rules results-search results-course plots comparison-node availability-test etcd tutorial
+.PHONY: results-drawn results-availability results-speed results-tester results-raft-rules results-search results-course plots comparison-node availability-test etcd tutorial
 
 COMPARISON_NODE := bin/etcd-raft-node
 results-speed: build $(if $(PEER_NODE),,comparison-node) ## speed and memory beside peers [PEER_NODE=program]; ROWS=core,api only prints
 	$(GO) run ./scripts/measure/bench -bin $(BIN) -rows "$(ROWS)" -peer-node "$(or $(PEER_NODE),$(COMPARISON_NODE))"
 
-results-availability: ## the node under faults, beside its peer [RANGE=201-216]; ROWS=regexp only prints
-	GOGC=400 $(GO) test -C scripts/measure/availability -timeout 1h -run TestMeasure -measure -rows '$(ROWS)' $(if $(RANGE),-seeds $(RANGE))
+AVAILABILITY := scripts/measure/availability
+DRAWN = GOGC=400 $(GO) test -timeout 2h -run TestMeasureDrawn -drawn $(or $(RANGE),$(if $(AGAINST),1-300,1001-1300))
+# With AGAINST, today's scripts first run in a copy of that commit.
+results-drawn: ## the node in drawn scenarios, beside its peer; RANGE=1-300 or AGAINST=commit only prints
+ifeq ($(AGAINST),)
+	cd $(AVAILABILITY) && $(DRAWN)
+else
+	@git rev-parse --quiet --verify '$(AGAINST)^{commit}' >/dev/null || { echo "AGAINST=$(AGAINST) names no commit"; exit 1; }
+	@set -e; copy=$$(mktemp -d); trap 'rm -rf "$$copy"' EXIT; \
+		git archive '$(AGAINST)' | tar -x -C "$$copy"; \
+		rm -r "$$copy"/scripts/*; cp -R scripts/internal scripts/measure "$$copy/scripts/"; \
+		echo "measuring $(AGAINST)"; (cd "$$copy/$(AVAILABILITY)"; $(DRAWN) -save "$$copy/tallies.json"); \
+		echo "measuring the work tree"; cd $(AVAILABILITY); $(DRAWN) -against "$$copy/tallies.json"
+endif
+
+results-availability: ## the node in fixed scenarios, beside its peer [RANGE=201-216]; ROWS=regexp only prints
+	GOGC=400 $(GO) test -C $(AVAILABILITY) -timeout 1h -run TestMeasure -measure -rows '$(ROWS)' $(if $(RANGE),-seeds $(RANGE))
 
 results-tester: build ## time, memory and rate beside the official Maelstrom [MAELSTROM=path]
 	$(GO) run ./scripts/official/dropin -bench $(BIN) -o results/tester.md
@@ -243,7 +258,7 @@ comparison-node: ## build our comparison node on etcd/raft into bin/
 	$(GO) build -C scripts/measure/etcd-raft-node -o $(abspath $(COMPARISON_NODE)) .
 
 availability-test: ## the tests of the benchmark of availability; needs Go 1.26
-	$(GO) test -C scripts/measure/availability -vet=off .
+	$(GO) test -C $(AVAILABILITY) -vet=off .
 
 etcd: ## print all loads of maelraft serve beside etcd, in five minutes
 	$(GO) run -C scripts/measure/etcd .

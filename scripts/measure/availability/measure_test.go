@@ -14,7 +14,7 @@ import (
 	"maelraft/scripts/measure/etcd-raft-node/peer"
 )
 
-const root, page, heading = "../../..", "results/node.md", "## Figures"
+const root, page, heading = "../../..", "results/node.md", "## Fixed scenarios"
 
 var (
 	enabled = flag.Bool("measure", false, "run the benchmark, and rewrite "+page)
@@ -31,18 +31,12 @@ func TestMeasure(t *testing.T) {
 	if !*enabled {
 		t.Skip("make results-availability runs the benchmark")
 	}
-	var first, last uint64
-	if _, err := fmt.Sscanf(*seeds+"\n", "%d-%d\n", &first, &last); err != nil || first > last {
-		t.Fatalf("-seeds must be a range such as 1-8, got %q", *seeds)
-	}
+	first, last := parseSeeds(t, *seeds)
 	pattern, err := regexp.Compile(*filter)
 	if err != nil {
 		t.Fatal("-rows:", err)
 	}
-	// Package pages works in the repository's root. t.Chdir would forbid parallel subtests.
-	if err := os.Chdir(root); err != nil {
-		t.Fatal(err)
-	}
+	enterRoot(t)
 	provenance := pages.Provenance()
 	var results []result
 	for _, s := range scenarios {
@@ -61,6 +55,21 @@ func TestMeasure(t *testing.T) {
 		if err := pages.Rewrite(page, heading, section); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+func parseSeeds(t *testing.T, text string) (first, last uint64) {
+	if _, err := fmt.Sscanf(text+"\n", "%d-%d\n", &first, &last); err != nil || first > last {
+		t.Fatalf("the seeds must be a range such as 1-8, got %q", text)
+	}
+	return first, last
+}
+
+// enterRoot enters the repository's root, in which package pages works. t.Chdir would forbid
+// parallel subtests.
+func enterRoot(t *testing.T) {
+	if err := os.Chdir(root); err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -17,7 +17,7 @@ type contestant func(*test) process.Launcher
 
 // ourNode is maelraft with the defaults of its command line, and a data directory under kills.
 func ourNode(t *test) process.Launcher {
-	return process.Function(func(_ context.Context, in io.Reader, out, errs io.Writer) error {
+	return pausable(func(_ context.Context, in io.Reader, out, errs io.Writer) error {
 		o := maelstrom.Options{Thrifty: true, Copies: !t.noCopies}
 		o.Seed = t.seed*1000 + uint64(time.Now().UnixNano()) // a restart draws other timeouts
 		if t.hasKills() {
@@ -41,7 +41,7 @@ func peerNode(t *test) process.Launcher {
 	nodes := map[string]process.Launcher{}
 	for _, id := range protocol.Names(t.nodes) {
 		state := &peer.State{}
-		nodes[id] = process.Function(func(ctx context.Context, in io.Reader, out, _ io.Writer) error {
+		nodes[id] = pausable(func(ctx context.Context, in io.Reader, out, _ io.Writer) error {
 			peer.Run(ctx, in, out, cfg, state)
 			return nil
 		})

@@ -13,6 +13,7 @@ var never = math.Inf(1)
 
 // outcome is what the clients saw in one test. Times are in milliseconds, and a cas is a write.
 type outcome struct {
+	requests, late   int // late: a running node did not reply before the client timed out
 	served, messages int
 	due, missed      int
 	reads, writes    []float64 // the latencies of the due requests that were served
@@ -22,17 +23,19 @@ type outcome struct {
 }
 
 func newOutcome(s scenario, ops []*history.Op, t timeline) outcome {
-	o := outcome{firstWrite: never, longestGap: never}
+	o := outcome{requests: len(ops), firstWrite: never, longestGap: never}
 	var start time.Duration
-	var slow string
 	if s.script != nil {
-		start, slow = strikeAt, s.script.slow
+		start = strikeAt
 	}
 	var written []time.Duration
 	for _, op := range ops {
 		at := op.Invoked.Time
-		if op.Node != slow && t.alwaysConnected(op.Node, at, at+s.timeout) {
+		if t.alwaysAble(op.Node, at, at+s.timeout) {
 			o.addDue(op)
+		}
+		if op.Returned.Time-at >= s.timeout && t.alwaysRunning(op.Node, at, at+s.timeout) {
+			o.late++
 		}
 		if !op.Served() {
 			continue

@@ -107,3 +107,29 @@ func TestFailoverEndsWithAWriteSentAfterTheStrike(t *testing.T) {
 		t.Errorf("got %+v", o)
 	}
 }
+
+func TestLateNeedsARunningNode(t *testing.T) {
+	faulty := newTimeline(three, []faults.Phase{
+		{}, {At: 5 * time.Second, Paused: three[:1], Nodes: three[:2]}, {At: 9 * time.Second},
+	})
+	timedOut := func(node string, at time.Duration) *history.Op {
+		op := write.op(node, at, history.Info)
+		op.Returned.Time = op.Invoked.Time + time.Second
+		return op
+	}
+	for name, c := range map[string]struct {
+		op        *history.Op
+		late, due int
+	}{
+		"a healthy node":   {timedOut("n2", 6000), 1, 1},
+		"an error in time": {write.op("n2", 6000, history.Info), 0, 1},
+		"a slow node":      {timedOut("n1", 6000), 1, 0},
+		"a paused node":    {timedOut("n0", 4500), 0, 0},
+		"after the pause":  {timedOut("n0", 9000), 1, 1},
+	} {
+		o := newOutcome(scenario{}.withDefaults(), []*history.Op{c.op}, faulty)
+		if o.requests != 1 || o.late != c.late || o.due != c.due {
+			t.Errorf("%s: got %+v", name, o)
+		}
+	}
+}

@@ -57,8 +57,8 @@ func (t *test) run(ctx context.Context, node contestant) (outcome, error) {
 	work := struct{ workload.Workload }{linkv.New(1, opsPerKey, false)}
 	t.recorder = history.NewRecorder()
 	clients := load.New(t, work, load.Options{
-		Workload: "lin-kv", Seed: t.seed, TimeLimit: t.duration, Threads: 2 * t.nodes,
-		Gap: time.Second / time.Duration(t.rate), Patience: t.timeout,
+		Workload: "lin-kv", Seed: t.seed, TimeLimit: t.duration, Threads: t.clients,
+		Gap: time.Duration(float64(time.Second) / t.rate), Patience: t.timeout,
 		Reusable: true, Quirks: t.quirks,
 	}, t.recorder)
 	if err := clients.SetUp(ctx); err != nil {

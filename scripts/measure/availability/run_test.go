@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"maelraft/maelstrom/workbench/faults"
 )
 
 func TestBothNodesFailOver(t *testing.T) {
@@ -21,6 +23,16 @@ func TestBothNodesKeepTheirLogsAcrossKills(t *testing.T) {
 	for _, o := range slices.Concat(r.ours, r.peer) {
 		if o.invalid != nil || len(o.writes) == 0 {
 			t.Errorf("%d writes, invalid: %v", len(o.writes), o.invalid)
+		}
+	}
+}
+
+func TestPauseStopsBothNodes(t *testing.T) {
+	s := scenario{nodes: 1, nemesis: []string{faults.Pause}, rate: 10, duration: 20 * time.Second}
+	r := measure(t, s, 1, 1)
+	for _, o := range slices.Concat(r.ours, r.peer) {
+		if o.invalid != nil || o.served == o.requests || o.served == 0 {
+			t.Errorf("%d of %d requests were served, invalid: %v", o.served, o.requests, o.invalid)
 		}
 	}
 }

@@ -24,7 +24,8 @@ type scenario struct {
 	nodes    int
 	latency  time.Duration // mean, one way
 	dist     string
-	rate     int // requests per second
+	rate     float64 // requests per second
+	clients  int
 	duration time.Duration
 	timeout  time.Duration // of the clients
 
@@ -146,11 +147,16 @@ var scenarios = []scenario{
 		nodes: 5, latency: 50 * ms, dist: network.DistExponential, about: "partitions, no copies",
 		nemesis: partitions, quirks: true, noCopies: true,
 	},
+	{
+		nodes: 5, latency: 10 * ms, about: "no fault, 1,000 requests/s",
+		rate: 1000, clients: 100, duration: 5 * time.Second,
+	},
 }
 
 func (s scenario) withDefaults() scenario {
 	s.dist = cmp.Or(s.dist, network.DistConstant)
 	s.rate = cmp.Or(s.rate, 30)
+	s.clients = cmp.Or(s.clients, 2*s.nodes)
 	if s.script != nil {
 		s.duration = cmp.Or(s.duration, 15*time.Second)
 	}
@@ -168,8 +174,11 @@ func (s scenario) tunesPeer() bool { return s.latency >= 200*ms }
 // String names the scenario in the tables.
 func (s scenario) String() string {
 	var dist string
-	if s.dist == network.DistExponential {
+	switch s.dist {
+	case network.DistExponential:
 		dist = " exp."
+	case network.DistUniform:
+		dist = " uniform"
 	}
 	return fmt.Sprintf("%d, %d ms%s, %s", s.nodes, s.latency.Milliseconds(), dist, s.about)
 }

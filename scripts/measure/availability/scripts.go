@@ -83,7 +83,7 @@ func (s *script) start(net *network.Network, latency time.Duration) {
 	})
 }
 
-// phases returns the cut links as a nemesis records them.
+// phases returns the cut links and the slow node as a nemesis records them.
 func (s *script) phases(nodes []string) (phases []faults.Phase) {
 	for _, at := range []time.Duration{0, prepareAt, strikeAt} {
 		grudge := network.Grudge{}
@@ -94,7 +94,11 @@ func (s *script) phases(nodes []string) (phases []faults.Phase) {
 				}
 			}
 		}
-		phases = append(phases, faults.Phase{At: at, Grudge: grudge})
+		phase := faults.Phase{At: at, Grudge: grudge}
+		if s.slow != "" {
+			phase.Nodes = []string{s.slow} // none of its requests is due, not even an early one
+		}
+		phases = append(phases, phase)
 	}
 	return phases
 }

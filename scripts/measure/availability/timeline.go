@@ -15,11 +15,16 @@ type timeline []span
 type span struct {
 	from, to  time.Duration
 	connected map[string]bool
+	stopped   []string // killed or paused
+	hit       []string // stopped or slow
 }
 
 func newTimeline(nodes []string, phases []faults.Phase) (t timeline) {
 	for i, p := range phases {
-		s := span{p.At, math.MaxInt64, connected(nodes, p.Grudge)}
+		s := span{
+			from: p.At, to: math.MaxInt64, connected: connected(nodes, p.Grudge),
+			stopped: slices.Concat(p.Down, p.Paused), hit: p.Nodes,
+		}
 		if i+1 < len(phases) {
 			s.to = phases[i+1].At
 		}
@@ -54,11 +59,21 @@ func (s span) overlap(from, to time.Duration) time.Duration {
 	return max(0, min(s.to, to)-max(s.from, from))
 }
 
-// alwaysConnected reports whether a node had a majority for the whole interval.
-func (t timeline) alwaysConnected(node string, from, to time.Duration) bool {
-	return !slices.ContainsFunc(t, func(s span) bool {
-		return s.overlap(from, to) > 0 && !s.connected[node]
+// always reports whether a condition held for the whole interval.
+func (t timeline) always(from, to time.Duration, holds func(span) bool) bool {
+	return !slices.ContainsFunc(t, func(s span) bool { return s.overlap(from, to) > 0 && !holds(s) })
+}
+
+// alwaysAble reports whether a node had a majority, and was not slow, for the whole interval.
+func (t timeline) alwaysAble(node string, from, to time.Duration) bool {
+	return t.always(from, to, func(s span) bool {
+		return s.connected[node] && !slices.Contains(s.hit, node)
 	})
+}
+
+// alwaysRunning reports whether a node was neither killed nor paused in the interval.
+func (t timeline) alwaysRunning(node string, from, to time.Duration) bool {
+	return t.always(from, to, func(s span) bool { return !slices.Contains(s.stopped, node) })
 }
 
 // withMajority returns for how much of the interval any node had a majority.
