@@ -13,6 +13,8 @@ import (
 	"unicode/utf8"
 
 	"pgregory.net/rapid"
+
+	"maelraft/internal/testseed"
 )
 
 // spelling is one way to write a value. meaning is a naive encoding that is equal exactly for equal
@@ -107,7 +109,7 @@ func stringSpellings(t *rapid.T) spelling {
 func TestEqualityIsEqualMeaning(t *testing.T) {
 	byMeaning, byCanonical := map[string]string{}, map[string]string{}
 	equal := 0
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		for range 20 {
 			s := spellings(t, 3)
 			v, err := ParseValue([]byte(s.text))
@@ -197,7 +199,7 @@ func naiveApply(pairs *[][2]Value, c Command) Result {
 }
 
 func TestStoreAgainstNaiveModel(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		store, viaJSON := New(), New()
 		var model [][2]Value
 		captures := map[string]func([]byte) []byte{}

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"maelraft/internal/testseed"
 	"maelraft/raft"
 )
 
@@ -47,7 +48,7 @@ func restoredCopy(
 // With IDs in any order, a node that lags, and commands that overtake each other, no request is
 // executed twice. A replica without floors, like one of an earlier release, gets the same results.
 func TestRetryWithoutSeenIsNeverExecutedTwice(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		answers := rapid.IntRange(1, 6).Draw(t, "answers")
 		inner := &recorder{}
 		m, _ := New(inner, digest, Limits{Answers: answers})

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"maelraft/internal/testseed"
 	"maelraft/raft"
 )
 
@@ -121,7 +122,7 @@ func next(t *rapid.T, earlier []Command[string], applied raft.Index) Command[str
 // state, and replicas agree, including restored ones.
 func TestAgainstUnboundedModel(t *testing.T) {
 	statuses := map[Status]int{}
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		limits := Limits{Answers: rapid.IntRange(1, 12).Draw(t, "answers")}
 		inner := &recorder{}
 		m, err := New(inner, digest, limits)

@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"maelraft/internal/short"
+	"maelraft/internal/testseed"
 	"maelraft/raft"
 	"maelraft/raft/core"
 	"maelraft/raft/driver"
@@ -24,7 +25,7 @@ import (
 // TestLikeMemory: after a reopen at any time, or a power cut directly after a sync, the storage has
 // the same contents as a driver.MemoryStorage.
 func TestLikeMemory(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		fs := simfs.New(nil)
 		slack := rapid.SampledFrom([]int64{0, tight}).Draw(t, "slack")
 		s, _, err := openWith(fs, io.Discard, slack)

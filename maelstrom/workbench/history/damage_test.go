@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"maelraft/internal/testseed"
 )
 
 // overlapping returns the events of n writes. Each starts before the previous one completes, so
@@ -107,13 +109,15 @@ func TestStructuralDamageIsDetected(t *testing.T) {
 	for name, whole := range map[string]string{
 		"edn": ednHistory(4), "unsealed": jsonHistory(4, false), "sealed": sealedHistory(4),
 	} {
-		t.Run(name, rapid.MakeCheck(func(t *rapid.T) {
-			damaged := drawStructuralDamage(t, whole)
-			if rapid.Bool().Draw(t, "gzip") {
-				damaged = zip(damaged)
-			}
-			requireDetected(t, whole, damaged)
-		}))
+		t.Run(name, func(t *testing.T) {
+			testseed.Check(t, func(t *rapid.T) {
+				damaged := drawStructuralDamage(t, whole)
+				if rapid.Bool().Draw(t, "gzip") {
+					damaged = zip(damaged)
+				}
+				requireDetected(t, whole, damaged)
+			})
+		})
 	}
 }
 
@@ -122,9 +126,11 @@ func TestChecksumsDetectChangedBytes(t *testing.T) {
 		"sealed": sealedHistory(3), "gzip edn": zip(ednHistory(3)),
 		"gzip json": zip(jsonHistory(3, false)),
 	} {
-		t.Run(name, rapid.MakeCheck(func(t *rapid.T) {
-			requireDetected(t, whole, drawByteDamage(t, whole))
-		}))
+		t.Run(name, func(t *testing.T) {
+			testseed.Check(t, func(t *rapid.T) {
+				requireDetected(t, whole, drawByteDamage(t, whole))
+			})
+		})
 	}
 }
 

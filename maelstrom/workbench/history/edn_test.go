@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"maelraft/internal/testseed"
 )
 
 // readForms reads all forms of a text and joins them with spaces. It also returns the line of an
@@ -173,7 +175,7 @@ func drawBlank(t *rapid.T) string {
 
 // Every EDN spelling of a value is read as that value.
 func TestEDNRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		value, text := drawForm(t, 3)
 		want, err := json.Marshal(value)
 		if err != nil {

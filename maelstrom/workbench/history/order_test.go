@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"maelraft/internal/testseed"
 )
 
 // timedEDN formats events of the form "process type time". The time may be nil.
@@ -23,7 +25,7 @@ func timedEDN(events ...string) (text string) {
 // times say so.
 func TestJoinedLogsFollowTheirTimes(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		// These are later than all others, so the lines are unsorted.
 		events := []string{"9 invoke 1000", "9 ok 1001"}
 		for process := range 3 {

@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"maelraft/internal/testseed"
 )
 
 // anything is an operation with any value.
@@ -98,7 +100,7 @@ func (h *History) end() Moment {
 
 // A history that is written during a test reads back as it was in memory.
 func TestWriterReaderRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		var file bytes.Buffer
 		want := drawRun(t, &file)
 		got, err := readText(file.String())

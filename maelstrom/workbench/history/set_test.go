@@ -10,11 +10,13 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"maelraft/internal/testseed"
 )
 
 // A Set has the listed integers in any order and detects duplicates. A map of counts is the oracle.
 func TestSetMatchesList(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		list := rapid.SliceOfN(rapid.IntRange(-3, 12), 0, 20).Draw(t, "list")
 		count := map[int]int{}
 		for _, n := range list {
@@ -48,7 +50,7 @@ func TestSetMatchesList(t *testing.T) {
 }
 
 func TestRangesAddAndSubtract(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		draw := rapid.SliceOfN(rapid.IntRange(0, 15), 0, 16)
 		a, b := draw.Draw(t, "a"), draw.Draw(t, "b")
 		left, _ := NewRanges(a...)

@@ -10,6 +10,8 @@ import (
 	"unicode/utf8"
 
 	"pgregory.net/rapid"
+
+	"maelraft/internal/testseed"
 )
 
 // compareWithEncodingJSON returns an error if ParseObject and encoding/json disagree about a text.
@@ -44,7 +46,7 @@ func compareWithEncodingJSON(text []byte) error {
 }
 
 func TestObjectsAgreeWithEncodingJSON(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		text, _ := json.Marshal(map[string]any{
 			"a": drawJSON(t, 3), `b"\`: drawJSON(t, 2), "": drawJSON(t, 1), "é<": 0,
 		})

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"maelraft/internal/testseed"
 )
 
 // drawJSON returns a value whose strings and names look like parts of a message.
@@ -21,7 +23,7 @@ func drawJSON(t *rapid.T, depth int) any {
 }
 
 func TestScannerFindsTheSameOriginAsParse(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		name := rapid.StringN(1, 10, -1)
 		line, _ := json.Marshal(map[string]any{
 			"src": name.Draw(t, "src"), "dest": name.Draw(t, "dest"), "more": drawJSON(t, 2),

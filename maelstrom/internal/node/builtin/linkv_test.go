@@ -9,6 +9,7 @@ import (
 	official "github.com/jepsen-io/maelstrom/demo/go"
 	"pgregory.net/rapid"
 
+	"maelraft/internal/testseed"
 	"maelraft/kv"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/service"
@@ -50,7 +51,7 @@ func TestLinKVCommandsSurviveARoundTrip(t *testing.T) {
 		"0", "-1.50", `"a\u0000<\u00e9"`, "null", `{"a":[1,{}]}`, "1152921504606846977",
 	}), linKVValue)
 	numbers := rapid.Uint64Range(0, math.MaxInt64)
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		op := kv.Command{
 			Op:  rapid.SampledFrom([]kv.Op{kv.Write, kv.CAS, kv.Delete}).Draw(t, "op"),
 			Key: values.Draw(t, "key"),

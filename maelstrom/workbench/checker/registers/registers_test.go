@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"maelraft/internal/testseed"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 )
@@ -172,7 +173,7 @@ func naiveStep(o *Access, rd reading, value string) (string, bool) {
 func TestCheckerAgainstNaive(t *testing.T) {
 	t.Parallel()
 	seen := map[string]int{}
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		ops := drawHistory(t)
 		for _, rd := range []reading{official, strict} {
 			found := checkKey(ops, rd, plenty())
@@ -237,7 +238,7 @@ func drawHistory(t *rapid.T) []*Access {
 // A window is reported as not linearizable only if the whole history is not linearizable.
 func TestWindowsAgainstNaive(t *testing.T) {
 	found := 0
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		ops, size := drawHistory(t), rapid.IntRange(2, 4).Draw(t, "size")
 		for _, rd := range []reading{official, strict} {
 			v := findInvalidWindow(ops, rd, size, plenty())
