@@ -25,6 +25,7 @@ import (
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
 	"maelraft/internal/short"
+	"maelraft/internal/testseed"
 	"maelraft/scripts/compat"
 	"maelraft/scripts/rig"
 )
@@ -178,7 +179,7 @@ func TestLessons(t *testing.T) {
 	t.Parallel()
 	var lessons sync.WaitGroup // they mostly wait, so all run at once
 	for _, name := range []string{"election", "split-vote", "leader-cut-off", "log-repair", "figure-8", "stale-read"} {
-		cmd := maelraft("learn", name, "--store", t.TempDir())
+		cmd := maelraft("learn", name, "--store", t.TempDir(), "--seed", testseed.Text(t))
 		var stderr strings.Builder
 		cmd.Stderr = &stderr
 		lessons.Go(func() {
@@ -438,7 +439,7 @@ func TestServeWithCertificates(t *testing.T) {
 		_, addresses[i], _ = c.next()
 	}
 	out, err := maelraftIn(dir, "test", "--cluster", strings.Join(addresses[:], ","), "--tls", "certs",
-		"--time-limit", "2", "--rate", "100").CombinedOutput()
+		"--time-limit", "2", "--rate", "100", "--seed", testseed.Text(t)).CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "Everything looks good!") {
 		t.Errorf("%v: %s", err, out)
 	}

@@ -3,6 +3,7 @@ package maelstrom
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -30,6 +31,7 @@ type pipedNode struct {
 }
 
 func startPiped(id string, log io.Writer, o Options) *pipedNode {
+	o.Seed = cmp.Or(o.Seed, 1)
 	stdin, toNode := io.Pipe()
 	fromNode, stdout := io.Pipe()
 	n := &pipedNode{id, toNode, bufio.NewScanner(fromNode), make(chan error, 1)}
@@ -106,7 +108,7 @@ func TestSingleNodeFinishesAtEndOfInput(t *testing.T) {
 		`{"src":"c1","dest":"n1","body":{"type":"write","msg_id":1,"key":1,"value":2}}` + "\n"
 	synctest.Test(t, func(t *testing.T) {
 		var out, log strings.Builder
-		err := Serve(strings.NewReader(input), &out, &log, Options{})
+		err := Serve(strings.NewReader(input), &out, &log, Options{Seed: 1})
 		if err != nil || !strings.Contains(out.String(), "write_ok") {
 			t.Errorf("got %v and %s", err, out.String())
 		}

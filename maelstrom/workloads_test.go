@@ -27,7 +27,8 @@ func withNode(t *testing.T, workload, nodes string, test func(*client)) {
 		fromNode, stdout := io.Pipe()
 		ended := make(chan error)
 		go func() {
-			err := maelstrom.Serve(stdin, stdout, io.Discard, maelstrom.Options{Workload: workload})
+			o := maelstrom.Options{Seed: 1, Workload: workload}
+			err := maelstrom.Serve(stdin, stdout, io.Discard, o)
 			stdin.Close()
 			stdout.Close()
 			ended <- err

@@ -4,11 +4,13 @@ import (
 	"context"
 	"io"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"maelraft/internal/short"
+	"maelraft/internal/testseed"
 	"maelraft/maelstrom"
 )
 
@@ -26,6 +28,18 @@ type cluster struct {
 	ends     []io.Closer
 	shutdown map[string]func() // shuts a node down as a signal does, and waits
 	done     sync.WaitGroup
+	starts   starts
+}
+
+// starts counts the starts of nodes in a test, because each start needs another seed.
+type starts struct{ count atomic.Uint64 }
+
+// seeded returns the options with a seed, so that the node draws none.
+func (s *starts) seeded(t testing.TB, o Options) Options {
+	if o.Seed == 0 {
+		o.Seed = testseed.Get(t) + 1000*s.count.Add(1) // the node adds its place in the cluster
+	}
+	return o
 }
 
 type nodeFunc func(ctx context.Context, in io.Reader, out, stderr io.Writer, o Options) error
@@ -72,6 +86,7 @@ func (c *cluster) discard(ids ...string) {
 
 // launchNode starts a node, which has no init yet.
 func (c *cluster) launchNode(id string, o Options) {
+	o = c.starts.seeded(c.t, o)
 	f := newFeed()
 	c.ends = append(c.ends, f)
 	c.attach(id, f)

@@ -30,7 +30,7 @@ func (s *site) fill(dir string, writes ...string) {
 // initIn returns the error of a Maelstrom node n1 that only gets its init.
 func initIn(dir string) error {
 	in := strings.NewReader(initLine)
-	return maelstrom.Serve(in, io.Discard, io.Discard, Options{DataDir: dir})
+	return maelstrom.Serve(in, io.Discard, io.Discard, Options{Seed: 1, DataDir: dir})
 }
 
 // inspect returns the output of the command inspect for a directory of the site.

@@ -26,6 +26,7 @@ type site struct {
 	peers     []string
 	addresses map[string]string
 	stops     map[string]func()
+	starts    starts
 
 	run       serverFunc // RunBuiltinServer, unless a test sets another
 	node      Options    // at first the command line's defaults, with quick elections and snapshots
@@ -113,7 +114,7 @@ func (s *site) start(nodes ...string) {
 func (s *site) serve(o transport.Options) {
 	ctx, cancel := context.WithCancel(s.t.Context())
 	var running sync.WaitGroup
-	run, node := s.run, s.node // the test may change them for the next node
+	run, node := s.run, s.starts.seeded(s.t, s.node) // the test may change them for the next node
 	running.Go(func() {
 		err := run(ctx, o, io.Discard, node)
 		if (err != nil) != (s.exitError != "") || !strings.Contains(fmt.Sprint(err), s.exitError) {
@@ -144,7 +145,7 @@ func (s *site) join(id string) transport.Options {
 func (s *site) serveUntilFailure(id string) error {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 20*time.Second)
 	defer cancel()
-	return s.run(ctx, s.options(id), io.Discard, s.node)
+	return s.run(ctx, s.options(id), io.Discard, s.starts.seeded(s.t, s.node))
 }
 
 func (s *site) stop(nodes ...string) {
@@ -198,7 +199,7 @@ func (cancel cancelOnWrite) Write(p []byte) (int, error) {
 
 // tryStart serves a node until it takes requests, or has refused to start.
 func (s *site) tryStart(o transport.Options) error {
-	node := s.node
+	node := s.starts.seeded(s.t, s.node)
 	node.MinElectionTimeout, node.ElectionTimeout, node.SnapshotEntries = 0, 10, 0
 	ctx, cancel := context.WithTimeout(s.t.Context(), longWait)
 	defer cancel()

@@ -92,7 +92,8 @@ func TestBlockedStderr(t *testing.T) {
 		defer close(stderr.open)
 		lines := strings.Repeat("garbage\n", 10*logs.MaxLines)
 		began := time.Now()
-		err := maelstrom.Serve(strings.NewReader(lines), io.Discard, stderr, Options{LogLevel: slog.LevelDebug})
+		o := Options{Seed: 1, LogLevel: slog.LevelDebug}
+		err := maelstrom.Serve(strings.NewReader(lines), io.Discard, stderr, o)
 		if took := time.Since(began); err != nil || took > 3*logs.FlushLimit {
 			t.Errorf("ended after %v: %v", took, err)
 		}

@@ -187,7 +187,7 @@ func TestDataDirOfAnotherServiceIsRefused(t *testing.T) {
 	}
 	services := []nodeFunc{maelstrom.ServeUntil, named("queue"), named("lin-kv")}
 	for owner := range services {
-		o := Options{DataDir: t.TempDir()}
+		o := Options{Seed: 1, DataDir: t.TempDir()}
 		start := func(i int) error {
 			return services[i](t.Context(), strings.NewReader(initLine), io.Discard, io.Discard, o)
 		}

@@ -166,7 +166,7 @@ func TestStartsAndEndings(t *testing.T) {
 				if end == nil {
 					limit = "0.1"
 				}
-				j := startJob(t, nil, script, "--time-limit", limit)
+				j := startJob(t, nil, script, "--time-limit", limit, "--seed", "1")
 				if end != nil {
 					j.await(t, "handled 2")
 					end(j)
@@ -183,7 +183,7 @@ func TestStartsAndEndings(t *testing.T) {
 
 func TestNohupKeepsTestRunning(t *testing.T) {
 	t.Parallel()
-	j := startJob(t, []string{"nohup"}, directStart, "--time-limit", "600")
+	j := startJob(t, []string{"nohup"}, directStart, "--time-limit", "600", "--seed", "1")
 	j.await(t, "handled 1")
 	j.signal(syscall.SIGHUP)
 	j.signal(syscall.SIGPIPE) // as after a write to a node that has been killed
@@ -195,9 +195,9 @@ func TestNohupKeepsTestRunning(t *testing.T) {
 // The user learns that store/latest is not the newest run even if the test's output is hidden.
 func TestStoreErrorsAreNeverHidden(t *testing.T) {
 	t.Parallel()
-	for _, flag := range []string{"--quiet", "--seeds=1..1"} {
+	for _, flags := range []string{"--quiet --seed=1", "--seeds=1..1"} {
 		blockLatest := []string{"sh", "-c", `mkdir "$3/latest"; exec "$0" "$@"`}
-		j := startJob(t, blockLatest, directStart, "--time-limit", "0.05", flag)
+		j := startJob(t, blockLatest, directStart, strings.Fields("--time-limit 0.05 "+flags)...)
 		j.await(t, "latest could not be written")
 		j.finish(t)
 	}

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"maelraft/internal/testseed"
 	"maelraft/maelstrom/workbench/process"
 )
 
@@ -34,6 +35,9 @@ func run(
 	t *testing.T, defect string, o Options, prepare ...func(*bench),
 ) (r Result, text string, err error) {
 	t.Helper()
+	if o.Seed == 0 {
+		o.Seed = testseed.Get(t)
+	}
 	synctest.Test(t, func(t *testing.T) {
 		out := &bytes.Buffer{}
 		var b *bench

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"maelraft/internal/testseed"
 	"maelraft/kv"
 	"maelraft/maelstrom"
 	"maelraft/raft/wal"
@@ -83,6 +84,7 @@ func openFixture(t *testing.T, release compat.Release, name string, manifest any
 // start runs today's node on the fixture's directories. Each run needs a higher number, so that its
 // requests get new ids.
 func (f dataFixture) start(t *testing.T, run int, o maelstrom.Options) *dataCluster {
+	o.Seed = testseed.Get(t) + uint64(run*1000)
 	serve := func(id string, in io.Reader, out io.Writer) error {
 		o := o
 		o.DataDir, o.ClusterName = filepath.Join(f.dir, id), "maelraft"
@@ -172,7 +174,7 @@ func TestDataOfAnotherClusterIsNotMigrated(t *testing.T) {
 		dir := filepath.Join(f.dir, "n1")
 		before := readFiles(t, dir)
 		init := `{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1","n9"]}}`
-		o := maelstrom.Options{DataDir: dir, ClusterName: "another"}
+		o := maelstrom.Options{Seed: 1, DataDir: dir, ClusterName: "another"}
 		err := maelstrom.Serve(strings.NewReader(init+"\n"), io.Discard, io.Discard, o)
 		if err == nil || !strings.Contains(err.Error(), "belongs to") || errors.As(err, new(*wal.DamageError)) {
 			t.Errorf("got %v", err)

@@ -133,8 +133,11 @@ func (l *Load) useRegister(address string) {
 	l.operations++
 	l.mu.Unlock()
 
-	key, from, to := process/operationsPerRegister, rand.N(registerValues), rand.N(registerValues)
-	e := event{Process: process, Type: "invoke", F: []string{"read", "write", "cas"}[rand.N(3)]}
+	random := rand.New(rand.NewPCG(uint64(process), 0)) // every run has the same operations
+	key := process / operationsPerRegister
+	from, to := random.IntN(registerValues), random.IntN(registerValues)
+	f := []string{"read", "write", "cas"}[random.IntN(3)]
+	e := event{Process: process, Type: "invoke", F: f}
 	e.Value[0] = key
 	request := Request{"type": e.F, "key": key}
 	switch e.F {

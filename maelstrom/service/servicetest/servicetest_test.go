@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/testseed"
 	"maelraft/maelstrom/service"
 	"maelraft/raft/session"
 )
@@ -47,6 +48,9 @@ func requireFinding(t *testing.T, s testService, requests []string, texts ...str
 	}
 }
 
+// newRandom returns a generator. The copies of a service share it, so they draw different numbers.
+func newRandom(t *testing.T) *rand.Rand { return rand.New(rand.NewPCG(testseed.Get(t), 0)) }
+
 type faulty struct {
 	name    string
 	service testService
@@ -60,6 +64,7 @@ func requireFindings(t *testing.T, cases []faulty) {
 }
 
 func TestApplyIsNotDeterministic(t *testing.T) {
+	random := newRandom(t)
 	var counter int64
 	seen, shared := map[string]bool{}, map[string][]byte{}
 	onDrop := func(n func(*pool) int64) testService {
@@ -71,19 +76,19 @@ func TestApplyIsNotDeterministic(t *testing.T) {
 	}
 	expiry := time.Date(2040, 1, 1, 0, 0, 0, 0, time.UTC)
 	digest := with(hooks{})
-	digest.Digest = func(command) uint64 { return rand.Uint64() }
+	digest.Digest = func(command) uint64 { return random.Uint64() }
 	requireFindings(t, []faulty{
 		{"map order", withApply(func(p *pool, _ command, r *result) {
 			for r.Key = range p.Items {
 			}
 		}), []string{"results of two copies differ", "order of a map", `first copy: {"Key":"`}},
 		{
-			"random numbers", onDrop(func(*pool) int64 { return rand.Int64() }),
+			"random numbers", onDrop(func(*pool) int64 { return random.Int64() }),
 			[]string{"at request 6\n" + requests[5], "random numbers"},
 		},
 		{
 			"only in the state",
-			withApply(func(p *pool, _ command, _ *result) { p.Count = rand.Int64() }),
+			withApply(func(p *pool, _ command, _ *result) { p.Count = random.Int64() }),
 			[]string{"snapshots of two copies differ at request 1", `"Count":`},
 		},
 		{
@@ -352,10 +357,11 @@ func TestUselessInputIsRefused(t *testing.T) {
 }
 
 func TestCorrectServicesPass(t *testing.T) {
+	random := newRandom(t)
 	stamped := withApply(func(p *pool, c command, _ *result) { p.Count = c.Now })
 	stamped.Decode = func(r service.Request) (c command, err error) {
 		err = json.Unmarshal(r.Body, &c)
-		c.Now = time.Now().UnixNano() + rand.Int64N(1000)
+		c.Now = time.Now().UnixNano() + random.Int64N(1000)
 		return c, err
 	}
 	for name, s := range map[string]testService{
@@ -409,13 +415,14 @@ func TestCorrectServicesPass(t *testing.T) {
 }
 
 func TestLongFindingIsShortened(t *testing.T) {
+	random := newRandom(t)
 	var many []string
 	for i := range 100 {
 		many = append(many, fmt.Sprintf(`{"type":"put","key":"\u001b%0100d"}`, i))
 	}
 	s := withApply(func(p *pool, _ command, _ *result) {
 		if len(p.Items) == 90 {
-			p.Count = rand.Int64()
+			p.Count = random.Int64()
 		}
 	})
 	requireFinding(t, s, many, "at request 90", `"Count":`)

@@ -25,7 +25,8 @@ const learn = async (...args) => (await promisify(execFile)(PROGRAM, ['learn', .
  * Runs a lesson, and returns the path of its page.
  * @param {string} name
  */
-const record = async (name) => (await learn(name, '--store', path.join(OUTPUT, name))).trim();
+const record = async (name) =>
+  (await learn(name, '--seed', '1', '--store', path.join(OUTPUT, name))).trim();
 
 /**
  * Steps through the captions of a page, and returns the picture at each.
