@@ -18,13 +18,16 @@ const maxComplexity = 15
 // wellKnown lists methods that need no doc comment, because an interface documents them.
 var wellKnown = []string{"Error", "Unwrap", "MarshalJSON", "UnmarshalJSON", "Entry", "Invoke"}
 
-func TestTidy(t *testing.T) {
+func TestTidy(t *testing.T) { forEachGoFile(t, func(path string) { tidyFile(t, path) }) }
+
+// forEachGoFile visits the Go files of all modules of the repository.
+func forEachGoFile(t *testing.T, visit func(path string)) {
 	err := filepath.WalkDir("..", func(path string, entry os.DirEntry, err error) error {
 		if entry.IsDir() && slices.Contains([]string{".git", "build", "node_modules", "store", "testdata"}, entry.Name()) {
 			return filepath.SkipDir
 		}
 		if err == nil && strings.HasSuffix(path, ".go") {
-			tidyFile(t, path)
+			visit(path)
 		}
 		return err
 	})
