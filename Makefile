@@ -113,14 +113,18 @@ check: lint cross test compat long ## lint, cross, test, compat and long; .ci/ru
 ##@ Test: longer runs
 .PHONY: long smoke search sim explore swarm fuzz cluster mistakes maelstrom-series docs-check
 
-long: ## full, race, smoke, search, explore, toys, explain, sim, swarm and gallery
-	$(MAKE) full race smoke search explore toys explain sim swarm gallery
+# Make race keeps the fixed seed: a short test may draw too few cases to meet all that it requires.
+NEW_SEED := $(shell date +%s)
+long: ## full and smoke with a new seed; race, search, explore, toys, explain, sim, swarm, gallery
+	MAELRAFT_TEST_SEED=$(NEW_SEED) $(MAKE) full smoke SEED=$(NEW_SEED) || \
+		{ echo "repeat: make long NEW_SEED=$(NEW_SEED)"; exit 1; }
+	$(MAKE) race search explore toys explain sim swarm gallery
 
-smoke: build ## the test bench on the full and the minimal node, under partitions
-	$(BIN) test --node-count 3 --time-limit 12 --rate 100 --latency 10 --nemesis partition --nemesis-interval 2
+SEED ?= 1
+smoke: build ## the test bench on the full and the minimal node, under partitions [SEED=1]
+	$(BIN) test --node-count 3 --time-limit 12 --rate 100 --latency 10 --nemesis partition --nemesis-interval 2 --seed $(SEED)
 	$(BIN) test -w lin-kv --bin $(BIN) --node-count 5 --concurrency 2n --rate 100 --time-limit 5 --nemesis partition --nemesis-interval 1 --seed 1 -- minimal
 
-SEED     ?= 1
 CLUSTERS ?= 80
 search: build ## a short search of our own node in virtual time [SEED=1 CLUSTERS=80]
 	$(BIN) search --seed $(SEED) --clusters $(CLUSTERS)
@@ -207,7 +211,7 @@ player-lint: $(PLAYER)/node_modules ## ESLint and the type check for the player 
 
 player-test: build $(PLAYER)/node_modules ## the player in headless Chromium; the pages stay in build/player/
 	$(GO) test -count 1 ./maelstrom/workbench/report -run TestPlayerPages -player-pages $(abspath build/player)
-	$(BIN) test --quiet --node-count 3 --time-limit 3 --rate 50 --latency 5 --store build/player/store
+	$(BIN) test --quiet --node-count 3 --time-limit 3 --rate 50 --latency 5 --seed 1 --store build/player/store
 	MAELRAFT=$(abspath $(BIN)) node --test --test-concurrency=1 $(PLAYER)/*.test.js
 
 report-browser: ## screenshots of several reports, in build/report/
