@@ -68,8 +68,13 @@ func newCluster(t *testing.T, size, members int, config Settings) *cluster {
 // start starts a node, or restarts it if it is running.
 func (c *cluster) start(id NodeID) {
 	c.Helper()
+	c.startWithSeed(id, uint64(len(c.outcomes))+uint64(id[1]))
+}
+
+func (c *cluster) startWithSeed(id NodeID, seed uint64) {
+	c.Helper()
 	settings := c.config
-	settings.ID, settings.Seed = id, uint64(len(c.outcomes))+uint64(id[1])
+	settings.ID, settings.Seed = id, seed
 	saved := c.disks[id].saved
 	node, err := New(settings, saved, c.now)
 	if err != nil {

@@ -11,16 +11,16 @@ import "time"
 const lagSamples = 8
 
 type lag struct {
-	roleSince time.Duration // when the node assumed its role
-	sampledAt time.Duration
-	samples   []Index // the end of the log during the last window, oldest first
-	required  Index   // the end of the log one window ago
+	newUntil time.Duration // see isNewLeader
+	sampleAt time.Duration // when the next sample is due
+	samples  []Index       // the end of the log during the last window, oldest first
+	required Index         // the end of the log one window ago
 }
 
 // resetLag starts over in a new role. A new leader requires all that its log already has.
 func (r *replica) resetLag() {
 	r.lag = lag{
-		roleSince: r.Now, sampledAt: r.Now,
+		newUntil: r.Now + r.replyTimeout(), sampleAt: r.Now + r.lagWindow()/lagSamples,
 		samples: make([]Index, lagSamples), required: r.Log.Last(),
 	}
 }
@@ -34,10 +34,10 @@ func (r *replica) lagWindow() time.Duration {
 // sampleLogEnd moves the window on when the next sample is due.
 func (r *replica) sampleLogEnd() {
 	l := &r.lag
-	if r.Now-l.sampledAt < r.lagWindow()/lagSamples {
+	if r.Now < l.sampleAt {
 		return
 	}
-	l.sampledAt = r.Now
+	l.sampleAt = r.Now + r.lagWindow()/lagSamples
 	l.required = max(l.required, l.samples[0])
 	l.samples = append(l.samples[1:], r.Log.Last())
 }
@@ -46,7 +46,7 @@ func (r *replica) sampleLogEnd() {
 func (r *replica) requiredIndex() Index { return r.lag.required }
 
 // isNewLeader reports whether the leader was elected too recently to have a reply from every node.
-func (r *replica) isNewLeader() bool { return r.Now-r.lag.roleSince < r.replyTimeout() }
+func (r *replica) isNewLeader() bool { return r.Now < r.lag.newUntil }
 
 // isCaughtUp reports whether a node responds to the leader, and has what it should have by now.
 func (r *replica) isCaughtUp(id NodeID) bool {

@@ -26,9 +26,10 @@ type membership struct {
 type membershipChange struct {
 	acceptedChange
 	startedAt time.Duration
+	polledBy  time.Duration // see isPollingVoters
 	deadline  time.Duration // for the new voters to catch up
 	responded bool          // the node that it names has sent a message since the start
-	probedAt  time.Duration // when probeWitness last sent to that node
+	probeAt   time.Duration // when probeWitness may next send to that node
 }
 
 // startMembershipChange starts a change, or rejects it if another one is in progress.
@@ -38,7 +39,8 @@ func (r *replica) startMembershipChange(ch acceptedChange) {
 		return
 	}
 	r.membership.change = &membershipChange{
-		acceptedChange: ch, startedAt: r.Now, deadline: r.Now + r.settings.CatchUp,
+		acceptedChange: ch, startedAt: r.Now,
+		polledBy: r.Now + r.lagWindow(), deadline: r.Now + r.settings.CatchUp,
 	}
 	for _, p := range r.Peers() {
 		r.SendSoon(p) // for isReadyFor
@@ -124,7 +126,7 @@ func (r *replica) isReadyFor(target *Configuration, newVoters []NodeID) bool {
 // isReadyFor may still be on their way.
 func (r *replica) isPollingVoters() bool {
 	ch := r.membership.change
-	return ch != nil && r.Now-ch.startedAt < r.lagWindow()
+	return ch != nil && r.Now < ch.polledBy
 }
 
 // waitForCatchUp rejects the change once its deadline has passed. New learners stay learners.
@@ -155,8 +157,8 @@ func (r *replica) probeWitness() {
 	if ch == nil || !ch.awaitsWitness() || ch.first() == r.ID {
 		return
 	}
-	if r.Now-ch.probedAt >= r.Heartbeat {
-		ch.probedAt = r.Now
+	if r.Now >= ch.probeAt {
+		ch.probeAt = r.Now + r.Heartbeat
 		r.Send(ch.first(), core.AppendRequest{})
 	}
 }

@@ -318,7 +318,6 @@ func TestSlowLeaderAfterSlowSamples(t *testing.T) {
 		old := r.facts()
 		for range 16 {
 			old.Now = c.now - 2*time.Second
-			old.LeaderHeardAt = old.Now
 			stamp := pace.Stamp{SentAt: 1, Echo: old.Now - time.Second}
 			r.pacing.Receive(old, pace.Message{From: pace.ID(pair[1]), Stamp: stamp})
 		}

@@ -88,7 +88,7 @@ func (p *pacer) recordLeadersPace(f *Facts) {
 	trip := p.estimate.Mean + p.estimate.Deviation
 	limit := max(minSlowRoundTrip, p.settings.MinElectionTimeout/2)
 	switch {
-	case trip >= limit && p.hasLeader(f) && f.votes(p.settings.ID):
+	case trip >= limit && f.HasLeader && f.votes(p.settings.ID):
 		if s.slowAt == 0 {
 			p.forgetSamplesBefore(f.Now - firstGrace) // a peer may have recovered since
 		} else if s.slowAt == s.checkedAt {
@@ -167,5 +167,6 @@ func (p *pacer) ChangeRole(now time.Duration) bool {
 		p.estimate.RoundTrip = s.quorum
 	}
 	s.slowSpell = slowSpell{}
+	p.trustEstimate(now)
 	return wasGivenUp
 }

@@ -80,10 +80,10 @@ type Settings struct {
 type Facts struct {
 	Now  time.Duration
 	Role Role
-	// Leader is a follower's leader in the current term, if it knows one. LeaderHeardAt is the time
-	// of that leader's last message, or of the start of the role.
-	Leader        ID
-	LeaderHeardAt time.Duration
+	// Leader is a follower's leader in the current term, if it knows one. HasLeader says that the
+	// follower still hears it.
+	Leader    ID
+	HasLeader bool
 	// Voters and Outgoing are those of the current configuration. They are valid during the call.
 	Voters, Outgoing []Voter
 	FollowersCommit  bool // early commit is on
@@ -118,19 +118,15 @@ func New(settings Settings) Pacer {
 
 // pacer implements Pacer. It has no function or array field, which raft/explore could not copy.
 type pacer struct {
-	settings   Settings
-	estimate   estimate      // of the round trips to the fastest quorum
-	measuredAt time.Duration // zero if that never was
-	unsettled  int           // how many further samples may refute the first (restartEstimate)
-	peers      []peer        // searching a few is faster than hashing the ID
-	traffic    traffic
-	slowLeader slowLeader
-	lastPing   uint32
-}
-
-// hasLeader reports whether the node is a follower that hears its leader.
-func (p *pacer) hasLeader(f *Facts) bool {
-	return f.Leader != "" && f.Now-f.LeaderHeardAt < p.electionTimeout()
+	settings     Settings
+	estimate     estimate      // of the round trips to the fastest quorum
+	measuredAt   time.Duration // zero if that never was
+	unsettled    int           // how many further samples may refute the first (restartEstimate)
+	trustedUntil time.Duration // a follower judges its peers by the estimate until then (isOutpaced)
+	peers        []peer        // searching a few is faster than hashing the ID
+	traffic      traffic
+	slowLeader   slowLeader
+	lastPing     uint32
 }
 
 // votes reports whether a node is a voter, in either half of a joint configuration.

@@ -1,6 +1,7 @@
 package pace
 
 import (
+	"cmp"
 	"math"
 	"time"
 )
@@ -58,9 +59,23 @@ type Action struct {
 // Timer is the state of data that awaits an acknowledgement.
 type Timer struct {
 	since     time.Duration // the last progress, retransmission or ping
+	first     retryBasis    // as Retry has first seen it after Reset or a retransmission
 	doublings int
 	ping      uint32 // the number of the ping in flight, or zero
 	answered  int    // the pings that have been answered
+}
+
+// retryBasis holds the timeouts from which retryPolicy computes its own.
+type retryBasis struct{ reply, election, bulk time.Duration }
+
+// basis returns the current timeouts, as far as they have not grown while the timer runs.
+func (t *Timer) basis(current retryBasis) retryBasis {
+	t.first = cmp.Or(t.first, current)
+	return retryBasis{
+		min(t.first.reply, current.reply),
+		min(t.first.election, current.election),
+		min(t.first.bulk, current.bulk),
+	}
 }
 
 // Reset starts the timer over, for new data or after progress.
@@ -76,28 +91,28 @@ func (t *Timer) RecordReply(number uint64) {
 	}
 }
 
-// retryPolicy returns the current timeout for data, and how many pings in turn must be answered
-// after it.
-func (p *pacer) retryPolicy(data Data, doublings int) (timeout time.Duration, pings int) {
+// retryPolicy returns the timeout for data, and how many pings in turn must be answered after it.
+func retryPolicy(by retryBasis, data Data, doublings int) (timeout time.Duration, pings int) {
 	transfer := time.Duration(data.Bytes) * timePerByte
-	bulk := p.resendAfter() + transfer
+	bulk := by.bulk + transfer
 	backoff := func(first time.Duration) time.Duration {
 		return min(first<<doublings, maxBackoff*bulk)
 	}
 	switch {
 	case data.Kind == Reads:
-		return min(backoff(p.replyTimeout()), max(maxReadBackoff, p.replyTimeout())), 0
+		return min(backoff(by.reply), max(maxReadBackoff, by.reply)), 0
 	case data.Kind == Chunks:
 		return backoff(bulk), pingsForChunks
 	case data.Bytes > MaxRepeated && !data.IsLocal:
 		return backoff(bulk), pingsForCommands
 	}
 	// A client waits, and the leader ignores all later commands meanwhile.
-	return max(p.replyTimeout(), p.electionTimeout()) + transfer, 0
+	return max(by.reply, by.election) + transfer, 0
 }
 
 func (p *pacer) Retry(now time.Duration, t *Timer, data Data) Action {
-	timeout, pings := p.retryPolicy(data, t.doublings)
+	by := t.basis(retryBasis{p.replyTimeout(), p.electionTimeout(), p.resendAfter()})
+	timeout, pings := retryPolicy(by, data, t.doublings)
 	waited := now - t.since
 	isOverdue := waited >= timeout || t.answered > 0
 	switch {
@@ -108,7 +123,7 @@ func (p *pacer) Retry(now time.Duration, t *Timer, data Data) Action {
 		p.lastPing = p.lastPing%math.MaxUint32 + 1
 		t.since, t.ping = now, p.lastPing
 		return Action{Ping: uint64(t.ping)}
-	case t.ping != 0 && waited >= p.resendAfter(): // the ping may be lost too
+	case t.ping != 0 && waited >= by.bulk: // the ping may be lost too
 		t.since = now
 		return Action{Ping: uint64(t.ping)}
 	}

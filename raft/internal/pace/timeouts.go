@@ -8,6 +8,15 @@ import (
 // The timeouts follow the round trips to all peers but the slow ones, so the fastest majority sets
 // them. Followers adopt the leader's estimate. Otherwise a follower could time out before the
 // leader's next heartbeat is due.
+//
+// A wait keeps the length that it had when it began. If it were compared with the current timeout,
+// a slow peer's round trips could prolong it, or revive it after it has ended. So a wait stores its
+// deadline, and not its start. There are two exceptions:
+//
+//   - A shorter timeout does shorten the pause before a message is sent again, so that a node soon
+//     profits from a network that has recovered. It also shortens the waits that the core measures.
+//   - A leader's peer has until the current timeout to reply, because the leader asks it at the
+//     current heartbeat interval. A peer that has once been too late stays unresponsive.
 
 // Timeouts are the times that a node waits.
 type Timeouts struct {
