@@ -151,7 +151,7 @@ func startBackend(c backend.Cluster) (*overlay.Node, error) {
 			FirstElection: silence, MinElectionTimeout: 300 * time.Millisecond,
 			CatchUp: 3 * time.Second,
 		},
-	}, overlay.Options{ClientTimeout: time.Second})
+	}, overlay.Options{ClientTimeout: overlay.Exactly(time.Second)})
 	if err == nil {
 		n.Start()
 	}

@@ -25,9 +25,11 @@ type network struct {
 	mu      sync.Mutex
 	stdin   map[string]io.Writer
 	cut     map[[2]string]bool
-	waiting map[string]pending // by client and msg_id
-	relays  int                // messages between nodes that are relays, cut or not
-	detours int                // those of them that do not go straight from end to end
+	slow    map[string]time.Duration // the extra delay of the messages to and from a node
+	slowed  time.Duration            // a nanosecond for each such message
+	waiting map[string]pending       // by client and msg_id
+	relays  int                      // messages between nodes that are relays, cut or not
+	detours int                      // those of them that do not go straight from end to end
 	lastID  atomic.Int64
 	asked   int // by serves
 	inits   int
@@ -90,7 +92,11 @@ func (n *network) route(from string, line []byte) {
 			n.detours++
 		}
 	}
-	if !n.cut[[2]string{from, m.Dest}] {
+	switch extra := max(n.slow[from], n.slow[m.Dest]); {
+	case n.cut[[2]string{from, m.Dest}]:
+	case extra > 0:
+		n.deliverSlowly(stdin, bytes.Clone(line), extra)
+	default:
 		n.deliver(stdin, line)
 	}
 }
@@ -130,6 +136,27 @@ func (n *network) deliver(stdin io.Writer, line []byte) {
 		n.mu.Unlock()
 		arrive()
 	})
+}
+
+// deliverSlowly delivers a line after an extra delay. Timers with the same deadline would fire in
+// any order, so each gets a later one.
+func (n *network) deliverSlowly(stdin io.Writer, line []byte, extra time.Duration) {
+	n.slowed++
+	time.AfterFunc(extra+n.slowed, func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.deliver(stdin, line)
+	})
+}
+
+// slowDown delays the messages to and from some nodes, and no others.
+func (n *network) slowDown(extra time.Duration, ids ...string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.slow = map[string]time.Duration{}
+	for _, id := range ids {
+		n.slow[id] = extra
+	}
 }
 
 // watch shows all further messages between nodes to seen, one at a time. Nil ends that.

@@ -166,7 +166,7 @@ func (p *raftProcess) startNode(c backend.Cluster) (backend.Backend, error) {
 	n, err := overlay.New(node.Config{
 		Cluster: c, Service: service, Settings: settings, Storage: testStorage{&p.disk.log},
 		Drops: drops.New(p.log), Log: p.log,
-	}, overlay.Options{ClientTimeout: time.Second})
+	}, overlay.Options{ClientTimeout: overlay.Exactly(time.Second)})
 	if err != nil {
 		return nil, err
 	}

@@ -21,13 +21,13 @@ func TestBulkTakesOnePath(t *testing.T) {
 		o, _ := relayingNode()
 		o.copies = newCopies()
 		l, now := o.links["n2"], time.Second
-		o.routeOf(small, nil, status, l, now, timeout)
+		o.routeOf(small, nil, status, l, moment{now, timeout})
 		now += 2 * timeout // without a reply
 		large := raft.Message{Message: core.Message{Body: body}}
-		if r := o.routeOf(large, nil, status, l, now, timeout); r != directRoute {
+		if r := o.routeOf(large, nil, status, l, moment{now, timeout}); r != directRoute {
 			t.Errorf("a large %T takes %+v", body, r)
 		}
-		if r := o.routeOf(small, nil, status, l, now, timeout); !r.flood || r.copies == 0 {
+		if r := o.routeOf(small, nil, status, l, moment{now, timeout}); !r.flood || r.copies == 0 {
 			t.Errorf("the small message after a %T takes %+v", body, r)
 		}
 	}

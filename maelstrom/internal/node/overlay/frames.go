@@ -38,6 +38,6 @@ func (o *Node) ReceiveFrame(from string, frame []byte) {
 		o.drops.Add(drops.BadPeerMessage, "src", from, "error", err)
 		return
 	}
-	link.heard(o.Now(), "", o.cluster.ID)
+	link.heard(o.moment(), "", o.cluster.ID)
 	o.Step(sender, m)
 }
