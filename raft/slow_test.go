@@ -119,6 +119,20 @@ func TestSlowFollowerIsNeeded(t *testing.T) {
 	}
 }
 
+// A follower that receives nothing still sends requests, but the leader must not rely on it.
+func TestDeafFollowerIsAskedLast(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{NoEarlyCommit: true})
+	c.cut[[2]NodeID{"n1", "n2"}], c.cut[[2]NodeID{"n3", "n2"}] = true, true
+	c.run(time.Second)
+	for range 20 {
+		c.do("n2", func(n *Node) { n.r.Send("n1", ReadRequest{}) })
+		c.run(delay + time.Millisecond)
+		if took := c.want("a command", nil, c.propose("n1", "a", time.Second)); took > oneTrip {
+			t.Fatalf("a command takes %v", took)
+		}
+	}
+}
+
 // If the leader is lost, a quorum that needs the slow follower adapts its timeouts and elects one.
 func TestElectionNeedsSlowFollower(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})

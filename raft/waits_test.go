@@ -125,22 +125,62 @@ func TestLongerTimeoutRevivesNoFollower(t *testing.T) {
 	}
 }
 
-// In the first election on a slow network, the voters' timeouts are still far too short.
-func TestFirstVotersAwaitASlowElection(t *testing.T) {
+// An overtaken message has an older estimate, so the timeout rises and falls with each message.
+func TestSwingingTimeoutsShortenNoWait(t *testing.T) {
+	c := newCluster(t, 3, 3, Settings{})
+	c.partition("n3")
+	c.run(time.Second)
+	for range 100 {
+		for _, id := range []NodeID{"n1", "n2"} {
+			c.adoptRoundTrip(id, 200*time.Millisecond)
+			c.adoptRoundTrip(id, 2*delay)
+		}
+	}
+	if !c.nodes["n2"].Status().HasLeader {
+		t.Error("n2 has lost its leader")
+	}
+	if silence := c.now - c.nodes["n1"].r.Progress("n3").HeardAt; silence > 2*time.Second {
+		t.Errorf("n3 seems to have been silent for %v", silence)
+	}
+}
+
+// afterFirstVotes returns a new cluster in which n2 and n3 have voted for n1, which is cut off.
+func afterFirstVotes(t *testing.T) *cluster {
 	c := newCluster(t, 3, 3, Settings{})
 	c.network = nil
 	for _, id := range c.ids {
-		c.extra[id], c.disks[id] = slowDelay/2, &disk{}
+		c.disks[id] = &disk{}
 		c.start(id)
 	}
+	c.run(time.Millisecond)
+	c.partition("n1")
 	c.until("n3 has voted", func() bool { return c.nodes["n3"].r.VotedFor == "n1" })
-	c.until("n3 follows n1", func() bool {
-		r := c.nodes["n3"].r
-		if r.LeaderID() == "" && !r.awaitsElectionOfOther("n2") {
-			t.Fatal("n3 would help n2 to depose the winner")
-		}
-		return r.LeaderID() == "n1"
-	})
+	return c
+}
+
+// In the first election, the voters' timeouts are a guess. On a slow network it is far too short.
+func TestFirstRoundTripCorrectsTheWaitAfterAVote(t *testing.T) {
+	c := afterFirstVotes(t)
+	r, votedAt := c.nodes["n3"].r, c.now
+	measure := func(trip time.Duration) {
+		stamp := Stamp{SentAt: 1, Echo: r.Now - trip}
+		r.observe(&Message{Message: core.Message{From: "n2"}, Stamp: stamp})
+	}
+	c.cut[[2]NodeID{"n2", "n3"}] = true
+	c.run(time.Second)
+	measure(900 * time.Millisecond)
+	want := votedAt + r.ElectionTimeout
+	if measure(10 * time.Millisecond); r.preVote.decidedBy != want || want <= c.now {
+		t.Errorf("at %v, n3 waits until %v, want %v", c.now, r.preVote.decidedBy, want)
+	}
+}
+
+func TestLostFirstCandidateCostsOneTimeout(t *testing.T) {
+	c := afterFirstVotes(t)
+	took := c.until("another node leads", func() bool { return c.leader("n1") != "" })
+	if took > 2*DefaultMinElectionTimeout+2*oneTrip {
+		t.Errorf("the election has taken %v", took)
+	}
 }
 
 // Three nodes are 100 ms apart. A follower is slow for a while, and then the leader is. The two

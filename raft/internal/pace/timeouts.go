@@ -11,12 +11,13 @@ import (
 //
 // A wait keeps the length that it had when it began. If it were compared with the current timeout,
 // a slow peer's round trips could prolong it, or revive it after it has ended. So a wait stores its
-// deadline, and not its start. There are two exceptions:
+// deadline, or the timeout at its start. These are the exceptions:
 //
-//   - A shorter timeout does shorten the pause before a message is sent again, so that a node soon
-//     profits from a network that has recovered. It also shortens the waits that the core measures.
-//   - A leader's peer has until the current timeout to reply, because the leader asks it at the
-//     current heartbeat interval. A peer that has once been too late stays unresponsive.
+//   - A shorter timeout shortens the pause before a heartbeat or a retry, so that a node soon
+//     profits from a network that has recovered.
+//   - The first measured round trip corrects the wait after a vote, which rested on a guess.
+//   - A leader judges a single follower by the current timeout, because it asks that follower at
+//     the current heartbeat interval. A follower that has once been too late stays silent.
 
 // Timeouts are the times that a node waits.
 type Timeouts struct {
