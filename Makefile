@@ -232,8 +232,8 @@ ifeq ($(AGAINST),)
 	cd $(AVAILABILITY) && $(DRAWN)
 else
 	@git rev-parse --quiet --verify '$(AGAINST)^{commit}' >/dev/null || { echo "AGAINST=$(AGAINST) names no commit"; exit 1; }
-	@set -e; copy=$$(mktemp -d); trap 'rm -rf "$$copy"' EXIT; \
-		git archive '$(AGAINST)' | tar -x -C "$$copy"; \
+	@set -e; copy=$$(mktemp -d); trap 'rm -rf "$$copy"' EXIT; trap 'exit 1' INT TERM; \
+		export TMPDIR="$$copy"; git archive '$(AGAINST)' | tar -x -C "$$copy"; \
 		rm -r "$$copy"/scripts/*; cp -R scripts/internal scripts/measure "$$copy/scripts/"; \
 		echo "measuring $(AGAINST)"; (cd "$$copy/$(AVAILABILITY)"; $(DRAWN) -save "$$copy/tallies.json"); \
 		echo "measuring the work tree"; cd $(AVAILABILITY); $(DRAWN) -against "$$copy/tallies.json"

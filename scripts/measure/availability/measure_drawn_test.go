@@ -44,11 +44,13 @@ func TestMeasureDrawn(t *testing.T) {
 	}
 	p.ours = runDrawn(t, first, last, ourNode, true)
 
-	head := fmt.Sprintf("%s, with the seeds %d to %d.\nEvery history of maelraft was valid.\n\n%s\n%s\n\n",
-		provenance, first, last, p.totalsTable(), "In these scenarios, ours is furthest behind:")
-	fmt.Print("\n", head, p.worstTable(worstInTerminal), "\n")
+	head := fmt.Sprintf("%s, with the seeds %d to %d.\n", provenance, first, last) +
+		"Every history of maelraft was valid.\n\n" + p.totalsTable()
+	const worst = "\nIn these scenarios, ours is furthest behind:\n\n"
+	fmt.Print(worst, p.worstTable(worstInTerminal), "\n", head, "\n") // the totals stay on screen
 	if *against == "" && *drawnSeeds == publishedSeeds {
-		if err := pages.Rewrite(page, drawnHeading, head+p.worstTable(worstOnPage)); err != nil {
+		section := head + worst + p.worstTable(worstOnPage)
+		if err := pages.Rewrite(page, drawnHeading, section); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -50,7 +50,7 @@ var totals = []total{
 	{"messages per served request", func(t tally) (float64, float64) {
 		return float64(t.Messages), float64(t.Served)
 	}},
-	{"mean latency, % of the timeout", func(t tally) (float64, float64) {
+	{"latency, % of the timeout", func(t tally) (float64, float64) {
 		return 100 * t.Waited, float64(t.Due - t.Missed)
 	}},
 	{"longest gap, in timeouts", func(t tally) (float64, float64) { return t.Gap, 1 }},
@@ -77,6 +77,9 @@ type pairs struct {
 	otherName   string
 }
 
+// enoughScenarios is how many it takes for a verdict. With fewer, the margin itself is chance.
+const enoughScenarios = 20
+
 // totalsTable returns the totals of both runs in Markdown. The margin is two standard errors of the
 // paired differences, so a difference that only one scenario causes stays within it.
 func (p pairs) totalsTable() string {
@@ -95,6 +98,7 @@ func (p pairs) totalsTable() string {
 			ratio = decimal(ours / other)
 		}
 		switch {
+		case len(p.ours) < enoughScenarios:
 		case ours-other > margin:
 			verdict = "**worse**"
 		case other-ours > margin:

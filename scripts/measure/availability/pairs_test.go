@@ -24,6 +24,7 @@ func TestVerdictNeedsMoreThanOneScenario(t *testing.T) {
 		"| missed, % | 14.50 | 10.00 | 1.45 | +4.50 ± 8.77 |  |":          {one, before, ""},
 		"| missed, % | 11.00 | 10.00 | 1.10 | +1.00 ± 0.00 | **worse** |": {all, before, ""},
 		"| missed, % | 10.00 | 11.00 | 0.91 | -1.00 ± 0.00 | better |":    {before, all, ""},
+		"| missed, % | 11.00 | 10.00 | 1.10 | +1.00 ± 0.00 |  |":          {all[:1], before[:1], ""},
 	} {
 		if got := p.totalsTable(); !strings.Contains(got, want) {
 			t.Errorf("%q is missing from:\n%s", want, got)
