@@ -54,10 +54,10 @@ func (t *test) run(ctx context.Context, node contestant) (outcome, error) {
 	defer t.cluster.Stop()
 
 	// The wrapper hides the methods with which load would schedule the clients as Maelstrom does.
-	work := struct{ workload.Workload }{linkv.New(1, opsPerKey, false)}
+	work := struct{ workload.Workload }{linkv.New(t.groups, opsPerKey, false)}
 	t.recorder = history.NewRecorder()
 	clients := load.New(t, work, load.Options{
-		Workload: "lin-kv", Seed: t.seed, TimeLimit: t.duration, Threads: t.clients,
+		Workload: "lin-kv", Seed: t.seed, TimeLimit: t.duration, Threads: 2 * t.nodes * t.groups,
 		Gap: time.Duration(float64(time.Second) / t.rate), Patience: t.timeout,
 		Reusable: true, Quirks: t.quirks,
 	}, t.recorder)

@@ -25,7 +25,7 @@ type scenario struct {
 	latency  time.Duration // mean, one way
 	dist     string
 	rate     float64 // requests per second
-	clients  int
+	groups   int     // of two clients for each node, with a key each
 	duration time.Duration
 	timeout  time.Duration // of the clients
 
@@ -149,14 +149,14 @@ var scenarios = []scenario{
 	},
 	{
 		nodes: 5, latency: 10 * ms, about: "no fault, 1,000 requests/s",
-		rate: 1000, clients: 100, duration: 5 * time.Second,
+		rate: 1000, groups: 10, duration: 5 * time.Second,
 	},
 }
 
 func (s scenario) withDefaults() scenario {
 	s.dist = cmp.Or(s.dist, network.DistConstant)
 	s.rate = cmp.Or(s.rate, 30)
-	s.clients = cmp.Or(s.clients, 2*s.nodes)
+	s.groups = cmp.Or(s.groups, 1)
 	if s.script != nil {
 		s.duration = cmp.Or(s.duration, 15*time.Second)
 	}
