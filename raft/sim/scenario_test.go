@@ -42,7 +42,6 @@ func untilWritten(t *testing.T, c *sim.Cluster[op, result], at raft.NodeID) time
 // fast, and without faults the leader rarely or never changes.
 func TestTimingFitsTheNetwork(t *testing.T) {
 	const ms, exponential = time.Millisecond, sim.Exponential
-	each := max(10/short.Step(), 2) + 1
 	cases := []struct {
 		network    sim.Network
 		start      time.Duration // until the first leader is known
@@ -66,6 +65,11 @@ func TestTimingFitsTheNetwork(t *testing.T) {
 					short.Skip(t, "simulates many heartbeats")
 				}
 				t.Parallel()
+				// Under random delays one outage in ten is above the limit, so the median needs all seeds.
+				each := 11
+				if testing.Short() && c.network.Distribution != exponential {
+					each = 3
+				}
 				var starts, outages []time.Duration
 				changes := 0
 				for seed := range uint64(each) {
