@@ -12,7 +12,7 @@ import (
 	"maelraft/raft"
 )
 
-// Copies reduce the latency where delays vary. With constant delays, nothing is sent twice.
+// Copies reduce the latency where delays vary.
 //
 // The order of goroutines decides which message draws which delay, so a seed does not fix a run.
 // Each comparison therefore judges the sum of several seeds. Three nodes need the most: few of
@@ -21,19 +21,12 @@ func TestCopies(t *testing.T) {
 	short.Skip(t, "needs many requests to compare latencies")
 	exponential := (*rand.Rand).ExpFloat64
 	uniform := func(r *rand.Rand) float64 { return 2 * r.Float64() }
-	constant := func(*rand.Rand) float64 { return 1 }
 	reads, both := []string{"read"}, []string{"read", "write"}
 
 	t.Run("five nodes, exponential delays", func(t *testing.T) {
 		without, with := copiesTrial{five, both, exponential, 4}.compare(t)
 		if with.took > without.took*3/4 || len(with.lines) > 2*len(without.lines) {
 			t.Error("copies must save a quarter of the time, with at most twice the messages")
-		}
-	})
-	t.Run("five nodes, constant delays", func(t *testing.T) {
-		with := copiesTrial{five, both, constant, 1}.sum(t, true)
-		if copies := copiesAmong(t, with.lines); len(copies) > 0 {
-			t.Errorf("%d messages are sent twice, first %s", len(copies), copies[0])
 		}
 	})
 	t.Run("reads of three nodes, uniform delays", func(t *testing.T) {
@@ -48,6 +41,15 @@ func TestCopies(t *testing.T) {
 			t.Error("copies must add at most half of the messages")
 		}
 	})
+}
+
+// Constant delays reorder nothing, so a copy could never arrive first.
+func TestNoCopiesUnderConstantDelays(t *testing.T) {
+	constant := func(*rand.Rand) float64 { return 1 }
+	with := copiesTrial{five, []string{"read", "write"}, constant, 1}.sum(t, true)
+	if copies := copiesAmong(t, with.lines); len(copies) > 0 {
+		t.Errorf("%d messages are sent twice, first %s", len(copies), copies[0])
+	}
 }
 
 // copiesTrial is a load on a cluster with random delays: one client at each node sends 40 requests
