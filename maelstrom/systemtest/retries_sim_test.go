@@ -109,7 +109,8 @@ func exactlyOnce(t *testing.T, s sim.Swarm) (total int) {
 	config := raft.Settings{FirstElection: silence, NoEarlyCommit: s.Seed%2 == 0, NoThrift: s.Seed%4 > 1}
 	config.StreamSnapshots = true
 	c := sim.New(s.Seed, s.Nodes, config, func() driver.StateMachine[command, result] {
-		return newReplica(session.Limits{Answers: 8})
+		// As in the node. Otherwise a command with Seen 0 makes one replica record floors.
+		return newReplica(session.Limits{Answers: 8, RequireSeen: true})
 	}, codec)
 	c.Digest = digest
 	stopped := false
