@@ -65,7 +65,8 @@ func TestTimingFitsTheNetwork(t *testing.T) {
 					short.Skip(t, "simulates many heartbeats")
 				}
 				t.Parallel()
-				// Under random delays one outage in ten is above the limit, so the median needs all seeds.
+				// Under random delays one outage in ten is above the limit, so the median
+				// needs all seeds.
 				each := 11
 				if testing.Short() && c.network.Distribution != exponential {
 					each = 3
