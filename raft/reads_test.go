@@ -134,6 +134,26 @@ func TestLostRead(t *testing.T) {
 	c.want("a read", nil, end)
 }
 
+// Replies may name entries that are not committed yet. The wait for those has its own timeout,
+// after which the other voters may still form a quorum with shorter logs.
+func TestReadIsNotRetriedForItsCommit(t *testing.T) {
+	c := newCluster(t, 5, 5, Settings{})
+	r := c.nodes["n4"].r
+	read := c.read("n4", time.Second)
+	c.network = nil
+	timeout := r.replyTimeout()
+	c.run(timeout / 2)
+	for _, from := range []NodeID{"n2", "n3"} {
+		c.inject(from, "n4", r.Term, ReadReply{Round: r.reads.last, Index: r.Log.Last() + 1})
+	}
+	before := c.sent["raft.ReadRequest"]
+	took := c.until("a retry", func() bool { return c.sent["raft.ReadRequest"] > before })
+	if took < timeout*3/4 || took > timeout*5/4 {
+		t.Errorf("the retry comes %v after the quorum, with a timeout of %v", took, timeout)
+	}
+	c.want("the read", nil, read)
+}
+
 // A reply to a later read round also counts for all earlier rounds.
 func TestLaterReadReplyCoversEarlierRounds(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
