@@ -18,7 +18,8 @@ import (
 // valid. It is no failure of the machine.
 var ErrRepeat = errors.New("the capture has zero bytes, and must be repeated to check them")
 
-// EmptyCheck accepts zero bytes if a new machine restores them. It makes at most one such machine.
+// EmptyCheck accepts zero bytes if an unused machine restores them. If the initial state has zero
+// bytes, that is the machine which runs afterward (TryInitial). Otherwise it makes one new machine.
 //
 // The new machine may share its state with the running one, such as a database. So it is made only
 // inside Begin, when the state is known to be empty, and a Restore of zero bytes changes nothing.
@@ -42,15 +43,27 @@ func (e *EmptyCheck) NoteChange() {
 	}
 }
 
+// TryInitial decides on zero bytes if an unused machine's state has them, and so has nothing to
+// lose. It reports whether the machine is intact: a Restore that fails may have damaged it.
+func (e *EmptyCheck) TryInitial(unused Machine) (isIntact bool) {
+	isEmpty := func() bool { return Of(unused).Begin(true).IsEmpty() }
+	if !isEmpty() {
+		return true
+	}
+	err := restoreZeroBytes(unused)
+	e.verdict.Store(&err)
+	return err == nil && isEmpty()
+}
+
 func (e *EmptyCheck) check(running Machine, isCurrent bool) error {
 	switch verdict := e.verdict.Load(); {
 	case e.New == nil:
 		e.warn()
 		return nil
-	case verdict != nil:
-		return *verdict
 	case !e.hasChanged.Load():
 		return nil
+	case verdict != nil:
+		return *verdict
 	case !isCurrent:
 		e.isExpected.Store(true)
 		return ErrRepeat
@@ -67,18 +80,24 @@ func (e *EmptyCheck) restoreNew(running Machine) error {
 		e.warn()
 		return nil
 	}
+	err := restoreZeroBytes(fresh)
+	if err == nil && e.Log != nil {
+		e.Log.Info("the service's snapshot has zero bytes, which Restore accepts as an empty state")
+	}
+	return err
+}
+
+// restoreZeroBytes returns an error if an unused machine does not restore zero bytes.
+func restoreZeroBytes(unused Machine) error {
 	// A node calls one of the two methods, so the other may be a stub.
 	err := restoreError(func() error {
-		if streamer := Of(fresh).streamer; streamer != nil {
+		if streamer := Of(unused).streamer; streamer != nil {
 			return streamer.RestoreStream(bytes.NewReader(nil))
 		}
-		return fresh.Restore([]byte{})
+		return unused.Restore([]byte{})
 	})
 	if err != nil {
 		return fmt.Errorf("the snapshot has zero bytes, which Restore rejects: %w", err)
-	}
-	if e.Log != nil {
-		e.Log.Info("the service's snapshot has zero bytes, which Restore accepts as an empty state")
 	}
 	return nil
 }

@@ -120,3 +120,95 @@ func TestBackupRepeatsACaptureOfZeroBytes(t *testing.T) {
 		}
 	})
 }
+
+// blank is a counter whose snapshot has zero bytes for the sum 0, and so at the start.
+type blank struct {
+	counter
+	restoreZero func(*blank) error // nil accepts
+}
+
+func (b *blank) Snapshot() []byte {
+	if b.sum == 0 {
+		return nil
+	}
+	return b.counter.Snapshot()
+}
+
+func (b *blank) Restore(state []byte) error {
+	switch {
+	case len(state) > 0:
+		return b.counter.Restore(state)
+	case b.restoreZero != nil:
+		return b.restoreZero(b)
+	}
+	b.sum = 0
+	return nil
+}
+
+func backUp(n *Node) error {
+	write, err := n.Backup(time.Second)
+	if err != nil {
+		return err
+	}
+	return write(io.Discard)
+}
+
+func TestInitialZeroBytesAreTriedAtTheStart(t *testing.T) {
+	rejected := errors.New("too short")
+	for name, test := range map[string]struct {
+		restoreZero func(*blank) error
+		newWorks    int // times
+		wantNew     int
+		isValid     bool
+	}{
+		"accepted":        {nil, 1, 1, true},
+		"rejected":        {func(*blank) error { return rejected }, 2, 2, false},
+		"damaged":         {func(b *blank) error { b.sum = 9; return rejected }, 2, 2, false},
+		"Restore panics":  {func(b *blank) error { b.sum = 9; panic(rejected) }, 2, 2, false},
+		"another state":   {func(b *blank) error { b.sum = 9; return nil }, 2, 2, true},
+		"New then panics": {func(*blank) error { return rejected }, 1, 2, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var latest *blank
+			made, s := 0, counterService(nil)
+			s.New = func() service.Machine[addition, addition] {
+				if made++; made > test.newWorks {
+					panic("the database is in use")
+				}
+				latest = &blank{restoreZero: test.restoreZero}
+				return latest
+			}
+			n := newTestNode(t, "n1", s, func(c *Config) {
+				c.Settings.Members, c.Settings.SnapshotEntries = []raft.NodeID{"n1"}, 2
+			})
+			n.Start()
+			if err := backUp(n); err != nil {
+				t.Errorf("%s: the backup of the initial state: %v", name, err)
+			}
+			submit(n, "c1", 1, `{"type":"add","N":0}`)
+			time.Sleep(5 * time.Second)
+			err, isCompacted := backUp(n), n.Status().Snapshot > 0
+			if (err == nil) != test.isValid || isCompacted != test.isValid {
+				t.Errorf("%s: %v, compacted %t", name, err, isCompacted)
+			}
+			submit(n, "c1", 2, `{"type":"add","N":2}`)
+			if _ = n.Close(); made != test.wantNew || latest.sum != 2 {
+				t.Errorf("%s: %d calls of New, and the sum %d", name, made, latest.sum)
+			}
+		})
+	}
+}
+
+// stub is a counter whose program expects no snapshot.
+type stub struct {
+	counter
+	t *testing.T
+}
+
+func (s *stub) Snapshot() []byte { s.t.Error("Snapshot is called"); return nil }
+
+func TestStartCapturesNothingWithSnapshotsOff(t *testing.T) {
+	newTestNode(t, "n1", counterService(&stub{t: t}), func(c *Config) {
+		c.Settings.SnapshotEntries = 1_000_000
+	})
+}
