@@ -51,7 +51,7 @@ type Adapter interface {
 // Source captures the state of one machine. Its fields must be set before the first capture, and
 // Bind and the three forms of Begin called only where the methods of the machine may be.
 type Source struct {
-	// Dir is where a large stream is spilled. The default is the system's temporary directory.
+	// Dir is where a large stream is spilled first, before the system's temporary directory.
 	Dir string
 	// Stopping, once it is closed, interrupts a stream that is being detached. It may be nil.
 	Stopping <-chan struct{}

@@ -79,7 +79,7 @@ func (c *State) keep(probed io.Writer) {
 	c.stream, c.appendTo = nil, nil
 	switch {
 	case stream != nil:
-		c.spill, c.err = &spill{dir: c.source.Dir}, errExited
+		c.spill, c.err = newSpill(c.source.Dir), errExited
 		if c.err = c.callStream(stream, &Writer{To: probing{c.spill, probed}}); c.err != nil {
 			c.spill.close()
 		}

@@ -67,6 +67,10 @@ func (c *captures) isSnapshotsTurn(now time.Duration) bool {
 
 func (r *Replica[C, R]) initCaptures() {
 	inner := r.source().Innermost()
+	if s, ok := r.Storage.(interface{ SpillDir() string }); ok {
+		inner.Dir = s.SpillDir()
+		capture.RemoveSpills(inner.Dir)
+	}
 	if inner.Empty != nil {
 		inner.Empty.Log = r.log
 	}

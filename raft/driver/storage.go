@@ -45,6 +45,9 @@ type Stager interface {
 // Spooler is a Storage that keeps the state of snapshots out of memory. The driver uses it in place
 // of Load and Stage with Settings.StreamSnapshots. Write then gets snapshots whose Stored is a
 // finished spool. The storage's own Close must release the spools and states that are still open.
+//
+// A method SpillDir() string is optional. It names a directory for the driver's temporary files,
+// which it prefers to the system's.
 type Spooler interface {
 	// LoadStored is Load, but returns a state that is not empty in Snapshot.Stored.
 	LoadStored() (raft.Saved, error)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"path/filepath"
 
 	"maelraft/raft"
 )
@@ -214,6 +215,15 @@ func (s *Storage) VerifyStored() error {
 
 // Size returns the length of the log file's data, in bytes.
 func (s *Storage) Size() int64 { return s.size }
+
+// SpillDir returns the directory in which a driver keeps a large stream until it can write it. That
+// is the log's own, or "" if the FS names no absolute path.
+func (s *Storage) SpillDir() string {
+	if path := s.FS.Path(""); filepath.IsAbs(path) {
+		return path
+	}
+	return ""
+}
 
 // fail makes an error permanent: all later writes and syncs return it.
 func (s *Storage) fail(err error) error { return s.failAt(nameOf(s.generation), err) }

@@ -1,0 +1,12 @@
+//go:build !linux && !darwin
+
+package capture
+
+import (
+	"math"
+	"os"
+)
+
+// freeBytes returns math.MaxInt64, because the free space is unknown. A failed write then shows
+// that the disk is full.
+func freeBytes(*os.File) int64 { return math.MaxInt64 }

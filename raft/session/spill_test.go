@@ -1,0 +1,104 @@
+package session_test
+
+import (
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"runtime"
+	"testing"
+	"time"
+
+	"maelraft/raft"
+	"maelraft/raft/driver"
+	"maelraft/raft/session"
+	"maelraft/raft/wal"
+)
+
+const largeBytes = 32 << 20
+
+// large streams a state that is not in memory.
+type large struct{ counter }
+
+func (*large) RestoreStream(io.Reader) error { return nil }
+
+func (*large) CaptureStream() func(io.Writer) error {
+	return func(w io.Writer) (err error) {
+		page := make([]byte, 64<<10)
+		for i := 0; i < largeBytes/len(page) && err == nil; i++ {
+			_, err = w.Write(page)
+		}
+		return err
+	}
+}
+
+// elsewhere is an FS whose paths, which are for messages, name no directory.
+type elsewhere struct{ wal.FS }
+
+func (elsewhere) Path(name string) string { return "/no/such/volume/" + name }
+
+func openLog(t *testing.T, fs wal.FS) *wal.Storage {
+	storage, err := wal.Open(wal.Options{FS: fs, Identity: wal.Identity{Node: "a"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = storage.Close() })
+	return storage
+}
+
+func startLarge(
+	t *testing.T, storage driver.Storage,
+) *driver.Driver[session.Command[int], session.Result[int]] {
+	machine, _ := session.New(&large{}, nil, session.Limits{})
+	node, err := driver.Start(driver.Options[session.Command[int], session.Result[int]]{
+		Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a"}, StreamSnapshots: true},
+		Machine:  machine, Storage: storage, Log: slog.New(slog.DiscardHandler),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(node.Stop)
+	return node
+}
+
+// Either the log's directory or the temporary one is enough.
+func TestLargeStreamStaysOutOfMemory(t *testing.T) {
+	for _, usable := range []string{"log", "temporary"} {
+		t.Run(usable, func(t *testing.T) {
+			fs, _ := wal.Dir(t.TempDir())
+			if usable == "log" {
+				t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "missing"))
+			} else {
+				fs = elsewhere{fs}
+			}
+			node := startLarge(t, openLog(t, fs))
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			_, write, err := node.Backup(session.Command[int]{}, time.Minute)
+			if err == nil {
+				err = write(io.Discard)
+			}
+			runtime.ReadMemStats(&after)
+			if used := after.TotalAlloc - before.TotalAlloc; err != nil || used > largeBytes/2 {
+				t.Errorf("a backup of %d bytes allocates %d: %v", largeBytes, used, err)
+			}
+		})
+	}
+}
+
+func TestStartRemovesOnlySpillsOfACrash(t *testing.T) {
+	dir := t.TempDir()
+	stays := map[string]bool{"capture-123.tmp": false, "capture-mine.tmp": true}
+	for name := range stays {
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	fs, _ := wal.Dir(dir)
+	startLarge(t, openLog(t, fs))
+	for name, want := range stays {
+		if _, err := os.Stat(filepath.Join(dir, name)); (err == nil) != want {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
