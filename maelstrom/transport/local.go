@@ -26,7 +26,8 @@ import (
 const childVariable = "MAELRAFT_LOCAL_NODE"
 
 // childStopTimeout is how long a node of a local cluster may take to stop, before it is killed.
-const childStopTimeout = 5 * time.Second
+// The node first gets the time to name a call that hangs.
+const childStopTimeout = backend.StopTimeout + 2*time.Second
 
 // errClusterStops is the cause with which the context of a node of a local cluster ends.
 var errClusterStops = errors.New("the local cluster stops")

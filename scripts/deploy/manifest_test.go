@@ -4,6 +4,8 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -32,6 +34,8 @@ type object struct {
 }
 
 type podSpec struct {
+	GracePeriod int `yaml:"terminationGracePeriodSeconds"`
+
 	Containers []container
 	Volumes    []struct {
 		Name  string
@@ -119,5 +123,16 @@ func TestEverySelectorMatchesThePods(t *testing.T) {
 		if len(selector) == 0 || !maps.Equal(selector, labels) {
 			t.Errorf("%s selects %v, but the pods have %v", name, selector, labels)
 		}
+	}
+}
+
+func TestEveryRecipeWaitsForTheLongestStop(t *testing.T) {
+	const longestStop = 46 // seconds; see docs/cluster.md
+	unit, _ := strconv.Atoi(readSettings(t, "maelraft.service")["TimeoutStopSec"])
+	pod := readManifest(t, "kubernetes.yaml")["StatefulSet/maelraft"].Spec.Template.Spec.GracePeriod
+	flag := regexp.MustCompile(`--stop-timeout \d+`).FindString(readFile(t, root+"/docs/deploy.md"))
+	docker, _ := strconv.Atoi(strings.TrimPrefix(flag, "--stop-timeout "))
+	if min(unit, pod, docker) <= longestStop {
+		t.Errorf("systemd waits %d s, Kubernetes %d s, and Docker %d s", unit, pod, docker)
 	}
 }

@@ -126,6 +126,9 @@ func FrontEndTypes() []string {
 	return []string{TypePacked, string(PeerEnded), string(PeerLinked), string(PeerSending)}
 }
 
+// StopTimeout is how long Close waits for a call of the service, which may only be slow.
+const StopTimeout = 10 * time.Second
+
 // ChangeTimeoutFactor is how many times longer than an operation a membership change may take,
 // since new voters have to catch up first.
 const ChangeTimeoutFactor = 5

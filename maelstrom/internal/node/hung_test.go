@@ -22,7 +22,7 @@ func TestHungApplyIsNamedAndDoesNotPreventTheStop(t *testing.T) {
 	for _, test := range []struct {
 		takes, closeAfter int
 		hangs             bool
-	}{{60, 5, true}, {60, 0, true}, {8, 5, false}} {
+	}{{60, 5, true}, {60, 0, true}, {8, 5, false}, {10, 0, false}, {12, 0, true}} {
 		synctest.Test(t, func(t *testing.T) {
 			const call = "Apply of entry 2 has not returned"
 			n := newSoleMember(t, counterService(&sleeper{}), &memory{})
@@ -35,7 +35,7 @@ func TestHungApplyIsNamedAndDoesNotPreventTheStop(t *testing.T) {
 			}
 			began := time.Now()
 			err := n.Close()
-			if took := time.Since(began); took > 5*time.Second ||
+			if took := time.Since(began); took > 10*time.Second ||
 				strings.Contains(fmt.Sprint(err), call) != test.hangs {
 				t.Errorf("%+v: Close returned %v after %v", test, err, took)
 			}

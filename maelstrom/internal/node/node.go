@@ -28,9 +28,8 @@ import (
 	"maelraft/raft/driver"
 )
 
-// drainTimeout limits a graceful shutdown, and stopTimeout the wait for a service that hangs.
-// Process managers usually wait ten seconds.
-const drainTimeout, stopTimeout = 5 * time.Second, 4 * time.Second
+// drainTimeout limits the wait for pending requests at a graceful shutdown.
+const drainTimeout = 5 * time.Second
 
 // captureStopTimeout limits the wait for a capture's function, which the driver does not watch.
 const captureStopTimeout = 30 * time.Second
@@ -201,7 +200,7 @@ func (n *Node) Close() error {
 // stopReplica stops the driver, or gives up and returns the call of the service that hangs.
 func (n *Node) stopReplica() (hung error) {
 	for began := time.Now(); hung == nil; {
-		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), backend.StopTimeout)
 		err := n.replica.Shutdown(ctx)
 		if cancel(); err == nil {
 			return nil
