@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -22,6 +23,9 @@ var awkwardMachines = map[string]func(t *testing.T) counterMachine{
 	"slow snapshot":  func(*testing.T) counterMachine { return &slowSnapshot{} },
 	"empty state":    func(*testing.T) counterMachine { return &draining{} },
 	"unstable bytes": func(*testing.T) counterMachine { return &unstable{} },
+	"drained queue":  func(*testing.T) counterMachine { return &blank{} },
+	"large stream":   func(*testing.T) counterMachine { return &largeStream{} },
+	"slow command":   func(*testing.T) counterMachine { return &slowCommand{} },
 }
 
 // reusing has one spare copy of its state and one buffer, and serializes slowly.
@@ -109,4 +113,34 @@ type unstable struct {
 func (u *unstable) Snapshot() []byte {
 	u.snapshots++
 	return fmt.Appendf(nil, "%*d", 5+u.snapshots%7, u.sum)
+}
+
+// largeStream pads its stream, so that it is spilled to a file.
+type largeStream struct{ counter }
+
+var padding = bytes.Repeat([]byte(" "), 1<<20)
+
+func (l *largeStream) CaptureStream() func(io.Writer) error {
+	state := io.MultiReader(bytes.NewReader(l.Snapshot()), bytes.NewReader(padding))
+	return func(w io.Writer) error { _, err := io.Copy(w, state); return err }
+}
+
+func (l *largeStream) RestoreStream(from io.Reader) error {
+	state, err := io.ReadAll(from)
+	if err != nil {
+		return err
+	}
+	return l.Restore(bytes.TrimRight(state, " "))
+}
+
+// rebuild is the addition for which a slowCommand takes seven seconds.
+const rebuild = 1_000_000
+
+type slowCommand struct{ counter }
+
+func (s *slowCommand) Apply(a addition) addition {
+	if a.N == rebuild {
+		time.Sleep(7 * time.Second)
+	}
+	return s.counter.Apply(a)
 }

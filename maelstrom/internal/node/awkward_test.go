@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,8 +21,8 @@ import (
 	"maelraft/raft/wal"
 )
 
-// Each seed shuffles writes, comparisons, backups, restarts, pauses and a join. Every value must be
-// right, and no node may raise an alarm.
+// Each seed shuffles writes, comparisons, backups, restarts, pauses, a join and a stop during a
+// command. Every value must be right, and no node may raise an alarm.
 func TestAwkwardMachines(t *testing.T) {
 	for name, newMachine := range awkwardMachines {
 		for seed := range short.Runs(uint64(10)) {
@@ -39,11 +40,13 @@ func TestAwkwardMachines(t *testing.T) {
 
 type awkwardCluster struct {
 	servedNodes
-	service service.Service[addition, addition]
-	random  *rand.Rand
-	members []string
-	sum     int
-	pending sync.WaitGroup // comparisons and the transfers of backups, which run beside the steps
+	service    service.Service[addition, addition]
+	newMachine func() counterMachine
+	spare      atomic.Int64 // the calls of service.New beyond one for each start
+	random     *rand.Rand
+	members    []string
+	sum        int
+	pending    sync.WaitGroup // comparisons and the transfers of backups, which run beside the steps
 }
 
 // streamedDisk is a storage that streams its snapshots.
@@ -90,15 +93,20 @@ func newAwkwardCluster(
 		service: counterService(nil), random: rand.New(rand.NewPCG(seed, 0)),
 		members: slices.Clone(three),
 	}
-	c.t, c.service.New = t, func() counterMachine { return newMachine(t) }
+	c.t, c.newMachine = t, func() counterMachine { return newMachine(t) }
+	c.service.New = func() counterMachine { c.spare.Add(1); return newMachine(t) }
 	memories, root := map[string]*memory{}, t.TempDir()
 	c.configure = func(cfg *Config) {
+		c.spare.Add(-1)
 		if memories[cfg.ID] == nil {
 			memories[cfg.ID] = &memory{}
 		}
 		cfg.Nodes, cfg.Storage = []string{"n1", "n2", "n3", "n4"}, memories[cfg.ID]
 		cfg.Settings.SnapshotEntries, cfg.Settings.TrailingBytes = 7, 1
 		cfg.Log = alarmLog(t)
+		if _, isSlow := c.newMachine().(*slowCommand); isSlow {
+			cfg.Log = slog.New(slog.DiscardHandler) // the node rightly names the call
+		}
 		if streams {
 			cfg.Storage = openStreamedDisk(t, root, cfg.ID)
 		}
@@ -111,7 +119,7 @@ func newAwkwardCluster(
 
 func (c *awkwardCluster) play() {
 	steps := slices.Repeat([]func(){c.write, c.write, c.compare, c.backUp, c.restart, c.pause}, 3)
-	steps = append(steps, c.join)
+	steps = append(steps, c.join, c.stopDuringCommand)
 	c.random.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
 	for _, step := range steps {
 		step()
@@ -125,6 +133,10 @@ func (c *awkwardCluster) play() {
 		}
 		c.run(name, c.service)
 		c.wantSum(name, `{"type":"get"}`)
+	}
+	// Only zero bytes that differ from the initial state need a second machine.
+	if _, mayNeed := c.newMachine().(*draining); !mayNeed && c.spare.Load() != 0 {
+		c.t.Errorf("New was called %d times too often", c.spare.Load())
 	}
 }
 
@@ -154,11 +166,19 @@ func (c *awkwardCluster) write() {
 	for range 3 + c.random.IntN(8) {
 		n := 1 + c.random.IntN(9)
 		if c.random.IntN(2) == 0 {
-			n = drained - c.sum
+			n = c.emptySum() - c.sum
 		}
 		c.sum += n
 		c.wantSum(c.anyMember(), fmt.Sprintf(`{"type":"add","N":%d}`, n))
 	}
+}
+
+// emptySum returns the sum at which the snapshot may have zero bytes.
+func (c *awkwardCluster) emptySum() int {
+	if _, isBlank := c.newMachine().(*blank); isBlank {
+		return 0
+	}
+	return drained
 }
 
 func (c *awkwardCluster) pause() {
@@ -169,6 +189,23 @@ func (c *awkwardCluster) restart() {
 	name := c.anyMember()
 	c.run(name, c.service)
 	c.wantSum(name, `{"type":"get"}`)
+}
+
+// stopDuringCommand restarts a node just after the command of another has reached its machine.
+func (c *awkwardCluster) stopDuringCommand() {
+	members := c.random.Perm(len(c.members))
+	asked, stopped := c.members[members[0]], c.members[members[1]]
+	c.wantSum(stopped, `{"type":"get"}`)
+	c.sum += rebuild
+	var command sync.WaitGroup
+	command.Go(func() { c.wantSum(asked, fmt.Sprintf(`{"type":"add","N":%d}`, rebuild)) })
+	time.Sleep(100 * time.Millisecond)
+	if err := c.node(stopped).Close(); err != nil {
+		c.t.Error(err)
+	}
+	c.run(stopped, c.service)
+	command.Wait()
+	c.wantSum(stopped, `{"type":"get"}`)
 }
 
 func (c *awkwardCluster) join() {
@@ -187,7 +224,7 @@ func (c *awkwardCluster) compare() {
 }
 
 func (c *awkwardCluster) checkFinalComparison() {
-	_, isUnstable := c.service.New().(*unstable)
+	_, isUnstable := c.newMachine().(*unstable)
 	var result *backend.Comparison
 	for i := 0; result == nil && i < len(c.members); i++ {
 		result, _ = c.node(c.members[i]).Compare(c.t.Context())
@@ -227,7 +264,7 @@ func (c *awkwardCluster) sumIn(file *bytes.Buffer) (int, error) {
 	if _, err := reader.CopyState(&state); err != nil {
 		return 0, err
 	}
-	restored := c.service.New()
+	restored := c.newMachine()
 	err = wrapMachine(c.t, restored, nil).RestoreStream(&state)
 	return restored.Query(addition{}).N, err
 }
