@@ -44,16 +44,21 @@ func (e *EmptyCheck) NoteChange() {
 }
 
 // TryInitial decides on zero bytes if an unused machine's state has them, and so has nothing to
-// lose. It reports whether the machine is intact: a Restore that fails may have damaged it.
-func (e *EmptyCheck) TryInitial(unused Machine) (isIntact bool) {
-	isEmpty := func() bool { return Of(unused).Begin(true).IsEmpty() }
-	if !isEmpty() {
-		return true
+// lose. After an error, the machine may be damaged.
+func (e *EmptyCheck) TryInitial(unused Machine) error {
+	if !HasZeroBytes(unused) {
+		return nil
 	}
 	err := restoreZeroBytes(unused)
+	if err == nil && !HasZeroBytes(unused) {
+		err = errors.New("the snapshot has zero bytes, from which Restore makes another state")
+	}
 	e.verdict.Store(&err)
-	return err == nil && isEmpty()
+	return err
 }
+
+// HasZeroBytes reports whether the state of a machine that is not running has zero bytes.
+func HasZeroBytes(unused Machine) bool { return Of(unused).Begin(true).IsEmpty() }
 
 func (e *EmptyCheck) check(running Machine, isCurrent bool) error {
 	switch verdict := e.verdict.Load(); {
@@ -89,7 +94,7 @@ func (e *EmptyCheck) restoreNew(running Machine) error {
 
 // restoreZeroBytes returns an error if an unused machine does not restore zero bytes.
 func restoreZeroBytes(unused Machine) error {
-	// A node calls one of the two methods, so the other may be a stub.
+	// The Restore of a Streamer may be a stub.
 	err := restoreError(func() error {
 		if streamer := Of(unused).streamer; streamer != nil {
 			return streamer.RestoreStream(bytes.NewReader(nil))

@@ -165,7 +165,7 @@ func TestInitialZeroBytesAreTriedAtTheStart(t *testing.T) {
 		"rejected":        {func(*blank) error { return rejected }, 2, 2, false},
 		"damaged":         {func(b *blank) error { b.sum = 9; return rejected }, 2, 2, false},
 		"Restore panics":  {func(b *blank) error { b.sum = 9; panic(rejected) }, 2, 2, false},
-		"another state":   {func(b *blank) error { b.sum = 9; return nil }, 2, 2, true},
+		"another state":   {func(b *blank) error { b.sum = 9; return nil }, 2, 2, false},
 		"New then panics": {func(*blank) error { return rejected }, 1, 2, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -196,6 +196,14 @@ func TestInitialZeroBytesAreTriedAtTheStart(t *testing.T) {
 				t.Errorf("%s: %d calls of New, and the sum %d", name, made, latest.sum)
 			}
 		})
+	}
+}
+
+func TestDamagedMachineThatCannotBeReplacedIsRefused(t *testing.T) {
+	only := &blank{restoreZero: func(b *blank) error { b.sum = 9; return nil }}
+	_, err := newMachine(serviceOf(counterService(only), Shortcuts{}), 0, nil)
+	if !strings.Contains(fmt.Sprint(err), "Restore has changed its initial state") {
+		t.Errorf("got %v", err)
 	}
 }
 
