@@ -67,8 +67,8 @@ type Service[C, R any] struct {
 	// Ops lists the request types. Any other type gets error 10.
 	Ops map[string]Kind
 
-	// Decode turns a Write or Read request into a command, once, at the node that was asked. The
-	// default unmarshals the body into C. An error is sent as code 12, unless it is an *Error.
+	// Decode turns a Write or Read request into a command, before it enters the log. The default
+	// unmarshals the body into C. An error is sent as code 12, unless it is an *Error.
 	Decode func(Request) (C, error)
 	// Reply returns the fields of the reply "<type>_ok": a value whose JSON is an object, a
 	// RawField, or nil for none. The default returns the result. An *Error is sent with its code,

@@ -35,7 +35,8 @@
 //   - After Stop no user code runs, except that Propose, Query and Ask refuse a new request through
 //     its callback before they return. Messages are discarded. (TestCallsAfterStop)
 //   - Stop interrupts a [Streamer] that writes or restores a snapshot: its writer or reader fails.
-//     (TestStopInterruptsASnapshot, TestStopInterruptsARestore)
+//     Stop waits for the stream of a backup. (TestStopInterruptsASnapshot,
+//     TestStopInterruptsARestore)
 //   - Stop may be called more than once, concurrently, and after New with or without Run.
 //     (TestStopInEveryState)
 //   - Called from user code that the driver is running, Stop cannot wait for its own caller. It

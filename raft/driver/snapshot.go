@@ -16,10 +16,11 @@ import (
 // those of Snapshot and Restore. The driver uses it if Settings.StreamSnapshots is set.
 type Streamer interface {
 	// CaptureStream returns, in constant time, a function that writes the state as it is now.
-	// Another goroutine calls the function at most once, while the state machine continues. The
-	// function returns the first error of w. Writes to w are buffered, and fail once the driver is
-	// stopping. After an error of the function's own, or a panic, the node keeps its log and tries
-	// again later. No other capture begins until the function has returned.
+	// The function is called at most once, usually while the state machine continues, and returns
+	// the first error of w. Writes to w are buffered. They fail once the driver is stopping, except
+	// for a backup, and if the node only checks for zero bytes. After an error of the function's
+	// own, or a panic, the node keeps its log and tries again later. No other capture begins until
+	// the function has returned.
 	CaptureStream() func(w io.Writer) error
 	// RestoreStream replaces the state with the one that r holds, up to io.EOF. On an error,
 	// including one of r, the state is unchanged. Reads fail once the driver is stopping.

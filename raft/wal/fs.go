@@ -24,7 +24,7 @@ type FS interface {
 	Remove(name string) error
 	// SyncDir makes the effects of Create, Rename and Remove durable.
 	SyncDir() error
-	// Path returns the full path of a file, for messages.
+	// Path returns the full path of a file, for messages and for [Storage.SpillDir].
 	Path(name string) string
 }
 
