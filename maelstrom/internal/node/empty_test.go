@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -201,9 +202,14 @@ func TestInitialZeroBytesAreTriedAtTheStart(t *testing.T) {
 
 func TestDamagedMachineThatCannotBeReplacedIsRefused(t *testing.T) {
 	only := &blank{restoreZero: func(b *blank) error { b.sum = 9; return nil }}
-	_, err := newMachine(serviceOf(counterService(only), Shortcuts{}), 0, nil)
-	if !strings.Contains(fmt.Sprint(err), "Restore has changed its initial state") {
-		t.Errorf("got %v", err)
+	var log bytes.Buffer
+	_, err := newMachine(Config{
+		Service: serviceOf(counterService(only), Shortcuts{}),
+		Log:     slog.New(slog.NewTextHandler(&log, nil)),
+	}, nil)
+	if !strings.Contains(fmt.Sprint(err), "Restore has changed its initial state") ||
+		!strings.Contains(log.String(), "calls New again") {
+		t.Errorf("got %v, and the log %q", err, &log)
 	}
 }
 
