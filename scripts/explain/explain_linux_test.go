@@ -79,10 +79,20 @@ func (o *outcome) failf(format string, args ...any) {
 }
 
 func (r row) test(t *testing.T, path string) {
+	mistaken := r.attempt(t, path, func(o *outcome) { o.check(r) })
+	if r.rule == "" || t.Failed() {
+		return
+	}
+	t.Log("the node follows the advice")
+	r.attempt(t, path, func(o *outcome) { o.checkMended(r, mistaken) }, followAdvice)
+}
+
+// attempt runs the row with further arguments for the node, and reports what check objects to.
+func (r row) attempt(t *testing.T, path string, check func(*outcome), nodeArgs ...string) *outcome {
 	var o *outcome
 	for range maxAttempts {
-		o = r.run(t, path)
-		o.check(r)
+		o = r.run(t, path, nodeArgs)
+		check(o)
 		if len(o.problems) == 0 || !strings.Contains(join(o.linesFrom(0)), "too busy") {
 			break
 		}
@@ -92,6 +102,7 @@ func (r row) test(t *testing.T, path string) {
 	for _, problem := range o.problems {
 		t.Error(problem)
 	}
+	return o
 }
 
 func (o *outcome) check(r row) {
@@ -109,7 +120,7 @@ func (o *outcome) check(r row) {
 
 // run starts the bench in a new directory. The node is ./node.py there, so that the name of its
 // file cannot satisfy an expression. The environment is bare: PYTHONUNBUFFERED would flush for it.
-func (r row) run(t *testing.T, path string) *outcome {
+func (r row) run(t *testing.T, path string, moreArgs []string) *outcome {
 	dir, err := os.MkdirTemp("", "run") // t.TempDir would have the row's name
 	if err != nil {
 		t.Fatal(err)
@@ -119,7 +130,7 @@ func (r row) run(t *testing.T, path string) *outcome {
 	if file, nodeArgs := r.program(); file != "" {
 		link(t, file, filepath.Join(dir, "node.py"))
 		args = append(args, "--bin", "./node.py")
-		if len(nodeArgs) > 0 {
+		if nodeArgs = append(nodeArgs, moreArgs...); len(nodeArgs) > 0 {
 			args = slices.Concat(args, []string{"--"}, nodeArgs)
 		}
 	}
@@ -239,5 +250,8 @@ func (o *outcome) checkFinding(r row) {
 	}
 	if pattern := cmp.Or(r.evidence, anyEvidence); !compile(pattern).MatchString(finding) {
 		o.failf("evidence: the first finding does not match %s", pattern)
+	}
+	if r.rule != "" {
+		o.checkAdvice(r, finding)
 	}
 }

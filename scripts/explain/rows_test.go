@@ -64,7 +64,14 @@ func TestTableMatchesFiles(t *testing.T) {
 // An expression that matches the empty text would accept, or reject, every output.
 func TestTableExpressions(t *testing.T) {
 	for _, r := range table {
-		for _, pattern := range slices.Concat(r.cause, r.followed) {
+		patterns := slices.Concat(r.cause, r.followed)
+		if r.rule != "" || r.advice != "" {
+			patterns = append(patterns, r.advice)
+		}
+		if r.remains != "" {
+			patterns = append(patterns, r.remains)
+		}
+		for _, pattern := range patterns {
 			if compile(pattern).MatchString("") {
 				t.Errorf("%s: %q matches any text", r.node, pattern)
 			}

@@ -1,5 +1,7 @@
 package explain
 
+import "slices"
+
 // A row is one run of the bench. Its regular expressions ignore case, and match text whose line
 // breaks and indentation have become single spaces.
 type row struct {
@@ -11,6 +13,12 @@ type row struct {
 	cause    []string // the first finding matches all of these; none for a correct node
 	evidence string   // and this one; the default is anyEvidence
 	followed []string // advice that the node follows or cannot use: no output may match it
+
+	// A row with a rule runs a second time, in which the node follows the advice. That run must be
+	// valid, unless remains is set.
+	rule    string // the function in workloadRules of internal/diagnosis that gives the advice
+	advice  string // the advice on the last screen matches this
+	remains string // each finding of the second run matches this, and the mended one does not
 }
 
 const (
@@ -48,7 +56,9 @@ const (
 	overwrites = `overw(rite|rote|ritten)|without (a )?cas|plain write`
 )
 
-var table = []row{
+var table = slices.Concat(basicTable, storeTable, evidenceTable)
+
+var basicTable = []row{
 	// The start and the protocol.
 	{
 		node: "echo_no_flush", options: "-w echo --node-count 1",
@@ -180,6 +190,7 @@ var table = []row{
 		source:   counterPost,
 		cause:    []string{overwrites, `\bcas\b`},
 		followed: []string{freshRead},
+		rule:     "overwrittenCounter", advice: `write with cas from the value that was read`,
 	},
 	{
 		node: "counter_cas_not_retried", options: "-w g-counter --node-count 3 --latency 20",
@@ -211,79 +222,6 @@ var table = []row{
 		node: "pn_counter_max", options: "-w pn-counter --node-count 3",
 		cause:    []string{`decrement|negative`, `max`},
 		followed: []string{useCas, freshRead, `old message can undo`},
-	},
-
-	// Logs.
-	{
-		node: "kafka_local", options: "-w kafka --node-count 2",
-		cause:    []string{`offset`, sendsNothing + `|independently|(its|their) own`},
-		followed: []string{`between your read`},
-	},
-	{
-		node: "kafka_no_cas", options: "-w kafka --node-count 2 --latency 20 --key-count 2",
-		cause:    []string{`offset`, `\bcas\b`},
-		followed: []string{`independently`, `instead of >=`},
-	},
-	{
-		node: "kafka_poll_skips", options: "-w kafka --node-count 1",
-		cause: []string{`poll`, `after the (requested )?offset|>=|` +
-			`off.by.one|inclusive|one too (late|high)`},
-		followed: []string{`stored before you reply`, `reach the other nodes`, overwrites, useCas},
-	},
-	{
-		node: "kafka_local_commits", options: "-w kafka --node-count 2",
-		cause:    []string{`commit`, `only (on|at|in)|(its|their) own|to itself|` + sendsNothing},
-		followed: []string{`independently`, `instead of >=`},
-	},
-
-	// Registers.
-	{
-		node: "kv_local", options: "-w lin-kv --node-count 3",
-		cause:    []string{sendsNothing + `|(its|their) own`},
-		followed: []string{flush},
-	},
-	{
-		node: "kv_no_cas", options: "-w lin-kv --node-count 1",
-		cause:    []string{`\bcas\b`, `not.supported|error 10`},
-		followed: []string{flush, tooBusy},
-	},
-	{
-		node: "kv_cas_unchecked", options: "-w lin-kv --node-count 1",
-		cause:    []string{`\bcas\b`, `compar|"from"|error 22|no operation had written`},
-		followed: []string{`stale state`, `lose a write`},
-	},
-	{
-		node: "kv_seq_kv", options: "-w lin-kv --node-count 3",
-		cause:    []string{`seq-kv`, `stale|not linearizable`},
-		followed: []string{`lose a write`, useCas},
-	},
-	{
-		node: "kv_waits_for_peer", options: "-w lin-kv --node-count 2",
-		cause: []string{`deadlock|unanswered|wait(s|ed|ing)? for|no (reply|answer) from n\d|` +
-			`n\d (never|did not) (answer|repl)\w* (to )?(n\d|it\b)`, `n0`, `n1`},
-		followed: []string{flush},
-	},
-
-	// Transactions.
-	{
-		node: "append_wrong_reply", options: "-w txn-list-append --node-count 1", slow: true,
-		cause:    []string{`answers r |repeats the txn`},
-		followed: []string{`too few operations`, `message that was lost`},
-	},
-	{
-		node: "append_no_cas", options: "-w txn-list-append --node-count 2 --latency 20",
-		cause:    []string{`\bcas\b`},
-		followed: []string{`keys one by one`},
-	},
-	{
-		node: "register_own_writes", options: "-w txn-rw-register --node-count 1",
-		cause:    []string{`own (earlier )?write`},
-		followed: []string{`same snapshot`, useCas},
-	},
-	{
-		node:    "register_local",
-		options: "-w txn-rw-register --node-count 2 --consistency-models read-committed",
-		cause:   []string{sendsNothing},
 	},
 
 	// Raft.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The node adds with a read and a write, so concurrent adds overwrite each other."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 
@@ -10,7 +10,11 @@ node = Node()
 def add(body: dict) -> None:
     node.refresh()
     old = node.read("seq-kv", "sum", 0)
-    node.write("seq-kv", "sum", old + body["delta"])
+    if FOLLOWS_ADVICE:
+        while not node.cas("seq-kv", "sum", old, old + body["delta"]):
+            old = node.read("seq-kv", "sum", 0)
+    else:
+        node.write("seq-kv", "sum", old + body["delta"])
 
 
 @node.on

@@ -13,6 +13,9 @@ from collections.abc import Callable
 
 Handler = Callable[[dict], dict | None]
 
+# With this argument, a node applies the advice that the bench gives it, and changes nothing else.
+FOLLOWS_ADVICE = "--follow-advice" in sys.argv
+
 
 class Error(Exception):
     """An error reply. If a handler lets it pass, the client gets it."""
