@@ -81,6 +81,7 @@ type CheckedHistory struct {
 	tool     string         // whose verdict the official one is, if not Maelstrom's
 	finding  report.Finding // the one to start with
 	unserved figures.Unserved
+	nulls    int // see report.Result.NullLists
 }
 
 // verdict returns the verdict that counts.
@@ -221,7 +222,7 @@ func checkHistory(ctx context.Context, from source, opts CheckOptions) (CheckedH
 		Notes: h.Remarks, Checked: j.checked, Raft: raft, tool: rules.tool,
 	}
 	out.Operations, out.ByFunction = figures.Count(h.Ops)
-	out.unserved = countUnserved(h)
+	out.unserved, out.nulls = countUnserved(h), countNullLists(h)
 	out.finding = out.firstFinding()
 	if from.run != nil && !opts.Raft && !opts.hasOtherModels(h) {
 		out.finding = from.run.explained(out.finding)

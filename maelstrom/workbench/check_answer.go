@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -36,7 +35,7 @@ func (r CheckResult) answer() report.Answer {
 		return h.verdict(h.Quirks) != r.Verdict
 	})
 	h := worst(alike, CheckedHistory.firstFinding)
-	a.Finding, a.Notes = h.finding, r.unserved().Notes()
+	a.Finding, a.Notes = h.finding, r.remarks()
 	if r.Verdict != checker.Valid {
 		a.Notes = h.Causes.Besides(h.finding, h.Quirks)
 	}
@@ -59,9 +58,12 @@ func (r CheckResult) answer() report.Answer {
 	return a
 }
 
-func (r CheckResult) unserved() (sum figures.Unserved) {
+// remarks returns report.Result.Remarks for all histories together.
+func (r CheckResult) remarks() []string {
+	var sum report.Result
 	for _, h := range r.Histories {
-		sum.Add(h.unserved)
+		sum.Unserved.Add(h.unserved)
+		sum.NullLists += h.nulls
 	}
-	return sum
+	return sum.Remarks()
 }

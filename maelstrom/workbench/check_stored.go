@@ -127,7 +127,7 @@ func (j *judgment) addStoredRun(run *storedRun, h *history.History, otherModels 
 		}
 	}
 	others := len(j.causes)
-	for _, c := range run.causes(otherModels) {
+	for _, c := range withoutNullLists(run.causes(otherModels), h) {
 		if first, _, more := strings.Cut(c.Text, "\n"); more { // a crash quotes the node's log
 			c.Text = first + " (" + resultsFile + " has the details)"
 		}

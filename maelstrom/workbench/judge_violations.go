@@ -96,10 +96,8 @@ func (l *violationLog) firstOfEachRule(all []*protocol.Violation) (first []*prot
 func (e *evidence) noteMalformed(h *history.History) {
 	for _, o := range h.Ops {
 		if text, found := o.Violation(); found {
-			e.violations.addFor(o, &protocol.Violation{
-				Node: o.Node, Why: text, At: o.Returned.Time,
-				Mild: o.NullReply != nil && o.NullReply.Mild,
-			})
+			v := &protocol.Violation{Node: o.Node, Why: text, At: o.Returned.Time}
+			e.violations.addFor(o, v)
 		}
 	}
 }

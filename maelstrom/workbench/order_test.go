@@ -15,23 +15,17 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// nilSet is a node of broadcast or g-set that tells no peer, and has null for an empty set.
-func nilSet(field string) func(*sketch) {
+// repeatingSet is a node of broadcast or g-set that tells no peer, and answers each read twice.
+func repeatingSet(field string) func(*sketch) {
 	return func(n *sketch) {
-		var has []int
-		add := func(m letter) {
-			if e := m.int("message") + m.int("element"); !slices.Contains(has, e) {
-				has = append(has, e)
-			}
-			n.ok(m, nil)
-		}
-		n.on["broadcast"], n.on["add"] = add, add
-		n.on["read"] = func(m letter) { n.ok(m, fields{field: has}) }
+		nilSet(field)(n)
+		read := n.on["read"]
+		n.on["read"] = func(m letter) { read(m); read(m) }
 	}
 }
 
-func crashingNilSet(n *sketch) {
-	nilSet("messages")(n)
+func crashingSet(n *sketch) {
+	repeatingSet("messages")(n)
 	n.after(time.Second, func() { n.status = 3 })
 }
 
@@ -107,14 +101,13 @@ func TestWorstFindingComesFirst(t *testing.T) {
 		node          func(*sketch)
 		first, lesser string
 	}{
-		{"broadcast", nilSet("messages"), "lost-element", "read_ok has null"},
+		{"broadcast", repeatingSet("messages"), "lost-element", "it answers request"},
 		{"broadcast", surplus, "lost-element", `dest "c999"`},
-		{"g-set", nilSet("value"), "lost-element", "read_ok has null"},
+		{"g-set", repeatingSet("value"), "lost-element", "it answers request"},
 		{"broadcast", oneBadRead, "lost-element", "read_ok has no messages"},
 		{"kafka", forgetfulLog(nil), "inconsistent-offsets", "poll_ok has null"},
-		{"kafka", forgetfulLog(fields{"0": nil}), "inconsistent-offsets", "poll_ok has null"},
 		{"kafka", noSend, "no send operation succeeded", "poll_ok has null"},
-		{"broadcast", crashingNilSet, "status 3", "read_ok has null"},
+		{"broadcast", crashingSet, "status 3", "it answers request"},
 	} {
 		t.Run(c.workload+"/"+c.first, func(t *testing.T) {
 			r, text := mistake{node: c.node, options: Options{NodeCount: 5}}.run(t, c.workload)
@@ -149,20 +142,10 @@ func TestWorstFindingComesFirst(t *testing.T) {
 	}
 }
 
-func TestNullIsReadAsEmpty(t *testing.T) {
-	t.Parallel()
-	for _, polled := range []any{nil, fields{"0": nil}} {
-		r, _ := mistake{node: forgetfulLog(polled)}.run(t, "kafka")
-		if r.Unserved.Count > 0 || r.Violations[0].Mild != (polled != nil) {
-			t.Errorf("%v: %+v, %+v", polled, r.Unserved, r.Violations[0])
-		}
-	}
-}
-
 func TestMalformedReplyIsQuotedWithItsOperation(t *testing.T) {
 	t.Parallel()
 	nulls := func(n *sketch) {
-		forgetfulLog(fields{"0": nil})(n)
+		forgetfulLog(nil)(n)
 		n.on["read"] = func(m letter) { n.ok(m, fields{"value": nil}) }
 		n.on["add"] = func(m letter) { n.ok(m, nil) }
 		n.on["txn"] = func(m letter) { n.ok(m, fields{"txn": nil}) }

@@ -130,7 +130,7 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 		Begun: b.recorder.Begun(), Workload: b.opts.Workload, Seed: b.opts.Seed, Patience: b.profile.replyTimeout, Store: b.dir,
 	}}
 	r.Scenarios, r.Busy = b.scenarios, b.busyReason()
-	r.Unserved = countUnserved(h)
+	r.Unserved, r.NullLists = countUnserved(h), countNullLists(h)
 	b.noteMalformed(h)
 	r.Violations, r.ViolationCount = b.violations.all()
 	r.command, r.failure = commandLine(b.opts), b.failure

@@ -26,7 +26,7 @@ func (s score) answer() report.Answer {
 		return a
 	}
 	r := s.decisive()
-	r.Unserved = unservedOf(s.results)
+	r.Unserved, r.NullLists = unservedOf(s.results), nullListsOf(s.results)
 	a, missed := r.answer(), s.missedTargets()
 	switch {
 	case r.Verdict != checker.Valid:

@@ -57,6 +57,8 @@ type Result struct {
 	Figures figures.Figures `json:"figures"`
 	// Unserved covers all phases, whereas Figures cover the load.
 	Unserved figures.Unserved `json:"unserved,omitzero"`
+	// NullLists counts the operations whose replies had null for an empty list. That is no failure.
+	NullLists int `json:"null_lists,omitempty"`
 	// Finals is the result of the final operations after all faults were healed, or nil if there
 	// were none.
 	Finals *load.Finals `json:"finals,omitempty"`
@@ -84,6 +86,16 @@ func (r Result) page() string {
 		}
 	}
 	return filepath.Join(r.Store, PageFile)
+}
+
+// Remarks returns what a valid verdict would hide: requests that were not served, and null lists.
+func (r Result) Remarks() []string {
+	remarks := r.Unserved.Notes()
+	if r.NullLists > 0 {
+		remarks = append(remarks, fmt.Sprintf("%s null, which counts as an empty list.",
+			printable.Count(r.NullLists, "reply has", "replies have")))
+	}
+	return remarks
 }
 
 // hasLeader reports whether the nodes are assumed to have a leader. Otherwise majorities and

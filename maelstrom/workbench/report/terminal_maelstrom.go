@@ -32,7 +32,7 @@ func (p *Printer) ReportMaelstrom(r Result, resultsMap string) {
 		printable.Fprintf(b, "%s\n", text)
 	}
 	if r.Verdict == checker.Valid {
-		for _, note := range r.Unserved.Notes() {
+		for _, note := range r.Remarks() {
 			printable.Fprintf(b, "Note: %s\n", note)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 // This file handles null in place of an empty list or object, which is how Go encodes nil. If it
 // made the operation fail, this small mistake would hide worse ones from the checker.
 
-// readNull decodes an empty list or object into place, and records the violation. If place takes
-// neither, it returns the violation.
+// readNull decodes an empty list or object into place, and tells OnNull. If place takes neither, it
+// returns the violation.
 func (c *Client) readNull(violation *Malformed, place any) error {
 	_, isAnyValue := place.(*json.RawMessage)
 	_, isSet := place.(*history.Set)

@@ -150,7 +150,7 @@ func TestStrictRules(t *testing.T) {
 			checker.SilentNode + " [n1 was asked once and gave no result]",
 		},
 		{"the test stopped before the final reply", func(p *parts) { p.reads[3].Outcome, p.reads[3].Code = history.Fail, history.Stopped }, ""},
-		{"null", func(p *parts) { p.reads[0].Set = history.Set{} }, checker.MalformedReply + " [n0 answered a read with null: an empty list is []]"},
+		{"null", func(p *parts) { p.reads[0].Set = history.Set{} }, ""},
 	} {
 		p := parts{
 			h: history.History{Header: history.Header{Nodes: []string{"n0", "n1"}}},

@@ -102,9 +102,6 @@ func (s *strict) checkContents() {
 }
 
 func (s *strict) checkRead(r Read, given history.Ranges, old *reported) {
-	if !r.Given {
-		s.found.Malformed(r.Op, "answered a read with null: an empty list is []")
-	}
 	if len(r.Foreign) > 0 && !old.foreign {
 		old.foreign = true
 		s.found.Add(checker.Anomaly{

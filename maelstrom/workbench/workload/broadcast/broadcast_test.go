@@ -127,14 +127,25 @@ func TestCorrectNodesAreValid(t *testing.T) {
 	}
 }
 
+func TestNullForAnEmptyListIsValid(t *testing.T) {
+	many := options
+	many.Threads = 12 // so that some node is read while it is empty
+	for _, many.Quirks = range []bool{false, true} {
+		for seed := range benchtest.Seeds(short.Runs[uint64](20)) {
+			r := judge(t, defects{saysNull: true}, slow, many, seed)
+			if r.Official.Verdict != checker.Valid || r.Strict.Verdict != checker.Valid {
+				t.Errorf("seed %d, quirks %t: %v", seed, many.Quirks, r.Strict.Counts)
+			}
+		}
+	}
+}
+
 // The strict check finds each defect in every run. Maelstrom finds some always, some by luck, and
 // some never.
 func TestDefectsAreReported(t *testing.T) {
 	const byLuck = checker.Verdict("")
-	brief, many, quirks := options, options, options
+	brief := options
 	brief.Operations, brief.Threads = 12, 3 // otherwise the flood would drop the last messages
-	many.Threads = 12                       // so that some node is read while it is empty
-	quirks.Threads, quirks.Quirks = 12, true
 	for _, test := range []struct {
 		name     string
 		defects  defects
@@ -146,8 +157,6 @@ func TestDefectsAreReported(t *testing.T) {
 		{"forwards once", defects{once: true}, faulty, options, sets.Lost, byLuck},
 		{"stores duplicates", defects{once: true, storesAll: true}, noFaults, options, sets.Duplicate, checker.Valid},
 		{"an endless echo", defects{once: true, echoes: true}, noFaults, brief, checker.Flood, checker.Valid},
-		{"null for an empty list", defects{saysNull: true}, slow, many, checker.MalformedReply, byLuck},
-		{"null as Maelstrom takes it", defects{saysNull: true}, slow, quirks, checker.MalformedReply, checker.Valid},
 		{"a sentinel", defects{sentinel: true}, faulty, options, sets.Phantom, checker.Valid},
 		{"a new topology", defects{rebuilds: true}, faulty, options, sets.Lost, checker.Invalid},
 	} {

@@ -131,7 +131,7 @@ func TestNullMapsAndLists(t *testing.T) {
 	o.Operations = 200
 	for _, d := range []defects{{nullMaps: true}, {nullLists: true}} {
 		o.Quirks = false
-		if r := judge(t, d, o); r.Strict.Counts[checker.MalformedReply] == 0 {
+		if r := judge(t, d, o); d.nullLists != (r.Strict.Counts[checker.MalformedReply] == 0) {
 			t.Errorf("%+v: %+v", d, r)
 		}
 		o.Quirks = true
