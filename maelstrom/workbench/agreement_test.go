@@ -17,6 +17,7 @@ import (
 	"maelraft/internal/short"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -167,7 +168,7 @@ func TestMalformedReplyIsTheFirstReason(t *testing.T) {
 		t.Errorf("under the name maelstrom: %q, %v", r.Reasons, err)
 	}
 	j, violation := judgment{}, &protocol.Violation{Node: "n0", Why: "its reply has no value"}
-	j.add(checker.Invalid, "lost (1)")
+	j.add(subject.Of(subject.History, "lost"), checker.Invalid, "lost (1)")
 	violated := &report.Result{Violations: []*protocol.Violation{violation}}
 	(&evidence{}).judgeViolations(&j, violated, &history.History{})
 	if reasons := j.causes.Reasons(false); reasons[0] != violation.Error() {

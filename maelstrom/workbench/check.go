@@ -253,7 +253,7 @@ func (s *source) addRules(j *judgment, in input, opts CheckOptions) error {
 		}
 	}
 	if h.Incomplete != "" {
-		j.add(checker.Unknown, "the history is incomplete: "+h.Incomplete)
+		j.addIncomplete(h.Incomplete)
 	}
 	return nil
 }

@@ -69,9 +69,18 @@ func (r *storedRun) addMissedTargets(file string) error {
 	r.Official, r.Strict = checker.Worse(r.Official, verdict), checker.Worse(r.Strict, verdict)
 	r.Reasons = append(r.Reasons, missed...)
 	if r.Causes != nil {
-		r.Causes = append(r.Causes, report.CausesOf(missed, verdict, verdict)...)
+		r.Causes = append(r.Causes, missedCauses(missed, verdict)...)
 	}
 	return nil
+}
+
+// missedCauses returns the causes for the targets that a challenge has missed.
+func missedCauses(missed []string, verdict checker.Verdict) report.Causes {
+	all := report.CausesOf(missed, verdict, verdict)
+	for i := range all {
+		all[i].Subject = testRule("challenge")
+	}
+	return all
 }
 
 // operations returns how many operations the history must have at least.
@@ -85,17 +94,20 @@ func (r *storedRun) aborted() bool {
 		r.Checked.Strict.Verdict == checker.Unknown && r.Checked.Official.Verdict == checker.Unknown
 }
 
-// reasonsBesideChecker returns the reasons that do not come from the workload's checker.
-func (r *storedRun) reasonsBesideChecker() []string {
-	reasons := slices.Clone(r.Reasons)
-	for _, reading := range []resultfile.Reading{r.Checked.Official, r.Checked.Strict} {
-		for name, count := range reading.Counts {
-			reasons = slices.DeleteFunc(reasons, func(why string) bool {
-				return why == anomalyReason(name, count)
-			})
-		}
+// countsAnomalies reports whether a cause is the count of an anomaly that the checker has found.
+func (r *storedRun) countsAnomalies(c report.Cause) bool {
+	about := subjectOf(c)
+	return about.Count > 0 && (r.Checked.Official.Counts[about.Name] == about.Count ||
+		r.Checked.Strict.Counts[about.Name] == about.Count)
+}
+
+// hasOtherCause reports whether the run has a cause besides the anomalies.
+func (r *storedRun) hasOtherCause() bool {
+	all := r.Causes
+	if all == nil {
+		all = report.CausesOf(r.Reasons, r.Official, r.Strict)
 	}
-	return reasons
+	return slices.ContainsFunc(all, func(c report.Cause) bool { return !r.countsAnomalies(c) })
 }
 
 // causes returns the causes of the stored verdicts. With otherModels, it omits the checker's.
@@ -105,20 +117,24 @@ func (r *storedRun) causes(otherModels bool) report.Causes {
 			return otherModels && c.Checker
 		})
 	}
-	reasons := r.Reasons
-	if otherModels {
-		reasons = r.reasonsBesideChecker()
-	} else if len(reasons) == 0 {
-		reasons = []string{resultsFile + " has this verdict without a reason; repeat the test"}
+	all := report.CausesOf(r.Reasons, r.Official, r.Strict)
+	switch {
+	case otherModels:
+		return slices.DeleteFunc(all, r.countsAnomalies)
+	case len(all) == 0:
+		return report.Causes{{
+			Subject: testRule("stored-verdict"), Official: r.Official, Strict: r.Strict,
+			Text: resultsFile + " has this verdict without a reason; repeat the test",
+		}}
 	}
-	return report.CausesOf(reasons, r.Official, r.Strict)
+	return all
 }
 
 // addStoredRun merges the verdicts of the test into those of the checker. With otherModels, the
 // checker was asked a different question than in the test, so a test that failed for anomalies
 // alone does not count.
 func (j *judgment) addStoredRun(run *storedRun, h *history.History, otherModels bool) {
-	aborted := run.aborted() && len(run.reasonsBesideChecker()) > 0
+	aborted := run.aborted() && run.hasOtherCause()
 	if aborted {
 		// The test did not judge this history. It lacks the final phase that checkers expect.
 		for i, c := range j.causes {
@@ -138,9 +154,14 @@ func (j *judgment) addStoredRun(run *storedRun, h *history.History, otherModels 
 	}
 	// Histories of earlier releases have no checksum, so only this count reveals missing lines.
 	if want := run.operations(); len(h.Ops) < want && h.Incomplete == "" {
-		j.add(checker.Unknown, fmt.Sprintf("the history is incomplete: it has %d operations, "+
-			"and %s counts %d", len(h.Ops), resultsFile, want))
+		j.addIncomplete(
+			fmt.Sprintf("it has %d operations, and %s counts %d", len(h.Ops), resultsFile, want))
 	}
+}
+
+// addIncomplete makes the verdict unknown for a history that lacks operations.
+func (j *judgment) addIncomplete(why string) {
+	j.add(testRule("incomplete"), checker.Unknown, "the history is incomplete: "+why)
 }
 
 // checkStoredRaft checks the messages of a stored run, if opts asks for it.

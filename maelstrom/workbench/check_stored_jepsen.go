@@ -15,6 +15,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/browse"
+	"maelraft/maelstrom/workbench/internal/subject"
 )
 
 // This file reads what the official Maelstrom and other Jepsen tests store beside a history.
@@ -131,7 +132,8 @@ func addJepsenRun(j *judgment, dir string, t recordedTest, h *history.History) e
 	case errors.Is(err, fs.ErrNotExist):
 		if crash := findNodeCrash(log); crash != "" {
 			first := len(j.causes)
-			j.add(checker.Unknown, "the test did not finish: "+jepsenLogFile+" says: "+crash)
+			j.add(subject.Of(subject.Failure, ""), checker.Unknown,
+				"the test did not finish: "+jepsenLogFile+" says: "+crash)
 			j.lead(first)
 		}
 	case err != nil:

@@ -27,8 +27,9 @@ func (j *judgment) judgeMissedFaults(missed []missedFault, h *history.History) {
 			return meanwhile && o.Node == m.Node && o.Outcome == history.OK
 		}
 		if slices.ContainsFunc(h.Ops, served) {
-			j.add(checker.Unknown, fmt.Sprintf("at %.1f s node %s served requests, "+
-				"but did not inject a fault: %s", m.Since.Seconds(), m.Node, m.Error))
+			j.add(testRule("missed-fault"), checker.Unknown, fmt.Sprintf(
+				"at %.1f s node %s served requests, but did not inject a fault: %s",
+				m.Since.Seconds(), m.Node, m.Error))
 			return
 		}
 	}

@@ -89,7 +89,7 @@ func (x challengeRunner) stageAnswer(g stageGrade, results []Result) report.Answ
 		Advice: strings.Join(g.Hints[:min(len(g.Hints), maxStageHints)], "\n"),
 	}
 	isOneLine := !strings.Contains(a.Finding.Text, "\n") // further lines are its own evidence
-	if isOneLine && ofTest.Text != "" && strings.Contains(a.Finding.Text, ofTest.Text) {
+	if isOneLine && g.Checks[i].Subject.Is(ofTest.Subject) {
 		a.Finding.Evidence = ofTest.Evidence
 	}
 	return a

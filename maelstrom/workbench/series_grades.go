@@ -16,6 +16,7 @@ import (
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/campaign"
 	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -96,6 +97,8 @@ type findingGrade struct {
 	Text    string        `json:"text"`
 	At      time.Duration `json:"at_ns,omitempty"`
 	Proof   []string      `json:"proof,omitempty"`
+
+	subject subject.Subject
 }
 
 // newStageGrade returns a grade without hints. err is why its last test has no verdict.
@@ -146,21 +149,25 @@ func gradeTest(r Result) testGrade {
 		Store: dir, StoreErrors: r.StoreErrors, Unserved: r.Unserved,
 		Report: filepath.Join(dir, report.PageFile), Results: filepath.Join(dir, resultsFile),
 	}
+	add := func(about subject.Subject, g findingGrade) {
+		g.Kind, g.subject = string(about.Kind), about
+		t.Findings = append(t.Findings, g)
+	}
 	for _, v := range r.Violations {
-		t.Findings = append(t.Findings, findingGrade{Kind: "protocol", Name: "violation", Text: v.Error(), At: v.At})
+		add(subject.OfViolation(v), findingGrade{Name: "violation", Text: v.Error(), At: v.At})
 	}
 	for _, f := range r.Raft.CausesFirst() {
-		t.Findings = append(t.Findings, findingGrade{"raft", f.Rule, f.Section, f.Text, f.At, f.Proof})
+		add(subject.Of(subject.Raft, f.Rule),
+			findingGrade{Name: f.Rule, Section: f.Section, Text: f.Text, At: f.At, Proof: f.Proof})
 	}
 	for _, a := range report.Counted(r.Checked, r.Quirks).Anomalies {
 		text := cmp.Or(a.Meaning, strings.Join(a.Story, "; "))
-		t.Findings = append(t.Findings, findingGrade{Kind: "history", Name: a.Name, Text: text, Proof: a.Story})
+		add(subject.Of(subject.History, a.Name),
+			findingGrade{Name: a.Name, Text: text, Proof: a.Story})
 	}
 	place := func(g findingGrade) int { // in the order of the test's own findings
 		for i, f := range r.Findings {
-			switch {
-			case f.Name == g.Name, f.Raft != nil && f.Raft.Rule == g.Name,
-				f.Violation != nil && f.Violation.Error() == g.Text:
+			if f.Subject.Is(g.subject) {
 				return i
 			}
 		}

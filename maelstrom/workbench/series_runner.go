@@ -199,7 +199,7 @@ func (x challengeRunner) try(ctx context.Context, c challenge, stdout io.Writer)
 func (s score) showMissed(page report.Story) report.Story {
 	s.results = append(slices.Clone(s.results), Result{Result: page.Result})
 	if missed := s.missedTargets(); len(missed) > 0 && page.Result.Verdict == checker.Valid {
-		causes := report.CausesOf(missed, s.verdict(), s.verdict())
+		causes := missedCauses(missed, s.verdict())
 		page.Result.Conclude(slices.Concat(causes, page.Result.Causes))
 	}
 	return page

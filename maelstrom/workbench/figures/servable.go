@@ -7,6 +7,7 @@ import (
 
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/protocol"
@@ -107,7 +108,7 @@ func (m *Facts) FindMute() *protocol.Violation {
 		if mute := m.ran(since[o.Node], o.Returned.Time); mute >= muteLimits*m.Patience {
 			return &protocol.Violation{
 				Node: o.Node, At: since[o.Node], Why: fmt.Sprintf("it answered nothing for %.1f s (from %.1f s on) while it could reach a majority", mute.Seconds(), since[o.Node].Seconds()),
-				Asks: "a node answers every request, with an error if necessary",
+				Asks: subject.AskAnswer,
 			}
 		}
 	}

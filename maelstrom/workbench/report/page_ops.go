@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"maelraft/maelstrom/workbench/history"
@@ -52,11 +51,11 @@ func endOf(o *history.Op) int {
 
 // opText describes an operation. A history records a right refusal as fail, but it is no failure.
 func opText(o *history.Op) string {
-	text := o.String()
-	if i := strings.LastIndex(text, ": fail"); i >= 0 && endOf(o) == endRefused {
-		return text[:i] + ": refused" + text[i+len(": fail"):]
+	shown := *o
+	if endOf(o) == endRefused {
+		shown.Outcome = "refused"
 	}
-	return text
+	return shown.String()
 }
 
 // pointData has one entry per shown operation in each list: when it was

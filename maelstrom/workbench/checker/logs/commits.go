@@ -68,7 +68,7 @@ func (r *reading) checkCommits(steps []Step) {
 		}
 		for _, key := range slices.Sorted(maps.Keys(list.Offsets)) {
 			if !slices.Contains(list.Keys, key) {
-				r.report(UnaskedKey, r.of(key), 0, []*history.Op{s.Op},
+				r.report(UnaskedKey, r.of(key), unknownOffset, []*history.Op{s.Op},
 					"%s lists a committed offset of key %s, which was not requested", who(s.Op), key)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -20,7 +21,7 @@ func TestSearchFollowsAWaitInVainButNoFinding(t *testing.T) {
 		"passed":      {func(*report.Result) {}, true},
 		"not reached": {func(r *report.Result) { r.Scenarios = nil }, true},
 		"not served":  {func(r *report.Result) { r.Figures.ByFunction = nil }, true},
-		"no answer":   {violates(askAnswer + ", with an error if necessary"), true},
+		"no answer":   {violates(subject.AskAnswer), true},
 		"no JSON":     {violates(protocol.AskLine), false},
 		"broken rule": {breaks("log-matching"), false},
 		"no Raft":     {func(r *report.Result) { r.Raft = nil }, false},

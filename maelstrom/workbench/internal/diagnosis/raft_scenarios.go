@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -65,7 +66,7 @@ func scenarioNotReached(r *run, f report.Finding) explanation {
 // scenarioOf returns the scenario that a finding is about, or nil. If no scenario was reached, the
 // verdict rests on that, and its finding stands for the first of them.
 func (r *run) scenarioOf(f report.Finding) *report.Scenario {
-	if f.Text != report.NoScenarioReached {
+	if !f.Subject.Is(subject.Of(subject.Scenario, "")) {
 		return f.Scenario
 	}
 	for i, s := range r.result.Scenarios {
