@@ -11,9 +11,15 @@ import (
 // strictWarning starts each finding that does not count toward Maelstrom's verdict.
 const strictWarning = "WARN by maelraft's strict rules: "
 
-// ReportMaelstrom prints the final block of maelstrom test: the strict findings as warnings, the
-// reasons for Maelstrom's verdict, and then, as Maelstrom does, the results map and the verdict.
+// ReportMaelstrom prints the final block of maelstrom test: its details, and then the verdict.
 func (p *Printer) ReportMaelstrom(r Result, resultsMap string) {
+	p.DetailsMaelstrom(r, resultsMap)
+	p.Verdict(r.Verdict)
+}
+
+// DetailsMaelstrom prints the strict findings as warnings, the reasons for Maelstrom's verdict, and
+// then, as Maelstrom does, the results map.
+func (p *Printer) DetailsMaelstrom(r Result, resultsMap string) {
 	b := &strings.Builder{}
 	reportStrict(b, r)
 	for _, f := range findings(r.Checked.Official) {
@@ -40,7 +46,6 @@ func (p *Printer) ReportMaelstrom(r Result, resultsMap string) {
 	reportStderr(b, r.Stderr)
 	printable.Fprintf(b, "Report: %s\n", r.page())
 	p.line(b.String() + "\n" + resultsMap + "\n")
-	p.Verdict(r.Verdict)
 }
 
 // reportEvidence writes the evidence of a finding that the story of its anomaly lacks.

@@ -1,0 +1,181 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+
+	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/stderr"
+	"maelraft/maelstrom/workbench/internal/transcript"
+)
+
+// evidence is the part of an answer that is reduced to fit a screen. A line stays whole or is
+// omitted. Only an excerpt of a node's stderr may lose its end.
+type evidence struct {
+	screen printable.Screen
+	quoted []string // the further lines of an error
+	lines  []string
+	whole  string // where the lines are that do not fit
+}
+
+const (
+	// evidenceIndent sets the evidence off from the finding's text.
+	evidenceIndent = "    "
+	// maxExcerptRows is how many rows a line of stderr keeps if not all the evidence fits.
+	maxExcerptRows = 3
+	// minStoryRows is how many rows the messages leave to the other lines, which are the story.
+	minStoryRows = 5
+	// oneCall and twoCalls are the lengths of the excerpts that keep that many calls.
+	oneCall, twoCalls = transcript.MinLines + 1, transcript.MinLines + 2
+)
+
+// rows returns the evidence in at most room rows of a terminal. The story and the messages of the
+// operations share the room. A cited exception gets the rest, if both are complete.
+func (e evidence) rows(room int) []string {
+	others, all := transcript.Split(e.lines)
+	complete := e.wrap(slices.Concat(e.quoted, others, transcript.Join(all))...)
+	if !e.screen.IsTerminal() || e.height(complete) <= room {
+		return complete
+	}
+	story := slices.Concat(e.quoted, slices.DeleteFunc(slices.Clone(others), stderr.IsCitation))
+	storyRows, messages := e.wrap(story...), e.wrap(transcript.Join(all)...)
+	if rest := room - e.height(storyRows) - e.height(messages); rest >= 0 {
+		exception := others[slices.IndexFunc(others, stderr.IsCitation)]
+		return slices.Concat(storyRows, e.abbreviate(exception, rest), messages)
+	}
+	messages = e.messageRows(all, e.messageRoom(all, room, e.height(storyRows)))
+	return append(e.storyRows(story, room-e.height(messages)), messages...)
+}
+
+// messageRoom returns the messages' share of the room: half, or more if the story is short or if
+// the first and the last call of each operation need it.
+func (e evidence) messageRoom(all []transcript.Transcript, room, story int) int {
+	share := max(room-min(story, room/2), e.height(e.excerpts(all, twoCalls)))
+	return min(share, room-min(story, minStoryRows))
+}
+
+// messageRows returns the longest excerpts of the transcripts that fit. It omits operations before
+// it omits all calls of one. The last operation has the wrong result, so it stays longest.
+func (e evidence) messageRows(all []transcript.Transcript, room int) []string {
+	hasCalls := func(t transcript.Transcript) bool { return len(t) >= transcript.MinLines }
+	for rest := all; slices.ContainsFunc(rest, hasCalls); rest = rest[1:] {
+		if rows := e.longestExcerpts(rest, oneCall, room); rows != nil {
+			return rows
+		}
+	}
+	for i, t := range slices.Backward(all) {
+		if rows := e.longestExcerpts(all[i:i+1], oneCall, room); rows != nil && hasCalls(t) {
+			return rows
+		}
+	}
+	for rest := all; len(rest) > 0; rest = rest[1:] {
+		if rows := e.longestExcerpts(rest, transcript.MinLines, room); rows != nil {
+			return rows
+		}
+	}
+	return nil
+}
+
+// longestExcerpts returns the longest excerpts that fit, or nil if those of minLines do not.
+func (e evidence) longestExcerpts(all []transcript.Transcript, minLines, room int) []string {
+	for n := max(room, minLines); n >= minLines; n-- {
+		if rows := e.excerpts(all, n); e.height(rows) <= room {
+			return rows
+		}
+	}
+	return nil
+}
+
+// excerpts returns the rows of the transcripts, each reduced to n lines.
+func (e evidence) excerpts(all []transcript.Transcript, n int) []string {
+	var reduced []transcript.Transcript
+	for _, t := range all {
+		reduced = append(reduced, t.Excerpt(n))
+	}
+	return e.wrap(transcript.Join(reduced)...)
+}
+
+// storyRows returns the lines in at most room rows. If it omits lines, it counts them.
+func (e evidence) storyRows(lines []string, room int) []string {
+	if all := e.wrap(lines...); len(all) == 0 || e.height(all) <= room {
+		return all
+	}
+	if room -= e.height(e.omission(len(lines))); room < 0 {
+		return nil
+	}
+	var first, last []string
+	from, to := 0, len(lines) // the omitted lines
+	fit := func(i int) (rows []string, fits bool) {
+		if from == to {
+			return nil, false
+		}
+		rows = e.wrap(lines[i])
+		if i < len(e.quoted) && stderr.IsExcerpt(lines[i]) {
+			rows = e.abbreviate(lines[i], maxExcerptRows)
+		}
+		if fits = e.height(rows) <= room; fits {
+			room -= e.height(rows)
+		}
+		return rows, fits
+	}
+	takeFirst := func() bool {
+		rows, fits := fit(from)
+		if fits {
+			first, from = append(first, rows...), from+1
+		}
+		return fits
+	}
+	takeLast := func() bool {
+		rows, fits := fit(to - 1)
+		if fits {
+			last, to = append(rows, last...), to-1
+		}
+		return fits
+	}
+	// Both ends stay: a story ends with its conclusion, and a stack trace with its summary.
+	if len(e.quoted) == 0 {
+		takeFirst()
+	}
+	for takeLast() && to > 0 && stderr.IsSummary(lines[to-1]) {
+	}
+	isLog := func() bool { return from > 0 && lines[from-1] == stderr.LastLines }
+	for !isLog() && takeFirst() {
+	}
+	for isLog() && takeLast() { // a log keeps its latest lines
+	}
+	return slices.Concat(first, e.omission(to-from), last)
+}
+
+// omission returns the row that counts the omitted lines, or nil if there are none.
+func (e evidence) omission(n int) []string {
+	if n == 0 {
+		return nil
+	}
+	return e.wrap(fmt.Sprintf("(%s %s)", printable.Count(n, "more line", "more lines"), e.whole))
+}
+
+// abbreviate returns an excerpt of stderr in at most limit rows, and marks a cut.
+func (e evidence) abbreviate(line string, limit int) []string {
+	const mark = " ..."
+	rows := e.wrap(line)
+	if e.height(rows) <= limit {
+		return rows
+	}
+	for len(rows) > 0 && e.height(rows[:len(rows)-1]) >= limit {
+		rows = rows[:len(rows)-1]
+	}
+	if len(rows) == 0 {
+		return nil
+	}
+	last := []rune(rows[len(rows)-1])
+	for len(last) > 0 && printable.Width(string(last)+mark) > e.screen.Columns {
+		last = last[:len(last)-1]
+	}
+	return append(rows[:len(rows)-1], string(last)+mark)
+}
+
+func (e evidence) wrap(lines ...string) []string {
+	return wrapAll(e.screen, evidenceIndent, lines...)
+}
+
+func (e evidence) height(rows []string) int { return heightOf(e.screen, rows) }
