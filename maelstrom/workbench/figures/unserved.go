@@ -3,6 +3,7 @@ package figures
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -16,6 +17,8 @@ type Unserved struct {
 	Count  int          `json:"count"`
 	Of     int          `json:"of"`               // all requests
 	Errors []ErrorCount `json:"errors,omitempty"` // the most frequent first
+
+	timeouts map[string]int // by node
 }
 
 // ErrorCount counts the requests that ended with one error.
@@ -34,6 +37,9 @@ func CountUnserved(ops []*history.Op) (u Unserved) {
 			u.Count++
 			byText[ErrorCount{Code: cmp.Or(o.Code, history.UnknownError), Text: o.Text}]++
 		}
+		if o.Code == history.Timeout {
+			u.addTimeouts(o.Node, 1)
+		}
 	}
 	for e, count := range byText {
 		e.Count = count
@@ -47,6 +53,17 @@ func CountUnserved(ops []*history.Op) (u Unserved) {
 func (u *Unserved) Add(other Unserved) {
 	u.Count, u.Of = u.Count+other.Count, u.Of+other.Of
 	u.Errors = mergeByCode(slices.Concat(u.Errors, other.Errors))
+	u.timeouts = maps.Clone(u.timeouts) // a copy of u shares the map
+	for node, count := range other.timeouts {
+		u.addTimeouts(node, count)
+	}
+}
+
+func (u *Unserved) addTimeouts(node string, count int) {
+	if u.timeouts == nil {
+		u.timeouts = map[string]int{}
+	}
+	u.timeouts[node] += count
 }
 
 // mergeByCode returns one entry for each code, with the text of the largest.
@@ -73,6 +90,37 @@ func (u Unserved) Notes() []string {
 	}
 	return []string{fmt.Sprintf("%d of %d requests were not served; %d %s.",
 		u.Count, u.Of, u.Errors[0].Count, u.Errors[0].outcome())}
+}
+
+// maxSilentNodes is how many nodes a note names, so that it fits two rows.
+const maxSilentNodes = 3
+
+// TimeoutNotes returns a sentence that counts the requests without a reply by node, or nil if there
+// are none.
+func (u Unserved) TimeoutNotes() []string {
+	nodes := slices.SortedFunc(maps.Keys(u.timeouts), func(a, b string) int {
+		return cmp.Or(u.timeouts[b]-u.timeouts[a], cmp.Compare(a, b))
+	})
+	var parts []string
+	total, unnamed := 0, 0
+	for i, node := range nodes {
+		total += u.timeouts[node]
+		if i < maxSilentNodes && node != "" { // a history file need not name the nodes
+			parts = append(parts, fmt.Sprintf("%d at %s", u.timeouts[node], node))
+		} else {
+			unnamed += u.timeouts[node]
+		}
+	}
+	text := fmt.Sprintf("%d of %d requests got no reply in time", total, u.Of)
+	switch {
+	case total == 0:
+		return nil
+	case len(parts) == 0:
+		return []string{text + "."}
+	case unnamed > 0:
+		parts = append(parts, fmt.Sprintf("%d at other nodes", unnamed))
+	}
+	return []string{text + ": " + printable.List(parts) + "."}
 }
 
 // maxErrorText is how many characters of a node's text a note quotes, so that it fits two rows.
