@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/cli"
+	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/internal/base/signals"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/protocol"
@@ -84,9 +85,19 @@ func (t maelstromTest) Run() error {
 	}
 	ctx, stop := signals.Attended()
 	defer stop()
+	o.caller.program, o.caller.linked = programName(os.Args[0]), IsMaelstrom(os.Args[0])
+	reported := false
+	o.caller.failed = func(error) { // on a terminal, the answer quotes the error
+		reported = printable.IsTerminal(os.Stdout) && printable.IsTerminal(os.Stderr)
+	}
 	results, err := runSequence(ctx, o, os.Stdout)
 	last := results[len(results)-1] // Validate requires at least one test
-	return verdictError(last.ExitCode(), err)
+	end := verdictError(last.ExitCode(), err)
+	if reported {
+		code, _ := describeExit(end)
+		return &cli.ExitError{Code: code}
+	}
+	return end
 }
 
 // options translates the flags. An error has the exit code that Maelstrom gives for that mistake.

@@ -1,12 +1,18 @@
 package workbench
 
 import (
+	"bufio"
+	"fmt"
+	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 
+	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/load"
+	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/maelstrom/workbench/workload"
 )
@@ -46,6 +52,93 @@ func TestMaelstromVerdict(t *testing.T) {
 		if !strings.Contains(text, c.says) || strings.Contains(text, c.never) {
 			t.Errorf("%s: the output must have %q and not %q", c.defect, c.says, c.never)
 		}
+	}
+}
+
+// runOnTerminal returns what a terminal of 80x24 and jepsen.log get of a test.
+func runOnTerminal(t *testing.T, o Options, nodes process.Launcher) (text, log string) {
+	synctest.Test(t, func(t *testing.T) {
+		terminal := &struct {
+			strings.Builder
+			printable.Screen
+		}{Screen: printable.Screen{Columns: 80, Rows: 24}}
+		b, err := newToyBench("none", o, terminal)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.launch = nodes
+		_, _ = b.run(t.Context()) // the output has the error
+		text, log = terminal.String(), readFile(t, b.dir, "jepsen.log")
+	})
+	return text, log
+}
+
+// idNode returns nodes of unique-ids that have the given handler.
+func idNode(generate func(*sketch, letter)) process.Launcher {
+	return launchSketch(func(n *sketch) { n.on["generate"] = func(m letter) { generate(n, m) } })
+}
+
+func TestMaelstromExplainsOnlyOnATerminal(t *testing.T) {
+	t.Setenv("NO_COLOR", "1")
+	const ids = "-w unique-ids --node-count 2 --rate 20 --time-limit 1 --seed 7"
+	const keys = "--node-count 2 --concurrency 2n --rate 50 --time-limit 1 --seed 7"
+	repeats := idNode(func(n *sketch, m letter) {
+		if n.id == "n0" {
+			n.ok(m, fields{"id": 1})
+		}
+	})
+	exits := launch(func(_ []string, _ *gate, in io.Reader, out io.WriteCloser, _ io.Writer) int {
+		_, _ = bufio.NewReader(in).ReadString('\n')
+		fmt.Fprintln(out, `{"src":"c0","dest":"n0","body":{"type":"init_ok","in_reply_to":1}}`)
+		_, _ = bufio.NewReader(in).ReadString('\n')
+		return 3
+	})
+	for _, c := range []struct {
+		flags   string
+		nodes   process.Launcher
+		says    []string
+		closing string
+	}{
+		{ids, repeats, []string{"INVALID", "duplicate-id", "time: 1 at n1."}, report.LineInvalid},
+		{keys, launchToy("spoof"), []string{"VALID", "The reason: node"}, report.LineValid},
+		{ids + " --node-count 1", exits, []string{"NO VERDICT", "status 3", "Before that"}, ""},
+		{
+			"-w txn-list-append --rate 0 --time-limit 1 --seed 7", launchToy("none"),
+			[]string{"UNKNOWN", "no transaction committed"}, report.LineUnknown,
+		},
+	} {
+		o := maelstromOptions(t, c.flags)
+		o.caller.program, o.caller.linked = "./maelstrom", true
+		text, log := runOnTerminal(t, o, c.nodes)
+		_, answer, _ := strings.Cut(text, "\nResult: ")
+		for _, want := range append(c.says, "Repeat: ./maelstrom test ") {
+			if !strings.Contains(strings.Join(strings.Fields(answer), " "), want) {
+				t.Errorf("the answer lacks %q:\n%s", want, text)
+			}
+		}
+		if strings.Count(answer, "\n") > 23 || strings.Contains(answer, "--maelstrom-quirks") {
+			t.Errorf("the answer is too long, or offers a flag that is refused:\n%s", answer)
+		}
+		_, piped, _ := run(t, "none", o, using(c.nodes))
+		for _, output := range []string{text, log, piped} {
+			if !strings.HasSuffix(output, c.closing+"\n") {
+				t.Errorf("the output does not end with %q:\n%s", c.closing, output)
+			}
+		}
+		if strings.Contains(log+piped, "Result:") {
+			t.Errorf("the log or the pipe has the answer:\n%s\n%s", log, piped)
+		}
+	}
+}
+
+func TestMaelstromEndsWithTheMapIfNothingNeedsExplaining(t *testing.T) {
+	t.Setenv("NO_COLOR", "1")
+	o := maelstromOptions(t, "-w unique-ids --node-count 1 --time-limit 1 --seed 7")
+	text, _ := runOnTerminal(t, o, idNode(func(n *sketch, m letter) {
+		n.ok(m, fields{"id": m.int("msg_id")})
+	}))
+	if !strings.HasSuffix(text, " :valid? true}\n\n\n"+report.LineValid+"\n") {
+		t.Error(text)
 	}
 }
 

@@ -9,6 +9,8 @@ type caller struct {
 	repeat *baseCommand
 	// program replaces "maelraft" in the printed commands, unless it is "".
 	program string
+	// linked means that the program is named maelstrom, so it replaces "maelraft maelstrom".
+	linked bool
 	// answers means that the caller prints the answer, because the test is one of a series.
 	answers bool
 	// failed, if not nil, gets the error that leaves a test without a verdict, before the answer.

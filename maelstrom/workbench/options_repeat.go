@@ -84,7 +84,11 @@ func (o Options) hasDefaultNode() bool {
 
 // pasteable returns a command of maelraft with the program named as the user has named it.
 func (c caller) pasteable(command string) string {
-	if arguments, ok := strings.CutPrefix(command, "maelraft "); ok && c.program != "" {
+	name := "maelraft "
+	if c.linked {
+		name += "maelstrom "
+	}
+	if arguments, ok := strings.CutPrefix(command, name); ok && c.program != "" {
 		return c.program + " " + arguments
 	}
 	return command

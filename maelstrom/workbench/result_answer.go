@@ -1,12 +1,15 @@
 package workbench
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -14,10 +17,27 @@ import (
 func (r Result) answer() report.Answer {
 	a := r.Answer()
 	if r.Verdict != checker.Valid {
-		a.Notes = append(r.Causes.Besides(r.FirstFinding(), r.Quirks), a.Notes...)
+		besides := r.Causes.Besides(r.FirstFinding(), r.Quirks)
+		a.Notes = slices.Concat(r.Unserved.TimeoutNotes(), besides, a.Notes)
+	}
+	if r.Options.behavior.fixedQuirks {
+		a.Notes = withoutQuirksFlag(a.Notes, r.Violations)
 	}
 	a.Repeat = r.Options.caller.pasteable(r.command)
 	return a
+}
+
+// withoutQuirksFlag describes the mild violations in the notes like the others. Their own text
+// offers --maelstrom-quirks, which maelstrom test refuses.
+func withoutQuirksFlag(notes []string, violations []*protocol.Violation) []string {
+	for _, v := range violations {
+		plain := *v
+		plain.Mild = false
+		for i := range notes {
+			notes[i] = strings.ReplaceAll(notes[i], v.Error(), plain.Error())
+		}
+	}
+	return notes
 }
 
 // answerWithoutVerdict returns the block that ends the output of a test that an error has aborted.
@@ -26,6 +46,12 @@ func (r Result) answerWithoutVerdict() report.Answer {
 	a.Verdict, a.Scope, a.Notes = "", "", nil
 	if len(r.Reasons) > 1 { // the first is the error
 		a.Notes = append(a.Notes, r.Reasons[1:]...)
+	}
+	// By Maelstrom's rules a violation decides nothing, but it may have caused the error.
+	if len(r.Violations) > 0 && !strings.Contains(a.Finding.Text, r.Violations[0].Why) {
+		v := r.Violations[0]
+		a.Notes = append(a.Notes,
+			fmt.Sprintf("Before that, node %s broke the protocol: %s.", v.Node, v.Why))
 	}
 	a.Notes = append(a.Notes, "Node logs (stderr): "+filepath.Join(r.Store, logsDir))
 	return a

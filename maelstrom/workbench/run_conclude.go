@@ -43,13 +43,35 @@ func (b *bench) conclude(ctx context.Context) (Result, error) {
 	}
 	switch {
 	case b.opts.behavior.maelstromReport:
-		b.out.ReportMaelstrom(r.Result, jepsenstore.Results(b.jepsenRun(r)))
+		b.concludeAsMaelstrom(r)
 	case !b.opts.caller.answers:
 		b.out.Conclude(r.Result, r.answer())
 	case !b.out.Brief():
 		b.out.Details(r.Result)
 	}
 	return r, ctx.Err()
+}
+
+// concludeAsMaelstrom prints the result in Maelstrom's form. If a valid test has nothing to
+// explain, the last screen stays with the results map, whose figures tutorials refer to.
+func (b *bench) concludeAsMaelstrom(r Result) {
+	b.out.DetailsMaelstrom(r.Result, jepsenstore.Results(b.jepsenRun(r)))
+	if a := r.answer(); r.Verdict != checker.Valid || len(a.Notes) > 0 {
+		b.printAnswer(a)
+	} else {
+		b.out.Verdict(r.Verdict)
+	}
+}
+
+// printAnswer ends the output of a test, unless the caller does. Scripts read the output of
+// maelstrom test, so there only a terminal gets the answer.
+func (b *bench) printAnswer(a report.Answer) {
+	switch {
+	case b.opts.behavior.maelstromReport:
+		b.out.AnswerVerbatim(a)
+	case !b.opts.caller.answers:
+		b.out.Answer(a)
+	}
 }
 
 // giveUp stores the partial result of a test that an error aborted. Its verdict is unknown,
@@ -86,11 +108,10 @@ func (b *bench) giveUp(err error) Result {
 // abort ends a test that an error leaves without a verdict.
 func (b *bench) abort(err error) (Result, error) {
 	r := b.giveUp(err)
-	if b.opts.behavior.maelstromReport || b.opts.caller.answers {
-		return r, err
+	if !b.opts.caller.answers {
+		b.opts.caller.fail(err)
 	}
-	b.opts.caller.fail(err)
-	b.out.Answer(r.answerWithoutVerdict())
+	b.printAnswer(r.answerWithoutVerdict())
 	return r, err
 }
 
@@ -111,14 +132,9 @@ func (b *bench) concludeUnstarted(err error) Result {
 		b.out.Say("Inconclusive: %s", err.Error())
 	}
 	r := b.giveUp(err)
-	switch {
-	case b.opts.behavior.maelstromReport:
-		b.out.Verdict(r.Verdict)
-	case !b.opts.caller.answers:
-		a := r.answerWithoutVerdict()
-		a.Verdict = r.Verdict
-		b.out.Answer(a)
-	}
+	a := r.answerWithoutVerdict()
+	a.Verdict = r.Verdict
+	b.printAnswer(a)
 	return r
 }
 
