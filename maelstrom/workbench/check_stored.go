@@ -147,7 +147,14 @@ func (j *judgment) addStoredRun(run *storedRun, h *history.History, otherModels 
 		if first, _, more := strings.Cut(c.Text, "\n"); more { // a crash quotes the node's log
 			c.Text = first + " (" + resultsFile + " has the details)"
 		}
-		j.record(c)
+		// The check may have found the cause again, in other words than the test.
+		isAlike := func(found report.Cause) bool {
+			sameVerdicts := found.Official == c.Official && found.Strict == c.Strict
+			return sameVerdicts && found.Subject == c.Subject
+		}
+		if !slices.ContainsFunc(j.causes[:others], isAlike) {
+			j.record(c)
+		}
 	}
 	if aborted || run.Excused {
 		j.lead(others)

@@ -29,7 +29,7 @@ func sayCoverage(out *report.Printer, o search.Outcome, c search.Coverage) {
 	out.Say("Checked: %s.", describeChecks(o, c))
 	for _, g := range c.Gaps[:min(len(c.Gaps), maxGaps)] {
 		if slices.Contains(o.Inconclusive, g.Why) { // its example follows there
-			g.Why = g.Reason()
+			g.Why = g.Reason
 		}
 		out.Say("%s", describeGap(g, o.Clusters))
 	}

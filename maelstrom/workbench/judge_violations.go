@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/wording"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -26,16 +27,9 @@ type protocolRule struct {
 func ruleOf(v *protocol.Violation, op *history.Op) protocolRule {
 	rule := protocolRule{asks: v.Asks, mild: v.Mild}
 	if op != nil {
-		rule.asks, rule.null = requirementOf(v.Why), op.NullReply != nil
+		rule.asks, rule.null = wording.RuleOf(v.Why), op.NullReply != nil
 	}
 	return rule
-}
-
-// requirementOf returns the rule in the text of a malformed reply, which is all that a history has.
-func requirementOf(text string) string {
-	_, text, _ = strings.Cut(text, "The protocol requires: ")
-	text, _, _ = strings.Cut(text, "The reply was: ")
-	return text
 }
 
 // violationLog counts violations and keeps the first of each rule. It is safe for concurrent use.

@@ -13,6 +13,12 @@ import (
 
 // conditions describes the settings of a test, one topic per line.
 func conditions(o Options, threads int) []string {
+	rules, _ := rulesCondition(o)
+	return append(setupConditions(o, threads), rules, fmt.Sprintf("seed     %d", o.Seed))
+}
+
+// setupConditions describes the task, the nodes' state, the load and the network.
+func setupConditions(o Options, threads int) []string {
 	network := "no delay between nodes"
 	if o.Latency > 0 {
 		network = fmt.Sprintf("%d ms delay between nodes (%s)", o.Latency, o.LatencyDist)
@@ -21,12 +27,6 @@ func conditions(o Options, threads int) []string {
 	if names := o.faults(); len(names) > 0 {
 		faults = fmt.Sprintf("%s, each starting or ending every %g s on average",
 			strings.Join(names, ", "), o.NemesisInterval)
-	}
-	form := "strict"
-	if o.behavior.fixedQuirks {
-		form = "Maelstrom's; what only maelraft's strict rules find is a warning"
-	} else if o.MaelstromQuirks {
-		form = "Maelstrom's (--maelstrom-quirks)"
 	}
 	lines := slices.Clone(o.caller.header)
 	if len(o.Cluster) > 0 && slices.Contains(keyless, o.Workload) {
@@ -50,20 +50,31 @@ func conditions(o Options, threads int) []string {
 	return append(lines,
 		fmt.Sprintf("load     %s, timeout %v", load, newWorkload(o, threads).replyTimeout),
 		fmt.Sprintf("network  %s; %s", network, faults),
-		fmt.Sprintf("rules    %s", form),
-		fmt.Sprintf("seed     %d", o.Seed),
 	)
+}
+
+// rulesCondition says which rules decide the verdict, and whether these are the default.
+func rulesCondition(o Options) (line string, isDefault bool) {
+	switch {
+	case o.behavior.fixedQuirks:
+		return "rules    Maelstrom's; what only maelraft's strict rules find is a warning", false
+	case o.MaelstromQuirks:
+		return "rules    Maelstrom's (--maelstrom-quirks)", false
+	}
+	return "rules    strict", true
 }
 
 // briefConditions returns the conditions that a terminal shows. The report has all of them, and the
 // command that repeats the test has the seed.
-func briefConditions(o Options, all []string) []string {
+func briefConditions(o Options, threads int) []string {
+	lines := setupConditions(o, threads)
 	if o.caller.answers {
-		return all[:min(len(o.caller.header), 1)] // the task; its scorecard will have the targets
+		return lines[:min(len(o.caller.header), 1)] // the task; its scorecard will have the targets
 	}
-	return slices.DeleteFunc(all, func(line string) bool {
-		return line == "rules    strict" || strings.HasPrefix(line, "seed ")
-	})
+	if rules, isDefault := rulesCondition(o); !isDefault {
+		lines = append(lines, rules)
+	}
+	return lines
 }
 
 // header prints the settings of the test, and warns about suspect arguments for the nodes.
@@ -80,7 +91,7 @@ func (p *plan) header() {
 	p.out.Say("Testing %s on %s of %s", p.opts.Workload, nodes, of)
 	lines := conditions(p.opts, p.threads)
 	if p.out.Brief() {
-		lines = briefConditions(p.opts, lines)
+		lines = briefConditions(p.opts, p.threads)
 	}
 	for _, line := range lines {
 		p.out.Say("  %s", line)

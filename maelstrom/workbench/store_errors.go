@@ -1,10 +1,10 @@
 package workbench
 
 import (
-	"fmt"
 	"slices"
 	"sync"
 
+	"maelraft/maelstrom/workbench/internal/wording"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -21,7 +21,7 @@ func (s *storeErrors) add(file string, err error) {
 	if err == nil {
 		return
 	}
-	text := fmt.Sprintf("%s could not be written: %v", file, err)
+	text := wording.StoreError(file, err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !slices.Contains(s.texts, text) {

@@ -9,6 +9,7 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/internal/wording"
 	"maelraft/maelstrom/workbench/load"
 	"maelraft/maelstrom/workbench/protocol"
 )
@@ -81,7 +82,7 @@ type Result struct {
 // page returns the path of the report, or why there is none.
 func (r Result) page() string {
 	for _, text := range r.StoreErrors {
-		if strings.HasPrefix(text, PageFile) {
+		if wording.IsStoreErrorOf(text, PageFile) {
 			return text
 		}
 	}

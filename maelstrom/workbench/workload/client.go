@@ -14,6 +14,7 @@ import (
 
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/wording"
 )
 
 // RoundTrip sends the body of a request to a node and returns the body of the reply. It abstracts
@@ -178,10 +179,7 @@ type Malformed struct {
 	Reply []byte
 }
 
-func (m *Malformed) Error() string {
-	return fmt.Sprintf("%s. The protocol requires: %s. The reply was: %.300s",
-		m.Why, m.Asks, m.Reply)
-}
+func (m *Malformed) Error() string { return wording.MalformedReply(m.Why, m.Asks, m.Reply) }
 
 func malformed(reply []byte, kind string, wanted Fields, why string, args ...any) error {
 	fields := ""

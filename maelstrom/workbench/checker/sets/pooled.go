@@ -1,7 +1,6 @@
 package sets
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"sort"
@@ -9,6 +8,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/wording"
 )
 
 // Names of figures, as in Maelstrom. The stable latency of an element is the time from when it was
@@ -214,7 +214,7 @@ func quantiles(name string, latencies []int) (figures []checker.Figure) {
 		if n := len(latencies); n > 0 {
 			value := latencies[min(n-1, int(float64(n)*q))]
 			figures = append(figures, checker.Figure{
-				Name: fmt.Sprint(name, " ", q), Value: float64(value), Unit: "ms",
+				Name: wording.QuantileName(name, q), Value: float64(value), Unit: "ms",
 			})
 		}
 	}

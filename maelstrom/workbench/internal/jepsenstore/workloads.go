@@ -3,9 +3,9 @@ package jepsenstore
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/tidwall/gjson"
 
@@ -15,6 +15,7 @@ import (
 	"maelraft/maelstrom/workbench/checker/registers"
 	"maelraft/maelstrom/workbench/checker/sets"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/wording"
 )
 
 // findings holds what the :workload part of the results is made from.
@@ -145,8 +146,8 @@ func (f findings) set() table {
 // quantiles returns the figures that are quantiles of the named latency.
 func (f findings) quantiles(name string) (t table) {
 	for _, figure := range f.result.Figures {
-		if quantile, ok := strings.CutPrefix(figure.Name, name+" "); ok {
-			t = append(t, entry{literal(quantile), int(figure.Value)})
+		if of, q, ok := wording.ParseQuantileName(figure.Name); ok && of == name {
+			t = append(t, entry{literal(fmt.Sprint(q)), int(figure.Value)})
 		}
 	}
 	return t

@@ -41,6 +41,8 @@ type Result struct {
 	report.Raft
 	// Inconclusive says why a run without findings still cannot be called a correct Raft.
 	Inconclusive []string
+	// Unchecked has the lack of each rule that was not checked, by the rule's name.
+	Unchecked map[string]Lack
 	// Members is a sign of a change of members that the bench cannot follow.
 	Members Suspicion
 	// HidesSnapshots reports that snapshots may travel in messages that the bench cannot read.
@@ -69,7 +71,7 @@ func replay(j *journal, s survey) *checker {
 	c := &checker{
 		survey: s, nodes: map[string]*node{}, reigns: map[nodeTerm]*reign{},
 		leaders: map[int64]*reign{}, tree: newTree(),
-		counts: map[*rule]int{}, seen: map[fault]bool{}, withdrawn: map[*rule]string{},
+		counts: map[*rule]int{}, seen: map[fault]bool{}, withdrawn: map[*rule]Lack{},
 		clients: clients{requests: map[rpc]*message{}, proposed: map[string][]position{}},
 	}
 	for _, name := range j.nodes {
@@ -103,7 +105,7 @@ type checker struct {
 	counts    map[*rule]int
 	seen      map[fault]bool
 	findings  []report.RaftFinding
-	withdrawn map[*rule]string // why the findings of a rule were withdrawn
+	withdrawn map[*rule]Lack // why the findings of a rule were withdrawn
 
 	refusesRivals bool // some node has refused a candidate in a term in which it had voted
 	keepsLogs     bool // some node has shown an entry from before its restart
@@ -265,21 +267,25 @@ func (c *checker) result(note string) Result {
 		return cmp.Compare(a.At, b.At)
 	})
 	c.reviseCircumstances()
-	r := Result{Raft: report.Raft{
+	r := Result{Unchecked: map[string]Lack{}, Raft: report.Raft{
 		Messages: c.messages, Findings: c.findings, Note: note, Unreadable: c.unreadable,
 	}}
 	if note != "" {
 		r.Inconclusive = []string{note}
 	}
 	for _, rule := range rules {
-		why := cmp.Or(c.withdrawn[rule], c.whyUnchecked(rule))
+		lack := cmp.Or(c.withdrawn[rule], c.lackOf(rule))
+		why := lack.String()
 		r.Rules = append(r.Rules, report.RaftRule{
 			Name: rule.name, Section: rule.section, Statement: rule.statement,
 			Checked: why == "", Why: why, Violations: c.counts[rule],
 		})
-		reason := cmp.Or(c.withdrawn[rule], c.why(rule.needs&^optional))
-		if reason != "" && !slices.Contains(r.Inconclusive, reason) {
-			r.Inconclusive = append(r.Inconclusive, reason)
+		if why == "" {
+			continue
+		}
+		r.Unchecked[rule.name] = lack
+		if !lack.Optional && !slices.Contains(r.Inconclusive, why) {
+			r.Inconclusive = append(r.Inconclusive, why)
 		}
 	}
 	return r

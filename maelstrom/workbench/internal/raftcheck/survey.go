@@ -30,7 +30,7 @@ const (
 	optional = needFixedMembers | needOperations | needKnownSnapshots | needPlainCommands
 )
 
-// lacks says what it means that a need is not met, most basic first.
+// lacks says what it means that a need is not met, most basic first, and the optional ones last.
 var lacks = []struct {
 	need need
 	why  string
@@ -143,17 +143,19 @@ func spoils(m *message) (spoiled need) {
 func (s *survey) majority() int { return s.voters/2 + 1 }
 
 // whyUnchecked returns the reason why a rule cannot be checked, or "".
-func (s *survey) whyUnchecked(r *rule) string { return s.why(r.needs) }
+func (s *survey) whyUnchecked(r *rule) string { return s.lackOf(r).Reason }
 
-func (s *survey) why(needs need) string {
+// lackOf returns the most basic need of a rule that is not met, or the zero Lack.
+func (s *survey) lackOf(r *rule) Lack {
 	for _, lack := range lacks {
-		if (needs|needMessages)&lack.need&^s.met == 0 {
+		if (r.needs|needMessages)&lack.need&^s.met == 0 {
 			continue
 		}
-		if example := s.examples[lack.need]; example != "" {
-			return lack.why + " (" + example + ")"
+		example := s.examples[lack.need]
+		return Lack{
+			Reason: lack.why, Example: example, Optional: lack.need&optional != 0,
+			NoOccasion: lack.need&occasional != 0 && example == "",
 		}
-		return lack.why
 	}
-	return ""
+	return Lack{}
 }

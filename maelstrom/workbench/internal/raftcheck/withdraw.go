@@ -12,11 +12,11 @@ import (
 // withdraws such findings: their rule then counts as not checked, with the reading as the reason.
 
 // withdraw removes the findings of a rule, if it has any, and reports whether it had.
-func (c *checker) withdraw(r *rule, reason string) bool {
+func (c *checker) withdraw(r *rule, why Lack) bool {
 	if c.counts[r] == 0 {
 		return false
 	}
-	c.counts[r], c.withdrawn[r] = 0, reason
+	c.counts[r], c.withdrawn[r] = 0, why
 	c.findings = slices.DeleteFunc(c.findings, func(f report.RaftFinding) bool {
 		return f.Rule == r.name
 	})
@@ -36,9 +36,9 @@ func (c *checker) withdrawByConvention(j *journal, conventions []convention) {
 			v.apply(j.foreign, v.offset)
 			for _, r := range rules {
 				if other.counts[r] == 0 {
-					c.withdraw(r, fmt.Sprintf("the run does not show whether %s counts like "+
-						"prevLogIndex or differs from it by one, as a length does, and the rule "+
-						"is broken in only one of these cases", v.field))
+					c.withdraw(r, Lack{Reason: fmt.Sprintf("the run does not show whether %s "+
+						"counts like prevLogIndex or differs from it by one, as a length does, "+
+						"and the rule is broken in only one of these cases", v.field)})
 				}
 			}
 		}
@@ -62,7 +62,7 @@ func (c *checker) withdrawByUnreadable(j *journal) {
 			continue // the survey covers the fields that a request lacks
 		}
 		for _, r := range restOnAbsence[u.Closest] {
-			if c.withdraw(r, u.String()) {
+			if c.withdraw(r, Lack{Reason: u.String(), Refutable: true}) {
 				c.unreadable = u.String()
 			}
 		}
@@ -80,8 +80,9 @@ func (c *checker) withdrawByVoteTypes(j *journal) {
 			first = m
 		case m.Type != first.Type:
 			for _, r := range []*rule{termsNeverFall, staleTermsRejected, oneVotePerTerm} {
-				c.withdraw(r, fmt.Sprintf("both %.40q and %.40q look like RequestVote, and one "+
-					"may be a pre-vote, which needs pre_vote in its type", first.Type, m.Type))
+				c.withdraw(r, Lack{Reason: fmt.Sprintf("both %.40q and %.40q look like "+
+					"RequestVote, and one may be a pre-vote, which needs pre_vote in its type",
+					first.Type, m.Type)})
 			}
 			return
 		}

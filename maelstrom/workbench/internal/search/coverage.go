@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
 )
 
 // This file says what a search without a finding has covered, and what it has not.
@@ -19,18 +20,14 @@ type Gap struct {
 	Rules    []string `json:"rules"`
 	Clusters int      `json:"clusters"`
 	Why      string   `json:"why"`
-}
-
-// Reason returns Why without the example in parentheses, which differs between clusters.
-func (g Gap) Reason() string {
-	reason, _, _ := strings.Cut(g.Why, " (")
-	return reason
+	// Reason is Why without the example, which differs between clusters.
+	Reason string `json:"-"`
 }
 
 // withGap returns a new list, in which a gap has been added to the one with the same reason.
 func withGap(gaps []Gap, more Gap) []Gap {
 	gaps = slices.Clone(gaps)
-	i := slices.IndexFunc(gaps, func(g Gap) bool { return g.Reason() == more.Reason() })
+	i := slices.IndexFunc(gaps, func(g Gap) bool { return g.Reason == more.Reason })
 	if i < 0 {
 		return append(gaps, more)
 	}
@@ -44,11 +41,12 @@ func withGap(gaps []Gap, more Gap) []Gap {
 }
 
 // withRule adds a rule to the gap of a reason, or else adds that gap for a number of clusters.
-func withRule(gaps []Gap, rule, why string, clusters int) []Gap {
+func withRule(gaps []Gap, rule string, lack raftcheck.Lack, clusters int) []Gap {
+	why := lack.String()
 	if slices.ContainsFunc(gaps, func(g Gap) bool { return g.Why == why }) {
 		clusters = 0
 	}
-	return withGap(gaps, Gap{[]string{rule}, clusters, why})
+	return withGap(gaps, Gap{[]string{rule}, clusters, why, lack.Reason})
 }
 
 func hasGap(gaps []Gap, rule string) bool {
@@ -82,7 +80,7 @@ func (o Outcome) Coverage(config Config) Coverage {
 		case slices.Contains(o.Checked, rule.Name):
 			c.Rules = append(c.Rules, rule.Name)
 		default:
-			unchecked = withRule(unchecked, rule.Name, rule.Why, o.Clusters)
+			unchecked = withRule(unchecked, rule.Name, o.fullest.Unchecked[rule.Name], o.Clusters)
 		}
 	}
 	for _, g := range slices.Concat(unchecked, o.off) {

@@ -15,43 +15,47 @@ import (
 
 // withRules returns a cluster in which the rules a and b were checked, unless there is a reason why
 // not.
-func withRules(whyNotA, whyNotB string) played {
+func withRules(a, b raftcheck.Lack) played {
 	var p played
 	p.result.Raft.Rules = []report.RaftRule{
-		{Name: "a", Checked: whyNotA == "", Why: whyNotA},
-		{Name: "b", Checked: whyNotB == "", Why: whyNotB},
+		{Name: "a", Checked: a.Reason == "", Why: a.String()},
+		{Name: "b", Checked: b.Reason == "", Why: b.String()},
 	}
+	p.result.Raft.Unchecked = map[string]raftcheck.Lack{"a": a, "b": b}
 	return p
 }
 
 func TestCoverageNamesRulesThatWereOff(t *testing.T) {
-	const leaderless, members = "no node sent AppendEntries", "the membership changed"
-	const unreadable = leaderless + " (n1 sent x)"
-	good, a, b := withRules("", ""), []string{"a"}, []string{"b"}
+	var none raftcheck.Lack
+	leaderless := raftcheck.Lack{Reason: "no leader", NoOccasion: true}
+	members := raftcheck.Lack{Reason: "members"}
+	unreadable := raftcheck.Lack{Reason: "no leader", Example: "n1 sent x"}
+	another := raftcheck.Lack{Reason: "no leader", Example: "n2 sent y"}
+	good, a, b := withRules(none, none), []string{"a"}, []string{"b"}
 	for name, c := range map[string]struct {
 		clusters       []played
 		ignored, rules []string
 		gaps           []Gap
 	}{
 		"no occasion in one": {
-			[]played{withRules("", leaderless), good}, nil, []string{"a", "b"}, nil,
+			[]played{withRules(none, leaderless), good}, nil, []string{"a", "b"}, nil,
 		},
 		"no occasion in any": {
-			[]played{withRules("", leaderless), withRules(leaderless, leaderless)},
+			[]played{withRules(none, leaderless), withRules(leaderless, leaderless)},
 			nil, a,
-			[]Gap{{b, 2, leaderless}},
+			[]Gap{{b, 2, "no leader", "no leader"}},
 		},
 		"off in some": {
-			[]played{good, withRules("", members), withRules(members, members)},
+			[]played{good, withRules(none, members), withRules(members, members)},
 			nil, nil,
-			[]Gap{{[]string{"b", "a"}, 2, members}},
+			[]Gap{{[]string{"b", "a"}, 2, "members", "members"}},
 		},
 		"unreadable, with two examples": {
-			[]played{good, withRules(unreadable, ""), withRules(leaderless+" (n2 sent y)", "")},
+			[]played{good, withRules(unreadable, none), withRules(another, none)},
 			nil, b,
-			[]Gap{{a, 2, unreadable}},
+			[]Gap{{a, 2, "no leader (n1 sent x)", "no leader"}},
 		},
-		"ignored": {[]played{withRules("", members)}, b, a, nil},
+		"ignored": {[]played{withRules(none, members)}, b, a, nil},
 	} {
 		var total tally
 		for _, p := range c.clusters {
@@ -124,12 +128,21 @@ func TestWhatCannotBeReadMayHaveHappened(t *testing.T) {
 
 func TestCoverageCountsCalmPhases(t *testing.T) {
 	var total tally
-	total.addCalm(true, "")
-	total.addCalm(false, "")
-	total.addCalm(false, "the members changed")
-	total.addCalm(false, "the members changed")
-	got, want := total.Coverage(Config{}), []Gap{{[]string{GapProgress}, 2, "the members changed"}}
-	if got.CalmPassed != 1 || got.CalmSkipped != 2 || !reflect.DeepEqual(got.Gaps, want) {
+	for _, calm := range []virtual.CalmResult{
+		{Passed: true},
+		{},
+		{Skipped: "members"},
+		{Skipped: "members"},
+		{Skipped: "unreadable: x", Reason: "unreadable"},
+		{Skipped: "unreadable: y", Reason: "unreadable"},
+	} {
+		total.addCalm(calm)
+	}
+	got, want := total.Coverage(Config{}), []Gap{
+		{[]string{GapProgress}, 2, "members", "members"},
+		{[]string{GapProgress}, 2, "unreadable: x", "unreadable"},
+	}
+	if got.CalmPassed != 1 || got.CalmSkipped != 4 || !reflect.DeepEqual(got.Gaps, want) {
 		t.Errorf("got %+v", got)
 	}
 }

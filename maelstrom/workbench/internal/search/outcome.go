@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"slices"
 
 	"maelraft/maelstrom/workbench/figures"
@@ -62,7 +63,7 @@ func (t *tally) add(p played) {
 	t.Events.add(p.events)
 	t.hasUnreadable = t.hasUnreadable || p.result.Raft.Unreadable != ""
 	t.hidesSnapshots = t.hidesSnapshots || p.result.Raft.HidesSnapshots
-	t.addCalm(p.result.Calm.Passed, p.result.Calm.Skipped)
+	t.addCalm(p.result.Calm)
 	for _, g := range switchedOff(p.result) {
 		t.off = withGap(t.off, g)
 	}
@@ -90,21 +91,22 @@ func (t *tally) addOperations(ops []*history.Op) {
 }
 
 // addCalm counts a calm phase that was passed, or that was skipped for a reason.
-func (t *tally) addCalm(passed bool, skipped string) {
+func (t *tally) addCalm(calm virtual.CalmResult) {
 	switch {
-	case passed:
+	case calm.Passed:
 		t.calmPassed++
-	case skipped != "":
+	case calm.Skipped != "":
 		t.calmSkipped++
-		t.off = withGap(t.off, Gap{[]string{GapProgress}, 1, skipped})
+		reason := cmp.Or(calm.Reason, calm.Skipped)
+		t.off = withGap(t.off, Gap{[]string{GapProgress}, 1, calm.Skipped, reason})
 	}
 }
 
 // switchedOff returns the gaps of one cluster. A rule for which it had no occasion is none.
 func switchedOff(r virtual.Result) (gaps []Gap) {
 	for _, rule := range r.Raft.Rules {
-		if !rule.Checked && !raftcheck.LacksOccasion(rule.Why) {
-			gaps = withRule(gaps, rule.Name, rule.Why, 1)
+		if lack := r.Raft.Unchecked[rule.Name]; !rule.Checked && !lack.NoOccasion {
+			gaps = withRule(gaps, rule.Name, lack, 1)
 		}
 	}
 	return gaps
@@ -126,7 +128,7 @@ func whyUndecided(r virtual.Result) string {
 		return r.Undecided[0]
 	}
 	for _, rule := range r.Raft.Rules {
-		if !rule.Checked && rule.Why == r.Raft.Unreadable {
+		if r.Raft.Unchecked[rule.Name].Refutable {
 			return rule.Why
 		}
 	}
@@ -150,7 +152,7 @@ func (t *tally) inconclusive(config Config) (reasons []string) {
 		if slices.Contains(t.Checked, rule.Name) || slices.Contains(config.Ignored, rule.Name) {
 			continue
 		}
-		if slices.Contains(t.fullest.Inconclusive, rule.Why) { // some rules are optional
+		if !t.fullest.Unchecked[rule.Name].Optional {
 			add(rule.Why)
 		}
 	}

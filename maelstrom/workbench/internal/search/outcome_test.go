@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -18,8 +19,8 @@ func TestInconclusiveOverSeveralClusters(t *testing.T) {
 	}
 	good, leaderless := cluster(1, ""), cluster(1, "no leader")
 	optional, withdrawn, undecided := leaderless, cluster(1, "unreadable"), good
-	optional.Raft.Inconclusive = nil
-	withdrawn.Raft.Unreadable = "unreadable"
+	optional.Raft.Unchecked = map[string]raftcheck.Lack{"rule": {Optional: true}}
+	withdrawn.Raft.Unchecked = map[string]raftcheck.Lack{"rule": {Refutable: true}}
 	undecided.Undecided = []string{"gave up"}
 	type results = []virtual.Result
 	for name, c := range map[string]struct {

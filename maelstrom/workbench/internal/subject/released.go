@@ -15,6 +15,7 @@ var (
 	releasedLeniency  = regexp.MustCompile(
 		`(?s)^([^,]*).*; 'maelraft maelstrom test' has no such leniency$`)
 	releasedTitle = regexp.MustCompile(`^node .* broke the protocol$`)
+	releasedRule  = regexp.MustCompile(`(?s)The protocol requires: (.*?)(\. The reply was: |$)`)
 )
 
 // OrReleased returns the subject of a cause. If the cause has none, it derives one from the cause's
@@ -40,6 +41,14 @@ func (s Subject) OrReleased(anomaly, text string) Subject {
 		return Subject{Kind: Protocol, Gist: FirstClause(m[1])}
 	}
 	return Subject{}
+}
+
+// ReleasedRule returns the rule in the text of a malformed reply, or "".
+func ReleasedRule(text string) string {
+	if m := releasedRule.FindStringSubmatch(text); m != nil {
+		return m[1]
+	}
+	return ""
 }
 
 // OrReleasedFinding is OrReleased for the name and the text of a finding.

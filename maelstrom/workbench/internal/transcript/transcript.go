@@ -19,17 +19,21 @@ const (
 	// Own starts the line of a message that belongs to the request, and Unsure that of one that may.
 	Own, Unsure = "  | ", "  ? "
 
+	noReply = " sent no reply"
 	legend  = "  (? may belong to another request or to a timer)"
 	omitted = Own + "(%d more lines)"
 )
 
 var (
 	requestLine = regexp.MustCompile(`^-?\d+\.\d+ s  `)
-	replyLine   = regexp.MustCompile(`^  \| \S+ (-> c\d+  |sent no reply)`)
+	replyLine   = regexp.MustCompile(`^  \| \S+( -> c\d+  |` + regexp.QuoteMeta(noReply) + `)`)
 )
 
 // Transcript has the line of a request, and the lines that follow from it.
 type Transcript []string
+
+// NoReply returns the text that stands in place of a node's reply. A remark may follow it.
+func NoReply(node string) string { return node + noReply }
 
 func isUnsure(line string) bool { return strings.HasPrefix(line, Unsure) }
 

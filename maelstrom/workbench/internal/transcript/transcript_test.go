@@ -20,6 +20,14 @@ func TestExcerptKeepsTheEnds(t *testing.T) {
 	}
 }
 
+func TestExcerptKeepsThatThereWasNoReply(t *testing.T) {
+	silent := slices.Clone(add)
+	silent[2], silent[5] = Own+NoReply("n0"), Own+"another"
+	if got := silent.Excerpt(MinLines); !slices.Contains(got, silent[2]) {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestSplitLeavesOtherLines(t *testing.T) {
 	story := []string{"0.500 s  n1 -> n0  gossip", "Traceback:", "  | ValueError"}
 	others, all := Split(slices.Concat(story[:1], Join([]Transcript{add}), story[1:]))

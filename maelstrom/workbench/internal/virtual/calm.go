@@ -56,6 +56,8 @@ type CalmResult struct {
 	Passed bool
 	// Skipped says why the bench could not judge the phase.
 	Skipped string
+	// Reason is Skipped without its example, if it has one.
+	Reason string
 	// Inconclusive reports that a skipped phase may hide a stall, so that the run is not valid.
 	Inconclusive bool
 }

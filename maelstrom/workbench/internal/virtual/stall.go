@@ -60,8 +60,8 @@ func (s *settler) describeError() string {
 // seemsToStall returns the result of a stall that the bench may have misread. A search adds up the
 // clusters that have the same reason, so what differs between them belongs in the example.
 func seemsToStall(reason, example string) CalmResult {
-	why := fmt.Sprintf("the nodes seem to stall, but %s (%s)", reason, example)
-	return CalmResult{Skipped: why, Inconclusive: true}
+	reason = "the nodes seem to stall, but " + reason
+	return CalmResult{Skipped: reason + " (" + example + ")", Reason: reason, Inconclusive: true}
 }
 
 // recent returns the messages of the calm phase since its last progress.

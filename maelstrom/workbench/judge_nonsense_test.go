@@ -1,0 +1,378 @@
+package workbench
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/campaign"
+	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/maelstrom/workbench/internal/diagnosis"
+	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/subject"
+	"maelraft/maelstrom/workbench/internal/transcript"
+	"maelraft/maelstrom/workbench/internal/virtual"
+	"maelraft/maelstrom/workbench/protocol"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// This file replaces the sentences of real tests with nonsense, and repeats all that follows them:
+// the conclusion, the diagnosis, the grades, a campaign, and the check of the stored run.
+
+// A rewording returns the replacement for a sentence.
+type rewording func(string) string
+
+func keepWords(text string) string { return text }
+
+// rewordings returns nonsense that never repeats, so that no two sentences are equal, and the
+// released sentences that used to mean something, so that all are equal and misleading.
+func rewordings() []rewording {
+	n := 0
+	always := func(text string) rewording { return func(string) string { return text } }
+	return []rewording{
+		func(string) string { n++; return fmt.Sprint("xyzzy ", n) },
+		always("lost-element (1)"),
+		always("node n0 broke the protocol: key 77 has offset 77"),
+		always("it needs at least, whereas; 'maelraft maelstrom test' has no such leniency"),
+	}
+}
+
+// replace rewords each of the texts that is not empty.
+func (reword rewording) replace(texts ...*string) {
+	for _, text := range texts {
+		if *text != "" {
+			*text = reword(*text)
+		}
+	}
+}
+
+func (reword rewording) lines(all []string) []string {
+	all = slices.Clone(all)
+	for i := range all {
+		reword.replace(&all[i])
+	}
+	return all
+}
+
+func (reword rewording) reading(r checker.Reading) checker.Reading {
+	r.Doubts, r.Anomalies = reword.lines(r.Doubts), slices.Clone(r.Anomalies)
+	for i := range r.Anomalies {
+		a := &r.Anomalies[i]
+		a.Story, a.Captions = reword.lines(a.Story), reword.lines(a.Captions)
+		reword.replace(&a.Meaning)
+	}
+	return r
+}
+
+func (reword rewording) raft(r report.Raft) *report.Raft {
+	r.Rules, r.Findings = slices.Clone(r.Rules), slices.Clone(r.Findings)
+	reword.replace(&r.Note, &r.Unreadable)
+	for i := range r.Rules {
+		reword.replace(&r.Rules[i].Statement, &r.Rules[i].Why)
+	}
+	for i := range r.Findings {
+		reword.replace(&r.Findings[i].Text)
+		r.Findings[i].Proof = reword.lines(r.Findings[i].Proof)
+	}
+	return &r
+}
+
+// rewordedError has another text than the error that it wraps.
+type rewordedError struct {
+	error
+	text string
+}
+
+func (e rewordedError) Error() string { return e.text }
+func (e rewordedError) Unwrap() error { return e.error }
+
+// result returns a copy of a test's result that has been concluded and explained anew. The causes
+// come in reverse, so that their order has to be found again.
+func (reword rewording) result(r Result, b *bench) Result {
+	r.Checked.Official = reword.reading(r.Checked.Official)
+	r.Checked.Strict = reword.reading(r.Checked.Strict)
+	reword.replace(&r.Busy, &r.Checked.Summary)
+	if r.Raft != nil {
+		r.Raft = reword.raft(*r.Raft)
+	}
+	if r.failure != nil {
+		r.failure = rewordedError{r.failure, reword(r.failure.Error())}
+	}
+	r.Scenarios = slices.Clone(r.Scenarios)
+	for i := range r.Scenarios {
+		reword.replace(&r.Scenarios[i].Why, &r.Scenarios[i].Unreadable)
+	}
+	copies := map[*protocol.Violation]*protocol.Violation{}
+	r.Violations = slices.Clone(r.Violations)
+	for i, v := range r.Violations {
+		reworded := *v
+		reword.replace(&reworded.Why)
+		r.Violations[i], copies[v] = &reworded, &reworded
+	}
+	var j judgment
+	for _, c := range slices.Backward(r.Causes) {
+		if v := c.Subject.Violation; v != nil {
+			c.Subject = subject.OfViolation(copies[v])
+		}
+		reword.replace(&c.Text)
+		j.record(c)
+	}
+	r.Conclude(j.causes)
+	diagnosis.Explain(&r.Result, b.toExplain(b.load.History(), r.failure))
+	return r
+}
+
+// store rewords the causes, the reasons and the findings in a copy of a stored run.
+func (reword rewording) store(t *testing.T, dir string) string {
+	t.Helper()
+	var file map[string]any
+	decoder := json.NewDecoder(strings.NewReader(readFile(t, dir, resultsFile)))
+	decoder.UseNumber()
+	if err := decoder.Decode(&file); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"causes", "findings", "reasons"} {
+		list, _ := file[name].([]any)
+		for i, item := range list {
+			if members, ok := item.(map[string]any); ok {
+				members["text"] = reword(fmt.Sprint(members["text"]))
+			} else {
+				list[i] = reword(fmt.Sprint(item))
+			}
+		}
+	}
+	text, err := json.Marshal(file)
+	copied := t.TempDir()
+	if err == nil {
+		err = os.CopyFS(copied, os.DirFS(dir))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, copied, resultsFile, string(text))
+	return copied
+}
+
+// decisions lists what must not depend on any sentence.
+type decisions []string
+
+func (d *decisions) add(label string, values ...any) {
+	*d = append(*d, fmt.Sprintln(append([]any{label}, values...)...))
+}
+
+func (d *decisions) addCauses(label string, all report.Causes) {
+	for _, c := range all {
+		d.add(label, c.Subject.Kind, c.Subject.Name, c.Subject.Count, c.Official, c.Strict)
+	}
+}
+
+func (d *decisions) addFinding(label string, f report.Finding) {
+	_, messages := transcript.Split(f.Evidence)
+	d.add(label, f.Subject.Kind, f.Subject.Name, f.Verdict, f.Advice, f.Wrong, messages,
+		len(f.Evidence), f.Anomaly != nil, f.Violation != nil, f.Raft != nil)
+}
+
+func (d *decisions) addAnswer(label string, a report.Answer) {
+	d.add(label, a.Verdict, a.Scope)
+	d.addFinding(label, a.Finding)
+}
+
+func (d *decisions) addTest(r Result) {
+	d.add("verdicts", r.Verdict, r.Official, r.Strict, r.gradedVerdict(), r.leniencyNote())
+	d.addCauses("cause", r.Causes)
+	for _, f := range r.Findings {
+		d.addFinding("finding", f)
+	}
+	d.addAnswer("answer", r.answer())
+	d.add("notes", len(r.answer().Notes))
+	for _, f := range gradeTest(r).Findings {
+		d.add("--json", f.Kind, f.Name, f.At)
+	}
+}
+
+func (d *decisions) addGrades(r Result) {
+	s := score{results: []Result{r}}
+	d.add("challenge", s.verdict(), s.passed(), s.headline())
+	d.addAnswer("challenge", s.answer())
+	stage := course.Find("raft-safety")[0]
+	for _, test := range stage.Tests() {
+		checks := stage.Check(test, r.Result, r.failure)
+		g := gradeOfStage(stage, checks, s.results, nil)
+		g.addHints(stage, s.results)
+		d.add("stage", g.verdict, g.Passed, checks.Blocks(), checks.NeedsSearch(), g.Hints)
+		for _, c := range checks {
+			d.add("stage's check", c.Name, c.Passed)
+		}
+		d.addAnswer("stage", challengeRunner{}.stageAnswer(g, s.results))
+	}
+}
+
+// addCampaign adds the answer of a campaign whose seeds have the given results.
+func (d *decisions) addCampaign(t *testing.T, all ...Result) {
+	t.Helper()
+	x := &campaignRunner{
+		tests: map[uint64]testGrade{}, answers: map[uint64]report.Answer{},
+		run: func(_ context.Context, o Options, _ io.Writer) (Result, error) {
+			return all[o.Seed-1], nil
+		},
+	}
+	s, err := campaign.Campaign{
+		Seeds: campaign.Seeds{First: 1, Last: uint64(len(all))}, Parallel: 1, Test: x.test,
+		Progress: io.Discard,
+	}.Run(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	d.add("campaign", s.Verdict(), firstLeniency(s.Outcomes))
+	d.addAnswer("campaign", x.answer(s, ""))
+}
+
+func (d *decisions) addCheck(t *testing.T, dir string, raft bool) {
+	t.Helper()
+	r, _ := mustCheck(t, CheckOptions{Raft: raft}, dir)
+	d.add("check", r.Verdict, r.Official, r.Strict, len(r.answer().Notes))
+	d.addCauses("check", r.Histories[0].Causes)
+	d.addAnswer("check", r.answer())
+}
+
+func wantSameDecisions(t *testing.T, decide func(rewording) decisions) {
+	t.Helper()
+	want := append(decide(keepWords), "the end")
+	for _, reword := range rewordings() {
+		for i, got := range append(decide(reword), "the end") {
+			if got != want[i] {
+				t.Fatalf("with %q:\n got %s\nwant %s", reword(""), got, want[i])
+			}
+		}
+	}
+}
+
+func TestSentencesDecideNothing(t *testing.T) {
+	t.Parallel()
+	raft := func(bug, scenario string, nodes int) (Options, func(*bench)) {
+		o := scenarioOptions(t, scenario, 1)
+		o.NodeCount = nodes
+		return o, using(launchPlainRaft(bug, plainTimeout, 1))
+	}
+	twoVotes, twoVoters := raft("two-votes-per-term", "split-vote", 5)
+	small, correct := raft("", "election,old-acknowledgement", 3)
+	sketched := func(node func(*sketch)) func(*bench) { return using(launchSketch(node)) }
+	toy := func(defect string) func(*bench) { return using(launchToy(defect)) }
+	of := func(workload string) Options {
+		return with(toyOptions(t, 2), Options{Workload: workload, Rate: 50, Latency: 10})
+	}
+	exclusivePolls := logging(func(l *logNode) { l.from = func(o int) int { return o + 1 } })
+	oneLog := with(of("kafka"), Options{NodeCount: 1, KeyCount: 2, Rate: 200})
+	long := with(of(linKV), Options{TimeLimit: 8})
+	lossy := repeatingSet("messages")
+	refusesTopology := func(n *sketch) { n.on["topology"] = func(m letter) { n.fail(m, 10) } }
+	for name, c := range map[string]struct {
+		kind    subject.Kind // of one of its causes or findings
+		options Options
+		nodes   func(*bench)
+		starved []int
+	}{
+		"lost elements":  {subject.History, of("broadcast"), sketched(lossy), nil},
+		"skipped offset": {subject.History, oneLog, sketched(exclusivePolls), nil},
+		"log line":       {subject.Protocol, of(linKV), toy("garbage"), nil},
+		"two replies":    {subject.Protocol, of(linKV), toy("double-reply"), nil},
+		"malformed poll": {subject.Protocol, of("kafka"), sketched(forgetfulLog(7)), nil},
+		"mute node":      {subject.Protocol, long, toy("mute"), nil},
+		"busy machine":   {subject.Busy, of(linKV), toy("mute"), []int{loadPhase}},
+		"leniency":       {subject.Leniency, of("echo"), sketched(readLWW), nil},
+		"crash":          {subject.Failure, of("broadcast"), sketched(crashingSet), nil},
+		"failed setup":   {subject.Failure, of("broadcast"), sketched(refusesTopology), nil},
+		"no success":     {subject.Test, of(linKV), sketched(refusesCAS), nil},
+		"broken rule":    {subject.Raft, twoVotes, twoVoters, nil},
+		"too few nodes":  {subject.Scenario, small, correct, nil},
+		"no scenario":    {subject.Scenario, with(small, Options{TimeLimit: 5}), toy("none"), nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var b *bench
+			c.options.Store = t.TempDir()
+			r, _, _ := run(t, name, c.options, c.nodes, starveIn(c.starved...),
+				func(built *bench) { b = built }) // r describes any error
+			wantKind(t, r, c.kind)
+			wantSameDecisions(t, func(reword rewording) (d decisions) {
+				reworded := reword.result(r, b)
+				d.addTest(reworded)
+				d.addGrades(reworded)
+				d.addCampaign(t, reworded, r)
+				d.addCheck(t, reword.store(t, r.Store), c.options.Raft)
+				return d
+			})
+		})
+	}
+}
+
+func refusesCAS(n *sketch) {
+	n.on["read"] = func(m letter) { n.fail(m, 20) }
+	n.on["write"] = func(m letter) { n.fail(m, 10) }
+	n.on["cas"] = n.on["write"]
+}
+
+// wantKind requires that every cause has a subject, and that a cause or a finding has the kind.
+func wantKind(t *testing.T, r Result, kind subject.Kind) {
+	t.Helper()
+	var kinds []subject.Kind
+	for _, c := range r.Causes {
+		kinds = append(kinds, c.Subject.Kind)
+	}
+	for _, f := range r.Findings {
+		kinds = append(kinds, f.Subject.Kind)
+	}
+	if !slices.Contains(kinds, kind) || slices.Contains(kinds, "") {
+		t.Errorf("want the kind %s, got %q for %q", kind, kinds, r.Reasons)
+	}
+}
+
+func TestSentencesOfAStallDecideNothing(t *testing.T) {
+	t.Parallel()
+	wantSameDecisions(t, func(reword rewording) (d decisions) {
+		stalled := &virtualRun{cluster: &virtual.Cluster{}}
+		stalled.checked.Findings = []virtual.Finding{
+			{Rule: virtual.RuleNoLeader, Text: reword("No node leads."), Advice: "Randomize."},
+		}
+		r := stalled.result(1, nil, []string{reword("a message is unreadable")})
+		wantKind(t, r, subject.Stall)
+		if r.FirstFinding().Advice != "Randomize." {
+			t.Errorf("the stall has lost its advice: %+v", r.Findings)
+		}
+		d.addTest(r)
+		return d
+	})
+}
+
+func TestReleasedCountJoinsItsRewordedCause(t *testing.T) {
+	t.Parallel()
+	var j judgment
+	j.add(subject.Subject{Kind: subject.History, Name: "lost", Count: 4}, checker.Invalid, "xyzzy")
+	j.addStoredRun(&storedRun{Run: resultfile.Run{
+		Official: checker.Invalid, Strict: checker.Invalid,
+		Reasons: []string{"lost (4)", "lost (5)"},
+	}}, &history.History{}, false)
+	if got := j.causes.Reasons(false); !slices.Equal(got, []string{"xyzzy", "lost (5)"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+// A scenario that lacks more than nodes must not pass its stage for the size of the cluster.
+func TestSkippedScenarioSaysWhetherItLacksOnlyNodes(t *testing.T) {
+	t.Parallel()
+	for rate, want := range map[float64]int{10: 5, 0: 0} {
+		o := scenarioOptions(t, "old-acknowledgement", 1)
+		o.NodeCount, o.Rate = 3, rate
+		s := runScenarios(t, o, launchPlainRaft("", plainTimeout, 1)).Scenarios[0]
+		if !s.Skipped || s.MinNodes != want {
+			t.Errorf("--rate %v: %+v", rate, s)
+		}
+	}
+}
