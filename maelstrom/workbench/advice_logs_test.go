@@ -231,7 +231,7 @@ func TestAdviceOnIDs(t *testing.T) {
 		}, ``, `returned`},
 		{"rounded", Options{Concurrency: "2n"}, generating(func(n *sketch, _ letter, count int) any {
 			return float64(1<<60 | int64(n.id[1])<<30 | int64(count))
-		}), `above 2\^53.*as a string\.`, `generate_ok: id 1152`},
+		}), `above 2\^53.*as a string that includes a counter\.`, `generate_ok: id 1152`},
 		{"large, without low bits", Options{}, generating(func(_ *sketch, _ letter, count int) any {
 			return 1<<60 | int64(count/2)<<22
 		}), ``, `lowest bits are all 0`},

@@ -133,9 +133,7 @@ func staleCounter(r *run, a checker.Anomaly) explanation {
 		return explanation{
 			text: fmt.Sprintf("%s ended with a stale value from its own memory. %s",
 				op.Node, whole),
-			advice: fmt.Sprintf("%s answers reads from a cached value, without asking the "+
-				"service. Read the service for each read, or refresh the cache periodically.",
-				op.Node),
+			advice: t.readService(op.Node),
 		}
 	}
 	return explanation{}
@@ -146,7 +144,7 @@ func staleCounter(r *run, a checker.Anomaly) explanation {
 func (t *traffic) outdatedRead(op *history.Op) (stale *access, lacking int) {
 	seen := map[slot]bool{}
 	for _, a := range slices.Backward(t.store.accesses) {
-		if a.Src != op.Node || a.reply.Sent > op.Returned.Time || seen[a.slot] {
+		if a.Src != op.Node || a.reply.Sent > op.Returned.Time || seen[a.slot] || a.isIdle() {
 			continue
 		}
 		seen[a.slot] = true
@@ -168,20 +166,41 @@ func (t *traffic) knowsFinalState(op *history.Op) bool {
 	})
 }
 
+// Only lin-kv has current reads. These are the remedies for the other services.
+const (
+	refreshSeqKV = "seq-kv may serve a node an old state until that node changes something. " +
+		"Before a read, write a new value to another key there and wait for the reply, or keep " +
+		"the counter in lin-kv."
+	leaveLwwKV = "lww-kv may always return an old value. Keep the counter in lin-kv."
+)
+
+// readService is the advice for a node that answers from its memory. A plain read of the service
+// would end with the same finding, unless that is lin-kv.
+func (t *traffic) readService(node string) string {
+	advice := node + " answers reads from a cached value. Fetch the whole counter from the " +
+		"service for each read, or periodically."
+	switch {
+	case len(t.to["seq-kv"]) > 0:
+		return advice + " " + refreshSeqKV
+	case len(t.to["lww-kv"]) > 0:
+		return advice + " " + leaveLwwKV
+	}
+	return advice
+}
+
 // readCurrent says how to avoid a stale read.
 func (t *traffic) readCurrent(op *history.Op, stale *access) string {
 	if stale.service != "seq-kv" {
-		return fmt.Sprintf("%s may always return an old value. Keep the counter in lin-kv.",
-			stale.service)
+		return leaveLwwKV
 	}
 	idle := find(t.accessesFor(op), func(a *access) bool { return a.updates() && !a.changes() })
 	if idle != nil {
 		return fmt.Sprintf("The %s before the read stores the value that the key already has, so "+
 			"seq-kv may serve it from an old state too. Store a new value each time, such as the "+
-			"node's name and a count.", idle.kind())
+			"node's name and a count, in another key than the counter's, before you read.",
+			idle.kind())
 	}
-	return "seq-kv may serve a node an old state until that node changes something. Before a " +
-		"read, write a new value to another key, or keep the counter in lin-kv."
+	return refreshSeqKV
 }
 
 func nodesOf(ops []*history.Op) (nodes []string) {
@@ -230,7 +249,25 @@ func overwrittenCounter(r *run, a checker.Anomaly) explanation {
 	if write == nil {
 		return explanation{}
 	}
+	if !t.addsToRead(write) {
+		// A cas from the value that was read would store the same wrong value.
+		blind := *write
+		blind.basis = nil
+		return r.explainOverwrite(&blind)
+	}
 	return r.explainOverwrite(write)
+}
+
+// addsToRead reports whether a write stores the delta of an add plus a value that its node has read
+// during that add.
+func (t *traffic) addsToRead(write *access) bool {
+	return slices.ContainsFunc(write.during, func(request *message) bool {
+		isBasis := func(a *access) bool {
+			return a.Type == "read" && a.Src == write.Src && a.slot == write.slot &&
+				request.spans(a.message) && a.total()+deltaOf(request.op) == write.total()
+		}
+		return request.op.Entry().F == "add" && slices.ContainsFunc(t.store.accesses, isBasis)
+	})
 }
 
 // mayLackAdds reports whether missing adds can explain the first wrong read. With negative deltas,

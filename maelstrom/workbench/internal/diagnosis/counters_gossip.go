@@ -75,6 +75,29 @@ func lastGossip(r *run, a checker.Anomaly) explanation {
 	return explanation{evidence: append(seen, lines(m.request, m)...)}
 }
 
+// countPerNode is the remedy for all wrong merges. A part of it would lead to another of them.
+func (r *run) countPerNode() string {
+	if r.Workload == "pn-counter" {
+		return "For each node, keep increments and decrements in two separate counts that only " +
+			"grow. Send these, merge each by its maximum, and read the difference of their sums."
+	}
+	return "Keep a count for each node. Send these, merge each by its maximum, and read their sum."
+}
+
+// sendTotals reports whether each sender has sent a number that is too large to be a delta. Nodes
+// that send their deltas to a leader merge nothing.
+func (c tally) sendTotals(gossip []*message) bool {
+	largest := 0
+	for _, add := range c.adds {
+		largest = max(largest, deltaOf(add))
+	}
+	sendsTotal := map[string]bool{}
+	for _, m := range gossip {
+		sendsTotal[m.Src] = sendsTotal[m.Src] || last(m.numbers()) > largest
+	}
+	return every(gossip, func(m *message) bool { return sendsTotal[m.Src] })
+}
+
 // maximumOfTotals finds nodes that exchange one total, and agree on one that is too low.
 func maximumOfTotals(r *run, a checker.Anomaly) explanation {
 	c, gossip := r.tally(a), r.gossip()
@@ -85,14 +108,14 @@ func maximumOfTotals(r *run, a checker.Anomaly) explanation {
 	}
 	total := last(m.numbers())
 	agrees := func(read *history.Op) bool { return valueOf(read) == total }
-	if total >= c.least || !every(r.finalReads(), agrees) {
+	if total >= c.least || !every(r.finalReads(), agrees) || !c.sendTotals(gossip) {
 		return explanation{}
 	}
 	return explanation{
 		evidence: append(lines(m), fmt.Sprintf("all nodes agree on %d, but the adds total %d",
 			total, c.least)),
 		advice: "The nodes exchange a single total, so one of two concurrent adds is lost in a " +
-			"merge. Keep a count for each node, merge each by its maximum, and read their sum.",
+			"merge. " + r.countPerNode(),
 		atAnySpeed: true,
 	}
 }
@@ -129,8 +152,7 @@ func maximumOfSignedCounts(r *run, a checker.Anomaly) explanation {
 				return explanation{
 					evidence: lines(before[m.Src], m),
 					advice: "A node's count falls, but the nodes end too high, as if they kept " +
-						"the maximum of each count. Keep increments and decrements in two " +
-						"separate counts that only grow, and subtract them in a read.",
+						"the maximum of each count. " + r.countPerNode(),
 				}
 			}
 			before[m.Src] = m
@@ -178,8 +200,7 @@ func repeatsAdded(r *run, a checker.Anomaly) explanation {
 				evidence: append(lines(m), fmt.Sprintf("%s ends with its own adds plus the "+
 					"numbers in %d such messages", read.Node, i+1)),
 				advice: "The node adds up what its peers send, so it counts the same add again " +
-					"with each message that repeats it. Keep a count for each node, and merge " +
-					"each by its maximum.",
+					"with each message that repeats it. " + r.countPerNode(),
 			}
 		}
 	}

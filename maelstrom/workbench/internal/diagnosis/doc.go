@@ -14,5 +14,6 @@
 //
 // Add a rule only if the messages do not lead to its cause. Write a function in the file of its
 // workload, list it in rules.go, and test it with a run that has its cause and with one that has
-// the same finding from another cause.
+// the same finding from another cause. Each piece of advice also needs a row in scripts/explain, in
+// which a node follows it to the letter and loses the finding.
 package diagnosis

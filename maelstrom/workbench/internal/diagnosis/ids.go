@@ -51,11 +51,12 @@ func idRounded(r *run, a checker.Anomaly) explanation {
 		return explanation{leads: true, evidence: []string{"the ids are above 2^53, and their " +
 			"lowest bits are all 0, as they would be if a float64 had rounded them"}}
 	}
+	// The rounding may have erased a counter, or the ids may never have had one.
 	advice := "The ids are above 2^53 and have only the precision of a float64, so close ones " +
 		"become equal. Node.Reply in Maelstrom's Go library rounds every number in this way, as " +
-		"does JavaScript. Send the id as a string"
+		"does JavaScript. Send the id as a string that includes a counter"
 	if len(nodesOf(a.Ops)) > 1 {
-		advice += ", with the node's name in it"
+		advice += " and the node's name"
 	}
 	return explanation{advice: advice + "."}
 }
@@ -83,7 +84,7 @@ func idRepeated(r *run, a checker.Anomaly) explanation {
 	case one.Node != other.Node && !repeats && !named:
 		return explanation{advice: "No node repeats an id of its own, but nodes choose the same " +
 			"ones. Put the node's name from init into each id."}
-	case one.Node == other.Node && len(r.killsBetween(one, other)) > 0:
+	case one.Node == other.Node && len(r.killsBetween(one, other)) > 0 && !r.repeatsWithoutKill():
 		return explanation{advice: r.restartAdvice(one.Node + " starts its ids again after a " +
 			"restart. Store the counter, or add a random number that is drawn at each start.")}
 	case one.Node == other.Node && !inTurn && every(all, r.isCounted):
@@ -138,6 +139,19 @@ func (r *run) isCounted(op *history.Op) bool {
 		n, err := strconv.Atoi(text)
 		return err == nil && n <= len(r.Ops)*len(r.Nodes)
 	})
+}
+
+// repeatsWithoutKill reports whether a node has returned an id twice without a restart in between.
+func (r *run) repeatsWithoutKill() bool {
+	latest := map[[2]string]*history.Op{}
+	for _, op := range where(r.Ops, succeeded) {
+		id := [2]string{op.Node, idOf(op)}
+		if earlier := latest[id]; earlier != nil && len(r.killsBetween(earlier, op)) == 0 {
+			return true
+		}
+		latest[id] = op
+	}
+	return false
 }
 
 // repeatsWithinNode reports whether a node has returned an id twice, and whether it has done so for

@@ -102,8 +102,11 @@ func (r *run) notForwarded(u update, carriers []*message) explanation {
 	isLinked := slices.ContainsFunc(r.traffic().betweenNodes(), func(m *message) bool {
 		return u.isNeeded(m) && !m.isReply()
 	})
+	// A node that has skipped one of its own links, as in random gossip, would skip some in
+	// forwarding too.
+	hasSkipped := slices.ContainsFunc(r.traffic().calls(u.op.Node, -forever, forever), u.isNeeded)
 	switch {
-	case len(holders) > 1 && isLinked && !r.passesOn() && r.sendsOnlyOwn():
+	case len(holders) > 1 && isLinked && !hasSkipped && !r.passesOn() && r.sendsOnlyOwn():
 		e.advice = fmt.Sprintf("Only %s sent it, and its receivers did not pass it on. Forward "+
 			"what comes from another node too, the first time that it arrives.", u.op.Node)
 	case other != nil:
@@ -178,8 +181,9 @@ func (r *run) lostInRestart(u update) explanation {
 		!slices.ContainsFunc(r.Ops, hasElements) {
 		return explanation{}
 	}
-	remedy := fmt.Sprintf("%s lost %s when it was killed. Store an update on disk or at other "+
-		"nodes before you acknowledge it, and load it at the start.", u.op.Node, u.name)
+	// Copies at other nodes are no remedy, because the nemesis also kills all nodes at once.
+	remedy := fmt.Sprintf("%s lost %s when it was killed. Store an update on disk before you "+
+		"acknowledge it, and load it at the start.", u.op.Node, u.name)
 	return explanation{advice: r.restartAdvice(remedy)}
 }
 

@@ -203,8 +203,8 @@ func forwardingLoop(r *run, _ checker.Anomaly) explanation {
 	switch {
 	case 2*back < len(sent):
 	case sent[0].isReply() || most.kind == "error":
-		e.advice = "The nodes answer each other's replies, without end. Never reply to a " +
-			"message that has in_reply_to."
+		e.advice = "The nodes answer each other's replies, without end. Never reply to an " +
+			"error, or to a message that has in_reply_to."
 	case len(sent[0].numbers()) > 0:
 		e.advice = "The nodes send on, or send back, messages that they have already seen, so " +
 			"these circulate forever. Do so only the first time that a message arrives."

@@ -115,9 +115,7 @@ func waitForReply(r *run, op *history.Op) explanation {
 	case isCutOff(call) && slices.ContainsFunc(calls, call.isRetriedBy):
 	case isCutOff(call) && r.neverSucceeds(op): // it fails without a fault too
 	case isCutOff(call):
-		return explanation{advice: fmt.Sprintf("%s waits for a reply from %s that the network has "+
-			"dropped. Give the request a timeout and retry it, or answer the client without "+
-			"waiting.", op.Node, call.Dest)}
+		return r.waitForDropped(op, call)
 	case call.reply == nil:
 		return r.waitForPeer(request, call)
 	case call.reply.code() == 0 && r.neverUsesReplies(op.Node, call):
@@ -126,6 +124,38 @@ func waitForReply(r *run, op *history.Op) explanation {
 			"or while it holds a lock that the reply needs.", op.Node)}
 	}
 	return explanation{}
+}
+
+// waitForDropped explains a call that was sent once, and that the network has cut off.
+func (r *run) waitForDropped(op *history.Op, call *message) explanation {
+	seen := fmt.Sprintf("%s waits for a reply from %s that the network has dropped.",
+		op.Node, call.Dest)
+	switch {
+	case !slices.ContainsFunc(sample(r.failedLike(op)), r.staysCutOff):
+		return explanation{advice: seen + " Give the request a timeout and retry it."}
+	case r.mayAnswerEarly(op):
+		return explanation{advice: seen + " A partition outlasts the client's timeout, so " +
+			"answer the client without waiting, and resend in the background."}
+	}
+	return explanation{}
+}
+
+// staysCutOff reports whether a partition has separated a node from others during all of an
+// operation. No retry may then come through before the client gives up.
+func (r *run) staysCutOff(op *history.Op) bool {
+	moments := []history.Moment{op.Invoked}
+	for _, n := range r.Notes {
+		if op.Invoked.Index < n.Index && n.Index < op.Returned.Index {
+			moments = append(moments, n.Moment)
+		}
+	}
+	return every(moments, func(at history.Moment) bool { return len(r.Apart(op.Node, at)) > 0 })
+}
+
+// mayAnswerEarly reports whether a node can answer an operation before its peers have replied. In
+// other workloads, and in a read, the answer may depend on those replies.
+func (r *run) mayAnswerEarly(op *history.Op) bool {
+	return slices.Contains([]string{"echo", "broadcast", "add"}, op.Entry().F)
 }
 
 func (m *message) isRetriedBy(later *message) bool {
@@ -152,17 +182,29 @@ func (r *run) waitForPeer(request, call *message) explanation {
 		e.advice = fmt.Sprintf("%s waits for %s, whose %s does not name the request. Set "+
 			"in_reply_to to the request's msg_id in replies to nodes too.",
 			node, peer, unlinked.kind())
-	case back != nil && t.isStuck(node, request.Sent) && t.isStuck(peer, max(back.Sent, call.Sent)):
+	case back != nil && !wasFreeFor(back, call) && !wasFreeFor(call, back) &&
+		t.isStuck(node, request.Sent) && t.isStuck(peer, max(back.Sent, call.Sent)):
 		e.evidence = append(e.evidence, back.String(),
 			"neither request got a reply, and neither node answered a client again")
 		e.advice = fmt.Sprintf("This is a deadlock: %s and %s wait for each other. A handler must "+
 			"not block other messages, or hold a lock, while it waits for a reply.", node, peer)
+	case !answersType && !r.mayAnswerEarly(request.op):
+		e.advice = fmt.Sprintf("No node ever answers a %s message from a node, but %s waits for "+
+			"%s. Make that handler reply to nodes too.", call.kind(), node, peer)
 	case !answersType:
 		e.advice = fmt.Sprintf("No node ever answers a %s message from a node, so %s must not "+
 			"wait for %s. Reply to the client without waiting, or make that handler reply too.",
 			call.kind(), node, peer)
 	}
 	return e
+}
+
+// wasFreeFor reports whether the sender of a call had received another call well before it began
+// the work that it now waits in. Waiting is then not what has kept it from answering. A call with
+// the same payload may come from the handler of the received one.
+func wasFreeFor(own, received *message) bool {
+	cameLater := func(request *message) bool { return request.End > received.End+reaction }
+	return every(own.during, cameLater) && own.payload() != received.payload()
 }
 
 // neverUsesReplies reports whether a node is stuck after a call that precedes its first reply.
@@ -193,7 +235,7 @@ func noReply(r *run, op *history.Op) explanation {
 		e.leads = t.isStuck(node, request.Sent)
 	case t.isStuck(node, request.Sent) && t.answersSomeOf(t.clientRequests(node, request.Sent)):
 		e.evidence, e.leads = append(e.evidence, r.lastSent(node)...), true
-	case len(unanswered) == len(ofType):
+	case len(unanswered) == len(ofType) && !t.mayAwaitCall(request):
 		e.evidence = append(e.evidence, fmt.Sprintf("the nodes got %s, and answered none",
 			printable.Count(len(ofType), kind+" request", kind+" requests")))
 		e.advice = fmt.Sprintf("%s has answered other messages, but no %s request. Its handler is "+
@@ -205,6 +247,16 @@ func noReply(r *run, op *history.Op) explanation {
 		}
 	}
 	return e
+}
+
+// mayAwaitCall reports whether a node has sent a request during that of a client, other than by a
+// timer, and has got no reply. Its handler may then exist, and wait after some slow work.
+func (t *traffic) mayAwaitCall(request *message) bool {
+	periodic := t.periodicTypes(request.Dest)
+	return slices.ContainsFunc(t.callsOf(request), func(call *message) bool {
+		isTimed := periodic[call.Type] || t.unprompted[call.habit()]
+		return call.isRequest() && isUnanswered(call) && !isTimed
+	})
 }
 
 // answersSomeOf reports whether any node has answered a request with the type of one of these.
