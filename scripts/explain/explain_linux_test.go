@@ -84,6 +84,7 @@ func (r row) test(t *testing.T, path string) {
 		return
 	}
 	t.Log("the node follows the advice")
+	r.options += " " + r.adviceOptions
 	r.attempt(t, path, func(o *outcome) { o.checkMended(r, mistaken) }, followAdvice)
 }
 

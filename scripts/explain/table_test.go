@@ -19,11 +19,17 @@ type row struct {
 	rule    string // the function in workloadRules of internal/diagnosis that gives the advice
 	advice  string // the advice on the last screen matches this
 	remains string // each finding of the second run matches this, and the mended one does not
+	// adviceOptions are added to the second run, if the advice is about the options of the test.
+	adviceOptions string
 }
 
 const (
 	commonOptions = "--time-limit 2 --rate 50 --seed 1"
 	partitions    = " --nemesis partition --nemesis-interval 0.5"
+	// The cut begins at 1.4 s. It heals at 2.3 s, unless the load has ended before.
+	bridge  = " --nemesis bridge --nemesis-interval 1"
+	oneKill = " --nemesis kill --nemesis-interval 2 --time-limit 3 --concurrency 30"
+	total   = " --availability total"
 )
 
 // anyEvidence matches the name of a node, a client or a transaction, an offset, or a message.
@@ -102,16 +108,121 @@ var basicTable = []row{
 		followed: []string{flush},
 	},
 
+	// Requests without a reply.
+	{
+		node: "echo_no_reply", options: "-w echo --node-count 1",
+		cause: []string{`answered none`},
+		rule:  "noReply", advice: `handler is missing, or never sends echo_ok`,
+	},
+	{
+		node: "echo_handler_fails", options: "-w echo --node-count 1",
+		cause: []string{`KeyError`},
+		rule:  "handlerFailed", advice: `ends with this exception`,
+	},
+	{
+		node: "ids_blocked", options: "-w unique-ids --node-count 1",
+		cause: []string{`ts_ok`},
+		rule:  "waitForReply", advice: `must not wait for a reply on the thread that reads`,
+	},
+	{
+		node: "echo_deadlock", options: "-w echo --node-count 2 --concurrency 80",
+		cause: []string{`deadlock`},
+		rule:  "waitForReply", advice: `must not block other messages, or hold a lock`,
+	},
+	{
+		node: "echo_copy_unlinked", options: "-w echo --node-count 2",
+		cause: []string{`copy_ok`},
+		rule:  "waitForReply", advice: `set in_reply_to`,
+	},
+	{
+		node: "set_copy_unanswered", options: "-w g-set --node-count 2",
+		cause: []string{`copy`},
+		rule:  "waitForReply", advice: `reply to the client without waiting`,
+	},
+	{
+		node: "kv_forward_unanswered", options: "-w lin-kv --node-count 2",
+		cause: []string{`no node ever answers`},
+		rule:  "waitForReply", advice: `make that handler reply`,
+		followed: []string{`without waiting`},
+	},
+	{
+		node:    "echo_copy_dropped",
+		options: "-w echo --node-count 3 --time-limit 3" + total + bridge,
+		cause:   []string{`dropped`},
+		rule:    "waitForReply", advice: `give the request a timeout and retry it`,
+	},
+	{
+		node: "set_waits_in_partition", options: "-w g-set --node-count 3" + total + bridge,
+		cause: []string{`dropped`},
+		rule:  "waitForReply", advice: `answer the client without waiting`,
+		followed: []string{`a timeout and retry`},
+	},
+
+	// Errors.
+	{
+		node: "echo_copy_rejected", options: "-w echo --node-count 2",
+		cause: []string{`error 10`},
+		rule:  "errorPassedOn", advice: `add a handler for copy messages`,
+	},
+	{
+		node: "echo_key_not_seen", options: "-w echo --node-count 2 --concurrency 1" + total,
+		cause: []string{`stale`},
+		rule:  "errorPassedOn", advice: `read it again until it appears`,
+	},
+	{
+		node: "ids_cas_without_key", options: "-w unique-ids --node-count 1",
+		cause: []string{`error 20`},
+		rule:  "errorPassedOn", advice: `set create_if_not_exists`,
+	},
+	{
+		node: "ids_cas_fails", options: "-w unique-ids --node-count 2 --latency 20" + total,
+		cause: []string{`error 22`},
+		rule:  "errorPassedOn", advice: `read it again, and retry the cas`,
+	},
+	{
+		node: "kv_correct", options: "-w lin-kv --node-count 1" + total,
+		cause: []string{`availability`},
+		rule:  "ownError", advice: `lower it`,
+		adviceOptions: "--availability 0.1",
+	},
+
 	// Unique IDs.
 	{
 		node: "ids_counter", options: "-w unique-ids --node-count 3",
 		cause: []string{`same id|duplicate`, `node's (name|id)|name of the node`},
+		rule:  "idRepeated", advice: `put the node's name from init into each id`,
 	},
 	{
 		node: "ids_clock", options: "-w unique-ids --node-count 3",
 		cause: []string{`(same|one|single) node|its own ids?|` +
 			`n\d (repeat|returned [^.]*(twice|times))`},
 		followed: []string{nameInID},
+		rule:     "idRepeated", advice: `from the clock.*beside the node's name, use a counter`,
+	},
+	{
+		node: "ids_msg_id", options: "-w unique-ids --node-count 2",
+		cause: []string{`same id|duplicate`},
+		rule:  "idRepeated", advice: `msg_id.*combine the node's name with a counter`,
+	},
+	{
+		node: "ids_no_lock", options: "-w unique-ids --node-count 1",
+		cause: []string{`same id|duplicate`},
+		rule:  "idRepeated", advice: `in one step, under a lock`,
+	},
+	{
+		node: "ids_restart", options: "-w unique-ids --node-count 1" + oneKill,
+		cause: []string{`restart`},
+		rule:  "idRepeated", advice: `add a random number that is drawn at each start`,
+	},
+	{
+		node: "ids_rounded", options: "-w unique-ids --node-count 2",
+		cause: []string{`float64`},
+		rule:  "idRounded", advice: `as a string`,
+	},
+	{
+		node: "ids_scaled_clock", options: "-w unique-ids --node-count 1",
+		cause: []string{`same id|duplicate`},
+		rule:  "idRounded", advice: `as a string that includes a counter`,
 	},
 
 	// Broadcast and sets.
@@ -120,16 +231,19 @@ var basicTable = []row{
 		cause:    []string{`topology`, `not.supported|error 10|handle`},
 		evidence: `c\d+ -> n\d topology.* n\d -> c\d+ error`,
 		followed: []string{flush},
+		rule:     "ownError", advice: `does not support topology: add a handler`,
 	},
 	{
 		node: "broadcast_local", options: "-w broadcast --node-count 3",
 		cause:    []string{sendsNothing},
 		followed: []string{`partition drops`},
+		rule:     "keptLocally", advice: `updates must reach the other nodes`,
 	},
 	{
 		node: "broadcast_one_hop", options: "-w broadcast --node-count 3 --topology line",
 		cause:    []string{`one hop|(pass|forward|relay)[^.]*(other|peer|neighbou?r)`},
 		followed: []string{resend},
+		rule:     "elementNotSpread", advice: `forward what comes from another node too`,
 	},
 	{
 		node:     "broadcast_no_retry",
@@ -137,16 +251,19 @@ var basicTable = []row{
 		source:   "https://sladynnunes.substack.com/p/multi-node-broadcast-challenge-brute",
 		cause:    []string{`partition`, resend + `|again`},
 		followed: []string{forward},
+		rule:     "elementNotSpread", advice: `resend each update until`,
 	},
 	{
 		node: "broadcast_gossip_rejected", options: "-w broadcast --node-count 3",
 		cause:    []string{`gossip`, `not.supported|error 10`},
 		followed: []string{forward, resend},
+		rule:     "rejectedByPeers", advice: `add a handler for gossip`,
 	},
 	{
 		node: "broadcast_blocked", options: "-w broadcast --node-count 3", slow: true,
 		cause:    []string{`block|deadlock|wait(s|ed|ing)? for`, `gossip|stdin|input`},
 		followed: []string{flush, `does it handle`, `message that was lost`},
+		rule:     "waitForReply", advice: `must not (block|wait)`,
 	},
 	{
 		node: "broadcast_duplicates", options: "-w broadcast --node-count 3",
@@ -170,11 +287,38 @@ var basicTable = []row{
 		node: "set_replaced", options: "-w g-set --node-count 3 --latency 100",
 		cause:    []string{`replace|overwrit|union`},
 		followed: []string{forward},
+		rule:     "setReplaced", advice: `take their union`,
 	},
 	{
 		node: "set_peers_before_init", options: "-w g-set --node-count 3",
 		cause:    []string{sendsNothing},
 		followed: []string{`union`, `partition drops`},
+		rule:     "keptLocally", advice: `check that it runs and has destinations`,
+	},
+	{
+		node: "set_few_retries", options: "-w g-set --node-count 2 --time-limit 3" + partitions,
+		cause: []string{`all were dropped`},
+		rule:  "elementNotSpread", advice: `keep sending until the receiver acknowledges`,
+	},
+	{
+		node: "set_skips_last_node", options: "-w g-set --node-count 3",
+		cause: []string{`no node sent`},
+		rule:  "elementNotSpread", advice: `links in use connect all nodes`,
+	},
+	{
+		node: "set_in_memory", options: "-w g-set --node-count 1 --data-flag=--data-dir" + oneKill,
+		cause: []string{`killed`},
+		rule:  "elementNotSpread", advice: `on disk before you acknowledge it`,
+	},
+	{
+		node: "set_sent_back", options: "-w g-set --node-count 2 --latency 50",
+		cause: []string{`flood|circulate`},
+		rule:  "forwardingLoop", advice: `only the first time that a message arrives`,
+	},
+	{
+		node: "set_answers_replies", options: "-w g-set --node-count 2 --latency 50",
+		cause: []string{`error`},
+		rule:  "forwardingLoop", advice: `never reply to an error`,
 	},
 
 	// Counters.
@@ -184,6 +328,7 @@ var basicTable = []row{
 		source:   counterPost,
 		cause:    []string{`stale`, `seq-kv`},
 		followed: []string{useCas, retryCas},
+		rule:     "staleCounter", advice: `before a read, write a new value`,
 	},
 	{
 		node: "counter_no_cas", options: "-w g-counter --node-count 3 --latency 20",
@@ -199,16 +344,19 @@ var basicTable = []row{
 			`retr(y|ied)|again`,
 		},
 		followed: []string{useCas, freshRead},
+		rule:     "failedCASAcknowledged", advice: `read it again, and retry the cas`,
 	},
 	{
 		node: "counter_missing_key", options: "-w g-counter --node-count 3",
 		cause:    []string{`error 20|key.does.not.exist`, `seq-kv`},
 		followed: []string{useCas, flush, `message that was lost`},
+		rule:     "errorPassedOn", advice: `treat error 20 as the initial value`,
 	},
 	{
 		node: "counter_local", options: "-w g-counter --node-count 3",
 		cause:    []string{sendsNothing + `|only (its|their) own`},
 		followed: []string{retryCas, freshRead},
+		rule:     "keptLocally", advice: `updates must reach the other nodes`,
 	},
 	{
 		node: "counter_merge_adds", options: "-w g-counter --node-count 3",
@@ -217,11 +365,43 @@ var basicTable = []row{
 			`peer|merge|other node|replicate`,
 		},
 		followed: []string{`retried after a timeout`, useCas, freshRead},
+		rule:     "repeatsAdded", advice: `keep a count for each node`,
 	},
 	{
 		node: "pn_counter_max", options: "-w pn-counter --node-count 3",
 		cause:    []string{`decrement|negative`, `max`},
 		followed: []string{useCas, freshRead, `old message can undo`},
+		rule:     "maximumOfSignedCounts", advice: `two separate counts`,
+	},
+	{
+		node: "counter_idle_cas", options: "-w g-counter --node-count 9",
+		cause: []string{`stale`},
+		rule:  "staleCounter", advice: `store a new value each time.* another key`,
+	},
+	{
+		node: "counter_cached", options: "-w g-counter --node-count 3",
+		cause: []string{`own memory`},
+		rule:  "staleCounter", advice: `cached value.*write a new value`,
+	},
+	{
+		node: "counter_lww_kv", options: "-w g-counter --node-count 5 --maelstrom-quirks",
+		cause: []string{`stale`},
+		rule:  "staleCounter", advice: `keep the counter in lin-kv`,
+	},
+	{
+		node: "counter_shared_key", options: "-w g-counter --node-count 3",
+		cause: []string{`overwrote`},
+		rule:  "overwrittenCounter", advice: `give each node a key of its own`,
+	},
+	{
+		node: "counter_one_total", options: "-w g-counter --node-count 3",
+		cause: []string{`all nodes agree`},
+		rule:  "maximumOfTotals", advice: `keep a count for each node`,
+	},
+	{
+		node: "pn_counter_merge_adds", options: "-w pn-counter --node-count 3",
+		cause: []string{`too high`},
+		rule:  "repeatsAdded", advice: `two separate counts`,
 	},
 
 	// Raft.

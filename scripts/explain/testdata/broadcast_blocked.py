@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A handler waits for a peer on the thread that reads stdin, so the reply is never read."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 messages: set[int] = set()
@@ -36,4 +36,4 @@ def read(body: dict) -> dict:
     return {"messages": sorted(messages)}
 
 
-node.run(threads=False)
+node.run(threads=FOLLOWS_ADVICE)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The node sends gossip, but its handler has another name, so its peers reply with error 10."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 messages: set[int] = set()
@@ -35,4 +35,6 @@ def replicate(body: dict) -> None:
     messages.update(body["messages"])
 
 
+if FOLLOWS_ADVICE:
+    node.handlers["gossip"] = replicate
 node.run()

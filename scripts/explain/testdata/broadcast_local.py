@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The node stores each message, and never forwards it."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 messages: set[int] = set()
@@ -15,6 +15,9 @@ def topology(body: dict) -> None:
 
 @node.on
 def broadcast(body: dict) -> None:
+    if FOLLOWS_ADVICE and body["message"] not in messages:
+        for peer in neighbors:
+            node.send(peer, {"type": "broadcast", "message": body["message"]})
     messages.add(body["message"])
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The node forwards each new message once, so a partition loses it for good."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 messages: set[int] = set()
@@ -13,7 +13,10 @@ def learn(message: int) -> None:
         return
     messages.add(message)
     for peer in neighbors:
-        node.send(peer, {"type": "gossip", "message": message})
+        if FOLLOWS_ADVICE:
+            node.spawn(node.retry, peer, {"type": "gossip", "message": message})
+        else:
+            node.send(peer, {"type": "gossip", "message": message})
 
 
 @node.on

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The node needs no topology, and so it has no handler for that request."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 messages: set[int] = set()
@@ -28,4 +28,6 @@ def gossip(body: dict) -> None:
     messages.update(body["messages"])
 
 
+if FOLLOWS_ADVICE:
+    node.handlers["topology"] = lambda body: None
 node.run()

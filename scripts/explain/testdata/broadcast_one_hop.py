@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The node forwards the messages of its clients, but not those of its neighbors."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 messages: set[int] = set()
@@ -33,6 +33,9 @@ def spread() -> None:
 
 @node.on
 def gossip(body: dict) -> None:
+    if FOLLOWS_ADVICE and not messages.issuperset(body["messages"]):
+        for peer in neighbors:
+            node.send(peer, body)
     messages.update(body["messages"])
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The node acknowledges an add although its cas has failed."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 
@@ -9,7 +9,8 @@ node = Node()
 @node.on
 def add(body: dict) -> None:
     old = node.read("seq-kv", "sum", 0)
-    node.cas("seq-kv", "sum", old, old + body["delta"])
+    while not node.cas("seq-kv", "sum", old, old + body["delta"]) and FOLLOWS_ADVICE:
+        old = node.read("seq-kv", "sum", 0)
 
 
 @node.on

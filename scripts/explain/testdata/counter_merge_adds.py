@@ -3,7 +3,7 @@
 
 from collections import Counter
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 totals: Counter[str] = Counter()
@@ -27,7 +27,10 @@ def spread() -> None:
 
 @node.on
 def replicate(body: dict) -> None:
-    totals[body["node"]] += body["total"]
+    if FOLLOWS_ADVICE:
+        totals[body["node"]] = max(totals[body["node"]], body["total"])
+    else:
+        totals[body["node"]] += body["total"]
 
 
 node.run()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The node adds with a correct cas loop, but a plain read of seq-kv may be stale."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 
@@ -16,6 +16,8 @@ def add(body: dict) -> None:
 
 @node.on
 def read(body: dict) -> dict:
+    if FOLLOWS_ADVICE:
+        node.refresh()
     return {"value": node.read("seq-kv", "sum", 0)}
 
 

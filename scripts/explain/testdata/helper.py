@@ -1,7 +1,7 @@
 """What the nodes of this directory share: Maelstrom's protocol, without a mistake.
 
 Each request gets a thread. One lock lets a single handler run at a time, and a handler releases
-it only while it waits in call.
+it only while it waits.
 """
 
 import itertools
@@ -36,6 +36,8 @@ class Node:
     def init(self, body: dict) -> None:
         self.id = body["node_id"]
         self.peers = [name for name in body["node_ids"] if name != self.id]
+        with self.lock:
+            self.lock.notify_all()
 
     def on(self, handler: Handler) -> Handler:
         """Handle the type that the function is named after. It returns the fields of the reply."""
@@ -51,6 +53,17 @@ class Node:
                     task()
         threading.Thread(target=loop, daemon=True).start()
 
+    def spawn(self, task: Callable[..., object], *args: object) -> None:
+        """Run the function in the background, under the lock as a handler is."""
+        def locked() -> None:
+            with self.lock:
+                task(*args)
+        threading.Thread(target=locked, daemon=True).start()
+
+    def pause(self, seconds: float) -> None:
+        """Let other handlers run for some time."""
+        self.lock.wait_for(lambda: False, seconds)
+
     def send(self, dest: str, body: dict) -> None:
         print(json.dumps({"src": self.id, "dest": dest, "body": body}), flush=True)
 
@@ -63,6 +76,13 @@ class Node:
         if reply["type"] == "error":
             raise Error(reply["code"], reply.get("text", ""))
         return reply
+
+    def retry(self, dest: str, body: dict) -> None:
+        """Send a request twice a second, until any attempt has a reply."""
+        msg_id = next(self.msg_ids)
+        while msg_id not in self.replies:
+            self.send(dest, {**body, "msg_id": msg_id})
+            self.lock.wait_for(lambda: msg_id in self.replies, 0.5)
 
     def read(self, service: str, key: str, default: object) -> object:
         try:
@@ -93,6 +113,8 @@ class Node:
     def handle(self, message: dict) -> None:
         body = message["body"]
         with self.lock:
+            # After a restart, requests can precede init.
+            self.lock.wait_for(lambda: self.id or body["type"] == "init")
             try:
                 if body["type"] not in self.handlers:
                     raise Error(10, "unknown type")

@@ -3,7 +3,7 @@
 
 import itertools
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 counter = itertools.count(1)
@@ -11,7 +11,7 @@ counter = itertools.count(1)
 
 @node.on
 def generate(body: dict) -> dict:
-    return {"id": next(counter)}
+    return {"id": f"{node.id}-{next(counter)}" if FOLLOWS_ADVICE else next(counter)}
 
 
 node.run()

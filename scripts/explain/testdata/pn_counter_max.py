@@ -3,31 +3,36 @@
 
 from collections import Counter
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
-totals: Counter[str] = Counter()
+counts: Counter[str] = Counter()
 
 
 @node.on
 def add(body: dict) -> None:
-    totals[node.id] += body["delta"]
+    if FOLLOWS_ADVICE and body["delta"] < 0:
+        counts["-" + node.id] -= body["delta"]
+    else:
+        counts[node.id] += body["delta"]
 
 
 @node.on
 def read(body: dict) -> dict:
-    return {"value": sum(totals.values())}
+    return {"value": sum(-count if name[0] == "-" else count for name, count in counts.items())}
 
 
 @node.repeat
 def spread() -> None:
+    own = {name: count for name, count in counts.items() if name.endswith(node.id)}
     for peer in node.peers:
-        node.send(peer, {"type": "replicate", "node": node.id, "total": totals[node.id]})
+        node.send(peer, {"type": "replicate", "counts": own})
 
 
 @node.on
 def replicate(body: dict) -> None:
-    totals[body["node"]] = max(totals[body["node"]], body["total"])
+    for name, count in body["counts"].items():
+        counts[name] = max(counts[name], count)
 
 
 node.run()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The node copies the list of its peers before init has filled it, so it sends nothing."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 elements: set[int] = set()
@@ -20,7 +20,7 @@ def read(body: dict) -> dict:
 
 @node.repeat
 def spread() -> None:
-    for peer in peers:
+    for peer in node.peers if FOLLOWS_ADVICE else peers:
         node.send(peer, {"type": "replicate", "value": sorted(elements)})
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The node replaces its set by that of a peer, instead of taking the union."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 elements: set[int] = set()
@@ -21,7 +21,8 @@ def read(body: dict) -> dict:
 
 @node.on
 def replicate(body: dict) -> None:
-    elements.clear()
+    if not FOLLOWS_ADVICE:
+        elements.clear()
     elements.update(body["value"])
 
 
