@@ -23,8 +23,9 @@ const (
 	evidenceIndent = "    "
 	// maxExcerptRows is how many rows a line of stderr keeps if not all the evidence fits.
 	maxExcerptRows = 3
-	// minStoryRows is how many rows the messages leave to the other lines, which are the story.
-	minStoryRows = 5
+	// The messages leave shortStoryRows to the other lines, which are the story. They leave only
+	// minStoryRows, for its ends and a count, if otherwise no call would fit.
+	shortStoryRows, minStoryRows = 5, 3
 	// oneCall and twoCalls are the lengths of the excerpts that keep that many calls.
 	oneCall, twoCalls = transcript.MinLines + 1, transcript.MinLines + 2
 )
@@ -43,20 +44,31 @@ func (e evidence) rows(room int) []string {
 		exception := others[slices.IndexFunc(others, stderr.IsCitation)]
 		return slices.Concat(storyRows, e.abbreviate(exception, rest), messages)
 	}
-	messages = e.messageRows(all, e.messageRoom(all, room, e.height(storyRows)))
+	messages = e.messageRows(all, room, e.height(storyRows))
 	return append(e.storyRows(story, room-e.height(messages)), messages...)
 }
 
-// messageRoom returns the messages' share of the room: half, or more if the story is short or if
-// the first and the last call of each operation need it.
-func (e evidence) messageRoom(all []transcript.Transcript, room, story int) int {
+// messageRows returns the excerpts of the transcripts, given the height of the whole story. They
+// get half of the room, or more if the story is short or if the calls need it.
+func (e evidence) messageRows(all []transcript.Transcript, room, story int) []string {
 	share := max(room-min(story, room/2), e.height(e.excerpts(all, twoCalls)))
-	return min(share, room-min(story, minStoryRows))
+	share = min(share, room-min(story, shortStoryRows))
+	for _, limit := range []int{share, room - min(story, minStoryRows)} {
+		if rows := e.excerptsWithCalls(all, limit); rows != nil {
+			return rows
+		}
+	}
+	for rest := all; len(rest) > 0; rest = rest[1:] {
+		if rows := e.longestExcerpts(rest, transcript.MinLines, share); rows != nil {
+			return rows
+		}
+	}
+	return nil
 }
 
-// messageRows returns the longest excerpts of the transcripts that fit. It omits operations before
-// it omits all calls of one. The last operation has the wrong result, so it stays longest.
-func (e evidence) messageRows(all []transcript.Transcript, room int) []string {
+// excerptsWithCalls returns excerpts that fit and show a call, or nil. It omits operations from the
+// start, because the last has the wrong result.
+func (e evidence) excerptsWithCalls(all []transcript.Transcript, room int) []string {
 	hasCalls := func(t transcript.Transcript) bool { return len(t) >= transcript.MinLines }
 	for rest := all; slices.ContainsFunc(rest, hasCalls); rest = rest[1:] {
 		if rows := e.longestExcerpts(rest, oneCall, room); rows != nil {
@@ -65,11 +77,6 @@ func (e evidence) messageRows(all []transcript.Transcript, room int) []string {
 	}
 	for i, t := range slices.Backward(all) {
 		if rows := e.longestExcerpts(all[i:i+1], oneCall, room); rows != nil && hasCalls(t) {
-			return rows
-		}
-	}
-	for rest := all; len(rest) > 0; rest = rest[1:] {
-		if rows := e.longestExcerpts(rest, transcript.MinLines, room); rows != nil {
 			return rows
 		}
 	}

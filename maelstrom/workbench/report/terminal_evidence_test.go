@@ -96,6 +96,7 @@ func TestCallsStayWhenRoomIsShort(t *testing.T) {
 	}{
 		{read, 15, []string{"add-call0", "add-call5", "read-call0", "read-call5"}},
 		{read, 11, []string{"read-call0"}},
+		{read, 7, []string{"read-call0"}},
 		{localRead, 10, []string{"add-call0"}},
 	} {
 		text := shown(t, evidence{lines: slices.Concat(sentences(16, 1), add, c.last)}, 80, c.room)
