@@ -23,6 +23,16 @@ func TestRemedyFitsTheCounter(t *testing.T) {
 		{"cache of seq-kv", Options{}, inService("seq-kv", func(c *storedCounter) {
 			c.on["read"] = func(m letter) { c.ok(m, fields{"value": 0}) }
 		}), `cached value.*write a new value`, `No add is lost`},
+		{"cache after an idle cas", Options{}, inService("seq-kv", func(c *storedCounter) {
+			if c.id != "n0" {
+				return
+			}
+			c.on["read"] = func(m letter) { c.ok(m, fields{"value": 0}) }
+			c.on["add"] = func(m letter) { c.fail(m, 11) }
+			c.after(time.Second, func() { // as for an add of 0
+				c.read(func(value int) { c.cas(letter{}, value, nil) })
+			})
+		}), `cached value`, `own memory`},
 		{"idle cas", Options{NodeCount: 25}, inService("seq-kv", func(c *storedCounter) {
 			c.on["read"] = func(m letter) {
 				c.read(func(value int) { // a read has no delta, so its cas changes nothing

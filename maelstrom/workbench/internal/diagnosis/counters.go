@@ -144,8 +144,11 @@ func staleCounter(r *run, a checker.Anomaly) explanation {
 func (t *traffic) outdatedRead(op *history.Op) (stale *access, lacking int) {
 	seen := map[slot]bool{}
 	for _, a := range slices.Backward(t.store.accesses) {
-		if a.Src != op.Node || a.reply.Sent > op.Returned.Time || seen[a.slot] || a.isIdle() {
+		if a.Src != op.Node || a.reply.Sent > op.Returned.Time || seen[a.slot] {
 			continue
+		}
+		if a.isIdle() && a.Sent >= op.Invoked.Time {
+			continue // this cas has only confirmed the read before it
 		}
 		seen[a.slot] = true
 		final := t.store.latest[a.slot]
