@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/wording"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -51,7 +51,7 @@ func (r CheckResult) answer() report.Answer {
 				"they determine the verdict and the exit code.", cmp.Or(h.tool, "Maelstrom")))
 	}
 	for _, note := range h.Notes { // a wrong choice of the key may be the whole cause
-		if r.Verdict != checker.Valid && strings.Contains(note, "--key-field") {
+		if r.Verdict != checker.Valid && wording.IsAboutKeys(note) {
 			a.Notes = append(a.Notes, "Check the key: "+note+".")
 		}
 	}

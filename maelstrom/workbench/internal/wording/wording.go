@@ -28,6 +28,12 @@ func RuleOf(text string) string {
 	return subject.ReleasedRule(text)
 }
 
+// KeyFlag is in each remark on a history that says how the keys of its registers were chosen.
+const KeyFlag = "--key-field"
+
+// IsAboutKeys reports whether a remark on a history is one of those.
+func IsAboutKeys(remark string) bool { return strings.Contains(remark, KeyFlag) }
+
 // StoreError says that a file of the store could not be written. The documentation of
 // report.Result.StoreErrors promises that the text starts with the name.
 func StoreError(file string, err error) string {
