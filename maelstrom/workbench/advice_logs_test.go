@@ -114,7 +114,7 @@ func TestAdviceOnLogs(t *testing.T) {
 					slices.Reverse(pair)
 				}
 			}
-		}), ``, `send_ok.*\n.*\n.*\[\[1,0\]`},
+		}), `as \[offset, message\]`, `send_ok.*\n.*\n.*\[\[1,0\]`},
 		{
 			"unsorted", one, logging(func(l *logNode) { l.pairs = slices.Reverse }),
 			``, `\[1,2\],\[0,1\]`,
@@ -179,7 +179,7 @@ func TestAdviceOnLogs(t *testing.T) {
 				}
 				l.poll(m)
 			}
-		}), ``, `list_committed_offsets_ok: offsets {"\d":0`},
+		}), `Omit such keys`, `list_committed_offsets_ok: offsets {"\d":0`},
 		{"copies sent once", with(two, cutOften), logging(func(l *logNode) {
 			l.on["copy"] = func(m letter) { l.store(m) }
 			send := l.on["send"]

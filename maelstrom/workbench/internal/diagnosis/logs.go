@@ -122,8 +122,16 @@ func commitKeptLocally(r *run, a checker.Anomaly) explanation {
 		return explanation{}
 	}
 	isAlone := func(m *message) bool { return m != nil && len(t.callsOf(m)) == 0 }
-	if !isAlone(t.lastRequest(commit)) || !isAlone(t.lastRequest(list)) ||
-		slices.ContainsFunc(t.calls(commit.Node, -forever, forever), mentionsCommits) {
+	if !isAlone(t.lastRequest(commit)) || !isAlone(t.lastRequest(list)) {
+		return explanation{}
+	}
+	// A node may pass its commits on in the background, under any name.
+	mayHaveCommit := func(m *message) bool {
+		inBackground := t.unprompted[m.habit()] && m.Sent >= commit.Invoked.Time
+		return mentionsCommits(m) ||
+			inBackground && slices.Contains(number.FindAllString(m.payload(), -1), placeOf(a).key)
+	}
+	if slices.ContainsFunc(t.calls(commit.Node, -forever, forever), mayHaveCommit) {
 		return explanation{}
 	}
 	return explanation{

@@ -30,15 +30,16 @@ func casNeverFails(r *run, a checker.Anomaly) explanation {
 	all := where(r.Ops, isCAS)
 	done := where(all, succeeded)
 	foundOther := func(op *history.Op) bool { return op.Code == history.Precondition }
-	if len(done) < minUnchecked || slices.ContainsFunc(all, foundOther) ||
+	// Most cas operations do not match, so nodes that compare refuse them, if with another error.
+	if len(done) < max(minUnchecked, len(all)/2) || slices.ContainsFunc(all, foundOther) ||
 		!slices.Contains(done, last(a.Ops)) {
 		return explanation{}
 	}
 	return explanation{
 		evidence: []string{fmt.Sprintf("%d cas operations succeeded, and none failed with error 22",
 			len(done))},
-		advice: "A cas must compare the stored value with from. If they differ, change nothing " +
-			"and reply with error 22.",
+		advice: "A cas must compare the stored value with from and replace it, in one atomic " +
+			"step. If they differ, change nothing and reply with error 22.",
 	}
 }
 

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/logs"
 	"maelraft/maelstrom/workbench/checker/sets"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/workload/counter"
+	"maelraft/maelstrom/workbench/workload/kafka"
 )
 
 // This file explains acknowledged updates that killed nodes have forgotten.
@@ -86,7 +88,10 @@ func forgottenInRestart(r *run, a checker.Anomaly) explanation {
 		return explanation{}
 	}
 	kills := r.killsBetween(stored, culprit)
-	if len(kills) == 0 {
+	isMissing := func(op *history.Op) bool {
+		return op.Code == history.NotFound && op.Invoked.Index >= culprit.Invoked.Index
+	}
+	if len(kills) == 0 || slices.ContainsFunc(sample(where(r.Ops, isMissing)), r.comesBack) {
 		return explanation{}
 	}
 	return explanation{
@@ -94,6 +99,17 @@ func forgottenInRestart(r *run, a checker.Anomaly) explanation {
 			culprit.Node, seconds(kills[0].Time))},
 		advice: r.restartAdvice(adviceStore),
 	}
+}
+
+// comesBack reports whether a key that an operation has missed is found again without a write. The
+// data has then survived, and the node has answered without it.
+func (r *run) comesBack(missed *history.Op) bool {
+	ops := where(r.Ops, func(op *history.Op) bool { return keyOf(op) == keyOf(missed) })
+	found := find(ops, func(op *history.Op) bool { return succeeded(op) && missed.Before(op) })
+	return found != nil && !slices.ContainsFunc(ops, func(op *history.Op) bool {
+		mayCreate := op.Entry().F == "write" && op.Outcome != history.Fail
+		return mayCreate && !op.Before(missed) && !found.Before(op)
+	})
 }
 
 // elementGoneAfterRestart finds a node that returned a lost element until it was killed. A node
@@ -193,13 +209,55 @@ func (r *run) lostWithMajority(kills []history.Moment) explanation {
 		hit := where(r.Nodes, func(n string) bool { return slices.Contains(r.Kills(n), kill) })
 		if 2*len(hit) > len(r.Nodes) && !r.traffic().usesServices() {
 			e := explanation{evidence: []string{killLine(kill, hit...)}}
-			if r.storage != InDirectories {
+			if r.storage == InMemory || r.storage == UnknownStorage && !r.outlives(kill, hit) {
 				e.advice = r.restartAdvice(adviceStore)
 			}
 			return e
 		}
 	}
 	return explanation{}
+}
+
+// outlives reports whether a killed node has later returned a message or a value of a transaction
+// that was acknowledged before the kill. The nodes then have a way to keep their data.
+func (r *run) outlives(kill history.Moment, killed []string) bool {
+	old := map[datum]bool{}
+	for _, op := range where(r.Ops, succeeded) {
+		written, read := dataOf(op)
+		if op.Returned.Index < kill.Index {
+			for _, d := range written {
+				old[d] = true
+			}
+		}
+		isLater := op.Invoked.Index > kill.Index && slices.Contains(killed, op.Node)
+		if isLater && slices.ContainsFunc(read, func(d datum) bool { return old[d] }) {
+			return true
+		}
+	}
+	return false
+}
+
+// datum is a value that the workload writes to a key only once.
+type datum struct{ key, value string }
+
+// dataOf returns what an operation on logs or a transaction has written and read.
+func dataOf(op *history.Op) (written, read []datum) {
+	if send, ok := op.Operation.(*kafka.Send); ok {
+		written = append(written, datum{send.Key, string(send.Message)})
+	}
+	for _, polled := range polledBy(op) {
+		read = append(read, datum{polled.key, polled.message})
+	}
+	for _, m := range microOps(op) {
+		for _, value := range valuesOf(m) {
+			if d := (datum{strconv.Itoa(m.Key), strconv.Itoa(value)}); isWrite(m) {
+				written = append(written, d)
+			} else {
+				read = append(read, d)
+			}
+		}
+	}
+	return written, read
 }
 
 func killLine(kill history.Moment, nodes ...string) string {

@@ -29,6 +29,9 @@ var workloadRules = []rule{
 	onUnserved(handlerFailed),
 	onUnserved(noReply),
 
+	// Swapped pairs make every message seem lost, wherever the nodes keep it.
+	pairsSwapped,
+
 	// Nodes that do not communicate explain every difference between them.
 	onAnomaly(unlessException(keptLocally), divergence...),
 	onAnomaly(rejectedByPeers, divergence...),
@@ -51,7 +54,7 @@ var workloadRules = []rule{
 
 	onAnomaly(pollExcludesOffset, logs.PollSkip, logs.LostWrite, logs.Unseen),
 	onAnomaly(commitKeptLocally, logs.LostCommit),
-	onAnomaly(sendNotSpread, logs.Unseen, logs.PollSkip, logs.IntPollSkip),
+	onAnomaly(sendNotSpread, logs.Unseen),
 
 	onAnomaly(writeNotSpread, txn.Disagree),
 
@@ -64,6 +67,9 @@ var workloadRules = []rule{
 	// A kill may fall between two operations by chance, so every other cause comes first.
 	onAnomaly(contradictedAfterRestart, contradictions...),
 	onAnomaly(missingAfterRestart, missingAtEnd...),
+
+	// This mistake explains no other finding.
+	onAnomaly(zeroForNoCommit, logs.PhantomCommit),
 }
 
 // rules lists all rules. A cause that can explain other findings precedes their causes.
@@ -74,12 +80,6 @@ var (
 	// wrongCounts are about the final reads of a counter, and wrongReads about any.
 	wrongCounts = []string{counters.Lost, counters.Twice, counters.WrongSum, counters.Disagree}
 	wrongReads  = slices.Concat(wrongCounts, []string{counters.OutOfReach, counters.Fell})
-	// dirtyStates are what transactions show if they see or overwrite unfinished ones. Nodes can
-	// avoid them without waiting for each other.
-	dirtyStates = []string{
-		isolation.DirtyWrite, isolation.AbortedRead, isolation.IntermediateRead,
-		isolation.CircularFlow,
-	}
 	// staleStates are what transactions show if they miss finished ones.
 	staleStates = []string{
 		isolation.ReadSkew, isolation.NonAdjacent, isolation.WriteSkew, isolation.LostUpdate,
@@ -98,7 +98,7 @@ var (
 	// Transactions have a lost write of the same name.
 	missingAtEnd = []string{logs.LostWrite, logs.Unseen}
 	// lostUpdates can follow if an update of a service undoes another.
-	lostUpdates = slices.Concat(missedUpdates, dirtyStates, []string{sets.Forgotten})
+	lostUpdates = slices.Concat(missedUpdates, []string{sets.Forgotten})
 	// divergence can follow if nodes have different states.
 	divergence = slices.Concat(missedUpdates, []string{
 		counters.Lost, counters.WrongSum, counters.Disagree, logs.LostCommit, logs.PollSkip,

@@ -5,9 +5,11 @@ import (
 	"slices"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/checker/logs"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/workload/counter"
+	"maelraft/maelstrom/workbench/workload/txn"
 	"maelraft/maelstrom/workbench/workload/uniqueids"
 )
 
@@ -33,6 +35,72 @@ func (a *access) undoes() bool {
 	return a.Type == "write" && a.before != nil && (a.basis == nil || a.basis.value != a.stored())
 }
 
+// undoesInRequest reports whether undoes holds for a write that follows a read in one request.
+func (a *access) undoesInRequest() bool {
+	hasRead := func(request *message) bool { return request.spans(a.basis.message) }
+	return a.undoes() && a.basis != nil && slices.ContainsFunc(a.during, hasRead)
+}
+
+// decides reports whether atomic updates and current reads of one key can mend an anomaly. They
+// keep a list from losing appends, but isolate transactions only if that key has the whole state.
+func (r *run) decides(key slot, a checker.Anomaly) bool {
+	switch {
+	case r.Workload == "kafka":
+		return a.Name == logs.LostCommit || !r.traffic().isForCommits(key)
+	case !r.isTransactional():
+		return true
+	case a.Name == isolation.IncompatibleOrder, a.Name == txn.LostWrite:
+		return r.Workload == "txn-list-append" || r.isRoot(key)
+	}
+	return r.isRoot(key)
+}
+
+// isRoot reports whether a key is the only one that changes once it exists, and each attempt at a
+// transaction reads it at most once.
+func (r *run) isRoot(key slot) bool {
+	reads, attempts := 0, len(r.Ops)+len(r.Nodes) // a node may read it at init too
+	for _, a := range r.traffic().store.accesses {
+		switch {
+		case a.slot != key && a.before != nil && a.changes():
+			return false
+		case a.slot == key && a.Type == "read":
+			reads++
+		case a.slot == key && !a.updates():
+			attempts++
+		}
+	}
+	return reads <= attempts
+}
+
+// isForCommits reports whether kafka's nodes update a key for commits, and not for sends. A call
+// tells which if its node was handling only one type of request.
+func (t *traffic) isForCommits(key slot) bool {
+	isUpdatedFor := func(kind string) bool {
+		return slices.ContainsFunc(t.store.accesses, func(a *access) bool {
+			return a.slot == key && a.updates() && !a.mayServePeer &&
+				every(a.during, func(request *message) bool { return request.Type == kind })
+		})
+	}
+	return isUpdatedFor("commit_offsets") && !isUpdatedFor("send")
+}
+
+// usesCAS reports whether a node has sent a cas for a key.
+func (t *traffic) usesCAS(key slot) bool {
+	return slices.ContainsFunc(t.store.accesses, func(a *access) bool {
+		return a.slot == key && a.Type == "cas"
+	})
+}
+
+// moveToLinKV is the advice for lost updates in a service in which a cas is not enough.
+const moveToLinKV = "Keep the value in lin-kv, update it with cas, and retry when that fails."
+
+// needsLinKV reports whether a workload fails in a service even with cas: lww-kv loses updates
+// anyway, and seq-kv returns stale values. The counters' challenge requires seq-kv, and
+// staleCounter has the remedy for that.
+func (r *run) needsLinKV(service string) bool {
+	return service == "lww-kv" || service == "seq-kv" && !r.isCounter()
+}
+
 // overwritten finds a read and a write between which another update was stored. That update must be
 // for an operation of the anomaly. If two got one offset or id, both must have read the same value.
 func overwritten(r *run, a checker.Anomaly) explanation {
@@ -43,16 +111,13 @@ func overwritten(r *run, a checker.Anomaly) explanation {
 	for _, op := range where(a.Ops, isUpdate) {
 		own = append(own, t.accessesFor(op)...)
 	}
-	for _, write := range where(t.store.accesses, (*access).undoes) {
-		hasRead := func(request *message) bool { return request.spans(write.basis.message) }
-		if write.basis == nil || !slices.ContainsFunc(write.during, hasRead) {
-			continue
-		}
+	for _, write := range where(t.store.accesses, (*access).undoesInRequest) {
 		races := slices.Contains(own, write) && slices.ContainsFunc(own, func(other *access) bool {
 			return other != write && other.slot == write.slot && other.basis != nil &&
 				other.basis.value == write.basis.value
 		})
-		if races || !collides && slices.Contains(own, write.before) {
+		concerns := races || !collides && slices.Contains(own, write.before)
+		if concerns && r.decides(write.slot, a) {
 			return r.explainOverwrite(write)
 		}
 	}
@@ -67,16 +132,14 @@ func (r *run) explainOverwrite(write *access) explanation {
 	e.atAnySpeed = slices.ContainsFunc(r.Ops, func(op *history.Op) bool {
 		return isUpdate(op) && op.Returned.Time >= t.store.latest[write.slot].Sent
 	})
-	usesCAS := slices.ContainsFunc(t.store.accesses, func(a *access) bool {
-		return a.slot == write.slot && a.Type == "cas"
-	})
+	creates := write.basis == nil || write.basis.value == ""
 	e.advice = fmt.Sprintf("%s's write to %s overwrote an update that it had not read. ",
 		write.Src, write.service)
 	switch {
-	case usesCAS:
+	case r.needsLinKV(write.service):
+		e.advice += moveToLinKV
+	case creates && t.usesCAS(write.slot):
 		e.advice += "Remove this plain write: create_if_not_exists lets a cas create the key."
-	case write.service == "lww-kv":
-		e.advice += "Keep the value in lin-kv, update it with cas, and retry when that fails."
 	case write.basis == nil:
 		e.advice += "Give each node a key of its own, or read the key and update it with cas."
 	default:
@@ -104,12 +167,27 @@ func failedCASAcknowledged(r *run, a checker.Anomaly) explanation {
 		if failed == nil || failed.updates() || slices.ContainsFunc(accesses, t.store.isVisible) {
 			continue
 		}
+		if !r.decides(failed.slot, a) {
+			continue
+		}
 		return explanation{
 			advice: fmt.Sprintf("%s acknowledged the %s although its cas failed. %s",
-				op.Node, request.kind(), handleError(failed.message)),
+				op.Node, request.kind(), r.remedyFor(failed)),
 		}
 	}
 	return explanation{}
+}
+
+// remedyFor returns the advice for a cas whose failure a node has ignored.
+func (r *run) remedyFor(cas *access) string {
+	switch {
+	case r.needsLinKV(cas.service):
+		return moveToLinKV
+	case cas.reply.code() == history.Precondition:
+		return handleError(cas.message)
+	}
+	// Once the cas can succeed, it can also lose a race.
+	return handleError(cas.message) + " After error 22, read again and retry."
 }
 
 // staleReadFor returns a stale read that a node has passed on to the client of an operation, or
@@ -132,13 +210,23 @@ func staleService(r *run, a checker.Anomaly) explanation {
 	t := r.traffic()
 	for _, op := range slices.Backward(a.Ops) {
 		read := t.staleReadFor(op)
-		if read != nil && !r.isCounter() &&
-			(r.Workload != "kafka" || read.isAbout(placeOf(a).key)) {
-			return explanation{
-				evidence: lines(read.before.message),
-				advice: fmt.Sprintf("%s answered from a stale read: %s may return an old value. "+
-					"Keep this key in lin-kv, whose reads are current.", op.Node, read.service),
-			}
+		if read == nil || r.isCounter() || !r.decides(read.slot, a) {
+			continue
+		}
+		if r.Workload == "kafka" && !read.isAbout(placeOf(a).key) {
+			continue
+		}
+		remedy := "Keep this key in lin-kv, whose reads are current."
+		overwrites := func(write *access) bool {
+			return write.slot == read.slot && write.undoesInRequest()
+		}
+		if !t.usesCAS(read.slot) && slices.ContainsFunc(t.store.accesses, overwrites) {
+			remedy = moveToLinKV // a read and a write lose updates in lin-kv too
+		}
+		return explanation{
+			evidence: lines(read.before.message),
+			advice: fmt.Sprintf("%s answered from a stale read: %s may return an old value. %s",
+				op.Node, read.service, remedy),
 		}
 	}
 	return explanation{}

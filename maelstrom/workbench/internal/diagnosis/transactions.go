@@ -60,6 +60,8 @@ func writeNotSpread(r *run, a checker.Anomaly) explanation {
 	for _, u := range r.disputedWrites(a) {
 		carriers := t.carriers(u)
 		if e := r.notResent(u, carriers); e.advice != "" {
+			// A copy that is sent again arrives after newer writes.
+			e.advice += " Apply a key's writes in one order at all nodes, such as by timestamp."
 			return e
 		}
 		// A node that has made a write itself need not receive it.
