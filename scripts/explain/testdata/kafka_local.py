@@ -1,38 +1,12 @@
 #!/usr/bin/env python3
 """Each node has its own logs, so two nodes give the same offset to different messages."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
+from machines import serve_from_memory, serve_from_service
 
 node = Node()
-logs: dict[str, list[int]] = {}
-committed: dict[str, int] = {}
-
-
-@node.on
-def send(body: dict) -> dict:
-    log = logs.setdefault(body["key"], [])
-    log.append(body["msg"])
-    return {"offset": len(log) - 1}
-
-
-@node.on
-def poll(body: dict) -> dict:
-    msgs = {}
-    for key, start in body["offsets"].items():
-        log = logs.get(key, [])
-        msgs[key] = [[offset, msg] for offset, msg in enumerate(log) if offset >= start]
-    return {"msgs": {key: pairs for key, pairs in msgs.items() if pairs}}
-
-
-@node.on
-def commit_offsets(body: dict) -> None:
-    for key, offset in body["offsets"].items():
-        committed[key] = max(offset, committed.get(key, 0))
-
-
-@node.on
-def list_committed_offsets(body: dict) -> dict:
-    return {"offsets": {key: committed[key] for key in body["keys"] if key in committed}}
-
-
+if FOLLOWS_ADVICE:
+    serve_from_service(node, "lin-kv", lambda old, new: node.cas("lin-kv", "root", old, new))
+else:
+    serve_from_memory(node)
 node.run()

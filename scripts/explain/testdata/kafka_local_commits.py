@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The logs are in lin-kv, but each node keeps the committed offsets to itself."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 committed: dict[str, int] = {}
@@ -28,10 +28,17 @@ def poll(body: dict) -> dict:
 def commit_offsets(body: dict) -> None:
     for key, offset in body["offsets"].items():
         committed[key] = max(offset, committed.get(key, 0))
+        while FOLLOWS_ADVICE:
+            old = node.read("lin-kv", "commit-" + key, 0)
+            if node.cas("lin-kv", "commit-" + key, old, max(old, offset)):
+                break
 
 
 @node.on
 def list_committed_offsets(body: dict) -> dict:
+    if FOLLOWS_ADVICE:
+        stored = {key: node.read("lin-kv", "commit-" + key, None) for key in body["keys"]}
+        return {"offsets": {key: offset for key, offset in stored.items() if offset is not None}}
     return {"offsets": {key: committed[key] for key in body["keys"] if key in committed}}
 
 

@@ -1,15 +1,19 @@
 #!/usr/bin/env python3
 """The node appends to a log in lin-kv with a read and a write, so sends overwrite each other."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 
 
 @node.on
 def send(body: dict) -> dict:
-    log = node.read("lin-kv", "log-" + body["key"], [])
-    node.write("lin-kv", "log-" + body["key"], log + [body["msg"]])
+    key = "log-" + body["key"]
+    log = node.read("lin-kv", key, [])
+    if not FOLLOWS_ADVICE:
+        node.write("lin-kv", key, log + [body["msg"]])
+    elif not node.cas("lin-kv", key, log, log + [body["msg"]]):
+        return send(body)
     return {"offset": len(log)}
 
 

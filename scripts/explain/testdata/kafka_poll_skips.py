@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A poll starts after the requested offset instead of at it."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
 
 node = Node()
 logs: dict[str, list[int]] = {}
@@ -20,7 +20,8 @@ def poll(body: dict) -> dict:
     msgs = {}
     for key, start in body["offsets"].items():
         log = logs.get(key, [])
-        msgs[key] = [[offset, msg] for offset, msg in enumerate(log) if offset > start]
+        first = start if FOLLOWS_ADVICE else start + 1
+        msgs[key] = [[offset, msg] for offset, msg in enumerate(log) if offset >= first]
     return {"msgs": {key: pairs for key, pairs in msgs.items() if pairs}}
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A cas stores its new value without comparing the old one with "from"."""
 
-from helper import Error, Node
+from helper import FOLLOWS_ADVICE, Error, Node
 
 node = Node()
 values: dict[int, int] = {}
@@ -23,6 +23,8 @@ def write(body: dict) -> None:
 def cas(body: dict) -> None:
     if body["key"] not in values:
         raise Error(20, "no such key")
+    if FOLLOWS_ADVICE and values[body["key"]] != body["from"]:
+        raise Error(22, "another value")
     values[body["key"]] = body["to"]
 
 

@@ -1,20 +1,12 @@
 #!/usr/bin/env python3
 """Each node applies transactions to its own registers, and never replicates them."""
 
-from helper import Node
+from helper import FOLLOWS_ADVICE, Node
+from machines import serve_from_memory, serve_from_service
 
 node = Node()
-values: dict[int, int] = {}
-
-
-@node.on
-def txn(body: dict) -> dict:
-    done = []
-    for f, key, value in body["txn"]:
-        if f == "w":
-            values[key] = value
-        done.append([f, key, values.get(key)])
-    return {"txn": done}
-
-
+if FOLLOWS_ADVICE:
+    serve_from_service(node, "lin-kv", lambda old, new: node.cas("lin-kv", "root", old, new))
+else:
+    serve_from_memory(node)
 node.run()
