@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 
@@ -15,6 +14,7 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/figures"
+	"maelraft/maelstrom/workbench/internal/wording"
 	"maelraft/maelstrom/workbench/load"
 )
 
@@ -421,8 +421,7 @@ func figureLines(figures []checker.Figure) (lines []string) {
 	quantiles := map[string][]string{}
 	for _, f := range figures {
 		value := strings.TrimSpace(fmt.Sprintf("%v %s", math.Round(1000*f.Value)/1000, f.Unit))
-		name, suffix, _ := strings.Cut(f.Name, " ")
-		if q, err := strconv.ParseFloat(suffix, 64); err == nil {
+		if name, q, ok := wording.ParseQuantileName(f.Name); ok {
 			if quantiles[name] == nil {
 				names = append(names, name)
 			}
