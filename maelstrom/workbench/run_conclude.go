@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
@@ -15,6 +14,7 @@ import (
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/internal/jepsenstore"
+	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/report"
 )
@@ -80,15 +80,14 @@ func (b *bench) giveUp(err error) Result {
 	r, facts := b.measure(b.load.History())
 	r.failure = err
 	r.Checked.Official.Verdict, r.Checked.Strict.Verdict = checker.Unknown, checker.Unknown
-	var reasons []string
+	j, busy := judgment{causes: report.Causes{failureCause(err)}}, subject.Of(subject.Busy, "")
 	if b.mayBeStarvation(err) {
-		reasons = append(reasons, r.Busy)
+		j.add(busy, checker.Unknown, r.Busy)
 	} else if b.starved() && errors.Is(err, context.DeadlineExceeded) && r.Busy != "" {
-		reasons = append(reasons,
+		j.add(busy, checker.Unknown,
 			"this machine had no idle CPU time, so the program may not have been scheduled")
 	}
-	others := report.CausesOf(reasons, checker.Unknown, checker.Unknown)
-	r.Conclude(slices.Insert(others, 0, failureCause(err)))
+	r.Conclude(j.causes)
 	if raft := b.checkRaft(&judgment{}, facts.Net); raft != nil && raft.Messages > 0 {
 		r.Raft = raft
 		b.out.ReportRaft(raft)
