@@ -1,6 +1,10 @@
 package explain
 
 import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -58,6 +62,51 @@ func TestTableMatchesFiles(t *testing.T) {
 	}
 	if len(unused) > 0 {
 		t.Errorf("no row runs %v", unused)
+	}
+}
+
+// rulesFile lists the rules whose advice the rows must follow.
+const rulesFile = "../../maelstrom/workbench/internal/diagnosis/rules.go"
+
+// evidenceRules only add evidence, so they have no advice to follow.
+var evidenceRules = []string{"duringFlood", "lastGossip"}
+
+// workloadRules returns the names of the functions in that list of rulesFile.
+func workloadRules(t *testing.T) (names []string) {
+	file, err := parser.ParseFile(token.NewFileSet(), rulesFile, nil, parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for node := range ast.Preorder(file) {
+		if spec, ok := node.(*ast.ValueSpec); ok && spec.Names[0].Name == "workloadRules" {
+			for _, rule := range spec.Values[0].(*ast.CompositeLit).Elts {
+				names = append(names, innermost(rule))
+			}
+		}
+	}
+	return names
+}
+
+// innermost returns the function that wrappers such as onAnomaly have as their first argument.
+func innermost(rule ast.Expr) string {
+	if call, ok := rule.(*ast.CallExpr); ok {
+		return innermost(call.Args[0])
+	}
+	return types.ExprString(rule)
+}
+
+func TestTableFollowsEveryRule(t *testing.T) {
+	rules := workloadRules(t)
+	for _, rule := range rules {
+		isFollowed := slices.ContainsFunc(table, func(r row) bool { return r.rule == rule })
+		if !isFollowed && !slices.Contains(evidenceRules, rule) {
+			t.Errorf("no row follows the advice of %s", rule)
+		}
+	}
+	for _, r := range table {
+		if r.rule != "" && !slices.Contains(rules, r.rule) {
+			t.Errorf("%s: workloadRules has no %s", r.node, r.rule)
+		}
 	}
 }
 
