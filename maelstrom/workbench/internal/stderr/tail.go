@@ -29,9 +29,9 @@ type Tail struct {
 	lines      []string
 	current    *exception // the one that began last
 	last       *exception // the last with a trace
-	first      *exception // the first with a trace, or else the first
-	exceptions int
+	first      *exception // the first with a trace
 	unfinished []byte
+	started    func(*exception) // is called for each, if it is set
 }
 
 // Add reads a line, which has no newline.
@@ -43,8 +43,8 @@ func (t *Tail) Add(text []byte) {
 	t.lines = append(t.lines, line)
 	if startsException(line, t.current) {
 		t.current = &exception{}
-		if t.exceptions++; t.exceptions == 1 {
-			t.first = t.current
+		if t.started != nil {
+			t.started(t.current)
 		}
 	}
 	if t.current == nil {
@@ -84,14 +84,6 @@ func (t *Tail) Flush() {
 
 // Lines returns the last lines, safe to print.
 func (t *Tail) Lines() []string { return showAll("", t.lines) }
-
-// Exceptions returns the first exception in one line, or "", and the number of all.
-func (t *Tail) Exceptions() (first string, count int) {
-	if t.first == nil {
-		return "", 0
-	}
-	return t.first.String(), t.exceptions
-}
 
 // Quote returns the lines that an error shows of a node's stderr, or nil if that is empty. They
 // start with the last exception if there is one, and then end with a summary, which stays on the

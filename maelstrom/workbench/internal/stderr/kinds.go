@@ -1,0 +1,43 @@
+package stderr
+
+import (
+	"io"
+	"slices"
+	"strings"
+)
+
+// Kind stands for the exceptions in a log that come from one place in the program.
+type Kind struct {
+	First string // the first of them, in one line
+	Count int
+}
+
+// Kinds returns the kinds of the exceptions in a log, in the order of their first appearance. Those
+// with a trace come first, because the others may only be lines that look like an exception.
+func Kinds(log io.Reader) []Kind {
+	var all []*exception
+	tail := Tail{started: func(e *exception) { all = append(all, e) }}
+	_, _ = io.Copy(&tail, log) // a part of the log is evidence too
+	tail.Flush()
+	var kinds []Kind
+	index := map[string]int{}
+	for _, traced := range []bool{true, false} {
+		for _, e := range all {
+			if e.hasTrace() != traced {
+				continue
+			}
+			if _, seen := index[e.kind()]; !seen {
+				index[e.kind()], kinds = len(kinds), append(kinds, Kind{First: e.String()})
+			}
+			kinds[index[e.kind()]].Count++
+		}
+	}
+	return kinds
+}
+
+// kind returns the innermost place of an exception, or else its name. The rest of its message, and
+// a thread's name, vary with the request.
+func (e *exception) kind() string {
+	name, _, _ := strings.Cut(e.message, ":")
+	return slices.Concat(e.places, []string{name})[0]
+}
