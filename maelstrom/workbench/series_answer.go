@@ -35,6 +35,9 @@ func (s score) answer() report.Answer {
 		a.Finding = report.Finding{Text: whyOfficially(r)}
 	case len(missed) > 0:
 		a.Finding, a.Notes, missed = report.Finding{Text: missed[0]}, nil, missed[1:]
+		if s.advice != "" { // it follows all missed targets, because it may not be about the first
+			missed = append(missed, s.advice)
+		}
 		if missed = append(missed, "The results of the operations are correct."); r.Busy != "" {
 			missed = append(missed, "Note: "+r.Busy)
 		}

@@ -31,12 +31,13 @@ type target struct {
 	below      float64 // exclusive upper limit; 0 means that users compare with their earlier result
 	fewer      bool    // in that comparison, lower is better
 	total      bool    // the value must be 1
+	latency    string  // the checker's name for the figure, if it is a latency
 }
 
 var (
 	messagesPerOp = target{name: "messages per operation", figure: messagesPerOperation, fewer: true}
-	medianLatency = target{name: "median latency until all nodes have a message", unit: " ms", figure: checked(sets.MedianLatency)}
-	maxLatency    = target{name: "maximum latency until all nodes have a message", unit: " ms", figure: checked(sets.MaxLatency)}
+	medianLatency = latencyTarget("median", sets.MedianLatency)
+	maxLatency    = latencyTarget("maximum", sets.MaxLatency)
 	okShare       = target{name: "share of requests that succeeded", figure: shareOK}
 	allOK         = target{name: okShare.name, figure: shareOK, total: true}
 )

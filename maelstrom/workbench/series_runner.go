@@ -189,7 +189,7 @@ func (x challengeRunner) try(ctx context.Context, c challenge, stdout io.Writer)
 		}
 	}
 	if s.err == nil {
-		s.err = s.storeMissed()
+		s.advice, s.err = s.adviseOnLatency(), s.storeMissed()
 	}
 	return s
 }
