@@ -45,6 +45,7 @@ type bench struct {
 	nemesis  *faults.Nemesis
 	members  *faults.Membership // nil without the membership nemesis
 	prologue scenario.Prologue
+	mayLoop  bool // the idle nodes kept sending, and no loop has been found yet
 }
 
 // Run tests a program and writes a report to stdout. It returns after every process that it started
@@ -130,8 +131,9 @@ func (b *bench) run(ctx context.Context) (Result, error) {
 	b.gauge.start(starting)
 	err = b.test(inner)
 	b.gauge.stop()
-	b.watch.Stop() // the history ends here
+	b.watch.Stop()
 	b.unstored.add(network.MessagesFile, b.journal.Close())
+	b.findSlowLoop() // the history ends here
 	b.unstored.add(historyFile, file.close())
 	defer b.out.Clear()
 	defer b.unstored.warn(b.out) // the report may have filled the disk, in jepsen.log

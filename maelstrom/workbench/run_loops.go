@@ -7,6 +7,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/clock"
+	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/network"
 )
 
@@ -28,7 +29,7 @@ const (
 // busy, it cuts all links for a moment: periodic messages continue, whereas a loop dies out.
 func (b *bench) findForwardingLoop(ctx context.Context) {
 	busy := b.messageRate(ctx, idleSample)
-	if busy < idleRate*len(b.nodes) {
+	if b.mayLoop = busy > 0; busy < idleRate*len(b.nodes) {
 		return
 	}
 	isolated := network.Grudge{}
@@ -45,8 +46,21 @@ func (b *bench) findForwardingLoop(ctx context.Context) {
 	if ctx.Err() != nil || len(b.watch.Standstills()) > pauses || alone >= busy/keptShare {
 		return
 	}
+	b.mayLoop = false
 	b.recorder.Note(checker.Flood, fmt.Sprintf("%d messages a second between nodes without any client "+
 		"requests, and %d after all links were cut", busy, alone), nil)
+}
+
+// findSlowLoop detects the loops that findForwardingLoop has to miss: slow nodes send too little to
+// be suspected, or work on their backlog for longer than the links are cut. It needs the journal to
+// be closed.
+func (b *bench) findSlowLoop() {
+	if !b.mayLoop || b.remote != nil {
+		return
+	}
+	if loop := diagnosis.DescribeLoop(b.dir, b.load.History()); loop != "" {
+		b.recorder.Note(checker.Flood, loop, nil)
+	}
 }
 
 // messageRate measures the messages per second between nodes over a period.
