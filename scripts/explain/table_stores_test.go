@@ -123,9 +123,11 @@ var dataTypeRows = []row{
 		followed: []string{`too few operations`, `message that was lost`},
 	},
 	{
-		node: "append_key_by_key", options: "-w txn-list-append --key-count 2" + racing,
-		cause: []string{`incompatible-order|lost-write`},
-		rule:  "overwritten", advice: writeByCas, remains: `^(G[012]|G-|internal|lost-update)`,
+		// A cas for each key isolates transactions only if they have a single step.
+		node:    "append_key_by_key",
+		options: "-w txn-list-append --key-count 2 --max-txn-length 1" + racing,
+		cause:   []string{overwrites},
+		rule:    "overwritten", advice: writeByCas,
 	},
 	{
 		node:    "append_sent_twice",

@@ -111,6 +111,9 @@ func overwritten(r *run, a checker.Anomaly) explanation {
 	for _, op := range where(a.Ops, isUpdate) {
 		own = append(own, t.accessesFor(op)...)
 	}
+	if a.Name == isolation.IncompatibleOrder {
+		own = append(own, t.updatesSeenBy(a.Ops)...) // its operations are the two readers
+	}
 	for _, write := range where(t.store.accesses, (*access).undoesInRequest) {
 		races := slices.Contains(own, write) && slices.ContainsFunc(own, func(other *access) bool {
 			return other != write && other.slot == write.slot && other.basis != nil &&
@@ -122,6 +125,18 @@ func overwritten(r *run, a checker.Anomaly) explanation {
 		}
 	}
 	return explanation{}
+}
+
+// updatesSeenBy returns the updates whose values the operations have read from a service.
+func (t *traffic) updatesSeenBy(ops []*history.Op) (all []*access) {
+	for _, op := range ops {
+		for _, a := range t.accessesFor(op) {
+			if a.Type == "read" && a.before != nil && !a.reply.stale {
+				all = append(all, a.before)
+			}
+		}
+	}
+	return all
 }
 
 // explainOverwrite describes a write that undoes an update.
