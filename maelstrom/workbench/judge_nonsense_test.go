@@ -93,8 +93,7 @@ type rewordedError struct {
 func (e rewordedError) Error() string { return e.text }
 func (e rewordedError) Unwrap() error { return e.error }
 
-// result returns a copy of a test's result that has been concluded and explained anew. The causes
-// come in reverse, so that their order has to be found again.
+// result returns a copy of a test's result that has been concluded and explained anew.
 func (reword rewording) result(r Result, b *bench) Result {
 	r.Checked.Official = reword.reading(r.Checked.Official)
 	r.Checked.Strict = reword.reading(r.Checked.Strict)
@@ -117,7 +116,7 @@ func (reword rewording) result(r Result, b *bench) Result {
 		r.Violations[i], copies[v] = &reworded, &reworded
 	}
 	var j judgment
-	for _, c := range slices.Backward(r.Causes) {
+	for _, c := range r.Causes {
 		if v := c.Subject.Violation; v != nil {
 			c.Subject = subject.OfViolation(copies[v])
 		}
@@ -302,6 +301,10 @@ func TestSentencesDecideNothing(t *testing.T) {
 				func(built *bench) { b = built }) // r describes any error
 			wantKind(t, r, c.kind)
 			wantSameDecisions(t, func(reword rewording) (d decisions) {
+				reversed := r // so that the order of its causes has to be found again
+				reversed.Causes = slices.Clone(r.Causes)
+				slices.Reverse(reversed.Causes)
+				d.addTest(reword.result(reversed, b))
 				reworded := reword.result(r, b)
 				d.addTest(reworded)
 				d.addGrades(reworded)
