@@ -97,15 +97,21 @@ func TestNoUselessAdviceOnLogs(t *testing.T) {
 	})
 }
 
-// A send loses the race for its offset in memory, while commits overwrite each other harmlessly.
+// The node drops a message, while its commits overwrite each other.
 func TestOverwrittenCommitDoesNotExplainASend(t *testing.T) {
-	o := Options{NodeCount: 1, KeyCount: 2, Rate: 200, Concurrency: "6"}
-	testAdvice(t, "kafka", []mistake{{"no lock", o, logging(func(l *logNode) {
+	o := Options{
+		NodeCount: 1, KeyCount: 1, MaxWritesPerKey: 1000, Rate: 200, Concurrency: "20",
+		Latency: 50, TimeLimit: 4,
+	}
+	testAdvice(t, "kafka", []mistake{{"dropped message", o, logging(func(l *logNode) {
+		send, commit := l.on["send"], l.on["commit_offsets"]
 		l.on["send"] = func(m letter) {
-			offset := len(l.logs[m.body.Get("key").Str])
-			l.after(25*time.Millisecond, func() { l.store(m); l.ok(m, fields{"offset": offset}) })
+			if m.int("msg") != 50 {
+				send(m)
+				return
+			}
+			l.after(3*time.Second, func() { l.ok(m, fields{"offset": 5000}) })
 		}
-		commit := l.on["commit_offsets"]
 		l.on["commit_offsets"] = func(m letter) {
 			next := func(old letter) any { return old.int("value") + 1 }
 			l.rewriting("lin-kv", "commits", next, func() { commit(m) })
@@ -247,8 +253,15 @@ func loadingLate() func(*sketch) {
 	var disk sync.Map
 	return func(n *sketch) {
 		_, isLoading := disk.LoadOrStore("started", true)
-		n.after(300*time.Millisecond, func() { isLoading = false })
-		n.on["write"] = func(m letter) { disk.Store(m.int("key"), m.int("value")); n.ok(m, nil) }
+		n.after(time.Second, func() { isLoading = false })
+		n.on["write"] = func(m letter) {
+			if isLoading {
+				n.fail(m, 11)
+				return
+			}
+			disk.Store(m.int("key"), m.int("value"))
+			n.ok(m, nil)
+		}
 		n.on["read"] = func(m letter) {
 			if value, exists := disk.Load(m.int("key")); exists && !isLoading {
 				n.ok(m, fields{"value": value})
