@@ -37,7 +37,7 @@ func (r CheckResult) answer() report.Answer {
 	h := worst(alike, CheckedHistory.firstFinding)
 	a.Finding, a.Notes = h.finding, r.remarks()
 	if r.Verdict != checker.Valid {
-		a.Notes = h.Causes.Besides(h.finding, h.Quirks)
+		a.Notes = append(h.unserved.TimeoutNotes(), h.Causes.Besides(h.finding, h.Quirks)...)
 	}
 	if len(r.Histories) > 1 {
 		a.Scope = fmt.Sprintf("for %d of %d histories", len(alike), len(r.Histories))

@@ -26,7 +26,9 @@ func (s score) answer() report.Answer {
 		return a
 	}
 	r := s.decisive()
-	r.Unserved, r.NullLists = unservedOf(s.results), nullListsOf(s.results)
+	if r.Verdict == checker.Valid { // a failure counts the requests of the test that it reports
+		r.Unserved, r.NullLists = unservedOf(s.results), nullListsOf(s.results)
+	}
 	a, missed := r.answer(), s.missedTargets()
 	switch {
 	case r.Verdict != checker.Valid:
@@ -79,7 +81,10 @@ func (x challengeRunner) stageAnswer(g stageGrade, results []Result) report.Answ
 	for _, r := range results {
 		if r.Store != "" {
 			a.Report, a.Repeat = filepath.Join(r.Store, report.PageFile), x.opts.caller.pasteable(r.command)
-			ofTest = r.FirstFinding()
+			ofTest, a.Notes = r.FirstFinding(), nil
+			if r.Verdict != checker.Valid {
+				a.Notes = r.Unserved.TimeoutNotes()
+			}
 		}
 	}
 	i := slices.IndexFunc(g.Checks, func(c course.Check) bool { return !c.Passed })

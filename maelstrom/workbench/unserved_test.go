@@ -8,6 +8,7 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/maelstrom/workbench/workload/kafka"
 	"maelraft/maelstrom/workbench/workload/linkv"
@@ -57,6 +58,32 @@ func TestPassCountsUnservedRequests(t *testing.T) {
 	o.Workload = "unique-ids"
 	if _, text, _ := run(t, "none", o, node); !strings.Contains(text, ofOne) {
 		t.Error("maelstrom test does not count them")
+	}
+}
+
+func TestFailureCountsRequestsWithoutReply(t *testing.T) {
+	t.Parallel()
+	const want = "requests got no reply in time: 1 at n1."
+	skipsOne := func(n *sketch) {
+		count := 0
+		n.on["generate"] = func(m letter) {
+			if count++; n.id != "n1" || count > 1 {
+				n.ok(m, fields{"id": 1})
+			}
+		}
+	}
+	r, text := mistake{node: skipsOne}.run(t, "unique-ids")
+	wantInAnswer(t, text, want)
+	wantInAnswer(t, outputOfCheck(t, r.Store), want)
+
+	g := stageGrade{verdict: checker.Invalid}
+	g.Checks = append(g.Checks, course.Check{})
+	for _, a := range []report.Answer{
+		score{results: []Result{r, r}}.answer(), challengeRunner{}.stageAnswer(g, []Result{r, r}),
+	} {
+		if !strings.Contains(strings.Join(a.Notes, " "), want) {
+			t.Errorf("the notes of a series are %q", a.Notes)
+		}
 	}
 }
 
