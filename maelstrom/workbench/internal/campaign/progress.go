@@ -3,6 +3,7 @@ package campaign
 import (
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
@@ -14,7 +15,7 @@ const (
 	terminalPeriod = time.Second
 	// logPeriod is the longest silence in a log. CI systems end jobs that print nothing.
 	logPeriod = time.Minute
-	// maxFinding is how many characters of a finding a line of progress has.
+	// maxFinding is the length in bytes above which a line of progress omits sentences.
 	maxFinding = 120
 )
 
@@ -47,10 +48,22 @@ func (p *progress) finished(s Summary, o Outcome) {
 	}
 	line := fmt.Sprintf("[%d/%d] seed %d: %s", len(s.Outcomes), s.Seeds.Count(), o.Seed, o.label())
 	if o.Verdict != checker.Valid && o.Finding != "" {
-		line += ": " + printable.Shorten(o.Finding, maxFinding, " ...")
+		line += ": " + firstSentences(o.Finding)
 	}
 	p.line.Erase(p.w)
 	_ = printable.Print(p.w, printable.Line(line)+"\n")
+}
+
+// firstSentences returns the sentences of a finding that fit maxFinding, and at least one.
+func firstSentences(finding string) string {
+	for len(finding) > maxFinding {
+		end := strings.LastIndex(finding, ". ")
+		if end < 0 {
+			break
+		}
+		finding = finding[:end+1]
+	}
+	return finding
 }
 
 // status prints the counts so far, and an estimate of the remaining time.
