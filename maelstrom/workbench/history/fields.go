@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/tidwall/gjson"
+
+	"maelraft/maelstrom/workbench/internal/wording"
 )
 
 // This file handles the fields of an event that Jepsen does not define. One of them may be the key.
@@ -201,7 +203,7 @@ func (r *Reader) applyKeyField() *FileError {
 	if name == "" && isRegisters && r.isKeyedByK() {
 		name = "k"
 		r.remarks = append(r.remarks,
-			`the field "k" is taken as the key; if it is not, use --key-field `+noKeyField)
+			`the field "k" is taken as the key; if it is not, use `+wording.KeyFlag+" "+noKeyField)
 	}
 	switch {
 	case name == noKeyField:
@@ -263,9 +265,10 @@ func (r *Reader) remarkOnPossibleKeys() {
 	if len(names) == 0 {
 		return
 	}
-	ifSo := "check each key's operations in a file of their own (if not, use --key-field none)"
+	ifSo := "check each key's operations in a file of their own " +
+		"(if not, use " + wording.KeyFlag + " " + noKeyField + ")"
 	if oneRegister {
-		ifSo = "name it with --key-field"
+		ifSo = "name it with " + wording.KeyFlag
 	}
 	r.remarks = append(r.remarks, fmt.Sprintf(
 		"further fields are ignored; if %s is a key, the verdict does not hold: %s",
