@@ -69,9 +69,9 @@ func (t *traffic) describeReply(request *message, key string) string {
 	}
 	switch {
 	case reply == nil && t.complete:
-		return request.Dest + " sent no reply"
+		return transcript.NoReply(request.Dest)
 	case reply == nil:
-		return request.Dest + " sent no reply in the part of the run that was recorded"
+		return transcript.NoReply(request.Dest) + " in the part of the run that was recorded"
 	case request.timedOut():
 		return fmt.Sprintf("%s%s (after %s)", reply.route(), reply.text(clientPayload, key),
 			seconds(reply.Sent-request.Sent))
