@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -27,7 +26,7 @@ var (
 
 const (
 	runTimeout = 3 * time.Minute
-	// maxAttempts limits the runs of a row that fails while the machine is too busy.
+	// maxAttempts limits the runs of a row that fails while the bench finds the machine too busy.
 	maxAttempts = 3
 )
 
@@ -95,29 +94,16 @@ func (r row) attempt(t *testing.T, path string, check func(*outcome), nodeArgs .
 	for range maxAttempts {
 		o = r.run(t, path, nodeArgs)
 		check(o)
-		if len(o.problems) == 0 || !o.wasBusy() {
+		if len(o.problems) == 0 || !strings.Contains(join(o.linesFrom(0)), "too busy") {
 			break
 		}
-		t.Log("the machine was too busy")
+		t.Log("the bench found the machine too busy")
 	}
 	t.Logf("exit code %d, %d rows; the last screen:\n%s", o.exitCode, len(o.rows), o.screen())
 	for _, problem := range o.problems {
 		t.Error(problem)
 	}
 	return o
-}
-
-// wasBusy reports whether the bench has found the machine too busy, or whether the load is several
-// times the number of CPUs. A node may then react too late for the diagnosis to attribute a call to
-// its request, although the bench itself has had enough time.
-func (o *outcome) wasBusy() bool {
-	const overload = 4
-	var load float64
-	if text, err := os.ReadFile("/proc/loadavg"); err == nil {
-		_, _ = fmt.Sscan(string(text), &load) // an unknown load counts as none
-	}
-	return strings.Contains(join(o.linesFrom(0)), "too busy") ||
-		load > overload*float64(runtime.NumCPU())
 }
 
 func (o *outcome) check(r row) {
