@@ -182,7 +182,10 @@ func adminRequest(types ...string) func(*swarm, *swarmRand) {
 		fields := fmt.Sprintf(`"type":%q,"node":%q,"voters":%s`,
 			oneOf(r, types...), oneOf(r, s.names...), voters)
 		timeout := backend.ChangeTimeoutFactor * s.ClientTimeout
-		s.call(oneOf(r, s.names...), "operator", s.sequence.Add(1), fields, timeout)
+		reply := s.call(oneOf(r, s.names...), "operator", s.sequence.Add(1), fields, timeout)
+		if reply == replyUnknown {
+			s.mayChange.Store(true)
+		}
 	}
 }
 

@@ -114,6 +114,10 @@ func (s *swarm) checkRecovery(*swarmRand) {
 		})
 	}
 	reads.Wait()
+	if s.mayChange.Load() {
+		// The leader may still hold that change, and the partitions are drawn for one membership.
+		time.Sleep(catchUp)
+	}
 }
 
 func (s *swarm) checkPartition(r *swarmRand) {
