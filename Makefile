@@ -187,7 +187,7 @@ toys: ## check that the bench rejects its faulty toy nodes and accepts the corre
 	$(GO) test ./maelstrom/workbench/workload/*/ -all-seeds -timeout 30m
 	$(GO) test ./maelstrom/workbench/checker/isolation -histories 10000 -transactions 100000 -timeout 30m
 
-explain: build ## check that the last screen names the mistake of each small node [ROWS=regexp]
+explain: build ## check that the last screen names each small node's mistake, and that its advice works [ROWS=regexp]
 	$(GO) test -count 1 -v ./scripts/explain -run '/($(ROWS))' -bin $(abspath $(BIN))
 
 DIFFERENTIAL := bin/differential
