@@ -3,6 +3,7 @@ package workbench
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -92,6 +93,44 @@ func TestEvidenceHasTheReadThatLacksAnUpdate(t *testing.T) {
 			}
 		}, ``, `no node has it(?s:.*)\n1\d.\d+ s .* txn.*\n.*txn_ok: txn \[\["r",\d+,null\]`},
 	})
+}
+
+// If only one transcript fits the screen, that is the last.
+func TestStaleTransactionHasTheLastTranscript(t *testing.T) {
+	t.Parallel()
+	forgetful := func(n *sketch) {
+		n.on["txn"] = func(m letter) {
+			l := lists{}
+			n.ok(m, fields{"txn": l.execute(m.body.Get("txn").Array(), l, false)})
+		}
+	}
+	r, _ := mistake{node: forgetful, options: oneClient}.run(t, "txn-list-append")
+	request := regexp.MustCompile(`(?m)^ *(\d+\.\d+) s .* txn: `)
+	var stale int
+	for _, f := range r.Findings {
+		if !strings.HasSuffix(f.Name, "-realtime") {
+			continue
+		}
+		stale++
+		times := request.FindAllStringSubmatch(strings.Join(f.Evidence, "\n"), -1)
+		if len(times) != 2 || times[0][1] >= times[1][1] {
+			t.Errorf("%s has the evidence %q", f.Name, f.Evidence)
+		}
+	}
+	if stale == 0 {
+		t.Errorf("the reasons are %q", r.Reasons)
+	}
+}
+
+func TestFailedTransactionsPrecedeTheEmptyGraph(t *testing.T) {
+	t.Parallel()
+	failing := func(n *sketch) { n.on["txn"] = func(m letter) { n.fail(m, 13) } }
+	r, text := mistake{node: failing, options: Options{MaelstromQuirks: true}}.
+		run(t, "txn-rw-register")
+	wantInAnswer(t, text, "no txn operation succeeded", "error: code 13")
+	if r.Checked.Official.Counts["empty-transaction-graph"] == 0 {
+		t.Errorf("the reasons are %q", r.Reasons)
+	}
 }
 
 func TestReportAndAnswerHaveTheMessages(t *testing.T) {
