@@ -223,3 +223,30 @@ func TestCorrectNodesHaveNoForwardingLoop(t *testing.T) {
 		}
 	}
 }
+
+// The deltas of a counter repeat, so equal messages need not be copies of one.
+func TestEqualAddsAreNoForwardingLoop(t *testing.T) {
+	t.Parallel()
+	relaying := func(n *sketch) {
+		sum, isFirst := 0, true
+		n.on["add"] = func(m letter) {
+			sum += m.int("delta")
+			n.tellPeers("relay", fields{"delta": m.int("delta")})
+			if !isFirst { // the first request times out, as it may under a fault
+				n.ok(m, nil)
+			}
+			isFirst = false
+		}
+		n.on["relay"] = func(m letter) { sum += m.int("delta") }
+		n.on["read"] = func(m letter) { n.ok(m, fields{"value": sum}) }
+		n.on["beat"] = func(letter) {}
+		n.every(100*time.Millisecond, func() { n.tellPeers("beat", nil) })
+	}
+	for _, seed := range []uint64{47, 53, 99} { // with these, one delta is rare at first
+		o := Options{NodeCount: 2, Concurrency: "4n", Rate: 200, Seed: seed}
+		r, _ := mistake{node: relaying, options: o}.run(t, "pn-counter")
+		if r.Strict != checker.Valid {
+			t.Errorf("seed %d: %q", seed, r.Reasons)
+		}
+	}
+}

@@ -27,7 +27,7 @@ func DescribeLoop(dir string, h *history.History) string {
 		ofType := where(calls, func(m *message) bool { return m.Type == call.Type })
 		m := find(ofType, t.causesOf(ofType).hasCircled)
 		if m == nil && isOverloaded && t.eachCopyHasArrived(ofType) {
-			m = resentOnReturn(ofType)
+			m = resentOnReturn(t.withUniqueContent(ofType))
 		}
 		if m != nil {
 			return fmt.Sprintf("%s sent %s a %s again when it came back, and no node sent one "+
@@ -39,6 +39,20 @@ func DescribeLoop(dir string, h *history.History) string {
 
 // content identifies the copies of a message, also if a node has renamed its fields.
 func (m *message) content() string { return fmt.Sprint(m.numbers()) }
+
+// withUniqueContent returns the calls whose content at most one request of a client has had. Other
+// equal calls, such as the deltas of a counter, need not be copies of one message.
+func (t *traffic) withUniqueContent(calls []*message) []*message {
+	requested := map[string]int{}
+	for _, node := range t.nodes {
+		for _, m := range t.to[node] {
+			if t.isClient(m.Src) {
+				requested[m.content()]++
+			}
+		}
+	}
+	return where(calls, func(m *message) bool { return requested[m.content()] <= 1 })
+}
 
 // copyOn identifies the copies of a message on a link.
 type copyOn struct {
