@@ -25,15 +25,18 @@ import (
 // command. Every value must be right, and no node may raise an alarm.
 func TestAwkwardMachines(t *testing.T) {
 	for name, newMachine := range awkwardMachines {
-		for seed := range short.Runs(uint64(10)) {
-			for _, streams := range []bool{false, true} {
-				name := fmt.Sprintf("%s, seed %d, streamed %t", name, seed, streams)
-				t.Run(name, func(t *testing.T) {
-					synctest.Test(t, func(t *testing.T) {
-						newAwkwardCluster(t, newMachine, seed, streams).play()
-					})
+		t.Run(name, func(t *testing.T) { testAwkwardMachine(t, newMachine) })
+	}
+}
+
+func testAwkwardMachine(t *testing.T, newMachine func(*testing.T) counterMachine) {
+	for seed := range short.Runs(uint64(10)) {
+		for _, streams := range []bool{false, true} {
+			t.Run(fmt.Sprintf("seed %d, streamed %t", seed, streams), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					newAwkwardCluster(t, newMachine, seed, streams).play()
 				})
-			}
+			})
 		}
 	}
 }
