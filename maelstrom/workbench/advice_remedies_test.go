@@ -99,20 +99,23 @@ func TestRemedyFitsTheWait(t *testing.T) {
 			}), `outlasts the client's timeout`, `\(dropped\)`,
 		},
 		{
-			"blocks, but an idle peer did not answer either", Options{NodeCount: 2, Rate: 4},
+			"blocks, but an idle peer did not answer either",
+			Options{NodeCount: 2, Rate: 4},
 			onEcho(func(n *sketch, m letter) {
 				n.call(n.peers[0], "copy", payloadOf(m), nil)
 				n.deaf = true
 			}), `No node ever answers a copy`, `copy`,
 		},
 		{
-			"calls after slow work", Options{},
+			"calls after slow work",
+			Options{},
 			onEcho(func(n *sketch, _ letter) {
 				n.after(500*time.Millisecond, func() { n.call(n.peers[0], "copy", nil, nil) })
 			}), ``, `copy => no answer`,
 		},
 		{
-			"needs the peer's answer", Options{Workload: "lin-kv", NodeCount: 2},
+			"needs the peer's answer",
+			Options{Workload: "lin-kv", NodeCount: 2},
 			func(n *sketch) {
 				for _, kind := range []string{"read", "write", "cas"} {
 					n.on[kind] = func(m letter) { n.call(n.peers[0], "ask", nil, nil) }

@@ -104,7 +104,8 @@ func TestMaelstromExplainsOnlyOnATerminal(t *testing.T) {
 		{ids + " --node-count 1", exits, []string{"NO VERDICT", "status 3", "Before that"}, ""},
 		{
 			"-w txn-list-append --rate 0 --time-limit 1 --seed 7", launchToy("none"),
-			[]string{"UNKNOWN", "no transaction committed"}, report.LineUnknown,
+			[]string{"UNKNOWN", "no transaction committed"},
+			report.LineUnknown,
 		},
 	} {
 		o := maelstromOptions(t, c.flags)
