@@ -124,10 +124,12 @@ var dataTypeRows = []row{
 	},
 	{
 		// A cas for each key isolates transactions only if they have a single step.
-		node:    "append_key_by_key",
-		options: "-w txn-list-append --key-count 2 --max-txn-length 1" + racing,
-		cause:   []string{overwrites},
-		rule:    "overwritten", advice: writeByCas,
+		// Under a stronger model, chance decides whether a lost append shows as a cycle.
+		node: "append_key_by_key",
+		options: "-w txn-list-append --key-count 2 --max-txn-length 1 " +
+			"--consistency-models read-committed" + racing,
+		cause: []string{overwrites}, followed: []string{`keys one by one`},
+		rule: "overwritten", advice: writeByCas,
 	},
 	{
 		node:    "append_sent_twice",
@@ -162,8 +164,10 @@ var dataTypeRows = []row{
 }
 
 const (
-	// racing makes the reads and writes of different requests overlap in a service.
-	racing = " --node-count 2 --latency 20"
+	// racing makes the reads and writes of different requests overlap in a service. Each node has
+	// one client, because the bench withholds advice if it cannot tell whose call it has seen. No
+	// such row uses pn-counter, whose lost adds may cancel each other.
+	racing = " --node-count 2 --concurrency 2 --latency 20"
 	// weakAndCut retires keys during a partition. A copy has only one write, so that the bench
 	// takes no other numbers for it.
 	weakAndCut = " --node-count 2 --consistency-models read-committed --max-txn-length 1 " +
@@ -196,11 +200,6 @@ var serviceRows = slices.Concat(
 		cause: []string{overwrites},
 		rule:  "overwrittenCounter", advice: `remove this plain write`,
 	}, "g-counter"),
-	forWorkloads(row{
-		node: "counter_cas_not_retried", options: racing,
-		cause: []string{`although its cas failed`},
-		rule:  "failedCASAcknowledged", advice: `read it again, and retry the cas`,
-	}, "pn-counter"),
 	forWorkloads(row{
 		node: "store_no_cas_seq_kv", options: racing,
 		cause: []string{`seq-kv`},
