@@ -110,48 +110,64 @@ func (e evidence) storyRows(lines []string, room int) []string {
 	if room -= e.height(e.omission(len(lines))); room < 0 {
 		return nil
 	}
-	var first, last []string
-	from, to := 0, len(lines) // the omitted lines
-	fit := func(i int) (rows []string, fits bool) {
-		if from == to {
-			return nil, false
-		}
-		rows = e.wrap(lines[i])
-		if i < len(e.quoted) && stderr.IsExcerpt(lines[i]) {
-			rows = e.abbreviate(lines[i], maxExcerptRows)
-		}
-		if fits = e.height(rows) <= room; fits {
-			room -= e.height(rows)
-		}
-		return rows, fits
-	}
-	takeFirst := func() bool {
-		rows, fits := fit(from)
-		if fits {
-			first, from = append(first, rows...), from+1
-		}
-		return fits
-	}
-	takeLast := func() bool {
-		rows, fits := fit(to - 1)
-		if fits {
-			last, to = append(rows, last...), to-1
-		}
-		return fits
-	}
+	c := &cut{evidence: e, lines: lines, room: room, to: len(lines)}
 	// Both ends stay: a story ends with its conclusion, and a stack trace with its summary.
 	if len(e.quoted) == 0 {
-		takeFirst()
+		c.keepFirst()
 	}
-	for takeLast() && to > 0 && stderr.IsSummary(lines[to-1]) {
+	for c.keepLast() && c.to > 0 && stderr.IsSummary(lines[c.to-1]) {
 	}
-	isLog := func() bool { return from > 0 && lines[from-1] == stderr.LastLines }
-	for !isLog() && takeFirst() {
+	for !c.isInLog() && c.keepFirst() {
 	}
-	for isLog() && takeLast() { // a log keeps its latest lines
+	for c.isInLog() && c.keepLast() { // a log keeps its latest lines
 	}
-	return slices.Concat(first, e.omission(to-from), last)
+	return slices.Concat(c.first, e.omission(c.to-c.from), c.last)
 }
+
+// cut is a story whose middle is omitted.
+type cut struct {
+	evidence
+	lines       []string
+	room        int      // the rows that are left
+	first, last []string // the rows that are kept
+	from, to    int      // the omitted lines
+}
+
+// fit returns the rows of an omitted line, and takes their room if they fit.
+func (c *cut) fit(i int) (rows []string, fits bool) {
+	if c.from == c.to {
+		return nil, false
+	}
+	rows = c.wrap(c.lines[i])
+	if i < len(c.quoted) && stderr.IsExcerpt(c.lines[i]) {
+		rows = c.abbreviate(c.lines[i], maxExcerptRows)
+	}
+	if fits = c.height(rows) <= c.room; fits {
+		c.room -= c.height(rows)
+	}
+	return rows, fits
+}
+
+// keepFirst keeps the first omitted line if it fits, and reports whether it does.
+func (c *cut) keepFirst() bool {
+	rows, fits := c.fit(c.from)
+	if fits {
+		c.first, c.from = append(c.first, rows...), c.from+1
+	}
+	return fits
+}
+
+// keepLast is keepFirst for the last omitted line.
+func (c *cut) keepLast() bool {
+	rows, fits := c.fit(c.to - 1)
+	if fits {
+		c.last, c.to = append(rows, c.last...), c.to-1
+	}
+	return fits
+}
+
+// isInLog reports whether the omitted lines are the start of a node's log.
+func (c *cut) isInLog() bool { return c.from > 0 && c.lines[c.from-1] == stderr.LastLines }
 
 // omission returns the row that counts the omitted lines, or nil if there are none.
 func (e evidence) omission(n int) []string {
