@@ -229,22 +229,12 @@ func TestNoUselessAdviceOnRegisters(t *testing.T) {
 
 func TestStaleReadAndPlainWriteGetBothRemedies(t *testing.T) {
 	o := Options{NodeCount: 3, Rate: 200, Concurrency: "4n"}
-	testAdvice(t, "lin-kv", []mistake{{"cas in two steps", o, func(n *sketch) {
-		viaService("seq-kv")(n)
-		n.on["cas"] = func(m letter) {
-			n.call("seq-kv", "read", fields{"key": m.int("key")}, func(got letter) {
-				switch {
-				case got.failed():
-					n.fail(m, 20)
-				case got.int("value") != m.int("from"):
-					n.fail(m, 22)
-				default:
-					n.call("seq-kv", "write", fields{"key": m.int("key"), "value": m.int("to")},
-						func(letter) { n.ok(m, nil) })
-				}
-			})
-		}
-	}, `in lin-kv, update it with cas`, `\(stale\)`}})
+	testAdvice(t, "lin-kv", []mistake{
+		{
+			"cas in two steps", o, casInTwoSteps("seq-kv"),
+			`in lin-kv, update it with cas`, `\(stale\)`,
+		},
+	})
 }
 
 // loadingLate returns a node of lin-kv whose data outlives it. Just after a restart, it answers as

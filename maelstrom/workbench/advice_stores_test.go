@@ -46,6 +46,26 @@ func ownRegisters(n *sketch, changed func(update fields)) {
 	}
 }
 
+// casInTwoSteps is viaService for a node whose cas is a read and a plain write.
+func casInTwoSteps(service string) func(*sketch) {
+	return func(n *sketch) {
+		viaService(service)(n)
+		n.on["cas"] = func(m letter) {
+			n.call(service, "read", fields{"key": m.int("key")}, func(got letter) {
+				switch {
+				case got.failed():
+					n.fail(m, 20)
+				case got.int("value") != m.int("from"):
+					n.fail(m, 22)
+				default:
+					n.call(service, "write", fields{"key": m.int("key"), "value": m.int("to")},
+						func(letter) { n.ok(m, nil) })
+				}
+			})
+		}
+	}
+}
+
 func TestAdviceOnRegisters(t *testing.T) {
 	busy := Options{Rate: 200, Concurrency: "2n"}
 	// Busy clients send at the same instants, and the order of goroutines then decides which
@@ -53,22 +73,10 @@ func TestAdviceOnRegisters(t *testing.T) {
 	withoutTies := Options{Rate: 100, Concurrency: "10n", Latency: 30}
 	testAdvice(t, "lin-kv", []mistake{
 		{"seq-kv", busy, viaService("seq-kv"), `Keep this key in lin-kv`, `\(stale\)`},
-		{"cas in two steps", withoutTies, func(n *sketch) {
-			viaService("lin-kv")(n)
-			n.on["cas"] = func(m letter) {
-				n.call("lin-kv", "read", fields{"key": m.int("key")}, func(got letter) {
-					switch {
-					case got.failed():
-						n.fail(m, 20)
-					case got.int("value") != m.int("from"):
-						n.fail(m, 22)
-					default:
-						n.call("lin-kv", "write", fields{"key": m.int("key"), "value": m.int("to")},
-							func(letter) { n.ok(m, nil) })
-					}
-				})
-			}
-		}, ``, `cas: from(?s:.*)lin-kv  read(?s:.*)lin-kv  write(?s:.*)cas_ok`},
+		{
+			"cas in two steps", withoutTies, casInTwoSteps("lin-kv"),
+			``, `cas: from(?s:.*)lin-kv  read(?s:.*)lin-kv  write(?s:.*)cas_ok`,
+		},
 		{"cas without comparison", Options{}, func(n *sketch) {
 			viaService("lin-kv")(n)
 			n.on["cas"] = func(m letter) {
