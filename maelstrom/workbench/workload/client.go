@@ -33,7 +33,7 @@ type Client struct {
 	// missing value, and some errors leave the outcome unknown (see Uncaught).
 	Lenient bool
 	// OnNull, if set, makes a client that is not Lenient read null as an empty list or object. It
-	// gets each such violation.
+	// gets each such reply.
 	OnNull func(history.NullReply)
 
 	roundTrip RoundTrip

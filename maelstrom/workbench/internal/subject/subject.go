@@ -1,7 +1,8 @@
 // Package subject says what a cause or a finding is about. Verdicts, grades, order and advice
 // depend on subjects and never on sentences, so any sentence of the bench can be reworded.
 //
-// Only released.go reads sentences: those of stored runs and of programs that have no subjects.
+// released.go reads the sentences of stored runs and of programs that have no subjects. Package
+// wording reads the texts that today's formats still store without fields.
 package subject
 
 import (
