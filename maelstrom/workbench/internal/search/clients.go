@@ -4,7 +4,7 @@ import "maelraft/maelstrom/workbench/internal/virtual"
 
 // Some bugs break none of Raft's rules, and a client sees them only if its requests fall at the
 // right nodes and moments. So some clusters begin with a script in which a follower gets no reply
-// to a write that it has forwarded, and a leader gets reads after it was deposed without noticing.
+// to a write that it has forwarded, and a leader gets requests after it was deposed unawares.
 
 const (
 	// forwardedKey is not key 0, whose later writes would hide a write that is applied twice.
@@ -13,18 +13,16 @@ const (
 	maxHeartbeats = 16
 )
 
-// playClients reports that the cluster should go on with random moves.
-func (s *script) playClients() bool {
-	old := s.leader()
-	s.serve(s.newWrite(old, 0)) // a leader serves no read before it has committed an entry
-	s.heartbeat(old)
-	if len(s.nodes) == 3 { // with more, the heartbeats would use up the cluster's actions
+// playClients takes the first request for the deposed leader. It reports that the cluster should go
+// on with random moves.
+func (s *script) playClients(first probe) bool {
+	old, stale := s.storeValue() // a leader serves no read before it has committed an entry
+	if len(s.nodes) == 3 {       // with more, the heartbeats would use up the cluster's actions
 		s.provokeRetry(old)
 	}
 	s.depose(old)
 	if successor := s.leaders.latest; successor != old && s.hasLeader() {
-		s.serve(s.newWrite(successor, 0))
-		s.readAtDeposed(old)
+		s.askDeposed(old, first, s.replace(successor, stale))
 		s.serve(newRead(successor, forwardedKey)) // a new leader is a cause for a retry too
 	}
 	s.network.heal()
@@ -104,10 +102,10 @@ func (s *script) confirm(leader string) {
 	}
 }
 
-// readAtDeposed reads in the minority before and after its leader gets the replies from before the
-// election. Those must neither confirm a waiting read nor start a lease (thesis §6.4).
-func (s *script) readAtDeposed(leader string) {
-	s.act(newRead(leader, 0))
+// askDeposed sends requests to the minority before and after its leader gets the replies from
+// before the election. Those must neither confirm a waiting read nor start a lease (thesis §6.4).
+func (s *script) askDeposed(leader string, first probe, u update) {
+	s.ask(leader, first, u)
 	if s.chance(0.3) { // a read may wait for the next round of heartbeats
 		s.wake(leader)
 	}

@@ -122,9 +122,9 @@ func (o Outcome) never(config Config) []string {
 		add(!o.isServed[f], "no "+f+" was served")
 	}
 	add(o.Truncations == 0, "no log was truncated"+playMore)
-	add(o.Snapshots == 0 && o.sentSnapshots,
+	add(o.Snapshots == 0 && o.SentSnapshots,
 		"no snapshot was seen to be installed, although some were sent"+playMore)
-	add(!o.sentSnapshots && !o.hidesSnapshots,
+	add(!o.SentSnapshots && !o.hidesSnapshots,
 		"no snapshot was installed: lower your threshold to 3 entries, if the node takes snapshots")
 	return never
 }

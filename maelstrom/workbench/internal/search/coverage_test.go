@@ -79,13 +79,13 @@ func TestCoverageSaysWhatNeverHappened(t *testing.T) {
 		events Events
 		want   string // in the only sentence
 	}{
-		{disks, Events{1, 1, 1, 1, 1, true}, ""},
+		{disks, Events{1, 1, 1, 1, 1, 0, true}, ""},
 		{disks, Events{}, "no leader"},
-		{disks, Events{1, 0, 0, 1, 0, false}, "as committed"},
-		{disks, Events{1, 1, 0, 1, 1, true}, "truncated: play more"},
-		{disks, Events{1, 1, 1, 0, 1, true}, "restarted: play more"},
-		{disks, Events{1, 1, 1, 1, 0, true}, "some were sent"},
-		{disks, Events{1, 1, 1, 1, 0, false}, "lower your threshold to 3 entries"},
+		{disks, Events{1, 0, 0, 1, 0, 0, false}, "as committed"},
+		{disks, Events{1, 1, 0, 1, 1, 0, true}, "truncated: play more"},
+		{disks, Events{1, 1, 1, 0, 1, 0, true}, "restarted: play more"},
+		{disks, Events{1, 1, 1, 1, 0, 0, true}, "some were sent"},
+		{disks, Events{1, 1, 1, 1, 0, 0, false}, "lower your threshold to 3 entries"},
 		{Config{NoRequests: true}, Events{Elections: 1}, "pass --data-flag"},
 	} {
 		never := Outcome{Events: c.events}.Coverage(c.config).Never
@@ -97,7 +97,8 @@ func TestCoverageSaysWhatNeverHappened(t *testing.T) {
 
 func TestCoverageNamesAFunctionThatWasNeverServed(t *testing.T) {
 	var total tally
-	total.add(played{events: Events{1, 1, 1, 1, 1, true}, result: virtual.Result{Ops: []*history.Op{
+	events := Events{1, 1, 1, 1, 1, 0, true}
+	total.add(played{events: events, result: virtual.Result{Ops: []*history.Op{
 		{Operation: &linkv.Read{}, Outcome: history.OK},
 		{Operation: &linkv.Read{}, Outcome: history.Info, Code: history.Timeout},
 		{Operation: &linkv.CAS{}, Outcome: history.Fail, Code: history.NotSupported},
@@ -115,7 +116,7 @@ func TestWhatCannotBeReadMayHaveHappened(t *testing.T) {
 		{result: virtual.Result{Raft: unreadable}},
 		{
 			result: virtual.Result{Raft: raftcheck.Result{HidesSnapshots: true}},
-			events: Events{1, 1, 1, 1, 0, false},
+			events: Events{1, 1, 1, 1, 0, 0, false},
 		},
 	} {
 		var total tally

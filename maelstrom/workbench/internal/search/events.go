@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"slices"
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
@@ -23,8 +24,12 @@ type Events struct {
 	// Snapshots counts the snapshots whose last entry a follower has acknowledged without having
 	// received it in any other way.
 	Snapshots int `json:"installed_snapshots"`
+	// Restores counts the restarts after which a node still had the last entry of a snapshot that it
+	// had installed, without having received that again.
+	Restores int `json:"restored_snapshots"`
 
-	sentSnapshots bool
+	// SentSnapshots reports that a leader has sent a snapshot, whatever became of it.
+	SentSnapshots bool `json:"-"`
 }
 
 // List returns the counts as a list in a sentence.
@@ -43,7 +48,8 @@ func (e *Events) add(more Events) {
 	e.Truncations += more.Truncations
 	e.Restarts += more.Restarts
 	e.Snapshots += more.Snapshots
-	e.sentSnapshots = e.sentSnapshots || more.sentSnapshots
+	e.Restores += more.Restores
+	e.SentSnapshots = e.SentSnapshots || more.SentSnapshots
 }
 
 // countEvents counts the events of one cluster.
@@ -58,7 +64,7 @@ func countEvents(actions []virtual.Action, messages []*virtual.Message) Events {
 			continue
 		}
 		led[m.Raft.Term] = true
-		e.sentSnapshots = e.sentSnapshots || m.Raft.Kind == raftmsg.InstallSnapshot
+		e.SentSnapshots = e.SentSnapshots || m.Raft.Kind == raftmsg.InstallSnapshot
 		for _, at := range m.DeliveredAt {
 			delivered[at] = &m.Raft
 		}
@@ -66,13 +72,18 @@ func countEvents(actions []virtual.Action, messages []*virtual.Message) Events {
 	e.Elections = len(led)
 	logs := map[string]*shownLog{}
 	for i, a := range actions {
-		if a.Do == virtual.Restart {
-			e.Restarts++
-		}
 		if logs[a.Node] == nil {
 			logs[a.Node] = &shownLog{terms: map[int64]int64{}, received: map[logEntry]bool{}}
 		}
-		logs[a.Node].turn(delivered[i+1], sent[i+1], &e)
+		l := logs[a.Node]
+		if a.Do == virtual.Restart {
+			e.Restarts++
+			l.isRestoring = l.installed > 0
+		}
+		if l.confirmsRestore(delivered[i+1], sent[i+1]) {
+			e.Restores++
+		}
+		l.turn(delivered[i+1], sent[i+1], &e)
 	}
 	return e
 }
@@ -114,6 +125,27 @@ type shownLog struct {
 	received  map[logEntry]bool // the entries that it may have without a leader's snapshot
 	offered   logEntry          // the end of the newest snapshot that it has received
 	installed int64             // the end of the last snapshot that it has installed
+	// isRestoring reports that the node has restarted after that, and has since neither shown that
+	// it has the snapshot nor had a chance to get those entries again.
+	isRestoring bool
+}
+
+// confirmsRestore reports whether a turn shows that a restarted node has its snapshot: it accepts
+// or sends an AppendEntries that follows it.
+func (l *shownLog) confirmsRestore(request *raftmsg.Message, sent []*raftmsg.Message) bool {
+	follows := func(m *raftmsg.Message) bool {
+		return m.Kind == raftmsg.AppendEntries && m.PrevLogIndex.N >= l.installed
+	}
+	isShown := slices.ContainsFunc(sent, follows)
+	if request != nil {
+		reply := replyTo(request, sent)
+		isShown = isShown || follows(request) && reply != nil && reply.Success
+		mayRefill := request.Kind == raftmsg.InstallSnapshot || len(request.Entries) > 0
+		l.isRestoring = l.isRestoring && (follows(request) || !mayRefill)
+	}
+	isConfirmed := l.isRestoring && isShown
+	l.isRestoring = l.isRestoring && !isShown
+	return isConfirmed
 }
 
 // turn counts the events of one turn, in which the node got a leader's request, unless that is nil.

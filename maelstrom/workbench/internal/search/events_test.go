@@ -59,6 +59,36 @@ func (x *exchanges) snapshot(index int64, f fate) *exchanges {
 	}, f)
 }
 
+func (x *exchanges) restart() *exchanges {
+	x.actions = append(x.actions, virtual.Action{Do: virtual.Restart, Node: "n0"})
+	return x
+}
+
+func TestRestoreNeedsASnapshotThatHasSurvived(t *testing.T) {
+	installed := func() *exchanges { return new(exchanges).snapshot(9, accepted) }
+	for name, c := range map[string]struct {
+		run  *exchanges
+		want int
+	}{
+		"restored": {
+			installed().restart().entry(1, 10, 9, accepted).entry(1, 11, 9, accepted), 1,
+		},
+		"no restart": {installed().entry(1, 10, 9, accepted), 0},
+		"no snapshot": {
+			new(exchanges).entry(1, 1, 0, accepted).restart().entry(1, 2, 0, accepted), 0,
+		},
+		"lost":       {installed().restart().entry(1, 10, 9, rejected), 0},
+		"sent again": {installed().restart().snapshot(9, accepted).entry(1, 10, 9, accepted), 0},
+		"sent as entries": {
+			installed().restart().entry(2, 9, 9, accepted).entry(2, 10, 9, accepted), 0,
+		},
+	} {
+		if got := countEvents(c.run.actions, c.run.messages).Restores; got != c.want {
+			t.Errorf("%s: got %d restores, want %d", name, got, c.want)
+		}
+	}
+}
+
 func TestEventsCountOnlyWhatTheMessagesShow(t *testing.T) {
 	start := func() *exchanges { return new(exchanges).entry(1, 1, 0, accepted) }
 	for name, c := range map[string]struct {
@@ -103,7 +133,7 @@ func TestEventsCountOnlyWhatTheMessagesShow(t *testing.T) {
 		},
 	} {
 		got := countEvents(c.run.actions, c.run.messages)
-		if got.sentSnapshots = false; got != c.want {
+		if got.SentSnapshots = false; got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got.List(), c.want.List())
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/virtual"
 )
 
@@ -36,7 +35,7 @@ func (n *network) send(m *virtual.Message) {
 	case n.delays != nil && n.delays(m):
 		n.held = append(n.held, m)
 	case n.chance(n.rates.drop):
-	case n.chance(n.rates.hold), isReply(m) && n.chance(n.rates.holdReply):
+	case n.chance(n.rates.hold), m.IsReply() && n.chance(n.rates.holdReply):
 		n.held = append(n.held, m)
 	default:
 		n.inFlight = append(n.inFlight, m)
@@ -67,11 +66,6 @@ func (n *network) next() *virtual.Message {
 	return m
 }
 
-func isReply(m *virtual.Message) bool {
-	kind := m.Raft.Kind
-	return kind == raftmsg.VoteReply || kind == raftmsg.AppendReply || kind == raftmsg.SnapshotReply
-}
-
 // holds reports whether any such message is held back.
 func (n *network) holds(is func(*virtual.Message) bool) bool {
 	return slices.ContainsFunc(n.held, is)
@@ -84,7 +78,7 @@ func (n *network) holdFrom(node string) {
 
 // releaseRequests puts the held messages in flight that are not replies.
 func (n *network) releaseRequests() {
-	n.release(func(m *virtual.Message) bool { return !isReply(m) })
+	n.release(func(m *virtual.Message) bool { return !m.IsReply() })
 }
 
 // releaseSome puts about a third of the held messages in flight.

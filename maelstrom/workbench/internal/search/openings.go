@@ -7,16 +7,37 @@ type opening struct {
 	script func(*script) bool // or nil; it reports whether random moves should follow
 }
 
-// steeredEvery is the distance between the clusters that begin with the script for snapshots, and
-// between those with the script for clients. The other openings are half as frequent.
+// steeredEvery is the distance between the clusters that begin with the script for snapshots, for
+// clients, or for followers. The other openings are half as frequent.
 const steeredEvery = 8
 
-// clientSizes has the sizes that the clusters with the script for clients take in turn.
-var clientSizes = []int{3, 3, 5, 3, 3, 4}
+// The clusters with the script for clients take these sizes and first requests in turn. A cas that
+// the deposed leader appends may hold up its later reads, so half of them begin with a read.
+var (
+	clientSizes = []int{3, 3, 5, 3, 3, 4}
+	firstProbes = []probe{probeRead, probeAccepted, probeRead, probeRefused}
+)
 
-// openingOf returns the opening of a cluster. Most scripts get three nodes, which need the fewest
-// messages for each entry.
-func openingOf(number int, hasClients bool) opening {
+// These scripts get three nodes, which need the fewest messages for each entry.
+var (
+	snapshotOpening = opening{3, (*script).playSnapshots}
+	counterOpening  = opening{3, (*script).playCounter}
+)
+
+// opening returns the opening of a cluster.
+func (c Config) opening(number int) opening {
+	switch place := number % steeredEvery; {
+	case !c.Snapshots:
+		return usualOpening(number, !c.NoRequests)
+	case place%4 == 0: // compaction must not break what worked without it
+		return usualOpening(number/4, true)
+	case place == 7: // it comes last, because the stories with writes are shorter
+		return counterOpening
+	}
+	return snapshotOpening
+}
+
+func usualOpening(number int, hasClients bool) opening {
 	round, place := number/steeredEvery, number%steeredEvery
 	switch {
 	case place == 6 && round%2 == 0:
@@ -24,11 +45,16 @@ func openingOf(number int, hasClients bool) opening {
 	case !hasClients:
 		return opening{}
 	case place == 6:
-		return opening{3, (*script).playCounter}
+		return counterOpening
 	case place == 4:
-		return opening{clientSizes[round%len(clientSizes)], (*script).playClients}
+		play := func(s *script) bool { return s.playClients(inTurn(firstProbes, round)) }
+		return opening{inTurn(clientSizes, round), play}
+	case place == 2:
+		return opening{script: inTurn(followerScripts, round)}
 	case place == 0:
-		return opening{3, (*script).playSnapshots}
+		return snapshotOpening
 	}
 	return opening{}
 }
+
+func inTurn[T any](all []T, round int) T { return all[round%len(all)] }

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"strings"
 	"testing"
 
 	"maelraft/maelstrom/workbench/internal/virtual"
@@ -8,9 +9,10 @@ import (
 
 // The first cluster of each opening.
 const (
-	firstForClients = 4
-	firstEven       = 6
-	firstCounter    = 14
+	firstForFollowers = 2
+	firstForClients   = 4
+	firstEven         = 6
+	firstCounter      = 14
 )
 
 // playClusters plays the clusters of some numbers, until one breaks a rule.
@@ -63,6 +65,43 @@ func TestClientsSeeStaleReadsAndRepeatedWrites(t *testing.T) {
 	}
 }
 
+func TestFollowersAreAskedWhileTheyLag(t *testing.T) {
+	skipIfShort(t)
+	for _, c := range []struct {
+		bug   string
+		round int
+	}{
+		{"follower-read-skips-the-wait", 0},
+		{"follower-refuses-cas", 0},
+		{"read-joins-an-earlier-one", 1},
+		{"early-index-for-followers", 2},
+	} {
+		t.Run(c.bug, func(t *testing.T) {
+			number := firstForFollowers + c.round*steeredEvery
+			checkOpening(t, number, planted(t, c.bug), planted(t, "follower-reads"))
+		})
+	}
+}
+
+func TestDeposedLeaderGetsEitherKindOfCAS(t *testing.T) {
+	skipIfShort(t)
+	const refuses = "refused-cas-skips-the-log"
+	checkOpening(t, firstForClients+steeredEvery, planted(t, refuses), raft(t, ""))
+	acceptsWhenCutOff := raft(t, "", "self.proxy(message)\n", `self.proxy(message)
+        elif body["type"] == "cas" and self.registers.values.get("0") == body["from"]:
+            self.net.reply(message, {"type": "cas_ok"})
+`)
+	_, f := playClusters(t, acceptsWhenCutOff, firstForClients+3*steeredEvery)
+	if f == nil || !strings.Contains(strings.Join(f.Proof, "\n"), "cas") {
+		t.Errorf("a cas that must be refused: got %+v", f)
+	}
+}
+
+func TestClientsStoreZero(t *testing.T) {
+	skipIfShort(t)
+	checkOpening(t, 1, planted(t, "stored-zero-is-missing"), planted(t, "omitted-zeros"))
+}
+
 func TestCounterShowsEntriesAppliedTwice(t *testing.T) {
 	skipIfShort(t)
 	for _, threshold := range []string{"--snapshot-entries=3", "--snapshot-entries=10"} {
@@ -79,7 +118,7 @@ func TestHalfOfFourNodesIsNoMajority(t *testing.T) {
 
 func TestNoScriptWithoutClients(t *testing.T) {
 	for number := 1; number <= 2*steeredEvery; number++ {
-		o := openingOf(number, false)
+		o := Config{NoRequests: true}.opening(number)
 		if o.script != nil || (o.nodes == 4) != (number == firstEven) {
 			t.Errorf("cluster %d has the opening %+v", number, o)
 		}

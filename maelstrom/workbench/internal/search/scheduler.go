@@ -39,29 +39,28 @@ type scheduler struct {
 	actions   int
 	idleWakes int
 	written   int // the last value that a client has tried to store
+	zero      int // the value that clients send as 0
 	keys      int // the script has written the keys from 1 to this one
 	answers   int // the number of messages that clients have received
 	err       error
 }
 
 // explore plays the cluster that a seed and a number stand for.
-func explore(
-	d *virtual.Driver, seed uint64, number int, hasClients bool,
-) (*virtual.Cluster, error) {
+func explore(d *virtual.Driver, config Config, number int) (*virtual.Cluster, error) {
 	var key [32]byte
-	binary.LittleEndian.PutUint64(key[:], seed)
+	binary.LittleEndian.PutUint64(key[:], config.Seed)
 	binary.LittleEndian.PutUint64(key[8:], uint64(number))
 	random := rand.New(rand.NewChaCha8(key))
 	rates := drawProfile(random)
-	opening := openingOf(number, hasClients)
+	opening := config.opening(number)
 	rates.nodes = cmp.Or(opening.nodes, rates.nodes)
 	cluster, err := d.Start(uint64(random.Uint32()), rates.nodes)
 	if err != nil {
 		return nil, err
 	}
 	s := &scheduler{
-		cluster: cluster, nodes: cluster.Nodes(), hasClients: hasClients, random: random,
-		rates: rates, leaders: newLeaders(),
+		cluster: cluster, nodes: cluster.Nodes(), hasClients: !config.NoRequests, random: random,
+		rates: rates, leaders: newLeaders(), zero: drawZero(config.Seed, number),
 	}
 	s.network = network{random: random, rates: &s.rates}
 	if opening.script == nil || s.steer(opening.script) {
@@ -100,7 +99,7 @@ func (s *scheduler) isOver() bool {
 func (s *scheduler) act(a virtual.Action) {
 	if !s.isOver() {
 		s.actions++
-		_, s.err = s.cluster.Do(a)
+		_, s.err = s.cluster.Do(s.withZero(a))
 	}
 }
 

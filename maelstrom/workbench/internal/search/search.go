@@ -46,6 +46,8 @@ type Config struct {
 	Ignored []string
 	// NoRequests leaves out the clients, for a node that only elects a leader.
 	NoRequests bool
+	// Snapshots spends most clusters on the scripts that need snapshots.
+	Snapshots bool
 	// Progress, if set, is called after each cluster and each step of shrinking. Calls do not
 	// overlap.
 	Progress func(Progress)
@@ -224,7 +226,7 @@ func (s *search) checkDeterminism(ctx context.Context) error {
 
 // play plays and checks the cluster of a number.
 func (s *search) play(d *virtual.Driver, number int) played {
-	cluster, err := explore(d, s.Seed, number, !s.NoRequests)
+	cluster, err := explore(d, s.Config, number)
 	if err == nil {
 		err = s.settle(cluster, number)
 	}
@@ -244,7 +246,7 @@ func (s *search) play(d *virtual.Driver, number int) played {
 func (s *search) violation(r virtual.Result) *virtual.Finding {
 	for _, f := range r.Findings {
 		name := f.Rule
-		if f.Section == "" && f.Rule != virtual.RuleCrash && !virtual.IsStall(f.Rule) {
+		if f.IsAnomaly() {
 			name = Linearizability
 		}
 		if !slices.Contains(s.Ignored, name) {

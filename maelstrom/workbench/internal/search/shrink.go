@@ -142,7 +142,7 @@ func (s *shrinker) adoptFirst(trials [][]virtual.Action) int {
 	inOrder(s.ctx, s.drivers, len(trials), func(d *virtual.Driver, number int) result {
 		trial := s.best
 		trial.Actions = trials[number-1]
-		cluster, err := try(d, trial)
+		cluster, err := d.Try(trial, func(f virtual.Finding) bool { return f.Rule == trial.Rule })
 		return result{number - 1, cluster, err}
 	}, func(r result) bool {
 		last = r
@@ -154,21 +154,4 @@ func (s *shrinker) adoptFirst(trials [][]virtual.Action) int {
 	s.best.Actions, s.messages = last.breaking.Schedule().Actions, last.breaking.Messages()
 	s.progress(len(s.best.Actions))
 	return last.index
-}
-
-// try returns a cluster in which a schedule has broken its Rule, or nil. If the schedule delivers
-// messages that were not sent, it gets a second chance with similar messages.
-func try(d *virtual.Driver, schedule virtual.Schedule) (*virtual.Cluster, error) {
-	for _, matching := range []virtual.Matching{virtual.Exact, virtual.Loose} {
-		cluster, err := d.Play(schedule, matching)
-		switch {
-		case err != nil:
-			return nil, err
-		case cluster.Check().FirstOf(schedule.Rule) != nil:
-			return cluster, nil
-		case cluster.Skipped() == 0:
-			return nil, nil
-		}
-	}
-	return nil, nil
 }

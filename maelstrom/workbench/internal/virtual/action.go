@@ -18,7 +18,8 @@ const (
 
 // Action is one step of a schedule. It gives one node an input.
 type Action struct {
-	// ID is positive, ascends within a schedule, and stays when other actions are removed.
+	// ID is positive and unique, and stays when actions are removed or moved. In a stored schedule,
+	// IDs ascend.
 	ID   int
 	Do   Kind
 	Node string
@@ -29,6 +30,9 @@ type Action struct {
 	// At, if it is later than the clock, advances the clock before the action.
 	At int64
 }
+
+// IsRequest reports whether the action is a client's request.
+func (a Action) IsRequest() bool { return a.Do == Read || a.Do == Write || a.Do == CAS }
 
 // Name identifies a message in a way that survives the removal of unrelated actions.
 type Name struct {
@@ -60,6 +64,12 @@ func (m *Message) Delivered() bool { return len(m.DeliveredAt) > 0 }
 
 // IsCampaign reports whether the message asks for a vote or a pre-vote.
 func (m *Message) IsCampaign() bool { return m.Raft.Kind.IsCampaign() }
+
+// IsReply reports whether the message answers one of Raft's requests.
+func (m *Message) IsReply() bool {
+	kind := m.Raft.Kind
+	return kind == raftmsg.VoteReply || kind == raftmsg.PreVoteReply || kind.IsFromFollower()
+}
 
 // IsChunk reports whether the message is an InstallSnapshot with only a part of its snapshot.
 func (m *Message) IsChunk() bool {

@@ -32,6 +32,11 @@ type Finding struct {
 	Advice string
 }
 
+// IsAnomaly reports whether the finding is about the clients' history.
+func (f Finding) IsAnomaly() bool {
+	return f.Section == "" && f.Rule != RuleCrash && !IsStall(f.Rule)
+}
+
 // Result is the outcome of a check.
 type Result struct {
 	// Findings are ordered by After, and then causes before their consequences.

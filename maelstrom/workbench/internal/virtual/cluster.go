@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,6 +18,9 @@ type Cluster struct {
 	now     int64            // in microseconds
 	timers  map[string]int64 // the latest wake of each node that has a timer
 	actions []Action
+	times   []int64 // the clock after each action
+	ids     map[int]bool
+	highest int // of the ids
 	skipped int
 	crash   *Finding
 	calm    *calmRun // nil until Settle
@@ -31,7 +35,7 @@ type Cluster struct {
 
 func newCluster(d *Driver, seed uint64, nodes []string) *Cluster {
 	return &Cluster{
-		driver: d, seed: seed, nodes: nodes, timers: map[string]int64{},
+		driver: d, seed: seed, nodes: nodes, timers: map[string]int64{}, ids: map[int]bool{},
 		byName: map[Name]*Message{}, alike: map[Name]int{}, clients: map[string]bool{},
 		reader: raftmsg.Reader{Names: d.config.Names},
 	}
@@ -61,6 +65,9 @@ func (c *Cluster) Message(name Name) *Message { return c.byName[name] }
 // Actions returns the actions that have been executed, with those of a calm phase.
 func (c *Cluster) Actions() []Action { return slices.Clip(c.actions) }
 
+// Times returns the time on the shared clock after each of the Actions.
+func (c *Cluster) Times() []int64 { return slices.Clip(c.times) }
+
 // Skipped returns the number of actions that were not possible.
 func (c *Cluster) Skipped() int { return c.skipped }
 
@@ -84,17 +91,14 @@ func (c *Cluster) Do(a Action) (bool, error) {
 	if c.driver.current != c {
 		return false, errors.New("the cluster has ended")
 	}
-	last := 0
-	if len(c.actions) > 0 {
-		last = c.actions[len(c.actions)-1].ID
-	}
-	if a.ID == 0 {
-		a.ID = last + 1
+	a.ID = cmp.Or(a.ID, c.highest+1)
+	if c.ids[a.ID] {
+		return false, fmt.Errorf("action %d: an earlier action has that id", a.ID)
 	}
 	if a.Do == Deliver {
 		a.Node = a.Message.Dest
 	}
-	if err := a.validate(last, c.nodes); err != nil {
+	if err := a.validate(0, c.nodes); err != nil {
 		return false, fmt.Errorf("action %d: %w", a.ID, err)
 	}
 	if !c.isPossible(a) {
@@ -102,7 +106,9 @@ func (c *Cluster) Do(a Action) (bool, error) {
 		return false, nil
 	}
 	c.actions, c.now = append(c.actions, a), max(c.now, a.At)
+	c.ids[a.ID], c.highest = true, max(c.highest, a.ID)
 	err := c.execute(a)
+	c.times = append(c.times, c.now)
 	if e := (*NodeError)(nil); errors.As(err, &e) && e.Problem == Exited {
 		c.crash = &Finding{
 			Rule: RuleCrash, Text: e.Node + " " + e.Text, After: len(c.actions), Proof: e.Stderr,

@@ -247,3 +247,19 @@ func TestStoredFilesCanBeRead(t *testing.T) {
 		t.Errorf("the restart is missing from %v", h.Notes)
 	}
 }
+
+// A trial moves actions, whose IDs name their messages and seed their restarts.
+func TestIDsNeedNotAscendButMustDiffer(t *testing.T) {
+	c, err := newDriver(t, fake("")).Start(1, 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, id := range []int{5, 2, 0} {
+		if _, err := c.Do(Action{ID: id, Do: Read, Node: "n0"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := c.Do(Action{ID: 6, Do: Read, Node: "n0"}); err == nil {
+		t.Errorf("the ID 6 was accepted after %+v", c.Actions())
+	}
+}

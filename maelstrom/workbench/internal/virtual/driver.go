@@ -166,6 +166,23 @@ func (d *Driver) Play(s Schedule, matching Matching) (*Cluster, error) {
 	return c, nil
 }
 
+// Try returns a cluster in which a schedule has had a wanted finding, or nil. If the schedule
+// delivers messages that were not sent, it gets a second chance with similar messages.
+func (d *Driver) Try(schedule Schedule, isWanted func(Finding) bool) (*Cluster, error) {
+	for _, matching := range []Matching{Exact, Loose} {
+		cluster, err := d.Play(schedule, matching)
+		switch {
+		case err != nil:
+			return nil, err
+		case slices.ContainsFunc(cluster.Check().Findings, isWanted):
+			return cluster, nil
+		case cluster.Skipped() == 0:
+			return nil, nil
+		}
+	}
+	return nil, nil
+}
+
 func (d *Driver) hasDisks() bool { return d.config.DataFlag != "" }
 
 func (d *Driver) emptyDisk(node string) error {
