@@ -62,6 +62,7 @@ func (c ReplayCommand) replay(ctx context.Context, out *report.Printer, s *virtu
 	}
 	s.Seed, s.Clusters, s.Served = schedule.Seed, 1, r.checked.Served
 	s.Actions, s.Skipped = len(r.played), r.cluster.Skipped()
+	r.findNeeds(ctx, program)
 	s.tell(out, r)
 	var inconclusive []string
 	if r.finding() == nil {

@@ -62,6 +62,7 @@ type findingSummary struct {
 	Actions       int      `json:"actions"`
 	ActionsBefore int      `json:"actions_before,omitempty"`
 	Story         []string `json:"story"`
+	Needs         string   `json:"needs,omitempty"`
 }
 
 // virtualCommand does the work of a command, and records its outcome in the summary.
@@ -145,6 +146,7 @@ func (s *virtualSummary) tell(out *report.Printer, r *virtualRun) {
 	if f := r.finding(); f != nil {
 		s.Finding = &findingSummary{
 			Rule: f.Rule, Text: f.Text, Actions: len(r.played), Story: r.story,
+			Needs: r.needs.String(),
 		}
 	}
 }

@@ -46,7 +46,7 @@ type virtualResult struct {
 	ExitCode              int `json:"exit_code"`
 	Clusters, Skipped     int
 	Finding               struct {
-		Rule             string
+		Rule, Needs      string
 		Cluster, Actions int
 	}
 	text string // on stderr

@@ -46,7 +46,9 @@ type Story struct {
 	Captions []Caption
 	// Virtual marks a run in virtual time, whose captions are its actions. The page lists them, the
 	// player pauses at each one, and there are no measurements of performance.
-	Virtual  bool
+	Virtual bool
+	// Needs says which events such a run needs for its finding, or is "".
+	Needs    string
 	messages io.Reader // messages.jsonl, or nil if there is none
 	// lastDrops has the time at which each scenario last dropped a message, by name.
 	lastDrops map[string]time.Duration
@@ -211,7 +213,7 @@ func newPage(s Story) (page, error) {
 	p := page{
 		Result: r, When: filepath.Base(r.Store), Command: clip(s.Command, maxShownText), Watched: len(s.Samples) > 0,
 		Conditions: s.Conditions, Tiles: tiles(r), Latency: latencyRows(r.Figures),
-		Challenge: s.Challenge, Headline: r.headline(),
+		Challenge: s.Challenge, Headline: s.headline(),
 	}
 	p.addFindings(r)
 	p.Data.Course = newCourse(r.Checked.Chart)

@@ -18,8 +18,9 @@ var raftRules = []rule{
 }
 
 const (
-	adviceMajority = "A majority of n nodes is n/2 + 1, with the division rounded down."
-	adviceApply    = "Reply to a client when its entry is applied, which requires that a " +
+	adviceMajority = "A majority of n nodes is n/2 + 1, with the division rounded down. Each " +
+		"node counts once, your own included."
+	adviceApply = "Reply to a client when its entry is applied, which requires that a " +
 		"majority has it."
 )
 
@@ -46,8 +47,6 @@ var raftAdvice = map[raftcheck.Circumstance]string{
 
 	raftcheck.UnknownEntryAccepted: "A follower must reject append_entries, even a heartbeat, " +
 		"unless its entry at prev_log_index has prev_log_term.",
-	raftcheck.OwnEntryChanged: "A leader only appends to its log. It must not change an entry " +
-		"that it has sent.",
 	raftcheck.TailKept: "In that log, an entry follows one of a later term. When an entry " +
 		"conflicts with the leader's, delete it and all that follow it.",
 	raftcheck.CutByShortRequest: "The missing entries lie past the end of the last request that " +
@@ -55,8 +54,6 @@ var raftAdvice = map[raftcheck.Circumstance]string{
 	raftcheck.CandidateRejects: "The node was a candidate in that term. A candidate that gets " +
 		"append_entries of its own term has lost: it becomes a follower, and handles the request.",
 
-	raftcheck.ShorterLogElected: "Grant a vote only if the candidate's last entry has a later " +
-		"term than yours, or the same term and at least your last index.",
 	raftcheck.OlderLogElected: "The candidate's log was not shorter, but older. Compare the " +
 		"terms of the last entries first, and the lengths only if those terms are equal.",
 
@@ -130,6 +127,11 @@ func brokenRule(r *run, f report.Finding) explanation {
 	}
 	e := explanation{advice: raftAdvice[basic.Circumstance], atAnySpeed: true}
 	switch basic.Circumstance {
+	case raftcheck.OneVoteShort, raftcheck.OneCopyShort:
+		// With a fault, a right formula is one short too, as when a duplicate is counted.
+		if r.virtual == nil || r.virtual.FaultFree != basic.Rule {
+			return explanation{}
+		}
 	case raftcheck.TermLost, raftcheck.VoteLost, raftcheck.LogLost, raftcheck.RepairedLogLost,
 		raftcheck.SnapshotLost:
 		e.advice = r.restartAdvice(e.advice)

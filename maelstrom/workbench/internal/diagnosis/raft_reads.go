@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
@@ -46,7 +47,7 @@ func (t *traffic) explainLocalRead(read *message) explanation {
 		return m.raft.Term > term
 	})
 	switch {
-	case len(led) == 0 && len(t.calls(node, read.Sent, answeredAt)) == 0:
+	case len(led) == 0 && len(t.calls(node, t.busySince(read), answeredAt)) == 0:
 		return explanation{
 			evidence: []string{fmt.Sprintf("%s was not the leader, and answered the read without "+
 				"asking another node", node)},
@@ -71,6 +72,14 @@ func (t *traffic) explainLocalRead(read *message) explanation {
 		}
 	}
 	return explanation{}
+}
+
+// busySince returns the arrival of the oldest read that waited at a node beside an answered one. A
+// follower may ask the leader once for all of them.
+func (t *traffic) busySince(read *message) time.Duration {
+	return find(t.to[read.Dest], func(m *message) bool {
+		return m.Type == read.Type && m.reply != nil && m.reply.Sent >= read.Sent
+	}).Sent
 }
 
 // mayHaveCommitted reports whether a leader can have committed an entry of its term, given its

@@ -40,8 +40,6 @@ const (
 
 	// UnknownEntryAccepted: a follower accepted a request whose previous entry it never had.
 	UnknownEntryAccepted
-	// OwnEntryChanged: a leader sent two commands as the same entry.
-	OwnEntryChanged
 	// TailKept: in a leader's log, an entry follows one of a later term.
 	TailKept
 	// CutByShortRequest: a follower lacks only entries past the end of its last accepted request.
@@ -49,9 +47,8 @@ const (
 	// CandidateRejects: a candidate rejects the first request from the leader of its own term.
 	CandidateRejects
 
-	// ShorterLogElected, OlderLogElected: the candidate's log had fewer entries than the voter's,
-	// or it had at least as many and ended in an earlier term.
-	ShorterLogElected
+	// OlderLogElected: the candidate's log had at least as many entries as the voter's, and ended
+	// in an earlier term.
 	OlderLogElected
 
 	// ShortAcknowledgementsCounted: only acknowledgements of earlier entries make up the majority.
@@ -229,18 +226,9 @@ func (n *node) howVoted(held claim, request *message) Circumstance {
 	case n.restartedSince(held.by):
 		return Undecided // the vote is right if the node has lost its log
 	case request.last().index < held.index:
-		return ShorterLogElected
+		return Undecided // or if any other mistake has shortened it
 	}
 	return OlderLogElected
-}
-
-// howChanged explains that two requests have different commands as the same entry.
-func (c *checker) howChanged(earlier, later *message) Circumstance {
-	isOwn := earlier.From == later.From && earlier.Term == later.Term
-	if isOwn && !c.nodes[later.From].restartedSince(earlier) {
-		return OwnEntryChanged
-	}
-	return Undecided
 }
 
 // howMisplaced explains that an entry has two predecessors, the second of prevTerm.

@@ -49,7 +49,7 @@ func TestSnapshots(t *testing.T) {
 		{"a candidate forgets its last term", lost, "compacted", LastTermLost, func(s *script) {
 			s.askVote("n2", "n3", 2, position{4, 0})
 		}},
-		{"a voter too", "election-restriction", "compacted", ShorterLogElected, func(s *script) {
+		{"a voter too", "election-restriction", "compacted", Undecided, func(s *script) {
 			s.grant(s.askVote("n3", "n2", 2, position{3, 1}))
 		}},
 		{name: "the reply may answer only one chunk", play: func(s *script) {

@@ -89,7 +89,7 @@ func (c *checker) addEntries(m *message) {
 			c.tree.mention(p)
 			c.clients.propose(p, e.Command)
 		case old.id != e.ID && old.id != 0 && e.ID != 0:
-			c.violated(logMatching, c.howChanged(old.by, m), m.From, []*message{m, old.by},
+			c.violated(logMatching, Undecided, m.From, []*message{m, old.by},
 				"Two different commands were sent as %v: %.120s by %s, and %.120s by %s.",
 				p, old.by.Entries[p.index-old.by.PrevLogIndex.N-1].Command, old.by.From,
 				e.Command, m.From)

@@ -16,45 +16,43 @@ const minBurst = 3
 
 // Lines returns the story as a numbered list. A burst of writes takes one line, with a range of
 // numbers. The sentences of epilogue follow as further steps.
-func Lines(
-	nodes []string, actions []virtual.Action, messages []*virtual.Message, epilogue ...string,
-) (lines []string) {
-	n, width := newNarrator(nodes), len(fmt.Sprint(len(actions)+len(epilogue)))
-	for turns := turnsOf(nodes, actions, messages); len(turns) > 0; {
-		count, first := burstLength(turns), turns[0].at
+func Lines(r Run, epilogue ...string) (lines []string) {
+	n, width := newNarrator(r), len(fmt.Sprint(len(r.Actions)+len(epilogue)))
+	for turns := n.turns; len(turns) > 0; {
+		count, first := burstLength(turns), turns[0].Step
 		if count < minBurst {
 			count, lines = 1, append(lines, fmt.Sprintf("%*d. %s", width, first, n.tell(turns[0])))
 		} else {
-			last, text := turns[count-1].at, n.tellBurst(turns[:count])
+			last, text := turns[count-1].Step, n.tellBurst(turns[:count])
 			lines = append(lines, fmt.Sprintf("%*d-%d. %s", width, first, last, text))
 		}
 		turns = turns[count:]
 	}
 	for i, text := range epilogue {
-		lines = append(lines, fmt.Sprintf("%*d. %s", width, len(actions)+i+1, text))
+		lines = append(lines, fmt.Sprintf("%*d. %s", width, len(r.Actions)+i+1, text))
 	}
 	return lines
 }
 
 // burstLength counts the first turns in which one node gets a write, and at most replicates it.
-func burstLength(turns []turn) int {
+func burstLength(turns []Turn) int {
 	isNews := func(m *virtual.Message) bool { return m.Raft.Kind != raftmsg.AppendEntries }
 	for i, t := range turns {
-		if t.Do != virtual.Write || t.Node != turns[0].Node || slices.ContainsFunc(t.out, isNews) {
+		if t.Do != virtual.Write || t.Node != turns[0].Node || slices.ContainsFunc(t.Out, isNews) {
 			return i
 		}
 	}
 	return len(turns)
 }
 
-func (n *narrator) tellBurst(burst []turn) string {
-	whole := turn{Action: burst[0].Action}
+func (n *narrator) tellBurst(burst []Turn) string {
+	whole := Turn{Action: burst[0].Action}
 	var writes strings.Builder
 	for i, t := range burst {
-		n.requests[t.in.Src] = t
+		n.requests[t.In.Src] = t
 		n.remember(t)
-		for _, m := range t.out {
-			whole.out = withEntries(whole.out, m)
+		for _, m := range t.Out {
+			whole.Out = withEntries(whole.Out, m)
 		}
 		fmt.Fprintf(&writes, " %d", t.Value)
 		if i == len(burst)-1 || burst[i+1].Key != t.Key {
@@ -63,7 +61,7 @@ func (n *narrator) tellBurst(burst []turn) string {
 	}
 	event := fmt.Sprintf("%s gets %d writes from clients (%s)",
 		whole.Node, len(burst), strings.Trim(writes.String(), " ,"))
-	return sentence(event, n.responses(whole))
+	return sentence(event, n.responses(whole)) + n.clock.show(burst[len(burst)-1].Now)
 }
 
 // withEntries adds an AppendEntries to a list, or its entries to the request that they continue.
@@ -92,7 +90,7 @@ func (n *narrator) confirmations(out []*virtual.Message) string {
 	var steps []int
 	for _, m := range out {
 		if n.confirmsWrite(m) {
-			steps = append(steps, n.requests[m.Dest].at)
+			steps = append(steps, n.requests[m.Dest].Step)
 		}
 	}
 	if len(steps) < minBurst {

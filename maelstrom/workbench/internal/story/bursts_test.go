@@ -24,7 +24,7 @@ func TestLinesTellABurstOfWritesTogether(t *testing.T) {
 	for _, client := range []string{"c2", "c3", "c4"} {
 		r.send("n0", client, `{"type":"write_ok"}`)
 	}
-	expect(t, Lines(nodes, r.actions, r.messages, "The end."),
+	expect(t, Lines(r.played(), "The end."),
 		"1-4. n0 gets 4 writes from clients (1 2 3 to key 1, 4 to key 2), "+
 			"becomes the leader of term 1, and sends entries 2-5 of term 1 to n1.",
 		"5. n1 gets a client's write of 5 to key 1.",

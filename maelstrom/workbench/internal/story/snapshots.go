@@ -24,8 +24,8 @@ func snapshot(m raftmsg.Message) string {
 }
 
 // compaction says that a node has compacted its log, when it first sends a snapshot of its own.
-func (n *narrator) compaction(t turn) (all []string) {
-	for _, m := range t.out {
+func (n *narrator) compaction(t Turn) (all []string) {
+	for _, m := range t.Out {
 		end := m.Raft.LastLogIndex.N
 		if m.Raft.Kind == raftmsg.InstallSnapshot && end > n.snapshotEnds[t.Node] {
 			all, n.snapshotEnds[t.Node] = []string{"has compacted its log"}, end
@@ -35,9 +35,9 @@ func (n *narrator) compaction(t turn) (all []string) {
 }
 
 // answersSnapshot reports whether a message is the reply to a snapshot that arrived in this turn.
-func (t turn) answersSnapshot(m *virtual.Message) bool {
+func (t Turn) answersSnapshot(m *virtual.Message) bool {
 	isReply := m.Raft.Kind == raftmsg.SnapshotReply || m.Raft.Kind == raftmsg.AppendReply
-	return isReply && t.in != nil && t.in.Raft.Kind == raftmsg.InstallSnapshot && m.Dest == t.in.Src
+	return isReply && t.In != nil && t.In.Raft.Kind == raftmsg.InstallSnapshot && m.Dest == t.In.Src
 }
 
 // snapshotAnswer says what a reply shows of the snapshot that a node has received.
@@ -58,10 +58,10 @@ func (n *narrator) snapshotAnswer(request, reply *virtual.Message) string {
 }
 
 // rememberLog records the entries that a node has sent or acknowledged in a turn.
-func (n *narrator) rememberLog(t turn) {
-	for _, m := range t.out {
-		if m.Raft.Kind == raftmsg.AppendReply && m.Raft.Success && t.in != nil {
-			m = t.in
+func (n *narrator) rememberLog(t Turn) {
+	for _, m := range t.Out {
+		if m.Raft.Kind == raftmsg.AppendReply && m.Raft.Success && t.In != nil {
+			m = t.In
 		}
 		if r := m.Raft; r.Kind == raftmsg.AppendEntries {
 			n.logEnds[t.Node] = max(n.logEnds[t.Node], r.PrevLogIndex.N+int64(len(r.Entries)))

@@ -24,14 +24,14 @@ func TestTellSnapshots(t *testing.T) {
 	answer(first, 2)
 	r.wake("n1")
 	answer(offer("n1", "n2", 9, ""), 3)
-	expect(t, Tell(nodes, r.actions, r.messages),
+	expect(t, Tell(r.played()),
 		"n0 wakes up for a timer, has compacted its log, "+
 			"and sends its snapshot up to entry 9 of term 1 to n1.",
 		"n1 gets n0's snapshot up to entry 9 of term 1, and reports it as installed.",
 		"n0 gets n1's reply to a snapshot in term 2, has compacted its log, "+
 			"and sends its snapshot up to entry 20 of term 1 to n1.",
 		"n1 gets a chunk of n0's snapshot up to entry 20 of term 1, and acknowledges the chunk.",
-		"n1 gets n0's snapshot up to entry 9 of term 1 again, and acknowledges it.",
+		"n1 gets n0's snapshot up to entry 9 of term 1 again (sent in step 1), and acknowledges it.",
 		"n1 wakes up for a timer, and sends its snapshot up to entry 9 of term 1 to n2.",
 		"n2 gets n1's snapshot up to entry 9 of term 1, and rejects it.",
 	)

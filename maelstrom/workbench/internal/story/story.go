@@ -17,69 +17,45 @@ type leadership struct {
 	commit raftmsg.Number
 }
 
-// A turn is an action with the message that the node got, if any, and those that it sent.
-type turn struct {
-	virtual.Action
-	at  int // the position of the action, counted from 1
-	in  *virtual.Message
-	out []*virtual.Message
-}
-
-func turnsOf(nodes []string, actions []virtual.Action, messages []*virtual.Message) []turn {
-	in, out := map[int]*virtual.Message{}, map[int][]*virtual.Message{} // by position
-	for _, m := range messages {
-		if slices.Contains(nodes, m.Src) && m.Type != "init_ok" {
-			out[m.SentAt] = append(out[m.SentAt], m)
-		}
-		if slices.Contains(nodes, m.Dest) {
-			for _, at := range m.DeliveredAt {
-				in[at] = m
-			}
-		}
-	}
-	turns := make([]turn, len(actions))
-	for i, a := range actions {
-		turns[i] = turn{a, i + 1, in[i+1], out[i+1]}
-	}
-	return turns
-}
-
 // narrator holds what the earlier actions have shown.
 type narrator struct {
 	nodes    []string
+	turns    []Turn
+	clock    clock
 	lastSent map[[2]string]int // the last position at which each link got a message
 	leaders  map[string]leadership
-	requests map[string]turn // by client
+	requests map[string]Turn // by client
 	// logEnds has the last index that each node has sent or acknowledged, and snapshotEnds
 	// that of the newest snapshot that the node has sent or installed.
 	logEnds, snapshotEnds map[string]int64
 }
 
-func newNarrator(nodes []string) *narrator {
+func newNarrator(r Run) *narrator {
 	return &narrator{
-		nodes: nodes, lastSent: map[[2]string]int{}, leaders: map[string]leadership{},
-		requests: map[string]turn{}, logEnds: map[string]int64{}, snapshotEnds: map[string]int64{},
+		nodes: r.Nodes, turns: r.Turns(), clock: newClock(r.Times),
+		lastSent: map[[2]string]int{}, leaders: map[string]leadership{},
+		requests: map[string]Turn{}, logEnds: map[string]int64{}, snapshotEnds: map[string]int64{},
 	}
 }
 
-// Tell returns a sentence for each action that a cluster has executed.
-func Tell(nodes []string, actions []virtual.Action, messages []*virtual.Message) []string {
-	n, lines := newNarrator(nodes), make([]string, len(actions))
-	for i, t := range turnsOf(nodes, actions, messages) {
+// Tell returns a sentence for each action of a run.
+func Tell(r Run) []string {
+	n, lines := newNarrator(r), make([]string, len(r.Actions))
+	for i, t := range n.turns {
 		lines[i] = n.tell(t)
 	}
 	return lines
 }
 
-func (n *narrator) tell(t turn) string {
+func (n *narrator) tell(t Turn) string {
 	text := sentence(n.event(t), n.responses(t))
 	n.remember(t)
-	return text
+	return text + n.clock.show(t.Now)
 }
 
-func (n *narrator) remember(t turn) {
-	for _, m := range t.out {
-		n.lastSent[[2]string{m.Src, m.Dest}] = t.at
+func (n *narrator) remember(t Turn) {
+	for _, m := range t.Out {
+		n.lastSent[[2]string{m.Src, m.Dest}] = t.Step
 	}
 	n.rememberLog(t)
 }
@@ -94,12 +70,12 @@ func sentence(event string, responses []string) string {
 }
 
 // event says what happened to the node, which is the subject of the clause.
-func (n *narrator) event(t turn) string {
-	a, in := t.Action, t.in
+func (n *narrator) event(t Turn) string {
+	a, in := t.Action, t.In
 	switch {
 	case a.Do == virtual.Restart:
 		return a.Node + " crashes and restarts"
-	case a.Do == virtual.Wake && slices.ContainsFunc(t.out, (*virtual.Message).IsCampaign):
+	case a.Do == virtual.Wake && slices.ContainsFunc(t.Out, (*virtual.Message).IsCampaign):
 		return a.Node + " times out"
 	case a.Do == virtual.Wake:
 		return a.Node + " wakes up for a timer"
@@ -108,13 +84,26 @@ func (n *narrator) event(t turn) string {
 		return a.Node + " gets a client's " + request(a)
 	}
 	text := a.Node + " gets " + incoming(in)
-	if t.at > in.DeliveredAt[0] {
-		return text + either(in.Raft.Kind == raftmsg.AppendEntries, ", again", " again")
+	isRepeat := t.Step > in.DeliveredAt[0]
+	if isRepeat {
+		text += either(in.Raft.Kind == raftmsg.AppendEntries, ", again", " again")
 	}
-	if in.SentAt > 0 && in.SentAt < n.lastSent[[2]string{in.Src, in.Dest}] {
-		return text + fmt.Sprintf(" (sent in step %d)", in.SentAt) // the sender has moved on
+	switch {
+	case !isRepeat && !n.isLate(t):
+		return text
+	case in.SentAt == 0:
+		return text + " (sent at the start)"
 	}
-	return text
+	return text + fmt.Sprintf(" (sent in step %d)", in.SentAt)
+}
+
+// isLate reports whether the sender, the receiver or the clock has moved on while the message of a
+// turn was in flight.
+func (n *narrator) isLate(t Turn) bool {
+	m := t.In
+	overtakes := func(other Turn) bool { return other.Overtakes(m) != "" }
+	return m.SentAt < n.lastSent[[2]string{m.Src, m.Dest}] || m.Time < t.Now ||
+		slices.ContainsFunc(n.turns[m.SentAt:t.Step-1], overtakes)
 }
 
 // needsTimeout reports whether an action gives a node no reason to campaign, so that a campaign in
@@ -133,12 +122,12 @@ func needsTimeout(a virtual.Action, in *virtual.Message) bool {
 }
 
 // responses says what a node did, as predicates. Equal messages to several nodes share one.
-func (n *narrator) responses(t turn) []string {
-	all := append(n.progress(t.Node, t.out), n.compaction(t)...)
-	tellTimeout, confirmations := needsTimeout(t.Action, t.in), n.confirmations(t.out)
+func (n *narrator) responses(t Turn) []string {
+	all := append(n.progress(t.Node, t.Out), n.compaction(t)...)
+	tellTimeout, confirmations := needsTimeout(t.Action, t.In), n.confirmations(t.Out)
 	var phrases []phrase
 	receivers := map[phrase][]string{}
-	for _, m := range t.out {
+	for _, m := range t.Out {
 		if tellTimeout && m.IsCampaign() {
 			phrases, tellTimeout = append(phrases, phrase{text: "times out"}), false
 		}

@@ -14,17 +14,23 @@ var nodes = []string{"n0", "n1", "n2"}
 // run is a cluster whose actions and messages a test writes by hand.
 type run struct {
 	actions  []virtual.Action
+	times    []int64
+	now      int64
 	messages []*virtual.Message
 	reader   raftmsg.Reader
 }
 
-func (r *run) do(a virtual.Action) { r.actions = append(r.actions, a) }
+func (r *run) played() Run { return Run{nodes, r.actions, r.times, r.messages} }
+
+func (r *run) do(a virtual.Action) {
+	r.actions, r.times = append(r.actions, a), append(r.times, r.now)
+}
 
 func (r *run) wake(node string) { r.do(virtual.Action{Do: virtual.Wake, Node: node}) }
 
 func (r *run) send(src, dest, body string) *virtual.Message {
-	m := &virtual.Message{Body: []byte(body), SentAt: len(r.actions)}
-	m.Src, m.Dest = src, dest
+	m := &virtual.Message{ID: len(r.messages), Body: []byte(body), SentAt: len(r.actions)}
+	m.Src, m.Dest, m.Time = src, dest, r.now
 	m.Raft, _ = r.reader.Read(src, dest, m.Body)
 	r.messages = append(r.messages, m)
 	return m
@@ -88,7 +94,7 @@ func TestTell(t *testing.T) {
 	deliver(gossip) // it may be an order to campaign
 	send("n2", "n0", again)
 
-	expect(t, Tell(nodes, r.actions, r.messages),
+	expect(t, Tell(r.played()),
 		"n0 times out, and asks for votes in term 1.",
 		"n1 gets n0's request for a vote in term 1, and votes for n0.",
 		"n0 gets n1's vote in term 1, and becomes the leader of term 1.",
@@ -101,8 +107,8 @@ func TestTell(t *testing.T) {
 		"n2 gets a client's read of key 0, "+
 			"and answers the read of key 0 with error 11 (unavailable).",
 		"n1 wakes up for a timer, and sends gossip to n2.",
-		"n1 gets n0's request for a vote in term 1 again.",
-		"n2 gets n0's request for a vote in term 1 again, refuses, times out, "+
+		"n1 gets n0's request for a vote in term 1 again (sent in step 1).",
+		"n2 gets n0's request for a vote in term 1 again (sent in step 1), refuses, times out, "+
 			"and asks for votes in term 3.",
 		"n2 gets n1's gossip, and asks for votes in term 3 from n0.",
 	)
@@ -125,7 +131,7 @@ func TestTellPreVotesAndNativeMessages(t *testing.T) {
 	r.wake("n0")
 	native("n0", "n2", "append_entries", `"PrevIndex":0,"PrevTerm":0,"Commit":0`)
 	native("n0", "n1", "append_entries", `"PrevIndex":5,"PrevTerm":2,"Commit":4`)
-	expect(t, Tell(nodes, r.actions, r.messages),
+	expect(t, Tell(r.played()),
 		"n1 times out, and asks for pre-votes from n0.",
 		"n0 gets n1's request for a pre-vote, and refuses.",
 		"n1 gets n0's refusal of a pre-vote, and forwards a request to n0.",
@@ -137,4 +143,47 @@ func TestTellPreVotesAndNativeMessages(t *testing.T) {
 		"n1 gets n0's confirmation of term 2.",
 		"n0 wakes up for a timer, and sends a heartbeat.",
 	)
+}
+
+func TestLateMessageSaysWhenItWasSent(t *testing.T) {
+	const (
+		ask  = `{"type":"request_vote","term":2,"last_log_index":0,"last_log_term":0}`
+		vote = `{"type":"request_vote_res","term":1,"vote_granted":true}`
+	)
+	for name, c := range map[string]struct {
+		meanwhile func(*run)
+		isLate    bool
+	}{
+		"another node acts": {func(r *run) { r.wake("n2") }, false},
+		"time passes":       {func(r *run) { r.now++; r.wake("n2") }, true},
+		"a new term":        {func(r *run) { r.wake("n0"); r.send("n0", "n2", ask) }, true},
+		"a restart": {
+			func(r *run) { r.do(virtual.Action{Do: virtual.Restart, Node: "n0"}) }, true,
+		},
+		"a request": {
+			func(r *run) { r.request("c1", virtual.Action{Do: virtual.Read, Node: "n0"}) }, true,
+		},
+		"a message of the same turn": {func(r *run) { r.deliver(r.send("n1", "n0", `{}`)) }, true},
+	} {
+		var r run
+		r.wake("n1")
+		m := r.send("n1", "n0", vote)
+		c.meanwhile(&r)
+		r.deliver(m)
+		if got := Tell(r.played())[2]; strings.Contains(got, "(sent in step 1)") != c.isLate {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
+func TestClockIsShownIfItMovesTwice(t *testing.T) {
+	const wakes = "n0 wakes up for a timer."
+	var r run
+	for _, r.now = range []int64{400_900, 400_900} {
+		r.wake("n0")
+	}
+	expect(t, Tell(r.played()), wakes, wakes)
+	r.now = 1_500_000
+	r.wake("n0")
+	expect(t, Tell(r.played()), wakes+" [clock: 400 ms]", wakes, wakes+" [clock: 1500 ms]")
 }

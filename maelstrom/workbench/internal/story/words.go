@@ -72,10 +72,10 @@ func incoming(m *virtual.Message) string {
 }
 
 // outgoing says that a node sends a message in a turn.
-func (n *narrator) outgoing(t turn, m *virtual.Message) phrase {
+func (n *narrator) outgoing(t Turn, m *virtual.Message) phrase {
 	r := m.Raft
 	if t.answersSnapshot(m) {
-		return phrase{text: n.snapshotAnswer(t.in, m)}
+		return phrase{text: n.snapshotAnswer(t.In, m)}
 	}
 	switch r.Kind {
 	case raftmsg.RequestVote:

@@ -1,0 +1,114 @@
+package needs
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/workbench/internal/story"
+	"maelraft/maelstrom/workbench/internal/virtual"
+	"maelraft/maelstrom/workbench/protocol"
+)
+
+// This file has the events that are no single step: what does not arrive, time, and the cluster.
+
+// examineLosses leaves out Raft's own messages. Shrinking has removed most of their deliveries, so
+// the loss of one seldom points to the bug.
+func (p *prover) examineLosses() {
+	for _, t := range p.run.turns {
+		for _, lost := range t.Out {
+			if lost.Delivered() || lost.MayRepeat() {
+				continue
+			}
+			isLost := func(m *virtual.Message) bool { return m.Name == lost.Name }
+			if p.isClean(p.relayed(p.run.schedule, relay{delivers: isLost})) {
+				p.add(fmt.Sprintf("the loss of %s to %s", describe(lost), lost.Dest), t.Step)
+			}
+		}
+	}
+}
+
+// examineClock looks for timers whose messages no node gets. They only let time pass if the finding
+// is gone without them, but stays when the clock moves without them.
+func (p *prover) examineClock() {
+	var untimed, timed []virtual.Action
+	var steps []int
+	var passed, before int64
+	for _, t := range p.run.turns {
+		isHeard := slices.ContainsFunc(t.Out, (*virtual.Message).Delivered)
+		if t.Do == virtual.Wake && t.After == t.Before && !isHeard {
+			steps, passed = append(steps, t.Step), passed+t.Now-before
+		} else {
+			untimed, timed = append(untimed, t.Action), append(timed, t.Action)
+			timed[len(timed)-1].At = t.Now
+		}
+		before = t.Now
+	}
+	if passed >= 1000 && p.isClean(p.run.with(untimed)) && p.stays(p.run.with(timed)) {
+		p.add(fmt.Sprintf("%d ms passing", passed/1000), steps...)
+	}
+}
+
+// examineSize adds a silent node to an even cluster, which leaves the majority as it is.
+func (p *prover) examineSize() {
+	trial := p.run.schedule
+	if trial.Nodes++; trial.Nodes%2 == 1 && p.isClean(trial) {
+		p.add(evenCluster)
+	}
+}
+
+// examineCalm removes each fault that lasts during the calm phase.
+func (p *prover) examineCalm() {
+	calm, nodes := p.run.schedule.Calm, protocol.Names(p.run.schedule.Nodes)
+	if calm == nil {
+		return
+	}
+	addUnlessStalls := func(other virtual.Calm, text string) {
+		trial := p.run.schedule
+		if trial.Calm = &other; p.isClean(trial) {
+			p.add(text, len(p.run.turns)+1)
+		}
+	}
+	if down := calm.Down(nodes); len(down) > 0 {
+		complete := *calm
+		complete.Running = nodes
+		addUnlessStalls(complete, "an outage of "+strings.Join(down, " "))
+	}
+	if calm.Repeat != "" {
+		single := *calm
+		single.Repeat = ""
+		addUnlessStalls(single, "duplicates of an outdated "+string(calm.Repeat))
+	}
+}
+
+// examineNetwork is for a run that needs no single event. It keeps only the requests and the
+// timers, and delivers every message at once.
+func (p *prover) examineNetwork() {
+	trial, nodes := p.run.schedule, protocol.Names(p.run.schedule.Nodes)
+	hasOtherFaults := slices.ContainsFunc(trial.Actions, func(a virtual.Action) bool {
+		return a.Do == virtual.Restart
+	})
+	if trial.Calm != nil {
+		hasOtherFaults = hasOtherFaults || len(trial.Calm.Running) < len(nodes)
+		calm := *trial.Calm
+		calm.Running, calm.Repeat, trial.Calm = nodes, "", &calm
+	}
+	every := func(*virtual.Message) bool { return true }
+	trial = p.relayed(trial, relay{delivers: every, skips: isFault})
+	p.needs.NoFault = p.stays(trial)
+	if !p.needs.NoFault && !hasOtherFaults && p.isClean(trial) {
+		p.add("an unreliable network")
+	}
+}
+
+// isFault reports whether an action has no place in a cluster without faults. A delivery has none,
+// because its message has arrived already. Nor has a follower's timer: it would stand for lost
+// heartbeats.
+func isFault(c *virtual.Cluster, a virtual.Action) bool {
+	if a.Do != virtual.Wake {
+		return !a.IsRequest()
+	}
+	return slices.ContainsFunc(story.Of(c, len(c.Actions())).Turns(), func(t story.Turn) bool {
+		return t.After.Role == story.Leader && t.Node != a.Node
+	})
+}

@@ -1,0 +1,119 @@
+// Package needs says which unusual events a run with a finding needs. It plays the schedule again
+// with each such event made ordinary, and names those without which the finding is gone.
+//
+// That proves nothing about other schedules, and an event may only set up or reveal the damage of
+// a bug. So the result is about this run, and is no advice.
+package needs
+
+import (
+	"context"
+	"slices"
+
+	"maelraft/maelstrom/workbench/internal/story"
+	"maelraft/maelstrom/workbench/internal/virtual"
+)
+
+// maxSteps limits the schedules that are examined, because each event costs a whole replay.
+const maxSteps = 300
+
+// An Event is something unusual in a run.
+type Event struct {
+	Text  string // a noun phrase
+	Steps []int  // counted from 1
+}
+
+// Needs is what a run needs. The zero value says that the trials have shown nothing.
+type Needs struct {
+	Events []Event
+	// NoFault reports that the finding stays without restarts, on a network that delivers every
+	// message at once and in order, and under the first leader.
+	NoFault bool
+}
+
+// IsFaultFree reports whether the run needs no fault, or only a cluster of even size.
+func (n Needs) IsFaultFree() bool {
+	return n.NoFault || len(n.Events) == 1 && n.Events[0].Text == evenCluster
+}
+
+// Find examines a schedule that has a finding and skips no action. It returns the zero Needs if ctx
+// is canceled, or if the program fails in a trial or does not repeat itself.
+func Find(
+	ctx context.Context, program virtual.Config, s virtual.Schedule, f virtual.Finding,
+) Needs {
+	if len(s.Actions) > maxSteps {
+		return Needs{}
+	}
+	program.RealRestarts, program.Stderr = false, nil
+	d, err := virtual.New(ctx, program)
+	if err != nil {
+		return Needs{}
+	}
+	defer d.Close()
+	p := &prover{trials: &trials{driver: d, finding: f}}
+	if p.run = p.try(s, p.isSame); p.run == nil || len(p.run.turns) != len(s.Actions) {
+		return Needs{}
+	}
+	p.examine()
+	// A program that keeps state across init can lose the finding in any trial.
+	if !p.stays(s) || p.err != nil || ctx.Err() != nil {
+		return Needs{}
+	}
+	return p.needs
+}
+
+// A prover collects the needs of a run.
+type prover struct {
+	*trials
+	run   *run
+	needs Needs
+}
+
+func (p *prover) examine() {
+	for _, t := range p.run.turns {
+		p.examineTurn(t)
+	}
+	p.examineLosses()
+	p.examineClock()
+	p.examineSize()
+	p.examineCalm()
+	if len(p.needs.Events) == 0 {
+		p.examineNetwork()
+	}
+}
+
+// add records an event. Those with the same text, such as the chunks of a snapshot, become one.
+func (p *prover) add(text string, steps ...int) {
+	events := &p.needs.Events
+	i := slices.IndexFunc(*events, func(e Event) bool { return e.Text == text })
+	if i < 0 {
+		i, *events = len(*events), append(*events, Event{Text: text})
+	}
+	all := slices.Concat((*events)[i].Steps, steps)
+	slices.Sort(all)
+	(*events)[i].Steps = slices.Compact(all)
+}
+
+// A run is a schedule that has a finding.
+type run struct {
+	schedule virtual.Schedule // as it was played
+	turns    []story.Turn     // without those of a calm phase
+}
+
+// with returns the schedule with other actions.
+func (r *run) with(actions []virtual.Action) virtual.Schedule {
+	s := r.schedule
+	s.Actions = actions
+	return s
+}
+
+// without returns the schedule without a step.
+func (r *run) without(step int) virtual.Schedule {
+	return r.with(slices.Delete(slices.Clone(r.schedule.Actions), step-1, step))
+}
+
+// moved returns the schedule with a step just before an earlier one.
+func (r *run) moved(step, before int) virtual.Schedule {
+	a := r.schedule.Actions[step-1]
+	a.At = 0
+	return r.with(slices.Insert(r.without(step).Actions, before-1, a))
+}

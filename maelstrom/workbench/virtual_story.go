@@ -1,0 +1,89 @@
+package workbench
+
+import (
+	"fmt"
+	"time"
+
+	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/story"
+	"maelraft/maelstrom/workbench/internal/virtual"
+	"maelraft/maelstrom/workbench/report"
+)
+
+// This file puts a run in virtual time into words, for the terminal and for the player.
+
+// tell returns a sentence for each of the first n actions of the cluster.
+func (r *virtualRun) tell(n int) []string {
+	return story.Tell(story.Of(r.cluster, n))
+}
+
+// ending returns the lines that follow the story of a finding.
+func (r *virtualRun) ending(f *virtual.Finding) []string {
+	if f.Rule == virtual.RuleCrash {
+		return append([]string{"Crash: " + f.Text}, f.Proof...)
+	}
+	if virtual.IsStall(f.Rule) {
+		return append([]string{fmt.Sprintf("Stalled: %s. %s", f.Rule, f.Text)}, f.Proof...)
+	}
+	for _, rule := range r.checked.Raft.Rules {
+		if rule.Name == f.Rule {
+			title := fmt.Sprintf("Broken: %s (%s). %s", f.Rule, f.Section, rule.Statement)
+			return []string{title, f.Text}
+		}
+	}
+	return append([]string{fmt.Sprintf("Broken: %s. %s", f.Rule, f.Text)}, f.Proof...)
+}
+
+// steps returns the size of the cluster, and the numbered story.
+func (r *virtualRun) steps() []string {
+	size := "In a cluster of " + printable.Count(r.schedule.Nodes, "node", "nodes") + ":"
+	calm := r.story[len(r.played):]
+	return append([]string{size}, story.Lines(story.Of(r.cluster, len(r.played)), calm...)...)
+}
+
+// outcome returns the lines after the steps: the broken rule if there is one, and what it needs.
+func (r *virtualRun) outcome() []string {
+	f := r.finding()
+	if f == nil {
+		return nil
+	}
+	lines := r.ending(f)
+	for i := range lines[1:] {
+		lines[1+i] = "  " + lines[1+i]
+	}
+	if line := r.needs.String(); line != "" {
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// lines returns the whole story.
+func (r *virtualRun) lines() []string { return append(r.steps(), r.outcome()...) }
+
+// calmCaptions is how many actions at each end of a calm phase the player tells. The first ones
+// show how a stall begins, and the last ones what the nodes repeat.
+const calmCaptions = 10
+
+// captions returns the story for the player. It pauses shortly after each action, when the node's
+// response is on its way.
+func (r *virtualRun) captions() (all []report.Caption) {
+	count, calmFrom := len(r.cluster.Actions()), len(r.played)
+	sentences := r.tell(count)
+	if untold := count - calmFrom - 2*calmCaptions; untold > 0 {
+		resumed := &sentences[count-calmCaptions]
+		*resumed = printable.Count(untold, "action", "actions") + " later, " + *resumed
+	}
+	for i := range count + 1 {
+		at := time.Duration(i) * virtual.Tick
+		if i == calmFrom && r.schedule.Calm != nil {
+			all = append(all, report.Caption{At: at + virtual.Tick*3/4, Text: r.story[i]})
+		}
+		if i < min(calmFrom+calmCaptions, count) || i >= count-calmCaptions && i < count {
+			all = append(all, report.Caption{At: at + virtual.Tick*5/4, Text: sentences[i]})
+		}
+	}
+	if f := r.finding(); f != nil && len(all) > 0 {
+		all[len(all)-1].Text += " " + r.ending(f)[0]
+	}
+	return all
+}
