@@ -15,28 +15,48 @@ func writeCourse(b *strings.Builder, stages []course.Stage) {
 		for _, s := range stages {
 			fmt.Fprintf(b, "  %-16s  %s\n", s.Name, s.About)
 		}
+		fmt.Fprintf(b, "\nA sixth stage runs only when you name it:\n\n  %-16s  %s\n",
+			course.Sequel.Name, course.Sequel.About)
 		fmt.Fprintf(b, "\n%s", course.Page(name))
 	} else {
 		s := stages[0]
 		name = s.Name
 		fmt.Fprintf(b, "%s: %s. Stage %d of the course; see 'maelraft help raft'.\n\n", name, s.About, s.Number())
 		fmt.Fprintf(b, "%s\nTo pass\n\n", course.Page(name))
-		labeled(b, "reach", "the scenarios "+strings.Join(s.Scenarios, ", "))
-		labeled(b, "keep", "the rules "+strings.Join(s.Rules, ", "))
-		labeled(b, "", "and every other rule of Raft that does not belong to a later stage")
-		if s.Clients {
-			labeled(b, "serve", "the reads and writes of the scenarios, linearizably")
+		if s.Snapshots {
+			writeSearchRequirements(b, s)
+		} else {
+			writeTestRequirements(b, s)
 		}
-		switch s.Second {
-		case course.Load:
-			labeled(b, "", "and then, without faults, concurrent reads, writes and cas")
-		case course.Faults:
-			labeled(b, "stay", "safe under these random faults: "+stageFaults(s)+
-				". The nodes may refuse requests meanwhile.")
-		}
-		labeled(b, "also", searchRequirement(s))
 	}
 	writeTryIt(b, "test --challenge "+name)
+}
+
+// writeTestRequirements says how to pass a stage that has tests.
+func writeTestRequirements(b *strings.Builder, s course.Stage) {
+	labeled(b, "reach", "the scenarios "+strings.Join(s.Scenarios, ", "))
+	labeled(b, "keep", "the rules "+strings.Join(s.Rules, ", "))
+	labeled(b, "", "and every other rule of Raft that does not belong to a later stage")
+	if s.Clients {
+		labeled(b, "serve", "the reads and writes of the scenarios, linearizably")
+	}
+	switch s.Second {
+	case course.Load:
+		labeled(b, "", "and then, without faults, concurrent reads, writes and cas")
+	case course.Faults:
+		labeled(b, "stay", "safe under these random faults: "+stageFaults(s)+
+			". The nodes may refuse requests meanwhile.")
+	}
+	labeled(b, "also", searchRequirement(s))
+}
+
+// writeSearchRequirements says how to pass the stage that the search alone grades.
+func writeSearchRequirements(b *strings.Builder, s course.Stage) {
+	labeled(b, "support", "virtual time, as the starters do")
+	labeled(b, "keep", fmt.Sprintf("every rule of Raft, serve linearizably and never stall in %d "+
+		"clusters of a search, which is the same on every machine", s.Clusters))
+	labeled(b, "show", "a follower that catches up from a snapshot, and a node that restarts "+
+		"from an installed snapshot")
 }
 
 // searchRequirement describes the search of a stage for its help page.

@@ -35,9 +35,9 @@ const (
 	courseDataFlag = "--data-dir"
 )
 
-// stageOptions returns the options of each of a stage's Tests. They are o with the course's options
-// applied, except for the flags in keep.
-func stageOptions(s course.Stage, o Options, keep []string) (all []Options) {
+// courseOptions returns the options that a stage's Tests and its search share. They are o with the
+// course's options applied, except for the flags in keep.
+func courseOptions(s course.Stage, o Options, keep []string) Options {
 	o = with(o, Options{
 		NodeCount: scenarioNodes, DataFlag: courseDataFlag, WatchLeader: watchOff,
 		TimeLimit: float64(secondsPerScenario * len(s.Scenarios)),
@@ -49,6 +49,12 @@ func stageOptions(s course.Stage, o Options, keep []string) (all []Options) {
 	if !s.Durable {
 		o.DataFlag = ""
 	}
+	return o
+}
+
+// stageOptions returns the options of each of a stage's Tests.
+func stageOptions(s course.Stage, o Options, keep []string) (all []Options) {
+	o = courseOptions(s, o, keep)
 	for _, t := range s.Tests() {
 		test := o
 		switch t {
@@ -89,6 +95,10 @@ func (x challengeRunner) validateCourse(stages []course.Stage) error {
 		return err
 	}
 	for _, s := range stages {
+		if len(s.Tests()) == 0 && x.opts.MaelstromQuirks {
+			why := "the search alone grades " + s.Name + ", and it has only the strict rules"
+			return &OptionError{Option: "--maelstrom-quirks", Why: why}
+		}
 		for _, o := range x.stageTests(s) {
 			if err := o.Validate(); err != nil {
 				return &OptionError{Option: "--challenge " + s.Name, Why: err.Error()}
@@ -113,7 +123,7 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 	var extra courseSearch
 	blockedBy := ""
 	for _, s := range stages {
-		title := fmt.Sprintf("Stage %d of %d, %s: %s", s.Number(), len(course.Stages), s.Name, s.About)
+		title := s.Title()
 		out.Doing("%s ...", title)
 		checks, results, err := course.Blocked(blockedBy), []Result(nil), error(nil)
 		if blockedBy == "" {
@@ -123,7 +133,7 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 			}
 		}
 		g := gradeOfStage(s, checks, results, err)
-		found := extra.check(ctx, s, x.stageTests(s)[0], &g)
+		found := extra.check(ctx, s, courseOptions(s, x.opts, x.given), &g)
 		g.addHints(s, results)
 		if g.answer = x.stageAnswer(g, results); ctx.Err() != nil {
 			return all, x.stop(ctx, out, name, g.answer.Report) // the test is stored, but not graded
@@ -131,6 +141,7 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 		if found != nil {
 			x.addSearch(&g, *found)
 		}
+		g.answer.Repeat = cmp.Or(g.answer.Repeat, x.command(s.Name)) // if no run was stored
 		all = append(all, g.withSomeHint())
 		printStage(out, title, g, brief)
 	}
@@ -261,7 +272,11 @@ func courseSummary(stages []stageGrade) string {
 	if len(stages) == 1 {
 		text = "Stage " + stages[0].Name + " passed."
 	}
-	if len(failed) == 0 {
+	switch {
+	case len(failed) > 0:
+	case len(stages) > 1:
+		return text + "\nA sixth stage adds snapshots: maelraft help " + course.Sequel.Name
+	default:
 		return text
 	}
 	text += " NOT PASSED: " + strings.Join(failed, ", ") + "."

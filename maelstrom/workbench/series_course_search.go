@@ -27,7 +27,7 @@ const (
 		"'maelraft help STAGE' names the points"
 )
 
-// courseSearch is the course's extra check in virtual time. The course does not require virtual
+// courseSearch is the course's check in virtual time. A stage with tests does not require virtual
 // time, but nodes that opt in must pass the search. Otherwise a mistake that prevents the search
 // would hide those that it finds.
 type courseSearch struct {
@@ -45,7 +45,7 @@ type searchFinding struct {
 	answer report.Finding
 }
 
-// searchConfig returns the search of a stage, whose first test has the options o.
+// searchConfig returns the search of a stage, which has the options o.
 func searchConfig(s course.Stage, o Options) search.Config {
 	config := search.Config{
 		Program: virtual.Config{
@@ -53,7 +53,7 @@ func searchConfig(s course.Stage, o Options) search.Config {
 			Names: raftmsg.ValidNames(o.RaftNames),
 		},
 		Seed: course.SearchSeed(s), Clusters: s.Clusters,
-		Ignored: s.Unsearched(), NoRequests: !s.Clients,
+		Ignored: s.Unsearched(), NoRequests: !s.Clients, Snapshots: s.Snapshots,
 	}
 	if s.StallsOnly {
 		config.Ignored = slices.Concat(
@@ -80,7 +80,7 @@ func (c *courseSearch) check(
 		return nil
 	}
 	if !c.optedIn {
-		c.excuse(s, grade)
+		c.decline(s, grade)
 		return nil
 	}
 	found, err := searchStage(ctx, s, config, o.Store, grade)
@@ -107,15 +107,27 @@ func (c *courseSearch) askOnce(ctx context.Context, program virtual.Config) erro
 	return err
 }
 
-// excuse records that a stage is graded without a search, because the nodes have not opted in.
-func (c *courseSearch) excuse(s course.Stage, grade *stageGrade) {
+// decline records that the nodes have not opted in. A stage that has tests is graded by those.
+func (c *courseSearch) decline(s course.Stage, grade *stageGrade) {
+	grade.Search = searchGrade{searchNotOptedIn, c.declined}
+	if len(s.Tests()) == 0 {
+		grade.add(course.SearchDeclined(c.declined))
+		return
+	}
 	note := noteNoVirtualTime
 	if len(c.missed) > 0 {
 		note = noteOff
 	}
 	c.missed = append(c.missed, s)
 	grade.Note = note + "\n" + fmt.Sprintf(noteUnchecked, s.Searched)
-	grade.Search = searchGrade{searchNotOptedIn, c.declined}
+}
+
+// add adds checks that are the same on every machine, so that a missed one is no matter of load.
+func (g *stageGrade) add(checks ...course.Check) {
+	g.Checks = append(g.Checks, checks...)
+	if !course.Checks(checks).Passed() {
+		g.Passed, g.verdict = false, checker.Invalid
+	}
 }
 
 // failUnsearched fails a stage whose search has no verdict.
@@ -146,7 +158,7 @@ func searchStage(
 	return gradeFinding(s, r, findingOrigin(config, outcome.Finding), root, grade), nil
 }
 
-// gradeCoverage passes a search without a finding, or returns what it could not check.
+// gradeCoverage grades a search without a finding, or returns what it could not check.
 func gradeCoverage(s course.Stage, o search.Outcome, c search.Coverage, grade *stageGrade) error {
 	if !o.Valid() {
 		return errors.New(o.Inconclusive[0])
@@ -159,8 +171,10 @@ func gradeCoverage(s course.Stage, o search.Outcome, c search.Coverage, grade *s
 			return uncheckedError(rule, c.Gaps)
 		}
 	}
-	searched := course.Searched{Clusters: o.Clusters, Calm: c.CalmPassed, Coverage: c.Line()}
-	grade.Checks = append(grade.Checks, s.SearchCheck(searched))
+	grade.add(s.SearchChecks(course.Searched{
+		Clusters: o.Clusters, Calm: c.CalmPassed, Coverage: c.Line(),
+		Installed: o.Snapshots, Restored: o.Restores, Sent: o.SentSnapshots,
+	})...)
 	grade.Search = searchGrade{Status: searchPassed}
 	return nil
 }
@@ -197,27 +211,25 @@ func gradeFinding(
 	} else {
 		grade.Note = "to play the search's finding again: " + result.command
 	}
-	what, lines, advice := "a rule is broken", r.lines(), r.advice(result)
+	what, advice := "a rule is broken", r.advice(result)
 	switch {
 	case r.stall() != nil:
 		what = "the nodes stall"
 	case r.schedule.Rule == virtual.RuleCrash:
 		what = "a node crashes"
 	}
-	story := what + " in " + origin + ":\n" + strings.Join(lines, "\n")
-	grade.Checks = append(grade.Checks, course.SearchFinding(story, advice))
-	grade.Passed, grade.verdict = false, checker.Invalid // however busy the machine was
+	story := what + " in " + origin + ":\n" + strings.Join(r.lines(), "\n")
+	grade.add(course.SearchFinding(story, advice))
 	grade.Search = searchGrade{searchFailed, r.schedule.Rule}
-	return &searchFinding{result, storyAnswer(lines, len(r.ending(r.finding())), advice)}
+	return &searchFinding{result, storyAnswer(r.steps(), r.outcome(), advice)}
 }
 
-// storyAnswer returns the answer for the lines of a story, of which the last few are its ending.
-// A small screen may cut the steps, but not the ending or the advice.
-func storyAnswer(lines []string, ending int, advice string) report.Finding {
-	end := len(lines) - ending
+// storyAnswer returns the answer for a story. A small screen may cut its steps, but not its outcome
+// or the advice.
+func storyAnswer(steps, outcome []string, advice string) report.Finding {
 	return report.Finding{
-		Name: string(course.Search), Text: lines[0], Evidence: lines[1:end],
-		Advice: strings.Join(append(lines[end:], advice), "\n"),
+		Name: string(course.Search), Text: steps[0], Evidence: steps[1:],
+		Advice: strings.Join(append(outcome, advice), "\n"),
 	}
 }
 

@@ -33,6 +33,20 @@ func correctRafts() []attempt {
 	}
 }
 
+// snapshotAttempts are those at the stage that only a search grades.
+func snapshotAttempts() []attempt {
+	const stage = "raft-snapshots"
+	all := []attempt{
+		{"snapshots.py", stage, []string{"--bin", snapshotRaft}, passed},
+		{"raft.py", stage, []string{"--bin", pythonRaft}, "catch-up"},
+	}
+	for _, bug := range snapshotBugs {
+		args := []string{"--bin", snapshotRaft, "--", "--bug", bug}
+		all = append(all, attempt{bug, stage, args, bySearch})
+	}
+	return all
+}
+
 // attempts writes the programs of the plants to a directory.
 func attempts(dir string) ([]attempt, error) {
 	all := correctRafts()
@@ -46,6 +60,7 @@ func attempts(dir string) ([]attempt, error) {
 		}
 		all = append(all, attempt{bug.name, bug.stage, pythonArgs(bug.name), want})
 	}
+	all = append(all, snapshotAttempts()...)
 	planted, err := plants.Load(plants.Dir)
 	if err != nil {
 		return nil, err

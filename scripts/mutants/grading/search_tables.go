@@ -19,7 +19,7 @@ var (
 	snapshotRaft = filepath.Join(plants.Dir, "snapshots.py")
 	snapshotBugs = []string{
 		"snapshot-not-stored", "snapshot-not-applied", "old-snapshot-rolls-back",
-		"empty-log-has-term-0", "snapshot-reply-ignored",
+		"empty-log-has-term-0", "snapshot-reply-ignored", "snapshot-newer-than-index",
 	}
 )
 
@@ -71,8 +71,6 @@ func searchTables(dir string) ([]searchTable, error) {
 			clients = append(clients, inPython(p.Name, program, 0))
 		}
 	}
-	const newerData = "snapshot-newer-than-index"
-	clients = append(clients, inPython(newerData, snapshotRaft, 0, "--", "--bug", newerData))
 	correct := []subject{
 		inPython("raft.py", pythonRaft, raftClusters),
 		inPython("snapshots.py", snapshotRaft, raftClusters),

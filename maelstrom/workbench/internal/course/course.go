@@ -5,11 +5,12 @@ package course
 
 import (
 	"embed"
+	"fmt"
 	"slices"
 	"strings"
 )
 
-// Name selects all stages.
+// Name selects the Stages.
 const Name = "raft"
 
 // Stage is one assignment of the course.
@@ -32,6 +33,9 @@ type Stage struct {
 	StallsOnly bool
 	// Searched names the points of the assignment that the Tests can miss, and the Search checks.
 	Searched string
+	// Snapshots reports that the Search alone grades the stage, and must see snapshots at work. The
+	// stage has no Tests, and so requires virtual time.
+	Snapshots bool
 }
 
 // Test is one of the tests of a stage.
@@ -56,13 +60,16 @@ func (t Test) clientCheck() string {
 
 // Tests returns the tests of the stage, in order.
 func (s Stage) Tests() []Test {
-	if s.Second == "" {
+	switch {
+	case s.Snapshots:
+		return nil
+	case s.Second == "":
 		return []Test{Scenarios}
 	}
 	return []Test{Scenarios, s.Second}
 }
 
-// Stages lists the stages in the order in which a student takes them.
+// Stages lists the stages that Name selects, in the order in which a student takes them.
 var Stages = []Stage{
 	{
 		Name: "raft-election", About: "elect one leader per term", Clusters: 60,
@@ -106,16 +113,27 @@ var Stages = []Stage{
 		Scenarios: []string{"stale-read", "early-read"},
 		Rules:     []string{"one-leader-per-term", "commit-by-majority"},
 		Clusters:  30,
-		Searched:  "that a new leader serves a read without waiting for a write (point 1)",
+		Searched: "that a new leader serves a read without waiting for a write (point 1), and " +
+			"that a deposed one does not refuse a cas from its own store (point 5)",
 	},
 }
 
-// Find returns the stages that a name selects: all, one or none.
+// Sequel follows the Stages. It runs only when it is named, because graders rely on the stages and
+// the exit codes of Name.
+var Sequel = Stage{
+	Name: "raft-snapshots", About: "compact the log",
+	Clients: true, Durable: true, Snapshots: true, Clusters: 200,
+}
+
+// All lists the Stages and their Sequel.
+var All = append(slices.Clip(Stages), Sequel)
+
+// Find returns the stages that a name selects: the Stages, one stage, or none.
 func Find(name string) []Stage {
 	if strings.EqualFold(name, Name) {
 		return Stages
 	}
-	for _, s := range Stages {
+	for _, s := range All {
 		if strings.EqualFold(name, s.Name) {
 			return []Stage{s}
 		}
@@ -126,7 +144,7 @@ func Find(name string) []Stage {
 // Names returns the names that Find knows.
 func Names() []string {
 	names := []string{Name}
-	for _, s := range Stages {
+	for _, s := range All {
 		names = append(names, s.Name)
 	}
 	return names
@@ -134,12 +152,21 @@ func Names() []string {
 
 // Number returns the position of the stage in the course, counted from 1.
 func (s Stage) Number() int {
-	return 1 + slices.IndexFunc(Stages, func(other Stage) bool { return other.Name == s.Name })
+	return 1 + slices.IndexFunc(All, func(other Stage) bool { return other.Name == s.Name })
+}
+
+// Title returns the number, the name and the subject of the stage.
+func (s Stage) Title() string {
+	number := fmt.Sprint(s.Number())
+	if s.Number() <= len(Stages) {
+		number += fmt.Sprint(" of ", len(Stages))
+	}
+	return fmt.Sprintf("Stage %s, %s: %s", number, s.Name, s.About)
 }
 
 // Postponed returns the rules that only later stages assign. Breaking one does not fail this stage.
 func (s Stage) Postponed() (rules []string) {
-	for _, later := range Stages[s.Number():] {
+	for _, later := range All[s.Number():] {
 		for _, rule := range later.Rules {
 			if stageOf(rule).Number() > s.Number() && !slices.Contains(rules, rule) {
 				rules = append(rules, rule)
@@ -151,7 +178,7 @@ func (s Stage) Postponed() (rules []string) {
 
 // inherited returns the rules of the earlier stages that this stage does not list itself.
 func (s Stage) inherited() (rules []string) {
-	for _, earlier := range Stages[:s.Number()-1] {
+	for _, earlier := range All[:s.Number()-1] {
 		for _, rule := range earlier.Rules {
 			if !slices.Contains(s.Rules, rule) && !slices.Contains(rules, rule) {
 				rules = append(rules, rule)
@@ -163,7 +190,7 @@ func (s Stage) inherited() (rules []string) {
 
 // stageOf returns the first stage that has a rule, or the zero Stage.
 func stageOf(rule string) Stage {
-	for _, s := range Stages {
+	for _, s := range All {
 		if slices.Contains(s.Rules, rule) {
 			return s
 		}

@@ -19,6 +19,14 @@ const (
 		"'maelraft help raft-replication' show the messages that it needs."
 	hintUnsearched = "Nodes that opt into virtual time pass a stage only if they pass its " +
 		"search. docs/virtual-time.md says what that needs."
+	hintDeclined = "The search alone grades this stage, so the nodes must support virtual time. " +
+		"The starters of 'maelraft new' do, and docs/virtual-time.md says how to add it."
+	hintNoSnapshot = "The bench needs a log that is compacted after 10 applied entries or fewer, " +
+		"and the message install_snapshot, as 'maelraft help raft-snapshots' shows."
+	hintNotInstalled = "The bench counts a snapshot when the follower then accepts an " +
+		"append_entries that follows its last entry, without having got that entry in another way."
+	hintNotRestored = "The bench counts a restart when the node then accepts or sends an " +
+		"append_entries that follows its snapshot, before it has been sent the snapshot again."
 	// hintPostponed takes a rule, its stage and the finding.
 	hintPostponed = "The nodes broke the rule %s, which counts from the stage %s on: %s"
 	// hintConsequence takes the same.

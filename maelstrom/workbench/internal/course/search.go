@@ -3,9 +3,11 @@ package course
 import (
 	"fmt"
 	"slices"
+
+	"maelraft/maelstrom/internal/base/printable"
 )
 
-// Search is the extra check in virtual time. It follows a stage's Tests if the nodes support that.
+// Search is the check in virtual time. It follows a stage's Tests if the nodes support that.
 const Search Test = "search"
 
 // SearchSeed returns the seed of a stage's search. It is fixed, so that the check is the same on
@@ -34,17 +36,51 @@ type Searched struct {
 	Clusters, Calm int
 	// Coverage says what happened in them, and which rules were off.
 	Coverage string
+	// Installed counts the followers that have caught up from a snapshot, and Restored the restarts
+	// from one. Sent reports that a leader has sent any.
+	Installed, Restored int
+	Sent                bool
 }
 
-// SearchCheck returns the check for a search that is passed. It claims only what that covered.
-func (s Stage) SearchCheck(searched Searched) Check {
+// SearchChecks returns the checks for a search without a finding. They claim only what it covered.
+func (s Stage) SearchChecks(searched Searched) []Check {
 	found := fmt.Sprintf("no majority stalls in the %d clusters with a calm phase", searched.Calm)
 	if !s.StallsOnly {
 		found = fmt.Sprintf("no rule is broken in %d clusters, and %s", searched.Clusters, found)
 	}
 	found += "\nSeen in virtual time: " + searched.Coverage + "."
-	return Check{Name: string(Search), Passed: true, Found: found}
+	checks := []Check{{Name: string(Search), Passed: true, Found: found}}
+	if s.Snapshots {
+		checks = append(checks, catchUpCheck(searched), restartCheck(searched))
+	}
+	return checks
 }
+
+func catchUpCheck(searched Searched) Check {
+	c := Check{Name: "catch-up"}
+	switch {
+	case searched.Installed > 0:
+		c.Passed, c.Found = true, "a follower caught up from a snapshot "+times(searched.Installed)
+	case searched.Sent:
+		c.Found = "leaders sent snapshots, but no follower was seen to catch up from one"
+		c.hint = hintNotInstalled
+	default:
+		c.Found, c.hint = "the bench saw no leader send a snapshot", hintNoSnapshot
+	}
+	return c
+}
+
+func restartCheck(searched Searched) Check {
+	c := Check{Name: "restart"}
+	if c.Passed = searched.Restored > 0; c.Passed {
+		c.Found = "a node restarted from an installed snapshot " + times(searched.Restored)
+	} else {
+		c.Found, c.hint = "no node was seen to restart from an installed snapshot", hintNotRestored
+	}
+	return c
+}
+
+func times(n int) string { return printable.Count(n, "time", "times") }
 
 // SearchedRules returns the rules that a stage's search must be able to check.
 func (s Stage) SearchedRules() []string {
@@ -59,6 +95,11 @@ func SearchWithoutVerdict(why string) Check {
 	return Check{
 		Name: string(Search), Found: "no verdict: " + why, hint: hintUnsearched, separate: true,
 	}
+}
+
+// SearchDeclined returns the check for nodes that do not opt in, in a stage that requires it.
+func SearchDeclined(why string) Check {
+	return Check{Name: string(Search), Found: "not run: " + why, hint: hintDeclined}
 }
 
 // SearchFinding returns the check for a search that has broken a rule. story says how, and advice

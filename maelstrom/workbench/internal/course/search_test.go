@@ -45,3 +45,20 @@ func TestFindingReplacesTheGuesses(t *testing.T) {
 		t.Errorf("the hints are %q", hints)
 	}
 }
+
+func TestSequelNeedsBothKindsOfEvidence(t *testing.T) {
+	t.Parallel()
+	for hint, searched := range map[string]Searched{
+		hintNoSnapshot:   {},
+		hintNotInstalled: {Sent: true},
+		hintNotRestored:  {Sent: true, Installed: 1},
+	} {
+		checks := Checks(Sequel.SearchChecks(searched))
+		if hints := Sequel.Hints(checks); checks.Passed() || !slices.Equal(hints, []string{hint}) {
+			t.Errorf("%+v: the hints are %q", searched, hints)
+		}
+	}
+	if checks := Sequel.SearchChecks(Searched{Installed: 1, Restored: 1}); !Checks(checks).Passed() {
+		t.Errorf("%+v", checks)
+	}
+}

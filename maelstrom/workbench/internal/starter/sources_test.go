@@ -139,6 +139,7 @@ func TestUnchangedStarterRefusesClients(t *testing.T) {
 		long := strings.Repeat("x", 200_000) // more than one read returns
 		r.send("n1", `{"type":"request_vote","msg_id":2,"term":1}`,
 			`{"type":"append_entries","msg_id":3,"term":1,"entries":[]}`,
+			`{"type":"install_snapshot","msg_id":4,"term":1,"data":{"0":3}}`,
 			`{"type":"gossip"}`, `{"type":"error","in_reply_to":4,"code":10}`)
 		r.send("c1", `{"type":"read","msg_id":0,"key":0}`,
 			`{"type":"write","msg_id":1,"key":0,"value":"`+long+`"}`,

@@ -91,13 +91,13 @@ func (s Starter) readme() string {
 	return readmeTitle + fmt.Sprintf(`
 Fill in the handlers at the top of %s. You need %s or later, and no library.
 
-    maelraft help raft            # the course and its five stages
+    maelraft help raft            # the course and its stages
     maelraft help raft-election   # the first assignment
     %s
 
 A failed stage prints what the bench saw, and a report's path. The first of these commands grades
-all stages. The second looks for rare bugs, once the fourth stage is passed. It restarts nodes;
-without --data-flag it does not, and can be used after the third stage.
+the first five stages. The second looks for rare bugs, once the fourth stage is passed. It restarts
+nodes; without --data-flag it does not, and can be used after the third stage.
 
     %s
     %s

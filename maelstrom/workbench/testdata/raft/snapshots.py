@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """The Raft of raft.py with snapshots, as a student would add them from Figure 13 of the paper.
 
-It is correct unless --bug plants one of the mistakes in BUGS. Each node compacts its own log. A
-snapshot travels in one message, so install_snapshot has neither offset nor done.
+It solves the stage raft-snapshots. It is correct unless --bug plants one of the mistakes in BUGS.
+Each node compacts its own log. A snapshot travels in one message, so install_snapshot has neither
+offset nor done.
 """
 
 import argparse

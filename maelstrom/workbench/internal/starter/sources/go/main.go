@@ -43,6 +43,11 @@ func (r *Raft) OnAppendEntries(request Message, args AppendEntries) {
 	// TODO: r.node.Reply(request, "append_entries_res", AppendEntriesRes{...})
 }
 
+// OnInstallSnapshot handles a leader's snapshot. Only the sixth stage needs it.
+func (r *Raft) OnInstallSnapshot(request Message, args InstallSnapshot) {
+	// TODO: see 'maelraft help raft-snapshots'.
+}
+
 // OnClientRequest handles a read, write or cas, from a client or forwarded by another node.
 func (r *Raft) OnClientRequest(request Message, op Op) {
 	// TODO: see 'maelraft help raft-replication'.
@@ -94,6 +99,20 @@ type AppendEntries struct {
 type AppendEntriesRes struct {
 	Term    int  `json:"term"`
 	Success bool `json:"success"`
+}
+
+// InstallSnapshot is the body of "install_snapshot".
+type InstallSnapshot struct {
+	Term              int             `json:"term"`
+	LeaderID          string          `json:"leader_id"`
+	LastIncludedIndex int             `json:"last_included_index"`
+	LastIncludedTerm  int             `json:"last_included_term"`
+	Data              json.RawMessage `json:"data"` // the store, as any JSON
+}
+
+// InstallSnapshotRes is the body of "install_snapshot_res".
+type InstallSnapshotRes struct {
+	Term int `json:"term"`
 }
 
 // Error codes. Each of these promises that the request had no effect, and never will.
@@ -225,6 +244,8 @@ func (n *Node) dispatch(m Message) {
 		n.raft.OnRequestVote(m, Decode[RequestVote](m))
 	case "append_entries":
 		n.raft.OnAppendEntries(m, Decode[AppendEntries](m))
+	case "install_snapshot":
+		n.raft.OnInstallSnapshot(m, Decode[InstallSnapshot](m))
 	case "read", "write", "cas":
 		n.raft.OnClientRequest(m, Decode[Op](m))
 	default:

@@ -42,6 +42,14 @@ class Raft {
   }
 
   /**
+   * Handles a leader's snapshot. Only the sixth stage needs it.
+   * @param {Message<InstallSnapshot>} request
+   */
+  onInstallSnapshot(request) {
+    // TODO: see 'maelraft help raft-snapshots'.
+  }
+
+  /**
    * Handles a read, write or cas, from a client or forwarded by another node.
    * @param {Message<Op>} request
    */
@@ -83,6 +91,18 @@ class Raft {
  */
 
 /** @typedef {{type: 'append_entries_res', term: number, success: boolean}} AppendEntriesRes */
+
+/**
+ * @typedef {object} InstallSnapshot
+ * @property {'install_snapshot'} type
+ * @property {number} term
+ * @property {string} leader_id
+ * @property {number} last_included_index
+ * @property {number} last_included_term
+ * @property {any} data the store, as any JSON
+ */
+
+/** @typedef {{type: 'install_snapshot_res', term: number}} InstallSnapshotRes */
 
 /** Error codes. Each of these promises that the request had no effect, and never will. */
 const Code = {
@@ -238,6 +258,8 @@ class Node {
       this.raft.onRequestVote(message);
     } else if (body.type === 'append_entries') {
       this.raft.onAppendEntries(message);
+    } else if (body.type === 'install_snapshot') {
+      this.raft.onInstallSnapshot(message);
     } else if (['read', 'write', 'cas'].includes(body.type)) {
       this.raft.onClientRequest(message);
     } else {

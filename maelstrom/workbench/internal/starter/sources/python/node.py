@@ -41,6 +41,10 @@ class Raft:
         """Handles a leader's heartbeat or entries."""
         # TODO: self.node.reply(request, AppendEntriesRes(type="append_entries_res", ...))
 
+    def on_install_snapshot(self, request: Message[InstallSnapshot]) -> None:
+        """Handles a leader's snapshot. Only the sixth stage needs it."""
+        # TODO: see 'maelraft help raft-snapshots'.
+
     def on_client_request(self, request: Message[Op]) -> None:
         """Handles a read, write or cas, from a client or forwarded by another node."""
         # TODO: see 'maelraft help raft-replication'.
@@ -86,6 +90,20 @@ class AppendEntriesRes(TypedDict):
     type: Literal["append_entries_res"]
     term: int
     success: bool
+
+
+class InstallSnapshot(TypedDict):
+    type: Literal["install_snapshot"]
+    term: int
+    leader_id: str
+    last_included_index: int
+    last_included_term: int
+    data: Any  # the store, as any JSON
+
+
+class InstallSnapshotRes(TypedDict):
+    type: Literal["install_snapshot_res"]
+    term: int
 
 
 # Error codes. Each of these promises that the request had no effect, and never will.
@@ -183,6 +201,8 @@ class Node:
             self._raft.on_request_vote(message)
         elif body["type"] == "append_entries":
             self._raft.on_append_entries(message)
+        elif body["type"] == "install_snapshot":
+            self._raft.on_install_snapshot(message)
         elif body["type"] in ("read", "write", "cas"):
             self._raft.on_client_request(message)
         else:

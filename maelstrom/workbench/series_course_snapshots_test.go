@@ -1,0 +1,89 @@
+package workbench
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"testing"
+
+	"maelraft/internal/short"
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/course"
+	"maelraft/scripts/python"
+)
+
+const snapshotsFile = "testdata/raft/snapshots.py"
+
+// takeSequel grades a program in Python, in at most a number of clusters. It has no way to run a
+// test on the wall clock.
+func takeSequel(t *testing.T, clusters int, args ...string) (stageGrade, string) {
+	t.Helper()
+	short.Skip(t, "a search takes seconds")
+	s, o := course.Sequel, DefaultOptions()
+	s.Clusters = min(s.Clusters, clusters)
+	o.Store, o.Bin = t.TempDir(), python.Require(t)
+	o.NodeArgs = append([]string{"-S", "-B"}, args...)
+	out := &bytes.Buffer{}
+	stages, err := challengeRunner{opts: o}.runCourse(t.Context(), []course.Stage{s}, out)
+	if err != nil || stages[0].Passed != (stages[0].verdict == checker.Valid) {
+		t.Fatalf("%v, %+v:\n%s", err, stages, out)
+	}
+	return stages[0], out.String()
+}
+
+func TestSequelPassesOnlyOnEvidence(t *testing.T) {
+	declines := python.Edit(t, raftFile, `reply["virtual_time"] = True`, "pass")
+	for name, c := range map[string]struct {
+		args   []string
+		status searchStatus
+		want   string
+	}{
+		"the solution":    {[]string{snapshotsFile}, searchPassed, "Stage raft-snapshots passed"},
+		"no snapshots":    {[]string{raftFile}, searchPassed, "MISSED  catch-up"},
+		"no virtual time": {[]string{declines}, searchNotOptedIn, "must support virtual time"},
+		"a high threshold": {
+			[]string{snapshotsFile, "--snapshot-entries=99"}, searchPassed, "10 applied",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g, out := takeSequel(t, 8, c.args...)
+			if g.Passed != (name == "the solution") || g.Search.Status != c.status ||
+				!strings.Contains(out, c.want) || !strings.Contains(out, "Repeat: ") {
+				t.Errorf("passed: %v, with the search %+v:\n%s", g.Passed, g.Search, out)
+			}
+		})
+	}
+}
+
+// Make course does this for every planted bug.
+func TestSequelFailsWithAStory(t *testing.T) {
+	g, out := takeSequel(t, course.Sequel.Clusters, snapshotsFile, "--bug", "snapshot-not-stored")
+	if g.Search.Status != searchFailed || !strings.Contains(out, "a snapshot at n") ||
+		!strings.Contains(out, "a restart of n") {
+		t.Errorf("%+v:\n%s", g.Search, out)
+	}
+}
+
+func TestSequelRefusesQuirks(t *testing.T) {
+	o := DefaultOptions()
+	o.MaelstromQuirks = true
+	_, err := challengeRunner{opts: o}.grade(t.Context(), course.Sequel.Name, &bytes.Buffer{})
+	if bad := (*OptionError)(nil); !errors.As(err, &bad) || bad.Option != "--maelstrom-quirks" {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestCourseOnlyMentionsItsSequelAfterAPass(t *testing.T) {
+	var grades []stageGrade
+	for _, s := range course.Find(course.Name) {
+		grades = append(grades, stageGrade{Name: s.Name, Passed: true})
+	}
+	if got := courseSummary(grades); !strings.HasPrefix(got, "5 of 5 stages passed.") ||
+		!strings.Contains(got, course.Sequel.Name) {
+		t.Errorf("after a pass: %s", got)
+	}
+	grades[4].Passed = false
+	if got := courseSummary(grades); strings.Contains(got, course.Sequel.Name) {
+		t.Errorf("after a failure: %s", got)
+	}
+}
