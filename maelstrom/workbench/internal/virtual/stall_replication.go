@@ -34,6 +34,8 @@ func (s *settler) noCatchUp(wait string, r *reign) Finding {
 type exchange struct {
 	request                  *Message // the first
 	sent, accepted, rejected int
+	// outdated counts the answers with an earlier term than the request's, which a leader ignores.
+	outdated int
 }
 
 // exchanges returns what a leader has recently sent to a follower, the most frequent first.
@@ -50,9 +52,13 @@ func (s *settler) exchanges(r *reign, node string) (all []*exchange) {
 			byRequest[m] = byText[text]
 			byText[text].sent++
 		case raft.From == node && raft.Kind.IsFromFollower():
-			if e := byRequest[s.requestOf(m)]; e != nil && s.isRejection(raft) {
+			switch e := byRequest[s.requestOf(m)]; {
+			case e == nil:
+			case raft.Term < r.term:
+				e.outdated++
+			case s.isRejection(raft):
 				e.rejected++
-			} else if e != nil {
+			default:
 				e.accepted++
 			}
 		}
@@ -171,6 +177,8 @@ func (e *exchange) describeAnswers() string {
 		return fmt.Sprintf("%s %d", accepts, e.accepted)
 	case e.rejected > 0:
 		return fmt.Sprint("rejects ", e.rejected)
+	case e.outdated > 0:
+		return fmt.Sprintf("answers %d, but with an earlier term", e.outdated)
 	}
 	return "sends no reply of Raft"
 }

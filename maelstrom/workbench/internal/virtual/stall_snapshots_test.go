@@ -7,20 +7,21 @@ import (
 	"maelraft/scripts/python"
 )
 
-// snapshotsDriver runs the Raft with snapshots, in which a text has been replaced. It takes a
-// snapshot after each entry.
-func snapshotsDriver(t *testing.T, old, replacement string) *Driver {
+// snapshotsDriver runs the Raft with snapshots, in which pairs of texts have been replaced. It takes
+// a snapshot after each entry.
+func snapshotsDriver(t *testing.T, edits ...string) *Driver {
 	t.Helper()
-	file := python.Edit(t, plantsDir+"/snapshots.py", old, replacement)
+	file := python.Edit(t, plantsDir+"/snapshots.py", edits...)
 	args := []string{"-S", file, "--snapshot-entries", "1"}
 	return newDriver(t, Config{Bin: python.Require(t), Args: args})
 }
 
+// In behind, n0 commits and compacts an entry that n2 lacks, and has another one after it.
+var behind = after(Calm{Running: []string{"n0", "n2"}}, withLeader(
+	write("n0", 1), delivery("n0", "n1", "append_entries", 4),
+	delivery("n1", "n0", "append_entries_res", 5), write("n0", 2))...)
+
 func TestStallsAtSnapshotsAreExplained(t *testing.T) {
-	// n0 commits and compacts an entry that n2 lacks, and has another one after it.
-	behind := after(Calm{Running: []string{"n0", "n2"}}, withLeader(
-		write("n0", 1), delivery("n0", "n1", "append_entries", 4),
-		delivery("n1", "n0", "append_entries_res", 5), write("n0", 2))...)
 	const (
 		isIgnored = `self.bug == "snapshot-reply-ignored"`
 		isHandled = `self.on_install_snapshot(message)`
@@ -54,4 +55,11 @@ func TestStallsAtSnapshotsAreExplained(t *testing.T) {
 			c.check(t, snapshotsDriver(t, c.old, c.replacement))
 		})
 	}
+}
+
+func TestLeaderIsRightToIgnoreAnEarlierTerm(t *testing.T) {
+	short.Skip(t, "the calm phase gives Python nodes many turns")
+	d := snapshotsDriver(t, `self.bug == "snapshot-reply-ignored"`, `reply["term"] < term`,
+		`self.observe_term(body["term"])`, "pass")
+	stall{"", behind, RuleNoCatchUp, "but with an earlier term", "", true}.check(t, d)
 }
