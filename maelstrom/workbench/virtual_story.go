@@ -2,6 +2,7 @@ package workbench
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
@@ -31,7 +32,10 @@ func (r *virtualRun) ending(f *virtual.Finding) []string {
 			return []string{title, f.Text}
 		}
 	}
-	return append([]string{fmt.Sprintf("Broken: %s. %s", f.Rule, f.Text)}, f.Proof...)
+	title := fmt.Sprintf("Broken: %s. %s", f.Rule, f.Text)
+	legend := fmt.Sprintf("(These times are not the nodes' clock: each step takes %g s.)",
+		virtual.Tick.Seconds())
+	return slices.Concat([]string{title}, f.Proof, []string{legend})
 }
 
 // steps returns the size of the cluster, and the numbered story.

@@ -20,8 +20,8 @@ func (s *script) playCounter() bool {
 	s.commit(s.increment, max(minIncrements, s.burst()/2*2))
 	s.outrunSnapshot()
 	s.catchUp(profile{})
-	if s.cluster.HasDisks() && s.chance(0.5) { // it restores a snapshot of its own
-		s.commit(s.increment, minIncrements)
+	if s.cluster.HasDisks() && s.chance(0.67) { // it restores the installed snapshot, or its own
+		s.commit(s.increment, []int{2, minIncrements}[s.random.IntN(2)])
 		s.restart(s.laggard)
 	}
 	s.inspect()

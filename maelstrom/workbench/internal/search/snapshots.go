@@ -22,7 +22,7 @@ var bursts = []int{8, 9, 9, 10, 10, 10, 11, 11, 12, 14, 20, 26}
 // playSnapshots reports whether the cluster should go on with random moves. Only while the laggard
 // catches up are there faults besides the script's own.
 func (s *script) playSnapshots() bool {
-	s.prepare()
+	hasConflict := s.prepare()
 	s.fallBehind()
 	switch s.random.IntN(5) {
 	case 0:
@@ -34,23 +34,27 @@ func (s *script) playSnapshots() bool {
 	if len(s.snapshots()) == 0 {
 		return true
 	}
-	s.disturb()
+	if !hasConflict || s.chance(0.5) { // a new entry would replace conflicting ones
+		s.disturb()
+	}
 	s.inspect()
 	return true
 }
 
 // prepare gives the laggard an empty log, a few committed entries, or entries that conflict with
-// the snapshot and may reach beyond it.
-func (s *script) prepare() {
+// the snapshot and mostly reach beyond it.
+func (s *script) prepare() (hasConflict bool) {
 	switch s.random.IntN(4) {
 	case 0:
 		s.commit(s.write, 1+s.random.IntN(2))
 	case 1:
 		s.promote(s.laggard)
 		s.network.minority = []string{s.laggard}
-		s.write(s.laggard, 1+s.random.IntN(s.burst()))
+		s.write(s.laggard, s.burst()+s.random.IntN(s.burst()))
 		s.settle()
+		return true
 	}
+	return false
 }
 
 // fallBehind commits a burst without the laggard.

@@ -46,3 +46,15 @@ func TestSteeredFollowersInstallSnapshots(t *testing.T) {
 		t.Errorf("got the finding %+v after %s", f, events.List())
 	}
 }
+
+// The leader's next entry would replace the entries that such a follower keeps.
+func TestSearchForSnapshotsFindsAConflictThatIsKept(t *testing.T) {
+	skipIfShort(t)
+	program := withSnapshots(t)
+	program.Args[2] = python.Edit(t, program.Args[2],
+		`if self.term_at(index) == snapshot["term"]:`, "if index <= self.last_index():")
+	o := mustRun(t, Config{Program: program, Seed: 6, Clusters: 16, Snapshots: true})
+	if o.Finding == nil {
+		t.Errorf("no finding after %s", o.List())
+	}
+}
