@@ -40,8 +40,11 @@ type playerData struct {
 	Cuts      []playerCut              `json:"cuts"`
 	Marks     []mark                   `json:"marks"`
 	// Opening is the index of the mark at which the player opens, or -1.
-	Opening int     `json:"opening"`
-	Lesson  bool    `json:"lesson"`
+	Opening int  `json:"opening"`
+	Lesson  bool `json:"lesson"`
+	// HasKeys reports that the value of each operation is a pair [key, value]. The text alone
+	// cannot tell such a pair from a set of two elements.
+	HasKeys bool    `json:"hasKeys"`
 	From    float64 `json:"from"`
 	To      float64 `json:"to"`
 }
@@ -95,6 +98,7 @@ func newPlayerBuilder(s Story) *playerBuilder {
 	b := &playerBuilder{proofs: map[int]bool{}, scenarios: s.Result.Scenarios}
 	b.lastDrops = map[string]time.Duration{}
 	b.data = playerData{Lesson: s.isNarrated(), Bodies: map[int]json.RawMessage{}}
+	b.data.HasKeys = s.Result.Workload == "lin-kv"
 	b.data.Marks, b.data.Opening = marks(s)
 	var opening time.Duration
 	if b.data.Opening >= 0 {
@@ -204,7 +208,8 @@ func playerNote(s Story, r *recording) string {
 // playerModules lists the player's scripts, each after those that it imports.
 var playerModules = []string{
 	"dom", "recording", "raft", "timers", "progress", "values", "focus", "playback", "describe",
-	"ring", "flights", "cluster", "key", "logs", "panels", "timeline", "controls", "main",
+	"json", "operations", "bodies", "ring", "labels", "beside", "flights", "cluster", "key",
+	"logs", "panels", "timeline", "controls", "main",
 }
 
 // playerScript joins the player's modules into one, because a page that is a single file cannot

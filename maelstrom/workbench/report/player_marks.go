@@ -13,6 +13,9 @@ import (
 const (
 	// maxMarks limits the marks of each source, and maxMarkText the bytes of each one's text.
 	maxMarks, maxMarkText = 300, 600
+	// maxCaptionText limits the bytes of a caption's text. The last caption of a search has an
+	// action, the finding, and what the run needs.
+	maxCaptionText = 1000
 	// maxPlayerPhases is how many phases of faults the player shows.
 	maxPlayerPhases = 1000
 	// maxLinkedNodes is the largest cluster whose links the player draws.
@@ -63,7 +66,11 @@ func marks(s Story) (all []mark, opening int) {
 	slices.SortStableFunc(all, func(a, b mark) int { return cmp.Compare(a.At, b.At) })
 	for i := range all {
 		m := &all[i]
-		m.Number, m.Title, m.Text = i, clip(m.Title, maxMarkText), clip(m.Text, maxMarkText)
+		limit := maxMarkText
+		if m.Kind == markCaption {
+			limit = maxCaptionText
+		}
+		m.Number, m.Title, m.Text = i, clip(m.Title, maxMarkText), clip(m.Text, limit)
 	}
 	caption := slices.IndexFunc(all, func(m mark) bool { return m.Kind == markCaption })
 	problem := firstProblem(all)

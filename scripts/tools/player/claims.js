@@ -318,7 +318,7 @@ const staleRead = {
     const before = pause.earlier('second-write').nodes[old.id];
     assertCutOff(pause, [old]);
     assert.deepEqual([old.commit, old.values], [before.last, before.values]);
-    assert.ok(pause.operations.some((text) => text === '… read'), 'the client waits');
+    assert.ok(pause.operations.some((text) => /^… read key \d+$/.test(text)), 'the client waits');
   },
   'stepped-down'({ named: [old], cast, cuts, operations }) {
     assertRole(old, 'follower', cast('leader')[0].term);

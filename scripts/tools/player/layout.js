@@ -72,9 +72,28 @@ function findLayoutFaults() {
   return faults;
 }
 
+/**
+ * Runs in the page. Returns the labels that cover a node, its timer or the ring of a finding.
+ * @returns {string[]}
+ */
+function findLabelsOnNodes() {
+  const circles = [...document.querySelectorAll('#player-cluster .node circle')];
+  const labels = document.querySelectorAll('#player-cluster :is(.values, .operation, .label)');
+  return [...labels].flatMap((label) => {
+    const { left, right, top, bottom } = label.getBoundingClientRect();
+    return circles.filter((circle) => {
+      const { e: x, f: y } = circle.getScreenCTM();
+      const distance = Math.hypot(
+        Math.max(left - x, x - right, 0), Math.max(top - y, y - bottom, 0));
+      return distance < circle.r.baseVal.value - 1;
+    }).map((circle) => `"${label.textContent}" covers ${circle.parentElement.dataset.node}`);
+  });
+}
+
 /** @param {Page} page */
 export async function assertTidy(page) {
   assert.deepEqual(await page.evaluate(findLayoutFaults), []);
+  assert.deepEqual(await page.evaluate(findLabelsOnNodes), []);
 }
 
 /**
@@ -133,4 +152,13 @@ export async function assertFitsBothScreens(page) {
   await assertOnFirstScreen(page, ['.verdict', '#player-frame', '#player-play']);
   const { height } = await page.locator('#player-cluster').boundingBox();
   assert.ok(height >= 280, `the drawing is ${height} pixels high`);
+}
+
+/**
+ * Checks a report of a Raft as it stands, at the size that openPlayer gives it.
+ * @param {Page} page
+ */
+export async function assertFitsProjector(page) {
+  await assertTidy(page);
+  await assertOnFirstScreen(page, ['#player-frame', '#player-logs table', '#player-key']);
 }

@@ -1,5 +1,6 @@
-// Tests what a report opens on, on a laptop and on a phone. page_findings_test.go in the package
-// report describes the invalid runs. lessons.test.js measures each lesson in the same way.
+// Tests what a report opens on: on a laptop, a phone and a projector. In the package report,
+// page_findings_test.go describes the invalid runs, and player_projector_test.go the crowded ones.
+// lessons.test.js measures each lesson in the same way.
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -7,8 +8,10 @@ import { once } from 'node:events';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { launchBrowser, openPlayer, PAGES, PROGRAM } from './browser.js';
+import { contrast, leastDifference } from './colors.js';
 import {
-  assertFitsBothScreens, assertOnFirstScreen, assertTidy, LAPTOP, PHONE, resize,
+  assertFitsBothScreens, assertFitsProjector, assertOnFirstScreen, assertTidy, LAPTOP, PHONE,
+  resize,
 } from './layout.js';
 import { pictureAt } from './picture.js';
 
@@ -44,7 +47,7 @@ for (const size of [LAPTOP, PHONE]) {
       assert.deepEqual(await texts('.operation'), ['✓ write "1"', '! wrong: read "7"']);
     }
     assert.deepEqual(await texts('#player-messages button'), [
-      'read c9 → n1', 'read n1 → seq-kv key: "sum"', 'read_ok seq-kv → n1 value: 7',
+      'read c9 → n1', 'read key "sum", n1 → seq-kv', 'read_ok seq-kv → n1 value: 7',
       'read_ok n1 → c9 value: 7',
     ]);
     assert.equal(await page.locator('#player-cluster [data-message]').count(), 4);
@@ -72,6 +75,86 @@ test('a rightly refused operation is not drawn as failed', async (t) => {
   const page = await openPlayer(browser, t, 'failover.html');
   assert.ok((await pictureAt(page, 0.105)).operations.includes('≠ cas "2"'));
   assert.match(await page.innerText('#player-key'), /≠\s+rightly refused/);
+});
+
+/**
+ * Opens a crowded page, and checks it at its finding.
+ * @param {import('node:test').TestContext} t
+ * @param {string} address
+ * @param {number} nodes
+ */
+async function openOnProjector(t, address, nodes) {
+  const page = await openPlayer(browser, t, address);
+  assert.equal(await page.locator('#player-logs tr[data-node]').count(), nodes);
+  await assertFitsProjector(page);
+  const wrong = page.locator(nodes > 9 ? '#player-clients .wrong' : '#player-cluster .wrong');
+  assert.match((await wrong.allTextContents()).join(), /! wrong: read key 2: no such key$/);
+  return page;
+}
+
+test('25 logs fit a projector', (t) => openOnProjector(t, 'crowded-25.html', 25));
+
+test('nine logs and a long caption fit a projector', async (t) => {
+  const page = await openOnProjector(t, 'crowded-replay.html', 9);
+  await assertOnFirstScreen(page, ['#player-mark .text']);
+});
+
+test('a failed run of six nodes can be projected', async (t) => {
+  const page = await openOnProjector(t, 'crowded-6.html', 6);
+
+  await t.test('each term has a color that every reader tells from the next', async () => {
+    for (const colorScheme of ['light', 'dark']) {
+      await page.emulateMedia({ colorScheme });
+      const [log, ...others] = await page.$$eval('#player-logs tr[data-node]', (rows) => (
+        rows.map((row) => [...row.querySelectorAll('.entry')].map((entry) => {
+          const { color, backgroundColor: fill, borderStyle } = getComputedStyle(entry);
+          return { term: Number(entry.textContent), color, fill, borderStyle };
+        }))));
+      assert.deepEqual(log.map(({ term }) => term), [1, 7, 8, 9, 10, 11, 12]);
+      assert.deepEqual(log.map((entry) => entry.borderStyle),
+        [...Array(6).fill('solid'), 'dashed']);
+      for (const other of others) assert.deepEqual(other, log);
+      log.forEach(({ term, color, fill }, i) => {
+        assert.ok(contrast(color, fill) >= 4.5, `term ${term} is legible, ${colorScheme}`);
+        const difference = i ? leastDifference(fill, log[i - 1].fill) : Infinity;
+        assert.ok(difference >= 25, `term ${term} differs by ${difference}, ${colorScheme}`);
+      });
+    }
+  });
+
+  await t.test('an operation has the same words everywhere', async () => {
+    assert.deepEqual((await page.locator('#player-mark button').allTextContents()).slice(0, 4), [
+      '! wrong: n2 read key 2: no such key', 'n3 write key 2: 0', 'n3 read key 2: 0',
+      'n3 cas key 2: 1 to 3 (refused)',
+    ]);
+    assert.deepEqual((await pictureAt(page, 0.65)).operations.slice(0, 3),
+      ['… write key 2: 0', '… read key 2', '… cas key 2: 1 to 3']);
+    assert.deepEqual((await pictureAt(page, 0.705)).operations.slice(0, 3),
+      ['✓ write key 2: 0', '✓ read key 2: 0', '≠ cas key 2: 1 to 3']);
+  });
+
+  await t.test('only an opened message shows its internal fields', async () => {
+    const [truncated, ...whole] = (await pictureAt(page, 0.905)).messages;
+    assert.match(truncated, /^note n4 → n0 text: "a,\\"}x+\.\.\. \(\d+ bytes\)$/);
+    assert.deepEqual(whole.toReversed(), [
+      'cas key 2: 1 to 3, c1 → n0',
+      'read_ok n0 → c2 value: 9007199254740993',
+      'forward n4 → n0 request: read key 2',
+      'read_index n4 → n0 term: 12',
+      'propose n4 → n0 write key 2: 0',
+      'read_index n4 → n0 (hop n4 → n1) term: 12',
+      'proxy n4 → n0 cas key 2: 0 to 1',
+    ]);
+    await page.click('#player-messages button:has-text("propose")');
+    assert.match(await page.innerText('#player-messages'), /write key 2: 0[^]*"Seq":5.*"SentAt"/);
+  });
+
+  await t.test('no label covers another or a node', async () => {
+    for (const time of [0.355, 0.705]) { // many messages, and many operations
+      await pictureAt(page, time);
+      await assertFitsProjector(page);
+    }
+  });
 });
 
 test('the pages of browse fit a laptop and a phone', async (t) => {

@@ -10,7 +10,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { launchBrowser, openPlayer, PROGRAM } from './browser.js';
 import { CLAIMS } from './claims.js';
-import { assertFitsBothScreens } from './layout.js';
+import { assertFitsBothScreens, assertFitsProjector } from './layout.js';
 import { pictureAt, readPicture } from './picture.js';
 
 /** @import {TestContext} from 'node:test' */
@@ -55,6 +55,7 @@ async function readPauses(page, name) {
 async function contradictions(t, name, file) {
   const results = JSON.parse(readFileSync(path.join(path.dirname(file), 'results.json'), 'utf8'));
   const page = await openPlayer(browser, t, pathToFileURL(file).href);
+  await assertFitsProjector(page);
   const pictures = await readPauses(page, name);
   const steps = pictures.map(({ caption }) => (
     results.scenarios[0].steps.find((step) => caption.startsWith(step.text))));

@@ -1,22 +1,15 @@
 // Draws the nodes and the services, with their links, timers, values, clients and messages.
 
-import { blameOf, describeOperation, shorten } from './describe.js';
+import { addOperations, addValues } from './beside.js';
+import { shorten } from './describe.js';
 import { addSVG, part } from './dom.js';
-import { drawFlights } from './flights.js';
-import { addLine, along, layOutRing, toward } from './ring.js';
-import { storeAt } from './values.js';
+import { addFlightLabels, drawFlights } from './flights.js';
+import { LINE_HEIGHT, placeLabels } from './labels.js';
+import { addLine, along, clientLane, layOutRing, toward } from './ring.js';
 
+/** @import {Label} from './labels.js' */
 /** @import {Playback} from './playback.js' */
 /** @import {Ring} from './ring.js' */
-
-// Limits that keep a busy moment legible.
-const MAX_OPERATIONS = 3;
-const MAX_VALUES = 2;
-// The height of a line of text beside a node, and the width of a letter in it, in pixels.
-const LINE_HEIGHT = 16;
-const LETTER_WIDTH = 8.4;
-// The empty space above and below a line's letters.
-const LEADING = 2;
 
 /**
  * Draws the links. A cut link is dotted, with a bar near the node that receives nothing.
@@ -56,32 +49,6 @@ function drawTimer(group, radius, { timers, time }, id) {
     'data-elapsed': Math.round(timer.elapsed),
     'data-timeout': timer.timeout === undefined ? 'unknown' : Math.round(timer.timeout),
   });
-}
-
-/**
- * Writes the most recently changed values of each running node beside it.
- * @param {Element} root
- * @param {Ring} ring
- * @param {Playback} playback
- */
-function drawValues(root, { center, radius, roomy, places }, { run, histories, time, phase }) {
-  const most = roomy ? MAX_VALUES : 1;
-  for (const [id, { x, y }] of places) {
-    const node = histories.get(id);
-    if (!node || phase.down?.includes(id)) continue;
-    const { values, complete } = storeAt(run, node, time);
-    const shown = [...values].slice(-most).sort()
-      .map(([key, value]) => `${shorten(key, 5)}: ${shorten(value, 5)}`);
-    if (values.size > most || !complete) shown.push(values.size ? '…' : 'unknown');
-    const side = x < center.x + 1 ? -1 : 1;
-    // A node on the ring's axis has links below it, and no operations on its left.
-    const isOnAxis = Math.abs(x - center.x) < 1;
-    const place = roomy ? {
-      x: x + side * (radius + (isOnAxis ? 12 : 2)), y: y + (isOnAxis ? 0 : radius + 4),
-      'text-anchor': side < 0 ? 'end' : 'start',
-    } : { x, y: y < center.y ? y - radius - 11 : y + radius + 20, 'text-anchor': 'middle' };
-    addSVG(root, 'text', { ...place, class: 'values', 'data-values': id }, `{${shown.join(', ')}}`);
-  }
 }
 
 /**
@@ -142,48 +109,26 @@ function drawService(root, { center, radius, small, places }, id) {
 }
 
 /**
- * Lists the latest operations of each node's clients beside the node. A wrong one is always listed.
+ * Writes the texts beside the nodes and the messages.
  * @param {Element} root
  * @param {Ring} ring
  * @param {Playback} playback
+ * @param {ReturnType<typeof drawFlights>} flights
  */
-function drawOperations(root, { center, radius, places }, playback) {
-  const operations = playback.visibleOperations();
-  for (const [id, { x, y }] of places) {
-    const own = operations.filter((operation) => operation.node === id).map((operation) => {
-      const outcome = playback.outcomeOf(operation);
-      return { text: describeOperation(operation, outcome), outcome };
-    }).sort((a, b) => blameOf(a.outcome) - blameOf(b.outcome));
-    const lines = own.slice(-MAX_OPERATIONS);
-    if (own.length > MAX_OPERATIONS) {
-      lines[0] = { text: `${own.length - MAX_OPERATIONS + 1} more`, outcome: 'more' };
-    }
-    const side = x < center.x - 1 ? -1 : 1;
-    const start = x + side * (radius + 13);
-    const letters = Math.floor((side < 0 ? start : 2 * center.x - start) / LETTER_WIDTH);
-    lines.forEach(({ text, outcome }, i) => addSVG(root, 'text', {
-      x: start, y: y + radius * 0.3 - LINE_HEIGHT * (lines.length - 1 - i),
-      class: `operation ${outcome}`, 'text-anchor': side < 0 ? 'end' : 'start',
-    }, shorten(text, Math.min(letters, 32))));
-  }
-}
-
-/**
- * Removes each text beside a node or a message that would cover a more important one.
- * @param {Element} root
- */
-function removeCoveringTexts(root) {
-  /** @type {(selector: string) => {element: Element, box: DOMRect}[]} */
-  const measure = (selector) => [...root.querySelectorAll(selector)]
-    .map((element) => ({ element, box: element.getBoundingClientRect() }));
-  const taken = measure(':is(.node, .service) text').map(({ box }) => box);
-  const texts = ['.operation.wrong', '.values', '.operation:not(.wrong)', '.label'];
-  for (const { element, box } of texts.flatMap(measure)) {
-    const covers = taken.some((other) => box.left < other.right && other.left < box.right
-      && box.top + LEADING < other.bottom && other.top < box.bottom - LEADING);
-    if (covers) element.remove();
-    else taken.push(box);
-  }
+function drawLabels(root, ring, playback, flights) {
+  const { run } = playback;
+  const operations = ring.roomy ? addOperations(root, ring, playback) : [];
+  const values = ring.small && run.hasValues ? addValues(root, ring, playback) : [];
+  /** @type {(label: Label) => boolean} */
+  const isWrong = ({ element }) => element.classList.contains('wrong');
+  const lanes = (ring.roomy ? run.nodes : []).map((id) => {
+    const [a, b] = clientLane(ring, ring.places.get(id) ?? ring.center);
+    return { ...along(a, b, 0.5), width: Math.abs(a.x - b.x), height: LINE_HEIGHT };
+  });
+  placeLabels(ring, [
+    ...operations.filter(isWrong), ...values, ...operations.filter((label) => !isWrong(label)),
+    ...addFlightLabels(root, flights),
+  ], lanes);
 }
 
 /** @param {Playback} playback */
@@ -194,10 +139,9 @@ export function drawCluster(playback) {
   const ring = layOutRing(run, width, height);
   root.replaceChildren();
   if (ring.small) drawLinks(root, ring, playback);
+  // A message passes behind the nodes on its way, so that their names stay legible.
+  const flights = drawFlights(root, ring, playback);
   for (const id of run.nodes) drawNode(root, ring, playback, id);
   for (const id of run.services) drawService(root, ring, id);
-  if (ring.roomy) drawOperations(root, ring, playback);
-  if (ring.small && run.hasValues) drawValues(root, ring, playback);
-  drawFlights(root, ring, playback);
-  removeCoveringTexts(root);
+  drawLabels(root, ring, playback, flights);
 }

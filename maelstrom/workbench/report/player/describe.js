@@ -1,10 +1,10 @@
-// Turns messages, operations and the state of the cluster into text.
+// Turns messages and the state of the cluster into text.
 
 import { endOf, originOf, targetOf } from './raft.js';
 
 /** @import {Entry} from './raft.js' */
 /** @import {Playback} from './playback.js' */
-/** @import {Fields, Message, Operation} from './recording.js' */
+/** @import {Fields, Message} from './recording.js' */
 
 /** @param {number} time */
 export const seconds = (time) => `${(time / 1000).toFixed(4)} s`;
@@ -91,9 +91,13 @@ export function messageLabel({ fields, type }) {
   }
 }
 
-/** @param {Message} message */
-export function messageTitle(message) {
-  const title = `${message.fields.rpc ?? message.type} ${originOf(message)} → ${targetOf(message)}`;
+/**
+ * @param {Message} message
+ * @param {string} [request] the words for it, if it is a read, a write or a cas
+ */
+export function messageTitle(message, request = '') {
+  const name = request ? `${request},` : message.fields.rpc ?? message.type;
+  const title = `${name} ${originOf(message)} → ${targetOf(message)}`;
   const isRelayed = originOf(message) !== message.from || targetOf(message) !== message.to;
   return isRelayed ? `${title} (hop ${message.from} → ${message.to})` : title;
 }
@@ -101,38 +105,6 @@ export function messageTitle(message) {
 /** @param {Message} message */
 export function describeFate({ id, sent, end, fate }) {
   return `Sent at ${seconds(sent)}, ${fate} after ${(end - sent).toFixed(1)} ms; id ${id}`;
-}
-
-/** @type {Record<string, string>} */
-export const OUTCOME_SIGNS = {
-  pending: '…', ok: '✓', refused: '≠', failed: '✕', unknown: '?', wrong: '!', conflicting: '‼',
-};
-
-/**
- * Returns 1 for the outcome of an operation that a finding blames, and otherwise 0.
- * @param {string} outcome
- */
-export const blameOf = (outcome) => Number(outcome === 'wrong' || outcome === 'conflicting');
-
-/**
- * Describes an operation as its client sees it: the result appears with the reply.
- * @param {{text: string}} operation
- * @param {string} outcome
- */
-export function describeOperation({ text }, outcome) {
-  const request = text.replace(/: (ok|refused|fail|info)\b[^:]*$/, '');
-  if (outcome === 'pending') return `… ${request.startsWith('read') ? 'read' : request}`;
-  if (outcome === 'wrong') return `! wrong: ${text.replace(/: ok$/, '')}`;
-  return `${OUTCOME_SIGNS[outcome]} ${request}`;
-}
-
-/**
- * Returns the fields of a message's body that are particular to it, or "" if the page lacks them.
- * @param {string | undefined} body
- */
-export function describeBody(body = '') {
-  return body.slice(1).replace(/"(type|msg_id|in_reply_to)": ?("[^"]*"|\d+)(, ?)?/g, '')
-    .replace(/(, ?)?}$/, '').replace(/"(\w+)": ?/g, '$1: ').replace(/, ?/g, ', ');
 }
 
 /**

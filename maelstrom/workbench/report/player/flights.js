@@ -2,19 +2,30 @@
 
 import { messageLabel } from './describe.js';
 import { addSVG } from './dom.js';
-import { addLine, along, toward } from './ring.js';
+import { addLabelText } from './labels.js';
+import { addLine, along, clientLane, toward } from './ring.js';
 
+/** @import {Label, Size} from './labels.js' */
 /** @import {Playback} from './playback.js' */
 /** @import {Message} from './recording.js' */
 /** @import {Point, Ring} from './ring.js' */
 
-/** @typedef {Point & {text: string, family: string}} Label */
+/**
+ * A message between nodes, as it is drawn.
+ * @typedef {object} Flight
+ * @property {string} text its label
+ * @property {string} family
+ * @property {Point} head where it is now
+ * @property {Point[]} spots the places on its way that the label may take, the best first
+ */
 
 // Limits that keep a busy moment legible.
 const MAX_DRAWN = 250;
 const MAX_LABELED = 14;
 // The share of its way after which an undelivered message stops.
 const UNDELIVERED_SHARE = 0.42;
+// Half the size of a message's sign, in pixels.
+const SIGN_RADIUS = 8;
 
 /**
  * Returns where a message starts and ends. Clients are outside the ring.
@@ -22,7 +33,8 @@ const UNDELIVERED_SHARE = 0.42;
  * @param {Message} message
  * @returns {[Point, Point] | undefined}
  */
-function routeOf({ center, radius, small, roomy, places }, message) {
+function routeOf(ring, message) {
+  const { center, radius, small, places } = ring;
   const [from, to] = [places.get(message.from), places.get(message.to)];
   if (from && to && from !== to) {
     // In a large cluster, messages stay inside the ring, so that they cover no node.
@@ -32,10 +44,7 @@ function routeOf({ center, radius, small, roomy, places }, message) {
   }
   const node = from ?? to;
   if (!node) return undefined;
-  const side = node.x < center.x - 1 ? -1 : 1;
-  const [inner, outer] = [radius + 6, radius + (roomy ? 60 : 16)].map((distance) => (roomy
-    ? { x: node.x + side * distance, y: node.y + radius * 0.5 }
-    : toward(node, center, -distance)));
+  const [inner, outer] = clientLane(ring, node);
   return from ? [inner, outer] : [outer, inner];
 }
 
@@ -72,7 +81,7 @@ function shareTraveled({ run, cuts, time }, { from, to, sent, end, fate }) {
  * @param {Ring} ring
  * @param {Playback} playback
  * @param {Message} message
- * @returns {Label | undefined} the label, if the message is between nodes
+ * @returns {Flight | undefined} undefined for a client's message
  */
 function drawMessage(root, ring, playback, message) {
   const { time, afterglow, selected } = playback;
@@ -102,29 +111,49 @@ function drawMessage(root, ring, playback, message) {
     transform: `translate(${head.x} ${head.y}) rotate(${crossed ? 0 : degrees})`,
   });
   if (!ring.places.has(message.from) || !ring.places.has(message.to)) return undefined;
-  const place = along(a, b, Math.min(Math.max(share, 0.25), 0.75), isSelected ? 28 : 22);
-  return { ...place, text: messageLabel(message), family };
+  const middle = Math.min(Math.max(share, 0.25), 0.75);
+  const offset = isSelected ? 28 : 22;
+  const spots = [offset, offset + 14, -offset]
+    .flatMap((aside) => [middle, 0.5].map((point) => along(a, b, point, aside)));
+  return { text: messageLabel(message), family, head, spots };
 }
 
 /**
  * @param {Element} root
  * @param {Ring} ring
  * @param {Playback} playback
+ * @returns {Flight[]} those that get a label, the most important first
  */
 export function drawFlights(root, ring, playback) {
   const { selected, time } = playback;
   const visible = playback.visibleMessages()
     .filter((message) => message !== selected && message.sent <= time);
   const drawn = [...visible.slice(-MAX_DRAWN), ...(selected ? [selected] : [])];
-  const labels = drawn.flatMap((message) => {
-    const label = drawMessage(root, ring, playback, message);
+  const labeled = drawn.flatMap((message) => {
+    const flight = drawMessage(root, ring, playback, message);
     // In a Raft, labels on all other messages would distract from those of Figure 2.
     const isMinor = playback.run.isRaft && !message.fields.rpc && message !== selected;
-    return label?.text && !isMinor ? [label] : [];
+    return flight?.text && !isMinor ? [flight] : [];
   });
-  if (labels.length > MAX_LABELED) return;
-  for (const { x, y, text, family } of labels.reverse()) { // the most important first
+  return labeled.length > MAX_LABELED ? [] : labeled.reverse();
+}
+
+/**
+ * Writes the labels of messages. A label never covers the sign of a labeled message.
+ * @param {Element} root
+ * @param {Flight[]} flights
+ * @returns {Label[]}
+ */
+export function addFlightLabels(root, flights) {
+  /** @type {(spot: Point, size: Size) => boolean} */
+  const isClear = ({ x, y }, { width, height }) => flights.every(({ head }) => (
+    Math.abs(head.x - x) > width / 2 + SIGN_RADIUS
+    || Math.abs(head.y - y) > height / 2 + SIGN_RADIUS));
+  return flights.map(({ text, family, spots }) => {
     const group = addSVG(root, 'g', { class: `flight ${family}` });
-    addSVG(group, 'text', { x, y: y + 5, class: 'label' }, text);
-  }
+    return {
+      element: addLabelText(group, { class: 'label' }, text),
+      spots: (size) => spots.filter((spot) => isClear(spot, size)),
+    };
+  });
 }

@@ -1,8 +1,8 @@
 // Draws the key, which explains each sign that the player can show for this run.
 
-import { OUTCOME_SIGNS } from './describe.js';
 import { addHTML, addSVG, part } from './dom.js';
 import { CROSS, SHAPES } from './flights.js';
+import { OUTCOME_SIGNS } from './operations.js';
 import { SMALL_CLUSTER } from './ring.js';
 import { MARK_SIGNS } from './timeline.js';
 
@@ -66,13 +66,13 @@ function operationSigns({ run }) {
 }
 
 /** @param {Playback} playback */
-function logSigns({ run: { isRaft, messages } }) {
+function logSigns({ run: { isRaft, messages }, terms: [first = 1] }) {
   const hasVariants = messages.some(({ fields }) => fields.entries?.some((run) => run.variant));
   return [
-    writtenSign('1', 'entry committed', 'committed entry of term 1', isRaft),
-    writtenSign('1', 'entry', 'not yet', isRaft),
-    writtenSign('1', 'entry conflict', 'logs differ', isRaft),
-    writtenSign('1′', 'entry', 'another command', hasVariants),
+    writtenSign(`${first}`, 'entry color-0 committed', `of term ${first}, committed`, isRaft),
+    writtenSign(`${first}`, 'entry color-0', 'not yet', isRaft),
+    writtenSign(`${first}`, 'entry color-0 conflict', 'logs differ', isRaft),
+    writtenSign(`${first}′`, 'entry color-0', 'another command', hasVariants),
     writtenSign('?', '', 'unknown', isRaft),
     writtenSign('next, match', 'progress', 'at the latest leader', isRaft),
   ];

@@ -5,12 +5,26 @@ import { entryLabel } from './describe.js';
 import { addHTML, part } from './dom.js';
 
 /** @import {Playback} from './playback.js' */
+/** @import {Entry} from './raft.js' */
 
 // The widths of a column of the log, and of all other columns together, in ems of the table.
 const COLUMN_WIDTH = 2.1;
 const OTHER_WIDTH = 17;
 // How far back from the end of the shortest log the table looks for a disagreement.
 const MAX_LOOKBACK = 200;
+// How many colors player.css has for terms.
+const TERM_COLORS = 6;
+
+/**
+ * Returns the class for the color of an entry's term, or "". The colors skip the terms without
+ * entries, so that failed elections do not give the same color to neighbors in a log.
+ * @param {Playback} playback
+ * @param {Entry | undefined} entry
+ */
+function colorOf({ terms }, entry) {
+  const rank = entry ? terms.indexOf(entry.term) : -1;
+  return rank < 0 ? '' : `color-${rank % TERM_COLORS}`;
+}
 
 /**
  * Reports whether two nodes hold different entries at an index.
@@ -95,7 +109,10 @@ export function drawLogs(playback) {
       const cell = addHTML(row, 'td', { class: 'slot' });
       if (index === undefined || index > last) return;
       const entry = node.entryAt(index, time);
-      const classes = ['entry', index <= commit ? 'committed' : '', conflicts[i] ? 'conflict' : ''];
+      const classes = [
+        'entry', colorOf(playback, entry), index <= commit ? 'committed' : '',
+        conflicts[i] ? 'conflict' : '',
+      ];
       const label = entry ? entryLabel(entry) : '?';
       addHTML(cell, 'span', { class: classes.join(' '), 'data-index': index }, label);
     });

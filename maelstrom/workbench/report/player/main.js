@@ -35,6 +35,9 @@ function startPlayer() {
   frame.classList.toggle('raft', playback.run.isRaft);
   frame.classList.toggle('large', playback.run.nodes.length > SMALL_CLUSTER);
   frame.classList.toggle('narrated', playback.run.lesson);
+  // The style sheet reserves a row for each log, and takes the room from the verdict if need be.
+  const logs = playback.run.isRaft ? playback.run.nodes.length : 0;
+  document.documentElement.style.setProperty('--logs', String(logs));
   frame.hidden = false;
   drawKey(playback);
 

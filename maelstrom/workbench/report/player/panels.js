@@ -1,16 +1,19 @@
 // Draws the text panels: the current mark, the selected or visible messages, and the clients.
 
-import {
-  blameOf, describeBody, describeFate, describeOperation, figure2Fields, messageLabel, messageTitle,
-  OUTCOME_SIGNS, seconds,
-} from './describe.js';
+import { describeBody } from './bodies.js';
+import { describeFate, figure2Fields, messageLabel, messageTitle, seconds } from './describe.js';
 import { addHTML, part, refill } from './dom.js';
 import { isRoutine } from './focus.js';
+import {
+  blameOf, describeEnded, describeOperation, OUTCOME_SIGNS, requestIn, requestsWithin,
+} from './operations.js';
 
 /** @import {Playback} from './playback.js' */
 /** @import {Mark, Message} from './recording.js' */
 
 const MAX_LISTED = 12;
+// A caption of more characters gets smaller letters, so that it leaves room for the drawing.
+const LONG_TEXT = 280;
 
 /**
  * Adds a button that selects a message; controls.js handles the click.
@@ -18,10 +21,10 @@ const MAX_LISTED = 12;
  * @param {Message} message
  * @param {string} [body]
  */
-function addMessageButton(parent, message, body) {
+function addMessageButton(parent, message, body = '') {
   const label = message.fields.rpc ? messageLabel(message) : '';
   const text = [
-    messageTitle(message),
+    messageTitle(message, requestIn(body)),
     label.endsWith('?') ? '' : label,
     message.fate === 'received' ? '' : `(${message.fate})`,
   ].filter(Boolean).join(' ');
@@ -51,10 +54,11 @@ function fillMark(panel, { run, marks }, mark) {
   }
   // The wrong operations come first, because the others may not all fit.
   const operations = mark.operations?.toSorted((a, b) => blameOf(b.blame) - blameOf(a.blame));
-  for (const { end, node, text, blame } of operations ?? []) {
+  for (const operation of operations ?? []) {
+    const { end, node, blame } = operation;
     const attributes = { type: 'button', 'data-time': end, class: blame };
     addHTML(evidence, 'button', attributes,
-      `${blame && `${OUTCOME_SIGNS[blame]} ${blame}: `}${node} ${text}`);
+      `${blame && `${OUTCOME_SIGNS[blame]} ${blame}: `}${node} ${describeEnded(run, operation)}`);
   }
 }
 
@@ -73,6 +77,7 @@ export function drawMark(playback) {
   const panel = part('mark');
   refill(panel, String(mark && run.marks.indexOf(mark)), () => {
     panel.className = mark?.kind ?? '';
+    panel.classList.toggle('long', (mark?.text?.length ?? 0) > LONG_TEXT);
     if (mark) fillMark(panel, playback, mark);
     else fillHint(panel, playback.marks[0]);
   });
@@ -95,6 +100,8 @@ function fillMessage(panel, message, body) {
     addHTML(row, 'dt', {}, name);
     addHTML(row, 'dd', {}, value);
   }
+  const requests = requestsWithin(body ?? '');
+  if (requests.length) addHTML(panel, 'p', { class: 'requests' }, requests.join(', '));
   addHTML(panel, 'p', { class: 'hint' }, describeFate(message));
   if (body) addHTML(panel, 'pre', {}, body);
   else addHTML(panel, 'p', { class: 'hint' }, 'Its body is only in messages.jsonl.');
@@ -157,7 +164,8 @@ export function drawClients(playback) {
   const panel = part('clients');
   const lines = playback.visibleOperations().toReversed().map((operation) => {
     const outcome = playback.outcomeOf(operation);
-    return { outcome, text: `${operation.node}: ${describeOperation(operation, outcome)}` };
+    const text = describeOperation(playback.run, operation, outcome);
+    return { outcome, text: `${operation.node}: ${text}` };
   }).sort((a, b) => blameOf(b.outcome) - blameOf(a.outcome));
   const listed = lines.slice(0, MAX_LISTED);
   refill(panel, `${lines.length}: ${listed.map(({ text }) => text)}`, () => {

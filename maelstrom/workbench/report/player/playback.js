@@ -2,7 +2,7 @@
 
 import { messagesOf, operationAt } from './focus.js';
 import { FollowerProgress } from './progress.js';
-import { inferHistories } from './raft.js';
+import { inferHistories, termsOfEntries } from './raft.js';
 import { countUntil, during, latest, operationKey } from './recording.js';
 import { ElectionTimers } from './timers.js';
 
@@ -35,6 +35,7 @@ export class Playback {
   constructor(run) {
     this.run = run;
     this.histories = inferHistories(run);
+    this.terms = termsOfEntries(this.histories);
     this.timers = new ElectionTimers(run, this.histories);
     this.progress = new FollowerProgress(run);
     /** The marks that the viewer steps through: in a lesson, only the captions. */

@@ -269,3 +269,19 @@ export function inferHistories(run) {
   }
   return histories;
 }
+
+/**
+ * Returns the terms in which entries were created, in ascending order. Term 0 is not among them,
+ * because its entry is a placeholder.
+ * @param {Map<string, NodeHistory>} histories
+ */
+export function termsOfEntries(histories) {
+  /** @type {Set<number>} */
+  const terms = new Set();
+  for (const { slots } of histories.values()) {
+    for (const versions of slots.values()) {
+      for (const { entry } of versions) if (entry?.term) terms.add(entry.term);
+    }
+  }
+  return [...terms].sort((a, b) => a - b);
+}

@@ -97,6 +97,7 @@
  * @property {Mark[]} marks
  * @property {number} opening the index of the mark at which the player opens, or -1
  * @property {boolean} lesson
+ * @property {boolean} hasKeys whether the value of each operation is a pair [key, value]
  * @property {number} from
  * @property {number} to
  */

@@ -13,7 +13,7 @@ const BAND_TOP = 22;
 const BAND_HEIGHT = 30;
 const AXIS_ROW = 68;
 // The least distance between two marks, and between two times on the axis, in pixels.
-const MARK_WIDTH = 14;
+const MARK_WIDTH = 16;
 const TICK_WIDTH = 70;
 export const MARK_SIGNS = { anomaly: '!', step: '◆', caption: '●', fault: '▾' };
 
@@ -57,22 +57,31 @@ function leaderships({ run, histories }) {
 }
 
 /**
- * Draws a bar for each leadership. A second row holds a leader that overlaps with another.
+ * Draws a bar for each leadership. A second row holds a leader that overlaps with another. The
+ * labels have their own layer, in front of the cursor.
  * @param {Element} root
  * @param {Playback} playback
  */
 function drawLeaders(root, playback) {
   const scale = timeScale(playback);
   const rowEnds = [-Infinity, -Infinity];
-  for (const { from, to, id, term } of leaderships(playback)) {
-    const row = rowEnds[0] <= from || rowEnds[0] <= rowEnds[1] ? 0 : 1;
-    rowEnds[row] = to;
+  const bars = leaderships(playback).map((period) => {
+    const row = rowEnds[0] <= period.from || rowEnds[0] <= rowEnds[1] ? 0 : 1;
+    rowEnds[row] = Math.max(rowEnds[row], period.to);
+    return { ...period, row };
+  });
+  const labels = part('leaders');
+  labels.replaceChildren();
+  bars.forEach(({ from, to, id, term, row }, i) => {
     const [x, y] = [scale(from), BAND_TOP + 1 + row * BAND_HEIGHT / 2];
     const width = Math.max(scale(to) - x - 1, 1);
     addSVG(root, 'rect', { x, y, width, height: BAND_HEIGHT / 2 - 1, class: 'leadership' });
-    const label = [`${id}, term ${term}`, id].find((text) => text.length * 7.5 + 4 < width);
-    if (label) addSVG(root, 'text', { x: x + 3, y: y + 11, class: 'leadership' }, label);
-  }
+    // If three nodes lead at once, the next bar of the row starts before this one ends.
+    const next = bars.find((bar, j) => j > i && bar.row === row);
+    const room = Math.min(width, scale(next?.from ?? Infinity) - x);
+    const label = [`${id}, term ${term}`, id].find((text) => text.length * 8 + 4 < room);
+    if (label) addSVG(labels, 'text', { x: x + 3, y: y + 11, class: 'leadership' }, label);
+  });
 }
 
 /**

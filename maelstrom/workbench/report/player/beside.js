@@ -1,0 +1,96 @@
+// Writes each node's stored values and the operations of its clients beside it.
+
+import { shorten } from './describe.js';
+import { addLabelText, LINE_HEIGHT, spotsBeside } from './labels.js';
+import { blameOf, describeOperation } from './operations.js';
+import { CLIENT_LANE, outerSide } from './ring.js';
+import { storeAt } from './values.js';
+
+/** @import {Label} from './labels.js' */
+/** @import {Playback} from './playback.js' */
+/** @import {Ring} from './ring.js' */
+
+// Limits that keep a busy moment legible.
+const MAX_OPERATIONS = 3;
+const MAX_VALUES = 2;
+const MAX_LETTERS = 34;
+// The average width of a letter in an operation, in pixels.
+const LETTER_WIDTH = 7.6;
+// The rows above and below the lane of the clients' messages, as distances from a node's center.
+const ROWS_ABOVE = [1, 2, 3].map((n) => CLIENT_LANE.row - n * LINE_HEIGHT);
+const ROWS_BELOW = [1, 2].map((n) => CLIENT_LANE.row + n * LINE_HEIGHT);
+const OPERATION_ROWS = [...ROWS_ABOVE, ...ROWS_BELOW];
+
+/**
+ * Writes the most recently changed values of each running node.
+ * @param {Element} root
+ * @param {Ring} ring
+ * @param {Playback} playback
+ * @returns {Label[]}
+ */
+export function addValues(root, ring, { run, histories, time, phase }) {
+  const { center, radius, reach, roomy, places } = ring;
+  const most = roomy ? MAX_VALUES : 1;
+  return [...places].flatMap(([id, place]) => {
+    const node = histories.get(id);
+    if (!node || phase.down?.includes(id)) return [];
+    const { values, complete } = storeAt(run, node, time);
+    const shown = [...values].slice(-most).sort()
+      .map(([key, value]) => `${shorten(key, 5)}: ${shorten(value, 5)}`);
+    if (values.size > most || !complete) shown.push(values.size ? '…' : 'unknown');
+    const attributes = { class: 'values', 'data-values': id };
+    const element = addLabelText(root, attributes, `{${shown.join(', ')}}`);
+    const outward = (place.y < center.y ? -1 : 1) * (reach + LINE_HEIGHT / 2 + 1);
+    if (!roomy) return { element, spots: () => [{ x: place.x, y: place.y + outward }] };
+    // A node on the ring's axis has links below it, and no operations on its left.
+    const isOnAxis = Math.abs(place.x - center.x) < 1;
+    const side = isOnAxis ? -1 : outerSide(ring, place);
+    const rows = [isOnAxis ? 0 : Math.max(radius * 0.8, ROWS_BELOW[0]), ...ROWS_ABOVE];
+    return { element, spots: (size) => spotsBeside(ring, place, side, rows, size) };
+  });
+}
+
+/**
+ * Breaks a wrong operation after a colon if it is too long, so that its result remains visible.
+ * @param {string} text
+ * @param {number} letters how many fit in a line
+ */
+function breakAfterColon(text, letters) {
+  if (text.length <= letters) return [text];
+  const end = text.lastIndexOf(': ', letters - 1) + 2;
+  return [text.slice(0, end), shorten(text.slice(end), letters)];
+}
+
+/**
+ * Writes the latest operations of each node's clients. A wrong one is always among them.
+ * @param {Element} root
+ * @param {Ring} ring
+ * @param {Playback} playback
+ * @returns {Label[]} for each node, the most important first
+ */
+export function addOperations(root, ring, playback) {
+  const { center, reach, places } = ring;
+  const operations = playback.visibleOperations();
+  return [...places].flatMap(([id, place]) => {
+    const own = operations.filter((operation) => operation.node === id).map((operation) => {
+      const outcome = playback.outcomeOf(operation);
+      return { text: describeOperation(playback.run, operation, outcome), outcome };
+    }).sort((a, b) => blameOf(a.outcome) - blameOf(b.outcome));
+    const lines = own.slice(-MAX_OPERATIONS);
+    if (own.length > MAX_OPERATIONS) {
+      lines[0] = { text: `${own.length - MAX_OPERATIONS + 1} more`, outcome: 'more' };
+    }
+    const side = outerSide(ring, place);
+    const room = center.x - Math.abs(place.x - center.x) - reach;
+    const fitting = Math.min(Math.floor(room / LETTER_WIDTH), MAX_LETTERS);
+    return lines.map(({ text, outcome }) => {
+      const isWrong = outcome === 'wrong';
+      const shown = isWrong ? breakAfterColon(text, fitting) : [shorten(text, fitting)];
+      // A wrong operation must not be omitted, so it may move into the ring.
+      /** @type {Label['spots']} */
+      const spots = (size) => (isWrong ? [side, -side] : [side])
+        .flatMap((direction) => spotsBeside(ring, place, direction, OPERATION_ROWS, size));
+      return { element: addLabelText(root, { class: `operation ${outcome}` }, ...shown), spots };
+    }).reverse();
+  });
+}
