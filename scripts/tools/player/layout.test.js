@@ -97,6 +97,12 @@ test('25 logs fit a projector', (t) => openOnProjector(t, 'crowded-25.html', 25)
 test('nine logs and a long caption fit a projector', async (t) => {
   const page = await openOnProjector(t, 'crowded-replay.html', 9);
   await assertOnFirstScreen(page, ['#player-mark .text']);
+  const label = await page.locator('#player-cluster .wrong').boundingBox();
+  const node = await page.locator('#player-cluster [data-node=n2] .body').boundingBox();
+  const middle = node.y + node.height / 2;
+  assert.ok(label.y < middle && middle < label.y + label.height, 'it is beside its own node');
+  await resize(page, { width: 1024, height: 720 }); // the caption now has to scroll
+  await assertOnFirstScreen(page, ['#player-logs table']);
 });
 
 test('a failed run of six nodes can be projected', async (t) => {
@@ -154,6 +160,8 @@ test('a failed run of six nodes can be projected', async (t) => {
       await pictureAt(page, time);
       await assertFitsProjector(page);
     }
+    await resize(page, PHONE);
+    assert.equal(await page.locator('#player-cluster .values').count(), 6, 'none is omitted');
   });
 });
 

@@ -6,9 +6,9 @@ import { blameOf, describeOperation } from './operations.js';
 import { CLIENT_LANE, outerSide } from './ring.js';
 import { storeAt } from './values.js';
 
-/** @import {Label} from './labels.js' */
+/** @import {Label, Size} from './labels.js' */
 /** @import {Playback} from './playback.js' */
-/** @import {Ring} from './ring.js' */
+/** @import {Point, Ring} from './ring.js' */
 
 // Limits that keep a busy moment legible.
 const MAX_OPERATIONS = 3;
@@ -16,10 +16,28 @@ const MAX_VALUES = 2;
 const MAX_LETTERS = 34;
 // The average width of a letter in an operation, in pixels.
 const LETTER_WIDTH = 7.6;
-// The rows above and below the lane of the clients' messages, as distances from a node's center.
+// The operations stand above the lane of the clients' messages, and the values below it. A row is a
+// distance from the node's center.
 const ROWS_ABOVE = [1, 2, 3].map((n) => CLIENT_LANE.row - n * LINE_HEIGHT);
-const ROWS_BELOW = [1, 2].map((n) => CLIENT_LANE.row + n * LINE_HEIGHT);
-const OPERATION_ROWS = [...ROWS_ABOVE, ...ROWS_BELOW];
+const ROW_BELOW = CLIENT_LANE.row + LINE_HEIGHT;
+
+/**
+ * @param {Ring} ring
+ * @param {Point} node
+ * @param {Size} size
+ */
+function spotsOfValues(ring, node, size) {
+  const { center, radius, reach, roomy } = ring;
+  const side = outerSide(ring, node);
+  if (!roomy) { // above or below the node, or else inside the ring
+    const outward = (node.y < center.y ? -1 : 1) * (reach + LINE_HEIGHT / 2 + 1);
+    const inner = spotsBeside(ring, node, -side, [0, LINE_HEIGHT], size);
+    return [{ x: node.x, y: node.y + outward }, ...inner];
+  }
+  // A node on the ring's axis has links below it, and no operations on its left.
+  if (Math.abs(node.x - center.x) < 1) return spotsBeside(ring, node, -1, [0, ...ROWS_ABOVE], size);
+  return spotsBeside(ring, node, side, [Math.max(radius * 0.8, ROW_BELOW), ...ROWS_ABOVE], size);
+}
 
 /**
  * Writes the most recently changed values of each running node.
@@ -29,9 +47,8 @@ const OPERATION_ROWS = [...ROWS_ABOVE, ...ROWS_BELOW];
  * @returns {Label[]}
  */
 export function addValues(root, ring, { run, histories, time, phase }) {
-  const { center, radius, reach, roomy, places } = ring;
-  const most = roomy ? MAX_VALUES : 1;
-  return [...places].flatMap(([id, place]) => {
+  const most = ring.roomy ? MAX_VALUES : 1;
+  return [...ring.places].flatMap(([id, place]) => {
     const node = histories.get(id);
     if (!node || phase.down?.includes(id)) return [];
     const { values, complete } = storeAt(run, node, time);
@@ -40,13 +57,7 @@ export function addValues(root, ring, { run, histories, time, phase }) {
     if (values.size > most || !complete) shown.push(values.size ? '…' : 'unknown');
     const attributes = { class: 'values', 'data-values': id };
     const element = addLabelText(root, attributes, `{${shown.join(', ')}}`);
-    const outward = (place.y < center.y ? -1 : 1) * (reach + LINE_HEIGHT / 2 + 1);
-    if (!roomy) return { element, spots: () => [{ x: place.x, y: place.y + outward }] };
-    // A node on the ring's axis has links below it, and no operations on its left.
-    const isOnAxis = Math.abs(place.x - center.x) < 1;
-    const side = isOnAxis ? -1 : outerSide(ring, place);
-    const rows = [isOnAxis ? 0 : Math.max(radius * 0.8, ROWS_BELOW[0]), ...ROWS_ABOVE];
-    return { element, spots: (size) => spotsBeside(ring, place, side, rows, size) };
+    return { element, spots: (size) => spotsOfValues(ring, place, size) };
   });
 }
 
@@ -86,11 +97,13 @@ export function addOperations(root, ring, playback) {
     return lines.map(({ text, outcome }) => {
       const isWrong = outcome === 'wrong';
       const shown = isWrong ? breakAfterColon(text, fitting) : [shorten(text, fitting)];
-      // A wrong operation must not be omitted, so it may move into the ring.
+      // A wrong operation must not be omitted, so it may move down or into the ring.
+      const rows = isWrong ? [...ROWS_ABOVE, ROW_BELOW] : ROWS_ABOVE;
       /** @type {Label['spots']} */
       const spots = (size) => (isWrong ? [side, -side] : [side])
-        .flatMap((direction) => spotsBeside(ring, place, direction, OPERATION_ROWS, size));
-      return { element: addLabelText(root, { class: `operation ${outcome}` }, ...shown), spots };
+        .flatMap((direction) => spotsBeside(ring, place, direction, rows, size));
+      const element = addLabelText(root, { class: `operation ${outcome}` }, ...shown);
+      return { element, spots, essential: isWrong };
     }).reverse();
   });
 }

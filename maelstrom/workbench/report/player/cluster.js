@@ -7,7 +7,6 @@ import { addFlightLabels, drawFlights } from './flights.js';
 import { LINE_HEIGHT, placeLabels } from './labels.js';
 import { addLine, along, clientLane, layOutRing, toward } from './ring.js';
 
-/** @import {Label} from './labels.js' */
 /** @import {Playback} from './playback.js' */
 /** @import {Ring} from './ring.js' */
 
@@ -119,15 +118,13 @@ function drawLabels(root, ring, playback, flights) {
   const { run } = playback;
   const operations = ring.roomy ? addOperations(root, ring, playback) : [];
   const values = ring.small && run.hasValues ? addValues(root, ring, playback) : [];
-  /** @type {(label: Label) => boolean} */
-  const isWrong = ({ element }) => element.classList.contains('wrong');
   const lanes = (ring.roomy ? run.nodes : []).map((id) => {
     const [a, b] = clientLane(ring, ring.places.get(id) ?? ring.center);
     return { ...along(a, b, 0.5), width: Math.abs(a.x - b.x), height: LINE_HEIGHT };
   });
   placeLabels(ring, [
-    ...operations.filter(isWrong), ...values, ...operations.filter((label) => !isWrong(label)),
-    ...addFlightLabels(root, flights),
+    ...operations.filter(({ essential }) => essential), ...values,
+    ...operations.filter(({ essential }) => !essential), ...addFlightLabels(root, flights),
   ], lanes);
 }
 

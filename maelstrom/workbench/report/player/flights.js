@@ -113,7 +113,7 @@ function drawMessage(root, ring, playback, message) {
   if (!ring.places.has(message.from) || !ring.places.has(message.to)) return undefined;
   const middle = Math.min(Math.max(share, 0.25), 0.75);
   const offset = isSelected ? 28 : 22;
-  const spots = [offset, offset + 14, -offset]
+  const spots = [offset, offset + 14, -offset, -offset - 14]
     .flatMap((aside) => [middle, 0.5].map((point) => along(a, b, point, aside)));
   return { text: messageLabel(message), family, head, spots };
 }

@@ -9,6 +9,7 @@ import { addSVG } from './dom.js';
  * @typedef {object} Label
  * @property {SVGTextElement} element
  * @property {(size: Size) => Point[]} spots where its center may be, the best place first
+ * @property {boolean} [essential] it takes a reserved place rather than be omitted
  */
 
 /** @typedef {{width: number, height: number}} Size */
@@ -67,7 +68,8 @@ export function spotsBeside({ reach }, node, side, rows, { width, height }) {
  * @param {Box[]} reserved
  */
 export function placeLabels({ center, reach, places }, labels, reserved) {
-  const taken = [...reserved];
+  /** @type {Box[]} */
+  const taken = [];
   const nodes = [...places.values()];
   // All texts are measured before any moves, so that the browser lays out the drawing only once.
   const sizes = labels.map(({ element }) => (
@@ -75,18 +77,20 @@ export function placeLabels({ center, reach, places }, labels, reserved) {
   /** @type {(value: number, size: number, middle: number) => number} */
   const inside = (value, size, middle) => (
     Math.min(Math.max(value, size / 2), 2 * middle - size / 2));
-  labels.forEach(({ element, spots }, i) => {
+  labels.forEach(({ element, spots, essential }, i) => {
     const { width, height } = sizes[i];
     const free = spots(sizes[i])
       .map(({ x, y }) => (
         { x: inside(x, width, center.x), y: inside(y, height, center.y), width, height }))
-      .find((box) => nodes.every((node) => distanceFrom(box, node) >= reach)
+      .filter((box) => nodes.every((node) => distanceFrom(box, node) >= reach)
         && !taken.some((other) => boxesMeet(box, other)));
-    if (!free) {
+    const best = free.find((box) => !reserved.some((other) => boxesMeet(box, other)))
+      ?? (essential ? free[0] : undefined);
+    if (!best) {
       element.remove();
       return;
     }
-    taken.push(free);
-    element.setAttribute('transform', `translate(${free.x} ${free.y})`);
+    taken.push(best);
+    element.setAttribute('transform', `translate(${best.x} ${best.y})`);
   });
 }

@@ -43,7 +43,7 @@ export function layOutRing({ nodes, services }, width, height) {
     ? Math.min(Math.min(width, height) / Math.max(ids.length + (turn ? 2 : 3.4), 7), 54)
     : Math.min((width + height) * 0.5 / ids.length, 32);
   const center = { x: width / 2, y: height / 2 };
-  const ry = center.y - (roomy ? Math.max(radius + 11, TEXT_DEPTH) : radius + 24);
+  const ry = center.y - (roomy ? Math.max(radius + 11, TEXT_DEPTH) : radius + 28);
   const margin = roomy ? TEXT_WIDTH : small ? 11 : 22;
   const rx = Math.max(Math.min(center.x - radius - margin, ry * 2.2), radius);
   // A ring without a node at its very top or bottom must be stretched to fit.
