@@ -193,6 +193,12 @@ test('a run that is too long says so, and still opens at its anomaly', async (t)
   assert.match(await textOf(page, 'notice'), /too long for one page/);
   assert.match(await textOf(page, 'messages'), /^AppendEntries n0 → n1/);
   assert.match(await textOf(page, 'situation'), /n0 leads term 1/);
+  const gaps = await page.$$eval('#player-logs .index', (cells) => cells.map((cell) => {
+    const range = document.createRange();
+    range.selectNodeContents(cell);
+    return range.getBoundingClientRect();
+  }).flatMap(({ left }, i, all) => (i ? left - all[i - 1].right : [])));
+  assert.ok(Math.min(...gaps) >= 5, `long indexes are ${gaps} pixels apart`);
   await press(page, 'Home');
   assert.equal(await page.textContent('#player-cluster [data-values=n0]'), '{unknown}');
 });

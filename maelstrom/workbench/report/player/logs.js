@@ -88,7 +88,7 @@ export function drawLogs(playback) {
   indexes.forEach((index, i) => {
     // Long indexes would overlap, so most of them show only their last digits.
     const short = index !== undefined && index > 999 && indexes[i - 1] !== undefined;
-    const text = short ? `…${String(index).slice(-2)}` : String(index ?? '⋯');
+    const text = short ? String(index).slice(-2) : String(index ?? '⋯');
     addHTML(head, 'th', { class: 'index' }, text);
   });
   for (const name of ['next', 'match']) {
