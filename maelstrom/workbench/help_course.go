@@ -16,7 +16,7 @@ func writeCourse(b *strings.Builder, stages []course.Stage) {
 			fmt.Fprintf(b, "  %-16s  %s\n", s.Name, s.About)
 		}
 		fmt.Fprintf(b, "\nA sixth stage runs only when you name it:\n\n  %-16s  %s\n",
-			course.Sequel.Name, course.Sequel.About)
+			course.SnapshotStage.Name, course.SnapshotStage.About)
 		fmt.Fprintf(b, "\n%s", course.Page(name))
 	} else {
 		s := stages[0]

@@ -95,7 +95,7 @@ func (x challengeRunner) validateCourse(stages []course.Stage) error {
 		return err
 	}
 	for _, s := range stages {
-		if len(s.Tests()) == 0 && x.opts.MaelstromQuirks {
+		if s.Snapshots && x.opts.MaelstromQuirks {
 			why := "the search alone grades " + s.Name + ", and it has only the strict rules"
 			return &OptionError{Option: "--maelstrom-quirks", Why: why}
 		}
@@ -275,7 +275,7 @@ func courseSummary(stages []stageGrade) string {
 	switch {
 	case len(failed) > 0:
 	case len(stages) > 1:
-		return text + "\nA sixth stage adds snapshots: maelraft help " + course.Sequel.Name
+		return text + "\nA sixth stage adds snapshots: maelraft help " + course.SnapshotStage.Name
 	default:
 		return text
 	}

@@ -34,6 +34,8 @@ type courseSearch struct {
 	optedIn bool
 	// declined says why the nodes have not opted in, once that is known.
 	declined string
+	// hasAnswered reports that they answered init then. Otherwise they may not start at all.
+	hasAnswered bool
 	// missed has the stages that were not searched for that reason.
 	missed []course.Stage
 }
@@ -100,7 +102,7 @@ func (c *courseSearch) askOnce(ctx context.Context, program virtual.Config) erro
 	}
 	err := virtual.CheckOptIn(ctx, program)
 	if errors.As(err, new(*virtual.NodeError)) { // a node may also crash on the unknown fields
-		c.declined = err.Error()
+		c.declined, c.hasAnswered = err.Error(), virtual.Is(err, virtual.NotOptedIn)
 		return nil
 	}
 	c.optedIn = err == nil
@@ -110,8 +112,8 @@ func (c *courseSearch) askOnce(ctx context.Context, program virtual.Config) erro
 // decline records that the nodes have not opted in. A stage that has tests is graded by those.
 func (c *courseSearch) decline(s course.Stage, grade *stageGrade) {
 	grade.Search = searchGrade{searchNotOptedIn, c.declined}
-	if len(s.Tests()) == 0 {
-		grade.add(course.SearchDeclined(c.declined))
+	if s.Snapshots {
+		grade.add(course.SearchDeclined(c.declined, c.hasAnswered))
 		return
 	}
 	note := noteNoVirtualTime
@@ -122,7 +124,7 @@ func (c *courseSearch) decline(s course.Stage, grade *stageGrade) {
 	grade.Note = note + "\n" + fmt.Sprintf(noteUnchecked, s.Searched)
 }
 
-// add adds checks that are the same on every machine, so that a missed one is no matter of load.
+// add adds checks of a search. A missed one makes the stage invalid, even on a busy machine.
 func (g *stageGrade) add(checks ...course.Check) {
 	g.Checks = append(g.Checks, checks...)
 	if !course.Checks(checks).Passed() {

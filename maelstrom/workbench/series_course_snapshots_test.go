@@ -14,12 +14,12 @@ import (
 
 const snapshotsFile = "testdata/raft/snapshots.py"
 
-// takeSequel grades a program in Python, in at most a number of clusters. It has no way to run a
-// test on the wall clock.
-func takeSequel(t *testing.T, clusters int, args ...string) (stageGrade, string) {
+// takeSnapshotStage grades a program in Python, in at most a number of clusters. It has no way to
+// run a test on the wall clock.
+func takeSnapshotStage(t *testing.T, clusters int, args ...string) (stageGrade, string) {
 	t.Helper()
 	short.Skip(t, "a search takes seconds")
-	s, o := course.Sequel, DefaultOptions()
+	s, o := course.SnapshotStage, DefaultOptions()
 	s.Clusters = min(s.Clusters, clusters)
 	o.Store, o.Bin = t.TempDir(), python.Require(t)
 	o.NodeArgs = append([]string{"-S", "-B"}, args...)
@@ -31,7 +31,7 @@ func takeSequel(t *testing.T, clusters int, args ...string) (stageGrade, string)
 	return stages[0], out.String()
 }
 
-func TestSequelPassesOnlyOnEvidence(t *testing.T) {
+func TestSnapshotStagePassesOnlyOnEvidence(t *testing.T) {
 	declines := python.Edit(t, raftFile, `reply["virtual_time"] = True`, "pass")
 	for name, c := range map[string]struct {
 		args   []string
@@ -46,7 +46,7 @@ func TestSequelPassesOnlyOnEvidence(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			g, out := takeSequel(t, 8, c.args...)
+			g, out := takeSnapshotStage(t, 8, c.args...)
 			if g.Passed != (name == "the solution") || g.Search.Status != c.status ||
 				!strings.Contains(out, c.want) || !strings.Contains(out, "Repeat: ") {
 				t.Errorf("passed: %v, with the search %+v:\n%s", g.Passed, g.Search, out)
@@ -55,35 +55,43 @@ func TestSequelPassesOnlyOnEvidence(t *testing.T) {
 	}
 }
 
+func TestSnapshotStageDoesNotBlameVirtualTimeForACrash(t *testing.T) {
+	g, out := takeSnapshotStage(t, 1, python.Edit(t, raftFile, "import os", "import nothing"))
+	if g.Passed || !strings.Contains(out, "No module") || strings.Contains(out, "must support") {
+		t.Error(out)
+	}
+}
+
 // Make course does this for every planted bug.
-func TestSequelFailsWithAStory(t *testing.T) {
-	g, out := takeSequel(t, course.Sequel.Clusters, snapshotsFile, "--bug", "snapshot-not-stored")
+func TestSnapshotStageFailsWithAStory(t *testing.T) {
+	g, out := takeSnapshotStage(t, course.SnapshotStage.Clusters,
+		snapshotsFile, "--bug", "snapshot-not-stored")
 	if g.Search.Status != searchFailed || !strings.Contains(out, "a snapshot at n") ||
 		!strings.Contains(out, "a restart of n") {
 		t.Errorf("%+v:\n%s", g.Search, out)
 	}
 }
 
-func TestSequelRefusesQuirks(t *testing.T) {
+func TestSnapshotStageRefusesQuirks(t *testing.T) {
 	o := DefaultOptions()
 	o.MaelstromQuirks = true
-	_, err := challengeRunner{opts: o}.grade(t.Context(), course.Sequel.Name, &bytes.Buffer{})
+	_, err := challengeRunner{opts: o}.grade(t.Context(), course.SnapshotStage.Name, &bytes.Buffer{})
 	if bad := (*OptionError)(nil); !errors.As(err, &bad) || bad.Option != "--maelstrom-quirks" {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestCourseOnlyMentionsItsSequelAfterAPass(t *testing.T) {
+func TestCourseOnlyMentionsTheSixthStageAfterAPass(t *testing.T) {
 	var grades []stageGrade
 	for _, s := range course.Find(course.Name) {
 		grades = append(grades, stageGrade{Name: s.Name, Passed: true})
 	}
 	if got := courseSummary(grades); !strings.HasPrefix(got, "5 of 5 stages passed.") ||
-		!strings.Contains(got, course.Sequel.Name) {
+		!strings.Contains(got, course.SnapshotStage.Name) {
 		t.Errorf("after a pass: %s", got)
 	}
 	grades[4].Passed = false
-	if got := courseSummary(grades); strings.Contains(got, course.Sequel.Name) {
+	if got := courseSummary(grades); strings.Contains(got, course.SnapshotStage.Name) {
 		t.Errorf("after a failure: %s", got)
 	}
 }

@@ -3,6 +3,7 @@ package workbench
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
@@ -87,7 +88,7 @@ func (r *virtualRun) captions() (all []report.Caption) {
 		}
 	}
 	if f := r.finding(); f != nil && len(all) > 0 {
-		all[len(all)-1].Text += " " + r.ending(f)[0]
+		all[len(all)-1].Text += strings.TrimRight(" "+r.ending(f)[0]+" "+r.needs.String(), " ")
 	}
 	return all
 }

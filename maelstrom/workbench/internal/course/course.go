@@ -118,15 +118,15 @@ var Stages = []Stage{
 	},
 }
 
-// Sequel follows the Stages. It runs only when it is named, because graders rely on the stages and
-// the exit codes of Name.
-var Sequel = Stage{
+// SnapshotStage follows the Stages. It runs only when it is named, because graders rely on the
+// stages and the exit codes of Name.
+var SnapshotStage = Stage{
 	Name: "raft-snapshots", About: "compact the log",
 	Clients: true, Durable: true, Snapshots: true, Clusters: 200,
 }
 
-// All lists the Stages and their Sequel.
-var All = append(slices.Clip(Stages), Sequel)
+// All lists the Stages and the SnapshotStage.
+var All = append(slices.Clip(Stages), SnapshotStage)
 
 // Find returns the stages that a name selects: the Stages, one stage, or none.
 func Find(name string) []Stage {

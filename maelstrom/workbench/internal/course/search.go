@@ -98,8 +98,13 @@ func SearchWithoutVerdict(why string) Check {
 }
 
 // SearchDeclined returns the check for nodes that do not opt in, in a stage that requires it.
-func SearchDeclined(why string) Check {
-	return Check{Name: string(Search), Found: "not run: " + why, hint: hintDeclined}
+// Nodes that have not answered init may have any mistake, so they get no hint.
+func SearchDeclined(why string, hasAnswered bool) Check {
+	c := Check{Name: string(Search), Found: "not run: " + why}
+	if hasAnswered {
+		c.hint = hintDeclined
+	}
+	return c
 }
 
 // SearchFinding returns the check for a search that has broken a rule. story says how, and advice

@@ -46,19 +46,21 @@ func TestFindingReplacesTheGuesses(t *testing.T) {
 	}
 }
 
-func TestSequelNeedsBothKindsOfEvidence(t *testing.T) {
+func TestSnapshotStageNeedsBothKindsOfEvidence(t *testing.T) {
 	t.Parallel()
 	for hint, searched := range map[string]Searched{
 		hintNoSnapshot:   {},
 		hintNotInstalled: {Sent: true},
 		hintNotRestored:  {Sent: true, Installed: 1},
 	} {
-		checks := Checks(Sequel.SearchChecks(searched))
-		if hints := Sequel.Hints(checks); checks.Passed() || !slices.Equal(hints, []string{hint}) {
+		checks := Checks(SnapshotStage.SearchChecks(searched))
+		hints := SnapshotStage.Hints(checks)
+		if checks.Passed() || !slices.Equal(hints, []string{hint}) {
 			t.Errorf("%+v: the hints are %q", searched, hints)
 		}
 	}
-	if checks := Sequel.SearchChecks(Searched{Installed: 1, Restored: 1}); !Checks(checks).Passed() {
+	checks := SnapshotStage.SearchChecks(Searched{Installed: 1, Restored: 1})
+	if !Checks(checks).Passed() {
 		t.Errorf("%+v", checks)
 	}
 }

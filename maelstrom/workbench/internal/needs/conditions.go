@@ -53,7 +53,7 @@ func (p *prover) examineClock() {
 func (p *prover) examineSize() {
 	trial := p.run.schedule
 	if trial.Nodes++; trial.Nodes%2 == 1 && p.isClean(trial) {
-		p.add(evenCluster)
+		p.needs.Even = true
 	}
 }
 
@@ -81,8 +81,8 @@ func (p *prover) examineCalm() {
 	}
 }
 
-// examineNetwork is for a run that needs no single event. It keeps only the requests and the
-// timers, and delivers every message at once.
+// examineNetwork is for a run that needs no single event. It leaves out the restarts and the
+// elections after the first leader's, and delivers every message at once.
 func (p *prover) examineNetwork() {
 	trial, nodes := p.run.schedule, protocol.Names(p.run.schedule.Nodes)
 	hasOtherFaults := slices.ContainsFunc(trial.Actions, func(a virtual.Action) bool {
@@ -94,21 +94,25 @@ func (p *prover) examineNetwork() {
 		calm.Running, calm.Repeat, trial.Calm = nodes, "", &calm
 	}
 	every := func(*virtual.Message) bool { return true }
-	trial = p.relayed(trial, relay{delivers: every, skips: isFault})
-	p.needs.NoFault = p.stays(trial)
-	if !p.needs.NoFault && !hasOtherFaults && p.isClean(trial) {
+	trial = p.relayed(trial, relay{delivers: every, skips: p.isFault})
+	if sound := p.try(trial, p.isSame); sound != nil {
+		// Another timer of a follower may have become its election timeout.
+		deposes := func(t story.Turn) bool { return t.Leader != "" && t.Campaigns() }
+		p.needs.NoFault = !slices.ContainsFunc(sound.turns, deposes)
+	} else if !hasOtherFaults && p.isClean(trial) {
 		p.add("an unreliable network")
 	}
 }
 
-// isFault reports whether an action has no place in a cluster without faults. A delivery has none,
-// because its message has arrived already. Nor has a follower's timer: it would stand for lost
-// heartbeats.
-func isFault(c *virtual.Cluster, a virtual.Action) bool {
-	if a.Do != virtual.Wake {
-		return !a.IsRequest()
+// isFault reports whether a step has no place in a cluster without faults. A delivery has none,
+// because its message has arrived already. Nor has a campaign while there is a leader: it stands
+// for lost heartbeats.
+func (p *prover) isFault(c *virtual.Cluster, step int) bool {
+	t := p.run.turns[step-1]
+	if t.Do != virtual.Wake {
+		return !t.IsRequest()
 	}
-	return slices.ContainsFunc(story.Of(c, len(c.Actions())).Turns(), func(t story.Turn) bool {
-		return t.After.Role == story.Leader && t.Node != a.Node
+	return t.Campaigns() && slices.ContainsFunc(c.Messages(), func(m *virtual.Message) bool {
+		return m.Raft.Kind.IsFromLeader()
 	})
 }

@@ -25,6 +25,8 @@ type Event struct {
 // Needs is what a run needs. The zero value says that the trials have shown nothing.
 type Needs struct {
 	Events []Event
+	// Even reports that the finding is gone in a cluster with one more node, which is silent.
+	Even bool
 	// NoFault reports that the finding stays without restarts, on a network that delivers every
 	// message at once and in order, and under the first leader.
 	NoFault bool
@@ -32,7 +34,7 @@ type Needs struct {
 
 // IsFaultFree reports whether the run needs no fault, or only a cluster of even size.
 func (n Needs) IsFaultFree() bool {
-	return n.NoFault || len(n.Events) == 1 && n.Events[0].Text == evenCluster
+	return n.NoFault || n.Even && len(n.Events) == 0
 }
 
 // Find examines a schedule that has a finding and skips no action. It returns the zero Needs if ctx
@@ -76,7 +78,7 @@ func (p *prover) examine() {
 	p.examineClock()
 	p.examineSize()
 	p.examineCalm()
-	if len(p.needs.Events) == 0 {
+	if len(p.needs.Events) == 0 && !p.needs.Even {
 		p.examineNetwork()
 	}
 }

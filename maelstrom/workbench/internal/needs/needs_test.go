@@ -61,6 +61,24 @@ var examples = map[string]example{
 		want: ": n0's request for a vote a second time (steps 2 and 4); " +
 			"n1's vote a second time (steps 3 and 5).",
 	},
+	"a late message that has also come in time": {
+		bug: "stale-terms-count", steps: elect + "0>1 append_entries, wake 1, again 4",
+		want: ": the late arrival of n0's AppendEntries, after n1 has become a candidate in " +
+			"term 2 (steps 5 and 6).",
+	},
+	"a candidate that has lost": {
+		edits: crashes("self.role != LEADER"),
+		steps: "wake 2, " + elect + "0>2 append_entries, read 2",
+		want:  ": a read at n2, a follower (step 6).",
+	},
+	"a timer of a follower": {
+		edits: []string{
+			"self.net.now(), 0), 1)", "self.net.now(), 0), 1 if self.leader is None else 0.01)",
+			`if "body" in message:`, `assert "body" in message or self.leader not in self.peers
+                if "body" in message:`,
+		},
+		steps: follow + "wake 1", want: " no fault.",
+	},
 	"a late reply": {
 		bug: "stale-terms-count", steps: "wake 0, 0>1 request_vote, wake 0, 1>0 request_vote_res",
 		want: ": the late arrival of n1's vote, after n0 has become a candidate in term 2 " +
@@ -174,7 +192,7 @@ func TestNamesOnlyWhatARunNeeds(t *testing.T) {
 			if got.String() != want {
 				t.Errorf("for %s:\ngot  %s\nwant %s", finding.Rule, got, want)
 			}
-			isFaultFree := strings.Contains(want, "no fault") || strings.Contains(want, evenCluster)
+			isFaultFree := strings.Contains(want, "no fault") || strings.Contains(want, "even")
 			if got.IsFaultFree() != isFaultFree {
 				t.Errorf("IsFaultFree is %v", !isFaultFree)
 			}

@@ -49,7 +49,8 @@ func (p *prover) isCleanAtLeader(t story.Turn) bool {
 func (p *prover) examineDelivery(t story.Turn) {
 	m := t.In
 	for _, earlier := range slices.Backward(p.run.turns[:t.Step-1]) {
-		if earlier.Do == virtual.Deliver && isDuplicate(earlier.In, m) {
+		isRepeated := earlier.Do == virtual.Deliver && isDuplicate(earlier.In, m)
+		if isRepeated && p.isClean(p.run.without(earlier.Step)) {
 			p.addUnlessRemovable(t, describe(m)+" a second time", earlier.Step)
 			return
 		}

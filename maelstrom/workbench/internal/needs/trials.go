@@ -50,8 +50,8 @@ type relay struct {
 	// delivers selects the messages that arrive as soon as they are sent. So do all messages that
 	// they cause.
 	delivers func(*virtual.Message) bool
-	// skips, if set, selects the actions to leave out.
-	skips func(*virtual.Cluster, virtual.Action) bool
+	// skips, if set, selects the steps to leave out.
+	skips func(c *virtual.Cluster, step int) bool
 }
 
 // relayed returns the schedule that a relay makes of s.
@@ -71,7 +71,7 @@ func (t *trials) relayed(s virtual.Schedule, r relay) virtual.Schedule {
 	}
 	added, seen := 0, 0
 	for i := 0; err == nil && i < len(s.Actions); i++ {
-		if r.skips == nil || !r.skips(c, s.Actions[i]) {
+		if r.skips == nil || !r.skips(c, i+1) {
 			do(s.Actions[i])
 		}
 		for ; err == nil && seen < len(c.Messages()) && added < maxAdded; seen++ {

@@ -10,8 +10,6 @@ import (
 	"maelraft/maelstrom/workbench/internal/virtual"
 )
 
-const evenCluster = "a cluster of even size"
-
 // formerRoles names a node that is not the latest leader, by the role that it last showed.
 var formerRoles = map[story.Role]string{
 	story.Follower: "a follower", story.Candidate: "a candidate", story.Leader: "a deposed leader",
@@ -22,12 +20,15 @@ func (n Needs) String() string {
 	if n.NoFault {
 		return "This run needs no fault."
 	}
-	if len(n.Events) == 0 {
-		return ""
-	}
 	var texts []string
 	for _, e := range n.Events {
 		texts = append(texts, e.String())
+	}
+	if n.Even {
+		texts = append(texts, "a cluster of even size")
+	}
+	if len(texts) == 0 {
+		return ""
 	}
 	return "This run needs: " + strings.Join(texts, "; ") + "."
 }

@@ -4,7 +4,7 @@ import "maelraft/maelstrom/workbench/internal/virtual"
 
 // Some bugs break none of Raft's rules, and a client sees them only if its requests fall at the
 // right nodes and moments. So some clusters begin with a script in which a follower gets no reply
-// to a write that it has forwarded, and a leader gets requests after it was deposed unawares.
+// to a write that it has forwarded, and a deposed leader that has not noticed gets requests.
 
 const (
 	// forwardedKey is not key 0, whose later writes would hide a write that is applied twice.

@@ -11,11 +11,11 @@ type opening struct {
 // clients, or for followers. The other openings are half as frequent.
 const steeredEvery = 8
 
-// The clusters with the script for clients take these sizes and first requests in turn. A cas that
-// the deposed leader appends may hold up its later reads, so half of them begin with a read.
+// The clusters with the script for clients take these sizes and first requests in turn. The lengths
+// have no common factor, so each size meets each request.
 var (
 	clientSizes = []int{3, 3, 5, 3, 3, 4}
-	firstProbes = []probe{probeRead, probeAccepted, probeRead, probeRefused}
+	firstProbes = []probe{probeRead, probeAccepted, probeRead, probeRefused, probeAccepted}
 )
 
 // These scripts get three nodes, which need the fewest messages for each entry.
@@ -31,7 +31,7 @@ func (c Config) opening(number int) opening {
 		return usualOpening(number, !c.NoRequests)
 	case place%4 == 0: // compaction must not break what worked without it
 		return usualOpening(number/4, true)
-	case place == 7: // it comes last, because the stories with writes are shorter
+	case place == 7: // a bug that both scripts find gets the simpler story of the other one
 		return counterOpening
 	}
 	return snapshotOpening

@@ -157,7 +157,7 @@ func checkMinimal(t *testing.T, program virtual.Config, s virtual.Schedule) {
 
 func TestOutcomeDoesNotDependOnWorkers(t *testing.T) {
 	skipIfShort(t)
-	config := Config{Program: raft(t, "commit-to-the-log-end"), Seed: 3, Workers: 1}
+	config := Config{Program: raft(t, "commit-to-the-log-end"), Seed: 1, Workers: 1}
 	one := mustRun(t, config)
 	if one.Finding == nil || one.Clusters <= 3 {
 		t.Fatalf("the test needs a finding after the first cluster of each worker: %+v", one)

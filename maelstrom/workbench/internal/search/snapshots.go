@@ -34,7 +34,8 @@ func (s *script) playSnapshots() bool {
 	if len(s.snapshots()) == 0 {
 		return true
 	}
-	if !hasConflict || s.chance(0.5) { // a new entry would replace conflicting ones
+	// A further write would repair the log of a laggard that has kept its conflicting entries.
+	if !hasConflict || s.chance(0.5) {
 		s.disturb()
 	}
 	s.inspect()

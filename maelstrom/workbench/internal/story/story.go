@@ -75,7 +75,7 @@ func (n *narrator) event(t Turn) string {
 	switch {
 	case a.Do == virtual.Restart:
 		return a.Node + " crashes and restarts"
-	case a.Do == virtual.Wake && slices.ContainsFunc(t.Out, (*virtual.Message).IsCampaign):
+	case a.Do == virtual.Wake && t.Campaigns():
 		return a.Node + " times out"
 	case a.Do == virtual.Wake:
 		return a.Node + " wakes up for a timer"

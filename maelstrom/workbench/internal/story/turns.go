@@ -10,9 +10,11 @@ import (
 
 // Run is what a cluster has done.
 type Run struct {
-	Nodes    []string
-	Actions  []virtual.Action
-	Times    []int64 // the nodes' clock in each action
+	Nodes   []string
+	Actions []virtual.Action
+	// Times has the nodes' clock in each action. It may go on after the last one, so that every part
+	// of a run shows the clock at the same steps.
+	Times    []int64
 	Messages []*virtual.Message
 }
 
@@ -92,10 +94,20 @@ func (t Turn) shownState() State {
 			state = State{r.Term, Candidate}
 		case r.Term > state.Term:
 			state = State{r.Term, Follower}
+		case r.Kind.IsFromFollower() && t.isLed():
+			state.Role = Follower
 		}
 	}
 	return state
 }
+
+// isLed reports whether the node has got a request from the leader of its term.
+func (t Turn) isLed() bool {
+	return t.In != nil && t.In.Raft.Kind.IsFromLeader() && t.In.Raft.Term == t.Before.Term
+}
+
+// Campaigns reports whether the node has asked for votes or pre-votes in the turn.
+func (t Turn) Campaigns() bool { return slices.ContainsFunc(t.Out, (*virtual.Message).IsCampaign) }
 
 // Overtakes says what has happened in the turn that makes a message in flight late, as in "n0 has
 // restarted". It returns "" if the order of the two is an ordinary one.
@@ -124,5 +136,5 @@ func (t Turn) change() string {
 	case t.After.Role == Candidate:
 		return fmt.Sprintf("has become a candidate in term %d", t.After.Term)
 	}
-	return fmt.Sprintf("has entered term %d", t.After.Term)
+	return fmt.Sprintf("has become a follower in term %d", t.After.Term)
 }

@@ -7,8 +7,8 @@ import (
 	"maelraft/scripts/python"
 )
 
-// snapshotsDriver runs the Raft with snapshots, in which pairs of texts have been replaced. It takes
-// a snapshot after each entry.
+// snapshotsDriver runs the Raft with snapshots, in which pairs of texts have been replaced. It
+// takes a snapshot after each entry.
 func snapshotsDriver(t *testing.T, edits ...string) *Driver {
 	t.Helper()
 	file := python.Edit(t, plantsDir+"/snapshots.py", edits...)

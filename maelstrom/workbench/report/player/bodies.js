@@ -3,7 +3,7 @@
 import { itemsOf, membersOf } from './json.js';
 import { requestIn, requestsWithin } from './operations.js';
 
-// The fields with which the protocol and the bench keep their books.
+// The fields that only the protocol and the bench need.
 const INTERNAL_FIELDS = ['msg_id', 'in_reply_to', 'virtual_time'];
 // The fields that the words for a read, a write or a cas already have.
 const REQUEST_FIELDS = ['op', 'key', 'value', 'from', 'to'];

@@ -1,4 +1,4 @@
-// Words the operations of clients. A read, write or cas has the same words in the history, in a
+// Describes the operations of clients. A read, write or cas has the same words in the history, in a
 // message and in a log entry: "read key 2", "write key 2: 1" and "cas key 2: 1 to 3".
 
 import { itemsOf, membersOf } from './json.js';
@@ -32,7 +32,7 @@ function wordRequest(name, { key, value, from, to }) {
 }
 
 /**
- * Words a request's body or an entry's command. It returns "" for any other JSON text.
+ * Describes a request's body or an entry's command. It returns "" for any other JSON text.
  * @param {string} json
  */
 export function requestIn(json) {
@@ -43,7 +43,7 @@ export function requestIn(json) {
 }
 
 /**
- * Words all requests in a JSON text, at any depth.
+ * Describes all requests in a JSON text, at any depth.
  * @param {string} json
  * @returns {string[]}
  */
@@ -55,7 +55,7 @@ export function requestsWithin(json) {
 }
 
 /**
- * Words an operation of lin-kv from its text in the history, such as "cas [2,[1,3]]: ok".
+ * Describes an operation of lin-kv from its text in the history, such as "cas [2,[1,3]]: ok".
  * @param {Recording} run
  * @param {string} text
  * @returns {{request: string, answered: string, remark: string} | undefined}
