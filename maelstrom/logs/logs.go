@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"maelraft/maelstrom/internal/base/repeats"
 )
 
 const (
@@ -103,7 +105,8 @@ func (l *Writer) Close() {
 // limiter is a slog.Handler that limits how often each message is logged per second, so that a
 // misbehaving peer cannot fill the disk or flood stderr. Messages are constants, so the table stays
 // small. The next line with the same message reports the number suppressed, as left_out. Debug
-// lines are never suppressed, because the operator has enabled them explicitly.
+// lines are never suppressed, because the operator has enabled them explicitly. The lines of a
+// lasting failure have their own limit, in package repeats.
 type limiter struct {
 	slog.Handler
 	*limiterState
@@ -126,6 +129,9 @@ func newLimiter(h slog.Handler) slog.Handler {
 
 // Handle implements slog.Handler.
 func (l limiter) Handle(ctx context.Context, r slog.Record) error {
+	if repeats.IsLimited(ctx) {
+		return l.Handler.Handle(ctx, r)
+	}
 	leftOut, pass := l.pass(r)
 	if !pass {
 		return nil

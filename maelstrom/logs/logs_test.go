@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maelraft/maelstrom/internal/base/repeats"
 )
 
 // A blocked reader does not block logging. Lines are dropped, and the loss is reported later.
@@ -54,4 +56,14 @@ func TestRateLimitPerMessage(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestLastingFailuresAreNotLimitedTwice(t *testing.T) {
+	var b bytes.Buffer
+	failures := repeats.New(slog.New(newLimiter(slog.NewTextHandler(&b, nil))))
+	failures.Warn("n2", "down", "peer", "n2")
+	failures.Warn("n3", "down", "peer", "n3")
+	if !strings.Contains(b.String(), "peer=n3") {
+		t.Errorf("the log lacks the second failure:\n%s", &b)
+	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/base/naming"
+	"maelraft/maelstrom/internal/base/repeats"
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/mesh"
 )
@@ -151,14 +152,12 @@ type addressResolver interface {
 func (o *Options) awaitListenAddress(
 	ctx context.Context, addresses map[string]string, log *slog.Logger,
 ) (*net.TCPAddr, error) {
-	for isFirst := true; ctx.Err() == nil; isFirst = false {
+	for failures := repeats.New(log); ctx.Err() == nil; {
 		address, err := o.listenAddress(addresses)
 		if !errors.As(err, new(unresolvedError)) {
 			return address, err
 		}
-		if isFirst {
-			log.Warn("waiting until this node's host name resolves", "error", err)
-		}
+		failures.Warn("", "waiting until this node's host name resolves", "error", err)
 		sockets.Sleep(ctx, lookupInterval)
 	}
 	return nil, ctx.Err()

@@ -20,6 +20,7 @@ import (
 	"maelraft/maelstrom/internal/base/bounded"
 	"maelraft/maelstrom/internal/base/diagnose"
 	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/maelstrom/internal/base/repeats"
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/mesh"
 )
@@ -68,7 +69,9 @@ func newLineNode(m *member) *lineNode {
 // fails before its first init_ok is not restarted, since it would fail again.
 func (n *lineNode) run(ctx context.Context, node Node, nodes []string, up func()) error {
 	defer n.Close()
+	exits := repeats.New(n.member.log)
 	for started := false; ; {
+		began := time.Now()
 		err := n.runOnce(ctx, node, nodes, func() {
 			if !started {
 				started = true
@@ -78,7 +81,10 @@ func (n *lineNode) run(ctx context.Context, node Node, nodes []string, up func()
 		if ctx.Err() != nil || !started || !n.member.restart {
 			return fmt.Errorf("the node has ended: %w", err)
 		}
-		n.member.log.Warn("the node has ended, and is restarted", "error", err)
+		if time.Since(began) > restartDelay { // it does not exit at each start
+			exits.End("")
+		}
+		exits.Warn("", "the node has ended, and is restarted", "error", err)
 		sockets.Sleep(ctx, restartDelay)
 	}
 }

@@ -81,7 +81,7 @@ type member struct {
 
 func newMember(cfg config) *member {
 	cfg.registry = cmp.Or(cfg.registry, prometheus.NewRegistry())
-	m := &member{config: cfg, refusals: &sockets.RefusalLog{Log: cfg.log}}
+	m := &member{config: cfg, refusals: sockets.NewRefusalLog(cfg.log)}
 	m.begun = make(chan struct{})
 	if !cfg.awaitsLog {
 		close(m.begun)

@@ -3,12 +3,13 @@
 package drops
 
 import (
-	"context"
 	"log/slog"
 	"maps"
 	"sync"
 
 	official "github.com/jepsen-io/maelstrom/demo/go"
+
+	"maelraft/maelstrom/internal/base/repeats"
 )
 
 // Reason is why a message was dropped. The values are the keys of "dropped" in status_ok.
@@ -47,18 +48,18 @@ func (r Reason) level() slog.Level {
 
 // Counter holds the counts of one node. It is safe for concurrent use.
 type Counter struct {
-	log *slog.Logger
+	log *repeats.Log
 
 	mu       sync.Mutex
 	dropped  map[Reason]uint64
 	rejected map[int]uint64
 }
 
-// New returns a Counter that logs each drop.
+// New returns a Counter that logs the drops, a few times for each reason.
 func New(log *slog.Logger) *Counter {
 	// The usual codes start at zero, so that a monitor sees the first increase.
 	rejected := map[int]uint64{official.TemporarilyUnavailable: 0, official.MalformedRequest: 0}
-	return &Counter{log: log, dropped: map[Reason]uint64{}, rejected: rejected}
+	return &Counter{log: repeats.New(log), dropped: map[Reason]uint64{}, rejected: rejected}
 }
 
 // Add counts a dropped message, and logs it with slog's args.
@@ -66,7 +67,7 @@ func (c *Counter) Add(reason Reason, args ...any) {
 	c.mu.Lock()
 	c.dropped[reason]++
 	c.mu.Unlock()
-	c.log.Log(context.Background(), reason.level(), "dropped: "+string(reason), args...)
+	c.log.Report(reason.level(), string(reason), "dropped: "+string(reason), args...)
 }
 
 // Reject counts a malformed, oversized or excess request that was answered with an error code.

@@ -4,56 +4,39 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
-	"sync"
-	"time"
+
+	"maelraft/maelstrom/internal/base/repeats"
 )
 
-// A RefusalLog has at most maxRefusals lines in each refusalPeriod, and none of them twice.
-const refusalPeriod, maxRefusals = time.Hour, 100
+// RefusalLog logs the connections that a node refuses, a few times for each host.
+type RefusalLog struct{ log *repeats.Log }
 
-// RefusalLog logs the connections that a node refuses, without flooding the log.
-type RefusalLog struct {
-	Log *slog.Logger
+// NewRefusalLog returns a RefusalLog that writes to log.
+func NewRefusalLog(log *slog.Logger) *RefusalLog { return &RefusalLog{repeats.New(log)} }
 
-	mu     sync.Mutex
-	since  time.Time
-	logged map[string]bool // since then
-}
-
-// Add logs that a connection from an address was refused, unless the log already says so.
+// Add logs that a connection from an address was refused.
 func (r *RefusalLog) Add(address, reason string) {
-	if from := Host(address); r.isNew(from + reason) {
-		r.Log.Info("connection refused", "from", from, "reason", fmt.Sprintf("%.300s", reason))
-	}
+	from := Host(address)
+	r.log.Info(from, "connection refused", "from", from, "reason", fmt.Sprintf("%.300s", reason))
 }
 
-// Write takes a line of an http.Server's ErrorLog, which is how it reports failed TLS handshakes.
+// Write takes a line of an http.Server's ErrorLog, which is how it reports failed TLS handshakes,
+// and failures of its own, such as a lack of files for a new connection.
 func (r *RefusalLog) Write(line []byte) (int, error) {
-	_, detail, isHandshake := strings.Cut(strings.TrimSpace(string(line)), "TLS handshake error from ")
+	text := strings.TrimSpace(string(line))
+	_, detail, isHandshake := strings.Cut(text, "TLS handshake error from ")
 	address, reason, _ := strings.Cut(detail, ": ")
-	reason, _, _ = strings.Cut(reason, ": current time ") // so that repetitions are equal
 	reason, _, _ = strings.Cut(reason, " (possibly because of ")
 	isAboutTLS := strings.Contains(reason, "tls") || strings.Contains(reason, "certificate")
 	switch {
-	case !isHandshake || !isAboutTLS: // a port scan, or another connection that ended early
-		r.Log.Debug("HTTP server", "message", string(line))
+	case !isHandshake:
+		r.log.Warn("server", "HTTP server", "message", text)
+	case !isAboutTLS: // a port scan, or another connection that ended early
+		r.log.Report(slog.LevelDebug, "", "HTTP server", "message", text)
 	case strings.Contains(reason, "bad record MAC"): // OpenSSL sends its alert unencrypted
 		r.Add(address, "it rejects our certificate"+remedy)
 	default:
 		r.Add(address, reason+remedy)
 	}
 	return len(line), nil
-}
-
-func (r *RefusalLog) isNew(refusal string) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.logged == nil || time.Since(r.since) > refusalPeriod {
-		r.since, r.logged = time.Now(), map[string]bool{}
-	}
-	if r.logged[refusal] || len(r.logged) == maxRefusals {
-		return false
-	}
-	r.logged[refusal] = true
-	return true
 }

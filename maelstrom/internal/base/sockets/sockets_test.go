@@ -3,6 +3,7 @@ package sockets
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log"
 	"log/slog"
@@ -142,20 +143,28 @@ func TestFailedConnections(t *testing.T) {
 	})
 }
 
-// A client that is refused forever new reasons does not fill the log.
+// A client that is refused for ever new reasons neither fills the log nor hides another client.
 func TestRefusalsAreBounded(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		log := &strings.Builder{}
-		r := RefusalLog{Log: slog.New(slog.NewTextHandler(log, nil))}
-		for hour := 1; hour <= 2; hour++ {
-			for i := range 10 * maxRefusals {
-				r.Add("10.0.0.9:1", strings.Repeat("x", i))
-			}
-			if n := strings.Count(log.String(), "\n"); n != hour*maxRefusals {
-				t.Errorf("%d lines in %d hours", n, hour)
-			}
-			time.Sleep(refusalPeriod + 1)
-		}
-	})
+	log := &strings.Builder{}
+	r := NewRefusalLog(slog.New(slog.NewTextHandler(log, nil)))
+	for i := range 1000 {
+		r.Add("10.0.0.9:1", strings.Repeat("x", i))
+	}
+	r.Add("10.0.0.8:1", "x")
+	if n := strings.Count(log.String(), "\n"); n != 6 {
+		t.Errorf("%d lines, want 6", n)
+	}
+}
+
+func TestServerWithoutFilesSaysSo(t *testing.T) {
+	t.Parallel()
+	log := &strings.Builder{}
+	r := NewRefusalLog(slog.New(slog.NewTextHandler(log, nil)))
+	for delay := range 9 {
+		fmt.Fprintf(r, "http: Accept error: too many open files; retrying in %dms\n", delay)
+	}
+	if n := strings.Count(log.String(), "too many open files"); n != 1 {
+		t.Errorf("%d lines, want 1", n)
+	}
 }

@@ -127,8 +127,7 @@ func (e explainingConn) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// CertificateError says why one end has rejected the other. Its text is the same for every attempt,
-// so that it is logged once.
+// CertificateError says why one end has rejected the other.
 type CertificateError string
 
 func (r CertificateError) Error() string { return string(r) }

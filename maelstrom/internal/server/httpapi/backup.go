@@ -60,7 +60,8 @@ func (b *backups) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err != nil {
-		b.endpoint.Log.Warn("a backup was not sent completely", "client", r.RemoteAddr, "error", err)
+		b.endpoint.failures.Warn("backup", "a backup was not sent completely",
+			"client", r.RemoteAddr, "error", err)
 		panic(http.ErrAbortHandler) // or the response would end as a complete one does
 	}
 }

@@ -7,13 +7,15 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"maelraft/maelstrom/internal/base/repeats"
 )
 
-func TestQueryWithoutClientIsLoggedOncePerInterval(t *testing.T) {
+func TestQueryWithoutClientIsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
 		e, _ := newTestEndpoint(time.Second)
-		e.Log = slog.New(slog.NewTextHandler(&log, nil))
+		e.failures = repeats.New(slog.New(slog.NewTextHandler(&log, nil)))
 		for _, c := range []struct {
 			query, name string
 			warnings    int
@@ -35,7 +37,7 @@ func TestQueryWithoutClientIsLoggedOncePerInterval(t *testing.T) {
 			if n := strings.Count(log.String(), "level=WARN"); n != c.warnings {
 				t.Errorf("?%s: %d warnings, want %d", c.query, n, c.warnings)
 			}
-			time.Sleep(warningInterval)
+			time.Sleep(time.Minute)
 		}
 	})
 }

@@ -25,7 +25,7 @@ func newTestServer(t *testing.T) (*Server, *manualNode) {
 	e, node := newTestEndpoint(time.Minute)
 	s := NewServer(t.Context(), Config{
 		Endpoint: e, MaxConnections: MaxConnections,
-		Refusals: &sockets.RefusalLog{Log: slog.New(slog.DiscardHandler)},
+		Refusals: sockets.NewRefusalLog(slog.New(slog.DiscardHandler)),
 	})
 	t.Cleanup(s.Close)
 	return s, node

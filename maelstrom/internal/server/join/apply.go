@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"time"
 
+	"maelraft/maelstrom/internal/base/repeats"
 	"maelraft/maelstrom/internal/base/sockets"
 )
 
@@ -35,7 +36,7 @@ type Applicant struct {
 // returns an error if the cluster refuses the node, if all addresses refuse it for reasons of their
 // own, if the Record cannot be stored, or when the context ends.
 func (a *Applicant) Apply(ctx context.Context) (*Record, error) {
-	logged := map[string]string{}
+	failures := repeats.New(a.Log)
 	for ; ctx.Err() == nil; sockets.Sleep(ctx, retryInterval) {
 		var refusals []error
 		for _, address := range a.Addresses {
@@ -52,9 +53,9 @@ func (a *Applicant) Apply(ctx context.Context) (*Record, error) {
 				return nil, refusals[len(refusals)-1]
 			case len(refusals) == len(a.Addresses):
 				return nil, errors.Join(refusals...)
-			case ctx.Err() == nil && logged[address] != err.Error():
-				logged[address] = err.Error()
-				a.Log.Info("not joined yet; retrying", "through", address, "reason", err)
+			case ctx.Err() == nil:
+				failures.Info(address, "not joined yet; retrying",
+					"through", address, "reason", err)
 			}
 		}
 	}
@@ -110,7 +111,7 @@ func (a *Applicant) ask(ctx context.Context, address string, r Request) (Admissi
 	response, err := sockets.Request(
 		ctx, a.Dial, http.MethodPost, address, Path, bytes.NewReader(body))
 	if op := (*net.OpError)(nil); errors.As(err, &op) {
-		return Admission{}, op.Err // without the local port, which differs for each attempt
+		return Admission{}, op.Err // the caller names the address
 	}
 	if err != nil {
 		return Admission{}, err

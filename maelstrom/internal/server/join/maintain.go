@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/base/repeats"
 	"maelraft/maelstrom/internal/base/sockets"
 )
 
@@ -19,10 +20,10 @@ const (
 // Maintain keeps the node's address in the membership until the context ends. The leader also
 // records the addresses that the membership lacks.
 func (n *Node) Maintain(ctx context.Context) {
-	var last lastError
+	failures := repeats.New(n.Log)
 	for ; ctx.Err() == nil; sockets.Sleep(ctx, checkInterval) {
-		if err := n.recordAddresses(ctx); err != nil && ctx.Err() == nil && last.changesTo(err) {
-			n.Log.Info("addresses are not recorded yet", "reason", err)
+		if err := n.recordAddresses(ctx); err != nil && ctx.Err() == nil {
+			failures.Info("", "addresses are not recorded yet", "reason", err)
 		}
 	}
 }
@@ -77,7 +78,7 @@ func (n *Node) addressesToRecord(s backend.Status) map[string]string {
 // Promote requests the node's promotion until it votes, and then stores that in its Record. It
 // never adds the node, so one that is removed meanwhile stays out.
 func (n *Node) Promote(ctx context.Context, r Record, store Store) {
-	var last lastError
+	failures := repeats.New(n.Log)
 	for ; !r.Promoted && ctx.Err() == nil; sockets.Sleep(ctx, checkInterval) {
 		err := n.promote(ctx)
 		if err == nil {
@@ -87,8 +88,8 @@ func (n *Node) Promote(ctx context.Context, r Record, store Store) {
 		}
 		if err == nil {
 			n.Log.Info("joined as a voter", "id", n.Self.id())
-		} else if ctx.Err() == nil && last.changesTo(err) {
-			n.Log.Info("the join is not complete yet", "reason", err)
+		} else if ctx.Err() == nil {
+			failures.Info("", "the join is not complete yet", "reason", err)
 		}
 	}
 }
@@ -124,13 +125,4 @@ func errorOf(reply backend.Reply) error {
 		return errors.New(reply.Text)
 	}
 	return nil
-}
-
-// lastError keeps a repeated error from being logged again.
-type lastError string
-
-func (l *lastError) changesTo(err error) bool {
-	changes := string(*l) != err.Error()
-	*l = lastError(err.Error())
-	return changes
 }

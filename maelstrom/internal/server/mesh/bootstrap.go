@@ -96,7 +96,7 @@ func (m *Mesh) learnIDs() {
 		}
 		err := errors.Join(m.cfg.Identity.AddPeers(m.neededIDs(g)), m.learnRuns(g))
 		if err != nil {
-			m.cfg.Log.Warn("the IDs of the peers could not be saved", "error", err)
+			m.failures.Warn(ownDisk, "the IDs of the peers could not be saved", "error", err)
 		}
 	}
 }
@@ -139,16 +139,15 @@ func withRest(first, rest []string) []string {
 // it is added, unless it is an initial voter.
 func (m *Mesh) Join(ctx context.Context) (nodes []string, voters int, err error) {
 	m.listenBeforeFounding(ctx)
-	for logged := ""; m.initialVoters.Load() == nil; sockets.Sleep(ctx, PingInterval) {
+	for ; m.initialVoters.Load() == nil; sockets.Sleep(ctx, PingInterval) {
 		waiting, err := m.tryToJoin()
 		if err = cmp.Or(err, m.Conflict(), ctx.Err()); err != nil {
 			return nil, 0, err
 		}
 		m.waiting.Store(waiting)
-		if waiting != logged && waiting != "" {
-			m.cfg.Log.Info("a new cluster starts when all of its nodes are up, "+
+		if waiting != "" {
+			m.failures.Info(ownStart, "a new cluster starts when all of its nodes are up, "+
 				"and a new node joins one that has a leader", "waiting", waiting)
-			logged = waiting
 		}
 	}
 	initial := *m.initialVoters.Load()

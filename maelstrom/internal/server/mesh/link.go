@@ -8,6 +8,7 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"maelraft/maelstrom/internal/base/bounded"
@@ -36,15 +37,15 @@ type link struct {
 	receiver *receiver // nil without an incoming connection
 
 	// Only run uses these.
-	lastGood  string            // the address of the latest outgoing connection
-	failures  map[string]string // the latest error since then, by address
-	knownAs   string            // our run by which the peer has said that it knows us
-	twinSince time.Time         // since when the peer has had a link with a twin of this node
+	lastGood  string                   // the address of the latest outgoing connection
+	errnos    map[string]syscall.Errno // of the latest failure since then, by address
+	knownAs   string                   // our run by which the peer has said that it knows us
+	twinSince time.Time                // since when the peer has had a link with a twin of this node
 }
 
 func newLink(m *Mesh, peer string) *link {
 	l := &link{mesh: m, peer: peer, created: time.Now(), close: func() {}}
-	l.failures = map[string]string{}
+	l.errnos = map[string]syscall.Errno{}
 	l.out.deliver = l.enqueue
 	l.in.deliver = func(line []byte) bool {
 		if len(line) > 0 && line[0] == framePrefix && m.cfg.ReceiveFrame != nil {

@@ -142,7 +142,7 @@ func (m *Mesh) updateLinks() {
 	for peer, l := range links {
 		l.dropStaleConnections()
 		if !slices.Contains(wanted, peer) && !l.hasReceiver() {
-			m.cfg.Log.Info("link closed: not a member", "to", peer)
+			m.failures.Info(peer, "link closed: not a member", "to", peer)
 			l.close()
 			delete(links, peer)
 		}

@@ -31,6 +31,7 @@ import (
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/base/naming"
+	"maelraft/maelstrom/internal/base/repeats"
 	"maelraft/maelstrom/internal/base/sockets"
 )
 
@@ -57,6 +58,9 @@ const (
 	// know, so the number can change with the format of frames.
 	framesLine = "frames 1"
 )
+
+// The subjects of Mesh.failures that are not peers. No name has a space.
+const ownDisk, ownStart, ownName = "own disk", "own start", "own name"
 
 // framePrefix begins a line that is a frame.
 const framePrefix = 0
@@ -102,6 +106,8 @@ type Mesh struct {
 	id      string // see backend.MemberID
 	process string // distinguishes this process from others that use the node's name
 	leaving atomic.Bool
+	// failures has a subject for each peer, because a link may be opened anew for each attempt.
+	failures *repeats.Log
 
 	mu                  sync.Mutex // held while links or members change, and for the fields below them
 	links               atomic.Pointer[map[string]*link]
@@ -120,8 +126,7 @@ type Mesh struct {
 	isUnservedRestore atomic.Bool // the node has been restored, and has never served
 	conflict          conflict
 
-	waiting             atomic.Value // the string that Waiting returns
-	reportedReplacement atomic.Bool
+	waiting atomic.Value // the string that Waiting returns
 
 	messages     *prometheus.CounterVec
 	messageTypes naming.Labels[prometheus.Counter]
@@ -135,6 +140,7 @@ func New(cfg Config) *Mesh {
 	m := &Mesh{
 		cfg: cfg, id: backend.MemberID(cfg.Name, cfg.Incarnation),
 		process: strings.ToLower(rand.Text()[:12]), messages: newMessageCounter(),
+		failures: repeats.New(cfg.Log),
 	}
 	m.messageTypes.New = func(typ string) prometheus.Counter { return m.messages.WithLabelValues(typ) }
 	if len(cfg.InitialVoters) > 0 && !m.isNewlyRestored() { // before a peer takes us for a new node

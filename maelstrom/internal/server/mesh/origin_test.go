@@ -19,7 +19,7 @@ func TestNodesOfDifferentOriginsAreRefused(t *testing.T) {
 		return i
 	}
 	const ours, other = "0123456789abcdef", "fedcba9876543210"
-	refusals := &sockets.RefusalLog{Log: slog.New(slog.DiscardHandler)}
+	refusals := sockets.NewRefusalLog(slog.New(slog.DiscardHandler))
 	m := &Mesh{cfg: Config{Identity: restored(ours), Refusals: refusals}}
 	for id, want := range map[string]bool{
 		restored(ours).ID: true, restored(other).ID: false, "joined": true,

@@ -99,7 +99,8 @@ func (m *Mesh) acceptRun(peer *hello, h http.Header) error {
 	case h.Get(movingHeader) == "true": // that peer relies on it
 		return fmt.Errorf("%s cannot store that %s has moved: %w", m.cfg.Name, peer.name, err)
 	default:
-		m.cfg.Log.Warn("the start of a peer could not be saved", "peer", peer.name, "error", err)
+		m.failures.Warn(ownDisk, "the start of a peer could not be saved",
+			"peer", peer.name, "error", err)
 	}
 	return nil
 }

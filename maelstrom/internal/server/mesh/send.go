@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
@@ -101,32 +102,39 @@ func (l *link) setUp(s *sender) error {
 	l.sender, l.err, l.lastGood = s, nil, s.address
 	l.hello.Store(s.to)
 	l.twinSince = time.Time{}
-	clear(l.failures)
-	l.mesh.cfg.Log.Info("link up", "to", l.peer)
+	clear(l.errnos)
 	return nil
 }
 
-// setDown records why there is no connection to an address. It logs and reports only changes.
+// setDown records why there is no connection to an address.
 func (l *link) setDown(address string, err error) {
 	l.mu.Lock()
 	l.sender, l.err = nil, err
 	l.mu.Unlock()
 	awaitsLog := errors.Is(err, errNoAddress) && l.mesh.cfg.Incarnation != "" // which has the address
-	if awaitsLog || l.failures[address] == err.Error() {
-		return
+	if !awaitsLog {
+		l.mesh.failures.Info(l.peer, "link down", "to", l.peer, "reason", err)
+		l.reportExit(address, err)
 	}
-	l.failures[address] = err.Error()
-	l.mesh.cfg.Log.Info("link down", "to", l.peer, "reason", err)
+}
+
+// reportExit tells the node if the peer's process seems to have ended, unless the last attempt has
+// failed in the same way.
+func (l *link) reportExit(address string, err error) {
+	var errno syscall.Errno
+	_ = errors.As(err, &errno) // it stays 0 for any other error
+	isNew := l.errnos[address] != errno
+	l.errnos[address] = errno
 
 	// When a process exits, its kernel resets its connections and refuses new ones. A refusal at
 	// another address than the peer's last one says nothing about the peer.
-	hasExited := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.ECONNREFUSED)
-	if hasExited && (l.lastGood == "" || l.lastGood == address) {
+	hasExited := errno == syscall.ECONNRESET || errno == syscall.ECONNREFUSED
+	if isNew && hasExited && (l.lastGood == "" || l.lastGood == address) {
 		l.mesh.cfg.PeerChanged(l.peer, backend.PeerEnded)
 	}
 }
 
-// withoutLocalPort removes the part of an error that differs for each attempt.
+// withoutLocalPort removes the part of an error that tells an operator nothing.
 func withoutLocalPort(err error) error {
 	if op := (*net.OpError)(nil); errors.As(err, &op) {
 		op.Source = nil
@@ -218,15 +226,15 @@ func (l *link) handshake(address string, conn net.Conn, in *bufio.Reader) (*hell
 	return nil, err
 }
 
-// reportReplacement logs, once, that a peer knows another node of this one's name. It says nothing
-// for a node that is still joining: a peer that is behind may know only its predecessor.
+// reportReplacement logs that a peer knows another node of this one's name. It says nothing for a
+// node that is still joining: a peer that is behind may know only its predecessor.
 func (m *Mesh) reportReplacement(reason error) {
 	isJoining := m.cfg.Incarnation != "" && m.members.Load().idOf(m.cfg.Name) != m.id
-	if m.initialVoters.Load() == nil || isJoining || m.reportedReplacement.Swap(true) {
+	if m.initialVoters.Load() == nil || isJoining {
 		return
 	}
-	m.cfg.Log.Error("this "+m.cfg.Name+" has been replaced, or its peers are of another cluster: "+
-		"stop it, and check its data directory", "reason", reason)
+	m.failures.Report(slog.LevelError, ownName, "this "+m.cfg.Name+" has been replaced, or its "+
+		"peers are of another cluster: stop it, and check its data directory", "reason", reason)
 }
 
 // ping keeps an idle connection alive, and sends the greeting whenever it has changed.
@@ -240,9 +248,15 @@ func (l *link) ping(ctx context.Context, q *bounded.Queue) {
 	}
 }
 
-// readEchoes reads what the receiving end sends back, until the connection breaks.
+// readEchoes reads what the receiving end sends back, until the connection breaks. The log calls
+// the link up at the first echo, so connections that are accepted and closed at once are one
+// lasting failure.
 func (l *link) readEchoes(in io.Reader) error {
 	defer l.takesFrames.Store(false)
+	logUp := sync.OnceFunc(func() {
+		l.mesh.failures.End(l.peer)
+		l.mesh.cfg.Log.Info("link up", "to", l.peer)
+	})
 	for lines := jsonl.NewReader(in, bounded.Small); ; {
 		line, err := lines.Next()
 		if errors.Is(err, io.EOF) {
@@ -254,6 +268,7 @@ func (l *link) readEchoes(in io.Reader) error {
 		text, isPing := bytes.CutPrefix(line, []byte(pingPrefix))
 		if sentAt, err := strconv.ParseInt(string(text), 10, 64); isPing && err == nil {
 			l.roundTrip.Store(int64(time.Since(l.created)) - sentAt)
+			logUp()
 		}
 		if string(line) == framesLine {
 			l.takesFrames.Store(true)

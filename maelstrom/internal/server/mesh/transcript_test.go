@@ -61,7 +61,7 @@ func newReleasedNode(t *testing.T, name string) Config {
 		Cluster: "maelraft", Name: name, Nodes: []string{"n1", "n2"}, Bootstrap: true,
 		Addresses: map[string]string{"n1": "127.0.77.1:4100"},
 		Identity:  &Identity{ID: releasedIdentity(t, name).ID, Peers: ids{}},
-		Log:       log, Refusals: &sockets.RefusalLog{Log: log},
+		Log:       log, Refusals: sockets.NewRefusalLog(log),
 		PeerChanged: func(string, backend.PeerEvent) {}, HasLeader: func() bool { return false },
 	}
 }
