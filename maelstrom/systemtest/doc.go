@@ -61,7 +61,7 @@
 // These files mainly test package maelstrom itself, and the packages beside it:
 //
 //	serve              RunServer                          server.go
-//	serve_unix         signals and flags of serve         commands.go
+//	serve_unix         signals and flags of serve         cmd_serve.go
 //	backup             backup, restore, and then serve    cmd_backup.go, cmd_restore.go
 //	ownership          a wrong or locked directory        ownership.go, lock.go
 //	refused_start      a refused start changes no file    cmd_inspect.go, transport

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -83,5 +84,35 @@ func TestLogIsBounded(t *testing.T) {
 	old, oldErr := os.Stat(path + ".old")
 	if err != nil || oldErr != nil || len(now) > maxLog || old.Size() > maxLog || string(now[len(now)-10:]) != "last words" {
 		t.Errorf("%d bytes, and %v; %v, %v", len(now), old, err, oldErr)
+	}
+}
+
+// Each flag of serve reaches the nodes of --local, unless it is listed here.
+func TestLocalPassesEveryFlagOn(t *testing.T) {
+	t.Parallel()
+	notPassed := []string{
+		"Local", "Port", "Host", "Child", // the parent's own
+		"Peers", "Join", "Listen", "Advertise", // which Validate refuses with --local
+	}
+	values := map[reflect.Kind]any{
+		reflect.Bool: true, reflect.Int: 7, reflect.String: ":9100", reflect.Slice: []string{"x"},
+	}
+	const peers = "n1=127.0.0.1:4000"
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[Options]()) {
+		isFlag := f.IsExported() && f.Tag.Get("kong") != "-"
+		if !isFlag || slices.Contains(notPassed, f.Name) {
+			continue
+		}
+		value, ok := values[f.Type.Kind()]
+		if !ok {
+			t.Fatalf("this test has no value for Options.%s", f.Name)
+		}
+		plain := Options{ID: "n1"}
+		set := plain
+		field := reflect.ValueOf(&set).Elem().FieldByIndex(f.Index)
+		field.Set(reflect.ValueOf(value).Convert(f.Type))
+		if slices.Equal(set.childArgs(peers), plain.childArgs(peers)) {
+			t.Errorf("childArgs drops Options.%s", f.Name)
+		}
 	}
 }
