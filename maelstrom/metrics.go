@@ -34,7 +34,7 @@ func (o Options) serveMetrics(
 	return monitor.Serve(l, registry, monitor.Probes{
 		Name: name, IsUp: func() bool { return true }, IsStopping: isStopping,
 		Call: func(ctx context.Context, request []byte) backend.Reply { return call(ctx, n, request) },
-	})
+	}, nil)
 }
 
 // call submits a probe's request to a node, and waits for the reply until the context ends.

@@ -95,8 +95,8 @@ func (r *Remote) observation() *health.Observation {
 		Address: r.Address, Cluster: s.Cluster, Name: s.Node, Version: s.Version, Up: s.Up,
 		IsProgram: s.Program != "", Addresses: s.Addresses, Identities: s.Identities,
 		Hears: map[string]bool{}, LinkErrors: map[string]string{}, Waiting: s.Waiting,
-		ServicesError: s.ServicesError,
-		Fork:          s.Fork, Process: s.Process, PeerProcesses: map[string]string{},
+		ServicesError: s.ServicesError, ReloadError: s.ReloadError,
+		Fork: s.Fork, Process: s.Process, PeerProcesses: map[string]string{},
 	}
 	for peer, link := range s.Links {
 		o.Hears[peer], o.LinkErrors[peer] = link.Receives, link.Error

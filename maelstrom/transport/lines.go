@@ -22,6 +22,7 @@ import (
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/base/repeats"
 	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/maelstrom/internal/server/limits"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 
@@ -161,7 +162,8 @@ func (n *lineNode) readOutput(output io.Reader, handle func(line []byte, m jsonl
 			if encoding := diagnose.Encoding(line); encoding != "" {
 				err = errors.New("it " + encoding)
 			}
-			n.member.log.Warn("dropped a line from the node's stdout, which is only for messages",
+			n.member.limits.Add(limits.Line,
+				"dropped a line from the node's stdout, which is only for messages",
 				"error", err, "line", jsonl.Excerpt(line))
 			continue
 		}
@@ -202,7 +204,16 @@ func (n *lineNode) fromPeer(line []byte, message jsonl.Message) {
 // write queues a line for the node, unless it is down or would have more than limit bytes unread.
 func (n *lineNode) write(line []byte, limit int) bool {
 	stdin := n.stdin.Load()
-	return stdin != nil && stdin.Add(line, limit)
+	return stdin != nil && n.member.enqueue(stdin, line, limit)
+}
+
+// enqueue adds a line to the stdin of one run of a Node, and counts it if that is full.
+func (m *member) enqueue(stdin *bounded.Queue, line []byte, limit int) bool {
+	isQueued := stdin.Add(line, limit)
+	if !isQueued && !stdin.IsClosed() {
+		m.limits.Add(limits.Queue, "message dropped: the node has too much unread input")
+	}
+	return isQueued
 }
 
 func (n *lineNode) writeMessage(from string, body []byte) {

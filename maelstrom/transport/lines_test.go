@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/server/limits"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 
@@ -90,7 +91,8 @@ func TestNodeThatFailsInit(t *testing.T) {
 func TestDroppedLineNamesItsEncoding(t *testing.T) {
 	t.Parallel()
 	var log strings.Builder
-	n := newLineNode(&member{config: config{log: slog.New(slog.NewTextHandler(&log, nil))}})
+	counter := limits.New(slog.New(slog.NewTextHandler(&log, nil)))
+	n := newLineNode(&member{config: config{limits: counter}})
 	n.readOutput(strings.NewReader("\uFEFF{}\n"), nil)
 	if !strings.Contains(log.String(), "byte order mark") {
 		t.Error(log.String())

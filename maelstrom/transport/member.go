@@ -18,6 +18,7 @@ import (
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/httpapi"
+	"maelraft/maelstrom/internal/server/limits"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 
@@ -56,6 +57,7 @@ type config struct {
 	dial           sockets.Dialer
 	log            *slog.Logger
 	registry       *prometheus.Registry // nil for a new one
+	limits         *limits.Counter      // nil for a new one
 
 	metricsListener net.Listener // of --metrics-addr; may be nil
 	supervision     supervision
@@ -81,6 +83,7 @@ type member struct {
 
 func newMember(cfg config) *member {
 	cfg.registry = cmp.Or(cfg.registry, prometheus.NewRegistry())
+	cfg.limits = cmp.Or(cfg.limits, limits.New(cfg.log))
 	m := &member{config: cfg, refusals: sockets.NewRefusalLog(cfg.log)}
 	m.begun = make(chan struct{})
 	if !cfg.awaitsLog {
@@ -91,7 +94,7 @@ func newMember(cfg config) *member {
 		Dial: sockets.Hedged(cfg.credentials.Dial(cfg.dial)), Log: cfg.log, Refusals: m.refusals,
 		Peers: cfg.peers, Identity: cfg.identity, Bootstrap: cfg.bootstrap,
 		Receive: m.receive, PeerChanged: m.peerChanged, HasLeader: m.hasLeader,
-		CannotJoin: cfg.cannotJoin,
+		CannotJoin: cfg.cannotJoin, Limits: cfg.limits,
 	}
 	if cfg.bootstrap {
 		links.InitialVoters = cfg.own.Founders
@@ -104,7 +107,7 @@ func newMember(cfg config) *member {
 	m.mesh = mesh.New(links)
 	m.endpoint = httpapi.NewEndpoint(httpapi.EndpointConfig{
 		Node: m.backend, Timeout: cfg.timeout, Check: m.checkRequest, IsReserved: m.isReserved,
-		EqualJSON: cfg.equalJSON, Log: cfg.log,
+		EqualJSON: cfg.equalJSON, Log: cfg.log, Limits: cfg.limits,
 	})
 	if !inProcess {
 		m.lines = newLineNode(m)
@@ -264,7 +267,8 @@ func (m *member) receive(peer string, line []byte) {
 	message, err := jsonl.Parse(line)
 	switch node := m.backend(); {
 	case err != nil:
-		m.log.Warn("dropped a line from a peer", "peer", peer, "error", err, "line", jsonl.Excerpt(line))
+		m.limits.Add(limits.Line, "dropped a line from a peer",
+			"peer", peer, "error", err, "line", jsonl.Excerpt(line))
 	case m.lines != nil:
 		m.lines.fromPeer(line, message)
 	case node != nil && message.Dest == m.name:

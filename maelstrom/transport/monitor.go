@@ -57,7 +57,7 @@ func (m *member) serveMonitoring() (stop func()) {
 	if m.metricsListener == nil {
 		return func() {}
 	}
-	return monitor.Serve(m.metricsListener, m.registry, m.probes())
+	return monitor.Serve(m.metricsListener, m.registry, m.probes(), m.limits)
 }
 
 func (m *member) probes() monitor.Probes {

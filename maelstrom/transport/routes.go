@@ -41,6 +41,8 @@ type Status struct {
 	Process string `json:"process,omitempty"`
 	// Waiting says why a node has not found its cluster yet, or has not finished its move.
 	Waiting string `json:"waiting,omitempty"`
+	// ReloadError says why the node does not use the certificates in its files.
+	ReloadError string `json:"reload_error,omitempty"`
 }
 
 type linkStatus mesh.LinkStatus
@@ -80,7 +82,7 @@ func (m *member) isNodeHost(host string) bool {
 func (m *member) registerMetrics() {
 	m.endpoint.Register(m.registry)
 	m.registerExpiry()
-	m.registry.MustRegister(m.mesh,
+	m.registry.MustRegister(m.mesh, m.limits,
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "maelraft_node_starts_total", Help: "How often this process has started the node.",
 		}, func() float64 { return float64(m.starts.Load()) }),
@@ -141,6 +143,9 @@ func (m *member) serveStatus(w http.ResponseWriter, r *http.Request) {
 		Addresses: map[string]string{}, Identities: m.mesh.Identities(),
 	}
 	s.ServicesError = m.services.whyUnavailable()
+	if err := m.credentials.ReloadError(); err != nil {
+		s.ReloadError = err.Error()
+	}
 	s.Fork, s.Process, s.Waiting = m.mesh.Fork(), m.mesh.Process(), m.mesh.Waiting()
 	for peer, link := range m.mesh.Status() {
 		s.Links[peer], s.Addresses[peer] = linkStatus(link), m.mesh.Address(peer)

@@ -16,6 +16,7 @@ import (
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/httpapi"
+	"maelraft/maelstrom/internal/server/limits"
 	"maelraft/maelstrom/internal/server/mesh"
 	"maelraft/maelstrom/logs"
 )
@@ -101,6 +102,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	defer l.Close()
 	defer runtime.KeepAlive(make([]byte, ballast))
 
+	dial := explainLoopback(sockets.DialFrom(address), cmp.Or(o.Listen, addresses[o.ID]), address)
 	_, peers, _ := o.parsePeers() // knownNodes has checked them
 	cfg := config{
 		cluster: o.ClusterName, linkName: cmp.Or(own.LinkName, o.ClusterName),
@@ -110,8 +112,9 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 		bootstrap: !o.Child || o.Bin != "",
 		timeout:   o.timeout(), maxConnections: maxConnections, allowFaults: o.Faults,
 		credentials: sockets.NodeCredentials(o.TLS, o.ID),
-		dial:        sockets.DialDirect(sockets.DialFrom(address)),
+		dial:        sockets.DialDirect(dial),
 		log:         log,
+		limits:      limits.New(log), // which the services share
 		supervision: supervision{reload: o.Reload, exitOnFailure: o.ExitOnFailure},
 	}
 	if err := o.configureNode(&cfg); err != nil {

@@ -14,6 +14,7 @@ import (
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/bounded"
 	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/maelstrom/internal/server/limits"
 	"maelraft/maelstrom/internal/server/mesh"
 )
 
@@ -117,10 +118,11 @@ func (s *services) handle(ctx context.Context, m jsonl.Message, stdin *bounded.Q
 	body := m.Body.Clone()
 	send := func(reply backend.Reply) {
 		text := withoutCodeZero(reply).Append(nil, body.Get("msg_id"))
-		stdin.Add(jsonl.AppendMessage(nil, m.Dest, s.name, text), mesh.MaxQueue)
+		s.enqueue(stdin, jsonl.AppendMessage(nil, m.Dest, s.name, text), mesh.MaxQueue)
 	}
 	charge := len(body.Text()) + serviceOverhead
 	if !s.budget.TryAcquire(charge) {
+		s.limits.Add(limits.Requests, "request refused", "to", m.Dest, "reason", backend.Busy.Text)
 		send(backend.Busy)
 		return
 	}

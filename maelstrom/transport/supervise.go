@@ -32,7 +32,10 @@ func (m *member) supervise(ctx context.Context, fail func(error)) {
 			watchers.Go(func() { m.services.watchForFailure(ctx, failServices) })
 		}
 	}
-	m.credentials.Watch(ctx, m.name, m.addresses[m.name], m.supervision.reload, m.log)
+	m.credentials.Watch(ctx, sockets.Holder{
+		Name: m.name, Address: m.addresses[m.name],
+		IsAlone: m.mesh.IsOnlyMember, Peers: m.mesh.PeerAddresses, Dial: m.dial,
+	}, m.supervision.reload, m.log)
 }
 
 // watchForFailure calls fail when the liveness probe fails. Neither systemd nor Docker restarts a

@@ -29,11 +29,19 @@ func must(t *testing.T, err error) {
 // issue gives a node a certificate whose validity is relative to now.
 func issue(t *testing.T, dir, name string, from, until time.Duration) {
 	t.Helper()
+	reissue(t, dir, name, func(c *x509.Certificate) {
+		c.NotBefore, c.NotAfter = time.Now().Add(from), time.Now().Add(until)
+	})
+}
+
+// reissue gives a node a certificate for the host of its name, which change may edit.
+func reissue(t *testing.T, dir, name string, change func(*x509.Certificate)) {
+	t.Helper()
 	ca, err := openAuthority(dir)
 	must(t, err)
-	template := newTemplate(name, until)
-	template.NotBefore = time.Now().Add(from)
+	template := newTemplate(name, certificateValidity)
 	template.ExtKeyUsage, template.DNSNames = forNodes, []string{name}
+	change(template)
 	certificate, key, err := ca.sign(template)
 	must(t, err)
 	must(t, writePrivate(filepath.Join(dir, name),
@@ -63,6 +71,7 @@ func inSecureCluster(t *testing.T, nodes int, test func(c secureCluster)) {
 		}
 	}, func(c *testCluster) {
 		s.testCluster = c
+		time.Sleep(time.Millisecond) // so that no node reads its files while the test writes them
 		test(s)
 	})
 }
@@ -170,10 +179,8 @@ func TestLinksOutliveARenewedCertificate(t *testing.T) {
 	})
 }
 
-func TestNotReadyWithARejectedCertificate(t *testing.T) {
+func TestNotReadyWithAnExpiredCertificate(t *testing.T) {
 	inSecureCluster(t, 1, func(c secureCluster) {
-		foreign := filepath.Join(c.dir, "foreign")
-		certify(c.T, foreign, "n1=n1")
 		for i, test := range []struct {
 			change func()
 			reason string
@@ -182,17 +189,9 @@ func TestNotReadyWithARejectedCertificate(t *testing.T) {
 				func() { issue(c.T, c.dir, "n1", -time.Hour, 2*time.Second) },
 				"n1 is valid only from",
 			},
-			{func() { issue(c.T, c.dir, "n1", time.Hour, 99*day) }, "n1 is valid only from"},
-			{func() { certify(c.T, c.dir, "n1=other") }, "valid for other, not n1"},
 			{
 				func() {
-					c.write(sockets.AuthorityFile, read(c.T, foreign, sockets.AuthorityFile))
-				},
-				"not signed by the authority",
-			},
-			{
-				func() {
-					c.write(sockets.AuthorityFile, shortenAuthority(c.T, c.dir, time.Second))
+					c.write(sockets.AuthorityFile, shortenAuthority(c.T, c.dir, 2*time.Second))
 				},
 				"maelraft is valid only from",
 			},

@@ -71,10 +71,14 @@ func (c *Counter) Add(reason Reason, args ...any) {
 }
 
 // Reject counts a malformed, oversized or excess request that was answered with an error code.
+// It logs an excess one, which is not the fault of the client that gets the error.
 func (c *Counter) Reject(code int) {
 	c.mu.Lock()
-	defer c.mu.Unlock()
 	c.rejected[code]++
+	c.mu.Unlock()
+	if code == official.TemporarilyUnavailable {
+		c.log.Warn("overload", "request refused: too many are waiting")
+	}
 }
 
 // Dropped returns the number of dropped messages by reason.

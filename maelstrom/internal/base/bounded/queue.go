@@ -59,6 +59,13 @@ func (q *Queue) Add(line []byte, limit int) bool {
 	return true
 }
 
+// IsClosed reports whether the queue takes no more lines, whatever their size.
+func (q *Queue) IsClosed() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.closed
+}
+
 // Len returns the number of bytes that have not been written yet.
 func (q *Queue) Len() int {
 	q.mu.Lock()

@@ -32,16 +32,20 @@ const reloadInterval = time.Second
 
 // Credentials are the files of a certificate, its key and the trusted authority. They are read
 // again at most once in reloadInterval, so renewal needs no restart. While one of them is
-// unreadable, the last set that was readable stays in use. Nil stands for no TLS.
+// unreadable, the last set that was readable stays in use. Those of a running node change
+// only in Watch, which also checks the new files. Nil stands for no TLS.
 type Credentials struct {
 	authority, certificate, key string
 
-	mu      sync.Mutex
-	current *certificates // nil until the files have been readable
-	readErr error         // of the last attempt
-	readAt  time.Time
+	mu        sync.Mutex
+	current   *certificates // nil until the files have been readable
+	readErr   error         // of the last attempt
+	readAt    time.Time
+	isWatched bool
+	hosts     map[string]bool // by which clients and peers have reached this process
 
 	connections connectionSet
+	rejection   rejection // only Watch uses it
 }
 
 // certificates is the content of the files. It is immutable, and replaced when they change.
@@ -80,7 +84,9 @@ func ClientCredentials(dir string) *Credentials {
 
 // NewCredentials returns the Credentials in three files.
 func NewCredentials(authority, certificate, key string) *Credentials {
-	return &Credentials{authority: authority, certificate: certificate, key: key}
+	return &Credentials{
+		authority: authority, certificate: certificate, key: key, hosts: map[string]bool{},
+	}
 }
 
 func exists(path string) bool {
@@ -93,7 +99,7 @@ const remedy = "; 'maelraft certs' makes certificates"
 
 // Config returns the TLS configuration for either end of a connection.
 func (c *Credentials) Config() (*tls.Config, error) {
-	current, err := c.load(reloadInterval)
+	current, err := c.load()
 	if current == nil {
 		return nil, err
 	}
@@ -101,18 +107,23 @@ func (c *Credentials) Config() (*tls.Config, error) {
 }
 
 // load returns the certificates in use, and the error of the last attempt to read the files. It
-// reads them first if that attempt is at least maxAge old.
-func (c *Credentials) load(maxAge time.Duration) (*certificates, error) {
+// reads them first if that attempt is reloadInterval old, and Watch does not run.
+func (c *Credentials) load() (*certificates, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.current == nil || time.Since(c.readAt) >= maxAge {
+	if c.current == nil || !c.isWatched && time.Since(c.readAt) >= reloadInterval {
 		next, err := c.read()
-		if err == nil && !next.equal(c.current) {
-			c.current = next
-		}
+		c.use(next)
 		c.readErr, c.readAt = err, time.Now()
 	}
 	return c.current, c.readErr
+}
+
+// use replaces the current certificates, unless next is nil or the same. The caller holds c.mu.
+func (c *Credentials) use(next *certificates) {
+	if next != nil && !next.equal(c.current) {
+		c.current = next
+	}
 }
 
 func (c *Credentials) read() (*certificates, error) {
@@ -183,19 +194,22 @@ func (c *Credentials) Check(name, address string) error {
 	if c == nil {
 		return nil
 	}
-	current, err := c.load(reloadInterval)
+	current, err := c.load()
 	if current == nil {
 		return err
 	}
-	_, err = verifyChain(current.chain, current.config.RootCAs,
-		x509.ExtKeyUsageServerAuth, Host(address))
-	if err == nil {
-		err = checkOwner(current.chain[0], name)
-	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", c.certificate, explain(err))
+	if err := current.check(name, address); err != nil {
+		return fmt.Errorf("%s: %w", c.certificate, err)
 	}
 	return nil
+}
+
+func (c *certificates) check(name, address string) error {
+	_, err := verifyChain(c.chain, c.config.RootCAs, x509.ExtKeyUsageServerAuth, Host(address))
+	if err != nil {
+		return explain(err)
+	}
+	return checkOwner(c.chain[0], name)
 }
 
 // CheckAsCaller returns the error with which peers would now reject the certificate when the node
@@ -204,14 +218,20 @@ func (c *Credentials) CheckAsCaller() error {
 	if c == nil {
 		return nil
 	}
-	current, err := c.load(reloadInterval)
+	current, err := c.load()
 	if current == nil {
 		return err
 	}
-	_, err = verifyChain(current.chain, current.config.RootCAs, x509.ExtKeyUsageClientAuth, "")
+	if err := current.checkAsCaller(); err != nil {
+		return fmt.Errorf("%s: %w", c.certificate, err)
+	}
+	return nil
+}
+
+func (c *certificates) checkAsCaller() error {
+	_, err := verifyChain(c.chain, c.config.RootCAs, x509.ExtKeyUsageClientAuth, "")
 	if err != nil {
-		return fmt.Errorf("%s: peers require the extended key usage clientAuth: %w",
-			c.certificate, err)
+		return fmt.Errorf("peers require the extended key usage clientAuth: %w", err)
 	}
 	return nil
 }
@@ -219,7 +239,7 @@ func (c *Credentials) CheckAsCaller() error {
 // Expiry returns when the own certificate expires, and when the first of the authorities does,
 // intermediate ones included. Both are zero if the files have never been readable.
 func (c *Credentials) Expiry() (own, authority time.Time) {
-	current, _ := c.load(reloadInterval)
+	current, _ := c.load()
 	if current == nil {
 		return own, authority
 	}

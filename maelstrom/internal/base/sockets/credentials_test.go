@@ -2,6 +2,7 @@ package sockets
 
 import (
 	"bytes"
+	"context"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/x509"
@@ -39,11 +40,10 @@ func watchOnce(t *testing.T, extra int, usages ...x509.ExtKeyUsage) string {
 		t.Fatal(err)
 	}
 	var log bytes.Buffer
-	w := watcher{
-		credentials: NodeCredentials(dir, "n1"), name: "n1", address: "n1:4000",
-		log: slog.New(slog.NewTextHandler(&log, nil)), logged: map[string]problem{},
-	}
-	w.check()
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	NodeCredentials(dir, "n1").Watch(ended, Holder{Name: "n1", Address: "n1:4000"}, nil,
+		slog.New(slog.NewTextHandler(&log, nil)))
 	return log.String()
 }
 

@@ -76,6 +76,7 @@ func (l secureListener) Accept() (net.Conn, error) {
 			config, err := l.credentials.Config()
 			if err == nil {
 				conn.recordPeer(config, x509.ExtKeyUsageClientAuth)
+				l.credentials.recordHost(config, plain.LocalAddr().String())
 			}
 			return config, err
 		},
@@ -135,7 +136,6 @@ func (r CertificateError) Error() string { return string(r) }
 // explain turns a TLS error into a CertificateError with advice.
 func explain(err error) error {
 	var invalid x509.CertificateInvalidError
-	var op *net.OpError
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		c := invalid.Cert
@@ -147,13 +147,21 @@ func explain(err error) error {
 			AuthorityFile + ", which must be the same everywhere" + remedy)
 	case errors.As(err, new(x509.HostnameError)):
 		return CertificateError(err.Error() + remedy)
-	case errors.As(err, &op) && op.Op == "remote error":
+	case remoteAlert(err) != nil:
 		return CertificateError(fmt.Sprintf(
-			"the other end rejects our certificate: %v%s", op.Err, remedy))
+			"the other end rejects our certificate: %v%s", remoteAlert(err), remedy))
 	case errors.As(err, new(tls.RecordHeaderError)):
 		return CertificateError("the other end does not use TLS: start it with --tls too")
 	}
 	return err
+}
+
+// remoteAlert returns the TLS alert with which the other end has ended a connection, or nil.
+func remoteAlert(err error) error {
+	if op := (*net.OpError)(nil); errors.As(err, &op) && op.Op == "remote error" {
+		return op.Err
+	}
+	return nil
 }
 
 // ErrWantsTLS says that a connection without TLS has reached a node that has it.

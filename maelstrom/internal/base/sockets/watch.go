@@ -6,37 +6,32 @@ import (
 	"log/slog"
 	"os"
 	"time"
+
+	"maelraft/maelstrom/internal/base/repeats"
 )
 
-const (
-	// expiryWarning is how long before the expiry of a certificate the warnings begin.
-	expiryWarning = 30 * 24 * time.Hour
-	// reminderInterval is the time after which a problem that lasts is logged again.
-	reminderInterval = 24 * time.Hour
-)
+// expiryWarning is how long before the expiry of a certificate the warnings begin.
+const expiryWarning = 30 * 24 * time.Hour
 
 // Watch keeps the Credentials of a node current until the context ends. In each reloadInterval,
-// and at each signal, it reads the files, closes the connections that they no longer cover, and
+// and at each signal, it reloads the files, closes the connections that they no longer cover, and
 // logs what is wrong with them. After a signal it logs the result even if nothing has changed.
 func (c *Credentials) Watch(
-	ctx context.Context, name, address string, reload <-chan os.Signal, log *slog.Logger,
+	ctx context.Context, h Holder, reload <-chan os.Signal, log *slog.Logger,
 ) {
 	if c == nil {
 		return
 	}
-	w := watcher{
-		credentials: c, name: name, address: address, log: log, logged: map[string]problem{},
-	}
-	w.known, _ = c.load(reloadInterval)
+	w := watcher{credentials: c, holder: h, log: log, failures: repeats.New(log)}
+	w.known, _ = c.load()
 	ticker := time.NewTicker(reloadInterval)
 	defer ticker.Stop()
 	for {
-		w.check()
+		w.check(ctx)
 		select {
 		case <-ticker.C:
 		case <-reload:
-			w.known = nil
-			clear(w.logged)
+			w.known, w.failures = nil, repeats.New(log)
 		case <-ctx.Done():
 			return
 		}
@@ -45,37 +40,33 @@ func (c *Credentials) Watch(
 
 // watcher is the state of Watch.
 type watcher struct {
-	credentials   *Credentials
-	name, address string
-	log           *slog.Logger
-
-	known  *certificates      // the log has announced them
-	logged map[string]problem // by message
+	credentials *Credentials
+	holder      Holder
+	log         *slog.Logger
+	failures    *repeats.Log  // each message is a subject
+	known       *certificates // the log has announced them
 }
 
-type problem struct {
-	reason   string
-	loggedAt time.Time
-}
-
-func (w *watcher) check() {
-	current, err := w.credentials.load(0)
+func (w *watcher) check(ctx context.Context) {
+	current, err := w.credentials.reload(ctx, w.holder)
 	w.report(slog.LevelError, "cannot reload the certificates; the old ones stay in use", err)
 	if current == nil {
 		return
 	}
 	own, authority := w.credentials.Expiry()
-	if err == nil && current != w.known {
+	if err != nil {
+		w.known = nil // so that the log has the end of the failure
+	} else if current != w.known {
 		w.log.Info("certificates reloaded", "expires", own, "authority_expires", authority)
+		w.known = current
 	}
-	w.known = current
 	w.report(slog.LevelWarn, "a certificate of an authority is ignored", w.checkSkipped(current))
 	for reason, count := range w.credentials.connections.closeUncovered(current.config.RootCAs) {
-		w.log.Warn("connections closed", "count", count, "reason", reason)
+		w.failures.Warn("connections", "connections closed", "count", count, "reason", reason)
 	}
 	w.report(slog.LevelWarn, "the node's certificate must be renewed", checkExpiry(own))
 	w.report(slog.LevelWarn, "the authority must be replaced", checkExpiry(authority))
-	err = w.credentials.Check(w.name, w.address)
+	err = w.credentials.Check(w.holder.Name, w.holder.Address)
 	w.report(slog.LevelError, "clients and peers must reject the node's certificate", err)
 	if err == nil {
 		w.report(slog.LevelError, "peers must reject the node's certificate",
@@ -99,16 +90,11 @@ func checkExpiry(expiry time.Time) error {
 	return fmt.Errorf("it is valid only until %s%s", expiry.UTC().Format(time.RFC3339), remedy)
 }
 
-// report logs a problem when it appears or changes, and then once in each reminderInterval.
+// report logs a problem, or records its end if err is nil.
 func (w *watcher) report(level slog.Level, message string, err error) {
 	if err == nil {
-		delete(w.logged, message)
-		return
+		w.failures.End(message)
+	} else {
+		w.failures.Report(level, message, message, "reason", err)
 	}
-	last := w.logged[message]
-	if last.reason == err.Error() && time.Since(last.loggedAt) < reminderInterval {
-		return
-	}
-	w.logged[message] = problem{err.Error(), time.Now()}
-	w.log.Log(context.Background(), level, message, "reason", err)
 }

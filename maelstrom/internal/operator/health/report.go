@@ -129,6 +129,9 @@ func (s *survey) judgeMember(m backend.Member) Node {
 	if n.Disk != nil && !n.Disk.Suspends() { // the node serves, until its log has filled the disk
 		n.Problems = append(n.Problems, n.Disk.String())
 	}
+	if o.ReloadError != "" { // the node serves, and a planned move looks the same
+		n.Notes = append(n.Notes, "keeps its old certificates: "+o.ReloadError)
+	}
 	n.judgeState(s.comparison())
 	n.deposed = s.isDeposed(o)
 	for _, peer := range s.members {

@@ -41,6 +41,8 @@ type Observation struct {
 	Fork          string            // tells a cluster from its copies
 	Process       string            // tells the process from others of its name
 	PeerProcesses map[string]string // the Process of each peer that is connected
+
+	ReloadError string // why the node keeps its old certificates; empty up to release 6
 }
 
 // id returns the node's ID in Raft.

@@ -1,10 +1,13 @@
 package httpapi
 
 import (
+	"errors"
 	"net/http"
+	"os"
 	"time"
 
 	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/server/limits"
 )
 
 // maxBackups is how many backups a node sends at a time. Each keeps the values alive that have
@@ -39,7 +42,9 @@ func (b *backups) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case b.running <- struct{}{}:
 		defer func() { <-b.running }()
 	default:
-		http.Error(w, "this node is already sending other backups", http.StatusServiceUnavailable)
+		const reason = "this node is already sending other backups"
+		b.endpoint.Limits.Add(limits.Requests, "request refused", "reason", reason)
+		http.Error(w, reason, http.StatusServiceUnavailable)
 		return
 	}
 	MarkBusy(r)
@@ -58,6 +63,9 @@ func (b *backups) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil && !response.begun {
 		http.Error(response, err.Error(), http.StatusServiceUnavailable)
 		return
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		b.endpoint.countSlowClient()
 	}
 	if err != nil {
 		b.endpoint.failures.Warn("backup", "a backup was not sent completely",

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/maelstrom/internal/server/limits"
 )
 
 const (
@@ -47,7 +48,9 @@ func MonitoringLimit() int {
 
 // LimitConnections makes a server enforce a limit in the same way as a Server, so that idle
 // connections never delay a new one. Its handlers call MarkBusy.
-func LimitConnections(s *http.Server, limit int) { newConnections(limit).attach(s) }
+func LimitConnections(s *http.Server, limit int, counter *limits.Counter) {
+	newConnections(limit, counter).attach(s)
+}
 
 // markBusyKey is the context key of the function behind MarkBusy.
 type markBusyKey struct{}
@@ -67,18 +70,20 @@ func MarkBusy(r *http.Request) {
 // A request may be in flight on a connection that looks idle. So when there are too many active
 // clients, the server closes connections with a response (nearlyFull), which loses no request.
 type connections struct {
-	limit int
+	limit   int
+	counter *limits.Counter
 
 	mu         sync.Mutex
 	idle, busy list.List // of net.Conn, the least recently used first
 	elements   map[net.Conn]*list.Element
 }
 
-func newConnections(limit int) *connections {
-	return &connections{limit: limit, elements: map[net.Conn]*list.Element{}}
+func newConnections(limit int, counter *limits.Counter) *connections {
+	return &connections{limit: limit, counter: counter, elements: map[net.Conn]*list.Element{}}
 }
 
-// attach makes a server report the state of its connections, and close them in stages.
+// attach makes a server report the state of its connections, close them in stages, and count
+// those that it closes for a limit.
 func (c *connections) attach(s *http.Server) {
 	s.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
 		return context.WithValue(ctx, markBusyKey{}, func() { c.setState(conn, http.StateActive) })
@@ -90,6 +95,7 @@ func (c *connections) attach(s *http.Server) {
 		c.setState(conn, state)
 	}
 	sockets.CloseInStages(s)
+	countClosures(s, c.counter)
 }
 
 // setState records the use of a connection. Only http.StateActive counts as busy.
@@ -99,6 +105,7 @@ func (c *connections) setState(conn net.Conn, state http.ConnState) {
 	}
 	if victim := c.update(conn, state); victim != nil {
 		sockets.Abort(victim) // before the next connection is accepted
+		c.counter.Add(limits.Connections, "connection closed: there are too many", "max", c.limit)
 	}
 }
 

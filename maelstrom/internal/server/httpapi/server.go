@@ -6,8 +6,9 @@
 //	clients.go          give it a client name and a number, and submit it to the backend.Backend
 //	post.go, stream.go  charge the reply, encode it and write it
 //
-// The Server around it limits the connections (connections.go), refuses foreign web pages
-// (browsers.go) and writes that are not POSTs (misdirected.go), and shows the metrics (metrics.go).
+// The Server around it limits the connections (connections.go, closures.go), refuses foreign web
+// pages (browsers.go) and writes that are not POSTs (misdirected.go), and shows the metrics
+// (metrics.go).
 package httpapi
 
 import (
@@ -24,6 +25,7 @@ import (
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/maelstrom/internal/server/limits"
 )
 
 const (
@@ -70,7 +72,7 @@ type Server struct {
 func NewServer(ctx context.Context, cfg Config) *Server {
 	s := &Server{
 		Routes: http.NewServeMux(), endpoint: cfg.Endpoint, running: ctx,
-		connections: newConnections(cfg.MaxConnections),
+		connections: newConnections(cfg.MaxConnections, cfg.Endpoint.Limits),
 	}
 	s.Routes.Handle("POST /{$}", cfg.Endpoint)
 	s.Routes.HandleFunc("GET /stream", s.serveStream)
@@ -122,6 +124,9 @@ func (s *Server) shareCapacity(next http.Handler) http.Handler {
 		}
 		if s.connections.nearlyFull() { // the client knows, and reconnects for its next request
 			w.Header().Set("Connection", "close")
+			s.endpoint.Limits.Add(limits.Connections,
+				"connection closed after its response: there are nearly too many",
+				"max", s.connections.limit)
 		}
 		next.ServeHTTP(w, r)
 	})

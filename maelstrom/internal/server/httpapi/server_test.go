@@ -199,7 +199,7 @@ func (stuck) Close() error {
 // of files cannot serve.
 func TestTooManyConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newConnections(2)
+		c := newConnections(2, nil)
 		began := time.Now()
 		var ends []net.Conn
 		for range 3 {

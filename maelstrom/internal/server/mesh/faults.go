@@ -33,8 +33,9 @@ func (l *link) hasFault() bool { return l.in.fault() != Fault{} || l.out.fault()
 
 // direction applies a Fault to the lines in one direction of a link, and keeps them in order.
 type direction struct {
-	deliver func(line []byte) bool
-	current atomic.Pointer[Fault]
+	deliver  func(line []byte) bool
+	overflow func() // is called for a line that does not fit among the delayed ones
+	current  atomic.Pointer[Fault]
 
 	mu           sync.Mutex
 	delayed      [][]byte
@@ -63,6 +64,8 @@ func (d *direction) pass(line []byte) bool {
 		d.delayedBytes += len(line)
 		count := d.released + len(d.delayed)
 		time.AfterFunc(f.Delay, func() { d.release(count) })
+	default:
+		d.overflow()
 	}
 	return true
 }

@@ -46,6 +46,7 @@ type link struct {
 func newLink(m *Mesh, peer string) *link {
 	l := &link{mesh: m, peer: peer, created: time.Now(), close: func() {}}
 	l.errnos = map[string]syscall.Errno{}
+	l.in.overflow, l.out.overflow = l.countFullQueue, l.countFullQueue
 	l.out.deliver = l.enqueue
 	l.in.deliver = func(line []byte) bool {
 		if len(line) > 0 && line[0] == framePrefix && m.cfg.ReceiveFrame != nil {

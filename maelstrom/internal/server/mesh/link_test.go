@@ -68,7 +68,7 @@ func TestRefusedConnectionReportsEndedPeer(t *testing.T) {
 }
 
 func TestDelayedLinesAreBounded(t *testing.T) {
-	d := &direction{delayedBytes: MaxQueue - 10}
+	d := &direction{overflow: func() {}, delayedBytes: MaxQueue - 10}
 	d.current.Store(&Fault{Delay: time.Hour})
 	for range 3 {
 		d.pass([]byte("1234"))

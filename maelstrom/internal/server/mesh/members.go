@@ -91,6 +91,15 @@ func (m *Mesh) Address(name string) string {
 	return ""
 }
 
+// PeerAddresses returns the Address of each peer, and whether this node is connected to it.
+func (m *Mesh) PeerAddresses() map[string]bool {
+	isConnected := map[string]bool{}
+	for peer, l := range m.allLinks() {
+		isConnected[m.Address(peer)] = l.connectedAddress() != ""
+	}
+	return isConnected
+}
+
 // addresses returns the addresses at which a node may be, the most likely first.
 //
 // The membership's address is a candidate, with one exception. If --peers itself has moved this

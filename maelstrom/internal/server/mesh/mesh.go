@@ -33,6 +33,7 @@ import (
 	"maelraft/maelstrom/internal/base/naming"
 	"maelraft/maelstrom/internal/base/repeats"
 	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/maelstrom/internal/server/limits"
 )
 
 const (
@@ -75,6 +76,7 @@ type Config struct {
 	Dial      sockets.Dialer
 	Log       *slog.Logger
 	Refusals  *sockets.RefusalLog
+	Limits    *limits.Counter
 
 	// Dynamic says that the node calls SetMembers. Otherwise it has links with exactly Nodes.
 	Dynamic bool

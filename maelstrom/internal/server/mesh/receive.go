@@ -14,6 +14,7 @@ import (
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/maelstrom/internal/server/limits"
 )
 
 // receiver is an incoming connection.
@@ -123,6 +124,8 @@ func (l *link) receive(r *receiver, conn net.Conn, in io.Reader) {
 		line, err := lines.Next()
 		switch {
 		case jsonl.IsTooLong(err):
+			l.mesh.cfg.Limits.Add(limits.Line, "dropped a line from a peer",
+				"peer", l.peer, "error", err)
 		case err != nil:
 			return
 		case bytes.HasPrefix(line, []byte(pingPrefix)):

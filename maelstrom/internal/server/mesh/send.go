@@ -21,6 +21,7 @@ import (
 	"maelraft/maelstrom/internal/base/bounded"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/maelstrom/internal/server/limits"
 )
 
 // refusedError is the reason that a peer gives for refusing our link.
@@ -30,12 +31,20 @@ func (e refusedError) Error() string { return string(e) }
 
 // enqueue queues a line for the peer, if there is a connection and its queue has capacity.
 func (l *link) enqueue(line []byte) bool {
-	if q := l.queue.Load(); q == nil || l.mesh.isMuted() || !q.Add(line, MaxQueue) {
-		l.dropped.Add(1)
-		return false
+	switch q := l.queue.Load(); {
+	case q == nil || l.mesh.isMuted():
+	case q.Add(line, MaxQueue):
+		l.sent.Add(int64(len(line)))
+		return true
+	case !q.IsClosed():
+		l.countFullQueue()
 	}
-	l.sent.Add(int64(len(line)))
-	return true
+	l.dropped.Add(1)
+	return false
+}
+
+func (l *link) countFullQueue() {
+	l.mesh.cfg.Limits.Add(limits.Queue, "message dropped: too many wait on a link", "peer", l.peer)
 }
 
 // errNoAddress is the state of a link with a member whose address is unknown.

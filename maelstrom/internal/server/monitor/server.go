@@ -15,6 +15,7 @@ import (
 
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/httpapi"
+	"maelraft/maelstrom/internal/server/limits"
 )
 
 const (
@@ -54,7 +55,9 @@ func Listen(flag string, place int) (net.Listener, error) {
 }
 
 // Serve serves the metrics and the probes in plain HTTP, until stop is called.
-func Serve(l net.Listener, metrics prometheus.Gatherer, probes Probes) (stop func()) {
+func Serve(
+	l net.Listener, metrics prometheus.Gatherer, probes Probes, counter *limits.Counter,
+) (stop func()) {
 	routes := http.NewServeMux()
 	page := promhttp.HandlerFor(metrics, promhttp.HandlerOpts{})
 	routes.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
@@ -64,7 +67,7 @@ func Serve(l net.Listener, metrics prometheus.Gatherer, probes Probes) (stop fun
 	probes.Register(routes)
 	web := &http.Server{Handler: routes, ReadTimeout: ReadTimeout, WriteTimeout: writeTimeout}
 	web.SetKeepAlivesEnabled(false)
-	httpapi.LimitConnections(web, httpapi.MonitoringLimit())
+	httpapi.LimitConnections(web, httpapi.MonitoringLimit(), counter)
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = web.Serve(sockets.Lingering(l)) })
 	return func() {

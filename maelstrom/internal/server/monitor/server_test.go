@@ -15,7 +15,7 @@ func TestRefusalReachesSendingClient(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer Serve(l, prometheus.NewRegistry(), Probes{})()
+	defer Serve(l, prometheus.NewRegistry(), Probes{}, nil)()
 	body := make([]byte, 16<<20) // more than the kernel buffers
 	conn, err := net.Dial("tcp", l.Addr().String())
 	if err != nil {

@@ -1,0 +1,73 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/maelstrom/internal/server/limits"
+)
+
+// Package http enforces the limits on headers and on idle connections, and reports neither. So
+// this file tells them from the state in which a connection is closed.
+
+// lastState is that of one connection. Its requests use it one after the other.
+type lastState struct {
+	state     http.ConnState
+	since     time.Time
+	isHandled bool // a handler has been called in this state
+}
+
+type lastStateKey struct{}
+
+// countClosures makes a server count the connections that it closes by itself. The server's
+// handler, timeouts and hooks must be set.
+func countClosures(s *http.Server, counter *limits.Counter) {
+	var open sync.Map // *lastState by net.Conn
+	handler, connContext, connState := s.Handler, s.ConnContext, s.ConnState
+	s.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
+		last := &lastState{}
+		open.Store(conn, last)
+		return context.WithValue(connContext(ctx, conn), lastStateKey{}, last)
+	}
+	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if last, ok := r.Context().Value(lastStateKey{}).(*lastState); ok {
+			last.isHandled = true
+		}
+		handler.ServeHTTP(w, r)
+	})
+	s.ConnState = func(conn net.Conn, state http.ConnState) {
+		value, _ := open.Load(conn)
+		switch last := value.(*lastState); state {
+		case http.StateClosed:
+			last.countClosure(s, counter, conn)
+			open.Delete(conn)
+		case http.StateHijacked:
+			open.Delete(conn)
+		default:
+			*last = lastState{state: state, since: time.Now()}
+		}
+		connState(conn, state)
+	}
+}
+
+// countClosure counts a closed connection, unless no limit explains its end.
+func (last *lastState) countClosure(s *http.Server, counter *limits.Counter, conn net.Conn) {
+	add := func(limit limits.Limit, why string) {
+		counter.Add(limit, "connection closed: "+why,
+			"from", sockets.Host(conn.RemoteAddr().String()))
+	}
+	switch lasted := time.Since(last.since); {
+	case last.isHandled:
+	case last.state == http.StateActive: // which begins with the first byte of a request
+		add(limits.Header, "its header is too long, too slow or malformed")
+	case last.state == http.StateNew && lasted >= cmp.Or(s.ReadHeaderTimeout, s.ReadTimeout):
+		add(limits.Header, "no request has arrived in time")
+	case last.state == http.StateIdle && lasted >= IdleTimeout:
+		add(limits.Idle, "it has been idle for too long")
+	}
+}
