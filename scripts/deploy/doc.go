@@ -2,8 +2,8 @@
 // Kubernetes manifest. The tests read the command lines and probes out of those files, and run them
 // as processes on loopback addresses. See docs/deploy.md.
 //
-// The tests start, grow, restart and restore clusters, with TLS. For Kubernetes they run the
-// manual's commands in their order, against a stand-in for kubectl, the StatefulSet and the
-// Service. They never run systemd, its sandbox, runuser, Docker, a kubelet, cluster DNS, volumes or
-// Secrets.
+// The tests start, grow, restart, rescue and restore clusters, with TLS. For Kubernetes they paste
+// the manual's commands into a shell, in their order, with a stand-in for kubectl, the StatefulSet
+// and the Service. They never run systemd, its sandbox, runuser, Docker, a kubelet or its hooks,
+// cluster DNS, volumes or Secrets.
 package deploy

@@ -77,6 +77,10 @@ func TestImageServesAndKeepsItsData(t *testing.T) {
 	_, err = s.Rig.Run(s.bin, "inspect", s.path("volume", "n1"))
 	s.Must(err)
 
+	renewal := strings.ReplaceAll(commandsOf(t, "Renewing under Docker"), "sudo ", "")
+	s.Must(paste(s.Rig, container.Replace(renewal), func(string) string { return runLocally }))
+	s.waitForCertificate(host+":"+s.port, s.path("certs", "n1", "node.pem"))
+
 	s.backup(host + ":" + s.port)
 	s.wantExitWithoutDisk(node, s.path("volume"), host+":"+s.port)
 	s.restore("Restoring under Docker", container)

@@ -61,8 +61,8 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # A stop waits for pending requests, then for a slow command or snapshot.
-      terminationGracePeriodSeconds: 60
+      # The preStop sleep, and then a stop, which waits for pending requests and a slow service.
+      terminationGracePeriodSeconds: 100
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -106,6 +106,13 @@ spec:
               containerPort: 4000
             - name: metrics
               containerPort: 9400
+          # The node serves until the Service has dropped it. It also votes until the DNS caches of
+          # its peers have expired, because the budget allows an eviction as soon as the last pod
+          # is ready, and a peer may still have that pod's old address.
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 40
           livenessProbe:
             httpGet:
               path: /livez

@@ -1,11 +1,9 @@
 package deploy
 
 import (
-	"encoding/json"
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -15,44 +13,58 @@ import (
 // The test follows the manual. After each section, the pods are the voters and have all data.
 func TestKubernetesAsInTheManual(t *testing.T) {
 	s := newStatefulSet(newSite(t))
-	script := "PATH=" + binDir + ":$PATH\n" + s.resolve(commandsOf(t, "Certificates"))
-	_, err := s.Rig.Run("sh", "-ec", script)
-	s.Must(err)
+	s.makeCertificates()
 	client, values := s.client(), map[string]string{}
+	write := func(address, key string) {
+		t.Helper()
+		values[key] = "written"
+		s.Must(client.Write(address, map[string]string{key: values[key]}))
+	}
 	check := func(step string, replicas int) {
 		t.Helper()
-		values[step] = "written"
-		s.Must(client.Write(s.resolve("maelraft:4000"), map[string]string{step: values[step]}))
+		write(s.resolve("maelraft:4000"), step)
 		var names []string
 		for i := range replicas {
 			names = append(names, s.podName(i))
 		}
 		for i := range replicas {
-			s.Must(client.WaitVoters(s.host(i)+":"+s.port, names...))
-			s.Must(client.Verify(s.host(i)+":"+s.port, values))
+			s.Must(client.WaitVoters(s.address(i), names...))
+			s.Must(client.Verify(s.address(i), values))
 			s.Must(s.probe(i, s.container.LivenessProbe))
 		}
 	}
-	for _, section := range []struct {
-		heading  string
-		replicas int
-	}{
-		{"Starting the cluster", 3},
-		{"Restarting and upgrading", 3},
-		{"Replacing a lost volume", 3},
-		{"Scaling up", 5},
-		{"Scaling down", 3},
-		{"Taking a backup", 3},
-	} {
-		t.Log(section.heading)
-		for line := range strings.Lines(unroll(commandsOf(t, section.heading))) {
-			s.kubectl(strings.TrimSpace(line))
-		}
-		if section.heading == "Replacing a lost volume" { // a repeated removal spares the new pod
-			removal := regexp.MustCompile(`.* member remove .*`)
-			s.kubectl(removal.FindString(commandsOf(t, section.heading)))
-		}
-		check(section.heading, section.replicas)
+	follow := func(heading string, replicas int) {
+		t.Helper()
+		t.Log(heading)
+		s.Must(s.paste(commandsOf(t, heading)))
+		s.wantNoHazard()
+		check(heading, replicas)
+	}
+
+	follow("Starting the cluster", 3)
+
+	s.isEvicting, s.cachesDNS = true, true
+	follow("Restarting and upgrading", 3)
+	s.cachesDNS = false
+
+	follow("Replacing a lost volume", 3)
+	removal := regexp.MustCompile(`(.* member remove .*) &&`)
+	s.Must(s.paste(removal.FindStringSubmatch(commandsOf(t, "Replacing a lost volume"))[1]))
+	check("a repeated removal spares the new pod", 3)
+
+	follow("Scaling up", 5)
+	follow("Scaling down", 3)
+	s.renewCertificates()
+	follow("Taking a backup", 3)
+
+	t.Log("a backup that fails or is cut short keeps the last one")
+	backup, last := commandsOf(t, "Taking a backup"), readFile(t, s.path("saved.backup"))
+	if paste(s.Rig, backup, func(string) string { return "false" }) == nil {
+		t.Error("a failed backup exits with code 0")
+	}
+	s.wantCutOutputToFail(backup)
+	if readFile(t, s.path("saved.backup")) != last {
+		t.Error("saved.backup has changed")
 	}
 
 	t.Log("all pods restart with --join, while the Service has no ready pod")
@@ -60,126 +72,93 @@ func TestKubernetesAsInTheManual(t *testing.T) {
 	s.scale(3)
 	check("restart", 3)
 
-	t.Log("a failed backup keeps the last one, which is then restored")
-	_, redirection, _ := strings.Cut(commandsOf(t, "Taking a backup"), ">")
-	if s.shell([]string{"false"}, ">"+redirection) == nil {
-		t.Error("a failed backup exits with code 0")
-	}
-	for line := range strings.Lines(commandsOf(t, "Restoring a backup")) {
-		s.kubectl(strings.TrimSpace(line))
-	}
-	delete(values, "Taking a backup") // both were written after the backup
-	delete(values, "restart")
+	t.Log("only maelraft-1 survives, with writes that the backup lacks")
+	s.loseVolume(2)
+	write(s.address(1), "the last write") // it needs both remaining pods
+	s.loseVolume(0)
+	rescue := blocksOf(t, "Rescuing the data of a survivor")
+	restore := commandsOf(t, "Restoring a backup")
+	s.wantCutOutputToFail(rescue[0] + rescue[1] + restore)
+	s.Must(s.paste(rescue[0] + rescue[1] + restore))
 	check("restore", 3)
 }
 
-// commandsOf returns the first block of commands under a heading of the manual.
-func commandsOf(t *testing.T, heading string) string {
-	_, section, _ := strings.Cut(readFile(t, root+"/docs/deploy.md"), "### "+heading+"\n")
-	_, block, _ := strings.Cut(section, "```sh\n")
-	block, _, found := strings.Cut(block, "```")
-	if !found {
-		t.Fatalf("docs/deploy.md has no commands under %q", heading)
-	}
-	return strings.ReplaceAll(block, "\\\n", "")
+func (s *statefulSet) makeCertificates() {
+	s.Helper()
+	s.Must(s.paste("set -e\n" + s.resolve(commandsOf(s.T, "Certificates"))))
 }
 
-// unroll replaces the shell's loops by their commands. The stand-in's commands wait by themselves.
-func unroll(script string) string {
-	script = regexp.MustCompile(`until (.*); do\s+sleep \d+\s+done`).ReplaceAllString(script, "$1")
-	loop := regexp.MustCompile(`(?s)for i in ([\d ]+); do\n(.*?)done\n`)
-	return loop.ReplaceAllStringFunc(script, func(text string) (commands string) {
-		m := loop.FindStringSubmatch(text)
-		for i := range strings.FieldsSeq(m[1]) {
-			commands += strings.ReplaceAll(m[2], "$i", i)
+// renewCertificates follows the manual, and checks that each pod takes its new certificate.
+func (s *statefulSet) renewCertificates() {
+	s.Helper()
+	s.makeCertificates()
+	commands := commandsOf(s.T, "Renewing under Kubernetes")
+	replacement, logs, _ := strings.Cut(commands, "kubectl logs")
+	s.Must(s.paste(replacement))
+	for i := range s.pods {
+		s.waitForCertificate(s.address(i), s.path("certs", s.podName(i), "node.pem"))
+	}
+	search := "{ kubectl logs" + logs + "} | grep -q 'certificates reloaded.*expires'"
+	s.Must(rig.Until(func() error { return s.paste(search) }))
+}
+
+// loseVolume kills pod i, and deletes its claim.
+func (s *statefulSet) loseVolume(i int) {
+	s.Helper()
+	s.pods[i].Kill()
+	s.Must(os.RemoveAll(s.path("volumes", s.claim(i))))
+}
+
+// wantCutOutputToFail runs commands while kubectl exec drops the last byte of its output.
+func (s *statefulSet) wantCutOutputToFail(script string) {
+	s.Helper()
+	s.cutsOutput = true
+	if s.paste(script) == nil {
+		s.Fatalf("a truncated backup goes unnoticed:\n%s", script)
+	}
+	s.cutsOutput = false
+}
+
+// Each command of a recipe fails in turn. No volume may be deleted after that, and none at all if
+// the command is one of maelraft, which proves that the data is safe elsewhere.
+func TestFailedStepDeletesNoVolume(t *testing.T) {
+	const earlierChoice = "touch saved.backup; backup=saved.backup\n"
+	runsMaelraft := regexp.MustCompile(`(^|-- )maelraft `)
+	restore := commandsOf(t, "Restoring a backup")
+	for name, script := range map[string]string{
+		"replace":    commandsOf(t, "Replacing a lost volume"),
+		"scale down": commandsOf(t, "Scaling down"),
+		"restore":    earlierChoice + restore,
+		"rescue":     earlierChoice + blocksOf(t, "Rescuing the data of a survivor")[1] + restore,
+	} {
+		deletes := func(line string) bool { return strings.HasPrefix(line, "kubectl delete pvc") }
+		all := dryRun(t, script, -1)
+		if !slices.ContainsFunc(all, deletes) {
+			t.Errorf("%s deletes no volume without a failure: %q", name, all)
 		}
-		return commands
+		for i, failing := range all {
+			lines := dryRun(t, script, i)
+			if !runsMaelraft.MatchString(failing) {
+				lines = lines[i+1:]
+			}
+			if slices.ContainsFunc(lines, deletes) {
+				t.Errorf("%s deletes a volume although this fails: %s", name, failing)
+			}
+		}
+	}
+}
+
+// dryRun returns the commands that a script runs if the one at an index fails.
+func dryRun(t *testing.T, script string, failing int) (lines []string) {
+	_ = paste(rig.New(t.TempDir()), script, func(line string) string {
+		lines = append(lines, line)
+		switch {
+		case len(lines)-1 == failing:
+			return "false"
+		case strings.HasPrefix(line, "maelraft restore"):
+			return `test -f "$3" && mkdir backup.check`
+		}
+		return "true"
 	})
-}
-
-// kubectl executes a command of the manual.
-func (s *statefulSet) kubectl(line string) {
-	s.Helper()
-	var m []string
-	is := func(pattern string) bool {
-		m = regexp.MustCompile("^kubectl " + pattern + "$").FindStringSubmatch(line)
-		return m != nil
-	}
-	number := func(digit string) int {
-		n, _ := strconv.Atoi(digit)
-		return n
-	}
-	switch {
-	case is(`create secret generic (\S+) --from-file=(\S+)`):
-		s.secrets[m[1]] = m[2]
-	case is(`create configmap (\S+) --from-literal=(\w+)=(\S+)`):
-		s.config[m[1]+"/"+m[2]] = m[3]
-	case is(`patch configmap (\S+) -p '(.*)'`):
-		s.patchConfig(m[1], m[2])
-	case is(`apply -f scripts/deploy/kubernetes.yaml`):
-		s.scale(s.manifest.Spec.Replicas)
-	case is(`scale statefulset maelraft --replicas=(\d)`):
-		s.scale(number(m[1]))
-	case is(`wait --for=jsonpath='{.status.readyReplicas}'=(\d) ` +
-		`--timeout=\w+ statefulset/maelraft`):
-		for i := range number(m[1]) {
-			s.waitFor(i, s.container.ReadinessProbe)
-		}
-	case is(`wait --for=condition=Ready((?: pod/maelraft-\d)+)`):
-		for pod := range strings.FieldsSeq(m[1]) {
-			s.waitFor(number(pod[len(pod)-1:]), s.container.ReadinessProbe)
-		}
-	case is(`delete pod maelraft-(\d)`):
-		s.recreatePod(number(m[1]))
-	case is(`delete pvc (\S+) --wait=false`):
-		s.deleted[m[1]] = true
-	case is(`delete pvc ([^-]\S* ?)+`):
-		for _, claim := range strings.Fields(line)[3:] {
-			s.Must(os.Rename(s.path("volumes", claim), s.path("deleted-"+claim)))
-		}
-	case is(`exec maelraft-(\d) -- ([^>]*)(.*)`):
-		argv := s.inPod(number(m[1]), strings.Fields(m[2]))
-		s.Must(rig.Until(func() error { return rig.IgnoreRemoved(s.shell(argv, m[3])) }))
-	case is(`apply -f scripts/deploy/(kubernetes-restore.yaml)`):
-		s.createRestorePod(readManifest(s.T, m[1]))
-	case is(`attach -i maelraft-restore (<.*)`):
-		argv := slices.Concat(dockerCommand(s.T, "ENTRYPOINT"), s.restorePod.Containers[0].Args)
-		s.Must(s.shell(s.inPod(0, argv), m[1]))
-	case is(`(wait .* pod/|delete pod )maelraft-restore`): // attach runs the whole pod
-	default:
-		s.Fatalf("the stand-in for kubectl does not know: %s", line)
-	}
-}
-
-func (s *statefulSet) patchConfig(name, patch string) {
-	var configMap struct{ Data map[string]string }
-	s.Must(json.Unmarshal([]byte(patch), &configMap))
-	for key, value := range configMap.Data {
-		s.config[name+"/"+key] = value
-	}
-}
-
-// recreatePod replaces pod i, and waits until the new one is ready or has exited.
-func (s *statefulSet) recreatePod(i int) {
-	s.Helper()
-	s.stopPod(i)
-	s.pods[i] = s.startPod(i)
-	s.Must(rig.Until(func() error {
-		if !s.pods[i].IsRunning() {
-			return nil
-		}
-		return s.probe(i, s.container.ReadinessProbe)
-	}))
-}
-
-// createRestorePod checks that the pod of a restore has the volume of pod 0, in the same place.
-func (s *statefulSet) createRestorePod(objects map[string]object) {
-	s.Helper()
-	s.restorePod = objects["Pod/maelraft-restore"].Spec.Pod
-	_, hasClaim := objects["PersistentVolumeClaim/"+s.claim(0)]
-	if !hasClaim || s.restorePod.Volumes[0].Claim.Name != s.claim(0) ||
-		s.restorePod.Containers[0].VolumeMounts[0] != s.container.VolumeMounts[0] {
-		s.Fatalf("the pod does not mount a new %s: %+v", s.claim(0), s.restorePod)
-	}
-	s.Must(os.Mkdir(s.path("volumes", s.claim(0)), 0o755))
+	return lines
 }

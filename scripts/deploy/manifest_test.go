@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"regexp"
@@ -63,6 +64,9 @@ type container struct {
 	Ports []struct {
 		Name          string
 		ContainerPort string `yaml:"containerPort"`
+	}
+	Lifecycle struct {
+		PreStop struct{ Sleep struct{ Seconds int } } `yaml:"preStop"`
 	}
 	LivenessProbe  httpProbe `yaml:"livenessProbe"`
 	ReadinessProbe httpProbe `yaml:"readinessProbe"`
@@ -126,10 +130,24 @@ func TestEverySelectorMatchesThePods(t *testing.T) {
 	}
 }
 
+// The budget allows an eviction while a peer may still have the old address of the last pod.
+func TestStoppingPodOutlastsTheDNSCache(t *testing.T) {
+	const dnsCache, reconnect = 30, 5 // seconds
+	spec := readManifest(t, "kubernetes.yaml")["StatefulSet/maelraft"].Spec.Template.Spec
+	sleep := spec.Containers[0].Lifecycle.PreStop.Sleep.Seconds
+	if sleep < dnsCache+reconnect {
+		t.Errorf("preStop sleeps %d s, want at least %d s", sleep, dnsCache+reconnect)
+	}
+	if !strings.Contains(readFile(t, root+"/docs/deploy.md"), fmt.Sprintf("another %d s", sleep)) {
+		t.Errorf("docs/deploy.md does not say that a pod serves for another %d s", sleep)
+	}
+}
+
 func TestEveryRecipeWaitsForTheLongestStop(t *testing.T) {
 	const longestStop = 46 // seconds; see docs/cluster.md
 	unit, _ := strconv.Atoi(readSettings(t, "maelraft.service")["TimeoutStopSec"])
-	pod := readManifest(t, "kubernetes.yaml")["StatefulSet/maelraft"].Spec.Template.Spec.GracePeriod
+	spec := readManifest(t, "kubernetes.yaml")["StatefulSet/maelraft"].Spec.Template.Spec
+	pod := spec.GracePeriod - spec.Containers[0].Lifecycle.PreStop.Sleep.Seconds
 	flag := regexp.MustCompile(`--stop-timeout \d+`).FindString(readFile(t, root+"/docs/deploy.md"))
 	docker, _ := strconv.Atoi(strings.TrimPrefix(flag, "--stop-timeout "))
 	if min(unit, pod, docker) <= longestStop {

@@ -28,6 +28,14 @@ type statefulSet struct {
 	pods        []*rig.Process
 	deleted     map[string]bool // the claims that go when their pod does
 	restorePod  podSpec
+	rescuePod   *rig.Process
+	survivor    int // the pod whose volume rescuePod has
+
+	// The hazards that a test may set up.
+	cutsOutput bool   // kubectl exec drops the end of its output, without an error
+	isEvicting bool   // a pod is in its preStop sleep, which only the budget shows
+	cachesDNS  bool   // a peer cannot reach a recreated pod until status has shown that
+	stalePod   string // the address of that pod
 }
 
 func newStatefulSet(s *site) *statefulSet {
@@ -39,12 +47,18 @@ func newStatefulSet(s *site) *statefulSet {
 	set.container = set.manifest.Spec.Template.Spec.Containers[0]
 	set.network = set.serviceHost[:strings.LastIndex(set.serviceHost, ".")] + ".10"
 	set.startService()
+	files, err := os.Getwd()
+	s.Must(err)
+	s.Must(os.Mkdir(s.path("scripts"), 0o755))
+	s.Must(os.Symlink(files, s.path("scripts", "deploy")))
 	return set
 }
 
 func (s *statefulSet) podName(i int) string { return fmt.Sprint(s.manifest.Metadata.Name, "-", i) }
 
 func (s *statefulSet) host(i int) string { return fmt.Sprint(s.network, i) }
+
+func (s *statefulSet) address(i int) string { return s.host(i) + ":" + s.port }
 
 func (s *statefulSet) claim(i int) string {
 	return s.manifest.Spec.VolumeClaimTemplates[0].Metadata.Name + "-" + s.podName(i)
@@ -76,14 +90,7 @@ func (s *statefulSet) inPod(i int, argv []string) []string {
 func (s *statefulSet) startPod(i int) *rig.Process {
 	s.Helper()
 	s.Must(os.MkdirAll(s.path("volumes", s.claim(i)), 0o755))
-	for _, volume := range s.manifest.Spec.Template.Spec.Volumes {
-		for _, item := range volume.Secret.Items {
-			content := readFile(s.T, s.path(s.secrets[volume.Secret.SecretName], item.Key))
-			file := s.path("volumes", volume.Name+"-"+s.podName(i), item.Path)
-			s.Must(os.MkdirAll(filepath.Dir(file), 0o755))
-			s.Must(os.WriteFile(file, []byte(content), 0o640))
-		}
-	}
+	s.mountSecrets(i)
 	var variables []string
 	for _, env := range s.container.Env {
 		from := env.ValueFrom
@@ -97,13 +104,28 @@ func (s *statefulSet) startPod(i int) *rig.Process {
 	for _, arg := range s.container.Args {
 		argv = append(argv, strings.NewReplacer(variables...).Replace(arg))
 	}
-	return s.start(s.podName(i), s.inPod(i, argv))
+	return s.start(s.podName(i), s.inPod(i, append(argv, "--faults"))) // for setFaults
+}
+
+// mountSecrets writes the current contents of the Secrets to the volumes of pod i.
+func (s *statefulSet) mountSecrets(i int) {
+	s.Helper()
+	for _, volume := range s.manifest.Spec.Template.Spec.Volumes {
+		for _, item := range volume.Secret.Items {
+			content := readFile(s.T, s.path(s.secrets[volume.Secret.SecretName], item.Key))
+			file := s.path("volumes", volume.Name+"-"+s.podName(i), item.Path)
+			s.Must(os.MkdirAll(filepath.Dir(file), 0o755))
+			s.Must(os.WriteFile(file, []byte(content), 0o640))
+		}
+	}
 }
 
 // stopPod stops pod i, and removes its claim if that has been deleted.
 func (s *statefulSet) stopPod(i int) {
 	s.Helper()
-	s.Must(s.pods[i].Stop())
+	if s.pods[i].IsRunning() {
+		s.Must(s.pods[i].Stop())
+	}
 	if s.deleted[s.claim(i)] {
 		delete(s.deleted, s.claim(i))
 		s.Must(os.RemoveAll(s.path("volumes", s.claim(i))))
@@ -171,7 +193,7 @@ func (s *statefulSet) forward(client net.Conn, turn int) {
 		if s.probe(i, s.container.ReadinessProbe) != nil {
 			continue
 		}
-		if pod, err := net.Dial("tcp", s.host(i)+":"+s.port); err == nil {
+		if pod, err := net.Dial("tcp", s.address(i)); err == nil {
 			go func() {
 				_, _ = io.Copy(pod, client)
 				_ = pod.Close()

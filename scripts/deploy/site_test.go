@@ -1,8 +1,10 @@
 package deploy
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"net/http"
@@ -100,6 +102,23 @@ func (s *site) restore(heading string, places *strings.Replacer) {
 	s.Helper()
 	arguments := regexp.MustCompile(` restore .*`).FindString(commandsOf(s.T, heading))
 	s.Must(s.shell([]string{s.bin}, places.Replace(arguments)))
+}
+
+// waitForCertificate waits until the node at an address presents the certificate in a file.
+func (s *site) waitForCertificate(address, file string) {
+	s.Helper()
+	want, _ := pem.Decode([]byte(readFile(s.T, file)))
+	s.Must(rig.Until(func() error {
+		conn, err := tls.Dial("tcp", address, s.tlsConfig())
+		if err != nil {
+			return err
+		}
+		defer conn.Close()
+		if !bytes.Equal(conn.ConnectionState().PeerCertificates[0].Raw, want.Bytes) {
+			return fmt.Errorf("%s does not present %s", address, file)
+		}
+		return nil
+	}))
 }
 
 // wantExitWithoutDisk deletes a node's data while the cluster at an address takes writes. The node

@@ -96,6 +96,15 @@ func TestUnitStartsRestartsJoinsAndRestores(t *testing.T) {
 		s.Must(client.Verify(address(i), values))
 	}
 
+	// The unit reads the certificates where they are made, so the manual's install has no part.
+	_, err := s.Rig.Run(s.bin, "certs", "certs", "n1="+hosts[1])
+	s.Must(err)
+	pid := map[string]string{"MAINPID": fmt.Sprint(nodes[1].PID())}
+	reload := strings.Join(expandCommand(unit["ExecReload"], pid), " ")
+	_, err = s.Rig.Run("sh", "-c", strings.TrimPrefix(reload, "/bin/"))
+	s.Must(err)
+	s.waitForCertificate(address(1), s.path("certs", "n1", "node.pem"))
+
 	s.backup(address(1))
 	s.wantExitWithoutDisk(nodes[4], s.path("disk", "n4"), address(1))
 	for _, node := range nodes {
