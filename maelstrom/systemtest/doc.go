@@ -37,6 +37,7 @@
 //	retries_sim        the same under simulated faults    node/builtin, with raft/session
 //	rules              a log always gives the same state  node/builtin, with raft/session
 //	snapshot           catching up by a snapshot          node/replica.go
+//	catchup            what nodes say meanwhile           node/transfers.go, node/metrics.go
 //	proxy              a non-member forwards requests     node/proxy.go
 //	proxy_estimates    its stale estimates are corrected  node/proxy.go
 //	proxied            a member serves those              node/proxied.go

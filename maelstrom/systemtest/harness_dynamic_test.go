@@ -36,11 +36,15 @@ type dynamicCluster struct {
 	frames   bool
 	withIDs  atomic.Int64 // messages that have carried IDs
 	reported sync.Map     // by each running node, its members as a list of ID/address/role
+	backends sync.Map     // the last *overlay.Node of each name
+	changes  []func(*node.Config)
 }
 
-// startDynamicCluster starts n1, n2 and n3, and makes n1 the leader.
-func startDynamicCluster(t *testing.T, frames bool) *dynamicCluster {
+// startDynamicCluster starts n1, n2 and n3, and makes n1 the leader. The changes edit the
+// configuration of each node.
+func startDynamicCluster(t *testing.T, frames bool, changes ...func(*node.Config)) *dynamicCluster {
 	c := &dynamicCluster{cluster: newCluster(t, time.Millisecond, five...), frames: frames}
+	c.changes = changes
 	c.discard("n4", "n5")
 	for _, name := range three {
 		c.launchAs(name, "")
@@ -57,10 +61,11 @@ func (c *dynamicCluster) launchAs(name, incarnation string) {
 	}
 	c.run = func(_ context.Context, in io.Reader, _, _ io.Writer, _ Options) error {
 		defer c.reported.Delete(name)
-		b, err := startBackend(c.viewOf(name, incarnation))
+		b, err := startBackend(c.viewOf(name, incarnation), c.changes...)
 		if err != nil {
 			return err
 		}
+		c.backends.Store(name, b)
 		return errors.Join(c.serve(b, in), b.Close())
 	}
 	c.launchNode(name, Options{})
@@ -137,13 +142,13 @@ func (c *dynamicCluster) serve(b *overlay.Node, in io.Reader) error {
 }
 
 // startBackend starts a lin-kv node in memory, without a front end.
-func startBackend(c backend.Cluster) (*overlay.Node, error) {
+func startBackend(c backend.Cluster, changes ...func(*node.Config)) (*overlay.Node, error) {
 	log := slog.New(slog.DiscardHandler)
 	linKV, err := builtin.Find(builtin.Default)
 	if err != nil {
 		return nil, err
 	}
-	n, err := overlay.New(node.Config{
+	cfg := node.Config{
 		Cluster: c, Service: linKV, Storage: &memoryStorage{}, Drops: drops.New(log), Log: log,
 		Settings: raft.Settings{
 			ID: raft.NodeID(c.MemberID()), Members: []raft.NodeID{"n1", "n2", "n3"},
@@ -151,7 +156,11 @@ func startBackend(c backend.Cluster) (*overlay.Node, error) {
 			FirstElection: silence, MinElectionTimeout: 300 * time.Millisecond,
 			CatchUp: 3 * time.Second,
 		},
-	}, overlay.Options{ClientTimeout: overlay.Exactly(time.Second)})
+	}
+	for _, change := range changes {
+		change(&cfg)
+	}
+	n, err := overlay.New(cfg, overlay.Options{ClientTimeout: overlay.Exactly(time.Second)})
 	if err == nil {
 		n.Start()
 	}

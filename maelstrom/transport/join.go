@@ -27,7 +27,8 @@ type joining struct {
 	record  *join.Record // nil unless the node has been admitted
 	store   join.Store
 
-	node atomic.Pointer[join.Node] // while the node is up
+	node       atomic.Pointer[join.Node] // while the node is up
+	isPromoted atomic.Bool               // only of a node with a record
 }
 
 // joinable is a node of package maelstrom.
@@ -169,7 +170,10 @@ func (m *member) maintainMembership(ctx context.Context, node backend.Backend) {
 	defer j.node.Store(nil)
 	var tasks sync.WaitGroup
 	if j.record != nil {
-		tasks.Go(func() { n.Promote(ctx, *j.record, j.store) })
+		tasks.Go(func() {
+			n.Promote(ctx, *j.record, j.store)
+			j.isPromoted.Store(ctx.Err() == nil)
+		})
 	}
 	if len(j.through) > 0 {
 		tasks.Go(func() { n.ReportRemoval(ctx, m.applicant()) })
@@ -177,6 +181,11 @@ func (m *member) maintainMembership(ctx context.Context, node backend.Backend) {
 	tasks.Go(func() { n.Maintain(ctx) })
 	<-ctx.Done()
 	tasks.Wait()
+}
+
+// isJoining reports whether the node has begun to join a cluster, and has not become a voter.
+func (m *member) isJoining() bool {
+	return m.joining != nil && m.incarnation != "" && !m.joining.isPromoted.Load()
 }
 
 // serveJoin serves POST /join.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -223,6 +225,29 @@ func TestJoinGoesOnAfterInterruption(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Until its log lists it, a joining node has a configuration like that of a removed one.
+func TestJoiningNodeIsNotCalledRemoved(t *testing.T) {
+	inRaftCluster(t, "n1", nil, func(c *raftCluster) {
+		wantReason := func(want string) {
+			t.Helper()
+			routes, reply := http.NewServeMux(), httptest.NewRecorder()
+			c.processes["n2"].probes().Register(routes)
+			routes.ServeHTTP(reply, httptest.NewRequest(http.MethodGet, "/readyz", nil))
+			if !strings.Contains(reply.Body.String(), want) {
+				t.Errorf("/readyz says %q, want %q", reply.Body, want)
+			}
+		}
+		l := launch{name: "n2", join: []string{"n1:4000"}}
+		interruptions["before catching up"](c, l)
+		wantReason("is joining")
+		l.disk = c.end("n2")
+		c.awaitLog(c.start(l), "joined as a voter")
+		c.succeed("n1", `{"type":"remove","node":"n2"}`)
+		time.Sleep(time.Second)
+		wantReason("has been removed")
+	})
 }
 
 // A learner that is removed before its promotion stays out.

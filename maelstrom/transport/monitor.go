@@ -63,7 +63,7 @@ func (m *member) serveMonitoring() (stop func()) {
 func (m *member) probes() monitor.Probes {
 	p := monitor.Probes{
 		Name: m.name, IsUp: func() bool { return m.backend() != nil }, IsStopping: m.stopping.Load,
-		Conflict: m.mesh.Conflict, Certificate: m.checkCertificate,
+		Conflict: m.mesh.Conflict, Certificate: m.checkCertificate, IsJoining: m.isJoining,
 	}
 	if m.program == "" {
 		p.Call = m.endpoint.Call

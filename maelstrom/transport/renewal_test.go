@@ -161,6 +161,19 @@ func TestRenewalNeedsNoPeer(t *testing.T) {
 	})
 }
 
+// The only member connects to no peer, so a public authority's certificate will do.
+func TestOnlyMemberNeedsNoClientCertificate(t *testing.T) {
+	dir := t.TempDir()
+	secure := func(c *config) {
+		certify(t, dir, "n1=n1")
+		c.credentials = sockets.NodeCredentials(dir, "n1")
+	}
+	inRaftCluster(t, "n1", secure, func(c *raftCluster) {
+		reissue(t, dir, "n1", onlyForServers)
+		c.awaitLog(c.processes["n1"], "certificates reloaded")
+	})
+}
+
 func TestEarlyRenewalTakesEffectOnTime(t *testing.T) {
 	inSecureCluster(t, 1, func(c secureCluster) {
 		issue(c.T, c.dir, "n1", 5*time.Second, 99*day)

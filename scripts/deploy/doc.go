@@ -6,4 +6,6 @@
 // the manual's commands into a shell, in their order, with a stand-in for kubectl, the StatefulSet
 // and the Service. They never run systemd, its sandbox, runuser, Docker, a kubelet or its hooks,
 // cluster DNS, volumes or Secrets.
+//
+// The tests also run the alerts of ../prometheus-rules.yml under Prometheus.
 package deploy

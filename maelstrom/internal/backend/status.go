@@ -25,6 +25,7 @@ type Status struct {
 	Full          bool
 	Disk          *Disk          // nil without a problem, and in earlier releases
 	Configuration *Configuration // nil if the node reports none
+	Transfers     []Transfer     // of snapshots; empty up to release 6
 	Comparison    *Comparison    // nil unless the node has led the last one
 	ComparedRun   *uint64        `json:"compared_run"` // 0 before a hash; nil up to release 5
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -30,6 +31,13 @@ var (
 		"1 if the node leads, or has heard the leader within an election timeout, else 0.")
 	voteDesc = desc("raft_voted_for",
 		"1 for the candidate that this node voted for in the current term.", "peer")
+	voterUpDesc = desc("raft_voter_up",
+		"At the leader: 1 for each voter that responds and is caught up, else 0.", "peer")
+	transferredDesc = desc("snapshot_transfer_received_bytes",
+		"Bytes that have arrived of the snapshots that the node receives (in) or sends (out).",
+		"direction")
+	transferSizeDesc = desc("snapshot_transfer_size_bytes",
+		"Size of those snapshots. 0 without a transfer.", "direction")
 	proxiedDesc = desc("proxied_requests_in_flight",
 		"Requests forwarded to a member, because this node is a witness or not a member.")
 	snapshotFailsDesc = desc("snapshot_failing",
@@ -76,6 +84,16 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 	if s.VotedFor != "" {
 		gauge(voteDesc, 1, s.VotedFor)
 	}
+	if s.Role == string(raft.Leader) {
+		for name, isUp := range n.votersUp(&raftStatus.Configuration) {
+			gauge(voterUpDesc, oneIf(isUp), name)
+		}
+	}
+	for _, direction := range []string{backend.In, backend.Out} {
+		received, size := sumTransfers(s.Transfers, direction)
+		gauge(transferredDesc, float64(received), direction)
+		gauge(transferSizeDesc, float64(size), direction)
+	}
 	gauge(dataDesc, float64(s.DataBytes))
 	for _, problem := range diskProblems {
 		gauge(diskDesc, oneIf(s.Disk != nil && s.Disk.Trouble == problem), problem)
@@ -101,6 +119,15 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 	if storage, ok := n.cfg.Storage.(prometheus.Collector); ok {
 		storage.Collect(metrics)
 	}
+}
+
+// votersUp returns, by name, whether this leader can count on each voter.
+func (n *Node) votersUp(c *raft.Configuration) map[string]bool {
+	behind, isUp := n.replica.CatchUp().Behind, map[string]bool{}
+	for _, id := range c.Voters {
+		isUp[n.name(id)] = !slices.Contains(behind, id)
+	}
+	return isUp
 }
 
 func oneIf(b bool) float64 {

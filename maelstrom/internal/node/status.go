@@ -42,6 +42,8 @@ type status struct {
 	Disk *backend.Disk `json:"disk,omitempty"`
 	// SnapshotError says why the service's last snapshot has failed.
 	SnapshotError string `json:"snapshot_error,omitempty"`
+	// Transfers are the snapshots that the node sends or receives.
+	Transfers []backend.Transfer `json:"transfers,omitempty"`
 	// Comparison is the last one that this node has run as the leader.
 	Comparison *backend.Comparison `json:"comparison,omitempty"`
 	// ComparedRun is the number of this run if it has given a hash, and otherwise 0. It is absent
@@ -70,6 +72,7 @@ func (n *Node) describe(s raft.Status) status {
 	if err := n.replica.Hung(); err != nil {
 		d.Hung, d.Remedy = err.Error(), hungRemedy
 	}
+	d.Transfers = n.describeTransfers(n.replica.CatchUp().Transfers)
 	d.StateBytes, d.StateLimit = n.size.load()
 	d.AtLimit, d.Comparison = n.size.refusesWrites(), n.comparer.Last()
 	if err := n.replica.SnapshotErr(); err != nil {

@@ -280,3 +280,28 @@ func TestSummary(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+// A member that lacks its snapshot has a configuration without itself.
+func TestJoiningMemberIsCatchingUp(t *testing.T) {
+	joining := func(transfers ...backend.Transfer) network {
+		return cluster("n1", "n2@a=learner").with("n2@a", func(o *Observation) {
+			o.Status.Configuration = cluster("n1")["n1:1"].Status.Configuration
+			o.Status.Last, o.Status.Transfers, o.NotReady = 0, transfers, "it has been removed"
+		})
+	}
+	snapshot := func(received int64) backend.Transfer {
+		return backend.Transfer{Peer: "n1", Direction: backend.In, Received: received, Size: 800}
+	}
+	const row = "n1 voter, n2 learner is catching up"
+	check(t, []surveyCase{
+		{"by the log", joining(), "n1", false, row + ", 1/1+0"},
+		{
+			"by a snapshot", joining(snapshot(799)), "n1", false,
+			row + "; (receives a snapshot from n1: 99 % of 800 bytes), 1/1+0",
+		},
+		{
+			"restoring", joining(snapshot(800)), "n1", false,
+			row + "; (restores a snapshot of 800 bytes), 1/1+0",
+		},
+	})
+}

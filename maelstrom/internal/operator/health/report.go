@@ -15,6 +15,9 @@ const (
 	roleUnknown backend.Role = "unknown" // no node reports a membership
 )
 
+// notReady begins the problem of a node that fails /readyz.
+const notReady = "not ready: "
+
 // Report is the output of status --json. Scripts depend on its fields, which docs/monitoring.md
 // lists: add new ones, but do not change these.
 type Report struct {
@@ -129,6 +132,7 @@ func (s *survey) judgeMember(m backend.Member) Node {
 	if n.Disk != nil && !n.Disk.Suspends() { // the node serves, until its log has filled the disk
 		n.Problems = append(n.Problems, n.Disk.String())
 	}
+	n.judgeCatchUp(m)
 	if o.ReloadError != "" { // the node serves, and a planned move looks the same
 		n.Notes = append(n.Notes, "keeps its old certificates: "+o.ReloadError)
 	}
@@ -146,6 +150,23 @@ func (s *survey) judgeMember(m backend.Member) Node {
 		}
 	}
 	return n
+}
+
+// judgeCatchUp describes a member's snapshots in transfer. A member whose own log does not list it
+// yet cannot know why it is not ready, so its reason is replaced.
+func (n *Node) judgeCatchUp(m backend.Member) {
+	o := n.source
+	if o.Status == nil {
+		return
+	}
+	isSelf := func(own backend.Member) bool { return own.ID == m.ID }
+	i := slices.Index(n.Problems, notReady+o.NotReady)
+	if i >= 0 && o.members() != nil && !slices.ContainsFunc(o.members(), isSelf) {
+		n.Problems[i] = "is catching up"
+	}
+	for _, t := range o.Status.Transfers {
+		n.Notes = append(n.Notes, t.String())
+	}
 }
 
 // isDeposed reports whether a node says that it leads, but a later term has a leader. A leader that
@@ -272,7 +293,7 @@ func (o *Observation) ownProblems() []string {
 	case !o.Status.HasLeader:
 		return []string{"no leader"}
 	case o.NotReady != "":
-		return []string{"not ready: " + o.NotReady}
+		return []string{notReady + o.NotReady}
 	}
 	return []string{}
 }

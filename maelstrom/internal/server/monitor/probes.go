@@ -26,6 +26,8 @@ type Probes struct {
 	IsUp func() bool
 	// IsStopping reports whether the node has begun to shut down.
 	IsStopping func() bool
+	// IsJoining reports whether the node has been admitted, and not been promoted. It may be nil.
+	IsJoining func() bool
 	// Conflict returns an error if the node knows that it must not serve. It may be nil.
 	Conflict func() error
 	// Certificate returns an error if clients must reject the node's certificate. It may be nil.
@@ -182,5 +184,6 @@ func (p Probes) checkStatus(ctx context.Context) error {
 	if s.Hung != "" && !s.Failed {
 		return errors.New(s.DescribeHang())
 	}
-	return cmp.Or(checkFailure(s), checkMember(s, p.Name))
+	isJoining := p.IsJoining != nil && p.IsJoining()
+	return cmp.Or(checkFailure(s), checkMember(s, p.Name, isJoining))
 }

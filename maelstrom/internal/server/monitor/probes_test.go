@@ -23,6 +23,11 @@ func TestOnlyMembersAreReady(t *testing.T) {
 		{"witness that is cut off", members("n3", "witness"), "does not hear a leader"},
 		{"empty, with an initial voter's name", `"id":"n3@a",` + members("n3", "voter"), "not a member"},
 		{"joining", `"id":"n3@a",` + members("n3@a", "learner"), "is joining"},
+		{
+			"added, and without its snapshot",
+			`"transfers":[{"peer":"n1","received_bytes":1,"size_bytes":4}],"configuration":{}`,
+			"is joining, and receives a snapshot from n1: 25 % of 4 bytes",
+		},
 		{"joined", `"id":"n3@a",` + members("n3@a", "voter"), "ready"},
 		{"replaced", `"id":"n3@a",` + members("n3@b", "voter"), "not a member"},
 	} {

@@ -8,6 +8,8 @@ import (
 	"maelraft/maelstrom/internal/backend"
 )
 
+var errJoining = errors.New("the node is joining, and is not a voter yet")
+
 // checkFailure returns an error for a node that has failed.
 func checkFailure(s backend.Status) error {
 	if text := s.DescribeFailure(); text != "" {
@@ -18,17 +20,22 @@ func checkFailure(s backend.Status) error {
 
 // checkMember returns an error for a node that may be able to serve a read, but is not ready: the
 // cluster cannot count on it while another node restarts.
-func checkMember(s backend.Status, name string) error {
+// isJoining says that the cluster has admitted the node, which its log may not show yet.
+func checkMember(s backend.Status, name string, isJoining bool) error {
 	if s.Configuration == nil {
 		return nil
 	}
 	id, members := cmp.Or(s.ID, name), s.Configuration.AllMembers()
 	_, incarnation := backend.SplitID(id)
 	switch i := slices.IndexFunc(members, func(m backend.Member) bool { return m.ID == id }); {
+	case i < 0 && len(s.Transfers) > 0: // which a leader sends only to a member
+		return errors.New("the node is joining, and " + s.Transfers[0].String())
+	case i < 0 && isJoining:
+		return errJoining
 	case i < 0: // it forwards reads to a member
 		return errors.New("the node is not a member: it has been removed, or not been added yet")
 	case members[i].Role == backend.RoleLearner && incarnation != "":
-		return errors.New("the node is joining, and is not a voter yet")
+		return errJoining
 	case members[i].Role == backend.RoleWitness && !s.HasLeader: // it also forwards reads
 		return errors.New("the witness does not hear a leader")
 	}

@@ -1,0 +1,62 @@
+package node
+
+import (
+	"time"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/base/sockets"
+	"maelraft/raft"
+)
+
+const (
+	// transferInterval is the time between two looks at the transfers, for the log.
+	transferInterval = time.Second
+	// percentPerLine is the progress of a transfer that is worth a line.
+	percentPerLine = 10
+)
+
+// describeTransfers returns transfers of snapshots as replies show them.
+func (n *Node) describeTransfers(all []raft.SnapshotTransfer) (described []backend.Transfer) {
+	for _, t := range all {
+		peer, direction := t.To, backend.Out
+		if t.To == n.cfg.Settings.ID {
+			peer, direction = t.From, backend.In
+		}
+		described = append(described, backend.Transfer{
+			Peer: n.name(peer), Direction: direction, Index: uint64(t.Index),
+			Received: t.Received, Size: t.Size,
+		})
+	}
+	return described
+}
+
+// sumTransfers adds up the transfers in one direction.
+func sumTransfers(all []backend.Transfer, direction string) (received, size int64) {
+	for _, t := range all {
+		if t.Direction == direction {
+			received, size = received+t.Received, size+t.Size
+		}
+	}
+	return received, size
+}
+
+// logTransfers logs the progress of each transfer until the node closes. One that stalls or keeps
+// starting over adds no lines.
+func (n *Node) logTransfers() {
+	type route struct{ peer, direction string }
+	messages := map[string]string{
+		backend.In: "receiving a snapshot", backend.Out: "sending a snapshot",
+	}
+	logged := map[route]backend.Transfer{}
+	for ; n.open.Err() == nil; sockets.Sleep(n.open, transferInterval) {
+		for _, t := range n.describeTransfers(n.replica.CatchUp().Transfers) {
+			r := route{t.Peer, t.Direction}
+			last := logged[r]
+			if t.Index != last.Index || t.Percent() >= last.Percent()+percentPerLine {
+				logged[r] = t
+				n.cfg.Log.Info(messages[t.Direction],
+					"peer", t.Peer, "index", t.Index, "bytes", t.Size, "percent", t.Percent())
+			}
+		}
+	}
+}

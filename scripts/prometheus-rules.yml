@@ -1,0 +1,85 @@
+# Alerts for clusters of maelraft serve; see docs/monitoring.md. Each cluster is one job, which
+# scrapes each node. "promtool test rules scripts/deploy/testdata/alerts.yml" tests this file.
+groups:
+  - name: maelraft
+    rules:
+      # A cluster whose nodes are all down has no metrics. It is known by the name of its job, or
+      # for an hour by its last metrics.
+      - alert: MaelraftNoLeader
+        expr: |
+          group by (job) (up{job="maelraft"} or last_over_time(maelraft_node_up[1h]))
+          unless on (job) maelraft_raft_has_leader == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has no leader, and serves no requests."
+          description: Run maelraft status, and start the members that are down.
+
+      # The leader judges the voters. Without a leader, a member that no peer hears is down.
+      - alert: MaelraftVoterDown
+        expr: |
+          max by (job, peer) (maelraft_raft_voter_up) == 0
+          or (max by (job, peer) (maelraft_link_up{direction="in"}) == 0
+            unless on (job) maelraft_raft_voter_up)
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.peer }} of {{ $labels.job }} is down, cut off or far behind."
+          description: Run maelraft status, and start or replace that node.
+
+      # There is an alert for each voter that is down, so that the restarts of several nodes do not
+      # add up. A healthy cluster of one or two voters has none.
+      - alert: MaelraftNoFailureToSpare
+        expr: |
+          max by (job, peer) (maelraft_raft_voter_up) == 0
+          and on (job)
+            sum by (job, instance) (maelraft_raft_voter_up)
+            <= floor(count by (job, instance) (maelraft_raft_voter_up) / 2) + 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Without {{ $labels.peer }}, {{ $labels.job }} cannot lose another voter."
+          description: Restart no other node until maelraft status is healthy.
+
+      - alert: MaelraftDiskTrouble
+        expr: maelraft_disk_trouble == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has a problem: {{ $labels.trouble }}."
+          description: maelraft status has the cause; see "Disk problems" in docs/monitoring.md.
+
+      - alert: MaelraftSnapshotFailing
+        expr: maelraft_snapshot_failing == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The service at {{ $labels.instance }} takes no snapshot, so its log grows."
+          description: maelraft status has the cause and the remedy.
+
+      - alert: MaelraftReplicasDiffer
+        expr: max by (job) (maelraft_compared_members{verdict="differs"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The members of {{ $labels.job }} have different states."
+          description: Restart no node; see "Comparing the replicas" in docs/monitoring.md.
+
+      - alert: MaelraftStateNearLimit
+        expr: max by (job) (maelraft_state_bytes / (maelraft_state_limit_bytes > 0)) >= 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} uses {{ humanizePercentage $value }} of its state's limit."
+          description: Writes are refused at the limit. Delete data, or raise the limit.
+
+      # An automatic renewal may be due at 30 days, and takes a few minutes to arrive.
+      - alert: MaelraftCertificateExpiring
+        expr: maelraft_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The {{ $labels.certificate }} certificate at {{ $labels.instance }} expires within 30
+            days.
+          description: Renew it. If the node has refused a renewal, maelraft status says why.
