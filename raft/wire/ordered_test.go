@@ -3,6 +3,7 @@ package wire
 import (
 	"encoding/json"
 	"reflect"
+	"strings"
 	"testing"
 )
 
@@ -50,4 +51,38 @@ func FuzzOrdered(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(compareWithSplitting)
+}
+
+func plainClosingQuote(text string, at int) int {
+	for at++; at < len(text) && text[at] != '"'; at++ {
+		if text[at] == '\\' {
+			at++
+		}
+	}
+	return min(at, len(text))
+}
+
+func FuzzClosingQuote(f *testing.F) {
+	for _, rest := range []string{``, `"`, `a","`, `\`, `\"`, `\""`, `\\""`, `\\\""`} {
+		f.Add(`\`, rest)
+	}
+	f.Fuzz(func(t *testing.T, before, rest string) {
+		text, at := before+`"`+rest, len(before)
+		if got, want := closingQuote(text, at), plainClosingQuote(text, at); got != want {
+			t.Errorf("%q from %d: got %d, want %d", text, at, got, want)
+		}
+	})
+}
+
+func BenchmarkClosingQuote(b *testing.B) {
+	text := `"` + strings.Repeat("x", 48<<10) + `"`
+	run := func(path string, find func(string, int) int) {
+		b.Run(path, func(b *testing.B) {
+			for b.Loop() {
+				find(text, 0)
+			}
+		})
+	}
+	run("plain", plainClosingQuote)
+	run("fast", closingQuote)
 }

@@ -21,7 +21,8 @@ func (n *Node) name(id raft.NodeID) string { return n.cfg.NameOf(string(id)) }
 // NeedsIDs reports whether a message to the node with an ID must carry IDs.
 func (n *Node) NeedsIDs(to string) bool { return n.cfg.Incarnation != "" || n.cfg.NameOf(to) != to }
 
-// withIDs adds the IDs to the end of a message's body, if it needs them.
+// withIDs adds the IDs to the end of a message's body, if it needs them. Package wire expects them
+// there, in this order, and would otherwise decode the message twice.
 func (n *Node) withIDs(body []byte, to string) []byte {
 	if !n.NeedsIDs(to) {
 		return body
