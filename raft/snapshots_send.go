@@ -15,6 +15,7 @@ type outgoing struct {
 	next     int // the offset of the next chunk to send
 	reading  int // the ChunkReads that are outstanding
 	retry    retryTimer
+	window   window
 	// probing is set from a loss until the next progress. Meanwhile one chunk is in flight, because
 	// the follower may have buffered those after it.
 	probing bool
@@ -60,7 +61,7 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 	}
 	o := r.snapshots.outgoing[to.ID]
 	if o == nil || o.Index < r.Log.Base || o.isOutdatedBy(&r.snapshots.newest) {
-		o = &outgoing{Snapshot: r.snapshots.newest}
+		o = &outgoing{Snapshot: r.snapshots.newest, window: window{since: r.Now}}
 		o.retry.Reset(r.Now)
 		r.snapshots.outgoing[to.ID] = o
 	}
@@ -69,8 +70,9 @@ func (r *replica) sendSnapshot(to *core.Progress) {
 	}
 	if r.areChunksLost(&o.retry, to.ID) {
 		o.next, o.probing = o.received, true
+		o.window.hasLost = true
 	}
-	for o.hasRoom(maxChunks * r.settings.ChunkBytes) {
+	for o.hasRoom(o.window.size(o.received, r.settings.ChunkBytes)) {
 		end := min(o.next+r.settings.ChunkBytes, o.size())
 		if o.Stored == nil {
 			r.Send(to.ID, o.chunk(o.next, o.State[o.next:end:end]))
@@ -99,6 +101,7 @@ func (r *replica) handleChunkReply(from NodeID, m ChunkReply) {
 	}
 	if m.Received > o.received {
 		o.retry.Reset(r.Now)
+		o.window.recordProgress(r.Now, m.Received)
 		o.probing = false
 	}
 	o.received, o.next = m.Received, max(o.next, m.Received)
