@@ -33,12 +33,17 @@ func TestRollingUpgrade(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, release := range releases[1:] { // release 1 has no rolling upgrade
-		t.Run(release.String(), func(t *testing.T) { testRollingUpgrade(t, release) })
+		t.Run(release.String(), func(t *testing.T) {
+			old := buildRelease(t, release)
+			testRollingUpgrade(t, release, old, *upgradeTo)
+			if release == releases[len(releases)-1] {
+				testJoins(t, old, *upgradeTo)
+			}
+		})
 	}
 }
 
-func testRollingUpgrade(t *testing.T, release compat.Release) {
-	old, current := buildRelease(t, release), *upgradeTo
+func testRollingUpgrade(t *testing.T, release compat.Release, old, current string) {
 	c := startUpgrade(t, old)
 	n1, n2, n3 := c.nodes[0], c.nodes[1], c.nodes[2]
 	n4 := c.Rig.NewNode(n1.Config, "n4", c.Rig.Address())

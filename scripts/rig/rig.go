@@ -31,6 +31,7 @@ type Rig struct {
 	Dir       string
 	Client    *Client // without TLS
 	processes []*Process
+	proxies   []net.Listener
 	network   string // the first three bytes of its addresses
 	hosts     int
 }
@@ -101,10 +102,13 @@ func (r *Rig) Retry(argv ...string) error {
 	})
 }
 
-// Close kills the processes that still run.
+// Close kills the processes that still run, and closes the proxies.
 func (r *Rig) Close() {
 	for _, p := range r.processes {
 		p.Kill()
+	}
+	for _, l := range r.proxies {
+		_ = l.Close()
 	}
 }
 

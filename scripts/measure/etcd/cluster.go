@@ -22,17 +22,26 @@ const (
 	election     = 1000 // timeout in ms, etcd's default and ten heartbeat intervals
 )
 
-// build builds both servers from source.
+// root is the directory of maelraft's module.
+const root = "../../.."
+
+// build puts both servers into a directory. It builds them from source, unless -bin names ours.
 func build(dir string) error {
-	for _, args := range [][]string{
-		{"-C", "../../..", "-o", filepath.Join(dir, "maelraft"), "."},
-		{"-o", filepath.Join(dir, "etcd"), "go.etcd.io/etcd/server/v3"},
-	} {
-		command := exec.Command("go", append([]string{"build"}, args...)...)
-		command.Stderr = os.Stderr
-		if err := command.Run(); err != nil {
-			return fmt.Errorf("go build %v: %w", args, err)
-		}
+	err := goCommand("build", "-o", filepath.Join(dir, etcd.name), "go.etcd.io/etcd/server/v3")
+	if err != nil {
+		return err
+	}
+	if *bin != "" {
+		return os.Symlink(*bin, filepath.Join(dir, maelraft.name))
+	}
+	return goCommand("build", "-C", root, "-o", filepath.Join(dir, maelraft.name), ".")
+}
+
+func goCommand(args ...string) error {
+	command := exec.Command("go", args...)
+	command.Stderr = os.Stderr
+	if err := command.Run(); err != nil {
+		return fmt.Errorf("go %v: %w", args, err)
 	}
 	return nil
 }
@@ -92,15 +101,19 @@ type cluster struct {
 	peers rig.Cluster // only for the addresses on which the nodes of etcd reach each other
 }
 
-func (s system) start(dir string) (*cluster, error) {
+// newCluster returns nodes that do not run yet.
+func (s system) newCluster(r *rig.Rig, program string, names ...string) *cluster {
 	config := rig.Config{
-		Program: filepath.Join(dir, "..", "..", s.name), DataDir: "data",
+		Program: program, DataDir: "data",
 		NodeFlags: []string{
 			"--election-timeout", fmt.Sprint(election), "--heartbeat", fmt.Sprint(election / 10),
 		},
 	}
-	r, names := rig.New(dir), []string{"n1", "n2", "n3"}
-	c := &cluster{s, r, r.NewCluster(config, names...), r.NewCluster(config, names...)}
+	return &cluster{s, r, r.NewCluster(config, names...), r.NewCluster(config, names...)}
+}
+
+func (s system) start(dir string) (*cluster, error) {
+	c := s.newCluster(rig.New(dir), filepath.Join(dir, "..", "..", s.name), "n1", "n2", "n3")
 	for i := range size {
 		if err := c.run(i); err != nil {
 			c.rig.Close()
@@ -128,9 +141,9 @@ func (c *cluster) leader() (i int, err error) {
 	return i, err
 }
 
-// cpuTime returns the total CPU time of all nodes since they started.
-func (c *cluster) cpuTime() (all time.Duration, err error) {
-	for _, n := range c.nodes {
+// cpuTime returns the total CPU time of nodes since they started.
+func cpuTime(nodes rig.Cluster) (all time.Duration, err error) {
+	for _, n := range nodes {
 		own, _, err := usage.CPU(n.PID())
 		if err != nil {
 			return 0, err

@@ -73,7 +73,7 @@ func (f *figures) measure(l load, d api, c *cluster) error {
 	if _, err := l.run(clients, leader, *duration/10); err != nil { // warm up
 		return err
 	}
-	before, err := c.cpuTime()
+	before, err := cpuTime(c.nodes)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (f *figures) measure(l load, d api, c *cluster) error {
 		return err
 	}
 	took := time.Since(start)
-	after, err := c.cpuTime()
+	after, err := cpuTime(c.nodes)
 	if err != nil {
 		return err
 	}

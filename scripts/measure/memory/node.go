@@ -26,13 +26,11 @@ func newCluster(r *rig.Rig, program string, size int) rig.Cluster {
 
 // peak returns the most resident memory that the running process has had, in bytes.
 func (n node) peak() int64 {
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.PID()))
-	_, rest, _ := strings.Cut(string(text), "VmHWM:")
-	var kib int64
-	if _, err := fmt.Sscan(rest, &kib); err != nil {
+	bytes, err := n.PeakMemory()
+	if err != nil {
 		fmt.Fprintf(os.Stderr, "memory: the peak of %s is unknown: %v\n", n.Name, err)
 	}
-	return kib << 10
+	return bytes
 }
 
 var client = &http.Client{Timeout: 10 * time.Second}
