@@ -118,7 +118,7 @@ func (p plan) missedCommands() int {
 	case missedEntry:
 		return 1
 	case missedSnapshot:
-		return 2 // the largest snapshots then exceed the window of a transfer
+		return 2 // the largest snapshots then exceed the first window of a transfer
 	}
 	return 0
 }
