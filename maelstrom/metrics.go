@@ -10,6 +10,7 @@ import (
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/jsonl"
 	"maelraft/maelstrom/internal/node/overlay"
+	"maelraft/maelstrom/internal/server/limits"
 	"maelraft/maelstrom/internal/server/monitor"
 )
 
@@ -28,13 +29,14 @@ func (o Options) serveMetrics(
 		return func() {}
 	}
 	log.Info("metrics", "address", l.Addr())
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(n, collectors.NewGoCollector(), collectors.NewBuildInfoCollector(),
+	registry, exceeded := prometheus.NewRegistry(), limits.New(log)
+	registry.MustRegister(n, exceeded,
+		collectors.NewGoCollector(), collectors.NewBuildInfoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return monitor.Serve(l, registry, monitor.Probes{
 		Name: name, IsUp: func() bool { return true }, IsStopping: isStopping,
 		Call: func(ctx context.Context, request []byte) backend.Reply { return call(ctx, n, request) },
-	}, nil)
+	}, exceeded)
 }
 
 // call submits a probe's request to a node, and waits for the reply until the context ends.

@@ -63,6 +63,8 @@ func (c Certificates) Make(out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	_, err = os.Stat(filepath.Join(c.Dir, sockets.AuthorityFile))
+	isNew := errors.Is(err, fs.ErrNotExist)
 	ca, err := openAuthority(c.Dir)
 	if err != nil {
 		return err
@@ -82,6 +84,9 @@ func (c Certificates) Make(out io.Writer) error {
 			return err
 		}
 		fmt.Fprintf(out, "%-7s  %s, for %s\n", name, dir, strings.Join(hosts[name], " and "))
+	}
+	if isNew { // which is a mistake in a renewal
+		fmt.Fprintln(out, "The authority is new. A renewal must use the same directory.")
 	}
 	return nil
 }

@@ -27,8 +27,8 @@ type joining struct {
 	record  *join.Record // nil unless the node has been admitted
 	store   join.Store
 
-	node       atomic.Pointer[join.Node] // while the node is up
-	isPromoted atomic.Bool               // only of a node with a record
+	node     atomic.Pointer[join.Node] // while the node is up
+	hasEnded atomic.Bool               // the node has been promoted, or removed before that
 }
 
 // joinable is a node of package maelstrom.
@@ -172,20 +172,26 @@ func (m *member) maintainMembership(ctx context.Context, node backend.Backend) {
 	if j.record != nil {
 		tasks.Go(func() {
 			n.Promote(ctx, *j.record, j.store)
-			j.isPromoted.Store(ctx.Err() == nil)
+			if ctx.Err() == nil {
+				j.hasEnded.Store(true)
+			}
 		})
 	}
 	if len(j.through) > 0 {
-		tasks.Go(func() { n.ReportRemoval(ctx, m.applicant()) })
+		tasks.Go(func() {
+			if n.ReportRemoval(ctx, m.applicant()) {
+				j.hasEnded.Store(true)
+			}
+		})
 	}
 	tasks.Go(func() { n.Maintain(ctx) })
 	<-ctx.Done()
 	tasks.Wait()
 }
 
-// isJoining reports whether the node has begun to join a cluster, and has not become a voter.
+// isJoining reports whether the node has begun to join a cluster, and that has not ended.
 func (m *member) isJoining() bool {
-	return m.joining != nil && m.incarnation != "" && !m.joining.isPromoted.Load()
+	return m.joining != nil && m.incarnation != "" && !m.joining.hasEnded.Load()
 }
 
 // serveJoin serves POST /join.

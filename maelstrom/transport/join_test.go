@@ -227,26 +227,28 @@ func TestJoinGoesOnAfterInterruption(t *testing.T) {
 	}
 }
 
+// wantNotReady checks the reason that /readyz gives.
+func (c *raftCluster) wantNotReady(name, want string) {
+	c.Helper()
+	routes, reply := http.NewServeMux(), httptest.NewRecorder()
+	c.processes[name].probes().Register(routes)
+	routes.ServeHTTP(reply, httptest.NewRequest(http.MethodGet, "/readyz", nil))
+	if !strings.Contains(reply.Body.String(), want) {
+		c.Errorf("/readyz says %q, want %q", reply.Body, want)
+	}
+}
+
 // Until its log lists it, a joining node has a configuration like that of a removed one.
 func TestJoiningNodeIsNotCalledRemoved(t *testing.T) {
 	inRaftCluster(t, "n1", nil, func(c *raftCluster) {
-		wantReason := func(want string) {
-			t.Helper()
-			routes, reply := http.NewServeMux(), httptest.NewRecorder()
-			c.processes["n2"].probes().Register(routes)
-			routes.ServeHTTP(reply, httptest.NewRequest(http.MethodGet, "/readyz", nil))
-			if !strings.Contains(reply.Body.String(), want) {
-				t.Errorf("/readyz says %q, want %q", reply.Body, want)
-			}
-		}
 		l := launch{name: "n2", join: []string{"n1:4000"}}
 		interruptions["before catching up"](c, l)
-		wantReason("is joining")
+		c.wantNotReady("n2", "is joining")
 		l.disk = c.end("n2")
 		c.awaitLog(c.start(l), "joined as a voter")
 		c.succeed("n1", `{"type":"remove","node":"n2"}`)
 		time.Sleep(time.Second)
-		wantReason("has been removed")
+		c.wantNotReady("n2", "has been removed")
 	})
 }
 
@@ -259,6 +261,7 @@ func TestJoinEndsWithRemoval(t *testing.T) {
 		c.succeed("n1", `{"type":"remove","node":"n2"}`)
 		c.awaitLog(c.start(l), "it has been removed")
 		c.awaitMembers("n1", "n1")
+		c.wantNotReady("n2", "has been removed")
 	})
 }
 

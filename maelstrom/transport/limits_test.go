@@ -45,6 +45,7 @@ func TestLimitsAreCountedAndLogged(t *testing.T) {
 			c.ask("n1", `{"type":"later"}`, 200, "")
 			c.ask("n1", `not JSON`, 400, "")
 			stall("GET /livez HTTP/1.0\r\n\r\n")(c)
+			stall("OPTIONS * HTTP/1.0\r\n\r\n")(c)
 			c.stream("/stream").Close()
 			c.network.cutFor("n1", "n2", time.Second)
 			c.members["n1"].mesh.SendLine("n2", "", []byte("{}"))

@@ -236,3 +236,14 @@ func TestFaultyCertificateDoesNotDelayALockout(t *testing.T) {
 		c.presented(c.dir, "n1")
 	})
 }
+
+func TestCertsSaysThatTheAuthorityIsNew(t *testing.T) {
+	certs := Certificates{t.TempDir(), []string{"n1=n1"}}
+	for _, want := range []bool{true, false} {
+		var out strings.Builder
+		must(t, certs.Make(&out))
+		if strings.Contains(out.String(), "authority is new") != want {
+			t.Errorf("the authority is new: %v, but the output is:\n%s", want, &out)
+		}
+	}
+}

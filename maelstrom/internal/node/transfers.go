@@ -40,18 +40,21 @@ func sumTransfers(all []backend.Transfer, direction string) (received, size int6
 	return received, size
 }
 
-// logTransfers logs the progress of each transfer until the node closes. One that stalls or keeps
-// starting over adds no lines.
+// logTransfers logs the progress of each transfer until the node closes. One that stalls adds no
+// lines.
 func (n *Node) logTransfers() {
 	type route struct{ peer, direction string }
 	messages := map[string]string{
 		backend.In: "receiving a snapshot", backend.Out: "sending a snapshot",
 	}
-	logged := map[route]backend.Transfer{}
+	var logged map[route]backend.Transfer // the last line about each transfer in progress
 	for ; n.open.Err() == nil; sockets.Sleep(n.open, transferInterval) {
+		before := logged
+		logged = map[route]backend.Transfer{}
 		for _, t := range n.describeTransfers(n.replica.CatchUp().Transfers) {
 			r := route{t.Peer, t.Direction}
-			last := logged[r]
+			last := before[r]
+			logged[r] = last
 			if t.Index != last.Index || t.Percent() >= last.Percent()+percentPerLine {
 				logged[r] = t
 				n.cfg.Log.Info(messages[t.Direction],

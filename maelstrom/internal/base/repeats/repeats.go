@@ -8,10 +8,11 @@ import (
 	"hash/maphash"
 	"log/slog"
 	"maps"
-	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
+	"unicode"
 )
 
 const (
@@ -62,7 +63,7 @@ func (l *Log) Warn(subject, message string, args ...any) {
 // them.
 func (l *Log) Report(level slog.Level, subject, message string, args ...any) {
 	if level >= slog.LevelInfo {
-		leftOut, isDue := l.record(subject, message, args)
+		leftOut, isDue := l.record(subject, fingerprint(message, args))
 		if !isDue {
 			return
 		}
@@ -81,7 +82,7 @@ func (l *Log) End(subject string) {
 }
 
 // record reports whether a line is to be written, and how many have been left out before it.
-func (l *Log) record(subject, message string, args []any) (leftOut int, isDue bool) {
+func (l *Log) record(subject string, line uint64) (leftOut int, isDue bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
@@ -91,15 +92,13 @@ func (l *Log) record(subject, message string, args []any) (leftOut int, isDue bo
 		f.periodEnd, f.logged = now.Add(periods[f.period]), nil
 		f.period = min(f.period+1, len(periods)-1)
 	}
-	if len(f.logged) < maxLines {
-		if line := fingerprint(message, args); !slices.Contains(f.logged, line) {
-			f.logged = append(f.logged, line)
-			leftOut, f.leftOut = f.leftOut, 0
-			return leftOut, true
-		}
+	if len(f.logged) == maxLines || slices.Contains(f.logged, line) {
+		f.leftOut++
+		return 0, false
 	}
-	f.leftOut++
-	return 0, false
+	f.logged = append(f.logged, line)
+	leftOut, f.leftOut = f.leftOut, 0
+	return leftOut, true
 }
 
 // failureOf returns the current failure of a subject, which begins now if there is none.
@@ -117,15 +116,22 @@ func (l *Log) failureOf(subject string, now time.Time) *failure {
 	return l.failures[subject]
 }
 
-// number matches a port, a count or a time. It also matches an IPv4 address, as its first group.
-var number = regexp.MustCompile(`(\d+(?:\.\d+){3})|\b\d+`)
-
 var seed = maphash.MakeSeed()
 
-// fingerprint is the same for lines that differ only in their numbers. The digits in a name or an
-// IPv4 address count as text.
+// fingerprint is the same for lines that differ only in ports, counts or times. So it leaves out the
+// words that begin with a digit, except for IPv4 addresses.
 func fingerprint(message string, args []any) uint64 {
-	return maphash.String(seed, number.ReplaceAllString(message+fmt.Sprintln(args...), "$1"))
+	isSeparator := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '.' && r != '-' && r != '_'
+	}
+	var hash maphash.Hash
+	hash.SetSeed(seed)
+	for word := range strings.FieldsFuncSeq(message+" "+fmt.Sprintln(args...), isSeparator) {
+		if !unicode.IsDigit(rune(word[0])) || strings.Count(word, ".") == 3 {
+			hash.WriteString(word + " ")
+		}
+	}
+	return hash.Sum64()
 }
 
 type limitedKey struct{}

@@ -38,14 +38,16 @@ func TestLastingFailure(t *testing.T) {
 }
 
 func TestNewCauseIsLoggedAtOnce(t *testing.T) {
-	inLog(t, func(l *Log, wantLines func(int, string)) {
-		for range 3 {
-			for _, cause := range []string{"n2", "n3", "10.0.0.7:4000", "10.0.0.8:4000"} {
-				l.Info("", "down", "reason", cause)
+	for _, causes := range [][]string{
+		{"n2", "n3"}, {"10.0.0.7:4000", "10.0.0.8:4000"}, {"maelraft-1", "maelraft-2"},
+	} {
+		inLog(t, func(l *Log, wantLines func(int, string)) {
+			for i := range 6 {
+				l.Info("", "down", "reason", causes[i%2], "after", time.Duration(i)*time.Second/4)
 			}
-		}
-		wantLines(4, "msg=down")
-	})
+			wantLines(2, "msg=down")
+		})
+	}
 }
 
 func TestNextFailureIsLoggedAtOnce(t *testing.T) {

@@ -45,7 +45,7 @@ type Credentials struct {
 	hosts     map[string]bool // by which clients and peers have reached this process
 
 	connections connectionSet
-	rejection   rejection // only Watch uses it
+	rejection   rejection // the last one; only Watch uses it
 }
 
 // certificates is the content of the files. It is immutable, and replaced when they change.

@@ -66,6 +66,13 @@ func Abort(conn net.Conn) {
 	conn.Close()
 }
 
+// HasTimedOut reports whether the last read of a Lingering listener's connection has run into its
+// deadline.
+func HasTimedOut(conn net.Conn) bool {
+	c, ok := innermost(conn).(*lingeringConn)
+	return ok && c.timedOut.Load()
+}
+
 // innermost returns a connection without the layers of TLS.
 func innermost(conn net.Conn) net.Conn {
 	if outer, ok := conn.(interface{ NetConn() net.Conn }); ok {
@@ -82,7 +89,8 @@ type halfCloser interface {
 // lingeringConn is a connection whose socket outlives Close for as long as it is held.
 type lingeringConn struct {
 	halfCloser
-	closed atomic.Bool
+	closed   atomic.Bool
+	timedOut atomic.Bool // see HasTimedOut
 
 	mu   sync.Mutex
 	held bool
@@ -92,7 +100,9 @@ func (c *lingeringConn) Read(p []byte) (int, error) {
 	if c.closed.Load() {
 		return 0, net.ErrClosed
 	}
-	return c.halfCloser.Read(p)
+	n, err := c.halfCloser.Read(p)
+	c.timedOut.Store(IsTimeout(err) && !c.closed.Load())
+	return n, err
 }
 
 func (c *lingeringConn) Close() error {

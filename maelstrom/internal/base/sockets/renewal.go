@@ -76,9 +76,9 @@ func (c *Credentials) checkRenewal(ctx context.Context, old, next *certificates,
 	return c.askPeers(ctx, next, h)
 }
 
-// rejection is the last one by a peer.
+// rejection records that the peer at an address has rejected a set of files.
 type rejection struct {
-	of      *certificates
+	files   *certificates
 	address string
 	err     error
 }
@@ -88,7 +88,7 @@ type rejection struct {
 func (c *Credentials) askPeers(ctx context.Context, next *certificates, h Holder) error {
 	peers := h.Peers()
 	for _, address := range slices.Sorted(maps.Keys(peers)) {
-		hasRejected := c.rejection.address == address && next.equal(c.rejection.of)
+		hasRejected := c.rejection.address == address && next.equal(c.rejection.files)
 		if !peers[address] && !hasRejected {
 			continue
 		}

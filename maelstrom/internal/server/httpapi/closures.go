@@ -15,7 +15,7 @@ import (
 // Package http enforces the limits on headers and on idle connections, and reports neither. So
 // this file tells them from the state in which a connection is closed.
 
-// lastState is that of one connection. Its requests use it one after the other.
+// lastState is the state that a connection has entered last. Only its own goroutine uses it.
 type lastState struct {
 	state     http.ConnState
 	since     time.Time
@@ -34,11 +34,14 @@ func countClosures(s *http.Server, counter *limits.Counter) {
 		open.Store(conn, last)
 		return context.WithValue(connContext(ctx, conn), lastStateKey{}, last)
 	}
+	s.DisableGeneralOptionsHandler = true // which would bypass the following one
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if last, ok := r.Context().Value(lastStateKey{}).(*lastState); ok {
 			last.isHandled = true
 		}
-		handler.ServeHTTP(w, r)
+		if r.Method != http.MethodOptions || r.RequestURI != "*" { // which gets an empty 200
+			handler.ServeHTTP(w, r)
+		}
 	})
 	s.ConnState = func(conn net.Conn, state http.ConnState) {
 		value, _ := open.Load(conn)
@@ -61,13 +64,16 @@ func (last *lastState) countClosure(s *http.Server, counter *limits.Counter, con
 		counter.Add(limit, "connection closed: "+why,
 			"from", sockets.Host(conn.RemoteAddr().String()))
 	}
+	headerTimeout := cmp.Or(s.ReadHeaderTimeout, s.ReadTimeout)
 	switch lasted := time.Since(last.since); {
 	case last.isHandled:
-	case last.state == http.StateActive: // which begins with the first byte of a request
+	case last.state == http.StateActive:
 		add(limits.Header, "its header is too long, too slow or malformed")
-	case last.state == http.StateNew && lasted >= cmp.Or(s.ReadHeaderTimeout, s.ReadTimeout):
+	case last.state == http.StateNew && lasted >= headerTimeout:
 		add(limits.Header, "no request has arrived in time")
 	case last.state == http.StateIdle && lasted >= IdleTimeout:
 		add(limits.Idle, "it has been idle for too long")
+	case lasted >= headerTimeout && sockets.HasTimedOut(conn): // a later header may leave it idle
+		add(limits.Header, "its header is too slow")
 	}
 }

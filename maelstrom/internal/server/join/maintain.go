@@ -108,16 +108,18 @@ func (n *Node) promote(ctx context.Context) error {
 
 // ReportRemoval logs an error if the node has been removed, which it cannot learn from peers that
 // refuse its links. The node keeps running: an address may by now belong to another cluster.
-func (n *Node) ReportRemoval(ctx context.Context, a *Applicant) {
+// ReportRemoval returns false if the context ends first.
+func (n *Node) ReportRemoval(ctx context.Context, a *Applicant) bool {
 	for sockets.Sleep(ctx, removalInterval); ctx.Err() == nil; sockets.Sleep(ctx, removalInterval) {
 		if n.status(ctx).HasLeader {
 			continue
 		}
 		if err := a.removal(ctx); err != nil {
 			n.Log.Error("--join does not add a node that has data", "reason", err)
-			return
+			return true
 		}
 	}
+	return false
 }
 
 func errorOf(reply backend.Reply) error {

@@ -25,7 +25,8 @@ func TestOnlyMembersAreReady(t *testing.T) {
 		{"joining", `"id":"n3@a",` + members("n3@a", "learner"), "is joining"},
 		{
 			"added, and without its snapshot",
-			`"transfers":[{"peer":"n1","received_bytes":1,"size_bytes":4}],"configuration":{}`,
+			`"transfers":[{"peer":"n1","direction":"in","received_bytes":1,"size_bytes":4}],` +
+				`"configuration":{}`,
 			"is joining, and receives a snapshot from n1: 25 % of 4 bytes",
 		},
 		{"joined", `"id":"n3@a",` + members("n3@a", "voter"), "ready"},

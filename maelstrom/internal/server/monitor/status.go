@@ -27,8 +27,9 @@ func checkMember(s backend.Status, name string, isJoining bool) error {
 	}
 	id, members := cmp.Or(s.ID, name), s.Configuration.AllMembers()
 	_, incarnation := backend.SplitID(id)
+	isReceiving := len(s.Transfers) > 0 && s.Transfers[0].Direction == backend.In
 	switch i := slices.IndexFunc(members, func(m backend.Member) bool { return m.ID == id }); {
-	case i < 0 && len(s.Transfers) > 0: // which a leader sends only to a member
+	case i < 0 && isReceiving: // a leader sends a snapshot only to a member
 		return errors.New("the node is joining, and " + s.Transfers[0].String())
 	case i < 0 && isJoining:
 		return errJoining
