@@ -28,7 +28,8 @@ groups:
           description: Run maelraft status, and start or replace that node.
 
       # There is an alert for each voter that is down, so that the restarts of several nodes do not
-      # add up. A healthy cluster of one or two voters has none.
+      # add up. A healthy cluster of one or two voters has none. Only a leader has the metric, so
+      # after the next failure the alert goes on until MaelraftNoLeader fires.
       - alert: MaelraftNoFailureToSpare
         expr: |
           max by (job, peer) (maelraft_raft_voter_up) == 0
@@ -36,6 +37,7 @@ groups:
             sum by (job, instance) (maelraft_raft_voter_up)
             <= floor(count by (job, instance) (maelraft_raft_voter_up) / 2) + 1
         for: 2m
+        keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
           summary: "Without {{ $labels.peer }}, {{ $labels.job }} cannot lose another voter."

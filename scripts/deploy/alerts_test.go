@@ -46,7 +46,7 @@ type prometheus struct {
 
 func startPrometheus(s *site, targets []string) prometheus {
 	rules := readFile(s.T, rulesFile)
-	undelayed := regexp.MustCompile(`(?m)^ *for: .*\n`).ReplaceAllString(rules, "")
+	undelayed := regexp.MustCompile(`(?m)^ *(keep_firing_)?for: .*\n`).ReplaceAllString(rules, "")
 	for name, text := range map[string]string{
 		"shipped.yml": rules,
 		"now.yml":     strings.ReplaceAll(undelayed, "alert: Maelraft", "alert: Now"),

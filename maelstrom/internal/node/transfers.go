@@ -57,7 +57,7 @@ func (n *Node) logTransfers() {
 			logged[r] = last
 			if t.Index != last.Index || t.Percent() >= last.Percent()+percentPerLine {
 				logged[r] = t
-				n.cfg.Log.Info(messages[t.Direction],
+				n.cfg.Log.Info(messages[t.Direction], "node", n.cfg.Settings.ID,
 					"peer", t.Peer, "index", t.Index, "bytes", t.Size, "percent", t.Percent())
 			}
 		}

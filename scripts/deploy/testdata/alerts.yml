@@ -30,6 +30,24 @@ tests:
         exp_samples:
           - {labels: '{alertname="MaelraftVoterDown",job="five"}', value: 1}
 
+  - name: a second voter fails, and a critical alert fires throughout
+    interval: 30s
+    input_series:
+      - {series: 'up{job="maelraft"}', values: 1x12}
+      - {series: 'maelraft_raft_has_leader{job="maelraft"}', values: 1x5 0x6}
+      - {series: 'maelraft_raft_voter_up{job="maelraft",peer="n1"}', values: 1x5 stale}
+      - {series: 'maelraft_raft_voter_up{job="maelraft",peer="n2"}', values: 1x5 stale}
+      - {series: 'maelraft_raft_voter_up{job="maelraft",peer="n3"}', values: 0x5 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="MaelraftNoFailureToSpare",job="maelraft"}', value: 1}
+      - expr: *firing
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="MaelraftNoLeader",job="maelraft"}', value: 1}
+
   - name: all nodes are down
     interval: 30s
     input_series:
