@@ -124,13 +124,15 @@ func TestAlertsOfARealCluster(t *testing.T) {
 		p.await("ALERTS") // not even a pending one
 	}
 	awaitHealth()
-	for _, metric := range regexp.MustCompile(`maelraft_\w+`).FindAllString(readFile(t, rulesFile), -1) {
+	metricName := regexp.MustCompile(`maelraft_\w+`)
+	for _, metric := range metricName.FindAllString(readFile(t, rulesFile), -1) {
 		p.await("group("+metric+")", "")
 	}
 
 	for _, n := range nodes {
 		s.Must(n.Stop())
-		p.await(`ALERTS{alertname="MaelraftVoterDown",peer="`+n.Name+`"}`, "MaelraftVoterDown "+n.Name)
+		pending := `ALERTS{alertname="MaelraftVoterDown",peer="` + n.Name + `"}`
+		p.await(pending, "MaelraftVoterDown "+n.Name)
 		s.Must(n.Start())
 		awaitHealth()
 	}

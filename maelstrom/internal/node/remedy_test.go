@@ -71,3 +71,26 @@ func TestFailureIsLoggedAndReturnedWithItsRemedy(t *testing.T) {
 		}
 	})
 }
+
+type unreadableCounter struct{ counter }
+
+func (*unreadableCounter) Query(addition) addition { panic("no such row") }
+
+func TestRepeatedPanicOfAQueryIsLoggedAFewTimes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		n := newTestNode(t, "n1", counterService(&unreadableCounter{}), func(c *Config) {
+			c.Settings.Members, c.Log = []raft.NodeID{"n1"}, slog.New(slog.NewTextHandler(&log, nil))
+		})
+		n.Start()
+		for id := range int64(100) {
+			time.Sleep(time.Second)
+			submit(n, "c1", id+1, `{"type":"get"}`)
+		}
+		_ = n.Close()
+		text := log.String()
+		if strings.Count(text, "no such row") != 2 || !strings.Contains(text, "left_out=59") {
+			t.Errorf("want a line and one reminder:\n%.3000s", text)
+		}
+	})
+}

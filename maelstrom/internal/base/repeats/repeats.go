@@ -118,7 +118,7 @@ func (l *Log) failureOf(subject string, now time.Time) *failure {
 
 var seed = maphash.MakeSeed()
 
-// fingerprint is the same for lines that differ only in ports, counts or times. So it leaves out the
+// fingerprint is the same for lines that differ only in ports, counts or times. So it omits the
 // words that begin with a digit, except for IPv4 addresses.
 func fingerprint(message string, args []any) uint64 {
 	isSeparator := func(r rune) bool {
