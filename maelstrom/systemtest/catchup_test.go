@@ -89,7 +89,7 @@ func TestSnapshotTransferIsReported(t *testing.T) {
 			if received[end.direction] == 0 || received[end.direction] >= size[end.direction] {
 				t.Errorf("%s: %v of %v", end.node, received, size)
 			}
-			if log.count(end.logged+` a snapshot" peer=`+end.peer) == 0 {
+			if log.count(end.logged+` a snapshot" node=`+end.node+" peer="+end.peer) == 0 {
 				t.Errorf("%s has logged nothing", end.node)
 			}
 		}
