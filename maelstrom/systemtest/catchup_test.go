@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"regexp"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,22 +14,11 @@ import (
 	"maelraft/maelstrom/internal/node"
 )
 
-// sharedLog has the lines of several nodes.
-type sharedLog struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-func (l *sharedLog) Write(line []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(line)
-}
-
-func (l *sharedLog) count(pattern string) int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return len(regexp.MustCompile(pattern).FindAllString(l.text.String(), -1))
+// count returns how often a pattern matches the text.
+func (n *syncBuffer) count(pattern string) int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return len(regexp.MustCompile(pattern).FindAllString(n.text.String(), -1))
 }
 
 // gauges returns the values of a node's metric, by their one label.
@@ -63,7 +51,7 @@ func (c *dynamicCluster) wantVotersUp(want string) {
 func TestSnapshotTransferIsReported(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		log := &sharedLog{}
+		log := &syncBuffer{}
 		c := startDynamicCluster(t, false, func(cfg *node.Config) {
 			cfg.Log = slog.New(slog.NewTextHandler(log, nil))
 			cfg.Settings.SnapshotEntries, cfg.Settings.TrailingBytes = 10, 1
@@ -109,7 +97,8 @@ func TestSnapshotTransferIsReported(t *testing.T) {
 			t.Error("the log has no progress")
 		}
 		for _, name := range three {
-			if status := c.askText(name, `{"type":"status"}`); strings.Contains(status, "transfers") {
+			status := c.askText(name, `{"type":"status"}`)
+			if strings.Contains(status, "transfers") {
 				t.Errorf("after the transfer: %s", status)
 			}
 		}

@@ -80,7 +80,8 @@ func (p prometheus) await(query string, want ...string) {
 }
 
 func (p prometheus) query(query string) (series []string, err error) {
-	response, err := http.PostForm("http://"+p.address+"/api/v1/query", url.Values{"query": {query}})
+	form := url.Values{"query": {query}}
+	response, err := http.PostForm("http://"+p.address+"/api/v1/query", form)
 	if err != nil {
 		return nil, err
 	}

@@ -80,7 +80,8 @@ func TestRepeatedPanicOfAQueryIsLoggedAFewTimes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
 		n := newTestNode(t, "n1", counterService(&unreadableCounter{}), func(c *Config) {
-			c.Settings.Members, c.Log = []raft.NodeID{"n1"}, slog.New(slog.NewTextHandler(&log, nil))
+			c.Settings.Members = []raft.NodeID{"n1"}
+			c.Log = slog.New(slog.NewTextHandler(&log, nil))
 		})
 		n.Start()
 		for id := range int64(100) {
