@@ -73,6 +73,12 @@ func HasTimedOut(conn net.Conn) bool {
 	return ok && c.timedOut.Load()
 }
 
+// HasWriteTimedOut is like HasTimedOut for any write.
+func HasWriteTimedOut(conn net.Conn) bool {
+	c, ok := innermost(conn).(*lingeringConn)
+	return ok && c.writeTimedOut.Load()
+}
+
 // innermost returns a connection without the layers of TLS.
 func innermost(conn net.Conn) net.Conn {
 	if outer, ok := conn.(interface{ NetConn() net.Conn }); ok {
@@ -89,8 +95,9 @@ type halfCloser interface {
 // lingeringConn is a connection whose socket outlives Close for as long as it is held.
 type lingeringConn struct {
 	halfCloser
-	closed   atomic.Bool
-	timedOut atomic.Bool // see HasTimedOut
+	closed        atomic.Bool
+	timedOut      atomic.Bool // see HasTimedOut
+	writeTimedOut atomic.Bool
 
 	mu   sync.Mutex
 	held bool
@@ -102,6 +109,14 @@ func (c *lingeringConn) Read(p []byte) (int, error) {
 	}
 	n, err := c.halfCloser.Read(p)
 	c.timedOut.Store(IsTimeout(err) && !c.closed.Load())
+	return n, err
+}
+
+func (c *lingeringConn) Write(p []byte) (int, error) {
+	n, err := c.halfCloser.Write(p)
+	if err != nil && IsTimeout(err) && !c.closed.Load() {
+		c.writeTimedOut.Store(true)
+	}
 	return n, err
 }
 

@@ -12,14 +12,15 @@ import (
 	"maelraft/maelstrom/internal/server/limits"
 )
 
-// Package http enforces the limits on headers and on idle connections, and reports neither. So
-// this file tells them from the state in which a connection is closed.
+// Package http enforces the limits on headers, on writes and on idle connections, and reports none
+// of them. So this file tells them from the state in which a connection is closed.
 
 // lastState is the state that a connection has entered last. Only its own goroutine uses it.
 type lastState struct {
-	state     http.ConnState
-	since     time.Time
-	isHandled bool // a handler has been called in this state
+	state      http.ConnState
+	since      time.Time
+	isHandled  bool // a handler has been called in this state
+	isAnswered bool // it has returned; one that aborts its response has counted that itself
 }
 
 type lastStateKey struct{}
@@ -36,12 +37,15 @@ func countClosures(s *http.Server, counter *limits.Counter) {
 	}
 	s.DisableGeneralOptionsHandler = true // which would bypass the following one
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if last, ok := r.Context().Value(lastStateKey{}).(*lastState); ok {
-			last.isHandled = true
+		last, ok := r.Context().Value(lastStateKey{}).(*lastState)
+		if !ok {
+			last = &lastState{}
 		}
+		last.isHandled = true
 		if r.Method != http.MethodOptions || r.RequestURI != "*" { // which gets an empty 200
 			handler.ServeHTTP(w, r)
 		}
+		last.isAnswered = true
 	})
 	s.ConnState = func(conn net.Conn, state http.ConnState) {
 		value, _ := open.Load(conn)
@@ -66,6 +70,8 @@ func (last *lastState) countClosure(s *http.Server, counter *limits.Counter, con
 	}
 	headerTimeout := cmp.Or(s.ReadHeaderTimeout, s.ReadTimeout)
 	switch lasted := time.Since(last.since); {
+	case last.isAnswered && sockets.HasWriteTimedOut(conn):
+		add(limits.Transfer, "the client reads too slowly")
 	case last.isHandled:
 	case last.state == http.StateActive:
 		add(limits.Header, "its header is too long, too slow or malformed")

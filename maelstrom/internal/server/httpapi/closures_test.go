@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bufio"
 	"fmt"
 	"io"
 	"log/slog"
@@ -15,8 +14,9 @@ import (
 	"maelraft/maelstrom/internal/server/limits"
 )
 
-// Package http reads the start of a later header while it calls the connection idle.
-func TestSlowHeaderOfALaterRequestIsCounted(t *testing.T) {
+// logOfClosure sends a text to a server, and returns the server's log once it has closed the
+// connection.
+func logOfClosure(t *testing.T, s *http.Server, text string) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -26,10 +26,10 @@ func TestSlowHeaderOfALaterRequestIsCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	fmt.Fprint(conn, "GET / HTTP/1.1\r\nHost: x\r\n\r\nGET / HT")
+	fmt.Fprint(conn, text)
 
 	var log strings.Builder
-	s := &http.Server{Handler: http.NotFoundHandler(), ReadHeaderTimeout: 500 * time.Millisecond}
+	s.Handler = http.NotFoundHandler()
 	LimitConnections(s, minConnections, limits.New(slog.New(slog.NewTextHandler(&log, nil))))
 	closed, report := make(chan struct{}), s.ConnState
 	s.ConnState = func(conn net.Conn, state http.ConnState) {
@@ -40,13 +40,26 @@ func TestSlowHeaderOfALaterRequestIsCounted(t *testing.T) {
 	go func() { _ = s.Serve(sockets.Lingering(l)) }()
 	defer s.Close()
 
-	if _, err := http.ReadResponse(bufio.NewReader(conn), nil); err != nil {
-		t.Fatal(err)
-	}
 	_, _ = io.Copy(io.Discard, conn)
 	conn.Close()
 	<-closed
-	if !strings.Contains(log.String(), "limit=header") {
-		t.Errorf("the log is %q", &log)
+	return log.String()
+}
+
+const getRoot = "GET / HTTP/1.1\r\nHost: x\r\n\r\n"
+
+// Package http reads the start of a later header while it calls the connection idle.
+func TestSlowHeaderOfALaterRequestIsCounted(t *testing.T) {
+	s := &http.Server{ReadHeaderTimeout: 500 * time.Millisecond}
+	if log := logOfClosure(t, s, getRoot+"GET / HT"); !strings.Contains(log, "limit=header") {
+		t.Errorf("the log is %q", log)
+	}
+}
+
+// Package http writes a small response after its handler has returned.
+func TestTimeoutOfASmallResponseIsCounted(t *testing.T) {
+	s := &http.Server{WriteTimeout: time.Nanosecond}
+	if log := logOfClosure(t, s, getRoot); !strings.Contains(log, "limit=transfer") {
+		t.Errorf("the log is %q", log)
 	}
 }
