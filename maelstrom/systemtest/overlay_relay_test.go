@@ -375,7 +375,9 @@ func TestNoRelayStorm(t *testing.T) {
 				t.Errorf("%d nodes: %d relays a second", n, relays)
 			}
 			c.cutAll(none)
+			settled := time.Now().Add(time.Second) // a detour ends only with the next probe
 			c.serveUntil(time.Second)
+			time.Sleep(time.Until(settled))
 			c.relayed()
 			time.Sleep(500 * time.Millisecond)
 			if relays, _ := c.relayed(); relays > 0 {

@@ -1,8 +1,10 @@
 package systemtest
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"runtime"
 	"strings"
 	"syscall"
@@ -18,8 +20,9 @@ import (
 	"maelraft/raft/wal"
 )
 
-// The longest request takes all three nodes, and the test's network, less than 400 ms of processor
-// time together. So it delays no client, at any node, by more than 200 ms on two cores.
+// The longest request costs each node a few passes over its bytes, so it delays no other client for
+// long. The unit is the CPU time in which encoding/json decodes its value, because the speed of the
+// machine affects both alike.
 func TestLongRequestsDoNotDelayOthers(t *testing.T) {
 	short.Skip(t, "replicates many requests of a megabyte")
 	if isBuiltWith("-race") {
@@ -30,19 +33,33 @@ func TestLongRequestsDoNotDelayOthers(t *testing.T) {
 		leader := c.ready()
 		value := `"` + strings.Repeat(`\"`, maxRequest/2-100) + `"` // escapes take longest
 		for _, id := range []string{leader, c.others(leader)[0]} {
-			write, read := time.Hour, time.Hour
-			for range 3 { // others may use the processor's caches
-				began := processTime()
+			write := inDecodings(value, func() {
 				c.want("write_ok", id, "write", `"key":1,"value":`+value)
-				written := processTime()
-				c.want("read_ok "+value, id, "read", `"key":1`)
-				write, read = min(write, written-began), min(read, processTime()-written)
-			}
-			if most := 400 * time.Millisecond; write > most || read > most {
-				t.Errorf("at %s a write takes %v, and a read %v", id, write, read)
+			})
+			read := inDecodings(value, func() { c.want("read_ok "+value, id, "read", `"key":1`) })
+			t.Logf("at %s a write takes %.1f decodings, and a read %.1f", id, write, read)
+			if most := 24.0; write > most || read > most {
+				t.Errorf("at %s a request takes more than %v decodings", id, most)
 			}
 		}
 	})
+}
+
+// inDecodings returns the CPU time of a function as a multiple of that for decoding a JSON string.
+// It takes the lowest of several ratios, because other processes share the processor's caches.
+func inDecodings(text string, f func()) float64 {
+	const rounds, decodings = 5, 10
+	lowest := math.Inf(1)
+	for range rounds {
+		began := processTime()
+		for range decodings {
+			_ = json.Unmarshal([]byte(text), new(string))
+		}
+		decoded := processTime()
+		f()
+		lowest = min(lowest, decodings*float64(processTime()-decoded)/float64(decoded-began))
+	}
+	return lowest
 }
 
 // BenchmarkStall measures how long a node's loop was busy with the longest of many requests, one
