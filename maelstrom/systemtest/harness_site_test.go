@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,9 +16,10 @@ import (
 	"maelraft/maelstrom/cli"
 	"maelraft/maelstrom/service"
 	"maelraft/maelstrom/transport"
+	"maelraft/scripts/rig"
 )
 
-// site is a served cluster: nodes in this process, on free ports and in real time.
+// site is a served cluster: nodes in this process, on leased ports and in real time.
 type site struct {
 	t         *testing.T
 	dir, tls  string
@@ -49,11 +49,9 @@ func newSite(t *testing.T, nodes ...string) *site {
 	_, err := cli.NewParser("node", &s.node).Parse(nil)
 	s.must(err)
 	s.node.LogLevel, s.node.MinElectionTimeout, s.node.SnapshotEntries = slog.LevelError, 50, 4
+	ports := rig.NewTest(t).Rig
 	for _, name := range nodes {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		s.must(err)
-		defer l.Close()
-		s.addresses[name] = l.Addr().String()
+		s.addresses[name] = "127.0.0.1:" + ports.Port()
 		s.peers = append(s.peers, name+"="+s.addresses[name])
 	}
 	return s

@@ -25,19 +25,7 @@ type serveProcess struct {
 
 // startServe returns once n1 is up. It fills in PROGRAM and PORT in the arguments.
 func startServe(t *testing.T, args string) *serveProcess {
-	for attempt := 1; ; attempt++ {
-		p := launchServe(newSite(t, "n1"), args)
-		if p.prints("  pid ") {
-			return p
-		}
-		// Another test may have taken the port since it was found free.
-		if attempt == 3 || !strings.Contains(p.output, syscall.EADDRINUSE.Error()) {
-			t.Fatalf("serve has ended: %v\n%s", p.Wait(), p.output)
-		}
-	}
-}
-
-func launchServe(s *site, args string) *serveProcess {
+	s := newSite(t, "n1")
 	cmd := queueProgram("serve")
 	certs := transport.Certificates{Dir: s.path("certs"), Nodes: []string{"n1=127.0.0.1"}}
 	s.must(certs.Make(io.Discard))
@@ -54,7 +42,11 @@ func launchServe(s *site, args string) *serveProcess {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
-	return &serveProcess{site: s, Cmd: cmd, lines: bufio.NewScanner(output)}
+	p := &serveProcess{site: s, Cmd: cmd, lines: bufio.NewScanner(output)}
+	if !p.prints("  pid ") {
+		t.Fatalf("serve has ended: %v\n%s", p.Wait(), p.output)
+	}
+	return p
 }
 
 // prints reads the output until it has a text, and reports whether that came before its end.

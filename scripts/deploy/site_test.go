@@ -68,9 +68,7 @@ func newSite(t *testing.T) *site {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	s := &site{Test: rig.NewTest(t), bin: filepath.Join(binDir, "maelraft")}
-	for host := s.Rig.Host(); s.port == s.metricsPort; {
-		s.port, s.metricsPort = rig.FreePort(host), rig.FreePort(host)
-	}
+	s.port, s.metricsPort = s.Rig.Port(), s.Rig.Port()
 	return s
 }
 

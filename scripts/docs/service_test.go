@@ -55,7 +55,7 @@ var nodeLine = regexp.MustCompile(`(?m)^\S+ +(\S+) +pid (\d+)\n`)
 func startLocal(t rig.Test, program string) local {
 	// With this timeout, the first request waits for the election even on a busy machine.
 	serve, err := t.Rig.Start("serve", t.Rig.Command(program, "serve", "--local", "3",
-		"--no-restart", "--port", rig.FreePort("127.0.0.1"), "--client-timeout", "20000"))
+		"--no-restart", "--port", t.Rig.Port(), "--client-timeout", "20000"))
 	t.Must(err)
 	var nodes [][]string
 	t.Must(rig.Until(func() error {

@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -32,7 +33,8 @@ type Rig struct {
 	Client    *Client // without TLS
 	processes []*Process
 	proxies   []net.Listener
-	network   string // the first three bytes of its addresses
+	leases    []io.Closer // of its ports
+	network   string      // the first three bytes of its addresses
 	hosts     int
 }
 
@@ -55,23 +57,7 @@ func (r *Rig) Host() string {
 // Address returns a free address on a new host.
 func (r *Rig) Address() string {
 	host := r.Host()
-	return net.JoinHostPort(host, FreePort(host))
-}
-
-// FreePort returns a port that is free on a host. It is below the ephemeral ports, so no outgoing
-// connection takes it while its node restarts.
-func FreePort(host string) (port string) {
-	for range 100 {
-		if port = strconv.Itoa(10_000 + rand.N(20_000)); canListen(net.JoinHostPort(host, port)) {
-			break
-		}
-	}
-	return port // if it is not free, the node says why
-}
-
-func canListen(address string) bool {
-	l, err := net.Listen("tcp", address)
-	return err == nil && l.Close() == nil
+	return net.JoinHostPort(host, r.Port())
 }
 
 // Command returns a command that runs in the rig's directory.
@@ -102,13 +88,16 @@ func (r *Rig) Retry(argv ...string) error {
 	})
 }
 
-// Close kills the processes that still run, and closes the proxies.
+// Close kills the processes that still run, closes the proxies, and releases the ports.
 func (r *Rig) Close() {
 	for _, p := range r.processes {
 		p.Kill()
 	}
 	for _, l := range r.proxies {
 		_ = l.Close()
+	}
+	for _, lease := range r.leases {
+		_ = lease.Close()
 	}
 }
 
