@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"reflect"
@@ -12,11 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"golang.org/x/sync/errgroup"
-
-	"maelraft/scripts/internal/stats"
 )
 
 // search has the fields of maelraft search --json and of replay --json that this program needs.
@@ -34,8 +30,7 @@ type search struct {
 		Story      []string
 	}
 
-	replayed bool          // a replay of the finding is exact
-	cpu      time.Duration // of the bench and its nodes
+	replayed bool // a replay of the finding is exact
 }
 
 func (s search) String() string {
@@ -57,9 +52,9 @@ func (s search) isRepeatedBy(replay search) bool {
 }
 
 // runVirtual runs maelraft search or replay on a node, and reads its document.
-func runVirtual(bench string, n subject, dir string, command ...string) (search, error) {
+func runVirtual(n subject, dir string, command ...string) (search, error) {
 	args := slices.Concat(command, []string{"--json", "--quiet", "--store", dir}, n.args)
-	cmd := exec.Command(bench, args...)
+	cmd := exec.Command(*bench, args...)
 	cmd.Env = append(os.Environ(), n.env...)
 	out, exit := cmd.Output()
 	var s search
@@ -69,14 +64,12 @@ func runVirtual(bench string, n subject, dir string, command ...string) (search,
 	if s.Error != "" {
 		return s, fmt.Errorf("%s: %s failed: %s", n.name, strings.Join(command, " "), s.Error)
 	}
-	// These times include the nodes, because the bench waits for each of its children.
-	s.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	return s, nil
 }
 
 // runSearch searches a number of clusters of a node. 0 stands for the default.
-func runSearch(bench string, n subject, seed, clusters int, dir string) (search, error) {
-	s, err := runVirtual(bench, n, dir,
+func runSearch(n subject, seed, clusters int, dir string) (search, error) {
+	s, err := runVirtual(n, dir,
 		"search", "--seed", strconv.Itoa(seed), "--clusters", strconv.Itoa(clusters))
 	fmt.Fprintln(os.Stderr, n.name, "seed", seed, s) // progress
 	return s, err
@@ -84,31 +77,29 @@ func runSearch(bench string, n subject, seed, clusters int, dir string) (search,
 
 // findAndReplay searches a node, and replays the finding.
 func findAndReplay(n subject, seed int, dir string) (search, error) {
-	s, err := runSearch(*bench, n, seed, *clusters, dir)
+	s, err := runSearch(n, seed, *clusters, dir)
 	if err != nil || s.Finding == nil {
 		return s, err
 	}
-	replay, err := runVirtual(*bench, n, dir, "replay", s.Store)
+	replay, err := runVirtual(n, dir, "replay", s.Store)
 	if s.replayed = s.isRepeatedBy(replay); !s.replayed {
 		fmt.Fprintln(os.Stderr, n.name, "seed", seed, "is not replayed exactly:", replay, err)
 	}
 	return s, nil
 }
 
-// measureFindings returns the table of the searches for each bug. Each search gets one core, because
-// most of its time goes to shrinking, which cannot use several well.
+// measureFindings searches for each bug with each seed. Each search gets one core, because most of
+// its time goes to shrinking, which cannot use several well.
 func measureFindings(bugs []subject, dir string) (string, error) {
 	var running errgroup.Group
 	running.SetLimit(runtime.GOMAXPROCS(0))
-	runs := make([][]search, len(bugs))
-	for b := range bugs {
-		runs[b] = make([]search, *seeds)
+	results := make([]searches, len(bugs))
+	for b, bug := range bugs {
+		results[b] = searches{bug.name, bug.group, make([]search, *seeds)}
 	}
-	start, done := time.Now(), 0
-	// Seed by seed, so that -limit leaves each bug as many.
-	for ; done < *seeds && (*limit == 0 || time.Since(start) < *limit); done++ {
+	for i := range *seeds { // seed by seed, so that a busy spell does not fall on one bug
 		for b, bug := range bugs {
-			run, seed := &runs[b][done], *first+done
+			run, seed := &results[b].runs[i], *first+i
 			bug.env = []string{"GOMAXPROCS=1"}
 			running.Go(func() (err error) {
 				*run, err = findAndReplay(bug, seed, dir)
@@ -119,68 +110,18 @@ func measureFindings(bugs []subject, dir string) (string, error) {
 	if err := running.Wait(); err != nil {
 		return "", err
 	}
-	text := "| Bug | Found | Replayed | Rule | Median s | Longest s | With shrinking |" +
-		" Latest cluster | Most actions |\n|---|---|---|---|---|---|---|---|---|\n"
-	for b, bug := range bugs {
-		text += searchLine(bug.name, runs[b][:done])
-	}
-	return text, nil
+	return findingsTables(results), nil
 }
 
-// measureNoFindings returns the table of one search of each correct Raft.
+// measureNoFindings searches each correct Raft once.
 func measureNoFindings(rafts []subject, dir string) (string, error) {
-	text := "| Node | Clusters | Verdict | Finding | Seconds |\n|---|---|---|---|---|\n"
+	var results []searches
 	for _, raft := range rafts {
-		s, err := runSearch(*bench, raft, *first, cmp.Or(*clusters, raft.clusters), dir)
+		s, err := runSearch(raft, *first, cmp.Or(*clusters, raft.clusters), dir)
 		if err != nil {
 			return "", err
 		}
-		finding := "none"
-		if s.Finding != nil {
-			finding = s.Finding.Rule
-		}
-		text += fmt.Sprintf("| %s | %d | %s | %s | %.0f |\n",
-			raft.name, s.Clusters, s.Verdict, finding, s.Seconds)
+		results = append(results, searches{raft.name, raft.group, []search{s}})
 	}
-	return text, nil
-}
-
-// searchLine returns a bug's row. The figures are those of the searches that had a finding.
-func searchLine(bug string, runs []search) string {
-	var toFind []float64
-	var longest float64
-	var replayed, cluster, actions int
-	rules := map[string]int{}
-	for _, s := range runs {
-		if s.Finding == nil {
-			continue
-		}
-		toFind = append(toFind, s.SecondsToFind)
-		longest, actions = max(longest, s.Seconds), max(actions, s.Finding.Actions)
-		cluster = max(cluster, s.Finding.Cluster)
-		rules[s.Finding.Rule]++
-		if s.replayed {
-			replayed++
-		}
-	}
-	n := len(toFind)
-	if n == 0 {
-		return fmt.Sprintf("| %s | 0 of %d | | | | | | | |\n", bug, len(runs))
-	}
-	return fmt.Sprintf("| %s | %d of %d | %d | %s | %.1f | %.1f | %.1f | %d | %d |\n",
-		bug, n, len(runs), replayed, byFrequency(rules), stats.Median(toFind), slices.Max(toFind),
-		longest, cluster, actions)
-}
-
-// byFrequency lists the names, the most frequent first, and with counts if there are several.
-func byFrequency(counts map[string]int) string {
-	names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
-		return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b))
-	})
-	if len(names) > 1 {
-		for i, name := range names {
-			names[i] = fmt.Sprintf("%s (%d)", name, counts[name])
-		}
-	}
-	return strings.Join(names, ", ")
+	return noFindingsTable(results), nil
 }

@@ -1,136 +1,104 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
-	"path/filepath"
 	"slices"
-	"strings"
 
-	"maelraft/scripts/mutants/plants"
+	"maelraft/scripts/internal/stats"
 )
 
-// The clusters in which a correct Raft must have no finding.
-const (
-	raftClusters    = 2000
-	variantClusters = 500
-)
+// slowestShown is the number of bugs that get a row of their own.
+const slowestShown = 5
 
-var (
-	snapshotRaft = filepath.Join(plants.Dir, "snapshots.py")
-	snapshotBugs = []string{
-		"snapshot-not-stored", "snapshot-not-applied", "old-snapshot-rolls-back",
-		"empty-log-has-term-0", "snapshot-reply-ignored", "snapshot-newer-than-index",
-	}
-)
-
-// subject is a node that is searched.
-type subject struct {
-	name     string
-	args     []string // of maelraft search and replay, which select the node
-	clusters int      // of a correct one
-	env      []string // added to the environment of the bench
+// searches are the runs of one subject, or of all in a group.
+type searches struct {
+	name, group string
+	runs        []search
 }
 
-// inPython returns the subject for a program in Python, with a data directory.
-func inPython(name, program string, clusters int, args ...string) subject {
-	args = append([]string{"--data-flag=--data-dir", "--bin", program}, args...)
-	return subject{name: name, args: args, clusters: clusters}
+// byGroup joins neighbors of the same group.
+func byGroup(all []searches) (groups []searches) {
+	for _, s := range all {
+		if len(groups) == 0 || groups[len(groups)-1].name != s.group {
+			groups = append(groups, searches{name: s.group})
+		}
+		last := &groups[len(groups)-1]
+		last.runs = append(last.runs, s.runs...)
+	}
+	return groups
 }
 
-// searchTable is a section of the page that can be measured by itself.
-type searchTable struct {
-	name, heading string
-	subjects      []subject
-	measure       func(subjects []subject, dir string) (string, error)
+// findingsTables returns a row for each group, for each bug that a search has missed, and for the
+// bugs that took longest to find.
+func findingsTables(bugs []searches) string {
+	const columns = " | Found | Replayed | Median s | Longest s | With shrinking |" +
+		" Latest cluster | Most actions |\n|---|---|--:|--:|--:|--:|--:|--:|\n"
+	text := "| Group" + columns
+	for _, group := range byGroup(bugs) {
+		text += group.line()
+	}
+	text += "\nThese bugs were the hardest to find:\n\n| Bug" + columns
+	slowestFirst := func(a, b searches) int { return cmp.Compare(b.slowest(), a.slowest()) }
+	for i, bug := range slices.SortedStableFunc(slices.Values(bugs), slowestFirst) {
+		if i < slowestShown || len(bug.secondsToFind()) < len(bug.runs) {
+			text += bug.line()
+		}
+	}
+	return text
 }
 
-// searchTables returns all tables. It writes the programs of the plants to a directory.
-func searchTables(dir string) ([]searchTable, error) {
-	var bugs, stalls, snapshots, clients, variants []subject
-	for _, bug := range plantedBugs {
-		bugs = append(bugs, inPython(bug.name, pythonRaft, 0, "--", "--bug", bug.name))
-	}
-	for _, bug := range snapshotBugs {
-		snapshots = append(snapshots, inPython(bug, snapshotRaft, 0, "--", "--bug", bug))
-	}
-	all, err := plants.Load(plants.Dir)
-	if err != nil {
-		return nil, err
-	}
-	for _, p := range all {
-		program, err := p.Write(dir)
-		if err != nil {
-			return nil, err
-		}
-		switch {
-		case p.Rule == "":
-			variants = append(variants, inPython(p.Name, program, variantClusters))
-		case p.IsStall():
-			stalls = append(stalls, inPython(p.Name, program, 0))
-		default:
-			clients = append(clients, inPython(p.Name, program, 0))
+// secondsToFind has a figure for each search with a finding.
+func (s searches) secondsToFind() (all []float64) {
+	for _, run := range s.runs {
+		if run.Finding != nil {
+			all = append(all, run.SecondsToFind)
 		}
 	}
-	correct := []subject{
-		inPython("raft.py", pythonRaft, raftClusters),
-		inPython("snapshots.py", snapshotRaft, raftClusters),
-		{name: "maelraft", clusters: raftClusters},
-	}
-	return []searchTable{
-		{"safety", "#### Bugs of safety", bugs, measureFindings},
-		{"stalls", "#### Stalls", stalls, measureFindings},
-		{"snapshots", "#### Bugs in snapshots", snapshots, measureFindings},
-		{"clients", "#### Bugs that need clients or four nodes", clients, measureFindings},
-		{"correct", "#### Correct Rafts", correct, measureNoFindings},
-		{"variants", "#### Correct variants", variants, measureNoFindings},
-		{"cost", "#### CPU time", correct[:1], measureCost},
-	}, nil
+	return all
 }
 
-// chooseTables returns the tables and the rows that two comma-separated lists name. An empty list
-// names all.
-func chooseTables(all []searchTable, names, rows string) (chosen []searchTable, err error) {
-	var known []string
-	for _, t := range all {
-		known = append(known, t.name)
-		if !isListed(names, t.name) {
-			continue
+func (s searches) slowest() float64 { return slices.Max(append(s.secondsToFind(), 0)) }
+
+// line returns a row. The figures are those of the searches that had a finding.
+func (s searches) line() string {
+	toFind := s.secondsToFind()
+	if len(toFind) == 0 {
+		return fmt.Sprintf("| %s | 0 of %d | | | | | | |\n", s.name, len(s.runs))
+	}
+	var longest float64
+	var replayed, cluster, actions int
+	for _, run := range s.runs {
+		if f := run.Finding; f != nil {
+			longest = max(longest, run.Seconds)
+			cluster, actions = max(cluster, f.Cluster), max(actions, f.Actions)
 		}
-		isOther := func(s subject) bool { return !isListed(rows, s.name) }
-		if t.subjects = slices.DeleteFunc(slices.Clone(t.subjects), isOther); len(t.subjects) > 0 {
-			chosen = append(chosen, t)
-		}
-		for _, s := range t.subjects {
-			known = append(known, s.name)
+		if run.replayed {
+			replayed++
 		}
 	}
-	for name := range strings.SplitSeq(names+","+rows, ",") {
-		if name != "" && !slices.Contains(known, name) {
-			return nil, fmt.Errorf("-tables and -bugs select nothing that is named %q", name)
-		}
-	}
-	return chosen, nil
+	return fmt.Sprintf("| %s | %d of %d | %d | %.1f | %.1f | %.1f | %d | %d |\n",
+		s.name, len(toFind), len(s.runs), replayed, stats.Median(toFind), s.slowest(),
+		longest, cluster, actions)
 }
 
-func isListed(list, name string) bool {
-	return list == "" || slices.Contains(strings.Split(list, ","), name)
-}
-
-// measureSearch measures the chosen tables, and publishes each as soon as it is complete.
-func measureSearch(dir string) error {
-	all, err := searchTables(dir)
-	if err != nil {
-		return err
+// noFindingsTable returns a row for each group of correct Rafts, and names each search that is not
+// valid.
+func noFindingsTable(rafts []searches) string {
+	text := "| Group | Valid | Clusters in all |\n|---|---|--:|\n"
+	for _, group := range byGroup(rafts) {
+		var valid, clusters int
+		for _, run := range group.runs {
+			if clusters += run.Clusters; run.Verdict == "valid" {
+				valid++
+			}
+		}
+		text += fmt.Sprintf("| %s | %d of %d | %d |\n", group.name, valid, len(group.runs), clusters)
 	}
-	chosen, err := chooseTables(all, *tables, *bugs)
-	if err != nil {
-		return err
-	}
-	for _, t := range chosen {
-		measure := func(dir string) (string, error) { return t.measure(t.subjects, dir) }
-		if err := publish(t.heading, measure, dir); err != nil {
-			return err
+	for _, raft := range rafts {
+		if run := raft.runs[0]; run.Verdict != "valid" {
+			text += fmt.Sprintf("\n%s is %v.\n", raft.name, run)
 		}
 	}
-	return nil
+	return text
 }

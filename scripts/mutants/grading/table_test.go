@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -48,13 +49,31 @@ func TestSearchLineCountsMissesButDoesNotTimeThem(t *testing.T) {
 		`{"seconds": 5, "seconds_to_find": 2, "finding": {"rule": "b", "actions": 9}}`)
 	runs[2].replayed = true
 	for n, want := range map[int]string{
-		1: "| bug | 0 of 1 | | | | | | | |\n",
-		2: "| bug | 1 of 2 | 0 | b | 3.0 | 3.0 | 4.0 | 8 | 7 |\n",
-		3: "| bug | 2 of 3 | 1 | a (1), b (1) | 2.0 | 3.0 | 9.0 | 8 | 12 |\n",
-		4: "| bug | 3 of 4 | 1 | b (2), a (1) | 2.0 | 3.0 | 9.0 | 8 | 12 |\n",
+		1: "| bug | 0 of 1 | | | | | | |\n",
+		2: "| bug | 1 of 2 | 0 | 3.0 | 3.0 | 4.0 | 8 | 7 |\n",
+		3: "| bug | 2 of 3 | 1 | 2.0 | 3.0 | 9.0 | 8 | 12 |\n",
+		4: "| bug | 3 of 4 | 1 | 2.0 | 3.0 | 9.0 | 8 | 12 |\n",
 	} {
-		if got := searchLine("bug", runs[:n]); got != want {
+		if got := (searches{name: "bug", runs: runs[:n]}).line(); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestTablesNameTheSlowestBugsAndEveryMiss(t *testing.T) {
+	bugs := []searches{{"missed", "a", decodeAll[search](t, `{"verdict": "valid"}`)}}
+	for i := 1; i <= slowestShown+1; i++ {
+		found := fmt.Sprintf(`{"verdict": "invalid", "seconds_to_find": %d, "finding": {}}`, i)
+		bugs = append(bugs, searches{fmt.Sprint("bug", i), "b", decodeAll[search](t, found)})
+	}
+	for text, wanted := range map[string][]string{
+		findingsTables(bugs):      {"| a | 0 of 1 |", "| b | 6 of 6 |", "| missed |", "| bug2 |"},
+		noFindingsTable(bugs[:2]): {"| a | 1 of 1 |", "| b | 0 of 1 |", "bug1 is invalid"},
+	} {
+		for _, want := range wanted {
+			if !strings.Contains(text, want) || strings.Contains(text, "| bug1 |") {
+				t.Errorf("want %q, and no row for bug1:\n%s", want, text)
+			}
 		}
 	}
 }
@@ -100,13 +119,6 @@ func TestReplayMustBeExact(t *testing.T) {
 	}
 }
 
-func TestCostLineComparesRoundByRound(t *testing.T) {
-	got := costLine("node", []float64{10, 20, 40}, []float64{12, 22, 60})
-	if want := "| node | 20.0 | 22.0 | 1.20 | 1.10 to 1.50 |\n"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
 func TestEverySearchTableHasItsOwnSection(t *testing.T) {
 	t.Chdir("../../..")
 	all, err := searchTables(t.TempDir())
@@ -122,11 +134,11 @@ func TestEverySearchTableHasItsOwnSection(t *testing.T) {
 			t.Errorf("the page has %q %d times", table.heading, n)
 		}
 	}
-	chosen, err := chooseTables(all, "stalls,cost", "timeouts-not-random")
-	if err != nil || len(chosen) != 1 || len(chosen[0].subjects) != 1 {
+	chosen, err := chooseTables(all, "", "timeouts-not-random,snapshots")
+	if err != nil || len(chosen) != 1 || len(chosen[0].subjects) != 1+len(snapshotBugs) {
 		t.Errorf("got %+v, %v", chosen, err)
 	}
-	if _, err := chooseTables(all, "stalls", "figure-8"); err == nil {
+	if _, err := chooseTables(all, "correct", "figure-8"); err == nil {
 		t.Error("a bug of another table is accepted")
 	}
 }
