@@ -19,10 +19,10 @@
 //
 // Measurements:
 //
-//   - measure takes figures for results/: bench compares speed and memory with peers and with
-//     targets, by running etcd, peers, memory, map-node, which has no Raft, and etcd-raft-node,
-//     our comparison node on etcd/raft. Availability compares maelraft and that node under faults,
-//     in virtual time. Figures summarizes a run of the official Maelstrom.
+//   - measure takes figures for results/: bench compares speed and memory with peers, by running
+//     etcd, peers, memory, map-node, which has no Raft, and etcd-raft-node, our comparison node on
+//     etcd/raft. Availability compares maelraft and that node under faults, in virtual time.
+//     Figures summarizes a run of the official Maelstrom.
 //
 // Support:
 //

@@ -5,14 +5,29 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"runtime"
 	"strings"
 )
 
 // Provenance returns the start of a sentence that says what is about to be measured, and where.
 func Provenance() string {
-	return fmt.Sprintf("Measured at %s, on %d cores with %s",
-		commit(), runtime.NumCPU(), runtime.Version())
+	cpuInfo, _ := os.ReadFile("/proc/cpuinfo") // only Linux has it
+	return fmt.Sprintf("Measured at %s, on %d cores (%s) with %s",
+		commit(), runtime.NumCPU(), processor(cpuInfo), runtime.Version())
+}
+
+var (
+	modelName  = regexp.MustCompile(`(?m)^model name\s*: (.+)$`)
+	decoration = strings.NewReplacer("(R)", "", "(TM)", "", " Processor", "", " CPU", "", "@", "at")
+)
+
+// processor returns the model that a text of /proc/cpuinfo names, or else the architecture.
+func processor(cpuInfo []byte) string {
+	if match := modelName.FindSubmatch(cpuInfo); match != nil {
+		return decoration.Replace(string(match[1]))
+	}
+	return runtime.GOARCH
 }
 
 func commit() string {

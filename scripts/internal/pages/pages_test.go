@@ -1,6 +1,20 @@
 package pages
 
-import "testing"
+import (
+	"runtime"
+	"testing"
+)
+
+func TestProcessor(t *testing.T) {
+	for cpuInfo, want := range map[string]string{
+		"model\t: 85\nmodel name\t: Intel(R) Xeon(R) CPU @ 2.00GHz\n": "Intel Xeon at 2.00GHz",
+		"": runtime.GOARCH,
+	} {
+		if got := processor([]byte(cpuInfo)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
 
 func TestReplaceChangesOneSection(t *testing.T) {
 	const page = "# Page\n\n## A\n\none\n\n### B\n\ntwo\n"

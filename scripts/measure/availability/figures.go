@@ -70,7 +70,7 @@ func quantile(values func(outcome) []float64, q float64) func([]outcome) float64
 	}
 }
 
-// of returns the figure as the tables show it, so that a verdict agrees with the numbers beside it.
+// of returns the figure as the tables show it, so that a comparison agrees with the numbers.
 func (f figure) of(all []outcome) float64 {
 	scale := math.Pow10(f.decimals)
 	return math.Round(f.exact(all)*scale) / scale

@@ -9,23 +9,20 @@ import (
 func TestTables(t *testing.T) {
 	got := tables([]result{{
 		scenario: scenario{nodes: 3, about: "x", rows: []row{
-			{figure: missed, floor: zero, target: atMost(2)},
-			{figure: longestFailover, floor: floor(detection, 6, 10*ms), target: peersFigure},
+			{figure: longestFailover, floor: floor(detection, 6, 10*ms)},
 		}},
 		ours: []outcome{
 			{due: 10, missed: 2, served: 8, reads: []float64{1, 2}, firstWrite: never},
 			{due: 90, served: 92, messages: 500, reads: []float64{9}},
 		},
 		peer: []outcome{
-			{due: 100, missed: 2, served: 10, messages: 50, firstWrite: never, invalid: errors.New("")},
+			{due: 100, missed: 2, served: 10, messages: 49, firstWrite: never, invalid: errors.New("")},
 		},
 	}})
 	for _, want := range []string{
 		"- 3, 0 ms, x: 1 of 1",
-		"| missed, % | 2.00 | 2.00 | 0 | 2 | yes |",
-		"| failover, longest, ms | none | none | 160 | peer | **no** |",
-		"| 2.00 | 2.00 | yes | 5.0 | 5.0 | **no** |",
-		"| 2 / 9 | none / none |",
+		"| failover, longest, ms | none | none | 160 |",
+		"| 2.00 | 2.00 | **5.0** | 4.9 | 2 / 9 | none / none |",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing from:\n%s", want, got)

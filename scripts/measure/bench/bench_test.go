@@ -16,7 +16,7 @@ func TestSelectRows(t *testing.T) {
 	for list, want := range map[string]string{
 		"api-1":       "api-1",
 		"memory, api": "api-1 api-64 api-1024 memory",
-		"p99 p99":     "p99-read p99-write",
+		"core core":   "core-driver-1 core-bare-1",
 		"core,ap":     "", // an error
 	} {
 		selected, err := selectRows(list)
@@ -30,30 +30,29 @@ func TestSelectRows(t *testing.T) {
 	}
 }
 
-func TestVerdicts(t *testing.T) {
+func TestCells(t *testing.T) {
+	const failed = "| failed |  |  |  |  | higher |"
 	for _, c := range []struct {
 		row   string
 		pairs []pair
 		want  string
 	}{
-		{"api-64", []pair{{300, 100, 1, 2}}, "| 3.0 | 3.0 to 3.0 | 0.50 | at least 3 | yes |"},
-		{"api-64", []pair{{299, 100, 1, 2}}, "| 2.9 | 2.9 to 2.9 | 0.50 | at least 3 | no |"},
+		{"api-64", []pair{{300, 100, 1, 2}}, "| 3.0 | 3.0 to 3.0 | 0.50 | higher |"},
+		{"api-64", []pair{{299, 100, 1, 2}}, "| 2.9 | 2.9 to 2.9 | 0.50 | higher |"},
 		{ // the median of the ratios, which is not the ratio of the medians
 			"node-rate",
 			[]pair{{12345, 12345, 1, 4}, {3000, 2000, 3, 4}, {4000, 1000, 9, 4}},
-			"| 4000 | 2000 | 1.50 | 1.00 to 4.0 | 0.75 | at least 1.2 | yes |",
+			"| 4000 | 2000 | 1.50 | 1.00 to 4.0 | 0.75 | higher |",
 		},
-		{"node-cpu", []pair{{1001, 1000, 1001, 1000}}, "| 1.01 to 1.01 | 1.01 | at most 1 | no |"},
-		{"p99-read", []pair{{50, 50, 1, 1}}, "| 1.00 | 1.00 to 1.00 | 1.00 | at most 1 | yes |"},
-		{"p99-read", []pair{{50, 50, 1, 1}, {0, 50, 1, 1}}, "| failed |"},
-		{"node-rate", []pair{{50, 0, 1, 1}}, "| failed |"},
-		{"node-rate", []pair{{50, 50, 0, 1}}, "| failed |"},
-		{"node-rate", []pair{{50, 50, 1, math.Inf(1)}}, "| failed |"},
-		{"node-rate", []pair{{50, 50, 1, math.NaN()}}, "| failed |"},
-		{"node-limit", []pair{{3, 2, 1, 2}}, "| 1.50 to 1.50 | 0.50 | none |  |"},
-		{"node-rate", nil, "| failed |"},
-		{"memory", []pair{{Ours: 349}}, "| none | 349 |  |  |  |  | under 350 | yes |"},
-		{"memory", []pair{{Ours: 350}}, "| under 350 | no |"},
+		{"node-cpu", []pair{{1001, 1000, 1001, 1000}}, "| 1.01 to 1.01 | 1.01 | lower |"},
+		{"node-cpu", []pair{{50, 50, 1, 1}}, "| 1.00 | 1.00 to 1.00 | 1.00 | lower |"},
+		{"node-rate", []pair{{50, 50, 1, 1}, {0, 50, 1, 1}}, failed},
+		{"node-rate", []pair{{50, 0, 1, 1}}, failed},
+		{"node-rate", []pair{{50, 50, 0, 1}}, failed},
+		{"node-rate", []pair{{50, 50, 1, math.Inf(1)}}, failed},
+		{"node-rate", []pair{{50, 50, 1, math.NaN()}}, failed},
+		{"node-rate", nil, failed},
+		{"memory", []pair{{Ours: 349}}, "| none | 349 |  |  |  |  | lower |"},
 	} {
 		selected, _ := selectRows(c.row)
 		got := table([]result{newResult(selected[0], c.pairs, nil)})
@@ -70,11 +69,9 @@ func TestPeerGetsItsBetterFigureAndTheCPUTimeOfOneThread(t *testing.T) {
 		return f
 	}
 	rounds := []round{{of(5, 10), of(6, 20), of(7, 30)}}
-	for relation, want := range map[string]pair{atLeast: {5, 7, 10, 20}, atMost: {5, 6, 10, 20}} {
-		got := againstBetter(rounds, func(f testFigures) float64 { return f.Seconds }, relation)
-		if got[0] != want {
-			t.Errorf("%s: got %v, want %v", relation, got[0], want)
-		}
+	got := againstBetter(rounds, func(f testFigures) float64 { return f.Seconds })
+	if want := (pair{5, 7, 10, 20}); got[0] != want {
+		t.Errorf("got %v, want %v", got[0], want)
 	}
 }
 
@@ -125,10 +122,8 @@ func TestPageKeepsItsMethod(t *testing.T) {
 		!strings.HasSuffix(page, "\n\n## Method"+method) {
 		t.Errorf("want only the newest figures, their commit, and the method:\n%s", page)
 	}
-	for _, options := range []string{saturationOptions, partitionsOptions} {
-		options, _, _ = strings.Cut(options, " --time-limit")
-		if !strings.Contains(method, options) {
-			t.Errorf("the method does not name %s", options)
-		}
+	options, _, _ := strings.Cut(saturationOptions, " --time-limit")
+	if !strings.Contains(method, options) {
+		t.Errorf("the method does not name %s", options)
 	}
 }

@@ -1,32 +1,18 @@
 package main
 
-import (
-	"errors"
-	"slices"
-	"sync"
-)
+import "slices"
 
-// The tests that compare maelraft with another Maelstrom node.
-const (
-	saturationOptions = "--node-count 3 --concurrency 20n --rate 50000 --time-limit 3"
-	partitionsOptions = "--node-count 5 --concurrency 2n --rate 100 --latency 10 " +
-		"--nemesis partition --nemesis-interval 4 --time-limit 20"
-	// roundsAtOnce is how many rounds under partitions run at the same time. Each needs about a
-	// quarter of a core, and latencies are only meaningful while the machine is mostly idle.
-	roundsAtOnce = 2
-)
+// saturationOptions is the test that compares maelraft with another Maelstrom node.
+const saturationOptions = "--node-count 3 --concurrency 20n --rate 50000 --time-limit 3"
 
-var (
-	saturation = &measurement{"the Maelstrom nodes at saturation", measureSaturation}
-	partitions = &measurement{"both Maelstrom nodes under partitions", measurePartitions}
-)
+var saturation = &measurement{"the Maelstrom nodes at saturation", measureSaturation}
 
 // The contestants of a round. The numbers of the peer are its numbers of threads.
 const (
 	ourNode = iota
 	peerOnOneThread
 	peerOnTwoThreads
-	withoutRaft // only at saturation
+	withoutRaft
 	contestants
 )
 
@@ -42,7 +28,7 @@ func measureSaturation() (figures, error) {
 		for turn := range contestants {
 			node := (i + turn) % contestants // so that none always runs first
 			var err error
-			if rounds[i][node], err = test(node, i+1, saturationOptions); err != nil {
+			if rounds[i][node], err = test(node, i+1); err != nil {
 				return nil, err
 			}
 		}
@@ -54,33 +40,10 @@ func measureSaturation() (figures, error) {
 		limit[i][ourNode] = limit[i][withoutRaft]
 	}
 	return figures{
-		"node-limit": againstBetter(limit, rate, atLeast),
-		"node-rate":  againstBetter(rounds, rate, atLeast),
+		"node-limit": againstBetter(limit, rate),
+		"node-rate":  againstBetter(rounds, rate),
 		"node-cpu":   against(rounds, testFigures.cpuPerOperation, peerOnOneThread),
 	}, nil
-}
-
-func measurePartitions() (figures, error) {
-	rounds := make([]round, *pairs)
-	for first := 0; first < len(rounds); first += roundsAtOnce {
-		var failures [roundsAtOnce * contestants]error
-		var group sync.WaitGroup
-		for i := first; i < min(first+roundsAtOnce, len(rounds)); i++ {
-			for _, node := range []int{ourNode, peerOnOneThread, peerOnTwoThreads} {
-				failure := &failures[(i-first)*contestants+node]
-				group.Go(func() { rounds[i][node], *failure = test(node, i+1, partitionsOptions) })
-			}
-		}
-		group.Wait()
-		if err := errors.Join(failures[:]...); err != nil {
-			return nil, err
-		}
-	}
-	p99 := func(operation string) []pair {
-		latency := func(f testFigures) float64 { return f.Direct[operation].P99 }
-		return againstBetter(rounds, latency, atMost)
-	}
-	return figures{"p99-read": p99("read"), "p99-write": p99("write")}, nil
 }
 
 // against pairs our figures with those of one contestant. The peer's CPU time is always that on one
@@ -95,12 +58,12 @@ func against(rounds []round, figure func(testFigures) float64, peer int) (all []
 	return all
 }
 
-// againstBetter pairs our figures with the peer's on the number of threads that gives it the better
+// againstBetter pairs our figures with the peer's on the number of threads that gives it the higher
 // median. Choosing in each round instead would count noise in its favor.
-func againstBetter(rounds []round, figure func(testFigures) float64, relation string) []pair {
+func againstBetter(rounds []round, figure func(testFigures) float64) []pair {
 	one, two := against(rounds, figure, peerOnOneThread), against(rounds, figure, peerOnTwoThreads)
 	peer := func(p pair) float64 { return p.Peer }
-	if (target{relation, medianOf(two, peer)}).metBy(medianOf(one, peer)) {
+	if medianOf(one, peer) >= medianOf(two, peer) {
 		return one
 	}
 	return two

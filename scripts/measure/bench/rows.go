@@ -8,31 +8,34 @@ import (
 
 // row is one line of the table.
 type row struct {
-	name, figure, peer string // peer is empty if the target is for our figure instead of a ratio
-	target             target
+	name, figure, peer string // peer is empty if the row has only our figure
+	better             direction
 	source             *measurement
 }
+
+// direction says which figures are better. scripts/measure/plots.gnuplot matches its words.
+type direction string
+
+const (
+	higher direction = "higher"
+	lower  direction = "lower"
+)
 
 // otherNode is the peer of the rows that run Maelstrom nodes.
 const otherNode = "our comparison node on etcd/raft"
 
 var rows = []row{
-	{"served-writes", "served writes/s, 64 clients, fsync", "etcd, gRPC", target{atLeast, 4}, served},
-	{"served-reads", "linearizable reads/s, 64 clients", "etcd, gRPC", target{atLeast, 4}, served},
-	{"api-1", "commits/s in memory, 1 client", "hashicorp/raft", target{atLeast, 2.5}, api(1)},
-	{"api-64", "commits/s in memory, 64 clients", "hashicorp/raft", target{atLeast, 3}, api(64)},
-	{
-		"api-1024", "commits/s in memory, 1,024 clients", "hashicorp/raft",
-		target{atLeast, 2.5},
-		api(1024),
-	},
-	{"core-1", "ns per single commit in the core", "etcd/raft", target{atMost, 0.7}, core},
-	{"node-rate", "operations/s as a Maelstrom node", otherNode, target{atLeast, 1.2}, saturation},
-	{"node-cpu", "µs of the nodes' CPU per operation", otherNode, target{atMost, 1}, saturation},
-	{"node-limit", "operations/s without Raft", otherNode, target{relation: atLeast}, saturation},
-	{"p99-read", "read p99 under partitions, ms", otherNode, target{atMost, 1}, partitions},
-	{"p99-write", "write p99 under partitions, ms", otherNode, target{atMost, 1}, partitions},
-	{"memory", "peak MiB of a durable node, a million keys", "", target{under, 350}, memory},
+	{"served-writes", "served writes/s, 64 clients, fsync", "etcd, gRPC", higher, served},
+	{"served-reads", "linearizable reads/s, 64 clients", "etcd, gRPC", higher, served},
+	{"api-1", "commits/s in memory, 1 client", "hashicorp/raft", higher, api(1)},
+	{"api-64", "commits/s in memory, 64 clients", "hashicorp/raft", higher, api(64)},
+	{"api-1024", "commits/s in memory, 1,024 clients", "hashicorp/raft", higher, api(1024)},
+	{"core-driver-1", "ns per single commit, through the driver", "etcd/raft", lower, core},
+	{"core-bare-1", "ns per single commit, in a bare loop", "etcd/raft", lower, core},
+	{"node-rate", "operations/s as a Maelstrom node", otherNode, higher, saturation},
+	{"node-cpu", "µs of the nodes' CPU per operation", otherNode, lower, saturation},
+	{"node-limit", "operations/s without Raft", otherNode, higher, saturation},
+	{"memory", "peak MiB of a durable node, a million keys", "", lower, memory},
 }
 
 // selectRows returns the rows for a list of names, or all rows for an empty list. A name selects
@@ -67,35 +70,3 @@ func withPeerNode(all []row, name string) []row {
 }
 
 func (r row) matches(name string) bool { return strings.HasPrefix(r.name+"-", name+"-") }
-
-// target is a bound on a figure.
-type target struct {
-	relation string
-	bound    float64 // 0 for a row that is only a reference
-}
-
-// String formats the target for the table.
-func (t target) String() string {
-	if t.bound == 0 {
-		return "none"
-	}
-	return fmt.Sprintf("%s %g", t.relation, t.bound)
-}
-
-// The relations of a target. scripts/measure/plots.gnuplot matches these words.
-const (
-	atLeast = "at least"
-	atMost  = "at most"
-	under   = "under"
-)
-
-func (t target) metBy(x float64) bool {
-	switch t.relation {
-	case atLeast:
-		return x >= t.bound
-	case atMost:
-		return x <= t.bound
-	default:
-		return x < t.bound
-	}
-}

@@ -19,7 +19,6 @@ type testFigures struct {
 	Seconds    float64
 	GapMS      float64 `json:"longest_gap_ms"`
 	Operations struct{ Served float64 }
-	Direct     map[string]struct{ P99 float64 } `json:"latency_direct_ms"`
 
 	cpu time.Duration
 }
@@ -31,7 +30,7 @@ func (f testFigures) cpuPerOperation() float64 {
 
 // test runs maelraft test on a contestant. A test that does not pass is an error, and its store is
 // kept.
-func test(node, seed int, options string) (none testFigures, _ error) {
+func test(node, seed int) (none testFigures, _ error) {
 	store, err := os.MkdirTemp("", "maelraft-bench-")
 	if err != nil {
 		return none, err
@@ -39,7 +38,7 @@ func test(node, seed int, options string) (none testFigures, _ error) {
 	args := append([]string{
 		"test", "--json", "--quiet", "--maelstrom-quirks", "--messages-limit", "0",
 		"--seed", fmt.Sprint(seed), "--store", store,
-	}, strings.Fields(options)...)
+	}, strings.Fields(saturationOptions)...)
 	program, err := nodeArguments(node)
 	if err != nil {
 		return none, err

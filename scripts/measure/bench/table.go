@@ -19,7 +19,7 @@ type result struct {
 	err   error
 }
 
-// newResult treats a missing figure as a failure, because zero would meet an upper bound.
+// newResult treats a missing figure as a failure, because zero would look like the best time.
 func newResult(r row, pairs []pair, err error) result {
 	incomplete := func(p pair) bool {
 		needed := []float64{p.Ours}
@@ -39,33 +39,33 @@ func newResult(r row, pairs []pair, err error) result {
 func table(results []result) string {
 	b := &strings.Builder{}
 	b.WriteString("| Row | Figure | Peer | maelraft | Peer's figure | Ours / peer | Range " +
-		"| CPU, ours / peer | Target | Met |\n|---|---|---|--:|--:|--:|--:|--:|---|---|\n")
+		"| CPU, ours / peer | Better |\n|---|---|---|--:|--:|--:|--:|--:|---|\n")
 	for _, r := range results {
 		c := r.cells()
-		fmt.Fprintf(b, "| `%s` | %s | %s | %s | %s | %s | %s | %s | %s | %s |\n",
+		fmt.Fprintf(b, "| `%s` | %s | %s | %s | %s | %s | %s | %s | %s |\n",
 			r.name, r.figure, cmp.Or(r.peer, "none"), c.ours, c.peer, c.ratio, c.spread, c.cpu,
-			r.target, c.met)
+			r.better)
 	}
 	return b.String()
 }
 
 // cells is the measured part of a line of the table.
-type cells struct{ ours, peer, ratio, spread, cpu, met string }
+type cells struct{ ours, peer, ratio, spread, cpu string }
 
 func (r result) cells() cells {
 	if r.err != nil {
-		return cells{met: "failed"}
+		return cells{ours: "failed"}
 	}
 	ours := medianOf(r.pairs, func(p pair) float64 { return p.Ours })
 	if r.peer == "" {
-		return cells{ours: fmt.Sprintf("%.0f", ours), met: r.verdict(ours)}
+		return cells{ours: fmt.Sprintf("%.0f", ours)}
 	}
 	ratioOf := func(p pair) float64 { return p.Ours / p.Peer }
 	ratios, median := sorted(r.pairs, ratioOf), medianOf(r.pairs, ratioOf)
 	cpu := medianOf(r.pairs, func(p pair) float64 { return p.OurCPU / p.PeerCPU })
-	// Rounding against us keeps a missed target from looking met.
+	// Rounding against us keeps a lost row from looking even.
 	round := math.Ceil
-	if r.target.relation == atLeast {
+	if r.better == higher {
 		round = math.Floor
 	}
 	return cells{
@@ -74,18 +74,7 @@ func (r result) cells() cells {
 		ratio:  stats.Ratio(median, round),
 		spread: stats.Ratio(ratios[0], round) + " to " + stats.Ratio(ratios[len(ratios)-1], round),
 		cpu:    stats.Ratio(cpu, math.Ceil),
-		met:    r.verdict(median),
 	}
-}
-
-func (r result) verdict(x float64) string {
-	if r.target.bound == 0 {
-		return ""
-	}
-	if r.target.metBy(x) {
-		return "yes"
-	}
-	return "no"
 }
 
 // sorted returns a figure of each pair, in ascending order.
@@ -114,6 +103,6 @@ const figuresHeading = "## Figures"
 // figuresSection returns the contents of that section.
 func figuresSection(all []result, provenance string) string {
 	return fmt.Sprintf("%s, in %d pairs.\n\n%s\n"+
-		"![The ratios, their ranges and their targets](speed.svg)\n",
+		"![The ratios and their ranges](speed.svg)\n",
 		provenance, *pairs, table(all))
 }

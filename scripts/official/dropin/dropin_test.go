@@ -11,13 +11,9 @@ func TestPageComparesTheBestRateOfEachTool(t *testing.T) {
 		{official: figures{rate: 2000}, ours: figures{rate: 15000}},
 		{official: figures{rate: 1000}, ours: figures{rate: 20000}},
 	}
-	text, met := page(ordinary, saturated, 10)
-	if want := "| 2000/s | 20000/s | 10.0 | 10 | yes |"; !met || !strings.Contains(text, want) {
-		t.Errorf("met is %v, and the page should have %q:\n%s", met, want, text)
-	}
-	ordinary.ours.memory = 41
-	if text, met := page(ordinary, saturated, 10); met {
-		t.Errorf("the memory target is missed:\n%s", text)
+	text := page(ordinary, saturated, 10)
+	if want := "| 2000/s | 20000/s | 10.0 |\n"; !strings.Contains(text, want) {
+		t.Errorf("the page should have %q:\n%s", want, text)
 	}
 }
 

@@ -21,8 +21,8 @@ section. The time limit is %d s, on %d cores. The first test gives the medians o
 the others ran once. Both tools write their stores, with plots and diagrams. The JVM has its default
 options; a tuned one needs less memory.
 
-| | Maelstrom | maelraft | Factor | Target | Met |
-|---|--:|--:|--:|--:|---|
+| | Maelstrom | maelraft | Factor |
+|---|--:|--:|--:|
 `
 
 const explanation = `
@@ -34,34 +34,27 @@ largest process. The highest rate is each tool's best on an echo node that does 
 |---|---|--:|--:|--:|
 `
 
-// page returns the results in Markdown, and reports whether all targets are met.
-func page(ordinary comparison, saturated []comparison, seconds int) (text string, met bool) {
+// page returns the results in Markdown.
+func page(ordinary comparison, saturated []comparison, seconds int) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, strings.ReplaceAll(introduction, "'", "`"), seconds, runtime.NumCPU())
-	met = true
-	row := func(name, format string, official, ours, factor, target float64) {
-		verdict := "no"
-		if factor >= target {
-			verdict = "yes"
-		}
-		met = met && factor >= target
-		fmt.Fprintf(b, "| %s | "+format+" | "+format+" | %.1f | %.0f | %s |\n",
-			name, official, ours, factor, target, verdict)
+	row := func(name, format string, official, ours, factor float64) {
+		fmt.Fprintf(b, "| %s | "+format+" | "+format+" | %.1f |\n", name, official, ours, factor)
 	}
 	theirs, ours := ordinary.official, ordinary.ours
 	row("Time outside the time limit", "%.2f s", theirs.outside, ours.outside,
-		theirs.outside/ours.outside, 10)
-	row("Peak memory", "%.0f MiB", theirs.memory, ours.memory, theirs.memory/ours.memory, 20)
+		theirs.outside/ours.outside)
+	row("Peak memory", "%.0f MiB", theirs.memory, ours.memory, theirs.memory/ours.memory)
 	var theirRate, ourRate float64
 	for _, c := range saturated {
 		theirRate, ourRate = max(theirRate, c.official.rate), max(ourRate, c.ours.rate)
 	}
-	row("Highest rate of operations", "%.0f/s", theirRate, ourRate, ourRate/theirRate, 10)
+	row("Highest rate of operations", "%.0f/s", theirRate, ourRate, ourRate/theirRate)
 	b.WriteString(explanation)
 	for _, c := range append([]comparison{ordinary}, saturated...) {
 		fmt.Fprintf(b, "| `%s` | Maelstrom | %v |\n| | maelraft | %v |\n", c.options, c.official, c.ours)
 	}
-	return b.String(), met
+	return b.String()
 }
 
 // String returns the cells of a row.

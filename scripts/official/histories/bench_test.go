@@ -7,10 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"maelraft/maelstrom/workbench"
-	"maelraft/maelstrom/workbench/checker"
 )
 
 func TestBothCheckersAgreeOnGeneratedHistories(t *testing.T) {
@@ -36,27 +34,9 @@ func TestBothCheckersAgreeOnGeneratedHistories(t *testing.T) {
 	}
 }
 
-func TestEachTargetCanBeMissed(t *testing.T) {
-	for _, c := range []struct {
-		history register
-		result  measurement
-		met     bool
-	}{
-		{long, measurement{checker.Valid, 15 * time.Second, 1500}, true},
-		{long, measurement{checker.Unknown, time.Second, 100}, false},
-		{long, measurement{checker.Valid, 16 * time.Second, 100}, false},
-		{long, measurement{checker.Valid, time.Second, 1600}, false},
-		{short, measurement{checker.Valid, time.Second, 150}, false},
-		{stale, measurement{checker.Invalid, 6 * time.Second, 10}, false},
-	} {
-		ours := map[register]measurement{
-			short: {checker.Valid, time.Second, 100},
-			long:  {checker.Valid, 10 * time.Second, 1000},
-			stale: {checker.Invalid, time.Second, 10},
-		}
-		ours[c.history] = c.result
-		if got := printTargets(ours, io.Discard); got != c.met {
-			t.Errorf("%v with %v: met is %v", c.history, c.result, got)
-		}
+func TestBenchmarkRejectsAWrongVerdict(t *testing.T) {
+	err := benchmark("false", io.Discard) // exit code 1 means invalid
+	if err == nil || !strings.Contains(err.Error(), "the verdict is invalid, not valid") {
+		t.Errorf("got %v", err)
 	}
 }
