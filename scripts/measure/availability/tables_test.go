@@ -16,7 +16,10 @@ func TestTables(t *testing.T) {
 			{due: 90, served: 92, messages: 500, reads: []float64{9}},
 		},
 		peer: []outcome{
-			{due: 100, missed: 2, served: 10, messages: 49, firstWrite: never, invalid: errors.New("")},
+			{
+				due: 100, missed: 2, served: 10, messages: 49, firstWrite: never,
+				invalid: errors.New(""),
+			},
 		},
 	}})
 	for _, want := range []string{

@@ -5,15 +5,10 @@ import (
 	"testing"
 )
 
-func TestPageComparesTheBestRateOfEachTool(t *testing.T) {
-	ordinary := comparison{official: figures{10, 800, 100}, ours: figures{0.5, 40, 100}}
-	saturated := []comparison{
-		{official: figures{rate: 2000}, ours: figures{rate: 15000}},
-		{official: figures{rate: 1000}, ours: figures{rate: 20000}},
-	}
-	text := page(ordinary, saturated, 10)
-	if want := "| 2000/s | 20000/s | 10.0 |\n"; !strings.Contains(text, want) {
-		t.Errorf("the page should have %q:\n%s", want, text)
+func TestPageHasTheRatios(t *testing.T) {
+	text := page([]comparison{{official: figures{10, 800, 100}, ours: figures{0.5, 80, 250}}}, 10)
+	if want := "| 0.050 | 0.100 | 2.50 |\n"; !strings.HasSuffix(text, want) {
+		t.Errorf("the page should end with %q:\n%s", want, text)
 	}
 }
 

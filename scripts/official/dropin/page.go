@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"runtime"
 	"strings"
 )
 
@@ -16,43 +15,27 @@ type comparison struct {
 const heading = "## Beside the official Maelstrom"
 
 const introduction = `'make results-tester MAELSTROM=path/to/maelstrom' runs the same tests
-under the official tool and under 'maelraft maelstrom', one after the other, and writes this
-section. The time limit is %d s, on %d cores. The first test gives the medians of three runs, and
-the others ran once. Both tools write their stores, with plots and diagrams. The JVM has its default
-options; a tuned one needs less memory.
+under the official tool and under 'maelraft maelstrom', with a time limit of %d s. Both tools write
+their stores, with plots and diagrams. The JVM has its default options; a tuned one needs less
+memory.
 
-| | Maelstrom | maelraft | Factor |
-|---|--:|--:|--:|
-`
-
-const explanation = `
-Time and memory are those of the first test below, on three nodes of maelraft. The time outside the
-limit covers start-up, checking and writing the store. Memory is the peak resident size of the
-largest process. The highest rate is each tool's best on an echo node that does almost no work.
+The first test runs maelraft's node, and gives the medians of three runs. Any other runs once, on an
+echo node that does almost no work. The time outside the limit covers start-up, checking and writing
+the store. Memory is the peak resident size of the largest process.
 
 | Test | Tool | Outside the limit (s) | Memory (MiB) | Operations/s |
 |---|---|--:|--:|--:|
 `
 
 // page returns the results in Markdown.
-func page(ordinary comparison, saturated []comparison, seconds int) string {
+func page(all []comparison, seconds int) string {
 	b := &strings.Builder{}
-	fmt.Fprintf(b, strings.ReplaceAll(introduction, "'", "`"), seconds, runtime.NumCPU())
-	row := func(name, format string, official, ours, factor float64) {
-		fmt.Fprintf(b, "| %s | "+format+" | "+format+" | %.1f |\n", name, official, ours, factor)
-	}
-	theirs, ours := ordinary.official, ordinary.ours
-	row("Time outside the time limit", "%.2f s", theirs.outside, ours.outside,
-		theirs.outside/ours.outside)
-	row("Peak memory", "%.0f MiB", theirs.memory, ours.memory, theirs.memory/ours.memory)
-	var theirRate, ourRate float64
-	for _, c := range saturated {
-		theirRate, ourRate = max(theirRate, c.official.rate), max(ourRate, c.ours.rate)
-	}
-	row("Highest rate of operations", "%.0f/s", theirRate, ourRate, ourRate/theirRate)
-	b.WriteString(explanation)
-	for _, c := range append([]comparison{ordinary}, saturated...) {
-		fmt.Fprintf(b, "| `%s` | Maelstrom | %v |\n| | maelraft | %v |\n", c.options, c.official, c.ours)
+	fmt.Fprintf(b, strings.ReplaceAll(introduction, "'", "`"), seconds)
+	for _, c := range all {
+		theirs, ours := c.official, c.ours
+		fmt.Fprintf(b, "| `%s` | Maelstrom | %v |\n| | maelraft | %v |\n", c.options, theirs, ours)
+		fmt.Fprintf(b, "| | ours / Maelstrom | %.3f | %.3f | %.2f |\n",
+			ours.outside/theirs.outside, ours.memory/theirs.memory, ours.rate/theirs.rate)
 	}
 	return b.String()
 }
