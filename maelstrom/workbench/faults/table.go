@@ -40,7 +40,7 @@ type definition struct {
 	unnamedStream bool
 }
 
-// table defines the faults, in the order of the help. docs/contributing.md says how to add one.
+// table defines the faults, in the order of the help. README.md says how to add one.
 var table = []definition{
 	{
 		name: Partition, help: "partition (Maelstrom's four kinds)",

@@ -1,6 +1,21 @@
 // Package needs says which unusual events a run with a finding needs. It plays the schedule again
 // with each such event made ordinary, and names those without which the finding is gone.
 //
+//   - A restart, a snapshot, a duplicate, or a message of an earlier term is left out.
+//   - A message that arrives after a later one of its sender, or after a new term or role of its
+//     receiver, is delivered before that, and so is a reply that arrives after a client's request.
+//     If the two messages have then only changed places, the second is left out.
+//   - A request at a node other than the latest leader is sent to that leader.
+//   - A lost message that is not one of Raft's, such as a forwarded request, is delivered.
+//   - Timers whose messages never arrive are left out. The finding must stay if only the clock
+//     moves.
+//   - A cluster of even size gets a silent node.
+//   - An outage or outdated requests in the calm phase are left out.
+//
+// If none of these is needed, a replay leaves out the restarts and the elections after the first
+// leader's, and delivers every message at once. If the finding stays, the run needs no fault, and
+// otherwise an unreliable network.
+//
 // That proves nothing about other schedules, and an event may only set up or reveal the damage of
 // a bug. So the result is about this run, and is no advice.
 package needs
