@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"bufio"
+	"bytes"
 	"fmt"
 	"io"
 	"log/slog"
@@ -14,9 +16,9 @@ import (
 	"maelraft/maelstrom/internal/server/limits"
 )
 
-// logOfClosure sends a text to a server, and returns the server's log once it has closed the
-// connection.
-func logOfClosure(t *testing.T, s *http.Server, text string) string {
+// untilClosure sends a text to a server, and returns the server's output and its log once it has
+// closed the connection.
+func untilClosure(t *testing.T, s *http.Server, text string) (*bufio.Reader, string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -40,10 +42,11 @@ func logOfClosure(t *testing.T, s *http.Server, text string) string {
 	go func() { _ = s.Serve(sockets.Lingering(l)) }()
 	defer s.Close()
 
-	_, _ = io.Copy(io.Discard, conn)
+	var output bytes.Buffer
+	_, _ = io.Copy(&output, conn)
 	conn.Close()
 	<-closed
-	return log.String()
+	return bufio.NewReader(&output), log.String()
 }
 
 const getRoot = "GET / HTTP/1.1\r\nHost: x\r\n\r\n"
@@ -51,7 +54,11 @@ const getRoot = "GET / HTTP/1.1\r\nHost: x\r\n\r\n"
 // Package http reads the start of a later header while it calls the connection idle.
 func TestSlowHeaderOfALaterRequestIsCounted(t *testing.T) {
 	s := &http.Server{ReadHeaderTimeout: 500 * time.Millisecond}
-	if log := logOfClosure(t, s, getRoot+"GET / HT"); !strings.Contains(log, "limit=header") {
+	output, log := untilClosure(t, s, getRoot+"GET / HT")
+	if _, err := http.ReadResponse(output, nil); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(log, "limit=header") {
 		t.Errorf("the log is %q", log)
 	}
 }
@@ -59,7 +66,7 @@ func TestSlowHeaderOfALaterRequestIsCounted(t *testing.T) {
 // Package http writes a small response after its handler has returned.
 func TestTimeoutOfASmallResponseIsCounted(t *testing.T) {
 	s := &http.Server{WriteTimeout: time.Nanosecond}
-	if log := logOfClosure(t, s, getRoot); !strings.Contains(log, "limit=transfer") {
+	if _, log := untilClosure(t, s, getRoot); !strings.Contains(log, "limit=transfer") {
 		t.Errorf("the log is %q", log)
 	}
 }
