@@ -12,7 +12,7 @@ import (
 // The clusters in which a correct Raft must have no finding.
 const (
 	raftClusters    = 2000
-	variantClusters = 250
+	variantClusters = 500
 )
 
 var (
