@@ -140,7 +140,7 @@ func describeProgram(program virtual.Config) string {
 // tell prints the story of a run, and records its finding.
 func (s *virtualSummary) tell(out *report.Printer, r *virtualRun) {
 	out.Say("")
-	for _, line := range r.lines() {
+	for _, line := range r.lines(out.Brief()) {
 		out.Say("  %s", line)
 	}
 	if f := r.finding(); f != nil {

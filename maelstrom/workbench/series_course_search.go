@@ -24,7 +24,7 @@ const (
 	noteUnchecked = "Not checked without the search in virtual time: %s."
 	// searchedInCourse stands for the Searched of several stages.
 	searchedInCourse = "that a majority always recovers from faults. " +
-		"'maelraft help STAGE' names the points"
+		"'maelraft help STAGE' says what the search adds to a stage"
 )
 
 // courseSearch is the course's check in virtual time. A stage with tests does not require virtual
@@ -220,10 +220,10 @@ func gradeFinding(
 	case r.schedule.Rule == virtual.RuleCrash:
 		what = "a node crashes"
 	}
-	story := what + " in " + origin + ":\n" + strings.Join(r.lines(), "\n")
+	story := what + " in " + origin + ":\n" + strings.Join(r.lines(false), "\n")
 	grade.add(course.SearchFinding(story, advice))
 	grade.Search = searchGrade{searchFailed, r.schedule.Rule}
-	return &searchFinding{result, storyAnswer(r.steps(), r.outcome(), advice)}
+	return &searchFinding{result, storyAnswer(r.steps(), r.outcome(true), advice)}
 }
 
 // storyAnswer returns the answer for a story. A small screen may cut its steps, but not its outcome

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/stderr"
 	"maelraft/maelstrom/workbench/internal/story"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/report"
@@ -47,12 +48,16 @@ func (r *virtualRun) steps() []string {
 }
 
 // outcome returns the lines after the steps: the broken rule if there is one, and what it needs.
-func (r *virtualRun) outcome() []string {
+// A brief outcome omits the stack trace of a crash, which would push the steps off the screen.
+func (r *virtualRun) outcome(brief bool) []string {
 	f := r.finding()
 	if f == nil {
 		return nil
 	}
 	lines := r.ending(f)
+	if brief {
+		lines = slices.Concat(lines[:1], stderr.Summary(lines[1:]))
+	}
 	for i := range lines[1:] {
 		lines[1+i] = "  " + lines[1+i]
 	}
@@ -62,8 +67,8 @@ func (r *virtualRun) outcome() []string {
 	return lines
 }
 
-// lines returns the whole story.
-func (r *virtualRun) lines() []string { return append(r.steps(), r.outcome()...) }
+// lines returns the steps and the outcome.
+func (r *virtualRun) lines(brief bool) []string { return append(r.steps(), r.outcome(brief)...) }
 
 // calmCaptions is how many actions at each end of a calm phase the player tells. The first ones
 // show how a stall begins, and the last ones what the nodes repeat.

@@ -117,6 +117,11 @@ func IsSummary(line string) bool {
 		strings.HasPrefix(line, lastException)
 }
 
+// Summary returns the summary that ends a quotation, or the whole quotation if it has none.
+func Summary(quotation []string) []string {
+	return quotation[max(0, slices.IndexFunc(quotation, IsSummary)):]
+}
+
 // QuoteLines returns the quotation of last lines that are safe to print, or nil if there are none.
 func QuoteLines(lines []string) []string {
 	if len(lines) == 0 {
