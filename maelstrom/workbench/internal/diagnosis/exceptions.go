@@ -18,7 +18,7 @@ import (
 const (
 	// maxLogRead is how many bytes of a node's log are searched for exceptions.
 	maxLogRead = 16 << 20
-	// One in miscountShare exceptions may be missing or extra: the traces of threads interleave,
+	// One in miscountShare exceptions may be missing or extra: threads print into the same line,
 	// and the nodes are stopped with messages in their input.
 	miscountShare = 10
 )

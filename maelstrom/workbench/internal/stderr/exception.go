@@ -79,6 +79,9 @@ type exception struct {
 	previous   string
 	goroutines int
 	locks      bool // the places are those of a goroutine that waits for a mutex
+
+	interrupted  bool            // another trace has started, and this one still lacks its message
+	sharedPlaces map[string]bool // the places of all traces that interleave with this one
 }
 
 // startsException reports whether a line starts another exception than e, which may be nil.
@@ -93,7 +96,12 @@ func startsException(line string, e *exception) bool {
 func (e *exception) hasEnded() bool { return e.gap > maxWait || e.gap > maxGap && e.message != "" }
 
 // hasTrace tells an exception from a line of the log that only starts like one.
-func (e *exception) hasTrace() bool { return e.gap < e.length }
+func (e *exception) hasTrace() bool { return e.gap < e.length || e.isMixed() }
+
+// isMixed reports whether the trace interleaves with another, whose places it may have.
+func (e *exception) isMixed() bool { return e.sharedPlaces != nil }
+
+func (e *exception) hasPlace() bool { return len(e.places) > 0 && !e.isMixed() }
 
 func (e *exception) awaitsMessage() bool {
 	isRustHeading := strings.Contains(e.message, "panicked at") && strings.HasSuffix(e.message, ":")
@@ -119,9 +127,14 @@ func (e *exception) readMessage(line string) {
 	case !e.awaitsMessage(), openingLine.MatchString(line):
 	case e.message != "": // the line after Rust's heading
 		e.message = "panic: " + line
-	case messageLine.MatchString(line), e.gap <= messageGap && laterMessage.MatchString(line):
+	case isMessage(line, e.gap):
 		e.message = line
 	}
+}
+
+// isMessage reports whether a line names an exception, given its distance from the last frame.
+func isMessage(line string, gap int) bool {
+	return messageLine.MatchString(line) || gap <= messageGap && laterMessage.MatchString(line)
 }
 
 func (e *exception) readFrame(line string) {
@@ -157,7 +170,7 @@ func (e *exception) startGoroutine(heading string) {
 // String returns the exception in one line. The places come first, because a long line is cut.
 func (e *exception) String() string {
 	var parts []string
-	if len(e.places) > 0 {
+	if e.hasPlace() {
 		parts = append(parts, strings.Join(e.places, ", called from "))
 	}
 	if e.message != "" {

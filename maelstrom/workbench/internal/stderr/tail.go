@@ -30,6 +30,7 @@ type Tail struct {
 	current    *exception // the one that began last
 	last       *exception // the last with a trace
 	first      *exception // the first with a trace
+	overlap    overlap
 	unfinished []byte
 	started    func(*exception) // is called for each, if it is set
 }
@@ -41,8 +42,9 @@ func (t *Tail) Add(text []byte) {
 		t.lines = slices.Delete(t.lines, 0, 1)
 	}
 	t.lines = append(t.lines, line)
-	if startsException(line, t.current) {
+	if !t.overlap.complete(line) && startsException(line, t.current) {
 		t.current = &exception{}
+		t.overlap.begin(t.current)
 		if t.started != nil {
 			t.started(t.current)
 		}
