@@ -8,7 +8,7 @@ import (
 )
 
 // A release is never taken off the list.
-func TestReleasesBeginWithTheFirstSix(t *testing.T) {
+func TestReleasesBeginWithTheFirstSeven(t *testing.T) {
 	releases, err := Releases()
 	want := []Release{
 		{1, "d6e2edc", 2, 0},
@@ -17,6 +17,7 @@ func TestReleasesBeginWithTheFirstSix(t *testing.T) {
 		{4, "287e0d9b", 9, 1},
 		{5, "e26bd8bd", 9, 1},
 		{6, "88b39656", 9, 1},
+		{7, "914abdb4", 9, 1},
 	}
 	if err != nil || len(releases) < len(want) || !slices.Equal(releases[:len(want)], want) {
 		t.Errorf("got %#v, %v; want %#v first", releases, err, want)
