@@ -3,25 +3,88 @@ package raft
 import (
 	"log/slog"
 	"math/rand/v2"
+
+	"maelraft/raft/core"
 )
 
 // A node must not start from an old copy of its storage, such as a snapshot of its virtual machine:
 // it has forgotten votes and acknowledgements, and no rule can make up for that. It also reuses a
-// range of tickets, and could take the entry of a forgotten request for the result of a new one. So
-// each start begins at a random place in its range, and notices the entries from another place.
+// range of tickets, and could take the entry of a forgotten request for the result of a new one.
+//
+// So each start begins at a random place in its range, and notices the entries from another place.
+// A driver.Driver draws that place anew, whatever the seed. A node without one is deterministic,
+// and the same seed gives it the same place. It still notices each entry that the leader had before
+// the node sent its first command. No deterministic node can do better, because a network that
+// repeats old messages can give it the same inputs as in the forgotten run.
+
+type rollback struct {
+	nonce uint64 // chooses the place together with the seed
+	// The leader of the term earlierTerm had the entries up to earlierIndex before the node sent a
+	// command. Both stay as they are once hasSent is set.
+	earlierTerm  Term
+	earlierIndex Index
+	hasSent      bool
+}
+
+// setNonce moves the tickets of a node that has had no input yet to another place.
+func (n *Node) setNonce(nonce uint64) {
+	n.mu.Lock()
+	defer n.unlock()
+	n.r.rollback.nonce = nonce
+	n.r.beginRun(n.r.run)
+}
 
 // beginTickets takes further tickets from the range of a run, which the next batch stores as used.
 func (r *replica) beginTickets(run uint64) {
-	place := rand.New(rand.NewPCG(r.settings.Seed, run)).Uint64N(ticketsPerRun / 2)
+	seed := r.settings.Seed ^ r.rollback.nonce
+	place := rand.New(rand.NewPCG(seed, run)).Uint64N(ticketsPerRun / 2)
 	r.run, r.lastTicket = run, Ticket(run*ticketsPerRun+place)
 	r.firstTicket = r.lastTicket + 1
 }
 
-// isForgotten reports whether the node has used a ticket according to the log, but neither since it
-// started nor in a run that its storage knows of.
-func (r *replica) isForgotten(t Ticket) bool {
-	isEarlier := t < r.firstTicket && t/ticketsPerRun == r.firstTicket/ticketsPerRun
-	return isEarlier || t > r.lastTicket && t < maxNumber
+// recordLeadersLog records how far the log of the current leader is known to reach.
+func (r *replica) recordLeadersLog(m core.Message) {
+	if request, ok := m.Body.(core.AppendRequest); ok {
+		r.recordEarlier(max(request.Commit, request.PrevIndex+Index(len(request.Entries))))
+	}
+}
+
+// recordSend must be called when the node sends a command to the leader.
+func (r *replica) recordSend() {
+	r.recordEarlier(0) // entries of earlier terms precede the command, even if the node leads
+	r.rollback.hasSent = true
+}
+
+// recordEarlier records that the current leader has the entries up to an index.
+func (r *replica) recordEarlier(index Index) {
+	b := &r.rollback
+	if b.hasSent {
+		return
+	}
+	if b.earlierTerm < r.Term {
+		b.earlierTerm, b.earlierIndex = r.Term, 0
+	}
+	b.earlierIndex = max(b.earlierIndex, index)
+}
+
+// precedesCommands reports whether an entry existed before the node sent its first command.
+func (b *rollback) precedesCommands(e *Entry) bool {
+	if !b.hasSent || e.Term < b.earlierTerm {
+		return true
+	}
+	return e.Term == b.earlierTerm && e.Index <= b.earlierIndex
+}
+
+// isForgotten reports whether the node has used the ticket of one of its entries, but neither since
+// it started nor in a run that its storage knows of.
+func (r *replica) isForgotten(e *Entry) bool {
+	switch t := Ticket(e.Request.Seq); {
+	case t < r.firstTicket:
+		return t/ticketsPerRun == r.firstTicket/ticketsPerRun
+	case t > r.lastTicket:
+		return t < maxNumber
+	}
+	return r.rollback.precedesCommands(e)
 }
 
 // skipForgottenTickets moves to tickets beyond a forgotten one, because the leader ignores lower

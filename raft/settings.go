@@ -16,7 +16,9 @@ type Settings struct {
 	// that join later. The node stores them at its first start. From then on the stored list
 	// (Saved.Members) and the configurations in the log take precedence.
 	Members []NodeID
-	// Seed is the only source of randomness. It should differ for each node and each start.
+	// Seed is the only source of randomness of a Node. It should differ for each node, so that
+	// their elections do not collide, and for each start. A driver.Driver numbers its requests at
+	// random, whatever the seed (rollback.go).
 	Seed uint64
 
 	// Leases lets the leader serve reads without a round trip, and disables early commit

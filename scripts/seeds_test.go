@@ -71,6 +71,9 @@ func TestUnseeded(t *testing.T) {
 func unseeded(file *ast.File) (found []ast.Node) {
 	nameOf := importedNames(file)
 	ast.PreorderStack(file, nil, func(n ast.Node, parents []ast.Node) bool {
+		if f, ok := n.(*ast.FuncDecl); ok && strings.HasPrefix(f.Name.Name, "Example") {
+			return false // users copy it, and their programs should draw a seed
+		}
 		switch name := nameOf(n); {
 		case variesByRun.MatchString(name):
 			if isSeed(append(parents, n), nameOf) {

@@ -3,6 +3,7 @@ package driver_test
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"strconv"
 
 	"maelraft/raft"
@@ -65,8 +66,8 @@ func Example_cluster() {
 			}
 		}()
 	}
-	for i, id := range ids {
-		settings := raft.Settings{ID: id, Members: ids, Seed: uint64(i)}
+	for _, id := range ids {
+		settings := raft.Settings{ID: id, Members: ids, Seed: rand.Uint64()}
 		options := driver.Options[int, int]{Settings: settings, Machine: &account{}, Send: send}
 		node, err := driver.Start(options)
 		if err != nil {
