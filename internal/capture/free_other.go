@@ -2,11 +2,8 @@
 
 package capture
 
-import (
-	"math"
-	"os"
-)
+import "math"
 
 // freeBytes returns math.MaxInt64, because the free space is unknown. A failed write then shows
 // that the disk is full.
-func freeBytes(*os.File) int64 { return math.MaxInt64 }
+func freeBytes(string) int64 { return math.MaxInt64 }

@@ -4,15 +4,21 @@ package capture
 
 import (
 	"math"
-	"os"
 	"syscall"
 )
 
-// freeBytes returns the free space on the disk of a file, or math.MaxInt64 if that is unknown.
-func freeBytes(f *os.File) int64 {
+// freeBytes returns the free space on the disk of a directory, or math.MaxInt64 if that is unknown.
+func freeBytes(dir string) int64 {
 	var disk syscall.Statfs_t
-	if syscall.Fstatfs(int(f.Fd()), &disk) != nil || disk.Blocks == 0 { // as on some FUSE disks
+	if syscall.Statfs(dir, &disk) != nil {
 		return math.MaxInt64
 	}
-	return int64(min(disk.Bavail*uint64(disk.Bsize), math.MaxInt64))
+	return availableBytes(&disk)
+}
+
+func availableBytes(disk *syscall.Statfs_t) int64 {
+	if disk.Blocks == 0 { // as on some FUSE disks
+		return math.MaxInt64
+	}
+	return int64(min(disk.Bavail*blockBytes(disk), math.MaxInt64))
 }

@@ -7,7 +7,8 @@
 //   - A panic fails only that capture.
 //
 // A [Source] begins a capture, and its [State] writes the bytes. empty.go decides whether zero
-// bytes are a state, and spill.go keeps a stream that cannot be written yet.
+// bytes are a state. spill.go keeps a stream that cannot be written yet, and spills.go has it give
+// way to the log and the snapshots.
 package capture
 
 import (
@@ -51,8 +52,8 @@ type Adapter interface {
 // Source captures the state of one machine. Its fields must be set before the first capture, and
 // Bind and the three forms of Begin called only where the methods of the machine may be.
 type Source struct {
-	// Dir is where a large stream is spilled first, before the system's temporary directory.
-	Dir string
+	// Spills keep the large streams that cannot be written yet.
+	Spills Spills
 	// Stopping, once it is closed, interrupts a stream that is being detached. It may be nil.
 	Stopping <-chan struct{}
 	// Empty decides on captures of zero bytes. If it is nil, they are valid.

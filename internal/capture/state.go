@@ -68,7 +68,7 @@ func (c *State) Detach() {
 func (c *State) keepAndMeasure(probed io.Writer) (int64, error) {
 	c.claim(func() { c.keep(probed) })
 	if c.spill != nil {
-		return c.spill.size, c.err
+		return c.spill.size.Load(), c.err
 	}
 	return int64(len(c.bytes)), c.err
 }
@@ -79,7 +79,7 @@ func (c *State) keep(probed io.Writer) {
 	c.stream, c.appendTo = nil, nil
 	switch {
 	case stream != nil:
-		c.spill, c.err = newSpill(c.source.Dir), errExited
+		c.spill, c.err = c.source.Spills.begin(), errExited
 		if c.err = c.callStream(stream, &Writer{To: probing{c.spill, probed}}); c.err != nil {
 			c.spill.close()
 		}

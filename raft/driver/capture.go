@@ -42,7 +42,8 @@ func (d *Driver[C, R]) SnapshotErr() error {
 
 // captures is what a replica knows of the captures of its state.
 type captures struct {
-	source capture.Source // belongs to the state machine's side
+	source capture.Source  // belongs to the state machine's side
+	spills *capture.Spills // of the user's machine; any goroutine may use them
 	// backups counts those that wait for another capture. Backups and snapshots take turns, because
 	// either may be followed at once by another of its kind.
 	backups  atomic.Int32
@@ -67,9 +68,10 @@ func (c *captures) isSnapshotsTurn(now time.Duration) bool {
 
 func (r *Replica[C, R]) initCaptures() {
 	inner := r.source().Innermost()
+	r.captures.spills.Log = r.log
 	if s, ok := r.Storage.(interface{ SpillDir() string }); ok {
-		inner.Dir = s.SpillDir()
-		capture.RemoveSpills(inner.Dir)
+		r.captures.spills.Dir = s.SpillDir()
+		capture.RemoveSpills(r.captures.spills.Dir)
 	}
 	if inner.Empty != nil {
 		inner.Empty.Log = r.log

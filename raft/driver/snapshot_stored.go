@@ -27,6 +27,7 @@ type storedSnapshots struct {
 	node       *raft.Node
 	machine    streamRestorer
 	storage    Spooler
+	spills     *capture.Spills
 	health     *health
 	background func(job)
 	stopping   <-chan struct{} // closed when a Driver begins to stop; nil without one
@@ -86,6 +87,7 @@ func (r *Replica[C, R]) attach(s *storedSnapshots) {
 func (s *storedSnapshots) capture(at raft.Snapshot, write func(io.Writer) error) job {
 	return func() func(time.Duration) {
 		spool, err := s.fill(at, write)
+		s.yieldIfFull(err)
 		return func(now time.Duration) {
 			if at.Stored = s.adopt(spool, err); at.Stored == nil {
 				at = raft.Snapshot{}
@@ -107,7 +109,7 @@ func (s *storedSnapshots) fill(at raft.Snapshot, write func(io.Writer) error) (r
 		_ = write(&capture.Writer{Err: err}) // a capture is alive until its function has returned
 		return nil, err
 	}
-	w := bufio.NewWriterSize(watchedWriter{spool, watch}, streamBuffer)
+	w := bufio.NewWriterSize(makingRoom{watchedWriter{spool, watch}, s.spills}, streamBuffer)
 	writeErr := write(capture.Stoppable(w, s.stopping))
 	switch err = w.Flush(); { // Flush repeats any error of the spool
 	case isClosed(s.stopping):
@@ -123,6 +125,25 @@ func (s *storedSnapshots) fill(at raft.Snapshot, write func(io.Writer) error) (r
 		return nil, err
 	}
 	return spool, nil
+}
+
+// makingRoom is a writer for which spills give way.
+type makingRoom struct {
+	to     io.Writer
+	spills *capture.Spills
+}
+
+// Write implements io.Writer.
+func (w makingRoom) Write(b []byte) (int, error) {
+	w.spills.MakeRoom()
+	return w.to.Write(b)
+}
+
+// yieldIfFull moves all spills off the disk after a snapshot has found it full, so that the next
+// attempt has all the space that there is.
+func (s *storedSnapshots) yieldIfFull(err error) {
+	for errors.Is(err, raft.ErrFull) && !isClosed(s.stopping) && s.spills.Yield() {
+	}
 }
 
 // adopt takes the result of writing a spool to its end. It returns the state to give the node, or
@@ -187,6 +208,7 @@ func (s *storedSnapshots) write(c raft.ChunkWrite) job {
 		spool := s.spool
 		if err != nil {
 			s.discardSpool()
+			s.yieldIfFull(err)
 		} else if c.Last {
 			s.spool = nil
 		}
@@ -216,7 +238,7 @@ func (s *storedSnapshots) extendSpool(c raft.ChunkWrite) error {
 		return fmt.Errorf("its first part was discarded to make room for the log: %w", raft.ErrFull)
 	}
 	for _, data := range c.Data {
-		if _, err := s.spool.Write(data); err != nil {
+		if _, err := (makingRoom{s.spool, s.spills}).Write(data); err != nil {
 			return err
 		}
 	}
