@@ -169,6 +169,9 @@ func (s *Source) begin(callMachine func(*State)) *State {
 		previous.Detach()
 	}
 	c := &State{source: s, isOurs: s.isOurs, isCurrent: true, ended: make(chan struct{})}
+	if s.Empty != nil {
+		c.purpose = s.Empty.purpose
+	}
 	start := time.Now()
 	if err := try(func() { callMachine(c) }); err != nil {
 		c.err = err

@@ -18,6 +18,7 @@ var (
 type State struct {
 	source    *Source
 	isOurs    bool
+	purpose   purpose
 	isCurrent bool // Begin has not returned, so the machine still has this state
 
 	// The first goroutine to claim the capture calls the machine's function, and then closes ended.
@@ -151,7 +152,7 @@ func (c *State) callAppend(appendTo func([]byte) []byte, to []byte) (state []byt
 
 func (c *State) checkSize(size int64) error {
 	if size == 0 && c.source.Empty != nil {
-		return c.source.Empty.check(c.source.machine, c.isCurrent)
+		return c.source.Empty.check(c)
 	}
 	return nil
 }

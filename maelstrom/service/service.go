@@ -61,8 +61,8 @@ type Service[C, R any] struct {
 	// Name identifies the service: letters, digits, '.', '_' and '-'. A node rejects the data
 	// directory and the peers of another service.
 	Name string
-	// New returns an empty state machine. A node calls it once, or twice to find out whether a
-	// snapshot of zero bytes is valid; docs/library.md says when.
+	// New returns an empty state machine. A node calls it once at its start. It may call it once
+	// more, to find out whether a snapshot of zero bytes is valid; docs/library.md says when.
 	New func() Machine[C, R]
 	// Ops lists the request types. Any other type gets error 10.
 	Ops map[string]Kind

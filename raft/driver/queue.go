@@ -164,7 +164,9 @@ func (r *Replica[C, R]) run(t *task[C, R], now func() time.Duration) error {
 		r.checkShrinkage(now)
 	}
 	if t.capture != nil && r.ended() == nil {
-		r.capture(*t.capture, now)
+		if err := r.takeSnapshot(*t.capture, now); err != nil {
+			return err
+		}
 	}
 	if t.offer != nil && r.ended() == nil {
 		if err := r.restore(t.offer); err != nil {

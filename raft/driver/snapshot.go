@@ -82,17 +82,25 @@ func (r *Replica[C, R]) restoreState(s raft.Snapshot, node raft.NodeID) error {
 	return r.Machine.Restore(bytes.Clone(s.State)) // which may keep the bytes, and change them
 }
 
-// restore gives the state machine the leader's state.
-func (r *Replica[C, R]) restore(s *raft.Snapshot) error {
+// restoreWatched is restoreState on a running node.
+func (r *Replica[C, R]) restoreWatched(s raft.Snapshot) error {
 	defer r.health.machine.enter(inRestore).leave()
-	if err := r.restoreState(*s, r.Node.Status().ID); err != nil {
-		return fmt.Errorf("%w from the leader, at index %d: %w", ErrRestore, s.Index, err)
+	if err := r.restoreState(s, r.Node.Status().ID); err != nil {
+		return err
 	}
 	r.size.resetPeak()
 	return nil
 }
 
-// capture takes a snapshot of the current state.
+// restore gives the state machine the leader's state.
+func (r *Replica[C, R]) restore(s *raft.Snapshot) error {
+	if err := r.restoreWatched(*s); err != nil {
+		return fmt.Errorf("%w from the leader, at index %d: %w", ErrRestore, s.Index, err)
+	}
+	return nil
+}
+
+// capture captures the current state for a snapshot, and has it written.
 func (r *Replica[C, R]) capture(at raft.Snapshot, now func() time.Duration) {
 	if r.source().Alive() != nil {
 		r.captures.turnEnds.Store(int64(now() + snapshotTurn))

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -49,8 +48,10 @@ func TestZeroBytesAreAStateIfANewMachineRestoresThem(t *testing.T) {
 				c.Settings.Members, c.Settings.SnapshotEntries = []raft.NodeID{"n1"}, 2
 			})
 			n.Start()
-			submit(n, "c1", 1, `{"type":"add","N":1}`)
-			time.Sleep(5 * time.Second)
+			for id := range int64(20) { // until a snapshot is overdue
+				submit(n, "c1", id+1, `{"type":"add","N":1}`)
+			}
+			time.Sleep(10 * time.Second)
 			write, err := n.Backup(time.Second)
 			if err == nil {
 				err = write(io.Discard)
@@ -89,8 +90,11 @@ func TestNewMachineDoesNotEraseASharedState(t *testing.T) {
 				c.Log = alarmLog(t)
 			})
 			n.Start()
-			submit(n, "c1", 1, `{"type":"add","N":0}`)
-			submit(n, "c1", 2, fmt.Sprintf(`{"type":"add","N":%d}`, later))
+			for id := range int64(20) {
+				submit(n, "c1", id+1, `{"type":"add","N":0}`)
+			}
+			time.Sleep(600 * time.Millisecond) // an overdue snapshot is being serialized
+			submit(n, "c1", 21, fmt.Sprintf(`{"type":"add","N":%d}`, later))
 			time.Sleep(5 * time.Second)
 			if _ = n.Close(); shared.sum != later || n.Status().Snapshot == 0 {
 				t.Errorf("the sum is %d, want %d; %+v", shared.sum, later, n.Status())
@@ -154,31 +158,22 @@ func backUp(n *Node) error {
 	return write(io.Discard)
 }
 
-func TestInitialZeroBytesAreTriedAtTheStart(t *testing.T) {
+func TestZeroBytesAreTriedOnlyForAnOverdueSnapshot(t *testing.T) {
 	rejected := errors.New("too short")
 	for name, test := range map[string]struct {
 		restoreZero func(*blank) error
-		newWorks    int // times
-		wantNew     int
 		isValid     bool
 	}{
-		"accepted":        {nil, 1, 1, true},
-		"rejected":        {func(*blank) error { return rejected }, 2, 2, false},
-		"damaged":         {func(b *blank) error { b.sum = 9; return rejected }, 2, 2, false},
-		"Restore panics":  {func(b *blank) error { b.sum = 9; panic(rejected) }, 2, 2, false},
-		"another state":   {func(b *blank) error { b.sum = 9; return nil }, 2, 2, false},
-		"New then panics": {func(*blank) error { return rejected }, 1, 2, false},
+		"accepted":       {func(*blank) error { return nil }, true},
+		"rejected":       {func(*blank) error { return rejected }, false},
+		"damaged":        {func(b *blank) error { b.sum = 9; return rejected }, false},
+		"Restore panics": {func(b *blank) error { b.sum = 9; panic(rejected) }, false},
+		"another state":  {func(b *blank) error { b.sum = 9; return nil }, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			var latest *blank
-			made, s := 0, counterService(nil)
-			s.New = func() service.Machine[addition, addition] {
-				if made++; made > test.newWorks {
-					panic("the database is in use")
-				}
-				latest = &blank{restoreZero: test.restoreZero}
-				return latest
-			}
+			made, tries, id, s := 0, 0, int64(0), counterService(nil)
+			only := &blank{restoreZero: func(b *blank) error { tries++; return test.restoreZero(b) }}
+			s.New = func() service.Machine[addition, addition] { made++; return only }
 			n := newTestNode(t, "n1", s, func(c *Config) {
 				c.Settings.Members, c.Settings.SnapshotEntries = []raft.NodeID{"n1"}, 2
 			})
@@ -186,31 +181,54 @@ func TestInitialZeroBytesAreTriedAtTheStart(t *testing.T) {
 			if err := backUp(n); err != nil {
 				t.Errorf("%s: the backup of the initial state: %v", name, err)
 			}
-			submit(n, "c1", 1, `{"type":"add","N":0}`)
-			time.Sleep(5 * time.Second)
-			err, isCompacted := backUp(n), n.Status().Snapshot > 0
-			if (err == nil) != test.isValid || isCompacted != test.isValid {
+			add := func(amount, times int) (snapshot raft.Index) {
+				for range times {
+					id++
+					submit(n, "c1", id, fmt.Sprintf(`{"type":"add","N":%d}`, amount))
+					time.Sleep(time.Second)
+				}
+				return n.Status().Snapshot
+			}
+			add(1, 2)
+			before := add(-2, 1)
+			if add(0, 16) != before || backUp(n) != nil || tries != 0 {
+				t.Errorf("%s: zero bytes are stored, refused or tried too early", name)
+			}
+			isCompacted := add(0, 30) > before
+			if err := backUp(n); (err == nil) != test.isValid || isCompacted != test.isValid {
 				t.Errorf("%s: %v, compacted %t", name, err, isCompacted)
 			}
-			submit(n, "c1", 2, `{"type":"add","N":2}`)
-			if _ = n.Close(); made != test.wantNew || latest.sum != 2 {
-				t.Errorf("%s: %d calls of New, and the sum %d", name, made, latest.sum)
+			add(2, 1)
+			if _ = n.Close(); made != 1 || tries != 1 || only.sum != 2 {
+				t.Errorf("%s: %d calls of New, %d tries, the sum %d", name, made, tries, only.sum)
 			}
 		})
 	}
 }
 
-func TestDamagedMachineThatCannotBeReplacedIsRefused(t *testing.T) {
-	only := &blank{restoreZero: func(b *blank) error { b.sum = 9; return nil }}
-	var log bytes.Buffer
-	_, err := newMachine(Config{
-		Service: serviceOf(counterService(only), Shortcuts{}),
-		Log:     slog.New(slog.NewTextHandler(&log, nil)),
-	}, nil)
-	if !strings.Contains(fmt.Sprint(err), "Restore has changed its initial state") ||
-		!strings.Contains(log.String(), "calls New again") {
-		t.Errorf("got %v, and the log %q", err, &log)
+// poisoned is a blank whose Apply panics at the amount 13.
+type poisoned struct{ blank }
+
+func (p *poisoned) Apply(a addition) addition {
+	if a.N == 13 {
+		panic("unlucky")
 	}
+	return p.blank.Apply(a)
+}
+
+// The operator waits for this snapshot before the next restart, also in an idle cluster.
+func TestSnapshotAfterASkippedEntryDoesNotWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const index = 2 // after the leader's no-op
+		n := newTestNode(t, "n1", counterService(&poisoned{}), func(c *Config) {
+			c.Settings.Members, c.SkipEntries = []raft.NodeID{"n1"}, []raft.Index{index}
+		})
+		n.Start()
+		submit(n, "c1", 1, `{"type":"add","N":13}`)
+		if time.Sleep(5 * time.Second); n.Status().Snapshot < index {
+			t.Errorf("no snapshot covers the skipped entry: %+v", n.Status())
+		}
+	})
 }
 
 // stub is a counter whose program expects no snapshot.

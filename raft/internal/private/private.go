@@ -6,4 +6,6 @@ package private
 var (
 	// SetNonce is a func(*raft.Node, uint64).
 	SetNonce any
+	// OverdueLog is a func(*raft.Node) (raft.Snapshot, []raft.Entry).
+	OverdueLog any
 )
