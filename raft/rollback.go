@@ -13,9 +13,9 @@ import (
 //
 // So each start begins at a random place in its range, and notices the entries from another place.
 // A driver.Driver draws that place anew, whatever the seed. A node without one is deterministic,
-// and the same seed gives it the same place. It still notices each entry that the leader had before
-// the node sent its first command. No deterministic node can do better, because a network that
-// repeats old messages can give it the same inputs as in the forgotten run.
+// and the same seed gives it the same place. It still notices the entries that a leader has shown
+// to exist before the node sent its first command. No deterministic node can notice all, because a
+// network that repeats old messages can give it the same inputs as in the forgotten run.
 
 type rollback struct {
 	nonce uint64 // chooses the place together with the seed
@@ -42,30 +42,22 @@ func (r *replica) beginTickets(run uint64) {
 	r.firstTicket = r.lastTicket + 1
 }
 
-// recordLeadersLog records how far the log of the current leader is known to reach.
+// recordLeadersLog records how far a message of the current term shows the leader's log to reach.
 func (r *replica) recordLeadersLog(m core.Message) {
-	if request, ok := m.Body.(core.AppendRequest); ok {
-		r.recordEarlier(max(request.Commit, request.PrevIndex+Index(len(request.Entries))))
-	}
-}
-
-// recordSend must be called when the node sends a command to the leader.
-func (r *replica) recordSend() {
-	r.recordEarlier(0) // entries of earlier terms precede the command, even if the node leads
-	r.rollback.hasSent = true
-}
-
-// recordEarlier records that the current leader has the entries up to an index.
-func (r *replica) recordEarlier(index Index) {
 	b := &r.rollback
-	if b.hasSent {
+	request, ok := m.Body.(core.AppendRequest)
+	if !ok || b.hasSent {
 		return
 	}
 	if b.earlierTerm < r.Term {
 		b.earlierTerm, b.earlierIndex = r.Term, 0
 	}
-	b.earlierIndex = max(b.earlierIndex, index)
+	last := request.PrevIndex + Index(len(request.Entries))
+	b.earlierIndex = max(b.earlierIndex, last, request.Commit)
 }
+
+// recordSend must be called when the node sends a command to the leader.
+func (r *replica) recordSend() { r.rollback.hasSent = true }
 
 // precedesCommands reports whether an entry existed before the node sent its first command.
 func (b *rollback) precedesCommands(e *Entry) bool {

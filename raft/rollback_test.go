@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"maelraft/raft/core"
 )
 
 // A node that starts from an old copy of its storage does not take the entry of a forgotten request
@@ -37,19 +39,25 @@ func TestOldCopyOfTheStorage(t *testing.T) {
 	}
 }
 
-// The forgotten entry is in the node's own log when it becomes the leader, and no message has shown
-// it. Its term tells it apart.
-func TestOldCopyOfTheRunNumberAtALeader(t *testing.T) {
-	const node = "n1"
-	c := newCluster(t, 1, 1, Settings{})
-	runs := c.disks[node].saved.Lives
-	c.startWithSeed(node, 0)
-	c.want("a forgotten command", nil, c.propose(node, "old", 5*time.Second))
-	c.disks[node].saved.Lives = runs
-	c.startWithSeed(node, 0)
-	clear(c.outcomes)
-	outcome, err := c.result(c.propose(node, "new", 5*time.Second))
-	if err == nil && !slices.Contains(c.machine[node], "new") {
-		t.Errorf("a command has the result %v, but is not among %q", outcome, c.machine[node])
+// The leader that the node first hears has a forgotten entry of an earlier term, or of its own.
+func TestEntriesShownBeforeTheFirstCommand(t *testing.T) {
+	r := newReplica(Settings{ID: "n1", Members: []NodeID{"n1", "n2"}}.withDefaults(), Saved{}, 0)
+	show := func(term Term, request core.AppendRequest) {
+		r.Term = term
+		r.recordLeadersLog(core.Message{Body: request})
+	}
+	show(1, core.AppendRequest{PrevIndex: 20}) // the next leader replaces the end of this log
+	show(2, core.AppendRequest{PrevIndex: 6, Entries: make([]Entry, 2), Commit: 7})
+	show(2, core.AppendRequest{PrevIndex: 3})
+	r.recordSend()
+	show(2, core.AppendRequest{PrevIndex: 9})
+	for _, test := range []struct {
+		term  Term
+		index Index
+		want  bool
+	}{{1, 5, true}, {2, 8, true}, {2, 9, false}, {3, 8, false}} {
+		if e := (Entry{Term: test.term, Index: test.index}); r.rollback.precedesCommands(&e) != test.want {
+			t.Errorf("entry %d of term %d precedes the commands: %t", e.Index, e.Term, !test.want)
+		}
 	}
 }

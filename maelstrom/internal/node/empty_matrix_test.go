@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"log/slog"
 	"slices"
 	"strconv"
 	"strings"
@@ -207,6 +208,7 @@ type jobsCluster struct {
 	model   *jobs
 	lastJob int
 	died    atomic.Bool
+	log     sharedLog
 }
 
 func newJobsCluster(t *testing.T, traits string, onDisk bool, voters ...raft.NodeID) *jobsCluster {
@@ -215,7 +217,10 @@ func newJobsCluster(t *testing.T, traits string, onDisk bool, voters ...raft.Nod
 	memories, root := map[string]*memory{"n1": {}, "n2": {}, "n3": {}}, t.TempDir()
 	c.t, c.configure = t, func(cfg *Config) {
 		cfg.Settings.Members, cfg.Storage = voters, memories[cfg.ID]
-		cfg.Settings.SnapshotEntries, cfg.Settings.TrailingBytes = 5, 1
+		cfg.Settings.SnapshotEntries, cfg.Log = 5, slog.New(slog.NewTextHandler(&c.log, nil))
+		if len(voters) == 1 {
+			cfg.Settings.TrailingBytes = 1 // so that a new member gets a snapshot
+		}
 		if onDisk {
 			cfg.Storage = openStreamedDisk(t, root, cfg.ID)
 		}

@@ -3,7 +3,6 @@ package node
 import (
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"strings"
 	"sync"
 	"testing"
@@ -34,12 +33,7 @@ func (l *sharedLog) count(phrase string) int {
 func TestRebuildUnderLoad(t *testing.T) {
 	for traits, onDisk := range map[string]bool{"wipes once": false, "wipes once streams": true} {
 		synctest.Test(t, func(t *testing.T) {
-			c, log := newJobsCluster(t, traits, onDisk, "n1", "n2", "n3"), &sharedLog{}
-			configure := c.configure
-			c.configure = func(cfg *Config) {
-				configure(cfg)
-				cfg.Log, cfg.Settings.TrailingBytes = slog.New(slog.NewTextHandler(log, nil)), 0
-			}
+			c := newJobsCluster(t, traits, onDisk, "n1", "n2", "n3")
 			for _, name := range three {
 				c.start(name)
 			}
@@ -64,11 +58,25 @@ func TestRebuildUnderLoad(t *testing.T) {
 					t.Error(err)
 				}
 			}
-			if waits, rebuilds := log.count("keeps its log"), log.count("rebuilds"); waits != 3 || rebuilds != 3 {
+			waits, rebuilds := c.log.count("keeps its log"), c.log.count("rebuilds")
+			if waits != 3 || rebuilds != 3 {
 				t.Errorf("%s: the nodes have logged %d waits and %d rebuilds", traits, waits, rebuilds)
 			}
 		})
 	}
+}
+
+func TestNoRebuildWithoutASnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newJobsCluster(t, "stub", false, "n1")
+		c.start("n1")
+		if err := c.take("a90"); err != nil {
+			t.Fatal(err)
+		}
+		if c.log.count("Restore rejects") == 0 || c.log.count("rebuilds") > 0 {
+			t.Errorf("the log is:\n%s", &c.log.text)
+		}
+	})
 }
 
 // addJobs writes at one member. Each reply has the length of the queue, which must be a new one.
