@@ -95,7 +95,7 @@ func (r *Remote) observation() *health.Observation {
 		Address: r.Address, Cluster: s.Cluster, Name: s.Node, Version: s.Version, Up: s.Up,
 		IsProgram: s.Program != "", Addresses: s.Addresses, Identities: s.Identities,
 		Hears: map[string]bool{}, LinkErrors: map[string]string{}, Waiting: s.Waiting,
-		ServicesError: s.ServicesError, ReloadError: s.ReloadError,
+		ServicesError: s.ServicesError, ReloadError: s.ReloadError, RestartError: s.RestartError,
 		Fork: s.Fork, Process: s.Process, PeerProcesses: map[string]string{},
 	}
 	for peer, link := range s.Links {

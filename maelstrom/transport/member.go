@@ -20,6 +20,7 @@ import (
 	"maelraft/maelstrom/internal/server/httpapi"
 	"maelraft/maelstrom/internal/server/limits"
 	"maelraft/maelstrom/internal/server/mesh"
+	"maelraft/maelstrom/internal/server/monitor"
 )
 
 // config describes a member.
@@ -75,6 +76,9 @@ type member struct {
 	// failure is why the in-process node has failed at any time, once runNode has returned.
 	failure error
 
+	metrics      prometheus.Gatherer // the registry and the checks; newServer sets it
+	restartCheck *monitor.Check      // of the certificate files; nil without TLS
+
 	running  atomic.Pointer[backend.Backend] // the in-process node, while it is up
 	starts   atomic.Int64
 	stopping atomic.Bool
@@ -111,6 +115,9 @@ func newMember(cfg config) *member {
 	})
 	if !inProcess {
 		m.lines = newLineNode(m)
+	}
+	if m.credentials != nil {
+		m.restartCheck = monitor.NewCheck(func() error { return m.credentials.CheckRestart(m.holder()) })
 	}
 	return m
 }

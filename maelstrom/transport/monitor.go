@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"maelraft/maelstrom/internal/server/monitor"
 )
 
@@ -57,7 +59,20 @@ func (m *member) serveMonitoring() (stop func()) {
 	if m.metricsListener == nil {
 		return func() {}
 	}
-	return monitor.Serve(m.metricsListener, m.registry, m.probes(), m.limits)
+	return monitor.Serve(m.metricsListener, m.metrics, m.probes(), m.limits)
+}
+
+// checkMetrics returns the metrics for which each scrape runs a check, until the context ends.
+func (m *member) checkMetrics(ctx context.Context) prometheus.Gatherer {
+	registry := prometheus.NewRegistry()
+	serving := monitor.NewCheck(func() error { return m.probes().CheckServing(ctx) })
+	registry.MustRegister(serving.Gauge("maelraft_node_ready",
+		"1 if the node passes /readyz without waiting for an election, else 0."))
+	if m.restartCheck != nil {
+		registry.MustRegister(m.restartCheck.Gauge("maelraft_certificate_files_usable",
+			"1 if the certificate files would let the node return from a restart, else 0."))
+	}
+	return registry
 }
 
 func (m *member) probes() monitor.Probes {

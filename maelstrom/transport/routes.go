@@ -43,6 +43,9 @@ type Status struct {
 	Waiting string `json:"waiting,omitempty"`
 	// ReloadError says why the node does not use the certificates in its files.
 	ReloadError string `json:"reload_error,omitempty"`
+	// RestartError says why the node would not return from a restart with those files, and is empty
+	// if it would. It is nil if that is unknown, as up to release 7, and without TLS.
+	RestartError *string `json:"restart_error,omitempty"`
 }
 
 type linkStatus mesh.LinkStatus
@@ -50,8 +53,10 @@ type linkStatus mesh.LinkStatus
 // newServer returns the HTTP server with all routes.
 func (m *member) newServer(ctx context.Context) *httpapi.Server {
 	m.registerMetrics()
+	// The checks come last, so that the other metrics do not show their requests as in flight.
+	m.metrics = prometheus.Gatherers{m.registry, m.checkMetrics(ctx)}
 	s := httpapi.NewServer(ctx, httpapi.Config{
-		Endpoint: m.endpoint, IsNodeHost: m.isNodeHost, Metrics: m.registry, Refusals: m.refusals,
+		Endpoint: m.endpoint, IsNodeHost: m.isNodeHost, Metrics: m.metrics, Refusals: m.refusals,
 		MaxConnections: cmp.Or(m.maxConnections, httpapi.MaxConnections),
 	})
 	s.Routes.HandleFunc("GET /{$}", m.serveWelcome)
@@ -142,7 +147,7 @@ func (m *member) serveStatus(w http.ResponseWriter, r *http.Request) {
 		Version: version.String(), Links: map[string]linkStatus{},
 		Addresses: map[string]string{}, Identities: m.mesh.Identities(),
 	}
-	s.ServicesError = m.services.whyUnavailable()
+	s.ServicesError, s.RestartError = m.services.whyUnavailable(), m.restartError()
 	if err := m.credentials.ReloadError(); err != nil {
 		s.ReloadError = err.Error()
 	}

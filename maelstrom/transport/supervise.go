@@ -32,10 +32,14 @@ func (m *member) supervise(ctx context.Context, fail func(error)) {
 			watchers.Go(func() { m.services.watchForFailure(ctx, failServices) })
 		}
 	}
-	m.credentials.Watch(ctx, sockets.Holder{
+	m.credentials.Watch(ctx, m.holder(), m.supervision.reload, m.log)
+}
+
+func (m *member) holder() sockets.Holder {
+	return sockets.Holder{
 		Name: m.name, Address: m.addresses[m.name],
 		IsAlone: m.mesh.IsOnlyMember, Peers: m.mesh.PeerAddresses, Dial: m.dial,
-	}, m.supervision.reload, m.log)
+	}
 }
 
 // watchForFailure calls fail when the liveness probe fails. Neither systemd nor Docker restarts a
@@ -55,6 +59,21 @@ func (m *member) checkCertificate() error {
 		return err
 	}
 	return m.credentials.CheckAsCaller() // which only peers require
+}
+
+// restartError returns Status.RestartError.
+func (m *member) restartError() *string {
+	if m.restartCheck == nil {
+		return nil
+	}
+	switch isKnown, err := m.restartCheck.Result(); {
+	case !isKnown:
+		return nil
+	case err != nil:
+		text := err.Error()
+		return &text
+	}
+	return new(string)
 }
 
 // registerExpiry adds the metrics of the certificates, if there are any.

@@ -36,6 +36,7 @@ const reloadInterval = time.Second
 // only in Watch, which also checks the new files. Nil stands for no TLS.
 type Credentials struct {
 	authority, certificate, key string
+	dir                         string // as given to NodeCredentials
 
 	mu        sync.Mutex
 	current   *certificates // nil until the files have been readable
@@ -62,14 +63,17 @@ func NodeCredentials(dir, name string) *Credentials {
 	if dir == "" {
 		return nil
 	}
+	own := dir
 	if !exists(filepath.Join(dir, NodeFile)) {
-		dir = filepath.Join(dir, name)
+		own = filepath.Join(dir, name)
 	}
-	return NewCredentials(
-		filepath.Join(dir, AuthorityFile),
-		filepath.Join(dir, NodeFile),
-		filepath.Join(dir, NodeKeyFile),
+	c := NewCredentials(
+		filepath.Join(own, AuthorityFile),
+		filepath.Join(own, NodeFile),
+		filepath.Join(own, NodeKeyFile),
 	)
+	c.dir = dir
+	return c
 }
 
 // ClientCredentials returns a client's Credentials, or nil if dir is empty. On a node's machine,

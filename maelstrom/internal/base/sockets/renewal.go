@@ -64,23 +64,31 @@ func (c *Credentials) checkRenewal(ctx context.Context, old, next *certificates,
 	if err := next.checkAsCaller(); err != nil && old.checkAsCaller() == nil && !h.IsAlone() {
 		return err
 	}
+	// The peers come before the hosts, because CheckRestart needs their answer in either case.
+	if !next.chain[0].Equal(old.chain[0]) {
+		if err := c.askPeers(ctx, next, h); err != nil {
+			return err
+		}
+	}
 	for _, host := range c.usedHosts() {
 		if old.covers(host) && !next.covers(host) {
 			return fmt.Errorf("it is not valid for %s, to which clients or peers have connected: "+
 				"add that host, or restart the node if they no longer do", host)
 		}
 	}
-	if next.chain[0].Equal(old.chain[0]) {
-		return nil
-	}
-	return c.askPeers(ctx, next, h)
+	return nil
 }
 
 // rejection records that the peer at an address has rejected a set of files.
 type rejection struct {
 	files   *certificates
 	address string
-	err     error
+	alert   error
+}
+
+func (r rejection) Error() string {
+	return fmt.Sprintf("the peer at %s rejects it (%v): check its %s and its clock",
+		r.address, r.alert, AuthorityFile)
 }
 
 // askPeers returns an error if a peer rejects a certificate. One that is down does not delay a
@@ -94,13 +102,11 @@ func (c *Credentials) askPeers(ctx context.Context, next *certificates, h Holder
 		}
 		err := next.presentTo(ctx, h.Dial, address)
 		if alert := remoteAlert(err); alert != nil {
-			c.rejection = rejection{next, address, fmt.Errorf(
-				"the peer at %s rejects it (%w): check its %s and its clock",
-				address, alert, AuthorityFile)}
-			return c.rejection.err
+			c.rejection = rejection{next, address, alert}
+			return c.rejection
 		}
 		if err != nil && hasRejected {
-			return c.rejection.err
+			return c.rejection
 		}
 	}
 	return nil

@@ -133,9 +133,7 @@ func (s *survey) judgeMember(m backend.Member) Node {
 		n.Problems = append(n.Problems, n.Disk.String())
 	}
 	n.judgeCatchUp(m)
-	if o.ReloadError != "" { // the node serves, and a planned move looks the same
-		n.Notes = append(n.Notes, "keeps its old certificates: "+o.ReloadError)
-	}
+	n.judgeCertificates()
 	n.judgeState(s.comparison())
 	n.deposed = s.isDeposed(o)
 	for _, peer := range s.members {
@@ -166,6 +164,26 @@ func (n *Node) judgeCatchUp(m backend.Member) {
 	}
 	for _, t := range o.Status.Transfers {
 		n.Notes = append(n.Notes, t.String())
+	}
+}
+
+// judgeCertificates judges the files of a member that has responded. It remains available, because
+// it keeps the certificates that work.
+func (n *Node) judgeCertificates() {
+	const keeps = "keeps its old certificates"
+	o := n.source
+	if o.failsRestart() {
+		n.Problems = append(n.Problems, *o.RestartError)
+	}
+	switch {
+	case o.ReloadError == "":
+	case o.RestartError == nil:
+		n.Notes = append(n.Notes, keeps+": "+o.ReloadError,
+			"it is unknown whether it would start again")
+	case o.failsRestart(): // the problem has the reason
+		n.Notes = append(n.Notes, keeps)
+	default:
+		n.Notes = append(n.Notes, keeps+": "+o.ReloadError)
 	}
 }
 

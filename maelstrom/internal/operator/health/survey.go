@@ -43,6 +43,9 @@ type Observation struct {
 	PeerProcesses map[string]string // the Process of each peer that is connected
 
 	ReloadError string // why the node keeps its old certificates; empty up to release 6
+	// RestartError says why its certificate files would keep the node from returning after a
+	// restart, or is empty. It is nil if that is unknown, as up to release 7.
+	RestartError *string
 }
 
 // id returns the node's ID in Raft.
@@ -56,6 +59,8 @@ func (o *Observation) id() string {
 func (o *Observation) leads() bool { return o.Status != nil && o.Status.Role == "leader" }
 
 func (o *Observation) hasLeader() bool { return o.Status != nil && o.Status.HasLeader }
+
+func (o *Observation) failsRestart() bool { return o.RestartError != nil && *o.RestartError != "" }
 
 // diskHangs is false for nil, which stands for a node that has not responded.
 func (o *Observation) diskHangs() bool {

@@ -122,6 +122,9 @@ func (r Report) Summary() string {
 	if names := r.membersWith(Node.hasDiskProblem); len(names) > 0 {
 		verdict += ". Disk problem at " + strings.Join(names, ", ")
 	}
+	if names := r.membersWith(Node.failsRestart); len(names) > 0 {
+		verdict += ". Correct the certificate files before a restart of " + strings.Join(names, ", ")
+	}
 	if names := r.membersWith(Node.hangs); len(names) > 0 {
 		// They serve no request, but they vote, so a count of voters would point to the network.
 		return verdict + ". The service hangs at " + strings.Join(names, ", ") + "."
@@ -149,6 +152,7 @@ func (r Report) Summary() string {
 }
 
 func (n Node) hasDiskProblem() bool { return n.Disk != nil }
+func (n Node) failsRestart() bool   { return n.source != nil && n.source.failsRestart() }
 func (n Node) hangs() bool          { return n.Raft != nil && n.source.Status.Hung != "" }
 
 // membersWith returns the members that have a problem. Without a quorum, the rows of sound members

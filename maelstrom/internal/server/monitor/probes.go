@@ -15,8 +15,12 @@ import (
 	"maelraft/maelstrom/internal/server/httpapi"
 )
 
-// statusTimeout is how long the node may take to report its status.
-const statusTimeout = 500 * time.Millisecond
+const (
+	// statusTimeout is how long the node may take to report its status.
+	statusTimeout = 500 * time.Millisecond
+	// servingTimeout limits CheckServing, since a client timeout of minutes would delay an alert.
+	servingTimeout = 10 * time.Second
+)
 
 // Probes tell whether a node is alive, and whether it is ready.
 type Probes struct {
@@ -119,6 +123,17 @@ func (p Probes) readyText(ctx context.Context) string {
 		return "ready\nwarning: " + s.SnapshotError
 	}
 	return "ready"
+}
+
+// CheckServing is /readyz as the command status applies it: a node without a leader fails at once,
+// where the probe's read would wait for an election.
+func (p Probes) CheckServing(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, servingTimeout)
+	defer cancel()
+	if p.Call != nil && !p.Status(ctx).HasLeader {
+		return errors.New("no leader")
+	}
+	return p.checkReady(ctx)
 }
 
 // checkReady succeeds if the node is a member that can serve a linearizable read, which takes a
