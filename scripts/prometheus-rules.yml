@@ -15,6 +15,38 @@ groups:
           summary: "{{ $labels.job }} has no leader, and serves no requests."
           description: Run maelraft status, and start the members that are down.
 
+      # This alert is about the symptom, whatever the cause. Its three conditions are:
+      #
+      # 1. At most half of the voters that hear a leader are ready. The others are left to
+      #    MaelraftNoLeader, since one of them may have been removed without learning of it. Up to
+      #    release 7 a node reports only whether it runs, which must do for readiness.
+      # 2. All requests since the previous scrape have failed. Only that shows a program of --bin
+      #    that runs and does not answer. With rate, one failure would count for the whole range.
+      # 3. MaelraftNoLeader is pending, so that a leader that comes and goes resets no delay.
+      - alert: MaelraftNotServing
+        expr: |
+          avg by (job) (
+            (maelraft_node_ready or on (job, instance) maelraft_node_up)
+            and on (job, instance) maelraft_raft_has_leader == 1
+            unless on (job, instance) maelraft_raft_is_voter == 0
+          ) <= 0.5
+          or (
+            sum by (job) (
+              irate(maelraft_requests_total{code=~"0|11|13"}[2m])
+              and on (job, instance) maelraft_raft_has_leader == 1
+            ) > 0
+            unless sum by (job) (
+              irate(maelraft_requests_total{code!~"0|11|13"}[2m])
+              and on (job, instance) maelraft_node_up
+            ) > 0
+          )
+          or group by (job) (ALERTS{alertname="MaelraftNoLeader", alertstate="pending"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Requests to {{ $labels.job }} fail, or no majority of its voters is ready."
+          description: Run maelraft status. If that is healthy, read the logs of the nodes.
+
       # The leader judges the voters. Without a leader, a member that no peer hears is down.
       - alert: MaelraftVoterDown
         expr: |
@@ -74,6 +106,24 @@ groups:
         annotations:
           summary: "{{ $labels.job }} uses {{ humanizePercentage $value }} of its state's limit."
           description: Writes are refused at the limit. Delete data, or raise the limit.
+
+      # A node reports a refusal for a minute, so a single oversized write does not fire this.
+      - alert: MaelraftWritesRefused
+        expr: max by (job) (maelraft_state_refuses_writes) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} refuses writes for its state's limit."
+          description: Delete data, or raise the limit.
+
+      # The delay leaves time for a renewal that replaces the files one after another.
+      - alert: MaelraftCertificateFilesUnusable
+        expr: maelraft_certificate_files_usable == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "With its certificate files, {{ $labels.instance }} would fail at a restart."
+          description: Do not restart it. Correct the files; maelraft status says what is wrong.
 
       # An automatic renewal may be due at 30 days, and takes a few minutes to arrive.
       - alert: MaelraftCertificateExpiring

@@ -62,6 +62,19 @@ func addressOf(name string) string { return name + ":4000" }
 // inRaftCluster runs a test with a new cluster of some nodes, which has a leader.
 func inRaftCluster(t *testing.T, names string, change func(*config), test func(c *raftCluster)) {
 	t.Helper()
+	inEmptyCluster(t, func(c *raftCluster) {
+		peers := strings.Fields(names)
+		for _, name := range peers {
+			c.start(launch{name: name, peers: peers, change: change})
+		}
+		c.succeed(peers[0], `{"type":"write","key":"first","value":1}`)
+		test(c)
+	})
+}
+
+// inEmptyCluster runs a test that starts its own nodes.
+func inEmptyCluster(t *testing.T, test func(c *raftCluster)) {
+	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := &raftCluster{T: t, network: newFakeNetwork(), processes: map[string]*raftProcess{}}
@@ -77,11 +90,6 @@ func inRaftCluster(t *testing.T, names string, change func(*config), test func(c
 			}
 			time.Sleep(2 * time.Second) // for connections that have just been closed
 		}()
-		peers := strings.Fields(names)
-		for _, name := range peers {
-			c.start(launch{name: name, peers: peers, change: change})
-		}
-		c.succeed(peers[0], `{"type":"write","key":"first","value":1}`)
 		test(c)
 	})
 }

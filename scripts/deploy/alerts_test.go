@@ -49,7 +49,7 @@ func startPrometheus(s *site, targets []string) prometheus {
 	undelayed := regexp.MustCompile(`(?m)^ *(keep_firing_)?for: .*\n`).ReplaceAllString(rules, "")
 	for name, text := range map[string]string{
 		"shipped.yml": rules,
-		"now.yml":     strings.ReplaceAll(undelayed, "alert: Maelraft", "alert: Now"),
+		"now.yml":     strings.ReplaceAll(undelayed, "Maelraft", "Now"),
 		"prometheus.yml": `
 global: {scrape_interval: 500ms, evaluation_interval: 200ms}
 rule_files: [shipped.yml, now.yml]
@@ -125,6 +125,7 @@ func TestAlertsOfARealCluster(t *testing.T) {
 		p.await("ALERTS") // not even a pending one
 	}
 	awaitHealth()
+	s.Must(s.client().Write(nodes[0].Address, map[string]string{"counted": "request"}))
 	metricName := regexp.MustCompile(`maelraft_\w+`)
 	for _, metric := range metricName.FindAllString(readFile(t, rulesFile), -1) {
 		p.await("group("+metric+")", "")

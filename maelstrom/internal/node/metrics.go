@@ -29,6 +29,8 @@ var (
 		"1 for the problem that the disk has, else 0: failed, hung, full or snapshot.", "trouble")
 	hasLeaderDesc = desc("raft_has_leader",
 		"1 if the node leads, or has heard the leader within an election timeout, else 0.")
+	isVoterDesc = desc("raft_is_voter",
+		"1 if the node's latest configuration has it as a voter or a witness, else 0.")
 	voteDesc = desc("raft_voted_for",
 		"1 for the candidate that this node voted for in the current term.", "peer")
 	voterUpDesc = desc("raft_voter_up",
@@ -42,6 +44,8 @@ var (
 		"Requests forwarded to a member, because this node is a witness or not a member.")
 	snapshotFailsDesc = desc("snapshot_failing",
 		"1 if the service has failed to write its last snapshot, else 0.")
+	refusesDesc = desc("state_refuses_writes",
+		"1 if the limit has refused a write in the last minute, and no room was made since, else 0.")
 	comparedDesc = desc("compared_members",
 		"Members by verdict in this node's last comparison of states: same, differs or unknown.",
 		"verdict")
@@ -81,6 +85,7 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 		gauge(roleDesc, oneIf(s.Role == string(role)), string(role))
 	}
 	gauge(hasLeaderDesc, oneIf(s.HasLeader))
+	gauge(isVoterDesc, oneIf(slices.Contains(raftStatus.Configuration.Voters, raftStatus.ID)))
 	if s.VotedFor != "" {
 		gauge(voteDesc, 1, s.VotedFor)
 	}
@@ -101,6 +106,7 @@ func (n *Node) Collect(metrics chan<- prometheus.Metric) {
 	if s.StateBytes != nil {
 		gauge(stateDesc, float64(*s.StateBytes))
 		gauge(limitDesc, float64(*s.StateLimit))
+		gauge(refusesDesc, oneIf(s.AtLimit))
 	}
 	gauge(snapshotFailsDesc, oneIf(s.SnapshotError != ""))
 	for _, verdict := range []backend.Verdict{backend.Same, backend.Differs, backend.Unknown} {

@@ -1,4 +1,5 @@
 # Cases for "promtool test rules", in virtual time. Each lists all alerts that fire at some moment.
+# TestAlerts in maelstrom/transport has the outages, with the metrics of real nodes.
 rule_files: [../../prometheus-rules.yml]
 evaluation_interval: 30s
 tests:
@@ -64,6 +65,41 @@ tests:
         eval_time: 2h
         exp_samples:
           - {labels: '{alertname="MaelraftNoLeader",job="maelraft"}', value: 1}
+
+  - name: a leader comes and goes, and no read succeeds
+    interval: 30s
+    input_series:
+      - {series: 'maelraft_node_up{job="store"}', values: 1x4}
+      - {series: 'maelraft_node_ready{job="store"}', values: 0x4}
+      - {series: 'maelraft_raft_has_leader{job="store"}', values: 1 0 1 0 1}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="MaelraftNotServing",job="store"}', value: 1}
+
+  - name: what only looks like an outage
+    interval: 30s
+    input_series:
+      - {series: 'maelraft_node_up{job="one failed request"}', values: 1x12}
+      - {series: 'maelraft_raft_has_leader{job="one failed request"}', values: 1x12}
+      - {series: 'maelraft_requests_total{job="one failed request",code="11"}', values: 1 1 2x10}
+      - {series: 'maelraft_node_up{job="some fail"}', values: 1x12}
+      - {series: 'maelraft_raft_has_leader{job="some fail"}', values: 1x12}
+      - {series: 'maelraft_requests_total{job="some fail",code="11"}', values: 1+9x12}
+      - {series: 'maelraft_requests_total{job="some fail",code="20"}', values: 1+1x12}
+      - {series: 'maelraft_node_ready{job="removed unawares",instance="n1"}', values: 1x12}
+      - {series: 'maelraft_raft_has_leader{job="removed unawares",instance="n1"}', values: 1x12}
+      - {series: 'maelraft_node_ready{job="removed unawares",instance="n2"}', values: 0x12}
+      - {series: 'maelraft_raft_has_leader{job="removed unawares",instance="n2"}', values: 0x12}
+      - {series: 'maelraft_raft_is_voter{job="removed unawares",instance="n2"}', values: 1x12}
+      - {series: 'maelraft_state_refuses_writes{job="one large write"}', values: 0 1 1 1 0x8}
+      - {series: 'maelraft_certificate_files_usable{job="slow renewal"}', values: 1 0x7 1x3}
+      # The nodes of Maelstrom have only the metrics of Raft.
+      - {series: 'up{job="maelraft"}', values: 1x12}
+      - {series: 'maelraft_raft_has_leader{job="maelraft"}', values: 1x12}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 6m}
 
   - name: the problems of nodes that run
     interval: 30s
