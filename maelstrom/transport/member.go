@@ -16,6 +16,7 @@ import (
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/maelstrom/internal/base/naming"
 	"maelraft/maelstrom/internal/base/sockets"
 	"maelraft/maelstrom/internal/server/httpapi"
 	"maelraft/maelstrom/internal/server/limits"
@@ -112,6 +113,7 @@ func newMember(cfg config) *member {
 	m.endpoint = httpapi.NewEndpoint(httpapi.EndpointConfig{
 		Node: m.backend, Timeout: cfg.timeout, Check: m.checkRequest, IsReserved: m.isReserved,
 		EqualJSON: cfg.equalJSON, Log: cfg.log, Limits: cfg.limits,
+		IsLinKV: inProcess && naming.ServiceOf(cfg.linkName) == "",
 	})
 	if !inProcess {
 		m.lines = newLineNode(m)

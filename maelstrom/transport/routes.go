@@ -121,6 +121,9 @@ func (m *member) serveWelcome(w http.ResponseWriter, r *http.Request) {
 		"GET / executes nothing. If you sent a POST, a redirect has changed its method:\n"+
 		"use the final URL, or redirect with status 307 or 308.\n",
 		m.name, m.cluster, curl, m.credentials.Scheme(), m.mesh.Address(m.name))
+	if warning := w.Header().Get(httpapi.WarningHeader); warning != "" {
+		fmt.Fprintf(w, "\n%s\n", warning)
+	}
 }
 
 // serveLink accepts a link. Those of the services share the port of their program.

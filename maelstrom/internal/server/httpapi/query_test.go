@@ -30,7 +30,7 @@ func TestQueryWithoutClientIsLoggedOnce(t *testing.T) {
 		} {
 			log.Reset()
 			for range 3 {
-				if name := e.clientName(httptest.NewRequest("POST", "/?"+c.query, nil)); name != c.name {
+				if name := e.readQuery(httptest.NewRequest("POST", "/?"+c.query, nil)).client; name != c.name {
 					t.Errorf("?%s names %q, want %q", c.query, name, c.name)
 				}
 			}

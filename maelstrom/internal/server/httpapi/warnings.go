@@ -1,0 +1,86 @@
+package httpapi
+
+import (
+	"bytes"
+	"net/http"
+	"strings"
+
+	"maelraft/maelstrom/internal/base/jsonl"
+)
+
+// A client may believe that a condition or a parameter protects its request, although the node
+// ignores it. Clients of earlier releases send such requests, so they are served, with a warning.
+// It is added when the reply is encoded, and so describes this attempt and is never replicated.
+
+const (
+	// WarningHeader has the warning about a URL, in every response but an upgrade.
+	WarningHeader = "Maelraft-Warning"
+	// warningField has the warnings in a reply. A plain "warning" could mean something else to the
+	// clients of a user's service.
+	warningField = "maelraft_warning"
+)
+
+// warnOfQuery adds WarningHeader to the responses of all routes. Most of them have no place for a
+// warning in their body: a backup, the metrics, or faults that a client may send back.
+func warnOfQuery(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if warning := parseQuery(r.URL.RawQuery).warning; warning != "" {
+			w.Header().Set(WarningHeader, warning)
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// warning returns what a client is told about its request and its URL, or "".
+func (e *Endpoint) warning(q query, request jsonl.Object) string {
+	if !e.IsLinKV { // another service may give from and to a meaning
+		return q.warning
+	}
+	return strings.TrimSpace(conditionWarning(request) + " " + q.warning)
+}
+
+// conditionWarning returns the warning for a request of lin-kv that has the fields of cas but
+// another type, or "".
+func conditionWarning(request jsonl.Object) string {
+	var advice string
+	switch request.Type() {
+	case "write":
+		advice = "A write has no condition; use cas with from and to."
+	case "delete":
+		advice = "A delete has no condition; use cas to set a value that means deleted, such as null."
+	default:
+		return ""
+	}
+	var ignored []string
+	for _, name := range []string{"from", "to"} {
+		// A client with one struct for all requests sends null in the fields that it does not use.
+		if value := request.Get(name); value != nil && string(value) != "null" {
+			ignored = append(ignored, "'"+name+"'")
+		}
+	}
+	if len(ignored) == 0 {
+		return ""
+	}
+	return "Ignored in the request: " + strings.Join(ignored, " and ") + ". " + advice
+}
+
+// withWarning adds a warning to an encoded reply, under a name that the reply does not use. It may
+// overwrite the reply's memory.
+func withWarning(reply []byte, warning string) []byte {
+	if warning == "" {
+		return reply
+	}
+	name := warningField
+	if bytes.Contains(reply, []byte(name)) { // as from attach, which passes on another node's reply
+		// Peek gets a copy, or the caller's buffer would be on the heap for ordinary replies too.
+		for text := bytes.Clone(reply); jsonl.Peek(text, name) != nil; {
+			name += "_"
+		}
+	}
+	reply = reply[:len(reply)-1]
+	if len(reply) > len("{") {
+		reply = append(reply, ',')
+	}
+	reply = append(jsonl.AppendString(reply, name), ':')
+	return append(jsonl.AppendString(reply, warning), '}')
+}
