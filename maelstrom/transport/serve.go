@@ -97,7 +97,7 @@ func Serve(ctx context.Context, o Options, own Own, out io.Writer) error {
 	}
 	l, err := sockets.Listen(address)
 	if err != nil {
-		return fmt.Errorf("%s: %w", o.ID, err)
+		return o.explainListen(err, addresses[o.ID], address)
 	}
 	defer l.Close()
 	defer runtime.KeepAlive(make([]byte, ballast))

@@ -1,0 +1,45 @@
+package transport
+
+import (
+	"net"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+func TestForeignListenAddressIsExplained(t *testing.T) {
+	t.Parallel()
+	peers := []string{"n1=any:4000"}
+	for _, test := range []struct {
+		Options
+		own, ip, want string
+	}{
+		{Options{Peers: peers}, "10.0.0.1:4000", "10.0.0.1", "add --listen 0.0.0.0:4000. Otherwise correct --peers"},
+		{Options{Peers: peers}, "[fd00::1]:4000", "fd00::1", "add --listen [::]:4000. "},
+		{Options{Peers: peers}, "db1:4000", "10.0.0.1", "the address 10.0.0.1, to which db1 resolves. "},
+		{Options{Peers: peers}, "[::1]:4000", "::1", "::1. Use 127.0.0.1 instead: correct --peers"},
+		{Options{Peers: peers, Child: true}, "10.0.0.1:4000", "10.0.0.1", "10.0.0.1. Correct --host"},
+		{Options{Advertise: "db1:80"}, "db1:80", "10.0.0.1", "Otherwise correct --advertise"},
+		{Options{}, "10.0.0.1:4000", "10.0.0.1", "Otherwise give the node's new address with --listen"},
+		{
+			Options{Peers: peers, Listen: "10.0.0.1:4000"},
+			"db1:4000", "10.0.0.1", "change --listen to 0.0.0.0:4000. Otherwise correct --listen",
+		},
+		{
+			Options{Listen: "db1:4000"},
+			"db1:4000", "10.0.0.1", "change --listen to 0.0.0.0:4000 and add --advertise db1:4000. ",
+		},
+	} {
+		listen := &net.TCPAddr{IP: net.ParseIP(test.ip), Port: 4000}
+		explain := func(errno syscall.Errno) string {
+			return test.explainListen(os.NewSyscallError("bind", errno), test.own, listen).Error()
+		}
+		if got := explain(syscall.EADDRNOTAVAIL); !strings.Contains(got, test.want) {
+			t.Errorf("got %q, want %q", got, test.want)
+		}
+		if got := explain(syscall.EADDRINUSE); strings.Contains(got, "--") {
+			t.Errorf("a port in use gets a remedy for another cause: %s", got)
+		}
+	}
+}
