@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -126,13 +127,22 @@ func (m *member) self() join.Request {
 
 func (m *member) applicant() *join.Applicant {
 	return &join.Applicant{
-		Self: m.self(), Addresses: m.joining.through, Dial: m.credentials.Dial(m.dial),
+		Self: m.self(), Addresses: m.joining.through, Dial: m.credentials.Dial(m.dialToJoin),
 		Timeout: requestTimeout + (1+backend.ChangeTimeoutFactor)*m.timeout,
 		Store:   m.joining.store, Log: m.log,
 		IsOfCluster: func(ctx context.Context, address string) bool {
 			return m.kinshipOf(ctx, address) == ownCluster
 		},
 	}
+}
+
+// dialToJoin connects to an address of --join, and lets the mesh know where the cluster is.
+func (m *member) dialToJoin(ctx context.Context, address string) (net.Conn, error) {
+	conn, err := m.dial(ctx, address)
+	if err == nil {
+		m.mesh.RecordContact(conn.RemoteAddr().String())
+	}
+	return conn, err
 }
 
 // findCluster waits until the node knows its cluster. It returns the known nodes, and the number of

@@ -37,15 +37,16 @@ type link struct {
 	receiver *receiver // nil without an incoming connection
 
 	// Only run uses these.
-	lastGood  string                   // the address of the latest outgoing connection
-	errnos    map[string]syscall.Errno // of the latest failure since then, by address
-	knownAs   string                   // our run by which the peer has said that it knows us
-	twinSince time.Time                // since when the peer has had a link with a twin of this node
+	lastGood   string                   // the address of the latest outgoing connection
+	errnos     map[string]syscall.Errno // of the latest failure since then, by address
+	knownAs    string                   // our run by which the peer has said that it knows us
+	isLoopback map[string]bool          // by address, for those at which the peer was not reached
+	twinSince  time.Time                // since when the peer has had a link with a twin of this node
 }
 
 func newLink(m *Mesh, peer string) *link {
 	l := &link{mesh: m, peer: peer, created: time.Now(), close: func() {}}
-	l.errnos = map[string]syscall.Errno{}
+	l.errnos, l.isLoopback = map[string]syscall.Errno{}, map[string]bool{}
 	l.in.overflow, l.out.overflow = l.countFullQueue, l.countFullQueue
 	l.out.deliver = l.enqueue
 	l.in.deliver = func(line []byte) bool {

@@ -10,7 +10,8 @@
 //
 // members.go decides which links exist, and handshake.go which connections are accepted. send.go
 // and receive.go have the two ends of a link. bootstrap.go finds the initial voters from the
-// greetings, and faults.go drops and delays lines on request.
+// greetings, loopback.go explains an address that leads to the wrong machine, and faults.go drops
+// and delays lines on request.
 //
 // Two groups of nodes that can commit independently never get a link, and neither does a directory
 // that has been superseded. identity.go recognizes a node that has lost its data, lineage.go tells
@@ -108,6 +109,8 @@ type Mesh struct {
 	id      string // see backend.MemberID
 	process string // distinguishes this process from others that use the node's name
 	leaving atomic.Bool
+	// spansMachines says that this node has been in contact with a member on another machine.
+	spansMachines atomic.Bool
 	// failures has a subject for each peer, because a link may be opened anew for each attempt.
 	failures *repeats.Log
 

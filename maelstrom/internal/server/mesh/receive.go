@@ -20,6 +20,7 @@ import (
 // receiver is an incoming connection.
 type receiver struct {
 	from     *hello
+	address  string // of the remote end
 	process  string // see Mesh.process
 	close    context.CancelFunc
 	greeting *greeting // nil until it has arrived; guarded by link.mu
@@ -44,7 +45,9 @@ func (m *Mesh) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	rec := &receiver{from: peer, process: r.Header.Get("Link-Life"), close: cancel}
+	rec := &receiver{
+		from: peer, address: r.RemoteAddr, process: r.Header.Get("Link-Life"), close: cancel,
+	}
 	l, status, err := m.addReceiver(rec)
 	if err != nil {
 		refuse(status, err)
@@ -55,6 +58,7 @@ func (m *Mesh) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(http.StatusForbidden, err)
 		return
 	}
+	m.RecordContact(r.RemoteAddr)
 	header := http.Header{}
 	m.writeHello(header)
 	conn, in, err := sockets.UpgradeWith(w, Protocol, header)

@@ -68,7 +68,7 @@ func (l *link) run(ctx context.Context) {
 			return
 		}
 		wasUp := l.connectedAddress() != ""
-		l.setDown(address, withoutLocalPort(err))
+		l.setDown(address, l.explainLoopback(ctx, address, withoutLocalPort(err)))
 		if wasUp {
 			address = ""
 		}
@@ -121,8 +121,12 @@ func (l *link) setDown(address string, err error) {
 	l.sender, l.err = nil, err
 	l.mu.Unlock()
 	awaitsLog := errors.Is(err, errNoAddress) && l.mesh.cfg.Incarnation != "" // which has the address
+	level := slog.LevelInfo
+	if errors.As(err, new(loopbackError)) { // which does not end by itself
+		level = slog.LevelWarn
+	}
 	if !awaitsLog {
-		l.mesh.failures.Info(l.peer, "link down", "to", l.peer, "reason", err)
+		l.mesh.failures.Report(level, l.peer, "link down", "to", l.peer, "reason", err)
 		l.reportExit(address, err)
 	}
 }
@@ -164,13 +168,13 @@ func (l *link) connect(ctx context.Context, address string) error {
 		return fmt.Errorf("no answer within %v", sockets.DialTimeout)
 	}
 	if err != nil {
-		return err
+		return unreached(err)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	context.AfterFunc(ctx, func() { conn.Close() }) // which also ends a blocked write
 	if err := sockets.CheckPeer(conn, l.peer); err != nil {
-		return err
+		return unreached(err)
 	}
 	in := bufio.NewReader(newSilenceDetector(conn, conn))
 	peer, err := l.handshake(address, conn, in)
@@ -223,6 +227,9 @@ func (l *link) handshake(address string, conn net.Conn, in *bufio.Reader) (*hell
 		return nil, sockets.ErrWantsTLS
 	}
 	err = refusedError(fmt.Sprintf("%s refuses: %s", address, bytes.TrimSpace(reason)))
+	if response.StatusCode == http.StatusMisdirectedRequest {
+		return nil, unreached(err)
+	}
 	if response.Header.Get(supersededHeader) != "" {
 		l.mesh.rejectedBy.Store(&l.peer)
 		l.mesh.reportReplacement(err)
