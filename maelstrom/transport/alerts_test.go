@@ -55,6 +55,10 @@ var outages = []alertCase{
 	{"all nodes are down", threeVoters, stopping("n1 n2 n3"), "connection refused", "NoLeader"},
 	{"the only node is down", oneVoter, stopping("n1"), "connection refused", "NoLeader"},
 	{"a majority is down", threeVoters, stopping("n2 n3"), "no quorum", "NoLeader VoterDown"},
+	{"a majority is down under load, which pages only once", threeVoters, func(s *scrapedCluster) {
+		s.request = anyWrite
+		stopping("n2 n3")(s)
+	}, "no quorum", "NoLeader VoterDown"},
 	{"no node hears another", threeVoters, func(s *scrapedCluster) {
 		for _, pair := range [][2]string{{"n1", "n2"}, {"n1", "n3"}, {"n2", "n3"}} {
 			s.network.cut(pair[0], addressOf(pair[1]), true)
@@ -96,8 +100,8 @@ var outages = []alertCase{
 	{"all programs are down", threePrograms, injecting(programExits, "n1 n2 n3"), "not running", "NotServing"},
 	{"most programs are down", threePrograms, injecting(programExits, "n1 n2"), "not running", "NotServing"},
 	{
-		"all programs are down in a mixed cluster",
-		deployment{nodes: "n1 n2 n3", isProgram: true, release7: "n1 n2"},
+		"all programs are down in release 7",
+		deployment{nodes: "n1 n2 n3", isProgram: true, release7: "n1 n2 n3"},
 		injecting(programExits, "n1 n2 n3"), "not running", "NotServing",
 	},
 	{

@@ -78,6 +78,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="MaelraftNotServing",job="store"}', value: 1}
 
+  - name: the last successes of a node that is down do not delay the alert
+    interval: 30s
+    input_series:
+      - {series: 'maelraft_requests_total{job="store",instance="n1",code="ok"}', values: 1 2 stale}
+      - {series: 'maelraft_requests_total{job="store",instance="n2",code="0"}', values: 0 0+1x3}
+      - {series: 'maelraft_raft_has_leader{job="store",instance="n2"}', values: 1x4}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="MaelraftNotServing",job="store"}', value: 1}
+
   - name: what only looks like an outage
     interval: 30s
     input_series:
