@@ -98,6 +98,11 @@ func IsTimeout(err error) bool {
 
 // Sleep waits for d, or until the context ends.
 func Sleep(ctx context.Context, d time.Duration) {
+	// In virtual time, timers that are already due run concurrently in one context of the race
+	// detector, which can crash Go 1.26.
+	if d <= 0 {
+		return
+	}
 	select {
 	case <-time.After(d):
 	case <-ctx.Done():
