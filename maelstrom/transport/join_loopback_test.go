@@ -21,12 +21,15 @@ type seenAt struct {
 
 func (c seenAt) RemoteAddr() net.Addr { return &net.UnixAddr{Name: c.remote} }
 
+// n1OnLoopback gives n1 no other address. A host name that fails would be looked up in the real DNS.
+func n1OnLoopback(cfg *config) {
+	cfg.addresses["n1"], cfg.peers["n1"] = "127.0.0.1:4000", "127.0.0.1:4000"
+}
+
 // joinFromAfar starts n3, which joins through n2. To n3, that is at a remote address, and the
 // loopback address of n1 leads to a given one, if any.
 func joinFromAfar(c *raftCluster, remote, loopbackLeadsTo string) *raftProcess {
-	c.awaitMembers("n2", "n1 n2")
-	c.start(launch{name: "n1", address: "127.0.0.1:4000", disk: c.end("n1")})
-	c.eventually("the move of n1", func() bool {
+	c.eventually("the addresses", func() bool {
 		return c.processes["n2"].mesh.Members()[0].Address == "127.0.0.1:4000"
 	})
 	return c.start(launch{name: "n3", join: []string{"n2:4000"}, change: func(cfg *config) {
@@ -42,6 +45,27 @@ func joinFromAfar(c *raftCluster, remote, loopbackLeadsTo string) *raftProcess {
 			return seenAt{conn, remote}, nil
 		}
 	}})
+}
+
+// The only member advertises loopback, and connects to the new node from another machine.
+func TestLoopbackRemedyNamesTheMembersAddress(t *testing.T) {
+	if !sockets.IsOtherMachine(otherMachine) {
+		t.Skip("this machine can bind any address")
+	}
+	inRaftCluster(t, "n1", n1OnLoopback, func(c *raftCluster) {
+		const advertised = "192.0.2.1:4000"
+		c.network.sources.Store("n1", otherMachine)
+		n2 := c.start(launch{name: "n2", join: []string{"public:4000"}, change: func(cfg *config) {
+			dial := cfg.dial
+			cfg.dial = func(ctx context.Context, address string) (net.Conn, error) {
+				routes := map[string]string{"public:4000": "127.0.0.1:4000", advertised: advertised}
+				return dial(ctx, routes[address])
+			}
+		}})
+		c.awaitLog(n2, "restart n1 with --advertise "+advertised)
+		c.start(launch{name: "n1", address: advertised, disk: c.end("n1")})
+		c.awaitLog(n2, "joined as a voter")
+	})
 }
 
 func TestJoinNamesMemberThatAdvertisesLoopback(t *testing.T) {
@@ -60,7 +84,7 @@ func TestJoinNamesMemberThatAdvertisesLoopback(t *testing.T) {
 		"all are on one host": {"127.0.0.1:4001", "nothing:4000", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inRaftCluster(t, "n1 n2", nil, func(c *raftCluster) {
+			inRaftCluster(t, "n1 n2", n1OnLoopback, func(c *raftCluster) {
 				n3 := joinFromAfar(c, test.remote, test.loopbackLeadsTo)
 				c.awaitLog(n3, "joined as a learner")
 				time.Sleep(2 * time.Second)

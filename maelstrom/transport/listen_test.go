@@ -1,12 +1,27 @@
 package transport
 
 import (
+	"io"
 	"net"
 	"os"
 	"strings"
 	"syscall"
 	"testing"
+
+	"maelraft/maelstrom/internal/base/sockets"
 )
+
+func TestServeExplainsForeignAddress(t *testing.T) {
+	t.Parallel()
+	if !sockets.IsOtherMachine(otherMachine) {
+		t.Skip("this machine can bind any address")
+	}
+	o := Options{ID: "n1", Peers: []string{"n1=" + otherMachine}, Insecure: true, DataDir: t.TempDir()}
+	err := Serve(t.Context(), o, Own{}, io.Discard)
+	if err == nil || !strings.Contains(err.Error(), "add --listen 0.0.0.0:50000") {
+		t.Errorf("got %v", err)
+	}
+}
 
 func TestForeignListenAddressIsExplained(t *testing.T) {
 	t.Parallel()

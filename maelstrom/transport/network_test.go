@@ -15,6 +15,8 @@ import (
 
 // fakeNetwork connects machines in memory, so that time can be virtual.
 type fakeNetwork struct {
+	sources sync.Map // by machine, the address from which others see it connect, if a test sets one
+
 	mu        sync.Mutex
 	listeners map[string]*fakeListener
 	cuts      map[[2]string]bool
@@ -92,6 +94,9 @@ func (n *fakeNetwork) dialFrom(from string) func(context.Context, string) (net.C
 		}
 		ours, theirs := net.Pipe()
 		way := &fakePath{network: n, a: from, b: to}
+		if source, ok := n.sources.Load(from); ok {
+			theirs = seenAt{theirs, source.(string)}
+		}
 		select {
 		case l.conns <- &fakeConn{Conn: theirs, way: way}:
 			return &fakeConn{Conn: ours, way: way}, nil

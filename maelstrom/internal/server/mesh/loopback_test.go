@@ -28,6 +28,12 @@ func TestLoopbackIsBlamedOnlyWithEvidence(t *testing.T) {
 		"the peer is down":                       {func(l *link) { l.receiver = nil }, refused, false},
 		"the link has worked":                    {func(l *link) { l.lastGood = "[::1]:4000" }, refused, false},
 		"the node is a program":                  {func(l *link) { l.mesh.cfg.Dynamic = false }, refused, false},
+		"a member is down, and all are on one host": {
+			func(l *link) {
+				l.receiver, l.mesh.cfg.Incarnation = nil, "00000000000000a7"
+				l.mesh.spansMachines.Store(false)
+			}, refused, false,
+		},
 		"the peer connects through a proxy": {
 			func(l *link) { l.receiver.address = "127.0.0.1:50000" }, refused, false,
 		},
@@ -44,7 +50,7 @@ func TestLoopbackIsBlamedOnlyWithEvidence(t *testing.T) {
 		l.receiver = &receiver{address: otherMachine}
 		test.change(l)
 		err := l.explainLoopback(t.Context(), "[::1]:4000", test.err)
-		if strings.Contains(err.Error(), remedy) != test.want || !errors.Is(err, test.err) {
+		if test.want && !strings.Contains(err.Error(), remedy) || !test.want && err != test.err {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
