@@ -80,6 +80,17 @@ var outages = []alertCase{
 	{"the only disk is full", oneVoter, injecting(diskIsFull, "n1"), "no quorum", "DiskTrouble NoLeader"},
 	{"the only disk hangs", oneVoter, injecting(diskHangs, "n1"), "no quorum", "DiskTrouble NoLeader"},
 
+	{"a round trip outlasts the clients' timeout", threeVoters, func(s *scrapedCluster) {
+		for _, delay := range []time.Duration{100, 200, 400, 700} { // the election timeout follows
+			slow := mesh.Fault{Delay: delay * time.Millisecond}
+			for _, p := range s.processes {
+				p.mesh.SetFaults(nil, map[string]mesh.Fault{"n1": slow, "n2": slow, "n3": slow})
+			}
+			time.Sleep(10 * time.Second)
+		}
+		s.fetchAll(":4000", anyWrite) // once: no further request shows the outage
+		s.scrape(4)
+	}, "a read fails", "NotServing"},
 	{"Apply hangs", threeVoters, injecting(applyHangs, "n1 n2 n3"), "service hangs", "NotServing"},
 	{"Apply hangs at the only node", oneVoter, injecting(applyHangs, "n1"), "service hangs", "NotServing"},
 	{"Apply hangs beside a witness", deployment{nodes: "n1 n2"}, func(s *scrapedCluster) {

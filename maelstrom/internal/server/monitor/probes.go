@@ -39,6 +39,9 @@ type Probes struct {
 	// Call submits a request, and waits for the reply until the context ends. It is nil for a
 	// program of --bin, which an unknown request might crash.
 	Call func(ctx context.Context, request []byte) backend.Reply
+	// TakeUnserved reports whether a request, also one of Call, has not been served since it was
+	// last called. It must be set if Call is.
+	TakeUnserved func() bool
 }
 
 // Register adds /livez and /readyz to a server's routes.
@@ -125,21 +128,38 @@ func (p Probes) readyText(ctx context.Context) string {
 	return "ready"
 }
 
-// CheckServing is /readyz as the command status applies it: a node without a leader fails at once,
-// where the probe's read would wait for an election.
+// CheckServing is /readyz for a scrape. A node without a leader fails at once, as in the command
+// status, where the probe's read would wait for an election.
+//
+// It reads only after a request has not been served, and then until a read succeeds. A read for each
+// scrape would keep a healthy node from ever being idle, which it must be to measure its state.
 func (p Probes) CheckServing(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, servingTimeout)
 	defer cancel()
-	if p.Call != nil && !p.Status(ctx).HasLeader {
+	if err := p.checkCondition(ctx); err != nil || p.Call == nil {
+		return err
+	}
+	if !p.Status(ctx).HasLeader {
 		return errors.New("no leader")
 	}
-	return p.checkReady(ctx)
+	if !p.TakeUnserved() {
+		return nil
+	}
+	return p.checkRead(ctx)
 }
 
 // checkReady succeeds if the node is a member that can serve a linearizable read, which takes a
 // leader with a quorum and an up-to-date state machine. A program may know no harmless request, so
 // it only has to be running.
 func (p Probes) checkReady(ctx context.Context) error {
+	if err := p.checkCondition(ctx); err != nil || p.Call == nil {
+		return err
+	}
+	return p.checkRead(ctx)
+}
+
+// checkCondition fails if the node knows, without asking its peers, that it does not serve.
+func (p Probes) checkCondition(ctx context.Context) error {
 	if p.IsStopping() {
 		return errors.New("the node is shutting down")
 	}
@@ -159,9 +179,10 @@ func (p Probes) checkReady(ctx context.Context) error {
 	if p.Call == nil {
 		return nil
 	}
-	if err := p.checkStatus(ctx); err != nil {
-		return err
-	}
+	return p.checkStatus(ctx)
+}
+
+func (p Probes) checkRead(ctx context.Context) error {
 	reply := p.Call(ctx, []byte(`{"type":"`+backend.TypeBarrier+`"}`))
 	if reply.Code == official.NotSupported { // a transport.Own that serves only lin-kv's requests
 		reply = p.Call(ctx, []byte(`{"type":"read","key":"ready"}`))

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"context"
 	"net/http"
 	"strings"
 	"testing"
@@ -75,6 +76,26 @@ func TestProbesNameAHungService(t *testing.T) {
 		got := get(path, func(bool) backend.Reply { return status })
 		if got.Code != code || !strings.Contains(got.Body.String(), "hangs: Apply of entry 7") {
 			t.Errorf("%s: %d %s", path, got.Code, got.Body)
+		}
+	}
+}
+
+// A read at each scrape would keep an idle node from measuring its state.
+func TestScrapeReadsOnlyAfterAFailure(t *testing.T) {
+	for unserved, want := range map[bool]int{false: 0, true: 1} {
+		reads := 0
+		p := Probes{
+			Name: "n1", IsUp: func() bool { return true }, IsStopping: func() bool { return false },
+			TakeUnserved: func() bool { return unserved },
+			Call: func(_ context.Context, request []byte) backend.Reply {
+				if !strings.Contains(string(request), backend.TypeStatus) {
+					reads++
+				}
+				return backend.OK("status", []byte(`{"has_leader":true}`))
+			},
+		}
+		if err := p.CheckServing(t.Context()); err != nil || reads != want {
+			t.Errorf("after a failure: %t; got %d reads: %v", unserved, reads, err)
 		}
 	}
 }
