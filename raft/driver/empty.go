@@ -23,7 +23,8 @@ func (r *Replica[C, R]) takeSnapshot(at raft.Snapshot, now func() time.Duration)
 	newest, entries := overdueLog(r.Node)
 	mayBeDamaged := empty.ForSnapshot(len(entries) > 0, func() { r.capture(at, now) })
 	// Without a snapshot, only a new machine could start over, and it may share the old state. The
-	// node then relies on the rule that a failed Restore changes nothing.
+	// node then goes on: a failed Restore should change nothing, and other bytes after a successful
+	// one may still be the same state.
 	if !mayBeDamaged || newest.Index == 0 {
 		return nil
 	}

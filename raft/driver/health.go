@@ -125,6 +125,9 @@ func (h *health) sampleSnapshots(w *callWatch, what string) {
 // and each that moves the fault between the state machine and the storage.
 func (h *health) snapshotFailed(err error) {
 	if errors.Is(err, capture.ErrRepeat) {
+		// No snapshot may follow for long, and none is needed.
+		h.snapshotDone("the state has been captured again, and has zero bytes")
+		h.backup.Store(nil)
 		return
 	}
 	last := h.snapshot.Swap(&err)

@@ -45,6 +45,7 @@ var zeroBytesMatrix = []struct{ name, traits, steps, outcome string }{
 	{"grows late, splits", "splits once", "n12 R a12", ""},
 	{"grows after long, rejects", "rejects once", "n90 R a12", ""},
 	{"grows after long, splits", "splits", "n90 a12", "wrong state"},
+	{"grows after long, splits lines", "splits lines", "n90 a12", "wrong state"},
 	{"grows after long, nil map", "nilmap", "n90 a12", "a write fails"},
 
 	// A queue drains to zero bytes, and may stay empty while consumers poll.
@@ -55,6 +56,7 @@ var zeroBytesMatrix = []struct{ name, traits, steps, outcome string }{
 	{"drains for long, splits", "splits", "a6 t6 n150 a2", "wrong state"},
 	{"drains for long, splits lines", "splits lines once", "a6 t6 n150 a2", ""},
 	{"is never filled", "once", "t150 L", ""},
+	{"is never filled, has bytes once restored", "lazy once", "t150 L", ""},
 
 	// Snapshot and Restore are stubs.
 	{"stub", "stub", "a90", ""},
@@ -90,6 +92,7 @@ const takeJob, mendJobs, badJob = 0, -1, 666
 // jobs is a queue. Its traits are:
 //
 //	header    the snapshot has a header, so the initial one has bytes
+//	lazy      the snapshot has that header only after a call of Restore
 //	stocked   the initial state has three jobs
 //	lines     each job ends in a separator, in place of one between the jobs
 //	stub      Snapshot returns nil, and Restore an error
@@ -100,9 +103,10 @@ const takeJob, mendJobs, badJob = 0, -1, 666
 // Given zero bytes, Restore is right unless a trait says that it leaves a nilmap, splits them into
 // one empty job, rejects them, or wipes the state and then rejects them.
 type jobs struct {
-	traits []string
-	list   []string
-	seen   map[int]bool
+	traits     []string
+	list       []string
+	seen       map[int]bool
+	isRestored bool
 }
 
 func newJobs(traits string) *jobs {
@@ -139,7 +143,7 @@ func (q *jobs) Snapshot() []byte {
 		return nil
 	}
 	text := strings.Join(q.list, " ")
-	if q.is("header") {
+	if q.is("header") || q.is("lazy") && q.isRestored {
 		text = "#" + text
 	}
 	if q.is("lines") && len(q.list) > 0 {
@@ -149,6 +153,7 @@ func (q *jobs) Snapshot() []byte {
 }
 
 func (q *jobs) Restore(b []byte) error {
+	q.isRestored = true
 	switch {
 	case q.is("stub"):
 		return errors.New("not implemented")

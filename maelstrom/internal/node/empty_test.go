@@ -206,14 +206,40 @@ func TestZeroBytesAreTriedOnlyForAnOverdueSnapshot(t *testing.T) {
 	}
 }
 
-// poisoned is a blank whose Apply panics at the amount 13.
+// poisoned is a blank whose Apply panics at the amount 13, and whose Snapshot at the sum 7.
 type poisoned struct{ blank }
+
+func (p *poisoned) Snapshot() []byte {
+	if p.sum == 7 {
+		panic("unlucky")
+	}
+	return p.blank.Snapshot()
+}
 
 func (p *poisoned) Apply(a addition) addition {
 	if a.N == 13 {
 		panic("unlucky")
 	}
 	return p.blank.Apply(a)
+}
+
+func TestWaitEndsAnEarlierFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newTestNode(t, "n1", counterService(&poisoned{}), func(c *Config) {
+			c.Settings.Members, c.Settings.SnapshotEntries = []raft.NodeID{"n1"}, 2
+		})
+		n.Start()
+		for id, amount := range []int{7, -7} {
+			submit(n, "c1", int64(id+1), fmt.Sprintf(`{"type":"add","N":%d}`, amount))
+			if amount > 0 && backUp(n) == nil {
+				t.Error("the backup succeeds")
+			}
+			time.Sleep(20 * time.Second)
+			if cause := statusOf(n).SnapshotError; (cause != "") != (amount > 0) {
+				t.Errorf("after adding %d, the status has the error %q", amount, cause)
+			}
+		}
+	})
 }
 
 // The operator waits for this snapshot before the next restart, also in an idle cluster.
