@@ -22,3 +22,9 @@ func availableBytes(disk *syscall.Statfs_t) int64 {
 	}
 	return int64(min(disk.Bavail*blockBytes(disk), math.MaxInt64))
 }
+
+// isSameDisk reports whether two directories are on one file system.
+func isSameDisk(a, b string) bool {
+	var x, y syscall.Stat_t
+	return syscall.Stat(a, &x) == nil && syscall.Stat(b, &y) == nil && x.Dev == y.Dev
+}

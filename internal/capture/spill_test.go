@@ -155,13 +155,39 @@ func TestFullDiskGetsItsSpaceBack(t *testing.T) {
 	s.finish(func() {})
 }
 
+// The temporary directory of the test is on the log's disk, so a quota may cover both.
+func TestSpillYieldsEachDirectoryOnTheFullDisk(t *testing.T) {
+	s := newTestSpill(t, true)
+	_, _ = s.Write(stream())
+	for _, step := range []struct {
+		wholly bool
+		want   []int64
+	}{{false, []int64{16, 3, 0}}, {true, []int64{0, 19, 0}}, {true, []int64{0, 0, 19}}} {
+		if !s.all.Yield(step.wholly) {
+			t.Error("nothing has moved")
+		}
+		s.want(step.want...)
+	}
+	s.finish(func() {})
+}
+
+func TestSpillStaysOnAnotherDisk(t *testing.T) {
+	s := newTestSpill(t, true)
+	s.room = 0
+	_, _ = s.Write(stream())
+	if s.places[besideLog].dir = "/dev"; s.all.Yield(true) {
+		t.Error("the spill has left a disk that is not full")
+	}
+	s.close()
+}
+
 func TestUnreadableFileFailsTheStream(t *testing.T) {
 	s := newTestSpill(t, true)
 	_, _ = s.Write(stream()[:spillBuffer])
 	_ = s.chain.parts[0].file.Truncate(1)
 	s.room = 0
 	s.all.MakeRoom()
-	if err := s.drain(io.Discard); err == nil || s.all.Yield() {
+	if err := s.drain(io.Discard); err == nil || s.all.Yield(true) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -77,10 +77,21 @@ func (all *Spills) MakeRoom() {
 	}
 }
 
-// Yield moves one file out of the first directory, and reports whether there was one. It follows a
-// write that has found the disk full: a quota does not show as a lack of free space.
-func (all *Spills) Yield() bool {
-	return slices.ContainsFunc(all.list(), func(s *spill) bool { return s.vacate(0) })
+// Yield follows a write that has found the disk full, which under a quota does not show as a lack
+// of free space. It moves one file, or with wholly set all files, from the first directory on that
+// disk that has any to the next place. It reports whether it has moved one.
+func (all *Spills) Yield(wholly bool) (moved bool) {
+	for _, s := range all.list() {
+		first := slices.IndexFunc(s.places, func(p *place) bool {
+			return p.files.Load() > 0 && isSameDisk(p.dir, s.places[0].dir)
+		})
+		for first >= 0 && s.vacate(first) {
+			if moved = true; !wholly {
+				return true
+			}
+		}
+	}
+	return moved
 }
 
 func (all *Spills) freeIn(p *place) int64 {

@@ -139,10 +139,11 @@ func (w makingRoom) Write(b []byte) (int, error) {
 	return w.to.Write(b)
 }
 
-// yieldIfFull moves all spills off the disk after a snapshot has found it full, so that the next
-// attempt has all the space that there is.
+// yieldIfFull moves the spills on after a snapshot has found the disk full. It moves all their
+// files, because each further attempt would fill the disk again.
 func (s *storedSnapshots) yieldIfFull(err error) {
-	for errors.Is(err, raft.ErrFull) && !isClosed(s.stopping) && s.spills.Yield() {
+	if errors.Is(err, raft.ErrFull) {
+		s.spills.Yield(true)
 	}
 }
 
