@@ -39,22 +39,22 @@ func (e *Endpoint) warning(q query, request jsonl.Object) string {
 	return strings.TrimSpace(conditionWarning(request) + " " + q.warning)
 }
 
-// conditionWarning returns the warning for a request of lin-kv that has the fields of cas but
-// another type, or "".
+// conditionWarning returns the warning for a request of lin-kv with a field that looks like a
+// condition and is none, or "".
 func conditionWarning(request jsonl.Object) string {
 	var advice string
+	fields := []string{"from", "to", "create_if_not_exists", "value"}
 	switch request.Type() {
 	case "write":
-		advice = "A write has no condition; use cas with from and to."
+		advice, fields = "A write has no condition; use cas with from and to.", fields[:3]
 	case "delete":
 		advice = "A delete has no condition; use cas to set a value that means deleted, such as null."
 	default:
 		return ""
 	}
 	var ignored []string
-	for _, name := range []string{"from", "to"} {
-		// A client with one struct for all requests sends null in the fields that it does not use.
-		if value := request.Get(name); value != nil && string(value) != "null" {
+	for _, name := range fields {
+		if isSet(name, request.Get(name)) {
 			ignored = append(ignored, "'"+name+"'")
 		}
 	}
@@ -62,6 +62,15 @@ func conditionWarning(request jsonl.Object) string {
 		return ""
 	}
 	return "Ignored in the request: " + strings.Join(ignored, " and ") + ". " + advice
+}
+
+// isSet reports whether a field asks for something. A client with one struct for all requests sends
+// null in the fields that it does not use, and false in a flag.
+func isSet(name string, value []byte) bool {
+	if name == "create_if_not_exists" {
+		return string(value) == "true"
+	}
+	return value != nil && string(value) != "null"
 }
 
 // withWarning adds a warning to an encoded reply, under a name that the reply does not use. It may
