@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/datadir"
@@ -139,10 +140,26 @@ func (m *member) applicant() *join.Applicant {
 // dialToJoin connects to an address of --join, and lets the mesh know where the cluster is.
 func (m *member) dialToJoin(ctx context.Context, address string) (net.Conn, error) {
 	conn, err := m.dial(ctx, address)
-	if err == nil {
-		m.mesh.RecordContact(conn.RemoteAddr().String())
+	if err != nil {
+		return nil, explainRefusedJoin(err)
 	}
-	return conn, err
+	m.mesh.RecordContact(conn.RemoteAddr().String())
+	return conn, nil
+}
+
+// explainRefusedJoin adds advice to the error of a connection that an address beyond loopback has
+// refused. A first node listens on loopback by default, which looks the same as one that is down.
+func explainRefusedJoin(err error) error {
+	var dial *net.OpError
+	if !errors.As(err, &dial) || !errors.Is(err, syscall.ECONNREFUSED) {
+		return err
+	}
+	member, ok := dial.Addr.(*net.TCPAddr)
+	if !ok || member.IP.IsLoopback() {
+		return err
+	}
+	return fmt.Errorf("connection refused. If the member runs, it may listen only on loopback: "+
+		"restart it with --listen 0.0.0.0:%d --advertise %s", member.Port, member)
 }
 
 // findCluster waits until the node knows its cluster. It returns the known nodes, and the number of

@@ -58,3 +58,22 @@ func TestForeignListenAddressIsExplained(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusedJoinNamesTheFlagsOfTheMember(t *testing.T) {
+	for _, test := range []struct {
+		host      string
+		cause     error
+		hasAdvice bool
+	}{
+		{"192.0.2.1", syscall.ECONNREFUSED, true},
+		{"192.0.2.1", syscall.EHOSTUNREACH, false},
+		{"127.0.0.1", syscall.ECONNREFUSED, false},
+	} {
+		member := &net.TCPAddr{IP: net.ParseIP(test.host), Port: 4000}
+		got := explainRefusedJoin(&net.OpError{Op: "dial", Addr: member, Err: test.cause}).Error()
+		const advice = "--listen 0.0.0.0:4000 --advertise 192.0.2.1:4000"
+		if strings.Contains(got, advice) != test.hasAdvice {
+			t.Errorf("%s, %v: got %q", test.host, test.cause, got)
+		}
+	}
+}
