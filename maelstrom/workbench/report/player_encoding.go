@@ -82,7 +82,8 @@ func newRecording(nodes []string, opening time.Duration, limit int) *recording {
 	// never be among them, and the frequent ones get the indexes that make one-byte keys.
 	names := "... rpc term prevLogIndex prevLogTerm leaderCommit entries success matchIndex msgId " +
 		"inReplyTo origin target lastLogIndex lastLogTerm lastIncludedIndex lastIncludedTerm " +
-		"voteGranted role votedFor commitIndex status init leader candidate follower"
+		"voteGranted role votedFor commitIndex status init leader candidate follower " +
+		"snapshotIndex chunk"
 	for _, name := range slices.Concat(strings.Fields(names), nodes) {
 		r.intern(name)
 	}
@@ -263,6 +264,10 @@ func (r *recording) putStatus(body string) {
 			r.putNumber("lastLogIndex", number)
 		case "last_term":
 			r.putNumber("lastLogTerm", number)
+		case "snapshot":
+			if number.N > 0 {
+				r.putNumber("snapshotIndex", number)
+			}
 		}
 	}
 }
@@ -284,6 +289,15 @@ func (r *recording) putRaft(l network.JournalRecord, m *raftmsg.Message) {
 	case raftmsg.InstallSnapshot:
 		r.putNumber("lastIncludedIndex", m.LastLogIndex)
 		r.putNumber("lastIncludedTerm", m.LastLogTerm)
+		r.putNumber("msgId", m.MsgID)
+		if m.IsChunk([]byte(l.Body)) {
+			r.putBoolean("chunk", true)
+		}
+	case raftmsg.SnapshotReply:
+		r.putNumber("inReplyTo", m.InReplyTo)
+		if gjson.Get(l.Body, "success").Type == gjson.False { // an addition to Figure 13
+			r.putBoolean("success", false)
+		}
 	case raftmsg.VoteReply, raftmsg.PreVoteReply:
 		if m.HasResult {
 			r.putBoolean("voteGranted", m.Granted)

@@ -209,7 +209,7 @@ func TestPlayerPages(t *testing.T) {
 		"broadcast": broadcastStory(), "failover": failoverStory(), "counter": counterStory(),
 		"broken-raft": brokenRaftStory(), "replay": replayStory(),
 		"crowded-6": crowdedStory(6), "crowded-25": crowdedStory(25),
-		"crowded-replay": crowdedReplay(),
+		"crowded-replay": crowdedReplay(), "snapshots": snapshotStory(),
 	}
 	if *playerPages != "" {
 		stories["long"] = longStory()

@@ -10,6 +10,7 @@
  * @property {string} vote
  * @property {number} commit
  * @property {Record<number, number>} log the term at each index that is on display
+ * @property {number} snapshot the last index of its snapshot, or 0 if none is on display
  * @property {number} last the last index of its log
  * @property {number} next nextIndex at the newest leader
  * @property {number} match matchIndex at the newest leader
@@ -42,9 +43,11 @@ export function readPicture(page) {
       const timer = drawn.querySelector('.timer')?.dataset;
       const log = all('.entry', row).map((e) => [Number(e.dataset.index), parseInt(e.textContent)]);
       const number = (name) => parseInt(text(`td.${name}`, row));
+      const snapshot = Number(row.querySelector('.compacted')?.dataset.index ?? 0);
       return [id, {
         id, role: drawn.dataset.role, term: number('term'), vote: text('td.vote', row),
-        commit: number('commit'), log: Object.fromEntries(log), last: log.at(-1)?.[0] ?? 0,
+        commit: number('commit'), log: Object.fromEntries(log),
+        snapshot, last: log.at(-1)?.[0] ?? snapshot,
         next: number('next'), match: number('match'), values: text(`[data-values=${id}]`),
         elapsed: timer && Number(timer.elapsed), timeout: Number(timer?.timeout),
       }];

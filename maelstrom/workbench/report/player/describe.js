@@ -86,6 +86,10 @@ export function messageLabel({ fields, type }) {
       return `#${indexRange((fields.prevLogIndex ?? 0) + 1, endOf(fields))}`;
     case 'AppendEntries reply':
       return fields.success ? '' : 'rejected';
+    case 'InstallSnapshot':
+      return `${fields.chunk ? 'chunk' : 'snapshot'} ≤${fields.lastIncludedIndex ?? '?'}`;
+    case 'InstallSnapshot reply':
+      return '';
     default:
       return shorten(type, 16);
   }

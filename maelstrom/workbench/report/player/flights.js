@@ -52,6 +52,7 @@ function routeOf(ring, message) {
 export const SHAPES = {
   vote: 'M10 0L0 9L-10 0L0 -9Z',
   entries: 'M-8 -7H3L10 0L3 7H-8Z',
+  snapshot: 'M-10 -9H10V9H-10Z',
   heartbeat: 'M5 0A5 5 0 1 0 -5 0A5 5 0 1 0 5 0Z',
   other: 'M7 0L-6 6V-6Z',
 };
@@ -61,7 +62,8 @@ export const CROSS = 'M-7 -7L7 7M7 -7L-7 7';
 function familyOf({ fields: { rpc, entries } }) {
   if (!rpc) return 'other';
   if (rpc.includes('Vote')) return 'vote';
-  return entries?.length || rpc === 'InstallSnapshot' ? 'entries' : 'heartbeat';
+  if (rpc === 'InstallSnapshot') return 'snapshot';
+  return entries?.length ? 'entries' : 'heartbeat';
 }
 
 /**
@@ -115,6 +117,10 @@ function drawMessage(root, ring, playback, message) {
   const offset = isSelected ? 28 : 22;
   const spots = [offset, offset + 14, -offset, -offset - 14]
     .flatMap((aside) => [middle, 0.5].map((point) => along(a, b, point, aside)));
+  if (family === 'snapshot') { // its label is too long for the gaps between nodes
+    spots.unshift(...[middle, 0.75, 0.25].flatMap((point) => (
+      [1, -1, 2, -2, 3, -3].map((n) => along(a, b, point, n * offset)))));
+  }
   return { text: messageLabel(message), family, head, spots };
 }
 

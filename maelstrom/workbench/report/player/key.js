@@ -42,9 +42,11 @@ function nodeSigns({ run }) {
 
 /** @param {Playback} playback */
 function messageSigns({ run: { isRaft, messages } }) {
+  const sendsSnapshots = messages.some(({ fields }) => fields.rpc === 'InstallSnapshot');
   return [
     drawnSign(SHAPES.vote, 'shape vote', 'vote', isRaft),
     drawnSign(SHAPES.entries, 'shape entries', 'entries (#index)', isRaft),
+    drawnSign(SHAPES.snapshot, 'shape snapshot', 'InstallSnapshot', sendsSnapshots),
     drawnSign(SHAPES.heartbeat, 'shape', 'heartbeat', isRaft),
     drawnSign(SHAPES.heartbeat, 'shape hollow', 'reply', isRaft),
     drawnSign(SHAPES.other, 'shape other', isRaft ? 'other' : 'on its way', true),
@@ -66,13 +68,16 @@ function operationSigns({ run }) {
 }
 
 /** @param {Playback} playback */
-function logSigns({ run: { isRaft, messages }, terms: [first = 1] }) {
+function logSigns({ run: { isRaft, messages }, terms: [first = 1], histories }) {
+  const hasSnapshots = [...histories.values()]
+    .some(({ states }) => states.some(({ snapshot }) => snapshot > 0));
   const hasVariants = messages.some(({ fields }) => fields.entries?.some((run) => run.variant));
   return [
     writtenSign(`${first}`, 'entry color-0 committed', `of term ${first}, committed`, isRaft),
     writtenSign(`${first}`, 'entry color-0', 'not yet', isRaft),
     writtenSign(`${first}`, 'entry color-0 conflict', 'logs differ', isRaft),
     writtenSign(`${first}′`, 'entry color-0', 'another command', hasVariants),
+    writtenSign('≤9', 'compacted', 'snapshot', hasSnapshots),
     writtenSign('?', '', 'unknown', isRaft),
     writtenSign('next, match', 'progress', 'at the latest leader', isRaft),
   ];

@@ -12,6 +12,8 @@ const COLUMN_WIDTH = 2.1;
 const OTHER_WIDTH = 17;
 // How far back from the end of the shortest log the table looks for a disagreement.
 const MAX_LOOKBACK = 200;
+// How many columns a snapshot must cover to have room for its name.
+const NAMED_SNAPSHOT_COLUMNS = 4;
 // How many colors player.css has for terms.
 const TERM_COLORS = 6;
 
@@ -72,6 +74,25 @@ function addProgress(row, { progress, time }, leader, id) {
   }
 }
 
+/**
+ * Adds a node's snapshot as one block, in place of the entries that it covers.
+ * @param {Element} row
+ * @param {(number | undefined)[]} indexes those of the columns
+ * @param {number} snapshot its last index
+ * @returns {number} how many columns the block takes
+ */
+function addSnapshot(row, indexes, snapshot) {
+  const colspan = indexes.findLastIndex((index) => index !== undefined && index <= snapshot) + 1;
+  if (colspan === 0) return 0;
+  const cell = addHTML(row, 'td', { class: 'covered', colspan });
+  const attributes = {
+    class: 'compacted', 'data-index': snapshot, title: `A snapshot up to index ${snapshot}`,
+  };
+  const name = colspan >= NAMED_SNAPSHOT_COLUMNS ? 'snapshot ' : '';
+  addHTML(cell, 'span', attributes, `${name}≤${snapshot}`);
+  return colspan;
+}
+
 /** @param {Playback} playback */
 export function drawLogs(playback) {
   const { histories, time } = playback;
@@ -96,7 +117,7 @@ export function drawLogs(playback) {
     addHTML(head, 'th', { class: name, title }, name);
   }
   for (const node of histories.values()) {
-    const { role, term, vote, last, commit } = node.stateAt(time);
+    const { role, term, vote, last, commit, snapshot } = node.stateAt(time);
     const killed = playback.phase.down?.includes(node.id);
     const row = addHTML(table, 'tr', {
       'data-node': node.id, 'data-role': killed ? '' : role, class: killed ? 'killed' : '',
@@ -105,7 +126,9 @@ export function drawLogs(playback) {
     for (const [name, value] of Object.entries({ term: term ?? '?', vote: vote || '–', commit })) {
       addHTML(row, 'td', { class: name }, String(value));
     }
+    const covered = addSnapshot(row, indexes, snapshot);
     indexes.forEach((index, i) => {
+      if (i < covered) return;
       const cell = addHTML(row, 'td', { class: 'slot' });
       if (index === undefined || index > last) return;
       const entry = node.entryAt(index, time);

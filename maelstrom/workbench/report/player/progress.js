@@ -1,7 +1,7 @@
-// Infers each leader's nextIndex and matchIndex for its followers, from the AppendEntries requests
-// that it sends and the replies that reach it.
+// Infers each leader's nextIndex and matchIndex for its followers, from the requests that it sends
+// and the replies that reach it.
 
-import { endOf, originOf, targetOf } from './raft.js';
+import { acceptsSnapshot, endOf, originOf, targetOf } from './raft.js';
 import { latest } from './recording.js';
 
 /** @import {Fields, Message, Recording} from './recording.js' */
@@ -28,13 +28,29 @@ function afterAcknowledgement(old, { matchIndex, inReplyTo }, requests) {
 }
 
 /**
+ * Returns the progress after a reply to InstallSnapshot.
+ * @param {Progress} old
+ * @param {Fields} reply
+ * @param {Map<number, Fields>} requests by their msgId
+ */
+function afterSnapshot(old, reply, requests) {
+  const request = requests.get(reply.inReplyTo ?? NaN);
+  if (!request || !acceptsSnapshot(reply, request)) return old;
+  return afterAcknowledgement(old, { matchIndex: request.lastIncludedIndex }, requests);
+}
+
+/** @param {Fields} fields */
+const isReplication = ({ rpc }) => rpc === 'AppendEntries' || rpc === 'InstallSnapshot';
+
+/**
  * Returns the time at which a message changes its leader's progress, or undefined.
  * @param {Message} message
  */
 function progressTime(message) {
   const { fields, from, to, fate } = message;
-  if (fields.rpc === 'AppendEntries' && from === originOf(message)) return message.sent;
-  const acknowledges = fields.rpc === 'AppendEntries reply' && fields.success;
+  if (isReplication(fields) && from === originOf(message)) return message.sent;
+  const acknowledges = fields.rpc === 'AppendEntries reply' && fields.success
+    || fields.rpc === 'InstallSnapshot reply';
   return acknowledges && fate === 'received' && to === targetOf(message) ? message.end : undefined;
 }
 
@@ -59,7 +75,7 @@ export class FollowerProgress {
    */
   observe(at, message) {
     const { fields } = message;
-    const isRequest = fields.rpc === 'AppendEntries';
+    const isRequest = isReplication(fields);
     const ends = [originOf(message), fields.term, targetOf(message)];
     const name = String(isRequest ? ends : ends.reverse());
     /** @type {Replication} */
@@ -68,7 +84,8 @@ export class FollowerProgress {
     const { versions, requests } = replication;
     const old = versions.at(-1) ?? { at, next: undefined, match: this.firstMatch };
     if (!isRequest) {
-      versions.push({ at, ...afterAcknowledgement(old, fields, requests) });
+      const after = fields.rpc === 'AppendEntries reply' ? afterAcknowledgement : afterSnapshot;
+      versions.push({ ...after(old, fields, requests), at });
       return;
     }
     if (fields.msgId !== undefined) requests.set(fields.msgId, fields);

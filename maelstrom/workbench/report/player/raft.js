@@ -13,14 +13,22 @@ import { latest } from './recording.js';
  * @property {string} vote the node that it voted for in this term, or ""
  * @property {number} last the index of its last log entry
  * @property {number} commit
+ * @property {number} snapshot the last index that its snapshot covers, or 0 if none is known
+ */
+
+/**
+ * A snapshot, or a chunk of one, that has been delivered to a node.
+ * @typedef {{index: number, request: Message, leader: NodeHistory}} Offer
  */
 
 /** @typedef {{term: number, variant: number}} Entry */
 
 // A node can claim any index, so loops over indexes that no message spells out are bounded.
 const MAX_SPAN = 1000;
-// How many AppendEntries requests may await a node's reply.
+// How many requests of one kind may await a node's reply.
 const MAX_UNANSWERED = 200;
+// How many entries before the commit index are executed. The effect of earlier ones is unknown.
+export const MAX_EXECUTED = 2000;
 
 /** The states and the log of one node over the whole run. */
 export class NodeHistory {
@@ -28,12 +36,16 @@ export class NodeHistory {
   constructor(id) {
     this.id = id;
     /** @type {NodeState} the state that is being built */
-    this.state = { at: -Infinity, role: '', term: undefined, vote: '', last: 0, commit: 0 };
+    this.state = {
+      at: -Infinity, role: '', term: undefined, vote: '', last: 0, commit: 0, snapshot: 0,
+    };
     this.states = [{ ...this.state }];
     /** @type {Map<number, {at: number, entry: Entry | undefined}[]>} the versions of each index */
     this.slots = new Map();
     /** @type {Message[]} */
     this.unanswered = [];
+    /** @type {Offer[]} those that the node may yet install */
+    this.offers = [];
   }
 
   /** @param {number} time */
@@ -61,7 +73,7 @@ export class NodeHistory {
   }
 
   /**
-   * Sets the length of the log, and forgets the entries beyond it.
+   * Sets the length of the log, and forgets the entries and any snapshot beyond it.
    * @param {number} last
    */
   setLast(last) {
@@ -69,6 +81,7 @@ export class NodeHistory {
       if (this.entryAt(last + n)) this.setEntry(last + n, undefined);
     }
     this.state.last = last;
+    if (last < this.state.snapshot) Object.assign(this.state, { snapshot: 0, commit: 0 });
   }
 
   /**
@@ -116,6 +129,60 @@ export class NodeHistory {
   }
 
   /**
+   * Records that the node has a snapshot up to an index. A snapshot has only committed entries.
+   * @param {number} index
+   */
+  compact(index) {
+    for (const name of /** @type {const} */ (['snapshot', 'commit', 'last'])) {
+      this.state[name] = Math.max(this.state[name], index);
+    }
+  }
+
+  /**
+   * Reports whether the log is known to lack the last entry of a snapshot.
+   * @param {Offer} offer
+   */
+  lacks({ index, request: { fields: { lastIncludedTerm } } }) {
+    if (index > this.state.last) return true;
+    const entry = this.entryAt(index);
+    return entry !== undefined && entry.term !== (lastIncludedTerm ?? entry.term);
+  }
+
+  /**
+   * Installs a snapshot by the rules of Figure 13, unless the node has committed as much. The
+   * history keeps the leader's entries in its place, because they determine the stored values.
+   * @param {Offer} offer
+   */
+  install(offer) {
+    const { index, request, leader } = offer;
+    const { commit } = this.state;
+    if (index <= commit) return;
+    const discardsLog = this.lacks(offer);
+    if (discardsLog) this.setLast(index);
+    for (let n = Math.min(index - commit, MAX_EXECUTED) - 1; n >= 0; n--) {
+      const entry = leader.entryAt(index - n, request.sent);
+      if (entry || discardsLog) this.setEntry(index - n, entry);
+    }
+    this.compact(index);
+    this.offers = this.offers.filter((other) => other.index > index);
+  }
+
+  /**
+   * Handles the node's statement that its log reaches an index. If only a snapshot can have taken
+   * it there, the node has installed that snapshot, in however many chunks.
+   * @param {number} reached
+   * @param {Message[]} requests the AppendEntries that it may have stored since its last reply
+   */
+  installIfNeeded(reached, requests) {
+    /** @type {(index: number) => boolean} */
+    const cameAsEntry = (index) => requests.some(
+      ({ fields }) => (fields.prevLogIndex ?? 0) < index && index <= endOf(fields));
+    const newest = this.offers.filter(({ index }) => index <= reached)
+      .sort((a, b) => a.index - b.index).at(-1);
+    if (newest && this.lacks(newest) && !cameAsEntry(newest.index)) this.install(newest);
+  }
+
+  /**
    * Removes and returns the AppendEntries requests that a reply answers. A reply without a request
    * id answers the requests up to its matchIndex, or else the oldest one.
    * @param {string} leader
@@ -136,7 +203,7 @@ export class NodeHistory {
   /** Appends the state that is being built to the history, if it has changed. */
   save() {
     const old = this.states[this.states.length - 1];
-    const names = /** @type {const} */ (['role', 'term', 'vote', 'last', 'commit']);
+    const names = /** @type {const} */ (['role', 'term', 'vote', 'last', 'commit', 'snapshot']);
     if (names.some((name) => old[name] !== this.state[name])) this.states.push({ ...this.state });
   }
 }
@@ -155,6 +222,30 @@ export function endOf({ prevLogIndex = 0, entries = [] }) {
 }
 
 /**
+ * Reports whether a reply acknowledges a whole snapshot. Figure 13 gives the reply no result, so it
+ * looks the same for a chunk, and differs only in its term for a stale request.
+ * @param {Fields} reply
+ * @param {Fields} request the InstallSnapshot that it answers
+ */
+export function acceptsSnapshot(reply, request) {
+  return !request.chunk && reply.term === request.term && reply.success !== false;
+}
+
+/**
+ * @param {NodeHistory} node
+ * @param {Fields} reply
+ * @param {NodeHistory} leader
+ */
+function observeSnapshotReply(node, reply, leader) {
+  if (reply.inReplyTo === undefined) return; // the node's next acknowledgement will tell
+  const offer = node.offers.findLast(
+    (other) => other.leader === leader && other.request.fields.msgId === reply.inReplyTo);
+  if (!offer || !acceptsSnapshot(reply, offer.request.fields)) return;
+  node.state.role = 'follower';
+  node.install(offer);
+}
+
+/**
  * @param {NodeHistory} node
  * @param {Fields} reply
  * @param {NodeHistory} leader
@@ -163,6 +254,8 @@ function observeAppendReply(node, reply, leader) {
   const requests = node.takeAnswered(leader.id, reply);
   if (!reply.success) return;
   node.state.role = 'follower';
+  const starts = requests.map(({ fields }) => fields.prevLogIndex ?? 0);
+  node.installIfNeeded(Math.max(reply.matchIndex ?? 0, ...starts), requests);
   for (const { fields, sent } of requests) {
     node.fillFrom(leader, fields.prevLogIndex ?? 0, sent);
     const commit = Math.min(fields.leaderCommit ?? 0, node.store(fields));
@@ -178,6 +271,7 @@ function observeAppendReply(node, reply, leader) {
  */
 function observeLogEnd(node, { lastLogIndex, lastLogTerm }) {
   if (lastLogIndex === undefined) return;
+  node.installIfNeeded(lastLogIndex, node.unanswered);
   node.setLast(lastLogIndex);
   node.setTermAt(lastLogIndex, lastLogTerm);
 }
@@ -199,8 +293,9 @@ function observeSend(node, fields, peer) {
     case 'status':
       state.role = fields.role ?? state.role;
       state.vote = fields.votedFor ?? state.vote;
-      state.commit = fields.commitIndex ?? state.commit;
       observeLogEnd(node, fields);
+      state.commit = fields.commitIndex ?? state.commit;
+      state.snapshot = Math.max(state.snapshot, fields.snapshotIndex ?? 0);
       break;
     case 'PreVote':
       state.role = 'pre-candidate';
@@ -221,6 +316,12 @@ function observeSend(node, fields, peer) {
       break;
     case 'InstallSnapshot':
       state.role = 'leader';
+      if (fields.lastIncludedIndex === undefined) break;
+      node.compact(fields.lastIncludedIndex);
+      node.setTermAt(fields.lastIncludedIndex, fields.lastIncludedTerm);
+      break;
+    case 'InstallSnapshot reply':
+      if (peer) observeSnapshotReply(node, fields, peer);
       break;
     case 'AppendEntries reply':
       if (peer) observeAppendReply(node, fields, peer);
@@ -229,14 +330,29 @@ function observeSend(node, fields, peer) {
 }
 
 /**
+ * Records the delivery of an InstallSnapshot, unless it is stale or does not say where it ends.
+ * @param {NodeHistory} node
+ * @param {Message} request
+ * @param {NodeHistory} leader
+ */
+function observeOffer(node, request, leader) {
+  const { lastIncludedIndex: index, term = 0 } = request.fields;
+  if (index === undefined || term < (node.state.term ?? 0)) return;
+  if (node.offers.push({ index, request, leader }) > MAX_UNANSWERED) node.offers.shift();
+}
+
+/**
  * Updates a node's state from a message that was delivered to it.
  * @param {NodeHistory} node
  * @param {Message} message
+ * @param {NodeHistory | undefined} peer the sender
  */
-function observeDelivery(node, message) {
+function observeDelivery(node, message, peer) {
   if (message.type === 'init') { // the node has started, or restarted
-    Object.assign(node.state, { role: '', commit: 0 });
+    Object.assign(node.state, { role: '', commit: node.state.snapshot });
     node.unanswered = [];
+  } else if (message.fields.rpc === 'InstallSnapshot') {
+    if (peer) observeOffer(node, message, peer);
   } else if (node.unanswered.push(message) > MAX_UNANSWERED) {
     node.unanswered.shift();
   }
@@ -255,7 +371,8 @@ export function inferHistories(run) {
       events.push({ at: message.sent, message, isSend: true });
     }
     const delivered = message.fate === 'received' && message.to === targetOf(message);
-    if (delivered && (rpc === 'AppendEntries' || message.type === 'init')) {
+    const isFromLeader = rpc === 'AppendEntries' || rpc === 'InstallSnapshot';
+    if (delivered && (isFromLeader || message.type === 'init')) {
       events.push({ at: message.end, message, isSend: false });
     }
   }
@@ -264,7 +381,7 @@ export function inferHistories(run) {
     if (!node) continue;
     node.state.at = at;
     if (isSend) observeSend(node, message.fields, histories.get(targetOf(message)));
-    else observeDelivery(node, message);
+    else observeDelivery(node, message, histories.get(originOf(message)));
     node.save();
   }
   return histories;

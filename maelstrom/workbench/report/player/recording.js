@@ -24,12 +24,14 @@
  * @property {number} [leaderCommit]
  * @property {number} [lastIncludedIndex]
  * @property {number} [lastIncludedTerm]
+ * @property {boolean} [chunk] set if an InstallSnapshot has only a part of its snapshot
  * @property {boolean} [voteGranted]
  * @property {boolean} [success]
  * @property {number} [matchIndex]
  * @property {string} [role]
  * @property {string} [votedFor]
  * @property {number} [commitIndex]
+ * @property {number} [snapshotIndex] the last index of the node's snapshot, in a status reply
  */
 
 /**

@@ -1,5 +1,8 @@
 // Infers the values in a node's key-value store, by executing the commands of its entries up to
-// its commit index. player_commands.go reads the commands.
+// its commit index. player_commands.go reads the commands. A snapshot's data may have any form, so
+// the entries that it covers stand in for it.
+
+import { MAX_EXECUTED } from './raft.js';
 
 /** @import {NodeHistory} from './raft.js' */
 /** @import {Command, Recording} from './recording.js' */
@@ -11,8 +14,6 @@
  */
 
 const UNKNOWN_VALUE = '?';
-// How many entries before the commit index are executed. The effect of earlier ones is unknown.
-const MAX_EXECUTED = 2000;
 
 /**
  * @param {Store} store
