@@ -41,3 +41,11 @@ func TestDataDirRejectsUnknownPlaceholder(t *testing.T) {
 		t.Error("{id} was accepted")
 	}
 }
+
+func TestTrimLogKeepsNoTail(t *testing.T) {
+	for trim, want := range map[bool]int{false: 0, true: 1} {
+		if got := (Options{TrimLog: trim}).raftSettings("n0", nil).TrailingBytes; got != want {
+			t.Errorf("TrimLog is %v: TrailingBytes is %d, want %d", trim, got, want)
+		}
+	}
+}

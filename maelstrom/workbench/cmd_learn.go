@@ -90,7 +90,13 @@ func lessonOptions(l course.Lesson) Options {
 		Latency: int(course.Latency.Milliseconds()), TimeLimit: lessonSeconds,
 		NodeArgs: append([]string{"minimal", "--slow"}, l.NodeFlags...),
 	})
-	if selected, err := scenario.Select(l.Scenario); err == nil && !selected[0].Clients {
+	if l.Scenario == scenario.Compaction.Name {
+		// The minimal node has no snapshots. No Raft message announces a compaction, so the player
+		// needs the status replies.
+		o.NodeArgs, o.WatchLeader = append([]string{"node"}, l.NodeFlags...), watchOn
+		o.caller.scenario = &scenario.Compaction
+	}
+	if selected, err := o.selectScenarios(); err == nil && !selected[0].Clients {
 		o.Rate = 0 // client requests would only distract
 	}
 	o.caller.narrate = func(s report.Story) report.Story { return narrate(l, s) }

@@ -59,3 +59,16 @@ func TestLessonPausesAtEachStep(t *testing.T) {
 		}
 	}
 }
+
+// The scenario needs the lesson's nodes, so no other test may select it.
+func TestOnlyTheLessonPlaysCompaction(t *testing.T) {
+	lesson, _ := course.FindLesson("snapshot")
+	o := lessonOptions(lesson)
+	if selected, err := o.selectScenarios(); err != nil || selected[0].Name != lesson.Scenario {
+		t.Errorf("the lesson selects %v, %v", selected, err)
+	}
+	o.caller = caller{}
+	if o.Validate() == nil {
+		t.Errorf("--scenario %s is valid", o.Scenario)
+	}
+}

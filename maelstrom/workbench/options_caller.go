@@ -1,6 +1,9 @@
 package workbench
 
-import "maelraft/maelstrom/workbench/report"
+import (
+	"maelraft/maelstrom/workbench/internal/scenario"
+	"maelraft/maelstrom/workbench/report"
+)
 
 // caller is all that a command or a series of tests adds to one test. The test does not know who
 // has filled it in. The zero value is that of a plain maelraft test.
@@ -31,6 +34,8 @@ type caller struct {
 	busyAdvice string
 	// waiting, if not nil, shows a long wait of a test whose own output is hidden.
 	waiting func(text string)
+	// scenario, if not nil, is the scenario of a lesson, which --scenario need not offer.
+	scenario *scenario.Scenario
 	// narrate, if not nil, edits the contents of report.html, for example to add captions.
 	narrate func(report.Story) report.Story
 }

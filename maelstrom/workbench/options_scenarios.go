@@ -32,6 +32,14 @@ func (o *Options) useScenarioDefaults(given []string) {
 	}
 }
 
+// selectScenarios returns the scenarios to run.
+func (o Options) selectScenarios() ([]scenario.Scenario, error) {
+	if s := o.caller.scenario; s != nil {
+		return []scenario.Scenario{*s}, nil
+	}
+	return scenario.Select(o.Scenario)
+}
+
 // validateScenarioNames suggests a name for a misspelled scenario.
 func (o Options) validateScenarioNames() error {
 	names := scenario.Names()
@@ -48,7 +56,7 @@ func (o Options) validateScenario() error {
 	if o.Scenario == "" {
 		return nil
 	}
-	_, err := scenario.Select(o.Scenario)
+	_, err := o.selectScenarios()
 	switch {
 	case err != nil:
 		return fmt.Errorf("--scenario: %w", err)
@@ -67,6 +75,6 @@ func (o Options) validateScenario() error {
 
 // scenariosKill reports whether a selected scenario kills nodes.
 func (o Options) scenariosKill() bool {
-	selected, _ := scenario.Select(o.Scenario) // Validate reports the error
+	selected, _ := o.selectScenarios() // Validate reports the error
 	return slices.ContainsFunc(selected, func(s scenario.Scenario) bool { return s.Kills })
 }

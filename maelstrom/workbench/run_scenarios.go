@@ -20,7 +20,7 @@ func (b *bench) runLoad(ctx context.Context) error {
 	if b.opts.Scenario == "" {
 		return b.load.Load(ctx)
 	}
-	selected, _ := scenario.Select(b.opts.Scenario) // validated
+	selected, _ := b.opts.selectScenarios() // validated
 	return b.load.Script(ctx, func(ctx context.Context) {
 		cfg := scenario.Config{
 			Nodes: b.nodes, Network: b.cluster.Net, Seed: b.opts.Seed, Now: b.recorder.Now,

@@ -327,6 +327,52 @@ const staleRead = {
   },
 };
 
+/** @type {(node: DrawnNode, snapshot: number, last: number) => void} */
+function assertCommittedLog(node, snapshot, last) {
+  assert.deepEqual([node.id, node.snapshot, node.last, node.commit],
+    [node.id, snapshot, last, last]);
+}
+
+/** @type {Claims} */
+const snapshotLesson = {
+  cut(pause) {
+    const { named: [follower], numbers: [end] } = pause;
+    assertCutOff(pause, [follower]);
+    assert.equal(follower.last, end);
+  },
+  behind({ named: [leader, follower], numbers: [index] }) {
+    assert.deepEqual([leader.last, leader.commit], [index, index]);
+    assert.ok(follower.last < index && leader.snapshot < index);
+  },
+  compacted(pause) {
+    const { named: [leader], numbers: [index] } = pause;
+    const [follower] = pause.cast('follower');
+    for (const node of others(pause, follower)) {
+      assertCommittedLog(node, index, index);
+      assert.equal(node.values, leader.values);
+    }
+    assert.equal(follower.term, leader.term);
+  },
+  sent(pause) {
+    const { named: [follower, leader], numbers: [needed] } = pause;
+    assert.deepEqual([pause.cuts, follower.last + 1], [[], needed]);
+    assert.ok(leader.snapshot >= needed);
+    assertMessage(pause, `InstallSnapshot ${leader.id} → ${follower.id}`);
+  },
+  installed({ named: [follower], numbers: [index], cast, earlier }) {
+    const [leader] = cast('leader');
+    assertCommittedLog(follower, index, index);
+    assert.equal(follower.values, earlier('compacted').nodes[leader.id].values);
+    assert.ok(follower.last < leader.last);
+  },
+  'caught-up'({ named: [follower], numbers: [index], all, earlier }) {
+    for (const node of all) {
+      assertCommittedLog(node, earlier('installed').nodes[follower.id].snapshot, index);
+      assert.equal(node.values, follower.values);
+    }
+  },
+};
+
 /** @type {Record<string, Claims>} */
 export const CLAIMS = {
   election,
@@ -335,4 +381,5 @@ export const CLAIMS = {
   'log-repair': logRepair,
   'figure-8': figure8,
   'stale-read': staleRead,
+  snapshot: snapshotLesson,
 };

@@ -13,7 +13,7 @@ import (
 type Lesson struct {
 	Name, Title string
 	Scenario    string
-	// NodeFlags are further flags for the minimal node.
+	// NodeFlags are further flags for the nodes.
 	NodeFlags []string
 	// Notes are in the order of their steps. The player does not pause at other steps.
 	Notes []Note

@@ -1,11 +1,18 @@
 package course
 
-import "time"
+import (
+	"strconv"
+	"time"
 
-// Lessons lists the lessons in the order in which to take them. They run on maelstrom/minimal.
+	"maelraft/maelstrom/workbench/internal/scenario"
+)
+
+// Lessons lists the lessons in the order in which to take them. They run on maelstrom/minimal,
+// except that the one on snapshots needs the full node.
 // scripts/tools/player/lessons.test.js compares each caption with the picture at its pause.
 var Lessons = []Lesson{
 	electionLesson, splitVoteLesson, cutOffLesson, logRepairLesson, figure8Lesson, staleReadLesson,
+	snapshotLesson,
 }
 
 // Latency is how long a message of a lesson takes: long enough to be seen.
@@ -248,6 +255,55 @@ var staleReadLesson = Lesson{
 			Text: "It is a follower now, and never answered the read with a value. A client may " +
 				"have to retry during a partition, but it sees no stale value.",
 			Code: "raft/core/election.go: becomeFollower",
+		},
+	},
+}
+
+// The flags turn off the full node's shortcuts, so that its messages are those of the paper.
+var snapshotLesson = Lesson{
+	Name: "snapshot", Title: "How a follower catches up from a snapshot",
+	Scenario: scenario.Compaction.Name,
+	NodeFlags: []string{
+		"--snapshot-entries", strconv.Itoa(scenario.CompactionEntries), "--trim-log",
+		"--election-timeout", "1000", "--heartbeat", "250",
+		"--no-thrifty", "--no-copies", "--no-early-commit",
+	},
+	Notes: []Note{
+		{
+			Step: "cut",
+			Text: "The other four nodes are a majority, so they go on without it. It will time " +
+				"out and ask for pre-votes, which reach no node and do not change its term.",
+			Code: "raft/core/replication.go: CommitTo",
+		},
+		{
+			Step: "behind",
+			Text: "The log grows with every write, although the store keeps only the latest " +
+				"value of each key. Watch what the next write does to the logs.",
+			Code: "raft/snapshots.go: snapshotIsDue",
+		},
+		{
+			Step: "compacted",
+			Text: "A snapshot is a copy of the store, with the index and term of the last " +
+				"applied entry. Each node takes its own, and discards the entries that it covers.",
+			Code: "raft/snapshots.go: compact",
+		},
+		{
+			Step: "sent",
+			Text: "No AppendEntries can fill that gap, so the leader sends its snapshot in " +
+				"InstallSnapshot.",
+			Code: "raft/snapshots_send.go: sendSnapshot",
+		},
+		{
+			Step: "installed",
+			Text: "It discards its log and replaces its store. A snapshot has only committed " +
+				"entries, so its commit index moves there too. It still lacks the later entries.",
+			Code: "raft/snapshots.go: handleChunk",
+		},
+		{
+			Step: "caught-up",
+			Text: "The rest came in AppendEntries, with the snapshot's index and term as " +
+				"prevLogIndex and prevLogTerm. All stores are equal again.",
+			Code: "raft/core/replication.go: handleAppendRequest",
 		},
 	},
 }

@@ -58,6 +58,8 @@ var (
 	PreVote       = Kind(raftmsg.PreVote)
 	AppendEntries = Kind(raftmsg.AppendEntries)
 	AppendReply   = Kind(raftmsg.AppendReply)
+	// InstallSnapshot matches a snapshot, or a chunk of one.
+	InstallSnapshot = Kind(raftmsg.InstallSnapshot)
 	// Campaign matches what a node sends when its election timer expires.
 	Campaign = Kind(raftmsg.RequestVote, raftmsg.PreVote)
 	// Leading matches what only a leader sends.

@@ -90,9 +90,9 @@ func (t *traffic) startPause() (cause *Message, paused bool) {
 }
 
 // isPartialBroadcast reports whether m is a request of a kind that its sender has not yet sent to
-// all nodes in its term.
+// all nodes in its term. A snapshot goes only to the nodes that need it.
 func (s *Script) isPartialBroadcast(m *Message) bool {
-	if m == nil || !Any(Campaign, Leading)(m) {
+	if m == nil || !Any(Campaign, AppendEntries)(m) {
 		return false
 	}
 	sent := s.Seen(From(m.From), Kind(m.Kind), InTerm(m.Term))

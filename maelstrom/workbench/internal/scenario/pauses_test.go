@@ -93,3 +93,18 @@ func TestOnlyLessonsPause(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 }
+
+// A follower of Maelraft need not reply, and a snapshot need not go to all nodes.
+func TestLessonStepWaitsForNothingThatNeedNotCome(t *testing.T) {
+	c := &fakeCluster{pause: testPause}
+	results := play(t, c, func(s *Script) {
+		s.pauseAt(InstallSnapshot)
+		c.send("quiet", "n1", "n2", `{"type":"append_entries","term":1,"message":{"PrevIndex":0}}`)
+		c.send("snapshot", "n0", "n1", `{"type":"install_snapshot","term":1}`)
+		s.Step("sent", "")
+		s.Reached()
+	})
+	if r := results[0]; !r.Reached {
+		t.Error(r.Why)
+	}
+}

@@ -177,7 +177,9 @@ func (v *view) delivered(m *Message) {
 	link := [2]string{m.From, m.To}
 	requests := append(v.requests[link], m)
 	v.requests[link] = requests[max(len(requests)-maxRequests, 0):]
-	v.unanswered[link] = m
+	if !m.Native { // Maelraft's leader may tell a follower not to reply
+		v.unanswered[link] = m
+	}
 	switch to := v.node(m.To); {
 	case Leading(m) && m.Term >= to.term:
 		to.heardAt, to.led, to.told = v.now(), true, max(to.told, m.Term)
