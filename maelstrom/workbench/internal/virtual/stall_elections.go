@@ -301,8 +301,11 @@ func (s *settler) describeEnd(r *reign) (line, advice string) {
 	if rival == r.leader {
 		return line + "it campaigns itself.", adviceLeaderCampaigns
 	}
-	var last *Message
+	var last, lastToAny *Message
 	for _, m := range all[begin:end] {
+		if isOfReign(m) {
+			lastToAny = m
+		}
 		if isOfReign(m) && m.Raft.To == rival && m.Delivered() {
 			last = m
 		}
@@ -315,10 +318,19 @@ func (s *settler) describeEnd(r *reign) (line, advice string) {
 		rival, seconds(silence), last.Raft.Kind)
 	// The shortest election timeout is not known. It is seldom less than half of the longest.
 	switch timeout := s.cluster.calm.plan.Timeout; {
+	case last.Raft.Kind == raftmsg.InstallSnapshot && !s.isAnswered(last):
+		line += " It has not answered that."
 	case silence < timeout/4:
 		advice = adviceHeartbeats
-	case silence > timeout/3:
+	case at-lastToAny.Time > timeout/3: // otherwise the leader leaves out only this follower
 		advice = adviceRareHeartbeats
 	}
 	return line, advice
+}
+
+// isAnswered reports whether any message of the cluster is a reply to a request.
+func (s *settler) isAnswered(request *Message) bool {
+	return slices.ContainsFunc(s.cluster.messages[request.ID:], func(m *Message) bool {
+		return m.IsReply() && s.requestOf(m) == request
+	})
 }

@@ -1,6 +1,9 @@
 package virtual
 
 import (
+	"bytes"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"maelraft/internal/short"
@@ -40,6 +43,12 @@ func TestStallsAtSnapshotsAreExplained(t *testing.T) {
 		{"no handler", isHandled, `self.net.reply(message, {"type": "error", "term": 0})`, stall{
 			"", behind, RuleNoCatchUp, "n2 answers InstallSnapshot with an error", "", true,
 		}},
+		{"ignored", isHandled, "pass", stall{
+			"", behind, RuleNoSteadyLeader, "It has not answered that.", "", true,
+		}},
+		{"never sent", "self.install_snapshot(peer)", "pass", stall{
+			"", behind, RuleNoSteadyLeader, "n2 campaigns", "", true,
+		}},
 		{"last chunk never sent", `"data": snapshot["values"],
         }, on_reply)`, `"data": snapshot["values"], "done": False,
         }, lambda reply: None)`, stall{
@@ -54,6 +63,29 @@ func TestStallsAtSnapshotsAreExplained(t *testing.T) {
 			t.Parallel()
 			c.check(t, snapshotsDriver(t, c.old, c.replacement))
 		})
+	}
+}
+
+func TestSolutionKeepsItsDiskSmall(t *testing.T) {
+	dir := t.TempDir()
+	program := []string{"-S", "-B", plantsDir + "/snapshots.py", "--data-dir", dir}
+	c, err := newDriver(t, Config{Bin: python.Require(t), Args: program}).Start(1, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	actions := []Action{do(Wake, "n0")}
+	for value := range 100 {
+		actions = append(actions, write("n0", value))
+	}
+	for _, a := range actions {
+		if _, err := c.Do(a); err != nil {
+			t.Fatal(err)
+		}
+	}
+	journal, err := os.ReadFile(filepath.Join(dir, "journal"))
+	entries := bytes.Count(journal, []byte(`"op"`))
+	if served := c.Check().Served; err != nil || served != 100 || entries >= 10 {
+		t.Errorf("after %d writes, the disk has %d entries (%v)", served, entries, err)
 	}
 }
 

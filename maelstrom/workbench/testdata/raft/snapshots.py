@@ -7,6 +7,8 @@ offset nor done.
 """
 
 import argparse
+import json
+import os
 from typing import Any, Callable, Optional
 
 import raft
@@ -63,6 +65,30 @@ class Storage(raft.Storage):
             super().apply(change)
         elif change["after"] <= self.last_index():  # entries after a gap are of no use
             self.log.entries[change["after"] - self.log.discarded:] = change["entries"]
+
+    def save(self, change: Json) -> None:
+        if "snapshot" in change and self.journal:
+            self.apply(change)
+            self.rewrite_journal()
+        else:
+            super().save(change)
+
+    def rewrite_journal(self) -> None:
+        """Replace the journal with one that has only the current state, so that the disk shrinks.
+
+        The rename is atomic, so a kill leaves either the whole old journal or the whole new one.
+        """
+        path = os.path.join(self.directory, "journal")
+        with open(path + ".new", "w") as new:
+            for change in (
+                {"term": self.term, "voted_for": self.voted_for},
+                {"snapshot": self.snapshot},
+                {"after": self.log.discarded, "entries": self.log.entries},
+            ):
+                new.write(json.dumps(change) + "\n")
+        self.journal.close()
+        os.replace(path + ".new", path)
+        self.journal = open(path, "a+b")
 
     def discard_up_to(self, snapshot: Json) -> None:
         """Keep only the entries that follow the snapshot's last one (Figure 13, steps 6 and 7)."""
