@@ -210,6 +210,13 @@ var raftBugs = []struct {
 		s.offer("n1", "n2", 1, entryOne, 1, 1)
 		s.serve(write)
 	}},
+	{"a reply follows miscounted acknowledgements", raftcheck.Undecided, func(s *raftScript) {
+		write := s.deliver(s.send("c1", "n1", raftWrite(2, 1)))
+		s.offer("n1", "n2", 1, entryOne, 1, 1)
+		s.agree(s.offer("n1", "n2", 1, entryOne, 1))
+		s.agree(s.offer("n1", "n3", 1, entryOne, 1))
+		s.serve(write)
+	}},
 	{"commit-to-the-log-end", raftcheck.CommittedPastRequest, func(s *raftScript) {
 		write := deposeWithWrite(s)
 		s.agree(s.offer("n2", "n1", 2, entryOne, 2))
@@ -238,7 +245,7 @@ func TestEachRaftBugGetsItsAdviceAndNoOther(t *testing.T) {
 
 func TestEveryCircumstanceHasAdvice(t *testing.T) {
 	t.Parallel()
-	for how := raftcheck.Undecided + 1; how <= raftcheck.RepairedLogLost; how++ {
+	for how := raftcheck.Undecided + 1; how <= raftcheck.SnapshotMislabeled; how++ {
 		if raftAdvice[how] == "" {
 			t.Errorf("circumstance %d has no advice", how)
 		}

@@ -52,6 +52,10 @@ func TestSnapshots(t *testing.T) {
 		{"a voter too", "election-restriction", "compacted", Undecided, func(s *script) {
 			s.grant(s.askVote("n3", "n2", 2, position{3, 1}))
 		}},
+		{"a wrong last term", "log-matching", "has term 1", SnapshotMislabeled, func(s *script) {
+			s.elect("n2", 2, position{4, 1}, "n1")
+			s.snapshot("n2", "n3", 2, position{4, 2})
+		}},
 		{name: "the reply may answer only one chunk", play: func(s *script) {
 			s.restart("n3")
 			s.askVote("n3", "n2", 2, empty)
