@@ -54,7 +54,8 @@ func writeTestRequirements(b *strings.Builder, s course.Stage) {
 func writeSearchRequirements(b *strings.Builder, s course.Stage) {
 	labeled(b, "support", "virtual time, as the starters do")
 	labeled(b, "keep", fmt.Sprintf("every rule of Raft, serve linearizably and never stall in %d "+
-		"clusters of a search, which is the same on every machine", s.Clusters))
+		"clusters of a search, which is the same on every machine; --seed selects other clusters",
+		s.Clusters))
 	labeled(b, "show", "a follower that catches up from a snapshot, and a node that restarts "+
 		"from an installed snapshot")
 }

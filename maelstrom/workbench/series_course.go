@@ -120,7 +120,7 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 		name = course.Name
 	}
 	var all []stageGrade
-	var extra courseSearch
+	extra := courseSearch{isSeeded: slices.Contains(x.given, "--seed")}
 	blockedBy := ""
 	for _, s := range stages {
 		title := s.Title()

@@ -31,7 +31,9 @@ const (
 // time, but nodes that opt in must pass the search. Otherwise a mistake that prevents the search
 // would hide those that it finds.
 type courseSearch struct {
-	optedIn bool
+	// isSeeded reports that the user has given --seed.
+	isSeeded bool
+	optedIn  bool
 	// declined says why the nodes have not opted in, once that is known.
 	declined string
 	// hasAnswered reports that they answered init then. Otherwise they may not start at all.
@@ -57,6 +59,9 @@ func searchConfig(s course.Stage, o Options) search.Config {
 		Seed: course.SearchSeed(s), Clusters: s.Clusters,
 		Ignored: s.Unsearched(), NoRequests: !s.Clients, Snapshots: s.Snapshots,
 	}
+	if !s.Snapshots {
+		config.Ignored = append(config.Ignored, virtual.RuleSnapshotTerms)
+	}
 	if s.StallsOnly {
 		config.Ignored = slices.Concat(
 			config.Ignored, ruleNames(), []string{search.Linearizability, virtual.RuleCrash})
@@ -77,6 +82,9 @@ func (c *courseSearch) check(
 		return nil
 	}
 	config := searchConfig(s, o)
+	if c.isSeeded && s.Snapshots { // in the other stages, the seed is that of the tests
+		config.Seed = o.Seed
+	}
 	if err := c.askOnce(ctx, config.Program); err != nil {
 		grade.failUnsearched(err)
 		return nil
@@ -134,7 +142,8 @@ func (g *stageGrade) add(checks ...course.Check) {
 
 // failUnsearched fails a stage whose search has no verdict.
 func (g *stageGrade) failUnsearched(why error) {
-	g.Checks = append(g.Checks, course.SearchWithoutVerdict(why.Error()))
+	isLeaderless := errors.As(why, new(leaderlessError))
+	g.Checks = append(g.Checks, course.SearchWithoutVerdict(why.Error(), isLeaderless))
 	g.Passed, g.Search = false, searchGrade{searchNoVerdict, why.Error()}
 	// The limit of a turn is the only part of a search that depends on the machine.
 	if mayBeBusy := g.verdict == checker.Unknown && virtual.Is(why, virtual.Hung); !mayBeBusy {
@@ -157,11 +166,14 @@ func searchStage(
 	if err != nil {
 		return nil, err
 	}
-	return gradeFinding(s, r, findingOrigin(config, outcome.Finding), root, grade), nil
+	return gradeFinding(s, r, config.Seed, findingOrigin(config, outcome.Finding), root, grade), nil
 }
 
 // gradeCoverage grades a search without a finding, or returns what it could not check.
 func gradeCoverage(s course.Stage, o search.Outcome, c search.Coverage, grade *stageGrade) error {
+	if !o.Valid() && o.Elections == 0 && s.Number() > 1 {
+		return leaderlessError(o.Inconclusive[0])
+	}
 	if !o.Valid() {
 		return errors.New(o.Inconclusive[0])
 	}
@@ -180,6 +192,11 @@ func gradeCoverage(s course.Stage, o search.Outcome, c search.Coverage, grade *s
 	grade.Search = searchGrade{Status: searchPassed}
 	return nil
 }
+
+// leaderlessError says why a search has no verdict on nodes that cannot pass the first stage either.
+type leaderlessError string
+
+func (e leaderlessError) Error() string { return string(e) }
 
 // uncheckedError says why no cluster allowed to check a rule, or progress.
 func uncheckedError(rule string, gaps []search.Gap) error {
@@ -204,9 +221,9 @@ func (c *courseSearch) caveats() []string {
 
 // gradeFinding stores the run of a finding, and fails the stage with its story.
 func gradeFinding(
-	s course.Stage, r *virtualRun, origin, root string, grade *stageGrade,
+	s course.Stage, r *virtualRun, seed uint64, origin, root string, grade *stageGrade,
 ) *searchFinding {
-	result := r.result(course.SearchSeed(s), s.Postponed(), nil)
+	result := r.result(seed, s.Postponed(), nil)
 	result.Challenge = s.Name
 	if err := r.store(root, &result, origin); err != nil {
 		grade.Note = "warning: the run could not be stored: " + err.Error()

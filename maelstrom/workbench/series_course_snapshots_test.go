@@ -62,6 +62,35 @@ func TestSnapshotStageDoesNotBlameVirtualTimeForACrash(t *testing.T) {
 	}
 }
 
+func TestSnapshotStageSendsAStarterToTheFirstStage(t *testing.T) {
+	idle := python.Edit(t, raftFile, "                self.start_election()", "                self.reset_election_timer()")
+	g, out := takeSnapshotStage(t, 1, idle)
+	if g.Passed || len(g.Hints) != 1 || !strings.Contains(g.Hints[0], "Begin with the first") {
+		t.Error(out)
+	}
+}
+
+func TestOnlyTheSnapshotStageTakesTheUsersSeed(t *testing.T) {
+	short.Skip(t, "a search takes seconds")
+	o := Options{Seed: 99, Store: t.TempDir(), Bin: python.Require(t)}
+	o.NodeArgs = []string{"-S", "-B", raftFile, "--bug", "half-is-a-majority"}
+	for _, c := range []struct {
+		stage    course.Stage
+		isSeeded bool
+		want     string
+	}{
+		{course.SnapshotStage, true, "with seed 99,"},
+		{course.SnapshotStage, false, "with seed 6,"},
+		{course.Stages[0], true, "with seed 1,"},
+	} {
+		g := gradeOfStage(c.stage, nil, nil, nil)
+		(&courseSearch{isSeeded: c.isSeeded}).check(t.Context(), c.stage, o, &g)
+		if card := stageCard(g); !strings.Contains(card, c.want) {
+			t.Errorf("%s, seeded: %v:\n%s", c.stage.Name, c.isSeeded, card)
+		}
+	}
+}
+
 // Make course does this for every planted bug.
 func TestSnapshotStageFailsWithAStory(t *testing.T) {
 	g, out := takeSnapshotStage(t, course.SnapshotStage.Clusters,

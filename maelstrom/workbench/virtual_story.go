@@ -28,10 +28,15 @@ func (r *virtualRun) ending(f *virtual.Finding) []string {
 	if virtual.IsStall(f.Rule) {
 		return append([]string{fmt.Sprintf("Stalled: %s. %s", f.Rule, f.Text)}, f.Proof...)
 	}
+	broken := func(statement string) []string {
+		return []string{fmt.Sprintf("Broken: %s (%s). %s", f.Rule, f.Section, statement), f.Text}
+	}
+	if f.Rule == virtual.RuleSnapshotTerms {
+		return broken(virtual.SnapshotTermsStatement)
+	}
 	for _, rule := range r.checked.Raft.Rules {
 		if rule.Name == f.Rule {
-			title := fmt.Sprintf("Broken: %s (%s). %s", f.Rule, f.Section, rule.Statement)
-			return []string{title, f.Text}
+			return broken(rule.Statement)
 		}
 	}
 	title := fmt.Sprintf("Broken: %s. %s", f.Rule, f.Text)

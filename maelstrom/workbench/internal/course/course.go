@@ -122,7 +122,7 @@ var Stages = []Stage{
 // stages and the exit codes of Name.
 var SnapshotStage = Stage{
 	Name: "raft-snapshots", About: "compact the log",
-	Clients: true, Durable: true, Snapshots: true, Clusters: 200,
+	Clients: true, Durable: true, Snapshots: true, Clusters: 300,
 }
 
 // All lists the Stages and the SnapshotStage.

@@ -11,7 +11,7 @@ import (
 const Search Test = "search"
 
 // SearchSeed returns the seed of a stage's search. It is fixed, so that the check is the same on
-// every machine.
+// every machine. Only in the SnapshotStage can the user give another.
 func SearchSeed(s Stage) uint64 { return uint64(s.Number()) }
 
 // Unsearched returns the rules that a stage's search neither enforces nor needs to check: the
@@ -90,11 +90,16 @@ func (s Stage) SearchedRules() []string {
 	return slices.Concat(s.inherited(), s.Rules)
 }
 
-// SearchWithoutVerdict returns the check for nodes that opt in, but cannot be searched.
-func SearchWithoutVerdict(why string) Check {
-	return Check{
+// SearchWithoutVerdict returns the check for nodes that opt in, but cannot be searched. Leaderless
+// ones have shown no leader in a stage after the first.
+func SearchWithoutVerdict(why string, isLeaderless bool) Check {
+	c := Check{
 		Name: string(Search), Found: "no verdict: " + why, hint: hintUnsearched, separate: true,
 	}
+	if isLeaderless {
+		c.hint = hintBegin
+	}
+	return c
 }
 
 // SearchDeclined returns the check for nodes that do not opt in, in a stage that requires it.

@@ -28,6 +28,39 @@ func (s *script) playCounter() bool {
 	return true
 }
 
+// playRestoredCounter has a leader send a snapshot that it has loaded from its disk. That shows a
+// store which shares its memory with the snapshot after a restart.
+func (s *script) playRestoredCounter() bool {
+	s.network.minority = []string{s.laggard}
+	s.commit(s.write, 1)
+	s.commit(s.increment, minCompacting)
+	for _, node := range s.nodes {
+		s.restart(node)
+	}
+	s.outrunSnapshot()
+	s.catchUp(profile{})
+	s.inspect()
+	return false
+}
+
+// playRelayedCounter does the same for a snapshot that the leader has installed as a follower. It
+// needs five nodes, so that two can fall behind.
+func (s *script) playRelayedCounter() bool {
+	relay := s.other(s.laggard)
+	s.promote(s.other(s.laggard, relay))
+	s.network.minority = []string{s.laggard, relay}
+	s.commit(s.write, 1)
+	s.commit(s.increment, minCompacting)
+	s.network.minority = []string{s.laggard}
+	s.commit(s.increment, 2)
+	s.network.minority = []string{s.laggard, s.leaders.latest}
+	s.promote(relay)
+	s.commit(s.increment, 2)
+	s.catchUp(profile{})
+	s.inspect()
+	return false
+}
+
 // increment sends a node an even number of cas requests for the latest key. The first of each pair
 // fails, because it expects the value that the second stores. If it is applied again, it stores a
 // value that no client may see, and that no later pair replaces.

@@ -18,7 +18,14 @@ const (
 // playClusters plays the clusters of some numbers, until one breaks a rule.
 func playClusters(t *testing.T, program virtual.Config, numbers ...int) (Events, *virtual.Finding) {
 	t.Helper()
-	s, err := newSearch(t.Context(), Config{Seed: 1, Workers: 1, Program: program})
+	return playSearch(t, Config{Program: program}, numbers...)
+}
+
+// playSearch is playClusters for any kind of search.
+func playSearch(t *testing.T, config Config, numbers ...int) (Events, *virtual.Finding) {
+	t.Helper()
+	config.Seed, config.Workers = 1, 1
+	s, err := newSearch(t.Context(), config)
 	if err != nil {
 		t.Fatal(err)
 	}

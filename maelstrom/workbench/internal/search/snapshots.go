@@ -140,9 +140,7 @@ func (s *script) deliverLate() {
 	if len(appends) > 0 && s.chance(0.5) {
 		late = append(late, appends[s.random.IntN(len(appends))])
 	}
-	for _, m := range late {
-		s.act(virtual.Action{Do: virtual.Deliver, Message: m.Name})
-	}
+	s.deliverAll(late)
 	s.settle()
 }
 

@@ -17,8 +17,8 @@ const RuleCrash = "crash"
 
 // Finding is a broken rule.
 type Finding struct {
-	// Rule is one of Raft's rules, an anomaly of lin-kv, RuleCrash or one of StallRules. Section is
-	// the paper's.
+	// Rule is one of Raft's rules, an anomaly of lin-kv, RuleCrash, RuleSnapshotTerms or one of
+	// StallRules. Section is the paper's.
 	Rule, Section string
 	Text          string
 	// After is the number of actions that it took to break the rule.
@@ -28,7 +28,7 @@ type Finding struct {
 	Proof []string
 	// Messages has the IDs of the proving messages, for one of Raft's rules.
 	Messages []int
-	// Advice names the cause of a stall, if its figures show that.
+	// Advice names the cause of a wrong reaction, or of a stall if its figures show that.
 	Advice string
 }
 
@@ -78,6 +78,7 @@ func (r Result) First() *Finding {
 func (c *Cluster) Check() Result {
 	var r Result
 	c.checkRaft(&r)
+	c.checkReactions(&r)
 	c.checkHistory(&r)
 	if c.crash != nil {
 		r.Findings = append(r.Findings, *c.crash)
