@@ -63,7 +63,7 @@ func TestSnapshotStageDoesNotBlameVirtualTimeForACrash(t *testing.T) {
 }
 
 func TestSnapshotStageSendsAStarterToTheFirstStage(t *testing.T) {
-	idle := python.Edit(t, raftFile, "                self.start_election()", "                self.reset_election_timer()")
+	idle := python.Edit(t, raftFile, "self.start_election()", "self.reset_election_timer()")
 	g, out := takeSnapshotStage(t, 1, idle)
 	if g.Passed || len(g.Hints) != 1 || !strings.Contains(g.Hints[0], "Begin with the first") {
 		t.Error(out)

@@ -83,7 +83,7 @@ func TestScriptsAcceptAnUnusualRaft(t *testing.T) {
 	f := playScripted(t,
 		adoptsTerm, "before = self.store.term; "+adoptsTerm,
 		`"install_snapshot_res", "term": self.store.term`, `"install_snapshot_res", "term": before`,
-		"term, snapshot = self.store.term,", "sent = self.net.now(); term, snapshot = self.store.term,",
+		"term, snapshot =", "sent = self.net.now(); term, snapshot =",
 		readsReply, `if self.net.now() > sent + 0.05:
                 return
             `+readsReply)

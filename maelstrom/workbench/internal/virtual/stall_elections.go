@@ -301,20 +301,28 @@ func (s *settler) describeEnd(r *reign) (line, advice string) {
 	if rival == r.leader {
 		return line + "it campaigns itself.", adviceLeaderCampaigns
 	}
-	var last, lastToAny *Message
-	for _, m := range all[begin:end] {
-		if isOfReign(m) {
-			lastToAny = m
-		}
-		if isOfReign(m) && m.Raft.To == rival && m.Delivered() {
+	requests := slices.DeleteFunc(slices.Clone(all[begin:end]), func(m *Message) bool {
+		return !isOfReign(m)
+	})
+	more, advice := s.describeSilence(requests, rival, at)
+	return line + more, advice
+}
+
+// describeSilence says what a follower had last got of a leader's requests when it campaigned.
+func (s *settler) describeSilence(
+	requests []*Message, rival string, at int64,
+) (line, advice string) {
+	var last *Message
+	for _, m := range requests {
+		if m.Raft.To == rival && m.Delivered() {
 			last = m
 		}
 	}
 	if last == nil {
-		return line + rival + " campaigns, which has got no request in that term.", ""
+		return rival + " campaigns, which has got no request in that term.", ""
 	}
 	silence := at - last.Time
-	line += fmt.Sprintf("%s campaigns, %s after the last %v.",
+	line = fmt.Sprintf("%s campaigns, %s after the last %v.",
 		rival, seconds(silence), last.Raft.Kind)
 	// The shortest election timeout is not known. It is seldom less than half of the longest.
 	switch timeout := s.cluster.calm.plan.Timeout; {
@@ -322,7 +330,7 @@ func (s *settler) describeEnd(r *reign) (line, advice string) {
 		line += " It has not answered that."
 	case silence < timeout/4:
 		advice = adviceHeartbeats
-	case at-lastToAny.Time > timeout/3: // otherwise the leader leaves out only this follower
+	case at-requests[len(requests)-1].Time > timeout/3: // or else it leaves out only this follower
 		advice = adviceRareHeartbeats
 	}
 	return line, advice
