@@ -121,6 +121,9 @@ func (x challengeRunner) runCourse(ctx context.Context, stages []course.Stage, s
 	}
 	var all []stageGrade
 	extra := courseSearch{isSeeded: slices.Contains(x.given, "--seed")}
+	if extra.isSeeded && stages[0].Snapshots { // no test draws it, and Repeat must show it
+		x.opts.Seed = cmp.Or(x.opts.Seed, drawSeed())
+	}
 	blockedBy := ""
 	for _, s := range stages {
 		title := s.Title()

@@ -77,11 +77,15 @@ func TestScriptsFindMistakesWithSnapshots(t *testing.T) {
 	}
 }
 
-// This Raft fills in the term of its reply before it adopts the snapshot's, and stops waiting for a
-// reply after 50 ms.
+// This Raft fills in the term of its reply before it adopts the snapshot's, stops waiting for a
+// reply after 50 ms, and only answers a snapshot that arrives again.
 func TestScriptsAcceptAnUnusualRaft(t *testing.T) {
 	f := playScripted(t,
-		adoptsTerm, "before = self.store.term; "+adoptsTerm,
+		adoptsTerm, `if vars(self).get("last") == message:
+            return self.net.reply(message, {"type": "install_snapshot_res", "term": body["term"]})
+        self.last, before = message, self.store.term
+        `+adoptsTerm,
+		"super().reset(storage)", "super().reset(storage); self.last = None",
 		`"install_snapshot_res", "term": self.store.term`, `"install_snapshot_res", "term": before`,
 		"term, snapshot =", "sent = self.net.now(); term, snapshot =",
 		readsReply, `if self.net.now() > sent + 0.05:

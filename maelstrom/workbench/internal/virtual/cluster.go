@@ -19,6 +19,7 @@ type Cluster struct {
 	timers  map[string]int64 // the latest wake of each node that has a timer
 	actions []Action
 	times   []int64 // the clock after each action
+	wasDue  []bool  // for each action, whether its node's timer was due
 	ids     map[int]bool
 	highest int // of the ids
 	skipped int
@@ -107,6 +108,8 @@ func (c *Cluster) Do(a Action) (bool, error) {
 	}
 	c.actions, c.now = append(c.actions, a), max(c.now, a.At)
 	c.ids[a.ID], c.highest = true, max(c.highest, a.ID)
+	timer, hasTimer := c.timers[a.Node]
+	c.wasDue = append(c.wasDue, hasTimer && timer <= c.now)
 	err := c.execute(a)
 	c.times = append(c.times, c.now)
 	if e := (*NodeError)(nil); errors.As(err, &e) && e.Problem == Exited {

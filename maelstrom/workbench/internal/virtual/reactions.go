@@ -102,9 +102,13 @@ func (a arrival) keepsEarlierTerm() (string, *Message) {
 		"in term %d.", a.Dest, a.Raft.Term, a.Src, m.Raft.Term), m
 }
 
-// keepsTimer finds a follower that acknowledges a snapshot, and times out an Instant later.
+// keepsTimer finds a follower that acknowledges a snapshot, and times out an Instant later. The
+// reply to a duplicate may come from a cache, and a node whose timer was overdue may count the
+// ticks that it has missed after the snapshot.
 func (a arrival) keepsTimer() (string, *Message) {
-	if reply := a.snapshotReply(); reply == nil || reply.Raft.Term != a.Raft.Term {
+	reply := a.snapshotReply()
+	if reply == nil || reply.Raft.Term != a.Raft.Term || a.DeliveredAt[0] != a.at ||
+		a.isOutdated() || a.cluster.wasDue[a.at-1] {
 		return "", nil
 	}
 	m := a.next((*Message).IsCampaign)
@@ -112,7 +116,7 @@ func (a arrival) keepsTimer() (string, *Message) {
 		return "", nil
 	}
 	if turns := a.turnsUntil(m.SentAt); len(turns) != 1 || turns[0].Do != Wake {
-		return "", nil // its timer was overdue, or another message has made it campaign
+		return "", nil // another message may have made it campaign
 	}
 	return fmt.Sprintf("%s got a snapshot from %s, the leader of its term, and timed out at most "+
 		"1 ms later.", a.Dest, a.Src), m
@@ -147,7 +151,8 @@ func (a arrival) isAwaitedFor(request *Message) bool {
 		return m.SentAt < a.at && m.Src == request.Src && m.Dest == request.Dest &&
 			m.Raft.Kind.IsFromLeader()
 	}
-	return a.time() <= request.Time+Instant && a.DeliveredAt[0] == a.at &&
+	return (!a.Raft.InReplyTo.Known || a.Raft.InReplyTo == request.Raft.MsgID) &&
+		a.time() <= request.Time+Instant && a.DeliveredAt[0] == a.at &&
 		request.DeliveredAt[0] == a.SentAt &&
 		!slices.ContainsFunc(a.cluster.messages[request.ID+1:], isNewer)
 }
