@@ -65,11 +65,7 @@ func (s *scheduler) onElected(leader string) {
 
 // ambush delivers the messages of earlier terms that were held back from a leader. They have been
 // in flight for long, so the current partition does not stop them.
-func (s *scheduler) ambush(leader string) {
-	for _, m := range s.network.takeHeldFor(leader) {
-		s.act(virtual.Action{Do: virtual.Deliver, Message: m.Name})
-	}
-}
+func (s *scheduler) ambush(leader string) { s.deliverAll(s.network.takeHeldFor(leader)) }
 
 // occupy keeps a leader at work for a while, so that a minority stores entries that cannot commit.
 func (s *scheduler) occupy(leader string) {

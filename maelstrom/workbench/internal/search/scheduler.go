@@ -109,6 +109,13 @@ func (s *scheduler) deliver() {
 	}
 }
 
+// deliverAll delivers messages in order, whatever the network has done with them.
+func (s *scheduler) deliverAll(messages []*virtual.Message) {
+	for _, m := range messages {
+		s.act(virtual.Action{Do: virtual.Deliver, Message: m.Name})
+	}
+}
+
 func (s *scheduler) chance(p float64) bool { return s.random.Float64() < p }
 
 // pick returns a random node, nearly always a preferred one if there is one.

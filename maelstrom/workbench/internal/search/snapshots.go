@@ -166,13 +166,10 @@ func (s *script) snapshots() []*virtual.Message {
 	return s.sentToLaggard(0)
 }
 
-func (s *script) sentToLaggard(kind raftmsg.Kind) (sent []*virtual.Message) {
-	for _, m := range s.cluster.Messages() {
-		if m.Dest == s.laggard && m.Raft.Kind == kind && slices.Contains(s.nodes, m.Src) {
-			sent = append(sent, m)
-		}
-	}
-	return sent
+func (s *script) sentToLaggard(kind raftmsg.Kind) []*virtual.Message {
+	return s.sentSince(0, func(m *virtual.Message) bool {
+		return m.Dest == s.laggard && m.Raft.Kind == kind && slices.Contains(s.nodes, m.Src)
+	})
 }
 
 func (s *script) burst() int { return bursts[s.random.IntN(len(bursts))] }

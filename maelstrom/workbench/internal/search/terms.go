@@ -208,12 +208,6 @@ func (s *script) showReceiver() {
 	s.wake(s.laggard)
 }
 
-func (s *script) deliverAll(messages []*virtual.Message) {
-	for _, m := range messages {
-		s.act(virtual.Action{Do: virtual.Deliver, Message: m.Name})
-	}
-}
-
 // sentSince returns such messages from a position in the cluster's messages on.
 func (s *script) sentSince(from int, is func(*virtual.Message) bool) []*virtual.Message {
 	isOther := func(m *virtual.Message) bool { return !is(m) }

@@ -87,8 +87,12 @@ func (a arrival) installsOutdated() (string, *Message) {
 // keepsEarlierTerm finds a node that has answered a snapshot without adopting its term. The reply
 // alone does not show that, because a node may fill it in first. Its next campaign does.
 func (a arrival) keepsEarlierTerm() (string, *Message) {
-	reply, m := a.snapshotReply(), a.next((*Message).IsCampaign)
-	if reply == nil || reply.Raft.Term >= a.Raft.Term || m == nil || m.ID < reply.ID {
+	reply := a.snapshotReply()
+	if reply == nil || reply.Raft.Term >= a.Raft.Term {
+		return "", nil
+	}
+	m := a.next((*Message).IsCampaign)
+	if m == nil || m.ID < reply.ID {
 		return "", nil
 	}
 	before := m.Raft.Term // a pre-vote may name the node's own term
