@@ -55,7 +55,7 @@ func writeSearchRequirements(b *strings.Builder, s course.Stage) {
 	labeled(b, "support", "virtual time, as the starters do")
 	labeled(b, "keep", fmt.Sprintf("every rule of Raft, serve linearizably and never stall in %d "+
 		"clusters of a search, which is the same on every machine; --seed selects other clusters",
-		s.Clusters))
+		searchConfig(s, Options{}).Length()))
 	labeled(b, "show", "a follower that catches up from a snapshot, and a node that restarts "+
 		"from an installed snapshot")
 }
@@ -66,7 +66,7 @@ func searchRequirement(s course.Stage) string {
 	if s.StallsOnly {
 		what = "never stall"
 	}
-	return fmt.Sprintf("%s in %d clusters of 'maelraft search', if your nodes support virtual "+
+	return fmt.Sprintf("%s in %d clusters of a search, if your nodes support virtual "+
 		"time. They need not, but nodes that opt in and cannot be searched do not pass. "+
-		noteUnchecked, what, s.Clusters, s.Searched)
+		noteUnchecked, what, searchConfig(s, Options{}).Length(), s.Searched)
 }

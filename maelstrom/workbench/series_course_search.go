@@ -57,10 +57,7 @@ func searchConfig(s course.Stage, o Options) search.Config {
 			Names: raftmsg.ValidNames(o.RaftNames),
 		},
 		Seed: course.SearchSeed(s), Clusters: s.Clusters,
-		Ignored: s.Unsearched(), NoRequests: !s.Clients, Snapshots: s.Snapshots,
-	}
-	if !s.Snapshots {
-		config.Ignored = append(config.Ignored, virtual.RuleSnapshotTerms)
+		Ignored: s.Unsearched(), NoRequests: !s.Clients, Snapshots: s.Snapshots, Tables: s.Tables,
 	}
 	if s.StallsOnly {
 		config.Ignored = slices.Concat(

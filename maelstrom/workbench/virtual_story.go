@@ -31,8 +31,8 @@ func (r *virtualRun) ending(f *virtual.Finding) []string {
 	broken := func(statement string) []string {
 		return []string{fmt.Sprintf("Broken: %s (%s). %s", f.Rule, f.Section, statement), f.Text}
 	}
-	if f.Rule == virtual.RuleSnapshotTerms {
-		return broken(virtual.SnapshotTermsStatement)
+	if f.Rule == virtual.RuleReactions {
+		return broken(virtual.ReactionsStatement)
 	}
 	for _, rule := range r.checked.Raft.Rules {
 		if rule.Name == f.Rule {

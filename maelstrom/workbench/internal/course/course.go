@@ -28,6 +28,9 @@ type Stage struct {
 	Durable bool
 	// Clusters is the budget of the Search.
 	Clusters int
+	// Tables reports that short clusters follow those, which deliver each kind of message to each
+	// role.
+	Tables bool
 	// StallsOnly reports that the Search enforces only progress. Without the election restriction
 	// of the next stage, a correct solution can break any other rule there, and then crash.
 	StallsOnly bool
@@ -72,7 +75,7 @@ func (s Stage) Tests() []Test {
 // Stages lists the stages that Name selects, in the order in which a student takes them.
 var Stages = []Stage{
 	{
-		Name: "raft-election", About: "elect one leader per term", Clusters: 60,
+		Name: "raft-election", About: "elect one leader per term", Clusters: 60, Tables: true,
 		Searched: "that timeouts are random, that a refused request does not restart the timer " +
 			"(point 2), and that a candidate counts its own vote (point 4)",
 		Scenarios: []string{
@@ -122,7 +125,7 @@ var Stages = []Stage{
 // stages and the exit codes of Name.
 var SnapshotStage = Stage{
 	Name: "raft-snapshots", About: "compact the log",
-	Clients: true, Durable: true, Snapshots: true, Clusters: 300,
+	Clients: true, Durable: true, Snapshots: true, Clusters: 200, Tables: true,
 }
 
 // All lists the Stages and the SnapshotStage.

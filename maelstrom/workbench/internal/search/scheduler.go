@@ -58,6 +58,9 @@ func explore(d *virtual.Driver, config Config, number int) (*virtual.Cluster, er
 	if err != nil {
 		return nil, err
 	}
+	if config.Tables && number > config.Clusters {
+		cluster.WatchReactions()
+	}
 	s := &scheduler{
 		cluster: cluster, nodes: cluster.Nodes(), hasClients: !config.NoRequests, random: random,
 		rates: rates, leaders: newLeaders(), zero: drawZero(config.Seed, number),

@@ -48,6 +48,9 @@ type Config struct {
 	NoRequests bool
 	// Snapshots spends most clusters on the scripts that need snapshots.
 	Snapshots bool
+	// Tables adds the clusters of the tables after the budget. Only they enforce
+	// virtual.RuleReactions.
+	Tables bool
 	// Progress, if set, is called after each cluster and each step of shrinking. Calls do not
 	// overlap.
 	Progress func(Progress)
@@ -170,7 +173,7 @@ func (s *search) findNext(ctx context.Context) (Outcome, error) {
 	var last played
 	before := s.total.Clusters
 	play := func(d *virtual.Driver, number int) played { return s.play(d, before+number) }
-	inOrder(ctx, s.drivers, s.Clusters-before, play, func(p played) bool {
+	inOrder(ctx, s.drivers, s.Length()-before, play, func(p played) bool {
 		if last = p; p.err != nil {
 			return false
 		}
@@ -207,7 +210,7 @@ func (s *search) findNext(ctx context.Context) (Outcome, error) {
 func (s *search) isBlind() bool { return s.blind == maxBlind && s.total.Clusters == maxBlind }
 
 func (s *search) reportProgress() {
-	p := Progress{Played: s.total.Clusters, Clusters: s.Clusters}
+	p := Progress{Played: s.total.Clusters, Clusters: s.Length()}
 	if s.fewest != nil {
 		p.Shrinking, p.Actions = true, *s.fewest
 	}
@@ -227,7 +230,7 @@ func (s *search) checkDeterminism(ctx context.Context) error {
 // play plays and checks the cluster of a number.
 func (s *search) play(d *virtual.Driver, number int) played {
 	cluster, err := explore(d, s.Config, number)
-	if err == nil {
+	if err == nil && !s.opening(number).endsAbruptly {
 		err = s.settle(cluster, number)
 	}
 	if err != nil {

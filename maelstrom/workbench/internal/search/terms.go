@@ -1,217 +1,164 @@
 package search
 
 import (
-	"slices"
+	"cmp"
 
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/virtual"
 )
 
-// Figure 2 has rules for every request and reply, by its term and by the role of its receiver. In
-// the other scripts, nearly every snapshot reaches a follower of its own term. This one takes the
-// other combinations from two tables, and then makes the nodes show what they have done.
+// Figure 2 has rules for every request and reply, by its term and by the role of its receiver. This
+// script delivers one such message to the laggard, and then makes it show what it has done. The
+// bench cannot forge a message, so the other two nodes hold elections until they have sent it.
 
-// A receiver is a role and a term in which the laggard gets a snapshot. Its steps come before and
-// after the writes that the laggard misses, and either may be nil.
-type receiver struct{ before, after func(*script) }
+type role int
 
-// receivers has no leader of the snapshot's own term, because that is its sender.
-var receivers = []receiver{
-	{before: (*script).followEarlierLeader},
-	{before: (*script).loseEarlierElection},
-	{before: (*script).leadEarlierTerm},
-	{after: (*script).voteForSender},
-	{before: (*script).loseToSender},
-	{after: (*script).voteForSuccessor},
-	{after: (*script).campaignAlone},
-	{after: (*script).succeedSender},
+const (
+	follower role = iota
+	candidate
+	leader
+)
+
+// A cell is a kind of message and the role of its receiver. Its age is negative if the message has
+// an earlier term than the receiver, and positive if it has a later one.
+type cell struct {
+	kind raftmsg.Kind
+	role role
+	age  int
 }
 
-// senders has what happens to the sender of a snapshot before it gets the reply. Each reports
-// whether the script should go on. Their number has no factor in common with that of the
-// receivers, so each meets each.
-var senders = []func(s *script, sender string) bool{
-	func(*script, string) bool { return true },
-	(*script).compactAgain,
-	(*script).becomeFollower,
-	(*script).becomeCandidate,
-	(*script).leadAgain,
+var cells = allCells()
+
+func allCells() (all []cell) {
+	for _, kind := range []raftmsg.Kind{
+		raftmsg.RequestVote, raftmsg.VoteReply, raftmsg.AppendEntries, raftmsg.AppendReply,
+	} {
+		for _, role := range []role{follower, candidate, leader} {
+			for age := -1; age <= 1; age++ {
+				if c := (cell{kind, role, age}); c != (cell{raftmsg.AppendEntries, leader, 0}) {
+					all = append(all, c) // a term has only one leader
+				}
+			}
+		}
+	}
+	return all
 }
 
-// minCompacting is a number of writes after which a node with the highest recommended threshold
-// has a snapshot.
-const minCompacting = 12
-
-// playTerms plays the combination of a number. The laggard stays cut off, so only the messages that
-// the script delivers reach it. No random moves follow, because they would hide a stall.
-func (s *script) playTerms(number int) bool {
-	r := inTurn(receivers, number)
-	if r.before != nil {
-		r.before(s)
+// play plays the cell. It delivers nothing if the nodes do not send such a message, as when
+// pre-votes keep their terms together.
+func (c cell) play(s *script) bool {
+	s.collectOutdated()
+	if c.role == leader {
+		s.leadAgainstRival()
 	}
-	s.network.minority = []string{s.laggard}
-	s.commit(s.write, max(minCompacting, s.burst()))
-	sender := s.leaders.latest
-	if r.after != nil {
-		r.after(s)
+	for range c.elections() {
+		s.replaceLeader()
 	}
-	s.network.minority, s.network.delays = []string{s.laggard}, nil
-	replies := s.deliverSnapshot(sender)
-	goesOn := inTurn(senders, number)(s, sender)
-	s.deliverAll(replies)
-	if goesOn {
-		s.showSender(sender)
-		s.showReceiver()
+	if c.role != follower {
+		s.wake(s.laggard) // it campaigns, or sends heartbeats
+	} else if m := s.latestTo(raftmsg.AppendEntries, 0); m != nil {
+		s.deliverAll([]*virtual.Message{m}) // so that its timer is not overdue
+	}
+	s.deliverCell(c)
+	for range 3 {
+		s.wake(s.laggard)
 	}
 	return false
 }
 
-// The receivers.
-
-func (s *script) followEarlierLeader() {
-	earlier := s.leader()
-	s.network.minority = []string{s.laggard}
-	s.promote(s.other(s.laggard, earlier))
+// elections returns the number of terms that the others must be ahead before the laggard's timer
+// fires. A later term is two ahead, because a candidate reaches the next one by itself.
+func (c cell) elections() int {
+	switch {
+	case c.age < 0:
+		return 0
+	case c.role == candidate:
+		return 1 + 2*c.age
+	}
+	return c.age
 }
 
-func (s *script) loseEarlierElection() {
-	s.campaignAlone()
-	s.promote(s.other(s.laggard, s.leader()))
+// collectOutdated cuts the laggard off as a follower that has not voted. Messages of each kind are
+// on their way to it from earlier terms, and heartbeats from its own.
+func (s *script) collectOutdated() {
+	slow := s.other(s.laggard)
+	s.network.delays = func(m *virtual.Message) bool { return m.Src == slow && m.IsReply() }
+	s.promote(s.laggard)
+	s.network.delays = nil
+	s.replaceLeader()
+	s.replaceLeader()
+	if m := s.latestTo(raftmsg.AppendEntries, 1); m != nil {
+		s.deliverAll([]*virtual.Message{m})
+	}
+	s.heartbeat(s.leaders.latest)
+	s.heartbeat(s.leaders.latest)
 }
 
-func (s *script) leadEarlierTerm() { s.promote(s.laggard) }
-
-// voteForSender has the laggard vote in the snapshot's term, while a rival's request is on its way.
-func (s *script) voteForSender() {
-	sender := s.leaders.latest
-	rival := s.other(s.laggard, sender)
-	s.restart(sender)
-	s.network.minority = []string{sender}
-	s.network.delays = func(m *virtual.Message) bool { return m.Raft.Kind == raftmsg.RequestVote }
+// leadAgainstRival elects the laggard in a term in which another node has campaigned unheard.
+func (s *script) leadAgainstRival() {
+	rival := s.other(s.laggard, s.leaders.latest)
+	s.network.minority = []string{rival}
 	s.wake(rival)
 	s.settle()
-	s.network.minority, s.network.delays = []string{rival}, isSnapshot
-	s.promote(sender)
-	for round := 0; round < maxRounds && !s.network.holds(isSnapshot); round++ {
-		s.heartbeat(sender) // a new leader must first find out that the laggard is behind
-	}
-}
-
-func (s *script) loseToSender() { s.campaignAlone() }
-
-// voteForSuccessor lets the laggard elect another leader, of which the sender does not hear.
-func (s *script) voteForSuccessor() {
-	sender := s.leaders.latest
-	s.network.minority = []string{sender}
-	s.network.delays = func(m *virtual.Message) bool { return m.Raft.Kind.IsFromLeader() }
-	s.promote(s.other(s.laggard, sender))
-}
-
-// campaignAlone moves the laggard to a later term than any that it has heard of, if that needs no
-// pre-vote. After the writes it has heard of none, so it campaigns until it has passed the sender.
-func (s *script) campaignAlone() {
-	s.network.minority = []string{s.laggard}
-	for range min(1+s.leaders.lastLed[s.leaders.latest], maxRounds) {
-		s.wake(s.laggard)
-		s.settle()
-	}
-}
-
-func (s *script) succeedSender() {
-	s.catchUp(profile{})
-	s.network.minority = []string{s.leaders.latest}
+	s.network.heal()
 	s.promote(s.laggard)
 }
 
-// The senders.
-
-// compactAgain makes the reply one to an older snapshot than the sender's. If the sender confuses
-// the two, the calm phase shows that, unless an election comes first.
-func (s *script) compactAgain(string) bool {
-	s.commit(s.write, max(minCompacting, s.burst()))
-	return false
+// replaceLeader holds an election without the laggard, which stays cut off.
+func (s *script) replaceLeader() {
+	s.network.minority = []string{s.laggard}
+	s.promote(s.other(s.laggard, s.leaders.latest))
 }
 
-func (s *script) becomeFollower(sender string) bool {
-	s.promote(s.other(s.laggard, sender))
-	return true
-}
-
-func (s *script) becomeCandidate(sender string) bool {
-	s.becomeFollower(sender)
-	s.network.minority = []string{s.laggard, sender}
-	s.wake(sender)
-	s.network.inFlight, s.network.minority = nil, []string{s.laggard}
-	return true
-}
-
-func (s *script) leadAgain(sender string) bool {
-	s.becomeFollower(sender)
-	s.promote(sender)
-	return true
-}
-
-// The deliveries, and what follows them.
-
-// deliverSnapshot delivers the latest snapshot of a sender to the laggard, and returns the replies.
-// It sometimes arrives an instant before the laggard's timer, which it must restart.
-func (s *script) deliverSnapshot(sender string) []*virtual.Message {
-	from := len(s.cluster.Messages())
-	isSenders := func(m *virtual.Message) bool {
-		return isSnapshot(m) && m.Src == sender && m.Dest == s.laggard
+// deliverCell delivers the message of a cell. A reply answers the laggard's latest request if that
+// can give it the right term.
+func (s *script) deliverCell(c cell) {
+	asked, isReply := requestOf[c.kind]
+	requests := s.sentSince(0, func(m *virtual.Message) bool {
+		return isReply && m.Src == s.laggard && m.Raft.Kind == asked
+	})
+	s.deliverAll(requests[max(0, len(requests)-1):])
+	switch m := s.latestTo(c.kind, c.age); {
+	case m == nil:
+	case isReply || c.role == leader:
+		s.deliverAll([]*virtual.Message{m})
+	default:
+		s.deliverBeforeTimer(m)
 	}
-	for round := 0; round < maxRounds && len(s.sentSince(from, isSenders)) == 0; round++ {
-		s.wake(sender) // a fresh one, whose reply the sender still awaits
+}
+
+var requestOf = map[raftmsg.Kind]raftmsg.Kind{
+	raftmsg.VoteReply: raftmsg.RequestVote, raftmsg.AppendReply: raftmsg.AppendEntries,
+}
+
+// latestTo returns the latest message of a kind and an age that is on its way to the laggard, or
+// nil.
+func (s *script) latestTo(kind raftmsg.Kind, age int) *virtual.Message {
+	var term int64
+	for _, m := range s.cluster.Messages() {
+		if m.Src == s.laggard && !m.Raft.Kind.IsPreVote() {
+			term = max(term, m.Raft.Term)
+		}
 	}
-	snapshots := s.sentSince(from, isSenders)
-	if len(snapshots) == 0 {
-		snapshots = s.sentSince(0, isSenders)
-	}
-	if len(snapshots) == 0 {
+	all := s.sentSince(0, func(m *virtual.Message) bool {
+		return m.Dest == s.laggard && m.Raft.Kind == kind && !m.Delivered() &&
+			cmp.Compare(m.Raft.Term, term) == age
+	})
+	if len(all) == 0 {
 		return nil
 	}
-	last := snapshots[len(snapshots)-1]
-	a := virtual.Action{Do: virtual.Deliver, Message: last.Name}
-	if last.IsChunk() {
-		a.Message = snapshots[0].Name
-	}
-	isTimed := s.chance(0.4)
-	if isTimed && s.timer(s.laggard) <= s.cluster.Now() {
-		s.restart(s.laggard) // for a timer that is not overdue
-	}
-	if timer := s.timer(s.laggard); isTimed && timer != never {
+	return all[len(all)-1]
+}
+
+// deliverBeforeTimer delivers a request an instant before its receiver's timer, and fires that
+// timer unless the request has restarted it.
+func (s *script) deliverBeforeTimer(m *virtual.Message) {
+	a := virtual.Action{Do: virtual.Deliver, Message: m.Name}
+	if timer := s.timer(m.Dest); timer != never {
 		a.At = timer - virtual.Instant
 	}
-	from = len(s.cluster.Messages())
 	s.act(a)
-	if isTimed && s.timer(s.laggard) <= s.cluster.Now()+virtual.Instant {
-		s.act(virtual.Action{Do: virtual.Wake, Node: s.laggard})
+	if s.timer(m.Dest) <= s.cluster.Now()+virtual.Instant {
+		s.act(virtual.Action{Do: virtual.Wake, Node: m.Dest})
 	}
-	return s.sentSince(from, func(m *virtual.Message) bool { return m.Dest == sender && m.IsReply() })
 }
-
-// showSender makes the sender show whether it still leads.
-func (s *script) showSender(sender string) {
-	for range 3 {
-		s.wake(sender)
-	}
-	s.settle()
-}
-
-// showReceiver makes the laggard show its vote, and then its term and its log.
-func (s *script) showReceiver() {
-	if s.chance(0.5) {
-		s.restart(s.laggard)
-	}
-	requests := s.sentToLaggard(raftmsg.RequestVote)
-	s.deliverAll(slices.DeleteFunc(requests, (*virtual.Message).Delivered))
-	s.wake(s.laggard)
-}
-
-// sentSince returns such messages from a position in the cluster's messages on.
-func (s *script) sentSince(from int, is func(*virtual.Message) bool) []*virtual.Message {
-	isOther := func(m *virtual.Message) bool { return !is(m) }
-	return slices.DeleteFunc(slices.Clone(s.cluster.Messages()[from:]), isOther)
-}
-
-func isSnapshot(m *virtual.Message) bool { return m.Raft.Kind == raftmsg.InstallSnapshot }

@@ -1,97 +1,137 @@
 package search
 
 import (
-	"path/filepath"
+	"cmp"
 	"strings"
 	"testing"
 
+	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/virtual"
-	"maelraft/scripts/python"
 )
 
-// playScripted plays the clusters in which each receiver meets each sender, until one breaks a
-// rule. The program is the Raft with snapshots, in which pairs of texts have been replaced.
-func playScripted(t *testing.T, edits ...string) *virtual.Finding {
+// playCells plays the table of terms, until a cluster breaks a rule.
+func playCells(t *testing.T, program virtual.Config) *virtual.Finding {
 	t.Helper()
 	skipIfShort(t)
-	program := withSnapshots(t)
-	// Like many correct leaders, this one never backs up below a match index.
-	base := python.Edit(t, "../../testdata/raft/raft.py",
-		"and prev_index > 1:", "and prev_index > max(1, self.match_index[peer]):")
-	program.Args[2] = python.Edit(t, filepath.Join(filepath.Dir(base), "snapshots.py"), edits...)
 	var numbers []int
-	for i := range 50 {
-		numbers = append(numbers, mixedClusters+1+i)
+	for i := range cells {
+		numbers = append(numbers, 2+i)
 	}
-	_, f := playSearch(t, Config{Program: program, Snapshots: true}, numbers...)
+	config := Config{Program: program, Clusters: 1, Tables: true, NoRequests: true}
+	_, f := playSearch(t, config, numbers...)
 	return f
 }
 
+// deliveredCells returns the cell of each delivery. raft.py shows each change of its role and its
+// term in a message.
+func deliveredCells(c *virtual.Cluster) (all []cell) {
+	terms, roles := map[string]int64{}, map[string]role{}
+	for i, a := range c.Actions() {
+		if m := c.Message(a.Message); m != nil {
+			all = append(all, cell{m.Raft.Kind, roles[m.Dest], cmp.Compare(m.Raft.Term, terms[m.Dest])})
+		}
+		for _, m := range c.Messages() {
+			if m.SentAt != i+1 {
+				continue
+			}
+			switch {
+			case m.Raft.Kind == raftmsg.RequestVote:
+				roles[m.Src] = candidate
+			case m.Raft.Kind == raftmsg.AppendEntries:
+				roles[m.Src] = leader
+			case m.Raft.Term > terms[m.Src], m.Raft.Success:
+				roles[m.Src] = follower
+			}
+			terms[m.Src] = m.Raft.Term
+		}
+	}
+	return all
+}
+
+func TestEachCellIsDelivered(t *testing.T) {
+	d, err := virtual.New(t.Context(), raft(t, ""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	for i, want := range cells {
+		c, err := explore(d, Config{Seed: 1, Clusters: 1, Tables: true}, 2+i)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := deliveredCells(c); got[len(got)-1] != want {
+			t.Errorf("want %+v as the last delivery, got %+v", want, got[len(got)-1])
+		}
+	}
+}
+
 const (
-	adoptsTerm    = `self.observe_term(body["term"])`
-	restartsTimer = "self.reset_election_timer()"
-	readsReply    = `self.observe_term(reply["term"])
-            if self.role != raft.LEADER`
+	readsVoteReply = `self.observe_term(reply["term"])
+            if self.role == CANDIDATE`
+	readsAppendReply = `nonlocal term
+            self.observe_term(reply["term"])`
+	grantsVote = `self.vote_for(body["candidate_id"])
+            self.reset_election_timer()`
 )
 
-func TestScriptsFindMistakesWithSnapshots(t *testing.T) {
-	for _, c := range []struct{ name, old, new, rule, says string }{
+func TestCellsFindWrongReactions(t *testing.T) {
+	for _, c := range []struct{ name, old, new, says string }{
+		{"a candidate ignores a reply", readsVoteReply, "if self.role == CANDIDATE", "asked for votes"},
+		{"a leader ignores a reply", readsAppendReply, "nonlocal term", "went on as the leader"},
+		{"a vote does not restart the timer", grantsVote, `self.vote_for(body["candidate_id"])`, "voted"},
 		{
-			"a deposed leader's is installed", `if not self.is_stale(body["term"]):`, "if True:",
-			virtual.RuleSnapshotTerms, "it installed",
-		},
-		{"its term is not adopted", adoptsTerm, "pass", virtual.RuleSnapshotTerms, "asked for votes"},
-		{"the timer runs on", restartsTimer, "pass", virtual.RuleSnapshotTerms, "timed out"},
-		{
-			"the reply's term is ignored", readsReply, "if self.role != raft.LEADER",
-			virtual.RuleSnapshotTerms, "went on",
+			"a heartbeat does not restart it", "self.reset_election_timer()\n\n        prev_index",
+			"prev_index", "the leader of its term",
 		},
 		{
-			"it clears the vote", restartsTimer,
-			restartsTimer + "; self.store.set_term(self.store.term, None)", "one-vote-per-term", "",
-		},
-		{
-			"compaction drops the stored vote", `"voted_for": self.voted_for`, `"voted_for": None`,
-			"one-vote-per-term", "restarted",
-		},
-		{
-			"the reply counts for a newer one",
-			`self.match_index[peer] = max(self.match_index[peer], snapshot["index"])`,
-			`self.match_index[peer] = self.store.snapshot["index"]`, virtual.RuleNoCatchUp, "",
-		},
-		{
-			"the store shares a loaded one", `dict(self.store.snapshot["values"])`,
-			`self.store.snapshot["values"]`, "not-linearizable", "",
-		},
-		{
-			"the store shares an installed one", `dict(snapshot["values"])`, `snapshot["values"]`,
-			"not-linearizable", "",
+			"a heartbeat's term is ignored", `self.observe_term(message["body"]["term"])`, "pass",
+			"answered AppendEntries",
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			f := playScripted(t, c.old, c.new)
-			if f == nil || f.Rule != c.rule || !strings.Contains(f.Text, c.says) {
-				t.Errorf("got %+v, want %s with %q", f, c.rule, c.says)
+			f := playCells(t, raft(t, "", c.old, c.new))
+			if f == nil || f.Rule != virtual.RuleReactions || !strings.Contains(f.Text, c.says) {
+				t.Errorf("got %+v, want %q", f, c.says)
 			}
 		})
 	}
 }
 
-// This Raft fills in the term of its reply before it adopts the snapshot's, stops waiting for a
-// reply after 50 ms, and only answers a snapshot that arrives again.
-func TestScriptsAcceptAnUnusualRaft(t *testing.T) {
-	f := playScripted(t,
-		adoptsTerm, `if vars(self).get("last") == message:
-            return self.net.reply(message, {"type": "install_snapshot_res", "term": body["term"]})
-        self.last, before = message, self.store.term
-        `+adoptsTerm,
-		"super().reset(storage)", "super().reset(storage); self.last = None",
-		`"install_snapshot_res", "term": self.store.term`, `"install_snapshot_res", "term": before`,
-		"term, snapshot =", "sent = self.net.now(); term, snapshot =",
-		readsReply, `if self.net.now() > sent + 0.05:
-                return
-            `+readsReply)
-	if f != nil {
+func TestOnlyTheTablesEnforceReactions(t *testing.T) {
+	skipIfShort(t)
+	program := raft(t, "", readsVoteReply, "if self.role == CANDIDATE")
+	config := Config{Program: program, Seed: 1, Clusters: 8, NoRequests: true, Tables: true}
+	f := mustRun(t, config).Finding
+	if f == nil || f.Cluster <= config.Clusters || f.Violation.Rule != virtual.RuleReactions {
 		t.Errorf("got %+v", f)
+	}
+}
+
+// resends makes a layer below Raft send each request again at every timer until it has a reply,
+// with a new msg_id, and whatever has become of the node's role.
+var resends = []string{
+	"self.callbacks = {}", "self.open = {}; self.callbacks = {}",
+	"self.send(dest, {**body, \"msg_id\": self.next_msg_id})",
+	`self.open[self.next_msg_id] = (dest, body, callback)
+        self.send(dest, {**body, "msg_id": self.next_msg_id})`,
+	"if callback:", `self.open.pop(body["in_reply_to"], None)
+        if callback:`,
+	"if \"body\" in message:", `if "body" not in message:
+                    for old in list(self.net.open)[-4:]:
+                        self.net.rpc(*self.net.open.pop(old))
+                else:`,
+}
+
+func TestCellsAcceptUnusualRafts(t *testing.T) {
+	programs := map[string]virtual.Config{"resends": raft(t, "", resends...)}
+	for _, name := range []string{"pre-vote", "sticky-leader", "one-way-messages", "polls"} {
+		programs[name] = planted(t, name)
+	}
+	for name, program := range programs {
+		t.Run(name, func(t *testing.T) {
+			if f := playCells(t, program); f != nil {
+				t.Errorf("got %+v", f)
+			}
+		})
 	}
 }

@@ -17,7 +17,7 @@ const RuleCrash = "crash"
 
 // Finding is a broken rule.
 type Finding struct {
-	// Rule is one of Raft's rules, an anomaly of lin-kv, RuleCrash, RuleSnapshotTerms or one of
+	// Rule is one of Raft's rules, an anomaly of lin-kv, RuleCrash, RuleReactions or one of
 	// StallRules. Section is the paper's.
 	Rule, Section string
 	Text          string

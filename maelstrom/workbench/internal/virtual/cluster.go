@@ -26,6 +26,8 @@ type Cluster struct {
 	crash   *Finding
 	calm    *calmRun // nil until Settle
 
+	watchesReactions bool
+
 	messages []*Message
 	byName   map[Name]*Message
 	alike    map[Name]int // how many messages differ from a name only in Nth

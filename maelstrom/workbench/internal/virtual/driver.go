@@ -150,6 +150,9 @@ func (d *Driver) Play(s Schedule, matching Matching) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s.Rule == RuleReactions {
+		c.WatchReactions()
+	}
 	for _, a := range s.Actions {
 		if matching == Loose && a.Do == Deliver {
 			a.Message = c.closest(a.Message)

@@ -2,63 +2,59 @@ package virtual
 
 import (
 	"fmt"
-	"slices"
 
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 )
 
-// A snapshot has only committed entries, so a node that mistakes the term of one seldom breaks a
-// rule of safety, or stalls. But in virtual time a node handles each input in its turn, so the
-// bench can check what it does next. This file does that for InstallSnapshot and its reply.
+// A node that overlooks a term, or lets its election timer run on, seldom breaks a rule of safety,
+// or stalls. But in virtual time a node handles each input in its turn, so the bench can check what
+// it does next. This file does that for Raft's requests and their replies.
 
-// RuleSnapshotTerms is the rule that this file checks.
-const RuleSnapshotTerms = "snapshot-terms"
+// RuleReactions is the rule that this file checks.
+const RuleReactions = "rules-for-servers"
 
-// SnapshotTermsStatement states that rule.
-const SnapshotTermsStatement = "A node treats the term of InstallSnapshot and of its reply " +
-	"like that of AppendEntries."
+// ReactionsStatement states that rule.
+const ReactionsStatement = "A node adopts a later term and refuses an earlier one. Its leader " +
+	"and each vote that it grants restart its election timer."
 
 // Instant is a time in which no timer of a correct node both starts and expires, in microseconds.
 const Instant = 1000
 
-// A reaction is what must follow the delivery of a message. check returns how the node has failed
-// to do it and the message that shows that, or nil.
-type reaction struct {
-	check  func(a arrival) (text string, proof *Message)
-	advice string
-}
+// A reaction is what must follow the delivery of a message. It returns how the node has failed to
+// do that, or nil.
+type reaction func(arrival) *lapse
 
 var reactions = []reaction{
-	{arrival.installsOutdated, "Compare the term of install_snapshot with your own before " +
-		"anything else. If it is earlier, reply with your term, and change nothing."},
-	{arrival.keepsEarlierTerm, "Adopt the term of install_snapshot if it is later than your " +
-		"own, and store it before you reply."},
-	{arrival.keepsTimer, "A snapshot from the current leader restarts the election timer, as " +
-		"append_entries does."},
-	{arrival.keepsLeading, "Check the term of the reply to install_snapshot. A leader that " +
-		"sees a later term adopts it, and becomes a follower."},
+	arrival.installsOutdated, arrival.keepsTermAtRequest, arrival.keepsTermAtReply,
+	arrival.keepsTimer,
 }
 
-// arrival is the delivery of a message, at a position in the cluster's actions.
-type arrival struct {
-	*Message
-	cluster *Cluster
-	at      int
+// A lapse is a wrong reaction, and the message that shows it.
+type lapse struct {
+	proof        *Message
+	text, advice string
 }
+
+// WatchReactions makes Check enforce RuleReactions. Only the course demands that rule, because a
+// Raft that breaks it can still be safe and live.
+func (c *Cluster) WatchReactions() { c.watchesReactions = true }
 
 // checkReactions adds the first wrong reaction to the findings. Maelraft's own messages have other
 // conventions, such as a reply of its own to an earlier term.
 func (c *Cluster) checkReactions(r *Result) {
+	if !c.watchesReactions {
+		return
+	}
 	for i, a := range c.actions {
 		m := c.byName[a.Message]
 		if a.Do != Deliver || m.Raft.Native || m.Raft.From != m.Src || m.Raft.To != m.Dest {
 			continue
 		}
-		for _, reaction := range reactions {
-			if text, proof := reaction.check(arrival{m, c, i + 1}); proof != nil {
+		for _, check := range reactions {
+			if l := check(arrival{m, c, i + 1}); l != nil {
 				r.Findings = append(r.Findings, Finding{
-					Rule: RuleSnapshotTerms, Section: "Figure 13", Text: text, After: proof.SentAt,
-					Messages: []int{m.ID, proof.ID}, Advice: reaction.advice,
+					Rule: RuleReactions, Section: "Figure 2", Text: l.text, After: l.proof.SentAt,
+					Messages: []int{m.ID, l.proof.ID}, Advice: l.advice,
 				})
 				return
 			}
@@ -68,170 +64,115 @@ func (c *Cluster) checkReactions(r *Result) {
 
 // installsOutdated finds a candidate whose last entry can only come from a deposed leader's
 // snapshot.
-func (a arrival) installsOutdated() (string, *Message) {
+func (a arrival) installsOutdated() *lapse {
 	snapshot := &a.Raft
 	if snapshot.Kind != raftmsg.InstallSnapshot || !a.isOutdated() {
-		return "", nil
+		return nil
 	}
 	m := a.next((*Message).IsCampaign)
 	if m == nil || !snapshot.LastLogIndex.Known || !snapshot.LastLogTerm.Known ||
 		m.Raft.LastLogIndex != snapshot.LastLogIndex || m.Raft.LastLogTerm != snapshot.LastLogTerm ||
 		a.cluster.mayHaveReached(a.Dest, snapshot.LastLogIndex.N, m.SentAt) {
-		return "", nil
+		return nil
 	}
-	return fmt.Sprintf("%s was in term %d when a snapshot of term %d arrived from %s, and it "+
-		"installed the snapshot: as a candidate, its log ended with entry %d, which it had not got "+
-		"in another way.", a.Dest, a.receiversTerm(), snapshot.Term, a.Src, m.Raft.LastLogIndex.N), m
+	return &lapse{
+		proof: m,
+		text: fmt.Sprintf("%s was in term %d when a snapshot of term %d arrived from %s, and it "+
+			"installed the snapshot: as a candidate, its log ended with entry %d, which it had not "+
+			"got in another way.",
+			a.Dest, a.receiversTerm(), snapshot.Term, a.Src, m.Raft.LastLogIndex.N),
+		advice: "Compare the term of " + snapshot.Type + " with your own before anything else. If " +
+			"it is earlier, reply with your term, and change nothing.",
+	}
 }
 
-// keepsEarlierTerm finds a node that has answered a snapshot without adopting its term. The reply
-// alone does not show that, because a node may fill it in first. Its next campaign does.
-func (a arrival) keepsEarlierTerm() (string, *Message) {
-	reply := a.snapshotReply()
+// keepsTermAtRequest finds a node that has answered a request without adopting its term. The reply
+// alone does not show that, because a node may fill it in first. Its next request does.
+func (a arrival) keepsTermAtRequest() *lapse {
+	reply := a.bindingReply()
 	if reply == nil || reply.Raft.Term >= a.Raft.Term {
-		return "", nil
+		return nil
 	}
-	m := a.next((*Message).IsCampaign)
-	if m == nil || m.ID < reply.ID {
-		return "", nil
+	m := a.next(func(m *Message) bool { return m.ID > reply.ID && a.isNewRequest(m) })
+	if m == nil || termBefore(m) >= a.Raft.Term {
+		return nil
 	}
-	before := m.Raft.Term // a pre-vote may name the node's own term
-	if m.Raft.Kind == raftmsg.RequestVote {
-		before--
+	return &lapse{
+		proof: m,
+		text: fmt.Sprintf("%s answered %v of term %d from %s, and afterward %s.",
+			a.Dest, a.Raft.Kind, a.Raft.Term, a.Src, describeRole(m)),
+		advice: "Check the term of " + a.Raft.Type + " first. If it is later than your own, adopt " +
+			"it, store it, and become a follower.",
 	}
-	if before >= a.Raft.Term {
-		return "", nil
-	}
-	return fmt.Sprintf("%s answered a snapshot of term %d from %s, and afterward asked for votes "+
-		"in term %d.", a.Dest, a.Raft.Term, a.Src, m.Raft.Term), m
 }
 
-// keepsTimer finds a follower that acknowledges a snapshot, and times out an Instant later. The
-// reply to a duplicate may come from a cache, and a node whose timer was overdue may count the
-// ticks that it has missed after the snapshot.
-func (a arrival) keepsTimer() (string, *Message) {
-	reply := a.snapshotReply()
-	if reply == nil || reply.Raft.Term != a.Raft.Term || a.DeliveredAt[0] != a.at ||
-		a.isOutdated() || a.cluster.wasDue[a.at-1] {
-		return "", nil
-	}
-	m := a.next((*Message).IsCampaign)
-	if m == nil || m.Time > a.time()+Instant {
-		return "", nil
-	}
-	if turns := a.turnsUntil(m.SentAt); len(turns) != 1 || turns[0].Do != Wake {
-		return "", nil // another message may have made it campaign
-	}
-	return fmt.Sprintf("%s got a snapshot from %s, the leader of its term, and timed out at most "+
-		"1 ms later.", a.Dest, a.Src), m
-}
-
-// keepsLeading finds a leader that goes on after the reply to a snapshot has shown a later term.
-func (a arrival) keepsLeading() (string, *Message) {
-	if !a.Raft.Kind.IsFromFollower() {
-		return "", nil
-	}
+// keepsTermAtReply finds a candidate or a leader that goes on after a reply has shown a later term.
+func (a arrival) keepsTermAtReply() *lapse {
 	request := a.cluster.inputOf(a.Message)
-	if request == nil || request.Raft.Kind != raftmsg.InstallSnapshot || request.Src != a.Dest ||
+	if !a.IsReply() || a.Raft.Kind.IsPreVote() || request == nil ||
 		request.Raft.Term >= a.Raft.Term || !a.isAwaitedFor(request) {
-		return "", nil
+		return nil
 	}
 	// A node may keep its inputs for its next timer, so what it sends until then does not count.
 	m := a.next(func(m *Message) bool {
-		return m.Raft.Kind.IsFromLeader() && m.Raft.Term == request.Raft.Term &&
-			m.Time > a.time() && countWakes(a.turnsUntil(m.SentAt)) > 1
+		return m.Time > a.time() && count(a.turnsUntil(m.SentAt), Wake) > 1 && a.isNewRequest(m)
 	})
-	if m == nil {
-		return "", nil
-	}
-	return fmt.Sprintf("%s answered a snapshot with term %d, and %s went on as the leader of "+
-		"term %d.", a.Src, a.Raft.Term, a.Dest, m.Raft.Term), m
-}
-
-// isAwaitedFor reports whether the receiver of a reply must still be waiting for it. A correct node
-// may ignore a reply that is late, repeated, or for an earlier request than its latest.
-func (a arrival) isAwaitedFor(request *Message) bool {
-	isNewer := func(m *Message) bool {
-		return m.SentAt < a.at && m.Src == request.Src && m.Dest == request.Dest &&
-			m.Raft.Kind.IsFromLeader()
-	}
-	return (!a.Raft.InReplyTo.Known || a.Raft.InReplyTo == request.Raft.MsgID) &&
-		a.time() <= request.Time+Instant && a.DeliveredAt[0] == a.at &&
-		request.DeliveredAt[0] == a.SentAt &&
-		!slices.ContainsFunc(a.cluster.messages[request.ID+1:], isNewer)
-}
-
-func (a arrival) time() int64 { return a.cluster.times[a.at-1] }
-
-func (a arrival) isOutdated() bool { return a.Raft.Term < a.receiversTerm() }
-
-// receiversTerm returns the highest term that the receiver has shown before the delivery.
-func (a arrival) receiversTerm() (term int64) {
-	for _, m := range a.cluster.messages {
-		if m.SentAt < a.at && m.Raft.From == a.Dest && m.MayRepeat() && !m.Raft.Kind.IsPreVote() {
-			term = max(term, m.Raft.Term)
-		}
-	}
-	return term
-}
-
-// snapshotReply returns the reply that the receiver of a snapshot has sent in the same turn, or nil.
-func (a arrival) snapshotReply() *Message {
-	if a.Raft.Kind != raftmsg.InstallSnapshot {
+	// It need not store the term before it sends a message, so a restart may erase it.
+	if m == nil || termBefore(m) >= a.Raft.Term || count(a.turnsUntil(m.SentAt), Restart) > 0 {
 		return nil
 	}
-	m := a.next(func(m *Message) bool { return m.Raft.Kind == raftmsg.SnapshotReply })
-	if m == nil || m.SentAt != a.at || m.Dest != a.Src ||
-		m.Raft.InReplyTo.Known && m.Raft.InReplyTo != a.Raft.MsgID {
+	return &lapse{
+		proof: m,
+		text: fmt.Sprintf("%s answered %v with term %d, and afterward %s %s.",
+			a.Src, request.Raft.Kind, a.Raft.Term, a.Dest, describeRole(m)),
+		advice: "Check the term of the reply to " + request.Raft.Type + ". A node that sees a later " +
+			"term adopts it, and becomes a follower.",
+	}
+}
+
+// keepsTimer finds a follower that answers its leader or grants its vote, and times out an Instant
+// later. The reply to a repeated request may come from a cache, and a node whose timer was overdue
+// may count the ticks that it has missed after the request.
+func (a arrival) keepsTimer() *lapse {
+	reply := a.bindingReply()
+	if reply == nil || reply.Raft.Term != a.Raft.Term || a.cluster.wasDue[a.at-1] {
 		return nil
 	}
-	return m
-}
-
-// next returns the first such message that the receiver has sent since the delivery, or nil.
-func (a arrival) next(is func(*Message) bool) *Message {
-	for _, m := range a.cluster.messages[a.ID:] {
-		if m.SentAt >= a.at && m.Src == a.Dest && m.Raft.From == a.Dest && is(m) {
-			return m
+	m := a.next((*Message).IsCampaign)
+	if m == nil || m.Time > a.time()+Instant || termBefore(m) > a.Raft.Term+1 ||
+		a.isOutdated() || a.isRepeated() {
+		return nil
+	}
+	if turns := a.turnsUntil(m.SentAt); len(turns) != 1 || turns[0].Do != Wake {
+		return nil // another message may have made it campaign
+	}
+	if a.Raft.Kind == raftmsg.RequestVote {
+		return &lapse{
+			proof:  m,
+			text:   fmt.Sprintf("%s voted for %s, and timed out at most 1 ms later.", a.Dest, a.Src),
+			advice: "Restart the election timer when you grant a vote, so that the candidate can win.",
 		}
 	}
-	return nil
-}
-
-// turnsUntil returns the actions of the receiver after the delivery, up to a position.
-func (a arrival) turnsUntil(position int) []Action {
-	isOthers := func(turn Action) bool { return turn.Node != a.Dest }
-	return slices.DeleteFunc(slices.Clone(a.cluster.actions[a.at:position]), isOthers)
-}
-
-func countWakes(actions []Action) (n int) {
-	for _, a := range actions {
-		if a.Do == Wake {
-			n++
-		}
+	return &lapse{
+		proof: m,
+		text: fmt.Sprintf("%s answered %v from %s, the leader of its term, and timed out at most "+
+			"1 ms later.", a.Dest, a.Raft.Kind, a.Src),
+		advice: "Restart the election timer at each " + a.Raft.Type + " from the current leader.",
 	}
-	return n
 }
 
-// mayHaveReached reports whether, before a position, a node's log may have grown to an index
-// without a deposed leader's snapshot. The index may be a length, so the one before it counts too.
-func (c *Cluster) mayHaveReached(node string, index int64, position int) bool {
-	for _, m := range c.messages {
-		r := &m.Raft
-		if m.Src == node && m.SentAt <= position && r.Kind.IsFromLeader() {
-			return true // a leader need not show all entries that it creates
-		}
-		for _, at := range m.DeliveredAt {
-			switch {
-			case m.Dest != node || at > position || c.clients[m.Src]:
-			case !m.MayRepeat(), r.Opaque, len(r.Entries) > 0 && !r.PrevLogIndex.Known:
-				return true // the bench cannot read what it brings
-			case r.Kind == raftmsg.InstallSnapshot && !(arrival{m, c, at}).isOutdated():
-				return true
-			case len(r.Entries) > 0 && endOf(r) >= index-1:
-				return true
-			}
-		}
+// termBefore returns the highest term in which the sender of a request can have been before it. A
+// pre-vote may name the node's own term.
+func termBefore(request *Message) int64 {
+	if request.Raft.Kind == raftmsg.RequestVote {
+		return request.Raft.Term - 1
 	}
-	return false
+	return request.Raft.Term
+}
+
+func describeRole(request *Message) string {
+	if request.IsCampaign() {
+		return fmt.Sprintf("asked for votes in term %d", request.Raft.Term)
+	}
+	return fmt.Sprintf("went on as the leader of term %d", request.Raft.Term)
 }
