@@ -76,8 +76,9 @@ func (s Stage) Tests() []Test {
 var Stages = []Stage{
 	{
 		Name: "raft-election", About: "elect one leader per term", Clusters: 60, Tables: true,
-		Searched: "that timeouts are random, that a refused request does not restart the timer " +
-			"(point 2), and that a candidate counts its own vote (point 4)",
+		Searched: "that timeouts are random, that a vote restarts the timer and a refused request " +
+			"does not (point 2), that a candidate counts its own vote (point 4), and that a node " +
+			"adopts the term of a reply (point 6)",
 		Scenarios: []string{
 			"election", "steady-leader", "split-vote", "late-rival", "minority-election",
 		},

@@ -17,6 +17,7 @@ type Cluster struct {
 
 	now     int64            // in microseconds
 	timers  map[string]int64 // the latest wake of each node that has a timer
+	spins   map[string]int   // see maxSpins
 	actions []Action
 	times   []int64 // the clock after each action
 	wasDue  []bool  // for each action, whether its node's timer was due
@@ -40,7 +41,7 @@ func newCluster(d *Driver, seed uint64, nodes []string) *Cluster {
 	return &Cluster{
 		driver: d, seed: seed, nodes: nodes, timers: map[string]int64{}, ids: map[int]bool{},
 		byName: map[Name]*Message{}, alike: map[Name]int{}, clients: map[string]bool{},
-		reader: raftmsg.Reader{Names: d.config.Names},
+		spins: map[string]int{}, reader: raftmsg.Reader{Names: d.config.Names},
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -117,5 +118,20 @@ func TestHangShowsTheEvidence(t *testing.T) {
 	}
 	if strings.Contains(err.Error(), "has not read any") != proc.KnowsUnread {
 		t.Error(err)
+	}
+}
+
+func TestBusyLoopIsAnError(t *testing.T) {
+	wakes := slices.Repeat([]Action{do(Wake, "n0")}, maxSpins)
+	if _, err := newDriver(t, fake("")).Play(scheduleOf(1, wakes...), Exact); err != nil {
+		t.Errorf("timers a second apart: %v", err)
+	}
+	d := newDriver(t, fake("spins"))
+	if _, err := d.Play(scheduleOf(1, wakes[1:]...), Exact); err != nil {
+		t.Errorf("below the limit: %v", err)
+	}
+	_, err := d.Play(scheduleOf(1, wakes...), Exact)
+	if !Is(err, StuckTimer) || !strings.Contains(err.Error(), "busy loop") {
+		t.Errorf("at the limit: got %v", err)
 	}
 }

@@ -103,6 +103,9 @@ func (n *fakeNode) handle(in fakeInput) {
 	}
 	if in.Now > n.timer || in.Now == n.timer && n.flaw != "rounds-down" {
 		n.timer = in.Now + 1e6
+		if n.flaw == "spins" {
+			n.timer = in.Now + 1
+		}
 		n.term++
 		n.send(n.next, `"type":"ping"`)
 		n.send(n.next, `"type":"request_vote","msg_id":1,"term":%d,"candidate_id":%q,`+

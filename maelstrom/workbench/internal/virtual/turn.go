@@ -18,6 +18,9 @@ const (
 	maxTime = 1 << 53
 	// maxWakes limits the turns in which a woken node may ask for a time that has come.
 	maxWakes = 100
+	// maxSpins limits the timers in a row at which a node sends a message and asks for the next one
+	// within spinDelay microseconds. Such a node would take millions of actions for one timeout.
+	maxSpins, spinDelay = 1000, 10
 )
 
 // printed is a line of a node's stdout.
@@ -67,12 +70,13 @@ func (c *Cluster) deliver(a Action, m *Message) error {
 // same time again, and is woken a microsecond later.
 func (c *Cluster) wake(a Action) error {
 	c.now = max(c.now, c.timers[a.Node])
+	before := len(c.messages)
 	for range maxWakes {
 		if err := c.turn(a, fmt.Appendf(nil, `{"now":%d}`+"\n", c.now)); err != nil {
 			return err
 		}
 		if at, ok := c.timers[a.Node]; !ok || at > c.now {
-			return nil
+			return c.checkSpin(a.Node, c.messages[before:])
 		}
 		c.now++
 	}
@@ -80,6 +84,20 @@ func (c *Cluster) wake(a Action) error {
 		`{"wake":%d} when "now" was %d. "wake" is the time of the next timer in microseconds, `+
 		"not the time until then, and a timer that is due must fire",
 		maxWakes, c.timers[a.Node], c.now-1)
+}
+
+// checkSpin returns an error if a node that has just been woken sends in a busy loop.
+func (c *Cluster) checkSpin(node string, sent []*Message) error {
+	if at, ok := c.timers[node]; !ok || at > c.now+spinDelay || len(sent) == 0 {
+		delete(c.spins, node)
+		return nil
+	}
+	if c.spins[node]++; c.spins[node] < maxSpins {
+		return nil
+	}
+	return nodeError(StuckTimer, node, "is in a busy loop: at %d timers in a row it sent a "+
+		"message, last %s, and asked to be woken again at once. When a timer fires, set it to a "+
+		"later time", maxSpins, sent[0].Type)
 }
 
 func (c *Cluster) turn(a Action, input []byte) error {
