@@ -60,10 +60,6 @@ func TestScriptsFindMistakesWithSnapshots(t *testing.T) {
 			`self.match_index[peer] = self.store.snapshot["index"]`, virtual.RuleNoCatchUp, "",
 		},
 		{
-			"a request that overlaps it is misplaced", `body["entries"][covered:]`,
-			`body["entries"][covered - (len(body["entries"]) > covered):]`, "log-matching", "",
-		},
-		{
 			"the store shares a loaded one", `dict(self.store.snapshot["values"])`,
 			`self.store.snapshot["values"]`, "not-linearizable", "",
 		},

@@ -144,38 +144,6 @@ func (s *script) deliverLate() {
 	s.settle()
 }
 
-// playOverlap gives the laggard a snapshot, and then an older AppendEntries that begins within that
-// snapshot and ends after it. Its leader has sent the request before it committed any of it.
-func (s *script) playOverlap() bool {
-	leader := s.leader()
-	propose := func(count int) {
-		s.write(leader, count)
-		for range 3 { // a leader may send the later entries only when it retries
-			s.heartbeat(leader)
-		}
-	}
-	s.network.minority, s.network.delays = []string{s.laggard}, (*virtual.Message).IsReply
-	propose(minCompacting)
-	s.network.minority = []string{leader}
-	propose(1 + s.random.IntN(3))
-	overlapping := s.sentToLaggard(raftmsg.AppendEntries)
-
-	s.deliverAll(s.network.takeHeldFor(leader))
-	s.network.minority = []string{s.other(s.laggard, leader)}
-	s.network.delays = func(m *virtual.Message) bool { return m.Raft.Kind == raftmsg.AppendEntries }
-	for range 3 {
-		s.heartbeat(leader)
-	}
-	slices.Reverse(overlapping) // the longest comes first
-	s.deliverAll(overlapping)
-	s.settle()
-
-	s.network.delays = nil
-	s.catchUp(profile{})
-	s.inspect()
-	return false
-}
-
 // inspect reads every key from the laggard as the leader, when no other node's state can stand in.
 func (s *script) inspect() {
 	if s.hasLeader() && s.leaders.latest != s.laggard { // pre-votes fail while a leader is heard

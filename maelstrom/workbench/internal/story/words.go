@@ -91,7 +91,8 @@ func (n *narrator) outgoing(t Turn, m *virtual.Message) phrase {
 	case raftmsg.PreVoteReply:
 		return phrase{text: either(r.Granted, "grants it", "refuses")}
 	case raftmsg.InstallSnapshot:
-		return phrase{text: "sends its " + snapshot(r), preposition: "to"}
+		part := either(m.IsChunk(), "a chunk of ", "")
+		return phrase{text: "sends " + part + "its " + snapshot(r), preposition: "to"}
 	}
 	if words, ok := nativeWords[r.Type]; ok && r.Native {
 		return phrase{text: withTerm(words.predicate, r), preposition: words.preposition}

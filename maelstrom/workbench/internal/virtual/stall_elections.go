@@ -17,17 +17,18 @@ const (
 	adviceStaleAppends = "A node restarts its election timer for an AppendEntries only if that " +
 		"is from the current leader (Figure 2). Check the term first."
 	adviceSplitVotes = "Nodes that campaign at the same time split the vote. Draw a new random " +
-		"election timeout each time (§5.2)."
-	adviceMajority = "A candidate wins with more than half of all nodes, its own vote included, " +
-		"and must then send heartbeats at once (§5.2)."
+		"election timeout each time (§5.2), and wake up when it expires."
+	adviceMajority = "A candidate has got enough votes, but does not lead. It must handle each " +
+		"reply, win with more than half of all nodes, its own vote included, and then send " +
+		"heartbeats at once (§5.2)."
 	adviceNoCampaign = "Each node that is not the leader needs a running election timer: also a " +
 		"candidate whose election has failed, a leader that has stepped down, and a node that " +
 		"has restarted (§5.2)."
 	adviceTerms = "A node adopts a later term from any message, also from a reply or a request " +
 		"that it refuses. Each campaign then starts the next term (Figure 2)."
-	adviceGrant = "In each new term, a node votes for the first candidate whose log is as up to " +
-		"date as its own. Compare the last terms, and the lengths only if those are equal " +
-		"(§5.4.1)."
+	adviceGrant = "A node refuses a vote only if the request has an earlier term, the node has " +
+		"voted for another in this term, or its log is more up to date. Compare the last terms, " +
+		"and the lengths only if those are equal (§5.4.1)."
 	adviceStaleLeader = "A leader must step down as soon as any message has a later term, also a " +
 		"reply (Figure 2)."
 	adviceHeartbeats = "Each request of the current leader must restart the follower's election " +
@@ -326,7 +327,7 @@ func (s *settler) describeSilence(
 		rival, seconds(silence), last.Raft.Kind)
 	// The shortest election timeout is not known. It is seldom less than half of the longest.
 	switch timeout := s.cluster.calm.plan.Timeout; {
-	case last.Raft.Kind == raftmsg.InstallSnapshot && !s.isAnswered(last):
+	case !s.isAnswered(last):
 		line += " It has not answered that."
 	case silence < timeout/4:
 		advice = adviceHeartbeats
