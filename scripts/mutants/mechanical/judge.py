@@ -1,70 +1,81 @@
 #!/usr/bin/env python3
-"""Judges the stage raft-snapshots by the mechanical mutants of its solution, snapshots.py.
+"""Judges the course by the mechanical mutants of its solutions, raft.py and snapshots.py.
 
-A mutant must fail the stage, unless survivors.txt gives a reason why it cannot. Its hint must be
+A mutant must fail a stage, unless survivors.txt gives a reason why it cannot. Its hint must be
 about the method that was changed, as hints.txt says. Run this from the root of the repository.
 """
 
 import argparse
-import json
-import shutil
-import subprocess
+import os
+import re
 import sys
-import tempfile
-from dataclasses import dataclass
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import Iterator, Optional
 
+import grades
+from grades import Failure
 from mutants import Mutant, mutants_of
 
 HERE = Path(__file__).parent
-SOLUTION = Path("maelstrom/workbench/testdata/raft/snapshots.py")
-STAGE = "raft-snapshots"
 
-
-@dataclass
-class Grade:
-    is_passed: bool
-    finding: str
-    hints: list[str]
-
-
-def grade(bench: Path, mutant: Mutant) -> Grade:
-    with tempfile.TemporaryDirectory() as work:
-        shutil.copy(SOLUTION.with_name("raft.py"), work)
-        Path(work, SOLUTION.name).write_text(mutant.source)
-        command = [str(bench), "test", "--json", "--challenge", STAGE, "--bin", sys.executable]
-        run = subprocess.run(
-            [*command, "--", "-S", SOLUTION.name], cwd=work, capture_output=True, text=True)
-    if run.returncode not in (0, 1):
-        sys.exit(f"{mutant.name}: no grade, and exit code {run.returncode}\n{run.stderr}")
-    stage = json.loads(run.stdout)["stages"][0]
-    missed = [check for check in stage["checks"] if not check["passed"]]
-    finding = stage["search"].get("reason") or "".join(check["name"] for check in missed[:1])
-    hints = [h for h in stage.get("hints") or [] if not h.startswith("Start with the first")]
-    return Grade(stage["passed"], finding.partition("\n")[0], hints)
+# A mistake in these methods of snapshots.py shows only after a snapshot.
+ABOUT_SNAPSHOTS = {
+    "rewrite_journal", "discard_up_to", "install_snapshot", "on_install_snapshot", "install",
+}
 
 
 def read_list(path: Path) -> dict[str, str]:
-    """Read a file in which each key has a line, and its value is indented on the next ones."""
+    """Read a file in which each key has a line, and an indented value follows one or more keys."""
     values: dict[str, str] = {}
-    key = ""
+    keys: list[str] = []
     for line in path.read_text().splitlines():
         if line.startswith(" "):
-            values[key] = f"{values[key]} {line.strip()}".strip()
+            values.update({key: f"{values[key]} {line.strip()}".strip() for key in keys})
         elif line and not line.startswith("#"):
-            key, values[line] = line, ""
+            keys = [key for key in keys if not values[key]] + [line]
+            values[line] = ""
     return values
 
 
-def objections(
-    mutant: Mutant, got: Grade, survivors: dict[str, str], methods_by_hint: dict[str, str],
-) -> list[str]:
-    if got.is_passed != bool(survivors.get(mutant.name)):
-        return ["survivors.txt " + ("has no reason for it" if got.is_passed else "still lists it")]
+SURVIVORS = read_list(HERE / "survivors.txt")
+METHODS_BY_HINT = read_list(HERE / "hints.txt")
+
+
+def objections(mutant: Mutant, failure: Optional[Failure]) -> Iterator[str]:
+    if failure is None:
+        if not SURVIVORS.get(mutant.name):
+            yield "survivors.txt has no reason for it"
+        return
+    if failure.is_busy:
+        yield "the machine was too busy for a grade"
+    if mutant.name in SURVIVORS:
+        yield "survivors.txt still lists it"
     fitting = tuple(
-        hint for hint, names in methods_by_hint.items() if {mutant.function, "*"} & {*names.split()}
+        hint for hint, names in METHODS_BY_HINT.items() if {mutant.function, "*"} & {*names.split()}
     )
-    return [f"this hint points elsewhere: {h}" for h in got.hints if not h.startswith(fitting)]
+    for hint in failure.hints:
+        if not hint.startswith(fitting):
+            yield f"this hint points elsewhere: {hint}"
+    if mutant.function in ABOUT_SNAPSHOTS and failure.story:
+        if not re.search("snapshot", failure.story):
+            yield "its story mentions no snapshot"
+
+
+def judge(bench: Path, mutants: list[Mutant]) -> Iterator[tuple[Mutant, Optional[Failure]]]:
+    """Grade several mutants at a time, because a test on the wall clock mostly waits."""
+    def grade(mutant: Mutant) -> Optional[Failure]:
+        return grades.grade(bench, mutant.file, mutant.source)
+
+    disturbed = []
+    with ThreadPoolExecutor((os.cpu_count() or 1) + 1) as pool:
+        for mutant, failure in zip(mutants, pool.map(grade, mutants)):
+            if failure and failure.is_busy:
+                disturbed.append(mutant)
+            else:
+                yield mutant, failure
+    for mutant in disturbed:
+        yield mutant, grade(mutant)
 
 
 def main() -> None:
@@ -72,21 +83,19 @@ def main() -> None:
     parser.add_argument("--bench", type=Path, default="bin/maelraft", help="the maelraft program")
     parser.add_argument("--only", default="", metavar="TEXT", help="mutants with this in the name")
     args = parser.parse_args()
-    survivors, methods_by_hint = read_list(HERE / "survivors.txt"), read_list(HERE / "hints.txt")
-    mutants = mutants_of(SOLUTION.read_text())
-    unknown = set(survivors) - {m.name for m in mutants}
+    mutants = [m for file in grades.STAGES for m in mutants_of(grades.SOLUTIONS / file)]
+    unknown = set(SURVIVORS) - {m.name for m in mutants}
     chosen = [m for m in mutants if args.only in m.name]
     if unknown or not chosen:
         sys.exit(f"no mutant has the name {min(unknown, default=args.only)!r}")
     passed = wrong = 0
-    for mutant in chosen:
-        got = grade(args.bench.resolve(), mutant)
-        print(f"{mutant.name}\n    {'passes' if got.is_passed else got.finding}", flush=True)
-        for objection in objections(mutant, got, survivors, methods_by_hint):
+    for mutant, failure in judge(args.bench.resolve(), chosen):
+        print(f"{mutant.name}\n    {failure.finding if failure else 'passes'}", flush=True)
+        for objection in objections(mutant, failure):
             print(f"    UNEXPECTED: {objection}", flush=True)
             wrong += 1
-        passed += got.is_passed
-    print(f"{passed} of {len(chosen)} mutants pass {STAGE}; {wrong} results are unexpected")
+        passed += failure is None
+    print(f"{passed} of {len(chosen)} mutants pass the course; {wrong} results are unexpected")
     sys.exit(wrong > 0)
 
 

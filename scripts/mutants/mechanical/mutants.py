@@ -3,7 +3,8 @@
 import ast
 from collections import Counter
 from dataclasses import dataclass
-from typing import Iterator, Union
+from pathlib import Path
+from typing import Iterable, Iterator, Union
 
 Code = Union[ast.stmt, ast.expr]
 
@@ -17,39 +18,57 @@ class Mutant:
     """A changed program. Its name stays the same when other lines of the program change."""
 
     name: str
+    file: str
     function: str
     source: str
 
 
-def mutants_of(source: str) -> list[Mutant]:
+def mutants_of(path: Path) -> list[Mutant]:
     """Return the mutants of all methods of a program, apart from the constructors."""
+    source = path.read_text()
     found: list[Mutant] = []
     seen: Counter[str] = Counter()
     for method in methods(ast.parse(source)):
         for code in correct_code(method):
             for change, replacement in changes(code):
-                name = f"{method.name}: {change}"
+                name = f"{path.name}: {method.name}: {change}"
                 seen[name] += 1
                 if seen[name] > 1:
                     name += f" ({seen[name]})"
-                found.append(Mutant(name, method.name, replace(source, code, replacement)))
+                changed = replace(source, code, replacement)
+                found.append(Mutant(name, path.name, method.name, changed))
     return found
 
 
 def methods(module: ast.Module) -> list[ast.FunctionDef]:
+    """Return the methods other than constructors and those that only a planted bug calls."""
+    def attributes(code: Iterable[ast.AST]) -> set[str]:
+        return {c.attr for c in code if isinstance(c, ast.Attribute)}
+
+    skipped = {"__init__"} | attributes(ast.walk(module)) - attributes(correct_code(module))
     members = [m for c in module.body if isinstance(c, ast.ClassDef) for m in c.body]
-    return [m for m in members if isinstance(m, ast.FunctionDef) and m.name != "__init__"]
+    return [m for m in members if isinstance(m, ast.FunctionDef) and m.name not in skipped]
 
 
 def correct_code(parent: ast.AST) -> Iterator[Code]:
     """Yield the statements and expressions that run without --bug."""
     children = list(ast.iter_child_nodes(parent))
-    if isinstance(parent, ast.If) and ast.unparse(parent.test).startswith("self.bug =="):
-        children = list(parent.orelse)
+    if isinstance(parent, ast.If):
+        test = ast.unparse(parent.test)
+        if test.startswith("self.bug ==") and " or " not in test:
+            children = list(parent.orelse)
+        elif test.startswith("self.bug !="):
+            children = list(parent.body)
     for child in children:
-        if isinstance(child, (ast.stmt, ast.expr)):
+        if isinstance(child, (ast.stmt, ast.expr)) and not is_dropped_anyway(child, parent):
             yield child
         yield from correct_code(child)
+
+
+def is_dropped_anyway(code: Code, parent: ast.AST) -> bool:
+    """Report whether the change to a negation equals one to the conjunction around it."""
+    is_conjunction = isinstance(parent, ast.BoolOp) and isinstance(parent.op, ast.And)
+    return is_conjunction and isinstance(code, ast.UnaryOp)
 
 
 def changes(code: Code) -> Iterator[tuple[str, str]]:

@@ -187,7 +187,8 @@ func hasFollowedUntil(own raftMessages, at time.Duration) bool {
 }
 
 // noCampaign finds awaited nodes that stay quiet without a leader. A wait lasts several election
-// timeouts, so its second half has at least one.
+// timeouts, so its second half has at least one. A node whose replies are late may have campaigned
+// too, into a buffer that it does not flush.
 func noCampaign(i impasse) explanation {
 	nodes := i.scenario.Awaited
 	if len(nodes) == 0 {
@@ -195,8 +196,12 @@ func noCampaign(i impasse) explanation {
 	}
 	since := (i.from + i.to) / 2
 	isKill := func(kill history.Moment) bool { return kill.Time <= i.to }
+	isLate := func(m *raftMessage) bool {
+		return m.request != nil && m.Sent > m.request.End+time.Second
+	}
 	isIdle := func(node string) bool {
-		return len(between(i.t.from[node], since, i.to)) == 0 &&
+		return !slices.ContainsFunc(i.all.from(node), isLate) &&
+			len(between(i.t.from[node], since, i.to)) == 0 &&
 			len(i.t.fromPeers(node, since, i.to)) == 0 &&
 			!slices.ContainsFunc(i.Kills(node), isKill)
 	}

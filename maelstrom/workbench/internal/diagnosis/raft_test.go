@@ -305,6 +305,9 @@ var raftImpasses = []struct {
 	{"one campaign only", "", func(s *raftScript) {
 		s.campaign("n2", "n1", 1, noEntry)
 	}, "n2 sent 1 request_vote", "election timer must run"},
+	{"output that is not flushed", "", func(s *raftScript) {
+		s.answer(s.campaign("n1", "n2", 1, noEntry), false).sent += 2 * time.Second
+	}, "n2 sent 1 request_vote_res", ""},
 	{"one campaign on a busy machine", "busy", func(s *raftScript) {
 		s.campaign("n2", "n1", 1, noEntry)
 	}, "n2 sent 1 request_vote", "Run the test again: busy"},

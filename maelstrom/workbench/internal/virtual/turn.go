@@ -18,9 +18,9 @@ const (
 	maxTime = 1 << 53
 	// maxWakes limits the turns in which a woken node may ask for a time that has come.
 	maxWakes = 100
-	// maxSpins limits the timers in a row at which a node sends a message and asks for the next one
-	// within spinDelay microseconds. Such a node would take millions of actions for one timeout.
-	maxSpins, spinDelay = 1000, 10
+	// maxSpins limits the timers in a row after which a node asks for the next one within spinDelay
+	// microseconds. It allows a node with a clock in milliseconds to wait for the next of those.
+	maxSpins, spinDelay = 2000, 10
 )
 
 // printed is a line of a node's stdout.
@@ -70,13 +70,12 @@ func (c *Cluster) deliver(a Action, m *Message) error {
 // same time again, and is woken a microsecond later.
 func (c *Cluster) wake(a Action) error {
 	c.now = max(c.now, c.timers[a.Node])
-	before := len(c.messages)
 	for range maxWakes {
 		if err := c.turn(a, fmt.Appendf(nil, `{"now":%d}`+"\n", c.now)); err != nil {
 			return err
 		}
 		if at, ok := c.timers[a.Node]; !ok || at > c.now {
-			return c.checkSpin(a.Node, c.messages[before:])
+			return c.checkSpin(a.Node)
 		}
 		c.now++
 	}
@@ -86,18 +85,19 @@ func (c *Cluster) wake(a Action) error {
 		maxWakes, c.timers[a.Node], c.now-1)
 }
 
-// checkSpin returns an error if a node that has just been woken sends in a busy loop.
-func (c *Cluster) checkSpin(node string, sent []*Message) error {
-	if at, ok := c.timers[node]; !ok || at > c.now+spinDelay || len(sent) == 0 {
+// checkSpin returns an error if a node that has just been woken is in a busy loop. It would take a
+// million actions for one election timeout.
+func (c *Cluster) checkSpin(node string) error {
+	if at, ok := c.timers[node]; !ok || at > c.now+spinDelay {
 		delete(c.spins, node)
 		return nil
 	}
 	if c.spins[node]++; c.spins[node] < maxSpins {
 		return nil
 	}
-	return nodeError(StuckTimer, node, "is in a busy loop: at %d timers in a row it sent a "+
-		"message, last %s, and asked to be woken again at once. When a timer fires, set it to a "+
-		"later time", maxSpins, sent[0].Type)
+	return nodeError(StuckTimer, node, "is in a busy loop: at %d timers in a row, it asked to be "+
+		"woken again within %d microseconds. A timer that is due must fire, and then be set to a "+
+		"later time", maxSpins, spinDelay)
 }
 
 func (c *Cluster) turn(a Action, input []byte) error {
