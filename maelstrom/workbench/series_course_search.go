@@ -234,10 +234,14 @@ func gradeFinding(
 	case r.schedule.Rule == virtual.RuleCrash:
 		what = "a node crashes"
 	}
-	story := what + " in " + origin + ":\n" + strings.Join(r.lines(false), "\n")
+	var remarks []string
+	if s.Snapshots {
+		remarks = r.unseenSnapshot()
+	}
+	story := what + " in " + origin + ":\n" + strings.Join(append(r.lines(false), remarks...), "\n")
 	grade.add(course.SearchFinding(story, advice))
 	grade.Search = searchGrade{searchFailed, r.schedule.Rule}
-	return &searchFinding{result, storyAnswer(r.steps(), r.outcome(true), advice)}
+	return &searchFinding{result, storyAnswer(r.steps(), append(r.outcome(true), remarks...), advice)}
 }
 
 // storyAnswer returns the answer for a story. A small screen may cut its steps, but not its outcome

@@ -20,7 +20,7 @@ func takeSnapshotStage(t *testing.T, clusters int, args ...string) (stageGrade, 
 	t.Helper()
 	short.Skip(t, "a search takes seconds")
 	s, o := course.SnapshotStage, DefaultOptions()
-	s.Clusters = min(s.Clusters, clusters)
+	s.Clusters, s.Tables = min(s.Clusters, clusters), false
 	o.Store, o.Bin = t.TempDir(), python.Require(t)
 	o.NodeArgs = append([]string{"-S", "-B"}, args...)
 	out := &bytes.Buffer{}
@@ -98,6 +98,22 @@ func TestSnapshotStageFailsWithAStory(t *testing.T) {
 	if g.Search.Status != searchFailed || !strings.Contains(out, "a snapshot at n") ||
 		!strings.Contains(out, "a restart of n") {
 		t.Errorf("%+v:\n%s", g.Search, out)
+	}
+}
+
+func TestStoryPointsToASnapshotThatIsNeverSent(t *testing.T) {
+	silent := python.Edit(t, snapshotsFile, "self.install_snapshot(peer)", "pass")
+	if _, out := takeSnapshotStage(t, 8, silent); !strings.Contains(out, "has probably taken one") {
+		t.Errorf("got:\n%s", out)
+	}
+}
+
+func TestFirstAndSixthStageEndWithTheTables(t *testing.T) {
+	for _, s := range course.All {
+		config := searchConfig(s, Options{})
+		if want := s.Number() == 1 || s.Snapshots; (config.Length() > config.Clusters) != want {
+			t.Errorf("%s has %d clusters in a budget of %d", s.Name, config.Length(), config.Clusters)
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/stderr"
 	"maelraft/maelstrom/workbench/internal/story"
 	"maelraft/maelstrom/workbench/internal/virtual"
@@ -70,6 +71,24 @@ func (r *virtualRun) outcome(brief bool) []string {
 		lines = append(lines, line)
 	}
 	return lines
+}
+
+// unseenSnapshot returns a line for a shrunk run of a Raft that compacts its log, if only its many
+// requests point to a snapshot. No message announces that a node has taken one.
+func (r *virtualRun) unseenSnapshot() []string {
+	const many = 8 // a threshold of 10 entries, less some no-ops
+	requests := 0
+	for _, a := range r.played {
+		if a.Do == virtual.Read || a.Do == virtual.Write || a.Do == virtual.CAS {
+			requests++
+		}
+	}
+	isSnapshot := func(m *virtual.Message) bool { return m.Raft.Kind == raftmsg.InstallSnapshot }
+	if requests < many || slices.ContainsFunc(r.cluster.Messages(), isSnapshot) {
+		return nil
+	}
+	return []string{fmt.Sprintf("No node sends a snapshot, but the run needs all %d requests, so "+
+		"a node has probably taken one.", requests)}
 }
 
 // lines returns the steps and the outcome.

@@ -29,7 +29,7 @@ func TestTellSnapshots(t *testing.T) {
 			"and sends its snapshot up to entry 9 of term 1 to n1.",
 		"n1 gets n0's snapshot up to entry 9 of term 1, and reports it as installed.",
 		"n0 gets n1's reply to a snapshot in term 2, has compacted its log, "+
-			"and sends its snapshot up to entry 20 of term 1 to n1.",
+			"and sends a chunk of its snapshot up to entry 20 of term 1 to n1.",
 		"n1 gets a chunk of n0's snapshot up to entry 20 of term 1, and acknowledges the chunk.",
 		"n1 gets n0's snapshot up to entry 9 of term 1 again (sent in step 1), and acknowledges it.",
 		"n1 wakes up for a timer, and sends its snapshot up to entry 9 of term 1 to n2.",
