@@ -41,6 +41,11 @@ func TestSnapshots(t *testing.T) {
 			s.restart("n3")
 			s.askVote("n3", "n2", 2, position{3, 1})
 		}},
+		{"a reply repeats an old term", "terms-never-fall", "restarted", Undecided, func(s *script) {
+			s.askVote("n3", "n2", 2, empty)
+			s.restart("n3")
+			s.snapshot("n1", "n3", 1, position{3, 1})
+		}},
 		{"an old one cuts the log", lost, "ends at index 3", OldSnapshotInstalled, func(s *script) {
 			takeLastEntry(s)
 			s.snapshot("n1", "n3", 1, position{3, 1})

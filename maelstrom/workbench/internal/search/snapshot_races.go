@@ -27,8 +27,8 @@ func (s *script) playLateOverlap() bool {
 	return false
 }
 
-// playEarlyOverlap delivers that AppendEntries before the snapshot, and its reply never. The laggard
-// must keep the entries after the snapshot, which its campaign shows.
+// playEarlyOverlap delivers that AppendEntries before the snapshot, and loses its reply. The
+// laggard must keep the entries after the snapshot, which its campaign shows.
 func (s *script) playEarlyOverlap() bool {
 	leader, overlapping := s.proposePastSnapshot()
 	s.network.delays = (*virtual.Message).IsReply

@@ -23,7 +23,8 @@ func playScripted(t *testing.T, edits ...string) *virtual.Finding {
 	for i := range 50 {
 		numbers = append(numbers, 1+len(cells)+1+i)
 	}
-	_, f := playSearch(t, Config{Program: program, Clusters: 1, Snapshots: true, Tables: true}, numbers...)
+	config := Config{Program: program, Clusters: 1, Snapshots: true, Tables: true}
+	_, f := playSearch(t, config, numbers...)
 	return f
 }
 
