@@ -52,12 +52,27 @@ func TestHelpShowsEveryFlagWithItsDefault(t *testing.T) {
 		}
 		for _, f := range command.Flags {
 			want := "Default: " + strings.Replace(f.Default, "true", "on", 1) + "."
+			if f.Default == "0" { // it may stand for another value, which the help then names
+				want = "Default: "
+			}
 			switch entry, shown := entries[f.Name]; {
 			case shown == f.Hidden:
 				t.Errorf("%s --%s: shown is %v", name, f.Name, shown)
 			case shown && f.Default != "" && strings.Count(entry, want) != 1:
 				t.Errorf("%s --%s: want %q once in %q", name, f.Name, want, entry)
 			}
+		}
+	}
+}
+
+func TestHelpNamesTheDefaultThatZeroStandsFor(t *testing.T) {
+	for command, want := range map[string]string{
+		"node":   "adaptive election timeout. Default: 100, or 500 under serve. --max",
+		"search": "Default: 2000. --raft-names",
+		"test":   "are not delayed. Default: 0. --latency-dist",
+	} {
+		if help := strings.Join(strings.Fields(helpOf(t, command)), " "); !strings.Contains(help, want) {
+			t.Errorf("%s --help lacks %q", command, want)
 		}
 	}
 }

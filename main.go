@@ -39,7 +39,7 @@ type commands struct {
 
 	Backup  maelstrom.BackupCommand  `cmd:"" group:"data" help:"Write a backup of a running cluster." detail:"The backup has every write acknowledged so far." exit:"0 written and verified, 254 bad arguments, 255 failed"`
 	Restore maelstrom.RestoreCommand `cmd:"" group:"data" help:"Make the data directory of a new cluster's node from a backup." exit:"0 restored, 254 bad arguments, 255 failed"`
-	Inspect maelstrom.Inspection     `cmd:"" group:"data" help:"Show what is in a node's data directory without changing it." exit:"0 sound, 254 bad arguments, 255 damaged"`
+	Inspect maelstrom.Inspection     `cmd:"" group:"data" help:"Show what is in a node's data directory without changing it." exit:"0 sound, 254 bad arguments, 255 damaged, missing or unreadable"`
 
 	Completion cli.CompletionCommand `cmd:"" group:"shell" help:"Print a completion script for bash, zsh or fish." detail:"Add one line to the shell's startup file:\n\n  eval \"$(maelraft completion bash)\"  # ~/.bashrc\n  eval \"$(maelraft completion zsh)\"   # ~/.zshrc, after compinit\n  maelraft completion fish | source   # ~/.config/fish/config.fish" exit:"0 printed, 254 bad arguments"`
 }

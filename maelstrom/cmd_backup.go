@@ -24,7 +24,7 @@ type BackupCommand struct {
 	Address      string        `arg:"" help:"Address of a node, or several with commas: the first that can gives the backup. With --offline, a data directory."`
 	File         string        `arg:"" help:"File to write, or - for stdout. An existing file is replaced only by a complete backup."`
 	TLS          string        `name:"tls" help:"Directory made by the command certs, for a client certificate." placeholder:"DIR"`
-	Timeout      time.Duration `help:"Fail if the node sends nothing for this long." default:"1m"`
+	Timeout      time.Duration `help:"Fail if the node sends nothing for this long, such as 30s or 5m. A bare number is in seconds." default:"1m" unit:"s"`
 	Offline      bool          `help:"Read the data directory of a stopped node, after the loss of a majority. The backup may lack acknowledged writes."`
 	Salvage      bool          `help:"With --offline, accept a damaged log: keep what precedes the damage, and say what is dropped."`
 	AllowRemoved bool          `help:"With --offline, accept the directory of a removed node, or one that records a conflict. It lacks the later writes of its cluster."`

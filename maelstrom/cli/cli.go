@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"reflect"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -46,9 +47,13 @@ func BadArguments(err error) error { return &ExitError{exitBadArguments, err} }
 
 // NewParser returns a parser that fills in the struct to which commands points. The help shows
 // each default, the groups of a command's flags (see FlagGroup), and two more tags of a command:
-// "detail" continues its summary, and "exit" lists its exit codes.
+// "detail" continues its summary, and "exit" lists its exit codes. A flag with the tag unit:"s" or
+// unit:"ms" is a time, which may be a number of that unit or have a unit of its own.
 func NewParser(name string, commands any, options ...kong.Option) *kong.Kong {
-	options = append([]kong.Option{kong.Help(printHelp)}, options...) // the caller may replace it
+	replaceable := []kong.Option{
+		kong.Help(printHelp), kong.TypeMapper(durationType, kong.MapperFunc(duration)),
+	}
+	options = append(replaceable, options...)
 	options = append(options, kong.Name(name), kong.Vars{"version": versionLine(name)},
 		kong.KindMapper(reflect.Float64, kong.MapperFunc(number)))
 	for kind := reflect.Int; kind <= reflect.Uint64; kind++ { // all signed and unsigned sizes
@@ -68,6 +73,9 @@ func RunArgs(parser *kong.Kong, args []string) {
 		args = []string{args[1], "--help"}
 	}
 	command, err := parser.Parse(args)
+	if err != nil && asksForVersion(parser.Model, args) {
+		command, err = parser.Parse([]string{"--version"})
+	}
 	if err == nil {
 		err = refuseEmpty(command)
 	}
@@ -82,6 +90,13 @@ func RunArgs(parser *kong.Kong, args []string) {
 	if err := command.Run(); err != nil {
 		Exit(parser.Model.Name, err)
 	}
+}
+
+// asksForVersion reports whether the arguments are the word version, in a program with --version.
+func asksForVersion(app *kong.Application, args []string) bool {
+	isVersion := func(f *kong.Flag) bool { return f.Name == "version" }
+	return slices.Equal(args, []string{"version"}) && slices.ContainsFunc(app.Flags, isVersion) &&
+		!slices.Contains(commandNames(app.Node), "version")
 }
 
 // notifyRefused lets the selected command report an error in its arguments in its own format.
@@ -114,11 +129,17 @@ func ErrorText(err error) string {
 // unless it follows within half a second.
 func SignalContext() (context.Context, context.CancelFunc) { return signals.Interrupt() }
 
+// missingValue matches kong's errors for a flag without a value at the end of the command line.
+var missingValue = regexp.MustCompile(`^(expected .* but got "EOL" \(<EOL>\)|missing value, expecting .*)$`)
+
 // explain improves the error for a command line. If that begins with no command, kong has parsed it
 // as arguments of the default command.
 func explain(app *kong.Application, args []string, err error) error {
 	if len(args) == 0 {
 		return err
+	}
+	if flag, cause, _ := strings.Cut(err.Error(), ": "); missingValue.MatchString(cause) {
+		return fmt.Errorf("%s needs a value", flag)
 	}
 	for _, c := range app.Children {
 		if c.Name == args[0] {

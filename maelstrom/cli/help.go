@@ -1,10 +1,8 @@
 package cli
 
 import (
-	"reflect"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/alecthomas/kong"
 
@@ -76,7 +74,7 @@ func exitCodes(command *kong.Node) string {
 func setPlaceholder(f *kong.Flag) {
 	switch {
 	case f.PlaceHolder != "" || !f.HasDefault:
-	case f.Target.Type() == reflect.TypeFor[time.Duration]():
+	case f.Target.Type() == durationType:
 		f.PlaceHolder = "DURATION"
 	case f.Target.CanInt() || f.Target.CanUint() || f.Target.CanFloat():
 		f.PlaceHolder = "N"
@@ -86,10 +84,14 @@ func setPlaceholder(f *kong.Flag) {
 }
 
 // helpWithDefault returns the help of a flag or argument, ending with its default if it has one.
+// Where a default of 0 only stands for another value, the help names that value itself.
 func helpWithDefault(v *kong.Value) string {
 	help, value := kong.DefaultHelpValueFormatter(v), v.Default
 	if v.IsBool() {
 		value = map[string]string{"true": "on", "false": "off"}[value]
+	}
+	if value == "0" && strings.Contains(help, "Default: ") {
+		return help
 	}
 	if sentence := "Default: " + value + "."; value != "" && !strings.HasSuffix(help, sentence) {
 		return help + " " + sentence

@@ -28,9 +28,9 @@ type Options struct {
 	// ID is the name of the one node to serve, if Local is 0.
 	ID string `name:"id" help:"Name of the one node to serve, in a cluster on several machines." placeholder:"NAME"`
 	// Peers are the names and addresses of the nodes that start a cluster.
-	Peers []string `help:"Names and addresses of the nodes that start a cluster, in any order, as in n1=10.0.0.1:4000,n2=db2:4000. Later starts do not need it. With --bin, every start needs it, in the same order everywhere." placeholder:"LIST"`
+	Peers []string `help:"Names and addresses of the nodes that start a cluster, in any order, as in n1=10.0.0.1:4000,n2=db2:4000. A host name may resolve late, or change its address. Later starts do not need the list. With --bin, every start needs it, in the same order everywhere." placeholder:"LIST"`
 	// Join has addresses of members, through which a node without data joins a running cluster.
-	Join []string `help:"Join the running cluster that has a member at one of these addresses, as in 10.0.0.1:4000,10.0.0.2:4000. The node becomes a voter when it has caught up. A node that has data does not join again." placeholder:"ADDRESS"`
+	Join []string `help:"Join the running cluster that has a member at one of these addresses, as in 10.0.0.1:4000,10.0.0.2:4000. The node becomes a voter when it has caught up. It keeps trying while no majority answers. A node that has data does not join again. An empty node that also has --peers joins, and never starts a cluster." placeholder:"ADDRESS"`
 	// Listen is the address to listen on.
 	Listen string `help:"Address to listen on, such as 0.0.0.0:4000. Default: the address that the other nodes use." placeholder:"ADDRESS"`
 	// Advertise is the address by which the other nodes reach this one.
@@ -48,7 +48,7 @@ type Options struct {
 	// ExitOnFailure ends Serve with an error when the node has failed.
 	ExitOnFailure bool `help:"Exit with code 255 when the node has failed, as after a failed write to its disk, so that systemd or Docker restarts it. Default: stay up, and fail /livez."`
 	// ClientTimeout is how long clients wait, in milliseconds.
-	ClientTimeout int `help:"How long clients wait for a reply, in ms. The node replies before that, except to a membership change, which may take five times as long. Maelstrom's clients wait as long as the default." default:"1000" placeholder:"MS"`
+	ClientTimeout int `help:"How long clients wait for a reply, in ms. The node replies before that, except to a membership change, which may take five times as long. Maelstrom's clients wait as long as the default." default:"1000" placeholder:"MS" unit:"ms"`
 	// Faults lets clients cause faults.
 	Faults bool `help:"Allow any client to cut links and to delay and drop messages, with POST /faults."`
 	// TLS is the directory of the certificates.

@@ -30,7 +30,7 @@ const (
 type LearnCommand struct {
 	Lesson string `arg:"" optional:"" help:"The lesson. Without one, the lessons are listed."`
 	Store  string `help:"Directory for the lesson's page and the files of its test." default:"store" placeholder:"DIR"`
-	Seed   uint64 `help:"Seed for the choice of nodes; 0 picks one at random." default:"0"`
+	Seed   uint64 `help:"Seed for the choice of nodes. Default: a random one, as with 0." default:"0"`
 }
 
 // Run runs a lesson, or lists the lessons. kong calls it.

@@ -19,8 +19,8 @@ import (
 type SearchCommand struct {
 	Bin       string        `help:"Node program to test. Without it, the built-in node is tested, with data directories." placeholder:"PATH"`
 	DataFlag  string        `help:"Give each node a data directory through this flag, for example --data-flag=--data-dir. Without it, no node of --bin is restarted." placeholder:"FLAG"`
-	Seed      uint64        `help:"Seed for the schedules; 0 picks one at random. The seed is printed and stored." default:"0"`
-	Clusters  int           `help:"Number of clusters to play, unless one breaks a rule; 0 means the usual number." default:"0" placeholder:"N"`
+	Seed      uint64        `help:"Seed for the schedules. The seed is printed and stored. Default: a random one, as with 0." default:"0"`
+	Clusters  int           `help:"Number of clusters to play, unless one breaks a rule. Default: 2000." default:"0" placeholder:"N"`
 	RaftNames string        `help:"What the nodes' own names for Raft's types and fields mean, for example ballot=request_vote,epoch=term. The bench prints a draft if it cannot read a message (docs/scenarios.md)." placeholder:"MAP"`
 	Output    virtualOutput `embed:""`
 	NodeArgs  []string      `help:"Arguments for the nodes, after --." arg:"" optional:"" name:"node-args"`
@@ -28,8 +28,8 @@ type SearchCommand struct {
 
 // Help returns the details in the help of search. kong calls it.
 func (SearchCommand) Help() string {
-	return fmt.Sprintf("A search usually plays %d clusters. The program must support "+
-		"virtual time, as the starters of 'maelraft new' do (docs/virtual-time.md). "+
+	return fmt.Sprintf("A search plays %d clusters, each of them one short trial. The program "+
+		"must support virtual time, as the starters of 'maelraft new' do (docs/virtual-time.md). "+
 		"For example:\n\n"+
 		"  maelraft search --bin mine/node.py --data-flag=--data-dir", search.DefaultClusters)
 }

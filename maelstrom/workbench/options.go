@@ -51,9 +51,9 @@ type Options struct {
 	// Rate is the mean number of operations per second over all threads.
 	Rate float64 `help:"Target number of operations per second, over all clients (Maelstrom's default is 5)." default:"100"`
 	// TimeLimit is how long operations are issued, in seconds.
-	TimeLimit float64 `help:"Duration of the load in seconds." default:"20"`
+	TimeLimit float64 `help:"Duration of the load in seconds, or with a unit, as in 2m." default:"20" unit:"s"`
 	// Latency is the mean one-way delay between nodes, in milliseconds.
-	Latency int `help:"Mean one-way delay between nodes in milliseconds. Client messages are not delayed." default:"0"`
+	Latency int `help:"Mean one-way delay between nodes in milliseconds. Client messages are not delayed." default:"0" unit:"ms"`
 	// LatencyDist is the distribution of that delay.
 	LatencyDist string `help:"Distribution of the delay: constant, uniform or exponential." default:"constant" enum:"constant,uniform,exponential"`
 	// Nemesis is a comma-separated list of the faults to inject. Its help lists the parser's
@@ -61,7 +61,7 @@ type Options struct {
 	// the released text, so a new fault needs no change here.
 	Nemesis string `help:"Faults to inject, for example kill,partition: ${faults=partition (Maelstrom's four kinds), one-way (a node cannot receive, or cannot send), bridge (two halves share one node), leader-cut (isolate the leader), kill (and restart), pause, loss, duplicate, reorder, slow, membership (add and remove nodes; needs the admin protocol)}. Default: none." default:"none" placeholder:"LIST"`
 	// NemesisInterval is the mean time between fault events, in seconds.
-	NemesisInterval float64 `help:"Mean duration of a fault, and of the gap between faults, in seconds (decimals allowed)." default:"10"`
+	NemesisInterval float64 `help:"Mean duration of a fault, and of the gap between faults, in seconds (decimals allowed)." default:"10" unit:"s"`
 	// Scenario is a comma-separated list of scenarios, or "all". They replace the random load.
 	Scenario string `help:"Instead of a random load, steer a Raft into situations that test its rules: all, or a list such as split-vote,figure-8 (docs/scenarios.md). Changes the defaults to 6 nodes and a --time-limit of 55; the test ends when the scenarios are done." placeholder:"LIST"`
 	// Redeliver restarts killed nodes as upstream Maelstrom does.
@@ -83,7 +83,7 @@ type Options struct {
 	// MaxRSS bounds a node's resident memory in MiB.
 	MaxRSS int `name:"max-rss" help:"Memory limit per node in MiB; exceeding it makes the test invalid. 0 means no limit. Not measured on Windows." default:"1024" placeholder:"MIB"`
 	// Seed determines every random choice. If it is 0, Run picks a seed and prints it.
-	Seed uint64 `help:"Seed for operations, delays and faults; 0 picks one at random. The seed is printed and stored." default:"0"`
+	Seed uint64 `help:"Seed for operations, delays and faults. The seed is printed and stored. Default: a random one, as with 0." default:"0"`
 	// LogStderr copies the nodes' stderr to the bench's own.
 	LogStderr bool `help:"Also print the nodes' stderr on stderr."`
 	// LogNetSend and LogNetRecv show every message on the bench's stderr, when
@@ -99,7 +99,7 @@ type Options struct {
 	WatchLeader string `help:"Poll nodes with status requests to find the leader: auto, on or off. Auto polls for leader-cut, and for lin-kv without --maelstrom-quirks, if a throwaway node answers status." default:"auto" enum:"auto,on,off"`
 	// ElectionTimeout is the nodes' maximum election timeout in milliseconds. It only affects which
 	// requests count as servable.
-	ElectionTimeout int `help:"The nodes' maximum election timeout in milliseconds; only affects which requests count as servable. It is not the node's flag of this name, which comes after --. 0 uses the value in their status replies, or 200." default:"0" placeholder:"MS"`
+	ElectionTimeout int `help:"The nodes' maximum election timeout in milliseconds; only affects which requests count as servable. It is not the node's flag of this name, which comes after --. Default: the value in their status replies, or 200." default:"0" placeholder:"MS" unit:"ms"`
 	// LogLimit is how large the log of a node's stderr may become, in MiB.
 	LogLimit int `help:"Size limit in MiB of the log of each node's stderr." default:"64" placeholder:"MIB"`
 	// MessagesLimit is how large messages.jsonl may become, in MiB; 0 keeps no messages.
