@@ -10,13 +10,13 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 )
 
-// narrowTable returns the table with fewer and shorter columns, and the remarks below it. Columns
-// that still do not fit continue in another table.
+// narrowTable returns the table with fewer and shorter columns, and the versions and remarks below
+// it. Columns that still do not fit continue in another table.
 func (r Report) narrowTable(screen printable.Screen) string {
 	rows := [][]string{{
-		"ID", "ENDPOINT", "ROLE", "TERM", "INDEX", "APPLIED", "VERSION", "DB SIZE", "STATE",
+		"ID", "ENDPOINT", "ROLE", "TERM", "INDEX", "APPLIED", "DB SIZE", "STATE SIZE",
 	}}
-	var remarks []string
+	remarks := r.versions()
 	for _, n := range r.Nodes {
 		rows = append(rows, n.narrowCells())
 		for _, remark := range n.remarks() {
@@ -30,6 +30,15 @@ func (r Report) narrowTable(screen printable.Screen) string {
 	return table + "\n" + screen.WrapAll(remarks)
 }
 
+// versions returns a line for each version, with the nodes that run it.
+func (r Report) versions() (lines []string) {
+	byVersion := func(n Node) (key, name string) { return shortVersion(n.Version), r.label(n) }
+	for version, names := range groups(r.Nodes, byVersion) {
+		lines = append(lines, printable.Line(names+": version "+version))
+	}
+	return lines
+}
+
 func (n Node) narrowCells() []string {
 	var term, last, applied, dataSize, stateSize string
 	if s := n.Raft; s != nil {
@@ -40,8 +49,7 @@ func (n Node) narrowCells() []string {
 		stateSize = size.Format(*n.Raft.StateBytes)
 	}
 	cells := []string{
-		n.Name, n.Address, n.role(), term, last, applied, shortVersion(n.Version),
-		dataSize, stateSize,
+		n.Name, n.Address, n.role(), term, last, applied, dataSize, stateSize,
 	}
 	for i := range cells {
 		cells[i] = cmp.Or(cells[i], "-")

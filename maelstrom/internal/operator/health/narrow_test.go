@@ -42,12 +42,13 @@ func TestNarrowTable(t *testing.T) {
 		Node{Name: "n2", Address: "b:1", Membership: backend.RoleVoter, Problems: []string{"a\nb"}},
 		Node{Name: "n2", Address: "c:1", Membership: roleNone, Notes: []string{"not a member"}},
 		Node{Address: "d:1", Membership: roleNone, Problems: []string{"no answer"}})
-	const want = `ID  ENDPOINT        ROLE    TERM  INDEX  APPLIED  VERSION  DB SIZE    STATE
-n1  127.0.0.1:4000  leader  2     17     15       v1.2.3   900 bytes  2 KiB
-n2  b:1             voter   -     -      -        -        -          -
-n2  c:1             none    -     -      -        -        -          -
--   d:1             none    -     -      -        -        -          -
+	const want = `ID  ENDPOINT        ROLE    TERM  INDEX  APPLIED  DB SIZE    STATE SIZE
+n1  127.0.0.1:4000  leader  2     17     15       900 bytes  2 KiB
+n2  b:1             voter   -     -      -        -          -
+n2  c:1             none    -     -      -        -          -
+-   d:1             none    -     -      -        -          -
 
+n1: version v1.2.3
 n1: does not hear n2
 n1: does not hear n3
 n2 at b:1: a\nb
@@ -56,6 +57,20 @@ d:1: no answer
 `
 	if got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
+func TestUsualClusterIsOneTableAt80Columns(t *testing.T) {
+	var nodes []Node
+	for i, version := range []string{"914abdb4-dirty", "v1.2.3", "914abdb4-dirty"} {
+		n := leaderRow()
+		n.Name, n.Address = fmt.Sprint("n", i+1), fmt.Sprintf("192.168.100.10%d:4000", i)
+		n.Version, n.Raft.Last, n.Raft.Applied = version, 1234567, 1234567
+		nodes = append(nodes, n)
+	}
+	_, below, _ := strings.Cut(tableOn(t, 80, nodes...), "\n\n")
+	if want := "n1 and n3: version 914abdb4-dirty\nn2: version v1.2.3\n"; below != want {
+		t.Errorf("below the first table stands\n%swant\n%s", below, want)
 	}
 }
 
