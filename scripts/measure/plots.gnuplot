@@ -1,6 +1,6 @@
 # Draws the rows of results/speed.md that have a ratio. Run it with make plots.
 set encoding utf8
-set terminal svg size 820,440 font "sans-serif,12" background rgb "white"
+set terminal svg size 820,500 font "sans-serif,12" background rgb "white"
 set output "results/speed.svg"
 set datafile separator "|"
 table = "< grep -E '[0-9] [|] (higher|lower) [|]$' results/speed.md"

@@ -25,8 +25,10 @@ const (
 const otherNode = "our comparison node on etcd/raft"
 
 var rows = []row{
-	{"served-writes", "served writes/s, 64 clients, fsync", "etcd, gRPC", higher, served},
-	{"served-reads", "linearizable reads/s, 64 clients", "etcd, gRPC", higher, served},
+	{"served-writes", "durable writes/s, 64 clients, by /stream", "etcd, gRPC", higher, served},
+	{"served-writes-post", "durable writes/s, 64 clients, by POST", "etcd, gRPC", higher, served},
+	{"served-writes-gateway", "the same, beside etcd's HTTP", "etcd, HTTP", higher, served},
+	{"served-reads", "linearizable reads/s, 64 clients, by /stream", "etcd, gRPC", higher, served},
 	{"api-1", "commits/s in memory, 1 client", "hashicorp/raft", higher, api(1)},
 	{"api-64", "commits/s in memory, 64 clients", "hashicorp/raft", higher, api(64)},
 	{"api-1024", "commits/s in memory, 1,024 clients", "hashicorp/raft", higher, api(1024)},

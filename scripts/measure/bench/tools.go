@@ -21,7 +21,7 @@ type figures map[string][]pair
 type pair struct{ Ours, Peer, OurCPU, PeerCPU float64 }
 
 var (
-	served = tool("maelraft serve and etcd", "scripts/measure/etcd", "-duration 1.5s")
+	served = tool("maelraft serve and etcd", "scripts/measure/etcd", "-duration 8s")
 	core   = tool("the core and etcd/raft", "scripts/measure/peers",
 		"-only core -bursts 1 -commits 200000")
 	memory = &measurement{"memory", measureMemory}

@@ -56,24 +56,43 @@ func (f *figures) print() {
 	}
 }
 
-// printJSON prints the rounds of the native clients under the names of scripts/measure/bench.
+// comparison is a row of scripts/measure/bench: one load, through an interface of each system.
+type comparison struct {
+	load       load
+	ours, peer string // names of apis
+}
+
+var published = map[string]comparison{
+	"served-writes":         {manyWriters, "maelraft", "grpc"},
+	"served-writes-post":    {manyWriters, "HTTP", "grpc"},
+	"served-writes-gateway": {manyWriters, "HTTP", "gateway"},
+	"served-reads":          {manyReaders, "maelraft", "grpc"},
+}
+
+// isPublished reports whether a row needs the figures of a load through an interface.
+func isPublished(l load, d api) bool {
+	for _, c := range published {
+		if c.load.name == l.name && (c.ours == d.name || c.peer == d.name) {
+			return true
+		}
+	}
+	return false
+}
+
+// printJSON prints the rounds of each published row.
 func (f *figures) printJSON() error {
 	type pair struct{ Ours, Peer, OurCPU, PeerCPU float64 }
-	pairs := func(l load) (all []pair) {
+	rows := map[string][]pair{}
+	for name, c := range published {
 		for round := range *rounds {
-			of := func(table string, d api) float64 {
-				return f.all[cell{table, l.name, d.name}][round]
-			}
-			all = append(all, pair{
-				Ours: of(perSecond, apis[0]), Peer: of(perSecond, apis[1]),
-				OurCPU: of(serversTime, apis[0]), PeerCPU: of(serversTime, apis[1]),
+			of := func(table, api string) float64 { return f.all[cell{table, c.load.name, api}][round] }
+			rows[name] = append(rows[name], pair{
+				Ours: of(perSecond, c.ours), Peer: of(perSecond, c.peer),
+				OurCPU: of(serversTime, c.ours), PeerCPU: of(serversTime, c.peer),
 			})
 		}
-		return all
 	}
-	return json.NewEncoder(os.Stdout).Encode(map[string][]pair{
-		"served-writes": pairs(manyWriters), "served-reads": pairs(manyReaders),
-	})
+	return json.NewEncoder(os.Stdout).Encode(rows)
 }
 
 func names() (all []string) {
