@@ -21,7 +21,8 @@ func (a app) runVirtual(in io.Reader, out, stderr io.Writer, args []string) erro
 	return turns.Run(in, out, turns.Config{Start: v.start, Stderr: stderr, LogLevel: a.LogLevel})
 }
 
-// virtualApp starts one node after the other in the same process.
+// virtualApp starts a new node at each init, in the same process. The search restarts nodes
+// thousands of times, and a new process for each restart would be too slow.
 type virtualApp struct {
 	app
 	readsGiven bool        // Reads is not merely the flag's default

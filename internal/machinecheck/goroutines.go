@@ -8,8 +8,8 @@ import (
 )
 
 // leavesGoroutines calls f, and reports whether goroutines that it has started are still running.
-// A virtual clock cannot serve such a machine: a ticker would fire for each simulated second, and
-// a bubble does not end before its goroutines.
+// A machine that does so cannot run on the virtual clock of testing/synctest: its ticker would fire
+// for each simulated second, and synctest.Test waits until all goroutines have ended.
 func leavesGoroutines(f func()) bool {
 	label := rand.Text() // goroutines inherit it
 	labels := pprof.Labels("machinecheck", label)

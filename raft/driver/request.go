@@ -62,8 +62,10 @@ func (d *Driver[C, R]) newAwaited() *request[C, R] {
 // reuse keeps a request whose caller has its outcome, unless the driver may still use it. One that
 // has failed may be in the inbox, the node or the queue, and one that has expired has a goroutine.
 //
-// The request counts as ended until it is registered again. Only a node that has failed or stops
-// can then end it by an old reference, with an unknown outcome like all its other requests.
+// A node that fails or stops ends all its requests, and that races with their reuse: it may still
+// hold a reference from the request's previous use. While the request is in the pool, it counts as
+// ended, so that reference does nothing. Once the request is registered again, the reference ends it
+// with an unknown outcome, which every request of such a node gets anyway.
 func (d *Driver[C, R]) reuse(req *request[C, R]) {
 	if req.outcome.err != nil || req.expired {
 		return

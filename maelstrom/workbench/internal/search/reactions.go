@@ -22,15 +22,15 @@ func (s *scheduler) observe() {
 		if s.leaders.observe(m.Src, &m.Raft) {
 			s.onElected(m.Src)
 		}
-		if s.isPromise(m) && s.chance(s.rates.forget) {
+		if s.needsPersistence(m) && s.chance(s.rates.forget) {
 			s.plan(func() { s.restart(m.Src) })
 		}
 	}
 	s.seen = len(sent)
 }
 
-// isPromise reports whether a message may rest on a change to its sender's persistent state.
-func (s *scheduler) isPromise(m *virtual.Message) bool {
+// needsPersistence reports whether a message may rest on a change to its sender's persistent state.
+func (s *scheduler) needsPersistence(m *virtual.Message) bool {
 	if m.Raft.Kind == raftmsg.AppendReply && m.Raft.Success && m.SentAt > 0 {
 		request := s.cluster.Message(s.cluster.Actions()[m.SentAt-1].Message)
 		return request != nil &&

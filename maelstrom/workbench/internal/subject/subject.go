@@ -1,5 +1,6 @@
 // Package subject says what a cause or a finding is about. Verdicts, grades, order and advice
-// depend on subjects and never on sentences, so any sentence of the bench can be reworded.
+// depend on subjects and never on sentences, so a sentence of the bench can be reworded without
+// changing a verdict, a grade or advice. The layout of evidence may still depend on its text.
 //
 // released.go reads the sentences of stored runs and of programs that have no subjects. Package
 // wording reads the texts that today's formats still store without fields.
