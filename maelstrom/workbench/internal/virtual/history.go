@@ -3,6 +3,7 @@ package virtual
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -102,7 +103,9 @@ func (r *recorder) complete(op *history.Op, reply []byte, position int) {
 	operation := op.Operation.(workload.Operation)
 	err := operation.Invoke(context.Background(), client)
 	op.Outcome, op.Code = workload.Outcome(operation, err)
-	if err != nil && reply != nil {
+	if refusal := (*workload.Refusal)(nil); errors.As(err, &refusal) {
+		op.Text = fmt.Sprintf("%.200s", refusal.Text) // without the code, which op has already
+	} else if err != nil && reply != nil {
 		op.Text = err.Error()
 	}
 	op.Returned = r.add(eventOf(op, string(op.Outcome)), position)
