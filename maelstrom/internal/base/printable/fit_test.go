@@ -101,6 +101,15 @@ func TestReflowJoinsOnlyParagraphs(t *testing.T) {
 	}
 }
 
+func TestReflowKeepsNumberedItemsApart(t *testing.T) {
+	full := strings.Repeat("word ", 14) + "last"
+	page := " 1. " + full + "\n 2. " + full + "\n    end.\n"
+	first := strings.Repeat("word ", 10) + "word\n    word word word last"
+	if got := (Screen{Columns: 60, Rows: 24}).Reflow(page); got != " 1. "+first+"\n 2. "+first+" end.\n" {
+		t.Errorf("got\n%s", got)
+	}
+}
+
 func TestStatusLineTakesOneRow(t *testing.T) {
 	for text, want := range map[string]string{
 		"5 s, 100 operations, 3 in flight": "\r5 s, 100 operations",

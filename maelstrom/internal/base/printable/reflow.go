@@ -57,7 +57,7 @@ func isProse(line string) bool {
 	return text != "" && text[0] != '{' && commandStart(line) < 0
 }
 
-// textStart returns the column in which a line's text starts, after any label or bullet.
+// textStart returns the column in which a line's text starts, after any label, bullet or number.
 func textStart(line string) int {
 	indent := indentOf(line)
 	if gap := strings.LastIndex(line, cellGap); gap > indent {
@@ -66,7 +66,7 @@ func textStart(line string) int {
 	if strings.HasPrefix(line[indent:], "- ") {
 		return indent + len("- ")
 	}
-	return indent
+	return indent + len(itemNumber.FindString(line[indent:]))
 }
 
 func indentOf(line string) int { return len(line) - len(strings.TrimLeft(line, " ")) }
