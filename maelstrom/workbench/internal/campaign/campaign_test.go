@@ -142,7 +142,8 @@ func TestFiguresOfAllTests(t *testing.T) {
 		outcomes = append(outcomes, Outcome{
 			Violations: 1, Finals: load.Finals{Asked: 5, Served: 4},
 			Figures: figures.Figures{
-				Operations: figures.Counts{Total: 10}, ServedShare: x / 10, ServableShare: x / 4,
+				Operations: figures.Counts{Total: 10}, ServedShare: x / 10,
+				Servable: 4, ServableShare: x / 4,
 				Unanswered: 2, UnansweredHalted: 1, UnknownOutcomes: 1, LongestGapMS: 100 * x,
 				Outages:      figures.Outages{Each: []float64{x, 10 * x}, NodesCutFromLeader: 2},
 				ServersPerOK: x, Kills: map[string]figures.Kills{"all": {Times: 1, Nodes: 3}},
@@ -168,6 +169,13 @@ Figures of 3 tests with 30 operations
 `
 	if b.String() != want {
 		t.Error(b)
+	}
+}
+
+func TestTestWithoutServableRequestsHasNoShareOfThem(t *testing.T) {
+	some := Outcome{Figures: figures.Figures{Servable: 4, ServableShare: 1}}
+	if got := combine([]Outcome{{}, some}).ServableShare; got.Count != 1 || got.Least != 1 {
+		t.Errorf("got %+v", got)
 	}
 }
 

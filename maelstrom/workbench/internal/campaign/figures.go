@@ -82,7 +82,10 @@ func combine(outcomes []Outcome) Figures {
 			old := sum.Kills[target]
 			sum.Kills[target] = figures.Kills{Times: old.Times + k.Times, Nodes: old.Nodes + k.Nodes}
 		}
-		served, servable = append(served, f.ServedShare), append(servable, f.ServableShare)
+		served = append(served, f.ServedShare)
+		if f.Servable > 0 { // a share of no requests is not 0 %
+			servable = append(servable, f.ServableShare)
+		}
 		gaps, perOK = append(gaps, f.LongestGapMS), append(perOK, f.ServersPerOK)
 		outages = append(outages, f.Outages.Each...)
 		all.add(f.Latency)
@@ -124,8 +127,10 @@ func (f Figures) write(b *strings.Builder) {
 		printable.Count(f.Operations, "operation", "operations"))
 	row("protocol violations", "%d", f.Violations)
 	row("served", "least %.2f %%", 100*f.ServedShare.Least)
-	row("served of servable", "median %.2f %%, least %.2f %%",
-		100*f.ServableShare.Median, 100*f.ServableShare.Least)
+	if f.ServableShare.Count > 0 {
+		row("served of servable", "median %.2f %%, least %.2f %%",
+			100*f.ServableShare.Median, 100*f.ServableShare.Least)
+	}
 	row("timed out", "%d (%d at nodes that were paused or killed)", f.Unanswered, f.UnansweredHalted)
 	if f.NodesCutOff > 0 {
 		row("unknown outcomes", "%.2f per node cut off from the leader",
