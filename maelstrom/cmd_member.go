@@ -92,7 +92,7 @@ func describeRemote(r *transport.Remote) admin.Node {
 
 type memberList struct {
 	Target memberTarget `embed:""`
-	JSON   bool         `name:"json" help:"Print JSON instead of a table."`
+	JSON   bool         `name:"json" help:"Print JSON instead of a table. It has index (the membership's place in the log), leader if there is one, and members, each with name, id, role and any address."`
 }
 
 // Run implements the command.

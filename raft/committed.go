@@ -19,9 +19,13 @@ import (
 //   - It leaves the cluster when a leader's log contradicts one of them. Refusing only that message
 //     would not do, because the leader's next snapshot would replace the log.
 //
-// A leader whose log is too short contradicts them too, with the no-op of its term. Two cases go
-// unnoticed: entries that were committed within commitDelay before a crash, and a leader that has
-// already compacted its log beyond the node's commit index, and so shows only a snapshot.
+// A leader whose log is too short contradicts them too, with the no-op of its term. Three cases go
+// unnoticed:
+//
+//   - The entries were committed within commitDelay before a crash.
+//   - The leader has already compacted its log beyond the node's commit index, and so shows only a
+//     snapshot.
+//   - The voter has also forgotten its term, and the new leader has the term of the lost entries.
 
 // commitDelay is how long the commit index waits for an update that is written anyway.
 const commitDelay = time.Second

@@ -46,7 +46,9 @@ type Settings struct {
 	// eighth of the state's size. TrailingBytes is how much of the log is kept for slow followers
 	// after a snapshot: by default 1 MiB, and at least an eighth of the state's size. Package
 	// driver also takes a snapshot when the state has halved, if that frees SnapshotBytes/16,
-	// unless SnapshotEntries is a million or more and no snapshot has been due since the start.
+	// unless SnapshotEntries is a million or more and no snapshot has been due since the start. To
+	// turn snapshots off, set SnapshotEntries to a million or more, and SnapshotBytes beyond what
+	// the log will reach.
 	SnapshotEntries int
 	SnapshotBytes   int
 	TrailingBytes   int

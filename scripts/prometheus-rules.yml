@@ -81,7 +81,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} has a problem: {{ $labels.trouble }}."
-          description: maelraft status has the cause; see "Disk problems" in docs/monitoring.md.
+          description: maelraft status has the cause; see docs/troubleshooting.md.
 
       - alert: MaelraftSnapshotFailing
         expr: maelraft_snapshot_failing == 1
@@ -97,7 +97,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The members of {{ $labels.job }} have different states."
-          description: Restart no node; see "Comparing the replicas" in docs/monitoring.md.
+          description: Restart no node; see docs/troubleshooting.md.
 
       - alert: MaelraftStateNearLimit
         expr: max by (job) (maelraft_state_bytes / (maelraft_state_limit_bytes > 0)) >= 0.8

@@ -135,6 +135,15 @@ func (t *Terminal) Screen() string {
 	return text.String()
 }
 
+// Output returns all lines, including those that have scrolled away.
+func (t *Terminal) Output() string {
+	var texts []string
+	for _, l := range t.linesFrom(0) {
+		texts = append(texts, strings.TrimRight(l.text, " "))
+	}
+	return strings.Join(texts, "\n")
+}
+
 // A line is what the program printed up to a newline.
 type line struct {
 	text string

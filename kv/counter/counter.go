@@ -1,4 +1,5 @@
 // Package counter is a 64-bit counter, the state machine of the workloads g-counter and pn-counter.
+// This package keeps working, but is not meant for new code.
 package counter
 
 import (

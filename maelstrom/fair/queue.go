@@ -1,4 +1,5 @@
-// Package fair provides a queue that shares throughput fairly between small and large items.
+// Package fair provides a queue that shares throughput fairly between small and large items. This
+// package keeps working, but is not meant for new code.
 package fair
 
 import (

@@ -1,6 +1,33 @@
 // Package service describes a replicated service: a deterministic state machine, and the requests
 // that it answers. maelstrom.Main runs a Service as a Maelstrom node or as a durable cluster.
-// docs/services.md has a complete program, and package servicetest tests a Service.
+// docs/services.md has a complete program, and package servicetest tests a Service. The built-in
+// workloads in maelstrom/internal/node/builtin are services too, and pncounter.go is the simplest.
+//
+// # Snapshots of zero bytes
+//
+// Restore must accept all that Snapshot returns, which may be an empty slice. A correct machine
+// needs to know no more. The rest of this section says how a node guards against a faulty one.
+//
+// Zero bytes may be an empty state, or come from a Snapshot that has dropped an error. So the node
+// keeps its log and its previous snapshot, says so once in its log output, and calls Snapshot again
+// every few seconds. The data of a state that has shrunk to zero bytes stays on the disk meanwhile.
+// Zero bytes replace the log only when the log has reached ten times the length at which a snapshot
+// is due. By default that is 100,000 entries or 160 MiB, and at least 1.25 times the size of the
+// previous snapshot. They replace the log at once after a skipped panic in Apply, whose undo may
+// also pass them to Restore.
+//
+// Before the first such snapshot, the node tries once whether Restore accepts zero bytes. It uses
+// RestoreStream for that if the machine has it.
+//
+//   - If the initial state has zero bytes and snapshots are on, the node tries them on the running
+//     machine. If Restore fails or leaves a state that has bytes, the node rebuilds the state from
+//     its previous snapshot and the log. Without a snapshot, it keeps the state that Restore has
+//     left. Backups and comparisons do not cause this try, and accept zero bytes before it.
+//   - Otherwise the node tries them on a second machine from New. It also does so for a backup or a
+//     comparison. If New panics or returns the same machine, the node only warns.
+//
+// If Restore rejects zero bytes, such snapshots and backups fail from then on, and the node keeps
+// its log.
 package service
 
 import (
@@ -23,8 +50,16 @@ import (
 // at the same state. The node calls one method at a time. If Snapshot fails, it panics with the
 // error; the node then keeps its log.
 //
+// The node calls the methods as package driver describes. It also takes a snapshot at its start,
+// and several for some comparisons of the replicas. The commands restore and backup --offline make
+// the calls of a start, and the latter then applies the log.
+//
+// A panic in Query, Decode, Reply or Local fails only that request. So release any mutex with defer,
+// or the node blocks for good.
+//
 // A machine with a large state should also implement driver.Streamer. Its snapshots are then written
-// in the background, and are never whole in memory.
+// in the background, and are never whole in memory. The node uses CaptureStream if it has a data
+// directory, and otherwise only at its start and for a comparison.
 type Machine[C, R any] = session.Inner[C, R]
 
 // Sized is a Machine that limits the size of its state. The node shows both figures in its status
@@ -62,17 +97,24 @@ type Service[C, R any] struct {
 	// directory and the peers of another service.
 	Name string
 	// New returns an empty state machine. A node calls it once at its start. It may call it once
-	// more, to find out whether a snapshot of zero bytes is valid; docs/library.md says when.
+	// more, to find out whether a snapshot of zero bytes is valid; see the package comment.
 	New func() Machine[C, R]
 	// Ops lists the request types. Any other type gets error 10.
 	Ops map[string]Kind
 
 	// Decode turns a Write or Read request into a command, before it enters the log. The default
-	// unmarshals the body into C. An error is sent as code 12, unless it is an *Error.
+	// unmarshals the body into C. An error is sent as code 12, unless it is an *Error. The default
+	// ignores unknown fields. Take the type from Request.Type, because json.Unmarshal also accepts
+	// a field TYPE.
+	//
+	// Decode runs at the node that was asked, and may be called concurrently. If that node is a
+	// witness or not a member, it forwards the request, and a member calls Decode again.
 	Decode func(Request) (C, error)
 	// Reply returns the fields of the reply "<type>_ok": a value whose JSON is an object, a
 	// RawField, or nil for none. The default returns the result. An *Error is sent with its code,
-	// and any other error as code 13.
+	// and any other error as code 13. The value must not have a field named type. An int in an any
+	// of a write's result arrives as a float64. Reply is called once for each answer, and never
+	// concurrently with Apply.
 	Reply func(command C, result R) (any, error)
 	// Local answers Local requests, with the same results as Reply. It must not block, and may be
 	// called concurrently.
@@ -82,7 +124,9 @@ type Service[C, R any] struct {
 	// stdout, the official client removes white space from the commands that it sends to peers.
 	Codec driver.Codec[session.Command[C]]
 	// Digest detects a client that reuses a msg_id for another command. It must be the same on all
-	// nodes. The default is a hash of the command's JSON without the fields that are zero.
+	// nodes. The default is a hash of the command's JSON without the fields that are zero. It
+	// ignores white space, escapes and the order of fields, but distinguishes 1.5 from 1.50 in a
+	// json.RawMessage. Digest must not panic: every node would stop at the same command.
 	Digest func(C) uint64
 }
 

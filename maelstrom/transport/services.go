@@ -78,7 +78,7 @@ func (s *services) disable(err error) {
 	}
 	s.mesh.Leave()
 	s.reason.Store(err.Error())
-	s.log.Error("the services are unavailable, and the program goes on; see docs/cluster.md",
+	s.log.Error("the services are unavailable, and the program goes on; see docs/troubleshooting.md",
 		"error", err)
 }
 

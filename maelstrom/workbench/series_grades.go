@@ -20,8 +20,8 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// grades is the document that --json prints. docs/campaigns.md describes it; graders rely on the
-// names of its fields. Its lists are never null.
+// grades is the document that --json prints. docs/reference/json.md describes it; graders rely on
+// the names of its fields. Its lists are never null.
 type grades struct {
 	Passed   bool         `json:"passed"`
 	ExitCode int          `json:"exit_code"`

@@ -9,6 +9,55 @@
 // safety requires. The simulator calls it too, so that order is tested with everything else.
 // The state machine runs in a second goroutine, behind one ordered queue (queue.go).
 //
+// # When your code is called
+//
+// The following calls run serially in the state machine's goroutine, so they need no lock among
+// each other. They run concurrently with the node's loop.
+//
+//   - Apply: once for each committed command, at every node that has a state. After a restart, it
+//     is called again for the commands after the last snapshot.
+//   - Query: once for each read, at the node that serves it. [Driver.Backup] is one or more reads.
+//   - Snapshot: for a snapshot, a backup or a hash, to measure the state, before an entry of
+//     Options.SkipEntries, and before a restore of zero bytes. [Capturer] and [Streamer] have
+//     methods that take its place.
+//   - Restore: at the start, if there is a snapshot or a backup. On a running node, for each
+//     snapshot from the leader, and to undo a skipped command. The driver omits the call if both
+//     the snapshot and the state have zero bytes.
+//   - Known and Prepare: for each command, at the node where it is submitted. Prepare is called
+//     only for a command that is not known.
+//   - Skip: after Apply has panicked at an entry of Options.SkipEntries.
+//   - Charged: before the first command, at each snapshot and restore, and once a second while the
+//     state changes.
+//   - Codec.Decode: before a command is proposed, and before Apply, Skip or Query.
+//   - The callback of a command or query that has succeeded.
+//
+// These calls run in the node's loop:
+//
+//   - Send, for each batch with messages, and Refused.
+//   - The storage's Load or LoadStored, and SpillDir, once at the start. Write and Sync for each
+//     batch with changes, and VerifyStored once a second.
+//
+// These calls may run concurrently with all of the above:
+//
+//   - The function that Capture or CaptureStream has returned, and likewise for [Driver.HashWith].
+//     It is called at most once, and never during another capture, so a machine may reuse one
+//     buffer. A backup and a snapshot wait for each other while commands go on. A hash belongs to
+//     one index, so commands wait with it.
+//   - The storage's Stage or Spool, for each snapshot, and the methods of spools and stored states.
+//   - Codec.Encode, the log's handler and all other callbacks, also concurrently with themselves.
+//
+// # Temporary files
+//
+// A stream of more than 1 MiB passes through temporary files in two cases: for a backup, whose
+// reader may be slow, and inside a session.Machine, which needs the length first. A kv.Store needs
+// no files, because its captures may overlap. The files are in the storage's SpillDir (see
+// [Spooler]), and what does not fit there goes to $TMPDIR.
+//
+// The files only borrow their space. When the log or a snapshot leaves less than about 48 MiB free,
+// or reaches a quota, the node moves them to $TMPDIR. If that is missing, full or on the same disk,
+// they go to memory, and the node logs a warning. So if backups are slow and a second copy of the
+// state does not fit in memory, give either directory room for that copy.
+//
 // # Contract
 //
 // "User code" is everything that the program passes in: the state machine, the storage, the codec,

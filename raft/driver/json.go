@@ -20,6 +20,10 @@ import (
 //
 // Decode fails on a field that C lacks, unless its value is null, false, zero or empty. A newer
 // version of the program has set that field, and executes the command differently.
+//
+// A json.RawMessage arrives as equivalent JSON, not as the same bytes. A zero field cannot be left
+// out if it is inside a type with its own JSON methods, or if the value would be decoded
+// differently without it. Make such a new field a pointer.
 func JSON[C any]() Codec[C] {
 	exact := isExact(reflect.TypeFor[C](), 0)
 	hasZerosToOmit := mayLookSet(reflect.TypeFor[C](), 0)

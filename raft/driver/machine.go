@@ -27,7 +27,8 @@ type StateMachine[C, R any] interface {
 }
 
 // Capturer is a StateMachine that can capture its state quickly and serialize it later. Any other
-// state machine delays its node's requests for as long as Snapshot takes.
+// state machine delays its node's requests for as long as Snapshot takes. The driver calls Capture
+// in place of Snapshot.
 type Capturer interface {
 	// Capture returns a function that appends what Snapshot would have returned now. Another
 	// goroutine calls that function while the state machine continues. Both may panic, as

@@ -20,7 +20,8 @@ import (
 
 // Sized is a StateMachine that knows the size of its state. The driver measures the state of any
 // other machine by a capture whose bytes it only counts, in at most 1 % of the time. Unless a
-// capture is known to be brief, it waits until the node is idle.
+// capture is known to be brief, it waits until the node is idle. A readiness probe counts as a
+// request, so a busy node shrinks its storage only if its machine is Sized or a [Capturer].
 type Sized interface {
 	// Charged returns the size of the state in bytes, or a negative number if it never knows. An
 	// estimate will do. It must be fast.

@@ -13,7 +13,9 @@ import (
 )
 
 // Streamer is a StateMachine whose snapshots need not fit in memory beside its state. The bytes are
-// those of Snapshot and Restore. The driver uses it if Settings.StreamSnapshots is set.
+// those of Snapshot and Restore. The driver uses it if Settings.StreamSnapshots is set. It then
+// calls CaptureStream in place of Snapshot and Capture, and RestoreStream in place of Restore,
+// except to undo a skipped command. The setting may differ between nodes and between starts.
 type Streamer interface {
 	// CaptureStream returns, in constant time, a function that writes the state as it is now.
 	// The function is called at most once, usually while the state machine continues, and returns

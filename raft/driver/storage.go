@@ -48,6 +48,9 @@ type Stager interface {
 //
 // A method SpillDir() string is optional. It names a directory for the driver's temporary files,
 // which it prefers to the system's.
+//
+// A storage that embeds wal.Storage must override these methods too if it overrides Load or Stage,
+// or changes a snapshot in Write.
 type Spooler interface {
 	// LoadStored is Load, but returns a state that is not empty in Snapshot.Stored.
 	LoadStored() (raft.Saved, error)

@@ -162,6 +162,11 @@ var (
 // with the same ID. It must be the same in all processes, and must not change for existing commands
 // when C gains a field. If it is nil, the ID alone identifies a command, and no result is ever
 // Reused. New fails only if a limit is negative.
+//
+// The digest runs before each Apply, and for each retry. A result's Size runs when the result is
+// stored or evicted, and its JSON methods for each snapshot and restore. MarshalJSON may run
+// concurrently with Apply, while a snapshot is written. The methods Known, Prepare, Skip and
+// Charged of inner are never called.
 func New[C any, R comparable](inner Inner[C, R], digest func(C) uint64, limits Limits) (*Machine[C, R], error) {
 	limits.Answers = cmp.Or(limits.Answers, DefaultAnswers)
 	limits.NameBytes = cmp.Or(limits.NameBytes, DefaultNameBytes)

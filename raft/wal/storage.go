@@ -217,7 +217,9 @@ func (s *Storage) VerifyStored() error {
 func (s *Storage) Size() int64 { return s.size }
 
 // SpillDir returns the directory in which a driver keeps a large stream until it can write it. That
-// is the log's own, or "" if the FS names no absolute path.
+// is the log's own, or "" if the FS names no absolute path. These files do not pass through the FS,
+// so an encrypting FS does not protect them. On Linux and macOS they disappear when the process
+// ends.
 func (s *Storage) SpillDir() string {
 	if path := s.FS.Path(""); filepath.IsAbs(path) {
 		return path

@@ -144,7 +144,7 @@ func TestStoppingPodOutlastsTheDNSCache(t *testing.T) {
 }
 
 func TestEveryRecipeWaitsForTheLongestStop(t *testing.T) {
-	const longestStop = 46 // seconds; see docs/cluster.md
+	const longestStop = 46 // seconds; see docs/reference/serve.md
 	unit, _ := strconv.Atoi(readSettings(t, "maelraft.service")["TimeoutStopSec"])
 	spec := readManifest(t, "kubernetes.yaml")["StatefulSet/maelraft"].Spec.Template.Spec
 	pod := spec.GracePeriod - spec.Containers[0].Lifecycle.PreStop.Sleep.Seconds

@@ -21,20 +21,18 @@ func TestExamplesCompile(t *testing.T) {
 		compiled = append(compiled, withoutLayout(readFile(t, root, file)))
 	}
 	for _, file := range sourceFiles(t, root, ".md") {
-		var program string // the page's last one
-		for i, source := range parsePage(readFile(t, root, file)).blocks["go"] {
+		for i, b := range parsePage(readFile(t, root, file)).blocks {
 			name := fmt.Sprintf("%s#%d", file, i+1)
-			if !packageClause.MatchString(source) {
-				excerpts[name] = source
-				continue
+			switch {
+			case b.tag != "go":
+			case !packageClause.MatchString(b.text):
+				excerpts[name] = b.text
+			default:
+				compiled = append(compiled, withoutLayout(b.text))
+				if b.title == "" { // otherwise the page's own commands build it
+					t.Run(name, func(t *testing.T) { build(t, b.text) })
+				}
 			}
-			compiled = append(compiled, withoutLayout(source))
-			if strings.Contains(source, "(t *testing.T)") {
-				t.Run(name, func(t *testing.T) { runTest(t, program, source) })
-				continue
-			}
-			program = source
-			t.Run(name, func(t *testing.T) { build(t, source) })
 		}
 	}
 	for name, excerpt := range excerpts {
@@ -51,10 +49,6 @@ func withoutLayout(source string) string { return strings.Join(strings.Fields(so
 func build(t *testing.T, source string) string {
 	dir := runGo(t, map[string]string{"main.go": source}, "build", "-o", "example", ".")
 	return filepath.Join(dir, "example")
-}
-
-func runTest(t *testing.T, program, test string) {
-	runGo(t, map[string]string{"main.go": program, "main_test.go": test}, "test", ".")
 }
 
 // runGo runs the go command on files in a new module that uses this one through replace, as a

@@ -21,7 +21,7 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-func TestPagesNamedInComments(t *testing.T) {
+func TestPagesNamedInCommentsAndMessages(t *testing.T) {
 	for _, problem := range missingPages(t, root) {
 		t.Error(problem)
 	}
@@ -34,6 +34,8 @@ func TestBrokenReferencesAreFound(t *testing.T) {
 			"`[code](ignored.md)` [d](docs/a.md#gone) ![e](gone.png) <img src=\"gone.svg\">\n",
 		"docs/a.md": "# The `serve` command!\n## The serve command\n[a](../README.md) [b](README.md)\n",
 		"x/x.go":    "// See docs/a.md, https://example.org/b.md and docs/gone.md.\npackage x\n",
+		"x/y.go":    "package x\nvar s struct{ F int `help:\"See docs/a.md or docs/lost.md.\"` }\n",
+		"x/z.yml":   "description: see docs/a.md#nowhere.\n",
 	} {
 		writeFile(t, filepath.Join(dir, name), content, 0o644)
 	}
@@ -44,6 +46,8 @@ func TestBrokenReferencesAreFound(t *testing.T) {
 		"README.md: gone.svg: no such file",
 		"docs/a.md: README.md: no such file",
 		"x/x.go: docs/gone.md: no such file",
+		"x/y.go: docs/lost.md: no such file",
+		"x/z.yml: docs/a.md#nowhere: no such heading",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
@@ -65,28 +69,43 @@ func brokenLinks(t *testing.T, dir string) (problems []string) {
 // pageName matches the name of a Markdown file in prose, also as the end of a URL.
 var pageName = regexp.MustCompile(`[\w:./-]*\w\.md\b(#[\w-]+)?`)
 
-// missingPages checks the Markdown files that Go comments under dir name. A name may be relative to
-// dir or to the Go file.
+// manualPage matches the path of a page of the manual, from the top of the repository.
+var manualPage = regexp.MustCompile(`\b(?:docs|results)/[\w/-]+\.md\b(#[\w-]+)?`)
+
+// missingPages checks the Markdown files that other files under dir name: in Go comments, and in
+// messages, help texts, alerts and scripts.
 func missingPages(t *testing.T, dir string) (problems []string) {
-	for _, file := range sourceFiles(t, dir, ".go") {
-		source := readFile(t, dir, file)
-		if !strings.Contains(source, ".md") {
-			continue
+	for _, file := range sourceFiles(t, dir, "") {
+		for _, name := range pagesNamedIn(t, file, readFile(t, dir, file)) {
+			// A name may be relative to dir or to the file.
+			problem := checkLink(t, dir, "main.go", name)
+			if problem != "" && checkLink(t, dir, file, name) != "" {
+				problems = append(problems, fmt.Sprintf("%s: %s: %s", file, name, problem))
+			}
 		}
+	}
+	return problems
+}
+
+func pagesNamedIn(t *testing.T, file, source string) (names []string) {
+	isRecording := strings.HasPrefix(file, "scripts/compat/testdata/") // of an earlier release
+	if !strings.Contains(source, ".md") || path.Ext(file) == ".md" || isRecording {
+		return nil
+	}
+	if !strings.HasSuffix(file, "_test.go") { // the strings of a test may name pages that it makes up
+		names = manualPage.FindAllString(source, -1)
+	}
+	if path.Ext(file) == ".go" {
 		tree, err := parser.ParseFile(token.NewFileSet(), file, source, parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, comment := range tree.Comments {
-			for _, name := range pageName.FindAllString(comment.Text(), -1) {
-				problem := checkLink(t, dir, "main.go", name)
-				if problem != "" && checkLink(t, dir, file, name) != "" {
-					problems = append(problems, fmt.Sprintf("%s: %s: %s", file, name, problem))
-				}
-			}
+			names = append(names, pageName.FindAllString(comment.Text(), -1)...)
 		}
 	}
-	return problems
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // checkLink returns what is wrong with a link in the file from, or "". URLs are not followed.

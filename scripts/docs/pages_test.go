@@ -20,7 +20,7 @@ import (
 // root is the top of the repository.
 const root = "../.."
 
-var full = flag.Bool("full", false, "also compile the examples and run the README's commands")
+var full = flag.Bool("full", false, "also compile the examples, and run the commands that take long")
 
 func skipUnlessFull(t *testing.T) {
 	if !*full {
@@ -73,7 +73,20 @@ func writeFile(t *testing.T, path, content string, mode fs.FileMode) {
 type page struct {
 	links   []string
 	anchors []string
-	blocks  map[string][]string // the fenced blocks, by tag
+	blocks  []block
+}
+
+// block is a fenced block. Its title, if it has one, is the name of a file.
+type block struct{ tag, title, text string }
+
+// tagged returns the texts of the blocks that have a tag.
+func (p page) tagged(tag string) (texts []string) {
+	for _, b := range p.blocks {
+		if b.tag == tag {
+			texts = append(texts, b.text)
+		}
+	}
+	return texts
 }
 
 var (
@@ -83,7 +96,7 @@ var (
 
 func parsePage(markdown string) page {
 	source := []byte(markdown)
-	p := page{blocks: map[string][]string{}}
+	var p page
 	tree := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser().Parse(text.NewReader(source))
 	_ = ast.Walk(tree, func(node ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering {
@@ -101,8 +114,11 @@ func parsePage(markdown string) page {
 		case *ast.Heading:
 			p.addAnchor(plainText(node, source))
 		case *ast.FencedCodeBlock:
-			tag := string(node.Language(source))
-			p.blocks[tag] = append(p.blocks[tag], string(node.Lines().Value(source)))
+			b := block{tag: string(node.Language(source)), text: string(node.Lines().Value(source))}
+			if node.Info != nil {
+				_, b.title, _ = strings.Cut(string(node.Info.Value(source)), " title=")
+			}
+			p.blocks = append(p.blocks, b)
 		}
 		return ast.WalkContinue, nil
 	})

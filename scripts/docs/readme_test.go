@@ -43,7 +43,8 @@ func requireFreePorts(t *testing.T, script string) {
 
 func TestREADMECommands(t *testing.T) {
 	skipUnlessFull(t)
-	blocks := parsePage(readFile(t, root, "README.md")).blocks["sh"]
+	t.Parallel()
+	blocks := parsePage(readFile(t, root, "README.md")).tagged("sh")
 	if len(blocks) == 0 {
 		t.Fatal("README.md has no block tagged sh")
 	}

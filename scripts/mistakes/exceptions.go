@@ -15,13 +15,13 @@ var (
 	}
 	// rolledBack covers lost writes and a failed repair, until the next repair succeeds.
 	rolledBack = &exception{
-		"a rolled-back disk", "docs/membership.md",
-		"An old copy starts at the node's address, and reaches only peers that have been down",
+		"a rolled-back disk", "docs/troubleshooting.md",
+		"You start an old copy at the node's address, and it reaches only peers that have been down",
 	}
 	// loneFounder covers only the writes that the founder itself acknowledges.
 	loneFounder = &exception{
-		"a new sole founder that no member reaches", "docs/membership.md",
-		"The first node of a grown cluster loses its data and [starts a second cluster]",
+		"a new sole founder that no member reaches", "docs/troubleshooting.md",
+		"The first node of a grown cluster does that by itself if it loses its disk",
 	}
 
 	exceptions = []*exception{majorityGone, rolledBack, loneFounder}

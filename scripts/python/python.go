@@ -1,4 +1,5 @@
-// Package python finds the interpreter for tests that run nodes written in Python.
+// Package python finds the interpreter for tests that run nodes written in Python. This package
+// keeps working, but is not meant for new code.
 package python
 
 import (

@@ -39,6 +39,8 @@ const shuffles = 3
 // the process, such as a maphash seed or the type numbers of encoding/gob. It moves the clock with
 // testing/synctest, so do not call it inside synctest.Test. If the machine runs goroutines of its
 // own, Check leaves the clock alone, and logs that.
+//
+// Check sends no retries, so it does not notice a missing Service.Digest.
 func Check[C, R any](t *testing.T, s service.Service[C, R], requests ...string) {
 	t.Helper()
 	if err := check(t, s, requests); err != nil {

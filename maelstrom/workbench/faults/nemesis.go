@@ -1,5 +1,6 @@
 // Package faults implements the nemesis. It draws the time and the targets of each fault, injects
-// it, and records which faults were active when. table.go defines the faults.
+// it, and records which faults were active when. table.go defines the faults. This package keeps
+// working, but is not meant for new code.
 package faults
 
 import (

@@ -1,5 +1,5 @@
 // Package figures computes the statistics of a test: latencies, outages, availability and message
-// counts.
+// counts. This package keeps working, but is not meant for new code.
 package figures
 
 import (

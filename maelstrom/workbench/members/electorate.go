@@ -1,4 +1,5 @@
-// Package members queries nodes for the cluster's membership and leader.
+// Package members queries nodes for the cluster's membership and leader. This package keeps
+// working, but is not meant for new code.
 package members
 
 import (

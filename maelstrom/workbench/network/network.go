@@ -1,5 +1,5 @@
 // Package network routes messages between nodes and clients as Maelstrom does, with delays and
-// faults, and records them in a journal.
+// faults, and records them in a journal. This package keeps working, but is not meant for new code.
 package network
 
 import (

@@ -1,4 +1,5 @@
 // Package report presents the result of a test, on the terminal and as an HTML page with charts.
+// This package keeps working, but is not meant for new code.
 package report
 
 import (

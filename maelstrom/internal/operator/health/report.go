@@ -18,8 +18,8 @@ const (
 // notReady begins the problem of a node that fails /readyz.
 const notReady = "not ready: "
 
-// Report is the output of status --json. Scripts depend on its fields, which docs/monitoring.md
-// lists: add new ones, but do not change these.
+// Report is the output of status --json. Scripts depend on its fields, which
+// docs/reference/status.md lists: add new ones, but do not change these.
 type Report struct {
 	Cluster string `json:"cluster"`
 	Healthy bool   `json:"healthy"` // no node has a problem

@@ -32,8 +32,8 @@ func newRequestMetrics() *requestMetrics {
 	m := &requestMetrics{
 		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "maelraft_requests_total",
-			Help: "Completed client requests, by type and outcome: " +
-				"ok, or the code of the error.",
+			Help: "Completed client requests, by the labels type and code. The code is ok, or " +
+				"that of the error. A request that was not admitted has the type other.",
 		}, []string{"type", "code"}),
 		durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "maelraft_request_duration_seconds",

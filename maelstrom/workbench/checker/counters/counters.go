@@ -1,4 +1,5 @@
-// Package counters checks a replicated counter: its final value must be the sum of all adds.
+// Package counters checks a replicated counter: its final value must be the sum of all adds. This
+// package keeps working, but is not meant for new code.
 package counters
 
 import (

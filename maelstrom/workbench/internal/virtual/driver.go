@@ -1,4 +1,4 @@
-// Package virtual runs node programs in virtual time, as docs/virtual-time.md specifies it. A
+// Package virtual runs node programs in virtual time, as docs/reference/search.md specifies it. A
 // cluster executes one action at a time and has no randomness, so a schedule of actions determines
 // every message of a deterministic node.
 //

@@ -1,4 +1,5 @@
-// Package broadcast is the broadcast workload: every message must eventually reach every node.
+// Package broadcast is the broadcast workload: every message must eventually reach every node. This
+// package keeps working, but is not meant for new code.
 package broadcast
 
 import (

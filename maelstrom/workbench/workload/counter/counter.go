@@ -1,4 +1,5 @@
-// Package counter implements the g-counter (grow-only) and pn-counter (up and down) workloads.
+// Package counter implements the g-counter (grow-only) and pn-counter (up and down) workloads. This
+// package keeps working, but is not meant for new code.
 package counter
 
 import (

@@ -1,4 +1,5 @@
-// Package kafka is the kafka workload: nodes replicate append-only logs, one for each key.
+// Package kafka is the kafka workload: nodes replicate append-only logs, one for each key. This
+// package keeps working, but is not meant for new code.
 package kafka
 
 import (

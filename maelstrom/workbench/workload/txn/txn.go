@@ -1,5 +1,6 @@
 // Package txn holds what the txn-list-append and txn-rw-register workloads share: the request, the
-// generator of transactions, and the check of the final state.
+// generator of transactions, and the check of the final state. This package keeps working, but is
+// not meant for new code.
 package txn
 
 import (

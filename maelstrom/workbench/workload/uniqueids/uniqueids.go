@@ -1,4 +1,5 @@
-// Package uniqueids is the unique-ids workload: nodes must generate globally unique ids.
+// Package uniqueids is the unique-ids workload: nodes must generate globally unique ids. This
+// package keeps working, but is not meant for new code.
 package uniqueids
 
 import (

@@ -1,4 +1,5 @@
-// Package peer implements our comparison node on etcd/raft.
+// Package peer implements our comparison node on etcd/raft. This package keeps working, but is not
+// meant for new code.
 //
 // One goroutine (node.loop) owns the RawNode, the state machine and every table. A reader goroutine
 // decodes stdin in order, and a writer goroutine drains stdout.

@@ -1,0 +1,214 @@
+package docs
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"maelraft/internal/testcache"
+	"maelraft/scripts/rig"
+)
+
+// home stands for the working directory in the manual.
+const home = "/home/you"
+
+var (
+	// slow matches the commands that start nodes or the compiler.
+	slow = regexp.MustCompile(`\b(serve|test|learn|search|replay|go) `)
+	// onlyReads matches the commands that a reader would repeat until a cluster is ready.
+	onlyReads = regexp.MustCompile(`^(\S+ (status|member list) |grep |curl \S+/readyz$)`)
+)
+
+// The examples use several loopback addresses, which only Linux has.
+func TestConsoleExamples(t *testing.T) {
+	bin := buildProgram(t)
+	for _, file := range sourceFiles(t, root+"/docs", ".md") {
+		steps := stepsOf(parsePage(readFile(t, root, "docs", file)))
+		if !slices.ContainsFunc(steps, func(s step) bool { return s.command != "" }) {
+			continue
+		}
+		t.Run(file, func(t *testing.T) {
+			if slices.ContainsFunc(steps, func(s step) bool { return slow.MatchString(s.command) }) {
+				skipUnlessFull(t)
+			}
+			t.Parallel()
+			r := newReader(t, bin)
+			for _, s := range steps {
+				if err := r.follow(s); err != nil {
+					t.Fatal(err)
+				}
+			}
+		})
+	}
+}
+
+// buildProgram returns a directory that has maelraft.
+func buildProgram(t *testing.T) string {
+	if err := testcache.DependOn("maelraft"); err != nil {
+		t.Fatal(err)
+	}
+	bin := t.TempDir()
+	const stamp = "-ldflags=-X maelraft/maelstrom/internal/base/version.stamp=0123abcd"
+	if out, err := exec.Command("go", "build", stamp, "-o", bin, "maelraft").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return bin
+}
+
+// step is a command with its output, or a block that writes or changes a file.
+type step struct {
+	command, output string
+	file            block
+}
+
+func stepsOf(p page) (steps []step) {
+	for _, b := range p.blocks {
+		if b.title != "" {
+			steps = append(steps, step{file: b})
+		} else if b.tag == "console" {
+			steps = append(steps, commandsOf(b.text)...)
+		}
+	}
+	return steps
+}
+
+// commandsOf splits a console block. A command goes on after a line that ends in \ or |.
+func commandsOf(text string) (steps []step) {
+	for _, part := range strings.Split("\n"+text, "\n$ ")[1:] {
+		lines := strings.Split(part, "\n")
+		end := 1
+		for strings.HasSuffix(lines[end-1], `\`) || strings.HasSuffix(lines[end-1], "|") {
+			end++
+		}
+		command, output := strings.Join(lines[:end], "\n"), strings.Join(lines[end:], "\n")
+		steps = append(steps, step{command: command, output: output})
+	}
+	return steps
+}
+
+// reader follows a page in a new directory, beside a clone named maelraft.
+type reader struct {
+	t     *testing.T
+	dir   string
+	shell shell
+	// The page's loopback addresses are replaced by others. So pages can run side by side, and no
+	// command reaches a cluster that the developer has running.
+	toMachine, toManual *strings.Replacer
+}
+
+func newReader(t *testing.T, bin string) reader {
+	parent := t.TempDir()
+	dir := filepath.Join(parent, "work")
+	repository, err := filepath.Abs(root)
+	err = errors.Join(err, os.Mkdir(dir, 0o755), os.Symlink(repository, filepath.Join(parent, "maelraft")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	host := net.ParseIP(rig.New(dir).Host()).To4()
+	network := fmt.Sprintf("127.%d.%d.", host[1], host[2])
+	if network == "127.0.0." {
+		t.Fatal("this machine has only one loopback address")
+	}
+	// Without the checksum database, the result does not depend on a server.
+	env := []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "GOSUMDB=off", "TERM=xterm", "PYTHONUNBUFFERED="}
+	return reader{
+		t: t, dir: dir, shell: startShell(t, dir, env...),
+		toMachine: strings.NewReplacer("127.0.0.", network),
+		toManual:  strings.NewReplacer(network, "127.0.0.", dir, home),
+	}
+}
+
+func (r reader) follow(s step) error {
+	switch {
+	case s.command == "":
+		return r.save(s.file)
+	case onlyReads.MatchString(s.command):
+		return rig.Until(func() error { return r.run(s) })
+	}
+	return r.run(s)
+}
+
+// commandTimeout ends a command that hangs. It leaves time for a first build of a Go program.
+const commandTimeout = 10 * time.Minute
+
+// run runs a command and compares its output. A background job may print its output later.
+func (r reader) run(s step) error {
+	screen := r.shell.start(r.toMachine.Replace(s.command))
+	deadline := time.Now().Add(commandTimeout)
+	for _, finished := screen.read(); !finished; _, finished = screen.read() {
+		if time.Now().After(deadline) {
+			return fmt.Errorf("$ %s\nhas not ended after %v", s.command, commandTimeout)
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+	compare := func() error {
+		text, _ := screen.read()
+		if text = r.toManual.Replace(text); !matches(s.output, text) {
+			return fmt.Errorf("$ %s\nprinted:\n%s\nbut the manual shows:\n%s", s.command, text, s.output)
+		}
+		r.t.Logf("$ %s\n%s", s.command, text)
+		return nil
+	}
+	if strings.HasSuffix(s.command, "&") {
+		return rig.Until(compare)
+	}
+	return compare()
+}
+
+// save writes a block to its file, or applies it if it is a diff.
+func (r reader) save(b block) error {
+	path, text := filepath.Join(r.dir, b.title), r.toMachine.Replace(b.text)
+	if b.tag == "diff" {
+		var err error
+		if text, err = patch(readFile(r.t, path), text); err != nil {
+			return fmt.Errorf("%s: %w", b.title, err)
+		}
+	}
+	writeFile(r.t, path, text, 0o644) // a file that exists keeps its mode
+	return nil
+}
+
+// patch applies a diff without headers. A line "@@" separates its hunks.
+func patch(text, diff string) (string, error) {
+	for hunk := range strings.SplitSeq(diff, "@@\n") {
+		var before, after string
+		for line := range strings.Lines(hunk) {
+			if line == "\n" { // an empty line of context
+				line = " \n"
+			}
+			if line[0] != '+' {
+				before += line[1:]
+			}
+			if line[0] != '-' {
+				after += line[1:]
+			}
+		}
+		if count := strings.Count(text, before); count != 1 {
+			return "", fmt.Errorf("the file has these lines %d times:\n%s", count, before)
+		}
+		text = strings.Replace(text, before, after, 1)
+	}
+	return text, nil
+}
+
+func TestWrongExampleIsFound(t *testing.T) {
+	const example = "```text title=a\none\ntwo\n```\n\n```diff title=a\n one\n-two\n+three\n```\n\n" +
+		"```console\n$ cat a |\n  tail -n 1\nthree\n$ false\n$ echo $?\n1\n$ cat a\none\n```\n"
+	r, steps := newReader(t, t.TempDir()), stepsOf(parsePage(example))
+	for i, s := range steps {
+		if err := r.follow(s); (err != nil) != (i == 5) {
+			t.Errorf("step %d of %d: %v", i, len(steps), err)
+		}
+	}
+	if len(steps) != 6 {
+		t.Errorf("got %d steps", len(steps))
+	}
+}
