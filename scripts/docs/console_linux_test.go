@@ -36,7 +36,7 @@ func TestConsoleExamples(t *testing.T) {
 			continue
 		}
 		t.Run(file, func(t *testing.T) {
-			if slices.ContainsFunc(steps, func(s step) bool { return slow.MatchString(s.command) }) {
+			if slices.ContainsFunc(steps, step.isSlow) {
 				skipUnlessFull(t)
 			}
 			t.Parallel()
@@ -68,6 +68,9 @@ type step struct {
 	command, output string
 	file            block
 }
+
+// isSlow also looks into a file, which may be a script.
+func (s step) isSlow() bool { return slow.MatchString(s.command) || slow.MatchString(s.file.text) }
 
 func stepsOf(p page) (steps []step) {
 	for _, b := range p.blocks {
