@@ -76,7 +76,8 @@ type Kind int
 
 // The kinds of requests.
 const (
-	// Write goes through the Raft log to Apply, exactly once even if the client retries it.
+	// Write goes through the Raft log to Apply. A retry with the same client name and msg_id is not
+	// executed again, within the limits in docs/reference/protocol.md.
 	Write Kind = iota + 1
 	// Read goes to Query, on a state that includes every write acknowledged before it began.
 	Read

@@ -127,6 +127,9 @@ func (r *Remote) Timeout() time.Duration {
 //
 // Ask is safe for concurrent use. All requests share one connection, which the next request
 // reopens if it has broken.
+//
+// Each call is a new request, whatever its msg_id, so a write that is sent again may be executed
+// twice. A client that retries needs a name; docs/cluster.md has one.
 func (r *Remote) Ask(ctx context.Context, body []byte) (answer []byte) {
 	request, err := httpapi.ParseRequest(body)
 	if err != nil {
