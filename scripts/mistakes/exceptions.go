@@ -21,7 +21,7 @@ var (
 	// loneFounder covers only the writes that the founder itself acknowledges.
 	loneFounder = &exception{
 		"a new sole founder that no member reaches", "docs/troubleshooting.md",
-		"The first node of a grown cluster does that by itself if it loses its disk",
+		"If no other member reaches it in time, it starts a new, empty cluster",
 	}
 
 	exceptions = []*exception{majorityGone, rolledBack, loneFounder}
