@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -27,26 +28,39 @@ var (
 	onlyReads = regexp.MustCompile(`^(\S+ (status|member list) |grep |curl \S+/readyz$)`)
 )
 
-// The examples use several loopback addresses, which only Linux has.
+// pagesAtOnce may exceed the number of cores, because the commands of a page mostly wait.
+const pagesAtOnce = 4
+
+// The examples use several loopback addresses, which only Linux has. The pages start in a fixed
+// order. With t.Parallel, the longest one could start last.
 func TestConsoleExamples(t *testing.T) {
+	t.Parallel()
 	bin := buildProgram(t)
+	slots := make(chan struct{}, pagesAtOnce)
+	var pages sync.WaitGroup
+	defer pages.Wait()
 	for _, file := range sourceFiles(t, root+"/docs", ".md") {
 		steps := stepsOf(parsePage(readFile(t, root, "docs", file)))
 		if !slices.ContainsFunc(steps, func(s step) bool { return s.command != "" }) {
 			continue
 		}
-		t.Run(file, func(t *testing.T) {
-			if slices.ContainsFunc(steps, step.isSlow) {
-				skipUnlessFull(t)
-			}
-			t.Parallel()
-			r := newReader(t, bin)
-			for _, s := range steps {
-				if err := r.follow(s); err != nil {
-					t.Fatal(err)
-				}
-			}
+		slots <- struct{}{}
+		pages.Go(func() {
+			t.Run(file, func(t *testing.T) { replay(t, bin, steps) })
+			<-slots
 		})
+	}
+}
+
+func replay(t *testing.T, bin string, steps []step) {
+	if slices.ContainsFunc(steps, step.isSlow) {
+		skipUnlessFull(t)
+	}
+	r := newReader(t, bin)
+	for _, s := range steps {
+		if err := r.follow(s); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 
