@@ -48,7 +48,7 @@ type Options struct {
 	// ExitOnFailure ends Serve with an error when the node has failed.
 	ExitOnFailure bool `help:"Exit with code 255 when the node has failed, as after a failed write to its disk, so that systemd or Docker restarts it. Default: stay up, and fail /livez."`
 	// ClientTimeout is how long clients wait, in milliseconds.
-	ClientTimeout int `help:"How long clients wait for a reply, in ms. The node replies before that, except to a membership change, which may take five times as long. Maelstrom's clients wait as long as the default." default:"1000" placeholder:"MS" unit:"ms"`
+	ClientTimeout int `help:"How long clients wait for a reply, in ms or with a unit, as in 5s. The node replies before that, except to a membership change, which may take five times as long. Maelstrom's clients wait as long as the default." default:"1000" placeholder:"MS" unit:"ms"`
 	// Faults lets clients cause faults.
 	Faults bool `help:"Allow any client to cut links and to delay and drop messages, with POST /faults."`
 	// TLS is the directory of the certificates.
