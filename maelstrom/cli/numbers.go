@@ -14,15 +14,15 @@ import (
 var leadingZeros = regexp.MustCompile(`^([+-]?)0[0_]*([0-9])`)
 
 // number reads the value of a numeric flag. Unlike kong's own mappers, it reads 010 as ten, and
-// its errors say what to type. An explicit base, as in 0x10, is accepted. A flag with the tag "unit"
-// also takes a time such as 20s.
+// its errors say what to type. An explicit base, as in 0x10, is accepted. A flag with the tag
+// "unit" also takes a time such as 20s.
 func number(ctx *kong.DecodeContext, target reflect.Value) error {
 	token := ctx.Scan.Pop()
 	if token.IsEOL() {
 		return errors.New("it needs a number")
 	}
 	text := token.String()
-	if unit := ctx.Value.Tag.Get("unit"); units[unit] != 0 && !isNumber(text) {
+	if unit := ctx.Value.Tag.Get("unit"); units[unit] != 0 && !target.CanUint() && !isNumber(text) {
 		return setTime(target, text, unit)
 	}
 	integer, bits := leadingZeros.ReplaceAllString(text, "$1$2"), target.Type().Bits()

@@ -9,8 +9,8 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// units has the values of the tag "unit". The tag marks a flag as a time, and says what a number
-// without a unit stands for.
+// units has the values of the tag "unit". The tag marks a signed or floating-point flag as a time,
+// and says what a number without a unit stands for.
 var units = map[string]time.Duration{"ms": time.Millisecond, "s": time.Second}
 
 var durationType = reflect.TypeFor[time.Duration]()

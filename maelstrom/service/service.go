@@ -54,8 +54,8 @@ import (
 // and several for some comparisons of the replicas. The commands restore and backup --offline make
 // the calls of a start, and the latter then applies the log.
 //
-// A panic in Query, Decode, Reply or Local fails only that request. So release any mutex with defer,
-// or the node blocks for good.
+// A panic in Query, Decode, Reply or Local fails only that request. So release any mutex with
+// defer, or the node blocks for good.
 //
 // A machine with a large state should also implement driver.Streamer. Its snapshots are then written
 // in the background, and are never whole in memory. The node uses CaptureStream if it has a data

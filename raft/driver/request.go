@@ -64,8 +64,8 @@ func (d *Driver[C, R]) newAwaited() *request[C, R] {
 //
 // A node that fails or stops ends all its requests, and that races with their reuse: it may still
 // hold a reference from the request's previous use. While the request is in the pool, it counts as
-// ended, so that reference does nothing. Once the request is registered again, the reference ends it
-// with an unknown outcome, which every request of such a node gets anyway.
+// ended, so that reference does nothing. Once the request is registered again, the reference ends
+// it with an unknown outcome, which every request of such a node gets anyway.
 func (d *Driver[C, R]) reuse(req *request[C, R]) {
 	if req.outcome.err != nil || req.expired {
 		return

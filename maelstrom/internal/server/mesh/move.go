@@ -26,8 +26,8 @@ import (
 //     directory then includes a node that refuses it.
 //
 // A member that --peers leaves out stays with the original cluster, and must be replaced in the
-// fork. A node that has not met its fork returns to the original if it starts at its old address, or
-// if --peers leads it there.
+// fork. A node that has not met its fork returns to the original if it starts at its old address,
+// or if --peers leads it there.
 
 const (
 	// forkHeader has the node's fork, or unknownFork.
