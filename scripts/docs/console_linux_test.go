@@ -71,7 +71,8 @@ func buildProgram(t *testing.T) string {
 	}
 	bin := t.TempDir()
 	const stamp = "-ldflags=-X maelraft/maelstrom/internal/base/version.stamp=0123abcd"
-	if out, err := exec.Command("go", "build", stamp, "-o", bin, "maelraft").CombinedOutput(); err != nil {
+	cmd := exec.Command("go", "build", stamp, "-o", bin, "maelraft")
+	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return bin
@@ -123,9 +124,9 @@ type reader struct {
 
 func newReader(t *testing.T, bin string) reader {
 	parent := t.TempDir()
-	dir := filepath.Join(parent, "work")
+	dir, clone := filepath.Join(parent, "work"), filepath.Join(parent, "maelraft")
 	repository, err := filepath.Abs(root)
-	err = errors.Join(err, os.Mkdir(dir, 0o755), os.Symlink(repository, filepath.Join(parent, "maelraft")))
+	err = errors.Join(err, os.Mkdir(dir, 0o755), os.Symlink(repository, clone))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,8 +135,12 @@ func newReader(t *testing.T, bin string) reader {
 	if network == "127.0.0." {
 		t.Fatal("this machine has only one loopback address")
 	}
-	// Without the checksum database, the result does not depend on a server.
-	env := []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "GOSUMDB=off", "TERM=xterm", "PYTHONUNBUFFERED="}
+	env := []string{
+		"PATH=" + bin + ":" + os.Getenv("PATH"),
+		"TERM=xterm",
+		"GOSUMDB=off",       // so that the result does not depend on the checksum database
+		"PYTHONUNBUFFERED=", // if set, it would hide a missing flush
+	}
 	return reader{
 		t: t, dir: dir, shell: startShell(t, dir, env...),
 		toMachine: strings.NewReplacer("127.0.0.", network),
@@ -159,17 +164,16 @@ const commandTimeout = 10 * time.Minute
 // run runs a command and compares its output. A background job may print its output later.
 func (r reader) run(s step) error {
 	screen := r.shell.start(r.toMachine.Replace(s.command))
-	deadline := time.Now().Add(commandTimeout)
-	for _, finished := screen.read(); !finished; _, finished = screen.read() {
-		if time.Now().After(deadline) {
-			return fmt.Errorf("$ %s\nhas not ended after %v", s.command, commandTimeout)
-		}
-		time.Sleep(20 * time.Millisecond)
+	select {
+	case <-screen.finished:
+	case <-time.After(commandTimeout):
+		return fmt.Errorf("$ %s\nhas not ended after %v", s.command, commandTimeout)
 	}
 	compare := func() error {
-		text, _ := screen.read()
-		if text = r.toManual.Replace(text); !matches(s.output, text) {
-			return fmt.Errorf("$ %s\nprinted:\n%s\nbut the manual shows:\n%s", s.command, text, s.output)
+		text := r.toManual.Replace(screen.text())
+		if !matches(s.output, text) {
+			return fmt.Errorf("$ %s\nprinted:\n%s\nbut the manual shows:\n%s",
+				s.command, text, s.output)
 		}
 		r.t.Logf("$ %s\n%s", s.command, text)
 		return nil
@@ -217,7 +221,8 @@ func patch(text, diff string) (string, error) {
 }
 
 func TestWrongExampleIsFound(t *testing.T) {
-	const example = "```text title=a\none\ntwo\n```\n\n```diff title=a\n one\n-two\n+three\n```\n\n" +
+	const example = "```text title=a\none\ntwo\n```\n\n" +
+		"```diff title=a\n one\n-two\n+three\n```\n\n" +
 		"```console\n$ cat a |\n  tail -n 1\nthree\n$ false\n$ echo $?\n1\n$ cat a\none\n```\n"
 	r, steps := newReader(t, t.TempDir()), stepsOf(parsePage(example))
 	for i, s := range steps {

@@ -45,23 +45,15 @@ func TestExamplesCompile(t *testing.T) {
 
 func withoutLayout(source string) string { return strings.Join(strings.Fields(source), " ") }
 
-// build compiles a program, and returns the path of the output.
+// build compiles a program in a new module that uses this one through replace, as a user's does. It
+// returns the path of the output.
 func build(t *testing.T, source string) string {
-	dir := runGo(t, map[string]string{"main.go": source}, "build", "-o", "example", ".")
-	return filepath.Join(dir, "example")
-}
-
-// runGo runs the go command on files in a new module that uses this one through replace, as a
-// user's does. It returns the module's directory.
-func runGo(t *testing.T, files map[string]string, command ...string) string {
 	dir := t.TempDir()
 	repository, err := filepath.Abs(root)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, source := range files {
-		writeFile(t, filepath.Join(dir, name), source, 0o644)
-	}
+	writeFile(t, filepath.Join(dir, "main.go"), source, 0o644)
 	// With the repository's checksums, the result does not depend on the checksum database.
 	sums, err := os.ReadFile(filepath.Join(repository, "go.sum"))
 	if err != nil {
@@ -72,7 +64,7 @@ func runGo(t *testing.T, files map[string]string, command ...string) string {
 		{"mod", "init", "example"},
 		{"mod", "edit", "-replace", "maelraft=" + repository},
 		{"mod", "tidy"},
-		command,
+		{"build", "-o", "example", "."},
 	} {
 		cmd := exec.CommandContext(t.Context(), "go", args...)
 		cmd.Dir = dir
@@ -80,5 +72,5 @@ func runGo(t *testing.T, files map[string]string, command ...string) string {
 			t.Fatalf("%s: %v\n%s", cmd, err, out)
 		}
 	}
-	return dir
+	return filepath.Join(dir, "example")
 }

@@ -26,7 +26,7 @@ const shellPrelude = `go() { nice -n 19 go "$@"; }
 status=0
 `
 
-// endOfCommand is printed after the output of each command.
+// endOfCommand is printed after the output of each command. No example prints that byte.
 const endOfCommand = "\x00"
 
 func startShell(t *testing.T, dir string, env ...string) shell {
@@ -56,34 +56,40 @@ func (s shell) start(command string) *screen {
 		s.t.Fatal(err)
 	}
 	s.t.Cleanup(func() { slave.Close(); master.Close() })
-	out := &screen{}
+	out := &screen{finished: make(chan struct{})}
 	go func() { _, _ = io.Copy(out, master) }() // until the terminal is closed
 	// The exit code of the previous command is restored, for "echo $?".
-	fmt.Fprintf(s.input, "(exit $status); { %s\n} >%s 2>&1 </dev/null; status=$?; printf '\\0' >%[2]s\n",
-		command, slave.Name())
+	fmt.Fprintf(s.input, "(exit $status); { %s\n} >%s 2>&1 </dev/null\n", command, slave.Name())
+	fmt.Fprintf(s.input, "status=$?; printf '\\0' >%s\n", slave.Name())
 	return out
 }
 
 // screen collects what a command prints.
 type screen struct {
+	finished chan struct{} // closed when the shell has finished the command
+
 	mu      sync.Mutex
-	printed []byte
+	printed string
 }
 
 func (s *screen) Write(data []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.printed = append(s.printed, data...)
+	before, after, isEnd := strings.Cut(string(data), endOfCommand)
+	s.printed += before + after
+	if isEnd {
+		close(s.finished)
+	}
 	return len(data), nil
 }
 
-// read returns the text that a reader would see, and whether the shell has finished the command.
-func (s *screen) read() (text string, finished bool) {
+// text returns what a reader would see.
+func (s *screen) text() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	text = strings.NewReplacer(endOfCommand, "", "\t", " ").Replace(string(s.printed))
+	text := strings.ReplaceAll(s.printed, "\t", " ")
 	if terminal, err := testterminal.Emulate(text); err == nil {
-		text = terminal.Output()
+		return terminal.Output()
 	}
-	return text, strings.Contains(string(s.printed), endOfCommand)
+	return text
 }
