@@ -71,7 +71,8 @@ func TestHelpNamesTheDefaultThatZeroStandsFor(t *testing.T) {
 		"search": "Default: 2000. --raft-names",
 		"test":   "are not delayed. Default: 0. --latency-dist",
 	} {
-		if help := strings.Join(strings.Fields(helpOf(t, command)), " "); !strings.Contains(help, want) {
+		help := strings.Join(strings.Fields(helpOf(t, command)), " ")
+		if !strings.Contains(help, want) {
 			t.Errorf("%s --help lacks %q", command, want)
 		}
 	}

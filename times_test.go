@@ -10,6 +10,7 @@ import (
 func TestTimesTakeAUnitOrKeepTheirOwn(t *testing.T) {
 	timeLimit := func(c *commands) any { return c.Test.TimeLimit }
 	latency := func(c *commands) any { return c.Test.Latency }
+	clientTimeout := func(c *commands) any { return c.Serve.ClientTimeout }
 	timeout := func(c *commands) any { return c.Backup.Timeout }
 	for _, row := range []struct {
 		line string
@@ -22,7 +23,7 @@ func TestTimesTakeAUnitOrKeepTheirOwn(t *testing.T) {
 		{"test --latency 010", latency, 10},
 		{"test --latency 0x10", latency, 16},
 		{"test --latency 0.1s", latency, 100},
-		{"serve --local 1 --client-timeout 5s", func(c *commands) any { return c.Serve.ClientTimeout }, 5000},
+		{"serve --local 1 --client-timeout 5s", clientTimeout, 5000},
 		{"--heartbeat 20ms", func(c *commands) any { return c.Node.Heartbeat }, 20},
 		{"backup 127.0.0.1:1 file", timeout, time.Minute},
 		{"backup 127.0.0.1:1 file --timeout 5", timeout, 5 * time.Second},
@@ -30,7 +31,8 @@ func TestTimesTakeAUnitOrKeepTheirOwn(t *testing.T) {
 		{"backup 127.0.0.1:1 file --timeout 2m", timeout, 2 * time.Minute},
 	} {
 		c := &commands{}
-		if _, err := newParser(c).Parse(strings.Fields(row.line)); err != nil || row.read(c) != row.want {
+		_, err := newParser(c).Parse(strings.Fields(row.line))
+		if err != nil || row.read(c) != row.want {
 			t.Errorf("%s: got %v, %v, want %v", row.line, row.read(c), err, row.want)
 		}
 	}
@@ -40,9 +42,11 @@ func TestEveryTimeHasAUnit(t *testing.T) {
 	speaksOfTime := regexp.MustCompile(`in (ms|milliseconds|seconds)\b`)
 	for name, command := range allCommands() {
 		for _, f := range command.Flags {
-			isTime := speaksOfTime.MatchString(f.Help) || f.Target.Type().String() == "time.Duration"
+			_, isDuration := f.Target.Interface().(time.Duration)
+			isTime := isDuration || speaksOfTime.MatchString(f.Help)
 			if isTime != f.Tag.Has("unit") {
-				t.Errorf("%s --%s: it is a time: %v, but its unit is %q", name, f.Name, isTime, f.Tag.Get("unit"))
+				t.Errorf("%s --%s: it is a time: %v, but its unit is %q",
+					name, f.Name, isTime, f.Tag.Get("unit"))
 			}
 		}
 	}

@@ -131,7 +131,8 @@ func ErrorText(err error) string {
 func SignalContext() (context.Context, context.CancelFunc) { return signals.Interrupt() }
 
 // missingValue matches kong's errors for a flag without a value at the end of the command line.
-var missingValue = regexp.MustCompile(`^(expected .* but got "EOL" \(<EOL>\)|missing value, expecting .*)$`)
+var missingValue = regexp.MustCompile(
+	`^(expected .* but got "EOL" \(<EOL>\)|missing value, expecting .*)$`)
 
 // explain improves the error for a command line. If that begins with no command, kong has parsed it
 // as arguments of the default command.

@@ -92,7 +92,7 @@ func pagesNamedIn(t *testing.T, file, source string) (names []string) {
 	if !strings.Contains(source, ".md") || path.Ext(file) == ".md" || isRecording {
 		return nil
 	}
-	if !strings.HasSuffix(file, "_test.go") { // the strings of a test may name pages that it makes up
+	if !strings.HasSuffix(file, "_test.go") { // a test's strings may name pages that it makes up
 		names = manualPage.FindAllString(source, -1)
 	}
 	if path.Ext(file) == ".go" {

@@ -20,7 +20,7 @@ import (
 // root is the top of the repository.
 const root = "../.."
 
-var full = flag.Bool("full", false, "also compile the examples, and run the commands that take long")
+var full = flag.Bool("full", false, "also compile the examples, and run the slow commands")
 
 func skipUnlessFull(t *testing.T) {
 	if !*full {

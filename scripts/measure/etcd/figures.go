@@ -85,7 +85,9 @@ func (f *figures) printJSON() error {
 	rows := map[string][]pair{}
 	for name, c := range published {
 		for round := range *rounds {
-			of := func(table, api string) float64 { return f.all[cell{table, c.load.name, api}][round] }
+			of := func(table, api string) float64 {
+				return f.all[cell{table, c.load.name, api}][round]
+			}
 			rows[name] = append(rows[name], pair{
 				Ours: of(perSecond, c.ours), Peer: of(perSecond, c.peer),
 				OurCPU: of(serversTime, c.ours), PeerCPU: of(serversTime, c.peer),

@@ -105,7 +105,8 @@ func TestReflowKeepsNumberedItemsApart(t *testing.T) {
 	full := strings.Repeat("word ", 14) + "last"
 	page := " 1. " + full + "\n 2. " + full + "\n    end.\n"
 	first := strings.Repeat("word ", 10) + "word\n    word word word last"
-	if got := (Screen{Columns: 60, Rows: 24}).Reflow(page); got != " 1. "+first+"\n 2. "+first+" end.\n" {
+	want := " 1. " + first + "\n 2. " + first + " end.\n"
+	if got := (Screen{Columns: 60, Rows: 24}).Reflow(page); got != want {
 		t.Errorf("got\n%s", got)
 	}
 }
