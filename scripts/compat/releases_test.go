@@ -8,7 +8,7 @@ import (
 )
 
 // A release is never taken off the list.
-func TestReleasesBeginWithTheFirstSeven(t *testing.T) {
+func TestReleasesBeginWithTheFirstEight(t *testing.T) {
 	releases, err := Releases()
 	want := []Release{
 		{1, "d6e2edc", 2, 0},
@@ -18,6 +18,7 @@ func TestReleasesBeginWithTheFirstSeven(t *testing.T) {
 		{5, "e26bd8bd", 9, 1},
 		{6, "88b39656", 9, 1},
 		{7, "914abdb4", 9, 1},
+		{8, "1111f312", 9, 1},
 	}
 	if err != nil || len(releases) < len(want) || !slices.Equal(releases[:len(want)], want) {
 		t.Errorf("got %#v, %v; want %#v first", releases, err, want)
