@@ -173,7 +173,7 @@ func (e *EmptyCheck) warn() {
 func (e *EmptyCheck) logWait() {
 	if e.Log != nil && !e.hasWaited.Swap(true) {
 		e.Log.Info("the service's snapshot has zero bytes, so the node keeps its log until the " +
-			"state has bytes, or the log is ten times as long as usual")
+			"state has bytes, or the log has twice the usual bytes or ten times the entries")
 	}
 }
 

@@ -11,13 +11,17 @@
 // Zero bytes may be an empty state, or come from a Snapshot that has dropped an error. So the node
 // keeps its log and its previous snapshot, says so once in its log output, and calls Snapshot again
 // every few seconds. The data of a state that has shrunk to zero bytes stays on the disk meanwhile.
-// Zero bytes replace the log only when the log has reached ten times the length at which a snapshot
-// is due. By default that is 100,000 entries or 160 MiB, and at least 1.25 times the size of the
-// previous snapshot. They replace the log at once after a skipped panic in Apply, whose undo may
-// also pass them to Restore.
+// Zero bytes replace the log only in these cases:
+//
+//   - The log has twice the bytes at which a snapshot is due. By default that is 32 MiB, or a
+//     quarter of the previous snapshot if that is more.
+//   - The log has ten times the entries at which a snapshot is due, by default 100,000, and 1.25
+//     times the size of the previous snapshot.
+//   - The node has skipped a panic in Apply. Its undo may also pass zero bytes to Restore.
 //
 // Before the first such snapshot, the node tries once whether Restore accepts zero bytes. It uses
-// RestoreStream for that if the machine has it.
+// RestoreStream for that if the machine has it. A machine with Capture or CaptureStream needs a
+// further capture for that try, which follows within a few seconds or another 16 MiB of log.
 //
 //   - If the initial state has zero bytes and snapshots are on, the node tries them on the running
 //     machine. If Restore fails or leaves a state that has bytes, the node rebuilds the state from
