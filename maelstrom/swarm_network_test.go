@@ -1,12 +1,8 @@
 package maelstrom
 
 import (
-	"bytes"
-	"encoding/json"
 	"sync/atomic"
 	"time"
-
-	"maelraft/maelstrom/internal/base/jsonl"
 )
 
 // swarmPipeDelay is added to every latency. Without it, an exchange of messages that only a timer
@@ -107,19 +103,4 @@ func (s *swarm) transmit(from, to string, text []byte, receive func(*swarmProces
 			}
 		})
 	}
-}
-
-// reencode sorts the fields of all objects, which turns off the decoders' fast paths.
-func (s *swarm) reencode(body []byte) []byte {
-	if !s.faultsAreOn() || !s.has("reencode") {
-		return body
-	}
-	var value any
-	decoder := json.NewDecoder(bytes.NewReader(body))
-	decoder.UseNumber()
-	if err := decoder.Decode(&value); err != nil {
-		s.fail("invalid JSON in %s: %v", body, err)
-	}
-	body, _ = jsonl.Marshal(value)
-	return body
 }

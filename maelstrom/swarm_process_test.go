@@ -129,7 +129,7 @@ func (p *swarmProcess) waitWhilePaused() {
 
 func (p *swarmProcess) enqueue(from string, body []byte) {
 	select {
-	case p.stdin <- append(jsonl.AppendMessage(nil, from, p.name, body), '\n'):
+	case p.stdin <- append(p.reencode(jsonl.AppendMessage(nil, from, p.name, body)), '\n'):
 	default: // a full queue loses the message
 	}
 }
@@ -162,7 +162,7 @@ func (p *swarmProcess) Write(b []byte) (int, error) {
 		case err != nil || m.Src != p.name:
 			p.fail("%s has printed %s", p.name, line)
 		case m.Dest[0] == 'n':
-			body := p.reencode(m.Body.Text())
+			body := m.Body.Text()
 			p.transmit(p.name, m.Dest, body, func(to *swarmProcess) { to.enqueue(p.name, body) })
 		case m.Dest != "init":
 			p.deliverReply(p, m)
