@@ -3,8 +3,10 @@ package httpapi
 import (
 	"bytes"
 	"net/http"
+	"slices"
 	"strings"
 
+	"maelraft/maelstrom/internal/base/bounded"
 	"maelraft/maelstrom/internal/base/jsonl"
 )
 
@@ -54,7 +56,7 @@ func conditionWarning(request jsonl.Object) string {
 	}
 	var ignored []string
 	for _, name := range fields {
-		if isSet(name, request.Get(name)) {
+		if isSet(request, name) {
 			ignored = append(ignored, "'"+name+"'")
 		}
 	}
@@ -64,13 +66,34 @@ func conditionWarning(request jsonl.Object) string {
 	return "Ignored in the request: " + strings.Join(ignored, " and ") + ". " + advice
 }
 
+// zeroValues are what a typed client sends in a field that it has not set.
+var zeroValues = []string{`0`, `0.0`, `""`, `false`, `[]`, `{}`}
+
 // isSet reports whether a field asks for something. A client with one struct for all requests sends
-// null in the fields that it does not use, and false in a flag.
-func isSet(name string, value []byte) bool {
-	if name == "create_if_not_exists" {
-		return string(value) == "true"
+// null or a default in the fields that it does not use, and so the same value in from and to.
+func isSet(request jsonl.Object, name string) bool {
+	value := request.Get(name)
+	if value == nil || string(value) == "null" {
+		return false
 	}
-	return value != nil && string(value) != "null"
+	isDefault := isSame(value, request.Get("from")) && isSame(value, request.Get("to"))
+	switch name {
+	case "create_if_not_exists":
+		return string(value) == "true"
+	case "value":
+		equalsValue := func(zero string) bool { return isSame(value, []byte(zero)) }
+		return !isDefault && !slices.ContainsFunc(zeroValues, equalsValue)
+	}
+	return !isDefault
+}
+
+// isSame reports whether a value equals another, which may be missing. Large values must also have
+// the same spelling, because the budget does not cover the work for a warning.
+func isSame(value, other []byte) bool {
+	if bytes.Equal(value, other) {
+		return true
+	}
+	return other != nil && max(len(value), len(other)) <= bounded.Small && equalJSON(value, other)
 }
 
 // withWarning adds a warning to an encoded reply, under a name that the reply does not use. It may

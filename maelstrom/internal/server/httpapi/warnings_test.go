@@ -26,6 +26,19 @@ func TestWarningNamesIgnoredConditions(t *testing.T) {
 		`{"type":"delete","key":1,"to":1,"to":null}`:             "",
 		`{"type":"cas","key":1,"from":1,"to":2}`:                 "",
 		`{"type":"read","key":1,"from":1}`:                       "",
+
+		`{"type":"write","value":7,"from":0,"to":0}`:                       "",
+		`{"type":"write","from":"a","to":"\u0061"}`:                        "",
+		`{"type":"write","from":{"a":1.5,"b":0},"to":{"b":-0, "a":15e-1}}`: "",
+		`{"type":"write","from":0,"to":1}`:                                 "'from' and 'to'. A write",
+		`{"type":"write","from":0,"to":null}`:                              "request: 'from'. A write",
+		`{"type":"write","from":0,"to":0,"create_if_not_exists":true}`:     "request: 'create_",
+		`{"type":"delete","value":-1,"from":-1,"to":-1}`:                   "",
+		`{"type":"delete","value":"","from":0,"to":0}`:                     "",
+		`{"type":"delete","value":0}`:                                      "",
+		`{"type":"delete","value":[ ]}`:                                    "",
+		`{"type":"delete","value":7,"from":0,"to":0}`:                      "request: 'value'. A",
+		`{"type":"delete","value":0,"from":7,"to":0}`:                      "'from' and 'to'. A delete",
 	} {
 		got := e.warning(query{}, parse(request))
 		if !strings.Contains(got, want) || want == "" && got != "" {
