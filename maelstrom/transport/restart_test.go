@@ -87,15 +87,62 @@ func TestStatusKnowsWhetherARestartWouldFail(t *testing.T) {
 				c.presented(c.dir, "service")
 
 				test.edit(c)
-				if test.problem == noStart { // a script may restart the node right after its check
-					c.wantRestart(noStart)
-				}
+				c.wantRestart(test.problem) // a script may restart the node right after its check
 				awaitReload()
 				c.wantRestart(test.problem)
 
 				must(c.T, os.RemoveAll(filepath.Join(c.dir, sockets.NodeFile)))
 				certify(c.T, c.dir, "n1=n1", "n1=service")
 				c.wantRestart("") // before the node has reloaded the files
+			})
+		})
+	}
+}
+
+// The node would not trust its peer, so the handshake ends before the peer can reject it.
+func TestStatusForbidsARestartWithAllFilesOfAnotherAuthority(t *testing.T) {
+	inSecureCluster(t, 2, func(c secureCluster) {
+		awaitReload()
+		certify(c.T, c.dir+"/foreign", "n1=n1")
+		for _, name := range credentialFiles {
+			c.write(name, read(c.T, c.dir+"/foreign/n1", name))
+		}
+		c.wantRestart(cutOff)
+	})
+}
+
+func TestStatusForbidsARestartUntilPeersHaveAnswered(t *testing.T) {
+	for name, takeNoConnection := range map[string]func(*fakeNetwork){
+		"the peer is silent": func(n *fakeNetwork) { n.listen("n2") },
+		"the peer refuses":   func(n *fakeNetwork) { n.listen("n2").Close() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inSecureCluster(t, 2, func(c secureCluster) {
+				wantUnknown := func(want bool) {
+					c.Helper()
+					table := c.statusTable()
+					if strings.Contains(table, sockets.ErrRestartUnknown.Error()) != want {
+						c.Errorf("want an unknown result: %v\n%s", want, table)
+					}
+				}
+				awaitReload()
+				working := c.network.listeners["n2"]
+				takeNoConnection(c.network) // the links stay up
+				wantUnknown(false)
+
+				certify(c.T, c.dir, "n1=n1")
+				wantUnknown(true)
+				time.Sleep(2 * sockets.DialTimeout)
+				c.wantLogged(1, "certificates reloaded")
+				wantUnknown(true)
+
+				c.network.mu.Lock()
+				c.network.listeners["n2"] = working
+				c.network.mu.Unlock()
+				time.Sleep(sockets.DialTimeout)
+				wantUnknown(false)
+				takeNoConnection(c.network) // the node remembers the answer
+				wantUnknown(false)
 			})
 		})
 	}

@@ -43,8 +43,8 @@ type Status struct {
 	Waiting string `json:"waiting,omitempty"`
 	// ReloadError says why the node does not use the certificates in its files.
 	ReloadError string `json:"reload_error,omitempty"`
-	// RestartError says why the node would not return from a restart with those files, and is empty
-	// if it would. It is nil if that is unknown, as up to release 7, and without TLS.
+	// RestartError says why the node may not return from a restart with those files, and is empty
+	// if it would. It is nil up to release 7, and without TLS.
 	RestartError *string `json:"restart_error,omitempty"`
 }
 

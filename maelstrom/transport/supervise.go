@@ -14,6 +14,9 @@ import (
 // failureInterval is the time between the checks of --exit-on-failure.
 const failureInterval = time.Second
 
+// restartCheckWait is how long GET /status waits for the certificate files and the peers' answers.
+const restartCheckWait = requestTimeout / 4
+
 // supervision is how a member works with the process manager that runs it.
 type supervision struct {
 	reload        <-chan os.Signal // see Options.Reload
@@ -66,14 +69,15 @@ func (m *member) restartError() *string {
 	if m.restartCheck == nil {
 		return nil
 	}
-	switch isKnown, err := m.restartCheck.Result(); {
+	var text string
+	switch isKnown, err := m.restartCheck.Fresh(restartCheckWait); {
 	case !isKnown:
-		return nil
+		text = sockets.ErrRestartUnknown.Error() +
+			": the check of its certificate files is in progress; run status again"
 	case err != nil:
-		text := err.Error()
-		return &text
+		text = err.Error()
 	}
-	return new(string)
+	return &text
 }
 
 // registerExpiry adds the metrics of the certificates, if there are any.

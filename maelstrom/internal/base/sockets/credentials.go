@@ -44,9 +44,10 @@ type Credentials struct {
 	readAt    time.Time
 	isWatched bool
 	hosts     map[string]bool // by which clients and peers have reached this process
+	accepted  *certificates   // by all connected peers; nil if the last askPeers has failed
+	rejection rejection       // the last one
 
 	connections connectionSet
-	rejection   rejection // the last one; only Watch uses it
 }
 
 // certificates is the content of the files. It is immutable, and replaced when they change.
@@ -125,6 +126,9 @@ func (c *Credentials) load() (*certificates, error) {
 
 // use replaces the current certificates, unless next is nil or the same. The caller holds c.mu.
 func (c *Credentials) use(next *certificates) {
+	if c.current == nil {
+		c.accepted = next // a peer that rejects the first files is not connected
+	}
 	if next != nil && !next.equal(c.current) {
 		c.current = next
 	}

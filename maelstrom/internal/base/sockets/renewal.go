@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -66,8 +68,8 @@ func (c *Credentials) checkRenewal(ctx context.Context, old, next *certificates,
 	}
 	// The peers come before the hosts, because CheckRestart needs their answer in either case.
 	if !next.chain[0].Equal(old.chain[0]) {
-		if err := c.askPeers(ctx, next, h); err != nil {
-			return err
+		if err := c.askPeers(ctx, next, h); errors.As(err, new(rejection)) {
+			return err // a peer that does not answer delays no renewal
 		}
 	}
 	for _, host := range c.usedHosts() {
@@ -91,24 +93,49 @@ func (r rejection) Error() string {
 		r.address, r.alert, AuthorityFile)
 }
 
-// askPeers returns an error if a peer rejects a certificate. One that is down does not delay a
-// renewal, unless it has rejected the same files before.
+// askPeers returns an error unless each connected peer accepts a set of files. That is a rejection
+// if there is one. A peer that has rejected the same files must accept them even if it is down.
 func (c *Credentials) askPeers(ctx context.Context, next *certificates, h Holder) error {
+	c.mu.Lock()
+	last := c.rejection
+	c.mu.Unlock()
+
 	peers := h.Peers()
-	for _, address := range slices.Sorted(maps.Keys(peers)) {
-		hasRejected := c.rejection.address == address && next.equal(c.rejection.files)
+	answers := make([]error, len(peers))
+	var calls sync.WaitGroup
+	for i, address := range slices.Sorted(maps.Keys(peers)) {
+		hasRejected := last.address == address && next.equal(last.files)
 		if !peers[address] && !hasRejected {
 			continue
 		}
-		err := next.presentTo(ctx, h.Dial, address)
-		if alert := remoteAlert(err); alert != nil {
-			c.rejection = rejection{next, address, alert}
-			return c.rejection
-		}
-		if err != nil && hasRejected {
-			return c.rejection
-		}
+		calls.Go(func() {
+			switch err := next.presentTo(ctx, h.Dial, address); {
+			case err == nil:
+			case remoteAlert(err) != nil:
+				answers[i] = rejection{next, address, remoteAlert(err)}
+			case hasRejected:
+				answers[i] = last
+			default:
+				answers[i] = fmt.Errorf("the peer at %s: %w", address, explain(err))
+			}
+		})
 	}
+	calls.Wait()
+	return c.recordAnswers(next, answers)
+}
+
+// recordAnswers stores what the peers say about a set of files, and returns the error of askPeers.
+func (c *Credentials) recordAnswers(files *certificates, answers []error) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.accepted = nil
+	if errors.As(errors.Join(answers...), &c.rejection) {
+		return c.rejection
+	}
+	if err := cmp.Or(answers...); err != nil {
+		return err
+	}
+	c.accepted = files
 	return nil
 }
 

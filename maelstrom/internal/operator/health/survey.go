@@ -43,8 +43,8 @@ type Observation struct {
 	PeerProcesses map[string]string // the Process of each peer that is connected
 
 	ReloadError string // why the node keeps its old certificates; empty up to release 6
-	// RestartError says why its certificate files would keep the node from returning after a
-	// restart, or is empty. It is nil if that is unknown, as up to release 7.
+	// RestartError says why its certificate files may keep the node from returning after a
+	// restart, or is empty. It is nil if the node does not say, as up to release 7.
 	RestartError *string
 }
 

@@ -7,11 +7,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// checkWait is how long a request waits for a Check. It is well below any scrape timeout, and the
-// time in which status expects a response.
+// checkWait is how long a scrape waits for a Check. It is well below any scrape timeout.
 const checkWait = 200 * time.Millisecond
 
-// Check runs a function on demand that may wait for the network or a file system. Requests get a
+// Check runs a function on demand that may wait for the network or a file system. Scrapes get a
 // fresh result if there is one in time, so that a problem shows at once and ends at once. They get
 // the previous one otherwise, so that monitoring does not hang together with what it monitors.
 type Check struct {
@@ -26,12 +25,30 @@ type Check struct {
 // NewCheck returns a Check that calls run, at most once at a time.
 func NewCheck(run func() error) *Check { return &Check{run: run} }
 
-// Result returns the error of the latest run that has ended. isKnown is false if none has.
-func (c *Check) Result() (isKnown bool, err error) {
+// Fresh returns the error of a run that starts after the call. isKnown is false if none ends within
+// the wait.
+func (c *Check) Fresh(wait time.Duration) (isKnown bool, err error) {
+	timeout := time.After(wait)
+	c.mu.Lock()
+	earlier := c.running
+	c.mu.Unlock()
+	if earlier != nil {
+		select {
+		case <-earlier:
+		case <-timeout:
+			return false, nil
+		}
+	}
 	select {
 	case <-c.start():
-	case <-time.After(checkWait):
+		return c.latest()
+	case <-timeout:
+		return false, nil
 	}
+}
+
+// latest returns the error of the latest run that has ended. isKnown is false if none has.
+func (c *Check) latest() (isKnown bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.isKnown, c.err
@@ -70,7 +87,11 @@ type checkGauge struct {
 func (g checkGauge) Describe(descs chan<- *prometheus.Desc) { descs <- g.desc }
 
 func (g checkGauge) Collect(metrics chan<- prometheus.Metric) {
-	isKnown, err := g.check.Result()
+	select {
+	case <-g.check.start():
+	case <-time.After(checkWait):
+	}
+	isKnown, err := g.check.latest()
 	if !isKnown {
 		return
 	}

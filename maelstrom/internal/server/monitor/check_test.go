@@ -36,3 +36,21 @@ func TestSlowCheckDelaysNoScrape(t *testing.T) {
 		want("with a quick run", 0, 0)
 	})
 }
+
+func TestFreshIgnoresARunInProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		results := make(chan error, 2)
+		results <- nil
+		results <- errors.New("fails")
+		check := NewCheck(func() error {
+			time.Sleep(time.Second)
+			return <-results
+		})
+		if isKnown, _ := check.Fresh(time.Millisecond); isKnown {
+			t.Error("the result is known before the run has ended")
+		}
+		if isKnown, err := check.Fresh(time.Minute); !isKnown || err == nil {
+			t.Errorf("got %v and %v, want the failure of the second run", isKnown, err)
+		}
+	})
+}
