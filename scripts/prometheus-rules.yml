@@ -1,5 +1,6 @@
 # Alerts for clusters of maelraft serve; see docs/monitoring.md. Each cluster is one job, which
 # scrapes each node. "promtool test rules scripts/deploy/testdata/alerts.yml" tests this file.
+# The rules are for a scrape_interval from 15 to 60 s, and the same evaluation_interval.
 groups:
   - name: maelraft
     rules:
@@ -22,6 +23,8 @@ groups:
       #    release 7 a node reports only whether it runs, which must do for readiness.
       # 2. All requests since the previous scrape have failed. Only that shows a program of --bin
       #    that runs and does not answer. With rate, one failure would count for the whole range.
+      #    The range holds two scrapes even if one is late. A series must still exist, because irate
+      #    repeats the last rate of a process that has ended. A service's own error is an answer.
       # 3. MaelraftNoLeader is pending, so that a leader that comes and goes resets no delay.
       - alert: MaelraftNotServing
         expr: |
@@ -32,12 +35,12 @@ groups:
           ) <= 0.5
           or (
             sum by (job) (
-              irate(maelraft_requests_total{code=~"0|11|13"}[2m])
+              irate(maelraft_requests_total{code=~"0|11|13"}[3m]) and maelraft_requests_total
               and on (job, instance) maelraft_raft_has_leader == 1
             ) > 0
             unless sum by (job) (
-              irate(maelraft_requests_total{code!~"0|11|13"}[2m])
-              and on (job, instance) maelraft_node_up
+              irate(maelraft_requests_total{code!~"0|11|13"}[3m]) and maelraft_requests_total
+              or irate(maelraft_service_errors_total[3m]) and maelraft_service_errors_total
             ) > 0
           )
           or group by (job) (ALERTS{alertname="MaelraftNoLeader", alertstate="pending"})

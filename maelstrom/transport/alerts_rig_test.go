@@ -33,7 +33,7 @@ import (
 )
 
 // The rig of alerts_test.go scrapes real nodes in virtual time, and gives the samples to promtool.
-// A second between two scrapes counts as half a minute there, so that a long delay costs little.
+// A second between two scrapes counts as a scrape interval there, so a long delay costs little.
 
 const rulesFile = "../../scripts/prometheus-rules.yml"
 
@@ -85,7 +85,11 @@ type sizeMachine struct {
 	size int64
 }
 
-type sizeOp struct{ Size int64 }
+type sizeOp struct {
+	Size  int64
+	Code  *int // of the error that the service replies with
+	Panic bool // in Reply
+}
 
 func (m *sizeMachine) Apply(op sizeOp) sizeOp {
 	switch {
@@ -96,10 +100,10 @@ func (m *sizeMachine) Apply(op sizeOp) sizeOp {
 	case op.Size <= m.Limit():
 		m.size = op.Size
 	}
-	return sizeOp{m.size}
+	return sizeOp{Size: m.size}
 }
 
-func (m *sizeMachine) Query(sizeOp) sizeOp    { return sizeOp{m.size} }
+func (m *sizeMachine) Query(sizeOp) sizeOp    { return sizeOp{Size: m.size} }
 func (m *sizeMachine) Snapshot() []byte       { return fmt.Append(nil, m.size) }
 func (m *sizeMachine) Restore(b []byte) error { return json.Unmarshal(b, &m.size) }
 func (m *sizeMachine) Charged() int64         { return m.size }
@@ -107,10 +111,15 @@ func (m *sizeMachine) Limit() int64           { return 100 }
 
 func (h *host) service() (node.Service, error) {
 	return node.NewService(service.Service[sizeOp, sizeOp]{
-		Name: "size", Ops: map[string]service.Kind{"write": service.Write},
+		Name: "size", Ops: map[string]service.Kind{"write": service.Write, "read": service.Read},
 		New: func() service.Machine[sizeOp, sizeOp] { return &sizeMachine{host: h} },
 		Reply: func(op, result sizeOp) (any, error) {
-			if op != result {
+			switch {
+			case op.Panic:
+				panic("a bug")
+			case op.Code != nil:
+				return nil, service.NewError(*op.Code, "the service says no")
+			case op != result:
 				return nil, service.LimitError("no room")
 			}
 			return result, nil
@@ -147,7 +156,7 @@ func (h *host) own(cfg config) *Own {
 	}}
 }
 
-// program is a toy with the faults of its host.
+// program is a toy with the faults of its host. It returns a request of type error as its reply.
 func (h *host) program(ctx context.Context, in io.Reader, out, logs io.Writer) error {
 	if h.has(programExits) {
 		return errors.New("crashed")
@@ -157,7 +166,7 @@ func (h *host) program(ctx context.Context, in io.Reader, out, logs io.Writer) e
 		case h.has(programExits):
 			in.(io.Closer).Close()
 		case !h.has(programIsSilent):
-			fmt.Fprintf(out, "%s\n", line)
+			fmt.Fprintf(out, "%s\n", strings.Replace(string(line), "error_ok", "error", 1))
 		}
 	}), logs)
 }
@@ -270,7 +279,7 @@ func (s *scrapedCluster) fetchAll(portAndPath, body string) map[string]string {
 // newerMetrics are those that release 7 lacks.
 var newerMetrics = []string{
 	"maelraft_node_ready", "maelraft_raft_is_voter", "maelraft_state_refuses_writes",
-	"maelraft_certificate_files_usable",
+	"maelraft_certificate_files_usable", "maelraft_service_errors_total",
 }
 
 // scrape records the metrics of all nodes several times.
@@ -299,12 +308,12 @@ func (s *scrapedCluster) scrape(times int) {
 // metrics of an idle cluster do not change once it has settled, so that scrape is repeated.
 func (s *scrapedCluster) persist() {
 	if s.request != "" {
-		s.scrape(7)
+		s.scrape(10)
 		return
 	}
 	time.Sleep(3 * time.Second)
 	s.scrape(1)
-	s.scrapes = append(s.scrapes, slices.Repeat(s.scrapes[len(s.scrapes)-1:], 11)...)
+	s.scrapes = append(s.scrapes, slices.Repeat(s.scrapes[len(s.scrapes)-1:], 21)...)
 }
 
 // status returns the output of the command status, given the addresses of the initial nodes.
@@ -364,7 +373,7 @@ func (r recording) series(job, rules string) (all []map[string]string) {
 }
 
 // checkAlerts evaluates the rules in one Prometheus, in which each recording is a job.
-func checkAlerts(t *testing.T, recordings map[string]recording) {
+func checkAlerts(t *testing.T, recordings map[string]recording, seconds int) {
 	rules, err := filepath.Abs(rulesFile)
 	must(t, err)
 	text, err := os.ReadFile(rules)
@@ -381,16 +390,17 @@ func checkAlerts(t *testing.T, recordings map[string]recording) {
 		checks = append(checks, object{
 			"expr": fmt.Sprintf(
 				`group by (alertname) (last_over_time(ALERTS{job=%q,alertstate="firing"}[1h]))`, job),
-			"eval_time": fmt.Sprintf("%ds", 30*(len(r.scrapes)-1)), "exp_samples": want,
+			"eval_time": fmt.Sprintf("%ds", seconds*(len(r.scrapes)-1)), "exp_samples": want,
 		})
 	}
+	interval := fmt.Sprintf("%ds", seconds)
 	cases, _ := json.Marshal(object{ // which is also YAML
-		"rule_files": []string{rules}, "evaluation_interval": "30s",
-		"tests": []object{{"interval": "30s", "input_series": input, "promql_expr_test": checks}},
+		"rule_files": []string{rules}, "evaluation_interval": interval,
+		"tests": []object{{"interval": interval, "input_series": input, "promql_expr_test": checks}},
 	})
 	file := filepath.Join(t.TempDir(), "cases.yml")
 	must(t, os.WriteFile(file, cases, 0o600))
 	if out, err := exec.Command("promtool", "test", "rules", file).CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("with a scrape every %s: %v\n%s", interval, err, out)
 	}
 }

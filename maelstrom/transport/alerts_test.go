@@ -42,6 +42,10 @@ func stopping(names string) func(*scrapedCluster) {
 	}
 }
 
+func sending(request string) func(*scrapedCluster) {
+	return func(s *scrapedCluster) { s.request = request }
+}
+
 // add adds an empty node with a request such as add_learner.
 func (s *scrapedCluster) add(request, name string) {
 	s.launch(launch{name: name, peers: append(strings.Fields(s.nodes), name)})
@@ -89,7 +93,7 @@ var outages = []alertCase{
 			time.Sleep(10 * time.Second)
 		}
 		s.fetchAll(":4000", anyWrite) // once: no further request shows the outage
-		s.scrape(4)
+		s.scrape(6)
 	}, "a read fails", "NotServing"},
 	{"Apply hangs", threeVoters, injecting(applyHangs, "n1 n2 n3"), "service hangs", "NotServing"},
 	{"Apply hangs at the only node", oneVoter, injecting(applyHangs, "n1"), "service hangs", "NotServing"},
@@ -125,6 +129,11 @@ var outages = []alertCase{
 		s.request = anyWrite
 		s.inject(programIsSilent, s.nodes)
 	}, "Healthy", "NotServing"},
+	{
+		"the programs say that they are unavailable", threePrograms,
+		sending(`{"type":"error","code":11}`), "Healthy", "NotServing",
+	},
+	{"Reply panics", oneVoter, sending(`{"type":"write","panic":true}`), "Healthy", "NotServing"},
 
 	{"the state is at its limit", oneVoter, func(s *scrapedCluster) {
 		s.succeed("n1", `{"type":"write","size":100}`)
@@ -157,8 +166,12 @@ func rollingRestart(s *scrapedCluster) {
 var routines = []alertCase{
 	{"idle", threeVoters, func(*scrapedCluster) {}, "Healthy", ""},
 	{"idle programs", threePrograms, func(*scrapedCluster) {}, "Healthy", ""},
-	{"one busy node", oneVoter, func(s *scrapedCluster) { s.request = anyWrite }, "Healthy", ""},
-	{"all requests are mistakes", oneVoter, func(s *scrapedCluster) { s.request = "{}" }, "Healthy", ""},
+	{"one busy node", oneVoter, sending(anyWrite), "Healthy", ""},
+	{"all requests are mistakes", oneVoter, sending("{}"), "Healthy", ""},
+	{"the service rejects writes", oneVoter, sending(`{"type":"write","code":13}`), "Healthy", ""},
+	{"the service rejects reads", oneVoter, sending(`{"type":"read","code":11}`), "Healthy", ""},
+	{"a program rejects all", threePrograms, sending(`{"type":"error","code":13}`), "Healthy", ""},
+	{"a program's error has no code", threePrograms, sending(`{"type":"error"}`), "Healthy", ""},
 	{"a rolling restart", threeVoters, rollingRestart, "Healthy", ""},
 	{"a rolling restart of programs", threePrograms, rollingRestart, "Healthy", ""},
 	{"a mixed cluster", deployment{nodes: "n1 n2 n3", release7: "n1 n2"}, rollingRestart, "Healthy", ""},
@@ -203,5 +216,37 @@ func TestAlerts(t *testing.T) {
 			})
 		}
 	})
-	checkAlerts(t, recordings)
+	for _, seconds := range []int{15, 30, 45, 60} {
+		checkAlerts(t, recordings, seconds)
+	}
+}
+
+// A service's error reaches the client and the metrics as such, also through a witness and in the
+// reply to a retry.
+func TestServiceErrorsAreAnswers(t *testing.T) {
+	scrapeCluster(t, deployment{nodes: "n1 n2"}, func(s *scrapedCluster) {
+		s.add("add_witness", "n3")
+		s.awaitHealth()
+		sent := 0
+		for _, typ := range []string{"read", "write"} {
+			for _, code := range []int{0, 10, 11, 13, 14, 1000} {
+				sent++
+				request := fmt.Sprintf(`{"type":%q,"code":%d,"msg_id":%d}`, typ, code, sent)
+				for name, reply := range s.fetchAll(":4000?client=a", request) {
+					if !strings.Contains(reply, "the service says no") {
+						s.Errorf("%s at %s: got %s", request, name, reply)
+					}
+				}
+			}
+		}
+		if s.processes["n1"].endpoint.TakeUnserved() {
+			s.Error("the next scrape would make a read")
+		}
+		want := fmt.Sprintf("\nmaelraft_service_errors_total %d\n", sent)
+		for name, page := range s.fetchAll(":9100/metrics", "") {
+			if !strings.Contains(page, want) {
+				s.Errorf("the metrics of %s lack %q", name, want)
+			}
+		}
+	})
 }

@@ -248,7 +248,20 @@ func (n *lineNode) Submit(r backend.Request, done func(backend.Reply)) {
 // deliver completes the request that a message answers, and reports whether that was pending.
 func (n *lineNode) deliver(message jsonl.Message) bool {
 	id, ok := message.Body.Int("in_reply_to")
-	return ok && n.finish(requestKey{message.Dest, id}, backend.Verbatim(message.Body))
+	return ok && n.finish(requestKey{message.Dest, id}, n.replyOf(message.Body))
+}
+
+// replyOf returns a reply that the node has written. A program has no probe, so it is taken at its
+// word if it says that it is unavailable or has timed out. Code 13 says less: Maelstrom's libraries
+// send it for any error that a handler returns.
+func (n *lineNode) replyOf(body jsonl.Object) backend.Reply {
+	reply := backend.Verbatim(body)
+	if reply.IsError() && n.member.program != "" {
+		code, hasCode := body.Int("code")
+		isOutage := code == official.Timeout || code == official.TemporarilyUnavailable
+		reply.Chosen = !hasCode || !isOutage
+	}
+	return reply
 }
 
 func (n *lineNode) finish(key requestKey, reply backend.Reply) bool {

@@ -18,6 +18,8 @@ type Reply struct {
 	Code int    // of an error
 	Text string // of an error
 
+	// Chosen says that an error is the service's answer, so its code shows no failure of the node.
+	Chosen bool
 	// ReadOnly says that the request has changed nothing, whatever becomes of the reply.
 	ReadOnly bool
 	// Deadline is when the client stops waiting for the reply. It is zero if that is not known.

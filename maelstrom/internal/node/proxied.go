@@ -49,6 +49,7 @@ type proxyReply struct {
 	Applied   raft.Index      `json:"applied"`
 	Large     int             `json:"large,omitempty"`     // the size of the withheld reply
 	Forgotten bool            `json:"forgotten,omitempty"` // see session.Forgotten
+	Chosen    bool            `json:"chosen,omitempty"`    // see backend.Reply
 	Body      json.RawMessage `json:"body,omitempty"`
 }
 
@@ -102,7 +103,7 @@ func (n *Node) serveProxied(from string, message jsonl.Object) error {
 	answer := func(o outcome) {
 		reply := proxyReply{
 			Type: typeProxyOK, Number: number, Run: n.run,
-			Applied: n.Status().Applied, Forgotten: o.forgotten,
+			Applied: n.Status().Applied, Forgotten: o.forgotten, Chosen: o.reply.Chosen,
 		}
 		switch {
 		case o.notServing:

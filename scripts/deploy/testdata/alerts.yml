@@ -90,6 +90,26 @@ tests:
         exp_samples:
           - {labels: '{alertname="MaelraftNotServing",job="store"}', value: 1}
 
+  - name: with a scrape every 60 s, the one at 4 min is late
+    interval: 1s
+    input_series:
+      - {series: 'maelraft_raft_has_leader{job="store"}', values: 1x300}
+      - series: 'maelraft_requests_total{job="store",code="0"}'
+        values: 1 _x59 2 _x58 3 _x60 4 _x60 5
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="MaelraftNotServing",job="store"}', value: 1}
+
+  - name: with a scrape every 15 s, a request fails before a restart, and none follows
+    interval: 15s
+    input_series:
+      - {series: 'maelraft_raft_has_leader{job="store"}', values: 1x20}
+      - {series: 'maelraft_requests_total{job="store",code="11"}', values: 1 1 2 stale}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 5m}
+
   - name: what only looks like an outage
     interval: 30s
     input_series:

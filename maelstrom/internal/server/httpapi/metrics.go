@@ -17,6 +17,7 @@ import (
 // requestMetrics counts the requests of an Endpoint. Each label has a bounded set of values.
 type requestMetrics struct {
 	outcomes  *prometheus.CounterVec
+	chosen    prometheus.Counter
 	durations *prometheus.HistogramVec
 	types     naming.Labels[*typeMetrics]
 }
@@ -35,6 +36,10 @@ func newRequestMetrics() *requestMetrics {
 			Help: "Completed client requests, by the labels type and code. The code is ok, or " +
 				"that of the error. A request that was not admitted has the type other.",
 		}, []string{"type", "code"}),
+		chosen: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "maelraft_service_errors_total",
+			Help: "Completed client requests whose error the service or the program has chosen.",
+		}),
 		durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "maelraft_request_duration_seconds",
 			Help:    "Time from the end of a client's request to its answer, by type.",
@@ -51,7 +56,7 @@ func newRequestMetrics() *requestMetrics {
 
 // Register adds the metrics of the Endpoint to a registry.
 func (e *Endpoint) Register(registry prometheus.Registerer) {
-	registry.MustRegister(e.metrics.outcomes, e.metrics.durations,
+	registry.MustRegister(e.metrics.outcomes, e.metrics.chosen, e.metrics.durations,
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "maelraft_requests_in_flight",
 			Help: "Requests that the node has not answered yet.",
@@ -65,6 +70,9 @@ func (m *requestMetrics) observe(request admitted, reply backend.Reply) {
 
 // count counts a request by its outcome.
 func (m *requestMetrics) count(requestType string, reply backend.Reply) *typeMetrics {
+	if reply.Chosen {
+		m.chosen.Inc()
+	}
 	t := m.types.Get(requestType, reply.IsServed())
 	switch _, isStandard := statuses[reply.Code]; {
 	case !reply.IsError():
