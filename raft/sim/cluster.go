@@ -56,6 +56,7 @@ type Cluster[C, R any] struct {
 	calm      bool // fault injection has stopped
 	eventsNow int  // events run at the current virtual time
 	known     observations
+	claims    claims
 	violation *Violation
 }
 
@@ -119,6 +120,7 @@ func NewOn[C, R any](
 		cuts:         map[link]bool{},
 		wires:        map[link]*wire{},
 		known:        newObservations(),
+		claims:       newClaims(),
 	}
 	for i := range nodes {
 		c.IDs = append(c.IDs, raft.NodeID(fmt.Sprintf("n%d", i+1)))
@@ -188,7 +190,7 @@ func (c *Cluster[C, R]) Read(id raft.NodeID, query C, limit time.Duration, done 
 	submit := func(r *driver.Replica[C, R], now, deadline time.Duration, done func(R, error)) {
 		r.Read(now, query, deadline, done)
 	}
-	c.request(id, limit, c.withFreshnessCheck(id, done), submit)
+	c.request(id, limit, c.withFreshnessCheck(id, c.withQuorumCheck(id, done)), submit)
 }
 
 // withFreshnessCheck wraps done with a check that the read was served from a recent enough state.
@@ -328,7 +330,7 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 		}
 		m.recordBatchView()
 		c.checkNode(m)
-		c.checkPromises(m, messages)
+		c.checkClaims(m, messages)
 		c.send(messages)
 		_ = m.suspend() // delay before committed entries are applied
 	}

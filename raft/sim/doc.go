@@ -20,7 +20,8 @@
 //   - cluster.go: the API for tests
 //   - events.go, network.go, partitions.go, disk.go, clock.go, busy.go: the environment
 //   - slow.go, links.go: slow nodes, and links with a limited bandwidth
-//   - invariants.go, rules.go, members.go: checks of state, messages and membership
+//   - invariants.go, rules.go, members.go: checks of state, transitions and membership
+//   - claims.go, claims_*.go: checks that each message is true when it is sent
 //   - swarm.go, nemesis.go, overlaps.go, mixed.go: fault injection
 //   - incarnations.go: reused names, returning disks and addresses, with their checks
 //   - trace.go: violations and the event log

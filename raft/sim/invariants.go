@@ -54,6 +54,7 @@ type seen struct {
 	deposed   raft.Term
 	digested  raft.Index // the applied index at the last digest comparison
 	snapshot  raft.Index // the index of the last snapshot that was compared
+	state     []byte     // of that snapshot; nil at a witness
 	addressed raft.Index // the index of the last configuration whose addresses were checked
 	observed  bool       // false until the first check of an incarnation
 }
@@ -100,8 +101,8 @@ func (c *Cluster[C, R]) checkNode(m *member[C, R]) {
 	if m.node.Status().Failed {
 		return
 	}
-	v := m.view()
-	if now := m.node.View(); oracle.Invariants(&now) != nil {
+	v, now := m.view(), m.node.View()
+	if oracle.Invariants(&now) != nil {
 		c.Violate("purged <= snapshot <= applied <= committed <= last", "node %s: %v", m.id, oracle.Invariants(&now))
 	}
 	c.traceChanges(m, v)
@@ -115,6 +116,9 @@ func (c *Cluster[C, R]) checkNode(m *member[C, R]) {
 	c.checkAddresses(m, v)
 	c.electionSafety(m, v)
 	c.exclusiveLease(m, v)
+	c.checkMatches(&now) // the node may have changed the Peers of v
+	c.checkLease(&v)
+	c.checkChanges(&v)
 	c.watchConfiguration(m, v)
 	m.seen.View, m.seen.observed = v, true
 }
@@ -157,7 +161,7 @@ func (c *Cluster[C, R]) electionSafety(m *member[C, R], v raft.View) {
 	if ok {
 		return
 	}
-	c.known.leaders[v.Term] = m.id
+	c.known.leaders[v.Term], c.claims.of(v.Term).elected = m.id, v
 	first := logEnd(v).index + 1
 	for first > v.Base+1 && at(v, first-1).Term == v.Term {
 		first--
@@ -277,6 +281,18 @@ func (c *Cluster[C, R]) checkMachine(m *member[C, R]) {
 	}
 	c.stateMachineSafety(m, m.node.View())
 	c.checkSnapshot(m)
+	c.checkStoredCommit(m)
+}
+
+// checkStoredCommit checks that a disk calls only entries committed that it has, and none that
+// another has replaced. A node may have stored its commit index just before a crash, so the
+// simulator need not know of that commit.
+func (c *Cluster[C, R]) checkStoredCommit(m *member[C, R]) {
+	saved := m.durable()
+	e, isKnown := entryAt(c.known.committed, saved.Commit)
+	if saved.Commit > lastOnDisk(saved).index || isKnown && !has(saved, e.Index, e.Term) {
+		c.Violate("a stored commit index is true", "node %s has stored %d", m.id, saved.Commit)
+	}
 }
 
 // checkSnapshot checks that a durable snapshot covers all compacted entries, that the snapshot has
@@ -296,11 +312,12 @@ func (c *Cluster[C, R]) checkSnapshot(m *member[C, R]) {
 	if s.Index == m.seen.snapshot {
 		return
 	}
-	m.seen.snapshot = s.Index
+	m.seen.snapshot, m.seen.state = s.Index, nil
 	if c.isWitness(m.id) {
 		return
 	}
-	is := state{s.Term, sha256.Sum256(stateOf(s))}
+	m.seen.state = stateOf(s)
+	is := state{s.Term, sha256.Sum256(m.seen.state)}
 	if was, ok := c.known.snapshots[s.Index]; ok && was != is {
 		c.Violate("equal states at equal index", "node %s has a snapshot at index %d that differs from an earlier one", m.id, s.Index)
 	}

@@ -50,22 +50,36 @@ func (c *Cluster[C, R]) committedAt(i raft.Index) *raft.Configuration {
 	return &raft.Configuration{Voters: c.settings.Members}
 }
 
+// committedSince returns the configuration at a committed index, and the committed ones after it.
+// Those of a running node count too, because it replies in the middle of a batch, possibly before
+// the simulator has recorded the commit.
+func (c *Cluster[C, R]) committedSince(id raft.NodeID, i raft.Index) []*raft.Configuration {
+	configs := []*raft.Configuration{c.committedAt(i)}
+	for _, e := range c.known.committed[i:] {
+		if e.Config != nil {
+			configs = append(configs, e.Config)
+		}
+	}
+	v := c.Node(id).View()
+	for _, g := range v.Configurations {
+		if i < g.Index && g.Index <= v.Commit {
+			configs = append(configs, g)
+		}
+	}
+	return configs
+}
+
 // withChangeCheck wraps done with a check of successful membership changes: a committed
-// configuration must have satisfied the change at some time since the request. The node's own
-// configurations count too, because it replies in the middle of a batch, possibly before the
-// simulator has recorded the commit.
+// configuration must have satisfied the change at some time since the request.
 func (c *Cluster[C, R]) withChangeCheck(id raft.NodeID, change raft.Change, done func(Outcome[R])) func(Outcome[R]) {
 	since := c.lastCommitted()
-	satisfiedBy := func(g *raft.Configuration) bool { return g != nil && g.Index > since.Index && satisfies(g, change) }
+	satisfiedBy := func(g *raft.Configuration) bool { return satisfies(g, change) }
 	return func(o Outcome[R]) {
 		done(o)
 		if o.Err != nil || change.Kind == raft.Lead || satisfies(since, change) {
 			return
 		}
-		v := c.Node(id).View()
-		ofNode := func(g *raft.Configuration) bool { return g.Index <= v.Commit && satisfiedBy(g) }
-		noted := func(e raft.Entry) bool { return satisfiedBy(e.Config) }
-		if !slices.ContainsFunc(v.Configurations, ofNode) && !slices.ContainsFunc(c.known.committed, noted) {
+		if !slices.ContainsFunc(c.committedSince(id, since.Index), satisfiedBy) {
 			c.Violate("a change that is done", "%s %v succeeded, but no committed configuration satisfies it; the last is %v", change.Kind, change.Nodes, c.lastCommitted())
 		}
 	}

@@ -1,14 +1,9 @@
 package sim
 
-import (
-	"slices"
+import "maelraft/raft"
 
-	"maelraft/raft"
-	"maelraft/raft/core"
-)
-
-// This file checks what a node does: its transitions within a term, the messages that it sends and
-// the reads that it serves. invariants.go checks its state.
+// This file checks what a node does: its transitions within a term, and the reads that it serves.
+// invariants.go checks its state, and claims.go its messages.
 
 // oneRolePerTerm checks role changes within a term (§5.2). A node becomes a candidate only in a new
 // term, becomes leader only as a candidate, and never leads the same term twice.
@@ -42,78 +37,6 @@ func (c *Cluster[C, R]) leaderAppendOnly(m *member[C, R], v raft.View) {
 	last := logEnd(old.View)
 	if e, ok := entryAt(v.Log, last.index); last.index > v.Base && (!ok || e.Term != last.term) {
 		c.Violate("leader append-only", "node %s lost its entry %d", m.id, last.index)
-	}
-}
-
-// checkPromises checks that a node has synced its persistent state (Figure 2) before it sends
-// messages, and that no message claims more than is on disk. The exception is a leader's
-// AppendRequest without early commit: no receiver counts the leader's copy of those entries. It
-// also checks that a failed node sends nothing.
-func (c *Cluster[C, R]) checkPromises(m *member[C, R], messages []raft.Message) {
-	if len(messages) == 0 {
-		return
-	}
-	v := m.view()
-	saved := m.durable()
-	promises := func(m raft.Message) bool { _, ok := m.Body.(core.AppendRequest); return !ok || m.EarlyCommit }
-	if saved.HardState != v.HardState || lastOnDisk(saved) != logEnd(v) && slices.ContainsFunc(messages, promises) {
-		c.Violate("durable before it speaks", "node %s is at %+v and %+v, its disk at %+v and %+v",
-			m.id, v.HardState, logEnd(v), saved.HardState, lastOnDisk(saved))
-	}
-	if m.node.Status().Failed {
-		c.Violate("a failed node is silent", "node %s sends %d messages", m.id, len(messages))
-	}
-	for _, message := range messages {
-		c.checkPromise(m, saved, message)
-		c.checkLeaseMarker(v, saved, message)
-	}
-}
-
-// checkLeaseMarker checks that a follower has stored its lease marker before it sends a promise.
-func (c *Cluster[C, R]) checkLeaseMarker(v raft.View, saved raft.Saved, message raft.Message) {
-	if message.Promise.For > 0 && saved.LeaseFree && v.Role != raft.Leader {
-		c.Violate("durable before it speaks", "node %s promises without a lease marker", v.ID)
-	}
-}
-
-// lastOnDisk returns the position of the last saved entry, or of the snapshot if there is none.
-func lastOnDisk(saved raft.Saved) position {
-	return lastOf(saved.Entries, position{saved.Snapshot.Index, saved.Snapshot.Term})
-}
-
-func (c *Cluster[C, R]) checkPromise(m *member[C, R], saved raft.Saved, message raft.Message) {
-	switch b := message.Body.(type) {
-	case core.VoteReply:
-		cast := vote{m.id, message.Term}
-		if b.Granted && message.Term < saved.Term && c.known.votes[cast] == "" {
-			// The node advanced to a later term in the same batch, so checkNode never saw this
-			// vote.
-			c.known.votes[cast] = message.To
-		}
-		if voted, ok := c.known.votes[cast]; b.Granted && (!ok || voted != message.To) {
-			c.Violate("one vote per term", "node %s grants %s a vote in term %d, and voted for %q", m.id, message.To, message.Term, voted)
-		}
-	case core.AppendReply:
-		// An entry acknowledged in an earlier term may have been overwritten in the same batch.
-		if b.Success && message.Term == saved.Term && b.Match > lastOnDisk(saved).index {
-			c.Violate("durable before it speaks", "node %s acknowledged entry %d before storing it", m.id, b.Match)
-		}
-	case core.AppendRequest:
-		c.checkAppend(m, message.Term, b)
-	}
-}
-
-func (c *Cluster[C, R]) checkAppend(m *member[C, R], term raft.Term, b core.AppendRequest) {
-	if leader, known := c.known.leaders[term]; known && leader != m.id {
-		c.Violate("election safety", "node %s appends in term %d, which %q leads", m.id, term, leader)
-	}
-	c.checkAnnouncedCommit(m, b.Commit)
-}
-
-// checkAnnouncedCommit checks that the commit index which a leader sends is really committed.
-func (c *Cluster[C, R]) checkAnnouncedCommit(m *member[C, R], commit raft.Index) {
-	if int(commit) > len(c.known.committed) {
-		c.Violate("only what is committed is announced", "node %s sent commit index %d, but only %d entries are committed", m.id, commit, len(c.known.committed))
 	}
 }
 

@@ -209,7 +209,6 @@ func TestChecksDetectViolations(t *testing.T) {
 			}
 			c.Crash("n1")
 		}},
-		{"only what is committed is announced", 0, func(c *Cluster[int, int]) { c.checkAnnouncedCommit(c.nodes["n1"], 1000) }},
 	} {
 		salt := uint64(1)
 		sim := New(1, 3, raft.Settings{}, func() driver.StateMachine[int, int] {

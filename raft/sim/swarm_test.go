@@ -97,6 +97,9 @@ func campaignOf(
 		total.virtual.Seconds()/real.Seconds(), total.ok+total.unknown+total.failed,
 		float64(total.ok+total.unknown+total.failed)/total.virtual.Seconds(), total.ok, total.unknown, total.failed,
 		total.recovery, total.undecided, total.changing, total.configs)
+	if flag.Lookup("test.failfast").Value.String() == "true" {
+		return // shrinking takes long
+	}
 	for _, s := range failures[:min(len(failures), maxExplained)] {
 		explain(t, s, build, run)
 	}
