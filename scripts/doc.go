@@ -5,7 +5,7 @@
 // Tests of the product:
 //
 //   - mutants plants bugs: gallery checks that the tests catch them, and grading that the test
-//     bench and its course do.
+//     bench and its course do. Guards checks that the tests need each condition of Raft.
 //   - official compares with other tools: dropin, tutorial and differential with the official
 //     Maelstrom, histories with Knossos, Porcupine and Elle.
 //   - explain checks that the test bench explains crashes and unflushed output, on a terminal.
