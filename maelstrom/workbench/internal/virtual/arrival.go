@@ -76,8 +76,39 @@ func (a arrival) isNewRequest(m *Message) bool {
 	isPending := func(older *Message) bool {
 		return older.SentAt < a.at && asksTheSame(older, m) && !a.cluster.isAnswered(older, m.SentAt)
 	}
+	if m.Raft.Kind == raftmsg.RequestVote {
+		return !a.continuesCampaign(m)
+	}
 	return (m.IsCampaign() || m.Raft.Kind.IsFromLeader()) &&
 		!slices.ContainsFunc(a.cluster.messages, isPending)
+}
+
+// showsTimeout reports whether a message begins a campaign against the delivered request's term.
+func (a arrival) showsTimeout(m *Message) bool {
+	if !m.IsCampaign() || a.continuesCampaign(m) {
+		return false
+	}
+	return termBefore(m) == a.Raft.Term || termBefore(m) == a.Raft.Term+1
+}
+
+// continuesCampaign reports whether a request may belong to a campaign from before the delivery. A
+// node may repeat its requests (§5.1) or ask its peers in turn, even after it has lost.
+func (a arrival) continuesCampaign(m *Message) bool {
+	return slices.ContainsFunc(a.cluster.messages, func(older *Message) bool {
+		isSame := older.Raft.Kind == m.Raft.Kind && older.Raft.Term == m.Raft.Term
+		return isSame && older.Src == m.Src && older.SentAt < a.at
+	})
+}
+
+// isBroadcast reports whether the sender of a message has written to all peers in the same turn.
+func (c *Cluster) isBroadcast(m *Message) bool {
+	receivers := map[string]bool{}
+	for _, other := range c.messages {
+		if other.SentAt == m.SentAt && other.MayRepeat() {
+			receivers[other.Dest] = true
+		}
+	}
+	return len(receivers) >= len(c.nodes)-1
 }
 
 func asksTheSame(a, b *Message) bool {

@@ -115,6 +115,9 @@ func (a arrival) keepsTermAtReply() *lapse {
 	}
 	// A node may keep its inputs for its next timer, so what it sends until then does not count.
 	m := a.next(func(m *Message) bool {
+		if m.Raft.Kind != raftmsg.RequestVote && !a.cluster.isBroadcast(m) {
+			return false // a node that asks its peers in turn may finish the rounds that it began
+		}
 		return m.Time > a.time() && count(a.turnsUntil(m.SentAt), Wake) > 1 && a.isNewRequest(m)
 	})
 	// It need not store the term before it sends a message, so a restart may erase it.
@@ -130,17 +133,16 @@ func (a arrival) keepsTermAtReply() *lapse {
 	}
 }
 
-// keepsTimer finds a follower that answers its leader or grants its vote, and times out an Instant
-// later. The reply to a repeated request may come from a cache, and a node whose timer was overdue
-// may count the ticks that it has missed after the request.
+// keepsTimer finds a follower that accepts its leader's request or grants its vote, and times out
+// an Instant later. The reply to a repeated request may come from a cache, and a node whose timer
+// was overdue may count the ticks that it has missed after the request.
 func (a arrival) keepsTimer() *lapse {
 	reply := a.bindingReply()
 	if reply == nil || reply.Raft.Term != a.Raft.Term || a.cluster.wasDue[a.at-1] {
 		return nil
 	}
-	m := a.next((*Message).IsCampaign)
-	if m == nil || m.Time > a.time()+Instant || termBefore(m) > a.Raft.Term+1 ||
-		a.isOutdated() || a.isRepeated() {
+	m := a.next(a.showsTimeout)
+	if m == nil || m.Time > a.time()+Instant || a.isOutdated() || a.isRepeated() {
 		return nil
 	}
 	if turns := a.turnsUntil(m.SentAt); len(turns) != 1 || turns[0].Do != Wake {
@@ -152,6 +154,9 @@ func (a arrival) keepsTimer() *lapse {
 			text:   fmt.Sprintf("%s voted for %s, and timed out at most 1 ms later.", a.Dest, a.Src),
 			advice: "Restart the election timer when you grant a vote, so that the candidate can win.",
 		}
+	}
+	if newView(a.cluster).isRejection(&reply.Raft) {
+		return nil // hashicorp/raft, for one, restarts its timer only if it accepts the request
 	}
 	return &lapse{
 		proof: m,

@@ -81,9 +81,6 @@ func (c *Cluster) Settle(calm Calm) error {
 		client: calmClient{todo: calm.Requests}, heardAt: map[string]int64{},
 		graceUntil: c.now + calm.Timeout, progressAt: c.now,
 	}
-	for _, m := range c.messages {
-		s.read(m, false)
-	}
 	for _, node := range s.Running {
 		s.heardAt[node] = c.now
 	}

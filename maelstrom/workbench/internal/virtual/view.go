@@ -49,11 +49,16 @@ type link struct {
 	gotEntries   bool     // some request had entries or a snapshot
 }
 
+// newView returns the view of a cluster's messages so far.
 func newView(c *Cluster) *view {
-	return &view{
+	v := &view{
 		cluster: c, terms: map[string]int64{}, reigns: map[int64]*reign{},
 		byID: map[call]*Message{}, refused: map[string]*Message{}, withResult: map[string]bool{},
 	}
+	for _, m := range c.messages {
+		v.read(m, false)
+	}
+	return v
 }
 
 // read records the next message. It reports whether that brings a follower closer to its leader:
