@@ -28,7 +28,7 @@ type plainRaft struct {
 	votes       map[string]bool      // nil unless it is a candidate
 	next, match map[string]int       // nil unless it is the leader
 	heardAt     map[string]time.Time // the latest reply of each follower
-	ledAt       time.Time            // the latest request of a leader
+	ledAt       time.Time            // the latest request of a leader since its own campaign
 	commit      int
 	values      map[int]int
 	waiting     map[int]plainMessage // client requests, by index
@@ -37,6 +37,7 @@ type plainRaft struct {
 // plainOptions are safe variants of plainRaft.
 var plainOptions = []string{
 	"no-op", "check-quorum", "reads-wait-for-a-write", "sticky-votes", "silent-refusals",
+	"loyal-votes",
 }
 
 // plainDisk is the state that survives a kill.
@@ -142,8 +143,7 @@ func (r *plainRaft) run(in io.Reader, seed uint64) {
 }
 
 func (r *plainRaft) handle(m plainMessage, seed uint64) {
-	hasLeader := r.next != nil || time.Since(r.ledAt) < r.timeout
-	if r.bug == "sticky-votes" && m.Body.Type == "request_vote" && hasLeader {
+	if m.Body.Type == "request_vote" && r.ignoresCandidates() {
 		return
 	}
 	if m.Body.Term > r.term && (r.bug != "reply-terms-ignored" || m.Body.InReplyTo == 0) {
@@ -170,6 +170,16 @@ func (r *plainRaft) handle(m plainMessage, seed uint64) {
 	default:
 		r.propose(m)
 	}
+}
+
+func (r *plainRaft) ignoresCandidates() bool {
+	switch r.bug {
+	case "sticky-votes":
+		return r.next != nil || time.Since(r.ledAt) < r.timeout
+	case "loyal-votes":
+		return r.next != nil || !r.ledAt.IsZero()
+	}
+	return false
 }
 
 func (r *plainRaft) reply(to plainMessage, body map[string]any) {
@@ -216,6 +226,7 @@ func (r *plainRaft) store(index int, e plainEntry) {
 
 func (r *plainRaft) campaign() {
 	r.term, r.votedFor, r.votes = r.term+1, r.id, map[string]bool{}
+	r.ledAt = time.Time{}
 	r.resetTimer()
 	for _, peer := range r.peers {
 		r.request(peer, plainBody{Type: "request_vote", LastIndex: r.last(), LastTerm: r.log[r.last()].Term})

@@ -96,6 +96,22 @@ func TestScenariosAreReachedWithThePapersOptions(t *testing.T) {
 	}
 }
 
+// The first attempt shows that the candidates need a head start. No other attempt may fail.
+func TestCandidatesOutrunLoyalVoters(t *testing.T) {
+	forScenarioSeeds(t, "loyal-votes", func(t *testing.T, seed uint64) {
+		o := scenarioOptions(t, "split-vote,late-rival,minority-election,restart-after-vote", seed)
+		r := runScenarios(t, o, launchPlainRaft("loyal-votes", plainTimeout, seed))
+		wantAllReached(t, o.NodeCount, r)
+		retries := 0
+		for _, s := range r.Scenarios {
+			retries += s.Attempts - 1
+		}
+		if retries != 1 {
+			t.Errorf("%d attempts were repeated, want 1", retries)
+		}
+	})
+}
+
 func TestScenariosExposeBugs(t *testing.T) {
 	for _, c := range []struct{ bug, scenario, rule string }{
 		{"two-votes-per-term", "split-vote", "one-vote-per-term"},

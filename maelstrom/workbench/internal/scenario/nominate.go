@@ -1,10 +1,14 @@
 package scenario
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+	"time"
+)
 
-// headStart is how many terms candidates get ahead of voters that must lose their leader first.
-// Those have one timeout of a candidate, in which each can start two terms.
-const headStart = 4
+// headStart is how many terms candidates get ahead before the voters lose their leader. From then
+// on, the voters' terms rise as fast as theirs, and by chance faster.
+const headStart = 3
 
 // Nominate makes followers of the current leader candidates of a later term, and returns that term
 // and the rule that holds their RequestVotes. The other nodes have not learned of the term, are
@@ -12,9 +16,6 @@ const headStart = 4
 func (s *Script) Nominate(candidates ...string) (term int64, requests *Rule) {
 	leader, current := s.Leader()
 	term = current + 1
-	if s.needsHeadStart {
-		term = current + headStart
-	}
 	since := s.Mark()
 	s.Drop(Campaign)
 	s.Drop(To(candidates...), Leading)
@@ -28,7 +29,10 @@ func (s *Script) Nominate(candidates ...string) (term int64, requests *Rule) {
 		defer s.Pass(From(candidates...), Not(To(candidates...)), PreVote,
 			Sometimes(func(m *Message) bool { return s.Term(m.From) < term })).Lift()
 	} else if s.needsHeadStart {
-		s.outrunVoters(leader, candidates, term)
+		s.outrunVoters(leader, candidates, current)
+		term = s.HighestTerm() + 1
+		requests = s.Hold(From(candidates...), RequestVote, InTerm(term))
+		s.awaitCampaigns(candidates, current, term)
 	}
 	for _, id := range candidates {
 		for _, voter := range s.Others(id) {
@@ -53,20 +57,29 @@ func (s *Script) awaitLeaderless(voters []string, candidate string, times int) {
 }
 
 // outrunVoters is for voters without pre-vote that ignore candidates while they have a leader (§6).
-// It deposes the leader one term before the candidates reach the given one. The voters may then
-// campaign, but only in earlier terms.
-func (s *Script) outrunVoters(leader string, candidates []string, term int64) {
-	since, first, current := s.Mark(), candidates[0], term-headStart
+// It deposes the leader of the current term once the candidates have their head start. It then
+// waits for the voters to time out, because some forget their leader only then.
+func (s *Script) outrunVoters(leader string, candidates []string, current int64) {
+	since, first := s.Mark(), candidates[0]
 	s.Await(first+" to campaign", From(first), RequestVote, AfterTerm(current))
 	heartbeats := s.Pass(From(leader), To(first), Leading)
 	rejection := s.Watch(0.5, After(since), From(first), Rejection, AfterTerm(current))
 	heartbeats.Lift()
-	for next := current + 1; next < term; next++ {
-		s.AwaitEach("another campaign", candidates, RequestVote, AfterTerm(next-1))
-	}
-	s.Drop(From(leader), Leading, Not(AfterTerm(term-1)))
+	s.awaitCampaigns(candidates, current, current+headStart)
+	s.Drop(From(leader), Leading, InTerm(current))
 	if rejection != nil {
 		s.Deliver(rejection)
+	}
+	s.wait(func() time.Duration { return awaitTimeouts * s.Timeout() }, func() bool {
+		return !slices.ContainsFunc(s.cfg.Nodes, func(id string) bool { return s.of(id).led })
+	})
+}
+
+// awaitCampaigns waits until the candidates have got from one term to another. Each term has its
+// own time limit.
+func (s *Script) awaitCampaigns(candidates []string, from, to int64) {
+	for term := from; term < to; term++ {
+		s.AwaitEach("another campaign", candidates, RequestVote, AfterTerm(term))
 	}
 }
 

@@ -91,7 +91,6 @@ func (v *view) sent(m *Message) {
 	case raftmsg.RequestVote:
 		m.Open = m.Term > max(to.term, to.told) || m.Native && m.Term > to.told
 		from.told = max(from.told, m.Term)
-		v.timedOut(from)
 		v.campaigns(from, m.Term)
 	case raftmsg.VoteReply:
 		v.votes(from, m.Granted)
@@ -127,10 +126,11 @@ func (v *view) votes(n *nodeView, granted bool) {
 
 // campaigns records a RequestVote. Nodes that never elect a leader reveal their timeout only here.
 func (v *view) campaigns(n *nodeView, term int64) {
-	if term <= n.campaignTerm || v.leader != "" {
-		return
+	if term <= n.campaignTerm {
+		return // a node may go on asking after it has lost, which shows no timeout
 	}
-	if n.campaignTerm > 0 {
+	v.timedOut(n)
+	if n.campaignTerm > 0 && v.leader == "" {
 		v.longestTerm = max(v.longestTerm, v.now()-n.votedAt)
 	}
 	n.votedAt, n.campaignTerm = v.now(), term
@@ -199,7 +199,8 @@ func (v *view) allAnswered() bool {
 func (v *view) killed(id string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.node(id).heardAt, v.node(id).led = 0, false
+	n := v.node(id)
+	n.heardAt, n.led, n.campaignTerm = 0, false, 0
 }
 
 // forgetTimes forgets all that the times of the messages so far say about election timeouts.

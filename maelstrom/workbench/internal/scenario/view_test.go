@@ -33,3 +33,21 @@ func TestTimeoutIsBoundedWithoutALeader(t *testing.T) {
 		t.Errorf("with nodes that back off, the timeout is %v", v.Timeout())
 	}
 }
+
+func TestRepeatedVoteRequestIsNoTimeout(t *testing.T) {
+	var now time.Duration
+	v := newView(func() time.Duration { return now })
+	send := func(after time.Duration, kind raftmsg.Kind, from, to string, term int64) {
+		now += after
+		m := &Message{Message: raftmsg.Message{Kind: kind, From: from, To: to, Term: term}}
+		v.sent(m)
+		v.delivered(m)
+	}
+	send(time.Second, raftmsg.RequestVote, "n0", "n2", 1)
+	send(0, raftmsg.AppendEntries, "n1", "n0", 1)
+	send(200*time.Millisecond, raftmsg.RequestVote, "n0", "n2", 1)
+	send(800*time.Millisecond, raftmsg.RequestVote, "n0", "n2", 2)
+	if v.Timeout() != time.Second {
+		t.Errorf("the timeout is %v, want 1s", v.Timeout())
+	}
+}
