@@ -183,7 +183,7 @@ func gradeCoverage(s course.Stage, o search.Outcome, c search.Coverage, grade *s
 		}
 	}
 	grade.add(s.SearchChecks(course.Searched{
-		Clusters: o.Clusters, Calm: c.CalmPassed, Coverage: c.Line(),
+		Clusters: o.Clusters, Calm: c.CalmPassed, Unreached: o.Unreached, Coverage: c.Line(),
 		Installed: o.Snapshots, Restored: o.Restores, Sent: o.SentSnapshots,
 	})...)
 	grade.Search = searchGrade{Status: searchPassed}

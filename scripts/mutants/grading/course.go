@@ -49,7 +49,11 @@ func snapshotAttempts() []attempt {
 
 // attempts writes the programs of the plants to a directory.
 func attempts(dir string) ([]attempt, error) {
-	all := correctRafts()
+	variants, err := habitAttempts(dir)
+	if err != nil {
+		return nil, err
+	}
+	all := append(correctRafts(), variants...)
 	for _, bug := range plantedBugs {
 		want := "rule " + bug.rule
 		switch bug.rule {

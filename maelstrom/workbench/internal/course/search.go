@@ -34,6 +34,8 @@ func (checks Checks) NeedsSearch() bool {
 type Searched struct {
 	// Clusters have been played, and Calm of them have passed a calm phase.
 	Clusters, Calm int
+	// Unreached counts those whose script has not reached its situation.
+	Unreached int
 	// Coverage says what happened in them, and which rules were off.
 	Coverage string
 	// Installed counts the followers that have caught up from a snapshot, and Restored the restarts
@@ -49,6 +51,10 @@ func (s Stage) SearchChecks(searched Searched) []Check {
 		found = fmt.Sprintf("no rule is broken in %d clusters, and %s", searched.Clusters, found)
 	}
 	found += "\nSeen in virtual time: " + searched.Coverage + "."
+	if searched.Unreached > 0 {
+		found += fmt.Sprintf("\nNot checked: %s, which the bench could not reach with these nodes.",
+			printable.Count(searched.Unreached, "scripted situation", "scripted situations"))
+	}
 	checks := []Check{{Name: string(Search), Passed: true, Found: found}}
 	if s.Snapshots {
 		checks = append(checks, catchUpCheck(searched), restartCheck(searched))

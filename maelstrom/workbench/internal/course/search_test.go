@@ -2,6 +2,7 @@ package course
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"maelraft/maelstrom/workbench/internal/subject"
@@ -62,5 +63,16 @@ func TestSnapshotStageNeedsBothKindsOfEvidence(t *testing.T) {
 	checks := SnapshotStage.SearchChecks(Searched{Installed: 1, Restored: 1})
 	if !Checks(checks).Passed() {
 		t.Errorf("%+v", checks)
+	}
+}
+
+func TestUnreachedSituationsPassAsNotChecked(t *testing.T) {
+	t.Parallel()
+	c := Stages[0].SearchChecks(Searched{Unreached: 19})[0]
+	if !c.Passed || !strings.Contains(c.Found, "\nNot checked: 19 scripted situations") {
+		t.Errorf("got %+v", c)
+	}
+	if c := Stages[0].SearchChecks(Searched{})[0]; strings.Contains(c.Found, "Not checked") {
+		t.Errorf("with all situations reached, got %+v", c)
 	}
 }

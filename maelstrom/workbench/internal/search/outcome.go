@@ -13,6 +13,8 @@ import (
 // Outcome is the result of a search. Its counts end with the cluster of the finding.
 type Outcome struct {
 	Clusters, Actions int
+	// Unreached counts the clusters of the tables whose script has not reached its situation.
+	Unreached int
 	Events
 	// Served counts the operations that the nodes have executed.
 	Served int
@@ -57,6 +59,9 @@ type tally struct {
 
 func (t *tally) add(p played) {
 	t.Clusters++
+	if p.isUnreached {
+		t.Unreached++
+	}
 	t.Actions += len(p.schedule.Actions)
 	t.Served += p.result.Served
 	t.addOperations(p.result.Ops)

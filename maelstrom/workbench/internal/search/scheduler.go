@@ -42,11 +42,13 @@ type scheduler struct {
 	zero      int // the value that clients send as 0
 	keys      int // the script has written the keys from 1 to this one
 	answers   int // the number of messages that clients have received
-	err       error
+	// isUnreached reports that the script has not brought about its situation.
+	isUnreached bool
+	err         error
 }
 
-// explore plays the cluster that a seed and a number stand for.
-func explore(d *virtual.Driver, config Config, number int) (*virtual.Cluster, error) {
+// explore plays the cluster that a seed and a number stand for, and returns its scheduler.
+func explore(d *virtual.Driver, config Config, number int) (*scheduler, error) {
 	var key [32]byte
 	binary.LittleEndian.PutUint64(key[:], config.Seed)
 	binary.LittleEndian.PutUint64(key[8:], uint64(number))
@@ -69,7 +71,7 @@ func explore(d *virtual.Driver, config Config, number int) (*virtual.Cluster, er
 	if opening.script == nil || s.steer(opening.script) {
 		s.play()
 	}
-	return cluster, s.err
+	return s, s.err
 }
 
 // play runs the cluster to its end.
@@ -100,10 +102,15 @@ func (s *scheduler) isOver() bool {
 
 // act executes an action. One that is not possible counts too, so that every cluster ends.
 func (s *scheduler) act(a virtual.Action) {
-	if !s.isOver() {
-		s.actions++
-		_, s.err = s.cluster.Do(s.withZero(a))
+	if s.isOver() {
+		return
 	}
+	s.actions++
+	if a.Node == "" && a.Do != virtual.Deliver { // it is for the leader, but none was elected
+		s.isUnreached = true
+		return
+	}
+	_, s.err = s.cluster.Do(s.withZero(a))
 }
 
 func (s *scheduler) deliver() {

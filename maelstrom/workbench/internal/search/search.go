@@ -138,7 +138,9 @@ type played struct {
 	schedule virtual.Schedule // with the actions of the calm phase, unless it has stalled
 	result   virtual.Result
 	events   Events
-	err      error
+	// isUnreached reports that its script has not brought about its situation.
+	isUnreached bool
+	err         error
 }
 
 func (s *search) run(ctx context.Context) (Outcome, error) {
@@ -229,15 +231,18 @@ func (s *search) checkDeterminism(ctx context.Context) error {
 
 // play plays and checks the cluster of a number.
 func (s *search) play(d *virtual.Driver, number int) played {
-	cluster, err := explore(d, s.Config, number)
+	explored, err := explore(d, s.Config, number)
 	if err == nil && !s.opening(number).endsAbruptly {
-		err = s.settle(cluster, number)
+		err = s.settle(explored.cluster, number)
 	}
 	if err != nil {
 		return played{err: err}
 	}
-	events := countEvents(cluster.Actions(), cluster.Messages())
-	p := played{schedule: cluster.Schedule(), result: cluster.Check(), events: events}
+	cluster := explored.cluster
+	p := played{
+		schedule: cluster.Schedule(), events: countEvents(cluster.Actions(), cluster.Messages()),
+		result: cluster.Check(), isUnreached: explored.isUnreached,
+	}
 	if f := p.result.First(); f == nil || !virtual.IsStall(f.Rule) {
 		// Any other rule stays broken without a sound network, so all actions can be shrunk.
 		p.schedule.Actions, p.schedule.Calm = cluster.Actions(), nil

@@ -102,6 +102,9 @@ func (s *script) leadAgainstRival() {
 	s.settle()
 	s.network.heal()
 	s.promote(s.laggard)
+	if !s.leaders.leads(s.laggard) {
+		s.isUnreached = true
+	}
 }
 
 // replaceLeader holds an election without the laggard, which stays cut off.
@@ -119,7 +122,8 @@ func (s *script) deliverCell(c cell) {
 	})
 	s.deliverAll(requests[max(0, len(requests)-1):])
 	switch m := s.latestTo(c.kind, c.age); {
-	case m == nil:
+	case m == nil || s.isOver():
+		s.isUnreached = true
 	case isReply || c.role == leader:
 		s.deliverAll([]*virtual.Message{m})
 	default:

@@ -55,11 +55,14 @@ func TestEachCellIsDelivered(t *testing.T) {
 	}
 	defer d.Close()
 	for i, want := range cells {
-		c, err := explore(d, Config{Seed: 1, Clusters: 1, Tables: true}, 2+i)
+		s, err := explore(d, Config{Seed: 1, Clusters: 1, Tables: true}, 2+i)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := deliveredCells(c); got[len(got)-1] != want {
+		if s.isUnreached {
+			t.Errorf("%+v counts as not reached", want)
+		}
+		if got := deliveredCells(s.cluster); got[len(got)-1] != want {
 			t.Errorf("want %+v as the last delivery, got %+v", want, got[len(got)-1])
 		}
 	}
@@ -124,7 +127,10 @@ var resends = []string{
 
 func TestCellsAcceptUnusualRafts(t *testing.T) {
 	programs := map[string]virtual.Config{"resends": raft(t, "", resends...)}
-	for _, name := range []string{"pre-vote", "sticky-leader", "one-way-messages", "polls"} {
+	for _, name := range []string{
+		"pre-vote", "sticky-leader", "one-way-messages", "polls", "repeated-requests",
+		"peers-in-turn", "timers-first", "rejection-keeps-timer", "loyal-follower",
+	} {
 		programs[name] = planted(t, name)
 	}
 	for name, program := range programs {
@@ -133,5 +139,27 @@ func TestCellsAcceptUnusualRafts(t *testing.T) {
 				t.Errorf("got %+v", f)
 			}
 		})
+	}
+}
+
+// The script wakes only the candidate, so voters that wait for a timer often elect no leader.
+func TestUnreachedCellsAreCounted(t *testing.T) {
+	skipIfShort(t)
+	program := planted(t, "batched-input")
+	o := mustRun(t, Config{Program: program, Seed: 1, Clusters: 1, Tables: true, NoRequests: true})
+	if o.Finding != nil || o.Unreached != 16 {
+		t.Errorf("%d cells were not reached, and the finding is %+v", o.Unreached, o.Finding)
+	}
+}
+
+func TestTableForSnapshotsIsUnreachedWithoutOne(t *testing.T) {
+	d, err := virtual.New(t.Context(), raft(t, ""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	s, err := explore(d, Config{Seed: 1, Tables: true, Snapshots: true}, len(cells)+1)
+	if err != nil || !s.isUnreached {
+		t.Errorf("the cluster counts as reached; the error is %v", err)
 	}
 }
