@@ -11,7 +11,7 @@ import (
 // habits names the correct variants of plants.txt that must pass all six stages.
 var habits = []string{
 	"repeated-requests", "peers-in-turn", "batched-input", "timers-first", "rejection-keeps-timer",
-	"loyal-follower",
+	"loyal-follower", "pre-vote",
 }
 
 // habitAttempts writes the programs of the habits to a directory.

@@ -48,7 +48,11 @@ func (s *Script) Nominate(candidates ...string) (term int64, requests *Rule) {
 // timeout to the delay of a held request, and then trust its old leader again.
 func (s *Script) awaitLeaderless(voters []string, candidate string, times int) {
 	start := s.Mark()
+	leader, _ := s.Leader()
 	for _, id := range voters {
+		if id == leader && s.Watch(2*awaitTimeouts, After(start), From(id), PreVote) == nil {
+			continue // a leader need not step down without a majority
+		}
 		since := start
 		for range times {
 			since = s.Await(id+" to time out", After(since), From(id), To(candidate), PreVote).Seq

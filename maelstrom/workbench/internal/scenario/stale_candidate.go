@@ -87,6 +87,10 @@ func campaignWithOldLog(s *Script) {
 
 	since, end := s.Mark(), s.End(leader)
 	s.OnlyCampaign(old, s.Others(old)...)
+	if len(s.Seen(PreVote)) > 0 { // no rival starts a term, so only a rejection can depose it
+		s.Pass(Any(From(old), To(old)),
+			Sometimes(func(m *Message) bool { return s.showsLaterTerm(old, m) }))
+	}
 	request := s.awaitOpenRequests(old, since, s.Majority()-1)
 	if request.LastLogIndex.N < end || request.LastLogTerm.N >= next {
 		s.Stop("the log of %s is not longer and older than that of %s", old, leader)
