@@ -3,6 +3,7 @@ package session
 import (
 	"bytes"
 	"fmt"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -155,5 +156,16 @@ func TestRetryAcrossAChangeOfTheDigest(t *testing.T) {
 	}
 	if got := m.Apply(3, Command[int]{Client: "a", ID: 1, Op: 6}); got.Status != Reused {
 		t.Errorf("another command with its ID gets %+v", got)
+	}
+}
+
+// One long name can take the stored names from below half of their limit to beyond it.
+func TestFloorsCoverTheEvictionsByOneLongName(t *testing.T) {
+	for _, length := range []int{96, 101} {
+		l := newLog(t, Limits{NameBytes: 100})
+		l.submit("alice", 1, "x#1")
+		l.submit(strings.Repeat("b", length), 1, "x#2")
+		l.submit("alice", 1, "forgotten")
+		l.submit("alice", 2, "x#3")
 	}
 }
