@@ -235,7 +235,8 @@ func TestLimits(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range 1000 {
-			m.Apply(raft.Index(i+1), Command[int]{Client: fmt.Sprintf("%0*d", c.name, i), Seen: raft.Index(i)})
+			seen := raft.Index(i + 1) // a zero could start the floors, which have no limit
+			m.Apply(seen+1, Command[int]{Client: fmt.Sprintf("%0*d", c.name, i), Seen: seen})
 		}
 		if m.Len() != c.answers || len(m.recent)+m.kept.Len() != c.answers || cap(m.recent)+m.kept.Len() > 8*c.answers+8 || len(m.Snapshot()) > 50+c.answers*(c.name+20) {
 			t.Errorf("%+v: %d answers, %d and %d in their order, %d bytes", c.limits, m.Len(), len(m.recent), m.kept.Len(), len(m.Snapshot()))
