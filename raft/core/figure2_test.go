@@ -137,10 +137,37 @@ func TestElectionTimer(t *testing.T) {
 	}
 }
 
+// A leader ignores its election timer, and restarts it when it is deposed.
+func TestElectionTimerOfALeader(t *testing.T) {
+	c := node(0)
+	lead(c)
+	c.Now = time.Hour
+	if c.Tick(); c.Leading() == nil {
+		t.Fatal("the leader started an election")
+	}
+	deliver(c, "n2", 2, StaleReply{})
+	if c.Tick(); c.Term != 2 {
+		t.Error("the deposed leader started an election at once")
+	}
+}
+
+// Candidates: "If AppendEntries RPC received from new leader: convert to follower".
+func TestCandidateFollowsTheWinner(t *testing.T) {
+	c := node(0)
+	c.StartElection()
+	deliver(c, "n2", 1, AppendRequest{})
+	if c.LeaderID() != "n2" || c.HardState != (HardState{1, "n1"}) {
+		t.Errorf("%+v, %+v", c.Role, c.HardState)
+	}
+}
+
 // A restarted node is a follower, and waits for an election timeout (§5.2).
 func TestRestartedNodeWaits(t *testing.T) {
 	c := node(5)
 	c.Now = time.Hour
+	if c.ElectionIsDue() {
+		t.Error("an election is due before the timer has started")
+	}
 	if c.Tick(); c.Term != 5 {
 		t.Error("the node started an election at once")
 	}
@@ -197,6 +224,12 @@ func TestAppendEntries(t *testing.T) {
 		want AppendReply
 	}{
 		{"2: no entry at prevLogIndex", AppendRequest{PrevIndex: 5, PrevTerm: 3}, []Term{1, 1, 2}, AppendReply{PrevIndex: 5, Match: 3, MatchTerm: 2}},
+		{
+			"2: a missing entry does not have term 0",
+			AppendRequest{PrevIndex: 5},
+			[]Term{1, 1, 2},
+			AppendReply{PrevIndex: 5},
+		},
 		{"2: another term there", AppendRequest{PrevIndex: 3, PrevTerm: 3}, []Term{1, 1, 2}, AppendReply{PrevIndex: 3, Match: 2, MatchTerm: 1}},
 		{"3: a conflict removes the rest", AppendRequest{PrevIndex: 1, PrevTerm: 1, Entries: entries(2, 3)}, []Term{1, 3}, AppendReply{Success: true, PrevIndex: 1, Match: 2}},
 		{"3: without one nothing is removed", AppendRequest{PrevIndex: 1, PrevTerm: 1, Entries: entries(2, 1)}, []Term{1, 1, 2}, AppendReply{Success: true, PrevIndex: 1, Match: 2}},
@@ -241,6 +274,20 @@ func TestOverwrittenEntriesAreNotDurable(t *testing.T) {
 	c.Step(Message{From: "n3", To: "n1", Term: 2, Body: AppendRequest{Entries: entries(1, 2, 2)}})
 	if c.EntriesSaved(old); c.Log.Durable != 0 {
 		t.Errorf("%d entries count as saved", c.Log.Durable)
+	}
+}
+
+// An entry that replaces a saved one is not durable, and neither are the unsaved ones before it.
+func TestConflictLeavesOnlySavedEntriesDurable(t *testing.T) {
+	for prev, durable := range []Index{0, 1, 2, 2} {
+		c := node(1, 1, 1)
+		c.Step(Message{From: "n2", Term: 1, Body: AppendRequest{Entries: entries(1, 1, 1, 1, 1)}})
+		other := entries(1, append(slices.Repeat([]Term{1}, prev), 2)...)
+		c.Step(Message{From: "n3", Term: 2, Body: AppendRequest{Entries: other}})
+		toSave := c.TakeBatch().Entries
+		if c.Log.Durable != durable || !slices.EqualFunc(toSave, other[durable:], equal) {
+			t.Errorf("a conflict after %d: %d durable, and %v to save", prev, c.Log.Durable, toSave)
+		}
 	}
 }
 
@@ -330,11 +377,20 @@ func TestLateReplies(t *testing.T) {
 		c.Append(Entry{})
 	}
 	c.TakeBatch()
-	for _, m := range []AppendReply{{Success: true, Match: 8}, {Success: true, Match: 2}, {PrevIndex: 5, Match: 1}} {
+	for _, m := range []AppendReply{
+		{Success: true, Match: 8},
+		{Success: true, Match: 2},
+		{PrevIndex: 5, Match: 1},
+		{PrevIndex: 8, Match: 1},
+	} {
 		deliver(c, "n2", 1, m)
 	}
 	if p := c.Progress("n2"); p.Match != 8 || p.Next != 11 || p.Probing {
 		t.Errorf("%+v", p)
+	}
+	deliver(c, "n2", 1, AppendReply{PrevIndex: 10, Match: 1, MatchTerm: 1})
+	if p := c.Progress("n2"); p.Match != 8 || p.Next != 9 {
+		t.Errorf("after the rejection of a heartbeat that overtook the entries: %+v", p)
 	}
 }
 
@@ -367,7 +423,9 @@ func TestJointQuorum(t *testing.T) {
 func TestCompact(t *testing.T) {
 	c := node(3, 1, 1, 2, 2, 3)
 	c.Commit, c.Applied = 3, 3
-	c.Log.Compact(3)
+	for _, last := range []Index{3, 3, 2} { // only the first has an effect
+		c.Log.Compact(last)
+	}
 	if _, known := c.Log.Term(2); known || !c.Log.Has(3, 2) || !slices.Equal(terms(&c.Log), []Term{2, 3}) {
 		t.Errorf("%+v", c.Log)
 	}
