@@ -169,3 +169,73 @@ func TestFloorsCoverTheEvictionsByOneLongName(t *testing.T) {
 		l.submit("alice", 2, "x#3")
 	}
 }
+
+// A later Seen would let a retransmission pass the eviction of its answer.
+func TestPrepareKeepsTheSeenOfTheProgram(t *testing.T) {
+	l := newLog(t, Limits{Answers: 2})
+	for id := range uint64(5) {
+		l.submit("alice", id, "executed")
+	}
+	c := command("bob", 1, 1, "x")
+	if got, differs := l.m.Prepare(c); got != c || differs {
+		t.Errorf("%+v became %+v", c, got)
+	}
+}
+
+// Floors take memory for good, so they start only when half of a limit is used. Each command here
+// has a name of 5 bytes and a result of 10.
+func TestFloorsStartAtHalfOfALimit(t *testing.T) {
+	for limits, start := range map[Limits]raft.Index{
+		{Answers: 8}: 5, {NameBytes: 40}: 6, {ResultBytes: 80}: 5,
+	} {
+		m, _ := New(echo{}, digest, limits)
+		for index := raft.Index(1); index <= 20; index++ {
+			c, differs := m.Prepare(command("alice", uint64(index), 0, "ten bytes."))
+			if differs != (index > start) || differs && c.Seen != index-1 {
+				t.Errorf("%+v: command %d gets Seen %d", limits, index, c.Seen)
+			}
+			if got := m.Apply(index, c); got.Status != Executed {
+				t.Errorf("%+v: command %d is %s", limits, index, got.Status)
+			}
+		}
+	}
+}
+
+// A limit in bytes can evict all answers of a client, whose retry would then look new.
+func TestFloorsAreNotEstimatedAfterAnEvictionForBytes(t *testing.T) {
+	for _, limits := range []Limits{{NameBytes: 10}, {ResultBytes: 20}} {
+		m, _ := New(echo{}, digest, limits)
+		for i, client := range []string{"alice", "berta", "carol"} {
+			m.Apply(raft.Index(i+2), command(client, 1, 1, "ten bytes."))
+		}
+		retry, _ := m.Prepare(command("alice", 1, 0, "ten bytes."))
+		if got := m.Apply(5, retry); got.Status != Forgotten {
+			t.Errorf("%+v: the retry is %s", limits, got.Status)
+		}
+	}
+}
+
+// No floor covers an answer of format 2 that has been trimmed.
+func TestRetryOfFormat2WithoutSeen(t *testing.T) {
+	l := newLog(t, Limits{Answers: 2})
+	l.apply(command("alice", 1, 0, "x").Format2(), "x#1")
+	l.apply(command("alice", 2, 0, "x").Format2(), "x#2")
+	l.submit("bob", 1, "x#3")
+	l.submit("bob", 2, "x#4")
+	l.submit("alice", 1, "x#1")
+	l.submit("bob", 3, "x#5") // the first eviction
+	l.submit("alice", 1, "forgotten")
+	l.submit("alice", 2, "x#2")
+	l.submit("alice", 3, "x#6")
+	l.submit("carol", 1, "x#7")
+}
+
+// The answer may be evicted while the retry is on its way into the log.
+func TestRetryWithAStoredAnswerGetsNoSeen(t *testing.T) {
+	l := newLog(t, Limits{Answers: 2})
+	l.submit("alice", 1, "x#1")
+	l.submit("alice", 2, "x#2")
+	retry, _ := l.m.Prepare(command("alice", 1, 0, "x"))
+	l.submit("alice", 3, "x#3")
+	l.apply(retry, "forgotten")
+}

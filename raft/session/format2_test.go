@@ -66,6 +66,29 @@ func TestFormat2Rules(t *testing.T) {
 	}
 }
 
+// The machine caches the encoding of its old table, which must follow each change.
+func TestFormat2SnapshotDoesNotDependOnEarlierOnes(t *testing.T) {
+	often, _ := newMachine(t, oldLimits)
+	once, _ := newMachine(t, oldLimits)
+	replayOld(t, once, 0, len(oldLog))
+	for i := range oldLog {
+		replayOld(t, often, i, i+1)
+		often.Snapshot()
+	}
+	state := once.Snapshot()
+	if !bytes.Equal(often.Snapshot(), state) || once.Restore(state) != nil {
+		t.Fatal("the snapshots differ after the old log, or are refused")
+	}
+	for index := raft.Index(20); index < 23; index++ { // the last one trims the table
+		c := command("new", uint64(index), index-1, "x")
+		often.Apply(index, c)
+		once.Apply(index, c)
+	}
+	if !bytes.Equal(often.Snapshot(), once.Snapshot()) {
+		t.Error("the snapshots differ after the first eviction")
+	}
+}
+
 // TestFormat2RequestsAreNotExecutedAgain: all old answers are kept until the first new one is
 // evicted, and each client's last one after that.
 func TestFormat2RequestsAreNotExecutedAgain(t *testing.T) {
@@ -101,4 +124,35 @@ func TestFormat2SnapshotBeyondTheLimitsIsRefused(t *testing.T) {
 			t.Errorf("accepted with %+v", limits)
 		}
 	}
+}
+
+func TestFormat2ForgetsExactlyWhatItEvicts(t *testing.T) {
+	l := newLog(t, Limits{Clients: 1, AnswersPerClient: 1})
+	l.apply(command("a", 1, 0, "x").Format2(), "x#1")
+	l.apply(command("a", 5, 0, "x").Format2(), "x#2")
+	l.apply(command("a", 1, 0, "x").Format2(), "forgotten")
+	l.apply(command("a", 2, 0, "x").Format2(), "x#3")
+	l.apply(command("b", 1, 0, "x").Format2(), "x#4")
+	l.apply(command("a", 5, 0, "x").Format2(), "forgotten")
+}
+
+// upgraded is a recorder whose rules and digest were different in format 2.
+type upgraded struct{ recorder }
+
+func (u *upgraded) ApplyFormat2(c string) string { return "old " + u.Apply(c) }
+func (*upgraded) DigestFormat2(c string) uint64  { return digest(c) + 1000 }
+
+func TestFormat2InnerKeepsItsRulesAndDigest(t *testing.T) {
+	inner := &upgraded{}
+	old, _ := New(&recorder{}, inner.DigestFormat2, Limits{})
+	old.Apply(1, command("a", 1, 0, "x").Format2())
+	m, _ := New(inner, digest, Limits{})
+	if err := m.Restore(snapshotFormat2(old)); err != nil {
+		t.Fatal(err)
+	}
+	l := &log{t: t, m: m, inner: &inner.recorder, index: 1}
+	l.apply(command("a", 2, 0, "x").Format2(), "old x#2")
+	l.apply(command("a", 1, 0, "x"), "x#1")
+	l.apply(command("a", 1, 0, "y"), "reused")
+	l.apply(command("a", 3, 0, "x"), "x#3")
 }

@@ -241,6 +241,9 @@ func TestLimits(t *testing.T) {
 		if m.Len() != c.answers || len(m.recent)+m.kept.Len() != c.answers || cap(m.recent)+m.kept.Len() > 8*c.answers+8 || len(m.Snapshot()) > 50+c.answers*(c.name+20) {
 			t.Errorf("%+v: %d answers, %d and %d in their order, %d bytes", c.limits, m.Len(), len(m.recent), m.kept.Len(), len(m.Snapshot()))
 		}
+		if n := len(m.recentCount) + len(m.keptOf); n > c.answers {
+			t.Errorf("%+v: %d names are still in memory", c.limits, n)
+		}
 		if got := m.Apply(2000, Command[int]{Client: fmt.Sprintf("%0*d", c.name, 0)}); got.Status != Forgotten {
 			t.Errorf("%+v: the first command is %s", c.limits, got.Status)
 		}

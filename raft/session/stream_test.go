@@ -113,3 +113,13 @@ func TestAFailedWriterInterruptsTheCountingPass(t *testing.T) {
 		t.Errorf("got %v after %d pieces, want ErrStopped at the first", err, inner.accepted)
 	}
 }
+
+// A wrapped Streamer may stop reading before the end of the stream, or read on after an error.
+func TestRemainderWithholdsBytesBeyondItsLength(t *testing.T) {
+	rest := &remainder{from: bytes.NewReader([]byte("too long")), left: 3}
+	for range 2 {
+		if n, err := rest.Read(make([]byte, 5)); n != 0 || !errors.Is(err, errMalformed) {
+			t.Errorf("read %d bytes: %v", n, err)
+		}
+	}
+}
