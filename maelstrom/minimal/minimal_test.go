@@ -184,6 +184,7 @@ func TestRequests(t *testing.T) {
 			{`{"type":"read","key":"x","op":"delete"}`, `{"type":"read_ok"}`},
 			{`{"type":"write","key":"x"}`, `{"code":12}`},
 			{`{"type":"cas","key":"x","create_if_not_exists":1}`, `{"code":12}`},
+			{`{"type":"write","key":"x","value":2,"create_if_not_exists":1}`, `{"code":12}`},
 			{`{"type":"write","key":"x","value":9007199254740993}`, `{"code":12}`},
 			{`{"type":"write","key":"x","value":1e400}`, `{"code":12}`},
 			{`{"type":"write","key":"x","value":"` + tooLong + `"}`, `{"code":12}`},
@@ -191,6 +192,36 @@ func TestRequests(t *testing.T) {
 		} {
 			h.call("c1", step[0], step[1])
 		}
+	})
+}
+
+func TestReplyToAWriteHasNoValue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := single(t, "")
+		h.deliver("c1", write)
+		if value, has := h.expect("c1", `{"type":"write_ok"}`)["value"]; has {
+			t.Errorf("the reply has the value %v", value)
+		}
+	})
+}
+
+func TestCandidateRefusesRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := follower(t, "")
+		h.wait(2 * electionTimeout)
+		h.expect("n2", `{"type":"request_vote"}`)
+		h.call("c1", write, `{"type":"error","code":11}`)
+	})
+}
+
+// The decoder fills the other fields of an operation in which one has the wrong type.
+func TestMalformedEntryIsNotExecuted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := single(t, "")
+		h.deliver("n1", `{"type":"forward","op":{"id":"a","op":"write","key":"x","value":1}}`)
+		h.deliver("n1", `{"type":"forward","op":{"id":"b","op":"write","key":"x","value":2,`+
+			`"create_if_not_exists":1}}`)
+		h.call("c1", read, `{"type":"read_ok","value":1}`)
 	})
 }
 
@@ -296,7 +327,10 @@ func TestStaleTerms(t *testing.T) {
 func TestUnexpectedMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := launch(t, "")
-		for _, early := range []string{write, `{"type":"write","key":1e400}`, appendEntries(9, 0)} {
+		for _, early := range []string{
+			write, `{"type":"write","key":1e400}`,
+			appendEntries(9, 0), `{"type":"request_vote","term":"9"}`,
+		} {
 			h.deliver("n2", early)
 			h.expectNothing("n2")
 		}
@@ -360,10 +394,38 @@ func TestNothingIsAcknowledgedUnlessSaved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := follower(t, t.TempDir())
 		_ = h.node.journal.Close()
-		h.deliver("n2", appendEntries(1, 0, `{"term":1}`))
-		h.expectNothing("n2")
+		for range 2 { // the retry finds the entry in memory, and would need no write
+			h.deliver("n2", appendEntries(1, 0, `{"term":1}`))
+			h.expectNothing("n2")
+		}
 		if err := <-h.exited; err == nil || !strings.Contains(err.Error(), "cannot save") {
 			t.Errorf("got %v", err)
+		}
+	})
+}
+
+// As on a full disk, the write fails, although a sync would succeed.
+func TestFailedWriteIsNotAcknowledged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := follower(t, t.TempDir())
+		readOnly, err := os.Open(h.node.journal.Name())
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = h.node.journal.Close()
+		h.node.journal = readOnly
+		h.deliver("n2", appendEntries(1, 0, `{"term":1}`))
+		h.expectNothing("n2")
+	})
+}
+
+func TestUnusableDataDirectoryStopsNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		file := filepath.Join(journal(t, ""), "n1.jsonl")
+		h := launch(t, file)
+		h.call("c0", initThree, `{"type":"error"}`)
+		if err := <-h.exited; err == nil || !strings.Contains(err.Error(), file) {
+			t.Errorf("got %v, want an error that names %s", err, file)
 		}
 	})
 }
@@ -429,5 +491,7 @@ func TestOneEntrySendsAnOldEntryWithoutTheNoOp(t *testing.T) {
 		h.answer("n2", request,
 			`"type":"append_entries_res","term":2,"success":true,"match_index":1`)
 		h.expect("n2", `{"prev_log_index":1,"entries":[{"term":2}],"leader_commit":0}`)
+		h.wait(electionTimeout)
+		h.expect("n2", `{"type":"append_entries","entries":[]}`)
 	})
 }
