@@ -190,3 +190,14 @@ func TestLogEndsBeforeCommitIndex(t *testing.T) {
 		t.Error("a node has started without a committed entry")
 	}
 }
+
+// A candidate of an earlier term learns the current one, whatever its log lacks.
+func TestStaleCandidateWithoutCommittedEntries(t *testing.T) {
+	saved := committedLog()
+	saved.Term = 5
+	d := newDrivenNode(t, Settings{}, saved)
+	b := d.step("n3", 4, core.VoteRequest{LastIndex: 4, LastTerm: 3}).take()
+	if len(bodiesInBatch[core.StaleReply](b, "n3")) != 1 {
+		t.Errorf("the node replies %+v", b.Messages)
+	}
+}

@@ -179,4 +179,57 @@ func TestTooManyMembers(t *testing.T) {
 	if refused != ErrTooManyMembers || !errors.Is(refused, ErrTooFewVoters) {
 		t.Errorf("refusal = %v, want ErrTooManyMembers that also matches ErrTooFewVoters", refused)
 	}
+	if errors.Is(refused, ErrBehind) || errors.Is(ErrBehind, ErrTooFewVoters) {
+		t.Error("unrelated refusals match")
+	}
+}
+
+// A caller skips an empty batch, so each kind of work must count.
+func TestBatchWithAnyWorkIsNotEmpty(t *testing.T) {
+	for _, b := range []Batch{
+		{Restore: &Snapshot{}},
+		{Update: Update{HardState: &HardState{}}},
+		{Update: Update{Snapshot: &Snapshot{}}},
+		{Update: Update{Entries: []Entry{{}}}},
+		{Update: Update{Lives: 1}},
+		{Update: Update{Members: []NodeID{"n1"}}},
+		{Update: Update{LeaseFree: new(bool)}},
+		{Update: Update{Commit: 1}},
+		{Messages: []Message{{}}},
+		{Committed: []Entry{{}}},
+		{Capture: &Snapshot{}},
+		{Outcomes: []Outcome{{}}},
+		{Transfers: &Transfers{}},
+		{Offer: &Snapshot{}},
+	} {
+		if b.Empty() {
+			t.Errorf("%+v is empty", b)
+		}
+	}
+}
+
+func TestFailedNodeHasNoTimerAndNoWork(t *testing.T) {
+	d := newDrivenNode(t, Settings{}, Saved{})
+	d.extend(1, Entry{}).Fail()
+	if next, b := d.Tick(time.Minute), d.take(); next != math.MaxInt64 || !b.Empty() {
+		t.Errorf("the next tick is at %v, and the batch is %+v", next, b)
+	}
+}
+
+func TestInputDuringASyncReachesTheNextBatch(t *testing.T) {
+	d := newDrivenNode(t, Settings{}, Saved{})
+	first := d.extend(1, Entry{}).Take(d.now)
+	d.extend(1, Entry{}).Saved(first)
+	if b := d.take(); len(b.Entries) != 1 {
+		t.Errorf("the next batch is %+v", b)
+	}
+}
+
+// The leader tells a proposer of its sync without waiting for another input.
+func TestSyncAloneYieldsABatch(t *testing.T) {
+	d := newDrivenLeader(t, Settings{NoEarlyCommit: true}, committedLog())
+	d.step("n1", 3, ProposeRequest{Commands: []Command{{Seq: 1}}}).take()
+	if got := d.take().Messages; len(got) != 1 || got[0].Told != d.Status().Last {
+		t.Errorf("after the sync, the leader sends %+v", got)
+	}
 }

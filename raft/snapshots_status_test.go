@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"maelraft/raft/core"
 )
 
 func TestCatchUp(t *testing.T) {
@@ -47,5 +49,13 @@ func TestCatchUp(t *testing.T) {
 		if got := n.CatchUp(); !reflect.DeepEqual(got, CatchUp{}) {
 			t.Errorf("%s at the end: %+v", id, got)
 		}
+	}
+}
+
+func TestCatchUpOmitsAnInstalledSnapshot(t *testing.T) {
+	d, _ := newSnapshotSender(t)
+	d.step("n3", 3, core.AppendReply{Success: true, Match: 3})
+	if got := d.CatchUp().Transfers; len(got) > 0 {
+		t.Errorf("the leader reports %+v", got)
 	}
 }

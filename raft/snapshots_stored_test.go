@@ -121,3 +121,35 @@ func TestMaxStateBytes(t *testing.T) {
 		}
 	}
 }
+
+func TestDuplicateChunkIsSpooledOnce(t *testing.T) {
+	r := newReceiver(t)
+	first := r.step(1, part(0, "ab"))
+	if b := r.step(1, part(0, "ab")); b.Transfers != nil {
+		t.Errorf("during the first write, the node writes %+v", b.Transfers.Write)
+	}
+	if b := r.written(first); b.Transfers != nil {
+		t.Errorf("after the first write, the node writes %+v", b.Transfers.Write)
+	}
+}
+
+func TestFailedNodeInstallsNoSpool(t *testing.T) {
+	r := newReceiver(t)
+	b := r.step(1, part(0, "abcdef"))
+	r.Node.Fail()
+	if r.written(b); r.Status().Applied != 0 {
+		t.Errorf("the node claims to have applied entry %d", r.Status().Applied)
+	}
+}
+
+// Entries that were committed while a spool was written stay, even if the snapshot disagrees.
+func TestSpoolReplacesNoCommittedEntry(t *testing.T) {
+	d := newDrivenNode(t, Settings{}, Saved{})
+	d.SpoolSnapshots()
+	write := d.step("n1", 2, part(0, "abcdef")).take().Transfers.Write
+	d.extend(2, Entry{}, Entry{})
+	d.ChunkWritten(d.now, *write, textState{strings.NewReader("abcdef")})
+	if b := d.take(); b.Snapshot != nil || len(b.Committed) != 2 {
+		t.Errorf("the node installs %+v, and applies %+v", b.Snapshot, b.Committed)
+	}
+}

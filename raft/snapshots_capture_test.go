@@ -1,0 +1,116 @@
+package raft
+
+import (
+	"testing"
+
+	"maelraft/raft/core"
+)
+
+// newCapturingNode returns a follower, and the snapshot at index 2 that it has asked for.
+func newCapturingNode(t *testing.T) (*drivenNode, Snapshot) {
+	t.Helper()
+	d := newDrivenNode(t, Settings{SnapshotEntries: 2}, Saved{})
+	b := d.extend(1, Entry{}, Entry{}).take()
+	if b.Capture == nil {
+		t.Fatal("the node has not asked for a capture")
+	}
+	return d, *b.Capture
+}
+
+func TestCaptureGivesWayToTheLeadersSnapshot(t *testing.T) {
+	for what, c := range map[string]struct {
+		received int // of two bytes
+		offers   bool
+		want     Index
+	}{
+		"being received": {1, false, 0},
+		"being restored": {2, true, 0},
+		"installed":      {2, false, 9},
+	} {
+		d, own := newCapturingNode(t)
+		if c.offers {
+			d.OfferSnapshots()
+		}
+		d.extend(1, Entry{}, Entry{}).step("n1", 1, chunkOfState(9, "ab", 0, c.received))
+		d.Captured(d.now, own)
+		if b, got := d.take(), d.Status().Snapshot; got != c.want || b.Capture != nil {
+			t.Errorf("%s: the node stores snapshot %d, and asks for %+v", what, got, b.Capture)
+		}
+	}
+}
+
+// A storage that got the same snapshot again would discard the entries after it.
+func TestCaptureIsStoredOnce(t *testing.T) {
+	d, own := newCapturingNode(t)
+	for _, want := range []bool{true, false} {
+		d.Captured(d.now, own)
+		if isStored := d.take().Snapshot != nil; isStored != want {
+			t.Errorf("the snapshot is stored: %t, want %t", isStored, want)
+		}
+	}
+}
+
+func TestNextCaptureWaitsUntilTheLastIsDurable(t *testing.T) {
+	d, own := newCapturingNode(t)
+	d.Captured(d.now, own)
+	if b := d.extend(1, Entry{}, Entry{}).take(); b.Snapshot == nil || b.Capture != nil {
+		t.Errorf("the first batch stores %+v, and asks for %+v", b.Snapshot, b.Capture)
+	}
+	if b := d.take(); b.Capture == nil || b.Capture.Index != 4 {
+		t.Errorf("the second batch asks for %+v", b.Capture)
+	}
+}
+
+// A long log keeps commands out only while a snapshot is being written. One that has failed may
+// need a command that shrinks the state.
+func TestFailedCaptureAdmitsCommands(t *testing.T) {
+	d := newDrivenNode(t, Settings{SnapshotBytes: 100}, Saved{})
+	d.extend(1, make([]Entry, 20)...).take()
+	d.propose(1)
+	if got := d.take().Outcomes; len(got) != 1 || got[0].Err != ErrOverloaded {
+		t.Errorf("during the capture: %+v", got)
+	}
+	d.Captured(d.now, Snapshot{})
+	d.propose(1)
+	if got := d.take().Outcomes; len(got) > 0 {
+		t.Errorf("after it has failed: %+v", got)
+	}
+}
+
+func TestCaptureBecomesOverdue(t *testing.T) {
+	sized := func(bytes int) []Entry {
+		return []Entry{{Command: make([]byte, bytes), Request: core.RequestID{Node: "n1"}}}
+	}
+	for what, c := range map[string]struct {
+		entries     []Entry
+		isRequested bool
+		want        int
+	}{
+		"too few entries": {make([]Entry, 2*overdueEntries-1), false, 0},
+		"enough entries":  {make([]Entry, 2*overdueEntries), false, 2 * overdueEntries},
+		"too few bytes":   {sized(5000), false, 0},
+		"enough bytes":    {sized(5000 * overdueBytes), false, 1},
+		"a request":       {make([]Entry, 2), true, 2},
+	} {
+		d := newDrivenNode(t, Settings{SnapshotEntries: 2, SnapshotBytes: 5000}, Saved{})
+		b := d.extend(1, c.entries...).take()
+		if c.isRequested {
+			d.RequestSnapshot()
+		}
+		if _, got := d.overdueLog(); b.Capture == nil || len(got) != c.want {
+			t.Errorf("%s: %d entries are overdue for %+v", what, len(got), b.Capture)
+		}
+	}
+}
+
+// The leader's snapshot discards the entries of an outstanding capture.
+func TestOvertakenCaptureIsNotOverdue(t *testing.T) {
+	d, _ := newCapturingNode(t)
+	d.step("n1", 1, snapshotAt(9, 1))
+	for _, when := range []string{"before", "after"} {
+		if _, got := d.overdueLog(); len(got) > 0 {
+			t.Errorf("%s the leader's snapshot is durable, %+v are overdue", when, got)
+		}
+		d.take()
+	}
+}
