@@ -100,3 +100,15 @@ func TestBatchOfAnOfferKeepsItsEntries(t *testing.T) {
 		t.Errorf("the batch offers %+v, and applies %+v", b.Offer, b.Committed)
 	}
 }
+
+func TestLeaderCountsAsHungFromItsLastProgress(t *testing.T) {
+	d := newDrivenLeader(t, Settings{}, committedLog())
+	d.now = time.Second
+	d.acknowledge("n1").Throttle(true)
+	for want, wait := range []time.Duration{hungAfter - 1, 1} {
+		d.now += wait
+		if got := len(bodiesInBatch[TimeoutNow](d.acknowledge("n1").take(), "n1")); got != want {
+			t.Errorf("at %v, the leader starts %d transfers", d.now, got)
+		}
+	}
+}

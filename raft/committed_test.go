@@ -58,6 +58,8 @@ func TestLeaderContradictsCommittedEntry(t *testing.T) {
 		"the last entry of a snapshot":        {3, snapshotAt(5, 3), true},
 		"a later term among compacted ones":   {3, appendAfter(1, 1, 3), true},
 		"an earlier term after the committed": {3, snapshotAt(9, 1), true},
+		"only the entry at the snapshot":      {3, appendAfter(3, 1, 2), true},
+		"a leader of the same term":           {2, appendAfter(5, 1), true},
 		"an uncommitted entry is replaced":    {3, appendAfter(5, 2, 3), false},
 		"compacted entries are repeated":      {3, appendAfter(0, 0, 1, 2, 2, 2), false},
 		"a snapshot after the committed":      {3, snapshotAt(6, 3), false},
@@ -199,5 +201,17 @@ func TestStaleCandidateWithoutCommittedEntries(t *testing.T) {
 	b := d.step("n3", 4, core.VoteRequest{LastIndex: 4, LastTerm: 3}).take()
 	if len(bodiesInBatch[core.StaleReply](b, "n3")) != 1 {
 		t.Errorf("the node replies %+v", b.Messages)
+	}
+}
+
+// The rules hold before the commit index is stored, and for a candidate of the node's own term.
+func TestEntryIsProtectedAsSoonAsItIsCommitted(t *testing.T) {
+	d := newDrivenNode(t, Settings{}, committedLog()).extend(2)
+	d.step("n3", 4, core.StaleReply{}, core.VoteRequest{LastIndex: 6, LastTerm: 3})
+	if vote := d.Status().VotedFor; vote != "" {
+		t.Errorf("the node has voted for %s", vote)
+	}
+	if err := stepFromN3(d.Node, 4, appendAfter(5, 2, 3)); !errors.As(err, new(*ConflictError)) {
+		t.Errorf("got %v, want a conflict", err)
 	}
 }

@@ -134,6 +134,7 @@ func TestRequestSizeLimit(t *testing.T) {
 	first := c.propose("n2", strings.Repeat("x", largest), time.Second)
 	c.want("beside the largest", ErrOverloaded, c.propose("n2", "x", time.Second))
 	c.want("the largest", nil, first)
+	c.want("after the largest", nil, c.propose("n2", "x", time.Second))
 
 	c = newCluster(t, 1, 1, Settings{MaxRequestBytes: math.MaxInt})
 	read := func(n *Node) Ticket { return n.Read(c.now, maxCommandBytes+1, c.now+time.Second) }
@@ -231,5 +232,15 @@ func TestSyncAloneYieldsABatch(t *testing.T) {
 	d.step("n1", 3, ProposeRequest{Commands: []Command{{Seq: 1}}}).take()
 	if got := d.take().Messages; len(got) != 1 || got[0].Told != d.Status().Last {
 		t.Errorf("after the sync, the leader sends %+v", got)
+	}
+}
+
+// Concurrent callers may pass their times out of order. An earlier time could revive a lease.
+func TestClockNeverGoesBack(t *testing.T) {
+	d := newDrivenNode(t, Settings{}, Saved{}).extend(1)
+	d.Saved(d.Take(time.Minute))
+	d.Read(0, 0, time.Hour)
+	if d.Take(0); d.Status().HasLeader {
+		t.Error("the node has a leader that was last heard a minute ago")
 	}
 }

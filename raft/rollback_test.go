@@ -91,3 +91,17 @@ func TestTicketsMoveBeyondForgottenOnes(t *testing.T) {
 		t.Errorf("ticket %d follows %d, and run %d is stored", next, far.Seq, b.Lives)
 	}
 }
+
+func TestNonceMovesTheTickets(t *testing.T) {
+	firstTicket := func(nonce uint64) Ticket {
+		n, err := New(Settings{ID: "n2", Members: threeVoters.Voters}, Saved{}, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.setNonce(nonce)
+		return n.Propose(0, nil, time.Second)
+	}
+	if firstTicket(1) == firstTicket(2) {
+		t.Error("two nonces give the same ticket")
+	}
+}

@@ -57,3 +57,27 @@ func TestFullChunkBufferTakesTheNextChunk(t *testing.T) {
 		t.Errorf("the node replies %+v, want %+v", got, want)
 	}
 }
+
+// A transfer that never ended would keep the node from compacting its log.
+func TestCommittedEntriesEndATransfer(t *testing.T) {
+	d := newDrivenNode(t, Settings{SnapshotEntries: 2}, Saved{})
+	if d.step("n1", 1, chunkOfState(2, "ab", 0, 1)).take(); !d.Status().HasLeader {
+		t.Error("a chunk does not count as a heartbeat")
+	}
+	if b := d.extend(1, Entry{}, Entry{}).take(); b.Capture == nil {
+		t.Errorf("the node takes no snapshot, and reports %+v", d.CatchUp())
+	}
+}
+
+// Chunks leave the buffer when they are collected, or it would hold a second copy of the state.
+func TestChunkBufferOutlastsALongTransfer(t *testing.T) {
+	d, state := newDrivenNode(t, Settings{}, Saved{}), strings.Repeat("ab", maxBuffered)
+	var b Batch
+	for at := 0; at < len(state); at += 2 {
+		first, second := chunkOfState(9, state, at, at+1), chunkOfState(9, state, at+1, at+2)
+		b = d.step("n1", 1, second, first).take()
+	}
+	if b.Restore == nil || string(b.Restore.State) != state {
+		t.Errorf("the node does not restore the state, and reports %+v", d.CatchUp())
+	}
+}

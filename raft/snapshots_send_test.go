@@ -146,3 +146,11 @@ func TestSnapshotTransferEndsWithTheMembership(t *testing.T) {
 		t.Errorf("the leader uses %d states, and reads %d chunks", len(states), len(reads))
 	}
 }
+
+func TestEmptyStateIsSentInOneChunk(t *testing.T) {
+	d := newDrivenLeader(t, Settings{}, committedLog())
+	b := d.step("n3", 3, core.AppendReply{PrevIndex: 6}).take()
+	if got := bodiesInBatch[InstallSnapshot](b, "n3"); len(got) != 1 || got[0].Index != 3 {
+		t.Errorf("the leader sends %+v", got)
+	}
+}

@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -81,6 +82,9 @@ func TestSpooledSnapshotIsOvertaken(t *testing.T) {
 	if b := r.written(b); b.Snapshot != nil || r.Status().Last != 3 {
 		t.Errorf("installs %+v, and the log ends at %d", b.Snapshot, r.Status().Last)
 	}
+	if _, receiving := r.SnapshotsInUse(); receiving {
+		t.Error("the transfer has not ended")
+	}
 }
 
 // A write for one leader's snapshot does not count for the next leader's.
@@ -151,5 +155,15 @@ func TestSpoolReplacesNoCommittedEntry(t *testing.T) {
 	d.ChunkWritten(d.now, *write, textState{strings.NewReader("abcdef")})
 	if b := d.take(); b.Snapshot != nil || len(b.Committed) != 2 {
 		t.Errorf("the node installs %+v, and applies %+v", b.Snapshot, b.Committed)
+	}
+}
+
+// The caller would otherwise close the spool from which the state machine is restoring.
+func TestOfferedSpoolStaysInUse(t *testing.T) {
+	r := newReceiver(t)
+	r.OfferSnapshots()
+	offer := r.written(r.step(1, part(0, "abcdef"))).Offer
+	if states, receiving := r.SnapshotsInUse(); receiving || !slices.Contains(states, offer.Stored) {
+		t.Errorf("the node uses %v, and is receiving: %t", states, receiving)
 	}
 }
