@@ -163,7 +163,8 @@ func TestOfferedSpoolStaysInUse(t *testing.T) {
 	r := newReceiver(t)
 	r.OfferSnapshots()
 	offer := r.written(r.step(1, part(0, "abcdef"))).Offer
-	if states, receiving := r.SnapshotsInUse(); receiving || !slices.Contains(states, offer.Stored) {
+	states, receiving := r.SnapshotsInUse()
+	if receiving || !slices.Contains(states, offer.Stored) {
 		t.Errorf("the node uses %v, and is receiving: %t", states, receiving)
 	}
 }
