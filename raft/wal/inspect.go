@@ -82,8 +82,8 @@ func Whose(dir FS) (Identity, error) {
 		return Identity{}, err
 	}
 	defer f.Close()
-	c := &contents{layout: layoutOf(f, files.newest())}
-	if err := c.readStart(f, dir.Path(nameOf(files.newest()))); err != nil {
+	c := &contents{}
+	if err := c.readStart(f, dir.Path(nameOf(files.newest())), files.newest()); err != nil {
 		return Identity{}, err
 	}
 	return c.identity, nil

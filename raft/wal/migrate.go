@@ -1,6 +1,9 @@
 package wal
 
-import "fmt"
+import (
+	"fmt"
+	"io"
+)
 
 // The formats of earlier releases. The other numbers below formatVersion were never released.
 const (
@@ -11,14 +14,14 @@ const (
 
 // layoutOf returns the layout that the first header of a file announces. If that is not one of an
 // earlier release it returns the current one, and reading the first record reports what is wrong.
-func layoutOf(f View, generation uint64) layout {
+func layoutOf(f View, generation uint64) (layout, error) {
 	var start [len(magic) + 1]byte
-	_, _ = f.ReadAt(start[:], 0) // a failure leaves a zero
+	_, err := f.ReadAt(start[:], 0) // a shorter file leaves a zero
 	switch version := start[len(magic)]; version {
 	case format2, format7, format8:
-		return layout{version, generation}
+		return layout{version, generation}, nil
 	}
-	return layout{formatVersion, generation}
+	return layout{formatVersion, generation}, ignore(err, io.EOF)
 }
 
 // migrate writes the contents of an earlier format as the next generation. The rename of that file

@@ -57,9 +57,9 @@ func (c *contents) setState(s state) {
 // replay reads a file. If the file is corrupt, it returns a *DamageError and the contents up to the
 // corruption.
 func replay(f View, path string, generation uint64, log *slog.Logger) (*contents, error) {
-	c := &contents{layout: layoutOf(f, generation)}
+	c := &contents{}
 	defer c.locateState(f, path)
-	if err := c.readStart(f, path); err != nil {
+	if err := c.readStart(f, path, generation); err != nil {
 		return c, err
 	}
 	if c.version > format8 {
@@ -74,8 +74,11 @@ func replay(f View, path string, generation uint64, log *slog.Logger) (*contents
 }
 
 // readStart replays the first record, which holds the identity.
-func (c *contents) readStart(f View, path string) (err error) {
+func (c *contents) readStart(f View, path string, generation uint64) (err error) {
 	if c.size, err = f.Size(); err != nil {
+		return withPath(path, err)
+	}
+	if c.layout, err = layoutOf(f, generation); err != nil {
 		return withPath(path, err)
 	}
 	h, body, err := readRecord(f, c.size, c.layout, 0, nil)

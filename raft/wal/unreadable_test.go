@@ -1,0 +1,131 @@
+package wal_test
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"maelraft/raft"
+	"maelraft/raft/wal"
+	"maelraft/raft/wal/simfs"
+)
+
+var errDisk = errors.New("input/output error")
+
+// flaky is a directory in which one call fails, among those that list, open or read files.
+type flaky struct {
+	*simfs.FS
+	left int // the number of calls up to the one that fails
+	open int // the number of open files
+}
+
+func (d *flaky) fails() bool {
+	d.left--
+	return d.left == 0
+}
+
+func (d *flaky) List() ([]string, error) {
+	if d.fails() {
+		return nil, errDisk
+	}
+	return d.FS.List()
+}
+
+func (d *flaky) View(name string) (wal.View, error)   { return d.file(d.FS.Open, name) }
+func (d *flaky) Open(name string) (wal.File, error)   { return d.file(d.FS.Open, name) }
+func (d *flaky) Create(name string) (wal.File, error) { return d.file(d.FS.Create, name) }
+
+func (d *flaky) file(open func(string) (wal.File, error), name string) (wal.File, error) {
+	if d.fails() {
+		return nil, errDisk
+	}
+	f, err := open(name)
+	if err != nil {
+		return nil, err
+	}
+	d.open++
+	return flakyFile{f, f.(io.WriterAt), d}, nil
+}
+
+type flakyFile struct {
+	wal.File
+	io.WriterAt
+	of *flaky
+}
+
+func (f flakyFile) Size() (int64, error) {
+	if f.of.fails() {
+		return 0, errDisk
+	}
+	return f.File.Size()
+}
+
+func (f flakyFile) ReadAt(b []byte, offset int64) (int, error) {
+	if f.of.fails() {
+		return 0, errDisk
+	}
+	if size, _ := f.File.Size(); offset >= size {
+		return 0, io.EOF // even for an empty b, like a bytes.Reader
+	}
+	return f.File.ReadAt(b, offset)
+}
+
+func (f flakyFile) Close() error {
+	f.of.open--
+	return f.File.Close()
+}
+
+// readers are the ways to read a directory.
+var readers = map[string]func(wal.FS) error{
+	"Open": func(fs wal.FS) error {
+		s, _, err := open(fs, io.Discard)
+		if s == nil {
+			return err
+		}
+		return errors.Join(err, s.Close())
+	},
+	"Read": func(fs wal.FS) error {
+		_, err := wal.Read(wal.Options{FS: fs, Identity: me, Log: quiet})
+		return err
+	},
+	"Inspect": func(fs wal.FS) error { return wal.Inspect(fs, io.Discard, true) },
+	"Whose": func(fs wal.FS) error {
+		_, err := wal.Whose(fs)
+		return err
+	},
+}
+
+// An I/O error says nothing about a file's contents. It is reported as itself, not as damage or a
+// torn write, and the next start finds all data.
+func TestReadErrorIsNoDamage(t *testing.T) {
+	forEachOldFormat(t, failEachRead)
+	image, states := whole(t), model()
+	want := states[len(states)-1]
+	t.Run("new", func(t *testing.T) { failEachRead(t, nil, raft.Saved{}) })
+	t.Run("whole", func(t *testing.T) { failEachRead(t, image, want) })
+	image[wal.NameOf(4)] = flipped(image[wal.NameOf(4)], -2)
+	t.Run("torn", func(t *testing.T) { failEachRead(t, image, want) })
+}
+
+func failEachRead(t *testing.T, image map[string][]byte, want raft.Saved) {
+	for name, read := range readers {
+		for nth, failed := 1, true; failed; nth++ {
+			fs := &flaky{FS: simfs.New(image), left: nth}
+			err := read(fs)
+			failed = fs.left <= 0
+			isReported := strings.Contains(fmt.Sprint(err), errDisk.Error()) &&
+				!errors.As(err, new(*wal.DamageError))
+			if failed && !isReported || !failed && err != nil {
+				t.Errorf("%s, call %d: %v", name, nth, err)
+			}
+			if fs.open != 0 {
+				t.Errorf("%s, call %d: %d files are still open", name, nth, fs.open)
+			}
+			if _, got, err := open(fs.FS, io.Discard); err != nil || !same(got, want) {
+				t.Errorf("%s, call %d: the next start read %+v, %v", name, nth, got, err)
+			}
+		}
+	}
+}
