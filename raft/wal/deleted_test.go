@@ -109,7 +109,7 @@ func TestLossIsNoticedWithoutAWrite(t *testing.T) {
 		if err := errors.Join(err, lose(file)); err != nil {
 			t.Fatal(err)
 		}
-		if err := verify(); err == nil || !strings.Contains(err.Error(), file) {
+		if err := verify(); !errors.Is(err, wal.ErrDeleted) || !strings.Contains(err.Error(), file) {
 			t.Errorf("%s: %v", name, err)
 		}
 		_ = s.Close()

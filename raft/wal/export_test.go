@@ -12,6 +12,9 @@ const FormatVersion = formatVersion
 // NameOf is the name of a generation's file.
 var NameOf = nameOf
 
+// HeaderSum is the checksum of a header.
+var HeaderSum = headerSum
+
 // Reseal corrects the checksums of a file as far as its record lengths are valid, so that a fuzzer
 // reaches the code after the checksum tests.
 func Reseal(content []byte, generation uint64) []byte {

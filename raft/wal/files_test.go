@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -83,4 +84,17 @@ func TestLockOfFormat2(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = s.Close()
+}
+
+func TestFileInPlaceOfADirectory(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "file")
+	must(t, os.WriteFile(file, nil, 0o600))
+	for _, path := range []string{file, filepath.Join(file, "data")} {
+		dir, err := wal.Dir(path)
+		must(t, err)
+		_, _, err = open(dir, io.Discard)
+		if !errors.Is(err, syscall.ENOTDIR) || strings.Contains(err.Error(), path+": "+path) {
+			t.Errorf("got %v", err)
+		}
+	}
 }

@@ -183,6 +183,9 @@ func TestInspectWithoutWritePermission(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if inUse, err := nowhere.Locked(); inUse || err != nil {
+		t.Errorf("a directory that does not exist is in use: %v, %v", inUse, err)
+	}
 	if err := wal.Inspect(nowhere, io.Discard, false); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("a directory that does not exist: %v", err)
 	}
@@ -205,4 +208,66 @@ func TestInspectShowsRefusals(t *testing.T) {
 		t.Fatal(err)
 	}
 	inspect(t, fs, "entry       1 term 1 members: n1 (a change was refused: the node is no member)")
+}
+
+// Inspect prints a line only if it applies to the directory.
+func TestInspectLines(t *testing.T) {
+	log := logOf(noOps(1, 1))[wal.NameOf(1)]
+	old := wal.Downgrade(log, 1, 8)
+	tornLog := logOf(noOps(1, 1), torn)[wal.NameOf(1)]
+	command := func(c string) map[string][]byte {
+		return logOf(batch{first: 1}.body() + "\x01\x02n1\x07" + text(c))
+	}
+	beside := func(name string) map[string][]byte {
+		return map[string][]byte{wal.NameOf(1): log, name: {}}
+	}
+	for name, c := range map[string]struct {
+		files      map[string][]byte
+		inUse      bool
+		has, lacks string
+	}{
+		"identity":           {only(log), false, "n1 of cluster test\n", "began"},
+		"initial voters":     {whole(t), false, "which began with n1 n2 n3", "unknown"},
+		"no identity":        {only(flipped(log, 0)), false, "node        unknown", "sealed"},
+		"intact":             {only(log), false, "good in the whole log", "migrates"},
+		"no snapshot":        {only(log), false, "snapshot    none", "members since"},
+		"old format":         {only(old), false, "migrates it", "sealed"},
+		"old commit index":   {only(old), false, "format 8", "commit"},
+		"old and damaged":    {only(flipped(old, 1)), false, "DAMAGED at byte 43", "migrates"},
+		"unknown format":     {only(append([]byte("MRL\x63"), log...)), false, "directory", "term"},
+		"torn":               {only(tornLog), false, "cuts it off", "recovered"},
+		"torn, and a seal":   {only(flipped(tornLog, 1)), false, "cuts it off", "no data is"},
+		"torn, and a vote":   {logOf(torn, noOps(1, 2)), false, "later records: term 2", "DAMAGED"},
+		"malformed":          {logOf(noOps(1, 1), seal), true, "DAMAGED", "recovered"},
+		"damaged and in use": {damagedInTheMiddle(t), true, "DAMAGED", "salvage"},
+		"unfinished":         {beside(wal.NameOf(2) + ".new"), false, "left over", "in progress"},
+		"older generation":   {beside(wal.NameOf(0)), true, "left over", "in progress"},
+		"no-op":              {only(log), false, "1 term 1 no-op\n", " by "},
+		"control character":  {command("a\nb"), false, `by n1 7: "a\nb"`, "a\nb"},
+		"invalid UTF-8":      {command("a\xff"), false, `by n1 7: "a`, "\xff"},
+	} {
+		dir := simfs.New(c.files)
+		if c.inUse {
+			_, _ = dir.Lock()
+		}
+		var out strings.Builder
+		_ = wal.Inspect(dir, &out, true)
+		if !strings.Contains(out.String(), c.has) || strings.Contains(out.String(), c.lacks) {
+			t.Errorf("%s: want %q and no %q in:\n%s", name, c.has, c.lacks, &out)
+		}
+	}
+}
+
+func damagedInTheMiddle(t *testing.T) map[string][]byte {
+	image, name := histories()["no snapshot"].closed(t)
+	return only(flipped(image[name], -7))
+}
+
+// Without a running node, a record that is intact only at the second reading is a fault of the disk.
+func TestInspectReportsUnstableData(t *testing.T) {
+	of := simfs.New(nil)
+	must(t, opened(t, of).Close())
+	flip := func() { of.Flip(wal.NameOf(1), 8*of.Size(wal.NameOf(1))-1) }
+	flip()
+	wantError(t, wal.Inspect(busy{of, flip}, io.Discard, false), "is damaged")
 }

@@ -182,3 +182,30 @@ func TestFormat2Convert(t *testing.T) {
 		_ = s.Close()
 	}
 }
+
+func TestFormat2TakesInitialVotersFromTheCaller(t *testing.T) {
+	changed := raft.Snapshot{Index: 3, Term: 1}
+	changed.Config = raft.Configuration{Index: 2, Voters: []raft.NodeID{"n1"}}
+	for _, u := range []update{{Lives: 1}, {Snapshot: &changed}} {
+		_, saved, err := open(format2With(t, u), io.Discard)
+		if err != nil || !slices.Equal(saved.Members, me.Voters) {
+			t.Errorf("with a snapshot at %d: got %v, %v", saved.Snapshot.Index, saved.Members, err)
+		}
+	}
+}
+
+// In every format, the checksum of a header covers the number of its generation.
+func TestOldRecordsOfAnotherGenerationAreRefused(t *testing.T) {
+	forEachOldFormat(t, func(t *testing.T, image map[string][]byte, _ raft.Saved) {
+		_, _, err := open(simfs.New(only(image[wal.NameOf(4)])), io.Discard)
+		wantError(t, err, "the checksum of a header is wrong")
+	})
+}
+
+func TestSalvageConvertsLikeOpen(t *testing.T) {
+	forEachOldFormat(t, func(t *testing.T, image map[string][]byte, want raft.Saved) {
+		if got, err := salvage(image); err != nil || !same(got.Saved, want) {
+			t.Errorf("want %+v\nread %+v, %v", want, got, err)
+		}
+	})
+}

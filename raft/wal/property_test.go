@@ -162,6 +162,12 @@ func TestLargeBatches(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	starts := wal.Records(fs.Left()[0][wal.NameOf(2)])
+	for i, end := range starts[1:] {
+		if length := end - starts[i]; length > 1<<20+701_000 { // a full record, and one more entry
+			t.Errorf("record %d has %d bytes", i, length)
+		}
+	}
 	if _, got, err := open(simfs.New(fs.Left()[0]), io.Discard); err != nil || !same(got, want) {
 		t.Errorf("read a log from %d to %d, %v", got.Snapshot.Index+1, int(got.Snapshot.Index)+len(got.Entries), err)
 	}

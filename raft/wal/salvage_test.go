@@ -113,6 +113,7 @@ func TestSalvageReport(t *testing.T) {
 	}{
 		"no damage": {image, []string{"up to entry 12 of term 1", "dropped  nothing"}},
 		"middle": {map[string][]byte{file: flipped(log, -7)}, []string{
+			"damage   " + file + " at byte",
 			"up to entry 8 of term 1", "after 6 are not known", "entries 9 to 12, and any later",
 		}},
 		"end": {map[string][]byte{file: log[:starts[len(starts)-7]+9]}, []string{
@@ -174,4 +175,60 @@ func FuzzSalvage(f *testing.F) {
 		}
 		_, _ = salvage(map[string][]byte{wal.NameOf(4): content})
 	})
+}
+
+// Among several generations, Salvage takes the most up-to-date log that no whole one has replaced.
+func TestSalvageChoosesAGeneration(t *testing.T) {
+	for name, c := range map[string]struct {
+		older, newer []byte // the terms of the entries
+		newerIsWhole bool
+		want         uint64
+	}{
+		"later term":            {[]byte{2}, []byte{1, 1}, false, 1},
+		"longer":                {[]byte{1, 1}, []byte{1}, false, 1},
+		"equal":                 {[]byte{1}, []byte{1}, false, 2},
+		"shorter":               {[]byte{1}, []byte{1, 1}, false, 2},
+		"longer, of an earlier": {[]byte{1, 1}, []byte{2}, false, 2},
+		"longer, but replaced":  {[]byte{1, 1}, []byte{1}, true, 2},
+	} {
+		bodies := []string{start, seal, seal, noOps(1, c.newer...)}
+		if c.newerIsWhole {
+			bodies = append(bodies, complete)
+		}
+		image := logOf(noOps(1, c.older...))
+		image[wal.NameOf(2)] = fileOf(2, bodies...)
+		got, err := salvage(image)
+		if err != nil || !strings.Contains(got.Report, "from "+wal.NameOf(c.want)) {
+			t.Errorf("%s: %s%v", name, got.Report, err)
+		}
+	}
+}
+
+// Only a valid batch after the damage can show that entries have existed, or were replaced.
+func TestSalvageReadsPastTheDamage(t *testing.T) {
+	const unknown = "any entries after 5;"
+	committed := batch{commit: 9}.body()
+	for name, c := range map[string]struct{ after, dropped string }{
+		"entries":         {noOps(7, 1, 1), "entries 6 to 8,"},
+		"replacement":     {noOps(4, 2), "entries 4 to 4,"},
+		"commit index":    {committed, "entries 6 to 9,"},
+		"short entry":     {noOps(7, 1) + "\x01", "entries 6 to 7,"},
+		"short batch":     {committed[:len(committed)-1], unknown},
+		"another kind":    {"\x02" + noOps(4, 2)[1:], unknown},
+		"no entries":      {batch{first: 4}.body(), unknown},
+		"compacted entry": {noOps(3, 2), unknown},
+	} {
+		got, err := salvage(logAfter([]string{snapshot3}, noOps(4, 1, 1), torn, c.after))
+		if err != nil || !strings.Contains(got.Report, "dropped  "+c.dropped) {
+			t.Errorf("%s: %s%v", name, got.Report, err)
+		}
+	}
+}
+
+func TestSalvageOfAnEmptyLog(t *testing.T) {
+	const want = "kept     up to entry 0 of term 0, from log-0000000001\n" +
+		"dropped  nothing: no damage was found\n"
+	if got, err := salvage(logOf()); err != nil || got.Report != want {
+		t.Errorf("got %s%v", got.Report, err)
+	}
 }

@@ -1,9 +1,11 @@
 package wal_test
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"testing"
 
 	"maelraft/raft"
@@ -183,4 +185,47 @@ func whole(t testing.TB) map[string][]byte {
 	}
 	_ = fs.SyncDir() // so that only the last generation is left
 	return fs.Left()[0]
+}
+
+// must ends the test if a step has failed.
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantError(t *testing.T, err error, text string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		t.Errorf("got %v, want an error with %q", err, text)
+	}
+}
+
+// wantDurable checks that every power cut leaves these contents.
+func wantDurable(t *testing.T, fs *simfs.FS, want raft.Saved) {
+	t.Helper()
+	for _, image := range fs.Left() {
+		if _, got, err := open(simfs.New(image), io.Discard); err != nil || !same(got, want) {
+			t.Fatalf("want %+v\nread %+v, %v", want, got, err)
+		}
+	}
+}
+
+// failOnce makes the next step of each given kind fail. A write stores five bytes.
+func failOnce(fs *simfs.FS, faults map[simfs.Op]error) {
+	fs.Fault = func(op simfs.Op) (int, error) {
+		defer delete(faults, op)
+		return 5, faults[op]
+	}
+}
+
+// recordSteps returns a list to which the directory's further steps are added.
+func recordSteps(fs *simfs.FS) *[]simfs.Op {
+	var steps []simfs.Op
+	fs.Fault = func(op simfs.Op) (int, error) {
+		steps = append(steps, op)
+		return 0, nil
+	}
+	return &steps
 }

@@ -77,15 +77,11 @@ func TestOneSyncPerBatch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var steps []simfs.Op
-	fs.Fault = func(op simfs.Op) (int, error) {
-		steps = append(steps, op)
-		return 0, nil
-	}
-	err = errors.Join(s.Write(update{Lives: 1}), s.Write(update{Lives: 2}), s.Sync())
+	steps := recordSteps(fs)
+	err = errors.Join(s.Write(update{Lives: 1}), s.Write(update{Lives: 2}), s.Sync(), s.Sync())
 	want := []simfs.Op{simfs.Write, simfs.Write, simfs.Write, simfs.Sync}
-	if err != nil || !slices.Equal(steps, want) {
-		t.Errorf("the steps are %v, %v", steps, err)
+	if err != nil || !slices.Equal(*steps, want) {
+		t.Errorf("the steps are %v, %v", *steps, err)
 	}
 }
 
@@ -178,5 +174,26 @@ func TestPowerCutWhileSealingACachedBatch(t *testing.T) {
 				t.Fatalf("power cut at step %d: %v", at, err)
 			}
 		}
+	}
+}
+
+func TestSealIsRepairedAfterACleanStop(t *testing.T) {
+	image, name := histories()["snapshot"].closed(t)
+	image[name] = flipped(image[name], 1)
+	fs := simfs.New(image)
+	_, _, err := open(fs, io.Discard)
+	must(t, err)
+	inspect(t, simfs.New(fs.Left()[0]), "good in the whole log")
+}
+
+func TestRefusalSaysHowTheSealedPartEnds(t *testing.T) {
+	image, name := histories()["no snapshot"].closed(t)
+	content := image[name]
+	for why, content := range map[string][]byte{
+		"the records end here, but":              content[:slices.Max(wal.Records(content))],
+		"the checksum of a record is wrong, but": flipped(content, -1),
+	} {
+		_, _, err := open(simfs.New(only(content)), io.Discard)
+		wantError(t, err, why)
 	}
 }

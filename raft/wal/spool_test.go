@@ -241,6 +241,8 @@ func TestCloseDiscardsSpools(t *testing.T) {
 	fs := simfs.New(nil)
 	s := opened(t, fs)
 	p, err := startSpool(s, snapshot(2, 1))
+	must(t, err)
+	_, err = spooled(s, snapshot(3, 1))
 	var out strings.Builder
 	if err := errors.Join(err, wal.Inspect(fs, &out, false), s.Close()); err != nil {
 		t.Fatal(err)
@@ -280,5 +282,16 @@ func TestStateIsNeverInMemory(t *testing.T) {
 	runtime.ReadMemStats(&after)
 	if took := after.TotalAlloc - before.TotalAlloc; n != size || err != nil || took > most {
 		t.Errorf("read %d bytes and allocated %d, %v", n, took, err)
+	}
+}
+
+func TestReadingOutsideAStoredState(t *testing.T) {
+	stored, err := spooled(opened(t, simfs.New(nil)), snapshot(2, 1))
+	must(t, err)
+	for offset, want := range map[int64]string{-1: "", 6: "at 2", 10: "", 11: ""} {
+		b := make([]byte, 5)
+		if n, err := stored.Stored.ReadAt(b, offset); string(b[:n]) != want || err != io.EOF {
+			t.Errorf("at %d: %q, %v", offset, b[:n], err)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"testing"
 
@@ -127,5 +128,34 @@ func failEachRead(t *testing.T, image map[string][]byte, want raft.Saved) {
 				t.Errorf("%s, call %d: the next start read %+v, %v", name, nth, got, err)
 			}
 		}
+	}
+}
+
+// Salvage uses an older generation if it cannot read the newest one, and says why.
+func TestSalvageReportsReadErrors(t *testing.T) {
+	image := logOf(noOps(1, 1))
+	image[wal.NameOf(2)] = fileOf(2, start, seal, seal, noOps(1, 1, 1), complete)
+	for nth := 2; nth <= 8; nth++ { // from View to the seals
+		fs := &flaky{FS: simfs.New(image), left: nth}
+		var got wal.Salvaged
+		err := wal.Salvage(wal.Options{FS: fs}, func(s wal.Salvaged) error { got = s; return nil })
+		if err != nil || len(got.Entries) != 1 || !strings.Contains(got.Report, errDisk.Error()) {
+			t.Errorf("call %d: %s%v", nth, got.Report, err)
+		}
+		if fs.open != 0 {
+			t.Errorf("call %d: %d files are still open", nth, fs.open)
+		}
+	}
+}
+
+// dangling is a directory that lists a log which does not exist, like a broken symbolic link.
+type dangling struct{ *flaky }
+
+func (dangling) List() ([]string, error) { return []string{wal.NameOf(1)}, nil }
+
+func TestReaderGivesUpOnAMissingFile(t *testing.T) {
+	dir := dangling{&flaky{FS: simfs.New(nil), left: 1000}}
+	if _, err := wal.Whose(dir); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("got %v", err)
 	}
 }
