@@ -15,6 +15,9 @@ var NameOf = nameOf
 // HeaderSum is the checksum of a header.
 var HeaderSum = headerSum
 
+// Descriptor returns that of the log file in a real directory.
+func Descriptor(s *Storage) uintptr { return s.file.(*file).Fd() }
+
 // Reseal corrects the checksums of a file as far as its record lengths are valid, so that a fuzzer
 // reaches the code after the checksum tests.
 func Reseal(content []byte, generation uint64) []byte {

@@ -19,16 +19,24 @@ import (
 // failing has an error for each of some system calls.
 type failing map[uint32]unix.Errno
 
-// during calls a function on a thread of its own, where a seccomp filter makes the calls fail.
-func (calls failing) during(t *testing.T, do func() error) (err error) {
+// during calls a function on a thread of its own, where a seccomp filter makes the calls fail for
+// a storage's log file.
+func (calls failing) during(t *testing.T, s *wal.Storage, do func() error) (err error) {
 	t.Helper()
-	filter := []unix.SockFilter{{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}} // the call's number
+	const number, firstArgument = 0, 16 // offsets in struct seccomp_data
+	allow := unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW}
+	filter := []unix.SockFilter{
+		{Code: unix.BPF_LD | unix.BPF_ABS, K: firstArgument},
+		{Code: unix.BPF_JMP | unix.BPF_JEQ, K: uint32(wal.Descriptor(s)), Jt: 1},
+		allow,
+		{Code: unix.BPF_LD | unix.BPF_ABS, K: number},
+	}
 	for call, errno := range calls {
 		filter = append(filter,
 			unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ, K: call, Jf: 1},
 			unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ERRNO | uint32(errno)})
 	}
-	filter = append(filter, unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW})
+	filter = append(filter, allow)
 	program := unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
 	done := make(chan unix.Errno)
 	go func() {
@@ -65,7 +73,7 @@ func TestFailingSystemCalls(t *testing.T) {
 			_, _, s := realDir(t)
 			defer s.Close()
 			write := func() error { return errors.Join(s.Write(update{Lives: 1}), s.Sync()) }
-			err := c.calls.during(t, write)
+			err := c.calls.during(t, s, write)
 			if c.want == nil {
 				must(t, err)
 				return
@@ -75,7 +83,7 @@ func TestFailingSystemCalls(t *testing.T) {
 				t.Errorf("got %v", err)
 			}
 			if c.want == raft.ErrFull {
-				wantError(t, c.calls.during(t, write), c.want.Error()) // now it preallocates
+				wantError(t, c.calls.during(t, s, write), c.want.Error()) // now it preallocates
 				must(t, write())
 			}
 		})
