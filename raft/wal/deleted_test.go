@@ -109,7 +109,8 @@ func TestLossIsNoticedWithoutAWrite(t *testing.T) {
 		if err := errors.Join(err, lose(file)); err != nil {
 			t.Fatal(err)
 		}
-		if err := verify(); !errors.Is(err, wal.ErrDeleted) || !strings.Contains(err.Error(), file) {
+		err = verify()
+		if !errors.Is(err, wal.ErrDeleted) || !strings.Contains(err.Error(), file) {
 			t.Errorf("%s: %v", name, err)
 		}
 		_ = s.Close()
@@ -258,6 +259,32 @@ func TestCutOrInserted(t *testing.T) {
 			if !errors.As(err, &refusal) || fs.Steps > 0 {
 				t.Errorf("record %d of %d %s: %v", i, len(starts), how, err)
 			}
+		}
+	}
+}
+
+// A file without preallocated zeros is continued at its end, and a cut of it is noticed.
+func TestFileKnowsItsLength(t *testing.T) {
+	for _, added := range []string{"", strings.Repeat("x", 100<<10)} {
+		path := t.TempDir()
+		writeImage(t, path, map[string][]byte{"file": []byte("old")})
+		dir, err := wal.Dir(path)
+		must(t, err)
+		f, err := dir.Open("file")
+		must(t, err)
+		if added != "" {
+			_, err = f.Write([]byte(added))
+		}
+		got, readErr := os.ReadFile(dir.Path("file"))
+		must(t, err, readErr)
+		if string(got) != "old"+added {
+			t.Errorf("after %d more bytes, the file has %d", len(added), len(got))
+		}
+		must(t, os.Truncate(dir.Path("file"), int64(len(got)-1)))
+		wantError(t, f.Sync(), "emptied or cut")
+		must(t, f.Close())
+		if _, err := f.Size(); !errors.Is(err, os.ErrClosed) {
+			t.Errorf("after Close: %v", err)
 		}
 	}
 }

@@ -128,5 +128,30 @@ func TestEachPartOfALargeStateCanFail(t *testing.T) {
 		if failed = fs.Steps >= at; errors.Is(err, errDisk) != failed || syncs > 2 {
 			t.Errorf("step %d: %d syncs, %v", at, syncs, err)
 		}
+		if failed {
+			wantFiles(t, fs, 1)
+		}
 	}
+}
+
+func TestSpoolIsClosedWhileItsWriteFails(t *testing.T) {
+	fs, s := history{}.run(t, 0)
+	stored, err := spooled(s, snapshot(5, 1))
+	must(t, err)
+	fs.Fault = func(simfs.Op) (int, error) {
+		fs.Fault = nil
+		must(t, stored.Stored.Close())
+		return 0, raft.ErrFull
+	}
+	wantError(t, s.Write(update{Snapshot: stored}), raft.ErrFull.Error())
+	wantFiles(t, fs, 1)
+}
+
+func TestSpoolThatCannotBeReadLeavesNoFile(t *testing.T) {
+	fs := &flaky{FS: simfs.New(nil)}
+	s := opened(t, fs)
+	fs.left = 2
+	_, err := s.Spool(raft.Snapshot{Index: 2})
+	wantError(t, err, errDisk.Error())
+	wantFiles(t, fs, 1)
 }

@@ -68,7 +68,7 @@ func fileOf(generation uint64, bodies ...string) (content []byte) {
 // only returns a directory with a first generation.
 func only(content []byte) map[string][]byte { return map[string][]byte{wal.NameOf(1): content} }
 
-// torn is a body that logOf and logAfter give a wrong checksum, together with what precedes it.
+// torn marks a body to which logOf and logAfter give a wrong checksum.
 const torn = "torn"
 
 // logOf returns a directory whose log has these records after an empty head.
@@ -116,7 +116,7 @@ func TestMalformedRecordsAreRefused(t *testing.T) {
 		"short snapshot":     {head(start, seal, seal, snapshot3[:6]), "truncated"},
 		"short batch":        {logOf(empty[:len(empty)-1]), "truncated"},
 		"short entry":        {logOf(noOps(1, 1) + "\x01"), "truncated"},
-		"short command":      {logOf(noOps(1, 1) + "\x01\x02n1\x01\x02x"), "truncated"},
+		"short command":      {logOf(noOps(1, 1) + "\x01\x02n1\x01\x02"), "truncated"},
 		"overflow":           {logOf("\x03\xff\xff" + endless + empty[2:]), "truncated"},
 		"short members":      {logOf(configEntry(onlyN1[:5])), "malformed configuration"},
 		"endless addresses":  {logOf(configEntry("\x01\x00" + endless)), "malformed configuration"},
@@ -174,6 +174,7 @@ func TestStateAfterATornWrite(t *testing.T) {
 		"earlier term":    {undecided, batch{term: 1, vote: "n2"}.body(), undecided},
 		"vote":            {undecided, voted.body(), voted},
 		"no vote":         {voted, undecided.body(), voted},
+		"earlier run":     {voted, batch{run: 1}.body(), voted},
 		"no promise":      {free, free.body(), free},
 		"new promise":     {free, voted.body(), voted},
 		"earlier promise": {voted, free.body(), voted},

@@ -186,6 +186,9 @@ func TestInspectWithoutWritePermission(t *testing.T) {
 	if inUse, err := nowhere.Locked(); inUse || err != nil {
 		t.Errorf("a directory that does not exist is in use: %v, %v", inUse, err)
 	}
+	if _, err := dir.View(wal.NameOf(3)); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("a file that does not exist: %v", err)
+	}
 	if err := wal.Inspect(nowhere, io.Discard, false); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("a directory that does not exist: %v", err)
 	}
@@ -263,7 +266,7 @@ func damagedInTheMiddle(t *testing.T) map[string][]byte {
 	return only(flipped(image[name], -7))
 }
 
-// Without a running node, a record that is intact only at the second reading is a fault of the disk.
+// Without a running node, a record that is intact only at the second reading is a disk fault.
 func TestInspectReportsUnstableData(t *testing.T) {
 	of := simfs.New(nil)
 	must(t, opened(t, of).Close())

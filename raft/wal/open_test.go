@@ -3,8 +3,10 @@ package wal_test
 import (
 	"errors"
 	"io"
+	"log"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"maelraft/raft"
@@ -83,5 +85,32 @@ func TestCleanStartWritesNothing(t *testing.T) {
 		if slices.Contains(*steps, op) {
 			t.Fatalf("the steps are %v", *steps)
 		}
+	}
+}
+
+// backward is a directory that lists its files in descending order.
+type backward struct{ wal.FS }
+
+func (d backward) List() ([]string, error) {
+	names, err := d.FS.List()
+	slices.Reverse(names)
+	return names, err
+}
+
+func TestNewestGenerationIsUsedInAnyListing(t *testing.T) {
+	image := logOf()
+	image[wal.NameOf(2)] = fileOf(2, start, seal, seal, noOps(1, 7), complete)
+	if _, got, err := open(backward{simfs.New(image)}, io.Discard); err != nil || got.Term != 7 {
+		t.Errorf("read %+v, %v", got, err)
+	}
+}
+
+func TestWarningsNeedNoLogger(t *testing.T) {
+	var logs strings.Builder
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(&logs)
+	_, err := wal.Open(wal.Options{FS: simfs.New(logOf(torn)), Identity: me})
+	if err != nil || !strings.Contains(logs.String(), "TORN END") {
+		t.Errorf("%v, and the log says: %s", err, &logs)
 	}
 }

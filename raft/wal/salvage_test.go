@@ -184,12 +184,12 @@ func TestSalvageChoosesAGeneration(t *testing.T) {
 		newerIsWhole bool
 		want         uint64
 	}{
-		"later term":            {[]byte{2}, []byte{1, 1}, false, 1},
-		"longer":                {[]byte{1, 1}, []byte{1}, false, 1},
-		"equal":                 {[]byte{1}, []byte{1}, false, 2},
-		"shorter":               {[]byte{1}, []byte{1, 1}, false, 2},
-		"longer, of an earlier": {[]byte{1, 1}, []byte{2}, false, 2},
-		"longer, but replaced":  {[]byte{1, 1}, []byte{1}, true, 2},
+		"later term":           {[]byte{2}, []byte{1, 1}, false, 1},
+		"longer":               {[]byte{1, 1}, []byte{1}, false, 1},
+		"equal":                {[]byte{1}, []byte{1}, false, 2},
+		"shorter":              {[]byte{1}, []byte{1, 1}, false, 2},
+		"longer, but stale":    {[]byte{1, 1}, []byte{2}, false, 2},
+		"longer, but replaced": {[]byte{1, 1}, []byte{1}, true, 2},
 	} {
 		bodies := []string{start, seal, seal, noOps(1, c.newer...)}
 		if c.newerIsWhole {
@@ -230,5 +230,50 @@ func TestSalvageOfAnEmptyLog(t *testing.T) {
 		"dropped  nothing: no damage was found\n"
 	if got, err := salvage(logOf()); err != nil || got.Report != want {
 		t.Errorf("got %s%v", got.Report, err)
+	}
+}
+
+// If the records end within a snapshot, only a shorter piece shows that its state is whole.
+func TestSalvageReturnsNoPartOfAState(t *testing.T) {
+	for _, c := range []struct {
+		pieces []int
+		want   int // bytes, or 0 for a refusal
+	}{
+		{[]int{64 << 10}, 0},
+		{[]int{64 << 10, 1}, 64<<10 + 1},
+		{[]int{1 << 20}, 0}, // the length in earlier releases
+		{[]int{1 << 20, 64 << 10}, 1<<20 + 64<<10},
+	} {
+		bodies := []string{start, seal, seal}
+		for _, length := range c.pieces {
+			bodies = append(bodies, snapshot3+strings.Repeat("x", length))
+		}
+		got, err := salvage(only(fileOf(1, bodies...)))
+		if len(got.Snapshot.State) != c.want || (err != nil) != (c.want == 0) {
+			t.Errorf("pieces of %v: %d bytes, %v", c.pieces, len(got.Snapshot.State), err)
+		}
+	}
+}
+
+func TestSalvageKeepsTheStateWithoutSeals(t *testing.T) {
+	content := logAfter([]string{snapshot3 + "state"})[wal.NameOf(1)]
+	got, err := salvage(only(flipped(flipped(content, 1), 2)))
+	if err != nil || string(got.Snapshot.State) != "state" {
+		t.Errorf("got %q, %v", got.Snapshot.State, err)
+	}
+}
+
+func TestSalvageRefusals(t *testing.T) {
+	inUse, _ := history{}.run(t, 0)
+	refused := errors.New("cannot be converted")
+	for want, dir := range map[error]wal.FS{
+		wal.ErrLocked: inUse,
+		errDisk:       &flaky{FS: simfs.New(logOf()), left: 1},
+		refused:       format2With(t, update{Lives: 1}),
+	} {
+		o := wal.Options{FS: dir, Convert: func(*wal.Format2) error { return refused }}
+		if err := wal.Salvage(o, func(wal.Salvaged) error { return nil }); !errors.Is(err, want) {
+			t.Errorf("got %v, want %v", err, want)
+		}
 	}
 }

@@ -124,3 +124,29 @@ func TestInitialVotersAreRecordedOnce(t *testing.T) {
 		}
 	}
 }
+
+// onWrite is a writer that calls a function.
+type onWrite func()
+
+func (f onWrite) Write(b []byte) (int, error) {
+	f()
+	return len(b), nil
+}
+
+// The cache drops a page after the replay, when Open warns of a torn end. Open must not seal the
+// bytes that the disk has there.
+func TestRecordChangesBeforeItIsWrittenAgain(t *testing.T) {
+	fs := simfs.New(logOf(noOps(1, 1), torn))
+	head := len(logOf()[wal.NameOf(1)])
+	_, _, err := open(fs, onWrite(func() { fs.Flip(wal.NameOf(1), 8*head) }))
+	wantError(t, err, "has changed since it was read")
+}
+
+func TestRecordCannotDeclareItselfDurable(t *testing.T) {
+	content := logOf(noOps(1, 1))[wal.NameOf(1)]
+	content[slices.Max(wal.Records(content))+10] = 1 // a durable length of 64 KiB
+	fs := simfs.New(only(wal.Reseal(content, 1)))
+	_, _, err := open(fs, io.Discard)
+	must(t, err)
+	wantAllSealed(t, fs, wal.NameOf(1))
+}

@@ -235,6 +235,11 @@ func TestStoredStateIsVerified(t *testing.T) {
 	if got, err := io.ReadAll(stored.Reader()); err == nil || len(got) != 64<<10 {
 		t.Errorf("read %d bytes, %v", len(got), err)
 	}
+	got, err := io.ReadAll(stored.Reader()) // the damaged record must not stay in the buffer
+	wantError(t, err, wal.NameOf(2)+" cannot be read")
+	if !bytes.Equal(got, noisy(2, 64<<10).State) {
+		t.Error("the second reading has wrong bytes")
+	}
 }
 
 func TestCloseDiscardsSpools(t *testing.T) {
@@ -294,4 +299,26 @@ func TestReadingOutsideAStoredState(t *testing.T) {
 			t.Errorf("at %d: %q, %v", offset, b[:n], err)
 		}
 	}
+}
+
+func TestRewritesResumeAfterASpoolIsClosed(t *testing.T) {
+	fs := simfs.New(nil)
+	s := opened(t, fs)
+	p, err := startSpool(s, snapshot(2, 1))
+	must(t, err)
+	must(t, p.Close(), writeManyVotes(s))
+	if size := fs.Size(wal.NameOf(1)); size > 0 {
+		t.Errorf("the first generation has grown to %d bytes", size)
+	}
+}
+
+func TestStoredStateIsOverwrittenByAShorterOne(t *testing.T) {
+	fs := simfs.New(logAfter([]string{snapshot3 + strings.Repeat("x", 100)}, noOps(4, 1)))
+	s, err := wal.Open(wal.Options{FS: fs, Identity: me})
+	f, openErr := fs.Open(wal.NameOf(1))
+	must(t, err, openErr)
+	_, err = f.(io.WriterAt).WriteAt(fileOf(1, start, seal, seal, snapshot3), 0)
+	must(t, err)
+	_, err = s.Load()
+	wantError(t, err, wal.NameOf(1)+" cannot be read: the record has changed")
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"strings"
 	"testing"
 
 	"maelraft/raft"
@@ -40,7 +41,8 @@ func TestFailedAppend(t *testing.T) {
 			u := update{Entries: entries(1, 1, 2)}
 			err := s.Write(u)
 			wantError(t, err, c.write.Error())
-			if errors.Is(err, raft.ErrFull) != c.isFull || errors.Is(err, wal.ErrDeleted) != c.isDeleted {
+			if errors.Is(err, raft.ErrFull) != c.isFull ||
+				errors.Is(err, wal.ErrDeleted) != c.isDeleted {
 				t.Fatalf("got %v", err)
 			}
 			if c.isFull {
@@ -95,5 +97,52 @@ func TestClosedStorage(t *testing.T) {
 		if !errors.Is(err, wal.ErrClosed) {
 			t.Errorf("call %d: %v", i, err)
 		}
+	}
+}
+
+// One step fails, and the disk then works again. The call that took the step returns the error.
+// Only the removal of a replaced generation may fail with a mere warning.
+func TestNoFailedStepIsIgnored(t *testing.T) {
+	image := logOf(noOps(1, 1), torn)
+	image[wal.NameOf(0)] = []byte("left over")
+	for at, failed := 1, true; failed; at++ {
+		fs := simfs.New(image)
+		fs.Fault = func(simfs.Op) (int, error) {
+			if fs.Steps == at {
+				return 0, errDisk
+			}
+			return 0, nil
+		}
+		var logs strings.Builder
+		var stored *raft.Snapshot
+		s, _, err := openWith(fs, &logs, tight)
+		for _, call := range []func() error{
+			func() error { return s.Write(update{Lives: 1}) }, // rewrites the file
+			func() (err error) { stored, err = spooled(s, noisy(2, 1000)); return err },
+			func() error { return s.Write(update{Snapshot: stored}) },
+			func() error { return s.Write(update{Lives: 2}) },
+			func() error { return s.Close() },
+		} {
+			if fs.Steps < at {
+				must(t, err)
+				err = call()
+			}
+		}
+		failed = fs.Steps >= at
+		isReported := err != nil || strings.Contains(logs.String(), "cannot remove")
+		if isReported != failed {
+			t.Errorf("step %d of %d: %v", at, fs.Steps, err)
+		}
+	}
+}
+
+func TestAddressesAreStored(t *testing.T) {
+	for _, config := range []raft.Configuration{
+		{Voters: me.Voters, Addresses: map[raft.NodeID]string{"n1": "first", "n2": "second"}},
+		{Voters: []raft.NodeID{""}}, // has the bytes that announce addresses
+	} {
+		h := history{updates: []update{{Snapshot: &raft.Snapshot{Index: 1, Config: config}}}}
+		fs, _ := h.run(t, 1)
+		wantDurable(t, fs, h.states()[1])
 	}
 }
