@@ -1,0 +1,169 @@
+package raft
+
+import (
+	"testing"
+	"time"
+)
+
+// A witness votes and has neither commands nor state. Its copy counts when another voter is
+// missing.
+func TestWitness(t *testing.T) {
+	c := newCluster(t, 3, 2, small)
+	c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n3"))
+	c.fill(15)
+	c.run(time.Second)
+	for _, e := range c.nodes["n3"].View().Log {
+		if len(e.Command) > 0 {
+			t.Errorf("the witness has the command %q", e.Command)
+		}
+	}
+	c.want("a request to it", ErrNotServing, c.propose("n3", "a", time.Second))
+	c.partition("n2")
+	c.want("a command without n2", nil, c.propose("n1", "b", 5*time.Second))
+	c.partition("n1")
+	c.run(5 * time.Second)
+	if leader := c.leader("n1"); leader != "" {
+		t.Errorf("%s leads without the command that n1 and the witness have committed", leader)
+	}
+	c.partition()
+	c.until("a leader is elected", func() bool { return c.leader() != "" && len(c.machine["n2"]) == 16 })
+	c.want("a command with all", nil, c.propose("n2", "c", 10*time.Second))
+	c.want("the witness goes", nil, c.change("n1", 5*time.Second, Remove, "n3"))
+	c.want("and comes back as a voter", ErrWitness, c.change("n1", 5*time.Second, AddVoter, "n3"))
+}
+
+// While all full nodes are caught up, a witness has no entry that one of them lacks, so it never
+// has to deny them its vote.
+func TestWitnessVotesForTheOther(t *testing.T) {
+	c := newCluster(t, 3, 2, Settings{})
+	c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n3"))
+	c.run(time.Second)
+	c.cut[[2]NodeID{"n1", "n2"}] = true
+	c.propose("n1", "a", time.Second)
+	c.run(20 * time.Millisecond)
+	c.partition("n1")
+	c.until("n2 leads", func() bool { return c.leads("n2") })
+}
+
+// A witness has only entries that all caught-up voters have, so it can vote for any of them. Here
+// the leader fails with a command that no other node has, and two full nodes continue with the
+// witness.
+func TestWitnessDoesNotOutvoteTheState(t *testing.T) {
+	c := newCluster(t, 5, 4, Settings{})
+	c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n5"))
+	c.partition("n3", "n4")
+	c.run(2 * time.Second)
+	c.cut[[2]NodeID{"n1", "n2"}] = true
+	c.propose("n1", "a", time.Second)
+	c.run(20 * time.Millisecond)
+	c.partition("n1", "n3")
+	c.until("another leads", func() bool { return c.leader("n1", "n3") != "" })
+	c.want("a command", nil, c.propose("n2", "b", 5*time.Second))
+}
+
+// Two full nodes and a witness survive the loss of one full node and a crash of the other during a
+// write, because the witness gets no entry before the leader has synced it.
+func TestWitnessWithLeaderCrash(t *testing.T) {
+	c := newCluster(t, 3, 2, Settings{NoEarlyCommit: true})
+	c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n3"))
+	c.partition("n2")
+	c.want("a command without n2", nil, c.propose("n1", "a", 5*time.Second))
+	c.run(time.Second)
+	n1 := c.nodes["n1"]
+	n1.Propose(c.now, []byte("b"), c.now+time.Second)
+	if b := n1.Take(c.now); b.SendFirst { // the leader sends, and crashes before its sync
+		for _, m := range b.Messages {
+			c.send(m)
+		}
+	}
+	c.start("n1")
+	c.until("n1 leads again", func() bool { return c.leads("n1") })
+}
+
+// With more than three voters, any one may fail at any time, because a witness gets no entry unless
+// its copy commits it. Here the leader fails after it has briefly reached only the witness.
+func TestWitnessWithPartition(t *testing.T) {
+	c := newCluster(t, 4, 3, Settings{})
+	c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n4"))
+	c.run(time.Second)
+	c.partition("n1", "n4")
+	c.propose("n1", "a", time.Second)
+	c.until("n1 steps down", func() bool { return !c.leads("n1") })
+	c.partition("n1")
+	c.until("another one leads", func() bool { return c.leader("n1") != "" })
+}
+
+// Only one of five voters may be a witness. So each committed command is on another node that can
+// lead, even if the leader has long been cut off from one voter, has lost another, and then fails.
+func TestOneWitness(t *testing.T) {
+	c := newCluster(t, 5, 3, Settings{})
+	c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n4"))
+	if _, err := c.result(c.change("n1", 5*time.Second, AddWitness, "n5")); err != nil {
+		c.want("a voter instead", nil, c.change("n1", 5*time.Second, AddVoter, "n5"))
+	}
+	write := func() {
+		for range 20 {
+			c.want("a command", nil, c.propose("n1", "a", 5*time.Second))
+			c.run(50 * time.Millisecond)
+		}
+	}
+	lose := func(a, b NodeID) { c.cut[[2]NodeID{a, b}], c.cut[[2]NodeID{b, a}] = true, true }
+	lose("n1", "n2")
+	write()
+	for _, id := range c.ids {
+		lose("n3", id)
+	}
+	write()
+	c.partition("n1", "n3")
+	c.until("another leads", func() bool { return c.leader("n1", "n3") != "" })
+	c.want("a command", nil, c.propose("n5", "b", 5*time.Second))
+}
+
+// A cluster that an earlier release gave two witnesses still works, and can be reduced to one.
+func TestTwoWitnessesFromEarlierRelease(t *testing.T) {
+	c := newCluster(t, 5, 5, Settings{})
+	old := Configuration{Index: 1, Voters: c.ids, Witnesses: c.ids[3:]}
+	for i, id := range c.ids {
+		saved := Saved{HardState: HardState{Term: 1}, Lives: 1, LeaseFree: true, Snapshot: Snapshot{Index: 1, Term: 1, Config: old}}
+		if i%2 == 0 {
+			saved = Saved{HardState: HardState{Term: 1}, Lives: 1, LeaseFree: true, Entries: []Entry{{Index: 1, Term: 1, Config: &old}}}
+		}
+		c.disks[id] = &disk{saved}
+		c.start(id)
+	}
+	c.until("a leader is elected", func() bool { return c.leader() != "" })
+	c.want("a command", nil, c.propose("n1", "a", 5*time.Second))
+	c.want("one witness goes", nil, c.change("n1", 5*time.Second, Remove, "n5"))
+	c.want("and does not come back", ErrTooFewVoters, c.change("n1", 5*time.Second, AddWitness, "n5"))
+}
+
+// A node that rejoins as a witness must not conclude from a log without commands that its own
+// commands were never executed.
+func TestCommandOfFormerVoter(t *testing.T) {
+	c := newCluster(t, 4, 4, Settings{})
+	for _, id := range c.ids[:3] {
+		c.cut[[2]NodeID{id, "n4"}] = true // n4 can send but not receive
+	}
+	end := c.propose("n4", "a", time.Minute)
+	c.until("it is executed", func() bool { return len(c.machine["n1"]) == 1 })
+	c.want("n2 leads", nil, c.change("n1", 5*time.Second, Lead, "n2"))
+	c.want("n4 goes", nil, c.change("n2", 5*time.Second, Remove, "n4"))
+	c.change("n2", 5*time.Second, AddWitness, "n4")
+	c.run(100 * time.Millisecond)
+	c.partition()
+	c.want("the command", ErrUnknown, end)
+}
+
+// A new leader does not treat nodes as lagging before they can have replied. Here only the witness
+// receives its messages before it fails, and the other full node must still be able to lead.
+func TestWitnessOfANewLeader(t *testing.T) {
+	c := newCluster(t, 3, 2, Settings{})
+	c.want("a witness", nil, c.change("n1", 5*time.Second, AddWitness, "n3"))
+	c.run(time.Second)
+	c.cut[[2]NodeID{"n2", "n1"}] = true
+	c.change("n1", time.Second, Lead, "n2")
+	c.until("n2 leads", func() bool { return c.leads("n2") })
+	c.run(2 * time.Millisecond)
+	c.partition("n2")
+	c.until("n1 leads a later term", func() bool { s := c.nodes["n1"].Status(); return s.Role == Leader && s.Term > 2 })
+}
