@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"math"
 	"testing"
 	"time"
 
@@ -300,4 +301,15 @@ func TestReadsShareTheirRetries(t *testing.T) {
 	if sent := c.sent["raft.ReadRequest"]; sent > 1000 {
 		t.Errorf("%d requests for 100 reads", sent)
 	}
+}
+
+// A round that has not been sent has the term zero, and so has a new node.
+func TestReadReplyBeforeTheFirstTerm(t *testing.T) {
+	c := newCluster(t, 2, 1, Settings{})
+	c.config.Members, c.disks["n2"] = c.ids, &disk{}
+	c.partition("n2")
+	c.start("n2")
+	read := c.read("n2", delay)
+	c.inject("n1", "n2", 0, ReadReply{Round: math.MaxUint64})
+	c.want("a read with a reply that it has not asked for", ErrUnavailable, read)
 }
