@@ -129,3 +129,170 @@ func TestAcknowledgeLeadersLog(t *testing.T) {
 		t.Errorf("acknowledgements of the old term still count: %v", match)
 	}
 }
+
+// The Match of a rejection is only a hint where to retry.
+func TestRejectionCommitsNothingEarly(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3 n4 n5", Settings{})
+	s.receive("n1", s.nextEntry("n2"))
+	s.receive("n3", core.AppendReply{PrevIndex: 4, Match: 3, MatchTerm: 1})
+	s.wantCommit("after a rejection", 2)
+	s.acknowledge("n3")
+	s.wantCommit("after an acknowledgement", 3)
+}
+
+// Neither the setting nor the sync of an earlier leader says what the current one has on disk.
+func TestEarlierLeaderCommitsNothingEarly(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{NoEarlyCommit: true})
+	late := s.message("n3", core.AppendRequest{})
+	late.Term, late.EarlyCommit = 1, true
+	s.step(s.message("n1", s.nextEntry("n2")))
+	s.deliver(late)
+	s.wantCommit("after early commit in term 1", 2)
+
+	late.EarlyCommit, late.Told = false, 3
+	s.deliver(late)
+	s.wantCommit("after a sync in term 1", 2)
+
+	report := s.message("n1", core.AppendRequest{})
+	report.Told = 3
+	s.deliver(report)
+	s.wantCommit("after a sync in term 2", 3)
+}
+
+// The proposer would count the follower's stale entries as copies of the leader's.
+func TestStaleTailIsNotAcknowledgedToProposers(t *testing.T) {
+	s := newSolo(t, "n2", "n1 n2 n3 n4 n5", Settings{}, Entry{Index: 2, Term: 1})
+	e := Entry{Index: 3, Term: 2, Request: core.RequestID{Node: "n3", Seq: 1}}
+	request := core.AppendRequest{PrevIndex: 2, PrevTerm: 2, Entries: []Entry{e}}
+	for range 2 { // the first request turns early commit on
+		wantSentTo[core.AppendReply](t, "a rejected request", s.receiveIn(2, "n1", request), "n1")
+	}
+}
+
+// A proposer gets an acknowledgement once, and only if it needs that to commit.
+func TestAcknowledgementsToProposers(t *testing.T) {
+	const five = "n1 n2 n3 n4 n5"
+	for _, test := range []struct {
+		name, config string
+		isOff, quiet bool
+		want         []NodeID
+	}{
+		{name: "four voters", config: "n1 n2 n3 n4", want: []NodeID{"n1", "n3"}},
+		{name: "three voters", config: "n1 n2 n3", want: []NodeID{"n1"}},
+		{name: "no early commit", config: five, isOff: true, want: []NodeID{"n1"}},
+		{name: "a spared follower", config: five, quiet: true},
+	} {
+		s := soloFollower(t, test.config, Settings{NoEarlyCommit: test.isOff})
+		m := s.message("n1", s.nextEntry("n3"))
+		m.Quiet = test.quiet
+		wantSentTo[core.AppendReply](t, test.name, s.deliver(m), test.want...)
+		wantSentTo[core.AppendReply](t, test.name+", repeated", s.receive("n1", m.Body), "n1")
+	}
+}
+
+// A leader reports its sync only for a proposer whose copy then completes a quorum.
+func TestSyncIsReportedToProposers(t *testing.T) {
+	for _, test := range []struct {
+		config   string
+		settings Settings
+		want     bool
+	}{
+		{"n1 n2 n3", Settings{NoEarlyCommit: true}, true},
+		{"n1 n2 n3", Settings{}, false},
+		{"n1 n2 n3", Settings{Leases: true}, false},
+		{"n1 n2 n3 n4", Settings{NoEarlyCommit: true}, false},
+		{"n1, learners n2", Settings{NoEarlyCommit: true}, false},
+	} {
+		s := soloLeader(t, test.config, test.settings)
+		sent := s.receive("n2", ProposeRequest{Config: 1, Commands: []Command{{Seq: 1}}})
+		if slices.ContainsFunc(sent, func(m Message) bool { return m.Told == 3 }) != test.want {
+			t.Errorf("%+v: the leader sends %+v", test, sent)
+		}
+	}
+}
+
+// Without early commit, a batch waits for its sync unless it only replicates a leader's commands.
+func TestBatchesThatWaitForTheSync(t *testing.T) {
+	off := Settings{NoEarlyCommit: true, NoThrift: true}
+	// A probe for a witness is the only AppendRequest that can outlast its leader within a batch.
+	probing := func(t *testing.T) *solo {
+		s := soloLeader(t, "n1 n2 n3", off)
+		s.change(AddWitness, "n4")
+		s.flush()
+		s.tick(time.Millisecond)
+		return s
+	}
+	for name, prepare := range map[string]func(*testing.T) *solo{
+		"a configuration": func(t *testing.T) *solo {
+			s := soloLeader(t, "n1 n2 n3", off)
+			s.change(AddLearner, "n4")
+			return s
+		},
+		"a reply": func(t *testing.T) *solo {
+			s := soloLeader(t, "n1 n2 n3", off)
+			s.propose()
+			s.step(s.message("n2", ReadRequest{}))
+			return s
+		},
+		"a new run": func(t *testing.T) *solo {
+			forgotten := core.RequestID{Node: "n1", Seq: 5 * ticketsPerRun}
+			s := newSolo(t, "n1", "n1 n2 n3", off, Entry{Index: 2, Term: 1, Request: forgotten})
+			s.elect()
+			s.step(s.message("n2", core.AppendReply{Success: true, Match: 3}))
+			return s
+		},
+		"the lease marker": func(t *testing.T) *solo {
+			s := soloFollower(t, "n1 n2 n3", off)
+			s.receivePromise(2, "n1", soloTimeout/4)
+			s.receive("n1", TimeoutNow{})
+			s.receive("n1", core.VoteReply{Granted: true})
+			s.tick(soloTimeout / 2)
+			return s
+		},
+		"a former leader": func(t *testing.T) *solo {
+			s := probing(t)
+			s.tick(2 * soloTimeout)
+			s.wantRole("without a quorum", Follower)
+			return s
+		},
+		"a new term": func(t *testing.T) *solo {
+			// Vote requests or a reply would hold the batch back too. So the next leader makes n1
+			// the only member, and waives the reply.
+			s := probing(t)
+			alone := InstallSnapshot{Index: 9, Term: 3, Config: *configFromText(9, "n1")}
+			m := s.message("n2", alone)
+			m.Term, m.Quiet = 3, true
+			s.step(m)
+			s.tick(soloTimeout)
+			s.wantRole("as the only voter", Leader)
+			return s
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if b := prepare(t).take(); b.SendFirst || len(b.Messages) == 0 {
+				t.Errorf("the batch is %+v, want messages after the sync", b)
+			}
+		})
+	}
+}
+
+func TestHeartbeatToAWitnessNeedsNoSync(t *testing.T) {
+	s := soloLeader(t, "n1 n2 n3, witnesses n3", Settings{NoEarlyCommit: true})
+	s.propose()
+	s.tick(s.node.Status().Heartbeat)
+	b := s.take()
+	wantSentTo[core.AppendRequest](t, "with the heartbeat", b.Messages, "n2", "n3")
+	if !b.SendFirst {
+		t.Error("the command for n2 waits for the sync")
+	}
+}
+
+// The follower's own settings do not say whether the leader has synced its copy.
+func TestRestartedFollowerAwaitsTheLeadersSetting(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{NoEarlyCommit: true})
+	s.receive("n1", s.nextEntry("n1"))
+	s.settings.NoEarlyCommit = false
+	s.restart()
+	s.receive("n1", InstallSnapshot{Index: 1, Term: 1, Config: *s.config()})
+	s.wantCommit("before the first AppendRequest", 1)
+}

@@ -278,3 +278,14 @@ func TestSparedFollowersReply(t *testing.T) {
 		}
 	}
 }
+
+// The caller sleeps until the time that Tick returns.
+func TestTickIsDueBeforeHeartbeatsAndDeadlines(t *testing.T) {
+	leader, reader := soloLeader(t, "n1 n2 n3", Settings{}), soloFollower(t, "n1 n2 n3", Settings{})
+	reader.read()
+	for _, s := range []*solo{leader, reader} {
+		if pause := s.node.Tick(s.now) - s.now; pause <= 0 || pause > s.node.Status().Heartbeat {
+			t.Errorf("the next tick of a %s is due in %v", s.node.Status().Role, pause)
+		}
+	}
+}

@@ -138,3 +138,15 @@ func TestNewIncarnationLeadsStaleNode(t *testing.T) {
 		t.Errorf("n2 follows %q", s.Leader)
 	}
 }
+
+// A node that has missed a change may be needed to elect a new member, or to confirm its reads.
+func TestStaleNodeRepliesToNewMembers(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{})
+	wantSentTo[ReadReply](t, "a new name", s.receive("n4", ReadRequest{}), "n4")
+	wantSentTo[ReadReply](t, "under another leader", s.receive(newN3, ReadRequest{}))
+	s.wait(soloTimeout)
+	vote := core.VoteRequest{LastIndex: 9, LastTerm: 2}
+	wantSentTo[core.VoteReply](t, "without a leader", s.receiveIn(3, newN3, vote), newN3)
+	s.receive(newN3, core.AppendRequest{})
+	wantSentTo[ReadReply](t, "under that leader", s.receive(newN3, ReadRequest{}), newN3)
+}

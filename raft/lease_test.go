@@ -105,3 +105,88 @@ func TestStorageWithoutLeaseMarker(t *testing.T) {
 		}
 	}
 }
+
+// receivePromise delivers a leader's request for a promise, or a follower's promise.
+func (s *solo) receivePromise(term Term, from NodeID, d time.Duration) []Message {
+	s.Helper()
+	m := s.message(from, ReadRequest{})
+	m.Term, m.Promise = term, Promise{SentAt: s.now, For: d}
+	return s.deliver(m)
+}
+
+func (s *solo) wantLease(when string, want bool) {
+	s.Helper()
+	if got := s.now < s.node.View().LeasedUntil; got != want {
+		s.Errorf("%s: the node has a lease: %t, want %t", when, got, want)
+	}
+}
+
+// A promise of an earlier term may be by the clock of an earlier run.
+func TestLeaseRestsOnPromisesOfItsTerm(t *testing.T) {
+	s := soloLeader(t, "n1 n2 n3", Settings{Leases: true})
+	s.receivePromise(1, "n2", time.Second)
+	s.wantLease("with a promise of term 1", false)
+	s.receivePromise(2, "n2", time.Second)
+	s.wantLease("with a promise of term 2", true)
+	s.receiveIn(3, "n2", core.StaleReply{})
+	s.elect()
+	s.wantLease("as the leader of term 4", false)
+}
+
+func TestOnlyALeaderWithLeasesHasOne(t *testing.T) {
+	s := soloLeader(t, "n1 n2 n3", Settings{})
+	s.receivePromise(2, "n2", time.Second)
+	s.wantLease("with leases off", false)
+	soloFollower(t, "n2", Settings{Leases: true}).wantLease("as the only voter, following", false)
+}
+
+// The marker costs a sync, and delays an election after a restart.
+func TestFollowerPromisesOnlyWhatItsLeaderAsks(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{Leases: true})
+	s.receivePromise(2, "n1", 0)
+	s.receivePromise(1, "n1", time.Second)
+	s.receivePromise(2, "n3", time.Second)
+	if !s.disk.LeaseFree {
+		t.Error("the marker is set before the leader has asked for a promise")
+	}
+	if got := s.receivePromise(2, "n1", time.Hour)[0].Promise.For; got != maxPromise {
+		t.Errorf("the promise lasts %v, and after a restart %v", got, maxPromise)
+	}
+	if s.wait(2 * maxPromise); s.disk.LeaseFree {
+		t.Error("the marker is cleared, although the node expects to promise again")
+	}
+}
+
+func TestShorterPromiseDoesNotEndALongerOne(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{})
+	s.receivePromise(2, "n1", maxPromise)
+	s.receivePromise(2, "n1", time.Millisecond)
+	vote := core.VoteRequest{LastIndex: 2, LastTerm: 2}
+	s.wait(maxPromise - 1)
+	wantSentTo[core.VoteReply](t, "during the promise", s.receiveIn(3, "n3", vote))
+	s.wait(1)
+	wantSentTo[core.VoteReply](t, "after the promise", s.receiveIn(3, "n3", vote), "n3")
+}
+
+// Other nodes would yield to a pre-vote that no election can follow.
+func TestBoundNodeStartsNoPreVote(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{})
+	s.receivePromise(2, "n1", maxPromise)
+	s.restart()
+	wantSentTo[PreVoteRequest](t, "at its timeout", s.wait(soloTimeout))
+	s.wantRole("at its timeout", Follower)
+	wantSentTo[PreVoteRequest](t, "beside a shorter log", s.receive("n3", PreVoteRequest{}))
+	wantSentTo[PreVoteRequest](t, "after the promise", s.wait(maxPromise), "n1", "n3")
+}
+
+// A read waits for a change of the voters even under a lease, but asks no peer meanwhile.
+func TestLeasedReadDuringAChange(t *testing.T) {
+	s := soloLeader(t, "n1 n2, outgoing n1 n2 n3", Settings{Leases: true})
+	s.receivePromise(2, "n2", time.Second)
+	read := s.read()
+	wantSentTo[ReadRequest](t, "at first", s.flush())
+	wantSentTo[ReadRequest](t, "when a retry is due", s.waitForReplies())
+	s.wantPending("a read during the change", read)
+	s.acknowledge("n2")
+	s.wantOutcome("a read after the change", read, nil)
+}

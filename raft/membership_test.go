@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -382,4 +383,71 @@ func TestChangeAsksForReplies(t *testing.T) {
 	if took := c.want("a removal", nil, c.change("n1", time.Second, Remove, "n2")); took > 10*delay {
 		t.Errorf("it took %v", took)
 	}
+}
+
+// Until a leader has committed an entry of its term, a configuration of an earlier leader that it
+// has never seen may still win.
+func TestChangeWaitsForTheFirstCommit(t *testing.T) {
+	s := newSolo(t, "n1", "n1 n2 n3", Settings{})
+	s.elect()
+	s.change(AddLearner, "n4")
+	s.waitForReplies()
+	s.wantConfig("before the first commit", "n1 n2 n3")
+	s.acknowledge("n2")
+	s.wantConfig("after the first commit", "n1 n2 n3, learners n4")
+}
+
+// A change that names the leader is no transfer to it, and waits for its turn like any other.
+func TestChangeWaitsForThePoll(t *testing.T) {
+	s := soloLeader(t, "n1 n2 n3", Settings{})
+	s.wait(time.Millisecond)
+	first, second := s.change(Remove, "n3"), s.change(AddVoter, "n1")
+	s.flush()
+	s.wait(time.Millisecond)
+	for range 4 { // the poll, and three configurations
+		s.acknowledge("n2")
+	}
+	s.wantOutcome("the first change", first, nil)
+	s.wantOutcome("the second change", second, nil)
+}
+
+// A voter that is being removed may have the only log that can win (thesis §4.2.2).
+func TestVoterCampaignsUntilItsRemovalIsCommitted(t *testing.T) {
+	for isCommitted, want := range map[bool]Role{false: Candidate, true: Follower} {
+		s := soloFollower(t, "n1 n3, outgoing n1 n2 n3", Settings{})
+		s.receive("n1", s.nextConfig("n1 n3"))
+		if isCommitted {
+			s.receive("n1", s.commitAll())
+		}
+		s.wait(soloTimeout)
+		s.grantPreVotes()
+		s.wantRole(fmt.Sprint("committed: ", isCommitted), want)
+	}
+}
+
+// A node that is wrongly told of its removal refuses its clients.
+func TestNotMemberNeedsACurrentConfiguration(t *testing.T) {
+	s := soloFollower(t, "n2 n3 n4, outgoing n1 n2 n5", Settings{})
+	s.receive("n1", s.nextConfig("n2 n3 n4"))
+	wantSentTo[NotMember](t, "before the commit", s.receive("n5", ReadRequest{}))
+	s.receive("n1", s.commitAll())
+	wantSentTo[NotMember](t, "after the commit", s.receive("n5", ReadRequest{}), "n5")
+	wantSentTo[NotMember](t, "for a member", s.receive("n3", ReadRequest{}))
+	wantSentTo[NotMember](t, "for the removed leader", s.receive("n1", ReadRequest{}))
+	wantSentTo[NotMember](t, "in reply to another", s.receive("n5", NotMember{}))
+	s.wait(soloTimeout)
+	wantSentTo[NotMember](t, "without a leader", s.receive("n5", ReadRequest{}))
+}
+
+func TestLeaderOverridesNotMember(t *testing.T) {
+	s := newSolo(t, "n2", "n1 n2 n3", Settings{})
+	s.receive("n3", NotMember{})
+	refused := s.read()
+	for range 2 {
+		s.receive("n1", core.AppendRequest{})
+	}
+	s.wantOutcome("a read after NotMember", refused, ErrNotServing)
+	read, round := s.startRead()
+	s.receive("n1", ReadReply{Round: round, Index: 1})
+	s.wantOutcome("a read with a leader", read, nil)
 }

@@ -305,11 +305,109 @@ func TestReadsShareTheirRetries(t *testing.T) {
 
 // A round that has not been sent has the term zero, and so has a new node.
 func TestReadReplyBeforeTheFirstTerm(t *testing.T) {
-	c := newCluster(t, 2, 1, Settings{})
-	c.config.Members, c.disks["n2"] = c.ids, &disk{}
-	c.partition("n2")
-	c.start("n2")
-	read := c.read("n2", delay)
-	c.inject("n1", "n2", 0, ReadReply{Round: math.MaxUint64})
-	c.want("a read with a reply that it has not asked for", ErrUnavailable, read)
+	s := newSolo(t, "n2", "n1 n2 n3", Settings{})
+	s.disk = Saved{}
+	s.restart()
+	read := s.read()
+	s.receive("n1", ReadReply{Round: math.MaxUint64})
+	s.wantPending("a read with a reply that it has not asked for", read)
+}
+
+// startRead submits a read, and returns the number of its round too.
+func (s *solo) startRead() (Ticket, uint64) {
+	s.Helper()
+	return s.read(), firstSent[ReadRequest](s.T, s.flush()).Round
+}
+
+// No quorum of an uncommitted configuration confirms a read, whichever half of it has changed.
+func TestReadWaitsForNewVoters(t *testing.T) {
+	for from, to := range map[string]string{
+		"n1 n2 n3, outgoing n1 n4 n5": "n1 n2 n3",
+		"n1 n2 n3":                    "n1 n2, outgoing n1 n2 n3",
+		"n1 n2 n3 n4":                 "n1 n2 n3", // by a leader that follows thesis §4.1
+	} {
+		s := soloFollower(t, from, Settings{NoEarlyCommit: true})
+		s.receive("n1", s.nextConfig(to))
+		read, round := s.startRead()
+		s.receive("n1", ReadReply{Round: round, Index: 2})
+		s.wantPending("a read during the change from "+from, read)
+		s.receive("n1", s.commitAll())
+		s.wantOutcome("a read after the change from "+from, read, nil)
+	}
+}
+
+func TestReadNeedsRepliesFromAfterItsStart(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{})
+	first, round := s.startRead()
+	second := s.read()
+	s.receiveIn(1, "n3", ReadReply{Round: round})
+	s.wantPending("a read with a reply of an earlier term", first)
+	s.receive("n3", ReadReply{Round: round, Index: 2})
+	s.wantOutcome("the first read", first, nil)
+	s.wantPending("a read that has started after the request", second)
+}
+
+func TestReadAsksNoLearner(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3, learners n4", Settings{NoThrift: true})
+	s.read()
+	wantSentTo[ReadRequest](t, "at first", s.flush(), "n1", "n3")
+	wantSentTo[ReadRequest](t, "in a retry", s.waitForReplies(), "n1", "n3")
+}
+
+// Under load, each later reply names a later index, and the read would never finish.
+func TestReadKeepsItsFirstIndex(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{})
+	first, round := s.startRead()
+	second, later := s.startRead()
+	s.receive("n1", ReadReply{Round: round, Index: 3})
+	s.receive("n1", ReadReply{Round: later, Index: 4})
+	s.wantPending("a read of index 3, too early", first)
+	s.receive("n1", s.nextEntry("n1"))
+	s.wantOutcome("a read of index 3", first, nil)
+	s.wantPending("a read of index 4", second)
+}
+
+// Without early commit, the leader's index is needed, and those of the other nodes do not matter.
+func TestReadByTheLeadersIndex(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{NoEarlyCommit: true})
+	read, round := s.startRead()
+	s.receive("n3", ReadReply{Round: round, Index: 2})
+	s.wantPending("a read without the leader", read)
+
+	s.receive("n1", s.nextEntry("n1"))
+	read, round = s.startRead()
+	s.receive("n1", ReadReply{Round: round, Index: 2})
+	s.wantOutcome("a read beside an uncommitted entry", read, nil)
+}
+
+func TestIndexesOfAReadReply(t *testing.T) {
+	want := func(who string, s *solo, want ReadReply) {
+		t.Helper()
+		if got := firstSent[ReadReply](t, s.receive("n3", ReadRequest{})); got != want {
+			t.Errorf("%s replies %+v, want %+v", who, got, want)
+		}
+	}
+	for isOff, index := range map[bool]Index{false: 3, true: 2} {
+		s := soloLeader(t, "n1 n2 n3", Settings{NoEarlyCommit: isOff})
+		s.propose()
+		s.flush()
+		want("a leader", s, ReadReply{Index: index, Commit: 2})
+	}
+	s := soloFollower(t, "n1 n2 n3", Settings{NoEarlyCommit: true})
+	s.receive("n1", s.nextEntry("n1"))
+	want("a follower", s, ReadReply{Index: 3})
+	s.receiveIn(3, "n1", core.AppendRequest{})
+	want("a follower without an entry of the term", s, ReadReply{})
+}
+
+func TestReadReplyCommitsOnlyTheLeadersLog(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{NoEarlyCommit: true})
+	s.receive("n1", s.nextEntry("n1"))
+	for _, test := range []struct{ commit, want Index }{{0, 2}, {2, 2}, {4, 3}} {
+		s.receive("n1", ReadReply{Index: test.commit, Commit: test.commit})
+		s.wantCommit("with the leader's log", test.want)
+	}
+	s = newSolo(t, "n2", "n1 n2 n3", Settings{}, Entry{Index: 2, Term: 1})
+	s.receiveIn(2, "n1", ReadReply{Index: 2, Commit: 2})
+	s.wantCommit("with a stale tail", 1)
 }

@@ -71,3 +71,17 @@ func TestRetiringNodeDoesNotCampaign(t *testing.T) {
 		t.Errorf("n3 leads in term %d after %v", term, took)
 	}
 }
+
+func TestRetirementDuringAPreVote(t *testing.T) {
+	s := newSolo(t, "n2", "n1 n2 n3", Settings{})
+	wantSentTo[PreVoteRequest](t, "at the timeout", s.wait(soloTimeout), "n1", "n3")
+	retirement := s.change(Retire)
+	if sent := s.flush(); len(sent) > 0 {
+		t.Errorf("a node without a leader announces %+v", sent)
+	}
+	s.wantOutcome("the retirement", retirement, nil)
+	s.grantPreVotes()
+	s.wantRole("with all pre-votes", Follower)
+	s.wait(soloTimeout)
+	s.wantRole("at the next timeout", Follower)
+}

@@ -78,3 +78,94 @@ func TestAnyOtherLeader(t *testing.T) {
 	clear(c.cut)
 	c.want("another leader", nil, end)
 }
+
+func TestTimeoutNowWaitsForTheWholeLog(t *testing.T) {
+	s := soloLeader(t, "n1 n2 n3", Settings{})
+	s.propose()
+	s.change(Lead, "n2")
+	wantSentTo[TimeoutNow](t, "while n2 lacks an entry", s.flush())
+	wantSentTo[TimeoutNow](t, "when n2 has it", s.acknowledge("n2", "n3"), "n2")
+}
+
+func TestTransferWaitsForTheNewConfiguration(t *testing.T) {
+	s := newSolo(t, "n1", "n1 n2 n3 n4, outgoing n1 n2 n3", Settings{})
+	s.elect()
+	s.change(Lead, "n2")
+	s.waitForReplies()
+	wantSentTo[TimeoutNow](t, "in the joint configuration", s.acknowledge("n2", "n3"))
+	wantSentTo[TimeoutNow](t, "before the new one is committed", s.acknowledge("n2"))
+	wantSentTo[TimeoutNow](t, "afterward", s.acknowledge("n3"), "n2")
+}
+
+// A new entry would cost the target the votes of the nodes that have it.
+func TestTransferHoldsAChangeBack(t *testing.T) {
+	s := soloLeader(t, "n1 n2 n3, learners n4", Settings{})
+	s.wait(time.Millisecond)
+	s.change(Promote, "n4")
+	s.change(Lead, "n2")
+	s.flush()
+	s.acknowledge("n2", "n3")
+	wantSentTo[TimeoutNow](t, "after the poll", s.wait(s.node.r.lagWindow()), "n2")
+	s.acknowledge("n4")
+	s.wantConfig("during the transfer", "n1 n2 n3, learners n4")
+}
+
+// A new leader does not take a node for unreachable before that node can have replied.
+func TestNewLeaderWaitsForItsTarget(t *testing.T) {
+	s := newSolo(t, "n1", "n1 n2 n3", Settings{})
+	s.elect()
+	s.change(Lead, "n3")
+	sent := append(s.acknowledge("n2", "n3"), s.waitForReplies()...)
+	wantSentTo[TimeoutNow](t, "a requested transfer", sent, "n3")
+
+	removal := Entry{Index: 2, Term: 1, Config: configFromText(2, "n2 n3 n4, witnesses n4")}
+	s = newSolo(t, "n1", "n2 n3 n4, outgoing n1 n2 n3, witnesses n4", Settings{}, removal)
+	s.elect()
+	s.acknowledge("n2")
+	s.node.Lost(s.now, "n2")
+	sent = append(s.acknowledge("n4", "n3"), s.waitForReplies()...)
+	wantSentTo[TimeoutNow](t, "a removed leader", sent, "n3")
+}
+
+func TestLeaderPicksATargetThatCanLead(t *testing.T) {
+	s := newSolo(t, "n1", "n1 n2 n3 n4, witnesses n2", Settings{})
+	s.elect()
+	s.acknowledge("n2", "n4")
+	s.change(Lead)
+	wantSentTo[TimeoutNow](t, "beside a witness and a dead node", s.waitForReplies(), "n4")
+
+	s = soloLeader(t, "n1", Settings{})
+	transfer := s.change(Lead)
+	s.flush()
+	s.wantOutcome("a transfer by the only voter", transfer, ErrUnreachable)
+}
+
+// The target may have started its election, in which no promise holds. So the leader must not
+// resume, even if there is no other target.
+func TestTransferOutlastsItsOnlyTarget(t *testing.T) {
+	s := soloLeader(t, "n1 n2", Settings{Leases: true})
+	s.receivePromise(2, "n2", time.Second)
+	s.change(Lead)
+	wantSentTo[TimeoutNow](t, "the transfer", s.flush(), "n2")
+	s.node.Lost(s.now, "n2")
+	s.wait(soloTimeout / 2)
+	s.wantLease("after the loss of the target", false)
+	s.acknowledge("n2")
+	s.wait(soloTimeout / 2)
+	s.wantRole("at the deadline", Follower)
+}
+
+func TestOnlyAFullVoterObeysTimeoutNow(t *testing.T) {
+	for config, want := range map[string]Role{
+		"n1 n2 n3":                 Candidate,
+		"n1 n2 n3, witnesses n2":   Follower,
+		"n1 n3, learners n2":       Follower,
+		"n1 n3, outgoing n1 n2 n3": Follower,
+	} {
+		s := soloFollower(t, config, Settings{})
+		s.receiveIn(1, "n1", TimeoutNow{})
+		s.wantRole("after a request of an earlier term", Follower)
+		s.receive("n1", TimeoutNow{})
+		s.wantRole(config, want)
+	}
+}

@@ -3,6 +3,8 @@ package raft
 import (
 	"testing"
 	"time"
+
+	"maelraft/raft/core"
 )
 
 // A witness votes and has neither commands nor state. Its copy counts when another voter is
@@ -166,4 +168,55 @@ func TestWitnessOfANewLeader(t *testing.T) {
 	c.run(2 * time.Millisecond)
 	c.partition("n2")
 	c.until("n1 leads a later term", func() bool { s := c.nodes["n1"].Status(); return s.Role == Leader && s.Term > 2 })
+}
+
+func TestWitnessStaysWhenVotersAreReplaced(t *testing.T) {
+	s := soloLeader(t, "n1 n2 n3 n4, witnesses n4", Settings{})
+	change := s.change(Replace, "n1", "n2", "n4")
+	for range 3 {
+		s.acknowledge("n2", "n3")
+	}
+	s.wantOutcome("the change", change, nil)
+	s.wantConfig("afterward", "n1 n2 n4, witnesses n4")
+}
+
+// ErrOverloaded would invite the client to retry at the witness.
+func TestWitnessIsNeverOverloaded(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3, witnesses n2", Settings{MaxRequestBytes: perRequest})
+	first, second := s.read(), s.read()
+	s.flush()
+	s.wantOutcome("the first read", first, ErrNotServing)
+	s.wantOutcome("the second read", second, ErrNotServing)
+}
+
+func TestWitnessThatIsNotNeededWaitsForTheHeartbeat(t *testing.T) {
+	s := soloLeader(t, "n1 n2 n3, witnesses n3", Settings{})
+	s.wait(time.Millisecond)
+	s.acknowledge("n3")
+	s.propose()
+	wantSentTo[core.AppendRequest](t, "a command", s.flush(), "n2")
+	wantSentTo[core.AppendRequest](t, "its commit", s.acknowledge("n2"))
+}
+
+func TestWitnessThatIsNeededGetsOneRequestAtOnce(t *testing.T) {
+	s := newSolo(t, "n1", "n1 n2 n3, witnesses n3", Settings{})
+	s.elect()
+	s.waitForReplies()
+	s.wait(time.Millisecond)
+	sent := s.receive("n3", core.AppendReply{Success: true, PrevIndex: 1, Match: 1})
+	wantSentTo[core.AppendRequest](t, "without n2", sent, "n3")
+	wantSentTo[core.AppendRequest](t, "before the reply", s.wait(time.Millisecond))
+}
+
+func TestOnlyAFutureWitnessIsProbed(t *testing.T) {
+	s := soloLeader(t, "n1 n2 n3", Settings{})
+	s.change(AddVoter, "n4")
+	s.flush()
+	wantSentTo[core.AppendRequest](t, "for a future voter", s.wait(time.Millisecond))
+
+	s = soloLeader(t, "n2 n3, outgoing n1 n2 n3", Settings{})
+	change := &Change{Kind: AddWitness, Nodes: []NodeID{"n1"}}
+	s.receive("n2", ProposeRequest{Config: 1, Commands: []Command{{Seq: 1, Change: change}}})
+	wantSentTo[TimeoutNow](t, "after the leader's removal", s.acknowledge("n2", "n3"), "n2")
+	wantSentTo[core.AppendRequest](t, "for the leader itself", s.wait(time.Millisecond))
 }
