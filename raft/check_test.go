@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -125,5 +126,15 @@ func TestDamagedSavedStateIsRefused(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
 		}
+	}
+}
+
+func TestLargestClusterIsValid(t *testing.T) {
+	settings := Settings{ID: "n0"}
+	for i := range maxMembers {
+		settings.Members = append(settings.Members, NodeID(fmt.Sprint("n", i)))
+	}
+	if err := settings.Validate(); err != nil {
+		t.Error(err)
 	}
 }

@@ -296,3 +296,16 @@ func TestRestartedFollowerAwaitsTheLeadersSetting(t *testing.T) {
 	s.receive("n1", InstallSnapshot{Index: 1, Term: 1, Config: *s.config()})
 	s.wantCommit("before the first AppendRequest", 1)
 }
+
+// The leader's report vouches only for its own copy, and it reaches other nodes than the proposer.
+func TestReportedSyncIsOneCopy(t *testing.T) {
+	for config, want := range map[string]Index{"n1 n2 n3": 3, "n1 n3 n4, learners n2": 2} {
+		s := soloFollower(t, config, Settings{NoEarlyCommit: true})
+		m := s.message("n1", s.nextEntry("n3"))
+		m.Told = 3
+		s.step(m)
+		s.wantCommit(config+", before its own sync", 2)
+		s.flush()
+		s.wantCommit(config, want)
+	}
+}

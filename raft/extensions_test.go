@@ -289,3 +289,21 @@ func TestTickIsDueBeforeHeartbeatsAndDeadlines(t *testing.T) {
 		}
 	}
 }
+
+func TestEachRequestEndsAtItsOwnDeadline(t *testing.T) {
+	for name, submit := range map[string]func(*solo, time.Duration) Ticket{
+		"read":    func(s *solo, d time.Duration) Ticket { return s.node.Read(s.now, 0, d) },
+		"command": func(s *solo, d time.Duration) Ticket { return s.node.Propose(s.now, nil, d) },
+	} {
+		s := newSolo(t, "n2", "n1 n2 n3", Settings{})
+		var tickets []Ticket
+		for i := range time.Duration(3) {
+			tickets = append(tickets, submit(s, s.now+(i+1)*delay))
+		}
+		for _, ticket := range tickets {
+			s.wantPending("a "+name+" before its deadline", ticket)
+			s.wait(delay)
+			s.wantOutcome("a "+name+" at its deadline", ticket, ErrUnavailable)
+		}
+	}
+}

@@ -451,3 +451,49 @@ func TestLeaderOverridesNotMember(t *testing.T) {
 	s.receive("n1", ReadReply{Round: round, Index: 1})
 	s.wantOutcome("a read with a leader", read, nil)
 }
+
+// Their node sends them to the next leader, so they would be executed twice.
+func TestDeposedLeaderForgetsItsChanges(t *testing.T) {
+	s := soloLeader(t, "n1 n2 n3", Settings{})
+	s.wait(time.Millisecond)
+	started := Command{Seq: 1, Change: &Change{Kind: Remove, Nodes: []NodeID{"n3"}}}
+	queued := Command{Seq: 2, Change: &Change{Kind: AddLearner, Nodes: []NodeID{"n4"}}}
+	s.receive("n2", ProposeRequest{Config: 1, Commands: []Command{started, queued}})
+	s.receiveIn(3, "n2", core.StaleReply{})
+	s.elect()
+	s.waitForReplies()
+	s.acknowledge("n2", "n3")
+	s.wantConfig("as the leader of a later term", "n1 n2 n3")
+}
+
+func TestRemovalLeavesAQuorumWithTheState(t *testing.T) {
+	for _, config := range []string{"n1", "n1 n2 n3, witnesses n3"} {
+		s := soloLeader(t, config, Settings{})
+		removal := s.change(Remove, "n1")
+		s.flush()
+		s.acknowledge(s.peers()...)
+		s.wantOutcome("a removal from "+config, removal, ErrTooFewVoters)
+	}
+}
+
+func TestRemovedLeaderWithoutASuccessorStepsDown(t *testing.T) {
+	s := soloLeader(t, "n2, outgoing n1 n2", Settings{})
+	s.step(s.message("n2", core.AppendReply{Success: true, Match: 3}))
+	s.node.Lost(s.now, "n2")
+	s.flush()
+	s.wantRole("after its removal", Follower)
+}
+
+// The leader replicates to a removed node until that can know its removal to be committed.
+func TestRemovedNodeGetsTheCommit(t *testing.T) {
+	s := soloLeader(t, "n1 n2, outgoing n1 n2 n3", Settings{})
+	s.acknowledge("n2")
+	heartbeat := s.node.Status().Heartbeat
+	wantSentTo[core.AppendRequest](t, "just after the commit", s.wait(heartbeat), "n2", "n3")
+
+	s = soloLeader(t, "n1 n2, outgoing n1 n2 n3", Settings{})
+	for range 2 * lagSamples {
+		s.receive("n2", core.AppendReply{Success: true, Match: 2})
+		wantSentTo[core.AppendRequest](t, "before a late commit", s.wait(heartbeat), "n2", "n3")
+	}
+}

@@ -3,6 +3,8 @@ package raft
 import (
 	"testing"
 	"time"
+
+	"maelraft/raft/core"
 )
 
 // A leadership transfer finishes before any election timeout (thesis §3.10).
@@ -168,4 +170,15 @@ func TestOnlyAFullVoterObeysTimeoutNow(t *testing.T) {
 		s.receive("n1", TimeoutNow{})
 		s.wantRole(config, want)
 	}
+}
+
+func TestTargetOfANewLeaderNeedsItsEarlierEntries(t *testing.T) {
+	s := newSolo(t, "n1", "n1 n2 n3", Settings{}, Entry{Index: 2, Term: 1})
+	s.elect()
+	s.acknowledge("n2")
+	s.receive("n3", core.AppendReply{Success: true, Match: 1})
+	transfer := s.change(Lead, "n3")
+	s.wait(soloTimeout / 2)
+	s.acknowledge("n2")
+	s.wantOutcome("a transfer to n3", transfer, ErrUnreachable)
 }

@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -219,4 +220,29 @@ func TestOnlyAFutureWitnessIsProbed(t *testing.T) {
 	s.receive("n2", ProposeRequest{Config: 1, Commands: []Command{{Seq: 1, Change: change}}})
 	wantSentTo[TimeoutNow](t, "after the leader's removal", s.acknowledge("n2", "n3"), "n2")
 	wantSentTo[core.AppendRequest](t, "for the leader itself", s.wait(time.Millisecond))
+}
+
+func TestWitnessGetsNoEntryBeforeItsRoleIsCommitted(t *testing.T) {
+	s := soloLeader(t, "n1 n2", Settings{})
+	s.change(AddWitness, "n3")
+	s.flush()
+	s.receive("n3", core.AppendReply{Success: true})
+	s.wantConfig("after its reply", "n1 n2, learners n3, witnesses n3")
+	sent := s.receive("n3", core.AppendReply{PrevIndex: 3, Match: 1, MatchTerm: 1})
+	if entries := firstSent[core.AppendRequest](t, sent).Entries; len(entries) > 0 {
+		t.Errorf("the witness gets %+v", entries)
+	}
+}
+
+func TestWitnessGetsAllCommittedEntries(t *testing.T) {
+	s := soloLeader(t, "n1 n2 n3 n4 n5, witnesses n2", Settings{})
+	s.acknowledge("n2") // the request that has announced the commit of the no-op
+	s.propose()
+	s.flush()
+	s.acknowledge("n3", "n4")
+	sent := s.wait(s.node.Status().Heartbeat)
+	sent = slices.DeleteFunc(sent, func(m Message) bool { return m.To != "n2" })
+	if entries := firstSent[core.AppendRequest](t, sent).Entries; len(entries) != 1 {
+		t.Errorf("the witness gets %+v, want the entry that n5 still lacks", entries)
+	}
 }
