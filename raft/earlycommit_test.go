@@ -309,3 +309,10 @@ func TestReportedSyncIsOneCopy(t *testing.T) {
 		s.wantCommit(config, want)
 	}
 }
+
+func TestOnlyVoterCommitsWithoutEarlyCommit(t *testing.T) {
+	s := soloLeader(t, "n1", Settings{NoEarlyCommit: true})
+	command := s.propose()
+	s.flush()
+	s.wantOutcome("a command", command, nil)
+}

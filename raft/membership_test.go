@@ -497,3 +497,11 @@ func TestRemovedNodeGetsTheCommit(t *testing.T) {
 		wantSentTo[core.AppendRequest](t, "before a late commit", s.wait(heartbeat), "n2", "n3")
 	}
 }
+
+func TestNodeRefusesRequestsOnceItsRemovalIsAppended(t *testing.T) {
+	s := soloFollower(t, "n1 n3, learners n2", Settings{})
+	s.receive("n1", s.nextConfig("n1 n3"))
+	command := s.propose()
+	s.flush()
+	s.wantOutcome("a command", command, ErrNotServing)
+}

@@ -411,3 +411,23 @@ func TestReadReplyCommitsOnlyTheLeadersLog(t *testing.T) {
 	s.receiveIn(2, "n1", ReadReply{Index: 2, Commit: 2})
 	s.wantCommit("with a stale tail", 1)
 }
+
+func TestMinorityOfRepliesPostponesNoRetry(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3 n4 n5", Settings{NoThrift: true})
+	_, round := s.startRead()
+	pause := s.node.r.replyTimeout() * 2 / 3
+	s.wait(pause)
+	s.receive("n1", ReadReply{Round: round, Index: 2})
+	wantSentTo[ReadRequest](t, "the retry", s.wait(pause), "n3", "n4", "n5")
+}
+
+// A new node has applied all of term 0, which says nothing about the cluster.
+func TestNewNodeServesNoRead(t *testing.T) {
+	s := newSolo(t, "n1", "n1 n2 n3", Settings{})
+	s.disk = Saved{}
+	s.restart()
+	read := s.read()
+	s.now += soloTimeout
+	wantSentTo[ReadRequest](t, "in term 0", s.flush())
+	s.wantPending("a read in term 0", read)
+}

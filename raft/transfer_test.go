@@ -182,3 +182,25 @@ func TestTargetOfANewLeaderNeedsItsEarlierEntries(t *testing.T) {
 	s.acknowledge("n2")
 	s.wantOutcome("a transfer to n3", transfer, ErrUnreachable)
 }
+
+func TestTransferToTheLeaderChangesNothing(t *testing.T) {
+	s := soloLeader(t, "n1 n2 n3", Settings{})
+	transfer := s.change(Lead, "n1")
+	s.flush()
+	s.wantRole("after the request", Leader)
+	s.acknowledge("n2")
+	s.wantOutcome("the transfer", transfer, nil)
+}
+
+// In the first term of a cluster, the leader has no earlier entry to require.
+func TestTargetMustHaveAcknowledgedAnEntry(t *testing.T) {
+	s := newSolo(t, "n1", "n1 n2 n3", Settings{})
+	s.disk = Saved{}
+	s.restart()
+	s.elect()
+	s.acknowledge("n2")
+	transfer := s.change(Lead, "n3")
+	s.waitForReplies()
+	s.acknowledge("n2")
+	s.wantOutcome("a transfer to n3", transfer, ErrUnreachable)
+}
