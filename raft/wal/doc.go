@@ -41,6 +41,9 @@
 // older copy of the file is a valid log. A directory whose files were all deleted while no node ran
 // looks new.
 //
+// Open cuts off a torn tail before it writes the term and the vote that it has recovered from that
+// tail. A second crash or a full disk in between loses them.
+//
 // # Reading order
 //
 //	record.go     record framing, and the search for intact records after a bad one
