@@ -118,7 +118,7 @@ func compareReferences(sent, got reflect.Value) error {
 	case !got.IsNil() && sent.Elem().Type() == got.Elem().Type():
 		return compare(sent.Elem(), got.Elem())
 	case sent.Kind() == reflect.Interface:
-		return checkRetyped(sent.Elem())
+		return checkRetyped(sent.Elem(), got.IsNil())
 	}
 	return errChanged
 }
@@ -146,11 +146,16 @@ func compareMaps(sent, got reflect.Value) error {
 	if sent.Len() != got.Len() {
 		return errors.New("keys are dropped, or have the same text")
 	}
+	// A key with its own encoding, such as a time, need not decode to an equal one.
+	byName := sync.OnceValue(func() map[string]reflect.Value { return elementsByName(got) })
 	var least error // so that the error does not depend on the order of the map
 	for entry := sent.MapRange(); entry.Next(); {
 		value := got.MapIndex(entry.Key())
 		if !value.IsValid() {
-			continue // a key with its own encoding, such as a time, need not decode to an equal one
+			value = byName()[keyName(entry.Key())]
+		}
+		if !value.IsValid() {
+			continue // the key's own encoding has changed even its text
 		}
 		if err := compare(entry.Value(), value); err != nil {
 			err = fmt.Errorf("key %v: %w", entry.Key(), err)
@@ -179,10 +184,13 @@ func compareElements(sent, got reflect.Value) error {
 
 // checkRetyped checks a value in an interface that is decoded as another type, such as an int that
 // becomes a float64, or a struct that becomes a map. Only its type may be lost.
-func checkRetyped(sent reflect.Value) error {
+func checkRetyped(sent reflect.Value, becomesNil bool) error {
 	text, err := json.Marshal(sent.Interface())
 	if err != nil {
 		return err
+	}
+	if becomesNil && string(text) != "null" {
+		return errChanged // JSON has left out its field
 	}
 	if err := checkIntegers(parse(text)); err != nil {
 		return err

@@ -31,6 +31,10 @@ type (
 		time.Time
 		Amount int
 	}
+	event[T any] struct { // likewise, so JSON drops its value
+		time.Time
+		Value T
+	}
 	shadowed struct {
 		hidden
 		Shown int
@@ -81,6 +85,8 @@ func TestJSONRefusesWhatItWouldAlter(t *testing.T) {
 		"shadowed":           {encodeError(shadowed{hidden{Shown: 1}, 2}), "field Shown"},
 		"conflicting names":  {encodeError(conflict{1, 2}), "field A"},
 		"promoted marshaler": {encodeError(stamped{time.Unix(1, 0), 5}), "field Amount"},
+		"dropped any":        {encodeError(event[any]{Value: 5}), "field Value"},
+		"under a time":       {encodeError(map[time.Time]hidden{time.Now(): {1, 2}}), "secret"},
 		"not addressable":    {encodeError(boxed{1}), "field n"},
 		"pointer to nil":     {encodeError(&none), "dropped"},
 		"colliding keys":     {encodeError(map[parity]int{0: 1, 2: 1}), "same text"},

@@ -61,10 +61,7 @@ func withoutZeros(v reflect.Value, text []byte) []byte {
 	case reflect.Struct:
 		return structWithoutZeros(v, text)
 	case reflect.Map:
-		elements := map[string]reflect.Value{}
-		for key, element := range v.Seq2() {
-			elements[keyName(key)] = element
-		}
+		elements := elementsByName(v)
 		return rewrite(text, func(_ int, name string, member []byte) []byte {
 			return withoutZeros(elements[name], member)
 		})
@@ -103,6 +100,15 @@ func fieldsByName(v reflect.Value) map[string]reflect.Value {
 		}
 	}
 	return fields
+}
+
+// elementsByName returns the elements of a map, by the names of their keys in JSON.
+func elementsByName(v reflect.Value) map[string]reflect.Value {
+	elements := map[string]reflect.Value{}
+	for key, element := range v.Seq2() {
+		elements[keyName(key)] = element
+	}
+	return elements
 }
 
 // keyName returns the name that JSON gives to the key of a map.
