@@ -2,6 +2,7 @@ package driver_test
 
 import (
 	"errors"
+	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -57,4 +58,26 @@ func backupOf(t *testing.T, d *driver.Driver[int, int]) string {
 		t.Fatal(err)
 	}
 	return state.String()
+}
+
+// The temporary files of a backup give way only to a write that has found the disk full. Any other
+// failed write may have left a part of its update, and must not be repeated.
+func TestFailedWriteIsNotRepeatedDuringABackup(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	synctest.Test(t, func(t *testing.T) {
+		storage, settings := &faultyDisk{}, patient()
+		settings.StreamSnapshots = true
+		d := startMachine(t, &heap{hidden: largeHeap}, options{Settings: settings, Storage: storage})
+		_, write, err := d.Backup(0, time.Minute)
+		if err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		storage.broken.Store(true)
+		_, err = d.Apply(t.Context(), 1)
+		wantError(t, "Apply", err, raft.ErrUnknown, driver.ErrStorage, errDisk)
+		if err := write(io.Discard); err != nil {
+			t.Error(err)
+		}
+	})
 }

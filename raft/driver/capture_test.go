@@ -236,3 +236,40 @@ func TestSnapshotThatPeersWouldRefuseFails(t *testing.T) {
 		}
 	}
 }
+
+func TestWitnessDoesNotLimitTheSnapshot(t *testing.T) {
+	settings, stored := following(1, false), snapshotAt(5, "1")
+	settings.MaxStateBytes = 2
+	witness := []raft.NodeID{"w"}
+	stored.Config = raft.Configuration{Voters: alone.Members, Learners: witness, Witnesses: witness}
+	f := newStepped(t, settings, storing(stored), &counter{})
+	f.commit(100) // from a leader that is leaving
+	f.wantSnapshotAt(6)
+}
+
+func TestLeadersSnapshotIsStoredAfterAFailedCapture(t *testing.T) {
+	machine := &flaky{}
+	machine.fault.Store("late panic")
+	f := newStepped(t, following(1, false), &disk{}, machine)
+	f.commit(1)
+	f.wantSnapshotAt(0)
+	f.receive(snapshotAt(5, "42"))
+	f.wantSnapshotAt(5)
+}
+
+func TestUselessSnapshotIsNotStaged(t *testing.T) {
+	failing := &flaky{}
+	failing.fault.Store("late panic")
+	for name, machine := range map[string]driver.StateMachine[int, int]{
+		"failed": failing, "written after Stop": &heap{takes: 2 * time.Second},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			storage := &stager{}
+			d := startMachine(t, machine, options{Settings: snapshotting(false), Storage: storage})
+			applyAll(t, d, 1)
+			if d.Stop(); storage.staged.Load() > 0 {
+				t.Error("Stage was called")
+			}
+		})
+	}
+}

@@ -92,6 +92,27 @@ func TestCallsReturnWhileInboxIsFull(t *testing.T) {
 	})
 }
 
+func TestAllCallersResumeAfterAFullInbox(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newProgram(t, "", nil)
+		var returned atomic.Int32
+		for range 2 {
+			go func() {
+				for range 5000 {
+					p.Hears("b")
+				}
+				returned.Add(1)
+			}()
+		}
+		synctest.Wait()
+		go p.Run(t.Context())
+		if synctest.Wait(); returned.Load() != 2 {
+			t.Errorf("%d of 2 callers have returned", returned.Load())
+		}
+		p.stop()
+	})
+}
+
 func TestHangingEncodeDelaysOnlyItsCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gate := make(chan struct{})
@@ -183,7 +204,19 @@ func TestCallsAfterStop(t *testing.T) {
 	})
 }
 
+// slowContext gives other goroutines a second to run whenever a caller waits for it.
+type slowContext struct{ context.Context }
+
+func (c slowContext) Done() <-chan struct{} { time.Sleep(time.Second); return c.Context.Done() }
+
 func TestStopInEveryState(t *testing.T) {
+	inBubble(t, "by a context that is done before Run", func(t *testing.T) {
+		p := newProgram(t, "Write", func(*program) { t.Error("the node wrote to its storage") })
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		p.Run(slowContext{ctx})
+		wantError(t, "Err", p.Err(), driver.ErrStopped)
+	})
 	inBubble(t, "without Run", func(t *testing.T) {
 		p := newProgram(t, "Write", func(*program) { t.Error("the node wrote to its storage") })
 		ends := callAll(t.Context(), p.Driver, time.Hour)
@@ -243,6 +276,20 @@ func TestStopFromUserCode(t *testing.T) {
 		_, err := p.Apply(t.Context(), 1)
 		wantError(t, "Apply", err, raft.ErrUnavailable, driver.ErrStopped)
 		p.stop()
+	})
+	inBubble(t, "callback whose own commands were refused", func(t *testing.T) {
+		settings := alone
+		settings.MaxRequestBytes = smallQueue.MaxRequestBytes
+		d := start(t, options{Settings: settings, Codec: noFives})
+		d.Propose(1, time.Minute, func(int, error) {
+			for range 100 {
+				d.Propose(1, time.Minute, nil)
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			wantError(t, "Shutdown", d.Shutdown(ctx))
+		})
+		time.Sleep(time.Minute)
 	})
 	inBubble(t, "callback of an expired request", func(t *testing.T) {
 		p := newProgram(t, "", nil)
@@ -450,6 +497,13 @@ func TestNilMachine(t *testing.T) {
 	d, err := driver.Start(options{Settings: alone})
 	if d != nil || err == nil || !strings.Contains(err.Error(), "Machine") {
 		t.Errorf("Start: %v, %v", d, err)
+	}
+}
+
+func TestReplicaNeedsAStorage(t *testing.T) {
+	_, err := driver.NewReplica(alone, nil, &counter{}, driver.Codec[int]{}, 0)
+	if err == nil || !strings.Contains(err.Error(), "Storage") {
+		t.Errorf("got %v", err)
 	}
 }
 

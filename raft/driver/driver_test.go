@@ -143,6 +143,27 @@ func TestPersistBeforeSending(t *testing.T) {
 	}
 }
 
+// A leader's entries promise nothing about its own disk, so they need not wait for it.
+func TestLeaderSendsOnceBeforeItSyncs(t *testing.T) {
+	d, settings := &disk{}, raft.Settings{Members: []raft.NodeID{"a", "b"}, NoEarlyCommit: true}
+	settings.ID = "a"
+	a := newStepped(t, settings, d, &counter{})
+	settings.ID = "b"
+	b := newStepped(t, settings, &disk{}, &counter{})
+	a.now, b.now = time.Minute, time.Minute
+	a.Node.Tick(a.now)
+	for a.receive(); len(a.sent) > 0; b.deliverTo(a) {
+		a.deliverTo(b)
+	}
+
+	d.calls = nil
+	a.Send = func([]raft.Message) { d.calls = append(d.calls, "send") }
+	a.Propose(a.now, 1, time.Hour, nil)
+	if a.receive(); !slices.Equal(d.calls, []string{"send", "write", "sync"}) {
+		t.Errorf("did %v", d.calls)
+	}
+}
+
 // After a storage error the node fails, and sends no message or success that is not durable.
 func TestStorageFailure(t *testing.T) {
 	for _, d := range []*disk{{failWrite: true}, {failSync: true}} {

@@ -3,12 +3,14 @@ package driver_test
 import (
 	"crypto/sha256"
 	"io"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"maelraft/raft"
+	"maelraft/raft/driver"
 )
 
 // One slow snapshot follows another here, while commands go on.
@@ -94,6 +96,27 @@ func TestMachineMayKeepTheBytesOfASnapshot(t *testing.T) {
 			}
 			applyAll(t, d, 1, 1, 1)
 			d.Stop()
+		}
+	})
+}
+
+// The next snapshot is always due, and is requested before the backup has read again.
+func TestSnapshotsDoNotStarveBackups(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slowly := driver.Codec[int]{Encode: func(n int) ([]byte, error) {
+			time.Sleep(10 * time.Millisecond)
+			return []byte(strconv.Itoa(n)), nil
+		}}
+		o := options{Settings: snapshotting(false), Codec: slowly}
+		d := startMachine(t, &heap{takes: 2345 * time.Millisecond}, o)
+		applyAll(t, d, 1)
+		ended := make(chan error, 1)
+		go func() { _, _, err := d.Backup(0, time.Minute); ended <- err }()
+		if applyAll(t, d, make([]int, 10)...); len(ended) == 0 {
+			t.Error("the backup still waits")
+		}
+		if err := <-ended; err != nil {
+			t.Error(err)
 		}
 	})
 }

@@ -111,3 +111,46 @@ func TestHashFails(t *testing.T) {
 		want(startHash(d, last+5), driver.ErrStopped)
 	})
 }
+
+func TestWitnessHasNoHash(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stored := snapshotAt(5, "")
+		stored.Config.Witnesses = []raft.NodeID{"a"}
+		d := start(t, options{Settings: following(0, false), Storage: storing(stored)})
+		wantError(t, "Hash", (<-startHash(d, 5)).err, raft.ErrNotServing)
+	})
+}
+
+func TestExpiredHashCapturesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		machine := &heap{}
+		d := startMachine(t, machine, options{Settings: patient()})
+		applyAll(t, d, 1)
+		d.Hash(d.Executed()+1, time.Millisecond, func(driver.StateHash, error) {})
+		time.Sleep(time.Second)
+		if applyAll(t, d, 1); machine.captures.Load() > 0 {
+			t.Error("the state was captured")
+		}
+	})
+}
+
+// A state machine that notices the stop may end its stream early, without an error.
+func TestStopFailsAHash(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := start(t, options{})
+		applyAll(t, d, 1)
+		stopping := func() func(io.Writer) error {
+			return func(io.Writer) error { d.Stop(); return nil }
+		}
+		result := make(chan error, 1)
+		done := func(_ driver.StateHash, err error) { time.Sleep(time.Second); result <- err }
+		d.HashWith(stopping, d.Executed(), time.Minute, done)
+		wantError(t, "during Stop", <-result, driver.ErrStopped)
+
+		d.Stop()
+		if d.Hash(d.Executed(), time.Minute, done); len(result) == 0 {
+			t.Error("a stopped driver has left the callback to a goroutine")
+		}
+		wantError(t, "after Stop", <-result, driver.ErrStopped)
+	})
+}

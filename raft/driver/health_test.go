@@ -22,6 +22,8 @@ import (
 type faultyDisk struct {
 	spooler
 	hangsIn, fullIn atomic.Value // the name of the method
+	verified        atomic.Int32
+	broken          atomic.Bool // the next Write fails
 }
 
 func (d *faultyDisk) call(method string) error {
@@ -35,6 +37,9 @@ func (d *faultyDisk) call(method string) error {
 }
 
 func (d *faultyDisk) Write(u raft.Update) error {
+	if d.broken.Swap(false) {
+		return errDisk
+	}
 	if u.Snapshot != nil {
 		if err := d.call("Write with a snapshot"); err != nil {
 			return err
@@ -48,7 +53,10 @@ func (d *faultyDisk) Write(u raft.Update) error {
 
 func (d *faultyDisk) Sync() error { return errors.Join(d.call("Sync"), d.spooler.Sync()) }
 
-func (d *faultyDisk) VerifyStored() error { return d.call("VerifyStored") }
+func (d *faultyDisk) VerifyStored() error {
+	d.verified.Add(1)
+	return d.call("VerifyStored")
+}
 
 func (d *faultyDisk) Stage(raft.Snapshot) error { return d.call("Stage") }
 
@@ -191,6 +199,9 @@ func TestIdleNodeVerifiesItsStorage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startWatched(t, alone)
 		n.wantAfter(time.Minute, "")
+		if calls := n.disk.verified.Load(); calls > 100 {
+			t.Errorf("%d calls in 65 seconds", calls)
+		}
 		n.disk.fullIn.Store("VerifyStored") // any error will do
 		n.wantAfter(1100*time.Millisecond, driver.StorageFailed)
 		n.wantAfter(time.Minute, driver.StorageFailed)
@@ -204,13 +215,17 @@ func TestIdleNodeVerifiesItsStorage(t *testing.T) {
 func TestBusyStorageIsHealthy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow := &disk{delay: 2 * time.Second}
-		d := startMachine(t, &counter{}, options{Settings: alone, Storage: slow})
+		var log strings.Builder
+		d := start(t, options{Storage: slow, Log: warningsTo(&log)})
 		for range 300 {
 			d.Propose(1, time.Hour, nil)
 			time.Sleep(100 * time.Millisecond)
 			if got := d.Trouble(); got.Kind != "" {
 				t.Fatal(got)
 			}
+		}
+		if d.Stop(); log.Len() > 0 {
+			t.Errorf("logged:\n%s", &log)
 		}
 	})
 }
@@ -266,6 +281,9 @@ func TestFailedSnapshotIsReportedAndRetried(t *testing.T) {
 			n.disk.fullIn.Store(test.method)
 			n.growLog()
 			n.wantAfter(time.Minute, driver.SnapshotFailed)
+			if err := n.SnapshotErr(); err != nil || n.Trouble().Suspends() {
+				t.Errorf("%+v: SnapshotErr is %v, or the node is suspended", test, err)
+			}
 			n.growLog()
 			n.disk.fullIn.Store("")
 			n.wantAfter(9*time.Second, "")
@@ -361,5 +379,21 @@ func TestFailedCaptureIsNotBlamedOnTheStorage(t *testing.T) {
 		if s := d.Status(); s.Snapshot != s.Applied {
 			t.Errorf("the snapshot is at index %d of %d", s.Snapshot, s.Applied)
 		}
+	})
+}
+
+func warningsTo(w io.Writer) *slog.Logger {
+	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: slog.LevelWarn}))
+}
+
+func TestFullStorageMayFail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startWatched(t, patient())
+		n.disk.fullIn.Store("Write")
+		n.Propose(1, time.Hour, nil)
+		n.wantAfter(time.Second, driver.StorageFull)
+		n.disk.broken.Store(true)
+		n.wantAfter(time.Second, driver.StorageFailed)
+		n.wantLogged("STORAGE FULL")
 	})
 }

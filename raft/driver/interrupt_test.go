@@ -129,3 +129,20 @@ func TestFailedCaptureIsTriedAgain(t *testing.T) {
 		}
 	})
 }
+
+// quitter ends its stream after two seconds, without having written its state.
+type quitter struct{ streamingCounter }
+
+func (*quitter) CaptureStream() func(io.Writer) error {
+	return func(io.Writer) error { time.Sleep(2 * time.Second); return nil }
+}
+
+func TestStreamThatEndsAfterStopIsDiscarded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		storage := &spooler{}
+		d := startMachine(t, &quitter{}, options{Settings: snapshotting(true), Storage: storage})
+		applyAll(t, d, 1)
+		d.Stop()
+		storage.wantOpen(t, 0)
+	})
+}

@@ -1,12 +1,15 @@
 package driver_test
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"math"
 	"math/big"
 	"net/netip"
 	"reflect"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -44,7 +47,25 @@ type (
 	computed struct{ A int } // writes a field that it does not have
 	boxed    struct{ n int } // is written only if it is addressable
 	chain    struct{ Next []chain }
+	ordinal  int    // counts from 1 in JSON, but is written so only if it is addressable
+	positive int    // counts as zero if it is negative
+	folded   string // is read in lower case
 )
+
+func (p positive) IsZero() bool { return p <= 0 }
+
+func (o *ordinal) MarshalJSON() ([]byte, error) { return json.Marshal(int(*o) + 1) }
+
+func (o *ordinal) UnmarshalJSON(text []byte) error {
+	n, err := strconv.Atoi(string(text))
+	*o = ordinal(n - 1)
+	return err
+}
+
+func (f *folded) UnmarshalText(text []byte) error {
+	*f = folded(bytes.ToLower(text))
+	return nil
+}
 
 func (p parity) MarshalText() ([]byte, error) { return []byte{'0' + byte(p%2)}, nil }
 func (level) MarshalText() ([]byte, error)    { return []byte("high"), nil }
@@ -71,6 +92,22 @@ func TestJSONRefusesWhatItWouldAlter(t *testing.T) {
 		A int
 		B int `json:"A"`
 	}
+	type tagFirst struct {
+		B int `json:"A"`
+		A int
+	}
+	type Base struct{ A int }
+	type derived struct {
+		Base
+		A int
+	}
+	type omitted struct {
+		N positive `json:",omitzero"`
+	}
+	type measured struct {
+		At time.Time
+		X  float64
+	}
 	for name, c := range map[string]struct {
 		err  error
 		want string
@@ -87,6 +124,18 @@ func TestJSONRefusesWhatItWouldAlter(t *testing.T) {
 		"promoted marshaler": {encodeError(stamped{time.Unix(1, 0), 5}), "field Amount"},
 		"dropped any":        {encodeError(event[any]{Value: 5}), "field Value"},
 		"under a time":       {encodeError(map[time.Time]hidden{time.Now(): {1, 2}}), "secret"},
+		"dropped marshaler":  {encodeError(event[json.Marshaler]{Value: computed{}}), "Value"},
+		"dropped number":     {encodeError(event[json.Number]{Value: "5"}), "field Value"},
+		"dropped bytes":      {encodeError(event[[]byte]{Value: []byte{5}}), "field Value"},
+		"dropped array":      {encodeError(event[[1]byte]{Value: [1]byte{5}}), "field Value"},
+		"conflicting tag":    {encodeError(tagFirst{1, 2}), "field A"},
+		"exported, shadowed": {encodeError(derived{Base{1}, 2}), "field A"},
+		"omitzero":           {encodeError(omitted{-1}), "field N"},
+		"changed zero":       {encodeError(ordinal(0)), "changed"},
+		"unexported time":    {encodeError(struct{ at time.Time }{time.Unix(1, 0)}), "field at"},
+		"embedded integer":   {encodeError(struct{ int }{1}), "not exported"},
+		"first integer":      {encodeError[any]([]uint64{math.MaxUint64, 1}), "rounded"},
+		"NaN beside a time":  {encodeError(measured{X: math.NaN()}), "NaN"},
 		"not addressable":    {encodeError(boxed{1}), "field n"},
 		"pointer to nil":     {encodeError(&none), "dropped"},
 		"colliding keys":     {encodeError(map[parity]int{0: 1, 2: 1}), "same text"},
@@ -124,6 +173,9 @@ func TestJSONAcceptsWhatItCarries(t *testing.T) {
 		"addressable":     encodeError(&boxed{1}),
 		"computed field":  encodeError(computed{2}),
 		"nil":             encodeError[any](nil),
+		"empty number":    encodeError(new(json.Number)),
+		"normalized key":  encodeError(map[folded]int{"K": 1}),
+		"only written":    encodeError[any]([]fmt.Stringer{time.Second}),
 		"in any": encodeError(map[string]any{
 			"int": 5, "exact": int64(1 << 60), "float": 1.2345678901234567e20,
 			"small": float32(0.1),
@@ -150,6 +202,7 @@ func TestJSONUnknownFields(t *testing.T) {
 	type command struct {
 		Key   string
 		Items []item
+		ITEMS int
 	}
 	for text, unknown := range map[string]string{
 		`{"Key":"k"}`: "", // from an older version

@@ -1,6 +1,8 @@
 package driver_test
 
 import (
+	"encoding/json"
+	"math"
 	"reflect"
 	"testing"
 	"time"
@@ -57,6 +59,99 @@ func TestJSONKeepsZeroFieldsThatDecodeNeeds(t *testing.T) {
 	} {
 		if got, err := driver.JSON[command]().Encode(sent); string(got) != want {
 			t.Errorf("got %s, %v; want %s", got, err, want)
+		}
+	}
+}
+
+// onOff is written as a word, even if it is zero.
+type onOff bool
+
+func (o onOff) MarshalText() ([]byte, error) {
+	return []byte(map[onOff]string{false: "off", true: "on"}[o]), nil
+}
+
+func (o *onOff) UnmarshalText(text []byte) error {
+	*o = string(text) == "on"
+	return nil
+}
+
+type lamp struct{ Light onOff }
+
+// ownLamp is a lamp with its own JSON method.
+type ownLamp lamp
+
+func (o ownLamp) MarshalJSON() ([]byte, error) { return json.Marshal(lamp(o)) }
+
+// textOf returns what the default codec makes of a value, or its error.
+func textOf[C any](value C) string {
+	text, err := driver.JSON[C]().Encode(value)
+	if err != nil {
+		return err.Error()
+	}
+	return string(text)
+}
+
+func TestJSONLeavesOutOnlyZerosThatLookSet(t *testing.T) {
+	type quoted struct {
+		N int `json:",string"`
+	}
+	type mixed struct {
+		lamp
+		X float64
+		P *lamp
+	}
+	negativeZero := math.Copysign(0, -1)
+	for name, c := range map[string]struct{ got, want string }{
+		"own text":        {textOf(lamp{}), `{}`},
+		"quoted":          {textOf(quoted{}), `{}`},
+		"empty zeros":     {textOf(mixed{}), `{"X":0,"P":null}`},
+		"negative zero":   {textOf(mixed{X: negativeZero}), `{"X":-0,"P":null}`},
+		"own JSON":        {textOf(ownLamp{}), `{"Light":"off"}`},
+		"string key":      {textOf(map[string]lamp{"k": {}}), `{"k":{}}`},
+		"unsigned key":    {textOf(map[uint]lamp{7: {}}), `{"7":{}}`},
+		"key with a text": {textOf(map[onOff]lamp{true: {}}), `{"on":{}}`},
+	} {
+		if c.got != c.want {
+			t.Errorf("%s: got %s, want %s", name, c.got, c.want)
+		}
+	}
+}
+
+// Of two fields with one name, only the one that JSON writes decides whether it is left out.
+func TestJSONFindsTheFieldOfAName(t *testing.T) {
+	type Old struct{ N int }
+	type Current struct {
+		Count int `json:"N"`
+	}
+	type shallower struct {
+		Old
+		Count int `json:"N"`
+		Light onOff
+	}
+	type exported struct {
+		n     int
+		Count int `json:"n"`
+		Light onOff
+	}
+	type Switch struct {
+		State onOff `json:"N"`
+	}
+	type behindNil struct {
+		*Old
+		Switch
+	}
+	type sameInGo struct {
+		Current
+		Count onOff
+	}
+	for name, c := range map[string]struct{ got, want string }{
+		"shallower":            {textOf(shallower{Count: 1}), `{"N":1}`},
+		"exported":             {textOf(exported{n: 0, Count: 1}), `{"n":1}`},
+		"behind a nil pointer": {textOf(behindNil{}), `{}`},
+		"the same only in Go":  {textOf(sameInGo{Current: Current{1}}), `{"N":1}`},
+	} {
+		if c.got != c.want {
+			t.Errorf("%s: got %s, want %s", name, c.got, c.want)
 		}
 	}
 }

@@ -71,3 +71,15 @@ func TestWaitForLeaderChange(t *testing.T) {
 		}
 	})
 }
+
+func TestLeadershipIsZeroWithoutALeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := followerWithCommit(t, &disk{})
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		got, err := d.WaitForLeaderChange(ctx, driver.Leadership{Leader: "b", Term: 1})
+		if got != (driver.Leadership{}) || err != nil {
+			t.Errorf("after the leader's silence: %+v, %v", got, err)
+		}
+	})
+}

@@ -1,9 +1,11 @@
 package driver_test
 
 import (
+	"slices"
 	"strconv"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"maelraft/raft"
 	"maelraft/raft/core"
@@ -72,6 +74,42 @@ func TestTextInTheLogWins(t *testing.T) {
 		}()
 		if sum, err := inTime(t, d.Apply, 3); sum != 7 || err != nil {
 			t.Errorf("got %d, %v", sum, err)
+		}
+	})
+}
+
+// refusesFives is a codec that cannot write the command 5.
+var refusesFives = driver.Codec[int]{Encode: func(n int) ([]byte, error) {
+	if n == 5 {
+		return nil, errFive
+	}
+	return []byte(strconv.Itoa(n)), nil
+}}
+
+func TestReplicaRefusesWhatItCannotEncode(t *testing.T) {
+	for _, command := range []int{5, 0} { // Prepare turns 0 into 5
+		r, err := driver.NewReplica(alone, &disk{}, &doubling{counter{5}}, refusesFives, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Propose(0, command, time.Minute, func(_ int, refusal error) { err = refusal })
+		wantError(t, "Propose", err, driver.ErrEncoding, errFive)
+	}
+}
+
+// scribbler is a recorder whose Known overwrites its command.
+type scribbler struct{ recorder }
+
+func (*scribbler) Known(command []byte) (string, bool) { clear(command); return "", false }
+
+// Only one node calls Known, so it would otherwise execute another command than the others.
+func TestKnownCannotChangeTheCommand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		machine := &scribbler{}
+		o := driver.Options[[]byte, string]{Settings: alone, Codec: driver.JSON[[]byte]()}
+		_, err := startMachine(t, machine, o).Apply(t.Context(), []byte("sent"))
+		if err != nil || !slices.Equal(machine.applied, []string{"sent"}) {
+			t.Errorf("applied %q, %v", machine.applied, err)
 		}
 	})
 }

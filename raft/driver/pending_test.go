@@ -19,3 +19,15 @@ func TestEndedRequestStartsNoTimer(t *testing.T) {
 		t.Error("the timer runs again")
 	}
 }
+
+// A request may succeed after expire has started the goroutine that fails it. That goroutine would
+// then end another caller's request.
+func TestExpiredRequestIsNotRecycled(t *testing.T) {
+	d := &Driver[int, int]{}
+	req := d.newAwaited()
+	req.expired = true
+	d.end(req, 7, nil)
+	if d.reuse(req); req.outcome.result != 7 || d.newAwaited() == req {
+		t.Error("the request has been prepared for another call")
+	}
+}

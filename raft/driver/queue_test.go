@@ -255,3 +255,57 @@ func TestRequestsExpireInAnyOrder(t *testing.T) {
 		p.stop()
 	})
 }
+
+// No time passes here, so no timer wakes the loop.
+func TestNodeResumesAsSoonAsItsMachineDoes(t *testing.T) {
+	startBlocked := func(t *testing.T, s driver.Storage, first any) *driver.Driver[int, int] {
+		machine, settings := &gated{gate: make(chan struct{})}, following(0, false)
+		settings.MaxRequestBytes = smallQueue.MaxRequestBytes
+		d := startMachine(t, machine, options{Settings: settings, Storage: s})
+		d.Receive(fromPeer(first))
+		synctest.Wait()
+		close(machine.gate)
+		synctest.Wait()
+		return d
+	}
+	inBubble(t, "after a restore", func(t *testing.T) {
+		storage := &disk{}
+		startBlocked(t, storage, snapshotAt(5, "42")).Stop()
+		if saved, _ := storage.Load(); saved.Snapshot.Index != 5 {
+			t.Errorf("the storage has %+v", saved)
+		}
+	})
+	inBubble(t, "after a full queue", func(t *testing.T) {
+		d := startBlocked(t, &disk{}, committing(0, make([]int, 100)...))
+		d.Receive(fromPeer(committing(100, 1)))
+		if synctest.Wait(); d.Executed() != 101 {
+			t.Errorf("the node has executed %d entries", d.Executed())
+		}
+	})
+}
+
+// gated is a state machine that waits until its gate is closed.
+type gated struct {
+	counter
+	gate chan struct{}
+}
+
+func (g *gated) Apply(raft.Index, int) int { <-g.gate; return 0 }
+func (g *gated) Restore([]byte) error      { <-g.gate; return nil }
+
+func TestCommandIsForwardedOnceAndWithoutTheMachine(t *testing.T) {
+	f := newStepped(t, following(0, false), &disk{}, &counter{})
+	f.Deferred = true
+	f.commit(1)
+	f.Propose(0, 1, time.Minute, nil)
+	f.receive()
+	var forwarded int
+	for _, m := range f.sent {
+		if _, ok := m.Body.(raft.ProposeRequest); ok {
+			forwarded++
+		}
+	}
+	if forwarded != 1 {
+		t.Errorf("sent %+v", f.sent)
+	}
+}

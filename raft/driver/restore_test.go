@@ -70,6 +70,7 @@ func TestStartFromBackupRefusals(t *testing.T) {
 			state    io.Reader
 		}{
 			"has been used":        {alone, used, 7, strings.NewReader("3")},
+			"and the state":        {alone, &spooler{}, 7, nil},
 			"Members must be only": {three, &spooler{}, 7, strings.NewReader("3")},
 			"needs the index":      {alone, &spooler{}, 0, strings.NewReader("3")},
 			"rejected a snapshot":  {streaming, &spooler{}, 7, strings.NewReader("x")},
@@ -88,4 +89,30 @@ func TestStartFromBackupRefusals(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestAnyUseOfAStorageRefusesABackup(t *testing.T) {
+	for name, u := range map[string]raft.Update{
+		"a run":      {Lives: 1},
+		"a term":     {HardState: &raft.HardState{Term: 1}},
+		"a snapshot": {Snapshot: &raft.Snapshot{Index: 5, Term: 1}},
+	} {
+		o := options{Settings: alone, Machine: &counter{}, Storage: &disk{}, Log: quiet}
+		_ = o.Storage.Write(u)
+		_, err := driver.StartFromBackup(o, 7, strings.NewReader("3"))
+		if err == nil || !strings.Contains(err.Error(), "has been used") {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
+
+// With streaming, both the Restore of this machine and its promoted RestoreStream reject the state.
+func TestDamagedBackupIsRefused(t *testing.T) {
+	for _, streams := range []bool{false, true} {
+		o := options{
+			Settings: snapshotting(streams), Machine: &audited{}, Storage: &spooler{}, Log: quiet,
+		}
+		_, err := driver.StartFromBackup(o, 7, strings.NewReader("x"))
+		wantError(t, "StartFromBackup", err, driver.ErrRestore)
+	}
 }

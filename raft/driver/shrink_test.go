@@ -248,3 +248,75 @@ func TestStartCallsNoSnapshot(t *testing.T) {
 	}
 	d.Stop()
 }
+
+const smallHeap = 10_000
+
+// restartWithHeap starts a follower from a snapshot of smallHeap bytes at index 5.
+func restartWithHeap(t *testing.T, m driver.StateMachine[int, int]) *stepped {
+	stored := snapshotAt(5, fmt.Sprintf("%*d", smallHeap, smallHeap))
+	return newStepped(t, following(0, false), storing(stored), m)
+}
+
+// The node has taken no snapshot since its start, so it has not timed a capture.
+func TestBusyFollowerMeasuresOnlyACapturer(t *testing.T) {
+	h := &heap{}
+	for machine, want := range map[driver.StateMachine[int, int]]bool{
+		&heap{}: true, blockingHeap{h, h}: false,
+	} {
+		f := restartWithHeap(t, machine)
+		f.commit(-smallHeap)
+		for range 60 {
+			f.now += time.Second
+			f.commit(0)
+		}
+		if got := f.Node.Status().Snapshot > 5; got != want {
+			t.Errorf("%T: a new snapshot: %t", machine, got)
+		}
+	}
+}
+
+func TestFailedMeasurementCausesNoSnapshot(t *testing.T) {
+	machine := &flaky{}
+	stored := snapshotAt(5, strings.Repeat("0", smallHeap))
+	f := newStepped(t, following(0, false), storing(stored), machine)
+	f.holdJobs()
+	machine.fault.Store("late panic")
+	f.commit(1)
+	f.idle(1)
+	machine.fault.Store("")
+	f.runJobs()
+	f.idle(1)
+	f.wantSnapshotAt(5)
+}
+
+func TestOneMeasurementRunsAtATime(t *testing.T) {
+	h := &heap{}
+	f := restartWithHeap(t, blockingHeap{h, h})
+	f.holdJobs()
+	for range 3 {
+		f.commit(0)
+		f.idle(30)
+	}
+	if n := h.captures.Load(); n != 1 {
+		t.Errorf("%d captures", n)
+	}
+}
+
+// The state shrinks, and is measured, while a snapshot of its peak is still being written.
+func TestOutdatedSnapshotIsReplaced(t *testing.T) {
+	h := &heap{}
+	f := restartWithHeap(t, blockingHeap{h, h})
+	var peak raft.Snapshot
+	f.Capture = func(at raft.Snapshot, write func() []byte) { peak = at; peak.State = write() }
+	f.Background = func(work func() func(time.Duration)) { work()(f.now) }
+	f.commit(2 * smallHeap)
+	f.Node.RequestSnapshot()
+	f.idle(1)
+	f.commit(-2 * smallHeap)
+	f.idle(30)
+
+	f.Capture = nil
+	f.Node.Captured(f.now, peak)
+	f.idle(30)
+	f.wantSnapshotAt(7)
+}

@@ -2,6 +2,7 @@ package driver_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -52,6 +53,9 @@ func TestSkippedPanicIsUndone(t *testing.T) {
 		})
 		_, err := inTime(t, d.Apply, 5) // at index 6
 		wantError(t, "Apply", err, driver.ErrPanic)
+		if !strings.Contains(fmt.Sprint(err), "five") {
+			t.Errorf("the error lacks the panic's value: %v", err)
+		}
 		if sum, err := inTime(t, d.Read, 0); sum != 3 || err != nil {
 			t.Errorf("read %d, %v", sum, err)
 		}
@@ -101,4 +105,35 @@ func TestPanicIsNotSkippedWithoutASnapshot(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 	})
+}
+
+// skipping is a halfway that adds 100 for each skipped command.
+type skipping struct {
+	halfway
+	panics bool
+}
+
+func (s *skipping) Skip(raft.Index, int) int {
+	if s.sum += 100; s.panics {
+		panic("skip")
+	}
+	return s.sum
+}
+
+func TestReplayCallsSkipAfterTheUndo(t *testing.T) {
+	for name, c := range map[string]struct {
+		machine skipping
+		sum     int
+		err     error
+	}{
+		"Skip succeeds": {skipping{}, 103, nil},
+		"Skip panics":   {skipping{panics: true}, 3, nil},
+		"Restore fails": {skipping{halfway: halfway{restoreErr: errFive}}, 6, driver.ErrRestore},
+	} {
+		entries := committing(0, 1, 5, 2).Entries
+		err := driver.Replay(&c.machine, driver.Codec[int]{}, entries, []raft.Index{2}, quiet)
+		if c.machine.sum != c.sum || !errors.Is(err, c.err) {
+			t.Errorf("%s: the sum is %d, and the error %v", name, c.machine.sum, err)
+		}
+	}
 }

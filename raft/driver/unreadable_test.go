@@ -2,6 +2,7 @@ package driver_test
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"strconv"
 	"strings"
@@ -107,13 +108,18 @@ func TestUnreadableEntryStopsTheNode(t *testing.T) {
 		if !errors.As(d.Err(), &entry) || entry.Index != 3 || !d.Status().Failed {
 			t.Errorf("Err is %v, and Status %+v", d.Err(), d.Status())
 		}
+		if !strings.Contains(fmt.Sprint(d.Err()), "cannot decode") {
+			t.Errorf("Err is %v", d.Err())
+		}
 		time.Sleep(time.Minute)
 		d.Stop()
 		if saved, _ := storage.Load(); machine.sum != 1 || saved.Snapshot.Index > 2 {
 			t.Errorf("sum %d, snapshot at index %d", machine.sum, saved.Snapshot.Index)
 		}
-		if !strings.Contains(log.String(), `index=3 error="five is unknown"`) {
-			t.Errorf("logged:\n%s", &log)
+		for _, want := range []string{"UNREADABLE ENTRY", `index=3 error="five is unknown"`} {
+			if !strings.Contains(log.String(), want) {
+				t.Errorf("logged:\n%s", &log)
+			}
 		}
 		if sum, err := inTime(t, start(t, options{Storage: storage}).Read, 0); sum < 8 {
 			t.Errorf("a version that decodes the command reads %d, %v", sum, err)
