@@ -3,6 +3,7 @@ package driver_test
 import (
 	"errors"
 	"io"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -67,7 +68,8 @@ func TestFailedWriteIsNotRepeatedDuringABackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		storage, settings := &faultyDisk{}, patient()
 		settings.StreamSnapshots = true
-		d := startMachine(t, &heap{hidden: largeHeap}, options{Settings: settings, Storage: storage})
+		o := options{Settings: settings, Storage: storage}
+		d := startMachine(t, &heap{hidden: largeHeap}, o)
 		_, write, err := d.Backup(0, time.Minute)
 		if err != nil {
 			t.Fatal(err)
@@ -79,5 +81,26 @@ func TestFailedWriteIsNotRepeatedDuringABackup(t *testing.T) {
 		if err := write(io.Discard); err != nil {
 			t.Error(err)
 		}
+	})
+}
+
+func TestBackupRunsNoUserCodeAfterStop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newProgram(t, "", nil)
+		go p.Run(t.Context())
+		_, write, err := p.Backup(0, time.Minute)
+		if p.stop(); err != nil || write(io.Discard) != nil {
+			t.Errorf("the backup has failed: %v", err)
+		}
+	})
+}
+
+func TestGoexitInACaptureFailsTheBackup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newProgram(t, "Capture", func(*program) { runtime.Goexit() })
+		go p.Run(t.Context())
+		_, _, err := p.Backup(0, time.Minute)
+		wantError(t, "Backup", err, driver.ErrStopped)
+		p.stop()
 	})
 }

@@ -152,9 +152,7 @@ func TestLeaderSendsOnceBeforeItSyncs(t *testing.T) {
 	b := newStepped(t, settings, &disk{}, &counter{})
 	a.now, b.now = time.Minute, time.Minute
 	a.Node.Tick(a.now)
-	for a.receive(); len(a.sent) > 0; b.deliverTo(a) {
-		a.deliverTo(b)
-	}
+	a.talkTo(b)
 
 	d.calls = nil
 	a.Send = func([]raft.Message) { d.calls = append(d.calls, "send") }

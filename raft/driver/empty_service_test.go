@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"errors"
 	"io"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 type tally struct {
 	sum          int
 	rejectsEmpty bool // after it has damaged its state
+	restoreErr   error
 	applied      int
 	afterApply   func()
 }
@@ -33,7 +35,7 @@ func (m *tally) Restore(state []byte) error {
 		m.sum = 1000
 		return io.ErrUnexpectedEOF
 	}
-	return nil
+	return m.restoreErr
 }
 
 // wrapper makes a machine one of ours. With a source, it wraps a user's machine.
@@ -130,6 +132,65 @@ func TestStateIsRebuiltOnlyIfZeroBytesHaveDamagedIt(t *testing.T) {
 		if err != nil || m.sum != c.sum || m.applied != c.applied {
 			t.Errorf("%s: the sum is %d after %d calls of Apply: %v", name, m.sum, m.applied, err)
 		}
+	}
+}
+
+func TestZeroBytesWaitUntilTheyAreOverdue(t *testing.T) {
+	s := drained(t, &tally{}, false)
+	s.Node.RequestCompaction()
+	if err := s.step(); err != nil || s.Node.Status().Snapshot > 0 {
+		t.Errorf("%+v, %v", s.Node.Status(), err)
+	}
+}
+
+func TestFailedRebuildFailsTheNode(t *testing.T) {
+	for want, fault := range map[error]func(*tally){
+		ErrRestore: func(m *tally) { m.restoreErr = io.ErrNoProgress },
+		ErrPanic:   func(m *tally) { m.afterApply = func() { panic("a bug") } },
+	} {
+		m := &tally{rejectsEmpty: true}
+		s := drained(t, m, true)
+		fault(m)
+		if err := s.snapshot(); !errors.Is(err, want) || !s.Node.Status().Failed {
+			t.Errorf("got %v, want %v", err, want)
+		}
+	}
+}
+
+// hesitant is a machine whose next capture must be repeated, as after a service has drained.
+type hesitant struct {
+	tally
+	mustRepeat bool
+}
+
+func (h *hesitant) Snapshot() []byte {
+	if h.mustRepeat {
+		h.mustRepeat = false
+		panic(capture.ErrRepeat)
+	}
+	return h.tally.Snapshot()
+}
+
+func TestCheckpointOfZeroBytesIsRepeated(t *testing.T) {
+	m := &hesitant{tally{afterApply: func() { panic("a bug") }}, true}
+	s := newSingle(t, &MemoryStorage{}, m)
+	s.SkipEntries = []raft.Index{2}
+	if s.commit(5); m.applied != 1 || m.sum != 0 {
+		t.Errorf("the sum is %d after %d calls of Apply", m.sum, m.applied)
+	}
+}
+
+func TestZeroBytesAreAMeasurement(t *testing.T) {
+	m := &hesitant{}
+	s := newSingle(t, &MemoryStorage{}, m)
+	s.commit(10_000)
+	if err := s.snapshot(); err != nil {
+		t.Fatal(err)
+	}
+	s.commit(-10_000)
+	m.mustRepeat, s.now = true, s.now+time.Minute
+	if err := s.step(); err != nil || s.Node.Status().Snapshot != s.Executed() {
+		t.Errorf("%+v, %v", s.Node.Status(), err)
 	}
 }
 

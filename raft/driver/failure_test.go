@@ -1,7 +1,10 @@
 package driver_test
 
 import (
+	"context"
 	"errors"
+	"log/slog"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -111,8 +114,8 @@ func TestFailedStorageIsLeftAlone(t *testing.T) {
 	})
 }
 
-// panicDuring starts a node whose Apply panics at entry 2, while the given fault of the storage holds
-// up entry 3.
+// panicDuring starts a node whose Apply panics at entry 2, while the given fault of the storage
+// holds up entry 3.
 func panicDuring(t *testing.T, storage *faultyDisk, fault *atomic.Value) *driver.Driver[int, int] {
 	machine := &stalling{}
 	machine.method.Store("Apply")
@@ -165,4 +168,69 @@ func TestStopWritesNothingAfterAFailure(t *testing.T) {
 			t.Errorf("Stop has called %v", storage.calls[calls:])
 		}
 	})
+}
+
+func TestFailEndsRequestsInEveryPlace(t *testing.T) {
+	settings := following(0, false)
+	settings.MaxRequestBytes = smallQueue.MaxRequestBytes
+	f := newStepped(t, settings, &disk{}, &spy{})
+	f.Deferred = true
+	var changed error
+	f.Change(0, raft.Change{Kind: raft.Lead}, time.Minute, func(err error) { changed = err })
+	ended := map[error]int{}
+	for range 100 {
+		f.Propose(0, 1, time.Minute, func(_ int, err error) { ended[err]++ })
+	}
+	f.Fail()
+	refused := ended[raft.ErrOverloaded]
+	abandoned := ended[raft.ErrUnavailable] + ended[raft.ErrUnknown]
+	if changed != raft.ErrUnknown || refused == 0 || refused+abandoned != 100 {
+		t.Errorf("the change ended with %v, and the commands with %v", changed, ended)
+	}
+}
+
+// The batch that commits a command is interrupted, so the node no longer knows the request.
+func TestGoexitInTheLoopLeavesTheOutcomeUnknown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		forwarded := make(chan uint64, 100)
+		d := start(t, options{Settings: following(0, false), Send: func(messages []raft.Message) {
+			for _, m := range messages {
+				if request, ok := m.Body.(raft.ProposeRequest); ok {
+					forwarded <- request.Commands[0].Seq
+				} else if reply, ok := m.Body.(core.AppendReply); ok && reply.Match > 0 {
+					runtime.Goexit()
+				}
+			}
+		}})
+		d.Receive(fromPeer(core.AppendRequest{}))
+		go func() {
+			m := committing(0, 1)
+			m.Entries[0].Request = core.RequestID{Node: "a", Seq: <-forwarded}
+			d.Receive(fromPeer(m))
+		}()
+		_, err := inTime(t, d.Apply, 1)
+		wantError(t, "Apply", err, raft.ErrUnknown, driver.ErrStopped)
+		_, err = inTime(t, d.Apply, 1)
+		wantError(t, "the next Apply", err, raft.ErrUnavailable, driver.ErrStopped)
+	})
+}
+
+// panickingHandler cannot say whether it wants a record.
+type panickingHandler struct{ slog.Handler }
+
+func (panickingHandler) Enabled(context.Context, slog.Level) bool { panic("a bug") }
+func (h panickingHandler) WithAttrs([]slog.Attr) slog.Handler     { return h }
+
+func TestPanicInTheLevelOfTheLogIsHarmless(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		applyAll(t, start(t, options{Log: slog.New(panickingHandler{quiet.Handler()})}), 1)
+	})
+}
+
+func TestDamagedStorageDoesNotStart(t *testing.T) {
+	storage := &disk{}
+	_ = storage.Write(raft.Update{Commit: 5}) // beyond the end of the log
+	if _, err := driver.NewReplica(alone, storage, &counter{}, driver.Codec[int]{}, 0); err == nil {
+		t.Error("the node has started")
+	}
 }

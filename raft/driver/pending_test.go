@@ -1,8 +1,12 @@
 package driver
 
 import (
+	"log/slog"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"maelraft/raft"
 )
 
 // A waiting caller may unregister its request only after Stop has released the timer. A timer that
@@ -30,4 +34,23 @@ func TestExpiredRequestIsNotRecycled(t *testing.T) {
 	if d.reuse(req); req.outcome.result != 7 || d.newAwaited() == req {
 		t.Error("the request has been prepared for another call")
 	}
+}
+
+func TestEndedRequestsAreForgotten(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d, err := Start(Options[int, int]{
+			Settings: raft.Settings{ID: "a", Members: []raft.NodeID{"a"}},
+			Machine:  &tally{}, Log: slog.New(slog.DiscardHandler),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer d.Stop()
+		d.Propose(1, time.Minute, nil)
+		d.Ask(raft.Change{Kind: raft.Promote, Nodes: []raft.NodeID{"z"}}, time.Minute, nil) // fails
+		time.Sleep(time.Second)
+		if synctest.Wait(); d.pending.oldest != nil || len(d.replica.waiting) > 0 {
+			t.Errorf("pending %+v, waiting %v", d.pending.oldest, d.replica.waiting)
+		}
+	})
 }

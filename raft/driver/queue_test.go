@@ -309,3 +309,17 @@ func TestCommandIsForwardedOnceAndWithoutTheMachine(t *testing.T) {
 		t.Errorf("sent %+v", f.sent)
 	}
 }
+
+func TestReadsFillTheQueue(t *testing.T) {
+	settings := alone
+	settings.MaxRequestBytes = smallQueue.MaxRequestBytes
+	f := newStepped(t, settings, &disk{}, &counter{})
+	f.Deferred, f.now = true, time.Second
+	f.Node.Tick(f.now)
+	var got error
+	for range 100 {
+		f.Read(f.now, 0, time.Minute, func(_ int, err error) { got = err })
+		f.receive()
+	}
+	wantError(t, "the last read", got, raft.ErrOverloaded)
+}

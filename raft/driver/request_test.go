@@ -107,3 +107,20 @@ func TestExpiredReadCostsNoQuery(t *testing.T) {
 		}
 	})
 }
+
+// lateContext has a deadline that it does not notice.
+type lateContext struct {
+	context.Context
+	deadline time.Time
+}
+
+func (c lateContext) Deadline() (time.Time, bool) { return c.deadline, true }
+
+func TestNodeMayNoticeTheDeadlineFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := start(t, options{Settings: following(0, false)})
+		defer time.AfterFunc(time.Minute, d.Stop).Stop()
+		_, err := d.Apply(lateContext{t.Context(), time.Now().Add(time.Second)}, 1)
+		wantError(t, "Apply", err, raft.ErrUnavailable, context.DeadlineExceeded)
+	})
+}

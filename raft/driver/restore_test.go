@@ -62,6 +62,8 @@ func TestStartFromBackupRefusals(t *testing.T) {
 		applyAll(t, old, 1)
 		old.Stop()
 		streaming, three := snapshotting(true), alone
+		invalid := alone
+		invalid.Heartbeat = -1
 		three.Members = []raft.NodeID{"a", "b", "c"}
 		for want, c := range map[string]struct {
 			settings raft.Settings
@@ -72,6 +74,7 @@ func TestStartFromBackupRefusals(t *testing.T) {
 			"has been used":        {alone, used, 7, strings.NewReader("3")},
 			"and the state":        {alone, &spooler{}, 7, nil},
 			"Members must be only": {three, &spooler{}, 7, strings.NewReader("3")},
+			"Heartbeat":            {invalid, &spooler{}, 7, strings.NewReader("3")},
 			"needs the index":      {alone, &spooler{}, 0, strings.NewReader("3")},
 			"rejected a snapshot":  {streaming, &spooler{}, 7, strings.NewReader("x")},
 			"backup: disk on fire": {streaming, &spooler{}, 7, iotest.ErrReader(errDisk)},
@@ -114,5 +117,13 @@ func TestDamagedBackupIsRefused(t *testing.T) {
 		}
 		_, err := driver.StartFromBackup(o, 7, strings.NewReader("x"))
 		wantError(t, "StartFromBackup", err, driver.ErrRestore)
+	}
+}
+
+func TestBackupThatIsNotDurableDoesNotStart(t *testing.T) {
+	for _, storage := range []*disk{{failWrite: true}, {failSync: true}} {
+		o := options{Settings: alone, Machine: &counter{}, Storage: storage, Log: quiet}
+		_, err := driver.StartFromBackup(o, 7, strings.NewReader("3"))
+		wantError(t, "StartFromBackup", err, driver.ErrStorage, errDisk)
 	}
 }

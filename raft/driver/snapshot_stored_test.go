@@ -2,8 +2,11 @@ package driver_test
 
 import (
 	"testing"
+	"time"
 
 	"maelraft/raft"
+	"maelraft/raft/core"
+	"maelraft/raft/driver"
 )
 
 // fillOnce makes the next write of the log wait for space, and calls meanwhile during that wait.
@@ -80,4 +83,82 @@ func TestSnapshotWithoutASpoolFreesTheOldOne(t *testing.T) {
 	f.receive(empty)
 	f.wantSnapshotAt(9)
 	s.wantOpen(t, 0)
+}
+
+func TestReplacedSpoolsAreClosed(t *testing.T) {
+	s := &spooler{}
+	newStepped(t, following(0, true), s, &streamingCounter{}).receive(snapshotAt(5, "42"))
+	f := newStepped(t, following(0, true), s, &streamingCounter{})
+	restarted := f.Executed()
+	f.receive(byteOf(snapshotAt(7, "43"), 0))
+	f.receive(snapshotAt(9, "44"))
+	if s.wantOpen(t, 1); restarted != 5 || f.Executed() != 9 {
+		t.Errorf("Executed has gone from %d to %d", restarted, f.Executed())
+	}
+}
+
+func TestChunkThatWasNotWrittenIsNotAcknowledged(t *testing.T) {
+	s := &spooler{}
+	s.noSpools.Store(true)
+	f := newStepped(t, following(0, true), s, &streamingCounter{})
+	f.receive(byteOf(snapshotAt(5, "42"), 0))
+	s.wantOpen(t, 0)
+	for _, m := range f.sent {
+		if reply, ok := m.Body.(raft.ChunkReply); ok && reply.Received > 0 {
+			t.Errorf("sent %+v", reply)
+		}
+	}
+}
+
+// spoolless is a storage that cannot start a spool.
+type spoolless struct{ spooler }
+
+func (*spoolless) Spool(raft.Snapshot) (raft.Spool, error) { return nil, errDisk }
+
+func TestSpoolThatCannotStartFailsTheNode(t *testing.T) {
+	f := newStepped(t, following(0, true), &spoolless{}, &streamingCounter{})
+	wantError(t, "Drain", f.try(snapshotAt(5, "42")), driver.ErrStorage, errDisk)
+}
+
+func TestOwnSnapshotGivesWayToTheLog(t *testing.T) {
+	s := &spooler{}
+	s.tight.Store(true)
+	f := newStepped(t, following(1, true), s, &streamingCounter{})
+	f.commit(1)
+	f.wantSnapshotAt(0)
+	s.wantOpen(t, 0)
+}
+
+// Restore would accept the part that has been read.
+func TestFailedReadOfASnapshotIsNotRestored(t *testing.T) {
+	s, machine := &spooler{}, &ownRestore{&inner{}}
+	s.broken.Store(true)
+	f := newStepped(t, following(0, true), s, machine)
+	wantError(t, "Drain", f.try(snapshotAt(5, "42")), driver.ErrRestore, errDisk)
+}
+
+// One batch finds the disk full, and asks for a chunk of the snapshot that gives way.
+func TestOldSnapshotIsNotReadAfterItHasGivenWay(t *testing.T) {
+	s, settings := &spooler{}, following(20, true)
+	settings.NoThrift, settings.ChunkBytes = true, 1
+	a := newStepped(t, settings, s, &streamingCounter{})
+	settings.ID = "c"
+	c := newStepped(t, settings, &spooler{}, &streamingCounter{})
+	a.now, c.now = time.Minute, time.Minute
+	a.Node.Tick(a.now)
+	a.talkTo(c)
+	a.Node.RequestSnapshot()
+	a.receive()
+	old := a.Node.Status().Snapshot
+	a.receive(core.AppendReply{PrevIndex: old}) // b needs that snapshot
+	for range settings.SnapshotEntries {
+		a.Propose(a.now, 1, time.Hour, nil)
+	}
+	a.talkTo(c)
+	s.wantOpen(t, 2)
+
+	fillOnce(a, s, func() {})
+	a.Propose(a.now, 1, time.Hour, nil)
+	a.receive(raft.ChunkReply{Index: old, Received: 1})
+	s.wantOpen(t, 1)
 }

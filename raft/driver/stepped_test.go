@@ -60,15 +60,26 @@ func (f *stepped) receive(bodies ...any) {
 	}
 }
 
-// deliverTo passes a peer the messages that the node has sent.
+// deliverTo passes a peer the messages that the node has sent to it. Those to others are lost.
 func (f *stepped) deliverTo(peer *stepped) {
 	f.t.Helper()
 	for ; len(f.sent) > 0; f.sent = f.sent[1:] {
+		if f.sent[0].To != peer.Node.Status().ID {
+			continue
+		}
 		if err := peer.Node.Step(peer.now, f.sent[0]); err != nil {
 			f.t.Fatal(err)
 		}
 	}
 	peer.receive()
+}
+
+// talkTo exchanges messages with a peer until there are no more.
+func (f *stepped) talkTo(peer *stepped) {
+	f.t.Helper()
+	for f.receive(); len(f.sent) > 0; peer.deliverTo(f) {
+		f.deliverTo(peer)
+	}
 }
 
 // commit has the leader append and commit some commands.

@@ -1,9 +1,11 @@
 package driver_test
 
 import (
+	"reflect"
 	"testing"
 
 	"maelraft/raft"
+	"maelraft/raft/driver"
 )
 
 // The storage has a snapshot at index 5, and the entries 6 to 8, all of term 1.
@@ -19,5 +21,15 @@ func TestMemoryStorageKeepsOnlyEntriesThatFollowTheSnapshot(t *testing.T) {
 		if saved, _ := s.Load(); saved.Snapshot.Index != c.index || len(saved.Entries) != c.kept {
 			t.Errorf("%+v: the storage has %+v", c, saved)
 		}
+	}
+}
+
+func TestMemoryStorageDoesNotChangeWhatItHasLoaded(t *testing.T) {
+	s := &driver.MemoryStorage{}
+	_ = s.Write(raft.Update{Entries: committing(0, 1, 2).Entries})
+	loaded, _ := s.Load()
+	_ = s.Write(raft.Update{Snapshot: &raft.Snapshot{Index: 1, Term: 1}})
+	if !reflect.DeepEqual(loaded.Entries, committing(0, 1, 2).Entries) {
+		t.Errorf("the entries have become %+v", loaded.Entries)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -136,5 +137,19 @@ func TestSkipEntries(t *testing.T) {
 		if sum, err := inTime(t, d.Read, 0); sum != 3 || err != nil {
 			t.Errorf("read %d, %v", sum, err)
 		}
+	})
+}
+
+func TestMachineGetsNothingThatDoesNotDecode(t *testing.T) {
+	machine := &spy{}
+	err := driver.Replay(machine, noFives, committing(0, 5).Entries, []raft.Index{1}, quiet)
+	if err != nil || slices.Contains(machine.calls, "Apply") {
+		t.Errorf("for a skipped entry: %v, %v", machine.calls, err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		o := driver.Options[[]byte, string]{Settings: alone}
+		o.Codec.Decode = func([]byte) ([]byte, error) { return nil, errFive }
+		_, err := startMachine(t, &recorder{}, o).Read(t.Context(), []byte("5"))
+		wantError(t, "Read", err, driver.ErrUnreadable, errFive)
 	})
 }
