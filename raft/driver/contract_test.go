@@ -197,6 +197,11 @@ func TestCallsAfterStop(t *testing.T) {
 		}
 		p.Lost("b")
 		p.Hears("b")
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		for range 100 { // a select would choose at random
+			wantError(t, "Shutdown", p.Shutdown(ctx))
+		}
 		if !p.Status().Failed {
 			t.Error("Status says that the node still takes part")
 		}

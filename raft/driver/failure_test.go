@@ -17,11 +17,8 @@ import (
 	"maelraft/raft/driver"
 )
 
-// spy is a counter that records the calls of its methods.
-type spy struct {
-	counter
-	calls []string
-}
+// spy is a state machine that records the calls of its methods.
+type spy struct{ calls []string }
 
 func (s *spy) at(method string) { s.calls = append(s.calls, method) }
 
@@ -51,7 +48,7 @@ func TestFailedNodeCallsItsMachineNoMore(t *testing.T) {
 		nextTerm := fromPeer(core.AppendRequest{})
 		nextTerm.Term++
 		wantError(t, name, errors.Join(f.Node.Step(f.now, nextTerm), f.try()), driver.ErrStorage)
-		for f.Queued() > 0 {
+		for range f.Queued() + 1 { // the last call finds no task
 			_ = f.ExecuteNext(f.clock)
 		}
 		if len(machine.calls) > 0 {
@@ -182,6 +179,7 @@ func TestFailEndsRequestsInEveryPlace(t *testing.T) {
 		f.Propose(0, 1, time.Minute, func(_ int, err error) { ended[err]++ })
 	}
 	f.Fail()
+	f.receive() // the node reports the change, which has ended already
 	refused := ended[raft.ErrOverloaded]
 	abandoned := ended[raft.ErrUnavailable] + ended[raft.ErrUnknown]
 	if changed != raft.ErrUnknown || refused == 0 || refused+abandoned != 100 {

@@ -83,3 +83,16 @@ func TestLeadershipIsZeroWithoutALeader(t *testing.T) {
 		}
 	})
 }
+
+func TestStopEndsTheLeadershipWhileTheLoopHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, release := hang(t, "Send")
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		wantError(t, "Shutdown", p.Shutdown(ctx), context.Canceled)
+		_, err := p.WaitForLeaderChange(ctx, driver.Leadership{})
+		wantError(t, "WaitForLeaderChange", err, driver.ErrStopped)
+		release()
+		p.stop()
+	})
+}

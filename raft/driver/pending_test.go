@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"context"
 	"log/slog"
 	"testing"
 	"testing/synctest"
@@ -32,6 +33,17 @@ func TestExpiredRequestIsNotRecycled(t *testing.T) {
 	req.expired = true
 	d.end(req, 7, nil)
 	if d.reuse(req); req.outcome.result != 7 || d.newAwaited() == req {
+		t.Error("the request has been prepared for another call")
+	}
+}
+
+// A request that its caller has given up may still be in the inbox, the node or the queue.
+func TestFailedRequestIsNotRecycled(t *testing.T) {
+	d := &Driver[int, int]{}
+	req := d.newAwaited()
+	req.isRead = true
+	d.fail(req, unknownOutcome(context.Canceled))
+	if d.reuse(req); !req.isRead || d.newAwaited() == req {
 		t.Error("the request has been prepared for another call")
 	}
 }

@@ -27,3 +27,11 @@ func TestGoexitInACallbackLosesNoCommittedRequest(t *testing.T) {
 		t.Errorf("the committed request ended with %v", got)
 	}
 }
+
+func TestEachEntryFindsItsRequest(t *testing.T) {
+	read, command := &request[int, int]{isRead: true}, &request[int, int]{index: 2}
+	first, later := requestAt(1, []*request[int, int]{read, command})
+	if second, _ := requestAt(2, later); first != nil || second != command {
+		t.Errorf("found %+v and %+v", first, second)
+	}
+}

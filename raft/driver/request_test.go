@@ -124,3 +124,18 @@ func TestNodeMayNoticeTheDeadlineFirst(t *testing.T) {
 		wantError(t, "Apply", err, raft.ErrUnavailable, context.DeadlineExceeded)
 	})
 }
+
+func TestEndOfTheOldestRequestLeavesOthersPending(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, ended := newProgram(t, "", nil), make(chan error, 3) // its node does not run
+		done := func(_ int, err error) { ended <- err }
+		p.Query(0, time.Second, done)
+		p.Query(0, time.Minute, done)
+		time.Sleep(2 * time.Second)
+		p.Query(0, time.Minute, done)
+		if time.Sleep(time.Hour); len(ended) != cap(ended) {
+			t.Errorf("%d requests have ended", len(ended))
+		}
+		p.stop()
+	})
+}

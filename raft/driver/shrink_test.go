@@ -320,3 +320,32 @@ func TestOutdatedSnapshotIsReplaced(t *testing.T) {
 	f.idle(30)
 	f.wantSnapshotAt(7)
 }
+
+// clockedHeap is a blockingHeap whose Snapshot takes 150 ms on the clock of a stepped node.
+type clockedHeap struct {
+	blockingHeap
+	now *time.Duration
+}
+
+func (c *clockedHeap) Snapshot() []byte {
+	*c.now += 150 * time.Millisecond
+	return c.blockingHeap.Snapshot()
+}
+
+// The pause after the measurement is 15 seconds, and the second voter is idle after 20.
+func TestEntryDuringAMeasurementEndsTheIdleTime(t *testing.T) {
+	h := &heap{}
+	machine := &clockedHeap{blockingHeap: blockingHeap{h, h}}
+	f := restartWithHeap(t, machine)
+	machine.now = &f.now
+	f.holdJobs()
+	for f.commit(0); len(f.jobs) == 0 && f.now < time.Minute; {
+		f.idle(1)
+	}
+	f.commit(0)
+	f.commit() // a heartbeat
+	f.runJobs()
+	if f.idle(18); h.captures.Load() != 1 {
+		t.Errorf("%d captures", h.captures.Load())
+	}
+}

@@ -74,6 +74,18 @@ func TestSpoolIsDiscardedWhenTheEntriesArrive(t *testing.T) {
 	s.wantOpen(t, 0)
 }
 
+func TestSpoolThatEndsAfterTheEntriesIsDiscarded(t *testing.T) {
+	s := &spooler{}
+	f := newStepped(t, following(0, true), s, &streamingCounter{})
+	f.holdJobs()
+	f.receive(snapshotAt(2, "42"))
+	f.commit(40, 2)
+	f.runJobs()
+	f.commit(1)
+	f.runJobs()
+	s.wantOpen(t, 0)
+}
+
 // A witness's snapshot has no state, and therefore no spool.
 func TestSnapshotWithoutASpoolFreesTheOldOne(t *testing.T) {
 	s, empty := &spooler{}, snapshotAt(9, "")
@@ -161,4 +173,25 @@ func TestOldSnapshotIsNotReadAfterItHasGivenWay(t *testing.T) {
 	a.Propose(a.now, 1, time.Hour, nil)
 	a.receive(raft.ChunkReply{Index: old, Received: 1})
 	s.wantOpen(t, 1)
+}
+
+func TestUnfinishedSpoolIsNotInstalled(t *testing.T) {
+	s := &faultyDisk{}
+	s.fullIn.Store("Finish")
+	f := newStepped(t, following(0, true), s, &streamingCounter{})
+	f.receive(snapshotAt(5, "42"))
+	f.wantSnapshotAt(0)
+}
+
+// Both writes would use the same spool.
+func TestChunksOfTwoSnapshotsAreWrittenInTurn(t *testing.T) {
+	f := newStepped(t, following(0, true), &spooler{}, &streamingCounter{})
+	f.holdJobs()
+	f.receive(snapshotAt(5, "42"))
+	if f.receive(snapshotAt(7, "43")); len(f.jobs) != 1 {
+		t.Errorf("%d jobs run at once", len(f.jobs))
+	}
+	f.runJobs()
+	f.receive()
+	f.wantSnapshotAt(7)
 }
