@@ -335,7 +335,11 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 		_ = m.suspend() // delay before committed entries are applied
 	}
 	replica.Capture = func(at raft.Snapshot, write func() []byte) {
-		c.checkNode(m) // a busy single node may compact committed entries before it sends anything
+		// A busy single node may compact committed entries before it sends anything. But a term or
+		// a vote that is still being written has not left the node, and a crash may undo it.
+		if m.view().HardState == m.durable().HardState {
+			c.checkNode(m)
+		}
 		c.capture(m, at, write)
 	}
 	replica.Background = func(work func() func(time.Duration)) { c.background(m, work) }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"maelraft/internal/short"
 	"maelraft/raft"
 	"maelraft/raft/sim"
 )
@@ -71,4 +72,13 @@ func (w *workload) runSafetyOnly() error {
 func TestShortTimeouts(t *testing.T) {
 	campaign(t, (seedCount()+2)/3, min(*span, 4*time.Second),
 		newShortTimeouts, (*workload).runSafetyOnly)
+}
+
+// In this run, a node captures a snapshot while it writes a vote, and crashes before the sync.
+func TestUnsentVoteMayBeLost(t *testing.T) {
+	short.Skip(t, "simulates many elections")
+	w := newShortTimeouts(sim.DrawFrom(everyFault, 356, 4*time.Second, 0, 0))
+	if err := w.runSafetyOnly(); err != nil {
+		t.Error(err)
+	}
 }
