@@ -1,6 +1,9 @@
 package health
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestCertificateFiles(t *testing.T) {
 	none, expired := "", "would not start again: expired"
@@ -23,5 +26,10 @@ func TestCertificateFiles(t *testing.T) {
 		"Voters available: 3 of 3. The cluster can lose 1."
 	if got := files("", &expired).survey("n1").Summary(); got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+	unknown := "is not known to return from a restart: a peer is silent"
+	got := files("", &unknown).survey("n1").Summary()
+	if !strings.HasPrefix(got, "Unhealthy. Run status again before a restart of n2.") {
+		t.Errorf("got %q", got)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"maelraft/internal/size"
 	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/internal/base/sockets"
 )
 
 // WriteTable writes a row for each node. The columns are those of "etcdctl endpoint status", with
@@ -123,7 +124,11 @@ func (r Report) Summary() string {
 		verdict += ". Disk problem at " + strings.Join(names, ", ")
 	}
 	if names := r.membersWith(Node.failsRestart); len(names) > 0 {
-		verdict += ". Correct the certificate files before a restart of " + strings.Join(names, ", ")
+		remedy := "Correct the certificate files"
+		if len(r.membersWith(Node.isRestartUnknown)) == len(names) {
+			remedy = "Run status again"
+		}
+		verdict += ". " + remedy + " before a restart of " + strings.Join(names, ", ")
 	}
 	if names := r.membersWith(Node.hangs); len(names) > 0 {
 		// They serve no request, but they vote, so a count of voters would point to the network.
@@ -175,4 +180,10 @@ func shortVersion(version string) string {
 		return m[1]
 	}
 	return version
+}
+
+// isRestartUnknown reports whether a node's certificate files may yet turn out to be correct.
+func (n Node) isRestartUnknown() bool {
+	return n.failsRestart() &&
+		strings.HasPrefix(*n.source.RestartError, sockets.ErrRestartUnknown.Error())
 }
