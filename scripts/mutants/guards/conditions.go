@@ -112,9 +112,11 @@ func leaves(block *ast.BlockStmt) bool {
 	if len(block.List) == 0 {
 		return false
 	}
-	switch block.List[len(block.List)-1].(type) {
+	switch last := block.List[len(block.List)-1].(type) {
 	case *ast.ReturnStmt, *ast.BranchStmt:
 		return true
+	case *ast.ExprStmt:
+		return firstName(last) == "panic"
 	}
 	return false
 }

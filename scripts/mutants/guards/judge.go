@@ -63,9 +63,10 @@ func (s *suite) compareWithList(ctx context.Context, v verdict) (string, error) 
 			if got, err := s.try(ctx, t, v.condition); got != passed || err != nil {
 				return "", err
 			}
+			return fmt.Sprint(t, " does not catch it"), nil
 		}
 	}
-	return fmt.Sprintf("%s %s does not catch it", v.reason.pkg, v.reason.test), nil
+	return fmt.Sprintf("%s has no test %s", v.reason.pkg, v.reason.test), nil
 }
 
 func (s *suite) tryRepeatedly(

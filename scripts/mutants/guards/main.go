@@ -33,6 +33,9 @@ var judges = map[string][]string{
 	"maelstrom/minimal": {"maelstrom/minimal"},
 }
 
+// noTest matches the name of no test.
+const noTest = "^$"
+
 type options struct {
 	judges                map[string][]string
 	only, part, run, skip string
@@ -45,8 +48,8 @@ func main() {
 	o := options{judges: judges}
 	flag.StringVar(&o.only, "only", "", "a package, a file, or a regular expression for names")
 	flag.StringVar(&o.part, "part", "1/1", "K/N: the Kth of N parts of the mutants")
-	flag.StringVar(&o.run, "run", "", `run only the tests whose "PACKAGE TestName" matches`)
-	flag.StringVar(&o.skip, "skip", "^$", "leave out the tests that match")
+	flag.StringVar(&o.run, "run", "", `run only the tests whose name or "PACKAGE NAME" matches`)
+	flag.StringVar(&o.skip, "skip", noTest, "leave out the tests that match")
 	flag.IntVar(&o.jobs, "j", runtime.NumCPU(), "the number of tests that run at a time")
 	flag.IntVar(&o.repeat, "repeat", 1, "how often in a row a test must fail")
 	flag.BoolVar(&o.verbose, "v", false, "print every mutant, not only the problems")
@@ -133,7 +136,8 @@ func (o options) choose(all []condition) (chosen []condition, err error) {
 		}
 	}
 	if len(chosen) == 0 {
-		return nil, fmt.Errorf("no mutant matches %q in part %s", o.only, o.part)
+		return nil, fmt.Errorf("no mutant matches %q in part %s; the mutated packages are %s",
+			o.only, o.part, slices.Sorted(maps.Keys(o.judges)))
 	}
 	return chosen, nil
 }
@@ -174,7 +178,7 @@ func (o options) addTests(
 			return err
 		}
 		for _, t := range tests {
-			isWanted := run.MatchString(t.String()) && !skip.MatchString(t.String())
+			isWanted := t.matches(run) && !t.matches(skip)
 			if isWanted && slices.Contains(whole, pkg) || slices.Contains(named, t.String()) {
 				s.tests = append(s.tests, t)
 			}
@@ -190,6 +194,7 @@ func (o options) judgeEach(
 	ctx context.Context, s *suite, chosen []condition, listed map[string]reason,
 ) ([]verdict, error) {
 	verdicts := make([]verdict, len(chosen))
+	isPartial := o.run != "" || o.skip != noTest
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(o.jobs)
 	for i, c := range chosen {
@@ -198,7 +203,10 @@ func (o options) judgeEach(
 				fmt.Printf("at mutant %d of %d\n", i, len(chosen))
 			}
 			verdicts[i], err = s.judge(ctx, c, o.judges[c.pkg], listed[c.name], o.repeat)
-			if err == nil && (o.verbose || verdicts[i].problem != "") {
+			if isPartial && verdicts[i].outcome == passed {
+				verdicts[i].problem = "" // another test may catch it
+			}
+			if err == nil && (o.verbose || isPartial || verdicts[i].problem != "") {
 				fmt.Println(verdicts[i])
 			}
 			return err

@@ -40,6 +40,9 @@ func (*box[T]) clamp(n int, err error) int {
 	if n < 0 {
 		return 0
 	}
+	if n < -9 {
+		panic(n)
+	}
 	if n > 9 {
 		n = 9
 	}
@@ -97,7 +100,8 @@ func TestVerdicts(t *testing.T) {
 	short.Skip(t, "compiles a package")
 	enterSample(t)
 	o := options{
-		judges: map[string][]string{"sample": {"sample"}}, part: "1/1", skip: "^$", jobs: 1, repeat: 1,
+		judges: map[string][]string{"sample": {"sample"}}, part: "1/1", skip: noTest,
+		jobs: 1, repeat: 1,
 	}
 	verdicts, err := o.judgeAll(t.Context())
 	var got []string
@@ -109,6 +113,7 @@ func TestVerdicts(t *testing.T) {
 	want := []string{
 		"n < 0 is false, survives true: ",
 		"n < 0 #2 is false, survives true: add a test, or list i",
+		"n < -9 is false, survives true: add a test, or list i",
 		"n > 9 is true, survives false: ",
 		"n == 5 is true, survives false: it no longer survives",
 		"!(n == 6 || n == 7) is true, survives true: add a test, or list i",
@@ -119,12 +124,15 @@ func TestVerdicts(t *testing.T) {
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("%v\n%s", err, strings.Join(got, "\n"))
 	}
-	row := "| `sample` | 8 | 2 | 0 | 6 | 75.0 | 1 | 0 | 0 | 1 |\n"
+	row := "| `sample` | 9 | 2 | 0 | 7 | 77.8 | 1 | 0 | 0 | 1 |\n"
 	if got := table(verdicts); !strings.HasSuffix(got, row) {
 		t.Errorf("the table is\n%s", got)
 	}
 	if o.execute(t.Context()) == nil {
 		t.Error("the problems do not fail the command")
+	}
+	if o.only, o.run = "n == 7$", "^TestClamp$"; o.execute(t.Context()) != nil {
+		t.Error("a survivor of some tests fails the command")
 	}
 }
 
@@ -145,7 +153,7 @@ func TestChoose(t *testing.T) {
 	enterSample(t)
 	all, _ := findConditions([]string{"sample"})
 	for only, want := range map[string]int{
-		"": 8, "./sample/": 8, "sample/sample.go": 8, "n < 0": 2, "sample box.clamp: n < 0": 1,
+		"": 9, "./sample/": 9, "sample/sample.go": 9, "n < 0": 2, "sample box.clamp: n < 0": 1,
 		"typo": 0, "(": 0,
 	} {
 		got := 0
@@ -163,12 +171,14 @@ func TestChoose(t *testing.T) {
 
 func TestMalformedLists(t *testing.T) {
 	for text, want := range map[string]string{
-		"a":                          "line 2: want an indented",
-		"a\n\nb\n  cost: x":          "line 2: want an indented",
-		"a\n  harmless: x":           "line 2: want an indented",
-		"a\n  cost:":                 "line 2: want an indented",
-		"a\n  elsewhere: some tests": `line 2: want "elsewhere: PACKAGE`,
-		"a\r\n  cost: x\r\na\r\n":    `line 3: "a" is listed twice`,
+		"a":                             "line 2: want an indented",
+		"a\n\nb\n  cost: x":             "line 2: want an indented",
+		"a\n  harmless: x":              "line 2: want an indented",
+		"a\n  cost:":                    "line 2: want an indented",
+		"a\n  elsewhere: some tests":    `line 2: want "elsewhere: PACKAGE`,
+		"a\ncost: x":                    "line 2: a reason must be indented",
+		"a\n  cost: x\n\n  b":           "line 4: a name must not be indented",
+		"\ufeffa\r\n  cost: x\r\na\r\n": `line 3: "a" is listed twice`,
 	} {
 		err := parseSurvivors(text, map[string]reason{})
 		if !strings.HasPrefix(fmt.Sprint(err), want) {

@@ -16,7 +16,7 @@ func (v verdict) String() string {
 	case v.isReached:
 		fate = "survives"
 	default:
-		fate = fmt.Sprint("survives, and no test makes it ", !v.forced)
+		fate = fmt.Sprint("survives, and no test that ran makes it ", !v.forced)
 	}
 	text := fmt.Sprintf("%s\n  %s:%d, always %t: %s", v.name, v.file, v.line, v.forced, fate)
 	if v.problem != "" {

@@ -35,6 +35,10 @@ type test struct {
 
 func (t *test) String() string { return t.pkg + " " + t.name }
 
+func (t *test) matches(pattern *regexp.Regexp) bool {
+	return pattern.MatchString(t.name) || pattern.MatchString(t.String())
+}
+
 // reaches reports whether a mutant would have changed the value of its condition in the test.
 func (t *test) reaches(c condition) bool {
 	return c.number < len(t.profile) && t.profile[c.number] != 0
@@ -70,7 +74,8 @@ var testName = regexp.MustCompile(`(?m)^(Test|Fuzz|Example)\w*$`)
 func (s *suite) compile(ctx context.Context, pkg string) (tests []*test, err error) {
 	build := exec.CommandContext(ctx, "go", "test", "-c", "-vet=off", "-ldflags=-s -w",
 		"-overlay", s.path("overlay.json"), "-o", s.path(pkg+".test"), "./"+pkg)
-	build.Env = append(os.Environ(), "GOGC=400") // the compiler is faster with fewer collections
+	// The compiler is faster with fewer collections.
+	build.Env = append(os.Environ(), "GOGC=400", "GOTMPDIR="+s.dir)
 	if out, err := build.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("cannot compile the tests of %s: %w\n%s", pkg, err, out)
 	}

@@ -52,10 +52,14 @@ func loadSurvivors(conditions []condition) (map[string]reason, error) {
 // parseSurvivors adds the entries of a list. An indented reason follows each group of names.
 func parseSurvivors(text string, listed map[string]reason) error {
 	var names []string
+	isInReason := false
+	text = strings.TrimPrefix(text, "\ufeff")
 	for i, line := range strings.Split(text+"\n", "\n") {
 		line = strings.TrimRight(line, " \t\r")
 		switch {
 		case strings.HasPrefix(line, "#"):
+		case reasonStart.MatchString(" "+line) && !reasonStart.MatchString(line):
+			return fmt.Errorf("line %d: a reason must be indented", i+1)
 		case line != "" && line == strings.TrimLeft(line, " \t"):
 			if _, ok := listed[line]; ok || slices.Contains(names, line) {
 				return fmt.Errorf("line %d: %q is listed twice", i+1, line)
@@ -69,7 +73,11 @@ func parseSurvivors(text string, listed map[string]reason) error {
 			for _, name := range names {
 				listed[name] = r
 			}
-			names = nil
+			names, isInReason = nil, true
+		case line == "":
+			isInReason = false
+		case !isInReason:
+			return fmt.Errorf("line %d: a name must not be indented", i+1)
 		}
 	}
 	return nil
