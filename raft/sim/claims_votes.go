@@ -50,7 +50,7 @@ func (c *Cluster[C, R]) checkVote(m claim) {
 	other, isKnown := m.ofTerm.candidates[m.To]
 	order := cmp.Or(cmp.Compare(other.term, own.term), cmp.Compare(other.index, own.index))
 	if isKnown && order < 0 {
-		c.refute("election restriction", m, "the log ends at %+v, not at %+v", own, other)
+		c.refute("election restriction", m, "the candidate's log (%+v) is behind %+v", other, own)
 	}
 }
 

@@ -102,7 +102,7 @@ func New[C, R any](
 	return NewOn(seed, nodes, settings, machine, func(_ raft.NodeID, h Hazards) Disk { return &disk{Hazards: h} }, codec...)
 }
 
-// NewOn is like New, but uses the caller's Disk implementation.
+// NewOn is like New, but uses the caller's Disk implementation. The disks must start empty.
 func NewOn[C, R any](
 	seed uint64, nodes int, settings raft.Settings, machine func() driver.StateMachine[C, R], disks func(raft.NodeID, Hazards) Disk,
 	codec ...driver.Codec[C],
@@ -178,7 +178,8 @@ func (c *Cluster[C, R]) Leader() (leader raft.NodeID) {
 }
 
 // Propose submits a command to a node, with limit as its timeout. It calls done with the outcome,
-// unless the node crashes first.
+// unless the node crashes first. That call comes in the middle of the node's batch, so done must
+// use After to submit another request.
 func (c *Cluster[C, R]) Propose(id raft.NodeID, command C, limit time.Duration, done func(Outcome[R])) {
 	c.request(id, limit, done, func(r *driver.Replica[C, R], now, deadline time.Duration, done func(R, error)) {
 		r.Propose(now, command, deadline, done)
