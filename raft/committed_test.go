@@ -197,8 +197,8 @@ func TestLogEndsBeforeCommitIndex(t *testing.T) {
 func TestStaleCandidateWithoutCommittedEntries(t *testing.T) {
 	saved := committedLog()
 	saved.Term = 5
-	d := newDrivenNode(t, Settings{}, saved)
-	b := d.step("n3", 4, core.VoteRequest{LastIndex: 4, LastTerm: 3}).take()
+	s := soloFrom(t, Settings{}, saved)
+	b := s.stepIn(4, "n3", core.VoteRequest{LastIndex: 4, LastTerm: 3}).take()
 	if len(bodiesInBatch[core.StaleReply](b, "n3")) != 1 {
 		t.Errorf("the node replies %+v", b.Messages)
 	}
@@ -206,12 +206,12 @@ func TestStaleCandidateWithoutCommittedEntries(t *testing.T) {
 
 // The rules hold before the commit index is stored, and for a candidate of the node's own term.
 func TestEntryIsProtectedAsSoonAsItIsCommitted(t *testing.T) {
-	d := newDrivenNode(t, Settings{}, committedLog()).extend(2)
-	d.step("n3", 4, core.StaleReply{}, core.VoteRequest{LastIndex: 6, LastTerm: 3})
-	if vote := d.Status().VotedFor; vote != "" {
+	s := soloFrom(t, Settings{}, committedLog()).extend(2)
+	s.stepIn(4, "n3", core.StaleReply{}, core.VoteRequest{LastIndex: 6, LastTerm: 3})
+	if vote := s.node.Status().VotedFor; vote != "" {
 		t.Errorf("the node has voted for %s", vote)
 	}
-	if err := stepFromN3(d.Node, 4, appendAfter(5, 2, 3)); !errors.As(err, new(*ConflictError)) {
+	if err := stepFromN3(s.node, 4, appendAfter(5, 2, 3)); !errors.As(err, new(*ConflictError)) {
 		t.Errorf("got %v, want a conflict", err)
 	}
 }

@@ -22,7 +22,7 @@ func TestWarningsAtTheStart(t *testing.T) {
 		saved := committedLog()
 		saved.Members = []NodeID{"n3", "n2", "n1"} // their order is no cause for a warning
 		saved.Snapshot.State, saved.Snapshot.Config.Witnesses = []byte(c.state), c.witnesses
-		newDrivenNode(t, Settings{Log: slog.New(slog.NewTextHandler(&log, nil))}, saved)
+		soloFrom(t, Settings{Log: slog.New(slog.NewTextHandler(&log, nil))}, saved)
 		if strings.Count(log.String(), "level=WARN") != c.want {
 			t.Errorf("%s: want %d warnings in\n%s", what, c.want, &log)
 		}
@@ -31,9 +31,9 @@ func TestWarningsAtTheStart(t *testing.T) {
 
 func TestWithheldVoteIsLoggedOncePerTerm(t *testing.T) {
 	var log strings.Builder
-	d := newDrivenNode(t, Settings{Log: slog.New(slog.NewTextHandler(&log, nil))}, committedLog())
+	s := soloFrom(t, Settings{Log: slog.New(slog.NewTextHandler(&log, nil))}, committedLog())
 	vote := core.VoteRequest{LastIndex: 4, LastTerm: 3}
-	d.step("n3", 4, vote, vote).step("n3", 5, vote)
+	s.stepIn(4, "n3", vote, vote).stepIn(5, "n3", vote)
 	if strings.Count(log.String(), "no vote for a candidate") != 2 {
 		t.Errorf("want two warnings in\n%s", &log)
 	}

@@ -210,37 +210,37 @@ func TestBatchWithAnyWorkIsNotEmpty(t *testing.T) {
 }
 
 func TestFailedNodeHasNoTimerAndNoWork(t *testing.T) {
-	d := newDrivenNode(t, Settings{}, Saved{})
-	d.extend(1, Entry{}).Fail()
-	if next, b := d.Tick(time.Minute), d.take(); next != math.MaxInt64 || !b.Empty() {
+	s := soloFrom(t, Settings{}, Saved{})
+	s.extend(1, Entry{}).node.Fail()
+	if next, b := s.node.Tick(time.Minute), s.take(); next != math.MaxInt64 || !b.Empty() {
 		t.Errorf("the next tick is at %v, and the batch is %+v", next, b)
 	}
 }
 
 func TestInputDuringASyncReachesTheNextBatch(t *testing.T) {
-	d := newDrivenNode(t, Settings{}, Saved{})
-	first := d.extend(1, Entry{}).Take(d.now)
-	d.extend(1, Entry{}).Saved(first)
-	if b := d.take(); len(b.Entries) != 1 {
+	s := soloFrom(t, Settings{}, Saved{})
+	first := s.extend(1, Entry{}).node.Take(s.now)
+	s.extend(1, Entry{}).save(first)
+	if b := s.take(); len(b.Entries) != 1 {
 		t.Errorf("the next batch is %+v", b)
 	}
 }
 
 // The leader tells a proposer of its sync without waiting for another input.
 func TestSyncAloneYieldsABatch(t *testing.T) {
-	d := newDrivenLeader(t, Settings{NoEarlyCommit: true}, committedLog())
-	d.step("n1", 3, ProposeRequest{Commands: []Command{{Seq: 1}}}).take()
-	if got := d.take().Messages; len(got) != 1 || got[0].Told != d.Status().Last {
+	s := soloLeaderFrom(t, Settings{NoEarlyCommit: true}, committedLog())
+	s.stepIn(3, "n1", ProposeRequest{Commands: []Command{{Seq: 1}}}).take()
+	if got := s.take().Messages; len(got) != 1 || got[0].Told != s.node.Status().Last {
 		t.Errorf("after the sync, the leader sends %+v", got)
 	}
 }
 
 // Concurrent callers may pass their times out of order. An earlier time could revive a lease.
 func TestClockNeverGoesBack(t *testing.T) {
-	d := newDrivenNode(t, Settings{}, Saved{}).extend(1)
-	d.Saved(d.Take(time.Minute))
-	d.Read(0, 0, time.Hour)
-	if d.Take(0); d.Status().HasLeader {
+	s := soloFrom(t, Settings{}, Saved{}).extend(1)
+	s.save(s.node.Take(time.Minute))
+	s.node.Read(0, 0, time.Hour)
+	if s.node.Take(0); s.node.Status().HasLeader {
 		t.Error("the node has a leader that was last heard a minute ago")
 	}
 }

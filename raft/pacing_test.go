@@ -17,32 +17,32 @@ func TestRoundTripIsAdoptedOnlyFromALeader(t *testing.T) {
 		body      any
 		isAdopted bool
 	}{{1, ReadRequest{}, true}, {1, PreVoteRequest{}, false}, {2, core.VoteRequest{}, false}} {
-		d := newDrivenNode(t, Settings{}, Saved{}).extend(1)
+		s := soloFrom(t, Settings{}, Saved{}).extend(1)
 		m := core.Message{From: "n1", To: "n2", Term: c.term, Body: c.body}
-		err := d.Step(d.now, Message{Message: m, Stamp: stamp})
-		if got := d.Status().RoundTrip; err != nil || (got == stamp.RoundTrip) != c.isAdopted {
+		err := s.node.Step(s.now, Message{Message: m, Stamp: stamp})
+		if got := s.node.Status().RoundTrip; err != nil || (got == stamp.RoundTrip) != c.isAdopted {
 			t.Errorf("%T: the estimate is %+v, and the error %v", c.body, got, err)
 		}
 	}
 }
 
 func TestQuietMessageThatHasNoReply(t *testing.T) {
-	d := newDrivenNode(t, Settings{}, committedLog())
+	s := soloFrom(t, Settings{}, committedLog())
 	m := core.Message{From: "n1", To: "n2", Term: 2, Body: core.StaleReply{}}
-	err := d.Step(d.now, Message{Message: m, Quiet: true})
-	if b := d.take(); err != nil || !b.Empty() {
+	err := s.node.Step(s.now, Message{Message: m, Quiet: true})
+	if b := s.take(); err != nil || !b.Empty() {
 		t.Errorf("got %v, and the batch %+v", err, b)
 	}
 }
 
 // newSparingLeader returns a leader that has just exchanged heartbeats with both followers. It
 // spares n3, if the settings allow that.
-func newSparingLeader(t *testing.T, settings Settings) *drivenNode {
+func newSparingLeader(t *testing.T, settings Settings) *solo {
 	t.Helper()
-	d := newDrivenLeader(t, settings, committedLog())
-	d.now = 10 * time.Second
-	d.acknowledge("n1").acknowledge("n3").take()
-	return d
+	s := soloLeaderFrom(t, settings, committedLog())
+	s.now = 10 * time.Second
+	s.stepAck("n1").stepAck("n3").take()
+	return s
 }
 
 func TestEntriesThatAreNotHeldBack(t *testing.T) {
@@ -55,12 +55,12 @@ func TestEntriesThatAreNotHeldBack(t *testing.T) {
 		"with NoThrift":     {size: 1, noThrift: true, isSent: true},
 		"before a transfer": {size: 1, transfers: true, isSent: true},
 	} {
-		d := newSparingLeader(t, Settings{NoEarlyCommit: true, NoThrift: c.noThrift})
-		d.propose(c.size)
+		s := newSparingLeader(t, Settings{NoEarlyCommit: true, NoThrift: c.noThrift})
+		s.proposeBytes(c.size)
 		if c.transfers {
-			d.Change(d.now, Change{Kind: Lead, Nodes: []NodeID{"n3"}}, time.Minute)
+			s.node.Change(s.now, Change{Kind: Lead, Nodes: []NodeID{"n3"}}, time.Minute)
 		}
-		if got := bodiesInBatch[core.AppendRequest](d.take(), "n3"); (len(got) > 0) != c.isSent {
+		if got := bodiesInBatch[core.AppendRequest](s.take(), "n3"); (len(got) > 0) != c.isSent {
 			t.Errorf("%s: n3 gets %d requests", what, len(got))
 		}
 	}
@@ -69,18 +69,18 @@ func TestEntriesThatAreNotHeldBack(t *testing.T) {
 func TestSparedFollowerIsAskedWhenTheLeaderWaitsForIt(t *testing.T) {
 	remove := Change{Kind: Remove, Nodes: []NodeID{"n1"}}
 	for what, c := range map[string]struct {
-		input   func(*drivenNode)
+		input   func(*solo)
 		isAsked bool
 	}{
-		"a command":       {func(d *drivenNode) { d.propose(1) }, false},
-		"a full pipeline": {func(d *drivenNode) { d.propose(core.MaxUnacknowledged) }, true},
-		"a change":        {func(d *drivenNode) { d.Change(d.now, remove, time.Minute) }, true},
+		"a command":       {func(s *solo) { s.proposeBytes(1) }, false},
+		"a full pipeline": {func(s *solo) { s.proposeBytes(core.MaxUnacknowledged) }, true},
+		"a change":        {func(s *solo) { s.node.Change(s.now, remove, time.Minute) }, true},
 	} {
-		d := newSparingLeader(t, Settings{})
-		d.now += time.Millisecond
-		c.input(d)
+		s := newSparingLeader(t, Settings{})
+		s.now += time.Millisecond
+		c.input(s)
 		asks := func(m Message) bool { return m.To == "n3" && !m.Quiet }
-		if got := slices.ContainsFunc(d.take().Messages, asks); got != c.isAsked {
+		if got := slices.ContainsFunc(s.take().Messages, asks); got != c.isAsked {
 			t.Errorf("%s: n3 must reply: %t", what, got)
 		}
 	}
@@ -101,12 +101,12 @@ func TestOnlySmallEntriesOfTheLogAreRepeated(t *testing.T) {
 		"a large entry":     {pace.MaxRepeated, "n1", 8},
 		"compacted entries": {1, "n3", 8},
 	} {
-		d := newDrivenLeader(t, Settings{}, committedLog())
-		d.r.pacing.Pacer = repeatingPacer{d.r.pacing.Pacer}
-		d.propose(c.size)
-		d.take()
-		d.propose(1)
-		m := bodiesInBatch[core.AppendRequest](d.take(), c.to)[0]
+		s := soloLeaderFrom(t, Settings{}, committedLog())
+		s.node.r.pacing.Pacer = repeatingPacer{s.node.r.pacing.Pacer}
+		s.proposeBytes(c.size)
+		s.take()
+		s.proposeBytes(1)
+		m := bodiesInBatch[core.AppendRequest](s.take(), c.to)[0]
 		if m.PrevIndex != c.want || m.PrevIndex+Index(len(m.Entries)) != 9 {
 			t.Errorf("%s: %d entries follow entry %d", what, len(m.Entries), m.PrevIndex)
 		}

@@ -193,13 +193,13 @@ func TestFailedNodeIgnoresLongMessages(t *testing.T) {
 
 // awaitForwarding lets up to ten seconds pass in which the leader n1 sends only heartbeats and
 // replies to pings. It returns the sizes of the next commands that the node forwards.
-func (d *drivenNode) awaitForwarding() (sizes []int) {
-	term := max(d.Status().Term, 1)
-	for end := d.now + 10*time.Second; d.now < end && sizes == nil; d.now += 10 * delay {
-		d.step("n1", term, core.AppendRequest{}).Tick(d.now)
-		b := d.take()
+func (s *solo) awaitForwarding() (sizes []int) {
+	term := max(s.node.Status().Term, 1)
+	for end := s.now + 10*time.Second; s.now < end && sizes == nil; s.now += 10 * delay {
+		s.stepIn(term, "n1", core.AppendRequest{}).node.Tick(s.now)
+		b := s.take()
 		for _, ping := range bodiesInBatch[ReadRequest](b, "n1") {
-			d.step("n1", term, ReadReply{Round: ping.Round})
+			s.stepIn(term, "n1", ReadReply{Round: ping.Round})
 		}
 		sizes = slices.Concat(forwardedSizes(b)...)
 	}
@@ -214,12 +214,12 @@ func TestLostRequestIsRepeatedBesideUncommittedEntries(t *testing.T) {
 		term       Term
 		isRepeated bool
 	}{{"n2", 2, false}, {"n2", 1, true}, {"n3", 2, true}} {
-		d := newDrivenNode(t, Settings{}, Saved{})
+		s := soloFrom(t, Settings{}, Saved{})
 		m := appendAfter(0, 0, c.term)
 		m.Entries[0].Request.Node = c.proposer
-		d.propose(0)
-		d.step("n1", 2, m).take()
-		if got := d.awaitForwarding(); (len(got) > 0) != c.isRepeated {
+		s.proposeBytes(0)
+		s.stepIn(2, "n1", m).take()
+		if got := s.awaitForwarding(); (len(got) > 0) != c.isRepeated {
 			t.Errorf("%+v: the node forwards %v", c, got)
 		}
 	}
@@ -227,23 +227,23 @@ func TestLostRequestIsRepeatedBesideUncommittedEntries(t *testing.T) {
 
 // A lost command that has timed out does not count as in flight forever.
 func TestExpiredCommandBlocksNoOther(t *testing.T) {
-	d := newDrivenNode(t, Settings{}, Saved{})
-	d.Propose(d.now, make([]byte, maxInFlight), delay)
-	d.awaitForwarding()
-	d.propose(pace.MaxRepeated + 1)
-	if got := d.awaitForwarding(); !slices.Equal(got, []int{pace.MaxRepeated + 1}) {
+	s := soloFrom(t, Settings{}, Saved{})
+	s.node.Propose(s.now, make([]byte, maxInFlight), delay)
+	s.awaitForwarding()
+	s.proposeBytes(pace.MaxRepeated + 1)
+	if got := s.awaitForwarding(); !slices.Equal(got, []int{pace.MaxRepeated + 1}) {
 		t.Errorf("the node forwards %v", got)
 	}
 }
 
 // A command that was sent can no longer fail definitely, so nothing is gained by skipping it.
 func TestOldCommandIsRepeatedUnderLoad(t *testing.T) {
-	d := newDrivenNode(t, Settings{}, Saved{})
-	d.propose(maxInFlight / 2)
-	d.propose(1)
-	d.awaitForwarding()
-	d.now += 40 * time.Second
-	if got := d.awaitForwarding(); !slices.Equal(got, []int{maxInFlight / 2, 1}) {
+	s := soloFrom(t, Settings{}, Saved{})
+	s.proposeBytes(maxInFlight / 2)
+	s.proposeBytes(1)
+	s.awaitForwarding()
+	s.now += 40 * time.Second
+	if got := s.awaitForwarding(); !slices.Equal(got, []int{maxInFlight / 2, 1}) {
 		t.Errorf("the node forwards %v", got)
 	}
 }
@@ -252,17 +252,17 @@ func TestOldCommandIsRepeatedUnderLoad(t *testing.T) {
 // one follows when there is room.
 func TestRetransmissionResumesAfterTheLimit(t *testing.T) {
 	const third = core.MaxAppendBytes / 3
-	d := newDrivenNode(t, Settings{}, Saved{})
+	s := soloFrom(t, Settings{}, Saved{})
 	large := Entry{Command: make([]byte, maxInFlight-3*third)}
-	large.Request = d.propose(len(large.Command))
-	d.propose(2 * third)
-	d.awaitForwarding()
-	d.propose(third)
-	d.propose(1)
-	if rest, again := d.awaitForwarding(), d.awaitForwarding(); len(rest) != 2 || len(again) != 3 {
+	large.Request = s.proposeBytes(len(large.Command))
+	s.proposeBytes(2 * third)
+	s.awaitForwarding()
+	s.proposeBytes(third)
+	s.proposeBytes(1)
+	if rest, again := s.awaitForwarding(), s.awaitForwarding(); len(rest) != 2 || len(again) != 3 {
 		t.Fatalf("the node forwards %v, and then %v", rest, again)
 	}
-	if got := d.extend(1, large).awaitForwarding(); !slices.Equal(got, []int{1}) {
+	if got := s.extend(1, large).awaitForwarding(); !slices.Equal(got, []int{1}) {
 		t.Errorf("with room again, the node forwards %v", got)
 	}
 }

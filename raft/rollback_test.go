@@ -65,12 +65,12 @@ func TestEntriesShownBeforeTheFirstCommand(t *testing.T) {
 // A forgotten entry may be in the storage already, and be committed before any leader shows it.
 func TestForgottenEntryCompletesNoUnsentCommand(t *testing.T) {
 	saved := committedLog()
-	saved.Entries[2].Request = newDrivenNode(t, Settings{}, saved).propose(1)
-	d := newDrivenNode(t, Settings{}, saved)
-	if d.propose(1) != saved.Entries[2].Request {
+	saved.Entries[2].Request = soloFrom(t, Settings{}, saved).proposeBytes(1)
+	s := soloFrom(t, Settings{}, saved)
+	if s.proposeBytes(1) != saved.Entries[2].Request {
 		t.Fatal("the same seed has given another ticket")
 	}
-	got := d.step("n1", 2, ReadReply{Commit: 6}).take().Outcomes
+	got := s.stepIn(2, "n1", ReadReply{Commit: 6}).take().Outcomes
 	if len(got) != 1 || got[0].Err != ErrUnavailable {
 		t.Errorf("the outcomes are %+v", got)
 	}
@@ -78,16 +78,16 @@ func TestForgottenEntryCompletesNoUnsentCommand(t *testing.T) {
 
 // The leader ignores the tickets below a forgotten one, even if that entry shows up late.
 func TestTicketsMoveBeyondForgottenOnes(t *testing.T) {
-	d := newDrivenNode(t, Settings{}, Saved{})
-	near := d.propose(1)
-	d.extend(1, Entry{}).take()
+	s := soloFrom(t, Settings{}, Saved{})
+	near := s.proposeBytes(1)
+	s.extend(1, Entry{}).take()
 	near.Seq++
 	far := core.RequestID{Node: "n2", Seq: near.Seq + 5*ticketsPerRun}
-	b := d.extend(1, Entry{Request: far}, Entry{Request: near}).take()
+	b := s.extend(1, Entry{Request: far}, Entry{Request: near}).take()
 	if len(b.Outcomes) != 1 || b.Outcomes[0].Err != ErrUnknown {
 		t.Errorf("the outcomes are %+v", b.Outcomes)
 	}
-	if next := d.propose(1).Seq; next <= far.Seq || b.Lives != next/ticketsPerRun {
+	if next := s.proposeBytes(1).Seq; next <= far.Seq || b.Lives != next/ticketsPerRun {
 		t.Errorf("ticket %d follows %d, and run %d is stored", next, far.Seq, b.Lives)
 	}
 }

@@ -7,14 +7,14 @@ import (
 )
 
 // newCapturingNode returns a follower, and the snapshot at index 2 that it has asked for.
-func newCapturingNode(t *testing.T) (*drivenNode, Snapshot) {
+func newCapturingNode(t *testing.T) (*solo, Snapshot) {
 	t.Helper()
-	d := newDrivenNode(t, Settings{SnapshotEntries: 2}, Saved{})
-	b := d.extend(1, Entry{}, Entry{}).take()
+	s := soloFrom(t, Settings{SnapshotEntries: 2}, Saved{})
+	b := s.extend(1, Entry{}, Entry{}).take()
 	if b.Capture == nil {
 		t.Fatal("the node has not asked for a capture")
 	}
-	return d, *b.Capture
+	return s, *b.Capture
 }
 
 func TestCaptureGivesWayToTheLeadersSnapshot(t *testing.T) {
@@ -27,13 +27,13 @@ func TestCaptureGivesWayToTheLeadersSnapshot(t *testing.T) {
 		"being restored": {2, true, 0},
 		"installed":      {2, false, 9},
 	} {
-		d, own := newCapturingNode(t)
+		s, own := newCapturingNode(t)
 		if c.offers {
-			d.OfferSnapshots()
+			s.node.OfferSnapshots()
 		}
-		d.extend(1, Entry{}, Entry{}).step("n1", 1, chunkOfState(9, "ab", 0, c.received))
-		d.Captured(d.now, own)
-		if b, got := d.take(), d.Status().Snapshot; got != c.want || b.Capture != nil {
+		s.extend(1, Entry{}, Entry{}).stepIn(1, "n1", chunkOfState(9, "ab", 0, c.received))
+		s.node.Captured(s.now, own)
+		if b, got := s.take(), s.node.Status().Snapshot; got != c.want || b.Capture != nil {
 			t.Errorf("%s: the node stores snapshot %d, and asks for %+v", what, got, b.Capture)
 		}
 	}
@@ -41,22 +41,22 @@ func TestCaptureGivesWayToTheLeadersSnapshot(t *testing.T) {
 
 // A storage that got the same snapshot again would discard the entries after it.
 func TestCaptureIsStoredOnce(t *testing.T) {
-	d, own := newCapturingNode(t)
+	s, own := newCapturingNode(t)
 	for _, want := range []bool{true, false} {
-		d.Captured(d.now, own)
-		if isStored := d.take().Snapshot != nil; isStored != want {
+		s.node.Captured(s.now, own)
+		if isStored := s.take().Snapshot != nil; isStored != want {
 			t.Errorf("the snapshot is stored: %t, want %t", isStored, want)
 		}
 	}
 }
 
 func TestNextCaptureWaitsUntilTheLastIsDurable(t *testing.T) {
-	d, own := newCapturingNode(t)
-	d.Captured(d.now, own)
-	if b := d.extend(1, Entry{}, Entry{}).take(); b.Snapshot == nil || b.Capture != nil {
+	s, own := newCapturingNode(t)
+	s.node.Captured(s.now, own)
+	if b := s.extend(1, Entry{}, Entry{}).take(); b.Snapshot == nil || b.Capture != nil {
 		t.Errorf("the first batch stores %+v, and asks for %+v", b.Snapshot, b.Capture)
 	}
-	if b := d.take(); b.Capture == nil || b.Capture.Index != 4 {
+	if b := s.take(); b.Capture == nil || b.Capture.Index != 4 {
 		t.Errorf("the second batch asks for %+v", b.Capture)
 	}
 }
@@ -64,15 +64,15 @@ func TestNextCaptureWaitsUntilTheLastIsDurable(t *testing.T) {
 // A long log keeps commands out only while a snapshot is being written. One that has failed may
 // need a command that shrinks the state.
 func TestFailedCaptureAdmitsCommands(t *testing.T) {
-	d := newDrivenNode(t, Settings{SnapshotBytes: 100}, Saved{})
-	d.extend(1, make([]Entry, 20)...).take()
-	d.propose(1)
-	if got := d.take().Outcomes; len(got) != 1 || got[0].Err != ErrOverloaded {
+	s := soloFrom(t, Settings{SnapshotBytes: 100}, Saved{})
+	s.extend(1, make([]Entry, 20)...).take()
+	s.proposeBytes(1)
+	if got := s.take().Outcomes; len(got) != 1 || got[0].Err != ErrOverloaded {
 		t.Errorf("during the capture: %+v", got)
 	}
-	d.Captured(d.now, Snapshot{})
-	d.propose(1)
-	if got := d.take().Outcomes; len(got) > 0 {
+	s.node.Captured(s.now, Snapshot{})
+	s.proposeBytes(1)
+	if got := s.take().Outcomes; len(got) > 0 {
 		t.Errorf("after it has failed: %+v", got)
 	}
 }
@@ -92,12 +92,12 @@ func TestCaptureBecomesOverdue(t *testing.T) {
 		"enough bytes":    {sized(5000 * overdueBytes), false, 1},
 		"a request":       {make([]Entry, 2), true, 2},
 	} {
-		d := newDrivenNode(t, Settings{SnapshotEntries: 2, SnapshotBytes: 5000}, Saved{})
-		b := d.extend(1, c.entries...).take()
+		s := soloFrom(t, Settings{SnapshotEntries: 2, SnapshotBytes: 5000}, Saved{})
+		b := s.extend(1, c.entries...).take()
 		if c.isRequested {
-			d.RequestSnapshot()
+			s.node.RequestSnapshot()
 		}
-		if _, got := d.overdueLog(); b.Capture == nil || len(got) != c.want {
+		if _, got := s.node.overdueLog(); b.Capture == nil || len(got) != c.want {
 			t.Errorf("%s: %d entries are overdue for %+v", what, len(got), b.Capture)
 		}
 	}
@@ -105,12 +105,12 @@ func TestCaptureBecomesOverdue(t *testing.T) {
 
 // The leader's snapshot discards the entries of an outstanding capture.
 func TestOvertakenCaptureIsNotOverdue(t *testing.T) {
-	d, _ := newCapturingNode(t)
-	d.step("n1", 1, snapshotAt(9, 1))
+	s, _ := newCapturingNode(t)
+	s.stepIn(1, "n1", snapshotAt(9, 1))
 	for _, when := range []string{"before", "after"} {
-		if _, got := d.overdueLog(); len(got) > 0 {
+		if _, got := s.node.overdueLog(); len(got) > 0 {
 			t.Errorf("%s the leader's snapshot is durable, %+v are overdue", when, got)
 		}
-		d.take()
+		s.take()
 	}
 }

@@ -21,10 +21,10 @@ func TestInvalidChunksAreRefused(t *testing.T) {
 		"a size that overflows": func(m *InstallSnapshot) { m.Offset, m.Size = 1, math.MinInt },
 		"no data":               func(m *InstallSnapshot) { m.Data = nil },
 	} {
-		d, m := newDrivenNode(t, Settings{}, Saved{}), chunkOfState(9, "a", 0, 1)
+		s, m := soloFrom(t, Settings{}, Saved{}), chunkOfState(9, "a", 0, 1)
 		damage(&m)
-		err := stepFromN3(d.Node, 1, m)
-		if b := d.take(); err == nil || !b.Empty() {
+		err := stepFromN3(s.node, 1, m)
+		if b := s.take(); err == nil || !b.Empty() {
 			t.Errorf("%s: got %v, and the batch %+v", what, err, b)
 		}
 	}
@@ -39,20 +39,20 @@ func TestChunksOfTwoSnapshotsAreNotMixed(t *testing.T) {
 		"a late one has another size":   {first, chunkOfState(10, "XYZ", 2, 3), second},
 		"the same index has a new size": {chunkOfState(20, "XYZ", 0, 2), second, first},
 	} {
-		s := newDrivenNode(t, Settings{}, Saved{}).step("n1", 1, chunks...).take().Restore
-		if s == nil || s.Index != 20 || string(s.State) != "abcd" {
-			t.Errorf("%s: the node restores %+v", what, s)
+		got := soloFrom(t, Settings{}, Saved{}).stepIn(1, "n1", chunks...).take().Restore
+		if got == nil || got.Index != 20 || string(got.State) != "abcd" {
+			t.Errorf("%s: the node restores %+v", what, got)
 		}
 	}
 }
 
 // Only the next chunk can drain the buffer, so there is always room for it.
 func TestFullChunkBufferTakesTheNextChunk(t *testing.T) {
-	d, state := newDrivenNode(t, Settings{}, Saved{}), strings.Repeat("a", maxBuffered+10)
+	s, state := soloFrom(t, Settings{}, Saved{}), strings.Repeat("a", maxBuffered+10)
 	for at := 1; at < len(state); at++ {
-		d.step("n1", 1, chunkOfState(9, state, at, at+1)).take()
+		s.stepIn(1, "n1", chunkOfState(9, state, at, at+1)).take()
 	}
-	got := bodiesInBatch[ChunkReply](d.step("n1", 1, chunkOfState(9, state, 0, 1)).take(), "n1")
+	got := bodiesInBatch[ChunkReply](s.stepIn(1, "n1", chunkOfState(9, state, 0, 1)).take(), "n1")
 	if want := (ChunkReply{9, maxBuffered + 1}); len(got) != 1 || got[0] != want {
 		t.Errorf("the node replies %+v, want %+v", got, want)
 	}
@@ -60,24 +60,24 @@ func TestFullChunkBufferTakesTheNextChunk(t *testing.T) {
 
 // A transfer that never ended would keep the node from compacting its log.
 func TestCommittedEntriesEndATransfer(t *testing.T) {
-	d := newDrivenNode(t, Settings{SnapshotEntries: 2}, Saved{})
-	if d.step("n1", 1, chunkOfState(2, "ab", 0, 1)).take(); !d.Status().HasLeader {
+	s := soloFrom(t, Settings{SnapshotEntries: 2}, Saved{})
+	if s.stepIn(1, "n1", chunkOfState(2, "ab", 0, 1)).take(); !s.node.Status().HasLeader {
 		t.Error("a chunk does not count as a heartbeat")
 	}
-	if b := d.extend(1, Entry{}, Entry{}).take(); b.Capture == nil {
-		t.Errorf("the node takes no snapshot, and reports %+v", d.CatchUp())
+	if b := s.extend(1, Entry{}, Entry{}).take(); b.Capture == nil {
+		t.Errorf("the node takes no snapshot, and reports %+v", s.node.CatchUp())
 	}
 }
 
 // Chunks leave the buffer when they are collected, or it would hold a second copy of the state.
 func TestChunkBufferOutlastsALongTransfer(t *testing.T) {
-	d, state := newDrivenNode(t, Settings{}, Saved{}), strings.Repeat("ab", maxBuffered)
+	s, state := soloFrom(t, Settings{}, Saved{}), strings.Repeat("ab", maxBuffered)
 	var b Batch
 	for at := 0; at < len(state); at += 2 {
 		first, second := chunkOfState(9, state, at, at+1), chunkOfState(9, state, at+1, at+2)
-		b = d.step("n1", 1, second, first).take()
+		b = s.stepIn(1, "n1", second, first).take()
 	}
 	if b.Restore == nil || string(b.Restore.State) != state {
-		t.Errorf("the node does not restore the state, and reports %+v", d.CatchUp())
+		t.Errorf("the node does not restore the state, and reports %+v", s.node.CatchUp())
 	}
 }

@@ -53,9 +53,9 @@ func TestCatchUp(t *testing.T) {
 }
 
 func TestCatchUpOmitsAnInstalledSnapshot(t *testing.T) {
-	d, _ := newSnapshotSender(t)
-	d.step("n3", 3, core.AppendReply{Success: true, Match: 3})
-	if got := d.CatchUp().Transfers; len(got) > 0 {
+	s, _ := newSnapshotSender(t)
+	s.stepIn(3, "n3", core.AppendReply{Success: true, Match: 3})
+	if got := s.node.CatchUp().Transfers; len(got) > 0 {
 		t.Errorf("the leader reports %+v", got)
 	}
 }

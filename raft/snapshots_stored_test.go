@@ -148,12 +148,12 @@ func TestFailedNodeInstallsNoSpool(t *testing.T) {
 
 // Entries that were committed while a spool was written stay, even if the snapshot disagrees.
 func TestSpoolReplacesNoCommittedEntry(t *testing.T) {
-	d := newDrivenNode(t, Settings{}, Saved{})
-	d.SpoolSnapshots()
-	write := d.step("n1", 2, part(0, "abcdef")).take().Transfers.Write
-	d.extend(2, Entry{}, Entry{})
-	d.ChunkWritten(d.now, *write, textState{strings.NewReader("abcdef")})
-	if b := d.take(); b.Snapshot != nil || len(b.Committed) != 2 {
+	s := soloFrom(t, Settings{}, Saved{})
+	s.node.SpoolSnapshots()
+	write := s.stepIn(2, "n1", part(0, "abcdef")).take().Transfers.Write
+	s.extend(2, Entry{}, Entry{})
+	s.node.ChunkWritten(s.now, *write, textState{strings.NewReader("abcdef")})
+	if b := s.take(); b.Snapshot != nil || len(b.Committed) != 2 {
 		t.Errorf("the node installs %+v, and applies %+v", b.Snapshot, b.Committed)
 	}
 }

@@ -77,6 +77,29 @@ func soloLeader(t *testing.T, config string, settings Settings) *solo {
 	return s
 }
 
+// soloFrom returns n2 of three initial voters, which starts from a storage at time zero.
+func soloFrom(t *testing.T, settings Settings, disk Saved) *solo {
+	t.Helper()
+	settings.ID, settings.Members, disk.LeaseFree = "n2", threeVoters.Voters, true
+	s := &solo{T: t, settings: settings, disk: disk, outcomes: map[Ticket]error{}}
+	s.restart()
+	return s
+}
+
+// soloLeaderFrom returns such a node after n1 has elected it in the next term. Its log is
+// committed, and it has not heard from n3.
+func soloLeaderFrom(t *testing.T, settings Settings, disk Saved) *solo {
+	t.Helper()
+	s := soloFrom(t, settings, disk)
+	s.stepIn(disk.Term, "n1", core.AppendRequest{}, TimeoutNow{}).take()
+	s.receive("n1", core.VoteReply{Granted: true})
+	s.acknowledge("n1")
+	if now := s.node.Status(); now.Role != Leader || now.Applied != now.Last {
+		t.Fatalf("after the election: %+v", now)
+	}
+	return s
+}
+
 func (s *solo) restart() {
 	s.Helper()
 	var err error
@@ -93,12 +116,17 @@ func (s *solo) peers() []NodeID { return except(s.config().Members(), []NodeID{s
 // take processes one batch.
 func (s *solo) take() Batch {
 	b := s.node.Take(s.now)
-	s.disk = s.disk.With(b.Update)
-	s.node.Saved(b)
+	s.save(b)
 	for _, o := range b.Outcomes {
 		s.outcomes[o.Ticket] = o.Err
 	}
 	return b
+}
+
+// save makes the update of a batch durable.
+func (s *solo) save(b Batch) {
+	s.disk = s.disk.With(b.Update)
+	s.node.Saved(b)
 }
 
 // flush processes all batches. It returns their messages, as do the methods that call it.
@@ -123,6 +151,37 @@ func (s *solo) step(m Message) {
 	if err := s.node.Step(s.now, m); err != nil {
 		s.Fatal(err)
 	}
+}
+
+// stepIn is step for messages of a term, from a peer that does not enable early commit. Like the
+// other methods that return s, it takes no batch, so a chain of calls shares one.
+func (s *solo) stepIn(term Term, from NodeID, bodies ...any) *solo {
+	s.Helper()
+	for _, body := range bodies {
+		m := s.message(from, body)
+		m.Term, m.EarlyCommit = term, false
+		s.step(m)
+	}
+	return s
+}
+
+// stepAck tells a leader that a peer has its whole log.
+func (s *solo) stepAck(from NodeID) *solo {
+	s.Helper()
+	now := s.node.Status()
+	return s.stepIn(now.Term, from, core.AppendReply{Success: true, Match: now.Last})
+}
+
+// extend has n1 append entries of a term to the node's log, and commit them.
+func (s *solo) extend(term Term, entries ...Entry) *solo {
+	s.Helper()
+	m := s.commitAll()
+	for _, e := range entries {
+		m.Commit++
+		e.Index, e.Term = m.Commit, term
+		m.Entries = append(m.Entries, e)
+	}
+	return s.stepIn(term, "n1", m)
 }
 
 func (s *solo) deliver(m Message) []Message {
@@ -215,6 +274,12 @@ func (s *solo) change(kind ChangeKind, nodes ...NodeID) Ticket {
 	return s.node.Change(s.now, Change{Kind: kind, Nodes: nodes}, s.now+time.Minute)
 }
 
+// proposeBytes is propose for a command of a size. It returns the ID that its entry will have.
+func (s *solo) proposeBytes(size int) core.RequestID {
+	ticket := s.node.Propose(s.now, make([]byte, size), s.now+time.Minute)
+	return core.RequestID{Node: s.settings.ID, Seq: uint64(ticket)}
+}
+
 func (s *solo) wantOutcome(what string, ticket Ticket, want error) {
 	s.Helper()
 	if got, ended := s.outcomes[ticket]; !ended || got != want {
@@ -274,4 +339,14 @@ func firstSent[T any](t *testing.T, sent []Message) (body T) {
 	}
 	t.Fatalf("no %T among %+v", body, sent)
 	return body
+}
+
+// bodiesInBatch returns the messages of a type that a batch sends to a node.
+func bodiesInBatch[T any](b Batch, to NodeID) (bodies []T) {
+	for _, m := range b.Messages {
+		if body, ok := m.Body.(T); ok && m.To == to {
+			bodies = append(bodies, body)
+		}
+	}
+	return bodies
 }
