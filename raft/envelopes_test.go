@@ -66,3 +66,19 @@ func TestNewLeaderAsksForNoPromiseInTheOldTerm(t *testing.T) {
 		t.Errorf("n2 is a %s, and sends %+v", n.Status().Role, m)
 	}
 }
+
+// A leader probes a former witness, and applies its successor's entry in the same batch. A snapshot
+// of the new term is invalid in a message of the old one.
+func TestProbeOfADeposedLeaderStaysValid(t *testing.T) {
+	const config = "n1 n2 n3, witnesses n4"
+	s := soloLeader(t, config, Settings{})
+	s.change(AddWitness, "n4")
+	s.flush()
+	s.tick(1)
+	next := appendAfter(2, 2, 3)
+	next.Commit = 3
+	probe := s.receiveIn(3, "n2", next)[0]
+	s.wantCommit("under the new leader", 3)
+	replies := newSolo(t, "n4", config, Settings{}).deliver(probe)
+	wantSentTo[core.AppendReply](t, "after the probe", replies, "n1")
+}

@@ -62,6 +62,9 @@ func (r *replica) stripForWitnesses(messages []core.Message) {
 		request, ok := m.Body.(core.AppendRequest)
 		switch {
 		case !ok || !r.Config.Witness(m.To):
+		case m.Term != r.Term:
+			// This is an empty request from probeWitness, and the node has been deposed since. A
+			// snapshot could now have a later term than the message.
 		case request.PrevIndex >= r.Log.Base && r.ConfigAt(request.PrevIndex).Witness(m.To):
 			messages[i].Body = r.strip(request)
 		case r.ConfigAt(r.Applied).Witness(m.To):
