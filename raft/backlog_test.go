@@ -114,3 +114,18 @@ func TestLeaderCountsAsHungFromItsLastProgress(t *testing.T) {
 		}
 	}
 }
+
+// A removed leader steps down if no voter can take over. It then has no peers among which to look
+// for a successor, although its state machine comes to count as hung in the same batch.
+func TestRemovedLeaderStepsDownWhileItHangs(t *testing.T) {
+	s := soloLeader(t, "n1 n2", Settings{})
+	s.change(Remove, "n1")
+	s.flush()
+	s.acknowledge("n2")
+	s.wantConfig("before the last commit", "n2")
+	s.node.Throttle(true)
+	s.stepAck("n2")
+	s.now += hungAfter // n2 has become unresponsive
+	s.flush()
+	s.wantRole("without a successor", Follower)
+}

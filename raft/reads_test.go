@@ -431,3 +431,12 @@ func TestNewNodeServesNoRead(t *testing.T) {
 	wantSentTo[ReadRequest](t, "in term 0", s.flush())
 	s.wantPending("a read in term 0", read)
 }
+
+// A round that has not been sent lacks even the node's own reply, so a retry must not repeat it.
+func TestRetryLeavesANewRoundAlone(t *testing.T) {
+	s := soloFollower(t, "n1 n2", Settings{})
+	s.read()
+	s.flush()
+	s.read()
+	wantSentTo[ReadRequest](t, "the retry and the new round", s.waitForReplies(), "n1", "n1")
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"unsafe"
@@ -20,14 +21,14 @@ import (
 type failing map[uint32]unix.Errno
 
 // during calls a function on a thread of its own, where a seccomp filter makes the calls fail for
-// a storage's log file.
-func (calls failing) during(t *testing.T, s *wal.Storage, do func() error) (err error) {
+// a file descriptor.
+func (calls failing) during(t *testing.T, fd int, do func() error) (err error) {
 	t.Helper()
 	const number, firstArgument = 0, 16 // offsets in struct seccomp_data
 	allow := unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW}
 	filter := []unix.SockFilter{
 		{Code: unix.BPF_LD | unix.BPF_ABS, K: firstArgument},
-		{Code: unix.BPF_JMP | unix.BPF_JEQ, K: uint32(wal.Descriptor(s)), Jt: 1},
+		{Code: unix.BPF_JMP | unix.BPF_JEQ, K: uint32(fd), Jt: 1},
 		allow,
 		{Code: unix.BPF_LD | unix.BPF_ABS, K: number},
 	}
@@ -72,8 +73,9 @@ func TestFailingSystemCalls(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			_, _, s := realDir(t)
 			defer s.Close()
+			fd := int(wal.Descriptor(s))
 			write := func() error { return errors.Join(s.Write(update{Lives: 1}), s.Sync()) }
-			err := c.calls.during(t, s, write)
+			err := c.calls.during(t, fd, write)
 			if c.want == nil {
 				must(t, err)
 				return
@@ -83,9 +85,22 @@ func TestFailingSystemCalls(t *testing.T) {
 				t.Errorf("got %v", err)
 			}
 			if c.want == raft.ErrFull {
-				wantError(t, c.calls.during(t, s, write), c.want.Error()) // now it preallocates
+				wantError(t, c.calls.during(t, fd, write), c.want.Error()) // now it preallocates
 				must(t, write())
 			}
 		})
 	}
+}
+
+// The search for a parent that exists ends at the root, even if that cannot be examined.
+func TestLockOnAFailedRootFileSystem(t *testing.T) {
+	defer debug.SetMaxStack(debug.SetMaxStack(1 << 20)) // an endless recursion fails at once
+	dir, err := wal.Dir(t.TempDir())
+	must(t, err)
+	calls := failing{unix.SYS_NEWFSTATAT: unix.EIO, unix.SYS_MKDIRAT: unix.EIO}
+	err = calls.during(t, unix.AT_FDCWD, func() error {
+		_, err := dir.Lock()
+		return err
+	})
+	wantError(t, err, unix.EIO.Error())
 }
