@@ -19,13 +19,15 @@ import (
 //   - It leaves the cluster when a leader's log contradicts one of them. Refusing only that message
 //     would not do, because the leader's next snapshot would replace the log.
 //
-// A leader whose log is too short contradicts them too, with the no-op of its term. Three cases go
+// A leader whose log is too short contradicts them too, with the no-op of its term. Four cases go
 // unnoticed:
 //
 //   - The entries were committed within commitDelay before a crash.
 //   - The leader has already compacted its log beyond the node's commit index, and so shows only a
 //     snapshot.
 //   - The voter has also forgotten its term, and the new leader has the term of the lost entries.
+//   - The voter elects this node while it restores a snapshot. The snapshot then replaces what the
+//     node has committed as the leader, and the node refuses its storage at the next start.
 
 // commitDelay is how long the commit index waits for an update that is written anyway.
 const commitDelay = time.Second
