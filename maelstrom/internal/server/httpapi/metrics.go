@@ -38,7 +38,8 @@ func newRequestMetrics() *requestMetrics {
 		}, []string{"type", "code"}),
 		chosen: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "maelraft_service_errors_total",
-			Help: "Completed client requests whose error the service or the program has chosen.",
+			Help: "Completed client requests that the service or the program itself " +
+				"answered with an error.",
 		}),
 		durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "maelraft_request_duration_seconds",
