@@ -11,7 +11,8 @@ import (
 func TestTransfer(t *testing.T) {
 	c := newCluster(t, 3, 3, Settings{})
 	c.want("a transfer to n2", nil, c.change("n3", time.Second, Lead, "n2"))
-	if took := c.until("n2 leads", func() bool { return c.leads("n2") }); took > 0 || c.nodes["n2"].Status().Term != 2 {
+	took := c.until("n2 leads", func() bool { return c.leads("n2") })
+	if took > 0 || c.nodes["n2"].Status().Term != 2 {
 		t.Errorf("n2 leads %v later in term %d", took, c.nodes["n2"].Status().Term)
 	}
 	c.want("a transfer to any other node", nil, c.change("n2", time.Second, Lead))
@@ -25,7 +26,8 @@ func TestTransferToIneligibleTarget(t *testing.T) {
 	c := newCluster(t, 4, 3, Settings{})
 	c.partition("n3")
 	c.run(time.Second)
-	c.want("a transfer to an unreachable node", ErrUnreachable, c.change("n1", time.Second, Lead, "n3"))
+	c.want("a transfer to an unreachable node", ErrUnreachable,
+		c.change("n1", time.Second, Lead, "n3"))
 	c.want("a transfer to a non-member", ErrNoVoter, c.change("n1", time.Second, Lead, "n4"))
 	c.want("a command", nil, c.propose("n1", "a", time.Second))
 	if s := c.nodes["n1"].Status(); s.Role != Leader || s.Term != 1 {

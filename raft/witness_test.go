@@ -29,7 +29,9 @@ func TestWitness(t *testing.T) {
 		t.Errorf("%s leads without the command that n1 and the witness have committed", leader)
 	}
 	c.partition()
-	c.until("a leader is elected", func() bool { return c.leader() != "" && len(c.machine["n2"]) == 16 })
+	c.until("a leader is elected", func() bool {
+		return c.leader() != "" && len(c.machine["n2"]) == 16
+	})
 	c.want("a command with all", nil, c.propose("n2", "c", 10*time.Second))
 	c.want("the witness goes", nil, c.change("n1", 5*time.Second, Remove, "n3"))
 	c.want("and comes back as a voter", ErrWitness, c.change("n1", 5*time.Second, AddVoter, "n3"))
@@ -127,9 +129,15 @@ func TestTwoWitnessesFromEarlierRelease(t *testing.T) {
 	c := newCluster(t, 5, 5, Settings{})
 	old := Configuration{Index: 1, Voters: c.ids, Witnesses: c.ids[3:]}
 	for i, id := range c.ids {
-		saved := Saved{HardState: HardState{Term: 1}, Lives: 1, LeaseFree: true, Snapshot: Snapshot{Index: 1, Term: 1, Config: old}}
+		saved := Saved{
+			HardState: HardState{Term: 1}, Lives: 1, LeaseFree: true,
+			Snapshot: Snapshot{Index: 1, Term: 1, Config: old},
+		}
 		if i%2 == 0 {
-			saved = Saved{HardState: HardState{Term: 1}, Lives: 1, LeaseFree: true, Entries: []Entry{{Index: 1, Term: 1, Config: &old}}}
+			saved = Saved{
+				HardState: HardState{Term: 1}, Lives: 1, LeaseFree: true,
+				Entries: []Entry{{Index: 1, Term: 1, Config: &old}},
+			}
 		}
 		c.disks[id] = &disk{saved}
 		c.start(id)
@@ -168,7 +176,10 @@ func TestWitnessOfANewLeader(t *testing.T) {
 	c.until("n2 leads", func() bool { return c.leads("n2") })
 	c.run(2 * time.Millisecond)
 	c.partition("n2")
-	c.until("n1 leads a later term", func() bool { s := c.nodes["n1"].Status(); return s.Role == Leader && s.Term > 2 })
+	c.until("n1 leads a later term", func() bool {
+		s := c.nodes["n1"].Status()
+		return s.Role == Leader && s.Term > 2
+	})
 }
 
 func TestWitnessStaysWhenVotersAreReplaced(t *testing.T) {
