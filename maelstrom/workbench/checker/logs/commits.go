@@ -83,6 +83,7 @@ func (r *reading) checkListed(op *history.Op, key string, list List, c commits) 
 		r.report(PhantomCommit, r.of(key), offset, []*history.Op{op},
 			"%s lists offset %d of key %s as committed, but no client committed it", who(op), offset, key)
 	case c.latest == nil:
+	case !listed && c.least() == 0: // a client without a committed offset starts at 0 too
 	case !listed:
 		r.report(LostCommit, r.of(key), c.least(), []*history.Op{c.latest, op},
 			"%s acknowledged a committed offset of key %s, but %s lists none at the end",

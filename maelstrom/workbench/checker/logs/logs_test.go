@@ -311,6 +311,15 @@ func TestFinalOperations(t *testing.T) {
 			"valid", "lost-commit",
 		},
 		{
+			"a node omits a commit of offset 0", (&script{}).ok(0, commit(0)).end(1, list(nil)),
+			"valid", "valid",
+		},
+		{
+			"a node omits the commit after that of offset 0",
+			(&script{}).ok(0, commit(0)).ok(0, commit(1)).end(1, list(nil)),
+			"valid", "lost-commit",
+		},
+		{
 			"a node knows an old commit",
 			(&script{}).ok(0, commit(3)).ok(0, commit(4)).end(1, list(map[string]int64{"k": 3})),
 			"valid", "lost-commit",
