@@ -130,6 +130,22 @@ func TestWriteThatWasReadMustRemain(t *testing.T) {
 	}
 }
 
+func TestFindingCitesNoModelThatWasNotAskedFor(t *testing.T) {
+	for model, want := range map[isolation.Model]string{
+		isolation.ReadUncommitted: "under every model",
+		isolation.ReadCommitted:   "under every model",
+		isolation.Serializable:    "Forbidden by read-atomic",
+	} {
+		for write, registers := range map[string]bool{"w": true, "append": false} {
+			events := history(`n0 load ok [["` + write + `",1,1],["r",1,null]]`)
+			r := benchtest.Read(t, strings.NewReader(events), withModel(model, registers, 4))
+			if got := r.Strict.Anomalies[0].Meaning; !strings.Contains(got, want) {
+				t.Errorf("%s, %s: %s", model, write, got)
+			}
+		}
+	}
+}
+
 // history returns a file of sequential transactions. Each line of events has a node, a phase, an
 // outcome and a value.
 func history(events string) string {

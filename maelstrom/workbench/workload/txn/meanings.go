@@ -3,8 +3,10 @@ package txn
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
+	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/isolation"
 )
 
@@ -30,6 +32,22 @@ func Meanings(own map[string]string) map[string]string {
 	}
 	all[Disagree] = "Nodes end with different values, although no fault is active."
 	return all
+}
+
+// explainOwnWrites explains the one anomaly that the strict check reports although no model of the
+// test forbids it. The usual explanation would cite a model that the user has not asked for.
+func (w *Workload) explainOwnWrites(strict checker.Reading) {
+	for i, a := range strict.Anomalies {
+		if a.Name == isolation.Internal && !w.forbids(a.Name) {
+			strict.Anomalies[i].Meaning = "A transaction's read contradicts its own earlier " +
+				"write. (The strict rules forbid this under every model.)"
+		}
+	}
+}
+
+// forbids reports whether a model of the test forbids the anomaly.
+func (w *Workload) forbids(anomaly string) bool {
+	return slices.ContainsFunc(w.Models, func(m isolation.Model) bool { return m.Forbids(anomaly) })
 }
 
 func join(models []isolation.Model) string {
