@@ -173,6 +173,19 @@ func TestOfficialReasons(t *testing.T) {
 	}
 }
 
+func TestCardHasTheVerdictThatCounts(t *testing.T) {
+	t.Parallel()
+	var r Result
+	r.Conclude(report.CausesOf([]string{"a wrong type"}, checker.Unknown, checker.Invalid))
+	for _, brief := range []bool{false, true} {
+		card := score{results: []Result{r}}.card(brief)
+		if !strings.Contains(card, "verdict: unknown by Maelstrom's rules") ||
+			!strings.Contains(card, "verdict by the strict rules: invalid") {
+			t.Error(card)
+		}
+	}
+}
+
 // Invalid options are rejected before any test runs.
 func TestChallengeRejectsBadOptions(t *testing.T) {
 	for _, c := range []struct{ name, given, says string }{
