@@ -313,10 +313,7 @@ func tiles(r Result) []tile {
 		}
 	}
 	list := []tile{
-		{
-			"Served of servable", fmt.Sprintf("%.2f", 100*f.ServableShare), "%",
-			fmt.Sprintf("%d of %d; %.2f %% of all requests", f.ServableServed, f.Servable, 100*f.ServedShare),
-		},
+		servedTile(f),
 		outage,
 		{"Operations", fmt.Sprint(f.Operations.Total), "", fmt.Sprintf("in %.1f s, %.1f per second; %s", f.Seconds, perSecond(f), describeEnds(f.Operations))},
 	}
@@ -332,11 +329,25 @@ func tiles(r Result) []tile {
 	}
 	if !f.Messages.Uncounted {
 		list = append(list, tile{
-			"Messages between nodes", fmt.Sprintf("%.2f", f.ServersPerOK), "per ok",
+			"Messages between nodes", ratio(f.ServersPerOK, f.Operations.OK), "per ok",
 			fmt.Sprintf("%d in total; %.2f per operation invoked", f.Messages.Servers.Sent, f.ServersPerInvocation),
 		})
 	}
 	return append(list, tile{"Protocol violations", fmt.Sprint(r.ViolationCount), "", "lines that Maelstrom's protocol does not allow"})
+}
+
+// servedTile returns the share of the servable requests that were served. If none was servable, it
+// returns the share of all requests.
+func servedTile(f figures.Figures) tile {
+	ofAll := ratio(100*f.ServedShare, f.Operations.Total)
+	if f.Servable == 0 {
+		note := fmt.Sprintf("%d of %d requests", f.Operations.Served, f.Operations.Total)
+		return tile{"Served", ofAll, "%", note}
+	}
+	return tile{
+		"Served of servable", ratio(100*f.ServableShare, f.Servable), "%",
+		fmt.Sprintf("%d of %d; %s %% of all requests", f.ServableServed, f.Servable, ofAll),
+	}
 }
 
 // describeEnds counts the operations by how they ended, under the names that the charts use.

@@ -108,7 +108,7 @@ func reportOperations(b *strings.Builder, r Result) {
 		served += " (ok, or refused with error 20 or 22)"
 	}
 	printable.Fprintf(b, "%s: %s of all requests", served, percent(f.ServedShare))
-	if r.hasLeader() {
+	if r.hasLeader() && f.Servable > 0 {
 		printable.Fprintf(b, "; %s of the %d that the faults allowed",
 			percent(f.ServableShare), f.Servable)
 	}
@@ -155,6 +155,14 @@ func errorList(errors map[string]int) string {
 		parts = append(parts, fmt.Sprintf("%s %d", name, errors[name]))
 	}
 	return strings.Join(parts, ", ")
+}
+
+// ratio formats a quotient, which is undefined if its divisor is 0.
+func ratio(quotient float64, divisor int) string {
+	if divisor == 0 {
+		return "n/a"
+	}
+	return fmt.Sprintf("%.2f", quotient)
 }
 
 func percent(x float64) string { return fmt.Sprintf("%.2f %%", 100*x) }
@@ -235,14 +243,15 @@ func reportMessages(b *strings.Builder, r Result) {
 		lost = fmt.Sprintf(" (%d lost to partitions)", f.Messages.Dropped)
 	}
 	printable.Fprintf(b, "\nMessages between nodes: %d%s; "+
-		"per operation: %.2f invoked, %.2f ok, %.2f served\n",
-		f.Messages.Servers.Sent, lost, f.ServersPerInvocation, f.ServersPerOK, f.ServersPerServed)
+		"per operation: %s invoked, %s ok, %s served\n",
+		f.Messages.Servers.Sent, lost, ratio(f.ServersPerInvocation, f.Operations.Total),
+		ratio(f.ServersPerOK, f.Operations.OK), ratio(f.ServersPerServed, f.Operations.Served))
 	kinds := byCount(f.Messages.ServersByType)
 	var parts []string
 	for _, kind := range kinds[:min(len(kinds), maxMessageTypes)] {
 		parts = append(parts, fmt.Sprintf("%.60s %.2f", kind, f.PerServedByType[kind]))
 	}
-	if len(parts) > 0 {
+	if len(parts) > 0 && f.Operations.Served > 0 {
 		printable.Fprintf(b, "  per served operation: %s\n", strings.Join(parts, ", "))
 	}
 	if n := f.Messages.ForeignReplies; n > 0 {

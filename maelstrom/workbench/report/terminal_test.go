@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -48,6 +49,23 @@ func TestSingleFaultHint(t *testing.T) {
 		r.Figures.Outages.Cuts = faults
 		if reportFaults(b, r); strings.Contains(b.String(), "Faults: 1 (a shorter --nemesis-interval") != want {
 			t.Errorf("%d:\n%s", faults, b)
+		}
+	}
+}
+
+func TestNoShareOfZeroRequests(t *testing.T) {
+	t.Parallel()
+	b, r := &strings.Builder{}, Result{Workload: "lin-kv"}
+	r.Figures.Operations.Total, r.Figures.Messages.Servers.Sent = 4, 8
+	r.Figures.Messages.ServersByType = map[string]int{"vote": 8}
+	reportOperations(b, r)
+	reportMessages(b, r)
+	text := fmt.Sprint(b, tiles(r))
+	for _, share := range []string{
+		"of the 0", "0 of 0", "0.00 ok", "0.00 served", "0.00 per ok", "vote 0.00",
+	} {
+		if strings.Contains(text, share) {
+			t.Errorf("%q is in:\n%s", share, text)
 		}
 	}
 }

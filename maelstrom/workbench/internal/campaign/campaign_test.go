@@ -142,7 +142,7 @@ func TestFiguresOfAllTests(t *testing.T) {
 		outcomes = append(outcomes, Outcome{
 			Violations: 1, Finals: load.Finals{Asked: 5, Served: 4},
 			Figures: figures.Figures{
-				Operations: figures.Counts{Total: 10}, ServedShare: x / 10,
+				Operations: figures.Counts{Total: 10, OK: 1}, ServedShare: x / 10,
 				Servable: 4, ServableShare: x / 4,
 				Unanswered: 2, UnansweredHalted: 1, UnknownOutcomes: 1, LongestGapMS: 100 * x,
 				Outages:      figures.Outages{Each: []float64{x, 10 * x}, NodesCutFromLeader: 2},

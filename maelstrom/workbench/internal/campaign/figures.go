@@ -86,7 +86,10 @@ func combine(outcomes []Outcome) Figures {
 		if f.Servable > 0 { // a share of no requests is not 0 %
 			servable = append(servable, f.ServableShare)
 		}
-		gaps, perOK = append(gaps, f.LongestGapMS), append(perOK, f.ServersPerOK)
+		if f.Operations.OK > 0 {
+			perOK = append(perOK, f.ServersPerOK)
+		}
+		gaps = append(gaps, f.LongestGapMS)
 		outages = append(outages, f.Outages.Each...)
 		all.add(f.Latency)
 		leader.add(f.LatencyAtLeader)
@@ -143,7 +146,9 @@ func (f Figures) write(b *strings.Builder) {
 	for _, name := range slices.Sorted(maps.Keys(f.Latency)) {
 		row(name+" latency", "%s", f.Latency[name].text())
 	}
-	row("messages per ok", "median %.1f between nodes", f.ServersPerOK.Median)
+	if f.ServersPerOK.Count > 0 {
+		row("messages per ok", "median %.1f between nodes", f.ServersPerOK.Median)
+	}
 	if len(f.Kills) > 0 {
 		row("kills", "%s", f.killsText())
 	}
