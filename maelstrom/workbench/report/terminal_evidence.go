@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 
 	"maelraft/maelstrom/internal/base/printable"
@@ -10,7 +11,7 @@ import (
 )
 
 // evidence is the part of an answer that is reduced to fit a screen. A line stays whole or is
-// omitted. Only an excerpt of a node's stderr may lose its end.
+// omitted. Only an excerpt of a node's stderr, or the last step of a schedule, may lose its end.
 type evidence struct {
 	screen printable.Screen
 	quoted []string // the further lines of an error
@@ -107,6 +108,9 @@ func (e evidence) storyRows(lines []string, room int) []string {
 	if all := e.wrap(lines...); len(all) == 0 || e.height(all) <= room {
 		return all
 	}
+	if len(e.quoted) == 0 && numberedStep.MatchString(lines[0]) {
+		return e.lastSteps(lines, room)
+	}
 	if room -= e.height(e.omission(len(lines))); room < 0 {
 		return nil
 	}
@@ -122,6 +126,22 @@ func (e evidence) storyRows(lines []string, room int) []string {
 	for c.isInLog() && c.keepLast() { // a log keeps its latest lines
 	}
 	return slices.Concat(c.first, e.omission(c.to-c.from), c.last)
+}
+
+// numberedStep matches a step of a schedule, or a range of steps.
+var numberedStep = regexp.MustCompile(`^ *\d+(-\d+)?\. `)
+
+// lastSteps returns the end of a schedule in at most room rows. The mistake shows there, whereas
+// every schedule begins with an election.
+func (e evidence) lastSteps(steps []string, room int) []string {
+	left := room - e.height(e.omission(len(steps)))
+	c := &cut{evidence: e, lines: steps, room: left, to: len(steps)}
+	for c.keepLast() {
+	}
+	if len(c.last) == 0 { // the step's number shows that others are omitted
+		return e.abbreviate(steps[len(steps)-1], room)
+	}
+	return append(e.omission(c.to), c.last...)
 }
 
 // cut is a story whose middle is omitted.
@@ -177,7 +197,7 @@ func (e evidence) omission(n int) []string {
 	return e.wrap(fmt.Sprintf("(%s %s)", printable.Count(n, "more line", "more lines"), e.whole))
 }
 
-// abbreviate returns an excerpt of stderr in at most limit rows, and marks a cut.
+// abbreviate returns a line in at most limit rows, and marks a cut.
 func (e evidence) abbreviate(line string, limit int) []string {
 	const mark = " ..."
 	rows := e.wrap(line)

@@ -66,6 +66,23 @@ func TestStoryKeepsBothEndsAndCountsTheRest(t *testing.T) {
 	}
 }
 
+func TestScheduleKeepsItsLastSteps(t *testing.T) {
+	t.Parallel()
+	last := "12." + strings.Repeat(" word", 20) // two rows
+	e := evidence{lines: []string{" 1. first", " 2-9. writes", "10. third", "11. fourth", last}}
+	for room, want := range []string{
+		"",
+		"12." + strings.Repeat(" word", 13) + " wor ...",
+		last,
+		"(4 more lines above) " + last,
+		"(3 more lines above) 11. fourth " + last,
+	} {
+		if text := shown(t, e, 80, room); text != want {
+			t.Errorf("%d rows have %q, want %q", room, text, want)
+		}
+	}
+}
+
 func TestExceptionDisplacesNothing(t *testing.T) {
 	t.Parallel()
 	story, calls := sentences(3, 1), transcribed("txn", 4) // 9 rows
