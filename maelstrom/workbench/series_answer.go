@@ -76,6 +76,15 @@ func (s score) missedTargets() (missed []string) {
 // maxStageHints is how many of a stage's hints its answer has. The card above it has all.
 const maxStageHints = 2
 
+// firstMissed returns the first missed check of a failed stage, with its first hints as advice.
+func firstMissed(checks course.Checks, hints []string) report.Finding {
+	c := checks[slices.IndexFunc(checks, func(c course.Check) bool { return !c.Passed })]
+	return report.Finding{
+		Name: c.Name, Text: c.Found,
+		Advice: strings.Join(hints[:min(len(hints), maxStageHints)], "\n"),
+	}
+}
+
 // stageAnswer returns the answer for a stage of the course: its first failed check, and its hints.
 func (x challengeRunner) stageAnswer(g stageGrade, results []Result) report.Answer {
 	a := report.Answer{Verdict: g.verdict}
@@ -94,10 +103,7 @@ func (x challengeRunner) stageAnswer(g stageGrade, results []Result) report.Answ
 		a.Notes = remarksOf(results).Remarks()
 		return a
 	}
-	a.Finding = report.Finding{
-		Name: g.Checks[i].Name, Text: g.Checks[i].Found,
-		Advice: strings.Join(g.Hints[:min(len(g.Hints), maxStageHints)], "\n"),
-	}
+	a.Finding = firstMissed(g.Checks, g.Hints)
 	isOneLine := !strings.Contains(a.Finding.Text, "\n") // further lines are its own evidence
 	if isOneLine && g.Checks[i].Subject.Is(ofTest.Subject) {
 		a.Finding.Evidence = ofTest.Evidence

@@ -86,6 +86,9 @@ func (x challengeRunner) stageTests(s course.Stage) []Options {
 		line := fmt.Sprintf("task     test %d of %d of --challenge %s: %s", i+1, len(all), s.Name, s.About)
 		all[i].caller = x.opts.ofChallenge(s.Name, x.given, defaults[i], line)
 		all[i].caller.postponed = s.Postponed()
+		all[i].caller.narrate = func(page report.Story) report.Story {
+			return showGrade(s, s.Tests()[i], page)
+		}
 	}
 	return all
 }

@@ -33,6 +33,12 @@ type shownFinding struct {
 	blamed []*history.Op
 }
 
+// maxBesideEvidence is how many characters fit into six lines beside wide evidence, on a laptop.
+const maxBesideEvidence = 340
+
+// IsLong reports whether the text and the advice need some of the evidence's width.
+func (f shownFinding) IsLong() bool { return len(f.Name+f.Text+f.Advice) > maxBesideEvidence }
+
 // shownFindings returns the findings in the order in which to read them. If one cause explains
 // several, only the first has its text, evidence and advice.
 func shownFindings(r Result) (all []shownFinding) {

@@ -83,6 +83,16 @@ func replayStory() Story {
 	return s
 }
 
+// failedStageStory has a finding and a hint that are longer than any of the course.
+func failedStageStory() Story {
+	s := replayStory()
+	s.Needs = "This run needs: an unreliable network."
+	first := &s.Result.Findings[0]
+	first.Text = strings.Repeat("A write was answered before its entry was committed. ", 9)
+	first.Advice = strings.Repeat("Commit only an entry of the current term by counting. ", 7)
+	return s
+}
+
 // The page has each finding once and in order, and the first beside the verdict.
 func TestPageSaysEachFindingOnce(t *testing.T) {
 	t.Parallel()

@@ -208,7 +208,8 @@ func TestPlayerPages(t *testing.T) {
 		"raft": raftStory(), "lesson": lessonStory(), "hostile": hostileStory(),
 		"broadcast": broadcastStory(), "failover": failoverStory(), "counter": counterStory(),
 		"broken-raft": brokenRaftStory(), "replay": replayStory(),
-		"crowded-6": crowdedStory(6), "crowded-25": crowdedStory(25),
+		"failed-stage": failedStageStory(),
+		"crowded-6":    crowdedStory(6), "crowded-25": crowdedStory(25),
 		"crowded-replay": crowdedReplay(), "snapshots": snapshotStory(),
 	}
 	if *playerPages != "" {

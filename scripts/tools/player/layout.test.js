@@ -58,6 +58,11 @@ for (const size of [LAPTOP, PHONE]) {
   });
 }
 
+test('a failed stage shows its hint beside a long finding', async (t) => {
+  const page = await openPlayer(browser, t, 'failed-stage.html');
+  await assertOnFirstScreen(page, ['.first .advice', '.first .meaning b', '#player-key']);
+});
+
 test('a replay marks the wrong operation among its captions', async (t) => {
   const page = await openPlayer(browser, t, 'replay.html');
   assert.deepEqual((await pictureAt(page, 0.206)).operations, ['! wrong: write "4"']);
