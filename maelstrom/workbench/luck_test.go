@@ -60,9 +60,15 @@ var luckRows = slices.Concat(
 	replicaRows("3d", broadcastReplica),
 	replicaRows("4", counterReplica),
 	[]luckRow{
-		luckyRow("4", "may read a stale value from `seq-kv`",
-			inService("seq-kv", func(c *storedCounter) { c.sync = func(then func()) { then() } })),
-		correctRow("4", "writes to `seq-kv` before it reads", counterInSeqKV),
+		faultyRow("4", "reads `seq-kv` once", plainRead),
+		faultyRow("4", "reads a key for each node", keyPerNode("seq-kv")),
+		faultyRow("4", "reads twice", twoReads),
+		faultyRow("4", "writes a constant before it reads", constantWrite),
+		faultyRow("4", "confirms a read with an unchanging `cas`", unchangingCAS),
+		correctRow("4", "writes a new value before it reads", counterInSeqKV),
+		correctRow("4", "also pauses 0.1 s after a failed `cas`", pausingCounter),
+		correctRow("4", "polls `seq-kv` every 5 s", pollingCounter),
+		correctRow("4", "holds a lock in `seq-kv`", lockingCounter),
 	},
 	replicaRows("6b", registersReplica),
 	replicaRows("6c", registersReplica),
@@ -130,7 +136,8 @@ func TestLuck(t *testing.T) {
 			if *luckSeeds == 0 {
 				return
 			}
-			o.caller.addsCut = false
+			o.caller.addsCut, o.caller.addsStaleness = false, false
+			o.MaxWritesPerKey = DefaultOptions().MaxWritesPerKey
 			without := ""
 			if row.least == 0 {
 				without = fmt.Sprint(row.passes(t, o, seeds))

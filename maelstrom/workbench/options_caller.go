@@ -22,6 +22,8 @@ type caller struct {
 	challenge string
 	// addsCut gives a test with partitions a last one that outlasts the load; see Options.lastCut.
 	addsCut bool
+	// addsStaleness makes seq-kv as stale as it may be at the end; see Options.staleFrom.
+	addsStaleness bool
 	// ownNode means that the nodes are maelraft's own: the command tests its own executable.
 	ownNode bool
 	// header states the purpose of the test, one topic per line, before its other conditions.

@@ -19,6 +19,7 @@ import (
 	"maelraft/maelstrom/workbench/load"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
+	"maelraft/maelstrom/workbench/network/services"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/workload"
@@ -38,6 +39,7 @@ type bench struct {
 	starved  func() bool // reports whether the CPUs have been saturated since the test started
 	watch    *clock.Watch
 	recorder *history.Recorder
+	stale    *staleness
 	cluster  *process.Cluster
 	remote   *remote // nil if the bench starts the nodes
 	load     *load.Run
@@ -122,7 +124,8 @@ func (b *bench) run(ctx context.Context) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	b.recorder = history.NewRecorder(file.Write)
+	b.stale = newStaleness(b.opts.staleFrom())
+	b.recorder = history.NewRecorder(file.Write, b.stale.observe)
 	b.board = &members.Board{Now: b.recorder.Now}
 	inner, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -224,6 +227,9 @@ func (b *bench) clusterConfig() process.Config {
 		LogDir: filepath.Join(b.dir, logsDir), LogLimit: int64(b.opts.LogLimit) << 20, DataFlag: b.opts.DataFlag, DataDir: filepath.Join(b.dir, dataDir),
 		RunFlag: b.opts.RunFlag, Run: filepath.Base(b.dir), MaxRSS: int64(b.opts.MaxRSS) << 20, NoServices: b.opts.NoServices,
 		MustRead: b.opts.Raft,
+		Views: func(node, key string) services.View {
+			return b.stale.view(b.recorder.Now(), node, key)
+		},
 		// The node needs no leniency, which would leave Maelstrom's verdict unknown.
 		EarlyPeers: b.opts.caller.ownNode,
 		Fail:       func(err error) { b.fail(err) }, Note: b.note, Warn: b.out.Warn,

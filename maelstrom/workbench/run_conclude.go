@@ -151,6 +151,9 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 	if cut := b.opts.lastCut(); cut != nil && b.end > cut.At {
 		r.LastCut = cut
 	}
+	if from := b.opts.staleFrom(); b.end > from && facts.Net.Services["seq-kv"].Requests > 0 {
+		r.StaleFrom = from
+	}
 	b.noteMalformed(h)
 	r.Violations, r.ViolationCount = b.violations.all()
 	r.command, r.failure = commandLine(b.opts), b.failure

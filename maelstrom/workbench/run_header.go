@@ -54,6 +54,10 @@ func setupConditions(o Options, threads int) []string {
 	if cut := o.lastCut(); cut != nil {
 		lines = append(lines, "added    a last cut: "+cut.String())
 	}
+	if from := o.staleFrom(); from > 0 {
+		lines = append(lines, fmt.Sprintf(
+			"added    staleness: from %g s on, seq-kv is as stale as it may be", from.Seconds()))
+	}
 	return lines
 }
 

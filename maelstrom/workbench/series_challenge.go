@@ -22,6 +22,8 @@ type challenge struct {
 	targets []target
 	// baseline names a challenge whose measurements this one must improve on.
 	baseline string
+	// stale means that the challenge is about stale reads from seq-kv.
+	stale bool
 }
 
 // target is a measurement that a challenge sets a goal for.
@@ -94,7 +96,7 @@ var challenges = []challenge{
 		targets: []target{messagesPerOp.under(20), medianLatency.under(1000), maxLatency.under(2000)},
 	},
 	{
-		name: "4", about: "a counter that grows, kept in seq-kv",
+		name: "4", about: "a counter that grows, kept in seq-kv", stale: true,
 		options: with(Options{Workload: "g-counter", NodeCount: 3, TimeLimit: 20, Rate: 100}, partitions),
 	},
 	{name: "5a", about: "logs, one node", options: with(twoLogs, Options{NodeCount: 1})},
@@ -112,11 +114,11 @@ var challenges = []challenge{
 	},
 	{
 		name: "6b", about: "transactions that are read uncommitted",
-		options: transactions(2, "read-uncommitted"), again: always,
+		options: twoReplicas("read-uncommitted"), again: always,
 	},
 	{
 		name: "6c", about: "transactions that are read committed", targets: []target{allOK},
-		options: with(transactions(2, "read-committed"), always),
+		options: with(twoReplicas("read-committed"), always),
 	},
 }
 
@@ -125,6 +127,12 @@ func transactions(nodes int, model string) Options {
 		Workload: "txn-rw-register", NodeCount: nodes, Concurrency: "2n", TimeLimit: 20, Rate: 1000,
 		ConsistencyModels: model,
 	}
+}
+
+// twoReplicas returns the options for transactions on two nodes. Only the final values of keys show
+// dirty writes, so it uses four times as many keys as the course.
+func twoReplicas(model string) Options {
+	return with(transactions(2, model), Options{MaxWritesPerKey: 4})
 }
 
 // allChallenges is the name that selects every challenge.
@@ -171,7 +179,7 @@ func (c challenge) tests(o Options, given []string) []Options {
 	all, defaults := c.apply(o, given), c.apply(DefaultOptions(), nil)
 	for i := range all {
 		all[i].caller = o.ofChallenge(c.name, given, defaults[i], c.describe(i, all)...)
-		all[i].caller.addsCut = true
+		all[i].caller.addsCut, all[i].caller.addsStaleness = true, c.stale
 	}
 	return all
 }

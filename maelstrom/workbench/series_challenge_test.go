@@ -34,7 +34,9 @@ func TestChallengeOptions(t *testing.T) {
 		{"3d", []string{"--rate", "--nemesis"}, []string{"--workload broadcast --node-count 25 --concurrency 1n --rate 7 --latency 100 --nemesis kill"}},
 		{"5b", nil, []string{"--workload kafka --node-count 2 --rate 1000"}},
 		{"6c", nil, []string{
-			"--workload txn-rw-register --consistency-models read-committed --node-count 2 --rate 1000 --nemesis partition --availability total",
+			"--workload txn-rw-register --max-writes-per-key 4 " +
+				"--consistency-models read-committed " +
+				"--node-count 2 --rate 1000 --nemesis partition --availability total",
 		}},
 	} {
 		chosen, err := findChallenges(c.name)

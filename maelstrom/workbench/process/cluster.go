@@ -51,6 +51,8 @@ type Config struct {
 	RunFlag, Run      string
 	// NoServices makes every request to one of Maelstrom's services a violation.
 	NoServices bool
+	// Views, if set, selects the states from which seq-kv answers a node.
+	Views func(node, key string) services.View
 	// MustRead makes it a crash if a node closes its stdin and keeps running. Maelstrom allows
 	// that.
 	MustRead bool
@@ -78,6 +80,7 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 		c.Net.AddNode(id)
 	}
 	for name, s := range services.New(services.Options{Seed: cfg.Network.Seed, Quirks: cfg.Network.Quirks}) {
+		s.SetViews(cfg.Views)
 		c.Net.AddService(name) // before a node can send to it
 		c.services.Go(func() { c.Net.Serve(c.Ctx, name, c.service(name, s)) })
 	}

@@ -61,6 +61,9 @@ type Result struct {
 	Faults figures.Faults `json:"faults,omitzero"`
 	// LastCut is the partition that a challenge has added to the random ones, or nil.
 	LastCut *LastCut `json:"last_cut,omitempty"`
+	// StaleFrom is the time from which a challenge has made seq-kv as stale as it may be. It is 0
+	// in other tests, and if the nodes did not use seq-kv.
+	StaleFrom time.Duration `json:"stale_from_ns,omitempty"`
 	// Unserved covers all phases, whereas Figures cover the load.
 	Unserved figures.Unserved `json:"unserved,omitzero"`
 	// NullLists counts the operations whose replies had null for an empty list. That is no failure.
@@ -98,7 +101,7 @@ func (r Result) page() string {
 // longest failover, the requests that were not served, and null lists.
 func (r Result) Remarks() []string {
 	remarks := slices.Concat(r.Faults.Notes(), r.outageNotes(), r.LastCut.Notes(),
-		r.Unserved.Notes())
+		r.stalenessNotes(), r.Unserved.Notes())
 	if r.NullLists > 0 {
 		remarks = append(remarks, fmt.Sprintf("%s null, which counts as an empty list.",
 			printable.Count(r.NullLists, "reply has", "replies have")))

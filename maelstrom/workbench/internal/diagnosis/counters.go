@@ -128,6 +128,8 @@ func staleCounter(r *run, a checker.Anomaly) explanation {
 				op.Node, outdated.service, whole),
 			evidence: lines(outdated.before.message),
 			advice:   t.readCurrent(op, outdated),
+			// A node that last read before the request may only have been slow to poll.
+			atAnySpeed: outdated.Sent >= op.Invoked.Time,
 		}
 	case len(t.accessesFor(op)) == 0 && len(t.betweenNodes()) == 0 && !t.knowsFinalState(op):
 		return explanation{

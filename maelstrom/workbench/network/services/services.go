@@ -1,8 +1,8 @@
 // Package services implements the four services that Maelstrom offers to nodes. lin-kv, seq-kv and
 // lww-kv are key-value stores for JSON that are linearizable, sequentially consistent and
 // eventually consistent, respectively. lin-tso is a timestamp oracle. Their replies depend only on
-// the seed and the earlier requests. The caller provides the network, timing and locking. This
-// package keeps working, but is not meant for new code.
+// the seed, the views and the earlier requests. The caller provides the network, timing and
+// locking. This package keeps working, but is not meant for new code.
 package services
 
 import (

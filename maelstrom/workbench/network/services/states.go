@@ -17,6 +17,8 @@ type states struct {
 	seen   map[string]int       // by client, the last state that it read or created
 	keys   map[string][]version // the versions that the kept states contain, oldest first
 	wrote  []string             // the key that created each state, indexed by state modulo keep
+
+	view func(client, key string) View // nil means Random
 }
 
 // version is the value of a key from one state until that of the next version.
@@ -36,7 +38,7 @@ func newStates(keep int, o Options) *states {
 
 func (s *states) answer(client string, r request, draws *rand.Rand) answer {
 	key := canonical(r.value("key"))
-	drawn, newest := s.draw(client, draws), s.at(key, s.last)
+	drawn, newest := s.draw(client, key, r, draws), s.at(key, s.last)
 	old := s.at(key, s.last-(s.last-drawn)%s.keep) // the remainder matters with quirks only
 	a, value := s.apply(r, old.value)
 	if value == nil || equal(value, old.value) {
@@ -57,12 +59,29 @@ func (s *states) answer(client string, r request, draws *rand.Rand) answer {
 // draw returns the number of a state that the client may see. With quirks, it may return a state
 // that is no longer kept, as Maelstrom does. The client then reads a newer state but is recorded at
 // the older number, so a later read can go back in time.
-func (s *states) draw(client string, draws *rand.Rand) int {
+func (s *states) draw(client, key string, r request, draws *rand.Rand) int {
 	oldest := s.seen[client]
 	if !s.quirks {
 		oldest = max(oldest, s.last-s.keep+1)
 	}
-	return oldest + draws.IntN(s.last-oldest+1)
+	view := Random
+	if s.view != nil && oldest < s.last {
+		view = s.view(client, key)
+	}
+	switch {
+	case view == Random:
+		return oldest + draws.IntN(s.last-oldest+1)
+	case view == Oldest && !s.changesNewest(key, r): // a cas must be able to take a free lock
+		return oldest
+	}
+	return s.last
+}
+
+// changesNewest reports whether a request would change the newest state.
+func (s *states) changesNewest(key string, r request) bool {
+	newest := s.at(key, s.last).value
+	_, value := s.apply(r, newest)
+	return value != nil && !equal(value, newest)
 }
 
 // at returns the version of a key in a state. It is empty if there is none.
