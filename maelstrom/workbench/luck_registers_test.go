@@ -62,11 +62,13 @@ func (r *stampedRegisters) commit(ops []gjson.Result) []any {
 }
 
 // dirtyWrites gives each write its own time, so two transactions can each win one key.
-func dirtyWrites(n *sketch) {
-	r := newStampedRegisters(n, backingOff(4*time.Second))
-	n.on["txn"] = func(m letter) {
-		done := r.execute(m.body.Get("txn").Array(), func() int { return r.clock + 1 })
-		n.ok(m, fields{"txn": done})
+func dirtyWrites(s sender) func(*sketch) {
+	return func(n *sketch) {
+		r := newStampedRegisters(n, s)
+		n.on["txn"] = func(m letter) {
+			done := r.execute(m.body.Get("txn").Array(), func() int { return r.clock + 1 })
+			n.ok(m, fields{"txn": done})
+		}
 	}
 }
 
@@ -83,7 +85,7 @@ func abortedReads(n *sketch) {
 	}
 }
 
-// intermediateReads lets others read a transaction's first write for 1 ms before it commits.
+// intermediateReads lets others read a transaction's first write for 20 ms before it commits.
 func intermediateReads(n *sketch) {
 	r := newStampedRegisters(n, gossiping)
 	uncommitted := map[int64]int64{}
@@ -92,7 +94,7 @@ func intermediateReads(n *sketch) {
 		f, key := ops[0].Get("0").Str, ops[0].Get("1").Int()
 		if f == "w" {
 			uncommitted[key] = ops[0].Get("2").Int()
-			n.after(time.Millisecond, func() {
+			n.after(20*time.Millisecond, func() {
 				delete(uncommitted, key)
 				n.ok(m, fields{"txn": r.commit(ops)})
 			})

@@ -18,24 +18,41 @@ import (
 
 var luckSeeds = flag.Int("luck-seeds", 0, "run TestLuck with so many seeds, and print its table")
 
+// A luckTest selects a test of a challenge.
+type luckTest int
+
+const (
+	partitionTest luckTest = iota
+	endOfLoad              // the test with partitions, with 2 s of load
+	addedTest              // the test for dirty writes
+)
+
 // A luckRow is a node in a challenge, and the share of its runs that may pass.
 type luckRow struct {
 	challenge, about string
 	node             func(*sketch)
 	least, most      float64
+	test             luckTest
 }
 
 func faultyRow(challenge, about string, node func(*sketch)) luckRow {
-	return luckRow{challenge, "faulty: " + about, node, 0, 0.02}
+	return luckRow{challenge, "faulty: " + about, node, 0, 0.02, partitionTest}
 }
 
 func correctRow(challenge, about string, node func(*sketch)) luckRow {
-	return luckRow{challenge, "correct: " + about, node, 1, 1}
+	return luckRow{challenge, "correct: " + about, node, 1, 1, partitionTest}
 }
 
-// luckyRow is a faulty node that the last cut is not meant to find.
+// luckyRow is a faulty node that the challenge is not sure to find.
 func luckyRow(challenge, about string, node func(*sketch)) luckRow {
-	return luckRow{challenge, "faulty: " + about, node, 0, 1}
+	return luckRow{challenge, "faulty: " + about, node, 0, 1, partitionTest}
+}
+
+func rowsIn(test luckTest, rows ...luckRow) []luckRow {
+	for i := range rows {
+		rows[i].test = test
+	}
+	return rows
 }
 
 func replicaRows(challenge string, replica func(sender) func(*sketch)) []luckRow {
@@ -59,7 +76,7 @@ var luckRows = slices.Concat(
 	},
 	replicaRows("3d", broadcastReplica),
 	replicaRows("4", counterReplica),
-	[]luckRow{
+	rowsIn(endOfLoad,
 		faultyRow("4", "reads `seq-kv` once", plainRead),
 		faultyRow("4", "reads a key for each node", keyPerNode("seq-kv")),
 		faultyRow("4", "reads twice", twoReads),
@@ -69,9 +86,19 @@ var luckRows = slices.Concat(
 		correctRow("4", "also pauses 0.1 s after a failed `cas`", pausingCounter),
 		correctRow("4", "polls `seq-kv` every 5 s", pollingCounter),
 		correctRow("4", "holds a lock in `seq-kv`", lockingCounter),
-	},
+	),
 	replicaRows("6b", registersReplica),
 	replicaRows("6c", registersReplica),
+	rowsIn(addedTest,
+		faultyRow("6b", "dirty writes", dirtyWrites(backingOff(4*time.Second))),
+		faultyRow("6c", "dirty writes", dirtyWrites(backingOff(4*time.Second))),
+		luckyRow("6c", "dirty writes, sent only every 2 s", dirtyWrites(gossiping)),
+		faultyRow("6c", "dirty reads of aborted writes", abortedReads),
+		faultyRow("6c", "dirty reads of intermediate writes", intermediateReads),
+		correctRow("6b", "whole transactions, sent at once",
+			registersReplica(backingOff(4*time.Second))),
+		correctRow("6c", "whole transactions, sent every 2 s", registersReplica(gossiping)),
+	),
 )
 
 // testWithPartitions returns the options of that test of a challenge.
@@ -81,9 +108,10 @@ func testWithPartitions(t *testing.T, challenge string, o Options, given ...stri
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := chosen[0].tests(o, given)
-	if last := all[len(all)-1]; slices.Contains(last.faults(), faults.Partition) {
-		return last
+	for _, test := range chosen[0].tests(o, given) {
+		if slices.Contains(test.faults(), faults.Partition) {
+			return test
+		}
 	}
 	t.Fatalf("--challenge %s has no partitions", challenge)
 	return Options{}
@@ -104,7 +132,7 @@ func (row luckRow) passes(t *testing.T, o Options, seeds int) (valid int) {
 			if err != nil || r.Verdict == checker.Unknown {
 				t.Fatalf("seed %d: %v, %q", o.Seed, err, r.Reasons)
 			}
-			if r.Verdict == checker.Valid {
+			if r.Verdict == checker.Valid && accepted(r) {
 				valid++
 			}
 		})
@@ -115,7 +143,22 @@ func (row luckRow) passes(t *testing.T, o Options, seeds int) (valid int) {
 // heavy lists the challenges whose runs take seconds of CPU time at their own rate.
 var heavy = []string{"2", "3d", "6b", "6c"}
 
-// TestLuck counts how often faulty and correct nodes pass the partitions of the challenges. With
+func (row luckRow) options(t *testing.T) Options {
+	o := testWithPartitions(t, row.challenge, toyOptions(t, 0))
+	switch {
+	case row.test == addedTest:
+		chosen, _ := findChallenges(row.challenge)
+		all := chosen[0].tests(toyOptions(t, 0), nil)
+		return all[len(all)-1]
+	case row.test == endOfLoad:
+		o.TimeLimit = 2
+	case slices.Contains(heavy, row.challenge):
+		o.Rate /= 10
+	}
+	return o
+}
+
+// TestLuck counts how often faulty and correct nodes pass a test of the challenges. With
 // -luck-seeds, it prints the table of results/tester.md.
 func TestLuck(t *testing.T) {
 	short.Skip(t, "it plays whole challenges")
@@ -125,10 +168,8 @@ func TestLuck(t *testing.T) {
 	for i, row := range luckRows {
 		t.Run(row.challenge+" "+row.about, func(t *testing.T) {
 			t.Parallel()
-			o := testWithPartitions(t, row.challenge, toyOptions(t, 0))
-			if o.MessagesLimit = 0; slices.Contains(heavy, row.challenge) {
-				o.Rate /= 10
-			}
+			o := row.options(t)
+			o.MessagesLimit = 0
 			valid := row.passes(t, o, seeds)
 			if share := float64(valid) / float64(seeds); share < row.least || share > row.most {
 				t.Errorf("%d of %d runs are valid", valid, seeds)
@@ -137,9 +178,8 @@ func TestLuck(t *testing.T) {
 				return
 			}
 			o.caller.addsCut, o.caller.addsStaleness = false, false
-			o.MaxWritesPerKey = DefaultOptions().MaxWritesPerKey
 			without := ""
-			if row.least == 0 {
+			if row.least == 0 && row.test != addedTest {
 				without = fmt.Sprint(row.passes(t, o, seeds))
 			}
 			table[i] = fmt.Sprintf("| %s | %s | %d | %s |\n",

@@ -63,7 +63,7 @@ func TestWhichTestsHaveALastCut(t *testing.T) {
 		{"2", Options{}, nil, []string{"from 27 s until the end"}},
 		{"3b", Options{}, nil, []string{""}},
 		{"3d", Options{}, nil, []string{"", outlasts}},
-		{"6c", Options{}, nil, []string{outlasts}},
+		{"6c", Options{}, nil, []string{outlasts, ""}},
 		{"3b", Options{Nemesis: "kill,partition"}, []string{"--nemesis"}, []string{outlasts}},
 		{"3c", Options{Nemesis: "kill"}, []string{"--nemesis"}, []string{""}},
 		{"3c", Options{NodeCount: 1}, []string{"--node-count"}, []string{""}},
@@ -107,7 +107,7 @@ func TestResultOfAChallengeNamesItsCut(t *testing.T) {
 		wantInAnswer(t, out.String(), c.want...)
 		wantInAnswer(t, out.String(), "Repeat: maelraft test --challenge 6b", "--seed 7")
 		sum := remarksOf(s.results)
-		if all := s.results[0].Figures.Operations.Total; sum.Faults.Requests != 2*all {
+		if all := s.results[0].Figures.Operations.Total; sum.Faults.Requests != 3*all {
 			t.Errorf("the line counts %d requests, but each test has %d", sum.Faults.Requests, all)
 		}
 		if !strings.Contains(readFile(t, s.results[1].Store, report.PageFile), note) {

@@ -24,6 +24,8 @@ type challenge struct {
 	baseline string
 	// stale means that the challenge is about stale reads from seq-kv.
 	stale bool
+	// dirtyWrites has the options of a last test that the course lacks, or is nil.
+	dirtyWrites *Options
 }
 
 // target is a measurement that a challenge sets a goal for.
@@ -114,11 +116,13 @@ var challenges = []challenge{
 	},
 	{
 		name: "6b", about: "transactions that are read uncommitted",
-		options: twoReplicas("read-uncommitted"), again: always,
+		options: transactions(2, "read-uncommitted"), again: always,
+		dirtyWrites: overlapping("read-uncommitted"),
 	},
 	{
 		name: "6c", about: "transactions that are read committed", targets: []target{allOK},
-		options: with(twoReplicas("read-committed"), always),
+		options:     with(transactions(2, "read-committed"), always),
+		dirtyWrites: overlapping("read-committed"),
 	},
 }
 
@@ -129,10 +133,15 @@ func transactions(nodes int, model string) Options {
 	}
 }
 
-// twoReplicas returns the options for transactions on two nodes. Only the final values of keys show
-// dirty writes, so it uses four times as many keys as the course.
-func twoReplicas(model string) Options {
-	return with(transactions(2, model), Options{MaxWritesPerKey: 4})
+// overlapping returns the options of a test for dirty writes. Those show only if two concurrent
+// transactions are the last to write the same two keys, so it has long transactions, short-lived
+// keys and a delay. It is brief, and so uses no more keys than the course's tests: a node may send
+// its whole state in one line, and Maelstrom's Go library reads at most 64 KiB.
+func overlapping(model string) *Options {
+	o := with(transactions(2, model), Options{
+		MaxTxnLength: 16, MaxWritesPerKey: 4, Latency: 5, Rate: 250, TimeLimit: 5,
+	})
+	return &o
 }
 
 // allChallenges is the name that selects every challenge.
@@ -173,12 +182,17 @@ func (o Options) ofChallenge(
 	}
 }
 
-// tests returns the options of the challenge's one or two tests. The flags in given, which the user
-// typed, take precedence over the challenge's options.
+// tests returns the options of the challenge's tests. The flags in given, which the user typed,
+// take precedence over the challenge's options.
 func (c challenge) tests(o Options, given []string) []Options {
 	all, defaults := c.apply(o, given), c.apply(DefaultOptions(), nil)
+	added := len(all)
+	if c.dirtyWrites != nil && !o.MaelstromQuirks { // Maelstrom's rules ignore final values
+		all = append(all, with(o, *c.dirtyWrites, given...))
+		defaults = append(defaults[:added], with(DefaultOptions(), *c.dirtyWrites))
+	}
 	for i := range all {
-		all[i].caller = o.ofChallenge(c.name, given, defaults[i], c.describe(i, all)...)
+		all[i].caller = o.ofChallenge(c.name, given, defaults[i], c.describe(i, all, i == added)...)
 		all[i].caller.addsCut, all[i].caller.addsStaleness = true, c.stale
 	}
 	return all
@@ -196,8 +210,12 @@ func (c challenge) apply(o Options, keep []string) []Options {
 }
 
 // describe says what the i-th test of a challenge is for.
-func (c challenge) describe(i int, tests []Options) []string {
-	lines := []string{fmt.Sprintf("task     test %d of %d of --challenge %s: %s", i+1, len(tests), c.name, c.about)}
+func (c challenge) describe(i int, tests []Options, added bool) []string {
+	task := fmt.Sprintf("task     test %d of %d of --challenge %s: ", i+1, len(tests), c.name)
+	if added {
+		return []string{task + "dirty writes (maelraft adds this test)"}
+	}
+	lines := []string{task + c.about}
 	var targets []string
 	for _, t := range c.targets {
 		targets = append(targets, t.String())

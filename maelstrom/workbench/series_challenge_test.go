@@ -34,9 +34,10 @@ func TestChallengeOptions(t *testing.T) {
 		{"3d", []string{"--rate", "--nemesis"}, []string{"--workload broadcast --node-count 25 --concurrency 1n --rate 7 --latency 100 --nemesis kill"}},
 		{"5b", nil, []string{"--workload kafka --node-count 2 --rate 1000"}},
 		{"6c", nil, []string{
-			"--workload txn-rw-register --max-writes-per-key 4 " +
-				"--consistency-models read-committed " +
-				"--node-count 2 --rate 1000 --nemesis partition --availability total",
+			"--workload txn-rw-register --consistency-models read-committed --node-count 2 --rate 1000 --nemesis partition --availability total",
+			"--workload txn-rw-register --max-txn-length 16 --max-writes-per-key 4 " +
+				"--consistency-models read-committed --node-count 2 --rate 250 --time-limit 5 " +
+				"--latency 5",
 		}},
 	} {
 		chosen, err := findChallenges(c.name)
@@ -72,6 +73,22 @@ func TestChallengeCommandLine(t *testing.T) {
 	}
 }
 
+// The test for dirty writes comes last, even if the user's flags merge the other two.
+func TestAddedTestOfAChallenge(t *testing.T) {
+	chosen, _ := findChallenges("6b")
+	o := with(DefaultOptions(), always)
+	all := chosen[0].tests(o, []string{"--nemesis", "--availability"})
+	if len(all) != 2 || !strings.Contains(all[1].caller.header[0], "maelraft adds this test") {
+		t.Fatalf("the tests are %+v", all)
+	}
+	if got, want := commandLine(all[1]), commandLine(all[0]); got != want {
+		t.Errorf("it is repeated by %q, want %q", got, want)
+	}
+	if all = chosen[0].tests(Options{MaelstromQuirks: true}, nil); len(all) != 2 {
+		t.Errorf("%d tests with --maelstrom-quirks", len(all))
+	}
+}
+
 // The toy node supports only echo, unique-ids and g-counter. The other challenges fail, and the run
 // continues after them.
 func TestReportCard(t *testing.T) {
@@ -81,7 +98,7 @@ func TestReportCard(t *testing.T) {
 	out := &bytes.Buffer{}
 	code, err := x.runChallenges(t.Context(), allChallenges, out)
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
-	if !strings.HasPrefix(lines[0], "14 challenges with 17 tests, which take ") {
+	if !strings.HasPrefix(lines[0], "14 challenges with 19 tests, which take ") {
 		t.Error(lines[0])
 	}
 	lines = lines[1:]
