@@ -30,10 +30,11 @@ type raftPacket struct {
 
 // raftScript writes the messages of a Raft. Each step takes a millisecond.
 type raftScript struct {
-	nodes   []string
-	now     time.Duration
-	packets []*raftPacket
-	result  report.Result
+	isVirtual bool
+	nodes     []string
+	now       time.Duration
+	packets   []*raftPacket
+	result    report.Result
 }
 
 func newRaftScript(nodes int) *raftScript {
@@ -155,7 +156,11 @@ func (s *raftScript) explain(t *testing.T, causes ...report.Cause) (evidence, ad
 	}
 	h := &history.History{Header: history.Header{Nodes: s.nodes}}
 	h.Ops = first(s.result.Checked.Strict.Anomalies).Ops
-	Explain(&s.result, Run{History: h, Dir: dir})
+	ran := Run{History: h, Dir: dir}
+	if s.isVirtual {
+		ran.Virtual = &Virtual{Journal: journal}
+	}
+	Explain(&s.result, ran)
 	var given []string
 	for _, f := range s.result.Findings {
 		evidence += strings.Join(f.Evidence, "\n") + "\n"

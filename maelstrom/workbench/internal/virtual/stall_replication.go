@@ -13,7 +13,8 @@ const (
 	adviceSnapshotReply = "When a follower has answered InstallSnapshot, the leader must move " +
 		"its nextIndex and matchIndex past the snapshot (§7)."
 	adviceBackUp = "After a rejection, the leader must lower nextIndex for good, until it " +
-		"reaches an entry that the follower has (§5.3)."
+		"reaches an entry that the follower has (§5.3). If it has compacted that entry, it must " +
+		"send its snapshot (§7)."
 	adviceResend = "Any request or reply may be lost. A leader must send entries again until the " +
 		"follower has acknowledged them, also without a new request of a client (§5.5)."
 )
