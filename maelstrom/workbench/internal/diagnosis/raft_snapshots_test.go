@@ -53,6 +53,10 @@ func TestAdviceNamesEachCauseThatFits(t *testing.T) {
 			s.deliver(s.snapshot("n1", "n2", 1, entryOne))
 			s.campaign("n2", "n3", 2, entryOne)
 		}},
+		{"a snapshot has a wrong index", "either may be wrong", func(s *raftScript) {
+			deposeWithWrite(s)
+			s.snapshot("n2", "n1", 2, raftEntry{1, 2})
+		}},
 		{"a snapshot answers the waiting clients", "", func(s *raftScript) {
 			write := deposeWithWrite(s)
 			s.agree(s.offer("n2", "n1", 2, entryOne, 2))
