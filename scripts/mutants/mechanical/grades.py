@@ -1,4 +1,7 @@
-"""Grades a mutant with the stages of the course that apply to its file."""
+"""Grades a mutant with the stages of the course that apply to its file.
+
+snapshots.py builds on raft.py, so the sixth stage applies to both.
+"""
 
 import json
 import os
@@ -17,6 +20,9 @@ STAGES = {
     RAFT: ["raft-election", "raft-replication", "raft-safety", "raft-persistence", "raft-reads"],
     SNAPSHOTS: ["raft-snapshots"],
 }
+
+# The programs that run the code of each file.
+PROGRAMS = {RAFT: [RAFT, SNAPSHOTS], SNAPSHOTS: [SNAPSHOTS]}
 
 # This is the search of raft-persistence. It is quicker than the tests on the wall clock, and its
 # result is the same on every machine.
@@ -80,10 +86,11 @@ class Submission:
 def grade(bench: Path, file: str, source: str) -> Optional[Failure]:
     """Return how a changed solution fails, or None if it passes all its stages."""
     with tempfile.TemporaryDirectory() as work:
-        shutil.copy(SOLUTIONS / RAFT, work)
-        submission = Submission(bench, Path(work, file))
-        submission.program.write_text(source)
-        failure = submission.search() if file == RAFT else None
-        for stage in STAGES[file]:
-            failure = failure or submission.take(stage)
+        for solution in STAGES:
+            shutil.copy(SOLUTIONS / solution, work)
+        Path(work, file).write_text(source)
+        failure = Submission(bench, Path(work, RAFT)).search() if file == RAFT else None
+        for program in PROGRAMS[file]:
+            for stage in STAGES[program]:
+                failure = failure or Submission(bench, Path(work, program)).take(stage)
         return failure
