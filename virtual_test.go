@@ -45,7 +45,8 @@ func (r virtualPass) expect(t *testing.T, texts ...string) {
 func TestSearchDefaultsToTheBuiltInNode(t *testing.T) {
 	t.Parallel()
 	r := passVirtual(t, "search", "--seed", "1", "--clusters", "4")
-	r.expect(t, "of the built-in node", "Played: 4 clusters", "14 of Raft's 14 rules")
+	r.expect(t, "of the built-in node", "Played: 4 clusters, and 32 for retries,",
+		"14 of Raft's 14 rules")
 	if c := r.Coverage; c.Elections == 0 || c.Commits == 0 || c.Restarts == 0 {
 		t.Errorf("the coverage is %+v", c)
 	}

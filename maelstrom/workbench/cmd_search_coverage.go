@@ -19,7 +19,11 @@ const (
 // sayCoverage says what a search without a finding has shown, and what it has not.
 func sayCoverage(out *report.Printer, o search.Outcome, c search.Coverage) {
 	out.Say("")
-	out.Say("Played: %s with %s and %s.", printable.Count(o.Clusters, "cluster", "clusters"),
+	clusters := printable.Count(o.Clusters-o.RetryClusters, "cluster", "clusters")
+	if o.RetryClusters > 0 {
+		clusters += fmt.Sprintf(", and %d for retries,", o.RetryClusters)
+	}
+	out.Say("Played: %s with %s and %s.", clusters,
 		printable.Count(o.Actions, "action", "actions"),
 		printable.Count(o.Served, "served request", "served requests"))
 	for _, note := range o.Unserved.Notes() {

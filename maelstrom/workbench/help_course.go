@@ -56,6 +56,7 @@ func writeSearchRequirements(b *strings.Builder, s course.Stage) {
 	labeled(b, "keep", fmt.Sprintf("every rule of Raft, serve linearizably and never stall in %d "+
 		"clusters of a search, which is the same on every machine; --seed selects other clusters",
 		searchConfig(s, Options{}).Length()))
+	labeled(b, "", "and in a few more if your followers repeat forwarded requests (point 10)")
 	labeled(b, "show", "a follower that catches up from a snapshot, and a node that restarts "+
 		"from an installed snapshot")
 }

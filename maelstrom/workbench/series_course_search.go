@@ -58,6 +58,7 @@ func searchConfig(s course.Stage, o Options) search.Config {
 		},
 		Seed: course.SearchSeed(s), Clusters: s.Clusters,
 		Ignored: s.Unsearched(), NoRequests: !s.Clients, Snapshots: s.Snapshots, Tables: s.Tables,
+		Retries: s.Snapshots,
 	}
 	if s.StallsOnly {
 		config.Ignored = slices.Concat(
@@ -185,6 +186,7 @@ func gradeCoverage(s course.Stage, o search.Outcome, c search.Coverage, grade *s
 	grade.add(s.SearchChecks(course.Searched{
 		Clusters: o.Clusters, Calm: c.CalmPassed, Unreached: o.Unreached, Coverage: c.Line(),
 		Installed: o.Snapshots, Restored: o.Restores, Sent: o.SentSnapshots,
+		Retries: o.RetryClusters,
 	})...)
 	grade.Search = searchGrade{Status: searchPassed}
 	return nil

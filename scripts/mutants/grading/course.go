@@ -64,7 +64,7 @@ func attempts(dir string) ([]attempt, error) {
 		}
 		all = append(all, attempt{bug.name, bug.stage, pythonArgs(bug.name), want})
 	}
-	all = append(all, snapshotAttempts()...)
+	all = slices.Concat(all, snapshotAttempts(), retryAttempts())
 	planted, err := plants.Load(plants.Dir)
 	if err != nil {
 		return nil, err

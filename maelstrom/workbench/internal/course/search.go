@@ -36,6 +36,8 @@ type Searched struct {
 	Clusters, Calm int
 	// Unreached counts those whose script has not reached its situation.
 	Unreached int
+	// Retries counts those that were added because a follower repeats forwarded requests.
+	Retries int
 	// Coverage says what happened in them, and which rules were off.
 	Coverage string
 	// Installed counts the followers that have caught up from a snapshot, and Restored the restarts
@@ -51,6 +53,10 @@ func (s Stage) SearchChecks(searched Searched) []Check {
 		found = fmt.Sprintf("no rule is broken in %d clusters, and %s", searched.Clusters, found)
 	}
 	found += "\nSeen in virtual time: " + searched.Coverage + "."
+	if searched.Retries > 0 {
+		found += fmt.Sprintf("\nFollowers repeat forwarded requests, so %d of the clusters lost "+
+			"the replies to those.", searched.Retries)
+	}
 	if searched.Unreached > 0 {
 		found += fmt.Sprintf("\nNot checked: %s, which the bench could not reach with these nodes.",
 			printable.Count(searched.Unreached, "scripted situation", "scripted situations"))

@@ -61,6 +61,8 @@ type Coverage struct {
 	// CalmPassed and CalmSkipped count calm phases. Gaps says why they were skipped.
 	CalmPassed  int `json:"calm_passed"`
 	CalmSkipped int `json:"calm_skipped"`
+	// RetryClusters counts the clusters after the budget, for nodes that repeat forwarded requests.
+	RetryClusters int `json:"retry_clusters,omitempty"`
 	// Gaps has the other rules, the gap of most clusters first.
 	Gaps []Gap `json:"gaps"`
 	// Never says which events did not happen, and how to make them happen.
@@ -71,7 +73,7 @@ type Coverage struct {
 func (o Outcome) Coverage(config Config) Coverage {
 	c := Coverage{
 		Events: o.Events, Rules: []string{}, Gaps: []Gap{}, Never: o.never(config),
-		CalmPassed: o.calmPassed, CalmSkipped: o.calmSkipped,
+		CalmPassed: o.calmPassed, CalmSkipped: o.calmSkipped, RetryClusters: o.RetryClusters,
 	}
 	var unchecked []Gap // the rules for which no cluster had an occasion
 	for _, rule := range o.fullest.Rules {

@@ -13,7 +13,9 @@ import (
 // Outcome is the result of a search. Its counts end with the cluster of the finding.
 type Outcome struct {
 	Clusters, Actions int
-	// Unreached counts the clusters of the tables whose script has not reached its situation.
+	// RetryClusters counts those of the Clusters that Config.Retries has added.
+	RetryClusters int
+	// Unreached counts the clusters after the budget whose script has not reached its situation.
 	Unreached int
 	Events
 	// Served counts the operations that the nodes have executed.

@@ -32,6 +32,8 @@ type scheduler struct {
 	rates      profile
 	network    network
 	leaders    leaders
+	// extraActions is added to clusterLength.
+	extraActions int
 
 	seen      int      // the number of the cluster's messages that observe has handled
 	reactions []func() // what to do before the next delivery
@@ -49,26 +51,30 @@ type scheduler struct {
 
 // explore plays the cluster that a seed and a number stand for, and returns its scheduler.
 func explore(d *virtual.Driver, config Config, number int) (*scheduler, error) {
+	return config.opening(number).explore(d, config, number)
+}
+
+func (o opening) explore(d *virtual.Driver, config Config, number int) (*scheduler, error) {
 	var key [32]byte
 	binary.LittleEndian.PutUint64(key[:], config.Seed)
 	binary.LittleEndian.PutUint64(key[8:], uint64(number))
 	random := rand.New(rand.NewChaCha8(key))
 	rates := drawProfile(random)
-	opening := config.opening(number)
-	rates.nodes = cmp.Or(opening.nodes, rates.nodes)
+	rates.nodes = cmp.Or(o.nodes, rates.nodes)
 	cluster, err := d.Start(uint64(random.Uint32()), rates.nodes)
 	if err != nil {
 		return nil, err
 	}
-	if config.Tables && number > config.Clusters {
+	if config.Tables && number > config.Clusters && !config.isForRetries(number) {
 		cluster.WatchReactions()
 	}
 	s := &scheduler{
 		cluster: cluster, nodes: cluster.Nodes(), hasClients: !config.NoRequests, random: random,
 		rates: rates, leaders: newLeaders(), zero: drawZero(config.Seed, number),
+		extraActions: o.extraActions,
 	}
 	s.network = network{random: random, rates: &s.rates}
-	if opening.script == nil || s.steer(opening.script) {
+	if o.script == nil || s.steer(o.script) {
 		s.play()
 	}
 	return s, s.err
@@ -97,7 +103,7 @@ func (s *scheduler) isOver() bool {
 	if s.err != nil || s.cluster.Crashed() {
 		return true
 	}
-	return s.actions-s.idleWakes >= clusterLength || s.idleWakes >= maxIdleWakes
+	return s.actions-s.idleWakes >= clusterLength+s.extraActions || s.idleWakes >= maxIdleWakes
 }
 
 // act executes an action. One that is not possible counts too, so that every cluster ends.

@@ -51,6 +51,8 @@ type Config struct {
 	// Tables adds the clusters of the tables after the budget. Only they enforce
 	// virtual.RuleReactions.
 	Tables bool
+	// Retries adds clusters after all others if a follower repeats a forwarded request.
+	Retries bool
 	// Progress, if set, is called after each cluster and each step of shrinking. Calls do not
 	// overlap.
 	Progress func(Progress)
@@ -103,6 +105,7 @@ type search struct {
 	drivers  []*virtual.Driver // one for each worker
 	readable int               // readableLength, except in tests
 	total    tally
+	length   int   // the number of clusters to play
 	timeout  int64 // the nodes' longest election timeout
 	blind    int   // the clusters that could not be judged
 	// fewest is the length of the shortest schedule that has broken a rule, if there is one.
@@ -112,6 +115,7 @@ type search struct {
 func newSearch(ctx context.Context, config Config) (*search, error) {
 	s := &search{Config: config, readable: readableLength}
 	s.Clusters = cmp.Or(s.Clusters, DefaultClusters)
+	s.length = s.Length()
 	s.Program.RealRestarts, s.Program.Stderr = false, nil
 	if s.Progress == nil {
 		s.Progress = func(Progress) {}
@@ -152,6 +156,9 @@ func (s *search) run(ctx context.Context) (Outcome, error) {
 		return Outcome{}, err
 	}
 	best, err := s.findNext(ctx)
+	if s.Retries && err == nil && best.Valid() {
+		best, err = s.findInRetries(ctx, best)
+	}
 	if best.Finding == nil {
 		return best, err
 	}
@@ -170,12 +177,21 @@ func (s *search) run(ctx context.Context) (Outcome, error) {
 	return best, nil
 }
 
+// findInRetries continues a search without a finding if the nodes repeat forwarded requests.
+func (s *search) findInRetries(ctx context.Context, soFar Outcome) (Outcome, error) {
+	if isRepeated, err := s.detectRetries(); !isRepeated || err != nil {
+		return soFar, err
+	}
+	s.length += retryRounds * len(interludes)
+	return s.findNext(ctx)
+}
+
 // findNext plays the rest of the budget until a cluster breaks a rule, and reduces that finding.
 func (s *search) findNext(ctx context.Context) (Outcome, error) {
 	var last played
 	before := s.total.Clusters
 	play := func(d *virtual.Driver, number int) played { return s.play(d, before+number) }
-	inOrder(ctx, s.drivers, s.Length()-before, play, func(p played) bool {
+	inOrder(ctx, s.drivers, s.length-before, play, func(p played) bool {
 		if last = p; p.err != nil {
 			return false
 		}
@@ -188,6 +204,7 @@ func (s *search) findNext(ctx context.Context) (Outcome, error) {
 	})
 	outcome, violation := s.total.Outcome, s.violation(last.result)
 	outcome.Checked = slices.Clone(outcome.Checked) // the tally may continue
+	outcome.RetryClusters = max(0, outcome.Clusters-s.Length())
 	switch {
 	case last.err != nil:
 		return outcome, last.err
@@ -212,7 +229,7 @@ func (s *search) findNext(ctx context.Context) (Outcome, error) {
 func (s *search) isBlind() bool { return s.blind == maxBlind && s.total.Clusters == maxBlind }
 
 func (s *search) reportProgress() {
-	p := Progress{Played: s.total.Clusters, Clusters: s.Length()}
+	p := Progress{Played: s.total.Clusters, Clusters: s.length}
 	if s.fewest != nil {
 		p.Shrinking, p.Actions = true, *s.fewest
 	}
