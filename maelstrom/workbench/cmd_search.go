@@ -52,7 +52,8 @@ func (c SearchCommand) search(ctx context.Context, out *report.Printer, s *virtu
 		printable.Count(c.Clusters, "cluster", "clusters"), describeProgram(program), s.Seed)
 	progress := newSearchProgress(os.Stderr, c.Output.Quiet)
 	config := search.Config{
-		Program: program, Seed: s.Seed, Clusters: c.Clusters, Retries: true, Progress: progress.show,
+		Program: program, Seed: s.Seed, Clusters: c.Clusters, Retries: true,
+		Progress: progress.show,
 	}
 	outcome, err := search.Run(ctx, config)
 	progress.line.Erase(os.Stderr)

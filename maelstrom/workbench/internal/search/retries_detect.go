@@ -12,7 +12,9 @@ import (
 func (s *search) detectRetries() (isRepeated bool, err error) {
 	for _, kind := range []virtual.Kind{virtual.Write, virtual.CAS} {
 		for _, elects := range []bool{false, true} {
-			o := forwardingOpening(func(r *retryScript) { isRepeated = r.loseRequest(kind, elects) })
+			o := forwardingOpening(func(r *retryScript) {
+				isRepeated = r.loseRequest(kind, elects)
+			})
 			if _, err := o.explore(s.drivers[0], s.Config, 0); isRepeated || err != nil {
 				return isRepeated, err
 			}
