@@ -24,6 +24,8 @@ type caller struct {
 	addsCut bool
 	// addsStaleness makes seq-kv as stale as it may be at the end; see Options.staleFrom.
 	addsStaleness bool
+	// forDirtyWrites marks the test that challenges 6b and 6c add to those of the course.
+	forDirtyWrites bool
 	// ownNode means that the nodes are maelraft's own: the command tests its own executable.
 	ownNode bool
 	// header states the purpose of the test, one topic per line, before its other conditions.

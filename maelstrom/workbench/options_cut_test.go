@@ -106,6 +106,9 @@ func TestResultOfAChallengeNamesItsCut(t *testing.T) {
 		report.NewPrinter(out, false).Answer(s.answer())
 		wantInAnswer(t, out.String(), c.want...)
 		wantInAnswer(t, out.String(), "Repeat: maelraft test --challenge 6b", "--seed 7")
+		if card := s.card(true); !strings.Contains(card, "verdict of the test for dirty writes") {
+			t.Error(card)
+		}
 		sum := remarksOf(s.results)
 		if all := s.results[0].Figures.Operations.Total; sum.Faults.Requests != 3*all {
 			t.Errorf("the line counts %d requests, but each test has %d", sum.Faults.Requests, all)

@@ -194,6 +194,7 @@ func (c challenge) tests(o Options, given []string) []Options {
 	for i := range all {
 		all[i].caller = o.ofChallenge(c.name, given, defaults[i], c.describe(i, all, i == added)...)
 		all[i].caller.addsCut, all[i].caller.addsStaleness = true, c.stale
+		all[i].caller.forDirtyWrites = i == added
 	}
 	return all
 }
