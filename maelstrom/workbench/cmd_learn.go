@@ -99,6 +99,7 @@ func lessonOptions(l course.Lesson) Options {
 	if selected, err := o.selectScenarios(); err == nil && !selected[0].Clients {
 		o.Rate = 0 // client requests would only distract
 	}
+	o.caller.isLesson = true
 	o.caller.narrate = func(s report.Story) report.Story { return narrate(l, s) }
 	return o
 }

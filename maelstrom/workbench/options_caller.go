@@ -38,6 +38,8 @@ type caller struct {
 	busyAdvice string
 	// waiting, if not nil, shows a long wait of a test whose own output is hidden.
 	waiting func(text string)
+	// isLesson makes the network pause at each step of a scenario.
+	isLesson bool
 	// scenario, if not nil, is the scenario of a lesson, which --scenario need not offer.
 	scenario *scenario.Scenario
 	// narrate, if not nil, edits the contents of report.html, for example to add captions.

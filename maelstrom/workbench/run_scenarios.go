@@ -32,7 +32,7 @@ func (b *bench) runLoad(ctx context.Context) error {
 		if b.opts.hasDirectories() {
 			cfg.Kill = func(node string) func() { return b.nemesis.Kill(ctx, node) }
 		}
-		if b.opts.caller.narrate != nil {
+		if b.opts.caller.isLesson {
 			cfg.Pause = time.Duration(b.opts.Latency) * time.Millisecond
 		}
 		if b.opts.Rate > 0 {
