@@ -14,8 +14,9 @@ import (
 
 // adviceRetry lists what a retry needs, because the messages do not show which part is missing.
 const adviceRetry = "A node repeated a request for this key, which must take effect exactly once " +
-	"(§8). Keep its ID, check that when any node applies the entry, store the first result in " +
-	"snapshots too, and do not pass on error 11. See point 10 of 'maelraft help raft-snapshots'."
+	"(§8). Give each attempt the same ID. Every node must look it up when it applies the entry. " +
+	"Store the first result in snapshots too, and do not pass on error 11. " +
+	"See point 10 of 'maelraft help raft-snapshots'."
 
 // adviseOnRetries advises on a history that is not linearizable at the key of a repeated request.
 // Any bug can show in a run with a retry, so other advice gives way only if the logs have a

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Judges the course by the mechanical mutants of its solutions, raft.py and snapshots.py.
 
-A mutant must fail a stage, unless survivors.txt gives a reason why it cannot. Its hint must be
+A mutant must fail a stage, unless survivors.txt gives a reason why it passes. Its hint must be
 about the method that was changed, as hints.txt says. Run this from the root of the repository.
 """
 

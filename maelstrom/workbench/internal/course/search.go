@@ -54,8 +54,8 @@ func (s Stage) SearchChecks(searched Searched) []Check {
 	}
 	found += "\nSeen in virtual time: " + searched.Coverage + "."
 	if searched.Retries > 0 {
-		found += fmt.Sprintf("\nFollowers repeat forwarded requests, so %d of the clusters lost "+
-			"the replies to those.", searched.Retries)
+		found += fmt.Sprintf("\nFollowers repeat forwarded requests, so %d of the clusters "+
+			"tested those retries.", searched.Retries)
 	}
 	if searched.Unreached > 0 {
 		found += fmt.Sprintf("\nNot checked: %s, which the bench could not reach with these nodes.",
