@@ -196,9 +196,12 @@ func TestCardHasTheVerdictThatCounts(t *testing.T) {
 	t.Parallel()
 	var r Result
 	r.Conclude(report.CausesOf([]string{"a wrong type"}, checker.Unknown, checker.Invalid))
+	added := r
+	added.Options.caller.forDirtyWrites = true
 	for _, brief := range []bool{false, true} {
-		card := score{results: []Result{r}}.card(brief)
-		if !strings.Contains(card, "verdict: unknown by Maelstrom's rules") ||
+		card := score{results: []Result{r, added}}.card(brief)
+		if !strings.Contains(card, "for dirty writes by the strict rules: invalid") ||
+			!strings.Contains(card, "verdict: unknown by Maelstrom's rules") ||
 			!strings.Contains(card, "verdict by the strict rules: invalid") {
 			t.Error(card)
 		}
