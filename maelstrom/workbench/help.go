@@ -56,6 +56,13 @@ func writeHelp(w io.Writer, topic string, commands []string) error {
 	if i := slices.IndexFunc(challenges, func(c challenge) bool { return strings.EqualFold(c.name, topic) }); i >= 0 {
 		c := challenges[i]
 		paragraph(b, "", fmt.Sprintf("Challenge %s, %s, is a test of %s.", c.name, c.about, c.options.Workload))
+		if c.stale {
+			paragraph(b, "", "At its end, maelraft makes seq-kv as stale as it may be.")
+		}
+		if c.dirtyWrites != nil {
+			paragraph(b, "", "maelraft adds a test for dirty writes: if two transactions write "+
+				"the same keys, one of them must win all of those.")
+		}
 		fmt.Fprintln(b)
 		topic = c.options.Workload
 	}

@@ -200,7 +200,7 @@ func TestCardHasTheVerdictThatCounts(t *testing.T) {
 	added.Options.caller.forDirtyWrites = true
 	for _, brief := range []bool{false, true} {
 		card := score{results: []Result{r, added}}.card(brief)
-		if !strings.Contains(card, "for dirty writes by the strict rules: invalid") ||
+		if !strings.Contains(card, "strict rules: invalid in the test for dirty writes") ||
 			!strings.Contains(card, "verdict: unknown by Maelstrom's rules") ||
 			!strings.Contains(card, "verdict by the strict rules: invalid") {
 			t.Error(card)
