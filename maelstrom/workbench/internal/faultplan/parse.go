@@ -1,0 +1,172 @@
+package faultplan
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"maelraft/maelstrom/internal/base/suggest"
+)
+
+// maxTime bounds times and delays. No test is longer.
+const maxTime = 7 * 24 * time.Hour
+
+// separators has the sign between the groups of each fault that cuts links.
+var separators = map[string]string{Partition: "|", OneWay: "->"}
+
+// examples has the remedy for wrong nodes of each fault that takes some.
+var examples = map[string]string{
+	Partition: `"partition n0" or "partition n0 n1 | n2"`,
+	OneWay:    `"one-way n0 -> n1 n2" or "one-way others -> n0"`,
+	Kill:      `"kill n0 n1"`,
+	Pause:     `"pause n0 n1"`,
+	Slow:      `"slow n0 200ms"`,
+}
+
+// drawnOnly has the remedy for each name that only --nemesis has.
+var drawnOnly = map[string]string{
+	"leader-cut": `write "partition leader"`,
+	"bridge":     `write "partition n0 n1 | n3 n4", which leaves all links of n2`,
+	"membership": "use --nemesis membership instead of a plan",
+}
+
+// Parse parses the text that ReadFile returns. CheckNodes checks the names of the nodes.
+func Parse(text string) (p Plan, err error) {
+	for i, line := range strings.Split(text, "\n") {
+		line, _, _ = strings.Cut(line, "#")
+		words := joinUnits(strings.Fields(line))
+		if len(words) == 0 {
+			continue
+		}
+		l := Line{Number: i + 1}
+		if err := l.parse(words); err != nil {
+			return nil, l.Errorf("%w", err)
+		}
+		p = append(p, l)
+	}
+	return p, nil
+}
+
+// joinUnits makes one word of a number and its unit, as in "5 %".
+func joinUnits(words []string) (joined []string) {
+	for i, word := range words {
+		if i > 0 && isNumber(words[i-1]) && (word == "%" || word == "s" || word == "ms") {
+			joined[len(joined)-1] += word
+		} else {
+			joined = append(joined, word)
+		}
+	}
+	return joined
+}
+
+func isNumber(word string) bool { return strings.Trim(word, "0123456789.") == "" }
+
+func (l *Line) parse(words []string) (err error) {
+	const form = `a line has a start, an end and a fault, as in "3s 6s kill n2"`
+	if len(words) < 3 {
+		return errors.New(form)
+	}
+	var ok bool
+	if l.From, ok = parseTime(words[0], "s"); !ok {
+		return fmt.Errorf("%.40q is not a time such as 1.5s; %s", words[0], form)
+	}
+	if strings.EqualFold(words[1], "end") {
+		l.Until = End
+	} else if l.Until, ok = parseTime(words[1], "s"); !ok {
+		return fmt.Errorf(`%.40q is not a time such as 1.5s or "end"; %s`, words[1], form)
+	}
+	if l.Until < l.From {
+		return fmt.Errorf("the fault ends at %s, before its start at %s; "+
+			"write a later end, because both times count from the start of the load",
+			formatTime(l.Until), formatTime(l.From))
+	}
+	switch l.Fault, words = strings.ToLower(words[2]), words[3:]; l.Fault {
+	case Loss, Duplicate, Reorder:
+		l.Percent, err = parseShare(l.Fault, words)
+		return err
+	case Slow:
+		return l.parseSlow(words)
+	case Partition, OneWay, Kill, Pause:
+		return l.parseTargets(words)
+	}
+	if remedy, ok := drawnOnly[l.Fault]; ok {
+		return fmt.Errorf("a plan has no fault %s; %s", l.Fault, remedy)
+	}
+	return unknown("fault", l.Fault, names)
+}
+
+// unknown returns the error for a word that is none of the known ones.
+func unknown(what, word string, known []string) error {
+	word = fmt.Sprintf("%.40s", word)
+	return fmt.Errorf("unknown %s %q%s; use one of %s",
+		what, word, suggest.DidYouMean(word, known), strings.Join(known, ", "))
+}
+
+// parseTime parses a time or a delay. A plain number has the given unit.
+func parseTime(word, unit string) (t time.Duration, ok bool) {
+	if isNumber(word) {
+		word += unit
+	}
+	t, err := time.ParseDuration(strings.ToLower(word))
+	return t, err == nil && t >= 0 && t <= maxTime
+}
+
+// parseShare returns a percentage, or 0 if there is none. It requires the sign, because 0.5 or 1
+// could also be a fraction.
+func parseShare(fault string, words []string) (float64, error) {
+	if len(words) == 0 {
+		return 0, nil
+	}
+	text := strings.Join(words, " ")
+	number, hasSign := strings.CutSuffix(text, "%")
+	percent, err := strconv.ParseFloat(number, 64)
+	if err == nil && hasSign && percent > 0 && percent <= 100 {
+		return percent, nil
+	}
+	return 0, fmt.Errorf(`%s affects all links, and takes only a share above 0%% and up to 100%%, `+
+		`not %.40q; write for example "%[1]s 5%%"`, fault, text)
+}
+
+// parseSlow parses nodes and an optional delay. A plain number is in milliseconds, like --latency.
+func (l *Line) parseSlow(words []string) error {
+	if last := len(words) - 1; last > 0 && isNumber(words[last][:1]) {
+		var ok bool
+		if l.Delay, ok = parseTime(words[last], "ms"); !ok || l.Delay < time.Millisecond {
+			return fmt.Errorf("%.40q is not a delay of 1ms or more; write for example %s",
+				words[last], examples[Slow])
+		}
+		words = words[:last]
+	}
+	return l.parseTargets(words)
+}
+
+// parseTargets parses the nodes of a fault. A semicolon separates two cuts.
+func (l *Line) parseTargets(words []string) error {
+	text := strings.Join(words, " ")
+	separator, cutsLinks := separators[l.Fault]
+	parts := []string{text}
+	if cutsLinks {
+		parts = strings.Split(text, ";")
+	}
+	isWrong := func(group []string) bool {
+		return len(group) == 0 || strings.ContainsAny(strings.Join(group, ""), "|<>;%")
+	}
+	for _, part := range parts {
+		groups := []string{part}
+		if cutsLinks {
+			groups = strings.Split(part, separator)
+		}
+		var t Target
+		for _, group := range groups {
+			t = append(t, strings.Fields(strings.ReplaceAll(group, ",", " ")))
+		}
+		if slices.ContainsFunc(t, isWrong) || l.Fault == OneWay && len(t) != 2 {
+			return fmt.Errorf("%s needs nodes as in %s, not %.60q", l.Fault, examples[l.Fault], text)
+		}
+		l.Targets = append(l.Targets, t)
+	}
+	return nil
+}

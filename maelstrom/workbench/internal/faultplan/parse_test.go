@@ -1,0 +1,162 @@
+package faultplan
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/text/encoding/unicode"
+)
+
+var nodes = []string{"n0", "n1", "n2", "n3", "n4"}
+
+// spellings maps what a user may write to the usual form.
+var spellings = map[string]string{
+	"3 6.5 KILL n0,n1, n2 # why":      "3s 6.5s kill n0 n1 n2",
+	"\t500ms\t1m\tPartition\tn0|n1":   "0.5s 60s partition n0 | n1",
+	"0 End One-Way n0->n1;n1 -> n2":   "0s end one-way n0 -> n1; n1 -> n2",
+	"3 s 4 s loss 5 %":                "3s 4s loss 5%",
+	"3S 4S reorder 0.5%":              "3s 4s reorder 0.5%",
+	"3s 4s duplicate":                 "3s 4s duplicate",
+	"3s 4s slow n3, n4, 200":          "3s 4s slow n3 n4 200ms",
+	"3s 4s slow Leader 1.5 s":         "3s 4s slow Leader 1.5s",
+	"3s 4s slow n3":                   "3s 4s slow n3",
+	"3s\u00a03s pause all":            "3s 3s pause all",
+	"1 2 partition follower|follower": "1s 2s partition follower | follower",
+}
+
+// mistakes maps a wrong line to a part of its error.
+var mistakes = map[string]string{
+	"kill n2":                       `as in "3s 6s kill n2"`,
+	"3s kill n2":                    `"kill" is not a time`,
+	"-1s 2s loss":                   `"-1s" is not a time`,
+	"1,5 2s loss":                   `"1,5" is not a time`,
+	"1s 9999h loss":                 "is not a time",
+	"6s 3s loss":                    "ends at 3s, before its start at 6s",
+	"1 2 partiton n0":               "did you mean partition?",
+	"1 2 leader-cut":                `write "partition leader"`,
+	"1 2 kill":                      `as in "kill n0 n1"`,
+	"1 2 kill n0 | n1":              `as in "kill n0 n1"`,
+	"1 2 kill n7":                   "use one of n0, n1, n2, n3, n4, leader",
+	"1 2 kill leeder":               "did you mean leader?",
+	"1 2 partition n0 |":            "partition needs nodes",
+	"1 2 partition n0 -> n1":        "partition needs nodes",
+	"1 2 one-way n0":                "one-way needs nodes",
+	"1 2 partition n0 n1 | n1":      "n1 is on both sides",
+	"1 2 one-way leader -> Leader":  "leader is on both sides",
+	"1 2 one-way n0 -> all":         `write "others"`,
+	"1 2 partition n0 n1 n2 n3 n4":  "no link is cut",
+	"1 2 kill n0 n1 n2 n3 follower": "too few followers",
+	"1 2 loss 5":                    `"loss 5%"`,
+	"1 2 loss 0%":                   `"loss 5%"`,
+	"1 2 loss 101%":                 `"loss 5%"`,
+	"1 2 loss NaN%":                 `"loss 5%"`,
+	"1 2 duplicate n0 5%":           "affects all links",
+	"1 2 slow n0 0.2":               "not a delay of 1ms or more",
+}
+
+func parseLine(text string) (Line, error) {
+	p, err := Parse("# a comment\n\n" + text)
+	if err != nil {
+		return Line{}, err
+	}
+	return p[0], p[0].CheckNodes(nodes)
+}
+
+func TestSpellings(t *testing.T) {
+	for text, want := range spellings {
+		l, err := parseLine(text)
+		if got := strings.Join(strings.Fields(l.String()), " "); err != nil || got != want {
+			t.Errorf("%q: got %q, %v", text, got, err)
+		}
+	}
+}
+
+func TestMistakes(t *testing.T) {
+	for text, want := range mistakes {
+		_, err := parseLine(text)
+		if got := fmt.Sprint(err); !strings.HasPrefix(got, "line 3: ") ||
+			!strings.Contains(got, want) {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestResolve(t *testing.T) {
+	for text, want := range map[string]string{
+		"partition leader":                 "[[[n1] [n0 n2 n3 n4]]]",
+		"partition leader follower":        "[[[n1 n4] [n0 n2 n3]]]",
+		"partition leader | n1 n2":         "[[[n1] [n2]]]",
+		"partition n0 | follower | others": "[[[n0] [n4] [n1 n2 n3]]]",
+		"one-way others -> n0; n1 -> n2":   "[[[n1 n2 n3 n4] [n0]] [[n1] [n2]]]",
+		"kill follower follower n0 n0":     "[[[n0 n3 n4]]]",
+		"kill all":                         "[[[n0 n1 n2 n3 n4]]]",
+	} {
+		l, err := parseLine("1 2 " + text)
+		got := fmt.Sprint(l.Resolve(nodes, "n1", []string{"n4", "n3"}))
+		if err != nil || got != want {
+			t.Errorf("%q: got %s, %v", text, got, err)
+		}
+	}
+	if l, _ := parseLine("1 2 kill leader"); l.HasRoles([]string{"leader", "backup"}) {
+		t.Error("a node's name is taken for a role")
+	}
+}
+
+func TestLast(t *testing.T) {
+	for _, text := range []string{"1 9 loss\n2 3 loss", "9 end loss\n2 3 loss"} {
+		if p, _ := Parse(text); p.Last() != 9*time.Second {
+			t.Errorf("%q: %v", text, p.Last())
+		}
+	}
+}
+
+func TestReadFile(t *testing.T) {
+	wide, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String("a\r\nb")
+	longest := strings.Repeat("\n", maxLines)
+	for i, c := range []struct{ content, text, err string }{
+		{"\ufeffa\r\nb\rc\n", "a\nb\nc\n", "<nil>"},
+		{wide, "a\nb", "<nil>"},
+		{longest, longest, "<nil>"},
+		{longest + "#", "", "more than 100000 lines"},
+		{strings.Repeat("#", maxMiB<<20+1), "", "larger than 16 MiB"},
+		{"\x7fELF\x00", "", "not text"},
+	} {
+		path := filepath.Join(t.TempDir(), "plan")
+		if err := os.WriteFile(path, []byte(c.content), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if text, err := ReadFile(path); text != c.text || !strings.Contains(fmt.Sprint(err), c.err) {
+			t.Errorf("case %d: %.20q, %v", i, text, err)
+		}
+	}
+}
+
+// A line that fits the cluster is written as it was read, and puts no node on two sides.
+func FuzzParse(f *testing.F) {
+	for _, lines := range []map[string]string{spellings, mistakes} {
+		for text := range lines {
+			f.Add(text)
+		}
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		p, _ := Parse(text)
+		for _, l := range p {
+			if l.Number = 1; l.CheckNodes(nodes) != nil {
+				continue
+			}
+			if again, err := Parse(l.String()); !reflect.DeepEqual(again, Plan{l}) {
+				t.Fatalf("%q is read as %v, %v", l, again, err)
+			}
+			for _, cut := range l.Resolve(nodes, "n0", l.Unnamed(nodes[1:])) {
+				if err := cut.checkSides(l.Fault, nodes); err != nil {
+					t.Fatalf("%q has %v: %v", l, cut, err)
+				}
+			}
+		}
+	})
+}

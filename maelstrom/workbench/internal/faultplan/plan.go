@@ -1,0 +1,113 @@
+// Package faultplan reads and writes the files of --nemesis-plan. Package faults plays them, and
+// docs/reference/tests.md specifies them.
+package faultplan
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// The faults of a plan. They have the same names in --nemesis.
+const (
+	Partition = "partition"
+	OneWay    = "one-way"
+	Kill      = "kill"
+	Pause     = "pause"
+	Slow      = "slow"
+	Loss      = "loss"
+	Duplicate = "duplicate"
+	Reorder   = "reorder"
+)
+
+var names = []string{Partition, OneWay, Kill, Pause, Slow, Loss, Duplicate, Reorder}
+
+// End is the Until of a fault that lasts as long as the load.
+const End = time.Duration(math.MaxInt64)
+
+// Plan has the faults of a file, in the order of its lines.
+type Plan []Line
+
+// Line is one fault.
+type Line struct {
+	// Number is the position in the file, counted from 1.
+	Number int
+	// From and Until count from the start of the load.
+	From, Until time.Duration
+	Fault       string
+	// Targets has the cuts of a partition or of one-way. Kill, pause and slow have one target with
+	// one group, and the other faults have none.
+	Targets []Target
+	// Percent is the share of the messages that a fault affects, and Delay is that of a slow node.
+	// Each is 0 for the value that a drawn fault has.
+	Percent float64
+	Delay   time.Duration
+}
+
+// Target has the groups of nodes between which links are cut, or the one group that is hit.
+type Target [][]string
+
+// Faults returns the names of the plan's faults, each once.
+func (p Plan) Faults() (used []string) {
+	for _, l := range p {
+		if !slices.Contains(used, l.Fault) {
+			used = append(used, l.Fault)
+		}
+	}
+	return used
+}
+
+// Last returns the latest time that the plan names.
+func (p Plan) Last() (last time.Duration) {
+	for _, l := range p {
+		if last = max(last, l.From); l.Until != End {
+			last = max(last, l.Until)
+		}
+	}
+	return last
+}
+
+// Heading is a comment that names the columns of Line.String.
+const Heading = "# from   until    fault      what"
+
+// String returns the line as a file has it.
+func (l Line) String() string {
+	var targets []string
+	for _, t := range l.Targets {
+		var groups []string
+		for _, group := range t {
+			groups = append(groups, strings.Join(group, " "))
+		}
+		targets = append(targets, strings.Join(groups, " "+separators[l.Fault]+" "))
+	}
+	what := strings.TrimSpace(strings.Join(targets, "; ") + " " + l.Value())
+	return strings.TrimSpace(
+		fmt.Sprintf("%-8s %-8s %-10s %s", formatTime(l.From), formatTime(l.Until), l.Fault, what))
+}
+
+// Value returns the share or the delay as a file has it, or "" if the line has neither.
+func (l Line) Value() string {
+	switch {
+	case l.Percent > 0:
+		return strconv.FormatFloat(l.Percent, 'f', -1, 64) + "%"
+	case l.Delay > 0:
+		return l.Delay.String()
+	}
+	return ""
+}
+
+func formatTime(t time.Duration) string {
+	if t == End {
+		return "end"
+	}
+	text := fmt.Sprintf("%d.%09d", t/time.Second, t%time.Second)
+	return strings.TrimSuffix(strings.TrimRight(text, "0"), ".") + "s"
+}
+
+// Errorf returns an error that names the line.
+func (l Line) Errorf(format string, args ...any) error {
+	return fmt.Errorf("line %d: %w", l.Number, fmt.Errorf(format, args...))
+}
