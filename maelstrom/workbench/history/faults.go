@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -14,18 +15,34 @@ import (
 // BeginsFault reports whether the note records the start of a fault.
 func (n Note) BeginsFault() bool { return strings.HasPrefix(n.F, "start") }
 
+// faultID pairs the start of a fault with its end. Faults of one name overlap only in a plan, and
+// their notes then have its line.
+type faultID struct {
+	name string
+	Line int
+}
+
+func (n Note) faultID() faultID {
+	name := strings.TrimPrefix(strings.TrimPrefix(n.F, "start"), "stop")
+	id := faultID{name: strings.TrimPrefix(name, "-")}
+	if bytes.Contains(n.Value, []byte(`"line"`)) { // Calm may run once for each operation
+		_ = json.Unmarshal(n.Value, &id) // any other value leaves the line 0
+	}
+	return id
+}
+
 // Calm reports whether no fault was active at the given moment and none started within span after
 // it.
 func (h *History) Calm(at Moment, span time.Duration) bool {
-	active := map[string]bool{}
+	active := map[faultID]bool{}
 	for _, n := range h.Notes {
 		if n.Index > at.Index && (len(active) > 0 || n.Time > at.Time+span) {
 			break
 		}
-		if fault, ends := strings.CutPrefix(n.F, "stop"); ends {
-			delete(active, fault)
+		if strings.HasPrefix(n.F, "stop") {
+			delete(active, n.faultID())
 		} else if n.BeginsFault() {
-			active[strings.TrimPrefix(n.F, "start")] = true
+			active[n.faultID()] = true
 		}
 	}
 	return len(active) == 0
@@ -66,15 +83,15 @@ func (h *History) Lives(ops []*Op) (runs [][]int) {
 
 // Apart returns the nodes that were partitioned from node at the given moment, in either direction.
 func (h *History) Apart(node string, at Moment) []string {
-	grudges := map[string]map[string][]string{} // by fault
+	grudges := map[faultID]map[string][]string{}
 	for _, n := range h.Notes {
 		if n.Index > at.Index {
 			break
 		}
-		if fault, ends := strings.CutPrefix(n.F, "stop-"); ends {
-			delete(grudges, fault)
+		if strings.HasPrefix(n.F, "stop-") {
+			delete(grudges, n.faultID())
 		} else if g := n.grudge(); g != nil {
-			grudges[strings.TrimPrefix(n.F, "start-")] = g
+			grudges[n.faultID()] = g
 		}
 	}
 	apart := map[string]bool{}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Severity of the link faults.
+// The usual severity of the link faults.
 const (
 	// lossShare is the share of messages that get lost.
 	lossShare = 0.2
@@ -29,16 +29,38 @@ type Weather struct {
 	Slow                     map[string]bool
 	Paused                   map[string]bool // nodes that are paused and do not read
 	Loss, Duplicate, Reorder bool
+
+	// These fields select the same faults with another severity than the usual one. If a fault is
+	// selected in both ways, the larger value holds.
+	SlowBy                                  map[string]time.Duration
+	LossShare, DuplicateShare, ReorderShare float64
+}
+
+// IsSevere reports whether a loss or a delay exceeds the usual one on a network without latency.
+// Correct nodes may then make no progress, although no link is cut.
+func (w Weather) IsSevere() bool {
+	for _, delay := range w.SlowBy {
+		if delay > slowLatencies*leastUnit {
+			return true
+		}
+	}
+	return w.LossShare > lossShare
+}
+
+// share returns the share of the messages that a fault affects.
+func share(isUsual bool, usual, chosen float64) float64 {
+	if isUsual {
+		return max(usual, chosen)
+	}
+	return chosen
 }
 
 // Link returns the loss rate and the extra delay from src to dest. These are the only effects that
 // the nodes of a running cluster can inject.
 func (w Weather) Link(src, dest string) (loss float64, late time.Duration) {
-	switch {
-	case w.Grudge.Cuts(src, dest):
+	loss = share(w.Loss, lossShare, w.LossShare)
+	if w.Grudge.Cuts(src, dest) {
 		loss = 1
-	case w.Loss:
-		loss = lossShare
 	}
 	return loss, w.slowness(src, dest, leastUnit)
 }
@@ -47,16 +69,17 @@ func (w Weather) Link(src, dest string) (loss float64, late time.Duration) {
 // copy to deliver, and nothing if the message is lost. It draws no random numbers on a healthy
 // network.
 func (w Weather) fate(r *rand.Rand, src, dest string, unit time.Duration) (late []time.Duration) {
-	if w.Loss && r.Float64() < lossShare {
+	hits := func(share float64) bool { return share > 0 && r.Float64() < share }
+	if hits(share(w.Loss, lossShare, w.LossShare)) {
 		return nil
 	}
 	copies := 1
-	if w.Duplicate && r.Float64() < duplicateShare {
+	if hits(share(w.Duplicate, duplicateShare, w.DuplicateShare)) {
 		copies = 2
 	}
 	for range copies {
 		extra := time.Duration(0)
-		if w.Reorder && r.Float64() < reorderShare {
+		if hits(share(w.Reorder, reorderShare, w.ReorderShare)) {
 			extra += time.Duration(r.Float64() * reorderLatencies * float64(unit))
 		}
 		late = append(late, extra+w.slowness(src, dest, unit))
@@ -66,8 +89,9 @@ func (w Weather) fate(r *rand.Rand, src, dest string, unit time.Duration) (late 
 
 // slowness returns the extra delay of a message if its source or destination is slow.
 func (w Weather) slowness(src, dest string, unit time.Duration) time.Duration {
+	chosen := max(w.SlowBy[src], w.SlowBy[dest])
 	if w.Slow[src] || w.Slow[dest] {
-		return slowLatencies * unit
+		return max(slowLatencies*unit, chosen)
 	}
-	return 0
+	return chosen
 }
