@@ -199,7 +199,7 @@ func (n *sketch) receive(m letter, start func(*sketch)) {
 
 // launchSketch starts nodes whose handlers start installs.
 func launchSketch(start func(*sketch)) process.Launcher {
-	return launch(func(_ []string, _ *gate, in io.Reader, out io.WriteCloser, log io.Writer) int {
+	return launch(func(_ []string, g *gate, in io.Reader, out io.WriteCloser, log io.Writer) int {
 		ctx, exit := context.WithCancel(context.Background())
 		defer exit()
 		n := &sketch{
@@ -218,6 +218,7 @@ func launchSketch(start func(*sketch)) process.Launcher {
 		for n.status == 0 {
 			select {
 			case event := <-n.events:
+				g.pass()
 				event()
 			case <-n.ended:
 				return 0

@@ -78,6 +78,9 @@ func reportError(answerTo *os.File, err error) {
 
 // grade runs the challenge, the campaign or the plain tests that the command line selects.
 func (t TestCommand) grade(ctx context.Context, given []string, text io.Writer) ([]stageGrade, error) {
+	if err := t.useFaultPlan(given); err != nil {
+		return nil, err
+	}
 	if t.Challenge != "" && t.Bin == "" {
 		return nil, &OptionError{
 			Option: "--challenge " + t.Challenge, Why: "--bin must say which program is to be tested",
@@ -101,6 +104,23 @@ func (t TestCommand) grade(ctx context.Context, given []string, text io.Writer) 
 	}
 	results, err := runSequence(ctx, t.Options, text)
 	return []stageGrade{plainGrade(t.Workload, results, err)}, err
+}
+
+// useFaultPlan reads the file of --nemesis-plan, and gives the test enough time for it.
+func (t *TestCommand) useFaultPlan(given []string) error {
+	switch {
+	case t.NemesisPlan == "" && slices.Contains(given, "--nemesis-plan"):
+		return &OptionError{Option: "--nemesis-plan", Why: "it needs the name of a file"}
+	case t.NemesisPlan == "":
+		return nil
+	case t.Challenge != "":
+		return t.refuseWithPlan("--challenge")
+	}
+	err := t.readFaultPlan()
+	if !slices.Contains(given, "--time-limit") {
+		t.TimeLimit = t.secondsForPlan()
+	}
+	return err
 }
 
 // useDefaults fills in the options whose defaults depend on other options.

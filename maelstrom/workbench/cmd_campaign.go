@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -77,6 +78,9 @@ func (t TestCommand) runCampaign(
 			out.Say("\n%s", printable.Layout(strings.Join(summary.Counts(), "\n")))
 		}
 		return stages, err
+	}
+	if n := len(summary.Outcomes); n > 0 {
+		t.Options = t.withStoredPlan(filepath.Dir(summary.Outcomes[n-1].Report))
 	}
 	answer := x.answer(summary, t.campaignCommand())
 	if out.Answer(answer); answer.Verdict == "" {

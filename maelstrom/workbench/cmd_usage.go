@@ -41,7 +41,7 @@ func (TestCommand) FlagGroups() []cli.FlagGroup {
 			"concurrency", "topology", "key-count", "max-txn-length", "max-writes-per-key",
 		}},
 		{Title: "Network and faults", Flags: []string{
-			"latency", "latency-dist", "nemesis-interval", "redeliver",
+			"latency", "latency-dist", "nemesis-interval", "nemesis-plan", "redeliver",
 		}},
 		{Title: "Raft", Flags: []string{
 			"raft", "raft-names", "scenario", "watch-leader", "election-timeout",

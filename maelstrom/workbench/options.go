@@ -62,6 +62,9 @@ type Options struct {
 	Nemesis string `help:"Faults to inject, for example kill,partition: ${faults=partition (Maelstrom's four kinds), one-way (a node cannot receive, or cannot send), bridge (two halves share one node), leader-cut (isolate the leader), kill (and restart), pause, loss, duplicate, reorder, slow, membership (add and remove nodes; needs the admin protocol)}. Default: none." default:"none" placeholder:"LIST"`
 	// NemesisInterval is the mean time between fault events, in seconds.
 	NemesisInterval float64 `help:"Mean duration of a fault, and of the gap between faults, in seconds (decimals allowed)." default:"10" unit:"s"`
+	// NemesisPlan is the path of a file with faults, which replace those that Nemesis would draw.
+	// The command line extends the default TimeLimit for a long plan, but Run does not.
+	NemesisPlan string `help:"Inject the faults of a file, with lines such as '3s 6s partition leader' or '0s end loss 5%' (docs/faults.md). Without --time-limit, the test lasts long enough for them. A test with --nemesis stores its faults in this form, as faults.txt." placeholder:"FILE" json:",omitempty"`
 	// Scenario is a comma-separated list of scenarios, or "all". They replace the random load.
 	Scenario string `help:"Instead of a random load, steer a Raft into situations that test its rules: all, or a list such as split-vote,figure-8 (docs/scenarios.md). Changes the defaults to 6 nodes and a --time-limit of 55; the test ends when the scenarios are done." placeholder:"LIST"`
 	// Redeliver restarts killed nodes as upstream Maelstrom does.
@@ -96,7 +99,7 @@ type Options struct {
 	// NoServices makes a message to one of Maelstrom's services a protocol violation.
 	NoServices bool `help:"Turn off lin-kv, seq-kv, lww-kv and lin-tso: a message to one of these services makes the test invalid."`
 	// WatchLeader controls whether nodes are polled with status requests.
-	WatchLeader string `help:"Poll nodes with status requests to find the leader: auto, on or off. Auto polls for leader-cut, and for lin-kv without --maelstrom-quirks, if a throwaway node answers status." default:"auto" enum:"auto,on,off"`
+	WatchLeader string `help:"Poll nodes with status requests to find the leader: auto, on or off. Auto polls for leader-cut, for a plan that names a leader or follower, and for lin-kv without --maelstrom-quirks, if a throwaway node answers status." default:"auto" enum:"auto,on,off"`
 	// ElectionTimeout is the nodes' maximum election timeout in milliseconds. It only affects which
 	// requests count as servable.
 	ElectionTimeout int `help:"The nodes' maximum election timeout in milliseconds; only affects which requests count as servable. It is not the node's flag of this name, which comes after --. Default: the value in their status replies, or 200." default:"0" placeholder:"MS" unit:"ms"`
@@ -115,6 +118,8 @@ type Options struct {
 	caller caller
 	// behavior selects the parts of the test that work as in the official tool.
 	behavior behavior
+	// planned is the content of NemesisPlan, once readFaultPlan has run.
+	planned planFile
 	// clientTimeout is the longest request timeout that the nodes of Cluster report.
 	clientTimeout time.Duration
 }
@@ -140,8 +145,11 @@ func with(o, more Options, keep ...string) Options {
 	return o
 }
 
-// faults returns the fault names in Nemesis.
-func (o Options) faults() []string {
+// faults returns the names of the test's faults, whether they are drawn or planned.
+func (o Options) faults() []string { return append(o.drawnFaults(), o.planned.lines.Faults()...) }
+
+// drawnFaults returns the fault names in Nemesis.
+func (o Options) drawnFaults() []string {
 	if o.Nemesis == faults.None {
 		return nil
 	}
@@ -152,7 +160,10 @@ func (o Options) faults() []string {
 func (o Options) changesMembers() bool { return slices.Contains(o.faults(), faults.Members) }
 
 // Kills reports whether nodes are killed and restarted, in which case they need data directories.
-func (o Options) Kills() bool { return slices.Contains(o.faults(), faults.Kill) || o.scenariosKill() }
+func (o Options) Kills() bool {
+	_ = o.readFaultPlan() // Validate reports the error
+	return slices.Contains(o.faults(), faults.Kill) || o.scenariosKill()
+}
 
 // nodeNames returns the names of the nodes.
 func (o Options) nodeNames() []string {

@@ -30,6 +30,9 @@ func (o Options) baseCommand() baseCommand {
 	if o.Scenario != "" {
 		defaults.NodeCount, defaults.TimeLimit = scenarioNodes, scenarioSeconds
 	}
+	if o.secondsForPlan() != DefaultOptions().TimeLimit {
+		defaults.TimeLimit = 0 // the command names the limit, which then survives edits of the plan
+	}
 	return baseCommand{words: []string{"maelraft", "test"}, defaults: defaults}
 }
 

@@ -52,6 +52,7 @@ func (o Options) Validate() error {
 	for _, check := range []func() error{
 		o.validateChoices, o.validateNodes, o.validateSize, o.validateTimes, o.validateMaxRSS, o.validateTransactions, o.validateBin, o.validateCluster,
 		o.validateRaft,
+		o.validateFaultPlan,
 		o.validateScenarioNames,
 		o.validateScenario,
 	} {
@@ -84,14 +85,15 @@ func (o Options) validateChoices() error {
 	if o.FinalReads && o.Workload != linKV {
 		return errors.New("--final-reads requires --workload lin-kv")
 	}
-	if o.Redeliver && !slices.Contains(o.faults(), faults.Kill) {
+	// A plan may lose its last kill while the user reduces it.
+	if o.Redeliver && o.NemesisPlan == "" && !slices.Contains(o.faults(), faults.Kill) {
 		return errors.New("--redeliver needs --nemesis kill: no other fault restarts nodes")
 	}
 	return o.validateNemesis()
 }
 
 func (o Options) validateNemesis() error {
-	named := o.faults()
+	named := o.drawnFaults()
 	for i, fault := range named {
 		switch {
 		case !slices.Contains(faults.Names, fault):
@@ -225,7 +227,7 @@ func (o Options) validateCluster() error {
 	case len(o.Nodes) > 0:
 		return errors.New("--cluster cannot be combined with --nodes: running nodes already have names")
 	}
-	for _, fault := range o.faults() {
+	for _, fault := range o.drawnFaults() {
 		if !slices.Contains(remoteFaults, fault) {
 			return fmt.Errorf("--nemesis %s is not available with --cluster, which supports %s",
 				fault, strings.Join(remoteFaults, ", "))

@@ -66,8 +66,8 @@ func findRunning(o *Options) (*remote, error) {
 		return nil, &OptionError{Option: "--cluster " + strings.Join(o.Cluster, ","), Why: err.Error()}
 	}
 	r := &remote{nodes: nodes, renewal: faultRenewal}
-	if len(o.faults()) > 0 {
-		err = r.checkFaults(o.Nemesis)
+	if err = o.validateFaultPlan(); err == nil && len(o.faults()) > 0 {
+		err = r.checkFaults(*o)
 	}
 	return r, err
 }

@@ -17,11 +17,15 @@ import (
 )
 
 // checkFaults verifies that every node accepts requests to inject faults.
-func (r *remote) checkFaults(nemesis string) error {
+func (r *remote) checkFaults(o Options) error {
+	option := "--nemesis " + o.Nemesis
+	if o.NemesisPlan != "" {
+		option = "--nemesis-plan " + o.NemesisPlan
+	}
 	for _, n := range r.nodes {
 		if err := n.Cause(context.Background(), transport.Faults{}); err != nil {
 			why := n.Status.Node + ": " + err.Error()
-			return &OptionError{Option: "--nemesis " + nemesis, Why: why}
+			return &OptionError{Option: option, Why: why}
 		}
 	}
 	return nil

@@ -74,6 +74,9 @@ func (b *bench) useFunctions(nodes process.Launcher) {
 }
 
 func newBench(opts Options, stdout io.Writer) (*bench, error) {
+	if err := opts.readFaultPlan(); err != nil {
+		return nil, err
+	}
 	if err := opts.Validate(); err != nil {
 		return nil, err
 	}
@@ -136,6 +139,7 @@ func (b *bench) run(ctx context.Context) (Result, error) {
 	b.gauge.stop()
 	b.watch.Stop()
 	b.unstored.add(network.MessagesFile, b.journal.Close())
+	b.storeFaults()
 	b.findSlowLoop() // the history ends here
 	b.unstored.add(historyFile, file.close())
 	defer b.out.Clear()

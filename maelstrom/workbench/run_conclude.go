@@ -147,6 +147,7 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 	r.Scenarios, r.Busy = b.scenarios, b.busyReason()
 	r.Unserved, r.NullLists = countUnserved(h), countNullLists(h)
 	r.Faults = facts.CountFaults(b.opts.faults(), r.Figures, b.remote == nil)
+	r.Faults.Planned = b.opts.NemesisPlan != ""
 	r.Faults.Talked = b.cluster != nil && len(b.cluster.Net.Talk()) > 0
 	if cut := b.opts.lastCut(); cut != nil && b.end > cut.At {
 		r.LastCut = cut
@@ -156,7 +157,7 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 	}
 	b.noteMalformed(h)
 	r.Violations, r.ViolationCount = b.violations.all()
-	r.command, r.failure = commandLine(b.opts), b.failure
+	r.command, r.failure = commandLine(b.opts.withStoredPlan(b.dir)), b.failure
 	r.Options.ElectionTimeout = int(facts.ElectionTimeout.Milliseconds())
 	r.Challenge = b.opts.caller.challenge
 	return r, facts

@@ -189,12 +189,13 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 		b.nemesis.Target = b.remote
 	}
 	cut := b.opts.lastCut()
-	for _, d := range faults.NewDisturbances(b.opts.faults(), b.nodes, interval, b.opts.Seed) {
+	for _, d := range faults.NewDisturbances(b.opts.drawnFaults(), b.nodes, interval, b.opts.Seed) {
 		if cut != nil {
 			d.EndWithCut(cut.Node, cut.At)
 		}
 		wg.Go(func() { b.nemesis.Run(side, d) })
 	}
+	wg.Go(func() { b.nemesis.Play(side, b.opts.planned.lines, b.opts.Seed) })
 	if b.opts.changesMembers() {
 		b.members = &faults.Membership{
 			Client: b.cluster.Net.AddClient(), Nodes: b.nodes, Seed: b.opts.Seed,

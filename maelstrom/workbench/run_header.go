@@ -24,7 +24,9 @@ func setupConditions(o Options, threads int) []string {
 		network = fmt.Sprintf("%d ms delay between nodes (%s)", o.Latency, o.LatencyDist)
 	}
 	faults := "no faults"
-	if names := o.faults(); len(names) > 0 {
+	if o.NemesisPlan != "" {
+		faults = printable.Count(len(o.planned.lines), "fault", "faults") + " from " + o.NemesisPlan
+	} else if names := o.faults(); len(names) > 0 {
 		faults = fmt.Sprintf("%s, each starting or ending every %g s on average",
 			strings.Join(names, ", "), o.NemesisInterval)
 	}

@@ -45,5 +45,6 @@ func (b *bench) wantsLeader() bool {
 		return false // a user's program may crash on an unknown message type
 	}
 	isStrictLinKV := b.opts.Workload == linKV && !b.opts.MaelstromQuirks
-	return isStrictLinKV || slices.Contains(b.opts.faults(), faults.LeaderCut)
+	return isStrictLinKV || b.opts.planHasRoles() ||
+		slices.Contains(b.opts.faults(), faults.LeaderCut)
 }

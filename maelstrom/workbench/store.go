@@ -23,6 +23,7 @@ import (
 const (
 	resultsFile = resultfile.Name
 	historyFile = "history.jsonl"
+	faultsFile  = "faults.txt"
 	logsDir     = "node-logs"
 	dataDir     = "node-data"
 	latestLink  = "latest"

@@ -89,7 +89,7 @@ func (o Options) transactions() txn.Options {
 
 // opsPerKey returns the number of operations per lin-kv key.
 func (o Options) opsPerKey() int {
-	if len(o.faults()) > 0 {
+	if len(o.faults()) > 0 || o.NemesisPlan != "" { // an empty plan keeps the load of its run
 		return faultyOpsPerKey
 	}
 	return opsPerKey

@@ -29,10 +29,14 @@ func (e *episode) describe(ends bool, nodes, hit []string, leader string) string
 		return ""
 	}
 	fault, what := lookup(e.Fault), event{e, nodes, hit, leader}
+	text := fault.start
 	if ends {
-		return fault.end(what)
+		text = fault.end
 	}
-	return fault.start(what)
+	if e.line > 0 {
+		return fmt.Sprintf("line %d: %s", e.line, text(what))
+	}
+	return text(what)
 }
 
 // fixed returns a text that is the same for every event.

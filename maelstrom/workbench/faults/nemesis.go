@@ -1,9 +1,10 @@
-// Package faults implements the nemesis. It draws the time and the targets of each fault, injects
-// it, and records which faults were active when. table.go defines the faults. This package keeps
-// working, but is not meant for new code.
+// Package faults implements the nemesis. It draws the time and the targets of each fault, or takes
+// them from a plan. It injects the faults, and records which were active when. table.go defines the
+// faults. This package keeps working, but is not meant for new code.
 package faults
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 )
@@ -45,6 +47,8 @@ type Phase struct {
 	// Ends reports that the phase began because a fault ended. Kind then names the remaining
 	// faults.
 	Ends bool
+	// Severe is network.Weather.IsSevere. The links that Grudge leaves may then be of no use.
+	Severe bool
 
 	// uncounted is set for a partition that cuts no link, and for a pause that reaches one more
 	// node.
@@ -80,6 +84,7 @@ type Nemesis struct {
 	starting []string   // restarted nodes that have not answered init yet
 	paused   []string   // nodes whose processes are stopped
 	phases   []Phase    // so far
+	drawn    []*drawnFault
 }
 
 // Record returns all phases so far, starting with a phase without faults at time 0.
@@ -101,35 +106,45 @@ func (n *Nemesis) Run(ctx context.Context, d *schedule) {
 		return
 	}
 	if active != nil {
-		n.End(ctx, active)
+		active.until = d.lastAt
+		n.End(ctx, active.episode)
 	}
-	n.start(d.last, leader)
+	n.startDrawn(d.last, d.lastAt, leader)
 }
 
 // alternate starts and stops the faults that a schedule draws before a time. It returns the fault
 // that is still active, or nil.
-func (n *Nemesis) alternate(ctx context.Context, d *schedule, until time.Duration) (e *episode) {
+func (n *Nemesis) alternate(ctx context.Context, d *schedule, until time.Duration) (f *drawnFault) {
+	var restarted time.Duration // the schedule waits until restarted nodes have answered init
 	for at := d.first(); at < until; at += d.gap() {
 		leader := ""
-		if e == nil {
+		if f == nil {
 			leader = n.whoLeads(ctx, at)
 		}
-		if !n.sleepTo(ctx, at) {
-			return e
+		if !n.sleepTo(ctx, at) || restarted >= n.Limit {
+			return f
 		}
-		if e == nil {
-			e = d.begin(leader)
-			n.start(e, leader)
-		} else {
-			if n.Test != nil {
-				n.End(n.Test, e)
-			} else {
-				n.End(ctx, e)
-			}
-			e = nil
+		if f == nil {
+			f = n.startDrawn(d.begin(leader), max(at, restarted), leader)
+			continue
 		}
+		f.until = max(at, restarted)
+		if n.End(cmp.Or(n.Test, ctx), f.episode); len(f.Killed) > 0 {
+			restarted = n.Recorder.Now()
+		}
+		f = nil
 	}
-	return e
+	return f
+}
+
+// startDrawn injects a fault that is due at a time, and keeps it for Drawn.
+func (n *Nemesis) startDrawn(e *episode, at time.Duration, leader string) *drawnFault {
+	n.start(e, leader)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	f := &drawnFault{episode: e, from: at, until: faultplan.End, leader: leader}
+	n.drawn = append(n.drawn, f)
+	return f
 }
 
 // start injects a fault.
@@ -190,8 +205,10 @@ func (n *Nemesis) Heal(ctx context.Context) {
 }
 
 // End ends a fault. A node or link that another active fault also affects stays affected.
-func (n *Nemesis) End(ctx context.Context, e *episode) {
-	revived := n.lift(e)
+func (n *Nemesis) End(ctx context.Context, e *episode) { n.initialize(ctx, n.lift(e)) }
+
+// initialize sends init to restarted nodes, and waits for their replies.
+func (n *Nemesis) initialize(ctx context.Context, revived []string) {
 	var wg sync.WaitGroup
 	for _, id := range revived {
 		wg.Go(func() {
@@ -209,7 +226,10 @@ func (n *Nemesis) started(id string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.starting = without(n.starting, id)
-	if e := n.pauseOf(id); e != nil && n.Recorder.Now() < n.Limit {
+	for _, e := range n.active {
+		if !slices.Contains(e.Paused, id) || n.Recorder.Now() >= n.Limit {
+			continue
+		}
 		if n.pause(id); n.confirm() {
 			n.change("start-"+e.Fault, e, n.hit(e), "")
 		}
@@ -293,33 +313,38 @@ func (n *Nemesis) hit(e *episode) []string {
 // change applies the active faults to the network and records a new phase. hit lists the nodes of
 // the fault that starts or stops. leader is set only when a fault starts.
 func (n *Nemesis) change(event string, e *episode, hit []string, leader string) {
-	slow := n.victims(func(e *episode) []string { return e.Slow })
-	w := network.Weather{Down: set(n.down()), Slow: set(slow), Paused: set(n.paused)}
+	w := n.weather()
 	p := Phase{
 		Leader: leader, Nodes: n.victims(n.hit), Down: n.down(), Paused: n.paused,
-		Ends: strings.HasPrefix(event, "stop-"),
+		Ends: strings.HasPrefix(event, "stop-"), Severe: w.IsSevere(),
 	}
-	p.event = e.describe(p.Ends, n.Nodes, hit, leader)
+	if changed := n.changedBy(e, hit); len(changed) > 0 || len(hit) == 0 {
+		p.event = e.describe(p.Ends, n.Nodes, changed, leader)
+	}
 	if !p.Ends {
 		p.Begun, p.uncounted = e, e.recorded || e.isEmpty()
 		e.recorded = true
 	}
 	var kinds []string
 	for _, e := range n.active {
-		w.Grudge = w.Grudge.Union(e.Grudge)
-		w.Loss, w.Duplicate, w.Reorder = w.Loss || e.Loss, w.Duplicate || e.Duplicate, w.Reorder || e.Reorder
-		if e.recorded {
+		if e.recorded && !slices.Contains(kinds, e.Kind) {
 			kinds = append(kinds, e.Kind)
 		}
 	}
 	p.Kind = strings.Join(kinds, " + ")
 	p.Grudge = w.Grudge.Without(slices.Concat(p.Down, p.Paused), n.Nodes)
+	if w.LossShare == 1 {
+		for _, id := range n.Nodes {
+			p.Grudge = p.Grudge.Union(network.OneWay([]string{id}, without(n.Nodes, id)))
+		}
+	}
 	p.At = n.Recorder.Note(event, struct {
 		Kind   string              `json:"kind"`
 		Nodes  []string            `json:"nodes,omitempty"`
 		Grudge map[string][]string `json:"grudge,omitempty"`
 		Leader string              `json:"leader,omitempty"`
-	}{e.Kind, hit, e.Grudge.Lists(), p.Leader}, func() { n.Target.SetWeather(w) }).Time
+		Line   int                 `json:"line,omitempty"`
+	}{e.Kind, hit, e.Grudge.Lists(), p.Leader, e.line}, func() { n.Target.SetWeather(w) }).Time
 	n.phases = append(n.phases, p)
 }
 

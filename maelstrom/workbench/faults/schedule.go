@@ -18,8 +18,14 @@ type episode struct {
 	Loss                 bool
 	Duplicate            bool
 	Reorder              bool
+	// Guess says which nodes a planned fault has hit because no leader was known, or is "".
+	Guess string
 
-	recorded bool // the history has its start
+	aimed    bool          // it is meant for the leader
+	line     int           // of the plan, or 0 if the fault is drawn
+	share    float64       // of the messages, or 0 for the usual one
+	delay    time.Duration // of the Slow nodes, or 0 for the usual one
+	recorded bool          // the history has its start
 }
 
 // isEmpty reports whether the fault affects nothing. Like Maelstrom's, the partition

@@ -69,7 +69,7 @@ var table = []definition{
 	{
 		name: LeaderCut, help: "leader-cut (isolate the leader)",
 		draw: func(d *schedule, e *episode, leader string) {
-			if leader == "" {
+			if e.aimed = true; leader == "" {
 				e.Kind += " (random node: no leader known)"
 			}
 			victim := []string{d.oneOr(leader)}

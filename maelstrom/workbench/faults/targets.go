@@ -20,7 +20,7 @@ func (d *schedule) victims(e *episode, leader string) []string {
 	n := len(d.nodes)
 	order := shuffled(d.draws, d.nodes)
 	targets := Hits[d.draws.IntN(len(Hits))]
-	if targets == hitLeader && leader == "" {
+	if e.aimed = targets == hitLeader; e.aimed && leader == "" {
 		targets = hitOne
 	}
 	e.Kind += " " + targets

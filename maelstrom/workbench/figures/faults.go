@@ -13,8 +13,12 @@ import (
 // Faults says what the requested faults did, and how many requests the nodes served in spite of
 // them. A valid verdict says little about faults that had no effect.
 type Faults struct {
-	// Effective counts the faults that took effect, for each name in --nemesis.
+	// Effective counts the faults that took effect, for each name in --nemesis or in the plan.
 	Effective map[string]int `json:"effective"`
+	// Planned reports that the faults are those of --nemesis-plan. Guesses has a sentence for each
+	// of them that needed to know the leader, and did not.
+	Planned bool     `json:"planned,omitempty"`
+	Guesses []string `json:"guesses,omitempty"`
 	// Dropped counts the messages that the faults dropped. A running cluster does not report them.
 	Dropped   int  `json:"dropped"`
 	Uncounted bool `json:"uncounted,omitempty"`
@@ -41,6 +45,9 @@ func (m *Facts) CountFaults(requested []string, f Figures, routed bool) Faults {
 	for _, p := range m.Phases {
 		if p.StartsFault() && p.At <= m.End && (!routed || m.hasActed(p)) {
 			c.Effective[p.Begun.Fault]++
+		}
+		if p.StartsFault() && p.At <= m.End && p.Begun.Guess != "" {
+			c.Guesses = append(c.Guesses, p.Begun.Guess)
 		}
 	}
 	if f.Membership != nil {
@@ -75,9 +82,23 @@ func (f *Faults) Add(other Faults) {
 		sum[name] += count
 	}
 	f.Effective, f.Uncounted = sum, f.Uncounted || other.Uncounted
+	f.Planned, f.Guesses = f.Planned || other.Planned, slices.Concat(f.Guesses, other.Guesses)
 	f.Dropped, f.Talked = f.Dropped+other.Dropped, f.Talked || other.Talked
 	f.Requests, f.Served = f.Requests+other.Requests, f.Served+other.Served
 	f.Allowed, f.AllowedServed = f.Allowed+other.Allowed, f.AllowedServed+other.AllowedServed
+}
+
+// maxGuesses is how many guesses a result spells out.
+const maxGuesses = 2
+
+// GuessNotes returns the first Guesses, and counts the rest.
+func (f Faults) GuessNotes() []string {
+	if more := len(f.Guesses) - maxGuesses; more > 0 {
+		return append(slices.Clone(f.Guesses[:maxGuesses]),
+			fmt.Sprintf("No leader was known for %s either; results.json names the nodes.",
+				printable.Count(more, "more fault", "more faults")))
+	}
+	return f.Guesses
 }
 
 // Notes returns a line that says what a valid test withstood, or nil if no fault was requested.

@@ -33,6 +33,7 @@ type servability struct {
 	spans  map[string][]Span
 	down   map[string][]Span // when each node is killed
 	paused map[string][]Span // when each node is paused
+	severe []Span            // see faults.Phase.Severe
 	limit  time.Duration     // the client timeout
 	need   time.Duration     // how long the link must last
 }
@@ -47,6 +48,9 @@ func (m *Facts) newServability() *servability {
 		to := forever
 		if i+1 < len(m.Phases) {
 			to = m.Phases[i+1].At
+		}
+		if p.Severe {
+			s.severe = extend(s.severe, Span{p.At, to})
 		}
 		for _, id := range p.Down {
 			s.down[id] = extend(s.down[id], Span{p.At, to})
@@ -80,6 +84,13 @@ func (s *servability) Servable(node string, invoked time.Duration) bool {
 	})
 }
 
+// owed reports whether a node is at fault if it does not answer a request. Under a severe loss or
+// delay, the bench cannot know that.
+func (s *servability) owed(node string, invoked time.Duration) bool {
+	overlaps := func(sp Span) bool { return sp.From < invoked+s.limit && invoked < sp.To }
+	return s.Servable(node, invoked) && !slices.ContainsFunc(s.severe, overlaps)
+}
+
 // halted reports whether a node could not even reply with an error: it was paused at the client's
 // deadline, or was killed while the request was pending.
 func (s *servability) halted(node string, invoked time.Duration) bool {
@@ -98,7 +109,7 @@ func (m *Facts) FindMute() *protocol.Violation {
 	since := map[string]time.Duration{} // by node, the first unanswered request
 	silent := map[string]bool{}
 	for _, o := range m.inOrderOfEnd() {
-		if o.Code != history.Timeout || !m.Servability.Servable(o.Node, o.Invoked.Time) {
+		if o.Code != history.Timeout || !m.Servability.owed(o.Node, o.Invoked.Time) {
 			silent[o.Node] = false
 			continue
 		}
@@ -121,7 +132,7 @@ func (m *Facts) FindMute() *protocol.Violation {
 func (m *Facts) FindAbsence() (since time.Duration, found bool) {
 	absent := false
 	for _, o := range m.inOrderOfEnd() {
-		could := func(node string) bool { return m.Servability.Servable(node, o.Invoked.Time) }
+		could := func(node string) bool { return m.Servability.owed(node, o.Invoked.Time) }
 		switch {
 		case o.Served() || !slices.ContainsFunc(m.Nodes, could):
 			absent = false

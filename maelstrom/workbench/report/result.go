@@ -100,8 +100,8 @@ func (r Result) page() string {
 // Remarks returns what a valid verdict alone would hide: the faults that the nodes withstood, the
 // longest failover, the requests that were not served, and null lists.
 func (r Result) Remarks() []string {
-	remarks := slices.Concat(r.Faults.Notes(), r.outageNotes(), r.LastCut.Notes(),
-		r.stalenessNotes(), r.Unserved.Notes())
+	remarks := slices.Concat(r.Faults.Notes(), r.Faults.GuessNotes(), r.outageNotes(),
+		r.LastCut.Notes(), r.stalenessNotes(), r.Unserved.Notes())
 	if r.NullLists > 0 {
 		remarks = append(remarks, fmt.Sprintf("%s null, which counts as an empty list.",
 			printable.Count(r.NullLists, "reply has", "replies have")))

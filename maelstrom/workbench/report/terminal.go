@@ -177,7 +177,7 @@ func reportFaults(b *strings.Builder, r Result) {
 		return
 	}
 	printable.Fprintf(b, "Faults: %d", o.Cuts)
-	if o.Cuts == 1 {
+	if o.Cuts == 1 && !r.Faults.Planned {
 		fmt.Fprint(b, " (a shorter --nemesis-interval injects more)")
 	}
 	switch {

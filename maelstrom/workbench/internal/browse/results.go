@@ -128,6 +128,9 @@ func parseJSON(file io.Reader) (result, error) {
 	if o.Nemesis != "" && o.Nemesis != "none" {
 		r.Setup = append(r.Setup, o.Nemesis)
 	}
+	if o.NemesisPlan != "" {
+		r.Setup = append(r.Setup, "planned faults")
+	}
 	if o.Scenario != "" && stored.Lesson == "" {
 		r.Setup = append(r.Setup, "scenario "+o.Scenario)
 	}

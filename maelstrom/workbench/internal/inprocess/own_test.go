@@ -101,6 +101,27 @@ func TestScenariosAreReachedWithOwnNode(t *testing.T) {
 	}
 }
 
+// The partitions are those of Omni-Paxos (EuroSys 2023), which results/node.md describes.
+func TestOwnNodeUnderPartialPartitions(t *testing.T) {
+	for name, plan := range map[string]string{
+		"quorum loss": "2s end partition leader | follower | follower | follower",
+		"constrained election": `0s 2s  partition n0
+			2s end partition leader
+			2s end partition n1 | n2 | n3 | n4`,
+	} {
+		o := workbench.DefaultOptions()
+		o.Seed, o.TimeLimit, o.Rate, o.Latency = 1, 6, 30, 10
+		o.NemesisPlan = filepath.Join(t.TempDir(), "plan.txt")
+		if err := os.WriteFile(o.NemesisPlan, []byte(plan), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		r := runOwnNode(t, o)
+		if f := r.Faults; f.Dropped == 0 || f.Guesses != nil || r.Figures.Outages.Unended > 0 {
+			t.Errorf("%s: %+v, %+v", name, f, r.Figures.Outages)
+		}
+	}
+}
+
 // launchOwnNode starts maelraft's own nodes. The last argument, if any, is their data directory.
 func launchOwnNode(seed uint64) process.Launcher {
 	return func(dir string, args []string) (*process.Running, error) {
@@ -116,7 +137,10 @@ func launchOwnNode(seed uint64) process.Launcher {
 
 // runOwnNode runs a test in virtual time, which must be valid.
 func runOwnNode(t *testing.T, o workbench.Options) (r workbench.Result) {
-	o.Bin, o.Store, o.WatchLeader = os.Args[0], t.TempDir(), "off"
+	o.Bin, o.Store = os.Args[0], t.TempDir()
+	if o.NemesisPlan == "" {
+		o.WatchLeader = "off"
+	}
 	var text strings.Builder
 	synctest.Test(t, func(t *testing.T) {
 		ctx := inprocess.WithNodes(t.Context(), launchOwnNode(o.Seed))

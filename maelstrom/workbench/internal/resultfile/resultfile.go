@@ -43,6 +43,7 @@ type Finals struct{ Served int }
 // Options are the options that tell tests apart.
 type Options struct {
 	Workload, Nemesis, Scenario string
+	NemesisPlan                 string
 	NodeCount                   int
 	Nodes                       []string
 	// Bin and NodeArgs are the tested program, unless Cluster has the addresses of running nodes.

@@ -1,0 +1,95 @@
+package faults
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"maelraft/maelstrom/internal/base/printable"
+	"maelraft/maelstrom/workbench/clock"
+	"maelraft/maelstrom/workbench/internal/faultplan"
+	"maelraft/maelstrom/workbench/members"
+	"maelraft/maelstrom/workbench/network"
+)
+
+// plannedEpisode turns a line of a plan into an episode. leader is "" if it is unknown.
+func (n *Nemesis) plannedEpisode(l faultplan.Line, leader string, seed uint64) *episode {
+	e := &episode{
+		Fault: l.Fault, Kind: strings.TrimSpace(l.Fault + " " + l.Value()),
+		Loss: l.Fault == Loss, Duplicate: l.Fault == Duplicate, Reorder: l.Fault == Reorder,
+		line: l.Number, share: l.Percent / 100, delay: l.Delay,
+	}
+	followers := n.candidates(l, leader, seed)
+	wantsLeader := l.Count(faultplan.Leader, n.Nodes) > 0
+	if e.aimed = wantsLeader && leader != ""; leader == "" && l.HasRoles(n.Nodes) {
+		var taken []string
+		if wantsLeader {
+			leader, followers = followers[0], followers[1:]
+			taken = append(taken, leader+" as the leader")
+		}
+		for _, id := range followers[:l.Count(faultplan.Follower, n.Nodes)] {
+			taken = append(taken, id+" as a follower")
+		}
+		e.Guess = fmt.Sprintf("No leader was known at %g s, so line %d of the plan hit %s.",
+			l.From.Seconds(), l.Number, printable.List(taken))
+	}
+	for _, groups := range l.Resolve(n.Nodes, leader, followers) {
+		switch first := groups[0]; l.Fault {
+		case Partition:
+			for i, group := range groups {
+				e.Grudge = e.Grudge.Union(network.Split(group, slices.Concat(groups[:i]...)))
+			}
+		case OneWay:
+			e.Grudge = e.Grudge.Union(network.OneWay(first, groups[1]))
+		case Kill:
+			e.Killed, e.Kind = first, Kill+" "+hitOf(len(first), len(n.Nodes), e.aimed)
+		case Pause:
+			e.Paused, e.Kind = first, Pause+" "+hitOf(len(first), len(n.Nodes), e.aimed)
+		case Slow:
+			e.Slow = first
+		}
+	}
+	return e
+}
+
+// candidates returns the nodes that can stand for a follower or an unknown leader, best first. A
+// node that is stopped or cut off follows no leader, so it comes after the others. The order does
+// not depend on the line's number, because users delete lines.
+func (n *Nemesis) candidates(l faultplan.Line, leader string, seed uint64) []string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	var cut network.Grudge // it cuts a stopped node from itself too
+	if len(n.phases) > 0 {
+		cut = n.phases[len(n.phases)-1].Grudge
+	}
+	unnamed := l.Unnamed(n.Nodes)
+	rank := func(id string) int {
+		switch {
+		case !slices.Contains(unnamed, id):
+			return 3
+		case !cut.Linked(id, id):
+			return 2
+		case !cut.Linked(id, leader):
+			return 1
+		}
+		return 0
+	}
+	order := without(shuffled(clock.Stream(seed, "plan", l.From.String()), n.Nodes), leader)
+	slices.SortStableFunc(order, func(a, b string) int { return rank(a) - rank(b) })
+	return order
+}
+
+// hitOf returns the element of Hits for a fault that hits some nodes of a cluster.
+func hitOf(hit, nodes int, aimed bool) string {
+	switch {
+	case hit == 1 && aimed:
+		return hitLeader
+	case hit == 1:
+		return hitOne
+	case hit == nodes:
+		return hitAll
+	case hit >= members.Majority(nodes):
+		return hitMajority
+	}
+	return hitMinority
+}
