@@ -11,12 +11,8 @@ import (
 	"maelraft/maelstrom/workbench/process"
 )
 
-const (
-	// recoverySeconds is how long a test that a plan has extended lasts after the plan's last time.
-	recoverySeconds = 5
-	// maxRemoteDelay is the longest delay that a running node injects.
-	maxRemoteDelay = time.Minute
-)
+// recoverySeconds is how long a test that a plan has extended lasts after the plan's last time.
+const recoverySeconds = 5
 
 // planFile is the file of Options.NemesisPlan. It is read only once, because it may be a pipe, or
 // lie in store/latest, which the next test replaces.
@@ -95,13 +91,12 @@ func (o Options) checkPlanned(l faultplan.Line, nodes []string) error {
 	switch isRemote := len(o.Cluster) > 0; {
 	case l.From >= seconds(o.TimeLimit):
 		return l.Errorf("the fault starts at %v, but the load ends at %v; "+
-			"raise --time-limit, or leave it out", l.From, seconds(o.TimeLimit))
+			"raise or omit --time-limit", l.From, seconds(o.TimeLimit))
 	case isRemote && !slices.Contains(remoteFaults, l.Fault):
 		return l.Errorf("%s is not available with --cluster; use partition, one-way, loss or slow",
 			l.Fault)
-	case isRemote && (l.Delay > maxRemoteDelay || l.Delay%time.Millisecond != 0):
-		return l.Errorf("with --cluster, use a delay of whole milliseconds, and at most %gs",
-			maxRemoteDelay.Seconds())
+	case isRemote && l.Delay%time.Millisecond != 0:
+		return l.Errorf("with --cluster, use a delay of whole milliseconds")
 	case l.Fault == faults.Pause && !process.CanPause:
 		return l.Errorf("this operating system cannot pause processes; use kill or partition")
 	case isRemote && len(o.Nodes) == 0:

@@ -44,7 +44,7 @@ func withoutQuirksFlag(notes []string, violations []*protocol.Violation) []strin
 // answerWithoutVerdict returns the block that ends the output of a test that an error has aborted.
 func (r Result) answerWithoutVerdict() report.Answer {
 	a := r.answer()
-	a.Verdict, a.Scope, a.Notes = "", "", nil
+	a.Verdict, a.Scope, a.Notes = "", "", r.Faults.GuessNotes()
 	if len(r.Reasons) > 1 { // the first is the error
 		a.Notes = append(a.Notes, r.Reasons[1:]...)
 	}

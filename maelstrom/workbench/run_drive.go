@@ -86,6 +86,7 @@ func (t *loadTarget) Disconnect(id string) {
 
 func (t *loadTarget) Heal(ctx context.Context) error {
 	t.nemesis.Heal(ctx)
+	clock.Sleep(ctx, t.opts.planned.lines.Held(t.recorder.Now())) // nodes cannot converge before
 	return context.Cause(ctx)
 }
 

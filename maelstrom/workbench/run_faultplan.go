@@ -42,6 +42,7 @@ func (b *bench) drawnPlan() string {
 		lines = append(lines, "# The challenge also made seq-kv stale at the end.")
 	}
 	if b.members != nil {
+		lines = append(lines, "# A plan cannot repeat the changes of members:")
 		for _, c := range b.members.Calls {
 			if c.AsksForChange() {
 				lines = append(lines, fmt.Sprintf("# %.3fs %.3fs membership %s",

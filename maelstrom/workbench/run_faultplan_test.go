@@ -164,6 +164,40 @@ func TestSevereFaultsExcuseSilence(t *testing.T) {
 	}
 }
 
+func TestPlanThatAllowsNoRequestHasNoVerdict(t *testing.T) {
+	t.Parallel()
+	o := planOptions(t, 3, "0 end kill n0 n1")
+	o.Workload, o.NodeCount, o.Rate = linKV, 3, 50
+	_, text := mustRun(t, "", o)
+	wantInAnswer(t, text, "UNKNOWN", "the plan may have allowed none")
+}
+
+func TestPassWithAnEmptyPlanSaysSo(t *testing.T) {
+	t.Parallel()
+	_, text := mustRun(t, "", planOptions(t, 1, "# 0 1 loss"), using(pingers("", time.Second)))
+	wantInAnswer(t, text, "The plan has no fault.")
+}
+
+func TestFinalReadsWaitForDelayedMessages(t *testing.T) {
+	t.Parallel()
+	o := planOptions(t, 2, "0 end slow n1 15s")
+	o.Workload, o.NodeCount = "broadcast", 2
+	nodes := launchSketch(broadcastReplica(backingOff(time.Minute)))
+	if r, text := mustRun(t, "", o, using(nodes)); r.Verdict != checker.Valid ||
+		r.Finals.Seconds < 25 {
+		t.Error(text)
+	}
+}
+
+func TestFaultsThatStartTogetherCauseOneOutage(t *testing.T) {
+	t.Parallel()
+	o := planOptions(t, 3, "1 2 partition leader\n1 2 loss\n1 2 kill follower")
+	r, _ := mustRun(t, "", o, using(pingers("n1", time.Second)))
+	if r.Figures.Outages.LeaderLost != 1 {
+		t.Errorf("%+v", r.Figures.Outages)
+	}
+}
+
 func TestWrongPlanIsRefusedBeforeAnyNodeStarts(t *testing.T) {
 	t.Parallel()
 	cluster := Options{Cluster: (&fakeCluster{}).start(t, 2)}
@@ -174,13 +208,13 @@ func TestWrongPlanIsRefusedBeforeAnyNodeStarts(t *testing.T) {
 	}{
 		{"1 2 kil n0", TestCommand{}, `line 1: unknown fault "kil"`},
 		{"\n1 2 kill n5", TestCommand{}, `line 2: unknown node "n5"`},
-		{"5 6 loss", TestCommand{}, "raise --time-limit"},
+		{"5 6 loss", TestCommand{}, "raise or omit --time-limit"},
 		{"", TestCommand{Challenge: "3c"}, "combined with --challenge"},
 		{"", TestCommand{Options: Options{Nemesis: "kill"}}, "combined with --nemesis"},
 		{"", TestCommand{Options: Options{Scenario: "all"}}, "combined with --scenario"},
 		{"", TestCommand{Options: Options{NemesisPlan: "nowhere"}}, "--nemesis-plan nowhere"},
 		{"1 2 kill n1", TestCommand{Options: cluster}, "kill is not available with --cluster"},
-		{"1 2 slow n1 2m", TestCommand{Options: cluster}, "at most 60s"},
+		{"1 2 slow n1 1.5ms", TestCommand{Options: cluster}, "whole milliseconds"},
 		{"1 2 slow n2\n1 2 slow n0", TestCommand{Options: cluster}, `line 2: unknown node "n0"`},
 	} {
 		command := c.more

@@ -29,14 +29,10 @@ func (e *episode) describe(ends bool, nodes, hit []string, leader string) string
 		return ""
 	}
 	fault, what := lookup(e.Fault), event{e, nodes, hit, leader}
-	text := fault.start
 	if ends {
-		text = fault.end
+		return fault.end(what)
 	}
-	if e.line > 0 {
-		return fmt.Sprintf("line %d: %s", e.line, text(what))
-	}
-	return text(what)
+	return fault.start(what)
 }
 
 // fixed returns a text that is the same for every event.
@@ -61,6 +57,9 @@ func describeCut(e event) string {
 			other = near
 		}
 		if !slices.Equal(members.SortedSet(unheard[id]), other) {
+			if e.line > 0 { // its kind says nothing about the links
+				return "cut some links: " + e.Grudge.Words(nodes)
+			}
 			return fmt.Sprintf("cut some links between nodes (%s)", e.Kind)
 		}
 	}

@@ -318,9 +318,7 @@ func (n *Nemesis) change(event string, e *episode, hit []string, leader string) 
 		Leader: leader, Nodes: n.victims(n.hit), Down: n.down(), Paused: n.paused,
 		Ends: strings.HasPrefix(event, "stop-"), Severe: w.IsSevere(),
 	}
-	if changed := n.changedBy(e, hit); len(changed) > 0 || len(hit) == 0 {
-		p.event = e.describe(p.Ends, n.Nodes, changed, leader)
-	}
+	p.event = n.describe(e, p.Ends, hit, leader)
 	if !p.Ends {
 		p.Begun, p.uncounted = e, e.recorded || e.isEmpty()
 		e.recorded = true

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"fmt"
 	"time"
 
 	"maelraft/maelstrom/workbench/members"
@@ -33,13 +34,21 @@ func (n *Nemesis) weather() network.Weather {
 	return w
 }
 
-// changedBy returns those of a fault's nodes that no other active fault of its name hits. Only they
-// stop at its start, and run again at its end.
-func (n *Nemesis) changedBy(e *episode, hit []string) []string {
+// describe returns the text of Phase.Event. The end of a planned fault heals nothing that another
+// line still causes.
+func (n *Nemesis) describe(e *episode, ends bool, hit []string, leader string) string {
+	text := e.describe(ends, n.Nodes, hit, leader)
+	switch {
+	case e.line == 0 || e.isEmpty() && ends:
+		return text
+	case e.isEmpty():
+		text = "cut no link, because one side has no node"
+	}
 	for _, other := range n.active {
-		if other != e && other.Fault == e.Fault && other.recorded && other.delay >= e.delay {
-			hit = members.Without(hit, n.hit(other))
+		sharesNodes := len(members.Without(hit, n.hit(other))) < len(hit)
+		if ends && other.Fault == e.Fault && (len(hit) == 0 || sharesNodes) {
+			text = fmt.Sprintf("ended, but line %d continues", other.line)
 		}
 	}
-	return hit
+	return fmt.Sprintf("line %d: %s", e.line, text)
 }

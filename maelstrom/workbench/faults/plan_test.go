@@ -117,7 +117,8 @@ func TestOrderOfPlannedFaults(t *testing.T) {
 	for _, c := range []struct{ name, plan, want string }{
 		{
 			"a node stays down until its last kill ends", "2 3 kill n0\n1 2.5 kill n0",
-			"1s line 2: killed n0; 3s line 1: restarted n0",
+			"1s line 2: killed n0; 2s line 1: killed n0; " +
+				"2.5s line 2: ended, but line 1 continues; 3s line 1: restarted n0",
 		},
 		{
 			"only a kill of the same node waits for init",
@@ -132,7 +133,12 @@ func TestOrderOfPlannedFaults(t *testing.T) {
 		{
 			"each deferred pause ends", "0 1 kill n0\n0.5 2 pause n0\n0.5 3 pause n0",
 			"0s line 1: killed n0; 1s line 1: restarted n0; " +
-				"1.1s line 2: paused n0; 3s line 3: resumed n0",
+				"1.1s line 2: paused n0; 1.1s line 3: paused n0; " +
+				"2s line 2: ended, but line 3 continues; 3s line 3: resumed n0",
+		},
+		{
+			"a cut may turn out empty", "1 2 partition leader n0 n1 follower follower",
+			"1s line 1: cut no link, because one side has no node",
 		},
 		{
 			"a follower is a running node", "0 end kill n0 n1 n2 n4\n1 end pause follower",

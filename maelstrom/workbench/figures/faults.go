@@ -95,14 +95,17 @@ const maxGuesses = 2
 func (f Faults) GuessNotes() []string {
 	if more := len(f.Guesses) - maxGuesses; more > 0 {
 		return append(slices.Clone(f.Guesses[:maxGuesses]),
-			fmt.Sprintf("No leader was known for %s either; results.json names the nodes.",
+			fmt.Sprintf("No leader was known for %s either; a test's results.json lists them.",
 				printable.Count(more, "more fault", "more faults")))
 	}
-	return f.Guesses
+	return slices.Clone(f.Guesses)
 }
 
 // Notes returns a line that says what a valid test withstood, or nil if no fault was requested.
 func (f Faults) Notes() []string {
+	if len(f.Effective) == 0 && f.Planned {
+		return []string{"The plan has no fault."}
+	}
 	if len(f.Effective) == 0 {
 		return nil
 	}

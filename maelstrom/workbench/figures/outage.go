@@ -85,6 +85,17 @@ func (m *Facts) measureOutages(mutations []*history.Op) Outages {
 // TakesLeader reports whether a fault starts an outage: it separates a known leader from the
 // majority, and a majority remains that can elect another.
 func (m *Facts) TakesLeader(p faults.Phase) bool {
+	isSame := func(q faults.Phase) bool { return q.Begun == p.Begun && q.At == p.At }
+	if i := slices.IndexFunc(m.Phases, isSame); i > 0 && p.Begun != nil {
+		before := m.Phases[i-1]
+		if before.Leader == p.Leader && m.isolatesLeader(before) {
+			return false // the previous fault has started this outage
+		}
+	}
+	return m.isolatesLeader(p)
+}
+
+func (m *Facts) isolatesLeader(p faults.Phase) bool {
 	now := m.Eras.At(p.At)
 	if p.Kind == "" || p.Leader == "" || members.HasMajority(p.Grudge, p.Leader, now) {
 		return false

@@ -84,9 +84,9 @@ func (s *servability) Servable(node string, invoked time.Duration) bool {
 	})
 }
 
-// owed reports whether a node is at fault if it does not answer a request. Under a severe loss or
+// Owed reports whether a node is at fault if it does not answer a request. Under a severe loss or
 // delay, the bench cannot know that.
-func (s *servability) owed(node string, invoked time.Duration) bool {
+func (s *servability) Owed(node string, invoked time.Duration) bool {
 	overlaps := func(sp Span) bool { return sp.From < invoked+s.limit && invoked < sp.To }
 	return s.Servable(node, invoked) && !slices.ContainsFunc(s.severe, overlaps)
 }
@@ -109,7 +109,7 @@ func (m *Facts) FindMute() *protocol.Violation {
 	since := map[string]time.Duration{} // by node, the first unanswered request
 	silent := map[string]bool{}
 	for _, o := range m.inOrderOfEnd() {
-		if o.Code != history.Timeout || !m.Servability.owed(o.Node, o.Invoked.Time) {
+		if o.Code != history.Timeout || !m.Servability.Owed(o.Node, o.Invoked.Time) {
 			silent[o.Node] = false
 			continue
 		}
@@ -132,7 +132,7 @@ func (m *Facts) FindMute() *protocol.Violation {
 func (m *Facts) FindAbsence() (since time.Duration, found bool) {
 	absent := false
 	for _, o := range m.inOrderOfEnd() {
-		could := func(node string) bool { return m.Servability.owed(node, o.Invoked.Time) }
+		could := func(node string) bool { return m.Servability.Owed(node, o.Invoked.Time) }
 		switch {
 		case o.Served() || !slices.ContainsFunc(m.Nodes, could):
 			absent = false

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tidwall/gjson"
+
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/history"
 )
@@ -32,12 +34,13 @@ func (r *run) haltsNodesDuring(op *history.Op) bool {
 		if n.Index > op.Returned.Index {
 			break
 		}
+		line := gjson.GetBytes(n.Value, "line").Raw // a plan can overlap faults of one name
 		switch step, fault, _ := strings.Cut(n.F, "-"); {
 		case fault != "kill" && fault != "pause":
 		case step == "start":
-			halted[fault] = true
+			halted[fault+line] = true
 		case n.Index < op.Invoked.Index:
-			delete(halted, fault)
+			delete(halted, fault+line)
 		}
 	}
 	return len(halted) > 0

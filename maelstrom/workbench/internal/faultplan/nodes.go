@@ -87,13 +87,16 @@ func (t Target) checkSides(fault string, nodes []string) error {
 				word = k
 			}
 			if earlier, seen := side[word]; seen && earlier != i {
-				return fmt.Errorf("%s is on both sides; remove it from one", word)
+				return fmt.Errorf("%s is on both sides; remove it from one, "+
+					"or from both to keep all its links", word)
 			}
 			side[word] = i
 		}
 	}
-	if len(t) == 1 && len(without(nodes, t[0])) == 0 {
-		return errors.New(`the group has all nodes, so no link is cut; separate the sides with "|"`)
+	_, hasOthers := side[Others]
+	hasAll := func(group []string) bool { return len(without(nodes, group)) == 0 }
+	if len(t) == 1 && hasOthers || slices.ContainsFunc(t, hasAll) {
+		return errors.New("one side has all nodes, so no link is cut; move some to the other side")
 	}
 	return nil
 }

@@ -11,8 +11,12 @@ import (
 	"maelraft/maelstrom/internal/base/suggest"
 )
 
-// maxTime bounds times and delays. No test is longer.
-const maxTime = 7 * 24 * time.Hour
+const (
+	// maxTime is the length of the longest test.
+	maxTime = 7 * 24 * time.Hour
+	// maxDelay is the longest delay that a node of a running cluster accepts.
+	maxDelay = time.Minute
+)
 
 // separators has the sign between the groups of each fault that cuts links.
 var separators = map[string]string{Partition: "|", OneWay: "->"}
@@ -26,10 +30,13 @@ var examples = map[string]string{
 	Slow:      `"slow n0 200ms"`,
 }
 
-// drawnOnly has the remedy for each name that only --nemesis has.
-var drawnOnly = map[string]string{
+// otherNames has the remedy for each fault of --nemesis, or of other tools, that a plan lacks.
+var otherNames = map[string]string{
 	"leader-cut": `write "partition leader"`,
 	"bridge":     `write "partition n0 n1 | n3 n4", which leaves all links of n2`,
+	"crash":      `write "kill"`,
+	"restart":    `write "kill", whose end restarts the nodes`,
+	"delay":      `write "slow"`,
 	"membership": "use --nemesis membership instead of a plan",
 }
 
@@ -92,7 +99,7 @@ func (l *Line) parse(words []string) (err error) {
 	case Partition, OneWay, Kill, Pause:
 		return l.parseTargets(words)
 	}
-	if remedy, ok := drawnOnly[l.Fault]; ok {
+	if remedy, ok := otherNames[l.Fault]; ok {
 		return fmt.Errorf("a plan has no fault %s; %s", l.Fault, remedy)
 	}
 	return unknown("fault", l.Fault, names)
@@ -111,7 +118,7 @@ func parseTime(word, unit string) (t time.Duration, ok bool) {
 		word += unit
 	}
 	t, err := time.ParseDuration(strings.ToLower(word))
-	return t, err == nil && t >= 0 && t <= maxTime
+	return t, err == nil && isNumber(word[:1]) && t <= maxTime // "+1s" would mean a length
 }
 
 // parseShare returns a percentage, or 0 if there is none. It requires the sign, because 0.5 or 1
@@ -133,12 +140,12 @@ func parseShare(fault string, words []string) (float64, error) {
 // parseSlow parses nodes and an optional delay. A plain number is in milliseconds, like --latency.
 func (l *Line) parseSlow(words []string) error {
 	if last := len(words) - 1; last > 0 && isNumber(words[last][:1]) {
-		var ok bool
-		if l.Delay, ok = parseTime(words[last], "ms"); !ok || l.Delay < time.Millisecond {
-			return fmt.Errorf("%.40q is not a delay of 1ms or more; write for example %s",
-				words[last], examples[Slow])
+		delay, ok := parseTime(words[last], "ms")
+		if !ok || delay < time.Millisecond || delay > maxDelay {
+			return fmt.Errorf("%.40q is not a delay from 1ms to %gs; write for example %s",
+				words[last], maxDelay.Seconds(), examples[Slow])
 		}
-		words = words[:last]
+		l.Delay, words = delay, words[:last]
 	}
 	return l.parseTargets(words)
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,32 +32,36 @@ var spellings = map[string]string{
 
 // mistakes maps a wrong line to a part of its error.
 var mistakes = map[string]string{
-	"kill n2":                       `as in "3s 6s kill n2"`,
-	"3s kill n2":                    `"kill" is not a time`,
-	"-1s 2s loss":                   `"-1s" is not a time`,
-	"1,5 2s loss":                   `"1,5" is not a time`,
-	"1s 9999h loss":                 "is not a time",
-	"6s 3s loss":                    "ends at 3s, before its start at 6s",
-	"1 2 partiton n0":               "did you mean partition?",
-	"1 2 leader-cut":                `write "partition leader"`,
-	"1 2 kill":                      `as in "kill n0 n1"`,
-	"1 2 kill n0 | n1":              `as in "kill n0 n1"`,
-	"1 2 kill n7":                   "use one of n0, n1, n2, n3, n4, leader",
-	"1 2 kill leeder":               "did you mean leader?",
-	"1 2 partition n0 |":            "partition needs nodes",
-	"1 2 partition n0 -> n1":        "partition needs nodes",
-	"1 2 one-way n0":                "one-way needs nodes",
-	"1 2 partition n0 n1 | n1":      "n1 is on both sides",
-	"1 2 one-way leader -> Leader":  "leader is on both sides",
-	"1 2 one-way n0 -> all":         `write "others"`,
-	"1 2 partition n0 n1 n2 n3 n4":  "no link is cut",
-	"1 2 kill n0 n1 n2 n3 follower": "too few followers",
-	"1 2 loss 5":                    `"loss 5%"`,
-	"1 2 loss 0%":                   `"loss 5%"`,
-	"1 2 loss 101%":                 `"loss 5%"`,
-	"1 2 loss NaN%":                 `"loss 5%"`,
-	"1 2 duplicate n0 5%":           "affects all links",
-	"1 2 slow n0 0.2":               "not a delay of 1ms or more",
+	"kill n2":                            `as in "3s 6s kill n2"`,
+	"3s kill n2":                         `"kill" is not a time`,
+	"-1s 2s loss":                        `"-1s" is not a time`,
+	"1,5 2s loss":                        `"1,5" is not a time`,
+	"1s 9999h loss":                      "is not a time",
+	"1s +2s loss":                        `"+2s" is not a time`,
+	"6s 3s loss":                         "ends at 3s, before its start at 6s",
+	"1 2 partiton n0":                    "did you mean partition?",
+	"1 2 leader-cut":                     `write "partition leader"`,
+	"1 2 kill":                           `as in "kill n0 n1"`,
+	"1 2 kill n0 | n1":                   `as in "kill n0 n1"`,
+	"1 2 kill n7":                        "use one of n0, n1, n2, n3, n4, leader",
+	"1 2 kill leeder":                    "did you mean leader?",
+	"1 2 partition n0 |":                 "partition needs nodes",
+	"1 2 partition n0 -> n1":             "partition needs nodes",
+	"1 2 one-way n0":                     "one-way needs nodes",
+	"1 2 partition n0 n1 | n1":           "n1 is on both sides",
+	"1 2 one-way leader -> Leader":       "leader is on both sides",
+	"1 2 one-way n0 -> all":              `write "others"`,
+	"1 2 partition n0 n1 n2 n3 n4":       "no link is cut",
+	"1 2 kill n0 n1 n2 n3 follower":      "too few followers",
+	"1 2 loss 5":                         `"loss 5%"`,
+	"1 2 loss 0%":                        `"loss 5%"`,
+	"1 2 loss 101%":                      `"loss 5%"`,
+	"1 2 loss NaN%":                      `"loss 5%"`,
+	"1 2 duplicate n0 5%":                "affects all links",
+	"1 2 slow n0 0.2":                    "not a delay from 1ms to 60s",
+	"1 2 slow n0 2m":                     "not a delay from 1ms to 60s",
+	"1 2 partition others":               "no link is cut",
+	"1 2 one-way n0 n1 n2 n3 n4->others": "no link is cut",
 }
 
 func parseLine(text string) (Line, error) {
@@ -153,8 +158,8 @@ func FuzzParse(f *testing.F) {
 				t.Fatalf("%q is read as %v, %v", l, again, err)
 			}
 			for _, cut := range l.Resolve(nodes, "n0", l.Unnamed(nodes[1:])) {
-				if err := cut.checkSides(l.Fault, nodes); err != nil {
-					t.Fatalf("%q has %v: %v", l, cut, err)
+				if all := slices.Concat(cut...); len(all)+len(without(nodes, all)) != len(nodes) {
+					t.Fatalf("%q has %v", l, cut)
 				}
 			}
 		}

@@ -70,6 +70,14 @@ func (p Plan) Last() (last time.Duration) {
 	return last
 }
 
+// Held returns how long delayed messages may still be under way, if all faults end at a time.
+func (p Plan) Held(healed time.Duration) (longest time.Duration) {
+	for _, l := range p {
+		longest = max(longest, min(l.Until, healed)+l.Delay-healed)
+	}
+	return longest
+}
+
 // Heading is a comment that names the columns of Line.String.
 const Heading = "# from   until    fault      what"
 

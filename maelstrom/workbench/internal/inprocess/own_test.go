@@ -116,8 +116,8 @@ func TestOwnNodeUnderPartialPartitions(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := runOwnNode(t, o)
-		if f := r.Faults; f.Dropped == 0 || f.Guesses != nil || r.Figures.Outages.Unended > 0 {
-			t.Errorf("%s: %+v, %+v", name, f, r.Figures.Outages)
+		if o := r.Figures.Outages; o.LeaderLost != 1 || o.Unended > 0 {
+			t.Errorf("%s: %+v", name, o)
 		}
 	}
 }
