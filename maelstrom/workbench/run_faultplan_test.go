@@ -50,11 +50,22 @@ func pingers(leader string, period time.Duration) process.Launcher {
 	})
 }
 
-func pingsOf(t *testing.T, r Result) (pings []network.JournalRecord) {
+type ping network.JournalRecord
+
+func (m ping) in(from, to float64) bool { return seconds(from) <= m.Sent && m.Sent < seconds(to) }
+func (m ping) has(node string) bool     { return m.Src == node || m.Dest == node }
+
+// isCutInExample assumes that n4 leads.
+func (m ping) isCutInExample() bool {
+	return m.in(3, 6) && m.has("n4") || m.in(7, 9) && (m.Src < "n2") != (m.Dest < "n2") ||
+		m.in(9, 11) && m.Src == "n0" && m.Dest < "n3"
+}
+
+func pingsOf(t *testing.T, r Result) (pings []ping) {
 	journal := strings.NewReader(readFile(t, r.Store, network.MessagesFile))
 	if _, err := network.ReadJournal(journal, func(m network.JournalRecord) {
 		if m.Type == "ping" {
-			pings = append(pings, m)
+			pings = append(pings, ping(m))
 		}
 	}); err != nil {
 		t.Fatal(err)
@@ -72,27 +83,22 @@ func TestEachLineActsOnlyInItsInterval(t *testing.T) {
 	}
 	exposed, lost, awake := 0.0, 0.0, map[string]bool{}
 	for _, m := range pingsOf(t, r) {
-		in := func(from, until float64) bool {
-			return seconds(from) <= m.Sent && m.Sent < seconds(until)
-		}
-		has := func(id string) bool { return m.Src == id || m.Dest == id }
-		if in(4, 8) && has("n2") {
+		if m.in(4, 8) && m.has("n2") {
 			if m.Src == "n2" || m.Fate != network.FateLost {
 				t.Fatalf("n2 is down: %+v", m)
 			}
 			continue
 		}
-		if in(12.1, 13.5) {
+		if m.in(12.1, 13.5) {
 			awake[m.Src] = true
 		}
 		if exposed++; m.Fate == network.FateLost {
 			lost++
 			continue
 		}
-		cut := in(3, 6) && has("n4") || in(7, 9) && (m.Src < "n2") != (m.Dest < "n2") ||
-			in(9, 11) && m.Src == "n0" && m.Dest < "n3"
-		slow := m.End-m.Sent >= 200*time.Millisecond && !in(12, 13.5)
-		if cut != (m.Fate == network.FateDropped) || slow != (in(14, 16) && has("n3")) {
+		slow := m.End-m.Sent >= 200*time.Millisecond && !m.in(12, 13.5)
+		if m.isCutInExample() != (m.Fate == network.FateDropped) ||
+			slow != (m.in(14, 16) && m.has("n3")) {
 			t.Fatalf("%+v", m)
 		}
 	}
