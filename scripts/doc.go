@@ -1,6 +1,6 @@
 // Package scripts contains only tests of the repository as a whole, such as import rules and
 // function complexity. Its directory also holds the development tools. This package keeps working,
-// but is not meant for new code.
+// but is not meant for use outside this repository.
 //
 // Tests of the product:
 //

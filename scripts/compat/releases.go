@@ -1,6 +1,7 @@
 // Package compat checks that the data, backups, flags and Go API of every release still work. The
 // releases are listed in releases.txt, and what each one offered is recorded in testdata/COMMIT/,
-// so these checks need no git history. This package keeps working, but is not meant for new code.
+// so these checks need no git history. This package keeps working, but is not meant for use outside
+// this repository.
 //
 // `make compat` runs all checks. It starts the recorded clusters of serve at their recorded
 // loopback addresses, so run only one at a time. It also builds each release from release 2 on, and

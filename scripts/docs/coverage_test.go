@@ -31,8 +31,8 @@ func TestTroubleshootingHasEveryAlertAndCapitalizedLogLine(t *testing.T) {
 	}
 }
 
-func TestEachPackageIsListedOrSaysThatItIsNotForNewCode(t *testing.T) {
-	const notice = "This package keeps working, but is not meant for new code."
+func TestEachPackageIsListedOrSaysThatItIsNotForUsers(t *testing.T) {
+	const notice = "This package keeps working, but is not meant for use outside this repository."
 	listed := map[string]bool{}
 	row := regexp.MustCompile("(?m)^\\| `maelraft/([\\w/]+)` \\|")
 	for _, m := range row.FindAllStringSubmatch(readFile(t, root, "docs/library.md"), -1) {

@@ -1,5 +1,5 @@
 // Package figures computes the statistics of a test: latencies, outages, availability and message
-// counts. This package keeps working, but is not meant for new code.
+// counts. This package keeps working, but is not meant for use outside this repository.
 package figures
 
 import (

@@ -1,5 +1,5 @@
 // Package members queries nodes for the cluster's membership and leader. This package keeps
-// working, but is not meant for new code.
+// working, but is not meant for use outside this repository.
 package members
 
 import (

@@ -1,5 +1,6 @@
 // Package network routes messages between nodes and clients as Maelstrom does, with delays and
-// faults, and records them in a journal. This package keeps working, but is not meant for new code.
+// faults, and records them in a journal. This package keeps working, but is not meant for use
+// outside this repository.
 package network
 
 import (

@@ -2,7 +2,7 @@
 // transactions read, it infers which transaction must precede which. A cycle of such dependencies
 // means that no serial order explains the reads, and the types of its edges determine which models
 // are violated. This is the method of Elle (Kingsbury and Alvaro, 2020), in time linear in the size
-// of the history. This package keeps working, but is not meant for new code.
+// of the history. This package keeps working, but is not meant for use outside this repository.
 //
 // Transactions work on lists or on registers. Lists reveal more, because a read shows the order of
 // all earlier appends.

@@ -1,6 +1,6 @@
 // Package sets checks grow-only sets: every node must eventually return every element that was
-// acknowledged, or that any read has returned. This package keeps working, but is not meant for new
-// code.
+// acknowledged, or that any read has returned. This package keeps working, but is not meant for use
+// outside this repository.
 package sets
 
 import (

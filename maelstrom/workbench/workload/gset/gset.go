@@ -1,5 +1,5 @@
 // Package gset is the g-set workload: nodes replicate a grow-only set. This package keeps working,
-// but is not meant for new code.
+// but is not meant for use outside this repository.
 package gset
 
 import (

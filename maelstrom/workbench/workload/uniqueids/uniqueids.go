@@ -1,5 +1,5 @@
 // Package uniqueids is the unique-ids workload: nodes must generate globally unique ids. This
-// package keeps working, but is not meant for new code.
+// package keeps working, but is not meant for use outside this repository.
 package uniqueids
 
 import (
