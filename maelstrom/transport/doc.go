@@ -16,4 +16,14 @@
 // To read the code, start with member.go. It connects the node with its peers
 // (internal/server/mesh) and its clients (internal/server/httpapi), and lines.go adapts a node that
 // reads and writes lines.
+//
+// # The harness of the tests
+//
+// The files harness_*_test.go run clusters in one process, in virtual time. Each line has a file
+// without that prefix and suffix:
+//
+//	network  connections in memory, which a test can cut
+//	cluster  members on that network, for tests of the transport alone; see inCluster
+//	raft     members with real Raft nodes, which a test can stop, start and join
+//	alerts   scrapes of real nodes, on which promtool evaluates the alert rules
 package transport
