@@ -103,6 +103,9 @@ func reportOperations(b *strings.Builder, r Result) {
 	f := r.Figures
 	printable.Fprintf(b, "\n%s\n", operationsLine(f))
 	WriteCounts(b, f.Operations, f.ByFunction)
+	if f.Code13 > 0 {
+		fmt.Fprintln(b, `  ("crash" is Maelstrom's name for error 13: the outcome is unknown.)`)
+	}
 	served := "Served"
 	if r.Workload == "lin-kv" {
 		served += " (ok, or refused with error 20 or 22)"

@@ -69,3 +69,15 @@ func TestNoShareOfZeroRequests(t *testing.T) {
 		}
 	}
 }
+
+func TestErrorNamedCrashIsExplained(t *testing.T) {
+	t.Parallel()
+	for count := range 2 {
+		b, r := &strings.Builder{}, Result{}
+		r.Figures.Code13 = count
+		reportOperations(b, r)
+		if strings.Contains(b.String(), "Maelstrom's name for error 13") != (count > 0) {
+			t.Error(b)
+		}
+	}
+}
