@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Runs maelraft under the official Maelstrom, the judge that decides: rungs L0 to L6, from a single node without faults to
-# partitions that flap every 0.3 s. The verdicts and figures go to build/series.md.
+# partitions that flap every 0.3 s, and the rung README, which is the README's command. The verdicts
+# and figures go to build/series.md. The series fails if a run is not valid or a node was silenced.
 #
 #   scripts/maelstrom.sh              all rungs
 #   scripts/maelstrom.sh L3 L5        some of them
-#   QUICK=1 scripts/maelstrom.sh      each rung at most 20 s long and once
+#   QUICK=1 scripts/maelstrom.sh      each rung once, and L0 to L6 at most 20 s long
 #
 # Maelstrom is $MAELSTROM, or maelstrom on PATH; else release v0.2.4 is fetched into .tools/.
 set -euo pipefail
@@ -55,7 +56,7 @@ rung() {
 	local name=$1 times=$2 seconds=$3
 	shift 3
 	if [ -n "${wanted:-}" ] && [[ " $wanted " != *" $name "* ]]; then return; fi
-	if [ -n "${QUICK:-}" ]; then
+	if [ -n "${QUICK:-}" ] && [ "$name" != README ]; then
 		times=1
 		seconds=$((seconds < 20 ? seconds : 20))
 	fi
@@ -64,15 +65,19 @@ rung() {
 	bin/figures -header >>"$out"
 	for run in $(seq "$times"); do
 		local code=0
+		rm -f "$work/store/latest" # or a run that cannot start would show the previous verdict
 		(cd "$work" && "$maelstrom" test -w lin-kv --bin "$bin" --time-limit "$seconds" "$@") >"$work/$name-$run.log" 2>&1 || code=$?
 		local said
 		said=$(tail -n 1 "$work/$name-$run.log")
+		# After one bad line, Maelstrom warns and ignores the node, but may still find the run valid.
+		# Warnings during the teardown do not count: a correct node may write to a stopped peer.
 		local silenced
-		silenced=$(grep -cE 'WARN .*Error!' "$work/$name-$run.log" || true)
-		echo "   run $run: exit $code, $said"
+		silenced=$(sed '/maelstrom\.db.* Tearing down/q' "$work/$name-$run.log" |
+			grep -cE 'WARN .*Error!' || true)
+		echo "   run $run: exit $code, $silenced nodes silenced, $said"
 		bin/figures -name "$run: exit $code, $silenced nodes silenced" "$(readlink -f "$work/store/latest")" >>"$out" ||
 			echo "| $run: exit $code, no results | | | | | | | | | | |" >>"$out"
-		[ "$code" = 0 ] || failed="$failed $name"
+		if [ "$code" != 0 ] || [ "$silenced" != 0 ]; then failed="$failed $name"; fi
 	done
 	echo >>"$out"
 }
@@ -87,6 +92,8 @@ failed=""
 	echo
 } >"$out"
 
+rung README 1 30 --node-count 5 --concurrency 2n --rate 100 --latency 10 \
+	--nemesis partition --nemesis-interval 4
 rung L0 1 10 --node-count 1 --concurrency 2n --rate 100
 rung L1 1 20 --node-count 3 --concurrency 2n --rate 100
 rung L2 1 20 --concurrency 2n --rate 100
@@ -100,6 +107,6 @@ rung L6 1 60 --node-count 5 --concurrency 2n --rate 100 --nemesis partition --ne
 
 echo "verdicts and figures: $out"
 if [ -n "$failed" ]; then
-	echo "NOT VALID:$failed"
+	echo "NOT VALID, or a node was silenced:$failed" | tee -a "$out"
 	exit 1
 fi

@@ -1,0 +1,33 @@
+# The official Maelstrom judges the node at every push; see docs/node.md.
+name: Maelstrom
+
+on: [push, workflow_dispatch]
+
+permissions:
+  contents: read
+
+jobs:
+  series:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - name: Install Java, gnuplot and Graphviz
+        run: |
+          sudo apt-get update
+          sudo apt-get install -y default-jre-headless gnuplot-nox graphviz
+      - name: Run the series
+        run: QUICK=1 make maelstrom-series
+        timeout-minutes: 30 # on the step, so that a test that hangs also leaves its store
+      - name: Show the table
+        if: always() && hashFiles('build/series.md') != ''
+        run: cat build/series.md >> "$GITHUB_STEP_SUMMARY"
+      - name: Keep the store of a failure
+        if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: maelstrom-store
+          path: .tools/runs
+          include-hidden-files: true # the path starts with a dot
