@@ -14,7 +14,17 @@ archives:
   - formats: [tar.gz]
     name_template: "{{ .ProjectName }}_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
     wrap_in_directory: true
-    files: [LICENSE, README.md, docs, results]
+    files:
+      - LICENSE
+      - README.md
+      - docs
+      - results
+      - scripts/grafana.json
+      - scripts/prometheus-rules.yml
+      - scripts/deploy/Dockerfile
+      - scripts/deploy/kubernetes*.yaml
+      - scripts/deploy/maelraft.env
+      - scripts/deploy/maelraft.service
 
 checksum:
   name_template: checksums.txt

@@ -4,12 +4,17 @@ package docs
 
 import (
 	"encoding/json"
+	"io/fs"
 	"net/http"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"go.yaml.in/yaml/v2"
 
 	"maelraft/scripts/rig"
 )
@@ -46,4 +51,39 @@ func TestReleaseSetsTheSameVariableAsInstall(t *testing.T) {
 	if flag == "" || !strings.Contains(readFile(t, root, "scripts/goreleaser.yaml"), flag) {
 		t.Errorf("scripts/goreleaser.yaml lacks the Makefile's linker flag %q", flag)
 	}
+}
+
+// An operator who has only the archive needs every file for deployment and monitoring that the
+// manual names, at the same path.
+func TestReleaseHasTheFilesForOperators(t *testing.T) {
+	archived := archivedPaths(t)
+	var manual string
+	for _, page := range sourceFiles(t, filepath.Join(root, "docs"), ".md") {
+		manual += readFile(t, root, "docs", page)
+	}
+	forOperators := regexp.MustCompile(`^deploy/[^/]+$|^(grafana|prometheus)`)
+	for _, file := range sourceFiles(t, filepath.Join(root, "scripts"), "") {
+		if forOperators.MatchString(file) && filepath.Ext(file) != ".go" &&
+			strings.Contains(manual, filepath.Base(file)) &&
+			!slices.Contains(archived, "scripts/"+file) {
+			t.Errorf("the archive of scripts/goreleaser.yaml lacks scripts/%s", file)
+		}
+	}
+}
+
+// archivedPaths returns the files and directories that a release archive has besides the binary.
+func archivedPaths(t *testing.T) (paths []string) {
+	var config struct{ Archives []struct{ Files []string } }
+	err := yaml.Unmarshal([]byte(readFile(t, root, "scripts/goreleaser.yaml")), &config)
+	if err != nil || len(config.Archives) != 1 {
+		t.Fatalf("scripts/goreleaser.yaml has %d archives, %v", len(config.Archives), err)
+	}
+	for _, pattern := range config.Archives[0].Files {
+		matches, err := fs.Glob(os.DirFS(root), pattern)
+		if len(matches) == 0 {
+			t.Errorf("scripts/goreleaser.yaml: %s matches no file, %v", pattern, err)
+		}
+		paths = append(paths, matches...)
+	}
+	return paths
 }
