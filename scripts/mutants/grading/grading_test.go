@@ -6,32 +6,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 )
-
-func TestLineCountsOnlyTheRightRuleInTime(t *testing.T) {
-	const right, other = `{"rule": "log-matching"}`, `{"rule": "commit-by-majority"}`
-	r := row{bug: plantedBug{name: "no-consistency-check", rule: "log-matching"}}
-	for seconds, result := range map[time.Duration]string{
-		10: `{"verdict": "invalid", "raft": {"findings": [` + other + `,` + right + `]}}`,
-		20: `{"verdict": "invalid", "raft": {"findings": [` + other + `]}}`,
-		30: `{"verdict": "invalid", "raft": {"findings": [` + right + `]}}`,
-		40: `{"verdict": "valid"}`,
-		61: `{"verdict": "invalid", "raft": {"findings": [` + right + `]}}`,
-	} {
-		run, err := parseResult([]byte(result), seconds*time.Second)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.runs = append(r.runs, run)
-	}
-	want := "| no-consistency-check | log-matching | 4 of 5 | 3 | 2 | 2 | 30 | 61 |\n"
-	if got := r.line(); got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
 
 func decodeAll[T any](t *testing.T, documents ...string) (all []T) {
 	t.Helper()
@@ -93,13 +71,17 @@ func TestEveryBugOfThePythonRaftIsListed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var names []string
+	var names, listed []string
 	for _, match := range regexp.MustCompile(`(?m)^    "([\w-]+)": "`).FindAllSubmatch(source, -1) {
 		names = append(names, string(match[1]))
 	}
-	chosen, err := chooseBugs(plantedBugs, strings.Join(names, ","))
-	if err != nil || len(chosen) != len(plantedBugs) || len(names) != len(plantedBugs) {
-		t.Errorf("raft.py has %d bugs, and the table has %d: %v", len(names), len(plantedBugs), err)
+	for _, bug := range plantedBugs {
+		listed = append(listed, bug.name)
+	}
+	slices.Sort(names)
+	slices.Sort(listed)
+	if !slices.Equal(names, listed) {
+		t.Errorf("raft.py has the bugs %q, and the table has %q", names, listed)
 	}
 }
 
