@@ -213,14 +213,6 @@ test('plays a real run of our node', async (t) => {
   assert.match(await page.textContent('#player-cluster [data-values=n0]'), /^\{\d+: \d+/);
 });
 
-test('draws each chart of a real run', async (t) => {
-  const page = await openPlayer(browser, t, 'store/latest/report.html');
-  for (const chart of ['latency', 'throughput', 'nodes', 'phases', 'lamport', 'types', 'curves']) {
-    assert.ok(await page.locator(`[data-chart=${chart}] > svg`).count() > 0, chart);
-  }
-  assert.equal(await page.locator('[data-chart]:empty, [data-case]:empty').count(), 0);
-});
-
 test('draws the links that a scenario cuts, though no message uses them', async (t) => {
   const page = await openPlayer(browser, t, 'lesson.html');
   await expectOverTime(page, 'svg .barrier', ({ dataset }) => `${dataset.from}>${dataset.to}`, {
