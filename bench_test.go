@@ -45,7 +45,8 @@ func TestKillsOutOfTheBox(t *testing.T) {
 	store := filepath.Join(at, "store")
 	// The nodes run elsewhere, and must find their data all the same.
 	cmd := maelraftIn(at, "test", "--node-count", "3", "--time-limit", "2",
-		"--nemesis", "kill,partition", "--nemesis-interval", "0.4", "--seed", "1", "--store", "store",
+		"--nemesis", "kill,partition", "--nemesis-interval", "0.4",
+		"--seed", "1", "--store", "store",
 		"--final-reads") // so it waits for the nodes that it has killed last
 	// A busy machine may leave no time for an operation of each kind, which is not valid either.
 	told, err := cmd.CombinedOutput()
@@ -109,7 +110,8 @@ func TestMaelstromName(t *testing.T) {
 		cmd.Args, cmd.Dir = strings.Fields(c.line), t.TempDir()
 		out, _ := cmd.CombinedOutput()
 		if text := string(out); cmd.ProcessState.ExitCode() != c.code ||
-			!strings.HasPrefix(text, "This is maelraft, not Jepsen") || !strings.Contains(text, c.says) {
+			!strings.HasPrefix(text, "This is maelraft, not Jepsen") ||
+			!strings.Contains(text, c.says) {
 			t.Errorf("%s: %v, want %d and %q:\n%s", c.line, cmd.ProcessState, c.code, c.says, text)
 		}
 	}
@@ -132,7 +134,8 @@ func TestOfficialScriptRefusesLink(t *testing.T) {
 	}
 	cmd := exec.Command("bash", script)
 	cmd.Env = append(os.Environ(), beMain+"=1", "MAELSTROM="+link)
-	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), "is maelraft") {
+	if out, err := cmd.CombinedOutput(); err == nil ||
+		!strings.Contains(string(out), "is maelraft") {
 		t.Errorf("%v: %s", err, out)
 	}
 }

@@ -21,7 +21,6 @@ import (
 	official "github.com/jepsen-io/maelstrom/demo/go"
 
 	"maelraft/internal/testseed"
-	"maelraft/maelstrom/workbench/process"
 	"maelraft/scripts/rig"
 )
 
@@ -182,7 +181,8 @@ func TestServices(t *testing.T) {
 	c.awaitRestart(first, pid)
 	ask(t, first, `{"type":"read"}`, `{"type":"read_ok","value":7}`)
 	ask(t, third, `{"type":"ts"}`, `{"ts":2,"type":"ts_ok"}`)
-	ask(t, first+"/services", `{"type":"read","key":["seq-kv","sum"]}`, `{"type":"read_ok","value":7}`)
+	ask(t, first+"/services", `{"type":"read","key":["seq-kv","sum"]}`,
+		`{"type":"read_ok","value":7}`)
 	checkRetryWaits(t, third)
 }
 
@@ -212,7 +212,10 @@ func TestServeWithCertificates(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	// Where there is only one loopback address, all nodes have that.
-	hosts := []string{"n1=127.0.0.11", "n2=127.0.0.12", "n3=127.0.0.13", "n1=127.0.0.1", "n2=127.0.0.1", "n3=127.0.0.1"}
+	hosts := []string{
+		"n1=127.0.0.11", "n2=127.0.0.12", "n3=127.0.0.13",
+		"n1=127.0.0.1", "n2=127.0.0.1", "n3=127.0.0.1",
+	}
 	printedIn(t, dir, append([]string{"certs", "certs"}, hosts...)...)
 	c := serveThree(t, dir, "--tls", "certs")
 	defer c.interrupt()
@@ -220,7 +223,8 @@ func TestServeWithCertificates(t *testing.T) {
 	for i := range addresses {
 		_, addresses[i], _ = c.next()
 	}
-	out, err := maelraftIn(dir, "test", "--cluster", strings.Join(addresses[:], ","), "--tls", "certs",
+	out, err := maelraftIn(dir, "test", "--cluster", strings.Join(addresses[:], ","),
+		"--tls", "certs",
 		"--time-limit", "2", "--rate", "100", "--seed", testseed.Text(t)).CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "Everything looks good!") {
 		t.Errorf("%v: %s", err, out)
@@ -289,7 +293,8 @@ func checkMetrics(t *testing.T, nodes ...string) {
 		}
 	}
 	manual := readFile(t, "docs/reference/metrics.md")
-	for _, row := range regexp.MustCompile("(?m)^\\| `(maelraft_\\w+)` \\| (.*) \\|$").FindAllStringSubmatch(manual, -1) {
+	rows := regexp.MustCompile("(?m)^\\| `(maelraft_\\w+)` \\| (.*) \\|$")
+	for _, row := range rows.FindAllStringSubmatch(manual, -1) {
 		if shown[row[1]] != row[2] {
 			t.Errorf("%s: the manual says %q, and a node %q", row[1], row[2], shown[row[1]])
 		}
@@ -323,7 +328,8 @@ func dashboardMetrics(t *testing.T) (names []string) {
 	t.Helper()
 	for _, panel := range readDashboard(t).Panels {
 		for _, target := range panel.Targets {
-			found := regexp.MustCompile(`\b(maelraft|process|go)_\w+`).FindAllString(target.Expr, -1)
+			metric := regexp.MustCompile(`\b(maelraft|process|go)_\w+`)
+			found := metric.FindAllString(target.Expr, -1)
 			if len(found) == 0 {
 				t.Errorf("a query without a metric: %q", target.Expr)
 			}
@@ -363,7 +369,10 @@ func attachTo(t *testing.T, addresses string) {
 	}
 	replies := bufio.NewScanner(stdout)
 	for _, step := range []struct{ body, want string }{
-		{`{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}`, `{"type":"init_ok","in_reply_to":1}`},
+		{
+			`{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}`,
+			`{"type":"init_ok","in_reply_to":1}`,
+		},
 		{`{"type":"read","msg_id":2,"key":"x"}`, `"code":20`}, // the test has keys of its own
 		{`{"type":"write","msg_id":3,"key":"x","value":1}`, `{"type":"write_ok","in_reply_to":3}`},
 	} {

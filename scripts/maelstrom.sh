@@ -69,7 +69,7 @@ rung() {
 		(cd "$work" && "$maelstrom" test -w lin-kv --bin "$bin" --time-limit "$seconds" "$@") >"$work/$name-$run.log" 2>&1 || code=$?
 		local said
 		said=$(tail -n 1 "$work/$name-$run.log")
-		# After one bad line, Maelstrom warns and ignores the node, but may still find the run valid.
+		# After one bad line, Maelstrom warns and ignores the node, but may still pass the run.
 		# Warnings during the teardown do not count: a correct node may write to a stopped peer.
 		local silenced
 		silenced=$(sed '/maelstrom\.db.* Tearing down/q' "$work/$name-$run.log" |

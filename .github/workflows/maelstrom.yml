@@ -1,4 +1,4 @@
-# The official Maelstrom judges the node at every push; see docs/node.md.
+# Once the repository is on GitHub, the official Maelstrom judges each push; see docs/node.md.
 name: Maelstrom
 
 on: [push, workflow_dispatch]

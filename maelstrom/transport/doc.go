@@ -19,7 +19,7 @@
 //
 // # The harness of the tests
 //
-// The files harness_*_test.go run clusters in one process, in virtual time. Each line has a file
+// The files harness_*_test.go run clusters in one process, in virtual time. The list names each file
 // without that prefix and suffix:
 //
 //	network  connections in memory, which a test can cut

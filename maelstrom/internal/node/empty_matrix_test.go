@@ -356,7 +356,7 @@ func TestZeroBytesMatrix(t *testing.T) {
 					if row.outcome == "" && err != nil {
 						t.Error(err)
 					} else if !strings.HasPrefix(fmt.Sprint(err), row.outcome) {
-						t.Errorf("got %v, but docs/reference/releases.md says: %s", err, row.outcome)
+						t.Errorf("got %v; docs/reference/releases.md says: %s", err, row.outcome)
 					}
 				})
 			})

@@ -23,7 +23,8 @@ func disturb(t *testing.T, nodes []string, act func(*Nemesis)) (n *Nemesis) {
 	synctest.Test(t, func(t *testing.T) {
 		h, c := history.NewRecorder(), &fakeCluster{running: set(nodes), paused: map[string]bool{}}
 		h.Begin()
-		n = &Nemesis{Target: c, Nodes: nodes, Recorder: h, Limit: planLimit, Board: &members.Board{}}
+		n = &Nemesis{Target: c, Nodes: nodes, Recorder: h, Limit: planLimit}
+		n.Board = &members.Board{}
 		act(n)
 		if deeds := strings.Join(c.deeds, ", "); strings.Contains(deeds, "which was") {
 			t.Error(deeds)

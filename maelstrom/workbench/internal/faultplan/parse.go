@@ -171,7 +171,8 @@ func (l *Line) parseTargets(words []string) error {
 			t = append(t, strings.Fields(strings.ReplaceAll(group, ",", " ")))
 		}
 		if slices.ContainsFunc(t, isWrong) || l.Fault == OneWay && len(t) != 2 {
-			return fmt.Errorf("%s needs nodes as in %s, not %.60q", l.Fault, examples[l.Fault], text)
+			return fmt.Errorf("%s needs nodes as in %s, not %.60q",
+				l.Fault, examples[l.Fault], text)
 		}
 		l.Targets = append(l.Targets, t)
 	}

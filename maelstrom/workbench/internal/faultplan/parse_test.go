@@ -135,7 +135,8 @@ func TestReadFile(t *testing.T) {
 		if err := os.WriteFile(path, []byte(c.content), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if text, err := ReadFile(path); text != c.text || !strings.Contains(fmt.Sprint(err), c.err) {
+		text, err := ReadFile(path)
+		if text != c.text || !strings.Contains(fmt.Sprint(err), c.err) {
 			t.Errorf("case %d: %.20q, %v", i, text, err)
 		}
 	}
