@@ -13,7 +13,9 @@ import (
 //
 //   - The queue must be bounded. While it is full, the node lets its log grow no further.
 //   - A snapshot from the leader must not replace the log before the state machine has accepted it.
-//     Until then the node keeps its log as it is.
+//     Until then the node keeps its log as it is, and knows that it lacks committed entries. So it
+//     does not campaign (abstains), its requests wait (advanceRequests), and it votes only for a
+//     candidate that has the snapshot's entries (committed.go).
 //
 // In both cases the node keeps sending and answering heartbeats, so no election results. Only a
 // leader whose state machine hangs gives up its leadership, because it would hold up all writes.
@@ -71,9 +73,6 @@ func (n *Node) Restored(now time.Duration) {
 		return
 	}
 	r.backlog.restoring = nil
-	if r.Following() == nil {
-		r.StepDown() // it has asked for votes with the log that it now discards
-	}
 	r.installSnapshot(s)
 	if leader := r.LeaderID(); leader != "" {
 		r.Send(leader, core.AppendReply{Success: true, Match: s.Index})
@@ -92,10 +91,10 @@ func (r *replica) acceptSnapshot(s *Snapshot) bool {
 	return false
 }
 
-// takeOffer adds a new offer to a batch. The entries of that batch are still handed over, because
-// its reads run before the restore and may depend on them. Later batches withhold committed entries
-// until the offer is accepted, because the snapshot contains them: the log lacks the snapshot's
-// last entry, so it cannot be committed beyond that. Their reads run after the restore.
+// takeOffer adds a new offer to a batch. The entries of that batch are still handed over, before
+// the restore. Later batches withhold committed entries until the offer is accepted, because the
+// snapshot covers them: the log lacks the snapshot's last entry, so it cannot be committed beyond
+// that. The state machine may never get their effects, because a witness's snapshot has no state.
 func (r *replica) takeOffer(b *Batch) {
 	b.Offer, r.backlog.offer = r.backlog.offer, nil
 	if r.isRestoring() && b.Offer == nil {

@@ -69,15 +69,55 @@ func TestOfferIsInstalledOnceWhenRestored(t *testing.T) {
 	}
 }
 
-// A candidate has asked for votes with the log that the snapshot replaces, and has no leader to
-// which it could reply.
-func TestRestoredCandidateStepsDown(t *testing.T) {
-	s := newRestoringNode(t)
-	s.stepIn(1, "n1", TimeoutNow{}).take()
-	s.node.Restored(s.now)
-	b, now := s.take(), s.node.Status()
-	if now.Role != Follower || now.Term != 2 || len(b.Messages) > 0 {
-		t.Errorf("the node is %s in term %d, and sends %+v", now.Role, now.Term, b.Messages)
+// A leader would acknowledge commands that the snapshot then replaces.
+func TestRestoringNodeDoesNotCampaign(t *testing.T) {
+	for name, prompt := range map[string]func(*solo){
+		"TimeoutNow": func(s *solo) { s.stepIn(1, "n1", TimeoutNow{}) },
+		"a timeout":  func(s *solo) { s.tick(time.Minute) },
+		"Lost":       func(s *solo) { s.node.Lost(s.now, "n1") },
+	} {
+		s := newRestoringNode(t)
+		prompt(s)
+		wantSentTo[PreVoteRequest](t, name, s.flush())
+		s.wantRole(name, Follower)
+		s.node.Restored(s.now)
+		wantSentTo[PreVoteRequest](t, "after the restore", s.wait(time.Minute), "n1", "n3")
+	}
+}
+
+func TestRestoringNodeVotesByItsSnapshot(t *testing.T) {
+	for candidate, want := range map[core.VoteRequest]NodeID{
+		{LastIndex: 9, LastTerm: 2}: "n3", {LastIndex: 8, LastTerm: 2}: "", {LastIndex: 9, LastTerm: 1}: "",
+	} {
+		s := soloFrom(t, Settings{}, Saved{})
+		s.node.OfferSnapshots()
+		s.receiveIn(2, "n1", snapshotAt(9, 2))
+		s.wait(time.Minute)
+		s.receiveIn(3, "n3", candidate)
+		if got := s.node.Status().VotedFor; got != want {
+			t.Errorf("%+v: the node votes for %q", candidate, got)
+		}
+	}
+}
+
+// The snapshot of a witness does not make up for the entries that the node has withheld.
+func TestRequestsWaitForARestore(t *testing.T) {
+	for config, want := range map[string]error{"n1 n2 n3": nil, "n1 n2 n3, witnesses n2": ErrNotServing} {
+		s := soloFollower(t, "n1 n2 n3", Settings{NoEarlyCommit: true})
+		s.node.OfferSnapshots()
+		s.receive("n1", s.nextEntry("n1"))
+		read := s.read()
+		round := firstSent[ReadRequest](t, s.flush()).Round
+		s.receive("n1", InstallSnapshot{Index: 9, Term: 2, Config: *configFromText(8, config)})
+		s.propose()
+		sent := s.receive("n1", ReadReply{Round: round, Index: 3, Commit: 3})
+		wantSentTo[ProposeRequest](t, config, sent)
+		s.wantPending(config, read)
+		s.node.Restored(s.now)
+		if sent := s.flush(); want == nil {
+			wantSentTo[ProposeRequest](t, "after the restore", sent, "n1")
+		}
+		s.wantOutcome(config, read, want)
 	}
 }
 
@@ -93,7 +133,6 @@ func TestOfferEndsForwardedCommands(t *testing.T) {
 	}
 }
 
-// The reads of that batch run before the restore, and may depend on its entries.
 func TestBatchOfAnOfferKeepsItsEntries(t *testing.T) {
 	s := soloFrom(t, Settings{}, Saved{})
 	s.node.OfferSnapshots()

@@ -60,6 +60,24 @@ func TestExtensionsKeepTheirFields(t *testing.T) {
 	}
 }
 
+func TestElectionsHaveOneGate(t *testing.T) {
+	var callers []string
+	for _, file := range sourceFiles(t, ".") {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for function := range strings.SplitSeq(string(source), "\nfunc ") {
+			if head, body, _ := strings.Cut(function, "\n"); strings.Contains(body, ".StartElection") {
+				callers = append(callers, head)
+			}
+		}
+	}
+	if len(callers) != 1 || !strings.Contains(callers[0], " campaign(") {
+		t.Errorf("only campaign may start an election, but these do: %q", callers)
+	}
+}
+
 // namedType returns the private type of a field or of its elements, or nil if it has none.
 func namedType(t types.Type) *types.TypeName {
 	if slice, ok := t.(*types.Slice); ok {

@@ -74,7 +74,7 @@ func (r *replica) startNextChange() {
 
 // mayStartChange reports whether the leader can start a change now.
 func (r *replica) mayStartChange(ch Change) bool {
-	if r.transferIsNoOp(ch) {
+	if ch.asksFor(r.ID) {
 		return true // it changes nothing, so it need not wait for the membership change in progress
 	}
 	if !r.hasCommittedConfig() || len(r.Config.Outgoing) > 0 {

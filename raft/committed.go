@@ -19,15 +19,13 @@ import (
 //   - It leaves the cluster when a leader's log contradicts one of them. Refusing only that message
 //     would not do, because the leader's next snapshot would replace the log.
 //
-// A leader whose log is too short contradicts them too, with the no-op of its term. Four cases go
+// A leader whose log is too short contradicts them too, with the no-op of its term. Three cases go
 // unnoticed:
 //
 //   - The entries were committed within commitDelay before a crash.
 //   - The leader has already compacted its log beyond the node's commit index, and so shows only a
 //     snapshot.
 //   - The voter has also forgotten its term, and the new leader has the term of the lost entries.
-//   - The voter elects this node while it restores a snapshot. The snapshot then replaces what the
-//     node has committed as the leader, and the node refuses its storage at the next start.
 
 // commitDelay is how long the commit index waits for an update that is written anyway.
 const commitDelay = time.Second
@@ -114,7 +112,7 @@ func (r *replica) withholdsVote(m core.Message) bool {
 	if !isVote || m.Term < r.Term || !r.Log.UpToDate(vote.LastIndex, vote.LastTerm) {
 		return false // the usual rules reply
 	}
-	if vote.LastIndex >= r.knownCommit() && !r.contradictsCommitted(vote.LastIndex, vote.LastTerm) {
+	if !r.lacksCommitted(vote) {
 		return false
 	}
 	if r.committed.warnedIn != m.Term {
@@ -124,6 +122,15 @@ func (r *replica) withholdsVote(m core.Message) bool {
 			"candidate", m.From, "last", vote.LastIndex, "commit", r.knownCommit())
 	}
 	return true
+}
+
+// lacksCommitted reports whether a candidate lacks an entry that the node knows to be committed,
+// from its own log or from the snapshot that it is restoring.
+func (r *replica) lacksCommitted(vote core.VoteRequest) bool {
+	if s := r.offeredSnapshot(); s != nil {
+		return vote.LastIndex < s.Index || vote.LastTerm < s.Term
+	}
+	return vote.LastIndex < r.knownCommit() || r.contradictsCommitted(vote.LastIndex, vote.LastTerm)
 }
 
 // restore resumes from a storage.

@@ -187,10 +187,15 @@ type NotMember struct{}
 // handleNotMember records a NotMember message. The sender may be out of date, so the node believes
 // it only as long as it has no leader.
 func (r *replica) handleNotMember(m core.Message) {
+	if _, ok := m.Body.(NotMember); ok && r.LeaderID() == "" {
+		r.membership.outside = true
+	}
+}
+
+// forgetNotMember must be called whenever the node may have found a leader, or have become one.
+func (r *replica) forgetNotMember() {
 	if r.LeaderID() != "" {
 		r.membership.outside = false
-	} else if _, ok := m.Body.(NotMember); ok {
-		r.membership.outside = true
 	}
 }
 

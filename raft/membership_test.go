@@ -505,3 +505,34 @@ func TestNodeRefusesRequestsOnceItsRemovalIsAppended(t *testing.T) {
 	s.flush()
 	s.wantOutcome("a command", command, ErrNotServing)
 }
+
+func TestNotMemberHoldsOnlyWithoutALeader(t *testing.T) {
+	for name, findLeader := range map[string]func(*solo){
+		"the same leader": func(s *solo) { s.receive("n1", s.commitAll()) },
+		"a new leader":    func(s *solo) { s.followNewLeader("n1") },
+		"itself":          func(s *solo) { s.wait(time.Minute) },
+	} {
+		s := soloFollower(t, "n2, learners n1", Settings{})
+		s.now += time.Minute
+		s.step(s.message("n1", NotMember{}))
+		refused := s.propose()
+		findLeader(s)
+		s.wantOutcome("without a leader", refused, ErrNotServing)
+		if s.propose(); s.node.Status().Requests != 1 {
+			t.Errorf("with %s, the node refuses a command", name)
+		}
+	}
+}
+
+// No leader tells a removed node the fate of its requests.
+func TestRemovedNodeEndsItsRequests(t *testing.T) {
+	s := soloFollower(t, "n1 n3, learners n2", Settings{NoEarlyCommit: true})
+	command, read := s.propose(), s.read()
+	s.flush()
+	s.receive("n1", s.nextConfig("n1 n3"))
+	wantSentTo[PreVoteRequest](t, "with requests", s.wait(2*soloTimeout), "n1", "n3")
+	s.receive("n3", NotMember{})
+	s.wantOutcome("the command", command, ErrUnknown)
+	s.wantOutcome("the read", read, ErrNotServing)
+	wantSentTo[PreVoteRequest](t, "without requests", s.wait(2*soloTimeout))
+}

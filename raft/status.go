@@ -11,7 +11,7 @@ import (
 // Status describes a node at one moment, for monitoring and tests.
 type Status struct {
 	ID   NodeID
-	Life uint64 // the number of this run of the node; it grows with every restart
+	Life uint64 // the number of this run of the node; it exceeds all that the storage had
 	Role Role
 	HardState
 	Leader        NodeID // of the current term; empty if unknown

@@ -10,6 +10,13 @@ import (
 
 // Leadership transfer: thesis §3.10. The leader stops appending entries, waits until the target
 // has the whole log, and tells it to start an election at once.
+//
+// No entry records that a leader has started a transfer, so the node of a Lead request sends it to
+// the next leader too. A leader that the request asks for answers it, and any other starts another
+// transfer. Each transfer costs an election, so the node limits them (finishTransfers).
+
+// maxTransfers is how many leaders may start a transfer for one request.
+const maxTransfers = 3
 
 type transfer struct {
 	target   NodeID // empty if no transfer is in progress
@@ -25,11 +32,10 @@ type TimeoutNow struct{}
 func (t *transfer) inProgress() bool { return t.target != "" }
 
 // startLeaderChange starts the transfer that a Lead request asks for, or answers the request. If a
-// transfer starts, the request stays unanswered in this term. Its node sends it to the next leader,
-// for which it is a no-op if the transfer has succeeded.
+// transfer starts, the request stays unanswered in this term.
 func (r *replica) startLeaderChange(ch acceptedChange) {
 	var refused Refusal
-	if !r.transferIsNoOp(ch.Change) {
+	if !ch.asksFor(r.ID) {
 		refused = r.startTransfer(ch.first())
 	}
 	if !r.transfer.inProgress() {
@@ -37,15 +43,15 @@ func (r *replica) startLeaderChange(ch acceptedChange) {
 	}
 }
 
-// transferIsNoOp reports whether a change asks for a leader that this one already is.
-func (r *replica) transferIsNoOp(ch Change) bool {
+// asksFor reports whether a change is a Lead request that the given leader fulfills.
+func (ch Change) asksFor(leader NodeID) bool {
 	if ch.Kind != Lead {
 		return false
 	}
 	if target := ch.first(); target != "" {
-		return target == r.ID
+		return target == leader
 	}
-	return ch.Instead != r.ID
+	return ch.Instead != leader
 }
 
 // startTransfer starts a transfer to a voter, or to any suitable one if the target is empty.
@@ -122,10 +128,8 @@ func (r *replica) handleTransfer(m core.Message) {
 	}
 	if r.isRetiring(r.ID) {
 		r.announceRetirement() // the leader then picks another target
-		return
 	}
-	if r.follows(m.From) && r.isEligibleTarget(r.ID) {
-		r.StartElection()
-		r.transfer.wanted = true // after StartElection, whose change of role resets the transfer
+	if r.follows(m.From) {
+		r.campaign(onRequest)
 	}
 }

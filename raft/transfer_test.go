@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -205,4 +206,90 @@ func TestTargetMustHaveAcknowledgedAnEntry(t *testing.T) {
 	s.waitForReplies()
 	s.acknowledge("n2")
 	s.wantOutcome("a transfer to n3", transfer, ErrUnreachable)
+}
+
+// Two simultaneous requests each get their leader, one after the other.
+func TestCrossedTransfersEnd(t *testing.T) {
+	targets := [][]NodeID{nil, {"n1"}, {"n2"}, {"n3"}}
+	for _, size := range []int{3, 5} {
+		for _, at := range [][2]NodeID{{"n1", "n2"}, {"n2", "n3"}} {
+			for i := range len(targets) * len(targets) {
+				a, b := targets[i/len(targets)], targets[i%len(targets)]
+				what := fmt.Sprintf("%d nodes, requests at %v for %v and %v", size, at, a, b)
+				c := newCluster(t, size, size, Settings{})
+				first, second := c.change(at[0], time.Hour, Lead, a...), c.change(at[1], time.Hour, Lead, b...)
+				c.want(what, nil, first)
+				c.want(what, nil, second)
+				if c.run(200 * time.Millisecond); c.nodes["n1"].Status().Term > 3 {
+					t.Errorf("%s: term %d", what, c.nodes["n1"].Status().Term)
+				}
+			}
+		}
+	}
+}
+
+// followNewLeader has a node follow the leader of the next term, and apply its no-op.
+func (s *solo) followNewLeader(leader NodeID) []Message {
+	request, term := s.nextEntry(""), s.node.Status().Term+1
+	request.Entries[0].Term, request.Commit = term, request.Entries[0].Index
+	return s.receiveIn(term, leader, request)
+}
+
+// A target that never wins must not cost every leader its term. Other changes cost no election.
+func TestTransferIsTriedByThreeLeaders(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{})
+	removal, transfer := s.change(Remove, "n3"), s.change(Lead, "n3")
+	s.flush()
+	for range maxTransfers {
+		s.wantPending("the transfer", transfer)
+		for range 5 { // a retransmission does not count
+			s.wait(soloTimeout / 4)
+			s.receive("n1", s.commitAll())
+		}
+		s.followNewLeader("n1")
+	}
+	s.wantOutcome("the transfer", transfer, ErrUnknown)
+	s.wantPending("the removal", removal)
+}
+
+// A request counts only the leaders that are elected after it has been sent.
+func TestTransferIsNotFulfilledByAnEarlierLeader(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{})
+	transfer := s.change(Lead, "n1")
+	s.flush()
+	s.receive("n1", s.commitAll())
+	wantSentTo[ProposeRequest](t, "under another leader", s.followNewLeader("n3"), "n3")
+	s.wantPending("under another leader", transfer)
+
+	s = soloFollower(t, "n1 n2 n3", Settings{})
+	transfer = s.change(Lead)
+	s.flush()
+	s.receiveIn(3, "n3", core.StaleReply{})
+	wantSentTo[ProposeRequest](t, "after a term without a leader", s.followNewLeader("n1"), "n1")
+	s.wantPending("after a term without a leader", transfer)
+}
+
+// The last leader may have appended a refusal.
+func TestTransferAwaitsItsAnswerInTheLog(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{})
+	transfer := s.change(Lead, "n3")
+	s.flush()
+	s.followNewLeader("n1")
+	s.followNewLeader("n1")
+	s.receiveIn(5, "n1", s.commitAll())
+	s.wantPending("before the new leader has committed an entry", transfer)
+}
+
+// A leader may have acted on a change without answering it. A command has no such effects.
+func TestChangeThatWasSentHasAnUnknownOutcome(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{})
+	command, sent := s.propose(), s.change(AddVoter, "n4")
+	s.flush()
+	unsent := s.change(Lead)
+	removal := s.nextConfig("n1 n3")
+	removal.Entries[0].Term, removal.Commit = 3, 3
+	s.receiveIn(3, "n1", removal)
+	s.wantOutcome("the change", sent, ErrUnknown)
+	s.wantOutcome("a change that was not sent", unsent, ErrNotServing)
+	s.wantOutcome("the command", command, ErrNotServing)
 }
