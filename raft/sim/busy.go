@@ -133,14 +133,14 @@ func (c *Cluster[C, R]) isBusy() bool { return c.busy != nil && !c.calm }
 // scheduleExecution schedules the next task of a state machine's queue, if there is one. Each task
 // gets a share of maxLag, so that a long queue still meets the deadlines of its requests.
 func (c *Cluster[C, R]) scheduleExecution(m *member[C, R]) {
-	if m.node == nil || m.executing || m.replica.Queued() == 0 {
+	if m.node == nil || m.executing || m.stalled || m.replica.Queued() == 0 {
 		return
 	}
 	m.executing = true
 	delay := c.workTime() * (maxLag / maxWorkTime) / time.Duration(m.replica.Queued())
 	c.inputLater(m, delay, func(now time.Duration) {
 		m.executing = false
-		if m.crashed {
+		if m.crashed || m.stalled {
 			return
 		}
 		if err := m.replica.ExecuteNext(func() time.Duration { return now }); err != nil {
@@ -150,8 +150,8 @@ func (c *Cluster[C, R]) scheduleExecution(m *member[C, R]) {
 }
 
 func (c *Cluster[C, R]) workTime() time.Duration {
-	if c.calm {
-		return 0 // in phase two, pending work finishes at once
+	if !c.isBusy() {
+		return 0 // after a fault, pending work finishes at once
 	}
 	return upTo(maxWorkTime, c.busy)
 }

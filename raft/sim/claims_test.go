@@ -30,6 +30,14 @@ func (c settled) changes(commit raft.Index, voters, outgoing []raft.NodeID) {
 	c.checkChanges(&v)
 }
 
+// handles checks a heartbeat of a term as if it had changed n2.
+func (c settled) handles(term raft.Term, change func(*raft.Status)) {
+	before, after := c.Node("n2").View(), c.Node("n2").Status()
+	change(&after)
+	m := core.Message{From: "n1", To: "n2", Term: term, Body: core.AppendRequest{}}
+	c.checkReceiver(raft.Message{Message: m}, &before, &after)
+}
+
 func withPromise(m *raft.Message) { m.Promise = raft.Promise{SentAt: 1, For: time.Second} }
 
 var falseClaims = map[string]func(settled){
@@ -100,6 +108,22 @@ var falseClaims = map[string]func(settled){
 		v := c.Node("n1").View()
 		v.LeasedUntil = time.Minute
 		c.checkLease(&v)
+	},
+	"an earlier term changes nothing":  func(c settled) { c.handles(0, func(s *raft.Status) { s.Commit++ }) },
+	"a node follows its term's leader": func(c settled) { c.handles(2, func(*raft.Status) {}) },
+	"only a conflict deletes entries":  func(c settled) { c.handles(1, func(s *raft.Status) { s.Last-- }) },
+	"only the current term commits by counting": func(c settled) {
+		m, v := c.nodes["n1"], c.Node("n1").View()
+		m.seen.Commit, m.seen.Term, v.Term = 1, 2, 2
+		c.commitsOwnTerm(m, v)
+	},
+	"leader completeness": func(c settled) { c.laterLeadersHave(raft.Entry{Index: 3, Term: 1}, 0) },
+	"a member with a leader serves": func(c settled) {
+		c.withRefusalCheck(c.nodes["n2"], func(int, error) {})(0, raft.ErrNotServing)
+	},
+	"a witness serves no read": func(c settled) {
+		c.Node("n2").View().Configurations[0].Witnesses = []raft.NodeID{"n2"}
+		c.readerHasState("n2", Outcome[int]{})
 	},
 	"voters change by joint consensus": func(c settled) { c.changes(1, c.IDs[:2], nil) },
 	"a change follows a commit":        func(c settled) { c.changes(0, c.IDs[:2], c.IDs) },

@@ -14,6 +14,11 @@ import (
 )
 
 // Cluster is a simulated cluster. It is not safe for concurrent use.
+//
+// A callback, such as OnSend or the done of a request, may inject faults and submit requests, but
+// must not call Run or RunUntil. The node that has caused the callback is in the middle of a batch.
+// It gets such a fault or request when the batch has ended, at the same virtual time. Only a crash
+// interrupts the batch: the node then writes, sends and answers nothing more.
 type Cluster[C, R any] struct {
 	IDs     []raft.NodeID // all nodes, members or not; Reincarnate adds to them
 	Network Network
@@ -45,16 +50,19 @@ type Cluster[C, R any] struct {
 	busy        *rand.Rand // draws the delays of the Busy fault; nil if it is off
 	mixed       *mixer     // nil if all nodes have the same settings
 	overlap     overlap
+	stalls      stalls
 	now         time.Duration
 	events      events
 	nodes       map[raft.NodeID]*member[C, R]
 	namesakes   map[raft.NodeID][]raft.NodeID // the other nodes with a node's name
 	cuts        map[link]bool
 	wires       map[link]*wire
+	onRead      func(raft.NodeID) // see rejoinNextReader
 	// stranded is the node that the Strandings fault has partitioned off with the leader, if any.
 	stranded  raft.NodeID
 	calm      bool // fault injection has stopped
 	eventsNow int  // events run at the current virtual time
+	turns     int  // the nodes that are in the middle of their turns
 	known     observations
 	claims    claims
 	violation *Violation
@@ -82,6 +90,17 @@ type member[C, R any] struct {
 
 	slow  Slowness
 	inbox []func(now time.Duration) // inputs that wait for a slow disk
+
+	stalled  bool // by the Stalls fault
+	retiring bool // by the Maintenance fault
+	// If holds is set, the Rejoins fault keeps the messages that it selects in held.
+	holds func(raft.Message) bool
+	held  []raft.Message
+
+	// See callbacks.go.
+	inTurn    bool
+	killed    bool // a callback has crashed the node in this turn
+	postponed []func()
 }
 
 // maxSendsPerInput limits the batches with messages that one input may cause, to detect livelock.
@@ -178,8 +197,7 @@ func (c *Cluster[C, R]) Leader() (leader raft.NodeID) {
 }
 
 // Propose submits a command to a node, with limit as its timeout. It calls done with the outcome,
-// unless the node crashes first. That call comes in the middle of the node's batch, so done must
-// use After to submit another request.
+// unless the node crashes first.
 func (c *Cluster[C, R]) Propose(id raft.NodeID, command C, limit time.Duration, done func(Outcome[R])) {
 	c.request(id, limit, done, func(r *driver.Replica[C, R], now, deadline time.Duration, done func(R, error)) {
 		r.Propose(now, command, deadline, done)
@@ -192,6 +210,9 @@ func (c *Cluster[C, R]) Read(id raft.NodeID, query C, limit time.Duration, done 
 		r.Read(now, query, deadline, done)
 	}
 	c.request(id, limit, c.withFreshnessCheck(id, c.withQuorumCheck(id, done)), submit)
+	if c.onRead != nil {
+		c.onRead(id)
+	}
 }
 
 // withFreshnessCheck wraps done with a check that the read was served from a recent enough state.
@@ -199,6 +220,7 @@ func (c *Cluster[C, R]) withFreshnessCheck(id raft.NodeID, done func(Outcome[R])
 	applied := c.known.applied
 	return func(o Outcome[R]) {
 		c.readFreshness(id, applied, o)
+		c.readerHasState(id, o)
 		done(o)
 	}
 }
@@ -242,6 +264,9 @@ func (c *Cluster[C, R]) request(
 	submit func(r *driver.Replica[C, R], now, deadline time.Duration, done func(R, error)),
 ) {
 	m := c.nodes[id]
+	if m.postpones(func() { c.request(id, limit, done, submit) }) {
+		return
+	}
 	if m.node == nil {
 		done(Outcome[R]{Err: raft.ErrUnavailable})
 		return
@@ -259,21 +284,23 @@ func (c *Cluster[C, R]) request(
 			done(Outcome[R]{result, err})
 		}
 	}
-	c.input(m, func(now time.Duration) { submit(m.replica, now, deadline, once) })
+	c.input(m, func(now time.Duration) {
+		submit(m.replica, now, deadline, c.withRefusalCheck(m, once))
+	})
 }
 
 // deadlineGrace is how long after its deadline a request may complete. Busy nodes reply late.
 const deadlineGrace = 20 * maxWorkTime
 
 // expectAnswer checks that a request completes by its deadline, unless its node crashes. The check
-// is postponed while the node is paused or waits for its disk, or its clock has not reached the
-// deadline.
+// is postponed while the node is paused, waits for its disk or its state machine, or its clock has
+// not reached the deadline.
 func (c *Cluster[C, R]) expectAnswer(m *member[C, R], answered *bool, deadline, after time.Duration) {
 	incarnation := m.incarnation
 	c.After(after+deadlineGrace, func() {
 		switch {
 		case m.incarnation != incarnation || *answered:
-		case m.isBlocked():
+		case m.isBlocked() || m.stalled:
 			c.expectAnswer(m, answered, deadline, deadlineGrace)
 		case m.paused != nil || c.now < m.resumed+deadlineGrace || m.clock.localTime(c.now) < deadline+deadlineGrace:
 			c.expectAnswer(m, answered, deadline, deadlineGrace)
@@ -287,25 +314,35 @@ func (c *Cluster[C, R]) expectAnswer(m *member[C, R], answered *bool, deadline, 
 // torn.
 func (c *Cluster[C, R]) Crash(id raft.NodeID) {
 	m := c.nodes[id]
+	if m.postpones(func() { c.Crash(id) }) {
+		m.crashed, m.killed = true, true
+		return
+	}
+	c.crash(m)
+}
+
+func (c *Cluster[C, R]) crash(m *member[C, R]) {
+	id := m.id
 	if m.node == nil {
+		m.crashed, m.killed = false, false
 		return
 	}
 	m.abortWork()
 	if err := m.disk.Lose(); err != nil {
 		c.Violate("what is synced survives", "%s: %v", id, err)
 	}
-	c.note("%s is down", id)
 	m.node, m.replica, m.crashed, m.paused = nil, nil, false, nil
-	m.inbox = nil
+	m.inbox, m.killed, m.stalled, m.retiring = nil, false, false, false
 	c.disconnect(id)
 	m.incarnation++
+	c.note("%s is down", id)
 	c.checkQuorumDurability()
 }
 
 // Restart starts a crashed node from its disk.
 func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 	m := c.nodes[id]
-	if m.node != nil {
+	if m.postpones(func() { c.Restart(id) }) || m.node != nil {
 		return
 	}
 	settings := c.settings
@@ -344,17 +381,17 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 		c.capture(m, at, write)
 	}
 	replica.Background = func(work func() func(time.Duration)) { c.background(m, work) }
-	s := replica.Node.Status()
-	c.note("%s starts with term %d, %d entries", id, s.Term, s.Last)
 	m.node, m.replica, m.wake, m.seen = replica.Node, replica, forever, seen{}
 	m.executing = false
+	s := replica.Node.Status()
+	c.note("%s starts with term %d, %d entries", id, s.Term, s.Last)
 	c.input(m, func(time.Duration) {})
 	c.redeliver(m)
 }
 
 // Pause stops a node as SIGSTOP does. Its inputs are queued until Resume.
 func (c *Cluster[C, R]) Pause(id raft.NodeID) {
-	if m := c.nodes[id]; m.paused == nil {
+	if m := c.nodes[id]; !m.postpones(func() { c.Pause(id) }) && m.paused == nil {
 		m.paused = []func(){}
 		c.note("%s is paused", id)
 	}
@@ -363,6 +400,9 @@ func (c *Cluster[C, R]) Pause(id raft.NodeID) {
 // Resume continues a paused node and delivers its queued inputs.
 func (c *Cluster[C, R]) Resume(id raft.NodeID) {
 	m := c.nodes[id]
+	if m.postpones(func() { c.Resume(id) }) {
+		return
+	}
 	inputs := m.paused
 	m.paused, m.resumed = nil, c.now
 	if inputs != nil {
@@ -395,11 +435,14 @@ func (c *Cluster[C, R]) input(m *member[C, R], do func(now time.Duration)) {
 
 // turn is like input, but calls do even while the node waits for a slow disk.
 func (c *Cluster[C, R]) turn(m *member[C, R], do func(now time.Duration)) {
+	if m.postpones(func() { c.turn(m, do) }) {
+		return
+	}
 	incarnation := m.incarnation
 	run := func() {
 		if m.incarnation == incarnation && m.node != nil {
-			c.guard(func() {
-				m.replica.Deferred = c.isBusy()
+			c.asTurn(m, func() {
+				m.replica.Deferred = c.isBusy() || m.stalled
 				do(m.clock.localTime(c.now))
 				c.process(m)
 				c.scheduleExecution(m)
@@ -428,8 +471,10 @@ func (c *Cluster[C, R]) process(m *member[C, R]) {
 	switch {
 	case errors.Is(err, errBusy):
 		return // drain has scheduled the continuation
+	case m.killed:
+		return // asTurn completes the crash, and no restart follows
 	case m.crashed:
-		c.Crash(m.id)
+		c.crash(m)
 		incarnation := m.incarnation
 		c.After(c.RestartAfter, func() {
 			if m.incarnation == incarnation {

@@ -44,19 +44,29 @@ func (c *Cluster[C, R]) After(d time.Duration, f func()) { c.at(c.now+d, f) }
 
 // Run advances virtual time by d. It returns the first violation, if any.
 func (c *Cluster[C, R]) Run(d time.Duration) error {
+	if c.turns > 0 {
+		c.Violate("no Run in a callback", "a node waits for this callback to return; "+
+			"use After for what should happen later")
+		return c.Err()
+	}
 	end := c.now + d
 	for c.violation == nil && len(c.events) > 0 && c.events[0].at <= end {
 		e := heap.Pop(&c.events).(event)
-		if c.eventsNow++; e.at > c.now {
+		if e.at > c.now {
 			c.eventsNow = 0
 		}
-		if c.now = e.at; c.eventsNow > maxEventsPerInstant {
-			c.Violate("nodes come to rest", "%d events without virtual time advancing", c.eventsNow)
-		}
+		c.now = e.at
+		c.countEvent()
 		c.guard(e.do)
 	}
 	c.now = end
 	return c.Err()
+}
+
+func (c *Cluster[C, R]) countEvent() {
+	if c.eventsNow++; c.eventsNow > maxEventsPerInstant {
+		c.Violate("nodes come to rest", "%d events without virtual time advancing", c.eventsNow)
+	}
 }
 
 // guard turns a panic into a violation, which can be replayed and shrunk like any other.

@@ -1,6 +1,14 @@
 package sim
 
-import "maelraft/raft"
+import (
+	"math/rand/v2"
+
+	"maelraft/raft"
+)
 
 // Deliver hands a message to its receiver, as the network does.
 func (c *Cluster[C, R]) Deliver(m raft.Message) { c.deliver(m) }
+
+// DrawChange and DrawTarget draw admin requests as the faults Members and Transfers do.
+func (c *Cluster[C, R]) DrawChange(rng *rand.Rand) raft.Change { return c.drawChange(rng) }
+func (c *Cluster[C, R]) DrawTarget(rng *rand.Rand) raft.NodeID { return c.drawTarget(rng) }

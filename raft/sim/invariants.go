@@ -22,6 +22,8 @@ type observations struct {
 	states    map[raft.Index]uint64 // Cluster.Digest by applied index
 	snapshots map[raft.Index]state  // the first snapshot seen at each index
 	requested map[address]bool      // the addresses that changes have asked for
+
+	lastElected raft.Term // the highest in leaders
 }
 
 // state identifies the contents of a snapshot. All snapshots at one index must be equal.
@@ -109,6 +111,7 @@ func (c *Cluster[C, R]) checkNode(m *member[C, R]) {
 	c.monotonic(m, v)
 	c.oneRolePerTerm(m, v)
 	c.leaderAppendOnly(m, v)
+	c.commitsOwnTerm(m, v)
 	c.oneVotePerTerm(m, v)
 	c.logMatching(m, v)
 	c.committedOnAQuorum(m, v)
@@ -162,6 +165,7 @@ func (c *Cluster[C, R]) electionSafety(m *member[C, R], v raft.View) {
 		return
 	}
 	c.known.leaders[v.Term], c.claims.of(v.Term).elected = m.id, v
+	c.known.lastElected = max(c.known.lastElected, v.Term)
 	first := logEnd(v).index + 1
 	for first > v.Base+1 && at(v, first-1).Term == v.Term {
 		first--
@@ -176,6 +180,17 @@ func (c *Cluster[C, R]) electionSafety(m *member[C, R], v raft.View) {
 	last := c.known.committed[n-1]
 	if e, ok := entryAt(v.Log, last.Index); ok && e.Term != last.Term || logEnd(v).index < last.Index {
 		c.Violate("leader completeness", "%s leads term %d without the committed entry %d", m.id, v.Term, n)
+	}
+}
+
+// laterLeadersHave checks Leader Completeness for the leaders that were elected before a node of an
+// earlier term committed an entry.
+func (c *Cluster[C, R]) laterLeadersHave(e raft.Entry, committedIn raft.Term) {
+	for term := committedIn + 1; term <= c.known.lastElected; term++ {
+		if elected := &c.claims.of(term).elected; elected.ID != "" && c.termAt(elected, e.Index) != e.Term {
+			c.Violate("leader completeness", "%s leads term %d without the committed entry %d",
+				elected.ID, term, e.Index)
+		}
 	}
 }
 
@@ -232,6 +247,7 @@ func (c *Cluster[C, R]) committedOnAQuorum(m *member[C, R], v raft.View) {
 			c.known.committed = append(c.known.committed, e)
 			c.known.commitIn = append(c.known.commitIn, v.Term)
 			c.known.commitBy = configurationsSince(m.seen.View, v)
+			c.laterLeadersHave(e, v.Term)
 		}
 	}
 	if m.seen.Commit < v.Commit {

@@ -76,7 +76,8 @@ func (c *Cluster[C, R]) withChangeCheck(id raft.NodeID, change raft.Change, done
 	satisfiedBy := func(g *raft.Configuration) bool { return satisfies(g, change) }
 	return func(o Outcome[R]) {
 		done(o)
-		if o.Err != nil || change.Kind == raft.Lead || satisfies(since, change) {
+		isTransfer := change.Kind == raft.Lead || change.Kind == raft.Retire
+		if o.Err != nil || isTransfer || satisfies(since, change) {
 			return
 		}
 		if !slices.ContainsFunc(c.committedSince(id, since.Index), satisfiedBy) {

@@ -20,6 +20,9 @@ func (c *Cluster[C, R]) Weather(s Swarm) {
 	if s.Faults.has(Busy) {
 		c.busy = rand.New(rand.NewPCG(s.Seed, streamBusy))
 	}
+	if s.Faults.has(Stalls | Rejoins) {
+		c.stalls = stalls{rand.New(rand.NewPCG(s.Seed, streamStalls)), s.Every}
+	}
 	if s.Faults.has(Mixed) {
 		c.mixed = newMixer(s)
 		for _, id := range c.IDs {
@@ -79,6 +82,9 @@ func (c *Cluster[C, R]) Weather(s Swarm) {
 		{Delays, func(rng *rand.Rand) { c.slowDown(Delays, s.Every, rng) }},
 		{Thin, func(rng *rand.Rand) { c.slowDown(Thin, s.Every, rng) }},
 		{SlowDisks, func(rng *rand.Rand) { c.slowDown(SlowDisks, s.Every, rng) }},
+		{Stalls, func(rng *rand.Rand) { c.stall(c.nodes[c.victim(rng)]) }},
+		{Maintenance, func(rng *rand.Rand) { c.maintain(s, rng) }},
+		{Rejoins, func(rng *rand.Rand) { c.rejoinNextReader(s, rng) }},
 	} {
 		if s.Faults.has(kind.fault) {
 			c.repeat(kind.do, s.Every, rand.New(rand.NewPCG(s.Seed, streamFaults+uint64(i))))
@@ -178,11 +184,13 @@ func (c *Cluster[C, R]) Calm(s Swarm) (healthy []raft.NodeID) {
 	c.Network.Loss, c.Network.Duplicate, c.Network.Spikes, c.Network.Replays = 0, 0, 0, 0
 	c.stranded = ""
 	c.Heal()
+	c.onRead = nil
 	for _, id := range c.IDs {
-		if s.Faults.has(Members) && s.Faults.has(Wreckage) {
+		if s.Faults.has(Members|Rejoins) && s.Faults.has(Wreckage) {
 			// Discard pending membership changes, so that the healed nodes remain a quorum.
 			c.Crash(id)
 		}
+		c.nodes[id].holds, c.nodes[id].held = nil, nil
 		c.guard(func() { c.Repair(id) })
 	}
 	if !s.Faults.has(Wreckage) {
@@ -200,7 +208,8 @@ func (c *Cluster[C, R]) Calm(s Swarm) (healthy []raft.NodeID) {
 	return ids[:n]
 }
 
-// Repair clears a node's slowness and its disk and clock faults, and resumes or restarts it.
+// Repair clears a node's slowness and the faults of its disk, clock and state machine, and resumes
+// or restarts it.
 func (c *Cluster[C, R]) Repair(id raft.NodeID) {
 	if c.nodes[id].full {
 		c.Fill(id, false)
@@ -212,7 +221,8 @@ func (c *Cluster[C, R]) Repair(id raft.NodeID) {
 		c.Drift(id, 1)
 	}
 	c.Resume(id)
-	if n := c.Node(id); n != nil && n.Status().Failed {
+	c.endStall(c.nodes[id])
+	if n := c.Node(id); n != nil && (n.Status().Failed || c.nodes[id].retiring) {
 		c.Crash(id)
 	}
 	c.Restart(id)

@@ -117,17 +117,25 @@ func (c *Cluster[C, R]) redeliver(to *member[C, R]) {
 }
 
 func (c *Cluster[C, R]) deliver(m raft.Message) {
-	c.misdeliver(m)
 	n := c.nodes[m.To]
+	if n.holds != nil && n.holds(m) {
+		n.held = append(n.held, m)
+		return
+	}
+	c.misdeliver(m)
 	if c.cuts[link{m.From, m.To}] || n.node == nil {
 		c.traceMessage("lost", m)
 		return
 	}
+	c.stallRestore(m)
 	c.input(n, func(now time.Duration) {
 		c.traceMessage("recv", m)
+		before := n.node.View()
 		if err := n.node.Step(now, m); err != nil {
 			c.Violate("nothing that a correct node says is refused", "node %s: %v", m.To, err)
 		}
+		after := n.node.Status()
+		c.checkReceiver(m, &before, &after)
 	})
 }
 

@@ -1,6 +1,7 @@
 package sim_test
 
 import (
+	"bytes"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -22,6 +23,7 @@ type op struct {
 	key      int
 	kind     string // read, write or cas
 	from, to int
+	padding  int // the bytes that its encoding has in addition
 }
 
 // MarshalJSON encodes an op as an array of numbers.
@@ -36,8 +38,20 @@ func (o *op) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &n); err != nil {
 		return err
 	}
-	*o = op{n[0], n[1], kinds[n[2]], n[3], n[4]}
+	*o = op{n[0], n[1], kinds[n[2]], n[3], n[4], 0}
 	return nil
+}
+
+// paddedJSON is the codec of the workload. It appends the padding of an op as spaces.
+var paddedJSON = driver.Codec[op]{
+	Encode: func(o op) ([]byte, error) {
+		text, err := o.MarshalJSON()
+		return append(text, bytes.Repeat([]byte(" "), o.padding)...), err
+	},
+	Decode: func(text []byte) (o op, err error) {
+		err = o.UnmarshalJSON(text[:bytes.IndexByte(text, ']')+1])
+		return o, err
+	},
 }
 
 var kinds = []string{"read", "write", "cas"}

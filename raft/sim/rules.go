@@ -1,8 +1,13 @@
 package sim
 
-import "maelraft/raft"
+import (
+	"errors"
 
-// This file checks what a node does: its transitions within a term, and the reads that it serves.
+	"maelraft/raft"
+	"maelraft/raft/core"
+)
+
+// This file checks what a node does: its transitions within a term, and the requests that it serves.
 // invariants.go checks its state, and claims.go its messages.
 
 // oneRolePerTerm checks role changes within a term (§5.2). A node becomes a candidate only in a new
@@ -37,6 +42,50 @@ func (c *Cluster[C, R]) leaderAppendOnly(m *member[C, R], v raft.View) {
 	last := logEnd(old.View)
 	if e, ok := entryAt(v.Log, last.index); last.index > v.Base && (!ok || e.Term != last.term) {
 		c.Violate("leader append-only", "node %s lost its entry %d", m.id, last.index)
+	}
+}
+
+// commitsOwnTerm checks that a node commits by counting only an entry of its own term (Figure 8). A
+// leader has no other way to commit, and neither has a follower that is the first to do so.
+func (c *Cluster[C, R]) commitsOwnTerm(m *member[C, R], v raft.View) {
+	old := m.seen
+	hasLed := old.Role == raft.Leader && old.Term == v.Term
+	hasCounted := hasLed && v.Commit > old.Commit || int(v.Commit) > len(c.known.committed)
+	// The node may have entered a later term since it committed the entry.
+	if e, ok := entryAt(v.Log, v.Commit); ok && hasCounted && e.Term < old.Term {
+		c.Violate("only the current term commits by counting",
+			"node %s of term %d committed entry %d of term %d", m.id, v.Term, e.Index, e.Term)
+	}
+}
+
+// withRefusalCheck wraps done with a check that a member which leads, or follows a live leader, does
+// not take itself for a non-member. The check applies if the request ends at once.
+func (c *Cluster[C, R]) withRefusalCheck(m *member[C, R], done func(R, error)) func(R, error) {
+	before, began := m.node.Status(), c.now
+	mustServe := func(s raft.Status) bool {
+		isSame := s.Term == before.Term && s.Configuration.Index == before.Configuration.Index
+		return isSame && s.HasLeader && serves(&s.Configuration, m.id)
+	}
+	return func(result R, err error) {
+		isRefused := errors.Is(err, raft.ErrNotServing) && c.now == began
+		if isRefused && mustServe(before) && mustServe(m.node.Status()) {
+			c.Violate("a member with a leader serves", "node %s, a %s, has refused a request",
+				m.id, before.Role)
+		}
+		done(result, err)
+	}
+}
+
+// readerHasState checks that no read is served after the restore of a witness's snapshot. That has
+// no state, so the index on which readFreshness relies would mean nothing.
+func (c *Cluster[C, R]) readerHasState(id raft.NodeID, o Outcome[R]) {
+	if o.Err != nil {
+		return
+	}
+	m := c.nodes[id]
+	executed := m.replica.Executed()
+	if g := core.InForce(m.node.View().Configurations, executed); g.Index <= executed && g.Witness(id) {
+		c.Violate("a witness serves no read", "node %s served one at index %d", id, executed)
 	}
 }
 

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -151,22 +153,33 @@ func TestDraw(t *testing.T) {
 	}
 }
 
-// Slow faults are drawn only on request, so the seeds of Draw keep their faults.
+// The other sets are drawn only on request, so the seeds of Draw keep their faults.
 func TestDrawFrom(t *testing.T) {
-	const kinds = AllFaults | SlowFaults
-	if f, err := ParseFaults(kinds.String()); err != nil || f != end-1 {
+	const kinds = AllFaults | SlowFaults | OperationalFaults
+	if f, err := ParseFaults(kinds.String()); err != nil || len(f.each()) != len(faultNames) {
 		t.Errorf("the sets hold %v, %v; want every kind", f, err)
 	}
 	drawn := Faults(0)
 	for seed := range uint64(100) {
 		s := DrawFrom(kinds, seed, time.Second, 0, 0)
 		drawn |= s.Disciplined(0.1).Faults
-		if got, want := Draw(seed, time.Second, 0, 0), s.Only(^SlowFaults); got != want {
+		if got, want := Draw(seed, time.Second, 0, 0), s.Only(AllFaults); got != want {
 			t.Errorf("seed %d: Draw returns %+v, want %+v", seed, got, want)
 		}
 	}
 	if drawn != kinds&^Stops {
 		t.Errorf("only %v are ever drawn", drawn)
+	}
+}
+
+// The hash is that of release 9.
+func TestReleasedSeedsKeepTheirFaults(t *testing.T) {
+	h := crc32.NewIEEE()
+	for seed := range uint64(100) {
+		fmt.Fprint(h, Draw(seed, time.Second, 0, 0), DrawFrom(AllFaults|SlowFaults, seed, time.Second, 0, 0))
+	}
+	if got := h.Sum32(); got != 3050630089 {
+		t.Errorf("the hash of the draws is %d", got)
 	}
 }
 

@@ -126,3 +126,16 @@ func TestSituationTwoTermsInABatch(t *testing.T) {
 		},
 	}.test(t)
 }
+
+// A node with pending requests restores the empty snapshot that makes it a witness.
+func TestSituationNewWitness(t *testing.T) {
+	situation{
+		voters: 5, settings: raft.Settings{NoEarlyCommit: true}, faults: sim.Rejoins,
+		watch: func(w *workload) func(raft.Message) bool {
+			return func(m raft.Message) bool {
+				snapshot, _ := m.Body.(raft.InstallSnapshot)
+				return snapshot.Config.Witness(m.To) && w.Node(m.To).Status().Requests > 0
+			}
+		},
+	}.test(t)
+}

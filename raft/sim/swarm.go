@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/bits"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 )
@@ -12,50 +13,55 @@ import (
 // Faults is a set of fault kinds.
 type Faults uint
 
-// The fault kinds.
+// The fault kinds. They use all bits that Faults has on a 32-bit system.
 const (
-	Loss       Faults = 1 << iota // messages are lost
-	Duplicates                    // messages arrive twice
-	Reorder                       // delays vary, so messages overtake each other
-	Spikes                        // a few messages take seconds
-	OneWay                        // some links are cut in one direction
-	Bridge                        // only one node connects the two halves of a partition
-	Ring                          // each node receives from a different majority
-	Minority                      // the leader is partitioned into a minority
-	Majority                      // a minority is partitioned from the leader
-	Leak                          // like Minority, but one link across the partition remains
-	Pauses                        // nodes are paused and resumed, as by SIGSTOP
-	Torn                          // nodes crash during disk operations
-	Kills                         // nodes crash at any moment
-	KillAll                       // all nodes crash at once
-	DiskFull                      // writes fail for a while
-	SyncErrors                    // syncs fail
-	Drift                         // clocks run at different rates
-	Stops                         // clocks stop for a while
-	Wreckage                      // nodes outside the healed quorum stay broken in phase two
-	Transfers                     // leadership transfers, also during other admin requests
-	Members                       // membership and address changes; names are reused
-	Replays                       // messages are redelivered up to 30 s later or after a restart
-	Busy                          // disks and state machines are slow, and input arrives meanwhile
-	Mixed                         // nodes restart with different settings
-	Strandings                    // the leader is partitioned off with the target of a change
-	Rumours                       // nodes get true or false Lost and Hears notifications
-	Delays                        // the links of some nodes take up to seconds longer
-	Thin                          // the links of some nodes have a low bandwidth
-	SlowDisks                     // syncs take up to seconds, and input waits meanwhile
-	end
+	Loss        Faults = 1 << iota // messages are lost
+	Duplicates                     // messages arrive twice
+	Reorder                        // delays vary, so messages overtake each other
+	Spikes                         // a few messages take seconds
+	OneWay                         // some links are cut in one direction
+	Bridge                         // only one node connects the two halves of a partition
+	Ring                           // each node receives from a different majority
+	Minority                       // the leader is partitioned into a minority
+	Majority                       // a minority is partitioned from the leader
+	Leak                           // like Minority, but one link across the partition remains
+	Pauses                         // nodes are paused and resumed, as by SIGSTOP
+	Torn                           // nodes crash during disk operations
+	Kills                          // nodes crash at any moment
+	KillAll                        // all nodes crash at once
+	DiskFull                       // writes fail for a while
+	SyncErrors                     // syncs fail
+	Drift                          // clocks run at different rates
+	Stops                          // clocks stop for a while
+	Wreckage                       // nodes outside the healed quorum stay broken in phase two
+	Transfers                      // leadership transfers, also during other admin requests
+	Members                        // membership and address changes; names are reused
+	Replays                        // messages are redelivered up to 30 s later or after a restart
+	Busy                           // disks and state machines are slow, and input arrives meanwhile
+	Mixed                          // nodes restart with different settings
+	Strandings                     // the leader is partitioned off with the target of a change
+	Rumours                        // nodes get true or false Lost and Hears notifications
+	Delays                         // the links of some nodes take up to seconds longer
+	Thin                           // the links of some nodes have a low bandwidth
+	SlowDisks                      // syncs take up to seconds, and input waits meanwhile
+	Stalls                         // state machines stop for seconds, also in a restore
+	Maintenance                    // nodes shut down gracefully, or take early snapshots
+	Rejoins                        // a node is removed and added again, and its messages are late
 )
 
 var faultNames = strings.Fields(`loss duplicates reorder spikes oneway bridge ring minority majority leak pauses torn kills killall
 	diskfull syncerrors drift stops wreckage transfers members replays busy mixed strandings rumours
-	delays thin slowdisks`)
+	delays thin slowdisks stalls maintenance rejoins`)
 
 // Sets of fault kinds. Their values are part of the API, so a further kind needs a further set.
 const (
-	// AllFaults is the set that Draw chooses from: all kinds but SlowFaults.
+	// AllFaults is the set that Draw chooses from: all kinds but those of the next two sets.
 	AllFaults = Delays - 1
 	// SlowFaults are the kinds that make a node slow. DrawFrom can choose from them too.
 	SlowFaults = Delays | Thin | SlowDisks
+	// OperationalFaults are the kinds that come from a node's own program or its operator. DrawFrom
+	// can choose from them too. Like Members, Rejoins changes which nodes serve.
+	OperationalFaults = Stalls | Maintenance | Rejoins
 )
 
 // String returns the names of the faults, separated by commas.
@@ -70,17 +76,11 @@ func (f Faults) String() string {
 // ParseFaults parses the format of Faults.String.
 func ParseFaults(text string) (f Faults, err error) {
 	for _, name := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' }) {
-		one := Faults(1)
-		for _, known := range faultNames {
-			if known == name {
-				break
-			}
-			one <<= 1
-		}
-		if one == end {
+		i := slices.Index(faultNames, name)
+		if i < 0 {
 			return 0, fmt.Errorf("sim: unknown fault %q", name)
 		}
-		f |= one
+		f |= 1 << i
 	}
 	return f, nil
 }
@@ -89,8 +89,8 @@ func (f Faults) has(one Faults) bool { return f&one != 0 }
 
 // each returns the members of the set.
 func (f Faults) each() (ones []Faults) {
-	for one := Faults(1); one < end; one <<= 1 {
-		if f.has(one) {
+	for i := range faultNames {
+		if one := Faults(1) << i; f.has(one) {
 			ones = append(ones, one)
 		}
 	}
@@ -133,6 +133,7 @@ const (
 	streamBusy
 	streamMixed
 	streamNames
+	streamStalls
 )
 
 // Draw returns the fault configuration of a seed, with a random subset of AllFaults. The faults in

@@ -19,7 +19,7 @@ import (
 )
 
 // everyFault is the set that the tests draw from.
-const everyFault = sim.AllFaults | sim.SlowFaults
+const everyFault = sim.AllFaults | sim.SlowFaults | sim.OperationalFaults
 
 var (
 	seeds   = flag.Uint64("seeds", 0, "number of seeds; 0 means each test's own, fewer with -short")

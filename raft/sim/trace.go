@@ -83,3 +83,9 @@ func describe(m raft.Message) string {
 	kind := fmt.Sprintf("%T", m.Body)
 	return fmt.Sprintf("%s>%s in term %d: %s%s", m.From, m.To, m.Term, kind[strings.Index(kind, ".")+1:], text)
 }
+
+// describeNode summarizes the state of a node.
+func describeNode(s *raft.Status) string {
+	return fmt.Sprintf("%s{Term:%d VotedFor:%s Leader:%s Last:%d/%d Commit:%d}",
+		s.Role, s.Term, s.VotedFor, s.Leader, s.Last, s.LastTerm, s.Commit)
+}

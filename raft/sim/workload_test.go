@@ -10,6 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"maelraft/raft"
+	"maelraft/raft/core"
 	"maelraft/raft/sim"
 )
 
@@ -23,20 +24,24 @@ const (
 // workload runs clients against a cluster until it is stopped, and records their history.
 type workload struct {
 	*sim.Cluster[op, result]
-	swarm   sim.Swarm
-	rng     *rand.Rand
+	swarm sim.Swarm
+	rng   *rand.Rand
+	// unusual draws large commands and distant deadlines. It is nil without sim.OperationalFaults,
+	// so that a seed with the other faults alone has the same clients as in every release.
+	unusual *rand.Rand
 	history []porcupine.Operation
 	stopped bool
 	never   map[int]bool   // operations that failed definitely, and must never execute
 	acked   map[int]result // acknowledged writes and cas operations
 	// If readers is not zero, clients from this number on only read. They keep running when writers
 	// are blocked because nothing commits.
-	readers int
-	clients int
-	pause   time.Duration // between two operations of a client
-	ops     int
-	key     int
-	onKey   int // operations on the current key; unknown outcomes weigh more
+	readers    int
+	clients    int
+	largeShare int           // how many of 16 commands are large
+	pause      time.Duration // between two operations of a client
+	ops        int
+	key        int
+	onKey      int // operations on the current key; unknown outcomes weigh more
 	tally
 }
 
@@ -66,6 +71,12 @@ func newWorkloadOn(s sim.Swarm, disks newDisk) *workload {
 	settings := raft.Settings{NoEarlyCommit: s.Seed%4 == 0, NoThrift: rng.IntN(2) == 0}
 	drawCompaction(&settings, s.Seed)
 	s = drawReadMode(&settings, s)
+	if s.Faults&sim.Stalls != 0 {
+		settings.MaxRequestBytes = core.MaxAppendBytes * 5 / 4 // two large commands fill the queue
+	}
+	if s.Faults&sim.Maintenance != 0 {
+		settings.ChunkBytes = 16 // the state is small
+	}
 	w := assembleOn(s, settings, rng, disks)
 	w.clients = 2 * len(w.IDs)
 	perSecond := []int{3, 8, 12, 12, 50}[rng.IntN(5)]
@@ -105,13 +116,17 @@ func assembleOn(s sim.Swarm, settings raft.Settings, rng *rand.Rand, disks newDi
 		settings.Members = append(settings.Members, raft.NodeID(fmt.Sprint("n", i+1)))
 	}
 	settings.CatchUp, settings.StreamSnapshots = time.Second, true
-	cluster := sim.New(s.Seed, s.Nodes+s.Spare, settings, newRegisters)
+	cluster := sim.New(s.Seed, s.Nodes+s.Spare, settings, newRegisters, paddedJSON)
 	if disks != nil {
-		cluster = sim.NewOn(s.Seed, s.Nodes+s.Spare, settings, newRegisters, disks)
+		cluster = sim.NewOn(s.Seed, s.Nodes+s.Spare, settings, newRegisters, disks, paddedJSON)
 	}
 	w := &workload{
 		Cluster: cluster, swarm: s, rng: rng,
 		never: map[int]bool{}, acked: map[int]result{},
+	}
+	if s.Faults&sim.OperationalFaults != 0 {
+		w.unusual = rand.New(rand.NewPCG(s.Seed, 4))
+		w.largeShare = []int{0, 1, 2, 2, 4, 16}[w.unusual.IntN(6)]
 	}
 	w.Digest = digest
 	return w
@@ -133,9 +148,16 @@ func (w *workload) client(n int) {
 	id := w.IDs[n%len(w.IDs)]
 	call := w.Now()
 	ended := false
-	const limit = requestTimeout
+	limit := requestTimeout
+	if w.unusual != nil && w.unusual.IntN(4) == 0 {
+		limit = distantDeadline
+	}
+	if w.unusual != nil && w.unusual.IntN(16) < w.largeShare {
+		o.padding = w.unusual.IntN(core.MaxAppendBytes * 5 / 4)
+	}
 	done := func(out sim.Outcome[result]) {
 		if ended {
+			w.recordOutcome(o, out) // the history has it as unknown
 			return
 		}
 		ended = true
@@ -148,26 +170,35 @@ func (w *workload) client(n int) {
 	default:
 		w.Propose(id, o, limit, done)
 	}
-	w.After(2*limit, func() { done(sim.Outcome[result]{Err: raft.ErrUnknown}) }) // after a crash
+	// The client goes on if its node has crashed, and does not wait for a distant deadline.
+	w.After(2*requestTimeout, func() { done(sim.Outcome[result]{Err: raft.ErrUnknown}) })
+}
+
+// recordOutcome records what a node has promised about a write or a cas.
+func (w *workload) recordOutcome(o op, out sim.Outcome[result]) {
+	switch {
+	case o.kind == "read" || out.Err == raft.ErrUnknown:
+	case out.Err == nil:
+		w.acked[o.id] = out.Result
+	default:
+		w.never[o.id] = true
+	}
 }
 
 func (w *workload) record(client int, o op, call int64, out sim.Outcome[result]) {
 	w.Note("client %d: %+v is %+v, %v", client, o, out.Result, out.Err)
+	w.recordOutcome(o, out)
 	event := porcupine.Operation{ClientId: client, Input: o, Call: call, Return: int64(w.Now())}
 	switch {
 	case out.Err == nil:
 		w.ok++
 		event.Output = out.Result
-		if o.kind == "write" || o.kind == "cas" {
-			w.acked[o.id] = out.Result
-		}
 	case out.Err == raft.ErrUnknown && o.kind != "read":
 		w.unknown++
 		w.onKey += opsPerKey / unknownPerKey
 		event.Return = 1 << 62
 	default:
 		w.failed++
-		w.never[o.id] = o.kind != "read" && out.Err != raft.ErrUnknown
 		return
 	}
 	w.history = append(w.history, event)
@@ -187,7 +218,7 @@ const (
 const checkLimit = 10 * time.Second
 
 // run executes three phases. In the first, faults are injected. In the second, a quorum is healed
-// and must serve. In the third, all nodes are healed and must agree.
+// and must serve. In the third, all nodes are healed, and must come to rest and agree.
 func (w *workload) run() error {
 	w.start()
 	_ = w.Run(w.swarm.Span)
@@ -204,7 +235,8 @@ func (w *workload) run() error {
 	acked = maps.Clone(w.acked)
 	served = w.requireWrites("phase three: every healed node serves", w.IDs, catchUpLimit)
 	w.checkDurable(served, acked)
-	_ = w.Run(3 * time.Second) // let all pending requests complete
+	w.requireRest()
+	w.requireService()
 	w.checkMachines()
 	w.checkHistory()
 	w.finishTally()
@@ -223,6 +255,9 @@ func (w *workload) finishTally() {
 func (w *workload) start() {
 	for n := range w.clients {
 		w.client(n)
+	}
+	if w.unusual != nil {
+		w.operators(w.unusual)
 	}
 	w.Weather(w.swarm)
 }
