@@ -14,6 +14,7 @@ package capture
 import (
 	"bytes"
 	"io"
+	"log/slog"
 	"sync/atomic"
 	"time"
 
@@ -58,6 +59,8 @@ type Source struct {
 	Stopping <-chan struct{}
 	// Empty decides on captures of zero bytes. If it is nil, they are valid.
 	Empty *EmptyCheck
+	// Log gets the warnings of a machine that wraps this one. It may be nil.
+	Log *slog.Logger
 
 	machine  Machine
 	capturer Capturer // nil unless package optional allows it, like streamer

@@ -3,8 +3,8 @@
 //
 // Start with session.go: Command and Result are the input and output of a machine with sessions,
 // and Machine.Apply implements the rule below. snapshot.go has the snapshot format, and stream.go
-// passes it through piece by piece. floors.go serves commands without Seen. format2.go is needed
-// only for the data of release 1.
+// passes it through piece by piece. results.go and altered.go deal with results that JSON cannot
+// carry. floors.go serves commands without Seen. format2.go is needed only for the data of release 1.
 //
 // # The rule
 //

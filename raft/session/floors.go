@@ -67,7 +67,7 @@ func (m *memory[R]) startFloors(a *answer[R], limits Limits) {
 	}
 	manyAnswers := len(m.recent) >= limits.Answers/2
 	longNames := m.nameBytes > limits.NameBytes/2 || m.nameBytes+len(a.client) > limits.NameBytes
-	largeResults := limits.ResultBytes > 0 && m.resultBytes+a.resultSize() > limits.ResultBytes/2
+	largeResults := limits.ResultBytes > 0 && m.resultBytes+a.result.size() > limits.ResultBytes/2
 	if manyAnswers || longNames || largeResults {
 		m.floors = floors{}
 	}

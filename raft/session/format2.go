@@ -69,7 +69,7 @@ type oldClient[R any] struct {
 
 type oldAnswer[R any] struct {
 	id, digest uint64
-	result     R
+	result     stored[R]
 }
 
 func newOldTable[R comparable]() *oldTable[R] {
@@ -109,7 +109,7 @@ func (m *Machine[C, R]) applyFormat2(index raft.Index, c Command[C]) Result[R] {
 	}
 	result := apply(c.Op)
 	client.last = index
-	m.old.remember(client, oldAnswer[R]{c.ID, m.digest(c.Op), result}, m.limits)
+	m.old.remember(client, oldAnswer[R]{c.ID, m.digest(c.Op), stored[R]{value: result}}, m.limits)
 	return Result[R]{Status: Executed, Result: result}
 }
 
@@ -123,7 +123,7 @@ func (m *Machine[C, R]) pastFormat2(c Command[C]) (result Result[R], is bool) {
 	at, found := client.find(c.ID)
 	switch {
 	case found && m.hasDigest(c.Op, client.answers[at].digest):
-		return Result[R]{Status: Executed, Result: client.answers[at].result}, true
+		return client.answers[at].result.forRetry(), true
 	case found:
 		return Result[R]{Status: Reused}, true
 	case c.ID < client.floor:

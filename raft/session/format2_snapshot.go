@@ -38,7 +38,7 @@ func (t *oldTable[R]) prefix() []byte {
 }
 
 func (t *oldTable[R]) encode() []byte {
-	texts, results := numbering{numbers: map[string]uint64{}}, map[R]uint64{}
+	texts, results := numbering{numbers: map[string]uint64{}}, map[stored[R]]uint64{}
 	out := binary.AppendUvarint(nil, uint64(t.byLast.Len()))
 	for e := t.byLast.Front(); e != nil; e = e.Next() {
 		c := e.Value.(*oldClient[R])
@@ -49,7 +49,7 @@ func (t *oldTable[R]) encode() []byte {
 		for _, a := range c.answers {
 			result, known := results[a.result]
 			if !known {
-				result = texts.number(resultText(a.result))
+				result = texts.number(a.result.text())
 				results[a.result] = result
 			}
 			out = binary.LittleEndian.AppendUint64(binary.AppendUvarint(out, a.id), a.digest)

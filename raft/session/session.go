@@ -48,7 +48,8 @@ const (
 	// Executed means that the command was executed, now or earlier, and Result holds its result.
 	Executed Status = "executed"
 	// Forgotten means that the command was not executed now, because it may have been executed
-	// earlier and its answer evicted. Its outcome is unknown.
+	// earlier and its answer evicted, or because its result could not be restored from a snapshot.
+	// Its outcome is unknown.
 	Forgotten Status = "forgotten"
 	// Reused means that the command was not executed, because a different command with the same
 	// client and ID was.
@@ -111,6 +112,8 @@ type Machine[C any, R comparable] struct {
 	format2 Format2Inner[C, R] // inner, or nil if driver.Optional does not allow that
 	memory[R]
 	old *oldTable[R] // nil unless the log began in format 2
+
+	hasWarned bool // see warnIfAltered
 }
 
 // memory holds the stored answers. An answer is immutable, because a snapshot that refers to it may
@@ -150,7 +153,7 @@ type answer[R any] struct {
 	request
 	index  raft.Index // at which it was executed
 	digest uint64
-	result R
+	result stored[R]
 }
 
 var (
@@ -162,6 +165,11 @@ var (
 // with the same ID. It must be the same in all processes, and must not change for existing commands
 // when C gains a field. If it is nil, the ID alone identifies a command, and no result is ever
 // Reused. New fails only if a limit is negative.
+//
+// Snapshots hold results as JSON. So export the fields of R, avoid interfaces, and carry an error as
+// a string or a code. Otherwise, once a node has restored a snapshot, a retry gets Forgotten if JSON
+// cannot rebuild its result, or else what JSON has kept of it. The driver's log has a warning at the
+// first such result, unless the fault is in the result's own JSON methods.
 //
 // The digest runs before each Apply, and for each retry. A result's Size runs when the result is
 // stored or evicted, and its JSON methods for each snapshot and restore. MarshalJSON may run
@@ -197,7 +205,8 @@ func (m *Machine[C, R]) Apply(index raft.Index, c Command[C]) Result[R] {
 	digest := m.digest(c.Op) // first, because Apply may modify the command's slices or maps
 	result := m.inner.Apply(c.Op)
 	hadForgotten := m.forgotten > 0
-	a := &answer[R]{request{c.Client, c.ID}, index, digest, result}
+	a := &answer[R]{request{c.Client, c.ID}, index, digest, stored[R]{value: result}}
+	m.warnIfAltered(&a.result.value)
 	if c.Seen == 0 {
 		m.startFloors(a, m.limits)
 	}
@@ -226,11 +235,11 @@ func (m *Machine[C, R]) past(c Command[C]) (result Result[R], is bool) {
 	switch {
 	case known && answer.digest != m.digest(c.Op):
 		if inner, ok := m.inner.(DigestMatcher[C]); ok && inner.HadDigest(c.Op, answer.digest) {
-			return Result[R]{Status: Executed, Result: answer.result}, true
+			return answer.result.forRetry(), true
 		}
 		return Result[R]{Status: Reused}, true
 	case known:
-		return Result[R]{Status: Executed, Result: answer.result}, true
+		return answer.result.forRetry(), true
 	case c.Seen < m.forgotten:
 		return Result[R]{Status: Forgotten}, true
 	}
@@ -265,13 +274,6 @@ func (m *memory[R]) exceedsBytes(limits Limits) bool {
 	return m.nameBytes > limits.NameBytes
 }
 
-func (a *answer[R]) resultSize() int {
-	if s, ok := any(&a.result).(Sizer); ok {
-		return s.Size()
-	}
-	return 0
-}
-
 // keep moves an answer to kept, where it replaces an older answer to the same client. Otherwise a
 // few clients with occasional requests would displace all the others.
 func (m *memory[R]) keep(a *answer[R]) {
@@ -299,7 +301,7 @@ func (m *memory[R]) answers() []*answer[R] {
 func (m *memory[R]) track(a *answer[R]) {
 	m.byRequest.add(a)
 	m.nameBytes += len(a.client)
-	m.resultBytes += a.resultSize()
+	m.resultBytes += a.result.size()
 }
 
 // takeOldest removes the first of the recent answers.
@@ -315,7 +317,7 @@ func (m *memory[R]) takeOldest() *answer[R] {
 
 func (m *memory[R]) forget(a *answer[R]) {
 	m.nameBytes -= len(a.client)
-	m.resultBytes -= a.resultSize()
+	m.resultBytes -= a.result.size()
 	m.forgotten = max(m.forgotten, a.index)
 	m.floors.raise(a.request)
 	m.byRequest.remove(a)

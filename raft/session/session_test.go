@@ -271,7 +271,7 @@ func TestRestoreRefuses(t *testing.T) {
 	damaged, _ := newMachine(t, Limits{})
 	damaged.Apply(1, command("a", 1, 0, "damage"))
 	a := func(id uint64, index raft.Index) *answer[string] {
-		return &answer[string]{request{"a", id}, index, 0, "x"}
+		return &answer[string]{request{"a", id}, index, 0, stored[string]{value: "x"}}
 	}
 	for name, bad := range map[string]string{
 		"nothing": "", "another JSON": "[]", "an empty object": "{}", "a space": good + " ", "half": good[:len(good)/2],

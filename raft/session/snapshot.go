@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -41,7 +40,7 @@ var _ driver.Capturer = (*Machine[int, int])(nil)
 func (m *Machine[C, R]) WrappedSource() *capture.Source { return m.source }
 
 // Snapshot implements driver.StateMachine. It returns the stored answers and the wrapped machine's
-// snapshot. Results must survive a round trip through JSON. It reports a failure by a panic.
+// snapshot. New says what JSON does to the results. It reports a failure by a panic.
 func (m *Machine[C, R]) Snapshot() []byte { return m.Capture()(nil) }
 
 // Capture implements driver.Capturer. If the wrapped machine is not a Capturer, its snapshot is
@@ -194,13 +193,13 @@ func (n *numbering) appendTo(out []byte) []byte {
 func encode[R comparable](forgotten raft.Index, answers []*answer[R]) []byte {
 	const perAnswer = 16 // an estimate, in bytes
 	clients, texts := numbering{numbers: map[string]uint64{}}, numbering{numbers: map[string]uint64{}}
-	results := map[R]uint64{} // avoids marshaling the same result twice
+	results := map[stored[R]]uint64{} // avoids marshaling the same result twice
 	out := make([]byte, 0, len(answers)*perAnswer)
 	last := forgotten
 	for _, a := range answers {
 		result, known := results[a.result]
 		if !known {
-			result = texts.number(resultText(a.result))
+			result = texts.number(a.result.text())
 			results[a.result] = result
 		}
 		out = binary.AppendUvarint(out, clients.number(a.client))
@@ -216,27 +215,6 @@ func encode[R comparable](forgotten raft.Index, answers []*answer[R]) []byte {
 }
 
 func appendBytes(to, b []byte) []byte { return append(binary.AppendUvarint(to, uint64(len(b))), b...) }
-
-// rawResult is the JSON of a result as a snapshot has it. The form of a snapshot is checked with
-// these, because a result type that has gained a field marshals to another text.
-type rawResult string
-
-func (r *rawResult) UnmarshalJSON(text []byte) error {
-	*r = rawResult(text)
-	return nil
-}
-
-func resultText(result any) string {
-	if raw, is := result.(rawResult); is {
-		return string(raw)
-	}
-	text, err := json.Marshal(result)
-	if err != nil {
-		// This is a bug in the result type, which every node hits at its first snapshot with it.
-		panic(fmt.Sprintf("session: cannot marshal a result as JSON: %v", err))
-	}
-	return string(text)
-}
 
 // decode reads what encode has written after the version. It accepts non-canonical input, which
 // readSessions detects by encoding the result again and comparing.
@@ -259,15 +237,4 @@ func decode[R comparable](r *reader) (forgotten raft.Index, answers []*answer[R]
 		answers = append(answers, &answer[R]{request{clients[client], id}, last, digest, results[result]})
 	}
 	return forgotten, answers
-}
-
-func decodeResults[R any](r *reader) (results []R) {
-	for range r.items {
-		var result R
-		if text := r.bytes(r.number()); r.err == nil {
-			r.err = json.Unmarshal(text, &result)
-		}
-		results = append(results, result)
-	}
-	return results
 }

@@ -1,0 +1,111 @@
+package session
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+)
+
+// A snapshot holds results as JSON, which cannot bring every Go value back. A node must start from
+// its own snapshot all the same. So a result that cannot be restored is lost: its command still
+// counts as executed, and a retry gets Forgotten. The replicas stay equal, because a retry changes
+// no state whatever its status.
+
+// stored is the result of an answer.
+type stored[R any] struct {
+	value R
+	lost  *lostResult // if set, value is zero
+}
+
+// lostResult is what remains of a result that could not be restored.
+type lostResult struct {
+	text string // its JSON, for the next snapshot
+	size int    // see Sizer
+}
+
+// forRetry returns what a retry of the command gets.
+func (s *stored[R]) forRetry() Result[R] {
+	if s.lost != nil {
+		return Result[R]{Status: Forgotten}
+	}
+	return Result[R]{Status: Executed, Result: s.value}
+}
+
+func (s *stored[R]) size() int {
+	if s.lost != nil {
+		return s.lost.size
+	}
+	if sizer, ok := any(&s.value).(Sizer); ok {
+		return sizer.Size()
+	}
+	return 0
+}
+
+// text returns the JSON of the result.
+func (s *stored[R]) text() string {
+	if s.lost != nil {
+		return s.lost.text
+	}
+	if raw, is := any(s.value).(rawResult); is {
+		return string(raw)
+	}
+	text, err := json.Marshal(s.value)
+	if err != nil {
+		// This is a bug in the result type, which every node hits at its first snapshot with it.
+		panic(fmt.Sprintf("session: cannot marshal a result as JSON: %v", err))
+	}
+	return string(text)
+}
+
+// rawResult is the JSON of a result as a snapshot has it. The form of a snapshot is checked with
+// these, because a result type that has gained a field marshals to another text.
+type rawResult string
+
+func (r *rawResult) UnmarshalJSON(text []byte) error {
+	*r = rawResult(text)
+	return nil
+}
+
+// decodeResults reads the results of a snapshot.
+func decodeResults[R any](r *reader) (results []stored[R]) {
+	for range r.items {
+		var result stored[R]
+		if text := r.bytes(r.number()); r.err == nil {
+			result, r.err = restoreResult[R](text)
+		}
+		results = append(results, result)
+	}
+	return results
+}
+
+// restoreResult returns the result that a text stands for, which may be lost. It fails if no value
+// of the type R can have had that text.
+func restoreResult[R any](text []byte) (stored[R], error) {
+	var s stored[R]
+	err := withoutPanic(func() error { return json.Unmarshal(text, &s.value) })
+	// Every result in a snapshot has been the key of a map. So if an interface now holds a map or a
+	// slice, it has held another type.
+	if err == nil && isComparable(s.value) {
+		return s, nil
+	}
+	if !json.Valid(text) || alwaysDecodes(reflect.TypeFor[R](), map[reflect.Type]bool{}) {
+		return s, err
+	}
+	lost := &lostResult{text: string(text)}
+	// Size must depend only on what JSON carries, but may not expect the rest to be missing.
+	_ = withoutPanic(func() error { lost.size = s.size(); return nil })
+	return stored[R]{lost: lost}, nil
+}
+
+func isComparable(value any) bool {
+	return withoutPanic(func() error { _ = map[any]bool{}[value]; return nil }) == nil
+}
+
+func withoutPanic(f func() error) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("panic: %v", p)
+		}
+	}()
+	return f()
+}
