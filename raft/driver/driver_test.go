@@ -449,6 +449,22 @@ func TestFullDisk(t *testing.T) {
 	})
 }
 
+func TestLifeIsDurableOnceWritten(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := &disk{}
+		d.full.Store(true)
+		c := newCluster(t, d, "a")
+		for want := range uint64(2) {
+			time.Sleep(2 * time.Second)
+			if got, life := c["a"].DurableLife(), c["a"].Status().Life; got != want || life != 1 {
+				t.Errorf("life %d, durable %d; want 1 and %d", life, got, want)
+			}
+			d.full.Store(false)
+		}
+		c.stop()
+	})
+}
+
 // A node skips its own snapshot if there is no space for it, and restarts from the log. It cannot
 // skip the leader's snapshot, because its log lacks those entries.
 func TestNoSpaceForSnapshots(t *testing.T) {

@@ -41,7 +41,7 @@ type proxyMessage struct {
 }
 
 // proxyReply answers a proxyMessage. It has no Body if the attempt was meant for another Run, if
-// the receiver does not serve either, or if Large is set.
+// the receiver does not serve either, or if Large is set. Its Run is 0 while Node.run is.
 type proxyReply struct {
 	Type      string          `json:"type"`
 	Number    uint64          `json:"number"`
@@ -50,6 +50,7 @@ type proxyReply struct {
 	Large     int             `json:"large,omitempty"`     // the size of the withheld reply
 	Forgotten bool            `json:"forgotten,omitempty"` // see session.Forgotten
 	Chosen    bool            `json:"chosen,omitempty"`    // see backend.Reply
+	Final     *bool           `json:"final,omitempty"`     // of an error; see proxy.isFinal
 	Body      json.RawMessage `json:"body,omitempty"`
 }
 
@@ -100,10 +101,14 @@ func (n *Node) serveProxied(from string, message jsonl.Object) error {
 	}
 
 	withholdLarge := message.IsTrue("small") && r.isReadOnly()
+	ownRun := n.run()
 	answer := func(o outcome) {
 		reply := proxyReply{
-			Type: typeProxyOK, Number: number, Run: n.run,
+			Type: typeProxyOK, Number: number, Run: ownRun,
 			Applied: n.Status().Applied, Forgotten: o.forgotten, Chosen: o.reply.Chosen,
+		}
+		if o.reply.IsError() {
+			reply.Final = &o.final
 		}
 		switch {
 		case o.notServing:
@@ -115,7 +120,7 @@ func (n *Node) serveProxied(from string, message jsonl.Object) error {
 		n.sendJSON(from, reply)
 	}
 	switch {
-	case run != n.run:
+	case run != ownRun || run == 0:
 		answer(outcome{notServing: true})
 	case !n.peer(from).isFirstDelivery(number):
 		n.cfg.Drops.Add(drops.DuplicateProxy, "src", from, "number", number)

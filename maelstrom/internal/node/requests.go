@@ -56,9 +56,18 @@ func (r *request) isReadOnly() bool {
 		r.typ == backend.TypeBarrier
 }
 
-// outcome is how a request has ended at this node.
+// isSettledBy reports whether the outcome of one attempt is true of the whole request, whatever
+// becomes of its other attempts. Any other error may reach the client only if none of those can take
+// effect.
+func (r *request) isSettledBy(o outcome) bool {
+	return !o.reply.IsError() || o.final || r.isReadOnly()
+}
+
+// outcome is how an attempt of a request has ended.
 type outcome struct {
 	reply backend.Reply
+	// final: the reply has the result that the sessions have stored, and give to every attempt.
+	final bool
 	// notServing: this node is not a member, or is a witness, and has not executed the request.
 	notServing bool
 	// forgotten: the request is older than the oldest session; see session.Forgotten.
@@ -108,20 +117,21 @@ func (n *Node) Submit(from backend.Request, done func(backend.Reply)) {
 func (n *Node) serveOrForward(r *request, done func(backend.Reply)) {
 	n.serve(r, func(o outcome) {
 		if o.notServing {
-			n.proxy.forward(r, func(reply backend.Reply) { n.replyOrRetry(r, reply, done) })
+			n.proxy.forward(r, func(o outcome) { n.replyOrRetry(r, o, done) })
 			return
 		}
 		if o.overloaded {
 			n.cfg.Drops.Reject(o.reply.Code)
 		}
-		n.replyOrRetry(r, o.reply, done)
+		n.replyOrRetry(r, o, done)
 	})
 }
 
 // replyOrRetry passes a reply to done, unless the operation has timed out on an estimate that has
 // grown since. That happens to the requests that arrive before the latency is known. A retry is
 // safe, because a read changes nothing and sessions execute a write once.
-func (n *Node) replyOrRetry(r *request, reply backend.Reply, done func(backend.Reply)) {
+func (n *Node) replyOrRetry(r *request, o outcome, done func(backend.Reply)) {
+	reply := o.reply
 	isUnserved := reply.Code == official.TemporarilyUnavailable || reply.Code == official.Crash
 	isReplicated := r.kind == service.Read || r.kind == service.Write
 	if isUnserved && isReplicated && r.timeLeft() <= 0 && r.extendDeadline() {
@@ -131,11 +141,8 @@ func (n *Node) replyOrRetry(r *request, reply backend.Reply, done func(backend.R
 			return
 		}
 	}
-	switch reply.Code {
-	case official.TemporarilyUnavailable, official.MalformedRequest, official.NotSupported:
-		if r.mayBeExecuted { // these errors concern only the last attempt
-			reply = failed(raft.ErrUnknown).reply
-		}
+	if r.mayBeExecuted && !r.isSettledBy(o) && reply.Code != official.Crash {
+		reply = failed(raft.ErrUnknown).reply
 	}
 	done(reply)
 }

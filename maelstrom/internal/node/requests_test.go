@@ -1,0 +1,165 @@
+package node
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"maelraft/maelstrom/internal/backend"
+	"maelraft/maelstrom/internal/base/jsonl"
+	"maelraft/maelstrom/service"
+)
+
+func TestRepliesOfASoleMember(t *testing.T) {
+	replies := []any{
+		addition{}, math.NaN(), map[string]int{"type": 1}, map[string]int{"in_reply_to": 1},
+	}
+	s := counterService(&counter{})
+	s.Ops["ping"] = service.Local
+	s.Local = func(service.Request) (any, error) { return addition{7}, nil }
+	s.Reply = func(a, _ addition) (any, error) { return replies[a.N], nil }
+	s.Decode = func(r service.Request) (a addition, err error) {
+		if err = json.Unmarshal(r.Body, &a); a.N < 0 {
+			panic("negative")
+		}
+		return a, err
+	}
+	synctest.Test(t, func(t *testing.T) {
+		n := newSoleMember(t, s, &memory{})
+		n.Start()
+		want := func(client string, id int64, body, want string) {
+			t.Helper()
+			if got := submit(n, client, id, body).Append(nil, nil); !strings.Contains(string(got), want) {
+				t.Errorf("%.40s: got %s, want %s", body, got, want)
+			}
+		}
+		want("c1", 1, `{"type":"ping"}`, `{"type":"ping_ok","N":7}`)
+		want("c1", 2, `{"type":"add","x":"`+strings.Repeat("x", maxAdminRequest)+`"}`, "add_ok")
+		want("c1", 3, `{"type":"get","N":1}`, "unsupported value: NaN")
+		want("c1", 4, `{"type":"get","N":2}`, "belong to the node")
+		want("c1", 5, `{"type":"get","N":3}`, "belong to the node")
+		want("c1", 6, `{"type":"add","N":-1}`, `"code":13`)
+		want("", -1, `{"type":"barrier"}`, "barrier_ok") // it has no session
+		n.Drain()
+		want("c1", 7, `{"type":"add"}`, "shutting down")
+		want("c1", 8, `{"type":"status"}`, "status_ok")
+	})
+}
+
+func receive(n *Node, from, format string, args ...any) {
+	message, _ := jsonl.ParseObject(fmt.Appendf(nil, format, args...))
+	n.Receive(from, message)
+}
+
+func TestMemberExecutesNoUnfitAttempt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		machine := &counter{}
+		n := newSoleMember(t, counterService(machine), &memory{})
+		n.Start()
+		attempt := func(number int, seen, id string) {
+			time.Sleep(time.Second)
+			receive(n, "n3", `{"type":"proxy","number":%d,"life":1,"patience_us":1000,"client":"c1",%s`+
+				`"body":{%s"type":"add","N":%[1]d}}`, number, seen, id)
+			synctest.Wait()
+		}
+		attempt(1, `"seen":0,`, `"msg_id":1,`)
+		attempt(2, ``, `"msg_id":2,`)
+		attempt(4, `"seen":0,`, ``)
+		n.Drain()
+		attempt(8, `"seen":0,`, `"msg_id":8,`)
+		if machine.sum != 1 {
+			t.Errorf("the sum of the executed attempts is %d", machine.sum)
+		}
+	})
+}
+
+// A proxy's first attempt is lost. All later ones get the same reply, from a member of release 9.
+func TestRepliesThatAProxyRelays(t *testing.T) {
+	const ok, failure = `"applied":1,"body":{"type":"add_ok"`, `"applied":1,"body":{"type":"error","in_reply_to":0,`
+	for _, c := range []struct{ typ, from, reply, want string }{
+		{"add", "n1", ok + `,"in_reply_to":0}`, "add_ok"},
+		{"add", "n2", ok + `,"in_reply_to":0}`, "unknown"}, // it has not got the attempt
+		{"add", "n1", ok + `,"in_reply_to":1}`, "unknown"},
+		{"add", "n1", ok + `}`, "unknown"},
+		{"add", "n1", `"body":{"type":"add_ok","in_reply_to":0}`, "unknown"},
+		{"add", "n1", failure + `"code":22,"text":"own"},"chosen":true`, "own"}, // Decode is the default
+		{"add", "n1", failure + `"code":13,"text":"own"},"chosen":true`, "own"},
+		{"get", "n1", failure + `"code":11,"text":"own"},"chosen":true`, "own"},
+		{"get", "n1", failure + `"code":11,"text":"own"}`, "no member served"},
+		{"barrier", "n1", `"applied":1,"body":{"type":"barrier_ok","in_reply_to":0}`, "barrier_ok"},
+		{"configuration", "n1", `"applied":1`, "no member served"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var n *Node
+			attempts := 0
+			n = newCounterNode(t, "n3", func(to string, body []byte) bool {
+				var m proxyMessage
+				if _ = json.Unmarshal(body, &m); to != "n1" {
+					return false
+				}
+				const head = `{"type":"proxy_ok","number":%d,"life":1,%s}`
+				if m.Run == 0 {
+					go receive(n, "n1", head, m.Number, `"applied":1`)
+				} else if attempts++; attempts > 1 {
+					go receive(n, c.from, head, m.Number, c.reply)
+				}
+				return true
+			})
+			n.Start()
+			got := submit(n, "c1", 0, `{"type":"`+c.typ+`"}`)
+			if text := string(got.Append(nil, nil)); !strings.Contains(text, c.want) || c.want == "own" && !got.Chosen {
+				t.Errorf("%+v: got %s", c, text)
+			}
+		})
+	}
+}
+
+// An attempt that has certainly not left cannot take effect, and delays no other.
+func TestProxyWithoutALink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var n *Node
+		var asked []string
+		n = newCounterNode(t, "n3", func(to string, body []byte) bool {
+			var m proxyMessage
+			if _ = json.Unmarshal(body, &m); m.Run == 0 && to == "n2" {
+				go receive(n, to, `{"type":"proxy_ok","number":%d,"life":1,"applied":1}`, m.Number)
+				return true
+			}
+			asked = append(asked, to)
+			return false
+		})
+		n.Start()
+		if got := submit(n, "c1", 1, `{"type":"add"}`); got.Code != 11 || asked[1] != "n2" {
+			t.Errorf("got %+v after attempts at %v", got, asked)
+		}
+	})
+}
+
+// A request may reach the proxy just before or after the node has closed it.
+func TestClosedProxyAnswersOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newCounterNode(t, "n3", lose)
+		body, _ := jsonl.ParseObject([]byte(`{"type":"add"}`))
+		outcomes := make(chan outcome, 10)
+		forward := func() {
+			r := n.newRequest(backend.Request{Body: body, Timeout: time.Second})
+			r.deadline = time.Now().Add(r.Timeout)
+			n.proxy.forward(r, func(o outcome) { outcomes <- o })
+		}
+		forward()
+		synctest.Wait()
+		for r := range n.proxy.requests {
+			n.proxy.close()
+			r.timer.Reset(0) // as if it had fired, and had waited for the mutex
+		}
+		forward()
+		atOnce := len(outcomes)
+		if time.Sleep(time.Minute); atOnce != 2 || len(outcomes) != 2 {
+			t.Errorf("%d replies at once, and %d in all", atOnce, len(outcomes))
+		}
+	})
+}
