@@ -97,6 +97,13 @@ func numbers(requests []Request) string {
 // side is one of two texts that should be equal.
 type side struct{ label, text string }
 
+// Compare returns lines that show a request, and where two labeled texts about it first differ.
+func Compare(r Request, label, text, otherLabel, other string) string {
+	request := clip(fmt.Sprintf("request %d: %s", r.Number, r.Text))
+	lines := excerpts(side{label, text}, side{otherLabel, other})
+	return "  " + request + "\n  " + strings.Join(lines, "\n  ")
+}
+
 // excerpts returns a line for each text, which shows the place where they first differ.
 func excerpts(a, b side) (lines []string) {
 	common := 0

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"os"
 	"testing"
 
 	"maelraft/internal/machinecheck"
@@ -40,7 +41,10 @@ const shuffles = 3
 // testing/synctest, so do not call it inside synctest.Test. If the machine runs goroutines of its
 // own, Check leaves the clock alone, and logs that.
 //
-// Check sends no retries, so it does not notice a missing Service.Digest.
+// If the service has a Decode, Check also retries each write: at once, and with the clock an hour
+// back and a century ahead. It prints a warning to stderr if a retry gets another reply, because of
+// Decode, Digest or Reply. The test still passes. Check moves that clock only while the process has
+// no goroutines but those of its tests.
 func Check[C, R any](t *testing.T, s service.Service[C, R], requests ...string) {
 	t.Helper()
 	if err := check(t, s, requests); err != nil {
@@ -78,5 +82,12 @@ func check[C, R any](t *testing.T, s service.Service[C, R], requests []string) e
 			})
 		}
 	}
-	return machinecheck.Check(t, subject)
+	if err := machinecheck.Check(t, subject); err != nil || s.Decode == nil {
+		return err
+	}
+	if warning := retryWarning(t, valid, subject.Requests); warning != "" {
+		// Without -v, go test hides the log of a test that passes.
+		fmt.Fprintf(os.Stderr, "warning for the service %q in %s:\n%s\n", s.Name, t.Name(), warning)
+	}
+	return nil
 }

@@ -359,6 +359,7 @@ func TestUselessInputIsRefused(t *testing.T) {
 func TestCorrectServicesPass(t *testing.T) {
 	random := newRandom(t)
 	stamped := withApply(func(p *pool, c command, _ *result) { p.Count = c.Now })
+	stamped.Digest = func(c command) uint64 { return uint64(len(c.Key)) }
 	stamped.Decode = func(r service.Request) (c command, err error) {
 		err = json.Unmarshal(r.Body, &c)
 		c.Now = time.Now().UnixNano() + random.Int64N(1000)

@@ -1,0 +1,113 @@
+package servicetest
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"maelraft/maelstrom/service"
+)
+
+// stamped returns a sound service, unless stamp makes it otherwise. Its Decode puts a stamp into
+// each command, which Apply copies into the result, and which Digest leaves out.
+func stamped(stamp func() (int64, error)) testService {
+	s := withApply(func(_ *pool, c command, r *result) { r.N = c.Now })
+	s.Decode = func(r service.Request) (c command, err error) {
+		_ = json.Unmarshal(r.Body, &c)
+		c.Now, err = stamp()
+		return c, err
+	}
+	s.Digest = func(c command) uint64 { return uint64(len(c.Key)) }
+	return s
+}
+
+func year() (int64, error) { return int64(time.Now().Year()), nil }
+
+// expiring returns a service whose Decode calls late from tomorrow on.
+func expiring(late func() error) testService {
+	end := time.Now().Add(24 * time.Hour).Unix()
+	return stamped(func() (int64, error) {
+		if time.Now().Unix() > end {
+			return 0, late()
+		}
+		return 0, nil
+	})
+}
+
+var retryCases = map[string]struct {
+	service func() testService
+	want    string // in the output; empty if there is no warning
+}{
+	"sound": {func() testService { return stamped(year) }, ""},
+	"expires": {func() testService {
+		return expiring(func() error { return errors.New("too late") })
+	}, "too late\n" + adviceDecode},
+	"panics": {func() testService { return expiring(func() error { panic("late") }) }, "panic: late"},
+	"leaves a goroutine": {func() testService {
+		return expiring(func() error { go time.Sleep(time.Hour); return nil })
+	}, "retries are not checked"},
+	"no digest": {func() testService {
+		s := stamped(year)
+		s.Digest = nil
+		return s
+	}, adviceDigest},
+	"reply from the command": {func() testService {
+		var token int64
+		s := stamped(func() (int64, error) { token++; return token, nil })
+		s.Reply = func(c command, _ result) (any, error) { return result{N: c.Now}, nil }
+		return s
+	}, adviceReply},
+	"reply panics": {func() testService {
+		s := stamped(year)
+		s.Reply = func(command, result) (any, error) { panic("always") }
+		return s
+	}, ""},
+	"clock must not go back": {func() testService {
+		var last int64
+		return stamped(func() (int64, error) {
+			if now := time.Now().Unix(); now >= last-60 {
+				last = now
+				return now, nil
+			}
+			return 0, errors.New("the clock has gone back")
+		})
+	}, "whose clock is behind"},
+	"asks a goroutine": {func() testService {
+		asks := make(chan chan int64)
+		go func() {
+			for reply := range asks {
+				reply <- 1
+			}
+		}()
+		return stamped(func() (int64, error) {
+			reply := make(chan int64)
+			asks <- reply
+			return <-reply, nil
+		})
+	}, ""},
+}
+
+// Each service passes Check twice, in a process of its own whose output shows the warning.
+func TestRetriesOnlyWarn(t *testing.T) {
+	const variable = "SERVICETEST_CASE"
+	if c, isChild := retryCases[os.Getenv(variable)]; isChild {
+		s := c.service()
+		Check(t, s, requests[0], requests[3])
+		Check(t, s, requests[0])
+		return
+	}
+	for name, c := range retryCases {
+		child := exec.Command(os.Args[0], "-test.run=^TestRetriesOnlyWarn$")
+		child.Env = append(os.Environ(), variable+"="+name)
+		out, err := child.CombinedOutput()
+		text := string(out)
+		if err != nil || !strings.Contains(text, c.want) || strings.Contains(text, "warning") != (c.want != "") {
+			t.Errorf("%s: want %q, got %v", name, c.want, err)
+		}
+		t.Logf("%s:\n%s", name, text)
+	}
+}
