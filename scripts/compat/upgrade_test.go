@@ -38,6 +38,7 @@ func TestRollingUpgrade(t *testing.T) {
 			testRollingUpgrade(t, release, old, *upgradeTo)
 			if release == releases[len(releases)-1] {
 				testJoins(t, old, *upgradeTo)
+				testWitnesses(t, old, *upgradeTo)
 			}
 		})
 	}
