@@ -17,15 +17,17 @@
 //
 // Suggested reading order:
 //
-//   - cluster.go: the API for tests
+//   - cluster.go, callbacks.go: the API for tests
 //   - events.go, network.go, partitions.go, disk.go, clock.go, busy.go: the environment
 //   - slow.go, links.go: slow nodes, and links with a limited bandwidth
-//   - invariants.go, rules.go, members.go: checks of state, transitions and membership
+//   - invariants.go, rules.go, receivers.go, members.go: checks of state, transitions and membership
 //   - claims.go, claims_*.go: checks that each message is true when it is sent
 //   - swarm.go, nemesis.go, overlaps.go, mixed.go: fault injection
+//   - stalls.go, maintenance.go, rejoins.go: the OperationalFaults
 //   - incarnations.go: reused names, returning disks and addresses, with their checks
 //   - trace.go: violations and the event log
 //   - workload_test.go, swarm_test.go: the clients, and the runner for many seeds
+//   - rest_test.go: the checks that a cluster comes to rest
 //   - files_test.go: the same over package wal on a simulated file system
 //   - minority_test.go, damage_test.go: a slow or damaged minority beside a dead one
 //

@@ -50,6 +50,60 @@ func TestRepliesOfASoleMember(t *testing.T) {
 	})
 }
 
+// A request that needs no state machine says "not executed", so that a proxy asks another member.
+func TestFailedNodeRefusesItsConfiguration(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newSoleMember(t, counterService((*counter)(nil)), &memory{}) // Apply panics
+		n.Start()
+		submit(n, "c1", 1, `{"type":"add"}`)
+		synctest.Wait()
+		if got := submit(n, "c1", 2, `{"type":"configuration"}`); got.Code != 11 {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+// In virtual time and in package servicetest, no status shows the refusal.
+func TestLimitErrorWithoutAStatus(t *testing.T) {
+	s := counterService(&counter{})
+	s.Reply = func(_, _ addition) (any, error) { return nil, service.LimitError("full") }
+	valid, _ := NewService(s)
+	const body = `{"type":"add"}`
+	_, entry, _ := valid.EncodeEntry([]byte(body), 1)
+	if got, _ := valid.NewAnswerer()(body, entry); !strings.Contains(got, `"code":12`) {
+		t.Errorf("got %s", got)
+	}
+}
+
+// A request that expires while it waits to fetch a large reply frees no other request's slot.
+func TestExpiredRequestsFetchNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var n *Node
+		fetching := map[string]bool{}
+		n = newCounterNode(t, "n3", func(to string, body []byte) bool {
+			var m proxyMessage
+			if _ = json.Unmarshal(body, &m); m.Small {
+				go receive(n, to, `{"type":"proxy_ok","number":%d,"life":1,"applied":1,"large":1}`, m.Number)
+			} else {
+				fetching[string(m.Body)] = true
+			}
+			return true
+		})
+		n.Start()
+		body, _ := jsonl.ParseObject([]byte(`{"type":"get"}`))
+		for i := range 2 * maxFetches { // the later a request comes, the sooner it expires
+			timeout := time.Minute - time.Duration(i)*time.Second
+			r := backend.Request{Client: "c1", ID: int64(i), Body: body, Timeout: timeout}
+			n.Submit(r, func(backend.Reply) {})
+			synctest.Wait()
+		}
+		time.Sleep(2 * time.Minute)
+		if n.proxy.inFlight() > 0 || len(fetching) != maxFetches {
+			t.Errorf("the proxy has fetched %v", fetching)
+		}
+	})
+}
+
 func receive(n *Node, from, format string, args ...any) {
 	message, _ := jsonl.ParseObject(fmt.Appendf(nil, format, args...))
 	n.Receive(from, message)

@@ -28,6 +28,12 @@ func findConditions(packages []string) (all []condition, err error) {
 	count := map[string]int{}
 	for _, pkg := range packages {
 		files, _ := filepath.Glob(pkg + "/*.go")
+		if names := mutatedFiles[pkg]; names != nil {
+			files = nil
+			for _, name := range names {
+				files = append(files, pkg+"/"+name)
+			}
+		}
 		if len(files) == 0 {
 			return nil, fmt.Errorf("%s has no Go files; run this in the repository's root", pkg)
 		}

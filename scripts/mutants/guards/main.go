@@ -1,5 +1,6 @@
-// Command guards drops each condition of the Raft packages in turn, and checks that a test of
-// make test then fails, or that a list gives a reason why none does. README.md shows its use.
+// Command guards drops each condition of the Raft packages and of the node's request path in turn,
+// and checks that a test of make test then fails, or that a list gives a reason why none does.
+// README.md shows its use.
 package main
 
 import (
@@ -31,6 +32,13 @@ var judges = map[string][]string{
 	"raft/wal":          {"raft/wal"},
 	"raft/session":      {"raft/session"},
 	"maelstrom/minimal": {"maelstrom/minimal"},
+
+	"maelstrom/internal/node": {"maelstrom/internal/node"},
+}
+
+// mutatedFiles limits the mutants of a package to some of its files.
+var mutatedFiles = map[string][]string{
+	"maelstrom/internal/node": {"executor.go", "proxied.go", "proxy.go", "requests.go"},
 }
 
 // noTest matches the name of no test.

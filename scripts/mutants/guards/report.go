@@ -54,7 +54,7 @@ func tallies(verdicts []verdict) (all []tally) {
 // summary returns the counts for a terminal.
 func summary(verdicts []verdict) (text string) {
 	for _, t := range tallies(verdicts) {
-		text += fmt.Sprintf("%-17s %4d mutants: %4d fail, %2d time out, %3d survive (%.1f %%)\n",
+		text += fmt.Sprintf("%-23s %4d mutants: %4d fail, %2d time out, %3d survive (%.1f %%)\n",
 			t.pkg, t.mutants, t.outcomes[failed], t.outcomes[timedOut], t.outcomes[passed],
 			t.share())
 	}
