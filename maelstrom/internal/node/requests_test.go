@@ -69,7 +69,7 @@ func TestLimitErrorWithoutAStatus(t *testing.T) {
 	s.Reply = func(_, _ addition) (any, error) { return nil, service.LimitError("full") }
 	valid, _ := NewService(s)
 	const body = `{"type":"add"}`
-	_, entry, _ := valid.EncodeEntry([]byte(body), 1)
+	_, entry, _ := valid.EncodeEntry("n1", []byte(body), 1)
 	if got, _ := valid.NewAnswerer()(body, entry); !strings.Contains(got, `"code":12`) {
 		t.Errorf("got %s", got)
 	}
@@ -131,7 +131,8 @@ func TestMemberExecutesNoUnfitAttempt(t *testing.T) {
 	})
 }
 
-// A proxy's first attempt is lost. All later ones get the same reply, from a member of release 9.
+// A proxy of a built-in service loses its first attempt. All later ones get the same reply, from a
+// member of release 9.
 func TestRepliesThatAProxyRelays(t *testing.T) {
 	const ok, failure = `"applied":1,"body":{"type":"add_ok"`, `"applied":1,"body":{"type":"error","in_reply_to":0,`
 	for _, c := range []struct{ typ, from, reply, want string }{
@@ -140,7 +141,7 @@ func TestRepliesThatAProxyRelays(t *testing.T) {
 		{"add", "n1", ok + `,"in_reply_to":1}`, "unknown"},
 		{"add", "n1", ok + `}`, "unknown"},
 		{"add", "n1", `"body":{"type":"add_ok","in_reply_to":0}`, "unknown"},
-		{"add", "n1", failure + `"code":22,"text":"own"},"chosen":true`, "own"}, // Decode is the default
+		{"add", "n1", failure + `"code":22,"text":"own"},"chosen":true`, "own"},
 		{"add", "n1", failure + `"code":13,"text":"own"},"chosen":true`, "own"},
 		{"get", "n1", failure + `"code":11,"text":"own"},"chosen":true`, "own"},
 		{"get", "n1", failure + `"code":11,"text":"own"}`, "no member served"},
@@ -163,6 +164,7 @@ func TestRepliesThatAProxyRelays(t *testing.T) {
 				}
 				return true
 			})
+			n.cfg.Service.hasPureDecode = true
 			n.Start()
 			got := submit(n, "c1", 0, `{"type":"`+c.typ+`"}`)
 			if text := string(got.Append(nil, nil)); !strings.Contains(text, c.want) || c.want == "own" && !got.Chosen {

@@ -39,7 +39,7 @@ func serviceOf[C, R any](typed service.Service[C, R], shortcuts Shortcuts) Servi
 		opType:  typeOf[C](),
 		results: newResults(typeOf[R](), typed.Reply != nil, shortcuts),
 
-		hasPureDecode: typed.Decode == nil || shortcuts.PureDecode,
+		hasPureDecode: shortcuts.PureDecode,
 	}
 	if typed.New != nil {
 		s.newState = func() state { return stateOf(typed.New()) }

@@ -2,6 +2,7 @@ package servicetest
 
 import (
 	"fmt"
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,91 +15,74 @@ import (
 // draws a random number can give it another reply. Such a service works as long as no client retries,
 // so this is only a warning.
 
-// retryTime is the time of a retry, relative to the first attempt.
-type retryTime struct {
-	text   string
-	offset time.Duration
-}
-
-// The earlier time precedes the later one. A Decode that refuses to let its clock go back then ends
-// the check before it has seen the future, after which it would refuse the requests of other tests.
-var retryTimes = []retryTime{
-	{"at once", 0},
-	{"at a node whose clock is behind", -time.Hour},
-	{"much later", 100 * 365 * 24 * time.Hour},
-}
+// century is the delay of a late retry. It is beyond any time limit in a request.
+const century = 100 * 365 * 24 * time.Hour
 
 // The lines of the advice fit into 80 columns.
 const (
-	adviceDecode = "Decode runs again for each retry, and must accept it. Put the time\n" +
-		"into the command, and let Apply reject the request."
-	adviceDigest = "Set Digest, and leave out what Decode takes from the clock or from\n" +
-		"random numbers."
+	adviceDecode = "Decode runs again for each retry, and must accept it. Let Apply reject\n" +
+		"the request instead, and put what it needs for that into the command."
+	adviceDigest = "Set Digest, and leave out what Decode takes from the clock, from random\n" +
+		"numbers or from Request.Node."
 	adviceReply = "Reply gets the retry's command. Let it take times and random numbers\n" +
 		"from the result."
 )
 
-// retryWarning describes the first write whose retry gets another reply, or returns "".
-func retryWarning(t *testing.T, s node.Service, requests []machinecheck.Request) (warning string) {
+// warnOfRetries prints a warning if the retry of a write gets another reply.
+func warnOfRetries(t *testing.T, call string, s node.Service, requests []machinecheck.Request) {
 	t.Helper()
-	defer func() {
-		if p := recover(); p != nil {
-			warning = fmt.Sprint("retries are not checked, because of a panic: ", p)
-		}
-	}()
-	for _, when := range retryTimes {
-		if when.offset != 0 && machinecheck.HasBackgroundGoroutines() {
-			t.Log("Decode is not checked at other times, because other goroutines are running")
-			return ""
-		}
-		answer := s.NewAnswerer()
-		for _, r := range requests {
-			if r.IsRead {
-				continue
-			}
-			first, _ := answer(r.Text, r.Entry)
-			if again, advice := retry(t, s, r, when, answer); again != first {
-				return fmt.Sprintf("a retry %s gets another reply\n%s\n%s",
-					when.text, machinecheck.Compare(r, "first", first, "retry", again), advice)
-			}
-		}
+	warning, err := inChild(t, call, func() string { return retryWarning(t, s, requests) })
+	if err != nil {
+		t.Log("the retries are not checked:", err)
+	}
+	if warning != "" { // without -v, go test would hide the log of a test that passes
+		fmt.Fprintf(os.Stderr, "warning for the service %q in %s:\n%s\n", s.Name, t.Name(), warning)
+	}
+}
+
+// retryWarning describes the first write whose retry gets another reply, or returns "".
+func retryWarning(t *testing.T, s node.Service, requests []machinecheck.Request) string {
+	if finding := retryAll(s, requests, func(decode func()) { decode() }); finding != "" {
+		return "a retry gets another reply\n" + finding
+	}
+	at := time.Now().Add(century).Round(0)
+	later := func(decode func()) {
+		at = at.Add(time.Second) // Decode may wait for a new tick of the clock
+		synctest.Test(t, func(*testing.T) {
+			time.Sleep(time.Until(at))
+			decode()
+		})
+	}
+	if finding := retryAll(s, requests, later); finding != "" {
+		return "a late retry gets another reply\n" + finding
 	}
 	return ""
 }
 
-// retry returns the reply to a retry, and the advice in case that is wrong.
-func retry(
-	t *testing.T, s node.Service, r machinecheck.Request, when retryTime, answer node.Answerer,
-) (reply, advice string) {
-	var entry []byte
-	var err error
-	withClock(t, when.offset, func() {
-		defer func() { // in this goroutine, or the panic would end the process
-			if p := recover(); p != nil {
-				err = fmt.Errorf("panic: %v", p)
-			}
-		}()
-		_, entry, err = s.EncodeEntry([]byte(r.Text), int64(r.Number))
-	})
-	if err != nil {
-		return err.Error(), adviceDecode
+// retryAll executes and retries each write, and returns the first difference with its advice. The
+// function when chooses the time at which a retry is decoded.
+func retryAll(s node.Service, requests []machinecheck.Request, when func(decode func())) string {
+	answer := s.NewAnswerer()
+	for _, r := range requests {
+		if r.IsRead {
+			continue
+		}
+		first, _ := answer(r.Text, r.Entry)
+		finding := func(again, advice string) string {
+			return machinecheck.Compare(r, "first", first, "retry", again) + "\n" + advice
+		}
+		var entry []byte
+		var err error
+		when(func() { _, entry, err = s.EncodeEntry("n2", []byte(r.Text), int64(r.Number)) })
+		if err != nil {
+			return finding(err.Error(), adviceDecode)
+		}
+		switch again, isRecognized := answer(r.Text, entry); {
+		case !isRecognized:
+			return finding(again, adviceDigest)
+		case again != first:
+			return finding(again, adviceReply)
+		}
 	}
-	reply, isRecognized := answer(r.Text, entry)
-	if !isRecognized {
-		return reply, adviceDigest
-	}
-	return reply, adviceReply
-}
-
-// withClock calls f on a clock that has an offset from the real one.
-func withClock(t *testing.T, offset time.Duration, f func()) {
-	if offset == 0 {
-		f()
-		return
-	}
-	at := time.Now().Add(offset).Round(0)
-	synctest.Test(t, func(*testing.T) {
-		time.Sleep(time.Until(at))
-		f()
-	})
+	return ""
 }

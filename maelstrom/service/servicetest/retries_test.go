@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -38,18 +39,20 @@ func expiring(late func() error) testService {
 	})
 }
 
+const notChecked = "the retries are not checked"
+
 var retryCases = map[string]struct {
 	service func() testService
-	want    string // in the output; empty if there is no warning
+	want    string // in the output; empty if that must not mention a retry
 }{
 	"sound": {func() testService { return stamped(year) }, ""},
 	"expires": {func() testService {
 		return expiring(func() error { return errors.New("too late") })
 	}, "too late\n" + adviceDecode},
-	"panics": {func() testService { return expiring(func() error { panic("late") }) }, "panic: late"},
+	"panics": {func() testService { return expiring(func() error { panic("late") }) }, notChecked},
 	"leaves a goroutine": {func() testService {
 		return expiring(func() error { go time.Sleep(time.Hour); return nil })
-	}, "retries are not checked"},
+	}, notChecked},
 	"no digest": {func() testService {
 		s := stamped(year)
 		s.Digest = nil
@@ -61,6 +64,11 @@ var retryCases = map[string]struct {
 		s.Reply = func(c command, _ result) (any, error) { return result{N: c.Now}, nil }
 		return s
 	}, adviceReply},
+	"names its node": {func() testService {
+		s := with(hooks{})
+		s.Decode = func(r service.Request) (command, error) { return command{Type: "put", Key: r.Node}, nil }
+		return s
+	}, adviceDigest},
 	"reply panics": {func() testService {
 		s := stamped(year)
 		s.Reply = func(command, result) (any, error) { panic("always") }
@@ -75,7 +83,7 @@ var retryCases = map[string]struct {
 			}
 			return 0, errors.New("the clock has gone back")
 		})
-	}, "whose clock is behind"},
+	}, ""},
 	"asks a goroutine": {func() testService {
 		asks := make(chan chan int64)
 		go func() {
@@ -88,6 +96,16 @@ var retryCases = map[string]struct {
 			asks <- reply
 			return <-reply, nil
 		})
+	}, notChecked},
+	"waits for the next tick": {func() testService {
+		var last int64
+		return stamped(func() (int64, error) {
+			for time.Now().UnixMilli() <= last {
+				runtime.Gosched()
+			}
+			last = time.Now().UnixMilli()
+			return last, nil
+		})
 	}, ""},
 }
 
@@ -96,16 +114,20 @@ func TestRetriesOnlyWarn(t *testing.T) {
 	const variable = "SERVICETEST_CASE"
 	if c, isChild := retryCases[os.Getenv(variable)]; isChild {
 		s := c.service()
-		Check(t, s, requests[0], requests[3])
+		t.Run("a (nested) test", func(t *testing.T) {
+			Check(t, stamped(year), requests[0])
+			Check(t, s, requests[0], requests[3], requests[2])
+		})
 		Check(t, s, requests[0])
 		return
 	}
 	for name, c := range retryCases {
-		child := exec.Command(os.Args[0], "-test.run=^TestRetriesOnlyWarn$")
+		child := exec.Command(os.Args[0], "-test.run=^TestRetriesOnlyWarn$", "-test.v")
 		child.Env = append(os.Environ(), variable+"="+name)
 		out, err := child.CombinedOutput()
 		text := string(out)
-		if err != nil || !strings.Contains(text, c.want) || strings.Contains(text, "warning") != (c.want != "") {
+		isRight := strings.Count(text, c.want) == 2 || c.want == "" && !strings.Contains(text, " retr")
+		if err != nil || !isRight {
 			t.Errorf("%s: want %q, got %v", name, c.want, err)
 		}
 		t.Logf("%s:\n%s", name, text)

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
 	"testing"
 
 	"maelraft/internal/machinecheck"
@@ -41,10 +40,10 @@ const shuffles = 3
 // testing/synctest, so do not call it inside synctest.Test. If the machine runs goroutines of its
 // own, Check leaves the clock alone, and logs that.
 //
-// If the service has a Decode, Check also retries each write: at once, and with the clock an hour
-// back and a century ahead. It prints a warning to stderr if a retry gets another reply, because of
-// Decode, Digest or Reply. The test still passes. Check moves that clock only while the process has
-// no goroutines but those of its tests.
+// If the service has a Decode, Check also retries each write, at once and a century later. It prints
+// a warning to stderr if a retry gets another reply, because of Decode, Digest or Reply. The test
+// still passes. The retries run in a child process, so that Decode cannot carry that time into other
+// tests. That process runs TestMain and this test again, and exits at this call of Check.
 func Check[C, R any](t *testing.T, s service.Service[C, R], requests ...string) {
 	t.Helper()
 	if err := check(t, s, requests); err != nil {
@@ -54,6 +53,10 @@ func Check[C, R any](t *testing.T, s service.Service[C, R], requests ...string) 
 
 func check[C, R any](t *testing.T, s service.Service[C, R], requests []string) error {
 	t.Helper()
+	call := nextCall(t, s.Name)
+	if childCall != "" && childCall != call {
+		return nil // it has passed in the parent
+	}
 	valid, err := node.NewService(s)
 	if err != nil {
 		return err
@@ -70,7 +73,7 @@ func check[C, R any](t *testing.T, s service.Service[C, R], requests []string) e
 		New: s.New, Decode: decode, Digest: s.Digest, Shuffles: shuffles,
 	}
 	for i, body := range requests {
-		kind, entry, err := valid.EncodeEntry([]byte(body), int64(i+1))
+		kind, entry, err := valid.EncodeEntry("n1", []byte(body), int64(i+1))
 		if err != nil {
 			return fmt.Errorf("cannot use request %d\n%s\n  %w",
 				i+1, jsonl.Excerpt([]byte(body)), err)
@@ -82,12 +85,11 @@ func check[C, R any](t *testing.T, s service.Service[C, R], requests []string) e
 			})
 		}
 	}
-	if err := machinecheck.Check(t, subject); err != nil || s.Decode == nil {
-		return err
+	if childCall == "" {
+		err = machinecheck.Check(t, subject)
 	}
-	if warning := retryWarning(t, valid, subject.Requests); warning != "" {
-		// Without -v, go test hides the log of a test that passes.
-		fmt.Fprintf(os.Stderr, "warning for the service %q in %s:\n%s\n", s.Name, t.Name(), warning)
+	if err == nil && s.Decode != nil {
+		warnOfRetries(t, call, valid, subject.Requests)
 	}
-	return nil
+	return err
 }
