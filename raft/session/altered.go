@@ -27,12 +27,26 @@ func (m *Machine[C, R]) warnIfAltered(result *R) {
 	left := inspection(maxInspected)
 	if cause := left.alteration(reflect.ValueOf(result).Elem()); cause != "" {
 		m.hasWarned = true
-		log := cmp.Or(m.source.Innermost().Log, slog.Default())
-		log.Warn("JSON cannot carry a result: once a node has restored it from a snapshot, "+
+		m.log().Warn("JSON cannot carry a result: once a node has restored it from a snapshot, "+
 			"a retry there gets an altered result or session.Forgotten",
 			"type", reflect.TypeFor[R]().String(), "cause", cause)
 	}
 }
+
+// warnIfLost follows a restore. The snapshot does not say what size a lost result has had.
+func (m *Machine[C, R]) warnIfLost() {
+	if !slices.ContainsFunc(m.answers(), func(a *answer[R]) bool { return a.result.lost != nil }) {
+		return
+	}
+	log := m.log().With("type", reflect.TypeFor[R]().String())
+	log.Warn("a result cannot be restored from its JSON, so a retry gets session.Forgotten")
+	if m.limits.ResultBytes > 0 {
+		log.Error("if the Size of that result counts what JSON has lost, the replicas can diverge")
+	}
+}
+
+// log returns the driver's log. The driver sets it after the first restore.
+func (m *Machine[C, R]) log() *slog.Logger { return cmp.Or(m.source.Innermost().Log, slog.Default()) }
 
 // inspection counts the values that may still be inspected.
 type inspection int
@@ -77,7 +91,9 @@ func (left *inspection) alterationOfFields(v reflect.Value, encoder int) (cause 
 		f := v.Type().Field(i)
 		isEmbeddedStruct := f.Anonymous && f.Type.Kind() == reflect.Struct
 		switch {
-		case f.Tag.Get("json") == "-" || v.Field(i).IsZero() || i == encoder:
+		case v.Field(i).IsZero() || i == encoder:
+		case f.Tag.Get("json") == "-":
+			cause = "its tag omits it"
 		case encoder != noMethod:
 			cause = "the JSON method of an embedded field omits it"
 		case f.IsExported() || isEmbeddedStruct:
@@ -123,8 +139,8 @@ func encoderOf(t reflect.Type) int {
 	return encoder
 }
 
-// alwaysDecodes reports whether json.Unmarshal accepts the JSON of every value of a type, and fills
-// no interface with it.
+// alwaysDecodes reports whether json.Unmarshal accepts the JSON of every value of a type, sets all
+// its fields, and fills no interface.
 func alwaysDecodes(t reflect.Type, visited map[reflect.Type]bool) bool {
 	if visited[t] {
 		return true
@@ -140,8 +156,8 @@ func alwaysDecodes(t reflect.Type, visited map[reflect.Type]bool) bool {
 		return alwaysDecodes(t.Elem(), visited)
 	case reflect.Struct:
 		for i := range t.NumField() {
-			// An embedded field may be a pointer to an unexported struct, which cannot be set.
-			if f := t.Field(i); f.Anonymous || !alwaysDecodes(f.Type, visited) {
+			f := t.Field(i)
+			if !f.IsExported() || f.Tag.Get("json") == "-" || !alwaysDecodes(f.Type, visited) {
 				return false
 			}
 		}

@@ -12,7 +12,8 @@
 // state holds the results ("answers") of the most recent commands, the last answer of each client,
 // and the highest log index whose answer has been evicted.
 //
-// A command whose answer is stored is not executed again; it gets that answer. A command that was
+// A command whose answer is stored is not executed again; it gets that answer, or Forgotten if a
+// snapshot has lost its result (see New). A command that was
 // first seen before the eviction index may be one whose answer was evicted, so it gets the status
 // Forgotten. Any other command is executed. A command that is not executed changes no state, so
 // every replica evicts the same answers at the same log index.

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"reflect"
@@ -8,8 +9,8 @@ import (
 
 // A snapshot holds results as JSON, which cannot bring every Go value back. A node must start from
 // its own snapshot all the same. So a result that cannot be restored is lost: its command still
-// counts as executed, and a retry gets Forgotten. The replicas stay equal, because a retry changes
-// no state whatever its status.
+// counts as executed, and a retry gets Forgotten. A retry changes no state whatever its status, so
+// the replicas stay equal, provided that a lost result keeps its size (Sizer).
 
 // stored is the result of an answer.
 type stored[R any] struct {
@@ -83,6 +84,9 @@ func decodeResults[R any](r *reader) (results []stored[R]) {
 func restoreResult[R any](text []byte) (stored[R], error) {
 	var s stored[R]
 	err := withoutPanic(func() error { return json.Unmarshal(text, &s.value) })
+	// Size must depend only on what JSON carries, but may not expect the rest to be missing.
+	var size int
+	err = cmp.Or(err, withoutPanic(func() error { size = s.size(); return nil }))
 	// Every result in a snapshot has been the key of a map. So if an interface now holds a map or a
 	// slice, it has held another type.
 	if err == nil && isComparable(s.value) {
@@ -91,10 +95,7 @@ func restoreResult[R any](text []byte) (stored[R], error) {
 	if !json.Valid(text) || alwaysDecodes(reflect.TypeFor[R](), map[reflect.Type]bool{}) {
 		return s, err
 	}
-	lost := &lostResult{text: string(text)}
-	// Size must depend only on what JSON carries, but may not expect the rest to be missing.
-	_ = withoutPanic(func() error { lost.size = s.size(); return nil })
-	return stored[R]{lost: lost}, nil
+	return stored[R]{lost: &lostResult{string(text), size}}, nil
 }
 
 func isComparable(value any) bool {

@@ -30,6 +30,9 @@ type (
 	}
 	color   int // it can only be written
 	fragile struct{ N int }
+	tagged  struct {
+		N *int `json:"-"`
+	}
 	// bill is a Sizer that expects its field Value.
 	bill struct {
 		Text  string
@@ -40,6 +43,8 @@ type (
 
 func (color) MarshalText() ([]byte, error)  { return []byte("red"), nil }
 func (*fragile) UnmarshalJSON([]byte) error { panic("not implemented") }
+
+func (t tagged) Size() int { return *t.N }
 
 func (b bill) Size() int {
 	if b.Value != nil {
@@ -57,7 +62,7 @@ func TestRetryAfterARestore(t *testing.T) {
 	retryGets(t, mixed{}, same, "")
 	retryGets(t, mixed{Value: "a"}, same, "")
 	retryGets(t, mixed{Value: 1.5}, same, "")
-	retryGets(t, mixed{Cache: 1}, altered, "") // the tag asks for that
+	retryGets(t, mixed{Cache: 1}, altered, "field Cache: its tag omits it")
 	retryGets(t, mixed{Value: 1}, altered, "field Value: "+retyped+"int")
 	retryGets(t, mixed{Value: "\xff"}, altered, "not UTF-8")
 	retryGets(t, mixed{hidden: true}, altered, "field hidden: it is not exported")
@@ -74,6 +79,7 @@ func TestRetryAfterARestore(t *testing.T) {
 	retryGets(t, struct{ r receipt }{receipt{7}}, altered, "not exported")
 	retryGets(t, &map[color]int{1: 1}, forgotten, "")
 	retryGets(t, &map[int]color{1: 1}, forgotten, "")
+	retryGets(t, tagged{new(int)}, forgotten, "its tag")
 	retryGets(t, fragile{1}, forgotten, "")
 	retryGets(t, bill{Value: receipt{7}}, forgotten, retyped)
 }
@@ -93,8 +99,11 @@ func retryGets[R comparable](t *testing.T, result R, want, cause string) {
 		t.Errorf("%+v: logged %q, want %q", result, &log, cause)
 	}
 	snapshot := m.Snapshot()
-	if err := m.Restore(snapshot); err != nil {
-		t.Fatalf("%+v: %v", result, err)
+	if err := m.Restore(snapshot); err != nil || strings.Contains(log.String(), "diverge") {
+		t.Fatalf("%+v: %v; logged %q", result, err, &log)
+	}
+	if strings.Contains(log.String(), "cannot be restored") != (want == forgotten) {
+		t.Errorf("%+v: the restore has logged %q", result, &log)
 	}
 	for _, id := range []uint64{1, 2} {
 		retry, got := m.Apply(4, Command[int]{ID: id}), altered
@@ -117,9 +126,14 @@ func TestLostResultKeepsItsSize(t *testing.T) {
 	inner := constant[bill]{result: bill{Text: "four", Err: errors.ErrUnsupported}}
 	running, _ := New(inner, nil, Limits{ResultBytes: 7})
 	restored, _ := New(inner, nil, Limits{ResultBytes: 7})
-	running.Apply(1, Command[int]{ID: 1})
-	if err := restored.Restore(running.Snapshot()); err != nil {
-		t.Fatal(err)
+	var log strings.Builder
+	restored.source.Log = slog.New(slog.NewTextHandler(&log, nil))
+	for _, hasResult := range []bool{false, true} {
+		err := restored.Restore(running.Snapshot())
+		if err != nil || strings.Contains(log.String(), "can diverge") != hasResult {
+			t.Fatalf("%v; logged %q", err, &log)
+		}
+		running.Apply(1, Command[int]{ID: 1})
 	}
 	running.Apply(2, Command[int]{ID: 2})
 	restored.Apply(2, Command[int]{ID: 2})

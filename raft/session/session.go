@@ -63,8 +63,8 @@ type Result[R any] struct {
 	Result R `json:"result"`
 }
 
-// The default limits. A command is Forgotten only if more than DefaultAnswers others are executed
-// while it is on its way into the log, or their names exceed DefaultNameBytes.
+// The default limits. A new command is Forgotten only if more than DefaultAnswers others are
+// executed while it is on its way into the log, or their names exceed DefaultNameBytes.
 const (
 	DefaultAnswers   = 1 << 16
 	DefaultNameBytes = DefaultAnswers << 8 // 256 bytes per answer
@@ -92,7 +92,10 @@ type Limits struct {
 }
 
 // Sizer is a result that counts toward Limits.ResultBytes. Its size must be the same on every
-// node, also after a round trip through JSON, and in every version of the program.
+// node, also after a round trip through JSON, and in every version of the program. So it must not
+// count what JSON loses, such as the text of an error: the replicas would evict different answers,
+// and could then execute different commands. A snapshot whose results have grown beyond the limit
+// is refused.
 type Sizer interface{ Size() int }
 
 // DigestMatcher is an Inner whose digest has changed. Stored answers keep the digest that they got,
@@ -168,8 +171,8 @@ var (
 //
 // Snapshots hold results as JSON. So export the fields of R, avoid interfaces, and carry an error as
 // a string or a code. Otherwise, once a node has restored a snapshot, a retry gets Forgotten if JSON
-// cannot rebuild its result, or else what JSON has kept of it. The driver's log has a warning at the
-// first such result, unless the fault is in the result's own JSON methods.
+// cannot rebuild its result, or else what JSON has kept of it. The machine logs a warning at the
+// first such result. It trusts the result's own JSON methods until they fail in a restore.
 //
 // The digest runs before each Apply, and for each retry. A result's Size runs when the result is
 // stored or evicted, and its JSON methods for each snapshot and restore. MarshalJSON may run

@@ -108,6 +108,7 @@ func (m *Machine[C, R]) restore(from source, restoreInner func(length uint64) er
 		return fmt.Errorf("session: the wrapped machine: %w", err)
 	}
 	m.memory, m.old = restored, old
+	m.warnIfLost()
 	return nil
 }
 
