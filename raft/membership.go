@@ -185,11 +185,16 @@ func (r *replica) dropRemovedPeers() {
 type NotMember struct{}
 
 // handleNotMember records a NotMember message. The sender may be out of date, so the node believes
-// it only as long as it has no leader.
+// it only as long as it has no leader. No leader ends the pending requests of a removed node, so a
+// second message does. The first may be a delayed one, whereas a removed node keeps getting them.
 func (r *replica) handleNotMember(m core.Message) {
-	if _, ok := m.Body.(NotMember); ok && r.LeaderID() == "" {
-		r.membership.outside = true
+	if _, ok := m.Body.(NotMember); !ok || r.LeaderID() != "" {
+		return
 	}
+	if r.membership.outside {
+		r.endAll(ErrNotServing)
+	}
+	r.membership.outside = true
 }
 
 // forgetNotMember must be called whenever the node may have found a leader, or have become one.

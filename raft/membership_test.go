@@ -532,6 +532,8 @@ func TestRemovedNodeEndsItsRequests(t *testing.T) {
 	s.receive("n1", s.nextConfig("n1 n3"))
 	wantSentTo[PreVoteRequest](t, "with requests", s.wait(2*soloTimeout), "n1", "n3")
 	s.receive("n3", NotMember{})
+	s.wantPending("after one report", command)
+	s.receive("n1", NotMember{})
 	s.wantOutcome("the command", command, ErrUnknown)
 	s.wantOutcome("the read", read, ErrNotServing)
 	wantSentTo[PreVoteRequest](t, "without requests", s.wait(2*soloTimeout))

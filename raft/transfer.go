@@ -130,6 +130,6 @@ func (r *replica) handleTransfer(m core.Message) {
 		r.announceRetirement() // the leader then picks another target
 	}
 	if r.follows(m.From) {
-		r.campaign(onRequest)
+		r.campaign(byLeader)
 	}
 }

@@ -220,7 +220,7 @@ func TestCrossedTransfersEnd(t *testing.T) {
 				first, second := c.change(at[0], time.Hour, Lead, a...), c.change(at[1], time.Hour, Lead, b...)
 				c.want(what, nil, first)
 				c.want(what, nil, second)
-				if c.run(200 * time.Millisecond); c.nodes["n1"].Status().Term > 3 {
+				if c.run(200 * time.Millisecond); c.nodes["n1"].Status().Term > 4 {
 					t.Errorf("%s: term %d", what, c.nodes["n1"].Status().Term)
 				}
 			}
@@ -267,6 +267,9 @@ func TestTransferIsNotFulfilledByAnEarlierLeader(t *testing.T) {
 	s.receiveIn(3, "n3", core.StaleReply{})
 	wantSentTo[ProposeRequest](t, "after a term without a leader", s.followNewLeader("n1"), "n1")
 	s.wantPending("after a term without a leader", transfer)
+	s.followNewLeader("n3")
+	s.followNewLeader("n1")
+	s.wantOutcome("when the node to be replaced leads again", transfer, ErrUnknown)
 }
 
 // The last leader may have appended a refusal.

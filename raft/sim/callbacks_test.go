@@ -60,7 +60,10 @@ func TestCallbackCrashesItsNode(t *testing.T) {
 		}
 		c.Propose("n1", op{id: -1, key: 9, kind: "write", to: 7}, time.Second, func(sim.Outcome[result]) {
 			hasCrashed = true
-			if c.Crash("n1"); restarts {
+			if c.Crash("n1"); c.Leader() == "n1" {
+				t.Error("the crashed node leads")
+			}
+			if restarts {
 				c.Restart("n1")
 			}
 		})

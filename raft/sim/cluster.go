@@ -176,7 +176,12 @@ func (c *Cluster[C, R]) addNode(id raft.NodeID) {
 func (c *Cluster[C, R]) Now() time.Duration { return c.now }
 
 // Node returns a node, or nil while it is crashed.
-func (c *Cluster[C, R]) Node(id raft.NodeID) *raft.Node { return c.nodes[id].node }
+func (c *Cluster[C, R]) Node(id raft.NodeID) *raft.Node {
+	if m := c.nodes[id]; !m.killed {
+		return m.node
+	}
+	return nil
+}
 
 // Machine returns the state machine of a node's current incarnation.
 func (c *Cluster[C, R]) Machine(id raft.NodeID) driver.StateMachine[C, R] {

@@ -60,7 +60,7 @@ func (c *Cluster[C, R]) committedSince(id raft.NodeID, i raft.Index) []*raft.Con
 			configs = append(configs, e.Config)
 		}
 	}
-	v := c.Node(id).View()
+	v := c.nodes[id].node.View() // a callback may have crashed it since
 	for _, g := range v.Configurations {
 		if i < g.Index && g.Index <= v.Commit {
 			configs = append(configs, g)

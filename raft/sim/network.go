@@ -49,6 +49,9 @@ func (n Network) delay(rng *rand.Rand) time.Duration {
 // time.
 func (c *Cluster[C, R]) send(messages []raft.Message) {
 	for _, m := range messages {
+		if c.nodes[m.From].killed {
+			return
+		}
 		c.Sent++
 		if c.OnSend != nil {
 			c.OnSend(m)

@@ -2,12 +2,12 @@ package node
 
 import (
 	"flag"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 
+	"maelraft/maelstrom/internal/backend"
 	"maelraft/maelstrom/internal/base/bounded"
 	"maelraft/raft"
 )
@@ -117,8 +117,14 @@ func enumerate(t *testing.T, s setup, prefix []fate, depth int, codes map[int]in
 	for _, f := range fates {
 		w := &world{setup: s, script: append(slices.Clip(prefix), f)}
 		synctest.Test(t, w.play)
-		if broken := slices.Concat(w.broken, w.judge()); len(broken) > 0 {
-			t.Fatalf("%q: %s\nthe client gets %+v", w.script, broken[0], w.replies)
+		w.require(len(w.replies) == 1, "it does not get one reply")
+		for _, reply := range w.replies {
+			w.checkTruth(reply)
+			w.checkPrecision(reply)
+			w.checkProgress(reply)
+		}
+		if len(w.broken) > 0 {
+			t.Fatalf("%q: %s\nthe client gets %+v", w.script, w.broken[0], w.replies)
 		}
 		codes[w.replies[0].Code]++
 		if depth > 1 && w.attempts > len(w.script) {
@@ -127,45 +133,47 @@ func enumerate(t *testing.T, s setup, prefix []fate, depth int, codes map[int]in
 	}
 }
 
-// judge returns the rules that a completed sequence has broken.
-func (w *world) judge() (broken []string) {
-	if len(w.replies) != 1 {
-		return []string{fmt.Sprint(len(w.replies), " replies")}
+func (w *world) require(holds bool, otherwise string) {
+	if !holds {
+		w.broken = append(w.broken, otherwise)
 	}
-	require := func(holds bool, rule string) {
-		if !holds {
-			broken = append(broken, rule)
-		}
-	}
-	reply := w.replies[0]
+}
+
+// checkTruth checks the reply against what has been executed.
+func (w *world) checkTruth(reply backend.Reply) {
 	isResult, isUnknown := isResultOfMachine(reply), reply.Code == 13
-
-	// The reply is true.
 	if w.typ != "get" {
-		require(w.executions <= 1, "it is executed twice")
-		require(w.executions == 0 || isResult || isUnknown, "it is executed despite a definite error")
+		w.require(w.executions <= 1, "it is executed twice")
+		w.require(w.executions == 0 || isResult || isUnknown, "it is executed despite a definite error")
 	}
-	require(!isResult || w.executions > 0, "it has a result, and is not executed")
-	require(reply.IsError() || w.result != "no", "the machine's error has become a success")
+	w.require(!isResult || w.executions > 0, "it has a result, and is not executed")
+	w.require(reply.IsError() || w.result != "no", "the machine's error has become a success")
+}
 
-	// The reply says all that the node can know, in time.
-	require(isResult || !w.resultArrived || w.release9, "its result is withheld")
-	require(!isUnknown || w.doubts > 0, "its outcome is unknown without a cause")
-	require(!isUnknown || w.typ != "get" || w.isMember, "a proxy leaves the outcome of a read open")
-	require(w.took <= w.timeout, "the reply is late")
+// checkPrecision checks that the reply says all that the node can know.
+func (w *world) checkPrecision(reply backend.Reply) {
+	isResult, isUnknown := isResultOfMachine(reply), reply.Code == 13
+	w.require(isResult || !w.resultArrived || w.release9, "its result is withheld")
+	w.require(!isUnknown || w.doubts > 0, "its outcome is unknown without a cause")
+	w.require(!isUnknown || w.typ != "get" || w.isMember, "a proxy leaves the outcome of a read open")
+	if len(w.script) == 1 && w.script[0].rejects != 0 && w.typ != "remove" {
+		w.require(reply.Code == w.script[0].rejects, "the error of every Decode is withheld")
+	}
+}
+
+// checkProgress checks that the node answers in time, and does not give up early.
+func (w *world) checkProgress(reply backend.Reply) {
+	isResult := isResultOfMachine(reply)
+	w.require(w.took <= w.timeout, "the reply is late")
 	timesOut := func(f fate) bool { return f.timesOut }
 	if w.rejected && w.doubts == 0 && !slices.ContainsFunc(w.script, timesOut) {
-		require(w.took < w.timeout, "a rejection waits for the deadline")
+		w.require(w.took < w.timeout, "a rejection waits for the deadline")
 	}
 	if w.mustTryAgain() {
-		require(isResult || w.attempts > 1, "it gets no second attempt")
+		w.require(isResult || w.attempts > 1, "it gets no second attempt")
 		isSecondServed := len(w.script) == 2 && w.script[1] == fates[0]
-		require(isResult || !isSecondServed || w.release9, "its second attempt does not serve it")
+		w.require(isResult || !isSecondServed || w.release9, "its second attempt does not serve it")
 	}
-	if len(w.script) == 1 && w.script[0].rejects != 0 && w.typ != "remove" {
-		require(reply.Code == w.script[0].rejects, "the error of every Decode is withheld")
-	}
-	return broken
 }
 
 // mustTryAgain reports whether a second attempt is safe, and may help unless the first succeeds.
