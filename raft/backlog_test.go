@@ -80,7 +80,11 @@ func TestRestoringNodeDoesNotCampaign(t *testing.T) {
 		prompt(s)
 		wantSentTo[PreVoteRequest](t, name, s.flush())
 		s.wantRole(name, Follower)
+		s.wait(time.Minute)
 		s.node.Restored(s.now)
+		if sent := s.flush(); len(sent) > 0 {
+			t.Errorf("without a leader, the node sends %+v", sent)
+		}
 		wantSentTo[PreVoteRequest](t, "after the restore", s.wait(time.Minute), "n1", "n3")
 	}
 }

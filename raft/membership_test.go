@@ -538,3 +538,26 @@ func TestRemovedNodeEndsItsRequests(t *testing.T) {
 	s.wantOutcome("the read", read, ErrNotServing)
 	wantSentTo[PreVoteRequest](t, "without requests", s.wait(2*soloTimeout))
 }
+
+// The node has had its leader when the report arrived, although the report's term has ended that.
+func TestNotMemberOfALaterTermIsIgnored(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{})
+	s.receiveIn(3, "n3", NotMember{})
+	command := s.propose()
+	s.flush()
+	s.wantPending("a command", command)
+}
+
+// The entry that would complete the change is in the snapshot, so the node never applies it.
+func TestSnapshotEndsAJointChange(t *testing.T) {
+	s := soloFollower(t, "n1 n2 n3", Settings{})
+	removal := s.change(Remove, "n3")
+	s.flush()
+	joint := s.nextConfig("n1 n2, outgoing n1 n2 n3")
+	joint.Entries[0].Request = core.RequestID{Node: "n2", Seq: uint64(removal)}
+	s.receive("n1", joint)
+	s.followNewLeader("n1")
+	s.wantPending("in the joint configuration", removal)
+	s.receive("n1", InstallSnapshot{Index: 9, Term: 3, Config: *configFromText(8, "n1 n2")})
+	s.wantOutcome("after the snapshot", removal, ErrUnknown)
+}

@@ -115,9 +115,10 @@ type Service[C, R any] struct {
 	// Decode runs at the node that was asked, and may be called concurrently. If that node is a
 	// witness or not a member, it forwards the request, and a member calls Decode again.
 	//
-	// Decode also runs for each retry of a write. It must accept a request that it has once accepted,
-	// or the retry gets its error although the write was executed. If it reads the clock or draws a
-	// random number, Digest must leave that value out, and Reply must take it from the result.
+	// Decode also runs for each retry of a write. It must accept a request that it has once
+	// accepted, or the retry gets its error although the write was executed. If it reads the clock
+	// or draws a random number, Digest must leave that value out, and Reply must take it from the
+	// result.
 	Decode func(Request) (C, error)
 	// Reply returns the fields of the reply "<type>_ok": a value whose JSON is an object, a
 	// RawField, or nil for none. The default returns the result. An *Error is sent with its code,

@@ -46,7 +46,9 @@ func (m *Machine[C, R]) warnIfLost() {
 }
 
 // log returns the driver's log. The driver sets it after the first restore.
-func (m *Machine[C, R]) log() *slog.Logger { return cmp.Or(m.source.Innermost().Log, slog.Default()) }
+func (m *Machine[C, R]) log() *slog.Logger {
+	return cmp.Or(m.source.Innermost().Log, slog.Default())
+}
 
 // inspection counts the values that may still be inspected.
 type inspection int

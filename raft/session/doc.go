@@ -4,7 +4,8 @@
 // Start with session.go: Command and Result are the input and output of a machine with sessions,
 // and Machine.Apply implements the rule below. snapshot.go has the snapshot format, and stream.go
 // passes it through piece by piece. results.go and altered.go deal with results that JSON cannot
-// carry. floors.go serves commands without Seen. format2.go is needed only for the data of release 1.
+// carry. floors.go serves commands without Seen. format2.go is needed only for the data of release
+// 1.
 //
 // # The rule
 //
@@ -13,10 +14,10 @@
 // and the highest log index whose answer has been evicted.
 //
 // A command whose answer is stored is not executed again; it gets that answer, or Forgotten if a
-// snapshot has lost its result (see New). A command that was
-// first seen before the eviction index may be one whose answer was evicted, so it gets the status
-// Forgotten. Any other command is executed. A command that is not executed changes no state, so
-// every replica evicts the same answers at the same log index.
+// snapshot has lost its result (see New). A command that was first seen before the eviction index
+// may be one whose answer was evicted, so it gets the status Forgotten. Any other command is
+// executed. A command that is not executed changes no state, so every replica evicts the same
+// answers at the same log index.
 //
 // # What is guaranteed, and why
 //

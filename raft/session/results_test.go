@@ -60,6 +60,7 @@ func TestRetryAfterARestore(t *testing.T) {
 	const retyped = "an interface loses the type "
 	day := time.Date(2000, 1, 2, 0, 0, 0, 0, time.UTC)
 	retryGets(t, mixed{}, same, "")
+	retryGets(t, (*mixed)(nil), same, "")
 	retryGets(t, mixed{Value: "a"}, same, "")
 	retryGets(t, mixed{Value: 1.5}, same, "")
 	retryGets(t, mixed{Cache: 1}, altered, "field Cache: its tag omits it")

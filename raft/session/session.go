@@ -169,10 +169,10 @@ var (
 // when C gains a field. If it is nil, the ID alone identifies a command, and no result is ever
 // Reused. New fails only if a limit is negative.
 //
-// Snapshots hold results as JSON. So export the fields of R, avoid interfaces, and carry an error as
-// a string or a code. Otherwise, once a node has restored a snapshot, a retry gets Forgotten if JSON
-// cannot rebuild its result, or else what JSON has kept of it. The machine logs a warning at the
-// first such result. It trusts the result's own JSON methods until they fail in a restore.
+// Snapshots hold results as JSON. So export the fields of R, avoid interfaces, and carry an error
+// as a string or a code. Otherwise, once a node has restored a snapshot, a retry gets Forgotten if
+// JSON cannot rebuild its result, or else what JSON has kept of it. The machine logs a warning at
+// the first such result. It trusts the result's own JSON methods until they fail in a restore.
 //
 // The digest runs before each Apply, and for each retry. A result's Size runs when the result is
 // stored or evicted, and its JSON methods for each snapshot and restore. MarshalJSON may run

@@ -20,7 +20,7 @@
 //   - cluster.go, callbacks.go: the API for tests
 //   - events.go, network.go, partitions.go, disk.go, clock.go, busy.go: the environment
 //   - slow.go, links.go: slow nodes, and links with a limited bandwidth
-//   - invariants.go, rules.go, receivers.go, members.go: checks of state, transitions and membership
+//   - invariants.go, rules.go, receivers.go, members.go: checks of states and their changes
 //   - claims.go, claims_*.go: checks that each message is true when it is sent
 //   - swarm.go, nemesis.go, overlaps.go, mixed.go: fault injection
 //   - stalls.go, maintenance.go, rejoins.go: the OperationalFaults

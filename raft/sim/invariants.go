@@ -187,7 +187,8 @@ func (c *Cluster[C, R]) electionSafety(m *member[C, R], v raft.View) {
 // earlier term committed an entry.
 func (c *Cluster[C, R]) laterLeadersHave(e raft.Entry, committedIn raft.Term) {
 	for term := committedIn + 1; term <= c.known.lastElected; term++ {
-		if elected := &c.claims.of(term).elected; elected.ID != "" && c.termAt(elected, e.Index) != e.Term {
+		elected := &c.claims.of(term).elected
+		if elected.ID != "" && c.termAt(elected, e.Index) != e.Term {
 			c.Violate("leader completeness", "%s leads term %d without the committed entry %d",
 				elected.ID, term, e.Index)
 		}

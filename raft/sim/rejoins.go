@@ -42,7 +42,8 @@ func (c *Cluster[C, R]) rejoin(leader, id raft.NodeID, s Swarm, rng *rand.Rand) 
 		c.Change(leader, request, distantDeadline, func(Outcome[R]) {})
 	}
 	kinds := []raft.ChangeKind{
-		raft.AddVoter, raft.AddVoter, raft.AddLearner, raft.AddWitness, raft.AddWitness, raft.Replace,
+		raft.AddVoter, raft.AddVoter, raft.AddLearner,
+		raft.AddWitness, raft.AddWitness, raft.Replace,
 	}
 	change(raft.Remove)
 	c.later(upTo(maxAbsence, rng), func() {

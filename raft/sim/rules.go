@@ -7,8 +7,8 @@ import (
 	"maelraft/raft/core"
 )
 
-// This file checks what a node does: its transitions within a term, and the requests that it serves.
-// invariants.go checks its state, and claims.go its messages.
+// This file checks what a node does: its transitions within a term, and the requests that it
+// serves. invariants.go checks its state, and claims.go its messages.
 
 // oneRolePerTerm checks role changes within a term (§5.2). A node becomes a candidate only in a new
 // term, becomes leader only as a candidate, and never leads the same term twice.
@@ -58,8 +58,8 @@ func (c *Cluster[C, R]) commitsOwnTerm(m *member[C, R], v raft.View) {
 	}
 }
 
-// withRefusalCheck wraps done with a check that a member which leads, or follows a live leader, does
-// not take itself for a non-member. The check applies if the request ends at once.
+// withRefusalCheck wraps done with a check that a member which leads, or follows a live leader,
+// does not take itself for a non-member. The check applies if the request ends at once.
 func (c *Cluster[C, R]) withRefusalCheck(m *member[C, R], done func(R, error)) func(R, error) {
 	before, began := m.node.Status(), c.now
 	mustServe := func(s raft.Status) bool {
@@ -84,7 +84,8 @@ func (c *Cluster[C, R]) readerHasState(id raft.NodeID, o Outcome[R]) {
 	}
 	m := c.nodes[id]
 	executed := m.replica.Executed()
-	if g := core.InForce(m.node.View().Configurations, executed); g.Index <= executed && g.Witness(id) {
+	g := core.InForce(m.node.View().Configurations, executed)
+	if g.Index <= executed && g.Witness(id) {
 		c.Violate("a witness serves no read", "node %s served one at index %d", id, executed)
 	}
 }

@@ -41,7 +41,8 @@ type proxyMessage struct {
 }
 
 // proxyReply answers a proxyMessage. It has no Body if the attempt was meant for another Run, if
-// the receiver does not serve either, or if Large is set. Run is 0 until the run's number is durable.
+// the receiver does not serve either, or if Large is set. Run is 0 until the run's number is
+// durable.
 type proxyReply struct {
 	Type      string          `json:"type"`
 	Number    uint64          `json:"number"`

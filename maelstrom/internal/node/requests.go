@@ -57,8 +57,8 @@ func (r *request) isReadOnly() bool {
 }
 
 // isSettledBy reports whether the outcome of one attempt is true of the whole request, whatever
-// becomes of its other attempts. Any other error may reach the client only if none of those can take
-// effect.
+// becomes of its other attempts. Any other error may reach the client only if none of those can
+// take effect.
 func (r *request) isSettledBy(o outcome) bool {
 	return !o.reply.IsError() || o.final || r.isReadOnly()
 }

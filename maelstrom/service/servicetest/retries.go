@@ -12,8 +12,8 @@ import (
 )
 
 // A node passes each retry of a write through Decode again, so a Decode that reads the clock or
-// draws a random number can give it another reply. Such a service works as long as no client retries,
-// so this is only a warning.
+// draws a random number can give it another reply. Such a service works as long as no client
+// retries, so this is only a warning.
 
 // century is the delay of a late retry. It is beyond any time limit in a request.
 const century = 100 * 365 * 24 * time.Hour

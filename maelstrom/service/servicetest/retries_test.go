@@ -84,19 +84,6 @@ var retryCases = map[string]struct {
 			return 0, errors.New("the clock has gone back")
 		})
 	}, ""},
-	"asks a goroutine": {func() testService {
-		asks := make(chan chan int64)
-		go func() {
-			for reply := range asks {
-				reply <- 1
-			}
-		}()
-		return stamped(func() (int64, error) {
-			reply := make(chan int64)
-			asks <- reply
-			return <-reply, nil
-		})
-	}, notChecked},
 	"waits for the next tick": {func() testService {
 		var last int64
 		return stamped(func() (int64, error) {

@@ -40,10 +40,10 @@ const shuffles = 3
 // testing/synctest, so do not call it inside synctest.Test. If the machine runs goroutines of its
 // own, Check leaves the clock alone, and logs that.
 //
-// If the service has a Decode, Check also retries each write, at once and a century later. It prints
-// a warning to stderr if a retry gets another reply, because of Decode, Digest or Reply. The test
-// still passes. The retries run in a child process, so that Decode cannot carry that time into other
-// tests. That process runs TestMain and this test again, and exits at this call of Check.
+// If the service has a Decode, Check also retries each write, at once and a century later. It
+// prints a warning to stderr if a retry gets another reply, because of Decode, Digest or Reply. The
+// test still passes. The retries run in a child process, so that Decode cannot carry that time into
+// other tests. That process runs TestMain and this test again, and exits at this call of Check.
 func Check[C, R any](t *testing.T, s service.Service[C, R], requests ...string) {
 	t.Helper()
 	if err := check(t, s, requests); err != nil {
