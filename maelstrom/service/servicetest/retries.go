@@ -3,8 +3,8 @@ package servicetest
 import (
 	"fmt"
 	"os"
+	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"maelraft/internal/machinecheck"
@@ -15,8 +15,8 @@ import (
 // draws a random number can give it another reply. Such a service works as long as no client
 // retries, so this is only a warning.
 
-// century is the delay of a late retry. It is beyond any time limit in a request.
-const century = 100 * 365 * 24 * time.Hour
+// retriesTimeout ends the wait for a Decode or a Reply that needs more than a test has set up.
+const retriesTimeout = 10 * time.Second
 
 // The lines of the advice fit into 80 columns.
 const (
@@ -29,9 +29,9 @@ const (
 )
 
 // warnOfRetries prints a warning if the retry of a write gets another reply.
-func warnOfRetries(t *testing.T, call string, s node.Service, requests []machinecheck.Request) {
+func warnOfRetries(t *testing.T, s node.Service, requests []machinecheck.Request) {
 	t.Helper()
-	warning, err := inChild(t, call, func() string { return retryWarning(t, s, requests) })
+	warning, err := contained(retriesTimeout, func() string { return retryWarning(s, requests) })
 	if err != nil {
 		t.Log("the retries are not checked:", err)
 	}
@@ -40,49 +40,86 @@ func warnOfRetries(t *testing.T, call string, s node.Service, requests []machine
 	}
 }
 
+// contained returns the result of f, or an error if f panics or does not return in time.
+func contained(timeout time.Duration, f func() string) (string, error) {
+	result, failure := make(chan string, 1), make(chan error, 1)
+	go func() {
+		defer func() {
+			if p := recover(); p != nil {
+				failure <- fmt.Errorf("panic: %v", p)
+			}
+		}()
+		result <- f()
+	}()
+	select {
+	case text := <-result:
+		return text, nil
+	case err := <-failure:
+		return "", err
+	case <-time.After(timeout):
+		return "", fmt.Errorf("the service has not returned within %v", timeout)
+	}
+}
+
 // retryWarning describes the first write whose retry gets another reply, or returns "".
-func retryWarning(t *testing.T, s node.Service, requests []machinecheck.Request) string {
-	if finding := retryAll(s, requests, func(decode func()) { decode() }); finding != "" {
-		return "a retry gets another reply\n" + finding
-	}
-	at := time.Now().Add(century).Round(0)
-	later := func(decode func()) {
-		at = at.Add(time.Second) // Decode may wait for a new tick of the clock
-		synctest.Test(t, func(*testing.T) {
-			time.Sleep(time.Until(at))
-			decode()
-		})
-	}
-	if finding := retryAll(s, requests, later); finding != "" {
-		return "a late retry gets another reply\n" + finding
+func retryWarning(s node.Service, requests []machinecheck.Request) string {
+	isRead := func(r machinecheck.Request) bool { return r.IsRead }
+	writes := slices.DeleteFunc(slices.Clone(requests), isRead)
+	awaitNewStamps(writes)
+	answer := s.NewAnswerer()
+	for _, r := range writes {
+		first, _ := answer(r.Text, r.Entry)
+		if again, advice := retry(s, r, answer); again != first {
+			return "a retry gets another reply\n" +
+				machinecheck.Compare(r, "first", first, "retry", again) + "\n" + advice
+		}
+		if err := lateRejection(s, r); err != nil {
+			return "a retry gets another reply once the times in its request have passed\n" +
+				machinecheck.Compare(r, "first", first, "retry", err.Error()) + "\n" + adviceDecode
+		}
 	}
 	return ""
 }
 
-// retryAll executes and retries each write, and returns the first difference with its advice. The
-// function when chooses the time at which a retry is decoded.
-func retryAll(s node.Service, requests []machinecheck.Request, when func(decode func())) string {
-	answer := s.NewAnswerer()
-	for _, r := range requests {
-		if r.IsRead {
-			continue
-		}
-		first, _ := answer(r.Text, r.Entry)
-		finding := func(again, advice string) string {
-			return machinecheck.Compare(r, "first", first, "retry", again) + "\n" + advice
-		}
-		var entry []byte
-		var err error
-		when(func() { _, entry, err = s.EncodeEntry("n2", []byte(r.Text), int64(r.Number)) })
-		if err != nil {
-			return finding(err.Error(), adviceDecode)
-		}
-		switch again, isRecognized := answer(r.Text, entry); {
-		case !isRecognized:
-			return finding(again, adviceDigest)
-		case again != first:
-			return finding(again, adviceReply)
+// awaitNewStamps waits for the next second if Decode may have put the current one into a command.
+func awaitNewStamps(writes []machinecheck.Request) {
+	now := time.Now().Truncate(time.Second)
+	isCurrent := func(t time.Time) bool { return t.Unix() == now.Unix() }
+	for _, r := range writes {
+		if slices.ContainsFunc(timesIn(string(r.Entry), now.Add(-time.Second)), isCurrent) {
+			time.Sleep(time.Until(now.Add(time.Second)))
 		}
 	}
-	return ""
+}
+
+// retry returns the reply to a retry at another node, and the advice in case that reply is wrong.
+func retry(s node.Service, r machinecheck.Request, answer node.Answerer) (reply, advice string) {
+	entry, err := encodeRetry(s, r, r.Text)
+	if err != nil {
+		return err.Error(), adviceDecode
+	}
+	reply, isRecognized := answer(r.Text, entry)
+	if !isRecognized {
+		return reply, adviceDigest
+	}
+	return reply, adviceReply
+}
+
+// lateRejection returns the error of a Decode that rejects a request whose times are a year old.
+func lateRejection(s node.Service, r machinecheck.Request) error {
+	since := time.Now().Add(-year)
+	nudged := moveTimes(r.Text, since, func(t time.Time) time.Time { return t.Add(-time.Second) })
+	if nudged == r.Text {
+		return nil
+	}
+	if _, err := encodeRetry(s, r, nudged); err != nil {
+		return nil // Decode objects to any change, for example because of a signature
+	}
+	_, err := encodeRetry(s, r, aged(r.Text, since))
+	return err
+}
+
+func encodeRetry(s node.Service, r machinecheck.Request, body string) ([]byte, error) {
+	_, entry, err := s.EncodeEntry("n2", []byte(body), int64(r.Number))
+	return entry, err
 }

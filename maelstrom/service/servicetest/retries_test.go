@@ -3,11 +3,11 @@ package servicetest
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
-	"os/exec"
-	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"maelraft/maelstrom/service"
@@ -15,108 +15,136 @@ import (
 
 // stamped returns a sound service, unless stamp makes it otherwise. Its Decode puts a stamp into
 // each command, which Apply copies into the result, and which Digest leaves out.
-func stamped(stamp func() (int64, error)) testService {
+func stamped(stamp func(command) (int64, error)) testService {
 	s := withApply(func(_ *pool, c command, r *result) { r.N = c.Now })
 	s.Decode = func(r service.Request) (c command, err error) {
 		_ = json.Unmarshal(r.Body, &c)
-		c.Now, err = stamp()
+		c.Now, err = stamp(c)
 		return c, err
 	}
 	s.Digest = func(c command) uint64 { return uint64(len(c.Key)) }
 	return s
 }
 
-func year() (int64, error) { return int64(time.Now().Year()), nil }
+func counting() testService {
+	var token int64
+	return stamped(func(command) (int64, error) { token++; return token, nil })
+}
 
-// expiring returns a service whose Decode calls late from tomorrow on.
-func expiring(late func() error) testService {
-	end := time.Now().Add(24 * time.Hour).Unix()
-	return stamped(func() (int64, error) {
-		if time.Now().Unix() > end {
-			return 0, late()
+// limited returns a service whose Decode accepts only some values of the request's field "now".
+func limited(accepts func(limit int64) bool) testService {
+	return stamped(func(c command) (int64, error) {
+		if c.Type == "put" && !accepts(c.Now) {
+			return 0, errors.New("refused")
 		}
 		return 0, nil
 	})
 }
 
-const notChecked = "the retries are not checked"
-
-var retryCases = map[string]struct {
-	service func() testService
-	want    string // in the output; empty if that must not mention a retry
-}{
-	"sound": {func() testService { return stamped(year) }, ""},
-	"expires": {func() testService {
-		return expiring(func() error { return errors.New("too late") })
-	}, "too late\n" + adviceDecode},
-	"panics": {func() testService { return expiring(func() error { panic("late") }) }, notChecked},
-	"leaves a goroutine": {func() testService {
-		return expiring(func() error { go time.Sleep(time.Hour); return nil })
-	}, notChecked},
-	"no digest": {func() testService {
-		s := stamped(year)
-		s.Digest = nil
-		return s
-	}, adviceDigest},
-	"reply from the command": {func() testService {
-		var token int64
-		s := stamped(func() (int64, error) { token++; return token, nil })
-		s.Reply = func(c command, _ result) (any, error) { return result{N: c.Now}, nil }
-		return s
-	}, adviceReply},
-	"names its node": {func() testService {
-		s := with(hooks{})
-		s.Decode = func(r service.Request) (command, error) { return command{Type: "put", Key: r.Node}, nil }
-		return s
-	}, adviceDigest},
-	"reply panics": {func() testService {
-		s := stamped(year)
-		s.Reply = func(command, result) (any, error) { panic("always") }
-		return s
-	}, ""},
-	"clock must not go back": {func() testService {
-		var last int64
-		return stamped(func() (int64, error) {
-			if now := time.Now().Unix(); now >= last-60 {
-				last = now
-				return now, nil
-			}
-			return 0, errors.New("the clock has gone back")
-		})
-	}, ""},
-	"waits for the next tick": {func() testService {
-		var last int64
-		return stamped(func() (int64, error) {
-			for time.Now().UnixMilli() <= last {
-				runtime.Gosched()
-			}
-			last = time.Now().UnixMilli()
-			return last, nil
-		})
-	}, ""},
+// stderrOf returns what f writes to stderr.
+func stderrOf(t *testing.T, f func()) string {
+	file, err := os.CreateTemp(t.TempDir(), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	defer func(old *os.File) { os.Stderr = old }(os.Stderr)
+	os.Stderr = file
+	f()
+	text, _ := os.ReadFile(file.Name())
+	return string(text)
 }
 
-// Each service passes Check twice, in a process of its own whose output shows the warning.
 func TestRetriesOnlyWarn(t *testing.T) {
-	const variable = "SERVICETEST_CASE"
-	if c, isChild := retryCases[os.Getenv(variable)]; isChild {
-		s := c.service()
-		t.Run("a (nested) test", func(t *testing.T) {
-			Check(t, stamped(year), requests[0])
-			Check(t, s, requests[0], requests[3], requests[2])
+	limit := time.Now().Add(time.Hour).UnixMilli()
+	put := fmt.Sprintf(`{"type":"put","key":"a","data":"QUFB","now":%d}`, limit)
+
+	noDigest := stamped(func(command) (int64, error) { return time.Now().Unix(), nil })
+	noDigest.Digest = nil
+	fromCommand, replyPanics, namesNode := counting(), counting(), with(hooks{})
+	fromCommand.Reply = func(c command, _ result) (any, error) { return result{N: c.Now}, nil }
+	replyPanics.Reply = func(command, result) (any, error) { panic("always") }
+	namesNode.Decode = func(r service.Request) (command, error) {
+		return command{Type: "put", Key: r.Node}, nil
+	}
+	calls, tokens, last := 0, []int64{1, 2}, time.Now()
+
+	for name, c := range map[string]struct {
+		service testService
+		want    string // empty if there must be no warning
+	}{
+		"sound":                  {counting(), ""},
+		"seconds without Digest": {noDigest, adviceDigest},
+		"names its node":         {namesNode, adviceDigest},
+		"reply from the command": {fromCommand, adviceReply},
+		"reply panics":           {replyPanics, ""},
+		"accepts only once": {
+			limited(func(int64) bool { calls++; return calls == 1 }), "refused\n" + adviceDecode,
+		},
+		"expires": {
+			limited(func(ms int64) bool { return time.Now().UnixMilli() < ms }),
+			"refused\n" + adviceDecode,
+		},
+		"checks a signature": {limited(func(ms int64) bool { return ms == limit }), ""},
+		"runs out of tokens": {stamped(func(command) (token int64, err error) {
+			token, tokens = tokens[0], tokens[1:]
+			return token, nil
+		}), ""},
+		"clock must not jump": {stamped(func(command) (int64, error) {
+			if time.Since(last).Abs() > time.Hour {
+				t.Error("Decode sees another clock")
+			}
+			return 0, nil
+		}), ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := stderrOf(t, func() { Check(t, c.service, put, requests[3]) })
+			if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+				t.Errorf("want %q, got %q", c.want, got)
+			}
+			t.Log(got)
 		})
-		Check(t, s, requests[0])
-		return
 	}
-	for name, c := range retryCases {
-		child := exec.Command(os.Args[0], "-test.run=^TestRetriesOnlyWarn$", "-test.v")
-		child.Env = append(os.Environ(), variable+"="+name)
-		out, err := child.CombinedOutput()
-		text := string(out)
-		isRight := strings.Count(text, c.want) == 2 || c.want == "" && !strings.Contains(text, " retr")
-		if err != nil || !isRight {
-			t.Errorf("%s: want %q, got %v", name, c.want, err)
+}
+
+func TestRetriesOfABlockedService(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		release := make(chan string)
+		defer close(release)
+		if _, err := contained(retriesTimeout, func() string { return <-release }); err == nil {
+			t.Error("no error")
 		}
-		t.Logf("%s:\n%s", name, text)
+	})
+}
+
+func TestAged(t *testing.T) {
+	since := time.Unix(1_700_000_000, 5) // 2023-11-14T22:13:20Z
+	for text, want := range map[string]string{
+		`[9999999999,1800000000,1800000000]`: `[1700000003,1700000001,1700000001]`,
+		`[1800000000123,1800000000.5]`:       `[1700000001123,1700000001.5]`,
+		`"1800000000123456"`:                 `"1700000001123456"`,
+		`1800000000123456789`:                `1700000001123456789`,
+		`"2040-01-01T00:00:00.5+01:00"`:      `"2023-11-14T23:13:21+01:00"`,
+
+		// These are old, or no times.
+		`[1600000000,18000000000,9999999999999999999,"a1800000000","2020-01-01T00:00:00Z"]`: "",
+	} {
+		if want == "" {
+			want = text
+		}
+		if got := aged(text, since); got != want {
+			t.Errorf("%s becomes %s, want %s", text, got, want)
+		}
 	}
+}
+
+// Aging keeps a request valid JSON.
+func FuzzAged(f *testing.F) {
+	f.Add(`{"until":1800000000123,"at":"2040-01-01T00:00:00Z"}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		got := aged(text, time.Unix(1_700_000_000, 0))
+		if json.Valid([]byte(text)) && !json.Valid([]byte(got)) {
+			t.Errorf("%s becomes %s", text, got)
+		}
+	})
 }

@@ -40,10 +40,10 @@ const shuffles = 3
 // testing/synctest, so do not call it inside synctest.Test. If the machine runs goroutines of its
 // own, Check leaves the clock alone, and logs that.
 //
-// If the service has a Decode, Check also retries each write, at once and a century later. It
+// If the service has a Decode, Check also retries each write, which can take up to a second. It
 // prints a warning to stderr if a retry gets another reply, because of Decode, Digest or Reply. The
-// test still passes. The retries run in a child process, so that Decode cannot carry that time into
-// other tests. That process runs TestMain and this test again, and exits at this call of Check.
+// test still passes. Decode always sees the real clock. To imitate a late retry, Check moves the
+// request's Unix times and RFC 3339 times into the past, so it misses a time limit in another form.
 func Check[C, R any](t *testing.T, s service.Service[C, R], requests ...string) {
 	t.Helper()
 	if err := check(t, s, requests); err != nil {
@@ -53,10 +53,6 @@ func Check[C, R any](t *testing.T, s service.Service[C, R], requests ...string) 
 
 func check[C, R any](t *testing.T, s service.Service[C, R], requests []string) error {
 	t.Helper()
-	call := nextCall(t, s.Name)
-	if childCall != "" && childCall != call {
-		return nil // it has passed in the parent
-	}
 	valid, err := node.NewService(s)
 	if err != nil {
 		return err
@@ -85,11 +81,9 @@ func check[C, R any](t *testing.T, s service.Service[C, R], requests []string) e
 			})
 		}
 	}
-	if childCall == "" {
-		err = machinecheck.Check(t, subject)
-	}
+	err = machinecheck.Check(t, subject)
 	if err == nil && s.Decode != nil {
-		warnOfRetries(t, call, valid, subject.Requests)
+		warnOfRetries(t, valid, subject.Requests)
 	}
 	return err
 }
