@@ -39,11 +39,14 @@ type work struct {
 // busyDisk is a Storage that suspends a busy node before each write and sync.
 type busyDisk[C, R any] struct {
 	Disk
-	m *member[C, R]
+	c           *Cluster[C, R]
+	m           *member[C, R]
+	hasSnapshot bool // the last write has one
 }
 
 // Write implements driver.Storage.
-func (d busyDisk[C, R]) Write(c raft.Update) error {
+func (d *busyDisk[C, R]) Write(c raft.Update) error {
+	d.hasSnapshot = c.Snapshot != nil
 	d.m.recordBatchView()
 	if err := d.m.suspend(); err != nil {
 		return err
@@ -52,14 +55,20 @@ func (d busyDisk[C, R]) Write(c raft.Update) error {
 }
 
 // Sync implements driver.Storage.
-func (d busyDisk[C, R]) Sync() error {
+func (d *busyDisk[C, R]) Sync() error {
 	if err := d.m.suspend(); err != nil {
 		return err
 	}
 	if err := d.m.awaitSync(); err != nil {
 		return err
 	}
-	return d.Disk.Sync()
+	err := d.Disk.Sync()
+	if err == nil && d.hasSnapshot {
+		// The log is compacted next. A busy sole voter sends nothing and may never run out of
+		// batches, so this can be the only check that sees those entries.
+		d.c.checkNode(d.m)
+	}
+	return err
 }
 
 // recordBatchView saves a busy node's view, once for each batch.

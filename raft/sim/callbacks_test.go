@@ -85,3 +85,48 @@ func TestCallbackMustNotRun(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestCallbackKeepsTheOrderOfFaults(t *testing.T) {
+	c := sim.New(1, 3, raft.Settings{}, newRegisters)
+	for _, faults := range [][]func(raft.NodeID){{c.Pause, c.Crash}, {c.Crash, c.Restart, c.Crash}} {
+		c.Read("n3", op{kind: "read"}, time.Second, func(sim.Outcome[result]) {
+			for _, inject := range faults {
+				inject("n3")
+			}
+		})
+		if err := c.Run(2 * time.Second); err != nil || c.Node("n3") != nil {
+			t.Fatalf("n3 is up, or %v", err)
+		}
+		c.Restart("n3")
+		untilWritten(t, c, "n3") // a crash ends a pause
+	}
+}
+
+// restoreHook is a state machine that calls a function in Restore.
+type restoreHook struct {
+	driver.StateMachine[op, result]
+	hook *func()
+}
+
+func (r restoreHook) Restore(state []byte) error {
+	(*r.hook)()
+	return r.StateMachine.Restore(state)
+}
+
+func TestCallbackCrashesAStartingNode(t *testing.T) {
+	hook := func() {}
+	machine := func() driver.StateMachine[op, result] { return restoreHook{newRegisters(), &hook} }
+	c := sim.New(1, 1, raft.Settings{SnapshotBytes: 1}, machine)
+	untilWritten(t, c, "n1")
+	if !c.RunUntil(time.Minute, func() bool { return c.Node("n1").View().Newest.Index > 0 }) {
+		t.Fatal("no snapshot")
+	}
+	c.Crash("n1")
+	hook = func() { c.Crash("n1") }
+	if c.Restart("n1"); c.Node("n1") != nil || c.Err() != nil {
+		t.Fatalf("n1 is up, or %v", c.Err())
+	}
+	hook = func() {}
+	c.Restart("n1")
+	untilWritten(t, c, "n1")
+}

@@ -319,11 +319,14 @@ func (c *Cluster[C, R]) expectAnswer(m *member[C, R], answered *bool, deadline, 
 // torn.
 func (c *Cluster[C, R]) Crash(id raft.NodeID) {
 	m := c.nodes[id]
-	if m.postpones(func() { c.Crash(id) }) {
-		m.crashed, m.killed = true, true
-		return
+	switch {
+	case !m.inTurn:
+		c.crash(m)
+	case m.killed: // a postponed Restart may precede this call
+		m.postponed = append(m.postponed, func() { c.Crash(id) })
+	default: // the crash ends a pause and all requests, so the calls before it need not run
+		m.crashed, m.killed, m.postponed = true, true, nil
 	}
-	c.crash(m)
 }
 
 func (c *Cluster[C, R]) crash(m *member[C, R]) {
@@ -350,12 +353,22 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 	if m.postpones(func() { c.Restart(id) }) || m.node != nil {
 		return
 	}
-	settings := c.settings
+	incarnation := m.incarnation
+	c.asTurn(m, func() { c.start(m) })
+	if m.node != nil && m.incarnation == incarnation {
+		c.input(m, func(time.Duration) {})
+		c.redeliver(m)
+	}
+}
+
+// start builds a node from its disk. That calls the state machine, so it is a turn of the node.
+func (c *Cluster[C, R]) start(m *member[C, R]) {
+	id, settings := m.id, c.settings
 	settings.ID, settings.Seed = id, m.seed
 	if c.mixed != nil {
 		c.mix(m, &settings)
 	}
-	storage := m.storage()
+	storage := c.storage(m)
 	if _, spools := storage.(driver.Spooler); !spools {
 		settings.StreamSnapshots = false
 	}
@@ -377,21 +390,12 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 		c.send(messages)
 		_ = m.suspend() // delay before committed entries are applied
 	}
-	replica.Capture = func(at raft.Snapshot, write func() []byte) {
-		// A busy single node may compact committed entries before it sends anything. But a term or
-		// a vote that is still being written has not left the node, and a crash may undo it.
-		if m.view().HardState == m.durable().HardState {
-			c.checkNode(m)
-		}
-		c.capture(m, at, write)
-	}
+	replica.Capture = func(at raft.Snapshot, write func() []byte) { c.capture(m, at, write) }
 	replica.Background = func(work func() func(time.Duration)) { c.background(m, work) }
 	m.node, m.replica, m.wake, m.seen = replica.Node, replica, forever, seen{}
 	m.executing = false
 	s := replica.Node.Status()
 	c.note("%s starts with term %d, %d entries", id, s.Term, s.Last)
-	c.input(m, func(time.Duration) {})
-	c.redeliver(m)
 }
 
 // Pause stops a node as SIGSTOP does. Its inputs are queued until Resume.

@@ -1,6 +1,7 @@
 package sim_test
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"sync/atomic"
 	"testing"
@@ -138,4 +139,24 @@ func TestSituationNewWitness(t *testing.T) {
 			}
 		},
 	}.test(t)
+}
+
+// A busy sole voter commits and compacts entries without a message, and without a pause between
+// its batches. The checks must still see those entries.
+func TestSituationBusySoleVoter(t *testing.T) {
+	build := func(swarm sim.Swarm) *workload {
+		swarm.Nodes, swarm.Spare = 1, 0
+		settings := raft.Settings{SnapshotEntries: 2, TrailingBytes: 1}
+		w := assemble(swarm, settings, rand.New(rand.NewPCG(swarm.Seed, 1)))
+		for ms := range 1000 { // unlike clients, these writes do not wait for each other
+			w.After(time.Duration(ms)*time.Millisecond, func() {
+				w.ops++
+				write := op{id: w.ops, key: -1, kind: "write"}
+				w.Propose("n1", write, time.Second, func(sim.Outcome[result]) {})
+			})
+		}
+		return w
+	}
+	count := cmp.Or(*seeds/10, 6)
+	campaignOf(t, sim.Busy, everyFault&^sim.Busy, count, time.Second, build, (*workload).run)
 }

@@ -19,13 +19,13 @@ const maxChunkTime = 20 * time.Millisecond
 
 // spoolingDisk is a busyDisk that offers the driver.Spooler of its disk.
 type spoolingDisk[C, R any] struct {
-	busyDisk[C, R]
+	*busyDisk[C, R]
 	driver.Spooler
 }
 
 // storage returns the storage for a node's next incarnation.
-func (m *member[C, R]) storage() driver.Storage {
-	d := busyDisk[C, R]{m.disk, m}
+func (c *Cluster[C, R]) storage(m *member[C, R]) driver.Storage {
+	d := &busyDisk[C, R]{Disk: m.disk, c: c, m: m}
 	if spooler, ok := m.disk.(driver.Spooler); ok && (m.seed+uint64(m.incarnation))%3 > 0 {
 		return spoolingDisk[C, R]{d, spooler}
 	}
