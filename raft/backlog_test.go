@@ -1,7 +1,9 @@
 package raft
 
 import (
+	"log/slog"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -93,13 +95,17 @@ func TestRestoringNodeVotesByItsSnapshot(t *testing.T) {
 	for candidate, want := range map[core.VoteRequest]NodeID{
 		{LastIndex: 9, LastTerm: 2}: "n3", {LastIndex: 8, LastTerm: 2}: "", {LastIndex: 9, LastTerm: 1}: "",
 	} {
-		s := soloFrom(t, Settings{}, Saved{})
+		var log strings.Builder
+		s := soloFrom(t, Settings{Log: slog.New(slog.NewTextHandler(&log, nil))}, Saved{})
 		s.node.OfferSnapshots()
 		s.receiveIn(2, "n1", snapshotAt(9, 2))
 		s.wait(time.Minute)
 		s.receiveIn(3, "n3", candidate)
 		if got := s.node.Status().VotedFor; got != want {
 			t.Errorf("%+v: the node votes for %q", candidate, got)
+		}
+		if strings.Contains(log.String(), "last copy") {
+			t.Errorf("%+v: the node warns of lost entries:\n%s", candidate, &log)
 		}
 	}
 }

@@ -115,7 +115,8 @@ func (r *replica) withholdsVote(m core.Message) bool {
 	if !r.lacksCommitted(vote) {
 		return false
 	}
-	if r.committed.warnedIn != m.Term {
+	// A candidate may lack a leader's snapshot although no voter has forgotten anything.
+	if r.committed.warnedIn != m.Term && !r.isRestoring() {
 		r.committed.warnedIn = m.Term
 		r.log(slog.LevelWarn, "no vote for a candidate that lacks committed entries: "+
 			"if no leader is elected, this node may have their last copy",
