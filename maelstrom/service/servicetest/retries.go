@@ -3,6 +3,7 @@ package servicetest
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -81,12 +82,13 @@ func retryWarning(s node.Service, requests []machinecheck.Request) string {
 	return ""
 }
 
-// awaitNewStamps waits for the next second if Decode may have put the current one into a command.
+// awaitNewStamps waits for the next second if Decode may have put the current one into a command,
+// as a Unix time or as a date.
 func awaitNewStamps(writes []machinecheck.Request) {
 	now := time.Now().Truncate(time.Second)
-	isCurrent := func(t time.Time) bool { return t.Unix() == now.Unix() }
+	stamp := regexp.MustCompile(fmt.Sprintf(`%d|\b%d`, now.Unix(), now.Year()))
 	for _, r := range writes {
-		if slices.ContainsFunc(timesIn(string(r.Entry), now.Add(-time.Second)), isCurrent) {
+		if stamp.Match(r.Entry) {
 			time.Sleep(time.Until(now.Add(time.Second)))
 		}
 	}

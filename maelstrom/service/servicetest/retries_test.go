@@ -67,6 +67,10 @@ func TestRetriesOnlyWarn(t *testing.T) {
 	namesNode.Decode = func(r service.Request) (command, error) {
 		return command{Type: "put", Key: r.Node}, nil
 	}
+	dated := with(hooks{})
+	dated.Decode = func(service.Request) (command, error) {
+		return command{Type: "put", Key: time.Now().Format(time.RFC1123)}, nil
+	}
 	calls, tokens, last := 0, []int64{1, 2}, time.Now()
 
 	for name, c := range map[string]struct {
@@ -75,6 +79,7 @@ func TestRetriesOnlyWarn(t *testing.T) {
 	}{
 		"sound":                  {counting(), ""},
 		"seconds without Digest": {noDigest, adviceDigest},
+		"a date without Digest":  {dated, adviceDigest},
 		"names its node":         {namesNode, adviceDigest},
 		"reply from the command": {fromCommand, adviceReply},
 		"reply panics":           {replyPanics, ""},

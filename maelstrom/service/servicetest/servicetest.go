@@ -44,6 +44,7 @@ const shuffles = 3
 // prints a warning to stderr if a retry gets another reply, because of Decode, Digest or Reply. The
 // test still passes. Decode always sees the real clock. To imitate a late retry, Check moves the
 // request's Unix times and RFC 3339 times into the past, so it misses a time limit in another form.
+// It can also miss a command's time if that is coarser than seconds, or if the Codec is binary.
 func Check[C, R any](t *testing.T, s service.Service[C, R], requests ...string) {
 	t.Helper()
 	if err := check(t, s, requests); err != nil {

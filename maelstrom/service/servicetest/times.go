@@ -36,19 +36,14 @@ func moveTimes(text string, since time.Time, move func(time.Time) time.Time) str
 	})
 }
 
-// timesIn returns the times in a text that are later than since, in ascending order.
-func timesIn(text string, since time.Time) (times []time.Time) {
+// aged moves the times that are later than since to just after since, and keeps their order.
+func aged(text string, since time.Time) string {
+	var times []time.Time
 	moveTimes(text, since, func(t time.Time) time.Time {
 		times = append(times, t)
 		return t
 	})
 	slices.SortFunc(times, time.Time.Compare)
-	return times
-}
-
-// aged moves the times that are later than since to just after since, and keeps their order.
-func aged(text string, since time.Time) string {
-	times := timesIn(text, since)
 	return moveTimes(text, since, func(t time.Time) time.Time {
 		rank := slices.IndexFunc(times, t.Equal)
 		return since.Truncate(time.Second).Add(time.Duration(1+rank) * time.Second)
