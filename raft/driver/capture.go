@@ -68,7 +68,7 @@ func (c *captures) isSnapshotsTurn(now time.Duration) bool {
 
 func (r *Replica[C, R]) initCaptures() {
 	inner := r.source().Innermost()
-	inner.Log, r.captures.spills.Log = r.log, r.log
+	r.captures.spills.Log = r.log
 	if s, ok := r.Storage.(interface{ SpillDir() string }); ok {
 		r.captures.spills.Dir = s.SpillDir()
 		capture.RemoveSpills(r.captures.spills.Dir)

@@ -45,7 +45,7 @@ func (m *Machine[C, R]) warnIfLost() {
 	}
 }
 
-// log returns the driver's log. The driver sets it after the first restore.
+// log returns the driver's log, if the machine has a driver.
 func (m *Machine[C, R]) log() *slog.Logger {
 	return cmp.Or(m.source.Innermost().Log, slog.Default())
 }

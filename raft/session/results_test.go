@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"maelraft/raft"
+	"maelraft/raft/driver"
 )
 
 type (
@@ -140,6 +143,25 @@ func TestLostResultKeepsItsSize(t *testing.T) {
 	restored.Apply(2, Command[int]{ID: 2})
 	if restored.Len() != 1 || !bytes.Equal(running.Snapshot(), restored.Snapshot()) {
 		t.Errorf("the replicas have %d and %d answers", running.Len(), restored.Len())
+	}
+}
+
+func TestFirstRestoreUsesTheNodesLog(t *testing.T) {
+	m, _ := New(constant[bill]{result: bill{Err: errors.ErrUnsupported}}, nil, Limits{})
+	m.Apply(1, Command[int]{ID: 1})
+	members := []raft.NodeID{"a"}
+	storage, update := &driver.MemoryStorage{}, raft.Update{HardState: &raft.HardState{Term: 1}}
+	update.Snapshot = &raft.Snapshot{
+		Index: 1, Term: 1, Config: raft.Configuration{Voters: members}, State: m.Snapshot(),
+	}
+	if err := errors.Join(storage.Write(update), storage.Sync()); err != nil {
+		t.Fatal(err)
+	}
+	var log strings.Builder
+	settings := raft.Settings{ID: "a", Members: members, Log: slog.New(slog.NewTextHandler(&log, nil))}
+	_, err := driver.NewReplica(settings, storage, m, driver.Codec[Command[int]]{}, 0)
+	if err != nil || !strings.Contains(log.String(), "cannot be restored") {
+		t.Errorf("%v; logged %q", err, &log)
 	}
 }
 
