@@ -130,3 +130,11 @@ func TestCallbackCrashesAStartingNode(t *testing.T) {
 	c.Restart("n1")
 	untilWritten(t, c, "n1")
 }
+
+func TestCallbackNamesNoNode(t *testing.T) {
+	c := sim.New(1, 3, raft.Settings{}, newRegisters)
+	c.OnSend = func(raft.Message) { c.Crash(c.Leader()) } // there is no leader yet
+	if err := c.Run(time.Second); err == nil || !strings.Contains(err.Error(), `unknown node ""`) {
+		t.Errorf("got %v", err)
+	}
+}

@@ -52,7 +52,7 @@ func (c *Cluster[C, R]) checkReadReply(m claim, reply raft.ReadReply) {
 // began, by replies or by promises (thesis §6.4). The quorum must be that of a configuration that
 // is committed, and had not been replaced by an applied one when the read began.
 func (c *Cluster[C, R]) withQuorumCheck(id raft.NodeID, done func(Outcome[R])) func(Outcome[R]) {
-	rounds, applied, began := c.claims.rounds, c.known.applied, c.nodes[id].clock.localTime(c.now)
+	rounds, applied, began := c.claims.rounds, c.known.applied, c.member(id).clock.localTime(c.now)
 	confirms := func(peer raft.NodeID) bool {
 		back := link{peer, id}
 		return peer == id || c.claims.confirmed[back] > rounds || c.claims.promised[back] > began

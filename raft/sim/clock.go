@@ -36,7 +36,7 @@ func (c clock) virtualTime(reading time.Duration) time.Duration {
 
 // Drift sets the rate of a node's clock. At 0.5 the clock runs at half speed, and at 0 it stops.
 func (c *Cluster[C, R]) Drift(id raft.NodeID, rate float64) {
-	m := c.nodes[id]
+	m := c.member(id)
 	c.note("%s: clock rate set to %.3f", id, rate)
 	m.resumed = c.now
 	m.clock = clock{base: m.clock.localTime(c.now), since: c.now, rate: rate}

@@ -172,12 +172,21 @@ func (c *Cluster[C, R]) addNode(id raft.NodeID) {
 	c.Restart(id)
 }
 
+// member returns the node that the user has named. It panics if there is none.
+func (c *Cluster[C, R]) member(id raft.NodeID) *member[C, R] {
+	m := c.nodes[id]
+	if m == nil {
+		panic(fmt.Sprintf("sim: unknown node %q; the cluster has %v", id, c.IDs))
+	}
+	return m
+}
+
 // Now returns the virtual time since the start.
 func (c *Cluster[C, R]) Now() time.Duration { return c.now }
 
 // Node returns a node, or nil while it is crashed.
 func (c *Cluster[C, R]) Node(id raft.NodeID) *raft.Node {
-	if m := c.nodes[id]; !m.killed {
+	if m := c.member(id); !m.killed {
 		return m.node
 	}
 	return nil
@@ -185,7 +194,7 @@ func (c *Cluster[C, R]) Node(id raft.NodeID) *raft.Node {
 
 // Machine returns the state machine of a node's current incarnation.
 func (c *Cluster[C, R]) Machine(id raft.NodeID) driver.StateMachine[C, R] {
-	return c.nodes[id].replica.Machine
+	return c.member(id).replica.Machine
 }
 
 // Leader returns the leader with the highest term, ignoring failed nodes, or "" if there is none.
@@ -242,13 +251,13 @@ func (c *Cluster[C, R]) Transfer(id, to raft.NodeID, limit time.Duration, done f
 // Lost notifies node id that the process of node other has exited (raft.Node.Lost).
 func (c *Cluster[C, R]) Lost(id, other raft.NodeID) {
 	c.note("%s is notified that %s has exited", id, other)
-	m := c.nodes[id]
+	m := c.member(id)
 	c.input(m, func(now time.Duration) { m.node.Lost(now, other) })
 }
 
 // Hears notifies node id that a message from node other is being received (raft.Node.Hears).
 func (c *Cluster[C, R]) Hears(id, other raft.NodeID) {
-	m := c.nodes[id]
+	m := c.member(id)
 	c.input(m, func(now time.Duration) { m.node.Hears(now, other) })
 }
 
@@ -268,7 +277,7 @@ func (c *Cluster[C, R]) request(
 	id raft.NodeID, limit time.Duration, done func(Outcome[R]),
 	submit func(r *driver.Replica[C, R], now, deadline time.Duration, done func(R, error)),
 ) {
-	m := c.nodes[id]
+	m := c.member(id)
 	if m.postpones(func() { c.request(id, limit, done, submit) }) {
 		return
 	}
@@ -318,7 +327,7 @@ func (c *Cluster[C, R]) expectAnswer(m *member[C, R], answered *bool, deadline, 
 // Crash stops a node immediately. Unsynced writes may be lost, and the last surviving one may be
 // torn.
 func (c *Cluster[C, R]) Crash(id raft.NodeID) {
-	m := c.nodes[id]
+	m := c.member(id)
 	switch {
 	case !m.inTurn:
 		c.crash(m)
@@ -349,7 +358,7 @@ func (c *Cluster[C, R]) crash(m *member[C, R]) {
 
 // Restart starts a crashed node from its disk.
 func (c *Cluster[C, R]) Restart(id raft.NodeID) {
-	m := c.nodes[id]
+	m := c.member(id)
 	if m.postpones(func() { c.Restart(id) }) || m.node != nil {
 		return
 	}
@@ -400,7 +409,7 @@ func (c *Cluster[C, R]) start(m *member[C, R]) {
 
 // Pause stops a node as SIGSTOP does. Its inputs are queued until Resume.
 func (c *Cluster[C, R]) Pause(id raft.NodeID) {
-	if m := c.nodes[id]; !m.postpones(func() { c.Pause(id) }) && m.paused == nil {
+	if m := c.member(id); !m.postpones(func() { c.Pause(id) }) && m.paused == nil {
 		m.paused = []func(){}
 		c.note("%s is paused", id)
 	}
@@ -408,7 +417,7 @@ func (c *Cluster[C, R]) Pause(id raft.NodeID) {
 
 // Resume continues a paused node and delivers its queued inputs.
 func (c *Cluster[C, R]) Resume(id raft.NodeID) {
-	m := c.nodes[id]
+	m := c.member(id)
 	if m.postpones(func() { c.Resume(id) }) {
 		return
 	}

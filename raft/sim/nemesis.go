@@ -170,7 +170,7 @@ func (c *Cluster[C, R]) changePartition(shapes Faults, rng *rand.Rand) {
 // Fill sets whether a node's disk is full. A node that writes to a full disk fails.
 func (c *Cluster[C, R]) Fill(id raft.NodeID, full bool) {
 	c.note("%s: disk full: %v", id, full)
-	c.nodes[id].full = full
+	c.member(id).full = full
 	c.nodes[id].disk.Fill(full)
 }
 

@@ -23,7 +23,7 @@ type Slowness struct {
 // that have left their link's queue keep their times.
 func (c *Cluster[C, R]) Slow(id raft.NodeID, s Slowness) {
 	c.note("%s: slowness set to %+v", id, s)
-	c.nodes[id].slow = s
+	c.member(id).slow = s
 }
 
 // slowDown gives a node one of the faults Delays, Thin and SlowDisks for a while. The severities
