@@ -74,9 +74,10 @@ func retryWarning(s node.Service, requests []machinecheck.Request) string {
 			return "a retry gets another reply\n" +
 				machinecheck.Compare(r, "first", first, "retry", again) + "\n" + advice
 		}
-		if err := lateRejection(s, r); err != nil {
-			return "a retry gets another reply once the times in its request have passed\n" +
-				machinecheck.Compare(r, "first", first, "retry", err.Error()) + "\n" + adviceDecode
+		if old, err := lateRejection(s, r); err != nil {
+			return "a late retry may get another reply: Decode rejects last year's times\n" +
+				machinecheck.Compare(old, "as given", first, "last year", err.Error()) + "\n" +
+				adviceDecode
 		}
 	}
 	return ""
@@ -107,18 +108,24 @@ func retry(s node.Service, r machinecheck.Request, answer node.Answerer) (reply,
 	return reply, adviceReply
 }
 
-// lateRejection returns the error of a Decode that rejects a request whose times are a year old.
-func lateRejection(s node.Service, r machinecheck.Request) error {
-	since := time.Now().Add(-year)
-	nudged := moveTimes(r.Text, since, func(t time.Time) time.Time { return t.Add(-time.Second) })
-	if nudged == r.Text {
-		return nil
+// lateRejection returns a request with times that are a year old, and the error of a Decode that
+// rejects it for their age.
+func lateRejection(s node.Service, r machinecheck.Request) (old machinecheck.Request, err error) {
+	now := time.Now()
+	yearAgo := now.Add(-year)
+	old = r
+	if old.Text = movedTo(r.Text, yearAgo, yearAgo); old.Text == r.Text {
+		return old, nil
 	}
-	if _, err := encodeRetry(s, r, nudged); err != nil {
-		return nil // Decode objects to any change, for example because of a signature
+	// A Decode that also rejects the present checks something else, such as a signature, or the
+	// range of a number that is no time.
+	for _, present := range []time.Time{now.Add(time.Minute), now.Add(-time.Minute)} {
+		if _, err := encodeRetry(s, r, movedTo(r.Text, yearAgo, present)); err == nil {
+			_, err = encodeRetry(s, r, old.Text)
+			return old, err
+		}
 	}
-	_, err := encodeRetry(s, r, aged(r.Text, since))
-	return err
+	return old, nil
 }
 
 func encodeRetry(s node.Service, r machinecheck.Request, body string) ([]byte, error) {

@@ -91,6 +91,11 @@ func TestRetriesOnlyWarn(t *testing.T) {
 			"refused\n" + adviceDecode,
 		},
 		"checks a signature": {limited(func(ms int64) bool { return ms == limit }), ""},
+		"checks a range":     {limited(func(n int64) bool { return n > limit-1e6 }), ""},
+		"must be recent": {
+			limited(func(ms int64) bool { return time.Since(time.UnixMilli(ms)) < time.Hour }),
+			"refused\n" + adviceDecode,
+		},
 		"runs out of tokens": {stamped(func(command) (token int64, err error) {
 			token, tokens = tokens[0], tokens[1:]
 			return token, nil
@@ -122,7 +127,7 @@ func TestRetriesOfABlockedService(t *testing.T) {
 	})
 }
 
-func TestAged(t *testing.T) {
+func TestMovedTo(t *testing.T) {
 	since := time.Unix(1_700_000_000, 5) // 2023-11-14T22:13:20Z
 	for text, want := range map[string]string{
 		`[9999999999,1800000000,1800000000]`: `[1700000003,1700000001,1700000001]`,
@@ -137,17 +142,17 @@ func TestAged(t *testing.T) {
 		if want == "" {
 			want = text
 		}
-		if got := aged(text, since); got != want {
+		if got := movedTo(text, since, since); got != want {
 			t.Errorf("%s becomes %s, want %s", text, got, want)
 		}
 	}
 }
 
-// Aging keeps a request valid JSON.
-func FuzzAged(f *testing.F) {
+// A request stays valid JSON.
+func FuzzMovedTo(f *testing.F) {
 	f.Add(`{"until":1800000000123,"at":"2040-01-01T00:00:00Z"}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		got := aged(text, time.Unix(1_700_000_000, 0))
+		got := movedTo(text, time.Unix(1_700_000_000, 0), time.Unix(1_800_000_000, 0))
 		if json.Valid([]byte(text)) && !json.Valid([]byte(got)) {
 			t.Errorf("%s becomes %s", text, got)
 		}

@@ -36,8 +36,8 @@ func moveTimes(text string, since time.Time, move func(time.Time) time.Time) str
 	})
 }
 
-// aged moves the times that are later than since to just after since, and keeps their order.
-func aged(text string, since time.Time) string {
+// movedTo moves the times that are later than since to the seconds after to, and keeps their order.
+func movedTo(text string, since, to time.Time) string {
 	var times []time.Time
 	moveTimes(text, since, func(t time.Time) time.Time {
 		times = append(times, t)
@@ -46,6 +46,6 @@ func aged(text string, since time.Time) string {
 	slices.SortFunc(times, time.Time.Compare)
 	return moveTimes(text, since, func(t time.Time) time.Time {
 		rank := slices.IndexFunc(times, t.Equal)
-		return since.Truncate(time.Second).Add(time.Duration(1+rank) * time.Second)
+		return to.Truncate(time.Second).Add(time.Duration(1+rank) * time.Second)
 	})
 }
