@@ -148,6 +148,9 @@ func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
 	r.Unserved, r.NullLists = countUnserved(h), countNullLists(h)
 	r.Faults = facts.CountFaults(b.opts.faults(), r.Figures, b.remote == nil)
 	r.Faults.Planned = b.opts.NemesisPlan != ""
+	if b.nemesis != nil {
+		r.Faults.Late = b.nemesis.Lateness()
+	}
 	r.Faults.Talked = b.cluster != nil && len(b.cluster.Net.Talk()) > 0
 	if cut := b.opts.lastCut(); cut != nil && b.end > cut.At {
 		r.LastCut = cut

@@ -19,7 +19,8 @@ import (
 	"maelraft/maelstrom/workbench/network"
 )
 
-// target is the cluster that a nemesis acts on, or a fake in tests.
+// target is the cluster that a nemesis acts on, or a fake in tests. The nemesis calls it for
+// several nodes at once.
 type target interface {
 	SetWeather(w network.Weather)
 	Kill(id string)
@@ -71,7 +72,7 @@ type Nemesis struct {
 	Patient  time.Duration    // timeout of a status request
 	Fail     func(error)
 	// Confirm, if not nil, returns an error if a kill or a pause has not taken effect. The test
-	// then fails, and the fault is not recorded.
+	// then fails. The fault is not recorded, unless it is a kill that fails after exitGrace.
 	Confirm func() error
 	// Test, if not nil, is the context for restarting nodes. It outlives the context of Run if the
 	// nodes are needed afterward, because canceling an init would make the node reply to a closed
@@ -85,6 +86,9 @@ type Nemesis struct {
 	paused   []string   // nodes whose processes are stopped
 	phases   []Phase    // so far
 	drawn    []*drawnFault
+	late     []lateStep
+	// exited has a channel for the latest kill of each node. It is closed when that is complete.
+	exited map[string]chan struct{}
 }
 
 // Record returns all phases so far, starting with a phase without faults at time 0.
@@ -96,6 +100,7 @@ func (n *Nemesis) Record() []Phase {
 
 // Run starts and stops one kind of fault on its schedule, until Limit or until ctx is canceled.
 func (n *Nemesis) Run(ctx context.Context, d *schedule) {
+	defer n.awaitExits(n.Nodes, nil)
 	if d.last == nil {
 		n.alternate(ctx, d, n.Limit)
 		return
@@ -106,8 +111,7 @@ func (n *Nemesis) Run(ctx context.Context, d *schedule) {
 		return
 	}
 	if active != nil {
-		active.until = d.lastAt
-		n.End(ctx, active.episode)
+		n.endDrawn(ctx, active, d.lastAt)
 	}
 	n.startDrawn(d.last, d.lastAt, leader)
 }
@@ -121,15 +125,18 @@ func (n *Nemesis) alternate(ctx context.Context, d *schedule, until time.Duratio
 		if f == nil {
 			leader = n.whoLeads(ctx, at)
 		}
-		if !n.sleepTo(ctx, at) || restarted >= n.Limit {
+		if restarted >= n.Limit {
+			return f
+		}
+		if !n.sleepTo(ctx, at) {
+			n.noteUnplayed(d.fault.name, f != nil, max(at, restarted))
 			return f
 		}
 		if f == nil {
 			f = n.startDrawn(d.begin(leader), max(at, restarted), leader)
 			continue
 		}
-		f.until = max(at, restarted)
-		if n.End(cmp.Or(n.Test, ctx), f.episode); len(f.Killed) > 0 {
+		if n.endDrawn(cmp.Or(n.Test, ctx), f, max(at, restarted)); len(f.Killed) > 0 {
 			restarted = n.Recorder.Now()
 		}
 		f = nil
@@ -140,6 +147,7 @@ func (n *Nemesis) alternate(ctx context.Context, d *schedule, until time.Duratio
 // startDrawn injects a fault that is due at a time, and keeps it for Drawn.
 func (n *Nemesis) startDrawn(e *episode, at time.Duration, leader string) *drawnFault {
 	n.start(e, leader)
+	n.noteDrawn(e, false, at)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	f := &drawnFault{episode: e, from: at, until: faultplan.End, leader: leader}
@@ -147,24 +155,30 @@ func (n *Nemesis) startDrawn(e *episode, at time.Duration, leader string) *drawn
 	return f
 }
 
-// start injects a fault.
+// endDrawn is End for a fault whose end is due at a time.
+func (n *Nemesis) endDrawn(ctx context.Context, f *drawnFault, at time.Duration) {
+	f.until = at
+	revived := n.lift(f.episode)
+	n.noteDrawn(f.episode, true, at)
+	n.initialize(ctx, revived)
+}
+
+// start injects a fault and records it.
 func (n *Nemesis) start(e *episode, leader string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !n.confirm() { // a kill would remove the evidence against a pause
 		return
 	}
-	already := n.down()
+	running := members.Without(e.Killed, n.down())
 	n.active = append(n.active, e)
-	for _, id := range e.Killed {
-		if !slices.Contains(already, id) {
-			n.Target.Kill(id)
-			n.paused = without(n.paused, id)
-		}
+	if len(running) > 0 {
+		n.kill(running)
+		n.mu.Unlock()
+		n.awaitExits(running, time.After(exitGrace))
+		n.mu.Lock()
 	}
-	for _, id := range e.Paused {
-		n.pause(id)
-	}
+	n.pause(e.Paused...)
 	if !n.confirm() {
 		n.active = without(n.active, e)
 		return
@@ -174,23 +188,12 @@ func (n *Nemesis) start(e *episode, leader string) {
 	}
 }
 
-// confirm reports whether all kills and pauses have taken effect, and otherwise fails the test.
-func (n *Nemesis) confirm() bool {
-	if n.Confirm == nil {
-		return true
-	}
-	err := n.Confirm()
-	if err != nil {
-		n.Fail(err)
-	}
-	return err == nil
-}
-
 // Kill kills a node now, outside any schedule. The result restarts the node, and returns when it has
 // answered init.
 func (n *Nemesis) Kill(ctx context.Context, id string) (restart func()) {
 	e := &episode{Fault: Kill, Kind: Kill + " " + hitOne, Killed: []string{id}}
 	n.start(e, "")
+	n.awaitExits(e.Killed, nil)
 	return func() { n.End(ctx, e) }
 }
 
@@ -209,16 +212,12 @@ func (n *Nemesis) End(ctx context.Context, e *episode) { n.initialize(ctx, n.lif
 
 // initialize sends init to restarted nodes, and waits for their replies.
 func (n *Nemesis) initialize(ctx context.Context, revived []string) {
-	var wg sync.WaitGroup
-	for _, id := range revived {
-		wg.Go(func() {
-			if err := n.Target.Init(ctx, id); err != nil && ctx.Err() == nil {
-				n.Fail(fmt.Errorf("after a restart: %w", err))
-			}
-			n.started(id)
-		})
-	}
-	wg.Wait()
+	together(revived, func(id string) {
+		if err := n.Target.Init(ctx, id); err != nil && ctx.Err() == nil {
+			n.Fail(fmt.Errorf("after a restart: %w", err))
+		}
+		n.started(id)
+	})
 }
 
 // started marks a restarted node as initialized. It applies and records a pause that was deferred.
@@ -236,29 +235,9 @@ func (n *Nemesis) started(id string) {
 	}
 }
 
-// pauseOf returns an active fault that pauses a node, or nil.
-func (n *Nemesis) pauseOf(id string) *episode {
-	for _, e := range n.active {
-		if slices.Contains(e.Paused, id) {
-			return e
-		}
-	}
-	return nil
-}
-
-// pause pauses or resumes a node according to the active faults. It does not pause a node that has
-// not answered init yet, because the init timeout would expire.
-func (n *Nemesis) pause(id string) {
-	isUp := !slices.Contains(n.down(), id) && !slices.Contains(n.starting, id)
-	paused := isUp && n.pauseOf(id) != nil
-	n.Target.Pause(id, paused)
-	if n.paused = without(n.paused, id); paused {
-		n.paused = members.SortedSet(append(n.paused, id))
-	}
-}
-
 // lift ends a fault and returns the nodes that it has restarted.
 func (n *Nemesis) lift(e *episode) (revived []string) {
+	n.awaitExits(e.Killed, nil) // the old process may hold a lock on the node's files
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !n.confirm() {
@@ -266,17 +245,7 @@ func (n *Nemesis) lift(e *episode) (revived []string) {
 	}
 	hit := n.hit(e)
 	n.active = without(n.active, e)
-	killed := n.down()
-	for _, id := range e.Killed {
-		if slices.Contains(killed, id) {
-			continue
-		}
-		if err := n.Target.Restart(id); err != nil {
-			n.Fail(err)
-			continue
-		}
-		revived = append(revived, id)
-	}
+	revived = n.restart(members.Without(e.Killed, n.down()))
 	n.starting = append(n.starting, revived...)
 	// The record comes first, so that no reply of a resumed node lies within its pause.
 	for _, id := range e.Paused {
@@ -287,9 +256,7 @@ func (n *Nemesis) lift(e *episode) (revived []string) {
 	if e.recorded {
 		n.change("stop-"+e.Fault, e, hit, "")
 	}
-	for _, id := range e.Paused {
-		n.pause(id)
-	}
+	n.pause(e.Paused...)
 	return revived
 }
 
@@ -319,6 +286,7 @@ func (n *Nemesis) change(event string, e *episode, hit []string, leader string) 
 		Ends: strings.HasPrefix(event, "stop-"), Severe: w.IsSevere(),
 	}
 	p.event = n.describe(e, p.Ends, hit, leader)
+	isFirst := !e.recorded
 	if !p.Ends {
 		p.Begun, p.uncounted = e, e.recorded || e.isEmpty()
 		e.recorded = true
@@ -344,6 +312,9 @@ func (n *Nemesis) change(event string, e *episode, hit []string, leader string) 
 		Line   int                 `json:"line,omitempty"`
 	}{e.Kind, hit, e.Grudge.Lists(), p.Leader, e.line}, func() { n.Target.SetWeather(w) }).Time
 	n.phases = append(n.phases, p)
+	if isFirst {
+		e.began = p.At
+	}
 }
 
 // without returns a copy of a list that lacks an element.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 )
 
@@ -45,7 +44,7 @@ func (n *Nemesis) describe(e *episode, ends bool, hit []string, leader string) s
 		text = "cut no link, because one side has no node"
 	}
 	for _, other := range n.active {
-		sharesNodes := len(members.Without(hit, n.hit(other))) < len(hit)
+		sharesNodes := overlap(hit, n.hit(other))
 		if ends && other.Fault == e.Fault && (len(hit) == 0 || sharesNodes) {
 			text = fmt.Sprintf("ended, but line %d continues", other.line)
 		}

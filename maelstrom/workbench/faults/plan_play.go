@@ -12,8 +12,8 @@ import (
 	"maelraft/maelstrom/workbench/members"
 )
 
-// initPoll is how often a planned kill checks whether its nodes have answered init.
-const initPoll = time.Millisecond
+// readyPoll is how often a step that has to wait checks whether its nodes are ready.
+const readyPoll = time.Millisecond
 
 // step is the start or the end of a planned fault.
 type step struct {
@@ -23,6 +23,14 @@ type step struct {
 	ends    bool
 }
 
+// due returns the time that the plan gives for the step.
+func (s step) due() time.Duration {
+	if s.ends {
+		return s.line.Until
+	}
+	return s.line.From
+}
+
 // agenda has the remaining steps, in order.
 type agenda []step
 
@@ -30,6 +38,14 @@ type agenda []step
 func (a *agenda) add(s step) {
 	i := sort.Search(len(*a), func(i int) bool { return (*a)[i].at >= s.at })
 	*a = slices.Insert(*a, i, s)
+}
+
+// owesRestart reports whether the plan restarts a node before a step kills it, and that restart
+// still waits for the old process to exit.
+func (a agenda) owesRestart(kill step) bool {
+	return len(kill.episode.Killed) > 0 && slices.ContainsFunc(a, func(s step) bool {
+		return s.ends && s.due() <= kill.due() && overlap(s.episode.Killed, kill.episode.Killed)
+	})
 }
 
 // Play starts and stops the faults of a plan, until Limit or until ctx is canceled. The seed
@@ -42,27 +58,42 @@ func (n *Nemesis) Play(ctx context.Context, plan faultplan.Plan, seed uint64) {
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	var beside sync.WaitGroup // neither a poll nor an init may delay a fault
 	defer beside.Wait()
+	defer n.awaitExits(n.Nodes, nil)
 	n.pollBefore(ctx, slices.Clone(steps), &beside)
 
 	for len(steps) > 0 && steps[0].at < n.Limit && n.sleepTo(ctx, steps[0].at) {
 		s := steps[0]
-		if steps = steps[1:]; s.ends {
+		steps = steps[1:]
+		switch {
+		case !s.ends:
+			steps.add(n.playStart(s, steps, seed))
+		case !n.awaitExits(s.episode.Killed, time.After(readyPoll)):
+			s.at = n.Recorder.Now() + readyPoll
+			steps.add(s)
+		default:
+			n.noteStart(s)
 			revived := n.lift(s.episode)
+			n.notePlanned(s, n.Recorder.Now()-s.due())
 			beside.Go(func() { n.initialize(cmp.Or(n.Test, ctx), revived) })
-			continue
 		}
-		leader := n.Board.Leader(s.line.From - n.Patient)
-		if s.episode == nil {
-			s.episode = n.plannedEpisode(*s.line, leader, seed)
-		}
-		if n.isStarting(s.episode.Killed) { // the bench would take the kill for a crash
-			s.at = n.Recorder.Now() + initPoll
-		} else {
-			n.start(s.episode, leader)
-			s.at, s.ends = s.line.Until, true
-		}
-		steps.add(s)
 	}
+	n.noteRest(steps)
+}
+
+// playStart starts a line if it can. It returns the line's next step: its end, or another attempt.
+func (n *Nemesis) playStart(s step, rest agenda, seed uint64) step {
+	leader := n.Board.Leader(s.line.From - n.Patient)
+	if s.episode == nil {
+		s.episode = n.plannedEpisode(*s.line, leader, seed)
+	}
+	// The bench would take the kill of a starting node for a crash.
+	if n.isStarting(s.episode.Killed) || rest.owesRestart(s) {
+		s.at = n.Recorder.Now() + readyPoll
+		return s
+	}
+	n.start(s.episode, leader)
+	s.at, s.ends = s.line.Until, true
+	return s
 }
 
 // pollBefore makes sure that the board has fresh replies at each start.
@@ -82,5 +113,10 @@ func (n *Nemesis) pollBefore(ctx context.Context, starts agenda, beside *sync.Wa
 func (n *Nemesis) isStarting(nodes []string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return len(members.Without(nodes, n.starting)) < len(nodes)
+	return overlap(nodes, n.starting)
+}
+
+// overlap reports whether two lists share a node.
+func overlap(nodes, others []string) bool {
+	return len(members.Without(nodes, others)) < len(nodes)
 }

@@ -26,6 +26,7 @@ type episode struct {
 	share    float64       // of the messages, or 0 for the usual one
 	delay    time.Duration // of the Slow nodes, or 0 for the usual one
 	recorded bool          // the history has its start
+	began    time.Duration // the time of that start
 }
 
 // isEmpty reports whether the fault affects nothing. Like Maelstrom's, the partition

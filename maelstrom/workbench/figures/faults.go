@@ -1,6 +1,7 @@
 package figures
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -19,6 +20,9 @@ type Faults struct {
 	// of them that needed to know the leader, and did not.
 	Planned bool     `json:"planned,omitempty"`
 	Guesses []string `json:"guesses,omitempty"`
+	// Late is a note on the faults that have not kept to their times. Of several tests, it is that
+	// of the first which has one.
+	Late string `json:"late,omitempty"`
 	// Dropped counts the messages that the faults dropped. A running cluster does not report them.
 	Dropped   int  `json:"dropped"`
 	Uncounted bool `json:"uncounted,omitempty"`
@@ -83,6 +87,7 @@ func (f *Faults) Add(other Faults) {
 	}
 	f.Effective, f.Uncounted = sum, f.Uncounted || other.Uncounted
 	f.Planned, f.Guesses = f.Planned || other.Planned, slices.Concat(f.Guesses, other.Guesses)
+	f.Late = cmp.Or(f.Late, other.Late)
 	f.Dropped, f.Talked = f.Dropped+other.Dropped, f.Talked || other.Talked
 	f.Requests, f.Served = f.Requests+other.Requests, f.Served+other.Served
 	f.Allowed, f.AllowedServed = f.Allowed+other.Allowed, f.AllowedServed+other.AllowedServed
@@ -91,14 +96,19 @@ func (f *Faults) Add(other Faults) {
 // maxGuesses is how many guesses a result spells out.
 const maxGuesses = 2
 
-// GuessNotes returns the first Guesses, and counts the rest.
+// GuessNotes says where the faults differed from those that were requested, which matters for every
+// verdict. It returns the first Guesses, a count of the rest, and Late.
 func (f Faults) GuessNotes() []string {
-	if more := len(f.Guesses) - maxGuesses; more > 0 {
-		return append(slices.Clone(f.Guesses[:maxGuesses]),
+	notes := slices.Clone(f.Guesses)
+	if more := len(notes) - maxGuesses; more > 0 {
+		notes = append(notes[:maxGuesses],
 			fmt.Sprintf("No leader was known for %s either; a test's results.json lists them.",
 				printable.Count(more, "more fault", "more faults")))
 	}
-	return slices.Clone(f.Guesses)
+	if f.Late != "" {
+		notes = append(notes, f.Late)
+	}
+	return notes
 }
 
 // Notes returns a line that says what a valid test withstood, or nil if no fault was requested.

@@ -248,7 +248,7 @@ func (rt *Network) CountSilenced() {
 }
 
 // SendFromNode validates the src and dest of a message that node printed, and routes it. A message
-// with a mild fault is still delivered.
+// with a mild fault is still delivered. One from a node that is down counts as never sent.
 func (rt *Network) SendFromNode(node string, m protocol.Message) *protocol.Fault {
 	rt.mu.Lock()
 	spoof := rt.judgeSource(node, m.Src)
@@ -265,6 +265,10 @@ func (rt *Network) SendFromNode(node string, m protocol.Message) *protocol.Fault
 			return closed.refuse(m)
 		}
 		return &protocol.Fault{Why: fmt.Sprintf("its dest %q is unknown", m.Dest), Asks: protocol.AskDest}
+	}
+	if rt.weather.Down[node] { // the process has been killed, but may not have exited yet
+		rt.mu.Unlock()
+		return spoof
 	}
 	if toNode && rt.waiting.Load() >= maxWaiting {
 		flood := rt.flood()
