@@ -89,6 +89,22 @@ func TestJSONOfRefusedOptions(t *testing.T) {
 	}
 }
 
+// The warning is on stderr, because a script reads stdout.
+func TestRepeatedPlanWarns(t *testing.T) {
+	t.Parallel()
+	for flags, want := range map[string]bool{"": false, "--nemesis-plan ignored.txt": true} {
+		// The last flag is refused after the warning, so no node starts.
+		args := "test --json --quiet " + flags + " --nemesis-plan " + os.DevNull + " --parallel 2"
+		cmd, stderr := maelraft(strings.Fields(args)...), &strings.Builder{}
+		cmd.Stderr = stderr
+		out, _ := cmd.Output()
+		warns := strings.Contains(stderr.String(), "only the last one counts: "+os.DevNull)
+		if warns != want || !json.Valid(out) {
+			t.Errorf("%s: stdout is %q, and stderr %q", args, out, stderr)
+		}
+	}
+}
+
 // Under the name maelstrom, and as maelraft maelstrom, the first line says what the program is and
 // the exit codes are the official tool's.
 func TestMaelstromName(t *testing.T) {

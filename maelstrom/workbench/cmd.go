@@ -51,6 +51,7 @@ func (t TestCommand) Run(command *kong.Context) error {
 			reported = true
 		}
 	}
+	t.warnOfIgnoredPlans(given(command), os.Stderr)
 	stages, err := t.grade(ctx, given(command), text)
 	if t.Quiet {
 		writeFailedSeeds(os.Stderr, stages)
@@ -78,21 +79,7 @@ func reportError(answerTo *os.File, err error) {
 
 // grade runs the challenge, the campaign or the plain tests that the command line selects.
 func (t TestCommand) grade(ctx context.Context, given []string, text io.Writer) ([]stageGrade, error) {
-	if err := t.useFaultPlan(given); err != nil {
-		return nil, err
-	}
-	if t.Challenge != "" && t.Bin == "" {
-		return nil, &OptionError{
-			Option: "--challenge " + t.Challenge, Why: "--bin must say which program is to be tested",
-		}
-	}
-	if err := t.Options.Validate(); err != nil {
-		return nil, cli.BadArguments(err)
-	}
-	if err := cmp.Or(refuseStray(t.NodeArgs), t.validateCampaign(given)); err != nil {
-		return nil, err
-	}
-	if err := t.useDefaults(given); err != nil {
+	if err := t.prepare(given); err != nil {
 		return nil, err
 	}
 	if t.Challenge != "" {
@@ -106,33 +93,49 @@ func (t TestCommand) grade(ctx context.Context, given []string, text io.Writer) 
 	return []stageGrade{plainGrade(t.Workload, results, err)}, err
 }
 
-// useFaultPlan reads the file of --nemesis-plan, and gives the test enough time for it.
-func (t *TestCommand) useFaultPlan(given []string) error {
+// prepare rejects flags that do not fit together, and fills in the defaults.
+func (t *TestCommand) prepare(given []string) error {
 	switch {
 	case t.NemesisPlan == "" && slices.Contains(given, "--nemesis-plan"):
 		return &OptionError{Option: "--nemesis-plan", Why: "it needs the name of a file"}
-	case t.NemesisPlan == "":
-		return nil
-	case t.Challenge != "":
+	case t.Challenge != "" && t.NemesisPlan != "":
 		return t.refuseWithPlan("--challenge")
+	case t.Challenge != "" && t.Bin == "":
+		return &OptionError{
+			Option: "--challenge " + t.Challenge,
+			Why:    "--bin must say which program is to be tested",
+		}
 	}
-	err := t.readFaultPlan()
-	if !slices.Contains(given, "--time-limit") {
-		t.TimeLimit = t.secondsForPlan()
+	// A program with its own parser may have changed the options since AfterApply.
+	t.readFaultPlan()
+	if err := t.validateFlags(given); err != nil {
+		return cli.BadArguments(err)
 	}
-	return err
+	if err := cmp.Or(refuseStray(t.NodeArgs), t.validateCampaign(given)); err != nil {
+		return err
+	}
+	return t.useDefaults(given)
 }
 
 // useDefaults fills in the options whose defaults depend on other options.
 func (t *TestCommand) useDefaults(given []string) (err error) {
 	if t.Challenge == "" {
-		t.useScenarioDefaults(given)
+		t.Options = t.withDefaults(given)
 	}
 	if t.Bin == "" && len(t.Cluster) == 0 {
 		err = t.useOwnNode()
 	}
 	t.caller.ownNode = isOwnProgram(t.Bin)
 	return err
+}
+
+// warnOfIgnoredPlans tells a user who has given several plans that they are not merged.
+func (t TestCommand) warnOfIgnoredPlans(given []string, w io.Writer) {
+	const flag = "--nemesis-plan"
+	if i := slices.Index(given, flag); i >= 0 && slices.Contains(given[i+1:], flag) {
+		report.NewPrinter(w, false).Say("WARN %s is repeated, and only the last one counts: %s. "+
+			"To combine plans, put their lines in one file.", flag, t.NemesisPlan)
+	}
 }
 
 // useOwnNode makes this program the node under test.

@@ -126,7 +126,7 @@ func (t maelstromTest) options() (o Options, err error) {
 	if len(names) > 0 {
 		o.Nodes = names
 	}
-	if err = o.Validate(); err != nil && !errors.Is(err, errPartialBlock) {
+	if err = o.validate(); err != nil && !errors.Is(err, errPartialBlock) {
 		return o, cli.BadArguments(err)
 	}
 	return o, err // Maelstrom accepts a partial block of threads, and then crashes

@@ -64,6 +64,9 @@ type Options struct {
 	NemesisInterval float64 `help:"Mean duration of a fault, and of the gap between faults, in seconds (decimals allowed)." default:"10" unit:"s"`
 	// NemesisPlan is the path of a file with faults, which replace those that Nemesis would draw.
 	// The command line extends the default TimeLimit for a long plan, but Run does not.
+	//
+	// A pipe can be read only once, so Validate and Kills leave it to Run, which refuses a wrong
+	// plan. Run also refuses an empty pipe, such as one that an earlier call has read.
 	NemesisPlan string `help:"Inject the faults of a file, with lines such as '3s 6s partition leader' or '0s end loss 5%' (docs/faults.md). Without --time-limit, the test lasts long enough for them. A test with --nemesis stores its faults in this form, as faults.txt." placeholder:"FILE" json:",omitempty"`
 	// Scenario is a comma-separated list of scenarios, or "all". They replace the random load.
 	Scenario string `help:"Instead of a random load, steer a Raft into situations that test its rules: all, or a list such as split-vote,figure-8 (docs/scenarios.md). Changes the defaults to 6 nodes and a --time-limit of 55; the test ends when the scenarios are done." placeholder:"LIST"`
@@ -120,6 +123,8 @@ type Options struct {
 	behavior behavior
 	// planned is the content of NemesisPlan, once readFaultPlan has run.
 	planned planFile
+	// beingParsed makes Validate accept the options, while kong fills in a TestCommand.
+	beingParsed bool
 	// clientTimeout is the longest request timeout that the nodes of Cluster report.
 	clientTimeout time.Duration
 }
@@ -160,8 +165,12 @@ func (o Options) drawnFaults() []string {
 func (o Options) changesMembers() bool { return slices.Contains(o.faults(), faults.Members) }
 
 // Kills reports whether nodes are killed and restarted, in which case they need data directories.
+// It is true for a plan in a pipe, which may have kills.
 func (o Options) Kills() bool {
-	_ = o.readFaultPlan() // Validate reports the error
+	if o.hasUnreadStream() {
+		return true
+	}
+	o.readFaultPlan()
 	return slices.Contains(o.faults(), faults.Kill) || o.scenariosKill()
 }
 

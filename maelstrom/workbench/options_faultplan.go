@@ -3,6 +3,7 @@ package workbench
 import (
 	"errors"
 	"math"
+	"os"
 	"slices"
 	"time"
 
@@ -19,24 +20,42 @@ const recoverySeconds = 5
 type planFile struct {
 	path, text string
 	lines      faultplan.Plan
+	err        error // why the file is no plan; Validate reports it
 }
 
-// readFaultPlan reads the file of NemesisPlan, unless it has done so before.
-func (o *Options) readFaultPlan() (err error) {
+// readFaultPlan reads the file of NemesisPlan, unless it has done so before. The caller must keep
+// the options, because they may have the only copy of the plan.
+func (o *Options) readFaultPlan() {
 	file := planFile{path: o.NemesisPlan}
 	if file.path == o.planned.path {
-		return nil
+		return
 	}
 	if file.path != "" {
-		if file.text, err = faultplan.ReadFile(file.path); err != nil {
-			return o.planError(err)
-		}
-		if file.lines, err = faultplan.Parse(file.text); err != nil {
-			return o.planError(err)
+		if file.text, file.err = faultplan.ReadFile(file.path); file.err == nil {
+			file.lines, file.err = faultplan.Parse(file.text)
 		}
 	}
 	o.planned = file
-	return nil
+}
+
+// hasUnreadStream reports whether the plan has yet to be read from a pipe or a terminal. A method
+// that has only a copy of the options must not read it.
+func (o Options) hasUnreadStream() bool {
+	if o.NemesisPlan == o.planned.path {
+		return false
+	}
+	info, err := os.Stat(o.NemesisPlan)
+	return err == nil && !info.Mode().IsRegular() && !info.IsDir()
+}
+
+// readFaultPlanOfProgram reads the plan for a Go program, which may reuse its options. A pipe that
+// an earlier test has emptied must not give a test without faults.
+func (o *Options) readFaultPlanOfProgram() {
+	isStream := o.hasUnreadStream() && o.NemesisPlan != os.DevNull
+	o.readFaultPlan()
+	if isStream && o.planned.text == "" && o.planned.err == nil {
+		o.planned.err = errors.New("the pipe is empty; use a regular file for several tests")
+	}
 }
 
 func (o Options) planError(why error) error {
@@ -74,9 +93,11 @@ func (o Options) validateFaultPlan() error {
 		return o.refuseWithPlan("--nemesis")
 	case o.Scenario != "":
 		return o.refuseWithPlan("--scenario")
+	case o.hasUnreadStream():
+		return nil // Run reads it, and validates again
 	}
-	if err := o.readFaultPlan(); err != nil {
-		return err
+	if o.readFaultPlan(); o.planned.err != nil {
+		return o.planError(o.planned.err)
 	}
 	nodes := o.nodeNames()
 	for _, l := range o.planned.lines {

@@ -48,7 +48,16 @@ const (
 type OptionError = members.OptionError
 
 // Validate returns a one-line error for the first invalid option. It checks Bin only if it is set.
+// It checks the plan of NemesisPlan, unless that is in a pipe.
 func (o Options) Validate() error {
+	if o.beingParsed {
+		return nil // see TestCommand.AfterApply
+	}
+	return o.validate()
+}
+
+// validate is Validate for the bench itself, which does not rely on the hooks of a parser.
+func (o Options) validate() error {
 	for _, check := range []func() error{
 		o.validateChoices, o.validateNodes, o.validateSize, o.validateTimes, o.validateMaxRSS, o.validateTransactions, o.validateBin, o.validateCluster,
 		o.validateRaft,

@@ -74,10 +74,8 @@ func (b *bench) useFunctions(nodes process.Launcher) {
 }
 
 func newBench(opts Options, stdout io.Writer) (*bench, error) {
-	if err := opts.readFaultPlan(); err != nil {
-		return nil, err
-	}
-	if err := opts.Validate(); err != nil {
+	opts.readFaultPlanOfProgram()
+	if err := opts.validate(); err != nil {
 		return nil, err
 	}
 	launch, remote, err := opts.findNodes()

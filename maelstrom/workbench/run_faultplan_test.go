@@ -2,7 +2,6 @@ package workbench
 
 import (
 	"fmt"
-	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/process"
 )
@@ -27,13 +25,28 @@ const examplePlan = `# from  until  fault      what
 0s      end    loss       5%
 `
 
+// writePlan returns the path of a new file with a plan.
+func writePlan(t *testing.T, plan string) string {
+	path := filepath.Join(t.TempDir(), "plan.txt")
+	if err := os.WriteFile(path, []byte(plan), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// echoFlags are those of a light test on five nodes. Later flags override them.
+const echoFlags = "-w echo --rate 5 --seed 7 "
+
+// typePlan runs maelraft test with a plan, and returns its stored result and its output.
+func typePlan(t *testing.T, flags, plan string, nodes process.Launcher) (Result, string) {
+	t.Helper()
+	return mustType(t, echoFlags+flags+" --nemesis-plan "+writePlan(t, plan), nodes)
+}
+
 func planOptions(t *testing.T, seconds float64, plan string) Options {
 	o := toyOptions(t, seconds)
 	o.Workload, o.NodeCount, o.Rate, o.WatchLeader = "echo", 5, 5, watchAuto
-	o.NemesisPlan = filepath.Join(t.TempDir(), "plan.txt")
-	if err := os.WriteFile(o.NemesisPlan, []byte(plan), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	o.NemesisPlan = writePlan(t, plan)
 	return o
 }
 
@@ -75,8 +88,7 @@ func pingsOf(t *testing.T, r Result) (pings []ping) {
 
 func TestEachLineActsOnlyInItsInterval(t *testing.T) {
 	t.Parallel()
-	r, text := mustRun(t, "", planOptions(t, 17, examplePlan),
-		using(pingers("n4", 23*time.Millisecond)))
+	r, text := typePlan(t, "--time-limit 17", examplePlan, pingers("n4", 23*time.Millisecond))
 	wantInAnswer(t, text, "Withstood 7 faults", filepath.Join(r.Store, faultsFile))
 	if stored := readFile(t, r.Store, faultsFile); stored != examplePlan {
 		t.Error(stored)
@@ -142,11 +154,11 @@ func TestResultNamesTheNodeHitInsteadOfTheLeader(t *testing.T) {
 
 func TestStoredFaultStaysAimedAtTheLeader(t *testing.T) {
 	t.Parallel()
-	o := planOptions(t, 20, "")
-	o.NemesisPlan, o.Nemesis, o.NemesisInterval = "", "leader-cut,kill,pause", 0.5
-	mustRun(t, "", o, using(pingers("n1", time.Second)))
-	o.Nemesis, o.NemesisPlan = faults.None, filepath.Join(o.Store, latestLink, faultsFile)
-	r, text := mustRun(t, "", o, using(pingers("n3", time.Second)))
+	const drawn = "--nemesis leader-cut,kill,pause --nemesis-interval 0.5"
+	store := typeTest(t, echoFlags+drawn, pingers("n1", time.Second)).store
+	plan := filepath.Join(store, latestLink, faultsFile) // the next test replaces the link
+	r, text := mustType(t, echoFlags+"--store "+store+" --nemesis-plan "+plan,
+		pingers("n3", time.Second))
 	stored := strings.Join(strings.Fields(readFile(t, r.Store, faultsFile)), " ")
 	for _, fault := range []string{"partition", "kill", "pause"} {
 		if !strings.Contains(stored, fault+" leader # n1") {
@@ -162,9 +174,8 @@ func TestStoredFaultStaysAimedAtTheLeader(t *testing.T) {
 func TestSevereFaultsExcuseSilence(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"loss 99%", "slow n1 3s"} {
-		o := planOptions(t, 12, "2 end "+fault)
-		o.Workload, o.NodeCount, o.Rate = linKV, 3, 50
-		if r, text := mustRun(t, "", o); r.Verdict != checker.Valid {
+		const flags = "-w lin-kv --node-count 3 --rate 50 --time-limit 12"
+		if r, text := typePlan(t, flags, "2 end "+fault, launchToy("")); r.Verdict != checker.Valid {
 			t.Errorf("%s:\n%s", fault, text)
 		}
 	}
@@ -180,73 +191,24 @@ func TestPlanThatAllowsNoRequestHasNoVerdict(t *testing.T) {
 
 func TestPassWithAnEmptyPlanSaysSo(t *testing.T) {
 	t.Parallel()
-	_, text := mustRun(t, "", planOptions(t, 1, "# 0 1 loss"), using(pingers("", time.Second)))
+	_, text := typePlan(t, "--time-limit 1", "# 0 1 loss", pingers("", time.Second))
 	wantInAnswer(t, text, "The plan has no fault.")
 }
 
 func TestFinalReadsWaitForDelayedMessages(t *testing.T) {
 	t.Parallel()
-	o := planOptions(t, 2, "0 end slow n1 15s")
-	o.Workload, o.NodeCount = "broadcast", 2
-	nodes := launchSketch(broadcastReplica(backingOff(time.Minute)))
-	if r, text := mustRun(t, "", o, using(nodes)); r.Verdict != checker.Valid ||
-		r.Finals.Seconds < 25 {
+	r, text := typePlan(t, "-w broadcast --node-count 2 --time-limit 2", "0 end slow n1 15s",
+		launchSketch(broadcastReplica(backingOff(time.Minute))))
+	if r.Verdict != checker.Valid || r.Finals.Seconds < 25 {
 		t.Error(text)
 	}
 }
 
 func TestFaultsThatStartTogetherCauseOneOutage(t *testing.T) {
 	t.Parallel()
-	o := planOptions(t, 3, "1 2 partition leader\n1 2 loss\n1 2 kill follower")
-	r, _ := mustRun(t, "", o, using(pingers("n1", time.Second)))
+	r, _ := typePlan(t, "--time-limit 3", "1 2 partition leader\n1 2 loss\n1 2 kill follower",
+		pingers("n1", time.Second))
 	if r.Figures.Outages.LeaderLost != 1 {
 		t.Errorf("%+v", r.Figures.Outages)
-	}
-}
-
-func TestWrongPlanIsRefusedBeforeAnyNodeStarts(t *testing.T) {
-	t.Parallel()
-	cluster := Options{Cluster: (&fakeCluster{}).start(t, 2)}
-	for _, c := range []struct {
-		plan string
-		more TestCommand
-		want string
-	}{
-		{"1 2 kil n0", TestCommand{}, `line 1: unknown fault "kil"`},
-		{"\n1 2 kill n5", TestCommand{}, `line 2: unknown node "n5"`},
-		{"5 6 loss", TestCommand{}, "raise or omit --time-limit"},
-		{"", TestCommand{Challenge: "3c"}, "combined with --challenge"},
-		{"", TestCommand{Options: Options{Nemesis: "kill"}}, "combined with --nemesis"},
-		{"", TestCommand{Options: Options{Scenario: "all"}}, "combined with --scenario"},
-		{"", TestCommand{Options: Options{NemesisPlan: "nowhere"}}, "--nemesis-plan nowhere"},
-		{"1 2 kill n1", TestCommand{Options: cluster}, "kill is not available with --cluster"},
-		{"1 2 slow n1 1.5ms", TestCommand{Options: cluster}, "whole milliseconds"},
-		{"1 2 slow n2\n1 2 slow n0", TestCommand{Options: cluster}, `line 2: unknown node "n0"`},
-	} {
-		command := c.more
-		command.Options = with(planOptions(t, 5, c.plan), c.more.Options)
-		command.Bin = ""
-		_, err := command.grade(t.Context(), []string{"--time-limit"}, io.Discard)
-		code, message := describeExit(withExitCode(err))
-		stored, _ := os.ReadDir(command.Store)
-		if code != ExitBadArguments || !strings.Contains(message, c.want) || len(stored) > 0 {
-			t.Errorf("%q: exit code %d, %s; the store has %v", c.plan, code, message, stored)
-		}
-	}
-}
-
-func TestPlanExtendsTheDefaultTimeLimit(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct{ plan, given, want string }{
-		{"1 19.5 loss", "", "--rate 5 --nemesis-plan"},
-		{"1 30.5 loss", "", "--time-limit 36 "},
-		{"20 end loss", "", "--time-limit 25 "},
-		{"1 30 loss", "--time-limit", "--time-limit 20 "},
-	} {
-		command := TestCommand{Options: planOptions(t, 20, c.plan)}
-		err := command.useFaultPlan([]string{c.given})
-		if got := commandLine(command.Options); err != nil || !strings.Contains(got, c.want) {
-			t.Errorf("%q: %s, %v", c.plan, got, err)
-		}
 	}
 }

@@ -9,53 +9,14 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 
 	"maelraft/internal/short"
-	"maelraft/internal/testterminal"
-	"maelraft/maelstrom/cli"
-	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
-	"maelraft/maelstrom/workbench/internal/inprocess"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
 )
 
 // This file tests series through the command line of maelraft test, in virtual time.
-
-// typedTest is what a command line has left behind.
-type typedTest struct {
-	stages []stageGrade
-	screen *testterminal.Terminal
-	store  string
-}
-
-// typeTest runs maelraft test with the flags on a terminal.
-func typeTest(t *testing.T, flags string, nodes process.Launcher) typedTest {
-	t.Helper()
-	var commands struct {
-		Test TestCommand `cmd:""`
-	}
-	typed := typedTest{store: t.TempDir()}
-	args := []string{"test", "--store", typed.store, "--bin", otherProgram(t)}
-	parsed, err := cli.NewParser("maelraft", &commands).Parse(append(args, strings.Fields(flags)...))
-	if err != nil {
-		t.Fatal(err)
-	}
-	out := &struct {
-		strings.Builder
-		printable.Screen
-	}{Screen: printable.Screen{Columns: testterminal.Columns, Rows: testterminal.Rows}}
-	synctest.Test(t, func(t *testing.T) {
-		ctx := inprocess.WithNodes(t.Context(), nodes)
-		if typed.stages, err = commands.Test.grade(ctx, given(parsed), out); err != nil {
-			t.Fatal(err)
-		}
-	})
-	typed.screen = emulate(t, out.String())
-	t.Log(typed.screen.Screen())
-	return typed
-}
 
 // wantLatest checks that store/latest is a test of the series, and that maelraft check rejects it.
 func (typed typedTest) wantLatest(t *testing.T, want testGrade) {
@@ -231,7 +192,7 @@ func TestChallengeSaysWhenItsStalenessIsTheCause(t *testing.T) {
 		"key per node":   {"--challenge 4", keyPerNode("seq-kv"), true},
 		"lost adds":      {"--challenge 4", overwrites("seq-kv"), false},
 		"other service":  {"--challenge 4", overwrites("lww-kv"), false},
-		"quirks":         {"--challenge 4 --maelstrom-quirks --node-count 10", plainRead, false},
+		"quirks":         {"--challenge 4 --maelstrom-quirks --node-count 11", plainRead, false},
 		"plain workload": {"-w g-counter --node-count 25", plainRead, false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -104,7 +104,7 @@ func (x challengeRunner) validateCourse(stages []course.Stage) error {
 			return &OptionError{Option: "--maelstrom-quirks", Why: why}
 		}
 		for _, o := range x.stageTests(s) {
-			if err := o.Validate(); err != nil {
+			if err := o.validate(); err != nil {
 				return &OptionError{Option: "--challenge " + s.Name, Why: err.Error()}
 			}
 		}

@@ -26,6 +26,7 @@ import (
 func RunChallenge(
 	ctx context.Context, name string, opts Options, given []string, stdout io.Writer,
 ) (int, error) {
+	opts.readFaultPlanOfProgram() // for all tests
 	x := challengeRunner{opts, given, Run}
 	return x.runChallenges(ctx, name, stdout)
 }
@@ -56,7 +57,7 @@ func (x challengeRunner) grade(ctx context.Context, name string, stdout io.Write
 	}
 	for _, c := range chosen {
 		for _, o := range c.tests(x.opts, x.given) {
-			if err := o.Validate(); err != nil {
+			if err := o.validate(); err != nil {
 				return nil, &OptionError{Option: "--challenge " + c.name, Why: err.Error()}
 			}
 		}

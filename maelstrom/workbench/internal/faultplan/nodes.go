@@ -28,7 +28,7 @@ func (l Line) words() []string { return slices.Concat(slices.Concat(l.Targets...
 // Count returns how often the line has a keyword such as Leader.
 func (l Line) Count(wanted string, nodes []string) (n int) {
 	for _, word := range l.words() {
-		if keyword(word, nodes) == wanted {
+		if strings.ToLower(word) == wanted && !slices.Contains(nodes, word) {
 			n++
 		}
 	}
@@ -50,10 +50,10 @@ func without(nodes, some []string) []string {
 
 // CheckNodes returns an error if the line does not fit a cluster.
 func (l Line) CheckNodes(nodes []string) error {
-	known := slices.Concat(nodes, []string{Leader, Follower, All, Others})
+	keywords := []string{Leader, Follower, All, Others}
 	for _, word := range l.words() {
-		if k := keyword(word, nodes); k != "" && !slices.Contains(known[len(nodes):], k) {
-			return l.Errorf("%w", unknown("node", word, known))
+		if k := keyword(word, nodes); k != "" && !slices.Contains(keywords, k) {
+			return l.Errorf("%w", unknown("node", word, slices.Concat(nodes, keywords)))
 		}
 	}
 	// The leader may be one of the unnamed nodes.
@@ -94,7 +94,9 @@ func (t Target) checkSides(fault string, nodes []string) error {
 		}
 	}
 	_, hasOthers := side[Others]
-	hasAll := func(group []string) bool { return len(without(nodes, group)) == 0 }
+	hasAll := func(group []string) bool {
+		return len(group) >= len(nodes) && len(without(nodes, group)) == 0
+	}
 	if len(t) == 1 && hasOthers || slices.ContainsFunc(t, hasAll) {
 		return errors.New("one side has all nodes, so no link is cut; move some to the other side")
 	}
@@ -132,7 +134,8 @@ func (l Line) Resolve(nodes []string, leader string, followers []string) (all []
 			resolved[others] = append(resolved[others], rest...)
 		}
 		for i, group := range resolved { // a group may name a node twice
-			resolved[i] = without(nodes, without(nodes, group))
+			isOutside := func(id string) bool { return !slices.Contains(group, id) }
+			resolved[i] = slices.DeleteFunc(slices.Clone(nodes), isOutside)
 		}
 		all = append(all, resolved)
 	}

@@ -3,7 +3,6 @@ package faultplan
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,6 +15,10 @@ const (
 	maxTime = 7 * 24 * time.Hour
 	// maxDelay is the longest delay that a node of a running cluster accepts.
 	maxDelay = time.Minute
+	// maxLineMiB and maxNames bound a line without its comment. Both admit a line that cuts each
+	// link of 100 nodes, also if their names are as long as that of a file can be.
+	maxLineMiB = 5
+	maxNames   = 20_000
 )
 
 // separators has the sign between the groups of each fault that cuts links.
@@ -44,11 +47,14 @@ var otherNames = map[string]string{
 func Parse(text string) (p Plan, err error) {
 	for i, line := range strings.Split(text, "\n") {
 		line, _, _ = strings.Cut(line, "#")
+		l := Line{Number: i + 1}
+		if len(line) > maxLineMiB<<20 {
+			return nil, l.Errorf("it is longer than %d MiB; write one fault per line", maxLineMiB)
+		}
 		words := joinUnits(strings.Fields(line))
 		if len(words) == 0 {
 			continue
 		}
-		l := Line{Number: i + 1}
 		if err := l.parse(words); err != nil {
 			return nil, l.Errorf("%w", err)
 		}
@@ -161,6 +167,7 @@ func (l *Line) parseTargets(words []string) error {
 	isWrong := func(group []string) bool {
 		return len(group) == 0 || strings.ContainsAny(strings.Join(group, ""), "|<>;%")
 	}
+	named := 0
 	for _, part := range parts {
 		groups := []string{part}
 		if cutsLinks {
@@ -168,11 +175,15 @@ func (l *Line) parseTargets(words []string) error {
 		}
 		var t Target
 		for _, group := range groups {
-			t = append(t, strings.Fields(strings.ReplaceAll(group, ",", " ")))
-		}
-		if slices.ContainsFunc(t, isWrong) || l.Fault == OneWay && len(t) != 2 {
-			return fmt.Errorf("%s needs nodes as in %s, not %.60q",
-				l.Fault, examples[l.Fault], text)
+			nodes := strings.Fields(strings.ReplaceAll(group, ",", " "))
+			if isWrong(nodes) || l.Fault == OneWay && len(groups) != 2 {
+				return fmt.Errorf("%s needs nodes as in %s, not %.60q",
+					l.Fault, examples[l.Fault], text)
+			}
+			if named += len(nodes); named > maxNames {
+				return fmt.Errorf("it has more than %d names; write several lines", maxNames)
+			}
+			t = append(t, nodes)
 		}
 		l.Targets = append(l.Targets, t)
 	}

@@ -142,6 +142,38 @@ func TestReadFile(t *testing.T) {
 	}
 }
 
+func TestLimitsOfALine(t *testing.T) {
+	const long = maxLineMiB << 20
+	for _, c := range []struct {
+		start, unit string
+		count       int
+		want        string
+	}{
+		{"1 2 kill ", "x", long, "line 3: it is longer than 5 MiB"},
+		{"", "0", long + 1, "line 3: it is longer than 5 MiB"},
+		{"1 2 loss #", "x", long, "<nil>"},
+		{"1 2 kill", " n0", maxNames, "<nil>"},
+		{"1 2 kill", " n0", maxNames + 1, "line 3: it has more than 20000 names"},
+		{"1 2 kill n0", ",n0", maxNames, "more than 20000 names"},
+		{"1 2 partition n0", ";n0", maxNames, "more than 20000 names"},
+		{"1 2 partition n0", "|n1", maxNames, "more than 20000 names"},
+	} {
+		_, err := parseLine(c.start + strings.Repeat(c.unit, c.count))
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%+v: %.100v", c, err)
+		}
+	}
+}
+
+// No line that the bench writes is longer than this one.
+func TestLineMayCutEachLinkOfTheLargestCluster(t *testing.T) {
+	name := strings.Repeat("n", 255)
+	l := Line{Fault: OneWay, Targets: slices.Repeat([]Target{{{name}, {name}}}, 100*99)}
+	if _, err := Parse(l.String()); err != nil {
+		t.Error(err)
+	}
+}
+
 // A line that fits the cluster is written as it was read, and puts no node on two sides.
 func FuzzParse(f *testing.F) {
 	for _, lines := range []map[string]string{spellings, mistakes} {

@@ -1,0 +1,64 @@
+package workbench
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/alecthomas/kong"
+
+	"maelraft/maelstrom/workbench/internal/course"
+)
+
+// This file validates the command line of maelraft test. Some defaults depend on other flags, and
+// kong would call Validate of the embedded Options before they are known, on a copy. A method of
+// TestCommand cannot hide that one from kong, so two hooks postpone it.
+
+// BeforeApply postpones the validation of the options until AfterApply. kong calls it.
+func (t *TestCommand) BeforeApply() error {
+	t.beingParsed = true
+	return nil
+}
+
+// AfterApply reads the plan, and validates the options with their defaults. kong calls it.
+func (t *TestCommand) AfterApply(command *kong.Context, at *kong.Path) error {
+	t.beingParsed = false
+	t.readFaultPlan()
+	err := t.validateFlags(given(command))
+	if name := at.Node().Path(); err != nil && name != "" {
+		return fmt.Errorf("%s: %w", name, err) // as kong reports the errors of other commands
+	}
+	return err
+}
+
+// validateFlags checks the options with which the tests will run. The plan must have been read.
+func (t TestCommand) validateFlags(given []string) error {
+	if t.Challenge == "" {
+		return t.withDefaults(given).validate()
+	}
+	t.NemesisPlan = "" // grade refuses it, whatever it contains
+	if t.validate() == nil {
+		return nil // challengeRunner names the challenge if its options conflict with a flag
+	}
+	return t.withChallengeDefaults(given).validate()
+}
+
+// withDefaults returns the options with the defaults that depend on --scenario and on the plan.
+func (t TestCommand) withDefaults(given []string) Options {
+	if t.NemesisPlan != "" && !slices.Contains(given, "--time-limit") {
+		t.TimeLimit = t.secondsForPlan()
+	}
+	t.useScenarioDefaults(given)
+	return t.Options
+}
+
+// withChallengeDefaults returns the options with the defaults of the first selected challenge. It
+// keeps each flag that was given, so that a wrong value is refused even if a test ignores it.
+func (t TestCommand) withChallengeDefaults(given []string) Options {
+	if chosen, err := findChallenges(t.Challenge); err == nil {
+		return chosen[0].apply(t.Options, given)[0]
+	}
+	if len(course.Find(t.Challenge)) > 0 {
+		return with(t.Options, Options{NodeCount: scenarioNodes}, given...)
+	}
+	return DefaultOptions() // challengeRunner refuses the name
+}
