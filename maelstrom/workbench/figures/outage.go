@@ -22,7 +22,8 @@ const (
 // with the next served write or cas on the majority's side, that is, at a node with a two-way link
 // to a node that has a majority. An operation that was in flight at the fault ends the outage only
 // if it completes at least four mean latencies plus 20 ms later. An earlier one may have been
-// committed by the old leader.
+// committed by the old leader. An outage does not include the time in which further faults leave no
+// majority, because no cluster could serve a write then.
 //
 // On a busy machine a fault may start after the load has ended. It stops no write, and is left out.
 type Outages struct {
@@ -75,7 +76,7 @@ func (m *Facts) measureOutages(mutations []*history.Op) Outages {
 		} else {
 			out.Unended++
 		}
-		out.Each = append(out.Each, ms(until-p.At))
+		out.Each = append(out.Each, ms(m.Servability.withMajority(Span{p.At, until})))
 	}
 	all := newQuantiles(out.Each)
 	out.MedianMS, out.LongestMS = all.P50, all.Max
@@ -85,6 +86,9 @@ func (m *Facts) measureOutages(mutations []*history.Op) Outages {
 // TakesLeader reports whether a fault starts an outage: it separates a known leader from the
 // majority, and a majority remains that can elect another.
 func (m *Facts) TakesLeader(p faults.Phase) bool {
+	if m.Servability.losesMajorityForGood(Span{p.At, m.End}) {
+		return false
+	}
 	isSame := func(q faults.Phase) bool { return q.Begun == p.Begun && q.At == p.At }
 	if i := slices.IndexFunc(m.Phases, isSame); i > 0 && p.Begun != nil {
 		before := m.Phases[i-1]

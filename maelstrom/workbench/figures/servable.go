@@ -16,6 +16,8 @@ import (
 // Span is the time interval [From, To).
 type Span struct{ From, To time.Duration }
 
+func (a Span) overlaps(b Span) bool { return a.From < b.To && b.From < a.To }
+
 // forever ends spans that last until the end of the test and beyond.
 const forever = time.Duration(1<<63 - 1)
 
@@ -30,24 +32,34 @@ const servableLatencies = 8
 // latencies, or for the whole timeout if that is shorter. A killed node loses its pending requests
 // and those that arrive while it is down.
 type servability struct {
-	spans  map[string][]Span
-	down   map[string][]Span // when each node is killed
-	paused map[string][]Span // when each node is paused
-	severe []Span            // see faults.Phase.Severe
-	limit  time.Duration     // the client timeout
-	need   time.Duration     // how long the link must last
+	spans    map[string][]Span // when each node is connected
+	majority []Span            // when any node is connected
+	down     map[string][]Span // when each node is killed
+	paused   map[string][]Span // when each node is paused
+	severe   []Span            // see faults.Phase.Severe
+	limit    time.Duration     // the client timeout
+	need     time.Duration     // how long the link must last
 }
 
 func (m *Facts) newServability() *servability {
 	need := 2*m.ElectionTimeout + servableLatencies*m.Latency
+	// The bench heals the faults when the last request has ended, which is of no use to any.
+	phases := slices.DeleteFunc(slices.Clone(m.Phases),
+		func(p faults.Phase) bool { return p.Ends && p.At >= m.End })
+	stretches := StretchesOf(phases, m.Eras)
 	s := &servability{
-		spans: spansOf(m.Nodes, StretchesOf(m.Phases, m.Eras)), down: map[string][]Span{}, paused: map[string][]Span{},
+		spans: spansOf(m.Nodes, stretches), down: map[string][]Span{}, paused: map[string][]Span{},
 		limit: m.Patience, need: min(need, m.Patience),
 	}
-	for i, p := range m.Phases {
+	for _, st := range stretches {
+		if len(members.PossibleLeaders(st.Grudge, st.Electorate)) > 0 {
+			s.majority = extend(s.majority, st.Span)
+		}
+	}
+	for i, p := range phases {
 		to := forever
-		if i+1 < len(m.Phases) {
-			to = m.Phases[i+1].At
+		if i+1 < len(phases) {
+			to = phases[i+1].At
 		}
 		if p.Severe {
 			s.severe = extend(s.severe, Span{p.At, to})
@@ -87,8 +99,48 @@ func (s *servability) Servable(node string, invoked time.Duration) bool {
 // Owed reports whether a node is at fault if it does not answer a request. Under a severe loss or
 // delay, the bench cannot know that.
 func (s *servability) Owed(node string, invoked time.Duration) bool {
-	overlaps := func(sp Span) bool { return sp.From < invoked+s.limit && invoked < sp.To }
-	return s.Servable(node, invoked) && !slices.ContainsFunc(s.severe, overlaps)
+	waiting := Span{invoked, invoked + s.limit}
+	return s.Servable(node, invoked) && !slices.ContainsFunc(s.severe, waiting.overlaps)
+}
+
+// Denied reports whether the faults can explain why none of some requests has succeeded: they have
+// hit one that was not served, and the nodes had no fair chance at another such request. A chance
+// is fair if the node was connected, without a severe loss or delay, throughout the request and for
+// long enough to elect a leader.
+func (s *servability) Denied(ops []*history.Op) (denied bool) {
+	for _, o := range ops {
+		from, to := o.Invoked.Time, o.Returned.Time
+		switch {
+		case o.Served():
+		case !s.isUndisturbed(o.Node, Span{from, to}):
+			denied = true
+		case s.isUndisturbed(o.Node, Span{to - s.need, to}):
+			return false
+		}
+	}
+	return denied
+}
+
+// isUndisturbed reports whether a node was connected throughout a time, without a severe fault.
+func (s *servability) isUndisturbed(node string, during Span) bool {
+	covers := func(sp Span) bool { return sp.From <= during.From && during.To < sp.To }
+	return slices.ContainsFunc(s.spans[node], covers) &&
+		!slices.ContainsFunc(s.severe, during.overlaps)
+}
+
+// withMajority returns for how much of a time some node was connected.
+func (s *servability) withMajority(during Span) (sum time.Duration) {
+	for _, sp := range s.majority {
+		sum += max(min(sp.To, during.To)-max(sp.From, during.From), 0)
+	}
+	return sum
+}
+
+// losesMajorityForGood reports whether the rest of the load ends without a majority, and has had
+// none for long enough to elect a leader.
+func (s *servability) losesMajorityForGood(rest Span) bool {
+	hasEnd := func(sp Span) bool { return sp.From <= rest.To && rest.To < sp.To }
+	return !slices.ContainsFunc(s.majority, hasEnd) && s.withMajority(rest) < s.need
 }
 
 // halted reports whether a node could not even reply with an error: it was paused at the client's
