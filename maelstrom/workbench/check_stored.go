@@ -142,6 +142,10 @@ func (j *judgment) addStoredRun(run *storedRun, h *history.History, otherModels 
 			j.causes[i].Strict = j.downgrade(c.Strict, true)
 		}
 	}
+	denied := slices.ContainsFunc(run.Causes, isDenial)
+	if denied {
+		j.excuseFailures()
+	}
 	others := len(j.causes)
 	for _, c := range withoutNullLists(run.causes(otherModels), h) {
 		if first, _, more := strings.Cut(c.Text, "\n"); more { // a crash quotes the node's log
@@ -156,7 +160,7 @@ func (j *judgment) addStoredRun(run *storedRun, h *history.History, otherModels 
 			j.record(c)
 		}
 	}
-	if aborted || run.Excused {
+	if aborted || denied || run.Excused {
 		j.lead(others)
 	}
 }

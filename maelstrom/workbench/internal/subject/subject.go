@@ -25,6 +25,7 @@ const (
 	Leniency Kind = "leniency" // what the bench has spared a node and Maelstrom would not
 	Failure  Kind = "failure"  // none; an error or a crash has ended the test
 	Busy     Kind = "busy"     // none
+	Denial   Kind = "denial"   // none; the faults may have kept the nodes from serving
 	Test     Kind = "test"     // any other rule of a test
 )
 
