@@ -1,12 +1,10 @@
 package inprocess_test
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,12 +14,10 @@ import (
 	"testing/synctest"
 
 	"maelraft/internal/short"
-	"maelraft/maelstrom"
 	"maelraft/maelstrom/workbench"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/inprocess"
 	"maelraft/maelstrom/workbench/network"
-	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
 )
 
@@ -122,19 +118,6 @@ func TestOwnNodeUnderPartialPartitions(t *testing.T) {
 	}
 }
 
-// launchOwnNode starts maelraft's own nodes. The last argument, if any, is their data directory.
-func launchOwnNode(seed uint64) process.Launcher {
-	return func(dir string, args []string) (*process.Running, error) {
-		options := maelstrom.Options{Seed: seed, Thrifty: true, Copies: true}
-		if len(args) > 0 {
-			options.DataDir = args[len(args)-1]
-		}
-		return process.Function(func(_ context.Context, in io.Reader, out, log io.Writer) error {
-			return maelstrom.Serve(in, out, log, options)
-		})(dir, args)
-	}
-}
-
 // runOwnNode runs a test in virtual time, which must be valid.
 func runOwnNode(t *testing.T, o workbench.Options) (r workbench.Result) {
 	o.Bin, o.Store = os.Args[0], t.TempDir()
@@ -143,7 +126,7 @@ func runOwnNode(t *testing.T, o workbench.Options) (r workbench.Result) {
 	}
 	var text strings.Builder
 	synctest.Test(t, func(t *testing.T) {
-		ctx := inprocess.WithNodes(t.Context(), launchOwnNode(o.Seed))
+		ctx := inprocess.WithNodes(t.Context(), launchOwnNode(o))
 		var err error
 		if r, err = workbench.Run(ctx, o, &text); err != nil || r.Verdict != checker.Valid {
 			t.Fatalf("seed %d: %s, %v\n%s", o.Seed, r.Verdict, err, &text)

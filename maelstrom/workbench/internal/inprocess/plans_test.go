@@ -1,0 +1,149 @@
+package inprocess_test
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"maelraft/internal/short"
+	"maelraft/internal/testseed"
+	"maelraft/maelstrom/cli"
+	"maelraft/maelstrom/workbench"
+	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/internal/inprocess"
+)
+
+var planCount = flag.Uint64("plans", 20, "how many plans TestOwnNodeIsNeverInvalid draws")
+
+var workloads = []string{
+	"lin-kv", "txn-list-append", "kafka", "broadcast", "txn-rw-register",
+	"g-counter", "g-set", "pn-counter", "unique-ids", "echo",
+}
+
+// Our node is correct, so a plan can make its test unknown, but never invalid.
+func TestOwnNodeIsNeverInvalid(t *testing.T) {
+	first := testseed.Get(t)
+	for i := range max(short.Runs(*planCount), 4) {
+		seed, workload := first+i, workloads[i%uint64(len(workloads))]
+		t.Run(fmt.Sprintf("seed %d %s", seed, workload), func(t *testing.T) {
+			t.Parallel()
+			d := newDraws(seed)
+			plan, flags := d.plan(), d.flags()
+			r, text := playPlan(t, plan, fmt.Sprintf("-w %s --seed %d %s", workload, seed, flags))
+			t.Logf("%s: %s", flags, r.Verdict)
+			if r.Verdict == checker.Invalid {
+				t.Errorf("the plan:\n%s\n%s", plan, text)
+			}
+		})
+	}
+}
+
+// The nodes need no majority for echo and unique-ids.
+func TestPlanWithoutAMajorityIsUnknown(t *testing.T) {
+	for _, workload := range workloads[:8] {
+		t.Run(workload, func(t *testing.T) {
+			if workload != "txn-list-append" && workload != "broadcast" {
+				short.Skip(t, "each row runs a cluster for many virtual seconds")
+			}
+			t.Parallel()
+			r, text := playPlan(t, "0s end partition n0 | n1 | n2",
+				"--node-count 3 --concurrency 8n --time-limit 1 --seed 2 -w "+workload)
+			if r.Verdict != checker.Unknown ||
+				!strings.Contains(r.FirstFinding().Text, "the plan may have allowed none") {
+				t.Error(text)
+			}
+		})
+	}
+}
+
+// playPlan tests our node in virtual time, with a data directory, and requires that the stored run
+// gets the same verdict. It returns the bench's output.
+func playPlan(t *testing.T, plan, flags string) (r workbench.Result, output string) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "plan.txt")
+	if err := os.WriteFile(file, []byte(plan), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	var commands struct {
+		Test workbench.TestCommand `cmd:""`
+	}
+	args := append(strings.Fields("test --data-flag=--data-dir "+flags),
+		"--bin", os.Args[0], "--store", t.TempDir(), "--nemesis-plan", file)
+	if _, err := cli.NewParser("maelraft", &commands).Parse(args); err != nil {
+		t.Fatal(err)
+	}
+	o := commands.Test.Options
+	var text strings.Builder
+	synctest.Test(t, func(t *testing.T) {
+		var err error
+		r, err = workbench.Run(inprocess.WithNodes(t.Context(), launchOwnNode(o)), o, &text)
+		if err != nil {
+			t.Fatalf("%v; the plan:\n%s\n%s", err, plan, &text)
+		}
+	})
+	stored := workbench.CheckOptions{Files: []string{r.Store}}
+	again, err := workbench.Check(t.Context(), stored, &text)
+	if err != nil || again.Verdict != r.Verdict {
+		t.Errorf("maelraft check says %s, %v; the plan:\n%s\n%s", again.Verdict, err, plan, &text)
+	}
+	return r, text.String()
+}
+
+// draws makes the plan and the flags of one test.
+type draws struct {
+	*rand.Rand
+	nodes, seconds int
+}
+
+func newDraws(seed uint64) draws {
+	d := draws{Rand: rand.New(rand.NewPCG(seed, 0))}
+	d.nodes, d.seconds = oneOf(d, 2, 3, 3, 3, 4, 5, 5), oneOf(d, 1, 3, 6, 12)
+	return d
+}
+
+func oneOf[T any](d draws, values ...T) T { return values[d.IntN(len(values))] }
+
+func (d draws) flags() string {
+	return fmt.Sprintf("--node-count %d --time-limit %d --rate %d --concurrency %dn --latency %d",
+		d.nodes, d.seconds, oneOf(d, 30, 60), oneOf(d, 2, 4, 8), oneOf(d, 0, 0, 5, 20))
+}
+
+// plan draws up to five lines. Many last from the start or until the end, as those of users do.
+func (d draws) plan() string {
+	var lines []string
+	for range 1 + d.IntN(5) {
+		load := 1000 * d.seconds
+		from := oneOf(d, 0, d.IntN(100), d.IntN(load), d.IntN(load))
+		until := oneOf(d, "end", fmt.Sprintf("%dms", from+oneOf(d, 0, d.IntN(500), d.IntN(load))))
+		lines = append(lines, fmt.Sprintf("%dms %s %s", from, until, d.fault()))
+	}
+	return strings.Join(lines, "\n")
+}
+
+func (d draws) fault() string {
+	var names []string
+	for _, i := range d.Perm(d.nodes) {
+		names = append(names, fmt.Sprint("n", i))
+	}
+	some := strings.Join(names[:1+d.IntN(d.nodes-1)], " ")
+	some = oneOf(d, some, some, "leader", "follower")
+	apart := slices.Clone(names[:2+d.IntN(d.nodes-1)])
+	share := oneOf(d, "", "5%", "20%", "50%", "90%", "100%")
+	return oneOf(d,
+		"partition "+some,
+		"partition "+strings.Join(apart, " | "),
+		"partition "+strings.Join(names, " | "),
+		oneOf(d, "one-way "+some+" -> others", "one-way others -> "+some),
+		"kill "+oneOf(d, some, some, "all"),
+		"pause "+oneOf(d, some, some, "all"),
+		"slow "+oneOf(d, some, "all")+" "+oneOf(d, "", "20ms", "200ms", "2s", "8s"),
+		"loss "+share,
+		oneOf(d, "duplicate ", "reorder ")+share,
+	)
+}
