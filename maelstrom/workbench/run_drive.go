@@ -181,7 +181,7 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 	b.nemesis = &faults.Nemesis{
 		Target: b.cluster, Nodes: b.nodes, Recorder: b.recorder, Limit: limit,
 		Board: b.board, Askers: askers, Patient: members.StatusLimit(b.opts.meanLatency()),
-		Fail: b.cluster.Fail, Confirm: b.confirmFaults,
+		Fail: b.cluster.Fail, Confirm: b.confirmFaults, Overheard: b.overhearLeader(),
 	}
 	if len(b.profile.Final()) > 0 {
 		b.nemesis.Test = ctx

@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/members"
+	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/process"
 )
 
@@ -45,6 +47,30 @@ func (b *bench) wantsLeader() bool {
 		return false // a user's program may crash on an unknown message type
 	}
 	isStrictLinKV := b.opts.Workload == linKV && !b.opts.MaelstromQuirks
-	return isStrictLinKV || b.opts.planHasRoles() ||
-		slices.Contains(b.opts.faults(), faults.LeaderCut)
+	return isStrictLinKV || b.opts.needsLeader()
+}
+
+// needsLeader reports whether the user has asked for a fault that depends on the leader.
+func (o Options) needsLeader() bool {
+	return o.planHasRoles() || slices.Contains(o.faults(), faults.LeaderCut)
+}
+
+// overhearLeader starts to read the leader from the nodes' messages, if a fault may aim at it and
+// status is not known to work. Otherwise it returns nil. The nodes do not notice it, so
+// --watch-leader off does not prevent it. The network's filter is free, because a test with
+// scenarios has no other faults.
+func (b *bench) overhearLeader() *raftmsg.Leadership {
+	drawn := b.opts.drawnFaults()
+	drawsLeader := slices.Contains(drawn, faults.Kill) || slices.Contains(drawn, faults.Pause)
+	aims := b.opts.needsLeader() || drawsLeader && !b.opts.MaelstromQuirks
+	hasAnswered := b.watched && b.opts.WatchLeader == watchAuto
+	if !aims || hasAnswered || b.remote != nil {
+		return nil
+	}
+	l := raftmsg.NewLeadership(raftmsg.ValidNames(b.opts.RaftNames))
+	b.cluster.Net.SetFilter(func(p *network.Packet) network.Action {
+		l.Observe(b.recorder.Now(), p.Src, p.Dest, p.Body)
+		return network.Pass
+	})
+	return l
 }

@@ -15,6 +15,7 @@ import (
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/faultplan"
+	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 )
@@ -35,7 +36,7 @@ type Phase struct {
 	Kind string // the active faults, or "" if there are none
 	// Grudge has the links that do not work, including those of killed and paused nodes.
 	Grudge network.Grudge
-	// Leader is the node that claimed leadership just before the phase, or "".
+	// Leader is the node that led just before the phase, or "".
 	Leader string
 	// Nodes lists the targets of kill, pause and slow faults.
 	Nodes []string
@@ -71,6 +72,8 @@ type Nemesis struct {
 	Askers   []*members.Asker // status clients; empty if the leader is not tracked
 	Patient  time.Duration    // timeout of a status request
 	Fail     func(error)
+	// Overheard, if not nil, names the leader of nodes that do not answer status.
+	Overheard *raftmsg.Leadership
 	// Confirm, if not nil, returns an error if a kill or a pause has not taken effect. The test
 	// then fails. The fault is not recorded, unless it is a kill that fails after exitGrace.
 	Confirm func() error
@@ -106,10 +109,11 @@ func (n *Nemesis) Run(ctx context.Context, d *schedule) {
 		return
 	}
 	active := n.alternate(ctx, d, d.lastAt)
-	leader := n.whoLeads(ctx, d.lastAt)
+	fresh := n.poll(ctx, d.lastAt)
 	if !n.sleepTo(ctx, d.lastAt) {
 		return
 	}
+	leader := n.leader(d.lastAt, fresh)
 	if active != nil {
 		n.endDrawn(ctx, active, d.lastAt)
 	}
@@ -121,9 +125,9 @@ func (n *Nemesis) Run(ctx context.Context, d *schedule) {
 func (n *Nemesis) alternate(ctx context.Context, d *schedule, until time.Duration) (f *drawnFault) {
 	var restarted time.Duration // the schedule waits until restarted nodes have answered init
 	for at := d.first(); at < until; at += d.gap() {
-		leader := ""
+		var fresh time.Duration
 		if f == nil {
-			leader = n.whoLeads(ctx, at)
+			fresh = n.poll(ctx, at)
 		}
 		if restarted >= n.Limit {
 			return f
@@ -133,7 +137,9 @@ func (n *Nemesis) alternate(ctx context.Context, d *schedule, until time.Duratio
 			return f
 		}
 		if f == nil {
-			f = n.startDrawn(d.begin(leader), max(at, restarted), leader)
+			due := max(at, restarted)
+			leader := n.leader(due, fresh)
+			f = n.startDrawn(d.begin(leader), due, leader)
 			continue
 		}
 		if n.endDrawn(cmp.Or(n.Test, ctx), f, max(at, restarted)); len(f.Killed) > 0 {
@@ -146,6 +152,7 @@ func (n *Nemesis) alternate(ctx context.Context, d *schedule, until time.Duratio
 
 // startDrawn injects a fault that is due at a time, and keeps it for Drawn.
 func (n *Nemesis) startDrawn(e *episode, at time.Duration, leader string) *drawnFault {
+	e.Guess = n.guessOf(e, at)
 	n.start(e, leader)
 	n.noteDrawn(e, false, at)
 	n.mu.Lock()
@@ -337,32 +344,4 @@ func set(ids []string) map[string]bool {
 
 func (n *Nemesis) sleepTo(ctx context.Context, at time.Duration) bool {
 	return clock.Sleep(ctx, at-n.Recorder.Now())
-}
-
-// questionAhead is how long before a fault the nodes are polled for the second time.
-const questionAhead = 20 * time.Millisecond
-
-// whoLeads finds the leader just before a fault that is due at the given time. It polls all nodes
-// twice: early enough for requests that queue behind delayed messages, and again just before the
-// fault. It returns before the fault is due. Concurrent faults share the replies, because a client
-// has only one request outstanding.
-func (n *Nemesis) whoLeads(ctx context.Context, at time.Duration) string {
-	if len(n.Askers) == 0 {
-		return ""
-	}
-	begun := max(n.Recorder.Now(), at-n.Patient)
-	for _, q := range []struct{ ahead, limit time.Duration }{
-		{n.Patient, n.Patient - questionAhead}, {questionAhead, questionAhead},
-	} {
-		if !n.sleepTo(ctx, at-q.ahead) {
-			return ""
-		}
-		if n.asking.TryLock() {
-			if left := at - n.Recorder.Now() - (q.ahead - q.limit); left > 0 {
-				members.AskAll(ctx, n.Askers, left)
-			}
-			n.asking.Unlock()
-		}
-	}
-	return n.Board.Leader(begun)
 }

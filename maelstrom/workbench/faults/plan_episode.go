@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/internal/faultplan"
 	"maelraft/maelstrom/workbench/members"
@@ -30,8 +29,7 @@ func (n *Nemesis) plannedEpisode(l faultplan.Line, leader string, seed uint64) *
 		for _, id := range followers[:l.Count(faultplan.Follower, n.Nodes)] {
 			taken = append(taken, id+" as a follower")
 		}
-		e.Guess = fmt.Sprintf("No leader was known at %g s, so line %d of the plan hit %s.",
-			l.From.Seconds(), l.Number, printable.List(taken))
+		e.Guess = guess(l.From, fmt.Sprintf("line %d of the plan", l.Number), taken...)
 	}
 	for _, groups := range l.Resolve(n.Nodes, leader, followers) {
 		switch first := groups[0]; l.Fault {

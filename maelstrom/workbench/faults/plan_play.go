@@ -82,7 +82,7 @@ func (n *Nemesis) Play(ctx context.Context, plan faultplan.Plan, seed uint64) {
 
 // playStart starts a line if it can. It returns the line's next step: its end, or another attempt.
 func (n *Nemesis) playStart(s step, rest agenda, seed uint64) step {
-	leader := n.Board.Leader(s.line.From - n.Patient)
+	leader := n.leader(s.line.From, s.line.From-n.Patient)
 	if s.episode == nil {
 		s.episode = n.plannedEpisode(*s.line, leader, seed)
 	}
@@ -104,7 +104,7 @@ func (n *Nemesis) pollBefore(ctx context.Context, starts agenda, beside *sync.Wa
 	}
 	beside.Go(func() {
 		for _, s := range slices.CompactFunc(starts, func(a, b step) bool { return a.at == b.at }) {
-			n.whoLeads(ctx, s.at)
+			n.poll(ctx, s.at)
 		}
 	})
 }

@@ -18,10 +18,11 @@ type episode struct {
 	Loss                 bool
 	Duplicate            bool
 	Reorder              bool
-	// Guess says which nodes a planned fault has hit because no leader was known, or is "".
+	// Guess says which nodes the fault has hit because no leader was known, or is "".
 	Guess string
 
 	aimed    bool          // it is meant for the leader
+	instead  string        // the node that a drawn fault hits because the leader is unknown
 	line     int           // of the plan, or 0 if the fault is drawn
 	share    float64       // of the messages, or 0 for the usual one
 	delay    time.Duration // of the Slow nodes, or 0 for the usual one

@@ -61,27 +61,34 @@ func TestNodesOfALineAreHitAtOnce(t *testing.T) {
 		plan, want string
 	}{
 		{
-			"an exit delays no line", slowCluster{kill: time.Second},
+			"an exit delays no line",
+			slowCluster{kill: time.Second},
 			"1 end kill n0 n1\n1 end kill n2\n1 end loss",
 			"1s line 1: killed n0, n1; 1s line 2: killed n2; 1s line 3: messages get lost",
 		},
 		{
-			"only the restart waits for the exits", slowCluster{kill: 500 * ms},
+			"only the restart waits for the exits",
+			slowCluster{kill: 500 * ms},
 			"1 1 kill all\n1.1 end loss",
 			"1s line 1: killed n0, n1, n2; 1.1s line 2: messages get lost; " +
 				"1.5s line 1: restarted n0, n1, n2",
 		},
 		{
-			"a kill does not overtake a restart", slowCluster{kill: 500 * ms, init: 100 * ms},
+			"a kill does not overtake a restart",
+			slowCluster{kill: 500 * ms, init: 100 * ms},
 			"1 1 kill n0\n1.1 end kill n0",
 			"1s line 1: killed n0; 1.5s line 1: restarted n0; 1.6s line 2: killed n0",
 		},
 		{
-			"restarts", slowCluster{restart: 100 * ms}, "1 2 kill all",
+			"restarts",
+			slowCluster{restart: 100 * ms},
+			"1 2 kill all",
 			"1s line 1: killed n0, n1, n2; 2.1s line 1: restarted n0, n1, n2",
 		},
 		{
-			"pauses and resumptions", slowCluster{pause: 100 * ms}, "1 2 pause all\n2 end loss",
+			"pauses and resumptions",
+			slowCluster{pause: 100 * ms},
+			"1 2 pause all\n2 end loss",
 			"1.1s line 1: paused n0, n1, n2; 2s line 1: resumed n0, n1, n2; " +
 				"2.1s line 2: messages get lost",
 		},
@@ -128,18 +135,31 @@ func TestLateLineIsReported(t *testing.T) {
 		{slowCluster{pause: lateLimit}, "1 2 pause all", planLimit, "", "at the limit"},
 		{slowCluster{kill: time.Hour}, "1 end kill all", planLimit, "", "a slow exit"},
 		{slowCluster{}, "1 3 loss\n3 4 kill n0", 2 * time.Second, "", "an aborted load"},
-		{slowCluster{init: 1234500 * time.Microsecond}, again, planLimit,
-			start2 + "came 735 ms late" + limit, "a kill waits for init"},
-		{slowInit, "1 1 kill n0\n1.5 3 pause n0", planLimit,
-			start2 + "came 500 ms late" + limit, "a pause waits for init"},
-		{slowInit, "1 1 kill n0\n1.5 1.6 pause n0", planLimit,
-			start2 + "never came.", "a pause ends first"},
+		{
+			slowCluster{init: 1234500 * time.Microsecond},
+			again, planLimit,
+			start2 + "came 735 ms late" + limit, "a kill waits for init",
+		},
+		{
+			slowInit, "1 1 kill n0\n1.5 3 pause n0", planLimit,
+			start2 + "came 500 ms late" + limit, "a pause waits for init",
+		},
+		{
+			slowInit, "1 1 kill n0\n1.5 1.6 pause n0", planLimit,
+			start2 + "never came.", "a pause ends first",
+		},
 		{slowInit, again, 1600 * time.Millisecond, start2 + "never came.", "the load ends first"},
-		{slowCluster{kill: time.Hour}, "1 2 kill n0", planLimit,
-			"The end of line 1 of the plan, due at 2 s, never came.", "no restart"},
-		{slowCluster{restart: time.Second}, "1 2 kill n0\n2.5 end loss", planLimit,
+		{
+			slowCluster{kill: time.Hour},
+			"1 2 kill n0", planLimit,
+			"The end of line 1 of the plan, due at 2 s, never came.", "no restart",
+		},
+		{
+			slowCluster{restart: time.Second},
+			"1 2 kill n0\n2.5 end loss", planLimit,
 			"The end of line 1 of the plan, due at 2 s, came 1000 ms late, " +
-				"and 1 more start or end was over 200 ms late.", "the worst is named"},
+				"and 1 more start or end was over 200 ms late.", "the worst is named",
+		},
 	} {
 		if got := playSlowly(t, c.cluster, c.plan, c.end).Lateness(); got != c.want {
 			t.Errorf("%s: %s", c.name, got)

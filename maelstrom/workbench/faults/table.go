@@ -69,10 +69,10 @@ var table = []definition{
 	{
 		name: LeaderCut, help: "leader-cut (isolate the leader)",
 		draw: func(d *schedule, e *episode, leader string) {
-			if e.aimed = true; leader == "" {
+			if leader == "" {
 				e.Kind += " (random node: no leader known)"
 			}
-			victim := []string{d.oneOr(leader)}
+			victim := []string{d.aim(e, leader)}
 			e.Grudge = network.Split(victim, members.Without(d.nodes, victim))
 		},
 		start: describeCut, end: healedCut,
@@ -106,7 +106,7 @@ var table = []definition{
 	},
 	{
 		name: Slow, help: "slow",
-		draw:  func(d *schedule, e *episode, _ string) { e.Slow = []string{d.oneOr("")} },
+		draw:  func(d *schedule, e *episode, _ string) { e.Slow = []string{d.one()} },
 		start: withTargets("slowed down"), end: withTargets("no longer slowing down"),
 	},
 	// This one has no episodes: Membership draws and records its own moves.

@@ -2,8 +2,8 @@ package faults
 
 import "maelraft/maelstrom/workbench/members"
 
-// Targets of a kill or a pause, all equally likely. hitLeader selects the node that claims
-// leadership in its status. If none does, hitOne replaces it.
+// Targets of a kill or a pause, all equally likely. If no leader is known, hitOne replaces
+// hitLeader.
 const (
 	hitOne      = "one"
 	hitLeader   = "leader"
@@ -21,7 +21,7 @@ func (d *schedule) victims(e *episode, leader string) []string {
 	order := shuffled(d.draws, d.nodes)
 	targets := Hits[d.draws.IntN(len(Hits))]
 	if e.aimed = targets == hitLeader; e.aimed && leader == "" {
-		targets = hitOne
+		targets, e.instead = hitOne, order[0]
 	}
 	e.Kind += " " + targets
 	switch targets {
@@ -37,12 +37,16 @@ func (d *schedule) victims(e *episode, leader string) []string {
 	return order[:1]
 }
 
-// oneOr returns id, or a random node if id is empty. It always draws, so that later draws do not
-// depend on id.
-func (d *schedule) oneOr(id string) string {
-	drawn := d.nodes[d.draws.IntN(len(d.nodes))]
-	if id != "" {
-		return id
+// one draws a node.
+func (d *schedule) one() string { return d.nodes[d.draws.IntN(len(d.nodes))] }
+
+// aim returns the leader, or a random node if leader is "". It always draws, so that later draws do
+// not depend on the leader.
+func (d *schedule) aim(e *episode, leader string) string {
+	drawn := d.one()
+	if e.aimed = true; leader != "" {
+		return leader
 	}
+	e.instead = drawn
 	return drawn
 }

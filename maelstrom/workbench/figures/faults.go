@@ -17,7 +17,7 @@ type Faults struct {
 	// Effective counts the faults that took effect, for each name in --nemesis or in the plan.
 	Effective map[string]int `json:"effective"`
 	// Planned reports that the faults are those of --nemesis-plan. Guesses has a sentence for each
-	// of them that needed to know the leader, and did not.
+	// fault that needed to know the leader, and did not.
 	Planned bool     `json:"planned,omitempty"`
 	Guesses []string `json:"guesses,omitempty"`
 	// Late is a note on the faults that have not kept to their times. Of several tests, it is that
