@@ -1,11 +1,15 @@
 package workbench
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/report"
 )
 
 // The bench warns about relative paths in node arguments, because nodes run in another directory.
@@ -38,6 +42,48 @@ func TestOutputDependsOnWorkload(t *testing.T) {
 		for words, wanted := range words {
 			if strings.Contains(text, words) != wanted {
 				t.Errorf("%s: %q is there: %v, want %v", workload, words, !wanted, wanted)
+			}
+		}
+	}
+}
+
+// The terminal finds the wrong operation by the form of its line, so this test has the checkers'
+// own lines. The node forgets everything, and so the later operation is the wrong one.
+func TestShortScreenKeepsTheWrongOperation(t *testing.T) {
+	t.Parallel()
+	forgetful := func(n *sketch) {
+		n.on["write"] = func(m letter) { n.ok(m, fields{}) }
+		n.on["read"] = func(m letter) { n.fail(m, 20) }
+		n.on["cas"] = func(m letter) { n.fail(m, 11) }
+		n.on["txn"] = func(m letter) {
+			l := lists{}
+			n.ok(m, fields{"txn": l.execute(m.body.Get("txn").Array(), l, false)})
+		}
+	}
+	for workload, operation := range map[string]*regexp.Regexp{
+		linKV:             regexp.MustCompile(`\d s to .* process .*`),
+		"txn-list-append": regexp.MustCompile(`T\d is \[`),
+	} {
+		r, _ := mistake{node: forgetful, options: Options{NodeCount: 1}}.run(t, workload)
+		isAnomaly := func(f report.Finding) bool { return f.Anomaly != nil }
+		r.Findings = r.Findings[max(slices.IndexFunc(r.Findings, isAnomaly), 0):]
+		f := r.FirstFinding()
+		listed := operation.FindAllString(strings.Join(f.Evidence, "\n"), -1)
+		if len(listed) != 2 || len(f.Wrong) != 2 {
+			t.Fatalf("%s has the evidence %q", workload, f.Evidence)
+		}
+		wrong := listed[1]
+		if f.Wrong[0].Invoked.Time > f.Wrong[1].Invoked.Time {
+			wrong = listed[0]
+		}
+		for rows := range 24 {
+			out := &struct {
+				strings.Builder
+				printable.Screen
+			}{Screen: printable.Screen{Columns: 80, Rows: rows + 1}}
+			report.NewPrinter(out, false).Answer(r.answer())
+			if text := out.String(); operation.MatchString(text) && !strings.Contains(text, wrong) {
+				t.Errorf("%d rows lack %q:\n%s", rows+1, wrong, text)
 			}
 		}
 	}

@@ -418,11 +418,14 @@ func clip(text string, n int) string {
 	return fmt.Sprintf("%s... (%d bytes)", strings.ToValidUTF8(text[:n], ""), len(text))
 }
 
+// clipMark ends a list that clipAll has clipped.
+const clipMark = "... and %d more"
+
 // clipAll clips the texts of a list and the list itself. Transcripts are short, and stay whole.
 func clipAll(texts []string, n int) (out []string) {
 	texts, transcripts := transcript.Split(texts)
 	if len(texts) > n {
-		texts = append(texts[:n], fmt.Sprintf("... and %d more", len(texts)-n))
+		texts = append(texts[:n], fmt.Sprintf(clipMark, len(texts)-n))
 	}
 	for _, text := range append(texts, transcript.Join(transcripts)...) {
 		out = append(out, clip(text, maxShownText))

@@ -26,6 +26,9 @@ type Printer struct {
 	verbatim bool
 	progress printable.StatusLine
 	rows     int // that the lines so far take on the terminal
+
+	omittedEvents int    // since the last line that the terminal has kept
+	lastOmitted   string // the last of these events
 }
 
 // NewPrinter returns a printer. If quiet is set, it prints only the verdict.
@@ -83,14 +86,47 @@ func (p *Printer) Clear() {
 const endRows = 12
 
 // Event says what has just happened in a test. A terminal keeps the line only while a valid test
-// would still fit its screen. After that, it shows the line in place of the progress.
+// would still fit its screen. It shows the later ones in place of the progress, and counts them
+// before the next line that it keeps.
 func (p *Printer) Event(format string, args ...any) {
-	text := printable.Sprintf(format, args...)
-	if p.fits(text, endRows) {
-		p.Say("%s", text)
-	} else {
-		p.Doing("%s", text)
+	if p.quiet {
+		return
 	}
+	text := printable.Sprintf(format, args...)
+	if p.omitEvent(text, p.fits(text, endRows+1)) { // the count may need a row
+		p.status(text)
+	} else {
+		p.line(text)
+	}
+}
+
+// omitEvent reports whether an event is omitted, and then counts it. The list has no gaps, so a
+// short event does not follow an omitted one.
+func (p *Printer) omitEvent(text string, fits bool) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if fits && p.omittedEvents == 0 {
+		return false
+	}
+	p.omittedEvents, p.lastOmitted = p.omittedEvents+1, text
+	return true
+}
+
+// endOfEvents returns the row that the omitted events are owed, or "". A single event takes the
+// place of its count if it fits. The caller holds the mutex.
+func (p *Printer) endOfEvents() string {
+	s := p.screen()
+	switch {
+	case p.omittedEvents == 0:
+		return ""
+	case p.omittedEvents == 1 && s.Holds(p.lastOmitted):
+		return p.lastOmitted + "\n"
+	}
+	count := printable.Count(p.omittedEvents, "more event", "more events")
+	if row := evidenceIndent + "(" + count + " in the report)"; s.Holds(row) {
+		return row + "\n"
+	}
+	return evidenceIndent + "(" + count + ")\n"
 }
 
 // promptRows are the rows of the command that has started the program, and of the next prompt.
@@ -101,7 +137,8 @@ func (p *Printer) fits(text string, more int) bool {
 	s := p.screen()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return !s.IsTerminal() || p.rows+s.Height(s.Fit(text)+"\n")+more+promptRows <= s.Rows
+	rows := p.rows + s.Height(p.endOfEvents()) + s.Height(s.Fit(text)+"\n")
+	return !s.IsTerminal() || rows+more+promptRows <= s.Rows
 }
 
 // Warn prints a warning.
@@ -128,10 +165,12 @@ func (p *Printer) write(color printable.Color, text string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.progress.Erase(p.w)
-	p.rows += p.screen().Height(text + "\n")
-	_, _ = fmt.Fprintln(p.w, color.Paint(text))
+	events := p.endOfEvents()
+	p.omittedEvents = 0
+	p.rows += p.screen().Height(events + text + "\n")
+	_, _ = fmt.Fprintln(p.w, events+color.Paint(text))
 	if p.log != nil {
-		_, _ = fmt.Fprintln(p.log, text)
+		_, _ = fmt.Fprintln(p.log, events+text)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/internal/stderr"
+	"maelraft/maelstrom/workbench/internal/transcript"
 )
 
 // Answer is the block that ends the output of a test or of a series of tests. On a terminal it is
@@ -30,7 +31,7 @@ type Answer struct {
 // Answer returns the answer for a test, without the command that repeats it.
 func (r Result) Answer() Answer {
 	h := r.headline()
-	a := Answer{Verdict: h.Verdict, Scope: h.Scope, Finding: h.Finding, Report: r.page()}
+	a := Answer{Verdict: h.Verdict, Scope: h.Scope, Finding: r.FirstFinding(), Report: r.page()}
 	if h.Hint != "" {
 		a.Notes = []string{h.Hint}
 	}
@@ -116,7 +117,7 @@ func (a Answer) layOut(s printable.Screen) (result string, rest []string) {
 	verdict := strings.ToUpper(cmp.Or(string(a.Verdict), "no verdict"))
 	result = strings.Join(wrapAll(s, "", strings.TrimSpace("Result: "+verdict+" "+a.Scope)), "\n")
 
-	text, quoted := a.Finding.splitText()
+	text, _ := a.Finding.splitText()
 	before := wrapAll(s, "  ", a.Finding.named(text))
 	after := wrapAll(s, "  ", slices.Concat(strings.Split(a.Finding.Advice, "\n"), a.Notes)...)
 	if a.Report != "" { // it is not wrapped, because a path may contain spaces
@@ -125,12 +126,30 @@ func (a Answer) layOut(s printable.Screen) (result string, rest []string) {
 	if a.Repeat != "" {
 		after = append(after, wrapAll(s, "", "Repeat: "+a.Repeat)...)
 	}
-	e := evidence{screen: s, quoted: quoted, lines: a.Finding.Evidence, whole: "in the report"}
-	if a.DetailsAbove {
-		e.whole = "above"
-	}
 	room := s.Rows - 1 - heightOf(s, []string{result}, before, after, a.closing())
-	return result, slices.Concat(before, e.rows(room), after)
+	return result, slices.Concat(before, a.evidence(s).rows(room), after)
+}
+
+// evidence returns the evidence of the finding. A terminal selects from all its lines, because the
+// wrong operation may be among those that a headline clips.
+func (a Answer) evidence(s printable.Screen) evidence {
+	f := a.Finding
+	e := evidence{screen: s, lines: f.Evidence, whole: "in the report"}
+	_, e.quoted = f.splitText()
+	if f.Raft != nil {
+		e.proof = f.Raft.Proof
+	}
+	// A caller may have replaced the evidence.
+	if s.IsTerminal() && slices.Equal(f.Evidence, clipAll(f.unclipped, maxHeadlineProof)) {
+		e.lines = clipAll(f.unclipped, len(f.unclipped))
+	}
+	switch story, transcripts := transcript.Split(e.lines); {
+	case a.DetailsAbove && len(transcripts) == 0: // the details have no transcripts
+		e.whole = "above"
+	case len(story) > maxHeadlineProof && !a.DetailsAbove: // the report clips them too
+		e.whole = "in results.json"
+	}
+	return e
 }
 
 // wrapAll returns the rows of the lines that are not empty, escaped and indented.

@@ -12,11 +12,14 @@ import (
 
 // evidence is the part of an answer that is reduced to fit a screen. A line stays whole or is
 // omitted. Only an excerpt of a node's stderr, or the last step of a schedule, may lose its end.
+// The story and the transcripts each omit the wrong operation last, and one row counts the lines
+// that they omit.
 type evidence struct {
 	screen printable.Screen
 	quoted []string // the further lines of an error
 	lines  []string
-	whole  string // where the lines are that do not fit
+	proof  []string // those of the lines that are the messages of a broken rule of Raft
+	whole  string   // where the lines are that do not fit
 }
 
 const (
@@ -25,68 +28,110 @@ const (
 	// maxExcerptRows is how many rows a line of stderr keeps if not all the evidence fits.
 	maxExcerptRows = 3
 	// The messages leave shortStoryRows to the other lines, which are the story. They leave only
-	// minStoryRows, for its ends and a count, if otherwise no call would fit.
+	// minStoryRows, for two lines and a count, if otherwise no call would fit.
 	shortStoryRows, minStoryRows = 5, 3
 	// oneCall and twoCalls are the lengths of the excerpts that keep that many calls.
 	oneCall, twoCalls = transcript.MinLines + 1, transcript.MinLines + 2
 )
 
+// story is the evidence that precedes the transcripts.
+type story struct {
+	lines   []string
+	wrong   int // the index of the line with the wrong operation or message, or -1
+	omitted int // how many other lines of the evidence the story has to count
+}
+
 // rows returns the evidence in at most room rows of a terminal. The story and the messages of the
-// operations share the room. A cited exception gets the rest, if both are complete.
+// operations share the room. A cited exception gets the rest, if the story is complete.
 func (e evidence) rows(room int) []string {
 	others, all := transcript.Split(e.lines)
 	complete := e.wrap(slices.Concat(e.quoted, others, transcript.Join(all))...)
 	if !e.screen.IsTerminal() || e.height(complete) <= room {
 		return complete
 	}
-	story := slices.Concat(e.quoted, slices.DeleteFunc(slices.Clone(others), stderr.IsCitation))
-	storyRows, messages := e.wrap(story...), e.wrap(transcript.Join(all)...)
-	if rest := room - e.height(storyRows) - e.height(messages); rest >= 0 {
-		exception := others[slices.IndexFunc(others, stderr.IsCitation)]
-		return slices.Concat(storyRows, e.abbreviate(exception, rest), messages)
+	quoted, inText := transcript.Split(e.quoted) // a stage has its evidence in the text
+	e.quoted, all = quoted, append(inText, all...)
+	lines := slices.Concat(e.quoted, slices.DeleteFunc(slices.Clone(others), stderr.IsCitation))
+	cited := len(e.quoted) + len(others) - len(lines)
+	lines, clipped := withoutClipMarks(lines)
+	s := story{lines: lines, wrong: wrongLine(lines, e.proof, all), omitted: cited + clipped}
+
+	messages := e.wrap(transcript.Join(all)...)
+	if e.height(e.wholeStory(s))+e.height(messages) > room {
+		var dropped int
+		messages, dropped = e.messageRows(all, room, s)
+		if dropped > 0 && s.omitted == 0 { // the count takes a row too
+			messages, dropped = e.messageRows(all, room, story{s.lines, s.wrong, dropped})
+		}
+		s.omitted += dropped
 	}
-	messages = e.messageRows(all, room, e.height(storyRows))
-	return append(e.storyRows(story, room-e.height(messages)), messages...)
+	room -= e.height(messages)
+	if i := slices.IndexFunc(others, stderr.IsCitation); i >= 0 {
+		rows := e.wholeStory(story{s.lines, s.wrong, s.omitted - 1})
+		if exception := e.abbreviate(others[i], room-e.height(rows)); exception != nil {
+			return slices.Concat(rows, exception, messages)
+		}
+	}
+	return append(e.storyRows(s, room), messages...)
 }
 
-// messageRows returns the excerpts of the transcripts, given the height of the whole story. They
+// wholeStory returns the rows of all lines of a story, and of its count.
+func (e evidence) wholeStory(s story) []string {
+	return append(e.wrap(s.lines...), e.omission(s.omitted)...)
+}
+
+// withoutClipMarks removes the counts that clipAll has left among the lines, and returns their sum.
+func withoutClipMarks(lines []string) (rest []string, clipped int) {
+	for _, line := range lines {
+		var n int
+		_, _ = fmt.Sscanf(line, clipMark, &n) // the comparison decides
+		if line == fmt.Sprintf(clipMark, n) {
+			clipped += n
+		} else {
+			rest = append(rest, line)
+		}
+	}
+	return rest, clipped
+}
+
+// messageRows returns the excerpts of the transcripts, and the number of lines of the operations
+// that it omits. It omits these from the start, because the last has the wrong result. The excerpts
 // get half of the room, or more if the story is short or if the calls need it.
-func (e evidence) messageRows(all []transcript.Transcript, room, story int) []string {
+func (e evidence) messageRows(
+	all []transcript.Transcript, room int, s story,
+) (rows []string, omitted int) {
+	story := e.height(e.wholeStory(s))
+	least := minStoryRows
+	if s.wrong >= 0 {
+		least = max(least, e.height(e.wrap(s.lines[s.wrong]))+1) // and the count
+	}
+	most := room - min(story, least)
 	share := max(room-min(story, room/2), e.height(e.excerpts(all, twoCalls)))
-	share = min(share, room-min(story, shortStoryRows))
-	for _, limit := range []int{share, room - min(story, minStoryRows)} {
-		if rows := e.excerptsWithCalls(all, limit); rows != nil {
-			return rows
-		}
-	}
-	for rest := all; len(rest) > 0; rest = rest[1:] {
-		if rows := e.longestExcerpts(rest, transcript.MinLines, share); rows != nil {
-			return rows
-		}
-	}
-	return nil
-}
+	share = min(share, room-min(story, shortStoryRows), most)
 
-// excerptsWithCalls returns excerpts that fit and show a call, or nil. It omits operations from the
-// start, because the last has the wrong result.
-func (e evidence) excerptsWithCalls(all []transcript.Transcript, room int) []string {
 	hasCalls := func(t transcript.Transcript) bool { return len(t) >= transcript.MinLines }
-	for rest := all; slices.ContainsFunc(rest, hasCalls); rest = rest[1:] {
-		if rows := e.longestExcerpts(rest, oneCall, room); rows != nil {
-			return rows
+	for _, minLines := range []int{oneCall, transcript.MinLines} {
+		for _, limit := range []int{share, most} {
+			for i := range all {
+				if minLines == oneCall && !slices.ContainsFunc(all[i:], hasCalls) {
+					break
+				}
+				if rows := e.longestExcerpts(all[i:], minLines, limit); rows != nil {
+					return rows, transcript.Count(all[:i])
+				}
+			}
 		}
 	}
-	for i, t := range slices.Backward(all) {
-		if rows := e.longestExcerpts(all[i:i+1], oneCall, room); rows != nil && hasCalls(t) {
-			return rows
-		}
-	}
-	return nil
+	return nil, transcript.Count(all)
 }
 
 // longestExcerpts returns the longest excerpts that fit, or nil if those of minLines do not.
 func (e evidence) longestExcerpts(all []transcript.Transcript, minLines, room int) []string {
-	for n := max(room, minLines); n >= minLines; n-- {
+	longest := 0
+	for _, t := range all {
+		longest = max(longest, len(t))
+	}
+	for n := max(min(room, longest), minLines); n >= minLines; n-- {
 		if rows := e.excerpts(all, n); e.height(rows) <= room {
 			return rows
 		}
@@ -103,60 +148,93 @@ func (e evidence) excerpts(all []transcript.Transcript, n int) []string {
 	return e.wrap(transcript.Join(reduced)...)
 }
 
-// storyRows returns the lines in at most room rows. If it omits lines, it counts them.
-func (e evidence) storyRows(lines []string, room int) []string {
-	if all := e.wrap(lines...); len(all) == 0 || e.height(all) <= room {
+// storyRows returns a story in at most room rows. If lines are omitted, it counts them.
+func (e evidence) storyRows(s story, room int) []string {
+	if all := e.wholeStory(s); e.height(all) <= room {
 		return all
 	}
-	if len(e.quoted) == 0 && numberedStep.MatchString(lines[0]) {
-		return e.lastSteps(lines, room)
+	e.lines = s.lines
+	c := &cut{evidence: e, wrong: s.wrong, omitted: s.omitted, to: len(s.lines)}
+	c.room = room - e.height(e.omission(len(s.lines)+s.omitted))
+	if len(e.quoted) == 0 && len(s.lines) > 0 && numberedStep.MatchString(s.lines[0]) {
+		return c.lastSteps(room)
 	}
-	if room -= e.height(e.omission(len(lines))); room < 0 {
+	if c.room < 0 {
 		return nil
 	}
-	c := &cut{evidence: e, lines: lines, room: room, to: len(lines)}
-	// Both ends stay: a story ends with its conclusion, and a stack trace with its summary.
-	if len(e.quoted) == 0 {
-		c.keepFirst()
+	if c.keepWrong() {
+		c.keepEnds()
 	}
-	for c.keepLast() && c.to > 0 && stderr.IsSummary(lines[c.to-1]) {
-	}
-	for !c.isInLog() && c.keepFirst() {
-	}
-	for c.isInLog() && c.keepLast() { // a log keeps its latest lines
-	}
-	return slices.Concat(c.first, e.omission(c.to-c.from), c.last)
+	return c.rows()
 }
 
 // numberedStep matches a step of a schedule, or a range of steps.
 var numberedStep = regexp.MustCompile(`^ *\d+(-\d+)?\. `)
 
+// cut is a story whose middle is omitted, except for the wrong line.
+type cut struct {
+	evidence                     // its lines are those of the story
+	wrong, omitted      int      // as in a story
+	room                int      // the rows that are left
+	first, middle, last []string // the rows that are kept; middle has the wrong line
+	from, to            int      // the lines between first and last
+}
+
+// rows returns the rows that are kept, and the count in place of the first omitted line.
+func (c *cut) rows() []string {
+	omitted := c.omitted + c.to - c.from
+	if c.middle != nil {
+		omitted--
+	}
+	return slices.Concat(c.first, c.omission(omitted), c.middle, c.last)
+}
+
 // lastSteps returns the end of a schedule in at most room rows. The mistake shows there, whereas
 // every schedule begins with an election.
-func (e evidence) lastSteps(steps []string, room int) []string {
-	left := room - e.height(e.omission(len(steps)))
-	c := &cut{evidence: e, lines: steps, room: left, to: len(steps)}
+func (c *cut) lastSteps(room int) []string {
 	for c.keepLast() {
 	}
 	if len(c.last) == 0 { // the step's number shows that others are omitted
-		return e.abbreviate(steps[len(steps)-1], room)
+		return c.abbreviate(c.lines[len(c.lines)-1], room)
 	}
-	return append(e.omission(c.to), c.last...)
+	return c.rows()
 }
 
-// cut is a story whose middle is omitted.
-type cut struct {
-	evidence
-	lines       []string
-	room        int      // the rows that are left
-	first, last []string // the rows that are kept
-	from, to    int      // the omitted lines
+// keepWrong keeps the wrong line. It returns false if that does not fit: other lines without it
+// would show only what was right.
+func (c *cut) keepWrong() (fits bool) {
+	if c.wrong < 0 {
+		return true
+	}
+	rows, fits := c.fit(c.wrong)
+	if fits {
+		c.middle = rows
+	}
+	return fits
 }
 
-// fit returns the rows of an omitted line, and takes their room if they fit.
+// keepEnds keeps as much of both ends as fits: a story ends with its conclusion, and a stack trace
+// with its summary.
+func (c *cut) keepEnds() {
+	if len(c.quoted) == 0 && c.wrong < 0 {
+		c.keepFirst()
+	}
+	for c.keepLast() && c.to > 0 && stderr.IsSummary(c.lines[c.to-1]) {
+	}
+	for !c.isInLog() && c.keepFirst() {
+	}
+	for c.isInLog() && c.keepLast() { // a log keeps its latest lines
+	}
+}
+
+// fit returns the rows of a line between first and last, and takes their room if they fit.
 func (c *cut) fit(i int) (rows []string, fits bool) {
 	if c.from == c.to {
 		return nil, false
+	}
+	if i == c.wrong && c.middle != nil { // it has its room, and joins one of the ends
+		rows, c.middle = c.middle, nil
+		return rows, true
 	}
 	rows = c.wrap(c.lines[i])
 	if i < len(c.quoted) && stderr.IsExcerpt(c.lines[i]) {
@@ -189,12 +267,17 @@ func (c *cut) keepLast() bool {
 // isInLog reports whether the omitted lines are the start of a node's log.
 func (c *cut) isInLog() bool { return c.from > 0 && c.lines[c.from-1] == stderr.LastLines }
 
-// omission returns the row that counts the omitted lines, or nil if there are none.
+// omission returns the row that counts the omitted lines, or nil if there are none. It says where
+// they are, unless that takes another row.
 func (e evidence) omission(n int) []string {
 	if n == 0 {
 		return nil
 	}
-	return e.wrap(fmt.Sprintf("(%s %s)", printable.Count(n, "more line", "more lines"), e.whole))
+	count := printable.Count(n, "more line", "more lines")
+	if rows := e.wrap(fmt.Sprintf("(%s %s)", count, e.whole)); e.height(rows) == 1 {
+		return rows
+	}
+	return e.wrap("(" + count + ")")
 }
 
 // abbreviate returns a line in at most limit rows, and marks a cut.

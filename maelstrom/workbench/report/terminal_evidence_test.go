@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -83,15 +84,20 @@ func TestScheduleKeepsItsLastSteps(t *testing.T) {
 	}
 }
 
+// An exception takes only the row that would count it.
 func TestExceptionDisplacesNothing(t *testing.T) {
 	t.Parallel()
 	story, calls := sentences(3, 1), transcribed("txn", 4) // 9 rows
 	exception := stderr.Cite("n0", "node.py:3: KeyError:"+strings.Repeat(" key", 60))
 	with := evidence{lines: slices.Concat(story, []string{exception}, calls)}
 	without := evidence{lines: slices.Concat(story, calls)}
-	for room := range 10 {
-		if got, want := shown(t, with, 80, room), shown(t, without, 80, room); got != want {
-			t.Errorf("%d rows have %q, want %q", room, got, want)
+	lines := regexp.MustCompile(`end\d|txn\S*`)
+	for room := range 11 {
+		got, want := shown(t, with, 80, room), shown(t, without, 80, room)
+		lost := len(lines.FindAllString(want, -1)) - len(lines.FindAllString(got, -1))
+		// Its count needs a row. In a transcript, that costs a second line for the count of calls.
+		if lost > 2 || room == 10 && lost > 0 {
+			t.Errorf("%d rows have %q, and without the exception %q", room, got, want)
 		}
 	}
 	text := shown(t, with, 80, 10)

@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 const (
@@ -34,6 +35,17 @@ type Transcript []string
 
 // NoReply returns the text that stands in place of a node's reply. A remark may follow it.
 func NoReply(node string) string { return node + noReply }
+
+// Request returns when the request was sent, and to which node. Both are zero if the first line
+// does not have them.
+func (t Transcript) Request() (at time.Duration, node string) {
+	var seconds float64
+	var client string
+	if _, err := fmt.Sscanf(t[0], "%f s %s -> %s", &seconds, &client, &node); err != nil {
+		return 0, ""
+	}
+	return time.Duration(seconds * float64(time.Second)), node
+}
 
 func isUnsure(line string) bool { return strings.HasPrefix(line, Unsure) }
 
@@ -83,11 +95,24 @@ func (t Transcript) Excerpt(n int) Transcript {
 			kept = append(kept, line)
 			continue
 		}
-		lines := 1
-		_, _ = fmt.Sscanf(line, omitted, &lines) // any other line counts as one
-		count += lines
+		count += weight(line)
 	}
 	return slices.Insert(kept, left[0], fmt.Sprintf(omitted, count))
+}
+
+// Count returns the number of lines of transcripts, including those that excerpts have omitted.
+func Count(all []Transcript) (lines int) {
+	for _, line := range slices.Concat(all...) {
+		lines += weight(line)
+	}
+	return lines
+}
+
+// weight returns how many lines a line stands for.
+func weight(line string) int {
+	lines := 1
+	_, _ = fmt.Sscanf(line, omitted, &lines) // any other line counts as one
+	return lines
 }
 
 // leastNeededFirst returns the indexes of all lines but the request and the reply, in the order in
