@@ -60,7 +60,12 @@ func TestExtensionsKeepTheirFields(t *testing.T) {
 	}
 }
 
-func TestElectionsHaveOneGate(t *testing.T) {
+func TestElectionsHaveOneGate(t *testing.T) { wantOneCaller(t, "StartElection", "campaign") }
+
+func TestStepDownsHaveOneGate(t *testing.T) { wantOneCaller(t, "StepDown", "stepDown") }
+
+// wantOneCaller checks that only one function of the package calls a method of the core.
+func wantOneCaller(t *testing.T, method, gate string) {
 	var callers []string
 	for _, file := range sourceFiles(t, ".") {
 		source, err := os.ReadFile(file)
@@ -68,13 +73,13 @@ func TestElectionsHaveOneGate(t *testing.T) {
 			t.Fatal(err)
 		}
 		for function := range strings.SplitSeq(string(source), "\nfunc ") {
-			if head, body, _ := strings.Cut(function, "\n"); strings.Contains(body, ".StartElection") {
+			if head, body, _ := strings.Cut(function, "\n"); strings.Contains(body, "."+method) {
 				callers = append(callers, head)
 			}
 		}
 	}
-	if len(callers) != 1 || !strings.Contains(callers[0], " campaign(") {
-		t.Errorf("only campaign may start an election, but these do: %q", callers)
+	if len(callers) != 1 || !strings.Contains(callers[0], " "+gate+"(") {
+		t.Errorf("only %s may call %s, but these do: %q", gate, method, callers)
 	}
 }
 

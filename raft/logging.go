@@ -40,11 +40,11 @@ func (n *Node) unlock() {
 	}
 }
 
-// logRole logs the node's new role.
+// logRole logs the node's new role, and its cause (causes.go).
 func (r *replica) logRole() {
 	role, leader := r.role()
-	r.log(slog.LevelInfo, string(role),
-		"term", r.Term, "leader", leader, "last", r.Log.Last(), "commit", r.Commit)
+	r.log(slog.LevelInfo, string(role), "term", r.Term, "leader", leader,
+		"last", r.Log.Last(), "commit", r.Commit, "cause", r.takeCause())
 }
 
 // logIgnoredMembers warns if Settings.Members differs from the stored initial voters.

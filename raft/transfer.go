@@ -2,6 +2,7 @@ package raft
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -105,7 +106,7 @@ func (r *replica) continueTransfer() {
 	}
 	p := r.Progress(t.target)
 	if p == nil || r.Now >= t.deadline {
-		r.StepDown()
+		r.stepDown(fmt.Sprintf("leadership transfer to %s did not finish", t.target))
 		return
 	}
 	if r.isRetiring(t.target) {

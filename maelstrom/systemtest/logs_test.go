@@ -99,3 +99,37 @@ func TestBlockedStderr(t *testing.T) {
 		}
 	})
 }
+
+// When the leader is cut off, stderr says why each node changes its role.
+func TestLogsExplainAFailover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log := &syncBuffer{}
+		c := newCluster(t, 5*time.Millisecond, five...)
+		c.logs = log
+		c.launch(Options{Seed: 1})
+		time.Sleep(2 * time.Second)
+		c.cutAll(func(from, to int) bool { return from == 0 != (to == 0) })
+		time.Sleep(2 * time.Second)
+		c.cutAll(func(int, int) bool { return false })
+		time.Sleep(2 * time.Second)
+		c.close()
+
+		text := log.text.String()
+		leaders := leads.FindAllStringSubmatch(text, -1)
+		old, next := leaders[0][1], leaders[len(leaders)-1][1]
+		for _, want := range [][3]string{
+			{"follower", old, "start of the node"},
+			{"candidate", old, `no leader known for \d+ ms since the start`},
+			{"follower", old, `no reply from a majority for \d{3} ms`},
+			{"candidate", next, "no heartbeat from the leader " + old + ` for \d{3} ms`},
+			{"leader", next, "votes from a majority"},
+			{"follower", `\S+`, "higher term from " + next},
+			{"follower", old, "heartbeat from the leader " + next},
+		} {
+			line := fmt.Sprintf(`msg=%s node=%s .* cause="%s"\n`, want[0], want[1], want[2])
+			if !regexp.MustCompile(line).MatchString(text) {
+				t.Errorf("no line matches %s in\n%s", line, text)
+			}
+		}
+	})
+}

@@ -27,10 +27,20 @@ var immutable = []reflect.Type{
 
 // ignored lists the types that fingerprints leave out. A node's settings never change, and its disk
 // mirrors its memory. Its random source only draws election timeouts, which the search does not
-// wait for.
+// wait for. The causes of its roles only appear in its log.
 var ignored = []reflect.Type{
 	reflect.TypeFor[core.Extension](), reflect.TypeFor[raft.Settings](), reflect.TypeFor[raft.Saved](),
-	reflect.TypeFor[rand.PCG](), reflect.TypeFor[sync.Mutex](),
+	reflect.TypeFor[rand.PCG](), reflect.TypeFor[sync.Mutex](), causesType(),
+}
+
+// causesType returns the unexported type in which a node records the causes of its roles.
+func causesType() reflect.Type {
+	replica, _ := reflect.TypeFor[raft.Node]().FieldByName("r")
+	causes, ok := replica.Type.Elem().FieldByName("causes")
+	if !ok {
+		panic("explore: a node has no field causes")
+	}
+	return causes.Type
 }
 
 // coreOf returns the core.Core inside a node.

@@ -374,6 +374,9 @@ func (c *Cluster[C, R]) Restart(id raft.NodeID) {
 func (c *Cluster[C, R]) start(m *member[C, R]) {
 	id, settings := m.id, c.settings
 	settings.ID, settings.Seed = id, m.seed
+	if settings.Log != nil {
+		settings.Log = settings.Log.With("node", id) // as package driver does
+	}
 	if c.mixed != nil {
 		c.mix(m, &settings)
 	}

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"math/rand/v2"
+	"time"
 
 	"maelraft/raft"
 )
@@ -12,3 +13,8 @@ func (c *Cluster[C, R]) Deliver(m raft.Message) { c.deliver(m) }
 // DrawChange and DrawTarget draw admin requests as the faults Members and Transfers do.
 func (c *Cluster[C, R]) DrawChange(rng *rand.Rand) raft.Change { return c.drawChange(rng) }
 func (c *Cluster[C, R]) DrawTarget(rng *rand.Rand) raft.NodeID { return c.drawTarget(rng) }
+
+// LocalTime returns the reading of a node's clock.
+func (c *Cluster[C, R]) LocalTime(id raft.NodeID) time.Duration {
+	return c.member(id).clock.localTime(c.now)
+}

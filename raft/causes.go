@@ -1,0 +1,116 @@
+package raft
+
+import (
+	"fmt"
+	"time"
+
+	"maelraft/raft/core"
+)
+
+// Each line about the node's role says what has caused the change, so that a reader can connect an
+// election to a fault. No rule of Raft reads this state. docs/monitoring.md lists the causes.
+//
+// The node decides on a change in two places, which state their cause: campaign and stepDown. The
+// core makes all other changes while it handles a message, so their cause is that message.
+
+type causes struct {
+	decided string // the cause of the change that the node is about to make, if it has decided one
+
+	// The message that the core is handling, or has handled last.
+	sender     NodeID
+	isTransfer bool // the sender campaigns at its leader's request
+
+	// silentSince is the time of the leader's last heartbeat, or else the start of the role. The
+	// core's HeardAt would not do, because Lost and setTimeouts move it.
+	silentSince time.Duration
+	leaderLost  bool // Lost has reported the leader since then
+	isFirstRole bool // the role has not changed since the node started
+
+	// repliedAt has, at the leader, the last reply of each peer whose HeardAt has been moved.
+	repliedAt map[NodeID]time.Duration
+}
+
+const causeStart = "start of the node"
+
+// recordMessage records a message that the core is about to handle.
+func (r *replica) recordMessage(m *Message) {
+	c := &r.causes
+	c.sender, c.isTransfer = m.From, m.Wanted
+	switch m.Body.(type) {
+	case core.AppendRequest, InstallSnapshot:
+		if m.Term == r.Term {
+			c.silentSince, c.leaderLost = r.Now, false
+		}
+	}
+}
+
+// recordLostLeader records that the leader is reported to have exited.
+func (r *replica) recordLostLeader() { r.causes.leaderLost = true }
+
+// recordLastReply records when a peer has last replied, before its HeardAt is moved back.
+func (r *replica) recordLastReply(p *core.Progress) { r.causes.repliedAt[p.ID] = r.lastReply(p) }
+
+func (r *replica) lastReply(p *core.Progress) time.Duration {
+	return max(p.HeardAt, r.causes.repliedAt[p.ID])
+}
+
+// recordDecision records the cause of the change of role that follows.
+func (r *replica) recordDecision(cause string) { r.causes.decided = cause }
+
+// electionCause returns why the node is about to campaign. A pre-vote lies between the cause and
+// the election, and may have been repeated, so this describes what the node lacks at present.
+func (r *replica) electionCause(by initiator) string {
+	c := &r.causes
+	_, leader := r.role()
+	silence := r.millisecondsSince(c.silentSince)
+	switch {
+	case by == byLeader:
+		return fmt.Sprintf("leadership transfer from %s", leader)
+	case c.isFirstRole:
+		return fmt.Sprintf("no leader known for %d ms since the start", silence)
+	case leader == "":
+		return fmt.Sprintf("no leader known for %d ms in term %d", silence, r.Term)
+	case c.leaderLost:
+		return fmt.Sprintf("the leader %s seems to have exited", leader)
+	case r.hasGivenUpLeader():
+		return fmt.Sprintf("the leader %s is slow", leader)
+	}
+	return fmt.Sprintf("no heartbeat from the leader %s for %d ms", leader, silence)
+}
+
+// lostQuorumCause returns the cause for a leader to which no majority replies.
+func (r *replica) lostQuorumCause() string {
+	repliedAt := core.Reached(r.Config, func(id NodeID) time.Duration {
+		if id == r.ID {
+			return r.Now
+		}
+		return r.lastReply(r.Progress(id))
+	})
+	return fmt.Sprintf("no reply from a majority for %d ms", r.millisecondsSince(repliedAt))
+}
+
+// takeCause returns why the node has its new role, and starts the records of that role.
+func (r *replica) takeCause() string {
+	cause, c := r.roleCause(), &r.causes
+	c.decided, c.silentSince, c.leaderLost = "", r.Now, false
+	c.isFirstRole, c.repliedAt = cause == causeStart, map[NodeID]time.Duration{}
+	return cause
+}
+
+func (r *replica) roleCause() string {
+	c := &r.causes
+	role, leader := r.role()
+	switch {
+	case c.decided != "":
+		return c.decided
+	case role == Leader:
+		return "votes from a majority"
+	case leader != "":
+		return fmt.Sprintf("heartbeat from the leader %s", leader)
+	case c.isTransfer:
+		return fmt.Sprintf("higher term from %s, the target of a leadership transfer", c.sender)
+	}
+	return fmt.Sprintf("higher term from %s", c.sender)
+}
+
+func (r *replica) millisecondsSince(t time.Duration) int64 { return (r.Now - t).Milliseconds() }
