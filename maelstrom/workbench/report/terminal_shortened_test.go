@@ -182,7 +182,7 @@ func TestShortenedEventsAreCounted(t *testing.T) {
 	a := r.Answer()
 	a.Repeat = longAnswer().Repeat
 	testseed.Check(t, func(t *rapid.T) {
-		words := rapid.SliceOfN(rapid.SampledFrom([]int{0, 0, 0, 20}), 0, 20).Draw(t, "events")
+		words := rapid.SliceOfN(rapid.SampledFrom([]int{0, 0, 20, 40}), 0, 20).Draw(t, "events")
 		for rows := endRows + promptRows + 1; rows <= 30; rows++ {
 			terminal := &fakeTerminal{Screen: printable.Screen{Columns: 80, Rows: rows}}
 			p := NewPrinter(terminal, false)
