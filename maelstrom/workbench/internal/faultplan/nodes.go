@@ -15,12 +15,15 @@ const (
 	Others   = "others" // the nodes that the same target does not name
 )
 
-// keyword returns a word in lowercase, or "" if it is the name of a node.
+var keywords = []string{Leader, Follower, All, Others}
+
+// keyword returns the keyword that a word spells, or "" if it is none or the name of a node. It
+// searches the nodes last, because a plan may have millions of names.
 func keyword(word string, nodes []string) string {
-	if slices.Contains(nodes, word) {
-		return ""
+	if k := strings.ToLower(word); slices.Contains(keywords, k) && !slices.Contains(nodes, word) {
+		return k
 	}
-	return strings.ToLower(word)
+	return ""
 }
 
 func (l Line) words() []string { return slices.Concat(slices.Concat(l.Targets...)...) }
@@ -28,7 +31,7 @@ func (l Line) words() []string { return slices.Concat(slices.Concat(l.Targets...
 // Count returns how often the line has a keyword such as Leader.
 func (l Line) Count(wanted string, nodes []string) (n int) {
 	for _, word := range l.words() {
-		if strings.ToLower(word) == wanted && !slices.Contains(nodes, word) {
+		if keyword(word, nodes) == wanted {
 			n++
 		}
 	}
@@ -44,15 +47,17 @@ func (l Line) HasRoles(nodes []string) bool {
 func (l Line) Unnamed(nodes []string) []string { return without(nodes, l.words()) }
 
 func without(nodes, some []string) []string {
-	isAmong := func(id string) bool { return slices.Contains(some, id) }
-	return slices.DeleteFunc(slices.Clone(nodes), isAmong)
+	isAmong := make(map[string]bool, len(some))
+	for _, id := range some {
+		isAmong[id] = true
+	}
+	return slices.DeleteFunc(slices.Clone(nodes), func(id string) bool { return isAmong[id] })
 }
 
 // CheckNodes returns an error if the line does not fit a cluster.
 func (l Line) CheckNodes(nodes []string) error {
-	keywords := []string{Leader, Follower, All, Others}
-	for _, word := range l.words() {
-		if k := keyword(word, nodes); k != "" && !slices.Contains(keywords, k) {
+	for _, word := range without(l.words(), nodes) {
+		if keyword(word, nodes) == "" {
 			return l.Errorf("%w", unknown("node", word, slices.Concat(nodes, keywords)))
 		}
 	}
@@ -134,8 +139,7 @@ func (l Line) Resolve(nodes []string, leader string, followers []string) (all []
 			resolved[others] = append(resolved[others], rest...)
 		}
 		for i, group := range resolved { // a group may name a node twice
-			isOutside := func(id string) bool { return !slices.Contains(group, id) }
-			resolved[i] = slices.DeleteFunc(slices.Clone(nodes), isOutside)
+			resolved[i] = without(nodes, without(nodes, group))
 		}
 		all = append(all, resolved)
 	}
