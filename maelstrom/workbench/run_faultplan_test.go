@@ -138,12 +138,12 @@ func TestPlannedSharesOfDuplicatesAndReordering(t *testing.T) {
 
 func TestResultNamesTheNodeHitInsteadOfTheLeader(t *testing.T) {
 	t.Parallel()
-	o := planOptions(t, 2, "0 1 partition leader")
-	if r, text := mustRun(t, "", o, using(pingers("n1", time.Second))); r.Faults.Guesses != nil ||
+	const flags, plan = "--time-limit 2", "0 1 partition leader"
+	if r, text := typePlan(t, flags, plan, pingers("n1", time.Second)); r.Faults.Guesses != nil ||
 		!strings.Contains(text, "cut n1 (the leader) off") {
 		t.Error(text)
 	}
-	r, text := mustRun(t, "", o, using(pingers("", time.Second)))
+	r, text := typePlan(t, flags, plan, pingers("", time.Second))
 	_, after, _ := strings.Cut(text, "line 1: cut ")
 	want := "No leader was known at 0 s, so line 1 of the plan hit " + after[:2] + " as the leader."
 	wantInAnswer(t, text, want)
@@ -183,9 +183,8 @@ func TestSevereFaultsExcuseSilence(t *testing.T) {
 
 func TestPlanThatAllowsNoRequestHasNoVerdict(t *testing.T) {
 	t.Parallel()
-	o := planOptions(t, 3, "0 end kill n0 n1")
-	o.Workload, o.NodeCount, o.Rate = linKV, 3, 50
-	_, text := mustRun(t, "", o)
+	const flags = "-w lin-kv --node-count 3 --rate 50 --time-limit 3"
+	_, text := typePlan(t, flags, "0 end kill n0 n1", launchToy(""))
 	wantInAnswer(t, text, "UNKNOWN", "the plan may have allowed none")
 }
 
