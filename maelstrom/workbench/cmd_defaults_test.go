@@ -123,3 +123,13 @@ func TestProgramWithItsOwnParser(t *testing.T) {
 		}
 	}
 }
+
+// The command in a drawn plan names faults.txt, which may be another plan in the user's directory.
+func TestPrintedCommandDoesNotReadItsPlan(t *testing.T) {
+	t.Parallel()
+	o := toyOptions(t, 1)
+	o.NemesisPlan = writePlan(t, "0 1 kill n0")
+	if got := commandLine(o); strings.Contains(got, "--bin") {
+		t.Error(got)
+	}
+}

@@ -171,6 +171,11 @@ func (o Options) Kills() bool {
 		return true
 	}
 	o.readFaultPlan()
+	return o.kills()
+}
+
+// kills is Kills without reading a file, because a printed command names another copy of the plan.
+func (o Options) kills() bool {
 	return slices.Contains(o.faults(), faults.Kill) || o.scenariosKill()
 }
 
@@ -265,7 +270,7 @@ func (o *Options) configureOwnNode() {
 	}
 	// A node that is killed needs a data directory. The cluster is named after the run, so that a
 	// node refuses the data of an earlier run.
-	if o.Kills() && o.DataFlag == "" {
+	if o.kills() && o.DataFlag == "" {
 		o.RunFlag = "--cluster-name"
 		if !o.hasNodeArg("{node}") {
 			o.DataFlag = "--data-dir"
