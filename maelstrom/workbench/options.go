@@ -102,7 +102,7 @@ type Options struct {
 	// NoServices makes a message to one of Maelstrom's services a protocol violation.
 	NoServices bool `help:"Turn off lin-kv, seq-kv, lww-kv and lin-tso: a message to one of these services makes the test invalid."`
 	// WatchLeader controls whether nodes are polled with status requests.
-	WatchLeader string `help:"Poll nodes with status requests to find the leader: auto, on or off. Auto polls for leader-cut, for a plan that names a leader or follower, and for lin-kv without --maelstrom-quirks, if a throwaway node answers status." default:"auto" enum:"auto,on,off"`
+	WatchLeader string `help:"Poll nodes with status requests to find the leader: auto, on or off. Auto polls for leader-cut, for a plan that names a leader or follower, and for lin-kv without --maelstrom-quirks, if a throwaway node answers status. Without replies, faults take the leader from Raft's messages." default:"auto" enum:"auto,on,off"`
 	// ElectionTimeout is the nodes' maximum election timeout in milliseconds. It only affects which
 	// requests count as servable.
 	ElectionTimeout int `help:"The nodes' maximum election timeout in milliseconds; only affects which requests count as servable. It is not the node's flag of this name, which comes after --. Default: the value in their status replies, or 200." default:"0" placeholder:"MS" unit:"ms"`
