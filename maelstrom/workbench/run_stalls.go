@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/faults"
 )
 
@@ -17,9 +18,13 @@ func (b *bench) findStalls() (all []string) {
 		return nil // the bench itself may have stalled them
 	}
 	for _, id := range b.nodes {
-		if seen := b.cluster.Stalled(id); seen != "" && len(all) < maxStalls {
+		if seen := b.cluster.Stalled(id); seen != "" {
 			all = append(all, fmt.Sprintf("Node %s at the end of the test: %s", id, seen))
 		}
+	}
+	if more := len(all) - maxStalls; more > 0 {
+		return append(all[:maxStalls],
+			printable.Count(more, "more node is", "more nodes are")+" stalled too.")
 	}
 	return all
 }

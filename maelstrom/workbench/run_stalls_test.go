@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -52,6 +53,15 @@ func TestUnfinishedReplyIsShown(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestStalledNodesThatAreNotDescribedAreCounted(t *testing.T) {
+	t.Parallel()
+	o := toyOptions(t, 1)
+	o.Workload, o.NodeCount = "echo", 5
+	if _, text, _ := run(t, "", o, omitNewlines(0)); !strings.Contains(text, "2 more nodes are") {
+		t.Error(text)
 	}
 }
 

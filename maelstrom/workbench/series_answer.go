@@ -109,6 +109,9 @@ func (x challengeRunner) stageAnswer(g stageGrade, results []Result) report.Answ
 		return a
 	}
 	a.Finding = firstMissed(g.Checks, g.Hints)
+	if more := len(g.Hints) - maxStageHints; more > 0 {
+		a.Finding.Advice += "\n(" + printable.Count(more, "more hint", "more hints") + " above)"
+	}
 	isOneLine := !strings.Contains(a.Finding.Text, "\n") // further lines are its own evidence
 	if isOneLine && g.Checks[i].Subject.Is(ofTest.Subject) {
 		a.Finding.Evidence = ofTest.Evidence

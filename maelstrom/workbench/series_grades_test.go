@@ -8,6 +8,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"maelraft/maelstrom/workbench/internal/course"
 )
 
 // document returns what --json prints for the stages, as an autograder reads it.
@@ -56,5 +58,14 @@ func TestJSONWithoutVerdict(t *testing.T) {
 	doc = document(t, stages, err)
 	if doc.Passed || doc.ExitCode != ExitBadArguments || !strings.Contains(doc.Error, "missing") {
 		t.Errorf("without a program: %+v", doc)
+	}
+}
+
+func TestAnswerOfAStageCountsTheHintsThatItOmits(t *testing.T) {
+	t.Parallel()
+	g := stageGrade{Checks: course.Checks{{Name: "missed"}}, Hints: []string{"a", "b", "c"}}
+	got := challengeRunner{}.stageAnswer(g, nil).Finding.Advice
+	if want := "a\nb\n(1 more hint above)"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
