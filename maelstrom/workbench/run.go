@@ -15,6 +15,7 @@ import (
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/inprocess"
+	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/scenario"
 	"maelraft/maelstrom/workbench/load"
 	"maelraft/maelstrom/workbench/members"
@@ -48,6 +49,8 @@ type bench struct {
 	members  *faults.Membership // nil without the membership nemesis
 	prologue scenario.Prologue
 	mayLoop  bool // the idle nodes kept sending, and no loop has been found yet
+
+	overheard *raftmsg.Leadership // nil unless overhearLeader has returned a filter
 }
 
 // Run tests a program and writes a report to stdout. It returns after every process that it started
@@ -192,7 +195,8 @@ func (b *bench) test(ctx context.Context) error {
 	if b.opts.LogStderr {
 		cfg.Stderr = os.Stderr
 	}
-	if b.opts.Scenario != "" {
+	cfg.Network.Filter = b.overhearLeader() // from the start, when the first election takes place
+	if b.opts.Scenario != "" {              // it has no faults to aim
 		cfg.Network.Filter = b.prologue.Filter
 	}
 	var err error

@@ -169,6 +169,7 @@ func (b *bench) messages() *network.Stats {
 // startNemesis starts the goroutines that run beside the clients until side is canceled: faults,
 // membership changes and leader polling. Killed nodes are restarted under ctx instead, because the
 // final operations need them, and canceling an init would make the node reply to a closed client.
+// It returns when the lines of a plan that start at 0 s are active, so that no request evades them.
 func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 	var askers []*members.Asker
 	if b.watched {
@@ -178,10 +179,12 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 		askers = members.NewAskers(b.cluster.Net, b.nodes, b.board)
 	}
 	limit, interval := seconds(b.opts.TimeLimit), seconds(b.opts.NemesisInterval)
+	opened := make(chan struct{})
 	b.nemesis = &faults.Nemesis{
 		Target: b.cluster, Nodes: b.nodes, Recorder: b.recorder, Limit: limit,
 		Board: b.board, Askers: askers, Patient: members.StatusLimit(b.opts.meanLatency()),
-		Fail: b.cluster.Fail, Confirm: b.confirmFaults, Overheard: b.overhearLeader(),
+		Fail: b.cluster.Fail, Confirm: b.confirmFaults, Overheard: b.overheard,
+		Opened: func() { close(opened) },
 	}
 	if len(b.profile.Final()) > 0 {
 		b.nemesis.Test = ctx
@@ -206,6 +209,7 @@ func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 		}
 		wg.Go(func() { b.members.Run(side) })
 	}
+	<-opened
 }
 
 // confirmFaults returns an *OptionError if a kill or a pause has not taken effect.

@@ -211,3 +211,20 @@ func TestFaultsThatStartTogetherCauseOneOutage(t *testing.T) {
 		t.Errorf("%+v", r.Figures.Outages)
 	}
 }
+
+// The status replies take a while, and the line has to wait for them.
+func TestNoRequestPrecedesALineThatStartsAtZero(t *testing.T) {
+	t.Parallel()
+	slowStatus := launchSketch(func(n *sketch) {
+		n.on["echo"] = func(m letter) { n.ok(m, payloadOf(m)) }
+		n.on["status"] = func(m letter) {
+			n.after(50*time.Millisecond, func() { n.ok(m, fields{"role": "leader", "term": 1}) })
+		}
+	})
+	r, _ := typePlan(t, "--time-limit 1 --rate 100", "0 end partition leader", slowStatus)
+	stored, err := os.ReadFile(filepath.Join(r.Store, historyFile))
+	before, _, found := strings.Cut(string(stored), "start-partition")
+	if !found || strings.Contains(before, `"invoke"`) {
+		t.Errorf("%v; the history starts with:\n%.1000s", err, before)
+	}
+}

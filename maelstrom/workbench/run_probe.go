@@ -55,11 +55,10 @@ func (o Options) needsLeader() bool {
 	return o.planHasRoles() || slices.Contains(o.faults(), faults.LeaderCut)
 }
 
-// overhearLeader starts to read the leader from the nodes' messages, if a fault may aim at it and
-// status is not known to work. Otherwise it returns nil. The nodes do not notice it, so
-// --watch-leader off does not prevent it. The network's filter is free, because a test with
-// scenarios has no other faults.
-func (b *bench) overhearLeader() *raftmsg.Leadership {
+// overhearLeader returns a filter that reads the leader from the nodes' messages, if a fault may
+// aim at it and status is not known to work. Otherwise it returns nil. The nodes do not notice it,
+// so --watch-leader off does not prevent it.
+func (b *bench) overhearLeader() network.Filter {
 	drawn := b.opts.drawnFaults()
 	drawsLeader := slices.Contains(drawn, faults.Kill) || slices.Contains(drawn, faults.Pause)
 	aims := b.opts.needsLeader() || drawsLeader && !b.opts.MaelstromQuirks
@@ -67,10 +66,9 @@ func (b *bench) overhearLeader() *raftmsg.Leadership {
 	if !aims || hasAnswered || b.remote != nil {
 		return nil
 	}
-	l := raftmsg.NewLeadership(raftmsg.ValidNames(b.opts.RaftNames))
-	b.cluster.Net.SetFilter(func(p *network.Packet) network.Action {
-		l.Observe(b.recorder.Now(), p.Src, p.Dest, p.Body)
+	b.overheard = raftmsg.NewLeadership(raftmsg.ValidNames(b.opts.RaftNames))
+	return func(p *network.Packet) network.Action {
+		b.overheard.Observe(b.recorder.Now(), p.Src, p.Dest, p.Body)
 		return network.Pass
-	})
-	return l
+	}
 }

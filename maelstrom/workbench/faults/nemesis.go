@@ -77,6 +77,8 @@ type Nemesis struct {
 	// Confirm, if not nil, returns an error if a kill or a pause has not taken effect. The test
 	// then fails. The fault is not recorded, unless it is a kill that fails after exitGrace.
 	Confirm func() error
+	// Opened, if not nil, is called once by Play, when it has played the steps at time 0.
+	Opened func()
 	// Test, if not nil, is the context for restarting nodes. It outlives the context of Run if the
 	// nodes are needed afterward, because canceling an init would make the node reply to a closed
 	// client.

@@ -61,22 +61,29 @@ func (n *Nemesis) Play(ctx context.Context, plan faultplan.Plan, seed uint64) {
 	defer n.awaitExits(n.Nodes, nil)
 	n.pollBefore(ctx, slices.Clone(steps), &beside)
 
-	for len(steps) > 0 && steps[0].at < n.Limit && n.sleepTo(ctx, steps[0].at) {
-		s := steps[0]
-		steps = steps[1:]
-		switch {
-		case !s.ends:
-			steps.add(n.playStart(s, steps, seed))
-		case !n.awaitExits(s.episode.Killed, time.After(readyPoll)):
-			s.at = n.Recorder.Now() + readyPoll
-			steps.add(s)
-		default:
-			n.noteStart(s)
-			revived := n.lift(s.episode)
-			n.notePlanned(s, n.Recorder.Now()-s.due())
-			beside.Go(func() { n.initialize(cmp.Or(n.Test, ctx), revived) })
+	playBefore := func(until time.Duration) {
+		for len(steps) > 0 && steps[0].at < until && n.sleepTo(ctx, steps[0].at) {
+			s := steps[0]
+			steps = steps[1:]
+			switch {
+			case !s.ends:
+				steps.add(n.playStart(s, steps, seed))
+			case !n.awaitExits(s.episode.Killed, time.After(readyPoll)):
+				s.at = n.Recorder.Now() + readyPoll
+				steps.add(s)
+			default:
+				n.noteStart(s)
+				revived := n.lift(s.episode)
+				n.notePlanned(s, n.Recorder.Now()-s.due())
+				beside.Go(func() { n.initialize(cmp.Or(n.Test, ctx), revived) })
+			}
 		}
 	}
+	playBefore(min(time.Nanosecond, n.Limit))
+	if n.Opened != nil {
+		n.Opened()
+	}
+	playBefore(n.Limit)
 	n.noteRest(steps)
 }
 
