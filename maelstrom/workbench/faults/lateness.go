@@ -57,8 +57,7 @@ func (n *Nemesis) noteStart(s step) {
 
 // noteRest keeps what is late among the steps that the load has left. An error or the user may have
 // ended it early, so a step that was not due yet does not count.
-func (n *Nemesis) noteRest(steps agenda) {
-	now := n.Recorder.Now()
+func (n *Nemesis) noteRest(steps agenda, now time.Duration) {
 	for _, s := range steps {
 		if s.ends {
 			n.noteStart(s)
@@ -95,7 +94,7 @@ func (n *Nemesis) Lateness() string {
 		return fmt.Sprintf("%s; up to %d ms counts as on time.", worst.text(),
 			lateLimit.Milliseconds())
 	}
-	return fmt.Sprintf("%s, and %s over %d ms late.", worst.text(),
+	return fmt.Sprintf("%s, and %s missing or over %d ms late.", worst.text(),
 		printable.Count(len(n.late)-1, "more start or end was", "more starts or ends were"),
 		lateLimit.Milliseconds())
 }

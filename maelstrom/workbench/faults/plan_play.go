@@ -57,7 +57,6 @@ func (n *Nemesis) Play(ctx context.Context, plan faultplan.Plan, seed uint64) {
 	}
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	var beside sync.WaitGroup // neither a poll nor an init may delay a fault
-	defer beside.Wait()
 	defer n.awaitExits(n.Nodes, nil)
 	n.pollBefore(ctx, slices.Clone(steps), &beside)
 
@@ -84,7 +83,9 @@ func (n *Nemesis) Play(ctx context.Context, plan faultplan.Plan, seed uint64) {
 		n.Opened()
 	}
 	playBefore(n.Limit)
-	n.noteRest(steps)
+	stopped := n.Recorder.Now()
+	beside.Wait() // a pause of a restarted node starts after its init
+	n.noteRest(steps, stopped)
 }
 
 // playStart starts a line if it can. It returns the line's next step: its end, or another attempt.

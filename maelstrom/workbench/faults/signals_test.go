@@ -145,6 +145,10 @@ func TestLateLineIsReported(t *testing.T) {
 			start2 + "came 500 ms late" + limit, "a pause waits for init",
 		},
 		{
+			slowCluster{init: lateLimit},
+			"1 1 kill n0\n1 end pause n0", planLimit, "", "the last line waits for init",
+		},
+		{
 			slowInit, "1 1 kill n0\n1.5 1.6 pause n0", planLimit,
 			start2 + "never came.", "a pause ends first",
 		},
@@ -158,7 +162,7 @@ func TestLateLineIsReported(t *testing.T) {
 			slowCluster{restart: time.Second},
 			"1 2 kill n0\n2.5 end loss", planLimit,
 			"The end of line 1 of the plan, due at 2 s, came 1000 ms late, " +
-				"and 1 more start or end was over 200 ms late.", "the worst is named",
+				"and 1 more start or end was missing or over 200 ms late.", "the worst is named",
 		},
 	} {
 		if got := playSlowly(t, c.cluster, c.plan, c.end).Lateness(); got != c.want {
