@@ -269,7 +269,7 @@ func (s *source) addRules(j *judgment, in input, opts CheckOptions) error {
 		addFileRules(j, h)
 	}
 	if isLoneFile := s.run == nil && s.jepsenDir == ""; isLoneFile && mayLackItsEnd(h) {
-		j.doubtNoSuccess()
+		j.excuseFailures() // the success may be in the missing part
 	}
 	if s.jepsenDir != "" {
 		if err := addJepsenRun(j, s.jepsenDir, in.test, h); err != nil {
@@ -300,16 +300,6 @@ func mayLackItsEnd(h *history.History) bool {
 	}
 	marksFinals := slices.Contains(keyless, h.Workload) || h.Workload == "kafka" && has(history.Load)
 	return !h.Sealed && marksFinals && !has(history.Final)
-}
-
-// doubtNoSuccess makes it only unknown to the strict verdict that a function never succeeded,
-// because the success may be in a missing part of the history.
-func (j *judgment) doubtNoSuccess() {
-	for i, c := range j.causes {
-		if c.Subject == testRule("no-success") {
-			j.causes[i].Strict = checker.Unknown
-		}
-	}
 }
 
 // Text returns the report on a history.

@@ -23,8 +23,7 @@ func saysNothingSucceeded(c report.Cause) bool {
 
 // judgeDenial excuses those causes if the faults can explain the failures.
 func (e *evidence) judgeDenial(j *judgment, f *figures.Facts) {
-	if !slices.ContainsFunc(j.causes, saysNothingSucceeded) ||
-		!f.Servability.Denied(neverSucceeded(f.Ops)) {
+	if !slices.ContainsFunc(j.causes, saysNothingSucceeded) || !f.Denied(neverSucceeded(f.Ops)) {
 		return
 	}
 	why := "the faults may have allowed none; test for longer, or with fewer faults"

@@ -47,7 +47,7 @@ type Figures struct {
 	// every node that could lead. It needs no status replies. It leaves out the operations that
 	// were invoked before any was served, because they waited for the first election.
 	LatencyDirect map[string]Quantiles `json:"latency_direct_ms"`
-	// Outages are measured where nodes answer status.
+	// Outages are measured for the faults at whose start the leader was known.
 	Outages Outages `json:"outages"`
 	// Membership is nil without the membership nemesis.
 	Membership *Membership `json:"membership,omitempty"`

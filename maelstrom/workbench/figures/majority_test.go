@@ -7,6 +7,7 @@ import (
 
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/protocol"
 )
@@ -51,6 +52,19 @@ func TestOutageOmitsTheTimeWithoutAMajority(t *testing.T) {
 	}
 }
 
+func TestLateReplyOfASlowLeaderEndsNoOutage(t *testing.T) {
+	t.Parallel()
+	cut := down(sec, "n0")
+	cut.Leader = "n0"
+	writes := []*history.Op{served("n1", 600*milli, 1100*milli), served("n1", 4*sec, 4*sec)}
+	f := conclude(threeNodes, usual, faults.Phase{}, cut)
+	withoutStatus := f.measureOutages(writes).LongestMS
+	f.Samples = []members.Sample{{Node: "n0", Role: "leader"}}
+	if withStatus := f.measureOutages(writes).LongestMS; withoutStatus != 3000 || withStatus != 100 {
+		t.Errorf("got %v ms without status, and %v ms with it", withoutStatus, withStatus)
+	}
+}
+
 func TestHealingAfterTheLoadMakesNoRequestServable(t *testing.T) {
 	t.Parallel()
 	s := conclude(threeNodes, usual, faults.Phase{}, down(0, "n0", "n1"), healed(10*sec)).Servability
@@ -62,8 +76,10 @@ func TestHealingAfterTheLoadMakesNoRequestServable(t *testing.T) {
 // An election needs 480 ms.
 func TestDenied(t *testing.T) {
 	t.Parallel()
-	s := conclude(threeNodes, usual, faults.Phase{}, down(2*sec, "n0", "n1"), healed(4*sec),
-		faults.Phase{At: 7 * sec, Kind: "loss", Severe: true}).Servability
+	phases := []faults.Phase{
+		{}, down(2*sec, "n0", "n1"), healed(4 * sec), {At: 7 * sec, Kind: "loss", Severe: true},
+	}
+	f := conclude(threeNodes, usual, phases...)
 	failed := func(from, to time.Duration) *history.Op {
 		o := served("n2", from*milli, to*milli)
 		o.Outcome, o.Code = history.Info, history.Timeout
@@ -86,8 +102,16 @@ func TestDenied(t *testing.T) {
 		"after a later election":     {[]*history.Op{hit, failed(4479, 4480)}, false},
 		"rightly refused":            {[]*history.Op{served("n2", sec, sec), hit}, true},
 	} {
-		if got := s.Denied(c.ops); got != c.want {
-			t.Errorf("%s: got %v", name, got)
+		if f.Ops = c.ops; f.Denied(c.ops) != c.want {
+			t.Errorf("%s: want %v", name, c.want)
 		}
+	}
+	refused := served("n2", sec, sec)
+	if f.Ops = []*history.Op{refused, hit}; !f.Denied(f.Ops[:1]) {
+		t.Error("the clients hung in requests of another type, and that is no excuse")
+	}
+	slow := conclude(threeNodes, 3*sec, phases...)
+	if slow.Ops = []*history.Op{hit, failed(5500, 6500)}; !slow.Denied(slow.Ops) {
+		t.Error("an election that outlasts the client's timeout is no excuse")
 	}
 }

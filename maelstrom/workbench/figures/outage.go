@@ -22,8 +22,9 @@ const (
 // with the next served write or cas on the majority's side, that is, at a node with a two-way link
 // to a node that has a majority. An operation that was in flight at the fault ends the outage only
 // if it completes at least four mean latencies plus 20 ms later. An earlier one may have been
-// committed by the old leader. An outage does not include the time in which further faults leave no
-// majority, because no cluster could serve a write then.
+// committed by the old leader. For nodes without status, that time is at least an election timeout.
+// An outage does not include the time in which further faults leave no majority, because no cluster
+// could serve a write then.
 //
 // On a busy machine a fault may start after the load has ended. It stops no write, and is left out.
 type Outages struct {
@@ -48,6 +49,11 @@ type Outages struct {
 func (m *Facts) measureOutages(mutations []*history.Op) Outages {
 	var out Outages
 	settle := settleLatencies*m.Latency + settleBase
+	// The Raft of Maelstrom's tutorial has no status. Its old leader applies entries on a timer, and
+	// then replies directly to the clients of other nodes.
+	if len(m.Samples) == 0 {
+		settle = max(settle, m.ElectionTimeout)
+	}
 	for _, p := range m.Phases {
 		if !p.StartsFault() || p.At > m.End {
 			continue

@@ -39,6 +39,7 @@ type servability struct {
 	severe   []Span            // see faults.Phase.Severe
 	limit    time.Duration     // the client timeout
 	need     time.Duration     // how long the link must last
+	election time.Duration     // how long the nodes may take to elect a leader
 }
 
 func (m *Facts) newServability() *servability {
@@ -49,7 +50,7 @@ func (m *Facts) newServability() *servability {
 	stretches := StretchesOf(phases, m.Eras)
 	s := &servability{
 		spans: spansOf(m.Nodes, stretches), down: map[string][]Span{}, paused: map[string][]Span{},
-		limit: m.Patience, need: min(need, m.Patience),
+		limit: m.Patience, need: min(need, m.Patience), election: need,
 	}
 	for _, st := range stretches {
 		if len(members.PossibleLeaders(st.Grudge, st.Electorate)) > 0 {
@@ -104,21 +105,19 @@ func (s *servability) Owed(node string, invoked time.Duration) bool {
 }
 
 // Denied reports whether the faults can explain why none of some requests has succeeded: they have
-// hit one that was not served, and the nodes had no fair chance at another such request. A chance
-// is fair if the node was connected, without a severe loss or delay, throughout the request and for
-// long enough to elect a leader.
-func (s *servability) Denied(ops []*history.Op) (denied bool) {
-	for _, o := range ops {
-		from, to := o.Invoked.Time, o.Returned.Time
-		switch {
-		case o.Served():
-		case !s.isUndisturbed(o.Node, Span{from, to}):
-			denied = true
-		case s.isUndisturbed(o.Node, Span{to - s.need, to}):
-			return false
-		}
+// hit a request of the load that was not served, and the nodes had no fair chance at any of these.
+// A chance is fair if the node was connected, without a severe loss or delay, throughout the
+// request and for long enough to elect a leader.
+func (m *Facts) Denied(ops []*history.Op) bool {
+	s := m.Servability
+	wasHit := func(o *history.Op) bool {
+		return !o.Served() && !s.isUndisturbed(o.Node, Span{o.Invoked.Time, o.Returned.Time})
 	}
-	return denied
+	wastedChance := func(o *history.Op) bool {
+		from := min(o.Invoked.Time, o.Returned.Time-s.election)
+		return !o.Served() && s.isUndisturbed(o.Node, Span{from, o.Returned.Time})
+	}
+	return slices.ContainsFunc(m.Ops, wasHit) && !slices.ContainsFunc(ops, wastedChance)
 }
 
 // isUndisturbed reports whether a node was connected throughout a time, without a severe fault.
@@ -140,7 +139,7 @@ func (s *servability) withMajority(during Span) (sum time.Duration) {
 // none for long enough to elect a leader.
 func (s *servability) losesMajorityForGood(rest Span) bool {
 	hasEnd := func(sp Span) bool { return sp.From <= rest.To && rest.To < sp.To }
-	return !slices.ContainsFunc(s.majority, hasEnd) && s.withMajority(rest) < s.need
+	return !slices.ContainsFunc(s.majority, hasEnd) && s.withMajority(rest) < s.election
 }
 
 // halted reports whether a node could not even reply with an error: it was paused at the client's
