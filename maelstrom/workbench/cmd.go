@@ -106,7 +106,7 @@ func (t *TestCommand) prepare(given []string) error {
 			Why:    "--bin must say which program is to be tested",
 		}
 	}
-	// A program with its own parser may have changed the options since AfterApply.
+	// A program with its own parser may have changed the options since they were parsed.
 	t.readFaultPlan()
 	if err := t.validateFlags(given); err != nil {
 		return cli.BadArguments(err)

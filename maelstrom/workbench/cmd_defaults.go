@@ -1,7 +1,6 @@
 package workbench
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/alecthomas/kong"
@@ -10,24 +9,27 @@ import (
 )
 
 // This file validates the command line of maelraft test. Some defaults depend on other flags, and
-// kong would call Validate of the embedded Options before they are known, on a copy. A method of
-// TestCommand cannot hide that one from kong, so two hooks postpone it.
+// kong calls Validate of the embedded Options on a copy that knows nothing of them. A method of
+// TestCommand cannot hide that one from kong, so two hooks redirect it while kong parses.
 
-// BeforeApply postpones the validation of the options until AfterApply. kong calls it.
-func (t *TestCommand) BeforeApply() error {
-	t.beingParsed = true
+// BeforeApply makes Validate check the options with their defaults, and keep the plan that it
+// reads. kong calls it.
+func (t *TestCommand) BeforeApply(command *kong.Context) error {
+	t.parsing = &parsing{validate: func(o Options) error {
+		t.readFaultPlan()
+		typed := *t
+		typed.Options, typed.planned = o, t.planned
+		return typed.validateFlags(given(command))
+	}}
 	return nil
 }
 
-// AfterApply reads the plan, and validates the options with their defaults. kong calls it.
-func (t *TestCommand) AfterApply(command *kong.Context, at *kong.Path) error {
-	t.beingParsed = false
-	t.readFaultPlan()
-	err := t.validateFlags(given(command))
-	if name := at.Node().Path(); err != nil && name != "" {
-		return fmt.Errorf("%s: %w", name, err) // as kong reports the errors of other commands
+// AfterApply undoes BeforeApply. kong calls it.
+func (t *TestCommand) AfterApply() error {
+	if t.parsing != nil {
+		t.parsing.validate, t.parsing = nil, nil
 	}
-	return err
+	return nil
 }
 
 // validateFlags checks the options with which the tests will run. The plan must have been read.

@@ -1,6 +1,7 @@
 package workbench
 
 import (
+	"errors"
 	"io"
 	"os"
 	"strings"
@@ -90,6 +91,7 @@ func TestFlagsAreJudgedWithTheDefaultsOfTheirTest(t *testing.T) {
 		"--challenge 4 --final-reads":               "--challenge 4: --final-reads requires",
 		"--challenge 4 --rate=-1 --concurrency 3":   "test: --rate must be",
 		"--challenge raft-election --rate=-1":       "test: --rate must be",
+		"--node-count=-3":                           "test: --node-count must be",
 		"--challenge 7 --concurrency 3":             "--challenge 7: unknown challenge",
 		"--challenge raft-snapshots --latency=-1":   "test: --latency must be",
 		"--maelstrom-quirks --node-count 25 --json": "test: --node-count 25: Maelstrom hangs",
@@ -114,6 +116,10 @@ func TestProgramWithItsOwnParser(t *testing.T) {
 		if err == nil || !strings.HasPrefix(err.Error(), "--nemesis-plan ") {
 			t.Errorf("a wrong plan gives %v", err)
 		}
+		var refusal *kong.ParseError
+		if !errors.As(err, &refusal) || refusal.ExitCode() != 80 {
+			t.Errorf("%v lacks kong's exit code for wrong usage", err)
+		}
 		_, err = parser.Parse([]string{"--nemesis-plan", writePlan(t, "1 2 kill n4")})
 		if err != nil || !o.Kills() || o.Bin != "" {
 			t.Errorf("%v; the options are %+v", err, o)
@@ -121,6 +127,31 @@ func TestProgramWithItsOwnParser(t *testing.T) {
 		if o.NodeCount = 4; o.Validate() == nil {
 			t.Error("Validate accepts a wrong plan after the parser has returned")
 		}
+	}
+}
+
+// withHook is a program that looks at its options while kong is still parsing.
+type withHook struct {
+	TestCommand `embed:""`
+	saved       Options
+	refusal     error
+}
+
+func (w *withHook) AfterApply() error {
+	w.saved = w.Options
+	w.saved.NodeCount = -3
+	w.refusal = w.saved.Validate()
+	return nil
+}
+
+func TestValidateRejectsInsideAndAfterAProgramsHook(t *testing.T) {
+	t.Parallel()
+	var program withHook
+	if _, err := kong.Must(&program).Parse(nil); err != nil {
+		t.Fatal(err)
+	}
+	if later := program.saved.Validate(); program.refusal == nil || later == nil {
+		t.Errorf("got %v in the hook, and %v after it", program.refusal, later)
 	}
 }
 

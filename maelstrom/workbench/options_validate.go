@@ -1,6 +1,7 @@
 package workbench
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -47,11 +48,15 @@ const (
 // Callers of Run can detect it with errors.As. The command exits with ExitBadArguments.
 type OptionError = members.OptionError
 
+// parsing replaces Validate while a command line is parsed. The copies of the options share it, so
+// that the end of parsing reaches them all.
+type parsing struct{ validate func(Options) error }
+
 // Validate returns a one-line error for the first invalid option. It checks Bin only if it is set.
 // It checks the plan of NemesisPlan, unless that is in a pipe.
 func (o Options) Validate() error {
-	if o.beingParsed {
-		return nil // see TestCommand.AfterApply
+	if o.parsing != nil && o.parsing.validate != nil {
+		return o.parsing.validate(o)
 	}
 	return o.validate()
 }
@@ -59,6 +64,7 @@ func (o Options) Validate() error {
 // validate is Validate for the bench itself, which does not rely on the hooks of a parser.
 func (o Options) validate() error {
 	for _, check := range []func() error{
+		o.validateNodeCount, // the others list the nodes
 		o.validateChoices, o.validateNodes, o.validateSize, o.validateTimes, o.validateMaxRSS, o.validateTransactions, o.validateBin, o.validateCluster,
 		o.validateRaft,
 		o.validateFaultPlan,
@@ -140,11 +146,15 @@ func (o Options) validateNodes() error {
 	return nil
 }
 
-func (o Options) validateSize() error {
-	n := len(o.nodeNames())
-	if n < 1 || n > maxNodes {
+func (o Options) validateNodeCount() error {
+	if n := cmp.Or(len(o.Nodes), len(o.Cluster), o.NodeCount); n < 1 || n > maxNodes {
 		return fmt.Errorf("--node-count must be between 1 and %d, not %d", maxNodes, n)
 	}
+	return nil
+}
+
+func (o Options) validateSize() error {
+	n := len(o.nodeNames())
 	if o.MaelstromQuirks && n > quirkMaxNodes && o.usesBlocks() {
 		remedy := "drop --maelstrom-quirks"
 		if o.behavior.fixedQuirks {

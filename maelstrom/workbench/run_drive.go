@@ -169,7 +169,7 @@ func (b *bench) messages() *network.Stats {
 // startNemesis starts the goroutines that run beside the clients until side is canceled: faults,
 // membership changes and leader polling. Killed nodes are restarted under ctx instead, because the
 // final operations need them, and canceling an init would make the node reply to a closed client.
-// It returns when the lines of a plan that start at 0 s are active, so that no request evades them.
+// It returns after it has played the lines of a plan that start at 0 s, ahead of the load.
 func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
 	var askers []*members.Asker
 	if b.watched {
