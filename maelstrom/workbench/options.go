@@ -105,7 +105,7 @@ type Options struct {
 	WatchLeader string `help:"Poll nodes with status requests to find the leader: auto, on or off. Auto polls for leader-cut, for a plan that names a leader or follower, and for lin-kv without --maelstrom-quirks, if a throwaway node answers status. Without replies, faults take the leader from Raft's messages." default:"auto" enum:"auto,on,off"`
 	// ElectionTimeout is the nodes' maximum election timeout in milliseconds. It only affects which
 	// requests count as servable, and which writes end an outage.
-	ElectionTimeout int `help:"The nodes' maximum election timeout in milliseconds; only affects which requests count as servable. It is not the node's flag of this name, which comes after --. Default: the value in their status replies, or 200." default:"0" placeholder:"MS" unit:"ms"`
+	ElectionTimeout int `help:"The nodes' maximum election timeout in milliseconds; only affects which requests count as servable, and which writes end an outage. It is not the node's flag of this name, which comes after --. Default: the value in their status replies, or 200." default:"0" placeholder:"MS" unit:"ms"`
 	// LogLimit is how large the log of a node's stderr may become, in MiB.
 	LogLimit int `help:"Size limit in MiB of the log of each node's stderr." default:"64" placeholder:"MIB"`
 	// MessagesLimit is how large messages.jsonl may become, in MiB; 0 keeps no messages.
