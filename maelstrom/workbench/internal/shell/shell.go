@@ -1,39 +1,62 @@
-package workbench
+// Package shell writes the command lines that the bench prints, so that a user can paste them into
+// a POSIX shell.
+package shell
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"unicode"
 )
 
-// programName returns the words that start the program again, given its name on the command line.
-// That may not be in PATH, and by default the program is also the node under test. The executable
-// of "go run" does not outlast the command.
-func programName(typed string) string {
-	switch {
-	case !strings.Contains(typed, "go-build"):
-		return shellQuote(typed)
-	case strings.TrimSuffix(filepath.Base(typed), ".exe") == "maelraft":
-		return "go run maelraft"
-	}
-	return "maelraft"
+// Program is the name by which the user has started maelraft. The zero value stands for "maelraft".
+type Program struct {
+	// Name has the words that start the program again.
+	Name string
+	// Linked means that the program is named maelstrom, so Name replaces "maelraft maelstrom".
+	Linked bool
 }
 
-// joinCommand returns a command line: words that are already quoted, and the nodes' arguments.
-func joinCommand(words, nodeArgs []string) string {
+// ProgramOf returns the program that has a given name on the command line. That may not be in PATH,
+// and by default the program is also the node under test. The executable of "go run" does not
+// outlast the command.
+func ProgramOf(typed string) Program {
+	switch {
+	case !strings.Contains(typed, "go-build"):
+		return Program{Name: Quote(typed)}
+	case strings.TrimSuffix(filepath.Base(typed), ".exe") == "maelraft":
+		return Program{Name: "go run maelraft"}
+	}
+	return Program{Name: "maelraft"}
+}
+
+// Pasteable returns a command of maelraft with the program named as the user has named it.
+func (p Program) Pasteable(command string) string {
+	name := "maelraft "
+	if p.Linked {
+		name += "maelstrom "
+	}
+	if arguments, ok := strings.CutPrefix(command, name); ok && p.Name != "" {
+		return p.Name + " " + arguments
+	}
+	return command
+}
+
+// Join returns a command line: words that are already quoted, and the nodes' arguments.
+func Join(words, nodeArgs []string) string {
 	if len(nodeArgs) > 0 {
 		words = append(words, "--")
 	}
 	for _, arg := range nodeArgs {
-		words = append(words, shellQuote(arg))
+		words = append(words, Quote(arg))
 	}
 	return strings.Join(words, " ")
 }
 
-// flagText returns a flag with its value, quoted for a shell. A value that begins with a dash is
+// Flag returns a flag with its value, quoted for a shell. A value that begins with a dash is
 // joined to the flag, because the parser would take it for another flag.
-func flagText(name string, value any) string {
+func Flag(name string, value any) string {
 	text := fmt.Sprint(value)
 	switch value := value.(type) {
 	case bool:
@@ -42,13 +65,13 @@ func flagText(name string, value any) string {
 		text = strings.Join(value, ",")
 	}
 	if strings.HasPrefix(text, "-") {
-		return name + "=" + shellQuote(text)
+		return name + "=" + Quote(text)
 	}
-	return name + " " + shellQuote(text)
+	return name + " " + Quote(text)
 }
 
-// shellQuote quotes a word for a POSIX shell if it needs that.
-func shellQuote(word string) string {
+// Quote quotes a word for a POSIX shell if it needs that.
+func Quote(word string) string {
 	plain := func(r rune) bool {
 		isAlphanumeric := r < unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r))
 		return isAlphanumeric || strings.ContainsRune("_-./:=,+@%", r)
@@ -59,31 +82,24 @@ func shellQuote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// pathArgument returns a path as an argument in a shell, where it must not look like an option.
-func pathArgument(path string) string {
+// Path returns a path as an argument in a shell, where it must not look like an option.
+func Path(path string) string {
 	if strings.HasPrefix(path, "-") {
 		path = "./" + path
 	}
-	return shellQuote(path)
+	return Quote(path)
 }
 
-// localPath returns a path that names a file, and is not looked up in PATH.
-func localPath(bin string) string {
+// LocalPath returns a path that names a file, and is not looked up in PATH.
+func LocalPath(bin string) string {
 	if filepath.Base(bin) == bin {
 		return "." + string(filepath.Separator) + bin
 	}
 	return bin
 }
 
-// mangledFlag returns the flag that a word was before a web page or an editor replaced its hyphens
-// with a dash, or "" if the word does not start with a dash.
-func mangledFlag(word string) string {
-	name := strings.TrimLeft(word, "–—")
-	if name == word || name == "" {
-		return ""
-	}
-	if name = strings.TrimLeft(name, "-"); len(name) == 1 {
-		return "-" + name
-	}
-	return "--" + name
+// IsSelf reports whether bin is the running executable.
+func IsSelf(bin string) bool {
+	self, err := os.Executable()
+	return err == nil && filepath.Clean(self) == filepath.Clean(bin)
 }
