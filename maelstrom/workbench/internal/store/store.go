@@ -1,4 +1,4 @@
-package workbench
+package store
 
 import (
 	"bufio"
@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -17,43 +18,83 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/resultfile"
+	"maelraft/maelstrom/workbench/internal/wording"
 	"maelraft/maelstrom/workbench/report"
 )
 
 // Names inside the store.
 const (
-	resultsFile = resultfile.Name
-	historyFile = "history.jsonl"
-	faultsFile  = "faults.txt"
-	logsDir     = "node-logs"
-	dataDir     = "node-data"
-	latestLink  = "latest"
+	HistoryFile = "history.jsonl"
+	FaultsFile  = "faults.txt"
+	LogsDir     = "node-logs"
+	DataDir     = "node-data"
+	LatestLink  = "latest"
 )
 
 // storeTime is the format of the time that names the directory of a test.
 const storeTime = "20060102T150405.000"
 
-// openStore makes the directory of the test.
-func (p *plan) openStore() (err error) {
-	p.unstored = &storeErrors{}
-	if p.opts.behavior.jepsenStore {
-		return p.openJepsenStore()
+// Dir is the directory of one run. It is safe for concurrent use.
+type Dir struct {
+	Path string
+
+	mu     sync.Mutex
+	errors []string // what could not be written
+	shown  int      // how many of them Warn has printed
+}
+
+// Create makes the directory of one test, ROOT/WORKLOAD/TIME, and points ROOT/latest to it.
+func Create(root, workload string) (*Dir, error) { return create(root, workload, storeTime) }
+
+// File returns the path of a file of the run.
+func (d *Dir) File(name string) string { return filepath.Join(d.Path, name) }
+
+// Write writes a file of the run.
+func (d *Dir) Write(name string, text []byte) {
+	d.Record(name, os.WriteFile(d.File(name), text, 0o644))
+}
+
+// Record records the error of writing a file, if there is one.
+func (d *Dir) Record(file string, err error) {
+	if err == nil {
+		return
 	}
-	p.dir, err = newStore(p.opts.Store, p.opts.Workload, storeTime, p.unstored)
-	return err
+	text := wording.StoreError(file, err)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !slices.Contains(d.errors, text) {
+		d.errors = append(d.errors, text)
+	}
+}
+
+// Errors describes what could not be written.
+func (d *Dir) Errors() []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Clone(d.errors)
+}
+
+// Warn prints the errors that it has not printed before.
+func (d *Dir) Warn(out *report.Printer) {
+	d.mu.Lock()
+	texts := d.errors[d.shown:]
+	d.shown = len(d.errors)
+	d.mu.Unlock() // printing writes jepsen.log, which may add an error
+	for _, text := range texts {
+		out.Alert("WARN " + text)
+	}
 }
 
 // linking orders the tests of a campaign, so that store/latest ends at the newest one.
 var linking sync.Mutex
 
-// newStore makes the directory of one test, store/<workload>/<time>, and
-// points store/latest to it. layout is the format of the time.
-func newStore(root, workload, layout string, unstored *storeErrors) (string, error) {
+// create is Create with a format for the time.
+func create(root, workload, layout string) (*Dir, error) {
 	linking.Lock()
 	defer linking.Unlock()
 	parent := filepath.Join(root, workload)
 	if err := os.MkdirAll(parent, 0o755); err != nil {
-		return "", err
+		return nil, err
 	}
 	stamp := time.Now().Format(layout)
 	name := stamp
@@ -63,17 +104,18 @@ func newStore(root, workload, layout string, unstored *storeErrors) (string, err
 			break
 		}
 		if !errors.Is(err, fs.ErrExist) {
-			return "", err
+			return nil, err
 		}
 		name = fmt.Sprintf("%s-%d", stamp, i) // two tests in one millisecond
 	}
-	link(root, latestLink, filepath.Join(workload, name), unstored)
-	return filepath.Join(parent, name), nil
+	d := &Dir{Path: filepath.Join(parent, name)}
+	d.link(root, LatestLink, filepath.Join(workload, name))
+	return d, nil
 }
 
-// linkFailure points store/latest to the test that the answer of a failed series is about. Later
+// LinkFailure points store/latest to the test that the answer of a failed series is about. Later
 // tests of the series may have passed.
-func linkFailure(root string, a report.Answer) {
+func LinkFailure(root string, a report.Answer) {
 	if a.Verdict == checker.Valid || filepath.Base(a.Report) != report.PageFile {
 		return
 	}
@@ -81,18 +123,18 @@ func linkFailure(root string, a report.Answer) {
 	if err != nil || !filepath.IsLocal(run) {
 		return
 	}
-	var unstored storeErrors
-	link(root, latestLink, run, &unstored)
-	unstored.warn(report.NewPrinter(os.Stderr, false))
+	var d Dir
+	d.link(root, LatestLink, run)
+	d.Warn(report.NewPrinter(os.Stderr, false))
 }
 
 // link points the link root/name to a run. A file system without symbolic links must not fail a
 // test, so an error is only recorded.
-func link(root, name, run string, unstored *storeErrors) {
+func (d *Dir) link(root, name, run string) {
 	path := filepath.Join(root, name)
 	if err := replaceLink(path, run); err != nil {
 		err = fmt.Errorf("%w. This run is %s", err, filepath.Join(root, run))
-		unstored.add("the link "+path, err)
+		d.Record("the link "+path, err)
 	}
 }
 
@@ -111,55 +153,51 @@ func replaceLink(path, target string) error {
 	return nil
 }
 
-// historyWriter writes a history while the test runs.
-type historyWriter struct {
+// HistoryWriter writes a history while the test runs.
+type HistoryWriter struct {
 	*history.Writer
 	buffer *bufio.Writer
 	file   *os.File
 }
 
-func createHistory(dir string, h history.Header) (*historyWriter, error) {
-	f, err := os.Create(filepath.Join(dir, historyFile))
+// CreateHistory starts the history of the run.
+func (d *Dir) CreateHistory(h history.Header) (*HistoryWriter, error) {
+	f, err := os.Create(d.File(HistoryFile))
 	if err != nil {
 		return nil, err
 	}
 	h.Sealed = true
 	buffer := bufio.NewWriterSize(f, 64<<10)
-	return &historyWriter{history.NewWriter(buffer, h), buffer, f}, nil
+	return &HistoryWriter{history.NewWriter(buffer, h), buffer, f}, nil
 }
 
-// close seals the history. No event may be written afterward.
-func (w *historyWriter) close() error {
+// Close seals the history. No event may be written afterward.
+func (w *HistoryWriter) Close() error {
 	w.Seal()
 	return cmp.Or(w.Err(), w.buffer.Flush(), w.file.Close())
 }
 
-// storeResult writes the last two files of a run, and sets the StoreErrors of its result.
-func storeResult(r *Result, story report.Story, unstored *storeErrors) {
+// WriteResult writes the last two files of a run, and sets the StoreErrors of r. document is the
+// content of results.json, and points to a value that contains r.
+func (d *Dir) WriteResult(story report.Story, r *report.Result, document any) {
 	written := func(file string, err error) {
 		if err != nil {
 			// A part of the file is of no use, and would keep check from reading the history.
-			_ = os.Remove(filepath.Join(r.Store, file)) // it may not have been created
+			_ = os.Remove(d.File(file)) // it may not have been created
 		}
-		unstored.add(file, err)
-		r.StoreErrors = unstored.list()
+		d.Record(file, err)
+		r.StoreErrors = d.Errors()
 	}
-	r.Lesson = story.Lesson
-	written(report.PageFile, report.WritePage(r.Store, story))
-	written(resultsFile, writeResults(r.Store, *r))
+	written(report.PageFile, report.WritePage(d.Path, story))
+	text, err := json.MarshalIndent(document, "", "  ")
+	if err == nil {
+		err = os.WriteFile(d.File(resultfile.Name), append(text, '\n'), 0o644)
+	}
+	written(resultfile.Name, err)
 }
 
-// writeResults writes results.json.
-func writeResults(dir string, r Result) error {
-	text, err := json.MarshalIndent(r, "", "  ")
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(dir, resultsFile), append(text, '\n'), 0o644)
-}
-
-// writeMissed writes the targets of a challenge that were missed, one per line.
-func writeMissed(dir string, missed []string) error {
+// WriteMissed writes the targets of a challenge that were missed, one per line.
+func WriteMissed(dir string, missed []string) error {
 	text := strings.Join(missed, "\n") + "\n"
 	return os.WriteFile(filepath.Join(dir, resultfile.MissedFile), []byte(text), 0o644)
 }

@@ -1,0 +1,52 @@
+package store
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// store/latest never returns to an older run. The link is checked after each run, because its last
+// value is usually right by chance.
+func TestLatestIsNewestOfConcurrentTests(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	var (
+		tests  sync.WaitGroup
+		mu     sync.Mutex
+		newest string
+	)
+	for range 200 {
+		tests.Go(func() {
+			d, err := create(root, "echo", "20060102T150405.000000000")
+			if err != nil || len(d.Errors()) > 0 {
+				t.Error(d, err)
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			newest = max(newest, d.Path)
+			latest, _ := os.Readlink(filepath.Join(root, LatestLink))
+			if filepath.Join(root, latest) < newest {
+				t.Errorf("latest is %q after the start of %s", latest, newest)
+			}
+		})
+	}
+	tests.Wait()
+	latest, _ := os.Readlink(filepath.Join(root, LatestLink))
+	if filepath.Join(root, latest) != newest {
+		t.Errorf("latest is %q, want %s", latest, newest)
+	}
+}
+
+func TestStoreNamesAreUnique(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	a, errA := create(root, "lin-kv", "same-time")
+	b, errB := create(root, "lin-kv", "same-time")
+	if errA != nil || errB != nil || a.Path == b.Path || !strings.HasPrefix(b.Path, a.Path) {
+		t.Error(a, b, errA, errB)
+	}
+}
