@@ -1,4 +1,4 @@
-package workbench
+package options
 
 import (
 	"os"
@@ -10,7 +10,7 @@ import (
 
 func TestManualListsTheRemoteFaults(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/testing.md")
+	page, err := os.ReadFile("../../../../docs/testing.md")
 	if err != nil {
 		t.Fatal(err)
 	}

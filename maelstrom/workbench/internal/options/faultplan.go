@@ -1,4 +1,4 @@
-package workbench
+package options
 
 import (
 	"errors"
@@ -9,68 +9,68 @@ import (
 
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/internal/faultplan"
+	"maelraft/maelstrom/workbench/internal/spec"
 	"maelraft/maelstrom/workbench/process"
 )
 
 // recoverySeconds is how long a test that a plan has extended lasts after the plan's last time.
 const recoverySeconds = 5
 
-// planFile is the file of Options.NemesisPlan. It is read only once, because it may be a pipe, or
-// lie in store/latest, which the next test replaces.
+// planFile is the file of Flags.NemesisPlan. It is read only once, because it may be a pipe, or lie
+// in store/latest, which the next test replaces.
 type planFile struct {
-	path, text string
-	lines      faultplan.Plan
-	err        error // why the file is no plan; Validate reports it
+	spec.Plan
+	err error // why the file is no plan; Validate reports it
 }
 
-// readFaultPlan reads the file of NemesisPlan, unless it has done so before. The caller must keep
-// the options, because they may have the only copy of the plan.
-func (o *Options) readFaultPlan() {
-	file := planFile{path: o.NemesisPlan}
-	if file.path == o.planned.path {
-		return
+// ReadPlan returns the request with the content of NemesisPlan. It reads the file unless the
+// request has it already, so a series calls it once for all of its tests.
+func (o Request) ReadPlan() Request {
+	if o.NemesisPlan == o.plan.Path {
+		return o
 	}
-	if file.path != "" {
-		if file.text, file.err = faultplan.ReadFile(file.path); file.err == nil {
-			file.lines, file.err = faultplan.Parse(file.text)
+	o.plan = planFile{Plan: spec.Plan{Path: o.NemesisPlan}}
+	if p := &o.plan; p.Path != "" {
+		if p.Text, p.err = faultplan.ReadFile(p.Path); p.err == nil {
+			p.Lines, p.err = faultplan.Parse(p.Text)
 		}
 	}
-	o.planned = file
+	return o
 }
 
 // hasUnreadStream reports whether the plan has yet to be read from a pipe or a terminal. A method
-// that has only a copy of the options must not read it.
-func (o Options) hasUnreadStream() bool {
-	if o.NemesisPlan == o.planned.path {
+// that does not return the request must not read it.
+func (o Request) hasUnreadStream() bool {
+	if o.NemesisPlan == o.plan.Path {
 		return false
 	}
 	info, err := os.Stat(o.NemesisPlan)
 	return err == nil && !info.Mode().IsRegular() && !info.IsDir()
 }
 
-// readFaultPlanOfProgram reads the plan for a Go program, which may reuse its options. A pipe that
-// an earlier test has emptied must not give a test without faults.
-func (o *Options) readFaultPlanOfProgram() {
+// ReadPlanOfProgram is ReadPlan for a Go program, which may reuse its options. A pipe that an
+// earlier test has emptied must not give a test without faults.
+func (o Request) ReadPlanOfProgram() Request {
 	isStream := o.hasUnreadStream() && o.NemesisPlan != os.DevNull
-	o.readFaultPlan()
-	if isStream && o.planned.text == "" && o.planned.err == nil {
-		o.planned.err = errors.New("the pipe is empty; use a regular file for several tests")
+	if o = o.ReadPlan(); isStream && o.plan.Text == "" && o.plan.err == nil {
+		o.plan.err = errors.New("the pipe is empty; use a regular file for several tests")
 	}
+	return o
 }
 
-func (o Options) planError(why error) error {
-	return &OptionError{Option: "--nemesis-plan " + o.NemesisPlan, Why: why.Error()}
+func (o Request) planError(why error) error {
+	return &Error{Option: "--nemesis-plan " + o.NemesisPlan, Why: why.Error()}
 }
 
-// refuseWithPlan returns the error for a flag that has faults of its own.
-func (o Options) refuseWithPlan(flag string) error {
+// RefuseWithPlan returns the error for a flag that has faults of its own.
+func (o Request) RefuseWithPlan(flag string) error {
 	return o.planError(errors.New("it cannot be combined with " + flag + "; remove one of them"))
 }
 
 // secondsForPlan returns the default of --time-limit. A plan that fits the usual one keeps it, so
 // that the stored plan of a run gives a test of the same length.
-func (o Options) secondsForPlan() float64 {
-	last, usual := o.planned.lines.Last().Seconds(), DefaultOptions().TimeLimit
+func (o Request) secondsForPlan() float64 {
+	last, usual := o.plan.Lines.Last().Seconds(), Default().TimeLimit
 	if last < usual {
 		return usual
 	}
@@ -78,29 +78,29 @@ func (o Options) secondsForPlan() float64 {
 }
 
 // planHasRoles reports whether a planned fault needs to know the leader.
-func (o Options) planHasRoles() bool {
+func (o Request) planHasRoles() bool {
 	nodes := o.nodeNames()
 	hasRoles := func(l faultplan.Line) bool { return l.HasRoles(nodes) }
-	return slices.ContainsFunc(o.planned.lines, hasRoles)
+	return slices.ContainsFunc(o.plan.Lines, hasRoles)
 }
 
 // validateFaultPlan checks the plan against the other options.
-func (o Options) validateFaultPlan() error {
+func (o Request) validateFaultPlan() error {
 	switch {
 	case o.NemesisPlan == "":
 		return nil
 	case o.Nemesis != faults.None:
-		return o.refuseWithPlan("--nemesis")
+		return o.RefuseWithPlan("--nemesis")
 	case o.Scenario != "":
-		return o.refuseWithPlan("--scenario")
+		return o.RefuseWithPlan("--scenario")
 	case o.hasUnreadStream():
-		return nil // Run reads it, and validates again
+		return nil // Resolve reads it, and validates again
 	}
-	if o.readFaultPlan(); o.planned.err != nil {
-		return o.planError(o.planned.err)
+	if o = o.ReadPlan(); o.plan.err != nil {
+		return o.planError(o.plan.err)
 	}
 	nodes := o.nodeNames()
-	for _, l := range o.planned.lines {
+	for _, l := range o.plan.Lines {
 		if err := o.checkPlanned(l, nodes); err != nil {
 			return o.planError(err)
 		}
@@ -108,7 +108,7 @@ func (o Options) validateFaultPlan() error {
 	return nil
 }
 
-func (o Options) checkPlanned(l faultplan.Line, nodes []string) error {
+func (o Request) checkPlanned(l faultplan.Line, nodes []string) error {
 	switch isRemote := len(o.Cluster) > 0; {
 	case l.From >= seconds(o.TimeLimit):
 		return l.Errorf("the fault starts at %v, but the load ends at %v; "+
@@ -124,4 +124,14 @@ func (o Options) checkPlanned(l faultplan.Line, nodes []string) error {
 		return nil // findRunning validates again, once the nodes have reported their names
 	}
 	return l.CheckNodes(nodes)
+}
+
+// WithStoredPlan returns the request that repeats a test. It names the test's own copy of the plan,
+// because the user may edit the original.
+func (o Request) WithStoredPlan(stored string) Request {
+	if info, err := os.Stat(stored); o.NemesisPlan != "" && err == nil &&
+		info.Size() == int64(len(o.plan.Text)) { // the disk may have been full
+		o.NemesisPlan = stored
+	}
+	return o
 }

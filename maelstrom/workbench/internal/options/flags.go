@@ -1,30 +1,23 @@
-package workbench
+package options
 
 import (
-	"errors"
-	"fmt"
-	"math/rand/v2"
 	"reflect"
 	"slices"
-	"strconv"
-	"strings"
-	"time"
 
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/network"
-	"maelraft/maelstrom/workbench/protocol"
 )
 
 // Values of --watch-leader.
 const (
-	watchAuto = "auto"
-	watchOn   = "on"
-	watchOff  = "off"
+	WatchAuto = "auto"
+	WatchOn   = "on"
+	WatchOff  = "off"
 )
 
-// Options configures a test. The tags make it a kong command. Options that Maelstrom also has keep
-// its names and meanings. Run does not modify the value, so it can be reused.
-type Options struct {
+// Flags has the fields of workbench.Options, so they are released. The tags make them the flags of
+// a kong command. Those that Maelstrom also has keep its names and meanings.
+type Flags struct {
 	// Workload names the client load and its checker.
 	Workload string `help:"Workload: broadcast, echo, g-counter, g-set, kafka, lin-kv, pn-counter, txn-list-append, txn-rw-register or unique-ids." short:"w" default:"lin-kv" placeholder:"NAME"`
 	// Bin is the path of the node program. Run requires Bin or Cluster; the command line defaults
@@ -117,163 +110,26 @@ type Options struct {
 	// NodeArgs are passed to every node unchanged.
 	NodeArgs []string `help:"Arguments for the nodes, after --. Nodes run in another directory, so use absolute paths." arg:"" optional:"" name:"node-args"`
 
-	// caller is filled in by the command or the series that runs the test.
-	caller caller
-	// behavior selects the parts of the test that work as in the official tool.
-	behavior behavior
-	// planned is the content of NemesisPlan, once readFaultPlan has run.
-	planned planFile
-	// parsing is set while kong fills in a TestCommand.
-	parsing *parsing
-	// clientTimeout is the longest request timeout that the nodes of Cluster report.
-	clientTimeout time.Duration
+	carried carried // empty in a Request
 }
 
-// DefaultOptions returns the values that the tags on Options give as defaults.
-func DefaultOptions() Options {
-	return Options{
-		Workload: linKV, Topology: "grid", KeyCount: 10, MaxTxnLength: 4, MaxWritesPerKey: 16,
+// Default returns the values that the tags on Flags give as defaults.
+func Default() Flags {
+	return Flags{
+		Workload: LinKV, Topology: "grid", KeyCount: 10, MaxTxnLength: 4, MaxWritesPerKey: 16,
 		ConsistencyModels: "strict-serializable", NodeCount: 5, Concurrency: "2n", Rate: 100, TimeLimit: 20,
 		LatencyDist: network.DistConstant, Nemesis: faults.None, NemesisInterval: 10, MaxRSS: 1024, TestCount: 1,
-		WatchLeader: watchAuto, LogLimit: defaultMessagesMiB, MessagesLimit: defaultMessagesMiB, Store: "store",
+		WatchLeader: WatchAuto, LogLimit: defaultMessagesMiB, MessagesLimit: defaultMessagesMiB, Store: "store",
 	}
 }
 
-// with returns o with every non-zero field of more copied over it, except for the flags in keep.
-func with(o, more Options, keep ...string) Options {
-	to, from := reflect.ValueOf(&o).Elem(), reflect.ValueOf(more)
+// With returns f with every non-zero field of more copied over it, except for the flags in keep.
+func (f Flags) With(more Flags, keep ...string) Flags {
+	to, from := reflect.ValueOf(&f).Elem(), reflect.ValueOf(more)
 	for i := range from.NumField() {
 		if !from.Field(i).IsZero() && !slices.Contains(keep, flagName(from.Type().Field(i))) {
 			to.Field(i).Set(from.Field(i))
 		}
 	}
-	return o
-}
-
-// faults returns the names of the test's faults, whether they are drawn or planned.
-func (o Options) faults() []string { return append(o.drawnFaults(), o.planned.lines.Faults()...) }
-
-// drawnFaults returns the fault names in Nemesis.
-func (o Options) drawnFaults() []string {
-	if o.Nemesis == faults.None {
-		return nil
-	}
-	return strings.Split(o.Nemesis, ",")
-}
-
-// changesMembers reports whether the membership nemesis is enabled.
-func (o Options) changesMembers() bool { return slices.Contains(o.faults(), faults.Members) }
-
-// Kills reports whether nodes are killed and restarted, in which case they need data directories.
-// It is true for a plan in a pipe, which may have kills.
-func (o Options) Kills() bool {
-	if o.hasUnreadStream() {
-		return true
-	}
-	o.readFaultPlan()
-	return o.kills()
-}
-
-// kills is Kills without reading a file, because a printed command names another copy of the plan.
-func (o Options) kills() bool {
-	return slices.Contains(o.faults(), faults.Kill) || o.scenariosKill()
-}
-
-// nodeNames returns the names of the nodes.
-func (o Options) nodeNames() []string {
-	if len(o.Nodes) > 0 {
-		return o.Nodes
-	}
-	if len(o.Cluster) > 0 {
-		return protocol.Names(len(o.Cluster))
-	}
-	return protocol.Names(o.NodeCount)
-}
-
-// leastOK returns the fraction of ok operations that Availability requires, or 0 if it is unset.
-func (o Options) leastOK() (float64, error) {
-	switch o.Availability {
-	case "":
-		return 0, nil
-	case "total":
-		return 1, nil
-	}
-	share, err := strconv.ParseFloat(o.Availability, 64)
-	if err != nil || !within(share, 0, 1) {
-		return 0, fmt.Errorf("--availability must be total or a fraction between 0 and 1, not %q", o.Availability)
-	}
-	return share, nil
-}
-
-// errPartialBlock is the error for a number of threads that lin-kv cannot divide into blocks.
-var errPartialBlock = errors.New("for lin-kv it must be a multiple of 2n")
-
-// usesBlocks reports whether blocks of 2n threads share a key. Maelstrom forms no blocks at rate 0.
-func (o Options) usesBlocks() bool {
-	return o.Workload == linKV && (o.Rate > 0 || !o.behavior.maelstromPhases)
-}
-
-// threads returns the number of client threads that Concurrency asks for.
-func (o Options) threads() (int, error) {
-	text, isMultiple := strings.CutSuffix(o.Concurrency, "n")
-	count, err := strconv.Atoi(text)
-	if err != nil || count <= 0 || count > maxThreads {
-		return 0, fmt.Errorf("--concurrency must be a number such as 20 or a multiple of the node count such as 4n, not %q", o.Concurrency)
-	}
-	if isMultiple {
-		count *= len(o.nodeNames())
-	}
-	if block := 2 * len(o.nodeNames()); o.usesBlocks() && count%block != 0 {
-		return 0, fmt.Errorf("--concurrency %s is %d threads: %w = %d (each block of 2n threads shares one key)",
-			o.Concurrency, count, errPartialBlock, block)
-	}
-	if count > maxThreads {
-		return 0, fmt.Errorf("--concurrency %s is %d threads, more than %d", o.Concurrency, count, maxThreads)
-	}
-	return count, nil
-}
-
-// meanLatency is the mean one-way delay between nodes.
-func (o Options) meanLatency() time.Duration {
-	return time.Duration(o.Latency) * time.Millisecond
-}
-
-// gap is the mean time from one operation to the next, or 0 if there are none.
-func (o Options) gap() time.Duration {
-	if o.Rate == 0 {
-		return 0
-	}
-	return time.Duration(float64(time.Second) / o.Rate)
-}
-
-// drawSeed returns a random seed that is short enough to retype and exact as a JSON number. It is
-// never 0, which stands for "pick a seed".
-func drawSeed() uint64 { return 1 + uint64(rand.Uint32()) }
-
-func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
-
-// hasNodeArg reports whether an argument for the nodes contains part.
-func (o Options) hasNodeArg(part string) bool {
-	return slices.ContainsFunc(o.NodeArgs, func(arg string) bool {
-		return strings.Contains(arg, part)
-	})
-}
-
-// hasDirectories reports whether each node is given a place of its own for its data.
-func (o Options) hasDirectories() bool { return o.DataFlag != "" || o.hasNodeArg("{node}") }
-
-// configureOwnNode gives this program's node the service for the workload, and a place for its
-// data.
-func (o *Options) configureOwnNode() {
-	if o.Workload != linKV && !o.hasNodeArg("--workload") {
-		o.NodeArgs = append([]string{"--workload", o.Workload}, o.NodeArgs...)
-	}
-	// A node that is killed needs a data directory. The cluster is named after the run, so that a
-	// node refuses the data of an earlier run.
-	if o.kills() && o.DataFlag == "" {
-		o.RunFlag = "--cluster-name"
-		if !o.hasNodeArg("{node}") {
-			o.DataFlag = "--data-dir"
-		}
-	}
+	return f
 }

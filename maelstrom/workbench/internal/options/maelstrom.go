@@ -1,4 +1,4 @@
-package workbench
+package options
 
 import (
 	"errors"
@@ -8,15 +8,13 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/cli"
-	"maelraft/maelstrom/internal/base/printable"
-	"maelraft/maelstrom/internal/base/signals"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/protocol"
 )
 
-// maelstromTest is the command line of maelstrom test: the flags and defaults of the official tool,
-// and --seed.
-type maelstromTest struct {
+// MaelstromFlags are those of maelstrom test: the flags and defaults of the official tool, and
+// --seed.
+type MaelstromFlags struct {
 	Bin      string `required:"" help:"Node program to test." placeholder:"FILE"`
 	Workload string `short:"w" default:"lin-kv" help:"Workload: broadcast, echo, g-counter, g-set, kafka, lin-kv, pn-counter, txn-list-append, txn-rw-register or unique-ids."`
 
@@ -59,49 +57,20 @@ type maelstromTest struct {
 	NodeArgs []string `arg:"" optional:"" name:"node-args" help:"Arguments for the nodes. Those that start with - must come after --."`
 }
 
-// maelstromDefaults returns the options of maelstrom test without flags.
-func maelstromDefaults() Options {
-	o := DefaultOptions()
+// maelstromDefaults returns the request of maelstrom test without flags.
+func maelstromDefaults() Request {
+	o := Request{Flags: Default()}
 	o.Nodes = []string{"n1", "n2", "n3", "n4", "n5"}
 	o.Concurrency, o.Rate, o.TimeLimit = "1n", 5, 60
-	o.MaelstromQuirks, o.WatchLeader, o.MaxRSS = true, watchOff, 0
-	o.behavior = behavior{
-		maelstromLauncher: true, maelstromPhases: true, maelstromStats: true, maelstromReport: true,
-		jepsenStore: true, fixedQuirks: true,
-		ignoresBusy: true, // the verdict and the exit code are those of the official tool
-	}
-	words := []string{"maelraft", maelstromName, "test"}
-	o.caller = caller{
-		repeat: &baseCommand{words: words, defaults: o, needsBin: true}, banner: maelstromBanner,
-	}
+	o.MaelstromQuirks, o.WatchLeader, o.MaxRSS = true, WatchOff, 0
+	words := []string{"maelraft", "maelstrom", "test"}
+	o.Added.repeat = &baseCommand{words: words, defaults: o.Flags, needsBin: true}
+	o.Added.AsMaelstrom = true
 	return o
 }
 
-// Run runs the tests until one is not valid. kong calls it.
-func (t maelstromTest) Run() error {
-	o, err := t.options()
-	if err != nil {
-		return err
-	}
-	ctx, stop := signals.Attended()
-	defer stop()
-	o.caller.program, o.caller.linked = programName(os.Args[0]), IsMaelstrom(os.Args[0])
-	reported := false
-	o.caller.failed = func(error) { // on a terminal, the answer quotes the error
-		reported = printable.IsTerminal(os.Stdout) && printable.IsTerminal(os.Stderr)
-	}
-	results, err := runSequence(ctx, o, os.Stdout)
-	last := results[len(results)-1] // Validate requires at least one test
-	end := verdictError(last.ExitCode(), err)
-	if reported {
-		code, _ := describeExit(end)
-		return &cli.ExitError{Code: code}
-	}
-	return end
-}
-
-// options translates the flags. An error has the exit code that Maelstrom gives for that mistake.
-func (t maelstromTest) options() (o Options, err error) {
+// Request translates the flags. An error has the exit code that Maelstrom gives for that mistake.
+func (t MaelstromFlags) Request() (o Request, err error) {
 	o = maelstromDefaults()
 	o.Bin, o.NodeArgs, o.Workload, o.Seed = t.Bin, t.NodeArgs, t.Workload, t.Seed
 	o.Concurrency, o.Rate, o.TimeLimit = t.Concurrency, t.Rate, float64(t.TimeLimit)
@@ -109,7 +78,7 @@ func (t maelstromTest) options() (o Options, err error) {
 	o.KeyCount, o.MaxTxnLength, o.MaxWritesPerKey = t.KeyCount, t.MaxTxnLength, t.MaxWritesPerKey
 	o.Availability, o.Topology, o.TestCount = t.Availability, t.Topology, t.TestCount
 	o.LogNetSend, o.LogNetRecv, o.LogStderr = t.LogNetSend, t.LogNetRecv, t.LogStderr
-	if isTransactional(t.Workload) { // other workloads accept any name
+	if IsTransactional(t.Workload) { // other workloads accept any name
 		o.ConsistencyModels = t.ConsistencyModels
 	}
 	if t.Nemesis != "" {
@@ -126,14 +95,14 @@ func (t maelstromTest) options() (o Options, err error) {
 	if len(names) > 0 {
 		o.Nodes = names
 	}
-	if err = o.validate(); err != nil && !errors.Is(err, errPartialBlock) {
+	if err = o.Validate(); err != nil && !errors.Is(err, errPartialBlock) {
 		return o, cli.BadArguments(err)
 	}
 	return o, err // Maelstrom accepts a partial block of threads, and then crashes
 }
 
 // nodeNames joins the names from all flags for nodes, in Jepsen's order.
-func (t maelstromTest) nodeNames() ([]string, error) {
+func (t MaelstromFlags) nodeNames() ([]string, error) {
 	listed := splitList(t.Nodes)
 	if n := t.NodeCount; n != nil {
 		if *n < 1 || *n > maxNodes {

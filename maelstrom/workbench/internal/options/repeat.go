@@ -1,47 +1,63 @@
-package workbench
+package options
 
 import (
-	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
 	"unicode"
+
+	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/shell"
+	"maelraft/maelstrom/workbench/internal/spec"
+	"maelraft/maelstrom/workbench/internal/store"
 )
 
-// baseCommand is a command line to which commandLine appends flags.
+// baseCommand is a command line to which Command appends flags.
 type baseCommand struct {
 	words    []string
-	defaults Options // the options of the test if no flag follows
-	needsBin bool    // --bin has no default; otherwise it is the running executable
+	defaults Flags // the options of the test if no flag follows
+	needsBin bool  // --bin has no default; otherwise it is the running executable
 	// given lists flags that are repeated even with their default, because they override the
 	// options of a series. Their values are those in typed: one test may ignore a flag that matters
 	// to the others, and the command runs them all.
 	given []string
-	typed Options
+	typed Flags
 }
 
 // baseCommand returns the caller's base for the command that repeats the test, or maelraft test.
-func (o Options) baseCommand() baseCommand {
-	if o.caller.repeat != nil {
-		return *o.caller.repeat
+func (o Request) baseCommand() baseCommand {
+	if o.Added.repeat != nil {
+		return *o.Added.repeat
 	}
-	defaults := DefaultOptions()
+	defaults := Default()
 	if o.Scenario != "" {
-		defaults.NodeCount, defaults.TimeLimit = scenarioNodes, scenarioSeconds
+		defaults.NodeCount, defaults.TimeLimit = ScenarioNodes, scenarioSeconds
 	}
-	if o.secondsForPlan() != DefaultOptions().TimeLimit {
+	if o.secondsForPlan() != Default().TimeLimit {
 		defaults.TimeLimit = 0 // the command names the limit, which then survives edits of the plan
 	}
 	return baseCommand{words: []string{"maelraft", "test"}, defaults: defaults}
 }
 
-// commandLine returns the command that repeats a test: the seed and every option that differs from
-// its default. It derives the flags from the fields of Options, so a new option cannot be left out.
-func commandLine(o Options) string {
+// OfChallenge returns the additions to a test that belongs to a challenge or to a stage of the
+// course. o has the user's flags, which given lists, and defaults are the flags of the test without
+// them.
+func (o Request) OfChallenge(name string, given []string, defaults Flags) Additions {
+	words := []string{"maelraft", "test", "--challenge", name}
+	return Additions{
+		Caller: spec.Caller{Challenge: name, Program: o.Added.Program, OwnNode: o.Added.OwnNode},
+		repeat: &baseCommand{
+			words: words, defaults: defaults, needsBin: true, given: given, typed: o.Flags,
+		},
+	}
+}
+
+// Command returns the command that repeats a test: the words in more, the seed and every flag that
+// differs from its default. It lists the fields of Flags, so a new one cannot be left out.
+func (o Request) Command(more ...string) string {
 	base := o.baseCommand()
-	words := slices.Clone(base.words)
-	value, normal := reflect.ValueOf(o), reflect.ValueOf(base.defaults)
+	words := slices.Concat(base.words, more)
+	value, normal := reflect.ValueOf(o.Flags), reflect.ValueOf(base.defaults)
 	for i := range value.NumField() {
 		field := value.Type().Field(i)
 		if !field.IsExported() || field.Tag.Get("name") == "node-args" {
@@ -59,9 +75,16 @@ func commandLine(o Options) string {
 		if field.Name == "Nodes" && len(o.Cluster) > 0 {
 			continue // a running cluster reports its own node names
 		}
-		words = append(words, flagText(flagName(field), option))
+		words = append(words, shell.Flag(flagName(field), option))
 	}
-	return joinCommand(words, o.NodeArgs)
+	return shell.Join(words, o.NodeArgs)
+}
+
+// planCommand returns the command that plays the stored plan in place of the drawn faults.
+func (f Flags) planCommand() string {
+	f.Nemesis, f.NemesisInterval, f.TestCount = faults.None, Default().NemesisInterval, 1
+	f.NemesisPlan = store.FaultsFile
+	return Request{Flags: f}.Command()
 }
 
 // isOverridden reports whether an option is repeated as the user has typed it. The seed is always
@@ -75,35 +98,16 @@ func (b baseCommand) isOverridden(field reflect.StructField) bool {
 
 // hasDefaultNode reports whether the test is the same without --bin. That takes more than the same
 // executable, because the default node also gets a workload and data directories.
-func (o Options) hasDefaultNode() bool {
-	if !isSelf(o.Bin) {
+func (o Request) hasDefaultNode() bool {
+	if !shell.IsSelf(o.Bin) {
 		return false
 	}
-	o.caller = caller{} // its functions are never equal
 	without := o
 	without.configureOwnNode()
-	return reflect.DeepEqual(without, o)
+	return reflect.DeepEqual(without.Flags, o.Flags)
 }
 
-// pasteable returns a command of maelraft with the program named as the user has named it.
-func (c caller) pasteable(command string) string {
-	name := "maelraft "
-	if c.linked {
-		name += "maelstrom "
-	}
-	if arguments, ok := strings.CutPrefix(command, name); ok && c.program != "" {
-		return c.program + " " + arguments
-	}
-	return command
-}
-
-// isSelf reports whether bin is the running executable.
-func isSelf(bin string) bool {
-	self, err := os.Executable()
-	return err == nil && filepath.Clean(self) == filepath.Clean(bin)
-}
-
-// flagName returns the command-line flag of a field of Options.
+// flagName returns the command-line flag of a field of Flags.
 func flagName(field reflect.StructField) string {
 	if name := field.Tag.Get("name"); name != "" {
 		return "--" + name

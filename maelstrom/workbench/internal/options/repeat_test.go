@@ -1,4 +1,4 @@
-package workbench
+package options
 
 import (
 	"math"
@@ -11,17 +11,17 @@ import (
 // The command includes every option that differs from its default.
 func TestCommandLine(t *testing.T) {
 	t.Parallel()
-	if got := commandLine(DefaultOptions()); got != "maelraft test" {
+	if got := plain().Command(); got != "maelraft test" {
 		t.Errorf("without options it is %q", got)
 	}
-	kind := reflect.TypeFor[Options]()
+	kind := reflect.TypeFor[Flags]()
 	for i := range kind.NumField() {
 		field := kind.Field(i)
 		if !field.IsExported() {
 			continue
 		}
-		o := DefaultOptions()
-		v := reflect.ValueOf(&o).Elem().Field(i)
+		o := plain()
+		v := reflect.ValueOf(&o.Flags).Elem().Field(i)
 		want := " " + flagName(field)
 		switch field.Type.Kind() {
 		case reflect.Bool:
@@ -45,14 +45,16 @@ func TestCommandLine(t *testing.T) {
 				want = " -- --x 'a b'"
 			}
 		}
-		o.useScenarioDefaults(nil)
-		if got := commandLine(o); got != "maelraft test"+want {
+		if o.Scenario != "" {
+			o = o.WithDefaults(nil)
+		}
+		if got := o.Command(); got != "maelraft test"+want {
 			t.Errorf("%s: %q, not %q", field.Name, got, want)
 		}
 	}
 	self, _ := os.Executable()
-	o := DefaultOptions()
-	if o.Bin = self; commandLine(o) != "maelraft test" {
+	o := plain()
+	if o.Bin = self; o.Command() != "maelraft test" {
 		t.Error("the command has --bin although it is the default")
 	}
 }
@@ -60,16 +62,28 @@ func TestCommandLine(t *testing.T) {
 // With --nemesis kill, the header warns about data loss unless nodes have a data directory.
 func TestKilledNodesLoseTheirData(t *testing.T) {
 	t.Parallel()
-	warned := func(change func(o *Options)) bool {
-		o := DefaultOptions()
+	warned := func(change func(o *Request)) bool {
+		o := plain()
 		o.Nemesis = "kill,partition"
 		change(&o)
-		return strings.Contains(strings.Join(conditions(o, 1), "\n"), "--data-flag")
+		conditions := o.Preview().Output.Header.Conditions
+		return strings.Contains(strings.Join(conditions, "\n"), "--data-flag")
 	}
-	if !warned(func(*Options) {}) {
+	if !warned(func(*Request) {}) {
 		t.Error("no warning without a data directory")
 	}
-	if warned(func(o *Options) { o.DataFlag = "--data-dir" }) || warned(func(o *Options) { o.Nemesis = "partition" }) {
+	if warned(func(o *Request) { o.DataFlag = "--data-dir" }) || warned(func(o *Request) { o.Nemesis = "partition" }) {
 		t.Error("unexpected warning")
+	}
+}
+
+// The command in a drawn plan names faults.txt, which may be another plan in the user's directory.
+func TestPrintedCommandDoesNotReadItsPlan(t *testing.T) {
+	t.Parallel()
+	o := plain()
+	o.Bin, _ = os.Executable()
+	o.NemesisPlan = writeFile(t, "0 1 kill n0")
+	if got := o.Command(); strings.Contains(got, "--bin") {
+		t.Error(got)
 	}
 }

@@ -1,74 +1,103 @@
-package workbench
+package options
 
 import (
+	"slices"
+	"time"
+
+	"maelraft/maelstrom/workbench/clock"
+	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/scenario"
+	"maelraft/maelstrom/workbench/internal/spec"
 	"maelraft/maelstrom/workbench/report"
 )
 
-// caller is all that a command or a series of tests adds to one test. The test does not know who
-// has filled it in. The zero value is that of a plain maelraft test.
-type caller struct {
+// Request is a test as it was asked for. Its methods return changed copies.
+type Request struct {
+	Flags
+	Added Additions
+
+	plan planFile // see ReadPlan
+}
+
+// Additions is all that a command, a series of tests or the Maelstrom mode adds to the flags of one
+// test. The zero value adds nothing.
+type Additions struct {
+	// Caller and AsMaelstrom become part of the description as they are.
+	spec.Caller
+	AsMaelstrom bool
+	// Purpose says what the test is for, one topic per line, before its other conditions.
+	Purpose []string
+	// LastCut gives a test with partitions a last one that outlasts the load.
+	LastCut bool
+	// Staleness makes seq-kv as stale as it may be at the end of the load.
+	Staleness bool
+	// Scenario, if not nil, is the scenario of a lesson, which --scenario need not offer.
+	Scenario *scenario.Scenario
+
 	// repeat is the basis of the command that repeats the test; nil means maelraft test.
 	repeat *baseCommand
-	// program replaces "maelraft" in the printed commands, unless it is "".
-	program string
-	// linked means that the program is named maelstrom, so it replaces "maelraft maelstrom".
-	linked bool
-	// answers means that the caller prints the answer, because the test is one of a series.
-	answers bool
-	// failed, if not nil, gets the error that leaves a test without a verdict, before the answer.
-	failed func(error)
-	// challenge is copied to Result.Challenge.
-	challenge string
-	// addsCut gives a test with partitions a last one that outlasts the load; see Options.lastCut.
-	addsCut bool
-	// addsStaleness makes seq-kv as stale as it may be at the end; see Options.staleFrom.
-	addsStaleness bool
-	// forDirtyWrites marks the test that challenges 6b and 6c add to those of the course.
-	forDirtyWrites bool
-	// ownNode means that the nodes are maelraft's own: the command tests its own executable.
-	ownNode bool
-	// header states the purpose of the test, one topic per line, before its other conditions.
-	header []string
-	// banner is the first line of jepsen.log.
-	banner string
-	// postponed lists the rules of Raft whose findings are only warnings.
-	postponed []string
-	// busyAdvice replaces defaultBusyAdvice.
-	busyAdvice string
-	// waiting, if not nil, shows a long wait of a test whose own output is hidden.
-	waiting func(text string)
-	// isLesson makes the network pause at each step of a scenario.
-	isLesson bool
-	// scenario, if not nil, is the scenario of a lesson, which --scenario need not offer.
-	scenario *scenario.Scenario
-	// narrate, if not nil, edits the contents of report.html, for example to add captions.
-	narrate func(report.Story) report.Story
 }
 
-// fail calls failed, if there is one.
-func (c caller) fail(err error) {
-	if c.failed != nil {
-		c.failed(err)
+// With is [Flags.With] for the flags of a request.
+func (o Request) With(more Flags, keep ...string) Request {
+	o.Flags = o.Flags.With(more, keep...)
+	return o
+}
+
+// WithDefaults returns the request with the defaults of the command line that depend on --scenario
+// and on the plan, which must have been read. given lists the flags that the user has typed.
+func (o Request) WithDefaults(given []string) Request {
+	if o.NemesisPlan != "" {
+		o = o.With(Flags{TimeLimit: o.secondsForPlan()}, given...)
 	}
+	if o.Scenario != "" {
+		o = o.With(Flags{NodeCount: ScenarioNodes, TimeLimit: scenarioSeconds}, given...)
+	}
+	return o
 }
 
-// behavior selects the parts of a test that work as in the official tool. Options.MaelstromQuirks
-// is independent of it: that selects the rules of the verdict. The zero value selects no part.
-type behavior struct {
-	// maelstromLauncher tries to start any file, in the directory that Maelstrom uses.
-	maelstromLauncher bool
-	// maelstromPhases schedules the load and the final operations as Maelstrom does.
-	maelstromPhases bool
-	// maelstromStats accepts an empty history, and counts final operations for --availability.
-	maelstromStats bool
-	// maelstromReport prints the result in Maelstrom's form.
-	maelstromReport bool
-	// jepsenStore gives the store Jepsen's names, links and files.
-	jepsenStore bool
-	// fixedQuirks means that the user cannot turn off Options.MaelstromQuirks, so no message
-	// mentions its flag.
-	fixedQuirks bool
-	// ignoresBusy makes late or missing replies count in full on a busy machine.
-	ignoresBusy bool
+// The last cut of a challenge covers the end of the load, so that it drops updates and no later
+// request makes a node send them again. It then continues, so that a few retries are dropped too.
+// results/tester.md has its effect on faulty and on correct nodes.
+const (
+	lastCutBefore = 3 * time.Second
+	lastCutAfter  = 3 * time.Second
+)
+
+// lastCut returns the cut that ends a challenge's test with partitions, or nil. Maelstrom's random
+// partitions may cut no link, or heal early. The seed selects the node.
+func (o Request) lastCut(settle time.Duration) *report.LastCut {
+	nodes := o.nodeNames()
+	if !o.Added.LastCut || !slices.Contains(o.faults(), faults.Partition) || len(nodes) < 2 {
+		return nil
+	}
+	limit := seconds(o.TimeLimit)
+	cut := &report.LastCut{
+		Node: nodes[clock.Stream(o.Seed, "nemesis", "last cut").IntN(len(nodes))],
+		At:   max(limit-lastCutBefore, limit/2),
+	}
+	if settle > 0 { // otherwise no final read could show what the cut has dropped
+		cut.Outlasts = lastCutAfter
+	}
+	return cut
+}
+
+// staleBefore covers the last adds, so that no read of the load brings a node up to date. Old
+// states during the whole load would starve a node that pauses after a failed cas.
+const staleBefore = time.Second
+
+// staleFrom returns the time from which a challenge makes seq-kv stale, or 0 if it does not.
+func (o Request) staleFrom() time.Duration {
+	if !o.Added.Staleness || o.MaelstromQuirks || o.NoServices || len(o.Cluster) > 0 {
+		return 0
+	}
+	limit := seconds(o.TimeLimit)
+	return max(limit-staleBefore, limit/2)
+}
+
+// judgesSafetyOnly reports whether this is a test of the course under faults. Whether the nodes
+// serve requests then depends on their timeouts, which are the student's choice.
+func (o Request) judgesSafetyOnly() bool {
+	return len(course.Find(o.Added.Challenge)) > 0 && len(o.faults()) > 0
 }

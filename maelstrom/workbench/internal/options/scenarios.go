@@ -1,4 +1,4 @@
-package workbench
+package options
 
 import (
 	"errors"
@@ -12,36 +12,23 @@ import (
 
 // Defaults of the command line with --scenario.
 const (
-	// scenarioNodes is even, because only then can a candidate have exactly half of the votes. Its
+	// ScenarioNodes is even, because only then can a candidate have exactly half of the votes. Its
 	// minority is as large as that of the paper's five nodes.
-	scenarioNodes = 6
+	ScenarioNodes = 6
 	// scenarioSeconds leaves time to start the nodes and to check the run within one minute.
 	scenarioSeconds = 55
 )
 
-// useScenarioDefaults adapts the options that the user has not given to --scenario.
-func (o *Options) useScenarioDefaults(given []string) {
-	if o.Scenario == "" {
-		return
-	}
-	if !slices.Contains(given, "--node-count") {
-		o.NodeCount = scenarioNodes
-	}
-	if !slices.Contains(given, "--time-limit") {
-		o.TimeLimit = scenarioSeconds
-	}
-}
-
 // selectScenarios returns the scenarios to run.
-func (o Options) selectScenarios() ([]scenario.Scenario, error) {
-	if s := o.caller.scenario; s != nil {
+func (o Request) selectScenarios() ([]scenario.Scenario, error) {
+	if s := o.Added.Scenario; s != nil {
 		return []scenario.Scenario{*s}, nil
 	}
 	return scenario.Select(o.Scenario)
 }
 
 // validateScenarioNames suggests a name for a misspelled scenario.
-func (o Options) validateScenarioNames() error {
+func (o Request) validateScenarioNames() error {
 	names := scenario.Names()
 	for name := range strings.SplitSeq(o.Scenario, ",") {
 		isKnown := slices.Contains(names, name) || name == "all"
@@ -52,7 +39,7 @@ func (o Options) validateScenarioNames() error {
 	return nil
 }
 
-func (o Options) validateScenario() error {
+func (o Request) validateScenario() error {
 	if o.Scenario == "" {
 		return nil
 	}
@@ -60,7 +47,7 @@ func (o Options) validateScenario() error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("--scenario: %w", err)
-	case o.Workload != linKV:
+	case o.Workload != LinKV:
 		return errors.New("--scenario requires --workload lin-kv")
 	case len(o.Cluster) > 0:
 		return errors.New("--scenario cannot control the messages of a running --cluster")
@@ -74,7 +61,7 @@ func (o Options) validateScenario() error {
 }
 
 // scenariosKill reports whether a selected scenario kills nodes.
-func (o Options) scenariosKill() bool {
+func (o Request) scenariosKill() bool {
 	selected, _ := o.selectScenarios() // Validate reports the error
 	return slices.ContainsFunc(selected, func(s scenario.Scenario) bool { return s.Kills })
 }

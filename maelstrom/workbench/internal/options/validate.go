@@ -1,4 +1,4 @@
-package workbench
+package options
 
 import (
 	"cmp"
@@ -44,25 +44,12 @@ const (
 	maxCount = 10_000
 )
 
-// OptionError reports an option that is invalid or that the program under test does not support.
-// Callers of Run can detect it with errors.As. The command exits with ExitBadArguments.
-type OptionError = members.OptionError
+// Error reports an option that is invalid.
+type Error = members.OptionError
 
-// parsing replaces Validate while a command line is parsed. The copies of the options share it, so
-// that the end of parsing reaches them all.
-type parsing struct{ validate func(Options) error }
-
-// Validate returns a one-line error for the first invalid option. It checks Bin only if it is set.
-// It checks the plan of NemesisPlan, unless that is in a pipe.
-func (o Options) Validate() error {
-	if o.parsing != nil && o.parsing.validate != nil {
-		return o.parsing.validate(o)
-	}
-	return o.validate()
-}
-
-// validate is Validate for the bench itself, which does not rely on the hooks of a parser.
-func (o Options) validate() error {
+// Validate returns a one-line error for the first invalid flag. It checks Bin only if it is set.
+// It checks the plan of NemesisPlan, unless that is in a pipe that has not been read.
+func (o Request) Validate() error {
 	for _, check := range []func() error{
 		o.validateNodeCount, // the others list the nodes
 		o.validateChoices, o.validateNodes, o.validateSize, o.validateTimes, o.validateMaxRSS, o.validateTransactions, o.validateBin, o.validateCluster,
@@ -78,7 +65,7 @@ func (o Options) validate() error {
 	return nil
 }
 
-func (o Options) validateChoices() error {
+func (o Request) validateChoices() error {
 	if len(course.Find(o.Workload)) > 0 {
 		return fmt.Errorf("--workload: %[1]s is not a workload; use --challenge %[1]s", o.Workload)
 	}
@@ -86,10 +73,10 @@ func (o Options) validateChoices() error {
 		name, value string
 		allowed     []string
 	}{
-		{"workload", o.Workload, workloadNames},
+		{"workload", o.Workload, Workloads},
 		{"latency-dist", o.LatencyDist, []string{network.DistConstant, network.DistUniform, network.DistExponential}},
 		{"topology", o.Topology, broadcast.Topologies},
-		{"watch-leader", o.WatchLeader, []string{watchAuto, watchOn, watchOff}},
+		{"watch-leader", o.WatchLeader, []string{WatchAuto, WatchOn, WatchOff}},
 	} {
 		if !slices.Contains(c.allowed, c.value) {
 			return fmt.Errorf("--%s must be one of %s, not %q%s",
@@ -97,7 +84,7 @@ func (o Options) validateChoices() error {
 				suggest.DidYouMean(c.value, c.allowed))
 		}
 	}
-	if o.FinalReads && o.Workload != linKV {
+	if o.FinalReads && o.Workload != LinKV {
 		return errors.New("--final-reads requires --workload lin-kv")
 	}
 	// A plan may lose its last kill while the user reduces it.
@@ -107,7 +94,7 @@ func (o Options) validateChoices() error {
 	return o.validateNemesis()
 }
 
-func (o Options) validateNemesis() error {
+func (o Request) validateNemesis() error {
 	named := o.drawnFaults()
 	for i, fault := range named {
 		switch {
@@ -132,7 +119,7 @@ func (o Options) validateNemesis() error {
 
 // validateNodes requires names that need no escaping in JSON or in a file name, and that Maelstrom
 // does not treat as client IDs.
-func (o Options) validateNodes() error {
+func (o Request) validateNodes() error {
 	for i, name := range o.Nodes {
 		switch {
 		case strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz0123456789_-") != "" || name == "":
@@ -146,24 +133,24 @@ func (o Options) validateNodes() error {
 	return nil
 }
 
-func (o Options) validateNodeCount() error {
+func (o Request) validateNodeCount() error {
 	if n := cmp.Or(len(o.Nodes), len(o.Cluster), o.NodeCount); n < 1 || n > maxNodes {
 		return fmt.Errorf("--node-count must be between 1 and %d, not %d", maxNodes, n)
 	}
 	return nil
 }
 
-func (o Options) validateSize() error {
+func (o Request) validateSize() error {
 	n := len(o.nodeNames())
 	if o.MaelstromQuirks && n > quirkMaxNodes && o.usesBlocks() {
 		remedy := "drop --maelstrom-quirks"
-		if o.behavior.fixedQuirks {
+		if o.Added.AsMaelstrom {
 			remedy = "use maelraft test"
 		}
 		return fmt.Errorf("--node-count %d: Maelstrom hangs on lin-kv with more than %d nodes; "+
 			"use fewer nodes, or %s", n, quirkMaxNodes, remedy)
 	}
-	if _, err := o.leastOK(); err != nil {
+	if _, err := ParseAvailability(o.Availability); err != nil {
 		return err
 	}
 	if o.TestCount < 1 {
@@ -173,7 +160,7 @@ func (o Options) validateSize() error {
 	return err
 }
 
-func (o Options) validateTimes() error {
+func (o Request) validateTimes() error {
 	switch {
 	case !within(o.Rate, 0, maxRate):
 		return fmt.Errorf("--rate must be between 0 and %d operations per second, not %v", maxRate, o.Rate)
@@ -196,17 +183,17 @@ func (o Options) validateTimes() error {
 }
 
 // validateMaxRSS rejects a limit that the user has chosen and that the bench could not enforce.
-func (o Options) validateMaxRSS() error {
+func (o Request) validateMaxRSS() error {
 	switch {
 	case o.MaxRSS < 0:
 		return fmt.Errorf("--max-rss must not be negative, but is %d", o.MaxRSS)
-	case o.MaxRSS > 0 && o.MaxRSS != DefaultOptions().MaxRSS && !process.CanMeasure:
+	case o.MaxRSS > 0 && o.MaxRSS != Default().MaxRSS && !process.CanMeasure:
 		return errors.New("--max-rss: this system cannot measure a node's memory; on Windows, use WSL")
 	}
 	return nil
 }
 
-func (o Options) validateTransactions() error {
+func (o Request) validateTransactions() error {
 	for _, n := range []struct {
 		name  string
 		value int
@@ -221,42 +208,15 @@ func (o Options) validateTransactions() error {
 	return nil
 }
 
-func (o Options) validateBin() error {
-	if o.Bin == "" || o.behavior.maelstromLauncher {
+func (o Request) validateBin() error {
+	if o.Bin == "" || o.Added.AsMaelstrom {
 		return nil
 	}
 	return proc.CheckBinIn(os.TempDir(), o.Bin)
 }
 
-// remoteFaults are the faults that remote nodes can inject.
-var remoteFaults = []string{
-	faults.Partition, faults.OneWay, faults.Bridge, faults.LeaderCut, faults.Loss, faults.Slow,
-}
-
-func (o Options) validateCluster() error {
-	switch {
-	case len(o.Cluster) == 0 && o.TLS != "":
-		return errors.New("--tls requires --cluster")
-	case len(o.Cluster) == 0:
-		return nil
-	case len(o.NodeArgs) > 0:
-		return fmt.Errorf("--cluster: unexpected argument %q: separate addresses with commas; running nodes take no arguments", o.NodeArgs[0])
-	case o.Bin != "":
-		return errors.New("--cluster cannot be combined with --bin")
-	case len(o.Nodes) > 0:
-		return errors.New("--cluster cannot be combined with --nodes: running nodes already have names")
-	}
-	for _, fault := range o.drawnFaults() {
-		if !slices.Contains(remoteFaults, fault) {
-			return fmt.Errorf("--nemesis %s is not available with --cluster, which supports %s",
-				fault, strings.Join(remoteFaults, ", "))
-		}
-	}
-	return nil
-}
-
-// parseRaftNames reads the value of --raft-names.
-func parseRaftNames(text string) (raftmsg.Names, error) {
+// ParseRaftNames reads the value of --raft-names.
+func ParseRaftNames(text string) (raftmsg.Names, error) {
 	names, err := raftmsg.ParseNames(text)
 	if err != nil {
 		return names, fmt.Errorf("%s: %w", raftmsg.NamesFlag, err)
@@ -265,8 +225,8 @@ func parseRaftNames(text string) (raftmsg.Names, error) {
 }
 
 // validateRaft rejects invalid names, and --raft where the bench would see no node's messages.
-func (o Options) validateRaft() error {
-	if _, err := parseRaftNames(o.RaftNames); err != nil {
+func (o Request) validateRaft() error {
+	if _, err := ParseRaftNames(o.RaftNames); err != nil {
 		return err
 	}
 	switch {

@@ -1,10 +1,13 @@
-package workbench
+package options
 
 import (
+	"slices"
 	"strings"
 	"time"
 
+	"maelraft/maelstrom/transport"
 	"maelraft/maelstrom/workbench/checker/isolation"
+	"maelraft/maelstrom/workbench/internal/spec"
 	"maelraft/maelstrom/workbench/workload"
 	"maelraft/maelstrom/workbench/workload/broadcast"
 	"maelraft/maelstrom/workbench/workload/counter"
@@ -18,19 +21,22 @@ import (
 	"maelraft/maelstrom/workbench/workload/uniqueids"
 )
 
-// linKV is the default workload. Several options apply only to it.
-const linKV = "lin-kv"
+// LinKV is the default workload. Several options apply only to it.
+const LinKV = "lin-kv"
 
-// workloadNames are the values of --workload.
-var workloadNames = []string{
-	"broadcast", "echo", "g-counter", "g-set", "kafka", linKV, "pn-counter",
+// Workloads are the values of --workload.
+var Workloads = []string{
+	"broadcast", "echo", "g-counter", "g-set", "kafka", LinKV, "pn-counter",
 	"txn-list-append", "txn-rw-register", "unique-ids",
 }
 
-// keyless lists the workloads without keys, which see the data of earlier tests.
-var keyless = []string{"broadcast", "g-counter", "g-set", "pn-counter"}
+// IsKeyless reports whether a workload has no keys, and so sees the data of earlier tests.
+func IsKeyless(workload string) bool {
+	return slices.Contains([]string{"broadcast", "g-counter", "g-set", "pn-counter"}, workload)
+}
 
-func isTransactional(workload string) bool { return strings.HasPrefix(workload, "txn-") }
+// IsTransactional reports whether a workload has transactions.
+func IsTransactional(workload string) bool { return strings.HasPrefix(workload, "txn-") }
 
 // Timeouts and sizes of workloads. replyTimeout and settle apply unless a workload sets its own.
 const (
@@ -45,56 +51,93 @@ const (
 	faultyOpsPerKey = 200
 )
 
-// profile is a workload with the client settings that Maelstrom uses for it.
-type profile struct {
-	workload.Workload
-	replyTimeout time.Duration // how long a client waits for a reply
-	settle       time.Duration // how long nodes get to converge after the faults are healed
-	reusable     bool          // a client is reused after an unknown outcome
-	ends         bool          // Maelstrom also runs final operations, and counts their messages
+// describeLoad returns the load, with the client settings that Maelstrom uses for its workload.
+func (o Request) describeLoad(cluster []*transport.Remote) spec.Load {
+	threads, _ := o.threads() // validated
+	l := spec.Load{
+		Workload: o.Workload, Threads: threads, Gap: o.gap(), TimeLimit: seconds(o.TimeLimit),
+		New: func() workload.Workload { return o.newWorkload(threads) }, ReplyTimeout: replyTimeout,
+	}
+	switch {
+	case o.Workload == "echo":
+	case o.Workload == "unique-ids":
+		l.Reusable = true
+	case o.Workload == LinKV:
+		l.Reusable, l.ReplyTimeout = true, max(timeoutLatencies*o.meanLatency(), minReplyTimeout)
+		for _, n := range cluster {
+			l.ReplyTimeout = max(l.ReplyTimeout, n.Timeout())
+		}
+	case IsTransactional(o.Workload):
+		l.Reusable, l.Settle, l.Models = true, settle, strings.Split(o.ConsistencyModels, ",")
+	default:
+		l.Settle, l.Ends = settle, true
+	}
+	if o.Scenario != "" {
+		l.Scenarios, _ = o.selectScenarios() // validated
+	}
+	return l
 }
 
-// newWorkload returns the workload that the options name, or the zero value for an unknown name.
-func newWorkload(o Options, threads int) profile {
-	n := len(o.nodeNames())
-	usual := func(w workload.Workload) profile { return profile{w, replyTimeout, settle, false, true} }
-	endless := func(w workload.Workload) profile { return profile{w, replyTimeout, settle, true, false} }
+// NewWorkload returns the workload that the flags name, for its help or its checker. It returns nil
+// for an unknown name, and an error for invalid settings of transactions.
+func (f Flags) NewWorkload() (workload.Workload, error) {
+	o := Request{Flags: f}
+	if err := o.validateTransactions(); err != nil {
+		return nil, err
+	}
+	return o.newWorkload(1), nil
+}
+
+func (o Request) newWorkload(threads int) workload.Workload {
 	switch o.Workload {
 	case "broadcast":
-		return usual(broadcast.New(o.nodeNames(), o.Topology))
+		return broadcast.New(o.nodeNames(), o.Topology)
 	case "echo":
-		return profile{Workload: echo.New(), replyTimeout: replyTimeout}
+		return echo.New()
 	case "g-counter", "pn-counter":
-		return usual(counter.New(o.Workload == "pn-counter"))
+		return counter.New(o.Workload == "pn-counter")
 	case "g-set":
-		return usual(gset.New(!o.MaelstromQuirks))
+		return gset.New(!o.MaelstromQuirks)
 	case "kafka":
-		return usual(kafka.New(o.KeyCount, o.MaxWritesPerKey))
-	case linKV:
-		return profile{linkv.New(max(threads/(2*n), 1), o.opsPerKey(), o.FinalReads), o.linKVTimeout(), 0, true, false}
+		w := kafka.New(o.KeyCount, o.MaxWritesPerKey)
+		if o.Added.AsMaelstrom {
+			return kafka.NewMaelstrom(w, threads, o.gap())
+		}
+		return w
+	case LinKV:
+		return linkv.New(max(threads/(2*len(o.nodeNames())), 1), o.opsPerKey(), o.FinalReads)
 	case "txn-list-append":
-		return endless(listappend.New(o.transactions()))
+		return o.withFinals(listappend.New(o.transactions()))
 	case "txn-rw-register":
-		return endless(rwregister.New(o.transactions()))
+		return o.withFinals(rwregister.New(o.transactions()))
 	case "unique-ids":
-		return profile{Workload: uniqueids.New(), replyTimeout: replyTimeout, reusable: true}
+		return uniqueids.New()
 	}
-	return profile{}
+	return nil
 }
 
-func (o Options) transactions() txn.Options {
+// withFinals returns a workload of transactions. In Maelstrom, it ends with its load.
+func (o Request) withFinals(w workload.Workload) workload.Workload {
+	if o.Added.AsMaelstrom {
+		return withoutFinals{w}
+	}
+	return w
+}
+
+// withoutFinals is a workload that ends with its load.
+type withoutFinals struct{ workload.Workload }
+
+func (withoutFinals) Final() []workload.Operation { return nil }
+
+func (o Request) transactions() txn.Options {
 	models, _ := isolation.ParseModels(o.ConsistencyModels) // validated
 	return txn.Options{Models: models, Keys: o.KeyCount, WritesPerKey: o.MaxWritesPerKey, MaxLength: o.MaxTxnLength}
 }
 
 // opsPerKey returns the number of operations per lin-kv key.
-func (o Options) opsPerKey() int {
+func (o Request) opsPerKey() int {
 	if len(o.faults()) > 0 || o.NemesisPlan != "" { // an empty plan keeps the load of its run
 		return faultyOpsPerKey
 	}
 	return opsPerKey
-}
-
-func (o Options) linKVTimeout() time.Duration {
-	return max(timeoutLatencies*o.meanLatency(), minReplyTimeout, o.clientTimeout)
 }

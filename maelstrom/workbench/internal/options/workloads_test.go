@@ -1,4 +1,4 @@
-package workbench
+package options
 
 import (
 	"math/rand/v2"
@@ -10,11 +10,11 @@ import (
 
 func TestOnlyLinKVIsServedByErrors(t *testing.T) {
 	t.Parallel()
-	for _, name := range workloadNames {
-		if name == linKV {
+	for _, name := range Workloads {
+		if name == LinKV {
 			continue
 		}
-		w := newWorkload(with(DefaultOptions(), Options{Workload: name}), 1)
+		w := plain().With(Flags{Workload: name}).newWorkload(1)
 		all, random := w.Setup(), rand.New(rand.NewPCG(1, 1))
 		for range 2000 {
 			all = append(all, w.Next(random))
