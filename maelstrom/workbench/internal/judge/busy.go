@@ -1,4 +1,4 @@
-package workbench
+package judge
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ import (
 // only if the nodes had time to answer and to converge. If they had not, a breach of these rules is
 // downgraded: it makes the verdict unknown. Any other breach makes it invalid on any machine. Each
 // such rule belongs to a phase, and only starvation that affects this phase downgrades it. It
-// counts in full if the diagnosis finds a cause that slowness cannot produce (see evidence.judge).
+// counts in full if the diagnosis finds a cause that slowness cannot produce (see Evidence.Judge).
 
 // lateAnomalies are those that a correct node also has if the final operations come too early.
 var lateAnomalies = []string{
@@ -27,82 +27,85 @@ var lateAnomalies = []string{
 	logs.Unseen, logs.LostCommit, txn.Disagree,
 }
 
-// gauge measures the strain on the machine in each phase of a test, so that a short spell of
+// Gauge measures the strain on the machine in each phase of a test, so that a short spell of
 // starvation is not lost in the average of a long test.
-type gauge struct {
-	measure func() func() clock.Strain // starts an interval
+type Gauge struct {
+	Measure func() func() clock.Strain // starts an interval
 	strain  func() clock.Strain        // describes the current phase; nil if there is none
-	phase   testPhase                  // the current phase, or the last one
+	phase   Phase                      // the current phase, or the last one
 	starved [phaseCount]string         // the starvation of each finished phase, or ""
 }
 
-// testPhase is a part of a test that the gauge measures separately.
-type testPhase int
+// Phase is a part of a test that the gauge measures separately.
+type Phase int
 
+// The phases of a test.
 const (
-	starting  testPhase = iota // init and the set-up of the workload
-	loading                    // the load
-	finishing                  // healing, settling and the final operations
+	Starting  Phase = iota // init and the set-up of the workload
+	Loading                // the load
+	Finishing              // healing, settling and the final operations
 	phaseCount
 )
 
-// start ends the current phase and starts another. It discards the measurement of the start of the
+// Start ends the current phase and starts another. It discards the measurement of the start of the
 // nodes: many programs saturate the machine then, which explains nothing that they do later.
-func (g *gauge) start(p testPhase) {
-	if g.phase != starting {
-		g.stop()
+func (g *Gauge) Start(p Phase) {
+	if g.phase != Starting {
+		g.Stop()
 	}
-	g.phase, g.strain = p, g.measure()
+	g.phase, g.strain = p, g.Measure()
 }
 
-// stop ends the current phase, if there is one.
-func (g *gauge) stop() {
+// Stop ends the current phase, if there is one.
+func (g *Gauge) Stop() {
 	if g.strain != nil {
 		g.starved[g.phase], g.strain = g.strain().Starvation(), nil
 	}
 }
 
-// defaultBusyAdvice tells the user how to relieve a machine that runs one test at a time.
-const defaultBusyAdvice = "stop other programs, or use fewer nodes or a lower --rate"
+// DefaultBusyAdvice tells the user how to relieve a machine that runs one test at a time.
+const DefaultBusyAdvice = "stop other programs, or use fewer nodes or a lower --rate"
 
 // busyAdvice tells the user how to relieve a machine that is too busy.
-func (o Options) busyAdvice() string { return cmp.Or(o.caller.busyAdvice, defaultBusyAdvice) }
+func (e *Evidence) busyAdvice() string {
+	return cmp.Or(e.Test.Caller.BusyAdvice, DefaultBusyAdvice)
+}
 
 // Nodes that send this many messages, in all and for each message of a client, can overload a
 // machine by themselves.
 const heavyTraffic, heavyTrafficPerClient = 20_000, 100
 
 // busyReason returns the reason for a verdict that is unknown because of starvation, or "".
-func (e *evidence) busyReason() string {
-	starved := cmp.Or(e.gauge.starved[:]...)
+func (e *Evidence) busyReason() string {
+	starved := cmp.Or(e.Gauge.starved[:]...)
 	if starved == "" {
 		return ""
 	}
-	nodes, clients := e.allMessages.Servers.Sent, e.allMessages.Clients.Sent
+	nodes, clients := e.AllMessages.Servers.Sent, e.AllMessages.Clients.Sent
 	if nodes >= max(heavyTraffic, heavyTrafficPerClient*clients) {
 		return fmt.Sprintf("the machine was too busy (%s), perhaps because of the nodes: they "+
 			"sent %d messages, beside %d to and from clients", starved, nodes, clients)
 	}
 	return fmt.Sprintf("the machine was too busy (%s), so late or missing replies may not be the "+
-		"nodes' fault: %s", starved, e.opts.busyAdvice())
+		"nodes' fault: %s", starved, e.busyAdvice())
 }
 
-// starvedIn reports whether starvation may have delayed the nodes in a phase. A starved load also
+// StarvedIn reports whether starvation may have delayed the nodes in a phase. A starved load also
 // affects the end of the test, unless the nodes had time to settle.
-func (e *evidence) starvedIn(p testPhase) bool {
-	settled := e.finals != nil && e.profile.settle > 0
-	return e.gauge.starved[p] != "" || p == finishing && !settled && e.starvedIn(loading)
+func (e *Evidence) StarvedIn(p Phase) bool {
+	settled := e.Finals != nil && e.Test.Load.Settle > 0
+	return e.Gauge.starved[p] != "" || p == Finishing && !settled && e.StarvedIn(Loading)
 }
 
 // isUntimed reports whether breaches of the rules of a phase that rest on timing are downgraded,
 // because the test was stopped or starved.
-func (e *evidence) isUntimed(p testPhase) bool {
-	return e.stopped || e.starvedIn(p) && !e.opts.behavior.ignoresBusy && !e.slownessRuledOut
+func (e *Evidence) isUntimed(p Phase) bool {
+	return e.Stopped || e.StarvedIn(p) && !e.Test.AsMaelstrom && !e.slownessRuledOut
 }
 
-// mayBeStarvation reports whether starvation may have caused the error that ended the test.
-func (e *evidence) mayBeStarvation(err error) bool {
-	return process.MayBeSlow(err) && e.isUntimed(e.gauge.phase)
+// MayBeStarvation reports whether starvation may have caused the error that ended the test.
+func (e *Evidence) MayBeStarvation(err error) bool {
+	return process.MayBeSlow(err) && e.isUntimed(e.Gauge.phase)
 }
 
 // distrustTiming downgrades the anomalies that early final operations can cause, unless a safety

@@ -1,4 +1,4 @@
-package workbench
+package judge
 
 import (
 	"slices"
@@ -22,12 +22,12 @@ func saysNothingSucceeded(c report.Cause) bool {
 }
 
 // judgeDenial excuses those causes if the faults can explain the failures.
-func (e *evidence) judgeDenial(j *judgment, f *figures.Facts) {
+func (e *Evidence) judgeDenial(j *judgment, f *figures.Facts) {
 	if !slices.ContainsFunc(j.causes, saysNothingSucceeded) || !f.Denied(neverSucceeded(f.Ops)) {
 		return
 	}
 	why := "the faults may have allowed none; test for longer, or with fewer faults"
-	if e.opts.NemesisPlan != "" {
+	if e.Test.Faults.Plan.Path != "" {
 		why = "the plan may have allowed none; leave some time without its faults"
 	}
 	j.excuseFailures()

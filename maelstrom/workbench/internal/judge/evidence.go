@@ -1,18 +1,19 @@
-package workbench
+package judge
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/diagnosis"
+	"maelraft/maelstrom/workbench/internal/spec"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/load"
 	"maelraft/maelstrom/workbench/network"
@@ -20,88 +21,95 @@ import (
 	"maelraft/maelstrom/workbench/report"
 )
 
-// evidence holds what the bench has observed of a test, besides the history. Its methods decide the
-// verdict, and have no access to the nodes or the clients.
-type evidence struct {
-	plan
+// Evidence is what the bench has observed of a test. A run fills in Violations and Gauge while the
+// nodes run, and the rest by the time they have stopped.
+type Evidence struct {
+	Test    spec.Test
+	Dir     string // of the run in the store
+	History *history.History
+	Facts   *figures.Facts // the raw data of the load
 
-	gauge      gauge
-	watched    bool           // nodes were polled for their status
-	end        time.Duration  // when the last operation of the load had ended
-	saturated  bool           // the CPUs were saturated during the load
-	failure    error          // what ended the test early, if the test still gets a verdict
-	stopped    bool           // the user interrupted the test
-	aborted    bool           // a violation ended the test early
-	net        *network.Stats // message counts for the statistics; nil means all messages
-	finals     *load.Finals
-	scenarios  []report.Scenario
-	processor  map[string]time.Duration // CPU time of each node during the load
-	stalls     []string                 // see findStalls
-	violations violationLog
-	missed     []missedFault
-	missedMu   sync.Mutex // held while the test runs and adds to missed
+	Gauge       Gauge
+	Violations  ViolationLog
+	Missed      []MissedFault
+	End         time.Duration // when the last operation of the load had ended
+	Saturated   bool          // the CPUs were saturated during the load
+	Failure     error         // what ended the test early
+	Stopped     bool          // the user interrupted the test
+	Aborted     bool          // a violation ended the test early
+	Finals      *load.Finals
+	Scenarios   []report.Scenario
+	Stalls      []string      // describe the nodes that left input unread or a line unfinished
+	AllMessages network.Stats // of all phases
 
-	// allMessages counts the messages of all phases.
-	allMessages network.Stats
 	// slownessRuledOut reports that the first finding has a cause that slowness cannot produce.
 	slownessRuledOut bool
 }
 
-// judge fills in the verdicts, the reasons and the findings.
-func (e *evidence) judge(
-	ctx context.Context, r *report.Result, h *history.History, f *figures.Facts,
-) error {
-	j, err := judge(ctx, e.profile, h)
-	if err != nil {
-		return err
+// Judge adds the verdicts, their causes and the findings to r, which has the run's measurements.
+// checked is the result of [Check].
+func (e *Evidence) Judge(r *report.Result, checked checker.Result) {
+	e.summarize(r)
+	measured, f := *r, e.Facts
+	if e.Test.Rules.SafetyOnly { // the rules on availability get no operations to look at
+		f = &figures.Facts{Net: f.Net}
 	}
-	measured := *r
 	explain := func() (atAnySpeed bool) {
 		*r = measured
-		e.applyRules(judgment{checked: j.checked, causes: slices.Clone(j.causes)}, r, h, f)
-		return diagnosis.Explain(r, e.toExplain(h, e.failure))
+		j := judgment{checked: checked}
+		j.addChecked(e.History)
+		e.applyRules(j, r, f)
+		return e.Explain(r, e.Failure)
 	}
 	if explain() && r.Excused && r.Verdict == checker.Unknown {
 		e.slownessRuledOut = true
 		explain()
 	}
-	return nil
 }
 
-// toExplain returns the input of the diagnosis. The journal of a running cluster is of no use to
-// it, because that lacks the messages between the nodes.
-func (e *evidence) toExplain(h *history.History, failure error) diagnosis.Run {
-	run := diagnosis.Run{History: h, Failure: failure, Stalls: e.stalls, Stopped: e.stopped}
-	if len(e.opts.Cluster) == 0 {
-		run.Dir, run.LogDir = e.dir, filepath.Join(e.dir, logsDir)
-		run.Storage, run.HasNodeArgs = e.opts.storage(), len(e.opts.NodeArgs) > 0
+// GiveUp is Judge for a test that Failure has left without a verdict. That is unknown, even if the
+// messages so far break rules of Raft. saturated means that the CPUs were, since the test started.
+func (e *Evidence) GiveUp(r *report.Result, saturated bool) {
+	e.summarize(r)
+	r.Checked.Official.Verdict, r.Checked.Strict.Verdict = checker.Unknown, checker.Unknown
+	j := judgment{causes: report.Causes{failureCause(e.Failure)}}
+	if busy := subject.Of(subject.Busy, ""); e.MayBeStarvation(e.Failure) {
+		j.add(busy, checker.Unknown, r.Busy)
+	} else if saturated && errors.Is(e.Failure, context.DeadlineExceeded) && r.Busy != "" {
+		j.add(busy, checker.Unknown,
+			"this machine had no idle CPU time, so the program may not have been scheduled")
 	}
-	return run
-}
-
-// storage returns what the options reveal about where the nodes keep their data.
-func (o Options) storage() diagnosis.Storage {
-	switch {
-	case o.hasDirectories() || o.hasNodeArg("--data-dir"):
-		return diagnosis.InDirectories
-	case isOwnProgram(o.Bin):
-		return diagnosis.InMemory
+	r.Conclude(j.causes)
+	if raft := e.checkRaft(&judgment{}, e.Facts.Net); raft != nil && raft.Messages > 0 {
+		r.Raft = raft
 	}
-	return diagnosis.UnknownStorage
+	e.Explain(r, e.Failure)
 }
 
-// isOwnProgram reports whether bin is the running executable, by any path or link.
-func isOwnProgram(bin string) bool {
-	self, _ := os.Executable() // after an error, SameFile gets nil and reports false
-	one, _ := os.Stat(self)
-	other, _ := os.Stat(bin)
-	return os.SameFile(one, other)
+// summarize adds to r what the evidence shows before any rule is applied.
+func (e *Evidence) summarize(r *report.Result) {
+	r.Saturated, r.Finals, r.Scenarios, r.Busy = e.Saturated, e.Finals, e.Scenarios, e.busyReason()
+	r.Unserved, r.NullLists = CountUnserved(e.History), CountNullLists(e.History)
+	e.noteMalformed()
+	r.Violations, r.ViolationCount = e.Violations.all()
+}
+
+// Explain is diagnosis.Explain for this test. The journal of a running cluster is of no use to it,
+// because that lacks the messages between the nodes.
+func (e *Evidence) Explain(r *report.Result, failure error) (atAnySpeed bool) {
+	run := diagnosis.Run{History: e.History, Failure: failure, Stalls: e.Stalls, Stopped: e.Stopped}
+	if nodes := e.Test.Nodes; nodes.Cluster == nil {
+		run.Dir, run.LogDir = e.Dir, filepath.Join(e.Dir, store.LogsDir)
+		run.Storage, run.HasNodeArgs = nodes.Storage, len(nodes.Args) > 0
+	}
+	return diagnosis.Explain(r, run)
 }
 
 // applyRules adds the rules of a test to the checker's judgment, and concludes the result.
-func (e *evidence) applyRules(j judgment, r *report.Result, h *history.History, f *figures.Facts) {
-	j.untimed = e.isUntimed(loading)
-	early := e.isUntimed(finishing) || e.failure != nil // the nodes had no time to converge
+func (e *Evidence) applyRules(j judgment, r *report.Result, f *figures.Facts) {
+	h := e.History
+	j.untimed = e.isUntimed(Loading)
+	early := e.isUntimed(Finishing) || e.Failure != nil // the nodes had no time to converge
 	if early {
 		j.distrustTiming()
 	}
@@ -110,27 +118,26 @@ func (e *evidence) applyRules(j judgment, r *report.Result, h *history.History, 
 			"the strict rules changed the course of the test; "+
 				"add --maelstrom-quirks to get Maelstrom's verdict")
 	}
-	if e.opts.needsSuccess(h) && !e.distortsStats(r.Violations, h) {
+	if e.needsSuccess() && !e.distortsStats(r.Violations, h) {
 		e.judgeStats(&j, h)
 	}
 	e.judgeDenial(&j, f)
-	j.judgeScenarios(e.scenarios)
-	j.judgeMissedFaults(e.missed, h)
-	if e.stopped {
+	j.judgeScenarios(e.Scenarios)
+	j.judgeMissedFaults(e.Missed, h)
+	if e.Stopped {
 		others := len(j.causes)
 		j.add(testRule("stopped"), checker.Unknown,
-			fmt.Sprintf("the test was stopped after %.1f s of load", e.end.Seconds()))
+			fmt.Sprintf("the test was stopped after %.1f s of load", e.End.Seconds()))
 		j.lead(others)
 	}
-	least, _ := e.opts.leastOK() // validated
-	if e.opts.behavior.maelstromStats {
+	if least := e.Test.Rules.LeastOK; e.Test.AsMaelstrom {
 		j.checkAvailability(h.Ops, least) // Maelstrom counts its final operations too
 	} else {
 		j.checkAvailability(f.Ops, least)
 	}
 	e.judgeMute(&j, r, f)
-	e.judgeViolations(&j, r, h)
-	if since, found := f.FindAbsence(); found && len(e.opts.Cluster) > 0 {
+	e.judgeViolations(&j, r)
+	if since, found := f.FindAbsence(); found && e.Test.Nodes.Cluster != nil {
 		j.failStrictUnless(j.untimed, "outage", fmt.Sprintf(
 			"no node served anything for five client timeouts, starting at %.1f s", since.Seconds()))
 	}
@@ -146,7 +153,7 @@ func (e *evidence) applyRules(j judgment, r *report.Result, h *history.History, 
 	j.blameBusy(r.Busy, r.Quirks)
 	r.Checked, r.Excused = j.checked, j.downgraded
 	if j.strict() != checker.Valid || j.official() != checker.Valid {
-		r.Stalls = e.stalls
+		r.Stalls = e.Stalls
 	}
 	e.judgeLeniencies(&j, h)
 	r.Conclude(j.causes)
@@ -154,14 +161,14 @@ func (e *evidence) applyRules(j judgment, r *report.Result, h *history.History, 
 
 // distortsStats reports whether the strict rules may be why a function never succeeded. A malformed
 // reply makes only its own operation fail.
-func (e *evidence) distortsStats(violations []*protocol.Violation, h *history.History) bool {
+func (e *Evidence) distortsStats(violations []*protocol.Violation, h *history.History) bool {
 	if !e.departsFromMaelstrom(violations) {
 		return false
 	}
 	isSkippedLine := func(v *protocol.Violation) bool {
-		return isRejected(v) && e.violations.opOf(v) == nil
+		return isRejected(v) && e.Violations.opOf(v) == nil
 	}
-	if e.aborted || slices.ContainsFunc(violations, isSkippedLine) {
+	if e.Aborted || slices.ContainsFunc(violations, isSkippedLine) {
 		return true
 	}
 	op := checkStats(h.Ops).Op
@@ -169,10 +176,10 @@ func (e *evidence) distortsStats(violations []*protocol.Violation, h *history.Hi
 }
 
 // judgeStats applies checkStats. A breach belongs to the load if the load alone shows one.
-func (e *evidence) judgeStats(j *judgment, h *history.History) {
-	phase := finishing
+func (e *Evidence) judgeStats(j *judgment, h *history.History) {
+	phase := Finishing
 	if checkStats(inPhase(h.Ops, history.Load)).Strict == checker.Invalid {
-		phase = loading
+		phase = Loading
 	}
 	c := checkStats(h.Ops)
 	c.Strict = j.downgrade(c.Strict, e.isUntimed(phase))
@@ -182,28 +189,29 @@ func (e *evidence) judgeStats(j *judgment, h *history.History) {
 
 // judgeViolations adds the protocol violations and the error that ended the test. If there is such
 // an error or a rejected line, these precede the reasons of their severity, which they may explain.
-func (e *evidence) judgeViolations(j *judgment, r *report.Result, h *history.History) {
+func (e *Evidence) judgeViolations(j *judgment, r *report.Result) {
 	others := len(j.causes)
-	for _, v := range e.violations.firstOfEachRule(r.Violations) {
-		op := e.violations.opOf(v)
+	for _, v := range e.Violations.firstOfEachRule(r.Violations) {
+		op := e.Violations.opOf(v)
 		j.record(report.Cause{
 			Subject: subject.OfViolation(v), Text: v.Error(),
 			Official: checker.Valid, Strict: checker.Invalid, Op: op,
-			Blocking: isRejected(v) && !isSurplus(v, r) && (op == nil || j.isBlockedBy(op, h)),
+			Blocking: isRejected(v) && !isSurplus(v, r) &&
+				(op == nil || j.isBlockedBy(op, e.History)),
 		})
 	}
-	if e.failure != nil {
-		j.record(failureCause(e.failure))
+	if e.Failure != nil {
+		j.record(failureCause(e.Failure))
 	}
-	if e.failure != nil || slices.ContainsFunc(r.Violations, isRejected) {
+	if e.Failure != nil || slices.ContainsFunc(r.Violations, isRejected) {
 		j.lead(others)
 	}
 }
 
 // judgeMute reports a node that stopped answering although it could reach a majority.
-func (e *evidence) judgeMute(j *judgment, r *report.Result, f *figures.Facts) {
+func (e *Evidence) judgeMute(j *judgment, r *report.Result, f *figures.Facts) {
 	mute := f.FindMute()
-	if mute == nil || e.opts.Scenario != "" { // scenarios block the cluster on purpose
+	if mute == nil || len(e.Test.Load.Scenarios) > 0 { // scenarios block the cluster on purpose
 		return
 	}
 	first := slices.IndexFunc(f.Ops, func(o *history.Op) bool {
@@ -211,12 +219,12 @@ func (e *evidence) judgeMute(j *judgment, r *report.Result, f *figures.Facts) {
 	})
 	defer j.showWith(f.Ops[first], len(j.causes))
 	switch {
-	case e.starvedIn(loading):
+	case e.StarvedIn(Loading):
 		j.failStrictUnless(j.untimed, "mute-node", fmt.Sprintf("node %s: %s", mute.Node, mute.Why))
-	case e.saturated:
+	case e.Saturated:
 		j.addStrict(testRule("mute-node"), checker.Unknown, fmt.Sprintf(
 			"node %s: %s, but this machine had no idle CPU time: %s",
-			mute.Node, mute.Why, e.opts.busyAdvice()))
+			mute.Node, mute.Why, e.busyAdvice()))
 	default:
 		r.Violations = append(r.Violations, mute)
 		r.ViolationCount++

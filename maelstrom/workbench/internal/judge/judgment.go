@@ -1,4 +1,4 @@
-package workbench
+package judge
 
 import (
 	"cmp"
@@ -12,9 +12,9 @@ import (
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/internal/wording"
+	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/report"
 	"maelraft/maelstrom/workbench/workload"
 )
@@ -28,11 +28,11 @@ type judgment struct {
 	untimed, downgraded bool
 }
 
-// judge runs the workload's checker on a history. If ctx is canceled, judge returns at once and the
+// Check runs the workload's checker on a history. If ctx is canceled, Check returns at once and the
 // checker finishes in the background.
-func judge(ctx context.Context, w workload.Workload, h *history.History) (judgment, error) {
+func Check(ctx context.Context, w workload.Workload, h *history.History) (checker.Result, error) {
 	if ctx.Err() != nil { // otherwise a fast checker could win the select below
-		return judgment{}, context.Cause(ctx)
+		return checker.Result{}, context.Cause(ctx)
 	}
 	found := make(chan checker.Result, 1)
 	go func() {
@@ -43,11 +43,9 @@ func judge(ctx context.Context, w workload.Workload, h *history.History) (judgme
 	}()
 	select {
 	case <-ctx.Done():
-		return judgment{}, context.Cause(ctx)
+		return checker.Result{}, context.Cause(ctx)
 	case r := <-found:
-		j := judgment{checked: r}
-		j.addChecked(h)
-		return j, nil
+		return r, nil
 	}
 }
 
@@ -93,6 +91,15 @@ func (j *judgment) record(c report.Cause) {
 	} else if checker.Worse(c.Official, c.Strict) != checker.Valid {
 		j.causes = append(j.causes, c)
 	}
+}
+
+// Merge returns the causes that affect a verdict, with equal ones merged.
+func Merge(all ...report.Cause) report.Causes {
+	var j judgment
+	for _, c := range all {
+		j.record(c)
+	}
+	return j.causes
 }
 
 // add applies the verdict of a rule to both verdicts.
@@ -227,10 +234,10 @@ func (j *judgment) addHistoryRules(h *history.History) {
 	if h.Incomplete == "" { // otherwise the successes may be in the missing part
 		j.record(checkStats(h.Ops))
 	}
-	var e evidence
-	e.noteMalformed(h)
-	violations, _ := e.violations.all()
-	e.judgeViolations(j, &report.Result{Violations: violations}, h)
+	e := Evidence{History: h}
+	e.noteMalformed()
+	violations, _ := e.Violations.all()
+	e.judgeViolations(j, &report.Result{Violations: violations})
 }
 
 // isBlockedBy reports whether malformed replies like that to op can explain why Maelstrom rejects
@@ -253,7 +260,7 @@ func (j *judgment) isBlockedBy(op *history.Op, h *history.History) bool {
 func failureCause(err error) report.Cause {
 	return report.Cause{
 		Text: err.Error(), Official: checker.Unknown, Strict: checker.Unknown,
-		Crash: errors.As(err, new(*CrashError)), Subject: subject.Of(subject.Failure, ""),
+		Crash: errors.As(err, new(*process.CrashError)), Subject: subject.Of(subject.Failure, ""),
 	}
 }
 
@@ -266,19 +273,13 @@ func (j *judgment) judgeScenarios(all []report.Scenario) {
 	}
 }
 
-// judgesSafetyOnly reports whether this is a test of the course under faults. Whether the nodes
-// serve requests then depends on their timeouts, which are the student's choice.
-func (o Options) judgesSafetyOnly() bool {
-	return len(course.Find(o.caller.challenge)) > 0 && len(o.faults()) > 0
-}
-
 // needsSuccess reports whether checkStats applies to a test. Scenarios and the course's faults
 // deny clients service on purpose, and Maelstrom does not object to an empty history.
-func (o Options) needsSuccess(h *history.History) bool {
-	if o.Scenario != "" || o.judgesSafetyOnly() {
+func (e *Evidence) needsSuccess() bool {
+	if len(e.Test.Load.Scenarios) > 0 || e.Test.Rules.SafetyOnly {
 		return false
 	}
-	return len(h.Ops) > 0 || !o.behavior.maelstromStats
+	return len(e.History.Ops) > 0 || !e.Test.AsMaelstrom
 }
 
 // checkStats applies Maelstrom's rule that every function that was invoked must succeed at least
@@ -340,11 +341,5 @@ func okFraction(ops []*history.Op) float64 {
 	if len(ops) == 0 {
 		return 1
 	}
-	ok := 0
-	for _, o := range ops {
-		if o.Outcome == history.OK {
-			ok++
-		}
-	}
-	return float64(ok) / float64(len(ops))
+	return float64(len(ops)-len(notOK(ops))) / float64(len(ops))
 }

@@ -1,4 +1,4 @@
-package workbench
+package judge
 
 import (
 	"slices"
@@ -11,24 +11,24 @@ import (
 
 // judgeLeniencies withholds the official verdict "valid" from a strict test that has spared the
 // nodes something for which Maelstrom may fail them.
-func (e *evidence) judgeLeniencies(j *judgment, h *history.History) {
-	if e.opts.MaelstromQuirks {
+func (e *Evidence) judgeLeniencies(j *judgment, h *history.History) {
+	if e.Test.Rules.Quirks {
 		return
 	}
-	if e.allMessages.HeldUntilInit > 0 {
+	if e.AllMessages.HeldUntilInit > 0 {
 		j.addLeniency("held-message",
 			"a peer's message was held until init_ok", "Maelstrom delivers it at once")
 	}
 	timedOut := func(o *history.Op) bool { return o.Code == history.Timeout }
-	closesClient := !e.profile.reusable && slices.ContainsFunc(h.Ops, timedOut)
-	if closesClient && e.allMessages.LateReplies > 0 {
+	closesClient := !e.Test.Load.Reusable && slices.ContainsFunc(h.Ops, timedOut)
+	if closesClient && e.AllMessages.LateReplies > 0 {
 		j.addLeniency("late-reply", "a reply after the timeout was tolerated",
 			"Maelstrom silences a node that replies to a closed client")
 	}
-	if e.profile.ends && hasServedRetry(inPhase(h.Ops, history.Final)) {
+	if e.Test.Load.Ends && hasServedRetry(inPhase(h.Ops, history.Final)) {
 		j.addLeniency("retried-final", "a final operation was retried", "Maelstrom tries it once")
 	}
-	if e.allMessages.Services["lww-kv"].Requests > 0 {
+	if e.AllMessages.Services["lww-kv"].Requests > 0 {
 		j.addLeniency("merged-replicas",
 			"the replicas of lww-kv were merged", "Maelstrom's never are")
 	}
@@ -44,8 +44,8 @@ func (j *judgment) addLeniency(name, spared, instead string) {
 
 func isLeniency(c report.Cause) bool { return subjectOf(c).Kind == subject.Leniency }
 
-// leniencyNote describes the first leniency of a test, or returns "".
-func (r Result) leniencyNote() string {
+// LeniencyNote describes the first leniency of a test, or returns "".
+func (r Result) LeniencyNote() string {
 	if i := slices.IndexFunc(r.Causes, isLeniency); i >= 0 {
 		return subjectOf(r.Causes[i]).LeniencyNote()
 	}
@@ -64,13 +64,11 @@ func hasServedRetry(finals []*history.Op) bool {
 	return false
 }
 
-// gradedVerdict returns the official verdict apart from leniencies. They depend on timing and
+// GradedVerdict returns the official verdict apart from leniencies. They depend on timing and
 // happen to correct nodes, so no grade may depend on them.
-func gradedVerdict(official checker.Verdict, causes report.Causes) checker.Verdict {
+func GradedVerdict(official checker.Verdict, causes report.Causes) checker.Verdict {
 	if !slices.ContainsFunc(causes, isLeniency) {
 		return official
 	}
 	return slices.DeleteFunc(slices.Clone(causes), isLeniency).Verdict(true)
 }
-
-func (r Result) gradedVerdict() checker.Verdict { return gradedVerdict(r.Official, r.Causes) }

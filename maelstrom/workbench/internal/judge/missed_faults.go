@@ -1,4 +1,4 @@
-package workbench
+package judge
 
 import (
 	"fmt"
@@ -9,21 +9,21 @@ import (
 	"maelraft/maelstrom/workbench/history"
 )
 
-// missedFault is a period in which a node of a running cluster did not accept its part of a fault.
+// MissedFault is a period in which a node of a running cluster did not accept its part of a fault.
 // The bench sends faults in the background, so the history already has the fault's start.
-type missedFault struct {
+type MissedFault struct {
 	Node  string        `json:"node"`
 	Since time.Duration `json:"since_ns"`
 	Error string        `json:"error"`
-	until time.Duration // the last attempt that failed
+	Until time.Duration `json:"-"` // the last attempt that failed
 }
 
 // judgeMissedFaults makes the verdict unknown if a node has served a request without its fault. A
 // node that the user has killed misses faults too, and that does not make the test easier.
-func (j *judgment) judgeMissedFaults(missed []missedFault, h *history.History) {
+func (j *judgment) judgeMissedFaults(missed []MissedFault, h *history.History) {
 	for _, m := range missed {
 		served := func(o *history.Op) bool {
-			meanwhile := o.Invoked.Time > m.Since && o.Returned.Time < m.until
+			meanwhile := o.Invoked.Time > m.Since && o.Returned.Time < m.Until
 			return meanwhile && o.Node == m.Node && o.Outcome == history.OK
 		}
 		if slices.ContainsFunc(h.Ops, served) {

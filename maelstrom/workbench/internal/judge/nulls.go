@@ -1,4 +1,4 @@
-package workbench
+package judge
 
 import (
 	"slices"
@@ -21,7 +21,8 @@ func hasNullList(o *history.Op) bool {
 	return isSet && o.Outcome == history.OK && !set.Given
 }
 
-func countNullLists(h *history.History) (count int) {
+// CountNullLists counts the replies that had null in place of a list.
+func CountNullLists(h *history.History) (count int) {
 	for _, o := range h.Ops {
 		if hasNullList(o) {
 			count++

@@ -1,4 +1,4 @@
-package workbench
+package judge
 
 import (
 	"io"
@@ -8,25 +8,13 @@ import (
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/report"
 )
-
-// raftRules returns the rules that the bench checks. Even the result for no messages lists them.
-func raftRules() []report.RaftRule {
-	found, _ := raftcheck.Check(strings.NewReader(""), raftcheck.Cluster{}) // reading cannot fail
-	return found.Rules
-}
-
-func ruleNames() (names []string) {
-	for _, r := range raftRules() {
-		names = append(names, r.Name)
-	}
-	return names
-}
 
 // raftSample is how many bytes of a journal are searched for Raft messages of unusual types. A Raft
 // begins with an election.
@@ -62,34 +50,27 @@ var raftUnchecked = subject.Of(subject.Raft, "")
 
 // checkRaft checks the run's messages against the rules of Raft. With --raft, it adds the outcome to
 // the verdicts. Without, it returns nil for nodes that are not a Raft.
-func (p *plan) checkRaft(j *judgment, stats network.Stats) *report.Raft {
-	hasMessages := p.journal != nil && len(p.opts.Cluster) == 0
-	if !p.opts.Raft && (!hasMessages || p.opts.RaftNames == "" && !mayBeRaft(p.dir, stats)) {
+func (e *Evidence) checkRaft(j *judgment, stats network.Stats) *report.Raft {
+	nodes, counts := e.Test.Nodes, e.Test.Rules.Raft
+	hasMessages := e.Test.Output.MessagesLimit > 0 && nodes.Cluster == nil
+	if !counts && (!hasMessages || nodes.RaftNames == "" && !mayBeRaft(e.Dir, stats)) {
 		return nil
 	}
-	found, err := checkJournal(p.dir, p.nodes, p.opts)
+	found, err := raftcheck.CheckDir(e.Dir, raftcheck.Cluster{
+		Nodes: nodes.Names, ChangesMembers: e.Test.Faults.Has(faults.Members),
+		Names: raftmsg.ValidNames(nodes.RaftNames),
+	})
 	switch {
-	case err != nil && p.opts.Raft:
+	case err != nil && counts:
 		j.add(raftUnchecked, checker.Unknown, "Raft's rules were not checked: "+err.Error())
 		return nil
-	case p.opts.Raft:
+	case counts:
 		found.Counts = true
-		j.addRaft(found, p.opts.caller.postponed)
+		j.addRaft(found, e.Test.Caller.Postponed)
 	case found.Messages == 0:
 		return nil
 	}
 	return &found.Raft
-}
-
-func checkJournal(dir string, nodes []string, o Options) (raftcheck.Result, error) {
-	file, err := os.Open(filepath.Join(dir, network.MessagesFile))
-	if err != nil {
-		return raftcheck.Result{}, err
-	}
-	defer func() { _ = file.Close() }() // it was only read
-	return raftcheck.Check(file, raftcheck.Cluster{
-		Nodes: nodes, ChangesMembers: o.changesMembers(), Names: raftmsg.ValidNames(o.RaftNames),
-	})
 }
 
 // addRaft makes a run invalid if it breaks a rule of Raft or is no Raft at all, and unknown if its

@@ -1,7 +1,6 @@
-package workbench
+package judge
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -10,21 +9,39 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/spec"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/protocol"
 	"maelraft/maelstrom/workbench/report"
 )
 
-// answer returns the block that ends the output of a test with a verdict.
-func (r Result) answer() report.Answer {
-	a := r.Answer()
+// Result is the outcome of one test, in the form of results.json.
+type Result struct {
+	report.Result
+	// Options are the user's flags; see spec.Output.
+	Options   any    `json:"options"`
+	Challenge string `json:"challenge,omitempty"`
+	Lesson    string `json:"lesson,omitempty"`
+
+	// Test is the description of the test, unless that has run in virtual time.
+	Test spec.Test `json:"-"`
+	// Command repeats the test. Unlike Options, it has no values that the test has measured.
+	Command string `json:"-"`
+	// Failure is the error that ended the test early, whether or not it still has a verdict.
+	Failure error `json:"-"`
+}
+
+// Answer returns the block that ends the output of a test with a verdict.
+func (r Result) Answer() report.Answer {
+	a := r.Result.Answer()
 	if r.Verdict != checker.Valid {
 		besides := r.Causes.Besides(r.FirstFinding(), r.Quirks)
 		a.Notes = slices.Concat(r.Unserved.TimeoutNotes(), besides, a.Notes)
 	}
-	if r.Options.behavior.fixedQuirks {
+	if r.Test.AsMaelstrom {
 		a.Notes = withoutQuirksFlag(a.Notes, r.Violations)
 	}
-	a.Repeat = r.Options.caller.pasteable(r.command)
+	a.Repeat = r.Test.Caller.Program.Pasteable(r.Command)
 	return a
 }
 
@@ -41,9 +58,9 @@ func withoutQuirksFlag(notes []string, violations []*protocol.Violation) []strin
 	return notes
 }
 
-// answerWithoutVerdict returns the block that ends the output of a test that an error has aborted.
-func (r Result) answerWithoutVerdict() report.Answer {
-	a := r.answer()
+// AnswerWithoutVerdict returns the block that ends the output of a test that an error has aborted.
+func (r Result) AnswerWithoutVerdict() report.Answer {
+	a := r.Answer()
 	a.Verdict, a.Scope, a.Notes = "", "", r.Faults.GuessNotes()
 	if len(r.Reasons) > 1 { // the first is the error
 		a.Notes = append(a.Notes, r.Reasons[1:]...)
@@ -54,12 +71,12 @@ func (r Result) answerWithoutVerdict() report.Answer {
 		a.Notes = append(a.Notes,
 			fmt.Sprintf("Before that, node %s broke the protocol: %s.", v.Node, v.Why))
 	}
-	a.Notes = append(a.Notes, "Node logs (stderr): "+filepath.Join(r.Store, logsDir))
+	a.Notes = append(a.Notes, "Node logs (stderr): "+filepath.Join(r.Store, store.LogsDir))
 	return a
 }
 
-// worst returns the first element whose finding no other outranks. all must not be empty.
-func worst[T any](all []T, finding func(T) report.Finding) T {
+// Worst returns the first element whose finding no other outranks. all must not be empty.
+func Worst[T any](all []T, finding func(T) report.Finding) T {
 	found := all[0]
 	for _, one := range all[1:] {
 		if finding(one).Outranks(finding(found)) {
@@ -69,29 +86,13 @@ func worst[T any](all []T, finding func(T) report.Finding) T {
 	return found
 }
 
-// countUnserved counts the requests that the nodes did not serve. It leaves out the operations that
+// CountUnserved counts the requests that the nodes did not serve. It leaves out the operations that
 // the bench itself has ended.
-func countUnserved(h *history.History) figures.Unserved {
+func CountUnserved(h *history.History) figures.Unserved {
 	if h.Foreign { // in other tests, a failure without an error may be a result
 		return figures.Unserved{}
 	}
 	return figures.CountUnserved(slices.DeleteFunc(slices.Clone(h.Ops), func(o *history.Op) bool {
 		return o.Entry().F == crash || o.Code == history.Stopped
 	}))
-}
-
-// addRemarks adds to sum what the remarks on a valid test count, for a series of tests.
-func addRemarks(sum *report.Result, r Result) {
-	sum.Faults.Add(r.Faults)
-	sum.Unserved.Add(r.Unserved)
-	sum.NullLists += r.NullLists
-	sum.LastCut = cmp.Or(r.LastCut, sum.LastCut)
-}
-
-// remarksOf returns a result that has only the sums of addRemarks.
-func remarksOf(results []Result) (sum report.Result) {
-	for _, r := range results {
-		addRemarks(&sum, r)
-	}
-	return sum
 }

@@ -1,81 +1,68 @@
-package workbench
+package judge
 
 import (
-	"cmp"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/raftcheck"
 	"maelraft/maelstrom/workbench/internal/resultfile"
-	"maelraft/maelstrom/workbench/network"
+	"maelraft/maelstrom/workbench/internal/subject"
 	"maelraft/maelstrom/workbench/report"
 )
 
-// storedRun is the result of a stored test. A test judges more than its history shows (protocol
-// violations, availability, mute nodes, crashes), so Check takes over the stored verdicts instead
-// of repeating those rules.
-type storedRun struct {
-	resultfile.Run
-	findings []report.Finding // none in the results of earlier releases
+// Stored is a history from a file, with what the directory of its run records.
+type Stored struct {
+	History *history.History
+	Checked checker.Result // see Check
+	// Run is the result of a test of the bench, or nil. A test judges more than its history shows
+	// (protocol violations, availability, mute nodes, crashes), so its causes are taken over.
+	Run *resultfile.Run
+	// OtherModels means that the checker had other consistency models than in that test.
+	OtherModels bool
+	// Raft is the check of the run's messages, or nil if that does not count.
+	Raft *raftcheck.Result
+	// MayLackItsEnd means that the history may be cut off, although nothing proves it.
+	MayLackItsEnd bool
+	// LeastOK is the --availability of a run of Jepsen, and Crash what ended it early, or "".
+	LeastOK float64
+	Crash   string
 }
 
-// readStoredRun reads the results in a directory. It returns nil if no test has run there.
-func readStoredRun(dir string) (*storedRun, error) {
-	file := filepath.Join(dir, resultsFile)
-	text, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		if _, err := os.Stat(filepath.Join(dir, logsDir)); err != nil {
-			return nil, nil
-		}
-		return &storedRun{Run: resultfile.Run{
-			Official: checker.Unknown, Strict: checker.Unknown,
-			Reasons: []string{"the test did not finish: there is no " + resultsFile},
-		}}, nil
+// Causes returns the causes of the history's verdicts.
+func (s Stored) Causes() report.Causes {
+	j, h := judgment{checked: s.Checked}, s.History
+	j.addChecked(h)
+	if s.Run != nil && s.Run.Excused {
+		j.distrustTiming()
 	}
-	if err != nil {
-		return nil, &FileError{File: file, Err: errors.Unwrap(err)}
+	if s.Raft != nil {
+		j.addRaft(*s.Raft, nil)
 	}
-	parsed, err := resultfile.Parse(text)
-	if err != nil {
-		err = fmt.Errorf("not a test result: %w", err)
-		return nil, &FileError{File: file, Err: err}
+	if s.Run != nil {
+		j.addStoredRun(storedRun{s.Run}, h, s.OtherModels)
+	} else if !h.Foreign || len(h.Ops) == 0 && len(h.Notes) == 0 {
+		j.addHistoryRules(h)
 	}
-	var explained struct{ Findings []report.Finding }
-	_ = json.Unmarshal(text, &explained) // the verdict does not depend on them
-	run := storedRun{parsed, explained.Findings}
-	if !resultfile.IsVerdict(run.Official) || !resultfile.IsVerdict(run.Strict) {
-		return nil, &FileError{File: file, Err: errors.New("it has no verdict")}
+	if s.MayLackItsEnd {
+		j.excuseFailures() // the success may be in the missing part
 	}
-	return &run, run.addMissedTargets(filepath.Join(dir, resultfile.MissedFile))
+	if s.LeastOK > 0 {
+		j.checkAvailability(h.Ops, s.LeastOK)
+	}
+	if first := len(j.causes); s.Crash != "" {
+		j.add(subject.Of(subject.Failure, ""), checker.Unknown, "the test did not finish: "+s.Crash)
+		j.lead(first)
+	}
+	return j.causes
 }
 
-// addMissedTargets adds the verdict of the run's challenge, if that was not passed.
-func (r *storedRun) addMissedTargets(file string) error {
-	text, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return &FileError{File: file, Err: errors.Unwrap(err)}
-	}
-	missed, verdict := resultfile.ParseMissed(text)
-	r.Official, r.Strict = checker.Worse(r.Official, verdict), checker.Worse(r.Strict, verdict)
-	r.Reasons = append(r.Reasons, missed...)
-	if r.Causes != nil {
-		r.Causes = append(r.Causes, missedCauses(missed, verdict)...)
-	}
-	return nil
-}
+// storedRun is Stored.Run.
+type storedRun struct{ *resultfile.Run }
 
-// missedCauses returns the causes for the targets that a challenge has missed.
-func missedCauses(missed []string, verdict checker.Verdict) report.Causes {
+// MissedCauses returns the causes for the targets that a challenge has missed.
+func MissedCauses(missed []string, verdict checker.Verdict) report.Causes {
 	all := report.CausesOf(missed, verdict, verdict)
 	for i := range all {
 		all[i].Subject = testRule("challenge")
@@ -83,26 +70,21 @@ func missedCauses(missed []string, verdict checker.Verdict) report.Causes {
 	return all
 }
 
-// operations returns how many operations the history must have at least.
-func (r *storedRun) operations() int {
-	return r.Figures.Operations.Total + r.Finals.Served
-}
-
 // aborted reports whether the test ended without any verdict, as it does when a node crashes.
-func (r *storedRun) aborted() bool {
+func (r storedRun) aborted() bool {
 	return r.Strict == checker.Unknown && r.Official == checker.Unknown &&
 		r.Checked.Strict.Verdict == checker.Unknown && r.Checked.Official.Verdict == checker.Unknown
 }
 
 // countsAnomalies reports whether a cause is the count of an anomaly that the checker has found.
-func (r *storedRun) countsAnomalies(c report.Cause) bool {
+func (r storedRun) countsAnomalies(c report.Cause) bool {
 	about := subjectOf(c)
 	return about.Count > 0 && (r.Checked.Official.Counts[about.Name] == about.Count ||
 		r.Checked.Strict.Counts[about.Name] == about.Count)
 }
 
 // hasOtherCause reports whether the run has a cause besides the anomalies.
-func (r *storedRun) hasOtherCause() bool {
+func (r storedRun) hasOtherCause() bool {
 	all := r.Causes
 	if all == nil {
 		all = report.CausesOf(r.Reasons, r.Official, r.Strict)
@@ -111,7 +93,7 @@ func (r *storedRun) hasOtherCause() bool {
 }
 
 // causes returns the causes of the stored verdicts. With otherModels, it omits the checker's.
-func (r *storedRun) causes(otherModels bool) report.Causes {
+func (r storedRun) causes(otherModels bool) report.Causes {
 	if r.Causes.Verdict(true) == r.Official && r.Causes.Verdict(false) == r.Strict {
 		return slices.DeleteFunc(slices.Clone(r.Causes), func(c report.Cause) bool {
 			return otherModels && c.Checker
@@ -124,7 +106,7 @@ func (r *storedRun) causes(otherModels bool) report.Causes {
 	case len(all) == 0:
 		return report.Causes{{
 			Subject: testRule("stored-verdict"), Official: r.Official, Strict: r.Strict,
-			Text: resultsFile + " has this verdict without a reason; repeat the test",
+			Text: resultfile.Name + " has this verdict without a reason; repeat the test",
 		}}
 	}
 	return all
@@ -133,7 +115,7 @@ func (r *storedRun) causes(otherModels bool) report.Causes {
 // addStoredRun merges the verdicts of the test into those of the checker. With otherModels, the
 // checker was asked a different question than in the test, so a test that failed for anomalies
 // alone does not count.
-func (j *judgment) addStoredRun(run *storedRun, h *history.History, otherModels bool) {
+func (j *judgment) addStoredRun(run storedRun, h *history.History, otherModels bool) {
 	aborted := run.aborted() && run.hasOtherCause()
 	if aborted {
 		// The test did not judge this history. It lacks the final phase that checkers expect.
@@ -149,7 +131,7 @@ func (j *judgment) addStoredRun(run *storedRun, h *history.History, otherModels 
 	others := len(j.causes)
 	for _, c := range withoutNullLists(run.causes(otherModels), h) {
 		if first, _, more := strings.Cut(c.Text, "\n"); more { // a crash quotes the node's log
-			c.Text = first + " (" + resultsFile + " has the details)"
+			c.Text = first + " (" + resultfile.Name + " has the details)"
 		}
 		// The check may have found the cause again, in other words than the test.
 		isAlike := func(found report.Cause) bool {
@@ -163,33 +145,4 @@ func (j *judgment) addStoredRun(run *storedRun, h *history.History, otherModels 
 	if aborted || denied || run.Excused {
 		j.lead(others)
 	}
-}
-
-// addIncomplete makes the verdict unknown for a history that lacks operations.
-func (j *judgment) addIncomplete(why string) {
-	j.add(testRule("incomplete"), checker.Unknown, "the history is incomplete: "+why)
-}
-
-// checkStoredRaft checks the messages of a stored run, if opts asks for it.
-func checkStoredRaft(
-	j *judgment, from source, nodes []string, opts CheckOptions,
-) (*report.Raft, error) {
-	if !opts.Raft {
-		return nil, nil
-	}
-	if from.run == nil {
-		err := errors.New("--raft needs the directory of a run of maelraft test")
-		return nil, &FileError{File: from.file, Err: err}
-	}
-	dir := filepath.Dir(from.file)
-	found, err := checkJournal(dir, nodes, Options{
-		Nemesis: from.run.Options.Nemesis, RaftNames: from.run.Options.RaftNames,
-	})
-	if err != nil {
-		file := filepath.Join(dir, network.MessagesFile)
-		return nil, &FileError{File: file, Err: cmp.Or(errors.Unwrap(err), err)}
-	}
-	found.Counts = true
-	j.addRaft(found, nil)
-	return &found.Raft, nil
 }

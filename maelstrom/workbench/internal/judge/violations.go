@@ -1,4 +1,4 @@
-package workbench
+package judge
 
 import (
 	"cmp"
@@ -32,8 +32,8 @@ func ruleOf(v *protocol.Violation, op *history.Op) protocolRule {
 	return rule
 }
 
-// violationLog counts violations and keeps the first of each rule. It is safe for concurrent use.
-type violationLog struct {
+// ViolationLog counts violations and keeps the first of each rule. It is safe for concurrent use.
+type ViolationLog struct {
 	mu     sync.Mutex
 	kept   []*protocol.Violation
 	ops    map[*protocol.Violation]*history.Op // of those kept that are about a reply to a client
@@ -41,11 +41,11 @@ type violationLog struct {
 	count  int
 }
 
-// add records a violation, and reports whether it is the first of its rule.
-func (l *violationLog) add(v *protocol.Violation) (first bool) { return l.addFor(nil, v) }
+// Add records a violation, and reports whether it is the first of its rule.
+func (l *ViolationLog) Add(v *protocol.Violation) (first bool) { return l.addFor(nil, v) }
 
-// addFor is add for a violation in a reply to op, which may be nil.
-func (l *violationLog) addFor(op *history.Op, v *protocol.Violation) (first bool) {
+// addFor is Add for a violation in a reply to op, which may be nil.
+func (l *ViolationLog) addFor(op *history.Op, v *protocol.Violation) (first bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.byRule == nil {
@@ -60,14 +60,14 @@ func (l *violationLog) addFor(op *history.Op, v *protocol.Violation) (first bool
 }
 
 // opOf returns the operation whose reply is the violation, or nil.
-func (l *violationLog) opOf(v *protocol.Violation) *history.Op {
+func (l *ViolationLog) opOf(v *protocol.Violation) *history.Op {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.ops[v]
 }
 
 // all returns the violations that were kept, earliest first, and the number of all violations.
-func (l *violationLog) all() ([]*protocol.Violation, int) {
+func (l *ViolationLog) all() ([]*protocol.Violation, int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	byTime := func(a, b *protocol.Violation) int { return cmp.Compare(a.At, b.At) }
@@ -75,7 +75,7 @@ func (l *violationLog) all() ([]*protocol.Violation, int) {
 }
 
 // firstOfEachRule returns the first violation of each rule.
-func (l *violationLog) firstOfEachRule(all []*protocol.Violation) (first []*protocol.Violation) {
+func (l *ViolationLog) firstOfEachRule(all []*protocol.Violation) (first []*protocol.Violation) {
 	seen := map[protocolRule]bool{}
 	for _, v := range all {
 		if rule := ruleOf(v, l.opOf(v)); !seen[rule] {
@@ -87,25 +87,30 @@ func (l *violationLog) firstOfEachRule(all []*protocol.Violation) (first []*prot
 }
 
 // noteMalformed records each malformed reply as a protocol violation.
-func (e *evidence) noteMalformed(h *history.History) {
-	for _, o := range h.Ops {
+func (e *Evidence) noteMalformed() {
+	for _, o := range e.History.Ops {
 		if text, found := o.Violation(); found {
 			v := &protocol.Violation{Node: o.Node, Why: text, At: o.Returned.Time}
-			e.violations.addFor(o, v)
+			e.Violations.addFor(o, v)
 		}
 	}
 }
 
-func hasViolation(o *history.Op) bool {
-	_, found := o.Violation()
-	return found
+// Violated reports whether a node has committed a protocol violation that counts for the verdict.
+func (e *Evidence) Violated() bool {
+	hasViolation := func(o *history.Op) bool {
+		_, found := o.Violation()
+		return found
+	}
+	_, count := e.Violations.all()
+	return !e.Test.Rules.Quirks && (count > 0 || slices.ContainsFunc(e.History.Ops, hasViolation))
 }
 
 // departsFromMaelstrom reports whether the strict rules have changed the course of the test, so
 // that it cannot show that Maelstrom would accept the nodes. They have if a violation ended the
 // test, or if the bench rejected a line: Maelstrom accepts such a line or silences the node.
-func (e *evidence) departsFromMaelstrom(violations []*protocol.Violation) bool {
-	return !e.opts.MaelstromQuirks && (e.aborted || slices.ContainsFunc(violations, isRejected))
+func (e *Evidence) departsFromMaelstrom(violations []*protocol.Violation) bool {
+	return !e.Test.Rules.Quirks && (e.Aborted || slices.ContainsFunc(violations, isRejected))
 }
 
 // isRejected reports whether the bench has discarded the line that broke the protocol.
