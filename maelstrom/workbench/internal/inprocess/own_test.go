@@ -126,7 +126,7 @@ func runOwnNode(t *testing.T, o workbench.Options) (r workbench.Result) {
 	}
 	var text strings.Builder
 	synctest.Test(t, func(t *testing.T) {
-		ctx := inprocess.WithNodes(t.Context(), launchOwnNode(o))
+		ctx := inprocess.With(t.Context(), inprocess.Machine{Nodes: launchOwnNode(o)})
 		var err error
 		if r, err = workbench.Run(ctx, o, &text); err != nil || r.Verdict != checker.Valid {
 			t.Fatalf("seed %d: %s, %v\n%s", o.Seed, r.Verdict, err, &text)

@@ -82,7 +82,8 @@ func playPlan(t *testing.T, plan, flags string) (r workbench.Result, output stri
 	var text strings.Builder
 	synctest.Test(t, func(t *testing.T) {
 		var err error
-		r, err = workbench.Run(inprocess.WithNodes(t.Context(), launchOwnNode(o)), o, &text)
+		ctx := inprocess.With(t.Context(), inprocess.Machine{Nodes: launchOwnNode(o)})
+		r, err = workbench.Run(ctx, o, &text)
 		if err != nil {
 			t.Fatalf("%v; the plan:\n%s\n%s", err, plan, &text)
 		}

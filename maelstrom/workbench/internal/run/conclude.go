@@ -1,51 +1,47 @@
-package workbench
+package run
 
 import (
 	"context"
-	"errors"
-	"path/filepath"
-	"time"
+	"slices"
 
 	"maelraft/maelstrom/internal/base/printable"
 	"maelraft/maelstrom/workbench/checker"
+	"maelraft/maelstrom/workbench/checker/isolation"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/history"
-	"maelraft/maelstrom/workbench/internal/diagnosis"
 	"maelraft/maelstrom/workbench/internal/jepsenstore"
-	"maelraft/maelstrom/workbench/internal/subject"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/report"
 )
 
 // conclude checks the finished history, computes the statistics, and prints and stores the result.
-func (b *bench) conclude(ctx context.Context) (Result, error) {
-	h := b.load.History()
-	b.out.Doing("Checking %s ...", printable.Count(len(h.Ops), "operation", "operations"))
+func (b *bench) conclude(ctx context.Context) (judge.Result, error) {
+	b.out.Doing("Checking %s ...", printable.Count(len(b.History.Ops), "operation", "operations"))
 	if b.cluster != nil {
-		b.allMessages = b.cluster.Net.Snapshot()
+		b.AllMessages = b.cluster.Net.Snapshot()
 	}
-	r, facts := b.measure(h)
-	judged := facts
-	if b.opts.judgesSafetyOnly() { // the rules on availability get no operations to look at
-		judged = &figures.Facts{Net: facts.Net}
-	}
-	if err := b.judge(ctx, &r.Result, h, judged); err != nil {
+	r := b.measure()
+	checked, err := judge.Check(ctx, b.workload, b.History)
+	if err != nil {
 		return r, err
 	}
+	b.Judge(&r.Result, checked)
 	if r.Verdict != checker.Valid && b.cluster != nil {
 		r.Stderr = b.cluster.LastWords() // a thread may have crashed while the process kept running
 	}
-	b.store(&r, facts)
+	b.store(&r)
 	if r.Busy != "" && r.Verdict != checker.Unknown { // otherwise it is among the reasons
 		b.out.Say("Note: %s", r.Busy)
 	}
 	switch {
-	case b.opts.behavior.maelstromReport:
+	case b.Test.AsMaelstrom:
 		b.concludeAsMaelstrom(r)
-	case !b.opts.caller.answers:
-		b.out.Conclude(r.Result, r.answer())
+	case !b.Test.Caller.Answers:
+		b.out.Conclude(r.Result, r.Answer())
 	case !b.out.Brief():
 		b.out.Details(r.Result)
 	}
@@ -54,9 +50,9 @@ func (b *bench) conclude(ctx context.Context) (Result, error) {
 
 // concludeAsMaelstrom prints the result in Maelstrom's form. If a valid test has nothing to
 // explain, the last screen stays with the results map, whose figures tutorials refer to.
-func (b *bench) concludeAsMaelstrom(r Result) {
+func (b *bench) concludeAsMaelstrom(r judge.Result) {
 	b.out.DetailsMaelstrom(r.Result, jepsenstore.Results(b.jepsenRun(r)))
-	if a := r.answer(); r.Verdict != checker.Valid || len(a.Notes) > 0 {
+	if a := r.Answer(); r.Verdict != checker.Valid || len(a.Notes) > 0 {
 		b.printAnswer(a)
 	} else {
 		b.out.Verdict(r.Verdict)
@@ -67,58 +63,46 @@ func (b *bench) concludeAsMaelstrom(r Result) {
 // maelstrom test, so there only a terminal gets the answer.
 func (b *bench) printAnswer(a report.Answer) {
 	switch {
-	case b.opts.behavior.maelstromReport:
+	case b.Test.AsMaelstrom:
 		b.out.AnswerVerbatim(a)
-	case !b.opts.caller.answers:
+	case !b.Test.Caller.Answers:
 		b.out.Answer(a)
 	}
 }
 
-// giveUp stores the partial result of a test that an error aborted. Its verdict is unknown,
-// even if the messages so far break rules of Raft.
-func (b *bench) giveUp(err error) Result {
-	r, facts := b.measure(b.load.History())
-	r.failure = err
-	r.Checked.Official.Verdict, r.Checked.Strict.Verdict = checker.Unknown, checker.Unknown
-	j, busy := judgment{causes: report.Causes{failureCause(err)}}, subject.Of(subject.Busy, "")
-	if b.mayBeStarvation(err) {
-		j.add(busy, checker.Unknown, r.Busy)
-	} else if b.starved() && errors.Is(err, context.DeadlineExceeded) && r.Busy != "" {
-		j.add(busy, checker.Unknown,
-			"this machine had no idle CPU time, so the program may not have been scheduled")
+// giveUp stores the partial result of a test that an error aborted.
+func (b *bench) giveUp(err error) judge.Result {
+	b.Failure = err
+	r := b.measure()
+	if b.GiveUp(&r.Result, b.starved()); r.Raft != nil {
+		b.out.ReportRaft(r.Raft)
 	}
-	r.Conclude(j.causes)
-	if raft := b.checkRaft(&judgment{}, facts.Net); raft != nil && raft.Messages > 0 {
-		r.Raft = raft
-		b.out.ReportRaft(raft)
-	}
-	diagnosis.Explain(&r.Result, b.toExplain(b.load.History(), err))
-	b.store(&r, facts)
-	if b.opts.behavior.maelstromReport {
+	b.store(&r)
+	if b.Test.AsMaelstrom {
 		for _, more := range r.Reasons[1:] {
 			b.out.Say("Note: %s", more)
 		}
 		b.out.Say("There is no verdict. Partial report: %s. Node logs (stderr): %s",
-			filepath.Join(b.dir, report.PageFile), filepath.Join(b.dir, logsDir))
+			b.dir.File(report.PageFile), b.dir.File(store.LogsDir))
 	}
 	return r
 }
 
 // abort ends a test that an error leaves without a verdict.
-func (b *bench) abort(err error) (Result, error) {
+func (b *bench) abort(err error) (judge.Result, error) {
 	r := b.giveUp(err)
-	if !b.opts.caller.answers {
-		b.opts.caller.fail(err)
+	if !b.Test.Caller.Answers {
+		b.Test.Caller.Fail(err)
 	}
-	b.printAnswer(r.answerWithoutVerdict())
+	b.printAnswer(r.AnswerWithoutVerdict())
 	return r, err
 }
 
 // concludeBusy ends a test after an error that mayBeStarvation accepts. The verdict is unknown,
 // unless the load has started and its history has a safety anomaly.
-func (b *bench) concludeBusy(ctx context.Context, err error) (Result, error) {
-	if b.end > 0 {
-		b.failure = err
+func (b *bench) concludeBusy(ctx context.Context, err error) (judge.Result, error) {
+	if b.End > 0 {
+		b.Failure = err
 		return b.conclude(ctx)
 	}
 	return b.concludeUnstarted(err), nil
@@ -126,70 +110,68 @@ func (b *bench) concludeBusy(ctx context.Context, err error) (Result, error) {
 
 // concludeUnstarted ends a test whose nodes did not start on a machine that was too busy. The
 // verdict is unknown.
-func (b *bench) concludeUnstarted(err error) Result {
+func (b *bench) concludeUnstarted(err error) judge.Result {
 	if !b.out.Brief() {
 		b.out.Say("Inconclusive: %s", err.Error())
 	}
 	r := b.giveUp(err)
-	a := r.answerWithoutVerdict()
+	a := r.AnswerWithoutVerdict()
 	a.Verdict = r.Verdict
 	b.printAnswer(a)
 	return r
 }
 
-// measure returns a result without verdicts, and the raw data that it was computed from.
-func (b *bench) measure(h *history.History) (Result, *figures.Facts) {
-	facts := b.facts(h)
-	r := Result{Options: b.opts, Result: report.Result{
-		Quirks: b.opts.MaelstromQuirks, LeaderWatched: b.watched, Saturated: b.saturated, Figures: facts.Measure(), Finals: b.finals,
-		Begun: b.recorder.Begun(), Workload: b.opts.Workload, Seed: b.opts.Seed, Patience: b.profile.replyTimeout, Store: b.dir,
-	}}
-	r.Scenarios, r.Busy = b.scenarios, b.busyReason()
-	r.Unserved, r.NullLists = countUnserved(h), countNullLists(h)
-	r.Faults = facts.CountFaults(b.opts.faults(), r.Figures, b.remote == nil)
-	r.Faults.Planned = b.opts.NemesisPlan != ""
+// measure returns a result without verdicts.
+func (b *bench) measure() judge.Result {
+	t, facts := b.Test, b.Facts
+	r := judge.Result{
+		Test: t, Options: t.Output.Options(facts.ElectionTimeout), Challenge: t.Caller.Challenge,
+		Command: t.Output.Command(b.dir.File(store.FaultsFile)), Failure: b.Failure,
+		Result: report.Result{
+			Quirks: t.Rules.Quirks, LeaderWatched: b.watched, Figures: facts.Measure(),
+			Begun: b.recorder.Begun(), Workload: t.Load.Workload, Seed: t.Seed,
+			Patience: t.Load.ReplyTimeout, Store: b.Dir,
+		},
+	}
+	r.Faults = facts.CountFaults(t.Faults.Names(), r.Figures, b.remote == nil)
+	r.Faults.Planned = t.Faults.Plan.Path != ""
 	if b.nemesis != nil {
 		r.Faults.Late = b.nemesis.Lateness()
 	}
 	r.Faults.Talked = b.cluster != nil && len(b.cluster.Net.Talk()) > 0
-	if cut := b.opts.lastCut(); cut != nil && b.end > cut.At {
+	if cut := t.Faults.LastCut; cut != nil && b.End > cut.At {
 		r.LastCut = cut
 	}
-	if from := b.opts.staleFrom(); b.end > from && facts.Net.Services["seq-kv"].Requests > 0 {
+	if from := t.Faults.StaleFrom; b.End > from && facts.Net.Services["seq-kv"].Requests > 0 {
 		r.StaleFrom = from
 	}
-	b.noteMalformed(h)
-	r.Violations, r.ViolationCount = b.violations.all()
-	r.command, r.failure = commandLine(b.opts.withStoredPlan(b.dir)), b.failure
-	r.Options.ElectionTimeout = int(facts.ElectionTimeout.Milliseconds())
-	r.Challenge = b.opts.caller.challenge
-	return r, facts
+	return r
 }
 
 // store writes report.html and results.json. A write error is only a warning: it does not change
 // the verdict.
-func (b *bench) store(r *Result, facts *figures.Facts) {
-	if b.opts.behavior.jepsenStore {
-		b.unstored.add("Maelstrom's files", jepsenstore.Write(b.dir, b.jepsenRun(*r)))
+func (b *bench) store(r *judge.Result) {
+	if b.Test.AsMaelstrom {
+		b.dir.Record("Maelstrom's files", jepsenstore.Write(b.Dir, b.jepsenRun(*r)))
 	}
 	story := report.Story{
-		Facts: facts, Result: r.Result, Conditions: conditions(r.Options, b.threads), Command: r.command,
-		Challenge: r.Challenge,
+		Facts: b.Facts, Result: r.Result, Conditions: b.Test.Output.Header.Conditions,
+		Command: r.Command, Challenge: r.Challenge,
 	}
-	if narrate := b.opts.caller.narrate; narrate != nil {
+	if narrate := b.Test.Caller.Narrate; narrate != nil {
 		story = narrate(story)
 	}
-	storeResult(r, story, b.unstored)
-	b.unstored.warn(b.out)
+	r.Lesson = story.Lesson
+	b.dir.WriteResult(story, &r.Result, r)
+	b.dir.Warn(b.out)
 }
 
 // jepsenRun describes a finished test for jepsenstore.Write and jepsenstore.Results.
-func (b *bench) jepsenRun(r Result) jepsenstore.Run {
-	least, _ := b.opts.leastOK() // validated
+func (b *bench) jepsenRun(r judge.Result) jepsenstore.Run {
 	run := jepsenstore.Run{
-		History: b.load.History(), HistoryFile: filepath.Join(b.dir, historyFile),
-		MessagesFile: filepath.Join(b.dir, network.MessagesFile),
-		LeastOK:      least, Checked: r.Checked, Verdict: r.Verdict,
+		History: b.History, HistoryFile: b.dir.File(store.HistoryFile),
+		MessagesFile: b.dir.File(network.MessagesFile),
+		LeastOK:      b.Test.Rules.LeastOK, Checked: r.Checked, Verdict: r.Verdict,
 	}
 	run.Not, run.AlsoNot = ruledOutModels(r.Checked.Official.Kinds())
 	if b.cluster != nil { // it may have failed to start
@@ -198,13 +180,36 @@ func (b *bench) jepsenRun(r Result) jepsenstore.Run {
 	return run
 }
 
+// ruledOutModels returns Elle's names of the weakest consistency models that forbid one of the
+// anomalies, and of the stronger ones.
+func ruledOutModels(anomalies []string) (weakest, stronger []string) {
+	for _, m := range isolation.Models() {
+		name := string(m)
+		if m == isolation.StrictSerializable {
+			name = "strong-serializable"
+		}
+		weakerForbids := func(anomaly string) bool {
+			return m.Forbids(anomaly) && !slices.Contains(isolation.RuledOut(anomaly), m)
+		}
+		switch {
+		case slices.ContainsFunc(anomalies, weakerForbids):
+			stronger = append(stronger, name)
+		case slices.ContainsFunc(anomalies, m.Forbids):
+			weakest = append(weakest, name)
+		}
+	}
+	return weakest, stronger
+}
+
 // facts collects the raw data of the load phase.
-func (b *bench) facts(h *history.History) *figures.Facts {
+func (b *bench) facts() *figures.Facts {
+	t, notOfLoad := b.Test, func(o *history.Op) bool { return o.Phase != history.Load }
 	f := &figures.Facts{
-		Nodes: b.nodes, Ops: inPhase(h.Ops, history.Load), End: b.end, Samples: b.board.All(),
-		Late: &clock.Lateness{}, ChangesMembers: b.opts.changesMembers(), Latency: b.opts.meanLatency(),
-		Patience: b.profile.replyTimeout, ElectionTimeout: time.Duration(b.opts.ElectionTimeout) * time.Millisecond,
-		Phases: []faults.Phase{{}}, Processor: b.processor,
+		Nodes: t.Nodes.Names, Ops: slices.DeleteFunc(slices.Clone(b.History.Ops), notOfLoad),
+		End: b.End, Samples: b.board.All(), Late: &clock.Lateness{}, Latency: t.Faults.Delay.Mean,
+		ChangesMembers: t.Faults.Has(faults.Members), Patience: t.Load.ReplyTimeout,
+		ElectionTimeout: t.Nodes.ElectionTimeout, Phases: []faults.Phase{{}},
+		Processor: b.processor,
 	}
 	if b.cluster != nil { // it may have failed to start
 		f.Net, f.Late = b.cluster.Net.Snapshot(), &b.cluster.Net.Late
@@ -212,8 +217,8 @@ func (b *bench) facts(h *history.History) *figures.Facts {
 	if b.net != nil {
 		f.Net = *b.net
 	}
-	if b.finals != nil && b.profile.ends {
-		f.Finals = b.finals.Asked
+	if b.Finals != nil && b.Test.Load.Ends {
+		f.Finals = b.Finals.Asked
 	}
 	if b.nemesis != nil {
 		f.Phases = b.nemesis.Record()

@@ -1,4 +1,4 @@
-package workbench
+package run
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/protocol"
@@ -31,7 +32,7 @@ type connection struct {
 	node   string
 }
 
-func (t *loadTarget) Nodes() []string { return t.nodes }
+func (t *loadTarget) Nodes() []string { return t.Test.Nodes.Names }
 
 func (t *loadTarget) Connect(node string) (string, workload.RoundTrip) {
 	c := t.cluster.Net.AddClient()
@@ -52,7 +53,7 @@ func (t *loadTarget) mayRecover(since *history.Op) bool {
 	if t.remote != nil { // a running cluster can have faults that the bench cannot see
 		return true
 	}
-	return t.starvedIn(loading) || t.hasRepliedLate(since.Node) || t.faultExplains(since)
+	return t.StarvedIn(judge.Loading) || t.hasRepliedLate(since.Node) || t.faultExplains(since)
 }
 
 // faultExplains reports whether a fault can explain the silence that began with an operation. A
@@ -86,7 +87,8 @@ func (t *loadTarget) Disconnect(id string) {
 
 func (t *loadTarget) Heal(ctx context.Context) error {
 	t.nemesis.Heal(ctx)
-	clock.Sleep(ctx, t.opts.planned.lines.Held(t.recorder.Now())) // nodes cannot converge before
+	held := t.Test.Faults.Plan.Lines.Held(t.recorder.Now())
+	clock.Sleep(ctx, held) // nodes cannot converge before
 	return context.Cause(ctx)
 }
 
@@ -96,7 +98,7 @@ func (b *bench) drive(ctx context.Context) error {
 		return b.withStalls(err)
 	}
 	before := b.cluster.Processor()
-	defer func() { b.stalls = b.findStalls() }()
+	defer func() { b.Stalls = b.findStalls() }()
 	b.recorder.Begin()
 	b.journal.Begin(b.clock.At(b.recorder.Begun())) // the same origin, even after a stall
 	if b.remote != nil {
@@ -104,18 +106,18 @@ func (b *bench) drive(ctx context.Context) error {
 	}
 	side, stop := context.WithCancel(ctx)
 	saturated := b.busy()
-	b.gauge.start(loading)
-	defer b.gauge.stop()
+	b.Gauge.Start(judge.Loading)
+	defer b.Gauge.Stop()
 	var wg sync.WaitGroup
 	b.startNemesis(ctx, side, &wg)
 	wg.Go(func() { b.out.Progress(side, b.progress) })
 	wg.Go(func() { b.tellEvents(side) })
 	err := b.runLoad(ctx)
-	b.end, b.saturated, b.processor = b.recorder.Now(), saturated(), b.cluster.Processor()
+	b.End, b.Saturated, b.processor = b.recorder.Now(), saturated(), b.cluster.Processor()
 	for id := range before {
 		b.processor[id] -= before[id]
 	}
-	b.gauge.start(finishing)
+	b.Gauge.Start(judge.Finishing)
 	stop()
 	wg.Wait()
 	if err == nil {
@@ -124,25 +126,25 @@ func (b *bench) drive(ctx context.Context) error {
 	if err == nil {
 		b.holdLastCut(ctx)
 	}
-	ends := len(b.profile.Final()) == 0
+	ends := len(b.workload.Final()) == 0
 	if !ends || b.remote != nil {
 		b.net = b.messages()
 	}
 	if err != nil || ends {
 		return err
 	}
-	if b.profile.settle > 0 {
+	if b.Test.Load.Settle > 0 {
 		b.out.Doing("Load finished. Healing faults and waiting %v for nodes to converge "+
-			"before the final operations ...", b.profile.settle)
+			"before the final operations ...", b.Test.Load.Settle)
 	}
 	finals, err := b.load.Finish(ctx)
-	b.finals = &finals
-	if b.profile.ends {
+	b.Finals = &finals
+	if b.Test.Load.Ends {
 		b.net = b.messages()
 		if b.remote == nil {
 			b.recorder.Note(history.Talk, b.cluster.Net.Talk(), nil)
 		}
-		if err == nil && !b.opts.MaelstromQuirks {
+		if err == nil && !b.Test.Rules.Quirks {
 			b.findForwardingLoop(ctx)
 		}
 	}
@@ -151,7 +153,7 @@ func (b *bench) drive(ctx context.Context) error {
 
 // holdLastCut waits while the cut that a challenge adds outlasts the load.
 func (b *bench) holdLastCut(ctx context.Context) {
-	if cut := b.opts.lastCut(); cut != nil && cut.Outlasts > 0 {
+	if cut := b.Test.Faults.LastCut; cut != nil && cut.Outlasts > 0 {
 		b.out.Doing("Load finished. Keeping %s cut off for another %v ...", cut.Node, cut.Outlasts)
 		clock.Sleep(ctx, cut.Outlasts)
 	}
@@ -171,40 +173,41 @@ func (b *bench) messages() *network.Stats {
 // final operations need them, and canceling an init would make the node reply to a closed client.
 // It returns after it has played the lines of a plan that start at 0 s, ahead of the load.
 func (b *bench) startNemesis(ctx, side context.Context, wg *sync.WaitGroup) {
+	t, nodes := b.Test, b.Test.Nodes.Names
 	var askers []*members.Asker
 	if b.watched {
-		for _, a := range members.NewAskers(b.cluster.Net, b.nodes, b.board) {
-			wg.Go(func() { a.Watch(side, b.profile.replyTimeout) })
+		for _, a := range members.NewAskers(b.cluster.Net, nodes, b.board) {
+			wg.Go(func() { a.Watch(side, t.Load.ReplyTimeout) })
 		}
-		askers = members.NewAskers(b.cluster.Net, b.nodes, b.board)
+		askers = members.NewAskers(b.cluster.Net, nodes, b.board)
 	}
-	limit, interval := seconds(b.opts.TimeLimit), seconds(b.opts.NemesisInterval)
+	limit, interval := t.Load.TimeLimit, t.Faults.Interval
 	opened := make(chan struct{})
 	b.nemesis = &faults.Nemesis{
-		Target: b.cluster, Nodes: b.nodes, Recorder: b.recorder, Limit: limit,
-		Board: b.board, Askers: askers, Patient: members.StatusLimit(b.opts.meanLatency()),
+		Target: b.cluster, Nodes: nodes, Recorder: b.recorder, Limit: limit,
+		Board: b.board, Askers: askers, Patient: members.StatusLimit(t.Faults.Delay.Mean),
 		Fail: b.cluster.Fail, Confirm: b.confirmFaults, Overheard: b.overheard,
 		Opened: func() { close(opened) },
 	}
-	if len(b.profile.Final()) > 0 {
+	if len(b.workload.Final()) > 0 {
 		b.nemesis.Test = ctx
 	}
 	if b.remote != nil {
 		b.nemesis.Target = b.remote
 	}
-	cut := b.opts.lastCut()
-	for _, d := range faults.NewDisturbances(b.opts.drawnFaults(), b.nodes, interval, b.opts.Seed) {
+	cut := t.Faults.LastCut
+	for _, d := range faults.NewDisturbances(t.Faults.Drawn, nodes, interval, t.Seed) {
 		if cut != nil {
 			d.EndWithCut(cut.Node, cut.At)
 		}
 		wg.Go(func() { b.nemesis.Run(side, d) })
 	}
-	wg.Go(func() { b.nemesis.Play(side, b.opts.planned.lines, b.opts.Seed) })
-	if b.opts.changesMembers() {
+	wg.Go(func() { b.nemesis.Play(side, t.Faults.Plan.Lines, t.Seed) })
+	if t.Faults.Has(faults.Members) {
 		b.members = &faults.Membership{
-			Client: b.cluster.Net.AddClient(), Nodes: b.nodes, Seed: b.opts.Seed,
-			Interval: interval, Recorder: b.recorder, Limit: limit, Patient: b.profile.replyTimeout,
-			Pause: members.StatusLimit(b.opts.meanLatency()),
+			Client: b.cluster.Net.AddClient(), Nodes: nodes, Seed: t.Seed,
+			Interval: interval, Recorder: b.recorder, Limit: limit, Patient: t.Load.ReplyTimeout,
+			Pause: members.StatusLimit(t.Faults.Delay.Mean),
 			Judge: func(v *protocol.Violation) { b.cluster.Judge(b.cluster.Ctx, v) },
 		}
 		wg.Go(func() { b.members.Run(side) })
@@ -219,14 +222,14 @@ func (b *bench) confirmFaults() error {
 		return nil
 	}
 	why := "a kill or a pause has not taken effect, because " + err.Error()
-	return &OptionError{Option: "--bin " + b.opts.Bin, Why: why}
+	return &members.OptionError{Option: "--bin " + b.Test.Nodes.Bin, Why: why}
 }
 
 // progress returns the current progress of the test.
 func (b *bench) progress() report.Progress {
 	invoked, ended := b.recorder.Counts()
 	p := report.Progress{
-		At: b.recorder.Now(), Limit: seconds(b.opts.TimeLimit), Invoked: invoked, Ended: ended,
+		At: b.recorder.Now(), Limit: b.Test.Load.TimeLimit, Invoked: invoked, Ended: ended,
 	}
 	if b.remote == nil {
 		p.Messages = fmt.Sprintf(", %d messages between nodes",

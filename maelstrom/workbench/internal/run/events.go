@@ -1,4 +1,4 @@
-package workbench
+package run
 
 import (
 	"cmp"
@@ -22,11 +22,11 @@ type event struct {
 // tellEvents prints the events of the load until ctx is canceled. It polls for them, so that a
 // reader who blocks the output cannot delay a fault.
 func (b *bench) tellEvents(ctx context.Context) {
-	if b.opts.behavior.maelstromReport || b.opts.Scenario != "" {
+	if b.Test.AsMaelstrom || len(b.Test.Load.Scenarios) > 0 {
 		return // a scenario has its own steps
 	}
 	tell := b.out.Event
-	if b.opts.caller.answers {
+	if b.Test.Caller.Answers {
 		tell = b.out.Doing // a series has one screen for several tests
 	}
 	toldPhases, toldLeaders := 0, 1 // the first leader replaces none

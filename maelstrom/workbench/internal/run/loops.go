@@ -1,4 +1,4 @@
-package workbench
+package run
 
 import (
 	"context"
@@ -29,12 +29,12 @@ const (
 // busy, it cuts all links for a moment: periodic messages continue, whereas a loop dies out.
 func (b *bench) findForwardingLoop(ctx context.Context) {
 	busy := b.messageRate(ctx, idleSample)
-	if b.mayLoop = busy > 0; busy < idleRate*len(b.nodes) {
+	if b.mayLoop = busy > 0; busy < idleRate*len(b.Test.Nodes.Names) {
 		return
 	}
 	isolated := network.Grudge{}
-	for _, src := range b.nodes {
-		for _, dest := range b.nodes {
+	for _, src := range b.Test.Nodes.Names {
+		for _, dest := range b.Test.Nodes.Names {
 			isolated.Cut(src, dest)
 		}
 	}
@@ -58,7 +58,7 @@ func (b *bench) findSlowLoop() {
 	if !b.mayLoop || b.remote != nil {
 		return
 	}
-	if loop := diagnosis.DescribeLoop(b.dir, b.load.History()); loop != "" {
+	if loop := diagnosis.DescribeLoop(b.Dir, b.load.History()); loop != "" {
 		b.recorder.Note(checker.Flood, loop, nil)
 	}
 }

@@ -1,13 +1,18 @@
-package workbench
+package run
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"reflect"
 	"slices"
-	"strings"
+	"sync"
 	"time"
 
 	"maelraft/maelstrom/transport"
+	"maelraft/maelstrom/workbench/clock"
+	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/process"
 )
@@ -28,49 +33,6 @@ type remote struct {
 // reachLimit is how long the bench tries to clear a node's faults, and reachPause is the delay
 // between attempts.
 const reachLimit, reachPause = 5 * time.Second, 100 * time.Millisecond
-
-// restartLimit is how long the bench waits for an unreachable node at the start of a test.
-const restartLimit = 3 * time.Second
-
-// findAll contacts the nodes at all addresses. It retries until restartLimit, because a node may be
-// restarting.
-func findAll(addresses []string, tlsDir string) ([]*transport.Remote, error) {
-	for end := time.Now().Add(restartLimit); ; time.Sleep(reachPause) {
-		nodes, err := transport.FindRemotes(context.Background(), addresses, tlsDir)
-		missing := slices.IndexFunc(nodes, func(n *transport.Remote) bool { return n.Err != nil })
-		if err != nil || missing < 0 {
-			return nodes, err
-		}
-		if time.Now().After(end) {
-			return nil, fmt.Errorf("all nodes must be running when the test starts: %w", nodes[missing].Err)
-		}
-	}
-}
-
-// findRunning contacts a running cluster and sets the node names and the client timeout in o.
-func findRunning(o *Options) (*remote, error) {
-	nodes, err := findAll(o.Cluster, o.TLS)
-	for _, n := range nodes {
-		switch {
-		case err != nil:
-		case slices.Contains(o.Nodes, n.Status.Node):
-			err = fmt.Errorf("%s is listed twice", n.Status.Node)
-		case n.Status.Cluster != nodes[0].Status.Cluster:
-			err = fmt.Errorf("%s belongs to the cluster %s, and %s to %s",
-				nodes[0].Address, nodes[0].Status.Cluster, n.Address, n.Status.Cluster)
-		}
-		o.Nodes = append(o.Nodes, n.Status.Node)
-		o.clientTimeout = max(o.clientTimeout, n.Timeout())
-	}
-	if err != nil {
-		return nil, &OptionError{Option: "--cluster " + strings.Join(o.Cluster, ","), Why: err.Error()}
-	}
-	r := &remote{nodes: nodes, renewal: faultRenewal}
-	if err = o.validateFaultPlan(); err == nil && len(o.faults()) > 0 {
-		err = r.checkFaults(*o)
-	}
-	return r, err
-}
 
 // countMessages returns, for each node, the messages that it has sent to other nodes since it
 // started, by type. The entry is nil for a node that does not report them.
@@ -95,4 +57,135 @@ func (r *remote) addMessages(s *network.Stats) {
 			s.Servers.Sent += n
 		}
 	}
+}
+
+// SetWeather queues new network faults for run to send, because the caller must not block. They
+// replace any that are still queued.
+func (r *remote) SetWeather(w network.Weather) {
+	for i, queue := range r.queues {
+		select {
+		case <-queue:
+		default:
+		}
+		queue <- r.faultsOf(r.nodes[i].Status.Node, w)
+	}
+}
+
+// start starts sending faults to the nodes. The returned function stops that and clears all faults.
+func (r *remote) start(c *process.Cluster, warn func(string)) (end func()) {
+	r.Cluster = c
+	r.findFaults(warn)
+	ctx, cancel := context.WithCancel(context.Background())
+	var senders sync.WaitGroup // one for each node, so that a node that hangs delays no other
+	for _, n := range r.nodes {
+		queue := make(chan transport.Faults, 1)
+		r.queues = append(r.queues, queue)
+		senders.Go(func() {
+			if r.run(ctx, n, queue) {
+				clearFaults(n, warn)
+			}
+		})
+	}
+	return func() {
+		cancel()
+		senders.Wait()
+	}
+}
+
+// findFaults warns about faults that were already active before this test.
+func (r *remote) findFaults(warn func(string)) {
+	for _, n := range r.nodes {
+		f, err := n.Faults(context.Background())
+		if err == nil && !reflect.DeepEqual(f, transport.Faults{}) {
+			text, _ := json.Marshal(f)
+			warn(fmt.Sprintf("WARN %s has faults from before this test: %s; "+
+				"clear them with curl -d '{}' %s/faults", n.Status.Node, text, n.Address))
+		}
+	}
+}
+
+// Nodes clear faults after faultTTL, so that the faults do not outlive a bench that is killed. The
+// bench renews them every faultRenewal.
+const faultTTL, faultRenewal = 10 * time.Second, 2 * time.Second
+
+// run sends a node its faults and renews them, until ctx is canceled. It reports whether there have
+// been any.
+func (r *remote) run(ctx context.Context, n *transport.Remote, queue <-chan transport.Faults) bool {
+	var now transport.Faults
+	disturbed := false
+	for ctx.Err() == nil {
+		round, cancel := context.WithTimeout(ctx, r.renewal)
+		if disturbed {
+			begun := time.Now()
+			err := sendFaults(round, n, now, queue)
+			interrupted := errors.Is(err, context.Canceled) && time.Since(begun) < reachPause
+			if err != nil && now.From != nil && !interrupted {
+				r.missed(n.Status.Node, begun, err)
+			}
+		}
+		select {
+		case now = <-queue:
+			disturbed = true
+		case <-round.Done():
+		}
+		cancel()
+	}
+	return disturbed
+}
+
+// clearFaults ends the faults of a node.
+func clearFaults(n *transport.Remote, warn func(string)) {
+	ctx, cancel := context.WithTimeout(context.Background(), reachLimit)
+	defer cancel()
+	if sendFaults(ctx, n, transport.Faults{}, nil) != nil {
+		warn(fmt.Sprintf("WARN could not clear the faults of %s: they expire within %v",
+			n.Status.Node, faultTTL))
+	}
+}
+
+// sendFaults sends a node its faults. It retries until ctx is canceled or newer faults are queued,
+// and then returns the first error.
+func sendFaults(
+	ctx context.Context, n *transport.Remote, f transport.Faults, newer <-chan transport.Faults,
+) error {
+	first := n.Cause(ctx, f)
+	for err := first; err != nil; err = n.Cause(ctx, f) {
+		if len(newer) > 0 || !clock.Sleep(ctx, reachPause) {
+			return first
+		}
+	}
+	return nil
+}
+
+// faultsOf returns the faults that a node must apply to its incoming messages.
+func (r *remote) faultsOf(node string, w network.Weather) transport.Faults {
+	from := map[string]transport.Fault{}
+	for _, n := range r.nodes {
+		other := n.Status.Node
+		loss, late := w.Link(other, node)
+		fault := transport.Fault{Loss: loss, DelayMS: int(late.Milliseconds())}
+		if other != node && fault != (transport.Fault{}) {
+			from[other] = fault
+		}
+	}
+	if len(from) == 0 {
+		return transport.Faults{}
+	}
+	return transport.Faults{From: from, ForMS: int(faultTTL.Milliseconds())}
+}
+
+// missedFaultNote is the name of a judge.MissedFault in the history.
+const missedFaultNote = "missed-fault"
+
+// noteMissedFault records a judge.MissedFault that ends now, and warns once for each node.
+func (b *bench) noteMissedFault(node string, since time.Time, err error) {
+	b.missedMu.Lock()
+	defer b.missedMu.Unlock()
+	if !slices.ContainsFunc(b.Missed, func(m judge.MissedFault) bool { return m.Node == node }) {
+		b.out.Alert(fmt.Sprintf("WARN %s has not injected a fault: %v", node, err))
+	}
+	m := judge.MissedFault{Node: node, Since: b.recorder.Since(since), Error: err.Error()}
+	// A node that has returned during the last pause has not been asked yet.
+	m.Until = b.recorder.Note(missedFaultNote, m, nil).Time - reachPause
+	b.Missed = append(b.Missed, m)
 }

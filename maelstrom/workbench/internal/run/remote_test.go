@@ -1,4 +1,4 @@
-package workbench
+package run
 
 import (
 	"cmp"
@@ -18,6 +18,9 @@ import (
 
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/faults"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/spec"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/network"
 )
 
@@ -75,15 +78,23 @@ func (m *fakeCluster) start(t *testing.T, n int) (addresses []string) {
 	return addresses
 }
 
-// connect starts two nodes, and returns the bench's handle on them.
-func (m *fakeCluster) connect(t *testing.T, nemesis string) *remote {
-	o := toyOptions(t, 0)
-	o.Bin, o.Cluster, o.Nemesis = "", m.start(t, 2), nemesis
-	r, err := findRunning(&o)
+// describe starts some nodes, and returns a short test of them with further flags.
+func (m *fakeCluster) describe(t *testing.T, nodes int, more options.Flags) spec.Test {
+	flags := options.Default().With(options.Flags{
+		Cluster: m.start(t, nodes), Store: t.TempDir(), Rate: 300, TimeLimit: 0.3, Seed: 7,
+		WatchLeader: options.WatchOff,
+	})
+	test, err := options.Request{Flags: flags.With(more)}.Resolve()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r
+	return test
+}
+
+// connect starts two nodes, and returns the bench's handle on them.
+func (m *fakeCluster) connect(t *testing.T, nemesis string) *remote {
+	test := m.describe(t, 2, options.Flags{Nemesis: nemesis})
+	return &remote{nodes: test.Nodes.Cluster, renewal: faultRenewal}
 }
 
 // handleStream answers requests until the client disconnects.
@@ -144,13 +155,13 @@ func (m *fakeCluster) answer(r fakeRequest) string {
 func TestRunningCluster(t *testing.T) {
 	t.Parallel()
 	m := &fakeCluster{}
-	o := toyOptions(t, 0.3)
-	o.Bin, o.Cluster, o.FinalReads = "", m.start(t, 3), true
+	test := m.describe(t, 3, options.Flags{FinalReads: true})
 	keys := 0
 	for range 2 {
-		r, err := Run(t.Context(), o, io.Discard)
+		r, err := Test(t.Context(), test, io.Discard)
+		named := r.Options.(options.Flags).Nodes
 		// Check only the checker's verdict: on a busy machine, some function may never succeed.
-		if err != nil || r.Checked.Strict.Verdict != checker.Valid || r.Finals.Served == 0 || r.Options.Nodes[2] != "n3" {
+		if err != nil || r.Checked.Strict.Verdict != checker.Valid || r.Finals.Served == 0 || named[2] != "n3" {
 			t.Errorf("%s, %v: %v", r.Verdict, err, r.Reasons)
 		}
 		if f := r.Figures; f.Messages.Uncounted || f.Messages.ServersByType["gossip"] != 6*f.Operations.Total {
@@ -167,15 +178,10 @@ func TestRunningCluster(t *testing.T) {
 func TestRunningClusterStopsAnswering(t *testing.T) {
 	t.Parallel()
 	m := &fakeCluster{most: 20}
-	o := toyOptions(t, 0.3)
-	o.Bin, o.Cluster = "", m.start(t, 3)
-	b, err := newBench(o, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b.profile.replyTimeout = 10 * time.Millisecond
-	r, err := b.run(t.Context())
-	if err != nil || r.ExitCode() != ExitInvalid || !strings.Contains(strings.Join(r.Reasons, "\n"), "no node served anything") {
+	test := m.describe(t, 3, options.Flags{})
+	test.Load.ReplyTimeout = 10 * time.Millisecond
+	r, err := Test(t.Context(), test, io.Discard)
+	if err != nil || r.Verdict != checker.Invalid || !strings.Contains(strings.Join(r.Reasons, "\n"), "no node served anything") {
 		t.Errorf("%s, %v: %v", r.Verdict, err, r.Reasons)
 	}
 }
@@ -222,12 +228,12 @@ func TestWarnsAboutExistingFaults(t *testing.T) {
 func TestMissedFaultIsRecorded(t *testing.T) {
 	t.Parallel()
 	m := &fakeCluster{refuses: true}
-	o := toyOptions(t, 30)
-	o.Bin, o.Cluster, o.Nemesis, o.NemesisInterval = "", m.start(t, 3), "partition", 0.2
+	test := m.describe(t, 3,
+		options.Flags{TimeLimit: 30, Nemesis: "partition", NemesisInterval: 0.2})
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	r, err := Run(ctx, o, onText{"has not injected a fault: faults are off", stop})
-	text, _ := os.ReadFile(filepath.Join(r.Store, historyFile))
+	r, err := Test(ctx, test, onText{"has not injected a fault: faults are off", stop})
+	text, _ := os.ReadFile(filepath.Join(r.Store, store.HistoryFile))
 	if err != nil || !strings.Contains(string(text), missedFaultNote) {
 		t.Errorf("the history has no note: %v", err)
 	}
@@ -244,23 +250,6 @@ func (w onText) Write(line []byte) (int, error) {
 		w.call()
 	}
 	return len(line), nil
-}
-
-// A missed fault matters only if the node has served meanwhile.
-func TestMissedFaultOfServingNodeIsUnknown(t *testing.T) {
-	t.Parallel()
-	for m, want := range map[missedFault]checker.Verdict{
-		{Node: "n0", until: time.Second}:                   checker.Unknown,
-		{Node: "n9", until: time.Second}:                   checker.Valid,
-		{Node: "n0", Since: time.Minute, until: time.Hour}: checker.Valid,
-	} {
-		r, _, err := run(t, "none", toyOptions(t, 1), func(b *bench) {
-			b.missed = []missedFault{m}
-		})
-		if err != nil || r.Verdict != want {
-			t.Errorf("%+v: %s, %v", m, r.Verdict, err)
-		}
-	}
 }
 
 func TestHungNodeDelaysNoOtherFaults(t *testing.T) {

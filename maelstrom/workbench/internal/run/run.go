@@ -1,4 +1,4 @@
-package workbench
+package run
 
 import (
 	"context"
@@ -6,8 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
+	"sync"
 	"time"
 
 	"maelraft/maelstrom/transport"
@@ -15,27 +14,36 @@ import (
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/inprocess"
+	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/scenario"
+	"maelraft/maelstrom/workbench/internal/spec"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/load"
 	"maelraft/maelstrom/workbench/members"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/network/services"
 	"maelraft/maelstrom/workbench/process"
 	"maelraft/maelstrom/workbench/protocol"
+	"maelraft/maelstrom/workbench/report"
 	"maelraft/maelstrom/workbench/workload"
 )
 
 // bench runs one test. It holds the parts that are running, and collects the evidence.
 type bench struct {
-	evidence
+	judge.Evidence
 
 	// The bench's access to the machine, which tests replace.
-	clock  clock.Clock
-	launch process.Launcher
-	sleep  clock.Sleeper
-	busy   func() func() bool // starts a measurement of CPU saturation
+	machine inprocess.Machine
+	clock   clock.Clock
+	launch  process.Launcher
+	sleep   clock.Sleeper
+	busy    func() func() bool // starts a measurement of CPU saturation
 
+	out      *report.Printer
+	dir      *store.Dir
+	journal  *network.Journal
+	workload workload.Workload
 	fail     context.CancelCauseFunc
 	starved  func() bool // reports whether the CPUs have been saturated since the test started
 	watch    *clock.Watch
@@ -48,120 +56,123 @@ type bench struct {
 	nemesis  *faults.Nemesis
 	members  *faults.Membership // nil without the membership nemesis
 	prologue scenario.Prologue
-	mayLoop  bool // the idle nodes kept sending, and no loop has been found yet
 
-	overheard *raftmsg.Leadership // nil unless overhearLeader has returned a filter
+	watched   bool                     // nodes are polled for their status
+	overheard *raftmsg.Leadership      // nil unless overhearLeader has returned a filter
+	mayLoop   bool                     // the idle nodes kept sending, and no loop is known yet
+	net       *network.Stats           // message counts for the statistics; nil means all messages
+	processor map[string]time.Duration // CPU time of each node during the load
+	missedMu  sync.Mutex               // held while the test runs and adds to Missed
 }
 
-// Run tests a program and writes a report to stdout. It returns after every process that it started
-// has exited. An error means that there is no verdict: the options are invalid, a node failed to
-// start or exited (*CrashError), the store could not be written, or ctx was canceled before the
-// load. The command then exits with ExitCrashed. A node that fails after a protocol violation is
-// invalid instead, unless MaelstromQuirks is set.
-func Run(ctx context.Context, opts Options, stdout io.Writer) (Result, error) {
-	b, err := newBench(opts, stdout)
-	if err != nil {
-		return Result{}, err
+// Test runs a test and writes a report to stdout. It returns after every process that it started
+// has exited. An error means that there is no verdict; see workbench.Run.
+func Test(ctx context.Context, t spec.Test, stdout io.Writer) (judge.Result, error) {
+	b := &bench{
+		Evidence: judge.Evidence{Test: t}, workload: t.Load.New(),
+		out: report.NewPrinter(stdout, t.Output.Quiet),
 	}
-	if nodes := inprocess.Nodes(ctx); nodes != nil {
-		b.useFunctions(nodes)
+	if t.AsMaelstrom {
+		b.out.Verbatim()
+	}
+	b.useMachine(inprocess.From(ctx))
+	if err := b.openStore(); err != nil {
+		return judge.Result{}, err
 	}
 	return b.run(ctx)
 }
 
-// useFunctions prepares a bench for nodes that are functions under testing/synctest, where the
-// machine's load has no effect.
-func (b *bench) useFunctions(nodes process.Launcher) {
-	b.launch, b.sleep = nodes, clock.Sleep
-	b.busy = func() func() bool { return func() bool { return false } }
+// useMachine chooses how nodes are started and time passes. For a running cluster, the bench
+// launches local proxies. Nodes that are functions run under testing/synctest, where the load of
+// the real machine has no effect.
+func (b *bench) useMachine(m inprocess.Machine) {
+	b.machine, b.clock, b.sleep, b.busy = m, clock.New(), clock.SleepExactly, clock.Saturation
+	switch nodes := b.Test.Nodes; {
+	case nodes.Cluster != nil:
+		b.remote = &remote{nodes: nodes.Cluster, renewal: faultRenewal}
+		b.launch = process.Function(transport.Attach(nodes.Cluster, transport.NewTest()))
+	case b.Test.AsMaelstrom:
+		b.launch = process.MaelstromProgram(nodes.Bin)
+	default:
+		b.launch = process.Program(nodes.Bin)
+	}
+	if m.Nodes != nil {
+		b.launch, b.sleep = m.Nodes, clock.Sleep
+		b.busy = func() func() bool { return func() bool { return m.Saturated } }
+	}
+	if b.Gauge.Measure = m.Strain; m.Strain == nil {
+		b.Gauge.Measure = func() func() clock.Strain { return b.watch.Strain(b.busy) }
+	}
 }
 
-func newBench(opts Options, stdout io.Writer) (*bench, error) {
-	opts.readFaultPlanOfProgram()
-	if err := opts.validate(); err != nil {
-		return nil, err
+// openStore makes the directory of the test.
+func (b *bench) openStore() (err error) {
+	root, name := b.Test.Output.Store, b.Test.Load.Workload
+	if !b.Test.AsMaelstrom {
+		b.dir, err = store.Create(root, name)
+		return err
 	}
-	launch, remote, err := opts.findNodes()
-	if err != nil {
-		return nil, err
+	var log io.Writer
+	if b.dir, log, err = store.CreateForJepsen(root, name); err == nil {
+		b.out.CopyTo(log)
+		_, err = io.WriteString(log, spec.MaelstromBanner+"\n")
 	}
-	p, err := newPlan(opts, stdout)
-	if err != nil {
-		return nil, err
-	}
-	b := &bench{
-		evidence: evidence{plan: p}, remote: remote,
-		clock: clock.New(), launch: launch, sleep: clock.SleepExactly, busy: clock.Saturation,
-	}
-	b.gauge.measure = b.strain
-	return b, nil
+	return err
 }
 
-// findNodes returns the launcher for the nodes. With --cluster, it launches local proxies for the
-// remote nodes.
-func (o *Options) findNodes() (process.Launcher, *remote, error) {
-	if len(o.Cluster) > 0 {
-		remote, err := findRunning(o)
-		if err != nil {
-			return nil, nil, err
-		}
-		return process.Function(transport.Attach(remote.nodes, transport.NewTest())), remote, nil
-	}
-	if o.Bin == "" {
-		return nil, nil, errors.New("no node program was given")
-	}
-	bin, err := filepath.Abs(o.Bin) // nodes run in another directory
-	o.Bin = bin
-	if o.behavior.maelstromLauncher {
-		return process.MaelstromProgram(bin), nil, err
-	}
-	return process.Program(bin), nil, err
-}
-
-// run implements Run for validated options.
-func (b *bench) run(ctx context.Context) (Result, error) {
-	header := history.Header{Workload: b.opts.Workload, Nodes: b.nodes, Seed: b.opts.Seed}
-	if isTransactional(b.opts.Workload) {
-		header.Models = strings.Split(b.opts.ConsistencyModels, ",")
-	}
-	file, err := createHistory(b.dir, header)
-	if err != nil {
-		return Result{}, err
-	}
-	b.stale = newStaleness(b.opts.staleFrom())
-	b.recorder = history.NewRecorder(file.Write, b.stale.observe)
-	b.board = &members.Board{Now: b.recorder.Now}
+// run opens the files of the test, runs it, closes them, and concludes.
+func (b *bench) run(ctx context.Context) (_ judge.Result, err error) {
 	inner, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
+	t := b.Test
+	if b.Dir = b.dir.Path; b.machine.Starting != nil {
+		b.machine.Starting(b.Dir, fail)
+	}
+	if b.journal, err = network.OpenJournal(b.Dir, t.Output.MessagesLimit); err != nil {
+		return judge.Result{}, err
+	}
+	file, err := b.dir.CreateHistory(history.Header{
+		Workload: t.Load.Workload, Nodes: t.Nodes.Names, Seed: t.Seed, Models: t.Load.Models,
+	})
+	if err != nil {
+		return judge.Result{}, err
+	}
+	b.stale = newStaleness(b.Test.Faults.StaleFrom)
+	b.recorder = history.NewRecorder(file.Write, b.stale.observe)
+	b.board = &members.Board{Now: b.recorder.Now}
 	b.fail, b.starved = fail, b.busy()
 	b.watch = clock.NewWatch(inner, func(d time.Duration) { b.recorder.Note("standstill", d, nil) })
-	b.gauge.start(starting)
+	b.Gauge.Start(judge.Starting)
 	err = b.test(inner)
-	b.gauge.stop()
+	b.Gauge.Stop()
 	b.watch.Stop()
-	b.unstored.add(network.MessagesFile, b.journal.Close())
+	b.dir.Record(network.MessagesFile, b.journal.Close())
 	b.storeFaults()
 	b.findSlowLoop() // the history ends here
-	b.unstored.add(historyFile, file.close())
+	b.dir.Record(store.HistoryFile, file.Close())
+	b.History = b.load.History()
+	if b.Facts = b.facts(); b.machine.Ended != nil {
+		b.machine.Ended(&b.Evidence)
+	}
 	defer b.out.Clear()
-	defer b.unstored.warn(b.out) // the report may have filled the disk, in jepsen.log
+	defer b.dir.Warn(b.out) // the report may have filled the disk, in jepsen.log
 	return b.finish(ctx, err)
 }
 
 // finish ends a test for which b.test returned err. The test gets a verdict in spite of an error
 // if a node has violated the protocol, if the user interrupted the load, or if starvation may have
 // caused the error.
-func (b *bench) finish(ctx context.Context, err error) (Result, error) {
+func (b *bench) finish(ctx context.Context, err error) (judge.Result, error) {
 	violation, malformed := (*protocol.Violation)(nil), (*workload.Malformed)(nil)
-	b.stopped = ctx.Err() != nil && b.end > 0
-	b.aborted = errors.As(err, &violation) || errors.As(err, &malformed)
-	switch badOption := (*OptionError)(nil); {
-	case err == nil || b.stopped || b.aborted:
+	b.Stopped = ctx.Err() != nil && b.End > 0
+	b.Aborted = errors.As(err, &violation) || errors.As(err, &malformed)
+	switch badOption := (*members.OptionError)(nil); {
+	case err == nil || b.Stopped || b.Aborted:
 	case ctx.Err() != nil || errors.As(err, &badOption):
 		return b.abort(err)
-	case b.violated():
-		b.aborted, b.failure = true, err
-	case b.mayBeStarvation(err):
+	case b.Violated():
+		b.Aborted, b.Failure = true, err
+	case b.MayBeStarvation(err):
 		return b.concludeBusy(context.WithoutCancel(ctx), err)
 	default:
 		return b.abort(err)
@@ -169,34 +180,27 @@ func (b *bench) finish(ctx context.Context, err error) (Result, error) {
 	return b.conclude(context.WithoutCancel(ctx))
 }
 
-// violated reports whether a node has committed a protocol violation that counts for the verdict.
-func (b *bench) violated() bool {
-	_, count := b.violations.all()
-	return !b.opts.MaelstromQuirks &&
-		(count > 0 || slices.ContainsFunc(b.load.History().Ops, hasViolation))
-}
-
 // test runs the nodes, the clients and the nemesis. Everything it starts has
 // ended when it returns.
 func (b *bench) test(ctx context.Context) error {
 	b.header()
 	target := &loadTarget{bench: b, timeouts: map[connection]int{}}
+	l := b.Test.Load
 	b.load = load.New(target, b.loadWorkload(), load.Options{
-		Workload: b.opts.Workload, Seed: b.opts.Seed, TimeLimit: seconds(b.opts.TimeLimit), Threads: b.threads,
-		Gap: b.opts.gap(), Patience: b.profile.replyTimeout, Settle: b.profile.settle, Reusable: b.profile.reusable,
-		Quirks: b.opts.MaelstromQuirks, Watch: b.watch,
-		FinalPerThread: b.opts.behavior.maelstromPhases,
+		Workload: l.Workload, Seed: b.Test.Seed, TimeLimit: l.TimeLimit, Threads: l.Threads,
+		Gap: l.Gap, Patience: l.ReplyTimeout, Settle: l.Settle, Reusable: l.Reusable,
+		Quirks: b.Test.Rules.Quirks, Watch: b.watch, FinalPerThread: b.Test.AsMaelstrom,
 	}, b.recorder)
 	b.load.MayRecover = target.mayRecover
 	cfg := b.clusterConfig()
 	if err := b.probe(ctx, cfg); err != nil {
 		return err
 	}
-	if b.opts.LogStderr {
+	if b.Test.Output.LogStderr {
 		cfg.Stderr = os.Stderr
 	}
 	cfg.Network.Filter = b.overhearLeader() // from the start, when the first election takes place
-	if b.opts.Scenario != "" {              // it has no faults to aim
+	if len(b.Test.Load.Scenarios) > 0 {     // it has no faults to aim
 		cfg.Network.Filter = b.prologue.Filter
 	}
 	var err error
@@ -214,6 +218,30 @@ func (b *bench) test(ctx context.Context) error {
 	return b.drive(ctx)
 }
 
+// header prints the settings of the test, and the warnings about them.
+func (b *bench) header() {
+	h := b.Test.Output.Header
+	if b.out.Brief() {
+		h = b.Test.Output.BriefHeader
+	}
+	b.out.Say("%s", h.Title)
+	for _, line := range h.Conditions {
+		b.out.Say("  %s", line)
+	}
+	for _, warning := range b.Test.Output.Warnings {
+		b.out.Warn(warning)
+	}
+}
+
+// loadWorkload returns the workload for package load. A wrapper hides the optional interfaces
+// load.Shared and load.Scripted, with which a workload is scheduled as in Maelstrom.
+func (b *bench) loadWorkload() workload.Workload {
+	if b.Test.AsMaelstrom {
+		return b.workload
+	}
+	return struct{ workload.Workload }{b.workload}
+}
+
 // stopNodes kills the nodes, and warns if a process may be left.
 func (b *bench) stopNodes() {
 	b.cluster.Stop()
@@ -223,34 +251,33 @@ func (b *bench) stopNodes() {
 }
 
 func (b *bench) clusterConfig() process.Config {
+	t, nodes := b.Test, b.Test.Nodes
 	return process.Config{
-		Nodes: b.nodes, Launch: b.launch, Args: b.opts.NodeArgs, Watch: b.watch,
+		Nodes: nodes.Names, Launch: b.launch, Args: nodes.Args, Watch: b.watch,
 		Network: network.Config{
-			Clock: b.clock, Sleep: b.sleep, Seed: b.opts.Seed, Delay: network.Delay{Mean: b.opts.meanLatency(), Dist: b.opts.LatencyDist},
-			Quirks: b.opts.MaelstromQuirks, ShowSent: b.opts.LogNetSend, ShowReceived: b.opts.LogNetRecv, Journal: b.journal,
-			Redeliver: b.opts.Redeliver,
+			Clock: b.clock, Sleep: b.sleep, Seed: t.Seed, Delay: t.Faults.Delay,
+			Quirks: t.Rules.Quirks, Journal: b.journal, Redeliver: t.Faults.Redeliver,
+			ShowSent: t.Output.LogNetSend, ShowReceived: t.Output.LogNetRecv,
 		},
-		LogDir: filepath.Join(b.dir, logsDir), LogLimit: int64(b.opts.LogLimit) << 20, DataFlag: b.opts.DataFlag, DataDir: filepath.Join(b.dir, dataDir),
-		RunFlag: b.opts.RunFlag, Run: filepath.Base(b.dir), MaxRSS: int64(b.opts.MaxRSS) << 20, NoServices: b.opts.NoServices,
-		MustRead: b.opts.Raft,
+		LogDir: b.dir.File(store.LogsDir), LogLimit: t.Output.LogLimit,
+		DataFlag: nodes.DataFlag, DataDir: b.dir.File(store.DataDir),
+		RunFlag: nodes.RunFlag, Run: filepath.Base(b.Dir),
+		MaxRSS: nodes.MaxRSS, NoServices: nodes.NoServices, MustRead: t.Rules.Raft,
 		Views: func(node, key string) services.View {
 			return b.stale.view(b.recorder.Now(), node, key)
 		},
 		// The node needs no leniency, which would leave Maelstrom's verdict unknown.
-		EarlyPeers: b.opts.caller.ownNode,
+		EarlyPeers: t.Caller.OwnNode,
 		Fail:       func(err error) { b.fail(err) }, Note: b.note, Warn: b.out.Warn,
-		LogFailed: func(node string, err error) { b.unstored.add("the log of "+node, err) },
+		LogFailed: func(node string, err error) { b.dir.Record("the log of "+node, err) },
 	}
 }
-
-// strain starts to measure the strain on the machine.
-func (b *bench) strain() func() clock.Strain { return b.watch.Strain(b.busy) }
 
 // note records a violation that happens now. It prints the first of each rule at once, so that the
 // user need not wait for the end of the test.
 func (b *bench) note(v *protocol.Violation) {
 	v.At = b.recorder.Now()
-	if b.violations.add(v) && !b.opts.MaelstromQuirks {
+	if b.Violations.Add(v) && !b.Test.Rules.Quirks {
 		b.out.Warn("WARN " + v.Error())
 	}
 }

@@ -1,4 +1,4 @@
-package workbench
+package run
 
 import (
 	"context"
@@ -17,36 +17,35 @@ import (
 
 // runLoad runs the scenarios if there are any, and otherwise the workload's random operations.
 func (b *bench) runLoad(ctx context.Context) error {
-	if b.opts.Scenario == "" {
+	if len(b.Test.Load.Scenarios) == 0 {
 		return b.load.Load(ctx)
 	}
-	selected, _ := b.opts.selectScenarios() // validated
 	return b.load.Script(ctx, func(ctx context.Context) {
 		cfg := scenario.Config{
-			Nodes: b.nodes, Network: b.cluster.Net, Seed: b.opts.Seed, Now: b.recorder.Now,
-			Limit: seconds(b.opts.TimeLimit), Prologue: &b.prologue,
-			Names:   raftmsg.ValidNames(b.opts.RaftNames),
+			Nodes: b.Test.Nodes.Names, Network: b.cluster.Net, Seed: b.Test.Seed,
+			Now: b.recorder.Now, Limit: b.Test.Load.TimeLimit, Prologue: &b.prologue,
+			Names:   raftmsg.ValidNames(b.Test.Nodes.RaftNames),
 			Done:    func(s report.Scenario) { b.out.Doing("Scenario %s: %s", s.Name, s.Outcome()) },
 			Waiting: b.sayWaiting,
 		}
-		if b.opts.hasDirectories() {
+		if b.Test.Nodes.HasDirectories {
 			cfg.Kill = func(node string) func() { return b.nemesis.Kill(ctx, node) }
 		}
-		if b.opts.caller.isLesson {
-			cfg.Pause = time.Duration(b.opts.Latency) * time.Millisecond
+		if b.Test.Caller.IsLesson {
+			cfg.Pause = b.Test.Faults.Delay.Mean
 		}
-		if b.opts.Rate > 0 {
+		if b.Test.Load.Gap != 0 {
 			cfg.Client = scenarioClient{ctx, b, &sync.Mutex{}}
 		}
-		b.scenarios = scenario.Run(ctx, cfg, selected)
+		b.Scenarios = scenario.Run(ctx, cfg, b.Test.Load.Scenarios)
 	})
 }
 
 // sayWaiting tells the user what a scenario has been waiting for.
-func (p *plan) sayWaiting(what string, limit time.Duration) {
+func (b *bench) sayWaiting(what string, limit time.Duration) {
 	text := fmt.Sprintf("up to %.0f s for %s ...", limit.Seconds(), what)
-	p.out.Say("Waiting %s", text)
-	if waiting := p.opts.caller.waiting; waiting != nil {
+	b.out.Say("Waiting %s", text)
+	if waiting := b.Test.Caller.Waiting; waiting != nil {
 		waiting(text)
 	}
 }
@@ -60,7 +59,7 @@ type scenarioClient struct {
 
 func (c scenarioClient) Write(node string, key, value int) bool {
 	c.mu.Lock()
-	c.profile.Workload.(*linkv.Workload).Use(key)
+	c.workload.(*linkv.Workload).Use(key)
 	c.mu.Unlock()
 	pair := linkv.Pair{Key: key, Value: []byte(strconv.Itoa(value))}
 	return c.perform(node, &linkv.Write{Pair: pair}).Served()

@@ -1,4 +1,4 @@
-package workbench
+package run
 
 import (
 	"sync"
@@ -8,23 +8,9 @@ import (
 	"maelraft/maelstrom/workbench/network/services"
 )
 
-const (
-	// staleBefore covers the last adds, so that no read of the load brings a node up to date. Old
-	// states during the whole load would starve a node that pauses after a failed cas.
-	staleBefore = time.Second
-	// maxStale limits the old states that a node gets for a key until it next serves a client, so
-	// that it can wait for a lock or a value.
-	maxStale = 8
-)
-
-// staleFrom returns the time from which a challenge makes seq-kv stale, or 0 if it does not.
-func (o Options) staleFrom() time.Duration {
-	if !o.caller.addsStaleness || o.MaelstromQuirks || o.NoServices || len(o.Cluster) > 0 {
-		return 0
-	}
-	limit := seconds(o.TimeLimit)
-	return max(limit-staleBefore, limit/2)
-}
+// maxStale limits the old states that a node gets for a key until it next serves a client, so that
+// it can wait for a lock or a value.
+const maxStale = 8
 
 // staleness selects the states of seq-kv at the end of a challenge: the oldest while a client
 // waits for a reply, and otherwise the newest, so that a node that polls catches up.
