@@ -1,4 +1,4 @@
-package workbench
+package check
 
 import (
 	"context"
@@ -10,6 +10,9 @@ import (
 	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/checker/registers"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/shell"
 	"maelraft/maelstrom/workbench/workload"
 	"maelraft/maelstrom/workbench/workload/linkv"
 )
@@ -64,8 +67,8 @@ func (in *input) applyInitialValue(text string) error {
 	if text == "" {
 		return nil
 	}
-	if in.history.Workload != linKV {
-		return &FileError{Err: fmt.Errorf("--initial-value applies to registers, not to %s",
+	if in.history.Workload != options.LinKV {
+		return &history.FileError{Err: fmt.Errorf("--initial-value applies to registers, not to %s",
 			in.history.Workload)}
 	}
 	value := parseInitialValue(text)
@@ -86,14 +89,14 @@ func suggestInitialValue(ctx context.Context, in input, found checker.Result) st
 	if value == nil || followsUpdate(culprit, in.history) {
 		return ""
 	}
-	j, err := judge(ctx, initialized{in.workload, value}, in.history)
+	again, err := judge.Check(ctx, initialized{in.workload, value}, in.history)
 	if err != nil {
 		return ""
 	}
 	advice := "If each register starts with this value, use " +
-		"--initial-value=" + shellQuote(history.Canonical(value))
-	switch next := firstImpossible(j.checked); {
-	case j.checked.Strict.Verdict == checker.Valid:
+		"--initial-value=" + shell.Quote(history.Canonical(value))
+	switch next := firstImpossible(again); {
+	case again.Strict.Verdict == checker.Valid:
 		return advice + ". The history is then linearizable."
 	case next != nil && next.Returned.Index > culprit.Returned.Index:
 		return advice + ". That explains this result, but not a later one."

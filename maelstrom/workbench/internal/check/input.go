@@ -1,4 +1,4 @@
-package workbench
+package check
 
 import (
 	"cmp"
@@ -12,40 +12,31 @@ import (
 
 	"maelraft/maelstrom/internal/base/suggest"
 	"maelraft/maelstrom/workbench/history"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/internal/resultfile"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/workload"
 )
 
 // This file reads a history for Check, and chooses the workload and the rules that apply to it.
 
-// stdinPath is the file name that stands for the standard input.
-const stdinPath = "-"
+// Stdin is the file name that stands for the standard input.
+const Stdin = "-"
 
 // The values of --conventions.
 const (
-	maelstromConventions = "maelstrom"
-	jepsenConventions    = "jepsen"
+	Maelstrom = "maelstrom"
+	Jepsen    = "jepsen"
 )
 
 // workloadByModel maps the model names of Knossos and elle-cli to workloads.
 var workloadByModel = map[string]string{
-	"register": linKV, "cas-register": linKV,
+	"register": options.LinKV, "cas-register": options.LinKV,
 	"list-append": "txn-list-append", "rw-register": "txn-rw-register",
 }
 
 // workload returns the workload that the options name, or "".
-func (o CheckOptions) workload() string { return cmp.Or(workloadByModel[o.Workload], o.Workload) }
-
-func (o CheckOptions) validate() error {
-	if !slices.Contains([]string{"", maelstromConventions, jepsenConventions}, o.Conventions) {
-		return fmt.Errorf("--conventions must be %s or %s, got %q",
-			maelstromConventions, jepsenConventions, o.Conventions)
-	}
-	if i := slices.Index(o.Files, stdinPath); i >= 0 && slices.Contains(o.Files[i+1:], stdinPath) {
-		return errors.New("the standard input (-) can be read only once")
-	}
-	return nil
-}
+func (o Options) workload() string { return cmp.Or(workloadByModel[o.Workload], o.Workload) }
 
 // input is a history with what is needed to check it.
 type input struct {
@@ -59,12 +50,12 @@ type input struct {
 
 // readInput reads a history. A flag wins over what the run records, and that wins over what the
 // operations suggest.
-func readInput(file string, opts CheckOptions) (in input, err error) {
+func readInput(file string, opts Options) (in input, err error) {
 	r, err := openHistory(file)
 	if err != nil {
 		return in, err
 	}
-	if file != stdinPath {
+	if file != Stdin {
 		defer func() { _ = r.Close() }() // it was only read
 	}
 	hasHeader := r.Nodes != nil
@@ -94,45 +85,54 @@ func readInput(file string, opts CheckOptions) (in input, err error) {
 	return in, explainReadError(in.applyInitialValue(opts.InitialValue), file)
 }
 
+// Read returns the history in a file, and the workload that checks it.
+func Read(file string) (*history.History, workload.Workload, error) {
+	in, err := readInput(file, Options{})
+	return in.history, in.workload, err
+}
+
 // addRemarks says where the options of the check come from.
-func (in *input) addRemarks(opts CheckOptions) {
+func (in *input) addRemarks(opts Options) {
 	h := in.history
 	h.Remarks = append(in.test.remarks(opts, h.Workload), h.Remarks...)
-	if isTransactional(h.Workload) && len(h.Models) == 0 && opts.ConsistencyModels == "" {
+	if options.IsTransactional(h.Workload) && len(h.Models) == 0 && opts.ConsistencyModels == "" {
 		h.Remarks = append(h.Remarks, "transactions are checked against "+
-			DefaultOptions().ConsistencyModels+
+			options.Default().ConsistencyModels+
 			" because the file names no model; use --consistency-models to choose another")
 	}
 }
 
 // isForeign reports whether Jepsen's conventions apply, given what the files suggest.
-func (o CheckOptions) isForeign(recognized bool) bool {
+func (o Options) isForeign(recognized bool) bool {
 	if o.Conventions == "" {
 		return recognized
 	}
-	return o.Conventions == jepsenConventions
+	return o.Conventions == Jepsen
 }
 
 // newWorkload returns the workload that checks a history. Without a name it returns the default
 // one, because an empty history fits any.
-func (o CheckOptions) newWorkload(h history.Header) (workload.Workload, error) {
-	test := DefaultOptions()
+func (o Options) newWorkload(h history.Header) (workload.Workload, error) {
+	test := options.Default()
 	test.Nodes, test.Workload = h.Nodes, cmp.Or(h.Workload, test.Workload)
-	if isTransactional(test.Workload) && len(h.Models) > 0 {
+	if options.IsTransactional(test.Workload) && len(h.Models) > 0 {
 		test.ConsistencyModels = strings.Join(h.Models, ",")
 	}
 	test.ConsistencyModels = cmp.Or(o.ConsistencyModels, test.ConsistencyModels)
-	if err := test.validateTransactions(); err != nil && o.ConsistencyModels == "" {
-		return nil, &FileError{Err: fmt.Errorf("the run records an unsupported value of %w", err)}
-	} else if err != nil {
-		return nil, &OptionError{Option: "check", Why: err.Error()}
-	}
-	if w := newWorkload(test, 0).Workload; w != nil {
+	switch w, err := test.NewWorkload(); {
+	case err != nil && o.ConsistencyModels == "":
+		return nil, &history.FileError{
+			Err: fmt.Errorf("the run records an unsupported value of %w", err),
+		}
+	case err != nil:
+		return nil, &options.Error{Option: "check", Why: err.Error()}
+	case w != nil:
 		return w, nil
 	}
-	return nil, &FileError{Err: fmt.Errorf("unknown workload %.50q%s: set --workload to one of %s",
-		test.Workload, suggest.DidYouMean(test.Workload, workloadNames),
-		strings.Join(workloadNames, ", "))}
+	return nil, &history.FileError{Err: fmt.Errorf(
+		"unknown workload %.50q%s: set --workload to one of %s",
+		test.Workload, suggest.DidYouMean(test.Workload, options.Workloads),
+		strings.Join(options.Workloads, ", "))}
 }
 
 // anyOperation is an operation of an unknown workload.
@@ -150,7 +150,7 @@ const maxListedFunctions = 8
 // the workload, or says that none fits.
 func readWithoutWorkload(r *history.Reader) (*history.History, error) {
 	var functions []string
-	r.Workload, r.KeyField = DefaultOptions().Workload, "none"
+	r.Workload, r.KeyField = options.Default().Workload, "none"
 	h, err := r.Read(func(f string) history.Operation {
 		if len(functions) < maxListedFunctions && !slices.Contains(functions, f) {
 			functions = append(functions, f)
@@ -176,13 +176,13 @@ func readWithoutWorkload(r *history.Reader) (*history.History, error) {
 			"they belong to one of %s, set --workload; otherwise check has no model for them",
 			strings.Join(quoted, ", "), strings.Join(fitting, ", "))
 	}
-	return nil, &FileError{Err: err}
+	return nil, &history.FileError{Err: err}
 }
 
 // workloadsWith returns the names of the workloads that have all the functions.
 func workloadsWith(functions []string) []string {
-	return slices.DeleteFunc(slices.Clone(workloadNames), func(name string) bool {
-		w, err := CheckOptions{}.newWorkload(history.Header{Workload: name})
+	return slices.DeleteFunc(slices.Clone(options.Workloads), func(name string) bool {
+		w, err := Options{}.newWorkload(history.Header{Workload: name})
 		return err != nil || slices.ContainsFunc(functions, func(f string) bool {
 			return w.Empty(f) == nil
 		})
@@ -191,7 +191,7 @@ func workloadsWith(functions []string) []string {
 
 // openHistory opens a file or the standard input. The caller must close only a file.
 func openHistory(file string) (*history.Reader, error) {
-	if file != stdinPath {
+	if file != Stdin {
 		r, err := history.Open(file)
 		return r, explainReadError(err, file)
 	}
@@ -201,12 +201,12 @@ func openHistory(file string) (*history.Reader, error) {
 
 // otherRunFiles are the files of a stored run that are easily taken for its history.
 var otherRunFiles = map[string]string{
-	resultsFile: "results", jepsenResultsFile: "results", network.MessagesFile: "messages",
+	resultfile.Name: "results", jepsenResultsFile: "results", network.MessagesFile: "messages",
 }
 
 // explainReadError adds the file's name to an error. It says if the file is not a history.
 func explainReadError(err error, file string) error {
-	if e := (*FileError)(nil); errors.As(err, &e) {
+	if e := (*history.FileError)(nil); errors.As(err, &e) {
 		e.File = cmp.Or(e.File, file)
 		if content, isKnown := otherRunFiles[filepath.Base(file)]; isKnown {
 			e.Err = fmt.Errorf("%w (this file has a run's %s, not its history: check the directory %s)",
@@ -227,7 +227,7 @@ func conventionsOf(h *history.History) conventions {
 	switch {
 	case !h.Foreign:
 		return conventions{}
-	case h.Workload == linKV:
+	case h.Workload == options.LinKV:
 		return conventions{tool: "Knossos", remark: "by Jepsen's conventions, a read of nil " +
 			"found the register empty, and no operation has to succeed"}
 	}

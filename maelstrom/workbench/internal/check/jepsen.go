@@ -1,4 +1,4 @@
-package workbench
+package check
 
 import (
 	"bufio"
@@ -11,10 +11,11 @@ import (
 	"slices"
 	"strings"
 
-	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/history"
 	"maelraft/maelstrom/workbench/internal/browse"
-	"maelraft/maelstrom/workbench/internal/subject"
+	"maelraft/maelstrom/workbench/internal/judge"
+	"maelraft/maelstrom/workbench/internal/options"
+	"maelraft/maelstrom/workbench/report"
 )
 
 // This file reads what the official Maelstrom and other Jepsen tests store beside a history.
@@ -49,7 +50,7 @@ func findRecordedTest(file string, own history.TestOptions) (t recordedTest, err
 	}
 	t.workloadFrom = t.optionsFrom
 	// Other tests have their own workloads, whose names may equal Maelstrom's.
-	if t.Maelstrom = t.Maelstrom && slices.Contains(workloadNames, t.Workload); !t.Maelstrom {
+	if t.Maelstrom = t.Maelstrom && slices.Contains(options.Workloads, t.Workload); !t.Maelstrom {
 		t.Workload, t.Availability = "", ""
 	}
 	if t.Workload == "" && inRun {
@@ -65,12 +66,12 @@ func readJepsenLog(file string) (history.TestOptions, error) {
 		return history.TestOptions{}, nil
 	}
 	if err != nil {
-		return history.TestOptions{}, &FileError{File: file, Err: errors.Unwrap(err)}
+		return history.TestOptions{}, &history.FileError{File: file, Err: errors.Unwrap(err)}
 	}
 	defer func() { _ = log.Close() }() // it was only read
 	options, err := history.ReadTestOptions(log)
 	if err != nil {
-		return options, &FileError{File: file, Err: err}
+		return options, &history.FileError{File: file, Err: err}
 	}
 	return options, nil
 }
@@ -87,14 +88,14 @@ func workloadOfPath(dir string) string {
 	}
 	name := filepath.Base(filepath.Dir(dir))
 	isRun := err == nil && jepsenRunName.MatchString(filepath.Base(dir))
-	if !isRun || !slices.Contains(workloadNames, name) {
+	if !isRun || !slices.Contains(options.Workloads, name) {
 		return ""
 	}
 	return name
 }
 
 // remarks says which of the recorded options are used, and which ones a flag overrides.
-func (t recordedTest) remarks(opts CheckOptions, workload string) (remarks []string) {
+func (t recordedTest) remarks(opts Options, workload string) (remarks []string) {
 	add := func(flag, given, recorded, from string) {
 		switch {
 		case recorded == "":
@@ -106,44 +107,39 @@ func (t recordedTest) remarks(opts CheckOptions, workload string) (remarks []str
 		}
 	}
 	add("--workload", opts.workload(), t.Workload, t.workloadFrom)
-	if isTransactional(workload) {
+	if options.IsTransactional(workload) {
 		models := strings.Join(t.Models, ",")
 		add("--consistency-models", opts.ConsistencyModels, models, t.optionsFrom)
 	}
 	return remarks
 }
 
-// addJepsenRun applies what the directory of Jepsen's run shows and its history does not. It does
-// not take over the verdict of results.edn, which also depends on whether gnuplot was installed.
-func addJepsenRun(j *judgment, dir string, t recordedTest, h *history.History) error {
-	log := filepath.Join(dir, jepsenLogFile)
+// judgeJepsenRun also applies what the directory of Jepsen's run shows and its history does not. It
+// does not take over the verdict of results.edn, which also depends on whether gnuplot was there.
+func judgeJepsenRun(s judge.Stored, dir string, t recordedTest) (_ report.Causes, err error) {
+	h, log := s.History, filepath.Join(dir, jepsenLogFile)
 	if t.Availability != "" {
-		least, err := Options{Availability: t.Availability}.leastOK()
-		if err != nil {
-			return &FileError{File: log, Err: err}
+		if s.LeastOK, err = options.ParseAvailability(t.Availability); err != nil {
+			return nil, &history.FileError{File: log, Err: err}
 		}
 		h.Remarks = append(h.Remarks,
 			fmt.Sprintf("--availability %s is taken from %s", t.Availability, t.optionsFrom))
-		j.checkAvailability(h.Ops, least)
 	}
 	stored, err := browse.ReadJepsenResults(filepath.Join(dir, jepsenResultsFile))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		if crash := findNodeCrash(log); crash != "" {
-			first := len(j.causes)
-			j.add(subject.Of(subject.Failure, ""), checker.Unknown,
-				"the test did not finish: "+jepsenLogFile+" says: "+crash)
-			j.lead(first)
+			s.Crash = jepsenLogFile + " says: " + crash
 		}
 	case err != nil:
 		h.Remarks = append(h.Remarks, fmt.Sprintf("%s cannot be read: %v", jepsenResultsFile, err))
 	case int64(len(h.Ops)) < stored.Operations: // its verdict is that of another history
-	case stored.Verdict != j.official():
+	case stored.Verdict != s.Causes().Verdict(true):
 		remark := fmt.Sprintf("the verdict in %s is %s", jepsenResultsFile, stored.Verdict)
 		parts := append([]string{remark}, stored.Reasons...)
 		h.Remarks = append(h.Remarks, strings.Join(parts, "; "))
 	}
-	return nil
+	return s.Causes(), nil
 }
 
 // nodeCrash matches Maelstrom's report of a node that exited during the test.

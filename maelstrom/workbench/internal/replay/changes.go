@@ -1,4 +1,4 @@
-package workbench
+package replay
 
 import (
 	"fmt"
@@ -15,11 +15,11 @@ const maxNamedActions = 10
 const reasonInexact = "the schedule could not be played as written, so it may have missed the bug"
 
 // isExact reports whether every action was played, each delivery with the message that it names.
-func (r *virtualRun) isExact() bool { return slices.Equal(r.played, r.schedule.Actions) }
+func (r *Run) isExact() bool { return slices.Equal(r.played, r.schedule.Actions) }
 
 // sayChanges compares a replay with the run that its schedule was made from. rulesHeld means that
 // the actions that were played gave a conclusive result without a finding.
-func sayChanges(out *report.Printer, r *virtualRun, rulesHeld bool) {
+func sayChanges(out *report.Printer, r *Run, rulesHeld bool) {
 	out.Say("")
 	sayDeviations(out, r)
 	switch rule, f := r.schedule.Rule, r.finding(); {
@@ -55,7 +55,7 @@ func describeChange(s virtual.Schedule) string {
 }
 
 // sayDeviations names the actions that were not played as written.
-func sayDeviations(out *report.Printer, r *virtualRun) {
+func sayDeviations(out *report.Printer, r *Run) {
 	if r.isExact() {
 		if len(r.schedule.Actions) > 0 {
 			out.Say("Every action was played.")

@@ -1,4 +1,4 @@
-package workbench
+package replay
 
 import (
 	"strings"
@@ -28,7 +28,7 @@ func TestOnlyTheStoredScheduleShowsThatAFindingIsGone(t *testing.T) {
 			t.Fatal(err)
 		}
 		var b strings.Builder
-		r := &virtualRun{schedule: schedule, cluster: &virtual.Cluster{}}
+		r := &Run{schedule: schedule, cluster: &virtual.Cluster{}}
 		sayChanges(report.NewPrinter(&b, false), r, true)
 		if !strings.Contains(b.String(), c.want) {
 			t.Errorf("%s: want %q, got %s", c.file, c.want, &b)

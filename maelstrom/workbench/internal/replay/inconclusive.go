@@ -1,4 +1,4 @@
-package workbench
+package replay
 
 import (
 	"context"
@@ -7,12 +7,36 @@ import (
 	"maelraft/maelstrom/workbench/internal/raftmsg"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/protocol"
+	"maelraft/maelstrom/workbench/report"
 )
+
+// Assess prints how the replay of a stored schedule differs from the original, and returns the
+// reasons why it is inconclusive. Unless the nodes are debugged, a pass must be repeatable.
+func (r *Run) Assess(
+	ctx context.Context, program virtual.Config, isDebugged bool, out *report.Printer,
+) (inconclusive []string, err error) {
+	if r.finding() == nil {
+		if inconclusive, err = whyInconclusive(ctx, program, r); err != nil {
+			return nil, err
+		}
+	}
+	rulesHeld := r.finding() == nil && len(inconclusive) == 0
+	if rulesHeld && !isDebugged { // one run of a random program says nothing about the next
+		if err := virtual.CheckDeterminism(ctx, program, r.cluster.Schedule()); err != nil {
+			return nil, err
+		}
+	}
+	if r.finding() == nil && !r.isExact() {
+		inconclusive = append(inconclusive, reasonInexact)
+	}
+	sayChanges(out, r, rulesHeld)
+	return inconclusive, nil
+}
 
 // whyInconclusive says why a replay without a finding is no pass. A program that does nothing
 // breaks no rule. But a shrunk schedule may end before a correct program has elected a leader, so
 // the evidence of work comes from its calm phase, or else from a second cluster.
-func whyInconclusive(ctx context.Context, program virtual.Config, r *virtualRun) ([]string, error) {
+func whyInconclusive(ctx context.Context, program virtual.Config, r *Run) ([]string, error) {
 	reasons := slices.Clone(r.checked.Undecided)
 	if unreadable := r.checked.Raft.Unreadable; unreadable != "" {
 		return append(reasons, unreadable), nil

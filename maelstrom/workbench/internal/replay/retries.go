@@ -1,4 +1,4 @@
-package workbench
+package replay
 
 import (
 	"slices"
@@ -21,7 +21,7 @@ const adviceRetry = "A node repeated a request for this key, which must take eff
 // adviseOnRetries advises on a history that is not linearizable at the key of a repeated request.
 // Any bug can show in a run with a retry, so other advice gives way only if the logs have a
 // duplicate.
-func (r *virtualRun) adviseOnRetries(findings []report.Finding) {
+func (r *Run) adviseOnRetries(findings []report.Finding) {
 	if len(r.checked.Raft.Findings) > 0 {
 		return
 	}

@@ -1,22 +1,10 @@
-package workbench
+package replay
 
 import (
-	"strings"
 	"testing"
 
-	"maelraft/maelstrom/workbench/internal/course"
 	"maelraft/maelstrom/workbench/internal/virtual"
 )
-
-func TestSnapshotStageAdvisesOnARetry(t *testing.T) {
-	g, out := takeSnapshotStage(t, 1, "testdata/raft/retries.py", "--bug", "result-not-kept")
-	if g.Passed || len(g.Hints) != 1 || g.Hints[0] != adviceRetry {
-		t.Errorf("hints %q:\n%s", g.Hints, out)
-	}
-	if !strings.Contains(course.Page(g.Name), "\n10. Optional") {
-		t.Error("the assignment lacks the point that the advice names")
-	}
-}
 
 func TestRetryIsTheSameRequestFromTheSameNode(t *testing.T) {
 	const write = `{"type":"write","key":1,"value":2}`

@@ -1,4 +1,4 @@
-package workbench
+package replay
 
 import (
 	"bytes"
@@ -9,32 +9,34 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"maelraft/maelstrom/internal/base/printable"
-	"maelraft/maelstrom/workbench/checker"
 	"maelraft/maelstrom/workbench/clock"
 	"maelraft/maelstrom/workbench/faults"
 	"maelraft/maelstrom/workbench/figures"
 	"maelraft/maelstrom/workbench/internal/diagnosis"
+	"maelraft/maelstrom/workbench/internal/judge"
 	"maelraft/maelstrom/workbench/internal/needs"
+	"maelraft/maelstrom/workbench/internal/options"
 	"maelraft/maelstrom/workbench/internal/raftmsg"
+	"maelraft/maelstrom/workbench/internal/search"
+	"maelraft/maelstrom/workbench/internal/shell"
 	"maelraft/maelstrom/workbench/internal/stderr"
-	"maelraft/maelstrom/workbench/internal/subject"
+	"maelraft/maelstrom/workbench/internal/store"
 	"maelraft/maelstrom/workbench/internal/virtual"
 	"maelraft/maelstrom/workbench/network"
 	"maelraft/maelstrom/workbench/report"
 )
 
-// scheduleFile is the name of the schedule in the directory of a run in virtual time.
-const scheduleFile = "schedule.json"
+// ScheduleFile is the name of the schedule in the directory of a run in virtual time.
+const ScheduleFile = "schedule.json"
 
 // maxVirtualLog limits the stderr that is kept of each node in virtual time, in bytes.
 const maxVirtualLog = 16 << 20
 
-// virtualRun is a schedule that has been played with real restarts, and checked.
-type virtualRun struct {
+// Run is a schedule that has been played with real restarts, and checked.
+type Run struct {
 	program  virtual.Config
 	schedule virtual.Schedule
 	cluster  *virtual.Cluster
@@ -48,8 +50,8 @@ type virtualRun struct {
 // playSchedule plays a schedule on new processes. program.Stderr, if set, gets a copy of the logs.
 func playSchedule(
 	ctx context.Context, program virtual.Config, s virtual.Schedule,
-) (*virtualRun, error) {
-	r := &virtualRun{program: program, schedule: s, logs: map[string]*bytes.Buffer{}}
+) (*Run, error) {
+	r := &Run{program: program, schedule: s, logs: map[string]*bytes.Buffer{}}
 	program.RealRestarts = true
 	program.Stderr = func(node string) io.Writer {
 		r.logs[node] = &bytes.Buffer{}
@@ -76,86 +78,79 @@ func playSchedule(
 	return r, nil
 }
 
+// Play plays a stored schedule on debugged, which is program or that program under a debugger.
+func Play(ctx context.Context, program, debugged virtual.Config, s virtual.Schedule) (*Run, error) {
+	r, err := playSchedule(ctx, debugged, s)
+	if err == nil {
+		r.findNeeds(ctx, program)
+	}
+	return r, err
+}
+
+// PlayFinding plays the schedule of a finding, to get its story, its logs and its needs. A
+// cancellation loses only the needs.
+func PlayFinding(
+	ctx context.Context, config search.Config, f *search.Finding,
+) (*Run, error) {
+	r, err := playSchedule(context.WithoutCancel(ctx), config.Program, f.Schedule.Sealed())
+	if err != nil {
+		return nil, err
+	}
+	if r.finding() == nil || r.finding().Rule != f.Schedule.Rule {
+		return nil, fmt.Errorf("the program is not deterministic: cluster %d broke the rule %s, "+
+			"and the same inputs do not break it again", f.Cluster, f.Schedule.Rule)
+	}
+	r.findNeeds(ctx, config.Program)
+	return r, nil
+}
+
+// Origin says where the schedule of a finding comes from.
+func Origin(config search.Config, f *search.Finding) string {
+	return fmt.Sprintf("cluster %d of a search with seed %d, shrunk from %d actions",
+		f.Cluster, config.Seed, f.Unshrunk)
+}
+
+// Summary says what has happened in a run.
+type Summary struct {
+	Finding                  *virtual.Finding // nil if there is none
+	Needs                    string           // the events without which the finding is lost
+	Story                    []string         // a sentence for each action
+	Actions, Skipped, Served int
+	Crashed                  bool
+}
+
+// Summary summarizes the run.
+func (r *Run) Summary() Summary {
+	return Summary{
+		Finding: r.finding(), Needs: r.needs.String(), Story: r.story, Actions: len(r.played),
+		Skipped: r.cluster.Skipped(), Served: r.checked.Served, Crashed: r.cluster.Crashed(),
+	}
+}
+
 // findNeeds finds out what the finding needs, if there is one. The trials run without a debugger,
 // so the caller names the program.
-func (r *virtualRun) findNeeds(ctx context.Context, program virtual.Config) {
+func (r *Run) findNeeds(ctx context.Context, program virtual.Config) {
 	if f := r.finding(); f != nil {
 		r.needs = needs.Find(ctx, program, r.cluster.Schedule(), *f)
 	}
 }
 
 // finding returns the violation of the schedule's own rule, or else the first one, or nil.
-func (r *virtualRun) finding() *virtual.Finding {
+func (r *Run) finding() *virtual.Finding {
 	return cmp.Or(r.checked.FirstOf(r.schedule.Rule), r.checked.First())
 }
 
-// stall returns the finding if it is a stall, and otherwise nil.
-func (r *virtualRun) stall() *virtual.Finding {
-	if f := r.finding(); f != nil && virtual.IsStall(f.Rule) {
-		return f
-	}
-	return nil
-}
-
-// result judges the run. A postponed rule does not count, and each reason in inconclusive makes the
-// verdict unknown.
-func (r *virtualRun) result(seed uint64, postponed, inconclusive []string) Result {
-	j := judgment{checked: r.checked.Checked}
-	raft := r.checked.Raft
-	raft.Counts = true
-	if len(raft.Findings) > 0 {
-		j.addRaft(raft, postponed)
-	}
-	if j.checked.Strict.Verdict == checker.Invalid {
-		j.addChecked(r.cluster.History())
-	}
-	for _, f := range r.checked.Findings {
-		if f.Rule == virtual.RuleCrash {
-			j.record(report.Cause{
-				Text:     strings.Join(append([]string{f.Text}, f.Proof...), "\n"),
-				Official: checker.Invalid, Strict: checker.Invalid, Crash: true,
-				Subject: subject.Of(subject.Failure, ""),
-			})
-		} else if about, ok := virtualSubject(f); ok {
-			j.add(about, checker.Invalid, f.Text)
-		}
-	}
-	for _, why := range inconclusive {
-		j.add(testRule("inconclusive"), checker.Unknown, why)
-	}
-	o := with(DefaultOptions(), Options{
-		Bin: r.program.Bin, NodeArgs: r.program.Args, DataFlag: r.program.DataFlag,
-		NodeCount: r.schedule.Nodes, Raft: true, RaftNames: r.program.Names.String(), Seed: seed,
-	})
-	result := Result{Options: o, Result: report.Result{
-		Workload: linKV, Seed: seed, Checked: j.checked, Raft: &raft.Raft,
-		Figures: r.facts().Measure(),
-	}}
-	result.Conclude(j.causes)
-	diagnosis.Explain(&result.Result, r.evidence())
+// Judge returns the result of the run. A postponed rule does not count, and each reason in
+// inconclusive makes the verdict unknown.
+func (r *Run) Judge(seed uint64, postponed, inconclusive []string) judge.Result {
+	result := report.Result{Workload: options.LinKV, Seed: seed, Figures: r.facts().Measure()}
+	judge.Played(&result, r.evidence(), r.checked, postponed, inconclusive)
 	r.adviseOnRetries(result.Findings)
-	for _, own := range r.checked.Findings {
-		about, ok := virtualSubject(own)
-		for i := range result.Findings {
-			if f := &result.Findings[i]; ok && f.Subject.Is(about) {
-				f.Name, f.Evidence, f.Advice = own.Rule, own.Proof, own.Advice
-			}
-		}
-	}
-	return result
-}
-
-// virtualSubject returns the subject of a finding that only virtual time has, and that brings its
-// own advice.
-func virtualSubject(f virtual.Finding) (subject.Subject, bool) {
-	if virtual.IsStall(f.Rule) {
-		return subject.Of(subject.Stall, f.Rule), true
-	}
-	return subject.Of(subject.Raft, f.Rule), f.Rule == virtual.RuleReactions
+	return judge.Result{Result: result}
 }
 
 // evidence returns what the diagnosis gets to see.
-func (r *virtualRun) evidence() diagnosis.Run {
+func (r *Run) evidence() diagnosis.Run {
 	v := &diagnosis.Virtual{Journal: r.cluster.Journal()}
 	if r.needs.IsFaultFree() {
 		v.FaultFree = r.finding().Rule
@@ -163,8 +158,8 @@ func (r *virtualRun) evidence() diagnosis.Run {
 	return diagnosis.Run{History: r.cluster.History(), Virtual: v}
 }
 
-// advice returns the advice of a result for the finding that ends the story, or "".
-func (r *virtualRun) advice(result Result) string {
+// Advice returns the advice of a result for the finding that ends the story, or "".
+func (r *Run) Advice(result judge.Result) string {
 	told := r.finding()
 	for _, f := range result.Findings {
 		if told != nil && f.Subject.Name == told.Rule {
@@ -174,7 +169,7 @@ func (r *virtualRun) advice(result Result) string {
 	return ""
 }
 
-func (r *virtualRun) facts() *figures.Facts {
+func (r *Run) facts() *figures.Facts {
 	f := &figures.Facts{
 		Nodes: r.cluster.Nodes(), Ops: r.cluster.History().Ops, Late: &clock.Lateness{},
 		End: time.Duration(len(r.cluster.Actions())+1) * virtual.Tick, Phases: []faults.Phase{{}},
@@ -195,36 +190,41 @@ func (r *virtualRun) facts() *figures.Facts {
 	return f
 }
 
-// store writes the run into a new directory under root, and sets the Store and the command of its
-// result. origin says where the schedule comes from. It warns on stderr of whatever it cannot
-// write, and returns an error if the run cannot be played again.
-func (r *virtualRun) store(root string, result *Result, origin string) error {
-	unstored := &storeErrors{}
-	defer unstored.warn(report.NewPrinter(os.Stderr, false))
-	dir, err := newStore(root, linKV, storeTime, unstored)
+// Store writes the run into a new directory under root, and completes its result. origin says
+// where the schedule comes from. It warns on stderr of whatever it cannot write, and returns
+// an error if the run cannot be played again.
+func (r *Run) Store(root string, result *judge.Result, origin string) error {
+	dir, err := store.Create(root, options.LinKV)
 	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, scheduleFile), r.schedule.Encode(), 0o644)
+		err = os.WriteFile(dir.File(ScheduleFile), r.schedule.Encode(), 0o644)
+	} else {
+		dir = &store.Dir{}
 	}
+	defer dir.Warn(report.NewPrinter(os.Stderr, false))
 	if err != nil {
-		unstored.add("the run", err)
+		dir.Record("the run", err)
 		return err
 	}
-	result.Options.Store, result.Store = root, dir
-	result.command = programCommand("maelraft replay "+pathArgument(dir), r.program)
+	result.Store, result.Options = dir.Path, options.Default().With(options.Flags{
+		Bin: r.program.Bin, NodeArgs: r.program.Args, DataFlag: r.program.DataFlag, Store: root,
+		NodeCount: r.schedule.Nodes, Raft: true, RaftNames: r.program.Names.String(),
+		Seed: result.Seed,
+	})
+	result.Command = Command("maelraft replay "+shell.Path(dir.Path), r.program)
 	var history bytes.Buffer
-	unstored.add(historyFile, r.cluster.WriteHistory(&history))
-	unstored.add(logsDir, os.Mkdir(filepath.Join(dir, logsDir), 0o755))
+	dir.Record(store.HistoryFile, r.cluster.WriteHistory(&history))
+	dir.Record(store.LogsDir, os.Mkdir(dir.File(store.LogsDir), 0o755))
 	files := map[string][]byte{
-		network.MessagesFile: r.cluster.Journal(), historyFile: history.Bytes(),
+		network.MessagesFile: r.cluster.Journal(), store.HistoryFile: history.Bytes(),
 	}
 	for node, log := range r.logs {
-		files[filepath.Join(logsDir, node+".log")] = log.Bytes()
+		files[filepath.Join(store.LogsDir, node+".log")] = log.Bytes()
 	}
 	for name, text := range files {
-		unstored.add(name, os.WriteFile(filepath.Join(dir, name), text, 0o644))
+		dir.Write(name, text)
 	}
 	page := report.Story{
-		Facts: r.facts(), Result: result.Result, Command: result.command,
+		Facts: r.facts(), Result: result.Result, Command: result.Command,
 		Challenge: result.Challenge, Virtual: true, Captions: r.captions(),
 		Needs: r.needs.String(),
 		Conditions: []string{
@@ -233,24 +233,25 @@ func (r *virtualRun) store(root string, result *Result, origin string) error {
 				"whatever the nodes' clock says", virtual.Tick),
 		},
 	}
-	storeResult(result, page, unstored)
+	dir.WriteResult(page, &result.Result, result)
 	return nil
 }
 
-// programCommand returns a command line that runs a command of maelraft on the program. It names
+// Command returns a command line that runs a command of maelraft on the program. It names
 // maelraft as the user has, because the built-in node of another build may differ.
-func programCommand(command string, program virtual.Config) string {
+func Command(command string, program virtual.Config) string {
 	words, usualFlag := []string{command}, virtual.DefaultDataFlag
-	if !isSelf(program.Bin) || program.DataFlag == "" { // without --bin, nodes get directories
-		words, usualFlag = append(words, flagText("--bin", program.Bin)), ""
+	// Without --bin, nodes get directories.
+	if !shell.IsSelf(program.Bin) || program.DataFlag == "" {
+		words, usualFlag = append(words, shell.Flag("--bin", program.Bin)), ""
 	}
 	if program.DataFlag != usualFlag {
-		words = append(words, flagText("--data-flag", program.DataFlag))
+		words = append(words, shell.Flag("--data-flag", program.DataFlag))
 	}
 	if names := program.Names.String(); names != "" {
-		words = append(words, flagText(raftmsg.NamesFlag, names))
+		words = append(words, shell.Flag(raftmsg.NamesFlag, names))
 	}
-	return caller{program: programName(os.Args[0])}.pasteable(joinCommand(words, program.Args))
+	return shell.ProgramOf(os.Args[0]).Pasteable(shell.Join(words, program.Args))
 }
 
 // countActions returns how many of the actions are of the given kinds.

@@ -1,4 +1,4 @@
-package workbench
+package replay
 
 import (
 	"fmt"
@@ -17,12 +17,12 @@ import (
 // This file puts a run in virtual time into words, for the terminal and for the player.
 
 // tell returns a sentence for each of the first n actions of the cluster.
-func (r *virtualRun) tell(n int) []string {
+func (r *Run) tell(n int) []string {
 	return story.Tell(story.Of(r.cluster, n))
 }
 
 // ending returns the lines that follow the story of a finding.
-func (r *virtualRun) ending(f *virtual.Finding) []string {
+func (r *Run) ending(f *virtual.Finding) []string {
 	if f.Rule == virtual.RuleCrash {
 		return append([]string{"Crash: " + f.Text}, f.Proof...)
 	}
@@ -46,16 +46,16 @@ func (r *virtualRun) ending(f *virtual.Finding) []string {
 	return slices.Concat([]string{title}, f.Proof, []string{legend})
 }
 
-// steps returns the size of the cluster, and the numbered story.
-func (r *virtualRun) steps() []string {
+// Steps returns the size of the cluster, and the numbered story.
+func (r *Run) Steps() []string {
 	size := "In a cluster of " + printable.Count(r.schedule.Nodes, "node", "nodes") + ":"
 	calm := r.story[len(r.played):]
 	return append([]string{size}, story.Lines(story.Of(r.cluster, len(r.played)), calm...)...)
 }
 
-// outcome returns the lines after the steps: the broken rule if there is one, and what it needs.
+// Outcome returns the lines after the steps: the broken rule if there is one, and what it needs.
 // A brief outcome omits the stack trace of a crash, which would push the steps off the screen.
-func (r *virtualRun) outcome(brief bool) []string {
+func (r *Run) Outcome(brief bool) []string {
 	f := r.finding()
 	if f == nil {
 		return nil
@@ -73,9 +73,9 @@ func (r *virtualRun) outcome(brief bool) []string {
 	return lines
 }
 
-// unseenSnapshot returns a line for a shrunk run of a Raft that compacts its log, if only its many
+// UnseenSnapshot returns a line for a shrunk run of a Raft that compacts its log, if only its many
 // requests point to a snapshot. No message announces that a node has taken one.
-func (r *virtualRun) unseenSnapshot() []string {
+func (r *Run) UnseenSnapshot() []string {
 	const many = 8 // a threshold of 10 entries, less some no-ops
 	requests := 0
 	for _, a := range r.played {
@@ -91,16 +91,13 @@ func (r *virtualRun) unseenSnapshot() []string {
 		"a node has probably taken one.", requests)}
 }
 
-// lines returns the steps and the outcome.
-func (r *virtualRun) lines(brief bool) []string { return append(r.steps(), r.outcome(brief)...) }
-
 // calmCaptions is how many actions at each end of a calm phase the player tells. The first ones
 // show how a stall begins, and the last ones what the nodes repeat.
 const calmCaptions = 10
 
 // captions returns the story for the player. It pauses shortly after each action, when the node's
 // response is on its way.
-func (r *virtualRun) captions() (all []report.Caption) {
+func (r *Run) captions() (all []report.Caption) {
 	count, calmFrom := len(r.cluster.Actions()), len(r.played)
 	sentences := r.tell(count)
 	if untold := count - calmFrom - 2*calmCaptions; untold > 0 {
